@@ -30,7 +30,7 @@ import (
 //	GET    /v1/jobs/{ref}/shards/{stage}/{n}/attempts/{k}/log?stream,from,tail,to,times,hold,limit   raw output; k = 0 the newest; see HeaderLog…
 //	GET    /v1/jobs/{ref}/grep?q,stage,shards,limit   FoundOutput: which lines of all attempts have a text
 //	GET    /v1/jobs/{ref}/why?stage,shards     task.List[WhyView]
-//	GET    /v1/jobs/{ref}/timeline?rows        task.Timeline: which machine had which shard, and when; at most rows shards, 40 by default
+//	GET    /v1/jobs/{ref}/timeline?rows,stage,shards   task.Timeline: which machine had which shard, and when; at most rows shards, 40 by default
 //	GET    /v1/dead?q,queue,name,label,job,since,until,limit   task.List[task.DeadGroup]: dead shards, those that ended alike together, newest jobs first
 //	GET    /v1/schedules?next,limit,after      task.List[task.ScheduleView] by name; next = how many coming times of each, 1 by default
 //	GET    /v1/schedules/{ref}?next            task.ScheduleView; next = 5 by default, 100 at most; ref = its name

@@ -9,20 +9,14 @@ import (
 	"testing"
 
 	"lanjobs/fsm"
+	"lanjobs/node/api/allowance"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )
 
-// busy reports whether anything is under way.
-func (q *quota) busy() bool {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	return q.sum > 0
-}
-
 // fill takes every place that a caller can get.
-func (q *quota) fill(who string) {
-	for q.enter(who) {
+func fill(q *allowance.Quota, who string) {
+	for q.Enter(who) {
 	}
 }
 
@@ -36,14 +30,14 @@ func (c *cluster) statusAs(id string) int {
 
 func TestTooManyRequests(t *testing.T) {
 	c := newCluster(t)
-	owner := &c.api.allowed.owner.requests
-	owner.fill("")
+	owner := &c.api.allowed.Owner.Requests
+	fill(owner, "")
 	a := c.get("/v1/status")
 	a.problem(429, "no_leader", "try again")
 	if a.header.Get("Retry-After") == "" {
 		t.Error("no Retry-After")
 	}
-	owner.leave("")
+	owner.Leave("")
 	c.get("/v1/status").ok(nil)
 }
 
@@ -55,7 +49,7 @@ func TestCallersDoNotShareLimits(t *testing.T) {
 		c.do(0, &fsm.CreateToken{ID: id, Hash: []byte(id), TTL: 1000, Uses: 1, Role: fsm.RoleViewer},
 			&fsm.AdmitClient{TokenHash: []byte(id), ID: id, Name: id, Key: []byte(id)})
 	}
-	c.api.allowed.clients.requests.fill("anna")
+	fill(&c.api.allowed.Clients.Requests, "anna")
 	if got := c.statusAs("anna"); got != http.StatusTooManyRequests {
 		t.Errorf("a client with too many requests: %d", got)
 	}
@@ -63,7 +57,7 @@ func TestCallersDoNotShareLimits(t *testing.T) {
 		t.Errorf("another client: %d", got)
 	}
 	for _, id := range []string{"b", "c", "d", "e"} {
-		c.api.allowed.clients.requests.fill(id)
+		fill(&c.api.allowed.Clients.Requests, id)
 	}
 	if got := c.statusAs("ben"); got != http.StatusTooManyRequests {
 		t.Errorf("a client beyond the limit of all clients: %d", got)
@@ -78,7 +72,7 @@ func TestCallersDoNotShareLimits(t *testing.T) {
 // TestHealthWaitsForNothing: /healthz answers with all places taken, and reads nothing of a body that never ends.
 func TestHealthWaitsForNothing(t *testing.T) {
 	c := newCluster(t)
-	c.api.allowed.owner.requests.fill("")
+	fill(&c.api.allowed.Owner.Requests, "")
 	body, end := io.Pipe()
 	defer end.Close()
 	w := httptest.NewRecorder()

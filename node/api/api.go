@@ -5,6 +5,8 @@ import (
 	"net/http"
 
 	"lanjobs/fsm"
+	"lanjobs/node/api/allowance"
+	"lanjobs/node/api/logs"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
 )
@@ -17,7 +19,7 @@ type API struct {
 	mux     *http.ServeMux
 	origins *http.CrossOriginProtection
 
-	allowed *allowances
+	allowed *allowance.All
 	views   *view.Source
 }
 
@@ -27,7 +29,7 @@ func New(cfg Config) (*API, error) {
 		return nil, err
 	}
 	a := &API{cfg: cfg, clock: cfg.Clock, log: cfg.Log, mux: http.NewServeMux(), origins: http.NewCrossOriginProtection(),
-		allowed: newAllowances(), views: &view.Source{Self: cfg.Self, Clock: cfg.Clock, Ledger: cfg.Ledger, Sessions: cfg.Leader, Members: cfg.Peers.Members, Metrics: cfg.Metrics}}
+		allowed: allowance.New(), views: &view.Source{Self: cfg.Self, Clock: cfg.Clock, Ledger: cfg.Ledger, Sessions: cfg.Leader, Members: cfg.Peers.Members, Metrics: cfg.Metrics}}
 	for _, r := range a.routes() {
 		a.mux.Handle(r.pattern, a.serve(r))
 	}
@@ -64,8 +66,7 @@ func (a *API) routes() []route {
 	ledger := ledgerAccess{views: a.views, leader: c.Leader}
 	submits := submitHandlers{ledger: ledger, leader: c.Leader}
 	jobs := jobHandlers{ledger: ledger, audit: c.Audit}
-	shards := shardHandlers{ledger: ledger}
-	outputs := outputHandlers{ledger: ledger, clock: c.Clock, peers: c.Peers}
+	shards := shardHandlers{ledger: ledger, logs: &logs.Reader{Clock: c.Clock, Peers: c.Peers}}
 	schedules := scheduleHandlers{ledger: ledger}
 	queues := queueHandlers{ledger: ledger}
 	nodes := nodeHandlers{ledger: ledger, leader: c.Leader, clock: c.Clock, peers: c.Peers}
@@ -77,7 +78,7 @@ func (a *API) routes() []route {
 	machine := machineHandlers{machine: c.Machine}
 	doctor := doctorHandlers{local: c.Doctor, self: c.Self, name: c.Name, clock: c.Clock, log: c.Log, peers: c.Peers}
 	process := processHandlers{process: c.Process}
-	metrics := metricHandlers{ledger: ledger, metrics: c.Metrics, member: c.Ledger}
+	metrics := metricHandlers{ledger: ledger, metrics: c.Metrics, day: c.History, member: c.Ledger}
 	const page, filter = " limit after", " q state queue name label dead since until"
 	return []route{
 		{pattern: "GET /v1/status", where: fresh, role: fsm.RoleViewer, handle: a.status},
@@ -96,10 +97,10 @@ func (a *API) routes() []route {
 		{pattern: "GET /v1/jobs/{ref}/spec", where: fresh, role: fsm.RoleOperator, params: "format", handle: jobs.spec},
 		{pattern: "GET /v1/jobs/{ref}/shards", where: fresh, role: fsm.RoleViewer, params: "stage shards state attempts why" + page, handle: shards.list},
 		{pattern: "GET /v1/jobs/{ref}/shards/{stage}/{n}", where: fresh, role: fsm.RoleViewer, handle: shards.get},
-		{pattern: "GET /v1/jobs/{ref}/shards/{stage}/{n}/attempts/{k}/log", where: fresh, role: fsm.RoleViewer, params: "stream from tail to times hold limit", long: true, handle: outputs.read},
-		{pattern: "GET /v1/jobs/{ref}/grep", where: fresh, role: fsm.RoleViewer, params: "q stage shards limit", long: true, handle: outputs.search},
+		{pattern: "GET /v1/jobs/{ref}/shards/{stage}/{n}/attempts/{k}/log", where: fresh, role: fsm.RoleViewer, params: "stream from tail to times hold limit", long: true, handle: shards.log},
+		{pattern: "GET /v1/jobs/{ref}/grep", where: fresh, role: fsm.RoleViewer, params: "q stage shards limit", long: true, handle: shards.grep},
 		{pattern: "GET /v1/jobs/{ref}/why", where: fresh, role: fsm.RoleViewer, params: "stage shards", handle: shards.why},
-		{pattern: "GET /v1/jobs/{ref}/timeline", where: fresh, role: fsm.RoleViewer, params: "rows", handle: jobs.timeline},
+		{pattern: "GET /v1/jobs/{ref}/timeline", where: fresh, role: fsm.RoleViewer, params: "rows stage shards", handle: jobs.timeline},
 		{pattern: "GET /v1/dead", where: fresh, role: fsm.RoleViewer, params: "q queue name label job since until limit", handle: jobs.listDead},
 		{pattern: "GET /v1/schedules", where: fresh, role: fsm.RoleViewer, params: "next" + page, handle: schedules.list},
 		{pattern: "GET /v1/schedules/{ref}", where: fresh, role: fsm.RoleViewer, params: "next", handle: schedules.get},
@@ -125,7 +126,7 @@ func (a *API) routes() []route {
 		{pattern: "POST /v1/nodes/{ref}/role", where: commit, role: fsm.RoleAdmin, body: maxBody, handle: withBody(nodes.setRole)},
 		{pattern: "DELETE /v1/nodes/{ref}", where: commit, role: fsm.RoleAdmin, params: "force", handle: nodes.remove},
 		{pattern: "GET /v1/events", where: fresh, role: fsm.RoleViewer, params: "from job stage shards node kind since tail follow" + page, handle: events.list, stream: events.stream},
-		{pattern: "GET /v1/history", where: fresh, role: fsm.RoleViewer, params: "steps", handle: a.history},
+		{pattern: "GET /v1/history", where: fresh, role: fsm.RoleViewer, params: "steps", handle: metrics.history},
 		{pattern: "GET /v1/metrics", where: fresh, role: fsm.RoleViewer, handle: metrics.cluster},
 		{pattern: "GET /metrics", where: here, role: fsm.RoleViewer, handle: metrics.here},
 		{pattern: "GET /v1/alerts", where: fresh, role: fsm.RoleViewer, params: "state since", handle: alerts.list},

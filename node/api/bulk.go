@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"lanjobs/fsm"
+	"lanjobs/node/api/strictjson"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
 	"lanjobs/transport"
@@ -68,7 +69,7 @@ func (r *lineReader) read(line []byte) *submission {
 		return &s
 	}
 	var l transport.SubmitLine
-	if err := decodeJSON(line, &l); err != nil {
+	if err := strictjson.Decode(line, &l); err != nil {
 		return refused(err)
 	}
 	if len(l.Spec) == 0 {
@@ -101,7 +102,7 @@ func (r *lineReader) readHead(line []byte) (task.RequestID, bool) {
 		return "", false
 	}
 	var l transport.SubmitLine
-	err := decodeJSON(append(head[:len(head):len(head)], '}'), &l)
+	err := strictjson.Decode(append(head[:len(head):len(head)], '}'), &l)
 	return l.RequestID, err == nil && l.RequestID != "" && len(l.Spec) == 0
 }
 

@@ -10,6 +10,7 @@ import (
 	"net/url"
 
 	"lanjobs/fsm"
+	"lanjobs/node/api/allowance"
 	"lanjobs/task"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
@@ -167,4 +168,17 @@ func withArticle(role string) string {
 		return "a viewer"
 	}
 	return "an " + role
+}
+
+// allowanceOf returns the allowance that a request counts for, and the caller's name in it.
+func (a *API) allowanceOf(ctx context.Context) (*allowance.Allowance, string) {
+	c := callerOf(ctx)
+	f, passed := ctx.Value(forwardedKey{}).(forwarded)
+	switch {
+	case c.Client != "":
+		return &a.allowed.Clients, c.Client
+	case passed:
+		return &a.allowed.Members, string(f.via)
+	}
+	return &a.allowed.Owner, ""
 }

@@ -190,7 +190,7 @@ func TestFollowEvents(t *testing.T) {
 		for _, s := range []*stream{fresh, leases, last} {
 			s.end()
 		}
-		if n := c.api.allowed.owner.streams.sum; n != 0 {
+		if n := c.api.allowed.Owner.Streams.Used(); n != 0 {
 			t.Errorf("%d streams still counted", n)
 		}
 	})
@@ -216,7 +216,7 @@ func TestAStreamEndsWhenItsClientIsGone(t *testing.T) {
 
 func TestStreamsAreCounted(t *testing.T) {
 	c := newCluster(t)
-	for c.api.allowed.owner.streams.enter("") {
+	for c.api.allowed.Owner.Streams.Enter("") {
 	}
 	c.get("/v1/events?follow=1").problem(429, "no_leader", "")
 	c.get("/v1/events?follow").problem(429, "no_leader", "")

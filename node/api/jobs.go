@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"lanjobs/fsm"
+	"lanjobs/node/api/timeline"
 	"lanjobs/node/api/view"
+	"lanjobs/node/observe"
 	"lanjobs/task"
 	"lanjobs/transport"
 )
@@ -149,3 +151,30 @@ func (h *jobHandlers) prioritize(ctx context.Context, q *request, b transport.Pr
 }
 
 const maxPriority = 100
+
+// timelineRows is the number of shards in a timeline if the caller does not say how many.
+const timelineRows = 40
+
+// timeline answers GET /v1/jobs/{ref}/timeline.
+func (h *jobHandlers) timeline(ctx context.Context, q *request) (_ *reply, err error) {
+	c := timeline.Choice{Stage: q.query.Get("stage")}
+	if c.Rows, err = q.count("rows", timelineRows, 500); err != nil {
+		return nil, err
+	}
+	if c.Shards, err = q.ranges("shards"); err != nil {
+		return nil, err
+	}
+	var t task.Timeline
+	about := observe.Filter{Stage: c.Stage, Shards: c.Shards}
+	err = find(h.ledger.look, q, view.FindJob, func(v *view.View, j *fsm.Job) (err error) {
+		if c.Stage != "" {
+			_, err = view.FindStage(j, c.Stage)
+		}
+		t, about.Job, about.Oldest = timeline.Of(v, j, c), j.ID, j.Index
+		return err
+	})
+	if err == nil && h.audit != nil && len(t.Rows) > 0 {
+		err = timeline.AddEvents(ctx, &t, h.audit, about)
+	}
+	return ok(t, err)
+}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"lanjobs/fsm"
+	"lanjobs/node/api/logs"
 	"lanjobs/task"
 	"lanjobs/transport"
 )
@@ -128,7 +129,7 @@ func TestLogOfAnAttemptThatHasNotBegunIsEmpty(t *testing.T) {
 		}
 		start = time.Now()
 		c.get(logPath+"0/log?hold=10").problem(503, "no_leader", "nas does not answer")
-		if d := time.Since(start); d != 10*time.Second+logWait+copyWait {
+		if d := time.Since(start); d != 10*time.Second+logs.AnswerWait+logs.CopyWait {
 			t.Errorf("after %s", d)
 		}
 	})

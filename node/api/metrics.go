@@ -11,10 +11,11 @@ import (
 	"lanjobs/task"
 )
 
-// metricHandlers answer what Prometheus asks.
+// metricHandlers answer with numbers: for Prometheus, and for the curves of the dashboard.
 type metricHandlers struct {
 	ledger  ledgerAccess
 	metrics *observe.Metrics
+	day     *observe.History
 	member  Ledger
 }
 
@@ -85,4 +86,32 @@ func scheduleState(v *view.View, s *fsm.Schedule) observe.ScheduleState {
 		out.LastGood = &good
 	}
 	return out
+}
+
+// historySteps is the number of steps if the caller does not say how many: half an hour each.
+const historySteps = 48
+
+// history answers GET /v1/history.
+func (h *metricHandlers) history(_ context.Context, q *request) (*reply, error) {
+	steps, err := q.count("steps", historySteps, 24*60)
+	if err != nil {
+		return nil, err
+	}
+	return ok(h.day.Show(max(steps, 1)), nil)
+}
+
+// Watch calls add with what waits and runs now, for observe.History.
+func (a *API) Watch(add func(observe.Subject, observe.Activity)) {
+	a.views.Look(view.Copy{}, func(v *view.View) {
+		var all observe.Activity
+		for _, q := range v.Queues {
+			shown := v.QueueView(q)
+			add(observe.Subject{Queue: q.Name}, observe.Activity{Waiting: shown.Pending, Active: shown.Active})
+			all.Waiting, all.Active = all.Waiting+shown.Pending, all.Active+shown.Active
+		}
+		add(observe.Subject{}, all)
+		view.Present(v.State, func(n *fsm.Node) {
+			add(observe.Subject{Node: n.Info.ID}, observe.Activity{Active: len(v.Leases.Of(n.Info.ID))})
+		})
+	})
 }

@@ -1,14 +1,19 @@
 package api
 
 import (
+	"bytes"
 	"cmp"
+	"context"
+	"errors"
 	"fmt"
 	"math"
+	"mime"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"lanjobs/node/api/strictjson"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
 	"lanjobs/task/duration"
@@ -141,4 +146,38 @@ func (q *request) moment(name string) (time.Time, error) {
 		return time.Time{}, view.Invalid(name+" "+view.Quote(text)+" is neither a time nor a length of time", "write 2026-11-29T12:00:00Z, or 1h for an hour ago; the + of a zone is %2B in a query")
 	}
 	return q.arrived.Add(-d), nil
+}
+
+// decode reads a JSON body. An unknown field is refused: it asks for something that would not be done. No body is the zero value.
+func (q *request) decode(v any) error {
+	if len(bytes.TrimSpace(q.body)) == 0 {
+		return nil
+	}
+	if kind := mediaType(q.http.Header.Get("Content-Type")); kind != typeJSON && kind != "" {
+		return view.Invalid("the body's type is "+view.Quote(kind)+", not "+typeJSON, "")
+	}
+	return strictjson.Decode(q.body, v)
+}
+
+// withBody makes a handler of one that takes the body of the request, decoded.
+func withBody[B any](h func(context.Context, *request, B) (*reply, error)) handler {
+	return func(ctx context.Context, q *request) (*reply, error) {
+		var b B
+		if err := q.decode(&b); err != nil {
+			return nil, err
+		}
+		return h(ctx, q, b)
+	}
+}
+
+// noFields checks the body of a request that says all with its path: what a body asks for beyond that would not be done.
+func noFields(q *request) error { return q.decode(&struct{}{}) }
+
+// mediaType is what a Content-Type says of the body, without its parameters, whatever is wrong with those.
+func mediaType(header string) string {
+	kind, _, err := mime.ParseMediaType(header)
+	if err != nil && !errors.Is(err, mime.ErrInvalidMediaParameter) {
+		return ""
+	}
+	return kind
 }

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"lanjobs/node/api/logs"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
 	"lanjobs/transport"
@@ -210,11 +211,9 @@ const (
 	forwardWait = 4 * time.Second
 	firstPause  = 100 * time.Millisecond
 	maxPause    = time.Second
-	// bodyWait is how long a client may take to send a body: each that is on its way takes a place of allowance.submits.
+	// bodyWait is how long a client may take to send a body: each that is on its way takes a place of Allowance.Submits.
 	bodyWait   = 20 * time.Second
 	maxHold    = time.Minute      // of a log request
-	logWait    = 5 * time.Second  // for a node's answer, above its hold
-	copyWait   = 2 * time.Second  // for all other machines, if that one does not answer
 	beat       = 15 * time.Second // an empty line on a stream, so that a dead connection is noticed
 	followPoll = time.Second      // how often a member without an audit log asks the leader for a stream
 )
@@ -293,8 +292,8 @@ func problemReply(err error) *reply {
 	var view any
 	p := task.Explain(err)
 	view = p
-	if l, isLog := errors.AsType[*logError](err); isLog {
-		view = l.view
+	if l, isLog := errors.AsType[*logs.Error](err); isLog {
+		view = l.Body
 	}
 	status := statuses[p.Code]
 	if s, own := errors.AsType[*statusError](err); own {

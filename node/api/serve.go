@@ -104,16 +104,16 @@ func (a *API) serve(rt route) http.HandlerFunc {
 		}
 	}
 	return func(w http.ResponseWriter, r *http.Request) {
-		mine, who := a.allowed.of(r.Context())
-		q := &mine.requests
+		mine, who := a.allowanceOf(r.Context())
+		q := &mine.Requests
 		if rt.long || rt.stream != nil && r.URL.Query().Has("follow") {
-			q = &mine.streams
+			q = &mine.Streams
 		}
-		if !q.enter(who) {
+		if !q.Enter(who) {
 			problemReply(&statusError{http.StatusTooManyRequests, task.NewProblem(task.ErrNoLeader, "too many requests at once; try again in a second", "")}).send(w)
 			return
 		}
-		defer q.leave(who)
+		defer q.Leave(who)
 		caller, err := a.authorize(r, rt) // before anything that was sent is read
 		var rep *reply
 		if err == nil {
@@ -135,7 +135,7 @@ func (a *API) serve(rt route) http.HandlerFunc {
 			status = rep.status
 		}
 		if !forwarded { // else the member that passed it on counts it
-			a.cfg.Metrics.Answered(rt.class(q == &mine.streams), status)
+			a.cfg.Metrics.Answered(rt.class(q == &mine.Streams), status)
 		}
 	}
 }
@@ -155,11 +155,11 @@ func (rt route) class(stream bool) string {
 // nobody here.
 func (a *API) receive(w http.ResponseWriter, r *http.Request, rt route) (*request, error) {
 	if rt.body == maxJobBody && !isBulk(r) {
-		mine, _ := a.allowed.of(r.Context())
-		if err := mine.submits.place(r); err != nil {
+		mine, _ := a.allowanceOf(r.Context())
+		if err := mine.Submits.Place(r); err != nil {
 			return nil, err
 		}
-		defer mine.submits.leave()
+		defer mine.Submits.Leave()
 	}
 	return a.accept(w, r, rt)
 }
@@ -175,11 +175,11 @@ func (rt route) bodyLimit(r *http.Request) int64 {
 // respond gives the answer of a route; nil without an error means that it was streamed.
 func (a *API) respond(w http.ResponseWriter, r *http.Request, rt route) (*reply, error) {
 	if rt.body == maxJobBody && isBulk(r) { // many jobs stay in memory until all are committed
-		mine, _ := a.allowed.of(r.Context())
-		if err := mine.bulks.place(r); err != nil {
+		mine, _ := a.allowanceOf(r.Context())
+		if err := mine.Bulks.Place(r); err != nil {
 			return nil, err
 		}
-		defer mine.bulks.leave()
+		defer mine.Bulks.Leave()
 	}
 	q, err := a.receive(w, r, rt)
 	if err != nil {

@@ -292,7 +292,7 @@ func TestAPanicIsOneAnswer(t *testing.T) {
 		t.Errorf("log is %s", c.log)
 	}
 	c.get("/v1/status").ok(nil)
-	if n := c.api.allowed.owner.requests.sum + c.api.allowed.owner.streams.sum; n != 0 {
+	if n := c.api.allowed.Owner.Requests.Used() + c.api.allowed.Owner.Streams.Used(); n != 0 {
 		t.Errorf("%d requests still counted", n)
 	}
 }

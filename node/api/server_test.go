@@ -67,7 +67,7 @@ func TestOverARealServer(t *testing.T) {
 		t.Errorf("a body that is too large gives %d", large.StatusCode)
 	}
 	follow.Body.Close()
-	for deadline := time.Now().Add(2 * time.Minute); c.api.allowed.owner.streams.busy(); time.Sleep(time.Millisecond) {
+	for deadline := time.Now().Add(2 * time.Minute); c.api.allowed.Owner.Streams.Used() > 0; time.Sleep(time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatal("the stream goes on without its client")
 		}

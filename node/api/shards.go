@@ -6,8 +6,10 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"lanjobs/fsm"
+	"lanjobs/node/api/logs"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
 	"lanjobs/transport"
@@ -18,7 +20,10 @@ var shardStates = []string{view.StateWaiting, task.ShardPending.String(), view.S
 	task.ShardSucceeded.String(), task.ShardFailed.String(), task.ShardCancelled.String(), view.StateSkipped}
 
 // shardHandlers show the shards of a job, and why they do not run.
-type shardHandlers struct{ ledger ledgerAccess }
+type shardHandlers struct {
+	ledger ledgerAccess
+	logs   *logs.Reader
+}
 
 // shardQuery is which shards of a job are asked for, and how much of them.
 type shardQuery struct {
@@ -151,4 +156,101 @@ func (h *shardHandlers) why(_ context.Context, q *request) (*reply, error) {
 		return err
 	})
 	return ok(out, err)
+}
+
+// log answers GET …/attempts/{k}/log: it asks the machine that ran the attempt.
+func (h *shardHandlers) log(ctx context.Context, q *request) (*reply, error) {
+	r, err := logRequest(q)
+	if err != nil {
+		return nil, err
+	}
+	k, err := strconv.Atoi(q.value("k"))
+	if err != nil || k < 0 {
+		return nil, view.Invalid("attempt "+view.Quote(q.value("k"))+" is not a number from 0 on (0 is the newest)", "")
+	}
+	shard, err := q.shardNumber()
+	if err != nil {
+		return nil, err
+	}
+	var p logs.Place
+	err = find(h.ledger.look, q, view.FindJob, func(v *view.View, j *fsm.Job) (err error) {
+		p, err = logs.Find(v, j, q.value("stage"), shard, k)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	piece, note, err := h.logs.Read(ctx, r, &p)
+	if err != nil {
+		return nil, err
+	}
+	rep := textReply(piece.Data).
+		set(transport.HeaderLogFrom, strconv.FormatInt(piece.From, 10)).
+		set(transport.HeaderLogNext, strconv.FormatInt(piece.Next, 10)).
+		set(transport.HeaderLogDone, strconv.FormatBool(piece.Done)).
+		set(transport.HeaderLogAttempt, string(r.Execution))
+	if note != "" {
+		rep.set(transport.HeaderLogCopy, note)
+	}
+	return rep, nil
+}
+
+func logRequest(q *request) (*transport.LogRequest, error) {
+	r := &transport.LogRequest{Stream: q.query.Get("stream"), Hold: task.MillisOf(q.hold)}
+	if r.Stream != "" && r.Stream != "stdout" && r.Stream != "stderr" {
+		return nil, view.Invalid("stream "+view.Quote(r.Stream)+" is neither stdout nor stderr", "leave it out for both as they were written")
+	}
+	var err error
+	if r.Tail, err = q.count("tail", 0, 1_000_000); err != nil {
+		return nil, err
+	}
+	if r.Limit, err = q.count("limit", maxLogPiece, maxLogPiece); err != nil {
+		return nil, err
+	}
+	for name, at := range map[string]*int64{"from": &r.From, "to": &r.To} {
+		text := q.query.Get(name)
+		if text == "" {
+			continue
+		}
+		if *at, err = strconv.ParseInt(text, 10, 64); err != nil || *at < 0 {
+			return nil, view.Invalid(name+" "+view.Quote(text)+" is not a number of bytes", "")
+		}
+		if name == "from" && r.Tail > 0 {
+			return nil, view.Invalid("from and tail exclude each other", "")
+		}
+		if name == "to" && r.Tail == 0 {
+			return nil, view.Invalid("to needs tail", "tail=20&to=N are the 20 lines before byte N")
+		}
+	}
+	r.Times = q.query.Get("times")
+	if _, err := time.Parse("Z07:00", r.Times); err != nil && r.Times != "" {
+		return nil, view.Invalid("times "+view.Quote(r.Times)+" is not a time zone", "write Z or +01:00")
+	}
+	return r, nil
+}
+
+// Numbers of lines that a search returns.
+const (
+	foundLines = 200 // by default
+	maxFound   = 1000
+)
+
+// grep answers GET …/grep. Each machine searches the output that it has, so that only what was found is sent.
+func (h *shardHandlers) grep(ctx context.Context, q *request) (*reply, error) {
+	text := q.query.Get("q")
+	if text == "" {
+		return nil, view.Invalid("q is missing: the text to search for", "")
+	}
+	limit, err := q.count("limit", foundLines, maxFound)
+	if err != nil {
+		return nil, err
+	}
+	s := h.logs.Search(text, limit)
+	err = find(h.ledger.look, q, view.FindJob, func(v *view.View, j *fsm.Job) error {
+		return s.Collect(v, j, q.query.Get("stage"), q.query.Get("shards"))
+	})
+	if err != nil {
+		return nil, err
+	}
+	return ok(s.Run(ctx))
 }

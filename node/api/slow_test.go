@@ -41,7 +41,7 @@ func (c *handClock) NewTimer(d time.Duration) task.Timer {
 // Clients that begin a job and never send the rest of it keep others out for a moment only.
 func TestSlowBodiesKeepNobodyOut(t *testing.T) {
 	c := newCluster(t)
-	places := cap(c.api.allowed.owner.submits)
+	places := cap(c.api.allowed.Owner.Submits)
 	hand := &handClock{clock: newClock(), length: bodyWait, timers: make(chan *handTimer, 2*places)}
 	c.api.cfg.Clock = hand
 	s := c.server()

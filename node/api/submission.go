@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"lanjobs/fsm"
+	"lanjobs/node/api/strictjson"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
 	"lanjobs/task/jobfile"
@@ -70,7 +71,7 @@ func decodeSpec(data []byte) (*task.Spec, error) {
 		return nil, task.NewProblem(task.ErrTooLarge, fmt.Sprintf("the job is larger than %d KiB", task.MaxSpecBytes>>10), "")
 	}
 	spec := &task.Spec{}
-	return spec, decodeJSON(data, spec)
+	return spec, strictjson.Decode(data, spec)
 }
 
 // repeatable is for how long a submit that got no answer may be repeated: a schedule's time that was ahead when it was first

@@ -23,7 +23,7 @@ func (v *View) JobView(j *fsm.Job) task.JobView {
 			addCounts(&out.Shards, out.Stages[i].Shards)
 		}
 	}
-	v.estimate(&out, j)
+	v.times.estimate(&out, j)
 	return out
 }
 

@@ -16,29 +16,35 @@ const (
 	usualLooks = 10_000
 )
 
+// estimator says how long jobs take.
+type estimator struct {
+	*fsm.State
+	successes map[string]*fsm.Job // by name, see usual
+}
+
 // usual returns the newest successful job of a name, or nil.
-func (v *View) usual(name string) *fsm.Job {
-	if v.successes == nil {
-		v.successes = map[string]*fsm.Job{}
+func (e *estimator) usual(name string) *fsm.Job {
+	if e.successes == nil {
+		e.successes = map[string]*fsm.Job{}
 		looks := 0
-		v.Jobs.NewestFirst(func(j *fsm.Job) bool {
-			if j.State == task.JobSucceeded && v.successes[j.Spec.Name] == nil {
-				v.successes[j.Spec.Name] = j
+		e.Jobs.NewestFirst(func(j *fsm.Job) bool {
+			if j.State == task.JobSucceeded && e.successes[j.Spec.Name] == nil {
+				e.successes[j.Spec.Name] = j
 			}
 			looks++
 			return looks < usualLooks
 		})
 	}
-	return v.successes[name]
+	return e.successes[name]
 }
 
 // estimate sets how long a job still takes, and how long it usually takes. Each stage that has not ended takes its waiting shards times the
 // median run time of those that succeeded, in this job or the last successful one, divided by the shards that run at once.
-func (v *View) estimate(out *task.JobView, j *fsm.Job) {
+func (e *estimator) estimate(out *task.JobView, j *fsm.Job) {
 	if j.State.Final() {
 		return
 	}
-	earlier := v.usual(j.Spec.Name)
+	earlier := e.usual(j.Spec.Name)
 	if earlier != nil && earlier.Started > 0 {
 		seconds := float64(earlier.Ended-earlier.Started) / 1000
 		out.UsualSeconds = &seconds
@@ -71,7 +77,7 @@ func (v *View) estimate(out *task.JobView, j *fsm.Job) {
 			atOnce = min(atOnce, most)
 		}
 		atOnce = min(atOnce, max(pending+st.Active(), 1))
-		left += Seconds(one*task.Millis(pending)+v.rest(st, one)) / float64(atOnce)
+		left += Seconds(one*task.Millis(pending)+e.rest(st, one)) / float64(atOnce)
 	}
 	if left > 0 {
 		out.LeftSeconds = &left
@@ -79,11 +85,11 @@ func (v *View) estimate(out *task.JobView, j *fsm.Job) {
 }
 
 // rest returns how long the running shards of a stage still take together, if each takes as long as one.
-func (v *View) rest(st *fsm.Stage, one task.Millis) (sum task.Millis) {
+func (e *estimator) rest(st *fsm.Stage, one task.Millis) (sum task.Millis) {
 	step, seen := max((st.Len()+leftSample-1)/leftSample, 1), 0
 	for k := 0; k < st.Len() && seen < st.Active(); k += step {
 		if sh := st.At(k); sh.State == task.ShardRunning || sh.State == task.ShardAssigned {
-			sum += max(one-v.Clock.Sub(sh.Granted), 0)
+			sum += max(one-e.Clock.Sub(sh.Granted), 0)
 			seen++
 		}
 	}

@@ -46,8 +46,7 @@ type View struct {
 	explains *why.Explainer               // see Why
 	failing  map[task.NodeID]plan.Failing // only within LookAtNodes
 	backlogs map[string]*backlog          // see backlogOf
-
-	successes map[string]*fsm.Job // by name, see usual
+	times    estimator
 }
 
 // Look calls f with a view. f must be fast and must not keep references to the state.
@@ -65,7 +64,7 @@ func (s *Source) Look(c Copy, f func(*View)) {
 	}
 	v.voters = voters(members, s.Self, st.Silence)
 	s.Ledger.Read(func(state *fsm.State) {
-		v.State = state
+		v.State, v.times.State = state, state
 		v.voters.name(state)
 		f(v)
 	})

@@ -1,14 +1,13 @@
-package api
+// Package strictjson reads the bodies of requests. It refuses what encoding/json would silently change or ignore, and says where the fault is.
+package strictjson
 
 import (
 	"bytes"
 	"cmp"
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
-	"mime"
 	"reflect"
 	"slices"
 	"strconv"
@@ -21,44 +20,10 @@ import (
 	"lanjobs/task"
 )
 
-// decode reads a JSON body. An unknown field is refused: it asks for something that would not be done. No body is the zero value.
-func (q *request) decode(v any) error {
-	if len(bytes.TrimSpace(q.body)) == 0 {
-		return nil
-	}
-	if kind := mediaType(q.http.Header.Get("Content-Type")); kind != typeJSON && kind != "" {
-		return view.Invalid("the body's type is "+view.Quote(kind)+", not "+typeJSON, "")
-	}
-	return decodeJSON(q.body, v)
-}
-
-// withBody makes a handler of one that takes the body of the request, decoded.
-func withBody[B any](h func(context.Context, *request, B) (*reply, error)) handler {
-	return func(ctx context.Context, q *request) (*reply, error) {
-		var b B
-		if err := q.decode(&b); err != nil {
-			return nil, err
-		}
-		return h(ctx, q, b)
-	}
-}
-
-// noFields checks the body of a request that says all with its path: what a body asks for beyond that would not be done.
-func noFields(q *request) error { return q.decode(&struct{}{}) }
-
-// mediaType is what a Content-Type says of the body, without its parameters, whatever is wrong with those.
-func mediaType(header string) string {
-	kind, _, err := mime.ParseMediaType(header)
-	if err != nil && !errors.Is(err, mime.ErrInvalidMediaParameter) {
-		return ""
-	}
-	return kind
-}
-
-// decodeJSON reads JSON as it is written. encoding/json would take a name in other letters, the last of two equal names, null for
+// Decode reads JSON as it is written. encoding/json would take a name in other letters, the last of two equal names, null for
 // anything and "?" for broken text: a slip of the sender would be acknowledged as something that nobody asked for. A field that is
 // null is as if it were left out.
-func decodeJSON(body []byte, v any) error {
+func Decode(body []byte, v any) error {
 	if !utf8.Valid(body) {
 		return unreadable("it is not UTF-8 text", "")
 	}

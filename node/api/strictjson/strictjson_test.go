@@ -1,4 +1,4 @@
-package api
+package strictjson
 
 import (
 	"encoding/json"
@@ -43,7 +43,7 @@ func FuzzDecode(f *testing.F) {
 	f.Fuzz(func(t *testing.T, body []byte) {
 		for _, b := range bodies {
 			v := reflect.New(reflect.TypeOf(b)).Interface()
-			if err := decodeJSON(body, v); err == nil && json.Unmarshal(body, v) != nil {
+			if err := Decode(body, v); err == nil && json.Unmarshal(body, v) != nil {
 				t.Errorf("%T is taken, and is no JSON: %q", b, body)
 			}
 		}

@@ -1,4 +1,4 @@
-package api
+package logs
 
 import (
 	"cmp"
@@ -19,33 +19,11 @@ import (
 const (
 	maxSearched = 10_000           // attempts of one search
 	searchWait  = 20 * time.Second // for each machine
-	foundLines  = 200              // by default
-	maxFound    = 1000
 )
 
-// search answers GET …/grep. Each machine searches the output that it has, so that only what was found is sent.
-func (h *outputHandlers) search(ctx context.Context, q *request) (*reply, error) {
-	text := q.query.Get("q")
-	if text == "" {
-		return nil, view.Invalid("q is missing: the text to search for", "")
-	}
-	limit, err := q.count("limit", foundLines, maxFound)
-	if err != nil {
-		return nil, err
-	}
-	s := &logSearch{outputHandlers: h, text: text, limit: limit, place: map[task.ExecutionID]int{}, hosts: map[task.NodeID]*searchedHost{}}
-	err = find(h.ledger.look, q, view.FindJob, func(v *view.View, j *fsm.Job) error {
-		return s.collect(v, j, q.query.Get("stage"), q.query.Get("shards"))
-	})
-	if err != nil {
-		return nil, err
-	}
-	return ok(s.run(ctx))
-}
-
-// logSearch is one search.
-type logSearch struct {
-	*outputHandlers
+// Search is one search.
+type Search struct {
+	*Reader
 	text  string
 	limit int
 	lines []transport.OutputLine   // one for each attempt, without what is found there
@@ -57,14 +35,19 @@ type logSearch struct {
 	found []transport.FoundLine
 }
 
+// Search prepares a search for at most limit lines. Call Collect, then Run.
+func (h *Reader) Search(text string, limit int) *Search {
+	return &Search{Reader: h, text: text, limit: limit, place: map[task.ExecutionID]int{}, hosts: map[task.NodeID]*searchedHost{}}
+}
+
 // searchedHost is a machine with the attempts that it ran.
 type searchedHost struct {
 	logHost
 	attempts []task.ExecutionID
 }
 
-// collect finds out which machine ran which attempt.
-func (s *logSearch) collect(v *view.View, j *fsm.Job, stage, shards string) error {
+// Collect finds out which machine ran which attempt.
+func (s *Search) Collect(v *view.View, j *fsm.Job, stage, shards string) error {
 	ranges, err := task.ParseRanges(cmp.Or(shards, fmt.Sprintf("0-%d", task.MaxShards)))
 	if err != nil {
 		return view.Invalid(err.Error(), "")
@@ -109,7 +92,8 @@ func (s *logSearch) collect(v *view.View, j *fsm.Job, stage, shards string) erro
 	return nil
 }
 
-func (s *logSearch) run(ctx context.Context) (*transport.FoundOutput, error) {
+// Run asks the machines and returns what they have found.
+func (s *Search) Run(ctx context.Context) (*transport.FoundOutput, error) {
 	var asked sync.WaitGroup
 	for id, host := range s.hosts {
 		asked.Go(func() { s.ask(ctx, id, host) })
@@ -133,13 +117,13 @@ func (s *logSearch) run(ctx context.Context) (*transport.FoundOutput, error) {
 }
 
 // ask searches the attempts of one machine: there, and for what is missing, in the copies that others have.
-func (s *logSearch) ask(ctx context.Context, id task.NodeID, host *searchedHost) {
+func (s *Search) ask(ctx context.Context, id task.NodeID, host *searchedHost) {
 	q := &transport.SearchLogsRequest{Node: id, Executions: host.attempts, Text: s.text, Limit: s.limit}
 	missing := host.attempts
 	if host.away == "" {
 		var r transport.SearchLogsReply
-		bound, cancel := transport.WithTimeout(ctx, s.clock, searchWait)
-		err := s.peers.Call(bound, id, transport.MethodSearchLogs, q, &r)
+		bound, cancel := transport.WithTimeout(ctx, s.Clock, searchWait)
+		err := s.Peers.Call(bound, id, transport.MethodSearchLogs, q, &r)
 		cancel()
 		if err == nil {
 			s.add(r.Found)
@@ -156,7 +140,7 @@ func (s *logSearch) ask(ctx context.Context, id task.NodeID, host *searchedHost)
 	}
 	q.Executions = missing
 	searched := map[task.ExecutionID]int{} // by which answer: several machines may have a copy
-	for i, r := range askAll(ctx, s.outputHandlers, transport.MethodSearchLogs, q, searchWait, func(_ task.NodeID, r transport.SearchLogsReply) transport.SearchLogsReply { return r }) {
+	for i, r := range askAll(ctx, s.Reader, transport.MethodSearchLogs, q, searchWait, func(_ task.NodeID, r transport.SearchLogsReply) transport.SearchLogsReply { return r }) {
 		s.add(slices.DeleteFunc(r.Found, func(f transport.FoundLine) bool {
 			if _, known := searched[f.Execution]; !known {
 				searched[f.Execution] = i
@@ -171,7 +155,7 @@ func (s *logSearch) ask(ctx context.Context, id task.NodeID, host *searchedHost)
 	}
 }
 
-func (s *logSearch) add(found []transport.FoundLine) {
+func (s *Search) add(found []transport.FoundLine) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.found = append(s.found, found...)

@@ -1,0 +1,199 @@
+// Package timeline finds out which machine had which shard of a job, and when. The attempts come from the ledger, which is complete.
+// Checkpoints, refused messages and absences come from the audit log, as far as this member has kept it.
+package timeline
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"lanjobs/fsm"
+	"lanjobs/node/api/view"
+	"lanjobs/node/observe"
+	"lanjobs/task"
+)
+
+// Choice says which shards a timeline shows.
+type Choice struct {
+	Rows   int          // at most
+	Stage  string       // "" = all
+	Shards []task.Range // in order, without overlap; nil = all
+}
+
+// place is a shard, and how much it explains.
+type place struct {
+	stage, shard, rank int
+	length             task.Millis
+}
+
+// choose returns the shards that explain most: those with several attempts, then running ones, then the longest. It keeps no more than it
+// returns, because a job may have a million shards and the ledger waits meanwhile.
+func (c Choice) choose(j *fsm.Job) (places []place, leftOut int) {
+	if c.Shards == nil {
+		c.Shards = []task.Range{{Last: task.MaxShards}}
+	}
+	for i := range j.Stages {
+		if c.Stage != "" && c.Stage != j.Spec.Stages[i].Name {
+			continue
+		}
+		for _, r := range c.Shards {
+			for k := r.First; k <= min(r.Last, j.Stages[i].Len()-1); k++ {
+				sh := j.Stages[i].At(k)
+				p := place{stage: i, shard: k, length: sh.Ended.Sub(sh.Granted)}
+				switch {
+				case len(sh.History()) > 0:
+				case sh.State.Leased():
+					p.rank = 1
+				case sh.State == task.ShardSucceeded && sh.Tries > 0:
+					p.rank = 2
+				default:
+					continue
+				}
+				at := len(places)
+				for at > 0 && (p.rank < places[at-1].rank || p.rank == places[at-1].rank && p.length > places[at-1].length) {
+					at--
+				}
+				if places = slices.Insert(places, at, p); len(places) > c.Rows {
+					places, leftOut = places[:c.Rows], leftOut+1
+				}
+			}
+		}
+	}
+	slices.SortFunc(places, func(a, b place) int { return cmp.Or(a.stage-b.stage, a.shard-b.shard) })
+	return places, leftOut
+}
+
+// Of returns the timeline of a job, as far as the ledger knows it.
+func Of(v *view.View, j *fsm.Job, c Choice) task.Timeline {
+	places, leftOut := c.choose(j)
+	t := task.Timeline{Machines: []task.TimelineMachine{}, Rows: []task.TimelineRow{}, From: v.Clock, To: v.Clock, LeftOut: leftOut}
+	for _, p := range places {
+		row := task.TimelineRow{Stage: j.Spec.Stages[p.stage].Name, Shard: p.shard, Item: j.Item(p.stage, p.shard), Attempts: attempts(v, j, p.stage, p.shard)}
+		for _, at := range row.Attempts {
+			t.From = min(t.From, at.From)
+			if !slices.ContainsFunc(t.Machines, func(m task.TimelineMachine) bool { return m.ID == at.Node }) {
+				t.Machines = append(t.Machines, task.TimelineMachine{ID: at.Node, Name: view.NameOf(v.State, at.Node)})
+			}
+		}
+		t.Rows = append(t.Rows, row)
+	}
+	if j.State.Final() {
+		t.To = t.From
+		for _, row := range t.Rows {
+			t.To = max(t.To, row.Attempts[len(row.Attempts)-1].To)
+		}
+	}
+	t.Start = time.UnixMilli(j.Started).UTC()
+	return t
+}
+
+func attempts(v *view.View, j *fsm.Job, i, k int) []task.TimelineAttempt {
+	sh := j.Shard(i, k)
+	views := v.ShardView(j, i, k, true).History
+	out := make([]task.TimelineAttempt, len(views))
+	for n, a := range views {
+		out[n] = task.TimelineAttempt{Attempt: a.Attempt, Node: a.Node, Token: a.Token, State: a.State, Reason: a.Reason, From: sh.Granted, To: sh.Ended}
+		if n < len(sh.History()) {
+			out[n].From, out[n].To = sh.History()[n].Granted, sh.History()[n].Ended
+		} else if sh.State.Leased() {
+			out[n].To = 0
+		}
+	}
+	return out
+}
+
+// Audit is an audit log.
+type Audit interface {
+	Query(ctx context.Context, f observe.Filter) (events []task.Event, more bool, err error)
+}
+
+// maxEvents bounds the events of one query.
+const maxEvents = 2000
+
+// AddEvents adds what only the audit log knows. The filter names the job.
+func AddEvents(ctx context.Context, t *task.Timeline, audit Audit, about observe.Filter) error {
+	about.Tail, about.Limit = true, maxEvents
+	// Two queries, so that many checkpoints cannot crowd out a lost lease.
+	for _, about.Kinds = range [][]task.EventKind{{task.EventCheckpoint}, {task.EventLeaseExpire, task.EventLeaseRefuse}} {
+		events, _, err := audit.Query(ctx, about)
+		if err != nil {
+			return err
+		}
+		for i := range events {
+			addToAttempt(t, &events[i])
+		}
+	}
+	events, _, err := audit.Query(ctx, observe.Filter{Kinds: []task.EventKind{"node", task.EventLeaderElected}, Since: t.Start.Add(-time.Hour), Limit: maxEvents})
+	for i := range events {
+		addAbsence(t, &events[i])
+	}
+	return err
+}
+
+// addToAttempt adds an event to the attempts that it belongs to. An event can belong to several shards that changed together; their tokens
+// are consecutive.
+func addToAttempt(t *task.Timeline, e *task.Event) {
+	ranges, err := task.ParseRanges(e.Shards)
+	if err != nil {
+		return
+	}
+	token := e.Token
+	for _, r := range ranges {
+		for i := range t.Rows {
+			row := &t.Rows[i]
+			if row.Stage != e.Stage || row.Shard < r.First || row.Shard > r.Last {
+				continue
+			}
+			for n := range row.Attempts {
+				at := &row.Attempts[n]
+				if at.Token != token+task.Token(row.Shard-r.First) {
+					continue
+				}
+				switch e.Kind {
+				case task.EventCheckpoint:
+					at.Checkpoints = append(at.Checkpoints, e.Clock)
+				case task.EventLeaseExpire:
+					at.Heard = max(e.LastRenewal, at.From)
+				case task.EventLeaseRefuse:
+					at.Refused = append(at.Refused, e.Clock)
+				}
+			}
+		}
+		token += task.Token(r.Last - r.First + 1)
+	}
+}
+
+// addAbsence adds an event about an absent machine or a new leader to a timeline.
+func addAbsence(t *task.Timeline, e *task.Event) {
+	if e.Clock > t.To {
+		return
+	}
+	if e.Kind == task.EventLeaderElected {
+		if e.Clock > t.From {
+			t.Leaders = append(t.Leaders, task.TimelineLeader{At: e.Clock, Name: e.NodeName})
+		}
+		return
+	}
+	i := slices.IndexFunc(t.Machines, func(m task.TimelineMachine) bool { return m.ID == e.Node })
+	if i < 0 {
+		return
+	}
+	m := &t.Machines[i]
+	last := len(m.Away) - 1
+	away := last >= 0 && m.Away[last].To == 0
+	switch e.Kind {
+	case task.EventNodeOffline, task.EventNodeSleep:
+		if !away {
+			why := "silent"
+			if e.Kind == task.EventNodeSleep {
+				why = "asleep"
+			}
+			m.Away = append(m.Away, task.TimelineAway{From: e.Clock, Why: why})
+		}
+	case task.EventNodeOnline, task.EventNodeRegister:
+		if away {
+			m.Away[last].To = e.Clock
+		}
+	}
+}
