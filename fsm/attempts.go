@@ -16,24 +16,25 @@ type Report struct {
 func (c *Report) apply(s *State) Result {
 	codes := make([]string, len(c.Reports))
 	for i := range c.Reports {
-		if p := s.report(c.Node, &c.Reports[i]); p != nil {
+		if p := c.accept(s, &c.Reports[i]); p != nil {
 			codes[i] = p.Code
 		}
 	}
 	return Result{Codes: codes}
 }
 
-func (s *State) report(from task.NodeID, r *task.Report) *task.Problem {
+// accept ends the attempt of one report, or returns why the report is refused.
+func (c *Report) accept(s *State, r *task.Report) *task.Problem {
 	ref, o := task.ShardRef{Job: r.Job, Stage: r.Stage, Shard: r.Shard}, cleanOutcome(r.Outcome)
 	if slices.Contains(clusterEnds, o.End) {
 		return task.NewProblem(task.ErrInvalid, "only the cluster ends an attempt as "+string(o.End), "")
 	}
 	l := s.Leases.Get(r.Token)
-	if l == nil || l.Ref != ref || l.Node != from {
-		if s.alreadyReported(ref, r.Token, from) || s.finishedAway(ref, r, from) {
+	if l == nil || l.Ref != ref || l.Node != c.Node {
+		if c.alreadyReported(s, ref, r.Token) || c.finishedAway(s, ref, r) {
 			return nil
 		}
-		return s.refuseStale(ref, r.Token, from, "report of "+o.String())
+		return s.refuseStale(ref, r.Token, c.Node, "report of "+o.String())
 	}
 	e := s.editLeased(l)
 	var outputs []task.KV
@@ -78,7 +79,7 @@ func cleanOutcome(o task.Outcome) task.Outcome {
 const maxEndLength = 32
 
 // alreadyReported reports whether this token's attempt was ended by a report of the same node before.
-func (s *State) alreadyReported(ref task.ShardRef, t task.Token, from task.NodeID) bool {
+func (c *Report) alreadyReported(s *State, ref task.ShardRef, t task.Token) bool {
 	j := s.Jobs.Get(ref.Job)
 	if j == nil {
 		return false
@@ -88,11 +89,11 @@ func (s *State) alreadyReported(ref task.ShardRef, t task.Token, from task.NodeI
 		return false
 	}
 	if sh.Token == t && sh.State == task.ShardSucceeded && sh.Skipped() == "" {
-		return s.Nodes.At(sh.Node).Info.ID == from
+		return s.Nodes.At(sh.Node).Info.ID == c.Node
 	}
 	for _, a := range sh.History() {
 		if a.Token == t {
-			return a.Node == from && !slices.Contains(clusterEnds, a.Outcome.End)
+			return a.Node == c.Node && !slices.Contains(clusterEnds, a.Outcome.End)
 		}
 	}
 	return false
@@ -101,9 +102,9 @@ func (s *State) alreadyReported(ref task.ShardRef, t task.Token, from task.NodeI
 // finishedAway accepts a success that a broadcast's machine reports after its lease has run out, and reports whether it did. Only that
 // machine may run the shard, and the shard was granted to nobody since, so that no other result could count. Otherwise a machine that
 // restarts itself for an update, and is away for longer than its lease, would do so again and again.
-func (s *State) finishedAway(ref task.ShardRef, r *task.Report, from task.NodeID) bool {
+func (c *Report) finishedAway(s *State, ref task.ShardRef, r *task.Report) bool {
 	j := s.Jobs.Get(ref.Job)
-	if j == nil || j.State.Final() || j.Shard(ref.Stage, ref.Shard) == nil || j.Stops(ref.Stage) || j.PinnedTo(ref.Stage, ref.Shard) != from {
+	if j == nil || j.State.Final() || j.Shard(ref.Stage, ref.Shard) == nil || j.Stops(ref.Stage) || j.PinnedTo(ref.Stage, ref.Shard) != c.Node {
 		return false
 	}
 	e := s.edit(j.Seq).stage(ref.Stage).shard(ref.Shard)

@@ -133,3 +133,191 @@ func (b *Booked) add(r task.Resources, sign int) {
 	b.MemoryMB += sign * r.MemoryMB
 	b.DiskMB += sign * r.DiskMB
 }
+
+// Grant gives shards of one stage to a node.
+type Grant struct {
+	Node        task.NodeID
+	Incarnation uint64
+	Job         task.JobID
+	Stage       int
+	Shards      []int // ascending, each once
+}
+
+// apply grants each shard that still may be granted; for the others the answer has the token 0.
+func (c *Grant) apply(s *State) Result {
+	n, problem := s.Nodes.member(c.Node)
+	if problem != nil {
+		return Result{Err: problem}
+	}
+	if n.Incarnation != c.Incarnation || n.Draining || !n.Online {
+		return refuse(task.ErrConflict, "", "node %s takes nothing now", n.Info.Name)
+	}
+	for i := 1; i < len(c.Shards); i++ {
+		if c.Shards[i] <= c.Shards[i-1] { // the audit log names a grant's shards and tokens by their first and last
+			return refuse(task.ErrInvalid, "", "the shards of a grant are not in ascending order")
+		}
+	}
+	j := s.Jobs.Get(c.Job)
+	if j == nil || j.State.Final() || c.Stage < 0 || c.Stage >= len(j.Stages) || j.Stops(c.Stage) {
+		return refuse(task.ErrConflict, "", "job %s has nothing to grant", c.Job)
+	}
+	e := s.edit(j.Seq).stage(c.Stage)
+	tokens := make([]task.Token, len(c.Shards))
+	var first, last shardEdit
+	var granted []int
+	var waited task.Millis
+	var skipped skipGroup
+	for i, k := range c.Shards {
+		if k < 0 || k >= e.st.Len() || e.j.Grantable(c.Stage) == 0 || !e.st.ready.Has(k) || !c.fits(e, n, k) {
+			continue
+		}
+		if by := e.knownKey(k); by != "" { // it has succeeded elsewhere since the stage opened
+			skipped.add(e, k, by)
+			continue
+		}
+		if tokens[i] = s.Cluster.newToken(); tokens[i] != 0 {
+			if last = e.shard(k); len(granted) == 0 {
+				waited = s.Clock.Sub(max(e.st.Opened, last.sh.Ended, last.sh.Due))
+			}
+			last.grant(s.Nodes.at[c.Node], tokens[i])
+			if granted = append(granted, k); len(granted) == 1 {
+				first = last
+			}
+		}
+	}
+	skipped.flush(e)
+	if len(granted) > 0 {
+		ev := first.event(task.EventLeaseGrant, task.Event{Queue: e.j.Spec.Queue, Waited: waited, TTL: first.sh.Due.Sub(s.Clock), Expiry: first.sh.Due})
+		ev.Shards = task.FormatRanges(granted)
+		if len(granted) > 1 {
+			ev.LastToken, ev.Attempt = last.sh.Token, 0
+		}
+		s.emit(ev)
+		e.start()
+	}
+	e.progress()
+	e.refreshReady()
+	return Result{Tokens: tokens}
+}
+
+// fits reports whether the node and the job's queue have room for one lease more, and the node may run the shard.
+func (c *Grant) fits(e stageEdit, n *Node, shard int) bool {
+	pin := e.j.PinnedTo(c.Stage, shard)
+	return len(e.s.Leases.Of(c.Node)) < n.Info.Slots && e.j.queue.Room() > 0 && (pin == "" || pin == c.Node)
+}
+
+func (e shardEdit) grant(place int32, token task.Token) {
+	sh := e.sh
+	sh.Token, sh.Node, sh.Granted, sh.Ended, sh.Renewed = token, place, e.s.Clock, 0, 0
+	sh.Due = e.s.Clock.Add(e.spec.Lease.FirstTTL())
+	sh.Tries = up(sh.Tries)
+	e.move(task.ShardAssigned)
+	e.st.ready.Remove(e.k)
+	e.hold()
+}
+
+// start records that something of the job has begun to run.
+func (e jobEdit) start() {
+	if e.j.State == task.JobPending {
+		e.j.Started = e.s.Wall
+		e.setState(task.JobRunning, "")
+		e.startDeadline()
+	}
+}
+
+// startDeadline counts the job's deadline from now.
+func (e jobEdit) startDeadline() {
+	if e.j.Spec.Deadline > 0 && !e.j.Cancelling {
+		e.j.StartedLed = e.s.Led
+		e.s.Jobs.watch(e.j)
+	}
+}
+
+// Renew renews leases of a node.
+type Renew struct {
+	Node        task.NodeID
+	Incarnation uint64
+	Tokens      []task.Token
+	Load        task.Load
+	// Most bounds the leases, also where that shortens them: the agent ends, and its next start may come or not. 0 = no bound.
+	Most task.Millis
+}
+
+// apply extends each lease that the node still has; the first renewal confirms an assignment.
+func (c *Renew) apply(s *State) Result {
+	n, problem := s.Nodes.member(c.Node)
+	if problem != nil {
+		return Result{Err: problem}
+	}
+	if n.Incarnation != c.Incarnation {
+		return refuse(task.ErrStaleToken, "", "node %s has started again since", n.Info.Name)
+	}
+	ttls := make([]task.Millis, len(c.Tokens))
+	for i, t := range c.Tokens {
+		switch l := s.Leases.Get(t); {
+		case l == nil: // it has ended, often by a report that overtook the renewal: no fault, and audited when it ended
+		case l.Node != c.Node:
+			s.refuseStale(l.Ref, t, c.Node, "renewal of another node's lease")
+		default:
+			ttls[i] = s.editLeased(l).renew(l, c)
+		}
+	}
+	return Result{TTLs: ttls}
+}
+
+func (e shardEdit) renew(l *Lease, c *Renew) task.Millis {
+	ttl := e.spec.Lease.TTL
+	if c.Most > 0 {
+		ttl = min(ttl, c.Most)
+	}
+	e.sh.Due, e.sh.Renewed = e.s.Clock.Add(ttl), e.s.Clock
+	e.s.Leases.renew(l, e.sh.Due)
+	kind := task.EventLeaseRenew
+	if e.sh.State == task.ShardAssigned {
+		e.move(task.ShardRunning)
+		kind = task.EventLeaseConfirm
+	}
+	e.emit(kind, task.Event{TTL: ttl, Expiry: e.sh.Due, Load: &c.Load})
+	return ttl
+}
+
+// Expire ends leases whose deadline has passed; others that it names go on.
+type Expire struct{ Tokens []task.Token }
+
+// apply ends the leases whose deadline has passed. One that was renewed in an earlier entry stays.
+func (c *Expire) apply(s *State) Result {
+	for _, t := range c.Tokens {
+		l := s.Leases.Get(t)
+		if l == nil || l.Due > s.Clock {
+			continue
+		}
+		e := s.editLeased(l)
+		o := task.Outcome{End: task.EndLeaseExpired}
+		if e.sh.State == task.ShardAssigned {
+			o.End = task.EndNotConfirmed
+		}
+		e.endAttempt(o, nil)
+	}
+	return Result{}
+}
+
+// holder opens a shard for writing if the token is that of its current lease. Otherwise it refuses, and notes that in the audit log: an old
+// fence changes nothing (docs/RULES.md).
+func (s *State) holder(ref task.ShardRef, token task.Token, what string) (shardEdit, *task.Problem) {
+	l := s.Leases.Get(token)
+	if l == nil || l.Ref != ref {
+		return shardEdit{}, s.refuseStale(ref, token, "", what)
+	}
+	return s.editLeased(l), nil
+}
+
+// refuseStale refuses a token and notes it in the audit log. from is the node that used it, "" if the command does not say.
+func (s *State) refuseStale(ref task.ShardRef, token task.Token, from task.NodeID, what string) *task.Problem {
+	ev := task.Event{Kind: task.EventLeaseRefuse, Job: clip(ref.Job, maxIDLength), Shards: itoa(ref.Shard), Token: token, Execution: token.Execution(),
+		Node: clip(from, maxIDLength), NodeName: s.Nodes.name(from), Reason: "stale token: " + what + " refused"}
+	if j := s.Jobs.Get(ref.Job); j != nil && ref.Stage >= 0 && ref.Stage < len(j.Stages) {
+		ev.JobName, ev.Stage = j.Spec.Name, j.Spec.Stages[ref.Stage].Name
+	}
+	s.emit(ev)
+	return task.NewProblem(task.ErrStaleToken, task.ErrStaleToken.Error(), "")
+}

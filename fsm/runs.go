@@ -46,7 +46,7 @@ func (c *FireSchedule) apply(s *State) Result {
 	}
 	// Later stages of such a run may go on: the new run then waits for them. A refusal must change nothing, so a run by hand that may be
 	// refused ends no other.
-	freed := (!c.Manual || s.Schedules.list[i].Waiting == nil) && s.endAbsent(c.Name)
+	freed := (!c.Manual || s.Schedules.list[i].Waiting == nil) && c.endAbsent(s)
 	old, runs := s.Schedules.list[i], s.Schedules.runs[c.Name]
 	overlap := old.Spec.Spec.Schedule.Overlap
 	blocked := len(runs) > 0 && (overlap == task.OverlapSkip && !freed || old.Waiting != nil && (overlap == task.OverlapSkip || overlap == task.OverlapQueue))
@@ -218,12 +218,12 @@ func (s *State) cancelRuns(runs []int, reason string) {
 
 // Busy reports whether a run of a schedule is not over, and would not end if the next one were due.
 func (s *State) Busy(schedule string) bool {
-	return slices.ContainsFunc(s.Schedules.runs[schedule], func(seq int) bool { return !s.waitsForAbsent(s.Jobs.BySeq(seq)) })
+	return slices.ContainsFunc(s.Schedules.runs[schedule], func(seq int) bool { return !s.Jobs.BySeq(seq).waitsForAbsent(&s.Nodes) })
 }
 
 // waitsForAbsent reports whether nothing is left of a run but broadcast shards whose machines are absent: offline or drained. A machine that
 // restarts itself still has its lease, so its run goes on.
-func (s *State) waitsForAbsent(j *Job) bool {
+func (j *Job) waitsForAbsent(nodes *Nodes) bool {
 	if j.Cancelling || j.Paused {
 		return false
 	}
@@ -240,7 +240,7 @@ func (s *State) waitsForAbsent(j *Job) bool {
 			if st.At(k).State != task.ShardPending {
 				continue
 			}
-			if n := s.Nodes.Get(pin); n != nil && n.Online && !n.Draining {
+			if n := nodes.Get(pin); n != nil && n.Online && !n.Draining {
 				return false
 			}
 			waits = true
@@ -251,10 +251,10 @@ func (s *State) waitsForAbsent(j *Job) bool {
 
 // endAbsent ends the runs of a schedule that only wait for absent machines, and reports whether there were any. Otherwise one sleeping laptop
 // would keep all machines from their next run. The laptop is included in that one, so it runs once when it is back, for the newest time.
-func (s *State) endAbsent(schedule string) (ended bool) {
-	var runs []int = slices.Clone(s.Schedules.runs[schedule]) // those that end leave the list
+func (c *FireSchedule) endAbsent(s *State) (ended bool) {
+	var runs []int = slices.Clone(s.Schedules.runs[c.Name]) // those that end leave the list
 	for _, seq := range runs {
-		if s.waitsForAbsent(s.Jobs.BySeq(seq)) {
+		if s.Jobs.BySeq(seq).waitsForAbsent(&s.Nodes) {
 			s.edit(seq).endWithoutAbsent()
 			ended = true
 		}

@@ -132,7 +132,7 @@ type stopOrder struct {
 }
 
 // tell returns the order for a stop that is stricter than what the attempt was told before: a second SIGTERM would only disturb the task's
-// own shutdown. An attempt that is still being handed to the runner gets the order right after (leases.started).
+// own shutdown. An attempt that is still being handed to the runner gets the order right after (starts.started).
 func (a *attempt) tell(reason task.StopReason, grace task.Millis, now task.Boot) []stopOrder {
 	kill := now.Add(grace.Duration())
 	if a.stop.told && kill >= a.stop.kill {

@@ -302,8 +302,8 @@ func (l *leases) recount() error {
 
 // prepare learns the terms of an attempt and prepares it.
 func prepare(l *leases, a *attempt, terms task.LeaseTerms, now task.Boot) (d task.Deadlines, acked <-chan struct{}, ok bool) {
-	l.learn(a, &task.StageSpec{Lease: terms})
-	return l.prepare(a, now)
+	(starts{l}).learn(a, &task.StageSpec{Lease: terms})
+	return (starts{l}).prepare(a, now)
 }
 
 // bounce kills the agent; the returned function starts the next. Of two at once only one does anything.

@@ -19,7 +19,7 @@ func TestDeadlineRule(t *testing.T) {
 		grace     task.Millis
 		mustRenew bool
 		age       time.Duration // of the poll's request when the spec is here
-		starts    bool
+		mayStart  bool
 	}{
 		{"fresh", 30 * task.Second, terms.StopGrace, false, 0, true},
 		{"parked for a quarter", 30 * task.Second, terms.StopGrace, false, 7500 * time.Millisecond, true},
@@ -36,9 +36,9 @@ func TestDeadlineRule(t *testing.T) {
 		b.put(a)
 		own := terms
 		own.StopGrace = c.grace
-		_, acked, starts := prepare(b, a, own, sent.Add(c.age))
-		if starts != c.starts || starts == (acked != nil) {
-			t.Errorf("%s: starts %v, want %v; waits for a renewal: %v", c.name, starts, c.starts, acked != nil)
+		_, acked, mayStart := prepare(b, a, own, sent.Add(c.age))
+		if mayStart != c.mayStart || mayStart == (acked != nil) {
+			t.Errorf("%s: starts %v, want %v; waits for a renewal: %v", c.name, mayStart, c.mayStart, acked != nil)
 		}
 		switch want := own.HolderDeadlines(sent, c.first); {
 		case c.mustRenew && a.deadlines != task.Deadlines{}:
@@ -46,10 +46,10 @@ func TestDeadlineRule(t *testing.T) {
 		case !c.mustRenew && a.deadlines != want:
 			t.Errorf("%s: deadlines %v, want %v", c.name, a.deadlines, want)
 		}
-		if c.starts {
+		if c.mayStart {
 			continue
 		}
-		if _, again, ok := b.begin(a, sent.Add(time.Hour)); ok || again == nil {
+		if _, again, ok := (starts{b}).begin(a, sent.Add(time.Hour)); ok || again == nil {
 			t.Errorf("%s: began without an acknowledged renewal", c.name)
 		}
 	}
@@ -74,7 +74,7 @@ func TestChangesDuringTheStart(t *testing.T) {
 	if len(stops) != 0 {
 		t.Error("stopped before the runner knows the attempt")
 	}
-	later, stops := b.started(a, task.Boot(3*time.Second))
+	later, stops := (starts{b}).started(a, task.Boot(3*time.Second))
 	if later == d || later.End != terms.HolderDeadlines(task.Boot(time.Second), task.DefaultTTL).End {
 		t.Errorf("deadlines after the start %v", later)
 	}

@@ -228,17 +228,17 @@ func TestAdmit(t *testing.T) {
 	if taken, left, _ := b.admit(as(1, 2), 0, 0, none); taken != 2 || left != 0 {
 		t.Fatalf("taken %d left %d", taken, left)
 	}
-	if got := len(b.takeQueued()); got != 2 {
+	if got := len((starts{b}).takeQueued()); got != 2 {
 		t.Fatalf("%d got slots", got)
 	}
 	if taken, left, _ := b.admit(as(2, 3, 4, 5), 0, 0, none); taken != 2 || left != 1 {
 		t.Errorf("taken %d left %d, want 3 and 4 queued, 5 left", taken, left)
 	}
-	if got := len(b.takeQueued()); got != 0 {
+	if got := len((starts{b}).takeQueued()); got != 0 {
 		t.Errorf("%d got slots that are taken", got)
 	}
 	b.end(1)
-	if got := b.takeQueued(); len(got) != 1 || got[0].Token != 3 {
+	if got := (starts{b}).takeQueued(); len(got) != 1 || got[0].Token != 3 {
 		t.Errorf("the free slot went to %v", got)
 	}
 	if _, dropped, _ := b.enforce(task.Boot(31 * time.Second)); dropped != 3 {

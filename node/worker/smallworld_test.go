@@ -199,7 +199,7 @@ func (m *smallMachine) resign(ends []task.Report) {
 // launch returns queued attempts their slots and starts what may start.
 func (w *smallWorld) launch(m *smallMachine) {
 	now := w.now(m)
-	for _, a := range m.leases.takeQueued() {
+	for _, a := range (starts{m.leases}).takeQueued() {
 		d, acked, ok := prepare(m.leases, a, smallTerms, now)
 		if ok {
 			m.start(a, d, now)
@@ -223,7 +223,7 @@ func (w *smallWorld) confirm(m *smallMachine) {
 		if a == nil {
 			continue
 		}
-		if d, again, ok := m.leases.begin(a, now); ok {
+		if d, again, ok := (starts{m.leases}).begin(a, now); ok {
 			m.start(a, d, now)
 		} else if again != nil {
 			m.waiting[t] = again
@@ -233,7 +233,7 @@ func (w *smallWorld) confirm(m *smallMachine) {
 
 func (m *smallMachine) start(a *attempt, d task.Deadlines, now task.Boot) {
 	m.processes[a.Token] = &smallProcess{Assignment: a.Assignment, deadlines: d, kill: d.Kill}
-	later, stops := m.leases.started(a, now)
+	later, stops := (starts{m.leases}).started(a, now)
 	if later != (task.Deadlines{}) {
 		m.extend(a.Token, later)
 	}

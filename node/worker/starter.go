@@ -16,7 +16,7 @@ import (
 type starter struct {
 	cfg      *Config
 	signals  *signals
-	leases   *leases
+	starts   starts
 	reporter *reporter
 	stopper  *stopper
 	specs    *specs
@@ -26,25 +26,25 @@ type starter struct {
 // run starts attempts beside each other, since a start waits for the disk: up to maxStarters at once, each with a share of what has come.
 // What has to wait for the leader, the spec or a confirmation does so in a goroutine of its own.
 func (s *starter) run(ctx context.Context) {
-	var starts sync.WaitGroup
-	defer starts.Wait()
-	for _, a := range s.leases.unlearned() {
-		starts.Go(func() {
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	for _, a := range s.starts.unlearned() {
+		wg.Go(func() {
 			if spec, _ := s.spec(ctx, a); spec != nil { // without it the guessed terms stay, which are safe
-				s.leases.learn(a, &spec.Stages[a.Stage])
+				s.starts.learn(a, &spec.Stages[a.Stage])
 				s.signals.renew.send()
 			}
 		})
 	}
 	for {
-		queued := s.leases.takeQueued()
+		queued := s.starts.takeQueued()
 		for share := range slices.Chunk(queued, max((len(queued)+maxStarters-1)/maxStarters, 1)) {
-			starts.Go(func() {
+			wg.Go(func() {
 				for _, a := range share {
 					if spec := s.specs.known(&a.Assignment); spec == nil {
-						starts.Go(func() { s.fetchAndStart(ctx, a) })
+						wg.Go(func() { s.fetchAndStart(ctx, a) })
 					} else if acked := s.prepare(a, spec); acked != nil {
-						starts.Go(func() { s.confirmAndStart(ctx, a, spec, acked) })
+						wg.Go(func() { s.confirmAndStart(ctx, a, spec, acked) })
 					}
 				}
 			})
@@ -59,8 +59,8 @@ func (s *starter) run(ctx context.Context) {
 
 // prepare starts an attempt whose first lease allows it. If not, acked is closed when its first renewal was acknowledged.
 func (s *starter) prepare(a *attempt, spec *task.Spec) (acked <-chan struct{}) {
-	s.leases.learn(a, &spec.Stages[a.Stage])
-	d, acked, ok := s.leases.prepare(a, s.cfg.Clock.Boot())
+	s.starts.learn(a, &spec.Stages[a.Stage])
+	d, acked, ok := s.starts.prepare(a, s.cfg.Clock.Boot())
 	if ok {
 		s.start(a, spec, d)
 	}
@@ -86,7 +86,7 @@ func (s *starter) confirmAndStart(ctx context.Context, a *attempt, spec *task.Sp
 		case <-ctx.Done():
 			return
 		}
-		d, again, ok := s.leases.begin(a, s.cfg.Clock.Boot())
+		d, again, ok := s.starts.begin(a, s.cfg.Clock.Boot())
 		if ok {
 			s.start(a, spec, d)
 		}
@@ -105,7 +105,7 @@ func (s *starter) start(a *attempt, spec *task.Spec, d task.Deadlines) {
 		s.cfg.Log.Debug("attempt started", attrs(&a.Assignment)...)
 	}
 	s.copier.wake.send()
-	later, stops := s.leases.started(a, s.cfg.Clock.Boot())
+	later, stops := s.starts.started(a, s.cfg.Clock.Boot())
 	if later != d && later != (task.Deadlines{}) {
 		s.cfg.Runner.Extend(a.Execution(), later)
 	}
@@ -114,7 +114,7 @@ func (s *starter) start(a *attempt, spec *task.Spec, d task.Deadlines) {
 
 // failed reports an attempt that never ran, unless it was dropped before.
 func (s *starter) failed(a *attempt, err error) {
-	if s.leases.isOver(a) {
+	if s.starts.isOver(a) {
 		return
 	}
 	s.cfg.Log.Warn("attempt not started", attrs(&a.Assignment, "error", err)...)
@@ -138,7 +138,7 @@ func (s *starter) spec(ctx context.Context, a *attempt) (*task.Spec, error) {
 		case ctx.Err() == nil && !retryable(err) && !errors.Is(err, task.ErrNotFound): // a leader of the past may not know the job yet
 			return nil, err
 		}
-		if !pause(ctx, s.cfg.Clock, wait.next(), nil) || s.leases.isOver(a) {
+		if !pause(ctx, s.cfg.Clock, wait.next(), nil) || s.starts.isOver(a) {
 			return nil, nil
 		}
 	}

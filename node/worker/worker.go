@@ -83,7 +83,7 @@ func New(cfg Config) *Worker {
 	st := &stopper{cfg: c, signals: s, leases: ls, reporter: rp}
 	return &Worker{
 		cfg: c, signals: s, link: l, leases: ls, renewals: rn, reporter: rp, stopper: st,
-		starter: &starter{cfg: c, signals: s, leases: ls, reporter: rp, stopper: st, specs: sp, copier: lc},
+		starter: &starter{cfg: c, signals: s, starts: starts{ls}, reporter: rp, stopper: st, specs: sp, copier: lc},
 		renewer: &renewer{cfg: c, signals: s, link: l, leases: ls, renewals: rn, stopper: st},
 		session: &session{cfg: c, signals: s, link: l, leases: ls, reporter: rp, stopper: st, specs: sp, copier: lc},
 		copier:  lc,

@@ -149,7 +149,7 @@ func (r *Runner) handOver(a *attempt, what *guard.Launch, e *endpoint.Endpoint) 
 		return fmt.Errorf("guard: %w", err)
 	}
 	a.link, a.handed, a.endpoint = l, r.clock.Boot(), e
-	bell.Wake(r.wakeW)
+	bell.Wake(r.backstop.wake)
 	return nil
 }
 
@@ -241,8 +241,7 @@ func (r *Runner) endLocked(a *attempt, e *guard.Exit) {
 	if a.over != nil {
 		close(a.over)
 	}
-	r.ended = append(r.ended, a)
-	bell.Wake(r.wakeD)
+	r.exits.add(a)
 }
 
 // openEndpoint opens the socket that a task talks to. resumed means that the node has restarted since the task started.

@@ -6,45 +6,52 @@ import (
 	"fmt"
 	"path/filepath"
 	"strings"
+	"sync"
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/bell"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/output"
 	"lanjobs/task/runner/setup"
 )
 
-// deliver sends ended attempts to Exits, one after the other. It waits while the channel is full.
-func (r *Runner) deliver() {
-	for {
-		select {
-		case <-r.ctx.Done():
-			return
-		case <-r.wakeD:
-		}
-		for {
-			a := r.nextEnded()
-			if a == nil {
-				break
-			}
-			select {
-			case <-r.ctx.Done():
-				return
-			case r.exits <- r.exitOf(a):
-			}
-		}
-	}
+// exitQueue passes ended attempts to the reader of Runner.Exits, so that ending an attempt never waits for that reader.
+type exitQueue struct {
+	out  chan Exit // when it is full, only run waits
+	wake chan struct{}
+
+	mu    sync.Mutex
+	ended []*attempt // never more than the runner has attempts
 }
 
-func (r *Runner) nextEnded() *attempt {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if len(r.ended) == 0 {
-		return nil
+func (q *exitQueue) add(a *attempt) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.ended = append(q.ended, a)
+	bell.Wake(q.wake)
+}
+
+// run sends the Exit of each added attempt to out, in order, until ctx ends.
+func (q *exitQueue) run(ctx context.Context, exitOf func(*attempt) Exit) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-q.wake:
+		}
+		q.mu.Lock()
+		ended := q.ended
+		q.ended = nil
+		q.mu.Unlock()
+		for _, a := range ended {
+			select {
+			case <-ctx.Done():
+				return
+			case q.out <- exitOf(a):
+			}
+		}
 	}
-	a := r.ended[0]
-	r.ended = r.ended[1:]
-	return a
 }
 
 // exitOf builds the Exit of an ended attempt, with its outputs and the end of its log. It closes the endpoint first, so that the task's

@@ -75,21 +75,17 @@ type Runner struct {
 	preparer preparer
 	guards   guards
 	cleaner  cleaner
-	notes    *deadlineNotes
-
-	exits chan Exit // when it is full, only deliver waits
-	held  []Held
+	backstop backstop
+	exits    exitQueue
+	held     []Held
 
 	ctx    context.Context // canceled by Close; ends all goroutines
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
-	wakeW  chan struct{} // wakes watch when an attempt starts
-	wakeD  chan struct{} // wakes deliver when an attempt has ended
 
 	mu       sync.Mutex
 	attempts map[task.ExecutionID]*attempt
 	links    map[string]*link // to running guards, by guard id
-	ended    []*attempt       // attempts that deliver must send to Exits; never more than attempts
 	closed   bool
 }
 
@@ -106,12 +102,13 @@ func Open(ctx context.Context, cfg Config) (*Runner, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	others := &setup.OtherUsers{Exe: cfg.Exe, Args: cfg.GuardArgs, Clock: cfg.Clock}
 	r := &Runner{
-		cfg: cfg, clock: cfg.Clock, log: cfg.Log, exits: make(chan Exit, exitsWaiting), ctx: ctx, cancel: cancel,
+		cfg: cfg, clock: cfg.Clock, log: cfg.Log, ctx: ctx, cancel: cancel,
 		preparer: preparer{cfg: cfg, base: setup.BaseEnv(os.Getenv), mounts: setup.SeenMounts{File: filepath.Join(cfg.Dir, "mounts")}, others: others},
 		guards:   guards{cfg: cfg, groups: limitsHere(cfg)},
-		wakeW:    make(chan struct{}, 1), wakeD: make(chan struct{}, 1),
+		exits:    exitQueue{out: make(chan Exit, exitsWaiting), wake: make(chan struct{}, 1)},
 		attempts: map[task.ExecutionID]*attempt{}, links: map[string]*link{},
 	}
+	r.backstop = backstop{runner: r, notes: newDeadlineNotes(cfg.Dir), wake: make(chan struct{}, 1)}
 	r.cleaner = cleaner{dir: cfg.Dir, keepLogs: cfg.LogKeepBytes, running: func(x task.ExecutionID) bool { return r.untilEnd(x) != nil }, others: others,
 		clock: cfg.Clock, log: cfg.Log, wake: make(chan struct{}, 1)}
 	if err := r.open(); err != nil {
@@ -161,8 +158,7 @@ func (r *Runner) open() error {
 			}
 		}
 	}
-	r.notes = newDeadlineNotes(r.cfg.Dir)
-	r.wg.Go(func() { r.notes.run(r.ctx, r.log) })
+	r.wg.Go(func() { r.backstop.notes.run(r.ctx, r.log) })
 	opening, opened := context.WithCancel(r.ctx)
 	defer opened()
 	r.wg.Go(func() { EndOverdue(opening, r.cfg.Dir, r.clock, r.log) })
@@ -190,16 +186,16 @@ func (r *Runner) open() error {
 	for _, a := range r.attempts {
 		r.held = append(r.held, Held{Assignment: a.assignment, Deadlines: a.deadlines, Running: !a.ended})
 	}
-	r.wg.Go(r.deliver)
-	r.wg.Go(r.watch)
+	r.wg.Go(func() { r.exits.run(r.ctx, r.exitOf) })
+	r.wg.Go(r.backstop.run)
 	r.wg.Go(func() { r.cleaner.run(r.ctx) })
-	bell.Wake(r.wakeW)
+	bell.Wake(r.backstop.wake)
 	return nil
 }
 
 // Exits returns the channel that reports each ended attempt once. After a restart of the node it reports again those that were not
 // forgotten.
-func (r *Runner) Exits() <-chan Exit { return r.exits }
+func (r *Runner) Exits() <-chan Exit { return r.exits.out }
 
 // Held returns the attempts that Open found. Requests of their tasks are not answered before Resume is called.
 func (r *Runner) Held() []Held { return r.held }
