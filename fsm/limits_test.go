@@ -92,7 +92,7 @@ func TestReportedTextsAreCut(t *testing.T) {
 }
 
 func TestOutputsAreBoundedHoweverTheyCome(t *testing.T) {
-	big := strings.Repeat("v", task.MaxOutputBytes)
+	big := strings.Repeat("v", task.MaxShardOutputBytes/2)
 	many := func(n int, value string) (kvs []task.KV) {
 		for i := range n {
 			kvs = append(kvs, task.KV{Name: fmt.Sprint("n", i), Value: value})
@@ -103,7 +103,7 @@ func TestOutputsAreBoundedHoweverTheyCome(t *testing.T) {
 		outputs []task.KV
 		code    string
 	}{
-		"one too large":  {[]task.KV{{Name: "a", Value: big + "v"}}, "too_large"},
+		"one too large":  {[]task.KV{{Name: "a", Value: big + big + "v"}}, "too_large"},
 		"no name":        {[]task.KV{{Value: "v"}}, "too_large"},
 		"too many":       {many(task.MaxOutputs+1, ""), "too_large"},
 		"too many bytes": {many(2, big), "too_large"},

@@ -105,6 +105,8 @@ type Assignment struct {
 	Item  string
 	Of    int
 	Range *ShardRange
+	// Vars are the machine variables of the node. The leader sends them, because a node does not know the labels that others gave it.
+	Vars []KV
 }
 
 func (a *Assignment) Execution() ExecutionID { return a.Token.Execution() }

@@ -17,7 +17,7 @@ const (
 	MaxSchedules        = 10_000
 	MaxFinishedJobs     = 10_000 // kept; the oldest go first
 	MaxCheckpointBytes  = 256 << 10
-	MaxOutputBytes      = 32 << 10
+	MaxOutputBytes      = MaxShardOutputBytes
 	MaxShardOutputBytes = 64 << 10
 	MaxOutputs          = 1000 // of a shard
 	MaxStateValueBytes  = 64 << 10

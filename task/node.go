@@ -39,6 +39,32 @@ type NodeInfo struct {
 // requires that label.
 const UserLabel = "user."
 
+// VarLabel begins the labels that are machine variables: env.MEDIA=/mnt/media sets MEDIA for every task on that machine.
+const VarLabel = "env."
+
+// SplitLabels separates machine variables from other labels. The variables lose their prefix.
+func SplitLabels(all []KV) (labels, vars []KV) {
+	for _, kv := range all {
+		if name, ok := strings.CutPrefix(kv.Name, VarLabel); ok {
+			vars = append(vars, KV{name, kv.Value})
+		} else {
+			labels = append(labels, kv)
+		}
+	}
+	return labels, vars
+}
+
+// PassedOn returns the names of the variables that tasks get from the environment of a node on that system.
+func PassedOn(goos string) []string {
+	names := []string{"PATH", "HOME", "USER", "LOGNAME", "SHELL", "TMPDIR", "TZ"}
+	if goos == "windows" {
+		names = append(names, "SystemRoot", "SystemDrive", "windir", "ComSpec", "PATHEXT", "TEMP", "TMP", "USERNAME", "USERPROFILE",
+			"HOMEDRIVE", "HOMEPATH", "APPDATA", "LOCALAPPDATA", "ProgramData", "ProgramFiles", "ProgramFiles(x86)",
+			"CommonProgramFiles", "PSModulePath", "NUMBER_OF_PROCESSORS", "PROCESSOR_ARCHITECTURE", "OS")
+	}
+	return names
+}
+
 // DefaultReserve is the percentage of a machine that jobs with stated resources leave free.
 const DefaultReserve = 20
 

@@ -65,8 +65,8 @@ func (r Resources) Ordinary() bool {
 // when a stage opens, and are the same for every attempt.
 var ShardKeyVars = []string{"LANJOBS_JOB_NAME", "LANJOBS_STAGE", "LANJOBS_SHARD", "LANJOBS_ITEM", "LANJOBS_SCHEDULED_FOR"}
 
-// ShardKeyUses lists what stands between ${ and } in a shard_key, known or not, in order.
-func ShardKeyUses(template string) []string {
+// VarsIn lists what stands between ${ and } in a text, known or not, in order.
+func VarsIn(template string) []string {
 	var out []string
 	ExpandVars(template, len(template), func(name string) (string, bool) {
 		out = append(out, name)

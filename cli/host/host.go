@@ -20,6 +20,7 @@ import (
 	"lanjobs/node/local"
 	"lanjobs/task"
 	"lanjobs/task/names"
+	"lanjobs/task/validate"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )
@@ -92,7 +93,11 @@ func (h *Host) Config(f ServeFlags) (local.Config, error) {
 		if !ok || name == "" {
 			return cfg, exit.Usage(h.Reach.Command, "--label %q: write KEY=VALUE.", word)
 		}
-		if hidden := names.Hidden(word); hidden != "" {
+		if variable, ok := strings.CutPrefix(name, task.VarLabel); ok {
+			if bad := validate.BadMachineVariable(variable, value); bad != "" {
+				return cfg, exit.Usage(h.Reach.Command, "--label: machine variable %s.", bad)
+			}
+		} else if hidden := names.Hidden(word); hidden != "" {
 			return cfg, exit.Usage(h.Reach.Command, "--label %q has %s.", word, hidden)
 		}
 		cfg.Labels = append(cfg.Labels, task.KV{Name: name, Value: value})

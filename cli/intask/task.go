@@ -35,6 +35,7 @@ func Group() *command.Command {
 		{Name: "input", Operands: "STAGE.NAME", Min: 1, Max: 1, Short: "print an output of an earlier stage, one line per shard", Run: inTask(taskInput)},
 		{Name: "inputs", Operands: "STAGE", Min: 1, Max: 1, Short: "print all outputs of an earlier stage: shard, name, value", Run: inTask(taskInputs),
 			Flags: []command.Flag{{Name: "missing", Value: false, Usage: "print the shards that did not succeed instead"}}},
+		{Name: "files", Operands: "GLOB…", Min: 1, Max: -1, Short: "register the names of matching files as the output \"files\"", Run: inTask(taskFiles)},
 		{Name: "guard", Operands: "-- COMMAND…", Line: true, Short: "run a command only while the lease is valid",
 			Run: inTask(taskGuard), Flags: []command.Flag{need()}},
 		{Name: "defer", Operands: "TIME", Min: 1, Max: 1, Short: "return the shard; it runs again after TIME (10m)", Run: inTask(taskDefer)},
@@ -122,6 +123,7 @@ func taskInput(ctx context.Context, c *command.Call, t *taskclient.Client) error
 	if err != nil {
 		return err
 	}
+	awaitFiles(ctx, c, values)
 	for _, v := range values {
 		if _, err := fmt.Fprintln(c.Screen.Stdout, v); err != nil {
 			return err
@@ -136,6 +138,11 @@ func taskInputs(ctx context.Context, c *command.Call, t *taskclient.Client) erro
 	if err != nil {
 		return err
 	}
+	var values []string
+	for _, in := range inputs {
+		values = append(values, in.Value)
+	}
+	awaitFiles(ctx, c, values)
 	for _, in := range inputs {
 		lines := strconv.Itoa(in.Shard)
 		if !missing { // a value of several lines is several lines here too

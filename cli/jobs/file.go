@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	yaml "go.yaml.in/yaml/v4"
@@ -32,8 +33,21 @@ func loadFile(ctx context.Context, c *command.Call, name string, set map[string]
 	if name != "-" {
 		dir = filepath.Dir(c.Input.Path(name))
 	}
-	jobs, faults := jobfile.LoadAll(name, data, jobfile.Options{Dir: dir, FS: os.DirFS, Set: set, Now: c.Clock.Wall(), Zone: localZone()})
+	jobs, faults := jobfile.LoadAll(name, data, jobfile.Options{Dir: dir, FS: os.DirFS, Set: set, MachineVar: machineVar(ctx, c), Now: c.Clock.Wall(), Zone: localZone()})
 	return jobs, faults, nil
+}
+
+// machineVar returns a function that looks up the machine variables of the node here. It asks the node only when one is needed. Without a
+// node there are none.
+func machineVar(ctx context.Context, c *command.Call) func(string) (string, bool) {
+	self := sync.OnceValue(func() *task.NodeInfo {
+		_, v, err := c.Reach.ConnectHere(ctx)
+		if err != nil {
+			return &task.NodeInfo{}
+		}
+		return &task.NodeInfo{Labels: reach.Self(v).Labels}
+	})
+	return func(name string) (string, bool) { return self().Label(task.VarLabel + name) }
 }
 
 // unreadable explains why a file could not be read.
@@ -118,9 +132,10 @@ func notInFile(spec *task.Spec) (out []string) {
 		return out
 	}
 	var set []string
-	for i, st := range spec.Stages {
+	for _, st := range spec.Stages {
+		i := plain.Stage(st.Name)
 		for _, kv := range st.Env {
-			if flag := "--set env." + kv.Name + "=" + kv.Value; !slices.Contains(plain.Stages[i].Env, kv) && !slices.Contains(set, flag) {
+			if flag := "--set env." + kv.Name + "=" + kv.Value; i >= 0 && !slices.Contains(plain.Stages[i].Env, kv) && !slices.Contains(set, flag) {
 				set = append(set, flag)
 			}
 		}

@@ -89,7 +89,7 @@ func runSpec(ctx context.Context, c *command.Call) (*task.Spec, error) {
 	case c.Dash && len(c.After) == 0:
 		return nil, c.Usage("no command after \"--\".")
 	case c.Dash:
-		return quickSpec(c)
+		return quickSpec(ctx, c)
 	case len(c.Args) == 0:
 		return nil, c.Usage("FILE is missing, or -- and a command. Usage: %s", command.UsageLine(c.Command, c.Path))
 	}
@@ -161,7 +161,7 @@ func reportDuration(c *command.Call, jobs []task.JobView) {
 }
 
 // quickSpec turns a command into a job. It uses the reader for job files, so that the same defaults and rules apply.
-func quickSpec(c *command.Call) (*task.Spec, error) {
+func quickSpec(ctx context.Context, c *command.Call) (*task.Spec, error) {
 	file, err := quickFile(c)
 	if err != nil {
 		return nil, err
@@ -174,7 +174,7 @@ func quickSpec(c *command.Call) (*task.Spec, error) {
 	if err != nil {
 		return nil, err
 	}
-	spec, faults := jobfile.Load("run", text, jobfile.Options{Dir: c.Input.Dir, FS: os.DirFS, Set: set, Now: c.Clock.Wall()})
+	spec, faults := jobfile.Load("run", text, jobfile.Options{Dir: c.Input.Dir, FS: os.DirFS, Set: set, MachineVar: machineVar(ctx, c), Now: c.Clock.Wall()})
 	if len(faults) > 0 {
 		// No places: nobody wrote this file.
 		var words []string
@@ -213,7 +213,7 @@ func quickFile(c *command.Call) (map[string]any, error) {
 	dir := c.Input.Dir
 	if c.Flags.IsSet("workdir") {
 		dir = c.Flags.String("workdir")
-		if dir != "" {
+		if dir != "" && !strings.HasPrefix(dir, "${") {
 			dir = c.Input.Path(dir)
 		}
 	}

@@ -75,7 +75,8 @@ func nodeTable(c *command.Call, all []task.NodeView) screen.Table {
 		if c.Screen.Wide() {
 			row = append(row, screen.Cells(n.Slots, n.Arch, n.Version, n.ID, cmp.Or(strings.Join(n.Addresses, ","), "-"))...)
 		}
-		labels := screen.LabelText(append([]task.KV{{Name: "os", Value: n.OS}}, n.Labels...))
+		plain, _ := task.SplitLabels(n.Labels)
+		labels := screen.LabelText(append([]task.KV{{Name: "os", Value: n.OS}}, plain...))
 		t.Rows = append(t.Rows, append(row, screen.Cells(labels, noteText(n, c.Clock.Wall()))...))
 	}
 	return t
@@ -127,7 +128,11 @@ func nodeAnswer(c *command.Call, n *task.NodeView) screen.Answer {
 	}
 	a.Fact("load", loadText(*n))
 	a.Fact("running", fmt.Sprintf("%d of %d slots", n.Running, n.Slots))
-	a.Fact("labels", screen.LabelText(n.Labels))
+	labels, vars := task.SplitLabels(n.Labels)
+	a.Fact("labels", screen.LabelText(labels))
+	for _, kv := range vars {
+		a.Fact("variable", task.VarLabel+kv.Name+"="+kv.Value)
+	}
 	a.Fact("addresses", strings.Join(n.Addresses, ", "))
 	a.Fact("seat", n.Seat)
 	a.Fact("awake", awakeText(n))

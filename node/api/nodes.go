@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"lanjobs/fsm"
@@ -148,6 +149,12 @@ func (h *nodeHandlers) label(ctx context.Context, q *request, b transport.LabelB
 		}
 		if automatic(kv.Name) {
 			return nil, view.Invalid("label "+view.Quote(kv.Name)+" is set by lanjobs itself", "")
+		}
+		if name, ok := strings.CutPrefix(kv.Name, task.VarLabel); ok {
+			if bad := validate.BadMachineVariable(name, kv.Value); bad != "" {
+				return nil, view.Invalid("machine variable "+bad, "as in env.MEDIA=/mnt/media")
+			}
+			continue
 		}
 		text := kv.Name
 		if kv.Value != "" {

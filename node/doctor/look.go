@@ -12,6 +12,7 @@ import (
 
 	"lanjobs/node/disk"
 	"lanjobs/task"
+	"lanjobs/task/share"
 )
 
 // Host runs the programs of this machine that tell something, and reads its files; System is the real one.
@@ -60,8 +61,8 @@ func lookDisk(w Where) Disk {
 		}
 		dir = filepath.Dir(dir)
 	}
-	d := Disk{System: FileSystem(dir)}
-	d.Network = IsNetwork(d.System)
+	d := Disk{System: share.MountOf(dir).System}
+	d.Network = share.IsNetwork(d.System)
 	if u, err := gopsutil.Usage(dir); err == nil {
 		d.FreeMB = int(u.Free >> 20)
 	} else {

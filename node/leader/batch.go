@@ -228,6 +228,7 @@ func assignment(s *fsm.State, job task.JobID, stage, shard int, tok task.Token) 
 	a := task.Assignment{Job: job, Stage: stage, Shard: shard, Attempt: int(sh.Tries), Token: tok, SpecDigest: j.Spec.Digest,
 		FirstTTL: j.Spec.Stages[stage].Lease.FirstTTL(), Checkpoint: sh.Checkpoint(), ScheduledFor: j.ScheduledFor, Granted: s.Wall,
 		Item: j.Item(stage, shard), Of: j.Stages[stage].Len()}
+	_, a.Vars = task.SplitLabels(s.Nodes.At(sh.Node).Labelled().Labels)
 	if r, ok := j.RangeOf(stage, shard); ok {
 		a.Range = &r
 	}

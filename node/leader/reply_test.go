@@ -79,7 +79,7 @@ func TestAnAnswerIsBoundedByBytes(t *testing.T) {
 
 func TestInputsAreBoundedByBytes(t *testing.T) {
 	lead(t, func(o *office) {
-		const each = task.MaxOutputBytes
+		const each = task.MaxShardOutputBytes / 2
 		n := maxInputsBytes/task.MaxShardOutputBytes + 2
 		o.register(2, n)
 		o.submit(n)

@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"lanjobs/node/doctor"
 	"lanjobs/task"
+	"lanjobs/task/share"
 	"lanjobs/transport/identity"
 )
 
@@ -22,7 +22,7 @@ func MakeFolder(dir string) error {
 		}
 		return task.NewProblem(task.ErrNotAllowed, fmt.Sprintf("the data folder cannot be made: %v", err), "Choose another one with --data-dir.")
 	}
-	if system := doctor.FileSystem(dir); doctor.IsNetwork(system) {
+	if system := share.MountOf(dir).System; share.IsNetwork(system) {
 		return task.NewProblem(task.ErrConflict, fmt.Sprintf("%s is on a network share (%s): the log of the cluster needs memory maps and locks, which are not safe there.", dir, system),
 			"Choose a folder on a disk of this machine: --data-dir DIR")
 	}

@@ -185,7 +185,7 @@ func TestAMachineWithoutTheShellIsLeftOutForAWhile(t *testing.T) {
 	if n := granted(plan.Place(v)); n != 0 {
 		t.Errorf("%d granted", n)
 	}
-	if rs := plan.Explain(v, "j", 0, 0); len(rs) != 1 || rs[0].Missing != "shell zsh" {
+	if rs := plan.Explain(v, "j", 0, 0); len(rs) != 1 || rs[0].Missing != `shell zsh: no program "zsh" on PATH (/bin)` {
 		t.Errorf("%+v", rs)
 	}
 	v.Lacks.Pass(time.Second + plan.LackFor)

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -17,7 +18,7 @@ const LackFor = 30 * time.Second
 // without this information.
 type Lacks struct {
 	now   time.Duration
-	until map[lack]time.Duration
+	noted map[lack]lackNote
 }
 
 type lack struct {
@@ -25,11 +26,16 @@ type lack struct {
 	what string // the path or program
 }
 
+type lackNote struct {
+	until   time.Duration
+	message string // of the node
+}
+
 // Note records why an attempt could not start. message is the text of the node, which names the missing path or program. If it names none
 // of the stage, all of them count as missing.
 func (l *Lacks) Note(node task.NodeID, spec *task.StageSpec, message string, awake time.Duration) {
-	if l.until == nil {
-		l.until = map[lack]time.Duration{}
+	if l.noted == nil {
+		l.noted = map[lack]lackNote{}
 	}
 	found := ""
 	for _, what := range needs(spec) {
@@ -39,7 +45,7 @@ func (l *Lacks) Note(node task.NodeID, spec *task.StageSpec, message string, awa
 	}
 	for _, what := range needs(spec) {
 		if found == "" || what == found {
-			l.until[lack{node, what}] = awake + LackFor
+			l.noted[lack{node, what}] = lackNote{awake + LackFor, cmp.Or(message, what)}
 		}
 	}
 }
@@ -48,10 +54,10 @@ func (l *Lacks) Note(node task.NodeID, spec *task.StageSpec, message string, awa
 // none.
 func (l *Lacks) Pass(awake time.Duration) (next time.Duration, ok bool) {
 	l.now = awake
-	for k, until := range l.until {
-		switch {
+	for k, note := range l.noted {
+		switch until := note.until; {
 		case until <= awake:
-			delete(l.until, k)
+			delete(l.noted, k)
 		case !ok || until < next:
 			next, ok = until, true
 		}
@@ -59,14 +65,14 @@ func (l *Lacks) Pass(awake time.Duration) (next time.Duration, ok bool) {
 	return next, ok
 }
 
-// of returns something that a stage needs and a node lacks, or "".
+// of returns what a node said when it lacked something that a stage needs, or "".
 func (l *Lacks) of(spec *task.StageSpec, node task.NodeID) string {
-	if l == nil || len(l.until) == 0 {
+	if l == nil || len(l.noted) == 0 {
 		return ""
 	}
 	for _, what := range needs(spec) {
-		if until, ok := l.until[lack{node, what}]; ok && until > l.now {
-			return what
+		if note, ok := l.noted[lack{node, what}]; ok && note.until > l.now {
+			return note.message
 		}
 	}
 	return ""
@@ -91,4 +97,4 @@ func needs(spec *task.StageSpec) []string {
 }
 
 // Clone returns a copy that can be read while plans go on.
-func (l *Lacks) Clone() *Lacks { return &Lacks{now: l.now, until: maps.Clone(l.until)} }
+func (l *Lacks) Clone() *Lacks { return &Lacks{now: l.now, noted: maps.Clone(l.noted)} }

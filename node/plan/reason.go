@@ -51,7 +51,7 @@ type Reason struct {
 	Kind        Kind
 	Held, Slots int         // how many slots of the machine are taken, and how many it has
 	Owner       task.NodeID // KindPinned, KindBelongs: the machine that gets the shard
-	Missing     string      // KindLacks: the path or program
+	Missing     string      // KindLacks: what the machine said about the path or program
 	KeepsSlot   bool        // KindLeads: the machine keeps its last free slot for leading
 	Short       Shortage    // KindTooSmall, KindResources
 }

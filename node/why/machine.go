@@ -121,7 +121,7 @@ func (e *Explainer) machine(r *plan.Reason, queue string, spec *task.StageSpec) 
 	case plan.KindUnheard:
 		m.why = "has not been heard of since the leader leads"
 	case plan.KindLacks:
-		m.why, m.fix = "did not have "+r.Missing+" a moment ago", "mount or install it there"
+		m.why, m.fix = "cannot start it: "+r.Missing, "mount or install it there; it is asked again within "+duration.Long(plan.LackFor.Seconds())
 	case plan.KindLeads:
 		m.why = "leads, and keeps its last free slot for that " + slots // describe knows the rest
 	case plan.KindPinned:
@@ -160,12 +160,21 @@ func (e *Explainer) lacksLabel(m *machine, require []task.Requirement) {
 	if name := e.nodeAsLabel(lacking); name != "" {
 		m.fix = writeNode + name + "]"
 	}
+	onlyVariables := !slices.ContainsFunc(lacking, func(r task.Requirement) bool { return !isVariable(r) })
+	if onlyVariables {
+		m.why = "has no machine variable " + requirements(lacking)
+	}
 	m.nearly = nearly(lacking, &info)
 	if len(m.nearly) > 0 {
 		m.why += " (" + strings.Join(m.nearly, ", ") + ")"
-	} else if strings.HasPrefix(m.fix, "lanjobs node label") { // it may lack the label only
+	} else if !onlyVariables && strings.HasPrefix(m.fix, "lanjobs node label") { // it may lack the label only
 		m.fix = "if it does: " + m.fix
 	}
+}
+
+// isVariable reports whether a requirement asks for a machine variable.
+func isVariable(r task.Requirement) bool {
+	return r.Op == task.OpExists && strings.HasPrefix(r.Label, task.VarLabel)
 }
 
 func tooSmall(s *plan.Shortage) (why, fix string) {
@@ -249,6 +258,8 @@ func labelling(name string, lacking []task.Requirement) string {
 			return "lanjobs serve --allow-user " + strings.TrimPrefix(r.Label, task.UserLabel) + " on " + name
 		case r.Label == "node" || r.Label == "os" || r.Label == "arch" || r.Op == task.OpNotEqual:
 			return ""
+		case isVariable(r):
+			words = append(words, r.Label+"=PATH")
 		case r.Op == task.OpExists:
 			words = append(words, r.Label+"=true")
 		default:

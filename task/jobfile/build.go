@@ -62,6 +62,7 @@ func (l *loader) build(f *file) *task.Spec {
 		}
 		spec.Stages = append(spec.Stages, st)
 	}
+	addListings(spec, f)
 	spec.Files = l.files(f)
 	return spec
 }
@@ -143,6 +144,7 @@ func (l *loader) stageSpec(s *scope, set []task.KV) task.StageSpec {
 	} else if p := join(s.path, "shell"); l.places[p] != nil {
 		l.faultAt(l.places[p], p, "shell has no effect on command, which runs without a shell", "remove it, or use run")
 	}
+	needMachineVars(&st)
 	l.shardsOf(s, &st)
 	return st
 }

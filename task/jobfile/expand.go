@@ -86,12 +86,15 @@ func (l *loader) expand(s *scope, field, base string, patterns []string) []strin
 }
 
 // items returns the items of a stage's shards, or nil if it has only a number of shards.
-func (l *loader) items(s *scope) []string {
+func (l *loader) items(s *scope, st *task.StageSpec) []string {
+	if patterns, _ := s.values["shards.files"].([]string); len(patterns) > 0 && (names.IsAbsolute(st.Workdir) || hasVars(st.Workdir)) {
+		return l.sharedFiles(s, st, patterns)
+	}
 	for _, k := range []string{"shards.files", "shards.lines"} {
 		if s.values[k] != nil && l.places["schedule"] != nil {
 			p := join(s.path, k)
 			l.faultAt(l.places[p], p, k+" is read once, when you submit; a schedule would use the same list every time",
-				"list the files in a first stage: lanjobs help schedules")
+				"shards.files with a workdir is listed for each run; make other lists in a first stage: lanjobs help schedules")
 			return nil
 		}
 	}
@@ -109,20 +112,11 @@ func (l *loader) items(s *scope) []string {
 	if !ok {
 		return nil
 	}
-	base := l.o.Dir
-	if w := get(s, "workdir", ""); names.IsAbsolute(w) {
-		base = w
-		if strings.Contains(w, "${") {
-			p := join(s.path, "shards.files")
-			l.faultAt(l.places[p], p, "shards.files searches in workdir, which contains a variable", "the files are listed before variables have values: write absolute patterns, or a workdir without variables")
-			return nil
-		}
-	}
 	if len(patterns) == 0 && !l.blamed(join(s.path, "shards")) {
 		p := join(s.path, "shards.files")
 		l.faultAt(l.places[p], p, "shards.files is empty", "")
 	}
-	return l.expand(s, "shards.files", base, patterns)
+	return l.expand(s, "shards.files", l.o.Dir, patterns)
 }
 
 // readLines returns an item for each line of a file. It skips blank lines, which often end a file.

@@ -3,6 +3,7 @@ package jobfile
 import (
 	"fmt"
 	"io/fs"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -23,6 +24,8 @@ type Options struct {
 	FS func(dir string) fs.FS
 	// Set replaces variables of all stages: "env.NAME" to a value.
 	Set map[string]string
+	// MachineVar returns a machine variable of this machine, so that shards.files can be listed in a workdir that uses it; nil = it has none.
+	MachineVar func(name string) (string, bool)
 	// Now is the wall time before which a one-off schedule is an error. The zero time allows any.
 	Now time.Time
 	// Zone is the time zone of the user, for warnings about times in UTC; nil = unknown.
@@ -76,6 +79,7 @@ func load(name string, data []byte, o Options) (Job, *loader) {
 // rules checks the rules of package validate and finds the positions of errors in this file. It leaves out errors that follow from reported
 // ones: if shards is misspelled, "parallelism is more than shards" would be misleading.
 func (l *loader) rules(spec *task.Spec, f *file) {
+	stages := slices.Concat(f.stages, f.listings)
 	validate.Each(spec, l.o.Now, func(r validate.Fault) {
 		if l.full() {
 			l.more = true
@@ -83,7 +87,7 @@ func (l *loader) rules(spec *task.Spec, f *file) {
 		}
 		scope := f.top
 		if r.Stage >= 0 {
-			scope = f.stages[r.Stage]
+			scope = stages[r.Stage]
 		}
 		for _, field := range r.Fields {
 			if l.blamed(l.owner(scope, field)) {

@@ -166,7 +166,7 @@ func (l *loader) shardsOf(s *scope, st *task.StageSpec) {
 	st.ShardsFrom = get(s, "shards.from", "")
 	st.Weights = some(get(s, "shards.weights", []int(nil)))
 	st.Shards = get(s, "shards", get(s, "shards.count", 1))
-	if items := l.items(s); len(items) > 0 {
+	if items := l.items(s, st); len(items) > 0 {
 		st.Items, st.Shards = items, len(items)
 		if _, counted := s.values["shards.items"]; !counted {
 			st.Parallelism = min(st.Parallelism, st.Shards) // the user cannot know the number of files or lines in advance

@@ -123,7 +123,7 @@ func suggestBool(s string) string {
 
 func suggestShare(s string) string {
 	if text := strings.ToLower(strings.ReplaceAll(s, " ", "")); text != s {
-		if _, ok := share(text); ok {
+		if _, ok := partOrCount(text); ok {
 			return "write " + text
 		}
 	}
@@ -162,8 +162,8 @@ func percent(s string) (int, bool) {
 	return n, ok && n <= 100
 }
 
-// share parses 95%, a count, all or any.
-func share(s string) (task.Success, bool) {
+// partOrCount parses 95%, a count, all or any.
+func partOrCount(s string) (task.Success, bool) {
 	switch s {
 	case "all":
 		return task.Success{Percent: 100}, true

@@ -119,7 +119,7 @@ func (l *loader) scalar(k *key, n *yaml.Node, s, path, field string) any {
 		}
 		return say("is not a percentage", "from 0 to 100%, without a fraction")
 	case kindShare:
-		if v, ok := share(s); ok {
+		if v, ok := partOrCount(s); ok {
 			return v
 		}
 		return say("is neither a percentage nor a count", suggestShare(s))

@@ -20,8 +20,9 @@ type scope struct {
 }
 
 type file struct {
-	top    *scope
-	stages []*scope // only the top level itself for a file with run or command
+	top      *scope
+	stages   []*scope // only the top level itself for a file with run or command
+	listings []*scope // those stages for which addListings has added another one
 }
 
 var notInherited = []string{"shards", "shard_key", "broadcast", "parallelism", "success", "run", "command", "name", "needs", "when"}

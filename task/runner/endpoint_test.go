@@ -120,7 +120,7 @@ func TestEndpointAnswers(t *testing.T) {
 		{"PUT", "outputs/part0", "work/0.mkv\n", nil, 204, ""},
 		{"PUT", "outputs/part0", "two\r\nlines", nil, 400, "NUL"},
 		{"PUT", "outputs/list", "two\nlines\n", nil, 204, ""},
-		{"PUT", "outputs/part0", strings.Repeat("x", task.MaxOutputBytes+1), nil, 413, "at most 32768"},
+		{"PUT", "outputs/part0", strings.Repeat("x", task.MaxOutputBytes+1), nil, 413, "at most 65536"},
 		{"PUT", "outputs/part0", strings.Repeat("x", task.MaxOutputBytes+5000), nil, 413, "larger than allowed"},
 		{"PUT", "outputs/a%20b", "x", nil, 400, "output name"},
 		{"GET", "inputs/segments", "", nil, 200, "0\tpart0\ta\n0\tpart1\tb\n2\tpart0\tc d\n"},

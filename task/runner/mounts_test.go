@@ -5,14 +5,13 @@ package runner
 import (
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
 	"lanjobs/task"
 )
 
-// A share that was mounted when an earlier attempt needed it, and is gone now, is waited for: its empty mount point is no share.
+// A share that is not mounted is waited for: its empty mount point is no share.
 func TestEmptyMountPointIsWaitedFor(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -22,16 +21,7 @@ func TestEmptyMountPointIsWaitedFor(t *testing.T) {
 	}
 	spec := command("/bin/true")
 	spec.Stages[0].Paths = []string{"/proc/self", nas} // something is mounted on /proc wherever this runs
-	if _, e := b.run(spec); e.Outcome.End != task.EndExited {
-		t.Fatalf("a directory of the system disk: %+v", e.Outcome)
-	}
-	if seen := b.r.preparer.mounts.List(); !slices.Contains(seen, "/proc") {
-		t.Errorf("noted as mounted: %q", seen)
-	}
-	if err := b.r.preparer.mounts.Add([]string{nas}); err != nil {
-		t.Fatal(err)
-	}
-	if _, e := b.run(spec); e.Outcome.End != task.EndUnmet || !strings.Contains(e.Outcome.Message, "nothing is mounted on "+nas) {
+	if _, e := b.run(spec); e.Outcome.End != task.EndUnmet || !strings.Contains(e.Outcome.Message, nas+": nothing is mounted there") {
 		t.Errorf("%+v", e.Outcome)
 	}
 	b.file("nas/kept-here-now", "")

@@ -57,7 +57,7 @@ func TestOutcomeOf(t *testing.T) {
 }
 
 func TestParseOutputs(t *testing.T) {
-	many := strings.Repeat("a", task.MaxOutputBytes)
+	many := strings.Repeat("a", task.MaxShardOutputBytes/2)
 	for _, c := range []struct {
 		in   string
 		want []task.KV
@@ -67,7 +67,7 @@ func TestParseOutputs(t *testing.T) {
 		{"", nil, nil, ""},
 		{"a=1\n\nb=x=y\r\na=2", []task.KV{{Name: "a", Value: "2"}, {Name: "b", Value: "x=y"}}, nil, ""},
 		{"a=" + many, []task.KV{{Name: "a", Value: many}}, nil, ""},
-		{"a=" + many + "b", nil, task.ErrTooLarge, "line 1: output a has 32769 bytes"},
+		{"a=" + many + many + "b", nil, task.ErrTooLarge, "line 1: output a has 65537 bytes"},
 		{"ok=1\nnonsense\n", nil, nil, `line 2 is not name=value: "nonsense"`},
 		{"a b=1", nil, task.ErrInvalid, `output name "a b"`},
 		{"=1", nil, task.ErrInvalid, `output name ""`},

@@ -58,7 +58,6 @@ type preparer struct {
 	sockets  string
 	base     []task.KV // environment of every command, see setup.BaseEnv
 	commands string    // folder in which commands find `lanjobs`
-	mounts   setup.SeenMounts
 	probes   setup.Probes
 	others   *setup.OtherUsers
 }
@@ -106,11 +105,9 @@ func (pr *preparer) prepare(ctx context.Context, rec *record, u *users.User, sta
 	if u == nil {                                  // another user may not connect to this node
 		askedNode.Value = pr.cfg.NodeDir
 	}
-	s := &setup.Request{Node: pr.cfg.NodeName, Commands: pr.commands, Dir: p.Dir, Script: script, Base: baseFor(u, pr.base), Stage: *stage, Files: given,
+	s := &setup.Request{Node: pr.cfg.NodeName, Commands: pr.commands, Dir: p.Dir, Script: script, Item: rec.Info.Item, Stage: *stage, Files: given,
 		Own: append(setup.TaskVars(&rec.Info, p, rec.URL, rec.Secret), askedNode), JustBooted: pr.cfg.Clock.Boot() < task.Boot(pr.cfg.DisksReady)}
-	if len(stage.Paths) > 0 {
-		s.Mounts = pr.mounts.List()
-	}
+	s.Base = slices.Concat(baseFor(u, pr.base), rec.Assignment.Vars)
 	s.Stage.Items = nil // there may be a million, and the attempt's own item is in LANJOBS_ITEM
 	var found *setup.Program
 	if u == nil {
@@ -124,10 +121,7 @@ func (pr *preparer) prepare(ctx context.Context, rec *record, u *users.User, sta
 	if err != nil {
 		return nil, err
 	}
-	if err := pr.mounts.Add(found.Mounts); err != nil {
-		pr.cfg.Log.Warn("cannot store the mount points of a task", "error", err)
-	}
-	rec.Info.Workdir, rec.Path = found.Dir, setup.PathIn(found.Env)
+	rec.Info.Workdir, rec.Info.Item, rec.Path = found.Dir, found.Item, setup.PathIn(found.Env)
 	return &guard.Launch{User: u, Path: found.Path, Args: found.Args, Env: found.Env, Dir: found.Dir, Mark: files.MarkName + "=" + p.Dir, StopFile: p.Stop,
 		Timeout: stage.Timeout, StopGrace: stage.Lease.StopGrace, StallTimeout: stage.StallTimeout, Limits: cgroup.Limits{MilliCPU: stage.Resources.MilliCPU, MemoryMB: stage.Resources.MemoryMB}, Granted: rec.Assignment.Granted}, nil
 }

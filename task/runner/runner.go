@@ -103,7 +103,7 @@ func Open(ctx context.Context, cfg Config) (*Runner, error) {
 	others := &setup.OtherUsers{Exe: cfg.Exe, Args: cfg.GuardArgs, Clock: cfg.Clock}
 	r := &Runner{
 		cfg: cfg, clock: cfg.Clock, log: cfg.Log, ctx: ctx, cancel: cancel,
-		preparer: preparer{cfg: cfg, base: setup.BaseEnv(os.Getenv), mounts: setup.SeenMounts{File: filepath.Join(cfg.Dir, "mounts")}, others: others},
+		preparer: preparer{cfg: cfg, base: setup.BaseEnv(os.Getenv), others: others},
 		guards:   guards{cfg: cfg, groups: limitsHere(cfg)},
 		exits:    exitQueue{out: make(chan Exit, exitsWaiting), wake: make(chan struct{}, 1)},
 		attempts: map[task.ExecutionID]*attempt{}, links: map[string]*link{},

@@ -28,11 +28,7 @@ func (c *checker) placement(s *task.StageSpec) {
 	if c.few("placement.paths", len(s.Paths)) {
 		for i, p := range s.Paths {
 			field := fmt.Sprintf("placement.paths[%d]", i)
-			if strings.Contains(p, "${") {
-				c.fault(fmt.Sprintf("placement.paths %s has a variable, which has no value before a machine is chosen", names.Quote(p)), "write the full path", field)
-				continue
-			}
-			c.path("placement.paths", p, field, false)
+			c.path("placement.paths", p, field)
 			c.repeated("placement.paths", s.Paths, i)
 		}
 	}

@@ -143,7 +143,7 @@ func (c *checker) shardKey(spec *task.Spec, i int) {
 	if c.text("shard_key", key, task.MaxShardKey, false); len(key) > task.MaxShardKey {
 		return
 	}
-	uses := task.ShardKeyUses(key)
+	uses := task.VarsIn(key)
 	for _, name := range uses {
 		if !slices.Contains(task.ShardKeyVars, name) {
 			c.fault(fmt.Sprintf("shard_key knows no variable %s", names.Quote(name)), suggestVariable(name), "shard_key")
@@ -180,7 +180,7 @@ func (c *checker) shardKey(spec *task.Spec, i int) {
 // leftover returns text that looks like a variable of another kind: $NAME, or ${ without an end; "" if there is none.
 func leftover(key string) string {
 	rest := key
-	for _, name := range task.ShardKeyUses(key) {
+	for _, name := range task.VarsIn(key) {
 		rest = strings.Replace(rest, "${"+name+"}", "", 1)
 	}
 	at := strings.Index(rest, "$")

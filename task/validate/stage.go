@@ -107,10 +107,10 @@ func (c *checker) environment(s *task.StageSpec) {
 		seen[kv.Name] = true
 	}
 	for i, p := range s.EnvFiles {
-		c.path("env_files", p, fmt.Sprintf("env_files[%d]", i), false)
+		c.path("env_files", p, fmt.Sprintf("env_files[%d]", i))
 	}
 	if s.Workdir != "" {
-		c.path("workdir", s.Workdir, "workdir", true)
+		c.path("workdir", s.Workdir, "workdir")
 	}
 }
 
@@ -133,15 +133,23 @@ func BadVariable(name, value string) string {
 	return ""
 }
 
-// path checks a path on the machine that runs the job. It must be absolute or, if variables are expanded in it, begin with a variable.
-func (c *checker) path(what, v, field string, variables bool) {
+// BadMachineVariable returns why a label env.NAME cannot be set, or "". Its value may be any text.
+func BadMachineVariable(name, value string) string {
+	if !names.ValidVariable(name) || !names.ValidLabel(task.VarLabel+name) {
+		return names.Quote(name) + ": use a short name of letters, digits and _ that does not begin with a digit"
+	}
+	return BadVariable(name, value)
+}
+
+// path checks a path on the machine that runs the job. It must be absolute or begin with a variable.
+func (c *checker) path(what, v, field string) {
 	hint := "write the full path; ~ and relative ones mean something else on each machine"
 	switch bad := names.Unfit(v); {
 	case bad != "":
 		c.fault(what+" "+bad, "", field)
 	case len(v) > 4096:
 		c.fault(what+" is longer than 4096 bytes", "", field)
-	case !names.IsAbsolute(v) && !(variables && strings.HasPrefix(v, "${")):
+	case !names.IsAbsolute(v) && !strings.HasPrefix(v, "${"):
 		c.fault(fmt.Sprintf("%s %s is not an absolute path", what, names.Quote(v)), hint, field)
 	}
 }

@@ -72,7 +72,7 @@ func TestSpecRefusesWhatNoFileCouldSay(t *testing.T) {
 		{"stages[0].env.A: ", func(_ *task.Spec, a, _ *task.StageSpec) { a.Env = append(a.Env, a.Env[0]) }},
 		{"stages[0].env.LANJOBS_X: ", func(_ *task.Spec, a, _ *task.StageSpec) { a.Env[0].Name = "LANJOBS_X" }},
 		{"stages[0].env.A: ", func(_ *task.Spec, a, _ *task.StageSpec) { a.Env[0].Value = "\x00" }},
-		{"stages[0].env_files[0]: ", func(_ *task.Spec, a, _ *task.StageSpec) { a.EnvFiles = []string{"${X}/a"} }},
+		{"stages[0].env_files[0]: ", func(_ *task.Spec, a, _ *task.StageSpec) { a.EnvFiles = []string{"a/${X}"} }},
 		{"stages[0].workdir: ", func(_ *task.Spec, a, _ *task.StageSpec) { a.Workdir = "~" }},
 		{"stages[0].shards: ", func(_ *task.Spec, a, _ *task.StageSpec) { a.Shards = 0 }},
 		{"stages[0].shards: ", func(_ *task.Spec, a, _ *task.StageSpec) { a.Shards = math.MaxInt }},

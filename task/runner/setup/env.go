@@ -13,15 +13,17 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/client"
+	"lanjobs/task/names"
 	"lanjobs/task/runner/files"
 )
 
 // The environment of a command is built in this order. Later values replace earlier ones:
 //
 //  1. PATH HOME USER LOGNAME SHELL LANG TMPDIR TZ of the node, or from the user database if they are not set there.
-//     On Windows also what programs need to start at all (see passedOn). The command gets nothing else of the node's environment.
+//     On Windows also what programs need to start at all (see task.PassedOn). The command gets nothing else of the node's environment.
 //     PATH always has the folders of DefaultPath. PYTHONUNBUFFERED is 1, so that the output of Python scripts is seen at once.
 //     LANG always names UTF-8: C.UTF-8 (en_US.UTF-8 on macOS) unless the node's own does.
+//     Then the machine variables (labels env.NAME).
 //  2. env_files: KEY=value lines of files on this machine, in the given order
 //  3. env of the job file, in the given order; ${NAME} is replaced by the value set so far
 //  4. LANJOBS=1 and LANJOBS_…, which are always set, some to ""
@@ -104,12 +106,25 @@ func (v *vars) expand(s string) (string, error) {
 	return text, nil
 }
 
-func (s *Request) environment() (*vars, error) {
+// withEnvFiles builds the environment with the env files of the stage. Their paths may use the variables of without.
+func (s *Request) withEnvFiles(without *vars) (*vars, error) {
+	var paths []string
+	for _, written := range s.Stage.EnvFiles {
+		path, err := without.expand(written)
+		if err != nil {
+			return nil, fmt.Errorf("env file %s %w", written, err)
+		}
+		paths = append(paths, path)
+	}
+	return s.environment(paths)
+}
+
+func (s *Request) environment(envFiles []string) (*vars, error) {
 	v := &vars{index: make(map[string]int, 48), list: make([]task.KV, 0, 48)}
 	for _, kv := range s.Base {
 		v.set(kv.Name, kv.Value)
 	}
-	for _, path := range s.Stage.EnvFiles {
+	for _, path := range envFiles {
 		data, err := s.readEnvFile(path)
 		if err != nil {
 			return nil, err
@@ -118,7 +133,8 @@ func (s *Request) environment() (*vars, error) {
 			return nil, err
 		}
 	}
-	for _, kv := range s.Own { // visible in env …
+	own := slices.Concat(s.Own, itemVars(s.Item))
+	for _, kv := range own { // visible in env …
 		v.set(kv.Name, kv.Value)
 	}
 	for _, kv := range s.Stage.Env {
@@ -126,7 +142,7 @@ func (s *Request) environment() (*vars, error) {
 			return nil, err
 		}
 	}
-	for _, kv := range s.Own { // … and not to be changed by it
+	for _, kv := range own { // … and not to be changed by it
 		v.set(kv.Name, kv.Value)
 	}
 	if path, _ := v.get("PATH"); s.Commands != "" {
@@ -143,17 +159,6 @@ func firstInPath(dir, path string) string {
 	return strings.TrimSuffix(dir+sep+path, sep)
 }
 
-// passedOn returns the names of the variables that commands get from the node's own environment.
-func passedOn() []string {
-	names := []string{"PATH", "HOME", "USER", "LOGNAME", "SHELL", "TMPDIR", "TZ"}
-	if runtime.GOOS == "windows" {
-		names = append(names, "SystemRoot", "SystemDrive", "windir", "ComSpec", "PATHEXT", "TEMP", "TMP", "USERNAME", "USERPROFILE",
-			"HOMEDRIVE", "HOMEPATH", "APPDATA", "LOCALAPPDATA", "ProgramData", "ProgramFiles", "ProgramFiles(x86)",
-			"CommonProgramFiles", "PSModulePath", "NUMBER_OF_PROCESSORS", "PROCESSOR_ARCHITECTURE", "OS")
-	}
-	return names
-}
-
 // BaseEnv returns step 1 of the environment, which is the same for all attempts. Service managers start the node with almost no variables,
 // so missing values come from the user database.
 func BaseEnv(getenv func(string) string) []task.KV {
@@ -167,7 +172,7 @@ func BaseEnv(getenv func(string) string) []task.KV {
 	if u, err := user.Current(); err == nil {
 		fallback["HOME"], fallback["USER"], fallback["LOGNAME"] = u.HomeDir, u.Username, u.Username
 	}
-	for _, name := range passedOn() {
+	for _, name := range task.PassedOn(runtime.GOOS) {
 		value := getenv(name)
 		if value == "" && runtime.GOOS != "windows" {
 			value = fallback[name]
@@ -256,7 +261,7 @@ func (v *vars) addFile(path string, data []byte) error {
 		}
 		name, value, ok := strings.Cut(strings.TrimPrefix(line, "export "), "=")
 		name = strings.TrimSpace(name)
-		if !ok || !envName(name) {
+		if !ok || !names.ValidVariable(name) {
 			return fmt.Errorf("env file %s line %d is not KEY=value", path, n) // does not quote the line: it may be a secret
 		}
 		if strings.HasPrefix(varKey(name), "LANJOBS") {
@@ -267,15 +272,6 @@ func (v *vars) addFile(path string, data []byte) error {
 	return v.checkSize("env file " + path)
 }
 
-func envName(s string) bool {
-	for i, r := range s {
-		if r != '_' && (r < 'A' || r > 'Z') && (r < 'a' || r > 'z') && (i == 0 || r < '0' || r > '9') {
-			return false
-		}
-	}
-	return s != ""
-}
-
 func unquote(s string) string {
 	if n := len(s); n >= 2 && (s[0] == '"' || s[0] == '\'') && s[n-1] == s[0] {
 		return s[1 : n-1]
@@ -284,9 +280,8 @@ func unquote(s string) string {
 }
 
 // TaskVars returns the variables that tell a task about itself; `lanjobs help tasks` describes them. All of them are always set, some to
-// "".
+// "". Those of the item are added later, see itemVars.
 func TaskVars(i *client.TaskInfo, p files.Paths, url, secret string) []task.KV {
-	item := splitItem(i.Item)
 	start, end := "", ""
 	if r := i.Range; r != nil {
 		start, end = strconv.FormatInt(r.Start, 10), strconv.FormatInt(r.End, 10) // end is exclusive
@@ -299,10 +294,6 @@ func TaskVars(i *client.TaskInfo, p files.Paths, url, secret string) []task.KV {
 		{"LANJOBS_STAGE", i.Stage},
 		{"LANJOBS_SHARD", strconv.Itoa(i.Shard)},
 		{"LANJOBS_SHARDS", strconv.Itoa(i.Shards)},
-		{"LANJOBS_ITEM", i.Item},
-		{"LANJOBS_ITEM_NAME", item.name},
-		{"LANJOBS_ITEM_STEM", item.stem},
-		{"LANJOBS_ITEM_DIR", item.dir},
 		{"LANJOBS_RANGE_START", start},
 		{"LANJOBS_RANGE_END", end},
 		{"LANJOBS_ATTEMPT", strconv.Itoa(i.Attempt)},
@@ -322,6 +313,13 @@ func TaskVars(i *client.TaskInfo, p files.Paths, url, secret string) []task.KV {
 		return append(out, task.KV{Name: "LANJOBS_URL", Value: url}, task.KV{Name: "LANJOBS_TOKEN", Value: secret})
 	}
 	return append(out, task.KV{Name: "LANJOBS_SOCKET", Value: p.Socket})
+}
+
+// itemVars returns the variables that tell a task its item.
+func itemVars(item string) []task.KV {
+	parts := splitItem(item)
+	return []task.KV{{Name: "LANJOBS_ITEM", Value: item}, {Name: "LANJOBS_ITEM_NAME", Value: parts.name},
+		{Name: "LANJOBS_ITEM_STEM", Value: parts.stem}, {Name: "LANJOBS_ITEM_DIR", Value: parts.dir}}
 }
 
 // itemParts are the parts of an item that is a path.

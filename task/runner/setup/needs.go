@@ -9,13 +9,13 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
-	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"lanjobs/task"
 	"lanjobs/task/runner/files"
+	"lanjobs/task/share"
 )
 
 // UnmetError says which path, program or shell this machine lacks.
@@ -39,57 +39,43 @@ func isPath(program string) bool {
 	return strings.ContainsRune(program, '/') || runtime.GOOS == "windows" && strings.ContainsRune(program, '\\')
 }
 
-// checkPaths checks that the directories of placement.paths can be read and that their file systems are mounted. It returns their mount
-// points.
-func (s *Request) checkPaths() ([]string, error) {
-	var mounts []string
-	for _, p := range s.Stage.Paths {
-		mount, err := s.Ask("path "+p, func() ([]byte, error) {
-			if err := readableDir(p); err != nil { // first, because this triggers automounts
-				return nil, err
+// checkPaths checks that the directories of placement.paths can be read and that their file systems are mounted. If v is not complete yet,
+// it skips paths whose variables are not set.
+func (s *Request) checkPaths(v *vars, complete bool) error {
+	for _, written := range s.Stage.Paths {
+		p, err := v.expand(written)
+		if err != nil {
+			return cannotStart(126, "path %s %v", written, err)
+		}
+		if unset := task.VarsIn(p); len(unset) > 0 && len(task.VarsIn(written)) > 0 {
+			if !complete {
+				continue
 			}
-			mount, err := s.mountOf(p)
-			return []byte(mount), err
+			return Unmet("path %s: %s is not set. To set it: lanjobs node label %s %s=PATH", written, unset[0], s.Node, task.VarLabel+unset[0])
+		}
+		what := "path " + written // the leader recognises a path by its text in the job
+		if p != written {
+			what += " (" + p + ")"
+		}
+		if !filepath.IsAbs(p) {
+			return Unmet("%s is not an absolute path", what)
+		}
+		err = s.check("path "+p, func() error {
+			if err := readableDir(p); err != nil { // first, because this triggers automounts
+				return err
+			}
+			return share.Mounted(p)
 		})
 		switch {
 		case errors.Is(err, errNoAnswer):
-			return nil, Unmet("path %s does not answer (is it on a network share that is offline?)", p)
+			return Unmet("%s does not answer (is it on a network share that is offline?)", what)
 		case errors.Is(err, fs.ErrNotExist):
-			return nil, Unmet("path %s does not exist", p)
+			return Unmet("%s does not exist", what)
 		case err != nil:
-			return nil, Unmet("path %s: %v", p, files.Reason(err))
-		}
-		if len(mount) > 0 {
-			mounts = append(mounts, string(mount))
+			return Unmet("%s: %v", what, files.Reason(err))
 		}
 	}
-	return mounts, nil
-}
-
-// mountOf returns the mount point that a path is on, or "" for the system disk. It returns an error if the file system of the path is not
-// mounted.
-func (s *Request) mountOf(path string) (string, error) {
-	path, err := filepath.EvalSymlinks(path)
-	if err != nil {
-		return "", err
-	}
-	mounted, err := mountPoint(path)
-	if err != nil {
-		return "", nil // this system does not list its mounts; the directory exists
-	}
-	text, _ := os.ReadFile(fstab) // many systems have none
-	planned := plannedMounts(string(text))
-	if dir := lostMount(path, mounted, planned, s.Mounts, isEmptyDir); dir != "" {
-		cure := "mount it, or put a file there if jobs shall use the directory as it is"
-		if slices.Contains(planned, dir) {
-			cure = "mount it; it is listed in " + fstab
-		}
-		return "", fmt.Errorf("nothing is mounted on %s: %s", dir, cure)
-	}
-	if filepath.Dir(mounted) == mounted {
-		return "", nil
-	}
-	return mounted, nil
+	return nil
 }
 
 // checkPrograms checks that the programs of placement.programs are on the PATH of the task.

@@ -14,6 +14,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner/files"
+	"lanjobs/task/share"
 )
 
 // Request holds what Run needs to prepare a command. Run accesses only places that the user of the command can name or write to, so it runs
@@ -23,11 +24,11 @@ type Request struct {
 	Commands string         `json:"commands"`
 	Dir      string         `json:"dir"`              // the private directory of the attempt
 	Script   string         `json:"script,omitempty"` // the file with the script; "" if the stage has a command
-	Base     []task.KV      `json:"base"`             // see BaseEnv
+	Base     []task.KV      `json:"base"`             // see BaseEnv; then the machine variables
 	Own      []task.KV      `json:"own"`              // see TaskVars
 	Stage    task.StageSpec `json:"stage"`
 	Files    []task.File    `json:"files,omitempty"`
-	Mounts   []string       `json:"mounts,omitempty"` // directories on which an earlier attempt found something mounted
+	Item     string         `json:"item,omitempty"`
 
 	// JustBooted: disks may not be mounted yet, so a missing directory or program is reported as UnmetError and tried again.
 	JustBooted bool `json:"just_booted,omitempty"`
@@ -41,8 +42,7 @@ type Program struct {
 	Args []string `json:"args"`
 	Env  []string `json:"env"`
 	Dir  string   `json:"dir"`
-	// Mounts are the mount points of the paths that the stage needs.
-	Mounts []string `json:"mounts,omitempty"`
+	Item string   `json:"item,omitempty"` // as this machine spells it
 }
 
 // Run prepares the command. The error is a *StartError if the job is wrong, and an *UnmetError if this machine lacks something.
@@ -55,13 +55,9 @@ func (s *Request) Run() (*Program, error) {
 }
 
 func (s *Request) find() (*Program, error) {
-	mounts, err := s.checkPaths() // first: env files, programs and the workdir may be on these paths
+	v, err := s.checkedEnvironment()
 	if err != nil {
 		return nil, err
-	}
-	v, err := s.environment()
-	if err != nil {
-		return nil, cannotStart(126, "%v", err)
 	}
 	if err := s.checkPrograms(v); err != nil {
 		return nil, err
@@ -69,6 +65,12 @@ func (s *Request) find() (*Program, error) {
 	dir, err := s.workdir(v)
 	if err != nil {
 		return nil, err
+	}
+	if item := s.spelledItem(dir); item != s.Item {
+		s.Item = item
+		if v, err = s.checkedEnvironment(); err != nil { // env may use the item
+			return nil, err
+		}
 	}
 	v.set("PWD", dir)
 	if err := writeFiles(dir, s.Files, s.sharedSuffix(dir)); err != nil {
@@ -78,8 +80,37 @@ func (s *Request) find() (*Program, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &Program{Path: path, Args: args, Env: v.environ(), Dir: dir, Mounts: mounts}
+	p := &Program{Path: path, Args: args, Env: v.environ(), Dir: dir, Item: s.Item}
 	return p, noZeroBytes(p)
+}
+
+// checkedEnvironment builds the environment and checks the paths of the stage. Each needs the other: an env file may be on a path that is
+// not mounted yet, and a path may use a variable of an env file. So a stage with env files does both twice, first without the files.
+func (s *Request) checkedEnvironment() (*vars, error) {
+	v, err := s.environment(nil)
+	if err == nil && len(s.Stage.EnvFiles) > 0 {
+		if err := s.checkPaths(v, false); err != nil {
+			return nil, err
+		}
+		v, err = s.withEnvFiles(v)
+	}
+	if err != nil {
+		return nil, cannotStart(126, "%v", err)
+	}
+	return v, s.checkPaths(v, true)
+}
+
+// spelledItem returns the item of the shard. If it names a file on a share, it has the spelling that the file has on this machine.
+func (s *Request) spelledItem(dir string) string {
+	if !NeedsDisk(&s.Stage) || !share.HasSpellings(s.Item) {
+		return s.Item
+	}
+	item := s.Item
+	spelled, err := s.Ask("item "+item+"\x00"+dir, func() ([]byte, error) { return []byte(share.Spelling(dir, item)), nil })
+	if err != nil {
+		return item
+	}
+	return string(spelled)
 }
 
 func (s *Request) noAnswer(what string) error {

@@ -1,6 +1,7 @@
-package doctor
+package share
 
 import (
+	"path/filepath"
 	"slices"
 	"strings"
 )
@@ -9,6 +10,23 @@ import (
 // machine.
 var shares = []string{"nfs", "nfs4", "cifs", "smb", "smb2", "smb3", "smbfs", "afpfs", "webdav", "9p", "afs", "ceph", "glusterfs", "lustre", "beegfs", "ncpfs", "remote",
 	"fuse.sshfs", "fuse.rclone", "fuse.s3fs", "fuse.gcsfuse", "fuse.glusterfs", "fuse.davfs", "fuse.curlftpfs", "fuse.juicefs", "fuse.mfs", "fuse.ceph-fuse", "fuse.smbnetfs", "fuse.nfs"}
+
+// Mount is a mounted file system. A field is "" if the system does not tell.
+type Mount struct {
+	Point  string // the folder on which it is mounted; always "" on Windows, where shares are drives
+	System string // its kind, such as ext4 or fuse.sshfs; a share on Windows is "remote"
+}
+
+// MountOf returns the file system that a folder is on.
+func MountOf(dir string) Mount {
+	if abs, err := filepath.Abs(dir); err == nil {
+		dir = abs
+	}
+	if target, err := filepath.EvalSymlinks(dir); err == nil {
+		dir = target
+	}
+	return mountOf(dir)
+}
 
 // IsNetwork reports whether a file system is a network share.
 func IsNetwork(system string) bool { return slices.Contains(shares, strings.ToLower(system)) }

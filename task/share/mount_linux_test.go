@@ -1,4 +1,4 @@
-package doctor
+package share
 
 import "testing"
 
@@ -13,7 +13,7 @@ func TestMountOfAFolder(t *testing.T) {
 `
 	for dir, want := range map[string]string{"/data": "ext4", "/mnt": "nfs4", "/mnt/a/b": "nfs4", "/mnt/local/x": "tmpfs", "/mntx": "ext4",
 		"/home/anna/my share/lanjobs": "cifs", "/media/x": "fuse.sshfs", "/wsl/c": "9p"} {
-		got := mountOf(table, dir)
+		got := mountIn(table, dir).System
 		if got != want {
 			t.Errorf("%s is on %q, want %q", dir, got, want)
 		}
@@ -21,7 +21,7 @@ func TestMountOfAFolder(t *testing.T) {
 			t.Errorf("%s is a share: %v", got, IsNetwork(got))
 		}
 	}
-	if s := FileSystem("/proc"); s != "proc" {
+	if s := MountOf("/proc/self"); s != (Mount{"/proc", "proc"}) {
 		t.Errorf("/proc is on %q", s)
 	}
 }

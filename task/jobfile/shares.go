@@ -1,0 +1,167 @@
+package jobfile
+
+import (
+	"fmt"
+	"io/fs"
+	"slices"
+	"strings"
+
+	"lanjobs/task"
+	"lanjobs/task/names"
+	"lanjobs/task/share"
+	"lanjobs/task/validate"
+)
+
+// maxPath bounds a path or variable while its variables are replaced.
+const maxPath = 4096
+
+// resolver returns a function that replaces the variables of a stage's env in a text, and those that machine knows. Others stay as they are.
+func resolver(env []task.KV, machine func(string) (string, bool)) func(string) string {
+	values := map[string]string{}
+	resolve := func(text string) string {
+		// An escaped ${ stays escaped, so that it is not taken for a variable later.
+		text, _ = task.ExpandVars(strings.ReplaceAll(text, "$${", "$$${"), maxPath, func(name string) (string, bool) {
+			if value, ok := values[name]; ok || machine == nil {
+				return value, ok
+			}
+			return machine(name)
+		})
+		return text
+	}
+	for _, kv := range env {
+		values[kv.Name] = resolve(kv.Value)
+	}
+	return resolve
+}
+
+// machineVars returns the variables in a text that tasks do not have on every machine.
+func machineVars(text string) []string {
+	return slices.DeleteFunc(task.VarsIn(text), func(name string) bool {
+		usual := func(other string) bool { return strings.EqualFold(name, other) }
+		return validate.BadMachineVariable(name, "") != "" || slices.ContainsFunc(append(task.PassedOn("windows"), "LANG", "PWD", "PYTHONUNBUFFERED"), usual)
+	})
+}
+
+// needMachineVars makes a stage require the machine variables that it uses, and wait for a workdir on a share as for placement.paths.
+func needMachineVars(st *task.StageSpec) {
+	if !slices.ContainsFunc(slices.Concat(st.EnvFiles, st.Paths, st.Command, []string{st.Workdir}), hasVars) {
+		return
+	}
+	resolve := resolver(st.Env, nil)
+	dir, _, perShard := strings.Cut(st.Workdir, "${LANJOBS")
+	if perShard { // one shard's missing folder must not keep the machine from all others
+		dir = dir[:max(strings.LastIndexAny(dir, `/\`), 0)]
+	}
+	if len(machineVars(resolve(dir))) > 0 && !slices.Contains(st.Paths, dir) {
+		st.Paths = append(st.Paths, dir)
+	}
+	texts := st.EnvFiles
+	if len(texts) == 0 { // otherwise an env file may set the variables, which only the machine can tell
+		texts = append(slices.Clone(st.Paths), st.Workdir)
+		for _, arg := range st.Command {
+			// After a space or in small letters, ${…} usually belongs to a script or a format: sh -c 'echo ${i}', dpkg-query -f '${Version}'.
+			word, _, _ := strings.Cut(arg, " ")
+			if used := strings.Join(task.VarsIn(word), ""); used == strings.ToUpper(used) {
+				texts = append(texts, word)
+			}
+		}
+	}
+	known := map[string]bool{}
+	for _, r := range st.Require {
+		known[r.String()] = true
+	}
+	for _, text := range texts {
+		for _, name := range machineVars(resolve(text)) {
+			if label := task.VarLabel + name; !known[label] {
+				known[label] = true
+				st.Require = append(st.Require, task.Requirement{Label: label, Op: task.OpExists})
+			}
+		}
+	}
+}
+
+func hasVars(text string) bool { return strings.Contains(text, "${") }
+
+// ListOutput is the output in which `lanjobs task files` registers the names of files.
+const ListOutput = "files"
+
+// sharedFiles returns the items of shards.files for a stage with a workdir. It lists them now if it can. For a schedule, and if this machine
+// does not know the folder, it returns nil, and the stage takes its shards from a stage that lists them: see addListings.
+func (l *loader) sharedFiles(s *scope, st *task.StageSpec, patterns []string) []string {
+	dir := st.Workdir
+	if hasVars(dir) && l.places["schedule"] == nil && len(st.EnvFiles) == 0 {
+		dir = resolver(st.Env, l.o.MachineVar)(dir)
+	}
+	path := join(s.path, "shards.files")
+	switch {
+	case strings.Contains(dir, "${LANJOBS"):
+		l.faultAt(l.places[path], path, "shards.files searches in workdir, which depends on the task", "write a workdir without ${LANJOBS_…}, and cd in the script")
+		return nil
+	case l.places["schedule"] == nil && !hasVars(dir):
+		found := l.expand(s, "shards.files", dir, patterns)
+		if st.ShardKey != "" {
+			return share.Composed(found)
+		}
+		return found
+	}
+	for i, pattern := range patterns { // find errors now, not in the first night
+		if _, err := List(func(string) fs.FS { return noFiles{} }, dir, []string{pattern}); err != nil {
+			at := fmt.Sprintf("%s[%d]", path, i)
+			l.faultAt(l.places[at], at, "shards.files: "+err.Error(), "")
+		}
+	}
+	st.ShardsFrom = listingName(st.Name) + "." + ListOutput
+	return nil
+}
+
+// noFiles is an empty file system.
+type noFiles struct{}
+
+func (noFiles) Open(string) (fs.File, error) { return nil, fs.ErrNotExist }
+
+func listingName(stage string) string { return names.Clean("list-" + stage) }
+
+// addListings adds a stage for each shards.files that is listed when the job runs. It runs where the stage itself could run.
+func addListings(spec *task.Spec, f *file) {
+	for i, s := range f.stages {
+		st := &spec.Stages[i]
+		patterns, _ := s.values["shards.files"].([]string)
+		if len(patterns) == 0 || st.ShardsFrom != listingName(st.Name)+"."+ListOutput {
+			continue
+		}
+		list := task.StageSpec{Name: listingName(st.Name), Needs: some(st.Needs), When: st.When, Command: []string{"lanjobs", "task", "files", "--"},
+			Env: st.Env, EnvFiles: st.EnvFiles, Workdir: st.Workdir, User: st.User, Require: st.Require, Paths: some(st.Paths),
+			Shards: 1, Timeout: st.Timeout, Lease: st.Lease, Retry: task.DefaultRetry(), Success: task.Success{Percent: 100}}
+		for _, pattern := range patterns {
+			list.Command = append(list.Command, strings.ReplaceAll(pattern, "${", "$${"))
+		}
+		// An inbox is often empty, and would then count as not mounted. So check the folder of the variable instead of one inside it.
+		if end := strings.Index(st.Workdir, "}/"); end >= 0 && slices.Contains(list.Paths, st.Workdir) {
+			top := st.Workdir[:end+1]
+			list.Paths = append(slices.DeleteFunc(list.Paths, func(p string) bool { return p == st.Workdir || p == top }), top)
+		}
+		st.Needs = append(st.Needs, list.Name)
+		spec.Stages, f.listings = append(spec.Stages, list), append(f.listings, s)
+	}
+}
+
+// List returns the files below dir that match the patterns of shards.files, sorted and without duplicates. open is like os.DirFS.
+func List(open func(dir string) fs.FS, dir string, patterns []string) ([]string, error) {
+	disk := source{open: open}
+	var out []string
+	for _, p := range patterns {
+		fsys, pattern, prefix, err := disk.root(dir, p)
+		var found []string
+		if err == nil {
+			found, err = glob(fsys, pattern, &disk.visited)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("%s %s", names.Quote(p), reason(err))
+		}
+		for _, name := range found {
+			out = append(out, prefix+name)
+		}
+	}
+	slices.Sort(out)
+	return slices.Compact(out), nil
+}

@@ -1,0 +1,105 @@
+package share
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/text/unicode/norm"
+
+	"lanjobs/task"
+)
+
+// Spelling returns a file name as this machine spells it. A Mac may write é as two characters and a NAS as one, and each folder of a path
+// may come from another machine. A relative name is searched in dir. If there is no such file, Spelling returns name.
+func Spelling(dir, name string) string {
+	exists := func(name string) bool {
+		if !filepath.IsAbs(name) {
+			name = filepath.Join(dir, name)
+		}
+		return !missing(name)
+	}
+	if !HasSpellings(name) || exists(name) {
+		return name
+	}
+	parent, base := path.Split(name)
+	if parent != "" {
+		parent = Spelling(dir, strings.TrimSuffix(parent, "/")) + "/"
+	}
+	for _, spelled := range []string{base, norm.NFC.String(base), norm.NFD.String(base)} {
+		if exists(parent + spelled) {
+			return parent + spelled
+		}
+	}
+	return name
+}
+
+// HasSpellings reports whether a name can be spelled in more than one way.
+func HasSpellings(name string) bool {
+	return !norm.NFC.IsNormalString(name) || !norm.NFD.IsNormalString(name)
+}
+
+// Composed returns a sorted list of file names with é as one character, so that the list is the same on every machine. If a file exists in
+// both spellings, both stay. names must be sorted.
+func Composed(names []string) []string {
+	out := slices.Clone(names)
+	for i, name := range names {
+		composed := norm.NFC.String(name)
+		if _, taken := slices.BinarySearch(names, composed); !taken {
+			out[i] = composed
+		}
+	}
+	slices.Sort(out)
+	return out
+}
+
+// Delay is how long NFS and SMB may claim that a new file does not exist.
+const Delay = time.Minute
+
+// Await waits until files that another machine has written to a network share can be seen here, for at most Delay in all. It returns those
+// that are still missing. values may be any texts: Await waits only for absolute paths on a share. For a relative name it only reads the
+// folder again, because the name may as well be a number or a word.
+func Await(ctx context.Context, clock task.Clock, values []string) []string {
+	return await(ctx, clock, values, func(dir string) bool { return IsNetwork(MountOf(dir).System) })
+}
+
+func await(ctx context.Context, clock task.Clock, values []string, onShare func(dir string) bool) []string {
+	values = slices.Clone(values)
+	for end := clock.Awake() + Delay; ; {
+		shared := map[string]bool{} // the folders that were looked at in this round
+		values = slices.DeleteFunc(values, func(name string) bool {
+			if !missing(name) {
+				return true
+			}
+			dir := filepath.Dir(name)
+			for missing(dir) && dir != filepath.Dir(dir) {
+				dir = filepath.Dir(dir)
+			}
+			if _, known := shared[dir]; !known {
+				if shared[dir] = onShare(dir); shared[dir] {
+					_, _ = os.ReadDir(dir) // makes this machine ask the server again
+				}
+			}
+			return !shared[dir] || !filepath.IsAbs(name) || !missing(name)
+		})
+		if len(values) == 0 || clock.Awake() >= end {
+			return values
+		}
+		select {
+		case <-clock.After(time.Second):
+		case <-ctx.Done():
+			return values
+		}
+	}
+}
+
+func missing(name string) bool {
+	_, err := os.Lstat(name)
+	return errors.Is(err, fs.ErrNotExist)
+}

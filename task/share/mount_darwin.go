@@ -1,0 +1,11 @@
+package share
+
+import "golang.org/x/sys/unix"
+
+func mountOf(dir string) Mount {
+	var st unix.Statfs_t
+	if unix.Statfs(dir, &st) != nil {
+		return Mount{}
+	}
+	return Mount{Point: unix.ByteSliceToString(st.Mntonname[:]), System: unix.ByteSliceToString(st.Fstypename[:])}
+}

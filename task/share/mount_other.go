@@ -1,0 +1,5 @@
+//go:build !linux && !darwin && !windows
+
+package share
+
+func mountOf(string) Mount { return Mount{} }

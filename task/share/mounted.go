@@ -1,0 +1,74 @@
+package share
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// fstab is the file that lists the file systems to mount.
+const fstab = "/etc/fstab"
+
+// Mounted returns an error if the file system of a folder seems not to be mounted.
+//
+// When a share is not mounted, its mount point is still there: a folder on the system disk, which a job would fill. Such a folder is empty,
+// or fstab lists it.
+func Mounted(dir string) error {
+	dir, err := filepath.EvalSymlinks(dir)
+	if err != nil {
+		return err
+	}
+	text, _ := os.ReadFile(fstab) // many systems have none
+	return mounted(dir, mountOf(dir), plannedMounts(string(text)), errors.Is(peek(dir), io.EOF))
+}
+
+// mounted judges a folder that is on the file system m now. planned are the mount points in fstab.
+func mounted(dir string, m Mount, planned []string, empty bool) error {
+	if m.Point == "" {
+		return nil
+	}
+	lost := func(point string) bool { return inside(dir, point) && point != m.Point && inside(point, m.Point) }
+	if i := slices.IndexFunc(planned, lost); i >= 0 {
+		return fmt.Errorf("nothing is mounted on %s: mount it; it is listed in %s", planned[i], fstab)
+	}
+	if empty && dir != m.Point && !IsNetwork(m.System) {
+		return errors.New("nothing is mounted there (an empty folder of a local disk). If it is meant to be empty, put any file into it")
+	}
+	return nil
+}
+
+// peek reads the first name in a folder. It returns io.EOF if there is none.
+func peek(dir string) error {
+	d, err := os.Open(dir + string(filepath.Separator)) // the separator refuses a named pipe, which would block
+	if err != nil {
+		return err
+	}
+	defer d.Close()
+	_, err = d.Readdirnames(1)
+	return err
+}
+
+func inside(path, dir string) bool {
+	return path == dir || strings.HasPrefix(path, strings.TrimSuffix(dir, string(filepath.Separator))+string(filepath.Separator))
+}
+
+// plannedMounts reads the mount points of an fstab.
+func plannedMounts(text string) []string {
+	var out []string
+	for line := range strings.Lines(text) {
+		fields := strings.Fields(line)
+		if len(fields) > 2 && !strings.HasPrefix(fields[0], "#") && strings.HasPrefix(fields[1], "/") {
+			out = append(out, filepath.Clean(unescapeMount(fields[1])))
+		}
+	}
+	return out
+}
+
+// unescapeMount decodes the escapes for blanks in fstab and mountinfo.
+func unescapeMount(s string) string {
+	return strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`).Replace(s)
+}
