@@ -8,8 +8,8 @@ import (
 	"lanjobs/task"
 )
 
-// Limits of one connection whose other end has shown no certificate. With MuxLimits.Anonymous they bound the memory that all strangers
-// together can take. A request beyond anonymousStreams waits at its sender.
+// Limits of one connection whose other end has shown no certificate. With MuxLimits.Anonymous they bound the memory that all anonymous
+// callers can use. A request beyond anonymousStreams waits at its sender.
 const (
 	anonymousStreams = 4
 	MaxRequestBytes  = 16 << 10 // of a request's head, and of its body
@@ -21,7 +21,7 @@ const (
 	exchangeTimeout = AnswerTimeout + requestTimeout
 )
 
-// anonymousServer answers whoever shows no certificate. It is a server of its own, so that strangers take nothing from members and clients.
+// anonymousServer serves callers without a certificate. It is separate, so that they cannot use up the resources of members and clients.
 func anonymousServer(s Services) *http.Server {
 	log := RateLimitedLog(s.Log, s.Clock)
 	conf := http2Config()
@@ -40,7 +40,7 @@ func anonymousServer(s Services) *http.Server {
 	}
 }
 
-// anonymousHandler offers what is needed to become a member or client, and the pages for browsers.
+// anonymousHandler serves join, login, pairing and the dashboard.
 func anonymousHandler(s Services, log *slog.Logger) http.Handler {
 	mux := http.NewServeMux()
 	for path, h := range map[string]http.Handler{PathJoin: s.Join, PathPair: s.Pair, PathLogin: s.Login, pathHealth: s.API} {

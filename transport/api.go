@@ -101,22 +101,20 @@ import (
 // of the socket is admin. Viewers read; operators also submit and act on jobs, schedules and queues, drain, resume and label machines;
 // tokens, clients and the removal of machines take an admin. init and leave are for the owner of the machine alone.
 //
-// Bodies are JSON as it is written: UTF-8, names as they are here and each at most once, and nothing after it. A field that is null is as
-// if it were left out. A request that says all with its path takes no body, or {}.
+// Bodies are strict JSON: UTF-8, exact field names, no duplicate fields and no trailing data. A null field counts as absent. A request that
+// needs no body accepts none or {}.
 //
-// Parameters. A name that a resource does not know is refused, and so is one without a value or given twice. Flags are name=1. Lengths of
-// time are seconds, or written as in
-// job files (90s, 1h30m); since and until are so long ago, or RFC 3339. state and kind take several, separated by commas; kind=lease
-// means all events of leases. job of events may be JOB/STAGE/SHARDS. label is a condition as in placement.require; commas
-// join several. limit is 1000 by default and 10,000 at most; a page may end earlier, next then goes on with ?after=.
-// Events come oldest first; tail=N gives the newest N instead. A stream without from, after and since begins with what is new.
-// consistency=stale lets this member answer from its own copy.
+// Parameters. Unknown, empty and repeated parameters are refused. Flags are written name=1. Durations are seconds, or as in job files (90s,
+// 1h30m). since and until take a duration before now, or RFC 3339. state, kind and label take comma-separated lists. kind=lease selects all
+// lease events, and label is a condition as in placement.require. For events, job may be JOB/STAGE/SHARDS. limit is 1000 by default and at
+// most 10,000. A page may be shorter; pass its next as ?after= to continue. Events come oldest first, and tail=N selects the newest N. A
+// stream without from, after or since has only new events. consistency=stale lets this member answer from its own copy.
 //
-// Without a leader, reads are answered from this member's copy with HeaderStale, but never "not found", and writes wait as
-// long as HeaderWait says. A lost answer is made good by repeating the request with its HeaderRequestID.
-// The id belongs to that request: another act under it is another act, and another job is refused with 409.
+// Without a leader, reads are answered from this member's copy with HeaderStale, but never "not found", and writes wait as long as
+// HeaderWait says. If an answer is lost, repeat the request with the same HeaderRequestID. A different action under the same id is executed
+// as a new one, and a different job is refused with 409.
 //
-// Errors are application/problem+json of a task.Problem: 400 invalid, 401 nobody asks or a client that was removed, 403 not_allowed, 404 not_found, 405,
+// Errors are application/problem+json of a task.Problem: 400 invalid, 401 unknown or removed client, 403 not_allowed, 404 not_found, 405,
 // 409 conflict and stale_token, 412 If-Match (not built yet), 413 too_large, 429 and 503 no_leader (with Retry-After), 500 internal.
 const (
 	ContentTypeSpec  = "application/vnd.lanjobs.spec+json"
@@ -139,10 +137,9 @@ const (
 	MaxSubmitBytes = 16 << 20
 )
 
-// SubmitLine is one job of a ContentTypeSpecs body, which has one a line, JSON without line breaks. Each is by itself: one that is
-// refused holds no other up, and a job that was accepted is kept whatever happens to the rest. The answer has as many lines,
-// in the same order. It comes when the fate of all is known; without an answer, repeating the request (with its HeaderRequestID,
-// or with RequestID in every line) submits nothing twice. Jobs are as old as their lines stand, unless it had to be repeated.
+// SubmitLine is one line of a ContentTypeSpecs body: one job as JSON. Each job is accepted or refused independently. The answer has one
+// line per job, in the same order, and comes when all are decided. Repeating the request with its HeaderRequestID, or with RequestID in
+// every line, submits no job twice. Jobs are queued in line order, unless the request was repeated.
 type SubmitLine struct {
 	RequestID task.RequestID  `json:"request_id,omitempty"` // HeaderRequestID and the line's number by default
 	Spec      json.RawMessage `json:"spec"`                 // as a ContentTypeSpec body
@@ -163,11 +160,11 @@ type RetryBody struct {
 	FromStart bool         `json:"from_start,omitempty"` // drop checkpoints
 }
 
-// ActReply answers an act on the jobs of a filter. The request names how many jobs a person saw (expect): if clearly more match now, nothing
-// is done. Repeat it while Left is above 0 and Changed too.
+// ActReply is the result of an action on all jobs that match a filter. The request says how many jobs the user saw (expect), and is refused
+// if clearly more match now. Repeat it while both Left and Changed are above 0.
 type ActReply struct {
 	Changed int           `json:"changed"`
-	Left    int           `json:"left"`              // jobs on which the act would still do something
+	Left    int           `json:"left"`              // jobs that the action would still change
 	Problem *task.Problem `json:"problem,omitempty"` // why a job refused it
 }
 
@@ -176,14 +173,14 @@ type PriorityBody struct {
 	Priority *int `json:"priority"` // 0 to 100, higher goes first
 }
 
-// QueueBody makes or changes a queue; what it does not have stays as it is.
+// QueueBody makes or changes a queue; absent fields keep their values.
 type QueueBody struct {
 	Max     *int          `json:"max,omitempty"` // most shards at once; 0 = no limit
 	Balance *task.Balance `json:"balance,omitempty"`
 	Paused  *bool         `json:"paused,omitempty"`
 }
 
-// ChannelBody makes or changes a channel; what it does not have stays as it is.
+// ChannelBody makes or changes a channel; absent fields keep their values.
 type ChannelBody struct {
 	URL  *string        `json:"url,omitempty"`
 	Min  *task.Severity `json:"min,omitempty"`  // high or low; low by default
@@ -197,10 +194,10 @@ type SilenceBody struct {
 	Reason     string       `json:"reason,omitempty"`
 }
 
-// RuleBody changes a rule of alerts; what it does not have stays as it is.
+// RuleBody changes a rule of alerts; absent fields keep their values.
 type RuleBody struct {
-	Severity     *task.Severity `json:"severity,omitempty"`      // "" = as lanjobs brings it
-	AfterSeconds *float64       `json:"after_seconds,omitempty"` // 0 = as lanjobs brings it
+	Severity     *task.Severity `json:"severity,omitempty"`      // "" = the default
+	AfterSeconds *float64       `json:"after_seconds,omitempty"` // 0 = the default
 }
 
 // WhyView says why something is not running, for one machine, in plain words.
@@ -224,13 +221,13 @@ type OutputLine struct {
 	Stage   string    `json:"stage"`
 	Shard   int       `json:"shard"`
 	Attempt int       `json:"attempt"`
-	Offset  int64     `json:"offset"` // of the line, as from of a log request
+	Offset  int64     `json:"offset"` // of the line; usable as the from parameter of a log request
 	Time    time.Time `json:"time"`
 	Text    string    `json:"text"`
 }
 
-// LogProblem answers a request for output whose machine does not answer: a task.Problem, with the end of a failed attempt's
-// output as far as the ledger has it.
+// LogProblem is the error for a log request if the machine with the log is unreachable. It includes the last lines of a failed attempt,
+// which the ledger stores.
 type LogProblem struct {
 	task.Problem
 	Tail string `json:"tail,omitempty"`

@@ -6,7 +6,7 @@ import (
 	"lanjobs/task"
 )
 
-// DrainBody asks a node to take nothing new and give back what it has.
+// DrainBody asks a node to accept no new work and give back its running attempts.
 type DrainBody struct {
 	DeadlineSeconds float64 `json:"deadline_seconds"` // running attempts may finish until then
 	Reason          string  `json:"reason,omitempty"`
@@ -14,27 +14,27 @@ type DrainBody struct {
 
 // WakeView says who sent packets to wake a machine. Whether it wakes shows in its state.
 type WakeView struct {
-	Node task.NodeView `json:"node"` // as it was then
-	Sent int           `json:"sent"` // machines that sent them
+	Node task.NodeView `json:"node"` // before the wake-up
+	Sent int           `json:"sent"` // number of machines that sent packets
 	From []WakeSender  `json:"from"`
 }
 
-// WakeSender is one machine that was asked to send them.
+// WakeSender is one machine that was asked to send Wake-on-LAN packets.
 type WakeSender struct {
 	ID       task.NodeID `json:"id"`
 	Name     string      `json:"name"`
 	Networks []string    `json:"networks,omitempty"` // broadcast addresses that it sent to
-	Problem  string      `json:"problem,omitempty"`  // why it did not
+	Problem  string      `json:"problem,omitempty"`  // why it sent nothing
 }
 
-// LabelBody sets labels of a node from afar; an empty value removes one.
+// LabelBody sets labels of a node through the API; an empty value removes one.
 type LabelBody struct {
 	Set []task.KV `json:"set"`
 }
 
 // RoleBody says whether a machine should vote.
 type RoleBody struct {
-	Role string `json:"role"` // voter: before all others; worker: never; auto: as the leader chooses
+	Role string `json:"role"` // voter: preferred for voting; worker: never votes; auto: the leader chooses
 }
 
 // ClientView is somebody's access from elsewhere.
@@ -42,7 +42,7 @@ type ClientView struct {
 	ID      string     `json:"id"`
 	Name    string     `json:"name"`
 	Role    string     `json:"role"`
-	By      string     `json:"created_by,omitempty"` // who made the token it came by
+	By      string     `json:"created_by,omitempty"` // who created its login token
 	Created *time.Time `json:"created,omitempty"`
 }
 
@@ -94,7 +94,7 @@ type LeaveBody struct {
 	Force bool `json:"force"`
 }
 
-// DoctorBody asks for checks: of the machines named, or of the one that is asked.
+// DoctorBody requests checks of the named machines, or by default of the machine that receives it.
 type DoctorBody struct {
 	Nodes []task.NodeID `json:"nodes,omitempty"` // 64 at most
 }
@@ -104,15 +104,15 @@ type PairCodeBody struct {
 	Code string `json:"code"` // see ParsePairCode
 }
 
-// PairDecision lets a machine or a person in. Which of the two waits is not for the decision to say: one that does not fit is refused.
+// PairDecision approves a waiting machine or person. A decision for a machine is refused if a person is waiting, and the reverse.
 type PairDecision struct {
 	Worker bool `json:"worker"` // a machine never becomes a voter, whatever it asked for
-	// Role is what a person gets, also if it is what was asked for: a program that does not know of logins says none, and lets no
-	// person in by mistake. "" = a machine.
+	// Role is the role that a person gets; "" for a machine. It is required for a person, so that a program that expects only machines
+	// cannot admit a person by mistake.
 	Role string `json:"role,omitempty"`
 }
 
-// PairingView is a machine that waits to be let in, or a person at one. The code is known there alone.
+// PairingView is a machine or person that waits for approval. It has no code, because only the waiting machine knows that.
 type PairingView struct {
 	ID           string      `json:"id,omitempty"` // once its code was typed: for approve
 	Node         task.NodeID `json:"node_id"`      // "" for a person
@@ -133,17 +133,17 @@ type Survivor struct {
 	Name        string      `json:"name"`
 	Role        string      `json:"role"` // leader, voter, standby, worker
 	Self        bool        `json:"self,omitempty"`
-	Answers     bool        `json:"answers"` // and is of this machine's generation
+	Answers     bool        `json:"answers"` // it is reachable and has this machine's generation
 	AwaySeconds float64     `json:"away_seconds,omitempty"`
 	Refusal     string      `json:"refusal,omitempty"`
 	Generation  uint64      `json:"generation,omitempty"` // number; 0 = it did not say
 	LastTerm    uint64      `json:"last_term"`
 	LastIndex   uint64      `json:"last_index"` // of its log; 0 = it keeps none, or did not answer
-	Behind      int64       `json:"behind"`     // entries, of the log that is furthest
+	Behind      int64       `json:"behind"`     // entries missing compared with the longest log
 	Leader      task.NodeID `json:"leader,omitempty"`
 }
 
-// RecoverView says who is left of a cluster and whether this machine may go on alone.
+// RecoverView lists the surviving machines of a cluster and says whether this machine may recover it.
 type RecoverView struct {
 	Cluster    string     `json:"cluster"`
 	Generation uint64     `json:"generation"`
@@ -152,7 +152,8 @@ type RecoverView struct {
 	Needed     int        `json:"needed"`
 	Best       string     `json:"best"` // the machine whose log is furthest
 	Machines   []Survivor `json:"machines"`
-	// Refusal is why nothing is to be recovered, or not here; "" = this machine may. Older: only since another knows more.
+	// Refusal says why this machine may not recover the cluster; "" if it may. Older means that the only reason is another machine with a
+	// newer log.
 	Refusal string   `json:"refusal,omitempty"`
 	Hint    string   `json:"hint,omitempty"`
 	Older   bool     `json:"older,omitempty"`
@@ -165,12 +166,12 @@ type RecoverBody struct {
 	Older   bool   `json:"older,omitempty"`
 }
 
-// ProcessView is the node's process, for who wants to run it in another way: as a service, or by a newer program.
+// ProcessView describes the node's process, so that a command can restart it as a service or with a newer binary.
 type ProcessView struct {
 	PID     int      `json:"pid"`
 	Exe     string   `json:"program"`
 	Version string   `json:"version"`
 	DataDir string   `json:"data_dir"` // absolute
 	Service bool     `json:"service"`  // a service manager runs it, and starts it again with the machine
-	Flags   []string `json:"flags"`    // of serve that make it what it is; no address is among them
+	Flags   []string `json:"flags"`    // its serve flags, without addresses
 }

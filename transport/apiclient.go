@@ -19,10 +19,10 @@ const maxAPIBytes = 256 << 20
 // APIClient asks the API of one node (api.go). Errors of the API are *task.Problem; see Open for the others.
 type APIClient struct{ to http.RoundTripper }
 
-// NewAPIClient makes a client for the node that a RoundTripper leads to; see SocketTransport and ClusterTransport.
+// NewAPIClient returns a client that sends its requests through a RoundTripper; see SocketTransport and ClusterTransport.
 func NewAPIClient(to http.RoundTripper) *APIClient { return &APIClient{to} }
 
-// SocketTransport returns the way to the node that listens on a socket; see SocketPath.
+// SocketTransport returns a RoundTripper for the node that listens on a socket; see SocketPath.
 func SocketTransport(path string) http.RoundTripper {
 	return &http.Transport{
 		DialContext:        func(ctx context.Context, _, _ string) (net.Conn, error) { return DialSocket(ctx, path) },
@@ -35,7 +35,7 @@ func (c *APIClient) Get(ctx context.Context, path string, reply any) error {
 	return c.whole(ctx, http.MethodGet, path, "", nil, reply)
 }
 
-// Post sends body as JSON; a []byte and a Typed go as they are. id makes repeating it harmless. reply may be nil.
+// Post sends body as JSON; a []byte and a Typed are sent unchanged. id makes repeating it harmless. reply may be nil.
 func (c *APIClient) Post(ctx context.Context, path string, id task.RequestID, body, reply any) error {
 	return c.whole(ctx, http.MethodPost, path, id, body, reply)
 }

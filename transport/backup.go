@@ -20,13 +20,13 @@ import (
 //
 //	"LANJOBS BACKUP\x01" | length of the head uint32 | head, JSON, readable by anybody | AES-256-GCM of what was backed up
 //
-// The key is scrypt's of a passphrase; everything before the sealed part is authenticated with it.
+// scrypt derives the key from a passphrase. The key also authenticates the unencrypted header.
 const (
 	backupMagic   = "LANJOBS BACKUP\x01"
 	maxBackupHead = 64 << 10
 	// BackupFormat is the newest format that this binary reads.
 	BackupFormat = 1
-	// MinPassphrase is how short a passphrase may be: whoever has the file may try any number of them.
+	// MinPassphrase is the minimum length of a passphrase. An attacker who has the file can guess without limit.
 	MinPassphrase = 8
 )
 
@@ -52,7 +52,7 @@ type BackupHead struct {
 	Seeds []string `json:"seeds,omitempty"`
 }
 
-// sealedHead is a BackupHead with what opening the file needs.
+// sealedHead is a BackupHead with the parameters needed for decryption.
 type sealedHead struct {
 	BackupHead
 	Salt    []byte `json:"salt"`
@@ -60,7 +60,7 @@ type sealedHead struct {
 	Nonce   []byte `json:"nonce"`
 }
 
-// SplitBackup parts what GET /v1/backup gives into its head and the state.
+// SplitBackup splits the response of GET /v1/backup into its header and the state.
 func SplitBackup(plain []byte) (*BackupHead, []byte, error) {
 	line, state, ok := bytes.Cut(plain, []byte("\n"))
 	h := &BackupHead{}
@@ -90,7 +90,7 @@ func CheckPassphrase(passphrase []byte) error {
 	return nil
 }
 
-// SealBackup makes a file of what GET /v1/backup gives.
+// SealBackup encrypts the response of GET /v1/backup into a backup file.
 func SealBackup(plain, passphrase []byte) ([]byte, error) {
 	if err := CheckPassphrase(passphrase); err != nil {
 		return nil, err
@@ -129,7 +129,7 @@ func backupSeal(passphrase []byte, h *sealedHead) (cipher.AEAD, error) {
 	return cipher.NewGCM(block)
 }
 
-// ReadBackupHead reads what anybody may know of a backup file.
+// ReadBackupHead reads the unencrypted header of a backup file.
 func ReadBackupHead(file []byte) (*BackupHead, error) {
 	h, _, err := splitFile(file)
 	if err != nil {
@@ -184,7 +184,7 @@ func OpenBackup(file, passphrase []byte) ([]byte, error) {
 	return plain, nil
 }
 
-// RestoreView is what a restore has made, or with dry run would begin with.
+// RestoreView describes the result of a restore, or the backup's content in a dry run.
 type RestoreView struct {
 	BackupHead
 	Node          string   `json:"node,omitempty"`
@@ -193,7 +193,7 @@ type RestoreView struct {
 	NewGeneration uint64   `json:"new_generation,omitempty"`
 	Jobs          int      `json:"unfinished_jobs"`
 	Machines      []string `json:"machines"` // members at the time of the backup; once restored, those that may come back
-	Clients       []string `json:"clients"`  // who had logged in by then; once restored, who may go on
+	Clients       []string `json:"clients"`  // clients at the time of the backup; once restored, those that keep access
 	Tokens        int      `json:"tokens"`   // of machines and logins; a restore ends them all
 	// Withdrawn are machines and clients of the backup that the restored cluster does not let in.
 	Withdrawn []string `json:"withdrawn,omitempty"`

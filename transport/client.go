@@ -18,11 +18,12 @@ import (
 type ClientConfig struct {
 	Self  task.NodeID
 	Local Handler // answers calls of this node to itself
-	// Dial opens a connection to a node that has proven who it is, for calls: Dialer.To(ALPNRPC).
+	// Dial opens an authenticated connection for calls to a node: Dialer.To(ALPNRPC).
 	Dial func(ctx context.Context, id task.NodeID) (net.Conn, error)
-	// Generation is that of this node's cluster; answers of members of another one are refused (see GenerationKeeper). 0 = not told.
+	// Generation is the generation of this node's cluster, 0 if unknown. Answers from another generation are refused (see
+	// GenerationKeeper).
 	Generation uint64
-	// OtherGeneration is called with such a member; it must return soon. May be nil.
+	// OtherGeneration is called with a member of another generation; it must return soon. May be nil.
 	OtherGeneration func(to task.NodeID, generation uint64)
 	// Name returns a node's name for messages, "" if it is not known. May be nil.
 	Name func(id task.NodeID) string
@@ -45,8 +46,8 @@ type lane struct {
 	leases bool
 }
 
-// laneOf returns the connection for a call. Renewals, and what a worker asks before them, never wait behind job files, output and the
-// questions of strangers: neither for a free stream nor for bytes that are still to be sent.
+// laneOf returns the connection for a call. Renewals, and the calls that must precede them, have their own connection, so that job files,
+// output and forwarded requests cannot delay them.
 func laneOf(to task.NodeID, m Method) lane {
 	return lane{to, m == MethodRenew || m == MethodRegister || m == MethodWho}
 }
@@ -192,8 +193,8 @@ func (c *Client) peer(l lane) (*clientPeer, error) {
 	return p, nil
 }
 
-// clientPeer is the connection to one node, and the pool of net/http around it, which dials again when it has broken. Each has
-// its own, so that nothing new is sent on a connection that was given up: in a shared pool it would stay for a moment.
+// clientPeer is the connection to one node, in a net/http pool that redials when it breaks. Each node has its own pool, because a shared
+// pool would briefly keep using a dropped connection.
 type clientPeer struct {
 	web  *http.Transport
 	drop func() // closes the connection, and keeps a dial that is under way from making another one
@@ -202,7 +203,7 @@ type clientPeer struct {
 func newClientPeer(dial func(context.Context) (net.Conn, error)) *clientPeer {
 	dropped, drop := context.WithCancel(context.Background())
 	web := &http.Transport{
-		// The context is that of the pool's own dial, which outlives the call that asked for it.
+		// This context belongs to the pool's dial, which can outlive the call that started it.
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 			conn, err := dial(ctx)
 			if err != nil {

@@ -29,8 +29,8 @@ type clusterTransport struct {
 	at    string   // where the last connection went
 }
 
-// ClusterTransport returns the way to the cluster that somebody has logged in to. An error of its RoundTrip is a *task.Problem, no_leader if no member could be
-// reached, or that of a broken connection.
+// ClusterTransport returns a RoundTripper for a client that has logged in. An error of its RoundTrip is a *task.Problem, no_leader if no
+// member could be reached, or that of a broken connection.
 func ClusterTransport(a *identity.Access, net NetDial, clock task.Clock) (http.RoundTripper, error) {
 	creds, err := a.Credentials()
 	if err != nil {
@@ -43,7 +43,7 @@ func ClusterTransport(a *identity.Access, net NetDial, clock task.Clock) (http.R
 
 // RoundTrip implements http.RoundTripper.
 func (d *clusterTransport) RoundTrip(r *http.Request) (*http.Response, error) {
-	resp, err := d.web.RoundTrip(r) // http to net/http: its connections have their TLS
+	resp, err := d.web.RoundTrip(r) // plain http for net/http, because dial already adds TLS
 	if err != nil || resp.StatusCode == http.StatusServiceUnavailable {
 		d.tryNext()
 	}
@@ -85,7 +85,7 @@ func (d *clusterTransport) dial(ctx context.Context, _, _ string) (net.Conn, err
 	return conn, nil
 }
 
-// one connects to one address, and has whoever answers prove to be a machine of this cluster.
+// one connects to one address and verifies that the server is a member of this cluster.
 func (d *clusterTransport) one(ctx context.Context, addr string) (net.Conn, error) {
 	ctx, cancel := WithTimeout(ctx, d.clock, DialTimeout)
 	defer cancel()

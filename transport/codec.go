@@ -9,8 +9,8 @@ import (
 	"lanjobs/task"
 )
 
-// MaxMessageBytes bounds a message between nodes, either way. The largest are answers to a poll: each assignment may bring a
-// checkpoint of task.MaxCheckpointBytes, which makes 256 of the worst at once.
+// MaxMessageBytes bounds a message between nodes, either way. The largest are answers to a poll: each assignment may bring a checkpoint of
+// task.MaxCheckpointBytes, and 256 such assignments must fit.
 const MaxMessageBytes = 64 << 20
 
 // messageDepth bounds how deep lists and maps may be nested in a message; ours have about five levels.

@@ -5,9 +5,9 @@ import (
 	"sync"
 )
 
-// connLimit bounds one kind of connections, in all and from one source. If there are too many, the oldest one is closed, of the same source
-// first: an honest handshake takes milliseconds, so the oldest only occupies its place. To refuse the newest instead would let 200 idle
-// connections lock everybody out.
+// connLimit limits one kind of connection, in total and per source. Above the limit it closes the oldest connection, preferably of the same
+// source. A normal handshake takes milliseconds, so the oldest is probably idle. Refusing the newest would let idle connections lock
+// everybody out.
 type connLimit struct {
 	max, perSource int
 

@@ -17,7 +17,7 @@ import (
 const (
 	// DialTimeout bounds one attempt at one address, handshake and all.
 	DialTimeout = 2 * time.Second
-	// dialStagger is the lead that an address has over the next one.
+	// dialStagger is the delay before the next address is tried in parallel.
 	dialStagger = 250 * time.Millisecond
 )
 
@@ -35,8 +35,8 @@ func DialTCP(ctx context.Context, addr string) (net.Conn, error) {
 	return (&net.Dialer{}).DialContext(ctx, "tcp", addr)
 }
 
-// DialHTTP opens a TLS connection for HTTP. verify decides about the certificates of whoever answers, before anything is sent; certs are
-// what this side presents.
+// DialHTTP opens a TLS connection for HTTP. verify checks the server's certificates before anything is sent; certs are what this side
+// presents.
 func DialHTTP(ctx context.Context, clock task.Clock, dial NetDial, addr string, verify func([]*x509.Certificate) error, certs ...tls.Certificate) (net.Conn, error) {
 	raw, err := dial(ctx, addr)
 	if err != nil {
@@ -48,7 +48,7 @@ func DialHTTP(ctx context.Context, clock task.Clock, dial NetDial, addr string, 
 	free := FailWhenDone(ctx, raw)
 	conn := tls.Client(raw, &tls.Config{
 		MinVersion: tls.VersionTLS13, NextProtos: []string{alpnHTTP1}, Certificates: certs, Time: clock.Wall,
-		InsecureSkipVerify: true, // of names and dates, which mean nothing: see identity.Credentials
+		InsecureSkipVerify: true, // skips names and dates; verify checks the rest
 		VerifyConnection:   func(s tls.ConnectionState) error { return verify(s.PeerCertificates) },
 	})
 	err = conn.Handshake()
@@ -67,8 +67,8 @@ type DialerConfig struct {
 	Trust *Trust
 	Book  Resolver
 	Net   NetDial
-	// Refused is called for refusals, by this side (another node answers there) or by the other (this node was removed). May be
-	// nil; must return soon.
+	// Refused is called when either side refuses a connection: the wrong node answered, or this node was removed. It may be nil and must
+	// return quickly.
 	Refused func(*Refusal)
 	Clock   task.Clock
 }
@@ -79,14 +79,14 @@ type Dialer struct{ DialerConfig }
 // NewDialer makes a dialer.
 func NewDialer(cfg DialerConfig) *Dialer { return &Dialer{cfg} }
 
-// To is Dial for one protocol (ALPN…), as raftnet.Layer and Client want it.
+// To returns a dial function for one ALPN protocol, for raftnet.Layer and Client.
 func (d *Dialer) To(alpn string) func(ctx context.Context, id task.NodeID) (net.Conn, error) {
 	return func(ctx context.Context, id task.NodeID) (net.Conn, error) { return d.Dial(ctx, id, alpn) }
 }
 
-// Dial opens a connection to a node. All addresses of the book are tried, each a little after the one before; the first at
-// which that very node lets this one in wins. The error is a *DialError; errors.Is finds ErrWrongNode, ErrWrongCluster,
-// ErrRemoved, ErrNotRunning and what the network said.
+// Dial opens a connection to a node. All addresses of the book are tried, each a little after the one before; the first successful
+// handshake with that node wins. The error is a *DialError; errors.Is finds ErrWrongNode, ErrWrongCluster, ErrRemoved, ErrNotRunning and
+// network errors.
 func (d *Dialer) Dial(ctx context.Context, id task.NodeID, alpn string) (net.Conn, error) {
 	if d.Trust.removed(id) {
 		return nil, &DialError{Node: id, Tried: []AddrError{{Err: d.refused(id, ErrRemoved)}}}
@@ -229,8 +229,8 @@ func (s GossipStreams) DialAddr(ctx context.Context, addr string) (net.Conn, err
 	return conn, nil
 }
 
-// race tries addresses, each dialStagger after the one before or at once when that has failed, and returns the first connection and its
-// address. Without a connection and an error all have failed, for the reasons in tried. The error is the cause of ctx.
+// race dials the addresses and returns the first connection with its address. It starts each dial dialStagger after the previous one, or as
+// soon as that fails. If all fail, connection and error are nil, and tried has the reasons. An error is the cause of ctx.
 func race(ctx context.Context, clock task.Clock, addrs []string, dial func(context.Context, string) (net.Conn, error)) (conn net.Conn, addr string, tried []AddrError, err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -278,7 +278,7 @@ type dialAnswer struct {
 	keep func() bool // false if the connection was given up meanwhile
 }
 
-// awaitAnswer waits for an attempt to end; if there is another address to try, only for as long as the lead of this one.
+// awaitAnswer waits for a dial to end. If another address is left to try, it waits for at most dialStagger.
 func awaitAnswer(ctx context.Context, clock task.Clock, answers <-chan dialAnswer, more bool) (dialAnswer, bool) {
 	var lead <-chan time.Time
 	if more {

@@ -7,5 +7,5 @@
 //   - Strangers, clients and members have limits of their own, so none of them can take the place of the others.
 //   - A panic in the service of one connection or request ends only that one.
 //
-// Its sub-packages answer who somebody is (identity), where he is (discovery) and how he comes in (join); raftnet carries Raft.
+// Its sub-packages handle keys and certificates (identity), addresses (discovery), admission (join) and Raft's streams (raftnet).
 package transport

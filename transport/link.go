@@ -22,7 +22,7 @@ type link struct {
 
 func (t *Trust) newLink(conn net.Conn) *link { return &link{Conn: conn, trust: t} }
 
-// Close also removes it from the open ones. It may be called often and from anywhere.
+// Close closes the connection and stops tracking it. It is safe to call repeatedly and concurrently.
 func (l *link) Close() error {
 	l.trust.mu.Lock()
 	first := !l.closed
@@ -49,8 +49,8 @@ type Identified interface {
 	PeerID() task.NodeID
 }
 
-// nodeConn is an open connection whose other end proved to be a node of this cluster. The TLS connection stands behind an
-// interface on purpose: net/http would take a *tls.Conn for HTTPS, but the protocols of nodes are chosen already.
+// nodeConn is an open connection whose other end proved to be a node of this cluster. The TLS connection is hidden behind an interface,
+// because net/http would treat a *tls.Conn as HTTPS and inspect its ALPN protocol.
 type nodeConn struct {
 	net.Conn
 	peer task.NodeID

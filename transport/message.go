@@ -15,7 +15,7 @@ type RegisterRequest struct {
 	Incarnation uint64 // grows with every start of the agent on this node
 	Held        wire.Tokens
 	Load        task.Load
-	Crashes     int // how often the agent has ended without being told to since it last registered
+	Crashes     int // crashes since the last registration
 	// Slept is for how long the machine has slept since it was last heard, 0 = it did not.
 	Slept task.Millis
 }
@@ -25,8 +25,8 @@ type RegisterReply struct {
 	Keep []task.Token // of Held, those still valid; the rest must stop at once, without grace
 }
 
-// PollRequest is a worker's parked question for work (long poll). The leader answers when it has an assignment or an order
-// for the node, or after Hold with an empty reply. It doubles as the heartbeat of a node without leases.
+// PollRequest is a worker's request for work (long poll). The leader answers when it has an assignment or an order for the node, or after
+// Hold with an empty reply. It doubles as the heartbeat of a node without leases.
 type PollRequest struct {
 	Incarnation uint64
 	Want        int         // free slots; 0 = orders only
@@ -34,14 +34,14 @@ type PollRequest struct {
 	Holding     wire.Tokens // leases the node knows: granted ones not in this list are sent again with MustRenew
 	Load        task.Load
 	LogBackup   task.NodeID // that gets copies of the node's output now
-	LogsRefused bool        // it does not take them
+	LogsRefused bool        // LogBackup refuses the copies
 }
 
 // PollReply brings work and orders.
 type PollReply struct {
 	Assignments wire.Assignments
 	Orders      []StopOrder
-	Specs       []DigestedSpec // of the assignments, those that this term has not sent to the node; the rest it may ask for
+	Specs       []DigestedSpec // specs of the assignments not yet sent to this node in this term
 	LogBackup   task.NodeID    // the node that is to get copies of the asking node's output; "" = none
 	// Unregistered: the leader does not know this incarnation; register first.
 	Unregistered bool
@@ -62,11 +62,11 @@ type RenewRequest struct {
 	Incarnation uint64
 	Tokens      wire.Tokens
 	Load        task.Load
-	Most        task.Millis // > 0: the sender ends, and the leases are to last no longer than this
+	Most        task.Millis // if > 0, the node is stopping, and the leases are shortened to this
 	Took        task.Millis // how long the previous renewal took, from before it was written until its answer; 0 = there was none since the last request
 }
 
-// RenewReply answers it after the renewal is committed.
+// RenewReply answers a RenewRequest after the renewal is committed.
 type RenewReply struct {
 	Renewed      []Renewal
 	Lost         []task.Token // no longer valid: stop without grace
@@ -74,7 +74,7 @@ type RenewReply struct {
 	Unregistered bool
 }
 
-// Renewal is one renewed lease. TTL counts from the commit for the granter, from before the request for the holder.
+// Renewal is one renewed lease. The leader counts TTL from the commit, and the worker from before it sent the request.
 type Renewal struct {
 	Token task.Token
 	TTL   task.Millis
@@ -107,8 +107,8 @@ type OutputRequest struct {
 	Output    task.KV
 }
 
-// InputsRequest asks for the outputs of another stage of the same job. The token proves to the answering side that its
-// state is not older than the asker's grant: a leader that was replaced meanwhile does not know it.
+// InputsRequest asks for the outputs of another stage of the same job. The answering node must know the token, which proves that its ledger
+// is at least as new as the grant.
 type InputsRequest struct {
 	Job     task.JobID
 	Token   task.Token
@@ -140,18 +140,18 @@ type StatePutRequest struct {
 	RequestID task.RequestID
 	Key       string
 	Value     []byte
-	IfVersion *uint64 // nil = whatever it is
+	IfVersion *uint64 // nil = any version
 }
 
-// ProgressRequest is kept in the leader's memory only.
+// ProgressRequest carries a task's progress text, which the leader keeps in memory only.
 type ProgressRequest struct {
 	Ref   task.ShardRef
 	Token task.Token
 	Text  string
 }
 
-// RangeRequest asks what range a running shard has, or with HasCursor says how far it is: everything from Cursor on is
-// not begun. What is not begun may then be given to others: the answer says what is left.
+// RangeRequest asks for a running shard's range. With HasCursor it also reports that the task has not begun anything from Cursor on. The
+// leader may then split that part, and the reply has the remaining range.
 type RangeRequest struct {
 	Ref       task.ShardRef
 	Token     task.Token
@@ -160,7 +160,7 @@ type RangeRequest struct {
 	RequestID task.RequestID // of a cursor
 }
 
-// RangeReply answers it with the shard's range from now on.
+// RangeReply answers a RangeRequest with the shard's range from now on.
 type RangeReply struct{ Range task.ShardRange }
 
 // SpecRequest fetches a job's spec; workers cache it by job.
@@ -180,8 +180,8 @@ type APIRequest struct {
 	Body       []byte
 	By         string // who asked, for the audit log
 	Hops       int
-	// Role is what the asker may do by the member that passes this on, "" = everything. Client is the id of a client, "" = the owner
-	// of that member, and ClientKey the hash of its key: the leader looks both up by its own state.
+	// Role is the caller's role according to the forwarding member; "" = unrestricted. Client is the client's id, or "" for that member's
+	// owner. ClientKey is the hash of the client's key. The leader checks both against its own ledger.
 	Role, Client string
 	ClientKey    []byte
 }
@@ -206,7 +206,7 @@ type LogRequest struct {
 	Hold      task.Millis // wait that long for more if the attempt still runs
 }
 
-// LogReply is a piece of it. Done: the attempt has ended and Next is the end.
+// LogReply is a piece of an attempt's output. Done means that the attempt has ended and no more output follows.
 type LogReply struct {
 	Data  []byte
 	From  int64
@@ -216,13 +216,13 @@ type LogReply struct {
 	Until int64 // when the end of Data was printed: cluster time in Unix milliseconds
 }
 
-// CopyLogRequest brings what was written to logs of the calling node since the last one. Repeating it is harmless.
+// CopyLogRequest carries new task output from the calling node to the node that keeps its copies. Repeating it is harmless.
 type CopyLogRequest struct{ Parts []task.LogPart }
 
-// CopyLogReply says how many bytes of the file of each part the node now has. The next part begins there.
+// CopyLogReply has, for each part, the number of bytes that the receiver now stores. The sender continues from there.
 type CopyLogReply struct{ Sizes []int64 }
 
-// SearchLogsRequest asks which lines of some attempts of one node have a text, in upper or lower case.
+// SearchLogsRequest searches the output of some attempts of one node for a text, ignoring case.
 type SearchLogsRequest struct {
 	Node       task.NodeID // that ran them
 	Executions []task.ExecutionID
@@ -258,7 +258,7 @@ type LeaveRequest struct {
 // WhoRequest asks a member who leads.
 type WhoRequest struct{}
 
-// WhoReply answers it by what the member knows; "" = nobody.
+// WhoReply names the leader as far as the member knows; "" = none.
 type WhoReply struct {
 	Leader task.NodeID
 }
@@ -266,11 +266,11 @@ type WhoReply struct {
 // PingRequest asks how far a member's log is.
 type PingRequest struct{}
 
-// PingReply answers it. LastIndex 0 = it keeps no log.
+// PingReply says how far a member's log is. LastIndex is 0 if it keeps no log.
 type PingReply struct {
 	LastIndex, Applied, Term uint64
 	Level                    int
 	Disk                     task.DiskTrouble
 	Wall                     int64       // what its wall clock shows, Unix milliseconds
-	NoLeader                 task.Millis // how long nobody has led, or led until just now, if people were told of it
+	NoLeader                 task.Millis // length of the current or just ended time without a leader, if an alert was sent for it
 }

@@ -8,24 +8,24 @@ import (
 
 // Calls that are about a machine and its place in the cluster.
 const (
-	MethodTwin   Method = "twin"   // to any member: does it hear another machine under the caller's id? also to that machine
+	MethodTwin   Method = "twin"   // to any member: does another machine use the caller's id?
 	MethodRejoin Method = "rejoin" // to the leader: a member that lost its log asks to go on as a new one
 	MethodProbe  Method = "probe"  // to any member: can it reach the caller?
 	MethodDoctor Method = "doctor" // to any member: check yourself
-	// MethodHistory is answered by any member to members of every generation: which history does it hold, and how far?
+	// MethodHistory asks a member for its generation and the end of its log. Members of any generation may call it.
 	MethodHistory Method = "history"
 	// MethodDigest is from the leader to members that keep a copy: what is the digest of the state after an entry?
 	MethodDigest Method = "digest"
 )
 
-// DigestRequest asks for the digest of the state after the first command at or behind Index. With Digest, it tells instead what
-// the leader's was after exactly that entry.
+// DigestRequest asks for the digest of the ledger after the first command at or after Index. If Digest is set, the request instead delivers
+// the leader's digest for exactly that entry.
 type DigestRequest struct {
 	Index  uint64
 	Digest string
 }
 
-// DigestReply answers it. Digest "": the entry had passed already, or did not come in time.
+// DigestReply answers a DigestRequest. Digest is "" if the entry was already applied or did not arrive in time.
 type DigestReply struct {
 	Index  uint64
 	Digest string
@@ -63,20 +63,20 @@ type ProbeRequest struct{}
 type ProbeReply struct {
 	TCP       []ProbedAddr
 	Disk      task.DiskTrouble // tried just now
-	Sent, Got int              // datagrams to the caller, and answers to them; Sent 0: gossip does not hear of it
+	Sent, Got int              // test datagrams sent to the caller, and answers; Sent is 0 if gossip does not know the caller
 }
 
 // ProbedAddr is one address of the caller. Err is empty where it answered.
 type ProbedAddr struct{ Addr, Err string }
 
-// DoctorRequest asks a member to check its machine and its way to the others.
+// DoctorRequest asks a member to check its machine and its connections to the others.
 type DoctorRequest struct{}
 
 // DoctorReply answers it.
 type DoctorReply struct{ View task.DoctorView }
 
-// RejoinRequest asks for a new id in the place of the caller's, whose memory of the cluster is lost: under its old id it could
-// vote against what it once confirmed.
+// RejoinRequest asks to replace the caller's id because it has lost its Raft log. Under the old id, its votes could contradict entries that
+// it had acknowledged.
 type RejoinRequest struct {
 	CSR   string        // PEM, of the new identity
 	Info  task.NodeInfo // with the new id
@@ -88,7 +88,7 @@ type RejoinRequest struct {
 // again.
 type SleepRequest struct {
 	Incarnation uint64
-	// Vote: it still has work to stop. For now it only gives its vote away, while there is time.
+	// Vote means that the node only gives up its vote for now, because it is still stopping tasks.
 	Vote bool
 	// Holding are all leases whose attempts run on the node or whose reports wait. Others that were granted to it have not reached it, and
 	// are freed.
@@ -98,5 +98,5 @@ type SleepRequest struct {
 // WakeRequest asks a member to send Wake-on-LAN packets on every network that it is in.
 type WakeRequest struct{ MACs []string }
 
-// WakeReply tells where they went: the broadcast addresses.
+// WakeReply lists the broadcast addresses to which Wake-on-LAN packets were sent.
 type WakeReply struct{ Sent []string }

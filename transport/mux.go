@@ -24,7 +24,7 @@ func DefaultListen() string { return netip.AddrPortFrom(netip.IPv6Unspecified(),
 
 // MuxLimits bound how many connections each kind of peer may have. One more closes the oldest of its kind.
 type MuxLimits struct {
-	Handshakes, HandshakesPerAddr int // connections that have proven nothing yet
+	Handshakes, HandshakesPerAddr int // connections that are not yet authenticated
 	Anonymous, AnonymousPerAddr   int // HTTP without a certificate
 	Clients, PerClient            int
 	Members, PerMember            int
@@ -58,7 +58,7 @@ type Mux struct {
 // NewMux makes a mux that accepts nothing before Run.
 func NewMux(cfg MuxConfig) *Mux {
 	l := cfg.Limits
-	cfg.Log = RateLimitedLog(cfg.Log, cfg.Clock) // all of its lines are about connections that have proven nothing
+	cfg.Log = RateLimitedLog(cfg.Log, cfg.Clock) // unauthenticated peers can cause all of these lines
 	return &Mux{
 		MuxConfig: cfg, tls: cfg.Trust.serverConfig(), listeners: map[string]*protocolListener{},
 		handshakes: &connLimit{max: l.Handshakes, perSource: l.HandshakesPerAddr},
@@ -86,7 +86,8 @@ func (m *Mux) Open(alpn string) net.Listener {
 	return l
 }
 
-// listener returns who takes a connection, nil if its protocol is not served. web reports whether people may use the protocol.
+// listener returns the listener for a connection's protocol, or nil if it is not served. web reports whether clients and browsers may use
+// the protocol.
 func (m *Mux) listener(s tls.ConnectionState) (l *protocolListener, web bool) {
 	name := s.NegotiatedProtocol
 	if name == alpnHTTP1 || name == "" {
@@ -157,7 +158,7 @@ func (m *Mux) Run(ctx context.Context) error {
 	}
 }
 
-// receive takes one connection from its first byte to the listener of its protocol.
+// receive does the handshake of a new connection and passes it to the listener of its protocol.
 func (m *Mux) receive(ctx context.Context, l *link, source string) {
 	ctx, cancel := WithTimeout(ctx, m.Clock, HandshakeTimeout)
 	defer cancel()
@@ -174,7 +175,7 @@ func (m *Mux) receive(ctx context.Context, l *link, source string) {
 	}
 }
 
-// greet finishes the handshake and accepts the other side, or says why not: to nodes only, HTTP gets no answer.
+// greet finishes the handshake and accepts or refuses the peer. Nodes are told the reason for a refusal; HTTP callers are not.
 func (m *Mux) greet(conn *tls.Conn, l *link, source string) (*protocolListener, net.Conn, error) {
 	if err := conn.Handshake(); err != nil {
 		return nil, nil, err
@@ -188,14 +189,15 @@ func (m *Mux) greet(conn *tls.Conn, l *link, source string) (*protocolListener, 
 	if web {
 		return to, conn, err
 	}
-	// Nobody sends before the verdict, so that closing afterwards loses nothing of it.
+	// The peer sends nothing before it has the verdict, so closing the connection cannot discard the verdict.
 	if failed := WriteVerdict(conn, err); err == nil {
 		err = failed
 	}
 	return to, nodeConn{conn, id}, err
 }
 
-// vet decides about the other side: a node of the cluster or, where people may come (web), a client or somebody without a certificate ("").
+// vet authenticates the peer as a node of the cluster. If web is set, it also accepts clients and callers without a certificate, and
+// returns "" for them.
 func (m *Mux) vet(l *link, chain []*x509.Certificate, web bool, source string) (task.NodeID, error) {
 	if web && len(chain) == 0 {
 		m.count(l, m.anonymous, source)
@@ -235,12 +237,12 @@ func (m *Mux) count(l *link, to *connLimit, source string) {
 type protocolListener struct {
 	mux   *Mux
 	alpn  string
-	queue chan net.Conn // unbuffered: what nobody takes within the handshake's time is closed
+	queue chan net.Conn // unbuffered; a connection not accepted within the handshake timeout is closed
 	done  chan struct{}
 	stop  func() // closes done
 }
 
-// offer gives a connection to whoever accepts; false if nobody did.
+// offer passes a connection to Accept, and reports whether it was accepted.
 func (l *protocolListener) offer(ctx context.Context, c net.Conn) bool {
 	select {
 	case l.queue <- c:

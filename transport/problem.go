@@ -20,8 +20,7 @@ type codeStatus struct {
 	status int
 }
 
-// statuses pairs a problem's code with its status in HTTP. Of several codes with one status the first is meant where only
-// the status is known.
+// statuses maps problem codes to HTTP statuses. When mapping back, the first code with a status wins.
 var statuses = []codeStatus{
 	{"invalid", http.StatusBadRequest}, {"not_allowed", http.StatusForbidden}, {"not_allowed", http.StatusUnauthorized},
 	{"not_found", http.StatusNotFound}, {"conflict", http.StatusConflict}, {"stale_token", http.StatusConflict},
@@ -46,8 +45,8 @@ func WriteProblem(w http.ResponseWriter, err error) {
 	_, _ = w.Write(append(body, '\n'))
 }
 
-// ReadProblem reads the error of an answer with status 400 or above. An answer that is no problem of ours, as from something
-// else that happens to listen there, is made into one.
+// ReadProblem reads the error of an answer with status 400 or above. It converts other bodies, for example from an unrelated server, into a
+// task.Problem.
 func ReadProblem(resp *http.Response) *task.Problem {
 	text, _ := io.ReadAll(io.LimitReader(resp.Body, maxProblemBytes))
 	p := &task.Problem{}

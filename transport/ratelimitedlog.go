@@ -15,8 +15,8 @@ const (
 	linePeriod = time.Minute
 )
 
-// RateLimitedLog returns a logger for what somebody without credentials can cause. It writes only a few lines a minute, so that a stranger can
-// neither fill the disk nor hide other lines.
+// RateLimitedLog returns a logger for events that unauthenticated callers can cause. It writes only a few lines a minute, so that a
+// stranger can neither fill the disk nor hide other lines.
 func RateLimitedLog(l *slog.Logger, clock task.Clock) *slog.Logger {
 	return slog.New(rateLimitedHandler{l.Handler(), &lineLimit{clock: clock}})
 }

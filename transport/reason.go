@@ -58,7 +58,7 @@ func errnoText(e syscall.Errno) string {
 	return e.Error()
 }
 
-// Printable removes what could steer a terminal from a text of another machine.
+// Printable removes terminal control characters from text that another machine sent.
 func Printable(s string) string {
 	return strings.Map(func(r rune) rune {
 		if !unicode.IsPrint(r) {

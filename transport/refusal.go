@@ -9,7 +9,8 @@ import (
 	"lanjobs/transport/identity"
 )
 
-// Why a node refuses another one. Most of these last until a person does something; ErrWrongNode, ErrCopied and ErrNotRunning may pass.
+// Why a node refuses another one. Most of these last until a person does something; ErrWrongNode, ErrCopied and ErrNotRunning may be
+// temporary.
 var (
 	// ErrWrongNode: another node answers at this address; the address book is out of date.
 	ErrWrongNode = errors.New("another node answers there")

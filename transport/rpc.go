@@ -13,7 +13,7 @@ import (
 // Method names one kind of call between nodes.
 type Method string
 
-// The calls. A node calls the leader for all but the last ones.
+// The calls between nodes. They go to the leader unless a comment says otherwise.
 const (
 	MethodRegister   Method = "register"
 	MethodPoll       Method = "poll"
@@ -35,10 +35,10 @@ const (
 	MethodCopyLog    Method = "log.copy"   // to the node that keeps copies of the calling node's output
 	MethodSearchLogs Method = "log.search" // to any member: which lines of output have a text
 	MethodWho        Method = "who"        // to any member: who leads, by what it knows
-	MethodPing       Method = "ping"       // to a member with a log: how far it is
+	MethodPing       Method = "ping"       // to a member with a log: returns its last index
 	MethodJoin       Method = "join"       // to the leader: a joiner's request that came to another member
 	MethodPair       Method = "pair"       // to the leader: a request to pair that came to another member
-	MethodLogin      Method = "login"      // to the leader: the same of who wants to be a client
+	MethodLogin      Method = "login"      // to the leader: a login request that came to another member
 )
 
 // Caller sends one call to a node and decodes the answer into reply (both MessagePack by Encode and Decode). A call to the
@@ -79,7 +79,7 @@ func (f HandlerFunc) ServeCall(ctx context.Context, from task.NodeID, method Met
 // refused, so that nobody registers, reports or forwards across histories; MethodHistory and MethodTwin are answered to all.
 type GenerationKeeper interface {
 	Generation() uint64
-	// OtherGeneration is called for each call of a member of another one; it must return soon.
+	// OtherGeneration is called for each call of a member of another generation; it must return soon.
 	OtherGeneration(from task.NodeID, generation uint64)
 }
 
@@ -88,7 +88,7 @@ const headerGeneration = "Lanjobs-Generation"
 // acrossGenerations reports whether a call is answered to members of every generation.
 func acrossGenerations(m Method) bool { return m == MethodHistory || m == MethodTwin }
 
-// generationOf reads the generation of whoever sent a request or an answer. None means the first.
+// generationOf reads the sender's generation from a header. A missing header means the first generation.
 func generationOf(h http.Header) uint64 {
 	n, _ := strconv.ParseUint(h.Get(headerGeneration), 10, 64)
 	return n

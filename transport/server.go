@@ -28,18 +28,19 @@ const (
 const (
 	// maxStreams is how many calls a peer may have open on its one connection, parked polls included.
 	maxStreams = 10_000
-	// streamWindow is what a sender may have under way; below it, Wi-Fi with a round trip of 20 ms would be the limit.
+	// streamWindow is the HTTP/2 flow control window of a stream. A smaller one would limit throughput on Wi-Fi with a 20 ms round trip.
 	streamWindow = 2 << 20
 	connWindow   = 4<<20 - 1 // the largest that net/http takes
-	// A peer that is silent for pingAfter is asked, and given up after pingWait: calls of a sleeping machine must end.
+	// A peer that is silent for pingAfter gets a ping, and is disconnected if it does not answer within pingWait. This ends the calls of a
+	// sleeping machine.
 	pingAfter = 5 * time.Second
 	pingWait  = 5 * time.Second
-	// An unused connection is closed by its client first: if the server closed it, that could cross with a call.
+	// The client closes an idle connection before the server does. Otherwise the close could race with a new call.
 	idleClient = 2 * time.Minute
 	idleServer = 3 * time.Minute
 	// drainTimeout is how long calls under way may take to end when serving ends; their context has ended by then.
 	drainTimeout = 2 * time.Second
-	// clientWindow is what a client may have under way, on one connection.
+	// clientWindow is the HTTP/2 flow control window of a client's connection.
 	clientWindow = 256 << 10
 )
 
@@ -48,7 +49,7 @@ type Services struct {
 	Calls Handler      // of other nodes
 	API   http.Handler // of api.go, for clients with a certificate; ClientFrom returns who asks. /healthz for all
 	Join  http.Handler // POST /v1/join, for all; see JoinHandler. nil = nobody can join here
-	Pair  http.Handler // POST /v1/pair, for all; see PairHandler. nil = likewise
+	Pair  http.Handler // POST /v1/pair, for all; see PairHandler. nil = no pairing here
 	Login http.Handler // POST /v1/login, for all; see LoginHandler. nil = nobody can log in here
 	Web   http.Handler // pages for browsers, which have no certificate; nil = none
 	Clock task.Clock
@@ -159,7 +160,7 @@ func ClientFrom(ctx context.Context) identity.ClientProof {
 	return proof
 }
 
-// clientOf returns what the client at the other end of an HTTP connection has proven.
+// clientOf returns the client identity from the certificate of an HTTP connection.
 func clientOf(c net.Conn) identity.ClientProof {
 	web, ok := c.(interface{ NetConn() net.Conn })
 	if !ok {
@@ -176,7 +177,7 @@ func clientOf(c net.Conn) identity.ClientProof {
 
 const loginHint = "Get access: lanjobs login MACHINE, or with a token of lanjobs token create --role operator"
 
-// clientHandler passes requests of clients on to the API. Nodes are refused: their requests are calls.
+// clientHandler passes requests of clients on to the API. Nodes are refused: they must use the RPC protocol.
 func clientHandler(api http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path != pathHealth && ClientFrom(r.Context()).ID == "" {
@@ -191,7 +192,7 @@ func clientHandler(api http.Handler) http.Handler {
 type callServer struct{ handler Handler }
 
 func (s callServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	w.Header()["Date"] = nil // nobody reads it, and there are many answers
+	w.Header()["Date"] = nil // omit the unused header to save time
 	reply, err := s.serve(w, r)
 	if err != nil {
 		WriteProblem(w, err)
@@ -238,7 +239,7 @@ func readMessage(r io.Reader, size int64) ([]byte, error) {
 		return nil, tooLarge(fmt.Sprintf("a message of %d bytes", size))
 	}
 	var b bytes.Buffer
-	b.Grow(int(min(max(size, 0), maxTrusted)) + bytes.MinRead) // what was announced may never come
+	b.Grow(int(min(max(size, 0), maxTrusted)) + bytes.MinRead) // the sender may announce more than it sends
 	if _, err := b.ReadFrom(io.LimitReader(r, MaxMessageBytes+1)); err != nil {
 		return nil, err
 	}

@@ -93,7 +93,7 @@ func DialSocket(ctx context.Context, path string) (net.Conn, error) {
 	return conn, nil
 }
 
-// socketFault tells apart why nobody answered on a socket.
+// socketFault turns a failed dial of the socket into an error that names the cause.
 func socketFault(err error) error {
 	errno, _ := errors.AsType[syscall.Errno](err)
 	switch {

@@ -10,8 +10,8 @@ import (
 	"syscall"
 )
 
-// ownFolder refuses a folder for the socket in which somebody else could put a socket of theirs: the short paths lie in folders
-// where everybody may make one of that name first. Root may use a user's.
+// ownFolder refuses a socket folder that another user can write to. Short socket paths are in shared folders, where an attacker could
+// create the folder first. Root may use a user's folder.
 func ownFolder(dir string) error {
 	info, err := os.Stat(dir)
 	switch {

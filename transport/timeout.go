@@ -11,7 +11,7 @@ import (
 	"lanjobs/task"
 )
 
-// HandshakeTimeout bounds what comes before a stream is in use.
+// HandshakeTimeout limits the handshake of a new stream.
 const HandshakeTimeout = 5 * time.Second
 
 // WithTimeout is context.WithTimeout on an injected clock; the cause is context.DeadlineExceeded. cancel must be called.
@@ -39,7 +39,7 @@ func FailWhenDone(ctx context.Context, conn net.Conn) (free func() bool) {
 }
 
 // StopReading makes the reading of a request's body fail once ctx ends. The handler must call done before it returns: nothing may touch w
-// afterwards, so done waits if the end of ctx is just being acted on.
+// afterwards, so done waits for a cancellation that is in progress.
 func StopReading(ctx context.Context, w http.ResponseWriter) (done func()) {
 	acted := make(chan struct{})
 	stop := context.AfterFunc(ctx, func() {
@@ -53,8 +53,8 @@ func StopReading(ctx context.Context, w http.ResponseWriter) (done func()) {
 	}
 }
 
-// RecoverPanic is to be deferred by the service of one connection or request. After a panic it logs the error and calls then, so that one
-// peer cannot end the process.
+// RecoverPanic must be deferred by the goroutine that serves a connection or request. After a panic it logs the error and calls the
+// function then, so that one peer cannot crash the node.
 func RecoverPanic(log *slog.Logger, then func()) {
 	if p := recover(); p != nil {
 		log.Error("a connection or request met a fault of lanjobs", "panic", p, "stack", string(debug.Stack()))

@@ -42,7 +42,7 @@ func NewTrust(i *identity.Identity, clock task.Clock, removed func(task.NodeID) 
 	return t, t.Use(i)
 }
 
-// Use takes another certificate or other authorities from the next handshake on. Open connections stay.
+// Use replaces the certificate and the authorities for future handshakes. Open connections stay.
 func (t *Trust) Use(i *identity.Identity) error {
 	c, err := i.Credentials()
 	if err != nil {
@@ -55,14 +55,14 @@ func (t *Trust) Use(i *identity.Identity) error {
 // Self is this node.
 func (t *Trust) Self() task.NodeID { return t.now.Load().Self }
 
-// CloseNode closes all connections from and to a node at once. To remove a node, first make removed say so, then call this:
-// no connection slips through between the two.
+// CloseNode closes all connections from and to a node at once. To remove a node, first make the removed callback return true for it, and
+// then call CloseNode. In this order no connection is missed.
 func (t *Trust) CloseNode(id task.NodeID) {
 	t.closeIf(func(l *link) bool { return l.peer == id })
 }
 
-// CloseClients closes the connections of those clients that are gone, streams included. The ledger must say so before: what they ask
-// by another connection is refused by it.
+// CloseClients closes all connections of removed clients. The removal must already be in the ledger, so that requests on new connections
+// are refused.
 func (t *Trust) CloseClients(gone func(id string) bool) {
 	t.closeIf(func(l *link) bool { return l.client.ID != "" && gone(l.client.ID) })
 }
@@ -78,7 +78,7 @@ func (t *Trust) closeIf(match func(*link) bool) {
 	}
 }
 
-// admit lists a connection that belongs to a node, before it asks whether the node was removed: see CloseNode.
+// admit tracks a node's connection and then checks whether the node was removed. CloseNode relies on this order.
 func (t *Trust) admit(l *link, id task.NodeID) error {
 	if err := t.enter(l, id, identity.ClientProof{}); err != nil {
 		return err
@@ -109,8 +109,8 @@ func (t *Trust) baseConfig(c *identity.Credentials) *tls.Config {
 	}
 }
 
-// serverConfig chooses by what the client wants to speak. Nodes must come with a certificate; it is verified after the
-// handshake, so that the answer can say why it is refused (see WriteVerdict). HTTP may come without.
+// serverConfig selects the TLS settings by the ALPN protocol. Nodes must come with a certificate; it is verified after the handshake, so
+// that the answer can say why it is refused (see WriteVerdict). HTTP may come without.
 func (t *Trust) serverConfig() *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13,

@@ -27,24 +27,24 @@ type attempt struct {
 	task.Assignment
 	lease
 	phase phase
-	gone  bool // leases does not have it any more
+	gone  bool // removed from leases
 
-	// What its stage says; not known while lease.guessed.
+	// Settings from the attempt's stage. They are unknown while lease.guessed is set.
 	onSleep task.OnSleep
 	pinned  bool // no other machine may run its shard
 	rolling bool // the machines of its stage take turns
 
 	giveUp   task.Boot     // if it has not started by then, it never will
-	lookNow  chan struct{} // made when it confirms; closed when the starter is to look at it again
-	left     bool          // this agent ends and leaves it to the next one
-	lapsed   bool          // told to stop for its own deadline or by the strict rule
+	lookNow  chan struct{} // created in phaseConfirming; closed to wake the starter
+	left     bool          // keeps running when the node stops; the restarted node takes it over
+	lapsed   bool          // told to stop because its lease ran out or too many renewals failed
 	killed   bool          // killed at its deadline
 	stop     stopping
 	deferred *task.Millis // the task asked to run later, after this wait
 	writes   *writes
 }
 
-// stopping is the strictest stop that an attempt was told.
+// stopping is the most urgent stop order that an attempt has received.
 type stopping struct {
 	told   bool
 	reason task.StopReason
@@ -55,11 +55,11 @@ func newAttempt(a task.Assignment) *attempt {
 	return &attempt{Assignment: a, lease: lease{ttl: a.FirstTTL, terms: task.DefaultLease(a.FirstTTL), guessed: true}, writes: newWrites(a.Checkpoint)}
 }
 
-// reattached returns an attempt that an earlier agent started. Its spec is not known yet. Its stop grace shows in the deadlines that the
-// guard has kept, and a first renewal is due at once.
+// reattached returns an attempt that was started before the node restarted. Its spec is not known yet, so its grace period is derived from
+// the guard's deadlines. Its first renewal is due at once.
 func reattached(h runner.Held, now task.Boot) *attempt {
 	at := newAttempt(h.Assignment)
-	at.SpecDigest = "" // what was kept of the spec may not be the bytes that came
+	at.SpecDigest = "" // the stored spec may not match the digest byte for byte
 	at.phase, at.deadlines, at.due, at.acked = phaseRunning, h.Deadlines, now, true
 	at.terms.StopGrace = max(task.MillisOf(h.Deadlines.Kill.Sub(h.Deadlines.Term)), 0)
 	if !h.Running {
@@ -83,8 +83,8 @@ func (a *attempt) renewable() bool {
 	return !a.fenced && !a.final && (a.phase == phaseConfirming || a.live())
 }
 
-// releases reports whether the attempt ends when the machine goes to sleep. One whose spec is not known yet is left alone: a lease that
-// runs on costs less than a stop that nobody wanted.
+// releases reports whether the attempt is stopped when the machine goes to sleep. It returns false while the spec is unknown, because an
+// unwanted stop does more harm than a lease that expires.
 func (a *attempt) releases() bool {
 	return !a.guessed && a.onSleep != task.OnSleepKeep && a.onSleep != task.OnSleepFinish
 }
@@ -99,7 +99,7 @@ func (a *attempt) lapse(now task.Boot) (reason task.StopReason, grace task.Milli
 	case now >= a.deadlines.Kill:
 		reason = task.StopLeaseLost
 		if !a.stop.told {
-			reason = task.StopFenced // the machine slept past SIGTERM: no lease is left to be graceful in
+			reason = task.StopFenced // the machine slept past the time for SIGTERM, so no grace period is left
 		}
 		a.killed, a.lapsed = true, true
 		return reason, 0, true
@@ -131,8 +131,8 @@ type stopOrder struct {
 	grace     task.Millis
 }
 
-// tell returns the order for a stop that is stricter than what the attempt was told before: a second SIGTERM would only disturb the task's
-// own shutdown. An attempt that is still being handed to the runner gets the order right after (starts.started).
+// tell returns a stop order, but only if it is more urgent than earlier ones: a second SIGTERM would disturb the task's shutdown. An
+// attempt that is still starting gets the order from starts.started.
 func (a *attempt) tell(reason task.StopReason, grace task.Millis, now task.Boot) []stopOrder {
 	kill := now.Add(grace.Duration())
 	if a.stop.told && kill >= a.stop.kill {

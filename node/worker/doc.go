@@ -1,5 +1,5 @@
-// Package worker holds the leases of one node: it asks the leader for work, runs the work through a Runner, renews the leases, stops what
-// this node may no longer believe in, and reports every end to the leader until the leader acknowledges it.
+// Package worker holds the leases of one node: it asks the leader for work, runs the work through a Runner, renews the leases, stops tasks
+// whose leases have run out, and reports every end to the leader until the leader acknowledges it.
 //
 // It knows the leader only as a Control and the processes only as a Runner. It must not know who leads, how a grant was decided, where
 // another node is, or what a wall clock shows: it counts with the boot clock of one machine only.
@@ -49,22 +49,19 @@
 //
 // # How long a poll is parked
 //
-// An assignment's first lease counts from before the poll that fetched it was written: that is the only moment of which this node knows
-// that it lies before the grant. Each second for which the poll was parked is therefore lost from the first lease. So a poll is parked for
-// at most a quarter of the shortest first lease seen of late. Then at least 0.8 − 0.25 of it is left at arrival, which is more than the
-// half of 0.8 that a start without another round trip needs, with room for a slow network. It is never parked for more than 10 s, since the
-// poll is also the heartbeat of an idle node. Before the first assignment the length is unknown: 5 s suits every first lease from 20 s up
-// (30 s is the rule), and a shorter one only costs its first attempt one renewal before the start. A short lease is forgotten after 10
-// minutes, so that one job of 2 s does not make an idle node ask twice a second for ever.
+// The worker counts an assignment's first lease from the moment before it sent the poll, because only that moment is certainly before the
+// grant. Time spent parked therefore shortens the first lease. So a poll is parked for at most a quarter of the shortest recent first
+// lease. That leaves 0.8 − 0.25 of the lease, and a start without a renewal needs 0.4. The upper limit is 10 s, because the poll is also
+// the heartbeat of an idle node. Before the first assignment the worker uses 5 s, which suits first leases of 20 s or more; a shorter one
+// needs one renewal before the start. The worker forgets a short lease after 10 minutes, so that an idle node does not keep polling
+// quickly.
 //
 // # Where a report lives
 //
-// The runner's exit record is the durable home of an end. The guard writes it anyway, before anybody knows of the exit, and it stays until
-// Forget, which is called only after the leader's acknowledgement. Writing the report a second time would cost one more disk write for each
-// attempt, which is most of what a very short attempt costs. After a restart the runner delivers the exit again. The Store holds only what
-// has no such record: that a task asked to run later, and ends of attempts that never started, and those only once they had to wait. If a
-// report is lost nevertheless (a power cut, as the runner does not sync its records), nobody had acknowledged it: the node registers
-// without that token, and the shard runs again.
+// The guard writes an exit record for each attempt, and the runner keeps it until the leader has acknowledged the report. After a restart
+// the runner delivers the exit again. So the worker does not store the report itself, which saves a disk write per attempt. The Store holds
+// only facts without an exit record: deferrals, and delayed reports of attempts that never started. A power cut can lose an unacknowledged
+// report, because the runner does not sync its records. The node then registers without that token, and the shard runs again.
 //
 // # When something fails
 //

@@ -11,26 +11,26 @@ type lease struct {
 	terms     task.LeaseTerms // of its stage
 	guessed   bool            // the terms are a safe guess until the spec is here
 	ttl       task.Millis     // the length as granted or renewed last
-	sent      task.Boot       // read before the poll that brought it was written
-	deadlines task.Deadlines  // zero: nothing may be believed yet
+	sent      task.Boot       // when the poll that fetched the assignment was sent
+	deadlines task.Deadlines  // zero until the lease may be used
 
 	acked    bool      // renewed at least once
 	ackSent  task.Boot // when the newest acknowledged renewal was sent
 	due      task.Boot // of its next renewal
 	flight   uint64    // the renewal request that it is in, 0 = none
 	wanted   task.Boot // a task wants a renewal sent after this
-	failures int       // renewals in a row that failed when it was due
-	misses   int       // all that failed
+	failures int       // consecutive failures of due renewals
+	misses   int       // total failed renewals
 
-	final  bool // this agent has sent its last renewal: nothing extends it any more
-	fenced bool // another execution may exist: no belief, no renewal
+	final  bool // the node is stopping and has sent its last renewal
+	fenced bool // the shard may run elsewhere: the lease is lost and not renewed
 }
 
 // believes reports by the local deadline alone whether the lease still holds.
 func (l *lease) believes(now task.Boot) bool { return !l.fenced && now < l.deadlines.End }
 
-// fresh reports whether an attempt may start on its first lease, before any renewal: at least half of the holder's share is left, counted
-// from before the request that brought it, and SIGTERM is not due yet.
+// fresh reports whether an attempt may start without a renewal. At least half of its usable first lease must be left, and SIGTERM must not
+// be due yet.
 func (l *lease) fresh(now task.Boot) bool {
 	share := l.deadlines.End.Sub(l.sent)
 	return l.deadlines.Remaining(now) >= share/2 && now < l.deadlines.Term
@@ -55,7 +55,7 @@ func (l *lease) timeout() time.Duration {
 	return d.Duration()
 }
 
-// extend takes an acknowledged renewal. It counts from before its request was written, and never shortens what an earlier one gave.
+// extend applies an acknowledged renewal. The new deadlines count from when the request was sent, and never move earlier.
 func (l *lease) extend(sent task.Boot, ttl task.Millis) {
 	l.ttl, l.acked, l.failures = ttl, true, 0
 	l.ackSent = max(l.ackSent, sent)
@@ -74,7 +74,8 @@ func (l *lease) strict() bool {
 	return l.terms.MaxRenewFailures > 0 && l.failures >= l.terms.MaxRenewFailures
 }
 
-// shortLease remembers the shortest first lease of late, which says how long a poll may be parked (doc.go, "How long a poll is parked").
+// shortLease remembers the shortest first lease seen recently, which limits how long a poll may be parked (doc.go, "How long a poll is
+// parked").
 type shortLease struct {
 	ttl  task.Millis
 	seen task.Boot

@@ -10,24 +10,24 @@ import (
 	"lanjobs/task/runner"
 )
 
-// leases is what this node holds, and until when. It decides what starts, what stops and what is given back. Its callers do it: no method
-// calls Control, Runner or Store, so the mutex is never held for long. The exhaustive test plays every small history of this type.
+// leases tracks this node's attempts and their deadlines. It decides which to accept, stop or give back, and its callers carry that out. No
+// method calls Control, Runner or Store, so the mutex is never held for long. exhaustive_test.go checks all short histories of this type.
 type leases struct {
 	link  *link
 	awake Awake  // nil = nobody keeps the machine awake
-	due   signal // to the renewer
+	due   signal // wakes the renewer
 
 	mu       sync.Mutex // guards all below, and every attempt
 	attempts map[task.Token]*attempt
 	slots    int
-	closing  bool // the agent ends: nothing is taken any more
+	closing  bool // the node is stopping and accepts no work
 	disk     task.DiskTrouble
 	short    shortLease
 	counts   counts
 	look     nextLook
 }
 
-// counts are needed at each start and end, when looking at all attempts would cost more than everything else.
+// counts caches the numbers of attempts by state. Counting them at each start and end would be too slow.
 type counts struct {
 	queued    int
 	live      int // attempts of which a process may exist
@@ -51,7 +51,7 @@ func (l *leases) setClosing(on bool) (was bool) {
 	return was
 }
 
-// setDisk notes whether the disk works. The parked poll offers slots, so it is asked again when that changes.
+// setDisk records whether the disk works. A change restarts the parked poll, because it changes the number of offered slots.
 func (l *leases) setDisk(t task.DiskTrouble) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -61,8 +61,7 @@ func (l *leases) setDisk(t task.DiskTrouble) {
 	}
 }
 
-// renews reports whether leases are renewed. A machine that can record nothing lets its own run out, so that others take over. Callers hold
-// mu.
+// renews reports whether leases are renewed. A machine whose disk fails lets its leases expire, so that others take over. Callers hold mu.
 func (l *leases) renews() bool { return l.link.isRegistered() && !l.disk.EndsLeases() }
 
 // put adds an attempt. Callers hold mu.
@@ -72,8 +71,8 @@ func (l *leases) put(a *attempt) {
 	l.change(a, func() { a.gone = false })
 }
 
-// change changes an attempt and keeps the counts right. Before a process starts and after the last one has ended, it says whether the
-// machine has to stay awake. Callers hold mu.
+// change runs f, which modifies an attempt, and updates the counts. It tells Awake before the first process starts and after the last one
+// ends. Callers hold mu.
 func (l *leases) change(a *attempt, f func()) {
 	before := l.counts
 	l.count(a, -1)
@@ -107,7 +106,7 @@ func (l *leases) remove(a *attempt) {
 	delete(l.attempts, a.Token)
 }
 
-// end drops an attempt whose report is in the outbox. The parked poll did not offer the slot of a fenced one.
+// end drops an attempt whose report is in the outbox. If the attempt was fenced, end restarts the parked poll to offer its slot again.
 func (l *leases) end(t task.Token) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -136,7 +135,7 @@ func (l *leases) room() int {
 	return n
 }
 
-// decline returns the end of assignments that come while nothing is taken. Callers hold mu.
+// decline reports whether the node refuses new assignments, and returns the outcome to report for them. Callers hold mu.
 func (l *leases) decline() (o task.Outcome, declines bool) {
 	switch {
 	case l.closing:
@@ -149,14 +148,14 @@ func (l *leases) decline() (o task.Outcome, declines bool) {
 	return o, false
 }
 
-// givenBack is the end of an attempt that cannot start because the disk does not work.
+// givenBack returns the outcome of an attempt that cannot start because the disk does not work.
 func givenBack(d task.DiskTrouble) task.Outcome {
 	return task.Outcome{End: task.EndDrained, Message: "the machine's disk " + d.String()}
 }
 
-// offer returns how many assignments a poll asks for, and for how long it is parked. It asks for all slots, except for those that the
-// leader takes for free although a process is still there after its lease has ended. The leader counts the leases of this node itself, so
-// the offer of a parked poll is right at every moment: a slot is free in the same entry that takes the report.
+// offer returns how many slots a poll offers, and how long it may be parked. It includes busy slots, because the leader subtracts this
+// node's leases itself and so can reuse a slot as soon as its report arrives. It excludes slots whose process still runs after losing its
+// lease.
 func (l *leases) offer(now task.Boot) (want int, hold task.Millis) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -171,9 +170,9 @@ func (l *leases) offer(now task.Boot) (want int, hold task.Millis) {
 	return max(want, 0), l.short.hold(now)
 }
 
-// admit takes what a poll brought. It skips known tokens: the leader repeats assignments whose answer it takes for lost. What comes while
-// nothing is taken is declined by a report, so that it is free at once. Of more than the slots can take soon nothing is said: the leader
-// frees assignments that nobody confirms.
+// admit queues the assignments from a poll. It skips known tokens, because the leader resends assignments that may have been lost. If the
+// node accepts no work, admit returns reports that free the shards at once. It ignores assignments that do not fit into the queue; their
+// leases expire unconfirmed.
 func (l *leases) admit(as []task.Assignment, sent, now task.Boot, known func(task.Token) bool) (taken, left int, declined []task.Report) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -198,7 +197,8 @@ func (l *leases) admit(as []task.Assignment, sent, now task.Boot, known func(tas
 	return taken, left, declined
 }
 
-// registered fences what the node named when it registered and may not keep. Nothing else can have come in between: only the session admits.
+// registered fences the attempts that are in held but not in keep, the leader's answer to a registration. No attempt can have arrived
+// meanwhile, because the session both registers and admits.
 func (l *leases) registered(held, keep []task.Token, now task.Boot) (stops []stopOrder) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -211,8 +211,8 @@ func (l *leases) registered(held, keep []task.Token, now task.Boot) (stops []sto
 	return stops
 }
 
-// report returns the report of an attempt whose process has ended. A deferral counts more than how the process ended: the task was told to
-// end. If the report passes a turn to the next machine, turn is how long it waits until this machine surely stays.
+// report returns the report of an attempt whose process has ended. A deferral overrides the exit status. In a stage whose machines take
+// turns, turn is how long to delay the report in case the task is restarting this machine.
 func (l *leases) report(e *runner.Exit) (r task.Report, turn time.Duration) {
 	r = endReport(&e.Assignment, e.Outcome)
 	r.Outputs = e.Outputs
@@ -252,7 +252,7 @@ func (l *leases) get(t task.Token) *attempt {
 	return l.attempts[t]
 }
 
-// holder returns the attempt of an execution and its deadlines, as long as the local deadline allows to believe in its lease; else nil.
+// holder returns the attempt of an execution and its deadlines, or nil if its lease has run out by the local clock.
 func (l *leases) holder(x task.ExecutionID, now task.Boot) (*attempt, task.Deadlines) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -307,5 +307,5 @@ func (l *leases) all(ok func(*attempt) bool) bool {
 	return true
 }
 
-// nothing as the condition of all holds if there is no attempt.
+// nothing is false for every attempt, so all(nothing) reports whether there are no attempts.
 func nothing(*attempt) bool { return false }

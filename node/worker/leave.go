@@ -10,21 +10,21 @@ import (
 )
 
 const (
-	// lastLine is how long an ending agent lets tasks end by themselves: one that restarts its machine does so in its last line.
+	// lastLine is how long a stopping node waits for tasks to exit by themselves. A script that restarts its machine usually exits right
+	// after that command.
 	lastLine = time.Second
-	// restartLease is what is left of a lease once its agent has ended. Unless the next agent has renewed it by then, the guard stops the
-	// task in time, and another machine gets the shard after that. A restart and an election fit into it.
+	// restartLease is how long a lease lasts after its node has stopped: long enough for a restart and an election. If the node does not
+	// renew it by then, the guard stops the task and another machine gets the shard.
 	restartLease = task.Minute
-	// turnTime is how long the report of a task waits where machines take turns: a task that restarts its machine ends before the machine
-	// does. It is at most a quarter of the lease, which runs on meanwhile.
+	// turnTime is how long a report is delayed in a stage whose machines take turns, because a task that reboots its machine exits before
+	// the machine goes down. The delay is at most a quarter of the lease.
 	turnTime = 5 * time.Second
 )
 
-// Leave ends the work of this agent. Tasks that handle SIGTERM or have saved a checkpoint are stopped and given back, as by Shutdown: they
-// finish, or go on elsewhere. Others would be killed in the middle of their work and begin anew, so they are left to the guard if another
-// agent may follow soon. Thus a restart costs them nothing, and a task that restarts its own node, for example to update it, is neither
-// killed by that nor run again. Where machines take turns, the next machine waits until this one is back to report. Both last no longer
-// than the lease. What is stopped has its own grace, at most longest.
+// Leave prepares for a stop of the node. It stops tasks that handle SIGTERM or have saved a checkpoint, as Shutdown does, each with its own
+// grace period up to longest. Other tasks would lose their work, so they keep running under the guard if the node may restart soon. A task
+// that restarts its own node is therefore neither killed nor run again. If machines take turns, the next machine waits until this one is
+// back and reports. The task and the turn both end when the lease does.
 func (w *Worker) Leave(ctx context.Context, longest task.Millis, follows bool) error {
 	w.close(turnsKept)
 	_ = w.signals.awaitFor(ctx, w.cfg.Clock, lastLine, w.left)
@@ -35,13 +35,13 @@ func (w *Worker) Leave(ctx context.Context, longest task.Millis, follows bool) e
 	return w.awaitEnds(ctx, longest, w.left)
 }
 
-// left reports whether only work is here that the next agent takes over.
+// left reports whether all remaining work is meant for the restarted node.
 func (w *Worker) left() bool {
 	return w.leases.all(func(a *attempt) bool { return a.left && !a.fenced }) && w.reporter.outbox.empty()
 }
 
-// handOver leaves attempts to the next agent, and tells the leader for how long. The guard hears it first: if the leader does not, the
-// lease only lasts longer than it has to.
+// handOver leaves attempts running for the restarted node and shortens their leases. It tells the guard before the leader, so that a lost
+// message can only make the leader wait longer.
 func (w *Worker) handOver(ctx context.Context) {
 	handlesStop := map[task.Token]bool{}
 	for _, t := range w.leases.tokens() {
@@ -91,7 +91,7 @@ func (w *Worker) awaitEnds(ctx context.Context, grace task.Millis, done func() b
 	return nil
 }
 
-// close ends the taking of work. The parked poll is asked again, or the leader would fill slots that are closed.
+// close stops accepting work. It restarts the parked poll, so that the leader sends no more assignments.
 func (w *Worker) close(t turns) {
 	w.leases.setClosing(true)
 	w.reporter.outbox.setTurns(t)
@@ -99,7 +99,7 @@ func (w *Worker) close(t turns) {
 	w.link.askAgain()
 }
 
-// Reopen takes work again after a Shutdown for nothing: the node was to leave its cluster and could not.
+// Reopen accepts work again after Shutdown. It is called if the node failed to leave its cluster.
 func (w *Worker) Reopen() {
 	was := w.leases.setClosing(false)
 	w.reporter.outbox.setTurns(turnsSettle)

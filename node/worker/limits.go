@@ -10,26 +10,26 @@ import (
 const (
 	// tick is how long the renewer sleeps at most while a task runs: a sleep or a freeze of the machine is noticed after that.
 	tick = 200 * time.Millisecond
-	// idleTick is the same while nothing runs: there is nothing to kill, only a dead connection to replace.
+	// idleTick replaces tick while no task runs. Noticing a sleep is less urgent then, because there is no task to kill.
 	idleTick = 5 * time.Second
-	// Shorter gaps than minSlept and minFrozen are those of a busy machine.
+	// A gap shorter than minSlept or minFrozen is ordinary delay on a busy machine, not a sleep or freeze.
 	minSlept  = 500 * time.Millisecond
 	minFrozen = time.Second
 	// announceAfter: a node that was away for longer registers again.
 	announceAfter = 5 * time.Second
 
-	// confirmDelay is how long the first renewal of a started attempt waits for others like it. An attempt that ends within it is only
-	// reported, which saves the log an entry where attempts are shortest and most.
+	// confirmDelay is how long a started attempt waits before its first renewal, so that several share one request. An attempt that ends
+	// sooner needs no renewal, which saves a log entry.
 	confirmDelay = 20 * time.Millisecond
-	// slowStart: a start that takes longer than this, or than a tenth of its first lease, is confirmed before it is over.
+	// slowStart is how long a start may take before its lease is renewed anyway. For a short first lease the limit is a tenth of the lease.
 	slowStart = time.Second
 	// maxStarters is how many attempts are started at once. More would only wait for the same disk and processors.
 	maxStarters = 16
-	// minHeartbeat keeps wrong terms from making a busy loop.
+	// minHeartbeat is the shortest time between renewals. It prevents a busy loop if lease terms are invalid.
 	minHeartbeat = 20 * time.Millisecond
 	// maxFlights is how many renewal requests may be unanswered. The oldest is given up for a new one.
 	maxFlights = 4
-	// lateFactor: a renewal that is out of time may still be answered for this many time-outs.
+	// lateFactor is how long the worker still accepts the answer to an overdue renewal, in multiples of its timeout.
 	lateFactor = 4
 
 	firstHold    = 5 * task.Second // doc.go, "How long a poll is parked"
@@ -46,7 +46,7 @@ const (
 	maxReports       = 1024    // in one request
 	maxReportBytes   = 1 << 20 // in one request, roughly
 	maxReportFlights = 2
-	maxOutbox        = 4096 // reports not yet acknowledged; above, the runner waits, which keeps the records
+	maxOutbox        = 4096 // unacknowledged reports; when it is full, exits wait in the runner
 
 	maxSpecs     = 64       // in the cache
 	maxSpecBytes = 16 << 20 // of their JSON; a single larger spec is kept alone
@@ -54,7 +54,7 @@ const (
 	progressEvery = time.Second // at most one progress text of a task in this time
 )
 
-// The waits between tries of what has no rule in package task.
+// The backoff for calls that have no retry rule in package task.
 func sessionBackoff() backoff { return backoff{first: 100 * time.Millisecond, limit: 2 * time.Second} }
 func paceBackoff() backoff    { return backoff{first: 50 * time.Millisecond, limit: time.Second} }
 func reportBackoff() backoff  { return backoff{first: 100 * time.Millisecond, limit: 2 * time.Second} }

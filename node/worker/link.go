@@ -10,15 +10,15 @@ import (
 	"lanjobs/task"
 )
 
-// errAskAgain ends a parked poll whose question is out of date.
+// errAskAgain cancels a parked poll whose offer is out of date.
 var errAskAgain = errors.New("the poll is asked again")
 
 // link is how this node stands with the leader.
 type link struct {
 	mu         sync.Mutex // guards all below; locked after the mutex of leases, never before
-	registered bool       // the leader knows this start of the agent, as far as this node has heard
-	again      bool       // register again at the next turn, though the leader may know the node
-	asleep     bool       // from Sleep to Woke: nothing is asked for
+	registered bool       // the leader has accepted a registration since the node started
+	again      bool       // register before the next poll, even if already registered
+	asleep     bool       // set from Sleep to Woke; the node does not poll
 	resting    bool       // the session has stopped for a sleep: no request of it is on its way
 	sleepCount time.Duration
 	cancelPoll context.CancelCauseFunc // of the parked poll, nil if there is none
@@ -28,7 +28,7 @@ type link struct {
 	lastErr  string
 }
 
-// askAgain ends the parked poll, so that the next one asks for what is wanted now.
+// askAgain cancels the parked poll, so that the session sends a new one with the current offer.
 func (l *link) askAgain() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -42,7 +42,7 @@ func (l *link) endPoll() {
 	}
 }
 
-// setPoll notes how to end the poll that is about to be parked; nil = it has ended.
+// setPoll stores the cancel function of the next poll, or nil when the poll has ended.
 func (l *link) setPoll(cancel context.CancelCauseFunc) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -67,7 +67,7 @@ func (l *link) setRegistered() {
 	l.registered, l.again = true, false
 }
 
-// unregister notes that the leader does not know this start. The session registers at its next turn, which is now.
+// unregister records that the leader does not know this incarnation, and makes the session register at once.
 func (l *link) unregister() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -75,7 +75,7 @@ func (l *link) unregister() {
 	l.endPoll()
 }
 
-// registerAgain lets the session register at its next turn.
+// registerAgain makes the session register before its next poll.
 func (l *link) registerAgain() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -95,7 +95,7 @@ func (l *link) setAsleep(on bool) {
 	l.endPoll()
 }
 
-// rest reports whether the session has to rest for a sleep, and notes that it does.
+// rest reports whether the session must pause because the machine is going to sleep, and records the pause.
 func (l *link) rest() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -109,7 +109,7 @@ func (l *link) isResting() bool {
 	return l.resting
 }
 
-// heard notes what the last call showed of the leader, and logs when that changes.
+// heard records whether the last call reached the leader, and logs when that changes.
 func (l *link) heard(err error, now task.Boot, log *slog.Logger) {
 	l.mu.Lock()
 	before := l.failures
@@ -131,7 +131,7 @@ func (l *link) heard(err error, now task.Boot, log *slog.Logger) {
 	}
 }
 
-// sleepCount is how much this machine has slept since it was started: what one clock counts and the other does not.
+// sleepCount returns how long this machine has slept since boot: the difference between the boot and awake clocks.
 func sleepCount(c task.Clock) time.Duration { return time.Duration(c.Boot()) - c.Awake() }
 
 // slept returns how long the machine has slept since the leader last answered its session. Gaps that are too short to matter are 0.
@@ -144,7 +144,8 @@ func (l *link) slept(count time.Duration) time.Duration {
 	return 0
 }
 
-// answered keeps the sleep count of an answer. The answer to a poll does not mean that the leader knows of a sleep.
+// answered records the sleepCount at the time of an answer from the leader. Only a registration tells the leader of a sleep; a poll does
+// not.
 func (l *link) answered(count time.Duration, registered bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	copyEvery = 10 * time.Second // what a machine prints in its last copyEvery is lost with it
+	copyEvery = 10 * time.Second // if the machine is lost, so is the output of this last interval
 	copyPause = 200 * time.Millisecond
 	copyTime  = 10 * time.Second // for one request
 	lastCopy  = 2 * time.Second  // for the last requests of an agent that ends
@@ -96,7 +96,7 @@ func (c *logCopier) idle() time.Duration {
 	return max(c.look-c.cfg.Clock.Awake(), 0)
 }
 
-// todo returns the attempts whose output may have to be copied now.
+// todo returns the attempts whose output may have to be copied at this time.
 func (c *logCopier) todo(now time.Duration) []task.ExecutionID {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -106,7 +106,7 @@ func (c *logCopier) todo(now time.Duration) []task.ExecutionID {
 	if c.to == "" {
 		return nil
 	}
-	if len(c.copied) > 2*maxCopied { // some ended attempts were given up; the other machine says what it has of the rest
+	if len(c.copied) > 2*maxCopied { // bound the map; the other machine reports its offsets again
 		clear(c.copied)
 	}
 	list := slices.Clone(c.ended)
@@ -117,7 +117,7 @@ func (c *logCopier) todo(now time.Duration) []task.ExecutionID {
 	return list
 }
 
-// copy sends what is new of some attempts. It returns false if the other machine does not take it.
+// copy sends the new output of some attempts. It returns false if the other machine does not accept it.
 func (c *logCopier) copy(ctx context.Context, todo []task.ExecutionID) bool {
 	for len(todo) > 0 {
 		q := &transport.CopyLogRequest{}
@@ -155,7 +155,7 @@ func (c *logCopier) copy(ctx context.Context, todo []task.ExecutionID) bool {
 			switch end := part.Offset + int64(len(part.Data)); {
 			case part.Last && has >= end:
 				c.complete(part.Execution)
-			case has > part.Offset: // else its copy was removed there; it begins anew with the next look
+			case has > part.Offset: // otherwise the copy was removed, and the next round starts it again
 				rest = append(rest, part.Execution)
 			}
 		}
@@ -174,7 +174,7 @@ func (c *logCopier) note(refused bool) {
 	c.refused = refused && c.to == c.sentTo
 }
 
-// complete notes that everything of an attempt is copied so far.
+// complete records that an attempt's output so far has been copied.
 func (c *logCopier) complete(x task.ExecutionID) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -25,8 +25,8 @@ const (
 
 func noteKey(prefix string, t task.Token) string { return prefix + strconv.FormatUint(uint64(t), 16) }
 
-// keep stores reports that have to wait and have no exit record: one transaction for the group. Nearly all reports are acknowledged at once
-// and never cost one.
+// keep stores, in one transaction, the delayed reports that have no exit record. Most reports are acknowledged at once and are never
+// stored.
 func (n *notes) keep(group []*delivery) {
 	if n.store == nil {
 		return
@@ -44,14 +44,14 @@ func (n *notes) keep(group []*delivery) {
 	}
 	if err := n.store.Put(records); err != nil {
 		n.log.Error("reports not stored", "count", len(records), "error", err)
-		return // tried again before they are sent again
+		return // storing is retried before the next send
 	}
 	for _, d := range put {
 		d.stored = true
 	}
 }
 
-// remove deletes what the store has of reports: one transaction for the group.
+// remove deletes the stored records of some reports in one transaction.
 func (n *notes) remove(done []*delivery) {
 	var keys []string
 	for _, d := range done {
@@ -75,8 +75,8 @@ func (n *notes) keepDeferral(t task.Token, wait task.Millis) error {
 	return n.store.Put(map[string][]byte{noteKey(deferPrefix, t): []byte(strconv.FormatInt(int64(wait), 10))})
 }
 
-// load takes over what the previous agent stored: reports go into the outbox, deferrals to the attempts that the runner still knows.
-// Records that nobody needs or can read are removed.
+// load reads the records from before the restart: reports go into the outbox, deferrals to the attempts that the runner still knows. It
+// removes obsolete and unreadable records.
 func (r *reporter) load(held []runner.Held) error {
 	if r.notes.store == nil {
 		return nil

@@ -12,41 +12,40 @@ import (
 // there; the others are put into the Store once they have to wait (doc.go, "Where a report lives").
 type outbox struct {
 	mu      sync.Mutex
-	waiting []*delivery // in no request
+	waiting []*delivery // not being sent now
 	all     map[task.Token]*delivery
 	turns   turns
 }
 
-// turns says what becomes of reports that pass a turn on: where the machines of a stage take turns, the next machine begins when it has
-// arrived.
+// turns says when to send the reports of stages whose machines take turns. The next machine starts when the leader has such a report.
 type turns uint8
 
 const (
-	turnsSettle turns = iota // they wait until this node has surely stayed
-	turnsKept                // this agent ends: the next one sends them, and the next machine waits for it
-	turnsPassed              // they are sent at once: this machine goes away for long
+	turnsSettle turns = iota // after a delay, in case the machine is restarting
+	turnsKept                // after the restart, because the node is stopping
+	turnsPassed              // at once, because the node will not be back soon
 )
 
-// delivery is one report on its way. Its flags belong to whoever has taken it out of waiting.
+// delivery is one report in the outbox. Only the goroutine that took it from waiting may change its flags.
 type delivery struct {
 	report   task.Report
 	recorded bool // the runner keeps it until Forget
-	stored   bool // the Store has something of it
+	stored   bool // the Store has a record for it
 	alone    bool // its group was refused as a whole, so it is sent by itself
 	retry    backoff
 	ready    time.Duration // awake clock; not sent before
-	settled  time.Duration // the same for a report that passes a turn on; 0 = it does not
+	settled  time.Duration // awake clock; a report that starts the next machine's turn waits until then; otherwise 0
 }
 
 func newOutbox() *outbox { return &outbox{all: map[task.Token]*delivery{}} }
 
-// add takes a report. The first one for a token counts: an attempt ends once. recorded means that the runner has an exit record of it. A
-// report that passes a turn on is not sent before settled on the awake clock; 0 = it does not pass one on.
+// add queues a report, unless its token already has one. recorded says whether the runner has an exit record. A report that starts the next
+// machine's turn is not sent before settled, on the awake clock; for other reports settled is 0.
 func (o *outbox) add(r task.Report, recorded bool, settled time.Duration) {
 	o.insert(&delivery{report: r, recorded: recorded, stored: r.Outcome.End == task.EndDeferred, retry: reportBackoff(), settled: settled})
 }
 
-// setTurns says what becomes of reports that pass a turn on.
+// setTurns sets when to send the reports that start the next machine's turn.
 func (o *outbox) setTurns(t turns) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -103,8 +102,8 @@ func (o *outbox) tokens() []task.Token {
 	return out
 }
 
-// take returns the next group: as many as are ready, within the bounds of one request. If none is ready, wait is how long until the first
-// one is; below 0 none is waiting.
+// take returns as many ready reports as fit into one request. If none is ready, wait is the time until the first one is, or negative if
+// none is waiting.
 func (o *outbox) take(now time.Duration) (group []*delivery, wait time.Duration) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -137,7 +136,7 @@ func (o *outbox) take(now time.Duration) (group []*delivery, wait time.Duration)
 	return group, wait
 }
 
-// back takes reports that have to be sent again, each after its own wait: a report that nobody can take now does not delay the others.
+// back requeues reports that must be sent again. Each has its own backoff, so that a failing report does not delay the others.
 func (o *outbox) back(es []*delivery, now time.Duration) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -147,7 +146,7 @@ func (o *outbox) back(es []*delivery, now time.Duration) {
 	o.waiting = append(o.waiting, es...)
 }
 
-// hurry makes all reports ready that wait to be sent again.
+// hurry ends the backoff of all waiting reports.
 func (o *outbox) hurry() {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -13,7 +13,7 @@ import (
 type renewal struct {
 	id       uint64
 	tokens   []task.Token
-	due      []task.Token // of tokens: those whose time it was; only they count a failure
+	due      []task.Token // the tokens whose renewal was due; a failure counts only for these
 	cancel   context.CancelFunc
 	timeout  time.Duration
 	sent     task.Boot   // read before the request was written
@@ -21,19 +21,19 @@ type renewal struct {
 	took     task.Millis // how long the previous one took
 }
 
-// renewals are the renewal requests on their way. The mutex of leases guards them, since each lease is in one request at most.
+// renewals are the renewal requests in flight. The mutex of leases guards them, since each lease is in one request at most.
 type renewals struct {
 	leases  *leases
 	byID    map[uint64]*renewal
 	lastID  uint64
 	lastAck task.Boot   // when the newest acknowledged one was sent, 0 = none yet
-	took    task.Millis // how long it took, until the leader is told; 0 = nothing to tell
+	took    task.Millis // its round trip time, to be sent to the leader; 0 = already sent
 }
 
 func newRenewals(l *leases) *renewals { return &renewals{leases: l, byID: map[uint64]*renewal{}} }
 
-// next makes the next request, nil if no renewal is due. If a lease that was renewed before is due, all go with it: one request and one log
-// entry for the whole node. New leases go without the old ones, or every start would renew everything.
+// next returns the next renewal request, or nil if none is due. If an established lease is due, the request renews all leases, so that the
+// node needs only one log entry. First renewals are sent separately; otherwise every start would renew everything.
 func (r *renewals) next(now task.Boot, cancel context.CancelFunc) *renewal {
 	r.leases.mu.Lock()
 	defer r.leases.mu.Unlock()
@@ -76,7 +76,8 @@ func (r *renewals) anyDue(now task.Boot) bool {
 	return false
 }
 
-// add numbers a request. Beyond maxFlights the oldest is given up, as its answer would be worth least. Callers hold the mutex.
+// add assigns an id to a request. Above maxFlights it abandons the oldest request, whose answer is the least useful. Callers hold the
+// mutex.
 func (r *renewals) add(f *renewal) {
 	r.lastID++
 	f.id = r.lastID
@@ -116,7 +117,7 @@ func (r *renewals) overdue(f *renewal, now task.Boot) {
 	r.countMisses(f, now, nil)
 }
 
-// failed takes the end of a request that was not answered.
+// failed records that a request ended without an answer.
 func (r *renewals) failed(f *renewal, now task.Boot) {
 	r.leases.mu.Lock()
 	defer r.leases.mu.Unlock()
@@ -144,7 +145,7 @@ type extension struct {
 	deadlines task.Deadlines
 }
 
-// settle takes the answer to a request. Every deadline in it is counted from when the request was sent, never from now.
+// settle applies the answer to a request. Every deadline in it is counted from when the request was sent, never from now.
 func (r *renewals) settle(f *renewal, reply *transport.RenewReply, now task.Boot) (moved []extension, stops []stopOrder) {
 	l := r.leases
 	l.mu.Lock()
@@ -179,7 +180,7 @@ func (r *renewals) settle(f *renewal, reply *transport.RenewReply, now task.Boot
 			a.wakeStarter()
 		}
 	}
-	r.countMisses(f, now, reply.Renewed) // neither renewed nor lost is no answer
+	r.countMisses(f, now, reply.Renewed) // a lease that the answer does not mention counts as a failure
 	return moved, stops
 }
 
@@ -204,7 +205,7 @@ const (
 	confirmMissed
 )
 
-// want makes the renewal of a lease due, and due again if the request that it is in was sent before asked.
+// want makes sure that a renewal of the lease is sent after the time asked, even if an earlier request is in flight.
 func (r *renewals) want(a *attempt, asked task.Boot) (misses int) {
 	r.leases.mu.Lock()
 	defer r.leases.mu.Unlock()
@@ -213,7 +214,8 @@ func (r *renewals) want(a *attempt, asked task.Boot) (misses int) {
 	return a.misses
 }
 
-// confirmed returns what became of a renewal that was wanted at asked, when so many had been missed.
+// confirmed returns the state of a renewal that a task requested at the time asked. It detects a failure by comparing the number of missed
+// renewals with the number at that time.
 func (r *renewals) confirmed(a *attempt, asked task.Boot, misses int) confirmation {
 	r.leases.mu.Lock()
 	defer r.leases.mu.Unlock()

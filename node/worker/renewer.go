@@ -20,8 +20,8 @@ type renewer struct {
 	stopper  *stopper
 }
 
-// run stops at each turn what has lapsed before it renews anything. After a sleep the kill must not wait for the network: the lease may
-// have ended (deadlines before everything, docs/RULES.md).
+// run stops the tasks whose leases have run out before it sends any renewal. After a sleep the kill must not wait for the network: the
+// lease may have ended (deadlines before everything, docs/RULES.md).
 func (r *renewer) run(ctx context.Context) {
 	var requests sync.WaitGroup
 	defer requests.Wait()
@@ -65,15 +65,15 @@ func (r *renewer) enforce() {
 func (r *renewer) woke(away, slept time.Duration) {
 	r.cfg.Log.Info("woke", "away", away.Round(time.Millisecond), "slept", slept.Round(time.Millisecond))
 	r.renewals.all(r.cfg.Clock.Boot())
-	told := slept >= announceAfter && r.link.slept(sleepCount(r.cfg.Clock)) == 0 // the session was faster
+	told := slept >= announceAfter && r.link.slept(sleepCount(r.cfg.Clock)) == 0 // the session has already reported the sleep
 	if away >= announceAfter && !told {
 		r.link.registerAgain()
 		r.link.askAgain()
 	}
 }
 
-// renew sends one request and takes its answer. Out of time it counts as failed, and the next request may name its leases. A late
-// acknowledgement still counts, from when its own request was sent, so that a slow leader does not end short leases.
+// renew sends one request and applies the answer. After its timeout the request counts as failed, and the next one may include its leases.
+// A late acknowledgement still counts, from when its own request was sent, so that a slow leader does not end short leases.
 func (r *renewer) renew(ctx context.Context, f *renewal) {
 	defer r.signals.changed.Ring()
 	clock := r.cfg.Clock
@@ -101,7 +101,7 @@ func (r *renewer) renew(ctx context.Context, f *renewal) {
 	if err != nil {
 		r.renewals.failed(f, clock.Boot())
 		if errors.Is(err, task.ErrStaleToken) {
-			r.link.unregister() // the leader knows another start of this node
+			r.link.unregister() // the leader knows a different incarnation of this node
 		}
 		return
 	}
@@ -120,9 +120,9 @@ func (r *renewer) renew(ctx context.Context, f *renewal) {
 // gapWatch notices that this process did not run for a while. While a machine sleeps, its boot clock goes on, and its awake clock and
 // timers stand still. While a process is frozen (stopped, swapped out, its container paused), both clocks go on and a timer comes late.
 type gapWatch struct {
-	boot  task.Boot     // at the last look
-	awake time.Duration // at the last look
-	until time.Duration // awake clock by which the next look was to be
+	boot  task.Boot     // at the last check
+	awake time.Duration // at the last check
+	until time.Duration // awake clock; when the next check is expected
 	slept time.Duration // the part of the last gap in which the machine slept
 }
 
@@ -131,10 +131,10 @@ func newGapWatch(c task.Clock) *gapWatch {
 	return &gapWatch{boot: c.Boot(), awake: awake, until: awake}
 }
 
-// expect says that the next look comes after wait at the latest.
+// expect records that look will be called again within wait.
 func (g *gapWatch) expect(wait time.Duration) { g.until = g.awake + wait }
 
-// look returns how long the process was away since the last look. Short gaps are 0.
+// look returns how long the process was asleep or frozen since the last call. It returns 0 for short gaps.
 func (g *gapWatch) look(c task.Clock) time.Duration {
 	boot, awake := c.Boot(), c.Awake()
 	slept := boot.Sub(g.boot) - (awake - g.awake)

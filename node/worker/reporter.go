@@ -13,7 +13,7 @@ import (
 	"lanjobs/transport"
 )
 
-// reporter brings the ends of attempts to the leader until each is acknowledged.
+// reporter sends the reports of ended attempts to the leader, and repeats each until it is acknowledged.
 type reporter struct {
 	cfg     *Config
 	signals *signals
@@ -64,7 +64,8 @@ func (r *reporter) finish(reports ...task.Report) {
 	}
 }
 
-// finished frees the slot of an attempt whose report is in the outbox. In this order its token is known without a gap.
+// finished frees the slot of an attempt whose report is in the outbox. The report must be added first, so that known never misses the
+// token.
 func (r *reporter) finished(t task.Token) {
 	r.leases.end(t)
 	r.signals.report.send()
@@ -74,17 +75,17 @@ func (r *reporter) finished(t task.Token) {
 
 // known returns every token that the node runs or has a report of, in order.
 func (r *reporter) known() []task.Token {
-	// Leases first: an attempt that ends in between is in the outbox before it leaves them, so one of the two has it.
+	// Read the leases first. An attempt that ends meanwhile enters the outbox before it leaves the leases, so it cannot be missed.
 	all := append(r.leases.tokens(), r.outbox.tokens()...)
 	slices.Sort(all)
 	return slices.Compact(all)
 }
 
-// idle reports whether the cluster knows of everything that this node did, and nothing runs.
+// idle reports whether no attempt runs and all reports are acknowledged.
 func (r *reporter) idle() bool { return r.leases.all(nothing) && r.outbox.len() == 0 }
 
-// run sends reports in groups, at most two at once. While they are on their way, everything that ends gathers for the next group: groups
-// grow with the load, and nothing waits for a timer.
+// run sends reports in groups, with at most two requests in flight. New reports gather for the next group meanwhile, so groups grow with
+// the load and need no timer.
 func (r *reporter) run(ctx context.Context) {
 	var sends sync.WaitGroup
 	defer sends.Wait()
@@ -103,8 +104,8 @@ func (r *reporter) run(ctx context.Context) {
 	}
 }
 
-// nextGroup waits for reports to send; nil means that ctx has ended. Nothing is sent before the node has registered, since that names what
-// waits here.
+// nextGroup waits for reports to send; nil means that ctx has ended. It also waits until the node has registered, because the registration
+// lists the waiting reports.
 func (r *reporter) nextGroup(ctx context.Context) []*delivery {
 	for ctx.Err() == nil {
 		if r.link.isRegistered() {
@@ -126,7 +127,8 @@ func (r *reporter) nextGroup(ctx context.Context) []*delivery {
 }
 
 // send sends a group once and puts back what has to be repeated. If the leader refuses a group as a whole, its reports are repeated one by
-// one, so that a single bad one does not delay the others. answered lets the next group go: what follows may wait for the disk.
+// one, so that a single bad one does not delay the others. send calls answered before it touches the disk, so that the next group need not
+// wait.
 func (r *reporter) send(ctx context.Context, group []*delivery, answered func()) {
 	codes, err := r.call(ctx, group)
 	answered()
@@ -163,7 +165,7 @@ func (r *reporter) call(ctx context.Context, group []*delivery) (codes []string,
 	return codes, err
 }
 
-// settle forgets what is acknowledged or refused for good, and returns what has to be sent again.
+// settle forgets the reports that were acknowledged or permanently refused, and returns those to send again.
 func (r *reporter) settle(group []*delivery, codes []string) (again []*delivery) {
 	var done []*delivery
 	for i, d := range group {
@@ -195,8 +197,8 @@ func (r *reporter) settle(group []*delivery, codes []string) (again []*delivery)
 	return again
 }
 
-// refuseOutputs makes a failure of a success whose outputs the cluster does not take. If the report were forgotten instead, the lease would
-// stay and come back as one whose grant never arrived here.
+// refuseOutputs turns a success into a failure if the cluster refuses its outputs. If the worker dropped the report instead, the leader
+// would think that the assignment was lost and send it again.
 func refuseOutputs(r *task.Report) {
 	r.Outputs = nil
 	r.Outcome.ExitCode = task.DataError

@@ -31,7 +31,7 @@ func (s *session) run(ctx context.Context) {
 			s.signals.await(ctx, func() bool { return !s.link.rest() })
 			continue
 		}
-		found := s.signals.leader.Changed() // before asking: a leader that is found meanwhile is asked at once
+		found := s.signals.leader.Changed() // before the call, so that a leader found during the call is not missed
 		if s.link.mustRegister() || s.link.slept(sleepCount(s.cfg.Clock)) > 0 {
 			if err := s.register(ctx); err != nil {
 				pause(ctx, s.cfg.Clock, wait.next(), found)
@@ -45,8 +45,7 @@ func (s *session) run(ctx context.Context) {
 		case err != nil:
 			pause(ctx, s.cfg.Clock, wait.next(), found)
 		case !news:
-			// An answer that comes early and brings nothing new (repeated orders, work that nobody can take) must not make the two talk as
-			// fast as the network can.
+			// Pause after an early answer without news, such as repeated orders. Otherwise worker and leader would poll in a busy loop.
 			wait.reset()
 			pause(ctx, s.cfg.Clock, pace.next(), found)
 		default:
@@ -56,7 +55,7 @@ func (s *session) run(ctx context.Context) {
 	}
 }
 
-// register announces the node with everything that it holds, and stops at once what the leader does not let it keep.
+// register sends the node's info and leases to the leader. It kills the attempts whose leases are no longer valid.
 func (s *session) register(ctx context.Context) error {
 	info := s.cfg.NodeInfo()
 	s.leases.setSlots(info.Slots)
@@ -82,17 +81,17 @@ func (s *session) register(ctx context.Context) error {
 	return nil
 }
 
-// poll asks once. news reports whether the answer changed anything or the poll was parked for its time.
+// poll sends one poll. news reports whether the answer changed anything or the poll was parked for its full time.
 func (s *session) poll(ctx context.Context) (news bool, err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	holding, load, clock := s.reporter.known(), s.cfg.Load(), s.cfg.Clock
 	backup, refused := s.copier.backup()
-	s.link.setPoll(cancel) // before looking at what to ask for: a change after the look ends the poll
+	s.link.setPoll(cancel) // before computing the offer, so that any later change cancels the poll
 	want, hold := s.leases.offer(clock.Boot())
 	req := &transport.PollRequest{Incarnation: s.cfg.Incarnation, Want: want, Hold: hold, Holding: holding, Load: load, LogBackup: backup, LogsRefused: refused}
 	var reply *transport.PollReply
-	// First leases count from here: before the request is written, whatever Control does to deliver it.
+	// First leases count from this moment, which is before the request is sent and so before any grant.
 	sent, count := clock.Boot(), sleepCount(clock)
 	err = within(ctx, clock, hold.Duration()+pollMargin, func(ctx context.Context) (err error) {
 		reply, err = s.cfg.Control.Poll(ctx, req)
@@ -113,14 +112,14 @@ func (s *session) poll(ctx context.Context) (news bool, err error) {
 	now := clock.Boot()
 	if reply.Unregistered {
 		s.link.unregister()
-		return false, nil // with a pause: a leader that never knows this node must not be asked at full speed
+		return false, nil // pause, to avoid a busy loop if the leader keeps asking for a registration
 	}
 	s.copier.setBackup(reply.LogBackup)
 	for _, spec := range reply.Specs {
 		s.specs.put(spec.Digest, spec.JSON)
 	}
 	taken, left, declined := s.leases.admit(reply.Assignments, sent, now, s.reporter.outbox.has)
-	obeyed := s.stopper.obey(reply.Orders) // after admit and before the starter hears of it: an order may be for what just came
+	obeyed := s.stopper.obey(reply.Orders) // between admit and the start: an order may concern a new assignment
 	s.reporter.finish(declined...)
 	if left > 0 {
 		s.cfg.Log.Warn("more work than slots", "left", left)
@@ -129,7 +128,8 @@ func (s *session) poll(ctx context.Context) (news bool, err error) {
 	return obeyed || now.Sub(sent) >= hold.Duration()/2 || taken+len(declined) > 0, nil
 }
 
-// sleeps tells the leader that the machine goes to sleep, until it has heard. A leader that does not answer in time notices the silence.
+// sleeps tells the leader that the machine is going to sleep, and retries until it answers. If it never does, it later finds the node
+// silent.
 func (s *session) sleeps(ctx context.Context) error {
 	wait := backoff{first: 20 * time.Millisecond, limit: 200 * time.Millisecond}
 	for {

@@ -34,7 +34,7 @@ func newSignals() *signals {
 // await waits until ok holds. It returns false if ctx ends first.
 func (s *signals) await(ctx context.Context, ok func() bool) bool {
 	for {
-		changed := s.changed.Changed() // before looking: a change after the look closes this channel
+		changed := s.changed.Changed() // before the check, so that no change is missed
 		if ok() {
 			return true
 		}
@@ -59,7 +59,7 @@ func (s *signals) awaitFor(ctx context.Context, clock task.Clock, limit time.Dur
 // errTimeout ends a call that took longer than it may on this node's clock.
 var errTimeout = errors.New("no answer in time")
 
-// within returns f a context that ends after a time on the worker's clock.
+// within calls f with a context that times out on the worker's clock.
 func within(ctx context.Context, clock task.Clock, limit time.Duration, f func(context.Context) error) error {
 	ctx, cancel := transport.WithTimeout(ctx, clock, limit)
 	defer cancel()

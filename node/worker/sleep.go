@@ -11,14 +11,14 @@ import (
 // machine sleeps (task.OnSleepFinish). Want must return at once.
 type Awake interface{ Want(runs, finish bool) }
 
-// sleepMargin is the part of a sleep's budget for reports and for telling the leader, after the last process was killed: a quarter, and at
-// most this.
+// sleepMargin is the most time reserved before a sleep for reporting to the leader, after the last process was killed. The reserve is also
+// at most a quarter of the budget.
 const sleepMargin = 1500 * time.Millisecond
 
-// Sleep prepares for a sleep of the machine that begins within about budget. The node asks for nothing more and gives back what does not
-// run yet. What runs is stopped with its own grace, as far as the time allows, and reported, so that it goes on elsewhere at once. Attempts
-// with on_sleep keep or finish are left alone: their leases last as long as they do. Sleep returns once all reports are acknowledged and
-// the leader knows of the sleep, or when the time is over. It holds until Woke.
+// Sleep prepares for a sleep of the machine that begins within about budget. The node stops polling and gives back attempts that have not
+// started. It stops and reports running attempts, so that they continue elsewhere at once. Attempts with on_sleep keep or finish stay until
+// their leases expire. Sleep returns when the leader has all reports and knows of the sleep, or when the budget is used up. The node takes
+// no work until Woke is called.
 func (w *Worker) Sleep(ctx context.Context, budget time.Duration) error {
 	w.setAsleep(true)
 	w.reporter.outbox.setTurns(turnsPassed)
@@ -35,13 +35,13 @@ func (w *Worker) Sleep(ctx context.Context, budget time.Duration) error {
 	})
 }
 
-// atRest reports whether the cluster knows of everything that Sleep has stopped.
+// atRest reports whether the leader has acknowledged the reports of all attempts that Sleep stopped.
 func (w *Worker) atRest() bool {
 	return w.leases.all(func(a *attempt) bool { return a.live() && !a.releases() && !a.fenced }) && w.reporter.outbox.len() == 0 && w.link.isResting()
 }
 
-// Woke ends what Sleep began, also if the machine did not sleep in the end. Deadlines come first, then renewals. Then the node registers
-// again with everything that it still has, and says how long it slept.
+// Woke undoes Sleep, even if the machine did not sleep after all. The worker checks deadlines, renews its leases, and then registers again
+// with the length of the sleep.
 func (w *Worker) Woke() {
 	w.renewer.enforce()
 	w.renewals.all(w.cfg.Clock.Boot())
@@ -49,11 +49,11 @@ func (w *Worker) Woke() {
 	w.setAsleep(false)
 	w.reporter.outbox.setTurns(turnsSettle)
 	w.signals.renew.send()
-	w.LeaderFound() // whoever leads now is asked at once
+	w.LeaderFound() // retry calls to the leader at once
 }
 
 func (w *Worker) setAsleep(on bool) {
 	w.link.setAsleep(on)
-	w.signals.leader.Ring() // the session does not finish its wait first
+	w.signals.leader.Ring() // interrupt the session's backoff
 	w.signals.changed.Ring()
 }

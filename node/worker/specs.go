@@ -18,7 +18,7 @@ var errBadSpec = errors.New("unreadable spec")
 type specs struct {
 	mu    sync.Mutex
 	byKey map[string]*specEntry // guarded by mu, like all below
-	used  *list.List            // of *specEntry, newest first; only those that are here
+	used  *list.List            // of *specEntry, most recently used first; without pending fetches
 	bytes int
 }
 
@@ -30,7 +30,7 @@ func specKey(a *task.Assignment) string {
 	return string(a.Job)
 }
 
-// specEntry is a spec, or a fetch for which everybody waits who wants the spec.
+// specEntry is a cached spec, or a pending fetch that all callers share.
 type specEntry struct {
 	key  string
 	done chan struct{} // closed when the fields below are set
@@ -42,7 +42,7 @@ type specEntry struct {
 
 func newSpecs() *specs { return &specs{byKey: map[string]*specEntry{}, used: list.New()} }
 
-// known returns the spec of an assignment if it is here and has its stage, else nil.
+// known returns the spec of an assignment if it is cached and contains the assignment's stage, and otherwise nil.
 func (s *specs) known(a *task.Assignment) *task.Spec {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -56,7 +56,7 @@ func (s *specs) known(a *task.Assignment) *task.Spec {
 	return e.spec
 }
 
-// get returns the spec of an assignment and fetches it once, however many ask. A failed fetch is not kept.
+// get returns the spec of an assignment and fetches it if necessary. Concurrent callers share one fetch. A failed fetch is not kept.
 func (s *specs) get(ctx context.Context, a *task.Assignment, fetch func(context.Context, task.JobID) (*task.Spec, int, error)) (*task.Spec, error) {
 	key := specKey(a)
 	s.mu.Lock()

@@ -23,8 +23,8 @@ type starter struct {
 	copier   *logCopier
 }
 
-// run starts attempts beside each other, since a start waits for the disk: up to maxStarters at once, each with a share of what has come.
-// What has to wait for the leader, the spec or a confirmation does so in a goroutine of its own.
+// run starts up to maxStarters attempts in parallel, because a start waits for the disk. An attempt that must wait for its spec or first
+// renewal gets its own goroutine.
 func (s *starter) run(ctx context.Context) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
@@ -135,7 +135,7 @@ func (s *starter) spec(ctx context.Context, a *attempt) (*task.Spec, error) {
 			return nil, errors.New("the job's spec has no such stage")
 		case err == nil:
 			return spec, nil
-		case ctx.Err() == nil && !retryable(err) && !errors.Is(err, task.ErrNotFound): // a leader of the past may not know the job yet
+		case ctx.Err() == nil && !retryable(err) && !errors.Is(err, task.ErrNotFound): // an outdated leader may not know the job yet
 			return nil, err
 		}
 		if !pause(ctx, s.cfg.Clock, wait.next(), nil) || s.starts.isOver(a) {

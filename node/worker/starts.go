@@ -6,7 +6,7 @@ import "lanjobs/task"
 // started. Like leases, whose mutex it uses, it does no I/O.
 type starts struct{ leases *leases }
 
-// takeQueued returns free slots to the attempts that have waited longest.
+// takeQueued assigns free slots to the attempts that have waited longest.
 func (s starts) takeQueued() (out []*attempt) {
 	s.leases.mu.Lock()
 	defer s.leases.mu.Unlock()
@@ -24,7 +24,7 @@ func (s starts) takeQueued() (out []*attempt) {
 	return out
 }
 
-// unlearned returns the running attempts of an earlier agent whose spec is not known yet.
+// unlearned returns the attempts from before the node's restart that still run and whose spec is not known yet.
 func (s starts) unlearned() (out []*attempt) {
 	s.leases.mu.Lock()
 	defer s.leases.mu.Unlock()
@@ -36,7 +36,7 @@ func (s starts) unlearned() (out []*attempt) {
 	return out
 }
 
-// learn keeps what the stage of an attempt says of leases, sleeps and turns.
+// learn copies the lease terms, the sleep policy and the broadcast settings from a stage to its attempt.
 func (s starts) learn(a *attempt, stage *task.StageSpec) {
 	s.leases.mu.Lock()
 	defer s.leases.mu.Unlock()
@@ -54,7 +54,7 @@ func (s starts) isOver(a *attempt) bool {
 }
 
 // prepare lets an attempt start if its first lease allows it. If not, acked is closed when a first renewal was acknowledged: then call
-// begin. With MustRenew the grant is older than the request, so nothing may be counted from that.
+// begin. An assignment with MustRenew always needs the renewal, because it was granted before the poll was sent.
 func (s starts) prepare(a *attempt, now task.Boot) (d task.Deadlines, acked <-chan struct{}, ok bool) {
 	s.leases.mu.Lock()
 	defer s.leases.mu.Unlock()
@@ -70,8 +70,8 @@ func (s starts) prepare(a *attempt, now task.Boot) (d task.Deadlines, acked <-ch
 	return d, s.confirm(a, now), false
 }
 
-// begin lets an attempt start whose first renewal was acknowledged, unless its SIGTERM is due again already. Then it renews again, and
-// again is closed when that is acknowledged; nil means that the attempt is gone.
+// begin lets an attempt start after its first renewal. If the renewal took so long that SIGTERM is already due, begin requests another one
+// and returns a channel that is closed on its acknowledgement. The channel is nil if the attempt is gone.
 func (s starts) begin(a *attempt, now task.Boot) (d task.Deadlines, again <-chan struct{}, ok bool) {
 	s.leases.mu.Lock()
 	defer s.leases.mu.Unlock()
@@ -100,8 +100,8 @@ func (s starts) enterStart(a *attempt, now task.Boot) task.Deadlines {
 	return a.deadlines
 }
 
-// started marks an attempt as running and returns what it missed while it was handed over: its deadlines now, and a stop. Zero deadlines
-// mean that it has ended already.
+// started marks an attempt as running. It returns the current deadlines and any stop order that arrived during the start. Zero deadlines
+// mean that the attempt has already ended.
 func (s starts) started(a *attempt, now task.Boot) (task.Deadlines, []stopOrder) {
 	s.leases.mu.Lock()
 	defer s.leases.mu.Unlock()

@@ -6,9 +6,9 @@ import (
 	"lanjobs/task"
 )
 
-// Status is a snapshot for status pages. It holds lengths only: values of the boot clock never leave the process.
+// Status is a snapshot for status pages. It holds durations only: values of the boot clock never leave the process.
 type Status struct {
-	Registered bool // the leader knows this start of the agent
+	Registered bool // the leader has accepted a registration since the node started
 	Closing    bool
 	Slots      int
 	Free       int
@@ -28,7 +28,7 @@ type AttemptStatus struct {
 	Token     task.Token
 	Execution task.ExecutionID
 	State     string        // queued, preparing, confirming, starting, running, stopping, ended
-	Left      time.Duration // of the lease as this node believes in it; 0 or less: none
+	Left      time.Duration // rest of the lease by the local clock; 0 or less = expired
 	UntilTerm time.Duration // to the SIGTERM, if nothing is renewed
 	Failures  int           // renewals in a row that failed
 	Stop      task.StopReason

@@ -5,7 +5,7 @@ import (
 	"lanjobs/transport"
 )
 
-// stopper carries out what leases decided to stop.
+// stopper executes the stop orders that type leases returns.
 type stopper struct {
 	cfg      *Config
 	signals  *signals
@@ -43,7 +43,7 @@ func (s *stopper) obey(orders []transport.StopOrder) (news bool) {
 	return news
 }
 
-// lose ends the belief in a lease, because the leader refused its token.
+// lose fences an attempt because the leader refused its token.
 func (s *stopper) lose(t task.Token) {
 	s.halt(func(a *attempt) bool { return a.Token == t }, task.StopFenced, nil)
 	s.signals.start.send()

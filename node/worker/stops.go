@@ -6,11 +6,11 @@ import (
 	"lanjobs/task"
 )
 
-// How attempts are stopped: by their deadlines, by orders, and when another execution may exist.
+// This file decides when attempts stop: at their deadlines, on an order, or because the shard may run elsewhere.
 
-// enforce stops what has reached its local deadline and gives up on what did not start in time. An attempt that was never renewed is only
-// dropped: its first lease has ended for the leader too. One that waits for a confirmation is given back by a report: its renewals may
-// arrive although their answers come too late to be believed, and would keep the lease for ever on a node that cannot start.
+// enforce stops attempts that have reached their local deadline, and abandons those that did not start in time. It simply drops one that
+// was never renewed, because the leader expires that lease too. It reports one that is waiting for its first renewal: the leader may be
+// receiving the renewals although the answers come too late, and would never expire the lease.
 func (l *leases) enforce(now task.Boot) (stops []stopOrder, dropped int, ends []task.Report) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -26,7 +26,7 @@ func (l *leases) enforce(now task.Boot) (stops []stopOrder, dropped int, ends []
 				continue
 			}
 			if grace == 0 && told {
-				a.stop.told = false // at Kill the order is given again, whatever was ordered before
+				a.stop.told = false // at the kill deadline, repeat the order even if one was given
 			}
 			stops = append(stops, a.tell(reason, grace, now)...)
 			l.link.registerAgain() // once the leader can be reached
@@ -82,8 +82,8 @@ func (l *leases) resign(a *attempt) {
 	a.wakeStarter()
 }
 
-// fence ends the belief in a lease for good: another execution may exist. A process is killed without grace, an attempt without one is
-// dropped. Callers hold mu.
+// fence gives up a lease permanently, because the shard may already run elsewhere. A process is killed without grace, an attempt without
+// one is dropped. Callers hold mu.
 func (l *leases) fence(a *attempt, now task.Boot) []stopOrder {
 	if a.fenced {
 		return nil
@@ -98,8 +98,8 @@ func (l *leases) fence(a *attempt, now task.Boot) []stopOrder {
 	return nil
 }
 
-// handOver marks what the next agent takes over, and returns those attempts whose leases are to end soon if no agent follows, with earlier
-// deadlines. The shard of a broadcast has no other machine to go to: it stays in any case, with its lease as it is.
+// handOver marks the attempts that keep running across a restart of the node. It shortens their deadlines and returns them, so that their
+// shards move soon if the node stays down. A broadcast shard cannot move, so it always stays and keeps its full lease.
 func (l *leases) handOver(handlesStop map[task.Token]bool, now task.Boot) (short []extension, tokens []task.Token) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -120,14 +120,14 @@ func (l *leases) handOver(handlesStop map[task.Token]bool, now task.Boot) (short
 	return short, tokens
 }
 
-// nextLook is when the renewer looks again by itself.
+// nextLook is when the renewer's timer fires next.
 type nextLook struct {
 	wait time.Duration
 	at   task.Boot
 }
 
-// lookSooner wakes the renewer if a live attempt has something due before its next look: a renewal, a deadline, or the check for a sleep,
-// which is noticed only after a tick, since timers stand still in sleep. Callers hold mu.
+// lookSooner wakes the renewer if its timer would fire too late for a live attempt's renewal or deadline, or for the regular check whether
+// the machine has slept. Callers hold mu.
 func (l *leases) lookSooner(a *attempt) {
 	if l.look.wait > tick || l.look.at > min(a.due, a.nextLapse()) {
 		l.due.send()

@@ -22,7 +22,7 @@ type tasks struct {
 
 var _ endpoint.Backend = (*tasks)(nil)
 
-// errLost is what a task hears whose lease has ended by this node's own clock: nobody needs to be asked.
+// errLost is the answer to a task whose lease has expired by this node's own clock.
 func errLost() error {
 	return task.NewProblem(task.ErrStaleToken, "lease lost: another execution may own this shard", "Stop now; whatever this attempt still writes is refused.")
 }
@@ -33,7 +33,7 @@ func (t *tasks) Lease(x task.ExecutionID) (task.Deadlines, bool) {
 	return d, a != nil
 }
 
-// holder returns the attempt of an assignment as long as its lease is believed in.
+// holder returns the attempt of an assignment as long as its lease is valid by the local clock.
 func (t *tasks) holder(as *task.Assignment) (*attempt, error) {
 	if a, _ := t.leases.holder(as.Execution(), t.cfg.Clock.Boot()); a != nil {
 		return a, nil
@@ -41,8 +41,8 @@ func (t *tasks) holder(as *task.Assignment) (*attempt, error) {
 	return nil, errLost()
 }
 
-// read makes a call whose answer comes without a log entry. A refusal of the token is then no proof: a leader that was replaced without
-// noticing answers from the past. A renewal finds out; until then the task may ask again.
+// read makes a call that the leader answers without a log entry. A refused token does not prove that the lease is lost, because a replaced
+// leader may answer from old state. The next renewal decides, and the task may retry until then.
 func (t *tasks) read(ctx context.Context, as *task.Assignment, method transport.Method, request, reply any) error {
 	a, err := t.holder(as)
 	if err != nil {
@@ -106,7 +106,8 @@ func (t *tasks) Checkpoint(ctx context.Context, as *task.Assignment, data []byte
 		case !errors.Is(err, task.ErrConflict) || leap > 1<<40:
 			return 0, err
 		}
-		// An earlier agent of this node saved further than the assignment says. The leader took nothing; go past it.
+		// The task saved later checkpoints before the node restarted, so the leader refused this number. Continue after the leader's
+		// number.
 	}
 }
 
@@ -118,7 +119,7 @@ func (t *tasks) LastCheckpoint(as *task.Assignment) *task.Checkpoint {
 	return as.Checkpoint
 }
 
-// Progress passes a text on, at most once a second. More are dropped, as only the newest matters to a reader.
+// Progress sends a task's progress text to the leader at most once a second, and drops texts in between.
 func (t *tasks) Progress(ctx context.Context, as *task.Assignment, text string) error {
 	a, err := t.holder(as)
 	if err != nil || !a.writes.mayProgress(t.cfg.Clock.Awake()) {
@@ -150,8 +151,8 @@ func (t *tasks) Confirm(ctx context.Context, as *task.Assignment) (task.Deadline
 	return d, nil
 }
 
-// Defer ends the attempt as "not now". That is on disk before the task hears of it, since the exit record does not say so. The process is
-// told to end as for a drain: should the note be lost, the shard runs again at once.
+// Defer ends the attempt so that its shard runs again later. It stores the deferral before it answers, because the exit record does not
+// contain it. The process is stopped as for a drain, so if the deferral is lost, the shard runs again at once.
 func (t *tasks) Defer(_ context.Context, as *task.Assignment, wait task.Millis) error {
 	if _, err := t.holder(as); err != nil {
 		return err
@@ -167,7 +168,7 @@ func (t *tasks) Defer(_ context.Context, as *task.Assignment, wait task.Millis) 
 	return nil
 }
 
-// Inputs reads what the shards of an earlier stage registered. Only a holder may ask: a task that lost its lease is told so at every turn.
+// Inputs returns the outputs of an earlier stage. It fails if the task has lost its lease.
 func (t *tasks) Inputs(ctx context.Context, as *task.Assignment, stage, name string, missing bool) ([]task.Input, error) {
 	var reply transport.InputsReply
 	err := t.read(ctx, as, transport.MethodInputs, &transport.InputsRequest{Job: as.Job, Token: as.Token, Stage: stage, Name: name, Missing: missing}, &reply)
@@ -221,8 +222,8 @@ func (t *tasks) StatePut(ctx context.Context, as *task.Assignment, key string, v
 	return reply.Version, err
 }
 
-// Range says how far a task is in its range (nothing from cursor on is begun) and returns what it has from now on. With a nil cursor it
-// only asks. A cursor is a write under the lease: a task that has lost its lease moves nothing.
+// Range reports a task's position and returns the range that the task now owns. The task must not have begun anything from cursor on.
+// Reporting a position needs a valid lease. With a nil cursor, Range only reads.
 func (t *tasks) Range(ctx context.Context, as *task.Assignment, cursor *int64, request task.RequestID) (task.ShardRange, error) {
 	req := &transport.RangeRequest{Ref: as.Ref(), Token: as.Token}
 	var reply transport.RangeReply

@@ -14,7 +14,7 @@ import (
 
 // Config is everything that a worker needs. Its parts share it.
 type Config struct {
-	// NodeInfo returns what the node says of itself; it is asked at each registration. Slots in it rules how much runs at once.
+	// NodeInfo describes the node and is called at each registration. Its Slots limit how many attempts run at once.
 	NodeInfo func() task.NodeInfo
 	// Incarnation grows with every start of the agent on this node. The leader refuses a lower one.
 	Incarnation uint64
@@ -24,7 +24,7 @@ type Config struct {
 	// Store may be nil: then a restart of the agent forgets deferrals, and the shard runs again at once.
 	Store Store
 	Load  func() task.Load // what heartbeats carry; nil = nothing
-	// Disk returns why the machine can record nothing, "" = it can. It is asked often; nil = the disk always works.
+	// Disk returns the disk's problem, or "" if it works. It is called often. nil = the disk always works.
 	Disk  func() task.DiskTrouble
 	Awake Awake // nil = nobody keeps the machine awake
 	// LogDir has the output of tasks, which Caller sends to another machine; "" = it is not copied.
@@ -46,7 +46,7 @@ func (c *Config) Validate() error {
 	return errors.Join(faults...)
 }
 
-// debugs reports whether debug lines are written. Where attempts are short, even making a line that is not written costs something.
+// debugs reports whether debug lines are written. With very short attempts, even building a discarded line has a measurable cost.
 func (c *Config) debugs() bool { return c.Log.Enabled(context.Background(), slog.LevelDebug) }
 
 // Worker holds the leases of one node and runs its attempts. Each part does one of its jobs.
@@ -94,10 +94,10 @@ func New(cfg Config) *Worker {
 // Attach sets the runner, before Run.
 func (w *Worker) Attach(r Runner) { w.cfg.Runner = r }
 
-// Backend returns what answers the tasks that the runner runs.
+// Backend returns the handler for the requests of running tasks.
 func (w *Worker) Backend() endpoint.Backend { return w.tasks }
 
-// LeaderFound says that this node has just heard of a leader: whatever waits before its next try asks at once.
+// LeaderFound tells the worker that a leader is known. All calls that are in backoff retry at once.
 func (w *Worker) LeaderFound() {
 	w.signals.leader.Ring()
 	w.reporter.outbox.hurry()

@@ -9,7 +9,7 @@ import (
 	"lanjobs/task"
 )
 
-// writes is what one attempt has written to the cluster: numbers and ids, so that a repeat is known as one.
+// writes holds the sequence numbers and request ids of one attempt's writes, by which the leader recognises retries.
 type writes struct {
 	saving chan struct{} // one token: checkpoints are saved one at a time, so that their numbers arrive in order
 
@@ -63,8 +63,8 @@ func (w *writes) mayProgress(awake time.Duration) bool {
 	return true
 }
 
-// pendingPut is the last write of a shared key without a request id of the task's own whose outcome is unknown. The same write again is a
-// repeat and has the same request id: a conditional write that did arrive must not be refused because of itself.
+// pendingPut is the last write of a shared key whose outcome is unknown, if the task gave no request id. An identical write reuses its id.
+// Otherwise the retry of a conditional write that succeeded would fail.
 type pendingPut struct {
 	id        task.RequestID
 	key       string
@@ -72,7 +72,7 @@ type pendingPut struct {
 	ifVersion *uint64
 }
 
-// newRequest returns an id that no other write of the attempt has, also none that an earlier agent of this node made.
+// newRequest returns a request id that is unique within the attempt, even across restarts of the node.
 func (w *writes) newRequest(x task.ExecutionID, incarnation uint64) task.RequestID {
 	w.mu.Lock()
 	defer w.mu.Unlock()
