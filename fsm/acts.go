@@ -6,17 +6,17 @@ import (
 	"lanjobs/task"
 )
 
-// acts are the newest acts of persons on queues and schedules, the oldest first: a repeat is answered, not done again. Acts on a job are in
-// its own record.
+// acts remembers the latest user requests about queues and schedules, oldest first, so that a repeated request is not executed twice. Each
+// job remembers its own requests.
 type acts []act
 
 type act struct {
 	Request task.RequestID
 	Job     task.JobID
-	Until   task.Millis // on Led
+	Until   task.Millis // on the State.Led clock
 }
 
-// maxActs bounds the acts that are remembered, besides requestWindow.
+// maxActs limits how many requests are remembered within requestWindow.
 const maxActs = 1000
 
 func (as acts) find(r task.RequestID, led task.Millis) (act, bool) {
@@ -30,7 +30,7 @@ func (as acts) find(r task.RequestID, led task.Millis) (act, bool) {
 	return act{}, false
 }
 
-// add remembers an act. A snapshot may share the list: it is only cut at its beginning and written behind its end.
+// add remembers a request. A snapshot may share the list, so add only drops from the front and appends.
 func (as *acts) add(r task.RequestID, job task.JobID, led task.Millis) {
 	for len(*as) > 0 && ((*as)[0].Until <= led || len(*as) >= maxActs) {
 		*as = (*as)[1:]
@@ -40,8 +40,7 @@ func (as *acts) add(r task.RequestID, job task.JobID, led task.Millis) {
 	}
 }
 
-// actedOn finds the job that a person's act is about. done is the answer if nothing is to be done: there is no such job, or the act is a
-// repeat.
+// actedOn finds the job of a user's request. If the job does not exist or the request is a repeat, done is the result to return.
 func (s *State) actedOn(id task.JobID, request task.RequestID) (j *Job, done *Result) {
 	j = s.Jobs.Get(id)
 	if j == nil {
@@ -57,7 +56,7 @@ func (s *State) actedOn(id task.JobID, request task.RequestID) (j *Job, done *Re
 	return j, nil
 }
 
-// editFor opens a job for an act of a person, and remembers the act.
+// editFor opens a job for writing and remembers the id of the request that changes it.
 func (s *State) editFor(j *Job, request task.RequestID) jobEdit {
 	e := s.edit(j.Seq)
 	if request != "" {
@@ -71,12 +70,12 @@ type JobAction string
 
 // The actions.
 const (
-	JobPause    JobAction = "pause"  // nothing more of it is granted; what runs goes on
-	JobResume   JobAction = "resume" // undoes it
+	JobPause    JobAction = "pause"  // no new shards start; running ones continue
+	JobResume   JobAction = "resume" // ends a pause
 	JobPriority JobAction = "priority"
 )
 
-// SetJob is a person's act on a job that has not ended.
+// SetJob pauses, resumes or reprioritises an unfinished job.
 type SetJob struct {
 	Job       task.JobID
 	Action    JobAction
@@ -85,7 +84,7 @@ type SetJob struct {
 	RequestID task.RequestID
 }
 
-// apply pauses or resumes a job, or gives it another priority. What runs goes on.
+// apply pauses or resumes a job, or gives it another priority. Running attempts continue.
 func (c *SetJob) apply(s *State) Result {
 	j, done := s.actedOn(c.Job, c.RequestID)
 	switch {
@@ -135,13 +134,13 @@ type CancelJob struct {
 	RequestID task.RequestID
 }
 
-// apply cancels what waits and marks what runs to be stopped. A second cancel also stops the closing stages.
+// apply cancels the pending shards and marks the running ones to be stopped. A second cancel also stops the closing stages.
 func (c *CancelJob) apply(s *State) Result {
 	j, done := s.actedOn(c.Job, c.RequestID)
 	if done != nil {
 		return *done
 	}
-	e := s.editFor(j, c.RequestID) // also if there is nothing to do: a repeat after a retry must not stop what the retry began
+	e := s.editFor(j, c.RequestID) // remember even a cancel without effect: repeated after a retry, it must not cancel the retry
 	onlyClosing := e.j.Closing && !e.j.unfinished(false)
 	if e.j.State.Final() || e.j.Cancelling && !onlyClosing {
 		return Result{Job: j.ID, Existed: true}
@@ -157,7 +156,7 @@ func (c *CancelJob) apply(s *State) Result {
 	return Result{Job: j.ID}
 }
 
-// ExpireJob ends a job whose start_within or deadline has passed; it does nothing to another.
+// ExpireJob ends a job whose start_within or deadline has passed; other jobs are unchanged.
 type ExpireJob struct{ Job task.JobID }
 
 // apply ends a job whose start_within or deadline has passed, as a cancel does.
@@ -188,8 +187,8 @@ func (c *ExpireJob) apply(s *State) Result {
 	return Result{Job: j.ID}
 }
 
-// cancel stops the job's work, and all of the job if no closing stage is to follow. A job that never began has nothing to clean up; one that
-// expired before its start still has something to tell.
+// cancel stops the job's work but lets its closing stages run. They are skipped if the job was cancelled before it began, because there is
+// nothing to clean up. They do run if it expired before it began, so that they can report that.
 func (e jobEdit) cancel(kind task.EventKind, reason, by string, grace task.Millis) {
 	j := e.j
 	j.Cancelling, j.CancelGrace, j.CancelReason = true, grace, reason
@@ -208,9 +207,9 @@ func (e jobEdit) stopClosing() {
 	e.stop()
 }
 
-// stop cancels what waits of the stages that are stopped with their job, and ends the job if nothing is left.
+// stop cancels the pending shards of the stages that stop with their job. It ends the job if no stage is left.
 func (e jobEdit) stop() {
-	for i := range e.j.Stages { // all of it first: a stage that ends now must find no other to open
+	for i := range e.j.Stages { // cancel all stages first, so that the end of one does not open another
 		if e.j.Stops(i) {
 			e.stage(i).cancelPending()
 		}

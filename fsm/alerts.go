@@ -8,54 +8,54 @@ import (
 	"lanjobs/task"
 )
 
-// Alerts are the problems that people should know about, and how they are told. Everything here is replaced when it changes, since snapshots
+// Alerts holds the alerts, their channels and the pending messages. A change replaces a record instead of modifying it, because snapshots
 // and readers may share it.
 type Alerts struct {
 	List     []*Alert // oldest first
 	Failing  []FailedJob
 	Channels []*task.Channel // by name
 	Silences []*task.Silence
-	Rules    []RuleSetting // by name; others are as lanjobs brings them
+	Rules    []RuleSetting // sorted by name; rules not listed have their defaults
 	Sending  []*Message    // oldest first
 
-	Opened, Silenced, Sent uint64 // how many there have been, for their ids
+	Opened, Silenced, Sent uint64 // counters from which the next ids are made
 }
 
 // Alert is an alert, and who knows of it.
 type Alert struct {
 	task.Alert
-	Opened, Closed task.Millis // on Led
+	Opened, Closed task.Millis // on the State.Led clock
 	Told           []Told      // channels that know of the problem, and not yet of its end
 }
 
 // Told says when a channel last heard of a problem.
 type Told struct {
 	Channel string
-	At      task.Millis // on Led
+	At      task.Millis // on the State.Led clock
 }
 
-// FailedJob is a job that failed and is the newest of its name to have ended, apart from cancelled ones.
+// FailedJob records that the most recent job of a name has failed. Cancelled jobs are ignored.
 type FailedJob struct {
 	Name string
 	Job  task.JobID
-	At   task.Millis // on Led
+	At   task.Millis // on the State.Led clock
 }
 
 // RuleSetting is what a person changed about a rule.
 type RuleSetting struct {
 	Rule     string
-	Severity task.Severity // "" = as lanjobs brings it
-	After    task.Millis   // 0 = as lanjobs brings it
+	Severity task.Severity // "" = the rule's default
+	After    task.Millis   // 0 = the rule's default
 }
 
-// Message is a notification from before its first try until its service has accepted it.
+// Message is a notification that its service has not accepted yet.
 type Message struct {
 	Number  uint64
 	Channel string
 	Kind    task.NotificationKind
 	Group   string
 	Alerts  []string    // their ids
-	Started task.Millis // on Led
+	Started task.Millis // on the State.Led clock
 }
 
 // Limits of what is kept.
@@ -63,10 +63,10 @@ const (
 	maxAlerts      = 1000
 	maxOpenAlerts  = 500
 	alertMemory    = 90 * task.Day
-	alertAgain     = task.Hour // a problem that comes back so soon is the same alert again
+	alertAgain     = task.Hour // a problem that returns within this time reopens its alert
 	maxFailing     = 1000
 	maxChannels    = 50
-	maxURL         = task.MaxJobFileBytes + 64 // a job may stand in its place
+	maxURL         = task.MaxJobFileBytes + 64 // a channel's URL may contain a whole job file
 	maxSilences    = 200
 	maxRules       = 100
 	maxMessageLife = task.Day // a message that no service has accepted by then is given up
@@ -138,7 +138,7 @@ func (s *State) Notification(m *Message) task.Notification {
 	return n
 }
 
-// jobEnded notes whether the newest job of a name has failed. A cancelled job says nothing.
+// jobEnded notes whether the newest job of a name has failed. A cancelled job is ignored.
 func (a *Alerts) jobEnded(j *Job, led task.Millis) {
 	failed := j.State == task.JobFailed || j.State == task.JobExpired
 	if j.State == task.JobCancelled || !failed && len(a.Failing) == 0 {
@@ -172,9 +172,9 @@ type AlertAction string
 
 // The actions.
 const (
-	AlertOpen   AlertAction = "open"   // or change the text of an open one
+	AlertOpen   AlertAction = "open"   // opens an alert, or changes the text of an open one
 	AlertClose  AlertAction = "close"  // the problem has ended
-	AlertForget AlertAction = "forget" // it no longer matters: nobody is told that it has ended
+	AlertForget AlertAction = "forget" // closes the alert without a message
 	AlertAck    AlertAction = "ack"    // a person knows of it
 )
 
@@ -230,7 +230,7 @@ func (c *SetAlert) apply(s *State) Result {
 	return Result{}
 }
 
-// open makes an alert, or opens the last one about this again (place i, -1 = none) if that has only just ended.
+// open creates an alert. If the previous alert for the same problem (index i, or -1) ended recently, it reopens that one instead.
 func (c *SetAlert) open(s *State, i int) Result {
 	a, in := &s.Alerts, c.Alert
 	if !validID(in.Rule) || len(in.Subject) > task.MaxMessageLength || len(in.Job) > maxIDLength || !in.Severity.Valid() || in.ID != "" {
@@ -276,7 +276,7 @@ func (c *SetAlert) open(s *State, i int) Result {
 	return Result{}
 }
 
-// describe takes what may change while an alert is open.
+// describe updates the fields of an alert that may change while it is open.
 func (al *Alert) describe(in *task.Alert) {
 	al.Severity, al.Job = in.Severity, task.JobID(strings.Clone(string(in.Job)))
 	al.Text, al.Fix = strings.Clone(clip(in.Text, task.MaxMessageLength)), strings.Clone(clip(in.Fix, task.MaxMessageLength))
@@ -343,7 +343,7 @@ func (c *SetChannel) apply(s *State) Result {
 
 // SetSilence keeps alerts from being sent until a wall time, or ends such a silence.
 type SetSilence struct {
-	ID     string // with End: which
+	ID     string // the silence to end, if End is set
 	Only   task.Subject
 	Until  task.Moment
 	Reason string
@@ -384,8 +384,8 @@ func (c *SetSilence) apply(s *State) Result {
 // SetAlertRule changes a rule; nil fields stay as they are.
 type SetAlertRule struct {
 	Rule     string
-	Severity *task.Severity // "" = as lanjobs brings it
-	After    *task.Millis   // 0 = as lanjobs brings it
+	Severity *task.Severity // "" = the rule's default
+	After    *task.Millis   // 0 = the rule's default
 	By       string
 }
 
@@ -421,8 +421,8 @@ func (c *SetAlertRule) apply(s *State) Result {
 	return Result{}
 }
 
-// StartNotification records that a message is about to be sent. A leader sends only what it has committed: one that was replaced cannot
-// commit, so it sends nothing, and its successor finds here what may not have arrived.
+// StartNotification records that a message is about to be sent. The leader commits it before sending. So a replaced leader sends nothing,
+// and a new leader knows which messages may not have arrived.
 type StartNotification struct {
 	Channel string
 	Kind    task.NotificationKind
@@ -462,7 +462,7 @@ func (c *StartNotification) apply(s *State) Result {
 	return Result{}
 }
 
-// forget removes a channel from those that know of the problem.
+// forget removes a channel from the list of channels that were told about the alert.
 func (al *Alert) forget(channel string) {
 	al.Told = slices.DeleteFunc(slices.Clone(al.Told), func(t Told) bool { return t.Channel == channel })
 }

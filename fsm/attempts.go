@@ -12,7 +12,7 @@ type Report struct {
 	Reports []task.Report
 }
 
-// apply takes the ends of attempts. Repeating an accepted report is accepted again and changes nothing.
+// apply records the ends of attempts. Repeating an accepted report is accepted again and changes nothing.
 func (c *Report) apply(s *State) Result {
 	codes := make([]string, len(c.Reports))
 	for i := range c.Reports {
@@ -48,7 +48,7 @@ func (c *Report) accept(s *State, r *task.Report) *task.Problem {
 	return nil
 }
 
-// finalOutputs returns the outputs that the shard has once it has succeeded with more of them.
+// finalOutputs merges the outputs of a successful report with those that the shard already has, and checks the limits.
 func (e shardEdit) finalOutputs(more []task.KV) ([]task.KV, *task.Problem) {
 	outputs := putKVs(e.sh.Outputs(), more)
 	for _, kv := range more {
@@ -64,10 +64,10 @@ func (e shardEdit) finalOutputs(more []task.KV) ([]task.KV, *task.Problem) {
 	return outputs, e.s.full(heavier)
 }
 
-// clusterEnds are the ends that no node reports: they tell an attempt that was taken from its node from one that the node ended.
+// clusterEnds are the ends of attempts that only the cluster may record. A report from a node must not contain them.
 var clusterEnds = []task.End{task.EndLeaseExpired, task.EndNotConfirmed, task.EndNodeRestarted, task.EndNodeCrashed}
 
-// cleanOutcome cuts a reported outcome to what is kept of it.
+// cleanOutcome truncates the fields of a reported outcome to the ledger's limits.
 func cleanOutcome(o task.Outcome) task.Outcome {
 	o.End = clip(o.End, maxEndLength)
 	o.Message = clip(o.Message, task.MaxMessageLength)
@@ -123,15 +123,15 @@ func (c *Report) finishedAway(s *State, ref task.ShardRef, r *task.Report) bool 
 	return true
 }
 
-// endAttempt ends the current attempt of a leased shard: it records it, frees the lease, and decides what follows. outputs, if any, are all
-// that a successful shard has from now on.
+// endAttempt ends the current attempt of a leased shard: it records it, frees the lease, and decides what follows. If outputs is not empty,
+// it replaces the outputs of a successful shard.
 func (e shardEdit) endAttempt(o task.Outcome, outputs []task.KV) {
 	expiry := e.sh.Due
 	e.letGo()
 	e.sh.Ended = e.s.Clock
 	verdict := e.spec.Retry.Judge(o)
 	if verdict == task.VerdictSucceeded {
-		if o.ExitCode != 0 { // a person must be able to see it
+		if o.ExitCode != 0 { // record a success with a nonzero exit code, so that users see it
 			e.record(o, false)
 		}
 		e.succeed(outputs)
@@ -181,9 +181,9 @@ func (e shardEdit) fail(o task.Outcome, verdict task.Verdict) {
 	switch verdict {
 	case task.VerdictUnmet:
 	case task.VerdictReassign, task.VerdictCancelled:
-		// The machine cancelled it, not the cluster: run it again. That counts as a loss, or a machine that misbehaves would keep the shard
-		// for ever, except if a person or the system asked the machine for it. A shutdown counts unless the shard continues from a
-		// checkpoint: a shard that starts from the beginning each time may be what shuts its machines down.
+		// The machine cancelled the attempt and the cluster did not, so the shard runs again. This counts as a loss, so that a faulty
+		// machine cannot keep the shard for ever. A stop requested by a person or the system does not count, with one exception: a shutdown
+		// counts if the shard has no checkpoint, because the shard itself may be causing the shutdowns.
 		if o.End != task.EndDrained && (o.End != task.EndShutdown || o.RunMillis > 0 && e.sh.Checkpoint() == nil) {
 			e.sh.Losses = up(e.sh.Losses)
 			if int(e.sh.Losses) >= policy.LeaseLosses {
@@ -226,7 +226,7 @@ func (e shardEdit) fail(o task.Outcome, verdict task.Verdict) {
 	}
 }
 
-// record appends the ended attempt to the shard's history. What no longer fits is in the audit log.
+// record appends the ended attempt to the shard's history. Older attempts that no longer fit remain in the audit log.
 func (e shardEdit) record(o task.Outcome, counted bool) {
 	r := task.AttemptRecord{Number: int(e.sh.Tries), Node: e.node().Info.ID, Token: e.sh.Token,
 		Granted: e.sh.Granted, Ended: e.sh.Ended, Counted: counted, Outcome: o}
@@ -247,7 +247,7 @@ func (e shardEdit) record(o task.Outcome, counted bool) {
 	})
 }
 
-// endAttempt forgets what only counts during an attempt.
+// endAttempt clears the fields that are valid only during an attempt.
 func (x *Extra) endAttempt() { x.Writes, x.HasCursor, x.Cursor, x.SplitWanted = nil, false, 0, false }
 
 // deadReason says why a shard has failed for good.
@@ -266,7 +266,7 @@ func (e shardEdit) deadReason(o task.Outcome, v task.Verdict) string {
 	return o.String() + ", attempt " + itoa(int(e.sh.Fails)) + " of " + itoa(e.spec.Retry.Attempts)
 }
 
-// unstart makes the job pending again if nothing of it has run, since all that was granted was given back: its start_within goes on.
+// unstart makes the job pending again if all its grants were given back before they started. Its start_within limit then still applies.
 func (e jobEdit) unstart() {
 	if e.j.Spec.StartWithin == 0 || e.j.State != task.JobRunning || e.j.Started == 0 || e.j.Cancelling || !e.j.untouched() {
 		return
@@ -276,19 +276,19 @@ func (e jobEdit) unstart() {
 	e.s.Jobs.watch(e.j)
 }
 
-// maxEnds is how many attempts of a shard may end together with their node before the shard is taken to be the cause and fails. Without that
-// bound it would go from machine to machine and end each.
+// maxEnds is how often a node may go down while running a shard before the shard is blamed and fails. Without this limit, the shard could
+// crash one machine after another.
 const maxEnds = 3
 
-// endsNodes replaces the message of such a shard's last attempt.
+// endsNodes is the message for the last attempt of a shard that has reached maxEnds.
 const endsNodes = "the 3rd time in a row, so this shard may be what ends its machines"
 
-// endedNode counts an attempt that ended together with its node, and reports whether the shard has to fail for it. A checkpoint shows that
-// the shard makes progress, so that the count begins anew.
+// endedNode counts an attempt whose node went down, and reports whether the shard must now fail. A checkpoint resets the count, because it
+// shows progress.
 //
-// There are two ways. The agent or the guard crashed: attempts that were already running go on under the guard, so only one that was being
-// started is lost with the agent. Or the machine of a broadcast's shard was shut down: no other may run that shard, so it would shut its
-// machine down for ever. A machine that sleeps, or loses its network, does not count.
+// Two cases count. The first is a crash of the node or guard; running attempts survive a node crash, so it only affects attempts that were
+// starting. The second is a shutdown during a broadcast shard, which would otherwise shut down the same machine for ever. Sleep and network
+// failures do not count.
 func (e shardEdit) endedNode(o task.Outcome) bool {
 	shutDown := o.End == task.EndShutdown && o.RunMillis > 0 && e.j.PinnedTo(e.i, e.k) != ""
 	if !o.End.Crashed() && !shutDown {

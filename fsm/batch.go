@@ -10,11 +10,11 @@ import (
 	"lanjobs/task/wire"
 )
 
-// Batch is one log entry: the time led since the leader's last one, then commands: first the clock, then reports and renewals, then
-// decisions.
+// Batch is one log entry: the time since the leader's previous entry, and a list of commands. The clock advances first, then reports and
+// renewals are applied, then the leader's decisions.
 type Batch struct {
-	Elapsed  task.Millis // measured by the leader's Awake clock, 0 after its barrier, at most MaxElapsed
-	Idle     task.Millis // led beyond Elapsed: counts for retention and join tokens, never for leases
+	Elapsed  task.Millis // measured by the leader's Awake clock, 0 in its first entry, at most MaxElapsed
+	Idle     task.Millis // time beyond Elapsed: counts for retention and join tokens, never for leases
 	Wall     int64       // leader's wall clock, Unix milliseconds: for schedules, display and audit only
 	Leader   task.NodeID
 	Commands []Command
@@ -23,7 +23,7 @@ type Batch struct {
 // MaxElapsed limits how far one batch moves the cluster clock: no lease ends because a leader was frozen for a while.
 const MaxElapsed = 10 * task.Second
 
-// Command is one change. Each type of command stands beside its apply method.
+// Command is one change of the ledger. Each command type is declared next to its apply method.
 type Command interface{ apply(*State) Result }
 
 // Result is what a command did, for the leader to answer with. Err nil means accepted.
@@ -32,19 +32,19 @@ type Result struct {
 	Tokens  []task.Token  // Grant: one per shard, 0 = refused; RegisterNode: kept leases
 	TTLs    []task.Millis // Renew: one per token, 0 = lost
 	Codes   []string      // Report: one per report, "" = accepted
-	Version uint64        // Checkpoint: its number; PutState: the key's version; if refused as a conflict, what is there
+	Version uint64        // Checkpoint: its number; PutState: the key's version; on a conflict, the current value
 	Job     task.JobID    // SubmitJob: the job, new or found; FireSchedule: the job made or to be made, "" = skipped
 	Existed bool
-	// Repeated says that this very request was answered before: whether it made or changed something then is not known any more.
+	// Repeated means that the same request was applied before. The ledger no longer knows whether it created or changed something.
 	Repeated bool
-	// IDTaken: refused only since another job has its id by now; under another one it may be accepted.
+	// IDTaken means that the job was refused only because its id is in use. The leader may retry with another id.
 	IDTaken bool
 	// Schedule is set where a SubmitJob made or, with Existed, changed a schedule instead of a job.
 	Schedule string
 	Range    task.ShardRange // Cursor: what the shard works on from now on
 }
 
-// commands has one of each command at its number in the log. A number is never used again.
+// commands lists the command types by their number in the log. A number is never reused.
 var commands = [...]Command{
 	1:  &InitCluster{},
 	2:  &Elected{},

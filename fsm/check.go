@@ -9,8 +9,8 @@ import (
 	"lanjobs/task"
 )
 
-// Check tests every law of doc.go that a state can show by itself, and whether all that is derived is what its records say. An error means a
-// bug, never a user's mistake. Tests call it after each step.
+// Check verifies the rules of doc.go that can be checked on a single state, and that derived data matches the records. An error always
+// means a bug. Tests call it after each step.
 func (s *State) Check() error {
 	c := checker{s: s}
 	return cmp.Or(c.records(), c.index())
@@ -26,7 +26,7 @@ func (c *checker) add(format string, args ...any) {
 	c.faults = append(c.faults, fmt.Errorf(format, args...))
 }
 
-// records tests the records alone, for damaged snapshots too. What is derived must have been rebuilt.
+// records checks the records themselves, which also detects damaged snapshots. The indexes must have been rebuilt first.
 func (c *checker) records() error {
 	s := c.s
 	if s.Clock < 0 || s.Led < task.Millis(s.Clock) || s.Led > maxLed || s.Cluster.Generation > maxGeneration || s.Cluster.Fence > maxToken {
@@ -192,7 +192,7 @@ func (c *checker) shard(j *Job, i, k int, sh *Shard) string {
 	return ""
 }
 
-// index rebuilds all that is derived from the records, and compares.
+// index rebuilds the indexes from the records and compares them with the current ones.
 func (c *checker) index() error {
 	s := c.s
 	same := func(what string, have, want any) {

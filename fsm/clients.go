@@ -28,7 +28,7 @@ type Client struct {
 	Key      []byte // hash of the public key of its certificate
 	By       string // who let it in
 	Created  int64  // wall clock, display
-	Admitted string // id of the token it came by
+	Admitted string // id of its login token
 }
 
 // AdmitClient uses a login token for a new client.
@@ -71,7 +71,8 @@ func (c *AdmitClient) apply(s *State) Result {
 	return Result{}
 }
 
-// Refusal returns why the command would be refused now, nil if it would not. A leader asks before it writes what a stranger wants.
+// Refusal returns why the command would be refused now, nil if it would not. The leader calls it first, so that an invalid token causes no
+// log entry.
 func (c *AdmitClient) Refusal(s *State) *task.Problem {
 	_, _, refusal := c.judge(s)
 	return refusal

@@ -15,14 +15,14 @@ type Cluster struct {
 	KeyedAfter    int    // how many machines had been removed when GossipKey was made
 	SearchKey     []byte // never changes
 
-	Leader     task.NodeID // of the last Elected
+	Leader     task.NodeID // the node named in the last Elected command
 	Term       uint64
 	Generation uint64 // number of the cluster's history
 	Fence      uint64 // number of the newest lease of this generation
 }
 
-// newToken returns the token of a new lease, which is higher than all before. A generation that has given all of its tokens is followed by the
-// next. After the last one it returns 0: nothing is granted any more.
+// newToken returns the token of a new lease, which is higher than all before. When a generation runs out of tokens, the next one begins.
+// After the last generation it returns 0, and nothing can be granted.
 func (c *Cluster) newToken() task.Token {
 	if c.Fence >= maxToken {
 		if c.Generation >= maxGeneration {
@@ -39,7 +39,7 @@ func (c *Cluster) newestToken() task.Token {
 	return task.Token(c.Generation<<task.GenerationBits | c.Fence)
 }
 
-// InitCluster gives a state its cluster: id, name and the keys that members are issued from.
+// InitCluster sets the cluster's id, name and keys.
 type InitCluster struct {
 	ID, Name      string
 	CACert, CAKey []byte // PEM
@@ -48,7 +48,7 @@ type InitCluster struct {
 	SearchKey     []byte
 }
 
-// apply makes the node a cluster, once; its jobs stay.
+// apply turns a single node into a cluster and keeps its jobs. It works only once.
 func (c *InitCluster) apply(s *State) Result {
 	if !validID(c.ID) || len(c.Name) > maxIDLength {
 		return refuse(task.ErrInvalid, "", "a cluster needs an id and a name of at most %d bytes", maxIDLength)
@@ -66,8 +66,8 @@ func (c *InitCluster) apply(s *State) Result {
 	return Result{}
 }
 
-// RenewGossipKey gives the cluster another key for its gossip, after a machine that knows the old one was removed. Removed is how many
-// had been removed, and had no part in Raft any more, when the key was drawn: it counts for those.
+// RenewGossipKey replaces the gossip key after a machine was removed. Removed is the number of machines that were fully removed when the
+// key was created, and so cannot know it.
 type RenewGossipKey struct {
 	Key     []byte
 	Removed int
@@ -102,8 +102,8 @@ func (c *Elected) apply(s *State) Result {
 // NewGeneration begins the next generation, after a cluster that lost its majority was recovered or a backup was restored.
 type NewGeneration struct {
 	By, Reason string
-	// AtLeast is one more than the highest generation that any machine has seen: what was restored may be older than the
-	// last recovery. 0 = nothing is known.
+	// AtLeast is one more than the highest generation that any machine has seen, or 0 if unknown. It is needed because a backup may be
+	// older than the last recovery.
 	AtLeast uint64
 }
 

@@ -5,8 +5,7 @@ import (
 	"lanjobs/task"
 )
 
-// jobEdit is a job that the entry being applied changes. Its methods also keep up to date what depends on the job: its queue, the runs of
-// its schedule, leases, waits and weights.
+// jobEdit changes a job during Apply. Its methods also update the job's queue, schedule, leases, retry timers and memory accounting.
 type jobEdit struct {
 	s *State
 	j *Job
@@ -68,7 +67,7 @@ func (e shardEdit) event(kind task.EventKind, ev task.Event) task.Event {
 // node is the node of the shard's current or last attempt.
 func (e shardEdit) node() *Node { return e.s.Nodes.At(e.sh.Node) }
 
-// weigh books a change of what the job's records weigh.
+// weigh records a change in the number of bytes that the job's records use.
 func (e jobEdit) weigh(by int64) {
 	e.j.weight += by
 	e.s.Jobs.weight += by
@@ -89,7 +88,7 @@ func (e shardEdit) move(to task.ShardState) {
 	e.sh.State = to
 }
 
-// enqueue puts a pending shard of an open stage among the ready ones, or among those that wait for their time.
+// enqueue adds a pending shard of an open stage to the ready set, or to the shards that wait for their retry time.
 func (e shardEdit) enqueue() {
 	if e.sh.Due <= e.s.Clock {
 		e.st.ready.Add(e.k)
@@ -99,7 +98,7 @@ func (e shardEdit) enqueue() {
 	e.s.waits.Add(ready.Entry{At: int64(e.sh.Due), Place: e.j.Seq, Stage: int32(e.i), Shard: int32(e.k)})
 }
 
-// dequeue takes a pending shard of an open stage out of both.
+// dequeue removes a pending shard of an open stage from the ready set, or from the shards that wait for a retry.
 func (e shardEdit) dequeue() {
 	if e.sh.Due > e.s.Clock {
 		e.st.Waits--
@@ -121,7 +120,7 @@ func (e shardEdit) letGo() {
 	e.j.queue.Active--
 }
 
-// refreshReady puts the job among those of its queue that have something to grant, or takes it out.
+// refreshReady adds the job to its queue's ready jobs if it has a shard to grant, and otherwise removes it.
 func (e jobEdit) refreshReady() {
 	if e.j.queue != nil {
 		e.j.queue.ready.Set(e.j.Priority, e.j.Seq, e.j.ready())
@@ -163,7 +162,7 @@ func (e stageEdit) setState(to task.StageState, reason string) {
 	e.emit(task.EventStageState, task.Event{From: from.String(), To: to.String(), Reason: reason})
 }
 
-// index works out everything derived of a job that was read from a snapshot.
+// index rebuilds the derived data of a job that was read from a snapshot.
 func (e jobEdit) index() {
 	e.s.Jobs.index(e.j)
 	if e.j.State.Final() {

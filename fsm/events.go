@@ -2,10 +2,10 @@ package fsm
 
 import "lanjobs/task"
 
-// journal gathers what the entry that is being applied does, for the audit log.
+// journal collects the audit events of the entry that is being applied.
 type journal struct {
 	events   []task.Event
-	expected int          // about how many there will be
+	expected int          // estimated number of events
 	releases releaseGroup // not yet among events
 }
 
@@ -18,13 +18,13 @@ func (s *State) emit(e task.Event) {
 func (s *State) append(e task.Event) {
 	a := &s.audit
 	if a.events == nil {
-		a.events = make([]task.Event, 0, a.expected) // an event is large to copy
+		a.events = make([]task.Event, 0, a.expected) // allocate once: events are expensive to copy
 	}
 	e.Index, e.N, e.Clock, e.Wall = s.Index, len(a.events), s.Clock, s.Wall
 	a.events = append(a.events, e)
 }
 
-// likelyEvents estimates how many events a batch makes: a few too many are cheaper than copying them all once more.
+// likelyEvents estimates how many events a batch produces. It errs high, because growing the slice costs more.
 func (b *Batch) likelyEvents() int {
 	n := 8
 	for _, c := range b.Commands {
@@ -53,7 +53,7 @@ type releaseGroup struct {
 	next   task.Token
 }
 
-// add takes a lease that has ended. expiry is when it would have ended by itself.
+// add adds a lease that has ended. expiry is when it would have ended by itself.
 func (g *releaseGroup) add(e shardEdit, o task.Outcome, expiry task.Instant) {
 	reason, to := o.String(), e.sh.State.String()
 	joins := len(g.shards) > 0 && g.event.Job == e.j.ID && g.event.Stage == e.spec.Name && g.event.Reason == reason && g.event.To == to &&
@@ -72,7 +72,7 @@ func (g *releaseGroup) add(e shardEdit, o task.Outcome, expiry task.Instant) {
 	}
 }
 
-// flush writes what is gathered. emit calls it first, so that the consequences of a release stand after it.
+// flush emits the group's event. emit calls it first, so that a release appears before its consequences.
 func (g *releaseGroup) flush(s *State) {
 	if len(g.shards) == 0 {
 		return

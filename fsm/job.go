@@ -11,26 +11,26 @@ import (
 
 // Job is one job. Outside this package it is for reading only.
 type Job struct {
-	epoch                     uint64 // of the table when this copy was made
+	epoch                     uint64 // the job table's epoch when this copy was made
 	Seq                       int
 	ID                        task.JobID
 	Spec                      *Spec
 	queue                     *Queue // derived; nil if it was removed, which is possible once the job has ended
 	Request                   task.RequestID
-	acts                      []task.RequestID // the last cancels and retries: a repeat is answered, not done again
+	acts                      []task.RequestID // ids of recent cancels and retries, to recognise repeats
 	State                     task.JobState
 	By                        string
 	Submitted, Started, Ended int64 // leader's wall clock, Unix milliseconds; 0 = not yet
 	SubmittedLed, EndedLed    task.Millis
-	Index                     uint64 // of the entry that made it: no event is older
+	Index                     uint64 // log index of its submit; none of its events is older
 	Cancelling                bool
 	CancelGrace               task.Millis
 	CancelReason              string
 	Closing                   bool        // Cancelling, but the closing stages still run, see closes
 	Expired                   bool        // Cancelling since start_within or deadline has passed: it ends as expired
-	Paused                    bool        // nothing more of it is granted
+	Paused                    bool        // no new shards are granted
 	Priority                  int         // 0 … 100, higher first; starts as Spec.Priority
-	Schedule                  string      // whose run it is, "" = none
+	Schedule                  string      // name of the schedule that started it, "" = none
 	ScheduledFor              int64       // planned time of that run, Unix milliseconds
 	Nominal                   string      // name of that planned time
 	StartedLed                task.Millis // its deadline, or closingTime, counts from here
@@ -50,11 +50,11 @@ type StateKey struct {
 // Stage is one stage of a job.
 type Stage struct {
 	State  task.StageState
-	Broken bool // failed, cancelled, or skipped since a stage that it needs was
+	Broken bool // failed, cancelled, or skipped because it needs a broken stage
 	Counts [task.ShardStates]int32
 	Waits  int32 // of the pending ones, those that wait for their next attempt
-	// Stopping: its running attempts are to be stopped, since it can no longer succeed (fail_fast). Reason says why, or why the stage
-	// failed when it opened; for people.
+	// Stopping means that the stage can no longer succeed and its running attempts must stop (fail_fast). Reason explains that to people,
+	// or why the stage failed when it opened.
 	Stopping bool
 	Reason   string
 	Items    []string      // of a stage that got its shards from an output when it opened
@@ -87,16 +87,17 @@ type Extra struct {
 	CheckpointBy task.Token
 	Outputs      []task.KV
 	History      []task.AttemptRecord // ended attempts except a successful one, oldest first
-	Range        *task.ShardRange     // what it works on, if that is not what the spec says: it was split, or came from a split
+	Range        *task.ShardRange     // its range after a split; nil = as in the spec
 	Cursor       int64                // with HasCursor: the current attempt has begun nothing from here on
 	HasCursor    bool
-	SplitWanted  bool       // when the cursor next moves
-	SkippedBy    task.JobID // its key had succeeded in this job, so that it did not run; "" = none
-	Ends         int        // attempts since its last checkpoint that ended together with their node, see endedNode
+	SplitWanted  bool       // split the range when the cursor next moves
+	SkippedBy    task.JobID // the job in which its key had already succeeded; "" = not skipped
+	Ends         int        // how often its node went down since its last checkpoint, see endedNode
 	Writes       []write    // the last accepted outputs and shared keys of the current attempt
 }
 
-// write is an accepted output or shared key: a repeat is answered with its version, even if the same was written again since.
+// write records an accepted write of an output or shared key. A repeated request gets the recorded version, even if the value has changed
+// since.
 type write struct {
 	Request task.RequestID
 	Version uint64
@@ -126,7 +127,7 @@ func (j *Job) Grantable(stage int) int {
 	return max(n, 0)
 }
 
-// ready reports whether something of the job may be granted now, as far as the job itself is concerned.
+// ready reports whether the job has a shard that may be granted now, ignoring its queue's limit.
 func (j *Job) ready() bool {
 	if j.State.Final() || j.Cancelling && !j.Closing {
 		return false
@@ -260,7 +261,7 @@ func (j *Job) unfinished(closing bool) bool {
 	return false
 }
 
-// holds reports whether a stage's `when` holds for the ends of the stages that it needs, and whether one of those is broken.
+// holds reports whether a stage's `when` condition is met by the stages that it needs, and whether one of those is broken.
 func (j *Job) holds(i int) (open, broken bool) {
 	for _, need := range j.Spec.needs[i] {
 		broken = broken || j.Stages[need].Broken
@@ -272,7 +273,7 @@ func (j *Job) holds(i int) (open, broken bool) {
 // closingTime is how long closing stages may take together, waiting for a machine included.
 const closingTime = task.Hour
 
-// expiry returns when a job's start_within or deadline passes, or the time of its closing stages, on Led.
+// expiry returns when a job's start_within or deadline passes, or the time of its closing stages, on the State.Led clock.
 func (j *Job) expiry() (at task.Millis, ok bool) {
 	switch {
 	case j.Closing:
@@ -286,17 +287,17 @@ func (j *Job) expiry() (at task.Millis, ok bool) {
 	return 0, false
 }
 
-// young reports whether a repeat of the job's submit may still come, which would start the job anew if it were gone. Newer jobs are younger.
+// young reports whether the job's submit request may still be repeated. Such a job must be kept, or the repeat would run it again.
 func (j *Job) young(led task.Millis) bool { return led-j.SubmittedLed < requestWindow }
 
-// collectable reports whether a job has ended and nobody needs it any more: its retention is over, or it is one of the surplus jobs up to a
-// sequence number; and its idempotency key no longer counts.
+// collectable reports whether an ended job may be deleted. Its idempotency key must have expired. Also, its retention must be over, or it
+// must be one of the oldest jobs above the limit.
 func (j *Job) collectable(led task.Millis, surplus int) bool {
 	return j.State.Final() && !j.young(led) && (led-j.EndedLed >= j.Spec.Retain || j.Seq <= surplus) &&
 		(j.Spec.IdempotencyKey == "" || j.Schedule != "" || led-j.SubmittedLed >= j.Spec.KeyWindow)
 }
 
-// untouched reports whether no attempt of a job has ever run, nor may run now.
+// untouched reports whether no attempt of a job has run or is running.
 func (j *Job) untouched() bool {
 	for i := range j.Stages {
 		st := &j.Stages[i]

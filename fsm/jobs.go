@@ -8,18 +8,17 @@ import (
 
 // Jobs are the jobs of the cluster, by age.
 type Jobs struct {
-	table     cow.Array[*Job] // by sequence number; nil = collected
+	table     cow.Array[*Job] // by sequence number; nil = deleted
 	at        map[task.JobID]int
 	byKey     map[string]int // idempotency key -> the newest job
 	byRequest map[task.RequestID]int
-	expiries  ready.Agenda // when start_within, deadlines and the time of closing stages end, on Led
+	expiries  ready.Agenda // when start_within, deadlines and the time of closing stages end, on the State.Led clock
 	live      int          // jobs that have not ended
-	shards    int          // of all jobs
+	shards    int          // number of shards of all jobs
 	weight    int64        // bytes of all jobs' records
 }
 
-// Sequence numbers fit an int of 32 bits with room to calculate. The table is as long as the span between the oldest and the newest job,
-// not as the number of jobs that ever were.
+// Sequence numbers stay well below the limit of a 32-bit int. The table only covers the span from the oldest to the newest stored job.
 const (
 	maxJobSeq  = 1 << 30
 	maxJobSpan = 1 << 28 // its table takes 8 MiB
@@ -33,8 +32,8 @@ func (js *Jobs) Get(id task.JobID) *Job {
 	return nil
 }
 
-// BySeq returns the job of a sequence number, nil if it was collected. A number names the same job until the next Apply; what is kept for
-// longer must be named by its id, since jobs may be numbered anew.
+// BySeq returns the job of a sequence number, nil if it was collected. Apply may renumber jobs, so use the job's id to refer to it across
+// entries.
 func (js *Jobs) BySeq(seq int) *Job {
 	if seq < 0 || seq >= js.table.Len() {
 		return nil
@@ -61,14 +60,13 @@ func (js *Jobs) Before(seq int, f func(*Job) bool) {
 // Live is the number of jobs that have not ended.
 func (js *Jobs) Live() int { return js.live }
 
-// NextExpiry returns when the next job has to end since its time is over, on Led. Led moves without entries, so that a leader only wakes
-// for it.
+// NextExpiry returns when the next job runs out of time, on the State.Led clock. The leader sets a timer for it and needs no entries until then.
 func (js *Jobs) NextExpiry() (at task.Millis, ok bool) {
 	next, ok := js.expiries.Next()
 	return task.Millis(next), ok
 }
 
-// Overdue returns the jobs that ExpireJob would end at a time on Led, those first that have been overdue for longest.
+// Overdue returns the jobs that ExpireJob would end at a time on the State.Led clock, those first that have been overdue for longest.
 func (js *Jobs) Overdue(led task.Millis) (out []task.JobID) {
 	for _, e := range js.expiries.Due(int64(led), js.stillExpires) {
 		out = append(out, js.BySeq(e.Place).ID)
@@ -107,15 +105,15 @@ func (js *Jobs) Collectable(led task.Millis, n int) (ids []task.JobID) {
 	return ids
 }
 
-// surplus returns the sequence number up to which ended jobs are more than may be kept, -1 if they are not too many. Young ones are kept in
-// any case.
+// surplus returns the sequence number up to which ended jobs must be deleted to stay within the limit, or -1. Jobs whose submit may still
+// be repeated are always kept.
 func (js *Jobs) surplus(led task.Millis) int {
 	n, last := len(js.at)-js.live-task.MaxFinishedJobs, -1
 	if n <= 0 {
 		return -1
 	}
 	js.Each(func(j *Job) bool {
-		if j.young(led) { // and so are all after it
+		if j.young(led) { // all later jobs are young too
 			return false
 		}
 		if j.State.Final() {
@@ -166,7 +164,7 @@ func (js *Jobs) index(j *Job) {
 	if j.Request != "" {
 		js.byRequest[j.Request] = j.Seq
 	}
-	if k := j.Spec.IdempotencyKey; k != "" && j.Schedule == "" { // a scheduled run is known by its time
+	if k := j.Spec.IdempotencyKey; k != "" && j.Schedule == "" { // scheduled runs are identified by their time instead
 		js.byKey[k] = j.Seq
 	}
 }

@@ -13,19 +13,19 @@ import (
 type Keys struct {
 	table  cow.Array[KeyProof] // in the order of their success; forgotten ones are empty
 	at     map[string]int
-	ends   ready.Agenda // on Led
+	ends   ready.Agenda // on the State.Led clock
 	weight int64
 }
 
-// KeyProof says that a shard key has succeeded, in which job and until when that counts.
+// KeyProof records that a shard key has succeeded, in which job, and when the record expires.
 type KeyProof struct {
 	Key   string
 	Job   task.JobID
-	Until task.Millis // on Led
+	Until task.Millis // on the State.Led clock
 }
 
 const (
-	// defaultWindow is how long a key counts if its job does not say.
+	// defaultWindow is how long a shard key is remembered if its job does not say.
 	defaultWindow = 7 * task.Day
 	// maxKeys bounds the keys that are remembered: a job that might bring more is refused.
 	maxKeys = 4_000_000
@@ -35,7 +35,7 @@ const (
 	maxKeyPlaces = 1 << 28
 )
 
-// weight is what a proof takes, its places in the indexes included.
+// weight returns the bytes that a KeyProof uses, including its index entries.
 func (p *KeyProof) weight() int64 { return int64(len(p.Key)+len(p.Job)) + 160 }
 
 // Len is the number of keys that are remembered.
@@ -100,7 +100,7 @@ func (ks *Keys) purge(led task.Millis) {
 	}
 }
 
-// renumber gives the keys places from 0 on, in the same order.
+// renumber compacts the table of keys and keeps their order.
 func (ks *Keys) renumber() {
 	old := ks.table
 	ks.table = cow.Growing[KeyProof](0, 0)

@@ -17,7 +17,7 @@ type Leases struct {
 // Lease is the right of a node to work on a shard until Due. Outside this package it is for reading only.
 type Lease struct {
 	Ref   task.ShardRef
-	Seq   int // of the job
+	Seq   int // sequence number of the job
 	Token task.Token
 	Node  task.NodeID
 	Due   task.Instant
@@ -29,7 +29,7 @@ type nodeLeases struct {
 	booked Booked
 }
 
-// Booked is what the leases of a node take together.
+// Booked is the sum of the resources reserved by a node's leases.
 type Booked struct {
 	MilliCPU, MemoryMB, DiskMB int
 	Big                        int // leases that ask for more than an ordinary attempt
@@ -108,7 +108,7 @@ func (ls *Leases) renew(l *Lease, due task.Instant) {
 	ls.due = min(ls.due, due)
 }
 
-// tighten makes due exact again, once leases were renewed past it.
+// tighten recomputes due, the earliest deadline, after renewals have made it too early.
 func (ls *Leases) tighten(now task.Instant) {
 	if len(ls.byToken) == 0 || ls.due > now {
 		return
@@ -123,7 +123,7 @@ func (h *nodeLeases) find(t task.Token) (int, bool) {
 	return slices.BinarySearchFunc(h.leases, t, func(l *Lease, t task.Token) int { return cmp.Compare(l.Token, t) })
 }
 
-// add books an attempt with these resources, or with sign -1 takes it off.
+// add reserves the resources of an attempt, or releases them if sign is -1.
 func (b *Booked) add(r task.Resources, sign int) {
 	if !r.Ordinary() {
 		b.Big += sign
@@ -171,7 +171,7 @@ func (c *Grant) apply(s *State) Result {
 		if k < 0 || k >= e.st.Len() || e.j.Grantable(c.Stage) == 0 || !e.st.ready.Has(k) || !c.fits(e, n, k) {
 			continue
 		}
-		if by := e.knownKey(k); by != "" { // it has succeeded elsewhere since the stage opened
+		if by := e.knownKey(k); by != "" { // its key has succeeded since the stage opened
 			skipped.add(e, k, by)
 			continue
 		}
@@ -239,7 +239,7 @@ type Renew struct {
 	Incarnation uint64
 	Tokens      []task.Token
 	Load        task.Load
-	// Most bounds the leases, also where that shortens them: the agent ends, and its next start may come or not. 0 = no bound.
+	// Most limits the length of the leases and may shorten them; 0 = no limit. A node sets it when it stops.
 	Most task.Millis
 }
 
@@ -255,7 +255,7 @@ func (c *Renew) apply(s *State) Result {
 	ttls := make([]task.Millis, len(c.Tokens))
 	for i, t := range c.Tokens {
 		switch l := s.Leases.Get(t); {
-		case l == nil: // it has ended, often by a report that overtook the renewal: no fault, and audited when it ended
+		case l == nil: // already ended, often by a report that overtook the renewal; not worth an audit event
 		case l.Node != c.Node:
 			s.refuseStale(l.Ref, t, c.Node, "renewal of another node's lease")
 		default:
@@ -281,7 +281,7 @@ func (e shardEdit) renew(l *Lease, c *Renew) task.Millis {
 	return ttl
 }
 
-// Expire ends leases whose deadline has passed; others that it names go on.
+// Expire ends the named leases if their deadline has passed.
 type Expire struct{ Tokens []task.Token }
 
 // apply ends the leases whose deadline has passed. One that was renewed in an earlier entry stays.

@@ -23,13 +23,13 @@ const (
 
 	maxTotalShards = 10_000_000 // of all jobs
 	maxWeight      = 1 << 30    // bytes of specs, checkpoints, outputs, shared keys and histories of all jobs
-	fullHistory    = 64 << 20   // a job whose records weigh more keeps only the newest attempt of a shard, without its tail
+	fullHistory    = 64 << 20   // a job that uses more bytes keeps only the newest attempt of each shard, without its last output
 
 	// maxLength bounds every length of time that enters the state, so that no sum overflows.
 	maxLength = 3650 * task.Day
 	maxLed    = task.Millis(1 << 53)
 
-	// A repeated request is recognised as long as it is among so many of its job or attempt, and a repeated submit for so long at least.
+	// These limits say how many request ids a job or attempt remembers, and for how long a repeated submit is recognised at least.
 	requestMemory = 8
 	requestWindow = 10 * task.Minute
 
@@ -83,7 +83,7 @@ func fits(kvs []task.KV, number, bytes int) bool {
 	return len(kvs) <= number && kvWeight(kvs) <= int64(bytes)
 }
 
-// remember appends to a short memory and forgets the oldest; the input is not changed.
+// remember returns a copy of a bounded list with one more element, dropping the oldest if it is full.
 func remember[T any](memory []T, v T) []T {
 	if len(memory) >= requestMemory {
 		memory = memory[len(memory)-requestMemory+1:]

@@ -16,7 +16,7 @@ type Node struct {
 	Draining    bool
 	DrainUntil  task.Instant // running attempts are stopped from then on
 	Gone        NodeAction   // NodeRemove or NodeLeave; "" = a member
-	Extra       []task.KV    // labels set by others, which override the machine's own
+	Extra       []task.KV    // labels set through the API, which override the machine's own
 	WorkerOnly  bool
 	Since       int64 // wall clock of the last change of Online, for display
 	Reason      string
@@ -47,10 +47,11 @@ func (n *Node) Laptop() bool {
 	return v == "true"
 }
 
-// CrashesInARow returns how often an unstable machine has crashed in a row. Calm time lowers the count, but only a person clears the state.
+// CrashesInARow returns how often an unstable machine has crashed in a row. Time without a crash resets Crashes, but the machine stays
+// unstable until a person clears it.
 func (n *Node) CrashesInARow() int { return max(n.Care.Crashes, task.UnstableAfter) }
 
-// label sets labels over the machine's own, and reports whether they are not too many.
+// label sets labels that override the machine's own. It returns false if there would be too many.
 func (n *Node) label(kvs []task.KV) bool {
 	if !fits(kvs, maxLabels, maxLabelBytes) {
 		return false
@@ -127,7 +128,7 @@ func (ns *Nodes) add(id task.NodeID, wall int64, n *Node) {
 	ns.list = append(ns.list, n)
 }
 
-// member returns a node that may act, or a refusal.
+// member returns the node of an id, or a problem if it is not a member.
 func (ns *Nodes) member(id task.NodeID) (*Node, *task.Problem) {
 	n := ns.Get(id)
 	switch {
@@ -180,7 +181,7 @@ type RegisterNode struct {
 	Incarnation uint64
 	Held        []task.Token
 	Load        task.Load
-	Crashes     int // how often the agent has ended without being told to since it last registered
+	Crashes     int // crashes since the last registration
 }
 
 // apply records a node's start. The node says which leases it still has, so the others end at once. Only the first registration of an
@@ -267,7 +268,7 @@ func ownInfo(n task.NodeInfo) task.NodeInfo {
 	return n
 }
 
-// SetOnline records that a node went silent or came back, once each.
+// SetOnline records that a node went offline or came back.
 type SetOnline struct {
 	Node   task.NodeID
 	Online bool
@@ -307,7 +308,7 @@ const (
 	NodeRemove NodeAction = "remove"
 	NodeLeave  NodeAction = "leave"
 	NodeClear  NodeAction = "clear" // it may have work again after its crashes
-	// NodePromote and NodeDemote say whether it votes, whatever the leader would choose; NodeAuto leaves it to the leader.
+	// NodePromote and NodeDemote override the leader's choice of whether a node votes. NodeAuto removes the override.
 	NodePromote NodeAction = "promote"
 	NodeDemote  NodeAction = "demote"
 	NodeAuto    NodeAction = "auto"
@@ -323,7 +324,7 @@ type SetNode struct {
 	By     string
 }
 
-// apply is a person's act on a node. A removed node keeps its leases until they run out: it may be cut off and still working.
+// apply executes a user's action on a node. A removed node keeps its leases until they run out: it may be cut off and still working.
 func (c *SetNode) apply(s *State) Result {
 	old, problem := s.Nodes.member(c.Node)
 	if problem != nil {
@@ -367,19 +368,20 @@ func (c *SetNode) apply(s *State) Result {
 // Care is what the cluster knows about how reliable a machine is.
 type Care struct {
 	Seat       NodeAction  // NodePromote or NodeDemote if a person decided whether it votes; "" = the leader chooses
-	Crashes    int         // in a row
+	Crashes    int         // consecutive crashes
 	Unstable   bool        // it crashed task.UnstableAfter times in a row: no new work until a person clears it
-	Registered task.Millis // on Led
-	// Present and Absent are how long it was online and offline up to Changed, on Led. Both are halved when they grow old.
+	Registered task.Millis // on the State.Led clock
+	// Present and Absent are how long the node was online and offline up to Changed, on the State.Led clock. Both are halved when their sum exceeds
+	// presenceMemory.
 	Present, Absent, Changed task.Millis
 }
 
 const (
 	// calmAfter is how long a node must have been registered to count as recovered from the crashes before.
 	calmAfter = 10 * task.Minute
-	// presenceMemory is about how far back the presence of a node counts.
+	// presenceMemory is roughly how much history is used to judge how often a node is online.
 	presenceMemory = 14 * task.Day
-	// presencePrior is the time that a new node is assumed to have been watched before, half of it online.
+	// presencePrior is an assumed history for every node, half of it online. It keeps a new node's Presence near one half.
 	presencePrior = task.Day
 )
 
@@ -397,7 +399,7 @@ func (c *Care) started(crashes int, led task.Millis) (unstable bool) {
 	return true
 }
 
-// count adds the time up to now, in which the node was online or not. It is called before that changes.
+// count adds the time since the last change to Present or Absent. Call it before the node goes online or offline.
 func (c *Care) count(online bool, led task.Millis) {
 	span := led - c.Changed
 	if c.Changed == 0 {
@@ -414,7 +416,7 @@ func (c *Care) count(online bool, led task.Millis) {
 	}
 }
 
-// Presence is the share of the last weeks of led time in which a node was online, 0 to 1; one half if nothing is known.
+// Presence returns the fraction of recent weeks in which a node was online, from 0 to 1. It is one half for a new node.
 func (n *Node) Presence(led task.Millis) float64 {
 	c := n.Care
 	if c.Changed > 0 {

@@ -20,7 +20,7 @@ type Queue struct {
 
 	// Derived:
 	Active int        // leases of its jobs
-	ready  ready.Jobs // those that have something to grant
+	ready  ready.Jobs // its jobs that have shards to grant
 	users  int        // live jobs and schedules
 }
 
@@ -61,7 +61,7 @@ func (qs *Queues) index() {
 	qs.add(task.DefaultQueue)
 }
 
-// freeze returns a copy without what is derived: queues are changed in place.
+// freeze copies the queues for a snapshot, without derived data. The copy is needed because queues are changed in place.
 func (qs Queues) freeze() Queues {
 	out := make(Queues, len(qs))
 	for i, q := range qs {
@@ -138,7 +138,7 @@ type SetQueue struct {
 	RequestID task.RequestID
 }
 
-// apply makes, changes or removes a queue. A lower limit stops nothing that runs: nothing more is granted until it is kept again.
+// apply makes, changes or removes a queue. A lower limit stops no running attempt; it only delays new grants.
 func (c *SetQueue) apply(s *State) Result {
 	if !validID(c.Name) || len(c.RequestID) > maxIDLength {
 		return refuse(task.ErrInvalid, "", "a queue needs a name, and a name or id has at most %d bytes", maxIDLength)

@@ -73,7 +73,7 @@ func (c *RetryJob) apply(s *State) Result {
 	}
 	for i := range j.Stages {
 		if plan[i] != retryNothing {
-			e.stage(i).failGone() // of a stage that is open; one that opens later does so itself
+			e.stage(i).failGone() // for an open stage; others check this when they open
 			e.stage(i).progress()
 		}
 	}
@@ -136,12 +136,11 @@ type retryExtent uint8
 
 const (
 	retryNothing retryExtent = iota
-	retryShards              // the chosen ones
+	retryShards              // only the chosen shards
 	retryStage               // all of it, since a stage that it needs runs again
 )
 
-// planRetry returns how much of each stage runs again. busy is a stage that would have to and has not ended, -1 if there is none: it has read
-// what is about to change.
+// planRetry returns how much of each stage runs again. busy is the index of an unfinished stage whose input the retry would change, or -1.
 func planRetry(j *Job, chosen [][]int) (plan []retryExtent, busy int) {
 	plan = make([]retryExtent, len(j.Stages))
 	for i := range j.Stages {
@@ -163,7 +162,7 @@ func planRetry(j *Job, chosen [][]int) (plan []retryExtent, busy int) {
 // reset makes the chosen shards of a stage pending again, or all of them.
 func (c *RetryJob) reset(e stageEdit, extent retryExtent, chosen []int) {
 	switch {
-	case extent == retryNothing || e.st.State == task.StageWaiting: // all of a waiting stage is pending
+	case extent == retryNothing || e.st.State == task.StageWaiting: // a waiting stage has only pending shards
 		return
 	case extent == retryStage && dynamic(e.spec):
 		e.dropShards()

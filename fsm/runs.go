@@ -14,8 +14,8 @@ import (
 type FireSchedule struct {
 	Name    string
 	Nominal string     // the occurrence's name, unique in its schedule
-	Due     int64      // its planned moment, Unix milliseconds: strictly rising; what the task is told it was scheduled for
-	Job     task.JobID // id of the job to make; of an occurrence that waits, for when it is made
+	Due     int64      // planned time in Unix milliseconds; strictly increasing, and passed to the task
+	Job     task.JobID // id for the new job, also if the run must wait first
 	// Missed counts the occurrences up to this one that were not fired when they were due; Dropped those of them that never
 	// will be. They are not counted for an occurrence that is refused.
 	Missed, Dropped int
@@ -24,7 +24,7 @@ type FireSchedule struct {
 	RequestID       task.RequestID
 }
 
-// apply decides one planned time of a schedule, once: what does not lie after the last decided one is refused, whoever proposes it.
+// apply starts, queues or skips one planned run. It refuses a time that is not after the last decided one, so no run happens twice.
 func (c *FireSchedule) apply(s *State) Result {
 	if !validID(c.Job) || len(c.RequestID) > maxIDLength || len(c.Nominal) > maxIDLength {
 		return refuse(task.ErrInvalid, "", "an occurrence needs an id for its job, and an id has at most %d bytes", maxIDLength)
@@ -44,8 +44,8 @@ func (c *FireSchedule) apply(s *State) Result {
 	if s.Jobs.Get(c.Job) != nil {
 		return refuse(task.ErrConflict, "", "job id %s is taken", c.Job)
 	}
-	// Later stages of such a run may go on: the new run then waits for them. A refusal must change nothing, so a run by hand that may be
-	// refused ends no other.
+	// End the runs that only wait for absent machines. Their later stages may continue, and the new run then waits for them. Skip this for
+	// a manual run that may still be refused, because a refused command must change nothing.
 	freed := (!c.Manual || s.Schedules.list[i].Waiting == nil) && c.endAbsent(s)
 	old, runs := s.Schedules.list[i], s.Schedules.runs[c.Name]
 	overlap := old.Spec.Spec.Schedule.Overlap
@@ -55,7 +55,7 @@ func (c *FireSchedule) apply(s *State) Result {
 	}
 	sc := s.editSchedule(i)
 	if !c.Manual {
-		if !blocked && len(s.steps) > 0 { // without a step of the clock nothing can be taken back
+		if !blocked && len(s.steps) > 0 { // Done is needed only if a clock jump may be undone
 			sc.ran(sc.LastDue, c.Due, c.Dropped > 0)
 		}
 		sc.settle(c.Nominal, c.Due, c.Missed)
@@ -79,7 +79,7 @@ func (c *FireSchedule) apply(s *State) Result {
 	return r
 }
 
-// SkipSchedule settles all occurrences up to Due without a job. It is refused like FireSchedule.
+// SkipSchedule marks all planned times up to Due as decided without starting a job. It is refused like FireSchedule.
 type SkipSchedule struct {
 	Name, Nominal string
 	Due           int64
@@ -102,7 +102,7 @@ func (c *SkipSchedule) apply(s *State) Result {
 	return Result{Schedule: sc.Name}
 }
 
-// undecided finds the schedule of a planned time, unless that was decided before or is not to be decided now.
+// undecided returns the schedule for a planned time, or a refusal if that time is already decided or may not fire now.
 func (ss *Schedules) undecided(name, nominal string, due int64, manual bool) (int, *task.Problem) {
 	i, found := ss.find(name)
 	if !found {
@@ -123,7 +123,7 @@ func decidedBefore(name string) *task.Problem {
 	return task.NewProblem(task.ErrConflict, "that occurrence of "+name+" was decided before", "")
 }
 
-// settle moves a schedule on: nothing up to due runs any more.
+// settle marks all planned times up to due as decided, so that they no longer run.
 func (sc *Schedule) settle(nominal string, due int64, missed int) {
 	sc.LastDue, sc.LastNominal = due, strings.Clone(nominal)
 	if missed > 0 {
@@ -132,7 +132,7 @@ func (sc *Schedule) settle(nominal string, due int64, missed int) {
 	}
 }
 
-// succeeded notes a successful run of a schedule, and forgets the missed times that it stands for.
+// succeeded records a successful run of a schedule and clears the notice about earlier missed runs.
 func (ss *Schedules) succeeded(run *Job) {
 	i, found := ss.find(run.Schedule)
 	if !found {
@@ -144,7 +144,7 @@ func (ss *Schedules) succeeded(run *Job) {
 	}
 }
 
-// scheduleEdit is a schedule that the entry being applied changes.
+// scheduleEdit changes a schedule during Apply.
 type scheduleEdit struct {
 	s *State
 	*Schedule
@@ -152,14 +152,14 @@ type scheduleEdit struct {
 
 func (s *State) editSchedule(i int) scheduleEdit { return scheduleEdit{s, s.Schedules.write(i)} }
 
-// startRun makes the job of a planned time. Without room for one the time is skipped: trying again and again would help nobody.
+// startRun creates the job for a planned time. If the ledger is full, it skips the run instead of retrying.
 func (sc scheduleEdit) startRun(o *Occurrence, missed, dropped int) task.JobID {
 	if problem := sc.s.room(sc.Spec); problem != nil {
 		sc.skipRun(o.Nominal, problem.Detail)
 		return ""
 	}
 	id := o.Job
-	for n := 2; sc.s.Jobs.Get(id) != nil; n++ { // taken while it waited
+	for n := 2; sc.s.Jobs.Get(id) != nil; n++ { // another job took the id while this run waited
 		id = o.Job[:min(len(o.Job), maxIDLength-20)] + task.JobID(itoa(n))
 	}
 	ev := task.Event{Kind: task.EventScheduleFire, Job: id, JobName: sc.Name, Reason: o.Nominal, By: o.By}
@@ -175,7 +175,7 @@ func (sc scheduleEdit) startRun(o *Occurrence, missed, dropped int) task.JobID {
 	return id
 }
 
-// startWaitingRuns makes the jobs that waited for the last run of their schedule, if that has ended in the command just applied.
+// startWaitingRuns starts the queued run of each schedule whose previous run was ended by the command just applied.
 func (s *State) startWaitingRuns() {
 	for len(s.Schedules.ended) > 0 {
 		name := s.Schedules.ended[0]
@@ -196,7 +196,7 @@ func (s *State) startWaitingRuns() {
 func (sc scheduleEdit) dropWaiting(reason string) {
 	if sc.Waiting != nil {
 		sc.skipRun(sc.Waiting.Nominal, reason)
-		sc.Waiting, sc.SkipReason = nil, "" // a person or the schedule's own rule wanted that
+		sc.Waiting, sc.SkipReason = nil, "" // an intended skip, so it raises no alert
 	}
 }
 
@@ -252,7 +252,7 @@ func (j *Job) waitsForAbsent(nodes *Nodes) bool {
 // endAbsent ends the runs of a schedule that only wait for absent machines, and reports whether there were any. Otherwise one sleeping laptop
 // would keep all machines from their next run. The laptop is included in that one, so it runs once when it is back, for the newest time.
 func (c *FireSchedule) endAbsent(s *State) (ended bool) {
-	var runs []int = slices.Clone(s.Schedules.runs[c.Name]) // those that end leave the list
+	var runs []int = slices.Clone(s.Schedules.runs[c.Name]) // a copy, because ending a run changes the list
 	for _, seq := range runs {
 		if s.Jobs.BySeq(seq).waitsForAbsent(&s.Nodes) {
 			s.edit(seq).endWithoutAbsent()
@@ -260,13 +260,13 @@ func (c *FireSchedule) endAbsent(s *State) (ended bool) {
 		}
 	}
 	if ended {
-		s.startWaitingRuns() // what has waited for such a run comes before what is due now
+		s.startWaitingRuns() // a queued run goes before the one that is due now
 	}
 	return ended
 }
 
-// endWithoutAbsent ends the open stages of a run without its absent machines. A stage is judged by the others; if there are none, nothing was
-// done, and the run is cancelled.
+// endWithoutAbsent ends the open stages of a run without its absent machines. The other machines' results decide each stage. If all
+// machines of a stage were absent, the run is cancelled.
 func (e jobEdit) endWithoutAbsent() {
 	absent := make([][]string, len(e.j.Stages))
 	for i := range e.j.Stages {

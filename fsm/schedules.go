@@ -18,7 +18,7 @@ type Schedule struct {
 	// LastNominal is its name, "" before the first.
 	LastDue     int64
 	LastNominal string
-	Done        []Span       // around times that have run, oldest first: they do not run again where LastDue was set back
+	Done        []Span       // periods whose runs have happened, oldest first; prevents repeats after LastDue is set back
 	LastJob     task.JobID   // the newest job that it made; it may have been collected
 	Recent      []task.JobID // the newest jobs that it made, oldest first, at most recentRuns
 	// Fired counts jobs made, Missed the times that were not run when they were due (also if they were made up later), Skipped those
@@ -32,7 +32,7 @@ type Schedule struct {
 	Waiting   *Occurrence // overlap queue, replace: runs when the running job has ended; nil = none
 }
 
-// Occurrence is one time that a schedule names, and the job to make for it.
+// Occurrence is one planned time of a schedule, with the id for its job.
 type Occurrence struct {
 	Nominal string
 	Due     int64
@@ -64,7 +64,7 @@ func (ss *Schedules) Get(name string) *Schedule {
 	return nil
 }
 
-// Changes is another number after any schedule was changed, made or removed.
+// Changes returns a counter that changes whenever a schedule is created, changed or removed.
 func (ss *Schedules) Changes() uint64 { return ss.changes }
 
 func (ss *Schedules) find(name string) (int, bool) {
@@ -98,8 +98,8 @@ func (ss *Schedules) finish(j *Job) {
 	ss.ended = append(ss.ended, j.Schedule)
 }
 
-// applySchedule makes the schedule of a spec, or changes the one of its name. What it has decided stays decided; if its times have changed,
-// what lies before the change does not count as missed.
+// applySchedule creates a schedule, or updates the one with the same name. Past runs are not repeated. If the times change, times before
+// the change do not count as missed.
 func (c *SubmitJob) applySchedule(s *State, spec *Spec) Result {
 	if _, done := s.acts.find(c.RequestID, s.Led); done {
 		return Result{Schedule: spec.Name, Existed: true, Repeated: true}
@@ -179,7 +179,7 @@ type ScheduleAction string
 // The actions.
 const (
 	SchedulePause  ScheduleAction = "pause"  // nothing fires; an occurrence that waits is skipped
-	ScheduleResume ScheduleAction = "resume" // what lies before the resume does not count as missed
+	ScheduleResume ScheduleAction = "resume" // times during the pause do not count as missed
 	ScheduleRemove ScheduleAction = "remove" // its jobs stay
 )
 

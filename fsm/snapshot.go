@@ -28,7 +28,7 @@ func (s *State) Snapshot() *Snapshot {
 	return f
 }
 
-// records returns a copy without what is derived. It shares the records, and must not change them.
+// records returns a shallow copy of the state without derived data. The caller must not change the shared records.
 func (s *State) records() State {
 	return State{Clock: s.Clock, Led: s.Led, Wall: s.Wall, steps: s.steps, Index: s.Index, Cluster: s.Cluster, Tokens: s.Tokens, Clients: s.Clients, Alerts: s.Alerts, acts: s.acts,
 		Nodes: Nodes{list: slices.Clone(s.Nodes.list)}, Schedules: Schedules{list: slices.Clone(s.Schedules.list)}, Queues: s.Queues.freeze(),
@@ -41,7 +41,7 @@ func (f *Snapshot) Write(to io.Writer) error { return f.s.write(to) }
 // Digest is the sha256 of the snapshot's bytes: equal on every member that applied the same entries. It only reads.
 func (s *State) Digest() [sha256.Size]byte {
 	h := sha256.New()
-	_ = s.write(h) // a hash takes every byte
+	_ = s.write(h) // writing to a hash cannot fail
 	return [sha256.Size]byte(h.Sum(nil))
 }
 
@@ -103,7 +103,7 @@ func SnapshotReadable(head []byte) error {
 type snapshotCodec struct {
 	wire.Codec
 	to     io.Writer
-	specs  []*Spec // each once; jobs and schedules name their place
+	specs  []*Spec // distinct specs; jobs and schedules refer to them by index
 	places map[*Spec]int
 	nodes  int
 }
@@ -111,7 +111,7 @@ type snapshotCodec struct {
 // flushSize is how many bytes are written at once.
 const flushSize = 1 << 16
 
-// flush hands on what is written, if it is more than a number of bytes.
+// flush writes out the buffer if it holds more than a number of bytes.
 func (c *snapshotCodec) flush(limit int) {
 	if !c.Reading && c.Err == nil && len(c.Data) > limit {
 		_, c.Err = c.to.Write(c.Data)
@@ -254,7 +254,7 @@ func (c *snapshotCodec) shards(shards *cow.Array[Shard]) {
 	n := uint64(shards.Len())
 	c.Uint64(&n)
 	if c.Reading {
-		if n > uint64(len(c.Data)) { // each takes a byte at least
+		if n > uint64(len(c.Data)) { // each element needs at least one byte
 			c.Fail()
 			return
 		}
@@ -266,7 +266,7 @@ func (c *snapshotCodec) shards(shards *cow.Array[Shard]) {
 			head = shards.At(k).head()
 		}
 		if c.Uint64(&head); head == 0 {
-			continue // it is pending, and nothing else is known of it
+			continue // a pending shard with no other data
 		}
 		if c.Reading {
 			c.shard(shards.Write(k), head)

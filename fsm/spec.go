@@ -22,7 +22,7 @@ type Spec struct {
 	task.Spec
 	JSON   string
 	Digest string         // of the spec without its source text
-	needs  [][]int        // per stage, the places of those it needs
+	needs  [][]int        // per stage, the indexes of the stages that it needs
 	orders []*ready.Order // per stage, the order of grants; nil = by number
 	users  int            // jobs and schedules
 }
@@ -32,11 +32,11 @@ func (sp *Spec) queueName() string { return cmp.Or(sp.Queue, task.DefaultQueue) 
 func (ss *specs) index() {
 	ss.weight = 0
 	for _, sp := range ss.byJSON {
-		ss.weight += sp.weight() // a sum: no order
+		ss.weight += sp.weight() // map order does not affect a sum
 	}
 }
 
-// use and drop count who refers to a spec: the last one takes it along.
+// use and drop count the references to a spec. Dropping the last one deletes the spec.
 func (ss *specs) use(sp *Spec) {
 	if sp.users++; sp.users == 1 {
 		ss.byJSON[sp.JSON] = sp
@@ -87,10 +87,10 @@ func newSpec(text, digest string) (*Spec, string) {
 	return sp, ""
 }
 
-// largeSpec: a stage takes hundreds of bytes, and two as JSON. Above this length they are counted before they are decoded.
+// largeSpec is the JSON size above which stages are counted before decoding. An empty stage is two bytes of JSON but hundreds in memory.
 const largeSpec = 64 << 10
 
-// stageCount is the length of the longest list of stages in a spec, which may have the key more than once.
+// stageCount counts the stages in a spec's JSON. If the key is repeated, it takes the longest list.
 type stageCount int
 
 func (n *stageCount) UnmarshalJSON(data []byte) error {
@@ -100,9 +100,8 @@ func (n *stageCount) UnmarshalJSON(data []byte) error {
 	return err
 }
 
-// checkSpec holds what Apply itself relies on; the job file's own checks are at the edge. It is part of Apply and of the
-// snapshot's format: what it accepted once it must accept for ever. Numbers are bounded so that they fit an int of 32 bits,
-// since a replica that cannot read a spec that others accept would part from them.
+// checkSpec checks only what Apply relies on; package validate checks the rest. Snapshots depend on it, so later versions must accept every
+// spec that it accepts now. Numbers must fit 32 bits, so that members on all architectures agree.
 func checkSpec(sp *task.Spec) string {
 	switch {
 	case len(sp.Name) > maxIDLength || len(sp.IdempotencyKey) > maxKeyLength:
@@ -188,7 +187,7 @@ func outsideOf(n, most int) bool { return n < 0 || n > most }
 // dynamic tells whether a stage gets its shards when it opens.
 func dynamic(st *task.StageSpec) bool { return st.ShardsFrom != "" || st.Broadcast }
 
-// derive works out what a checked spec says about its stages.
+// derive computes the dependencies and the grant order of a checked spec's stages.
 func (sp *Spec) derive() {
 	sp.needs, sp.orders = make([][]int, len(sp.Stages)), make([]*ready.Order, len(sp.Stages))
 	for i := range sp.Stages {
@@ -242,7 +241,7 @@ func checkShards(sp *task.Spec, i int) string {
 	return ""
 }
 
-// after tells whether a stage needs another one, itself or through others. All names of needs are known to stand before.
+// after reports whether a stage depends on another one, directly or indirectly. A stage may only need stages listed before it.
 func after(sp *task.Spec, i, other int) bool {
 	reached := make([]bool, i+1)
 	reached[i] = true
@@ -262,8 +261,7 @@ const (
 
 var overlaps = []task.Overlap{task.OverlapSkip, task.OverlapQueue, task.OverlapReplace, task.OverlapAllow}
 
-// checkSchedule holds what Apply relies on. Whether the calendar makes sense is for the edges (package task/schedule): one that
-// does not never fires.
+// checkSchedule checks only what Apply relies on. Package task/schedule validates the calendar; a schedule with an invalid one never fires.
 func checkSchedule(sp *task.Spec) string {
 	c := sp.Schedule
 	switch {

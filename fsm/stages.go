@@ -9,8 +9,8 @@ import (
 	"lanjobs/task"
 )
 
-// openStages opens each waiting stage whose needs have ended, skips it if its `when` does not hold, and ends the job if nothing is left. A
-// skipped stage may decide others, all of which stand after it.
+// openStages opens each waiting stage whose needs have ended, skips it if its `when` does not hold, and ends the job if nothing is left.
+// One pass is enough, because a stage only affects later stages.
 func (e jobEdit) openStages() {
 	for i := range e.j.Stages {
 		if e.j.Stages[i].State == task.StageWaiting {
@@ -116,7 +116,7 @@ func (e stageEdit) progress() {
 	e.openStages()
 }
 
-// failFast stops an open stage that can no longer succeed, if it asks for that: what waits is cancelled, what runs is told to stop.
+// failFast stops an open stage with fail_fast once it can no longer succeed. It cancels pending shards and stops running ones.
 func (e stageEdit) failFast() {
 	if !e.spec.Success.FailFast || e.st.State != task.StageOpen || e.st.Stopping || e.j.Stops(e.i) {
 		return
@@ -151,10 +151,10 @@ func (e stageEdit) cancelPending() {
 	}
 }
 
-// createShards gives a stage its shards when it opens, if the spec does not. empty: there is nothing to do, for that reason. Otherwise a
-// reason says why the stage can have no shards.
+// createShards creates the shards of a from or broadcast stage when it opens. If there are none, it returns the reason. empty then means
+// that there is no work, rather than an error.
 func (e stageEdit) createShards() (empty bool, reason string) {
-	if !dynamic(e.spec) || e.st.Len() > 0 { // with shards, it was opened before a retry
+	if !dynamic(e.spec) || e.st.Len() > 0 { // a retried stage may already have its shards
 		return false, ""
 	}
 	st := Stage{}
@@ -184,7 +184,7 @@ func (e stageEdit) createShards() (empty bool, reason string) {
 	return false, ""
 }
 
-// dropShards takes a stage its shards away: it gets others when it opens again.
+// dropShards removes a stage's shards. It gets new ones when it opens again.
 func (e stageEdit) dropShards() {
 	for k := range e.st.Len() {
 		sh := e.st.At(k)
@@ -198,8 +198,8 @@ func (e stageEdit) dropShards() {
 	*e.st = Stage{State: e.st.State, Broken: e.st.Broken, Stopping: e.st.Stopping, Reason: e.st.Reason, ready: e.st.ready, shards: cow.New[Shard](0)}
 }
 
-// lines returns the lines of an output of an earlier stage, in the order of its shards, without empty ones. It stops at more than a job can
-// have.
+// lines returns the lines of an output of an earlier stage, in the order of its shards, without empty ones. It stops once there are more
+// lines than a job may have shards.
 func (e stageEdit) lines() (items []string, reason string) {
 	from, name := source(&e.j.Spec.Spec, e.spec)
 	st, found := &e.j.Stages[from], false
@@ -248,7 +248,7 @@ func (e stageEdit) failGone() {
 	}
 }
 
-// failGone fails what waits for a node that has just left.
+// failGone fails the pending shards that are pinned to a node that has just left.
 func (s *State) failGone(id task.NodeID) {
 	var seqs []int
 	s.Jobs.Each(func(j *Job) bool {

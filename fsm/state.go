@@ -11,10 +11,10 @@ import (
 // State is everything that the members agree on. Apply and Snapshot are its only writers. Between them others may read it, and must not
 // keep pointers that they got from it. The caller keeps writers and readers apart.
 type State struct {
-	Clock task.Instant // the time that somebody has led, in milliseconds: leases and retries are measured by it
+	Clock task.Instant // milliseconds for which the cluster has had a leader; measures leases and retries
 	Led   task.Millis  // Clock and the idle time in between: for retention, idempotency keys and join tokens
 	Wall  int64        // wall clock of the last entry, Unix milliseconds; only schedules depend on it
-	steps []clockStep  // of Wall, oldest first
+	steps []clockStep  // forward jumps of Wall, oldest first
 	Index uint64       // of the last entry
 
 	Cluster   Cluster
@@ -105,7 +105,7 @@ func (s *State) Due() (at task.Instant, ok bool) {
 	return at, ok
 }
 
-// endWaits makes the shards ready whose time has come.
+// endWaits marks shards as ready once their retry time has come.
 func (s *State) endWaits() {
 	for {
 		w, due := s.waits.Take(int64(s.Clock))
@@ -122,7 +122,7 @@ func (s *State) endWaits() {
 	}
 }
 
-// stillWaits reports whether a shard waits for this very time: it may have been cancelled, or wait for another one.
+// stillWaits reports whether a retry timer is still valid. Its shard may have been cancelled or given another retry time.
 func (s *State) stillWaits(w ready.Entry) bool {
 	j := s.Jobs.BySeq(w.Place)
 	if j == nil || j.Stages[w.Stage].State != task.StageOpen {
@@ -132,7 +132,7 @@ func (s *State) stillWaits(w ready.Entry) bool {
 	return sh.State == task.ShardPending && int64(sh.Due) == w.At && !j.Stages[w.Stage].ready.Has(int(w.Shard))
 }
 
-// full refuses what would make the records too heavy for the members' memory; what makes them lighter is always allowed.
+// full returns a problem if adding more bytes would exceed the ledger's memory limit. Shrinking is always allowed.
 func (s *State) full(more int64) *task.Problem {
 	if more <= 0 || s.weight()+more <= maxWeight {
 		return nil

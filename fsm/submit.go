@@ -15,8 +15,8 @@ type SubmitJob struct {
 	By        string
 }
 
-// apply stores a job and opens its first stages in the same step. The same request, or the same idempotency key with the same file, finds the
-// first job.
+// apply stores a job and opens its first stages in the same step. A repeated request, or the same idempotency key with the same file,
+// returns the existing job.
 func (c *SubmitJob) apply(s *State) Result {
 	if seq, ok := s.Jobs.byRequest[c.RequestID]; ok && c.RequestID != "" {
 		return Result{Job: s.Jobs.BySeq(seq).ID, Existed: true}
@@ -117,7 +117,7 @@ func (s *State) sameKey(spec *Spec) (Result, bool) {
 // CollectJobs removes finished jobs whose retention is over.
 type CollectJobs struct{ Jobs []task.JobID }
 
-// apply removes ended jobs that nobody needs any more. Others that the leader names stay.
+// apply deletes the named jobs if they are still collectable.
 func (c *CollectJobs) apply(s *State) Result {
 	surplus := s.Jobs.surplus(s.Led)
 	for _, id := range c.Jobs {
@@ -136,7 +136,7 @@ func (c *CollectJobs) apply(s *State) Result {
 	return Result{}
 }
 
-// maxPreview bounds the shards of a stage in a preview: with more, waiting for the next entry takes little time beside the job.
+// maxPreview is the largest stage for which Preview works. For a larger job, saving one log entry makes no noticeable difference.
 const maxPreview = 4096
 
 // Preview returns the job that c makes if it is applied next, with its first stages open, so that a leader can grant its shards in the same

@@ -203,11 +203,11 @@ type Cursor struct {
 	RequestID task.RequestID
 }
 
-// apply takes the cursor of a range shard's task: nothing from there on has begun. If a split is wanted, the later half of that becomes a
-// shard of its own, and the answer tells the task where its part ends now.
+// apply records a range task's position. If a split was requested, the second half of the remaining range becomes a new shard, and the
+// result tells the task its new end.
 //
-// Only a cursor that moves on splits. A repeat, or one that arrives late, may be from before the task went on, and what would be split off
-// may have begun since.
+// Split only when the cursor advances. A repeated or delayed cursor may be stale, and the task may already have begun the part that would
+// be split off.
 func (c *Cursor) apply(s *State) Result {
 	if problem := checkRequest(c.RequestID); problem != nil {
 		return Result{Err: problem}
@@ -236,8 +236,7 @@ func (c *Cursor) apply(s *State) Result {
 	return Result{Range: r}
 }
 
-// split makes the later half of what a shard has not begun a shard of its own, if there is room for one, and returns the range that is left
-// to the shard.
+// split moves the second half of a shard's remaining range into a new shard, if limits allow. It returns the range that the shard keeps.
 func (e stageEdit) split(k int, r task.ShardRange) task.ShardRange {
 	if _, ok := e.j.Splittable(e.i, k); !ok || e.j.shardCount() >= task.MaxShards || e.s.Jobs.shards >= maxTotalShards || e.s.full(2*rangeWeight) != nil {
 		return r
@@ -268,7 +267,7 @@ type SplitShard struct {
 	Token task.Token
 }
 
-// apply notes that a shard is to be split. The task must have reported a cursor: only then is it known to ask where its part ends.
+// apply notes that a shard is to be split. The task must have reported a cursor: that shows that it will notice a shorter range.
 func (c *SplitShard) apply(s *State) Result {
 	l := s.Leases.Get(c.Token)
 	if l == nil || l.Ref != c.Ref {

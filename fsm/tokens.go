@@ -7,19 +7,19 @@ import (
 	"lanjobs/task"
 )
 
-// JoinToken is the hash of a token by which a machine joins or a client logs in, and what is left of the token.
+// JoinToken is the hash of a join or login token, with its expiry and remaining uses.
 type JoinToken struct {
 	ID     string
 	Hash   []byte
-	Until  task.Millis // on Led
+	Until  task.Millis // on the State.Led clock
 	Uses   int
 	Worker bool
 	By     string
 	Role   Role // of a client; "" = the token is for a machine
 }
 
-// Tokens are the join tokens. A token that is used up stays until its time is over, for a repeat of its last use. Readers may keep the list, so
-// each change makes another one.
+// Tokens are the join tokens. A used-up token stays until it expires, so that its last use can be repeated. Each change copies the list,
+// because readers may keep it.
 type Tokens []*JoinToken
 
 func (ts Tokens) alive(led task.Millis) (out Tokens) {
@@ -31,7 +31,7 @@ func (ts Tokens) alive(led task.Millis) (out Tokens) {
 	return out
 }
 
-// find returns the place of the token of a hash, -1 if there is none, it has ended, or it is for the other purpose.
+// find returns the index of the token with a hash. It returns -1 if the token is unknown, expired, or of the wrong kind (join or login).
 func (ts Tokens) find(hash []byte, led task.Millis, client bool) int {
 	return slices.IndexFunc(ts, func(t *JoinToken) bool {
 		return bytes.Equal(t.Hash, hash) && t.Until > led && (t.Role != "") == client
@@ -98,11 +98,11 @@ type AdmitNode struct {
 	Node      task.NodeID
 	Name      string
 	Worker    bool   // asked for by the joiner
-	Key       []byte // hash of the public key that it is issued a certificate for: an id is that of one key
+	Key       []byte // hash of the node's public key; the id is bound to this key
 }
 
-// apply spends one use of a token for a new member. A repeat by the node that the token has admitted costs nothing. Any other token admits no
-// member again, and no other key, or its bearer could get a certificate in another node's name.
+// apply spends one use of a token for a new member. A repeat by the node that the token has admitted costs nothing. An existing member is
+// never admitted with another token or key; otherwise a token holder could get a certificate in its name.
 func (c *AdmitNode) apply(s *State) Result {
 	i, existed, refusal := c.judge(s)
 	if refusal != nil || existed {
@@ -121,7 +121,8 @@ func (c *AdmitNode) apply(s *State) Result {
 	return Result{}
 }
 
-// Refusal returns why the command would be refused now, nil if it would not. A leader asks before it writes what a stranger wants.
+// Refusal returns why the command would be refused now, nil if it would not. The leader calls it first, so that an invalid token causes no
+// log entry.
 func (c *AdmitNode) Refusal(s *State) *task.Problem {
 	_, _, refusal := c.judge(s)
 	return refusal

@@ -8,41 +8,41 @@ import (
 	"lanjobs/task"
 )
 
-// Every entry carries the leader's wall clock and the time led since the entry before. If the wall clock moved on by more than that, either
-// it was set or nobody led for a while. The ledger cannot tell which, and notes the step. If the clock goes back later, the step was wrong,
-// and so was what was decided about schedules since: that is taken back, so that no planned time is lost. What ran too early does not run
-// again (Schedule.Done).
+// Every entry carries the leader's wall clock and the time elapsed under a leader since the previous entry. If the wall clock advanced
+// further than that, either it was set or the cluster had no leader. The ledger cannot tell which, so it records the jump. If the clock is
+// later set back, the ledger undoes the schedule decisions made since the jump, so that no run is lost. Runs that happened too early are
+// not repeated (Schedule.Done).
 
-// ClockStep is by how much the wall clock and the time led must differ between two entries to count as a step. Elections are shorter.
+// ClockStep is the smallest unexplained change of the wall clock that counts as a jump. It is longer than an election.
 const ClockStep = 10 * task.Second
 
-// maxSteps bounds the steps that are known; beyond it the oldest is forgotten.
+// maxSteps limits how many clock jumps are remembered. The oldest is dropped first.
 const maxSteps = 32
 
-// clockStep is one step ahead of the wall clock, between two entries. Times are Unix milliseconds.
+// clockStep is a forward jump of the wall clock between two entries. Times are Unix milliseconds.
 type clockStep struct {
-	From, To int64       // what the two show
-	By       task.Millis // without the time led between them
+	From, To int64       // wall clock before and after the jump
+	By       task.Millis // size of the jump, excluding normally elapsed time
 }
 
-// setWall takes the wall clock of an entry. led is the time led since the one before.
+// setWall records the wall clock of an entry and detects jumps. led is the time elapsed under a leader since the previous entry.
 func (s *State) setWall(wall int64, led task.Millis) {
 	before, moved, back := s.Wall, task.Millis(wall-s.Wall)-led, s.WentBack(wall, led)
 	s.Wall = wall
 	switch {
 	case moved > ClockStep:
 		s.steps = append(slices.Clone(s.steps[max(len(s.steps)+1-maxSteps, 0):]), clockStep{From: before, To: wall, By: moved})
-	case back && len(s.steps) > 0: // without a step it went wrong little by little: all was decided at about its time
+	case back && len(s.steps) > 0: // with no earlier jump the clock only drifted, and there is nothing to undo
 		s.stepBack(-moved)
 	}
 }
 
-// WentBack reports whether the wall clock of an entry shows that an earlier one was ahead. Then schedules wait for such an entry.
+// WentBack reports whether the wall clock has been set back since the last entry. Schedules then wait until an entry has recorded that.
 func (s *State) WentBack(wall int64, led task.Millis) bool {
 	return task.Millis(s.Wall-wall)+led > ClockStep
 }
 
-// stepBack takes back what schedules have settled since the clock went wrong. by is how far ahead it was.
+// stepBack undoes the schedule decisions made while the clock was wrong. by is how far ahead it was.
 func (s *State) stepBack(by task.Millis) {
 	steps := slices.Clone(s.steps)
 	var wrong, right int64 // what the clock showed after the first wrong step, and up to where it was right
@@ -52,9 +52,9 @@ func (s *State) stepBack(by task.Millis) {
 		undone := min(left, last.By)
 		left -= undone
 		wrong, right = last.To, last.From
-		if rest := last.By - undone; rest > ClockStep { // nobody led for so long
+		if rest := last.By - undone; rest > ClockStep { // this part of the jump was real time without a leader
 			if rest > undone {
-				right += int64(rest) // what was missed in that time was judged about right
+				right += int64(rest) // keep the decisions about runs missed in that time
 			}
 			steps = append(steps, clockStep{From: last.From, To: last.To - int64(undone), By: rest})
 			break
@@ -73,13 +73,13 @@ func (s *State) stepBack(by task.Millis) {
 			sc.Created -= int64(wholeTurns(by, sc.Spec.Schedule.Every))
 		}
 		sc.LastDue, sc.LastNominal = max(right, sc.Created), ""
-		if wrong < s.Wall { // what became due since then was decided, only too early
+		if wrong < s.Wall { // runs due in this period were already decided, just too early
 			sc.addDone(Span{wrong + 1, s.Wall})
 		}
 	}
 }
 
-// wholeTurns rounds up to a multiple of every, if it is longer: a schedule that counts from its start then keeps its rhythm.
+// wholeTurns rounds by up to a multiple of every, unless it is shorter than every. This keeps the rhythm of an interval schedule.
 func wholeTurns(by, every task.Millis) task.Millis {
 	if every <= 0 || by < every {
 		return by
@@ -90,10 +90,10 @@ func wholeTurns(by, every task.Millis) task.Millis {
 // Span is a stretch of time, both ends included, in Unix milliseconds.
 type Span struct{ From, To int64 }
 
-// maxSpans bounds Schedule.Done. Beyond it the time between the two oldest stretches counts as done, too.
+// maxSpans bounds Schedule.Done. Above the limit, the two oldest spans are merged.
 const maxSpans = 16
 
-// ran notes that a planned time has run. before is the LastDue that it had; between reports that other times lie between that and this one.
+// ran adds a planned time to Done. before is the previous LastDue. between says whether other planned times lie between the two.
 func (sc *Schedule) ran(before, due int64, between bool) {
 	from := due
 	if !between && slices.ContainsFunc(sc.Done, func(d Span) bool { return d.To == before }) {
@@ -102,7 +102,7 @@ func (sc *Schedule) ran(before, due int64, between bool) {
 	sc.addDone(Span{from, due})
 }
 
-// addDone adds a stretch whose planned times do not run any more.
+// addDone adds a period whose planned times must not run again.
 func (sc *Schedule) addDone(add Span) {
 	out := make([]Span, 0, len(sc.Done)+1)
 	for _, d := range sc.Done {
@@ -124,7 +124,7 @@ func (sc *Schedule) addDone(add Span) {
 	sc.Done = out
 }
 
-// DoneAt returns the stretch of Done around a planned time.
+// DoneAt returns the period in Done that contains a planned time.
 func (sc *Schedule) DoneAt(due int64) (Span, bool) {
 	if i := slices.IndexFunc(sc.Done, func(d Span) bool { return d.From <= due && due <= d.To }); i >= 0 {
 		return sc.Done[i], true

@@ -34,7 +34,7 @@ const (
 	SeverityHigh Severity = "high"
 	SeverityLow  Severity = "low"
 	SeverityNote Severity = "note" // listed, never sent
-	SeverityOff  Severity = "off"  // of a rule that opens no alerts
+	SeverityOff  Severity = "off"  // turns a rule off
 )
 
 // Valid reports whether it is one of the severities.
@@ -76,13 +76,13 @@ func (s Subject) Name() string {
 	return name
 }
 
-// Alert is a problem that somebody should know about, or was one.
+// Alert is a current or past problem that a person should know about.
 type Alert struct {
 	ID       string   `json:"id"` // "a17"
 	Rule     string   `json:"rule"`
 	Subject  Subject  `json:"subject,omitempty"`
 	Severity Severity `json:"severity"`
-	Text     string   `json:"text"`          // one sentence, without how long it has lasted: Since tells
+	Text     string   `json:"text"`          // one sentence; contains no duration, see Since
 	Fix      string   `json:"fix,omitempty"` // a command, or what to do
 	Job      JobID    `json:"job,omitempty"` // the job that shows the problem, for links and logs
 	Since    Moment   `json:"since"`
@@ -99,7 +99,7 @@ func (a *Alert) Matches(selector Subject) bool {
 	return selector == "" || selector == a.Subject || selector == SubjectRule+Subject(a.Rule)
 }
 
-// Group returns which alerts are told together: those of one job name, those of one queue, and all that concern machines.
+// Group returns the key by which alerts are combined into one message: per job name, per queue, or all about machines.
 func (a *Alert) Group() string {
 	if s := string(a.Subject); strings.HasPrefix(s, SubjectJob) || strings.HasPrefix(s, SubjectQueue) {
 		return s
@@ -110,14 +110,14 @@ func (a *Alert) Group() string {
 // SecretURL is a URL that lets anybody send messages to a person. It is written without its secret parts everywhere, except by Reveal.
 type SecretURL string
 
-// Reveal returns the URL itself. Only what sends a message may call it.
+// Reveal returns the URL with its secrets. Only code that sends messages may call it.
 func (u SecretURL) Reveal() string { return string(u) }
 
 // String returns the host of a web or mail address, as "ntfy.sh/••••". Other URLs may have a secret in place of the host, so only their
 // scheme is shown: "pushover:••••".
 func (u SecretURL) String() string {
 	if strings.HasSuffix(string(u), "••••") {
-		return string(u) // a client has it from the API
+		return string(u) // already redacted by the API
 	}
 	scheme, rest, _ := strings.Cut(string(u), ":")
 	switch scheme {
@@ -152,8 +152,8 @@ type Channel struct {
 	Problem string    `json:"problem,omitempty"` // why that failed; "" = the service accepted the message
 }
 
-// Watchdog reports whether the channel is a service that raises an alarm when nothing is heard. It is told every few minutes, and gets no other
-// messages.
+// Watchdog reports whether the channel is a service that raises an alarm when nothing is heard. It gets a heartbeat every few minutes and
+// no other messages.
 func (c *Channel) Watchdog() bool { return strings.HasPrefix(string(c.URL), "ping:") }
 
 // Silence keeps alerts from being sent until a time. They are listed all the same.
@@ -171,7 +171,7 @@ type AlertRule struct {
 	About        string   `json:"about"` // when it opens an alert
 	Severity     Severity `json:"severity"`
 	AfterSeconds float64  `json:"after_seconds"` // how long the problem must last
-	Changed      bool     `json:"changed"`       // it is not as lanjobs brings it
+	Changed      bool     `json:"changed"`       // differs from the default
 }
 
 // NotificationKind is what a message reports.
@@ -180,10 +180,10 @@ type NotificationKind string
 // The kinds.
 const (
 	NotifyOpened   NotificationKind = "opened"   // there are problems in this group
-	NotifyChanged  NotificationKind = "changed"  // others began, or some ended, while others go on
+	NotifyChanged  NotificationKind = "changed"  // some problems began or ended, and others continue
 	NotifyClosed   NotificationKind = "closed"   // all that was reported has ended
-	NotifyReminder NotificationKind = "reminder" // they go on, and nobody has acknowledged them
-	NotifyAlive    NotificationKind = "alive"    // the cluster lives; its grave problems are with it, if there are any
+	NotifyReminder NotificationKind = "reminder" // problems continue and nobody has acknowledged them
+	NotifyAlive    NotificationKind = "alive"    // heartbeat for a watchdog; lists any serious problems
 	NotifyTest     NotificationKind = "test"     // a person tries the channel; there are no alerts
 )
 

@@ -8,9 +8,9 @@ import (
 
 type End string
 
-// The ends. The first group is seen by the node that ran it, the second is decided by the cluster.
+// The ways in which an attempt can end. The node reports those in the first group; the cluster decides those in the second.
 const (
-	EndExited      End = "exited" // by itself, with ExitCode
+	EndExited      End = "exited" // the process exited by itself, see ExitCode
 	EndSignal      End = "signal" // killed by a signal that lanjobs did not send
 	EndOutOfMemory End = "out_of_memory"
 	EndTimeout     End = "timeout"
@@ -22,16 +22,15 @@ const (
 	EndDrained     End = "drained"
 	EndShutdown    End = "shutdown"
 	EndLeaseLost   End = "lease_lost" // its node ended it: the lease was not renewed, or what Message says
-	EndGuardDied   End = "guard_died" // its guard process was killed, and it with that
+	EndGuardDied   End = "guard_died" // killed because its guard process died
 
 	EndLeaseExpired  End = "lease_expired"  // no renewal for the TTL
 	EndNotConfirmed  End = "not_confirmed"  // assigned, never confirmed
 	EndNodeRestarted End = "node_restarted" // the node registered again and no longer holds it
-	EndNodeCrashed   End = "node_crashed"   // the same, after a crash of its agent
+	EndNodeCrashed   End = "node_crashed"   // like EndNodeRestarted, but after a crash
 )
 
-// Crashed reports whether an attempt ended because the agent or the guard of its machine was killed or failed: by the machine's fault, or
-// by the attempt's own.
+// Crashed reports whether an attempt ended because its node or guard crashed. Either the machine or the task may be the cause.
 func (e End) Crashed() bool { return e == EndNodeCrashed || e == EndGuardDied }
 
 type Outcome struct {
@@ -131,9 +130,8 @@ func (r StopReason) End() End {
 	return EndLeaseLost
 }
 
-// MayFinish reports whether a task has succeeded that was stopped for this reason and then ended with exit code 0. If its machine was
-// needed for something else, running it again would do the same work twice. A task that was cancelled, timed out or stalled has not
-// succeeded.
+// MayFinish reports whether exit code 0 counts as success after a stop for this reason. It does if the stop only freed the machine, because
+// running the task again would repeat finished work. It does not after a cancel, timeout or stall.
 func (r StopReason) MayFinish() bool {
 	switch r {
 	case StopDrain, StopShutdown, StopSleep, StopLeaseLost:

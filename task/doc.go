@@ -1,6 +1,6 @@
-// Package task is the language of lanjobs: Job, Stage, Shard, Attempt, Lease, Token, Checkpoint, Node, and the pure rules that follow from
-// these alone, such as the deadlines of a lease, the waits between attempts, and which node meets a requirement. docs/GLOSSARY.md has one
-// meaning for each word.
+// Package task defines the basic types of lanjobs: Job, Stage, Shard, Attempt, Lease, Token, Checkpoint, Node, and the pure rules that
+// follow from these alone, such as the deadlines of a lease, the waits between attempts, and which node meets a requirement.
+// docs/GLOSSARY.md has one meaning for each word.
 //
 // It imports no other package of lanjobs, opens no file, reads no clock, uses no random numbers and starts no goroutine, so that the ledger
 // (package fsm) may use all of it.

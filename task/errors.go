@@ -27,7 +27,7 @@ type Problem struct {
 	Detail    string `json:"detail"` // one sentence or more, no trailing newline
 	Hint      string `json:"hint,omitempty"`
 	Retryable bool   `json:"retryable,omitempty"`
-	// Faults are the faults of a job file, with their places.
+	// Faults are the errors in a job file, with their lines and columns.
 	Faults []Fault `json:"problems,omitempty"`
 }
 
@@ -77,7 +77,7 @@ func Explain(err error) *Problem {
 	return p
 }
 
-// NewProblem returns a sentinel with a sentence for a person and the next step.
+// NewProblem returns a Problem for a sentinel error, with an explanation and advice for the user.
 func NewProblem(sentinel error, detail, hint string) *Problem {
 	p := Explain(sentinel)
 	return &Problem{Code: p.Code, Detail: detail, Hint: hint, Retryable: p.Retryable}

@@ -5,7 +5,7 @@ package task
 type Event struct {
 	Index   uint64    `json:"index"`
 	N       int       `json:"n"`
-	Clock   Instant   `json:"clock"`          // cluster clock, milliseconds led
+	Clock   Instant   `json:"clock"`          // cluster clock, in milliseconds
 	Wall    int64     `json:"wall,omitempty"` // leader's wall clock, Unix milliseconds; for display
 	Kind    EventKind `json:"event"`
 	Job     JobID     `json:"job,omitempty"`
@@ -23,8 +23,7 @@ type Event struct {
 	TTL         Millis      `json:"ttl_ms,omitempty"`
 	Expiry      Instant     `json:"expiry,omitempty"` // lease end on the cluster clock
 	LastRenewal Instant     `json:"last_renewal,omitempty"`
-	// Waited is for how long the shard of a grant could have run before. Took is how long an ended lease lasted. Both are those of the first
-	// shard of a group.
+	// Waited is how long a granted shard had been ready. Took is how long an ended lease lasted. In a group, both refer to the first shard.
 	Waited Millis `json:"waited_ms,omitempty"`
 	Took   Millis `json:"took_ms,omitempty"`
 	End    End    `json:"end,omitempty"` // how the attempt of an ended lease ended; To is what became of its shard
@@ -51,9 +50,9 @@ const (
 	EventNodeDrain     EventKind = "node.drain"
 	EventNodeResume    EventKind = "node.resume"
 	EventNodeLeave     EventKind = "node.leave"
-	EventNodeSleep     EventKind = "node.sleep"    // it said so, before it slept
-	EventNodeUnstable  EventKind = "node.unstable" // it crashed UnstableAfter times in a row: nothing new for it
-	EventNodeClear     EventKind = "node.clear"    // a person lifted that
+	EventNodeSleep     EventKind = "node.sleep"    // the node announced a sleep
+	EventNodeUnstable  EventKind = "node.unstable" // it crashed UnstableAfter times in a row: it gets no new work
+	EventNodeClear     EventKind = "node.clear"    // a person cleared the unstable state
 	EventNodeRole      EventKind = "node.role"     // a person said whether it votes
 	EventNodeRemove    EventKind = "node.remove"
 	EventTokenCreate   EventKind = "token.create"
@@ -84,7 +83,7 @@ const (
 	EventShardState    EventKind = "shard.state"
 	EventShardSkip     EventKind = "shard.skip" // its shard_key had succeeded before
 	EventShardSplit    EventKind = "shard.split"
-	EventShardCursor   EventKind = "shard.cursor" // the task said up to where it has begun its range
+	EventShardCursor   EventKind = "shard.cursor" // a range task reported its position
 
 	EventScheduleSet    EventKind = "schedule.set" // made or changed
 	EventScheduleFire   EventKind = "schedule.fire"
@@ -96,7 +95,7 @@ const (
 	EventQueueSet       EventKind = "queue.set" // made or changed, paused and resumed included
 	EventQueueRemove    EventKind = "queue.remove"
 
-	EventAlertOpen     EventKind = "alert.open" // or its text has changed
+	EventAlertOpen     EventKind = "alert.open" // an alert opened or its text changed
 	EventAlertClose    EventKind = "alert.close"
 	EventAlertAck      EventKind = "alert.ack"
 	EventChannelSet    EventKind = "channel.set" // made or changed

@@ -2,8 +2,8 @@ package task
 
 import "time"
 
-// History is what a cluster did during the last day, in steps of equal length. The member that answers has watched it: -1 stands for the time
-// before its start, and for the time that it slept.
+// History is what a cluster did during the last day, in steps of equal length. Each member records its own; -1 marks steps in which it was
+// not running or asleep.
 type History struct {
 	Start       time.Time                `json:"start"`
 	StepSeconds int                      `json:"step_seconds"`
@@ -20,7 +20,7 @@ type HistorySeries struct {
 	Failed  []int `json:"failed"`  // attempts that ended otherwise
 }
 
-// Spread says how long something takes: half of the time at most P50, and 99 times of 100 at most P99.
+// Spread is the median (P50) and the 99th percentile (P99) of a duration.
 type Spread struct {
 	P50Seconds float64 `json:"p50_seconds"`
 	P99Seconds float64 `json:"p99_seconds"`

@@ -29,8 +29,8 @@ func (r RequestID) Valid() bool {
 	return r != "" && len(r) <= MaxRequestID && !strings.ContainsFunc(string(r), func(c rune) bool { return c <= ' ' || c > '~' })
 }
 
-// Of returns an id for this request and its content. A different request under the same id then has another id; otherwise it would be taken
-// for a repeat and not be done. An empty id stays empty.
+// Of derives an id from this id and the request's content. So a different request that reuses an id is not mistaken for a repeat. An empty
+// id stays empty.
 func (r RequestID) Of(what ...[]byte) RequestID {
 	if r == "" {
 		return ""

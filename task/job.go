@@ -16,10 +16,10 @@ type Spec struct {
 	KeyWindow      Millis      `json:"key_window,omitempty"`
 	Schedule       *Schedule   `json:"schedule,omitempty"`     // nil: the job runs once, now
 	Deadline       Millis      `json:"deadline,omitempty"`     // of the whole job, from its first start; 0 = none
-	StartWithin    Millis      `json:"start_within,omitempty"` // nothing started so long after the submit: expired; 0 = never
+	StartWithin    Millis      `json:"start_within,omitempty"` // the job expires if it has not started this long after its submit; 0 = never
 	Retain         Millis      `json:"retain"`
 	Files          []File      `json:"files,omitempty"`
-	Stages         []StageSpec `json:"stages"`           // each after those it needs
+	Stages         []StageSpec `json:"stages"`           // in dependency order
 	Source         string      `json:"source,omitempty"` // the job file as submitted
 }
 
@@ -43,7 +43,7 @@ type StageSpec struct {
 	Env      []KV     `json:"env,omitempty"`
 	EnvFiles []string `json:"env_files,omitempty"` // on the machine that runs it; never stored in the cluster
 	Workdir  string   `json:"workdir,omitempty"`   // "" = a fresh private directory
-	// Shards is their number, 1 … MaxShards; 0 only with ShardsFrom and Broadcast, whose number is fixed when the stage opens.
+	// Shards is the number of shards, 1 … MaxShards; 0 only with ShardsFrom and Broadcast, whose number is fixed when the stage opens.
 	Shards      int           `json:"shards"`
 	Items       []string      `json:"items,omitempty"`       // one per shard, or empty
 	ShardsFrom  string        `json:"shards_from,omitempty"` // "stage.output": one shard per line of that output of an earlier stage
@@ -53,7 +53,7 @@ type StageSpec struct {
 	ShardKey    string        `json:"shard_key,omitempty"`   // business key of each shard, a template; see ExpandShardKey
 	Parallelism int           `json:"parallelism,omitempty"` // 0 = as many as fit
 	Require     []Requirement `json:"require,omitempty"`
-	Prefer      []Requirement `json:"prefer,omitempty"`   // each that holds adds weight
+	Prefer      []Requirement `json:"prefer,omitempty"`   // machines that match more of these are preferred
 	Paths       []string      `json:"paths,omitempty"`    // directories that must be there; what is not mounted is waited for
 	Programs    []string      `json:"programs,omitempty"` // names that must be found on PATH, or absolute paths
 	Resources   Resources     `json:"resources,omitzero"` // booked for each attempt; see Booked
@@ -85,7 +85,7 @@ const (
 	OnSleepFinish  OnSleep = "finish"  // the machine is held awake until it has ended, as far as the system allows
 )
 
-// When says after which result of the stages that it needs a stage opens.
+// When is the condition for opening a stage, based on the results of the stages that it needs.
 type When string
 
 // The values of When.
@@ -99,7 +99,7 @@ const (
 type Success struct {
 	Percent  int  `json:"percent,omitempty"` // 1 … 100; 0 if Count is used
 	Count    int  `json:"count,omitempty"`
-	FailFast bool `json:"fail_fast,omitempty"` // once so many cannot succeed any more, the rest of the stage is cancelled
+	FailFast bool `json:"fail_fast,omitempty"` // cancel the rest of the stage once success is impossible
 }
 
 func (s Success) Needed(n int) int {

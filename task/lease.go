@@ -4,9 +4,9 @@ import (
 	"time"
 )
 
-// LeaseTerms are the lengths that rule a lease. The zero value is not valid: see DefaultLease.
+// LeaseTerms are the durations that govern a lease. The zero value is not valid: see DefaultLease.
 type LeaseTerms struct {
-	TTL       Millis `json:"ttl"`        // from the granter's receipt; 2 s … 24 h
+	TTL       Millis `json:"ttl"`        // counted from when the leader receives the request; 2 s … 24 h
 	Heartbeat Millis `json:"heartbeat"`  // between renewals; at most TTL/3
 	StopGrace Millis `json:"stop_grace"` // SIGTERM to SIGKILL; at most TTL/3
 	// MaxRenewFailures ends the attempt after so many failed renewals in a row; 0 keeps trying until the deadline acts.
@@ -28,11 +28,11 @@ func DefaultLease(ttl Millis) LeaseTerms {
 	return LeaseTerms{TTL: ttl, Heartbeat: ttl / 10, StopGrace: min(DefaultStopGrace, ttl/10)}
 }
 
-// holderShare is the part of the TTL for which the holder believes in its lease. With it the holder stops first even if the clocks of the
-// two machines differ by 11 % in speed (the holder stops first, docs/RULES.md).
+// holderShare is the part of the TTL for which the holder uses its lease. With it the holder stops first even if the clocks of the two
+// machines differ by 11 % in speed (the holder stops first, docs/RULES.md).
 const holderShareNum, holderShareDen = 8, 10
 
-// Slack returns how long before the holder's last moment its processes are killed: 2 s, and less for a TTL under 60 s.
+// Slack returns how long before Deadlines.End a task's processes are killed: 2 s, and less for a TTL under 60 s.
 func Slack(ttl Millis) Millis { return min(2*Second, ttl/30) }
 
 // RenewTimeout returns how long a renewal may stay unanswered: TTL/60 (5 s by default). For short leases it is long enough for a slow link:
@@ -58,7 +58,7 @@ func (l LeaseTerms) FirstTTL() Millis { return min(l.TTL, AssignTTL) }
 type Deadlines struct {
 	Term Boot // SIGTERM is sent at this moment
 	Kill Boot // SIGKILL is sent at this moment, always
-	End  Boot // the belief ends: no effect may follow
+	End  Boot // the holder's lease ends; the task must be gone
 }
 
 // HolderDeadlines returns the deadlines of a lease that the leader has granted or renewed for ttl. sent is the boot clock from BEFORE the
@@ -70,7 +70,7 @@ func (l LeaseTerms) HolderDeadlines(sent Boot, ttl Millis) Deadlines {
 	return Deadlines{Term: kill.Add(-grace.Duration()), Kill: kill, End: end}
 }
 
-// Later returns the later of two deadlines: an acknowledgement never shortens what an earlier one gave.
+// Later returns the later of two deadlines: an acknowledgement never shortens a lease.
 func (d Deadlines) Later(e Deadlines) Deadlines {
 	if e.End > d.End {
 		return e
@@ -78,7 +78,7 @@ func (d Deadlines) Later(e Deadlines) Deadlines {
 	return d
 }
 
-// Remaining returns how long the holder may still believe in the lease; it is negative afterwards.
+// Remaining returns how long the holder may still use the lease; it is negative afterwards.
 func (d Deadlines) Remaining(now Boot) time.Duration { return d.End.Sub(now) }
 
 // Assignment is one shard given to a node with its lease. Together with the job's Spec it is all a worker needs.
@@ -88,20 +88,20 @@ type Assignment struct {
 	Shard   int
 	Attempt int // 1 …
 	Token   Token
-	// SpecDigest is the digest of the job's spec, by which a worker knows those that it has, also of other jobs; "" = not known.
+	// SpecDigest identifies the job's spec in the worker's cache, which jobs share; "" = unknown.
 	SpecDigest string
 	FirstTTL   Millis // length of the lease as granted; later renewals give the job's TTL
-	// MustRenew: the grant is older than the request that fetched it, so the holder may not count from that request:
-	// it starts only after its first renewal is acknowledged.
+	// MustRenew means that the attempt may start only after a renewal. The grant is older than the poll that fetched it, so the worker
+	// cannot count the lease from that poll.
 	MustRenew  bool
 	Checkpoint *Checkpoint // the last accepted one, nil if none
 	// ScheduledFor is the planned time of a scheduled job in Unix milliseconds, 0 if none.
 	ScheduledFor int64
 	// Granted is the cluster's time of the grant in Unix milliseconds. Output is dated by it, since the machine's own clock may be wrong.
 	Granted int64
-	// Item is the shard's item, "" if the stage has none. Of is the number of shards of the stage when it was granted. Range
-	// is what the shard works on, nil in a stage without a range. These count, not the Spec: a stage may get its shards when
-	// it opens, and a shard may have been split.
+	// Item is the shard's item, "" if the stage has none. Of is the number of shards of the stage when it was granted. Range is what the
+	// shard works on, nil in a stage without a range. Use these fields instead of the Spec, because a stage may get its shards when it
+	// opens, and a shard may have been split.
 	Item  string
 	Of    int
 	Range *ShardRange

@@ -8,7 +8,7 @@ const (
 	MaxFilesBytes       = 256 << 10 // files sent with a job
 	MaxStages           = 100
 	MaxShards           = 1_000_000
-	MaxRange            = 1 << 53 // numbers in a range: what a JSON reader of any language keeps exactly
+	MaxRange            = 1 << 53 // largest number in a range; every JSON reader represents it exactly
 	MaxWeight           = 1_000_000
 	MaxShardKey         = 255 // bytes of a shard's key, expanded
 	MaxMilliCPU         = 1_024_000

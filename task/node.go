@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// NodeInfo is what a node says of itself when it registers. It contains no address.
+// NodeInfo describes a node when it registers. It contains no address.
 type NodeInfo struct {
 	ID       NodeID   `json:"id"`
 	Name     string   `json:"name"`
@@ -35,8 +35,8 @@ type NodeInfo struct {
 	Inhibit string `json:"inhibit,omitempty"`
 }
 
-// UserLabel begins the labels that a node gives itself for the users whose programs it may run: user.anna=true. A stage with "user: anna"
-// requires that label.
+// UserLabel is the prefix of the labels for users that a node may run tasks as, such as user.anna=true. A stage with "user: anna" requires
+// that label.
 const UserLabel = "user."
 
 // VarLabel begins the labels that are machine variables: env.MEDIA=/mnt/media sets MEDIA for every task on that machine.
@@ -87,7 +87,7 @@ type Load struct {
 	// Awake says for a person whether the machine is kept awake: "held: sleep and idle", "cannot be held: …"; "" = nothing runs. The ledger
 	// does not keep it.
 	Awake string `json:"awake,omitempty"`
-	// Disk is why the machine can record nothing; "" = it can. The ledger does not keep it.
+	// Disk is the problem of the machine's disk; "" = none. The ledger does not keep it.
 	Disk DiskTrouble `json:"disk,omitempty"`
 }
 

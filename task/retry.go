@@ -11,7 +11,7 @@ type RetryPolicy struct {
 	Factor      float64 `json:"factor"`
 	Max         Millis  `json:"max"`
 	JitterPct   int     `json:"jitter_pct"`
-	LeaseLosses int     `json:"lease_losses"` // machine lost is no attempt, but so many are the end (a task that kills machines)
+	LeaseLosses int     `json:"lease_losses"` // separate limit for attempts lost with their machine
 	// ExitCodes are what the stage's key exit_codes says.
 	ExitCodes ExitCodes `json:"exit_codes,omitempty"`
 }
@@ -28,7 +28,7 @@ func (p RetryPolicy) Wait(n int, seed uint64) Millis {
 		n = 1
 	}
 	if p.Initial <= 0 {
-		return 0 // and not 0 × infinity, which machines turn into different numbers
+		return 0 // avoids 0 × infinity, whose conversion differs between processors
 	}
 	w := float64(p.Initial) * math.Pow(max(p.Factor, 1), float64(n-1))
 	w = min(w, float64(p.Max))
@@ -109,7 +109,7 @@ var ExitMeanings = []ExitMeaning{ExitOK, ExitRetry, ExitElsewhere, ExitLater, Ex
 const (
 	// TempFail is the code of "not now" (sysexits EX_TEMPFAIL).
 	TempFail = 75
-	// DataError stands for a success whose outputs cannot be taken (sysexits EX_DATAERR): running it again would not help.
+	// DataError replaces the exit code of a successful task whose outputs are invalid (sysexits EX_DATAERR). A retry would not help.
 	DataError = 65
 )
 
@@ -125,7 +125,7 @@ type ExitCodes []ExitRule
 
 // Meaning returns what an exit code means.
 func (c ExitCodes) Meaning(code int) ExitMeaning {
-	if code == DataError { // whatever the rules say: a success without its outputs is none
+	if code == DataError { // no rule can turn invalid outputs into a success
 		return ExitFail
 	}
 	for _, r := range c {

@@ -47,7 +47,7 @@ type Resources struct {
 	DiskMB   int `json:"disk_mb,omitempty"`   // MiB
 }
 
-// Booked is what is booked: a Spec made before resources were known counts as one processor.
+// Booked returns the resources to reserve for an attempt. A stage that states no processors gets one.
 func (r Resources) Booked() Resources {
 	if r.MilliCPU <= 0 {
 		r.MilliCPU = DefaultMilliCPU
@@ -55,8 +55,8 @@ func (r Resources) Booked() Resources {
 	return r
 }
 
-// Ordinary reports whether an attempt asks for no more than one that states no resources: up to one processor, and neither memory nor disk.
-// The slots of a machine say how many of those run at once; bigger ones are booked.
+// Ordinary reports whether an attempt needs at most one processor and states no memory or disk. Slots limit such attempts; larger ones also
+// reserve their resources.
 func (r Resources) Ordinary() bool {
 	return r.MilliCPU <= DefaultMilliCPU && r.MemoryMB == 0 && r.DiskMB == 0
 }
@@ -96,9 +96,8 @@ func ExpandShardKey(template string, value func(name string) string) string {
 	return key[:cut] + "#" + hex.EncodeToString(sum[:])
 }
 
-// ExpandVars replaces ${NAME} where value knows NAME; $${ gives ${, everything else stays byte for byte, and what was put in is not looked at
-// again. It gives up and reports false once the result is longer than limit: a few names, used often enough, stand for more text than
-// any machine has memory.
+// ExpandVars replaces ${NAME} where value knows NAME; $${ gives ${, everything else stays byte for byte, and what was put in is not looked
+// at again. It gives up and reports false once the result is longer than limit: repeated variables could otherwise exhaust the memory.
 func ExpandVars(s string, limit int, value func(name string) (string, bool)) (expanded string, fits bool) {
 	var b strings.Builder
 	for {
@@ -118,7 +117,7 @@ func ExpandVars(s string, limit int, value func(name string) (string, bool)) (ex
 			s = rest
 			continue
 		}
-		end := strings.IndexAny(rest, "}$") // no name holds a $: a long text of nothing but ${ is read once
+		end := strings.IndexAny(rest, "}$") // stopping at $ keeps the scan linear for a text full of ${
 		if end >= 0 && rest[end] == '}' {
 			if v, ok := value(rest[:end]); ok {
 				if b.Len()+len(v) > limit {

@@ -38,7 +38,7 @@ func (b Boot) Sub(c Boot) time.Duration { return time.Duration(b - c) }
 
 // Clock is the only source of time in lanjobs.
 type Clock interface {
-	// Boot counts sleep. Deadlines of lease holders live on it.
+	// Boot counts sleep. Deadlines of lease holders use it.
 	Boot() Boot
 	// Awake does not count sleep. Leaders measure the time they have led with it.
 	Awake() time.Duration

@@ -11,7 +11,7 @@ type NodeView struct {
 	ID          NodeID     `json:"id"`
 	Name        string     `json:"name"`
 	Role        string     `json:"role"`  // leader, voter, standby, worker
-	State       string     `json:"state"` // ready, unable (its disk takes nothing), silent, asleep, unstable, draining, left
+	State       string     `json:"state"` // ready, unable (its disk does not work), silent, asleep, unstable, draining, left
 	Since       *time.Time `json:"since,omitempty"`
 	OS          string     `json:"os"`
 	Arch        string     `json:"arch"`
@@ -29,7 +29,7 @@ type NodeView struct {
 	Refusal     string     `json:"refusal,omitempty"`  // why the last connection to it was refused, if it was
 	Laptop      bool       `json:"laptop,omitempty"`   // it has a battery, or the label laptop=true
 	MACs        []string   `json:"macs,omitempty"`     // for waking it by the network
-	Rules       RulesView  `json:"rules"`              // of its owner
+	Rules       RulesView  `json:"rules"`              // set by the machine's owner
 	Renewals    *Spread    `json:"renewals,omitempty"` // how long it took to renew leases, since the leader was elected
 }
 
@@ -37,7 +37,7 @@ type NodeView struct {
 type RulesView struct {
 	RefuseQueues   []string `json:"refuse_queues"`
 	RunAs          string   `json:"run_as,omitempty"` // "" = the user that the node runs as
-	AllowUsers     []string `json:"allow_users"`      // whom job files may name
+	AllowUsers     []string `json:"allow_users"`      // users that job files may ask for
 	Inhibit        string   `json:"inhibit"`          // always, mains, never
 	ReservePercent int      `json:"reserve_percent"`
 }
@@ -64,9 +64,9 @@ type ClusterView struct {
 	StaleSeconds float64    `json:"stale_seconds,omitempty"` // age of what is shown when there is no leader
 	Notices      []string   `json:"notices,omitempty"`       // what may stop the cluster soon, and what the answering machine says about itself
 	Alerts       []Alert    `json:"alerts,omitempty"`        // open ones that nobody has acknowledged
-	// Level is the lowest that a member knows: what needs a higher one is refused until all do.
+	// Level is the lowest feature level among the members. Commands that need a higher level are refused until all members are upgraded.
 	Level         int      `json:"level,omitempty"`
-	HeldBackBy    []string `json:"held_back_by,omitempty"` // members that keep it from the highest level of any
+	HeldBackBy    []string `json:"held_back_by,omitempty"` // members whose old version keeps Level down
 	LevelSentence string   `json:"level_sentence,omitempty"`
 }
 
@@ -92,7 +92,7 @@ type ScheduleView struct {
 	Note    string          `json:"note,omitempty"`
 }
 
-// OccurrenceView is one time that a schedule names.
+// OccurrenceView is one planned time of a schedule.
 type OccurrenceView struct {
 	Name  string    `json:"name"`            // unique in its schedule: date, time and zone by its own calendar
 	Local string    `json:"local,omitempty"` // date, time and zone for a person, as clocks in the schedule's zone show them
@@ -117,7 +117,7 @@ type QueueView struct {
 	Pending int     `json:"pending"` // shards that could run now
 	Backoff int     `json:"backoff"` // shards that wait for their retry time
 	Jobs    int     `json:"jobs"`    // unfinished ones
-	// OldestSeconds is since the submit of the oldest job with a pending shard.
+	// OldestSeconds is the age of the oldest job with a pending shard.
 	OldestSeconds *float64 `json:"oldest_wait_seconds,omitempty"`
 	StartDelay    *Spread  `json:"start_delay,omitempty"` // how long its shards waited for a machine, since the leader was elected
 	By            string   `json:"changed_by,omitempty"`
@@ -135,12 +135,12 @@ type List[T any] struct {
 // Timeline says which machine worked on which shard of a job, and when. Its times are those of the cluster clock, so a machine with a
 // wrong clock changes nothing in it.
 type Timeline struct {
-	Start    time.Time         `json:"start"` // From on a clock for people
+	Start    time.Time         `json:"start"` // From as a wall clock time
 	From     Instant           `json:"from"`
 	To       Instant           `json:"to"` // the end of the job, or now
 	Machines []TimelineMachine `json:"machines"`
 	Rows     []TimelineRow     `json:"rows"`
-	LeftOut  int               `json:"left_out,omitempty"` // shards without a row: those that changed machines or failed come first
+	LeftOut  int               `json:"left_out,omitempty"` // number of shards not shown; moved and failed shards are shown first
 	Leaders  []TimelineLeader  `json:"leaders,omitempty"`  // changes of leader
 }
 
@@ -151,7 +151,7 @@ type TimelineMachine struct {
 	Away []TimelineAway `json:"away,omitempty"`
 }
 
-// TimelineAway is a time in which nothing was heard of a machine. To is 0 if it lasts.
+// TimelineAway is a period in which a machine was offline. To is 0 if it still is.
 type TimelineAway struct {
 	From Instant `json:"from"`
 	To   Instant `json:"to,omitempty"`
@@ -183,7 +183,7 @@ type TimelineAttempt struct {
 	State       string    `json:"state"`           // as in AttemptView
 	Reason      string    `json:"reason,omitempty"`
 	Checkpoints []Instant `json:"checkpoints,omitempty"`
-	Refused     []Instant `json:"refused,omitempty"` // when the cluster refused what came after the lease had ended
+	Refused     []Instant `json:"refused,omitempty"` // times of writes that were refused because the lease had ended
 }
 
 type Level string
@@ -193,7 +193,7 @@ const (
 	LevelOK      Level = "ok"
 	LevelWarn    Level = "warn"
 	LevelBad     Level = "bad"
-	LevelUnknown Level = "unknown" // this system does not tell
+	LevelUnknown Level = "unknown" // cannot be checked on this system
 )
 
 // Finding is what one check found.
@@ -209,7 +209,7 @@ type DoctorView struct {
 	Node     NodeID    `json:"node,omitempty"` // "" = no node runs there
 	Name     string    `json:"name"`
 	Silent   bool      `json:"silent,omitempty"` // it did not answer: nothing is known
-	Why      string    `json:"why,omitempty"`    // of that
+	Why      string    `json:"why,omitempty"`    // why it did not answer
 	Findings []Finding `json:"findings"`
 }
 
@@ -228,7 +228,7 @@ type DiskTrouble string
 
 // The troubles of a disk.
 const (
-	DiskHangs    DiskTrouble = "hangs"     // a small write does not end
+	DiskHangs    DiskTrouble = "hangs"     // a small write does not complete
 	DiskFailed   DiskTrouble = "failed"    // writes fail, or the data folder is gone
 	DiskReadOnly DiskTrouble = "read_only" // mounted so, or made so by the system after errors
 	DiskFull     DiskTrouble = "full"

@@ -21,14 +21,14 @@ type JobView struct {
 	Reason     string      `json:"reason,omitempty"` // of a cancel
 
 	Paused       bool       `json:"paused,omitempty"`        // nothing new of it starts until it is resumed
-	Schedule     string     `json:"schedule,omitempty"`      // that it is a run of
+	Schedule     string     `json:"schedule,omitempty"`      // the schedule that started the job
 	ScheduledFor *time.Time `json:"scheduled_for,omitempty"` // the planned time of that run
 	// Estimates for a job that has not ended. LeftSeconds is how long it still takes. UsualSeconds is how long its last successful run took.
 	LeftSeconds  *float64 `json:"left_seconds,omitempty"`
 	UsualSeconds *float64 `json:"usual_seconds,omitempty"`
-	// Only in the view of one job. Ahead is how many jobs of its queue with waiting shards have a higher priority and go first,
-	// Beside how many have the same and share what is free; nil = nothing of it waits. P50, P99: of the run times of its
-	// shards that succeeded, from grant to end; nil before the first.
+	// These fields are set only in the view of a single job. Ahead counts the waiting jobs of its queue with a higher priority, and Beside
+	// those with the same; both are nil if the job is not waiting. P50 and P99 are percentiles of the run times of its successful shards,
+	// nil until one succeeds.
 	Ahead            *int     `json:"queue_ahead,omitempty"`
 	Beside           *int     `json:"queue_beside,omitempty"`
 	P50Seconds       *float64 `json:"p50_seconds,omitempty"`
@@ -36,8 +36,7 @@ type JobView struct {
 	SuggestedTimeout *float64 `json:"suggested_timeout_seconds,omitempty"` // 2 to 3 times P99 of its slowest stage
 }
 
-// JobList is a page of jobs. With counts=1 it also has the numbers of all jobs that match the filter, by state and whatever states were asked
-// for, and of their dead shards.
+// JobList is a page of jobs. With counts=1 it also counts the matching jobs by state, ignoring the state filter, and their dead shards.
 type JobList struct {
 	List[JobView]
 	Counts     map[JobState]int `json:"counts,omitempty"`
@@ -120,7 +119,7 @@ type AttemptView struct {
 	Tail      string      `json:"tail,omitempty"`
 }
 
-// DeadGroup is dead shards of one job and stage whose last attempts ended alike.
+// DeadGroup lists the dead shards of one stage that failed in the same way.
 type DeadGroup struct {
 	Job     JobID  `json:"job"`
 	Name    string `json:"name"`
@@ -140,8 +139,8 @@ type SubmitReply struct {
 	Name    string `json:"name"`
 	Existed bool   `json:"existed"`        // an idempotency key led to an earlier job
 	Note    string `json:"note,omitempty"` // "no machine can run it now: …"
-	// Schedule is set where the job has a schedule: it was created or, with Existed, was there and is now as submitted, and ID is
-	// empty. Next is when it runs first.
+	// Schedule is set, and ID is empty, if the job file has a schedule. Existed then means that the schedule was updated instead of
+	// created. Next is its first run.
 	Schedule string          `json:"schedule,omitempty"`
 	Next     *OccurrenceView `json:"next,omitempty"`
 }

@@ -26,7 +26,7 @@ func FirstFew(texts []string, most int, separator string) string {
 	return strings.Join(texts[:most], separator) + fmt.Sprintf(" and %d more", len(texts)-most)
 }
 
-// maxRanges bounds the ranges that Numbers keeps: a million shards take no more room than that.
+// maxRanges limits how many ranges Numbers stores, so that its size is bounded even for a million shards.
 const maxRanges = 20
 
 // Numbers is a set of shard numbers that were added in ascending order.
@@ -69,8 +69,8 @@ func (n *Numbers) String() string {
 	return strings.Join(parts, ",")
 }
 
-// Nearest returns the word that was probably meant: one edit away, two in words of five letters and more, whatever the case and dashes;
-// "" if none is. Words longer than MaxNameLength are not compared: nobody mistypes them, and comparing costs their product.
+// Nearest returns the word that was probably meant: one edit away, two in words of five letters and more, whatever the case and dashes; ""
+// if none is. Words longer than MaxNameLength are not compared: the comparison takes quadratic time.
 func Nearest(words []string, word string) string {
 	if len(word) > MaxNameLength {
 		return ""
@@ -86,14 +86,14 @@ func Nearest(words []string, word string) string {
 		if len(w) > MaxNameLength {
 			continue
 		}
-		if d := EditDistance(Fold(w), word); d <= limit && d < letters && d < utf8.RuneCountInString(w) { // something of it must be left
+		if d := EditDistance(Fold(w), word); d <= limit && d < letters && d < utf8.RuneCountInString(w) { // the edits must not replace the whole word
 			best, limit = w, d-1
 		}
 	}
 	return best
 }
 
-// Fold makes spellings of one word alike: Time-Out, time_out and timeout.
+// Fold normalises a word, so that Time-Out, time_out and timeout are equal.
 func Fold(s string) string { return strings.ToLower(joins.Replace(s)) }
 
 var joins = strings.NewReplacer("-", "", "_", "", " ", "")
