@@ -20,7 +20,7 @@ import (
 	"lanjobs/transport"
 )
 
-// peers answers what the API asks of this machine.
+// peers gives the API access to this machine and the other members.
 type peers struct{ m *machine }
 
 var (
@@ -45,7 +45,7 @@ func (m *machine) newAPI(audit *observe.Audit) (*api.API, error) {
 		NewID: func() task.RequestID { return task.RequestID(uuid.NewString()) }})
 }
 
-// notifier returns what sends messages about alerts. It asks this node's API like a client.
+// notifier returns the sender of alert messages. It uses this node's API like a client.
 func (m *machine) notifier() *notify.Sender {
 	own := func(w http.ResponseWriter, r *http.Request) {
 		m.api.ServeHTTP(w, r.WithContext(api.WithBy(r.Context(), "alerts")))
@@ -102,7 +102,7 @@ func (p peers) Members() []api.Member {
 			} else {
 				e.Addresses = m.net.Book.Lookup(id)
 				e.Away = max(m.net.Away(id), m.outage.Away(id))
-				if m.core.Gone(id) { // it may be heard all the same
+				if m.core.Gone(id) { // a removed machine may still appear in gossip
 					e.Away = max(e.Away, time.Millisecond)
 				}
 				e.Refusal = m.net.Refusal(id)
@@ -113,7 +113,7 @@ func (p peers) Members() []api.Member {
 	return out
 }
 
-// Init implements api.Peers. It writes the identity of a founder; then the node is built anew, with its jobs.
+// Init implements api.Peers. It writes the new cluster's identity. The node then restarts and keeps its jobs.
 func (p peers) Init(_ context.Context, b transport.InitBody, _ string) (*transport.InitView, error) {
 	m := p.m
 	cfg := m.cfg
@@ -134,13 +134,13 @@ func (p peers) Read(f func(*fsm.State)) { p.m.core.Ledger.Read(f) }
 // Standing implements api.Ledger.
 func (p peers) Standing() api.Standing {
 	c, out := p.m.core, p.m.status.isOut()
-	// A machine that was removed has no place in Raft any more, and still shows what it knew.
+	// A removed machine is no longer in Raft's configuration, but still shows its last state.
 	_, applied, _ := c.Raft.Progress()
 	known := c.Raft.HasCopy() || out && applied > 0
 	return api.Standing{Leads: c.leader.Leading(), Leader: c.Raft.LeaderID(), Silence: c.Raft.Leaderless(), Fresh: !c.Raft.KnewLeader(), Copy: known, Out: out}
 }
 
-// Process implements api.Process. Its flags make another process the same node.
+// Process implements api.Process. It includes the flags needed to restart this node with the same settings.
 func (p peers) Process() transport.ProcessView {
 	cfg := p.m.cfg
 	v := transport.ProcessView{PID: os.Getpid(), Exe: cfg.Exe, Version: cfg.Version, DataDir: cfg.DataDir, Service: cfg.Service, Flags: []string{}}

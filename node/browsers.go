@@ -54,14 +54,14 @@ func (b *browsers) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		b.site.ServeHTTP(w, r.WithContext(known))
 	case strings.HasPrefix(r.URL.Path, "/static/"):
 		b.site.ServeHTTP(w, r)
-	default: // a page that asks for a token, whatever the browser wanted
+	default: // any other path shows the login page
 		ask := r.Clone(ctx)
 		ask.Method, ask.URL.Path, ask.Body = http.MethodGet, "/in", http.NoBody
 		b.site.ServeHTTP(w, ask)
 	}
 }
 
-// client returns a context with the client that a browser is, or nil if the cluster does not know it.
+// client returns a context with the browser's client identity, or nil if the cluster does not know the browser.
 func (b *browsers) client(ctx context.Context, r *http.Request) context.Context {
 	c, err := r.Cookie(browserCookie)
 	if err != nil {
@@ -75,7 +75,7 @@ func (b *browsers) client(ctx context.Context, r *http.Request) context.Context 
 	return ctx
 }
 
-// browserKey is what the cluster stores of a cookie.
+// browserKey returns the hash of a cookie, which is all that the cluster stores.
 func browserKey(cookie string) []byte {
 	sum := sha256.Sum256([]byte("lanjobs browser\x00" + cookie))
 	return sum[:]

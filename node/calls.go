@@ -89,7 +89,7 @@ func (l *localCalls) history(_ context.Context, from task.NodeID, _ *transport.H
 	core, begun := m.built.Load(), false
 	r := &transport.HistoryReply{Cluster: m.identity.Cluster, Leader: core.Raft.LeaderID()}
 	if m.status.isOut() {
-		r.Leader = "" // its Raft has ended or does so
+		r.Leader = "" // its Raft has stopped or is stopping
 	}
 	r.LastTerm, r.LastIndex = core.Raft.Newest()
 	r.Cluster.GossipKey, r.Cluster.SearchKey = nil, nil // for members only
@@ -101,7 +101,7 @@ func (l *localCalls) history(_ context.Context, from task.NodeID, _ *transport.H
 		}
 		begun = s.Cluster.ID == m.identity.Cluster.ID && max(s.Cluster.Generation, 1) >= identity.GenerationNumber(m.identity.Cluster.Generation)
 	})
-	if !begun || !core.Raft.HasCopy() { // its word on who is a member would be worth nothing
+	if !begun || !core.Raft.HasCopy() { // without a ledger it cannot say who is a member
 		return nil, task.NewProblem(task.ErrNoLeader, "this machine has no copy of the cluster's state yet", "")
 	}
 	return r, nil
@@ -127,7 +127,7 @@ func (m *machine) services() transport.Services {
 		})}
 }
 
-// passOn asks the leader what a newcomer has asked this member: only the leader admits anybody.
+// passOn forwards a join or login request to the leader, because only the leader admits anybody.
 func passOn[R any](ctx context.Context, m *machine, method transport.Method, request any) (reply R, err error) {
 	err = m.core.control.Do(ctx, method, request, &reply)
 	return reply, err

@@ -14,8 +14,8 @@ import (
 	"lanjobs/transport/identity"
 )
 
-// copies looks for other machines that run as this node. Both would hold its leases and vote. A copied data folder is mostly noticed by the
-// machine and place that it names (identity.Load); this is for the rest: copies of whole machines and of containers.
+// copies looks for other machines that run as this node. Both would hold its leases and vote. identity.Load already detects a copied data
+// folder. This type detects cloned machines and containers.
 type copies struct {
 	self    *identity.Identity
 	dataDir string
@@ -24,11 +24,12 @@ type copies struct {
 	clock   task.Clock
 }
 
-// copyTimeout bounds the questions before a start: machines that sleep do not answer.
+// copyTimeout limits the search for clones before a start, because sleeping machines do not answer.
 const copyTimeout = time.Second
 
-// refuse returns an error if another machine runs as this node. It is called before Raft starts and before the node registers, which would free
-// the leases of the other one. Only a machine that proves to have this node's key counts: members may still hear this node's last start.
+// refuse returns an error if another machine runs as this node. It is called before Raft starts and before the node registers, which would
+// free the leases of the other one. Only a machine that proves to have this node's key counts: gossip may still list this node's previous
+// run.
 func (c *copies) refuse(ctx context.Context) error {
 	if !c.net.Joined() {
 		return nil
@@ -68,7 +69,7 @@ func (c *copies) refuse(ctx context.Context) error {
 	return c.problem(found)
 }
 
-// problem is the error on the machine that came later.
+// problem returns the error for the clone that started later.
 func (c *copies) problem(addr string) *task.Problem {
 	return task.NewProblem(task.ErrConflict,
 		fmt.Sprintf("Another machine runs as this node %q already, at %s: one of the two data folders is a copy of the other. This one, %s, came later and takes no part.", c.self.Name, addr, c.dataDir),
@@ -102,7 +103,7 @@ func (c *copies) answer(_ context.Context, from task.NodeID, q *transport.TwinRe
 	return &transport.TwinReply{Same: true, Out: out}, nil
 }
 
-// tell notes on the machine that was there first that a copy was refused.
+// tell adds a status notice on the original machine that a clone was refused.
 func (c *copies) tell(addr string) {
 	c.status.note(aboutCopy, fmt.Sprintf("A copy of this machine's data folder was started at %s and refused. Make a node of its own of it, there: lanjobs join MACHINE --replace", addr))
 }

@@ -40,7 +40,7 @@ type Parts struct {
 	Out         func() error      // why this node takes no part in its cluster, nil if it does; may be nil
 	Local       transport.Handler // answers calls about this machine: logs, API, join
 	Disk        *disk.Monitor
-	// OpenRaft starts Raft on the ledger and returns what ends it.
+	// OpenRaft starts Raft on the ledger and returns a function that stops it.
 	OpenRaft func(raft.FSM) (r *raft.Raft, end func() error, err error)
 	// Stuck is called if this node leads and can commit nothing: the cure is to start it again.
 	Stuck func(error)
@@ -61,11 +61,11 @@ type EventSink struct {
 	Restored func(index uint64)
 }
 
-// Founding is what the first leader of a new cluster does.
+// Founding is the work that the first leader of a new cluster must commit.
 type Founding struct {
 	Init *fsm.InitCluster // nil = the cluster exists
 	Done func()
-	// Replaces are nodes of a backup whose place this one takes.
+	// Replaces lists the nodes in a restored backup that this node replaces.
 	Replaces []task.NodeID
 }
 
@@ -74,7 +74,7 @@ type History struct {
 	Generation uint64
 	// Other is called with the generation of members of another history.
 	Other func(from task.NodeID, generation uint64)
-	// Begin is the first entry of a leader whose state is of an earlier generation. nil = the history goes on.
+	// Begin is the first command of a leader after a recovery or restore; otherwise nil.
 	Begin *fsm.NewGeneration
 }
 
@@ -88,7 +88,8 @@ type Work struct {
 	LogDir  string       // see worker.Config
 }
 
-// Core is a node without its machine: it connects ledger, Raft, leader and worker, and answers the calls of other nodes.
+// Core is the part of a node that is independent of real hardware: it connects ledger, Raft, leader and worker, and answers the calls of
+// other nodes.
 type Core struct {
 	Ledger *consensus.Ledger
 	Raft   *consensus.Replica
@@ -133,8 +134,8 @@ func NewCore(p Parts) (_ *Core, err error) {
 	return c, nil
 }
 
-// Run leads whenever this node is elected, and works. It ends with ctx, leaving running attempts to the guard, or with the first part that
-// fails.
+// Run runs the worker, and the leader whenever this node is elected. It ends with ctx, leaving running attempts to the guard, or with the
+// first part that fails.
 func (c *Core) Run(ctx context.Context) error {
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
@@ -194,7 +195,7 @@ func (c *Core) leadTerm(ctx context.Context, number uint64) {
 	c.parts.Log.Info("leading", "term", number)
 	keepVoters := c.Voters.Begin() // before anybody can ask this leader to change the members
 	var parts sync.WaitGroup
-	parts.Go(func() { _ = c.leader.Lead(ctx, number) }) // it ends with the term, for no other reason
+	parts.Go(func() { _ = c.leader.Lead(ctx, number) }) // it returns only when the term ends
 	parts.Go(func() { c.found(ctx) })
 	parts.Go(func() { keepVoters(ctx) })
 	parts.Go(func() {
@@ -296,17 +297,17 @@ func (c *Core) PrepareLeave(ctx context.Context) error {
 	return c.Voters.Yield(ctx)
 }
 
-// Stay undoes what a failed attempt to leave has begun: this node takes work again.
+// Stay makes the node accept work again after it failed to leave the cluster.
 func (c *Core) Stay() {
 	c.leader.GoOn()
 	c.worker.Reopen()
 }
 
-// voteRetry is the pause between two tries to give this node's vote away: the next leader is known in a moment.
+// voteRetry is the pause between tries to give up this node's vote. It is short, because a new leader is expected at once.
 const voteRetry = 50 * time.Millisecond
 
-// Sleep prepares this node for its machine's sleep, which begins within about budget: it gives lead and vote away, stops or leaves what
-// runs, as each task wants it, and tells the leader. Woke ends it.
+// Sleep prepares this node for its machine's sleep, which begins within about budget: it gives up leadership and its vote, stops or keeps
+// each task according to on_sleep, and tells the leader. Woke undoes it.
 func (c *Core) Sleep(ctx context.Context, budget time.Duration) {
 	c.asleep.Store(true)
 	ctx, cancel := transport.WithTimeout(ctx, c.parts.Clock, budget)
@@ -341,7 +342,7 @@ func (c *Core) giveVote(ctx context.Context) {
 	}
 }
 
-// Woke ends what Sleep began: the machine is awake again, or did not sleep after all. Without a Sleep before it does nothing.
+// Woke undoes Sleep after the machine woke up or the sleep was aborted. It does nothing if Sleep was not called.
 func (c *Core) Woke() {
 	if c.asleep.Swap(false) {
 		c.worker.Woke()
@@ -368,7 +369,7 @@ func (c *Core) load() task.Load {
 	return l
 }
 
-// diskRunner tells the disk's monitor of each start.
+// diskRunner wraps a Runner and reports each start to the disk monitor.
 type diskRunner struct {
 	worker.Runner
 	disk *disk.Monitor

@@ -56,8 +56,8 @@ func (c *Core) ServeCall(ctx context.Context, from task.NodeID, method transport
 	return c.leader.ServeCall(ctx, from, method, body)
 }
 
-// admits refuses calls for members only, on the leader, from a machine that the ledger does not know: it has a certificate of this cluster,
-// and joined after the backup from which the cluster was restored. Only a leader can tell it from a machine that has just joined.
+// admits refuses member-only calls from a machine that has a valid certificate but is not in the ledger. That happens if it joined after
+// the backup from which the cluster was restored. Only the leader checks this, because a follower may not yet know a new member.
 func (c *Core) admits(from task.NodeID, method transport.Method) error {
 	if from == c.parts.Self || method == transport.MethodTwin || method == transport.MethodHistory || method == transport.MethodProbe || !c.leader.Leading() {
 		return nil

@@ -4,8 +4,8 @@
 //	machine   one life of a node: the real parts around a Core, made in the order of need and taken down in reverse
 //	Core      ledger, Raft, leader and worker; the same in tests with virtual time
 //
-// The parts are packages of their own and do not know this one. What stays here connects them: the calls and the API requests that a machine
-// answers, and what it does about copies of itself and later histories of its cluster.
+// The parts are packages of their own and do not know this one. This package connects them, answers calls and API requests, and handles
+// clones of the node and newer generations of its cluster.
 //
 // What happens on failures:
 //

@@ -38,7 +38,7 @@ func CheckHere(ctx context.Context, cfg local.Config) *task.DoctorView {
 	return &task.DoctorView{Name: cfg.Name, Findings: doctor.Judge(doctor.Look(ctx, whereOf(cfg)))}
 }
 
-// FixHere repairs what is harmless to repair on this machine. port is the cluster port.
+// FixHere applies the doctor's safe repairs to this machine. port is the cluster port.
 func FixHere(ctx context.Context, cfg local.Config, goos string, port int, found []task.Finding) []string {
 	return doctor.Fix(ctx, doctor.System{}, goos, whereOf(cfg), port, found)
 }
@@ -56,7 +56,7 @@ func (p peers) Doctor(ctx context.Context) *task.DoctorView {
 		asked := p.askedMembers(ctx)
 		p.addAsked(f.Node, asked)
 		f.Node.Peers = p.lookAtPeers(ctx, asked)
-		for i := range f.Node.Voters { // a call knows it before gossip does
+		for i := range f.Node.Voters { // the probe's result is newer than gossip's
 			v := &f.Node.Voters[i]
 			v.Answers = v.Answers && !slices.ContainsFunc(f.Node.Peers, func(p doctor.Peer) bool { return p.Name == v.Name && (p.Err != nil || p.Disk != "") })
 		}
@@ -150,7 +150,7 @@ func (p peers) lookAtPeer(ctx context.Context, id task.NodeID) doctor.Peer {
 	if info, ok := m.net.Book.Peer(id); ok {
 		peer.Version = info.Version
 	}
-	var warm transport.PingReply // it may have to connect, which would count for the clock
+	var warm transport.PingReply // connect first, so that the handshake does not distort the clock comparison
 	if peer.Err = m.net.Caller.Call(ctx, id, transport.MethodPing, &transport.PingRequest{}, &warm); peer.Err != nil {
 		peer.Down = errors.Is(peer.Err, syscall.ECONNREFUSED)
 		return peer

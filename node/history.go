@@ -31,23 +31,23 @@ import (
 
 const (
 	historyTimeout  = 2 * time.Second
-	historyPatience = 3 // looks without a leader before a running machine goes over
-	// historyStart is how long after its start a machine goes over although its own history has a leader.
+	historyPatience = 3 // checks without a leader before a running node switches to a newer generation
+	// historyStart is how long after its start a node switches to a newer generation even if its own has a leader.
 	historyStart = time.Minute
 )
 
-// historyStep is what a machine does about a later history.
+// historyStep is how a node reacts to a newer generation of its cluster.
 type historyStep int
 
 const (
-	historyWait    historyStep = iota // nobody leads the later one
-	historyOver                       // it goes over
-	historyUnknown                    // the later one does not know it
-	historyStop                       // it takes no part any more: a person has to choose
+	historyWait    historyStep = iota // the newer generation has no leader yet
+	historyOver                       // switch to the newer generation
+	historyUnknown                    // the newer generation does not know this node
+	historyStop                       // stop; a person must choose a generation
 )
 
-// stepOf decides. r is the answer from the latest history, own the generation of this machine. led: its own history has a leader; young: it has
-// just started.
+// stepOf decides how to react to r, the answer from the newest generation. own is this node's generation. led says whether that has a
+// leader, and young whether the node has just started.
 func stepOf(own uint64, r *transport.HistoryReply, led, young bool) historyStep {
 	switch {
 	case r.Leader == "":
@@ -70,11 +70,11 @@ type histories struct {
 	clock   task.Clock
 	started task.Boot
 	leader  func() task.NodeID // of this machine's own history, "" if it knows none
-	goOver  func(*errOver)     // has the machine built anew in a later history
+	goOver  func(*errOver)     // restarts the node in a newer generation
 
 	mu         sync.Mutex
 	heard      map[task.NodeID]uint64 // generations, as calls and streams have shown them
-	leaderless int                    // looks without a leader; used by follow alone
+	leaderless int                    // checks without a leader; used only by follow
 }
 
 // hear keeps the generation that a member has shown.
@@ -124,7 +124,7 @@ func (h *histories) ask(ctx context.Context) error {
 	case r == nil:
 		return nil
 	case !mayGoOver(h.self.Cluster.Generation, r) || !r.Member:
-		return nil // it looks again while it runs
+		return nil // follow checks again later
 	}
 	return &errOver{r.Cluster, h.net.Name(id)}
 }
@@ -141,7 +141,7 @@ func (h *histories) latest(replies map[task.NodeID]*transport.HistoryReply) (fro
 	return from, latest
 }
 
-// follow looks once whether there is a later history, and does what stepOf says.
+// follow checks once for a newer generation and does what stepOf decides.
 func (h *histories) follow(ctx context.Context) {
 	if h.status.isOut() {
 		return
@@ -177,8 +177,8 @@ func (h *histories) follow(ctx context.Context) {
 	}
 }
 
-// tellEarlier warns a machine of the later history if the earlier one has a leader, or is another recovery of the same number: that one may have
-// taken jobs, too.
+// tellEarlier warns on a node of the newer generation if another one may also be accepting jobs: an older generation with a leader, or a
+// second recovery with the same number.
 func (h *histories) tellEarlier(replies map[task.NodeID]*transport.HistoryReply) {
 	own := h.self.Cluster.Generation
 	for _, id := range slices.Sorted(maps.Keys(replies)) {
@@ -213,7 +213,7 @@ func (h *histories) twoProblem(id task.NodeID, r *transport.HistoryReply) *task.
 	case other == own:
 		what, help = fmt.Sprintf("%q exists twice: %s and this machine were recovered independently of each other (generation %d).", cluster, name, own), again
 	case !r.Member:
-		help = again // it would not be let in by starting anew
+		help = again // a restart would not make it a member
 	}
 	return task.NewProblem(task.ErrConflict, what+" What ran here is stopped, so that nothing is done twice; nothing is lost.", help)
 }
@@ -224,17 +224,17 @@ func (h *histories) tellUnknown(id task.NodeID) {
 	h.status.note(aboutHistory, text)
 }
 
-// errOver means that this machine goes over to a later history and must be built anew.
+// errOver means that the node must restart to switch to a newer generation.
 type errOver struct {
 	to   identity.ClusterInfo
-	from string // who told it
+	from string // the member that reported the generation
 }
 
 func (e *errOver) Error() string {
 	return fmt.Sprintf("the cluster is now at generation %d, according to %s", identity.GenerationNumber(e.to.Generation), e.from)
 }
 
-// mayGoOver reports whether a machine may go over to another history by itself: it has a leader, and its number is higher.
+// mayGoOver reports whether a node may switch to another generation automatically. That generation must have a leader and a higher number.
 func mayGoOver(own uint64, r *transport.HistoryReply) bool {
 	return r.Leader != "" && identity.GenerationNumber(r.Cluster.Generation) > identity.GenerationNumber(own)
 }
@@ -255,9 +255,9 @@ func goOver(cfg local.Config, over *errOver) error {
 	if err := self.Adopt(over.to, self.Cert); err != nil {
 		return fmt.Errorf("go over to %w: %w", over, err)
 	}
-	// Positions in the audit log are entries of one history; those of the next would be taken for replays.
+	// Move the audit log aside. It is indexed by log position, so it would skip the new generation's events as replays.
 	name := fmt.Sprintf("%s.generation-%d", cfg.AuditDir(), identity.GenerationNumber(from))
-	aside := local.FreePath(func(n int) string { // a crash before the identity is saved has this done twice
+	aside := local.FreePath(func(n int) string { // this runs twice after a crash before the identity is saved
 		if n == 1 {
 			return name
 		}

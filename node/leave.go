@@ -22,7 +22,7 @@ func (p peers) Leave(ctx context.Context, b transport.LeaveBody, by string) (err
 			m.core.Stay()
 		}
 	}()
-	if !m.net.Joined() { // this machine only: a join takes it over, unless that would lose work
+	if !m.net.Joined() { // not in a cluster: a join may replace this node if no work is lost
 		live := 0
 		m.core.Ledger.Read(func(s *fsm.State) { live = s.Jobs.Live() })
 		if live > 0 && !b.Force {
@@ -70,7 +70,7 @@ func (p peers) announceLeave(ctx context.Context, q transport.LeaveRequest) erro
 	for range leaveTries {
 		_, last = control.Ask[transport.Ack](ctx, m.core.control, transport.MethodLeave, &q)
 		if m.core.control.SaysRemoved(last) {
-			return nil // an earlier try was served; its answer went down with the connection
+			return nil // an earlier try succeeded, but its answer was lost
 		}
 		if !errors.Is(last, task.ErrNoLeader) {
 			return last

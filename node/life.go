@@ -14,22 +14,22 @@ import (
 	"lanjobs/transport"
 )
 
-// life says how far a machine has come, and how it is to end.
+// life tracks whether a node is ready, and how it must end.
 type life struct {
 	clock task.Clock
 	serve func(context.Context) error // answers commands on this machine; nil = nothing does
 	ready chan struct{}               // closed once clients are answered
-	over  chan struct{}               // closed when the machine is to end, with how
+	over  chan struct{}               // closed when the node must end; see how
 	once  *sync.Once
 	how   *atomic.Pointer[outcome]
 }
 
-// outcome is what happens when a machine has ended. The zero value: nothing more.
+// outcome says what to do when a node stops. The zero value means just stop.
 type outcome struct {
 	giveBack bool // its work is given back first
 	leave    bool // its data is set aside
 	restart  bool // the node is built anew on the same data folder
-	// before is done before that, while nothing uses the folder. notice is for lanjobs status.
+	// before runs between the stop and the restart, while the data folder is unused. notice is shown by lanjobs status.
 	before func() (notice string, err error)
 }
 
@@ -37,10 +37,10 @@ func newLife(clock task.Clock) life {
 	return life{clock: clock, ready: make(chan struct{}), over: make(chan struct{}), once: new(sync.Once), how: new(atomic.Pointer[outcome])}
 }
 
-// answerFirst lets the answer to init or leave reach its client before the socket goes.
+// answerFirst delays the stop after init or leave, so that the client gets its answer before the socket closes.
 const answerFirst = 200 * time.Millisecond
 
-// end has the machine end a little later. Only the first call counts.
+// end stops the node after a short delay. Only the first call has an effect.
 func (l *life) end(after time.Duration, how outcome) {
 	l.once.Do(func() {
 		l.how.Store(&how)
@@ -51,7 +51,7 @@ func (l *life) end(after time.Duration, how outcome) {
 	})
 }
 
-// outcome returns how the machine is to end; the zero value if nobody has said it.
+// outcome returns the outcome passed to end, or the zero value if end was not called.
 func (l *life) outcome() outcome {
 	if how := l.how.Load(); how != nil {
 		return *how
@@ -59,8 +59,8 @@ func (l *life) outcome() outcome {
 	return outcome{}
 }
 
-// run starts every part and waits: for ctx, for a part that fails, for life.end. Then it ends in order. It returns errRestart if the node is to be
-// built anew.
+// run starts all parts and shuts them down when ctx ends, a part fails or life.end is called. It returns errRestart if the node must be
+// rebuilt.
 func (m *machine) run(ctx context.Context) error {
 	running, end := context.WithCancelCause(context.WithoutCancel(ctx))
 	var parts sync.WaitGroup
@@ -121,7 +121,7 @@ func (m *machine) run(ctx context.Context) error {
 	return result
 }
 
-// ownLeadTimeout is how long the first client of a machine that is alone in its cluster waits until it leads.
+// ownLeadTimeout is how long the only voter of a cluster waits to become leader before it answers clients.
 const ownLeadTimeout = 3 * time.Second
 
 // awaitOwnLead lets a sole voter win its election and work before clients are answered: a person who has just typed init should not read
@@ -156,8 +156,8 @@ const (
 	longestGrace = task.Minute
 )
 
-// giveBack hands leadership over, and gives what runs to other machines or to the next start of this node (worker.Leave). No other start takes
-// tasks over where they end with this process: inside lanjobs run, as the first process of a container, and when the machine shuts down.
+// giveBack transfers leadership and passes running tasks to other machines or to this node's next start (worker.Leave). It stops all tasks
+// if they cannot outlive this process: inside lanjobs run, as the first process of a container, or when the machine shuts down.
 func (m *machine) giveBack(ctx context.Context) {
 	hand, cancel := transport.WithTimeout(ctx, m.cfg.Clock, orderlyTimeout)
 	if err := m.core.HandOver(hand); err != nil {
@@ -196,7 +196,7 @@ func (m *machine) beginLife(again bool) error {
 	if m.cfg.Embedded {
 		return nil
 	}
-	if again { // its last life ended in order, and the disk may not have taken the note
+	if again { // an in-process restart is no crash, even if the disk failed to record the stop
 		if err := m.store.EndLife(); err != nil {
 			return err
 		}
@@ -204,7 +204,7 @@ func (m *machine) beginLife(again bool) error {
 	return m.store.BeginLife()
 }
 
-// endLife is called as soon as the node is told to end.
+// endLife records an orderly stop. It is called as soon as the node is told to stop.
 func (m *machine) endLife() {
 	if m.store == nil || m.cfg.Embedded {
 		return

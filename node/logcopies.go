@@ -36,7 +36,7 @@ type logs struct {
 	stored atomic.Int64 // bytes since the last sweep
 }
 
-// copiesOf returns the folder with copies from a machine. Its id may come from another machine, and must not lead elsewhere.
+// copiesOf returns the folder with copies from a machine. The id is untrusted input and must not escape the folder.
 func (l *logs) copiesOf(id task.NodeID) (string, error) {
 	if name := string(id); name == "" || filepath.Base(name) != name || !filepath.IsLocal(name) {
 		return "", fmt.Errorf("node id %q: %w", id, task.ErrInvalid)

@@ -27,7 +27,8 @@ import (
 	"lanjobs/transport/identity"
 )
 
-// machine is one life of a node: the real parts around a Core. buildMachine makes them in the order of need, close takes them down in reverse.
+// machine is a node from one start to its stop: a Core with real storage, network and runner. buildMachine creates the parts in dependency
+// order, and close closes them in reverse.
 type machine struct {
 	cfg      local.Config
 	settings local.Settings
@@ -43,7 +44,7 @@ type machine struct {
 
 	net       *network.Network
 	core      *Core
-	built     atomic.Pointer[Core] // core, for connections that are made before it is there
+	built     atomic.Pointer[Core] // same as core, for connections that may arrive before it is set
 	admission *admission.Admission
 	api       *api.API
 	outage    *voters.Outage
@@ -57,7 +58,7 @@ type machine struct {
 	cleanups []func() error
 }
 
-// later registers a clean-up right after the thing exists; they run in reverse.
+// later registers a clean-up function. close runs them in reverse order.
 func (m *machine) later(f func() error) { m.cleanups = append(m.cleanups, f) }
 
 // close takes down what was built. The parts started by run must have ended.
@@ -70,8 +71,8 @@ func (m *machine) close() error {
 	return errors.Join(errs...)
 }
 
-// buildMachine builds a node on its data folder: the folder's lock first, so that nothing is touched under another process; the audit log before
-// the ledger that fills it; Raft before the worker that calls the leader. again: this process has had a node on the folder before.
+// buildMachine builds a node on its data folder. It locks the folder first, opens the audit log before the ledger, and starts Raft before
+// the worker. again is true for a restart within the same process.
 func buildMachine(ctx context.Context, cfg local.Config, again bool) (m *machine, err error) {
 	m = &machine{cfg: cfg, status: newStatus(cfg.Log), life: newLife(cfg.Clock)}
 	m.folder.Dir, m.folder.Needs = cfg.DataDir, local.StoreFile
@@ -162,8 +163,8 @@ func (m *machine) leader() task.NodeID {
 	return m.core.control.Learned()
 }
 
-// askOthers asks the other members what this machine must know before its Raft starts: both questions at once, as machines that sleep do not
-// answer. A copy does not go over to a later history.
+// askOthers checks for clones of this node and for a newer generation before Raft starts. The checks run in parallel, because sleeping
+// machines make each time out. A clone does not switch generations.
 func (m *machine) askOthers(ctx context.Context) error {
 	over := make(chan error, 1)
 	go func() { over <- m.histories.ask(ctx) }()
@@ -174,7 +175,7 @@ func (m *machine) askOthers(ctx context.Context) error {
 	return later
 }
 
-// openSocket opens the door for commands on this machine.
+// openSocket opens the unix socket for commands on this machine.
 func (m *machine) openSocket(ctx context.Context) error {
 	socket, err := local.Listen(ctx, m.cfg.DataDir, asOwner(m.api), m.cfg.Clock)
 	if err != nil {
@@ -195,7 +196,7 @@ func (m *machine) openSocket(ctx context.Context) error {
 	return nil
 }
 
-// asOwner has requests answered as those of this machine's owner, who is an admin.
+// asOwner marks all requests to a handler as coming from this machine's owner, who is an admin.
 func asOwner(h http.Handler) http.Handler {
 	who := local.Owner()
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -227,13 +228,13 @@ func (m *machine) measure() observe.Machine {
 	return observe.Machine{Version: m.cfg.Version, Level: fsm.Level, Leads: m.core.leader.Leading(), Applied: applied, ClockOffset: m.cfg.Clock.Wall().Sub(common)}
 }
 
-// events takes the events of committed entries: into the audit log, and those that end connections.
+// events writes the events of committed entries to the audit log, and disconnects removed machines and clients.
 func (m *machine) events(audit *observe.Audit) func([]task.Event) {
 	return func(es []task.Event) {
 		audit.Append(es)
 		for i := range es {
 			e := &es[i]
-			if m.net.Joined() && e.Kind == task.EventClientRemove { // after it was applied: it is no client any more
+			if m.net.Joined() && e.Kind == task.EventClientRemove { // the removal is already applied, so it cannot reconnect
 				m.net.Trust.CloseClients(m.noClient)
 			}
 			switch {
@@ -247,16 +248,16 @@ func (m *machine) events(audit *observe.Audit) func([]task.Event) {
 	}
 }
 
-// noClient reports whether an id is not, or no longer, that of a client, as far as this member has applied.
+// noClient reports whether this member's ledger has no client with an id.
 func (m *machine) noClient(id string) (gone bool) {
-	if core := m.built.Load(); core != nil { // not while the log is read again, before anything is served
+	if core := m.built.Load(); core != nil { // nil while the log is replayed at start
 		core.Ledger.Read(func(s *fsm.State) { gone = s.Clients.Get(id) == nil })
 	}
 	return gone
 }
 
-// refused hears of refused connections, in both directions. A member whose certificate was verified and who says that this machine was removed
-// has it from a committed entry.
+// refused is called for connections that either side refused. If an authenticated member says that this machine was removed, that is
+// trusted, because it comes from a committed entry.
 func (m *machine) refused(r *transport.Refusal) {
 	if self := m.identity.NodeID; r.To == self && r.By != self && errors.Is(r.Reason, transport.ErrRemoved) {
 		m.status.putOut(m.removedProblem(r.By))
@@ -274,7 +275,7 @@ func (m *machine) removedProblem(by task.NodeID) *task.Problem {
 		"To come back as a new member: lanjobs join MACHINE --replace")
 }
 
-// watchEvery is the time between two looks at things that a person may have to know.
+// watchEvery is the interval of the checks that produce this machine's status notices.
 const watchEvery = 2 * time.Second
 
 // watch looks for copies of this node, later histories of its cluster, a wrong clock and a firewall, until ctx ends.

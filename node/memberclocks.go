@@ -85,7 +85,7 @@ func (c *memberClocks) askOne(ctx context.Context, id task.NodeID) (shown time.T
 	return shown, true
 }
 
-// show returns what the clocks of the members show now that have answered lately.
+// show returns the current wall clock times of the members that have answered recently.
 func (c *memberClocks) show() map[task.NodeID]time.Time {
 	boot := c.clock.Boot()
 	c.mu.Lock()

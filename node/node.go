@@ -20,7 +20,7 @@ const Level = fsm.Level
 // errRestart means that the node must be built anew on the same data folder: it has become a member of a cluster, or belongs to another history.
 var errRestart = errors.New("restart")
 
-// Node is a running node. It may be built anew while it lives; running tasks do not notice, since the guard has them.
+// Node is a running node. It may restart within the process; running tasks do not notice, since the guard has them.
 type Node struct {
 	cfg local.Config
 
@@ -85,8 +85,8 @@ func (n *Node) Run(ctx context.Context) error {
 	}
 }
 
-// openMachine builds a machine. One that has lost its log comes back as a new member first, and one whose cluster has a later history goes over to
-// that.
+// openMachine builds a machine. If the node has lost its log, it first rejoins as a new member. If its cluster has a newer generation, it
+// switches to that.
 func openMachine(ctx context.Context, cfg local.Config, again bool) (*machine, error) {
 	m, err := buildMachine(ctx, cfg, again)
 	if over, is := errors.AsType[*errOver](err); is {
@@ -116,7 +116,7 @@ func (n *Node) current() *machine {
 	return n.live
 }
 
-// API answers the requests of this machine's owner, for a process that has the node inside itself.
+// API answers the requests of this machine's owner, for a process that embeds the node.
 func (n *Node) API() http.Handler {
 	return asOwner(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		m := n.current()

@@ -12,8 +12,8 @@ import (
 	"lanjobs/transport"
 )
 
-// orphans tells people that there is no leader. Nothing can be committed then, so the machines that keep a copy of the ledger take turns: the
-// first one sends, and the others ask before they do. All use the same id, for those that cannot hear of each other.
+// orphans sends the alert that there is no leader. Nothing can be committed then, so the machines with a ledger take turns, and each first
+// asks the others whether it was sent. All use the same message id, in case they cannot reach each other.
 type orphans struct {
 	self     task.NodeID
 	name     func() string
@@ -21,7 +21,7 @@ type orphans struct {
 	notifier leader.Notifier
 	read     func(func(*fsm.State))
 	silence  func() time.Duration // how long no leader has been known; 0 = there is one, or this machine has no part in the cluster
-	others   func() []task.NodeID // that answer
+	others   func() []task.NodeID // the other members that are reachable
 	caller   transport.Caller
 
 	mu     sync.Mutex
@@ -33,7 +33,7 @@ type orphans struct {
 const (
 	lookForLeader = 10 * time.Second
 	turnOfNext    = 30 * time.Second
-	rememberFor   = time.Minute // after its end: the new leader asks
+	rememberFor   = time.Minute // how long an outage is remembered for the new leader
 )
 
 // run works until ctx ends.
@@ -89,7 +89,7 @@ func (o *orphans) note(silence time.Duration) (told bool) {
 	defer o.mu.Unlock()
 	now := o.clock.Awake()
 	switch {
-	case silence > 0 && o.ended > 0: // another one
+	case silence > 0 && o.ended > 0: // a new outage
 		o.length, o.ended, o.told = silence, 0, false
 	case silence > 0:
 		o.length = silence
@@ -101,7 +101,7 @@ func (o *orphans) note(silence time.Duration) (told bool) {
 	return o.told
 }
 
-// known returns how long nobody has led, or led until just now, if people were told of it.
+// known returns the length of the current or just ended time without a leader, if an alert was sent for it.
 func (o *orphans) known() task.Millis {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -111,7 +111,7 @@ func (o *orphans) known() task.Millis {
 	return task.MillisOf(o.length)
 }
 
-// ask asks other machines what they know; the longest time counts.
+// ask returns the longest reported outage that other machines know of.
 func (o *orphans) ask(ctx context.Context, others []task.NodeID) (longest task.Millis) {
 	for _, id := range others {
 		var r transport.PingReply

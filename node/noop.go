@@ -14,7 +14,7 @@ var _ worker.Runner = (*noopRunner)(nil)
 
 func newNoopRunner() *noopRunner { return &noopRunner{exits: make(chan runner.Exit, task.MaxSlots)} }
 
-// Start ends the attempt. There is room: a worker has no more attempts than slots.
+// Start ends the attempt at once. It cannot block, because a worker has no more attempts than slots.
 func (r *noopRunner) Start(a *task.Assignment, _ *task.Spec, _ task.Deadlines) error {
 	r.exits <- runner.Exit{Assignment: *a, Outcome: task.Outcome{End: task.EndExited}}
 	return nil

@@ -28,7 +28,7 @@ import (
 	"lanjobs/transport/raftnet"
 )
 
-// openFolder locks the data folder and reads who this node is, or makes it a new one.
+// openFolder locks the data folder and reads the node's identity, or creates one.
 func (m *machine) openFolder() error {
 	dir := m.cfg.DataDir
 	if err := local.MakeFolder(dir); err != nil {
@@ -107,9 +107,9 @@ func (m *machine) openAudit(ctx context.Context) (*observe.Audit, error) {
 	return a, nil
 }
 
-// founding returns the first entry of the cluster that this node was told to found; nil if it was not.
+// founding returns the first command of a new cluster if init was run on this node, and otherwise nil.
 func (m *machine) founding() (*fsm.InitCluster, error) {
-	if m.settings.Begin.Admit { // the restored state has its keys; what it lacks is this machine
+	if m.settings.Begin.Admit { // a restored ledger has the keys, but does not know this machine yet
 		return &fsm.InitCluster{ID: m.identity.Cluster.ID, Name: m.identity.Cluster.Name, By: local.Owner()}, nil
 	}
 	ca, err := identity.LoadCA(m.cfg.DataDir)
@@ -173,7 +173,7 @@ func (m *machine) openCore(ctx context.Context, incarnation uint64, audit *obser
 	m.outage = &voters.Outage{Clock: m.cfg.Clock, Log: m.cfg.Log, Name: m.net.Name, Others: m.core.Raft.OtherVoters,
 		Leaderless: func() time.Duration {
 			if m.status.isOut() {
-				return 0 // its status says why, and the others do not matter to it
+				return 0 // a node outside its cluster does not report a missing leader
 			}
 			return m.core.Raft.Leaderless()
 		},
@@ -183,7 +183,7 @@ func (m *machine) openCore(ctx context.Context, incarnation uint64, audit *obser
 	return nil
 }
 
-// diverged says in the status that this machine's state is not the leader's, or takes that back.
+// diverged sets or clears the status notice that this machine's ledger differs from the leader's.
 func (m *machine) diverged(index uint64, differs bool) {
 	text := ""
 	if differs {
@@ -215,10 +215,10 @@ func (m *machine) openRaft(f raft.FSM) (*raft.Raft, func() error, error) {
 	}
 	cfg := consensus.RaftConfig(m.identity.NodeID, m.cfg.Tempo, took[len(took)-1], m.cfg.Log)
 	m.disk.Tempo = consensus.Tempo(cfg)
-	if !m.net.Joined() { // one voter for good: nobody to wait for
+	if !m.net.Joined() { // always the only voter, so elections can be fast
 		cfg.HeartbeatTimeout, cfg.ElectionTimeout, cfg.LeaderLeaseTimeout = aloneTimeout, aloneTimeout, aloneTimeout
 	}
-	ending := make(chan struct{}) // what waits for the disk gives up
+	ending := make(chan struct{}) // closed to abort writes that wait for the disk
 	stores.Store = raftstore.Watch(stores.Store, timedDisk{m.disk, m.metrics}, m.cfg.Clock, ending)
 	trans := raftnet.NewTransport(m.net.Layer)
 	trans.Mute(m.disk.Late)
@@ -234,7 +234,7 @@ func (m *machine) openRaft(f raft.FSM) (*raft.Raft, func() error, error) {
 	}
 	end := func() error {
 		close(ending)
-		// Its own context: ending must not be cut short by what ended the node.
+		// Use a separate context, so that the node's cancelled one does not interrupt the shutdown.
 		return errors.Join(consensus.Stop(context.Background(), r, stores, trans, m.cfg.Clock), stores.Close())
 	}
 	return r, end, nil

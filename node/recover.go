@@ -10,7 +10,7 @@ import (
 	"lanjobs/transport"
 )
 
-// freshTimeout is how long a backup waits until this machine's copy is as new as the leader's was when it was asked for.
+// freshTimeout is how long a backup waits for this machine's ledger to catch up with the leader's.
 const freshTimeout = 10 * time.Second
 
 // Backup implements api.Machine. It returns the state as of one entry, and what a restore needs besides.
@@ -33,7 +33,7 @@ func (p peers) Backup(ctx context.Context) ([]byte, error) {
 	return recovery.Pack(head, m.core.Ledger.Freeze(), m.identity.Cluster.Generation)
 }
 
-// upToDate waits until this machine has applied what the leader had when it was asked. Without a leader, the copy is as good as any.
+// upToDate waits until this machine's ledger has caught up with the leader's. Without a leader it returns at once.
 func (p peers) upToDate(ctx context.Context) error {
 	m := p.m
 	leader := m.core.Raft.LeaderID()
@@ -44,7 +44,7 @@ func (p peers) upToDate(ctx context.Context) error {
 	defer cancel()
 	var there transport.PingReply
 	if err := m.net.Caller.Call(ctx, leader, transport.MethodPing, &transport.PingRequest{}, &there); err != nil {
-		return nil // it has just ended; who follows is not newer than what was committed here or nowhere
+		return nil // the leader has just gone; use the local copy
 	}
 	for {
 		changed := m.core.Ledger.Changed()
@@ -60,7 +60,7 @@ func (p peers) upToDate(ctx context.Context) error {
 	}
 }
 
-// backupPause is the time between two looks at how far this machine's copy is.
+// backupPause is the interval at which a backup checks whether the ledger has caught up.
 const backupPause = 20 * time.Millisecond
 
 // Survey implements api.Machine.
@@ -81,7 +81,7 @@ func (p peers) Survey(ctx context.Context) (*transport.RecoverView, error) {
 	return recovery.Survey(ctx, m.identity.Cluster, members, m.net.Caller, m.cfg.Clock)
 }
 
-// Recover implements api.Machine. It looks again, and then has this machine built anew as the only voter of a new generation.
+// Recover implements api.Machine. It checks the survivors again, and then restarts the node as the only voter of a new generation.
 func (p peers) Recover(ctx context.Context, b transport.RecoverBody, by string) (*transport.RecoverView, error) {
 	v, err := p.Survey(ctx)
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 	"lanjobs/task/power"
 )
 
-// calledOff is how long a machine that is ready to sleep may stay awake. After that it goes on, whatever the system said.
+// calledOff is how long the node waits for an announced sleep. If the machine is still awake then, the node resumes work.
 const calledOff = time.Minute
 
 // sleepWatch prepares the node when the system announces that the machine goes to sleep. Without such notice the node notices a sleep by the
@@ -24,7 +24,7 @@ type sleepWatch struct {
 
 var _ power.Sleeper = (*sleepWatch)(nil)
 
-// watchSleep waits for such notices until ctx ends.
+// watchSleep waits for the system's sleep warnings until ctx ends.
 func (m *machine) watchSleep(ctx context.Context) error {
 	return m.cfg.Sleeps(ctx, m.cfg.Clock, &sleepWatch{m: m, ctx: ctx})
 }
@@ -51,7 +51,7 @@ func (s *sleepWatch) Sleeps(budget time.Duration) {
 	}()
 }
 
-// awaits ends the wait of an earlier sleep. woke ends that of the next one.
+// awaits cancels the timeout of an earlier sleep, and stores woke as the channel for the next one.
 func (s *sleepWatch) awaits(woke chan struct{}) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

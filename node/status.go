@@ -7,15 +7,14 @@ import (
 	"lanjobs/task"
 )
 
-// status is what the owner of this machine has to know about it, beyond what the cluster knows: why it takes no part any more, and what does not
-// work as it should.
+// status holds the local problems that lanjobs status shows for this machine, including why it has stopped taking part in its cluster.
 type status struct {
 	log  *slog.Logger
 	left chan struct{} // closed by putOut
 
 	mu      sync.Mutex
 	out     *task.Problem     // why this machine takes no part in its cluster; nil = it does
-	notices map[string]string // by what they are about
+	notices map[string]string // by topic
 }
 
 func newStatus(log *slog.Logger) *status {
@@ -47,7 +46,7 @@ func (s *status) putOut(p *task.Problem) {
 	}
 }
 
-// note keeps a sentence about something, and logs it if it is new; "" means that nothing is wrong any more.
+// note sets the status notice for a topic and logs it if it is new. An empty text removes the notice.
 func (s *status) note(about, text string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -57,7 +56,7 @@ func (s *status) note(about, text string) {
 	s.notices[about] = text
 }
 
-// noted reports whether there is a sentence about something.
+// noted reports whether a topic has a status notice.
 func (s *status) noted(about string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -75,7 +74,7 @@ const (
 	aboutStore   = "store"
 )
 
-// sentences are for lanjobs status, the gravest first.
+// sentences returns the notices for lanjobs status, the most serious first.
 func (s *status) sentences() (out []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

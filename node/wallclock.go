@@ -14,12 +14,12 @@ import (
 // A wall clock may be wrong by years, for example after the battery was empty. Leases, tokens and certificates do not use it. Schedules
 // follow most of the members' clocks (plan.WallClock). But people read its times, so a machine whose clock is wrong says so in its status.
 
-// era is before the release of this version: a clock that shows less is wrong.
+// era is a date before the release of this version. A clock that shows an earlier time is wrong.
 var era = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
 const (
 	clockEvery = 10 * time.Minute // between looks at the others' clocks
-	clockSoon  = time.Minute      // the same while one is wrong: it may be set at any time
+	clockSoon  = time.Minute      // replaces clockEvery while a clock is wrong
 	clockFar   = 5 * time.Minute  // a difference that status mentions; doctor also mentions smaller ones
 )
 
@@ -50,8 +50,8 @@ func (c *clockWatch) look() {
 	c.status.note(aboutClock, clockNote(wall, ahead))
 }
 
-// clockNote returns the sentence of the status about this machine's wall clock, which shows now, and the others, by how much they are ahead
-// of it. It returns "" if all is well.
+// clockNote returns a status notice if this machine's wall clock is wrong, and otherwise "". It takes this clock's time and the offsets of
+// the other members' clocks.
 func clockNote(now time.Time, ahead map[string]time.Duration) string {
 	var far []string
 	near := 0
@@ -85,5 +85,5 @@ func clockNote(now time.Time, ahead map[string]time.Duration) string {
 	return what + ". Schedules follow most of the machines' clocks; leases follow none. What to do: lanjobs doctor --all"
 }
 
-// eraSeconds returns the Unix time, but no less than era: for counters that must not fall back.
+// eraSeconds returns the Unix time, but no less than era: for counters that must not decrease.
 func eraSeconds(clock task.Clock) uint64 { return uint64(max(clock.Wall().Unix(), era.Unix())) }

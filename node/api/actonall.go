@@ -12,7 +12,7 @@ import (
 	"lanjobs/transport"
 )
 
-// actBatch is on how many jobs one request acts: it must end within forwardWait, also on a slow disk.
+// actBatch is the most jobs that one request changes, so that it ends within forwardWait even on a slow disk.
 const actBatch = 200
 
 // jobAct is an act on all jobs of a filter.
@@ -38,7 +38,7 @@ var (
 	}}
 )
 
-// actOnAll answers POST /v1/jobs/cancel and its like: it acts on the newest actBatch jobs of a filter.
+// actOnAll answers POST /v1/jobs/cancel and the similar routes: it acts on the newest actBatch jobs of a filter.
 func (h *jobHandlers) actOnAll(act jobAct) handler {
 	return func(ctx context.Context, q *request) (*reply, error) {
 		f, err := readJobFilter(q)
@@ -73,7 +73,7 @@ func (h *jobHandlers) actOnAll(act jobAct) handler {
 		}
 		changed, err := h.proposeAll(ctx, q, ids, act)
 		if errors.Is(err, task.ErrNoLeader) {
-			return nil, err // the fate of some is unknown, and the request is repeated
+			return nil, err // some outcomes are unknown, so the request must be repeated
 		}
 		out := transport.ActReply{Changed: changed, Left: left - changed}
 		if err != nil {

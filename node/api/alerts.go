@@ -185,7 +185,7 @@ func findChannel(s *fsm.State, name string) (*task.Channel, error) {
 	return nil, task.NewProblem(task.ErrNotFound, "there is no channel "+view.Quote(name)+".", "All channels: lanjobs channel ls")
 }
 
-// setChannel answers PUT /v1/channels/{ref}: it makes the channel, or changes what the body has.
+// setChannel answers PUT /v1/channels/{ref}: it creates the channel, or updates the fields given in the body.
 func (h *alertHandlers) setChannel(ctx context.Context, q *request, b transport.ChannelBody) (*reply, error) {
 	name := q.value("ref")
 	if !view.PlainName(name) {

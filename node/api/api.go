@@ -41,7 +41,7 @@ func New(cfg Config) (*API, error) {
 type where uint8
 
 const (
-	here   where = iota // this one
+	here   where = iota // the member that received the request
 	fresh               // the leader; without one, this member's copy
 	commit              // the leader, and only it
 )
@@ -50,13 +50,13 @@ const (
 type route struct {
 	pattern string
 	where   where
-	role    fsm.Role // the least that may ask it; a test holds that every route names one
+	role    fsm.Role // the lowest role that may call it; a test requires one for every route
 	own     bool     // only the owner of the machine itself, not a client
-	params  string   // names of the query, beside consistency
-	body    int64    // most bytes; 0 = none is taken
-	long    bool     // may be held: counts as a stream
+	params  string   // allowed query parameters, besides consistency
+	body    int64    // size limit in bytes; 0 = no body allowed
+	long    bool     // may stay open for long, so it counts as a stream
 	handle  handler
-	check   func(*request) error                      // of what needs no state, at the first member
+	check   func(*request) error                      // validation without the ledger, before forwarding
 	stream  func(http.ResponseWriter, *request) error // instead of handle, with follow=1
 }
 

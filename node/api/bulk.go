@@ -22,8 +22,8 @@ func isBulk(r *http.Request) bool {
 	return mediaType(r.Header.Get("Content-Type")) == transport.ContentTypeSpecs
 }
 
-// readLines makes submissions of the lines of a body. A line that is no job is answered with its problem and holds no other up;
-// only a body that is no such list is refused as a whole.
+// readLines parses a body with one job per line. An invalid line gets its own problem and does not affect the others. Only a body that is
+// not a list of lines is refused as a whole.
 func readLines(q *request) error {
 	switch {
 	case q.http.Header.Get("Idempotency-Key") != "":
@@ -53,12 +53,12 @@ func readLines(q *request) error {
 	return nil
 }
 
-// lineReader makes submissions of lines. Many jobs are the same but for their request.
+// lineReader parses lines into submissions. It caches specs, because many lines differ only in their request id.
 type lineReader struct {
 	now  time.Time
 	same map[string]*submission // by the text of their spec
-	tail []byte                 // how the last line ended which had its spec at its end, from the comma on
-	last *submission            // what became of that spec
+	tail []byte                 // the last spec that ended a line, from the comma before it
+	last *submission            // the submission made from tail
 }
 
 func (r *lineReader) read(line []byte) *submission {
@@ -94,8 +94,8 @@ func (r *lineReader) read(line []byte) *submission {
 	return &s
 }
 
-// readHead reads a line that ends as the last one did, without reading the spec again: if what stands before the comma is an
-// object with a member once it is closed there, and has no spec yet, then the line is that object with this spec.
+// readHead parses a line that ends with the same spec as the previous line, without parsing the spec again. That is valid if the text
+// before the spec, closed with a brace, is a non-empty object without a spec of its own.
 func (r *lineReader) readHead(line []byte) (task.RequestID, bool) {
 	head, ok := bytes.CutSuffix(line, r.tail)
 	if !ok || r.last == nil {
@@ -106,8 +106,8 @@ func (r *lineReader) readHead(line []byte) (task.RequestID, bool) {
 	return l.RequestID, err == nil && l.RequestID != "" && len(l.Spec) == 0
 }
 
-// submitLines answers a POST /v1/jobs of many jobs. All are proposed together, so that they share log entries. While the fate of
-// one is unknown the whole is repeated, but for those that are known to be in the ledger.
+// submitLines answers a POST /v1/jobs of many jobs. All are proposed together, so that they share log entries. If an outcome is unknown,
+// the request is repeated without the jobs that are known to be committed.
 func (h *submitHandlers) submitLines(ctx context.Context, q *request) (*reply, error) {
 	var open []*submission
 	var jobs []fsm.SubmitJob

@@ -20,22 +20,21 @@ import (
 type Caller struct {
 	By   string   // for the audit log
 	Role fsm.Role // the owner of a member's socket is admin
-	// Client is the id of a client that has proven to hold Key, the hash of its certificate's; "" = none. Its By and Role are what the
-	// ledger says.
+	// Client is the id of an authenticated client, or "". Key is the hash of its certificate's key. By and Role then come from the ledger.
 	Client string
 	Key    []byte
 }
 
 type callerKey struct{}
 
-// WithBy says that the owner of this machine is asking: whoever opened its unix socket. Whoever accepted the connection has
-// proven it; without this or WithClient every request is refused. The name goes into the audit log.
+// WithBy marks a request as coming from this machine's owner, as the unix socket's listener has verified. The name goes into the audit log.
+// A request without WithBy or WithClient is refused.
 func WithBy(ctx context.Context, who string) context.Context {
 	return withCaller(ctx, Caller{By: who, Role: fsm.RoleAdmin})
 }
 
-// WithClient says that a client is asking, by its certificate. What it may do, and whether it still is a client, is looked up at
-// every request.
+// WithClient marks a request as coming from the client named in a certificate. The API checks the client's role and existence at every
+// request.
 func WithClient(ctx context.Context, proof identity.ClientProof) context.Context {
 	return withCaller(ctx, Caller{Client: proof.ID, Key: proof.Key})
 }
@@ -52,13 +51,13 @@ func callerOf(ctx context.Context) Caller {
 
 func (c Caller) known() bool { return c.By != "" || c.Client != "" }
 
-// anyone is the role of routes that tell nothing but that the process lives.
+// anyone is the role of routes that need no authentication. They only reveal that the node runs.
 const anyone fsm.Role = "anyone"
 
-// ranks order the roles: each may all that the one before it may.
+// ranks orders the roles. Each role includes the rights of the lower ones.
 var ranks = map[fsm.Role]int{anyone: 0, fsm.RoleViewer: 1, fsm.RoleOperator: 2, fsm.RoleAdmin: 3}
 
-// allows tells whether a role is enough for another; a route that names none is for admins.
+// allows reports whether a role includes the required one. A route without a role requires an admin.
 func allows(has, needs fsm.Role) bool {
 	rank, ok := ranks[needs]
 	if !ok {
@@ -67,8 +66,8 @@ func allows(has, needs fsm.Role) bool {
 	return ranks[has] >= rank
 }
 
-// authorize finds out who asks and whether that is allowed. What a client is told by this member's copy alone is never the last
-// word against it: the copy may be behind.
+// authorize identifies the caller and checks its role. It asks the leader before refusing an unknown client, because this member's ledger
+// may be behind.
 func (a *API) authorize(r *http.Request, rt route) (Caller, error) {
 	c := callerOf(r.Context())
 	if rt.role == anyone {
@@ -141,17 +140,17 @@ func (a *API) identifyAtLeader(ctx context.Context, c Caller) (Caller, error) {
 	return c, nil
 }
 
-// clientBy names a client in the audit log. It chose its name itself, so the id goes along.
+// clientBy names a client in the audit log. It includes the id, because clients choose their own names.
 func clientBy(k *fsm.Client) string { return k.Name + " (" + k.ID + ")" }
 
-// stranger is a client that the ledger does not have: it was removed.
+// stranger returns the error for a client that is not in the ledger because it was removed.
 func stranger(c Caller, cluster string) error {
 	return &statusError{http.StatusUnauthorized, task.NewProblem(task.ErrNotAllowed,
 		fmt.Sprintf("%q knows no client %s: it was removed, or the cluster was restored to a time before it.", cluster, c.Client),
 		"Log in again: lanjobs login MACHINE")}
 }
 
-// forbidden says who asks, what it is, and what it would take.
+// forbidden returns an error that names the caller, its role and the required role.
 func forbidden(c Caller, needs fsm.Role) error {
 	if _, ok := ranks[needs]; !ok {
 		needs = fsm.RoleAdmin

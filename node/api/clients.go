@@ -38,8 +38,7 @@ func (h *clientHandlers) list(_ context.Context, q *request) (*reply, error) {
 	return ok(out, nil)
 }
 
-// remove answers DELETE /v1/clients/{ref}. From the moment that it is applied on a member, nothing that the client asks there
-// is answered, and its open streams are cut.
+// remove answers DELETE /v1/clients/{ref}. Each member refuses the client and closes its streams as soon as it applies the removal.
 func (h *clientHandlers) remove(ctx context.Context, q *request) (*reply, error) {
 	return h.drop(ctx, q, view.FindClient)
 }
@@ -125,7 +124,7 @@ func (h *tokenHandlers) create(ctx context.Context, q *request, b transport.Toke
 		LeftSeconds: ttl.Seconds(), UsesLeft: b.Uses, Worker: b.Worker, Role: b.Role, By: q.by})
 }
 
-// tokenBody fills in what was left out and refuses what is out of bounds.
+// tokenBody applies the defaults to a token request and checks its limits.
 func tokenBody(b *transport.TokenBody) (time.Duration, error) {
 	if b.Uses == 0 {
 		b.Uses = 1
@@ -146,7 +145,7 @@ func tokenBody(b *transport.TokenBody) (time.Duration, error) {
 	return ttl, nil
 }
 
-// tokenID is the same for every try of one request.
+// tokenID derives a token's id from the request, so that a retry gets the same id.
 func tokenID(r task.RequestID) string {
 	sum := sha256.Sum256([]byte("join token\x00" + r))
 	return fmt.Sprintf("t%x", sum[:4])
@@ -166,7 +165,7 @@ func (h *tokenHandlers) joinLines(verb string, via task.NodeID, token string) []
 	return out
 }
 
-// list answers GET /v1/tokens: those that still let somebody in.
+// list answers GET /v1/tokens: the tokens that are still valid.
 func (h *tokenHandlers) list(_ context.Context, q *request) (*reply, error) {
 	out := task.List[transport.TokenView]{Kind: "TokenList", Items: []transport.TokenView{}}
 	h.ledger.look(q, func(v *view.View) {

@@ -15,7 +15,7 @@ import (
 	"lanjobs/transport/identity"
 )
 
-// What a node tells its API of the ledger and of the other machines.
+// The interfaces through which the API uses the ledger and the other machines.
 type (
 	Ledger   = view.Ledger
 	Standing = view.Standing
@@ -31,13 +31,13 @@ const (
 	RoleWorker  = view.RoleWorker
 )
 
-// Leader commits and knows the sessions while this member leads; *leader.Leader is one. Seen, Progress and View are called within
-// Ledger.Read, so they must not call it.
+// Leader commits commands and knows the workers' sessions while this member leads. *leader.Leader implements it. Seen, Progress and View
+// are called within Ledger.Read, so they must not call it.
 type Leader interface {
 	Propose(ctx context.Context, c fsm.Command) (fsm.Result, error)
-	// Remove is Propose for a machine that is no longer to be a member. force: also if too few of the other voters answer.
+	// Remove is like Propose for the removal of a machine. With force it proceeds even if too few other voters answer.
 	Remove(ctx context.Context, c *fsm.SetNode, force bool) (fsm.Result, error)
-	// SubmitAll commits jobs under fresh ids, in their order; an error is that of the job at its place.
+	// SubmitAll commits jobs in order under new ids. It returns one result and one error per job.
 	SubmitAll(ctx context.Context, jobs []fsm.SubmitJob) ([]fsm.Result, []error)
 	// TestChannel sends a message without alerts to a channel; the error says why the service did not accept it.
 	TestChannel(ctx context.Context, channel string, id task.RequestID) error
@@ -46,8 +46,8 @@ type Leader interface {
 
 // Peers are the other members.
 type Peers interface {
-	// Forward has the leader answer a request. task.ErrNoLeader: there is none, or it did not answer in time, or it leads no
-	// more; it may have done what was asked.
+	// Forward sends a request to the leader. It returns task.ErrNoLeader if no leader answered in time; the request may have been executed
+	// anyway.
 	Forward(ctx context.Context, r *transport.APIRequest) (*transport.APIReply, error)
 	// Call is transport.Caller.
 	Call(ctx context.Context, to task.NodeID, method transport.Method, request, reply any) error
@@ -69,18 +69,18 @@ type Machine interface {
 	Init(ctx context.Context, b transport.InitBody, by string) (*transport.InitView, error)
 	// Leave takes this machine out of its cluster. It returns once that is decided, before the machine has stopped.
 	Leave(ctx context.Context, b transport.LeaveBody, by string) error
-	// Backup gives the state as of one entry, as GET /v1/backup answers.
+	// Backup returns a consistent copy of the ledger, as the body for GET /v1/backup.
 	Backup(ctx context.Context) ([]byte, error)
 	// Survey tells who is left of the cluster.
 	Survey(ctx context.Context) (*transport.RecoverView, error)
-	// Recover has this machine go on alone after a majority was lost. It returns once that is decided.
+	// Recover makes this machine the only voter after a majority was lost. It returns once that is decided.
 	Recover(ctx context.Context, b transport.RecoverBody, by string) (*transport.RecoverView, error)
 }
 
 // Pairing is the leader's list of machines and people that wait to be let in by their code.
 type Pairing interface {
 	Waiting() []transport.PairingView
-	// Check compares a code with those of the waiting machines; one that has proven to have it comes back with an id.
+	// Check finds the waiting machine that has a code, and returns it with an id for the approval.
 	Check(ctx context.Context, code identity.PairCode, id task.RequestID) (*transport.PairingView, error)
 	Approve(ctx context.Context, pairing string, b transport.PairDecision, by string) (*transport.PairingView, error)
 	Refuse(pairing, by string) error
@@ -90,7 +90,7 @@ type Pairing interface {
 type Config struct {
 	Self    task.NodeID
 	Name    string // of this machine, for people
-	Cluster string // that this machine belongs to, "" = none: after a start without a leader the ledger does not know it yet
+	Cluster string // "" = none; needed because the ledger may still be empty after a start
 	Version string
 	Clock   task.Clock
 	Log     *slog.Logger
@@ -99,8 +99,8 @@ type Config struct {
 	Peers   Peers
 	Machine Machine
 	Doctor  Doctor          // nil = no checks
-	Process Process         // nil = the node lives in another program
-	Pairing Pairing         // nil: this machine is no cluster
+	Process Process         // nil if the node is embedded in a command
+	Pairing Pairing         // nil if this machine is in no cluster
 	Notices func() []string // what status says about this machine itself; may be nil
 	Audit   Audit           // nil where Standing.Copy is false
 	Metrics *observe.Metrics

@@ -1,8 +1,8 @@
 // Package api is the HTTP API of a node (transport/api.go lists it): what a person's commands, the dashboard and scripts ask.
 //
-// It owns the words in which the cluster explains itself: views, reasons, problems. It holds no rule of the ledger and no
-// decision of the leader; it must never know how a connection was secured, only who is asking (WithBy, WithClient), and never where a
-// peer is. What it needs of its node are the small interfaces of contract.go.
+// It owns the routes, their validation and their error messages. It contains no rules of the ledger and no decisions of the leader. It
+// knows who is calling (WithBy, WithClient), but not how a connection was secured or where a peer is. contract.go declares what it needs
+// from the node.
 //
 //	request ─ServeHTTP─> serve ─> route ─here───> handler            this machine's own affairs, streams
 //	                     (who,     ├────read───> leads here?  handler on the applied state
@@ -11,12 +11,12 @@
 //	                                             else forward; no leader: again until the caller's time is over
 //	member ─ServeForwarded─> the same routes, once: a forwarded request is never passed on again
 //
-// API does all that stands before a handler in this picture. API.routes lists every route with its role, parameters and limits. The
-// handlers belong to small types, one for each noun: jobHandlers, queueHandlers, nodeHandlers, …. They know no connection, no role and
-// no other member's address, and reach the ledger through ledgerAccess.
+// Type API does every step before the handler. API.routes lists every route with its role, parameters and limits. The handlers belong to
+// small types, one for each noun: jobHandlers, queueHandlers, nodeHandlers, …. They know no connection, no role and no other member's
+// address, and reach the ledger through ledgerAccess.
 //
-// Why something does not run is asked of plan itself (plan.Explain, plan.Fits), so that what is said follows the rules by which
-// shards are placed; this package adds only what it alone knows: for how long a machine is silent, a label of nearly that name.
+// The reasons why a job does not run come from package plan (plan.Explain, plan.Fits), so they match the placement rules. The API adds only
+// details, such as how long a machine has been silent.
 //
 // # What fails
 //

@@ -13,12 +13,12 @@ import (
 	"lanjobs/transport"
 )
 
-// Doctor checks this machine and its way to the others. It may take some seconds.
+// Doctor checks this machine and its connections to the others. It may take some seconds.
 type Doctor interface {
 	Doctor(ctx context.Context) *task.DoctorView
 }
 
-// doctorHandlers have machines examined: this one, and others over the network.
+// doctorHandlers run the doctor's checks on this machine and on other members.
 type doctorHandlers struct {
 	local Doctor // nil = no checks
 	self  task.NodeID
@@ -54,7 +54,7 @@ func (h *doctorHandlers) examineAll(ctx context.Context, q *request, b transport
 }
 
 func (h *doctorHandlers) examine(ctx context.Context, id task.NodeID) (v *task.DoctorView) {
-	defer func() { // on a goroutine of its own: nobody else catches it
+	defer func() { // net/http does not recover panics in this goroutine
 		if p := recover(); p != nil {
 			h.log.Error("examining a machine met a fault of lanjobs", "node", id, "panic", p, "stack", string(debug.Stack()))
 			v = &task.DoctorView{Node: id, Silent: true, Why: "lanjobs has a fault; the log of " + h.name + " describes it", Findings: []task.Finding{}}

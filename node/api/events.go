@@ -33,7 +33,7 @@ type eventHandlers struct {
 	}
 }
 
-// list answers GET /v1/events, in order; without from, after, since and tail from the oldest that is kept.
+// list answers GET /v1/events, oldest first. Without from, after, since or tail it starts at the oldest stored event.
 func (h *eventHandlers) list(ctx context.Context, q *request) (*reply, error) {
 	f, err := h.filter(q)
 	if err != nil {
@@ -56,8 +56,8 @@ func (h *eventHandlers) list(ctx context.Context, q *request) (*reply, error) {
 	return ok(out, nil)
 }
 
-// stream answers GET /v1/events?follow=1 with JSON lines until the client leaves: from where from, after or since say,
-// else the newest tail= events and then what is new. An empty line is a sign of life.
+// stream answers GET /v1/events?follow=1 with JSON lines until the client disconnects. It starts at from, after or since, or else with the
+// last tail events. Empty lines are keep-alives.
 func (h *eventHandlers) stream(w http.ResponseWriter, q *request) error {
 	if q.forwarded {
 		return view.Invalid("a stream is not passed on", "")
@@ -68,7 +68,7 @@ func (h *eventHandlers) stream(w http.ResponseWriter, q *request) error {
 	}
 	ctx, cancel := context.WithCancelCause(q.http.Context())
 	s := &lines{w: w, control: http.NewResponseController(w)}
-	var last observe.Position // before the client hears anything: what it does then is in the stream
+	var last observe.Position // read before the response starts, so that the client's next action is in the stream
 	if h.audit != nil {
 		last = h.audit.Last()
 	}
@@ -79,8 +79,8 @@ func (h *eventHandlers) stream(w http.ResponseWriter, q *request) error {
 	defer cancel(nil)
 	beats.Go(func() {
 		for pause(ctx, h.clock, beat) {
-			// Whoever removes a client cuts its connections as far as this member hears of it; a member that took over a snapshot, or
-			// keeps no ledger, does not hear.
+			// Check the client again. A member that has installed a snapshot, or has no ledger, sees no removal event and would leave the
+			// stream open.
 			if _, err := h.api.identify(q.http, q.caller); errors.Is(err, task.ErrNotAllowed) {
 				cancel(err)
 			}
@@ -103,7 +103,7 @@ func (h *eventHandlers) stream(w http.ResponseWriter, q *request) error {
 	return nil
 }
 
-// follow streams from this member's own audit log. last is where it was before looking back: nothing falls between the two.
+// follow streams from this member's own audit log. last is the log's end from before older events were read, so that no event is missed.
 func (h *eventHandlers) follow(ctx context.Context, f observe.Filter, s *lines, last observe.Position) error {
 	switch {
 	case f.Tail:
@@ -125,8 +125,8 @@ func (h *eventHandlers) follow(ctx context.Context, f observe.Filter, s *lines, 
 	return h.audit.Follow(ctx, f, s.write)
 }
 
-// followLeader streams on a member that keeps no log, by asking the leader again and again. What it asks first is what the
-// client asked; then what comes after the last event it got.
+// followLeader streams events on a member without an audit log, by polling the leader. It first sends the client's query, and then asks for
+// events after the last one received.
 func (h *eventHandlers) followLeader(ctx context.Context, q *request, s *lines) {
 	query := url.Values{}
 	for name, values := range q.query {
@@ -176,13 +176,13 @@ var errClient = errors.New("the client has gone")
 
 // lines is a stream of JSON lines.
 type lines struct {
-	mu      sync.Mutex // guards w: events and signs of life come from two sides
+	mu      sync.Mutex // guards w; two goroutines write events and keep-alives
 	w       http.ResponseWriter
 	control *http.ResponseController
 	buf     bytes.Buffer
 }
 
-// write sends events, or an empty line if there are none, and sees that they leave.
+// write sends events, or an empty line if there are none, and flushes them.
 func (s *lines) write(events []task.Event) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -207,7 +207,7 @@ func (s *lines) write(events []task.Event) error {
 	return nil
 }
 
-// eventKind refuses what is no kind of event: it would only ever find nothing.
+// eventKind refuses an unknown kind of event, which would silently match nothing.
 func eventKind(kind string) error {
 	var nouns, words []string
 	for _, k := range task.EventKinds {
@@ -236,8 +236,7 @@ func eventKind(kind string) error {
 	return view.Invalid(detail, "One kind, as lease.expire, or all of "+strings.Join(nouns, ", "))
 }
 
-// filter reads which events are asked for. A job or machine that is not (or no longer) there is taken at its word:
-// the audit log outlives both.
+// filter parses the event filter of a request. It accepts unknown jobs and machines, because the audit log outlives both.
 func (h *eventHandlers) filter(q *request) (f observe.Filter, err error) {
 	if text := q.query.Get("from"); text != "" {
 		if f.From, err = strconv.ParseUint(text, 10, 64); err != nil {
@@ -276,7 +275,7 @@ func (h *eventHandlers) filter(q *request) (f observe.Filter, err error) {
 	return f, h.subject(q, &f)
 }
 
-// subject reads job, which may be JOB/STAGE/SHARDS, stage, shards and node.
+// subject parses the parameters job, stage, shards and node. job may be JOB/STAGE/SHARDS.
 func (h *eventHandlers) subject(q *request, f *observe.Filter) error {
 	var ref task.Ref
 	var err error

@@ -18,10 +18,10 @@ import (
 // headerVia tells the leader which member the client talks to.
 const headerVia = "Lanjobs-Via"
 
-// passed are the headers of a request that its answer depends on.
+// passed lists the request headers that are forwarded to the leader.
 var passed = []string{"Content-Type", "Idempotency-Key", transport.HeaderRequestID}
 
-// forward has the leader answer a request. task.ErrNoLeader: none could be asked, or its answer did not come in time.
+// forward sends a request to the leader. It returns task.ErrNoLeader if no leader answered in time.
 func (a *API) forward(ctx context.Context, q *request, wait time.Duration) (*reply, error) {
 	r := &transport.APIRequest{HTTPMethod: q.http.Method, Path: q.http.URL.RequestURI(), Body: q.body, Hops: 1,
 		By: q.caller.By, Role: string(q.caller.Role), Client: q.caller.Client, ClientKey: q.caller.Key,
@@ -52,9 +52,8 @@ type forwardedKey struct{}
 // forwarded marks a request that another member passed on.
 type forwarded struct{ via task.NodeID }
 
-// ServeForwarded answers a request that another member passed on, as transport.MethodAPI. It is never passed on again, so
-// that two members which take each other for the leader do not play ball with it. An error is task.ErrNoLeader: this member
-// does not lead, or the outcome is unknown; ask again.
+// ServeForwarded answers a request that another member passed on, as transport.MethodAPI. It never forwards again, so two members that each
+// think the other leads cannot loop. An error is task.ErrNoLeader: this member does not lead, or the outcome is unknown; ask again.
 func (a *API) ServeForwarded(ctx context.Context, p *transport.APIRequest) (*transport.APIReply, error) {
 	u, err := url.ParseRequestURI(p.Path)
 	if err != nil || !strings.HasPrefix(p.Path, "/v1/") || p.By == "" {
@@ -82,7 +81,7 @@ func (a *API) ServeForwarded(ctx context.Context, p *transport.APIRequest) (*tra
 	return out, nil
 }
 
-// forwardedCaller is who asks the member that passed a request on. A client counts for what this member's own ledger says of it.
+// forwardedCaller returns the original caller of a forwarded request. A client's role comes from this member's own ledger.
 func forwardedCaller(p *transport.APIRequest) Caller {
 	return Caller{By: p.By, Role: fsm.Role(p.Role), Client: p.Client, Key: p.ClientKey}
 }

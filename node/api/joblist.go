@@ -18,7 +18,7 @@ import (
 type jobFilter struct {
 	states      []string
 	queue, name string
-	part        string // of the name, id, a label's value or the submitter, in small letters
+	part        string // lower-case text to find in the name, id, label values or submitter
 	labels      []task.Requirement
 	dead        bool
 	since       time.Time // submitted at or after
@@ -93,7 +93,7 @@ func labelled(rs []task.Requirement, labels []task.KV) bool {
 	return true
 }
 
-// found reports whether a part of a text that people know of the job is searched for.
+// found reports whether the search text occurs in the job's name, id, label values or submitter.
 func (f *jobFilter) found(j *fsm.Job) bool {
 	has := func(text string) bool { return strings.Contains(strings.ToLower(text), f.part) }
 	return f.part == "" || has(j.Spec.Name) || has(string(j.ID)) || has(j.By) || slices.ContainsFunc(j.Spec.Labels, func(kv task.KV) bool { return has(kv.Value) })
@@ -113,8 +113,8 @@ func deadShards(j *fsm.Job) (n int) {
 	return n
 }
 
-// list answers GET /v1/jobs, newest first: the history as long as jobs are kept. A page ends when it is full, when
-// its jobs are large, or after maxWalk jobs that do not match, so that a rare filter does not hold the state for long.
+// list answers GET /v1/jobs, newest first. A page ends when it is full, when its jobs are large, or after maxWalk jobs that do not match,
+// so that a rare filter does not lock the ledger for long.
 func (h *jobHandlers) list(_ context.Context, q *request) (*reply, error) {
 	f, err := readJobFilter(q)
 	if err != nil {
@@ -175,8 +175,7 @@ func (f jobFilter) count(s *fsm.State) (jobs map[task.JobState]int, dead int) {
 	return jobs, dead
 }
 
-// jobsAfter chooses the jobs of the next page. The last job of the page before may have been collected since; then its
-// time says where it stood.
+// jobsAfter chooses the jobs of the next page. If the last job of the previous page has been deleted, its submit time marks the position.
 func jobsAfter(s *fsm.State, text string) (func(*fsm.Job) bool, error) {
 	if text == "" {
 		return func(*fsm.Job) bool { return true }, nil
@@ -192,7 +191,7 @@ func jobsAfter(s *fsm.State, text string) (func(*fsm.Job) bool, error) {
 	return func(j *fsm.Job) bool { return int64(j.SubmittedLed) <= at }, nil
 }
 
-// listDead answers GET /v1/dead: the dead letters, those of a stage that ended alike together.
+// listDead answers GET /v1/dead: the dead shards, grouped by stage and error.
 func (h *jobHandlers) listDead(_ context.Context, q *request) (*reply, error) {
 	f, err := readJobFilter(q)
 	if err != nil {

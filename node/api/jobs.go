@@ -14,7 +14,7 @@ import (
 	"lanjobs/transport"
 )
 
-// jobHandlers answer the routes of jobs, but for their shards.
+// jobHandlers answer the routes of jobs, except those of their shards.
 type jobHandlers struct {
 	ledger ledgerAccess
 	audit  Audit // nil where there is none
@@ -32,8 +32,8 @@ func (h *jobHandlers) spec(_ context.Context, q *request) (*reply, error) {
 	return specReply(h.ledger, q, view.FindJob, func(j *fsm.Job) *fsm.Spec { return j.Spec })
 }
 
-// specReply returns a job file as it was submitted, or with format=json what was made of it. Only operators may ask for it: its env may
-// hold passwords.
+// specReply returns a job file as it was submitted, or with format=json the parsed spec. Only operators may ask for it: its env may hold
+// passwords.
 func specReply[T any](l ledgerAccess, q *request, by func(*fsm.State, string) (T, error), spec func(T) *fsm.Spec) (*reply, error) {
 	format := q.query.Get("format")
 	if format != "" && format != "json" {
@@ -53,7 +53,7 @@ func specReply[T any](l ledgerAccess, q *request, by func(*fsm.State, string) (T
 	return textReply([]byte(source)), nil
 }
 
-// change commits the command that f makes for the job of the path, and shows the job as it then is.
+// change commits the command that f builds for the job named in the path, and returns the updated job.
 func (h *jobHandlers) change(ctx context.Context, q *request, f func(*fsm.Job) (fsm.Command, error)) (*reply, error) {
 	var id task.JobID
 	err := change(ctx, h.ledger, q, view.FindJob, func(_ *view.View, j *fsm.Job) (fsm.Command, error) {
@@ -110,7 +110,7 @@ func (h *jobHandlers) retry(ctx context.Context, q *request, b transport.RetryBo
 	})
 }
 
-// canRetry tells whether there is what a retry names.
+// canRetry checks that the stage and shards named in a retry exist.
 func canRetry(j *fsm.Job, b *transport.RetryBody) error {
 	at := 0
 	if b.Stage != "" {
@@ -130,7 +130,7 @@ func canRetry(j *fsm.Job, b *transport.RetryBody) error {
 	return nil
 }
 
-// act makes the handler of an action without further words: pause or resume.
+// act returns the handler for an action without a body: pause or resume.
 func (h *jobHandlers) act(act fsm.JobAction) handler {
 	return func(ctx context.Context, q *request) (*reply, error) { return h.set(ctx, q, fsm.SetJob{Action: act}) }
 }

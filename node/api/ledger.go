@@ -15,10 +15,10 @@ type ledgerAccess struct {
 	}
 }
 
-// look gives f a view. f must be quick and keep nothing of the state.
+// look calls f with a view of the ledger. f must be fast and must not keep references to the state.
 func (l ledgerAccess) look(q *request, f func(*view.View)) { l.views.Look(q.copy, f) }
 
-// lookAtNodes is look for what shows machines with their notes.
+// lookAtNodes is like look, but its view can also show the notes about machines.
 func (l ledgerAccess) lookAtNodes(q *request, f func(*view.View)) { l.views.LookAtNodes(q.copy, f) }
 
 // propose commits a command; a refusal is an error.

@@ -30,7 +30,7 @@ func (h *machineHandlers) init(ctx context.Context, q *request, b transport.Init
 	return jsonReply(http.StatusCreated, view)
 }
 
-// listenAddress checks ADDR:PORT; nothing means the node's own setting.
+// listenAddress checks ADDR:PORT; an empty address means the node's own setting.
 func listenAddress(s string) error {
 	if s == "" {
 		return nil
@@ -50,12 +50,12 @@ func (h *machineHandlers) leave(ctx context.Context, q *request, b transport.Lea
 // Process is the process of this node.
 type Process interface {
 	Process() transport.ProcessView
-	// Stop ends it in order, a moment after it returns.
+	// Stop begins an orderly shutdown of the node, shortly after it returns.
 	Stop()
 }
 
 // processHandlers answer the routes of this node's process.
-type processHandlers struct{ process Process } // nil = the node lives in another program
+type processHandlers struct{ process Process } // nil if the node is embedded in a command
 
 func errNoProcess() error {
 	return task.NewProblem(task.ErrNotFound, "the node here has no process of its own", "")
@@ -79,8 +79,7 @@ func (h *processHandlers) stop(_ context.Context, q *request) (*reply, error) {
 	return ok(v, nil)
 }
 
-// backup answers GET /v1/backup. What it gives holds the key from which members are made, so it stays on this machine: another
-// one is not given it, however it asks.
+// backup answers GET /v1/backup. The backup contains the key of the certificate authority, so it is served only to local callers.
 func (h *machineHandlers) backup(ctx context.Context, q *request) (*reply, error) {
 	if transport.PeerFrom(q.http.Context()) != "" {
 		return nil, task.NewProblem(task.ErrNotAllowed, "a backup holds the cluster's key and is made only on the machine itself, by its owner.", "There: lanjobs backup save")

@@ -100,7 +100,7 @@ func (h *metricHandlers) history(_ context.Context, q *request) (*reply, error) 
 	return ok(h.day.Show(max(steps, 1)), nil)
 }
 
-// Watch calls add with what waits and runs now, for observe.History.
+// Watch calls add with the current numbers of waiting and running shards, for observe.History.
 func (a *API) Watch(add func(observe.Subject, observe.Activity)) {
 	a.views.Look(view.Copy{}, func(v *view.View) {
 		var all observe.Activity

@@ -69,18 +69,18 @@ func (h *nodeHandlers) leases(_ context.Context, q *request) (*reply, error) {
 	return ok(out, err)
 }
 
-// set proposes an action on the machine of the path and shows the machine as it then is. allowed may refuse it.
+// set commits an action on the machine named in the path, and returns the updated machine. allowed may refuse the action.
 func (h *nodeHandlers) set(ctx context.Context, q *request, c fsm.SetNode, allowed func(*view.View, *fsm.Node) error) (*reply, error) {
 	return h.change(q, c, allowed, func(c *fsm.SetNode) (fsm.Result, error) { return h.ledger.propose(ctx, c) })
 }
 
-// change is set with another way to commit the command.
+// change is like set, but takes the function that commits the command.
 func (h *nodeHandlers) change(q *request, c fsm.SetNode, allowed func(*view.View, *fsm.Node) error, commit func(*fsm.SetNode) (fsm.Result, error)) (*reply, error) {
 	done := false
 	err := h.find(q, func(v *view.View, n *fsm.Node) error {
 		c.Node, c.By = n.Info.ID, q.by
 		if n.Gone != "" && c.Action == fsm.NodeRemove {
-			done = true // by an earlier try of this request, or by somebody else: it is what was asked for
+			done = true // already done, by an earlier try or by somebody else
 			return nil
 		}
 		if n.Gone != "" {
@@ -127,8 +127,7 @@ func (h *nodeHandlers) drain(ctx context.Context, q *request, b transport.DrainB
 	return h.set(ctx, q, fsm.SetNode{Action: fsm.NodeDrain, After: task.MillisOf(after), Reason: b.Reason}, nil)
 }
 
-// act makes the handler of an action without further words: resume or clear. Clearing a machine that is not unstable only forgets its
-// crashes.
+// act returns the handler for an action without a body: resume or clear. Clearing a machine that is not unstable only forgets its crashes.
 func (h *nodeHandlers) act(act fsm.NodeAction) handler {
 	return func(ctx context.Context, q *request) (*reply, error) {
 		return h.set(ctx, q, fsm.SetNode{Action: act}, nil)
@@ -171,7 +170,7 @@ func (h *nodeHandlers) label(ctx context.Context, q *request, b transport.LabelB
 // roleActs are the words of a RoleBody.
 var roleActs = map[string]fsm.NodeAction{"voter": fsm.NodePromote, "worker": fsm.NodeDemote, "auto": fsm.NodeAuto}
 
-// setRole answers POST /v1/nodes/{ref}/role. The number of voters stays the cluster's own business: an even one would be worse.
+// setRole answers POST /v1/nodes/{ref}/role. The leader still decides the number of voters, which must stay odd.
 func (h *nodeHandlers) setRole(ctx context.Context, q *request, b transport.RoleBody) (*reply, error) {
 	act, known := roleActs[b.Role]
 	if !known {
@@ -186,8 +185,8 @@ func (h *nodeHandlers) setRole(ctx context.Context, q *request, b transport.Role
 	})
 }
 
-// remove answers DELETE /v1/nodes/{ref}: Raft counts without the machine, then it is shut out. With force=1 also when too few of
-// the other voters answer: the silent ones lose their votes.
+// remove answers DELETE /v1/nodes/{ref}: it removes the machine from Raft and then from the ledger. With force=1 it proceeds even if too
+// few of the other voters answer: the silent ones lose their votes.
 func (h *nodeHandlers) remove(ctx context.Context, q *request) (*reply, error) {
 	force, err := q.flag("force")
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 // pairingHandlers answer the routes of machines and people that wait to be let in.
 type pairingHandlers struct {
 	ledger  ledgerAccess
-	pairing Pairing // nil: this machine is no cluster
+	pairing Pairing // nil if this machine is in no cluster
 }
 
 // waiting gives the leader's list of waiting machines.
@@ -23,7 +23,7 @@ func (h *pairingHandlers) waiting() (Pairing, error) {
 	return h.pairing, nil
 }
 
-// list answers GET /v1/pairings: who waits; never the codes, which nobody here knows.
+// list answers GET /v1/pairings: the waiting machines and people. The cluster does not know their codes.
 func (h *pairingHandlers) list(_ context.Context, q *request) (*reply, error) {
 	p, err := h.waiting()
 	if err != nil {
@@ -31,13 +31,13 @@ func (h *pairingHandlers) list(_ context.Context, q *request) (*reply, error) {
 	}
 	out := task.List[transport.PairingView]{Kind: "PairingList", Items: p.Waiting()}
 	for i := range out.Items {
-		out.Items[i].ID = "" // for the one who has typed the code
+		out.Items[i].ID = "" // only a caller who typed the code gets the id
 	}
 	h.ledger.look(q, func(v *view.View) { out.Index = v.Index })
 	return ok(out, nil)
 }
 
-// check answers POST /v1/pairings: who of those that wait has this code.
+// check answers POST /v1/pairings: it finds the waiting machine or person that has a code.
 func (h *pairingHandlers) check(ctx context.Context, q *request, b transport.PairCodeBody) (*reply, error) {
 	p, err := h.waiting()
 	if err != nil {

@@ -19,7 +19,7 @@ import (
 	"lanjobs/task/duration"
 )
 
-// flag reads a parameter that is yes or no; the name alone is yes.
+// flag parses a boolean parameter. A name without a value means true.
 func (q *request) flag(name string) (bool, error) {
 	values, given := q.query[name]
 	if !given {
@@ -34,7 +34,7 @@ func (q *request) flag(name string) (bool, error) {
 	return false, view.Invalid(fmt.Sprintf("%s %s is neither 1 nor 0", name, view.Quote(values[0])), "")
 }
 
-// count reads a whole number from 0 on, kept below most; def if it is not given.
+// count parses a non-negative integer parameter and limits it to most. It returns def if the parameter is absent.
 func (q *request) count(name string, def, most int) (int, error) {
 	text := q.query.Get(name)
 	if text == "" {
@@ -56,7 +56,7 @@ func (q *request) page() (int, error) {
 	return n, err
 }
 
-// list reads a parameter with several values, separated by commas. known, if given, are those that mean something.
+// list reads a parameter with several values, separated by commas. known, if given, lists the allowed values.
 func (q *request) list(name string, known []string) ([]string, error) {
 	text := q.query.Get(name)
 	if text == "" {
@@ -74,7 +74,7 @@ func (q *request) list(name string, known []string) ([]string, error) {
 	return values, nil
 }
 
-// ranges reads shard numbers: 3,7,10-19. What comes back is in order, without overlap, so that it can be searched.
+// ranges reads shard numbers: 3,7,10-19. The result is sorted and has no overlaps, so that it can be searched.
 func (q *request) ranges(name string) ([]task.Range, error) {
 	text := q.query.Get(name)
 	if text == "" {
@@ -124,7 +124,7 @@ func lengthOf(text string) (time.Duration, bool) {
 	return secondsOf(f)
 }
 
-// secondsOf makes a length of a number of seconds; false for what is none.
+// secondsOf converts seconds to a duration. It returns false for an invalid number.
 func secondsOf(f float64) (time.Duration, bool) {
 	if !(f >= 0 && f <= duration.Max.Duration().Seconds()) || math.IsNaN(f) {
 		return 0, false
@@ -132,7 +132,7 @@ func secondsOf(f float64) (time.Duration, bool) {
 	return time.Duration(f * float64(time.Second)), true
 }
 
-// moment reads a parameter that is a moment: RFC 3339, or how long ago. The zero time if it is not given.
+// moment parses a time parameter: RFC 3339, or a duration before now. It returns the zero time if the parameter is absent.
 func (q *request) moment(name string) (time.Time, error) {
 	text := q.query.Get(name)
 	if text == "" {
@@ -148,7 +148,7 @@ func (q *request) moment(name string) (time.Time, error) {
 	return q.arrived.Add(-d), nil
 }
 
-// decode reads a JSON body. An unknown field is refused: it asks for something that would not be done. No body is the zero value.
+// decode parses a JSON body. It refuses unknown fields instead of ignoring them. An empty body gives the zero value.
 func (q *request) decode(v any) error {
 	if len(bytes.TrimSpace(q.body)) == 0 {
 		return nil
@@ -159,7 +159,7 @@ func (q *request) decode(v any) error {
 	return strictjson.Decode(q.body, v)
 }
 
-// withBody makes a handler of one that takes the body of the request, decoded.
+// withBody wraps a function that takes a decoded request body into a handler.
 func withBody[B any](h func(context.Context, *request, B) (*reply, error)) handler {
 	return func(ctx context.Context, q *request) (*reply, error) {
 		var b B
@@ -170,10 +170,10 @@ func withBody[B any](h func(context.Context, *request, B) (*reply, error)) handl
 	}
 }
 
-// noFields checks the body of a request that says all with its path: what a body asks for beyond that would not be done.
+// noFields refuses a body with fields on a route that takes none, so that no field is silently ignored.
 func noFields(q *request) error { return q.decode(&struct{}{}) }
 
-// mediaType is what a Content-Type says of the body, without its parameters, whatever is wrong with those.
+// mediaType returns a Content-Type without its parameters, even if they are malformed.
 func mediaType(header string) string {
 	kind, _, err := mime.ParseMediaType(header)
 	if err != nil && !errors.Is(err, mime.ErrInvalidMediaParameter) {

@@ -34,7 +34,7 @@ func (h *queueHandlers) get(_ context.Context, q *request) (*reply, error) {
 	return ok(out, err)
 }
 
-// set answers PATCH /v1/queues/{ref}: it makes the queue, or changes what the body has.
+// set answers PATCH /v1/queues/{ref}: it creates the queue, or updates the fields given in the body.
 func (h *queueHandlers) set(ctx context.Context, q *request, b transport.QueueBody) (*reply, error) {
 	name := q.value("ref")
 	c := &fsm.SetQueue{Name: name, Max: b.Max, Paused: b.Paused, Balance: b.Balance, By: q.by, RequestID: q.id}

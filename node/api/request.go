@@ -19,7 +19,7 @@ import (
 	"lanjobs/transport"
 )
 
-// request is what a client asks, read in full and within its limits.
+// request is a client's request after it was read completely and checked against the limits.
 type request struct {
 	http      *http.Request
 	query     url.Values
@@ -83,11 +83,10 @@ func (a *API) accept(w http.ResponseWriter, r *http.Request, rt route) (*request
 	return q, nil
 }
 
-// mayBeEmpty are flags, whose name alone is yes, and what a script has before the first page.
+// mayBeEmpty lists the parameters that may have no value: flags, and the cursor of the first page.
 var mayBeEmpty = []string{"dry_run", "dead", "counts", "attempts", "why", "all", "force", "follow", "after"}
 
-// onlyKnown refuses parameters that have no effect: a filter with a slip in its name, or with a variable that a script has not
-// set, would show everything.
+// onlyKnown refuses unknown and empty parameters. Otherwise a misspelled filter, or an unset variable in a script, would match everything.
 func (q *request) onlyKnown(params string) error {
 	known := append(strings.Fields(params), "consistency")
 	for name, values := range q.query {
@@ -109,7 +108,7 @@ func (q *request) onlyKnown(params string) error {
 	return nil
 }
 
-// oneOfEach refuses headers of which only one would count, and what would be read as something else.
+// oneOfEach refuses repeated or ambiguous headers.
 func (q *request) oneOfEach() error {
 	h := q.http.Header
 	for _, name := range append(passed, transport.HeaderWait) {
@@ -130,7 +129,7 @@ func (q *request) oneOfEach() error {
 // conditions are headers that a change depends on.
 var conditions = []string{"If-Match", "If-None-Match", "If-Unmodified-Since"}
 
-// writeHeaders reads what a write carries beside its body.
+// writeHeaders parses the headers of a request that changes something.
 func (q *request) writeHeaders(a *API) error {
 	h := q.http.Header
 	for _, name := range conditions {
@@ -144,7 +143,7 @@ func (q *request) writeHeaders(a *API) error {
 	switch {
 	case q.id == "":
 		q.id = a.cfg.NewID()
-		h.Set(transport.HeaderRequestID, string(q.id)) // the same when it is forwarded
+		h.Set(transport.HeaderRequestID, string(q.id)) // so that a forwarded request keeps its id
 	case !q.id.Valid():
 		return view.Invalid(fmt.Sprintf("%s is up to %d letters, digits and signs", transport.HeaderRequestID, task.MaxRequestID), "")
 	}
@@ -158,7 +157,7 @@ func (q *request) writeHeaders(a *API) error {
 	return nil
 }
 
-// maxTrusted is how much room is made for a body because a client says that it will come.
+// maxTrusted is the most memory reserved for a body on the basis of its Content-Length.
 const maxTrusted = 256 << 10
 
 // readBody takes at most limit bytes, and for at most bodyWait: a client that sends one byte a minute would keep others out.
@@ -194,7 +193,7 @@ func (q *request) value(name string) string { return q.http.PathValue(name) }
 // Limits of what one caller, and all of them together, may ask.
 const (
 	maxBody    = 64 << 10                   // of a body that is not a job
-	maxJobBody = task.MaxSpecBytes + 64<<10 // of one that is
+	maxJobBody = task.MaxSpecBytes + 64<<10 // of a body with a job
 	maxValues  = 32                         // of one parameter
 
 	defaultPage = 1000
@@ -203,15 +202,15 @@ const (
 	pageBytes   = 4 << 20 // a page ends when its items are about that large
 	maxLogPiece = 1 << 20 // of one answer with output
 
-	// defaultWait is how long a write is repeated while nobody leads: less than the 10 s that a command gives one try, so
-	// that it still hears why.
+	// defaultWait is how long a write is retried while there is no leader. It is less than a command's 10 s timeout, so that the command
+	// gets an explanation.
 	defaultWait = 8 * time.Second
 	maxWait     = time.Minute
-	// forwardWait is how long the leader may take for one try; then another one may lead.
+	// forwardWait is the timeout of one forwarded request. The next try may reach a new leader.
 	forwardWait = 4 * time.Second
 	firstPause  = 100 * time.Millisecond
 	maxPause    = time.Second
-	// bodyWait is how long a client may take to send a body: each that is on its way takes a place of Allowance.Submits.
+	// bodyWait is how long a client may take to send a body. A slow body occupies a place in Allowance.Submits.
 	bodyWait   = 20 * time.Second
 	maxHold    = time.Minute      // of a log request
 	beat       = 15 * time.Second // an empty line on a stream, so that a dead connection is noticed
@@ -245,10 +244,10 @@ func (r *reply) send(w http.ResponseWriter) {
 		w.Header().Set(name, value)
 	}
 	w.WriteHeader(r.status)
-	_, _ = w.Write(r.body) // a caller who has gone is not told
+	_, _ = w.Write(r.body) // fails only if the caller has disconnected
 }
 
-// jsonReply writes a view. encoding/json makes "<" and its kin harmless, wherever the text ends up.
+// jsonReply encodes a view as JSON. encoding/json escapes HTML characters such as "<".
 func jsonReply(status int, v any) (*reply, error) {
 	body, err := json.Marshal(v)
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 	"lanjobs/task/schedule"
 )
 
-// maxNext bounds how many coming times of one schedule are worked out, and listNext those of each in a list.
+// maxNext limits how many future runs are computed for one schedule. listNext is the limit per schedule in a list.
 const (
 	maxNext     = 100
 	defaultNext = 5
@@ -81,7 +81,7 @@ func (h *scheduleHandlers) act(act fsm.ScheduleAction) handler {
 	}
 }
 
-// remove answers DELETE /v1/schedules/{ref}. Its jobs stay. One that a repeat of this request finds gone was removed by it.
+// remove answers DELETE /v1/schedules/{ref}. Its jobs stay. A repeated request succeeds although the schedule is already gone.
 func (h *scheduleHandlers) remove(ctx context.Context, q *request) (*reply, error) {
 	var out task.ScheduleView
 	err := change(ctx, h.ledger, q, view.FindSchedule, func(v *view.View, s *fsm.Schedule) (fsm.Command, error) {
@@ -91,8 +91,8 @@ func (h *scheduleHandlers) remove(ctx context.Context, q *request) (*reply, erro
 	return ok(out, err)
 }
 
-// trigger answers POST /v1/schedules/{ref}/trigger: a run beside those of the calendar, under the same overlap rule. The
-// id of its job follows from the request's, so that a repeat makes the same one.
+// trigger answers POST /v1/schedules/{ref}/trigger: it starts an extra run, under the same overlap rule. The id of its job follows from the
+// request's, so that a repeat makes the same one.
 func (h *scheduleHandlers) trigger(ctx context.Context, q *request, b triggerBody) (*reply, error) {
 	c := &fsm.FireSchedule{Name: q.value("ref"), Job: triggered(q.id), Due: q.arrived.UnixMilli(), Manual: true, By: q.by, RequestID: q.id}
 	c.Nominal = "manual " + time.UnixMilli(c.Due).UTC().Format(time.RFC3339)

@@ -17,14 +17,14 @@ import (
 	"lanjobs/transport"
 )
 
-// open are the paths that answer anybody: they tell nothing but that the process lives.
+// open lists the paths that need no authentication. They only reveal that the node runs.
 var open = []string{"/healthz", "/readyz"}
 
 // ServeHTTP answers a client of this member.
 func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()
 	h.Set("X-Content-Type-Options", "nosniff")
-	h.Set("Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'") // no answer is a page
+	h.Set("Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'") // browsers must not treat an answer as a page
 	h.Set("Cache-Control", "no-store")
 	if err := a.admit(r); err != nil {
 		problemReply(err).send(w)
@@ -48,7 +48,7 @@ func (a *API) admit(r *http.Request) error {
 	return nil
 }
 
-// enter finds the route. The mux would answer an unclean path with a redirect and a page; no client of ours sends one.
+// enter routes a request. It refuses unclean paths, which http.ServeMux would answer with an HTML redirect.
 func (a *API) enter(w http.ResponseWriter, r *http.Request) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -66,7 +66,7 @@ func (a *API) enter(w http.ResponseWriter, r *http.Request) {
 	a.mux.ServeHTTP(w, r)
 }
 
-// nothingHere tells a path that does not exist from a method that it does not have.
+// nothingHere answers 404 for an unknown path and 405 for an unsupported method.
 func (a *API) nothingHere(w http.ResponseWriter, r *http.Request) {
 	var allowed []string
 	probe := r.Clone(r.Context())
@@ -94,7 +94,7 @@ type handler func(ctx context.Context, q *request) (*reply, error)
 
 // serve makes a route's http.Handler.
 func (a *API) serve(rt route) http.HandlerFunc {
-	if rt.role == anyone { // its body is not read, and a caller who sends one slowly holds nothing
+	if rt.role == anyone { // the body is not read, so a slow sender blocks nothing
 		return func(w http.ResponseWriter, r *http.Request) {
 			rep, err := rt.handle(r.Context(), nil)
 			if err != nil {
@@ -114,7 +114,7 @@ func (a *API) serve(rt route) http.HandlerFunc {
 			return
 		}
 		defer q.Leave(who)
-		caller, err := a.authorize(r, rt) // before anything that was sent is read
+		caller, err := a.authorize(r, rt) // before the body is read
 		var rep *reply
 		if err == nil {
 			rep, err = a.respond(w, r.WithContext(withCaller(r.Context(), caller)), rt)
@@ -151,8 +151,8 @@ func (rt route) class(stream bool) string {
 	return "write"
 }
 
-// receive reads and checks a request. Job files may be large, so only some are read and parsed at a time; a commit waits for
-// nobody here.
+// receive reads and checks a request. Job files may be large, so only a few are parsed at a time. That limit does not cover the wait for
+// the commit.
 func (a *API) receive(w http.ResponseWriter, r *http.Request, rt route) (*request, error) {
 	if rt.body == maxJobBody && !isBulk(r) {
 		mine, _ := a.allowanceOf(r.Context())
@@ -237,7 +237,7 @@ func (a *API) read(ctx context.Context, q *request, h handler) (*reply, error) {
 	q.copy.Orphan = true
 	rep, err = a.readCopy(ctx, q, h, a.cfg.Ledger.Standing())
 	if errors.Is(err, task.ErrNotFound) {
-		return nil, a.views.NoLeader() // what is not in an old copy may exist all the same
+		return nil, a.views.NoLeader() // a stale copy cannot prove that something does not exist
 	}
 	return rep, err
 }
@@ -255,8 +255,8 @@ func (a *API) readCopy(ctx context.Context, q *request, h handler, st Standing) 
 	return rep, err
 }
 
-// write has the leader commit, this member or another, and repeats it as long as its fate is unknown and the caller waits:
-// the request id makes a repeat harmless.
+// write sends a change to the leader, which may be this member. It retries while the outcome is unknown and the caller waits. The request
+// id makes retries safe.
 func (a *API) write(ctx context.Context, q *request, h handler) (*reply, error) {
 	if q.forwarded {
 		if !a.cfg.Ledger.Standing().Leads {
@@ -298,7 +298,7 @@ func (a *API) try(ctx context.Context, q *request, h handler) (*reply, error) {
 func (a *API) local(ctx context.Context, q *request, h handler) (*reply, error) {
 	st := a.cfg.Ledger.Standing()
 	var index uint64
-	a.cfg.Ledger.Read(func(s *fsm.State) { index = s.Index }) // before the answer: it is at least that new
+	a.cfg.Ledger.Read(func(s *fsm.State) { index = s.Index }) // read first, so that the answer is at least this new
 	rep, err := h(ctx, q)
 	if err != nil {
 		return nil, err

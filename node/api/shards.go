@@ -25,7 +25,7 @@ type shardHandlers struct {
 	logs   *logs.Reader
 }
 
-// shardQuery is which shards of a job are asked for, and how much of them.
+// shardQuery selects shards of a job and the level of detail.
 type shardQuery struct {
 	stage         string
 	shards        []task.Range

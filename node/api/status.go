@@ -44,7 +44,7 @@ func (a *API) ready(context.Context, *request) (*reply, error) {
 	return rep, nil
 }
 
-// noticed adds to a status what this machine says about itself, also to one that the leader made: it concerns whoever asks here.
+// noticed adds this machine's own notices to a status, even if the status came from the leader.
 func (a *API) noticed(q *request) func(*reply, error) (*reply, error) {
 	return func(rep *reply, err error) (*reply, error) {
 		if err != nil || q.forwarded || a.cfg.Notices == nil || q.http.URL.Path != "/v1/status" || rep.status != http.StatusOK {

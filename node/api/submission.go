@@ -22,13 +22,13 @@ type submission struct {
 	id        task.RequestID
 	spec      *task.Spec
 	data, sum []byte        // canonical JSON and digest of spec
-	problem   *task.Problem // nothing is proposed, this is the answer
+	problem   *task.Problem // if set, the job is refused without a proposal
 	result    fsm.Result
-	done      bool // result is what a committed entry did
+	done      bool // the job is committed, and result is set
 }
 
-// readSpec makes a checked spec of a submit's body: a spec that a client has built, or the text of a job file. The server
-// checks for itself whatever the client did: an entry that a replica cannot apply would bring all of them down.
+// readSpec parses and validates a submit's body, which is a spec or a job file. The server never relies on the client's validation, because
+// an entry that cannot be applied would stop every member.
 func readSpec(q *request) error {
 	if len(q.body) == 0 {
 		return view.Invalid("there is no job in the body", "")
@@ -44,7 +44,7 @@ func readSpec(q *request) error {
 		}
 	case "multipart/form-data":
 		return view.Invalid("a job is the body itself, not a form", "curl --data-binary @job.yaml")
-	default: // whatever curl calls it
+	default: // any other content type, such as curl's default
 		if len(q.body) > task.MaxJobFileBytes {
 			return task.NewProblem(task.ErrTooLarge, fmt.Sprintf("a job file has at most %d KiB", task.MaxJobFileBytes>>10), "")
 		}
@@ -65,7 +65,7 @@ func readSpec(q *request) error {
 	return nil
 }
 
-// decodeSpec reads the JSON of a spec. A field that is unknown here is refused: it asks for something that would not be done.
+// decodeSpec reads the JSON of a spec. It refuses unknown fields instead of ignoring them.
 func decodeSpec(data []byte) (*task.Spec, error) {
 	if len(data) > task.MaxSpecBytes {
 		return nil, task.NewProblem(task.ErrTooLarge, fmt.Sprintf("the job is larger than %d KiB", task.MaxSpecBytes>>10), "")
@@ -74,8 +74,7 @@ func decodeSpec(data []byte) (*task.Spec, error) {
 	return spec, strictjson.Decode(data, spec)
 }
 
-// repeatable is for how long a submit that got no answer may be repeated: a schedule's time that was ahead when it was first
-// sent is still taken.
+// repeatable is how far in the past a schedule's one-time run may be, so that a delayed retry of its submit is still accepted.
 const repeatable = time.Minute
 
 // newSubmission checks a spec and encodes it. What is stored is always the canonical JSON and never what a client sent: replicas
@@ -92,14 +91,15 @@ func newSubmission(spec *task.Spec, now time.Time) (*submission, error) {
 	return &submission{spec: spec, data: data, sum: sum}, err
 }
 
-// requestedAs gives a submission its request's id. For a job the ledger knows the file that came with it; for a schedule only the id.
+// requestedAs sets a submission's request id. The ledger detects a reused id for jobs by comparing files, but for schedules it knows only
+// the id.
 func (s *submission) requestedAs(id task.RequestID) {
 	if s.id = id; s.spec.Schedule != nil && id != "" {
 		s.id = id.Of(s.sum)
 	}
 }
 
-// idempotencyKey lets a header give the key that the file does not have.
+// idempotencyKey takes the idempotency key from a header if the job file has none.
 func idempotencyKey(q *request, spec *task.Spec) error {
 	key := q.http.Header.Get("Idempotency-Key")
 	if key == "" || key == spec.IdempotencyKey {

@@ -61,8 +61,8 @@ func location(r *task.SubmitReply) string {
 	return "/v1/jobs/" + string(r.ID)
 }
 
-// scheduleReply says what became of a job with a schedule: no job yet. A repeat of this very request is no news to its sender, who has
-// had no answer yet; but somebody may have changed or removed the schedule since.
+// scheduleReply builds the reply to a submit that stored a schedule. A repeated request is answered like the first, whose reply was lost.
+// The schedule may have been changed or removed since.
 func scheduleReply(v *view.View, sub *submission) *task.SubmitReply {
 	r := &sub.result
 	out := &task.SubmitReply{Name: r.Schedule, Schedule: r.Schedule, Existed: r.Existed && !r.Repeated}
@@ -104,7 +104,7 @@ func submitted(v *view.View, s *submission) (*task.SubmitReply, error) {
 				s.id, duration.Long(v.Ago(j.Submitted).Seconds()), j.ID, j.Spec.Name), "Other work needs another id.")
 		}
 		out.Name = j.Spec.Name
-		// A repeat of this very request is no news to its sender: he has had no answer yet.
+		// Answer a repeated request like the first one, whose reply was lost.
 		out.Existed = r.Existed && j.Request != s.id
 		if out.Existed {
 			out.Note = stateOfEarlier(v, j)
@@ -115,7 +115,8 @@ func submitted(v *view.View, s *submission) (*task.SubmitReply, error) {
 	return out, nil
 }
 
-// stateOfEarlier says why an earlier job with the same key does not do its work, and what to type; "" if it has done it or is about to.
+// stateOfEarlier explains why an earlier job with the same idempotency key is not getting its work done, and what to type. It returns "" if
+// that job has succeeded or is under way.
 func stateOfEarlier(v *view.View, j *fsm.Job) string {
 	if !j.State.Final() {
 		if note := v.JobView(j).Note; j.State == task.JobPending && note != "" {

@@ -23,29 +23,29 @@ type Notifier interface {
 
 // Times of the watch.
 const (
-	watchEvery  = 5 * time.Second  // between two looks, if anything was committed
-	watchIdle   = time.Minute      // if nothing was
-	notifyTime  = 10 * time.Second // that a service has to answer
-	repeatAfter = 20 * time.Second // into a term, messages of the last leader are sent again
+	watchEvery  = 5 * time.Second  // between checks while entries are committed
+	watchIdle   = time.Minute      // between checks in an idle cluster
+	notifyTime  = 10 * time.Second // timeout for sending one message
+	repeatAfter = 20 * time.Second // delay before a new leader resends unconfirmed messages
 	maxSending  = 8                // messages at once
 	pingEvery   = 5 * time.Minute  // to services that watch for silence
 )
 
-// tryAgain says how long after each failed try a message is sent again; the last one goes on.
+// tryAgain lists the waits between retries of a message. The last wait repeats.
 var tryAgain = []time.Duration{5 * time.Second, 30 * time.Second, 5 * time.Minute, 15 * time.Minute}
 
-// watch finds problems during a term, and has people told of them. A message goes out only after the ledger has it: who was replaced cannot
-// commit, so it sends nothing, and what its successor finds unfinished is sent again under the same id.
+// watch opens alerts and sends their messages during a term. It commits each message before sending it, so a replaced leader sends nothing.
+// The next leader resends unfinished messages under the same id.
 type watch struct {
 	*term
 	problems alerts.Watch
-	began    time.Duration // Awake()
+	began    time.Duration // on the awake clock
 	looked   time.Duration
 	index    uint64 // of the state at the last look
 	clock    wallClock
-	led      task.Millis   // of the state when it last moved
+	led      task.Millis   // State.Led when it last changed
 	moved    time.Duration // Awake() at that time
-	pinged   time.Duration // Awake()
+	pinged   time.Duration // on the awake clock
 	old      uint64        // messages up to this number were started by an earlier leader
 	sends    sync.WaitGroup
 
@@ -57,8 +57,8 @@ type watch struct {
 type try struct {
 	busy   bool
 	failed int
-	next   time.Duration  // Awake()
-	url    task.SecretURL // that it was sent to: another one may work at once
+	next   time.Duration  // on the awake clock
+	url    task.SecretURL // of the last try; a changed URL is tried at once
 }
 
 // watchAlerts works until ctx ends.
@@ -81,7 +81,7 @@ func (t *term) watchAlerts(ctx context.Context) {
 	}
 }
 
-// recordOutage has people told that there is a leader again.
+// recordOutage records the time without a leader, so that people hear that it has ended.
 func (w *watch) recordOutage(ctx context.Context) {
 	if w.cfg.Outage == nil {
 		return
@@ -92,10 +92,10 @@ func (w *watch) recordOutage(ctx context.Context) {
 	}
 	var c fsm.Command
 	w.cfg.Log.Read(func(s *fsm.State) { c = alerts.Outage(s, length, w.clock.now(s)) })
-	_, _ = w.enter(ctx, c) // without it only the good news is missing
+	_, _ = w.enter(ctx, c) // on failure, only the all-clear message is lost
 }
 
-// look commits what has changed about problems, then the messages that are due, and sends them.
+// look commits changed alerts and due messages, and then sends the messages.
 func (w *watch) look(ctx context.Context) {
 	now := w.cfg.Clock.Awake()
 	var commands []fsm.Command
@@ -122,8 +122,8 @@ func (w *watch) look(ctx context.Context) {
 	}
 }
 
-// ping tells services that watch for silence that the cluster lives, and which grave problems it has. A machine that is cut off does not lead
-// for long, so it soon falls silent, too.
+// ping sends a heartbeat, with any serious problems, to the watchdog channels. An isolated leader soon loses leadership, so its heartbeats
+// stop too.
 func (w *watch) ping(ctx context.Context) {
 	var to []task.Channel
 	n := task.Notification{Kind: task.NotifyAlive}
@@ -149,7 +149,7 @@ func (w *watch) ping(ctx context.Context) {
 	}
 }
 
-// ledNow returns the time led until now; the state knows only that of its last entry.
+// ledNow returns the current value of the State.Led clock. The ledger only has its value at the last entry.
 func (w *watch) ledNow(s *fsm.State, now time.Duration) task.Millis {
 	if s.Led != w.led {
 		w.led, w.moved = s.Led, now
@@ -201,7 +201,7 @@ func (w *watch) send(ctx context.Context, now time.Duration) {
 	}
 }
 
-// sendOne tries once to send a message, and records the result. Of a message that fails again and again, not every try is worth an entry.
+// sendOne tries once to send a message, and records the result. It does not record every repeated failure.
 func (w *watch) sendOne(ctx context.Context, number uint64, ch task.Channel, n task.Notification) {
 	err := w.cfg.notify(ctx, ch, n)
 	if ctx.Err() != nil {

@@ -15,7 +15,7 @@ type batch struct {
 	requests []*request
 	commands []fsm.Command         // those of the requests, then the decisions
 	polls    map[task.NodeID]*poll // that its grants will answer
-	orders   bool                  // it may have given holders an order to stop
+	orders   bool                  // it may require running attempts to stop
 }
 
 // step writes one batch if there is anything to write and none is on its way. It reports whether it did.
@@ -117,13 +117,13 @@ func (t *term) decide(b *batch, entry *fsm.Batch) (must bool) {
 	return must
 }
 
-// coming returns the jobs that the entry stores, as many as the parked polls could take shards of.
+// coming previews the jobs that this batch submits, up to the number that the parked polls could start.
 func coming(s *fsm.State, commands []fsm.Command, polls map[task.NodeID]*poll) (jobs []*fsm.Job) {
 	room := 0
 	for _, p := range polls {
 		room += p.want
 	}
-	ids := map[task.JobID]bool{} // of two that drew one id only the first is stored
+	ids := map[task.JobID]bool{} // if two jobs got the same id, only the first is stored
 	for _, c := range commands {
 		if len(jobs) >= room {
 			break

@@ -2,8 +2,8 @@
 //
 // One term has one writer. Whatever arrives (registrations, renewals, reports, checkpoints, commands of people) is queued. The writer
 // gathers the queue and the decisions of package plan into one Batch and hands it to Raft; while that is on its way, everything new gathers
-// for the next. Every answer comes from the result of a committed batch: nobody grants, renews or refuses because it believes that it leads
-// (only an entry is proof, docs/RULES.md).
+// for the next. Every answer comes from the result of a committed batch: a node that wrongly thinks it leads can therefore grant, renew or
+// refuse nothing (only an entry is proof, docs/RULES.md).
 //
 //	not leading --Lead(ctx, term)--> leading --ctx ends--> not leading
 //	   calls answer task.ErrNoLeader       queued and unanswered calls end with task.ErrNoLeader: outcome unknown, repeat them
@@ -15,5 +15,5 @@
 //	a worker's poll is lost                   the grants that it would have carried are sent again with MustRenew at its next poll
 //	the leader's machine sleeps or freezes    the time that it counts stands still or is capped: no lease expires for it
 //
-// It contains no rules: those that may be wrong are in package plan, those that must hold in package fsm.
+// It contains no rules. Package plan makes the decisions, and package fsm enforces the rules.
 package leader

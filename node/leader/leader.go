@@ -20,7 +20,7 @@ type Log interface {
 
 // Future is the outcome of one entry.
 type Future interface {
-	// Wait gives the results once the entry was committed and applied here. Any error means that its fate is unknown.
+	// Wait gives the results once the entry was committed and applied here. Any error means that the entry may or may not be committed.
 	Wait(ctx context.Context) ([]fsm.Result, error)
 }
 
@@ -35,11 +35,11 @@ type Config struct {
 	Elected func() bool
 	// Seats is asked before a machine stops being a member; nil = there is one machine only.
 	Seats Seats
-	// Begin is the first command of a term whose state is of an earlier generation than it says; nil = none.
+	// Begin is committed first if the ledger's generation is older than the one it names; may be nil.
 	Begin *fsm.NewGeneration
-	// Clocks gives what the wall clocks of the other members show; see plan.WallClock. nil = nobody knows.
+	// Clocks returns the wall clock times of the other members; see plan.WallClock. May be nil.
 	Clocks func() []time.Time
-	// Era is a time that is surely past: a wall clock that shows less is wrong. Zero = none is.
+	// Era is a date known to be in the past. A wall clock that shows an earlier time is wrong. Zero disables the check.
 	Era time.Time
 	// Committed gets the time that an entry took from its proposal until it was applied here, and Renewed the time that a renewal took, as the
 	// node measured it. Both may be nil.
@@ -47,7 +47,7 @@ type Config struct {
 	Renewed   func(task.NodeID, time.Duration)
 	// Notifier sends messages about alerts; nil = nobody is told.
 	Notifier Notifier
-	// Outage returns how long nobody led before this term, if people were told of that, else 0. nil = nobody knows.
+	// Outage returns how long the cluster had no leader before this term, or 0 if no alert was sent for that. May be nil.
 	Outage func(context.Context) time.Duration
 }
 
@@ -55,7 +55,7 @@ type Config struct {
 // committed before is applied.
 const electedWait = time.Second
 
-// Leader answers for a node whether it leads or not. At most one term runs at a time.
+// Leader is the leader role of a node. It also exists while the node does not lead, and runs at most one term at a time.
 type Leader struct {
 	cfg Config
 
@@ -144,7 +144,7 @@ func (l *Leader) Rest(ctx context.Context) {
 	}
 }
 
-// GoOn proposes again after Rest: no other node took over.
+// GoOn resumes proposing after Rest if the leadership transfer failed.
 func (l *Leader) GoOn() {
 	if t, err := l.current(); err == nil {
 		t.goOn()

@@ -18,11 +18,11 @@ type Seats interface {
 	// Sleep takes the vote of a machine that is about to sleep. The machine keeps its log. task.ErrNoLeader has the same meaning as for
 	// Remove.
 	Sleep(ctx context.Context, id task.NodeID) error
-	// Settle changes the votes as the ledger says, as far as that is possible at once.
+	// Settle adjusts Raft's voters to match the ledger, as far as it can without waiting.
 	Settle(ctx context.Context)
 }
 
-// settleWait is how long the answer to a change of a machine waits until the votes have followed.
+// settleWait is how long the reply to a node change waits for Raft's voters to be adjusted.
 const settleWait = 2 * time.Second
 
 // proposer commits commands. Changes of members go through Raft's configuration first.
@@ -48,7 +48,7 @@ func (p *proposer) commit(ctx context.Context, c fsm.Command) (fsm.Result, error
 	return r, err
 }
 
-// setNode commits a change of a machine. It returns when the votes have followed: a machine that was demoted or drained may then be
+// setNode commits a change of a machine. It returns when Raft's voters are adjusted: a machine that was demoted or drained may then be
 // switched off.
 func (p *proposer) setNode(ctx context.Context, c *fsm.SetNode) (fsm.Result, error) {
 	switch c.Action {
@@ -75,7 +75,7 @@ func (p *proposer) remove(ctx context.Context, c *fsm.SetNode, force bool) (fsm.
 		gone := false
 		p.cfg.Log.Read(func(s *fsm.State) { n := s.Nodes.Get(c.Node); gone = n != nil && n.Gone != "" })
 		if gone {
-			return fsm.Result{}, nil // by an earlier try
+			return fsm.Result{}, nil // an earlier try removed it
 		}
 		return p.enter(ctx, c)
 	})

@@ -8,7 +8,8 @@ import (
 	"lanjobs/task"
 )
 
-// note remembers from the commands of a batch what nodes lack, and whether the batch may stop running attempts. Callers hold mu.
+// note remembers from the commands of a batch which paths and programs nodes lack, and whether the batch may stop running attempts. Callers
+// hold mu.
 func (t *term) note(s *fsm.State, b *batch, commands []fsm.Command, awake time.Duration) {
 	t.lacks.Pass(awake)
 	for _, c := range commands {
@@ -41,7 +42,7 @@ func (t *term) ending(b *batch, decisions []fsm.Command) []fsm.Command {
 	return decisions
 }
 
-// untilMore returns how long it takes until a plan may find something to do although nothing has happened. Callers hold mu.
+// untilMore returns the time until the leader should plan again even if no request arrives. Callers hold mu.
 func (t *term) untilMore() time.Duration {
 	wait := time.Hour
 	if t.flight.More() {
@@ -54,7 +55,7 @@ func (t *term) untilMore() time.Duration {
 	return wait
 }
 
-// lacksNow returns what nodes are known to lack, for callers that do not hold mu.
+// lacksNow returns the paths and programs that nodes are known to lack, for callers that do not hold mu.
 func (t *term) lacksNow() *plan.Lacks {
 	shown := t.shown.Load()
 	if shown == nil {

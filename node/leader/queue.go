@@ -6,7 +6,7 @@ import "lanjobs/fsm"
 // flood of requests costs a running task its lease. Each part has its own bound; a command that finds its part full is refused.
 type queue struct{ first, others []*request }
 
-// add puts a command at the end of its part. It reports false if that is full.
+// add appends a command to the renewals or to the other commands. It returns false if that list is full.
 func (q *queue) add(r *request) bool {
 	part := &q.others
 	if _, ok := r.cmd.(*fsm.Renew); ok {
@@ -29,7 +29,7 @@ func (q *queue) take() []*request {
 	return append(out, fill(&q.others, &size)...)
 }
 
-// fill removes requests while their commands fit into a batch of size bytes so far, and at least one.
+// fill takes requests from a list while they fit into the batch, and at least one. size is the batch's size so far.
 func fill(part *[]*request, size *int) []*request {
 	var buf []byte
 	var last *fsm.SubmitJob

@@ -19,7 +19,7 @@ type calls struct {
 	proposer *proposer
 }
 
-// ServeCall answers the calls of workers. The transport has proven who from is, and nothing in a body can speak for another node.
+// ServeCall answers the calls of workers. The transport has authenticated from, and a request cannot act for any other node.
 func (l *Leader) ServeCall(ctx context.Context, from task.NodeID, method transport.Method, body []byte) (any, error) {
 	t, err := l.soon(ctx)
 	if err != nil {
@@ -66,7 +66,7 @@ func (c *calls) register(ctx context.Context, from task.NodeID, q *transport.Reg
 	if err := c.tooOld(&q.Info); err != nil {
 		return nil, err
 	}
-	c.sessions.touch(from, q.Load) // before it is recorded as being here: it would be found silent at once
+	c.sessions.touch(from, q.Load) // first, or the node would count as silent as soon as it is online
 	keep, back, err := c.comeBack(ctx, from, q)
 	if err == nil && !back {
 		var r fsm.Result
@@ -80,7 +80,7 @@ func (c *calls) register(ctx context.Context, from task.NodeID, q *transport.Reg
 	return &transport.RegisterReply{Keep: keep}, nil
 }
 
-// registered reports whether the ledger knows this start of the node.
+// registered reports whether the ledger knows the node's current incarnation.
 func (c *calls) registered(from task.NodeID, incarnation uint64) (ok bool) {
 	c.cfg.Log.Read(func(s *fsm.State) {
 		n := s.Nodes.Get(from)
@@ -102,7 +102,7 @@ func (c *calls) poll(ctx context.Context, from task.NodeID, q *transport.PollReq
 // awaitWork waits until there is work or an order for the node, or until the time of the poll is over.
 func (c *calls) awaitWork(ctx context.Context, from task.NodeID, q *transport.PollRequest) (*transport.PollReply, error) {
 	if !c.registered(from, q.Incarnation) || !c.online(from) {
-		return &transport.PollReply{Unregistered: true}, nil // who was away registers, and says then how long it slept
+		return &transport.PollReply{Unregistered: true}, nil // an offline node must register first
 	}
 	c.sessions.touch(from, q.Load)
 	if again := c.unknownTo(from, q.Holding); len(again) > 0 {
@@ -126,7 +126,7 @@ func (c *calls) awaitWork(ctx context.Context, from task.NodeID, q *transport.Po
 	if c.sessions.unpark(p, false) {
 		return &transport.PollReply{}, nil
 	}
-	// It was answered just now, or grants for it are in flight: they decide.
+	// The poll was just answered, or grants for it are being committed. Wait for the result.
 	select {
 	case r, open := <-p.reply:
 		return answered(r, open)
@@ -148,8 +148,8 @@ func answered(r *transport.PollReply, open bool) (*transport.PollReply, error) {
 	return r, nil
 }
 
-// unknownTo returns the leases that a node has in the ledger and does not know of, because an answer was lost. They run since the grant, so
-// the node must renew them before it starts anything.
+// unknownTo returns the leases that a node has in the ledger and does not know of, because an answer was lost. These leases started at the
+// grant, so the node must renew them before it starts anything.
 func (c *calls) unknownTo(from task.NodeID, holding []task.Token) []task.Assignment {
 	if !slices.IsSorted(holding) { // a worker sorts them
 		holding = slices.Sorted(slices.Values(holding))

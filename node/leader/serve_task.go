@@ -10,7 +10,7 @@ import (
 	"lanjobs/transport"
 )
 
-// What running tasks ask for, each under the token of its lease.
+// This file answers the requests of running tasks. Each request carries the token of the task's lease.
 
 func (c *calls) checkpoint(ctx context.Context, _ task.NodeID, q *transport.CheckpointRequest) (*transport.Ack, error) {
 	r, err := c.proposer.commit(ctx, &fsm.Checkpoint{Ref: q.Ref, Token: q.Token, Seq: q.Seq, Data: q.Data})
@@ -104,7 +104,7 @@ func (c *calls) setProgress(_ context.Context, from task.NodeID, q *transport.Pr
 	return &transport.Ack{}, err
 }
 
-// cursor saves how far a running shard of a range is, and returns what the shard has from now on. Without a cursor it only reads.
+// cursor saves the position of a range task and returns the shard's current range. Without a position it only reads.
 func (c *calls) cursor(ctx context.Context, from task.NodeID, q *transport.RangeRequest) (*transport.RangeReply, error) {
 	if q.HasCursor {
 		r, err := c.proposer.commit(ctx, &fsm.Cursor{Ref: q.Ref, Token: q.Token, Cursor: q.Cursor, RequestID: q.RequestID})

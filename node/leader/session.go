@@ -24,7 +24,7 @@ type session struct {
 	heard  time.Duration // Awake() of its last call in this term
 	ever   bool          // it was heard in this term
 	load   task.Load
-	orders map[task.Token]time.Duration // stop orders that hold, and when they were sent
+	orders map[task.Token]time.Duration // active stop orders, and when they were sent
 	specs  map[string]bool              // digests of the specs sent
 }
 
@@ -71,8 +71,8 @@ func (s *sessions) session(id task.NodeID) *session {
 	return n
 }
 
-// park parks a poll. An earlier poll of the node is answered with nothing: its worker asks only once at a time, so it has given that one
-// up. nil means that the term is over.
+// park stores a poll until there is work. It answers the node's previous poll with an empty reply, because the worker has abandoned it. It
+// returns nil if the term is over.
 func (s *sessions) park(id task.NodeID, want int) *poll {
 	p := &poll{node: id, want: want, reply: make(chan *transport.PollReply, 1)}
 	s.mu.Lock()
@@ -89,7 +89,7 @@ func (s *sessions) park(id task.NodeID, want int) *poll {
 	return p
 }
 
-// dismiss answers a node's parked poll with nothing: the node takes nothing more.
+// dismiss sends an empty reply to the parked poll of a node that takes no more work.
 func (s *sessions) dismiss(id task.NodeID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -99,8 +99,8 @@ func (s *sessions) dismiss(id task.NodeID) {
 	}
 }
 
-// unpark takes a poll back when its time is over. While grants are being committed for it, the poll stays unless forced; what they bring
-// then goes to the next poll of the node. It reports whether the poll was taken back unanswered.
+// unpark removes a poll that has timed out, and reports whether it was still unanswered. A poll with grants in flight is removed only if
+// forced; the node's next poll then gets those grants.
 func (s *sessions) unpark(p *poll, force bool) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -120,11 +120,11 @@ func (s *sessions) answer(p *poll, as []task.Assignment, specs map[string]string
 	p.granting = false
 	n := s.nodes[p.node]
 	if len(as) == 0 || n == nil || n.poll == nil {
-		return // with no poll at all, the next one is told by unknownTo
+		return // the next poll gets the assignments from unknownTo
 	}
 	if n.poll != p {
 		if n.poll.granting {
-			return // the same
+			return // the next poll gets the assignments from unknownTo
 		}
 		for i := range as {
 			as[i].MustRenew = true
@@ -177,7 +177,7 @@ func (s *sessions) granting(polls map[task.NodeID]*poll) {
 	}
 }
 
-// release takes granting back after the batch has failed.
+// release clears the granting mark of polls after their batch has failed.
 func (s *sessions) release(polls map[task.NodeID]*poll) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -261,7 +261,7 @@ func (s *sessions) seen(id task.NodeID) (Seen, bool) {
 func (s *sessions) setProgress(tok task.Token, text string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(s.progress) > 10_000 { // texts of attempts long over: the running ones will tell again
+	if len(s.progress) > 10_000 { // drop stale texts; running tasks send theirs again
 		clear(s.progress)
 	}
 	s.progress[tok] = text

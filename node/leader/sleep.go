@@ -14,7 +14,7 @@ import (
 // once.
 func (c *calls) sleep(ctx context.Context, from task.NodeID, q *transport.SleepRequest) (*transport.Ack, error) {
 	if !c.registered(from, q.Incarnation) {
-		return &transport.Ack{}, nil // it has started again since: this is its past
+		return &transport.Ack{}, nil // a delayed message from before the node restarted
 	}
 	if err := c.proposer.takeVote(ctx, from); err != nil || q.Vote {
 		return &transport.Ack{}, err
@@ -23,7 +23,7 @@ func (c *calls) sleep(ctx context.Context, from task.NodeID, q *transport.SleepR
 	if _, err := c.proposer.commit(ctx, &fsm.SetOnline{Node: from, Reason: task.ReasonAsleep}); err != nil {
 		return nil, err
 	}
-	// After the commit: a grant that was on its way before is in the ledger now, and there is none after it.
+	// Do this after the commit: all earlier grants are in the ledger by then, and no new ones follow.
 	lost := &fsm.Report{Node: from}
 	for _, a := range c.unknownTo(from, q.Holding) {
 		lost.Reports = append(lost.Reports, task.Report{Job: a.Job, Stage: a.Stage, Shard: a.Shard, Token: a.Token,
@@ -81,7 +81,7 @@ func (c *calls) comeBack(ctx context.Context, from task.NodeID, q *transport.Reg
 	return keep, true, nil
 }
 
-// sameInfo reports whether a node says the same of itself as the ledger. Whether it may vote is decided by the cluster and does not count.
+// sameInfo reports whether a node's info equals the info in the ledger. Whether it may vote is decided by the cluster and does not count.
 func sameInfo(a, b task.NodeInfo) bool {
 	b.Voter = a.Voter
 	x, errX := json.Marshal(a)

@@ -8,8 +8,7 @@ import (
 	"lanjobs/task"
 )
 
-// SubmitAll commits jobs under new ids, in their order and in as few entries as possible. errs has the error of the job at each place, with
-// the meaning that it has for Propose.
+// SubmitAll commits jobs under new ids, in their order and in as few entries as possible. errs has one error per job, as from Propose.
 func (l *Leader) SubmitAll(ctx context.Context, jobs []fsm.SubmitJob) ([]fsm.Result, []error) {
 	results, errs := make([]fsm.Result, len(jobs)), make([]error, len(jobs))
 	t, err := l.soon(ctx)
@@ -23,7 +22,7 @@ func (l *Leader) SubmitAll(ctx context.Context, jobs []fsm.SubmitJob) ([]fsm.Res
 	for i := range left {
 		left[i] = i
 	}
-	for len(left) > 0 { // once, but for an id that was given to two jobs while neither was stored
+	for len(left) > 0 { // repeats only if two new jobs got the same id
 		l.name(jobs, left)
 		waits := t.enqueue(jobs, left, errs)
 		for n, r := range waits {
@@ -36,7 +35,7 @@ func (l *Leader) SubmitAll(ctx context.Context, jobs []fsm.SubmitJob) ([]fsm.Res
 	return results, errs
 }
 
-// name gives new ids to the jobs at some places. No stored job and no other of them has the same.
+// name gives new, unique ids to the jobs at the given indexes.
 func (l *Leader) name(jobs []fsm.SubmitJob, places []int) {
 	given := make(map[task.JobID]bool, len(places))
 	for left := slices.Clone(places); len(left) > 0; {
@@ -56,7 +55,7 @@ func (l *Leader) name(jobs []fsm.SubmitJob, places []int) {
 	}
 }
 
-// enqueue queues the jobs at some places in their order. Those without room get an error and no request.
+// enqueue queues the jobs at the given indexes, in order. Jobs that do not fit into the queue get an error.
 func (t *term) enqueue(jobs []fsm.SubmitJob, places []int, errs []error) []*request {
 	out := make([]*request, len(places))
 	for _, i := range places {

@@ -21,9 +21,9 @@ const (
 	maxQueue      = 16384     // waiting commands of each part of the queue; beyond it callers are told to try again
 	keepAlive     = 5 * time.Second
 	collectEvery  = time.Minute
-	collectAgain  = 50 * time.Millisecond // where one collection left something: as fast as jobs may end
+	collectAgain  = 50 * time.Millisecond // pause if old jobs are left to delete; must keep up with ending jobs
 	splitEvery    = time.Second
-	moreEvery     = 20 * time.Millisecond // between plans that go on where the last one stopped
+	moreEvery     = 20 * time.Millisecond // pause before an unfinished plan continues
 )
 
 // request is one queued command.
@@ -37,7 +37,7 @@ type outcome struct {
 	err    error
 }
 
-// term is one time of leading: the queue of commands, and the writer that commits them.
+// term is one period of leadership: the queue of commands, and the writer that commits them.
 type term struct {
 	cfg      Config
 	number   uint64
@@ -52,7 +52,7 @@ type term struct {
 	lacks    plan.Lacks
 	shown    atomic.Pointer[plan.Lacks] // a copy of lacks, for explanations
 	inFlight int
-	quiet    chan struct{} // not nil: nothing is proposed any more; closed when nothing is in flight
+	quiet    chan struct{} // set while proposing is paused; closed when no batch is in flight
 
 	// Owned by the writer.
 	measured    time.Duration // Awake() up to which time has been given to the cluster clock
@@ -150,8 +150,8 @@ func (t *term) run(ctx context.Context) error {
 	}
 }
 
-// first returns the commands of a term before which nothing is granted or answered. If the state comes from a backup or a recovery, they
-// raise the generation of fences, so that no older fence is ever taken for current (fences only grow, docs/RULES.md).
+// first returns the commands that must open a term. If the state comes from a backup or a recovery, they raise the generation of fences, so
+// that no older fence is ever taken for current (fences only grow, docs/RULES.md).
 func (t *term) first() []fsm.Command {
 	out := []fsm.Command{&fsm.Elected{Node: t.cfg.Self, Term: t.number}}
 	if b := t.cfg.Begin; b != nil {
@@ -164,7 +164,7 @@ func (t *term) first() []fsm.Command {
 	return out
 }
 
-// rest stops proposing and waits until everything that was proposed is settled: the next leader then needs nothing more.
+// rest stops proposing and waits until everything that was proposed is settled: the next leader then has the whole log.
 func (t *term) rest(ctx context.Context) {
 	t.mu.Lock()
 	if t.quiet == nil {
@@ -217,7 +217,7 @@ func (t *term) now(s *fsm.State) task.Instant {
 	return s.Clock.Add(min(task.MillisOf(t.cfg.Clock.Awake()-t.measured), fsm.MaxElapsed))
 }
 
-// led returns the time led that a batch built at this moment would have.
+// led returns the State.Led that a batch built at this moment would have.
 func (t *term) led(s *fsm.State) task.Millis {
 	return s.Led + task.MillisOf(t.cfg.Clock.Awake()-t.measured)
 }
@@ -250,7 +250,7 @@ func (t *term) delay() time.Duration {
 	return max(wait, time.Millisecond)
 }
 
-// due returns the time of the next thing that happens by itself.
+// due returns when the next timed event, such as a lease expiry, is due.
 func (t *term) due(s *fsm.State) (task.Instant, bool) {
 	at, ok := s.Due()
 	if d, has := plan.NextDrain(s, s.Clock); has && (!ok || d < at) {

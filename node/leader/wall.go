@@ -42,5 +42,5 @@ func (w *wallClock) now(s *fsm.State) time.Time {
 	return w.last
 }
 
-// known reports whether schedules may go by the time that was read.
+// known reports whether the last reading is reliable enough for schedules.
 func (w *wallClock) known() bool { return w.sure || w.read-w.began >= clockWait }

@@ -7,14 +7,14 @@ import (
 	"sync"
 )
 
-// Allowance is what one kind of callers may have under way at once. The owner of this machine, other members and clients have one
-// each, so that none of them can take the place of another.
+// Allowance limits the concurrent requests of one kind of caller. The owner, other members and clients each have their own, so that they
+// cannot crowd each other out.
 type Allowance struct {
 	Requests, Streams Quota // beyond them a caller gets 429
 	Submits, Bulks    Gate  // requests with job files in memory; more wait
 }
 
-// All has the allowances of all callers. What needs no caller is answered at once and never counted.
+// All has the allowances of all callers. Routes without authentication are not counted.
 type All struct{ Owner, Members, Clients Allowance }
 
 // New returns the allowances of an API that nobody uses yet.
@@ -72,7 +72,7 @@ type Gate chan struct{}
 
 func (g Gate) Leave() { <-g }
 
-// Place has a request wait for its turn; the error is that of its context.
+// Place waits until the request may proceed. It returns the context's error if that ends first.
 func (g Gate) Place(r *http.Request) error {
 	select {
 	case g <- struct{}{}:

@@ -53,7 +53,7 @@ type logHost struct {
 	away string // " is silent for 4m", " has left the cluster"; "" = it should answer
 }
 
-// Error is the answer when the machine that has a log does not answer: what of it is in the ledger comes with it.
+// Error is returned if the machine with a log does not answer. It includes the end of the log if the ledger has it.
 type Error struct {
 	*task.Problem
 	Body transport.LogProblem
@@ -130,7 +130,7 @@ func (h *Reader) Read(ctx context.Context, r *transport.LogRequest, p *Place) (_
 		case ctx.Err() != nil:
 			return nil, "", context.Cause(ctx)
 		case errors.Is(err, task.ErrNotFound) && p.live:
-			// Granted a moment ago: the machine has not begun to write. Whoever holds the line waits a little.
+			// The attempt was just granted and has no log yet. A request that may wait for output pauses briefly.
 			pause, stop := transport.WithTimeout(ctx, h.Clock, min(r.Hold.Duration(), time.Second))
 			<-pause.Done()
 			stop()
@@ -157,7 +157,7 @@ func (h *Reader) Read(ctx context.Context, r *transport.LogRequest, p *Place) (_
 	return &piece, note, nil
 }
 
-// copiedLog is what a machine has of another one's output.
+// copiedLog is one machine's copy of another machine's task output.
 type copiedLog struct {
 	transport.LogReply
 	node task.NodeID
@@ -211,7 +211,7 @@ func (p *Place) aboutCopy(c *copiedLog, now time.Time) string {
 
 // missing is the answer if no machine has the output. The end of it may be in the ledger.
 func (p *Place) missing() error {
-	kind := task.ErrNoLeader // it comes back with the machine
+	kind := task.ErrNoLeader // temporary: the log is back when the machine is
 	if p.host.gone || strings.HasPrefix(p.host.away, " no longer") {
 		kind = task.ErrNotFound
 	}

@@ -139,7 +139,7 @@ func (s *Search) ask(ctx context.Context, id task.NodeID, host *searchedHost) {
 		return
 	}
 	q.Executions = missing
-	searched := map[task.ExecutionID]int{} // by which answer: several machines may have a copy
+	searched := map[task.ExecutionID]int{} // which answer covered each attempt; several machines may have a copy
 	for i, r := range askAll(ctx, s.Reader, transport.MethodSearchLogs, q, searchWait, func(_ task.NodeID, r transport.SearchLogsReply) transport.SearchLogsReply { return r }) {
 		s.add(slices.DeleteFunc(r.Found, func(f transport.FoundLine) bool {
 			if _, known := searched[f.Execution]; !known {

@@ -20,9 +20,8 @@ import (
 	"lanjobs/task"
 )
 
-// Decode reads JSON as it is written. encoding/json would take a name in other letters, the last of two equal names, null for
-// anything and "?" for broken text: a slip of the sender would be acknowledged as something that nobody asked for. A field that is
-// null is as if it were left out.
+// Decode parses JSON strictly. encoding/json alone accepts names in the wrong case, duplicate names, a null body and invalid UTF-8, which
+// would hide the sender's mistakes. A null field counts as absent.
 func Decode(body []byte, v any) error {
 	if !utf8.Valid(body) {
 		return unreadable("it is not UTF-8 text", "")
@@ -40,7 +39,7 @@ func Decode(body []byte, v any) error {
 
 func unreadable(why, hint string) error { return view.Invalid("the body cannot be read: "+why, hint) }
 
-// faultOf says what encoding/json found in the words of whoever wrote the body.
+// faultOf rewords an error of encoding/json for the author of the request.
 func faultOf(body []byte, err error) string {
 	if s, ok := errors.AsType[*json.SyntaxError](err); ok {
 		before := body[:min(max(s.Offset-1, 0), int64(len(body)))]
@@ -88,10 +87,10 @@ func goKind(t reflect.Type) string {
 	return "a whole number, as 5"
 }
 
-// bodyCheck compares JSON with the type that it was read into. Its tokens bring no errors: the JSON is known to be valid.
+// bodyCheck compares JSON with the type that it was read into. The JSON is known to be valid, so reading its tokens cannot fail.
 type bodyCheck struct {
 	*json.Decoder
-	half bool // some text in it has half a character, which is read as utf8.RuneError
+	half bool // a string has an unpaired surrogate, which decodes as utf8.RuneError
 }
 
 // raw is JSON that is read later, by itself.
@@ -159,7 +158,7 @@ func (c bodyCheck) object(fields map[string]reflect.Type) error {
 	return err
 }
 
-// wholeText tells whether no escape in a string is one half of a character.
+// wholeText reports whether JSON text is free of unpaired surrogate escapes.
 func wholeText(s []byte) bool {
 	half := rune(0)
 	for i := 0; i < len(s); i++ {
@@ -192,7 +191,7 @@ func unknownField(fields map[string]reflect.Type, name string) error {
 
 var knownFields sync.Map // what fieldsOf has returned, by reflect.Type
 
-// fieldsOf gives the JSON names of a struct, and what each takes.
+// fieldsOf returns the JSON field names of a struct with their types.
 func fieldsOf(t reflect.Type) map[string]reflect.Type {
 	if known, ok := knownFields.Load(t); ok {
 		return known.(map[string]reflect.Type)

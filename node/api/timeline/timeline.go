@@ -27,7 +27,7 @@ type place struct {
 	length             task.Millis
 }
 
-// choose returns the shards that explain most: those with several attempts, then running ones, then the longest. It keeps no more than it
+// choose returns the most interesting shards: those with several attempts, then running ones, then the longest. It keeps no more than it
 // returns, because a job may have a million shards and the ledger waits meanwhile.
 func (c Choice) choose(j *fsm.Job) (places []place, leftOut int) {
 	if c.Shards == nil {

@@ -38,8 +38,8 @@ func (e *estimator) usual(name string) *fsm.Job {
 	return e.successes[name]
 }
 
-// estimate sets how long a job still takes, and how long it usually takes. Each stage that has not ended takes its waiting shards times the
-// median run time of those that succeeded, in this job or the last successful one, divided by the shards that run at once.
+// estimate sets how long a job still takes, and how long it usually takes. The time of an unfinished stage is: waiting shards × median run
+// time ÷ parallel shards. The median comes from this job or the last successful one.
 func (e *estimator) estimate(out *task.JobView, j *fsm.Job) {
 	if j.State.Final() {
 		return
@@ -84,7 +84,7 @@ func (e *estimator) estimate(out *task.JobView, j *fsm.Job) {
 	}
 }
 
-// rest returns how long the running shards of a stage still take together, if each takes as long as one.
+// rest returns the total remaining time of a stage's running shards. The parameter one is the expected run time of a shard.
 func (e *estimator) rest(st *fsm.Stage, one task.Millis) (sum task.Millis) {
 	step, seen := max((st.Len()+leftSample-1)/leftSample, 1), 0
 	for k := 0; k < st.Len() && seen < st.Active(); k += step {
