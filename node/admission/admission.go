@@ -42,7 +42,7 @@ type Admission struct {
 
 var _ transport.Handler = (*Admission)(nil)
 
-// New makes the admission of a member. It refuses everybody while this member does not lead.
+// New returns a member's Admission. It refuses all requests while the member does not lead.
 func New(c Config) *Admission { return &Admission{c, newDesk(c)} }
 
 // ServeCall answers what other members pass on.
@@ -99,7 +99,7 @@ func (a *Admission) join(ctx context.Context, _ task.NodeID, q *join.Request) (*
 	return a.welcome(q.CSR, q.Info, q.Addrs)
 }
 
-// rejoin admits a member that lost its log under a new id, and lets the old id go. The caller's certificate proves the old id.
+// rejoin admits a member that lost its log under a new id, and removes the old id. The caller's certificate proves the old id.
 func (a *Admission) rejoin(ctx context.Context, from task.NodeID, q *transport.RejoinRequest) (*join.Reply, error) {
 	name, worker, err := "", false, error(nil)
 	a.Ledger.Read(func(s *fsm.State) {
@@ -120,7 +120,7 @@ func (a *Admission) rejoin(ctx context.Context, from task.NodeID, q *transport.R
 	if err != nil {
 		return nil, err
 	}
-	// In this order: if the second entry fails, the machine can ask again.
+	// Admit the new id before removing the old one, so that the machine can ask again if the second entry fails.
 	for _, c := range []fsm.Command{
 		&fsm.AdmitNode{Node: q.Info.ID, Name: name, Worker: worker, Key: key},
 		&fsm.SetNode{Node: from, Action: fsm.NodeLeave, By: "node " + name, Reason: "its log was lost (" + q.Why + "); it goes on as " + string(q.Info.ID)},
@@ -141,7 +141,8 @@ func (a *Admission) commit(ctx context.Context, c fsm.Command) error {
 	return err
 }
 
-// refusal checks a stranger's command before it costs an entry. Only a leader knows every token.
+// refusal checks an unauthenticated caller's command before it is proposed, so that an invalid token causes no log entry. Only the leader
+// knows all tokens.
 func (a *Admission) refusal(c interface {
 	Refusal(*fsm.State) *task.Problem
 }) error {
@@ -173,8 +174,8 @@ func (a *Admission) welcome(csr string, info task.NodeInfo, addrs []string) (*jo
 	return reply, nil
 }
 
-// versionFits refuses a machine whose version is no neighbour of the cluster's, or older than that of every member: it might not be able
-// to read what they have agreed on.
+// versionFits refuses a machine whose version is too far from the cluster's, or older than every member's. It might be unable to read the
+// ledger.
 func versionFits(s *fsm.State, info *task.NodeInfo) error {
 	level := s.Nodes.Level()
 	if l := max(info.Level, 1); l < level || l > level+1 {
@@ -193,8 +194,8 @@ func nameFree(s *fsm.State, info task.NodeInfo) error {
 	return nil
 }
 
-// nameTaken says what to do about a name that a cluster has already. Only an entry whose machine is silent may be one to remove: a machine
-// that answers may be this very one, with a node that another user runs.
+// nameTaken returns the error for a name that is already in use. It suggests removing the other node only if that is silent: a node that
+// answers may be on this same machine, run by another user.
 func nameTaken(cluster, name string, online bool) error {
 	detail, hint := fmt.Sprintf("%q already has a machine called %q", cluster, name), "Give this one another name: --node-name NAME. "
 	if online {

@@ -21,9 +21,9 @@ type applicant struct {
 	request join.PairRequest // Round and Share are the newest; a share is compared with one code only
 	claim   join.PairClaim
 	remote  string
-	since   time.Duration // awake time of the first question
+	since   time.Duration // awake time of the first request
 	seen    time.Duration // of the last answer
-	held    int           // questions that wait for news
+	held    int           // number of its requests that are waiting for a change
 
 	state   join.PairState
 	own     []byte            // our share of the challenge
@@ -59,13 +59,13 @@ func (a *applicant) decidedFor(now time.Duration) time.Duration {
 	return now - a.decided
 }
 
-// hear takes a fresh share, or the answer to a challenge, from a question. It reports whether the state has changed.
+// hear reads a new share, or the answer to a challenge, from an applicant's request. It reports whether the state changed.
 func (a *applicant) hear(q join.PairRequest, now time.Duration) (news bool) {
 	switch {
 	case !a.open():
 		return false
 	case q.Round > a.request.Round && q.Proof == nil:
-		// It could not follow the challenge, or this is the first share seen here.
+		// The applicant's code did not match the challenge, or this is its first share at this leader.
 		a.request.Round, a.request.Share = q.Round, bytes.Clone(q.Share)
 		a.restart(join.PairWaiting)
 	case a.state == join.PairChallenge && q.Round == a.request.Round && q.Proof != nil:
@@ -98,10 +98,10 @@ func (a *applicant) restart(s join.PairState) {
 	a.state, a.code, a.own, a.keys, a.pairing, a.told = s, "", nil, nil, "", false
 }
 
-// quickDecision is how long a confirmed machine does not hear of it: with "approve --yes" the decision comes at once.
+// quickDecision delays telling a machine that its code was typed, because with "approve --yes" the approval follows at once.
 const quickDecision = time.Second
 
-// nothingFor reports whether there is no news yet for a question.
+// nothingFor reports whether a request must wait because the applicant's state has not changed.
 func (a *applicant) nothingFor(q join.PairRequest, now time.Duration) bool {
 	switch a.state {
 	case join.PairWaiting:

@@ -14,7 +14,7 @@ import (
 	"lanjobs/transport/pake"
 )
 
-// maxTyped is how many typed codes are remembered, so that a repeated request is no second guess.
+// maxTyped is how many typed codes are remembered, so that a repeated request does not count as another guess.
 const maxTyped = 32
 
 // Check compares a code that somebody typed with those of the waiting machines, and returns the one that has proven to have it. A repeat
@@ -62,8 +62,8 @@ func (d *Desk) Check(ctx context.Context, code identity.PairCode, id task.Reques
 	return d.outcome(t)
 }
 
-// undecided finds the applicant that has proven to have this code and waits for a decision: whoever typed it may have to type it again,
-// with another role. Callers hold mu.
+// undecided finds the applicant whose code was already confirmed and that waits for approval. The user may type the code again to choose
+// another role. Callers hold mu.
 func (d *Desk) undecided(code identity.PairCode) *applicant {
 	for _, a := range d.waiting {
 		if a.state == join.PairConfirmed && subtle.ConstantTimeCompare([]byte(a.code), []byte(code)) == 1 {
@@ -124,7 +124,7 @@ func (d *Desk) compare(ctx context.Context, code identity.PairCode) (found *appl
 	}
 	for a, keys := range asked {
 		if a.keys == keys && a.state == join.PairChallenge {
-			a.endRound() // an answer that comes later belongs to no question
+			a.endRound() // ignore a late answer
 			silent = append(silent, a.claim.Name)
 		}
 	}

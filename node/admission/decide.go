@@ -34,7 +34,7 @@ func (d *Desk) Approve(ctx context.Context, pairing string, b transport.PairDeci
 	return &v, nil
 }
 
-// fits refuses to give a machine the role of a person, and the reverse: whoever decided was not asked about this applicant.
+// fits refuses an approval with a role for a machine, or without one for a person. The approver expected the other kind of applicant.
 func fits(a *applicant, b transport.PairDecision) error {
 	switch {
 	case a.claim.Role == "" && b.Role != "":

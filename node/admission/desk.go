@@ -17,15 +17,15 @@ import (
 	"lanjobs/transport/join"
 )
 
-// Limits of the machines that wait to be let in. They are strangers: none of this may cost much.
+// Limits for machines that wait for approval. They are not authenticated, so they must not be able to use many resources.
 const (
 	maxApplicants        = 8
 	maxApplicantsPerHost = 4
-	// applicantSilence is how long a machine may not ask before it is taken to have given up.
+	// applicantSilence is how long an applicant may send no request before it is dropped.
 	applicantSilence = 20 * time.Second
 	// challengeWait is how long the waiting machines may take to answer to a typed code; it must end before a forwarded request does.
 	challengeWait = 2500 * time.Millisecond
-	// arrivalWait lets the machines that waited at the previous leader come over.
+	// arrivalWait is how long a new leader waits for the previous leader's applicants to contact it.
 	arrivalWait = 2 * time.Second
 	// decideWithin is how long a person may think before saying yes.
 	decideWithin = 2 * time.Minute
@@ -36,16 +36,16 @@ const (
 	// After wrongCodes wrong codes in a row pairing is locked for lockTime.
 	wrongCodes = 5
 	lockTime   = time.Minute
-	// leadTick is how soon a waiting question notices that this node does not lead any more.
+	// leadTick is how soon a waiting request notices that this node does not lead any more.
 	leadTick = time.Second
 )
 
-// Desk is the leader's part of pairing: it knows who waits with a code. It keeps that in memory only, since each question of a waiting machine
-// has all that the next leader must know.
+// Desk is the leader's part of pairing: it knows who waits with a code. It keeps that in memory only, since each request of a waiting
+// machine has all that the next leader must know.
 type Desk struct {
 	clock  task.Clock
-	log    *slog.Logger // what people decide
-	guests *slog.Logger // what strangers do: nothing unless lanjobs logs for debugging, and then little
+	log    *slog.Logger // for approvals and refusals
+	guests *slog.Logger // for unauthenticated requests; debug level and rate-limited
 	ledger Ledger
 
 	comparing chan struct{} // one typed code is compared at a time
@@ -53,12 +53,12 @@ type Desk struct {
 	mu          sync.Mutex
 	waiting     map[string]*applicant // by PairRequest.ID
 	news        chan struct{}         // closed when any machine has said something new
-	wrong       int                   // codes in a row
+	wrong       int                   // consecutive wrong codes
 	lockedUntil time.Duration         // awake time
-	typed       []typedCode           // the last ones, so that a repeated request is no second guess
+	typed       []typedCode           // recent codes, so that a repeated request does not count as another guess
 }
 
-// typedCode is what came of a request that brought a code.
+// typedCode is the remembered result of checking a typed code.
 type typedCode struct {
 	id      task.RequestID
 	pairing string
@@ -81,7 +81,7 @@ func (d *Desk) cluster() (name string, ca identity.Fingerprint, err error) {
 	return name, ca, err
 }
 
-// Ask answers a machine that wants to be let in. A question with nothing new in it waits until there is news.
+// Ask answers a machine that wants to be let in. It holds the request until the applicant's state changes.
 func (d *Desk) Ask(ctx context.Context, q join.PairRequest, remote string) (join.PairReply, error) {
 	if !d.ledger.Leading() {
 		return join.PairReply{}, errNotLeading
@@ -143,7 +143,7 @@ func (d *Desk) await(ctx context.Context, c <-chan struct{}, most time.Duration)
 	return false
 }
 
-// enter finds the applicant that asks, or adds it. isNew: it should hear at once that it waits.
+// enter finds or adds the applicant of a request. A new applicant (isNew) must be answered at once.
 func (d *Desk) enter(q join.PairRequest, remote string) (a *applicant, isNew bool, err error) {
 	if a := d.waiting[q.ID]; a != nil {
 		if a.request.CSR != q.CSR || string(a.request.Claim) != string(q.Claim) {
@@ -173,9 +173,9 @@ func (d *Desk) enter(q join.PairRequest, remote string) (a *applicant, isNew boo
 	return a, true, nil
 }
 
-// makeRoom reports whether there is a place for one more applicant from an address. When all places are taken, the address with the most
-// applicants loses the one that has waited longest to an address that has fewer: two strangers cannot keep everybody else out. An applicant
-// that lost its place asks again at once, under the same code. None loses it while its code is being compared.
+// makeRoom reports whether one more applicant from an address fits. If the list is full, it drops the oldest applicant of the address with
+// the most, provided the new one's address has fewer. So two attackers cannot block the list. A dropped applicant retries with the same
+// code. No applicant is dropped while its code is being compared.
 func (d *Desk) makeRoom(remote string) bool {
 	all, of := 0, map[string]int{}
 	for _, a := range d.waiting {
@@ -202,7 +202,7 @@ func (d *Desk) makeRoom(remote string) bool {
 	return true
 }
 
-// mayAsk refuses at once what could not be let in later.
+// mayAsk refuses an applicant early if its admission would fail after approval.
 func (d *Desk) mayAsk(c join.PairClaim) (err error) {
 	switch {
 	case c.Role == "" && names.Clean(c.Name) != c.Name:

@@ -90,7 +90,7 @@ const (
 	pairTokenChars  = 32 // of the hash
 )
 
-// pairTokenID returns the id of such a token. node is "" for a person.
+// pairTokenID returns the id of a token created by pairing. node is "" for a person.
 func pairTokenID(hash []byte, name string, node task.NodeID, key []byte) string {
 	h := sha256.New()
 	for _, part := range [][]byte{hash, []byte(name), []byte(node), key} {
@@ -100,7 +100,7 @@ func pairTokenID(hash []byte, name string, node task.NodeID, key []byte) string 
 	return pairTokenPrefix + hex.EncodeToString(h.Sum(nil))[:pairTokenChars]
 }
 
-// tokenMadeFor refuses a token that was made because of a code to everybody else. Tokens that a person made are for whoever has them.
+// tokenMadeFor checks that a token created by pairing is used by the approved applicant. Other tokens are valid for any holder.
 func tokenMadeFor(s *fsm.State, hash []byte, name string, node task.NodeID, key []byte) error {
 	for _, t := range s.Tokens {
 		bound := strings.HasPrefix(t.ID, pairTokenPrefix) && len(t.ID) == len(pairTokenPrefix)+pairTokenChars

@@ -18,8 +18,8 @@ const (
 	digestTimeout = time.Minute
 )
 
-// digestAhead is how many entries ahead a digest is asked for: few where little happens, more where the others have passed the entry before
-// they hear of it.
+// digestAhead says how many entries in the future the leader requests a digest. A busy cluster needs more, or the members pass the entry
+// before the request arrives.
 var digestAhead = []uint64{2, 64, 2048}
 
 // Digests compares the state of this member with that of the others, since members that have applied the same entries must have the same state
@@ -36,7 +36,7 @@ type Digests struct {
 	Diverged func(index uint64, differs bool)
 }
 
-// frozenState is the one copy of the state of which a digest is wanted.
+// frozenState holds a snapshot of the ledger until its digest is computed.
 type frozenState struct {
 	mu     sync.Mutex
 	at     uint64 // the entry, 0 = none is wanted
@@ -45,15 +45,15 @@ type frozenState struct {
 	digest string // the last that was taken
 }
 
-// want asks for the state after the first command at or after an entry: commands have the same places in every log. 0 takes the wish back and
-// frees the memory.
+// want requests a snapshot after the first command at or after a log index, which is the same entry on every member. 0 cancels the request
+// and frees the snapshot.
 func (f *frozenState) want(index uint64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.at, f.frozen = index, nil
 }
 
-// passed is called under the ledger's lock after each entry, so it only freezes the state.
+// passed is called under the ledger's lock after each entry, so it only takes the snapshot and leaves the hashing for later.
 func (f *frozenState) passed(s *fsm.State) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -72,7 +72,7 @@ func (f *frozenState) take() (digest string, index uint64) {
 		return "", 0
 	}
 	h := sha256.New()
-	_ = frozen.Write(h) // a hash takes every byte
+	_ = frozen.Write(h) // writing to a hash cannot fail
 	digest = hex.EncodeToString(h.Sum(nil))
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -118,7 +118,7 @@ func (d *Digests) Answer(ctx context.Context, _ task.NodeID, q *transport.Digest
 	d.Ledger.digest.want(q.Index)
 	if d.applied() >= q.Index {
 		d.Ledger.digest.want(0)
-		return &transport.DigestReply{}, nil // too late for this one
+		return &transport.DigestReply{}, nil // that entry is already applied
 	}
 	ctx, cancel := transport.WithTimeout(ctx, d.Clock, digestTimeout)
 	defer cancel()
@@ -137,7 +137,7 @@ func (d *Digests) Run(ctx context.Context) {
 		}
 		now := d.applied()
 		if now == last {
-			continue // idle: the disks sleep
+			continue // the cluster is idle; let the disks sleep
 		}
 		last = now
 		others := d.Others()

@@ -33,8 +33,8 @@ type Ledger struct {
 type LedgerConfig struct {
 	Clock task.Clock
 	Log   *slog.Logger
-	// Events takes what committed entries did, in order. SyncEvents returns when that is on disk: before a snapshot, since the events of
-	// its entries cannot be produced again.
+	// Events receives the events of committed entries, in order. SyncEvents waits until they are on disk. It is called before a snapshot,
+	// because the entries cannot be replayed afterwards.
 	Events     func([]task.Event)
 	SyncEvents func() error
 	// Restored is called when a snapshot takes the place of all entries up to index.

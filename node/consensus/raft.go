@@ -16,16 +16,16 @@ import (
 	"lanjobs/transport/raftnet"
 )
 
-// The tempo of Raft. RaftConfig slows all of it down together.
+// Raft's default timeouts. RaftConfig scales them all by the same factor.
 const (
 	raftHeartbeat = 500 * time.Millisecond
 	raftElection  = 500 * time.Millisecond
 	raftLease     = 400 * time.Millisecond
 	raftCommit    = 100 * time.Millisecond
 
-	raftMaxAppend    = 512 // 64 collapses with more waiting appliers; bytes are bounded by the transport
+	raftMaxAppend    = 512 // the default of 64 is too slow under load; the transport limits the bytes
 	raftLogCache     = 512
-	raftTrailing     = 10_240 // less lets a snapshot be installed for ever on a node with more uncommitted entries (#697)
+	raftTrailing     = 10_240 // with fewer, a node may install snapshots in an endless loop (raft#697)
 	raftSnapshotAt   = 8192
 	raftSnapshotEach = 2 * time.Minute
 )
@@ -102,7 +102,7 @@ func isVoter(r *raft.Raft, id task.NodeID) bool {
 // shutdownTimeout bounds the end of Raft: it waits for its goroutines, and one may hang in a write to the disk.
 const shutdownTimeout = 5 * time.Second
 
-// Stop ends Raft and marks in the stores how far it came. It closes the streams first, so that no request delays the end.
+// Stop ends Raft and records its progress in the stores. It closes the streams first, so that no request delays the end.
 func Stop(ctx context.Context, r *raft.Raft, stores *raftstore.Stores, trans *raftnet.Transport, clock task.Clock) error {
 	err := trans.Close()
 	err = errors.Join(err, waitFuture(ctx, clock, r.Shutdown(), shutdownTimeout))

@@ -19,7 +19,7 @@ type Config struct {
 	Self  task.NodeID
 	Clock task.Clock
 	Log   *slog.Logger
-	// Start starts Raft on the ledger and returns what ends it.
+	// Start starts Raft on the ledger and returns a function that stops it.
 	Start func(raft.FSM) (r *raft.Raft, end func() error, err error)
 	// Late reports whether the disk holds up Raft's log.
 	Late func() bool
@@ -33,7 +33,7 @@ type Replica struct {
 	Library  *raft.Raft
 	end      func() error
 	transfer *Transfer
-	// leaderless is the Awake() since which no leader is known, or hasLeader.
+	// leaderless is the awake time since which no leader is known, or the constant hasLeader.
 	leaderless atomic.Int64
 	knewLeader atomic.Bool // since the start
 }
@@ -83,7 +83,7 @@ func (r *Replica) Servers() []raft.Server {
 	return slices.Clone(f.Configuration().Servers)
 }
 
-// Part returns a node's part in the newest configuration.
+// Part returns whether a node is a voter, a stand-by or neither in Raft's newest configuration.
 func (r *Replica) Part(id task.NodeID) (member, votes bool) {
 	for _, s := range r.Servers() {
 		if s.ID == raft.ServerID(id) {
@@ -103,8 +103,8 @@ func (r *Replica) OtherVoters() (ids []task.NodeID) {
 	return ids
 }
 
-// waitsForDisk reports whether Raft waits for its disk: what it believes about the leader means nothing then. Where no other machine votes
-// nobody could take over, so this node stays the leader.
+// waitsForDisk reports whether Raft is blocked on its disk, so that its view of the leader may be stale. It is false for a sole voter,
+// because no other node could take over.
 func (r *Replica) waitsForDisk() bool { return r.Late() && len(r.OtherVoters()) > 0 }
 
 // HasCopy reports whether this node applies the cluster's log.
@@ -130,18 +130,18 @@ func (r *Replica) Leads() bool {
 // Leaderless returns for how long no leader has been known, by the awake clock; 0 while there is one.
 func (r *Replica) Leaderless() time.Duration {
 	since := r.leaderless.Load()
-	if r.LeaderID() != "" || since == hasLeader { // hasLeader: lost only just now
+	if r.LeaderID() != "" || since == hasLeader { // hasLeader here means that the leader was lost just now
 		return 0
 	}
 	return r.Clock.Awake() - time.Duration(since)
 }
 
-// KnewLeader reports whether a leader was known since the start. Before, the ledger may be as old as the last snapshot.
+// KnewLeader reports whether a leader was known since the start. Until then, the ledger may be as old as the last snapshot.
 func (r *Replica) KnewLeader() bool { return r.knewLeader.Load() }
 
 // WatchLeader calls found with each new leader as soon as this node's Raft knows it, until ctx ends.
 func (r *Replica) WatchLeader(ctx context.Context, found func(task.NodeID)) error {
-	news := make(chan raft.Observation, 1) // one is enough: the leader is read when it is taken out
+	news := make(chan raft.Observation, 1) // one signal is enough, because the receiver reads the current leader
 	o := raft.NewObserver(news, false, func(o *raft.Observation) bool {
 		_, ok := o.Data.(raft.LeaderObservation)
 		return ok
@@ -170,7 +170,7 @@ func (r *Replica) RunTerms(ctx context.Context, lead func(ctx context.Context, t
 	return terms.Run(ctx)
 }
 
-// raftWithDisk does not lead while it waits for its disk: Raft itself hears of a newer leader only once the disk answers.
+// raftWithDisk wraps Raft to report "not leader" while the disk hangs, because Raft cannot notice a new leader then.
 type raftWithDisk struct {
 	*raft.Raft
 	waits func() bool
@@ -190,10 +190,10 @@ func (r *Replica) HandOver(ctx context.Context, to task.NodeID) error { return r
 // changeTimeout bounds one change of the configuration.
 const changeTimeout = 5 * time.Second
 
-// settleTimeout is how long a change of the configuration may take before it gets an entry behind it.
+// settleTimeout is how long a change of the configuration may take before waitChange appends another entry to unblock it.
 const settleTimeout = 500 * time.Millisecond
 
-// SetPart changes the part of a node in the configuration, while this node leads. Its id is also its address, so no address is ever in it.
+// SetPart makes a node a voter or stand-by, or removes it from Raft. This node must lead. The node's id serves as its Raft address.
 func (r *Replica) SetPart(ctx context.Context, id task.NodeID, member, votes bool) error {
 	server, addr := raft.ServerID(id), raft.ServerAddress(id)
 	was, _ := r.Part(id)
@@ -211,9 +211,8 @@ func (r *Replica) SetPart(ctx context.Context, id task.NodeID, member, votes boo
 	return waitChange(ctx, r.Clock, r.Library, f, changeTimeout)
 }
 
-// waitChange waits for a change of the configuration. Raft sends the entry to a stand-by before it counts that one's vote; a confirmation that
-// comes back between the two is forgotten, and if it was needed, the change is only committed when another entry is confirmed. So a change
-// that takes long gets one.
+// waitChange waits for a configuration change to commit. Raft may forget a new voter's acknowledgement if it arrives before that vote
+// counts. The change then commits only with the next entry, so waitChange appends one if the change is slow.
 func waitChange(ctx context.Context, clock task.Clock, r *raft.Raft, f raft.Future, timeout time.Duration) error {
 	done := make(chan error, 1)
 	go func() { done <- waitFuture(ctx, clock, f, timeout) }()

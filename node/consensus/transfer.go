@@ -17,16 +17,17 @@ import (
 var (
 	// ErrNotLeading means that there is nothing to hand over.
 	ErrNotLeading = errors.New("this node does not lead")
-	// ErrNoSuccessor means that no other voter answered in time with all of the log. Just stop: the others elect one of themselves.
+	// ErrNoSuccessor means that no other voter answered in time with all of the log. The caller may stop anyway; the others will hold an
+	// election.
 	ErrNoSuccessor = errors.New("no voter is ready to take over the lead")
 	// ErrTransferTried means that this leader has tried before: it may do so once per term.
 	ErrTransferTried = errors.New("leadership was already being handed over in this term")
 )
 
 const (
-	readyTimeout    = time.Second // an answer older than that says nothing
+	readyTimeout    = time.Second // a later answer would be stale
 	readyPatience   = 3 * readyTimeout
-	readyPause      = 20 * time.Millisecond // right after the last entry everybody is behind
+	readyPause      = 20 * time.Millisecond // followers need a moment to get the last entry
 	transferTimeout = 5 * time.Second
 )
 
@@ -44,9 +45,8 @@ var (
 	_ termed  = (*raft.Raft)(nil)
 )
 
-// Transfer hands the lead over before a planned stop or sleep. Two tries with a voter that does not answer would leave a flag set in Raft,
-// with which this node could never lead again (raft#696). So only a voter is asked that has just answered with the whole log, and only once
-// per term.
+// Transfer hands the lead over before a planned stop or sleep. Two transfers to an unreachable voter would leave Raft unable ever to lead
+// again (raft#696). So it tries once per term, and only with a voter that has just confirmed that it has the whole log.
 type Transfer struct {
 	Self  task.NodeID
 	Raft  leading

@@ -18,7 +18,7 @@ type Config struct {
 	Caller  transport.Caller
 	Clock   task.Clock
 	Known   func() task.NodeID   // the leader by this node's own Raft, "" if it knows none
-	Members func() []task.NodeID // which to ask otherwise
+	Members func() []task.NodeID // the nodes to ask if Known returns ""
 	Out     func() error         // why this node takes no part in the cluster; may be nil, like its result
 	Crashes Crashes              // nil = not counted
 }
@@ -41,7 +41,7 @@ type Control struct {
 // New makes a Control.
 func New(c Config) *Control { return &Control{Config: c, calls: map[*call]struct{}{}} }
 
-// call is a call to the leader of the time when it began.
+// call is a pending call to the node that was leader when the call began.
 type call struct {
 	to   task.NodeID
 	stop context.CancelCauseFunc
@@ -53,7 +53,7 @@ var errOtherLeader = fmt.Errorf("%w: another machine leads now", task.ErrNoLeade
 // askTimeout bounds one question for the leader.
 const askTimeout = time.Second
 
-// LeaderIs hears who leads now. Calls to others end, and their callers ask the new leader.
+// LeaderIs announces the current leader. It cancels pending calls to other nodes, so that their callers retry with the new leader.
 func (c *Control) LeaderIs(leader task.NodeID) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -64,7 +64,7 @@ func (c *Control) LeaderIs(leader task.NodeID) {
 	}
 }
 
-// callLeader calls a leader until another one takes over.
+// callLeader calls the leader, and cancels the call if another node becomes leader.
 func (c *Control) callLeader(ctx context.Context, id task.NodeID, method transport.Method, request, reply any) error {
 	bound, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
@@ -77,7 +77,7 @@ func (c *Control) callLeader(ctx context.Context, id task.NodeID, method transpo
 		defer c.mu.Unlock()
 		delete(c.calls, waiting)
 	}()
-	if now := c.Known(); now != "" && now != id { // it took over before the call was noted
+	if now := c.Known(); now != "" && now != id { // the leader changed before the call was registered
 		return errOtherLeader
 	}
 	err := c.Caller.Call(bound, id, method, request, reply)
@@ -133,7 +133,7 @@ func (c *Control) find(ctx context.Context) (leader task.NodeID, removed error) 
 	return id, removed
 }
 
-// ask asks all members at once: most of them may be asleep, and one after the other would take longer than a call may, or a lease lasts.
+// ask asks all members for the leader in parallel. Many may be asleep, so asking one at a time could take longer than a lease.
 func (c *Control) ask(ctx context.Context) (leader task.NodeID, removed error) {
 	ctx, cancel := transport.WithTimeout(ctx, c.Clock, askTimeout)
 	defer cancel()
@@ -162,8 +162,8 @@ func (c *Control) ask(ctx context.Context) (leader task.NodeID, removed error) {
 	return "", removed
 }
 
-// SaysRemoved reports whether another member refused this node because it was removed. This node's own refusals of a removed one have the same
-// reason.
+// SaysRemoved reports whether another member refused this node because it was removed. It is false if this node refused a removed peer,
+// which gives the same error.
 func (c *Control) SaysRemoved(err error) bool {
 	refusal, ok := errors.AsType[*transport.Refusal](err)
 	return ok && refusal.To == c.Self && errors.Is(refusal, transport.ErrRemoved)
@@ -182,7 +182,7 @@ func (c *Control) learn(id task.NodeID) {
 	c.leader = id
 }
 
-// forget drops a learned leader that did not answer as one.
+// forget drops the cached leader after a call to it has failed.
 func (c *Control) forget(id task.NodeID) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -236,9 +236,9 @@ func (c *Control) Report(ctx context.Context, r *transport.ReportRequest) (*tran
 	return Ask[transport.ReportReply](ctx, c, transport.MethodReport, r)
 }
 
-// Register implements worker.Control. It tells the leader how often this node has crashed, until a registration with that number is accepted.
-// The leader ignores the number of a repeated registration. A store that cannot be read or written costs this count and nothing more: a node that
-// does not register loses its leases.
+// Register implements worker.Control. It tells the leader how often this node has crashed, until a registration with that number is
+// accepted. The leader ignores the number of a repeated registration. Errors of the crash store are ignored, because a node that fails to
+// register loses its leases.
 func (c *Control) Register(ctx context.Context, r *transport.RegisterRequest) (*transport.RegisterReply, error) {
 	told := *r
 	if c.Crashes != nil {
@@ -249,7 +249,7 @@ func (c *Control) Register(ctx context.Context, r *transport.RegisterRequest) (*
 		return nil, err
 	}
 	if told.Crashes > 0 {
-		_ = c.Crashes.Forgive() // at worst they are told again
+		_ = c.Crashes.Forgive() // at worst the crashes are reported again
 	}
 	return reply, nil
 }

@@ -1,4 +1,4 @@
-// Package control calls the leader of the cluster, whichever member that is. The worker, the API and the doors for newcomers use it.
+// Package control calls the leader of the cluster, whichever member that is. The worker, the API and the join and login handlers use it.
 //
 // A member that runs Raft knows the leader. Others ask all members for it, and remember it until it does not answer as one.
 //

@@ -50,7 +50,7 @@ func SystemInterfaces() ([]Interface, error) {
 	return table, nil
 }
 
-// LocalToward returns the address from which this machine would send to a peer: the routing table's own answer. Nothing is sent.
+// LocalToward returns the address from which this machine would send to a peer, according to the routing table. Nothing is sent.
 func LocalToward(peer netip.AddrPort) (netip.Addr, bool) {
 	conn, err := net.DialUDP("udp", nil, net.UDPAddrFromAddrPort(peer))
 	if err != nil {
@@ -60,12 +60,13 @@ func LocalToward(peer netip.AddrPort) (netip.Addr, bool) {
 	return conn.LocalAddr().(*net.UDPAddr).AddrPort().Addr().Unmap(), true
 }
 
-// bridges lead only to this machine's own containers and virtual machines. Their addresses are the same on every machine.
+// bridges names the interfaces that lead only to this machine's own containers and virtual machines. Their addresses are the same on every
+// machine.
 var bridges = []string{
 	"docker", "br-", "veth", "virbr", "vmnet", "vboxnet", "cni", "flannel", "cali", "lxc", "lxdbr", "podman", "vethernet",
 }
 
-// tunnels lead into private networks of which the peers may or may not be part.
+// tunnels names VPN interfaces. Peers may or may not be reachable through them.
 var tunnels = []string{"utun", "tun", "tap", "zt", "tailscale", "wg", "ppp", "ipsec", "nordlynx", "awdl", "llw"}
 
 func named(name string, prefixes []string) bool {
@@ -102,7 +103,7 @@ func RankAddrs(table []Interface, toward []netip.Addr) []netip.Addr {
 			}
 		}
 	}
-	// Stable: the system lists its interfaces in a steady order, and a change of the first address costs a new session.
+	// Sort stably, because a change of the first address forces a new gossip session.
 	slices.SortStableFunc(all, func(a, b ranked) int { return cmp.Compare(a.rank, b.rank) })
 	var out []netip.Addr
 	for _, r := range all {

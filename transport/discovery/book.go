@@ -19,13 +19,13 @@ const MaxAddrs = 4
 // longest time.
 const MaxPeers = 256
 
-// About is what a node says of itself to all others.
+// About is the information about itself that a node announces in gossip.
 type About struct {
 	Name    string `json:"name"` // for people
 	Version string `json:"version"`
 	Level   int    `json:"level"`
-	Voter   bool   `json:"voter"` // willing to be one
-	// Generation of its cluster, so that members of an earlier one hear that there is a later one; 0 or 1 = the first.
+	Voter   bool   `json:"voter"` // willing to be a voter
+	// Generation is the generation of the node's cluster, so that members of an older one notice it. 0 and 1 both mean the first.
 	Generation uint64 `json:"generation,omitempty"`
 }
 
@@ -99,11 +99,11 @@ func (b *Book) IDs() []task.NodeID {
 	return slices.Sorted(maps.Keys(b.peers))
 }
 
-// Update takes over what is known of a node, unless a later session of it is known already. An entry without addresses
-// leaves the old ones. It reports whether the entry was taken.
+// Update stores a node's entry, unless the book has a later session of it, and reports whether it did. An entry without addresses keeps the
+// old ones.
 func (b *Book) Update(id task.NodeID, p Peer) bool { return b.enter(id, p, false) }
 
-// adopt accepts an entry of an earlier session too, for a node that has lost its count of sessions.
+// adopt is like Update but also accepts an earlier session, for a node whose session counter was reset.
 func (b *Book) adopt(id task.NodeID, p Peer) { b.enter(id, p, true) }
 
 func (b *Book) enter(id task.NodeID, p Peer, earlier bool) bool {
@@ -135,7 +135,7 @@ func (b *Book) enter(id task.NodeID, p Peer, earlier bool) bool {
 	}
 	if !known || !old.same(p) {
 		if err := b.store.Save(id, p); err != nil {
-			// The book in memory is right; only a restart before the next change would know the old place.
+			// A failed save only matters after a restart, which would load the old address.
 			b.log.Warn("address book not saved", "node", id, "error", err)
 		}
 	}
@@ -147,7 +147,7 @@ func (b *Book) enter(id task.NodeID, p Peer, earlier bool) bool {
 	return true
 }
 
-// longestUnseen is the node that makes room for a new one, "" if there is room; called under the lock.
+// longestUnseen returns the node to evict from a full book, or "" if there is room. The caller holds the lock.
 func (b *Book) longestUnseen(id task.NodeID) (longest task.NodeID) {
 	if _, known := b.peers[id]; known || len(b.peers) < MaxPeers {
 		return ""

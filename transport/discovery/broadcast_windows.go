@@ -5,13 +5,13 @@ import (
 	"syscall"
 )
 
-// allowBroadcast lets a UDP socket send to broadcast addresses. Go does so by itself but for IPv6 sockets on Windows, which
-// carry IPv4 here.
+// allowBroadcast lets a UDP socket send to broadcast addresses. Go does so by itself except for IPv6 sockets on Windows, which carry IPv4
+// here.
 func allowBroadcast(network, _ string, c syscall.RawConn) error {
 	if !strings.HasPrefix(network, "udp") {
 		return nil
 	}
-	// Where that is refused nothing is found by broadcast; all else works.
+	// If the system refuses, only discovery by broadcast fails.
 	return c.Control(func(fd uintptr) {
 		_ = syscall.SetsockoptInt(syscall.Handle(fd), syscall.SOL_SOCKET, syscall.SO_BROADCAST, 1)
 	})

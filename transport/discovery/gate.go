@@ -12,12 +12,12 @@ import (
 )
 
 const (
-	// maxSessions is how many sessions of one machine gossip keeps: one is the rule, two are a copy, and a machine whose network comes
-	// and goes makes a few a minute.
+	// maxSessions is how many sessions of one node gossip keeps. One is normal, but a clone adds another, and an unstable network a few per
+	// minute.
 	maxSessions = 16
-	// sessionKept is how long a session that ended counts: memberlist forgets it after half of that.
+	// sessionKept is how long an ended session counts towards maxSessions. memberlist forgets it after half of that time.
 	sessionKept = time.Minute
-	// unprovenQueue is how many machines that have proven nothing wait to be called; more are dropped, gossip repeats them.
+	// unprovenQueue is how many unauthenticated machines may wait for a TLS check. More are dropped; gossip announces them again.
 	unprovenQueue = 16
 )
 
@@ -26,9 +26,9 @@ var (
 	errManySessions = errors.New("too many sessions of one machine")
 )
 
-// gossipGate decides which machines memberlist keeps. Whoever has the gossip key, for example a machine that was removed a moment ago, can
-// name as many as it likes. So only machines count that are in the address book or have proven by TLS who they are. Others are called
-// first, a few at a time.
+// gossipGate decides which machines memberlist keeps. Anybody with the gossip key, such as a recently removed machine, could announce any
+// number of fake nodes. So the gate accepts only nodes that are in the address book or have authenticated over TLS. It connects to the
+// others first, a few at a time.
 type gossipGate struct {
 	book     *Book
 	clock    task.Clock
@@ -58,7 +58,7 @@ func (g *gossipGate) prove(id task.NodeID) {
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if len(g.proven) >= 2*MaxPeers { // the book has those that matter
+	if len(g.proven) >= 2*MaxPeers { // safe to clear: real peers are also in the address book
 		clear(g.proven)
 	}
 	g.proven[id] = true

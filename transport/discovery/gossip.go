@@ -37,12 +37,12 @@ type Gossip struct {
 	search lanSearch
 
 	mu         sync.Mutex
-	echoes     *memberlist.Memberlist // list, for Echo
+	echoes     *memberlist.Memberlist // same as list, for use by Echo
 	session    identity.Session
 	addrs      []netip.AddrPort
 	meta       []byte
 	joining    map[task.NodeID]bool
-	udpBlocked struct{ first, last time.Duration } // awake times of the signs of it; 0 = none
+	udpBlocked struct{ first, last time.Duration } // awake times at which UDP looked blocked; 0 = never
 	up         map[task.NodeID]bool
 	copies     map[task.NodeID][]Copy
 }
@@ -68,7 +68,7 @@ func NewGossip(cfg Config) (*Gossip, error) {
 	}, nil
 }
 
-// ChangeKey takes another key for the datagrams of gossip into use; the ones of before are read for two more minutes.
+// ChangeKey switches gossip datagrams to a new key. Older keys are accepted for two more minutes.
 func (g *Gossip) ChangeKey(key []byte) error { return g.sockets.seals.change(key) }
 
 // Run takes part in gossip until ctx ends, then tells the others that it leaves. Without a usable network it waits for one.
@@ -186,7 +186,7 @@ func (g *Gossip) current() []netip.AddrPort {
 	return slices.Clone(g.addrs)
 }
 
-// readLog finds in memberlist's log what has no callback.
+// readLog scans memberlist's log lines for events that have no callback.
 func (g *Gossip) readLog(line string) {
 	if strings.Contains(line, "UDP probes failed") {
 		g.mu.Lock()

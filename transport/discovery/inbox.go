@@ -85,10 +85,10 @@ func (d *gossipDelegate) NotifyAlive(n *memberlist.Node) error { return d.gossip
 // NotifyJoin hands over a node that came.
 func (d *gossipDelegate) NotifyJoin(n *memberlist.Node) { d.put(n, false) }
 
-// NotifyUpdate hands over what a node newly says of itself.
+// NotifyUpdate queues a node's changed metadata for Run.
 func (d *gossipDelegate) NotifyUpdate(n *memberlist.Node) { d.put(n, false) }
 
-// NotifyLeave hands over a node that left or died.
+// NotifyLeave tells Run that a node has left or died.
 func (d *gossipDelegate) NotifyLeave(n *memberlist.Node) { d.put(n, true) }
 
 func (d *gossipDelegate) put(n *memberlist.Node, gone bool) {

@@ -41,8 +41,8 @@ func listenPort(ctx context.Context, addr netip.AddrPort) (net.Listener, net.Pac
 	return tcp, udp, nil
 }
 
-// ListenAddrs chooses the addresses to announce for a port, best first: the one that is listened to, or by RankAddrs those of
-// all that the port takes.
+// ListenAddrs chooses the addresses to announce for a port, best first: the listen address if it is specific, and otherwise the result of
+// RankAddrs.
 func ListenAddrs(listen netip.AddrPort, table []Interface, toward []netip.Addr) (out []netip.AddrPort) {
 	if !listen.Addr().IsUnspecified() {
 		return []netip.AddrPort{listen}

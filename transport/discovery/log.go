@@ -15,8 +15,7 @@ func (w lineWriter) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// gossipLogger lets memberlist write to slog, for debugging: that a peer failed is only a hint. Blocked UDP is a warning. hook is called with
-// each line.
+// gossipLogger sends memberlist's log to slog at debug level, except that blocked UDP is a warning. hook is called with each line.
 func gossipLogger(l *slog.Logger, hook func(line string)) *log.Logger {
 	return log.New(lineWriter(func(line string) {
 		hook(line)

@@ -17,7 +17,7 @@ const (
 	maxMetaVersion = 32
 )
 
-// nodeMeta is what a node says of itself in gossip. Its id and session are its name there.
+// nodeMeta is a node's gossip metadata. Its id and session are not included, because they form its memberlist name.
 type nodeMeta struct {
 	About
 	Addrs []netip.AddrPort
@@ -48,11 +48,11 @@ func decodeMeta(b []byte) (m nodeMeta, err error) {
 	return m, err
 }
 
-// gossipName is the name under which a session is known to memberlist. A known name at a new address would be refused for
-// 40 s and more; a new name is taken at once, and the old one dies out.
+// gossipName is the name under which a session is known to memberlist. It includes the session, because memberlist refuses a known name at
+// a new address for at least 40 s.
 func gossipName(id task.NodeID, s identity.Session) string { return string(id) + "/" + s.String() }
 
-// parseGossipName splits it again; false for a name that no lanjobs node has.
+// parseGossipName splits a gossipName into node id and session. It returns false for an invalid name.
 func parseGossipName(name string) (task.NodeID, identity.Session, bool) {
 	id, text, ok := strings.Cut(name, "/")
 	if !ok || id == "" {

@@ -10,20 +10,20 @@ import (
 	"lanjobs/task"
 )
 
-// How often a node asks on the local network while it misses others. The wait doubles from the first to the last and varies by a fifth, so
-// that machines which lost each other at the same moment do not go on together. In a complete cluster nobody asks.
+// The intervals at which a node searches the local network while members are missing. The interval doubles up to a limit and varies by a
+// fifth, so that machines do not all search at the same moment.
 const (
 	firstWait     = 500 * time.Millisecond
 	mostWaitAlone = 30 * time.Second // while it hears of nobody
 	mostWait      = 5 * time.Minute  // while only some are missing: machines that sleep for hours are normal
-	callWait      = 3 * time.Second  // at least, between two calls for the questions of one node
+	callWait      = 3 * time.Second  // minimum time between connections to one searching node
 	maxPorts      = 3                // to which one question is sent
 	maxCalled     = 256              // nodes that are remembered for callWait; only holders of the cluster's key can fill it
 	questionQueue = 16               // questions that wait for Run; more are dropped, their senders repeat them
 )
 
-// lanSearch is how Gossip looks for missing members on the local network, and hears others do so. seal, members and open may be used from
-// anywhere, the rest belongs to Run. Members and everybody else have a queue and limits of their own.
+// lanSearch searches the local network for missing members and handles the searches of others. seal, members and open are safe for
+// concurrent use; only Run uses the rest. Members and non-members have separate queues and limits.
 type lanSearch struct {
 	seal    *questionSeal
 	members chan missingMember
@@ -36,7 +36,7 @@ type lanSearch struct {
 	called map[task.NodeID]time.Duration // awake time of the last call for a question of a node
 }
 
-// openQuestion is one of a machine without a cluster.
+// openQuestion is an unencrypted search query from a machine without a cluster.
 type openQuestion struct {
 	nonce nonce
 	from  netip.AddrPort
@@ -46,11 +46,11 @@ func newLANSearch(cfg Config) (lanSearch, error) {
 	seal, err := newQuestionSeal(cfg.SearchKey, cfg.Cluster)
 	s := lanSearch{seal: seal, members: make(chan missingMember, questionQueue), open: make(chan openQuestion, questionQueue),
 		timer: cfg.Clock.NewTimer(mostWait), called: map[task.NodeID]time.Duration{}}
-	s.timer.Stop() // until there is a reason
+	s.timer.Stop() // started by arm
 	return s, err
 }
 
-// take keeps a question for Run. It is called by the reader of the socket.
+// take queues a search query for Run. The socket's reader calls it.
 func (s *lanSearch) take(packet []byte, from net.Addr) {
 	if m, ok := s.seal.open(packet); ok {
 		select {
@@ -70,13 +70,13 @@ func (s *lanSearch) take(packet []byte, from net.Addr) {
 	}
 }
 
-// arm plans a question soon: this node has a new place, or somebody was lost.
+// arm schedules a search soon, after this node's address has changed or a peer has disappeared.
 func (s *lanSearch) arm() {
 	s.armed = true
 	s.timer.Reset(s.wait.restart())
 }
 
-// missing counts the nodes of the book that gossip does not hear of; alone: it hears of none.
+// missing counts the nodes in the address book that are not alive in gossip. alone reports whether all are missing.
 func (g *Gossip) missing() (n int, alone bool) {
 	alone = true
 	for _, id := range g.Book.IDs() {
@@ -91,7 +91,7 @@ func (g *Gossip) missing() (n int, alone bool) {
 	return n, alone
 }
 
-// askForMissing asks on the local network if this node misses others, and plans the next time.
+// askForMissing searches the local network if members are missing, and schedules the next search.
 func (g *Gossip) askForMissing() {
 	s := &g.search
 	n, alone := g.missing()
@@ -110,7 +110,7 @@ func (g *Gossip) askForMissing() {
 	}
 	targets := questionTargets(table, g.Listen.Addr(), g.peerPorts())
 	for _, t := range targets {
-		// The address on that very network first: whoever hears this can surely call it.
+		// List this node's address on that network first, because the receivers can certainly reach it.
 		first := netip.AddrPortFrom(t.From, g.Listen.Port())
 		addrs := append([]netip.AddrPort{first}, slices.DeleteFunc(slices.Clone(own), func(a netip.AddrPort) bool { return a == first })...)
 		question := s.seal.question(missingMember{g.Self, g.Session(), addrs})
@@ -121,7 +121,7 @@ func (g *Gossip) askForMissing() {
 	g.Log.Debug("asked on the local network for missing members", "missing", n, "networks", len(targets), "again", s.wait)
 }
 
-// peerPorts are those on which other nodes of the book listened last, after this node's own.
+// peerPorts returns the ports to search: this node's own, then the last known ports of its peers.
 func (g *Gossip) peerPorts() []uint16 {
 	ports := []uint16{g.Listen.Port()}
 	for _, id := range g.Book.IDs() {
@@ -134,7 +134,7 @@ func (g *Gossip) peerPorts() []uint16 {
 	return ports
 }
 
-// callMissing connects to a member that asks for others, unless it is known to be there: the same session is alive, or a later one was seen.
+// callMissing connects to a member whose search query arrived, unless that session is already alive or outdated.
 func (g *Gossip) callMissing(m missingMember) {
 	s, now := &g.search, g.Clock.Awake()
 	p, _ := g.Book.Peer(m.Node)
@@ -184,7 +184,7 @@ func (g *Gossip) answer(q openQuestion) {
 	g.Log.Debug("a machine looked for clusters", "from", q.from)
 }
 
-// Limits of answers: so many at once, then so many a second; and one machine is answered only that often.
+// Rate limits for answers to searches: the burst, the rate per second, and the interval per machine.
 const (
 	answerBurst  = 32
 	answerEvery  = time.Second / 16
@@ -194,7 +194,7 @@ const (
 
 // answerPace bounds the answers to machines without a cluster.
 type answerPace struct {
-	debt time.Duration // how far ahead of its time the last answer was given
+	debt time.Duration // how much of the burst is used up, as time
 	last time.Duration
 	from map[netip.Addr]time.Duration
 }
@@ -223,7 +223,7 @@ func isNear(table []Interface, from netip.Addr) bool {
 	})
 }
 
-// searchWait is how long a node waits before its next question.
+// searchWait is the backoff between a node's searches for missing members.
 type searchWait time.Duration
 
 // restart begins with the shortest wait, after something has changed.
@@ -232,7 +232,7 @@ func (w *searchWait) restart() time.Duration {
 	return spread(firstWait)
 }
 
-// next returns the wait after a question that did not help.
+// next returns the wait after an unsuccessful search.
 func (w *searchWait) next(alone bool) time.Duration {
 	most := mostWait
 	if alone {

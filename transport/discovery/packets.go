@@ -19,7 +19,7 @@ const (
 )
 
 // allowedPacket reports whether a packet may be given to memberlist: it has only the kinds of messages that lanjobs sends. A compressed
-// message can grow without end when it is opened, and our own nodes never send one.
+// message can expand without limit, and our own nodes never send one.
 func allowedPacket(packet []byte) bool {
 	if len(packet) > 1 && packet[0] == gossipLabel {
 		packet = packet[min(2+int(packet[1]), len(packet)):]
@@ -32,7 +32,7 @@ func allowedPacket(packet []byte) bool {
 
 func allowedMessage(m []byte, depth int) bool {
 	switch {
-	case len(m) == 0 || depth > 1: // memberlist packs messages together once
+	case len(m) == 0 || depth > 1: // memberlist never nests compound messages
 		return false
 	case m[0] == gossipCompound:
 		return allowedParts(m[1:], depth+1)
@@ -85,8 +85,8 @@ func (k *streamCheck) allow(b []byte) bool {
 	return k.read <= maxGossipStream
 }
 
-// packetLimit bounds how many packets a second memberlist is given: each question that it passes on costs it a timer and a goroutine
-// for a second. A cluster of dozens of machines sends a tenth of it. It belongs to the reader of the socket.
+// packetLimit limits the packets per second passed to memberlist, because each indirect probe costs it a timer and a goroutine. Dozens of
+// machines send only a tenth of the limit. Only the socket's reader uses it.
 type packetLimit struct {
 	second time.Duration // awake clock
 	count  int

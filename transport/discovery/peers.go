@@ -14,22 +14,23 @@ import (
 )
 
 const (
-	// settleTime after a new session nobody is called gone: the new memberlist has yet to hear of all.
+	// settleTime is how long after the start of a session no peer is reported as gone. The new memberlist needs that time to find them all.
 	settleTime = 10 * time.Second
-	// copyTime is how long two sessions of one node must be alive together to be a copy; one that ended without a good-bye dies sooner.
+	// copyTime is how long two sessions of one node must both be alive to indicate a clone. The session of a crashed node is declared dead
+	// sooner.
 	copyTime = 20 * time.Second
 )
 
 // aliveSessions are the sessions that the present memberlist has. They belong to Run.
 type aliveSessions struct {
-	list     uint64 // counts memberlists: events of an earlier one mean nothing any more
+	list     uint64 // number of the current memberlist; events of earlier ones are ignored
 	began    time.Duration
 	sessions map[task.NodeID]map[identity.Session]heardSession
 	double   map[task.NodeID]time.Duration // since when (awake) a node has had more than one
-	refused  map[task.NodeID]refusedPeer   // what the book did not take, since it knows of a later session
+	refused  map[task.NodeID]refusedPeer   // entries that the book refused because it knows a later session
 }
 
-// heardSession is what one session says of itself.
+// heardSession is the metadata that one session has announced in gossip.
 type heardSession struct {
 	addr string // the first one
 	peer Peer
@@ -101,7 +102,7 @@ func (g *Gossip) enter(ctx context.Context, id task.NodeID, p Peer) {
 	}
 }
 
-// answersAt reports whether a node has answered at one of these addresses a moment ago. If not, they are called.
+// answersAt reports whether a node has answered at one of these addresses a moment ago. If not, it starts checking them.
 func (g *Gossip) answersAt(ctx context.Context, id task.NodeID, addrs []string) (there bool) {
 	for _, addr := range addrs {
 		there = g.proofs.has(ctx, gossipPlace{id, addr}) || there
@@ -109,7 +110,7 @@ func (g *Gossip) answersAt(ctx context.Context, id task.NodeID, addrs []string) 
 	return there
 }
 
-// enterAll looks again at the sessions of a node that the book does not have as they are.
+// enterAll retries entering those sessions of a node that differ from its address book entry.
 func (g *Gossip) enterAll(ctx context.Context, id task.NodeID) {
 	for _, s := range g.heard.sessions[id] {
 		if old, _ := g.Book.Peer(id); !old.same(s.peer) {
@@ -118,8 +119,8 @@ func (g *Gossip) enterAll(ctx context.Context, id task.NodeID) {
 	}
 }
 
-// adoptEarlier accepts an earlier session than the one in the book after a while, if no other is alive: the node has lost its count (its
-// data folder was repaired by hand), and would never be found again.
+// adoptEarlier accepts an earlier session than the one in the book after a while, if no other is alive. That happens if the node's session
+// counter was reset, for example by a manual repair. Otherwise the node would never be found again.
 func (g *Gossip) adoptEarlier(now time.Duration) {
 	for id, r := range g.heard.refused {
 		live := g.heard.sessions[id]
@@ -155,7 +156,7 @@ func (g *Gossip) report(id task.NodeID) {
 	}
 }
 
-// settle reports what had to wait, forgets removed nodes, and looks for copies of data folders.
+// settle reports the changes that were delayed by settleTime, forgets removed nodes, and looks for copies of data folders.
 func (g *Gossip) settle(ctx context.Context) {
 	g.mu.Lock()
 	ids := slices.Collect(maps.Keys(g.up))
@@ -244,12 +245,12 @@ func (g *Gossip) call(list *memberlist.Memberlist, id task.NodeID, addrs []strin
 }
 
 const (
-	// unproven begins the name under which callUnproven calls: the old address of a machine may be being called at the same time.
+	// unproven is a prefix that keeps the connections of callUnproven apart from those to the same node's old address.
 	unproven    = "unproven "
 	maxUnproven = 16
 )
 
-// callUnproven calls a machine that only a datagram has named, a few at a time. Gossip accepts it once it has proven who it is.
+// callUnproven connects to a machine that is known only from a datagram, to authenticate it. Only a few such connections run at a time.
 func (g *Gossip) callUnproven(id task.NodeID, addrs []string) {
 	g.mu.Lock()
 	calls := 0

@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// maxProofs is how many addresses are tried at a time; what finds no room is asked for again.
+	// maxProofs is how many addresses are verified at a time. Others are retried later.
 	maxProofs = 16
 	// proofKept is how long an answer counts.
 	proofKept = 15 * time.Second
@@ -63,7 +63,7 @@ func (p *gossipProofs) has(ctx context.Context, place gossipPlace) bool {
 			proven = transport.PeerID(conn) == place.node
 			_ = conn.Close()
 		}
-		p.answers <- gossipAnswer{place, proven} // there is room for all that are asked
+		p.answers <- gossipAnswer{place, proven} // never blocks: the buffer has room for every pending check
 	})
 	return there
 }

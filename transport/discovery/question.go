@@ -16,18 +16,18 @@ import (
 	"lanjobs/transport/identity"
 )
 
-// Machines find each other on the local network by a question that is sent to everybody there.
+// Machines find each other on the local network by broadcasting a query, called a question.
 //
 //	question: "LJQ" version | nonce 16 bytes and zeros, or a sealed missing member | always 512 bytes
 //	answer:   "LJA" version | nonce of the question | JSON of an Announcement
 //
-// A machine without a cluster has no key, so it asks in the open, and each member answers it. Nothing is decided by an answer: who
-// answers must afterwards prove over TLS to be what a token names, or what a person's code is typed on. An answer is never longer than its
-// question, so nobody can have members send more to a third machine than he sends himself.
+// A machine without a cluster has no key, so its question is not encrypted. Each member answers. An answer is only a hint: the token or
+// pairing code authenticates the cluster later. An answer is never longer than its question, so members cannot be used to amplify an
+// attack.
 //
-// A member asks while it misses others, for example after all of them got new addresses. It seals its id and addresses for the members of
-// its cluster. They do not answer, but connect to it over TLS, where both prove who they are. So a question that is recorded and sent
-// again causes at most a connection to an address that the member really had.
+// A member searches while other members are missing, for example after all addresses have changed. Its question holds its id and addresses,
+// encrypted. The receivers do not answer but connect to it over TLS. So a replayed question can only cause a connection to an address that
+// the member once had.
 const (
 	questionMagic = "LJQ"
 	questionHead  = questionMagic + "\x01"
@@ -39,7 +39,7 @@ const (
 // nonce ties an answer to its question.
 type nonce [16]byte
 
-// Announcement is what a member says of itself to anybody on its local network.
+// Announcement is a member's public answer to a search on its local network.
 type Announcement struct {
 	Cluster string `json:"cluster"`
 	Node    string `json:"node"`
@@ -48,17 +48,17 @@ type Announcement struct {
 	CA      string `json:"ca"` // identity.Fingerprint.Prefix of the cluster's authority
 }
 
-// isQuestion tells a question of any version from a packet of gossip.
+// isQuestion reports whether a datagram is a search query of any version, rather than gossip.
 func isQuestion(packet []byte) bool { return bytes.HasPrefix(packet, []byte(questionMagic)) }
 
-// newQuestion makes the question of a machine without a cluster.
+// newQuestion builds the search query of a machine without a cluster.
 func newQuestion(n nonce) []byte {
 	q := make([]byte, questionBytes)
 	copy(q[copy(q, questionHead):], n[:])
 	return q
 }
 
-// readQuestion returns the nonce of an open question; false for everything else.
+// readQuestion returns the nonce of an unencrypted search query, or false for any other datagram.
 func readQuestion(packet []byte) (n nonce, ok bool) {
 	rest, ok := bytes.CutPrefix(packet, []byte(questionHead))
 	if !ok || len(packet) != questionBytes {
@@ -68,7 +68,7 @@ func readQuestion(packet []byte) (n nonce, ok bool) {
 	return n, !slices.ContainsFunc(zeros, func(b byte) bool { return b != 0 })
 }
 
-// newAnswer makes the answer to an open question; nil if it would be longer than the question.
+// newAnswer builds the answer to an unencrypted search query. It returns nil if the answer would be longer than the query.
 func newAnswer(n nonce, a Announcement) []byte {
 	text, err := json.Marshal(a)
 	packet := slices.Concat([]byte(answerHead), n[:], text)
@@ -96,14 +96,14 @@ func readAnswer(packet []byte, n nonce) (Announcement, error) {
 	return a, nil
 }
 
-// missingMember is a member that misses others, and where it is.
+// missingMember is the content of a member's search query: its identity and addresses.
 type missingMember struct {
 	Node    task.NodeID
 	Session identity.Session
 	Addrs   []netip.AddrPort // best first
 }
 
-// questionSeal seals and opens the questions of one cluster's members.
+// questionSeal encrypts and decrypts the search queries of one cluster's members.
 type questionSeal struct{ aead cipher.AEAD }
 
 func newQuestionSeal(key []byte, cluster string) (*questionSeal, error) {
@@ -123,7 +123,7 @@ func (s *questionSeal) question(m missingMember) []byte {
 	return s.aead.Seal([]byte(questionHead), nil, text, []byte(questionHead))
 }
 
-// open reads the question of a member of this cluster; false for everything else.
+// open decrypts the search query of a member of this cluster. It returns false for any other datagram.
 func (s *questionSeal) open(packet []byte) (m missingMember, ok bool) {
 	sealed, ok := bytes.CutPrefix(packet, []byte(questionHead))
 	if !ok || len(packet) != questionBytes {
@@ -136,7 +136,7 @@ func (s *questionSeal) open(packet []byte) (m missingMember, ok bool) {
 // maxTargets bounds the packets of one question.
 const maxTargets = 16
 
-// target is where a question goes, and the address under which this machine is seen from there.
+// target is the destination of a search query, with this machine's address on that network.
 type target struct {
 	To   netip.AddrPort
 	From netip.Addr

@@ -26,7 +26,7 @@ const (
 	maxKeys   = 4
 )
 
-// gossipSeals seals and opens the datagrams of gossip under the keys that count now.
+// gossipSeals encrypts and decrypts gossip datagrams with the currently valid keys.
 type gossipSeals struct {
 	cluster []byte
 	clock   task.Clock
@@ -64,7 +64,7 @@ func newAEAD(secret []byte) (cipher.AEAD, error) {
 	return cipher.NewGCMWithRandomNonce(block)
 }
 
-// change takes another key into use. The one that is the newest already changes nothing.
+// change adds a new key. It does nothing if the key is already the newest.
 func (s *gossipSeals) change(secret []byte) error {
 	key, err := newGossipKey(secret)
 	if err != nil {
@@ -106,7 +106,7 @@ func (s *gossipSeals) seal(packet []byte) []byte {
 	return use.aead.Seal([]byte(gossipHead), nil, packet, s.cluster)
 }
 
-// open returns the packet of a datagram; false for one that was not sealed under a key that counts now.
+// open decrypts a datagram. It returns false if no valid key fits.
 func (s *gossipSeals) open(datagram []byte) ([]byte, bool) {
 	sealed, ok := bytes.CutPrefix(datagram, []byte(gossipHead))
 	if !ok || len(datagram) > maxGossipPacket+100 {

@@ -18,12 +18,12 @@ import (
 // searchTime is how long Search listens.
 const searchTime = 1500 * time.Millisecond
 
-// searchPauses are the waits before each question: packets get lost, more so on Wi-Fi.
+// searchPauses are the waits before each query. The query is repeated because packets get lost, especially on Wi-Fi.
 func searchPauses() []time.Duration {
 	return []time.Duration{0, 300 * time.Millisecond, 500 * time.Millisecond}
 }
 
-// maxFound bounds what a search keeps, whoever answers.
+// maxFound limits the number of results of a search.
 const maxFound = 256
 
 // SearchConfig is what Search is told.
@@ -88,7 +88,7 @@ func ask(ctx context.Context, clock task.Clock, conn net.PacketConn, question []
 			return
 		}
 		for _, t := range targets {
-			_, _ = conn.WriteTo(question, net.UDPAddrFromAddrPort(t.To)) // a network that is down has nobody in it
+			_, _ = conn.WriteTo(question, net.UDPAddrFromAddrPort(t.To)) // ignore networks that are down
 		}
 	}
 }
@@ -109,7 +109,7 @@ func readFound(conn net.PacketConn, n nonce) []Found {
 		f := Found{a, netip.AddrPortFrom(at.Addr().Unmap(), a.Port).String()}
 		key := f.CA + "\x00" + f.Node
 		old, known := found[key]
-		// An IPv4 address is one that a person can type and another machine can use.
+		// Prefer an IPv4 address, which is easier to type and to use on another machine.
 		if !known && len(found) < maxFound || known && strings.Contains(old.Addr, "[") {
 			found[key] = f
 		}

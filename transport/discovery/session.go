@@ -10,13 +10,13 @@ import (
 	"lanjobs/transport"
 )
 
-// refresh looks at the interfaces and follows a change. Another first address needs a new session, since a memberlist announces the one
-// that it was created with for ever.
+// refresh checks the interfaces for new addresses. If the first address has changed, it starts a new session, because a memberlist cannot
+// change its address.
 func (g *Gossip) refresh() {
 	addrs, now := g.choose(), g.current()
 	switch {
 	case len(addrs) == 0:
-		// No network: what runs keeps running and finds its peers again by rejoining.
+		// There is no network. Keep the current session; it rejoins its peers later.
 	case g.list == nil || addrs[0] != now[0]:
 		g.leave()
 		if err := g.create(addrs); err != nil {
@@ -30,7 +30,7 @@ func (g *Gossip) refresh() {
 	}
 }
 
-// update announces other second addresses or another About within the session.
+// update announces changed secondary addresses or a changed About without starting a new session.
 func (g *Gossip) update(addrs []netip.AddrPort) {
 	if g.list == nil {
 		return
@@ -114,7 +114,7 @@ func (g *Gossip) describe(addrs []netip.AddrPort) {
 	g.addrs, g.meta = addrs, m.encode()
 }
 
-// leave ends the session: the others hear of it, if somebody does within leaveTimeout.
+// leave ends the session. It waits up to leaveTimeout to tell the other members.
 func (g *Gossip) leave() {
 	if g.list == nil {
 		return

@@ -10,11 +10,11 @@ import (
 	"slices"
 )
 
-// Wake-on-LAN: a network card of a sleeping machine wakes it when it sees its own address sixteen times in a row behind six bytes
-// 0xff, in any packet to everybody. Nothing answers, and anybody can send one: it can do nothing but wake a machine.
+// A Wake-on-LAN packet is a broadcast with six 0xff bytes followed by the card's MAC address sixteen times. There is no answer and no
+// authentication.
 const (
 	wakePort = 9 // discard: nobody listens there
-	// wakeRepeats: cards that are half awake miss one now and then.
+	// wakeRepeats is how often a wake packet is sent, because sleeping cards sometimes miss one.
 	wakeRepeats = 3
 	// MaxMACs is how many cards of a machine are kept.
 	MaxMACs = 8
@@ -50,8 +50,8 @@ func WakeMACs(table []Interface) []string {
 	return cards[:min(len(cards), MaxMACs)]
 }
 
-// SendWake sends the packets that wake a machine to every network that this one is in, and tells where they went. None at all is an
-// error.
+// SendWake sends the packets that wake a machine to every network that this one is in, and returns the broadcast addresses. It fails if it
+// could send none.
 func SendWake(table []Interface, macs []string) (sent []string, err error) {
 	var packets [][]byte
 	for _, text := range macs {

@@ -35,7 +35,7 @@ type gossipSockets struct {
 	wg      sync.WaitGroup
 	done    chan struct{}
 	seals   *gossipSeals
-	// question takes the questions of machines on the local network; it keeps nothing of packet.
+	// question is called with each search query from the local network. It must not keep packet.
 	question func(packet []byte, from net.Addr)
 
 	proven func(task.NodeID) // is told who is at the other end of a stream
@@ -152,7 +152,7 @@ func newGossipWire(s *gossipSockets, advertise netip.AddrPort) *gossipWire {
 	}
 }
 
-// packet hands a datagram over; a full queue drops it, as a full socket does.
+// packet passes a datagram to memberlist, or drops it if the queue is full.
 func (w *gossipWire) packet(p *memberlist.Packet) {
 	select {
 	case w.packets <- p:
@@ -160,7 +160,7 @@ func (w *gossipWire) packet(p *memberlist.Packet) {
 	}
 }
 
-// stream hands an accepted stream over; false after Shutdown.
+// stream passes an accepted stream to memberlist. It returns false after Shutdown.
 func (w *gossipWire) stream(conn net.Conn) bool {
 	select {
 	case w.conns <- w.track(conn):
@@ -236,7 +236,7 @@ type gossipConn struct {
 	check  streamCheck
 }
 
-// Read fails for what memberlist must not be given.
+// Read returns an error for a stream that is too long or has a forbidden kind of message.
 func (c *gossipConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
 	if !c.check.allow(b[:n]) {

@@ -31,9 +31,9 @@ type Access struct {
 	CACert      string `json:"ca_cert"`
 	Cert        string `json:"cert"`
 	Key         string `json:"key"`  // PEM
-	Peer        string `json:"peer"` // where it logged in, HOST:PORT: a name may outlive all addresses
+	Peer        string `json:"peer"` // HOST:PORT used for the login; a host name may still work after addresses change
 
-	Members []Member `json:"-"` // where the cluster was last, see SaveMembers
+	Members []Member `json:"-"` // last known members and addresses, see SaveMembers
 }
 
 // Member is a node of the cluster and where to find it.
@@ -89,7 +89,7 @@ func (a *Access) Addrs() []string {
 	})
 }
 
-// Text returns the names and contents of the files to write. The last one makes the login count.
+// Text returns the names and contents of the files to write. The login is valid once the last one is written.
 func (a *Access) Text() (names []string, texts [][]byte, err error) {
 	members, err := json.MarshalIndent(a.Members, "", "  ")
 	if err != nil {

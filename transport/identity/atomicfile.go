@@ -34,7 +34,7 @@ func WriteFile(path string, data []byte) (err error) {
 	return SyncDir(dir)
 }
 
-// SyncDir makes a rename last. Windows has no such call; NTFS logs renames by itself.
+// SyncDir makes a rename durable. Windows has no such call; NTFS logs renames by itself.
 func SyncDir(dir string) error {
 	if runtime.GOOS == "windows" {
 		return nil

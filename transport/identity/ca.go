@@ -109,8 +109,8 @@ func (ca *CA) Admit(i *Identity, cluster ClusterInfo) error {
 	return i.Adopt(cluster, cert)
 }
 
-// Issue signs the certificate of a node: for the key that the request proves to hold, for the id that the cluster admitted.
-// Names in the request are not looked at. The generation is not part of it: recovering a cluster makes no node another one.
+// Issue signs a node's certificate for the key in the request and the given id. It ignores names in the request. The certificate contains
+// no generation, so it stays valid after a recovery.
 func (ca *CA) Issue(csr string, id task.NodeID) (certificate string, err error) {
 	if _, err := uuid.Parse(string(id)); err != nil {
 		return "", task.NewProblem(task.ErrInvalid, fmt.Sprintf("node id %q: %v", id, err), "")
@@ -131,7 +131,7 @@ func (ca *CA) IssueClient(csr, id string) (certificate string, err error) {
 // Prometheus, verify it.
 const ServerName = "lanjobs"
 
-// sign makes a certificate for the key of a request. path names its owner within the cluster, name does so for people.
+// sign makes a certificate for the key of a request. path identifies the owner within the cluster, and name is a display name.
 func (ca *CA) sign(csr, name, path string, servers []string, usage ...x509.ExtKeyUsage) (certificate string, err error) {
 	key, err := csrKey(csr)
 	if err != nil {
@@ -233,7 +233,7 @@ func (ca *CA) Save(dataDir string) error {
 	return WriteFile(filepath.Join(dataDir, caKeyFile), text)
 }
 
-// LoadCA reads it; fs.ErrNotExist where there is none.
+// LoadCA reads the authority from a data folder. It returns fs.ErrNotExist if there is none.
 func LoadCA(dataDir string) (*CA, error) {
 	text, err := os.ReadFile(filepath.Join(dataDir, caKeyFile))
 	if err != nil {
@@ -242,7 +242,7 @@ func LoadCA(dataDir string) (*CA, error) {
 	return ParseCA(text)
 }
 
-// ForgetCA deletes the authority from a data folder; none there is no error.
+// ForgetCA deletes the authority from a data folder, if it is there.
 func ForgetCA(dataDir string) error {
 	err := os.Remove(filepath.Join(dataDir, caKeyFile))
 	if errors.Is(err, fs.ErrNotExist) {

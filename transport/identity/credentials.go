@@ -19,7 +19,7 @@ import (
 var (
 	// ErrWrongCluster: it belongs to another cluster.
 	ErrWrongCluster = errors.New("the node belongs to another cluster")
-	// ErrWrongIdentity: it names somebody else, or nobody of lanjobs.
+	// ErrWrongIdentity means that a certificate names another node or client, or is not a lanjobs certificate.
 	ErrWrongIdentity = errors.New("the certificate names another node")
 )
 
@@ -50,7 +50,7 @@ func newCredentials(cluster, cert string, key []byte, authorities []*x509.Certif
 }
 
 // Node returns the node of this cluster that a certificate belongs to. TLS has checked that the other side holds its key. Host names,
-// addresses and dates in a certificate mean nothing.
+// addresses and dates in a certificate are ignored.
 func (c *Credentials) Node(chain []*x509.Certificate) (task.NodeID, error) {
 	if len(chain) == 0 {
 		return "", fmt.Errorf("%w: no certificate", ErrWrongIdentity)
@@ -125,7 +125,7 @@ func nodeIn(u *url.URL) (task.NodeID, error) {
 	return task.NodeID(id), nil
 }
 
-// signedBy checks the signature of an authority at a moment at which every certificate is valid, instead of now: see validFrom.
+// signedBy checks an authority's signature. It uses a fixed date instead of the clock; see validFrom.
 func signedBy(cert *x509.Certificate, roots *x509.CertPool) error {
 	_, err := cert.Verify(x509.VerifyOptions{
 		Roots: roots, CurrentTime: validFrom().Add(time.Hour), KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny},
@@ -140,9 +140,9 @@ func validClientID(id string) bool {
 	return id != "" && len(id) <= 64 && !strings.ContainsFunc(id, func(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') })
 }
 
-// AuthorityOf returns the fingerprint of the cluster's authority that a node presents behind its own certificate, for machines and
-// people that are not in the cluster yet. The authority's certificate is no secret, so the node must also hold a key that it signed for.
-// host names the node in errors, which are *task.Problem.
+// AuthorityOf returns the fingerprint of the cluster's authority that a node presents behind its own certificate, for machines and people
+// that are not in the cluster yet. That certificate is public, so AuthorityOf also checks that it signed the node's. host names the node in
+// errors, which are *task.Problem.
 func AuthorityOf(chain []*x509.Certificate, host string) (Fingerprint, error) {
 	if len(chain) < 2 {
 		return Fingerprint{}, NotAMember(host, "no certificate of a cluster")

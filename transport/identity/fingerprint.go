@@ -16,7 +16,7 @@ type Fingerprint [sha256.Size]byte
 
 func fingerprint(cert *x509.Certificate) Fingerprint { return sha256.Sum256(cert.Raw) }
 
-// Fingerprint is that of the cluster's first authority.
+// Fingerprint returns the fingerprint of the cluster's first authority.
 func (c ClusterInfo) Fingerprint() (Fingerprint, error) {
 	certs, err := parseCerts(c.CACert)
 	if err != nil {
@@ -25,13 +25,13 @@ func (c ClusterInfo) Fingerprint() (Fingerprint, error) {
 	return fingerprint(certs[0]), nil
 }
 
-// String is the whole of it in groups of four: 3F9A-7C21-…, 16 groups.
+// String returns the whole fingerprint in 16 groups of four digits: 3F9A-7C21-….
 func (f Fingerprint) String() string { return groups(f[:]) }
 
-// Short is enough to tell two apart at a glance: 3F9A-7C21-…-0B4E.
+// Short returns an abbreviated fingerprint: 3F9A-7C21-…-0B4E.
 func (f Fingerprint) Short() string { return groups(f[:4]) + "-…-" + groups(f[len(f)-2:]) }
 
-// prefixBytes are enough to tell clusters of one name apart.
+// prefixBytes is the length of a fingerprint prefix, enough to distinguish clusters with the same name.
 const prefixBytes = 8
 
 // Prefix is the beginning of the fingerprint in hexadecimal digits, for discovery on the local network.

@@ -11,8 +11,8 @@ import (
 	"lanjobs/task"
 )
 
-// MakeFolder makes a data folder that only its owner may use, unless there is one. The modes of files mean nothing to Windows, where a
-// new folder has the access list of the one around it.
+// MakeFolder makes a data folder that only its owner may use, unless there is one. Windows ignores file modes, so there it also replaces
+// the inherited access list.
 func MakeFolder(dir string) error {
 	_, err := os.Stat(dir)
 	if made := errors.Is(err, fs.ErrNotExist); !made {
@@ -39,15 +39,17 @@ func SecureFolder(dir string) error {
 
 // The names that a security descriptor of Windows has for accounts.
 var (
-	// mayHaveFolder are SYSTEM, Administrators, the first administrator, and whoever owns or made a file.
+	// mayHaveFolder lists the Windows accounts that may always access a data folder: SYSTEM, Administrators, the first administrator, and
+	// whoever owns or made a file.
 	mayHaveFolder = []string{"SY", "BA", "LA", "OW", "CO", "S-1-5-18", "S-1-5-32-544", "S-1-3-0", "S-1-3-4"}
 	accountNames  = map[string]string{"WD": "everybody", "AU": "all users", "BU": "all users", "IU": "all users", "BG": "guests", "AN": "everybody"}
 )
 
-// sharedWith returns who else may use a folder, by its security descriptor in Windows' text form. owner is the account that may.
+// sharedWith returns who else may use a folder, by its security descriptor in Windows' text form. owner is the account of its rightful
+// user.
 func sharedWith(descriptor, owner string) (who []string) {
 	_, list, found := strings.Cut(descriptor, "D:")
-	list, _, _ = strings.Cut(list, "S:(") // what is logged
+	list, _, _ = strings.Cut(list, "S:(") // drop the audit list (SACL)
 	if !found || strings.HasPrefix(list, "NO_ACCESS_CONTROL") {
 		return []string{"everybody"}
 	}

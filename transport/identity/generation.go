@@ -21,7 +21,7 @@ func GenerationNumber(generation uint64) uint64 {
 	return max(generation>>generationBits, 1)
 }
 
-// NextGeneration returns a generation after all that are given, as generations or as their numbers.
+// NextGeneration returns a generation newer than all its arguments, which may be generations or generation numbers.
 func NextGeneration(numbers ...uint64) uint64 {
 	var highest uint64 = 1
 	for _, n := range numbers {

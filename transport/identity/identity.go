@@ -24,7 +24,7 @@ import (
 const (
 	identityFile = "identity.json"
 	keyFile      = "node.key"
-	// nextKeyFile is the key of an identity that takes the place of another one, until that is done.
+	// nextKeyFile holds the new key while an identity is being replaced.
 	nextKeyFile = "node.key.next"
 )
 
@@ -33,11 +33,11 @@ type ClusterInfo struct {
 	ID         string `json:"id"` // UUID, made by `lanjobs init`
 	Name       string `json:"name"`
 	Generation uint64 `json:"generation"` // rises when a lost quorum was recovered or a backup restored; see GenerationNumber
-	// CACert is PEM: the authority that signs new certificates first, then others that are still believed.
+	// CACert is PEM: the authority that signs new certificates first, then others that are still trusted.
 	CACert string `json:"ca_cert"`
 	// GossipKey is 32 bytes, AES-256-GCM. The cluster changes it when a machine that has it is removed.
 	GossipKey []byte `json:"gossip_key"`
-	SearchKey []byte `json:"search_key"` // for members that miss each other, see package discovery; it stays the same
+	SearchKey []byte `json:"search_key"` // encrypts searches for missing members (package discovery); never changes
 }
 
 // Identity is who a node is: its UUID, which never changes, its key, and the certificate by which a cluster knows it. It belongs to one
@@ -80,7 +80,7 @@ func New(name string) (*Identity, error) {
 // Member reports whether the node belongs to a cluster.
 func (i *Identity) Member() bool { return i.Cluster.ID != "" && i.Cert != "" }
 
-// CSR asks for a certificate and proves that the node holds its key; PEM.
+// CSR returns a certificate signing request for the node's key, in PEM.
 func (i *Identity) CSR() (string, error) {
 	return csrFor(i.key, string(i.NodeID))
 }
@@ -94,8 +94,8 @@ func csrFor(key *ecdsa.PrivateKey, name string) (string, error) {
 	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: der})), nil
 }
 
-// Adopt makes the node a member: by what a member answered to a join, or what `init` issued. It checks that the certificate
-// is for this node and its key and signed by the cluster's authority. Save it afterwards.
+// Adopt makes the node a member, with the certificate from a join or from `init`. It checks that the certificate is for this node and its
+// key and signed by the cluster's authority. Save it afterwards.
 func (i *Identity) Adopt(cluster ClusterInfo, cert string) error {
 	next := *i
 	next.Cluster, next.Cert = cluster, cert
@@ -160,7 +160,7 @@ func (i *Identity) Save(dataDir string) error {
 	path := filepath.Join(dataDir, keyFile)
 	first := path
 	if old, err := os.ReadFile(path); err == nil && !bytes.Equal(old, key) {
-		first = filepath.Join(dataDir, nextKeyFile) // the old one still belongs to the identity that is there
+		first = filepath.Join(dataDir, nextKeyFile) // keep the old key until identity.json is replaced
 	}
 	if err := WriteFile(first, key); err != nil {
 		return fmt.Errorf("save identity: %w", err)
@@ -184,7 +184,7 @@ func Load(dataDir string) (*Identity, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Before anything is read that a copy must not use.
+	// Check for a copied folder before reading the key.
 	if here := MachineFingerprint(); i.Machine != "" && here != "" && i.Machine != here {
 		return nil, copied(dataDir, i)
 	}
@@ -192,7 +192,7 @@ func Load(dataDir string) (*Identity, error) {
 		return nil, copiedHere(dataDir, original, i)
 	}
 	if err := i.loadKey(dataDir, keyFile); err != nil {
-		if i.Cert == "" || i.loadKey(dataDir, nextKeyFile) != nil { // cut between identity.json and its key
+		if i.Cert == "" || i.loadKey(dataDir, nextKeyFile) != nil { // a crash may have interrupted Save before it moved the new key
 			return nil, err
 		}
 	}

@@ -23,7 +23,7 @@ func (i *Identity) copyOf(dataDir string) string {
 	}
 	here, err := os.Stat(dataDir)
 	there, err2 := os.Stat(i.Folder)
-	if err != nil || err2 != nil || os.SameFile(here, there) { // the same by another way: a mount, a link
+	if err != nil || err2 != nil || os.SameFile(here, there) { // the same folder, through a mount or link
 		return ""
 	}
 	text, err := os.ReadFile(filepath.Join(i.Folder, identityFile))

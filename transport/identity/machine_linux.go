@@ -11,7 +11,7 @@ func machineID() string {
 }
 
 // machineIDIn reads the first id that one of the files has. A system that cannot keep its id makes a new one at each boot, and systemd
-// mounts it from boot over the others: such an id says nothing about the machine.
+// mounts it over the other files. Such an id is ignored.
 func machineIDIn(boot string, files ...string) string {
 	transient, _ := os.Stat(boot)
 	for _, name := range files {
@@ -20,7 +20,7 @@ func machineIDIn(boot string, files ...string) string {
 			continue
 		}
 		b, err := os.ReadFile(name)
-		// "uninitialized" stands there in an image before its first start.
+		// The file contains "uninitialized" in an image that has never been booted.
 		if id := strings.TrimSpace(string(b)); err == nil && id != "" && id != "uninitialized" {
 			return id
 		}

@@ -4,7 +4,7 @@ import "golang.org/x/sys/windows/registry"
 
 // machineID is made by Windows when it is installed.
 func machineID() string {
-	// The 64-bit view also for a 32-bit binary: the other one may hold another value.
+	// Use the 64-bit registry view even in a 32-bit binary, because the views may differ.
 	k, err := registry.OpenKey(registry.LOCAL_MACHINE, `SOFTWARE\Microsoft\Cryptography`, registry.QUERY_VALUE|registry.WOW64_64KEY)
 	if err != nil {
 		return ""

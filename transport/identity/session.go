@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// Session names one stay of a node on the network, from a start or a change of address to the next. The counter only grows, and the node
-// keeps it; the random part tells a copied data folder from its original. The highest session of a node is the one that counts.
+// Session identifies one period of a node on the network, from a start or a change of address to the next. The counter only grows, and the
+// node keeps it; the random part tells a copied data folder from its original. The highest session of a node is the one that counts.
 type Session struct {
 	Counter uint64
 	Random  uint32

@@ -13,9 +13,9 @@ import (
 	"lanjobs/task"
 )
 
-// A join token is LJ1-<pin>-<secret><check>: 128 bits of the hash of the cluster's authority, by which the joining machine
-// recognises the cluster before it says anything; 128 random bits, by which the cluster recognises the token; and 20 bits
-// against slips. The cluster keeps only the secret's hash.
+// A join token is LJ1-<pin>-<secret><check>: 128 bits of the hash of the cluster's authority, by which the joining machine recognises the
+// cluster before it sends the secret; 128 random bits, by which the cluster recognises the token; and 20 bits to detect typing errors. The
+// cluster keeps only the secret's hash.
 const (
 	tokenPrefix = "LJ1-"
 	pinBytes    = 16
@@ -100,12 +100,12 @@ func ParseJoinToken(text string) (JoinToken, error) {
 	return wrong("the join token has a typing error in it.")
 }
 
-// tokenText corrects what people do to a token: lower case, and characters that look alike. Its prefix becomes 1J1- this way.
+// tokenText normalises a typed token: its case, and characters that look alike. Its prefix becomes 1J1- this way.
 func tokenText(s string) string {
 	return strings.NewReplacer("I", "1", "L", "1", "O", "0").Replace(strings.ToUpper(s))
 }
 
-// HashSecret returns what the cluster stores of a token, and compares: so the time of a comparison reveals nothing of the secret. A plain
+// HashSecret returns the hash that the cluster stores for a token. Comparing hashes leaks nothing about the secret through timing. A plain
 // hash is enough for 128 random bits.
 func HashSecret(secret string) []byte {
 	sum := sha256.Sum256([]byte("lanjobs join token\x00" + secret))

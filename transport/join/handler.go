@@ -10,14 +10,14 @@ import (
 	"lanjobs/transport"
 )
 
-// openPost is what one who has no certificate yet may POST, as JSON. What is refused is refused before it costs anything.
+// openPost describes a JSON POST route for callers without a certificate. Invalid requests are refused before any expensive work.
 type openPost[Q any] struct {
-	act   string // "joining", for who comes with another method
-	not   string // "not a join request: ", before what is wrong with it
+	act   string // such as "joining"; for the error about a wrong method
+	not   string // prefix of validation errors, such as "not a join request: "
 	check func(*Q) error
 }
 
-// answering is its handler. remoteAddr is where it came from.
+// answering returns the route's HTTP handler. remoteAddr is the caller's address.
 func answering[Q, R any](q openPost[Q], answer func(ctx context.Context, request Q, remoteAddr string) (R, error)) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		request, err := q.read(w, r)

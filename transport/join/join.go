@@ -32,9 +32,9 @@ type Reply struct {
 	Members []identity.Member    `json:"members"`
 }
 
-// Handler answers POST /v1/join. admit decides and may take its time: it checks the token, commits the new member and issues
-// its certificate, or passes the request on to the leader. remoteAddr is where the request came from. Errors go to the joining
-// machine, so they must not tell a stranger more than it may know.
+// Handler answers POST /v1/join. admit decides and may take its time: it checks the token, commits the new member and issues its
+// certificate, or passes the request on to the leader. remoteAddr is where the request came from. Errors go to the joining machine, so they
+// must not reveal anything confidential.
 func Handler(admit func(ctx context.Context, r Request, remoteAddr string) (Reply, error)) http.Handler {
 	return answering(openPost[Request]{"joining", "not a join request: ", (*Request).check}, admit)
 }
@@ -54,7 +54,7 @@ type Config struct {
 	Info     task.NodeInfo
 	Addrs    []string // see Request
 	Net      transport.NetDial
-	// HasRoute reports whether this machine has a way to an address, by its own routing table; see LocalToward. May be nil.
+	// HasRoute reports whether this machine has a route to an address, by its own routing table; see LocalToward. May be nil.
 	HasRoute func(netip.AddrPort) bool
 	Clock    task.Clock
 }
@@ -84,7 +84,7 @@ func WithToken(ctx context.Context, cfg Config) (*Reply, error) {
 	return reply, cfg.check(reply, token)
 }
 
-// check makes sure that what came back fits this machine and the token: the node that answered is a member, but may be broken.
+// check verifies that a join reply matches this machine and the token. Even an authenticated member may be faulty.
 func (cfg Config) check(reply *Reply, token identity.JoinToken) error {
 	f, err := reply.Cluster.Fingerprint()
 	if err == nil && !token.Matches(f) {

@@ -25,7 +25,7 @@ type LoginRequest struct {
 	CSR         string `json:"csr"`            // PEM; see CA.IssueClient and ClientIDOf
 	Browser     []byte `json:"browser"`        // of a browser, instead of CSR: the hash of its secret cookie
 	Name        string `json:"name"`           // for people: who, and on which machine
-	Role        string `json:"role,omitempty"` // what it must be good for; "" = whatever the token gives
+	Role        string `json:"role,omitempty"` // the required role; "" = whatever the token gives
 }
 
 // LoginReply makes the asking machine a client. It has nothing that only members may know, such as the gossip key.
@@ -79,7 +79,7 @@ func Login(ctx context.Context, cfg LoginConfig) (*identity.Access, error) {
 	return cfg.login(ctx, token, access, csr)
 }
 
-// login has a member certify a key; access gets what it answers.
+// login asks a member to certify a key, and stores the answer in access.
 func (cfg LoginConfig) login(ctx context.Context, token identity.JoinToken, access *identity.Access, csr string) (*identity.Access, error) {
 	v, err := cfg.asJoin().member()
 	if err != nil {
@@ -111,17 +111,17 @@ func (cfg LoginConfig) asJoin() Config {
 	return Config{Peer: cfg.Peer, Net: cfg.Net, HasRoute: cfg.HasRoute, Clock: cfg.Clock}
 }
 
-// CodeLogin is what LoginByCode is told. The token of the LoginConfig is not used; its role is the one that is asked for.
+// CodeLogin configures LoginByCode. The token of the LoginConfig is not used; its role is the one that is asked for.
 type CodeLogin struct {
 	LoginConfig
 	Version  string                                           // of this binary
 	Show     func(code identity.PairCode, left time.Duration) // see PairConfig
 	Say      func(text string)
-	Approved func(PairGrant) // somebody has said yes, and the token is used now
+	Approved func(PairGrant) // called after the approval, before the token is used
 }
 
-// LoginByCode waits with a code until a person on a member gives access to the person here, then logs in with the very key that
-// the code stood for. Its errors are those of Pair and Login.
+// LoginByCode shows a code and waits until an admin approves it. It then logs in with the key that the pairing authenticated. Its errors
+// are those of Pair and Login.
 func LoginByCode(ctx context.Context, cfg CodeLogin) (*identity.Access, error) {
 	access, csr, err := identity.NewAccess(cfg.Name)
 	if err != nil {
@@ -147,7 +147,7 @@ func LoginByCode(ctx context.Context, cfg CodeLogin) (*identity.Access, error) {
 	return cfg.login(ctx, token, access, csr)
 }
 
-// checkLogin refuses a claim that is not one of a person, or that could mislead on a screen.
+// checkLogin validates the claim of a login request, including that its texts are safe to display.
 func (c PairClaim) checkLogin() error {
 	odd := func(r rune) bool { return !unicode.IsPrint(r) || r == ' ' }
 	switch {

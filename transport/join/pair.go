@@ -17,17 +17,14 @@ import (
 	"lanjobs/transport/pake"
 )
 
-// Pairing lets a machine in by a code that it shows and a person types on any member. The machine asks a member again and again,
-// each question held for a while; the member passes it on to the leader, which keeps who waits in memory only. Every question
-// carries all that a leader must know, so a new leader goes on where the old one was, for the price of a moment. When a code
-// is typed, the leader answers each waiting machine with one exchange of package pake; the one that proves to have the code is
-// shown to the person, and when that one says yes it gets a join token under the exchange's key. From there on it joins by
-// token, like any other. A person who wants to log in from a machine without a node waits in the same way and gets a login token.
+// In pairing, a new machine shows a code and a person types it on any member. The machine long-polls a member, which forwards each request
+// to the leader. The leader keeps waiting machines in memory only; each request is complete, so a new leader can continue. When a code is
+// typed, the leader runs one exchange of package pake with each waiting machine, and shows the matching one to the person. After approval,
+// that machine gets a join token encrypted with the exchange's key, and joins with it. A login works the same way and yields a login token.
 //
 // POST /v1/pair takes a PairRequest from anybody and gives a PairReply.
 const (
-	// The protocol's name goes into the exchange: what was begun as the one cannot be finished as the other. A leader that is too
-	// old to know of logins has only the first, so it cannot let a person in as a machine.
+	// The protocol name is an input of the exchange, so a login cannot be completed as a join, or the reverse.
 	pairProtocol  = "lanjobs pairing/1"
 	loginProtocol = "lanjobs login pairing/1"
 	sealGrant     = "join token"
@@ -39,17 +36,17 @@ const (
 const (
 	// PairLast is how long a machine waits under its code.
 	PairLast = 10 * time.Minute
-	// PairHold is how long the leader holds a question at most.
+	// PairHold is how long the leader holds a pairing request at most.
 	PairHold = 5 * time.Second
-	// MaxPairTries is how many typed codes are compared with one code, then its machine shows another. Each costs a guess that
-	// is right with a chance of 2^-40, also when another waiting machine is meant.
+	// MaxPairTries is how many typed codes are compared with a machine's code before it shows a new one. Each comparison is a guess with a
+	// chance of 2^-40, even if the code was meant for another machine.
 	MaxPairTries = 12
 	maxPairCodes = 3
-	maxPairText  = 40 // of what a machine says of itself
+	maxPairText  = 40 // length of each text in a PairClaim
 )
 
-// PairClaim is what a machine, or a person at one, says of itself. It is shown to a person, and proven by the exchange to come
-// from whoever has the code.
+// PairClaim describes the machine or person that asks for access. The approver sees it, and the exchange proves that it comes from the
+// holder of the code.
 type PairClaim struct {
 	Node    task.NodeID `json:"node,omitempty"`
 	Name    string      `json:"name"` // of the node, or as that of a client: anna@laptop
@@ -60,7 +57,7 @@ type PairClaim struct {
 	Role    string      `json:"role,omitempty"`   // not empty: a person asks for a login with this role, and there is no node
 }
 
-// Check refuses what could mislead on a screen; the error is a *task.Problem.
+// Check refuses a claim that is invalid or unsafe to display; the error is a *task.Problem.
 func (c PairClaim) Check() error {
 	for _, text := range []string{c.OS, c.Arch, c.Version} {
 		if text == "" || len(text) > maxPairText || strings.ContainsFunc(text, func(r rune) bool { return r > unicode.MaxASCII || !unicode.IsPrint(r) || r == ' ' }) {
@@ -76,10 +73,10 @@ func (c PairClaim) Check() error {
 	return nil
 }
 
-// PairRequest asks to be let in, or goes on asking.
+// PairRequest starts a pairing or polls for its state.
 type PairRequest struct {
 	ID    string `json:"id"`    // of this wait: random, made by the machine
-	Claim []byte `json:"claim"` // a PairClaim in JSON: the very bytes count
+	Claim []byte `json:"claim"` // a PairClaim in JSON; the exchange authenticates these exact bytes
 	CSR   string `json:"csr"`   // PEM; its key is the one that is let in
 	// Round counts the exchanges under this ID, Share is the machine's message of the newest one, Proof its answer to the challenge.
 	Round  int    `json:"round"`
@@ -138,8 +135,8 @@ func (r *PairRequest) terms(code identity.PairCode, authority identity.Fingerpri
 	return pake.Terms{Code: []byte(code), Channel: pake.Channel(protocol, key, authority[:]), Session: fmt.Appendf(nil, "%s/%d", r.ID, r.Round)}, nil
 }
 
-// Answer is the leader's side of an exchange under a code that somebody typed. The keys count once the machine's proof was
-// checked by them.
+// Answer is the leader's side of an exchange under a code that somebody typed. Use the keys only after checking the machine's proof with
+// them.
 func (r *PairRequest) Answer(code identity.PairCode, authority identity.Fingerprint) (share []byte, keys *pake.Keys, err error) {
 	t, err := r.terms(code, authority)
 	if err != nil {
@@ -156,7 +153,7 @@ type PairGrant struct {
 	Role    string `json:"role,omitempty"` // what a person was given, perhaps not what was asked for; "" = it is for a machine
 }
 
-// purpose keeps a grant of one kind from being opened as one of the other.
+// purpose returns the encryption label that keeps join grants and login grants apart.
 func purpose(role string) string {
 	if role != "" {
 		return sealLogin
@@ -164,7 +161,7 @@ func purpose(role string) string {
 	return sealGrant
 }
 
-// Seal encrypts it for the side that has proven to have the code.
+// Seal encrypts the grant for the side that has proven to have the code.
 func (g PairGrant) Seal(keys *pake.Keys) ([]byte, error) {
 	text, err := json.Marshal(g)
 	if err != nil {
@@ -173,7 +170,7 @@ func (g PairGrant) Seal(keys *pake.Keys) ([]byte, error) {
 	return keys.Seal(text, purpose(g.Role)), nil
 }
 
-// openGrant reads it; role is what was asked for, "" by a machine.
+// openGrant decrypts a PairGrant. role is the requested role, or "" for a machine.
 func openGrant(keys *pake.Keys, sealed []byte, role string) (*PairGrant, error) {
 	text, err := keys.Open(sealed, purpose(role))
 	if err != nil {
@@ -192,7 +189,7 @@ func (r *PairRequest) ReadClaim() (PairClaim, error) {
 	return c, c.Check()
 }
 
-// check refuses what is no request to pair, before it costs anything.
+// check refuses a malformed pairing request before any expensive work.
 func (r *PairRequest) check() error {
 	if len(r.ID) < 16 || len(r.ID) > 64 || len(r.Share) != pake.ShareBytes && !r.GiveUp || r.Round < 0 {
 		return task.NewProblem(task.ErrInvalid, noPairRequest+"no id or no share", "")

@@ -16,20 +16,19 @@ import (
 	"lanjobs/transport/pake"
 )
 
-// PairConfig is what Pair is told. The token of the Config is not used.
+// PairConfig configures Pair. The token of the Config is not used.
 type PairConfig struct {
 	Config
-	// Show is told the code that the person is to type on a member, once the cluster waits for it, and for how long it is good.
-	// It is called again if the code had to be changed.
+	// Show is called with the code and its lifetime once the cluster is ready for it. It is called again if the code changes.
 	Show func(code identity.PairCode, left time.Duration)
-	// Say tells what happens meanwhile, in a sentence for a person.
+	// Say is called with progress messages for the user.
 	Say func(text string)
 }
 
-// giveUpTime is how long a machine that gives up may take to say so.
+// giveUpTime is the timeout for telling the cluster that this machine has stopped waiting.
 const giveUpTime = time.Second
 
-// Pauses between questions: after one that was answered, and after one that was not.
+// The pauses between pairing requests, after an answer and after a failure.
 const (
 	pairPause = 100 * time.Millisecond
 	pairRetry = time.Second
@@ -57,7 +56,7 @@ func pair(ctx context.Context, cfg PairConfig, csr string, claim PairClaim) (*Pa
 	if p.request.Claim, err = json.Marshal(claim); err != nil {
 		return nil, err
 	}
-	// The first connection is only to see the cluster's authority: the exchange begins with it.
+	// The first connection only fetches the cluster's authority, which is an input of the exchange.
 	conn, err := p.reach(ctx, p.prove)
 	if err != nil {
 		return nil, err
@@ -92,8 +91,8 @@ type pairing struct {
 	start     *pake.Start
 	keys      *pake.Keys // once the leader has proven to have the code
 	wrong     int        // PairReply.Wrong, as last told
-	confirmed bool       // told
-	away      bool       // told
+	confirmed bool       // the user was told that the code was typed
+	away      bool       // the user was told that the cluster does not answer
 }
 
 // prove accepts any cluster at first, and from then on only that one.
@@ -175,7 +174,7 @@ func (p *pairing) nextRound() error {
 	return nil
 }
 
-// handle acts on an answer; both results nil: go on asking.
+// handle processes a reply. If both results are nil, the caller keeps polling.
 func (p *pairing) handle(reply *PairReply, left time.Duration) (*PairGrant, error) {
 	if !p.shown {
 		p.shown = true
@@ -256,7 +255,7 @@ func (p *pairing) open(reply *PairReply) (*PairGrant, error) {
 	return g, nil
 }
 
-// plainText is printable for a name in a sentence.
+// plainText makes a name from another machine safe to print in a sentence.
 func plainText(s string) string {
 	if s = transport.Printable(shorten(s)); s != "" {
 		return s
@@ -264,7 +263,7 @@ func plainText(s string) string {
 	return "somebody"
 }
 
-// shorten keeps what somebody typed or sent short in a text.
+// shorten truncates untrusted input for use in a message.
 func shorten(s string) string {
 	const most = 40
 	if r := []rune(s); len(r) > most {

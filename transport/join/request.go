@@ -58,14 +58,14 @@ func (m *member) ask(ctx context.Context, prove func(chain []*x509.Certificate) 
 	if err != nil {
 		return err
 	}
-	// Not the address: one with a zone is no part of a URL, and the connection is there already.
+	// The URL needs no real host, because the connection is already open. An IPv6 address with a zone would not be valid there.
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://member"+path, bytes.NewReader(body))
 	if err != nil {
 		return err
 	}
 	req.Header.Set("Content-Type", "application/json")
 	once := &http.Transport{
-		// http to net/http: the connection has its TLS, and there is only this one.
+		// net/http speaks plain HTTP on this one connection, which already has TLS.
 		DialContext:       func(context.Context, string, string) (net.Conn, error) { return conn, nil },
 		DisableKeepAlives: true,
 	}
@@ -113,7 +113,7 @@ func (m *member) reach(ctx context.Context, prove func(chain []*x509.Certificate
 	return nil, identity.NotAMember(m.addr, transport.ShortReason(err))
 }
 
-// unanswered: the request is out, what became of it is not known. Joining again with the same identity is harmless.
+// unanswered returns the error for a request that was sent but not answered. Joining again with the same identity is harmless.
 func (m *member) unanswered(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		err = context.Cause(ctx)
@@ -146,7 +146,7 @@ func unreachedText(goos, host, port string, err error, routed bool) *task.Proble
 // none is given. The error is a *task.Problem.
 func PeerAddr(peer string) (host, addr string, err error) {
 	host, port := peer, strconv.Itoa(transport.DefaultPort)
-	if h, p, err := net.SplitHostPort(peer); err == nil { // first: a zone may hold whatever follows it
+	if h, p, err := net.SplitHostPort(peer); err == nil { // try this first, or an IPv6 zone would swallow the port
 		host, port = h, p
 	} else if ip, err := netip.ParseAddr(strings.Trim(peer, "[]")); err == nil {
 		host = ip.String() // also IPv6 without a port, with or without brackets
@@ -159,8 +159,8 @@ func PeerAddr(peer string) (host, addr string, err error) {
 	return host, net.JoinHostPort(host, port), nil
 }
 
-// leaderWait is how long a member is asked again that knows no leader: an election takes a moment, and whoever joins or logs in meanwhile
-// should not have to type the command twice. A member that cannot be reached is not asked again: a person can do something about that.
+// leaderWait is how long a join or login retries while the cluster has no leader, so that an election does not make it fail. An unreachable
+// member is reported at once instead.
 const leaderWait = 30 * time.Second
 
 // noLeaderYet is the answer that the cluster has no leader now. Repeating the request with the same key costs no second use of a token.
@@ -168,7 +168,7 @@ type noLeaderYet struct{ *task.Problem }
 
 func (l noLeaderYet) Unwrap() error { return l.Problem }
 
-// plain takes the mark "may be tried again" from an error, for callers that do not try again.
+// plain unwraps a noLeaderYet error, for callers that do not retry.
 func plain(err error) error {
 	if l, ok := errors.AsType[noLeaderYet](err); ok {
 		return l.Problem

@@ -29,8 +29,8 @@ type answer struct {
 	problem *task.Problem
 }
 
-// Call encodes the request, carries it there, and the answer back. When ctx ends it returns, whatever happens to either: a
-// request held by a frozen host is served after the thaw all the same.
+// Call sends an encoded request to a host and waits for the answer, or until ctx ends. A frozen host still serves the request when it
+// resumes.
 func (c *caller) Call(ctx context.Context, to task.NodeID, method transport.Method, request, reply any) error {
 	body, err := transport.Encode(request)
 	if err != nil {
@@ -91,7 +91,7 @@ func (c *caller) carry(ctx context.Context, to task.NodeID, method transport.Met
 	return a, true
 }
 
-// serve runs the handler. It hears that the caller gave up only while the way to it is open.
+// serve runs the handler. The handler sees the caller's cancellation only if the link between them works.
 func (c *caller) serve(ctx context.Context, h transport.Handler, from, to task.NodeID, method transport.Method, body []byte) answer {
 	served, cancel := context.WithCancelCause(c.net.ctx)
 	defer cancel(nil)

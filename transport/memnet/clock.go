@@ -9,7 +9,7 @@ import (
 	"lanjobs/task"
 )
 
-// Clock is a machine's task.Clock on the time of a bubble. It may run fast or slow, its wall clock may be wrong, and the
+// Clock is a machine's task.Clock in the virtual time of testing/synctest. It may run fast or slow, its wall clock may be wrong, and the
 // machine may be suspended or frozen: then no timer of it fires until it goes on.
 type Clock struct {
 	mu     sync.Mutex // guards all below
@@ -37,7 +37,7 @@ var _ task.Clock = (*Clock)(nil)
 // NewClock starts a machine with right clocks.
 func NewClock() *Clock { return NewDriftingClock(1) }
 
-// NewDriftingClock starts one whose clocks run at a rate against true time: 1.1 gains a tenth.
+// NewDriftingClock returns a clock that runs at a rate relative to true time: 1.1 is 10 % fast.
 func NewDriftingClock(rate float64) *Clock {
 	now, on := time.Now(), make(chan struct{})
 	close(on)
@@ -51,7 +51,7 @@ func (c *Clock) Sleep(d time.Duration) {
 	c.boot += d
 }
 
-// Reboot makes the boot clock show d, as after a start of the machine. Deadlines of its former life mean nothing.
+// Reboot makes the boot clock show d, as after a start of the machine. Earlier deadlines become meaningless.
 func (c *Clock) Reboot(d time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -103,7 +103,7 @@ func (c *Clock) Runs() bool {
 	return c.state == running
 }
 
-// RunsFor is for how long of true time it has been running without a break, 0 if it does not run.
+// RunsFor returns the true time since the machine last started or resumed, or 0 if it is not running.
 func (c *Clock) RunsFor() time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -113,7 +113,7 @@ func (c *Clock) RunsFor() time.Duration {
 	return time.Since(c.since)
 }
 
-// Await holds whoever wants to reach the machine until it runs. False when ctx ended first.
+// Await blocks until the machine runs. It returns false if ctx ends first.
 func (c *Clock) Await(ctx context.Context) bool {
 	for {
 		c.mu.Lock()
@@ -178,7 +178,7 @@ type timer struct {
 
 	due  time.Duration // awake clock
 	live bool
-	turn int // of arming: a firing of an earlier one is late
+	turn int // counts resets, so that stale firings are ignored
 	t    *time.Timer
 }
 
@@ -190,7 +190,7 @@ func (t *timer) Stop() bool {
 	return t.stop()
 }
 
-// stop also takes back what was not received yet, as Go's timers do.
+// stop stops the timer and discards a tick that was not received, as Go's timers do.
 func (t *timer) stop() bool {
 	was := t.live
 	t.live = false

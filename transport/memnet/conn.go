@@ -20,7 +20,7 @@ type conn struct {
 	local, remote task.NodeID
 	laddr, raddr  addr
 	in, out       *pipe // guarded by Network.mu
-	closed        bool  // likewise
+	closed        bool  // guarded by Network.mu
 	readBy        deadline
 	writeBy       deadline
 }
@@ -81,7 +81,7 @@ func (c *conn) Write(b []byte) (int, error) {
 		c.net.mu.Lock()
 		err := c.out.writeError(c.closed)
 		if err == nil && c.out.lost && !c.out.silent && c.net.open(c.local, c.remote) {
-			c.abort() // whoever is there now knows nothing of this stream
+			c.abort() // the peer no longer knows this stream
 			err = syscall.ECONNRESET
 		}
 		n := 0

@@ -44,8 +44,8 @@ func (n *Network) Host(id task.NodeID) *Host {
 // ID is the host's name.
 func (h *Host) ID() task.NodeID { return h.id }
 
-// Move gives the host another address ("ip:port"). Streams that were open die without a word, since packets to the old
-// address no longer find it; whoever dials that waits for ever, or reaches the host that has it now.
+// Move gives the host another address ("ip:port"). Open streams hang without an error. A dial to the old address hangs too, or reaches the
+// host that has it now.
 func (h *Host) Move(addr string) {
 	h.net.change(func() {
 		if h.addr != "" {
@@ -93,7 +93,7 @@ func (h *Host) DialAddr(ctx context.Context, addr, proto string) (net.Conn, erro
 	})
 }
 
-// dial waits for the way there and back, as a SYN that is sent again and again; find is called under the lock.
+// dial waits until the link works in both directions, like a retransmitted SYN. find is called under the lock.
 func (h *Host) dial(ctx context.Context, proto, target string, find func() (task.NodeID, bool)) (net.Conn, error) {
 	fail := func(err error) (net.Conn, error) {
 		return nil, &net.OpError{Op: "dial", Net: "memnet", Addr: addr(target), Err: err}

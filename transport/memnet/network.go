@@ -14,7 +14,7 @@ type link struct{ from, to task.NodeID }
 // Network holds hosts and the faults between them.
 type Network struct {
 	done context.CancelFunc
-	ctx  context.Context // ends with Close; calls that are being served hang on it
+	ctx  context.Context // ends with Close; calls that are being served derive from it
 	wg   sync.WaitGroup  // calls being served
 
 	mu       sync.Mutex // guards all below, and every pipe
@@ -57,7 +57,7 @@ func (n *Network) Close() {
 	n.wg.Wait()
 }
 
-// change alters the faults and lets everything that waits look again.
+// change alters the faults and wakes all waiting goroutines.
 func (n *Network) change(alter func()) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -116,7 +116,7 @@ func (n *Network) DelayOneWay(from, to task.NodeID, d time.Duration) {
 	n.change(func() { n.delay[link{from, to}] = d })
 }
 
-// Freeze stops a host as SIGSTOP does: its kernel still takes what comes.
+// Freeze stops a host as SIGSTOP does: its kernel still receives data.
 func (n *Network) Freeze(id task.NodeID) { n.change(func() { n.frozen[id] = true }) }
 
 // Thaw ends a Freeze; what waited arrives.
@@ -133,8 +133,7 @@ func (n *Network) BlackHole(id task.NodeID) {
 // Restore ends a BlackHole.
 func (n *Network) Restore(id task.NodeID) { n.change(func() { delete(n.black, id) }) }
 
-// Kill ends a host's process: listeners and connections close, calls are no longer served. The other ends see a reset
-// as far as it reaches them.
+// Kill ends a host's process: listeners and connections close, calls are no longer served. The other ends see a reset if their link works.
 func (n *Network) Kill(id task.NodeID) {
 	n.change(func() {
 		if h := n.hosts[id]; h != nil {
@@ -149,7 +148,7 @@ func (n *Network) Kill(id task.NodeID) {
 	})
 }
 
-// lose makes all connections of a host dead without a word; silent ones stay so even if the host can be reached again.
+// lose breaks all connections of a host without notifying the peers. Silent ones get no reset even when the host is reachable again.
 func (n *Network) lose(id task.NodeID, silent bool) {
 	for c := range n.conns {
 		if c.local == id || c.remote == id {
@@ -160,7 +159,7 @@ func (n *Network) lose(id task.NodeID, silent bool) {
 	}
 }
 
-// open tells whether packets pass from one host to another. A frozen host is not a matter of the link.
+// open tells whether packets pass from one host to another. It ignores whether a host is frozen.
 func (n *Network) open(from, to task.NodeID) bool {
 	if n.black[from] || n.black[to] {
 		return false

@@ -91,7 +91,7 @@ func (p *pipe) send(c chunk) {
 	p.pump()
 }
 
-// pump moves what is due to the reader, if the link and both processes let it.
+// pump delivers the bytes whose delay is over, if the link works and both processes run.
 func (p *pipe) pump() {
 	if p.timer != nil {
 		p.timer.Stop()

@@ -67,7 +67,7 @@ func shareOf(secret *ristretto255.Scalar, g *ristretto255.Element) []byte {
 	return ristretto255.NewElement().ScalarMult(secret, g).Encode(nil)
 }
 
-// sharedPoint is the draft's scalar_mult_vfy: ErrShare in the place of the identity.
+// sharedPoint is the draft's scalar_mult_vfy. It returns ErrShare if the result is the identity element.
 func sharedPoint(secret *ristretto255.Scalar, share []byte) ([]byte, error) {
 	theirs := ristretto255.NewElement()
 	if len(share) != ShareBytes || theirs.Decode(share) != nil {

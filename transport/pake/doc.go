@@ -12,10 +12,9 @@
 //	                                               Check: checks Ta
 //	                             <---------------  Seal: the secret, under a key of this exchange
 //
-// What a listener sees tells nothing about the code: every code fits. Who takes part may try one code per exchange, and has no
-// second try with what the other side said: a Start is spent by its first Finish. Both sides get the same keys only if
-// code, channel, session, claim and both shares are the same on both sides, so whoever stands between them and alters any of it
-// makes it fail. The proofs have a key for each direction; a message that is sent back to its sender proves nothing.
+// An eavesdropper learns nothing about the code. A participant can test only one code per exchange, because a Start can be finished only
+// once. Both sides get the same keys only if code, channel, session, claim and both shares match, so any tampering makes the exchange fail.
+// Each direction has its own proof key, so a reflected message is rejected.
 //
 // The group is github.com/gtank/ristretto255: prime order, so no point of small order exists; encodings that are not canonical
 // are refused by it, the identity by this package.

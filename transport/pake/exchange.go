@@ -7,7 +7,7 @@ import (
 	"github.com/gtank/ristretto255"
 )
 
-// Terms are what both sides must agree on without saying it: they go into the generator.
+// Terms are the inputs that must be equal on both sides. The generator is derived from them.
 type Terms struct {
 	Code    []byte // the shared code, normalised
 	Channel []byte // who talks to whom, as each side sees it by itself: see Channel
@@ -42,7 +42,7 @@ func newStart(t Terms, claim []byte, secret *ristretto255.Scalar) *Start {
 	return &Start{Share: shareOf(secret, generator(t.Code, t.Channel, t.Session)), terms: t, claim: claim, secret: secret}
 }
 
-// Finish takes the leader's answer, and believes nothing of it before its proof is checked: ErrShare, ErrProof, ErrSpent.
+// Finish verifies the leader's answer and returns the keys. Its errors are ErrShare, ErrProof and ErrSpent.
 func (s *Start) Finish(share, proof []byte) (*Keys, error) {
 	if s.secret == nil {
 		return nil, ErrSpent
@@ -63,8 +63,8 @@ func (s *Start) Finish(share, proof []byte) (*Keys, error) {
 	return k, k.Check(proof)
 }
 
-// Answer is the leader's side of one exchange: its share, and keys that count once the joiner's proof was checked by them. The
-// share goes to the joiner together with Keys.Proof.
+// Answer is the leader's side of one exchange: its share, and keys that may be used once they have verified the joiner's proof. The share
+// goes to the joiner together with Keys.Proof.
 func Answer(t Terms, share, claim []byte) (own []byte, k *Keys, err error) {
 	return answer(t, share, claim, newScalar())
 }

@@ -13,7 +13,7 @@ import (
 // ErrSealed: what was received was not sealed by the other side of this exchange for this purpose.
 var ErrSealed = errors.New("pairing: the sealed answer was altered")
 
-// Keys are what an exchange gives. A side may use Seal and Open once it has checked the other's proof.
+// Keys are the result of an exchange. A side may use Seal and Open once it has checked the other's proof.
 type Keys struct {
 	// Proof shows the other side that this one has the code.
 	Proof []byte
@@ -60,7 +60,7 @@ func newKeys(session, fromJoiner, fromLeader []byte, joiner bool) (*Keys, error)
 	return k, nil
 }
 
-// Check compares the other side's proof, in a time that does not depend on where it differs; ErrProof if it is another one.
+// Check verifies the other side's proof in constant time. It returns ErrProof if the proof is wrong.
 func (k *Keys) Check(proof []byte) error {
 	if !hmac.Equal(proof, k.theirs) {
 		return ErrProof

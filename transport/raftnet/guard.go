@@ -15,7 +15,7 @@ type guards struct {
 	votes  func(task.NodeID) bool
 }
 
-// errPreVote is the answer of a Raft that has no pre-votes: the asker takes it for "ask for the vote itself".
+// errPreVote imitates a Raft without pre-vote support. The candidate counts it as a granted pre-vote and starts the real election.
 var errPreVote = errors.New("unexpected command: a voter that is new here may ask for the vote itself")
 
 // check refuses requests that Raft would wrongly answer. Only errPreVote may contain "unexpected command", which Raft takes for a granted
@@ -48,7 +48,7 @@ func (t *Transport) check(from task.NodeID, command any) error {
 	return nil
 }
 
-// judgeByLog lets a request for a vote be judged by term and log alone: without an id in it Raft looks for nothing else.
+// judgeByLog removes the id from a vote request. Raft then checks only term and log, and not whether the candidate is a known voter.
 func judgeByLog(command any) error {
 	vote, ok := command.(*raft.RequestVoteRequest)
 	if !ok {

@@ -21,7 +21,7 @@ type LayerConfig struct {
 	Self       task.NodeID
 	Cluster    string
 	Generation uint64
-	Session    func() identity.Session // of this node's gossip, now
+	Session    func() identity.Session // returns this node's current gossip session
 	Dial       Dialer
 	// Admit may refuse a node that proved who it is: it returns an error that wraps ErrRemoved or ErrCopied. nil admits all.
 	Admit func(id task.NodeID, s identity.Session) error
@@ -83,7 +83,7 @@ func (l *Layer) Serve(ln net.Listener) error {
 	}
 }
 
-// Close closes all streams and waits for handshakes. The listener given to Serve is its owner's.
+// Close closes all streams and waits for handshakes. The caller must close the listener given to Serve.
 func (l *Layer) Close() {
 	l.mu.Lock()
 	l.closed = true
@@ -92,8 +92,7 @@ func (l *Layer) Close() {
 	l.wg.Wait()
 }
 
-// DropPeer closes all streams from and to a node: its session or address is another now, and a stream to the old place would
-// only block until its time-out.
+// DropPeer closes all streams from and to a node whose session or address has changed. They would otherwise block until they time out.
 func (l *Layer) DropPeer(id task.NodeID) {
 	l.dropIf(func(c *peerConn) bool { return c.peer == id })
 }
@@ -112,7 +111,7 @@ func (l *Layer) dropIf(match func(*peerConn) bool) {
 	}
 }
 
-// register lists a stream; one without a peer yet counts as a handshake that Close waits for.
+// register tracks a stream. A stream without a peer is still in its handshake, and Close waits for it.
 func (l *Layer) register(conn net.Conn, peer task.NodeID) (*peerConn, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

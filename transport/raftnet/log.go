@@ -10,8 +10,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// Logger lets hashicorp/raft write to slog. What it calls information is for debugging here. On a network whose machines sleep it is
-// normal that one does not answer, and `status` shows it, so lines about that are for debugging too.
+// Logger sends hashicorp/raft's log to slog. Info lines become debug lines. So do lines about unreachable machines, because sleeping
+// machines are normal and `status` shows them.
 func Logger(l *slog.Logger) hclog.Logger {
 	logger := hclog.NewInterceptLogger(&hclog.LoggerOptions{Level: hclog.Off, Output: io.Discard})
 	logger.RegisterSink(logSink{l})

@@ -24,7 +24,8 @@ func newPipeline(inner raft.AppendPipeline, muted func() error) *pipeline {
 	return p
 }
 
-// pass keeps taking answers, whether anybody reads them or not. The queue stays short: nobody sends for long without reading.
+// pass moves answers into the queue even if nobody reads them. The queue stays short, because Raft soon stops sending when it stops
+// reading.
 func (p *pipeline) pass() {
 	var queue []raft.AppendFuture
 	for {

@@ -59,7 +59,7 @@ var (
 	_ raft.WithClose   = (*Transport)(nil)
 )
 
-// NewTransport starts a transport on the layer; one at a time. Until Guard is called it takes neither votes nor transfers.
+// NewTransport starts a transport on the layer; one at a time. Until Guard is called it refuses vote requests and leadership transfers.
 func NewTransport(l *Layer) *Transport {
 	t := &Transport{
 		layer: l, consume: make(chan raft.RPC), done: make(chan struct{}), in: map[task.NodeID]*inbox{},
@@ -84,8 +84,8 @@ func (t *Transport) Guard(leader func() task.NodeID, hasLog func() bool, votes f
 // errMute is Raft's error while it must not send.
 var errMute = errors.New("this node's disk does not take the log: another one has to lead")
 
-// Mute has the transport refuse what a leader or a candidate sends while when returns true. Raft's heartbeats go on while the log of
-// their leader hangs, so its followers would wait for it for ever.
+// Mute blocks this node's leader and candidate messages while the function when returns true. Otherwise a leader with a hanging disk would
+// keep sending heartbeats, and no election would start.
 func (t *Transport) Mute(when func() bool) { t.mute.Store(&when) }
 
 func (t *Transport) muted() error {
@@ -170,8 +170,8 @@ func (t *Transport) Close() error {
 // Consumer returns the requests of peers to Raft.
 func (t *Transport) Consumer() <-chan raft.RPC { return t.consume }
 
-// SetHeartbeatHandler does nothing, so that heartbeats wait their turn in the main loop (#695). The price: LeaderLeaseTimeout
-// must exceed twice the worst fsync (see node.RaftConfig).
+// SetHeartbeatHandler does nothing, so that heartbeats wait their turn in the main loop (#695). The price: LeaderLeaseTimeout must exceed
+// twice the worst fsync (see consensus.RaftConfig).
 func (t *Transport) SetHeartbeatHandler(func(raft.RPC)) {}
 
 // AppendEntries sends entries, as many as maxAppendBytes allows; Raft goes on after the last one that was sent.
@@ -183,7 +183,7 @@ func (t *Transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, r
 	return t.NetworkTransport.AppendEntries(id, target, req, resp)
 }
 
-// AppendEntriesPipeline does the same with two requests under way.
+// AppendEntriesPipeline is like AppendEntries with two requests in flight.
 func (t *Transport) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAddress) (raft.AppendPipeline, error) {
 	p, err := t.NetworkTransport.AppendEntriesPipeline(id, target)
 	if err != nil {
