@@ -6,7 +6,7 @@ package cow
 // million shards is a few thousand pointers.
 const PageSize = 256
 
-// page belongs to the epoch in which it was made; a later epoch clones it before writing.
+// page holds records and the epoch in which it was created. Each Fork starts a new epoch, which clones a page before writing to it.
 type page[T any] struct {
 	epoch uint64
 	recs  []T // PageSize of them, or fewer in the last page of a fixed array: most jobs have a shard or two
@@ -129,8 +129,8 @@ func (a *Array[T]) EachBack(end int, f func(int, *T) bool) {
 	}
 }
 
-// Drop frees the page of a record if all records in it are empty, and shortens the page table if no page stands before it: the table
-// of an array that grows at one end and empties at the other stays short. The last page stays, since the next record goes there.
+// Drop frees the page of a record if all records in it are empty, and shortens the page table if it was the first page. So the table of an
+// array that grows at one end and empties at the other stays short. The last page stays, since the next record goes there.
 func (a *Array[T]) Drop(i int, empty func(*T) bool) {
 	last := len(a.pages) - 1
 	if k := i/PageSize - a.first; k < last && a.pages[k].empty(empty) {

@@ -6,14 +6,14 @@ import (
 	"slices"
 )
 
-// Agenda has what falls due by itself, the earliest first. An entry is not taken out when it no longer holds, for example since its shard
-// was cancelled: it is recognised when it comes to the top, and all such entries are removed before they are the most.
+// Agenda is a priority queue of timers, earliest first. Obsolete entries, such as those of cancelled shards, are removed lazily: when they
+// reach the top, or before they become the majority.
 type Agenda struct {
 	heap entries
 	most int // beyond this length the agenda is cleaned
 }
 
-// Entry is something that falls due at a time. What its place is the place of is for the caller to know.
+// Entry is a timer in an Agenda. Place is an index whose meaning the caller defines.
 type Entry struct {
 	At           int64
 	Place        int
@@ -39,10 +39,10 @@ func (a *Agenda) Take(now int64) (Entry, bool) {
 	return heap.Pop(&a.heap).(Entry), true
 }
 
-// Len is the number of entries, those that no longer hold included.
+// Len returns the number of entries, including obsolete ones.
 func (a *Agenda) Len() int { return len(a.heap) }
 
-// Due returns the entries that are due and still hold, the earliest first and each once.
+// Due returns the entries that are due and still valid, the earliest first and each once.
 func (a *Agenda) Due(now int64, holds func(Entry) bool) []Entry {
 	if at, ok := a.Next(); !ok || at > now {
 		return nil
@@ -57,8 +57,7 @@ func (a *Agenda) Due(now int64, holds func(Entry) bool) []Entry {
 	return slices.Compact(due)
 }
 
-// Clean removes entries that no longer hold from the top, where they would keep the leader's clock running and disks awake; and everywhere
-// if there may be many.
+// Clean removes obsolete entries from the top, where they would wake the leader needlessly. If there may be many, it removes all of them.
 func (a *Agenda) Clean(holds func(Entry) bool) {
 	for len(a.heap) > 0 && !holds(a.heap[0]) {
 		heap.Pop(&a.heap)

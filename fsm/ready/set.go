@@ -1,6 +1,5 @@
-// Package ready has the sets by which the ledger finds what may be granted next without looking at all that may not: the shards of a stage,
-// and the jobs of all queues. They hold numbers and know nothing of jobs; the ledger keeps them up to date and builds them anew
-// from a snapshot.
+// Package ready indexes the shards and jobs that may be granted next, so that the ledger need not scan the others. They hold numbers and
+// know nothing of jobs; the ledger keeps them up to date and builds them anew from a snapshot.
 package ready
 
 import (
@@ -10,13 +9,13 @@ import (
 
 // Set is the set of ready shards of a stage, in the order in which they are granted.
 type Set struct {
-	words []uint64 // a shard's bit stands at its rank
+	words []uint64 // bitmap, indexed by each shard's rank
 	n     int
 	low   int // no bit is set in words below it
 	order *Order
 }
 
-// NewSet returns an empty set for n shards. A nil order is that of their numbers.
+// NewSet returns an empty set for n shards. With a nil order, shards are ordered by number.
 func NewSet(n int, order *Order) *Set { return &Set{words: make([]uint64, (n+63)/64), order: order} }
 
 // Fill puts shards 0 … n-1 into an empty set.
@@ -94,7 +93,7 @@ func (s *Set) Next(from int) int {
 	return -1
 }
 
-// bit is the first bit that is set from one on, -1 if none.
+// bit returns the first set bit at or after a position, or -1.
 func (s *Set) bit(from int) int {
 	if s.n == 0 {
 		return -1
@@ -115,8 +114,8 @@ func (s *Set) bit(from int) int {
 // Order is the order in which a stage's shards are granted, if it is not that of their numbers. Shards that were split off later stand
 // behind all others.
 type Order struct {
-	rank  []int32 // of a shard
-	shard []int32 // of a rank
+	rank  []int32 // indexed by shard
+	shard []int32 // indexed by rank
 }
 
 // ByWeight puts the heavier shards first, those of equal weight by number.

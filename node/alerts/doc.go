@@ -9,5 +9,5 @@
 // A rule looks at the ledger as it is, not at what has happened. So a new leader finds the same problems as the last one, and a problem
 // ends by itself once its cause is gone. Sentences come from package why wherever a job or a machine is explained.
 //
-// It must not know how a message reaches a person (package notify), nor the time of any clock: the leader brings it.
+// It must not know how a message reaches a person (package notify), and it reads no clock.
 package alerts

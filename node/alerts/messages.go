@@ -9,12 +9,12 @@ import (
 
 // Times between messages.
 const (
-	gather     = 30 * task.Second // after the first alert of a group, others may follow
+	gather     = 30 * task.Second // wait for more alerts of a group before sending
 	gatherHigh = 10 * task.Second
 	changeGap  = 5 * task.Minute // between two messages about one group
 	remindGap  = task.Day
-	flapping   = 3         // an alert that came back so often within an hour has ended only
-	calmAfter  = task.Hour // after so long
+	flapping   = 3         // an alert that returns this often within an hour is flapping
+	calmAfter  = task.Hour // how long a flapping alert must stay closed before its end is reported
 )
 
 // Messages returns the messages that are due, one for each channel and group. Everything is decided from the ledger, so a new leader neither
@@ -47,12 +47,12 @@ func Messages(s *fsm.State, led task.Millis, wall time.Time) (out []fsm.Command)
 	return out
 }
 
-// group is what one channel knows, and does not know yet, about alerts that are told together.
+// group tracks which alerts of one group a channel has and has not been told about.
 type group struct {
 	news                    []string // ids of what a message would tell
 	opened, closed, overdue int      // of them: new problems, ended ones, and those to remind of
 	known                   int      // open alerts that the channel knows of
-	ripe                    bool     // a new problem has waited for others
+	ripe                    bool     // a new alert has waited for the gather time
 	last                    task.Millis
 }
 

@@ -7,8 +7,9 @@ import (
 	"lanjobs/task"
 )
 
-// Leaderless returns the message that there is no leader, and the channels that get it; none if it is not yet time. self is the machine that
-// says so, since it may only be cut off from the others. silence is how long it has known no leader, waited how much of that counts.
+// Leaderless returns the message that there is no leader, and the channels that get it; none if it is not yet time. The message names self,
+// the sender, which may merely be cut off. silence is how long it has known no leader, and waited is the part of that time that counts
+// towards the rule's delay.
 func Leaderless(s *fsm.State, self string, silence, waited time.Duration, wall time.Time) (n task.Notification, to []task.Channel) {
 	r := setting(NoLeader, &s.Alerts)
 	if waited < r.after.Duration() || !r.severity.AtLeast(task.SeverityLow) {
@@ -27,7 +28,7 @@ func Leaderless(s *fsm.State, self string, silence, waited time.Duration, wall t
 	return n, to
 }
 
-// Outage returns the command by which a new leader records a time without one of which people were told, so that they hear of its end.
+// Outage returns the command by which a new leader records a reported time without a leader, so that people hear that it has ended.
 func Outage(s *fsm.State, length time.Duration, wall time.Time) fsm.Command {
 	return &fsm.SetAlert{Action: fsm.AlertOpen, Known: true, Alert: task.Alert{Rule: NoLeader, Severity: setting(NoLeader, &s.Alerts).severity, Since: task.MomentOf(wall.Add(-length)),
 		Text: "there was no leader: nothing could be started or changed", Fix: "lanjobs status"}}

@@ -27,7 +27,7 @@ type rule struct {
 	chosen   bool // a person has set the severity
 }
 
-// NoLeader is the rule about a cluster without a leader. Nothing finds it here: while somebody leads, the problem is over.
+// NoLeader is the rule about a cluster without a leader. The leader never detects this problem itself; see Leaderless.
 const NoLeader = "no_leader"
 
 // rules are all rules. A known cause stands before its consequences, so that it can hide them.
@@ -68,9 +68,9 @@ func (r rule) set(a *fsm.Alerts) (rule, bool) {
 // problem is what a rule finds.
 type problem struct {
 	subject task.Subject
-	job     task.JobID  // the text is made once for each job, so it may say what changes with time
+	job     task.JobID  // the text is written once per job, so it may contain values that change
 	lasted  task.Millis // how long it has lasted by the ledger; 0 = the ledger does not know
-	raise   bool        // it matters more than the rule says
+	raise   bool        // raise the severity above the rule's
 	known   bool        // it belongs to a larger problem: it opens no alert of its own
 	say     func() (text, fix string)
 }
@@ -96,7 +96,7 @@ func (l *look) add(p problem) {
 // Silent implements why.Members.
 func (l *look) Silent(n *fsm.Node) bool { return !n.Online }
 
-// Heard implements why.Members. A sentence that is kept must not say how long ago something was.
+// Heard implements why.Members. It returns no time, because alert texts are stored and would become stale.
 func (l *look) Heard(task.NodeID) (time.Duration, bool) { return 0, false }
 
 // Ago implements why.Members.
@@ -111,8 +111,8 @@ func (l *look) members(f func(*fsm.Node)) {
 	}
 }
 
-// expected reports whether a machine should be there at any time. Laptops come and go, and so does a PC that somebody switches off every
-// night: one that was away for more than a fifth of the time before is not missed.
+// expected reports whether a machine is expected to be always online. That excludes laptops, and machines that were offline for more than a
+// fifth of the time.
 func expected(n *fsm.Node) bool {
 	return !n.Laptop() && !n.Draining && n.Care.Absent*4 <= n.Care.Present
 }
@@ -193,7 +193,7 @@ func machineUnstable(l *look) {
 
 const (
 	diskLowMB  = 1 << 10
-	diskFineMB = 2 << 10 // an open alert closes from here on
+	diskFineMB = 2 << 10 // an open alert closes at this much free space
 )
 
 func diskLow(l *look) {
@@ -238,7 +238,7 @@ func jobFailed(l *look) {
 
 const (
 	slowTimes   = 3
-	slowByLeast = 10 * task.Minute // longer than usual
+	slowByLeast = 10 * task.Minute // minimum delay beyond a job's usual run time
 )
 
 func jobSlow(l *look) {

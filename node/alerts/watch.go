@@ -9,10 +9,10 @@ import (
 	"lanjobs/task"
 )
 
-// Watch is what a leader remembers between two searches: since when it has seen a problem that is no alert yet, and since when the problem of
-// an open alert is over. A new leader begins without that; then such an alert comes or ends a little later.
+// Watch remembers when the leader first saw each problem, and when the problem of each open alert ended. A new leader starts with an empty
+// Watch, so an alert may open or close a little later.
 type Watch struct {
-	seen, over map[key]task.Millis // on Led
+	seen, over map[key]task.Millis // on the State.Led clock
 }
 
 // key names a problem.

@@ -11,27 +11,28 @@ import (
 	"lanjobs/task/bell"
 )
 
-// How a disk is judged. Lengths are counted in looks, so that a machine that slept or was frozen does not blame its disk.
+// Limits for judging a disk. Durations are measured by counting checks, so that a sleep or freeze of the machine does not look like a slow
+// disk.
 const (
 	lookEvery = 500 * time.Millisecond // between looks while something is written
 	// leaderPatience is how long a write of Raft's log may take on the leader: until it ends, the whole cluster waits.
 	leaderPatience = 2 * time.Second
 	// writePatience is how long the disk may take for a small write: one that has to spin up first needs up to 10 s.
 	writePatience = 10 * time.Second
-	// tryBusy is how often the disk is tried while the machine holds leases, tryBroken while it is in trouble.
+	// tryBusy is the interval of test writes while the machine holds leases. tryBroken is the interval while the disk fails.
 	tryBusy   = 5 * time.Second
 	tryBroken = 2 * time.Second
-	// tryUntil: a disk that has had nothing to write for so long is left alone, so that it may sleep.
+	// tryUntil is how long test writes continue on an idle disk. After that it may spin down.
 	tryUntil = 10 * time.Minute
 )
 
-// Monitor knows whether this machine can still store what it does. Each write of Raft's log counts. While there are none, Try is called,
-// ever more rarely, until nothing has happened for ten minutes; a machine that holds leases tries its disk all the time.
+// Monitor detects whether this machine's disk works. It observes each write of Raft's log. Between them it calls Try at growing intervals,
+// and stops after ten idle minutes unless the machine holds leases.
 type Monitor struct {
 	Clock task.Clock
 	// Try writes something small to the data folder and returns when it is on disk. It may hang.
 	Try func() error
-	// Tempo multiplies the patience with a leader's disk; 0 = 1.
+	// Tempo multiplies leaderPatience; 0 = 1.
 	Tempo float64
 	// Reopen is called, maybe again and again, when the disk works and Raft's store does not: the disk was unplugged and is back, or the
 	// file is damaged. Only opening the store again tells.
@@ -42,7 +43,7 @@ type Monitor struct {
 	mu      sync.Mutex    // never held while anything is written
 	log     inFlight      // writes of Raft's log
 	try     inFlight      // calls of Try
-	asleep  bool          // Run waits for long
+	asleep  bool          // Run is in a long wait
 	looked  time.Duration // awake clock, like the next five
 	wrote   time.Duration // when the last write of the log ended
 	tried   time.Duration // when Try returned last
@@ -53,7 +54,7 @@ type Monitor struct {
 	tries   int // calls of Try that returned
 }
 
-// inFlight counts writes that are under way, and the looks since one of them has ended.
+// inFlight counts pending writes, and the checks since a write last completed.
 type inFlight struct{ writes, looks int }
 
 func (f *inFlight) look() {
@@ -78,7 +79,7 @@ func (m *Monitor) Trouble() task.DiskTrouble {
 	return m.judge()
 }
 
-// checkEvery is how often Check looks for its answer.
+// checkEvery is how often Check polls for the result of its test write.
 const checkEvery = 50 * time.Millisecond
 
 // Check tries the disk at once, and returns Trouble as it is after that.
@@ -124,8 +125,8 @@ func (m *Monitor) Late() bool {
 	return m.judge() != "" || m.log.late(patience) || m.try.late(patience)
 }
 
-// Start calls begin, which starts an attempt and must write as well. If it fails because of the disk, Trouble says so when Start returns:
-// the attempt is then given back and does not count as failed.
+// Start calls begin, which starts an attempt. If that fails because of the disk, Trouble reports it by the time Start returns. The worker
+// then gives the attempt back instead of failing it.
 func (m *Monitor) Start(begin func() error) error {
 	m.mu.Lock()
 	m.started = m.Clock.Awake()
@@ -175,7 +176,7 @@ func (m *Monitor) setTrouble(t task.DiskTrouble) {
 	bell.Wake(m.wake)
 }
 
-// TroubleOf returns the trouble that the error of a write means.
+// TroubleOf classifies the error of a write.
 func TroubleOf(err error) task.DiskTrouble {
 	switch {
 	case err == nil:
@@ -209,12 +210,12 @@ func (m *Monitor) Run(ctx context.Context, busy func() bool, changed func(task.D
 	}
 }
 
-// look counts what is under way, tries the disk if that is due, and says when to look again.
+// look checks the pending writes, starts a test write if one is due, and returns when to check again.
 func (m *Monitor) look(busy bool) (trouble task.DiskTrouble, wait time.Duration) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	now := m.Clock.Awake()
-	if now-m.looked >= lookEvery { // else it was woken early
+	if now-m.looked >= lookEvery { // an early wake-up does not count as a check
 		m.looked = now
 		m.log.look()
 		m.try.look()

@@ -34,8 +34,8 @@ type Folder struct {
 	free   atomic.Uint64 // 0 = not known yet
 }
 
-// Try overwrites a small file in place. That waits for no other file's data, as a longer file would: a disk that is only busy is not taken for
-// one that hangs.
+// Try overwrites a small file in place. Growing a file would also wait for other files' data, and a busy disk could look like one that
+// hangs.
 func (f *Folder) Try() (err error) {
 	if _, err := os.Stat(filepath.Join(f.Dir, f.Needs)); err != nil {
 		return fmt.Errorf("the data folder is gone: %w", err)
@@ -90,7 +90,7 @@ func (f *Folder) WatchSpace(ctx context.Context, m *Monitor, warn func(text stri
 	}
 }
 
-// Describe returns the sentence of the node's status about a trouble, "" for none.
+// Describe returns the status notice for a disk problem, or "" if there is none.
 func (f *Folder) Describe(t task.DiskTrouble) string {
 	if t == "" {
 		return ""

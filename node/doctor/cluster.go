@@ -86,12 +86,12 @@ func ports(f *Facts) task.Finding {
 	var tcp, udp, fixes, fine []string
 	for _, p := range n.Peers {
 		switch {
-		case (p.Away > 0 || p.Down) && p.Err != nil: // see network
+		case (p.Away > 0 || p.Down) && p.Err != nil: // the network check reports this
 		case p.Err != nil:
 			tcp = append(tcp, fmt.Sprintf("%s is not reached from here: %v", p.Name, p.Err))
 		case p.Probed && p.Reached == 0 && len(p.Failed) > 0:
 			tcp = append(tcp, fmt.Sprintf("%s does not reach %s (%s)", p.Name, p.Failed[0].Addr, p.Failed[0].Why))
-		case p.Got == 0 && p.BackGot > 0: // a firewall lets answers in, and questions not
+		case p.Got == 0 && p.BackGot > 0: // a firewall allows replies but blocks incoming requests
 			udp = append(udp, "into "+p.Name)
 			fixes = append(fixes, fmt.Sprintf("On %s: %s", p.Name, openPort(cmp.Or(p.OS, f.OS), n.Port)))
 		case p.Got == 0:

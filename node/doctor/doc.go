@@ -29,10 +29,10 @@ type Facts struct {
 
 // Disk is where the data folder is.
 type Disk struct {
-	System  string // of files: ext4, apfs
-	Network bool   // it is another machine's
+	System  string // the file system: ext4, apfs
+	Network bool   // the folder is on a network share
 	FreeMB  int
-	Syncs   []time.Duration // that a small synced write took, sorted
+	Syncs   []time.Duration // durations of small synced writes, sorted
 	Err     error
 }
 
@@ -49,7 +49,7 @@ type Folder struct {
 type Sleep struct {
 	Known  bool
 	Sleeps bool
-	After  time.Duration // 0 = not told
+	After  time.Duration // idle time before it sleeps; 0 = unknown
 	How    string        // how that is known: "pmset", "logind IdleAction=suspend"
 }
 
@@ -57,12 +57,12 @@ type Sleep struct {
 type Node struct {
 	Name    string
 	Member  bool
-	Voter   bool // or may become one
-	Seat    bool // it is one now
+	Voter   bool // the node may be a voter
+	Seat    bool // the node is a voter now
 	Leads   bool
 	Limits  string // as in task.NodeInfo
 	Laptop  bool   // it has a battery
-	Awake   string // as in task.Load: how it stands with keeping the machine awake
+	Awake   string // as in task.Load: whether the machine is kept awake
 	Service bool
 	JobPath string // the PATH of jobs
 	First   bool   // the first process of its container
@@ -83,10 +83,10 @@ type Peer struct {
 	OS      string
 	Version string
 	Away    time.Duration // since it was heard of; 0 = it answers
-	Err     error         // of calling it
+	Err     error         // error of the call to this peer
 	Down    bool          // its machine answers and says that nothing listens there
 	Disk    task.DiskTrouble
-	// Ahead is how much its wall clock is ahead of ours; HasClock: it told.
+	// Ahead is how far the peer's wall clock is ahead of ours. It is valid if HasClock is set.
 	HasClock bool
 	Ahead    time.Duration
 	// Of its calls back. Probed: it made them.
@@ -94,7 +94,7 @@ type Peer struct {
 	Failed    []Failed // addresses of ours that it could not reach
 	Reached   int
 	Sent, Got int // datagrams from here to it
-	BackSent  int // and from it to here
+	BackSent  int // datagrams from the peer to this machine
 	BackGot   int
 }
 

@@ -15,7 +15,7 @@ import (
 	"lanjobs/task/share"
 )
 
-// Host runs the programs of this machine that tell something, and reads its files; System is the real one.
+// Host runs diagnostic programs and reads files on this machine. System is the real implementation.
 type Host interface {
 	Run(ctx context.Context, name string, args ...string) (string, error)
 	ReadFile(name string) ([]byte, error)

@@ -14,7 +14,7 @@ const (
 	freeBad  = 200   // MB: the log of the cluster needs room to be written anew
 	freeWarn = 2_000 // MB
 	syncWarn = 200 * time.Millisecond
-	syncBad  = time.Second // an election's time
+	syncBad  = time.Second // as long as an election timeout
 )
 
 func dataDisk(f *Facts) task.Finding {

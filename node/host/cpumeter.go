@@ -7,11 +7,11 @@ import (
 	"github.com/shirou/gopsutil/v4/load"
 )
 
-// cpuMeter measures how many processors were busy since the last question. The load averages of systems would not do: on Linux they count
+// cpuMeter measures how many processors were busy since the last call. The load averages of systems would not do: on Linux they count
 // processes that wait for a disk, on Windows there is none.
 type cpuMeter struct{ last cpu.TimesStat }
 
-// busy returns a number from 0 to that of the processors. The first time it is the load average, since there is nothing to compare with.
+// busy returns how many processors are busy. The first call returns the load average, because there is no earlier reading.
 func (c *cpuMeter) busy() float64 {
 	times, err := cpu.Times(false)
 	if err != nil || len(times) == 0 {

@@ -15,7 +15,7 @@ import (
 	"lanjobs/transport/identity"
 )
 
-// How old an answer may be. Asking for the battery starts a program on some systems.
+// How long readings are cached. On some systems, reading the battery state starts a program.
 const (
 	loadEvery    = 5 * time.Second
 	batteryEvery = 15 * time.Second
@@ -42,7 +42,7 @@ type Host struct {
 
 type battery struct{ has, used bool }
 
-// kept is an answer and when it was read, by the awake clock.
+// kept is a cached reading with its time on the awake clock.
 type kept[T any] struct {
 	value T
 	at    time.Duration
@@ -92,7 +92,7 @@ func (h *Host) readAbout() task.NodeInfo {
 	}
 	for _, s := range shells {
 		_, err := exec.LookPath(s)
-		if err != nil && s == "pwsh" { // the one that comes with Windows does as well
+		if err != nil && s == "pwsh" { // Windows PowerShell is good enough
 			_, err = exec.LookPath("powershell")
 		}
 		if err == nil {

@@ -24,9 +24,9 @@ const (
 
 var errNobodyElse = errors.New("it is the only machine of its cluster")
 
-// Again brings a node that lost its log back as a new member: the others have what it once confirmed, and under its old id it could vote against
-// that. The leader admits it under a new id in the place of the old one, by which it still proves who it is. The lost log is set aside. Settings,
-// address book and running tasks stay; the leases of the old id run out.
+// Again rejoins a node that lost its Raft log, under a new id. Under the old id, its votes could contradict entries that it had
+// acknowledged. The node authenticates with its old certificate, and the leader replaces the old id. The damaged log is set aside.
+// Settings, address book and running tasks stay; the old leases expire.
 func Again(ctx context.Context, cfg local.Config, lost *raftstore.LostError) (aside string, err error) {
 	if aside, err = again(ctx, cfg, lost); err != nil {
 		return "", explain(lost, err)
@@ -85,7 +85,8 @@ func again(ctx context.Context, cfg local.Config, lost *raftstore.LostError) (as
 	if err := next.Adopt(reply.Cluster, reply.Cert); err != nil {
 		return "", err
 	}
-	// The identity first: a new one with the old log is noticed again, the old one without any log would count as new.
+	// Save the identity first. After a crash, a new identity with the old log is detected, but the old identity without a log would look
+	// like a fresh node.
 	if err := next.Save(cfg.DataDir); err != nil {
 		return "", err
 	}

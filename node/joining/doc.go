@@ -1,7 +1,7 @@
 // Package joining makes the node of a data folder a member of a cluster: of a new one (CreateCluster), of an existing one by a token or a code
 // (WithToken, WithCode), or of its own again after its log was lost (Again). It also finds clusters on the local network.
 //
-// The node does not run meanwhile. What it was before is set aside, since an id is never used again with an empty log.
+// The node does not run meanwhile. Its previous data is set aside, since an id is never used again with an empty log.
 //
 // What happens on failures:
 //

@@ -18,7 +18,7 @@ import (
 func FindClusters(ctx context.Context, cfg local.Config) ([]discovery.Found, error) {
 	ports := []uint16{transport.DefaultPort}
 	if addr, err := cfg.ListenAddr(local.Settings{}); err == nil && addr.Port() != transport.DefaultPort {
-		ports = append(ports, addr.Port()) // whoever chose another port here may have done so there
+		ports = append(ports, addr.Port()) // if this machine uses a custom port, the others may too
 	}
 	return discovery.Search(ctx, discovery.SearchConfig{Interfaces: discovery.SystemInterfaces, Ports: ports, Clock: cfg.Clock})
 }
@@ -27,8 +27,8 @@ func FindClusters(ctx context.Context, cfg local.Config) ([]discovery.Found, err
 // like mini-1.local takes many seconds to fail.
 const lookupLead = 500 * time.Millisecond
 
-// FindPeer returns the address of a member that was named by its node name and that the system's resolver does not know; in all
-// other cases what was typed.
+// FindPeer resolves a node name by searching the local network, if the system's resolver does not know it. Otherwise it returns the input
+// unchanged.
 func FindPeer(ctx context.Context, cfg local.Config, peer string) string {
 	label, port, ok := nodeLabel(peer)
 	if !ok {
@@ -79,7 +79,7 @@ func memberAt(found []discovery.Found, label, port, typed string) string {
 		return typed
 	}
 	if port == "" || port == strconv.Itoa(transport.DefaultPort) {
-		return at // nobody has typed it, and the member says where it listens
+		return at // no port was typed, so use the member's own
 	}
 	host, _, err := net.SplitHostPort(at)
 	if err != nil {

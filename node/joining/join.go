@@ -25,7 +25,7 @@ func WithToken(ctx context.Context, cfg local.Config, peer, token string, worker
 	return j.join(ctx, token)
 }
 
-// Talk is how a machine that shows its code speaks to the person in front of it.
+// Talk has the callbacks through which pairing informs the user.
 type Talk struct {
 	// Show shows the code to type on a member, and how long it is good; it is called again if the code had to be changed.
 	Show func(code string, left time.Duration)
@@ -89,8 +89,8 @@ func infoOf(self *identity.Identity, cfg local.Config, worker bool) task.NodeInf
 	return task.NodeInfo{ID: self.NodeID, Name: self.Name, OS: runtime.GOOS, Arch: runtime.GOARCH, Version: cfg.Version, Level: fsm.Level, Voter: !worker, Slots: cfg.Slots}
 }
 
-// ownToward returns the address from which this machine speaks to a member. With many interfaces it would otherwise not be among the few that
-// the cluster is told, and nobody could call the new machine until gossip has found it. Nothing is sent.
+// ownToward returns the local address that routes to a member, without sending anything. The join must announce this address, or a machine
+// with many interfaces might be unreachable at first.
 func ownToward(ctx context.Context, peer string) []netip.Addr {
 	_, addr, err := join.PeerAddr(peer)
 	if err != nil {
@@ -104,8 +104,8 @@ func ownToward(ctx context.Context, peer string) []netip.Addr {
 	return []netip.Addr{conn.LocalAddr().(*net.UDPAddr).AddrPort().Addr().Unmap()}
 }
 
-// join uses a token, then sets aside what this machine was and writes what it is now. Whatever can fail here comes first: the token is used up
-// once the cluster has answered.
+// join redeems a token, sets the old data aside and writes the new identity. Local steps that can fail come first, because the token is
+// used up once the cluster answers.
 func (j *joiner) join(ctx context.Context, token string) (cluster string, err error) {
 	rules, err := local.StoredRules(j.cfg.DataDir) // they belong to the machine, whichever cluster it is in
 	if err != nil {

@@ -19,14 +19,14 @@ import (
 	"lanjobs/transport/discovery"
 )
 
-// Config is everything a node is told from outside. Flags > environment > default; there is no configuration file. Start from DefaultConfig.
+// Config configures a node. Flags > environment > default; there is no configuration file. Start from DefaultConfig.
 type Config struct {
 	DataDir string    // identity, Raft store, logs; one node per folder
 	Name    string    // shown to people; the host name by default
 	Listen  string    // ADDR:PORT of the cluster port; used once the node is a member
-	Labels  []task.KV // nil = as an earlier start was told, empty = none
+	Labels  []task.KV // nil = keep the saved labels, empty = none
 	Slots   int       // attempts at once
-	// Rules are what the owner of this machine lets the cluster do with it; nil leaves each as it was told to an earlier start.
+	// Rules are what the owner of this machine lets the cluster do with it; a nil field keeps its saved value.
 	Rules Rules
 	// Embedded: inside `lanjobs run`, nothing listens, not even the unix socket.
 	Embedded bool
@@ -45,7 +45,7 @@ type Config struct {
 	Tempo float64
 }
 
-// DefaultConfig is a node of this user on this machine.
+// DefaultConfig returns the default configuration for this user and machine.
 func DefaultConfig() Config {
 	host, _ := os.Hostname()
 	exe, _ := os.Executable()

@@ -10,15 +10,15 @@ import (
 )
 
 // A node counts its own crashes. It notes in its data folder that it runs, and deletes the note when it is told to end. A start that finds
-// the note follows a crash: SIGKILL, a panic, too little memory, a power cut, or a part of the node that failed. The note is deleted as the
-// end begins, so that a machine which loses its power while the node stops in order counts nothing; nor does a start that was refused.
+// the note follows a crash: SIGKILL, a panic, too little memory, a power cut, or a part of the node that failed. The note is deleted when
+// the shutdown begins, so a power cut during a shutdown is no crash. Neither is a refused start.
 
 var (
 	keyRuns    = []byte("runs")
 	keyCrashes = []byte("crashes")
 )
 
-// BeginLife notes that the node runs, and counts a crash if it was never told to end before.
+// BeginLife notes that the node runs, and counts a crash if the previous run did not stop in order.
 func (s *Store) BeginLife() error {
 	return s.db.Update(func(tx *bbolt.Tx) error {
 		b := tx.Bucket(bucketMeta)
@@ -68,7 +68,7 @@ func (s *Store) update(f func(*bbolt.Tx) error) error {
 	return within(func() error { return s.db.Update(f) })
 }
 
-// within gives up waiting for something that the disk may never finish.
+// within runs a disk operation and stops waiting for it after a timeout.
 func within(do func() error) error {
 	done := make(chan error, 1)
 	go func() { done <- do() }()

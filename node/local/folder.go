@@ -30,7 +30,7 @@ func MakeFolder(dir string) error {
 }
 
 // CheckStart reports whether a node could start with a configuration. It is called before the cluster is asked: a machine that joined and
-// cannot start would leave an entry that nobody answers for, and a token that is used up.
+// cannot start would leave a dead member, and a token that is used up.
 func CheckStart(c Config) error {
 	if err := MakeFolder(c.DataDir); err != nil {
 		return err
@@ -69,11 +69,11 @@ func letThrough(dataDir string) error {
 	return os.Chmod(dataDir, 0o711)
 }
 
-// ofNode is what makes a data folder that of one node.
+// ofNode lists the files in a data folder that belong to one node.
 var ofNode = []string{"identity.json", "node.key", "node.key.next", "ca.key", StoreFile, "raft", "raft.mark", "raft.next", "audit", "runner"}
 
 // SetAside moves the data of a node that does not run into a folder of its own; nothing is deleted. The rules of the machine's owner stay:
-// whatever this machine becomes next obeys them too.
+// they also apply to the next node in this folder.
 func SetAside(dataDir string) error {
 	there := slices.ContainsFunc(ofNode, func(name string) bool {
 		_, err := os.Lstat(filepath.Join(dataDir, name))
@@ -110,7 +110,7 @@ func moveAside(dataDir string) error {
 	return nil
 }
 
-// FreePath returns the first of numbered paths where nothing is yet.
+// FreePath returns the first numbered path that does not exist.
 func FreePath(path func(n int) string) string {
 	for n := 1; ; n++ {
 		if _, err := os.Lstat(path(n)); errors.Is(err, fs.ErrNotExist) {

@@ -19,7 +19,7 @@ type Node struct {
 	Cluster string `json:"cluster,omitempty"` // "" = this machine only
 	Address string `json:"address,omitempty"` // of its cluster port
 	DataDir string `json:"data_dir"`
-	// Owner is the user who runs it: the owner of the entry, whatever the entry says.
+	// Owner is the user who runs the node. It comes from the entry's file owner, not from its content.
 	Owner string `json:"-"`
 }
 
@@ -68,7 +68,7 @@ func announceIn(folder string, n Node) (leave func() error, err error) {
 			}
 			return err
 		}
-		if err := lockEntry(f); err != nil || !inPlace(f) { // another node took it for one that a crash left
+		if err := lockEntry(f); err != nil || !inPlace(f) { // another node has locked it to remove it as stale
 			_ = leave()
 			continue
 		}
@@ -109,7 +109,7 @@ func nodesIn(folder string, left func(name string) error) (out []Node) {
 	return out
 }
 
-// readEntry reads an entry, which may be anything that a user of this machine has put there.
+// readEntry reads an entry, which is untrusted: any user of this machine may have written it.
 func readEntry(name string) (n Node, held bool, err error) {
 	f, err := openEntry(name)
 	if err != nil {

@@ -13,8 +13,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// sharedFolder is a folder in which everybody may create files, and only their owner can remove them. The one of macOS for temporary
-// files is emptied every few days.
+// sharedFolder is a folder in which everybody may create files, and only their owner can remove them. macOS cleans /tmp every few days, so
+// another folder is used there.
 func sharedFolder() string {
 	if runtime.GOOS == "darwin" {
 		return "/var/tmp"

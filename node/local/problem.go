@@ -14,7 +14,7 @@ import (
 // UseNewFolder is the advice where the contents of a data folder are of no use any more.
 const UseNewFolder = "Come back as a new member: lanjobs join MACHINE --replace. If it was the only machine of its cluster: lanjobs backup restore FILE --replace, or without a backup lanjobs leave --force, which puts the data aside."
 
-// Problem returns what a person can do about a disk that refuses something in a data folder; err itself if nothing is known.
+// Problem adds advice to a disk error in a data folder. It returns err unchanged if it has no advice.
 func Problem(dir string, err error) error {
 	switch {
 	case err == nil:

@@ -53,7 +53,7 @@ func (s Outbox) All() (map[string][]byte, error) {
 	return out, err
 }
 
-// Book keeps the address book. Gossip tells of a change while it holds its own lock, so writes are bounded.
+// Book stores the address book. Its writes have a timeout, because gossip holds a lock while it saves.
 type Book struct{ *Store }
 
 var _ discovery.BookStore = Book{}

@@ -18,11 +18,11 @@ type Rules struct {
 	// Inhibit is when the machine may be kept awake for its tasks; "" = as before, power.InhibitMains at first.
 	Inhibit power.InhibitPolicy `json:"inhibit,omitempty"`
 	Reserve *int                `json:"reserve,omitempty"` // percent of the machine that attempts leave free; nil = as before
-	// Labels are those that the machine was given by its own command line; nil = as before, empty = none.
+	// Labels are the labels from the machine's own command line; nil = as before, empty = none.
 	Labels []task.KV `json:"labels,omitempty"`
 }
 
-// Over returns the earlier rules with those of r that are set.
+// Over returns the earlier rules, overridden by the fields that are set in r.
 func (r Rules) Over(before Rules) Rules {
 	if r.Refuses == nil {
 		r.Refuses = before.Refuses
@@ -59,7 +59,7 @@ func (r Rules) isSet() bool {
 }
 
 const (
-	// maxRules bounds each list: what a machine says of itself must stay small.
+	// maxRules limits each list in Rules, so that the node's info stays small.
 	maxRules = 32
 	// maxReserve is the most that a machine may keep for itself, in percent: with more it could run nothing.
 	maxReserve = 90

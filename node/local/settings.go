@@ -14,7 +14,7 @@ import (
 	"lanjobs/task/runner/users"
 )
 
-// Settings are what init, join or an earlier start was told and every later start needs.
+// Settings are the options from init, join or an earlier start that later starts need.
 type Settings struct {
 	Listen string   `json:"listen,omitempty"`
 	Worker bool     `json:"worker,omitempty"` // joined with --worker: never a voter

@@ -39,7 +39,7 @@ func (s *Socket) Serve(ctx context.Context) error {
 		stop, cancel := transport.WithTimeout(context.Background(), s.clock, time.Second)
 		defer cancel()
 		if s.server.Shutdown(stop) != nil {
-			_ = s.server.Close() // streams that go on for ever
+			_ = s.server.Close() // end the streams, which never finish by themselves
 		}
 	}()
 	err := s.server.Serve(s.listener)

@@ -68,7 +68,7 @@ func inspect(dataDir string) error {
 		}
 		return fmt.Errorf("%w: it is gone or empty", ErrDamaged)
 	case err != nil:
-		return nil // opening it says why
+		return nil // the later open reports this error
 	}
 	err = boltfile.View(path, func(tx *bbolt.Tx) error {
 		return tx.ForEach(func(_ []byte, b *bbolt.Bucket) error { return b.ForEach(func(_, _ []byte) error { return nil }) })
@@ -76,7 +76,7 @@ func inspect(dataDir string) error {
 	if errors.Is(err, boltfile.ErrDamaged) {
 		return fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
-	return nil // if opening fails in another way, it says why
+	return nil // the later open reports other errors
 }
 
 func open(dataDir string) (*Store, error) {
@@ -120,8 +120,8 @@ func openProblem(path string, err error) error {
 	return task.NewProblem(task.ErrConflict, fmt.Sprintf("%s cannot be opened: %v", path, err), "Mend the disk, then start again. Another folder: --data-dir")
 }
 
-// Replace sets a damaged node.db aside and begins a new one. Its counters must stay above those of the old one, which nobody knows any more:
-// they go on from the wall clock, which counts faster than starts.
+// Replace sets a damaged node.db aside and begins a new one. The new counters must exceed the lost ones, so they start at the Unix time,
+// which grows faster than the number of starts.
 func Replace(dataDir string, seconds uint64) (*Store, error) {
 	path := filepath.Join(dataDir, StoreFile)
 	if err := os.Rename(path, path+".damaged"); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -198,7 +198,7 @@ func (s *Store) NextIncarnation() (uint64, error) { return s.count("incarnation"
 // NextSession counts a session of gossip.
 func (s *Store) NextSession() (uint64, error) { return s.count("session") }
 
-// count raises a counter, on disk before it is used.
+// count increments a counter and stores it before returning it.
 func (s *Store) count(name string) (n uint64, err error) {
 	err = s.db.Update(func(tx *bbolt.Tx) error {
 		b := tx.Bucket(bucketMeta)

@@ -3,8 +3,7 @@
 //
 // A node that belongs to no cluster has a Network, too. Nothing listens then, and it reaches only itself.
 //
-// The package knows no jobs and no Raft, only the streams and calls that others bring. Which machines were removed it learns from the ledger,
-// through Config.
+// The package knows no jobs and no Raft, and only carries their streams and calls. Config tells it which machines were removed.
 //
 // What happens on failures:
 //

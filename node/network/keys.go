@@ -50,7 +50,8 @@ func (r KeyRenewal) Run(ctx context.Context) {
 	}
 }
 
-// due returns for how many removed machines a new key is to be made; 0 if none is needed, or if one of them would still be sent it.
+// due returns the number of removed machines if a new gossip key is needed. It returns 0 otherwise, or while a removed machine would still
+// receive the key through Raft.
 func (r KeyRenewal) due() int {
 	var gone []task.NodeID
 	keyed := 0
@@ -84,9 +85,9 @@ const (
 	keyTimeout = 2 * time.Second
 )
 
-// keyKeeper keeps this machine's gossip key that of its cluster, and knows who was removed on a machine without a copy of the cluster's state.
+// keyKeeper keeps this machine's gossip key up to date. On a machine without a ledger it also tracks the removed machines.
 type keyKeeper struct {
-	cluster identity.ClusterInfo // as this machine was built with it
+	cluster identity.ClusterInfo // as it was when the node started
 	ask     func(context.Context, []task.NodeID) map[task.NodeID]*transport.HistoryReply
 	leader  func() task.NodeID // "" if none is known
 	members func() []task.NodeID
@@ -103,7 +104,7 @@ type keyKeeper struct {
 func (n *Network) newKeyKeeper() *keyKeeper {
 	return &keyKeeper{cluster: n.cfg.Self.Cluster, ask: n.AskHistories, members: n.Others, leader: n.cfg.Leader, use: n.Gossip.ChangeKey,
 		save: func(key []byte) error {
-			next := *n.cfg.Self // others read it while this machine runs
+			next := *n.cfg.Self // a copy, because other goroutines read the original
 			next.Cluster.GossipKey = key
 			return next.Save(n.cfg.DataDir)
 		},

@@ -40,11 +40,11 @@ type Config struct {
 	Changed func()
 	// Refused is called when a connection to or from this node was refused.
 	Refused func(*transport.Refusal)
-	// OtherGeneration is called with the generation of members of another one.
+	// OtherGeneration is called when a member turns out to be of another generation.
 	OtherGeneration func(task.NodeID, uint64)
 }
 
-// Network is a node's way to the others. Trust, Book, Dialer and Gossip are nil unless it has joined a cluster.
+// Network connects a node with the others. Trust, Book, Dialer and Gossip are nil unless it has joined a cluster.
 type Network struct {
 	Caller *transport.Client
 	Layer  *raftnet.Layer
@@ -127,7 +127,8 @@ func (n *Network) listen() error {
 	return err
 }
 
-// announcement is what a machine that looks for a cluster is told. It cannot join through a node that takes no part itself.
+// announcement returns the answer for machines that search for a cluster. It is empty if this node is out of its cluster, because nobody
+// could join through it.
 func (n *Network) announcement() discovery.Announcement {
 	a := discovery.Announcement{Cluster: n.cfg.Self.Cluster.Name, Node: n.cfg.Self.Name, Version: n.cfg.Version}
 	if f, err := n.cfg.Self.Cluster.Fingerprint(); err == nil && !n.cfg.Out() {
@@ -136,7 +137,7 @@ func (n *Network) announcement() discovery.Announcement {
 	return a
 }
 
-// Parts returns what runs while the node does: each returns when its context ends.
+// Parts returns the functions to run for the life of the node. Each returns when its context ends.
 func (n *Network) Parts(s transport.Services) []func(context.Context) error {
 	if !n.Joined() {
 		return nil
@@ -163,7 +164,7 @@ func (n *Network) Removed(id task.NodeID) bool {
 	return n.cfg.Removed(id) || n.keys != nil && n.keys.removed(id)
 }
 
-// admitStream may refuse a Raft stream of a node that proved who it is: of one that was removed, and of the later one of two copies.
+// admitStream refuses an authenticated Raft stream from a removed node, or from the later of two clones.
 func (n *Network) admitStream(id task.NodeID, s identity.Session) error {
 	if n.Removed(id) {
 		return transport.ErrRemoved

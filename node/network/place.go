@@ -11,7 +11,7 @@ import (
 	"lanjobs/transport/discovery"
 )
 
-// A sleep is noticed by the clocks: the one that counts sleep has gained on the one that does not.
+// A sleep is detected by comparing clocks: the boot clock has advanced further than the awake clock.
 const (
 	placeEvery = 2 * time.Second
 	sleepGap   = 2 * time.Second
@@ -39,7 +39,7 @@ func (n *Network) watchPlace(ctx context.Context) error {
 	}
 }
 
-// Renew makes connections anew: those from before a sleep lead nowhere.
+// Renew replaces all connections, because those from before a sleep are dead.
 func (n *Network) Renew() {
 	if !n.Joined() {
 		return
@@ -55,7 +55,7 @@ func (n *Network) reconnect(id task.NodeID) {
 	n.Layer.DropPeer(id)
 	n.Caller.DropPeer(id)
 	if n.Removed(id) {
-		n.Trust.CloseNode(id) // also where a snapshot took the place of the entry that removed it
+		n.Trust.CloseNode(id) // also covers a removal that arrived in a snapshot
 	}
 }
 

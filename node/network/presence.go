@@ -23,7 +23,7 @@ func newPresence(clock task.Clock) presence {
 	return presence{clock: clock, started: clock.Awake(), lost: map[task.NodeID]time.Duration{}, refused: map[task.NodeID]string{}}
 }
 
-// note hears that gossip has found or lost a node.
+// note records that gossip has found or lost a node.
 func (p *presence) note(id task.NodeID, alive bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -35,7 +35,7 @@ func (p *presence) note(id task.NodeID, alive bool) {
 	}
 }
 
-// refused keeps a refusal, in either direction, and tells the node of it.
+// refused records a connection that either side refused, and calls Config.Refused.
 func (n *Network) refused(r *transport.Refusal) {
 	self, other := n.cfg.Self.NodeID, r.By
 	if other == self {

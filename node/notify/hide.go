@@ -53,8 +53,8 @@ func hide(text string, urls ...string) string {
 
 func notInWord(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }
 
-// secretsOf returns the secret parts of a URL, as they are written in it and as they are meant. Only web and mail URLs have a host that is no
-// secret: others have a key in its place.
+// secretsOf returns the secret parts of a URL, both escaped and unescaped. Only web and mail URLs have a host that is no secret: others
+// have a key in its place.
 func secretsOf(raw string) []string {
 	scheme, rest, _ := strings.Cut(raw, ":")
 	u, err := url.Parse(raw)
@@ -68,7 +68,7 @@ func secretsOf(raw string) []string {
 	if u.User != nil {
 		password, _ := u.User.Password()
 		out = append(out, u.User.String(), u.User.Username(), password)
-		for _, login := range []string{u.User.Username() + ":" + password, "\x00" + u.User.Username() + "\x00" + password} { // of the web, of mail
+		for _, login := range []string{u.User.Username() + ":" + password, "\x00" + u.User.Username() + "\x00" + password} { // as sent by HTTP and by SMTP authentication
 			out = append(out, base64.StdEncoding.EncodeToString([]byte(login)))
 		}
 	}

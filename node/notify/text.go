@@ -16,7 +16,7 @@ const (
 	maxTitle   = 120  // bytes: a lock screen shows less
 	maxText    = 1800 // bytes: Discord takes 2,000 characters with the title
 	maxLine    = 200  // bytes of a line of output
-	mostAlerts = 5    // of a message that are described; the others are counted
+	mostAlerts = 5    // alerts described in one message; the rest are only counted
 	mostLines  = 5    // of the output of a failed job
 )
 
@@ -121,7 +121,7 @@ func lastLines(output string) []string {
 	return out[max(0, len(out)-mostLines):]
 }
 
-// steering are the sequences by which a program steers a terminal.
+// steering matches terminal escape sequences.
 var steering = regexp.MustCompile(`\x1b(\[[0-?]*[ -/]*[@-~]|\][^\a\x1b]*(\a|\x1b\\)?|.)`)
 
 // line returns a text as one line of at most n bytes, without anything that a reader cannot see.

@@ -9,7 +9,7 @@ import (
 	"lanjobs/task"
 )
 
-// ServiceURL returns the URL by which shoutrrr reaches the service that gave out a URL. It returns "" for a URL that takes JSON.
+// ServiceURL converts the URL that a service gave out into shoutrrr's form. It returns "" for a plain JSON webhook.
 func ServiceURL(pasted string) (string, error) {
 	u, err := url.Parse(pasted)
 	if err != nil || u.Scheme == "" || u.Host == "" {

@@ -39,7 +39,7 @@ func (e *exchange) Do(r *http.Request) (*http.Response, error) {
 	r = r.WithContext(e.ctx)
 	r.Header.Set("Idempotency-Key", e.id)
 	sum := sha256.Sum256([]byte(e.id))
-	r.Header.Set("X-Sequence-ID", hex.EncodeToString(sum[:16])) // ntfy shows two messages with the same one as one
+	r.Header.Set("X-Sequence-ID", hex.EncodeToString(sum[:16])) // ntfy merges messages with the same id
 	resp, err := e.web.Do(r)
 	if err != nil {
 		if inner, ok := errors.AsType[*url.Error](err); ok {
@@ -71,7 +71,7 @@ func (e *exchange) failed(host string, err error) error {
 	return fmt.Errorf("%s cannot be reached: %s", host, hide(err.Error(), e.secret))
 }
 
-// statusOf returns the status in the words of the standard, not in those of the service.
+// statusOf returns the standard text of an HTTP status, ignoring the service's own.
 func statusOf(resp *http.Response) string {
 	return strings.TrimSpace(fmt.Sprintf("%d %s", resp.StatusCode, http.StatusText(resp.StatusCode)))
 }
@@ -121,7 +121,7 @@ func (s *Sender) webhook(ctx context.Context, to string, n *task.Notification, m
 	return s.post(ctx, to, "application/json", body, n.ID)
 }
 
-// ping tells a service that watches for silence that all is well, or what is not.
+// ping sends a heartbeat to a watchdog service, with any current problems.
 func (s *Sender) ping(ctx context.Context, to string, n *task.Notification, m message) (err error) {
 	for i := range n.Alerts {
 		if a := &n.Alerts[i]; a.Open() && a.Severity == task.SeverityHigh {

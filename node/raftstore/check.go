@@ -21,7 +21,7 @@ const (
 	tailEntries     = 64 // decoded at opening
 )
 
-// fileShape is what reading the whole file has shown.
+// fileShape is the result of scanning the whole store file.
 type fileShape struct {
 	unbroken uint64 // where the last unbroken run of entries starts; 0 = no entries
 	used     int64  // bytes
@@ -85,7 +85,7 @@ type progress struct {
 	term     uint64 // current term
 	last     uint64 // last index, of the log or the newest snapshot
 	snapshot uint64 // index of the newest snapshot
-	node, id string // as written into it; "" = nothing yet
+	node, id string // the ids stored in the file; "" = none yet
 }
 
 // readProgress also decodes the last entries, and fails if entries are missing between the newest snapshot and the log.

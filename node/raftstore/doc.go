@@ -1,4 +1,4 @@
-// Package raftstore keeps Raft's log, vote and snapshots in the data folder of a node, and notices when they are not what they were.
+// Package raftstore keeps Raft's log, vote and snapshots in the data folder of a node, and notices when they are lost, outdated or damaged.
 //
 // A node whose log is lost or damaged must not vote again under its id: it could vote against what it once confirmed. So Open compares the
 // store with a mark beside it (raft.mark), and refuses with a *LostError what is older, damaged or another node's. The caller then sets the

@@ -73,7 +73,7 @@ func (s *Stores) newestSnapshot() (*History, error) {
 			return nil, err
 		}
 		if broken != nil && (first == 0 || first > meta.Index+1) {
-			break // between this snapshot and the log there are entries that only the broken one had
+			break // the log lacks entries that only the damaged snapshot covered
 		}
 		return &History{State: state, Index: meta.Index, Term: meta.Term}, nil
 	}

@@ -25,10 +25,10 @@ type Reason string
 // The reasons.
 const (
 	Missing Reason = "missing"          // there is none, or an empty file
-	Other   Reason = "another store"    // another node's, or made anew under this one's name
+	Other   Reason = "another store"    // it belongs to another node, or was recreated
 	Behind  Reason = "behind"           // older than what this node once had: a copy or a backup
 	Damaged Reason = "damaged"          // it cannot be read
-	NoMark  Reason = "without its mark" // nothing tells whether it is whole
+	NoMark  Reason = "without its mark" // without the mark file, its completeness cannot be checked
 )
 
 // LostError is an ErrLost with its details.
@@ -124,7 +124,7 @@ func (s *Stores) checkMark(mark *storeMark, have progress) error {
 // tag writes the ids of a new store. The mark comes last: until then an empty store counts as new.
 func (s *Stores) tag() error {
 	id := rand.Text()
-	// bbolt syncs its file, not the folder that names it.
+	// bbolt syncs its file, but not the directory entry.
 	if err := errors.Join(s.Store.Set(keyNode, []byte(s.Self)), s.Store.Set(keyStore, []byte(id)), s.tagGeneration(), identity.SyncDir(s.dir())); err != nil {
 		return fmt.Errorf("name the new raft store: %w", err)
 	}

@@ -91,8 +91,8 @@ func (s *Stores) tagGeneration() error {
 	return s.Store.Set(keyGeneration, binary.BigEndian.AppendUint64(nil, s.Generation))
 }
 
-// WriteNext prepares a new history, of c.Generation, for a node that is not running. Its log begins with h, in the
-// next term, and this node is the only voter. It counts once identity.json has the new generation.
+// WriteNext prepares a new history, of c.Generation, for a node that is not running. Its log begins with h, in the next term, and this node
+// is the only voter. It takes effect once identity.json has the new generation.
 func WriteNext(c Config, h *History) error {
 	next := c
 	next.DataDir = c.nextDir()
@@ -121,7 +121,7 @@ func (c Config) write(h *History) error {
 // begin writes the snapshot with which an empty store starts.
 func (s *Stores) begin(h *History) error {
 	self := raft.Configuration{Servers: []raft.Server{{Suffrage: raft.Voter, ID: raft.ServerID(s.Self), Address: raft.ServerAddress(s.Self)}}}
-	_, trans := raft.NewInmemTransport(raft.ServerAddress(s.Self)) // Create asks it for the old form of addresses
+	_, trans := raft.NewInmemTransport(raft.ServerAddress(s.Self)) // Create needs a transport to encode the legacy peer list
 	term := h.Term + 1
 	sink, err := s.Snapshots.Create(raft.SnapshotVersionMax, h.Index, term, self, h.Index, trans)
 	if err != nil {

@@ -11,10 +11,10 @@ import (
 	"lanjobs/task"
 )
 
-// retryEvery is the wait before a call that Raft cannot do without is tried again.
+// retryEvery is the wait before retrying a store call whose failure would make Raft panic.
 const retryEvery = time.Second
 
-// Recorder hears of each write. It calls write and returns its error.
+// Recorder observes each write. It calls write and returns its error.
 type Recorder interface {
 	Record(write func() error) error
 }

@@ -20,7 +20,7 @@ func Pack(head transport.BackupHead, snapshot *fsm.Snapshot, generation uint64) 
 	if err := snapshot.Write(&state); err != nil {
 		return nil, err
 	}
-	s, err := fsm.Decode(state.Bytes()) // a backup that cannot be read would be noticed when it is too late
+	s, err := fsm.Decode(state.Bytes()) // verify the backup now, not when it is needed
 	if err != nil {
 		return nil, fmt.Errorf("the state of this machine, once written, cannot be read again: %w", err)
 	}
@@ -57,7 +57,7 @@ func read(plain []byte) (*transport.BackupHead, *fsm.State, error) {
 	return head, state, nil
 }
 
-// Check returns what a restore of a backup would begin with.
+// Check reads a backup and describes its content without restoring it.
 func Check(plain []byte) (*transport.RestoreView, error) {
 	head, state, err := read(plain)
 	if err != nil {

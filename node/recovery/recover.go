@@ -43,7 +43,7 @@ func Begin(cfg local.Config, d *Decision) error {
 	if h.Index == 0 {
 		return task.NewProblem(task.ErrConflict, "this machine keeps no copy of the cluster's state", "Recover on one that does, or: lanjobs backup restore FILE")
 	}
-	if err := writeAudit(cfg, h.Events); err != nil { // it has not seen entries that were not known to be committed
+	if err := writeAudit(cfg, h.Events); err != nil { // the audit log lacks entries that were not known to be committed
 		return fmt.Errorf("recover: %w", err)
 	}
 	raft.Generation = identity.NextGeneration(append(d.Above, h.State.Cluster.Generation, identity.GenerationNumber(raft.Generation))...)
@@ -72,7 +72,7 @@ func writeAudit(cfg local.Config, entries [][]task.Event) error {
 	}
 	for i, events := range entries {
 		a.Append(events)
-		if i%auditGroup == 0 { // its queue has no writer yet
+		if i%auditGroup == 0 { // flush here, because no goroutine drains the queue yet
 			if err := a.Sync(); err != nil {
 				return err
 			}

@@ -18,15 +18,15 @@ import (
 	"lanjobs/transport/identity"
 )
 
-// How is what the person who restores a backup says about it.
+// How holds the user's options for a restore.
 type How struct {
 	Replace     bool     // what the data folder holds is set aside; else it is refused
 	KeepClients bool     // clients of the backup need not log in again
 	Without     []string // machines by name, clients by name or id, that are not let in any more
 }
 
-// Restore makes the node of a data folder, which does not run, the first and only voter of a cluster as a backup has it: under a new id, in a
-// new generation. Not all that the backup would let in is let in again, see withdraw.
+// Restore makes a stopped node the only voter of the cluster in a backup, with a new id and a new generation. It withdraws some of the
+// access that the backup contains; see withdraw.
 func Restore(ctx context.Context, cfg local.Config, plain []byte, how How) (*transport.RestoreView, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, task.NewProblem(task.ErrInvalid, err.Error(), "")
@@ -127,9 +127,9 @@ func occupied(old *identity.Identity) error {
 	return task.NewProblem(task.ErrConflict, "a node of this machine only has its data here: nothing was changed.", "To put its data aside and restore here: lanjobs backup restore FILE --replace")
 }
 
-// survivors is what machines that are left of a cluster know and a backup of it does not.
+// survivors holds what the remaining machines know about changes made after a backup.
 type survivors struct {
-	generations []uint64 // numbers
+	generations []uint64 // generation numbers that they have seen
 	removed     []task.NodeID
 }
 

@@ -17,8 +17,8 @@ import (
 // surveyTimeout is how long a machine may take to answer before it counts as lost.
 const surveyTimeout = 3 * time.Second
 
-// Survey asks every member how it is and judges whether a majority is lost, and whether this machine is the one to recover on. members are
-// those that this machine knows; it is one of them, and marked with Self.
+// Survey asks all members for their state. It decides whether the majority is lost, and whether this machine is the best one to recover
+// from. members includes this machine, marked with Self.
 func Survey(ctx context.Context, cluster identity.ClusterInfo, members []transport.Survivor, caller transport.Caller, clock task.Clock) (*transport.RecoverView, error) {
 	at := slices.IndexFunc(members, func(s transport.Survivor) bool { return s.Self })
 	if at < 0 {
@@ -59,7 +59,7 @@ func askAll(ctx context.Context, generation uint64, members []transport.Survivor
 				s.Generation, s.LastTerm, s.LastIndex, s.Leader = identity.GenerationNumber(h.Cluster.Generation), h.LastTerm, h.LastIndex, h.Leader
 				return
 			}
-			var p transport.PingReply // a machine without a copy of the state has no history to tell
+			var p transport.PingReply // a machine without a ledger cannot answer MethodHistory
 			if caller.Call(ctx, s.ID, transport.MethodPing, &transport.PingRequest{}, &p) == nil {
 				s.Answers, s.LastTerm, s.LastIndex = true, p.Term, p.LastIndex
 			}
@@ -68,7 +68,7 @@ func askAll(ctx context.Context, generation uint64, members []transport.Survivor
 	asked.Wait()
 }
 
-// judge writes into v why nothing is to be recovered, or not here. It writes nothing if a person may decide to recover.
+// judge sets v.Refusal if no recovery is needed, or if another machine should do it.
 func judge(v *transport.RecoverView, own *transport.Survivor) {
 	best := own
 	var answering []string
@@ -80,7 +80,7 @@ func judge(v *transport.RecoverView, own *transport.Survivor) {
 			v.Hint = "See it: lanjobs status"
 			return
 		}
-		// A leader that has just died is still named for a moment.
+		// Members keep naming a leader for a moment after it has died.
 		leader := slices.IndexFunc(v.Machines, func(o transport.Survivor) bool { return s.Leader != "" && o.ID == s.Leader && o.Answers })
 		if s.Answers && leader >= 0 {
 			v.Refusal, v.Hint = fmt.Sprintf("%q has a leader, %s: nothing is lost.", v.Cluster, v.Machines[leader].Name), "See who is away: lanjobs status"

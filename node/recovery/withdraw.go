@@ -10,15 +10,15 @@ import (
 	"lanjobs/task"
 )
 
-// withdraw removes from a backup's state who is not to be let in again. A backup does not know what came after it: a token that somebody saw,
-// a login on a stolen laptop and a machine that was removed are all good again in its state.
+// withdraw removes tokens, clients and named machines from a backup's state. Otherwise a restore would revive access that was revoked after
+// the backup, such as the login on a stolen laptop.
 //
 //	tokens    all end: a new one costs nothing
 //	clients   end, unless the person who restores keeps them: each logs in again
 //	machines  may come back, except those that the person names or that survivors know to be removed
 //
-// The usual commands do it, as one entry behind the last of the backup, before the state becomes the first snapshot: the restored cluster never
-// lets them in, and each is in the audit log. names are those of the removed clients and machines.
+// It applies the ordinary commands as one extra entry before the state is first used, so each removal is in the audit log. names lists the
+// removed clients and machines.
 func withdraw(state *fsm.State, how How, removed []task.NodeID, wall int64) (names []string, events []task.Event, err error) {
 	if err := checkNames(state, how.Without); err != nil {
 		return nil, nil, err
@@ -52,7 +52,7 @@ func withdraw(state *fsm.State, how How, removed []task.NodeID, wall int64) (nam
 	return slices.Compact(names), events, err
 }
 
-// checkNames refuses a name that the backup does not have: a typing error would let in what it was to keep out.
+// checkNames refuses a name that the backup does not have: after a typing error, the intended machine would keep its access.
 func checkNames(state *fsm.State, names []string) error {
 	known := append(machinesIn(state), clientsIn(state)...)
 	for _, name := range names {

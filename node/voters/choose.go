@@ -8,7 +8,7 @@ import (
 	"lanjobs/task"
 )
 
-// seat is what the choice knows about one machine.
+// seat has the facts about one machine that are used to choose voters.
 type seat struct {
 	ID       task.NodeID
 	Self     bool // the leader, who decides
@@ -21,10 +21,10 @@ type seat struct {
 	Asleep   bool        // it said that it goes to sleep
 	Back     bool        // it answers again, and was silent within the last minute: it gets no vote yet
 
-	Seat     fsm.NodeAction // fsm.NodePromote or fsm.NodeDemote by a person's word, "" = no word
+	Seat     fsm.NodeAction // fsm.NodePromote or fsm.NodeDemote if a person set it, else ""
 	Presence float64        // share of the last weeks in which it was there, see fsm.Node.Presence
 	Laptop   bool
-	Draining bool // a person empties it: it does not lead while another can, and does not vote if the others suffice
+	Draining bool // being drained: it leads or votes only if no other machine can
 }
 
 // seatChange is one step on Raft's configuration.
@@ -47,8 +47,8 @@ const (
 
 const (
 	maxLogs = 9 // voters and stand-bys; further machines are plain workers
-	// silentVote is how long a silent voter keeps its vote, and how long a machine must answer until it gets one back: so a bad link changes
-	// little.
+	// silentVote is how long a silent voter keeps its vote, and how long a machine must answer until it gets one back. This keeps a bad
+	// link from changing the voters often.
 	silentVote = task.Minute
 )
 
@@ -98,7 +98,7 @@ func sortedSeats(seats []seat) []seat {
 	return slices.SortedFunc(slices.Values(seats), func(a, b seat) int { return cmp.Compare(a.ID, b.ID) })
 }
 
-// countVoters counts the voters but one, and how many of them answer.
+// countVoters counts the voters except a given one, and how many of them answer.
 func countVoters(seats []seat, without task.NodeID) (answering, voters int) {
 	for _, s := range seats {
 		if s.Member && s.Voter && s.ID != without {
@@ -168,20 +168,20 @@ func chooseVoters(seats []seat) []seat {
 	return chosen
 }
 
-// What a machine is worth as a voter, beside the share of time in which it is there. A voter keeps its vote unless another machine is clearly
-// better.
+// Bonuses and penalties for choosing voters. They are added to the fraction of time that a machine is online. A voter keeps its vote unless
+// another machine is clearly better.
 const (
-	worthWanted   = 10.0 // a person said so
+	worthWanted   = 10.0 // promoted by a person
 	worthGone     = -5.0 // it sleeps or is silent: whoever answers is better
 	worthDraining = -3.0 // it may be switched off any moment
-	worthLaptop   = -0.3 // its battery and its lid
+	worthLaptop   = -0.3 // a laptop may run out of battery or be closed
 	worthVoter    = 0.25
-	worthLeading  = 1.0 // it gives its lead away only on a person's word
-	// worthAlone takes most of that back where there is one voter: it should be the machine that is there most.
+	worthLeading  = 1.0 // the leader stays unless a person decides otherwise
+	// worthAlone cancels most of the leader's bonus if there is only one voter, which should be the machine that is online most.
 	worthAlone = -0.9
 )
 
-// worth returns what a machine is worth as a voter; alone means that there is only one.
+// worth returns a machine's score as a voter. alone means that the cluster will have only one voter.
 func (s seat) worth(alone bool) float64 {
 	w := s.Presence
 	for _, p := range []struct {
@@ -207,7 +207,7 @@ func (s seat) promotable() bool {
 	return s.Member && !s.Voter && s.May && s.Reached && s.CaughtUp && !s.Back
 }
 
-// addSeat makes a machine a stand-by that answers and has no log.
+// addSeat returns the step that adds a reachable machine without a log as a stand-by.
 func addSeat(seats []seat) seatChange {
 	n := 0
 	for _, s := range seats {

@@ -1,7 +1,7 @@
 // Package voters decides which machines keep a copy of the ledger and which of them vote, and changes Raft's configuration accordingly while
 // this node leads. It also names the voters that are missing while nobody leads.
 //
-// The decision is a pure function of what the leader sees: 1, 3 or 5 voters, the machines that are there most, never those that a person
+// The decision is a pure function of what the leader sees: 1, 3 or 5 voters, the machines that are online most, never those that a person
 // demoted. Each step keeps a majority of the voters answering. All changes go through one loop, so no two are ever half done together.
 //
 // The package does not know what machines work on, nor how Raft is run (node/consensus).

@@ -25,10 +25,10 @@ const (
 	lookEvery = 2 * time.Second
 	// turnPatience is how long a change of members waits for others before its caller is told to try again.
 	turnPatience = 10 * time.Second
-	// removalSteps bounds the steps of one removal; from nine voters to one with everything done twice are fewer.
+	// removalSteps limits the steps of one removal. It is more than twice what any removal needs.
 	removalSteps = 20
-	// keepsLead is how long a new leader keeps its lead, even if another one would be better: a leader that is to be removed has just given it
-	// away, and the removal is asked of the new leader in a moment.
+	// keepsLead is how long a new leader stays even if another machine would be better. The previous leader may have stepped down to be
+	// removed, and must not get leadership back.
 	keepsLead = 3 * time.Second
 )
 
@@ -67,7 +67,7 @@ var _ leader.Seats = (*Keeper)(nil)
 // New returns a Keeper.
 func New(cfg Config) *Keeper { return &Keeper{Config: cfg, kick: make(chan struct{}, 1)} }
 
-// LookSoon has the loop look at the machines at once: one has come.
+// LookSoon makes the loop check the machines at once, for example because one has come online.
 func (k *Keeper) LookSoon() { bell.Wake(k.kick) }
 
 // Begin begins a term that this node leads. From then on members can be changed; run keeps the right machines voting until ctx, that of the
@@ -119,7 +119,7 @@ func (k *Keeper) Remove(ctx context.Context, id task.NodeID, force bool, commit 
 	if t := k.now.Load(); t != nil {
 		t.stay(ctx, id)
 	}
-	var committed fsm.Result // read only after the turn, which goes on if ctx ends before
+	var committed fsm.Result // read only on success: the turn may outlive ctx
 	err := k.inTurn(ctx, func(ctx context.Context, t *term) (err error) {
 		if err = t.vacate(ctx, id, removal{Force: force}); err == nil {
 			committed, err = commit(ctx)
@@ -177,8 +177,8 @@ type term struct {
 	kick  <-chan struct{} // look again now
 
 	since  time.Duration                 // Awake() at the beginning
-	asleep map[task.NodeID]time.Duration // Awake() at which a machine said that it is about to sleep; used by the loop alone, like the next
-	silent map[task.NodeID]time.Duration // Awake() at which a machine did not answer last
+	asleep map[task.NodeID]time.Duration // awake time at which a machine announced its sleep; only the loop uses it
+	silent map[task.NodeID]time.Duration // awake time of a machine's last failure to answer; only the loop uses it
 	turns  chan *turn
 	over   chan struct{} // closed at the end
 }
@@ -248,8 +248,8 @@ func (t *term) improve(ctx context.Context) bool {
 	return step.Act != seatYield // the term ends
 }
 
-// step does one step. Raft hands over only once in a term: a leader that has tried in vain gives its vote away instead, and loses its lead
-// with it, if the others can elect one of themselves.
+// step executes one change. Raft may transfer leadership only once per term. If that has failed, the leader demotes itself instead,
+// provided the other voters can elect a leader.
 func (t *term) step(ctx context.Context, seats []seat, step seatChange) error {
 	err := t.take(ctx, step)
 	if errors.Is(err, consensus.ErrTransferTried) {
@@ -293,7 +293,7 @@ func (t *term) vacate(ctx context.Context, id task.NodeID, how removal) error {
 	for range removalSteps {
 		member, votes := t.part(id)
 		seats := []seat{{ID: id, Member: member}}
-		if votes { // else it does not matter who answers
+		if votes { // removing a non-voter cannot endanger the majority
 			seats = t.watch(ctx)
 		}
 		step, why := nextRemoval(seats, id, how)
@@ -331,8 +331,8 @@ func (t *term) refusal(seats []seat, id task.NodeID, why stayReason) error {
 		"Wake "+strings.Join(silent, " or ")+", or remove the silent ones first. To go on without their votes: --force")
 }
 
-// stay waits if the node that is to go has led for a moment only. Two leaders that are removed at the same time would otherwise hand the
-// lead to each other for ever: while this one waits, the other one is removed.
+// stay delays the removal of a leader that has only just been elected. Otherwise two nodes that are removed at the same time would pass
+// leadership back and forth for ever.
 func (t *term) stay(ctx context.Context, id task.NodeID) {
 	left := keepsLead - (t.clock.Awake() - t.since)
 	if id != t.self || left <= 0 {

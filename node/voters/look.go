@@ -17,7 +17,7 @@ const (
 	caughtUpWithin = 64 // entries behind the leader's last
 )
 
-// look asks every machine that has or may get a log how far it is. answered holds when each answered last, since started.
+// look asks every machine that has or may get a Raft log for its last index. answered holds the time of each machine's last answer.
 func (k *Keeper) look(ctx context.Context, started time.Duration, answered map[task.NodeID]time.Duration) []seat {
 	seats := map[task.NodeID]*seat{}
 	for _, s := range k.Raft.Servers() {

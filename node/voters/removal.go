@@ -16,9 +16,9 @@ const (
 	stayQuorum   stayReason = "too few of the other voters answer"
 )
 
-// removal is how a machine loses its place in Raft.
+// removal has the options for taking a machine out of Raft.
 type removal struct {
-	Force bool // voters that do not answer lose their votes where they would be too many without it
+	Force bool // demote silent voters if the majority would otherwise be lost
 	Sleep bool // it loses its vote only, and keeps the log
 }
 

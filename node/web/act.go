@@ -102,7 +102,7 @@ func (s *Site) retryDead(w http.ResponseWriter, r *http.Request) {
 	s.back(w, r, deadAgain)
 }
 
-// readForm reads a small form. It answers itself if that fails.
+// readForm reads a small form. It writes the error response if that fails.
 func (s *Site) readForm(w http.ResponseWriter, r *http.Request) bool {
 	r.Body = http.MaxBytesReader(w, r.Body, 64<<10)
 	err := r.ParseForm()
@@ -143,7 +143,7 @@ func (s *Site) back(w http.ResponseWriter, r *http.Request, done string) {
 	http.Redirect(w, r, to.RequestURI(), http.StatusSeeOther)
 }
 
-// doneCookie takes a sentence from an action to the next page.
+// doneCookie carries the confirmation of an action to the next page.
 const doneCookie = "lanjobs_done"
 
 // said returns the sentence that an action left for this page.

@@ -20,7 +20,7 @@ type clusterData struct {
 	Tokens   []transport.TokenView
 }
 
-// failure is something that may happen, and whether the cluster goes on then.
+// failure is a possible loss of machines, and whether the cluster would survive it.
 type failure struct {
 	OK   bool
 	When string
@@ -44,7 +44,7 @@ func cluster(ctx context.Context, v *visit) (string, any, error) {
 	return "Cluster", d, err
 }
 
-// failures says for each voter, and for the next larger failure, whether the others can go on without it.
+// failures lists whether the cluster survives the loss of each single voter, and of several at once.
 func failures(s *task.ClusterView) (out []failure) {
 	voters := slices.DeleteFunc(slices.Clone(s.Nodes), func(n task.NodeView) bool { return n.Role != "leader" && n.Role != "voter" })
 	if len(voters) == 0 {

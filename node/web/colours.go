@@ -51,7 +51,7 @@ func colours(text []byte, times bool) template.HTML {
 	return template.HTML(out.String()) //nolint:gosec // every text went through html.EscapeString
 }
 
-// cutTime returns the time at the beginning of a line as it stands there, with the space behind it; nothing if there is none.
+// cutTime returns the timestamp at the start of a line, including the following space, or nothing if there is none.
 func cutTime(line []byte) (text []byte, at time.Time) {
 	n := bytes.IndexByte(line, ' ')
 	if n < 0 || n > len(task.OutputTime) {
@@ -67,7 +67,7 @@ func cutTime(line []byte) (text []byte, at time.Time) {
 func writeText(out *strings.Builder, text, class string) {
 	text = strings.Map(func(r rune) rune {
 		if r != '\t' && !unicode.IsGraphic(r) {
-			return -1 // signs that hide, or that turn the writing direction
+			return -1 // invisible characters, and those that change the writing direction
 		}
 		return r
 	}, strings.ToValidUTF8(text, "\uFFFD"))

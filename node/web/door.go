@@ -29,7 +29,7 @@ const (
 // the other end of a connection must also belong to the same user, where the system tells.
 type Door struct {
 	key   []byte // signs tickets and cookies; deleting its file ends all logins
-	about string // what the dashboard shows; two dashboards of one user do not take each other's place
+	about string // identifies the cluster shown, to tell one user's dashboards apart
 	port  string
 	clock task.Clock
 
@@ -59,7 +59,7 @@ func (d *Door) mac(parts ...string) string {
 	return base64.RawURLEncoding.EncodeToString(m.Sum(nil))
 }
 
-// open checks what sign has made and returns its nonce.
+// open verifies a value from sign and returns its nonce.
 func (d *Door) open(what, signed string) (nonce string, ok bool) {
 	text, mac, _ := cutLast(signed, ".")
 	nonce, end, _ := strings.Cut(text, ".")
@@ -80,7 +80,7 @@ func (d *Door) Guard(next http.Handler) http.Handler {
 	return withHeaders(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch {
 		case !slices.Contains([]string{"127.0.0.1:" + d.port, "localhost:" + d.port, "[::1]:" + d.port}, r.Host):
-			refuse(w, "This address does not belong to the dashboard.") // a name of another site that leads here
+			refuse(w, "This address does not belong to the dashboard.") // a foreign host name that resolves to this machine (DNS rebinding)
 		case !sameUser(r):
 			refuse(w, "The dashboard is open for the user who started it. Start your own: lanjobs ui")
 		case r.URL.Path == "/hello":
@@ -150,7 +150,7 @@ func (d *Door) Running(ctx context.Context) bool {
 	return hmac.Equal(answer[:n], []byte(d.mac("hello", d.about, nonce)))
 }
 
-// ownerKey finds in a request's context whether its connection belongs to the same user.
+// ownerKey is the context key for whether a request's connection belongs to the same user.
 type ownerKey struct{}
 
 // ConnContext is for http.Server: it lets the owner of a connection be looked up once, not for each request.

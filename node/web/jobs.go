@@ -22,7 +22,7 @@ type button struct{ Path, Label string }
 
 type jobsData struct {
 	Query, State string
-	Kept         []task.KV // what the search field leaves as it is
+	Kept         []task.KV // filters that a new search keeps
 	Tabs         []tab
 	Acts         []button // on all jobs of the list
 	Jobs         []task.JobView
@@ -42,7 +42,7 @@ var jobTabs = []struct{ name, states string }{
 	{"all", ""}, {"running", "running"}, {"waiting", "pending"}, {"failed", "failed,partial"}, {"succeeded", "succeeded"}, {"cancelled", "cancelled,expired"},
 }
 
-// jobActs are the acts on all jobs of a list, each with the states in which it does something.
+// jobActs lists the bulk actions, each with the job states to which it applies.
 var jobActs = []struct{ act, states, label string }{
 	{"retry", "failed,partial", "Run the failed shards of %s again"}, {"pause", "running,pending", "Pause %s"}, {"resume", "running,pending", "Resume %s"},
 	{"cancel", "running,pending", "Cancel %s"},
@@ -86,7 +86,8 @@ func jobList(ctx context.Context, v *visit) (string, any, error) {
 	return "Jobs", d, nil
 }
 
-// count makes the tabs, and the acts on all jobs of the list. Their numbers go along: the API refuses the act if clearly more match then.
+// count builds the tabs and the bulk action buttons. Each button sends the number of jobs shown, and the API refuses the action if clearly
+// more match by then.
 func (d *jobsData) count(jobs *task.JobList, filter url.Values) {
 	link := func(path, state string) string {
 		query := maps.Clone(filter)
@@ -116,12 +117,12 @@ func (d *jobsData) count(jobs *task.JobList, filter url.Values) {
 	}
 }
 
-// has reports whether a list of states has one; an empty list has all.
+// has reports whether a list contains a state. An empty list matches every state.
 func has(states, state string) bool {
 	return states == "" || slices.Contains(strings.Split(states, ","), state)
 }
 
-// deadError is all dead shards that ended alike, whatever job they are of.
+// deadError groups the dead shards of all jobs that failed with the same error.
 type deadError struct {
 	Error, Tail string
 	Count       int

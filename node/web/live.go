@@ -21,12 +21,12 @@ const (
 	measured = 10 * time.Second
 )
 
-// live tells a browser what has changed, as server-sent events: each has the topics of the parts that are old now.
+// live tells a browser what has changed, as server-sent events: each has the topics of the parts that must be reloaded.
 func (s *Site) live(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "text/event-stream")
 	resp, err := s.api.Open(r.Context(), http.MethodGet, "/v1/events?follow=1", "", nil)
 	if err != nil {
-		_, _ = fmt.Fprint(w, "retry: 2000\n\n") // after another status the browser would never try again
+		_, _ = fmt.Fprint(w, "retry: 2000\n\n") // status 200, because after an error status the browser would not reconnect
 		return
 	}
 	defer resp.Body.Close()
@@ -86,7 +86,7 @@ func readEvents(r *http.Request, body io.Reader, changes chan<- task.Event) {
 	}
 }
 
-// addTopics adds what an event makes old. A renewed lease is news for the page of its job only.
+// addTopics adds the topics that an event makes stale. A lease renewal affects only its job's page.
 func addTopics(topics map[string]bool, e *task.Event) {
 	if e.Job != "" {
 		topics[string(e.Job)] = true

@@ -36,7 +36,7 @@ type shardData struct {
 	Found   *transport.FoundOutput // nil = nothing was searched
 	Output  outputPiece
 	Problem *task.Problem // why there is no output
-	Tail    string        // what the cluster has of it then
+	Tail    string        // with Problem: the last lines, from the ledger
 }
 
 // outputPiece is a part of an attempt's output.
@@ -44,7 +44,7 @@ type outputPiece struct {
 	Lines template.HTML
 	From  int64  // where it begins
 	Next  int64  // where the next piece begins
-	Go    string // for the script: where to go on, and after a dot where the last line began, if it has not ended
+	Go    string // for the script: the next offset, then a dot and the start of an unfinished last line
 	Done  bool   // there will be no more
 	Old   bool   // it is not the newest output
 	Copy  string // what readers must know if this is a copy

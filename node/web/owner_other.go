@@ -4,5 +4,5 @@ package web
 
 import "net"
 
-// ownConnection cannot tell here: the ticket and the cookie alone protect the dashboard.
+// ownConnection cannot check the peer's user on this system, so only the ticket and the cookie protect the dashboard.
 func ownConnection(net.Conn) bool { return true }

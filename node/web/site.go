@@ -157,7 +157,7 @@ type visit struct {
 	day    task.History // of pages that show curves, see remember
 }
 
-// remember asks for the last day, for the curves of a page. Without an answer the page has no curves.
+// remember fetches the last day's history for a page's charts. If that fails, the page has no charts.
 func (v *visit) remember(ctx context.Context) { _ = v.api.Get(ctx, "/v1/history", &v.day) }
 
 // frame is what surrounds the content of every page.
@@ -225,7 +225,7 @@ func (s *Site) visit(r *http.Request) (*visit, error) {
 }
 
 func (s *Site) render(w http.ResponseWriter, code int, file string, f *frame) {
-	var out bytes.Buffer // a page that cannot be made is not sent by halves
+	var out bytes.Buffer // buffered, so that a template error sends no partial page
 	if err := s.pages.ExecuteTemplate(&out, file, f); err != nil {
 		s.log.Error("a page of the dashboard could not be made", "page", file, "error", err)
 		http.Error(w, "lanjobs could not make this page: "+err.Error(), http.StatusInternalServerError)
@@ -239,7 +239,7 @@ func (s *Site) render(w http.ResponseWriter, code int, file string, f *frame) {
 // fail answers with a page that says what is wrong and what helps.
 func (s *Site) fail(w http.ResponseWriter, r *http.Request, err error) {
 	if r.Context().Err() != nil {
-		return // nobody waits for it
+		return // the browser has disconnected
 	}
 	p := task.Explain(err)
 	code := http.StatusBadGateway

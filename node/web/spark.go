@@ -18,7 +18,7 @@ const (
 	sparkHeight = 16
 )
 
-// sparkOf draws numbers, of which -1 is unknown and stays empty. what says what they count.
+// sparkOf draws a sparkline. Values of -1 are unknown and leave a gap. The parameter what names the quantity.
 func sparkOf(numbers []int, what string) spark {
 	var out spark
 	for _, n := range numbers {

@@ -5,6 +5,6 @@
 // not know how a request came in. What only the answering member knows, such as how long a machine has been silent, it asks through
 // Members.
 //
-// An Explainer is used within one look at the ledger. It asks plan only once for shards that have the same answer, since there may be a
+// An Explainer is used within one read of the ledger. It asks plan only once for shards that have the same answer, since there may be a
 // million of them, and it stops after a bounded number of questions: the rest is named as "not looked at".
 package why

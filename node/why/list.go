@@ -11,11 +11,11 @@ import (
 	"lanjobs/transport"
 )
 
-// Bounds of one list of reasons. The state is held still while it is made.
+// Bounds of one list of reasons. The ledger is locked while the list is built.
 const (
 	MaxReasons = 100    // beyond them, shards are counted under one further reason
 	maxLooks   = 20_000 // shards with a reason of their own
-	maxAsked   = 500    // questions to plan
+	maxAsked   = 500    // calls of plan.Explain
 )
 
 // list gathers why shards do not run, those with the same reason together.
@@ -23,7 +23,7 @@ type list struct {
 	items []*item
 	at    map[key]*item
 	looks int
-	asked int // questions to plan
+	asked int // calls of plan.Explain
 }
 
 type key struct{ stage, node, why string }
@@ -32,7 +32,7 @@ type item struct {
 	key
 	fix    string
 	shards *task.Numbers
-	first  *fsm.Shard // of those that wait for their next attempt, the one whose time comes first
+	first  *fsm.Shard // the waiting shard with the earliest retry time
 }
 
 // add adds a reason about one shard, or with shard -1 about the job or stage.

@@ -14,14 +14,14 @@ import (
 	"lanjobs/task/duration"
 )
 
-// machine says what keeps one machine from a shard.
+// machine explains why one machine does not run a shard.
 type machine struct {
 	node   *fsm.Node
 	name   string
 	kind   plan.Kind
 	why    string   // follows the name: "is full (2/2)"
 	fix    string   // what a person could do, often a command
-	nearly []string // labels that it has in the place of those that it lacks: "has gpu=yes"
+	nearly []string // its labels that nearly match a requirement: "has gpu=yes"
 }
 
 // kindQuiet is a machine with room that should have asked for work long ago. It may have stopped without anybody noticing yet: a healthy
@@ -47,7 +47,7 @@ func (m machine) able() bool {
 
 func anyAble(ms []machine) bool { return slices.ContainsFunc(ms, machine.able) }
 
-// machinesFor says what keeps each machine from the shards of a stage.
+// machinesFor explains for each machine why it does not run the shards of a stage.
 func (e *Explainer) machinesFor(queue string, spec *task.StageSpec) []machine {
 	key := fmt.Sprint(queue, requirements(spec.Require), spec.Paths, spec.Programs, spec.User, spec.AsksShell(), spec.Resources, spec.Broadcast)
 	out, known := e.fits[key]
@@ -61,7 +61,7 @@ func (e *Explainer) machinesFor(queue string, spec *task.StageSpec) []machine {
 // describe puts reasons about machines into words.
 func (e *Explainer) describe(reasons []plan.Reason, queue string, spec *task.StageSpec) []machine {
 	out := make([]machine, len(reasons))
-	first := "another machine" // that takes a shard before the leader's does
+	first := "another machine" // the machine that gets a shard before the leader does
 	for i := range reasons {
 		out[i] = e.machine(&reasons[i], queue, spec)
 		if out[i].takes() && first == "another machine" {
@@ -79,7 +79,7 @@ func (e *Explainer) describe(reasons []plan.Reason, queue string, spec *task.Sta
 func (e *Explainer) machine(r *plan.Reason, queue string, spec *task.StageSpec) machine {
 	n := e.Nodes.Get(r.Node)
 	m := machine{node: n, name: n.Name(), kind: r.Kind}
-	if m.able() && n.Online && e.members.Silent(n) { // while nobody leads, nobody records that
+	if m.able() && n.Online && e.members.Silent(n) { // without a leader, the ledger does not record silence
 		m.kind = plan.KindSilent
 	}
 	ago, heard := e.members.Heard(r.Node)
@@ -123,7 +123,7 @@ func (e *Explainer) machine(r *plan.Reason, queue string, spec *task.StageSpec) 
 	case plan.KindLacks:
 		m.why, m.fix = "cannot start it: "+r.Missing, "mount or install it there; it is asked again within "+duration.Long(plan.LackFor.Seconds())
 	case plan.KindLeads:
-		m.why = "leads, and keeps its last free slot for that " + slots // describe knows the rest
+		m.why = "leads, and keeps its last free slot for that " + slots // describe completes the sentence
 	case plan.KindPinned:
 		m.why = "has a shard of its own: this one is for " + e.name(r.Owner)
 	case plan.KindFailed:
@@ -136,7 +136,7 @@ func (e *Explainer) machine(r *plan.Reason, queue string, spec *task.StageSpec) 
 	return m
 }
 
-// SilentFor is " for 4m, asleep?", as far as this member knows.
+// SilentFor returns a text such as " for 4m, asleep?" if this member knows how long a machine has been silent.
 func (e *Explainer) SilentFor(n *fsm.Node) (text string) {
 	if ago, heard := e.members.Heard(n.Info.ID); heard {
 		text = " for " + duration.Long(ago.Seconds())
@@ -201,7 +201,7 @@ func tooLittle(s *plan.Shortage) string {
 func amount(s *plan.Shortage, n int) string {
 	switch {
 	case s.Resource == "cpu":
-		if n >= 1000 { // measured to the thousandth, said to the hundredth
+		if n >= 1000 { // round to hundredths
 			n = (n + 5) / 10 * 10
 		}
 		return strconv.FormatFloat(float64(n)/1000, 'f', -1, 64)
@@ -375,7 +375,7 @@ func (rs *remarks) add(name, text string) {
 	}{text, []string{name}})
 }
 
-// join is "nas is full (2/2) (likewise mini-1, pc-win), mini-2 is draining".
+// join returns a text such as "nas is full (2/2) (likewise mini-1, pc-win), mini-2 is draining".
 func (rs remarks) join(separator string) string {
 	var texts []string
 	for _, r := range rs {

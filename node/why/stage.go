@@ -22,7 +22,7 @@ type Stage struct {
 	shared *answer // for all shards that have no reason of their own (see ordinary)
 }
 
-// Stage returns what explains the shards of one stage of a job.
+// Stage returns the explainer for the shards of one stage of a job.
 func (e *Explainer) Stage(j *fsm.Job, i int) *Stage {
 	return &Stage{Explainer: e, job: j, index: i, stage: &j.Stages[i], spec: &j.Spec.Stages[i]}
 }
@@ -36,7 +36,7 @@ type answer struct {
 // next reports whether a machine takes the shard next.
 func (a *answer) next() bool { return a.why == "" && slices.ContainsFunc(a.machines, machine.takes) }
 
-// ready reports whether a shard waits for nothing of its own.
+// ready reports whether a shard is ready to be granted.
 func (s *Stage) ready(sh *fsm.Shard) bool {
 	return s.stage.State == task.StageOpen && sh.State == task.ShardPending && sh.Due <= s.Clock && !s.job.State.Final()
 }
@@ -46,8 +46,8 @@ func (s *Stage) waits(sh *fsm.Shard) bool {
 	return s.stage.State == task.StageOpen && sh.State == task.ShardPending && sh.Due > s.Clock
 }
 
-// ordinary reports whether a shard has the same answer as all other ordinary ones of the stage: none in a stage that waits has an answer of
-// its own, and of the ready ones only those that have failed or that belong to one machine.
+// ordinary reports whether a shard shares the stage's common explanation. In a waiting stage all shards do. A ready shard does unless it
+// has failed before or is pinned to a machine.
 func (s *Stage) ordinary(sh *fsm.Shard) bool {
 	if s.stage.State == task.StageWaiting {
 		return true
@@ -81,7 +81,7 @@ func (s *Stage) ask(k int) *answer {
 	return a
 }
 
-// forAll says what keeps a shard from every machine.
+// forAll words a reason that keeps a shard from running on any machine.
 func (s *Stage) forAll(kind plan.Kind, k int) (why, fix string) {
 	j, q := s.job, s.Queues.Get(s.job.Queue())
 	switch kind {
@@ -228,7 +228,7 @@ func (s *Stage) used(sh *fsm.Shard) string {
 	return fmt.Sprintf(" (%d of %d attempts used)", sh.Fails, s.spec.Retry.Attempts)
 }
 
-// assignedLong is when a shard has been assigned for so long that a person may wonder.
+// assignedLong is how long a shard may stay assigned without starting before that is mentioned.
 const assignedLong = 10 * task.Second
 
 // leased says what is odd about a shard that a machine has; "" = nothing.

@@ -21,13 +21,14 @@ type Members interface {
 	Ago(millis int64) time.Duration
 }
 
-// Explainer answers why something does not run. It keeps pointers into the state that it explains, so use it only while that is held still.
+// Explainer answers why something does not run. It keeps pointers into the state that it explains, so use it only while the ledger is
+// locked.
 type Explainer struct {
 	*fsm.State
 	plan    *plan.View
 	members Members
-	fits    map[string][]machine // by what stages ask of machines: many jobs ask for the same
-	notes   int                  // questions to plan for Note
+	fits    map[string][]machine // cached by requirements, which many jobs share
+	notes   int                  // calls of plan.Explain made by Note
 }
 
 // New returns an Explainer for the state in a view.
@@ -35,7 +36,7 @@ func New(v *plan.View, m Members) *Explainer {
 	return &Explainer{State: v.State, plan: v, members: m, fits: map[string][]machine{}}
 }
 
-// maxNotes bounds the questions to plan for the notes of one answer.
+// maxNotes limits the calls of plan.Explain for the notes of one API response.
 const maxNotes = 500
 
 // Note returns the most important thing to know about a job: why it waits, or what to do next. "" means that all is well.

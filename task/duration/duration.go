@@ -128,7 +128,7 @@ var spellings = map[string]string{
 	"d": "d", "day": "d", "days": "d", "w": "w", "wk": "w", "week": "w", "weeks": "w",
 }
 
-// Suggest guesses what a text was meant to be that Parse refused with err.
+// Suggest returns a likely correction for a text that Parse refused with err.
 func Suggest(s string, err error) string {
 	const how = "write it as 250ms, 5s, 5m, 1h30m or 1d"
 	if errors.Is(err, errTooLong) {

@@ -51,7 +51,7 @@ func Visible(name string) string {
 	}, name)
 }
 
-// Fault says why a name is not allowed, behind the name itself: what cannot be seen is named.
+// Fault returns why a name is invalid, worded to follow the name. It identifies invisible characters.
 func Fault(name string) string {
 	if hidden := Hidden(name); hidden != "" {
 		return "has " + hidden
@@ -109,7 +109,7 @@ func Quote(s string) string {
 	return strconv.Quote(s)
 }
 
-// Valid holds for names of jobs, stages and queues.
+// Valid reports whether a text is a valid name for a job, stage or queue.
 func Valid(s string) bool {
 	if s == "" || len(s) > task.MaxNameLength || s[0] == '-' {
 		return false
@@ -122,7 +122,7 @@ func Valid(s string) bool {
 	return true
 }
 
-// Suggest makes a valid name of another text, or tells what one is.
+// Suggest proposes a valid name similar to a text, or else describes valid names.
 func Suggest(s string) string {
 	const how = "a name has only a-z, 0-9 and -, begins with a letter or digit, and is at most 63 long"
 	var b strings.Builder
@@ -145,7 +145,7 @@ func Suggest(s string) string {
 	return "write " + name
 }
 
-// ValidLabel holds for names of labels, on jobs and machines.
+// ValidLabel reports whether a text is a valid name for a label of a job or machine.
 func ValidLabel(s string) bool {
 	if s == "" || len(s) > task.MaxNameLength {
 		return false
@@ -168,7 +168,7 @@ func IsAbsolute(p string) bool {
 	return len(p) > 2 && p[1] == ':' && (p[2] == '/' || p[2] == '\\') && unicode.IsLetter(rune(p[0]))
 }
 
-// DidYouMean is a suggestion for a word out of few, or their list.
+// DidYouMean suggests the closest of a few known words, or else lists them all.
 func DidYouMean(words []string, word string) string {
 	if w := task.Nearest(words, word); w != "" {
 		return fmt.Sprintf("did you mean %q?", w)

@@ -19,8 +19,8 @@ func (systemClock) After(d time.Duration) <-chan time.Time { return time.After(d
 
 func (systemClock) NewTimer(d time.Duration) task.Timer { return systemTimer{time.NewTimer(d)} }
 
-// systemTimer counts awake time: Go's timers stand still while the machine sleeps, so whoever waits for a deadline compares
-// Boot() again when one fires, and keeps his waits short.
+// systemTimer counts awake time: Go's timers stand still while the machine sleeps, so whoever waits for a deadline compares Boot() again
+// when one fires, and keeps the waits short.
 type systemTimer struct{ t *time.Timer }
 
 func (t systemTimer) C() <-chan time.Time        { return t.t.C }

@@ -12,9 +12,8 @@ var startAwake, start = readClock(unix.CLOCK_MONOTONIC), time.Now()
 
 func awakeTime() time.Duration { return startAwake + time.Since(start) }
 
-// bootTime counts sleep; CLOCK_MONOTONIC, which Go itself uses, does not (CASES part C, 2). It needs a system call, so a
-// reading serves for bootFresh of awake time. A sleep within that is noticed that much later, which is no more than what may
-// lie between any reading and the act it decides.
+// bootTime includes sleep, unlike Go's CLOCK_MONOTONIC. It needs a system call, so a reading is reused for bootFresh of awake time. A sleep
+// may be noticed that much later, which is no worse than an ordinary scheduling delay.
 func bootTime() time.Duration {
 	awake := awakeTime()
 	if last := lastBoot.Load(); last != nil && awake-last.awake < bootFresh {

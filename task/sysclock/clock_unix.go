@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// readClock cannot fail for a clock that the kernel has; without a clock no lease can be kept, so it is a broken invariant.
+// readClock panics on an error. That cannot happen for a clock that the kernel supports, and leases are unsafe without a clock.
 func readClock(id int32) time.Duration {
 	var ts unix.Timespec
 	if err := unix.ClockGettime(id, &ts); err != nil {

@@ -10,7 +10,7 @@ import (
 var (
 	kernelbase       = windows.NewLazySystemDLL("kernelbase.dll")
 	queryInterrupt   = kernelbase.NewProc("QueryInterruptTime")         // counts sleep
-	queryUnbiased    = kernelbase.NewProc("QueryUnbiasedInterruptTime") // does not
+	queryUnbiased    = kernelbase.NewProc("QueryUnbiasedInterruptTime") // does not count sleep
 	interruptPerUnit = 100 * time.Nanosecond
 )
 

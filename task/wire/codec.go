@@ -14,19 +14,19 @@ import (
 // ErrDamaged is the error of data that ends early or has a wrong length in it.
 var ErrDamaged = errors.New("data ends early or a length is wrong")
 
-// Codec writes fields to the end of Data or, if Reading is set, reads them from its beginning. The zero value is ready to write. Writing changes
-// nothing that is written, so others may read it at the same time.
+// Codec writes fields to the end of Data or, if Reading is set, reads them from its beginning. The zero value is ready to write. Encoding
+// never modifies the values, so other goroutines may read them meanwhile.
 type Codec struct {
 	Data    []byte
 	Reading bool
 	// Err is the first error of reading. From then on every field reads as zero.
 	Err error
-	// Keep is for what is kept for long after reading: byte strings are copied, and equal texts mostly share one copy. Otherwise byte
-	// strings share the memory of Data.
+	// Keep is for decoded values that live long: byte strings are copied, and equal texts mostly share one copy. Otherwise byte strings
+	// share the memory of Data.
 	Keep bool
 
 	inRecord bool
-	texts    *[128]string // read lately
+	texts    *[128]string // cache of recently read strings
 }
 
 // Record is a record whose fields are not simply the exported ones of its struct. Code names them for both directions.
@@ -103,7 +103,7 @@ func (c *Codec) field(f any) {
 				f.ExitCode = code
 			}
 		})
-	case *task.Load: // the rest of it is of no interest later
+	case *task.Load: // its other fields are not stored
 		c.Record(func() { c.Fields(&f.CPU, &f.MemFreeMB, &f.DiskFreeMB) })
 	case Record:
 		c.Record(func() { f.Code(c) })
@@ -165,7 +165,7 @@ func (c *Codec) value(v reflect.Value) {
 				}
 				v.Set(reflect.Append(v, fresh))
 			}
-			if e := v.Index(i); pointers { // of a list, none is nil
+			if e := v.Index(i); pointers { // list elements are never nil
 				c.field(e.Interface())
 			} else {
 				c.field(e.Addr().Interface())
@@ -184,7 +184,7 @@ func (c *Codec) value(v reflect.Value) {
 	}
 }
 
-// Record writes or reads what fields does as one record. Fields at its end that a reader does not know are skipped.
+// Record encodes or decodes one length-prefixed record by calling fields. A reader skips unknown trailing fields.
 func (c *Codec) Record(fields func()) {
 	outer := c.inRecord
 	c.inRecord = true
@@ -305,7 +305,7 @@ func (c *Codec) byteString(b *[]byte) {
 	}
 }
 
-// codeSteps writes or reads a list of numbers that lie close together, as the steps from each to the next.
+// codeSteps writes or reads a list of numbers that lie close together, as differences.
 func codeSteps[T ~int | ~uint64](c *Codec, list *[]T) {
 	last := int64(0)
 	for i := range c.count(len(*list)) {

@@ -53,7 +53,7 @@ func Append(data []byte, fields ...any) []byte {
 	return c.Data
 }
 
-// Read reads what Append wrote, and nothing more may follow. Nothing of data is kept.
+// Read decodes the output of Append and refuses trailing bytes. It keeps no reference to data.
 func Read(data []byte, fields ...any) error {
 	c := Codec{Data: data, Reading: true, Keep: true}
 	if c.Fields(fields...); len(c.Data) > 0 {
