@@ -38,7 +38,7 @@ func dispatch(ctx context.Context, w *command.World, words []string, do runFunc)
 	app := &urfave.App{
 		Name: root.Name, Flags: root.Flags, Commands: root.Subcommands, Action: root.Action, OnUsageError: root.OnUsageError, HideHelp: true,
 		DisableSliceFlagSeparator: true,                            // a value may have commas
-		ExitErrHandler:            func(*urfave.Context, error) {}, // or it ends the process; report does that
+		ExitErrHandler:            func(*urfave.Context, error) {}, // keep urfave/cli from exiting the process
 	}
 	return app.RunContext(ctx, append(strings.Fields(path), sorted...))
 }
@@ -81,7 +81,7 @@ func parser(w *command.World, cmd *command.Command, path string, do runFunc) *ur
 	for _, sub := range cmd.Commands {
 		p.Subcommands = append(p.Subcommands, parser(w, sub, path+" "+sub.Name, do))
 	}
-	p.OnUsageError = func(_ *urfave.Context, err error, _ bool) error { return exit.Usage(path, "%v", err) } // a variable has a wrong value
+	p.OnUsageError = func(_ *urfave.Context, err error, _ bool) error { return exit.Usage(path, "%v", err) } // an environment variable has an invalid value
 	p.Action = func(u *urfave.Context) error {
 		word := u.Args().First()
 		switch {

@@ -136,7 +136,7 @@ func operandValues(ctx context.Context, c *command.Call, cmd *command.Command) [
 
 func notCapital(r rune) bool { return r < 'A' || r > 'Z' }
 
-// lists are the lists of the API with the values of flags and operands.
+// lists names the API lists from which flags and operands are completed.
 var lists = map[string]string{
 	"JOB": "/v1/jobs", "job": "/v1/jobs", "name": "/v1/jobs", "SCHEDULE": "/v1/schedules", "CLIENT": "/v1/clients",
 	"QUEUE": "/v1/queues", "queue": "/v1/queues", "refuse-queue": "/v1/queues", "NODE": "/v1/nodes", "node": "/v1/nodes", "on": "/v1/nodes",

@@ -10,5 +10,5 @@
 // No command knows how a cluster works: it learns everything from the HTTP API of package transport, or from the few functions of package
 // node that package host lists. Data goes to standard output, hints and errors to standard error, so that id=$(lanjobs submit F) works.
 //
-// If a command is interrupted it leaves, and jobs go on (exit code 130; 8 after --timeout).
+// If a command is interrupted it exits, and jobs keep running (exit code 130; 8 after --timeout).
 package cli

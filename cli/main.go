@@ -28,7 +28,7 @@ import (
 
 // Main runs one command line and returns its exit code. args[0] is the program.
 func Main(args []string, version string) int {
-	// The guard outlives its agent and catches its own signals, so nothing of what follows may run in it.
+	// The guard must outlive the node and handles signals itself, so it skips the setup below.
 	if len(args) > 1 && args[1] == "guard" {
 		return runner.GuardMain(args[2:])
 	}

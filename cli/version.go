@@ -29,7 +29,7 @@ func versionCommand() *command.Command {
 
 type versionView struct {
 	Version string `json:"version"`
-	Level   int    `json:"level"` // highest that this program knows
+	Level   int    `json:"level"` // the highest cluster level that this program supports
 	OS      string `json:"os"`
 	Arch    string `json:"arch"`
 	Go      string `json:"go"`

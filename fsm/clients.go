@@ -17,7 +17,7 @@ const (
 	RoleAdmin    Role = "admin"    // members, tokens, clients, backups
 )
 
-// Valid tells whether it is one of the roles.
+// Valid reports whether it is one of the roles.
 func (r Role) Valid() bool { return r == RoleViewer || r == RoleOperator || r == RoleAdmin }
 
 // Client is the access of a person or a program, given by `lanjobs login`.

@@ -184,7 +184,7 @@ func outsideOf(n, most int) bool { return n < 0 || n > most }
 
 // The parts of a spec about how a stage gets its shards, and about schedules.
 
-// dynamic tells whether a stage gets its shards when it opens.
+// dynamic reports whether a stage gets its shards when it opens.
 func dynamic(st *task.StageSpec) bool { return st.ShardsFrom != "" || st.Broadcast }
 
 // derive computes the dependencies and the grant order of a checked spec's stages.

@@ -4,20 +4,20 @@ import "errors"
 
 // Errors that callers act upon. They cross the wire by their code (see Problem).
 var (
-	// ErrStaleToken: the lease of this fence has ended; nothing was changed.
+	// ErrStaleToken means that the lease of this fence has ended; nothing was changed.
 	ErrStaleToken = errors.New("lease lost: another execution may own this shard")
-	// ErrNotFound: no such job, stage, shard, node.
+	// ErrNotFound means that no such job, stage, shard, node.
 	ErrNotFound = errors.New("not found")
-	// ErrConflict: the same key with another file, a version that has changed meanwhile, or a state that does not allow the change.
+	// ErrConflict means that the same key with another file, a version that has changed meanwhile, or a state that does not allow the change.
 	ErrConflict = errors.New("conflict")
-	// ErrInvalid: the request is wrong; repeating it does not help.
+	// ErrInvalid means that the request is wrong; repeating it does not help.
 	ErrInvalid = errors.New("invalid request")
-	// ErrNotAllowed: the caller has no valid credential for this.
+	// ErrNotAllowed means that the caller has no valid credential for this.
 	ErrNotAllowed = errors.New("not allowed")
-	// ErrNoLeader: there is no leader, too few voters answer, or the leader cannot be reached. Nobody knows whether a write was done:
+	// ErrNoLeader means that there is no leader, too few voters answer, or the leader cannot be reached. Nobody knows whether a write was done:
 	// repeat it with the same RequestID.
 	ErrNoLeader = errors.New("no leader")
-	// ErrTooLarge: a limit of limits.go is exceeded.
+	// ErrTooLarge means that a limit of limits.go is exceeded.
 	ErrTooLarge = errors.New("too large")
 )
 

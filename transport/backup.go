@@ -158,7 +158,7 @@ func splitFile(file []byte) (h *sealedHead, begin int, err error) {
 	return h, begin, nil
 }
 
-// ErrPassphrase: the passphrase does not open the file, or the file was altered or cut: the two cannot be told apart.
+// ErrPassphrase means that the passphrase does not open the file, or the file was altered or cut: the two cannot be told apart.
 var ErrPassphrase = errors.New("the passphrase does not open it")
 
 // OpenBackup returns what SealBackup was given.

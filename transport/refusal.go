@@ -12,15 +12,15 @@ import (
 // Why a node refuses another one. Most of these last until a person does something; ErrWrongNode, ErrCopied and ErrNotRunning may be
 // temporary.
 var (
-	// ErrWrongNode: another node answers at this address; the address book is out of date.
+	// ErrWrongNode means that another node answers at this address; the address book is out of date.
 	ErrWrongNode = errors.New("another node answers there")
-	// ErrRemoved: the dialling node was removed from the cluster.
+	// ErrRemoved means that the dialling node was removed from the cluster.
 	ErrRemoved = errors.New("the node was removed from the cluster")
-	// ErrWrongVersion: the two speak different versions of a protocol.
+	// ErrWrongVersion means that the two speak different versions of a protocol.
 	ErrWrongVersion = errors.New("unknown version of the protocol")
-	// ErrCopied: another machine runs under the dialling node's id, and was there first.
+	// ErrCopied means that another machine runs under the dialling node's id, and was there first.
 	ErrCopied = errors.New("a copy of the node's data folder is in use")
-	// ErrNotRunning: the node is there, but nobody serves this protocol at the moment.
+	// ErrNotRunning means that the node is there, but nobody serves this protocol at the moment.
 	ErrNotRunning = errors.New("the node is not taking part at the moment")
 )
 

@@ -19,9 +19,9 @@ import (
 
 // Errors of the socket of the node on this machine.
 var (
-	// ErrNoNode: no node listens on the socket.
+	// ErrNoNode means that no node listens on the socket.
 	ErrNoNode = errors.New("no node is running on this machine")
-	// ErrSocketPermission: the node here belongs to another user.
+	// ErrSocketPermission means that the node here belongs to another user.
 	ErrSocketPermission = errors.New("the node here belongs to another user")
 )
 

@@ -33,7 +33,7 @@ func ShowCode(c *command.Call, peer, todo string) func(code string, left time.Du
 			c.Screen.Say("Found a lanjobs cluster at %s. %s", peer, todo)
 			found = true
 		}
-		// Also with -q: without it nobody could do anything.
+		// Show the code even with -q, because the approval needs it.
 		fmt.Fprintf(c.Screen.Stderr, "    lanjobs approve %s\n", code)
 		c.Screen.Say("Works once, for %d minutes. Waiting… (Ctrl-C gives up; nothing has been changed here)", int(left.Round(time.Minute).Minutes()))
 	}

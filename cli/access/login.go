@@ -241,10 +241,10 @@ func withdraw(ctx context.Context, c *command.Call, a *identity.Access) error {
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, 2*logoutPatience) // a connection that hangs outlasts the patience
+	ctx, cancel := context.WithTimeout(ctx, 2*logoutPatience) // a hanging connection must not block the logout
 	defer cancel()
 	cl := &reach.Client{Conn: conn, Clock: c.Clock, Target: func() string { return fmt.Sprintf("%q", a.ClusterName) }}
-	cl.Known.Store(true) // the members cut the connections of a client that is removed, at times this answer with them: it is asked again
+	cl.Known.Store(true) // retry on a broken connection: removing the client may cut off this answer
 	err = cl.Write(ctx, reach.Request{Method: http.MethodDelete, Path: "/v1/clients/self", Patience: logoutPatience}, nil)
 	if errors.Is(err, task.ErrNotAllowed) {
 		return nil
@@ -328,7 +328,7 @@ func ownAddrs(v *task.ClusterView) []string {
 	if err != nil {
 		return addrs
 	}
-	return append(slices.Clone(addrs), net.JoinHostPort("localhost", port)) // one that listens on all addresses announces no loopback
+	return append(slices.Clone(addrs), net.JoinHostPort("localhost", port)) // add loopback, which a node on all addresses does not announce
 }
 
 // loginSomewhere logs in at the first address that answers.

@@ -33,7 +33,7 @@ func leaveCommand() *command.Command {
 				return err
 			}
 			question, end := fmt.Sprintf("Take %s out of %q?", v.SelfName, v.Name), fmt.Sprintf("%s has left %q", v.SelfName, v.Name)
-			if v.Name == "" { // there is nobody to leave
+			if v.Name == "" { // the node is in no cluster
 				question = "The node here is in no cluster (this machine only). Stop it and move its data, jobs and schedules aside?"
 				end = "The node here has stopped; its data was moved aside, in " + c.Reach.DataDir()
 			}
@@ -75,7 +75,7 @@ func leaveCluster(ctx context.Context, c *command.Call, cl *reach.Client, force 
 	if err != nil {
 		return err
 	}
-	// The answer comes when all work is given back, or not at all, if the node has gone by then.
+	// The node answers after it has given its work back, but may exit before the answer is sent.
 	err = cl.Write(ctx, reach.Request{Method: "POST", Path: "/v1/leave", Body: body, Limit: leavePatience}, nil)
 	if err != nil && !errors.Is(err, reach.ErrBroken) && !errors.Is(err, transport.ErrNoNode) {
 		return err

@@ -79,7 +79,7 @@ func initRunning(ctx context.Context, c *command.Call, cl *reach.Client, name st
 		return c.Usage("the node here has its name already: --node-name is for a fresh start.")
 	}
 	if string(f.Rules.Inhibit) == c.Machine.Getenv("LANJOBS_INHIBIT") {
-		f.Rules.Inhibit = "" // nobody typed it
+		f.Rules.Inhibit = "" // the user did not set --inhibit
 	}
 	if args := host.RuleArgs(f.Rules); len(args) > 0 {
 		return c.Usage("the node here runs already: %s is for its start, as in lanjobs serve %s.", args[0], strings.Join(args, " "))
@@ -95,8 +95,8 @@ func initRunning(ctx context.Context, c *command.Call, cl *reach.Client, name st
 	return reportCluster(c, view, f.Listen)
 }
 
-// untilLeading waits until the node here, which starts anew after an init, leads its cluster, so that the next command does not meet the old
-// node. It gives up after a while: the cluster exists all the same.
+// untilLeading waits until the local node has restarted after init and leads its cluster, so that the next command does not reach the old
+// node. A timeout is no error, because the cluster exists anyway.
 func untilLeading(ctx context.Context, c *command.Call, cluster string) {
 	cl := c.Reach.Prober(c.Reach.DataDir())
 	_ = reach.Poll(ctx, c.Clock, host.StartPoll, host.StartPatience, nil, func() (bool, error) {
@@ -135,8 +135,7 @@ func reportCluster(c *command.Call, v *transport.InitView, listen string) error 
 On another machine: lanjobs join %s`, v.Cluster, v.Node, host.PortOf(listen), v.Fingerprint, joinWord(v))
 }
 
-// joinWord is the operand with which the next machine can join this one: an address if there is one, else the name of the node, which join
-// looks for on the local network.
+// joinWord returns the operand for `lanjobs join` on the next machine: this machine's address, or else its node name.
 func joinWord(v *transport.InitView) string {
 	if len(v.Addresses) == 0 {
 		return v.Node

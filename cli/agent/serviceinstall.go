@@ -68,7 +68,7 @@ func runServiceInstall(ctx context.Context, c *command.Call) error {
 	return reportInstalled(ctx, c, m, user, spec)
 }
 
-// giveNode lets the service manager run the node of a data folder, instead of the process that runs it now.
+// giveNode moves a node from its current process to the service manager.
 func giveNode(ctx context.Context, c *command.Call, m service.Manager, spec service.Spec, who *host.Account) error {
 	flags, err := takeOver(ctx, c, spec.DataDir)
 	if err != nil {
@@ -175,7 +175,7 @@ func mayInstall(ctx context.Context, c *command.Call, m service.Manager, user bo
 			Hint: "Remove it first: lanjobs service uninstall   or install that one again: --data-dir " + st.DataDir, Cause: task.ErrConflict}
 	}
 	if _, exists := reach.NodeIn(spec.DataDir); !exists && c.Reach.Folder == "" {
-		for _, n := range c.Machine.Nodes() { // it would be a second, empty node, as after sudo lanjobs join
+		for _, n := range c.Machine.Nodes() { // avoid a second, empty node, for example after sudo lanjobs join
 			return &exit.Error{Code: exit.Conflict, Detail: fmt.Sprintf("the node of this machine, %s, belongs to user %q, and %s has none.", reach.NodeName(n), n.Owner, cmp.Or(spec.User, c.Machine.User)),
 				Hint: fmt.Sprintf("Make that node the service: sudo lanjobs service install --as %s --data-dir %s", n.Owner, reach.ShellWord(n.DataDir)), Cause: task.ErrConflict}
 		}
@@ -239,7 +239,7 @@ func writeProgram(to string, text []byte) error {
 	if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
 		return err
 	}
-	// A program that runs cannot be written to, only put aside: renaming works on every system.
+	// A running program cannot be overwritten, but every system allows renaming it.
 	fresh, aside := to+".new", to+".old"
 	if err := os.WriteFile(fresh, text, 0o755); err != nil {
 		return err
@@ -304,7 +304,7 @@ func readPassword(ctx context.Context, c *command.Call, user string) (string, er
 	return strings.TrimRight(line, "\r"), err
 }
 
-// The rule of Windows' firewall is one for TCP and one for UDP under the same name.
+// The Windows firewall needs two rules with the same name, one for TCP and one for UDP.
 const firewallRule = "lanjobs"
 
 func openFirewall(ctx context.Context, c *command.Call, spec service.Spec) {

@@ -97,7 +97,8 @@ func testChannel(ctx context.Context, cl *reach.Client, ch *task.Channel) (*task
 	return now, fmt.Sprintf("%s has accepted a test message. Look whether it has arrived.", ch.URL), err
 }
 
-// channelURL returns what the cluster keeps as the URL of a channel. Of a job it is the text of its file, since a leader has none of your files.
+// channelURL returns the URL to store for a channel. For a job channel it contains the text of the job file, because the leader cannot read
+// the user's files.
 func channelURL(ctx context.Context, c *command.Call, typed string) (string, error) {
 	if typed == "-" {
 		text, err := c.Input.Read(ctx, "-", task.MaxMessageLength*8)

@@ -23,7 +23,7 @@ type Command struct {
 	Short    string // one line in lists
 	Long     string // the rest of its help
 	Min, Max int    // number of operands; max < 0: any number
-	Line     bool   // what stands after "--" is a command line of its own
+	Line     bool   // the words after "--" are a command line to run
 	Takes    Takes  // the common flags that it has
 	Flags    []Flag
 	Hidden   bool
@@ -56,7 +56,7 @@ type Call struct {
 	Command *Command
 	Path    string   // "lanjobs node drain"
 	Args    []string // operands
-	After   []string // what stood after "--", of a command with line
+	After   []string // the words after "--", if Command.Line is set
 	Dash    bool     // "--" was there
 	Flags   *urfave.Context
 	Opt     options
@@ -77,7 +77,7 @@ func NewCall(w *World, cmd *Command, path string) *Call {
 	return &Call{Command: cmd, Path: path, Clock: w.Clock, Screen: &s, Input: &w.Input, Machine: &w.Machine, Reach: r, Host: &h}
 }
 
-// Read takes what urfave/cli has read, and checks it.
+// Read copies the flags and operands that urfave/cli has parsed, and validates them.
 func (c *Call) Read(u *urfave.Context) error {
 	c.Flags, c.Args = u, u.Args().Slice()
 	if i := slices.Index(c.Args, "--"); i >= 0 && c.Command.Line {
@@ -155,7 +155,7 @@ func UsageLine(cmd *Command, path string) string {
 	return line
 }
 
-// World is what all commands have in common. Tests replace it to be any terminal on any machine.
+// World is the environment of all commands. Tests replace it to simulate terminals and machines.
 type World struct {
 	Clock   task.Clock
 	Screen  screen.Screen

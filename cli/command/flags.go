@@ -161,7 +161,7 @@ func FindFlag(flags []Flag, word string) *Flag {
 	return &flags[i]
 }
 
-// apart returns -f -q for -fq, nil if one of the letters is no flag.
+// apart splits joined flags, such as -fq into -f -q. It returns nil if a letter is not a flag.
 func apart(flags []Flag, word string) (out []string) {
 	for _, r := range word[1:] {
 		if FindFlag(flags, string(r)) == nil {

@@ -17,8 +17,8 @@ import (
 
 // Input is what a command reads: standard input, and files that are named from the directory in which it was called.
 //
-// What it reads may never end: a terminal, a pipe that nobody writes to, a device. So each read ends with its context (Ctrl-C, --timeout)
-// and has a limit. What was being read then is left to the end of the program.
+// A read may block for ever on a terminal, a pipe that nobody writes to, a device. So each read ends with its context (Ctrl-C, --timeout)
+// and has a limit. An interrupted read is abandoned until the program exits.
 type Input struct {
 	Stdin  io.Reader
 	TTY    bool                                  // standard input is a terminal
@@ -64,7 +64,7 @@ func (in *Input) Read(ctx context.Context, name string, limit int64) ([]byte, er
 	})
 }
 
-// MaxSecret is more than a token or a passphrase has.
+// MaxSecret limits the length of a token or passphrase that is read.
 const MaxSecret = 4096
 
 // SecretFile reads a file with one line in it.

@@ -15,15 +15,15 @@ import (
 // Kind is a kind of thing that the cluster keeps: jobs, queues, schedules, machines, tokens, clients. It has what the commands about them
 // have in common.
 type Kind[T any] struct {
-	Path string          // of all of them in the API
+	Path string          // API path of the collection
 	List string          // the kind of their list, for programs
 	Many string          // "queues"
-	Name func(*T) string // by which the API finds one
+	Name func(*T) string // returns the name by which the API finds an item
 
 	Paged bool                 // the API returns them in pages
 	Keep  func(*Call, *T) bool // whether Ls shows one; nil = yes
 	Table func(c *Call, all []T) screen.Table
-	None  string // said if there are none
+	None  string // message for an empty list
 }
 
 // Ls is the command that lists them.
@@ -61,7 +61,7 @@ func (k Kind[T]) Ls(ctx context.Context, c *Call) error {
 	})
 }
 
-// Show returns the command that shows one of them.
+// Show returns the command that shows one item of this kind.
 func (k Kind[T]) Show(answer func(*Call, *T) screen.Answer) func(context.Context, *Call) error {
 	return Asking(func(ctx context.Context, c *Call, cl *reach.Client) error {
 		return c.Screen.ShowOrWatch(ctx, func(ctx context.Context) (screen.Answer, error) {
@@ -74,7 +74,7 @@ func (k Kind[T]) Show(answer func(*Call, *T) screen.Answer) func(context.Context
 	})
 }
 
-// PathOf is the path of one of them, or of an act on it.
+// PathOf returns the API path of an item, or of an action on it.
 func (k Kind[T]) PathOf(ref string, act ...string) string {
 	return strings.Join(append([]string{k.Path, url.PathEscape(ref)}, act...), "/")
 }
@@ -85,7 +85,7 @@ func (k Kind[T]) Get(ctx context.Context, cl *reach.Client, ref string) (*T, err
 	return v, cl.Get(ctx, k.PathOf(ref), nil, v)
 }
 
-// Post asks for an act on one of them, and returns it as it is afterwards.
+// Post requests an action on an item, and returns the updated item.
 func (k Kind[T]) Post(ctx context.Context, cl *reach.Client, ref, act string, body any) (*T, error) {
 	v := new(T)
 	return v, cl.Post(ctx, k.PathOf(ref, act), body, v)
@@ -94,7 +94,7 @@ func (k Kind[T]) Post(ctx context.Context, cl *reach.Client, ref, act string, bo
 // Change changes one thing. It returns the thing as it is afterwards, and what to tell a person.
 type Change[T any] func(ctx context.Context, cl *reach.Client, v *T) (now *T, text string, err error)
 
-// Act is a change by an act without a body, such as pause.
+// Act returns a Change that posts an action without a body, such as pause.
 func (k Kind[T]) Act(act string, text func(*T) string) Change[T] {
 	return func(ctx context.Context, cl *reach.Client, v *T) (*T, string, error) {
 		now, err := k.Post(ctx, cl, k.Name(v), act, struct{}{})
@@ -102,7 +102,7 @@ func (k Kind[T]) Act(act string, text func(*T) string) Change[T] {
 	}
 }
 
-// Remove is a change that removes a thing. text takes its name.
+// Remove returns a Change that deletes an item. text is the message, with a placeholder for the item's name.
 func (k Kind[T]) Remove(text string) Change[T] {
 	return func(ctx context.Context, cl *reach.Client, v *T) (*T, string, error) {
 		return v, fmt.Sprintf(text, k.Name(v)), cl.Delete(ctx, k.PathOf(k.Name(v)), nil, nil)

@@ -13,7 +13,7 @@ import (
 
 // The exit codes, promised for good.
 const (
-	Done        = 0   // partial success that meets its own threshold counts
+	Done        = 0   // includes a partial success that meets the job's threshold
 	Bad         = 1   // it worked, but the answer is bad: job failed, cluster degraded
 	BadUsage    = 2   // wrong usage or invalid job file, nothing was sent
 	NoNode      = 3   // no node here, or it is no member
@@ -64,7 +64,7 @@ func Code(err error) int {
 	return Bad
 }
 
-// Early replaces an error that was caused by Ctrl-C or --timeout. Errors that already explain this stay, and so does a missing leader.
+// Early replaces an error that was caused by Ctrl-C or --timeout. Errors that already explain this stay, and so does a "no leader" error.
 func Early(err, cause error) error {
 	if _, ok := errors.AsType[*Error](err); ok {
 		return err
@@ -115,7 +115,7 @@ func Explain(err error) string {
 	}
 	p := task.Explain(err)
 	if len(p.Faults) > 0 {
-		// The client has read the file already, so faults from a node have no file name of their own.
+		// Errors that the node finds in a job file carry no file name, because only the client read the file.
 		return strings.TrimRight(jobfile.Render("job.yaml", p.Faults), "\n")
 	}
 	hint := p.Hint

@@ -13,7 +13,7 @@ import (
 
 const (
 	barCells  = 24
-	barRows   = 20 // stages shown of one job; a screen is not endless
+	barRows   = 20 // most stages shown for one job
 	newsLines = 5  // kept below the bars
 )
 

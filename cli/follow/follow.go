@@ -23,9 +23,9 @@ const (
 
 // Display shows jobs while they run.
 type Display interface {
-	update(jobs []task.JobView) // what they are now
+	update(jobs []task.JobView) // shows the current state of the jobs
 	event(e task.Event)         // something that happened to one of them
-	trouble(text string)        // the node cannot say at the moment
+	trouble(text string)        // shows why the node cannot answer at the moment
 	close()                     // nothing more comes
 }
 
@@ -44,7 +44,7 @@ func Follow(ctx context.Context, clock task.Clock, cl *reach.Client, ids []task.
 		jobs[i] = &followed{id: id, cursor: from}
 	}
 	start := clock.Awake()
-	var news <-chan struct{} // nil, which never wakes, for several: each end would have all of them looked at
+	var news <-chan struct{} // stays nil for several jobs, or each job's end would poll all of them
 	if len(ids) == 1 {
 		listening, stop := context.WithCancel(ctx)
 		heard, done := listen(listening, cl, ids[0])
@@ -103,7 +103,7 @@ func listen(ctx context.Context, cl *reach.Client, id task.JobID) (news, done ch
 		first := true // the job may have ended before the stream began
 		for lines := bufio.NewScanner(resp.Body); lines.Scan(); first = false {
 			if !first && len(lines.Bytes()) == 0 {
-				continue // a sign of life
+				continue // an empty line is a keep-alive
 			}
 			bell.Wake(news)
 		}

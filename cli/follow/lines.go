@@ -20,7 +20,8 @@ func Progress(s *screen.Screen) []Display {
 	return []Display{&Lines{Screen: s, News: NewNews()}}
 }
 
-// lineEvery bounds the silence of lines; lineMost how often one stage may speak without having changed its state.
+// lineEvery is the longest time without a progress line. lineMost is the shortest time between two lines about a stage whose state has not
+// changed.
 const (
 	lineEvery = 30 * time.Second
 	lineMost  = time.Second
@@ -30,7 +31,7 @@ const (
 type Lines struct {
 	Screen *screen.Screen
 	News   *news
-	Calm   bool // only for jobs with more than one shard: the output of a single one speaks for itself
+	Calm   bool // print progress only for jobs with several shards
 	said   map[string]saidLine
 	waits  waits
 	stuck  bool
@@ -128,7 +129,7 @@ func jobPrefix(jobs []task.JobView, j *task.JobView) string {
 // waits finds out when to say why a job does not make progress: after nothing has run for a moment, when the reason changes, and every 30
 // s.
 type waits struct {
-	idle map[task.JobID]time.Duration // since when nothing of it runs
+	idle map[task.JobID]time.Duration // when each job last had a running shard
 	said map[task.JobID]saidLine
 }
 

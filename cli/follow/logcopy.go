@@ -46,14 +46,14 @@ type LogCopy struct {
 	Stream  string       // stdout, stderr, "" = both as written
 	Tail    int          // only the last lines; 0 = all
 	Times   string       // put the time before each line, in this zone; "" = no times
-	Note    func(string) // says what readers of a copy must know; nil = nobody
+	Note    func(string) // receives the notice that the output comes from a copy; may be nil
 	follow  bool         // until the attempt has ended
-	// claim tells whether an execution's output may be copied: not if another copy has it already. nil = yes.
+	// claim reports whether this reader may print an execution's output, so that no two print the same. nil = always.
 	claim func(execution string) bool
 	// patience reports whether a missing log may still appear: an attempt that has just been granted has none yet.
 	patience func() bool
 	trouble  func(error)
-	copied   string // what the last answer said if it came from a copy
+	copied   string // the last notice that the output comes from a copy
 }
 
 // To copies until the attempt has ended, or without follow until there is no more output now. prefix puts the shard before each line.
@@ -167,7 +167,7 @@ func (e *writeError) Unwrap() error { return e.error }
 type Sink struct {
 	mu  sync.Mutex
 	Out io.Writer
-	TTY bool // it is a terminal, which the output of a task must not steer
+	TTY bool // a terminal, so control sequences are filtered
 }
 
 func (s *Sink) write(b []byte) error {

@@ -38,9 +38,9 @@ type logStream struct {
 	mu     sync.Mutex
 	queue  []Attempt // bounded by the shards of the job
 	active int
-	taken  map[string]bool // executions whose output is copied, by stream: a grant of several shards does not number attempts
+	taken  map[string]bool // executions already being printed, by stream
 	copies sync.WaitGroup
-	over   atomic.Bool // the jobs have ended: what is not there will not come
+	over   atomic.Bool // the jobs have ended, so no new logs will appear
 	warned atomic.Bool
 }
 

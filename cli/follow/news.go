@@ -12,7 +12,7 @@ import (
 // news turns events into sentences such as "segments/9 moved mini-2 → nas: lease ended unrenewed; resumes at checkpoint 3".
 type news struct {
 	many        bool                   // several jobs: their names are told too
-	lost        map[ShardKey]lostLease // what ended without success and has not been granted again
+	lost        map[ShardKey]lostLease // failed or lost attempts whose shard was not granted again yet
 	checkpoints map[ShardKey]uint64    // the last one saved
 	sentences   []string
 }
@@ -98,7 +98,7 @@ func (n *news) granted(e task.Event) {
 		text := fmt.Sprintf("%s again on %s", name, e.NodeName)
 		if l.node != e.NodeName {
 			text = fmt.Sprintf("%s moved %s → %s: %s", name, l.node, e.NodeName, screen.OneLine(l.reason))
-			// One sentence for a lease that ended and was granted within one look.
+			// If a lease ended and its shard was granted again between two polls, report both in one sentence.
 			n.drop(n.endedOn(e, strconv.Itoa(k.Shard), l.node, l.reason))
 		}
 		if seq := n.checkpoints[k]; seq > 0 {

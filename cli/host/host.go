@@ -115,7 +115,7 @@ func (h *Host) ConnectOrStart(ctx context.Context, noStart bool) (*reach.Client,
 		return cl, err
 	}
 	if h.Reach.Cluster != "" {
-		return nil, err // whether a new node would belong to that cluster is not known
+		return nil, err // a new node might not belong to the requested cluster
 	}
 	if err := h.Reach.NoSecondNode(); err != nil {
 		return nil, err

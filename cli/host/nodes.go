@@ -25,15 +25,15 @@ type Nodes struct {
 	Config func() local.Config // this user's node on this machine
 	Open   func(context.Context, local.Config) (Node, error)
 	Create func(local.Config, string) (*transport.InitView, error)
-	Check  func(context.Context, local.Config) *task.DoctorView // this machine, without a node
+	Check  func(context.Context, local.Config) *task.DoctorView // runs the doctor's checks without a node
 	Fix    func(ctx context.Context, cfg local.Config, goos string, port int, found []task.Finding) []string
 	Join   func(ctx context.Context, cfg local.Config, peer, token string, worker bool) (cluster string, err error)
 	Find   func(context.Context, local.Config) ([]discovery.Found, error)
-	Locate func(ctx context.Context, cfg local.Config, peer string) (addr string) // of a member that may be called by its node name
+	Locate func(ctx context.Context, cfg local.Config, peer string) (addr string) // resolves a member's node name to its address
 	Pair   func(ctx context.Context, cfg local.Config, peer string, worker bool, talk joining.Talk) (joining.Admission, error)
 
 	StartFlags     func(dataDir string) ([]string, error) // of serve, at the last start of a node that does not run
-	ConfirmMachine func(dataDir string) error             // the node of a folder belongs to this machine, whose system is a new one
+	ConfirmMachine func(dataDir string) error             // binds a data folder to this machine after its system was reinstalled
 	Restore        func(ctx context.Context, cfg local.Config, plain []byte, how recovery.How) (*transport.RestoreView, error)
 	SetAside       func(cfg local.Config) error
 	CheckBackup    func(plain []byte) (*transport.RestoreView, error)
@@ -43,7 +43,7 @@ type Nodes struct {
 type Node interface {
 	Run(context.Context) error // until the context ends or it breaks
 	API() http.Handler
-	Stop(context.Context) error // a context that has ended: at once, and what it runs is killed
+	Stop(context.Context) error // if the context has ended, it kills the tasks at once
 }
 
 // PackageNode returns the real functions.
@@ -106,9 +106,9 @@ func findAccount(name string) (*Account, error) {
 	}
 	a := &Account{Name: u.Username, Home: u.HomeDir}
 	if home, err := os.UserHomeDir(); err == nil && name == "" {
-		a.Home = home // as the rest of this program has it
+		a.Home = home // use the same home folder as the rest of this program
 	}
-	a.UID, _ = strconv.Atoi(u.Uid) // not a number on Windows, where nobody asks
+	a.UID, _ = strconv.Atoi(u.Uid) // fails on Windows, where the UID is not used
 	a.GID, _ = strconv.Atoi(u.Gid)
 	return a, nil
 }

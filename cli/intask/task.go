@@ -162,7 +162,7 @@ func taskGuard(ctx context.Context, c *command.Call, t *taskclient.Client) error
 	}
 	code, err := t.Guard(ctx, c.Flags.Duration("need"), c.After)
 	if err == nil && code != 0 {
-		return exit.Silently(code) // what the command had to say, it has said
+		return exit.Silently(code) // the command has printed its own error
 	}
 	if code := notStarted(err); code != 0 {
 		return &exit.Error{Code: code, Detail: fmt.Sprintf("cannot start %q: %v", c.After[0], cmp.Or(errors.Unwrap(err), err)), Cause: err}

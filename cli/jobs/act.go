@@ -47,7 +47,7 @@ func priorityCommand() *command.Command {
 
 var theJobs = command.Kind[task.JobView]{Path: "/v1/jobs", List: "JobList", Many: "jobs", Name: func(j *task.JobView) string { return string(j.ID) }}
 
-// wholeJobs refuses shards and attempts. done is what the command would have done to them.
+// wholeJobs refuses references to single shards or attempts. done is the verb for the error message.
 func wholeJobs(done string, run func(context.Context, *command.Call) error) func(context.Context, *command.Call) error {
 	return func(ctx context.Context, c *command.Call) error {
 		for _, ref := range c.Args {
@@ -113,7 +113,7 @@ func runCancel(ctx context.Context, c *command.Call, cl *reach.Client) error {
 	return nil
 }
 
-// eventsSoFar is the place in the events after which --wait follows a job.
+// eventsSoFar returns the current end of the audit log, from which --wait follows a job.
 func eventsSoFar(ctx context.Context, c *command.Call, cl *reach.Client) (reach.Cursor, error) {
 	if !c.Opt.Wait {
 		return reach.Cursor{}, nil

@@ -66,7 +66,7 @@ func runEvents(ctx context.Context, c *command.Call, cl *reach.Client) error {
 	return nil
 }
 
-// ofWhat repeats the filters, so that a person notices a typing error.
+// ofWhat describes the active filters for the "no events" message, so that a person notices a typing error.
 func ofWhat(c *command.Call, q url.Values) string {
 	text := ""
 	for _, name := range []string{"job", "node", "kind"} {
@@ -131,7 +131,7 @@ func streamEvents(ctx context.Context, cl *reach.Client, q url.Values, p *eventP
 		}
 		var e task.Event
 		if json.Unmarshal(line, &e) != nil || e.Kind == "" {
-			continue // a sign of life
+			continue // an empty line is a keep-alive
 		}
 		if err := p.print(e); err != nil {
 			return err

@@ -22,10 +22,10 @@ import (
 // insideDirs limits how many jobs may run in processes of their own at the same time.
 const insideDirs = 64
 
-// Patience with a node in this process: until it is ready, and until a job that was told to stop has ended.
+// Timeouts for a node embedded in this process: until it is ready, and until a cancelled job has ended.
 const (
 	insideReady = 15 * time.Second
-	insideGrace = 5 * time.Minute // longer than any sensible stop_grace; the second Ctrl-C is there for the rest
+	insideGrace = 5 * time.Minute // longer than any sensible stop_grace; a second Ctrl-C ends the wait
 )
 
 // runInside runs a job in this process, on a node that is its own cluster and opens no port.

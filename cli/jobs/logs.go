@@ -237,7 +237,7 @@ func followLogs(ctx context.Context, c *command.Call, cl *reach.Client, job *tas
 func reportEnd(ctx context.Context, c *command.Call, cl *reach.Client, j *task.JobView) {
 	how := ""
 	if j.Shards.Total == 1 {
-		_ = eachShard(ctx, cl, j.ID, nil, func(v task.ShardView) error { how = v.Last; return nil }) // without it the state is said all the same
+		_ = eachShard(ctx, cl, j.ID, nil, func(v task.ShardView) error { how = v.Last; return nil }) // on an error, report the state without details
 	}
 	if j.State != task.JobSucceeded && j.State != task.JobPartial {
 		reportFailure(c, j, how, true)

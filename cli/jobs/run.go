@@ -70,7 +70,7 @@ func runRun(ctx context.Context, c *command.Call) error {
 		case !errors.Is(err, transport.ErrNoNode):
 			return err
 		case c.Reach.Cluster != "":
-			return err // a job for a cluster does not run outside of it
+			return err // never run a job locally that was meant for a cluster
 		}
 		if other := c.Reach.OtherNode(); other != nil {
 			c.Screen.Say("lanjobs: %v This job runs in this process.", other)
@@ -176,7 +176,7 @@ func quickSpec(ctx context.Context, c *command.Call) (*task.Spec, error) {
 	}
 	spec, faults := jobfile.Load("run", text, jobfile.Options{Dir: c.Input.Dir, FS: os.DirFS, Set: set, MachineVar: machineVar(ctx, c), Now: c.Clock.Wall()})
 	if len(faults) > 0 {
-		// No places: nobody wrote this file.
+		// Leave out lines and columns: this job file was generated.
 		var words []string
 		for _, f := range faults {
 			words = append(words, exit.Sentence(f.Message))

@@ -195,7 +195,7 @@ func runScheduleTrigger(ctx context.Context, c *command.Call, cl *reach.Client) 
 // untilCreated waits for the job of a run that starts when another one has ended.
 func untilCreated(ctx context.Context, c *command.Call, cl *reach.Client, r *task.SubmitReply) error {
 	for {
-		s, err := schedules.Get(ctx, cl, r.Schedule) // before the job: when it waits no more, the job exists or never will
+		s, err := schedules.Get(ctx, cl, r.Schedule) // read this first: once the run no longer waits, its job exists or never will
 		if err != nil && exit.Code(err) != exit.NotFound {
 			return err
 		}

@@ -255,7 +255,7 @@ func submitLines(ctx context.Context, cl *reach.Client, body []byte, lines int) 
 		}
 		return nil
 	}
-	// All are committed before the answer: more than one try's usual time may pass on slow disks.
+	// The answer comes after all jobs are committed, which may exceed the usual timeout on slow disks.
 	limit := reach.TryTimeout + time.Duration(lines)*20*time.Millisecond
 	err := cl.Write(ctx, reach.Request{Method: "POST", Path: "/v1/jobs", Kind: transport.ContentTypeSpecs, Body: body, Limit: limit}, reach.ReplyReader(read))
 	return out, err

@@ -284,7 +284,7 @@ func runNodeClear(ctx context.Context, c *command.Call) error {
 	return c.Screen.Done(n, []string{n.Name}, "%s%s. Its crashes are forgotten; what it ran then: lanjobs events --node %s", n.Name, atWork(n), n.Name)
 }
 
-// actOnNode posts an act on the machine that was named.
+// actOnNode requests an action on the machine that was named.
 func actOnNode(ctx context.Context, c *command.Call, act string, body any) (*task.NodeView, error) {
 	cl, err := c.Reach.Ask(ctx)
 	if err != nil {

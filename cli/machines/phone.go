@@ -50,7 +50,7 @@ func showPhoneCode(ctx context.Context, c *command.Call, status *task.ClusterVie
 
 const blackOnWhite screen.Style = "30;107"
 
-// phoneAddr returns where others find the member that was asked; an IPv4 address is shorter in the picture.
+// phoneAddr returns the address of the member that was asked; an IPv4 address makes a smaller QR code.
 func phoneAddr(status *task.ClusterView) (best string) {
 	for _, n := range status.Nodes {
 		for _, text := range n.Addresses {

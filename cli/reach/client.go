@@ -75,7 +75,7 @@ func (c *Client) Patch(ctx context.Context, path string, body, reply any) error 
 	return c.send(ctx, http.MethodPatch, path, body, reply)
 }
 
-// Put sends a JSON body with what something is to be.
+// Put sends a JSON body with the desired state of a resource.
 func (c *Client) Put(ctx context.Context, path string, body, reply any) error {
 	return c.send(ctx, http.MethodPut, path, body, reply)
 }

@@ -53,8 +53,8 @@ func Gather[T any](ctx context.Context, cl *Client, path string, q url.Values, k
 
 const eventsLimit = 1000
 
-// Cursor is a place in the events of a cluster. An event that a node sends twice, after a change of leader or at the end of a page, passes
-// once.
+// Cursor is a place in the events of a cluster. An event that a node sends twice, after a change of leader or at the end of a page, is
+// delivered only once.
 type Cursor struct {
 	index uint64
 	n     int

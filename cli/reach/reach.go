@@ -39,7 +39,7 @@ type Machine struct {
 type Reach struct {
 	Machine *Machine
 	Clock   task.Clock
-	Command string       // that runs, such as "lanjobs node drain"
+	Command string       // the running command, such as "lanjobs node drain"
 	Folder  string       // --data-dir
 	Cluster string       // --cluster
 	Slow    func(string) // is called once if an answer is slow; nil = not at all

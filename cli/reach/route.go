@@ -27,7 +27,7 @@ type route struct {
 	chosen atomic.Pointer[Login] // nil before the first answer
 }
 
-// Login is a login that is used. Without Access it is the node here.
+// Login is the login that a command uses. Without Access, the command uses the local node.
 type Login struct {
 	Access *identity.Access
 	Folder string

@@ -1,8 +1,7 @@
 package screen
 
-// Cleaner removes from the output of a task what would steer the terminal on which it is shown: cursor movement, clearing, titles,
-// other character sets. Text, colours, tabs and line ends stay. A carriage return stays as well: it can only rewrite the task's own
-// line, and progress bars need it.
+// Cleaner removes terminal control sequences from a task's output: cursor movement, clearing, titles, other character sets. Text, colours,
+// tabs and line ends stay. A carriage return stays as well: it can only rewrite the task's own line, and progress bars need it.
 type Cleaner struct {
 	state    func(*Cleaner, byte) // of the sequence that is being read; nil = text
 	sequence []byte               // the beginning of a sequence that may set a colour
@@ -96,7 +95,8 @@ func setsColour(parameters []byte) bool {
 	return len(parameters) < maxColour-2
 }
 
-// string skips a text for the terminal, such as a title. Unlike for a terminal it ends with its line, so that nothing else gets lost.
+// string skips a terminal control string, such as a window title. It also stops at a line end, so that an unterminated string hides no
+// further output.
 func (c *Cleaner) string(b byte) {
 	switch b {
 	case '\a':

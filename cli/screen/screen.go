@@ -16,7 +16,7 @@ import (
 // Screen shows the output of a command: data on standard output, hints and progress on standard error.
 type Screen struct {
 	Stdout, Stderr io.Writer
-	OutTTY, ErrTTY bool                       // they are terminals
+	OutTTY, ErrTTY bool                       // whether standard output and standard error are terminals
 	Size           func() (columns, rows int) // of the terminal, 0 = unknown
 	Getenv         func(string) string
 	GOOS           string

@@ -36,7 +36,7 @@ type Table struct {
 const (
 	lastLeast  = 24 // the least width of the last column; if there is less room, it goes below its row
 	otherLeast = 12 // the least width of other columns; longer cells continue on the next line
-	belowBy    = 4  // the indent of what stands below its row
+	belowBy    = 4  // indent of a last column that moved below its row
 )
 
 type layout struct {

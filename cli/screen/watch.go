@@ -111,7 +111,7 @@ func (w *watcher) appendNew(keys, lines []string) error {
 	return nil
 }
 
-// passing are columns that change all the time. A row is not written again for them.
+// passing lists the columns that change constantly. A change in them alone does not print the row again.
 var passing = []string{"AGE", "SEEN", "LOAD", "LEASE LEFT"}
 
 // rowKeys returns a key for each line of a frame. A line is written again if its key changes.

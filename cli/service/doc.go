@@ -5,7 +5,7 @@
 // only, never its guard: running tasks wait there for the next node (KillMode=process, AbandonProcessGroup). An orderly end has 90 seconds,
 // enough to give work back and hand leadership over. Units contain no address, since machines get new ones.
 //
-// If a manager refuses something, the error has the manager's own words, and the unit is again what it was.
+// If a manager refuses something, the error has the manager's own words, and the previous unit file is restored.
 package service
 
 import (
@@ -28,10 +28,10 @@ const ExitLeft = 3
 type Spec struct {
 	Exe     string   // absolute
 	Args    []string // without the program
-	User    string   // who it runs as; "" = whoever the manager belongs to
+	User    string   // "" = the service manager's own user
 	Home    string   // of that user
 	DataDir string   // of the node: absolute
-	LogFile string   // where launchd puts what it writes
+	LogFile string   // where launchd writes the node's output
 	Path    string   // where the programs of jobs are looked for; "" = where the manager says
 	// Password of User, where the manager wants one (Windows).
 	Password string
@@ -43,7 +43,7 @@ type State struct {
 	Unit      string `json:"unit"`    // its file, or its name
 	Installed bool   `json:"installed"`
 	Ours      bool   `json:"-"`       // written by this package
-	Running   bool   `json:"running"` // or about to
+	Running   bool   `json:"running"` // running or starting
 	AtBoot    bool   `json:"starts_with_machine"`
 	PID       int    `json:"pid,omitempty"`
 	User      string `json:"user,omitempty"`
@@ -57,8 +57,7 @@ type Manager interface {
 	Check(context.Context) error
 	// Unit returns what Install would give the manager, for people.
 	Unit(Spec) (place, text string)
-	// Install makes the manager know the service, start it with the machine and run it now, whatever there was before. A *Warning:
-	// it did, but not all is as it should be.
+	// Install registers or replaces the service, enables it at boot and starts it. A *Warning means that it succeeded with a limitation.
 	Install(context.Context, Spec) error
 	Uninstall(context.Context) error // stopped first; one that is not there is no error
 	Start(context.Context) error
@@ -66,7 +65,7 @@ type Manager interface {
 	State(context.Context) (State, error)
 }
 
-// ErrNoManager: no service manager that this package knows runs here.
+// ErrNoManager means that no service manager that this package knows runs here.
 var ErrNoManager = errors.New("no service manager")
 
 // Warning is what a person has to know of a service that was installed.

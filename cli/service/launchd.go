@@ -7,14 +7,14 @@ import (
 	"strconv"
 )
 
-// launchd is the manager of macOS. The service is a daemon and not an agent: it starts before anybody logs in, and macOS' privacy of
-// the local network does not concern it, while an agent is told "no route to host" until a person allows each new binary.
+// launchd is the manager of macOS. The service is a daemon and not an agent: it starts before anybody logs in, and it is exempt from
+// macOS's local network privacy. An agent gets "no route to host" until a person allows each new binary.
 type launchd struct {
 	host Host
 	user bool
 }
 
-func (l *launchd) Check(context.Context) error { return nil } // it is the first process of every Mac
+func (l *launchd) Check(context.Context) error { return nil } // launchd runs on every Mac
 
 func (l *launchd) path() string {
 	if l.user {
@@ -39,7 +39,7 @@ func (l *launchd) Unit(spec Spec) (place, text string) {
 func (l *launchd) Install(ctx context.Context, spec Spec) error {
 	place, text := l.Unit(spec)
 	return replaceUnit(l.host, place, text, func() error {
-		_ = l.bootout(ctx) // an earlier one, which reads no new file; there may be none
+		_ = l.bootout(ctx) // unload an earlier service, if any, so that the new file is read
 		for _, args := range [][]string{{"enable", l.target()}, {"bootstrap", l.domain(), place}} {
 			if _, err := l.host.Run(ctx, "launchctl", args...); err != nil {
 				return err
@@ -78,7 +78,7 @@ func (l *launchd) Start(ctx context.Context) error {
 	return err
 }
 
-// Stop implements Manager. The service comes back with the machine: its file stays.
+// Stop implements Manager. The service starts again at the next boot.
 func (l *launchd) Stop(ctx context.Context) error {
 	if _, ok := l.loaded(ctx); !ok {
 		return nil

@@ -7,6 +7,5 @@ import "context"
 // newSCM is asked for on Windows only.
 func newSCM() Manager { return nil }
 
-// Managed runs a node until its context ends. Started by the service control manager of Windows, it speaks to that; elsewhere a
-// service is a process like any other.
+// Managed runs a node until its context ends. Only on Windows must it also talk to the service manager.
 func Managed(ctx context.Context, run func(context.Context) error) error { return run(ctx) }

@@ -164,9 +164,8 @@ func (scm) State(context.Context) (State, error) {
 	return st, err
 }
 
-// Managed runs a node until its context ends. Started by the service control manager it answers that: a stop, and the shutdown of
-// the machine, end the context, so that work is given back in order. An error of run is a failure after which the manager starts the
-// service again.
+// Managed runs a node until its context ends. Under the service control manager, a stop or shutdown request cancels the context, so that
+// the node gives its work back. An error of run is a failure after which the manager starts the service again.
 func Managed(ctx context.Context, run func(context.Context) error) error {
 	if is, err := svc.IsWindowsService(); err != nil || !is {
 		return run(ctx)

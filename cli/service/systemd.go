@@ -16,14 +16,13 @@ type systemd struct {
 	user bool
 }
 
-// subgroupSince is the first systemd that knows DelegateSubgroup. Before it, an agent under limits must leave its unit's own control
-// group, and systemd could then not start the next agent beside the guard of the last: there, limits are given up for tasks that
-// survive their agent.
+// subgroupSince is the first systemd version with DelegateSubgroup. With older versions, using control groups would keep systemd from
+// restarting the node while the old guard runs. So resource limits are not enforced there, and tasks survive restarts.
 const subgroupSince = 254
 
 var systemdVersion = regexp.MustCompile(`systemd (\d+)`)
 
-// version is systemd's; 0 = it does not say: it then knows little.
+// version returns systemd's version, or 0 if it is unknown. Then no newer features are used.
 func (s *systemd) version() (n int) {
 	out, _ := s.host.Run(context.Background(), "systemctl", "--version")
 	if m := systemdVersion.FindStringSubmatch(out); m != nil {
@@ -80,7 +79,7 @@ func (s *systemd) Install(ctx context.Context, spec Spec) error {
 		_, _ = s.ctl(ctx, "daemon-reload")
 		return err
 	}
-	if s.user { // without it a user's services end when that user logs out, and do not start before
+	if s.user { // enable lingering, or the service would only run while the user is logged in
 		if _, err := s.host.Run(ctx, "loginctl", "enable-linger"); err != nil {
 			return &Warning{"it runs only while you are logged in (" + err.Error() + ")"}
 		}

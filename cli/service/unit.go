@@ -84,8 +84,8 @@ func replaceUnit(h Host, place, text string, take func() error) error {
 	return errors.Join(err, h.WriteFile(place, before))
 }
 
-// quoteUnit writes a word of a command line or a path as systemd reads it back. Some words come from the node that runs, which is its
-// user's, and root writes them: none may begin a line of its own.
+// quoteUnit quotes a word or path for a systemd unit. Root writes the unit, but some words come from a user's node, so they must not be
+// able to inject a new line.
 func quoteUnit(word string) string {
 	word = strings.ReplaceAll(word, "%", "%%")
 	if !strings.ContainsAny(word, " \"'\\$;") && !strings.ContainsFunc(word, unicode.IsControl) && word != "" {
@@ -104,7 +104,7 @@ func quoteUnit(word string) string {
 
 func escapeXML(s string) string {
 	var b strings.Builder
-	_ = xml.EscapeText(&b, []byte(s)) // a Builder takes everything
+	_ = xml.EscapeText(&b, []byte(s)) // writing to a Builder cannot fail
 	return b.String()
 }
 

@@ -50,8 +50,8 @@ func LockFile(name string) (unlock func(), free bool, err error) {
 	return func() { f.Close() }, true, nil
 }
 
-// Privileged tells whether this process may change the machine.
+// Privileged reports whether this process runs as root.
 func Privileged() bool { return os.Geteuid() == 0 }
 
-// EnableTerminal does nothing: terminals here move the cursor as they are.
+// EnableTerminal does nothing, because Unix terminals always support escape sequences.
 func EnableTerminal(*os.File) error { return nil }

@@ -15,7 +15,7 @@ func Detached() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{CreationFlags: windows.DETACHED_PROCESS | windows.CREATE_NEW_PROCESS_GROUP, HideWindow: true}
 }
 
-// OwnerOf is not looked up here: the folder's access list says more than one name could.
+// OwnerOf returns no name on Windows, where access lists decide instead of a single owner.
 func OwnerOf(string) string { return "another one" }
 
 // LockFile takes a lock that the system drops when this process ends, however it ends.
@@ -35,7 +35,7 @@ func LockFile(name string) (unlock func(), free bool, err error) {
 	return func() { f.Close() }, true, nil
 }
 
-// Privileged tells whether this process may change the machine.
+// Privileged reports whether this process runs as an administrator.
 func Privileged() bool { return windows.GetCurrentProcessToken().IsElevated() }
 
 // EnableTerminal switches a console to escape sequences; it fails where there are none.

@@ -17,7 +17,7 @@ import (
 	"lanjobs/transport"
 )
 
-// isBulk tells whether a body holds many jobs, one a line.
+// isBulk reports whether a body holds many jobs, one a line.
 func isBulk(r *http.Request) bool {
 	return mediaType(r.Header.Get("Content-Type")) == transport.ContentTypeSpecs
 }

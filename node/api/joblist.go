@@ -75,7 +75,7 @@ func selector(text string) ([]task.Requirement, error) {
 	return out, nil
 }
 
-// labelled tells whether a job's own labels meet all conditions.
+// labelled reports whether a job's own labels meet all conditions.
 func labelled(rs []task.Requirement, labels []task.KV) bool {
 	for _, r := range rs {
 		i := slices.IndexFunc(labels, func(kv task.KV) bool { return kv.Name == r.Label })

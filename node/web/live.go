@@ -76,7 +76,7 @@ func readEvents(r *http.Request, body io.Reader, changes chan<- task.Event) {
 	for lines.Scan() {
 		var e task.Event
 		if len(lines.Bytes()) == 0 || json.Unmarshal(lines.Bytes(), &e) != nil {
-			continue // a sign of life
+			continue // an empty line is a keep-alive
 		}
 		select {
 		case changes <- e:

@@ -85,7 +85,7 @@ func Unfit(s string) string {
 	return ""
 }
 
-// HasControl tells whether a text has signs that would move a cursor or hide letters when shown. Line feeds and tabs count
+// HasControl reports whether a text has signs that would move a cursor or hide letters when shown. Line feeds and tabs count
 // only if lines is false.
 func HasControl(s string, lines bool) bool {
 	return strings.ContainsFunc(s, func(r rune) bool {
@@ -160,7 +160,7 @@ func ValidLabel(s string) bool {
 	return true
 }
 
-// IsAbsolute tells whether a path is absolute on some system; the machine that runs it may be of another kind than this one.
+// IsAbsolute reports whether a path is absolute on some system; the machine that runs it may be of another kind than this one.
 func IsAbsolute(p string) bool {
 	if strings.HasPrefix(p, "/") || strings.HasPrefix(p, `\\`) {
 		return true

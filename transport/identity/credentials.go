@@ -17,7 +17,7 @@ import (
 
 // Why a certificate is refused.
 var (
-	// ErrWrongCluster: it belongs to another cluster.
+	// ErrWrongCluster means that it belongs to another cluster.
 	ErrWrongCluster = errors.New("the node belongs to another cluster")
 	// ErrWrongIdentity means that a certificate names another node or client, or is not a lanjobs certificate.
 	ErrWrongIdentity = errors.New("the certificate names another node")

@@ -13,7 +13,7 @@ import (
 // of each other differ as well, and still have an order.
 const generationBits = 32
 
-// ErrWrongGeneration: the cluster was recovered or restored, and one side is from before that.
+// ErrWrongGeneration means that the cluster was recovered or restored, and one side is from before that.
 var ErrWrongGeneration = errors.New("the node is of another generation of the cluster")
 
 // GenerationNumber returns the part of a generation that people see and tokens carry.

@@ -96,7 +96,7 @@ func (c *Clock) Resume() {
 	}
 }
 
-// Runs tells whether the machine is neither suspended nor frozen.
+// Runs reports whether the machine is neither suspended nor frozen.
 func (c *Clock) Runs() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -159,7 +159,7 @@ func (n *Network) lose(id task.NodeID, silent bool) {
 	}
 }
 
-// open tells whether packets pass from one host to another. It ignores whether a host is frozen.
+// open reports whether packets pass from one host to another. It ignores whether a host is frozen.
 func (n *Network) open(from, to task.NodeID) bool {
 	if n.black[from] || n.black[to] {
 		return false
@@ -167,7 +167,7 @@ func (n *Network) open(from, to task.NodeID) bool {
 	return from == to || !n.cut[link{from, to}] && !n.isolated[from] && !n.isolated[to]
 }
 
-// flows tells whether bytes move from one process to the other.
+// flows reports whether bytes move from one process to the other.
 func (n *Network) flows(from, to task.NodeID) bool {
 	return n.open(from, to) && !n.frozen[from] && !n.frozen[to]
 }

@@ -18,7 +18,7 @@ const (
 // ShareBytes is the length of a share.
 const ShareBytes = 32
 
-// ErrShare: the other side's share is no element of the group, or the identity, which would make the key known to all.
+// ErrShare means that the other side's share is no element of the group, or the identity, which would make the key known to all.
 var ErrShare = errors.New("pairing: not a share")
 
 // prependLen writes a text with its length before it, as LEB128.

@@ -19,10 +19,10 @@ func Channel(protocol string, joinerKey, authority []byte) []byte {
 	return lvCat([]byte(protocol), joinerKey, authority)
 }
 
-// ErrSpent: this exchange has had its one answer.
+// ErrSpent means that this exchange has had its one answer.
 var ErrSpent = errors.New("pairing: this exchange was used before")
 
-// ErrProof: the other side does not have the same code, or not the same channel, session, claim or shares: it may have mistyped
+// ErrProof means that the other side does not have the same code, or not the same channel, session, claim or shares: it may have mistyped
 // the code, or somebody in between alters the traffic.
 var ErrProof = errors.New("pairing: the other side does not prove to have the code")
 

@@ -10,7 +10,7 @@ import (
 	"fmt"
 )
 
-// ErrSealed: what was received was not sealed by the other side of this exchange for this purpose.
+// ErrSealed means that what was received was not sealed by the other side of this exchange for this purpose.
 var ErrSealed = errors.New("pairing: the sealed answer was altered")
 
 // Keys are the result of an exchange. A side may use Seal and Open once it has checked the other's proof.
