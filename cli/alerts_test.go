@@ -79,12 +79,12 @@ func watched(b *bench) *fakeAlerts {
 func TestAlerts(t *testing.T) {
 	b := newBench(t)
 	watched(b)
-	for _, line := range []string{"alert ls", "alert ack a17", "alert silence node=pc-win --for 2d --reason holiday", "alert ls", "alert silence node=pc-win --for 0", "alert ls",
-		"alert rule", "alert rule job_waiting --after 4h --severity high"} {
+	for _, line := range []string{"alerts", "alerts --since 1h", "alerts ack a17", "alerts silence node=pc-win --for 2d --reason holiday", "alerts ls", "alerts silence pc-win --for 0", "alerts ls",
+		"alerts rule", "alerts rule job_waiting --after 4h --severity high"} {
 		b.expect(exit.Done, strings.Fields(line)...)
 		b.says()
 	}
-	for _, line := range []string{"alert silence pc-win", "alert rule job_failed", "alert rule --after 1h", "alert rule job_failed --severity loud"} {
+	for _, line := range []string{"alerts rule job_failed", "alerts rule --after 1h", "alerts rule job_failed --severity loud"} {
 		b.expect(exit.BadUsage, strings.Fields(line)...)
 		b.says()
 	}
@@ -93,28 +93,28 @@ func TestAlerts(t *testing.T) {
 func TestChannels(t *testing.T) {
 	b := newBench(t)
 	f := watched(b)
-	b.expect(exit.Done, "channel", "ls")
+	b.expect(exit.Done, "alerts", "channel", "ls")
 	b.says()
-	b.expect(exit.Done, "channel", "add", "phone", "https://ntfy.sh/s3cret")
+	b.expect(exit.Done, "alerts", "channel", "add", "phone", "https://ntfy.sh/s3cret")
 	b.says()
 	b.w.Input.Stdin = strings.NewReader("https://ntfy.sh/other\n")
-	b.expect(exit.Done, "channel", "add", "phone", "-")
+	b.expect(exit.Done, "alerts", "channel", "add", "phone", "-")
 	if f.channel.URL != "https://ntfy.sh/other" {
 		t.Errorf("the URL from standard input is %q", f.channel.URL.Reveal())
 	}
 	f.refuses = true
-	b.expect(exit.Conflict, "channel", "add", "phone", "https://ntfy.sh/s3cret")
+	b.expect(exit.Conflict, "alerts", "channel", "add", "phone", "https://ntfy.sh/s3cret")
 	b.says()
-	b.expect(exit.Done, "channel", "ls")
+	b.expect(exit.Done, "alerts", "channel", "ls")
 	b.says()
 
 	b.write("notify.yaml", "name: notify\nrun: echo\n")
 	f.refuses = false
-	b.expect(exit.Done, "channel", "add", "script", "job:notify.yaml")
+	b.expect(exit.Done, "alerts", "channel", "add", "script", "job:notify.yaml")
 	if f.channel.URL != "job:name: notify\nrun: echo\n" {
 		t.Errorf("the cluster keeps %q", f.channel.URL.Reveal())
 	}
 	b.write("notify.yaml", "name: notify\nrum: echo\n")
-	b.expect(exit.BadUsage, "channel", "add", "script", "job:notify.yaml")
+	b.expect(exit.BadUsage, "alerts", "channel", "add", "script", "job:notify.yaml")
 	b.says()
 }

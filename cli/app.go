@@ -28,6 +28,10 @@ func dispatch(ctx context.Context, w *command.World, words []string, do runFunc)
 	}
 	cmd, path, rest := find(words)
 	sorted, help, err := cmd.Sort(rest)
+	if !help && cmd.Default != "" && (len(rest) == 0 || command.IsFlag(rest[0])) {
+		cmd, path, rest = find(slices.Insert(slices.Clone(words), slices.Index(words, cmd.Name)+1, cmd.Default))
+		sorted, help, err = cmd.Sort(rest)
+	}
 	switch {
 	case help:
 		return write(w, helpOn(cmd, path))
@@ -122,7 +126,7 @@ var sections = []struct {
 }{
 	{"start", []string{"init", "join", "approve", "token", "leave"}},
 	{"jobs", []string{"run", "submit", "ls", "show", "logs", "cancel", "retry", "pause", "resume", "priority", "schedule", "queue"}},
-	{"cluster", []string{"status", "ui", "node", "alert", "channel", "events", "doctor", "client", "backup"}},
+	{"cluster", []string{"status", "ui", "node", "alerts", "events", "doctor", "client", "backup"}},
 	{"system", []string{"serve", "stop", "restart", "service", "login", "logout", "task"}},
 	{"more", []string{"simulate", "recover", "help", "completion", "man", "version"}},
 }

@@ -159,7 +159,7 @@ func TestUsageFaults(t *testing.T) {
 		"token create --uses 0",
 		"approve K7QF-2M9X",
 		"approve --role leader",
-		"alerts",
+		"alerts akc",
 		"schedule",
 		"schedule sohw x",
 		"schedule show",

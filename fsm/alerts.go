@@ -54,14 +54,16 @@ type Message struct {
 	Channel string
 	Kind    task.NotificationKind
 	Group   string
-	Alerts  []string    // their ids
+	Alerts  []string // their ids
+	Ended   task.JobEnd
 	Started task.Millis // on the State.Led clock
 }
 
 // Limits of what is kept.
 const (
 	maxAlerts      = 1000
-	maxOpenAlerts  = 500
+	MaxOpenAlerts  = 500
+	maxSending     = 200 // while so many messages wait, the end of a job gets none
 	alertMemory    = 90 * task.Day
 	alertAgain     = task.Hour // a problem that returns within this time reopens its alert
 	maxFailing     = 1000
@@ -123,7 +125,7 @@ func (s *State) PublicName() string {
 // Notification returns a message as its channel gets it.
 func (s *State) Notification(m *Message) task.Notification {
 	n := task.Notification{ID: cmp.Or(s.PublicName(), "lanjobs") + "-" + strings.ReplaceAll(m.Group, "=", "-") + "-" + itoa(int(m.Number)),
-		Kind: m.Kind, Cluster: s.PublicName(), Group: m.Group}
+		Kind: m.Kind, Cluster: s.PublicName(), Group: m.Group, Alerts: []task.Alert{}, Ended: m.Ended}
 	for _, id := range m.Alerts {
 		if a := s.Alerts.Get(id); a != nil {
 			n.Alerts = append(n.Alerts, a.Alert)
@@ -156,6 +158,32 @@ func (a *Alerts) jobEnded(j *Job, led task.Millis) {
 	case i >= 0:
 		a.Failing = slices.Delete(slices.Clone(a.Failing), i, i+1)
 	}
+}
+
+// CanNotify refuses a job that names a channel which cannot get its message.
+func (a *Alerts) CanNotify(spec *task.Spec) *task.Problem {
+	if ch := a.Channel(spec.Notify); spec.Notify == "" || ch != nil && !ch.Watchdog() {
+		return nil
+	}
+	name := clip(spec.Notify, maxIDLength)
+	return task.NewProblem(task.ErrNotFound, "notify: there is no channel "+name+" that takes messages", "Add it: lanjobs alerts channel add "+name+" URL")
+}
+
+// notifyEnd starts the message that a job has asked for. It is stored with the end of the job, so no change of leader can come between.
+func (e jobEdit) notifyEnd() {
+	a, j := &e.s.Alerts, e.j
+	if j.Spec.Notify == "" {
+		return
+	}
+	if a.CanNotify(&j.Spec.Spec) != nil || len(a.Sending) >= maxSending {
+		e.emit(task.EventNotifyEnd, task.Event{Reason: clip(j.Spec.Notify, maxIDLength) + ": not sent: the channel was removed, or too many messages wait"})
+		return
+	}
+	a.Sent++
+	m := &Message{Number: a.Sent, Channel: j.Spec.Notify, Kind: task.NotifyEnded, Group: string(j.ID), Started: e.s.Led,
+		Ended: task.JobEnd{Job: j.ID, Name: j.Spec.Name, State: j.State, Seconds: max(j.Ended-cmp.Or(j.Started, j.Ended), 0) / 1000}}
+	a.Sending = append(slices.Clip(a.Sending), m)
+	e.emit(task.EventNotifyStart, task.Event{Reason: m.Channel + ": " + e.s.Notification(m).ID, To: string(m.Kind)})
 }
 
 // replaced returns a list with a changed copy of one of its records.
@@ -197,7 +225,7 @@ func (c *SetAlert) apply(s *State) Result {
 		return c.open(s, i)
 	}
 	if !open {
-		return refuse(task.ErrNotFound, "Open alerts: lanjobs alert ls", "there is no open alert %s", clip(cmp.Or(in.ID, in.Rule), maxIDLength))
+		return refuse(task.ErrNotFound, "Open alerts: lanjobs alerts", "there is no open alert %s", clip(cmp.Or(in.ID, in.Rule), maxIDLength))
 	}
 	event := task.Event{Kind: task.EventAlertClose, Job: a.List[i].Job, Reason: a.List[i].ID + ": " + a.List[i].Text, By: clip(c.By, task.MaxMessageLength)}
 	var change func(*Alert)
@@ -250,7 +278,7 @@ func (c *SetAlert) open(s *State, i int) Result {
 				opened++
 			}
 		}
-		if opened >= maxOpenAlerts {
+		if opened >= MaxOpenAlerts {
 			return refuse(task.ErrTooLarge, "", "there are %d open alerts, the most", opened)
 		}
 		if len(list) >= maxAlerts {
@@ -298,7 +326,7 @@ func (c *SetChannel) apply(s *State) Result {
 	event := task.Event{Kind: task.EventChannelSet, Reason: clip(c.Name, maxIDLength), By: clip(c.By, task.MaxMessageLength)}
 	switch {
 	case c.Remove && !found:
-		return refuse(task.ErrNotFound, "All channels: lanjobs channel ls", "there is no channel %s", event.Reason)
+		return refuse(task.ErrNotFound, "All channels: lanjobs alerts channel ls", "there is no channel %s", event.Reason)
 	case c.Remove:
 		a.Channels = slices.Delete(slices.Clone(a.Channels), i, i+1)
 		a.Sending = slices.DeleteFunc(slices.Clone(a.Sending), func(m *Message) bool { return m.Channel == c.Name })
@@ -356,7 +384,7 @@ func (c *SetSilence) apply(s *State) Result {
 	if c.End {
 		i := slices.IndexFunc(a.Silences, func(si *task.Silence) bool { return si.ID == c.ID })
 		if i < 0 {
-			return refuse(task.ErrNotFound, "All silences: lanjobs alert ls", "there is no silence %s", clip(c.ID, maxIDLength))
+			return refuse(task.ErrNotFound, "All silences: lanjobs alerts", "there is no silence %s", clip(c.ID, maxIDLength))
 		}
 		s.emit(task.Event{Kind: task.EventSilenceEnd, Reason: string(a.Silences[i].Only), By: by})
 		a.Silences = slices.Delete(slices.Clone(a.Silences), i, i+1)

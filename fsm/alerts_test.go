@@ -157,15 +157,15 @@ func TestAlertsAreBounded(t *testing.T) {
 	if n := len(l.s.Alerts.List); n != maxAlerts {
 		t.Errorf("%d alerts", n)
 	}
-	for i := range maxOpenAlerts + 5 {
+	for i := range MaxOpenAlerts + 5 {
 		l.do(0, opened(fmt.Sprint("open", i)))
 	}
-	if n := len(slices.DeleteFunc(slices.Clone(l.s.Alerts.List), func(a *Alert) bool { return !a.Open() })); n != maxOpenAlerts {
+	if n := len(slices.DeleteFunc(slices.Clone(l.s.Alerts.List), func(a *Alert) bool { return !a.Open() })); n != MaxOpenAlerts {
 		t.Errorf("%d open alerts", n)
 	}
 	l.lead(alertMemory + task.Hour)
 	l.ok(0, closed("open1"), opened("last"))
-	if n := len(l.s.Alerts.List); n != maxOpenAlerts+1 {
+	if n := len(l.s.Alerts.List); n != MaxOpenAlerts+1 {
 		t.Errorf("%d alerts after the time of the others", n)
 	}
 }

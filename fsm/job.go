@@ -33,7 +33,7 @@ type Job struct {
 	Schedule                  string      // name of the schedule that started it, "" = none
 	ScheduledFor              int64       // planned time of that run, Unix milliseconds
 	Nominal                   string      // name of that planned time
-	StartedLed                task.Millis // its deadline, or closingTime, counts from here
+	StartedLed                task.Millis // its run time and deadline, or closingTime, count from here
 	Stages                    []Stage
 	KV                        []StateKey // sorted by key
 	kvVersion                 uint64

@@ -225,10 +225,13 @@ func (e jobEdit) start() {
 	}
 }
 
-// startDeadline counts the job's deadline from now.
+// startDeadline counts the job's deadline and run time from now.
 func (e jobEdit) startDeadline() {
-	if e.j.Spec.Deadline > 0 && !e.j.Cancelling {
-		e.j.StartedLed = e.s.Led
+	if e.j.Cancelling {
+		return
+	}
+	e.j.StartedLed = e.s.Led
+	if e.j.Spec.Deadline > 0 {
 		e.s.Jobs.watch(e.j)
 	}
 }

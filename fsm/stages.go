@@ -45,6 +45,7 @@ func (e jobEdit) end() {
 	e.j.Ended, e.j.EndedLed, e.j.Closing = e.s.Wall, e.s.Led, false
 	e.setState(state, e.j.CancelReason)
 	e.s.Alerts.jobEnded(e.j, e.s.Led)
+	e.notifyEnd()
 	if state == task.JobSucceeded {
 		e.s.Schedules.succeeded(e.j)
 	}

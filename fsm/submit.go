@@ -28,6 +28,9 @@ func (c *SubmitJob) apply(s *State) Result {
 	if problem != nil {
 		return Result{Err: problem}
 	}
+	if problem := s.Alerts.CanNotify(&spec.Spec); problem != nil {
+		return Result{Err: problem}
+	}
 	if spec.Schedule != nil {
 		return c.applySchedule(s, spec)
 	}
@@ -151,7 +154,7 @@ func (s *State) Preview(c *SubmitJob) *Job {
 		return nil
 	}
 	queue, problem := s.Queues.forSpec(spec)
-	if problem != nil || s.room(spec) != nil {
+	if problem != nil || s.room(spec) != nil || s.Alerts.CanNotify(&spec.Spec) != nil {
 		return nil
 	}
 	j := &Job{Seq: s.Jobs.NextSeq(), ID: c.Job, Spec: spec, queue: queue, State: task.JobPending, Priority: spec.Priority, Stages: make([]Stage, len(spec.Stages))}

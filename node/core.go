@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"lanjobs/fsm"
+	"lanjobs/node/alerts"
 	"lanjobs/node/consensus"
 	"lanjobs/node/control"
 	"lanjobs/node/disk"
@@ -102,6 +103,7 @@ type Core struct {
 	control *control.Control
 	clocks  *memberClocks
 	orphans *orphans
+	tally   alerts.Tally
 	asleep  atomic.Bool // from Sleep to Woke
 }
 
@@ -113,7 +115,7 @@ var (
 // NewCore builds a core and starts Raft. It leads and works once Run is called. Close ends Raft.
 func NewCore(p Parts) (_ *Core, err error) {
 	c := &Core{parts: p}
-	c.Ledger = consensus.NewLedger(consensus.LedgerConfig{Clock: p.Clock, Log: p.Log, Events: p.Events.Append, SyncEvents: p.Events.Sync, Restored: p.Events.Restored})
+	c.Ledger = consensus.NewLedger(consensus.LedgerConfig{Clock: p.Clock, Log: p.Log, Events: c.applied, SyncEvents: p.Events.Sync, Restored: p.Events.Restored})
 	c.Raft, err = consensus.Open(consensus.Config{Self: p.Self, Clock: p.Clock, Log: p.Log, Start: p.OpenRaft, Late: p.Disk.Late, LastIndex: c.lastIndexOf}, c.Ledger)
 	if err != nil {
 		return nil, err
@@ -122,7 +124,7 @@ func NewCore(p Parts) (_ *Core, err error) {
 	c.digests = &consensus.Digests{Ledger: c.Ledger, Caller: p.Caller, Clock: p.Clock, Log: p.Log, Diverged: p.Diverged, Others: c.othersWithLog}
 	c.clocks = &memberClocks{clock: p.Clock, caller: p.Caller, members: c.others, seen: map[task.NodeID]clockSeen{}}
 	c.orphans = &orphans{self: p.Self, name: func() string { return p.Info().Name }, clock: p.Clock, notifier: p.Notifier, read: c.Ledger.Read, silence: c.leaderless, others: c.others, caller: p.Caller}
-	c.leader = leader.New(leader.Config{Self: p.Self, Log: c.Ledger, Clock: p.Clock, Slog: p.Log, NewJobID: p.NewJobID, Elected: c.Raft.Leads, Begin: p.History.Begin, Clocks: c.clocks.times, Era: p.Era, Seats: c.Voters, Committed: p.Metrics.Committed, Renewed: c.renewed, Notifier: p.Notifier, Outage: c.orphans.outage})
+	c.leader = leader.New(leader.Config{Self: p.Self, Log: c.Ledger, Clock: p.Clock, Slog: p.Log, NewJobID: p.NewJobID, Elected: c.Raft.Leads, Begin: p.History.Begin, Clocks: c.clocks.times, Era: p.Era, Seats: c.Voters, Committed: p.Metrics.Committed, Renewed: c.renewed, Facts: c.facts, Notifier: p.Notifier, Outage: c.orphans.outage})
 	c.control = control.New(control.Config{Self: p.Self, Caller: p.Caller, Clock: p.Clock, Known: c.Raft.LeaderID, Members: p.Members, Out: p.Out, Crashes: p.Work.Crashes})
 	c.worker = worker.New(worker.Config{NodeInfo: p.Info, Incarnation: p.Incarnation, Clock: p.Clock, Control: c.control,
 		Store: p.Work.Outbox, Load: c.load, Disk: p.Disk.Trouble, Awake: p.Work.Awake, LogDir: p.Work.LogDir, Caller: p.Caller, Log: p.Log})
@@ -245,6 +247,20 @@ func (c *Core) renewed(id task.NodeID, took time.Duration) {
 	name := ""
 	c.Ledger.Read(func(s *fsm.State) { name = s.Nodes.Get(id).Name() }) // it has registered
 	c.parts.Metrics.Renewed(name, took)
+	c.tally.Renewed(id, took)
+}
+
+// applied passes on the events of an entry.
+func (c *Core) applied(events []task.Event) {
+	c.tally.Add(events)
+	c.parts.Events.Append(events)
+}
+
+// facts returns what this node knows for the rules of alerts.
+func (c *Core) facts() alerts.Facts {
+	clocks := c.clocks.show()
+	clocks[c.parts.Self] = c.parts.Clock.Wall()
+	return alerts.Facts{Recent: c.tally.Until(commonClock{c.parts.Clock, c.clocks}.Wall()), Clocks: clocks, Differs: c.digests.Differs()}
 }
 
 // Propose commits a command if this node leads; see leader.Leader.

@@ -183,6 +183,7 @@ const (
 	NotifyChanged  NotificationKind = "changed"  // some problems began or ended, and others continue
 	NotifyClosed   NotificationKind = "closed"   // all that was reported has ended
 	NotifyReminder NotificationKind = "reminder" // problems continue and nobody has acknowledged them
+	NotifyEnded    NotificationKind = "ended"    // a job that asked for a message has ended; there are no alerts
 	NotifyAlive    NotificationKind = "alive"    // heartbeat for a watchdog; lists any serious problems
 	NotifyTest     NotificationKind = "test"     // a person tries the channel; there are no alerts
 )
@@ -194,5 +195,14 @@ type Notification struct {
 	Cluster string           `json:"cluster"`          // its name, for people
 	Group   string           `json:"group,omitempty"`  // see Alert.Group
 	Alerts  []Alert          `json:"alerts"`           // what is new: high ones first, those that have ended last
+	Ended   JobEnd           `json:"ended,omitzero"`   // of NotifyEnded
 	Repeat  bool             `json:"repeat,omitempty"` // an earlier try may have arrived
+}
+
+// JobEnd is how a job ended.
+type JobEnd struct {
+	Job     JobID    `json:"job"`
+	Name    string   `json:"name"`
+	State   JobState `json:"state"`
+	Seconds int64    `json:"seconds"` // since its start; 0 if it never started
 }

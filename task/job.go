@@ -17,6 +17,7 @@ type Spec struct {
 	Schedule       *Schedule   `json:"schedule,omitempty"`     // nil: the job runs once, now
 	Deadline       Millis      `json:"deadline,omitempty"`     // of the whole job, from its first start; 0 = none
 	StartWithin    Millis      `json:"start_within,omitempty"` // the job expires if it has not started this long after its submit; 0 = never
+	Notify         string      `json:"notify,omitempty"`       // the channel that gets a message when the job ends
 	Retain         Millis      `json:"retain"`
 	Files          []File      `json:"files,omitempty"`
 	Stages         []StageSpec `json:"stages"`           // in dependency order

@@ -16,28 +16,29 @@ import (
 )
 
 // Commands returns the commands about alerts.
-func Commands() []*command.Command { return []*command.Command{alertGroup(), channelGroup()} }
+func Commands() []*command.Command { return []*command.Command{alertGroup()} }
 
 // subjects says how people choose alerts.
 const subjects = "node=nas, job=backup, queue=video or rule=backlog"
 
 func alertGroup() *command.Command {
-	return &command.Command{Name: "alert", Short: "problems that need somebody", Commands: []*command.Command{
-		{Name: "ls", Short: "list problems, and what helps", Takes: command.TakesNode | command.TakesOutput | command.TakesWatch, Run: runLs,
+	return &command.Command{Name: "alerts", Short: "what is wrong or stuck, and who is told", Default: "ls", Commands: []*command.Command{
+		{Name: "ls", Short: "list what is wrong or stuck, and what helps", Takes: command.TakesNode | command.TakesOutput | command.TakesWatch, Run: runLs,
 			Flags: []command.Flag{{Name: "since", Usage: "also those that have ended in the last `TIME` (1h, 7d)"}},
-			Long:  `To hear of them on your phone: lanjobs channel add phone https://ntfy.sh/TOPIC`},
+			Long:  `To hear of them on your phone: lanjobs alerts channel add phone https://ntfy.sh/TOPIC`},
 		{Name: "ack", Operands: "ALERT…", Min: 1, Max: -1, Short: "acknowledge alerts: no more reminders", Takes: command.TakesNode | command.TakesOutput, Run: runAck},
 		{Name: "silence", Operands: "SUBJECT", Min: 1, Max: 1, Short: "send no messages about a machine, job, queue or rule for a while",
 			Takes: command.TakesNode | command.TakesOutput, Run: runSilence,
-			Long: `SUBJECT is ` + subjects + `. What is silenced is still listed.
-  lanjobs alert silence node=pc-win --for 2d --reason holiday
-  lanjobs alert silence node=pc-win --for 0                        messages again`,
+			Long: `SUBJECT is ` + subjects + `. The name alone is enough if nothing else has it. What is silenced is still listed.
+  lanjobs alerts silence pc-win --for 2d --reason holiday
+  lanjobs alerts silence pc-win --for 0                        messages again`,
 			Flags: []command.Flag{{Name: "for", Value: 24 * time.Hour, Usage: "send none for `TIME` (1d); 0 ends a silence"}, {Name: "reason", Usage: "tell the others why: `TEXT`"}}},
 		{Name: "rule", Operands: "[RULE]", Max: 1, Short: "list the rules, or change one", Takes: command.TakesNode | command.TakesOutput, Run: runRule,
-			Long: `  lanjobs alert rule backlog --after 4h --severity high
-  lanjobs alert rule backlog --severity default --after 0          as lanjobs brings it`,
+			Long: `  lanjobs alerts rule backlog --after 4h --severity high
+  lanjobs alerts rule backlog --severity default --after 0          as lanjobs brings it`,
 			Flags: []command.Flag{{Name: "severity", Usage: "set it to `SEVERITY`: high, low, note (listed, never sent), off, default"},
 				{Name: "after", Value: time.Duration(0), Usage: "only when the problem has lasted for `TIME`; 0 = as lanjobs brings it"}}},
+		channelGroup(),
 	}}
 }
 
@@ -114,9 +115,6 @@ const silencesPath = "/v1/silences"
 
 func runSilence(ctx context.Context, c *command.Call) error {
 	only, length := task.Subject(c.Args[0]), c.Flags.Duration("for")
-	if err := only.Check(); err != nil {
-		return c.Usage("%v.", err)
-	}
 	cl, err := c.Reach.Ask(ctx)
 	if err != nil {
 		return err
@@ -126,14 +124,14 @@ func runSilence(ctx context.Context, c *command.Call) error {
 		if err := cl.Post(ctx, silencesPath, transport.SilenceBody{Only: only, ForSeconds: length.Seconds(), Reason: c.Flags.String("reason")}, s); err != nil {
 			return err
 		}
-		return c.Screen.Done(s, []string{s.ID}, "no messages about %s for %s. Undo: lanjobs alert silence %s --for 0", only, duration.Long(length.Seconds()), only)
+		return c.Screen.Done(s, []string{s.ID}, "no messages about %s for %s. Undo: lanjobs alerts silence %s --for 0", s.Only, duration.Long(length.Seconds()), s.Only)
 	}
 	var all task.List[task.Silence]
 	if err := cl.Get(ctx, silencesPath, nil, &all); err != nil {
 		return err
 	}
 	for _, s := range all.Items {
-		if s.Only == only {
+		if s.Only == only || s.Only.Name() == string(only) {
 			if err := cl.Delete(ctx, silencesPath+"/"+url.PathEscape(s.ID), nil, nil); err != nil {
 				return err
 			}
@@ -176,7 +174,7 @@ func runRule(ctx context.Context, c *command.Call) error {
 	changes := body != transport.RuleBody{}
 	switch {
 	case len(c.Args) == 0 && changes:
-		return c.Usage("which rule? All rules: lanjobs alert rule")
+		return c.Usage("which rule? All rules: lanjobs alerts rule")
 	case len(c.Args) == 0:
 		return rules.Ls(ctx, c)
 	case !changes:

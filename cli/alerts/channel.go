@@ -18,16 +18,16 @@ import (
 )
 
 func channelGroup() *command.Command {
-	return &command.Command{Name: "channel", Short: "where messages about alerts go: phones, chats, mail", Commands: []*command.Command{
+	return &command.Command{Name: "channel", Short: "where messages about alerts go: phones, chats, mail", Default: "ls", Commands: []*command.Command{
 		{Name: "ls", Short: "list channels", Takes: command.TakesNode | command.TakesOutput | command.TakesWatch, Run: channels.Ls},
 		{Name: "add", Operands: "CHANNEL URL", Min: 2, Max: 2, Short: "add or change a channel, and send a test", Takes: command.TakesNode | command.TakesOutput, Run: runAdd,
 			Long: `URL is what the service shows you, or - to read it from standard input, so that the shell does not keep it.
-  lanjobs channel add phone https://ntfy.sh/home-7f3k              any topic that nobody can guess; subscribe to it in the ntfy app
-  lanjobs channel add team https://hooks.slack.com/services/…      likewise Discord, Telegram, Google Chat
-  lanjobs channel add mail 'smtps://USER:PASSWORD@SERVER?to=ADDRESS'
-  lanjobs channel add mine https://example.org/hook                any other URL gets the message as JSON
-  lanjobs channel add script job:notify.yaml                       runs this job, with the message in LANJOBS_ALERT_TITLE and _TEXT
-  lanjobs channel add watchdog ping:https://hc-ping.com/…          raises an alarm there when lanjobs falls silent
+  lanjobs alerts channel add phone https://ntfy.sh/home-7f3k              any topic that nobody can guess; subscribe to it in the ntfy app
+  lanjobs alerts channel add team https://hooks.slack.com/services/…      likewise Discord, Telegram, Google Chat
+  lanjobs alerts channel add mail 'smtps://USER:PASSWORD@SERVER?to=ADDRESS'
+  lanjobs alerts channel add mine https://example.org/hook                any other URL gets the message as JSON
+  lanjobs alerts channel add script job:notify.yaml                       runs this job, with the message in LANJOBS_ALERT_TITLE and _TEXT
+  lanjobs alerts channel add watchdog ping:https://hc-ping.com/…          raises an alarm there when lanjobs falls silent
 More services, such as pushover://, gotify:// and matrix://, take the URLs of shoutrrr: https://shoutrrr.nickfedor.com`,
 			Flags: []command.Flag{{Name: "min", Usage: "only alerts of at least this `SEVERITY`: low, high"}, {Name: "only", Usage: "only alerts about `SUBJECT`: " + subjects}}},
 		{Name: "test", Operands: "CHANNEL", Min: 1, Max: 1, Short: "send a test message", Takes: command.TakesNode | command.TakesOutput,
@@ -38,7 +38,7 @@ More services, such as pushover://, gotify:// and matrix://, take the URLs of sh
 }
 
 var channels = command.Kind[task.Channel]{Path: "/v1/channels", List: "ChannelList", Many: "channels", Name: func(ch *task.Channel) string { return ch.Name },
-	Table: channelTable, None: "No channels: nobody hears of alerts. Add one: lanjobs channel add phone https://ntfy.sh/TOPIC"}
+	Table: channelTable, None: "No channels: nobody hears of alerts. Add one: lanjobs alerts channel add phone https://ntfy.sh/TOPIC"}
 
 func channelTable(c *command.Call, all []task.Channel) screen.Table {
 	t := screen.Table{Head: []string{"CHANNEL", "TO", "GETS", "ABOUT", "LAST", "BY", ""}}

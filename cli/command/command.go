@@ -29,6 +29,7 @@ type Command struct {
 	Hidden   bool
 	Run      func(ctx context.Context, c *Call) error
 	Commands []*Command
+	Default  string // of a group: the command that runs if none is named
 }
 
 // Find returns the command of a name in a group, nil if there is none.

@@ -36,6 +36,7 @@ runs on this machine, one is started in the background ("this machine only": no 
 		Flags: []command.Flag{
 			{Name: "key", Usage: "idempotency `KEY`: a second submit with it returns the first job"},
 			{Name: "set", Value: []string(nil), Usage: "set `env.NAME=VALUE` in all stages; without =VALUE it is taken from your own environment"},
+			{Name: "notify", Usage: "send a message to `CHANNEL` when the job ends, whatever its result"},
 			{Name: "no-start", Value: false, Usage: "do not start a node"},
 		},
 		Run: runSubmit,
@@ -55,6 +56,9 @@ func runSubmit(ctx context.Context, c *command.Call) error {
 		if faults := validate.Spec(specs[0], c.Clock.Wall()); len(faults) > 0 {
 			return c.Usage("--key %s: %s.", key, faults[0].Message)
 		}
+	}
+	for _, spec := range specs {
+		spec.Notify = cmp.Or(c.Flags.String("notify"), spec.Notify)
 	}
 	if c.Opt.Wait && slices.ContainsFunc(specs, func(s *task.Spec) bool { return s.Schedule != nil }) {
 		return c.Usage("--wait waits for a job; a job file with the key schedule makes none yet. Run it now: lanjobs schedule trigger NAME --wait")

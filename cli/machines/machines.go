@@ -69,7 +69,7 @@ func statusAnswer(c *command.Call, v *task.ClusterView) screen.Answer {
 	a.Head = append(a.Head, v.Notices...)
 	for i, al := range v.Alerts {
 		if i == maxAlerts {
-			a.Head = append(a.Head, fmt.Sprintf("%d more problems: lanjobs alert ls", len(v.Alerts)-i))
+			a.Head = append(a.Head, fmt.Sprintf("%d more problems: lanjobs alerts", len(v.Alerts)-i))
 			break
 		}
 		a.Head = append(a.Head, fmt.Sprintf("%s: %s, since %s. %s", al.ID, al.Text, screen.ShortStamp(al.Since.Time(), c.Clock.Wall()), al.Fix))

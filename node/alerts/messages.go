@@ -1,6 +1,7 @@
 package alerts
 
 import (
+	"slices"
 	"time"
 
 	"lanjobs/fsm"
@@ -31,7 +32,7 @@ func Messages(s *fsm.State, led task.Millis, wall time.Time) (out []fsm.Command)
 				groups[name] = &group{}
 				order = append(order, name)
 			}
-			groups[name].add(al, ch, led, silenced(&s.Alerts, al, wall))
+			groups[name].add(al, ch, led, silenced(&s.Alerts, al, wall) || toldByJob(s, al, ch))
 		}
 		for _, m := range s.Alerts.Sending {
 			if m.Channel == ch.Name {
@@ -105,6 +106,34 @@ func (g *group) kind() task.NotificationKind {
 		return task.NotifyReminder
 	}
 	return task.NotifyChanged
+}
+
+// toldByJob reports whether an alert is about a failed job that has sent its own message to the channel.
+func toldByJob(s *fsm.State, al *fsm.Alert, ch *task.Channel) bool {
+	j := s.Jobs.Get(al.Job)
+	return al.Rule == "job_failed" && j != nil && j.Spec.Notify == ch.Name
+}
+
+// SubjectOf completes a name that only one machine, job, queue or rule has: "nas" becomes "node=nas". It returns anything else unchanged.
+func SubjectOf(s *fsm.State, typed task.Subject) task.Subject {
+	name := string(typed)
+	job := s.Schedules.Get(name) != nil
+	s.Jobs.NewestFirst(func(j *fsm.Job) bool { job = job || j.Spec.Name == name; return !job })
+	var found []task.Subject
+	for kind, has := range map[task.Subject]bool{
+		task.SubjectNode:  slices.ContainsFunc(s.Nodes.All(), func(n *fsm.Node) bool { return n.Name() == name }),
+		task.SubjectJob:   job,
+		task.SubjectQueue: s.Queues.Get(name) != nil,
+		task.SubjectRule:  setting(name, &s.Alerts).name != "",
+	} {
+		if has {
+			found = append(found, kind+typed)
+		}
+	}
+	if len(found) != 1 {
+		return typed
+	}
+	return found[0]
 }
 
 func silenced(a *fsm.Alerts, al *fsm.Alert, wall time.Time) bool {

@@ -2,18 +2,14 @@ package alerts
 
 import (
 	"cmp"
-	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"time"
 
 	"lanjobs/fsm"
-	"lanjobs/fsm/ready"
 	"lanjobs/node/plan"
 	"lanjobs/node/why"
 	"lanjobs/task"
-	"lanjobs/task/duration"
 )
 
 // rule is one way in which something can go wrong.
@@ -37,12 +33,30 @@ var rules = []rule{
 	{"machine_silent", "a machine that is usually there does not answer; laptops, sleep and drained machines do not count", task.SeverityLow, 10 * task.Minute, 2 * task.Minute, machineSilent, false},
 	{"machine_unstable", "a machine crashed several times in a row", task.SeverityHigh, 0, 0, machineUnstable, false},
 	{"disk_low", "a machine has less than 1 GiB of free disk, or its disk stores nothing", task.SeverityHigh, 5 * task.Minute, 5 * task.Minute, diskLow, false},
+	{"machine_failing", "attempts fail on a machine and then succeed on others", task.SeverityLow, 0, 0, machineFailing, false},
+	{"machines_below", "fewer than half of all machines are there, for whatever reason", task.SeverityOff, 10 * task.Minute, 2 * task.Minute, machinesBelow, false},
+	{"renewals_slow", "over 1 % of a machine's lease renewals take more than 500 ms", task.SeverityLow, 5 * task.Minute, 5 * task.Minute, renewalsSlow, false},
+	{"leader_changed", "the leader was lost 3 times within an hour", task.SeverityLow, excusedWithin, 0, leaderChanged, false},
+	{"copies_differ", "a machine's copy of the ledger differs from the leader's", task.SeverityHigh, 0, 0, copiesDiffer, false},
 	{"job_failed", "the newest job of a name failed", task.SeverityLow, 0, 0, jobFailed, false},
-	{"job_slow", "a scheduled run takes 3 times as long as any of the last ones", task.SeverityLow, 0, 0, jobSlow, false},
+	{"job_slow", "a job takes 3 times as long as any of its last runs, and 10 minutes more", task.SeverityLow, 0, 0, jobSlow, false},
 	{"job_waiting", "a job could run, and no machine takes it", task.SeverityLow, task.Hour, 0, jobWaiting, false},
+	{"backlog", "jobs wait in a full queue that has started nothing for 15 minutes", task.SeverityLow, 45 * task.Minute, 0, backlog, false},
+	{"failure_rate", "over 20 % of at least 20 attempts in 15 minutes failed", task.SeverityHigh, 5 * task.Minute, 0, failureRate, false},
+	{"retries", "over 50 attempts in 15 minutes had to be repeated", task.SeverityLow, 5 * task.Minute, 5 * task.Minute, retries, false},
 	{"schedule_missed", "a scheduled run was missed, and no later one has succeeded", task.SeverityHigh, task.Hour, 0, scheduleMissed, false},
 	{"schedule_skipped", "scheduled runs are left out since an earlier one is not over", task.SeverityHigh, task.Hour, 0, scheduleSkipped, false},
-	{"paused", "a queue is paused, or a machine is drained", task.SeverityNote, 7 * task.Day, 0, paused, false},
+	{"stuck_job", "no machine of the cluster can run a job", task.SeverityNote, task.Minute, 0, stuckJob, false},
+	{"stuck_shard", "a shard takes 5 times as long as the others, and 10 minutes more, without a checkpoint", task.SeverityNote, 0, 0, stuckShard, false},
+	{"stuck_cancel", "a cancelled job still runs", task.SeverityNote, 10 * task.Minute, 0, stuckCancel, false},
+	{"stuck_drain", "a drained machine still runs tasks after its deadline", task.SeverityNote, 10 * task.Minute, 0, stuckDrain, false},
+	{"stuck_join", "a machine was let in and never started", task.SeverityNote, task.Day, 0, stuckJoin, false},
+	{"dead_shards", "the newest job of a name ended with shards that failed for good", task.SeverityNote, 3 * task.Day, 0, deadShards, false},
+	{"paused", "a job or queue is paused, or a machine is drained", task.SeverityNote, 7 * task.Day, 0, paused, false},
+	{"clock_wrong", "the clock of a machine is more than a minute off", task.SeverityNote, 10 * task.Minute, 5 * task.Minute, clockWrong, false},
+	{"versions_differ", "machines run different versions of lanjobs", task.SeverityNote, 7 * task.Day, 0, versionsDiffer, false},
+	{"no_channel", "there are schedules, and nobody would hear of a failure", task.SeverityNote, task.Day, 0, noChannel, false},
+	{"channel_failing", "a channel does not accept messages", task.SeverityNote, 0, 0, channelFailing, false},
 }
 
 // Rules returns all rules as they are set now.
@@ -78,10 +92,14 @@ type problem struct {
 // look is one search for problems.
 type look struct {
 	*plan.View
-	wall  time.Time
-	why   *why.Explainer
-	found []problem
-	lost  map[task.NodeID]bool // machines that machines_lost names
+	Facts
+	wall   time.Time
+	why    *why.Explainer
+	jobs   []*fsm.Job   // a sample: the newest ones
+	live   []*fsm.Job   // unfinished ones, newest first
+	exists map[key]bool // what the rules before have found
+	found  []problem
+	lost   map[task.NodeID]bool // machines that machines_lost names
 }
 
 // maxFound bounds what one rule finds.
@@ -91,6 +109,16 @@ func (l *look) add(p problem) {
 	if len(l.found) < maxFound {
 		l.found = append(l.found, p)
 	}
+}
+
+// report adds a problem whose sentences are cheap to make.
+func (l *look) report(about task.Subject, text, fix string) {
+	l.add(problem{subject: about, say: func() (string, string) { return text, fix }})
+}
+
+// open reports whether there is an alert already. Rules with a limit then use a lower one, so that the alert does not come and go.
+func (l *look) open(rule string, about task.Subject) bool {
+	return l.State.Alerts.Find(rule, about) != nil
 }
 
 // Silent implements why.Members.
@@ -109,216 +137,4 @@ func (l *look) members(f func(*fsm.Node)) {
 			f(n)
 		}
 	}
-}
-
-// expected reports whether a machine is expected to be always online. That excludes laptops, and machines that were offline for more than a
-// fifth of the time.
-func expected(n *fsm.Node) bool {
-	return !n.Laptop() && !n.Draining && n.Care.Absent*4 <= n.Care.Present
-}
-
-// missing reports whether a machine is silent although it should be there.
-func missing(n *fsm.Node) bool { return !n.Online && n.Reason != task.ReasonAsleep && expected(n) }
-
-const lostWithin = 5 * task.Minute
-
-func machinesLost(l *look) {
-	all := 0
-	var away []*fsm.Node
-	l.members(func(n *fsm.Node) {
-		if expected(n) {
-			all++
-		}
-		if missing(n) {
-			away = append(away, n)
-		}
-	})
-	slices.SortStableFunc(away, func(a, b *fsm.Node) int { return cmp.Compare(a.Care.Changed, b.Care.Changed) })
-	from, to := 0, 0
-	for i, k := 0, 0; k < len(away); k++ {
-		for away[k].Care.Changed-away[i].Care.Changed > lostWithin {
-			i++
-		}
-		if k+1-i > to-from {
-			from, to = i, k+1
-		}
-	}
-	if to-from < min(3, max(2, (all+1)/2)) {
-		return
-	}
-	var names []string
-	for _, n := range away[from:to] {
-		l.lost[n.Info.ID] = true
-		names = append(names, n.Name())
-	}
-	slices.Sort(names)
-	l.add(problem{say: func() (string, string) {
-		return task.FirstFew(names, 10, ", ") + " fell silent within 5 minutes", "Check their power and the network between them, then: lanjobs status"
-	}})
-}
-
-func machineSilent(l *look) {
-	l.members(func(n *fsm.Node) {
-		if missing(n) {
-			l.add(problem{subject: l.machine(n), lasted: l.Led - n.Care.Changed, known: l.lost[n.Info.ID], say: func() (string, string) {
-				return n.Name() + " does not answer", "Start or wake it. If it is gone for good: lanjobs node rm " + n.Name()
-			}})
-		}
-	})
-}
-
-// machine names a machine, by its id if another one has its name.
-func (l *look) machine(n *fsm.Node) task.Subject {
-	same := 0
-	l.members(func(o *fsm.Node) {
-		if o.Name() == n.Name() {
-			same++
-		}
-	})
-	if same > 1 {
-		return task.SubjectNode + task.Subject(n.Info.ID)
-	}
-	return task.SubjectNode + task.Subject(n.Name())
-}
-
-func machineUnstable(l *look) {
-	l.members(func(n *fsm.Node) {
-		if n.Care.Unstable {
-			l.add(problem{subject: l.machine(n), say: func() (string, string) {
-				return fmt.Sprintf("%s crashed %d times in a row and gets nothing new", n.Name(), n.CrashesInARow()), "lanjobs node clear " + n.Name()
-			}})
-		}
-	})
-}
-
-const (
-	diskLowMB  = 1 << 10
-	diskFineMB = 2 << 10 // an open alert closes at this much free space
-)
-
-func diskLow(l *look) {
-	l.members(func(n *fsm.Node) {
-		p, about := l.Nodes[n.Info.ID], l.machine(n)
-		limit := diskLowMB
-		if l.State.Alerts.Find("disk_low", about) != nil {
-			limit = diskFineMB
-		}
-		switch trouble := p.Load.Disk; {
-		case !p.Heard || !n.Online:
-		case trouble != "":
-			l.add(problem{subject: about, say: func() (string, string) {
-				return "the disk of " + n.Name() + " " + trouble.String(), trouble.Cure()
-			}})
-		case p.Load.DiskFreeMB > 0 && p.Load.DiskFreeMB < limit:
-			l.add(problem{subject: about, say: func() (string, string) {
-				return n.Name() + " has less than 1 GiB of free disk", "Make room there: lanjobs keeps its records and the output of tasks on it."
-			}})
-		}
-	})
-}
-
-// failureMatters is how long the failure of a job without a schedule is worth an alert: most such jobs never run again.
-const failureMatters = 7 * task.Day
-
-func jobFailed(l *look) {
-	for _, f := range l.State.Alerts.Failing {
-		scheduled := l.State.Schedules.Get(f.Name) != nil
-		if !scheduled && l.Led-f.At >= failureMatters {
-			continue
-		}
-		l.add(problem{subject: task.SubjectJob + task.Subject(f.Name), job: f.Job, raise: scheduled, say: func() (string, string) {
-			j := l.State.Jobs.Get(f.Job)
-			if j == nil {
-				return f.Name + " failed", "lanjobs ls --name " + f.Name
-			}
-			return f.Name + " " + l.why.Failure(j), fmt.Sprintf("lanjobs logs %s   Run it again: lanjobs retry %s --dead", f.Job, f.Job)
-		}})
-	}
-}
-
-const (
-	slowTimes   = 3
-	slowByLeast = 10 * task.Minute // minimum delay beyond a job's usual run time
-)
-
-func jobSlow(l *look) {
-	for _, sc := range l.State.Schedules.All() {
-		j := l.State.Jobs.Get(sc.LastJob)
-		if j == nil || j.State != task.JobRunning {
-			continue
-		}
-		var usual task.Millis
-		runs := 0
-		for _, id := range sc.Recent {
-			if old := l.State.Jobs.Get(id); old != nil && old.State == task.JobSucceeded {
-				usual = max(usual, old.EndedLed-old.StartedLed)
-				runs++
-			}
-		}
-		if lasted := l.Led - j.StartedLed; runs >= 2 && lasted > slowTimes*usual && lasted > usual+slowByLeast {
-			l.add(problem{subject: task.SubjectJob + task.Subject(sc.Name), job: j.ID, say: func() (string, string) {
-				return fmt.Sprintf("%s has run for %s; the last runs took %s at most", sc.Name, duration.Long(lasted.Seconds()), duration.Long(usual.Seconds())),
-					fmt.Sprintf("lanjobs logs %s   Stop it: lanjobs cancel %s", j.ID, j.ID)
-			}})
-		}
-	}
-}
-
-// maxWaiting bounds how many waiting jobs are looked at.
-const maxWaiting = 100
-
-func jobWaiting(l *look) {
-	looked := 0
-	l.State.EachReady(math.MaxInt, 0, func(j *fsm.Job) ready.Next {
-		active := 0
-		for i := range j.Stages {
-			active += j.Stages[i].Active()
-		}
-		if active == 0 {
-			l.add(problem{subject: task.SubjectJob + task.Subject(j.Spec.Name), job: j.ID, say: func() (string, string) {
-				return j.Spec.Name + " waits: " + cmp.Or(l.why.Note(j), "no machine has taken it"), "lanjobs show " + string(j.ID) + " --why"
-			}})
-		}
-		if looked++; looked >= maxWaiting {
-			return ready.NextNone
-		}
-		return ready.NextJob
-	})
-}
-
-func scheduleMissed(l *look) {
-	for _, sc := range l.State.Schedules.All() {
-		if sc.MissedDue > 0 && !sc.Paused {
-			l.add(problem{subject: task.SubjectJob + task.Subject(sc.Name), say: func() (string, string) {
-				return sc.Name + " missed a run, and no later run has succeeded yet", "Its runs: lanjobs schedule show " + sc.Name + "   Run it now: lanjobs schedule trigger " + sc.Name
-			}})
-		}
-	}
-}
-
-func scheduleSkipped(l *look) {
-	for _, sc := range l.State.Schedules.All() {
-		if sc.SkipReason != "" && !sc.Paused {
-			l.add(problem{subject: task.SubjectJob + task.Subject(sc.Name), say: func() (string, string) {
-				return "runs of " + sc.Name + " are left out: " + sc.SkipReason, "Its runs: lanjobs schedule show " + sc.Name
-			}})
-		}
-	}
-}
-
-func paused(l *look) {
-	for _, q := range l.State.Queues {
-		if q.Paused {
-			l.add(problem{subject: task.SubjectQueue + task.Subject(q.Name), say: func() (string, string) {
-				return "the queue " + q.Name + " is paused", "lanjobs queue resume " + q.Name
-			}})
-		}
-	}
-	l.members(func(n *fsm.Node) {
-		if n.Draining {
-			l.add(problem{subject: l.machine(n), say: func() (string, string) {
-				return n.Name() + " is drained: it gets no work", "lanjobs node resume " + n.Name()
-			}})
-		}
-	})
 }

@@ -21,12 +21,47 @@ type key struct {
 	subject task.Subject
 }
 
-// Alerts returns the commands that bring the alerts of the ledger in line with the problems that exist.
-func (w *Watch) Alerts(v *plan.View, wall time.Time) (out []fsm.Command) {
-	l := &look{View: v, wall: wall, lost: map[task.NodeID]bool{}}
+// Facts are what the leader knows besides the ledger and its sessions.
+type Facts struct {
+	Recent  Recent
+	Failing map[task.NodeID]plan.Failing
+	Clocks  map[task.NodeID]time.Time // what the wall clocks of the members show
+	Differs map[task.NodeID]bool      // result of the last comparison of each member's ledger with the leader's
+}
+
+// Bounds of one search, during which the ledger waits.
+const (
+	maxJobs = 20_000 // the newest jobs among which unfinished ones are looked for
+	sample  = 1000   // jobs or shards from which a rule learns what is usual
+)
+
+func newLook(v *plan.View, wall time.Time, facts Facts) *look {
+	l := &look{View: v, Facts: facts, wall: wall, lost: map[task.NodeID]bool{}, exists: map[key]bool{}}
 	l.why = why.New(v, l)
+	looked := 0
+	v.State.Jobs.NewestFirst(func(j *fsm.Job) bool {
+		if looked++; looked <= sample {
+			l.jobs = append(l.jobs, j)
+		}
+		if !j.State.Final() {
+			l.live = append(l.live, j)
+		}
+		return looked < sample || looked < maxJobs && len(l.live) < v.State.Jobs.Live()
+	})
+	return l
+}
+
+// Alerts returns the commands that bring the alerts of the ledger in line with the problems that exist.
+func (w *Watch) Alerts(v *plan.View, wall time.Time, facts Facts) (out []fsm.Command) {
+	l := newLook(v, wall, facts)
 	a := &v.State.Alerts
-	seen, over, exists := map[key]task.Millis{}, map[key]task.Millis{}, map[key]bool{}
+	seen, over, exists := map[key]task.Millis{}, map[key]task.Millis{}, l.exists
+	room := fsm.MaxOpenAlerts
+	for _, al := range a.List {
+		if al.Open() {
+			room--
+		}
+	}
 	calm := map[string]task.Millis{}
 	for _, r := range rules {
 		r, _ = r.set(a)
@@ -50,6 +85,10 @@ func (w *Watch) Alerts(v *plan.View, wall time.Time) (out []fsm.Command) {
 				if p.known || max(v.Led-seen[k], p.lasted) < r.after {
 					continue
 				}
+				if room <= 0 || r.severity == task.SeverityNote && room <= fsm.MaxOpenAlerts/2 {
+					continue // the ledger would refuse it at every look; notes leave room for what is sent
+				}
+				room--
 			}
 			alert := task.Alert{Rule: r.name, Subject: p.subject, Severity: r.severity, Job: p.job}
 			if p.raise && !r.chosen {

@@ -21,6 +21,8 @@ type office struct {
 	w     *Watch
 	nodes map[task.NodeID]plan.Presence
 	wall  time.Time
+	tally Tally
+	facts Facts
 	sent  []task.Notification
 }
 
@@ -38,7 +40,8 @@ func newOffice(t *testing.T, machines ...task.NodeID) *office {
 // do applies commands; those of the leader itself are always accepted.
 func (o *office) do(commands ...fsm.Command) []fsm.Result {
 	o.t.Helper()
-	results, _ := o.s.ApplyBatch(o.s.Index+1, &fsm.Batch{Wall: o.wall.UnixMilli(), Commands: commands})
+	results, events := o.s.ApplyBatch(o.s.Index+1, &fsm.Batch{Wall: o.wall.UnixMilli(), Commands: commands})
+	o.tally.Add(events)
 	for i, r := range results {
 		if r.Err != nil {
 			o.t.Fatalf("%T: %v", commands[i], r.Err)
@@ -52,9 +55,16 @@ func (o *office) pass(d time.Duration) {
 	o.t.Helper()
 	for ; d > 0; d -= time.Minute {
 		o.wall = o.wall.Add(time.Minute)
-		o.s.ApplyBatch(o.s.Index+1, &fsm.Batch{Wall: o.wall.UnixMilli(), Elapsed: task.Second, Idle: 59 * task.Second})
+		if o.s.Leases.Len() == 0 {
+			o.s.ApplyBatch(o.s.Index+1, &fsm.Batch{Wall: o.wall.UnixMilli(), Elapsed: task.Second, Idle: 59 * task.Second})
+		} else {
+			for range 6 { // the cluster clock runs all the time
+				o.s.ApplyBatch(o.s.Index+1, &fsm.Batch{Wall: o.wall.UnixMilli(), Elapsed: 10 * task.Second})
+			}
+		}
 		v := &plan.View{State: o.s, Now: o.s.Clock, Led: o.s.Led, Nodes: o.nodes}
-		o.do(o.w.Alerts(v, o.wall)...)
+		o.facts.Recent = o.tally.Until(o.wall)
+		o.do(o.w.Alerts(v, o.wall, o.facts)...)
 		o.do(Messages(o.s, o.s.Led, o.wall)...)
 		for _, m := range slices.Clone(o.s.Alerts.Sending) {
 			o.sent = append(o.sent, o.s.Notification(m))
@@ -270,7 +280,7 @@ func TestAnIdleClusterWritesNothing(t *testing.T) {
 	v := &plan.View{State: o.s, Now: o.s.Clock, Led: o.s.Led, Nodes: o.nodes}
 	for range 100 {
 		v.Led += task.Minute
-		if c := append(o.w.Alerts(v, o.wall), Messages(o.s, v.Led, o.wall)...); len(c) > 0 {
+		if c := append(o.w.Alerts(v, o.wall, o.facts), Messages(o.s, v.Led, o.wall)...); len(c) > 0 {
 			t.Fatalf("after %s: %+v", duration.Long((v.Led - o.s.Led).Seconds()), c[0])
 		}
 	}

@@ -92,6 +92,7 @@ func (h *alertHandlers) silence(ctx context.Context, q *request, b transport.Sil
 	if !valid || length <= 0 {
 		return nil, view.Invalid("for_seconds says for how long: it must be more than 0", "")
 	}
+	h.ledger.look(q, func(v *view.View) { b.Only = alerts.SubjectOf(v.State, b.Only) })
 	c := &fsm.SetSilence{Only: b.Only, Until: task.MomentOf(h.clock.Wall().Add(length)), Reason: b.Reason, By: q.by}
 	if _, err := h.ledger.propose(ctx, c); err != nil {
 		return nil, err
@@ -131,7 +132,7 @@ func (h *alertHandlers) rule(q *request) (*task.AlertRule, error) {
 		}
 		known = append(known, all[i].Name)
 	}
-	hint := "All rules: lanjobs alert rule"
+	hint := "All rules: lanjobs alerts rule"
 	if near := task.Nearest(known, q.value("ref")); near != "" {
 		hint = fmt.Sprintf("Did you mean %q?", near)
 	}
@@ -182,7 +183,7 @@ func findChannel(s *fsm.State, name string) (*task.Channel, error) {
 	if ch := s.Alerts.Channel(name); ch != nil {
 		return ch, nil
 	}
-	return nil, task.NewProblem(task.ErrNotFound, "there is no channel "+view.Quote(name)+".", "All channels: lanjobs channel ls")
+	return nil, task.NewProblem(task.ErrNotFound, "there is no channel "+view.Quote(name)+".", "All channels: lanjobs alerts channel ls")
 }
 
 // setChannel answers PUT /v1/channels/{ref}: it creates the channel, or updates the fields given in the body.

@@ -65,7 +65,10 @@ func TestSilencesAndRulesAreSet(t *testing.T) {
 	if len(list.Items) != 1 || len(c.state.Alerts.Silences) != 0 {
 		t.Errorf("%d silences, then %d", len(list.Items), len(c.state.Alerts.Silences))
 	}
-	c.ask("POST", "/v1/silences", `{"only":"nas","for_seconds":3600}`).problem(400, "invalid", "nas")
+	c.ask("POST", "/v1/silences", `{"only":"nsa","for_seconds":3600}`).problem(400, "invalid", "nsa")
+	if c.ask("POST", "/v1/silences", `{"only":"default","for_seconds":3600}`).ok(&s); s.Only != "queue=default" {
+		t.Errorf("the name of a queue silences %s", s.Only)
+	}
 	var r task.AlertRule
 	c.ask("PATCH", "/v1/rules/job_failed", `{"severity":"high","after_seconds":60}`).ok(&r)
 	if r.Severity != task.SeverityHigh || r.AfterSeconds != 60 || !r.Changed {

@@ -143,6 +143,10 @@ func (h *submitHandlers) dryRun(q *request, s *submission) (*reply, error) {
 		if _, err = view.FindQueue(v.State, s.spec.Queue); err != nil {
 			return
 		}
+		if p := v.Alerts.CanNotify(s.spec); p != nil {
+			err = p
+			return
+		}
 		switch old := keyUser(v, s.spec); {
 		case old == nil:
 		case old.Spec.Digest != string(s.sum):

@@ -175,3 +175,21 @@ func TestPeopleHearThatThereIsNoLeader(t *testing.T) {
 		}
 	})
 }
+
+// Each new leader knows the elections before its own.
+func TestLostLeadersRaiseAnAlert(t *testing.T) {
+	runWith(t, 3, func(*cluster) {}, func(c *cluster) {
+		for range 3 {
+			c.until(time.Minute, "a leader", func() bool { return c.leader() != nil })
+			old := c.leader()
+			c.net.Isolate(old.id)
+			time.Sleep(15 * time.Second)
+			c.net.Rejoin(old.id)
+			time.Sleep(3 * time.Minute)
+		}
+		c.until(5*time.Minute, "the alert", func() (open bool) {
+			c.leader().core.Ledger.Read(func(s *fsm.State) { open = s.Alerts.Find("leader_changed", "") != nil })
+			return open
+		})
+	})
+}

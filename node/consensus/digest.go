@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"log/slog"
+	"maps"
 	"sync"
 	"time"
 
@@ -34,6 +35,22 @@ type Digests struct {
 	Others func() []task.NodeID
 	// Diverged is called with the result of each comparison with the leader.
 	Diverged func(index uint64, differs bool)
+
+	mu      sync.Mutex
+	differs map[task.NodeID]bool
+}
+
+// Differs returns for each member that this leader has compared whether its state differed the last time.
+func (d *Digests) Differs() map[task.NodeID]bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return maps.Clone(d.differs)
+}
+
+func (d *Digests) setDiffers(differs map[task.NodeID]bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.differs = differs
 }
 
 // frozenState holds a snapshot of the ledger until its digest is computed.
@@ -128,6 +145,7 @@ func (d *Digests) Answer(ctx context.Context, _ task.NodeID, q *transport.Digest
 
 // Run compares until ctx ends. It is called while this node leads.
 func (d *Digests) Run(ctx context.Context) {
+	defer d.setDiffers(nil)
 	var last uint64
 	for {
 		select {
@@ -165,13 +183,16 @@ func (d *Digests) compare(ctx context.Context, others []task.NodeID, ahead uint6
 	}
 	digest, at := d.await(ctx)
 	asked.Wait()
+	differs := map[task.NodeID]bool{}
+	maps.Copy(differs, d.Differs())
+	defer d.setDiffers(differs)
 	for i, id := range others {
 		r := replies[i]
 		if digest == "" || r.Digest == "" || r.Index != at {
 			continue
 		}
-		compared = true
-		if r.Digest != digest {
+		compared, differs[id] = true, r.Digest != digest
+		if differs[id] {
 			d.Log.Error("the state of a member differs from this leader's", "node", id, "entry", at, "there", r.Digest, "here", digest)
 		}
 		_ = d.Caller.Call(ctx, id, transport.MethodDigest, &transport.DigestRequest{Index: at, Digest: digest}, nil) // it is told again next time

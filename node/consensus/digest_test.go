@@ -76,6 +76,9 @@ func TestAStateThatDiffersIsAnAlarm(t *testing.T) {
 		if !compare() || said["b"] != fmt.Sprint(at, false) || said["c"] != fmt.Sprint(at, true) || strings.Count(log.String(), "differs from this leader's") != 1 {
 			t.Fatalf("c differs: %v\n%s", said, log.String())
 		}
+		if d := all["a"].Differs(); d["b"] || !d["c"] {
+			t.Errorf("the leader remembers %v", d)
+		}
 		// Without more entries nothing is compared, and nobody waits for ever.
 		done := make(chan bool)
 		go func() { done <- all["a"].compare(t.Context(), []task.NodeID{"b", "c"}, 2) }()

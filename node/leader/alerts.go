@@ -47,6 +47,9 @@ type watch struct {
 	moved    time.Duration // Awake() at that time
 	pinged   time.Duration // on the awake clock
 	old      uint64        // messages up to this number were started by an earlier leader
+	failing  map[task.NodeID]plan.Failing
+	scanned  uint64        // index of the state from which failing comes
+	scanAt   time.Duration // Awake(): not again before
 	sends    sync.WaitGroup
 
 	mu    sync.Mutex
@@ -100,11 +103,12 @@ func (w *watch) look(ctx context.Context) {
 	now := w.cfg.Clock.Awake()
 	var commands []fsm.Command
 	presence, _ := w.sessions.offers()
+	facts := w.facts(now)
 	w.cfg.Log.Read(func(s *fsm.State) {
 		wall, led := w.clock.now(s), w.ledNow(s, now)
 		if s.Index != w.index || now-w.looked >= watchIdle {
 			w.index, w.looked = s.Index, now
-			commands = w.problems.Alerts(&plan.View{State: s, Now: s.Clock, Led: led, Self: w.cfg.Self, Nodes: presence, Lacks: w.lacksNow()}, wall)
+			commands = w.problems.Alerts(&plan.View{State: s, Now: s.Clock, Led: led, Self: w.cfg.Self, Nodes: presence, Lacks: w.lacksNow()}, wall, facts)
 		}
 		if w.cfg.Notifier != nil && len(commands) == 0 {
 			commands = alerts.Messages(s, led, wall)
@@ -120,6 +124,18 @@ func (w *watch) look(ctx context.Context) {
 		w.pinged = now
 		w.ping(ctx)
 	}
+}
+
+// facts gathers what rules need besides the ledger. Finding failing machines reads many shards, so it is done once a minute at most.
+func (w *watch) facts(now time.Duration) (f alerts.Facts) {
+	if w.cfg.Facts != nil {
+		f = w.cfg.Facts()
+	}
+	if w.failing == nil || now >= w.scanAt && w.index != w.scanned {
+		w.failing, w.scanned, w.scanAt = plan.FindFailing(w.cfg.Log.Read), w.index, now+watchIdle
+	}
+	f.Failing = w.failing
+	return f
 }
 
 // ping sends a heartbeat, with any serious problems, to the watchdog channels. An isolated leader soon loses leadership, so its heartbeats
@@ -248,7 +264,7 @@ func (l *Leader) TestChannel(ctx context.Context, name string, id task.RequestID
 	})
 	switch {
 	case ch == nil:
-		return task.NewProblem(task.ErrNotFound, "there is no channel "+name, "All channels: lanjobs channel ls")
+		return task.NewProblem(task.ErrNotFound, "there is no channel "+name, "All channels: lanjobs alerts channel ls")
 	case l.cfg.Notifier == nil:
 		return task.NewProblem(task.ErrConflict, "this machine cannot send messages", "")
 	}
@@ -261,7 +277,7 @@ func (l *Leader) TestChannel(ctx context.Context, name string, id task.RequestID
 		return err
 	}
 	if done.Problem != "" {
-		return task.NewProblem(task.ErrConflict, "the message was not accepted: "+done.Problem, "Set another URL: lanjobs channel add "+name+" URL")
+		return task.NewProblem(task.ErrConflict, "the message was not accepted: "+done.Problem, "Set another URL: lanjobs alerts channel add "+name+" URL")
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"lanjobs/fsm"
+	"lanjobs/node/alerts"
 	"lanjobs/task"
 )
 
@@ -45,6 +46,8 @@ type Config struct {
 	// node measured it. Both may be nil.
 	Committed func(time.Duration)
 	Renewed   func(task.NodeID, time.Duration)
+	// Facts returns what the node knows for the rules of alerts; nil = nothing.
+	Facts func() alerts.Facts
 	// Notifier sends messages about alerts; nil = nobody is told.
 	Notifier Notifier
 	// Outage returns how long the cluster had no leader before this term, or 0 if no alert was sent for that. May be nil.

@@ -25,6 +25,7 @@ func (s *Sender) submit(ctx context.Context, file string, n *task.Notification, 
 			task.KV{Name: "LANJOBS_ALERT_TITLE", Value: m.title}, task.KV{Name: "LANJOBS_ALERT_TEXT", Value: m.text})
 	}
 	spec.IdempotencyKey, spec.Source = n.ID, ""
+	spec.Notify = "" // or the message about its end could run it again, for ever
 	text, err := json.Marshal(spec)
 	if err != nil {
 		return err

@@ -71,13 +71,19 @@ func (s *Sender) lastOutput(ctx context.Context, n *task.Notification) map[task.
 	ctx, cancel := transport.WithTimeout(ctx, s.clock, patience/5)
 	defer cancel()
 	out := map[task.JobID]string{}
+	var jobs []task.JobID
+	if n.Ended.State == task.JobFailed {
+		jobs = append(jobs, n.Ended.Job)
+	}
 	for _, a := range n.Alerts[:min(len(n.Alerts), mostAlerts)] {
-		if a.Job == "" || !a.Open() {
-			continue
+		if a.Job != "" && a.Open() {
+			jobs = append(jobs, a.Job)
 		}
+	}
+	for _, job := range jobs {
 		var dead task.List[task.DeadGroup]
-		if s.api.Get(ctx, "/v1/dead?limit=1&job="+url.QueryEscape(string(a.Job)), &dead) == nil && len(dead.Items) > 0 {
-			out[a.Job] = dead.Items[0].Tail
+		if s.api.Get(ctx, "/v1/dead?limit=1&job="+url.QueryEscape(string(job)), &dead) == nil && len(dead.Items) > 0 {
+			out[job] = dead.Items[0].Tail
 		}
 	}
 	return out

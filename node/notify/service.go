@@ -41,7 +41,7 @@ func (s *Sender) service(ctx context.Context, pasted, to string, n *task.Notific
 	err := s.inBackground(ctx, func() error {
 		service, err := new(router.ServiceRouter).Locate(to)
 		if err != nil {
-			return invalid("this URL is not accepted: "+hide(err.Error(), pasted), "What can be pasted: lanjobs channel add --help")
+			return invalid("this URL is not accepted: "+hide(err.Error(), pasted), "What can be pasted: lanjobs alerts channel add --help")
 		}
 		if setter, ok := service.(types.HTTPClientSetter); ok {
 			setter.SetHTTPClient(e)

@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"strings"
@@ -48,6 +49,9 @@ func write(n *task.Notification, output map[task.JobID]string, now time.Time) me
 		m.title, m.text = n.Cluster+": this is a test", "lanjobs can reach you here."
 		return m
 	}
+	if n.Kind == task.NotifyEnded {
+		return writeEnd(n, output[n.Ended.Job])
+	}
 	if len(n.Alerts) == 0 { // task.NotifyAlive
 		return message{title: n.Cluster + ": nothing is wrong", over: true}
 	}
@@ -72,12 +76,29 @@ func write(n *task.Notification, output map[task.JobID]string, now time.Time) me
 	m.title, m.text = line(title, maxTitle), strings.TrimSpace(body.String())
 	last := ""
 	if more := len(n.Alerts) - mostAlerts; more > 0 {
-		last = fmt.Sprintf("\n%d more: lanjobs alert ls", more)
+		last = fmt.Sprintf("\n%d more: lanjobs alerts", more)
 	}
 	if n.Repeat {
-		last += "\n(This may be a repeat.)"
+		last += repeated
 	}
 	m.text = strings.TrimSpace(cut(m.text, maxText-len(last)) + last)
+	return m
+}
+
+const repeated = "\n(This may be a repeat.)"
+
+// writeEnd makes the message about the end of a job.
+func writeEnd(n *task.Notification, output string) message {
+	e := &n.Ended
+	how := cmp.Or(map[task.JobState]string{task.JobPartial: "succeeded in part", task.JobCancelled: "was cancelled"}[e.State], string(e.State))
+	if e.Seconds > 0 {
+		how += " after " + duration.Long(float64(e.Seconds))
+	}
+	m := message{title: line(n.Cluster+": "+e.Name+" "+how, maxTitle), over: e.State == task.JobSucceeded}
+	m.text = strings.Join(append(lastLines(output), "Its output: lanjobs logs "+string(e.Job)), "\n")
+	if n.Repeat {
+		m.text += repeated
+	}
 	return m
 }
 
@@ -107,7 +128,7 @@ func describe(b *strings.Builder, a *task.Alert, output string, now time.Time) {
 		fmt.Fprintln(b, a.Fix)
 	}
 	if a.AckedBy == "" && a.ID != "" { // without a leader there is no id
-		fmt.Fprintf(b, "No more reminders: lanjobs alert ack %s\n", a.ID)
+		fmt.Fprintf(b, "No more reminders: lanjobs alerts ack %s\n", a.ID)
 	}
 }
 

@@ -38,6 +38,8 @@ func TestMessages(t *testing.T) {
 		{Kind: task.NotifyReminder, Alerts: []task.Alert{nas}},
 		{Kind: task.NotifyClosed, Alerts: []task.Alert{ended}},
 		many,
+		{Kind: task.NotifyEnded, Ended: task.JobEnd{Job: "j8", Name: "film", State: task.JobSucceeded, Seconds: 2460}},
+		{Kind: task.NotifyEnded, Ended: task.JobEnd{Job: "j7", Name: "film", State: task.JobFailed}, Repeat: true},
 	} {
 		n.Cluster = "home"
 		m := write(&n, map[task.JobID]string{"j7": "1\n2\n3\n4\n\n10%\r20%\r\n\x1b[31mFatal:\x1b[0m unable\x07 to open /mnt/usb\u202e\n"}, noon)

@@ -34,6 +34,15 @@ type Failures struct {
 	looks             int
 }
 
+// FindFailing returns the result of a whole search. read lends the state for each of its steps.
+func FindFailing(read func(func(*fsm.State))) map[task.NodeID]Failing {
+	var scan Failures
+	for more := true; more; {
+		read(func(s *fsm.State) { more = scan.Look(s) })
+	}
+	return scan.Judge()
+}
+
 // Look reads the next shards and reports whether there are more.
 func (f *Failures) Look(s *fsm.State) (more bool) {
 	if f.newest == nil {

@@ -37,6 +37,7 @@ func (l *loader) build(f *file) *task.Spec {
 		Schedule:       l.schedule(top),
 		Deadline:       get(top, "deadline", task.Millis(0)),
 		StartWithin:    get(top, "start_within", task.Millis(0)),
+		Notify:         get(top, "notify", ""),
 		Retain:         get(top, "retain", defaultRetain),
 	}
 	slices.SortFunc(spec.Labels, func(a, b task.KV) int { return strings.Compare(a.Name, b.Name) })

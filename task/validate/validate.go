@@ -138,6 +138,9 @@ func (c *checker) job(spec *task.Spec) {
 	if !names.Valid(spec.Queue) {
 		c.fault(fmt.Sprintf("queue name %s %s", names.Quote(spec.Queue), names.Fault(spec.Queue)), names.Suggest(spec.Queue), "queue")
 	}
+	if spec.Notify != "" && !names.Valid(spec.Notify) { // not quoted: it may be a secret URL
+		c.fault("notify must be the name of a channel", "give the URL a name: lanjobs alerts channel add phone URL; then write  notify: phone", "notify")
+	}
 	c.between("priority", spec.Priority, 0, 100)
 	c.text("idempotency_key", spec.IdempotencyKey, MaxKey, false)
 	if strings.Contains(spec.IdempotencyKey, "${") {

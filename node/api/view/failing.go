@@ -29,10 +29,6 @@ func (f *failures) recent(ledger Ledger, now time.Duration) map[task.NodeID]plan
 	if f.known != nil && (f.index == index || now-f.at < failuresEvery) {
 		return f.known
 	}
-	var scan plan.Failures
-	for more := true; more; {
-		ledger.Read(func(s *fsm.State) { more = scan.Look(s) })
-	}
-	f.known, f.index, f.at = scan.Judge(), index, now
+	f.known, f.index, f.at = plan.FindFailing(ledger.Read), index, now
 	return f.known
 }

@@ -1,0 +1,168 @@
+package alerts
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+
+	"lanjobs/fsm"
+	"lanjobs/fsm/ready"
+	"lanjobs/task"
+	"lanjobs/task/duration"
+)
+
+func aboutJob(j *fsm.Job) task.Subject { return task.SubjectJob + task.Subject(j.Spec.Name) }
+
+// failureMatters is how long the failure of a job without a schedule is worth an alert: most such jobs never run again.
+const failureMatters = 7 * task.Day
+
+func jobFailed(l *look) {
+	for _, f := range l.State.Alerts.Failing {
+		scheduled := l.State.Schedules.Get(f.Name) != nil
+		if !scheduled && l.Led-f.At >= failureMatters {
+			continue
+		}
+		l.add(problem{subject: task.SubjectJob + task.Subject(f.Name), job: f.Job, raise: scheduled, say: func() (string, string) {
+			j := l.State.Jobs.Get(f.Job)
+			if j == nil {
+				return f.Name + " failed", "lanjobs ls --name " + f.Name
+			}
+			return f.Name + " " + l.why.Failure(j), fmt.Sprintf("lanjobs logs %s   Run it again: lanjobs retry %s --dead", f.Job, f.Job)
+		}})
+	}
+}
+
+const (
+	slowTimes   = 3
+	slowByLeast = 10 * task.Minute // minimum delay beyond a job's usual run time
+)
+
+func jobSlow(l *look) {
+	looked := 0
+	for _, j := range l.live {
+		lasted := l.Led - j.StartedLed
+		if j.State != task.JobRunning || j.Paused || lasted <= slowByLeast {
+			continue
+		}
+		if looked++; looked > maxFound {
+			return
+		}
+		if usual, runs := l.usual(j); runs >= 2 && lasted > slowTimes*usual && lasted > usual+slowByLeast {
+			l.add(problem{subject: aboutJob(j), job: j.ID, say: func() (string, string) {
+				return fmt.Sprintf("%s has run for %s; the last runs took %s at most", j.Spec.Name, duration.Long(lasted.Seconds()), duration.Long(usual.Seconds())),
+					fmt.Sprintf("lanjobs logs %s   Stop it: lanjobs cancel %s", j.ID, j.ID)
+			}})
+		}
+	}
+}
+
+// usual returns the longest of the last successful runs of a job: those of its schedule, or those of the same file.
+func (l *look) usual(j *fsm.Job) (longest task.Millis, runs int) {
+	count := func(old *fsm.Job) {
+		if old != nil && old.State == task.JobSucceeded {
+			longest, runs = max(longest, old.EndedLed-old.StartedLed), runs+1
+		}
+	}
+	if sc := l.State.Schedules.Get(j.Schedule); sc != nil {
+		for _, id := range sc.Recent {
+			count(l.State.Jobs.Get(id))
+		}
+		return longest, runs
+	}
+	for _, old := range l.jobs {
+		if old.Spec.Digest == j.Spec.Digest {
+			count(old)
+		}
+	}
+	return longest, runs
+}
+
+// maxWaiting bounds how many waiting jobs are looked at.
+const maxWaiting = 100
+
+func jobWaiting(l *look) {
+	looked := 0
+	l.State.EachReady(math.MaxInt, 0, func(j *fsm.Job) ready.Next {
+		active := 0
+		for i := range j.Stages {
+			active += j.Stages[i].Active()
+		}
+		if active == 0 {
+			l.add(problem{subject: aboutJob(j), job: j.ID, say: func() (string, string) {
+				return j.Spec.Name + " waits: " + cmp.Or(l.why.Note(j), "no machine has taken it"), "lanjobs show " + string(j.ID) + " --why"
+			}})
+		}
+		if looked++; looked >= maxWaiting {
+			return ready.NextNone
+		}
+		return ready.NextJob
+	})
+}
+
+func scheduleMissed(l *look) {
+	for _, sc := range l.State.Schedules.All() {
+		if sc.MissedDue > 0 && !sc.Paused {
+			l.add(problem{subject: task.SubjectJob + task.Subject(sc.Name), say: func() (string, string) {
+				return sc.Name + " missed a run, and no later run has succeeded yet", "Its runs: lanjobs schedule show " + sc.Name + "   Run it now: lanjobs schedule trigger " + sc.Name
+			}})
+		}
+	}
+}
+
+func scheduleSkipped(l *look) {
+	for _, sc := range l.State.Schedules.All() {
+		if sc.SkipReason != "" && !sc.Paused {
+			l.add(problem{subject: task.SubjectJob + task.Subject(sc.Name), say: func() (string, string) {
+				return "runs of " + sc.Name + " are left out: " + sc.SkipReason, "Its runs: lanjobs schedule show " + sc.Name
+			}})
+		}
+	}
+}
+
+func backlog(l *look) {
+	moves, waits := map[string]bool{}, map[string]bool{}
+	l.leased(func(j *fsm.Job, _ *fsm.Lease, sh *fsm.Shard) {
+		moves[j.Queue()] = moves[j.Queue()] || l.Now.Sub(sh.Granted) < 15*task.Minute
+	})
+	for _, j := range l.live {
+		waits[j.Queue()] = waits[j.Queue()] || j.State == task.JobPending && !j.Paused
+	}
+	for _, q := range l.State.Queues {
+		if !q.Paused && q.Room() == 0 && waits[q.Name] && !moves[q.Name] {
+			l.report(task.SubjectQueue+task.Subject(q.Name), "jobs wait in the queue "+q.Name+", which is full and starts nothing",
+				fmt.Sprintf("What fills it: lanjobs ls --queue %s   Run more at once: lanjobs queue set %[1]s --max %d", q.Name, q.Max+1))
+		}
+	}
+}
+
+// leased calls f for each shard that a machine has.
+func (l *look) leased(f func(*fsm.Job, *fsm.Lease, *fsm.Shard)) {
+	l.State.Leases.Each(func(ls *fsm.Lease) {
+		j := l.State.Jobs.BySeq(ls.Seq)
+		f(j, ls, j.Shard(ls.Ref.Stage, ls.Ref.Shard))
+	})
+}
+
+// attempts adds up the recent attempts. It leaves out jobs that have failed, because each of them has its own alert.
+func (l *look) attempts() (sum attempts) {
+	for name, a := range l.Recent.attempts {
+		if !l.exists[key{"job_failed", task.SubjectJob + task.Subject(name)}] {
+			sum.add(a)
+		}
+	}
+	return sum
+}
+
+const whyAttemptsEnd = "See how they ended: lanjobs events --kind lease.release,lease.expire"
+
+func failureRate(l *look) {
+	if a := l.attempts(); a.all >= 20 && 5*a.failed > a.all || l.open("failure_rate", "") && 10*a.failed > a.all {
+		l.report("", "many attempts fail", whyAttemptsEnd)
+	}
+}
+
+func retries(l *look) {
+	if l.attempts().repeated > 50 && !l.exists[key{rule: "failure_rate"}] && len(l.lost) == 0 {
+		l.report("", "many attempts have to be repeated", whyAttemptsEnd)
+	}
+}
