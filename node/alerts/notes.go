@@ -10,7 +10,7 @@ import (
 
 func stuckJob(l *look) {
 	for _, j := range l.live[:min(len(l.live), maxWaiting)] {
-		if j.State != task.JobPending || l.open("job_waiting", aboutJob(j)) {
+		if j.State != task.JobPending || j.Spec.StartWithin > 0 || l.open("job_waiting", aboutJob(j)) { // start_within ends it
 			continue
 		}
 		if why := l.why.CannotRun(&j.Spec.Spec); why != "" {
