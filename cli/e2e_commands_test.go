@@ -162,3 +162,14 @@ func TestProcOrderlyStop(t *testing.T) {
 		t.Errorf("attempts %s: a node's leaving uses up no attempt", fmt.Sprintf("%+v", as))
 	}
 }
+
+// Machines that are stopped one right after the other leave their votes to the last one.
+func TestProcLastMachineAfterStops(t *testing.T) {
+	t.Parallel()
+	l := cluster(t)
+	last := l.nodes[2]
+	for _, n := range l.others(last) {
+		l.must(n, "stop")
+	}
+	l.ends(last, l.submit(last, "name: night\nrun: 'true'\n"), task.JobSucceeded, time.Minute)
+}

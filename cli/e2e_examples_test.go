@@ -110,7 +110,7 @@ func TestProcSourcesMoves(t *testing.T) {
 	off.poweroff()
 	rest := l.others(off)[0]
 	l.ends(rest, id, task.JobSucceeded, 5*time.Minute)
-	out := l.want(rest, 0, "", "logs", id+"/merge")
+	out := l.want(rest, 0, "", "logs", id+"/report")
 	if want := countSources(t); !strings.Contains(out, want) {
 		t.Errorf("counted %q, not %q", strings.TrimSpace(out), want)
 	}

@@ -34,7 +34,7 @@ func (c *Report) accept(s *State, r *task.Report) *task.Problem {
 		if c.alreadyReported(s, ref, r.Token) || c.finishedAway(s, ref, r) {
 			return nil
 		}
-		return s.refuseStale(ref, r.Token, c.Node, "report of "+o.String())
+		return s.refuseStale(ref, r.Token, c.Node, "result ("+o.String()+")")
 	}
 	e := s.editLeased(l)
 	var outputs []task.KV
@@ -257,13 +257,13 @@ func (e shardEdit) deadReason(o task.Outcome, v task.Verdict) string {
 	case e.s.Nodes.gone(pin):
 		return e.s.Nodes.goneReason(pin)
 	case v == task.VerdictPermanent:
-		return o.String() + " is permanent (exit_codes)"
+		return o.String() + " is permanent (exit_codes)" + o.Detail()
 	case e.sh.Extra.Ends >= maxEnds:
 		return o.String() + ": " + endsNodes
 	case v == task.VerdictReassign || v == task.VerdictCancelled:
 		return itoa(int(e.sh.Losses)) + " machines were lost or stopped while it ran (retry.lease_losses)"
 	}
-	return o.String() + ", attempt " + itoa(int(e.sh.Fails)) + " of " + itoa(e.spec.Retry.Attempts)
+	return o.String() + ", attempt " + itoa(int(e.sh.Fails)) + " of " + itoa(e.spec.Retry.Attempts) + o.Detail()
 }
 
 // unstart makes the job pending again if all its grants were given back before they started. Its start_within limit then still applies.

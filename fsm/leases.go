@@ -317,7 +317,7 @@ func (s *State) holder(ref task.ShardRef, token task.Token, what string) (shardE
 // refuseStale refuses a token and notes it in the audit log. from is the node that used it, "" if the command does not say.
 func (s *State) refuseStale(ref task.ShardRef, token task.Token, from task.NodeID, what string) *task.Problem {
 	ev := task.Event{Kind: task.EventLeaseRefuse, Job: clip(ref.Job, maxIDLength), Shards: itoa(ref.Shard), Token: token, Execution: token.Execution(),
-		Node: clip(from, maxIDLength), NodeName: s.Nodes.name(from), Reason: "stale token: " + what + " refused"}
+		Node: clip(from, maxIDLength), NodeName: s.Nodes.name(from), Reason: what + " refused: the attempt no longer holds the shard"}
 	if j := s.Jobs.Get(ref.Job); j != nil && ref.Stage >= 0 && ref.Stage < len(j.Stages) {
 		ev.JobName, ev.Stage = j.Spec.Name, j.Spec.Stages[ref.Stage].Name
 	}

@@ -24,8 +24,9 @@ type Schedule struct {
 	// Fired counts jobs made, Missed the times that were not run when they were due (also if they were made up later), Skipped those
 	// left out since the run before was not over or there was no room for another job.
 	Fired, Missed, Skipped uint64
+	MissedSeen             uint64 // Missed when a person last acknowledged it
 	SkipReason             string // why the newest time was left out, "" if it was not
-	// MissedDue is the newest missed time, Unix milliseconds, until a run for that time or a later one has succeeded; 0 = none. The status page
+	// MissedDue is the newest missed time, Unix milliseconds, until a run for that time or a later one has succeeded; 0 = none. An alert
 	// tells of it.
 	MissedDue int64
 	Succeeded int64       // when its newest successful run ended, Unix milliseconds; 0 = none
@@ -179,6 +180,7 @@ type ScheduleAction string
 // The actions.
 const (
 	SchedulePause  ScheduleAction = "pause"  // nothing fires; an occurrence that waits is skipped
+	ScheduleAck    ScheduleAction = "ack"    // a person has seen its missed runs
 	ScheduleResume ScheduleAction = "resume" // times during the pause do not count as missed
 	ScheduleRemove ScheduleAction = "remove" // its jobs stay
 )
@@ -221,6 +223,10 @@ func (c *SetSchedule) apply(s *State) Result {
 		if pause {
 			sc.dropWaiting("paused")
 		}
+	case ScheduleAck:
+		s.acts.add(c.RequestID, "", s.Led)
+		sc = s.editSchedule(i)
+		sc.MissedSeen = sc.Missed
 	case ScheduleRemove:
 		s.acts.add(c.RequestID, "", s.Led)
 		ev.Kind = task.EventScheduleRemove

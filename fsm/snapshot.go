@@ -125,7 +125,7 @@ func (c *snapshotCodec) state(s *State) {
 	c.jobs(&s.Jobs)
 	codeList(c, &s.Schedules.list, func(sc *Schedule) {
 		c.spec(&sc.Spec)
-		c.Fields(&sc.Name, &sc.By, &sc.Created, &sc.Paused, &sc.LastDue, &sc.LastNominal, &sc.Done, &sc.LastJob, &sc.Recent, &sc.Fired, &sc.Missed, &sc.Skipped, &sc.SkipReason, &sc.MissedDue, &sc.Succeeded, &sc.Waiting)
+		c.Fields(&sc.Name, &sc.By, &sc.Created, &sc.Paused, &sc.LastDue, &sc.LastNominal, &sc.Done, &sc.LastJob, &sc.Recent, &sc.Fired, &sc.Missed, &sc.Skipped, &sc.SkipReason, &sc.MissedDue, &sc.Succeeded, &sc.Waiting, &sc.MissedSeen)
 	})
 	c.keys(&s.Keys)
 }

@@ -155,4 +155,6 @@ func (p peers) Process() transport.ProcessView {
 }
 
 // Stop implements api.Process.
-func (p peers) Stop() { p.m.life.end(answerFirst, outcome{giveBack: true}) }
+func (p peers) Stop(staysOff bool) {
+	p.m.life.end(answerFirst, outcome{giveBack: true, staysOff: staysOff})
+}

@@ -27,6 +27,7 @@ type life struct {
 // outcome says what to do when a node stops. The zero value means just stop.
 type outcome struct {
 	giveBack bool // its work is given back first
+	staysOff bool // no start follows soon, so its vote goes to another machine too
 	leave    bool // its data is set aside
 	restart  bool // the node is built anew on the same data folder
 	// before runs between the stop and the restart, while the data folder is unused. notice is shown by lanjobs status.
@@ -164,9 +165,16 @@ func (m *machine) giveBack(ctx context.Context) {
 		m.cfg.Log.Debug("leadership not handed over", "error", err)
 	}
 	cancel()
-	stop, cancel := transport.WithTimeout(ctx, m.cfg.Clock, longestGrace.Duration()+2*orderlyTimeout)
+	stop, cancel := transport.WithTimeout(ctx, m.cfg.Clock, longestGrace.Duration()+3*orderlyTimeout)
 	defer cancel()
-	follows := !m.cfg.Embedded && os.Getpid() != 1 && !host.ShutsDown(stop)
+	shutsDown := !m.cfg.Embedded && host.ShutsDown(stop)
+	// Otherwise two of three machines that are switched off within a minute would stop the third for the night.
+	if shutsDown || m.life.outcome().staysOff {
+		vote, cancel := transport.WithTimeout(stop, m.cfg.Clock, orderlyTimeout)
+		m.core.giveVote(vote)
+		cancel()
+	}
+	follows := !m.cfg.Embedded && os.Getpid() != 1 && !shutsDown
 	if err := m.core.Worker().Leave(stop, longestGrace, follows); err != nil {
 		m.cfg.Log.Warn("not all work was given back", "error", err)
 	}

@@ -84,6 +84,14 @@ func (o Outcome) String() string {
 	return string(o.End)
 }
 
+// Detail returns what Message adds to String, after ": "; "" if it adds nothing.
+func (o Outcome) Detail() string {
+	if strings.Contains(o.String(), o.Message) {
+		return ""
+	}
+	return ": " + o.Message
+}
+
 // AttemptRecord is one ended attempt in a shard's history.
 type AttemptRecord struct {
 	Number  int     `json:"number"` // 1 …; all assignments count

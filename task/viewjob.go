@@ -121,16 +121,17 @@ type AttemptView struct {
 
 // DeadGroup lists the dead shards of one stage that failed in the same way.
 type DeadGroup struct {
-	Job     JobID  `json:"job"`
-	Name    string `json:"name"`
-	Stage   string `json:"stage"`
-	Error   string `json:"error"` // how they ended: "exit 1", "timed out"
-	Count   int    `json:"count"`
-	Shards  string `json:"shards"` // 3,7,10-19; the first of them, if there are many
-	Example int    `json:"example"`
-	Node    string `json:"node"` // the machine of the example
-	Tail    string `json:"tail,omitempty"`
-	Retry   string `json:"retry"` // the command that gives them new attempts
+	Job     JobID    `json:"job"`
+	Name    string   `json:"name"`
+	Stage   string   `json:"stage"`
+	Error   string   `json:"error"` // how they ended: "exit 1", "timed out"
+	Count   int      `json:"count"`
+	Shards  string   `json:"shards"`          // 3,7,10-19; the first of them, if there are many
+	Items   []string `json:"items,omitempty"` // of the first shards
+	Example int      `json:"example"`
+	Node    string   `json:"node"` // the machine of the example
+	Tail    string   `json:"tail,omitempty"`
+	Retry   string   `json:"retry"` // the command that gives them new attempts
 }
 
 // SubmitReply answers a submit.

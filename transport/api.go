@@ -37,6 +37,7 @@ import (
 //	GET    /v1/schedules/{ref}/spec?format=json   as that of a job
 //	DELETE /v1/schedules/{ref}                 task.ScheduleView as it was; its jobs stay
 //	POST   /v1/schedules/{ref}/pause           task.ScheduleView
+//	POST   /v1/schedules/{ref}/ack             its missed runs were seen; task.ScheduleView
 //	POST   /v1/schedules/{ref}/resume          task.ScheduleView
 //	POST   /v1/schedules/{ref}/trigger         a run now, under its overlap rule; task.SubmitReply, or 409 if that forbids it
 //	GET    /v1/queues                          task.List[task.QueueView] by name
@@ -86,7 +87,7 @@ import (
 //	POST   /v1/leave                           LeaveBody
 //	POST   /v1/doctor                          DoctorBody: checks of machines and their network, of this one by default; task.List[task.DoctorView]
 //	GET    /v1/process                         ProcessView
-//	POST   /v1/process/stop                    this node ends in order: work is given back; ProcessView
+//	POST   /v1/process/stop                    StopBody; this node ends in order: work is given back; ProcessView
 //	GET    /v1/backup                          the state as of one entry: a line of JSON, BackupHead, then a snapshot. It holds the cluster's key:
 //	                                           only for the owner of this machine; SealBackup makes a file of it
 //	GET    /v1/recover                         RecoverView: who is left, and whether a quorum is lost
@@ -231,4 +232,9 @@ type OutputLine struct {
 type LogProblem struct {
 	task.Problem
 	Tail string `json:"tail,omitempty"`
+}
+
+// StopBody is the body of POST /v1/process/stop.
+type StopBody struct {
+	StaysOff bool `json:"stays_off,omitempty"` // no start follows soon, so the node gives its vote to another machine
 }

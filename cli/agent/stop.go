@@ -18,7 +18,7 @@ func stopCommand() *command.Command {
 	return &command.Command{
 		Name: "stop", Short: "stop the node on this machine; its data stays", Takes: command.TakesNode | command.TakesOutput,
 		Long: `The node gives its work back: running tasks are told to end, and go on from their last checkpoint, on another machine or here after
-the next start. Then it hands leadership over and ends. Start it again: lanjobs restart
+the next start. Its lead and its vote go to a machine that stays on. Start it again: lanjobs restart
 If the node runs as a service, use lanjobs service stop.`,
 		Run: runStop,
 	}
@@ -44,7 +44,7 @@ func runStop(ctx context.Context, c *command.Call) error {
 	if err != nil {
 		return err
 	}
-	if err := stopProcess(ctx, c, cl, p); err != nil {
+	if err := stopProcess(ctx, c, cl, p, transport.StopBody{StaysOff: true}); err != nil {
 		return err
 	}
 	return c.Screen.Done(p, []string{v.SelfName}, "The node %s has stopped. Start it again: %s", v.SelfName, c.Reach.CommandHere("lanjobs restart"))
@@ -82,7 +82,7 @@ func runRestart(ctx context.Context, c *command.Call) error {
 		if err := c.Host.MayStart(c.Reach.DataDir()); err != nil { // before the node is stopped
 			return err
 		}
-		if err := stopProcess(ctx, c, cl, p); err != nil {
+		if err := stopProcess(ctx, c, cl, p, transport.StopBody{}); err != nil {
 			return err
 		}
 		f.More = p.Flags
@@ -135,9 +135,9 @@ func ownProcess(ctx context.Context, c *command.Call, cl *reach.Client) (*transp
 	return nil, &exit.Error{Code: exit.Conflict, Detail: fmt.Sprintf("the node here runs as the service %s of %s.", service.Name, manager), Hint: hint, Cause: task.ErrConflict}
 }
 
-func stopProcess(ctx context.Context, c *command.Call, cl *reach.Client, p *transport.ProcessView) error {
+func stopProcess(ctx context.Context, c *command.Call, cl *reach.Client, p *transport.ProcessView, how transport.StopBody) error {
 	c.Screen.Say("Stopping the node here (process %d): its work is given back …", p.PID)
-	err := cl.Write(ctx, reach.Request{Method: "POST", Path: "/v1/process/stop", Body: []byte("{}")}, nil)
+	err := cl.Post(ctx, "/v1/process/stop", how, nil)
 	if err != nil && !errors.Is(err, reach.ErrBroken) {
 		return err
 	}

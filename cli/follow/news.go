@@ -71,6 +71,10 @@ func (n *news) name(e task.Event, shards string) string {
 var succeeded = task.Outcome{End: task.EndExited}.String()
 
 func (n *news) released(e task.Event) {
+	if e.Reason != succeeded && e.To == task.ShardSucceeded.String() {
+		n.sentences = append(n.sentences, fmt.Sprintf("%s succeeded (%s)", n.name(e, e.Shards), e.Reason))
+		e.Reason = succeeded
+	}
 	for _, k := range ShardsOf(e) {
 		if e.Reason == succeeded {
 			delete(n.checkpoints, k)

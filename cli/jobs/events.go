@@ -61,7 +61,7 @@ func runEvents(ctx context.Context, c *command.Call, cl *reach.Client) error {
 		return err
 	}
 	if !p.printed {
-		c.Screen.Say("lanjobs: no such events%s.", ofWhat(c, q))
+		c.Screen.Say("lanjobs: found no events%s.", ofWhat(c, q))
 	}
 	return nil
 }

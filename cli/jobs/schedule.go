@@ -46,6 +46,10 @@ up); SKIPPED times at which the run before was not over (overlap).`},
   id=$(lanjobs schedule trigger nightly)      lanjobs schedule trigger nightly --wait
   lanjobs schedule trigger nightly --scheduled-for 2026-01-03      the run of another day; scripts see it as $LANJOBS_SCHEDULED_FOR
   lanjobs run nightly.yaml --set env.DAY=2026-01-03                other values, once; the schedule stays as it is`},
+		{Name: "ack", Operands: "SCHEDULE…", Min: 1, Max: -1, Short: "say that you have seen the missed runs; status then hides them",
+			Takes: command.TakesNode | command.TakesOutput, Run: schedules.Each("", schedules.Act("ack", func(s *task.ScheduleView) string {
+				return fmt.Sprintf("status mentions %s again when it misses another run.", s.Name)
+			}))},
 		{Name: "rm", Operands: "SCHEDULE…", Min: 1, Max: -1, Short: "remove schedules; their jobs stay",
 			Takes: command.TakesNode | command.TakesOutput | command.TakesYes, Run: schedules.Each("Remove", schedules.Remove("%s is removed; its jobs stay"))},
 	}}

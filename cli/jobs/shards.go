@@ -231,6 +231,13 @@ func deadOfJob(ctx context.Context, cl *reach.Client, job *task.JobView) (screen
 	}
 	l := a.Value.(task.List[task.DeadGroup])
 	for i, g := range l.Items {
+		if len(g.Items) > 0 {
+			text := fmt.Sprintf("items of %s/%s: %q", g.Stage, g.Shards, g.Items)
+			if g.Count > len(g.Items) {
+				text += fmt.Sprintf(" and %d more: lanjobs show %s --shards -o wide", g.Count-len(g.Items), job.ID)
+			}
+			a.Foot = append(a.Foot, "", text)
+		}
 		if g.Tail != "" && i < tailsShown {
 			a.Foot = append(a.Foot, tailLines(fmt.Sprintf("%s/%d (%s)", g.Stage, g.Example, g.Error), g.Tail)...)
 		}

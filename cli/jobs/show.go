@@ -138,7 +138,7 @@ func placeText(ahead, beside int) string {
 		text += fmt.Sprintf("; shares with %s", screen.Plural(beside, "another job", strconv.Itoa(beside)+" other jobs"))
 	}
 	if text == "" {
-		text = "; next in it"
+		text = "; no other job goes first"
 	}
 	return text
 }

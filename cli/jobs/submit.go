@@ -19,6 +19,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/duration"
 	"lanjobs/task/jobfile"
+	"lanjobs/task/schedule"
 	"lanjobs/task/validate"
 	"lanjobs/transport"
 )
@@ -169,6 +170,7 @@ func dryRun(ctx context.Context, c *command.Call, specs []*task.Spec) error {
 	cl := c.Reach.Client()
 	for _, spec := range specs {
 		c.Screen.Say("%s is valid (%s, %s); nothing was submitted.", spec.Name, task.Count(len(spec.Stages), "stage"), shardCount(spec))
+		preview(c, spec)
 		reply, err := submitSpec(ctx, cl, spec, true)
 		switch {
 		case errors.Is(err, transport.ErrNoNode) || exit.Code(err) == exit.Unreachable:
@@ -186,6 +188,28 @@ func dryRun(ctx context.Context, c *command.Call, specs []*task.Spec) error {
 		return c.Screen.Show(screen.Answer{Value: screen.OneOrList("SpecList", specs)})
 	}
 	return nil
+}
+
+// preview says when a job would run and what, as lanjobs has read it. YAML may have made something else of a script than its author meant.
+func preview(c *command.Call, spec *task.Spec) {
+	if s, now := spec.Schedule, c.Clock.Wall(); s != nil {
+		text := schedule.Describe(*s)
+		if calendar, err := schedule.Compile(*s, spec.Name, now); err == nil {
+			if next, ok := calendar.Next(now); ok {
+				text += "; next " + localTime(next.Due)
+			}
+		}
+		c.Screen.Say("  when: %s", text)
+	}
+	for _, st := range spec.Stages {
+		text := strings.TrimRight(st.Run, "\n")
+		if text == "" {
+			text = fmt.Sprintf("%q", st.Command)
+		}
+		for line := range strings.SplitSeq(text, "\n") {
+			c.Screen.Say("  %s | %s", st.Name, line)
+		}
+	}
 }
 
 // submitInBatches submits several jobs in as few requests as possible.
@@ -312,7 +336,7 @@ func reportSchedule(c *command.Call, r *task.SubmitReply) {
 	}
 	c.Screen.Say("lanjobs: %s %s: %s. Its times: lanjobs schedule show %s", r.Schedule, verb, next, r.Schedule)
 	if r.Note != "" {
-		c.Screen.Say("lanjobs: %s, but %s.", r.Schedule, strings.TrimRight(r.Note, "."))
+		c.Screen.Say("lanjobs: %s is scheduled, but %s.", r.Schedule, strings.TrimRight(r.Note, "."))
 	}
 }
 

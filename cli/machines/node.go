@@ -208,7 +208,7 @@ func runNodeDrain(ctx context.Context, c *command.Call) error {
 	said := 0
 	for c.Opt.Wait && n.Running > 0 {
 		if n.Running != said {
-			c.Screen.Say("%s still run on %s …", task.Count(n.Running, "shard"), n.Name)
+			c.Screen.Say("waiting for %s on %s …", task.Count(n.Running, "shard"), n.Name)
 			said = n.Running
 		}
 		if reach.Wait(ctx, c.Clock, time.Second) != nil {

@@ -56,7 +56,7 @@ func StateStyle(word string) Style {
 		return Red
 	case "running", "assigned", "open":
 		return cyan
-	case "pending", "waiting", "backoff", "draining", "asleep", "degraded", "standby", "paused", "full":
+	case "pending", "waiting", "backoff", "draining", "asleep", "degraded", "standby", "paused", "blocked", "full":
 		return Yellow
 	case "cancelled", "left", "skipped", "over":
 		return Grey

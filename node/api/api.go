@@ -107,6 +107,7 @@ func (a *API) routes() []route {
 		{pattern: "GET /v1/schedules/{ref}/spec", where: fresh, role: fsm.RoleOperator, params: "format", handle: schedules.spec},
 		{pattern: "DELETE /v1/schedules/{ref}", where: commit, role: fsm.RoleOperator, handle: schedules.remove},
 		{pattern: "POST /v1/schedules/{ref}/pause", where: commit, role: fsm.RoleOperator, body: maxBody, handle: schedules.act(fsm.SchedulePause), check: noFields},
+		{pattern: "POST /v1/schedules/{ref}/ack", where: commit, role: fsm.RoleOperator, body: maxBody, handle: schedules.act(fsm.ScheduleAck), check: noFields},
 		{pattern: "POST /v1/schedules/{ref}/resume", where: commit, role: fsm.RoleOperator, body: maxBody, handle: schedules.act(fsm.ScheduleResume), check: noFields},
 		{pattern: "POST /v1/schedules/{ref}/trigger", where: commit, role: fsm.RoleOperator, body: maxBody, handle: withBody(schedules.trigger)},
 		{pattern: "GET /v1/queues", where: fresh, role: fsm.RoleViewer, handle: queues.list},
@@ -159,7 +160,7 @@ func (a *API) routes() []route {
 		{pattern: "POST /v1/recover", where: here, role: fsm.RoleAdmin, own: true, body: maxBody, handle: withBody(machine.recover)},
 		{pattern: "POST /v1/doctor", where: here, role: fsm.RoleAdmin, body: maxBody, long: true, handle: withBody(doctor.examineAll)},
 		{pattern: "GET /v1/process", where: here, role: fsm.RoleAdmin, own: true, handle: process.get},
-		{pattern: "POST /v1/process/stop", where: here, role: fsm.RoleAdmin, own: true, body: maxBody, handle: process.stop, check: noFields},
+		{pattern: "POST /v1/process/stop", where: here, role: fsm.RoleAdmin, own: true, body: maxBody, handle: withBody(process.stop)},
 		{pattern: "GET /healthz", where: here, role: anyone, handle: a.health},
 		{pattern: "GET /readyz", where: here, role: anyone, handle: a.ready},
 	}

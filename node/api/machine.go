@@ -50,8 +50,8 @@ func (h *machineHandlers) leave(ctx context.Context, q *request, b transport.Lea
 // Process is the process of this node.
 type Process interface {
 	Process() transport.ProcessView
-	// Stop begins an orderly shutdown of the node, shortly after it returns.
-	Stop()
+	// Stop begins an orderly shutdown of the node, shortly after it returns. A node that stays off gives its vote away first.
+	Stop(staysOff bool)
 }
 
 // processHandlers answer the routes of this node's process.
@@ -70,12 +70,12 @@ func (h *processHandlers) get(context.Context, *request) (*reply, error) {
 }
 
 // stop answers POST /v1/process/stop: work is given back, leadership handed over, then the process ends.
-func (h *processHandlers) stop(_ context.Context, q *request) (*reply, error) {
+func (h *processHandlers) stop(_ context.Context, _ *request, b transport.StopBody) (*reply, error) {
 	if h.process == nil {
 		return nil, errNoProcess()
 	}
 	v := h.process.Process()
-	h.process.Stop()
+	h.process.Stop(b.StaysOff)
 	return ok(v, nil)
 }
 

@@ -161,7 +161,7 @@ func TestClusterSentences(t *testing.T) {
 		sentence string
 	}{
 		{[]m{v}, view.Healthy, 0, "1 voter: this machine only"},
-		{[]m{v, w}, view.Healthy, 0, "2 machines: 1 voter, not yet fault tolerant: a third machine makes it 3"},
+		{[]m{v, w}, view.Healthy, 0, "2 machines, not yet fault tolerant: mini-1 decides alone until a third one joins"},
 		{[]m{v, w, w}, view.Healthy, 0, "3 machines: 1 voter, not yet fault tolerant: more become voters once they are up to date"},
 		{[]m{v, v}, view.Degraded, 0, "2 voters: survives no failure"},
 		{[]m{v, v, v}, view.Healthy, 1, "3 voters: survives 1 failure"},
@@ -189,7 +189,7 @@ func TestClusterSentences(t *testing.T) {
 	c.members = []Member{{ID: "n1", Role: RoleLeader}, {ID: "n2", Role: RoleStandby}, {ID: "n3", Role: RoleStandby}, {ID: "n4", Role: RoleStandby}}
 	c.do(0, &fsm.SetNode{Node: "n2", Action: fsm.NodeDemote}, &fsm.SetNode{Node: "n4", Action: fsm.NodeDemote})
 	var got task.ClusterView
-	if c.get("/v1/status").ok(&got); got.Sentence != "4 machines: 1 voter, not yet fault tolerant: 2 of them may vote, which takes 3 (lanjobs node promote NODE)" {
+	if c.get("/v1/status").ok(&got); got.Sentence != "4 machines: 1 voter, not yet fault tolerant: that needs 3 voters, and only 2 may vote (lanjobs node promote NODE)" {
 		t.Errorf("%q", got.Sentence)
 	}
 	c = bare(t)

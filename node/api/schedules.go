@@ -68,7 +68,7 @@ func (h *scheduleHandlers) spec(_ context.Context, q *request) (*reply, error) {
 	return specReply(h.ledger, q, view.FindSchedule, func(s *fsm.Schedule) *fsm.Spec { return s.Spec })
 }
 
-// act makes the handler of POST /v1/schedules/{ref}/pause or resume.
+// act makes the handler of POST /v1/schedules/{ref}/pause, resume or ack.
 func (h *scheduleHandlers) act(act fsm.ScheduleAction) handler {
 	return func(ctx context.Context, q *request) (*reply, error) {
 		err := change(ctx, h.ledger, q, view.FindSchedule, func(_ *view.View, s *fsm.Schedule) (fsm.Command, error) {

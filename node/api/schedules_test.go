@@ -174,3 +174,42 @@ func TestAScheduleWhoseLastTimeLiesAhead(t *testing.T) {
 		t.Errorf("%q %+v", s.Note, s.Next)
 	}
 }
+
+func TestStatusMentionsMissedRunsUntilTheyAreSeen(t *testing.T) {
+	c := scheduled(t)
+	notices := func() string {
+		var v task.ClusterView
+		c.get("/v1/status").ok(&v)
+		return strings.Join(v.Notices, "\n")
+	}
+	for day, id := range []task.JobID{"first", "second"} {
+		c.do(0, &fsm.FireSchedule{Name: "nightly", Nominal: string(id), Job: id, Due: noon.AddDate(0, 0, day+1).UnixMilli(), Missed: 2})
+		c.run("n1", id, 0, 0)
+		c.ask("POST", "/v1/jobs", nightly+"priority: 60\n").ok(nil)
+		if text := notices(); !strings.Contains(text, "2 of nightly") {
+			t.Errorf("after the %s run: %q", id, text)
+		}
+		c.ask("POST", "/v1/schedules/nightly/ack", "").ok(nil)
+		if text := notices(); text != "" {
+			t.Errorf("after they were seen: %q", text)
+		}
+	}
+}
+
+func TestSchedulesAreBlockedWhileTheOnlyVoterIsOff(t *testing.T) {
+	c := scheduled(t)
+	c.api.views.Self = "n2"
+	c.members = []Member{{ID: "n1", Role: RoleVoter}, {ID: "n2", Role: RoleStandby}}
+	c.standing = Standing{Silence: 5 * time.Minute, Copy: true}
+	var s task.ScheduleView
+	if c.get("/v1/schedules/nightly").ok(&s); s.State != "blocked" || len(s.Next) > 0 || !strings.Contains(s.Note, "5m") {
+		t.Errorf("%+v", s)
+	}
+	var v task.ClusterView
+	if c.get("/v1/status").ok(&v); !strings.Contains(strings.Join(v.Notices, "\n"), "No schedule can run") {
+		t.Errorf("%q", v.Notices)
+	}
+	if p := c.ask("POST", "/v1/jobs", nightly).problem(503, "no_leader", "only voter"); p.Retryable {
+		t.Error("a command would wait for an election that cannot happen")
+	}
+}

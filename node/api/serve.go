@@ -275,6 +275,11 @@ func (a *API) write(ctx context.Context, q *request, h handler) (*reply, error) 
 		if !errors.Is(err, task.ErrNoLeader) {
 			return rep, err
 		}
+		if q.http.Header.Get(transport.HeaderWait) == "" && a.views.OnlyVoterOff() {
+			p := a.views.NoLeader()
+			p.Retryable = false
+			return nil, p
+		}
 		if pause(bound, a.clock, wait) {
 			continue
 		}

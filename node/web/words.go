@@ -45,7 +45,7 @@ var signs = map[string]string{
 	"failed": "✕", "partial": "✕", "unstable": "✕", "unable": "✕", "no_leader": "✕", "invalid": "✕", "degraded": "!",
 	"running": "▶", "assigned": "▶", "pending": "·", "waiting": "·", "backoff": "↻", "cancelled": "⊘", "expired": "⊘", "skipped": "–",
 	"high": "✕", "low": "!", "note": "·",
-	"silent": "☾", "asleep": "☾", "draining": "↓", "paused": "Ⅱ", "full": "■", "over": "–",
+	"silent": "☾", "asleep": "☾", "draining": "↓", "paused": "Ⅱ", "full": "■", "blocked": "■", "over": "–",
 }
 
 func signOf(state any) string {

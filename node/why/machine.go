@@ -321,7 +321,7 @@ func obstacles(ms []machine, require []task.Requirement) string {
 	case len(ms) == 0:
 		return "the cluster has none"
 	case len(others) == 0: // no machine meets the requirements
-		text = fmt.Sprintf("%s, 0 of %d", wanted, len(ms))
+		text = fmt.Sprintf("it requires %s, which no machine has", wanted)
 		if strings.HasPrefix(ms[0].fix, writeNode) {
 			text += " (" + ms[0].fix + ")"
 		} else if len(nearly) > 0 {

@@ -145,6 +145,8 @@ func (s *Stage) Shard(k int) (why, fix string) {
 	switch sh := s.stage.At(k); {
 	case sh.State.Leased():
 		return s.leased(sh), ""
+	case sh.State == task.ShardSucceeded:
+		return warning(sh), ""
 	case sh.State == task.ShardFailed:
 		text := "dead"
 		if last := s.Last(sh); last != "" {
@@ -216,6 +218,9 @@ func (s *Stage) retryIn(sh *fsm.Shard) string {
 	text := "retry in " + duration.Long(sh.Due.Sub(s.Clock).Seconds())
 	if last := s.Last(sh); last != "" {
 		text += ": " + last
+	}
+	if h := sh.History(); len(h) > 0 && !h[len(h)-1].Counted && h[len(h)-1].Outcome.End == task.EndExited {
+		text += fmt.Sprintf(` means "later" (exit_codes), try %d of %d`, sh.Defers, task.MaxDefers)
 	}
 	return text
 }

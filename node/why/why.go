@@ -50,7 +50,7 @@ func (e *Explainer) Note(j *fsm.Job) string {
 	case j.State.Final() && failed > 0 && (j.State == task.JobFailed || j.State == task.JobPartial):
 		return fmt.Sprintf("lanjobs retry %s --dead", j.ID)
 	case j.State.Final():
-		return ""
+		return firstWarning(j)
 	case j.Closing:
 		return "was stopped: " + cmp.Or(j.CancelReason, "cancelled") + "; its last stages still run"
 	case j.Cancelling:
@@ -96,7 +96,7 @@ func (e *Explainer) CannotRun(spec *task.Spec) string {
 
 // Last says how the last attempt of a shard ended: "exit 1 on pc-win". "" means that none has ended.
 func (e *Explainer) Last(sh *fsm.Shard) string {
-	if sh.State == task.ShardSucceeded && sh.Tries > 0 { // a success is not in the history
+	if sh.State == task.ShardSucceeded && sh.Tries > 0 && warning(sh) == "" { // exit 0 is not in the history
 		return "exit 0 on " + e.Nodes.At(sh.Node).Name()
 	}
 	h := sh.History()
@@ -140,4 +140,29 @@ func (e *Explainer) name(id task.NodeID) string {
 		return n.Name()
 	}
 	return string(id)
+}
+
+// warning returns "succeeded (exit 1)" for a shard that has succeeded with an exit code other than 0, and "" for all others.
+func warning(sh *fsm.Shard) string {
+	h := sh.History()
+	if sh.State != task.ShardSucceeded || len(h) == 0 {
+		return ""
+	}
+	if last := &h[len(h)-1]; last.Token == sh.Token && last.Outcome.End == task.EndExited && last.Outcome.ExitCode != 0 {
+		return "succeeded (" + last.Outcome.String() + ")"
+	}
+	return ""
+}
+
+// firstWarning names the first shard of a job that has a warning. It looks at the first thousand of each stage.
+func firstWarning(j *fsm.Job) string {
+	for i := range j.Stages {
+		spec := &j.Spec.Stages[i]
+		for k := 0; len(spec.Retry.ExitCodes) > 0 && k < min(j.Stages[i].Len(), 1000); k++ {
+			if text := warning(j.Shard(i, k)); text != "" {
+				return fmt.Sprintf("%s/%d %s", spec.Name, k, text)
+			}
+		}
+	}
+	return ""
 }

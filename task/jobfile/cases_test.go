@@ -94,6 +94,11 @@ func TestCasesOfOtherSchedulers(t *testing.T) {
 		{"", "success: {at_least: all}", ""},
 		{"", "success: {at_least: any}", ""},
 		{"", "success: {at_least: All}", "write all"},
+		{"", "depends_on: [import]", "To run after another job"},
+		{"", "needs: [import]", "To run after another job"},
+		{"", "node: nas", "require: [node=nas]"},
+		{"", "require: [nas]", "require: [node=NAME]"},
+		{"", `workdir: "C:\temp"`, "single quotes"},
 		{"", "concurrencyPolicy: Forbid", `lanjobs calls it "schedule.overlap"`},
 	} {
 		t.Run(strings.TrimSpace(c.row+" "+c.line), func(t *testing.T) {

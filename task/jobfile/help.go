@@ -19,7 +19,7 @@ without a cycle; names of stages unique; cron fires within 5 years, at lies ahea
 directly or through others; shard_key differs for each shard. A key of the work that stands at the top level is the default of all
 stages (env is merged by name; lease, retry, placement and resources key by key; files are added), except shards, shard_key,
 broadcast, parallelism and success.
-${NAME} in command, env and workdir is replaced by the value of that variable, if it has one; $${NAME} stays the text ${NAME}.
+${NAME} in command, env and paths is replaced by the value of that variable, if it has one; $${NAME} stays the text ${NAME}.
 In shard_key may stand: ${LANJOBS_JOB_NAME} ${LANJOBS_STAGE} ${LANJOBS_SHARD} ${LANJOBS_ITEM} ${LANJOBS_SCHEDULED_FOR}.
 A schedule is made or changed by submitting the file; each firing is one job, keyed by the schedule's name and the due time.
 `

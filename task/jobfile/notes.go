@@ -1,6 +1,7 @@
 package jobfile
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -31,6 +32,12 @@ func (l *loader) notes(spec *task.Spec, f *file) []string {
 		if list, ok := s.values["shards.lines"].(string); ok {
 			out = append(out, lineNotes(list, st.Items)...)
 		}
+		if _, ok := s.values["shards.items"]; ok {
+			if i := slices.IndexFunc(st.Items, func(item string) bool { return strings.ContainsFunc(item, looksBlank) }); i >= 0 {
+				out = append(out, fmt.Sprintf("the item %s has %s", names.Quote(st.Items[i]), cmp.Or(names.Hidden(st.Items[i]), "a line break")))
+			}
+		}
+		out = append(out, textNotes(st)...)
 		run := l.places[l.owner(s, "run")]
 		if text := l.joinedLines(run); text != "" {
 			out = append(out, fmt.Sprintf("the lines of run are joined to one: %s. For a script of several lines write  run: |  and the script below it", names.Quote(text)))
@@ -59,7 +66,35 @@ func (l *loader) notes(spec *task.Spec, f *file) []string {
 	return out
 }
 
-var secretName = lazy(`(?i)(^|_)(PASSWORD|PASSWD|PASSPHRASE|SECRET|TOKEN|API_?KEY|PRIVATE_?KEY)(_|$)`)
+// textNotes warns about the script, the arguments and the variables of a stage.
+func textNotes(st *task.StageSpec) (out []string) {
+	const quotes = ` looks like a Windows path in double quotes, where \t is a tab and \n a line break. Write it in single quotes`
+	for _, text := range slices.Concat([]string{st.Run}, st.Command, st.Items) {
+		if brokenDrive(text) {
+			out = append(out, names.Quote(text)+quotes)
+			break
+		}
+	}
+	for _, kv := range st.Env {
+		if brokenDrive(kv.Value) {
+			out = append(out, kv.Name+quotes)
+		}
+		if hasVars(kv.Value) && secretName().MatchString(kv.Name) && len(task.VarsIn(kv.Value)) > 0 {
+			out = append(out, "${…} in "+kv.Name+" is replaced if there is such a variable. To keep the text, write $${")
+		}
+	}
+	if strings.Contains(st.Run+strings.Join(st.Command, " "), "docker run") && !strings.Contains(st.Run, "trap ") {
+		out = append(out, `a container is not part of its task and may go on after a cancel or a move: lanjobs help tasks, "Containers"`)
+	}
+	return out
+}
+
+// brokenDrive reports whether a text begins with a drive whose backslash YAML has read as an escape, as in "C:\temp".
+func brokenDrive(text string) bool {
+	return len(text) > 3 && unicode.IsLetter(rune(text[0])) && text[1] == ':' && text[2] < ' '
+}
+
+var secretName = lazy(`(?i)(^|_)([A-Z]*PASSWORD|PASS|PASSWD|PASSPHRASE|SECRET|TOKEN|API_?KEY|PRIVATE_?KEY)(_|$)`)
 
 // lazy compiles an expression when it is first used. Most commands need none of them, and compiling would slow down each start.
 func lazy(expr string) func() *regexp.Regexp {
@@ -155,7 +190,11 @@ func unguardedPipe(st *task.StageSpec) int {
 		return 0
 	}
 	for i, line := range strings.Split(st.Run, "\n") {
-		for _, m := range piped().FindAllStringSubmatch(quoted().ReplaceAllString(line, "x"), -1) {
+		line = quoted().ReplaceAllString(line, "x")
+		if pipedGroup().MatchString(line) {
+			return i + 1
+		}
+		for _, m := range piped().FindAllStringSubmatch(line, -1) {
 			if !slices.Contains(harmless, m[1]) {
 				return i + 1
 			}
@@ -168,6 +207,8 @@ var (
 	quoted = lazy(`'[^']*'|"(?:[^"\\]|\\.)*"|\\.|(?:^|\s)#.*`)
 	// piped finds the program before each pipe. It must not match the | in || and between the patterns of case.
 	piped = lazy(`(?:^|[;&|({])\s*(?:(?:then|do|else|if|while|!)\s+)*(?:\w+=\S*\s+)*([\w./-]+)(?:\s[^;&|(){}]*)?\|(?:$|[^|&][^()|;&]*(?:$|[(|;&]))`)
+	// pipedGroup finds (…), {…} and loops before a pipe.
+	pipedGroup = lazy(`(?:(?:^|[;&])\s*\(.*\)|(?:^|;)\s*(?:[)}]|done))\s*\|(?:$|[^|])`)
 	// harmless are programs whose failure before a pipe hardly matters.
 	harmless = []string{"lanjobs", "echo", "printf", "yes", "seq", "true", "cat", "ls", "find", "grep", "sed", "awk", "sort", "uniq", "head", "tail", "tr", "cut", "wc", "jq"}
 )

@@ -16,9 +16,17 @@ func TestNotesNameWhatIsProbablyNotMeant(t *testing.T) {
 	o := beside
 	o.Zone = zone
 	for text, want := range map[string][]string{
-		"run: echo hi":               nil,
-		"run: ls | wc -l":            nil,
-		"run: a=1; pg_dump x | gzip": {"(line 2)"},
+		"run: echo hi":                                            nil,
+		"run: (echo half; exit 3) | gzip":                         {"(line 2)"},
+		"run: a; { b; c; } | gzip":                                {"(line 2)"},
+		"run: (a) || echo $(b) ${c} | wc":                         nil,
+		"run: a\nenv: {PGPASSWORD: 'a${USER}'}":                   {"$${", "PGPASSWORD"},
+		`command: [a, "C:\temp"]`:                                 {"single quotes"},
+		"run: a\nenv: {TO: \"D:\\backup\"}":                       {"TO looks like"},
+		"run: a\nshards: {items: [a\u00a0b]}":                     {"no-break space"},
+		"command: [docker, run, a]":                               {"Containers"},
+		"run: ls | wc -l":                                         nil,
+		"run: a=1; pg_dump x | gzip":                              {"(line 2)"},
 		"run: if true; then echo 5 | lanjobs task checkpoint; fi": nil,
 		"run: restic ls | head -3 || true":                        {"(line 2)"},
 		"run: |\n  cd /tmp\n  pg_dump x | gzip":                   {"(line 4)"},

@@ -100,9 +100,9 @@ func (l *loader) sharedFiles(s *scope, st *task.StageSpec, patterns []string) []
 	case l.places["schedule"] == nil && !hasVars(dir):
 		found := l.expand(s, "shards.files", dir, patterns)
 		if st.ShardKey != "" {
-			return share.Composed(found)
+			found = share.Composed(found)
 		}
-		return found
+		return noFlags(found)
 	}
 	for i, pattern := range patterns { // find errors now, not in the first night
 		if _, err := List(func(string) fs.FS { return noFiles{} }, dir, []string{pattern}); err != nil {
@@ -112,6 +112,16 @@ func (l *loader) sharedFiles(s *scope, st *task.StageSpec, patterns []string) []
 	}
 	st.ShardsFrom = listingName(st.Name) + "." + ListOutput
 	return nil
+}
+
+// noFlags writes ./ before each file name that a program would take for a flag.
+func noFlags(files []string) []string {
+	for i, name := range files {
+		if strings.HasPrefix(name, "-") {
+			files[i] = "./" + name
+		}
+	}
+	return files
 }
 
 // noFiles is an empty file system.
@@ -162,6 +172,6 @@ func List(open func(dir string) fs.FS, dir string, patterns []string) ([]string,
 			out = append(out, prefix+name)
 		}
 	}
-	slices.Sort(out)
+	slices.Sort(noFlags(out))
 	return slices.Compact(out), nil
 }

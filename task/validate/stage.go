@@ -147,6 +147,8 @@ func (c *checker) path(what, v, field string) {
 	switch bad := names.Unfit(v); {
 	case bad != "":
 		c.fault(what+" "+bad, "", field)
+	case names.HasControl(v, false) && !strings.HasPrefix(v, "/"):
+		c.fault(fmt.Sprintf("%s %s has a tab or another control character", what, names.Quote(v)), `in double quotes \t is a tab; write 'C:\temp' in single quotes`, field)
 	case len(v) > 4096:
 		c.fault(what+" is longer than 4096 bytes", "", field)
 	case !names.IsAbsolute(v) && !strings.HasPrefix(v, "${"):

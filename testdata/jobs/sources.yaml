@@ -2,7 +2,7 @@
 #   init     finds the files
 #   count    8 shards of 10 parts; each part is registered as an output, and a checkpoint says how many are done
 #   merge    adds up what was registered
-#   cleanup  removes the part files
+#   report   prints the sums
 # Kill the machine that works on a shard: another one goes on at the part after the last checkpoint.
 version: 1
 name: sources
@@ -22,8 +22,6 @@ stages:
     run: |
       root=$(lanjobs task input init.root)
       total=$(lanjobs task input init.files)
-      dir=${TMPDIR:-/tmp}/lanjobs-$LANJOBS_JOB_ID
-      mkdir -p "$dir"
       list=$LANJOBS_DIR/list
       find "$root" -name '*.go' -type f | LC_ALL=C sort > "$list"
       test "$(wc -l < "$list")" -eq "$total" || { echo "this machine has another toolchain" >&2; exit 69; }
@@ -32,7 +30,7 @@ stages:
       echo "shard $LANJOBS_SHARD of $LANJOBS_SHARDS starts at part $part"
       while [ "$part" -lt "$PARTS" ]; do
         mine=$((LANJOBS_SHARD * PARTS + part))
-        out=$dir/part.$LANJOBS_SHARD.$part.f$LANJOBS_FENCE       # the fence is part of the file name
+        out=$LANJOBS_DIR/part.$part                              # lanjobs removes this folder, on each machine
         awk -v n=$((LANJOBS_SHARDS * PARTS)) -v k="$mine" 'NR % n == k' "$list" | tr '\n' '\0' > "$LANJOBS_DIR/mine"
         xargs -0 sha256sum < "$LANJOBS_DIR/mine" > "$out"
         counts=$(xargs -0 cat < "$LANJOBS_DIR/mine" | wc -l -w)
@@ -48,7 +46,6 @@ stages:
       awk -F'\t' '{ split($3, v, " "); f += v[1]; l += v[2]; w += v[3] } END { print f, l, w }' "$LANJOBS_DIR/all" > "$LANJOBS_DIR/sum"
       read -r files lines words < "$LANJOBS_DIR/sum"
       test "$files" -eq "$(lanjobs task input init.files)"
-      echo "files=$files lines=$lines words=$words"
       printf 'files=%s\nlines=%s\nwords=%s\n' "$files" "$lines" "$words" >> "$LANJOBS_OUTPUT"
-  - name: cleanup
-    run: rm -rf "${TMPDIR:-/tmp}/lanjobs-$LANJOBS_JOB_ID"
+  - name: report
+    run: echo "files=$(lanjobs task input merge.files) lines=$(lanjobs task input merge.lines) words=$(lanjobs task input merge.words)"

@@ -30,7 +30,7 @@ func (v *View) ClusterView() task.ClusterView {
 	}
 	v.levels(&out)
 	out.Jobs = v.recentJobs()
-	out.Notices = v.warnings()
+	out.Notices = append(v.warnings(), v.missedRuns()...)
 	for _, a := range v.Alerts.List {
 		if a.Open() && a.AckedBy == "" && a.Severity.AtLeast(task.SeverityLow) {
 			out.Alerts = append(out.Alerts, a.Alert)
@@ -52,9 +52,9 @@ func (v *View) health(machines int) (health, sentence string) {
 	case v.Cluster.ID == "" || machines <= 1 && e.voters <= 1:
 		return Healthy, "1 voter: this machine only"
 	case e.voters == 1 && machines == 2:
-		return Healthy, "2 machines: 1 voter, not yet fault tolerant: a third machine makes it 3"
+		return Healthy, "2 machines, not yet fault tolerant: " + NameOf(v.State, v.leader) + " decides alone until a third one joins"
 	case e.voters == 1 && v.mayVote() < 3:
-		return Healthy, fmt.Sprintf("%d machines: 1 voter, not yet fault tolerant: %d of them may vote, which takes 3 (lanjobs node promote NODE)", machines, v.mayVote())
+		return Healthy, fmt.Sprintf("%d machines: 1 voter, not yet fault tolerant: that needs 3 voters, and only %d may vote (lanjobs node promote NODE)", machines, v.mayVote())
 	case e.voters == 1 && v.awake() < 3:
 		return Healthy, fmt.Sprintf("%d of %d machines are awake: 1 of them votes; %s of the state", v.awake(), machines, task.Plural(v.copies(), "copy", "copies"))
 	case e.voters == 1:

@@ -12,6 +12,9 @@ import (
 // maxDeadLooks bounds how many shards one request for dead shards checks, because the ledger cannot change in the meantime.
 const maxDeadLooks = 2_000_000
 
+// maxDeadItems bounds the items that one group names.
+const maxDeadItems = 10
+
 // DeadGroups groups the dead shards of jobs by stage and by how their last attempt ended. It returns at most limit groups.
 func DeadGroups(state *fsm.State, jobs iter.Seq[*fsm.Job], limit int) []task.DeadGroup {
 	out, looks := []task.DeadGroup{}, 0
@@ -56,6 +59,9 @@ func deadGroups(state *fsm.State, j *fsm.Job, looks *int) []task.DeadGroup {
 			}
 			shards[text].Add(k)
 			out[n].Count++
+			if item := j.Item(i, k); item != "" && len(out[n].Items) < maxDeadItems {
+				out[n].Items = append(out[n].Items, item)
+			}
 		}
 		for text, n := range at {
 			g := &out[n]
@@ -76,9 +82,5 @@ func deadError(sh *fsm.Shard) (text, tail string) {
 		return "not recorded", ""
 	}
 	o := &h[len(h)-1].Outcome
-	text = o.String()
-	if o.Message != "" && o.End != task.EndStartFailed && o.End != task.EndUnmet { // for these o.String() includes the message
-		text += ": " + o.Message
-	}
-	return text, o.Tail
+	return o.String() + o.Detail(), o.Tail
 }

@@ -15,6 +15,7 @@ import (
 const (
 	ScheduleActive  = "active"
 	SchedulePaused  = "paused"
+	ScheduleBlocked = "blocked" // it cannot run, because there is no leader
 	ScheduleOver    = "over"    // it has no further run
 	ScheduleInvalid = "invalid" // this machine does not know its time zone
 )
@@ -51,6 +52,9 @@ func (v *View) ScheduleView(s *fsm.Schedule, n int) task.ScheduleView {
 	if s.Paused && out.State == ScheduleActive {
 		out.State = SchedulePaused
 	}
+	if out.State == ScheduleActive && v.halted() {
+		out.State, out.Next = ScheduleBlocked, out.Next[:0]
+	}
 	if s.LastNominal != "" {
 		out.Last = settled(s.LastNominal, s.LastDue, c)
 	}
@@ -73,6 +77,8 @@ func (v *View) scheduleNote(s *fsm.Schedule, state string) string {
 	switch {
 	case state == SchedulePaused:
 		return "lanjobs schedule resume " + s.Name
+	case state == ScheduleBlocked:
+		return "cannot run: " + v.sinceHalt() + "; what helps: lanjobs status"
 	case state == ScheduleOver:
 		return "has no further runs"
 	case s.Waiting != nil:

@@ -2,7 +2,6 @@ package view
 
 import (
 	"slices"
-	"strings"
 
 	"lanjobs/fsm"
 	"lanjobs/task"
@@ -92,7 +91,7 @@ func (v *View) attempts(j *fsm.Job, i, k int) []task.AttemptView {
 func (v *View) ended(j *fsm.Job, i, k int, a *task.AttemptRecord) task.AttemptView {
 	o := &a.Outcome
 	out := task.AttemptView{Stage: j.Spec.Stages[i].Name, Shard: k, Attempt: a.Number, Node: a.Node, NodeName: NameOf(v.State, a.Node), Token: a.Token,
-		Execution: a.Token.Execution(), State: string(o.End), Counted: a.Counted, Seconds: Seconds(a.Ended.Sub(a.Granted)), Reason: o.String(), Tail: o.Tail}
+		Execution: a.Token.Execution(), State: string(o.End), Counted: a.Counted, Seconds: Seconds(a.Ended.Sub(a.Granted)), Reason: o.String() + o.Detail(), Tail: o.Tail}
 	if o.End == task.EndExited {
 		code := o.ExitCode
 		out.ExitCode = &code
@@ -100,9 +99,6 @@ func (v *View) ended(j *fsm.Job, i, k int, a *task.AttemptRecord) task.AttemptVi
 		if j.Spec.Stages[i].Retry.Judge(*o) == task.VerdictSucceeded {
 			out.State = task.ShardSucceeded.String()
 		}
-	}
-	if o.Message != "" && !strings.Contains(out.Reason, o.Message) {
-		out.Reason += ": " + o.Message
 	}
 	return out
 }

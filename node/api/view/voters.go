@@ -27,6 +27,16 @@ func (s *Source) NoLeader() *task.Problem {
 	return task.NewProblem(task.ErrNoLeader, e.sentence()+".", e.advice(longest))
 }
 
+// restartTime is how long the restart of a node may take.
+const restartTime = 10 * time.Second
+
+// OnlyVoterOff reports whether the only voter has been away for longer than a restart takes. No election can help then.
+func (s *Source) OnlyVoterOff() bool {
+	st := s.Ledger.Standing()
+	e := voters(s.Members(), s.Self, st.Silence)
+	return st.Leader == "" && e.voters == 1 && e.lost() && e.silence >= restartTime
+}
+
 // electorate describes the voters as this member sees them.
 type electorate struct {
 	voters, answering int
@@ -103,6 +113,8 @@ func (e *electorate) sentence() string {
 	switch {
 	case e.voters == 0:
 		return "no member that can lead answers"
+	case e.voters == 1 && e.lost():
+		return "the cluster cannot take changes: its only voter does not answer (" + e.names[0] + ")"
 	case e.stuck():
 		return fmt.Sprintf("nobody has led for %s, although %d of %s answer", duration.Long(e.silence.Seconds()), e.answering, task.Count(e.voters, "voter"))
 	case !e.lost():
@@ -132,6 +144,8 @@ func (e *electorate) advice(longest task.Millis) string {
 		text = "Running tasks go on until their leases end (longest: " + duration.Long(longest.Seconds()) + "). "
 	}
 	switch missing := e.needed() - e.answering; {
+	case e.voters == 1:
+		text += "Wake it, then give the vote to the machine that is on most: lanjobs node promote NODE. Lost for good"
 	case len(e.away) == 1:
 		text += "Wake it. Lost for good"
 	case missing == 1 && len(e.away) == 2:

@@ -2,9 +2,11 @@ package view
 
 import (
 	"fmt"
+	"strings"
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/duration"
 )
 
 // DiskNotices returns a notice for each machine whose disk cannot store anything. It leaves out via, which reports its own disk.
@@ -21,7 +23,10 @@ func (v *View) DiskNotices(via task.NodeID) (out []string) {
 // that has happened, it says what to do.
 func (v *View) warnings() []string {
 	e := v.voters
-	if v.leader == "" && !v.out && (e.lost() || e.stuck()) {
+	if v.halted() {
+		if len(v.Schedules.All()) > 0 {
+			return []string{e.advice(0), "No schedule can run: " + v.sinceHalt() + "."}
+		}
 		return []string{e.advice(0)}
 	}
 	if v.leader == "" || e.voters < 3 || e.lost() {
@@ -48,4 +53,29 @@ func (v *View) warnings() []string {
 	}
 	return []string{fmt.Sprintf("%d of %d voters run on battery (%s): if more than %d of them sleep, nothing can be changed until one wakes. Plug them in, or: lanjobs node demote NODE",
 		len(battery), e.voters, task.FirstFew(battery, MaxNamed, ", "), spare)}
+}
+
+// halted reports whether there is no leader, and no election that is about to find one.
+func (v *View) halted() bool {
+	return v.leader == "" && !v.out && (v.voters.lost() || v.voters.stuck())
+}
+
+func (v *View) sinceHalt() string {
+	return "there has been no leader for " + duration.Long(v.voters.silence.Seconds())
+}
+
+// missedRuns returns a notice about the missed runs that nobody has acknowledged. A later run that succeeds does not end it: the cluster may
+// stand still every night.
+func (v *View) missedRuns() []string {
+	var names, counts []string
+	for _, s := range v.Schedules.All() {
+		if s.Missed > s.MissedSeen {
+			names, counts = append(names, s.Name), append(counts, fmt.Sprintf("%d of %s", s.Missed-s.MissedSeen, s.Name))
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("Runs did not start when they were due: %s. What ran: lanjobs schedule show %s · hide this: lanjobs schedule ack %s",
+		task.FirstFew(counts, MaxNamed, ", "), names[0], strings.Join(names[:min(len(names), MaxNamed)], " "))}
 }

@@ -32,6 +32,9 @@ func prepareProcess(log *slog.Logger, onTerm func()) error {
 	if err := normalOOMScore(); err != nil {
 		log.Warn("cannot reset the out-of-memory score", "error", err)
 	}
+	if err := usualLimits(); err != nil {
+		log.Warn("tasks keep the limits with which the node was started", "error", err)
+	}
 	// Catch signals instead of ignoring them: commands would inherit an ignored signal (nohup ignores SIGHUP this way).
 	caught := make(chan os.Signal, 8)
 	signal.Notify(caught, syscall.SIGHUP, syscall.SIGINT, syscall.SIGQUIT, syscall.SIGTERM, syscall.SIGPIPE)
@@ -43,6 +46,23 @@ func prepareProcess(log *slog.Logger, onTerm func()) error {
 		}
 	}()
 	return nil
+}
+
+// usualLimits gives commands the stack and the number of open files that they have under the installed service, as far as the hard limits
+// allow. Otherwise a job would work or fail depending on the shell that started the node.
+func usualLimits() error {
+	var stack, open syscall.Rlimit
+	if err := errors.Join(syscall.Getrlimit(syscall.RLIMIT_STACK, &stack), syscall.Getrlimit(syscall.RLIMIT_NOFILE, &open)); err != nil {
+		return err
+	}
+	// Go has raised the number of open files to the maximum, but passes it on to commands only after a call of Setrlimit.
+	open.Cur = min(open.Cur, 1<<16)
+	err := syscall.Setrlimit(syscall.RLIMIT_NOFILE, &open)
+	if usual := min(8_000<<10, stack.Max); stack.Cur < usual { // macOS has a little less than 8 MiB
+		stack.Cur = min(8<<20, stack.Max)
+		err = errors.Join(err, syscall.Setrlimit(syscall.RLIMIT_STACK, &stack))
+	}
+	return err
 }
 
 type child struct{ pid int }
