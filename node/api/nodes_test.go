@@ -161,7 +161,7 @@ func TestClusterSentences(t *testing.T) {
 		sentence string
 	}{
 		{[]m{v}, view.Healthy, 0, "1 voter: this machine only"},
-		{[]m{v, w}, view.Healthy, 0, "2 machines, not yet fault tolerant: mini-1 decides alone until a third one joins"},
+		{[]m{v, w}, view.Healthy, 0, "2 machines, not yet fault tolerant: m0 decides alone until a third one joins"},
 		{[]m{v, w, w}, view.Healthy, 0, "3 machines: 1 voter, not yet fault tolerant: more become voters once they are up to date"},
 		{[]m{v, v}, view.Degraded, 0, "2 voters: survives no failure"},
 		{[]m{v, v, v}, view.Healthy, 1, "3 voters: survives 1 failure"},

@@ -167,12 +167,12 @@ func TestDryRunStoresNothing(t *testing.T) {
 
 func TestSubmitSaysThatNoMachineCanRunIt(t *testing.T) {
 	for _, x := range []struct{ name, require, want string }{
-		{"near miss", "gpu=true", "no machine can run it now: it requires gpu=true, which no machine has (pc-win has gpu=yes)"},
-		{"label nearly so called", "gpus=yes", "no machine can run it now: it requires gpus=yes, which no machine has (pc-win has gpu=yes)"},
-		{"nothing like it", "ssd", "no machine can run it now: it requires ssd, which no machine has"},
-		{"two conditions", "gpu=yes, os=linux", "no machine can run it now: it requires gpu=yes, os=linux, which no machine has (mini-1 has os=darwin (likewise mini-2), pc-win has os=windows)"},
-		{"a machine's name as a label", "nas", "no machine can run it now: it requires nas, which no machine has (write require: [node=nas])"},
-		{"no such node", "node=naz", "no machine can run it now: it requires node=naz, which no machine has (did you mean node=nas?)"},
+		{"near miss", "gpu=true", "no machine can run it now: none matches require: [gpu=true] (pc-win has gpu=yes)"},
+		{"label nearly so called", "gpus=yes", "no machine can run it now: none matches require: [gpus=yes] (pc-win has gpu=yes)"},
+		{"nothing like it", "ssd", "no machine can run it now: none matches require: [ssd]"},
+		{"two conditions", "gpu=yes, os=linux", "no machine can run it now: none matches require: [gpu=yes, os=linux] (mini-1 has os=darwin (likewise mini-2), pc-win has os=windows)"},
+		{"a machine's name as a label", "nas", "no machine can run it now: none matches require: [nas] (write require: [node=nas])"},
+		{"no such node", "node=naz", "no machine can run it now: none matches require: [node=naz] (did you mean node=nas?)"},
 		{"silent", "laptop", "no machine can run it now: laptop: mini-2 is silent for 4m, asleep?"},
 		{"draining", "node=pc-win", "no machine can run it now: node=pc-win is draining"},
 		{"only the leader, and it may", "node=mini-1", ""},
@@ -210,7 +210,7 @@ func TestSubmitSaysThatNoMachineCanRunIt(t *testing.T) {
 	c := busy(t)
 	var r task.SubmitReply
 	c.ask("POST", "/v1/jobs?dry_run=1", "name: x\nstages:\n- {name: a, run: a}\n- {name: b, run: b, placement: {require: [gpu=true]}}\n").ok(&r)
-	if want := "no machine can run stage b now: it requires gpu=true, which no machine has (pc-win has gpu=yes)"; r.Note != want {
+	if want := "no machine can run stage b now: none matches require: [gpu=true] (pc-win has gpu=yes)"; r.Note != want {
 		t.Errorf("note is %q", r.Note)
 	}
 }

@@ -33,3 +33,21 @@ func TestLeaderWorksOnlyWhenOthersAreFull(t *testing.T) {
 		}
 	})
 }
+
+// A machine that was switched off has free slots until it counts as silent. The leader's machine must not wait for them.
+func TestLeaderWorksWhenTheOtherMachineIsOff(t *testing.T) {
+	run(t, 2, func(c *cluster) {
+		c.untilDone(c.submit("before", stage("a", 1, task.DefaultTTL)), time.Minute)
+		for _, m := range c.machines {
+			if m != c.leader() {
+				m.crash()
+			}
+		}
+		time.Sleep(time.Second) // until its connection has closed
+		id := c.submit("after", stage("a", 1, task.DefaultTTL))
+		c.until(10*time.Second, "the leader's machine works", func() bool {
+			_, held := c.ledger(c.leader().id)
+			return held > 0 || c.state(id).Final()
+		})
+	})
+}

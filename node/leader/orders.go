@@ -62,7 +62,7 @@ func (s *sessions) sendOrders() {
 		s.mu.Lock()
 		if n := s.nodes[id]; n.poll != nil && !n.poll.granting {
 			n.poll.reply <- &transport.PollReply{Orders: orders}
-			n.poll = nil
+			n.endPoll(s.cfg.Clock.Awake())
 		}
 		s.mu.Unlock()
 	}

@@ -22,11 +22,18 @@ type poll struct {
 type session struct {
 	poll   *poll
 	heard  time.Duration // Awake() of its last call in this term
+	polled time.Duration // Awake() at which its last poll ended
 	ever   bool          // it was heard in this term
 	load   task.Load
 	orders map[task.Token]time.Duration // active stop orders, and when they were sent
 	specs  map[string]bool              // digests of the specs sent
 }
+
+// endPoll notes that the node has no parked poll any more.
+func (n *session) endPoll(now time.Duration) { n.poll, n.polled = nil, now }
+
+// quietAt returns when a node without a parked poll counts as quiet.
+func (n *session) quietAt() time.Duration { return max(n.heard, n.polled) + plan.QuietAfter }
 
 // Seen is what status pages show of a node.
 type Seen struct {
@@ -95,7 +102,7 @@ func (s *sessions) dismiss(id task.NodeID) {
 	defer s.mu.Unlock()
 	if n := s.session(id); n.poll != nil {
 		n.poll.reply <- &transport.PollReply{}
-		n.poll = nil
+		n.endPoll(s.cfg.Clock.Awake())
 	}
 }
 
@@ -108,7 +115,7 @@ func (s *sessions) unpark(p *poll, force bool) bool {
 	if n == nil || n.poll != p || p.granting && !force {
 		return false
 	}
-	n.poll = nil
+	n.endPoll(s.cfg.Clock.Awake())
 	return true
 }
 
@@ -131,7 +138,7 @@ func (s *sessions) answer(p *poll, as []task.Assignment, specs map[string]string
 		}
 	}
 	n.poll.reply <- &transport.PollReply{Assignments: as, Specs: n.unsent(as, specs)}
-	n.poll = nil
+	n.endPoll(s.cfg.Clock.Awake())
 }
 
 // Bounds of the specs that go with assignments; the worker asks for any other.
@@ -192,7 +199,7 @@ func (s *sessions) offers() (map[task.NodeID]plan.Presence, map[task.NodeID]*pol
 	defer s.mu.Unlock()
 	out, polls := make(map[task.NodeID]plan.Presence, len(s.nodes)), make(map[task.NodeID]*poll, len(s.nodes))
 	for id, n := range s.nodes {
-		p := plan.Presence{Heard: n.ever, Load: n.load}
+		p := plan.Presence{Heard: n.ever, Load: n.load, Quiet: n.poll == nil && s.cfg.Clock.Awake() >= n.quietAt()}
 		if n.poll != nil && !n.poll.granting {
 			p.Want = n.poll.want
 			polls[id] = n.poll
@@ -222,7 +229,7 @@ func (s *sessions) lastHeard(id task.NodeID) time.Duration {
 	return s.started
 }
 
-// untilSilent returns how long it takes until the next node that the ledger has as online may count as silent.
+// untilSilent returns how long it takes until the next node that the ledger has as online may count as silent or quiet.
 func (s *sessions) untilSilent(st *fsm.State) time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -230,6 +237,11 @@ func (s *sessions) untilSilent(st *fsm.State) time.Duration {
 	for _, n := range st.Nodes.All() {
 		if n.Online && n.Gone == "" {
 			wait = min(wait, s.lastHeard(n.Info.ID)+plan.RegistrationTTL.Duration()-now)
+		}
+	}
+	for _, n := range s.nodes {
+		if left := n.quietAt() - now; n.poll == nil && left > -time.Second { // it may have passed just after the last plan
+			wait = min(wait, max(left, time.Second))
 		}
 	}
 	return wait

@@ -14,6 +14,7 @@ type member struct {
 	info    *task.NodeInfo // includes labels that were set with lanjobs node label
 	load    task.Load
 	keeps   Kind    // why it gets no work at all; "" = it can get some
+	quiet   bool    // see Presence
 	free    int     // number of shards that it can still get in this plan, by its request and its slots
 	held    int     // leases, and grants in flight and in this plan
 	slot    float64 // 1 / number of its slots
@@ -79,6 +80,7 @@ func (v *View) judgeNode(m *member, n *fsm.Node) {
 	case !p.Heard:
 		m.keeps = KindUnheard
 	}
+	m.quiet = p.Quiet
 	m.booked = booked(v.State, m.id)
 	m.claimed = m.booked
 	if v.Flight != nil {
@@ -191,11 +193,11 @@ func (m *member) room(need *claim) bool {
 }
 
 // full reports whether no machine has a free slot and enough resources for one more attempt. A machine that has room but has not asked for
-// work is not full.
+// work is not full, until it counts as quiet.
 func (f *fit) full() bool {
 	for i := range f.seats {
 		m := f.seats[i].member
-		if m.held < m.info.Slots && (f.need.big+m.claimed.big == 0 || m.enough(&f.need)) {
+		if !m.quiet && m.held < m.info.Slots && (f.need.big+m.claimed.big == 0 || m.enough(&f.need)) {
 			return false
 		}
 	}

@@ -3,6 +3,7 @@ package plan
 import (
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"time"
 )
 
 // View is what a leader knows when it makes a plan.
@@ -27,9 +28,14 @@ type Presence struct {
 	Want   int  // number of shards that it asks for in its waiting request
 	Ending int  // number of its leases that reports in the batch being built will end
 	Silent bool // no message for RegistrationTTL; a new leader waits that long first
+	Quiet  bool // it has not asked for work for QuietAfter
 	Heard  bool // it has sent a message to this leader
 	Load   task.Load
 }
+
+// QuietAfter is how long the leader's machine leaves a shard to a machine that has room but does not ask for work. A healthy machine asks
+// again at once; one that was switched off would keep the leader's machine idle until it counts as silent.
+const QuietAfter = 5 * time.Second
 
 // RegistrationTTL is how long a node may be silent before the ledger records it as offline.
 const RegistrationTTL = task.Minute

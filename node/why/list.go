@@ -129,7 +129,7 @@ func (s *Stage) listOne(l *list, k int, sh *fsm.Shard) bool {
 	case l.looks > maxLooks || ready && l.asked > maxAsked:
 		l.add(s.spec.Name, "", k, "is one of many, and was not looked at", "")
 	case s.waits(sh):
-		x := l.add(s.spec.Name, "", k, s.Last(sh)+s.used(sh), "lanjobs retry "+string(s.job.ID))
+		x := l.add(s.spec.Name, "", k, s.Last(sh)+later(sh)+s.used(sh), "lanjobs retry "+string(s.job.ID))
 		if x.first == nil || sh.Due < x.first.Due {
 			x.first = sh
 		}

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"lanjobs/fsm"
 	"lanjobs/node/plan"
@@ -26,10 +25,7 @@ type machine struct {
 
 // kindQuiet is a machine with room that should have asked for work long ago. It may have stopped without anybody noticing yet: a healthy
 // machine with room asks again at once.
-const (
-	kindQuiet  plan.Kind = "quiet"
-	quietAfter           = 5 * time.Second
-)
+const kindQuiet plan.Kind = "quiet"
 
 // takes reports whether a machine takes a shard now, or when it next asks for work.
 func (m machine) takes() bool {
@@ -83,7 +79,7 @@ func (e *Explainer) machine(r *plan.Reason, queue string, spec *task.StageSpec) 
 		m.kind = plan.KindSilent
 	}
 	ago, heard := e.members.Heard(r.Node)
-	if m.kind == plan.KindAsked && heard && ago >= quietAfter {
+	if m.kind == plan.KindAsked && heard && ago >= plan.QuietAfter {
 		m.kind = kindQuiet
 	}
 	slots := fmt.Sprintf("(%d/%d)", r.Held, r.Slots)
@@ -160,14 +156,13 @@ func (e *Explainer) lacksLabel(m *machine, require []task.Requirement) {
 	if name := e.nodeAsLabel(lacking); name != "" {
 		m.fix = writeNode + name + "]"
 	}
-	onlyVariables := !slices.ContainsFunc(lacking, func(r task.Requirement) bool { return !isVariable(r) })
-	if onlyVariables {
+	if onlyVariables(lacking) {
 		m.why = "has no machine variable " + requirements(lacking)
 	}
 	m.nearly = nearly(lacking, &info)
 	if len(m.nearly) > 0 {
 		m.why += " (" + strings.Join(m.nearly, ", ") + ")"
-	} else if !onlyVariables && strings.HasPrefix(m.fix, "lanjobs node label") { // it may lack the label only
+	} else if !onlyVariables(lacking) && strings.HasPrefix(m.fix, "lanjobs node label") { // it may lack the label only
 		m.fix = "if it does: " + m.fix
 	}
 }
@@ -175,6 +170,10 @@ func (e *Explainer) lacksLabel(m *machine, require []task.Requirement) {
 // isVariable reports whether a requirement asks for a machine variable.
 func isVariable(r task.Requirement) bool {
 	return r.Op == task.OpExists && strings.HasPrefix(r.Label, task.VarLabel)
+}
+
+func onlyVariables(rs []task.Requirement) bool {
+	return !slices.ContainsFunc(rs, func(r task.Requirement) bool { return !isVariable(r) })
 }
 
 func tooSmall(s *plan.Shortage) (why, fix string) {
@@ -290,7 +289,7 @@ func nearly(lacking []task.Requirement, info *task.NodeInfo) []string {
 // maxNamed is how many machines one sentence names.
 const maxNamed = 3
 
-// obstacles says why no machine takes a stage: "gpu=true, 0 of 4 (pc-win has gpu=yes)", "node=nas is full (2/2)",
+// obstacles says why no machine takes a stage: "none matches require: [gpu=true] (pc-win has gpu=yes)", "node=nas is full (2/2)",
 // "nas is full (2/2), pc-win is draining". Machines that will have room come first, then those that need help, and last the leader, which
 // only waits for the others.
 func obstacles(ms []machine, require []task.Requirement) string {
@@ -321,7 +320,10 @@ func obstacles(ms []machine, require []task.Requirement) string {
 	case len(ms) == 0:
 		return "the cluster has none"
 	case len(others) == 0: // no machine meets the requirements
-		text = fmt.Sprintf("it requires %s, which no machine has", wanted)
+		text = "none matches require: [" + wanted + "]"
+		if onlyVariables(require) {
+			text = "none has the machine variable " + wanted + " (" + ms[0].fix + ")"
+		}
 		if strings.HasPrefix(ms[0].fix, writeNode) {
 			text += " (" + ms[0].fix + ")"
 		} else if len(nearly) > 0 {

@@ -219,10 +219,15 @@ func (s *Stage) retryIn(sh *fsm.Shard) string {
 	if last := s.Last(sh); last != "" {
 		text += ": " + last
 	}
-	if h := sh.History(); len(h) > 0 && !h[len(h)-1].Counted && h[len(h)-1].Outcome.End == task.EndExited {
-		text += fmt.Sprintf(` means "later" (exit_codes), try %d of %d`, sh.Defers, task.MaxDefers)
+	return text + later(sh)
+}
+
+// later explains an exit code that has deferred a shard; "" if there is none.
+func later(sh *fsm.Shard) string {
+	if h := sh.History(); len(h) == 0 || h[len(h)-1].Counted || h[len(h)-1].Outcome.End != task.EndExited {
+		return ""
 	}
-	return text
+	return fmt.Sprintf(` means "later" (exit_codes), try %d of %d`, sh.Defers, task.MaxDefers)
 }
 
 // used says how many of the allowed attempts are used up.

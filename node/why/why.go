@@ -73,7 +73,7 @@ func (e *Explainer) Note(j *fsm.Job) string {
 }
 
 // CannotRun says which stage of a job no machine can run, however long the stage waits for a busy one: "no machine can run it now:
-// gpu=true, 0 of 4 (pc-win has gpu=yes)". "" means that each stage has a machine.
+// none matches require: [gpu=true] (pc-win has gpu=yes)". "" means that each stage has a machine.
 func (e *Explainer) CannotRun(spec *task.Spec) string {
 	for i := range spec.Stages {
 		st := &spec.Stages[i]
