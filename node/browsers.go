@@ -68,7 +68,7 @@ func (b *browsers) client(ctx context.Context, r *http.Request) context.Context 
 		return nil
 	}
 	key := browserKey(c.Value)
-	ctx = api.WithClient(ctx, identity.ClientProof{ID: identity.ClientIDOf(key), Key: key})
+	ctx = api.WithBrowser(ctx, identity.ClientProof{ID: identity.ClientIDOf(key), Key: key})
 	if err := b.api.Get(ctx, "/v1/whoami", nil); errors.Is(err, task.ErrNotAllowed) {
 		return nil
 	}

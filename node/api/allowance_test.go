@@ -5,11 +5,14 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"strconv"
 	"strings"
+	"sync"
 	"testing"
 
 	"lanjobs/fsm"
 	"lanjobs/node/api/allowance"
+	"lanjobs/task"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )
@@ -67,6 +70,36 @@ func TestCallersDoNotShareLimits(t *testing.T) {
 	if r, err := c.api.ServeForwarded(t.Context(), forwarded); err != nil || r.Status != http.StatusOK {
 		t.Errorf("another member: %+v, %v", r, err)
 	}
+}
+
+// A follower asks the leader about each cookie that it does not know. While it waits, its clients are served.
+func TestMadeUpCookiesKeepNoClientOut(t *testing.T) {
+	c := newCluster(t)
+	c.letIn()
+	c.standing = Standing{Leader: "n2", Copy: true}
+	const strangers = 200
+	settled, release := make(chan bool, 2*strangers), make(chan bool)
+	c.forward = func(_ context.Context, r *transport.APIRequest) (*transport.APIReply, error) {
+		if r.Client != "viewer" {
+			settled <- true
+			<-release
+		}
+		return nil, task.ErrNoLeader
+	}
+	var asking sync.WaitGroup
+	for i := range strangers {
+		asking.Go(func() {
+			w, ctx := httptest.NewRecorder(), WithBrowser(t.Context(), identity.ClientProof{ID: strconv.Itoa(i)})
+			c.api.ServeHTTP(w, httptest.NewRequestWithContext(ctx, http.MethodGet, pathWho, nil))
+			settled <- true
+		})
+		<-settled
+	}
+	if got := c.statusAs("viewer"); got != http.StatusOK {
+		t.Errorf("a client: %d", got)
+	}
+	close(release)
+	asking.Wait()
 }
 
 // TestHealthWaitsForNothing: /healthz answers with all places taken, and reads nothing of a body that never ends.

@@ -23,6 +23,8 @@ type Caller struct {
 	// Client is the id of an authenticated client, or "". Key is the hash of its certificate's key. By and Role then come from the ledger.
 	Client string
 	Key    []byte
+
+	browser bool // it has shown no certificate
 }
 
 type callerKey struct{}
@@ -37,6 +39,11 @@ func WithBy(ctx context.Context, who string) context.Context {
 // request.
 func WithClient(ctx context.Context, proof identity.ClientProof) context.Context {
 	return withCaller(ctx, Caller{Client: proof.ID, Key: proof.Key})
+}
+
+// WithBrowser is WithClient for a browser. Anybody can make up a cookie, so the caller is a stranger until it is found in the ledger.
+func WithBrowser(ctx context.Context, claim identity.ClientProof) context.Context {
+	return withCaller(ctx, Caller{Client: claim.ID, Key: claim.Key, browser: true})
 }
 
 func withCaller(ctx context.Context, c Caller) context.Context {
@@ -117,10 +124,20 @@ func (a *API) identify(r *http.Request, c Caller) (Caller, error) {
 
 // identifyAtLeader asks the leader, on a member that keeps no ledger or has not heard of a new client yet.
 func (a *API) identifyAtLeader(ctx context.Context, c Caller) (Caller, error) {
+	waiting := &a.allowed.UnknownCerts
+	if c.browser {
+		waiting = &a.allowed.UnknownCookies
+	}
+	if !waiting.Enter(c.Client) {
+		return c, tooManyRequests()
+	}
+	defer waiting.Leave(c.Client)
 	c.By, c.Role = "client "+c.Client, ""
 	q := &request{http: &http.Request{Method: http.MethodGet, URL: &url.URL{Path: pathWho}, Header: http.Header{}}, caller: c}
 	rep, err := a.forward(ctx, q, forwardWait)
 	switch {
+	case errors.Is(err, task.ErrNoLeader) && c.browser: // a stranger must not learn which machines are missing
+		return c, task.NewProblem(task.ErrNoLeader, "this machine cannot check your login, because it reaches no leader.", "On a member: lanjobs status")
 	case errors.Is(err, task.ErrNoLeader):
 		return c, a.views.NoLeader()
 	case err != nil:
@@ -148,6 +165,10 @@ func stranger(c Caller, cluster string) error {
 	return &statusError{http.StatusUnauthorized, task.NewProblem(task.ErrNotAllowed,
 		fmt.Sprintf("%q knows no client %s: it was removed, or the cluster was restored to a time before it.", cluster, c.Client),
 		"Log in again: lanjobs login MACHINE")}
+}
+
+func tooManyRequests() error {
+	return &statusError{http.StatusTooManyRequests, task.NewProblem(task.ErrNoLeader, "too many requests at once; try again in a second", "")}
 }
 
 // forbidden returns an error that names the caller, its role and the required role.

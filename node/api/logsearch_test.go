@@ -50,6 +50,10 @@ func TestSearchInAllOutput(t *testing.T) {
 	if c.get("/v1/jobs/hello/grep?q=memory&shards=1-2").ok(&found); len(found.Lines) != 0 || found.Note != "" {
 		t.Errorf("%+v", found)
 	}
+	// Thousands of repeated ranges would hold the ledger's lock for a minute.
+	if c.get("/v1/jobs/hello/grep?q=memory&shards=0-2,0-2,0").ok(&found); len(found.Lines) != len(want) {
+		t.Errorf("shards are searched more than once: %+v", found)
+	}
 	c.get("/v1/jobs/hello/grep").problem(400, "invalid", "q is missing")
 	c.get("/v1/jobs/hello/grep?q=x&stage=mian").problem(404, "not_found", `Did you mean "main"?`)
 }

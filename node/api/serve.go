@@ -109,14 +109,14 @@ func (a *API) serve(rt route) http.HandlerFunc {
 		if rt.long || rt.stream != nil && r.URL.Query().Has("follow") {
 			q = &mine.Streams
 		}
-		if !q.Enter(who) {
-			problemReply(&statusError{http.StatusTooManyRequests, task.NewProblem(task.ErrNoLeader, "too many requests at once; try again in a second", "")}).send(w)
-			return
-		}
-		defer q.Leave(who)
-		caller, err := a.authorize(r, rt) // before the body is read
+		caller, err := a.authorize(r, rt) // before the request is counted and its body is read
 		var rep *reply
 		if err == nil {
+			if !q.Enter(who) {
+				problemReply(tooManyRequests()).send(w)
+				return
+			}
+			defer q.Leave(who)
 			rep, err = a.respond(w, r.WithContext(withCaller(r.Context(), caller)), rt)
 		}
 		c, forwarded := w.(*capture)

@@ -245,9 +245,13 @@ func (h *shardHandlers) grep(ctx context.Context, q *request) (*reply, error) {
 	if err != nil {
 		return nil, err
 	}
+	shards, err := q.ranges("shards")
+	if err != nil {
+		return nil, err
+	}
 	s := h.logs.Search(text, limit)
 	err = find(h.ledger.look, q, view.FindJob, func(v *view.View, j *fsm.Job) error {
-		return s.Collect(v, j, q.query.Get("stage"), q.query.Get("shards"))
+		return s.Collect(v, j, q.query.Get("stage"), shards)
 	})
 	if err != nil {
 		return nil, err

@@ -187,14 +187,14 @@ func newJob(ctx context.Context, v *visit) (string, any, error) {
 
 // submit checks or submits the job file of the form.
 func (s *Site) submit(w http.ResponseWriter, r *http.Request) {
+	v, err := s.visit(r) // first, so that a stranger's long form is never read
+	if err != nil {
+		s.fail(w, r, err)
+		return
+	}
 	r.Body = http.MaxBytesReader(w, r.Body, 2*task.MaxJobFileBytes)
 	if err := r.ParseForm(); err != nil {
 		s.fail(w, r, task.NewProblem(task.ErrTooLarge, "This job file is too long for the page.", "Submit it with: lanjobs submit FILE"))
-		return
-	}
-	v, err := s.visit(r)
-	if err != nil {
-		s.fail(w, r, err)
 		return
 	}
 	d := newJobData{Text: strings.ReplaceAll(r.PostForm.Get("text"), "\r\n", "\n")}

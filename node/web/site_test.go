@@ -141,7 +141,7 @@ func (a *fakeAPI) file(path string) string {
 	return string(text)
 }
 
-func site(a *fakeAPI) http.Handler {
+func site(a http.RoundTripper) http.Handler {
 	return New(Config{API: a, Clock: stillClock{Clock: sysclock.New()}, Log: slog.New(slog.DiscardHandler)})
 }
 
@@ -394,5 +394,16 @@ func TestACodeLetsAMachineIn(t *testing.T) {
 	post(h, "/pairings/j1/approve", url.Values{"request": {"r2"}, "worker": {"1"}})
 	if want := []string{"POST /v1/pairings", "POST /v1/pairings/j1/approve"}; !slices.Equal(api.asked, want) {
 		t.Errorf("it asks %q, want %q", api.asked, want)
+	}
+}
+
+func TestAStrangersJobFileIsNotRead(t *testing.T) {
+	refuse := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { transport.WriteProblem(w, task.ErrNoLeader) })
+	form := strings.NewReader("text=x")
+	r := httptest.NewRequest(http.MethodPost, "/new", form)
+	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	site(transport.HandlerConn{Handler: refuse}).ServeHTTP(httptest.NewRecorder(), r)
+	if form.Len() == 0 {
+		t.Error("the form was read before the API knew its sender")
 	}
 }

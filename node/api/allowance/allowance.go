@@ -15,7 +15,11 @@ type Allowance struct {
 }
 
 // All has the allowances of all callers. Routes without authentication are not counted.
-type All struct{ Owner, Members, Clients Allowance }
+type All struct {
+	Owner, Members, Clients Allowance
+	// Callers that this member does not know, while it asks the leader about them. Anybody can make up a cookie.
+	UnknownCerts, UnknownCookies Quota
+}
 
 // New returns the allowances of an API that nobody uses yet.
 func New() *All {
@@ -23,6 +27,9 @@ func New() *All {
 		Owner:   Allowance{Quota{all: 256, each: 256}, Quota{all: 1024, each: 1024}, make(Gate, 16), make(Gate, 6)},
 		Members: Allowance{Quota{all: 512, each: 256}, Quota{all: 1024, each: 512}, make(Gate, 16), make(Gate, 6)},
 		Clients: Allowance{Quota{all: 96, each: 32}, Quota{all: 512, each: 128}, make(Gate, 8), make(Gate, 2)},
+
+		UnknownCerts:   Quota{all: 512, each: 128},
+		UnknownCookies: Quota{all: 96, each: 32},
 	}
 }
 

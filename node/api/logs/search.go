@@ -47,10 +47,9 @@ type searchedHost struct {
 }
 
 // Collect finds out which machine ran which attempt.
-func (s *Search) Collect(v *view.View, j *fsm.Job, stage, shards string) error {
-	ranges, err := task.ParseRanges(cmp.Or(shards, fmt.Sprintf("0-%d", task.MaxShards)))
-	if err != nil {
-		return view.Invalid(err.Error(), "")
+func (s *Search) Collect(v *view.View, j *fsm.Job, stage string, ranges []task.Range) error {
+	if len(ranges) == 0 {
+		ranges = []task.Range{{Last: task.MaxShards}}
 	}
 	if stage != "" {
 		if _, err := view.FindStage(j, stage); err != nil {
