@@ -249,6 +249,8 @@ func (c *cluster) admitAll() {
 		c.admit(m)
 	}
 	c.untilVoters()
+	// The founder votes without having registered.
+	c.until(time.Minute, "a registered founder", func() bool { n, _ := c.ledger(c.machines[0].id); return n.Online })
 }
 
 // admit admits a machine with a join token.

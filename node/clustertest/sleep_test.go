@@ -220,9 +220,9 @@ func TestASleepWithoutNotice(t *testing.T) {
 		if w == c.leader() {
 			w = c.machines[1]
 		}
-		wake := w.suspend()
+		wake, morning := w.suspend(), time.After(11*time.Minute)
 		c.until(2*time.Minute, "it is silent", func() bool { n, _ := c.ledger(w.id); return !n.Online })
-		time.Sleep(10 * time.Minute)
+		<-morning
 		wake()
 		c.until(10*time.Second, "it is back, with how long it slept", func() bool {
 			n, _ := c.ledger(w.id)
