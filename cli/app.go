@@ -38,7 +38,7 @@ func dispatch(ctx context.Context, w *command.World, words []string, do runFunc)
 	case err != nil:
 		return exit.Usage(path, "%v All flags: %s --help", err, path)
 	}
-	root := parser(w, tree(), "lanjobs", do)
+	root := parser(w, tree(), "lanjobs", strings.Fields(path)[1:], do)
 	app := &urfave.App{
 		Name: root.Name, Flags: root.Flags, Commands: root.Subcommands, Action: root.Action, OnUsageError: root.OnUsageError, HideHelp: true,
 		DisableSliceFlagSeparator: true,                            // a value may have commas
@@ -76,14 +76,16 @@ func find(words []string) (cmd *command.Command, path string, rest []string) {
 	return cmd, path, append(rest, words...)
 }
 
-// parser returns a command, with all commands in it, as urfave/cli runs it.
-func parser(w *command.World, cmd *command.Command, path string, do runFunc) *urfave.Command {
+// parser returns a command as urfave/cli runs it. Of the commands in it, it has those that names lead through, and all below them.
+func parser(w *command.World, cmd *command.Command, path string, names []string, do runFunc) *urfave.Command {
 	p := &urfave.Command{Name: cmd.Name, HideHelp: true}
 	for _, f := range cmd.AllFlags() {
 		p.Flags = append(p.Flags, f.Parser())
 	}
 	for _, sub := range cmd.Commands {
-		p.Subcommands = append(p.Subcommands, parser(w, sub, path+" "+sub.Name, do))
+		if len(names) == 0 || sub.Name == names[0] {
+			p.Subcommands = append(p.Subcommands, parser(w, sub, path+" "+sub.Name, names[min(1, len(names)):], do))
+		}
 	}
 	p.OnUsageError = func(_ *urfave.Context, err error, _ bool) error { return exit.Usage(path, "%v", err) } // an environment variable has an invalid value
 	p.Action = func(u *urfave.Context) error {
