@@ -5,6 +5,8 @@ GOFLAGS_BUILD = -trimpath -ldflags "-s -w -X main.version=$(VERSION)"
 TARGETS = linux/amd64 linux/arm64 linux/arm darwin/arm64 darwin/amd64 windows/amd64
 INPUTS  ?= 20000
 export CGO_ENABLED ?= 0
+# Compilers and simulations spend less time collecting garbage, and take more memory.
+build cross lint sim: export GOGC ?= 400
 
 .PHONY: help build test race sim fuzz e2e lint cross bench mutants clean
 
@@ -27,18 +29,18 @@ fuzz: ## every fuzz target for so many inputs (INPUTS=20000)
 	bash .ci/fuzz.sh $(INPUTS)
 
 e2e: ## real processes and, as root, network namespaces
-	$(GO) test -tags e2e ./cli -timeout 40m -parallel 4
+	$(GO) test -tags e2e ./cli -timeout 40m -parallel 6
 
 lint: ## gofmt, vet for Linux, macOS and Windows, staticcheck
 	@test -z "$$(gofmt -l . | tee /dev/stderr)"
 	$(GO) vet ./...
-	$(GO) vet -tags e2e ./cli
+	$(GO) vet -tags e2e,mutants,bench ./cli ./node ./node/web
 	GOOS=darwin $(GO) vet ./...
 	GOOS=windows $(GO) vet ./...
 	$(GO) tool staticcheck ./...
 
 cross: ## build for every supported system
-	@for t in $(TARGETS); do echo "  $$t"; GOOS=$${t%/*} GOARCH=$${t#*/} $(GO) build -trimpath -o /dev/null . || exit 1; done
+	@for t in $(TARGETS); do echo "  $$t"; GOOS=$${t%/*} GOARCH=$${t#*/} $(GO) build -o /dev/null . || exit 1; done
 
 bench: ## the table of ratios
 	bash .ci/bench.sh

@@ -17,7 +17,7 @@ trap 'wineserver -k || true; rm -rf "$work"' EXIT
 wineboot --init >/dev/null 2>&1
 x86_64-w64-mingw32-gcc -shared -O1 -o "$WINEPREFIX/drive_c/windows/system32/bcryptprimitives.dll" testdata/wine/bcryptprimitives.c -ladvapi32
 
-go build -trimpath -o "$work/lanjobs.exe" .
+go build -o "$work/lanjobs.exe" .
 lanjobs() { timeout 60 wine "$work/lanjobs.exe" "$@" </dev/null | tr -d '\r'; }
 expect() { # WORDS COMMAND…: the output has the words
 	local words=$1 out

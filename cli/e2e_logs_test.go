@@ -39,7 +39,7 @@ func (l *lab) copied(name string, of *member) (printed string, keeper *member) {
 }
 
 // The plug of a machine is pulled while it works. What its tasks printed can be read elsewhere.
-func TestOutputOfAMachineThatIsOff(t *testing.T) {
+func TestProcOutputOfAMachineThatIsOff(t *testing.T) {
 	t.Parallel()
 	l := cluster(t)
 	off, door := l.node("c"), l.node("a")
@@ -74,7 +74,7 @@ func TestOutputOfAMachineThatIsOff(t *testing.T) {
 }
 
 // The machine with the copies is lost first. Another one gets the whole output, and then the machine that runs the task is lost, too.
-func TestOutputAfterTheSecondMachineWasLost(t *testing.T) {
+func TestProcOutputAfterTheSecondMachineWasLost(t *testing.T) {
 	t.Parallel()
 	l := newLab(t)
 	l.found("a", "b", "c", "d")

@@ -163,7 +163,8 @@ func TestAlertsAreBounded(t *testing.T) {
 	if n := len(slices.DeleteFunc(slices.Clone(l.s.Alerts.List), func(a *Alert) bool { return !a.Open() })); n != MaxOpenAlerts {
 		t.Errorf("%d open alerts", n)
 	}
-	l.lead(alertMemory + task.Hour)
+	l.s.Led += alertMemory
+	l.lead(task.Hour)
 	l.ok(0, closed("open1"), opened("last"))
 	if n := len(l.s.Alerts.List); n != MaxOpenAlerts+1 {
 		t.Errorf("%d alerts after the time of the others", n)
