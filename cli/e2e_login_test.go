@@ -56,7 +56,7 @@ func TestProcLoginByCode(t *testing.T) {
 	anna := l.person("anna")
 	waiting, code := anna.asks(rest[0].peer)
 	l.want(rest[1], 0, "login as viewer", "approve")
-	l.want(rest[1], 2, "viewer, operator and admin fit. The code is still good", "approve", "-y", code, "--role", "worker")
+	l.want(rest[1], 2, "viewer, operator or admin. The code is still good", "approve", "-y", code, "--role", "worker")
 	l.want(rest[1], 0, "may use the cluster as viewer.", "approve", "-y", code)
 	waiting.waits("✓ approved by ")
 	waiting.ends(0, 30*time.Second)
@@ -80,7 +80,7 @@ func TestProcLoginByCode(t *testing.T) {
 	// A machine can still join as a machine.
 	d := l.add("d", fmt.Sprintf("127.0.0.4:%d", l.port))
 	code = l.asks(d, rest[0].peer, "--worker")
-	l.want(lead, 2, "d is a machine that wants to join: --role admin is for people, worker and voter fit.", "approve", "-y", code, "--role", "admin")
+	l.want(lead, 2, "d is a machine that wants to join: --role admin is for people; use worker or voter.", "approve", "-y", code, "--role", "admin")
 	l.want(lead, 0, "✓ d is in.", "approve", "-y", code)
 
 	eve := l.person("eve")

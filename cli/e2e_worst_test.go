@@ -249,7 +249,7 @@ func TestProcRestore(t *testing.T) {
 	l.waitFor(60*time.Second, "b and c are back and vote", func() bool { v := l.status(d); return v.Voters == 3 && v.Health == "healthy" })
 	anna.want(4, "", "", "status", "--timeout", "10s") // she knows the addresses of b and c
 	late.restart()
-	l.says(late, 60*time.Second, "older than this machine's joining")
+	l.says(late, 60*time.Second, "before this machine joined")
 	l.starts("night", 2, 90*time.Second)
 	l.open("night")
 	l.ends(d, id, task.JobSucceeded, 60*time.Second)

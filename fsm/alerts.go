@@ -279,7 +279,7 @@ func (c *SetAlert) open(s *State, i int) Result {
 			}
 		}
 		if opened >= MaxOpenAlerts {
-			return refuse(task.ErrTooLarge, "", "there are %d open alerts, the most", opened)
+			return refuse(task.ErrTooLarge, "", "there are %d open alerts, which is the limit", opened)
 		}
 		if len(list) >= maxAlerts {
 			oldest := slices.IndexFunc(list, func(al *Alert) bool { return !al.Open() })
@@ -341,11 +341,11 @@ func (c *SetChannel) apply(s *State) Result {
 	case !validID(c.Name) || c.URL != nil && (*c.URL == "" || len(*c.URL) > maxURL) || !found && c.URL == nil:
 		return refuse(task.ErrInvalid, "", "a channel needs a name, and a URL of at most %d bytes", maxURL)
 	case c.Min != nil && *c.Min != task.SeverityHigh && *c.Min != task.SeverityLow:
-		return refuse(task.ErrInvalid, "", "a channel gets alerts from high or from low on")
+		return refuse(task.ErrInvalid, "", "the minimum severity of a channel must be high or low")
 	case c.Only != nil && *c.Only != "" && (len(*c.Only) > task.MaxMessageLength || c.Only.Check() != nil):
 		return refuse(task.ErrInvalid, "node=NAME, job=NAME, queue=NAME or rule=NAME", "%q chooses no alerts", clip(*c.Only, maxIDLength))
 	case !found && len(a.Channels) >= maxChannels:
-		return refuse(task.ErrTooLarge, "", "there are %d channels, the most", maxChannels)
+		return refuse(task.ErrTooLarge, "", "there are %d channels, which is the limit", maxChannels)
 	case !found:
 		a.Channels = slices.Insert(slices.Clone(a.Channels), i, &task.Channel{Name: strings.Clone(c.Name), Min: task.SeverityLow})
 	}
@@ -397,7 +397,7 @@ func (c *SetSilence) apply(s *State) Result {
 	case int64(c.Until) <= s.Wall:
 		return refuse(task.ErrInvalid, "", "a silence must end later than now")
 	case len(list) >= maxSilences:
-		return refuse(task.ErrTooLarge, "", "there are %d silences, the most", maxSilences)
+		return refuse(task.ErrTooLarge, "", "there are %d silences, which is the limit", maxSilences)
 	}
 	if i := slices.IndexFunc(list, func(si *task.Silence) bool { return si.Only == c.Only && si.Until == c.Until }); i >= 0 {
 		return Result{Existed: true}
@@ -424,7 +424,7 @@ func (c *SetAlertRule) apply(s *State) Result {
 	case !validID(c.Rule) || c.Severity != nil && *c.Severity != "" && !c.Severity.Valid():
 		return refuse(task.ErrInvalid, "", "a rule needs a name, and a severity: high, low, note or off")
 	case !found && len(a.Rules) >= maxRules:
-		return refuse(task.ErrTooLarge, "", "there are %d changed rules, the most", maxRules)
+		return refuse(task.ErrTooLarge, "", "there are %d changed rules, which is the limit", maxRules)
 	}
 	r := RuleSetting{Rule: strings.Clone(c.Rule)}
 	rules := slices.Clone(a.Rules)

@@ -37,7 +37,7 @@ func (c *checker) records() error {
 			c.add("node %s is there twice", n.Info.ID)
 		}
 		if p := n.Care; min(p.Present, p.Absent) < 0 || max(p.Present, p.Absent) > presenceMemory || p.Crashes < 0 || p.Crashes > maxRetries {
-			c.add("node %s has an impossible past: %+v", n.Info.ID, p)
+			c.add("node %s has invalid crash or presence counts: %+v", n.Info.ID, p)
 		}
 	}
 	for _, k := range s.Clients {
@@ -60,7 +60,7 @@ func (c *checker) records() error {
 		case sc.Spec.Schedule == nil || sc.Spec.Name != sc.Name || s.specs.byJSON[sc.Spec.JSON] != sc.Spec:
 			c.add("schedule %s has another spec", sc.Name)
 		case sc.Waiting != nil && len(s.Schedules.runs[sc.Name]) == 0:
-			c.add("schedule %s: a run waits for nothing", sc.Name)
+			c.add("schedule %s: a run waits although no other is active", sc.Name)
 		case len(sc.Recent) > recentRuns:
 			c.add("schedule %s keeps %d runs", sc.Name, len(sc.Recent))
 		}
@@ -92,7 +92,7 @@ func (c *checker) job(j *Job) string {
 		return "it is there twice"
 	}
 	if !slices.Contains(jobStates, j.State) {
-		return "that is no state"
+		return "its state is invalid"
 	}
 	if j.Priority < 0 || j.Priority > maxPriority {
 		return "it has priority " + itoa(j.Priority)
@@ -142,7 +142,7 @@ func (c *checker) stage(j *Job, i int) string {
 	case st.Stopping && (st.State != task.StageOpen || pending > 0):
 		return "it is being stopped, and a shard still waits"
 	case spec.Parallelism > 0 && st.Active() > spec.Parallelism:
-		return "more shards run than may"
+		return "more shards run than parallelism allows"
 	case spec.Range == nil || n == spec.Shards: // no split
 		return ""
 	}

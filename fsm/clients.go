@@ -100,7 +100,7 @@ func (c *AdmitClient) judge(s *State) (token int, existed bool, refusal *task.Pr
 	case t.Uses < 1:
 		return refused(task.ErrNotAllowed, hint, "this login token is used up (tokens have 1 use unless made otherwise)")
 	case len(s.Clients) >= maxClients:
-		return refused(task.ErrTooLarge, "", "there are %d clients, the most", maxClients)
+		return refused(task.ErrTooLarge, "", "there are %d clients, which is the limit", maxClients)
 	}
 	return i, false, nil
 }

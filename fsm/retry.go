@@ -51,7 +51,7 @@ func (c *RetryJob) apply(s *State) Result {
 	}
 	plan, busy := planRetry(j, chosen)
 	if busy >= 0 {
-		return refuse(task.ErrConflict, "Wait for it, or cancel the job first.", "stage %s of job %s is running on what the shards to retry have left", j.Spec.Stages[busy].Name, j.ID)
+		return refuse(task.ErrConflict, "Wait for it, or cancel the job first.", "stage %s of job %s is still using the outputs of the shards to retry", j.Spec.Stages[busy].Name, j.ID)
 	}
 	for i := range j.Stages {
 		if open, _ := j.holds(i); plan[i] == retryShards && !open {

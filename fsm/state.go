@@ -137,7 +137,7 @@ func (s *State) full(more int64) *task.Problem {
 	if more <= 0 || s.weight()+more <= maxWeight {
 		return nil
 	}
-	return task.NewProblem(task.ErrTooLarge, "the records of this cluster's jobs have reached "+itoa(maxWeight>>20)+" MiB", "Collect finished jobs earlier (retain), or keep large data on a shared folder.")
+	return task.NewProblem(task.ErrTooLarge, "the records of this cluster's jobs have reached "+itoa(maxWeight>>20)+" MiB", "Remove finished jobs earlier (retain), or keep large data on a shared folder.")
 }
 
 // weight is the number of bytes of all specs, jobs' records and shard keys.

@@ -90,7 +90,7 @@ func (s *State) room(spec *Spec) *task.Problem {
 	case keys > 0 && s.Keys.Len()+keys > maxKeys:
 		return task.NewProblem(task.ErrTooLarge, s.Keys.tooMany(), "Give the keys a shorter key_window.")
 	case s.Jobs.shards+shards > maxTotalShards:
-		return task.NewProblem(task.ErrTooLarge, "the jobs of this cluster have "+itoa(s.Jobs.shards)+" shards together, at most "+itoa(maxTotalShards)+" are allowed", "Collect finished jobs earlier (retain).")
+		return task.NewProblem(task.ErrTooLarge, "the jobs of this cluster have "+itoa(s.Jobs.shards)+" shards together, at most "+itoa(maxTotalShards)+" are allowed", "Remove finished jobs earlier (retain).")
 	case s.Jobs.table.Span() >= maxJobSpan:
 		return task.NewProblem(task.ErrTooLarge, "the oldest job is followed by too many newer ones", "Cancel or collect the oldest job.")
 	case spec.users > 0:

@@ -73,7 +73,7 @@ func (c *copies) refuse(ctx context.Context) error {
 func (c *copies) problem(addr string) *task.Problem {
 	return task.NewProblem(task.ErrConflict,
 		fmt.Sprintf("Another machine runs as this node %q already, at %s: one of the two data folders is a copy of the other. This one, %s, came later and takes no part.", c.self.Name, addr, c.dataDir),
-		"To make a node of its own of it: lanjobs join MACHINE --replace. If the other one is the copy, do that there, then start this one again.")
+		"To make this a separate node: lanjobs join MACHINE --replace. If the other one is the copy, do that there, then start this one again.")
 }
 
 // ask calls the machine at an address, and reports whether it proves to be this node.
@@ -105,7 +105,7 @@ func (c *copies) answer(_ context.Context, from task.NodeID, q *transport.TwinRe
 
 // tell adds a status notice on the original machine that a clone was refused.
 func (c *copies) tell(addr string) {
-	c.status.note(aboutCopy, fmt.Sprintf("A copy of this machine's data folder was started at %s and refused. Make a node of its own of it, there: lanjobs join MACHINE --replace", addr))
+	c.status.note(aboutCopy, fmt.Sprintf("A copy of this machine's data folder was started at %s and refused. To make it a separate node, run there: lanjobs join MACHINE --replace", addr))
 }
 
 // look looks for a copy that was started while the two could not reach each other. The one that started later stops.

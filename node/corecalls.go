@@ -33,8 +33,8 @@ func (c *Core) lastIndexOf(ctx context.Context, voter task.NodeID) (uint64, erro
 func (c *Core) ServeCall(ctx context.Context, from task.NodeID, method transport.Method, body []byte) (reply any, err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			c.parts.Log.Error("a call met a fault of lanjobs", "call", string(method), "node", from, "panic", p, "stack", string(debug.Stack()))
-			reply, err = nil, &task.Problem{Code: "internal", Detail: "lanjobs has a fault; the log of the machine that was asked describes it"}
+			c.parts.Log.Error("internal error in a call", "call", string(method), "node", from, "panic", p, "stack", string(debug.Stack()))
+			reply, err = nil, &task.Problem{Code: "internal", Detail: "internal error in lanjobs; the log of the machine that was asked describes it"}
 		}
 	}()
 	switch method {

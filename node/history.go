@@ -195,9 +195,9 @@ func (h *histories) tellEarlier(replies map[task.NodeID]*transport.HistoryReply)
 // tellTwo warns that the cluster exists twice. The earlier one stops as soon as its members hear of the later one.
 func (h *histories) tellTwo(id task.NodeID, r *transport.HistoryReply) {
 	own, other := identity.GenerationNumber(h.self.Cluster.Generation), identity.GenerationNumber(r.Cluster.Generation)
-	text := fmt.Sprintf("%q exists twice: this machine is of generation %d, recovered or restored, while %s goes on in generation %d with a leader of its own. Nothing of one reaches the other. Its machines stop when they hear of this one; to take part again, each is started anew.", h.self.Cluster.Name, own, h.net.Name(id), other)
+	text := fmt.Sprintf("%q exists twice: this machine is of generation %d, recovered or restored, while %s goes on in generation %d with a leader of its own. The two do not share changes. The older generation's machines stop when they reach this one; restart each of them to join it.", h.self.Cluster.Name, own, h.net.Name(id), other)
 	if own == other {
-		text = fmt.Sprintf("%q exists twice: %s and this machine were recovered independently of each other (generation %d). Nothing of one reaches the other. %s stops when it hears of this one; to take part in this one, there: lanjobs join MACHINE --replace, with a token of lanjobs token create here.", h.self.Cluster.Name, h.net.Name(id), own, h.net.Name(id))
+		text = fmt.Sprintf("%q exists twice: %s and this machine were recovered independently of each other (generation %d). The two do not share changes. %s stops when it hears of this one; to take part in this one, there: lanjobs join MACHINE --replace, with a token of lanjobs token create here.", h.self.Cluster.Name, h.net.Name(id), own, h.net.Name(id))
 	}
 	h.status.note(aboutHistory, text)
 }
@@ -207,8 +207,8 @@ func (h *histories) twoProblem(id task.NodeID, r *transport.HistoryReply) *task.
 	cluster, name := h.self.Cluster.Name, h.net.Name(id)
 	own, other := identity.GenerationNumber(h.self.Cluster.Generation), identity.GenerationNumber(r.Cluster.Generation)
 	what := fmt.Sprintf("%q exists twice: %s is of generation %d, recovered or restored, while this machine's generation %d went on with a leader of its own.", cluster, name, other, own)
-	help := fmt.Sprintf("If %s counts, start the node here again: it goes over, and its log is kept aside. If this one counts, stop %s first, then start the node here again; there: lanjobs join MACHINE --replace", name, name)
-	again := fmt.Sprintf("If %s counts, here: lanjobs join %s --replace, with a token of lanjobs token create there. If this one counts, do so there, then start the node here again.", name, name)
+	help := fmt.Sprintf("To keep the cluster of %s, start the node here again: it joins that cluster, and its log is set aside. To keep this one, stop %s first, then start the node here again; there: lanjobs join MACHINE --replace", name, name)
+	again := fmt.Sprintf("To keep the cluster of %s, run here: lanjobs join %s --replace, with a token of lanjobs token create there. To keep this one, do so there, then start the node here again.", name, name)
 	switch {
 	case other == own:
 		what, help = fmt.Sprintf("%q exists twice: %s and this machine were recovered independently of each other (generation %d).", cluster, name, own), again
@@ -220,7 +220,7 @@ func (h *histories) twoProblem(id task.NodeID, r *transport.HistoryReply) *task.
 
 // tellUnknown warns that the later history does not know this machine.
 func (h *histories) tellUnknown(id task.NodeID) {
-	text := fmt.Sprintf("%q was restored from a backup that is older than this machine's joining; %s takes no part of it. What is here stays as it is. To become a member again: lanjobs join MACHINE --replace, with a token of lanjobs token create on %s", h.self.Cluster.Name, h.self.Name, h.net.Name(id))
+	text := fmt.Sprintf("%q was restored from a backup made before this machine joined, so %s does not know it. The data here is unchanged. To become a member again: lanjobs join MACHINE --replace, with a token of lanjobs token create on %s", h.self.Cluster.Name, h.self.Name, h.net.Name(id))
 	h.status.note(aboutHistory, text)
 }
 

@@ -218,6 +218,6 @@ func (m *machine) endLife() {
 		return
 	}
 	if err := m.store.EndLife(); err != nil {
-		m.cfg.Log.Warn("the end of this node is not noted: its next start counts as one after a crash", "error", err)
+		m.cfg.Log.Warn("cannot record the shutdown; the next start will count it as a crash", "error", err)
 	}
 }

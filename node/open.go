@@ -60,7 +60,7 @@ func (m *machine) openFolder() error {
 		return identityProblem(dir, err)
 	}
 	if err := raftstore.CheckForms(m.storeConfig()); errors.Is(err, fsm.ErrUnknownCommand) { // damage is judged where the stores are opened
-		return local.NewerProblem(m.cfg.Version, dir, store.WrittenBy(), fmt.Sprintf("the log of the cluster holds what %s does not know (%v)", m.cfg.Version, err))
+		return local.NewerProblem(m.cfg.Version, dir, store.WrittenBy(), fmt.Sprintf("the log of the cluster has entries that %s does not know (%v)", m.cfg.Version, err))
 	}
 	if !m.identity.InPlace(dir) { // it was moved
 		if err := m.identity.Save(dir); err != nil {

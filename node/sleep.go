@@ -43,7 +43,7 @@ func (s *sleepWatch) Sleeps(budget time.Duration) {
 		defer timer.Stop()
 		select {
 		case <-timer.C():
-			m.cfg.Log.Info("the sleep did not come; going on")
+			m.cfg.Log.Info("the announced sleep did not happen; resuming work")
 			m.core.Woke()
 		case <-woke:
 		case <-s.ctx.Done():
@@ -76,7 +76,7 @@ func (s *sleepWatch) Watching(err error) {
 	s.mu.Unlock()
 	switch {
 	case err == nil:
-		s.m.cfg.Log.Debug("this system tells of sleeps")
+		s.m.cfg.Log.Debug("this system warns before it sleeps")
 	case !said:
 		s.m.cfg.Log.Info("no notice before this machine sleeps; a sleep is found out after waking", "why", err.Error())
 	}

@@ -262,5 +262,5 @@ func (d DiskTrouble) Cure() string {
 	case DiskHangs:
 		return "look at its disk, cable and system log; it goes on by itself once the disk answers"
 	}
-	return "look at its system log, mend or replace the disk, then restart the machine"
+	return "look at its system log, repair or replace the disk, then restart the machine"
 }

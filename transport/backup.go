@@ -65,7 +65,7 @@ func SplitBackup(plain []byte) (*BackupHead, []byte, error) {
 	line, state, ok := bytes.Cut(plain, []byte("\n"))
 	h := &BackupHead{}
 	if !ok || json.Unmarshal(line, h) != nil || h.ClusterID == "" {
-		return nil, nil, badBackup("it has no head")
+		return nil, nil, badBackup("it has no header")
 	}
 	if h.Format > BackupFormat {
 		return nil, nil, newerBackup(h)
@@ -74,7 +74,7 @@ func SplitBackup(plain []byte) (*BackupHead, []byte, error) {
 }
 
 func badBackup(why string) error {
-	return task.NewProblem(task.ErrInvalid, "this is no backup of lanjobs, or it is damaged: "+why+".", "Take another backup file.")
+	return task.NewProblem(task.ErrInvalid, "this is not a lanjobs backup, or it is damaged: "+why+".", "Take another backup file.")
 }
 
 func newerBackup(h *BackupHead) error {
@@ -146,11 +146,11 @@ func splitFile(file []byte) (h *sealedHead, begin int, err error) {
 	size := int(binary.BigEndian.Uint32(file[n:]))
 	begin = n + 4 + size
 	if size > maxBackupHead || begin > len(file) {
-		return nil, 0, badBackup("its head is cut")
+		return nil, 0, badBackup("its header is incomplete")
 	}
 	h = &sealedHead{}
 	if err := json.Unmarshal(file[n+4:begin], h); err != nil {
-		return nil, 0, badBackup("its head cannot be read")
+		return nil, 0, badBackup("its header cannot be read")
 	}
 	if h.Format > BackupFormat || file[n-1] != backupMagic[n-1] {
 		return nil, 0, newerBackup(&h.BackupHead)
@@ -168,14 +168,14 @@ func OpenBackup(file, passphrase []byte) ([]byte, error) {
 		return nil, err
 	}
 	if h.ScryptN > maxScryptN || h.ScryptN < 2 || h.ScryptN&(h.ScryptN-1) != 0 {
-		return nil, badBackup("its head is not one of ours")
+		return nil, badBackup("its header is invalid")
 	}
 	seal, err := backupSeal(passphrase, h)
 	if err != nil {
 		return nil, badBackup(err.Error())
 	}
 	if len(h.Nonce) != seal.NonceSize() {
-		return nil, badBackup("its head is not one of ours")
+		return nil, badBackup("its header is invalid")
 	}
 	plain, err := seal.Open(nil, h.Nonce, file[begin:], file[:begin])
 	if err != nil {

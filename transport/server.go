@@ -181,7 +181,7 @@ const loginHint = "Get access: lanjobs login MACHINE, or with a token of lanjobs
 func clientHandler(api http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path != pathHealth && ClientFrom(r.Context()).ID == "" {
-			WriteProblem(w, task.NewProblem(task.ErrNotAllowed, "this needs the certificate of a client, and a machine's is none.", loginHint))
+			WriteProblem(w, task.NewProblem(task.ErrNotAllowed, "this needs the certificate of a client, not that of a machine.", loginHint))
 			return
 		}
 		api.ServeHTTP(w, r)

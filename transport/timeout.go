@@ -57,7 +57,7 @@ func StopReading(ctx context.Context, w http.ResponseWriter) (done func()) {
 // function then, so that one peer cannot crash the node.
 func RecoverPanic(log *slog.Logger, then func()) {
 	if p := recover(); p != nil {
-		log.Error("a connection or request met a fault of lanjobs", "panic", p, "stack", string(debug.Stack()))
+		log.Error("internal error in a connection or request", "panic", p, "stack", string(debug.Stack()))
 		then()
 	}
 }

@@ -48,7 +48,7 @@ func tokenGroup() *command.Command {
 		{Name: "create", Short: "create a token and print the command that uses it; with -q only the token", Takes: command.TakesNode | command.TakesOutput, Run: runTokenCreate,
 			Flags: []command.Flag{
 				{Name: "ttl", Value: time.Hour, Usage: "valid for `TIME` (1h)"},
-				{Name: "uses", Value: 1, Usage: "valid for `N` machines (1)"},
+				{Name: "uses", Value: 1, Usage: "valid for `N` machines (default 1)"},
 				{Name: "worker", Value: false, Usage: "machines that join with it never vote"},
 				{Name: "role", Usage: "create a token for a login as `ROLE`: viewer, operator, admin"},
 			}},
@@ -61,7 +61,7 @@ func tokenGroup() *command.Command {
 func runTokenCreate(ctx context.Context, c *command.Call) error {
 	body := transport.TokenBody{TTLSeconds: c.Flags.Duration("ttl").Seconds(), Uses: c.Flags.Int("uses"), Worker: c.Flags.Bool("worker"), Role: c.Flags.String("role")}
 	if body.TTLSeconds <= 0 || body.Uses < 1 {
-		return c.Usage("--ttl is longer than 0 and --uses at least 1.")
+		return c.Usage("--ttl must be longer than 0, and --uses at least 1.")
 	}
 	verb, whom := "join", "machine"
 	if body.Role != "" {
@@ -78,7 +78,7 @@ func runTokenCreate(ctx context.Context, c *command.Call) error {
 		return err
 	}
 	if v.Name == "" {
-		return &exit.Error{Code: exit.Conflict, Detail: "this machine is no cluster yet, so there is nothing to join.", Hint: "Make one of it: lanjobs init"}
+		return &exit.Error{Code: exit.Conflict, Detail: "this machine is not in a cluster yet, so there is nothing to join.", Hint: "Create a cluster: lanjobs init"}
 	}
 	t := &transport.TokenView{}
 	if err := cl.Post(ctx, "/v1/tokens", body, t); err != nil {
@@ -98,7 +98,7 @@ func runTokenCreate(ctx context.Context, c *command.Call) error {
 	for _, l := range lines[1:] {
 		c.Screen.Say("or: %s", l)
 	}
-	c.Screen.Say("Good for %s, %s. It is shown this once; end it early: lanjobs token rm %s", duration.Long(t.LeftSeconds), task.Count(t.UsesLeft, whom), t.ID)
+	c.Screen.Say("Good for %s, %s. It is shown only once. To revoke it: lanjobs token rm %s", duration.Long(t.LeftSeconds), task.Count(t.UsesLeft, whom), t.ID)
 	return nil
 }
 

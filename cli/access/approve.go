@@ -25,7 +25,7 @@ func approveCommand() *command.Command {
 		Takes: command.TakesNode | command.TakesOutput | command.TakesYes,
 		Long: `CODE is what "lanjobs join" or "lanjobs login" shows on the other machine: 8 letters and digits, in upper or lower case. Without CODE
 it lists who is waiting. The code is never sent over the network. The command works on any member and with an admin's login.`,
-		Flags: []command.Flag{{Name: "role", Usage: "`ROLE` for a machine: worker, voter; for a person: viewer, operator, admin (what was asked for)"}},
+		Flags: []command.Flag{{Name: "role", Usage: "`ROLE` for a machine: worker, voter; for a person: viewer, operator, admin (default: as requested)"}},
 		Run:   command.Asking(runApprove),
 	}
 }
@@ -74,7 +74,7 @@ func runApprove(ctx context.Context, c *command.Call, cl *reach.Client) error {
 	case err != nil:
 		return err
 	case in == nil:
-		return c.Screen.Done(v, []string{v.Name}, "✓ %s was let in, but has not come in yet. How it stands: lanjobs node ls", v.Name)
+		return c.Screen.Done(v, []string{v.Name}, "✓ %s was approved, but has not joined yet. Check it: lanjobs node ls", v.Name)
 	}
 	return c.Screen.Done(in, []string{v.Name}, "✓ %s is in.", v.Name)
 }
@@ -85,11 +85,11 @@ func decide(c *command.Call, v *transport.PairingView, code identity.PairCode, r
 	again := fmt.Sprintf("The code is still good: lanjobs approve %s", code)
 	switch {
 	case v.Role == "" && forPerson:
-		return transport.PairDecision{}, c.Usage("%s is a machine that wants to join: --role %s is for people, worker and voter fit. %s", v.Name, role, again)
+		return transport.PairDecision{}, c.Usage("%s is a machine that wants to join: --role %s is for people; use worker or voter. %s", v.Name, role, again)
 	case v.Role == "":
 		return transport.PairDecision{Worker: role == "worker"}, nil
 	case role != "" && !forPerson:
-		return transport.PairDecision{}, c.Usage("%s wants to log in: --role %s is for machines, viewer, operator and admin fit. %s", v.Name, role, again)
+		return transport.PairDecision{}, c.Usage("%s wants to log in: --role %s is for machines; use viewer, operator or admin. %s", v.Name, role, again)
 	}
 	return transport.PairDecision{Role: cmp.Or(role, v.Role)}, nil
 }

@@ -43,7 +43,7 @@ commands then use that cluster. Without PEER it lists your logins. The owner of 
 machine a login with --grant.`,
 		Flags: []command.Flag{
 			{Name: "token-file", Usage: "read the token from `FILE`, - = standard input"},
-			{Name: "token", Usage: "the `TOKEN` itself, which the list of processes shows"},
+			{Name: "token", Usage: "the `TOKEN` itself; other users can see it in the list of processes"},
 			{Name: "role", Usage: "ask for `ROLE`: viewer, operator, admin (viewer; with a token: its role)"},
 			{Name: "grant", Usage: "give local `USER` access to the node here, without a token"},
 			{Name: "pem", Usage: "keep the login in `DIR` only, as files for Prometheus, and print what its configuration needs"},
@@ -135,7 +135,7 @@ func keepLogin(ctx context.Context, c *command.Call, a *identity.Access) error {
 	}
 	book, err := c.Reach.Logins(true)
 	if err == nil && book == nil {
-		err = errors.New("there is no folder of settings")
+		err = errors.New("this user has no configuration folder")
 	}
 	if err != nil {
 		return fmt.Errorf("keep the login: %w", err)
@@ -159,7 +159,7 @@ func keepLogin(ctx context.Context, c *command.Call, a *identity.Access) error {
 		c.Screen.Say("You have a login to another cluster called %q: this one is --cluster %s", want, name)
 	}
 	if cluster, exists := reach.NodeIn(c.Reach.DataDir()); exists {
-		c.Screen.Say("A node of %s is here, and commands go to it while it runs; to this login with: --cluster %s", reach.ClusterName(cluster), name)
+		c.Screen.Say("A node of %s is here, and commands use it while it runs. To use this login instead: --cluster %s", reach.ClusterName(cluster), name)
 	} else {
 		c.Screen.Say("See it: lanjobs status      End it: lanjobs logout")
 	}
@@ -285,8 +285,8 @@ func grantLogin(ctx context.Context, c *command.Call, name, role string) error {
 		return err
 	}
 	if v.Name == "" {
-		return &exit.Error{Code: exit.Conflict, Detail: "the node here is no cluster yet, and has no port that others could use.",
-			Hint: "Make one of it: lanjobs init --listen 127.0.0.1    (then it is open to this machine only)"}
+		return &exit.Error{Code: exit.Conflict, Detail: "the node here is not in a cluster yet, and has no port that others could use.",
+			Hint: "Create a cluster: lanjobs init --listen 127.0.0.1    (then it is open to this machine only)"}
 	}
 	t := &transport.TokenView{}
 	if err := cl.Post(ctx, "/v1/tokens", transport.TokenBody{Role: role, TTLSeconds: grantTTL, Uses: 1}, t); err != nil {

@@ -32,7 +32,7 @@ func backupGroup() *command.Command {
 audit log. Any member that keeps a copy makes it, while the cluster works. From a timer:
   lanjobs backup save --out /backup/home --passphrase-file /etc/lanjobs-passphrase --yes -q`,
 			Flags: []command.Flag{
-				{Name: "out", Usage: "write to `FILE` (CLUSTER-TIME.backup here)"}, passphrase()}},
+				{Name: "out", Usage: "write to `FILE` (default: CLUSTER-TIME.backup)"}, passphrase()}},
 		{Name: "show", Operands: "FILE", Min: 1, Max: 1, Short: "show what a backup contains", Takes: command.TakesOutput, Run: runBackupShow,
 			Long:  `Without a passphrase, on a terminal or by --passphrase-file, only what its head says.`,
 			Flags: []command.Flag{passphrase(), {Name: "check", Value: false, Usage: "ask for the passphrase and check the whole file"}}},
@@ -50,7 +50,7 @@ go on), and a machine that was removed since is named by --without. On a termina
 				{Name: "replace", Value: false, Usage: "move the data of the node here aside"},
 				{Name: "without", Value: []string(nil), Usage: "refuse machine or client `NAME` of the backup (repeatable)"},
 				{Name: "keep-clients", Value: false, Usage: "let clients of the backup continue without a new login"},
-				{Name: "node-name", Usage: "`NAME` of this machine (its host name); it replaces a machine of that name in the backup"},
+				{Name: "node-name", Usage: "`NAME` of this machine (default: its host name); it replaces a machine of that name in the backup"},
 				{Name: "listen", Usage: "`ADDR[:PORT]` of the cluster port (all addresses, " + host.DefaultPort + ")"},
 				{Name: "foreground", Value: false, Usage: "run the node in the foreground"},
 			}},
@@ -104,7 +104,7 @@ func runBackupSave(ctx context.Context, c *command.Call) error {
 	if v.Health == "no_leader" {
 		c.Screen.Say("The cluster has no leader: this is what %s knew.", head.Node)
 	}
-	c.Screen.Say("It opens with the passphrase only, and nothing can bring that back. Try it: lanjobs backup show %s --check", out)
+	c.Screen.Say("Keep the passphrase: without it the backup cannot be opened. Test it: lanjobs backup show %s --check", out)
 	return nil
 }
 
@@ -172,7 +172,7 @@ func backupLines(h *transport.BackupHead) []string {
 
 // newPassphrase reads a new passphrase. On a terminal it asks twice.
 func newPassphrase(ctx context.Context, c *command.Call) ([]byte, error) {
-	first, err := readPassphrase(ctx, c, fmt.Sprintf("Passphrase (%d characters or more; whoever has it and the file has the cluster): ", transport.MinPassphrase))
+	first, err := readPassphrase(ctx, c, fmt.Sprintf("Passphrase (%d characters or more; whoever has it and the file controls the cluster): ", transport.MinPassphrase))
 	if err != nil || c.Flags.String("passphrase-file") != "" {
 		return first, err
 	}
@@ -181,7 +181,7 @@ func newPassphrase(ctx context.Context, c *command.Call) ([]byte, error) {
 	}
 	second, err := readPassphrase(ctx, c, "Again: ")
 	if err == nil && !bytes.Equal(first, second) {
-		err = &exit.Error{Code: exit.BadUsage, Detail: "the two are not the same. Nothing was written."}
+		err = &exit.Error{Code: exit.BadUsage, Detail: "the two passphrases are not the same. Nothing was written."}
 	}
 	return first, err
 }
@@ -283,17 +283,17 @@ func confirmRestore(ctx context.Context, c *command.Call, plain []byte, how reco
 	if how.KeepClients && len(v.Clients) > 0 {
 		question += fmt.Sprintf("Clients that may go on: %s.\n", screen.OrNone(slices.DeleteFunc(v.Clients, out)))
 	}
-	return c.Confirm(ctx, question+"One that was removed since the backup is among them? Then n, and again with --without NAME. Go on?")
+	return c.Confirm(ctx, question+"If one of them was removed after the backup, answer n and repeat with --without NAME. Go on?")
 }
 
 func reportRestored(c *command.Call, v *transport.RestoreView) error {
 	var more strings.Builder
 	if len(v.Machines) > 0 {
-		fmt.Fprintf(&more, "\nMachines then: %s. Those that nobody leads come back by themselves when they meet this one; a new one: lanjobs token create.", strings.Join(v.Machines, ", "))
-		more.WriteString("\nOne that was removed since the backup: lanjobs node rm NAME, at once.")
+		fmt.Fprintf(&more, "\nMachines then: %s. They rejoin by themselves unless they still have a leader. To add a machine: lanjobs token create.", strings.Join(v.Machines, ", "))
+		more.WriteString("\nIf a machine was removed after the backup: lanjobs node rm NAME, at once.")
 	}
 	if len(v.Clients) > 0 {
-		fmt.Fprintf(&more, "\nClients that may go on: %s. One that was removed since the backup: lanjobs client rm NAME, at once.", strings.Join(v.Clients, ", "))
+		fmt.Fprintf(&more, "\nClients that may go on: %s. If a client was removed after the backup: lanjobs client rm NAME, at once.", strings.Join(v.Clients, ", "))
 	}
 	if len(v.Withdrawn) > 0 {
 		fmt.Fprintf(&more, "\nNo longer let in: %s. A client comes in again by lanjobs login, a machine by lanjobs join MACHINE --replace.", strings.Join(v.Withdrawn, ", "))

@@ -29,7 +29,7 @@ Makes the cluster's certificate authority and opens one port, TCP and UDP. A nod
 its jobs. From now on machines may ask to join, and come in once somebody here has typed their code: lanjobs approve CODE`,
 		Flags: append([]command.Flag{
 			{Name: "name", Usage: "the same as the operand `NAME`"},
-			{Name: "node-name", Usage: "`NAME` of this machine (its host name)"},
+			{Name: "node-name", Usage: "`NAME` of this machine (default: its host name)"},
 			{Name: "listen", Usage: "`ADDR[:PORT]` of the cluster port (all addresses, " + host.DefaultPort + ")"},
 			{Name: "foreground", Value: false, Usage: "run the node in the foreground"},
 		}, ruleFlags()...),

@@ -32,7 +32,7 @@ With -o json the code comes first, as a PairingCode of its own.`,
 		Flags: append([]command.Flag{
 			{Name: "token-file", Usage: "read the token from `FILE`, - = standard input"},
 			{Name: "token", Usage: "the `TOKEN` itself"},
-			{Name: "node-name", Usage: "`NAME` of this machine (its host name)"},
+			{Name: "node-name", Usage: "`NAME` of this machine (default: its host name)"},
 			{Name: "listen", Usage: "`ADDR[:PORT]` of the cluster port here"},
 			{Name: "worker", Value: false, Usage: "only run jobs, never vote"},
 			{Name: "label", Value: []string(nil), Usage: "label this machine `KEY=VALUE` (saved; \"\" removes all labels)"},

@@ -128,13 +128,13 @@ func recoverAnswer(v *transport.RecoverView) screen.Answer {
 func untilAlone(ctx context.Context, c *command.Call, was *transport.RecoverView) error {
 	cl := c.Reach.Prober(c.Reach.DataDir())
 	v, now := &task.ClusterView{}, &transport.RecoverView{}
-	late := &exit.Error{Code: exit.Unreachable, Detail: fmt.Sprintf("this machine does not lead within %s.", recoverPatience), Hint: "lanjobs status shows how it stands; its log: " + host.LogName, Cause: task.ErrNoLeader}
+	late := &exit.Error{Code: exit.Unreachable, Detail: fmt.Sprintf("this machine does not lead within %s.", recoverPatience), Hint: "lanjobs status shows its state; its log: " + host.LogName, Cause: task.ErrNoLeader}
 	err := reach.Poll(ctx, c.Clock, 200*time.Millisecond, recoverPatience, late, func() (bool, error) {
 		if v = cl.Status(ctx); v == nil || cl.Try(ctx, reach.Request{Method: "GET", Path: "/v1/recover"}, now) != nil {
 			return false, nil
 		}
 		for _, n := range v.Notices {
-			if strings.HasPrefix(n, "The recovery did not come about") {
+			if strings.HasPrefix(n, "The recovery did not happen") {
 				return false, &exit.Error{Code: exit.Bad, Detail: n}
 			}
 		}

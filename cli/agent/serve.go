@@ -29,11 +29,11 @@ func serveCommand() *command.Command {
 stop the node: it hands over leadership and returns tasks that handle SIGTERM or have a checkpoint. Other tasks keep running for half a
 minute, in which a new start takes them over. To move all tasks first: lanjobs node drain --self. The log goes to standard error.`,
 		Flags: append([]command.Flag{
-			{Name: "node-name", Usage: "`NAME` of this machine (its host name)"},
+			{Name: "node-name", Usage: "`NAME` of this machine (default: its host name)"},
 			{Name: "listen", Usage: "`ADDR[:PORT]` of the cluster port, once a member"},
 			{Name: "label", Value: []string(nil), Usage: "label this machine `KEY=VALUE` (saved; \"\" removes all labels)"},
-			{Name: "slots", Value: 0, Usage: "run `N` attempts at once (the number of processors)"},
-			{Name: "tempo", Value: 0.0, Usage: "multiply the time-outs of elections by `N`, for slow disks and Wi-Fi (1)"},
+			{Name: "slots", Value: 0, Usage: "run `N` attempts at once (default: the number of processors)"},
+			{Name: "tempo", Value: 0.0, Usage: "multiply the time-outs of elections by `N`, for slow disks and Wi-Fi (default 1)"},
 			{Name: "log-format", Usage: "`FORMAT` of the log: text, json"},
 			{Name: "debug", Value: false, Usage: "log more"},
 			{Name: "service", Value: false, Usage: "a service manager runs it", Hidden: true},
@@ -147,7 +147,7 @@ func ruleFlags() []command.Flag {
 		{Name: "run-as", Usage: "run tasks as `USER` if the node runs as root (saved; \"\" removes it)"},
 		{Name: "allow-user", Value: []string(nil), Usage: "allow `USER` in job files (user: …) if the node runs as root (saved; \"\" removes all)"},
 		{Name: "inhibit", Env: "LANJOBS_INHIBIT", Usage: "keep the machine awake while tasks run, `WHEN`: mains (not on battery), always, never (saved)"},
-		{Name: "reserve", Value: 0, Usage: "keep `PERCENT` of the machine free of jobs (20; saved)"},
+		{Name: "reserve", Value: 0, Usage: "keep `PERCENT` of the machine free of jobs (default 20; saved)"},
 	}
 }
 

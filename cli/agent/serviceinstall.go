@@ -61,7 +61,7 @@ func runServiceInstall(ctx context.Context, c *command.Call) error {
 	c.Screen.Say("%s", did)
 	if err := giveNode(ctx, c, m, spec, who); err != nil {
 		if back := restoreProgram(spec.Exe, before); back != nil {
-			c.Screen.Say("lanjobs: %s could not be made as it was: %v", spec.Exe, back)
+			c.Screen.Say("lanjobs: %s could not be restored: %v", spec.Exe, back)
 		}
 		return err
 	}
@@ -150,7 +150,7 @@ func serviceFlags(c *command.Call, running []string) (out []string) {
 func dryInstall(ctx context.Context, c *command.Call, m service.Manager, spec service.Spec) error {
 	place, text := m.Unit(spec)
 	if err := m.Check(ctx); err != nil {
-		c.Screen.Say("lanjobs: %v; this is what would be installed where it does.", err)
+		c.Screen.Say("lanjobs: %v; this is what would be installed on a machine with a service manager.", err)
 	}
 	c.Screen.Say("The program would be copied to %s, and %s would be:", spec.Exe, place)
 	return c.Screen.Show(screen.Answer{Value: map[string]string{"program": spec.Exe, "place": place, "unit": text}, Names: []string{place},

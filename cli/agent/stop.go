@@ -30,7 +30,7 @@ func restartCommand() *command.Command {
 		Long: `Starts the lanjobs program that you type, with the settings that the node had, in the background: this is how a new version is put
 in place (lanjobs help upgrade). Work is given back first, as with lanjobs stop. A node that was stopped is started.
 If the node runs as a service, use sudo lanjobs service install, which puts this program in place and restarts the service.`,
-		Flags: []command.Flag{{Name: "same-machine", Value: false, Usage: "the system was installed anew and kept this data folder; no copy of it is in use"}},
+		Flags: []command.Flag{{Name: "same-machine", Value: false, Usage: "confirm that this is the same machine with a reinstalled system, not a copy"}},
 		Run:   runRestart,
 	}
 }
@@ -100,7 +100,7 @@ func runRestart(ctx context.Context, c *command.Call) error {
 	}
 	ready := " and is ready"
 	if !led {
-		ready = ", but knows no leader yet. How it stands: lanjobs status"
+		ready = ", but knows no leader yet. Check it: lanjobs status"
 	}
 	c.Host.ReportStart(v)
 	return c.Screen.Done(v, []string{v.SelfName}, "The node %s runs lanjobs %s%s%s.", v.SelfName, v.Version, was, ready)

@@ -32,12 +32,12 @@ func alertGroup() *command.Command {
 			Long: `SUBJECT is ` + subjects + `. The name alone is enough if nothing else has it. What is silenced is still listed.
   lanjobs alerts silence pc-win --for 2d --reason holiday
   lanjobs alerts silence pc-win --for 0                        messages again`,
-			Flags: []command.Flag{{Name: "for", Value: 24 * time.Hour, Usage: "send none for `TIME` (1d); 0 ends a silence"}, {Name: "reason", Usage: "tell the others why: `TEXT`"}}},
+			Flags: []command.Flag{{Name: "for", Value: 24 * time.Hour, Usage: "send none for `TIME` (1d); 0 ends a silence"}, {Name: "reason", Usage: "record the reason as `TEXT`"}}},
 		{Name: "rule", Operands: "[RULE]", Max: 1, Short: "list the rules, or change one", Takes: command.TakesNode | command.TakesOutput, Run: runRule,
 			Long: `  lanjobs alerts rule backlog --after 4h --severity high
-  lanjobs alerts rule backlog --severity default --after 0          as lanjobs brings it`,
+  lanjobs alerts rule backlog --severity default --after 0          the default`,
 			Flags: []command.Flag{{Name: "severity", Usage: "set it to `SEVERITY`: high, low, note (listed, never sent), off, default"},
-				{Name: "after", Value: time.Duration(0), Usage: "only when the problem has lasted for `TIME`; 0 = as lanjobs brings it"}}},
+				{Name: "after", Value: time.Duration(0), Usage: "only when the problem has lasted for `TIME`; 0 = the default"}}},
 		channelGroup(),
 	}}
 }

@@ -137,7 +137,7 @@ func cancelText(before, now *task.JobView) string {
 	case before.State.Final():
 		return fmt.Sprintf("%s %s had ended before: %s", now.Name, now.ID, before.State)
 	case !now.State.Final() && now.Shards.Running+now.Shards.Assigned == 0:
-		return fmt.Sprintf("%s %s is stopped; what follows in any case (when: always, failure) runs now. To stop that too, cancel it again", now.Name, now.ID)
+		return fmt.Sprintf("%s %s is stopped; its final stages (when: always, failure) run now. To stop them too, cancel it again", now.Name, now.ID)
 	case !now.State.Final():
 		return fmt.Sprintf("%s %s is stopping (%d running)", now.Name, now.ID, now.Shards.Running+now.Shards.Assigned)
 	}
@@ -167,7 +167,7 @@ func runRetry(ctx context.Context, c *command.Call, cl *reach.Client) error {
 	body := transport.RetryBody{Dead: c.Flags.Bool("dead"), All: c.Flags.Bool("all"), FromStart: c.Flags.Bool("from-start")}
 	switch {
 	case ref.Attempt > 0:
-		return c.Usage("%q: a shard is tried again, not an attempt.", c.Args[0])
+		return c.Usage("%q: you can retry a shard, but not a single attempt.", c.Args[0])
 	case body.Dead && body.All:
 		return c.Usage("--dead and --all exclude each other.")
 	case body.All && ref.Stage != "":

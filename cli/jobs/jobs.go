@@ -36,7 +36,7 @@ func lsCommand() *command.Command {
 			{Name: "label", Value: []string(nil), Usage: "only jobs with `LABEL`: team=media (as -l)"},
 			{Name: "dead", Value: false, Usage: "dead shards instead of jobs, grouped by their error"},
 			{Name: "since", Usage: "only jobs submitted within the last `TIME` (90m, 7d), or from a moment on (2026-11-29T12:00:00Z)"},
-			{Name: "until", Usage: "only jobs submitted before `TIME`, written likewise"},
+			{Name: "until", Usage: "only jobs submitted before `TIME`, written as for --since"},
 			{Name: "limit", Value: 0, Usage: "the newest `N`"},
 		},
 		Run: command.Asking(runLs),

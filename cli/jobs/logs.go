@@ -29,8 +29,8 @@ The output of several shards has stage/shard in front of each line. #K picks an 
 			{Name: "tail", Value: 0, Usage: "only the last `N` lines of each attempt"},
 			{Name: "since", Value: time.Duration(0), Usage: "only attempts that began within the last `TIME`"},
 			{Name: "stderr", Value: false, Usage: "standard error only"},
-			{Name: "times", Value: false, Short: "t", Usage: "when each line was printed, in front of it"},
-			{Name: "grep", Value: "", Usage: "only lines of all attempts with `TEXT`, in upper or lower case"},
+			{Name: "times", Value: false, Short: "t", Usage: "show the time before each line"},
+			{Name: "grep", Value: "", Usage: "search the output of all attempts for `TEXT`, ignoring case"},
 		},
 		Run: command.Asking(runLogs),
 	}

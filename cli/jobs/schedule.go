@@ -27,8 +27,8 @@ func scheduleGroup() *command.Command {
   lanjobs schedule ls -l team=media`},
 		{Name: "show", Operands: "SCHEDULE", Min: 1, Max: 1, Short: "show a schedule with its next and last runs",
 			Takes: command.TakesNode | command.TakesOutput | command.TakesWatch, Run: command.Asking(runScheduleShow),
-			Flags: []command.Flag{{Name: "next", Value: 5, Usage: "`N` coming times, at most 100"},
-				{Name: "file", Value: false, Usage: "the job file that was submitted; with -o json what was made of it"}},
+			Flags: []command.Flag{{Name: "next", Value: 5, Usage: "show the next `N` runs, at most 100"},
+				{Name: "file", Value: false, Usage: "the job file that was submitted; with -o json the parsed job"}},
 			Long: `  lanjobs schedule show nightly --next 20
   lanjobs schedule show nightly --file > nightly.yaml       to change it: edit the file, then lanjobs submit nightly.yaml
 FIRED counts runs; MISSED times that were not fired when they were due, as no leader was there (missed says whether they are made

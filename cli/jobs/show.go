@@ -27,11 +27,11 @@ func showCommand() *command.Command {
   lanjobs show score --file       its job file, to submit it again: lanjobs show score --file > score.yaml`,
 		Takes: command.TakesNode | command.TakesOutput | command.TakesWatch,
 		Flags: []command.Flag{
-			{Name: "shards", Value: false, Usage: "its shards, alike ones in one row"},
+			{Name: "shards", Value: false, Usage: "its shards, similar ones in one row"},
 			{Name: "attempts", Value: false, Usage: "each attempt, and how it ended"},
 			{Name: "dead", Value: false, Usage: "its dead shards, grouped by their error"},
 			{Name: "outputs", Value: false, Usage: "what its tasks registered with lanjobs task output"},
-			{Name: "file", Value: false, Usage: "the job file that was submitted; with -o json what was made of it"},
+			{Name: "file", Value: false, Usage: "the job file that was submitted; with -o json the parsed job"},
 			{Name: "why", Value: false, Usage: "why something does not run, machine by machine"},
 		},
 		Run: command.Asking(runShow),

@@ -64,7 +64,7 @@ func runDoctor(ctx context.Context, c *command.Call) error {
 		c.Screen.Say("fixed  %s", line)
 	}
 	if fix && len(did) == 0 {
-		c.Screen.Say("Nothing here can be fixed by itself.")
+		c.Screen.Say("Nothing here can be fixed automatically.")
 	}
 	if err := c.Screen.Show(a); err != nil {
 		return err

@@ -28,7 +28,7 @@ func showPhoneCode(ctx context.Context, c *command.Call, status *task.ClusterVie
 	}
 	addr := phoneAddr(status)
 	if addr == "" {
-		return &exit.Error{Code: exit.Bad, Detail: "this machine has no address on a network where a phone could find it.", Hint: "Make a cluster of it: lanjobs init"}
+		return &exit.Error{Code: exit.Bad, Detail: "this machine has no address on a network where a phone could find it.", Hint: "Create a cluster: lanjobs init"}
 	}
 	token := &transport.TokenView{}
 	if err := c.Reach.Client().Post(ctx, "/v1/tokens", transport.TokenBody{Role: role, TTLSeconds: phoneTTL, Uses: 1}, token); err != nil {
@@ -44,7 +44,7 @@ func showPhoneCode(ctx context.Context, c *command.Call, status *task.ClusterVie
 		fmt.Fprintln(c.Screen.Stdout, out.Paint(blackOnWhite, strings.TrimSuffix(line, "\n")))
 	}
 	fmt.Fprintf(c.Screen.Stdout, "%s\n", link)
-	c.Screen.Say("Scan this with the phone within 10 minutes. It becomes %s of %s. Its browser warns that it does not know the certificate: go on all the same.", role, reach.ClusterName(status.Name))
+	c.Screen.Say("Scan this with the phone within 10 minutes. It becomes %s of %s. Its browser warns that it does not know the certificate: continue anyway.", role, reach.ClusterName(status.Name))
 	return nil
 }
 

@@ -274,7 +274,7 @@ func (r *Reach) howToUse(n local.Node) string {
 	there := command + " --data-dir " + ShellWord(n.DataDir)
 	switch {
 	case n.Owner == r.Machine.User:
-		return "Say that you mean it: " + there
+		return "To use that node: " + there
 	case r.Machine.GOOS == "windows":
 		return "In a terminal of that user, or of an administrator: " + there
 	case r.Machine.Root() && n.Owner == r.Machine.Getenv("SUDO_USER"):

@@ -36,7 +36,7 @@ func (d *Desk) Check(ctx context.Context, code identity.PairCode, id task.Reques
 	d.forget()
 	if left := d.lockedUntil - d.clock.Awake(); left > 0 {
 		return nil, task.NewProblem(task.ErrNotAllowed, fmt.Sprintf("pairing is locked for %s after %d wrong codes.", left.Round(time.Second), wrongCodes),
-			"Look at the code of the new machine again, then type it: it stays good meanwhile")
+			"Check the code on the new machine and type it again later; it stays valid")
 	}
 	if len(d.waiting) == 0 {
 		d.await(ctx, d.news, arrivalWait)

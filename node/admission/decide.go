@@ -40,8 +40,8 @@ func fits(a *applicant, b transport.PairDecision) error {
 	case a.claim.Role == "" && b.Role != "":
 		return task.NewProblem(task.ErrInvalid, a.claim.Name+" is a machine that wants to join: it becomes a worker or a voter.", "lanjobs approve CODE --role worker")
 	case a.claim.Role != "" && (b.Worker || !fsm.Role(b.Role).Valid()):
-		return task.NewProblem(task.ErrInvalid, a.claim.Name+" wants to log in and is no machine: a role is needed, viewer, operator or admin.",
-			"lanjobs approve CODE --role "+a.claim.Role+", with a lanjobs as new as the leader's")
+		return task.NewProblem(task.ErrInvalid, a.claim.Name+" wants to log in, so a role is needed: viewer, operator or admin.",
+			"lanjobs approve CODE --role "+a.claim.Role)
 	}
 	return nil
 }
@@ -102,5 +102,5 @@ func (d *Desk) Refuse(pairing, by string) error {
 func (d *Desk) decide(a *applicant, s join.PairState, by string) {
 	a.state, a.by, a.decided = s, by, d.clock.Awake()
 	a.change()
-	d.log.Info("a waiting machine was decided on", "name", a.claim.Name, "asks for", cmp.Or(a.claim.Role, "join"), "gets", a.granted, "remote", a.remote, "decision", string(s), "by", by)
+	d.log.Info("pairing approved or refused", "name", a.claim.Name, "asks for", cmp.Or(a.claim.Role, "join"), "gets", a.granted, "remote", a.remote, "decision", string(s), "by", by)
 }

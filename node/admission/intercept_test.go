@@ -126,6 +126,6 @@ func TestPairingAnotherClusterNow(t *testing.T) {
 		info, ca := l.cluster("home")
 		l.serve("mini-1", info, ca, l.desk.Ask)
 		_, err := s.outcome()
-		refused(t, err, task.ErrNotAllowed, "is another cluster than a moment ago")
+		refused(t, err, task.ErrNotAllowed, "a different cluster")
 	})
 }

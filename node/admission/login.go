@@ -105,7 +105,7 @@ func tokenMadeFor(s *fsm.State, hash []byte, name string, node task.NodeID, key 
 	for _, t := range s.Tokens {
 		bound := strings.HasPrefix(t.ID, pairTokenPrefix) && len(t.ID) == len(pairTokenPrefix)+pairTokenChars
 		if bound && bytes.Equal(t.Hash, hash) && t.ID != pairTokenID(hash, name, node, key) {
-			return task.NewProblem(task.ErrNotAllowed, fmt.Sprintf("this token was made for another name or key than that of %q. It was not used up.", name), "Ask again, under the name that is meant")
+			return task.NewProblem(task.ErrNotAllowed, fmt.Sprintf("this token was made for another name or key than that of %q. It was not used up.", name), "Request a new code with the right name")
 		}
 	}
 	return nil

@@ -28,7 +28,7 @@ const NoLeader = "no_leader"
 
 // rules are all rules. A known cause stands before its consequences, so that it can hide them.
 var rules = []rule{
-	{NoLeader, "there is no leader, so nothing can be decided; machines tell of it themselves", task.SeverityHigh, 5 * task.Minute, 0, func(*look) {}, false},
+	{NoLeader, "there is no leader, so nothing can be decided; the other machines send this alert", task.SeverityHigh, 5 * task.Minute, 0, func(*look) {}, false},
 	{"machines_lost", "several machines fell silent within 5 minutes", task.SeverityHigh, 0, 2 * task.Minute, machinesLost, false},
 	{"machine_silent", "a machine that is usually there does not answer; laptops, sleep and drained machines do not count", task.SeverityLow, 10 * task.Minute, 2 * task.Minute, machineSilent, false},
 	{"machine_unstable", "a machine crashed several times in a row", task.SeverityHigh, 0, 0, machineUnstable, false},

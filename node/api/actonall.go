@@ -50,7 +50,7 @@ func (h *jobHandlers) actOnAll(act jobAct) handler {
 			return nil, err
 		}
 		if expect < 0 {
-			return nil, view.Invalid("expect is missing", "say how many jobs you saw in this list: expect=4")
+			return nil, view.Invalid("expect is missing", "expect is missing: give the number of jobs that should match, as in expect=4")
 		}
 		matches, left := 0, 0
 		var ids []task.JobID

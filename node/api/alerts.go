@@ -149,7 +149,7 @@ func (h *alertHandlers) setRule(ctx context.Context, q *request, b transport.Rul
 	if b.AfterSeconds != nil {
 		after, valid := secondsOf(*b.AfterSeconds)
 		if !valid {
-			return nil, view.Invalid("after_seconds is no length of time", "")
+			return nil, view.Invalid("after_seconds is not a valid length of time", "")
 		}
 		c.After = new(task.MillisOf(after))
 	}

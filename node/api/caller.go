@@ -90,7 +90,7 @@ func (a *API) authorize(r *http.Request, rt route) (Caller, error) {
 	case rt.own && c.Client != "":
 		hint := "Type it on that machine, as its owner."
 		if rt.pattern == "POST /v1/leave" {
-			hint += " To remove a machine from afar: lanjobs node rm NODE"
+			hint += " To remove another machine: lanjobs node rm NODE"
 		}
 		return c, task.NewProblem(task.ErrNotAllowed, "this is for the owner of the machine itself, and you are "+c.By+" from elsewhere.", hint)
 	}

@@ -49,7 +49,7 @@ func (h *clientHandlers) removeSelf(ctx context.Context, q *request) (*reply, er
 		if k := s.Clients.Get(q.caller.Client); k != nil {
 			return k, nil
 		}
-		return nil, task.NewProblem(task.ErrConflict, "you are the owner of a machine here, and no client.", "All clients: lanjobs client ls")
+		return nil, task.NewProblem(task.ErrConflict, "you are the owner of a machine here, not a client that has logged in.", "All clients: lanjobs client ls")
 	})
 }
 
@@ -95,7 +95,7 @@ func (h *tokenHandlers) create(ctx context.Context, q *request, b transport.Toke
 	again := false
 	h.ledger.look(q, func(v *view.View) {
 		if v.Cluster.ID == "" {
-			err = task.NewProblem(task.ErrConflict, "this machine is no cluster yet, so there is nothing to join.", "Make one of it: lanjobs init")
+			err = task.NewProblem(task.ErrConflict, "this machine is not in a cluster yet, so there is nothing to join.", "Create a cluster: lanjobs init")
 			return
 		}
 		ca, err = identity.ClusterInfo{CACert: string(v.Cluster.CACert)}.Fingerprint()

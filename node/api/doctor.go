@@ -56,8 +56,8 @@ func (h *doctorHandlers) examineAll(ctx context.Context, q *request, b transport
 func (h *doctorHandlers) examine(ctx context.Context, id task.NodeID) (v *task.DoctorView) {
 	defer func() { // net/http does not recover panics in this goroutine
 		if p := recover(); p != nil {
-			h.log.Error("examining a machine met a fault of lanjobs", "node", id, "panic", p, "stack", string(debug.Stack()))
-			v = &task.DoctorView{Node: id, Silent: true, Why: "lanjobs has a fault; the log of " + h.name + " describes it", Findings: []task.Finding{}}
+			h.log.Error("internal error while checking a machine", "node", id, "panic", p, "stack", string(debug.Stack()))
+			v = &task.DoctorView{Node: id, Silent: true, Why: "internal error in lanjobs; the log of " + h.name + " describes it", Findings: []task.Finding{}}
 		}
 	}()
 	if id == h.self {

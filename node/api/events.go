@@ -60,7 +60,7 @@ func (h *eventHandlers) list(ctx context.Context, q *request) (*reply, error) {
 // last tail events. Empty lines are keep-alives.
 func (h *eventHandlers) stream(w http.ResponseWriter, q *request) error {
 	if q.forwarded {
-		return view.Invalid("a stream is not passed on", "")
+		return view.Invalid("a stream cannot be forwarded to the leader", "")
 	}
 	f, err := h.filter(q)
 	if err != nil {
@@ -320,7 +320,7 @@ func parsePosition(text string) (p observe.Position, err error) {
 	p.Index, err1 = strconv.ParseUint(index, 10, 64)
 	p.N, err2 = strconv.Atoi(n)
 	if err1 != nil || err2 != nil {
-		return p, view.Invalid("after "+view.Quote(text)+" is not what the page before gave as next", "")
+		return p, view.Invalid("after "+view.Quote(text)+" is not the next value of a previous page", "")
 	}
 	return p, nil
 }

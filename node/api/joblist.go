@@ -183,7 +183,7 @@ func jobsAfter(s *fsm.State, text string) (func(*fsm.Job) bool, error) {
 	led, id, ok := strings.Cut(text, "-")
 	at, err := strconv.ParseInt(led, 10, 64)
 	if !ok || err != nil {
-		return nil, view.Invalid("after "+view.Quote(text)+" is not what the page before gave as next", "")
+		return nil, view.Invalid("after "+view.Quote(text)+" is not the next value of a previous page", "")
 	}
 	if last := s.Jobs.Get(task.JobID(id)); last != nil {
 		return func(j *fsm.Job) bool { return j.Seq < last.Seq }, nil

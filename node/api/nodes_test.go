@@ -243,7 +243,7 @@ func TestTokens(t *testing.T) {
 
 func TestATokenOfNoCluster(t *testing.T) {
 	c := bare(t)
-	c.ask("POST", "/v1/tokens", `{}`).problem(409, "conflict", "no cluster yet, so there is nothing to join. | Make one of it: lanjobs init")
+	c.ask("POST", "/v1/tokens", `{}`).problem(409, "conflict", "not in a cluster yet, so there is nothing to join. | Create a cluster: lanjobs init")
 }
 
 func TestInitAndLeave(t *testing.T) {

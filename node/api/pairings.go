@@ -18,7 +18,7 @@ type pairingHandlers struct {
 // waiting gives the leader's list of waiting machines.
 func (h *pairingHandlers) waiting() (Pairing, error) {
 	if h.pairing == nil {
-		return nil, task.NewProblem(task.ErrConflict, "this machine is no cluster yet, so there is nothing to join.", "Make one of it: lanjobs init")
+		return nil, task.NewProblem(task.ErrConflict, "this machine is not in a cluster yet, so there is nothing to join.", "Create a cluster: lanjobs init")
 	}
 	return h.pairing, nil
 }

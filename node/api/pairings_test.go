@@ -57,7 +57,7 @@ func TestPairings(t *testing.T) {
 	}
 	c.ask("POST", "/v1/pairings", `{"code":"0000-0000"}`, transport.HeaderRequestID, "q2").problem(403, "not_allowed", "no waiting machine has the code 0000-0000.")
 	c.ask("POST", "/v1/pairings", `{"code":"0000"}`).problem(400, "invalid", "it has 4 characters, not 8")
-	c.ask("POST", "/v1/pairings", `{}`).problem(400, "invalid", "is no pairing code")
+	c.ask("POST", "/v1/pairings", `{}`).problem(400, "invalid", "is not a pairing code")
 	c.ask("POST", "/v1/pairings/p1/approve", `{"worker":true,"role":"viewer"}`).ok(&v)
 	if d.decision != (transport.PairDecision{Worker: true, Role: "viewer"}) {
 		t.Error("the role is lost")

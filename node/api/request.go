@@ -121,7 +121,7 @@ func (q *request) oneOfEach() error {
 		}
 	}
 	if c := h.Get("Content-Encoding"); c != "" && c != "identity" {
-		return view.Invalid("the body comes as "+view.Quote(c)+"; bodies are taken as they are", "send it without Content-Encoding")
+		return view.Invalid("the body comes as "+view.Quote(c)+"; compressed bodies are not supported", "send it without Content-Encoding")
 	}
 	return nil
 }

@@ -163,7 +163,7 @@ func plannedFor(s *fsm.Schedule, text string) (time.Time, error) {
 	}
 	day, err := time.ParseInLocation(time.DateOnly, text, c.Zone())
 	if err != nil {
-		return time.Time{}, view.Invalid("scheduled_for "+view.Quote(text)+" is no day and no time", "Write 2026-01-03, or 2026-01-03T03:00")
+		return time.Time{}, view.Invalid("scheduled_for "+view.Quote(text)+" is neither a date nor a time", "Write 2026-01-03, or 2026-01-03T03:00")
 	}
 	before := day.Add(-time.Second)
 	if before.Before(time.UnixMilli(s.Created)) && spec.Every == 0 { // days before the schedule was made count too

@@ -56,7 +56,7 @@ func (a *API) enter(w http.ResponseWriter, r *http.Request) {
 				panic(p)
 			}
 			a.log.Error("API request failed", "method", r.Method, "path", r.URL.Path, "panic", p, "stack", string(debug.Stack()))
-			problemReply(task.NewProblem(errInternal, "this request met a fault of lanjobs itself; the log of "+a.cfg.Name+" has it", "")).send(w)
+			problemReply(task.NewProblem(errInternal, "this request caused an internal error in lanjobs; the log of "+a.cfg.Name+" has it", "")).send(w)
 		}
 	}()
 	if p := r.URL.Path; !strings.HasPrefix(p, "/") || path.Clean(p) != p {
@@ -186,7 +186,7 @@ func (a *API) respond(w http.ResponseWriter, r *http.Request, rt route) (*reply,
 		return nil, err
 	}
 	if q.forwarded && rt.where == here {
-		return nil, view.Invalid("this concerns one machine and is not passed on", "")
+		return nil, view.Invalid("this request is about one machine and cannot be forwarded", "")
 	}
 	if rt.stream != nil {
 		follow, err := q.flag("follow")

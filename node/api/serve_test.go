@@ -117,7 +117,7 @@ func TestParameters(t *testing.T) {
 		"/v1/jobs?limit=-1":                                         `limit "-1" is not a number`,
 		"/v1/jobs?limit=x":                                          `limit "x" is not a number`,
 		"/v1/jobs?dead=maybe":                                       `dead "maybe" is neither 1 nor 0`,
-		"/v1/jobs?after=7":                                          "what the page before gave",
+		"/v1/jobs?after=7":                                          "previous page",
 		"/v1/jobs?since=yesterday":                                  "neither a time nor a length",
 		"/v1/jobs?label=a=b=c":                                      "is not a condition",
 		"/v1/jobs?limit=1&limit=2":                                  "limit is given twice",
@@ -131,7 +131,7 @@ func TestParameters(t *testing.T) {
 		"/v1/jobs/hello/spec?format=xml":                            "format",
 		"/v1/jobs/hello/shards?shards=1-x":                          `shards "1-x"`,
 		"/v1/jobs/hello/shards?state=dead":                          `state "dead" is not known`,
-		"/v1/jobs/hello/shards?after=x":                             "what the page before gave",
+		"/v1/jobs/hello/shards?after=x":                             "previous page",
 		"/v1/jobs/hello/shards/main/x/attempts/0/log":               `shard "x" is not a number`,
 		"/v1/jobs/hello/shards/main/0/attempts/-1/log":              `attempt "-1" is not a number`,
 		"/v1/jobs/hello/shards/main/0/attempts/0/log?stream=in":     `stream "in"`,
@@ -139,7 +139,7 @@ func TestParameters(t *testing.T) {
 		"/v1/jobs/hello/shards/main/0/attempts/0/log?hold=1h":       "hold",
 		"/v1/jobs/hello/shards/main/0/attempts/0/log?tail=3&from=9": "exclude each other",
 		"/v1/events?from=x":                                         `from "x"`,
-		"/v1/events?after=x":                                        "what the page before gave",
+		"/v1/events?after=x":                                        "previous page",
 		"/v1/events?job=//":                                         "is not JOB",
 		"/v1/events?shards=b":                                       `shards "b"`,
 		"/v1/events?follow=perhaps":                                 "follow",
@@ -287,7 +287,7 @@ func TestAPanicIsOneAnswer(t *testing.T) {
 	c.call = func(context.Context, nodeID, transport.Method, any, any) error { panic("boom") }
 	c.submit("name: hello\nrun: echo\n")
 	c.grant("n3", "j7k3q9", 0, 0)
-	c.get("/v1/jobs/hello/shards/main/0/attempts/0/log").problem(500, "internal", "fault of lanjobs itself")
+	c.get("/v1/jobs/hello/shards/main/0/attempts/0/log").problem(500, "internal", "internal error")
 	if !strings.Contains(c.log.String(), "boom") {
 		t.Errorf("log is %s", c.log)
 	}

@@ -55,7 +55,7 @@ func readShardQuery(q *request) (s shardQuery, err error) {
 		s.after.Stage, err1 = strconv.Atoi(stage)
 		s.after.Shard, err2 = strconv.Atoi(shard)
 		if err1 != nil || err2 != nil || s.after.Stage < 0 {
-			return s, view.Invalid("after "+view.Quote(text)+" is not what the page before gave as next", "")
+			return s, view.Invalid("after "+view.Quote(text)+" is not the next value of a previous page", "")
 		}
 	}
 	s.limit, err = q.page()

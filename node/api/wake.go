@@ -27,7 +27,7 @@ func (h *nodeHandlers) wake(ctx context.Context, q *request) (*reply, error) {
 		}
 		if len(macs) == 0 {
 			return task.NewProblem(task.ErrConflict, fmt.Sprintf("no network card of %s is known, so no packet can wake it.", n.Name()),
-				"A machine tells of its cards when it registers; one inside a container has none.")
+				"A machine reports its network cards when it registers; one inside a container has none.")
 		}
 		view.Present(v.State, func(o *fsm.Node) {
 			if o.Info.ID != n.Info.ID && o.Incarnation > 0 {

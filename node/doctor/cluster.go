@@ -108,7 +108,7 @@ func ports(f *Facts) task.Finding {
 	case len(tcp) > 0:
 		return bad(strings.Join(tcp, "; "), openPort(f.OS, n.Port))
 	case len(udp) > 0:
-		return warn(fmt.Sprintf("%d/udp is blocked %s; TCP works, so everything does, but changes are noticed later", n.Port, strings.Join(udp, ", ")),
+		return warn(fmt.Sprintf("%d/udp is blocked %s; the cluster still works over TCP, but changes are noticed later", n.Port, strings.Join(udp, ", ")),
 			strings.Join(slices.Compact(fixes), ". "))
 	case len(fine) > 0:
 		return ok(fmt.Sprintf("%d/tcp and %d/udp reachable both ways: %s", n.Port, n.Port, strings.Join(fine, ", ")))
@@ -151,9 +151,9 @@ func network(f *Facts) task.Finding {
 	text := "gossip UDP to " + strings.Join(lossy, ", ")
 	switch {
 	case len(lossy) > 0:
-		return warn(text, "A cable in the place of Wi-Fi, or a nearer access point")
+		return warn(text, "Use a cable instead of Wi-Fi, or a nearer access point")
 	case len(silent) > 0:
-		return warn("silent: "+strings.Join(silent, ", "), "Wake or start them; for good: lanjobs node rm NAME")
+		return warn("silent: "+strings.Join(silent, ", "), "Wake or start them; if they are gone for good: lanjobs node rm NAME")
 	case tried > 0:
 		return ok(fmt.Sprintf("no gossip datagram lost of %d", tried))
 	}
@@ -208,9 +208,9 @@ func disks(f *Facts) task.Finding {
 	case len(broken) > 0:
 		return bad(strings.Join(broken, ", ")+": such a machine neither votes nor takes work", strings.Join(fixes, ". "))
 	case tried > 0:
-		return ok("those of the other machines work")
+		return ok("the disks of the other machines work")
 	}
-	return ok("there is no other machine to ask for its own")
+	return ok("there is no other machine whose disk could be checked")
 }
 
 func quorum(f *Facts) task.Finding {

@@ -24,7 +24,7 @@ func dataDisk(f *Facts) task.Finding {
 		return bad(where+", a network share: the log of the cluster needs memory maps and locks", "Move the folder to a disk of this machine: --data-dir DIR")
 	}
 	if d.Err != nil {
-		return bad(fmt.Sprintf("%s cannot be written: %v", f.Folder.Path, d.Err), "Mend that, then try again")
+		return bad(fmt.Sprintf("%s cannot be written: %v", f.Folder.Path, d.Err), "Fix that, then try again")
 	}
 	text, p99 := where, percentile(d.Syncs)
 	if len(d.Syncs) > 0 {

@@ -159,7 +159,7 @@ func (w *watch) ping(ctx context.Context) {
 	for _, ch := range to {
 		w.sends.Go(func() {
 			if err := w.cfg.notify(ctx, ch, n); err != nil && ctx.Err() == nil {
-				w.cfg.Slog.Warn("a watchdog did not hear of this cluster", "channel", ch.Name, "error", err)
+				w.cfg.Slog.Warn("cannot send the heartbeat to a watchdog channel", "channel", ch.Name, "error", err)
 			}
 		})
 	}

@@ -80,7 +80,7 @@ func announceIn(folder string, n Node) (leave func() error, err error) {
 		}
 		return leave, nil
 	}
-	return nil, errors.New("the entry was removed each time it was made")
+	return nil, errors.New("the node's entry file was removed each time it was created")
 }
 
 // inPlace reports whether a file is still where it was opened.

@@ -22,7 +22,7 @@ func Problem(dir string, err error) error {
 	case disk.TroubleOf(err) == task.DiskFull:
 		return task.NewProblem(task.ErrConflict, "the disk that holds "+dir+" is full.", "Make room there and start again; nothing is lost. lanjobs needs some 100 MB.")
 	case disk.TroubleOf(err) == task.DiskReadOnly:
-		return task.NewProblem(task.ErrConflict, "the disk that holds "+dir+" is read-only: it was mounted so, or the system made it so after errors.", "Look at the system's log, mend or mount it anew, then start again. Another folder: --data-dir")
+		return task.NewProblem(task.ErrConflict, "the disk that holds "+dir+" is read-only: it was mounted so, or the system made it so after errors.", "Look at the system's log, repair or remount the disk, then start again. Another folder: --data-dir")
 	case errors.Is(err, syscall.ENOTDIR):
 		path := dir
 		if p, is := errors.AsType[*fs.PathError](err); is {

@@ -61,7 +61,7 @@ var _ discovery.BookStore = Book{}
 // Book returns the address book in the store.
 func (s *Store) Book() Book { return Book{s} }
 
-var errBookFull = errors.New("the address book has more entries than are read")
+var errBookFull = errors.New("the address book is too large; some entries are ignored")
 
 // Load reads the book, at most so many entries.
 func (s Book) Load(most int) (map[task.NodeID]discovery.Peer, error) {

@@ -46,7 +46,7 @@ var (
 	// ErrDamaged means that node.db cannot be read, and neither its lock nor the state of the disk is the reason. See Replace.
 	ErrDamaged = errors.New("node.db is damaged")
 	// ErrNewer means that node.db was written by a later version of lanjobs. The error is a *FormatError.
-	ErrNewer = errors.New("of a later form than this version knows")
+	ErrNewer = errors.New("written in a newer format than this version supports")
 )
 
 // Open opens the store of a data folder. An error is a *task.Problem that says what to do, or wraps ErrDamaged or ErrNewer.
@@ -117,7 +117,7 @@ func openProblem(path string, err error) error {
 	if _, is := errors.AsType[*task.Problem](p); is {
 		return p
 	}
-	return task.NewProblem(task.ErrConflict, fmt.Sprintf("%s cannot be opened: %v", path, err), "Mend the disk, then start again. Another folder: --data-dir")
+	return task.NewProblem(task.ErrConflict, fmt.Sprintf("%s cannot be opened: %v", path, err), "Repair the disk, then start again. Another folder: --data-dir")
 }
 
 // Replace sets a damaged node.db aside and begins a new one. The new counters must exceed the lost ones, so they start at the Unix time,
@@ -169,7 +169,7 @@ type FormatError struct {
 }
 
 func (e *FormatError) Error() string {
-	return fmt.Sprintf("node.db is of form %d, and this version knows %d", e.Format, storeFormat)
+	return fmt.Sprintf("node.db has format %d, and this version knows %d", e.Format, storeFormat)
 }
 
 // Unwrap makes it an ErrNewer.

@@ -62,7 +62,7 @@ func (c *Cluster) showNodes(show show, t *term) {
 			about("heartbeat_age_seconds", "Time since the leader last heard from the machine.", *n.SeenSeconds)
 		}
 		if n.Since != nil && n.State != "silent" && n.State != "asleep" {
-			about("session_start_timestamp_seconds", "Since when the machine has been there without a break.", unix(*n.Since))
+			about("session_start_timestamp_seconds", "Time since which the machine has been online without a break.", unix(*n.Since))
 		}
 		if l := n.Load; l != nil {
 			about("cpus_busy", "Processors that are busy, with lanjobs or something else.", l.CPU)

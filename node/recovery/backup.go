@@ -41,11 +41,11 @@ func read(plain []byte) (*transport.BackupHead, *fsm.State, error) {
 		return nil, nil, err
 	}
 	if sum := sha256.Sum256(data); hex.EncodeToString(sum[:]) != head.Digest {
-		return nil, nil, task.NewProblem(task.ErrInvalid, "the state in the backup is not what its digest says.", "Take another backup file.")
+		return nil, nil, task.NewProblem(task.ErrInvalid, "the state in the backup does not match its checksum.", "Take another backup file.")
 	}
 	state, err := fsm.Decode(data)
 	if errors.Is(err, fsm.ErrUnknownCommand) {
-		return nil, nil, task.NewProblem(task.ErrConflict, fmt.Sprintf("the backup was made by lanjobs %s and holds what this version does not know: nothing was changed.", head.Version),
+		return nil, nil, task.NewProblem(task.ErrConflict, fmt.Sprintf("the backup was made by lanjobs %s and has data that this version does not know: nothing was changed.", head.Version),
 			"Use that version or a newer one: lanjobs help upgrade")
 	}
 	if err != nil {

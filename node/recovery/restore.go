@@ -124,7 +124,7 @@ func occupied(old *identity.Identity) error {
 	if old.Member() {
 		return task.NewProblem(task.ErrConflict, fmt.Sprintf("this machine belongs to %q: nothing was changed.", old.Cluster.Name), "To put its data aside and restore here: lanjobs backup restore FILE --replace")
 	}
-	return task.NewProblem(task.ErrConflict, "a node of this machine only has its data here: nothing was changed.", "To put its data aside and restore here: lanjobs backup restore FILE --replace")
+	return task.NewProblem(task.ErrConflict, "a node without a cluster has its data here: nothing was changed.", "To put its data aside and restore here: lanjobs backup restore FILE --replace")
 }
 
 // survivors holds what the remaining machines know about changes made after a backup.

@@ -76,7 +76,7 @@ func judge(v *transport.RecoverView, own *transport.Survivor) {
 		s := &v.Machines[i]
 		v.Above = append(v.Above, s.Generation)
 		if s.Generation > v.Generation {
-			v.Refusal = fmt.Sprintf("%q was recovered already: %s is of generation %d, this machine of %d. It goes over by itself.", v.Cluster, s.Name, s.Generation, v.Generation)
+			v.Refusal = fmt.Sprintf("%q was recovered already: %s is of generation %d, this machine of %d. This machine joins the new generation by itself.", v.Cluster, s.Name, s.Generation, v.Generation)
 			v.Hint = "See it: lanjobs status"
 			return
 		}

@@ -124,8 +124,8 @@ var sentences = map[task.EventKind]string{
 	task.EventShardCursor: "SHARDS has come to REASON",
 	task.EventScheduleSet: "The schedule JOB was TO", task.EventScheduleFire: "The schedule JOB started a run", task.EventScheduleSkip: "A run of JOB was left out",
 	task.EventScheduleQueue: "A run of JOB waits for the one before", task.EventSchedulePause: "The schedule JOB was paused", task.EventScheduleResume: "The schedule JOB was resumed",
-	task.EventAlertOpen: "Needs somebody", task.EventAlertClose: "No longer needs anybody", task.EventAlertAck: "Somebody looks after it",
-	task.EventChannelSet: "The channel REASON was set", task.EventChannelRemove: "The channel REASON was removed", task.EventSilenceSet: "Nobody is told", task.EventSilenceEnd: "People are told again",
+	task.EventAlertOpen: "Needs somebody", task.EventAlertClose: "No longer needs anybody", task.EventAlertAck: "The alert was acknowledged",
+	task.EventChannelSet: "The channel REASON was set", task.EventChannelRemove: "The channel REASON was removed", task.EventSilenceSet: "Nobody is told", task.EventSilenceEnd: "The silence was ended",
 	task.EventRuleSet: "The alert rule REASON was changed", task.EventNotifyStart: "A message is sent", task.EventNotifyEnd: "A message was sent",
 	task.EventScheduleRemove: "The schedule JOB was removed", task.EventQueueSet: "A queue was set", task.EventQueueRemove: "The queue REASON was removed",
 }

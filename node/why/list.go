@@ -127,7 +127,7 @@ func (s *Stage) listOne(l *list, k int, sh *fsm.Shard) bool {
 	}
 	switch {
 	case l.looks > maxLooks || ready && l.asked > maxAsked:
-		l.add(s.spec.Name, "", k, "is one of many, and was not looked at", "")
+		l.add(s.spec.Name, "", k, "was not checked, because there are too many shards", "")
 	case s.waits(sh):
 		x := l.add(s.spec.Name, "", k, s.Last(sh)+later(sh)+s.used(sh), "lanjobs retry "+string(s.job.ID))
 		if x.first == nil || sh.Due < x.first.Due {

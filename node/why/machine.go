@@ -115,7 +115,7 @@ func (e *Explainer) machine(r *plan.Reason, queue string, spec *task.StageSpec) 
 	case plan.KindDraining:
 		m.why, m.fix = "is draining", "lanjobs node resume "+m.name
 	case plan.KindUnheard:
-		m.why = "has not been heard of since the leader leads"
+		m.why = "has not been heard of since the last election"
 	case plan.KindLacks:
 		m.why, m.fix = "cannot start it: "+r.Missing, "mount or install it there; it is asked again within "+duration.Long(plan.LackFor.Seconds())
 	case plan.KindLeads:
@@ -177,9 +177,9 @@ func onlyVariables(rs []task.Requirement) bool {
 }
 
 func tooSmall(s *plan.Shortage) (why, fix string) {
-	free, fix := "", "less in the job file's resources, or a bigger machine"
+	free, fix := "", "ask for less in the job file's resources, or a bigger machine"
 	if s.Resource == "disk" {
-		free, fix = " free", "make room on it, or less in the job file's resources"
+		free, fix = " free", "make room on it, or ask for less in the job file's resources"
 	}
 	return fmt.Sprintf("is too small: the shard asks for %s %s, it has %s to give (of %s%s, %d %% stays free)",
 		s.Resource, amount(s, s.Need), amount(s, s.Give), amount(s, s.Whole), free, s.Reserve), fix

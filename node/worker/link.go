@@ -11,7 +11,7 @@ import (
 )
 
 // errAskAgain cancels a parked poll whose offer is out of date.
-var errAskAgain = errors.New("the poll is asked again")
+var errAskAgain = errors.New("the poll was replaced by a newer one")
 
 // link is how this node stands with the leader.
 type link struct {

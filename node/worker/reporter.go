@@ -202,7 +202,7 @@ func (r *reporter) settle(group []*delivery, codes []string) (again []*delivery)
 func refuseOutputs(r *task.Report) {
 	r.Outputs = nil
 	r.Outcome.ExitCode = task.DataError
-	r.Outcome.Message = fmt.Sprintf("exit 0, but the cluster cannot take its outputs: with those that it registered while it ran more than %d KiB or %d names, or the records of all jobs are full",
+	r.Outcome.Message = fmt.Sprintf("exit 0, but the cluster cannot take its outputs: the shard has more than %d KiB or %d names of outputs in total, or the cluster's job records are full",
 		task.MaxShardOutputBytes>>10, task.MaxOutputs)
 }
 

@@ -79,7 +79,7 @@ var schema = []key{
 	{name: "name", kind: kindText, in: inTop, doc: "required; a-z 0-9 -, at most 63", like: "name: nightly-report"},
 	{name: "description", kind: kindText, in: inTop, def: `""`, doc: "for people", like: "description: what it is for",
 		also: []string{"desc", "comment", "title"}},
-	{name: "labels", kind: kindPairs, in: inTop, def: "{}", doc: "for ls -l and alerts; texts as written",
+	{name: "labels", kind: kindPairs, in: inTop, def: "{}", doc: "labels for ls -l and alerts; values are not expanded",
 		like: "labels: {team: video}", also: []string{"tags", "annotations", "metadata"}},
 	{name: "queue", kind: kindText, in: inTop, def: "default", doc: "must exist: lanjobs queue ls; limit and balance are the queue's", like: "queue: default",
 		also: []string{"pool", "partition", "job_queue"}},
@@ -141,7 +141,7 @@ var schema = []key{
 		also: []string{"affinity", "scheduling"}, sub: []key{
 			{name: "require", kind: kindTexts, in: inSub, def: "[]", doc: `all must hold: gpu=true, "os in (linux,darwin)", arch!=arm, ssd (label exists)`,
 				like: `require: ["gpu=true"]`, also: []string{"nodeSelector", "constraint", "constraints", "requires", "requirements", "labels", "groups"}},
-			{name: "prefer", kind: kindTexts, in: inSub, def: "[]", doc: "as require, but only adds weight: first the machines with most of them", like: "prefer: [ssd=true]",
+			{name: "prefer", kind: kindTexts, in: inSub, def: "[]", doc: "like require, but optional: machines that match the most are used first", like: "prefer: [ssd=true]",
 				also: []string{"preferred", "affinity"}},
 			{name: "paths", kind: kindTexts, in: inSub, def: "[]", doc: "directories that must exist; an empty one counts as a share that is not mounted", like: "paths: [/mnt/nas]",
 				also: []string{"directories"}},
@@ -231,7 +231,7 @@ var scheduleKeys = []key{
 		also: []string{"once", "date", "run_at"}},
 	{name: "timezone", kind: kindText, in: inSub, def: "UTC", doc: "IANA name. A skipped hour: first moment after; a doubled one: once", like: "timezone: Europe/Berlin",
 		also: []string{"tz", "time_zone", "zone"}},
-	{name: "overlap", kind: kindWord, in: inSub, def: "skip", words: []string{"skip", "queue", "replace", "allow"}, doc: "while the last one runs; queue: one waits",
+	{name: "overlap", kind: kindWord, in: inSub, def: "skip", words: []string{"skip", "queue", "replace", "allow"}, doc: "what to do if the previous run has not ended; queue: one run waits",
 		like: "overlap: skip", also: []string{"concurrencyPolicy", "concurrency"}, meant: map[string]string{"forbid": "skip", "no": "skip", "wait": "queue",
 			"buffer": "queue", "bufferone": "queue", "cancel": "replace", "cancelother": "replace", "parallel": "allow", "allowall": "allow"}},
 	{name: "missed", kind: kindWord, in: inSub, def: "once", words: []string{"once", "skip", "all"}, doc: "runs that were due while the cluster could not decide",
@@ -242,7 +242,7 @@ var scheduleKeys = []key{
 	{name: "jitter", kind: kindLength, in: inSub, def: "0", doc: "start each run up to this much later, to spread the load", like: "jitter: 10m",
 		also: []string{"splay", "random_delay", "randomizedDelaySec"}},
 	{name: "wake", in: inSub, instead: "wake the machine in a first stage: lanjobs node wake nas"},
-	{name: "paused", kind: kindBool, in: inSub, def: "false", doc: "until lanjobs schedule resume", like: "paused: true", also: []string{"suspend", "disabled"}},
+	{name: "paused", kind: kindBool, in: inSub, def: "false", doc: "no runs until: lanjobs schedule resume", like: "paused: true", also: []string{"suspend", "disabled"}},
 }
 
 var resourceKeys = []key{

@@ -22,7 +22,7 @@ const (
 )
 
 var (
-	errUnproven     = errors.New("no machine of this cluster that has proven itself")
+	errUnproven     = errors.New("not an authenticated machine of this cluster")
 	errManySessions = errors.New("too many sessions of one machine")
 )
 

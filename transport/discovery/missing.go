@@ -115,7 +115,7 @@ func (g *Gossip) askForMissing() {
 		addrs := append([]netip.AddrPort{first}, slices.DeleteFunc(slices.Clone(own), func(a netip.AddrPort) bool { return a == first })...)
 		question := s.seal.question(missingMember{g.Self, g.Session(), addrs})
 		if _, err := g.sockets.udp.WriteTo(question, net.UDPAddrFromAddrPort(t.To)); err != nil {
-			g.Log.Debug("question to the local network not sent", "to", t.To, "error", err)
+			g.Log.Debug("cannot send a search query to the local network", "to", t.To, "error", err)
 		}
 	}
 	g.Log.Debug("asked on the local network for missing members", "missing", n, "networks", len(targets), "again", s.wait)
@@ -178,7 +178,7 @@ func (g *Gossip) answer(q openQuestion) {
 		return
 	}
 	if _, err := g.sockets.udp.WriteTo(packet, net.UDPAddrFromAddrPort(q.from)); err != nil {
-		g.Log.Debug("question for clusters not answered", "from", q.from, "error", err)
+		g.Log.Debug("cannot answer a search for clusters", "from", q.from, "error", err)
 		return
 	}
 	g.Log.Debug("a machine looked for clusters", "from", q.from)

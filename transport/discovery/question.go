@@ -78,7 +78,7 @@ func newAnswer(n nonce, a Announcement) []byte {
 	return packet
 }
 
-var errBadAnswer = errors.New("not an answer to this question")
+var errBadAnswer = errors.New("not an answer to this search query")
 
 // readAnswer reads the answer to the question with a nonce; errBadAnswer for everything else.
 func readAnswer(packet []byte, n nonce) (Announcement, error) {

@@ -212,7 +212,7 @@ func ParseCA(text []byte) (*CA, error) {
 		return nil, fmt.Errorf("read authority: %w", err)
 	}
 	if !cert.IsCA || len(cert.URIs) != 1 || cert.URIs[0].Scheme != uriScheme {
-		return nil, errors.New("read authority: not one of lanjobs")
+		return nil, errors.New("read authority: not a lanjobs authority")
 	}
 	key, err := parseKey(rest)
 	if err != nil {

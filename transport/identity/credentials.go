@@ -177,6 +177,6 @@ func (t JoinToken) Check(chain []*x509.Certificate, host string) error {
 
 // NotAMember is the error for a machine that answers, but not as a member of a cluster does.
 func NotAMember(addr, why string) *task.Problem {
-	return task.NewProblem(task.ErrInvalid, fmt.Sprintf("%s answers, but is no member of a lanjobs cluster (%s).", addr, why),
+	return task.NewProblem(task.ErrInvalid, fmt.Sprintf("%s answers, but is not a member of a lanjobs cluster (%s).", addr, why),
 		"Name a machine on which \"lanjobs status\" shows a cluster")
 }

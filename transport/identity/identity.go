@@ -61,7 +61,7 @@ const identityFormat = 1
 type FormatError struct{ Format int }
 
 func (e *FormatError) Error() string {
-	return fmt.Sprintf("%s is of form %d, and this version knows %d", identityFile, e.Format, identityFormat)
+	return fmt.Sprintf("%s has format %d, and this version knows %d", identityFile, e.Format, identityFormat)
 }
 
 // New makes a node that is no member of a cluster yet. The key is P-256 and not Ed25519, which browsers do not know.

@@ -41,7 +41,7 @@ func ParsePairCode(text string) (PairCode, error) {
 	}, text)
 	plain = tokenText(plain)
 	wrong := func(why string) (PairCode, error) {
-		return "", task.NewProblem(task.ErrInvalid, fmt.Sprintf("%.40q is no pairing code: %s.", text, why),
+		return "", task.NewProblem(task.ErrInvalid, fmt.Sprintf("%.40q is not a pairing code: %s.", text, why),
 			"Read it off the machine that wants to come in: 8 letters and digits, as in K7QF-2M9X. Who waits: lanjobs approve")
 	}
 	if n := len([]rune(plain)); n != pairCodeChars {

@@ -80,7 +80,7 @@ func ParseJoinToken(text string) (JoinToken, error) {
 	text = tokenText(text)
 	switch {
 	case !strings.HasPrefix(text, tokenText(tokenPrefix)):
-		return wrong("this is no join token: one begins with %s and has %d characters.", tokenPrefix, tokenLength)
+		return wrong("this is not a join token: one begins with %s and has %d characters.", tokenPrefix, tokenLength)
 	case len(text) < tokenLength:
 		return wrong("the join token is cut off: %d characters of %d.", len(text), tokenLength)
 	case len(text) > tokenLength:

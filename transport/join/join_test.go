@@ -189,10 +189,10 @@ func TestJoinFailuresSayWhatToDo(t *testing.T) {
 	for _, c := range []struct{ name, peer, token, code, want string }{
 		{"nobody listens", nobody, good, "no_leader", "cannot reach " + nobody + " (connection refused). A firewall must let in TCP and UDP " + port + "."},
 		{"no TLS", web.Addr().String(), good, "invalid", "no TLS is spoken there"},
-		{"no cluster", bare.addr, good, "invalid", "no member of a lanjobs cluster"},
+		{"no cluster", bare.addr, good, "invalid", "not a member of a lanjobs cluster"},
 		{"token used up", addr, identity.NewJoinToken(l.ca.Fingerprint()).String(), "not_allowed", "this token ended at 14:02"},
 		{"token cut off", addr, good[:40], "invalid", "cut off"},
-		{"no machine", "http://mini-1/", good, "invalid", "no machine"},
+		{"no machine", "http://mini-1/", good, "invalid", "not a valid address"},
 		{"no such host", "no-such-host.invalid", good, "no_leader", "cannot reach no-such-host.invalid:7420 ("},
 	} {
 		_, err := join.WithToken(t.Context(), joiner(t, c.peer, c.token))

@@ -152,7 +152,7 @@ func (c PairClaim) checkLogin() error {
 	odd := func(r rune) bool { return !unicode.IsPrint(r) || r == ' ' }
 	switch {
 	case c.Node != "" || c.Worker:
-		return task.NewProblem(task.ErrInvalid, noPairRequest+"it is one of a machine and of a person", "")
+		return task.NewProblem(task.ErrInvalid, noPairRequest+"it mixes the fields of a join and a login", "")
 	case c.Name == "" || len(c.Name) > MaxClientName || strings.ContainsFunc(c.Name, odd) || strings.ContainsRune(c.Name, unicode.ReplacementChar):
 		return task.NewProblem(task.ErrInvalid, fmt.Sprintf("%sa client's name has 1 to %d characters and no spaces", noPairRequest, MaxClientName), "")
 	case len(c.Role) > maxPairText || strings.ContainsFunc(c.Role, odd):

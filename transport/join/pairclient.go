@@ -102,7 +102,7 @@ func (p *pairing) prove(chain []*x509.Certificate) error {
 		return err
 	}
 	if p.authority != nil && *p.authority != f {
-		return task.NewProblem(task.ErrNotAllowed, fmt.Sprintf("%s is another cluster than a moment ago (CA %s, then %s).", p.host, p.authority.Short(), f.Short()),
+		return task.NewProblem(task.ErrNotAllowed, fmt.Sprintf("%s now presents a different cluster (CA %s, then %s).", p.host, p.authority.Short(), f.Short()),
 			"Nothing has been changed here. Somebody may be altering the traffic: try another member, or another network")
 	}
 	p.authority = &f

@@ -86,7 +86,7 @@ func (m *member) ask(ctx context.Context, prove func(chain []*x509.Certificate) 
 		return m.unanswered(ctx, err)
 	}
 	if err := json.Unmarshal(text, reply); err != nil {
-		return identity.NotAMember(m.addr, "the answer is no JSON")
+		return identity.NotAMember(m.addr, "the answer is not JSON")
 	}
 	return nil
 }
@@ -154,7 +154,7 @@ func PeerAddr(peer string) (host, addr string, err error) {
 	n, err := strconv.ParseUint(port, 10, 16)
 	_, noIP := netip.ParseAddr(host)
 	if host == "" || strings.ContainsAny(host, "/ @") || strings.Contains(host, ":") && noIP != nil || err != nil || n == 0 {
-		return "", "", task.NewProblem(task.ErrInvalid, fmt.Sprintf("%q is no machine: write HOST or HOST:PORT.", peer), "")
+		return "", "", task.NewProblem(task.ErrInvalid, fmt.Sprintf("%q is not a valid address: write HOST or HOST:PORT.", peer), "")
 	}
 	return host, net.JoinHostPort(host, port), nil
 }

@@ -82,7 +82,7 @@ func (t *Transport) Guard(leader func() task.NodeID, hasLog func() bool, votes f
 }
 
 // errMute is Raft's error while it must not send.
-var errMute = errors.New("this node's disk does not take the log: another one has to lead")
+var errMute = errors.New("this node cannot write its log, so another node must lead")
 
 // Mute blocks this node's leader and candidate messages while the function when returns true. Otherwise a leader with a hanging disk would
 // keep sending heartbeats, and no election would start.

@@ -134,7 +134,7 @@ func (e *electorate) sentence() string {
 
 func (e *electorate) advice(longest task.Millis) string {
 	if e.stuck() {
-		return "What keeps them from electing a leader, on each of them: lanjobs doctor. What else helps: lanjobs help lost-quorum"
+		return "To find out why they elect no leader, run on each of them: lanjobs doctor. What else helps: lanjobs help lost-quorum"
 	}
 	if !e.lost() {
 		return "Try again in a few seconds."
