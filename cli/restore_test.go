@@ -30,7 +30,7 @@ func TestRestoreAsksWhoMayComeBack(t *testing.T) {
 		asked    string
 		restored bool
 	}{
-		{"n\n", exit.Bad, nil, "Machines that may come back: one, sold.\nIf a machine was removed", false},
+		{"n\n", exit.Bad, nil, "Machines that may come back: one, sold.\nIf one of them was removed", false},
 		{"y\n", exit.Done, []string{"--without", "sold"}, "Machines that may come back: one.\n", true},
 		{"y\n", exit.Done, []string{"--keep-clients"}, "Clients that may go on: anna@laptop.\n", true},
 		{"", exit.Done, []string{"--yes"}, "", true},

@@ -13,9 +13,9 @@ import (
 func simulateCommand() *command.Command {
 	return &command.Command{
 		Name: "simulate", Operands: "[FILE|-]", Max: 1, Short: "simulate how shards are placed; nothing runs",
-		Long: `Shows who gets which shard, what happens when machines are lost and come back, and what a second trigger skips by its keys. The
-rules are those of a cluster: the same ledger and the same plan. The same scenario always gives the same text.
-Without FILE the example of every book: 8 shards on A, B and C by modulo, B lost at 4, again at 8 and 9. As a file:
+		Long: `Shows which machine gets which shard, what happens when machines fail and return, and which shards a second run skips by their
+keys. It uses the same rules as a real cluster, and the same scenario always gives the same result. Without FILE it runs this
+example: 8 shards on A, B and C by modulo, B lost at time 4, and further runs at 8 and 9.
   {name: textbook, workers: [A, B, C], slots: 8, shards: 8, balance: modulo, ttl: 3, heartbeat: 1, run_for: 1,
    window: 7, triggers: [0, 8, 9], keyed: true, lost: {B: [4]}, back: {B: [12]}, until: 9}
 All times are ticks; balance is one of those of lanjobs queue set.

@@ -10,6 +10,8 @@ import (
 )
 
 // Job is one job. Outside this package it is for reading only.
+//
+// It has many fields because it is one record of the snapshot, and copy-on-write copies it as a whole.
 type Job struct {
 	epoch                     uint64 // the job table's epoch when this copy was made
 	Seq                       int

@@ -22,11 +22,14 @@ import (
 	"lanjobs/node/voters"
 	"lanjobs/node/worker"
 	"lanjobs/task"
+	"lanjobs/task/bell"
 	"lanjobs/transport"
 )
 
 // Parts are what a Core is built from. All that touches the machine comes from outside, so that tests run whole clusters in virtual time
 // with the same code.
+//
+// It has many fields because it lists everything that a test must replace.
 type Parts struct {
 	Self        task.NodeID
 	Info        func() task.NodeInfo
@@ -235,10 +238,7 @@ func (c *Core) found(ctx context.Context) {
 		if err == nil {
 			continue
 		}
-		select {
-		case <-ctx.Done():
-		case <-c.parts.Clock.After(retryFounding):
-		}
+		bell.Sleep(ctx, c.parts.Clock, retryFounding)
 	}
 }
 
@@ -351,10 +351,7 @@ func (c *Core) giveVote(ctx context.Context) {
 		if !errors.Is(err, task.ErrNoLeader) {
 			return
 		}
-		select {
-		case <-ctx.Done():
-		case <-c.parts.Clock.After(voteRetry):
-		}
+		bell.Sleep(ctx, c.parts.Clock, voteRetry)
 	}
 }
 

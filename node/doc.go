@@ -1,7 +1,7 @@
 // Package node assembles a node of a cluster from its parts and runs it.
 //
 //	Node      what commands start; it builds a machine, and builds it anew when the node becomes a member or its cluster was recovered
-//	machine   one life of a node: the real parts around a Core, made in the order of need and taken down in reverse
+//	machine   a node from one start to its stop: a Core with real storage, network and runner
 //	Core      ledger, Raft, leader and worker; the same in tests with virtual time
 //
 // The parts are packages of their own and do not know this one. This package connects them, answers calls and API requests, and handles

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/bell"
 	"lanjobs/task/runner"
 	"lanjobs/task/runner/output"
 	"lanjobs/transport"
@@ -115,10 +116,8 @@ func (l *logs) search(ctx context.Context, _ task.NodeID, q *transport.SearchLog
 func (l *logs) run(ctx context.Context) error {
 	for {
 		l.sweep()
-		select {
-		case <-ctx.Done():
+		if !bell.Sleep(ctx, l.clock, sweepCopies) {
 			return nil
-		case <-l.clock.After(sweepCopies):
 		}
 	}
 }

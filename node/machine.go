@@ -29,6 +29,8 @@ import (
 
 // machine is a node from one start to its stop: a Core with real storage, network and runner. buildMachine creates the parts in dependency
 // order, and close closes them in reverse.
+//
+// It has many fields because it holds every part of the node, one field each. The parts keep their own state.
 type machine struct {
 	cfg      local.Config
 	settings local.Settings

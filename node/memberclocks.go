@@ -7,6 +7,7 @@ import (
 
 	"lanjobs/node/plan"
 	"lanjobs/task"
+	"lanjobs/task/bell"
 	"lanjobs/transport"
 )
 
@@ -51,10 +52,8 @@ func (c *memberClocks) run(ctx context.Context) error {
 			asked = boot
 			c.ask(ctx)
 		}
-		select {
-		case <-ctx.Done():
+		if !bell.Sleep(ctx, c.clock, min(every, clocksCheck)) {
 			return nil
-		case <-c.clock.After(min(every, clocksCheck)):
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"lanjobs/node/alerts"
 	"lanjobs/node/leader"
 	"lanjobs/task"
+	"lanjobs/task/bell"
 	"lanjobs/transport"
 )
 
@@ -38,14 +39,10 @@ const (
 
 // run works until ctx ends.
 func (o *orphans) run(ctx context.Context) error {
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-o.clock.After(lookForLeader):
-		}
+	for bell.Sleep(ctx, o.clock, lookForLeader) {
 		o.look(ctx)
 	}
+	return nil
 }
 
 func (o *orphans) look(ctx context.Context) {

@@ -2,6 +2,8 @@ package task
 
 // Event is one line of the audit log: something that a committed entry did. Index and N order the events and identify each one: all members
 // make the same ones.
+//
+// It has many fields because all kinds of events share one flat JSON format. Each kind sets only a few.
 type Event struct {
 	Index   uint64    `json:"index"`
 	N       int       `json:"n"`

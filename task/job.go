@@ -34,6 +34,7 @@ type File struct {
 // DefaultStage is the name of the only stage of a job file with run or command at top level.
 const DefaultStage = "main"
 
+// StageSpec describes one stage of a job. It has many fields because it mirrors the keys of a job file.
 type StageSpec struct {
 	Name     string   `json:"name"`
 	Needs    []string `json:"needs,omitempty"` // names of stages that must be done; a list of stages needs the one before

@@ -6,6 +6,7 @@ import (
 
 // The view types are what status pages, the API and the CLI show: JSON whose fields are only added. Times are RFC 3339 in
 // UTC from the leader's wall clock at the moment of the change; lengths are seconds.
+// Some have many fields, because flat JSON is easiest for scripts to read.
 
 type NodeView struct {
 	ID          NodeID     `json:"id"`

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/bell"
 	"lanjobs/transport/identity"
 )
 
@@ -137,10 +138,7 @@ func (m *Mux) Run(ctx context.Context) error {
 			return fmt.Errorf("cluster port: %w", err)
 		case err != nil:
 			m.Log.Warn("connection not accepted", "error", err)
-			select {
-			case <-m.Clock.After(acceptPause):
-			case <-ctx.Done():
-			}
+			bell.Sleep(ctx, m.Clock, acceptPause)
 			continue
 		}
 		l := m.Trust.newLink(conn)

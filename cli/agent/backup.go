@@ -28,23 +28,22 @@ func backupGroup() *command.Command {
 	}
 	return &command.Command{Name: "backup", Short: "save and restore the state of the cluster", Commands: []*command.Command{
 		{Name: "save", Short: "write a backup file, encrypted with a passphrase", Takes: command.TakesNode | command.TakesOutput | command.TakesYes, Run: runBackupSave,
-			Long: `It holds jobs, schedules, queues, checkpoints, members and the cluster's key, as of one moment; no output of tasks and no
-audit log. Any member that keeps a copy makes it, while the cluster works. From a timer:
+			Long: `A backup contains jobs, schedules, queues, checkpoints, members and the cluster's key. It contains no task output and no audit
+log. Any voter or stand-by can make one while the cluster keeps working. In a script:
   lanjobs backup save --out /backup/home --passphrase-file /etc/lanjobs-passphrase --yes -q`,
 			Flags: []command.Flag{
 				{Name: "out", Usage: "write to `FILE` (default: CLUSTER-TIME.backup)"}, passphrase()}},
 		{Name: "show", Operands: "FILE", Min: 1, Max: 1, Short: "show what a backup contains", Takes: command.TakesOutput, Run: runBackupShow,
-			Long:  `Without a passphrase, on a terminal or by --passphrase-file, only what its head says.`,
+			Long:  `Without the passphrase (--check or --passphrase-file), it shows only the unencrypted header.`,
 			Flags: []command.Flag{passphrase(), {Name: "check", Value: false, Usage: "ask for the passphrase and check the whole file"}}},
 		{Name: "restore", Operands: "FILE", Min: 1, Max: 1, Short: "restore the cluster of a backup on this machine", Takes: command.TakesDataDir | command.TakesOutput | command.TakesDryRun | command.TakesYes,
 			Run: runBackupRestore,
-			Long: `For the worst day: no machine of the cluster is left, or what is left is not wanted. This machine becomes the only voter of the
-same cluster, in a new generation; machines that were members come back by themselves if nobody leads them any more, others join
-by a token. While a majority of the cluster lives, it is not what you want: it would stop as soon as it hears of this one. To try
-a backup: lanjobs backup show FILE --check. See lanjobs help lost-quorum
+			Long: `Use this if no machine of the cluster is left. This machine becomes the only voter of the same cluster, in a new generation.
+Former members rejoin by themselves unless they still have a leader. Do not restore while the cluster works: it would stop as
+soon as it meets the restored one. To test a backup: lanjobs backup show FILE --check. See lanjobs help lost-quorum
 
-A backup does not know who was removed after it was made. So its tokens end, its clients log in again (--keep-clients lets them
-go on), and a machine that was removed since is named by --without. On a terminal you are shown the machines and asked.`,
+A backup does not know who was removed after it was made. So its tokens become invalid, and clients must log in again unless you
+give --keep-clients. Exclude removed machines with --without. On a terminal the command lists the machines and asks first.`,
 			Flags: []command.Flag{
 				passphrase(),
 				{Name: "replace", Value: false, Usage: "move the data of the node here aside"},

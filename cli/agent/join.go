@@ -25,10 +25,10 @@ func joinCommand() *command.Command {
 	return &command.Command{
 		Name: "join", Operands: "[PEER]", Max: 1, Short: "make this machine a member of a cluster",
 		Takes: command.TakesNode | command.TakesOutput | command.TakesYes,
-		Long: `PEER is any member: its name or an address, with :PORT if it is not the usual one. Without PEER the clusters of the local network
-are looked for. This machine shows a code, which somebody types on a member: lanjobs approve CODE. With a token of
-"lanjobs token create" nobody is asked. --token shows it in the list of processes of this machine; --token-file does not.
-With -o json the code comes first, as a PairingCode of its own.`,
+		Long: `PEER is the name or address of any member, with :PORT if it is not the default. Without PEER, join searches the local network.
+This machine shows a code, which somebody types on a member: lanjobs approve CODE. A token from "lanjobs token create" needs no
+approval. Other users can see --token in the list of processes, so prefer --token-file. With -o json, the code is printed first,
+as a separate PairingCode object.`,
 		Flags: append([]command.Flag{
 			{Name: "token-file", Usage: "read the token from `FILE`, - = standard input"},
 			{Name: "token", Usage: "the `TOKEN` itself"},

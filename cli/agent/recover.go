@@ -21,8 +21,8 @@ func recoverCommand() *command.Command {
 	return &command.Command{
 		Name: "recover", Short: "continue with this machine alone after a majority was lost",
 		Takes: command.TakesNode | command.TakesOutput | command.TakesYes | command.TakesDryRun,
-		Long: `Read "lanjobs help lost-quorum" first. It asks every member, refuses while enough of them answer or another one knows more, and
-wants the cluster's name typed; with --yes, --cluster NAME. --dry-run only shows who is left.`,
+		Long: `Read "lanjobs help lost-quorum" first. The command refuses if a majority still answers, or if another machine has newer data. To
+confirm, type the name of the cluster, or give --yes --cluster NAME. --dry-run only shows which machines are left.`,
 		Flags: []command.Flag{{Name: "older", Value: false, Usage: "continue although another machine has newer data, which is lost"}},
 		Run:   runRecover,
 	}

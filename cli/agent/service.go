@@ -23,9 +23,9 @@ func serviceGroup() *command.Command {
 	}
 	return &command.Command{Name: "service", Short: "start the node with the machine", Commands: []*command.Command{
 		{Name: "install", Short: "install a service that starts the node with the machine and after a crash", Takes: command.TakesDataDir | command.TakesDryRun | command.TakesOutput, Run: runServiceInstall,
-			Long: `Copies this program to a stable place and has systemd, launchd or Windows run it as the person who called sudo, on the same
-data folder: a node that runs there in the background is stopped in order first. Running it again is harmless, and is how a
-new version is put in place. Undo: lanjobs service uninstall. With --dry-run it prints what would be installed.`,
+			Long: `Copies this program to a permanent place and installs it as a systemd, launchd or Windows service. The service runs as the user
+who called sudo, with the same data folder. A node that runs in the background is stopped first. Run the command again to
+install a new version. --dry-run prints what would be installed. Undo: lanjobs service uninstall`,
 			Flags: []command.Flag{ofUser(),
 				{Name: "as", Usage: "run as `USER` (default: the user who called sudo)"},
 				{Name: "label", Value: []string(nil), Usage: "label this machine `KEY=VALUE` (default: the labels of the running node)"},

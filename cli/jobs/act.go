@@ -39,7 +39,7 @@ func resumeCommand() *command.Command {
 func priorityCommand() *command.Command {
 	return &command.Command{
 		Name: "priority", Operands: "JOB NUMBER", Min: 2, Max: 2, Short: "change the priority of a job: 0 to 100, higher first",
-		Long: `What runs goes on; the job's shards that wait move up or down. A job file's default is 50.
+		Long: `The new priority applies to shards that wait; running shards continue. The default is 50.
   lanjobs priority score 90`,
 		Takes: command.TakesNode | command.TakesOutput, Run: command.Asking(runPriority),
 	}

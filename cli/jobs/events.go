@@ -23,8 +23,8 @@ import (
 func eventsCommand() *command.Command {
 	return &command.Command{
 		Name: "events", Short: "show what happened in the cluster", Takes: command.TakesNode | command.TakesOutput,
-		Long: `Of the last hour, or all of one --job, unless --since says otherwise. The renewals of leases are left out without --audit or
---kind. -o json writes JSON lines.`,
+		Long: `Shows the events of the last hour, or all events of one --job. --since chooses another period. Lease renewals appear only with
+--audit or --kind. -o json writes one event per line.`,
 		Flags: []command.Flag{
 			{Name: "follow", Value: false, Short: "f", Usage: "show new events as they happen"},
 			{Name: "job", Usage: "only of `JOB`"},

@@ -24,10 +24,10 @@ func queueGroup() *command.Command {
 		{Name: "show", Operands: "QUEUE", Min: 1, Max: 1, Short: "show a queue", Takes: command.TakesNode | command.TakesOutput | command.TakesWatch, Run: queues.Show(queueAnswer),
 			Long: `  lanjobs queue show video      its jobs: lanjobs ls --queue video`},
 		{Name: "set", Operands: "QUEUE", Min: 1, Max: 1, Short: "create a queue, or change its limit and balance", Takes: command.TakesNode | command.TakesOutput, Run: command.Asking(runQueueSet),
-			Long: `A job names its queue (queue: video); the queue has to be there before. What runs when a limit is lowered goes on.
+			Long: `Create a queue before a job file names it (queue: video). Lowering a limit does not stop running shards.
   lanjobs queue set video --max 2
   lanjobs queue set cache --balance consistent-hash
-Balance is who of the fitting machines gets a shard:
+--balance decides which of the suitable machines gets a shard:
   least-loaded      the one with most room (the default)
   round-robin       one after another
   modulo            shard number modulo number of machines: the same shards to the same machines while none comes or goes

@@ -31,8 +31,8 @@ func scheduleGroup() *command.Command {
 				{Name: "file", Value: false, Usage: "the job file that was submitted; with -o json the parsed job"}},
 			Long: `  lanjobs schedule show nightly --next 20
   lanjobs schedule show nightly --file > nightly.yaml       to change it: edit the file, then lanjobs submit nightly.yaml
-FIRED counts runs; MISSED times that were not fired when they were due, as no leader was there (missed says whether they are made
-up); SKIPPED times at which the run before was not over (overlap).`},
+FIRED counts the runs that started. MISSED counts those that were due while the cluster had no leader; the key missed says
+whether they are made up. SKIPPED counts those left out because the previous run had not ended (key overlap).`},
 		{Name: "pause", Operands: "SCHEDULE…", Min: 1, Max: -1, Short: "pause schedules; running jobs continue",
 			Takes: command.TakesNode | command.TakesOutput, Run: schedules.Each("", schedules.Act("pause", func(s *task.ScheduleView) string {
 				return fmt.Sprintf("%s is paused. Undo: lanjobs schedule resume %s", s.Name, s.Name)

@@ -20,10 +20,10 @@ import (
 func doctorCommand() *command.Command {
 	return &command.Command{
 		Name: "doctor", Short: "check a machine and its network", Takes: command.TakesNode | command.TakesOutput,
-		Long: `Checks disk, sleep, clock, ports, voters and more; each finding has a line of what helps. --all has every machine check itself
-and its way to the others. Without a node here it checks what it can. Exit 1: something is bad.
---fix mends on this machine what does no harm: a data folder that others may read, a quarantined program, and as
-administrator the rule of Windows' firewall.`,
+		Long: `Checks disk, sleep settings, clock, ports, voters and more, and gives advice for each problem. With --all, every machine checks
+itself and its connections. Some checks need a running node. The exit code is 1 if a finding is bad. --fix makes safe repairs on
+this machine: it closes the data folder to other users, takes the program out of quarantine on macOS, and opens the Windows
+firewall (as administrator).`,
 		Flags: []command.Flag{
 			{Name: "node", Usage: "check machine `NODE`"},
 			{Name: "all", Value: false, Usage: "check every machine"},

@@ -27,7 +27,7 @@ func nodeGroup() *command.Command {
 		{Name: "ls", Short: "list machines", Takes: command.TakesNode | command.TakesOutput | command.TakesWatch | command.TakesSelector, Run: nodes.Ls},
 		{Name: "show", Operands: "NODE", Min: 1, Max: 1, Short: "show a machine", Takes: command.TakesNode | command.TakesOutput | command.TakesWatch, Run: nodes.Show(nodeAnswer)},
 		{Name: "drain", Operands: "[NODE]", Max: 1, Short: "give a machine no new work and move its work away",
-			Long: `What moves is stopped as by its stop_grace and goes on elsewhere from its last checkpoint; no attempt is counted for it.
+			Long: `Each task gets its stop_grace to end, and continues elsewhere from its last checkpoint. This does not count as a failed attempt.
 Example: lanjobs node drain nas --deadline 1h --wait --reason "new disk"`,
 			Takes: command.TakesNode | command.TakesOutput | command.TakesWait, Run: runNodeDrain,
 			Flags: []command.Flag{
@@ -38,18 +38,19 @@ Example: lanjobs node drain nas --deadline 1h --wait --reason "new disk"`,
 		{Name: "resume", Operands: "[NODE]", Max: 1, Short: "let a drained machine work again", Takes: command.TakesNode | command.TakesOutput, Run: runNodeResume,
 			Flags: []command.Flag{{Name: "self", Value: false, Usage: "this machine"}}},
 		{Name: "wake", Operands: "NODE", Min: 1, Max: 1, Short: "wake a sleeping machine by the network (Wake-on-LAN)", Takes: command.TakesNode | command.TakesOutput, Run: command.Asking(runNodeWake),
-			Long: `The other machines send the packets on every network that they are in. The sleeping one must allow it: in its firmware, in its
-system ("Wake for network access", the card's driver), mostly by cable only. Success shows in lanjobs status.`},
+			Long: `The other machines send Wake-on-LAN packets on all their networks. Enable Wake-on-LAN on the sleeping machine, in its firmware
+and in its system ("Wake for network access", or the driver of the network card). It usually needs a cable. lanjobs status shows
+whether the machine woke up.`},
 		{Name: "label", Operands: "NODE KEY=VALUE…|KEY-…", Min: 2, Max: -1, Short: "set labels of a machine; KEY- removes one",
 			Takes: command.TakesNode | command.TakesOutput, Run: runNodeLabel},
 		{Name: "rm", Operands: "NODE", Min: 1, Max: 1, Short: "remove a machine from the cluster for good", Takes: command.TakesNode | command.TakesYes, Run: command.Asking(runNodeRm),
 			Flags: []command.Flag{{Name: "force", Value: false, Usage: "even if too few other voters answer, which then lose their votes"}}},
 		{Name: "promote", Operands: "NODE", Min: 1, Max: 1, Short: "prefer a machine as a voter", Takes: command.TakesNode | command.TakesOutput, Run: runNodePromote,
-			Long: `How many vote is the cluster's own business: 1 of one or two machines, 3 from three on, 5 from seven. A promoted machine takes the
-seat of the one that is there least. --auto takes a promote or demote back.`,
+			Long: `The cluster decides the number of voters: 1 with one or two machines, 3 with three to six, 5 with seven or more. A promoted
+machine replaces the voter that is online least. --auto undoes a promote or demote.`,
 			Flags: []command.Flag{{Name: "auto", Value: false, Usage: "let the leader decide again"}}},
 		{Name: "demote", Operands: "NODE", Min: 1, Max: 1, Short: "never let a machine vote; it still runs jobs", Takes: command.TakesNode | command.TakesOutput, Run: runNodeDemote,
-			Long: `For machines that sleep or leave often. Taken back by: lanjobs node promote NODE --auto`},
+			Long: `Use this for machines that are often asleep or away. Undo: lanjobs node promote NODE --auto`},
 		{Name: "clear", Operands: "NODE", Min: 1, Max: 1, Short: `give an "unstable" machine work again`, Takes: command.TakesNode | command.TakesOutput, Run: runNodeClear},
 	}}
 }

@@ -18,7 +18,7 @@ func TestPlannedTimeOfARunByHand(t *testing.T) {
 		"2026-07-03T05:30":     "2026-07-03T03:30:00Z",
 		"2026-07-03T05:30:00Z": "2026-07-03T05:30:00Z",
 		"2026-01-04":           "no run", // a Sunday
-		"yesterday":            "no day",
+		"yesterday":            "neither a date",
 	} {
 		got, err := plannedFor(s, text)
 		if err != nil && !strings.Contains(task.Explain(err).Detail, want) || err == nil && got.UTC().Format(time.RFC3339) != want {

@@ -11,6 +11,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/bell"
 	"lanjobs/transport"
 )
 
@@ -147,12 +148,7 @@ func (d *Digests) Answer(ctx context.Context, _ task.NodeID, q *transport.Digest
 func (d *Digests) Run(ctx context.Context) {
 	defer d.setDiffers(nil)
 	var last uint64
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-d.Clock.After(digestEvery):
-		}
+	for bell.Sleep(ctx, d.Clock, digestEvery) {
 		now := d.applied()
 		if now == last {
 			continue // the cluster is idle; let the disks sleep

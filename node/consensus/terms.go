@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"lanjobs/task"
+	"lanjobs/task/bell"
 )
 
 // ErrLeadershipLost is the cause with which the context of a term ends.
@@ -123,10 +124,7 @@ func (t *Terms) confirm(ctx context.Context, term uint64) bool {
 			told = true
 			t.Stuck(term, fmt.Errorf("leader of term %d without a barrier for %s: %w", term, barrierTimeout, err))
 		}
-		select {
-		case <-t.Clock.After(barrierRetry):
-		case <-ctx.Done():
-		}
+		bell.Sleep(ctx, t.Clock, barrierRetry)
 	}
 	return false
 }

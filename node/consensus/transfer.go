@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"lanjobs/task"
+	"lanjobs/task/bell"
 	"lanjobs/transport"
 )
 
@@ -84,9 +85,7 @@ func (t *Transfer) Do(ctx context.Context, to task.NodeID) error {
 		if t.Clock.Awake()-start >= readyPatience-readyTimeout {
 			return ErrNoSuccessor
 		}
-		select {
-		case <-t.Clock.After(readyPause):
-		case <-ctx.Done():
+		if !bell.Sleep(ctx, t.Clock, readyPause) {
 			return context.Cause(ctx)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/bell"
 	"lanjobs/transport"
 )
 
@@ -105,12 +106,7 @@ func (c *Control) Forward(ctx context.Context, r *transport.APIRequest) (*transp
 
 // watch asks the others for the leader, on a machine whose own Raft does not know it, until ctx ends.
 func (c *Control) watch(ctx context.Context) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-c.Clock.After(askTimeout):
-		}
+	for bell.Sleep(ctx, c.Clock, askTimeout) {
 		if id, _ := c.ask(ctx); id != "" && id != c.Learned() {
 			c.learn(id)
 			c.LeaderIs(id)

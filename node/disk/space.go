@@ -15,6 +15,7 @@ import (
 	gopsutil "github.com/shirou/gopsutil/v4/disk"
 
 	"lanjobs/task"
+	"lanjobs/task/bell"
 )
 
 // How the free space is judged.
@@ -82,10 +83,8 @@ func (f *Folder) WatchSpace(ctx context.Context, m *Monitor, warn func(text stri
 			text = fmt.Sprintf("The disk that holds %s has only %d MB left. When nothing is left, this machine neither leads nor takes work.", f.Dir, free>>20)
 		}
 		warn(text)
-		select {
-		case <-ctx.Done():
+		if !bell.Sleep(ctx, m.Clock, spaceEvery) {
 			return nil
-		case <-m.Clock.After(spaceEvery):
 		}
 	}
 }

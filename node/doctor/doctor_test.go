@@ -48,7 +48,7 @@ func TestFindings(t *testing.T) {
 		{"binary", func(f *Facts) { f.Node.Peers[0].Version = "1.3.9" }, task.LevelWarn, "1.4.0 here; nas 1.3.9", "one version"},
 		{"disk", nil, task.LevelOK, "data folder on ext4, fsync p99 8ms (50 writes); 212 GB free", ""},
 		{"disk", func(f *Facts) { f.Disk.System, f.Disk.Network = "nfs4", true }, task.LevelBad, "nfs4, a network share", "--data-dir"},
-		{"disk", func(f *Facts) { f.Disk.Err = errors.New("read-only") }, task.LevelBad, "/data cannot be written: read-only", "Mend"},
+		{"disk", func(f *Facts) { f.Disk.Err = errors.New("read-only") }, task.LevelBad, "/data cannot be written: read-only", "Fix"},
 		{"disk", func(f *Facts) { f.Disk.FreeMB = 150 }, task.LevelBad, "150 MB free", "Make room"},
 		{"disk", func(f *Facts) { f.Disk.FreeMB = 1500 }, task.LevelWarn, "1500 MB free", "Make room"},
 		{"disk", func(f *Facts) { f.Disk.Syncs[49] = 300 * time.Millisecond }, task.LevelWarn, "fsync p99 300ms", "--tempo 2"},

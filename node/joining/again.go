@@ -10,6 +10,7 @@ import (
 	"lanjobs/node/local"
 	"lanjobs/node/raftstore"
 	"lanjobs/task"
+	"lanjobs/task/bell"
 	"lanjobs/transport"
 	"lanjobs/transport/discovery"
 	"lanjobs/transport/identity"
@@ -111,10 +112,8 @@ func askLeader(ctx context.Context, old *identity.Identity, book *discovery.Book
 		if err == nil || !errors.Is(err, task.ErrNoLeader) {
 			return reply, err
 		}
-		select {
-		case <-ctx.Done():
+		if !bell.Sleep(ctx, clock, againRetry) {
 			return nil, err
-		case <-clock.After(againRetry):
 		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/bell"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )
@@ -43,10 +44,7 @@ func (r KeyRenewal) Run(ctx context.Context) {
 			err := r.Commit(ctx, &fsm.RenewGossipKey{Key: identity.NewKey(), Removed: removed})
 			r.Log.Info("the cluster has another gossip key, as a machine was removed", "error", err)
 		}
-		select {
-		case <-ctx.Done():
-		case <-r.Clock.After(renewalEvery):
-		}
+		bell.Sleep(ctx, r.Clock, renewalEvery)
 	}
 }
 
@@ -124,10 +122,8 @@ func (k *keyKeeper) run(ctx context.Context) error {
 		if r := k.newest(ctx); r != nil {
 			k.take(r)
 		}
-		select {
-		case <-ctx.Done():
+		if !bell.Sleep(ctx, k.clock, keyEvery) {
 			return nil
-		case <-k.clock.After(keyEvery):
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"lanjobs/node/local"
 	"lanjobs/task"
+	"lanjobs/task/bell"
 	"lanjobs/transport/discovery"
 )
 
@@ -21,12 +22,7 @@ const (
 func (n *Network) watchPlace(ctx context.Context) error {
 	slept := func() time.Duration { return time.Duration(n.cfg.Clock.Boot()) - n.cfg.Clock.Awake() }
 	before, missed := slept(), ""
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-n.cfg.Clock.After(placeEvery):
-		}
+	for bell.Sleep(ctx, n.cfg.Clock, placeEvery) {
 		now, gone := slept(), n.lostAddress()
 		gap := now - before
 		if gap >= sleepGap {
@@ -37,6 +33,7 @@ func (n *Network) watchPlace(ctx context.Context) error {
 		}
 		before, missed = now, gone
 	}
+	return nil
 }
 
 // Renew replaces all connections, because those from before a sleep are dead.

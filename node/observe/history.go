@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/bell"
 )
 
 const (
@@ -80,16 +81,12 @@ func (h *History) Count(e *task.Event) {
 
 // Run takes a sample each minute until ctx ends. look calls its argument with what waits and runs now.
 func (h *History) Run(ctx context.Context, look func(add func(Subject, Activity))) error {
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-h.clock.After(sampleEvery):
-		}
+	for bell.Sleep(ctx, h.clock, sampleEvery) {
 		seen := sample{}
 		look(seen.add)
 		h.take(seen)
 	}
+	return nil
 }
 
 // take ends a minute, with what was seen at its end.

@@ -8,5 +8,5 @@
 //
 //	anything fails before the identity is saved  nothing has changed: the new generation counts from then on
 //	the old machines come back                   they join the new generation, or stop (see package node)
-//	the backup lets in too many                  tokens, clients and named machines are removed before the first start
+//	the backup has revoked access                tokens, clients and named machines are removed before the first start
 package recovery

@@ -13,7 +13,7 @@ import (
 // withdraw removes tokens, clients and named machines from a backup's state. Otherwise a restore would revive access that was revoked after
 // the backup, such as the login on a stolen laptop.
 //
-//	tokens    all end: a new one costs nothing
+//	tokens    all are removed; a new one is easy to create
 //	clients   end, unless the person who restores keeps them: each logs in again
 //	machines  may come back, except those that the person names or that survivors know to be removed
 //

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/bell"
 	"lanjobs/transport"
 )
 
@@ -36,18 +37,14 @@ type Outage struct {
 
 // Run asks until ctx ends.
 func (o *Outage) Run(ctx context.Context) error {
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-o.Clock.After(outageEvery):
-		}
+	for bell.Sleep(ctx, o.Clock, outageEvery) {
 		if o.Leaderless() < outageAfter {
 			o.over()
 			continue
 		}
 		o.look(ctx)
 	}
+	return nil
 }
 
 // Away returns for how long a voter has not answered; 0 if it does, or if somebody leads.

@@ -177,7 +177,7 @@ func onlyVariables(rs []task.Requirement) bool {
 }
 
 func tooSmall(s *plan.Shortage) (why, fix string) {
-	free, fix := "", "ask for less in the job file's resources, or a bigger machine"
+	free, fix := "", "ask for less in the job file's resources, or add a bigger machine"
 	if s.Resource == "disk" {
 		free, fix = " free", "make room on it, or ask for less in the job file's resources"
 	}

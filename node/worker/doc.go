@@ -20,7 +20,7 @@
 //	confirming      │
 //	     │ renewal  │
 //	     │ acked    │                      lost, or not kept: killed without grace,
-//	     └──────────┤                      and from then on no belief and no renewal
+//	     └──────────┤                      and from then on the lease is not renewed
 //	                v                                      ^
 //	            starting ──> running ──────────────────────┘
 //	                │           │ Term: SIGTERM   Kill: SIGKILL   order: SIGTERM, grace, SIGKILL
@@ -34,7 +34,7 @@
 //
 //	leases    what this node holds, and until when: decides what starts and stops, and calls nobody
 //	renewals  which renewal requests are on their way
-//	link      how the node stands with the leader
+//	link      whether the leader knows and answers this node
 //	outbox    reports that are not acknowledged
 //
 //	session   registers, keeps one long poll parked, admits what it brings       (one goroutine)

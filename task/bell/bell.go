@@ -1,10 +1,16 @@
 // Package bell wakes goroutines that wait for a change. It knows neither what changed nor who waits.
 //
 // A Bell wakes any number of them, but only those that wait already. Wake is for one reader that may be busy: the wake-up stays until it
-// is taken.
+// is taken. Sleep waits for a time instead.
 package bell
 
-import "sync"
+import (
+	"context"
+	"sync"
+	"time"
+
+	"lanjobs/task"
+)
 
 // Bell tells any number of waiters that something changed. The zero value is ready. A waiter asks for Changed before it looks: what
 // changes after the look closes the channel that it has.
@@ -33,10 +39,19 @@ func (b *Bell) Ring() {
 	}
 }
 
-// Wake wakes the reader of a channel with room for one, and never blocks. A wake-up that is there already says the same.
+// Wake wakes the reader of a channel with room for one, and never blocks. One pending wake-up is enough.
 func Wake(c chan<- struct{}) {
 	select {
 	case c <- struct{}{}:
 	default:
 	}
+}
+
+// Sleep waits for d on a clock. It returns false if ctx has ended by then.
+func Sleep(ctx context.Context, clock task.Clock, d time.Duration) bool {
+	select {
+	case <-clock.After(d):
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
 }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/bell"
 )
 
 func (c *Client) getJSON(ctx context.Context, path string, v any) error {
@@ -58,10 +59,8 @@ func (c *Client) do(ctx context.Context, method, path string, body []byte, h htt
 		if why := c.giveUp(); why != "" {
 			return nil, task.NewProblem(task.ErrNoLeader, "no leader answered, and "+why, "")
 		}
-		select {
-		case <-ctx.Done():
+		if !bell.Sleep(ctx, c.clock, wait) {
 			return nil, ctx.Err()
-		case <-c.clock.After(wait):
 		}
 	}
 }

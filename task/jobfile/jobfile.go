@@ -52,7 +52,7 @@ func Load(name string, data []byte, o Options) (*task.Spec, []task.Fault) {
 func load(name string, data []byte, o Options) (Job, *loader) {
 	l := &loader{name: name, o: o, places: map[string]*yaml.Node{}, disk: source{open: o.FS},
 		faults: faults{seen: map[string]bool{}, bad: map[string]bool{}}}
-	root := l.tree(data)
+	root := parser{&l.faults}.tree(data)
 	if root == nil || !l.bounded(root) {
 		return Job{}, l
 	}

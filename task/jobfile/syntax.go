@@ -22,52 +22,55 @@ const maxDepth = 100
 
 const emptyHint = "the smallest one is two lines:  name: hello  and  run: echo hi"
 
+// parser turns the text of a job file into a YAML tree, and reports syntax errors.
+type parser struct{ *faults }
+
 // tree parses the text and returns the node of its only document, or nil after an error. It checks the size first, so that no larger text
 // is parsed.
-func (l *loader) tree(data []byte) *yaml.Node {
+func (p parser) tree(data []byte) *yaml.Node {
 	if len(data) > task.MaxJobFileBytes {
-		l.whole("", fmt.Sprintf("the file is larger than a job file may be: %d KiB", len(data)>>10),
+		p.whole("", fmt.Sprintf("the file is larger than a job file may be: %d KiB", len(data)>>10),
 			fmt.Sprintf("at most %d KiB; put long lists into a separate file: shards: {lines: FILE}", task.MaxJobFileBytes>>10))
 		return nil
 	}
 	if bytes.HasPrefix(data, []byte{0xff, 0xfe}) || bytes.HasPrefix(data, []byte{0xfe, 0xff}) {
-		l.whole("", "the file is UTF-16, not UTF-8", "save it as UTF-8 (PowerShell: Set-Content -Encoding utf8)")
+		p.whole("", "the file is UTF-16, not UTF-8", "save it as UTF-8 (PowerShell: Set-Content -Encoding utf8)")
 		return nil
 	}
 	data = bytes.TrimPrefix(data, []byte("\uFEFF"))
-	if !l.readable(data) {
+	if !p.readable(data) {
 		return nil
 	}
 	data = joinSurrogates(data)
-	l.lines = splitLines(string(data))
+	p.lines = splitLines(string(data))
 	loader, err := yaml.NewLoader(bytes.NewReader(data), yaml.WithUniqueKeys(false),
 		yaml.WithPlugin(loaderlimits.New(loaderlimits.DepthValue(maxDepth))))
 	if err != nil {
-		l.whole("", err.Error(), "")
+		p.whole("", err.Error(), "")
 		return nil
 	}
 	var doc, second yaml.Node
 	if err := loader.Load(&doc); err != nil {
-		l.syntax(err)
+		p.syntax(err)
 		return nil
 	}
 	switch err := loader.Load(&second); {
 	case err == nil:
-		l.fault(place{second.Line, 1, 3}, "", "a second job begins here, but only one is allowed", "for several jobs: lanjobs submit FILE")
+		p.fault(place{second.Line, 1, 3}, "", "a second job begins here, but only one is allowed", "for several jobs: lanjobs submit FILE")
 		return nil
 	case !errors.Is(err, io.EOF):
-		l.syntax(err)
+		p.syntax(err)
 		return nil
 	}
 	if len(doc.Content) != 1 || isNull(doc.Content[0]) {
-		l.whole("", "the file is empty", emptyHint)
+		p.whole("", "the file is empty", emptyHint)
 		return nil
 	}
 	return doc.Content[0]
 }
 
 // readable reports characters that the YAML library would refuse without saying where they are.
-func (l *loader) readable(data []byte) bool {
+func (p parser) readable(data []byte) bool {
 	line, column := 1, 1
 	for rest := data; len(rest) > 0; column++ {
 		r, size := utf8.DecodeRune(rest)
@@ -79,8 +82,8 @@ func (l *loader) readable(data []byte) bool {
 			message = fmt.Sprintf("control character U+%04X here", r)
 		}
 		if message != "" {
-			l.lines = splitLines(strings.ToValidUTF8(string(data), "\uFFFD"))
-			l.fault(place{line, column, 1}, "", message, "")
+			p.lines = splitLines(strings.ToValidUTF8(string(data), "\uFFFD"))
+			p.fault(place{line, column, 1}, "", message, "")
 			return false
 		}
 		if r == '\n' {
@@ -134,18 +137,18 @@ func escape(b []byte) rune {
 }
 
 // syntax reports an error of the YAML library. It replaces the most common messages, which describe the state of the parser, by plain ones.
-func (l *loader) syntax(err error) {
+func (p parser) syntax(err error) {
 	var e *yaml.LoadError
 	if !errors.As(err, &e) || e.Mark.Line == 0 {
 		if strings.Contains(err.Error(), "no documents") || errors.Is(err, io.EOF) {
-			l.whole("", "the file is empty", emptyHint)
+			p.whole("", "the file is empty", emptyHint)
 			return
 		}
-		l.whole("", "not YAML: "+err.Error(), "")
+		p.whole("", "not YAML: "+err.Error(), "")
 		return
 	}
 	at, message, suggestion := place{e.Mark.Line, e.Mark.Column, 1}, e.Message, ""
-	line := l.line(at.line)
+	line := p.line(at.line)
 	indent := line[:len(line)-len(strings.TrimLeft(line, " \t"))]
 	has := func(s string) bool { return strings.Contains(e.Message, s) }
 	switch {
@@ -156,7 +159,7 @@ func (l *loader) syntax(err error) {
 	case has("could not find expected ':'"):
 		at = place{e.ContextMark.Line, e.ContextMark.Column, 1}
 		message, suggestion = `a key without ":" here`, `write "key: value"; further lines of a text must be indented more than its key`
-		if key, value, ok := strings.Cut(strings.TrimSpace(l.line(at.line)), ":"); ok && value != "" && value[0] != ' ' && names.ValidLabel(key) {
+		if key, value, ok := strings.Cut(strings.TrimSpace(p.line(at.line)), ":"); ok && value != "" && value[0] != ' ' && names.ValidLabel(key) {
 			message, suggestion = `no space after the ":" here`, fmt.Sprintf("write %s: %s", key, value)
 		}
 	case has("did not find expected key"):
@@ -188,5 +191,5 @@ func (l *loader) syntax(err error) {
 	case has("incompatible YAML document"):
 		message, suggestion = "this YAML version is not known", "remove the line %YAML"
 	}
-	l.fault(at, "", message, suggestion)
+	p.fault(at, "", message, suggestion)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/godbus/dbus/v5"
 
 	"lanjobs/task"
+	"lanjobs/task/bell"
 )
 
 // Names of systemd's login manager on the system bus.
@@ -123,10 +124,7 @@ func WatchSleep(ctx context.Context, clock task.Clock, s Sleeper) error {
 			return nil
 		}
 		s.Watching(err)
-		select {
-		case <-clock.After(retryNotices):
-		case <-ctx.Done():
-		}
+		bell.Sleep(ctx, clock, retryNotices)
 	}
 	return nil
 }

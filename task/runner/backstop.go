@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/bell"
 	"lanjobs/task/runner/guard"
 )
 
@@ -87,10 +88,8 @@ func (b *backstop) killForGuard(a *attempt) {
 		return // the guard has died, and recoverDeadGuard ends the attempt
 	}
 	r.killTrees([]*attempt{a}, l.hello.Pid, "")
-	select {
-	case <-r.ctx.Done():
+	if !bell.Sleep(r.ctx, r.clock, synthLate) {
 		return
-	case <-r.clock.After(synthLate):
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()

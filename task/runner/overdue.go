@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/bell"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/guard"
 )
@@ -87,10 +88,8 @@ func EndOverdue(ctx context.Context, dir string, clock task.Clock, log *slog.Log
 			}
 			continue
 		}
-		select {
-		case <-ctx.Done():
+		if !bell.Sleep(ctx, clock, pollInterval) {
 			return
-		case <-clock.After(pollInterval):
 		}
 	}
 }

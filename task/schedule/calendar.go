@@ -85,12 +85,6 @@ func (c *Calendar) Between(after, until time.Time, limit int) []Occurrence {
 	return out
 }
 
-// NextTimes returns the next n occurrences that are due after a time, at most MaxMissed, and fewer if the schedule ends. For a paused
-// schedule it returns those that would follow without the pause.
-func (c *Calendar) NextTimes(after time.Time, n int) []Occurrence {
-	return c.Between(after, time.Unix(maxWall, 0), min(n, MaxMissed))
-}
-
 // Before returns the occurrence before another one.
 func (c *Calendar) Before(o Occurrence) (Occurrence, bool) {
 	o, ok := c.back(o.Planned.Add(-time.Millisecond)) // times are whole milliseconds

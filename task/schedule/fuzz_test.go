@@ -96,6 +96,6 @@ func FuzzSpec(f *testing.F) {
 		if again := c.Decide(d.Last, now, nil); again.Settled() {
 			t.Errorf("settled twice: %+v, %+v", d, again)
 		}
-		c.NextTimes(now, 5)
+		c.Between(now, time.Unix(maxWall, 0), 5)
 	})
 }

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"lanjobs/task"
+	"lanjobs/task/bell"
 )
 
 // Spelling returns a file name as this machine spells it. A Mac may write é as two characters and a NAS as one, and each folder of a path
@@ -91,9 +92,7 @@ func await(ctx context.Context, clock task.Clock, values []string, onShare func(
 		if len(values) == 0 || clock.Awake() >= end {
 			return values
 		}
-		select {
-		case <-clock.After(time.Second):
-		case <-ctx.Done():
+		if !bell.Sleep(ctx, clock, time.Second) {
 			return values
 		}
 	}

@@ -6,5 +6,5 @@
 //
 //   - Without a network it waits for one. The address book keeps the last known addresses of everybody.
 //   - Where a firewall blocks UDP, gossip goes on over TCP, more slowly.
-//   - Strangers can send what they like: what they cause is bounded in memory, calls and answers.
+//   - The memory, connections and answers that an unauthenticated sender can cause are limited.
 package discovery

@@ -9,11 +9,11 @@ import (
 )
 
 // SetRejoin changes how often missing peers are called; a control run sets it to never.
-func (g *Gossip) SetRejoin(d time.Duration) { g.rejoin = d }
+func (g *Gossip) SetRejoin(d time.Duration) { g.timing.rejoin = d }
 
 // SetProbe lets a control run have the interval of memberlist's LAN profile.
 func (g *Gossip) SetProbe(interval time.Duration, suspicion int) {
-	g.probe, g.suspicion = interval, suspicion
+	g.timing.probe, g.timing.suspicion = interval, suspicion
 }
 
 // Replace takes over a socket that was exchanged in the configuration after NewGossip.

@@ -25,10 +25,7 @@ type Gossip struct {
 	inbox   *gossipInbox
 	wake    chan struct{}
 	joins   sync.WaitGroup
-
-	rejoin    time.Duration
-	probe     time.Duration
-	suspicion int
+	timing  gossipTiming
 
 	// Owned by Run.
 	list   *memberlist.Memberlist // nil = no network yet
@@ -47,6 +44,12 @@ type Gossip struct {
 	copies     map[task.NodeID][]Copy
 }
 
+// gossipTiming has the settings that tests change.
+type gossipTiming struct {
+	rejoin, probe time.Duration
+	suspicion     int
+}
+
 // NewGossip makes a Gossip that does nothing yet.
 func NewGossip(cfg Config) (*Gossip, error) {
 	seals, err := newGossipSeals(cfg.Key, cfg.Cluster, cfg.Clock)
@@ -55,16 +58,14 @@ func NewGossip(cfg Config) (*Gossip, error) {
 	}
 	gate := newGossipGate(cfg.Book, cfg.Clock)
 	return &Gossip{
-		Config:    cfg,
-		sockets:   &gossipSockets{udp: cfg.UDP, streams: cfg.Streams, clock: cfg.Clock, seals: seals, proven: gate.prove},
-		gate:      gate,
-		inbox:     newGossipInbox(),
-		wake:      make(chan struct{}, 1),
-		rejoin:    rejoinInterval,
-		probe:     probeInterval,
-		suspicion: suspicionMult,
-		joining:   map[task.NodeID]bool{},
-		up:        map[task.NodeID]bool{},
+		Config:  cfg,
+		sockets: &gossipSockets{udp: cfg.UDP, streams: cfg.Streams, clock: cfg.Clock, seals: seals, proven: gate.prove},
+		gate:    gate,
+		inbox:   newGossipInbox(),
+		wake:    make(chan struct{}, 1),
+		timing:  gossipTiming{rejoin: rejoinInterval, probe: probeInterval, suspicion: suspicionMult},
+		joining: map[task.NodeID]bool{},
+		up:      map[task.NodeID]bool{},
 	}, nil
 }
 
@@ -82,7 +83,7 @@ func (g *Gossip) Run(ctx context.Context) error {
 	g.sockets.question = g.search.take
 	g.sockets.start()
 	check := g.Clock.NewTimer(checkInterval)
-	rejoin := g.Clock.NewTimer(spread(g.rejoin))
+	rejoin := g.Clock.NewTimer(spread(g.timing.rejoin))
 	defer func() {
 		check.Stop()
 		rejoin.Stop()
@@ -114,7 +115,7 @@ func (g *Gossip) Run(ctx context.Context) error {
 			check.Reset(checkInterval)
 		case <-rejoin.C():
 			g.join(false)
-			rejoin.Reset(spread(g.rejoin))
+			rejoin.Reset(spread(g.timing.rejoin))
 		case <-g.search.timer.C():
 			g.askForMissing()
 		case m := <-g.search.members:

@@ -87,7 +87,7 @@ func (g *Gossip) create(addrs []netip.AddrPort) error {
 	conf.Transport = wire // it seals the datagrams; streams go over TLS
 	conf.UDPBufferSize, conf.EnableCompression = maxGossipPacket, false
 	conf.BindPort, conf.AdvertisePort = int(addrs[0].Port()), int(addrs[0].Port())
-	conf.ProbeTimeout, conf.ProbeInterval, conf.SuspicionMult = probeTimeout, g.probe, g.suspicion
+	conf.ProbeTimeout, conf.ProbeInterval, conf.SuspicionMult = probeTimeout, g.timing.probe, g.timing.suspicion
 	conf.PushPullInterval, conf.TCPTimeout = pushPullInterval, transport.HandshakeTimeout
 	conf.Delegate, conf.Events, conf.Alive = handler, handler, handler
 	conf.Logger = gossipLogger(g.Log, g.readLog)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/bell"
 	"lanjobs/task/runner/files"
 )
 
@@ -50,12 +51,7 @@ func (e *Endpoint) tell(text string, req *http.Request) error {
 }
 
 func (e *Endpoint) tellLater() {
-	for {
-		select {
-		case <-e.ctx.Done():
-			return
-		case <-e.Clock.After(time.Second):
-		}
+	for bell.Sleep(e.ctx, e.Clock, time.Second) {
 		e.mu.Lock()
 		text := e.progress
 		e.progress = nil

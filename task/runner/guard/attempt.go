@@ -25,9 +25,7 @@ type attempt struct {
 	began     task.Boot
 	timeoutAt task.Boot     // 0 = never
 	heard     time.Duration // awake clock at its last output, progress or checkpoint
-	reason    task.StopReason
-	stopKill  task.Boot // while it is stopping: when to kill it, even if its lease is renewed
-	killing   bool
+	stop      stopping
 	done      part
 	status    Exit  // of the command's first process
 	exit      *Exit // set when the attempt has ended
@@ -37,6 +35,13 @@ type attempt struct {
 	pipes     [2]*os.File // the ends from which the guard reads
 	child     child
 	slot      *cgroup.Group
+}
+
+// stopping says how far the guard is with stopping an attempt.
+type stopping struct {
+	reason  task.StopReason // "" = it was not told to stop
+	killAt  task.Boot       // when to kill it, even if its lease is renewed
+	killing bool
 }
 
 // part is a set of the things that must end before the attempt has ended.
@@ -65,13 +70,13 @@ const (
 // time to stop by itself.
 func (a *attempt) due(now task.Boot) (act, task.StopReason) {
 	switch {
-	case a.killing:
+	case a.stop.killing:
 		return actNone, ""
 	case now >= a.deadlines.Kill:
 		return actKill, task.StopLeaseLost
-	case a.reason != "" && now >= a.stopKill:
-		return actKill, a.reason
-	case a.reason != "":
+	case a.stop.reason != "" && now >= a.stop.killAt:
+		return actKill, a.stop.reason
+	case a.stop.reason != "":
 		return actNone, ""
 	case a.timeoutAt != 0 && now >= a.timeoutAt:
 		return actTerm, task.StopTimeout
@@ -84,8 +89,8 @@ func (a *attempt) due(now task.Boot) (act, task.StopReason) {
 // nextDue returns the next time at which due returns something else.
 func (a *attempt) nextDue() task.Boot {
 	next := a.deadlines.Kill
-	if a.reason != "" {
-		return min(next, a.stopKill)
+	if a.stop.reason != "" {
+		return min(next, a.stop.killAt)
 	}
 	next = min(next, a.deadlines.Term)
 	if a.timeoutAt != 0 {
@@ -96,15 +101,15 @@ func (a *attempt) nextDue() task.Boot {
 
 // stop stops an attempt. If it is called several times, the first reason and the shortest grace period count. The caller holds mu.
 func (g *guard) stop(a *attempt, reason task.StopReason, grace time.Duration) {
-	if a.killing || a.done&partMain != 0 {
+	if a.stop.killing || a.done&partMain != 0 {
 		return // it is ending already
 	}
-	first := a.reason == ""
+	first := a.stop.reason == ""
 	killAt := g.clock.Boot().Add(grace)
 	if first {
-		a.reason, a.stopKill = reason, killAt
+		a.stop.reason, a.stop.killAt = reason, killAt
 	}
-	a.stopKill = min(a.stopKill, killAt)
+	a.stop.killAt = min(a.stop.killAt, killAt)
 	bell.Wake(g.wake)
 	switch {
 	case a.pid == 0: // not started yet; launch checks the reason
@@ -127,7 +132,7 @@ func (g *guard) term(a *attempt) {
 	written := make(chan struct{})
 	go func() {
 		defer close(written)
-		if err := files.WriteWhole(a.launch.StopFile, []byte(string(a.reason)+"\n"), mode); err != nil {
+		if err := files.WriteWhole(a.launch.StopFile, []byte(string(a.stop.reason)+"\n"), mode); err != nil {
 			g.log.Warn("cannot write the stop file", "execution", a.x, "error", err)
 		}
 		g.mu.Lock()
@@ -149,10 +154,10 @@ func (g *guard) term(a *attempt) {
 
 // kill starts to kill all processes of an attempt. The caller holds mu.
 func (g *guard) kill(a *attempt) {
-	if a.killing {
+	if a.stop.killing {
 		return
 	}
-	a.killing = true
+	a.stop.killing = true
 	g.killers++
 	go g.killUntilGone(a)
 }
@@ -238,7 +243,7 @@ func (g *guard) finish(a *attempt) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	rec := a.status
-	rec.Reason, rec.Survivors = a.reason, a.survivors
+	rec.Reason, rec.Survivors = a.stop.reason, a.survivors
 	if a.began != 0 {
 		rec.Began, rec.RunMillis = true, task.MillisOf(now.Sub(a.began))
 	}

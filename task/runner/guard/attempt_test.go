@@ -18,7 +18,7 @@ import (
 func TestALateStopFileIsNotLeftBehind(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "x1.stop")
 	g := &guard{clock: sysclock.New(), log: testLog(t)}
-	g.term(&attempt{x: "x1", reason: task.StopDrain, done: partMain, launch: Launch{StopFile: path}})
+	g.term(&attempt{x: "x1", stop: stopping{reason: task.StopDrain}, done: partMain, launch: Launch{StopFile: path}})
 	if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("%s is still there: %v", path, err)
 	}
@@ -37,11 +37,11 @@ func TestDueAtDeadlines(t *testing.T) {
 		{"term", attempt{deadlines: d}, 100, actTerm, task.StopLeaseLost},
 		{"woke past the kill", attempt{deadlines: d}, 130, actKill, task.StopLeaseLost},
 		{"time-out first", attempt{deadlines: d, timeoutAt: 50}, 50, actTerm, task.StopTimeout},
-		{"stopping", attempt{deadlines: d, reason: task.StopCancel, stopKill: 120}, 119, actNone, ""},
-		{"grace over", attempt{deadlines: d, reason: task.StopCancel, stopKill: 120}, 120, actKill, task.StopCancel},
-		{"grace longer than the lease", attempt{deadlines: d, reason: task.StopCancel, stopKill: 900}, 130, actKill, task.StopLeaseLost},
-		{"time-out while stopping", attempt{deadlines: d, reason: task.StopCancel, stopKill: 120, timeoutAt: 50}, 60, actNone, ""},
-		{"killing", attempt{deadlines: d, killing: true}, 999, actNone, ""},
+		{"stopping", attempt{deadlines: d, stop: stopping{reason: task.StopCancel, killAt: 120}}, 119, actNone, ""},
+		{"grace over", attempt{deadlines: d, stop: stopping{reason: task.StopCancel, killAt: 120}}, 120, actKill, task.StopCancel},
+		{"grace longer than the lease", attempt{deadlines: d, stop: stopping{reason: task.StopCancel, killAt: 900}}, 130, actKill, task.StopLeaseLost},
+		{"time-out while stopping", attempt{deadlines: d, stop: stopping{reason: task.StopCancel, killAt: 120}, timeoutAt: 50}, 60, actNone, ""},
+		{"killing", attempt{deadlines: d, stop: stopping{killing: true}}, 999, actNone, ""},
 	} {
 		if act, reason := c.a.due(c.now); act != c.act || reason != c.reason {
 			t.Errorf("%s: %v %q, want %v %q", c.name, act, reason, c.act, c.reason)
@@ -60,11 +60,11 @@ func TestFirstReasonAndShortestGraceCount(t *testing.T) {
 	g.stop(a, task.StopDrain, time.Hour)
 	g.stop(a, task.StopCancel, time.Minute)
 	g.stop(a, task.StopTimeout, 2*time.Hour)
-	if left := a.stopKill.Sub(now); a.reason != task.StopDrain || left < time.Minute || left > 2*time.Minute {
-		t.Errorf("reason %s, killed in %s", a.reason, left)
+	if left := a.stop.killAt.Sub(now); a.stop.reason != task.StopDrain || left < time.Minute || left > 2*time.Minute {
+		t.Errorf("reason %s, killed in %s", a.stop.reason, left)
 	}
 	a = &attempt{done: partMain}
-	if g.stop(a, task.StopCancel, 0); a.reason != "" {
+	if g.stop(a, task.StopCancel, 0); a.stop.reason != "" {
 		t.Error("what ended by itself was said to be stopped")
 	}
 }

@@ -155,12 +155,12 @@ func (g *guard) mainEnded(a *attempt, end any) {
 	if a.done&partMain == 0 {
 		a.status = status
 	}
-	byItself := !a.killing && a.reason == ""
+	byItself := !a.stop.killing && a.stop.reason == ""
 	clean := byItself && !g.leftovers(a)
 	switch {
 	case clean:
 	case byItself:
-		a.killing = true
+		a.stop.killing = true
 		g.killers++
 		go g.endLeftovers(a)
 	default:

@@ -129,7 +129,7 @@ func (g *guard) take(from *Outbox, m *Message) *attempt {
 	}
 	a.noted = g.journal.Note(func(j *Journal) error { return j.Started(a.x, a.record) })
 	if g.closing {
-		a.reason = task.StopShutdown
+		a.stop.reason = task.StopShutdown
 	}
 	return a
 }

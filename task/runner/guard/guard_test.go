@@ -128,7 +128,7 @@ func TestBornPastItsDeadline(t *testing.T) {
 	a := &attempt{x: "x1", fork: 1, deadlines: deadlinesIn(-time.Minute, -time.Second), launch: Launch{Mark: "LANJOBS_DIR=" + g.cfg.Dir}}
 	g.registerChild(a, child{cmd.Process.Pid})
 	g.mu.Lock()
-	killing, reason := a.killing, a.reason
+	killing, reason := a.stop.killing, a.stop.reason
 	g.mu.Unlock()
 	if !killing {
 		_ = cmd.Process.Kill()

@@ -86,8 +86,8 @@ func (g *guard) obey(now task.Boot, awake time.Duration) (next task.Boot, runnin
 		}
 		switch do, reason := a.due(now); do {
 		case actKill:
-			if a.reason == "" {
-				a.reason = reason
+			if a.stop.reason == "" {
+				a.stop.reason = reason
 			}
 			g.kill(a)
 		case actTerm:
@@ -97,7 +97,7 @@ func (g *guard) obey(now task.Boot, awake time.Duration) (next task.Boot, runnin
 				g.beginStop(a, task.StopStalled, now)
 			}
 		}
-		if !a.killing {
+		if !a.stop.killing {
 			next = min(next, a.nextDue())
 		}
 	}
@@ -130,12 +130,12 @@ func (g *guard) flushLogs(ctx context.Context) {
 // beginStop starts to stop an attempt. After a lost lease, the grace period ends at the kill deadline of the lease; after a timeout or
 // stall it is the one of the job. The caller holds mu.
 func (g *guard) beginStop(a *attempt, reason task.StopReason, now task.Boot) {
-	a.reason = reason
-	a.stopKill = a.deadlines.Kill
+	a.stop.reason = reason
+	a.stop.killAt = a.deadlines.Kill
 	if graceful(reason) {
-		a.stopKill = now.Add(a.launch.StopGrace.Duration())
+		a.stop.killAt = now.Add(a.launch.StopGrace.Duration())
 	}
-	if a.stopKill <= now {
+	if a.stop.killAt <= now {
 		g.kill(a)
 		return
 	}
@@ -189,7 +189,7 @@ func (g *guard) excuseSilence(d time.Duration) {
 // stalled reports whether the attempt must be stopped because it was silent for too long.
 func (a *attempt) stalled(awake time.Duration) bool {
 	limit := a.launch.StallTimeout.Duration()
-	return limit > 0 && a.reason == "" && !a.killing && awake-a.heard >= limit
+	return limit > 0 && a.stop.reason == "" && !a.stop.killing && awake-a.heard >= limit
 }
 
 // graceful reports whether the grace period of the job applies, and not that of the lease.

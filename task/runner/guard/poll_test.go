@@ -27,8 +27,8 @@ func TestStalledIsCountedOnTheAwakeClock(t *testing.T) {
 	check("silent all the same", time.Minute+15*time.Second, true)
 	g.handle(nil, &Message{Op: OpAlive, X: a.x})
 	check("sign of life", g.clock.Awake()+time.Second, false)
-	a.reason = task.StopCancel
+	a.stop.reason = task.StopCancel
 	check("stopping", 1<<60, false)
-	a.reason, a.launch.StallTimeout = "", 0
+	a.stop.reason, a.launch.StallTimeout = "", 0
 	check("no stall_timeout", 1<<60, false)
 }

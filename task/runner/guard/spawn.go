@@ -48,10 +48,10 @@ func (g *guard) spawner(ctx context.Context) {
 func (g *guard) launch(a *attempt) {
 	<-a.noted
 	g.mu.Lock()
-	if a.reason == "" && g.clock.Boot() >= a.deadlines.Term {
-		a.reason = task.StopLeaseLost // its lease expired while it waited in the queue or in the socket
+	if a.stop.reason == "" && g.clock.Boot() >= a.deadlines.Term {
+		a.stop.reason = task.StopLeaseLost // its lease expired while it waited in the queue or in the socket
 	}
-	stopped := a.reason != ""
+	stopped := a.stop.reason != ""
 	a.fork = g.children.beginFork()
 	g.mu.Unlock()
 	var err error
@@ -126,11 +126,11 @@ func (g *guard) registerChild(a *attempt, c child) {
 func (g *guard) stopIfLate(a *attempt) {
 	switch do, reason := a.due(a.began); {
 	case do == actKill:
-		if a.reason == "" {
-			a.reason = reason
+		if a.stop.reason == "" {
+			a.stop.reason = reason
 		}
 		g.kill(a)
-	case a.reason != "":
+	case a.stop.reason != "":
 		go g.term(a)
 	}
 }
