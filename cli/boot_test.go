@@ -20,7 +20,7 @@ var bootFiles = []string{"lanjobs/node/observe/history.go"}
 var bootTypes = map[string][]string{
 	"lanjobs/task":              {"Deadlines"},
 	"lanjobs/task/runner":       {"attempt", "target", "Held", "record", "deadlineNotes"},
-	"lanjobs/task/runner/guard": {"attempt", "Message"}, // Message: from the agent to its own guard
+	"lanjobs/task/runner/guard": {"attempt", "stopping", "Message"}, // Message: from the agent to its own guard
 	"lanjobs/node/worker":       {"attempt", "stopping", "lease", "shortLease", "renewal", "renewals", "extension", "link", "nextLook", "gapWatch"},
 }
 

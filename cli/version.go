@@ -33,7 +33,7 @@ type versionView struct {
 	OS      string `json:"os"`
 	Arch    string `json:"arch"`
 	Go      string `json:"go"`
-	// Of the node here, if one runs.
+	// These fields describe the local node, if one runs.
 	Node         string   `json:"node_version,omitempty"`
 	Cluster      string   `json:"cluster,omitempty"`
 	ClusterLevel int      `json:"cluster_level,omitempty"`

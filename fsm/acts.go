@@ -68,7 +68,7 @@ func (s *State) editFor(j *Job, request task.RequestID) jobEdit {
 // JobAction is what SetJob does.
 type JobAction string
 
-// The actions.
+// The values of JobAction.
 const (
 	JobPause    JobAction = "pause"  // no new shards start; running ones continue
 	JobResume   JobAction = "resume" // ends a pause

@@ -21,7 +21,7 @@ type Alerts struct {
 	Opened, Silenced, Sent uint64 // counters from which the next ids are made
 }
 
-// Alert is an alert, and who knows of it.
+// Alert is a task.Alert together with the channels that were told about it.
 type Alert struct {
 	task.Alert
 	Opened, Closed task.Millis // on the State.Led clock
@@ -59,7 +59,7 @@ type Message struct {
 	Started task.Millis // on the State.Led clock
 }
 
-// Limits of what is kept.
+// Limits on stored alerts, channels and messages.
 const (
 	maxAlerts      = 1000
 	MaxOpenAlerts  = 500
@@ -198,7 +198,7 @@ func replaced[T any](list []*T, i int, change func(*T)) []*T {
 // AlertAction is what SetAlert does.
 type AlertAction string
 
-// The actions.
+// The values of AlertAction.
 const (
 	AlertOpen   AlertAction = "open"   // opens an alert, or changes the text of an open one
 	AlertClose  AlertAction = "close"  // the problem has ended

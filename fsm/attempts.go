@@ -6,7 +6,7 @@ import (
 	"lanjobs/task"
 )
 
-// Report brings ends of attempts of a node.
+// Report records how some attempts of a node ended.
 type Report struct {
 	Node    task.NodeID
 	Reports []task.Report
@@ -298,5 +298,5 @@ func (e shardEdit) endedNode(o task.Outcome) bool {
 	return e.sh.Extra.Ends >= maxEnds
 }
 
-// up counts and stops at the highest number.
+// up increments a counter without overflowing.
 func up[T uint8 | uint16 | int32](n T) T { return max(n, n+1) }

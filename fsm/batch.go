@@ -86,7 +86,7 @@ var commands = [...]Command{
 	38: &FinishNotification{},
 }
 
-// numbers are the places in commands.
+// numbers maps each command type to its index in commands.
 var numbers = func() map[reflect.Type]uint64 {
 	out := map[reflect.Type]uint64{}
 	for n, c := range commands {

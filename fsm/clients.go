@@ -10,7 +10,7 @@ import (
 // Role is what a client may do. Each role includes the ones before it.
 type Role string
 
-// The roles.
+// The values of Role.
 const (
 	RoleViewer   Role = "viewer"   // reads
 	RoleOperator Role = "operator" // submits, cancels, retries; schedules, queues, drains

@@ -11,7 +11,7 @@ type jobEdit struct {
 	j *Job
 }
 
-// stageEdit is one stage of such a job.
+// stageEdit changes one stage of a job during Apply.
 type stageEdit struct {
 	jobEdit
 	i    int
@@ -19,7 +19,7 @@ type stageEdit struct {
 	spec *task.StageSpec
 }
 
-// shardEdit is one shard of such a stage.
+// shardEdit changes one shard of a stage during Apply.
 type shardEdit struct {
 	stageEdit
 	k  int
@@ -136,7 +136,7 @@ func (e jobEdit) begin() {
 	}
 }
 
-// finish undoes begin.
+// finish stops counting the job as live.
 func (e jobEdit) finish() {
 	e.s.Jobs.live--
 	e.j.queue.users--

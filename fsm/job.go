@@ -82,7 +82,7 @@ type Shard struct {
 	Extra   *Extra       // nil for most; replaced whole, never changed in place
 }
 
-// Extra is what only some shards have.
+// Extra holds the fields that most shards do not need, to keep Shard small.
 type Extra struct {
 	Checkpoint   task.Checkpoint
 	CheckpointAt task.Instant

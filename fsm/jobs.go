@@ -74,7 +74,7 @@ func (js *Jobs) Overdue(led task.Millis) (out []task.JobID) {
 	return out
 }
 
-// watch notes when a job's time is over.
+// watch adds a timer for the job's next time limit.
 func (js *Jobs) watch(j *Job) {
 	if at, ok := j.expiry(); ok {
 		js.expiries.Add(ready.Entry{At: int64(at), Place: j.Seq})
@@ -134,7 +134,7 @@ func (js *Jobs) write(seq int) *Job {
 	return *slot
 }
 
-// add gives a job its place.
+// add stores a job under the next sequence number.
 func (js *Jobs) add(j *Job) {
 	j.epoch, j.Seq = js.table.Epoch(), js.table.Len()
 	js.table.Push(j)

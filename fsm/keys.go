@@ -31,7 +31,7 @@ const (
 	maxKeys = 4_000_000
 	// keyPurge bounds how many keys one batch forgets, so that no batch takes long after an idle time.
 	keyPurge = 10_000
-	// maxKeyPlaces is where keys are numbered anew.
+	// maxKeyPlaces is the table length at which the keys are renumbered.
 	maxKeyPlaces = 1 << 28
 )
 

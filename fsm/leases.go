@@ -56,7 +56,7 @@ func (ls *Leases) Of(id task.NodeID) []*Lease {
 	return nil
 }
 
-// Booked returns what the leases of a node take.
+// Booked returns the resources reserved by a node's leases.
 func (ls *Leases) Booked(id task.NodeID) Booked {
 	if h := ls.byNode[id]; h != nil {
 		return h.booked

@@ -93,7 +93,7 @@ func remember[T any](memory []T, v T) []T {
 
 // The weight of a record is how many bytes it takes, roughly.
 
-// weight of an Extra, which may be nil.
+// weight returns the approximate bytes that an Extra uses. It may be nil.
 func (x *Extra) weight() int64 {
 	if x == nil {
 		return 0
@@ -118,7 +118,7 @@ func kvWeight(kvs []task.KV) (n int64) {
 	return n
 }
 
-// weight of a stage's items and pins.
+// weight returns the approximate bytes that a stage's items and pins use.
 func (st *Stage) weight() (n int64) {
 	for _, item := range st.Items {
 		n += int64(len(item)) + 16

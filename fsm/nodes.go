@@ -246,7 +246,7 @@ func (c *RegisterNode) apply(s *State) Result {
 	return Result{Tokens: kept}
 }
 
-// infoFits bounds what a node says about itself.
+// infoFits reports whether a node's info is within the size limits.
 func infoFits(n *task.NodeInfo) bool {
 	size := len(n.Name) + len(n.OS) + len(n.Arch) + len(n.Version) + len(n.Limits) + len(n.Host) + len(n.RunAs) + len(n.Inhibit)
 	for _, texts := range [][]string{n.Shells, n.MACs, n.Refuses} {
@@ -300,7 +300,7 @@ func (c *SetOnline) apply(s *State) Result {
 // NodeAction is what SetNode does.
 type NodeAction string
 
-// The actions.
+// The values of NodeAction.
 const (
 	NodeDrain  NodeAction = "drain"
 	NodeResume NodeAction = "resume"
@@ -314,7 +314,7 @@ const (
 	NodeAuto    NodeAction = "auto"
 )
 
-// SetNode is an admin act on a node.
+// SetNode changes a node at a user's request.
 type SetNode struct {
 	Node   task.NodeID
 	Action NodeAction

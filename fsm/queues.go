@@ -18,7 +18,7 @@ type Queue struct {
 	Balance task.Balance // "" is the default, least-loaded
 	By      string       // who changed it last
 
-	// Derived:
+	// Derived from the records, and not in snapshots:
 	Active int        // leases of its jobs
 	ready  ready.Jobs // its jobs that have shards to grant
 	users  int        // live jobs and schedules

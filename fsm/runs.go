@@ -87,7 +87,7 @@ type SkipSchedule struct {
 	Reason        string
 }
 
-// apply settles planned times without a job.
+// apply marks planned times as decided without starting a job.
 func (c *SkipSchedule) apply(s *State) Result {
 	if len(c.Nominal) > maxIDLength {
 		return refuse(task.ErrInvalid, "", "an occurrence's name has at most %d bytes", maxIDLength)

@@ -48,7 +48,7 @@ const recentRuns = 10
 type Schedules struct {
 	list []*Schedule
 
-	// Derived:
+	// Derived from the records, and not in snapshots:
 	runs    map[string][]int // sequence numbers of the live jobs of a schedule, ascending
 	ended   []string         // schedules of which a job ended in the command being applied
 	changes uint64
@@ -177,7 +177,7 @@ func (sc scheduleEdit) replaceOldRuns(id task.JobID) {
 // ScheduleAction is what SetSchedule does.
 type ScheduleAction string
 
-// The actions.
+// The values of ScheduleAction.
 const (
 	SchedulePause  ScheduleAction = "pause"  // nothing fires; an occurrence that waits is skipped
 	ScheduleAck    ScheduleAction = "ack"    // a person has seen its missed runs
@@ -185,7 +185,7 @@ const (
 	ScheduleRemove ScheduleAction = "remove" // its jobs stay
 )
 
-// SetSchedule is a person's act on a schedule.
+// SetSchedule pauses, resumes or removes a schedule.
 type SetSchedule struct {
 	Name      string
 	Action    ScheduleAction
@@ -193,7 +193,7 @@ type SetSchedule struct {
 	RequestID task.RequestID
 }
 
-// apply is a person's act on a schedule.
+// apply pauses, resumes or removes the schedule.
 func (c *SetSchedule) apply(s *State) Result {
 	if problem := checkRequest(c.RequestID); problem != nil {
 		return Result{Err: problem}

@@ -140,7 +140,7 @@ func (c *snapshotCodec) head(s *State) {
 	c.Fields(&s.Queues)
 }
 
-// codeList is for lists that may be long.
+// codeList writes or reads a list that may be too long to buffer.
 func codeList[T any](c *snapshotCodec, list *[]*T, code func(*T)) {
 	n := uint64(len(*list))
 	c.Uint64(&n)
@@ -180,7 +180,7 @@ func (c *snapshotCodec) allSpecs(s *State) {
 	})
 }
 
-// spec names the spec of a job or schedule.
+// spec writes or reads the reference from a job or schedule to its spec.
 func (c *snapshotCodec) spec(sp **Spec) {
 	place := uint64(c.places[*sp])
 	c.Uint64(&place)

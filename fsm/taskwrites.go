@@ -258,7 +258,7 @@ func (e stageEdit) split(k int, r task.ShardRange) task.ShardRange {
 	return left
 }
 
-// rangeWeight is what a shard's own range takes.
+// rangeWeight is the number of bytes counted for a split shard's range.
 const rangeWeight = 16
 
 // SplitShard asks for a running range shard to be split when its task next moves its cursor.

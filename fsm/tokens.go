@@ -79,7 +79,7 @@ func (c *CreateToken) apply(s *State) Result {
 	return Result{}
 }
 
-// RemoveToken withdraws one.
+// RemoveToken revokes a join token.
 type RemoveToken struct{ ID, By string }
 
 func (c *RemoveToken) apply(s *State) Result {

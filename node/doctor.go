@@ -222,7 +222,7 @@ func (p peers) askedMembers(ctx context.Context) []task.NodeView {
 	return l.Items
 }
 
-// addAsked adds these machines to the facts.
+// addAsked adds the members that the leader has named to the facts.
 func (p peers) addAsked(n *doctor.Node, asked []task.NodeView) {
 	if len(asked) == 0 {
 		return

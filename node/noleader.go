@@ -37,7 +37,7 @@ const (
 	rememberFor   = time.Minute // how long an outage is remembered for the new leader
 )
 
-// run works until ctx ends.
+// run checks for a missing leader until ctx ends.
 func (o *orphans) run(ctx context.Context) error {
 	for bell.Sleep(ctx, o.clock, lookForLeader) {
 		o.look(ctx)

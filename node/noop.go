@@ -26,7 +26,7 @@ func (r *noopRunner) Extend(task.ExecutionID, task.Deadlines) {}
 // Shorten has nothing to shorten.
 func (r *noopRunner) Shorten(task.ExecutionID, task.Deadlines) {}
 
-// HandlesSIGTERM is asked of nothing that runs.
+// HandlesSIGTERM implements worker.Runner. No process ever runs here.
 func (r *noopRunner) HandlesSIGTERM(task.ExecutionID) bool { return false }
 
 // Stop has nothing to stop.
@@ -35,7 +35,7 @@ func (r *noopRunner) Stop(task.ExecutionID, task.StopReason, task.Millis) {}
 // Exits delivers the ends.
 func (r *noopRunner) Exits() <-chan runner.Exit { return r.exits }
 
-// Held is nothing: no attempt outlives its start.
+// Held returns nothing, because every attempt ends at once.
 func (r *noopRunner) Held() []runner.Held { return nil }
 
 // Resume has nothing to answer.

@@ -63,7 +63,7 @@ func (s *status) noted(about string) bool {
 	return s.notices[about] != ""
 }
 
-// What notices are about.
+// The topics of status notices.
 const (
 	aboutHistory = "history"
 	aboutCopy    = "copy"

@@ -29,7 +29,7 @@ func (m *Moment) UnmarshalJSON(data []byte) error {
 // Severity says how much an alert matters.
 type Severity string
 
-// The severities.
+// The values of Severity.
 const (
 	SeverityHigh Severity = "high"
 	SeverityLow  Severity = "low"
@@ -177,7 +177,7 @@ type AlertRule struct {
 // NotificationKind is what a message reports.
 type NotificationKind string
 
-// The kinds.
+// The values of NotificationKind.
 const (
 	NotifyOpened   NotificationKind = "opened"   // there are problems in this group
 	NotifyChanged  NotificationKind = "changed"  // some problems began or ended, and others continue

@@ -41,7 +41,7 @@ type Event struct {
 // EventKind names what happened: noun.verb.
 type EventKind string
 
-// The events.
+// The values of EventKind.
 const (
 	EventClusterInit   EventKind = "cluster.init"
 	EventLeaderElected EventKind = "leader.elected"

@@ -198,7 +198,7 @@ const (
 	BalanceConsistentHash Balance = "consistent-hash" // the same shard to the same machine, as long as it is there
 )
 
-// Balances are all of them, the default first.
+// Balances lists all balance strategies, the default first.
 var Balances = []Balance{BalanceLeastLoaded, BalanceRoundRobin, BalanceModulo, BalanceConsistentHash}
 
 // Known reports whether b is one of Balances.

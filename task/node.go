@@ -118,7 +118,7 @@ func (n *NodeInfo) Label(name string) (string, bool) {
 // Op is a comparison of a Requirement.
 type Op string
 
-// The comparisons.
+// The values of Op.
 const (
 	OpEqual    Op = "="
 	OpNotEqual Op = "!="

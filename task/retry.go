@@ -50,7 +50,7 @@ func splitmix(x uint64) uint64 {
 // Verdict is what an ended attempt means for its shard.
 type Verdict uint8
 
-// The verdicts.
+// The values of Verdict.
 const (
 	VerdictSucceeded Verdict = iota
 	VerdictRetry             // counts as an attempt; back off, run again

@@ -25,7 +25,7 @@ func (r RangeSpec) Shards() int64 {
 	return (n-1)/r.Size + 1
 }
 
-// Shard is the piece with a number from 0 on.
+// Shard returns the part of the range for a shard number, counted from 0.
 func (r RangeSpec) Shard(n int) ShardRange {
 	start := r.Start + int64(n)*r.Size
 	return ShardRange{Start: start, End: min(start+r.Size, r.End)}
@@ -37,7 +37,7 @@ type ShardRange struct {
 	End   int64 `json:"end"`
 }
 
-// Len is how many numbers it has.
+// Len returns how many numbers the range contains.
 func (r ShardRange) Len() int64 { return max(r.End-r.Start, 0) }
 
 // Resources are what one attempt is expected to use. They are booked on its machine, of which a part always stays free.

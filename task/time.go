@@ -46,7 +46,7 @@ type Clock interface {
 	Wall() time.Time
 	// After fires once after d of awake time; callers compare Boot() again when it does.
 	After(d time.Duration) <-chan time.Time
-	// NewTimer is After with a stop.
+	// NewTimer is like After, but the timer can be stopped.
 	NewTimer(d time.Duration) Timer
 }
 

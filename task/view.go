@@ -189,7 +189,7 @@ type TimelineAttempt struct {
 
 type Level string
 
-// The levels.
+// The values of Level.
 const (
 	LevelOK      Level = "ok"
 	LevelWarn    Level = "warn"
@@ -253,7 +253,7 @@ func (d DiskTrouble) String() string {
 	return "has failed"
 }
 
-// Cure returns what a person can do about it.
+// Cure returns advice for fixing the disk problem.
 func (d DiskTrouble) Cure() string {
 	switch d {
 	case "":

@@ -10,7 +10,7 @@ import (
 // Count writes a number with its noun: 1 shard, 3 shards.
 func Count(n int, noun string) string { return Plural(n, noun, noun+"s") }
 
-// Plural is Count for nouns such as copy.
+// Plural is like Count, for nouns with an irregular plural such as "copies".
 func Plural(n int, one, many string) string {
 	if n == 1 {
 		return "1 " + one

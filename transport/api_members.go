@@ -37,7 +37,7 @@ type RoleBody struct {
 	Role string `json:"role"` // voter: preferred for voting; worker: never votes; auto: the leader chooses
 }
 
-// ClientView is somebody's access from elsewhere.
+// ClientView describes a person or program that has logged in.
 type ClientView struct {
 	ID      string     `json:"id"`
 	Name    string     `json:"name"`
@@ -46,7 +46,7 @@ type ClientView struct {
 	Created *time.Time `json:"created,omitempty"`
 }
 
-// WhoView is who asks.
+// WhoView tells callers their own name and role.
 type WhoView struct {
 	By      string `json:"by"` // as the audit log names it
 	Role    string `json:"role"`
@@ -80,7 +80,7 @@ type InitBody struct {
 	Listen  string `json:"listen"` // ADDR:PORT
 }
 
-// InitView answers it.
+// InitView describes a cluster that was just created.
 type InitView struct {
 	Cluster     string   `json:"cluster"`
 	ClusterID   string   `json:"cluster_id"`
@@ -160,7 +160,7 @@ type RecoverView struct {
 	Above   []uint64 `json:"-"` // generation numbers seen
 }
 
-// RecoverBody has this machine go on alone.
+// RecoverBody asks this machine to recover the cluster as its only voter.
 type RecoverBody struct {
 	Cluster string `json:"cluster"` // its name, as a person has typed it
 	Older   bool   `json:"older,omitempty"`

@@ -36,7 +36,7 @@ const (
 	maxScryptN                = 1 << 22
 )
 
-// BackupHead says what a backup is of.
+// BackupHead is the header of a backup: which cluster it is from, and when.
 type BackupHead struct {
 	Format     int       `json:"format"`
 	Cluster    string    `json:"cluster"`
@@ -82,7 +82,7 @@ func newerBackup(h *BackupHead) error {
 		"Use that version or a newer one: lanjobs help upgrade")
 }
 
-// CheckPassphrase refuses one that is too short.
+// CheckPassphrase refuses a passphrase that is too short.
 func CheckPassphrase(passphrase []byte) error {
 	if len(passphrase) < MinPassphrase {
 		return task.NewProblem(task.ErrInvalid, fmt.Sprintf("the passphrase has %d characters: take %d or more, for instance four words.", len(passphrase), MinPassphrase), "")

@@ -14,7 +14,7 @@ import (
 	"lanjobs/task"
 )
 
-// ClientConfig is what a Client is told.
+// ClientConfig configures a Client.
 type ClientConfig struct {
 	Self  task.NodeID
 	Local Handler // answers calls of this node to itself

@@ -62,7 +62,7 @@ func DialHTTP(ctx context.Context, clock task.Clock, dial NetDial, addr string, 
 	return conn, nil
 }
 
-// DialerConfig is what a Dialer is told.
+// DialerConfig configures a Dialer.
 type DialerConfig struct {
 	Trust *Trust
 	Book  Resolver

@@ -20,7 +20,7 @@ type RegisterRequest struct {
 	Slept task.Millis
 }
 
-// RegisterReply answers it.
+// RegisterReply answers a RegisterRequest.
 type RegisterReply struct {
 	Keep []task.Token // of Held, those still valid; the rest must stop at once, without grace
 }
@@ -117,7 +117,7 @@ type InputsRequest struct {
 	Missing bool   // the shards that did not succeed instead
 }
 
-// InputsReply answers it, in shard order.
+// InputsReply answers an InputsRequest, in shard order.
 type InputsReply struct{ Inputs []task.Input }
 
 // StateGetRequest reads a job's shared key. Token as in InputsRequest.
@@ -166,7 +166,7 @@ type RangeReply struct{ Range task.ShardRange }
 // SpecRequest fetches a job's spec; workers cache it by job.
 type SpecRequest struct{ Job task.JobID }
 
-// SpecReply is its canonical JSON.
+// SpecReply has the canonical JSON of a job's spec.
 type SpecReply struct {
 	Name string
 	JSON []byte

@@ -34,7 +34,7 @@ type DigestReply struct {
 // HistoryRequest asks a member for its history.
 type HistoryRequest struct{}
 
-// HistoryReply answers it.
+// HistoryReply answers a HistoryRequest.
 type HistoryReply struct {
 	Cluster identity.ClusterInfo
 	Member  bool // the caller is a member in this history
@@ -49,7 +49,7 @@ type TwinRequest struct {
 	Addrs []string // of the caller
 }
 
-// TwinReply answers it.
+// TwinReply answers a TwinRequest.
 type TwinReply struct {
 	Addrs []string // of the caller's id, as gossip has them now; empty: it is not heard
 	Same  bool     // the answering node has the caller's id
@@ -59,7 +59,7 @@ type TwinReply struct {
 // ProbeRequest asks a member to connect to the caller, at the addresses that it knows. The caller cannot name others.
 type ProbeRequest struct{}
 
-// ProbeReply answers it.
+// ProbeReply answers a ProbeRequest.
 type ProbeReply struct {
 	TCP       []ProbedAddr
 	Disk      task.DiskTrouble // tried just now
@@ -72,7 +72,7 @@ type ProbedAddr struct{ Addr, Err string }
 // DoctorRequest asks a member to check its machine and its connections to the others.
 type DoctorRequest struct{}
 
-// DoctorReply answers it.
+// DoctorReply answers a DoctorRequest.
 type DoctorReply struct{ View task.DoctorView }
 
 // RejoinRequest asks to replace the caller's id because it has lost its Raft log. Under the old id, its votes could contradict entries that

@@ -36,7 +36,7 @@ func DefaultMuxLimits() MuxLimits {
 	return MuxLimits{Handshakes: 256, HandshakesPerAddr: 64, Anonymous: 128, AnonymousPerAddr: 32, Clients: 512, PerClient: 128, Members: 1024, PerMember: 128}
 }
 
-// MuxConfig is what a Mux is told.
+// MuxConfig configures a Mux.
 type MuxConfig struct {
 	Listener net.Listener // TCP; closed by Run
 	Trust    *Trust

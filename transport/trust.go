@@ -52,7 +52,7 @@ func (t *Trust) Use(i *identity.Identity) error {
 	return nil
 }
 
-// Self is this node.
+// Self returns this node's id.
 func (t *Trust) Self() task.NodeID { return t.now.Load().Self }
 
 // CloseNode closes all connections from and to a node at once. To remove a node, first make the removed callback return true for it, and

@@ -18,7 +18,7 @@ import (
 // Commands returns the commands about alerts.
 func Commands() []*command.Command { return []*command.Command{alertGroup()} }
 
-// subjects says how people choose alerts.
+// subjects is the help text on how to select alerts.
 const subjects = "node=nas, job=backup, queue=video or rule=backlog"
 
 func alertGroup() *command.Command {

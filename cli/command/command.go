@@ -133,7 +133,7 @@ func (c *Call) Confirm(ctx context.Context, question string) error {
 	return &exit.Error{Code: exit.Bad, Detail: "nothing was changed."}
 }
 
-// Asking returns a command that asks the cluster.
+// Asking wraps a function that needs an API client into a command.
 func Asking(run func(context.Context, *Call, *reach.Client) error) func(context.Context, *Call) error {
 	return func(ctx context.Context, c *Call) error {
 		cl, err := c.Reach.Ask(ctx)

@@ -26,7 +26,7 @@ type Kind[T any] struct {
 	None  string // message for an empty list
 }
 
-// Ls is the command that lists them.
+// Ls is the command that lists all items of this kind.
 func (k Kind[T]) Ls(ctx context.Context, c *Call) error {
 	cl, err := c.Reach.Ask(ctx)
 	if err != nil {
@@ -79,7 +79,7 @@ func (k Kind[T]) PathOf(ref string, act ...string) string {
 	return strings.Join(append([]string{k.Path, url.PathEscape(ref)}, act...), "/")
 }
 
-// Get asks for one of them.
+// Get fetches one item of this kind from the API.
 func (k Kind[T]) Get(ctx context.Context, cl *reach.Client, ref string) (*T, error) {
 	v := new(T)
 	return v, cl.Get(ctx, k.PathOf(ref), nil, v)

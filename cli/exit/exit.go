@@ -11,7 +11,7 @@ import (
 	"lanjobs/transport"
 )
 
-// The exit codes, promised for good.
+// The exit codes. They never change, so scripts may rely on them.
 const (
 	Done        = 0   // includes a partial success that meets the job's threshold
 	Bad         = 1   // it worked, but the answer is bad: job failed, cluster degraded

@@ -46,7 +46,7 @@ type Node interface {
 	Stop(context.Context) error // if the context has ended, it kills the tasks at once
 }
 
-// PackageNode returns the real functions.
+// PackageNode returns the real implementation of Nodes.
 func PackageNode() Nodes {
 	return Nodes{
 		Config: local.DefaultConfig,

@@ -39,7 +39,7 @@ func Pages[T any](ctx context.Context, cl *Client, path string, q url.Values, do
 	}
 }
 
-// Gather returns a list of any length.
+// Gather fetches all pages of a list.
 func Gather[T any](ctx context.Context, cl *Client, path string, q url.Values, keep func(T) bool) (task.List[T], error) {
 	var items []T
 	index, err := Pages(ctx, cl, path, q, func(item T) error {

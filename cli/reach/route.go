@@ -42,7 +42,7 @@ func (r *Reach) Route() *route {
 	return r.route
 }
 
-// Forget makes the next request choose again.
+// Forget makes the next request choose again between the local node and a login.
 func (r *Reach) Forget() { r.route = nil }
 
 func (w *route) RoundTrip(req *http.Request) (*http.Response, error) {

@@ -20,17 +20,17 @@ var files embed.FS
 
 var templates = template.Must(template.New("").Funcs(template.FuncMap{"quote": quoteUnit, "xml": escapeXML}).ParseFS(files, "*.tmpl"))
 
-// unit is what a template shows.
+// unit is the data for the template of a service file.
 type unit struct {
 	Spec
 	ForUser  bool // of one user, not of the machine
 	Subgroup bool // systemd knows DelegateSubgroup
 }
 
-// Name is that of the service.
+// Name returns the name of the service.
 func (unit) Name() string { return Name }
 
-// Mark begins a unit of ours.
+// Mark returns the text that marks a unit as written by lanjobs.
 func (unit) Mark() string { return Mark }
 
 // ExitLeft is the exit code after which a node is not started again.
@@ -39,7 +39,7 @@ func (unit) ExitLeft() int { return ExitLeft }
 // Command is what the service runs.
 func (u unit) Command() []string { return append([]string{u.Exe}, u.Args...) }
 
-// Note is a comment with what State reads back.
+// Note returns a comment for the unit file, from which State later reads the settings.
 func (u unit) Note() string {
 	b, _ := json.Marshal(note{u.User, u.DataDir, u.Exe})
 	return notePrefix + strings.ReplaceAll(string(b), "--", `-\u002d`) // XML allows no "--" in comments
@@ -108,7 +108,7 @@ func escapeXML(s string) string {
 	return b.String()
 }
 
-// System is this machine.
+// System implements Host for the real machine.
 type System struct{}
 
 var _ Host = System{}

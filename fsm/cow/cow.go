@@ -42,7 +42,7 @@ func (a *Array[T]) Fork() Array[T] {
 	return f
 }
 
-// Epoch is another number after each Fork.
+// Epoch returns a number that changes with each Fork.
 func (a *Array[T]) Epoch() uint64 { return a.epoch }
 
 // Len is the number of records, dropped ones included.

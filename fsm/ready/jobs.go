@@ -30,14 +30,14 @@ func (q *Jobs) list(priority int) *seqList { return &q.lists[min(max(priority, 0
 // Len is the number of jobs.
 func (q *Jobs) Len() int { return q.n }
 
-// Has reports whether a job is among them.
+// Has reports whether a job is in the set.
 func (q *Jobs) Has(priority, seq int) bool {
 	l := q.list(priority)
 	i, found := l.find(seq)
 	return found && l.seqs[i] >= 0
 }
 
-// Set puts a job among them, or takes it out.
+// Set adds a job to the set or removes it.
 func (q *Jobs) Set(priority, seq int, ready bool) {
 	l := q.list(priority)
 	i, found := l.find(seq)

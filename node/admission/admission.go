@@ -28,7 +28,7 @@ type Config struct {
 	Ledger  Ledger
 	// Addresses lists where the members are, except one.
 	Addresses func(except task.NodeID) []identity.Member
-	// Met hears where a new member is.
+	// Met is called with the addresses of a new member.
 	Met   func(task.NodeID, discovery.Peer)
 	Clock task.Clock
 	Log   *slog.Logger

@@ -40,7 +40,7 @@ type applicant struct {
 	changed chan struct{} // closed when there is something to answer
 }
 
-// change wakes the questions that wait.
+// change wakes the applicant's waiting requests.
 func (a *applicant) change() {
 	close(a.changed)
 	a.changed = make(chan struct{})
@@ -112,7 +112,7 @@ func (a *applicant) nothingFor(q join.PairRequest, now time.Duration) bool {
 	return false
 }
 
-// reply is the answer to a question now.
+// reply returns the applicant's current state as a reply to its request.
 func (a *applicant) reply() join.PairReply {
 	r := join.PairReply{State: a.state, Round: a.request.Round, By: a.by, Wrong: a.wrong}
 	switch a.state {

@@ -15,7 +15,7 @@ import (
 // actBatch is the most jobs that one request changes, so that it ends within forwardWait even on a slow disk.
 const actBatch = 200
 
-// jobAct is an act on all jobs of a filter.
+// jobAct is an action on all jobs that match a filter.
 type jobAct struct {
 	fits    func(*fsm.Job) bool // whether it would change something
 	command func(j task.JobID, by string, id task.RequestID) fsm.Command

@@ -46,7 +46,7 @@ const (
 	commit              // the leader, and only it
 )
 
-// route is one row of the API.
+// route describes one endpoint of the API.
 type route struct {
 	pattern string
 	where   where

@@ -49,7 +49,7 @@ type Peers interface {
 	// Forward sends a request to the leader. It returns task.ErrNoLeader if no leader answered in time; the request may have been executed
 	// anyway.
 	Forward(ctx context.Context, r *transport.APIRequest) (*transport.APIReply, error)
-	// Call is transport.Caller.
+	// Call implements transport.Caller.
 	Call(ctx context.Context, to task.NodeID, method transport.Method, request, reply any) error
 	// Members lists the machines by Raft's configuration and the address book, this one included. It is not called within
 	// Ledger.Read.
@@ -63,7 +63,7 @@ type Audit interface {
 	Last() observe.Position
 }
 
-// Machine does what concerns this machine itself.
+// Machine has the operations on this machine itself, such as init and leave.
 type Machine interface {
 	// Init makes a this-machine-only node the first member of a cluster.
 	Init(ctx context.Context, b transport.InitBody, by string) (*transport.InitView, error)

@@ -14,7 +14,7 @@ import (
 	"lanjobs/task/validate"
 )
 
-// jobFilter is what a list of jobs is asked for.
+// jobFilter selects the jobs of a list.
 type jobFilter struct {
 	states      []string
 	queue, name string

@@ -47,7 +47,7 @@ func (q *request) count(name string, def, most int) (int, error) {
 	return min(n, most), nil
 }
 
-// page reads how long a list may be.
+// page parses the page size of a list request.
 func (q *request) page() (int, error) {
 	n, err := q.count("limit", defaultPage, maxPage)
 	if n == 0 {

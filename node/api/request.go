@@ -279,7 +279,7 @@ type statusError struct {
 
 func (e *statusError) Unwrap() error { return e.Problem }
 
-// statuses of the problems' codes.
+// statuses maps problem codes to HTTP statuses.
 var statuses = map[string]int{
 	"invalid": http.StatusBadRequest, "not_allowed": http.StatusForbidden, "not_found": http.StatusNotFound,
 	"conflict": http.StatusConflict, "stale_token": http.StatusConflict, "too_large": http.StatusRequestEntityTooLarge,

@@ -130,7 +130,7 @@ func (h *scheduleHandlers) trigger(ctx context.Context, q *request, b triggerBod
 	return jsonReply(http.StatusCreated, out)
 }
 
-// triggered makes a job's id of a request's.
+// triggered derives the id of a triggered job from the request id.
 func triggered(id task.RequestID) task.JobID {
 	sum := sha256.Sum256([]byte("trigger " + id))
 	return task.JobID("j" + crockford.EncodeToString(sum[:5]))

@@ -134,7 +134,7 @@ func (h *shardHandlers) list(_ context.Context, q *request) (*reply, error) {
 	return ok(out, err)
 }
 
-// last is where the next page goes on.
+// last returns the cursor for the next page.
 func last(j *fsm.Job, items []task.ShardView) string {
 	s := &items[len(items)-1]
 	return fmt.Sprintf("%d.%d", j.Spec.Stage(s.Stage), s.Shard)

@@ -118,7 +118,7 @@ func (t *Transfer) successor(ctx context.Context, voters []task.NodeID) (task.No
 	return "", false
 }
 
-// hand makes the one try of this term.
+// hand makes the only leadership transfer allowed in this term.
 func (t *Transfer) hand(ctx context.Context, term uint64, to task.NodeID) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -208,7 +208,7 @@ func (c *Control) Do(ctx context.Context, method transport.Method, request, repl
 	return err
 }
 
-// Ask is Do with a reply of its own.
+// Ask is like Do, but allocates and returns the reply.
 func Ask[R any](ctx context.Context, c *Control, method transport.Method, request any) (*R, error) {
 	reply := new(R)
 	if err := c.Do(ctx, method, request, reply); err != nil {

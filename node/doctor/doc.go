@@ -11,7 +11,7 @@ import (
 	"lanjobs/task"
 )
 
-// Facts are all that is judged.
+// Facts are the input of all checks.
 type Facts struct {
 	OS      string // runtime.GOOS
 	Version string
@@ -89,7 +89,7 @@ type Peer struct {
 	// Ahead is how far the peer's wall clock is ahead of ours. It is valid if HasClock is set.
 	HasClock bool
 	Ahead    time.Duration
-	// Of its calls back. Probed: it made them.
+	// The results of the peer's calls back to this machine. They are valid if Probed is set.
 	Probed    bool
 	Failed    []Failed // addresses of ours that it could not reach
 	Reached   int

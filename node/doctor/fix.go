@@ -11,7 +11,7 @@ import (
 	"lanjobs/task"
 )
 
-// System is this machine.
+// System implements Host for the real machine.
 type System struct{}
 
 var _ Host = System{}

@@ -36,7 +36,7 @@ type Where struct {
 // syncs is how often the disk is asked to write.
 const syncs = 50
 
-// Look gathers what this machine tells by itself.
+// Look gathers the facts that need no running node.
 func Look(ctx context.Context, w Where) *Facts {
 	f := &Facts{OS: runtime.GOOS, Version: w.Version, Program: w.Program}
 	f.Folder = Folder{Path: w.DataDir, Socket: w.Socket, Most: 103}

@@ -9,7 +9,7 @@ import (
 	"lanjobs/task"
 )
 
-// What a disk must have.
+// Thresholds for the disk check.
 const (
 	freeBad  = 200   // MB: the log of the cluster needs room to be written anew
 	freeWarn = 2_000 // MB

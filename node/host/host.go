@@ -66,7 +66,7 @@ func New(clock task.Clock, free func() uint64) *Host {
 // SetLimits notes how the limits of job files are enforced here, as in task.NodeInfo.
 func (h *Host) SetLimits(text string) { h.limits.Store(&text) }
 
-// Info returns what the machine is.
+// Info describes the machine's hardware and system.
 func (h *Host) Info() task.NodeInfo {
 	i := h.about()
 	if limits := h.limits.Load(); limits != nil {

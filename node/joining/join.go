@@ -29,7 +29,7 @@ func WithToken(ctx context.Context, cfg local.Config, peer, token string, worker
 type Talk struct {
 	// Show shows the code to type on a member, and how long it is good; it is called again if the code had to be changed.
 	Show func(code string, left time.Duration)
-	// Say tells what happens meanwhile.
+	// Say shows progress messages.
 	Say func(text string)
 }
 

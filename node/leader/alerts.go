@@ -21,7 +21,7 @@ type Notifier interface {
 	Notify(ctx context.Context, channel task.Channel, n task.Notification) error
 }
 
-// Times of the watch.
+// Intervals and limits for sending alerts.
 const (
 	watchEvery  = 5 * time.Second  // between checks while entries are committed
 	watchIdle   = time.Minute      // between checks in an idle cluster
@@ -64,7 +64,7 @@ type try struct {
 	url    task.SecretURL // of the last try; a changed URL is tried at once
 }
 
-// watchAlerts works until ctx ends.
+// watchAlerts checks for problems and sends messages until ctx ends.
 func (t *term) watchAlerts(ctx context.Context) {
 	w := &watch{term: t, tries: map[uint64]*try{}, began: t.cfg.Clock.Awake(), pinged: -pingEvery, clock: wallClock{clock: t.cfg.Clock, others: t.cfg.Clocks, era: t.cfg.Era}}
 	w.looked = w.began - watchIdle
@@ -241,7 +241,7 @@ func (w *watch) sendOne(ctx context.Context, number uint64, ch task.Channel, n t
 	t.failed++
 }
 
-// notify sends one message in time.
+// notify sends one message with a timeout.
 func (c *Config) notify(ctx context.Context, ch task.Channel, n task.Notification) error {
 	ctx, cancel := transport.WithTimeout(ctx, c.Clock, notifyTime)
 	defer cancel()

@@ -191,7 +191,7 @@ func (t *term) settled() {
 	}
 }
 
-// goOn proposes again after rest.
+// goOn resumes proposing after a call of rest.
 func (t *term) goOn() {
 	t.mu.Lock()
 	t.quiet = nil

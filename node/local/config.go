@@ -34,7 +34,7 @@ type Config struct {
 	Exe      string // this binary, for the guard and the task helper
 	Log      *slog.Logger
 	Clock    task.Clock
-	// Service: a service manager runs it.
+	// Service is true if a service manager runs the node.
 	Service bool
 	// NoopRunner is for benchmarks: attempts succeed without a process.
 	NoopRunner bool

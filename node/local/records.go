@@ -94,7 +94,7 @@ func (s Book) Save(id task.NodeID, p discovery.Peer) error {
 	return s.update(func(tx *bbolt.Tx) error { return tx.Bucket(bucketBook).Put([]byte(id), b) })
 }
 
-// Delete removes one.
+// Delete removes one entry.
 func (s Book) Delete(id task.NodeID) error {
 	return s.update(func(tx *bbolt.Tx) error { return tx.Bucket(bucketBook).Delete([]byte(id)) })
 }

@@ -46,7 +46,7 @@ func (s *Store) Settings() (out Settings, err error) {
 	return out, err
 }
 
-// SetSettings stores them.
+// SetSettings stores the settings.
 func (s *Store) SetSettings(v Settings) error {
 	b, err := json.Marshal(v)
 	if err != nil {

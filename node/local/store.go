@@ -23,12 +23,12 @@ type Store struct{ db guardedDB }
 // guardedDB returns an error where bbolt would panic, or fault in memory, since its disk is gone.
 type guardedDB struct{ *bbolt.DB }
 
-// Update is bbolt's.
+// Update is bbolt's Update, but returns a panic as an error.
 func (d guardedDB) Update(f func(*bbolt.Tx) error) error {
 	return boltfile.Guard(func() error { return d.DB.Update(f) })
 }
 
-// View is bbolt's.
+// View is bbolt's View, but returns a panic as an error.
 func (d guardedDB) View(f func(*bbolt.Tx) error) error {
 	return boltfile.Guard(func() error { return d.DB.View(f) })
 }

@@ -26,7 +26,7 @@ import (
 //
 // Streams of gossip go over TLS and need no key, so a machine with an old key still takes part.
 
-// KeyRenewal is the leader's part.
+// KeyRenewal replaces the gossip key after a removal. It runs on the leader.
 type KeyRenewal struct {
 	Read    func(func(*fsm.State))
 	Servers func() []raft.Server
@@ -115,7 +115,7 @@ func (k *keyKeeper) removed(id task.NodeID) bool {
 	return gone != nil && (*gone)[id]
 }
 
-// run asks until ctx ends.
+// run regularly fetches the current gossip key until ctx ends.
 func (k *keyKeeper) run(ctx context.Context) error {
 	k.saved = k.cluster.GossipKey
 	for {
@@ -147,7 +147,7 @@ func (k *keyKeeper) newest(ctx context.Context) (newest *transport.HistoryReply)
 	return newest
 }
 
-// take puts an answer into effect.
+// take applies the gossip key and the removed machines from an answer.
 func (k *keyKeeper) take(r *transport.HistoryReply) {
 	gone := map[task.NodeID]bool{}
 	for _, id := range r.Gone {

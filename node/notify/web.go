@@ -21,7 +21,7 @@ import (
 const (
 	// maxAnswer bounds what is read of a service's answer.
 	maxAnswer = 64 << 10
-	// maxReason bounds what an error quotes of it.
+	// maxReason limits how much of a service's answer an error quotes.
 	maxReason = 200
 )
 

@@ -26,7 +26,7 @@ type stageKey struct {
 	stage int
 }
 
-// flown is what a proposed grant uses.
+// flown is the resources that a proposed grant uses.
 type flown struct {
 	queue string
 	claim claim

@@ -22,7 +22,7 @@ var ErrLost = errors.New("this node's memory of the cluster is lost")
 // Reason is what is wrong with the store.
 type Reason string
 
-// The reasons.
+// The values of Reason.
 const (
 	Missing Reason = "missing"          // there is none, or an empty file
 	Other   Reason = "another store"    // it belongs to another node, or was recreated

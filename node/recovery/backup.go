@@ -66,7 +66,7 @@ func Check(plain []byte) (*transport.RestoreView, error) {
 	return restoreView(head, state), nil
 }
 
-// restoreView lists who is let in by a state.
+// restoreView lists the machines and clients that have access in a state.
 func restoreView(head *transport.BackupHead, state *fsm.State) *transport.RestoreView {
 	return &transport.RestoreView{BackupHead: *head, Jobs: state.Jobs.Live(), Machines: machinesIn(state), Clients: clientsIn(state), Tokens: len(state.Tokens)}
 }

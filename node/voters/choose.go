@@ -35,7 +35,7 @@ type seatChange struct {
 
 type seatAct string
 
-// The steps.
+// The values of seatAct.
 const (
 	seatNone    seatAct = ""
 	seatAdd     seatAct = "add as stand-by" // AddNonvoter

@@ -84,7 +84,7 @@ func (k *Keeper) Begin() (run func(ctx context.Context)) {
 	}
 }
 
-// take does one step.
+// take executes one change of Raft's configuration.
 func (k *Keeper) take(ctx context.Context, step seatChange) error {
 	switch step.Act {
 	case seatYield:
@@ -105,7 +105,7 @@ func (k *Keeper) nameOf(id task.NodeID) (name string) {
 	return cmp.Or(name, string(id))
 }
 
-// inTurn has the loop of this term call do.
+// inTurn runs do in the current term's loop, so that no other membership change overlaps it.
 func (k *Keeper) inTurn(ctx context.Context, do func(ctx context.Context, t *term) error) error {
 	t := k.now.Load()
 	if t == nil {

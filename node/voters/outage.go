@@ -35,7 +35,7 @@ type Outage struct {
 	told   string
 }
 
-// Run asks until ctx ends.
+// Run pings the other voters while there is no leader, until ctx ends.
 func (o *Outage) Run(ctx context.Context) error {
 	for bell.Sleep(ctx, o.Clock, outageEvery) {
 		if o.Leaderless() < outageAfter {

@@ -159,7 +159,7 @@ func said(r *http.Request) string {
 	return ""
 }
 
-// newJobData is a job file in the making.
+// newJobData is the data of the page for writing a new job.
 type newJobData struct {
 	Text    string
 	Problem *task.Problem

@@ -187,7 +187,7 @@ func theme(r *http.Request) string {
 	return ""
 }
 
-// NextTheme returns what the switch changes to.
+// NextTheme returns the theme that the theme button switches to.
 func (f *frame) NextTheme() string { return map[string]string{"": "dark", "dark": "light"}[f.Theme] }
 
 func (s *Site) setTheme(w http.ResponseWriter, r *http.Request) {

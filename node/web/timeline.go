@@ -29,7 +29,7 @@ type picture struct {
 // fact is one attempt in words.
 type fact struct{ Shard, Machine, When, What string }
 
-// axis turns times into places.
+// axis converts times to horizontal positions.
 type axis struct {
 	from task.Instant
 	unit float64 // width of a millisecond

@@ -130,7 +130,7 @@ var sentences = map[task.EventKind]string{
 	task.EventScheduleRemove: "The schedule JOB was removed", task.EventQueueSet: "A queue was set", task.EventQueueRemove: "The queue REASON was removed",
 }
 
-// becomes are states in sentences.
+// becomes has the wording for each new state in a sentence about an event.
 var becomes = map[string]string{
 	"pending": "waits", "running": "runs", "open": "began", "partial": "ended in part", "cancelled": "was cancelled", "skipped": "was left out", "waiting": "waits",
 }

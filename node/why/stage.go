@@ -213,7 +213,7 @@ func (s *Stage) firstRetry() int {
 	return first
 }
 
-// retryIn is "retry in 18s: exit 1 on pc-win".
+// retryIn returns a text such as "retry in 18s: exit 1 on pc-win".
 func (s *Stage) retryIn(sh *fsm.Shard) string {
 	text := "retry in " + duration.Long(sh.Due.Sub(s.Clock).Seconds())
 	if last := s.Last(sh); last != "" {

@@ -115,7 +115,7 @@ func (a *attempt) lapse(now task.Boot) (reason task.StopReason, grace task.Milli
 	return "", 0, false
 }
 
-// nextLapse returns when lapse has to look again.
+// nextLapse returns the attempt's next deadline.
 func (a *attempt) nextLapse() task.Boot {
 	if a.lapsed {
 		return a.deadlines.Kill

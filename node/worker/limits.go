@@ -6,7 +6,7 @@ import (
 	"lanjobs/task"
 )
 
-// Lengths and sizes, each with its reason.
+// Timeouts and size limits of the worker.
 const (
 	// tick is how long the renewer sleeps at most while a task runs: a sleep or a freeze of the machine is noticed after that.
 	tick = 200 * time.Millisecond

@@ -13,7 +13,7 @@ import (
 // errAskAgain cancels a parked poll whose offer is out of date.
 var errAskAgain = errors.New("the poll was replaced by a newer one")
 
-// link is how this node stands with the leader.
+// link tracks whether the leader knows this node and answers it.
 type link struct {
 	mu         sync.Mutex // guards all below; locked after the mutex of leases, never before
 	registered bool       // the leader has accepted a registration since the node started

@@ -196,7 +196,7 @@ func (r *renewals) all(now task.Boot) {
 	}
 }
 
-// confirmation is how a wanted renewal stands.
+// confirmation is the state of a renewal that a task has requested.
 type confirmation uint8
 
 const (

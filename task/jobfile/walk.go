@@ -80,7 +80,7 @@ func get[T any](s *scope, field string, def T) T {
 // maxInherited bounds how many entries of lists all stages together inherit from the top level.
 const maxInherited = 100_000
 
-// inherited returns that number.
+// inherited returns the number of list entries that stages inherit from the top level.
 func (f *file) inherited() (n int) {
 	for field, v := range f.top.values {
 		if !f.stages[0].inherits(field) {

@@ -13,7 +13,7 @@ import (
 // InhibitPolicy says when lanjobs may keep a machine awake (serve --inhibit).
 type InhibitPolicy string
 
-// The policies.
+// The values of InhibitPolicy.
 const (
 	InhibitAlways InhibitPolicy = "always" // while a task runs
 	InhibitMains  InhibitPolicy = "mains"  // the same, but not on battery

@@ -23,10 +23,10 @@ const (
 	rejoinInterval   = 10 * time.Second // memberlist never reconnects by itself
 )
 
-// gone is Gone for a configuration without it.
+// gone calls Gone, or returns false if it is nil.
 func (c *Config) gone(id task.NodeID) bool { return c.Gone != nil && c.Gone(id) }
 
-// Config is what Gossip is told.
+// Config configures Gossip.
 type Config struct {
 	Self    task.NodeID
 	Cluster string // labels all packets and streams, to separate clusters on one network

@@ -82,7 +82,7 @@ func (d *gossipDelegate) MergeRemoteState([]byte, bool) {}
 // NotifyAlive refuses nodes that memberlist must not keep.
 func (d *gossipDelegate) NotifyAlive(n *memberlist.Node) error { return d.gossip.gate.admit(n) }
 
-// NotifyJoin hands over a node that came.
+// NotifyJoin tells Run that a node has appeared.
 func (d *gossipDelegate) NotifyJoin(n *memberlist.Node) { d.put(n, false) }
 
 // NotifyUpdate queues a node's changed metadata for Run.

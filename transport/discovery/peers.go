@@ -70,7 +70,7 @@ func (g *Gossip) note(ctx context.Context, e gossipEvent) {
 	g.report(id)
 }
 
-// peerOf reads what a session says of itself.
+// peerOf decodes a session's gossip metadata.
 func (g *Gossip) peerOf(session identity.Session, e gossipEvent) Peer {
 	m, err := decodeMeta(e.meta)
 	if err != nil {

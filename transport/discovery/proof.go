@@ -12,7 +12,7 @@ import (
 const (
 	// maxProofs is how many addresses are verified at a time. Others are retried later.
 	maxProofs = 16
-	// proofKept is how long an answer counts.
+	// proofKept is how long a verified address is trusted without a new check.
 	proofKept = 15 * time.Second
 )
 
@@ -68,7 +68,7 @@ func (p *gossipProofs) has(ctx context.Context, place gossipPlace) bool {
 	return there
 }
 
-// take keeps an answer.
+// take records the result of verifying an address.
 func (p *gossipProofs) take(a gossipAnswer) {
 	delete(p.asking, a.gossipPlace)
 	now := p.clock.Awake()

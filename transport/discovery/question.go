@@ -115,7 +115,7 @@ func newQuestionSeal(key []byte, cluster string) (*questionSeal, error) {
 	return &questionSeal{aead}, err
 }
 
-// question makes the question of a member.
+// question builds a member's encrypted search query.
 func (s *questionSeal) question(m missingMember) []byte {
 	m.Addrs = m.Addrs[:min(len(m.Addrs), MaxAddrs)]
 	text, _ := json.Marshal(m) // plain fields: never fails

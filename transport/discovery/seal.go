@@ -90,7 +90,7 @@ func (s *gossipSeals) forget(now time.Duration) {
 	}
 }
 
-// seal makes a datagram of a packet.
+// seal encrypts a gossip packet.
 func (s *gossipSeals) seal(packet []byte) []byte {
 	s.mu.Lock()
 	now := s.clock.Awake()

@@ -26,7 +26,7 @@ func searchPauses() []time.Duration {
 // maxFound limits the number of results of a search.
 const maxFound = 256
 
-// SearchConfig is what Search is told.
+// SearchConfig configures Search.
 type SearchConfig struct {
 	Interfaces func() ([]Interface, error) // SystemInterfaces
 	Ports      []uint16                    // where members may listen
@@ -77,7 +77,7 @@ func Search(ctx context.Context, cfg SearchConfig) ([]Found, error) {
 	return found, nil
 }
 
-// ask sends a question now and then.
+// ask broadcasts the search query several times.
 func ask(ctx context.Context, clock task.Clock, conn net.PacketConn, question []byte, targets []target) {
 	for _, pause := range searchPauses() {
 		timer := clock.NewTimer(pause)

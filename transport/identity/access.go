@@ -121,7 +121,7 @@ func LoadAccess(dir string) (*Access, error) {
 	if _, err := a.Credentials(); err != nil {
 		return nil, fmt.Errorf("read login: %s in %s is damaged: %w", AccessFile, dir, err)
 	}
-	// Without this file there is still Peer.
+	// This file is optional: without it, the client connects to Peer.
 	if text, err := os.ReadFile(filepath.Join(dir, MembersFile)); err == nil {
 		_ = json.Unmarshal(text, &a.Members)
 	}

@@ -87,7 +87,7 @@ func newSerial() *big.Int {
 	return new(big.Int).SetBytes(b)
 }
 
-// CertPEM is the public half.
+// CertPEM returns the authority's certificate without its key.
 func (ca *CA) CertPEM() string { return certPEM(ca.cert.Raw) }
 
 // Fingerprint is what people compare, and what a token names.

@@ -32,7 +32,7 @@ func (s Session) String() string { return fmt.Sprintf("%d-%08x", s.Counter, s.Ra
 // MarshalText writes a session as String does.
 func (s Session) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
-// UnmarshalText reads it.
+// UnmarshalText parses what MarshalText wrote.
 func (s *Session) UnmarshalText(b []byte) (err error) {
 	*s, err = ParseSession(string(b))
 	return err

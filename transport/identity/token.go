@@ -55,7 +55,7 @@ func (t JoinToken) Matches(ca Fingerprint) bool {
 	return subtle.ConstantTimeCompare(t.Pin[:], ca[:pinBytes]) == 1
 }
 
-// Prefix is that of the authority's Fingerprint.
+// Prefix returns the prefix of the fingerprint of the token's authority.
 func (t JoinToken) Prefix() string { return hex.EncodeToString(t.Pin[:prefixBytes]) }
 
 // checkOf returns the characters that find typing errors. They reveal nothing of the secret.

@@ -46,7 +46,7 @@ func (r *Request) check() error {
 	return nil
 }
 
-// Config is what WithToken is told.
+// Config configures WithToken.
 type Config struct {
 	Peer     string // a member, as typed: HOST or HOST:PORT
 	Token    string

@@ -55,7 +55,7 @@ func (r *LoginRequest) check() error {
 	return nil
 }
 
-// LoginConfig is what Login is told.
+// LoginConfig configures Login.
 type LoginConfig struct {
 	Peer     string // a member, as typed: HOST or HOST:PORT
 	Token    string
@@ -106,7 +106,7 @@ func (cfg LoginConfig) login(ctx context.Context, token identity.JoinToken, acce
 	return access, nil
 }
 
-// asJoin returns what a connection needs.
+// asJoin returns the connection settings as a join Config.
 func (cfg LoginConfig) asJoin() Config {
 	return Config{Peer: cfg.Peer, Net: cfg.Net, HasRoute: cfg.HasRoute, Clock: cfg.Clock}
 }

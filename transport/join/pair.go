@@ -85,10 +85,10 @@ type PairRequest struct {
 	GiveUp bool   `json:"give_up,omitempty"` // it waits no longer
 }
 
-// PairState is how a request to pair stands.
+// PairState is the state of a pairing request.
 type PairState string
 
-// The states.
+// The values of PairState.
 const (
 	PairWaiting   PairState = "waiting"   // nobody has typed its code
 	PairChallenge PairState = "challenge" // a code was typed: Share and Proof are the leader's side of the round's exchange

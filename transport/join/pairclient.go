@@ -76,7 +76,7 @@ func randomID() string {
 	return hex.EncodeToString(b[:])
 }
 
-// pairing is one wait.
+// pairing is the client's state while it waits for its code to be approved.
 type pairing struct {
 	*member
 	show      func(code identity.PairCode, left time.Duration)
@@ -147,7 +147,7 @@ func (p *pairing) run(ctx context.Context) (*PairGrant, error) {
 	}
 }
 
-// ask asks once, over a connection of its own.
+// ask sends one pairing request over a new connection.
 func (p *pairing) ask(ctx context.Context) (*PairReply, error) {
 	reply := &PairReply{}
 	return reply, p.member.ask(ctx, p.prove, transport.PathPair, p.request, reply)

@@ -28,7 +28,7 @@ type member struct {
 	host, addr string // of the peer
 }
 
-// member reads whom to ask.
+// member parses the address of the member to contact.
 func (cfg Config) member() (*member, error) {
 	host, addr, err := PeerAddr(cfg.Peer)
 	if err != nil {

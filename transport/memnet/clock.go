@@ -132,14 +132,14 @@ func (c *Clock) Await(ctx context.Context) bool {
 
 func (c *Clock) scale(d time.Duration) time.Duration { return time.Duration(float64(d) * c.rate) }
 
-// Boot counts sleep.
+// Boot returns the time since boot, including sleep.
 func (c *Clock) Boot() task.Boot {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return task.Boot(c.boot + c.scale(time.Since(c.origin)))
 }
 
-// Awake does not.
+// Awake returns the time since boot, without sleep.
 func (c *Clock) Awake() time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -154,7 +154,7 @@ func (c *Clock) awake() time.Duration {
 	return c.scale(time.Since(c.origin) - slept)
 }
 
-// Wall is what the machine shows.
+// Wall returns the machine's date and time.
 func (c *Clock) Wall() time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -164,7 +164,7 @@ func (c *Clock) Wall() time.Time {
 // After fires after d of awake time.
 func (c *Clock) After(d time.Duration) <-chan time.Time { return c.NewTimer(d).C() }
 
-// NewTimer is After with a stop.
+// NewTimer is like After, but the timer can be stopped.
 func (c *Clock) NewTimer(d time.Duration) task.Timer {
 	t := &timer{clock: c, c: make(chan time.Time, 1)}
 	t.Reset(d)

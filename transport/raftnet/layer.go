@@ -16,7 +16,7 @@ import (
 // Dialer opens an authenticated stream for Raft to a node, wherever that is now. It must verify that whoever answers is id.
 type Dialer func(ctx context.Context, id task.NodeID) (net.Conn, error)
 
-// LayerConfig is what a Layer is told.
+// LayerConfig configures a Layer.
 type LayerConfig struct {
 	Self       task.NodeID
 	Cluster    string
@@ -56,7 +56,7 @@ type peerConn struct {
 	peer  task.NodeID // "" until the handshake is complete
 }
 
-// Close also removes it from the open streams.
+// Close closes the stream and stops tracking it.
 func (c *peerConn) Close() error {
 	c.layer.mu.Lock()
 	delete(c.layer.conns, c)

@@ -74,7 +74,7 @@ func (q *Quota) Used() int {
 	return q.sum
 }
 
-// Gate bounds how many do something at once.
+// Gate is a semaphore that limits concurrent requests.
 type Gate chan struct{}
 
 func (g Gate) Leave() { <-g }

@@ -21,7 +21,7 @@ const (
 	searchWait  = 20 * time.Second // for each machine
 )
 
-// Search is one search.
+// Search is one search for a text in the output of a job.
 type Search struct {
 	*Reader
 	text  string

@@ -70,7 +70,7 @@ func faultOf(body []byte, err error) string {
 
 var jsonKinds = map[string]string{"array": "a list", "object": "an object", "string": "a text", "bool": "true or false", "number": "a number"}
 
-// goKind is what a field takes.
+// goKind describes the type of a field for an error message.
 func goKind(t reflect.Type) string {
 	switch t.Kind() {
 	case reflect.Bool:

@@ -21,7 +21,7 @@ type Choice struct {
 	Shards []task.Range // in order, without overlap; nil = all
 }
 
-// place is a shard, and how much it explains.
+// place is a shard, with a score for how interesting it is in a timeline.
 type place struct {
 	stage, shard, rank int
 	length             task.Millis
