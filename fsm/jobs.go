@@ -21,7 +21,7 @@ type Jobs struct {
 // Sequence numbers stay well below the limit of a 32-bit int. The table only covers the span from the oldest to the newest stored job.
 const (
 	maxJobSeq  = 1 << 30
-	maxJobSpan = 1 << 28 // its table takes 8 MiB
+	maxJobSpan = 1 << 28 // at this span the job table takes 8 MiB
 )
 
 // Get returns the job of an id, nil if there is none.

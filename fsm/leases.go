@@ -25,7 +25,7 @@ type Lease struct {
 
 // nodeLeases is what one node holds.
 type nodeLeases struct {
-	leases []*Lease // by token
+	leases []*Lease // sorted by token
 	booked Booked
 }
 

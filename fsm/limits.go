@@ -16,7 +16,7 @@ const (
 	maxIDLength   = 128 // ids of jobs, nodes, requests and join tokens
 	maxKeyLength  = 256 // names of outputs and shared keys, idempotency keys
 	maxStateKeys  = 10_000
-	maxLabels     = 256 // of a node
+	maxLabels     = 256 // labels per node
 	maxLabelBytes = 16 << 10
 	maxRetries    = 10_000 // fits Shard.Fails and Shard.Losses
 	maxPriority   = ready.Priorities - 1

@@ -27,7 +27,7 @@ type Node struct {
 	mu   sync.Mutex
 	live *machine
 	run  sync.WaitGroup
-	stop context.CancelCauseFunc // of Run; nil before
+	stop context.CancelCauseFunc // cancels Run; nil before Run is called
 }
 
 // errKill ends a node at once: its tasks are killed.

@@ -62,7 +62,7 @@ func (m *machine) openFolder() error {
 	if err := raftstore.CheckForms(m.storeConfig()); errors.Is(err, fsm.ErrUnknownCommand) { // damage is judged where the stores are opened
 		return local.NewerProblem(m.cfg.Version, dir, store.WrittenBy(), fmt.Sprintf("the log of the cluster has entries that %s does not know (%v)", m.cfg.Version, err))
 	}
-	if !m.identity.InPlace(dir) { // it was moved
+	if !m.identity.InPlace(dir) { // the data folder was moved
 		if err := m.identity.Save(dir); err != nil {
 			return err
 		}

@@ -145,7 +145,7 @@ type StageState uint8
 
 // The stage states.
 const (
-	StageWaiting StageState = iota // for stages it needs
+	StageWaiting StageState = iota // waits for the stages that it needs
 	StageOpen
 	StageSucceeded
 	StagePartial

@@ -18,7 +18,7 @@ type JobView struct {
 	Shards     Counts      `json:"shards"` // over all stages opened so far and to come
 	Stages     []StageView `json:"stages"`
 	Note       string      `json:"note,omitempty"`   // why it waits or what to do next, in plain words
-	Reason     string      `json:"reason,omitempty"` // of a cancel
+	Reason     string      `json:"reason,omitempty"` // why the job was cancelled
 
 	Paused       bool       `json:"paused,omitempty"`        // nothing new of it starts until it is resumed
 	Schedule     string     `json:"schedule,omitempty"`      // the schedule that started the job

@@ -121,7 +121,7 @@ type PairingView struct {
 	Arch         string      `json:"arch"`
 	Version      string      `json:"version"`
 	Address      string      `json:"address"`
-	AskedSeconds float64     `json:"asked_seconds"` // since it asked
+	AskedSeconds float64     `json:"asked_seconds"` // time since its first request
 	Worker       bool        `json:"worker"`        // it wants to run jobs only
 	// Role is the role that a person asks for or, once let in, was given; "" = it is a machine.
 	Role string `json:"role,omitempty"`

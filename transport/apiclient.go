@@ -60,7 +60,7 @@ func (c *APIClient) whole(ctx context.Context, method, path string, id task.Requ
 
 // Typed is a body of another type than JSON.
 type Typed struct {
-	Type string // of the content
+	Type string // the Content-Type
 	Text []byte
 }
 

@@ -72,7 +72,7 @@ func (c *Client) Call(ctx context.Context, to task.NodeID, method Method, reques
 		answer, err = answerCall(ctx, c.Local, c.Self, method, body)
 		switch {
 		case err != nil && ctx.Err() != nil:
-			return c.unreachable(ctx, to, err) // as over the network
+			return c.unreachable(ctx, to, err) // the same error as for a call over the network
 		case err != nil:
 			return task.Explain(err)
 		}

@@ -195,7 +195,7 @@ type APIReply struct {
 
 // LogRequest reads an attempt's output from the node that ran it, or from one that has a copy.
 type LogRequest struct {
-	Node      task.NodeID // that ran it
+	Node      task.NodeID // the node that ran the attempt
 	Execution task.ExecutionID
 	Stream    string // stdout, stderr, or "" = both as written
 	From      int64  // byte offset
@@ -224,7 +224,7 @@ type CopyLogReply struct{ Sizes []int64 }
 
 // SearchLogsRequest searches the output of some attempts of one node for a text, ignoring case.
 type SearchLogsRequest struct {
-	Node       task.NodeID // that ran them
+	Node       task.NodeID // the node that ran the attempts
 	Executions []task.ExecutionID
 	Text       string
 	Limit      int // lines
@@ -246,7 +246,7 @@ type FoundLine struct {
 
 // Ack answers calls that return nothing.
 type Ack struct {
-	Seq uint64 // of a checkpoint
+	Seq uint64 // number of the saved checkpoint
 }
 
 // LeaveRequest takes the calling node out of the cluster.

@@ -46,7 +46,7 @@ const (
 
 // Services are what a node offers on its cluster port.
 type Services struct {
-	Calls Handler      // of other nodes
+	Calls Handler      // answers the calls of other nodes
 	API   http.Handler // of api.go, for clients with a certificate; ClientFrom returns who asks. /healthz for all
 	Join  http.Handler // POST /v1/join, for all; see JoinHandler. nil = nobody can join here
 	Pair  http.Handler // POST /v1/pair, for all; see PairHandler. nil = no pairing here

@@ -20,7 +20,7 @@ const (
 // bars shows each job with its stages as progress bars, and redraws them in place.
 type bars struct {
 	screen *screen.Screen
-	lines  int // of the last frame
+	lines  int // height of the last frame
 	jobs   []task.JobView
 	news   *news
 	recent []string

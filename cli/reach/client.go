@@ -21,7 +21,7 @@ import (
 
 const (
 	writePatience = 30 * time.Second // how long a write is repeated while the cluster has no leader
-	readPatience  = 5 * time.Second  // the same for a read
+	readPatience  = 5 * time.Second  // how long a read is repeated while the cluster has no leader
 	TryTimeout    = 10 * time.Second // of one try; then another member may lead
 	slowAfter     = 100 * time.Millisecond
 	maxReplyBytes = 256 << 20
@@ -44,9 +44,9 @@ type Request struct {
 	Query  url.Values
 	Kind   string // content type of the body, application/json by default
 	Body   []byte
-	id     string // of a write
+	id     string // request id of a write
 
-	Limit    time.Duration // of one try; tryTimeout by default
+	Limit    time.Duration // timeout of one try; TryTimeout by default
 	Patience time.Duration // for all tries together; readPatience or writePatience by default
 }
 

@@ -46,7 +46,7 @@ func LoginsOf(u *user.User, goos string) (*loginBook, error) {
 type loginBook struct {
 	root     *os.Root
 	dir      string // the folder of the logins within root, with slashes
-	at       string // the same as an absolute path
+	at       string // dir as an absolute path
 	uid, gid int    // the owner of new files; -1 = the caller
 }
 

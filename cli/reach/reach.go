@@ -268,7 +268,7 @@ func NodeName(n local.Node) string {
 // howToUse says what this user can type to use a node of another user.
 func (r *Reach) howToUse(n local.Node) string {
 	command := r.Command
-	if command == "lanjobs init" || command == "lanjobs join" { // that node needs neither
+	if command == "lanjobs init" || command == "lanjobs join" { // an existing node needs neither init nor join
 		command = "lanjobs status"
 	}
 	there := command + " --data-dir " + ShellWord(n.DataDir)

@@ -122,9 +122,9 @@ func (s *Screen) frame(a Answer) []string {
 // Answer is the output of a command in all formats.
 type Answer struct {
 	Value any      // for json and yaml: a view, or a task.List
-	Names []string // for name
+	Names []string // printed with -o name
 	Head  []string // lines above the table
-	Table Table    // for table and wide
+	Table Table    // printed with -o table and -o wide
 	More  []Table  // below the first table
 	Gap   bool     // an empty line between tables
 	Foot  []string // lines below the tables

@@ -57,7 +57,7 @@ func FirstLine(text string) string {
 type watcher struct {
 	screen *Screen
 	shown  bool
-	lines  int             // of the last frame on a terminal
+	lines  int             // height of the last frame on a terminal
 	seen   map[string]bool // rows of the last frame, elsewhere
 }
 

@@ -29,7 +29,7 @@ type Spec struct {
 	Exe     string   // absolute
 	Args    []string // without the program
 	User    string   // "" = the service manager's own user
-	Home    string   // of that user
+	Home    string   // home folder of User
 	DataDir string   // of the node: absolute
 	LogFile string   // where launchd writes the node's output
 	Path    string   // where the programs of jobs are looked for; "" = where the manager says
@@ -78,7 +78,7 @@ type Host interface {
 	// Run runs a program and returns its output. An error has the last line of it.
 	Run(ctx context.Context, name string, args ...string) (string, error)
 	ReadFile(name string) ([]byte, error)
-	WriteFile(name string, text []byte) error // with the folders above it
+	WriteFile(name string, text []byte) error // also creates the parent folders
 	Remove(name string) error
 	Exists(name string) bool
 	Getenv(name string) string

@@ -22,7 +22,7 @@ type applicant struct {
 	claim   join.PairClaim
 	remote  string
 	since   time.Duration // awake time of the first request
-	seen    time.Duration // of the last answer
+	seen    time.Duration // awake time of the last reply to the applicant
 	held    int           // number of its requests that are waiting for a change
 
 	state   join.PairState

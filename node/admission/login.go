@@ -87,7 +87,7 @@ func (a *Admission) tokenRole(secret string) (role fsm.Role, known bool) {
 // is a hash of them, so that every leader can check who uses it.
 const (
 	pairTokenPrefix = "p"
-	pairTokenChars  = 32 // of the hash
+	pairTokenChars  = 32 // characters of the hash in a token's id
 )
 
 // pairTokenID returns the id of a token created by pairing. node is "" for a person.

@@ -166,7 +166,7 @@ func (h *eventHandlers) askLeader(ctx context.Context, q *request, query url.Val
 	page.http.URL = &url.URL{Path: "/v1/events", RawQuery: query.Encode()}
 	rep, err := h.api.forward(ctx, &page, forwardWait)
 	if err != nil || rep.status != http.StatusOK || json.Unmarshal(rep.body, &list) != nil {
-		return list, false // it is asked again
+		return list, false // the caller retries
 	}
 	return list, true
 }

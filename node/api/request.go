@@ -192,15 +192,15 @@ func (q *request) value(name string) string { return q.http.PathValue(name) }
 
 // Limits of what one caller, and all of them together, may ask.
 const (
-	maxBody    = 64 << 10                   // of a body that is not a job
-	maxJobBody = task.MaxSpecBytes + 64<<10 // of a body with a job
-	maxValues  = 32                         // of one parameter
+	maxBody    = 64 << 10                   // bytes of a body without a job
+	maxJobBody = task.MaxSpecBytes + 64<<10 // bytes of a body with a job
+	maxValues  = 32                         // values in one parameter
 
 	defaultPage = 1000
 	maxPage     = 10_000
 	maxWalk     = 50_000  // jobs that one page looks at
 	pageBytes   = 4 << 20 // a page ends when its items are about that large
-	maxLogPiece = 1 << 20 // of one answer with output
+	maxLogPiece = 1 << 20 // bytes of output in one answer
 
 	// defaultWait is how long a write is retried while there is no leader. It is less than a command's 10 s timeout, so that the command
 	// gets an explanation.
@@ -212,7 +212,7 @@ const (
 	maxPause    = time.Second
 	// bodyWait is how long a client may take to send a body. A slow body occupies a place in Allowance.Submits.
 	bodyWait   = 20 * time.Second
-	maxHold    = time.Minute      // of a log request
+	maxHold    = time.Minute      // how long a log request may wait for output
 	beat       = 15 * time.Second // an empty line on a stream, so that a dead connection is noticed
 	followPoll = time.Second      // how often a member without an audit log asks the leader for a stream
 )

@@ -129,7 +129,7 @@ func (a *API) serve(rt route) http.HandlerFunc {
 		if err != nil {
 			rep = problemReply(err)
 		}
-		status := http.StatusOK // of a stream
+		status := http.StatusOK // the status that is counted for a stream
 		if rep != nil {
 			rep.send(w)
 			status = rep.status

@@ -191,7 +191,7 @@ func (d *Digests) compare(ctx context.Context, others []task.NodeID, ahead uint6
 		if differs[id] {
 			d.Log.Error("the state of a member differs from this leader's", "node", id, "entry", at, "there", r.Digest, "here", digest)
 		}
-		_ = d.Caller.Call(ctx, id, transport.MethodDigest, &transport.DigestRequest{Index: at, Digest: digest}, nil) // it is told again next time
+		_ = d.Caller.Call(ctx, id, transport.MethodDigest, &transport.DigestRequest{Index: at, Digest: digest}, nil) // on failure, the next round tells the member
 	}
 	return compared
 }

@@ -35,7 +35,7 @@ type Replica struct {
 	transfer *Transfer
 	// leaderless is the awake time since which no leader is known, or the constant hasLeader.
 	leaderless atomic.Int64
-	knewLeader atomic.Bool // since the start
+	knewLeader atomic.Bool // a leader was known at some time since the start
 }
 
 const hasLeader = -1

@@ -36,7 +36,7 @@ type Control struct {
 
 	mu     sync.Mutex
 	leader task.NodeID        // learned by asking; "" = ask again
-	calls  map[*call]struct{} // that wait for an answer
+	calls  map[*call]struct{} // pending calls
 }
 
 // New makes a Control.

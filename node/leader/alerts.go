@@ -41,7 +41,7 @@ type watch struct {
 	problems alerts.Watch
 	began    time.Duration // on the awake clock
 	looked   time.Duration
-	index    uint64 // of the state at the last look
+	index    uint64 // ledger index at the last check
 	clock    wallClock
 	led      task.Millis   // State.Led when it last changed
 	moved    time.Duration // Awake() at that time

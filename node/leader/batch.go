@@ -14,7 +14,7 @@ import (
 type batch struct {
 	requests []*request
 	commands []fsm.Command         // those of the requests, then the decisions
-	polls    map[task.NodeID]*poll // that its grants will answer
+	polls    map[task.NodeID]*poll // the polls that the batch's grants will answer
 	orders   bool                  // it may require running attempts to stop
 }
 

@@ -245,7 +245,7 @@ func (t *term) delay() time.Duration {
 	defer t.mu.Unlock()
 	wait = min(wait, t.untilMore())
 	if t.inFlight > 0 {
-		wait = max(wait, time.Second) // its completion wakes the writer
+		wait = max(wait, time.Second) // the batch in flight wakes the writer when it is done
 	}
 	return max(wait, time.Millisecond)
 }

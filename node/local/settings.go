@@ -30,7 +30,7 @@ type Begin struct {
 	By       string        `json:"by,omitempty"`
 	Reason   string        `json:"reason,omitempty"`
 	Admit    bool          `json:"admit,omitempty"`    // restored: this machine is new in the state
-	Replaces []task.NodeID `json:"replaces,omitempty"` // with Admit
+	Replaces []task.NodeID `json:"replaces,omitempty"` // with Admit: the nodes that this machine replaces
 }
 
 var keySettings = []byte("settings")

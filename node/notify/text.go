@@ -18,7 +18,7 @@ const (
 	maxText    = 1800 // bytes: Discord takes 2,000 characters with the title
 	maxLine    = 200  // bytes of a line of output
 	mostAlerts = 5    // alerts described in one message; the rest are only counted
-	mostLines  = 5    // of the output of a failed job
+	mostLines  = 5    // lines of a failed job's output in a message
 )
 
 // message is what a person reads.

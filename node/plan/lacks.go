@@ -28,7 +28,7 @@ type lack struct {
 
 type lackNote struct {
 	until   time.Duration
-	message string // of the node
+	message string // the node's error text
 }
 
 // Note records why an attempt could not start. message is the text of the node, which names the missing path or program. If it names none

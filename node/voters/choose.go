@@ -17,7 +17,7 @@ type seat struct {
 	May      bool        // may have a Raft log at all: not joined with --worker, a member of the cluster, not leaving
 	Reached  bool        // answered in the last seconds, on its own address
 	CaughtUp bool        // its log ends where the leader's does, but for a few entries
-	AwayMs   task.Millis // since it answered last
+	AwayMs   task.Millis // time since the machine last answered
 	Asleep   bool        // it said that it goes to sleep
 	Back     bool        // it answers again, and was silent within the last minute: it gets no vote yet
 

@@ -8,7 +8,7 @@ import (
 
 // spark is a small curve of the last day. page/frame.html writes it as SVG.
 type spark struct {
-	Label        string // for people who cannot see it
+	Label        string // text for screen readers
 	Path         string // "" = nothing is known yet
 	Highest, Sum int
 }

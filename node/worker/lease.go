@@ -16,7 +16,7 @@ type lease struct {
 
 	acked    bool      // renewed at least once
 	ackSent  task.Boot // when the newest acknowledged renewal was sent
-	due      task.Boot // of its next renewal
+	due      task.Boot // when the next renewal is due
 	flight   uint64    // the renewal request that it is in, 0 = none
 	wanted   task.Boot // a task wants a renewal sent after this
 	failures int       // consecutive failures of due renewals

@@ -14,7 +14,7 @@ import (
 const (
 	copyEvery = 10 * time.Second // if the machine is lost, so is the output of this last interval
 	copyPause = 200 * time.Millisecond
-	copyTime  = 10 * time.Second // for one request
+	copyTime  = 10 * time.Second // timeout of one request
 	lastCopy  = 2 * time.Second  // for the last requests of an agent that ends
 	copySpeed = 2 << 20          // bytes a second
 	copyBytes = 1 << 20          // in one request

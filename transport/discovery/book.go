@@ -21,7 +21,7 @@ const MaxPeers = 256
 
 // About is the information about itself that a node announces in gossip.
 type About struct {
-	Name    string `json:"name"` // for people
+	Name    string `json:"name"` // display name
 	Version string `json:"version"`
 	Level   int    `json:"level"`
 	Voter   bool   `json:"voter"` // willing to be a voter

@@ -19,7 +19,7 @@ const (
 	suspicionMult    = 3
 	pushPullInterval = 15 * time.Second
 	leaveTimeout     = 1 * time.Second
-	checkInterval    = 5 * time.Second  // of this machine's interfaces
+	checkInterval    = 5 * time.Second  // between checks of this machine's interfaces
 	rejoinInterval   = 10 * time.Second // memberlist never reconnects by itself
 )
 

@@ -17,7 +17,7 @@ const (
 	mostWaitAlone = 30 * time.Second // while it hears of nobody
 	mostWait      = 5 * time.Minute  // while only some are missing: machines that sleep for hours are normal
 	callWait      = 3 * time.Second  // minimum time between connections to one searching node
-	maxPorts      = 3                // to which one question is sent
+	maxPorts      = 3                // how many ports one search query is sent to
 	maxCalled     = 256              // nodes that are remembered for callWait; only holders of the cluster's key can fill it
 	questionQueue = 16               // questions that wait for Run; more are dropped, their senders repeat them
 )
@@ -31,7 +31,7 @@ type lanSearch struct {
 	answers answerPace
 
 	wait   searchWait
-	timer  task.Timer // of the next question
+	timer  task.Timer // fires when the next search is due
 	armed  bool
 	called map[task.NodeID]time.Duration // awake time of the last call for a question of a node
 }

@@ -45,7 +45,7 @@ type ClusterInfo struct {
 type Identity struct {
 	Format  int         `json:"format"` // of this file
 	NodeID  task.NodeID `json:"node_id"`
-	Name    string      `json:"name"` // for people
+	Name    string      `json:"name"` // display name
 	Cluster ClusterInfo `json:"cluster"`
 	Cert    string      `json:"cert,omitempty"`   // PEM, "" before the node is a member
 	Machine string      `json:"machine"`          // MachineFingerprint of where it was made; "" = unknown

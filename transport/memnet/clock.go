@@ -18,7 +18,7 @@ type Clock struct {
 	boot   time.Duration // what the boot clock showed at the origin, and jumps since
 	wrong  time.Duration // of the wall clock
 	state  state
-	since  time.Time     // of the state
+	since  time.Time     // when the current state began
 	slept  time.Duration // true time suspended before the current state
 	on     chan struct{} // closed while running
 	timers map[*timer]bool

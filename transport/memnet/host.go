@@ -25,7 +25,7 @@ type Host struct {
 	addr      string // "" = none
 	listeners map[string]*listener
 	packets   *packetConn
-	held      []packet // for a frozen host
+	held      []packet // datagrams that wait while the host is frozen
 	handler   transport.Handler
 }
 

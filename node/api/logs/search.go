@@ -27,7 +27,7 @@ type Search struct {
 	text  string
 	limit int
 	lines []transport.OutputLine   // one for each attempt, without what is found there
-	place map[task.ExecutionID]int // in lines
+	place map[task.ExecutionID]int // index in lines
 	hosts map[task.NodeID]*searchedHost
 	notes []string
 
