@@ -31,6 +31,7 @@ func eventsCommand() *command.Command {
 			{Name: "node", Usage: "only of `NODE`"},
 			{Name: "kind", Usage: "only `KINDS`: lease.grant,lease.expire …"},
 			{Name: "since", Usage: "only of the last `TIME` (1h, 7d), or since a moment (2026-11-29T12:00:00Z)"},
+			{Name: "who-had", Usage: "say which machines had `JOB/STAGE/N`, and when"},
 			{Name: "audit", Value: false, Usage: "every event, with fences and deadlines"},
 		},
 		Run: command.Asking(runEvents),
@@ -40,6 +41,9 @@ func eventsCommand() *command.Command {
 func runEvents(ctx context.Context, c *command.Call, cl *reach.Client) error {
 	if c.Screen.Format == "name" {
 		return c.Usage("events have no names: -o table, wide, json or yaml")
+	}
+	if shards := c.Flags.String("who-had"); shards != "" {
+		return whoHad(ctx, c, cl, shards)
 	}
 	q := url.Values{}
 	for _, name := range []string{"job", "node", "kind"} {
@@ -64,6 +68,45 @@ func runEvents(ctx context.Context, c *command.Call, cl *reach.Client) error {
 		c.Screen.Say("lanjobs: found no events%s.", ofWhat(c, q))
 	}
 	return nil
+}
+
+// whoHad prints a line for each lease of some shards.
+func whoHad(ctx context.Context, c *command.Call, cl *reach.Client, shards string) error {
+	if job := c.Flags.String("job"); job != "" {
+		shards = job + "/" + shards
+	}
+	ref, err := task.ParseRef(shards)
+	if err != nil || ref.Stage == "" {
+		return c.Usage("--who-had %q names no shard. Write JOB/STAGE/N, as in transcode/segments/9", shards)
+	}
+	job, err := theJobs.Get(ctx, cl, ref.Job)
+	if err != nil {
+		return err
+	}
+	if ref, err = stageOf(job, ref); err != nil {
+		return err
+	}
+	var t task.Timeline
+	if err := cl.Get(ctx, theJobs.PathOf(string(job.ID), "timeline"), shardQuery(ref), &t); err != nil {
+		return err
+	}
+	answer := screen.Answer{Value: t}
+	for _, row := range t.Rows {
+		for _, a := range row.Attempts {
+			answer.Head = append(answer.Head, fmt.Sprintf("%s/%d#%d  %s", row.Stage, row.Shard, a.Attempt, a.Say(t.Name(a.Node), func(at task.Instant) string {
+				if a.Granted == 0 { // the audit log no longer has the grant
+					return "+" + duration.Long(at.Sub(t.From).Seconds())
+				}
+				return screen.Stamp(a.Granted.Time().Add(at.Sub(a.From).Duration()), c.Clock.Wall())
+			})))
+		}
+	}
+	if len(t.Rows) == 0 {
+		answer.Foot = []string{"No machine has had " + shards + "."}
+	} else if t.LeftOut > 0 {
+		answer.Foot = []string{fmt.Sprintf("Left out: %s. Name them: --who-had %s/%s/3,7-9", task.Count(t.LeftOut, "shard"), job.ID, ref.Stage)}
+	}
+	return c.Screen.Show(answer)
 }
 
 // ofWhat describes the active filters for the "no events" message, so that a person notices a typing error.

@@ -202,3 +202,23 @@ func TestLogQueriesThatMakeNoSense(t *testing.T) {
 		c.get(logPath+"0/log?"+query).problem(400, "invalid", words)
 	}
 }
+
+func TestNoReaderWaitsForAMachineThatIsAway(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		c.submit(hello)
+		c.fail("n3", "j7k3q9", 0, 0, 1)
+		c.members[2].Away = 5 * time.Second
+		c.call = func(ctx context.Context, to nodeID, _ transport.Method, _, _ any) error {
+			if to == "n3" {
+				<-ctx.Done()
+			}
+			return ctx.Err()
+		}
+		start := time.Now()
+		c.get(logPath + "1/log").ok(nil)
+		if c.get("/v1/jobs/hello/grep?q=x").ok(nil); time.Since(start) > time.Second {
+			t.Errorf("it took %s", time.Since(start))
+		}
+	})
+}

@@ -1,15 +1,19 @@
 package web
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
+	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/duration"
 	"lanjobs/transport"
 )
 
@@ -32,7 +36,10 @@ var actions = []action{
 	{path: "/schedules/{ref}/resume", method: http.MethodPost, api: "/v1/schedules/{ref}/resume", done: "The schedule is active again."},
 	{path: "/queues/{ref}/pause", method: http.MethodPost, api: "/v1/queues/{ref}/pause", done: "Nothing more of this queue starts until you resume it."},
 	{path: "/queues/{ref}/resume", method: http.MethodPost, api: "/v1/queues/{ref}/resume", done: "The queue goes on."},
-	{path: "/machines/{ref}/drain", method: http.MethodPost, api: "/v1/nodes/{ref}/drain", body: noFields, done: "The machine gets no new work; what runs there may finish."},
+	{path: "/machines/{ref}/drain", method: http.MethodPost, api: "/v1/nodes/{ref}/drain", body: drainBody, done: "The machine gets no new work. What runs there may finish within an hour; then it moves."},
+	{path: "/machines/{ref}/label", method: http.MethodPost, api: "/v1/nodes/{ref}/label", body: labelBody, done: "The label is changed."},
+	{path: "/queues/{ref}/limit", method: http.MethodPatch, api: "/v1/queues/{ref}", body: limitBody, done: "The limit is set."},
+	{path: "/rules/{ref}", method: http.MethodPatch, api: "/v1/rules/{ref}", body: ruleBody, done: "The rule is changed."},
 	{path: "/machines/{ref}/resume", method: http.MethodPost, api: "/v1/nodes/{ref}/resume", done: "The machine gets work again."},
 	{path: "/machines/{ref}/clear", method: http.MethodPost, api: "/v1/nodes/{ref}/clear", done: "Its crashes are forgotten; the machine gets work again."},
 	{path: "/pairings/{ref}/approve", method: http.MethodPost, api: "/v1/pairings/{ref}/approve", body: decision, done: "It was let in."},
@@ -49,6 +56,35 @@ var actions = []action{
 
 func deadShards(url.Values) any { return transport.RetryBody{Dead: true} }
 func noFields(url.Values) any   { return struct{}{} }
+
+func drainBody(url.Values) any { return transport.DrainBody{DeadlineSeconds: time.Hour.Seconds()} }
+
+func labelBody(form url.Values) any {
+	name, value, _ := strings.Cut(form.Get("label"), "=")
+	return transport.LabelBody{Set: []task.KV{{Name: name, Value: value}}}
+}
+
+func limitBody(form url.Values) any {
+	limit, err := strconv.Atoi(cmp.Or(form.Get("max"), "0"))
+	if err != nil {
+		limit = -1 // the API refuses it
+	}
+	return transport.QueueBody{Max: &limit}
+}
+
+// ruleBody leaves out what the person has left empty.
+func ruleBody(form url.Values) any {
+	var b transport.RuleBody
+	if s := form.Get("severity"); s != "" {
+		b.Severity = new(task.Severity(s))
+	}
+	if after, err := duration.Parse(form.Get("after")); err == nil {
+		b.AfterSeconds = new(after.Seconds())
+	} else if form.Get("after") != "" {
+		b.AfterSeconds = new(-1.0) // the API refuses it
+	}
+	return b
+}
 
 func decision(form url.Values) any {
 	return transport.PairDecision{Role: form.Get("role"), Worker: form.Has("worker")}
@@ -119,7 +155,7 @@ func (s *Site) act(w http.ResponseWriter, r *http.Request, a action) {
 	}
 	var body any
 	if a.body != nil {
-		body = a.body(r.PostForm)
+		body = a.body(r.Form)
 	}
 	path := strings.Replace(a.api, "{ref}", url.PathEscape(r.PathValue("ref")), 1)
 	resp, err := s.api.Open(r.Context(), a.method, path, task.RequestID(r.PostForm.Get("request")), body)
@@ -147,11 +183,12 @@ func (s *Site) back(w http.ResponseWriter, r *http.Request, done string) {
 const doneCookie = "lanjobs_done"
 
 // said returns the sentence that an action left for this page.
-func said(r *http.Request) string {
+func said(w http.ResponseWriter, r *http.Request) string {
 	c, err := r.Cookie(doneCookie)
 	if err != nil {
 		return ""
 	}
+	http.SetCookie(w, &http.Cookie{Name: doneCookie, Path: "/", MaxAge: -1})
 	text, err := url.QueryUnescape(c.Value)
 	if err == nil && (text == allDone || text == deadAgain || slices.ContainsFunc(actions, func(a action) bool { return a.done == text })) {
 		return text

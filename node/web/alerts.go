@@ -12,6 +12,7 @@ import (
 
 type alertsData struct {
 	Open, Past []task.Alert
+	More       int // open alerts that are not shown
 	Silences   []task.Silence
 	Channels   []task.Channel
 	Rules      []task.AlertRule
@@ -22,6 +23,8 @@ const (
 	pastAlerts     = "30d"
 	mostPastAlerts = 30
 )
+
+const mostOpenAlerts = 40
 
 func alerts(ctx context.Context, v *visit) (string, any, error) {
 	all, err := get[task.List[task.Alert]](ctx, v, "/v1/alerts", url.Values{"since": {pastAlerts}})
@@ -45,6 +48,7 @@ func alerts(ctx context.Context, v *visit) (string, any, error) {
 			d.Past = append(d.Past, a)
 		}
 	}
+	d.Open, d.More = first(d.Open, mostOpenAlerts), max(len(d.Open)-mostOpenAlerts, 0)
 	return "Alerts", d, err
 }
 
@@ -55,6 +59,12 @@ func alertLink(a task.Alert) string {
 		return "/jobs/" + string(a.Job)
 	case kind+"=" == task.SubjectNode:
 		return "/machines/" + url.PathEscape(name)
+	case kind+"=" == task.SubjectJob:
+		return "/jobs?name=" + url.QueryEscape(name)
+	case strings.Contains(a.Rule, "channel"):
+		return "/alerts#channels"
+	case a.Rule == "failure_rate" || a.Rule == "retries":
+		return "/events?kind=lease.release,lease.expire"
 	case kind+"=" == task.SubjectQueue:
 		return "/queues"
 	}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"lanjobs/task"
 	"lanjobs/transport"
@@ -73,7 +74,7 @@ func jobList(ctx context.Context, v *visit) (string, any, error) {
 	}
 	d.count(&jobs, filter)
 	if d.State == "dead" {
-		filter.Set("limit", "100")
+		filter.Set("limit", "40")
 		dead, err := get[task.List[task.DeadGroup]](ctx, v, "/v1/dead", filter)
 		d.Dead = deadErrors(dead.Items)
 		return "Dead shards", d, err
@@ -151,14 +152,17 @@ type jobData struct {
 	Timeline *picture
 	Stage    string // the stage whose shards are shown
 	Shards   []task.ShardView
-	More     bool // there are more shards than are shown
+	Tabs     []tab
+	More     string          // link to the next shards
+	Peek     *task.ShardView // whose last lines are shown
+	Output   outputPiece
 	Why      []transport.WhyView
 	Source   string // the job file; "" for viewers
 	Events   []task.Event
 }
 
 // shardsPerPage bounds the shards of a job's page; there may be a million.
-const shardsPerPage = 200
+const shardsPerPage = 40
 
 func oneJob(ctx context.Context, v *visit) (string, any, error) {
 	path := "/v1/jobs/" + url.PathEscape(v.r.PathValue("job"))
@@ -166,6 +170,7 @@ func oneJob(ctx context.Context, v *visit) (string, any, error) {
 	if err != nil {
 		return "", nil, err
 	}
+	path = "/v1/jobs/" + string(job.ID)
 	d := jobData{Job: job, Graph: graph(&job), Stage: openStage(&job)}
 	if asked := v.r.URL.Query().Get("stage"); asked != "" {
 		d.Stage = asked
@@ -175,30 +180,73 @@ func oneJob(ctx context.Context, v *visit) (string, any, error) {
 		return "", nil, err
 	}
 	d.Timeline = draw(&timeline)
-	shards, err := get[task.List[task.ShardView]](ctx, v, path+"/shards", url.Values{"stage": {d.Stage}, "limit": {strconv.Itoa(shardsPerPage)}})
-	if err != nil {
+	if err := d.listShards(ctx, v, path); err != nil {
 		return "", nil, err
 	}
-	d.Shards, d.More = shards.Items, shards.Next != ""
+	d.peek(ctx, v, path)
 	if !job.State.Final() {
 		why, err := get[task.List[transport.WhyView]](ctx, v, path+"/why", nil)
 		if err != nil {
 			return "", nil, err
 		}
-		d.Why = why.Items[:min(len(why.Items), 20)]
+		d.Why = first(why.Items, 10)
 	}
 	if d.Source, err = jobFile(ctx, v, path+"/spec"); err != nil {
 		return "", nil, err
 	}
-	log, err := get[task.List[task.Event]](ctx, v, "/v1/events", url.Values{"job": {string(job.ID)}, "tail": {"15"}})
-	d.Events = newestFirst(log.Items)
+	d.Events, err = v.events(ctx, url.Values{"job": {string(job.ID)}, "tail": {"10"}})
 	return job.Name, d, err
 }
 
-// openStage is the first stage that has not ended, else the last one.
+// listShards gets one page of the shards of a stage, and makes the tabs for their states.
+func (d *jobData) listShards(ctx context.Context, v *visit, path string) error {
+	query := v.asked("state", "after")
+	link := func(state, after string) string {
+		return "/jobs/" + string(d.Job.ID) + "?" + url.Values{"stage": {d.Stage}, "state": {state}, "after": {after}}.Encode() + "#shards"
+	}
+	add := func(name, states string, count int) {
+		if here := states == query.Get("state"); here || count > 0 {
+			d.Tabs = append(d.Tabs, tab{name, link(states, ""), count, here})
+		}
+	}
+	for _, s := range d.Job.Stages {
+		if n := s.Shards; s.Name == d.Stage {
+			add("all", "", n.Total)
+			add("running", "assigned,running", n.Assigned+n.Running)
+			add("waiting", "pending,backoff,waiting", n.Pending+n.Waiting)
+			add("failed", "failed", n.Failed)
+			add("succeeded", "succeeded", n.Succeeded)
+		}
+	}
+	query.Set("stage", d.Stage)
+	query.Set("limit", strconv.Itoa(shardsPerPage))
+	shards, err := get[task.List[task.ShardView]](ctx, v, path+"/shards", query)
+	if d.Shards = shards.Items; shards.Next != "" {
+		d.More = link(query.Get("state"), shards.Next)
+	}
+	return err
+}
+
+// peekWait is how long the page of a job waits for the last lines of a shard. Its machine may be off.
+const peekWait = 500 * time.Millisecond
+
+// peek gets the last lines of the listed shard that matters most. If that fails, the page only links to them.
+func (d *jobData) peek(ctx context.Context, v *visit, path string) {
+	ctx, cancel := transport.WithTimeout(ctx, v.clock, peekWait)
+	defer cancel()
+	for _, states := range []string{"failed", "running", ""} {
+		if i := slices.IndexFunc(d.Shards, func(s task.ShardView) bool { return s.Attempt > 0 && has(states, s.State) }); i >= 0 {
+			d.Peek = &d.Shards[i]
+			d.Output, _ = readOutput(ctx, v.api, fmt.Sprintf("%s/shards/%s/%d", path, d.Peek.Stage, d.Peek.Shard), 0, url.Values{"tail": {"10"}, "limit": {"1500"}})
+			return
+		}
+	}
+}
+
+// openStage is the first stage that runs or has failed, else the last one.
 func openStage(j *task.JobView) string {
 	for _, s := range j.Stages {
-		if s.State == task.StageOpen.String() {
+		if s.State == task.StageOpen.String() || s.State == task.StageFailed.String() {
 			return s.Name
 		}
 	}

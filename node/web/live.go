@@ -97,7 +97,7 @@ func addTopics(topics map[string]bool, e *task.Event) {
 	switch noun, _, _ := strings.Cut(string(e.Kind), "."); noun {
 	case "node", "leader", "cluster":
 		topics["machines"] = true
-	case "alert", "channel", "silence", "rule":
+	case "alert", "channel", "silence", "rule", "notify":
 		topics["alerts"] = true
 	case "schedule":
 		topics["schedules"] = true

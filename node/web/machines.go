@@ -3,9 +3,9 @@ package web
 import (
 	"context"
 	"net/url"
-	"slices"
 
 	"lanjobs/task"
+	"lanjobs/transport"
 )
 
 func machines(ctx context.Context, v *visit) (string, any, error) {
@@ -33,13 +33,23 @@ func oneMachine(ctx context.Context, v *visit) (string, any, error) {
 	if err != nil {
 		return "", nil, err
 	}
-	log, err := get[task.List[task.Event]](ctx, v, "/v1/events", url.Values{"node": {string(node.ID)}, "tail": {"30"}})
-	return node.Name, machineData{node, leases.Items, newestFirst(log.Items)}, err
+	d := machineData{Node: node, Leases: first(leases.Items, 100)}
+	d.Events, err = v.events(ctx, url.Values{"node": {string(node.ID)}, "tail": {"15"}})
+	return node.Name, d, err
+}
+
+// checkMachine has a machine check itself, as lanjobs doctor does.
+func checkMachine(ctx context.Context, v *visit) (string, any, error) {
+	var list task.List[task.DoctorView]
+	err := v.api.Post(ctx, "/v1/doctor", "", transport.DoctorBody{Nodes: []task.NodeID{task.NodeID(v.r.PathValue("node"))}}, &list)
+	return "Check", list.Items, err
 }
 
 func schedules(ctx context.Context, v *visit) (string, any, error) {
-	list, err := get[task.List[task.ScheduleView]](ctx, v, "/v1/schedules", url.Values{"next": {"3"}})
-	return "Schedules", list.Items, err
+	query := v.asked("after")
+	query.Set("limit", "30")
+	list, err := get[task.List[task.ScheduleView]](ctx, v, "/v1/schedules", query)
+	return "Schedules", list, err
 }
 
 func queues(ctx context.Context, v *visit) (string, any, error) {
@@ -49,28 +59,4 @@ func queues(ctx context.Context, v *visit) (string, any, error) {
 	}
 	v.remember(ctx)
 	return "Queues", list.Items, nil
-}
-
-type eventsData struct {
-	Kind, Job, Node string
-	Events          []task.Event
-}
-
-func events(ctx context.Context, v *visit) (string, any, error) {
-	asked := v.r.URL.Query()
-	d := eventsData{Kind: asked.Get("kind"), Job: asked.Get("job"), Node: asked.Get("node")}
-	query := url.Values{"tail": {"200"}}
-	for name, value := range map[string]string{"kind": d.Kind, "job": d.Job, "node": d.Node} {
-		if value != "" {
-			query.Set(name, value)
-		}
-	}
-	log, err := get[task.List[task.Event]](ctx, v, "/v1/events", query)
-	d.Events = newestFirst(log.Items)
-	return "Events", d, err
-}
-
-func newestFirst(events []task.Event) []task.Event {
-	slices.Reverse(events)
-	return events
 }

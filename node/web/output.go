@@ -19,6 +19,8 @@ import (
 const (
 	// shownOutput is how much of an output a page shows at once: the newest, or a part that people go to.
 	shownOutput = 64 << 10
+	// mostHTML bounds what that output may become: short or colourful lines grow many times.
+	mostHTML = 70 << 10
 	// shownLines is how many lines a page keeps while it follows (static/output.js).
 	shownLines = 2000
 	// maxText bounds texts that a page takes over from the API.
@@ -72,13 +74,8 @@ func oneShard(ctx context.Context, v *visit) (string, any, error) {
 	if shard.Attempt == 0 {
 		return title, d, nil
 	}
-	if d.Search != "" {
-		q := url.Values{"q": {d.Search}, "stage": {shard.Stage}, "shards": {strconv.Itoa(shard.Shard)}}
-		found, err := get[transport.FoundOutput](ctx, v, "/v1/jobs/"+url.PathEscape(string(job.ID))+"/grep", q)
-		if err != nil {
-			return "", nil, err
-		}
-		d.Found = &found
+	if err := d.search(ctx, v, url.Values{"stage": {shard.Stage}, "shards": {strconv.Itoa(shard.Shard)}, "limit": {"50"}}); err != nil {
+		return "", nil, err
 	}
 	q := url.Values{"limit": {strconv.Itoa(shownOutput)}}
 	switch from, to := asked.Get("from"), asked.Get("to"); {
@@ -101,6 +98,23 @@ func oneShard(ctx context.Context, v *visit) (string, any, error) {
 		}
 	}
 	return title, d, nil
+}
+
+// searchJob is the page with the lines of all shards that have a text.
+func searchJob(ctx context.Context, v *visit) (_ string, _ any, err error) {
+	d := shardData{Search: v.r.URL.Query().Get("q")}
+	if d.Job, err = get[task.JobView](ctx, v, "/v1/jobs/"+url.PathEscape(v.r.PathValue("job")), nil); err == nil {
+		err = d.search(ctx, v, url.Values{"limit": {"100"}})
+	}
+	return "Output of " + d.Job.Name, d, err
+}
+
+func (d *shardData) search(ctx context.Context, v *visit, where url.Values) (err error) {
+	if d.Search != "" {
+		where.Set("q", d.Search)
+		d.Found, err = get[*transport.FoundOutput](ctx, v, "/v1/jobs/"+string(d.Job.ID)+"/grep", where)
+	}
+	return err
 }
 
 // shardPath is the path of a shard in the API.
@@ -127,7 +141,8 @@ func readOutput(ctx context.Context, api *transport.APIClient, shard string, att
 	if at, _ := cutTime(open); times {
 		began += int64(len(at))
 	}
-	p.Old = query.Get("to") != "" || query.Get("hold") == "" && query.Get("from") != "" && p.Next-p.From >= shownOutput
+	limit, _ := strconv.ParseInt(query.Get("limit"), 10, 64)
+	p.Old = query.Get("to") != "" || query.Get("hold") == "" && query.Get("from") != "" && p.Next-p.From >= limit
 	if p.Old && len(open) > 0 && len(open) < len(data) { // the next piece has it whole
 		data, p.Next = data[:len(data)-len(open)], began
 	}
@@ -135,7 +150,10 @@ func readOutput(ctx context.Context, api *transport.APIClient, shard string, att
 	if len(open) > 0 && len(open) < shownOutput {
 		p.Go += "." + strconv.FormatInt(began, 10)
 	}
-	p.Lines = colours(data, times)
+	if p.Lines = colours(data, times); len(p.Lines) > mostHTML && limit > 1 {
+		query.Set("limit", strconv.FormatInt(limit/2, 10))
+		return readOutput(ctx, api, shard, attempt, query)
+	}
 	return p, nil
 }
 

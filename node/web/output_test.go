@@ -31,7 +31,7 @@ func TestOutputPageByPage(t *testing.T) {
 		for path != "" {
 			code, page := visitPage(t, h, path)
 			found := shownLine.FindAllStringSubmatch(page, -1)
-			if code != http.StatusOK || len(found) == 0 || len(page) > 500_000 {
+			if code != http.StatusOK || len(found) == 0 || len(page) > 120_000 {
 				t.Fatalf("%s: %d, %d lines, %d bytes", path, code, len(found), len(page))
 			}
 			first, end := found[0][1], found[len(found)-1][1]

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"context"
 	"net/url"
 	"slices"
@@ -24,7 +25,12 @@ type overviewData struct {
 	Running   []task.JobView
 	Ended     []task.JobView
 	Schedules []task.ScheduleView
+
+	MoreAlerts, MoreRunning bool
 }
+
+// overviewRows bounds the lists of the first page.
+const overviewRows = 5
 
 func overview(ctx context.Context, v *visit) (string, any, error) {
 	open, err := get[task.List[task.Alert]](ctx, v, "/v1/alerts", url.Values{"state": {"open"}})
@@ -44,7 +50,9 @@ func overview(ctx context.Context, v *visit) (string, any, error) {
 			d.Running = append(d.Running, j)
 		}
 	}
-	d.Ended = d.Ended[:min(len(d.Ended), 5)]
+	slices.SortStableFunc(d.Running, func(a, b task.JobView) int { return cmp.Compare(b.State, a.State) }) // running before pending
+	d.MoreAlerts, d.MoreRunning = len(d.Alerts) > overviewRows, len(d.Running) > 2*overviewRows
+	d.Alerts, d.Running, d.Ended = first(d.Alerts, overviewRows), first(d.Running, 2*overviewRows), first(d.Ended, overviewRows)
 	v.remember(ctx)
 	return "Overview", d, nil
 }
@@ -58,5 +66,5 @@ func comingNext(all []task.ScheduleView) []task.ScheduleView {
 		}
 	}
 	slices.SortFunc(out, func(a, b task.ScheduleView) int { return a.Next[0].Due.Compare(b.Next[0].Due) })
-	return out[:min(len(out), 5)]
+	return first(out, overviewRows)
 }

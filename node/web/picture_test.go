@@ -27,7 +27,7 @@ func TestPictureOfATimeline(t *testing.T) {
 	}
 	frozen := bar(1, "pc", 8, 68, string(task.EndLeaseExpired), 16, 27)
 	frozen.Heard, frozen.Refused = 34*second, []task.Instant{112 * second}
-	line := task.Timeline{To: 130 * second, Leaders: []task.TimelineLeader{{At: 0, Name: "mini-1"}},
+	line := task.Timeline{To: 130 * second,
 		Machines: []task.TimelineMachine{{ID: "mini", Name: "mini-1"}, {ID: "nas", Name: "nas"}, {ID: "pc", Name: "pc-win", Away: []task.TimelineAway{{From: 34 * second, To: 111 * second, Why: "silent"}}}},
 		Rows: []task.TimelineRow{
 			{Stage: "segments", Shard: 0, Attempts: []task.TimelineAttempt{bar(1, "mini", 8, 61, "succeeded", 20, 33, 47)}},
@@ -36,6 +36,7 @@ func TestPictureOfATimeline(t *testing.T) {
 			{Stage: "segments", Shard: 3, Attempts: []task.TimelineAttempt{bar(1, "nas", 40, 70, "succeeded", 51, 62)}},
 			{Stage: "merge", Shard: 0, Attempts: []task.TimelineAttempt{bar(1, "mini", 105, 0, "running")}},
 		}}
+	line.Rows[1].Attempts[1].ResumedAt, line.Rows[2].Attempts[1].ResumedAt, line.Rows[2].Attempts[0].Reason = 2, 1, "exit 1"
 	reply, err := json.Marshal(line)
 	if err != nil {
 		t.Fatal(err)
@@ -51,7 +52,7 @@ func TestPictureOfATimeline(t *testing.T) {
 	if err := chromedp.Do(ctx, chromedp.EmulateViewport(1060, 900, chromedp.EmulateScale(1.5)), chromedp.Navigate(server.URL+"/jobs/j7k3q9")); err != nil {
 		t.Fatal(err)
 	}
-	picture, err := chromedp.Run(ctx, chromedp.Screenshot("#timeline .wide"))
+	picture, err := chromedp.Run(ctx, chromedp.Screenshot("#timeline article"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,11 +10,15 @@ import (
 	"html/template"
 	"io/fs"
 	"log/slog"
+	"maps"
 	"mime"
 	"net/http"
+	"net/url"
 	"path"
+	"slices"
 	"strings"
 	"time"
+	"unicode"
 
 	"lanjobs/task"
 	"lanjobs/transport"
@@ -64,6 +68,7 @@ func New(c Config) http.Handler {
 	mux.HandleFunc("GET /jobs/{job}/{stage}/{shard}/more", s.moreOutput)
 	mux.HandleFunc("GET /jobs/{job}/{stage}/{shard}/download", s.download)
 	mux.HandleFunc("GET /static/{name}", s.serveStatic)
+	mux.HandleFunc("GET /events/download", s.downloadEvents)
 	mux.HandleFunc("POST /new", s.submit)
 	mux.HandleFunc("POST /jobs/{act}", s.actOnAll)
 	mux.HandleFunc("POST /dead/retry", s.retryDead)
@@ -137,6 +142,8 @@ var pages = []page{
 	{"/jobs", "Jobs", "jobs", jobList},
 	{"/jobs/{job}", "Jobs", "job", oneJob},
 	{"/jobs/{job}/{stage}/{shard}", "Jobs", "shard", oneShard},
+	{"/jobs/{job}/search", "Jobs", "search", searchJob},
+	{"/machines/{node}/check", "Machines", "check", checkMachine},
 	{"/schedules", "Schedules", "schedules", schedules},
 	{"/queues", "Queues", "queues", queues},
 	{"/machines", "Machines", "machines", machines},
@@ -151,10 +158,18 @@ var pages = []page{
 type visit struct {
 	api    *transport.APIClient
 	r      *http.Request
+	clock  task.Clock
 	now    time.Time
 	status task.ClusterView
 	who    transport.WhoView
 	day    task.History // of pages that show curves, see remember
+}
+
+// asked returns those of the named parameters of the page that have a value.
+func (v *visit) asked(names ...string) url.Values {
+	query := v.r.URL.Query()
+	maps.DeleteFunc(query, func(name string, values []string) bool { return values[0] == "" || !slices.Contains(names, name) })
+	return query
 }
 
 // remember fetches the last day's history for a page's charts. If that fails, the page has no charts.
@@ -212,12 +227,12 @@ func (s *Site) show(w http.ResponseWriter, r *http.Request, p page) {
 		s.fail(w, r, err)
 		return
 	}
-	s.render(w, http.StatusOK, p.file, &frame{Title: title, Menu: p.menu, Status: &v.status, Who: v.who, Now: v.now, Done: said(r), Day: &v.day, Theme: theme(r), Here: r.URL.RequestURI(), Data: data})
+	s.render(w, http.StatusOK, p.file, &frame{Title: title, Menu: p.menu, Status: &v.status, Who: v.who, Now: v.now, Done: said(w, r), Day: &v.day, Theme: theme(r), Here: r.URL.RequestURI(), Data: data})
 }
 
 // visit asks what every page shows: the state of the cluster, and who is looking.
 func (s *Site) visit(r *http.Request) (*visit, error) {
-	v := &visit{api: s.api, r: r, now: s.clock.Wall()}
+	v := &visit{api: s.api, r: r, clock: s.clock, now: s.clock.Wall()}
 	if err := s.api.Get(r.Context(), "/v1/status", &v.status); err != nil {
 		return nil, err
 	}
@@ -233,7 +248,19 @@ func (s *Site) render(w http.ResponseWriter, code int, file string, f *frame) {
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.WriteHeader(code)
-	_, _ = out.WriteTo(w)
+	text := out.Bytes()
+	if file != "new" { // a job file in the editor must come back unchanged
+		text = bytes.Map(visible, text)
+	}
+	_, _ = w.Write(text)
+}
+
+// visible replaces characters with which a name could reverse the text around it, or control a terminal into which it is pasted.
+func visible(r rune) rune {
+	if r < ' ' && !unicode.IsSpace(r) || r > '~' && unicode.In(r, unicode.Cc, unicode.Bidi_Control) {
+		return unicode.ReplacementChar
+	}
+	return r
 }
 
 // fail answers with a page that says what is wrong and what helps.
@@ -257,6 +284,9 @@ func (s *Site) fail(w http.ResponseWriter, r *http.Request, err error) {
 		code = http.StatusBadRequest
 	case errors.Is(err, task.ErrConflict):
 		code = http.StatusConflict
+	}
+	if code >= http.StatusInternalServerError && r.Method == http.MethodGet {
+		w.Header().Set("Refresh", "3") // until a node answers
 	}
 	s.render(w, code, "problem", &frame{Title: "Problem", Now: s.clock.Wall(), Theme: theme(r), Data: p})
 }

@@ -35,6 +35,7 @@ type fakeAPI struct {
 var inline = map[string]string{
 	"/v1/pairings":        `{"items":[{"node_id":"n9","name":"attic","os":"linux","arch":"arm64","address":"192.168.1.9","asked_seconds":42}]}`,
 	"/v1/clients":         `{"items":[{"id":"c1","name":"browser-on-iPhone","role":"viewer","created_by":"anna","created":"2026-11-28T10:00:00Z"},{"id":"c2","name":"ben@laptop","role":"operator","created_by":"anna","created":"2026-11-20T10:00:00Z"}]}`,
+	"/v1/doctor":          `{"items":[{"node":"n4","name":"pc-win","findings":[{"check":"service","level":"warn","text":"not installed","fix":"lanjobs service install"}]}]}`,
 	"/v1/tokens":          `{"items":[{"id":"t1a2b3c4","left_seconds":3000,"uses_left":1,"role":"viewer","created_by":"anna"}]}`,
 	"/v1/nodes/n4/leases": `{"items":[{"job":"j7k3q9","job_name":"transcode","stage":"segments","shard":5,"state":"running","progress":"30%","checkpoint_seq":2,"lease_seconds":281}]}`,
 }
@@ -50,7 +51,7 @@ func (a *fakeAPI) RoundTrip(r *http.Request) (*http.Response, error) {
 	w := httptest.NewRecorder()
 	path := r.URL.Path
 	switch {
-	case r.Method != http.MethodGet:
+	case r.Method != http.MethodGet && path != "/v1/doctor":
 		a.asked = append(a.asked, r.Method+" "+r.URL.RequestURI())
 		_, _ = io.WriteString(w, `{"id":"j1","name":"hello"}`)
 	case r.URL.Query().Has("follow"):
@@ -153,7 +154,7 @@ func visitPage(t *testing.T, h http.Handler, path string) (code int, page string
 }
 
 // paths are one of each page.
-var paths = []string{"/", "/jobs", "/jobs?state=dead", "/jobs?state=failed", "/jobs/j7k3q9", "/jobs/j7k3q9/segments/3", "/jobs/j7k3q9/segments/3?q=memory&times=1", "/jobs/j7k3q9/segments/3?from=0", "/schedules", "/queues", "/machines", "/machines/n4", "/alerts", "/events", "/cluster", "/new"}
+var paths = []string{"/", "/jobs", "/jobs?state=dead", "/jobs?state=failed", "/jobs/j7k3q9", "/jobs/j7k3q9/segments/3", "/jobs/j7k3q9/segments/3?q=memory&times=1", "/jobs/j7k3q9/segments/3?from=0", "/jobs/j7k3q9/search?q=memory", "/machines/n4/check", "/schedules", "/queues", "/machines", "/machines/n4", "/alerts", "/events", "/cluster", "/new"}
 
 var (
 	links = regexp.MustCompile(`(?:href|src)="([^"]*)"`)
@@ -229,13 +230,13 @@ func TestViewersGetNoFormsAndNoJobFiles(t *testing.T) {
 }
 
 func TestForeignTextStaysText(t *testing.T) {
-	const hostile = `<script>alert(1)</script>\u202e\"><img src=x onerror=alert(1)>`
+	const hostile = `<script>alert(1)</script>\u202e\u001b[2J\"><img src=x onerror=alert(1)>`
 	names := regexp.MustCompile(`"(name|node_name|job_name|text|fix|about|only|problem|by|acknowledged_by|sentence|note|reason|item|error|tail|last|why|when|value)": "[^"]*"`)
 	h := site(&fakeAPI{role: "admin", replace: func(_, reply string) string {
 		return names.ReplaceAllString(reply, `"$1": "`+strings.ReplaceAll(hostile, `$`, `$$`)+`"`)
 	}})
 	for _, path := range paths {
-		if _, page := visitPage(t, h, path); strings.Contains(page, "<script>alert") || strings.Contains(page, "<img") {
+		if _, page := visitPage(t, h, path); strings.Contains(page, "<script>alert") || strings.Contains(page, "<img") || path != "/new" && strings.ContainsAny(page, "\u202e\x1b") {
 			t.Errorf("%s has a foreign element", path)
 		}
 	}

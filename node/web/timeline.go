@@ -1,182 +1,168 @@
 package web
 
 import (
+	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
-	"time"
 
 	"lanjobs/task"
 	"lanjobs/task/duration"
 )
 
-// Sizes of the timeline. Its width is fixed: on a phone it scrolls sideways.
+// Bounds that keep the page small, whatever happened to the job.
 const (
-	timelineWidth = 1000
-	labelWidth    = 150
-	rowHeight     = 22
-	barHeight     = 14
-	letterWidth   = 7.2
+	mostBars        = 70
+	mostCheckpoints = 200
+	mostMarks       = 10 // changes of leader; absences of one machine; earlier attempts of one shard
+	mostStories     = 4  // shards whose sentences are shown without a click
 )
 
-// picture is the timeline of a job with the same facts as sentences, for screen readers and for copying.
+// picture is the timeline of a job; page/job.html draws it. Places are in percent of its width, so it fits every screen.
 type picture struct {
-	drawing
-	LeftOut int
-	Facts   []fact
+	Scale, Leaders   []mark
+	Machines, Shards []lane
+	LeftOut          int
 }
 
-// fact is one attempt in words.
-type fact struct{ Shard, Machine, When, What string }
+// lane is the row of a machine or shard.
+type lane struct {
+	Name        string
+	Bars, Signs []mark
+	Story       string // the same in words
+	Moved       bool   // the story is shown at once
+}
+
+// mark is a bar, or without a width a sign.
+type mark struct {
+	Class, Text string
+	X, W        float64
+}
 
 // axis converts times to horizontal positions.
-type axis struct {
-	from task.Instant
-	unit float64 // width of a millisecond
+type axis struct{ from, to task.Instant }
+
+func (a axis) at(t task.Instant) float64 { return a.width(min(max(t, a.from), a.to) - a.from) }
+
+func (a axis) width(d task.Instant) float64 {
+	return math.Round(1000*float64(d)/float64(a.to-a.from)) / 10
 }
 
-func (a axis) at(t task.Instant) float64 { return labelWidth + float64(t-a.from)*a.unit }
+// bar returns a bar that is wide enough to be seen. An end of 0 means that it lasts.
+func (a axis) bar(class, text string, from, to task.Instant) mark {
+	return mark{class, text, a.at(from), max(a.width(min(cmp.Or(to, a.to), a.to)-max(from, a.from)), 0.2)}
+}
+
+func (a axis) say(t task.Instant) string { return duration.Long(t.Sub(a.from).Seconds()) }
 
 // draw makes the picture: a row for each machine with the times in which nothing was heard of it, then a row for each shard.
 func draw(t *task.Timeline) *picture {
 	if len(t.Rows) == 0 {
 		return nil
 	}
-	span := max(t.To-t.From, 1000)
-	p := &picture{LeftOut: t.LeftOut}
-	a := axis{t.From, (timelineWidth - labelWidth - 10) / float64(span)}
-	p.Label, p.Width = "which machine worked on which shard, and when", timelineWidth
-	top := 20.0
-	p.scale(a, span, len(t.Machines)+len(t.Rows))
-	colour := map[task.NodeID]string{}
-	names := map[task.NodeID]string{}
-	for i, m := range t.Machines {
-		colour[m.ID], names[m.ID] = fmt.Sprintf("m%d", i%8), m.Name
-		p.machine(a, &m, top, colour[m.ID], t.To)
-		top += rowHeight
+	a := axis{t.From, max(t.To, t.From+1000)}
+	p := &picture{LeftOut: t.LeftOut, Scale: a.scale()}
+	for _, l := range newest(t.Leaders, mostMarks) {
+		p.Leaders = append(p.Leaders, mark{Text: l.Name + " became the leader at " + a.say(l.At), X: a.at(l.At)})
 	}
-	top += rowHeight / 2
-	for _, l := range t.Leaders {
-		p.add(shape{Kind: "line", Class: "leader", X: a.at(l.At), Y: 16, H: top + float64(len(t.Rows)*rowHeight) - 16, Title: l.Name + " became the leader"})
+	for _, m := range t.Machines {
+		l := lane{Name: m.Name, Bars: []mark{a.bar(colourOfMachine(t, m.ID), "", a.from, a.to)}}
+		for _, away := range newest(absences(t, m), mostMarks) {
+			l.Bars = append(l.Bars, a.bar("away", away.Why, away.From, away.To))
+		}
+		p.Machines = append(p.Machines, l)
 	}
+	stories, spare := 0, mostBars-len(t.Rows)
 	for _, row := range t.Rows {
-		p.row(a, &row, top, colour, names, t.To)
-		top += rowHeight
+		shown := newest(row.Attempts, 1+min(max(spare, 0), mostMarks))
+		spare -= len(shown) - 1
+		l := a.shard(t, shown)
+		l.Name = fmt.Sprintf("%s/%d", row.Stage, row.Shard)
+		if n := len(row.Attempts) - len(shown); n > 0 {
+			l.Story = "Not shown: " + task.Count(n, "earlier attempt") + ". " + l.Story
+		}
+		if l.Moved = stories < mostStories && (len(shown) > 1 || shown[0].Heard > 0); l.Moved {
+			stories++
+		}
+		p.Shards = append(p.Shards, l)
 	}
-	p.Height = int(top) + 4
 	return p
 }
 
-// scale draws five or six marks of time.
-func (p *picture) scale(a axis, span task.Instant, rows int) {
-	steps := []time.Duration{time.Second, 2 * time.Second, 5 * time.Second, 10 * time.Second, 30 * time.Second, time.Minute, 2 * time.Minute, 5 * time.Minute,
-		10 * time.Minute, 30 * time.Minute, time.Hour, 2 * time.Hour, 6 * time.Hour, 12 * time.Hour}
-	whole := time.Duration(span) * time.Millisecond
-	i := slices.IndexFunc(steps, func(s time.Duration) bool { return whole/s <= 6 })
-	step := 24 * time.Hour * (1 + whole/(24*time.Hour)/6)
-	if i >= 0 {
-		step = steps[i]
-	}
-	for at := time.Duration(0); at <= whole; at += step {
-		x := a.at(a.from + task.Instant(at.Milliseconds()))
-		p.add(shape{Kind: "line", Class: "grid", X: x, Y: 16, H: float64(rows*rowHeight + rowHeight/2 + 4)})
-		if text := duration.Long(at.Seconds()); x+3+float64(len(text))*letterWidth < timelineWidth {
-			p.add(shape{Kind: "text", Class: "time", X: x + 3, Y: 11, Text: text})
-		}
-	}
+func colourOfMachine(t *task.Timeline, id task.NodeID) string {
+	return fmt.Sprint("m", slices.IndexFunc(t.Machines, func(m task.TimelineMachine) bool { return m.ID == id })%8)
 }
 
-func (p *picture) machine(a axis, m *task.TimelineMachine, top float64, colour string, end task.Instant) {
-	middle := top + (rowHeight-barHeight)/2
-	p.add(shape{Kind: "text", Class: "name", X: 0, Y: middle + 11, Text: cut(m.Name, 20)},
-		shape{Kind: "box", Class: "presence " + colour, X: a.at(a.from), Y: middle + 4, W: a.at(end) - a.at(a.from), H: 6, Title: m.Name})
-	for _, away := range m.Away {
-		from, to := max(away.From, a.from), away.To
-		if to == 0 || to > end {
-			to = end
-		}
-		if to > from {
-			p.add(shape{Kind: "box", Class: "away", X: a.at(from), Y: middle + 2, W: a.at(to) - a.at(from), H: 10,
-				Title: fmt.Sprintf("%s was %s for %s", m.Name, away.Why, lengthOf(to-from))})
+// absences returns when a machine was away. The cluster calls a machine silent only after a minute, so its lost leases count too.
+func absences(t *task.Timeline, m task.TimelineMachine) (out []task.TimelineAway) {
+	all := slices.Clone(m.Away)
+	for _, row := range t.Rows {
+		for _, at := range row.Attempts {
+			if at.Node == m.ID && at.Heard > 0 {
+				all = append(all, task.TimelineAway{From: at.Heard, To: max(at.To, cmp.Or(at.Refused...)), Why: "silent"})
+			}
 		}
 	}
+	slices.SortFunc(all, func(a, b task.TimelineAway) int { return cmp.Compare(a.From, b.From) })
+	for _, away := range all {
+		away.To = cmp.Or(away.To, t.To)
+		if last := len(out) - 1; last >= 0 && away.From <= out[last].To.Add(task.Minute) {
+			out[last].To = max(out[last].To, away.To)
+		} else if away.To > t.From {
+			out = append(out, away)
+		}
+	}
+	return out
 }
 
-// row draws a shard: a bar for each attempt, solid as long as the machine was heard, pale until its lease ended.
-func (p *picture) row(a axis, row *task.TimelineRow, top float64, colour map[task.NodeID]string, names map[task.NodeID]string, end task.Instant) {
-	middle := top + (rowHeight-barHeight)/2
-	name := fmt.Sprintf("%s/%d", row.Stage, row.Shard)
-	p.add(shape{Kind: "text", Class: "name", X: 0, Y: middle + 11, Text: cut(name, 20), Title: row.Item})
-	before := task.Instant(0)
-	for _, at := range row.Attempts {
-		to, machine := at.To, names[at.Node]
-		if to == 0 {
-			to = end
+// scale returns up to five marks of time.
+func (a axis) scale() (out []mark) {
+	whole := a.to.Sub(a.from)
+	step := task.Day * (1 + whole/task.Day/5)
+	for _, seconds := range []task.Millis{1, 2, 5, 10, 30, 60, 120, 300, 600, 1800, 3600, 2 * 3600, 6 * 3600, 12 * 3600} {
+		if whole <= 5*seconds*task.Second {
+			step = min(step, seconds*task.Second)
 		}
-		if before > 0 && at.From > before {
-			p.add(shape{Kind: "line", Class: "waited", X: a.at(before), Y: middle + barHeight/2, W: a.at(at.From) - a.at(before), Title: "waited " + lengthOf(at.From-before)})
+	}
+	for at := a.from; a.at(at) < 88; at = at.Add(step) {
+		out = append(out, mark{Text: a.say(at), X: a.at(at)})
+	}
+	return out
+}
+
+// shard draws a bar for each attempt: solid as long as the machine was heard, pale until its lease ended.
+func (a axis) shard(t *task.Timeline, attempts []task.TimelineAttempt) (l lane) {
+	var sentences []string
+	for i, at := range attempts {
+		colour, machine := colourOfMachine(t, at.Node), t.Name(at.Node)
+		if i > 0 && at.From > attempts[i-1].To {
+			l.Bars = append(l.Bars, a.bar("waited", "", attempts[i-1].To, at.From))
 		}
-		before = to
-		heard := to
+		l.Bars = append(l.Bars, a.bar("attempt "+colour, machine, at.From, cmp.Or(at.Heard, at.To)))
 		if at.Heard > 0 {
-			heard = at.Heard
-			p.add(shape{Kind: "box", Class: "unheard " + colour[at.Node], X: a.at(heard), Y: middle, W: a.at(to) - a.at(heard), H: barHeight,
-				Title: fmt.Sprintf("nothing was heard of %s; its lease ended after %s", machine, lengthOf(to-heard))})
+			l.Bars = append(l.Bars, a.bar("unheard "+colour, "", at.Heard, at.To))
 		}
-		wide := a.at(heard) - a.at(at.From)
-		what := fmt.Sprintf("attempt %d on %s, %s: %s", at.Attempt, machine, lengthOf(to-at.From), ending(&at))
-		p.add(shape{Kind: "box", Class: "attempt " + colour[at.Node], X: a.at(at.From), Y: middle, W: max(wide, 1.5), H: barHeight, Title: what})
-		if float64(len(machine))*letterWidth+8 < wide {
-			p.add(shape{Kind: "text", Class: "inside", X: a.at(at.From) + 4, Y: middle + 11, Text: machine})
+		// Of many checkpoints some are drawn, and always the last: the next attempt continues there.
+		step := 1 + len(at.Checkpoints)*len(attempts)*max(len(t.Rows), 10)/mostCheckpoints
+		for k := len(at.Checkpoints) - 1; k >= 0; k -= step {
+			l.Signs = append(l.Signs, mark{Class: "checkpoint", Text: "◆", X: a.at(at.Checkpoints[k])})
 		}
-		for _, c := range at.Checkpoints {
-			p.add(shape{Kind: "text", Class: "sign checkpoint", X: a.at(c), Y: middle + 11, Text: "◆", Title: "checkpoint saved"})
+		if at.To > 0 {
+			l.Signs = append(l.Signs, mark{Class: "end " + at.State, Text: cmp.Or(endSigns[at.State], "┃"), X: a.at(at.To)})
 		}
-		if sign := endSign(at.State); sign != "" {
-			p.add(shape{Kind: "text", Class: "sign end " + at.State, X: a.at(to), Y: middle + 12, Text: sign, Title: what})
+		if len(at.Refused) > 0 {
+			l.Signs = append(l.Signs, mark{Class: "end refused", Text: "✖", X: a.at(at.Refused[0])})
 		}
-		for _, r := range at.Refused {
-			p.add(shape{Kind: "text", Class: "sign refused", X: a.at(r), Y: middle + 12, Text: "✖", Title: "a late message of " + machine + " was refused: its lease had ended"})
-		}
-		p.Facts = append(p.Facts, fact{name, machine, duration.Long(float64(at.From-a.from)/1000) + " to " + duration.Long(float64(to-a.from)/1000), factOf(&at, machine)})
+		at.Reason = cut(at.Reason, 80)
+		sentences = append(sentences, at.Say(machine, a.say))
 	}
+	l.Story = strings.Join(sentences, " ")
+	return l
 }
 
-func endSign(state string) string {
-	switch state {
-	case "assigned", "running":
-		return ""
-	case "succeeded":
-		return "✓"
-	case string(task.EndLeaseExpired):
-		return "▼"
-	}
-	return "┃"
-}
+var endSigns = map[string]string{"succeeded": "✓", string(task.EndLeaseExpired): "▼"}
 
-// ending says how an attempt ended.
-func ending(a *task.TimelineAttempt) string {
-	switch {
-	case a.To == 0:
-		return "still there"
-	case a.Reason != "":
-		return a.Reason
-	}
-	return strings.ReplaceAll(a.State, "_", " ")
-}
-
-func factOf(a *task.TimelineAttempt, machine string) string {
-	text := ending(a)
-	if a.Heard > 0 {
-		text = fmt.Sprintf("nothing was heard of %s for %s, then its lease ended", machine, lengthOf(a.To-a.Heard))
-	}
-	if n := len(a.Checkpoints); n > 0 {
-		text += "; " + task.Count(n, "checkpoint")
-	}
-	if n := len(a.Refused); n > 0 {
-		text += "; " + task.Count(n, "late message") + " refused"
-	}
-	return text
-}
-
-func lengthOf(d task.Instant) string { return duration.Long(float64(d) / 1000) }
+// newest returns the last n items of a list, and first the first n.
+func newest[T any](list []T, n int) []T { return list[max(len(list)-n, 0):] }
+func first[T any](list []T, n int) []T  { return list[:min(len(list), n)] }

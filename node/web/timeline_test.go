@@ -13,20 +13,23 @@ func TestTimelineExplainsALostMachine(t *testing.T) {
 	p := draw(&task.Timeline{To: 100_000, Machines: []task.TimelineMachine{{ID: "a", Name: "pc-win", Away: []task.TimelineAway{{From: 40_000, To: 90_000, Why: "silent"}}}, {ID: "b", Name: "nas"}},
 		Rows: []task.TimelineRow{{Stage: "segments", Shard: 1, Attempts: []task.TimelineAttempt{
 			{Attempt: 1, Node: "a", From: 10_000, Heard: 30_000, To: 50_000, State: string(task.EndLeaseExpired), Checkpoints: []task.Instant{20_000}, Refused: []task.Instant{90_000}},
-			{Attempt: 2, Node: "b", From: 60_000, To: 95_000, State: "succeeded"}}}}})
+			{Attempt: 2, Node: "b", From: 60_000, To: 95_000, ResumedAt: 1, State: "succeeded"}}}}})
+	marks := slices.Concat(p.Machines[0].Bars, p.Shards[0].Bars, p.Shards[0].Signs)
 	width := func(class string) float64 {
-		i := slices.IndexFunc(p.Shapes, func(s shape) bool { return strings.HasPrefix(s.Class, class) })
+		i := slices.IndexFunc(marks, func(s mark) bool { return strings.HasPrefix(s.Class, class) })
 		if i < 0 {
 			t.Fatalf("the picture has no %s", class)
 		}
-		return p.Shapes[i].W / (timelineWidth - labelWidth - 10) * 100
+		return marks[i].W
 	}
-	for class, want := range map[string]float64{"attempt m0": 20, "unheard m0": 20, "waited": 10, "attempt m1": 35, "away": 50, "sign checkpoint": 0, "sign refused": 0, "sign end lease_expired": 0, "sign end succeeded": 0} {
+	for class, want := range map[string]float64{"attempt m0": 20, "unheard m0": 20, "waited": 10, "attempt m1": 35, "away": 60, "checkpoint": 0, "end refused": 0, "end lease_expired": 0, "end succeeded": 0} {
 		if got := width(class); got < want-0.1 || got > want+0.1 {
 			t.Errorf("%s is %.1f %% wide, want %.1f", class, got, want)
 		}
 	}
-	if want := "nothing was heard of pc-win for 20s, then its lease ended; 1 checkpoint; 1 late message refused"; p.Facts[0].What != want {
-		t.Errorf("in words it says %q, want %q", p.Facts[0].What, want)
+	for _, want := range []string{"last heard at 30s", "lease ended at 50s", "1m30s came too late", "nas got it at 1m", "from checkpoint 1"} {
+		if l := p.Shards[0]; !l.Moved || !strings.Contains(l.Story, want) {
+			t.Errorf("%+v does not say %q at once", l, want)
+		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"fmt"
 	"html/template"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -27,6 +28,9 @@ func (s *Site) words(static map[string]string) template.FuncMap {
 		"share":   func(n float64) string { return strconv.FormatFloat(n, 'f', 1, 64) },
 		"gib":     func(megabytes int) string { return strconv.FormatFloat(float64(megabytes)/1024, 'f', 1, 64) + " GiB" },
 		"request": func() string { return rand.Text() },
+		"cut":     cut,
+		"plain":   plain,
+		"fix":     fix,
 		"say":     say,
 		"note":    noteOf,
 		"usual":   usually,
@@ -44,7 +48,7 @@ var signs = map[string]string{
 	"succeeded": "✓", "ready": "✓", "active": "✓", "healthy": "✓", "open": "▷",
 	"failed": "✕", "partial": "✕", "unstable": "✕", "unable": "✕", "no_leader": "✕", "invalid": "✕", "degraded": "!",
 	"running": "▶", "assigned": "▶", "pending": "·", "waiting": "·", "backoff": "↻", "cancelled": "⊘", "expired": "⊘", "skipped": "–",
-	"high": "✕", "low": "!", "note": "·",
+	"high": "✕", "low": "!", "note": "·", "ok": "✓", "warn": "!", "bad": "✕",
 	"silent": "☾", "asleep": "☾", "draining": "↓", "paused": "Ⅱ", "full": "■", "blocked": "■", "over": "–",
 }
 
@@ -53,6 +57,19 @@ func signOf(state any) string {
 		return sign
 	}
 	return "·"
+}
+
+// plain returns the last n characters of a task's output, without what controls a terminal.
+func plain(output string, n int) string {
+	return string(newest([]rune(control.ReplaceAllString(output, "")), n))
+}
+
+// commands finds the commands in a hint. Three spaces separate its parts.
+var commands = regexp.MustCompile(`(^|: )(lanjobs( \S*[^.\s])+)(   |$)`)
+
+// fix shows the commands of a hint as code.
+func fix(hint string) template.HTML {
+	return template.HTML(commands.ReplaceAllString(template.HTMLEscapeString(hint), "$1<code>$2</code> ")) //nolint:gosec // it was escaped
 }
 
 // latency is duration.Long for what may take less than a second.
@@ -126,7 +143,7 @@ var sentences = map[task.EventKind]string{
 	task.EventScheduleQueue: "A run of JOB waits for the one before", task.EventSchedulePause: "The schedule JOB was paused", task.EventScheduleResume: "The schedule JOB was resumed",
 	task.EventAlertOpen: "Needs somebody", task.EventAlertClose: "No longer needs anybody", task.EventAlertAck: "The alert was acknowledged",
 	task.EventChannelSet: "The channel REASON was set", task.EventChannelRemove: "The channel REASON was removed", task.EventSilenceSet: "Nobody is told", task.EventSilenceEnd: "The silence was ended",
-	task.EventRuleSet: "The alert rule REASON was changed", task.EventNotifyStart: "A message is sent", task.EventNotifyEnd: "A message was sent",
+	task.EventRuleSet: "The alert rule REASON was changed", task.EventNotifyStart: "A message is sent", task.EventNotifyEnd: "The result of a message",
 	task.EventScheduleRemove: "The schedule JOB was removed", task.EventQueueSet: "A queue was set", task.EventQueueRemove: "The queue REASON was removed",
 }
 

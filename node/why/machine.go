@@ -136,7 +136,7 @@ func (e *Explainer) machine(r *plan.Reason, queue string, spec *task.StageSpec) 
 func (e *Explainer) SilentFor(n *fsm.Node) (text string) {
 	if ago, heard := e.members.Heard(n.Info.ID); heard {
 		text = " for " + duration.Long(ago.Seconds())
-	} else if n.Since > 0 {
+	} else if n.Since > 0 && !n.Online {
 		text = " for " + duration.Long(e.members.Ago(n.Since).Seconds())
 	}
 	if n.Laptop() {

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -19,8 +20,9 @@ import (
 
 // How long a Reader waits.
 const (
-	AnswerWait = 5 * time.Second // for the machine that ran the attempt, beyond the hold of the request
-	CopyWait   = 2 * time.Second // for all other machines, if that one does not answer
+	AnswerWait = 5 * time.Second        // for the machine that ran the attempt, beyond the hold of the request
+	CopyWait   = 2 * time.Second        // for all other machines, if that one does not answer
+	awayWait   = 200 * time.Millisecond // for a machine that seems to be away, in case it is back
 )
 
 // Peers are the machines of the cluster, this one included.
@@ -122,6 +124,7 @@ func (p *Place) take(a *task.AttemptRecord) {
 func (h *Reader) Read(ctx context.Context, r *transport.LogRequest, p *Place) (_ *transport.LogReply, note string, _ error) {
 	var piece transport.LogReply
 	r.Node, r.Execution = p.node, p.token.Execution()
+	h.noteAway(p.node, &p.host)
 	if p.host.away == "" {
 		bound, cancel := transport.WithTimeout(ctx, h.Clock, r.Hold.Duration()+AnswerWait)
 		defer cancel()
@@ -157,6 +160,13 @@ func (h *Reader) Read(ctx context.Context, r *transport.LogRequest, p *Place) (_
 	return &piece, note, nil
 }
 
+// noteAway marks a machine that has stopped answering, a minute before the ledger calls it silent. Each piece of its output would wait for it.
+func (h *Reader) noteAway(id task.NodeID, host *logHost) {
+	if host.away == "" && slices.ContainsFunc(h.Peers.Members(), func(m view.Member) bool { return m.ID == id && m.Away > 0 }) {
+		host.away = " does not answer"
+	}
+}
+
 // copiedLog is one machine's copy of another machine's task output.
 type copiedLog struct {
 	transport.LogReply
@@ -184,6 +194,11 @@ func askAll[R, T any](ctx context.Context, h *Reader, method transport.Method, q
 	var asked sync.WaitGroup
 	for i, m := range members {
 		asked.Go(func() {
+			ctx, cancel := ctx, func() {}
+			if m.Away > 0 {
+				ctx, cancel = transport.WithTimeout(ctx, h.Clock, awayWait)
+			}
+			defer cancel()
 			var answer R
 			if h.Peers.Call(ctx, m.ID, method, q, &answer) == nil {
 				answers[i] = new(use(m.ID, answer))

@@ -119,6 +119,7 @@ func (s *Search) Run(ctx context.Context) (*transport.FoundOutput, error) {
 func (s *Search) ask(ctx context.Context, id task.NodeID, host *searchedHost) {
 	q := &transport.SearchLogsRequest{Node: id, Executions: host.attempts, Text: s.text, Limit: s.limit}
 	missing := host.attempts
+	s.noteAway(id, &host.logHost)
 	if host.away == "" {
 		var r transport.SearchLogsReply
 		bound, cancel := transport.WithTimeout(ctx, s.Clock, searchWait)

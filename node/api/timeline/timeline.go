@@ -78,6 +78,7 @@ func Of(v *view.View, j *fsm.Job, c Choice) task.Timeline {
 		}
 		t.Rows = append(t.Rows, row)
 	}
+	slices.SortFunc(t.Machines, func(a, b task.TimelineMachine) int { return cmp.Compare(a.Name, b.Name) })
 	if j.State.Final() {
 		t.To = t.From
 		for _, row := range t.Rows {
@@ -114,8 +115,12 @@ const maxEvents = 2000
 // AddEvents adds what only the audit log knows. The filter names the job.
 func AddEvents(ctx context.Context, t *task.Timeline, audit Audit, about observe.Filter) error {
 	about.Tail, about.Limit = true, maxEvents
+	leases := []task.EventKind{task.EventLeaseExpire, task.EventLeaseRefuse}
+	if about.Stage != "" {
+		leases = append(leases, task.EventLeaseGrant)
+	}
 	// Two queries, so that many checkpoints cannot crowd out a lost lease.
-	for _, about.Kinds = range [][]task.EventKind{{task.EventCheckpoint}, {task.EventLeaseExpire, task.EventLeaseRefuse}} {
+	for _, about.Kinds = range [][]task.EventKind{{task.EventCheckpoint}, leases} {
 		events, _, err := audit.Query(ctx, about)
 		if err != nil {
 			return err
@@ -124,7 +129,7 @@ func AddEvents(ctx context.Context, t *task.Timeline, audit Audit, about observe
 			addToAttempt(t, &events[i])
 		}
 	}
-	events, _, err := audit.Query(ctx, observe.Filter{Kinds: []task.EventKind{"node", task.EventLeaderElected}, Since: t.Start.Add(-time.Hour), Limit: maxEvents})
+	events, _, err := audit.Query(ctx, observe.Filter{Kinds: []task.EventKind{"node", task.EventLeaderElected}, Oldest: about.Oldest, Limit: maxEvents})
 	for i := range events {
 		addAbsence(t, &events[i])
 	}
@@ -153,6 +158,11 @@ func addToAttempt(t *task.Timeline, e *task.Event) {
 				switch e.Kind {
 				case task.EventCheckpoint:
 					at.Checkpoints = append(at.Checkpoints, e.Clock)
+					for k := n; k+1 < len(row.Attempts) && row.Attempts[k].State != task.ShardSucceeded.String(); k++ {
+						row.Attempts[k+1].ResumedAt = e.Seq
+					}
+				case task.EventLeaseGrant:
+					at.Granted = task.Moment(e.Wall)
 				case task.EventLeaseExpire:
 					at.Heard = max(e.LastRenewal, at.From)
 				case task.EventLeaseRefuse:

@@ -1,42 +1,41 @@
-// Shows local times, and renews the parts of the page whose topics have changed.
-const local = (root) => root.querySelectorAll('time').forEach((t) => {
+// Shows local times, and renews parts whose topics have changed.
+const d = document, local = (root) => root.querySelectorAll('time').forEach((t) => {
   const at = new Date(t.dateTime), today = at.toDateString() === new Date().toDateString();
-  t.title = at.toLocaleString();
   t.textContent = at.toLocaleString([], today ? {timeStyle: 'medium'} : {dateStyle: 'medium', timeStyle: 'short'});
 });
-local(document);
-const old = new Set(), lost = document.getElementById('lost');
-const parts = () => [...document.querySelectorAll('[data-topics]')].filter((p) => p.dataset.topics.split(' ').some((t) => old.has(t)));
-const used = (p) => p.contains(document.activeElement) || p.querySelector('details[open]') || (!getSelection().isCollapsed && p.contains(getSelection().anchorNode));
-let timer, last = 0, cut;
-const refresh = async () => {
-  timer = 0;
-  if (document.hidden) return;
-  last = Date.now();
-  const now = parts();
+local(d);
+const old = new Set(), lost = d.getElementById('lost'), mark = getSelection();
+const parts = () => [...d.querySelectorAll('[data-topics]')].filter((p) => `measured ${p.dataset.topics}`.split(' ').some((t) => old.has(t)));
+const used = (p) => p.querySelector(':focus, :active, [open]') || !mark.isCollapsed && p.contains(mark.anchorNode);
+const key = (page) => page.querySelector('[data-reload]')?.dataset.reload;
+let busy = !d.querySelector('main [data-topics]'), cut;
+const refresh = async (now) => {
   old.clear();
-  const page = new DOMParser().parseFromString(await (await fetch(location.href)).text(), 'text/html');
-  document.title = page.title;
+  const r = await fetch(location), page = new DOMParser().parseFromString(await r.text(), 'text/html');
+  if (!r.ok) return;
+  if (key(page) !== key(d)) location.reload();
+  d.title = page.title;
+  local(page);
   now.forEach((p) => {
     const fresh = page.getElementById(p.id);
-    if (!fresh || used(p)) return;
-    local(fresh);
-    if (fresh.innerHTML !== p.innerHTML) p.replaceWith(fresh);
+    if (fresh && !used(p) && !fresh.isEqualNode(p)) p.replaceWith(fresh);
   });
 };
+const next = d.onvisibilitychange = () => {
+  if (busy || d.hidden || !parts().length) return;
+  busy = refresh(parts()).catch(() => {}).then(() => setTimeout(() => next(busy = 0), 500));
+};
 const hear = (topics) => {
-  clearTimeout(cut);
-  if (topics === null) return cut = setTimeout(() => lost.hidden = false, 2000);
+  if (!topics) return cut ||= setTimeout(() => lost.hidden = false, 2000);
+  cut = clearTimeout(cut);
   lost.hidden = true;
   topics.forEach((t) => old.add(t));
-  if (!timer && parts().length) timer = setTimeout(() => refresh().catch(() => {}), Math.max(0, last + 500 - Date.now()));
+  next();
 };
-document.addEventListener('visibilitychange', () => document.hidden || hear([]));
-// Browsers open few connections: one tab tells others.
+// One tab has the stream and tells the others.
 const tabs = new BroadcastChannel('live'), tell = (m) => { hear(m); tabs.postMessage(m); };
 tabs.onmessage = (e) => hear(e.data);
 navigator.locks.request('live', () => new Promise(() => {
-  const stream = new EventSource('/live');
-  stream.onmessage = (e) => tell(e.data.split(' '));
-  stream.onerror = () => tell(null);
+  const s = new EventSource('/live');
+  s.onmessage = s.onerror = (e) => tell(e.data?.split(' '));
 }));
