@@ -2,6 +2,7 @@ package cli
 
 import (
 	"errors"
+	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -237,4 +238,19 @@ func TestLogsGrep(t *testing.T) {
 		}
 	}
 	b.expect(exit.NotFound, "logs", "video", "--grep", "nobody")
+}
+
+func TestWhoHadAShard(t *testing.T) {
+	b := newBench(t)
+	b.api.mux.HandleFunc("GET /v1/jobs/film", b.api.locked(func(*http.Request) any {
+		return task.JobView{ID: "j1", Stages: []task.StageView{{Name: "segments"}}}
+	}))
+	b.api.mux.HandleFunc("GET /v1/jobs/j1/timeline", b.api.locked(func(r *http.Request) any {
+		shard, _ := strconv.Atoi(r.FormValue("shards"))
+		return task.Timeline{Machines: []task.TimelineMachine{{ID: "a", Name: "pc-win"}, {ID: "b", Name: "nas"}}, Rows: []task.TimelineRow{{Stage: r.FormValue("stage"), Shard: shard,
+			Attempts: []task.TimelineAttempt{{Attempt: 1, Node: "a", Heard: 38_000, To: 300_000}, {Attempt: 2, Node: "b", From: 319_000, ResumedAt: 3}}}}}
+	}))
+	b.expect(exit.Done, "events", "--who-had", "film/segments/9")
+	b.says()
+	b.expect(exit.BadUsage, "events", "--who-had", "film")
 }

@@ -68,7 +68,7 @@ import (
 //	POST   /v1/nodes/{ref}/label               LabelBody; task.NodeView
 //	POST   /v1/nodes/{ref}/role                RoleBody: whether it should vote; task.NodeView
 //	DELETE /v1/nodes/{ref}?force               remove from the cluster; task.NodeView
-//	GET    /v1/events?from,after,job,stage,shards,node,kind,since,tail,limit,follow=1   task.List[task.Event], or with follow a stream of JSON lines
+//	GET    /v1/events?from,after,job,stage,shards,node,kind,since,until,tail,limit,follow=1   task.List[task.Event], or with follow a stream of JSON lines
 //	GET    /v1/history?steps                   task.History: what waited, ran and ended during the last day; 48 steps by default
 //	GET    /v1/metrics                         the cluster in the text format of Prometheus; from the leader only, so there are no old numbers
 //	GET    /metrics                            this machine in the same format, and if it leads also the cluster
@@ -82,6 +82,7 @@ import (
 //	GET    /v1/clients                         task.List[ClientView] in order of admission
 //	DELETE /v1/clients/{ref}                   shut one out at once; ref = its id, or its name if that is the only one; ClientView as it was
 //	DELETE /v1/clients/self                    the asking client gives up its own access; ClientView
+//	GET    /v1/openapi.json                    this list and its types as OpenAPI 3.1
 //	GET    /v1/whoami                          WhoView: who asks, and its role
 //	POST   /v1/init                            InitBody; InitView: a this-machine-only node becomes the first of a cluster
 //	POST   /v1/leave                           LeaveBody

@@ -1,6 +1,9 @@
 package api
 
 import (
+	"context"
+	_ "embed"
+	"encoding/json"
 	"log/slog"
 	"net/http"
 
@@ -126,7 +129,7 @@ func (a *API) routes() []route {
 		{pattern: "POST /v1/nodes/{ref}/label", where: commit, role: fsm.RoleOperator, body: maxBody, handle: withBody(nodes.label)},
 		{pattern: "POST /v1/nodes/{ref}/role", where: commit, role: fsm.RoleAdmin, body: maxBody, handle: withBody(nodes.setRole)},
 		{pattern: "DELETE /v1/nodes/{ref}", where: commit, role: fsm.RoleAdmin, params: "force", handle: nodes.remove},
-		{pattern: "GET /v1/events", where: fresh, role: fsm.RoleViewer, params: "from job stage shards node kind since tail follow" + page, handle: events.list, stream: events.stream},
+		{pattern: "GET /v1/events", where: fresh, role: fsm.RoleViewer, params: "from job stage shards node kind since until tail follow" + page, handle: events.list, stream: events.stream},
 		{pattern: "GET /v1/history", where: fresh, role: fsm.RoleViewer, params: "steps", handle: metrics.history},
 		{pattern: "GET /v1/metrics", where: fresh, role: fsm.RoleViewer, handle: metrics.cluster},
 		{pattern: "GET /metrics", where: here, role: fsm.RoleViewer, handle: metrics.here},
@@ -161,7 +164,15 @@ func (a *API) routes() []route {
 		{pattern: "POST /v1/doctor", where: here, role: fsm.RoleAdmin, body: maxBody, long: true, handle: withBody(doctor.examineAll)},
 		{pattern: "GET /v1/process", where: here, role: fsm.RoleAdmin, own: true, handle: process.get},
 		{pattern: "POST /v1/process/stop", where: here, role: fsm.RoleAdmin, own: true, body: maxBody, handle: withBody(process.stop)},
+		{pattern: "GET /v1/openapi.json", where: here, role: fsm.RoleViewer, handle: describe},
 		{pattern: "GET /healthz", where: here, role: anyone, handle: a.health},
 		{pattern: "GET /readyz", where: here, role: anyone, handle: a.ready},
 	}
 }
+
+// openAPI is generated from transport/api.go by: go test ./node/api -run OpenAPI -update
+//
+//go:embed openapi.json
+var openAPI []byte
+
+func describe(context.Context, *request) (*reply, error) { return ok(json.RawMessage(openAPI), nil) }

@@ -248,6 +248,9 @@ func (h *eventHandlers) filter(q *request) (f observe.Filter, err error) {
 			return f, err
 		}
 	}
+	if f.Until, err = q.moment("until"); err != nil {
+		return f, err
+	}
 	if f.Since, err = q.moment("since"); err != nil {
 		return f, err
 	}

@@ -45,7 +45,7 @@ func (c clock) Wall() time.Time { return noon }
 // cluster is a real ledger behind the interfaces that the API needs, on one member of a cluster whose other members are
 // as the test says.
 type cluster struct {
-	t  *testing.T
+	t  testing.TB
 	mu sync.RWMutex // guards all below
 
 	state     *fsm.State
@@ -72,7 +72,7 @@ type cluster struct {
 }
 
 // newCluster is a cluster "home" with mini-1 (leader, this member), mini-2 and nas (voters) and pc-win (worker).
-func newCluster(t *testing.T) *cluster {
+func newCluster(t testing.TB) *cluster {
 	c := bare(t)
 	c.do(0, &fsm.InitCluster{ID: "c1", Name: "home", CACert: caCert(t), CAKey: []byte("key")})
 	c.machine("n1", "mini-1", 8, "os=darwin")
@@ -86,7 +86,7 @@ func newCluster(t *testing.T) *cluster {
 }
 
 // bare is this machine only, without a leader.
-func bare(t *testing.T) *cluster {
+func bare(t testing.TB) *cluster {
 	c := &cluster{t: t, state: fsm.New(), wall: noon.Add(-time.Hour), seen: map[task.NodeID]leader.Seen{}, progress: map[task.Token]string{},
 		standing: Standing{Leads: true, Leader: "n1", Copy: true}, log: &bytes.Buffer{},
 		ids: []task.JobID{"j7k3q9", "j7k2xz", "j7jw01", "j7h2aa", "j7h2ab", "j7h2ac"}}
@@ -117,7 +117,7 @@ func (c *cluster) rebuild(change func(*Config)) {
 	}
 }
 
-func caCert(t *testing.T) []byte {
+func caCert(t testing.TB) []byte {
 	info, _, err := identity.NewCluster("home")
 	if err != nil {
 		t.Fatal(err)
@@ -362,7 +362,7 @@ func (c *cluster) Leave(_ context.Context, b transport.LeaveBody, by string) err
 
 // answer is what a client got.
 type answer struct {
-	t      *testing.T
+	t      testing.TB
 	status int
 	header http.Header
 	body   string

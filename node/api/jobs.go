@@ -171,6 +171,9 @@ func (h *jobHandlers) timeline(ctx context.Context, q *request) (_ *reply, err e
 			_, err = view.FindStage(j, c.Stage)
 		}
 		t, about.Job, about.Oldest = timeline.Of(v, j, c), j.ID, j.Index
+		if j.State.Final() {
+			about.Until = time.UnixMilli(j.Ended)
+		}
 		return err
 	})
 	if err == nil && h.audit != nil && len(t.Rows) > 0 {

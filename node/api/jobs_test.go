@@ -331,3 +331,14 @@ func TestJobsOfASpanOfTime(t *testing.T) {
 	}
 	c.get("/v1/jobs?until=later").problem(400, "invalid", "until \"later\" is neither")
 }
+
+func TestTimelineOfAShardNamesItsCheckpoint(t *testing.T) {
+	c := busy(t)
+	c.exit("n2", "j7k3q9", 1, 3, c.state.Jobs.Get("j7k3q9").Shard(1, 3).Token, task.Outcome{End: task.EndDrained})
+	c.grant("n1", "j7k3q9", 1, 3)
+	var line task.Timeline
+	c.get("/v1/jobs/transcode/timeline?stage=segments&shards=3").ok(&line)
+	if a := line.Rows[0].Attempts; len(line.Rows) != 1 || a[0].ResumedAt != 0 || a[1].ResumedAt != 3 || a[0].Granted == 0 {
+		t.Errorf("%+v", line.Rows)
+	}
+}

@@ -21,6 +21,7 @@ type Filter struct {
 	Node   string           // id or name
 	Kinds  []task.EventKind // "lease.grant"; a noun alone, "lease", means all of its events
 	Since  time.Time        // by the leader's wall clock
+	Until  time.Time        // likewise. Tail searches for it, and may miss events around a time when the clock was set back
 	Limit  int              // maximum number of events; 0 = no limit
 	Tail   bool             // with Limit: return the newest matching events instead of the oldest
 }
@@ -100,7 +101,7 @@ func (w *want) matchLine(line []byte) (e task.Event, ok bool) {
 // match reports whether an event matches. An EventGap always does, because matching events may be missing there.
 func (w *want) match(e *task.Event) bool {
 	switch {
-	case w.since != 0 && e.Wall < w.since:
+	case w.since != 0 && e.Wall < w.since, !w.Until.IsZero() && e.Wall > w.Until.UnixMilli():
 		return false
 	case e.Kind == EventGap:
 		return true

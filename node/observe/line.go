@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io"
 	"os"
+	"sort"
 	"time"
 
 	"lanjobs/task"
@@ -81,15 +82,33 @@ func (l *lineReader) next() ([]byte, error) {
 	return line[:len(line)-1], nil
 }
 
-// eachLineBackward calls use for each complete line of a file, the last one first, until use returns false.
-func eachLineBackward(f *os.File, use func(line []byte) bool) error {
+// endAt returns an offset from which on all events of a file are later than until. Without it, the page of an old job would read all that has
+// happened since.
+func endAt(f *os.File, size int64, until time.Time) int64 {
+	if until.IsZero() {
+		return size
+	}
+	block := make([]byte, 16<<10)
+	step := int64(len(block))
+	later := sort.Search(int(size/step), func(i int) bool {
+		n, _ := f.ReadAt(block, int64(i)*step) // what cannot be read counts as early, so nothing is skipped
+		lines := bytes.SplitN(block[:n], []byte("\n"), 3)
+		var e task.Event
+		return len(lines) == 3 && json.Unmarshal(lines[1], &e) == nil && e.Wall > until.UnixMilli()
+	})
+	return min(int64(later+1)*step, size)
+}
+
+// eachLineBackward calls use for each complete line of a file, the last one first, until use returns false. It skips most lines
+// that are later than until, unless that is zero.
+func eachLineBackward(f *os.File, until time.Time, use func(line []byte) bool) error {
 	info, err := f.Stat()
 	if err != nil {
 		return err
 	}
 	var rest []byte // beginning of the read part, up to its first line end
 	first := true   // text behind the last line end is not a complete line
-	for at := info.Size(); at > 0; {
+	for at := endAt(f, info.Size(), until); at > 0; {
 		n := min(at, readBytes)
 		at -= n
 		chunk := make([]byte, n, int(n)+len(rest))

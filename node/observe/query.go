@@ -163,7 +163,7 @@ func (a *Audit) tail(ctx context.Context, w *want) (events []task.Event, more bo
 		}
 		key = s.first
 		n := 0
-		err = eachLineBackward(file, func(line []byte) bool {
+		err = eachLineBackward(file, w.Until, func(line []byte) bool {
 			at, ok := parsePosition(line)
 			if !ok || s.next != 0 && at.Index >= s.next {
 				return true

@@ -405,3 +405,22 @@ func BenchmarkQueryOfAJob(b *testing.B) {
 		}
 	}
 }
+
+func TestReadingBackwardBeginsNearATime(t *testing.T) {
+	file, err := os.Create(filepath.Join(t.TempDir(), "log"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer file.Close()
+	const events = 3000
+	for i := range int64(events) {
+		_, _ = file.Write(appendLine(nil, &task.Event{Index: uint64(i + 1), Wall: i + 1}))
+	}
+	for until := int64(1); until <= events; until += 37 {
+		var first Position
+		err := eachLineBackward(file, time.UnixMilli(until), func(line []byte) bool { first, _ = parsePosition(line); return false })
+		if ahead := int64(first.Index) - until; err != nil || ahead < 0 || ahead > 500 {
+			t.Fatalf("for %d it begins at %d (%v)", until, first.Index, err)
+		}
+	}
+}

@@ -9,7 +9,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -114,6 +116,66 @@ func TestPagesFollowWhatHappens(t *testing.T) {
 	api.stream <- `{"event":"node.register"}` + "\n"
 	if _, err := chromedp.Run(ctx, chromedp.Poll[bool](`document.body.textContent.includes('renamed')`)); err != nil {
 		t.Fatalf("the page does not show the new name: %v", err)
+	}
+}
+
+// A job that was just submitted has no timeline yet. It appears by itself, also in the ninth tab.
+func TestNewPartsAppearInEveryTab(t *testing.T) {
+	ctx := startBrowser(t)
+	var started atomic.Bool
+	api := &fakeAPI{role: "admin", stream: make(chan string), replace: func(path, reply string) string {
+		if strings.HasSuffix(path, "/timeline") && !started.Load() {
+			return "{}"
+		}
+		return reply
+	}}
+	server := httptest.NewServer(site(api))
+	t.Cleanup(server.Close)
+	t.Cleanup(func() { close(api.stream) })
+	for tab := range 9 {
+		if tab > 0 {
+			var closeTab func()
+			ctx, closeTab = chromedp.NewContext(ctx)
+			t.Cleanup(closeTab)
+		}
+		if err := chromedp.Do(ctx, chromedp.Navigate(server.URL+"/jobs/j7k3q9")); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := chromedp.Do(ctx, chromedp.SendKeys("[name=q]", "memory")); err != nil {
+		t.Fatal(err)
+	}
+	started.Store(true)
+	api.stream <- `{"event":"lease.grant","job":"j7k3q9"}` + "\n"
+	if _, err := chromedp.Run(ctx, chromedp.Poll[bool](`!!document.querySelector('.lanes') && document.activeElement.value === 'memory'`)); err != nil {
+		t.Fatalf("no timeline appears, or what was typed is lost: %v", err)
+	}
+}
+
+func TestKeyboardWithoutJavaScript(t *testing.T) {
+	ctx := startBrowser(t)
+	api := &fakeAPI{role: "admin"}
+	server := httptest.NewServer(site(api))
+	t.Cleanup(server.Close)
+	if _, err := chromedp.Call(ctx, emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: true}); err != nil {
+		t.Fatal(err)
+	}
+	for _, step := range []struct{ path, button, want string }{
+		{"/new", "Submit", "POST /v1/jobs"}, {"/jobs/j7k3q9", "Cancel", "DELETE /v1/jobs/j7k3q9"}, {"/", "Acknowledge", "POST /v1/alerts/a2/ack"},
+	} {
+		err := chromedp.Do(ctx, chromedp.Navigate(server.URL+step.path))
+		for focus, tabs := "", 0; err == nil && focus != step.button; tabs++ {
+			if err = chromedp.Do(ctx, chromedp.KeyEvent("\t")); err != nil || tabs > 30 {
+				t.Fatalf("%s: Tab does not reach %s (%v)", step.path, step.button, err)
+			}
+			focus, err = chromedp.Run(ctx, chromedp.Evaluate[string]("document.activeElement.textContent"))
+		}
+		if err == nil {
+			_, err = chromedp.RunResponse(ctx, chromedp.KeyEvent("\r"))
+		}
+		if err != nil || !slices.Contains(api.asked, step.want) {
+			t.Fatalf("%s asks %q (%v)", step.button, api.asked, err)
+		}
 	}
 }
 

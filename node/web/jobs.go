@@ -164,6 +164,9 @@ type jobData struct {
 // shardsPerPage bounds the shards of a job's page; there may be a million.
 const shardsPerPage = 40
 
+// mostExplained bounds the jobs whose page explains every shard, because the ledger waits meanwhile. Larger jobs show only their note.
+const mostExplained = 50_000
+
 func oneJob(ctx context.Context, v *visit) (string, any, error) {
 	path := "/v1/jobs/" + url.PathEscape(v.r.PathValue("job"))
 	job, err := get[task.JobView](ctx, v, path, nil)
@@ -184,7 +187,7 @@ func oneJob(ctx context.Context, v *visit) (string, any, error) {
 		return "", nil, err
 	}
 	d.peek(ctx, v, path)
-	if !job.State.Final() {
+	if !job.State.Final() && job.Shards.Total <= mostExplained {
 		why, err := get[task.List[transport.WhyView]](ctx, v, path+"/why", nil)
 		if err != nil {
 			return "", nil, err
@@ -194,7 +197,11 @@ func oneJob(ctx context.Context, v *visit) (string, any, error) {
 	if d.Source, err = jobFile(ctx, v, path+"/spec"); err != nil {
 		return "", nil, err
 	}
-	d.Events, err = v.events(ctx, url.Values{"job": {string(job.ID)}, "tail": {"10"}})
+	query := url.Values{"job": {string(job.ID)}, "tail": {"10"}}
+	if job.Ended != nil {
+		query.Set("until", job.Ended.Format(time.RFC3339Nano))
+	}
+	d.Events, err = v.events(ctx, query)
 	return job.Name, d, err
 }
 

@@ -164,7 +164,7 @@ func say(e task.Event) string {
 	}
 	said := strings.NewReplacer("NODE", cmp.Or(e.NodeName, string(e.Node), "A machine"), "SHARDS", shards, "STAGE", e.Stage, "STATE", cmp.Or(becomes[e.To], e.To), "FROM", e.From, "TO", e.To,
 		"REASON", e.Reason, "SEQ", strconv.FormatUint(e.Seq, 10), "JOB", e.JobName).Replace(text)
-	if e.Reason != "" && !strings.Contains(text, "REASON") {
+	if e.Reason != "" && !strings.Contains(text, "REASON") && e.Kind != task.EventLeaseRefuse { // its reason only repeats the sentence
 		said += ": " + e.Reason
 	}
 	if e.By != "" {

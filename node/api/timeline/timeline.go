@@ -115,25 +115,28 @@ const maxEvents = 2000
 // AddEvents adds what only the audit log knows. The filter names the job.
 func AddEvents(ctx context.Context, t *task.Timeline, audit Audit, about observe.Filter) error {
 	about.Tail, about.Limit = true, maxEvents
-	leases := []task.EventKind{task.EventLeaseExpire, task.EventLeaseRefuse}
+	checkpoints, leases := about, about // apart, so that many checkpoints cannot crowd out a lost lease
+	checkpoints.Kinds, leases.Kinds = []task.EventKind{task.EventCheckpoint}, []task.EventKind{task.EventLeaseExpire, task.EventLeaseRefuse}
 	if about.Stage != "" {
-		leases = append(leases, task.EventLeaseGrant)
+		leases.Kinds = append(leases.Kinds, task.EventLeaseGrant)
 	}
-	// Two queries, so that many checkpoints cannot crowd out a lost lease.
-	for _, about.Kinds = range [][]task.EventKind{{task.EventCheckpoint}, leases} {
-		events, _, err := audit.Query(ctx, about)
+	for _, row := range t.Rows {
+		if slices.ContainsFunc(row.Attempts, func(a task.TimelineAttempt) bool { return a.State == string(task.EndLeaseExpired) }) {
+			leases.Until = time.Time{} // the machine may report long after the end of the job
+		}
+	}
+	machines := observe.Filter{Kinds: []task.EventKind{"node", task.EventLeaderElected}, Oldest: about.Oldest, Until: about.Until, Tail: true, Limit: maxEvents}
+	for _, f := range []observe.Filter{checkpoints, leases, machines} {
+		events, _, err := audit.Query(ctx, f)
 		if err != nil {
 			return err
 		}
 		for i := range events {
 			addToAttempt(t, &events[i])
+			addAbsence(t, &events[i])
 		}
 	}
-	events, _, err := audit.Query(ctx, observe.Filter{Kinds: []task.EventKind{"node", task.EventLeaderElected}, Oldest: about.Oldest, Limit: maxEvents})
-	for i := range events {
-		addAbsence(t, &events[i])
-	}
-	return err
+	return nil
 }
 
 // addToAttempt adds an event to the attempts that it belongs to. An event can belong to several shards that changed together; their tokens

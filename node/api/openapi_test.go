@@ -1,0 +1,179 @@
+package api
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"os"
+	"path/filepath"
+	"reflect"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/santhosh-tekuri/jsonschema/v6"
+
+	"lanjobs/transport"
+)
+
+type object = map[string]any
+
+// schemas turns the types of the packages task and transport into JSON schemas.
+type schemas struct {
+	types map[string]ast.Expr
+	used  object
+}
+
+func readTypes(t *testing.T) *schemas {
+	s := &schemas{map[string]ast.Expr{}, object{}}
+	for _, dir := range []string{"transport", "task"} {
+		files, _ := filepath.Glob("../../" + dir + "/*.go")
+		for _, name := range files {
+			f, err := parser.ParseFile(token.NewFileSet(), name, nil, 0)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for n := range ast.Preorder(f) {
+				if spec, ok := n.(*ast.TypeSpec); ok && spec.Name.IsExported() {
+					s.types[spec.Name.Name] = spec.Type
+				}
+			}
+		}
+	}
+	return s
+}
+
+func (s *schemas) of(e ast.Expr) object {
+	switch e := e.(type) {
+	case *ast.Ident:
+		return s.named(e.Name)
+	case *ast.SelectorExpr:
+		return s.named(e.Sel.Name)
+	case *ast.StarExpr:
+		return s.of(e.X)
+	case *ast.MapType:
+		return object{"type": "object", "additionalProperties": s.of(e.Value)}
+	case *ast.ArrayType:
+		if fmt.Sprint(e.Elt) == "byte" {
+			return object{"type": "string", "contentEncoding": "base64"}
+		}
+		return object{"type": []string{"array", "null"}, "items": s.of(e.Elt)}
+	case *ast.IndexExpr:
+		s.types["T"] = e.Index
+		return s.of(s.types["List"])
+	case *ast.StructType:
+		fields := object{}
+		out := object{"type": "object", "properties": fields}
+		for _, f := range e.Fields.List {
+			if f.Names == nil {
+				embedded, _ := out["allOf"].([]object)
+				out["allOf"] = append(embedded, s.of(f.Type))
+			} else if f.Tag != nil {
+				name, _, _ := strings.Cut(reflect.StructTag(strings.Trim(f.Tag.Value, "`")).Get("json"), ",")
+				fields[name] = s.of(f.Type)
+				if _, pointer := f.Type.(*ast.StarExpr); pointer && !strings.Contains(f.Tag.Value, ",omit") {
+					fields[name] = object{"anyOf": []any{fields[name], object{"type": "null"}}}
+				}
+			}
+		}
+		delete(fields, "-")
+		return out
+	}
+	return object{}
+}
+
+func (s *schemas) named(name string) object {
+	switch kind := strings.TrimRight(name, "0123456789"); kind {
+	case "string", "bool", "float", "int", "uint":
+		return object{"type": cmp.Or(map[string]string{"string": "string", "bool": "boolean", "float": "number"}[kind], "integer")}
+	case "Time", "Moment":
+		return object{"type": "string", "format": "date-time"}
+	case "Millis", "Instant":
+		return object{"type": "integer", "description": "milliseconds"}
+	}
+	if _, record := s.types[name].(*ast.StructType); !record {
+		return s.of(s.types[name])
+	}
+	if s.used[name] == nil {
+		s.used[name] = true // it may contain itself
+		s.used[name] = s.of(s.types[name])
+	}
+	return object{"$ref": "#/components/schemas/" + name}
+}
+
+// operation describes a route. Its text names the types of its body and its answer.
+func (s *schemas) operation(rt route, text string) object {
+	content := func(kind string, schema object) object { return object{kind: object{"schema": schema}} }
+	params, done := []object{}, object{"description": "done"}
+	for _, m := range regexp.MustCompile(`\{(\w+)`).FindAllStringSubmatch(rt.pattern, -1) {
+		params = append(params, object{"name": m[1], "in": "path", "required": true, "schema": s.named("string")})
+	}
+	for name := range strings.FieldsSeq(rt.params) {
+		params = append(params, object{"name": name, "in": "query", "schema": s.named("string")})
+	}
+	op := object{"description": text, "x-role": rt.role, "parameters": params,
+		"responses": object{"2XX": done, "default": object{"description": "refused", "content": content(typeProblem, s.named("Problem"))}}}
+	for _, m := range regexp.MustCompile(`\b([A-Z]\w+)(\[[\w.]+\])?`).FindAllStringSubmatch(text, -1) {
+		e, _ := parser.ParseExpr(m[0])
+		switch name := m[1]; {
+		case s.types[name] == nil || name == "BackupHead":
+		case name == "Spec" && rt.body > 0:
+			op["requestBody"] = object{"content": object{transport.ContentTypeSpec: object{"schema": s.of(e)}, "application/yaml": object{}}}
+		case strings.HasSuffix(name, "Body") || name == "PairDecision":
+			op["requestBody"] = object{"content": content(typeJSON, s.of(e))}
+		case done["content"] == nil:
+			done["content"] = content(typeJSON, s.of(e))
+		}
+	}
+	return op
+}
+
+func TestOpenAPIDescribesTheAnswers(t *testing.T) {
+	list, err := os.ReadFile("../../transport/api.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	c, s, paths := busy(t), readTypes(t), map[string]object{}
+	for _, rt := range c.api.routes() {
+		method, path, _ := strings.Cut(rt.pattern, " ")
+		row := regexp.MustCompile(`(?m)^//\t` + method + ` +` + regexp.QuoteMeta(path) + `(?:\?\S+)?( .*)?$`).FindSubmatch(list)
+		if row == nil {
+			t.Fatalf("transport/api.go does not list %s", rt.pattern)
+		}
+		if paths[path] == nil {
+			paths[path] = object{}
+		}
+		paths[path][strings.ToLower(method)] = s.operation(rt, strings.TrimSpace(string(row[1])))
+	}
+	text, _ := json.Marshal(object{"openapi": "3.1.0", "info": object{"title": "lanjobs", "version": "1"}, "paths": paths, "security": []object{{"login": []string{}}},
+		"components": object{"schemas": s.used, "securitySchemes": object{"login": object{"type": "mutualTLS", "description": "lanjobs login MACHINE --pem DIR"}}}})
+	text = append(regexp.MustCompile(`"[/A-Z][^"]*":\{`).ReplaceAll(text, []byte("\n$0")), '\n') // a line for each path and type
+	if *update {
+		if err := os.WriteFile("openapi.json", text, 0o644); err != nil {
+			t.Fatal(err)
+		}
+	} else if !bytes.Equal(text, openAPI) {
+		t.Error("openapi.json is out of date: go test ./node/api -run OpenAPI -update")
+	}
+
+	compiler := jsonschema.NewCompiler()
+	doc, _ := jsonschema.UnmarshalJSON(bytes.NewReader(text))
+	if err := compiler.AddResource("api", doc); err != nil {
+		t.Fatal(err)
+	}
+	for path := range strings.FieldsSeq("status jobs jobs/{ref} jobs/{ref}/shards jobs/{ref}/timeline jobs/{ref}/why dead nodes queues events rules whoami") {
+		schema, err := compiler.Compile("api#/paths/~1v1~1" + strings.ReplaceAll(path, "/", "~1") + "/get/responses/2XX/content/application~1json/schema")
+		if err == nil {
+			var answer any
+			c.get("/v1/" + strings.Replace(path, "{ref}", "transcode", 1)).ok(&answer)
+			err = schema.Validate(answer)
+		}
+		if err != nil {
+			t.Errorf("%s: %v", path, err)
+		}
+	}
+}

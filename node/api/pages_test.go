@@ -1,0 +1,122 @@
+package api
+
+import (
+	"bytes"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"lanjobs/fsm"
+	"lanjobs/node/web"
+	"lanjobs/task"
+	"lanjobs/transport"
+)
+
+// browser returns a function that asks the dashboard, on top of the real API. A form makes the request a POST.
+func (c *cluster) browser() func(path, form string) string {
+	site := web.New(web.Config{API: transport.HandlerConn{Handler: c.api}, Clock: newClock(), Log: slog.Default()})
+	return func(path, form string) string {
+		c.t.Helper()
+		w, r := httptest.NewRecorder(), httptest.NewRequestWithContext(WithBy(c.t.Context(), "anna"), http.MethodGet, path, strings.NewReader(form))
+		if form != "" {
+			r.Method = http.MethodPost
+			r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+		}
+		if site.ServeHTTP(w, r); w.Code >= http.StatusBadRequest {
+			c.t.Fatalf("%s: %d %s", path, w.Code, w.Body)
+		}
+		return w.Body.String()
+	}
+}
+
+// crowded is a cluster with many jobs, schedules and alerts, and a job of a million shards of which many went wrong.
+func crowded(t testing.TB, jobs int) *cluster {
+	c := newCluster(t)
+	c.logNode(func(_ nodeID, r *transport.LogRequest) (transport.LogReply, error) {
+		return transport.LogReply{Data: bytes.Repeat([]byte("<\n"), r.Limit/2)}, nil
+	})
+	c.run("n1", c.submit("name: old\nrun: echo\n"), 0, 0)
+	for i := range jobs {
+		c.wall = c.wall.Add(time.Millisecond)
+		id := c.submit("name: small\nretry: {attempts: 1}\nrun: echo\n")
+		if i%1000 == 0 {
+			c.get("/v1/events?tail=1") // writes the audit log, whose queue is bounded
+		}
+		if i < jobs-100 {
+			c.fail("n1", id, 0, 0, 1+i%60)
+		}
+	}
+	for i := range 150 {
+		c.submit(fmt.Sprintf("name: nightly-%d\nschedule: {every: 1h}\nrun: echo\n", i))
+		c.do(0, &fsm.SetAlert{Action: fsm.AlertOpen, Alert: task.Alert{Rule: "job_failed", Subject: task.Subject(fmt.Sprint("job=n", i)), Job: "j7k3q9", Severity: task.SeverityLow, Text: strings.Repeat("failed ", 20)}})
+	}
+	huge := c.submit("name: huge\nshards: 1000000\nretry: {attempts: 100, initial: 0, jitter: 0%}\nrun: echo\n")
+	for k := range 50 {
+		for range 8 {
+			c.fail("n1", huge, 0, k, 1)
+		}
+		token := c.grant("n1", huge, 0, k)[0]
+		for seq := range uint64(20) {
+			c.do(10, &fsm.Checkpoint{Ref: task.ShardRef{Job: huge, Shard: k}, Token: token, Seq: seq + 1})
+		}
+		c.exit("n1", huge, 0, k, token, task.Outcome{End: task.EndExited})
+	}
+	return c
+}
+
+var pages = strings.Fields("/ /jobs /jobs?q=huge /jobs?state=dead /jobs/old /jobs/huge /jobs/huge/main/0 /schedules /queues /machines /machines/mini-1 /alerts /events")
+
+// The sizes include styles and scripts.
+func TestPagesStaySmall(t *testing.T) {
+	visit := crowded(t, 300).browser()
+	for _, path := range pages {
+		page := visit(path, "")
+		size := len(page)
+		for _, file := range regexp.MustCompile(`/static/[^"]+`).FindAllString(page, -1) {
+			size += len(visit(file, ""))
+		}
+		if size > 120_000 || path == "/" && size > 40_000 {
+			t.Errorf("%s has %d bytes", path, size)
+		}
+	}
+}
+
+// A page should take less than 50 ms.
+func BenchmarkPages(b *testing.B) {
+	visit := crowded(b, 10_000).browser()
+	for _, path := range pages {
+		b.Run(path, func(b *testing.B) {
+			for b.Loop() {
+				visit(path, "")
+			}
+		})
+	}
+}
+
+func TestFormsChangeTheLedger(t *testing.T) {
+	c := busy(t)
+	visit := c.browser()
+	for _, step := range [][4]string{
+		{"/machines/nas/drain", "back=/", "/v1/nodes/nas", "in 1h"},
+		{"/machines/nas/label", "label=gpu%3Dbig", "/v1/nodes/nas", `"big"`},
+		{"/queues/default/limit", "max=7", "/v1/queues", `"max":7`},
+		{"/rules/backlog", "after=4h&severity=high", "/v1/rules", `"high","after_seconds":14400`},
+		{"/silences?for=1d&only=nas", "back=/", "/v1/silences", "node=nas"},
+		{"/jobs/score/retry", "back=/", "/v1/jobs/score", `"state":"running"`},
+		{"/jobs/train/pause", "back=/", "/v1/jobs/train", `"paused":true`},
+		{"/jobs/train/cancel", "back=/", "/v1/jobs/train", `"state":"cancelled"`},
+	} {
+		visit(step[0], step[1])
+		if got := c.get(step[2]).body; !strings.Contains(got, step[3]) {
+			t.Errorf("after %s, %s lacks %s: %s", step[0], step[2], step[3], got)
+		}
+	}
+	if lines := visit("/events/download?kind=job.submit&node=", ""); strings.Count(lines, "\n") != 3 {
+		t.Errorf("the download has %s", lines)
+	}
+}
