@@ -21,7 +21,7 @@ var mutants = []struct{ law, dir, function, statements string }{
 	{"no task outlives its lease", "task/runner/guard", "attempt.due", "return 0, \"\""},
 	{"deadlines before everything", "node/worker", "leases.enforce", "return nil, 0, nil"},
 	{"a renewal beats an expiry", "fsm", "Expire.apply", "for _, t := range c.Tokens { if l := s.Leases.Get(t); l != nil { l.Due = 0 } }"},
-	{"renewals go first", "node/leader", "queue.add", "q.others = append(q.others, r); return true"},
+	{"renewals go first", "node/leader", "queue.add", "if _, renews := r.cmd.(*fsm.Renew); renews { q.others = append(q.others, r); return true }"},
 	{"nothing expires without a fault", "task", "RenewRetry", "return ttl"},
 	{"a new start frees what was lost", "fsm", "RegisterNode.apply", "for _, l := range s.Leases.Of(c.Info.ID) { c.Held = append(c.Held, l.Token) }"},
 	{"removal frees nothing early", "fsm", "SetNode.apply", "for _, l := range slices.Clone(s.Leases.Of(c.Node)) { s.editLeased(l).endAttempt(task.Outcome{End: task.EndLeaseExpired}, nil) }"},

@@ -13,8 +13,14 @@ import (
 func TestRenewalsOvertakeEverything(t *testing.T) {
 	q := &queue{}
 	large := strings.Repeat("x", maxBatchBytes/2)
-	for q.add(&request{cmd: &fsm.RemoveToken{ID: large}}) {
+	fill := func(r *request) {
+		for n := 1; q.add(r); n++ {
+			if n > maxQueue {
+				t.Fatalf("the queue takes more than %d commands of one kind", maxQueue)
+			}
+		}
 	}
+	fill(&request{cmd: &fsm.RemoveToken{ID: large}})
 	renewal := &request{cmd: &fsm.Renew{Node: "b", Tokens: []task.Token{1}}}
 	if !q.add(renewal) {
 		t.Fatal("a renewal was refused because other commands wait")
@@ -25,8 +31,7 @@ func TestRenewalsOvertakeEverything(t *testing.T) {
 	if len(got) < 3 || got[0] != opening || got[1] != renewal {
 		t.Fatalf("the next batch has %d commands and does not begin with the new term and the renewal", len(got))
 	}
-	for q.add(renewal) {
-	}
+	fill(renewal)
 	others := len(q.others)
 	q.take()
 	if len(q.others) == others {
