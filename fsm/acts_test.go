@@ -7,7 +7,7 @@ import (
 	"lanjobs/task"
 )
 
-// closingJob works, and then tells somebody.
+// closingJob has a work stage and then a closing stage.
 func closingJob(when task.When, within, deadline task.Millis) *SubmitJob {
 	tell := stage("tell", 1, "work")
 	tell.When = when
@@ -23,7 +23,7 @@ func (l *ledger) stages() (out [3]task.StageState) {
 	return out
 }
 
-// What follows whatever happens also follows work that was stopped, and decides nothing about how the job ended.
+// A closing stage also runs after the work was stopped, and does not change the job's result.
 func TestClosingStagesRunAfterStoppedWork(t *testing.T) {
 	stopped := func(l *ledger, tok task.Token) {
 		l.ok(0, &Report{Node: "a", Reports: []task.Report{{Job: "j", Token: tok, Outcome: task.Outcome{End: task.EndCancelled}}}})
@@ -79,7 +79,7 @@ func TestClosingStagesHaveABound(t *testing.T) {
 	}
 }
 
-// Nobody wants to be told of a job that was taken back before it began.
+// Closing stages do not run for a job that was cancelled before it began.
 func TestCancelledBeforeItBegan(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, node("a", 1), closingJob(task.WhenAlways, 0, 0), &CancelJob{Job: "j"})

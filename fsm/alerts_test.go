@@ -9,7 +9,7 @@ import (
 	"lanjobs/task"
 )
 
-// alert is something about alerts, channels or messages.
+// alert returns a random command about alerts, channels or messages.
 func (w *world) alert() Command {
 	a, channel := &w.s.Alerts, pick(w, "mail", "phone")
 	about := task.Alert{Rule: pick(w, "backlog", "stuck"), Subject: pick(w, "", task.Subject("node=a")), Severity: pick(w, task.SeverityHigh, task.SeverityLow), Text: pick(w, "x", "y")}

@@ -55,7 +55,7 @@ func TestLateSuccessOtherwiseCountsNothing(t *testing.T) {
 	}
 }
 
-// An agent that ends leaves what runs with its guard, for as long as a restart may take and no longer.
+// A stopping node shortens its leases to the time that a restart may take.
 func TestLastRenewalShortensALease(t *testing.T) {
 	l := newLedger(t)
 	st := stage("main", 1)
@@ -128,7 +128,7 @@ func reasonOf(events []task.Event, kind task.EventKind) (reason string) {
 	return reason
 }
 
-// Machines that sleep, are cut off or crash beside a task that goes on under its guard say nothing against the shard.
+// Sleeps, network failures, and node crashes that the task survives are not blamed on the shard.
 func TestLostMachinesAreNotTheShardsFault(t *testing.T) {
 	for name, lose := range map[string]func(l *ledger, n uint64, t task.Token){
 		"lease ran out": func(l *ledger, n uint64, _ task.Token) { l.lead(task.Hour); l.expire(); l.ok(0, node("a", n+1)) },
@@ -163,8 +163,8 @@ func TestCheckpointShowsThatAShardGetsOn(t *testing.T) {
 	}
 }
 
-// A shard that shuts its machine down each time it runs comes to an end: soon if no other machine may run it, after retry.lease_losses if
-// it goes from one to the next. What goes on from a checkpoint, or had not begun, may be shut down for ever.
+// A shard that shuts its machine down each time it runs must fail: soon if no other machine may run it, after retry.lease_losses if it goes
+// from one to the next. Shutdowns do not count for a shard that has a checkpoint or had not begun.
 func TestShutdownsThatUndoEverythingAreBounded(t *testing.T) {
 	ran := task.Outcome{End: task.EndShutdown, Signal: 15, RunMillis: 5}
 	for name, c := range map[string]struct {
@@ -197,7 +197,7 @@ func TestShutdownsThatUndoEverythingAreBounded(t *testing.T) {
 	}
 }
 
-// What is given back because a path or program is missing has not started: start_within goes on, or it would never pass for such a job.
+// An attempt that is given back for a missing path or program has not started, so start_within still applies.
 func TestWhatNeverStartedPassesItsStartWithin(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, node("a", 1), timed("j1", 20*task.Second, 30*task.Second, stage("main", 2)))
@@ -222,7 +222,7 @@ func TestWhatNeverStartedPassesItsStartWithin(t *testing.T) {
 	if j := l.s.Jobs.Get("j1"); j.State != task.JobExpired || j.CancelReason != "not started within 20s" {
 		t.Fatalf("%+v", j)
 	}
-	// A person's retry is no new start_within, and what has once run has started.
+	// A retry does not restart start_within, and a job that has run once counts as started.
 	l.ok(0, &RetryJob{Job: "j1"})
 	l.ok(0, unmet(0, l.one("j1", 0, 0)))
 	if j := l.s.Jobs.Get("j1"); j.State != task.JobRunning {

@@ -8,7 +8,7 @@ import (
 	"lanjobs/fsm"
 )
 
-// Jobs of one file that are submitted together have its spec in the log once; what comes out is the same.
+// Identical jobs that are submitted together share one spec in the log, with the same result.
 func TestEqualSpecsAreWrittenOnce(t *testing.T) {
 	a, b := []byte(`{"name":"a"}`), []byte(`{"name":"b"}`)
 	batch := &fsm.Batch{Leader: "n", Commands: []fsm.Command{

@@ -142,7 +142,7 @@ func BenchmarkRestart(b *testing.B) {
 	}
 }
 
-// BenchmarkDigest is what an alarm for replicas that part would cost.
+// BenchmarkDigest measures the digest by which members compare their ledgers.
 func BenchmarkDigest(b *testing.B) {
 	s := bigJob(b, million/10)
 	for b.Loop() {

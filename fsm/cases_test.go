@@ -6,7 +6,7 @@ import (
 	"lanjobs/task"
 )
 
-// What other schedulers got wrong, as far as the ledger alone can get it wrong.
+// These tests cover known bugs of other schedulers that could also occur in the ledger.
 
 // lead lets time pass as a leader does.
 func (l *ledger) lead(m task.Millis) {

@@ -48,7 +48,7 @@ func (c *checker) records() error {
 	last := ""
 	for _, q := range s.Queues {
 		if q.Name <= last {
-			c.add("queue %q stands behind %q", q.Name, last)
+			c.add("queue %q is out of order after %q", q.Name, last)
 		}
 		last = q.Name
 	}
@@ -56,7 +56,7 @@ func (c *checker) records() error {
 	for _, sc := range s.Schedules.list {
 		switch {
 		case sc.Name <= last:
-			c.add("schedule %q stands behind %q", sc.Name, last)
+			c.add("schedule %q is out of order after %q", sc.Name, last)
 		case sc.Spec.Schedule == nil || sc.Spec.Name != sc.Name || s.specs.byJSON[sc.Spec.JSON] != sc.Spec:
 			c.add("schedule %s has another spec", sc.Name)
 		case sc.Waiting != nil && len(s.Schedules.runs[sc.Name]) == 0:
@@ -128,7 +128,7 @@ func (c *checker) stage(j *Job, i int) string {
 	needs := slices.ContainsFunc(j.Spec.needs[i], func(need int) bool { return !j.Stages[need].State.Done() })
 	switch {
 	case n < spec.Shards || n > spec.Shards && !dynamic(spec) && spec.Range == nil:
-		return "it has another number of shards"
+		return "it has the wrong number of shards"
 	case dynamic(spec) && len(st.Items)+len(st.Pins) != n:
 		return "items and shards differ in number"
 	case st.State == task.StageOpen && (ended == n || needs):
@@ -181,13 +181,13 @@ func (c *checker) shard(j *Job, i, k int, sh *Shard) string {
 	l, pin := s.Leases.Get(sh.Token), j.PinnedTo(i, k)
 	switch {
 	case l == nil || *l != Lease{task.ShardRef{Job: j.ID, Stage: i, Shard: k}, j.Seq, sh.Token, s.Nodes.At(sh.Node).Info.ID, sh.Due}:
-		return "that is not its lease"
+		return "its lease does not match its record"
 	case pin != "" && pin != l.Node:
-		return "it runs where it may not"
+		return "it runs on another node than it is pinned to"
 	case !open:
 		return "nothing may run there"
 	case sh.Due > s.Clock.Add(j.Spec.Stages[i].Lease.TTL):
-		return "no lease lasts longer than its TTL"
+		return "its lease lasts longer than its TTL"
 	}
 	return ""
 }
@@ -212,9 +212,9 @@ func (c *checker) index() error {
 	same("keys", len(s.Keys.at), len(fresh.Keys.at))
 	same("leases", s.Leases.Len(), fresh.Leases.Len())
 	same("schedules with runs", len(s.Schedules.runs), len(fresh.Schedules.runs))
-	same("what falls due is known", s.waits.Has(&fresh.waits) && s.Jobs.expiries.Has(&fresh.Jobs.expiries) && s.Keys.ends.Has(&fresh.Keys.ends), true)
+	same("all timers are set", s.waits.Has(&fresh.waits) && s.Jobs.expiries.Has(&fresh.Jobs.expiries) && s.Keys.ends.Has(&fresh.Keys.ends), true)
 	if fresh.Leases.Len() > 0 {
-		same("no lease ends before the bound", s.Leases.due <= fresh.Leases.due, true)
+		same("no lease ends before Leases.due", s.Leases.due <= fresh.Leases.due, true)
 	}
 	for _, n := range s.Nodes.list {
 		same("booked on "+string(n.Info.ID), s.Leases.Booked(n.Info.ID), fresh.Leases.Booked(n.Info.ID))

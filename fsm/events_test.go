@@ -8,8 +8,7 @@ import (
 	"lanjobs/task"
 )
 
-// audit is a reader of the audit log alone: it must be able to tell at any time who holds what, and the state of each job and
-// stage.
+// audit rebuilds the leases and the states of jobs and stages from the audit log alone.
 type audit struct {
 	holds  map[task.Token]string
 	states map[string]string
@@ -232,7 +231,7 @@ func TestReleasesAreGroupedWhereTheirTokensFollowEachOther(t *testing.T) {
 	}
 }
 
-// TestEveryActIsInTheAuditLog: what a person or a leader did stands there once, with who asked.
+// Each action of a user or leader appears in the audit log exactly once, with its author.
 func TestEveryActIsInTheAuditLog(t *testing.T) {
 	l := newLedger(t)
 	for _, c := range []struct {

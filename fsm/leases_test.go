@@ -7,8 +7,7 @@ import (
 	"lanjobs/task"
 )
 
-// TestALateRepeatOfARegistrationFreesNothing: the node has been granted work since; freeing it would let a second node
-// start what this one runs.
+// A late duplicate registration must not free leases granted since, or a second node would run the same shard.
 func TestALateRepeatOfARegistrationFreesNothing(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, node("a", 1), submit("j1", stage("main", 1)))
@@ -159,7 +158,7 @@ func TestARemovedNodeKeepsItsLeasesUntilTheyRunOut(t *testing.T) {
 	}
 }
 
-// TestTheBoundOfDeadlinesHolds: a leader sleeps until Due, so nothing may lapse before it, and it must not lie far in the past.
+// A leader sleeps until Due. So no lease may expire before Due, and Due must not be far in the past.
 func TestTheBoundOfDeadlinesHolds(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, node("a", 1), submit("j1", stage("main", 3)))
@@ -184,7 +183,7 @@ func TestTheBoundOfDeadlinesHolds(t *testing.T) {
 	}
 }
 
-// TestACancelledWaitIsNotDue: a leader would keep the clock running for it, and the disks awake.
+// The retry time of a cancelled shard must not wake the leader or keep the disks awake.
 func TestACancelledWaitIsNotDue(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, node("a", 1), submit("j1", stage("main", 1)))
@@ -200,7 +199,7 @@ func TestACancelledWaitIsNotDue(t *testing.T) {
 	}
 }
 
-// Leases that a registration frees come out of a map: its order must reach neither the state nor what is said.
+// A registration finds the leases to free in a map. The map's order must affect neither the state nor the events.
 func TestARestartFreesInOneOrder(t *testing.T) {
 	var want string
 	for range 20 {

@@ -194,7 +194,7 @@ func TestWhatTheReplicasCannotHoldIsRefused(t *testing.T) {
 	}
 }
 
-// TestReportedOutputsAreNoWayAround: a million shards with a few KiB each would be more than a replica holds.
+// Outputs in reports count towards the memory limit. A million shards with a few KiB each would not fit.
 func TestReportedOutputsAreNoWayAround(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, node("a", 1), submit("j1", stage("main", 2)))

@@ -103,7 +103,7 @@ func (m *machine) laws(events []task.Event, given, audited int) {
 	}
 }
 
-// restore replaces the twin by what its snapshot gives, and freezes the state, once what was frozen before was found unchanged.
+// restore rebuilds the twin from its snapshot. It checks that the previous snapshot is unchanged and takes a new one.
 func (m *machine) restore() {
 	if m.frozen != nil && m.frozen.s.Digest() != m.frozenSeen {
 		m.t.Fatalf("a snapshot from before entry %d was changed by later entries", m.index)
@@ -150,7 +150,7 @@ func withoutPointers(s string) string {
 	return b.String()
 }
 
-// answerOf is what an answer says beyond yes or no, as the model writes it.
+// answerOf formats the details of a result the way the model does.
 func answerOf(c Command, r Result) string {
 	switch c.(type) {
 	case *SubmitJob:

@@ -105,7 +105,7 @@ func (m *model) members(spec *task.StageSpec) (out []task.NodeID) {
 	return out
 }
 
-// lines are those of an output of the shards that succeeded; none of them has it = bad.
+// lines returns the lines of an output of the successful shards. It is an error if no shard has that output.
 func (j *mJob) lines(spec *task.StageSpec) (out []string, none string) {
 	name, output, _ := strings.Cut(spec.ShardsFrom, ".")
 	good, found := false, false

@@ -103,7 +103,7 @@ func (m *model) submitSchedule(c *SubmitJob, spec *task.Spec) (bool, string) {
 	return true, spec.Name
 }
 
-// correct cancels runs that have not begun for one of the new version.
+// correct replaces runs that have not begun with a run of the changed schedule.
 func (m *model) correct(sc *mSchedule, c *SubmitJob, name string) {
 	for _, j := range m.runs(name) {
 		if j.begun || j.cancelling {

@@ -147,8 +147,8 @@ func (st *mStage) count(is func(*mShard) bool) (n int) {
 	return n
 }
 
-// class is what a stage is by its shards and by the stages it needs: waiting, open, good, bad, or skipped; broken tells
-// whether what follows on success must not follow.
+// class computes a stage's state from its shards and the stages that it needs: waiting, open, good, bad or skipped. broken means that
+// stages which need its success must not run.
 func (j *mJob) class(i int) (class string, broken bool) {
 	st, spec := &j.stages[i], &j.spec.Stages[i]
 	switch {

@@ -7,7 +7,7 @@ import (
 	"lanjobs/task"
 )
 
-// A rule of a later level may hold only when the last member announces it, also one that sleeps; whoever has left does not count.
+// The cluster's level rises only when every member has announced the new one, including sleeping members. Former members do not count.
 func TestTheLowestMemberDecidesTheLevel(t *testing.T) {
 	l := newLedger(t)
 	want := func(level int) {
@@ -95,7 +95,7 @@ func TestThreeCrashesInARowMakeANodeUnstable(t *testing.T) {
 	}
 }
 
-// started is the law of crashes: three in a row, with no clean start and no ten calm minutes between.
+// started models the crash rule: a node is unstable after three crashes without a clean start or ten calm minutes in between.
 func (n *mNode) started(led task.Millis, crashes int) {
 	last := task.Millis(-1)
 	if len(n.starts) > 0 {

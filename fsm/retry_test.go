@@ -210,8 +210,7 @@ func TestACancelThatNobodyOrderedUsesUpLosses(t *testing.T) {
 	}
 }
 
-// TestARepeatedWriteIsAnsweredWithItsVersion: another attempt has written the key since, so that neither "version changed" nor
-// the newest version would be true of the write.
+// A repeated write gets its original version, even though another attempt has written the key since.
 func TestARepeatedWriteIsAnsweredWithItsVersion(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, node("a", 1), submit("j1", stage("main", 2)))

@@ -93,7 +93,7 @@ func TestRunWithoutItsAbsentMachine(t *testing.T) {
 	}
 }
 
-// What is left of a run must be nothing but waiting for machines that are away.
+// A run ends early only if all its remaining shards wait for absent machines.
 func TestRunThatStillDoesSomethingGoesOn(t *testing.T) {
 	one := func(st *task.StageSpec) { st.Parallelism = 1 }
 	for name, then := range map[string]func(*ledger){

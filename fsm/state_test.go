@@ -291,8 +291,8 @@ func TestIdempotencyKeys(t *testing.T) {
 	}
 }
 
-// TestWhatIsOverIsNotWaitedFor: a job that ends in a second may have a deadline of a day, and a shard that was cancelled may have been
-// about to wait for a month. Were each kept until its time, a busy cluster's replicas would grow for as long.
+// Timers of ended jobs and cancelled shards must be dropped early. They may be a month away, and a busy cluster's memory would grow until
+// then.
 func TestWhatIsOverIsNotWaitedFor(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, node("a", 1))

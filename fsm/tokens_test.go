@@ -14,7 +14,7 @@ func cluster(t *testing.T) *ledger {
 	return l
 }
 
-// TestAJoinTokenAdmitsNobodyInAnothersName: what is admitted is given a certificate for its id, and ids are no secret.
+// A token must not admit a node under an existing id: ids are public, and the node would get a certificate for that id.
 func TestAJoinTokenAdmitsNobodyInAnothersName(t *testing.T) {
 	l := cluster(t)
 	join := &AdmitNode{TokenHash: []byte("h1"), Node: "b", Name: "b"}
@@ -55,7 +55,7 @@ func TestAJoinTokenAdmitsNobodyInAnothersName(t *testing.T) {
 	}
 }
 
-// TestAnIDIsThatOfOneKey: a token may be known to several, and a certificate is issued for the key that comes with it.
+// An id is bound to one key, because several machines may know the same token.
 func TestAnIDIsThatOfOneKey(t *testing.T) {
 	l := cluster(t)
 	join := &AdmitNode{TokenHash: []byte("h1"), Node: "b", Name: "b", Key: []byte("key of b")}
@@ -155,7 +155,7 @@ func TestASubmitIsKnownForARepeatForAWhile(t *testing.T) {
 	}
 }
 
-// A key that was drawn before the latest removal does not count for it, and one that comes late does not replace a newer one.
+// A gossip key created before the latest removal does not cover that removal, and a delayed key does not replace a newer one.
 func TestAGossipKeyCountsForTheRemovalsBeforeIt(t *testing.T) {
 	l := cluster(t)
 	l.ok(0, &RenewGossipKey{Key: []byte("second"), Removed: 2}, &RenewGossipKey{Key: []byte("first"), Removed: 1}, &RenewGossipKey{Key: []byte("again"), Removed: 2})

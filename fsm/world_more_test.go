@@ -64,7 +64,7 @@ func (w *world) fire() Command {
 	return &FireSchedule{Name: name, Nominal: fmt.Sprint("t", due), Due: due, Job: task.JobID(fmt.Sprint("j", w.jobs-1)), Missed: w.Intn(2), Manual: w.one(5), By: "me", RequestID: w.request()}
 }
 
-// set is an act of a person, or the end of a job's time.
+// set returns a random user action or job expiry.
 func (w *world) set() Command {
 	switch w.Intn(8) {
 	case 0, 1:
@@ -92,7 +92,7 @@ func (w *world) set() Command {
 	}
 }
 
-// split is a cursor, or the wish for a split at the next one.
+// split returns a random Cursor or SplitShard command.
 func (w *world) split() Command {
 	g := w.held()
 	for _, h := range w.grants[max(len(w.grants)-30, 0):] { // one with a range, if there is one

@@ -13,8 +13,8 @@ type chooser interface{ Intn(n int) int }
 
 func seeded(seed int64) chooser { return rand.New(rand.NewSource(seed)) }
 
-// world makes random commands about a state: mostly such as a leader would write, sometimes such as nobody should. It looks
-// at the state for what exists and remembers what was, so that stale tokens and late repeats come up.
+// world makes random commands about a state: mostly valid ones, sometimes invalid ones. It looks at the state for what exists and remembers
+// what was, so that stale tokens and late repeats come up.
 type world struct {
 	chooser
 	s      *State
@@ -314,7 +314,7 @@ func (w *world) repeat() Command {
 	return w.past[len(w.past)-1-w.Intn(min(len(w.past), 6))]
 }
 
-// member is what happens around a cluster's members and seldom.
+// member returns one of the rare commands about cluster membership.
 func (w *world) member() Command {
 	id := w.node()
 	if w.s.Cluster.ID == "" && len(w.s.Nodes.All()) > 3 && w.one(4) || w.one(40) {

@@ -64,7 +64,7 @@ func TestAStreamOfARemovedNodeIsRefused(t *testing.T) {
 	}
 }
 
-// Only another node that says it of this one counts: this node's own refusals of others are the same error.
+// A node counts as removed only if another node says so. Its own refusals of removed peers give the same error.
 func TestWhoIsToldThatItWasRemoved(t *testing.T) {
 	for _, c := range []struct {
 		name   string

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// What is not in the list cannot be asked for.
+// Every kind of event must be in the list, or nobody can filter by it.
 func TestEventKindsAreComplete(t *testing.T) {
 	source, err := os.ReadFile("event.go")
 	if err != nil {

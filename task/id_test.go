@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// What is asked for under an id is part of it; where one text ends and the next begins counts, too.
+// A derived request id depends on the content, including the boundaries between its parts.
 func TestARequestIDIsOfWhatIsAskedFor(t *testing.T) {
 	long := RequestID(strings.Repeat("x", MaxRequestID))
 	seen := map[RequestID]bool{}

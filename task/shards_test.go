@@ -8,7 +8,7 @@ import (
 	"unicode/utf8"
 )
 
-// The pieces of a range lie side by side, cover it, and none is empty.
+// The pieces of a range are adjacent, cover it, and none is empty.
 func TestPiecesOfARange(t *testing.T) {
 	for _, r := range []RangeSpec{{0, 1, 1}, {0, 10, 3}, {5, 10, 5}, {5, 11, 5}, {0, 1_000_000, 10_000}, {7, 8, MaxRange}, {0, MaxRange, MaxRange - 1}} {
 		at := r.Start
@@ -67,7 +67,7 @@ func TestExpandedTextHasALimit(t *testing.T) {
 	}
 }
 
-// Long keys stay different, whole in their letters, and within the limit.
+// Long keys stay distinct, valid UTF-8 and within the limit.
 func TestLongShardKeys(t *testing.T) {
 	key := func(item string) string {
 		return ExpandShardKey("${LANJOBS_ITEM}", func(string) string { return item })
@@ -87,7 +87,7 @@ func TestLongShardKeys(t *testing.T) {
 	}
 }
 
-// A Spec from before resources were counted books one processor.
+// A Spec without resources books one processor.
 func TestBookedResources(t *testing.T) {
 	var old StageSpec
 	if err := json.Unmarshal([]byte(`{"name":"a","shards":1}`), &old); err != nil {

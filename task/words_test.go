@@ -21,7 +21,7 @@ func TestNumbers(t *testing.T) {
 	}
 }
 
-// A word of which every letter would have to be another one was not meant.
+// A word is not suggested if every letter would have to change.
 func TestNearestKeepsSomething(t *testing.T) {
 	for _, word := range []string{"備份", "x", "ab"} {
 		if got := Nearest([]string{"l1", "y", "é"}, word); got != "" {

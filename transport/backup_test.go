@@ -33,7 +33,7 @@ func TestABackupFileOpensWithItsPassphraseOnly(t *testing.T) {
 	if err != nil || bytes.Equal(again, file) {
 		t.Error("salt and nonce repeat")
 	}
-	// Altered or cut anywhere, it never opens, and never by a panic. The passphrase costs half a second, so few places are tried.
+	// An altered or truncated backup fails to open, without a panic. Each try takes half a second, so only a few positions are tested.
 	for _, at := range []int{0, len(backupMagic), len(backupMagic) + 3, len(backupMagic) + 30, len(file) - 1} {
 		bad := bytes.Clone(file)
 		bad[at] ^= 1

@@ -77,7 +77,7 @@ func TestEveryDoorWantsItsOwnCertificate(t *testing.T) {
 				t.Errorf("%s at %s: verdict %d %q", k.name, alpn, code, text)
 			}
 		}
-		// Control, and after it nobody else has come through.
+		// Control run: the right certificate passes, and no other connection has.
 		conn, err := tls.Dial("tcp", b.addr, &tls.Config{InsecureSkipVerify: true, NextProtos: []string{alpn}, Certificates: kinds[0].certs})
 		if err != nil {
 			t.Fatal(err)
@@ -133,7 +133,7 @@ var refuseCalls = transport.HandlerFunc(func(context.Context, task.NodeID, trans
 	return nil, task.ErrInvalid
 })
 
-// doorOf leads a client to stations.
+// doorOf returns a client's transport to some test nodes.
 func doorOf(t *testing.T, a *identity.Access, to ...*station) http.RoundTripper {
 	t.Helper()
 	for _, s := range to {

@@ -19,8 +19,7 @@ type keeper struct {
 func (k *keeper) Generation() uint64                      { return k.generation }
 func (k *keeper) OtherGeneration(_ task.NodeID, g uint64) { k.heard = append(k.heard, g) }
 
-// TestCallsDoNotCrossGenerations: whoever is of another history of the cluster is refused, both ways, and by both sides where
-// one is of a version that says nothing of it; only the question for the history itself is answered.
+// Calls between generations are refused in both directions, also if one side sends no generation. Only MethodHistory is answered.
 func TestCallsDoNotCrossGenerations(t *testing.T) {
 	second := identity.NextGeneration(1)
 	for _, c := range []struct {

@@ -95,7 +95,7 @@ type ReportReply struct {
 type CheckpointRequest struct {
 	Ref   task.ShardRef
 	Token task.Token
-	Seq   uint64 // the holder's number for it, growing: a repeat is harmless
+	Seq   uint64 // grows with each checkpoint, so that a repeat is recognised
 	Data  []byte
 }
 

@@ -28,7 +28,7 @@ func serveWeb(t *testing.T, s *station, joining http.Handler) {
 			API: answers200, Join: joining, Clock: s.clock, Log: discard,
 		})
 	})
-	// Serve has opened its doors once somebody is let in.
+	// The server is ready once a connection is accepted.
 	for range 1000 {
 		if _, err := get(t, s, "/healthz"); err == nil {
 			return
@@ -75,7 +75,7 @@ func TestStrangersReachJoinAndHealthOnly(t *testing.T) {
 	if got, err := get(t, b, "/v1/status", tlsPair(t, a.identity)); err != nil || got != 403 {
 		t.Errorf("GET /v1/status as a member: %d, %v; want 403, a machine is no client", got, err)
 	}
-	// Nodes' calls are no part of the web, for nobody.
+	// Calls between nodes cannot be reached over HTTPS, with any certificate.
 	if got, err := get(t, b, "/rpc/poll", client); err != nil || got != 200 {
 		t.Errorf("GET /rpc/poll went %d, %v; want the API's answer", got, err)
 	}

@@ -115,7 +115,7 @@ func TestMessagesAreBounded(t *testing.T) {
 		}
 		served.Store(0)
 	}
-	// A peer that does not bound its own: with its length announced, and without.
+	// A peer sends an oversized message, with and without announcing its length.
 	h2 := &http.Transport{Protocols: &http.Protocols{}, DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return a.dialer.Dial(ctx, b.id, transport.ALPNRPC)
 	}}

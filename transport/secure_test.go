@@ -199,7 +199,7 @@ func TestWrongClocksDoNotMatter(t *testing.T) {
 			t.Errorf("%s: control: these clocks are not wrong", name)
 		}
 	}
-	// And no date that another issuer wrote is looked at.
+	// The dates in a certificate from another issuer are ignored too.
 	cert := tlsPair(t, newLAN(t, "home").member(t, "a")).Leaf
 	if now := time.Now(); cert.NotBefore.Year() != 1970 || cert.NotAfter.Year() != 9999 || now.Before(cert.NotBefore) {
 		t.Errorf("certificate from %v to %v", cert.NotBefore, cert.NotAfter)

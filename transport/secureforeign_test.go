@@ -204,7 +204,7 @@ func TestIssueSignsOnlyForNodes(t *testing.T) {
 	if err := i.Adopt(l.info, cert); !errors.Is(err, identity.ErrWrongIdentity) || i.Member() {
 		t.Errorf("adopted another node's certificate: %v", err)
 	}
-	// A member's certificate signs nobody.
+	// A member's certificate cannot be used to sign other certificates.
 	a := l.member(t, "a")
 	if tlsPair(t, a).Leaf.IsCA {
 		t.Error("a node's certificate is an authority's")

@@ -20,7 +20,7 @@ func (copyOfLedger) Propose(context.Context, fsm.Command) (fsm.Result, error) {
 	return fsm.Result{}, task.ErrNoLeader
 }
 
-// Who asks for a new id must be a member, and the id new: nobody takes another's place.
+// Only a member may ask for a new id, and that id must be unused.
 func TestWhoMayComeBackAsANewMember(t *testing.T) {
 	s := fsm.New()
 	s.ApplyBatch(1, &fsm.Batch{Commands: []fsm.Command{&fsm.InitCluster{ID: "c", Name: "home"}, &fsm.AdmitNode{Node: "in", Name: "in"}, &fsm.AdmitNode{Node: "out", Name: "out"},

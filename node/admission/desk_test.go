@@ -57,7 +57,7 @@ func TestPairingLetsIn(t *testing.T) {
 	})
 }
 
-// TestPairingOneOfTwo: with more than one waiting, the code tells which; the other hears nothing and keeps its code.
+// If several machines wait, the code selects one. The other is not disturbed and keeps its code.
 func TestPairingOneOfTwo(t *testing.T) {
 	pairing(t, func(t *testing.T, l *pairLab) {
 		a, b := l.join("pc-a", "mini-1"), l.join("pc-b", "mini-1")
@@ -194,7 +194,7 @@ func TestPairingGivesUp(t *testing.T) {
 	})
 }
 
-// TestPairingEnds: a machine waits for ten minutes, one that vanished is forgotten within half of one.
+// A machine waits for ten minutes. One that has vanished is forgotten within half a minute.
 func TestPairingEnds(t *testing.T) {
 	pairing(t, func(t *testing.T, l *pairLab) {
 		s, gone := l.join("pc-win", "mini-1"), l.join("pc-gone", "mini-1")
@@ -279,7 +279,7 @@ func TestPairingNewLeader(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		// Lost between the code and the decision: the person types the code again, nothing else.
+		// If the leader changes between the code and the decision, the person only has to type the code again.
 		l.elect()
 		_, err = l.at().Approve(t.Context(), v.ID, transport.PairDecision{}, "anna")
 		refused(t, err, task.ErrNotFound, "the leader has changed")
@@ -317,7 +317,7 @@ func TestPairingWithoutLeader(t *testing.T) {
 	})
 }
 
-// TestPairingManyCodes: a code is compared with so many others and no more.
+// A machine's code is compared with a limited number of typed codes.
 func TestPairingManyCodes(t *testing.T) {
 	pairing(t, func(t *testing.T, l *pairLab) {
 		s := l.join("pc-win", "mini-1")

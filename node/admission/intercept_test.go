@@ -11,8 +11,7 @@ import (
 	"lanjobs/transport/join"
 )
 
-// TestPairingInterceptor: whoever stands in between with an authority of its own, and passes everything on, lets the right code
-// fail, and both sides say what that may mean.
+// An interceptor with its own authority makes even the right code fail, and both sides warn about it.
 func TestPairingInterceptor(t *testing.T) {
 	pairing(t, func(t *testing.T, l *pairLab) {
 		l.interceptor("evil", nil)
@@ -29,7 +28,7 @@ func TestPairingInterceptor(t *testing.T) {
 	})
 }
 
-// TestPairingControl: the same way without an authority of its own works, so that it is the authority that was noticed.
+// Control run: the same relay works without its own authority, so the authority is what the exchange detects.
 func TestPairingControl(t *testing.T) {
 	pairing(t, func(t *testing.T, l *pairLab) {
 		l.serve("relay", l.info, l.ca, l.desk.Ask)
@@ -73,7 +72,7 @@ func TestPairingAltered(t *testing.T) {
 	}
 }
 
-// TestPairingAlteredProof: the machine believes the leader, and its answer is spoilt on the way: the leader does not.
+// The machine accepts the leader's proof, but its own proof is altered on the way, and the leader refuses it.
 func TestPairingAlteredProof(t *testing.T) {
 	pairing(t, func(t *testing.T, l *pairLab) {
 		l.serve("relay", l.info, l.ca, l.bent(func(q *join.PairRequest) { swap(q.Proof) }, nil))
@@ -100,7 +99,7 @@ func TestPairingAlteredGrant(t *testing.T) {
 	})
 }
 
-// TestPairingEarlyApproval: "approved" without a proof of the code is nothing.
+// The machine rejects an approval that comes without a proof of the code.
 func TestPairingEarlyApproval(t *testing.T) {
 	pairing(t, func(t *testing.T, l *pairLab) {
 		l.interceptor("evil", func(r *join.PairReply) {
@@ -116,7 +115,7 @@ func TestPairingEarlyApproval(t *testing.T) {
 	})
 }
 
-// TestPairingAnotherClusterNow: the port answers with another authority than before.
+// The pairing fails if the member suddenly presents a different authority.
 func TestPairingAnotherClusterNow(t *testing.T) {
 	pairing(t, func(t *testing.T, l *pairLab) {
 		s := l.join("pc-win", "mini-1")

@@ -72,7 +72,7 @@ func (l *pairLab) cluster(name string) (identity.ClusterInfo, *identity.CA) {
 	return info, ca
 }
 
-// newDesk is that of a leader who was just elected.
+// newDesk returns the empty Desk of a newly elected leader.
 func (l *pairLab) newDesk() *Desk { return newDesk(Config{Clock: l.clock, Log: silent, Ledger: l}) }
 
 // Leading implements Ledger.
@@ -224,7 +224,7 @@ func (s *stranger) code(t *testing.T) identity.PairCode {
 	return code
 }
 
-// heard tells whether something was said that has some words.
+// heard reports whether a progress message contained some words.
 func (s *stranger) heard(words string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -270,7 +270,7 @@ func (l *pairLab) interceptor(name string, reply func(*join.PairReply)) {
 	l.serve(name, info, ca, l.bent(nil, reply))
 }
 
-// bent is a member's way to the desk that alters what passes.
+// bent is a relay to the Desk that alters messages.
 func (l *pairLab) bent(request func(*join.PairRequest), reply func(*join.PairReply)) func(context.Context, join.PairRequest, string) (join.PairReply, error) {
 	return func(ctx context.Context, q join.PairRequest, remote string) (join.PairReply, error) {
 		if request != nil {

@@ -58,7 +58,7 @@ func (l *pairLab) admit(_ context.Context, q join.LoginRequest) (r join.LoginRep
 	return r, task.NewProblem(task.ErrNotAllowed, "no such token", "")
 }
 
-// TestPairingLogin: a person asks for one role and is given another; it is the key that the code stood for that is let in.
+// A person asks for one role and is given another. The admitted key is the one from the pairing.
 func TestPairingLogin(t *testing.T) {
 	pairing(t, func(t *testing.T, l *pairLab) {
 		var key []byte
@@ -165,7 +165,7 @@ func TestPairingAlteredKind(t *testing.T) {
 	}
 }
 
-// TestPairingRoomAfterDecision: who was decided on takes no place on the list from those who come next.
+// An approved or refused applicant no longer occupies a place on the waiting list.
 func TestPairingRoomAfterDecision(t *testing.T) {
 	pairing(t, func(t *testing.T, l *pairLab) {
 		for range maxApplicantsPerHost + 1 { // all from one host

@@ -17,7 +17,7 @@ import (
 	"lanjobs/transport/identity"
 )
 
-// fill takes every place that a caller can get.
+// fill uses up a caller's whole allowance of requests.
 func fill(q *allowance.Quota, who string) {
 	for q.Enter(who) {
 	}

@@ -75,7 +75,7 @@ func TestManyJobsInOneRequest(t *testing.T) {
 		t.Errorf("a line without an id has %q", j.Request)
 	}
 
-	// The same again is the same jobs; a conflict with a key is a problem of its line.
+	// A repeated request returns the same jobs. An idempotency conflict affects only its own line.
 	other := specLine(t, "b1", strings.Replace(keyed, "echo 1", "echo 2", 1))
 	again := c.bulk(append(lines[:2:2], other, specLine(t, "b2", keyed)), transport.HeaderRequestID, "q2")
 	if again[0].ID != got[0].ID || again[0].Existed || again[1].ID != got[1].ID {
@@ -92,7 +92,7 @@ func TestManyJobsInOneRequest(t *testing.T) {
 	}
 }
 
-// Whoever uses a request's id again for other work hears of it: as a repeat of the first it would be acknowledged and lost.
+// Reusing a request id for different work is refused. Treating it as a repeat would silently lose that work.
 func TestARequestIDIsForOneRequest(t *testing.T) {
 	c := newCluster(t)
 	const words = `the request id "x" was used 1h ago by j7k3q9 (job-1) with a different file; nothing was submitted. | Other work needs another id.`
@@ -143,7 +143,7 @@ func TestLimitsOfManyJobs(t *testing.T) {
 	}
 }
 
-// TestManyJobsWhoseFateIsUnknown: what is in the ledger already is not proposed again, the rest until it is known.
+// After an unknown outcome, only the jobs that are not yet in the ledger are proposed again.
 func TestManyJobsWhoseFateIsUnknown(t *testing.T) {
 	c := newCluster(t)
 	var lines []string
@@ -186,7 +186,7 @@ func digest(spec *task.Spec) ([]byte, error) {
 	return digestOf(spec, data)
 }
 
-// TestTheDigestIsThatOfTheSpecWithoutItsSource holds both ways of making it together.
+// TestTheDigestIsThatOfTheSpecWithoutItsSource checks that both ways of computing the digest agree.
 func TestTheDigestIsThatOfTheSpecWithoutItsSource(t *testing.T) {
 	var with, without task.Spec
 	if err := json.Unmarshal([]byte(specJSON(t, hello)), &with); err != nil {
@@ -228,7 +228,7 @@ func BenchmarkManyJobs(b *testing.B) {
 	}
 }
 
-// TestALineIsReadTheSameAfterAnother: what is known of the last line saves work and changes nothing.
+// Caching the previous line's spec does not change how a line is parsed.
 func TestALineIsReadTheSameAfterAnother(t *testing.T) {
 	spec, other := specJSON(t, jobNamed(1)), specJSON(t, jobNamed(2))
 	tail := `,"spec":` + spec + `}`

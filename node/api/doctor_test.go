@@ -8,7 +8,7 @@ import (
 	"lanjobs/transport"
 )
 
-// body is the machine's process and its doctor.
+// body is a fake Process and Doctor.
 type body struct{ stops int }
 
 func (b *body) Process() transport.ProcessView {

@@ -164,7 +164,7 @@ func TestWritesWaitForALeader(t *testing.T) {
 		}
 		c.ask("POST", "/v1/jobs", hello, transport.HeaderWait, "0").problem(503, "no_leader", "")
 
-		// One is elected after 3 s: the write goes through, once.
+		// A leader is elected after 3 s, and the write is committed once.
 		go func() {
 			time.Sleep(3 * time.Second)
 			c.mu.Lock()
@@ -196,7 +196,7 @@ func TestALeaderThatDoesNotAnswerIsLeftForTheNext(t *testing.T) {
 		if d := time.Since(start); d < forwardWait || d > forwardWait+time.Second || tries != 2 {
 			t.Errorf("%d tries, %s", tries, d)
 		}
-		// A read does not wait for another one: it is answered from the copy.
+		// A read does not wait for a new leader. It is answered from the local copy.
 		tries = 0
 		f.submit(hello)
 		if a := f.get("/v1/jobs/hello").ok(nil); a.header.Get(transport.HeaderStale) == "" {
@@ -296,7 +296,7 @@ func TestNoLeaderSentences(t *testing.T) {
 	}
 }
 
-// TestAMachineWithoutItsCable takes the others for present for a while: it says how old that is.
+// TestAMachineWithoutItsCable checks that an isolated machine says how old its knowledge of the others is.
 func TestAMachineWithoutItsCable(t *testing.T) {
 	c := newCluster(t)
 	c.standing = Standing{Silence: 12 * time.Second}

@@ -341,7 +341,7 @@ func TestAMachineWhoseDiskHangsIsNamed(t *testing.T) {
 	}
 }
 
-// A machine on which fail what others can do is marked wherever machines are shown.
+// A machine whose failed shards succeed elsewhere is marked in every view of machines.
 func TestAMachineThatFailsIsMarkedWhereverItIsShown(t *testing.T) {
 	c := newCluster(t)
 	id := c.submit("name: hello\nshards: 6\nretry: {attempts: 9, initial: 1s}\nrun: echo\n")
@@ -366,7 +366,7 @@ func TestAMachineThatFailsIsMarkedWhereverItIsShown(t *testing.T) {
 	}
 }
 
-// TestOwnersRulesAreShown: as the machine told them; labels set from afar allow nobody.
+// The owner's rules are shown as the machine reported them. Labels set through the API allow no users.
 func TestOwnersRulesAreShown(t *testing.T) {
 	for _, c := range []struct {
 		info task.NodeInfo

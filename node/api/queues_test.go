@@ -96,7 +96,7 @@ func TestPauseResumeAndPriorityOfAJob(t *testing.T) {
 	c.ask("POST", "/v1/jobs/a/pause", "").problem(409, "conflict", "has ended: cancelled")
 }
 
-// TestPlaceInTheQueue: higher priorities go first, the same share; other queues and paused jobs do not count.
+// Jobs with a higher priority are ahead, and jobs with the same priority share. Other queues and paused jobs do not count.
 func TestPlaceInTheQueue(t *testing.T) {
 	c := newCluster(t)
 	c.ask("PATCH", "/v1/queues/video", `{}`).ok(nil)

@@ -132,7 +132,7 @@ func TestClientsAreListedAndRemoved(t *testing.T) {
 		t.Errorf("%+v", k)
 	}
 	c.asClient("viewer", "viewer", "GET", "/v1/status", "").problem(401, "not_allowed", `"home" knows no client viewer: it was removed`)
-	// What to type instead is about what was asked for.
+	// The hint depends on the refused request.
 	c.asClient("admin", "admin", "POST", "/v1/leave", "{}").problem(403, "not_allowed", "lanjobs node rm NODE")
 	if a := c.asClient("admin", "admin", "GET", "/v1/backup", ""); strings.Contains(a.body, "node rm") {
 		t.Error(a.body)
@@ -199,7 +199,7 @@ func TestTheLeaderAsksItsOwnLedger(t *testing.T) {
 	if rep, err := leader.api.ServeForwarded(t.Context(), &transport.APIRequest{HTTPMethod: "GET", Path: "/v1/status"}); err == nil {
 		t.Errorf("nobody asks: %+v", rep)
 	}
-	// Without a leader: what is known here counts, who is not known waits.
+	// Without a leader, known clients are served and unknown ones must wait.
 	follower.forward = nil
 	follower.asClient("admin", "admin", "GET", "/v1/status", "").ok(nil)
 	follower.asClient("ghost", "ghost", "GET", "/v1/status", "").problem(503, "no_leader", "")
@@ -234,7 +234,7 @@ func TestLoginTokens(t *testing.T) {
 	c.ask("POST", "/v1/tokens", `{"role":"viewer","worker":true}`).problem(400, "invalid", "")
 }
 
-// TestAccessIsLookedUpEachTime: who was let in once is asked for again, as a stream does with each sign of life.
+// A client's access is checked again each time, as a stream does at each keep-alive.
 func TestAccessIsLookedUpEachTime(t *testing.T) {
 	c := newCluster(t)
 	c.letIn()

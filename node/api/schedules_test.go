@@ -116,7 +116,7 @@ func TestActsOnASchedule(t *testing.T) {
 	c.get("/v1/schedules/nightly").problem(404, "not_found", "")
 }
 
-// Who repeats a request, as a client does whose answer was lost, is not told that the schedule which it made was there before.
+// A repeated submit is not told that the schedule already existed, since its first try created it.
 func TestARepeatedSubmitOfASchedule(t *testing.T) {
 	c := newCluster(t)
 	send := func(id, file string) (r task.SubmitReply) {

@@ -207,7 +207,7 @@ func TestBodies(t *testing.T) {
 	}
 }
 
-// Every body is read: what nobody reads would be acknowledged and not done.
+// Every route checks its body, so that no field is silently ignored.
 func TestEveryBodyIsRead(t *testing.T) {
 	c := newCluster(t)
 	c.rebuild(func(cfg *Config) { cfg.Pairing = &desk{} })

@@ -117,7 +117,7 @@ func TestIdempotencyKey(t *testing.T) {
 	c.ask("POST", "/v1/jobs", hello, "Idempotency-Key", strings.Repeat("k", 300)).problem(400, "invalid", "idempotency_key")
 }
 
-// Who hears only that the job was submitted before believes that it runs.
+// The reply must say if the earlier job is not running; otherwise the user assumes that it is.
 func TestIdempotencyKeyOfAJobThatEndedBadly(t *testing.T) {
 	c := newCluster(t)
 	id := c.submit("retry: {attempts: 1}\n" + invoices)

@@ -61,7 +61,7 @@ func TestEveryoneWakes(t *testing.T) {
 	c.ask("POST", "/v1/nodes/mini-2/wake", "").problem(409, "conflict", "no longer a member")
 }
 
-// Asleep by its own word, silent, and left are three states; who is back says how long it slept.
+// Asleep, silent and left are different states. A machine that is back shows how long it slept.
 func TestSleepInViews(t *testing.T) {
 	c := newCluster(t)
 	see := func(state, note string) {
@@ -96,7 +96,7 @@ func TestSleepInViews(t *testing.T) {
 	if !found {
 		t.Errorf("%+v", w.Items)
 	}
-	// Whatever it does once it is back is nobody's news the day after.
+	// The note about the sleep is gone the next day.
 	c.do(0, &fsm.SetOnline{Node: "n2", Online: true, Reason: "slept 7h12m"})
 	c.seen["n2"] = leader.Seen{Ago: time.Second}
 }

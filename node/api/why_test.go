@@ -143,7 +143,7 @@ main/1 pc-win: does not ask for work, last heard of 28s ago: after 1m it counts 
 	}
 }
 
-// What could not start says by itself where.
+// The message of a failed start already names the machine.
 func TestAPlaceIsNamedOnce(t *testing.T) {
 	c := newCluster(t)
 	c.submit(hello)

@@ -51,7 +51,7 @@ type fullDisk struct{}
 func (fullDisk) Crashes() (int, error) { return 1, nil }
 func (fullDisk) Forgive() error        { return errors.New("no space left on device") }
 
-// A node that cannot note that its crash was told of is registered all the same: unregistered it would renew nothing.
+// A node registers even if it cannot reset its crash count. Otherwise it could not renew its leases.
 func TestRegistrationDoesNotWaitForTheDisk(t *testing.T) {
 	lead := &registrar{}
 	c := New(Config{Self: "a", Caller: lead, Clock: sysclock.New(), Known: func() task.NodeID { return "l" }, Crashes: fullDisk{}})

@@ -11,7 +11,7 @@ import (
 	"lanjobs/transport"
 )
 
-// reopen is the next life of a node on its folder. told: the life before was told to end.
+// reopen simulates the next start of a node. told says whether the previous run stopped in order.
 func reopen(t *testing.T, dir string, before *local.Store, told bool) *local.Store {
 	t.Helper()
 	if before != nil {

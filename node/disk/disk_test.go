@@ -12,7 +12,7 @@ import (
 	"lanjobs/transport/memnet"
 )
 
-// triedDisk is a Monitor that runs, with what a test turns.
+// triedDisk is a running Monitor with controls for the test.
 type triedDisk struct {
 	*Monitor
 	clock *memnet.Clock
@@ -81,7 +81,7 @@ func TestADiskThatHangsIsNoticedAndForgiven(t *testing.T) {
 	})
 }
 
-// A log that takes long is asked about: a leader gives up, a holder goes on as long as the disk answers at all.
+// A slow Raft write triggers a disk test. The leader steps down, but the worker continues as long as the disk answers.
 func TestASlowLogCostsTheLeadAndNoLease(t *testing.T) {
 	onDisk(t, func(d *triedDisk) {
 		over := make(chan struct{})

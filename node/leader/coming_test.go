@@ -56,7 +56,7 @@ func TestTwoJobsOfOneIDInOneEntry(t *testing.T) {
 	})
 }
 
-// TestCollectingKeepsUpWithTheJobsThatEnd: their records would grow without end where more end than a collection now and then removes.
+// Old jobs must be deleted as fast as jobs end, or the ledger would grow without limit.
 func TestCollectingKeepsUpWithTheJobsThatEnd(t *testing.T) {
 	lead(t, func(o *office) {
 		const jobs = 3000

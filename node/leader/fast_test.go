@@ -11,7 +11,7 @@ import (
 	"lanjobs/transport"
 )
 
-// parked answers with what a poll that was asked before brings.
+// parked starts a poll and delivers its answer later.
 func (o *office) parked(want int) <-chan *transport.PollReply {
 	out := make(chan *transport.PollReply, 1)
 	go func() {

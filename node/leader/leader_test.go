@@ -205,7 +205,7 @@ func TestNobodySpeaksForAnother(t *testing.T) {
 	})
 }
 
-// TestWhatIsNotCommittedIsNotAcknowledged: a task goes on from what it was told is kept.
+// A write is acknowledged only after its commit, because the task relies on it.
 func TestWhatIsNotCommittedIsNotAcknowledged(t *testing.T) {
 	lead(t, func(o *office) {
 		id := o.submit(1)

@@ -9,7 +9,7 @@ import (
 	"lanjobs/transport"
 )
 
-// TestOrdersAreForgottenWithTheirAttempts: a term lasts for months, and each attempt that was ever stopped would stay.
+// Stop orders are forgotten when their attempts end. A term can last for months, so they would pile up.
 func TestOrdersAreForgottenWithTheirAttempts(t *testing.T) {
 	lead(t, func(o *office) {
 		remembered := func() int {

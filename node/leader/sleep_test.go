@@ -8,7 +8,7 @@ import (
 	"lanjobs/transport"
 )
 
-// What the office's node says of its machine's sleep.
+// These tests cover a node that announces its machine's sleep.
 
 func (o *office) sleep(holding ...task.Token) {
 	o.t.Helper()

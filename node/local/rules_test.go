@@ -12,7 +12,7 @@ import (
 	"lanjobs/task/power"
 )
 
-// TestRulesAreKept: what is said anew counts, what is not said stays, and an empty word takes back.
+// A given rule replaces the saved one, an omitted rule stays, and an empty value removes the rule.
 func TestRulesAreKept(t *testing.T) {
 	store, err := Open(t.TempDir())
 	if err != nil {
@@ -69,7 +69,7 @@ func TestLabelsAreKept(t *testing.T) {
 	}
 }
 
-// What the owner said last about keeping the machine awake holds for every start that says nothing.
+// The last --inhibit setting applies to every later start without that flag.
 func TestInhibitIsRemembered(t *testing.T) {
 	dir := t.TempDir()
 	for _, c := range []struct{ told, want power.InhibitPolicy }{
@@ -161,7 +161,7 @@ func TestDataFolderLetsThroughToTheRunnerAlone(t *testing.T) {
 	}
 }
 
-// TestRulesOutliveTheData: leaving puts the data aside before anybody joins again, and a damaged store keeps nobody from it.
+// The owner's rules survive when leaving sets the data aside. A damaged store does not prevent leaving.
 func TestRulesOutliveTheData(t *testing.T) {
 	dir := t.TempDir()
 	store, err := Open(dir)

@@ -16,7 +16,7 @@ type strategy interface {
 // owning is a strategy by which every shard belongs to one machine.
 type owning interface {
 	strategy
-	// owner returns the index of that machine's seat. There must be at least one seat.
+	// owner returns the index of the machine to which a shard belongs. There must be at least one seat.
 	owner(p *pick, f *fit) int
 }
 

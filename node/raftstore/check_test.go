@@ -85,7 +85,7 @@ func TestStoreOfAnotherTimeOrNode(t *testing.T) {
 	}
 }
 
-// What a new leader rolls back in the log was never committed, and is no amnesia.
+// Entries that a new leader rolls back were never committed, so that is not a lost log.
 func TestRolledBackLogIsNoAmnesia(t *testing.T) {
 	cfg := usedStore(t)
 	s := mustOpen(t, cfg)
@@ -174,7 +174,7 @@ func readAll(s *Stores) error {
 	return nil
 }
 
-// The control runs for the checks before opening: what raft-boltdb makes of the same files without a word.
+// Control runs: without our checks, raft-boltdb opens the same damaged files without an error.
 func TestPlainStoreForgetsSilently(t *testing.T) {
 	lastOf := func(path string) uint64 {
 		s, err := raftboltdb.NewBoltStore(path)

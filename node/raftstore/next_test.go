@@ -22,8 +22,8 @@ func historyOf(t *testing.T) *History {
 	return &History{State: s, Index: 40, Term: 4}
 }
 
-// TestANewHistoryCountsOnceTheIdentitySaysSo: prepared beside the old store, it is thrown away under the old generation, and takes
-// the place of the old store under its own, wherever the changing over was cut.
+// A prepared store is discarded while the identity has the old generation. With the new generation it replaces the old store, wherever a
+// crash interrupted the switch.
 func TestANewHistoryCountsOnceTheIdentitySaysSo(t *testing.T) {
 	later := identity.NextGeneration(1)
 	prepared := func(t *testing.T) (was, now Config) {
@@ -103,8 +103,7 @@ func TestANewHistoryCountsOnceTheIdentitySaysSo(t *testing.T) {
 	}
 }
 
-// TestAnEarlierLogIsSetAside: a machine that has gone over to a later history begins with an empty log, and one whose identity is
-// of before its log is no better than one without a memory.
+// A machine that has switched to a newer generation starts with an empty log. A log that is newer than the identity counts as lost.
 func TestAnEarlierLogIsSetAside(t *testing.T) {
 	cfg := usedStore(t)
 	cfg.Generation = identity.NextGeneration(1)

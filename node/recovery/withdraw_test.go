@@ -48,8 +48,7 @@ func backedUp(t *testing.T) *fsm.State {
 	return s
 }
 
-// TestARestoreLetsNobodyInUnseen: tokens never, clients only if they are kept, machines not if they are named or a survivor knows
-// better.
+// A restore removes all tokens, the clients unless they are kept, and the machines that are named or known to be removed.
 func TestARestoreLetsNobodyInUnseen(t *testing.T) {
 	all := []string{"one", "sold", "two"}
 	for name, c := range map[string]struct {

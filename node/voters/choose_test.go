@@ -157,7 +157,7 @@ func voting(ss []seat) (out string) {
 	return out
 }
 
-// a leads; b, c, d and so on. What each test says of them stands in its f.
+// The machines are a, b, c and so on, and a leads. Each case's f changes their facts.
 func TestWhoVotes(t *testing.T) {
 	for _, c := range []struct {
 		name     string
@@ -255,7 +255,7 @@ func TestAMachineGetsItsSeatBeforeAnotherLosesOne(t *testing.T) {
 	}
 }
 
-// Whatever the situation, a step never leaves a majority of voters that do not answer when there was one that does.
+// If a majority of the voters answers before a step, a majority also answers after it.
 func TestNoStepLosesTheQuorum(t *testing.T) {
 	r := rand.New(rand.NewSource(1))
 	quorum := func(ss []seat) bool {

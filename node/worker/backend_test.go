@@ -207,7 +207,7 @@ func TestStatePutRepeats(t *testing.T) {
 	})
 }
 
-// A request id that the task gives stands for itself; without one each output is a write of its own.
+// A task's own request id is used as it is. Without one, each output is a separate write.
 func TestRequestIDsOfTheTask(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		n, a := l.held(task.DefaultTTL)
@@ -262,7 +262,7 @@ func TestConfirm(t *testing.T) {
 		if got := l.g.see(&l.g.renews) - before; got > 3 {
 			t.Errorf("%d requests for 50 confirmations", got)
 		}
-		// One that is asked for while a renewal is under way is not content with that.
+		// A confirmation requested during a renewal needs another renewal.
 		n.set(func(w *faultyLink) { w.minDelay = time.Second })
 		before = l.g.see(&l.g.renews)
 		l.until(time.Minute, "a heartbeat arrives", func() bool { return l.g.see(&l.g.renews) > before })

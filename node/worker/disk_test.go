@@ -7,7 +7,7 @@ import (
 	"lanjobs/task"
 )
 
-// A machine that can record nothing keeps nothing: what it runs is killed before the lease ends, and others take over.
+// A machine whose disk fails kills its tasks before their leases end, and other machines take over.
 func TestAHolderWhoseDiskHangsRenewsNothing(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		l.g.job("j1", 1, task.DefaultLease(task.Minute))

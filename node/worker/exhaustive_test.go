@@ -24,7 +24,7 @@ func (w *smallWorld) play(code byte) {
 	w.check()
 }
 
-// machine is whose move a code is: 0 the world's, 64 and 128 those of the machines.
+// machine returns who makes a move: codes from 0 are the world's, and codes from 64 and 128 the two machines'.
 func (w *smallWorld) machine(code byte) *smallMachine {
 	if code < 64 {
 		return nil
@@ -55,7 +55,7 @@ type bounds struct {
 	leaderRate, holderRate float64 // of the clocks
 }
 
-// history is a way to a world, and the moves that it may go on with.
+// history is a sequence of moves, with the moves that may follow it.
 type history struct{ path, open []byte }
 
 // explore plays every history within bounds and gives how many different worlds there are and the first bad history.

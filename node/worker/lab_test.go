@@ -40,7 +40,7 @@ func (l *faultyLink) set(f func(*faultyLink)) {
 	f(l)
 }
 
-// toss draws the fate of one leg.
+// toss randomly decides what happens to one request or reply.
 func (l *faultyLink) toss(out bool) (delay time.Duration, lost, twice bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -361,7 +361,7 @@ func (l *lab) succeeded(n int) func() bool {
 	return func() bool { return l.g.tally()[task.ShardSucceeded] == n }
 }
 
-// instant, lasting and endless are plans.
+// instant, lasting and endless are behaviours for fake tasks.
 func instant(*task.Assignment) work { return work{} }
 func endless(*task.Assignment) work { return work{takes: -1} }
 func lasting(d time.Duration) func(*task.Assignment) work {

@@ -172,7 +172,7 @@ func TestBeliefNeverShrinksAndCountsFromItsOwnRequest(t *testing.T) {
 	}
 }
 
-// However long a renewal is under way, what it gives counts from before it was written.
+// A renewed lease counts from before the request was sent, however long the answer takes.
 func TestRenewalCountsFromBeforeItWasSent(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		l.g.job("j1", 1, task.DefaultLease(task.DefaultTTL))
@@ -215,7 +215,7 @@ func TestAnAnswerEndsARowOfFailures(t *testing.T) {
 	}
 }
 
-// Three strikes end a strict attempt long before its deadline; one that is only renewed along is not charged.
+// Three failed renewals end a strict attempt long before its deadline. A failure does not count for a lease whose renewal was not due.
 func TestStrictRule(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		strict := task.DefaultLease(task.DefaultTTL)

@@ -132,7 +132,7 @@ func TestLateRenewalDoesNotUndoTheLast(t *testing.T) {
 	})
 }
 
-// What goes on from a checkpoint, or can finish, is asked to stop and given back at once; everything is if no other agent can follow.
+// Tasks with a checkpoint or a SIGTERM handler are stopped and given back at once. All tasks are, if the node cannot restart.
 func TestLeaveGivesBackWhatCanGoOn(t *testing.T) {
 	for name, c := range map[string]struct{ saves, heeds, follows bool }{"checkpoint": {true, false, true}, "handles SIGTERM": {false, true, true}, "nobody follows": {false, false, false}} {
 		t.Run(name, func(t *testing.T) {

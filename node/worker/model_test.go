@@ -19,7 +19,7 @@ import (
 // network loses, delays, doubles and cuts. What must hold: at most one believer per shard, no process after its
 // deadline, no acknowledged checkpoint lost, and once all is well again everything gets done.
 
-// modelOptions spoil the model on purpose, to prove that it can see (TestModelSees…).
+// modelOptions break the model on purpose, to prove that it detects violations (TestModelSees…).
 type modelOptions struct {
 	granterCut float64 // the granter's leases are that much shorter than it says
 	clock      func(*machine) task.Clock
@@ -269,8 +269,8 @@ func (m *model) atGrant(s *gshard) {
 	}
 }
 
-// judge faults an execution that is over for the granter. A machine that does not run cannot act; one that just woke has
-// 250 ms to kill, but may not believe for a moment.
+// judge fails the test if an execution still acts after the granter has ended its lease. A machine that just woke has 250 ms to kill the
+// task, but must not treat the lease as valid meanwhile.
 func (m *model) judge(n *node, a *task.Assignment, when string) {
 	if !n.runs() {
 		return

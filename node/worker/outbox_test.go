@@ -42,7 +42,7 @@ func TestReportsAreRepeatedUntilAcknowledged(t *testing.T) {
 	})
 }
 
-// What a report is answered decides about it alone.
+// The answer to one report does not affect the others in its group.
 func TestReportCodes(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		l.g.job("j1", 4, task.DefaultLease(task.DefaultTTL))
@@ -75,8 +75,8 @@ func TestReportCodes(t *testing.T) {
 	})
 }
 
-// A success whose outputs the cluster does not take must end somehow: forgotten, its shard would be granted to nobody else and come back to
-// this machine as a grant whose answer was lost, to be run again, for ever.
+// A success whose outputs are refused must be reported as a failure. If the report were dropped, the leader would resend the assignment for
+// ever.
 func TestASuccessWhoseOutputsAreRefusedIsAFailure(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		l.g.job("j1", 1, task.DefaultLease(task.DefaultTTL))

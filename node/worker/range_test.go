@@ -10,7 +10,7 @@ import (
 	"lanjobs/transport"
 )
 
-// A cursor is a write under the lease with a request id; asking is none, and its refusal proves nothing.
+// Reporting a cursor is a write with a request id. Reading the range is not, and a refused read does not end the lease.
 func TestRange(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		n, a := l.held(task.DefaultTTL)

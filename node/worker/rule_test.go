@@ -55,7 +55,7 @@ func TestDeadlineRule(t *testing.T) {
 	}
 }
 
-// What happens to an attempt while the runner takes it over is made good right after.
+// Renewals and stops that arrive while the runner starts an attempt are applied right afterwards.
 func TestChangesDuringTheStart(t *testing.T) {
 	b := newLeases(&link{}, nil, nil)
 	a := newAttempt(task.Assignment{Token: 1, FirstTTL: 30 * task.Second})
@@ -145,7 +145,7 @@ func (c *oddControl) Do(ctx context.Context, m transport.Method, request, reply 
 	return c.faultyLink.Do(ctx, m, request, reply)
 }
 
-// A leader that never knows the node, or always has the same to say, is not talked to as fast as the network can.
+// The worker does not poll in a busy loop if the leader keeps rejecting the node or repeats the same answer.
 func TestFruitlessAnswersAreNotChased(t *testing.T) {
 	for name, reply := range map[string]*transport.PollReply{
 		"never knows us": {Unregistered: true},
@@ -202,7 +202,7 @@ func TestReadsDoNotFence(t *testing.T) {
 	})
 }
 
-// A leader of the past does not know the job yet: the spec is asked for again, and the attempt has not failed.
+// An outdated leader does not know the job yet: the spec is asked for again, and the attempt has not failed.
 func TestSpecNotFoundIsAskedForAgain(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		misses := 0

@@ -290,7 +290,7 @@ func TestOrders(t *testing.T) {
 	}
 }
 
-// An order for what has not started ends it without a start.
+// A stop order for an attempt that has not started ends it without starting it.
 func TestOrderBeforeTheStart(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		l.g.job("j1", 2, task.DefaultLease(task.DefaultTTL))

@@ -29,7 +29,7 @@ func (f *fakeAwake) see() (runs, finish bool) {
 	return f.runs, f.finish
 }
 
-// on returns every stage of a job the same word on sleeps.
+// on gives every stage of a job the same on_sleep setting.
 func (g *granter) on(id task.JobID, s task.OnSleep) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -38,7 +38,7 @@ func (g *granter) on(id task.JobID, s task.OnSleep) {
 	}
 }
 
-// toldOf is how long a sleep was that a registration told of, 0 if none did.
+// toldOf returns the length of the sleep that a registration reported, or 0.
 func (g *granter) toldOf() task.Millis { g.mu.Lock(); defer g.mu.Unlock(); return g.slept }
 
 // Awake is told before the first process starts and after the last one has ended, also after a restart of the agent.
@@ -77,8 +77,8 @@ func TestAwakeIsTold(t *testing.T) {
 	})
 }
 
-// A sleep stops what releases, with its grace as far as there is time, and leaves what is kept; the leader hears it when all is
-// reported. Until Woke nothing is asked for.
+// Sleep stops the attempts with on_sleep release and keeps the others. The leader is told after all reports. The node does not poll until
+// Woke.
 func TestSleepReleasesOrKeeps(t *testing.T) {
 	for _, c := range []struct {
 		on      task.OnSleep

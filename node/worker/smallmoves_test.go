@@ -8,7 +8,7 @@ import (
 	"lanjobs/transport"
 )
 
-// move is one thing that may happen next. Faults are those of which a history has only so many.
+// move is one thing that may happen next. A history may contain only a limited number of moves that are faults.
 type move struct {
 	name  string
 	fault bool

@@ -196,7 +196,7 @@ func (m *smallMachine) resign(ends []task.Report) {
 	}
 }
 
-// launch returns queued attempts their slots and starts what may start.
+// launch gives queued attempts their slots and starts what may start.
 func (w *smallWorld) launch(m *smallMachine) {
 	now := w.now(m)
 	for _, a := range (starts{m.leases}).takeQueued() {
@@ -283,7 +283,7 @@ func (m *smallMachine) known() []task.Token {
 	return slices.Compact(out)
 }
 
-// check looks for what must never be.
+// check verifies the invariants of a world.
 func (w *smallWorld) check() {
 	for _, m := range w.machines {
 		if m.frozen {

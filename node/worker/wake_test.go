@@ -47,7 +47,7 @@ func TestAwayPastTheDeadline(t *testing.T) {
 	}
 }
 
-// A short sleep costs nothing: what is still believed in goes on, and is renewed at once, not at the next heartbeat.
+// After a short sleep, valid leases continue and are renewed at once, not at the next heartbeat.
 func TestAwayShorterThanTheLease(t *testing.T) {
 	for _, c := range []struct {
 		state machineState
@@ -100,7 +100,7 @@ func TestWakesOverADeadConnection(t *testing.T) {
 	})
 }
 
-// Between Term and Kill there is still a lease to be graceful in.
+// A task that wakes between Term and Kill still gets the rest of its grace period.
 func TestWakesBetweenTermAndKill(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		l.g.job("j1", 1, task.DefaultLease(task.DefaultTTL))

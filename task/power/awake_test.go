@@ -21,7 +21,7 @@ type fakeInhibitor struct {
 	lost  chan struct{}
 }
 
-// Held while something runs, as the owner allows, and only then.
+// The inhibitor is held only while a task runs, and only if the owner allows it.
 func TestAwakeWhileSomethingRuns(t *testing.T) {
 	for _, c := range []struct {
 		policy          InhibitPolicy
@@ -75,7 +75,7 @@ func TestAwakeWhileSomethingRuns(t *testing.T) {
 	}
 }
 
-// What the system lets go of is taken again; a refusal is asked again after a while; the plug decides while something runs.
+// A lost inhibitor is taken again, a refused one is retried later, and a change of power source takes effect while tasks run.
 func TestAwakeFollowsTheSystem(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := &fakeInhibitor{err: os.ErrPermission}

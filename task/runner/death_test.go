@@ -94,7 +94,7 @@ func (p *place) signal(pid int, s syscall.Signal) {
 	}
 }
 
-// stopped waits until all threads of a process are: the signal reaches one of them first, and the others run on until that one has
+// stopped waits until all threads of a process have stopped. The signal reaches one of them first, and the others run on until that one has
 // had its turn.
 func stopped(t *testing.T, pid int) {
 	t.Helper()
@@ -124,7 +124,7 @@ func (p *place) nothing() {
 	}
 }
 
-// stamps is a task that writes down when it lives.
+// stamps is a task that writes timestamps for as long as it runs.
 func (p *place) stamps(before string) *task.Spec {
 	return p.spec(before + `exec ` + self(p.t) + ` stamp "$OUT/stamps"`)
 }
@@ -186,7 +186,7 @@ func (a *agent) soon() task.Deadlines {
 
 func first() *task.Assignment { return &task.Assignment{Job: "j000001", Attempt: 1, Token: 1<<40 | 1} }
 
-// A killed agent takes nothing along; the next one finds the same process and hears of its end.
+// A task survives when its agent is killed. The next agent finds the same process and receives its exit.
 func TestAgentKilled(t *testing.T) {
 	t.Parallel()
 	p := newPlace(t)
@@ -284,7 +284,7 @@ func TestAgentFrozen(t *testing.T) {
 	}
 }
 
-// After a freeze of agent and guard, with the task going on, it dies at once with the thaw of both, or of the guard alone.
+// A task that kept running while agent and guard were frozen is killed as soon as the guard resumes.
 func TestBothFrozen(t *testing.T) {
 	for _, who := range []string{"both", "guard"} {
 		t.Run(who, func(t *testing.T) {
@@ -387,7 +387,7 @@ func TestGuardKilled(t *testing.T) {
 	until(t, "journal of the dead guard gone", func() bool { f, _ := filepath.Glob(files.GuardDir(p.dir) + "/*.journal"); return len(f) == 1 })
 }
 
-// Both killed; when the next agent is open nothing of the former life runs.
+// Agent and guard are both killed. After the next agent has opened, none of the old processes runs.
 func TestBothKilled(t *testing.T) {
 	t.Parallel()
 	p := newPlace(t)
@@ -406,7 +406,7 @@ func TestBothKilled(t *testing.T) {
 	}
 }
 
-// Also when the journal is lost: what carries the folder's mark and is nobody's is ended.
+// Even without the journal, stray processes with the folder's mark are killed.
 func TestJournalLost(t *testing.T) {
 	t.Parallel()
 	p := newPlace(t)

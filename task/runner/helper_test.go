@@ -203,7 +203,7 @@ func guardPids(dir string) []int {
 	return out
 }
 
-// untilBound is a net for a hung test, far above what anything takes.
+// untilBound is the timeout for a hung test, far longer than any step takes.
 const untilBound = time.Minute
 
 // until waits for a process that cannot tell us; it looks every few milliseconds.
@@ -308,8 +308,8 @@ func (b *bench) file(name, text string) string {
 	return path
 }
 
-// pace is how long the machine takes for next to nothing now, and gets the guard's start out of the way. Times that a test
-// gives its own commands are multiples of it, so that a busy machine fails no test.
+// pace starts the guard and measures how long an empty task takes. Times that a test gives its own commands are multiples of it, so that a
+// busy machine fails no test.
 func (b *bench) pace(least time.Duration) time.Duration {
 	b.tb.Helper()
 	b.run(command("true"))

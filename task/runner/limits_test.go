@@ -60,7 +60,7 @@ group=$mount$(sed -n 's/^0:://p' /proc/self/cgroup)
 show() { for f; do cat "$group/$f" 2>/dev/null || echo none; done; }
 `
 
-// What is stated is enforced, what is not is not.
+// Only the limits that a job states are enforced.
 func TestLimitsOfTheKernel(t *testing.T) {
 	t.Parallel()
 	b := limitedBench(t)

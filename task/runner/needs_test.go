@@ -120,8 +120,8 @@ func TestHungPath(t *testing.T) {
 	_ = syscall.Close(fd)
 }
 
-// The same for what a job reads or runs by its place: without a bound the attempt would never end, nobody could cancel it, and a few of
-// them would take all starts of the node.
+// The same timeout applies to programs and env files on a dead share. Otherwise such attempts could not be cancelled, and a few would block
+// all starts.
 func TestHungEnvFileAndProgram(t *testing.T) {
 	t.Parallel()
 	clock := quickBound{sysclock.New(), make(chan time.Time)}

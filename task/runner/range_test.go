@@ -15,7 +15,7 @@ import (
 	"lanjobs/task/sysclock"
 )
 
-// What a stage got when it opened counts, not what its spec says.
+// The task sees the values of its assignment, not those of the spec.
 func TestEnvironmentOfAnAssignment(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)

@@ -46,7 +46,7 @@ func TestSilentAttemptIsStopped(t *testing.T) {
 	}
 }
 
-// Each of them alone keeps an attempt alive, over far more than the time allowed for silence.
+// Each kind of activity alone keeps an attempt alive for much longer than stall_timeout.
 func TestSignsOfLife(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -67,7 +67,7 @@ func TestSignsOfLife(t *testing.T) {
 	}
 }
 
-// The guard needs no agent for it, and a later agent hears of it.
+// The guard enforces stall_timeout without an agent, and the next agent gets the result.
 func TestStallSurvivesTheAgent(t *testing.T) {
 	t.Parallel()
 	p := newPlace(t)
@@ -84,7 +84,7 @@ func TestStallSurvivesTheAgent(t *testing.T) {
 	}
 }
 
-// Time in which the guard was frozen too counts for nobody.
+// Time in which the guard was frozen too does not count as a stall.
 func TestFrozenTimeIsNoStall(t *testing.T) {
 	t.Parallel()
 	p := newPlace(t)

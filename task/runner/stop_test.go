@@ -99,7 +99,7 @@ until [ -s "$OUT/ticks" ]; do sleep 0.01; done
 	})
 }
 
-// What dies with one attempt is not another's, also where orphans of both are children of the guard.
+// Killing one attempt spares the processes of another, even if the guard has adopted orphans of both.
 func TestNeighboursDaemonLives(t *testing.T) {
 	t.Parallel()
 	bothWays(t, func(t *testing.T, change func(*Config)) {
@@ -126,7 +126,7 @@ read x < "$OUT/gate"`)
 	})
 }
 
-// The end of the command's own process is the end, whatever it left behind.
+// An attempt ends when its main process does, even if child processes remain.
 func TestEndsWithItsOwnProcess(t *testing.T) {
 	t.Parallel()
 	bothWays(t, func(t *testing.T, change func(*Config)) {

@@ -55,14 +55,14 @@ func SearchWaits(alone bool, n int) []time.Duration {
 	return out
 }
 
-// What bounds the questions of members.
+// The limits for members' search queries.
 const (
 	FirstWait     = firstWait
 	MostWaitAlone = mostWaitAlone
 	MostWait      = mostWait
 )
 
-// What the tests see of questions and answers.
+// Search queries and answers, exported for tests.
 var (
 	IsQuestion  = isQuestion
 	NewQuestion = newQuestion

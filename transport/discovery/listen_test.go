@@ -40,7 +40,7 @@ func TestWhatAPortTakes(t *testing.T) {
 			if !try.want {
 				continue
 			}
-			// To itself, over each family that it takes.
+			// Connect to the port over each IP version that it listens on.
 			if _, err := udp.WriteTo([]byte("x"), to); err != nil {
 				t.Errorf("%s does not send to %s: %v", c.listen, to, err)
 				continue

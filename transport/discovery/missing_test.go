@@ -47,8 +47,8 @@ func listenIn(g *gossiper) *eavesdropper {
 	return e
 }
 
-// Machines that all get new addresses at once know only places where nobody is. The control run has networks of one address,
-// in which there is no broadcast.
+// Machines that all get new addresses at once know only outdated addresses. The control run has networks of one address, in which there is
+// no broadcast.
 func TestGossipFindsMachinesThatAllMoved(t *testing.T) {
 	move := func(t *testing.T, broadcast bool) time.Duration {
 		var took time.Duration
@@ -103,7 +103,7 @@ func TestACompleteClusterAsksNobody(t *testing.T) {
 		if got := taps[0].count() - before; got < 10 || got > 25 {
 			t.Errorf("%d questions in an hour with one machine away", got)
 		}
-		// Who is alone asks more often, but no more than twice a minute.
+		// A machine that finds no peer searches more often, but at most twice a minute.
 		before = taps[2].count()
 		time.Sleep(time.Hour)
 		if got := taps[2].count() - before; got < 90 || got > 160 {
@@ -124,7 +124,7 @@ func (s countingStreams) DialAddr(ctx context.Context, addr string) (net.Conn, e
 	return s.hostStreams.DialAddr(ctx, addr)
 }
 
-// A recorded question makes nobody do anything while its sender is there, and at most a call now and then when it is not.
+// A replayed search query has no effect while its sender is alive, and otherwise causes only occasional connections.
 func TestAQuestionSentAgainIsHarmless(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()

@@ -57,7 +57,7 @@ func TestSearch(t *testing.T) {
 		if got := look(far, "10.0.9.77"); got != "" {
 			t.Errorf("from another network: %s", got)
 		}
-		// Whoever asks them straight from a network that is not theirs is not answered.
+		// A direct query from a foreign network gets no answer.
 		conn := far.ListenPacket()
 		if _, err := conn.WriteTo(discovery.NewQuestion([16]byte{1}), net.UDPAddrFromAddrPort(netip.MustParseAddrPort("10.0.0.1:7420"))); err != nil {
 			t.Fatal(err)

@@ -1,4 +1,4 @@
 package join
 
-// UnreachedText is unreachedText.
+// UnreachedText exports unreachedText for tests.
 var UnreachedText = unreachedText

@@ -20,7 +20,7 @@ import (
 	"lanjobs/transport/memnet"
 )
 
-// reception admits who comes with its token, as package node does.
+// reception admits machines that come with its token, as package node does.
 type reception struct {
 	lan   *lan
 	token identity.JoinToken
@@ -230,7 +230,7 @@ func TestUnusableJoinReplyIsNotTaken(t *testing.T) {
 	}
 }
 
-// What anybody can send to /v1/join without this package.
+// Raw requests that anybody could send to /v1/join.
 func TestHandlerRefusesBadRequests(t *testing.T) {
 	l := newLAN(t, "home")
 	r := newReception(l)

@@ -18,7 +18,7 @@ import (
 	"lanjobs/transport/memnet"
 )
 
-// loginDesk admits who comes with its token, as package node does.
+// loginDesk admits clients that come with its token, as package node does.
 type loginDesk struct {
 	lan   *lan
 	token identity.JoinToken

@@ -91,7 +91,7 @@ func TestOneAnswer(t *testing.T) {
 	}
 }
 
-// TestReflected: what a side gets back of its own proves nothing.
+// A message that is reflected to its sender is rejected.
 func TestReflected(t *testing.T) {
 	start := NewStart(terms("K7QF2M9X"), []byte("pc-win"))
 	if _, err := start.Finish(start.Share, nil); !errors.Is(err, ErrShare) {
