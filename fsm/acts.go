@@ -73,6 +73,7 @@ const (
 	JobPause    JobAction = "pause"  // no new shards start; running ones continue
 	JobResume   JobAction = "resume" // ends a pause
 	JobPriority JobAction = "priority"
+	JobFetched  JobAction = "fetched" // its results may be cleaned up
 )
 
 // SetJob pauses, resumes or reprioritises an unfinished job.
@@ -90,6 +91,9 @@ func (c *SetJob) apply(s *State) Result {
 	switch {
 	case done != nil:
 		return *done
+	case c.Action == JobFetched:
+		s.editFor(j, c.RequestID).j.Fetched = j.State.Final()
+		return Result{Job: j.ID}
 	case j.State.Final():
 		return refuse(task.ErrConflict, "", "job %s has ended: %s", j.ID, j.State)
 	case j.Cancelling:

@@ -112,7 +112,7 @@ func (c *Report) finishedAway(s *State, ref task.ShardRef, r *task.Report) bool 
 		return false
 	}
 	outputs, problem := e.finalOutputs(r.Outputs)
-	if problem != nil {
+	if problem != nil || len(e.spec.Results) > 0 { // results were dropped when the lease ended
 		return false
 	}
 	e.dequeue()
@@ -163,6 +163,9 @@ func (e shardEdit) succeed(outputs []task.KV) {
 		e.change(func(x *Extra) {
 			x.endAttempt()
 			x.Checkpoint.Data = nil // nobody resumes an ended shard; the number stays for display
+			if x.Saved != nil {
+				x.Results, x.Saved = MergeFiles(x.Saved, x.Results), nil
+			}
 			if outputs != nil {
 				x.Outputs = outputs
 			}
@@ -180,6 +183,9 @@ func (e shardEdit) fail(o task.Outcome, verdict task.Verdict) {
 	to, wait := task.ShardPending, task.Millis(0)
 	switch verdict {
 	case task.VerdictUnmet:
+		if wait = o.Wait; o.End == task.EndNoRoom {
+			wait = e.afterNoRoom()
+		}
 	case task.VerdictReassign, task.VerdictCancelled:
 		// The machine cancelled the attempt and the cluster did not, so the shard runs again. This counts as a loss, so that a faulty
 		// machine cannot keep the shard for ever. A stop requested by a person or the system does not count, with one exception: a shutdown
@@ -219,6 +225,9 @@ func (e shardEdit) fail(o task.Outcome, verdict task.Verdict) {
 		to = task.ShardFailed
 	}
 	e.record(o, counted)
+	if e.sh.Extra.Results != nil {
+		e.change(func(x *Extra) { x.Results = nil })
+	}
 	e.move(to)
 	e.sh.Due = 0
 	if to == task.ShardPending && wait > 0 {
@@ -236,7 +245,7 @@ func (e shardEdit) record(o task.Outcome, counted bool) {
 	}
 	e.change(func(x *Extra) {
 		h := x.History
-		if n := len(h); n > 0 && o.End == task.EndUnmet && h[n-1].Outcome.End == task.EndUnmet {
+		if n := len(h); n > 0 && (o.End == task.EndUnmet || o.End == task.EndNoFile) && h[n-1].Outcome.End == o.End {
 			h = h[:n-1] // attempts that are given back again and again must not push out the real ones
 		}
 		if len(h) >= keep {

@@ -84,6 +84,7 @@ var commands = [...]Command{
 	36: &SetAlertRule{},
 	37: &StartNotification{},
 	38: &FinishNotification{},
+	39: &PutResults{},
 }
 
 // numbers maps each command type to its index in commands.

@@ -31,6 +31,7 @@ type Job struct {
 	Closing                   bool        // Cancelling, but the closing stages still run, see closes
 	Expired                   bool        // Cancelling since start_within or deadline has passed: it ends as expired
 	Paused                    bool        // no new shards are granted
+	Fetched                   bool        // it has ended, and somebody has fetched its results
 	Priority                  int         // 0 … 100, higher first; starts as Spec.Priority
 	Schedule                  string      // name of the schedule that started it, "" = none
 	ScheduledFor              int64       // planned time of that run, Unix milliseconds
@@ -92,10 +93,13 @@ type Extra struct {
 	Range        *task.ShardRange     // its range after a split; nil = as in the spec
 	Cursor       int64                // with HasCursor: the current attempt has begun nothing from here on
 	HasCursor    bool
-	SplitWanted  bool       // split the range when the cursor next moves
-	SkippedBy    task.JobID // the job in which its key had already succeeded; "" = not skipped
-	Ends         int        // how often its node went down since its last checkpoint, see endedNode
-	Writes       []write    // the last accepted outputs and shared keys of the current attempt
+	SplitWanted  bool          // split the range when the cursor next moves
+	SkippedBy    task.JobID    // the job in which its key had already succeeded; "" = not skipped
+	Ends         int           // how often its node went down since its last checkpoint, see endedNode
+	Writes       []write       // the last accepted outputs and shared keys of the current attempt
+	Saved        []task.File   // results that attempts saved while they ran, sorted by name
+	Results      []task.File   // left by the current attempt at its end; after its success, Saved is part of them
+	Keepers      []task.NodeID // the machines that had the newest of these files
 }
 
 // write records an accepted write of an output or shared key. A repeated request gets the recorded version, even if the value has changed
@@ -295,7 +299,7 @@ func (j *Job) young(led task.Millis) bool { return led-j.SubmittedLed < requestW
 // collectable reports whether an ended job may be deleted. Its idempotency key must have expired. Also, its retention must be over, or it
 // must be one of the oldest jobs above the limit.
 func (j *Job) collectable(led task.Millis, surplus int) bool {
-	return j.State.Final() && !j.young(led) && (led-j.EndedLed >= j.Spec.Retain || j.Seq <= surplus) &&
+	return j.State.Final() && !j.young(led) && (led-j.EndedLed >= j.Spec.Retain || j.Seq <= surplus && !j.awaitsGet()) &&
 		(j.Spec.IdempotencyKey == "" || j.Schedule != "" || led-j.SubmittedLed >= j.Spec.KeyWindow)
 }
 
@@ -348,7 +352,7 @@ func (st *Stage) Active() int {
 // touched reports whether an attempt of the shard has ended, except by being given back before its start.
 func (sh *Shard) touched() bool {
 	return sh.Fails > 0 || sh.Losses > 0 || sh.Defers > 0 ||
-		slices.ContainsFunc(sh.History(), func(r task.AttemptRecord) bool { return r.Outcome.End != task.EndUnmet })
+		slices.ContainsFunc(sh.History(), func(r task.AttemptRecord) bool { return !r.Outcome.End.GivenBack() })
 }
 
 // History returns the ended attempts that are in the shard's record.

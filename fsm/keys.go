@@ -141,7 +141,7 @@ func (e stageEdit) knownKey(k int) task.JobID {
 		shard.sh.Due = 0
 		shard.move(task.ShardSucceeded)
 		e.st.ready.Remove(k)
-		shard.change(func(x *Extra) { x.SkippedBy, x.Checkpoint.Data, x.Writes = by, nil, nil })
+		shard.change(func(x *Extra) { x.SkippedBy, x.Checkpoint.Data, x.Writes, x.Saved = by, nil, nil, nil })
 	}
 	return by
 }

@@ -98,7 +98,7 @@ func (x *Extra) weight() int64 {
 	if x == nil {
 		return 0
 	}
-	n := int64(len(x.Checkpoint.Data)+len(x.SkippedBy)) + kvWeight(x.Outputs)
+	n := int64(len(x.Checkpoint.Data)+len(x.SkippedBy)) + kvWeight(x.Outputs) + filesWeight(x.Saved) + filesWeight(x.Results)
 	if x.Range != nil {
 		n += rangeWeight
 	}

@@ -49,7 +49,7 @@ func (c *RetryJob) apply(s *State) Result {
 		}
 		return refuse(task.ErrConflict, hint, "nothing to retry in job %s: no failed shard", j.ID)
 	}
-	plan, busy := planRetry(j, chosen)
+	plan, busy := planRetry(j, chosen, c.remakes(j))
 	if busy >= 0 {
 		return refuse(task.ErrConflict, "Wait for it, or cancel the job first.", "stage %s of job %s is still using the outputs of the shards to retry", j.Spec.Stages[busy].Name, j.ID)
 	}
@@ -63,7 +63,7 @@ func (c *RetryJob) apply(s *State) Result {
 	j.Cancelling, j.Closing, j.CancelReason, j.CancelGrace, j.Expired = false, false, "", 0, false
 	e.emit(task.EventJobRetry, task.Event{Stage: c.Stage, By: clip(c.By, task.MaxMessageLength), Reason: itoa(n) + " shards"})
 	if j.State.Final() {
-		j.Ended, j.EndedLed = 0, 0
+		j.Ended, j.EndedLed, j.Fetched = 0, 0, false
 		j.queue = s.Queues.Get(j.Spec.Queue)
 		e.setState(task.JobRunning, "retry")
 		e.startDeadline()
@@ -81,6 +81,16 @@ func (c *RetryJob) apply(s *State) Result {
 	return Result{Job: j.ID}
 }
 
+// remakes reports whether the retry names one shard that has succeeded with results. It then runs again, for example because both copies
+// of a result are lost.
+func (c *RetryJob) remakes(j *Job) bool {
+	if len(c.Shards) != 1 || c.Shards[0].First != c.Shards[0].Last {
+		return false
+	}
+	sh := j.Shard(j.Spec.Stage(c.Stage), c.Shards[0].First)
+	return sh != nil && len(sh.Results()) > 0
+}
+
 // choose returns, per stage, the shards to run again.
 func (c *RetryJob) choose(j *Job, now task.Instant) (chosen [][]int, n int) {
 	chosen = make([][]int, len(j.Stages))
@@ -95,7 +105,7 @@ func (c *RetryJob) choose(j *Job, now task.Instant) (chosen [][]int, n int) {
 		for _, r := range within(c.Shards, st.Len()) {
 			for k := r.First; k <= r.Last; k++ {
 				sh := st.At(k)
-				if sh.State == task.ShardFailed || sh.State == task.ShardCancelled || c.All && sh.State == task.ShardSucceeded || st.waits(sh, now) {
+				if sh.State == task.ShardFailed || sh.State == task.ShardCancelled || (c.All || c.remakes(j)) && sh.State == task.ShardSucceeded || st.waits(sh, now) {
 					chosen[i] = append(chosen[i], k)
 				}
 			}
@@ -141,7 +151,8 @@ const (
 )
 
 // planRetry returns how much of each stage runs again. busy is the index of an unfinished stage whose input the retry would change, or -1.
-func planRetry(j *Job, chosen [][]int) (plan []retryExtent, busy int) {
+// If results are made again, a stage that only waits for them is not busy.
+func planRetry(j *Job, chosen [][]int, remakes bool) (plan []retryExtent, busy int) {
 	plan = make([]retryExtent, len(j.Stages))
 	for i := range j.Stages {
 		if len(chosen[i]) > 0 {
@@ -152,7 +163,7 @@ func planRetry(j *Job, chosen [][]int) (plan []retryExtent, busy int) {
 				plan[i] = retryStage
 			}
 		}
-		if plan[i] == retryStage && j.Stages[i].State == task.StageOpen {
+		if plan[i] == retryStage && j.Stages[i].State == task.StageOpen && (!remakes || j.Stages[i].Active() > 0) {
 			return nil, i
 		}
 	}
@@ -161,6 +172,10 @@ func planRetry(j *Job, chosen [][]int) (plan []retryExtent, busy int) {
 
 // reset makes the chosen shards of a stage pending again, or all of them.
 func (c *RetryJob) reset(e stageEdit, extent retryExtent, chosen []int) {
+	if extent == retryStage && e.st.State == task.StageOpen {
+		e.cancelPending()
+		e.setState(task.StageCancelled, "retry")
+	}
 	switch {
 	case extent == retryNothing || e.st.State == task.StageWaiting: // a waiting stage has only pending shards
 		return
@@ -206,6 +221,7 @@ func (e stageEdit) resetShard(k int, fromStart bool) {
 			x.Ends = 0
 			if fromStart {
 				x.Checkpoint, x.CheckpointAt, x.CheckpointBy, x.Outputs, x.SkippedBy = task.Checkpoint{}, 0, 0, nil, ""
+				x.Saved, x.Results, x.Keepers = nil, nil, nil
 			}
 		})
 	}

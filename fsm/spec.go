@@ -173,7 +173,7 @@ func checkStage(sp *task.Spec, i int) string {
 			return "it needs " + need + ", which must stand before it"
 		}
 	}
-	return checkShards(sp, i)
+	return cmp.Or(checkShards(sp, i), checkFiles(sp, i))
 }
 
 func wide(n int) bool { return n < math.MinInt32 || n > math.MaxInt32 }
@@ -235,8 +235,8 @@ func checkShards(sp *task.Spec, i int) string {
 		return ""
 	}
 	from, output := source(sp, st)
-	if from < 0 || from >= i || output == "" || len(output) > maxKeyLength || !after(sp, i, from) {
-		return "shards_from must name an output of a stage that it needs"
+	if from < 0 || from >= i || output == "" && len(sp.Stages[from].Results) == 0 || len(output) > maxKeyLength || !after(sp, i, from) {
+		return "shards_from must name an output or the results of a stage that it needs"
 	}
 	return ""
 }

@@ -200,10 +200,16 @@ func (e stageEdit) dropShards() {
 }
 
 // lines returns the lines of an output of an earlier stage, in the order of its shards, without empty ones. It stops once there are more
-// lines than a job may have shards.
+// lines than a job may have shards. Without the name of an output, it returns the names of that stage's results.
 func (e stageEdit) lines() (items []string, reason string) {
 	from, name := source(&e.j.Spec.Spec, e.spec)
 	st, found := &e.j.Stages[from], false
+	if name == "" {
+		for _, f := range st.Results() {
+			items = append(items, f.Name)
+		}
+		return items, ""
+	}
 	for k := range st.Len() {
 		sh := st.At(k)
 		if sh.State != task.ShardSucceeded {

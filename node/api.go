@@ -42,7 +42,7 @@ func (m *machine) newAPI(audit *observe.Audit) (*api.API, error) {
 	}
 	return api.New(api.Config{Self: m.identity.NodeID, Name: m.identity.Name, Cluster: m.identity.Cluster.Name, Version: m.cfg.Version, Clock: commonClock{m.cfg.Clock, m.core.clocks}, Log: m.cfg.Log,
 		Ledger: peers{m}, Leader: m.core.leader, Peers: peers{m}, Machine: peers{m}, Process: process, Doctor: peers{m}, Pairing: pairing, Audit: audit, Notices: m.notices, Metrics: m.metrics, History: m.history,
-		NewID: func() task.RequestID { return task.RequestID(uuid.NewString()) }})
+		Files: m.files, NewID: func() task.RequestID { return task.RequestID(uuid.NewString()) }})
 }
 
 // notifier returns the sender of alert messages. It uses this node's API like a client.

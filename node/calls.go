@@ -28,6 +28,8 @@ func (l *localCalls) ServeCall(ctx context.Context, from task.NodeID, method tra
 		return transport.Answer(ctx, l.m.logs, from, body, (*logs).store)
 	case transport.MethodSearchLogs:
 		return transport.Answer(ctx, l.m.logs, from, body, (*logs).search)
+	case transport.MethodHave, transport.MethodKeep, transport.MethodOriginal:
+		return l.m.files.ServeCall(ctx, from, method, body)
 	case transport.MethodTwin:
 		return transport.Answer(ctx, l.m.copies, from, body, (*copies).answer)
 	case transport.MethodProbe:
@@ -115,7 +117,7 @@ func (m *machine) services() transport.Services {
 		}
 		m.api.ServeHTTP(rw, r)
 	})
-	return transport.Services{Calls: m.core, API: clients, Web: m.browsers(), Clock: m.cfg.Clock, Log: m.cfg.Log,
+	return transport.Services{Calls: m.core, Files: m.files.Handler, API: clients, Web: m.browsers(), Clock: m.cfg.Clock, Log: m.cfg.Log,
 		Join: join.Handler(func(ctx context.Context, q join.Request, _ string) (join.Reply, error) {
 			return passOn[join.Reply](ctx, m, transport.MethodJoin, &q)
 		}),

@@ -43,7 +43,7 @@ func (c *Core) ServeCall(ctx context.Context, from task.NodeID, method transport
 	case transport.MethodPing:
 		return c.ping()
 	case transport.MethodAPI, transport.MethodReadLog, transport.MethodCopyLog, transport.MethodSearchLogs, transport.MethodJoin, transport.MethodPair, transport.MethodLogin, transport.MethodTwin, transport.MethodRejoin,
-		transport.MethodProbe, transport.MethodDoctor, transport.MethodWake, transport.MethodHistory:
+		transport.MethodProbe, transport.MethodDoctor, transport.MethodWake, transport.MethodHistory, transport.MethodHave, transport.MethodKeep, transport.MethodOriginal:
 		if err := c.admits(from, method); err != nil {
 			return nil, err
 		}

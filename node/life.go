@@ -74,6 +74,7 @@ func (m *machine) run(ctx context.Context) error {
 	}
 	part(m.core.Run)
 	part(m.awake.Run)
+	part(m.files.Run)
 	part(m.watchSleep)
 	part(func(ctx context.Context) error { return m.history.Run(ctx, m.api.Watch) })
 	part(func(ctx context.Context) error {

@@ -18,6 +18,7 @@ import (
 	"lanjobs/node/local"
 	"lanjobs/node/network"
 	"lanjobs/node/observe"
+	"lanjobs/node/transfer"
 	"lanjobs/node/voters"
 	"lanjobs/task"
 	"lanjobs/task/power"
@@ -43,6 +44,7 @@ type machine struct {
 	awake  *power.Awake
 	runner *runner.Runner
 	logs   *logs
+	files  *transfer.Service
 
 	net       *network.Network
 	core      *Core
@@ -116,6 +118,9 @@ func buildMachine(ctx context.Context, cfg local.Config, again bool) (m *machine
 		return m, err
 	}
 	m.awake = power.NewAwake(power.AwakeConfig{Policy: m.settings.Rules.KeepAwake(), Inhibitor: cfg.Inhibitor, OnBattery: m.host.OnBattery, Clock: cfg.Clock, Log: cfg.Log})
+	if err := m.openFiles(); err != nil {
+		return m, err
+	}
 	if err := m.openCore(ctx, incarnation, audit); err != nil {
 		return m, err
 	}

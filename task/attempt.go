@@ -18,7 +18,10 @@ const (
 	EndStartFailed End = "start_failed" // the command never ran: no directory, no program, no shell
 	EndCancelled   End = "cancelled"
 	EndDeferred    End = "deferred"
-	EndUnmet       End = "unmet" // never started: a path or program that the stage needs is not there; neither an attempt nor a loss
+	EndUnmet       End = "unmet"       // never started: a path or program that the stage needs is not there; neither an attempt nor a loss
+	EndNoFile      End = "no_file"     // like EndUnmet: one of its files cannot be had now
+	EndNoRoom      End = "no_room"     // like EndUnmet: its machine cannot store one of its files
+	EndBadResults  End = "bad_results" // the command succeeded, but its results are missing or were refused
 	EndDrained     End = "drained"
 	EndShutdown    End = "shutdown"
 	EndLeaseLost   End = "lease_lost" // its node ended it: the lease was not renewed, or what Message says
@@ -29,6 +32,9 @@ const (
 	EndNodeRestarted End = "node_restarted" // the node registered again and no longer holds it
 	EndNodeCrashed   End = "node_crashed"   // like EndNodeRestarted, but after a crash
 )
+
+// GivenBack reports whether an attempt never started because something that it needs was missing.
+func (e End) GivenBack() bool { return e == EndUnmet || e == EndNoFile || e == EndNoRoom }
 
 // Crashed reports whether an attempt ended because its node or guard crashed. Either the machine or the task may be the cause.
 func (e End) Crashed() bool { return e == EndNodeCrashed || e == EndGuardDied }
@@ -61,6 +67,8 @@ func (o Outcome) String() string {
 		return "timed out"
 	case EndStartFailed:
 		return "could not start: " + o.Message
+	case EndNoFile, EndNoRoom, EndBadResults:
+		return o.Message
 	case EndUnmet:
 		return "given back: " + o.Message
 	case EndLeaseLost, EndLeaseExpired:

@@ -19,16 +19,11 @@ type Spec struct {
 	StartWithin    Millis      `json:"start_within,omitempty"` // the job expires if it has not started this long after its submit; 0 = never
 	Notify         string      `json:"notify,omitempty"`       // the channel that gets a message when the job ends
 	Retain         Millis      `json:"retain"`
-	Files          []File      `json:"files,omitempty"`
+	Files          []File      `json:"files,omitempty"` // for all stages
+	Home           Home        `json:"home,omitzero"`
+	Dir            string      `json:"-"`                // the folder of these files, known only to the command that submits the job
 	Stages         []StageSpec `json:"stages"`           // in dependency order
 	Source         string      `json:"source,omitempty"` // the job file as submitted
-}
-
-// File is sent with the job and put into the working directory of every attempt.
-type File struct {
-	Name string `json:"name"` // relative, slash-separated, clean
-	Mode uint32 `json:"mode"` // permission bits
-	Data []byte `json:"data"`
 }
 
 // DefaultStage is the name of the only stage of a job file with run or command at top level.
@@ -45,10 +40,16 @@ type StageSpec struct {
 	Env      []KV     `json:"env,omitempty"`
 	EnvFiles []string `json:"env_files,omitempty"` // on the machine that runs it; never stored in the cluster
 	Workdir  string   `json:"workdir,omitempty"`   // "" = a fresh private directory
+
+	Files     []File   `json:"files,omitempty"`      // besides those of the job
+	FilesFrom string   `json:"files_from,omitempty"` // an earlier stage, of which each attempt gets all results
+	ItemFiles []File   `json:"item_files,omitempty"` // one for each item; without a sum it is read at the home of the job
+	Results   []string `json:"results,omitempty"`    // patterns of files that are kept after a success
+
 	// Shards is the number of shards, 1 … MaxShards; 0 only with ShardsFrom and Broadcast, whose number is fixed when the stage opens.
 	Shards      int           `json:"shards"`
 	Items       []string      `json:"items,omitempty"`       // one per shard, or empty
-	ShardsFrom  string        `json:"shards_from,omitempty"` // "stage.output": one shard per line of that output of an earlier stage
+	ShardsFrom  string        `json:"shards_from,omitempty"` // "stage.output": a shard for each line of that output; "stage": for each result
 	Range       *RangeSpec    `json:"range,omitempty"`       // Shards = Range.Shards()
 	Weights     []int         `json:"weights,omitempty"`     // one per shard, or empty; the bigger ones are granted first
 	Broadcast   bool          `json:"broadcast,omitempty"`   // one shard per member that fits

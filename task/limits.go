@@ -5,7 +5,11 @@ const (
 	MaxNameLength       = 63
 	MaxJobFileBytes     = 256 << 10
 	MaxSpecBytes        = 4 << 20   // canonical JSON of a job, items and files included
-	MaxFilesBytes       = 256 << 10 // files sent with a job
+	MaxFilesBytes       = 256 << 10 // of files inside a spec; larger ones are uploaded
+	MaxFiles            = 20_000    // sent with a job; also the results of a stage
+	MaxResults          = 5000      // of a shard
+	MaxFileName         = 1024
+	MaxFileSize         = 1 << 48 // so that the sizes of all files of a job can be added
 	MaxStages           = 100
 	MaxShards           = 1_000_000
 	MaxRange            = 1 << 53 // largest number in a range; every JSON reader represents it exactly

@@ -81,7 +81,7 @@ func (p RetryPolicy) Judge(o Outcome) Verdict {
 		return VerdictDefer
 	case EndCancelled:
 		return VerdictCancelled
-	case EndUnmet:
+	case EndUnmet, EndNoFile, EndNoRoom:
 		return VerdictUnmet
 	case EndStartFailed:
 		return VerdictElsewhere

@@ -21,6 +21,8 @@ type JobView struct {
 	Reason     string      `json:"reason,omitempty"` // why the job was cancelled
 
 	Paused       bool       `json:"paused,omitempty"`        // nothing new of it starts until it is resumed
+	HasResults   bool       `json:"has_results,omitempty"`   // a stage has the key results
+	Transfer     string     `json:"transfer,omitempty"`      // the progress of a shard whose files travel just now
 	Schedule     string     `json:"schedule,omitempty"`      // the schedule that started the job
 	ScheduledFor *time.Time `json:"scheduled_for,omitempty"` // the planned time of that run
 	// Estimates for a job that has not ended. LeftSeconds is how long it still takes. UsualSeconds is how long its last successful run took.

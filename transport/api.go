@@ -30,6 +30,13 @@ import (
 //	GET    /v1/jobs/{ref}/shards/{stage}/{n}/attempts/{k}/log?stream,from,tail,to,times,hold,limit   raw output; k = 0 the newest; see HeaderLog…
 //	GET    /v1/jobs/{ref}/grep?q,stage,shards,limit   FoundOutput: which lines of all attempts have a text
 //	GET    /v1/jobs/{ref}/why?stage,shards     task.List[WhyView]
+//	GET    /v1/jobs/{ref}/results?stage,shards,name,copies   task.List[task.ResultView]; without stage, those that no later stage takes
+//	GET    /v1/jobs/{ref}/results/{stage}/{n}/{name...}?check   the file, with Range; check = all machines read their copies first
+//	POST   /v1/jobs/{ref}/results/fetched      the results of a job that has ended may be cleaned up; task.JobView
+//	POST   /v1/files/missing                   FilesBody; MissingView: which files must be uploaded to this machine
+//	PUT    /v1/files/{sum}?size,from           body: the bytes of the file, from an offset on
+//	POST   /v1/files/copies                    FilesBody; CopyView, once a second machine has them
+//	POST   /v1/files/offers                    OfferBody; task.Home. Only for the owner of this machine
 //	GET    /v1/jobs/{ref}/timeline?rows,stage,shards   task.Timeline: which machine had which shard, and when; at most rows shards, 40 by default
 //	GET    /v1/dead?q,queue,name,label,job,since,until,limit   task.List[task.DeadGroup]: dead shards, those that ended alike together, newest jobs first
 //	GET    /v1/schedules?next,limit,after      task.List[task.ScheduleView] by name; next = how many coming times of each, 1 by default

@@ -64,6 +64,12 @@ type Typed struct {
 	Text []byte
 }
 
+// Raw is given as the body of a request that uploads or downloads a file.
+type Raw struct {
+	Body  io.Reader // of an upload
+	Range string    // the header of a download
+}
+
 // Open sends a request and leaves the answer's body to the caller, who must close it: logs and events come while they happen.
 // The error is the cause of ctx, ErrNoNode, ErrSocketPermission, a *task.Problem, or that of a broken connection.
 func (c *APIClient) Open(ctx context.Context, method, path string, id task.RequestID, body any) (*http.Response, error) {
@@ -76,7 +82,11 @@ func (c *APIClient) Open(ctx context.Context, method, path string, id task.Reque
 		return nil, err
 	}
 	req.Header.Set("Accept", "application/json")
-	if body != nil {
+	if raw, is := body.(*Raw); is && raw.Body != nil {
+		req.Body, req.GetBody, req.ContentLength = io.NopCloser(raw.Body), nil, -1
+	} else if is {
+		req.Header.Set("Range", raw.Range)
+	} else if body != nil {
 		req.Header.Set("Content-Type", kind)
 	}
 	if id != "" {
@@ -104,7 +114,7 @@ func (c *APIClient) Open(ctx context.Context, method, path string, id task.Reque
 func content(body any) (kind string, text []byte, err error) {
 	kind = "application/json"
 	switch b := body.(type) {
-	case nil:
+	case nil, *Raw:
 	case []byte:
 		text = b
 	case Typed:

@@ -46,7 +46,7 @@ func DialHTTP(ctx context.Context, clock task.Clock, dial NetDial, addr string, 
 		return nil, err
 	}
 	free := FailWhenDone(ctx, raw)
-	conn := tls.Client(raw, &tls.Config{
+	conn := tls.Client(paced(raw, clock), &tls.Config{
 		MinVersion: tls.VersionTLS13, NextProtos: []string{alpnHTTP1}, Certificates: certs, Time: clock.Wall,
 		InsecureSkipVerify: true, // skips names and dates; verify checks the rest
 		VerifyConnection:   func(s tls.ConnectionState) error { return verify(s.PeerCertificates) },

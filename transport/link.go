@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"io"
 	"net"
 
 	"lanjobs/task"
@@ -11,6 +12,7 @@ import (
 // wait for a peer that is away.
 type link struct {
 	net.Conn
+	out   io.Writer // Conn, or what paces it
 	trust *Trust
 	ended func() // called once at Close; may be nil
 
@@ -20,7 +22,10 @@ type link struct {
 	closed bool
 }
 
-func (t *Trust) newLink(conn net.Conn) *link { return &link{Conn: conn, trust: t} }
+func (t *Trust) newLink(conn net.Conn) *link { return &link{Conn: conn, out: conn, trust: t} }
+
+// Write implements net.Conn.
+func (l *link) Write(b []byte) (int, error) { return l.out.Write(b) }
 
 // Close closes the connection and stops tracking it. It is safe to call repeatedly and concurrently.
 func (l *link) Close() error {

@@ -184,6 +184,9 @@ func (m *Mux) greet(conn *tls.Conn, l *link, source string) (*protocolListener, 
 	if err == nil && to == nil {
 		err = ErrNotRunning
 	}
+	if err == nil && (web || state.NegotiatedProtocol == ALPNFiles) {
+		l.out = paced(l.Conn, m.Clock)
+	}
 	if web {
 		return to, conn, err
 	}

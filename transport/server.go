@@ -47,6 +47,7 @@ const (
 // Services are what a node offers on its cluster port.
 type Services struct {
 	Calls Handler      // answers the calls of other nodes
+	Files http.Handler // serves files to other nodes; nil = none
 	API   http.Handler // of api.go, for clients with a certificate; ClientFrom returns who asks. /healthz for all
 	Join  http.Handler // POST /v1/join, for all; see JoinHandler. nil = nobody can join here
 	Pair  http.Handler // POST /v1/pair, for all; see PairHandler. nil = no pairing here
@@ -65,6 +66,11 @@ func Serve(ctx context.Context, m *Mux, s Services) error {
 		func() error { return ServeCalls(ctx, calls, s.Calls, s.Clock, s.Log) },
 		func() error { return serveHTTP(ctx, clients, clientServer(s), s.Clock) },
 		func() error { return serveHTTP(ctx, anonymous, anonymousServer(s), s.Clock) },
+	}
+	if s.Files != nil {
+		files, srv := m.Open(ALPNFiles), clientServer(s)
+		srv.Handler = s.Files
+		parts = append(parts, func() error { return serveHTTP(ctx, files, srv, s.Clock) })
 	}
 	ended := make(chan error, len(parts))
 	for _, part := range parts {

@@ -41,10 +41,19 @@ func FailWhenDone(ctx context.Context, conn net.Conn) (free func() bool) {
 // StopReading makes the reading of a request's body fail once ctx ends. The handler must call done before it returns: nothing may touch w
 // afterwards, so done waits for a cancellation that is in progress.
 func StopReading(ctx context.Context, w http.ResponseWriter) (done func()) {
+	return expireWith(ctx, http.NewResponseController(w).SetReadDeadline)
+}
+
+// StopWriting is StopReading for the answer.
+func StopWriting(ctx context.Context, w http.ResponseWriter) (done func()) {
+	return expireWith(ctx, http.NewResponseController(w).SetWriteDeadline)
+}
+
+func expireWith(ctx context.Context, setDeadline func(time.Time) error) (done func()) {
 	acted := make(chan struct{})
 	stop := context.AfterFunc(ctx, func() {
 		defer close(acted)
-		_ = http.NewResponseController(w).SetReadDeadline(longAgo) // a request that was passed on has no connection
+		_ = setDeadline(longAgo) // a request that was passed on has no connection
 	})
 	return func() {
 		if !stop() {

@@ -16,8 +16,9 @@ import (
 const (
 	ALPNRaft   = "lanjobs-raft/1"
 	ALPNGossip = "lanjobs-gossip/1"
-	ALPNRPC    = "lanjobs-rpc/1" // HTTP/2 between nodes, see Client and ServeCalls
-	alpnHTTP2  = "h2"            // API, join
+	ALPNRPC    = "lanjobs-rpc/1"   // HTTP/2 between nodes, see Client and ServeCalls
+	ALPNFiles  = "lanjobs-files/1" // HTTP/1.1 between nodes, with the contents of files
+	alpnHTTP2  = "h2"              // API, join
 	alpnHTTP1  = "http/1.1"
 )
 
@@ -117,7 +118,7 @@ func (t *Trust) serverConfig() *tls.Config {
 		GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 			now := t.now.Load()
 			c := t.baseConfig(now)
-			for _, alpn := range []string{ALPNRaft, ALPNGossip, ALPNRPC} {
+			for _, alpn := range []string{ALPNRaft, ALPNGossip, ALPNRPC, ALPNFiles} {
 				if slices.Contains(hello.SupportedProtos, alpn) {
 					c.NextProtos, c.ClientAuth = []string{alpn}, tls.RequireAnyClientCert
 					return c, nil

@@ -148,6 +148,8 @@ func ruleFlags() []command.Flag {
 		{Name: "allow-user", Value: []string(nil), Usage: "allow `USER` in job files (user: …) if the node runs as root (saved; \"\" removes all)"},
 		{Name: "inhibit", Env: "LANJOBS_INHIBIT", Usage: "keep the machine awake while tasks run, `WHEN`: mains (not on battery), always, never (saved)"},
 		{Name: "reserve", Value: 0, Usage: "keep `PERCENT` of the machine free of jobs (default 20; saved)"},
+		{Name: "files-rate", Value: command.Size(0), Usage: "send files no faster than `RATE`: 5MB/s (0 = no limit; saved)"},
+		{Name: "files-cache", Value: command.Size(0), Usage: "keep `SIZE` of files that no job needs any more (default 10GB; saved)"},
 	}
 }
 
@@ -166,6 +168,12 @@ func givenRules(c *command.Call) local.Rules {
 	r.Inhibit = power.InhibitPolicy(c.Flags.String("inhibit"))
 	if c.Flags.IsSet("reserve") {
 		r.Reserve = new(c.Flags.Int("reserve"))
+	}
+	if c.Flags.IsSet("files-rate") {
+		r.FilesRate = new(c.Flags.Int64("files-rate"))
+	}
+	if c.Flags.IsSet("files-cache") {
+		r.FilesCache = new(c.Flags.Int64("files-cache"))
 	}
 	return r
 }

@@ -10,8 +10,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dustin/go-humanize"
+
 	urfave "github.com/urfave/cli/v2"
 
+	"lanjobs/task"
 	"lanjobs/task/duration"
 )
 
@@ -19,7 +22,7 @@ import (
 type Flag struct {
 	Name, Short string
 	Usage       string // with the name of the value in back quotes
-	Value       any    // bool, int, int64, uint64, float64, time.Duration, []string (may be repeated)
+	Value       any    // bool, int, int64, uint64, float64, time.Duration, Size, []string (may be repeated)
 	Env         string // a variable that is read if the flag is not typed
 	Hidden      bool
 }
@@ -46,10 +49,26 @@ func (f *Flag) Parser() urfave.Flag {
 		return &urfave.Float64Flag{Name: f.Name, EnvVars: env, Value: v}
 	case []string:
 		return &urfave.StringSliceFlag{Name: f.Name, EnvVars: env, KeepSpace: true}
+	case Size:
+		return &urfave.GenericFlag{Name: f.Name, EnvVars: env, Value: &v}
 	case time.Duration:
 		return &urfave.GenericFlag{Name: f.Name, EnvVars: env, Value: (*length)(&v)}
 	}
 	return &urfave.StringFlag{Name: f.Name, EnvVars: env}
+}
+
+// Size is a number of bytes as people type it: 10GB, 512Mi, or 5MB/s for a rate. Flags.Int64 returns it.
+type Size int64
+
+func (s *Size) String() string { return strconv.FormatInt(int64(*s), 10) }
+
+func (s *Size) Set(text string) error {
+	n, err := humanize.ParseBytes(strings.TrimSuffix(text, "/s"))
+	if err != nil || n > task.MaxFileSize {
+		return errors.New("write a size such as 500MB or 10GB")
+	}
+	*s = Size(n)
+	return nil
 }
 
 // length is a length of time as people type it. urfave/cli reads it back from String.

@@ -84,6 +84,9 @@ func jobBlock(s *screen.Stream, j *task.JobView) []string {
 		}
 		out = append(out, fmt.Sprintf("  %-*s  %s", width, st.Name, stageBar(s, st)))
 	}
+	if j.Transfer != "" {
+		out = append(out, "  "+s.Text(screen.OneLine(j.Transfer)))
+	}
 	return out
 }
 

@@ -23,8 +23,9 @@ func Progress(s *screen.Screen) []Display {
 // lineEvery is the longest time without a progress line. lineMost is the shortest time between two lines about a stage whose state has not
 // changed.
 const (
-	lineEvery = 30 * time.Second
-	lineMost  = time.Second
+	lineEvery     = 30 * time.Second
+	lineMost      = time.Second
+	transferEvery = 10 * time.Second
 )
 
 // Lines prints a line for each change, and at least one every 30 s.
@@ -35,6 +36,8 @@ type Lines struct {
 	said   map[string]saidLine
 	waits  waits
 	stuck  bool
+
+	nextTransfer time.Duration // when the progress of a transfer may be shown again
 }
 
 type saidLine struct {
@@ -51,6 +54,10 @@ func (l *Lines) update(jobs []task.JobView) {
 		j := &jobs[i]
 		if text := l.waits.update(j, l.Screen.Clock.Awake()); text != "" {
 			l.line(jobPrefix(jobs, j) + text)
+		}
+		if now := l.Screen.Clock.Awake(); j.Transfer != "" && now >= l.nextTransfer {
+			l.nextTransfer = now + transferEvery
+			l.line(jobPrefix(jobs, j) + screen.OneLine(j.Transfer))
 		}
 		if l.Calm && j.Shards.Total <= 1 {
 			continue

@@ -305,6 +305,12 @@ func RuleArgs(r local.Rules) []string {
 	if r.Reserve != nil {
 		args = append(args, "--reserve", strconv.Itoa(*r.Reserve))
 	}
+	if r.FilesRate != nil {
+		args = append(args, "--files-rate", fmt.Sprint(*r.FilesRate))
+	}
+	if r.FilesCache != nil {
+		args = append(args, "--files-cache", fmt.Sprint(*r.FilesCache))
+	}
 	if r.Inhibit != "" {
 		args = append(args, "--inhibit", string(r.Inhibit))
 	}

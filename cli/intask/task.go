@@ -32,6 +32,7 @@ func Group() *command.Command {
 			Flags: []command.Flag{{Name: "cursor", Value: int64(0), Usage: "numbers from `N` on are not started yet; another machine may take them"}}},
 		{Name: "lease", Short: "show as JSON whether the lease is still valid", Run: inTask(taskLease), Flags: []command.Flag{need()}},
 		{Name: "output", Operands: "NAME VALUE", Min: 2, Max: 2, Short: "register an output for later stages", Run: inTask(taskOutput)},
+		{Name: "result", Operands: "FILE…", Min: 1, Max: -1, Short: "save results now; the next attempt finds them in its directory", Run: inTask(taskResult)},
 		{Name: "input", Operands: "STAGE.NAME", Min: 1, Max: 1, Short: "print an output of an earlier stage, one line per shard", Run: inTask(taskInput)},
 		{Name: "inputs", Operands: "STAGE", Min: 1, Max: 1, Short: "print all outputs of an earlier stage: shard, name, value", Run: inTask(taskInputs),
 			Flags: []command.Flag{{Name: "missing", Value: false, Usage: "print the shards that did not succeed instead"}}},
@@ -112,6 +113,10 @@ func taskLease(ctx context.Context, c *command.Call, t *taskclient.Client) error
 		return err
 	}
 	return screen.WriteJSON(c.Screen.Stdout, info, "")
+}
+
+func taskResult(ctx context.Context, c *command.Call, t *taskclient.Client) error {
+	return t.SaveResults(ctx, c.Args)
 }
 
 func taskOutput(ctx context.Context, c *command.Call, t *taskclient.Client) error {

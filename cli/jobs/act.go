@@ -148,7 +148,7 @@ func retryCommand() *command.Command {
 	return &command.Command{
 		Name: "retry", Operands: "JOB[/STAGE/N]", Min: 1, Max: 1, Short: "retry failed shards",
 		Long: `Shards continue from their checkpoints, unless --from-start is given.
-A shard that waits for its next attempt starts at once.`,
+A shard that waits for its next attempt starts at once. A single shard that has left results can be named to make them again.`,
 		Takes: command.TakesNode | command.TakesOutput | command.TakesWait | command.TakesYes,
 		Flags: []command.Flag{
 			{Name: "dead", Value: false, Usage: "dead shards only (the default)"},

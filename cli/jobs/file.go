@@ -34,6 +34,9 @@ func loadFile(ctx context.Context, c *command.Call, name string, set map[string]
 		dir = filepath.Dir(c.Input.Path(name))
 	}
 	jobs, faults := jobfile.LoadAll(name, data, jobfile.Options{Dir: dir, FS: os.DirFS, Set: set, MachineVar: machineVar(ctx, c), Now: c.Clock.Wall(), Zone: localZone()})
+	for _, job := range jobs {
+		job.Spec.Dir = dir
+	}
 	return jobs, faults, nil
 }
 
@@ -118,11 +121,15 @@ func asYAML(source string) (string, error) {
 // notInFile lists what was submitted besides the job file.
 func notInFile(spec *task.Spec) (out []string) {
 	var names []string
-	for _, f := range spec.Files {
+	files := spec.Files
+	for _, st := range spec.Stages {
+		files = slices.Concat(files, st.Files)
+	}
+	for _, f := range files {
 		names = append(names, f.Name)
 	}
 	if len(names) > 0 {
-		out = append(out, "these files were sent with it and must lie beside it to submit it again: "+strings.Join(names, ", "))
+		out = append(out, "these files were sent with it and must lie beside it to submit it again: "+task.FirstFew(names, 20, ", "))
 	}
 	plain, faults := jobfile.Load("job.yaml", []byte(spec.Source), jobfile.Options{})
 	if len(faults) > 0 {

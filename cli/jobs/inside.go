@@ -15,6 +15,7 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/cli/follow"
 	"lanjobs/cli/reach"
+	"lanjobs/cli/travel"
 	"lanjobs/task"
 	"lanjobs/transport"
 )
@@ -93,6 +94,9 @@ func runOn(ctx context.Context, c *command.Call, cl *reach.Client, spec *task.Sp
 	if err := cancelLeftovers(ctx, c, cl); err != nil {
 		return err
 	}
+	if err := travel.Send(ctx, c, cl, spec, false); err != nil {
+		return err
+	}
 	reply, err := submitSpec(ctx, cl, spec, false)
 	if err != nil {
 		return err
@@ -100,7 +104,7 @@ func runOn(ctx context.Context, c *command.Call, cl *reach.Client, spec *task.Sp
 	if reply.Note != "" {
 		c.Screen.Say("lanjobs: %s.", reply.Note)
 	}
-	jobs, err := followOutput(ctx, c, cl, reply.ID, spec)
+	jobs, err := followOutput(ctx, c, cl, reply.ID, spec, true)
 	switch {
 	case err == nil:
 		reportDuration(c, jobs)

@@ -19,7 +19,7 @@ import (
 )
 
 func Commands() []*command.Command {
-	return []*command.Command{runCommand(), submitCommand(), lsCommand(), showCommand(), logsCommand(), eventsCommand(), cancelCommand(), retryCommand(), pauseCommand(), resumeCommand(),
+	return []*command.Command{runCommand(), submitCommand(), lsCommand(), showCommand(), logsCommand(), getCommand(), eventsCommand(), cancelCommand(), retryCommand(), pauseCommand(), resumeCommand(),
 		priorityCommand(), scheduleGroup(), queueGroup()}
 }
 
@@ -165,7 +165,7 @@ func jobNote(j *task.JobView) string {
 	case j.State == task.JobFailed && j.Shards.Failed > 0:
 		return "lanjobs retry " + string(j.ID) + " --dead"
 	case j.State == task.JobRunning:
-		return follow.Left(j)
+		return cmp.Or(j.Transfer, follow.Left(j))
 	case j.State == task.JobCancelled:
 		return j.Reason
 	}

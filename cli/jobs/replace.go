@@ -112,7 +112,7 @@ func changedKeys(old, now *task.Spec) []string {
 // keysOf returns all values of a spec by their path.
 func keysOf(spec *task.Spec) map[string]string {
 	plain := *spec
-	plain.Source = ""
+	plain.Source, plain.Home = "", task.Home{}
 	text, err := json.Marshal(plain)
 	var tree map[string]any
 	if err != nil || json.Unmarshal(text, &tree) != nil {
@@ -151,7 +151,7 @@ func flatten(v any, path string, out map[string]string) {
 // specKeys are fields of a spec that have another name in job files.
 var specKeys = map[string]string{
 	"require": "placement.require", "prefer": "placement.prefer", "paths": "placement.paths", "programs": "placement.programs",
-	"items": "shards", "shards_from": "shards", "range": "shards", "weights": "shards", "needs": "stages",
+	"items": "shards", "shards_from": "shards", "range": "shards", "weights": "shards", "needs": "stages", "files_from": "files",
 }
 
 // fileKey returns the key of a job file for a path in its spec: stages, main, env, TOKEN, value becomes env.TOKEN.

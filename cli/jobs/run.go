@@ -13,6 +13,7 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/cli/follow"
 	"lanjobs/cli/reach"
+	"lanjobs/cli/travel"
 	"lanjobs/task"
 	"lanjobs/task/duration"
 	"lanjobs/task/jobfile"
@@ -28,12 +29,16 @@ func runCommand() *command.Command {
 process: Ctrl-C stops it, a second Ctrl-C kills it. The exit code is 0 if the job succeeds.
 
 A command runs in the current directory (--workdir), which must be there on every machine that may run it.
+With --results or --files it runs in a private directory instead: its files are sent to it, and results arrive in the current directory.
 With --each, one shard per file; in the command's words, each of them one argument, no shell:
   {} the file   {.} without extension   {/} its name   {/.} its name without extension   {//} its directory   {#} the shard, from 0
-  lanjobs run --each 'in/*.mov' -- ffmpeg -i {} out/{/.}.mkv`,
+  lanjobs run --each 'in/*.mov' --results 'out/*.mkv' -- ffmpeg -i {} out/{/.}.mkv`,
 		Flags: []command.Flag{
 			{Name: "shards", Value: 0, Usage: "run the command `N` times, with LANJOBS_SHARD from 0"},
 			{Name: "each", Usage: "one shard per file that matches `GLOB`"},
+			{Name: "files", Value: []string(nil), Usage: "send the files that match `GLOB` to each shard"},
+			{Name: "results", Value: []string(nil), Usage: "bring back the files that match `GLOB`"},
+			forceFlag,
 			{Name: "require", Usage: "only on machines with these `LABELS`: gpu=true,os!=windows"},
 			{Name: "on", Usage: "only on `NODE`"},
 			{Name: "workdir", Usage: "run in `DIR` (the current one); \"\" = a private directory"},
@@ -57,6 +62,9 @@ func runRun(ctx context.Context, c *command.Call) error {
 	if detach {
 		cl, err := c.Host.ConnectOrStart(ctx, false)
 		if err != nil {
+			return err
+		}
+		if err := travel.Send(ctx, c, cl, spec, false); err != nil {
 			return err
 		}
 		_, err = submitAll(ctx, c, cl, []*task.Spec{spec}, nil)
@@ -93,7 +101,7 @@ func runSpec(ctx context.Context, c *command.Call) (*task.Spec, error) {
 	case len(c.Args) == 0:
 		return nil, c.Usage("FILE is missing, or -- and a command. Usage: %s", command.UsageLine(c.Command, c.Path))
 	}
-	for _, name := range []string{"shards", "each", "require", "on", "workdir"} {
+	for _, name := range []string{"shards", "each", "files", "results", "require", "on", "workdir"} {
 		if c.Flags.IsSet(name) {
 			return nil, c.Usage("--%s is for a command after \"--\"; in a job file it is a key: lanjobs help job.yaml", name)
 		}
@@ -123,6 +131,9 @@ func suggestCommand(c *command.Call, err error) error {
 }
 
 func runHere(ctx context.Context, c *command.Call, cl *reach.Client, spec *task.Spec) error {
+	if err := travel.Send(ctx, c, cl, spec, false); err != nil {
+		return err
+	}
 	reply, err := submitSpec(ctx, cl, spec, false)
 	if err != nil {
 		return err
@@ -130,7 +141,7 @@ func runHere(ctx context.Context, c *command.Call, cl *reach.Client, spec *task.
 	if text := submittedNote(reply); text != "" {
 		c.Screen.Say("%s", text)
 	}
-	jobs, err := followOutput(ctx, c, cl, reply.ID, spec)
+	jobs, err := followOutput(ctx, c, cl, reply.ID, spec, false)
 	if err != nil {
 		return leftFollowing(ctx, c, []task.JobID{reply.ID}, err)
 	}
@@ -138,8 +149,9 @@ func runHere(ctx context.Context, c *command.Call, cl *reach.Client, spec *task.
 	return outcome(c, jobs, true)
 }
 
-// followOutput copies the output of a job to standard output and shows its progress on standard error.
-func followOutput(ctx context.Context, c *command.Call, cl *reach.Client, id task.JobID, spec *task.Spec) ([]task.JobView, error) {
+// followOutput copies the output of a job to standard output and shows its progress on standard error. It writes the results into the
+// current folder. inside says that the node ends with this command.
+func followOutput(ctx context.Context, c *command.Call, cl *reach.Client, id task.JobID, spec *task.Spec, inside bool) ([]task.JobView, error) {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	s := follow.NewLogStream(ctx, cl, follow.OutsOf(c.Screen))
@@ -149,7 +161,16 @@ func followOutput(ctx context.Context, c *command.Call, cl *reach.Client, id tas
 	if !c.Screen.Quiet {
 		displays = append(displays, &follow.Lines{Screen: c.Screen, News: follow.NewNews(), Calm: true})
 	}
-	return follow.Follow(ctx, c.Clock, cl, []task.JobID{id}, reach.Cursor{}, displays...)
+	if !spec.HasResults() {
+		return follow.Follow(ctx, c.Clock, cl, []task.JobID{id}, reach.Cursor{}, displays...)
+	}
+	results := &travel.Results{Call: c, Client: cl, Job: id, Into: c.Input.Dir, Force: c.Flags.Bool("force"), Aside: inside}
+	stop := results.Follow(ctx)
+	jobs, err := follow.Follow(ctx, c.Clock, cl, []task.JobID{id}, reach.Cursor{}, displays...)
+	if stop(); err != nil {
+		return jobs, err
+	}
+	return jobs, results.Finish(ctx)
 }
 
 func reportDuration(c *command.Call, jobs []task.JobView) {
@@ -183,6 +204,7 @@ func quickSpec(ctx context.Context, c *command.Call) (*task.Spec, error) {
 		}
 		return nil, c.Usage("%s", strings.Join(words, "\n"+exit.Indent))
 	}
+	spec.Dir = c.Input.Dir
 	return spec, nil
 }
 
@@ -211,6 +233,13 @@ func quickFile(c *command.Call) (map[string]any, error) {
 		file["placement"] = map[string]any{"require": require}
 	}
 	dir := c.Input.Dir
+	if sent, results := c.Flags.StringSlice("files"), c.Flags.StringSlice("results"); len(sent)+len(results) > 0 {
+		patterns := []string{}
+		for _, pattern := range results {
+			patterns = append(patterns, placeholderStrings.Replace(pattern))
+		}
+		file["files"], file["results"], dir = append([]string{}, sent...), patterns, ""
+	}
 	if c.Flags.IsSet("workdir") {
 		dir = c.Flags.String("workdir")
 		if dir != "" && !strings.HasPrefix(dir, "${") {

@@ -76,11 +76,11 @@ func runShow(ctx context.Context, c *command.Call, cl *reach.Client) error {
 		case c.Flags.Bool("shards"), ref.Stage != "":
 			return shardAnswer(ctx, c, cl, job, ref)
 		}
-		return jobAnswer(c, job), nil
+		return jobAnswer(c, job, resultsText(ctx, cl, job)), nil
 	})
 }
 
-func jobAnswer(c *command.Call, j *task.JobView) screen.Answer {
+func jobAnswer(c *command.Call, j *task.JobView, results string) screen.Answer {
 	now := c.Clock.Wall()
 	a := screen.Answer{Value: j, Names: []string{string(j.ID)}, Head: []string{fmt.Sprintf("%s %s   %s", j.Name, j.ID, j.State)}, Foot: nextSteps(j)}
 	submitted := screen.Stamp(j.Submitted, now)
@@ -107,6 +107,7 @@ func jobAnswer(c *command.Call, j *task.JobView) screen.Answer {
 	}
 	a.Fact("queue", queue)
 	a.Fact("run time", runTimeText(j))
+	a.Fact("results", results)
 	a.Fact("key", j.Key)
 	a.Fact("labels", screen.LabelText(j.Labels))
 	a.Fact("reason", j.Reason)

@@ -16,6 +16,7 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/cli/reach"
 	"lanjobs/cli/screen"
+	"lanjobs/cli/travel"
 	"lanjobs/task"
 	"lanjobs/task/duration"
 	"lanjobs/task/jobfile"
@@ -39,6 +40,7 @@ runs on this machine, one is started in the background ("this machine only": no 
 			{Name: "set", Value: []string(nil), Usage: "set `env.NAME=VALUE` in all stages; without =VALUE it is taken from your own environment"},
 			{Name: "notify", Usage: "send a message to `CHANNEL` when the job ends, whatever its result"},
 			{Name: "no-start", Value: false, Usage: "do not start a node"},
+			{Name: "upload", Value: false, Usage: "send the files of all shards now, so that this machine may sleep"},
 		},
 		Run: runSubmit,
 	}
@@ -71,6 +73,11 @@ func runSubmit(ctx context.Context, c *command.Call) error {
 	if err != nil {
 		return err
 	}
+	for _, spec := range specs {
+		if err := travel.Send(ctx, c, cl, spec, c.Flags.Bool("upload")); err != nil {
+			return err
+		}
+	}
 	if err := mayReplace(ctx, c, cl, specs); err != nil {
 		return err
 	}
@@ -97,6 +104,9 @@ func submitAll(ctx context.Context, c *command.Call, cl *reach.Client, specs []*
 		if err := c.Screen.Show(screen.Answer{Value: screen.OneOrList("SubmitList", replies)}); err != nil {
 			return ids, err
 		}
+	}
+	if fault == nil {
+		travel.AwaitCopy(ctx, c, cl, specs)
 	}
 	return ids, fault
 }
@@ -171,6 +181,9 @@ func dryRun(ctx context.Context, c *command.Call, specs []*task.Spec) error {
 	for _, spec := range specs {
 		c.Screen.Say("%s is valid (%s, %s); nothing was submitted.", spec.Name, task.Count(len(spec.Stages), "stage"), shardCount(spec))
 		preview(c, spec)
+		if err := travel.Send(ctx, c, cl, spec, c.Flags.Bool("upload")); err != nil {
+			return err
+		}
 		reply, err := submitSpec(ctx, cl, spec, true)
 		switch {
 		case errors.Is(err, transport.ErrNoNode) || exit.Code(err) == exit.Unreachable:

@@ -44,7 +44,8 @@ type Request struct {
 	Query  url.Values
 	Kind   string // content type of the body, application/json by default
 	Body   []byte
-	id     string // request id of a write
+	id     string         // request id of a write
+	Raw    *transport.Raw // instead of Body, for Do
 
 	Limit    time.Duration // timeout of one try; TryTimeout by default
 	Patience time.Duration // for all tries together; readPatience or writePatience by default
@@ -144,7 +145,7 @@ func (c *Client) once(ctx context.Context, r Request, reply any) error {
 	tryCtx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	stop := c.watchSlow()
-	resp, err := c.do(tryCtx, r)
+	resp, err := c.Do(tryCtx, r)
 	stop()
 	if err == nil {
 		defer resp.Body.Close()
@@ -158,7 +159,7 @@ func (c *Client) once(ctx context.Context, r Request, reply any) error {
 
 // Open sends a request once and leaves the body to the caller, who must close it: logs and streams of events.
 func (c *Client) Open(ctx context.Context, path string, query url.Values) (*http.Response, error) {
-	return c.do(ctx, Request{Method: http.MethodGet, Path: path, Query: query})
+	return c.Do(ctx, Request{Method: http.MethodGet, Path: path, Query: query})
 }
 
 // Bytes reads an answer that is not JSON.
@@ -180,7 +181,8 @@ func (c *Client) Bytes(ctx context.Context, path string, patience time.Duration)
 // ErrBroken is returned if the connection broke before the answer was complete.
 var ErrBroken = errors.New("the connection broke")
 
-func (c *Client) do(ctx context.Context, r Request) (*http.Response, error) {
+// Do is Open for any request.
+func (c *Client) Do(ctx context.Context, r Request) (*http.Response, error) {
 	path := r.Path // its parts are escaped already
 	if q := r.Query.Encode(); q != "" {
 		path += "?" + q
@@ -188,6 +190,8 @@ func (c *Client) do(ctx context.Context, r Request) (*http.Response, error) {
 	var body any
 	if len(r.Body) > 0 {
 		body = transport.Typed{Type: cmp.Or(r.Kind, "application/json"), Text: r.Body}
+	} else if r.Raw != nil {
+		body = r.Raw
 	}
 	resp, err := transport.NewAPIClient(c.Conn).Open(ctx, r.Method, path, task.RequestID(r.id), body)
 	_, answered := errors.AsType[*task.Problem](err)
@@ -240,7 +244,7 @@ func (c *Client) whySlow(over <-chan struct{}) string {
 		}
 	}()
 	var v task.ClusterView
-	resp, err := c.do(ctx, Request{Method: http.MethodGet, Path: "/v1/status", Query: url.Values{"consistency": {"stale"}}})
+	resp, err := c.Do(ctx, Request{Method: http.MethodGet, Path: "/v1/status", Query: url.Values{"consistency": {"stale"}}})
 	if err == nil {
 		defer resp.Body.Close()
 		err = decodeReply(resp.Body, &v)

@@ -61,6 +61,7 @@ type route struct {
 	handle  handler
 	check   func(*request) error                      // validation without the ledger, before forwarding
 	stream  func(http.ResponseWriter, *request) error // instead of handle, with follow=1
+	raw     func(http.ResponseWriter, *request) error // instead of handle: it reads or writes a file of any size
 }
 
 // routes is the API as transport/api.go describes it; a test compares the two.
@@ -70,6 +71,7 @@ func (a *API) routes() []route {
 	submits := submitHandlers{ledger: ledger, leader: c.Leader}
 	jobs := jobHandlers{ledger: ledger, audit: c.Audit}
 	shards := shardHandlers{ledger: ledger, logs: &logs.Reader{Clock: c.Clock, Peers: c.Peers}}
+	files := fileHandlers{ledger: ledger, files: c.Files, clock: c.Clock, read: a.read}
 	schedules := scheduleHandlers{ledger: ledger}
 	queues := queueHandlers{ledger: ledger}
 	nodes := nodeHandlers{ledger: ledger, leader: c.Leader, clock: c.Clock, peers: c.Peers}
@@ -93,7 +95,7 @@ func (a *API) routes() []route {
 		{pattern: "POST /v1/jobs/resume", where: commit, role: fsm.RoleOperator, params: "expect" + filter, body: maxBody, handle: jobs.actOnAll(resumeAll), check: noFields},
 		{pattern: "GET /v1/jobs/{ref}", where: fresh, role: fsm.RoleViewer, handle: jobs.get},
 		{pattern: "DELETE /v1/jobs/{ref}", where: commit, role: fsm.RoleOperator, params: "reason grace", handle: jobs.cancel},
-		{pattern: "POST /v1/jobs/{ref}/retry", where: commit, role: fsm.RoleOperator, body: maxBody, handle: withBody(jobs.retry)},
+		{pattern: "POST /v1/jobs/{ref}/retry", where: commit, role: fsm.RoleOperator, body: maxBody, handle: files.beforeRetry(withBody(jobs.retry))},
 		{pattern: "POST /v1/jobs/{ref}/pause", where: commit, role: fsm.RoleOperator, body: maxBody, handle: jobs.act(fsm.JobPause), check: noFields},
 		{pattern: "POST /v1/jobs/{ref}/resume", where: commit, role: fsm.RoleOperator, body: maxBody, handle: jobs.act(fsm.JobResume), check: noFields},
 		{pattern: "POST /v1/jobs/{ref}/priority", where: commit, role: fsm.RoleOperator, body: maxBody, handle: withBody(jobs.prioritize)},
@@ -103,6 +105,13 @@ func (a *API) routes() []route {
 		{pattern: "GET /v1/jobs/{ref}/shards/{stage}/{n}/attempts/{k}/log", where: fresh, role: fsm.RoleViewer, params: "stream from tail to times hold limit", long: true, handle: shards.log},
 		{pattern: "GET /v1/jobs/{ref}/grep", where: fresh, role: fsm.RoleViewer, params: "q stage shards limit", long: true, handle: shards.grep},
 		{pattern: "GET /v1/jobs/{ref}/why", where: fresh, role: fsm.RoleViewer, params: "stage shards", handle: shards.why},
+		{pattern: "GET /v1/jobs/{ref}/results", where: fresh, role: fsm.RoleViewer, params: "stage shards name copies", handle: files.list},
+		{pattern: "GET /v1/jobs/{ref}/results/{stage}/{n}/{name...}", where: here, role: fsm.RoleViewer, params: "check", long: true, raw: files.download},
+		{pattern: "POST /v1/jobs/{ref}/results/fetched", where: commit, role: fsm.RoleOperator, body: maxBody, handle: jobs.act(fsm.JobFetched), check: noFields},
+		{pattern: "POST /v1/files/missing", where: here, role: fsm.RoleOperator, body: maxFilesBody, handle: withBody(files.missing)},
+		{pattern: "PUT /v1/files/{sum}", where: here, role: fsm.RoleOperator, params: "size from", long: true, raw: files.upload},
+		{pattern: "POST /v1/files/copies", where: here, role: fsm.RoleOperator, body: maxFilesBody, handle: withBody(files.copy)},
+		{pattern: "POST /v1/files/offers", where: here, role: fsm.RoleAdmin, own: true, body: maxFilesBody, handle: withBody(files.offer)},
 		{pattern: "GET /v1/jobs/{ref}/timeline", where: fresh, role: fsm.RoleViewer, params: "rows stage shards", handle: jobs.timeline},
 		{pattern: "GET /v1/dead", where: fresh, role: fsm.RoleViewer, params: "q queue name label job since until limit", handle: jobs.listDead},
 		{pattern: "GET /v1/schedules", where: fresh, role: fsm.RoleViewer, params: "next" + page, handle: schedules.list},

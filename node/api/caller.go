@@ -3,7 +3,6 @@ package api
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -142,15 +141,12 @@ func (a *API) identifyAtLeader(ctx context.Context, c Caller) (Caller, error) {
 		return c, a.views.NoLeader()
 	case err != nil:
 		return c, err
-	case rep.status != http.StatusOK:
-		p := &task.Problem{}
-		if json.Unmarshal(rep.body, p) != nil || p.Code == "" {
-			return c, task.NewProblem(errInternal, "the leader's answer cannot be read", "")
-		}
-		return c, &statusError{rep.status, p}
 	}
 	var who transport.WhoView
-	if err := json.Unmarshal(rep.body, &who); err != nil || who.Client != c.Client {
+	if err := rep.decode(&who); err != nil {
+		return c, err
+	}
+	if who.Client != c.Client {
 		return c, task.NewProblem(errInternal, "the leader's answer cannot be read", "")
 	}
 	c.By, c.Role = who.By, fsm.Role(who.Role)

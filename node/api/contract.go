@@ -98,6 +98,7 @@ type Config struct {
 	Leader  Leader
 	Peers   Peers
 	Machine Machine
+	Files   Files
 	Doctor  Doctor          // nil = no checks
 	Process Process         // nil if the node is embedded in a command
 	Pairing Pairing         // nil if this machine is in no cluster

@@ -71,6 +71,9 @@ func (a *API) accept(w http.ResponseWriter, r *http.Request, rt route) (*request
 			return nil, err
 		}
 	}
+	if rt.raw != nil {
+		return q, nil
+	}
 	if q.body, err = a.readBody(w, r, rt.bodyLimit(r)); err != nil {
 		return nil, err
 	}
@@ -237,6 +240,18 @@ func (r *reply) set(name, value string) *reply {
 	}
 	r.header[name] = value
 	return r
+}
+
+// decode reads an answer of the leader. A problem in it becomes the error.
+func (r *reply) decode(v any) error {
+	p := &task.Problem{}
+	switch {
+	case r.status == http.StatusOK && json.Unmarshal(r.body, v) == nil:
+		return nil
+	case r.status != http.StatusOK && json.Unmarshal(r.body, p) == nil && p.Code != "":
+		return &statusError{r.status, p}
+	}
+	return task.NewProblem(errInternal, "the leader's answer cannot be read", "")
 }
 
 func (r *reply) send(w http.ResponseWriter) {

@@ -188,6 +188,9 @@ func (a *API) respond(w http.ResponseWriter, r *http.Request, rt route) (*reply,
 	if q.forwarded && rt.where == here {
 		return nil, view.Invalid("this request is about one machine and cannot be forwarded", "")
 	}
+	if rt.raw != nil {
+		return nil, rt.raw(w, q)
+	}
 	if rt.stream != nil {
 		follow, err := q.flag("follow")
 		if err != nil {

@@ -134,7 +134,14 @@ func faulty(faults []task.Fault) error {
 
 // digestOf identifies a job file by its spec, without the text that it was read from. data is the canonical JSON of the spec, whose last field
 // is that text.
-func digestOf(spec *task.Spec, data []byte) ([]byte, error) {
+func digestOf(spec *task.Spec, data []byte) (_ []byte, err error) {
+	if spec.Home != (task.Home{}) { // the same file is the same job, wherever it is submitted
+		anywhere := *spec
+		anywhere.Home = task.Home{}
+		if data, err = json.Marshal(&anywhere); err != nil {
+			return nil, err
+		}
+	}
 	if spec.Source != "" {
 		source, err := json.Marshal(spec.Source)
 		if err != nil {

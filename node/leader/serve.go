@@ -49,6 +49,14 @@ func (l *Leader) ServeCall(ctx context.Context, from task.NodeID, method transpo
 		return transport.Answer(ctx, c, from, body, (*calls).setProgress)
 	case transport.MethodRange:
 		return transport.Answer(ctx, c, from, body, (*calls).cursor)
+	case transport.MethodFileInputs:
+		return transport.Answer(ctx, c, from, body, (*calls).fileInputs)
+	case transport.MethodResults:
+		return transport.Answer(ctx, c, from, body, (*calls).results)
+	case transport.MethodKeepers:
+		return transport.Answer(ctx, c, from, body, (*calls).keepers)
+	case transport.MethodNeeded:
+		return transport.Answer(ctx, c, from, body, (*calls).needed)
 	case transport.MethodSpec:
 		return transport.Answer(ctx, c, from, body, (*calls).spec)
 	case transport.MethodLeave:
@@ -93,10 +101,15 @@ func (c *calls) registered(from task.NodeID, incarnation uint64) (ok bool) {
 func (c *calls) poll(ctx context.Context, from task.NodeID, q *transport.PollRequest) (*transport.PollReply, error) {
 	r, err := c.awaitWork(ctx, from, q)
 	if err == nil {
-		load := func(id task.NodeID) task.Load { seen, _ := c.sessions.seen(id); return seen.Load }
-		c.cfg.Log.Read(func(s *fsm.State) { r.LogBackup = plan.LogBackup(s, load, from, q.LogBackup, q.LogsRefused) })
+		c.cfg.Log.Read(func(s *fsm.State) { r.LogBackup = plan.LogBackup(s, c.load, from, q.LogBackup, q.LogsRefused) })
 	}
 	return r, err
+}
+
+// load returns the last heartbeat of a node.
+func (c *calls) load(id task.NodeID) task.Load {
+	seen, _ := c.sessions.seen(id)
+	return seen.Load
 }
 
 // awaitWork waits until there is work or an order for the node, or until the time of the poll is over.

@@ -1,6 +1,7 @@
 package local
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -16,8 +17,10 @@ type Rules struct {
 	RunAs      *string  `json:"run_as,omitempty"`      // the user of tasks that ask for none; nil = as before, "" = the node's own
 	AllowUsers []string `json:"allow_users,omitempty"` // users that tasks may ask for; nil = as before, empty = none
 	// Inhibit is when the machine may be kept awake for its tasks; "" = as before, power.InhibitMains at first.
-	Inhibit power.InhibitPolicy `json:"inhibit,omitempty"`
-	Reserve *int                `json:"reserve,omitempty"` // percent of the machine that attempts leave free; nil = as before
+	Inhibit    power.InhibitPolicy `json:"inhibit,omitempty"`
+	Reserve    *int                `json:"reserve,omitempty"`     // percent of the machine that attempts leave free; nil = as before
+	FilesRate  *int64              `json:"files_rate,omitempty"`  // bytes of files sent in a second; 0 = no limit, nil = unchanged
+	FilesCache *int64              `json:"files_cache,omitempty"` // bytes of files kept although nobody needs them; nil = unchanged
 	// Labels are the labels from the machine's own command line; nil = as before, empty = none.
 	Labels []task.KV `json:"labels,omitempty"`
 }
@@ -39,6 +42,7 @@ func (r Rules) Over(before Rules) Rules {
 	if r.Reserve == nil {
 		r.Reserve = before.Reserve
 	}
+	r.FilesRate, r.FilesCache = cmp.Or(r.FilesRate, before.FilesRate), cmp.Or(r.FilesCache, before.FilesCache)
 	if r.Labels == nil {
 		r.Labels = before.Labels
 	}
@@ -55,7 +59,7 @@ func (r Rules) KeepAwake() power.InhibitPolicy {
 
 // isSet reports whether any rule is set.
 func (r Rules) isSet() bool {
-	return r.Refuses != nil || r.RunAs != nil || r.AllowUsers != nil || r.Inhibit != "" || r.Reserve != nil || r.Labels != nil
+	return r.Refuses != nil || r.RunAs != nil || r.AllowUsers != nil || r.Inhibit != "" || r.Reserve != nil || r.Labels != nil || r.FilesRate != nil || r.FilesCache != nil
 }
 
 const (
@@ -63,6 +67,8 @@ const (
 	maxRules = 32
 	// maxReserve is the most that a machine may keep for itself, in percent: with more it could run nothing.
 	maxReserve = 90
+	// minFilesRate is the lowest limit, in bytes a second. A slower transfer would count as stalled.
+	minFilesRate = 100e3
 )
 
 // fault returns what is wrong with the rules.
@@ -79,6 +85,9 @@ func (r Rules) fault() error {
 	}
 	if r.Inhibit != "" && !slices.Contains(power.InhibitPolicies, string(r.Inhibit)) {
 		return fmt.Errorf("--inhibit %q: use %s", r.Inhibit, strings.Join(power.InhibitPolicies, ", "))
+	}
+	if r.FilesRate != nil && *r.FilesRate > 0 && *r.FilesRate < minFilesRate {
+		return fmt.Errorf("--files-rate of %s a second: use at least 100kB/s, or 0 for no limit", task.Bytes(*r.FilesRate))
 	}
 	if r.Reserve != nil && (*r.Reserve < 0 || *r.Reserve > maxReserve) {
 		return fmt.Errorf("--reserve %d: use 0 to %d percent", *r.Reserve, maxReserve)

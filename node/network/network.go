@@ -85,6 +85,14 @@ func Open(cfg Config) (*Network, error) {
 	return n, nil
 }
 
+// DialFiles opens a connection for the contents of files.
+func (n *Network) DialFiles(ctx context.Context, id task.NodeID) (net.Conn, error) {
+	if !n.Joined() {
+		return nowhere(ctx, id)
+	}
+	return n.Dialer.Dial(ctx, id, transport.ALPNFiles)
+}
+
 func nowhere(_ context.Context, id task.NodeID) (net.Conn, error) {
 	return nil, task.NewProblem(task.ErrNoLeader, fmt.Sprintf("this machine belongs to no cluster and cannot reach %s", id), "")
 }

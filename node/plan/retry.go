@@ -110,16 +110,19 @@ func elsewhere(f *fit, history []task.AttemptRecord) bool {
 func troubled(history []task.AttemptRecord, node task.NodeID) bool {
 	return slices.ContainsFunc(history, func(a task.AttemptRecord) bool {
 		end := a.Outcome.End
-		return a.Node == node && (a.Counted || end == task.EndLeaseLost || end == task.EndLeaseExpired || end == task.EndNotConfirmed || end.Crashed())
+		return a.Node == node && (a.Counted || end == task.EndNoRoom || end == task.EndLeaseLost || end == task.EndLeaseExpired || end == task.EndNotConfirmed || end.Crashed())
 	})
 }
 
 // failures counts the attempts on a node that used up one of retry.attempts.
+// One that found no room for its files counts twice, so that the shard waits for another machine.
 func failures(history []task.AttemptRecord, node task.NodeID) int {
 	n := 0
 	for _, a := range history {
 		if a.Counted && a.Node == node {
 			n++
+		} else if a.Outcome.End == task.EndNoRoom && a.Node == node {
+			n += 2
 		}
 	}
 	return n

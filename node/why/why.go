@@ -104,6 +104,9 @@ func (e *Explainer) Last(sh *fsm.Shard) string {
 		return ""
 	}
 	a := &h[len(h)-1]
+	if end := a.Outcome.End; end == task.EndNoFile || end == task.EndNoRoom || end == task.EndBadResults { // these are whole sentences
+		return a.Outcome.Message
+	}
 	on := " on " + e.name(a.Node)
 	return strings.TrimSuffix(a.Outcome.String(), on) + on // some outcomes name the machine themselves
 }

@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"time"
@@ -120,6 +121,26 @@ func (c *Client) Output(ctx context.Context, name, value string) error {
 		return task.Explain(err)
 	}
 	_, err := c.do(ctx, http.MethodPut, "outputs/"+url.PathEscape(name), []byte(value), newRequest())
+	return err
+}
+
+// SaveResults saves files in the directory of the task, and returns when a second machine has them.
+func (c *Client) SaveResults(ctx context.Context, paths []string) error {
+	top, _ := filepath.EvalSymlinks(c.dir)
+	var names []string
+	for _, path := range paths {
+		abs, _ := filepath.Abs(path)
+		dir, _ := filepath.EvalSymlinks(filepath.Dir(abs))
+		name, err := filepath.Rel(top, filepath.Join(dir, filepath.Base(abs)))
+		if err != nil || !filepath.IsLocal(name) {
+			return task.NewProblem(task.ErrInvalid, task.ShowFile(path)+" is not in the directory of the task", "results must be below $LANJOBS_DIR")
+		}
+		names = append(names, filepath.ToSlash(name))
+	}
+	body, err := json.Marshal(names)
+	if err == nil {
+		_, err = c.do(ctx, http.MethodPost, "results", body, nil)
+	}
 	return err
 }
 

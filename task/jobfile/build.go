@@ -64,7 +64,7 @@ func (l *loader) build(f *file) *task.Spec {
 		spec.Stages = append(spec.Stages, st)
 	}
 	addListings(spec, f)
-	spec.Files = l.files(f)
+	addFiles(l, spec, f)
 	return spec
 }
 
@@ -86,7 +86,7 @@ func (l *loader) workOnce(f *file) {
 	if first == "" {
 		l.whole("run", "nothing to run: the file has none of run, command, stages", "add  run: echo hello")
 	}
-	for _, k := range []string{"shards", "shard_key", "broadcast", "parallelism", "success"} {
+	for _, k := range []string{"shards", "shard_key", "broadcast", "parallelism", "success", "results", "files.from"} {
 		if f.stages[0] != f.top && l.places[k] != nil && !l.blamed(k) {
 			l.faultAt(l.places[k], k, k+" at the top level has no effect on "+first, "write it in the stages that need it")
 		}
@@ -119,6 +119,8 @@ func (l *loader) stageSpec(s *scope, set []task.KV) task.StageSpec {
 		Env:         env(s, set),
 		EnvFiles:    some(get(s, "env_files", []string(nil))),
 		Workdir:     get(s, "workdir", ""),
+		FilesFrom:   get(s, "files.from", ""),
+		Results:     some(get(s, "results", []string(nil))),
 		User:        get(s, "user", ""),
 		Shards:      1,
 		ShardKey:    get(s, "shard_key", ""),

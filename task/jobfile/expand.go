@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"lanjobs/task"
+	"lanjobs/task/glob"
 	"lanjobs/task/names"
 )
 
@@ -57,7 +58,7 @@ func (l *loader) expand(s *scope, field, base string, patterns []string) []strin
 			say(err.Error(), l.disk.hint())
 			continue
 		}
-		found, err := glob(fsys, pattern, &l.disk.visited)
+		found, err := glob.Files(fsys, pattern, &l.disk.visited)
 		switch {
 		case err != nil:
 			say(reason(err), "")
@@ -130,7 +131,7 @@ func (l *loader) readLines(s *scope, name string) []string {
 	if err != nil {
 		return say(err.Error(), l.disk.hint())
 	}
-	data, _, err := readFile(fsys, file, task.MaxSpecBytes)
+	data, err := readFile(fsys, file, task.MaxSpecBytes)
 	if err != nil {
 		return say(reason(err), "")
 	}
@@ -152,65 +153,27 @@ func (l *loader) readLines(s *scope, name string) []string {
 	return out
 }
 
-// files reads the files that are sent with the job. They match the patterns of the top level and of all stages.
-func (l *loader) files(f *file) []task.File {
-	scopes := []*scope{f.top}
-	if f.stages[0] != f.top {
-		scopes = append(scopes, f.stages...)
-	}
-	var out []task.File
-	total, known := 0, map[string]bool{}
-	for _, s := range scopes {
-		patterns, _ := s.values["files"].([]string)
-		for i, name := range patterns {
-			if names.IsAbsolute(name) {
-				p := l.owner(s, fmt.Sprintf("files[%d]", i))
-				l.faultAt(l.places[p], p, fmt.Sprintf("files: %s is absolute", names.Quote(name)), "files sends files from the directory of the job file; for a file on a shared folder, write its path in the script")
-			}
-		}
-		for _, name := range l.expand(s, "files", l.o.Dir, patterns) {
-			if known[name] {
-				continue
-			}
-			known[name] = true
-			data, mode, err := readFile(l.disk.open(l.o.Dir), name, task.MaxFilesBytes)
-			if total += len(data); err == nil && total > task.MaxFilesBytes {
-				err = task.ErrTooLarge
-			}
-			if err != nil {
-				p := join(s.path, "files")
-				l.faultAt(l.places[p], p, fmt.Sprintf("files: %s %s", names.Quote(name), reason(err)),
-					fmt.Sprintf("all files together can have at most %d KiB; put large ones on a shared folder", task.MaxFilesBytes>>10))
-				return out
-			}
-			out = append(out, task.File{Name: name, Mode: mode, Data: data})
-		}
-	}
-	slices.SortFunc(out, func(a, b task.File) int { return strings.Compare(a.Name, b.Name) })
-	return out
-}
-
 // readFile reads a regular file of at most limit bytes. It checks the type first, because reading a pipe could block for ever.
-func readFile(fsys fs.FS, name string, limit int64) ([]byte, uint32, error) {
+func readFile(fsys fs.FS, name string, limit int64) ([]byte, error) {
 	info, err := fs.Stat(fsys, name)
 	if err != nil {
-		return nil, 0, err
+		return nil, err
 	}
 	if !info.Mode().IsRegular() {
-		return nil, 0, errors.New("is not a regular file")
+		return nil, errors.New("is not a regular file")
 	}
 	f, err := fsys.Open(name)
 	if err != nil {
-		return nil, 0, err
+		return nil, err
 	}
 	data, err := io.ReadAll(io.LimitReader(f, limit+1))
 	if err := errors.Join(err, f.Close()); err != nil {
-		return nil, 0, err
+		return nil, err
 	}
 	if int64(len(data)) > limit {
-		return nil, 0, task.ErrTooLarge
+		return nil, task.ErrTooLarge
 	}
-	return data, uint32(info.Mode().Perm()), nil
+	return data, nil
 }
 
 // reason returns an error of the file system as the end of a sentence that begins with a file name.

@@ -132,6 +132,8 @@ func (k key) typed() map[string]any {
 		return object(k.sub)
 	case kindShards:
 		return map[string]any{"anyOf": []any{map[string]any{"type": "integer", "minimum": 1}, object(k.sub)}}
+	case kindFiles:
+		return map[string]any{"anyOf": []any{map[string]any{"type": "array", "items": map[string]any{"type": scalar}}, object(k.sub)}}
 	case kindStages:
 		return map[string]any{"type": "array", "items": map[string]any{"$ref": "#/$defs/stage"}}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/duration"
+	"lanjobs/task/glob"
 )
 
 const hello = "name: x\nrun: echo hi\n"
@@ -179,7 +180,7 @@ func TestGlob(t *testing.T) {
 		"nope/*":        "",
 		"nope":          "",
 	} {
-		got, err := glob(tree, pattern, new(int))
+		got, err := glob.Files(tree, pattern, new(int))
 		slices.Sort(got)
 		if s := strings.Join(slices.Compact(got), " "); err != nil || s != want {
 			t.Errorf("%s: got %s (%v), want %s", pattern, s, err, want)

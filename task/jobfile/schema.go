@@ -24,6 +24,7 @@ const (
 	kindPairs               // free names with texts
 	kindMap                 // the keys of key.sub
 	kindShards              // a number, or kindMap
+	kindFiles               // kindTexts, or kindMap
 	kindStages              // list of stages
 )
 
@@ -108,8 +109,12 @@ var schema = []key{
 		like: "env: {NAME: value}", also: []string{"environment", "variables", "envvars", "vars"}},
 	{name: "env_files", kind: kindTexts, in: inWork, def: "[]", doc: "NAME=value files on the machine, absolute; never stored in the cluster",
 		like: "env_files: [/etc/lanjobs/secrets.env]", also: []string{"env_file", "envFrom", "dotenv"}},
-	{name: "files", kind: kindTexts, in: inWork, def: "[]", doc: "names and globs, sent with the job to all its stages, at most 256 KiB in all",
-		like: "files: [score.py]", also: []string{"input_files", "uploads"}},
+	{name: "files", kind: kindFiles, in: inWork, def: "[]", doc: "names and globs of any size, sent to this stage, or from the top level to all; or a map with",
+		like: "files: [score.py]", also: []string{"input_files", "uploads", "transfer_input_files"}, sub: []key{
+			{name: "from", kind: kindText, in: inSub, doc: "all results of this earlier stage", like: "files: {from: encode}"},
+		}},
+	{name: "results", kind: kindTexts, in: inWork, def: "[]", doc: "globs of files that are kept after a success, for later stages and lanjobs get; each must match",
+		like: `results: ["out/*"]`, also: []string{"artifacts", "outputs", "output_files", "transfer_output_files"}},
 	{name: "workdir", kind: kindText, in: inWork, def: `""`, doc: `"" = a fresh private directory; else absolute, must exist there; ${MEDIA}/x uses the label env.MEDIA`,
 		like: "workdir: /mnt/nas/video", also: []string{"working_dir", "working_directory", "cwd", "chdir", "dir"}},
 	{name: "user", kind: kindText, in: inWork, def: `""`, doc: "run as this user, on machines that allow it (serve --allow-user)", like: "user: anna", also: []string{"run_as", "username"}},
@@ -117,14 +122,14 @@ var schema = []key{
 		also: []string{"replicas", "completions", "array", "instances", "tasks"}, sub: []key{
 			{name: "count", kind: kindInt, in: inSub, doc: "the number", like: "shards: {count: 100}"},
 			{name: "items", kind: kindTexts, in: inSub, doc: "one shard each", like: "shards: {items: [north, south]}", also: []string{"list", "values"}},
-			{name: "files", kind: kindTexts, in: inSub, doc: "one per file; globs with **, not of hidden files; below workdir, else the job file's directory",
+			{name: "files", kind: kindTexts, in: inSub, doc: "one per file; globs with **, not of hidden files; below workdir, else sent from the job file's directory",
 				like: `shards: {files: ["in/**/*.jpg"]}`, also: []string{"glob", "globs"}},
 			{name: "lines", kind: kindText, in: inSub, doc: "one shard per line of this file, blank ones skipped", like: "shards: {lines: customers.txt}",
 				also: []string{"file"}},
 			{name: "range", kind: kindSpan, in: inSub, doc: "whole numbers, both ends included, divided into pieces of size", like: "shards: {range: 0-999999, size: 10000}"},
 			{name: "size", kind: kindBig, in: inSub, doc: "how many numbers each piece of a range has", like: "shards: {range: 0-999999, size: 10000}",
 				also: []string{"step", "chunk", "batch"}},
-			{name: "from", kind: kindText, in: inSub, doc: "one shard per line of this output of an earlier stage, fixed when the stage opens",
+			{name: "from", kind: kindText, in: inSub, doc: "STAGE: one shard per result of an earlier stage; STAGE.NAME: one per line of its output",
 				like: "shards: {from: init.parts}", also: []string{"output"}},
 			{name: "weights", kind: kindInts, in: inSub, doc: "1-1000000 for each shard, beside one of the others: bigger first", like: "shards: {count: 2, weights: [3, 1]}",
 				also: []string{"weight"}},
@@ -197,7 +202,6 @@ var schema = []key{
 // elsewhere are keys of other tools that have no direct counterpart, with a suggestion for what to do instead.
 var elsewhere = map[string]string{
 	"nice":           "jobs already run at low CPU priority; priority is the order in the queue",
-	"artifacts":      "files sends inputs with the job; it returns no results",
 	"volumes":        "nothing is mounted; placement.paths picks the machines that have a directory",
 	"mounts":         "nothing is mounted; placement.paths picks the machines that have a directory",
 	"concurrency":    "shards of one job at the same time: parallelism; runs of one schedule: schedule.overlap; jobs: a queue with a limit",

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"lanjobs/task"
+	"lanjobs/task/glob"
 	"lanjobs/task/names"
 	"lanjobs/task/share"
 	"lanjobs/task/validate"
@@ -163,7 +164,7 @@ func List(open func(dir string) fs.FS, dir string, patterns []string) ([]string,
 		fsys, pattern, prefix, err := disk.root(dir, p)
 		var found []string
 		if err == nil {
-			found, err = glob(fsys, pattern, &disk.visited)
+			found, err = glob.Files(fsys, pattern, &disk.visited)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("%s %s", names.Quote(p), reason(err))

@@ -26,7 +26,7 @@ type file struct {
 	listings []*scope // those stages for which addListings has added another one
 }
 
-var notInherited = []string{"shards", "shard_key", "broadcast", "parallelism", "success", "run", "command", "name", "needs", "when"}
+var notInherited = []string{"shards", "shard_key", "broadcast", "parallelism", "success", "results", "files.from", "run", "command", "name", "needs", "when"}
 
 func (s *scope) inherits(field string) bool {
 	if s.outer == nil {

@@ -1,6 +1,8 @@
 package runner
 
 import (
+	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -32,6 +34,8 @@ type attempt struct {
 	ended       bool
 	over        chan struct{} // closed when it has ended; created by the first call of untilEnd
 	exit        *guard.Exit
+	outcome     *task.Outcome // instead of exit, if it did not get its files
+	abort       func()        // stops the transfer of its files; may be nil
 	endpoint    *endpoint.Endpoint
 }
 
@@ -49,11 +53,19 @@ func (r *Runner) Start(a *task.Assignment, spec *task.Spec, d task.Deadlines) er
 		return err
 	}
 	at := &attempt{x: x, record: rec, assignment: *a, deadlines: d}
+	ctx, cancel := context.WithCancel(r.ctx)
+	if rec.Workspace != nil {
+		at.abort = cancel
+	}
 	if err := r.admit(at); err != nil {
+		cancel()
 		return err
 	}
-	begin := func() error { return r.begin(at, stage, spec.Files, a.Checkpoint) }
-	if !setup.NeedsDisk(stage) && stage.User == "" && r.cfg.RunAs == "" {
+	begin := func() error {
+		defer cancel()
+		return r.begin(ctx, at, stage, smallFiles(spec, stage), a.Checkpoint)
+	}
+	if rec.Workspace == nil && !setup.NeedsDisk(stage) && stage.User == "" && r.cfg.RunAs == "" {
 		return begin()
 	}
 	// Do not wait: a directory may be on a network share that hangs, and a process of another user may not answer. Other starts must not be
@@ -88,7 +100,7 @@ func (r *Runner) admit(a *attempt) error {
 
 // begin prepares an attempt, opens its endpoint and sends it to the guard. If the job is wrong or this machine lacks something, the attempt
 // ends. begin returns all other errors.
-func (r *Runner) begin(a *attempt, stage *task.StageSpec, files []task.File, cp *task.Checkpoint) error {
+func (r *Runner) begin(ctx context.Context, a *attempt, stage *task.StageSpec, files []task.File, cp *task.Checkpoint) error {
 	u, err := r.preparer.userFor(stage)
 	if end := endOf(err); end != nil {
 		r.end(a, end)
@@ -99,10 +111,13 @@ func (r *Runner) begin(a *attempt, stage *task.StageSpec, files []task.File, cp 
 	if err != nil {
 		return r.undo(a, fmt.Errorf("task endpoint: %w", err))
 	}
-	l, err := r.preparer.prepare(r.ctx, a.record, u, stage, files, cp)
-	if end := endOf(err); end != nil {
+	l, err := r.preparer.prepare(ctx, a.record, u, stage, files, cp)
+	r.mu.Lock()
+	a.outcome = a.unfetched(err)
+	r.mu.Unlock()
+	if end := endOf(err); end != nil || a.outcome != nil {
 		e.Close()
-		r.end(a, end)
+		r.end(a, cmp.Or(end, &guard.Exit{}))
 		return nil
 	}
 	if err == nil {
@@ -194,6 +209,9 @@ func (r *Runner) Stop(x task.ExecutionID, reason task.StopReason, grace task.Mil
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	a := r.attempts[x]
+	if a != nil && a.abort != nil && (!a.ended || reason == task.StopCancel) { // finished work is saved unless nobody wants it
+		a.abort()
+	}
 	if a == nil || a.ended {
 		return
 	}
@@ -247,7 +265,13 @@ func (r *Runner) endLocked(a *attempt, e *guard.Exit) {
 // openEndpoint opens the socket that a task talks to. resumed means that the node has restarted since the task started.
 func (r *Runner) openEndpoint(a *attempt, resumed bool) (*endpoint.Endpoint, error) {
 	rec := a.record
-	e, err := endpoint.Open(endpoint.Config{Backend: r.cfg.Backend, Clock: r.clock, Log: r.log, Assignment: &a.assignment, Info: &rec.Info,
+	save := func(ctx context.Context, names []string) error {
+		if !a.hasResults() {
+			return task.NewProblem(task.ErrInvalid, "this stage keeps no files", `in the job file: results: ["out/*"]`)
+		}
+		return rec.Workspace.SaveNow(ctx, r.cfg.Carrier, names)
+	}
+	e, err := endpoint.Open(endpoint.Config{SaveResults: save, Backend: r.cfg.Backend, Clock: r.clock, Log: r.log, Assignment: &a.assignment, Info: &rec.Info,
 		Paths: r.preparer.paths(a.x), Owner: rec.Owner, URL: rec.URL, Secret: rec.Secret, Resumed: resumed, SignOfLife: func() {
 			r.mu.Lock()
 			defer r.mu.Unlock()

@@ -32,8 +32,18 @@ func (q *exitQueue) add(a *attempt) {
 	bell.Wake(q.wake)
 }
 
-// run sends the Exit of each added attempt to out, in order, until ctx ends.
+// run sends the Exit of each added attempt to out, until ctx ends. An attempt that saves results does not hold up the others.
 func (q *exitQueue) run(ctx context.Context, exitOf func(*attempt) Exit) {
+	var saving sync.WaitGroup
+	defer saving.Wait()
+	send := func(a *attempt) {
+		if exit := exitOf(a); ctx.Err() == nil { // otherwise saving was cut short, and the next agent does it again
+			select {
+			case <-ctx.Done():
+			case q.out <- exit:
+			}
+		}
+	}
 	for {
 		select {
 		case <-ctx.Done():
@@ -45,10 +55,10 @@ func (q *exitQueue) run(ctx context.Context, exitOf func(*attempt) Exit) {
 		q.ended = nil
 		q.mu.Unlock()
 		for _, a := range ended {
-			select {
-			case <-ctx.Done():
-				return
-			case q.out <- exitOf(a):
+			if a.hasResults() {
+				saving.Go(func() { send(a) })
+			} else {
+				send(a)
 			}
 		}
 	}
@@ -69,7 +79,10 @@ func (r *Runner) exitOf(a *attempt) Exit {
 		e.Close()
 	}
 	out := Exit{Assignment: a.assignment, Outcome: outcomeOf(exit)}
-	if out.Outcome.End == task.EndExited && a.record.ExitCodes.Meaning(out.Outcome.ExitCode) == task.ExitOK {
+	if a.outcome != nil {
+		out.Outcome = *a.outcome
+	}
+	if a.succeeded(out.Outcome) {
 		kvs, err := readOutputs(r.preparer.paths(a.x).Output)
 		if err != nil {
 			out.Outcome.ExitCode = task.DataError
@@ -77,11 +90,17 @@ func (r *Runner) exitOf(a *attempt) Exit {
 		}
 		out.Outputs = kvs
 	}
+	if a.succeeded(out.Outcome) && a.hasResults() {
+		out.Outcome = r.saveResults(a, out.Outcome)
+	}
 	if o := &out.Outcome; o.End == task.EndExited && o.ExitCode == setup.NotFound && o.Message == "" && a.record.ExitCodes.Meaning(setup.NotFound) != task.ExitOK {
 		o.Message = task.OneLine(setup.NotFoundIn(r.cfg.NodeName, strings.TrimPrefix(a.record.Path, r.preparer.commands+string(filepath.ListSeparator))))
 	}
 	if wantsTail(out.Outcome) {
 		out.Outcome.Tail = output.Tail(files.LogDir(r.cfg.Dir), a.x, task.MaxTailBytes)
+	}
+	if o := &out.Outcome; a.record.Workspace != nil && o.End == task.EndExited && o.Message == "" && strings.Contains(o.Tail, "Permission denied") {
+		o.Message = "files that are sent to a task are read-only; to change one, copy it first"
 	}
 	return out
 }

@@ -67,7 +67,7 @@ func wantsTail(o task.Outcome) bool {
 	switch o.End {
 	case task.EndExited:
 		return o.ExitCode != 0
-	case task.EndSignal, task.EndOutOfMemory, task.EndTimeout, task.EndStalled:
+	case task.EndSignal, task.EndOutOfMemory, task.EndTimeout, task.EndStalled, task.EndBadResults:
 		return true
 	}
 	return false

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
+	"strings"
 	"time"
 
 	"lanjobs/task"
@@ -17,6 +18,7 @@ import (
 	"lanjobs/task/runner/guard"
 	"lanjobs/task/runner/setup"
 	"lanjobs/task/runner/users"
+	"lanjobs/task/runner/workspace"
 )
 
 // record is what the node must know about an attempt after a restart. The guard stores it. It contains no secret of the job, and no time of
@@ -33,6 +35,8 @@ type record struct {
 	Secret    string         `json:",omitempty"`
 	Kill      task.Boot      `json:",omitempty"` // its first deadline, see EndOverdue
 	Owner     files.Owner    `json:",omitzero"`  // the user that it runs as, if not the node's own
+
+	Workspace *workspace.Workspace `json:",omitempty"` // nil if no file travels
 }
 
 func newRecord(a *task.Assignment, spec *task.Spec, node, dir string) (*record, *task.StageSpec, error) {
@@ -43,6 +47,12 @@ func newRecord(a *task.Assignment, spec *task.Spec, node, dir string) (*record, 
 	r := &record{Assignment: *a, StallTimeout: stage.StallTimeout, ExitCodes: stage.Retry.ExitCodes,
 		Info: client.TaskInfo{JobID: a.Job, JobName: spec.Name, Stage: stage.Name, Shard: a.Shard, Shards: a.Of, Item: a.Item, Range: a.Range, Attempt: a.Attempt,
 			ExecutionID: a.Execution(), Fence: a.Token, Node: node, Queue: spec.Queue, Dir: dir}}
+	if spec.Travels(stage) {
+		r.Workspace = &workspace.Workspace{Ref: a.Ref(), Token: a.Token, Dir: dir}
+	}
+	if stage.ItemsTravel() && strings.HasPrefix(a.Item, "-") { // programs would take it for a flag
+		r.Info.Item = "./" + a.Item
+	}
 	if a.ScheduledFor != 0 {
 		r.Info.ScheduledFor = time.UnixMilli(a.ScheduledFor).UTC().Format(time.RFC3339)
 	}
@@ -98,9 +108,6 @@ func (pr *preparer) prepare(ctx context.Context, rec *record, u *users.User, sta
 	if err != nil {
 		return nil, err
 	}
-	if err := handOverPlaces(u, p, script); err != nil {
-		return nil, err
-	}
 	askedNode := task.KV{Name: "LANJOBS_NODE_DIR"} // the node that lanjobs commands in the task connect to
 	if u == nil {                                  // another user may not connect to this node
 		askedNode.Value = pr.cfg.NodeDir
@@ -108,22 +115,33 @@ func (pr *preparer) prepare(ctx context.Context, rec *record, u *users.User, sta
 	s := &setup.Request{Node: pr.cfg.NodeName, Commands: pr.commands, Dir: p.Dir, Script: script, Item: rec.Info.Item, Stage: *stage, Files: given,
 		Own: append(setup.TaskVars(&rec.Info, p, rec.URL, rec.Secret), askedNode), JustBooted: pr.cfg.Clock.Boot() < task.Boot(pr.cfg.DisksReady)}
 	s.Base = slices.Concat(baseFor(u, pr.base), rec.Assignment.Vars)
-	s.Stage.Items = nil // there may be a million, and the attempt's own item is in LANJOBS_ITEM
-	var found *setup.Program
-	if u == nil {
-		s.Ask = func(what string, question func() ([]byte, error)) ([]byte, error) {
-			return pr.probes.Ask(ctx, pr.cfg.Clock, what, question)
+	s.Stage.Items, s.Stage.ItemFiles, s.Stage.Files = nil, nil, nil // these lists are long, and the setup does not use them
+	if rec.Workspace != nil {
+		if err := pr.fetch(ctx, rec, u, s); err != nil {
+			return nil, err
 		}
-		found, err = s.Run()
-	} else {
-		found, err = pr.others.SetUp(ctx, u, rec.Assignment.Execution(), s)
 	}
+	if err := handOverPlaces(u, p, script); err != nil {
+		return nil, err
+	}
+	found, err := pr.setUp(ctx, rec, u, s)
 	if err != nil {
 		return nil, err
 	}
 	rec.Info.Workdir, rec.Info.Item, rec.Path = found.Dir, found.Item, setup.PathIn(found.Env)
 	return &guard.Launch{User: u, Path: found.Path, Args: found.Args, Env: found.Env, Dir: found.Dir, Mark: files.MarkName + "=" + p.Dir, StopFile: p.Stop,
 		Timeout: stage.Timeout, StopGrace: stage.Lease.StopGrace, StallTimeout: stage.StallTimeout, Limits: cgroup.Limits{MilliCPU: stage.Resources.MilliCPU, MemoryMB: stage.Resources.MemoryMB}, Granted: rec.Assignment.Granted}, nil
+}
+
+// setUp runs a setup with the rights of the task's user.
+func (pr *preparer) setUp(ctx context.Context, rec *record, u *users.User, s *setup.Request) (*setup.Program, error) {
+	if u != nil {
+		return pr.others.SetUp(ctx, u, rec.Assignment.Execution(), s)
+	}
+	s.Ask = func(what string, question func() ([]byte, error)) ([]byte, error) {
+		return pr.probes.Ask(ctx, pr.cfg.Clock, what, question)
+	}
+	return s.Run()
 }
 
 // baseFor returns the basic environment for a user, or base if u is nil.

@@ -18,6 +18,7 @@ import (
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/guard"
 	"lanjobs/task/runner/setup"
+	"lanjobs/task/runner/workspace"
 	"lanjobs/task/sysclock"
 )
 
@@ -30,7 +31,8 @@ type Config struct {
 	NodeID   task.NodeID
 	Clock    task.Clock // nil = the system's clock, which guards always use
 	Log      *slog.Logger
-	Backend  endpoint.Backend // answers the requests of tasks
+	Backend  endpoint.Backend  // answers the requests of tasks
+	Carrier  workspace.Carrier // moves their files
 	// GuardArgs is the hidden subcommand that calls GuardMain; "guard" if empty.
 	GuardArgs []string
 	// GuardIdle is how long a guard without tasks waits for a node before it exits; 1 minute if 0.
@@ -184,7 +186,7 @@ func (r *Runner) open() error {
 		return err
 	}
 	for _, a := range r.attempts {
-		r.held = append(r.held, Held{Assignment: a.assignment, Deadlines: a.deadlines, Running: !a.ended})
+		r.held = append(r.held, Held{Assignment: a.assignment, Deadlines: a.deadlines, Running: !a.ended || a.hasResults()})
 	}
 	r.wg.Go(func() { r.exits.run(r.ctx, r.exitOf) })
 	r.wg.Go(r.backstop.run)
@@ -295,5 +297,5 @@ type Exit struct {
 type Held struct {
 	Assignment task.Assignment
 	Deadlines  task.Deadlines
-	Running    bool
+	Running    bool // or its results are being saved
 }

@@ -86,28 +86,34 @@ func (c *checker) weights(s *task.StageSpec, open bool) {
 	}
 }
 
-// from checks shards.from: the output and its stage exist, and that stage has ended when this one starts.
+// from checks shards.from.
 func (c *checker) from(stages []task.StageSpec, i int) {
 	from := stages[i].ShardsFrom
-	if from == "" {
-		return
+	switch stage, output, dot := strings.Cut(from, "."); {
+	case from == "":
+	case stage == "" || dot && !names.ValidOutput(output):
+		c.fault(fmt.Sprintf("shards.from %s is not stage.output", names.Quote(from)), "as in shards: {from: init.parts}, for the output parts of the stage init", "shards.from")
+	default:
+		c.earlier(stages, i, "shards.from", from, stage)
 	}
-	const how = "as in shards: {from: init.parts}, for the output parts of the stage init"
-	stage, output, ok := strings.Cut(from, ".")
-	index := slices.IndexFunc(stages, func(s task.StageSpec) bool { return s.Name == stage })
-	switch {
-	case !ok || stage == "" || !names.ValidOutput(output):
-		c.fault(fmt.Sprintf("shards.from %s is not stage.output", names.Quote(from)), how, "shards.from")
+}
+
+// earlier checks that the stage from which stage i takes something exists and ends first. If value is only its name, it must leave results.
+func (c *checker) earlier(stages []task.StageSpec, i int, field, value, stage string) {
+	what := field + " " + names.Quote(value)
+	switch index := slices.IndexFunc(stages, func(s task.StageSpec) bool { return s.Name == stage }); {
 	case index == i:
-		c.fault(fmt.Sprintf("shards.from %s is an output of this stage itself", names.Quote(from)), how, "shards.from")
+		c.fault(what+" names this stage itself", "name an earlier one", field)
 	case index < 0:
-		c.fault(fmt.Sprintf("shards.from %s: there is no stage %s", names.Quote(from), names.Quote(stage)), names.DidYouMean(stageNames(stages), stage), "shards.from")
+		c.fault(fmt.Sprintf("%s: there is no stage %s", what, names.Quote(stage)), names.DidYouMean(stageNames(stages), stage), field)
 	case !comesBefore(stages, index, i):
 		hint := fmt.Sprintf("add needs: [%s]", stage)
 		if comesBefore(stages, i, index) {
 			hint = "it comes after this one"
 		}
-		c.fault(fmt.Sprintf("shards.from %s: the stage %s may still be running when this one starts", names.Quote(from), names.Quote(stage)), hint, "shards.from", "needs")
+		c.fault(fmt.Sprintf("%s: the stage %s may still be running when this one starts", what, names.Quote(stage)), hint, field, "needs")
+	case value == stage && len(stages[index].Results) == 0:
+		c.fault(what+": that stage leaves no results", `add results: ["out/*"] to it; for the lines of an output write shards: {from: `+stage+".NAME}", field)
 	}
 }
 

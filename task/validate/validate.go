@@ -7,7 +7,6 @@ package validate
 import (
 	"encoding/json"
 	"fmt"
-	"io/fs"
 	"strings"
 	"time"
 
@@ -64,7 +63,7 @@ func Each(spec *task.Spec, now time.Time, say func(Fault)) {
 	c := &checker{say: say, stage: -1}
 	c.job(spec)
 	c.schedule(spec, now)
-	c.files(spec.Files)
+	c.allFiles(spec)
 	if n := len(spec.Stages); n < 1 || n > task.MaxStages {
 		c.fault(fmt.Sprintf("%d stages are not from 1 to %d", n, task.MaxStages), "", "stages")
 		return // checking too many stages could take long
@@ -76,6 +75,7 @@ func Each(spec *task.Spec, now time.Time, say func(Fault)) {
 		c.stageSpec(&spec.Stages[i])
 		c.shardKey(spec, i)
 		c.from(spec.Stages, i)
+		c.travel(spec, i)
 		total += min(max(spec.Stages[i].Shards, 0), task.MaxShards)
 	}
 	c.stage = -1
@@ -165,28 +165,6 @@ func (c *checker) job(spec *task.Spec) {
 		if i > 0 && spec.Labels[i-1].Name >= kv.Name {
 			c.fault("labels are not sorted, or one appears twice", "", field)
 		}
-	}
-}
-
-func (c *checker) files(files []task.File) {
-	total := 0
-	for i, f := range files {
-		total += len(f.Data)
-		if !fs.ValidPath(f.Name) || f.Name == "." || names.Unfit(f.Name) != "" || names.HasControl(f.Name, false) || strings.ContainsAny(f.Name, `\:`) {
-			c.fault(fmt.Sprintf("files: %s is not allowed as a name", names.Quote(f.Name)), `a relative name without .. and \ and :`, "files")
-		}
-		if f.Mode > 0o777 {
-			c.fault(fmt.Sprintf("files: %s has mode 0%o", names.Quote(f.Name), f.Mode), "", "files")
-		}
-		if i > 0 && files[i-1].Name >= f.Name {
-			c.fault("files are not sorted, or one appears twice", "", "files")
-		}
-		if i > 0 && strings.HasPrefix(f.Name, files[i-1].Name+"/") {
-			c.fault(fmt.Sprintf("files: %s is a file and a directory", names.Quote(files[i-1].Name)), "", "files")
-		}
-	}
-	if total > task.MaxFilesBytes {
-		c.fault(fmt.Sprintf("files have %d KiB in all, more than %d", total>>10, task.MaxFilesBytes>>10), "put large ones on a shared folder", "files")
 	}
 }
 

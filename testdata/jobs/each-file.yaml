@@ -1,9 +1,8 @@
 # One shard per file, here for the job files beside this one; then one stage that reads what all of them registered.
 name: each-file
-files: ["*.yaml"]                  # sent with the job; big files belong on a shared folder, below workdir
 stages:
   - name: count
-    shards: {files: ["*.yaml"]}
+    shards: {files: ["*.yaml"]}    # each machine gets the files of its own shards
     run: |
       lanjobs task output lines "$(wc -l < "$LANJOBS_ITEM" | tr -d ' ')"
       echo "$LANJOBS_ITEM_STEM done"

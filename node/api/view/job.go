@@ -2,6 +2,7 @@ package view
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"lanjobs/fsm"
@@ -16,6 +17,7 @@ func (v *View) JobView(j *fsm.Job) task.JobView {
 		Started: WallTime(j.Started), Ended: WallTime(j.Ended), AgeSeconds: v.Ago(j.Submitted).Seconds(),
 		Stages: make([]task.StageView, len(j.Stages)), Reason: j.CancelReason, Note: v.Why().Note(j),
 		Paused: j.Paused && !j.State.Final(), Schedule: j.Schedule, ScheduledFor: WallTime(j.ScheduledFor),
+		HasResults: j.Spec.HasResults(), Transfer: transfer(v, j),
 	}
 	for i := range j.Stages {
 		out.Stages[i] = stageView(j, i)
@@ -66,4 +68,21 @@ func addCounts(sum *task.Counts, c task.Counts) {
 	sum.Succeeded += c.Succeeded
 	sum.Failed += c.Failed
 	sum.Cancelled += c.Cancelled
+}
+
+// transfer returns the progress of the oldest attempt of a job that fetches files or saves results; "" if none does.
+func transfer(v *View, j *fsm.Job) (text string) {
+	if j.State != task.JobRunning || j.Spec.Home.Node == "" && !j.Spec.HasResults() {
+		return ""
+	}
+	var oldest task.Token
+	v.Leases.Each(func(l *fsm.Lease) {
+		if l.Seq != j.Seq || text != "" && l.Token > oldest {
+			return
+		}
+		if p := v.progress(l.Token); strings.HasPrefix(p, task.Fetching) || strings.HasPrefix(p, task.Saving) {
+			text, oldest = p, l.Token
+		}
+	})
+	return text
 }

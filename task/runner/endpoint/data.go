@@ -1,6 +1,7 @@
 package endpoint
 
 import (
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"strconv"
@@ -140,4 +141,22 @@ func requestID(h http.Header) (task.RequestID, error) {
 		return "", task.NewProblem(task.ErrInvalid, fmt.Sprintf("%s must have at most %d letters, digits and signs", task.HeaderRequestID, task.MaxRequestID), "")
 	}
 	return id, nil
+}
+
+// postResults saves files of the task now. The body is a JSON list of their names in its directory.
+func (e *Endpoint) postResults(w http.ResponseWriter, req *http.Request) error {
+	body, err := readBody(w, req, 1<<20)
+	if err != nil {
+		return err
+	}
+	var names []string
+	if json.Unmarshal(body, &names) != nil {
+		return task.NewProblem(task.ErrInvalid, "the body is not a JSON list of names", `as in ["out/a.png"]`)
+	}
+	e.SignOfLife()
+	if err := e.SaveResults(req.Context(), names); err != nil {
+		return err
+	}
+	w.WriteHeader(http.StatusNoContent)
+	return nil
 }

@@ -21,17 +21,18 @@ import (
 )
 
 type Config struct {
-	Backend    Backend
-	Clock      task.Clock
-	Log        *slog.Logger
-	Assignment *task.Assignment
-	Info       *client.TaskInfo // must be complete when the task starts
-	Paths      files.Paths
-	Owner      files.Owner // the user that the task runs as
-	URL        string      // Windows: its address before the agent restarted, "" for a new task
-	Secret     string      // Windows: the token that requests must have
-	Resumed    bool        // the agent has restarted since the task started
-	SignOfLife func()      // called when the task reports progress or saves a checkpoint, which its guard cannot see
+	Backend     Backend
+	Clock       task.Clock
+	Log         *slog.Logger
+	Assignment  *task.Assignment
+	Info        *client.TaskInfo // must be complete when the task starts
+	Paths       files.Paths
+	Owner       files.Owner // the user that the task runs as
+	URL         string      // Windows: its address before the agent restarted, "" for a new task
+	Secret      string      // Windows: the token that requests must have
+	Resumed     bool        // the agent has restarted since the task started
+	SignOfLife  func()      // called when the task reports progress or saves a checkpoint, which its guard cannot see
+	SaveResults func(ctx context.Context, names []string) error
 }
 
 // Endpoint serves one running task. It belongs to the agent; after a restart the new agent opens it again at the same address.
@@ -127,6 +128,7 @@ func (e *Endpoint) routes() http.Handler {
 		"PUT /v1/range":                 e.leased(e.putRange),
 		"POST /v1/progress":             e.leased(e.postProgress),
 		"PUT /v1/outputs/{name}":        e.leased(e.putOutput),
+		"POST /v1/results":              e.leased(e.postResults),
 		"GET /v1/inputs/{stage}":        e.getInputs,
 		"GET /v1/inputs/{stage}/{name}": e.getInputs,
 		"GET /v1/state/{key...}":        e.getState,

@@ -21,3 +21,8 @@ func MayExecute(path string) bool {
 	err := unix.Faccessat(unix.AT_FDCWD, path, unix.X_OK, unix.AT_EACCESS)
 	return err == nil || errors.Is(err, unix.ENOSYS)
 }
+
+// Owns reports whether a file belongs to the user. The user of the node may read whatever the node can.
+func (o Owner) Owns(info fs.FileInfo) bool {
+	return o == Owner{} || int(info.Sys().(*syscall.Stat_t).Uid) == o.UID
+}

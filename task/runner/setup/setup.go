@@ -9,10 +9,12 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"syscall"
 
 	"lanjobs/task"
+	"lanjobs/task/names"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/share"
 )
@@ -32,6 +34,8 @@ type Request struct {
 
 	// JustBooted: disks may not be mounted yet, so a missing directory or program is reported as UnmetError and tried again.
 	JustBooted bool `json:"just_booted,omitempty"`
+	// OnlyNeeds: check the paths and programs that the stage needs, and do nothing else.
+	OnlyNeeds bool `json:"only_needs,omitempty"`
 
 	Ask asker `json:"-"`
 }
@@ -61,6 +65,9 @@ func (s *Request) find() (*Program, error) {
 	}
 	if err := s.checkPrograms(v); err != nil {
 		return nil, err
+	}
+	if s.OnlyNeeds {
+		return &Program{}, nil
 	}
 	dir, err := s.workdir(v)
 	if err != nil {
@@ -191,6 +198,9 @@ func (s *Request) sharedSuffix(dir string) string {
 }
 
 func writeFile(root *os.Root, f task.File, suffix string) error {
+	if err := names.Storable(runtime.GOOS, f.Name); err != nil {
+		return err
+	}
 	mode := fs.FileMode(f.Mode).Perm()
 	if mode == 0 {
 		mode = 0o644

@@ -2,6 +2,7 @@ package plan
 
 import (
 	"cmp"
+	"slices"
 
 	"lanjobs/fsm"
 	"lanjobs/task"
@@ -23,7 +24,7 @@ func LogBackup(s *fsm.State, load func(task.NodeID) task.Load, of, now task.Node
 	source := s.Nodes.Get(of)
 	var best *fsm.Node
 	for _, n := range s.Nodes.All() {
-		if usable(n) && (best == nil || source != nil && betterLogBackup(s, load, source, n, best)) {
+		if usable(n) && (best == nil || source != nil && compareKeepers(s, load, source, n, best) < 0) {
 			best = n
 		}
 	}
@@ -33,9 +34,27 @@ func LogBackup(s *fsm.State, load func(task.NodeID) task.Load, of, now task.Node
 	return best.Info.ID
 }
 
-// betterLogBackup reports whether a is a better place than b for copies from a machine. A second node on the same hardware is the worst,
+// Keepers returns all other machines in the order in which they are asked to keep a second copy of a machine's files. The home of the job
+// comes first, because somebody there waits for the results.
+func Keepers(s *fsm.State, load func(task.NodeID) task.Load, of task.NodeID, job task.JobID) []*fsm.Node {
+	source, j := s.Nodes.Get(of), s.Jobs.Get(job)
+	if source == nil {
+		return nil
+	}
+	abroad := func(n *fsm.Node) int {
+		if j != nil && j.Spec.Home.Node == n.Info.ID {
+			return 0
+		}
+		return 1
+	}
+	others := slices.DeleteFunc(slices.Clone(s.Nodes.All()), func(n *fsm.Node) bool { return n.Info.ID == of })
+	slices.SortStableFunc(others, func(a, b *fsm.Node) int { return cmp.Or(abroad(a)-abroad(b), compareKeepers(s, load, source, a, b)) })
+	return others
+}
+
+// compareKeepers is negative if a is a better place than b for copies from a machine. A second node on the same hardware is the worst,
 // since it goes off together with the first. A laptop often leaves.
-func betterLogBackup(s *fsm.State, load func(task.NodeID) task.Load, source, a, b *fsm.Node) bool {
+func compareKeepers(s *fsm.State, load func(task.NodeID) task.Load, source, a, b *fsm.Node) int {
 	rank := func(n *fsm.Node) (r int) {
 		if n.Info.Host != "" && n.Info.Host == source.Info.Host {
 			r += 2
@@ -47,5 +66,5 @@ func betterLogBackup(s *fsm.State, load func(task.NodeID) task.Load, source, a, 
 	}
 	// Presence in steps of 5 %, so that a few minutes do not decide against the machine with the most space.
 	often := func(n *fsm.Node) int { return int(20 * n.Presence(s.Led)) }
-	return cmp.Or(rank(b)-rank(a), often(a)-often(b), load(a.Info.ID).DiskFreeMB-load(b.Info.ID).DiskFreeMB) > 0
+	return cmp.Or(rank(a)-rank(b), often(b)-often(a), load(b.Info.ID).DiskFreeMB-load(a.Info.ID).DiskFreeMB)
 }

@@ -1,4 +1,5 @@
-package jobfile
+// Package glob finds the files that match the patterns of a job file.
+package glob
 
 import (
 	"errors"
@@ -23,16 +24,16 @@ type globber struct {
 	found   []string
 }
 
-// glob returns the matching regular files, also those behind links. They are not sorted, and some may appear twice.
-func glob(fsys fs.FS, pattern string, visited *int) ([]string, error) {
-	parts := strings.Split(pattern, "/")
-	for _, p := range parts {
-		if _, err := path.Match(p, ""); err != nil {
-			return nil, errors.New("is not a valid pattern: it has [ without ]")
-		}
+// Files returns the matching regular files, also those behind links. They are not sorted, and some may appear twice.
+// visited counts the directory entries that were read.
+func Files(fsys fs.FS, pattern string, visited *int) ([]string, error) {
+	if err := Check(pattern); err != nil {
+		return nil, err
 	}
+	// ** after ** matches the same files more slowly.
+	parts := slices.CompactFunc(strings.Split(pattern, "/"), func(a, b string) bool { return a == "**" && b == "**" })
 	g := &globber{fsys: fsys, visited: visited}
-	err := g.match(".", slices.Compact(parts)) // ** after ** matches the same files more slowly
+	err := g.match(".", parts)
 	return g.found, err
 }
 
@@ -113,4 +114,31 @@ func (g *globber) read(dir string) ([]fs.DirEntry, error) {
 		return nil, errVisited
 	}
 	return list, err
+}
+
+// Check returns an error if a pattern is malformed.
+func Check(pattern string) error {
+	for part := range strings.SplitSeq(pattern, "/") {
+		if _, err := path.Match(part, ""); err != nil {
+			return errors.New("is not a valid pattern: it has [ without ]")
+		}
+	}
+	return nil
+}
+
+// Escape returns a pattern that matches only this name.
+func Escape(name string) string {
+	return strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`).Replace(name)
+}
+
+// Dir returns the deepest folder that contains all matches of a pattern.
+func Dir(pattern string) string {
+	var fixed []byte
+	for i := 0; i < len(pattern) && strings.IndexByte("*?[", pattern[i]) < 0; i++ {
+		if pattern[i] == '\\' && i+1 < len(pattern) {
+			i++
+		}
+		fixed = append(fixed, pattern[i])
+	}
+	return path.Dir(string(fixed))
 }

@@ -1,0 +1,150 @@
+package jobs
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	"lanjobs/cli/command"
+	"lanjobs/cli/exit"
+	"lanjobs/cli/follow"
+	"lanjobs/cli/reach"
+	"lanjobs/cli/screen"
+	"lanjobs/cli/travel"
+	"lanjobs/task"
+)
+
+var forceFlag = command.Flag{Name: "force", Value: false, Usage: "let results replace files that differ"}
+
+func getCommand() *command.Command {
+	return &command.Command{
+		Name: "get", Operands: "JOB[/STAGE/N]", Min: 1, Max: 1, Short: "copy the results of a job into a folder",
+		Long: `Without a stage it copies the results that no later stage takes. If it is interrupted, run it again: it continues.
+  lanjobs get render --into ~/Movies --wait     each file as soon as it is finished
+  lanjobs get render -n                         only list them, with the machines that have them
+The cluster keeps results until they were fetched, or until the job's retain ends (30 days).`,
+		Takes: command.TakesNode | command.TakesOutput | command.TakesWait | command.TakesDryRun,
+		Flags: []command.Flag{{Name: "into", Usage: "write into `DIR` (default: the current directory)"}, forceFlag},
+		Run:   command.Asking(runGet),
+	}
+}
+
+func runGet(ctx context.Context, c *command.Call, cl *reach.Client) error {
+	ref, err := task.ParseRef(c.Args[0])
+	switch {
+	case err != nil:
+		return c.Usage("%v", err)
+	case ref.Attempt > 0:
+		return c.Usage("%q: results belong to a shard, not to an attempt.", c.Args[0])
+	}
+	j, err := theJobs.Get(ctx, cl, ref.Job)
+	if err != nil {
+		return err
+	}
+	if ref, err = stageOf(j, ref); err != nil {
+		return err
+	}
+	if !j.HasResults {
+		return &exit.Error{Code: exit.NotFound, Detail: j.Name + " keeps no files.", Hint: `In the job file: results: ["out/*"]`}
+	}
+	if c.Opt.DryRun {
+		return showResults(ctx, c, cl, j, ref)
+	}
+	r := &travel.Results{Call: c, Client: cl, Job: j.ID, Query: shardQuery(ref), Into: c.Input.Path(cmp.Or(c.Flags.String("into"), ".")), Force: c.Flags.Bool("force")}
+	if c.Opt.Wait && !j.State.Final() {
+		from, err := reach.Newest(ctx, cl)
+		if err != nil {
+			return err
+		}
+		stop := r.Follow(ctx)
+		ended, err := follow.Follow(ctx, c.Clock, cl, []task.JobID{j.ID}, from, &follow.Lines{Screen: c.Screen, News: follow.NewNews()})
+		if stop(); err != nil {
+			return leftFollowing(ctx, c, []task.JobID{j.ID}, err)
+		}
+		j = &ended[0]
+	}
+	if err := r.Finish(ctx); err != nil {
+		return err
+	}
+	return reportFetched(c, j, r)
+}
+
+// reportFetched says what is in the folder, and whether that is everything.
+func reportFetched(c *command.Call, j *task.JobView, r *travel.Results) error {
+	if len(r.Done) == 0 {
+		return noResults(j)
+	}
+	var names []string
+	for _, v := range r.Done {
+		names = append(names, v.Name)
+	}
+	if err := c.Screen.Done(screen.List("ResultList", 0, r.Done), names, "%s of %s in %s", countResults(r.Done), j.Name, r.Into); err != nil {
+		return err
+	}
+	if !j.State.Final() {
+		c.Screen.Say("lanjobs: %d of %s are done. For the rest: lanjobs get %s --wait", j.Shards.Succeeded, task.Count(j.Shards.Total, "shard"), j.ID)
+		return nil
+	}
+	return outcome(c, []task.JobView{*j}, true)
+}
+
+func noResults(j *task.JobView) error {
+	if j.State.Final() {
+		return &exit.Error{Code: exit.NotFound, Detail: fmt.Sprintf("%s has ended (%s) without such results.", j.Name, j.State), Hint: "lanjobs show " + string(j.ID)}
+	}
+	return &exit.Error{Code: exit.NotFound, Detail: fmt.Sprintf("%s has no results yet: %d of %s are done.", j.Name, j.Shards.Succeeded, task.Count(j.Shards.Total, "shard")),
+		Hint: fmt.Sprintf("lanjobs get %s --wait", j.ID)}
+}
+
+// listResults returns results with the machines that have them.
+func listResults(ctx context.Context, cl *reach.Client, j *task.JobView, ref task.Ref) (list task.List[task.ResultView], err error) {
+	q := shardQuery(ref)
+	q.Set("copies", "1")
+	err = cl.Get(ctx, theJobs.PathOf(string(j.ID), "results"), q, &list)
+	return list, err
+}
+
+func showResults(ctx context.Context, c *command.Call, cl *reach.Client, j *task.JobView, ref task.Ref) error {
+	list, err := listResults(ctx, cl, j, ref)
+	if err != nil || len(list.Items) == 0 {
+		return cmp.Or(err, noResults(j))
+	}
+	a := screen.Answer{Value: list, Table: screen.Table{Head: []string{"FILE", "SIZE", "SHARD", "COPIES"}}}
+	for _, v := range list.Items {
+		a.Names = append(a.Names, v.Name)
+		a.Table.Rows = append(a.Table.Rows, screen.Cells(task.ShowFile(v.Name), task.Bytes(v.Size), fmt.Sprintf("%s/%d", v.Stage, v.Shard),
+			cmp.Or(strings.Join(v.Copies, ", "), "on no machine that answers")))
+	}
+	return c.Screen.Show(a)
+}
+
+// resultsText sums up the results of a job for lanjobs show; "" if it has none.
+func resultsText(ctx context.Context, cl *reach.Client, j *task.JobView) string {
+	if !j.HasResults {
+		return ""
+	}
+	list, err := listResults(ctx, cl, j, task.Ref{})
+	if err != nil || len(list.Items) == 0 {
+		return ""
+	}
+	var withCopies [3]int
+	for _, v := range list.Items {
+		withCopies[min(len(v.Copies), 2)]++
+	}
+	text := countResults(list.Items)
+	for copies, where := range []string{"no machine that answers", "one machine only"} {
+		if n := withCopies[copies]; n > 0 {
+			text += fmt.Sprintf(", %d on %s", n, where)
+		}
+	}
+	return text + ": lanjobs get " + string(j.ID)
+}
+
+func countResults(results []task.ResultView) string {
+	var size int64
+	for _, v := range results {
+		size += v.Size
+	}
+	return fmt.Sprintf("%s (%s)", task.Count(len(results), "file"), task.Bytes(size))
+}

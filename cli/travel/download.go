@@ -1,0 +1,118 @@
+package travel
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/http"
+	"net/url"
+	"os"
+	"path"
+	"time"
+
+	"lanjobs/cli/reach"
+	"lanjobs/node/filestore"
+	"lanjobs/task"
+	"lanjobs/task/names"
+	"lanjobs/transport"
+)
+
+var errDiffers = task.NewProblem(task.ErrConflict, "is here already and differs: kept.", "")
+
+// download writes a result into the folder under a name, and reports whether it was not there yet. The file gets that name only when it
+// is complete and its sum is right. No name and no link leads out of the folder.
+func (r *Results) download(ctx context.Context, v task.ResultView, name string) (fresh bool, err error) {
+	if err := errors.Join(names.Storable(r.Call.Machine.GOOS, name), os.MkdirAll(r.Into, 0o777)); err != nil {
+		return false, err
+	}
+	root, err := os.OpenRoot(r.Into)
+	if err != nil {
+		return false, err
+	}
+	defer root.Close()
+	if there, err := r.isThere(ctx, root, name, v.File); there || err != nil {
+		return false, err
+	}
+	if err := root.MkdirAll(path.Dir(name), 0o777); err != nil {
+		return false, err
+	}
+	part := path.Join(path.Dir(name), ".lanjobs-"+string(filestore.SumOfText(name + string(v.Sum))[:16])+".part")
+	for try, check := 1, false; ; try++ {
+		err := r.continuePart(ctx, root, part, v, check)
+		if err == nil {
+			break
+		}
+		wrong := errors.Is(err, filestore.ErrWrongSum)
+		if info, failed := root.Stat(part); wrong || failed == nil && info.Size() == 0 {
+			_ = root.Remove(part)
+		}
+		if again := wrong && !check || r.Client.Passing(err); !again || try == maxTries || reach.Wait(ctx, r.Call.Clock, time.Second) != nil {
+			return false, err
+		}
+		check = wrong
+	}
+	r.mu.Lock() // on some disks, two results such as a.txt and A.txt have the same name
+	defer r.mu.Unlock()
+	if _, err := root.Lstat(name); err == nil && !r.Force {
+		return false, errors.Join(errDiffers, root.Remove(part))
+	}
+	return true, root.Rename(part, name)
+}
+
+// isThere reports whether the folder has a file already. The error is errDiffers if it has another one that must stay.
+func (r *Results) isThere(ctx context.Context, root *os.Root, name string, f task.File) (bool, error) {
+	info, err := root.Stat(name)
+	if errors.Is(err, fs.ErrNotExist) {
+		return false, nil
+	} else if err != nil {
+		return false, err
+	}
+	if info.Mode().IsRegular() && info.Size() == f.Size {
+		file, err := root.Open(name)
+		if err != nil {
+			return false, err
+		}
+		defer file.Close()
+		if sum, _, err := filestore.Measure(ctx, file); err != nil || sum == f.Sum {
+			return err == nil, err
+		}
+	}
+	if r.Force {
+		return false, nil
+	}
+	return false, errDiffers
+}
+
+// continuePart downloads what a part lacks, and checks it. With check, the machines check their copies first.
+func (r *Results) continuePart(ctx context.Context, root *os.Root, name string, v task.ResultView, check bool) error {
+	mode := fs.FileMode(0o666)
+	if v.Executable() {
+		mode = 0o777
+	}
+	file, err := root.OpenFile(name, os.O_RDWR|os.O_CREATE, mode)
+	if err != nil {
+		return err
+	}
+	part, err := filestore.Continue(file)
+	if err != nil {
+		return err
+	}
+	defer part.Close()
+	if part.Size() < v.Size {
+		resp, err := r.Client.Do(ctx, reach.Request{Method: http.MethodGet, Path: fmt.Sprintf("%s/results/%s/%d/%s", r.path(), v.Stage, v.Shard, url.PathEscape(v.Name)),
+			Query: url.Values{"check": {fmt.Sprint(check)}},
+			Raw:   &transport.Raw{Range: fmt.Sprintf("bytes=%d-", part.Size())}})
+		if err != nil {
+			return err
+		}
+		defer resp.Body.Close()
+		err = filestore.CopyN(ctx, part, resp.Body, v.Size-part.Size())
+		if _, onDisk := errors.AsType[*fs.PathError](err); onDisk {
+			return err
+		} else if err != nil {
+			return fmt.Errorf("%w (%v)", reach.ErrBroken, err)
+		}
+	}
+	return part.Finish(ctx, v.Sum)
+}

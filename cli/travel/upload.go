@@ -1,0 +1,192 @@
+package travel
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"lanjobs/cli/command"
+	"lanjobs/cli/reach"
+	"lanjobs/node/filestore"
+	"lanjobs/task"
+	"lanjobs/transport"
+)
+
+const (
+	// atOnce is how many files a command sends or receives at a time.
+	atOnce = 4
+	// maxTries is how often a transfer is begun again, a second after it broke.
+	maxTries = 30
+	// noticeable is the size from which a person is told what takes so long.
+	noticeable = 200e6
+	// noLimit is the time limit of requests that take as long as their files need.
+	noLimit = 365 * 24 * time.Hour
+)
+
+// Send makes the files of a job available to the cluster, and completes its spec. The files of shards stay where they are, unless all is
+// set or the node may not read them. With --dry-run it only computes the sums.
+func Send(ctx context.Context, c *command.Call, cl *reach.Client, spec *task.Spec, all bool) error {
+	var files, items []*task.File
+	large := func(list []task.File) {
+		for i := range list {
+			if list[i].Size > 0 {
+				files = append(files, &list[i])
+			}
+		}
+	}
+	large(spec.Files)
+	offer := transport.OfferBody{Dir: spec.Dir}
+	for _, st := range spec.Stages {
+		large(st.Files)
+		for i, f := range st.ItemFiles {
+			items, offer.Names = append(items, &st.ItemFiles[i]), append(offer.Names, f.Name)
+		}
+	}
+	if len(files)+len(items) == 0 && !spec.HasResults() {
+		return nil
+	}
+	if len(items) > 0 && !all && !c.Opt.DryRun {
+		err := post(ctx, cl, "offers", offer, &spec.Home)
+		if all = errors.Is(err, task.ErrNotAllowed); err != nil && !all {
+			return err
+		}
+	}
+	if all {
+		files = append(files, items...)
+	}
+	if err := measure(ctx, c, spec.Dir, files); err != nil || c.Opt.DryRun {
+		return err
+	}
+	return upload(ctx, c, cl, spec)
+}
+
+func post(ctx context.Context, cl *reach.Client, what string, body, reply any) error {
+	text, err := json.Marshal(body)
+	if err != nil {
+		return err
+	}
+	return cl.Write(ctx, reach.Request{Method: http.MethodPost, Path: "/v1/files/" + what, Body: text, Limit: noLimit}, reply)
+}
+
+// measure sets the sums of files.
+func measure(ctx context.Context, c *command.Call, dir string, files []*task.File) error {
+	for _, f := range files {
+		if f.Size >= noticeable {
+			c.Screen.Say("lanjobs: reading %s …", describe([]task.File{*f}))
+		}
+		file, err := os.Open(filepath.Join(dir, f.Name))
+		if err != nil {
+			return err
+		}
+		sum, size, err := filestore.Measure(ctx, file)
+		if err := errors.Join(err, file.Close()); err != nil {
+			return err
+		}
+		if f.Sum = sum; size != f.Size {
+			return changed(*f)
+		}
+	}
+	return nil
+}
+
+func changed(f task.File) error {
+	return task.NewProblem(task.ErrInvalid, task.ShowFile(f.Name)+" changed while it was being read; nothing was submitted.", "Is it still being written?")
+}
+
+func describe(files []task.File) string {
+	return fmt.Sprintf("%s (%s)", task.ShowFiles(files), task.Bytes(task.TotalSize(files)))
+}
+
+// upload sends files until the machine that answers lacks none.
+func upload(ctx context.Context, c *command.Call, cl *reach.Client, spec *task.Spec) error {
+	files, last := spec.StoredFiles(), errors.New("the machine does not keep them")
+	for range maxTries {
+		var missing transport.MissingView
+		if err := post(ctx, cl, "missing", transport.FilesBody{Files: files}, &missing); err != nil || len(missing.Arrived) == 0 {
+			spec.Home.Node = missing.Node
+			return err
+		}
+		uploads, each := errgroup.WithContext(ctx)
+		uploads.SetLimit(atOnce)
+		for _, f := range files {
+			if from, lacks := missing.Arrived[f.Sum]; lacks {
+				delete(missing.Arrived, f.Sum)
+				uploads.Go(func() error { return put(each, cl, spec.Dir, f, from) })
+				if f.Size-from >= noticeable {
+					c.Screen.Say("lanjobs: uploading %s …", describe([]task.File{f}))
+				}
+			}
+		}
+		if err := uploads.Wait(); err != nil {
+			if last = err; !cl.Passing(err) && !errors.Is(err, task.ErrConflict) || reach.Wait(ctx, c.Clock, time.Second) != nil {
+				return err
+			}
+		}
+	}
+	return fmt.Errorf("%s could not be uploaded: %w. Submit again to continue", describe(files), last)
+}
+
+func put(ctx context.Context, cl *reach.Client, dir string, f task.File, from int64) error {
+	file, err := os.Open(filepath.Join(dir, f.Name))
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	query := url.Values{"size": {strconv.FormatInt(f.Size, 10)}, "from": {strconv.FormatInt(from, 10)}}
+	resp, err := cl.Do(ctx, reach.Request{Method: http.MethodPut, Path: "/v1/files/" + string(f.Sum), Query: query, Raw: &transport.Raw{Body: io.NewSectionReader(file, from, f.Size-from)}})
+	if err == nil {
+		return resp.Body.Close()
+	}
+	if info, failed := file.Stat(); errors.Is(err, task.ErrInvalid) || failed == nil && info.Size() != f.Size {
+		return changed(f)
+	}
+	return err
+}
+
+// AwaitCopy waits until the files of submitted jobs are on a second machine, and says whether this one may sleep.
+func AwaitCopy(ctx context.Context, c *command.Call, cl *reach.Client, specs []*task.Spec) {
+	specs = slices.DeleteFunc(slices.Clone(specs), func(s *task.Spec) bool { return s.Home.Offer == "" && len(s.StoredFiles()) == 0 })
+	if len(specs) == 0 {
+		return
+	}
+	if v := cl.Status(ctx); v != nil && len(v.Nodes) == 1 {
+		return
+	}
+	maySleep := true
+	for _, spec := range specs {
+		if spec.Home.Offer != "" {
+			maySleep = false
+			c.Screen.Say("lanjobs: each shard of %s reads its file from this machine, and waits while it sleeps. To send all files first: lanjobs submit --upload", spec.Name)
+		}
+		files := spec.StoredFiles()
+		if len(files) == 0 {
+			continue
+		}
+		c.Screen.Say("lanjobs: copying %s to a second machine …", describe(files))
+		var copied transport.CopyView
+		if err := post(ctx, cl, "copies", transport.FilesBody{Files: files}, &copied); err != nil {
+			copied.Problem = cmp.Or(context.Cause(ctx), err).Error()
+		}
+		if copied.Keeper == "" {
+			maySleep = false
+			c.Screen.Say("lanjobs: there is no second copy yet (%s). Keep this machine awake; lanjobs keeps trying.", cmp.Or(copied.Problem, "no other machine"))
+		} else {
+			c.Screen.Say("lanjobs: %s has a copy.", copied.Keeper)
+		}
+	}
+	if maySleep {
+		c.Screen.Say("lanjobs: you can close this machine now.")
+	}
+}

@@ -1,0 +1,36 @@
+package node
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+
+	"lanjobs/node/filestore"
+	"lanjobs/node/transfer"
+	"lanjobs/task"
+	"lanjobs/transport"
+)
+
+// openFiles opens the file store. It comes before the core, because the runner may have results to save as soon as it opens.
+func (m *machine) openFiles() (err error) {
+	store, rules := filestore.Config{Dir: filepath.Join(m.cfg.DataDir, "files"), Cache: filestore.DefaultCache}, m.settings.Rules
+	if rules.FilesCache != nil {
+		store.Cache = *rules.FilesCache
+	}
+	if m.cfg.Embedded { // lanjobs run fetches the results, and no later command can
+		m.later(func() error { return os.RemoveAll(store.Dir) })
+	}
+	cfg := transfer.Config{Self: m.identity.NodeID, Store: store, Clock: m.cfg.Clock, Log: m.cfg.Log,
+		Caller: m.net.Caller, Dial: m.net.DialFiles, Others: m.net.Others, Answering: m.net.Answering, Name: m.net.Name,
+		Leader: func(ctx context.Context, method transport.Method, request, reply any) error {
+			if core := m.built.Load(); core != nil {
+				return core.control.Do(ctx, method, request, reply)
+			}
+			return task.ErrNoLeader
+		}}
+	if rules.FilesRate != nil {
+		cfg.Rate = *rules.FilesRate
+	}
+	m.files, err = transfer.Open(cfg)
+	return err
+}

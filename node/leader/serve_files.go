@@ -1,0 +1,109 @@
+package leader
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"lanjobs/fsm"
+	"lanjobs/node/plan"
+	"lanjobs/task"
+	"lanjobs/transport"
+)
+
+// fileInputs lists the files that an attempt must fetch.
+func (c *calls) fileInputs(_ context.Context, from task.NodeID, q *transport.FileInputsRequest) (*transport.FileInputsReply, error) {
+	reply := &transport.FileInputsReply{}
+	return reply, c.reader(from, q.Ref.Job, q.Token, func(j *fsm.Job) error {
+		if j.Shard(q.Ref.Stage, q.Ref.Shard) == nil {
+			return task.ErrNotFound
+		}
+		reply.Home, reply.Inputs = j.Spec.Home, inputsOf(j, q.Ref.Stage, q.Ref.Shard)
+		return nil
+	})
+}
+
+// inputsOf returns the files of a shard. Of files with the same name it takes the one that was made last.
+func inputsOf(j *fsm.Job, stage, shard int) (inputs []transport.FileInput) {
+	spec, byName := &j.Spec.Stages[stage], map[string]transport.FileInput{}
+	submitted := func(f task.File) {
+		byName[f.Name] = transport.FileInput{File: f, Keepers: []task.NodeID{j.Spec.Home.Node}}
+	}
+	left := func(i, k int, files ...task.File) {
+		for _, f := range files {
+			byName[f.Name] = transport.FileInput{File: f, Keepers: j.Shard(i, k).Extra.Keepers, Shard: fmt.Sprintf("%s/%s/%d", j.ID, j.Spec.Stages[i].Name, k), Saved: i == stage}
+		}
+	}
+	for _, f := range slices.Concat(j.Spec.Files, spec.Files) {
+		if f.Sum != "" {
+			submitted(f)
+		}
+	}
+	if len(spec.ItemFiles) > 0 {
+		submitted(spec.ItemFiles[shard])
+	}
+	if i := j.Spec.Stage(spec.FilesFrom); i >= 0 {
+		for k := range j.Stages[i].Len() {
+			left(i, k, j.Shard(i, k).Results()...)
+		}
+	}
+	if i := j.Spec.Stage(spec.ItemsFrom()); i >= 0 {
+		for k := range j.Stages[i].Len() {
+			if f, found := fsm.FindFile(j.Shard(i, k).Results(), j.Item(stage, shard)); found {
+				left(i, k, f)
+			}
+		}
+	}
+	if x := j.Shard(stage, shard).Extra; x != nil {
+		left(stage, shard, x.Saved...)
+	}
+	for _, name := range slices.Sorted(maps.Keys(byName)) {
+		inputs = append(inputs, byName[name])
+	}
+	return inputs
+}
+
+func (c *calls) results(ctx context.Context, _ task.NodeID, q *transport.ResultsRequest) (*transport.Ack, error) {
+	_, err := c.proposer.commit(ctx, (*fsm.PutResults)(q))
+	return &transport.Ack{}, err
+}
+
+// keepers lists the machines that could keep a second copy.
+func (c *calls) keepers(_ context.Context, from task.NodeID, q *transport.KeepersRequest) (*transport.KeepersReply, error) {
+	reply := &transport.KeepersReply{}
+	c.cfg.Log.Read(func(s *fsm.State) {
+		for _, n := range plan.Keepers(s, c.load, from, q.Job) {
+			k := transport.Keeper{ID: n.Info.ID, Name: n.Name(), Removed: n.Gone != ""}
+			switch {
+			case !n.Online && n.Reason == task.ReasonAsleep:
+				k.Away = task.ReasonAsleep
+			case !n.Online || c.load(k.ID).Disk != "":
+				k.Away = "silent"
+			}
+			reply.Keepers = append(reply.Keepers, k)
+		}
+	})
+	return reply, nil
+}
+
+// needed says which of some files the cluster needs.
+func (c *calls) needed(ctx context.Context, from task.NodeID, q *transport.NeededRequest) (*transport.SumsReply, error) {
+	if q.Sure { // an empty report changes nothing, but a leader that was replaced cannot commit it
+		if _, err := c.proposer.commit(ctx, &fsm.Report{Node: from}); err != nil {
+			return nil, err
+		}
+	}
+	asked, reply := map[task.Sum]bool{}, &transport.SumsReply{}
+	for _, sum := range q.Sums {
+		asked[sum] = true
+	}
+	c.cfg.Log.Read(func(s *fsm.State) {
+		s.EachNeeded(func(sum task.Sum) {
+			if asked[sum] {
+				asked[sum], reply.Sums = false, append(reply.Sums, sum)
+			}
+		})
+	})
+	return reply, nil
+}

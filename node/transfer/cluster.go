@@ -1,0 +1,120 @@
+package transfer
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"lanjobs/task"
+	"lanjobs/transport"
+)
+
+const (
+	// askTimeout bounds a call that moves no file.
+	askTimeout = 20 * time.Second
+	// maxAsked is how many files one call names.
+	maxAsked = task.MaxFiles
+)
+
+// cluster asks the leader and the other machines.
+type cluster struct{ Config }
+
+func (c *cluster) askLeader(ctx context.Context, method transport.Method, request, reply any) error {
+	ctx, cancel := transport.WithTimeout(ctx, c.Clock, askTimeout)
+	defer cancel()
+	err := c.Leader(ctx, method, request, reply)
+	if err != nil && ctx.Err() != nil {
+		return errors.Join(task.ErrNoLeader, err)
+	}
+	return err
+}
+
+// persist repeats something while no leader answers.
+func (c *cluster) persist(ctx context.Context, try func() error) error {
+	for {
+		if err := try(); !errors.Is(err, task.ErrNoLeader) || !c.pause(ctx, time.Second) {
+			return err
+		}
+	}
+}
+
+// pause waits, and reports whether ctx still lasts.
+func (c *cluster) pause(ctx context.Context, d time.Duration) bool {
+	timer := c.Clock.NewTimer(d)
+	defer timer.Stop()
+	select {
+	case <-timer.C():
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
+}
+
+// needed implements filestore.Config.Needed.
+func (c *cluster) needed(ctx context.Context, sums []task.Sum, sure bool) (needed []task.Sum, err error) {
+	for some := range slices.Chunk(sums, maxAsked) {
+		var reply transport.SumsReply
+		if err := c.askLeader(ctx, transport.MethodNeeded, &transport.NeededRequest{Sums: some, Sure: sure}, &reply); err != nil {
+			return nil, err
+		}
+		needed = append(needed, reply.Sums...)
+	}
+	return needed, nil
+}
+
+func (c *cluster) keepers(ctx context.Context, job task.JobID) ([]transport.Keeper, error) {
+	var reply transport.KeepersReply
+	err := c.askLeader(ctx, transport.MethodKeepers, &transport.KeepersRequest{Job: job}, &reply)
+	return reply.Keepers, err
+}
+
+// holdings says for each machine that has answered which files it has.
+type holdings map[task.NodeID]map[task.Sum]bool
+
+// of returns the machines that have a file.
+func (h holdings) of(sum task.Sum) []task.NodeID {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(h)), func(id task.NodeID) bool { return !h[id][sum] })
+}
+
+// survey asks all other machines which of some files they have. If enough is not nil, it stops waiting once enough returns true.
+func (c *cluster) survey(ctx context.Context, q transport.HaveRequest, enough func(holdings) bool) holdings {
+	limit := askTimeout
+	if q.Check {
+		limit = time.Hour
+	}
+	ctx, cancel := transport.WithTimeout(ctx, c.Clock, limit)
+	defer cancel()
+	found := holdings{}
+	var mu sync.Mutex
+	var calls sync.WaitGroup
+	for _, id := range c.Others() {
+		calls.Go(func() {
+			var reply transport.SumsReply
+			if c.Caller.Call(ctx, id, transport.MethodHave, &q, &reply) != nil {
+				return
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			if found[id] = setOf(reply.Sums); enough != nil && enough(found) {
+				cancel()
+			}
+		})
+	}
+	calls.Wait()
+	return found
+}
+
+func setOf(sums []task.Sum) map[task.Sum]bool {
+	set := make(map[task.Sum]bool, len(sums))
+	for _, sum := range sums {
+		set[sum] = true
+	}
+	return set
+}
+
+// only returns the files for which keep returns true.
+func only(files []task.File, keep func(task.File) bool) []task.File {
+	return slices.DeleteFunc(slices.Clone(files), func(f task.File) bool { return !keep(f) })
+}

@@ -1,0 +1,169 @@
+package transfer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"lanjobs/node/filestore"
+	"lanjobs/task"
+	"lanjobs/task/runner/files"
+	"lanjobs/task/runner/workspace"
+	"lanjobs/transport"
+)
+
+// How long a shard waits if a file cannot be had, and if its original is still being written.
+const (
+	awayWait    = 30 * task.Second
+	changedWait = task.Minute
+)
+
+// Attempts brings attempts their files and saves their results. It implements workspace.Carrier.
+type Attempts struct {
+	cluster *cluster
+	store   *filestore.Store
+	fetcher *fetcher
+	copier  *copier
+}
+
+// Fetch implements workspace.Carrier.
+func (a *Attempts) Fetch(ctx context.Context, w *workspace.Workspace) error {
+	ctx, m, done := a.watch(ctx, w)
+	defer done()
+	var plan transport.FileInputsReply
+	err := a.cluster.persist(ctx, func() error {
+		return a.cluster.askLeader(ctx, transport.MethodFileInputs, &transport.FileInputsRequest{Ref: w.Ref, Token: w.Token}, &plan)
+	})
+	if err != nil {
+		return err
+	}
+	err = a.fill(ctx, w, &plan, m)
+	if failed, is := errors.AsType[*fileError](err); is && ctx.Err() == nil {
+		i := slices.IndexFunc(plan.Inputs, func(in transport.FileInput) bool { return in.Name == failed.file.Name })
+		return a.explain(ctx, plan.Inputs[i], failed.err)
+	}
+	return errors.Join(err, context.Cause(ctx))
+}
+
+func (a *Attempts) fill(ctx context.Context, w *workspace.Workspace, plan *transport.FileInputsReply, m *meter) error {
+	var stored []task.File
+	for _, in := range plan.Inputs {
+		if _, err := w.Place(in.Name); err != nil { // before gigabytes are fetched for nothing
+			return &fileError{in.File, err}
+		}
+		if in.Sum != "" {
+			stored = append(stored, in.File)
+		}
+	}
+	defer a.store.Pin(task.Sums(stored)...)()
+	if err := a.fetcher.fetch(ctx, stored, m); err != nil {
+		return err
+	}
+	for _, in := range plan.Inputs {
+		if err := a.give(ctx, w, plan.Home, in, m); err != nil {
+			return &fileError{in.File, err}
+		}
+	}
+	return nil
+}
+
+// give puts a file into the directory of an attempt.
+func (a *Attempts) give(ctx context.Context, w *workspace.Workspace, home task.Home, in transport.FileInput, m *meter) error {
+	path, err := w.Place(in.Name)
+	if err != nil {
+		return err
+	}
+	mode := fs.FileMode(0o444)
+	if in.Executable() {
+		mode |= 0o111
+	}
+	if in.Saved {
+		mode |= 0o200
+	}
+	switch {
+	case in.Sum == "":
+		err = a.fetcher.fetchOriginal(ctx, home, in.File, path, m)
+	case mode == 0o444 && w.Own() && a.store.Link(in.Sum, path) == nil: // a link shares mode and owner with the stored file
+	default:
+		err = a.store.CopyTo(ctx, in.File, path)
+	}
+	if err != nil {
+		return err
+	}
+	return errors.Join(os.Chmod(path, mode), w.Owner.Give(path))
+}
+
+// explain turns the error of one input into the end of the attempt.
+func (a *Attempts) explain(ctx context.Context, in transport.FileInput, err error) error {
+	name := task.ShowFile(in.Name)
+	switch {
+	case ownDisk(err):
+		return workspace.End(task.EndNoRoom, 0, "%s cannot store %s: %v", a.cluster.Name(a.cluster.Self), name, files.Reason(err))
+	case errors.Is(err, errChanged):
+		return workspace.End(task.EndNoFile, changedWait, "%s %v. Is it still being written?", name, err)
+	case errors.Is(err, errUnreadable):
+		return workspace.End(task.EndStartFailed, 0, "%s %v", name, err)
+	case errors.Is(err, errNowhere):
+		return workspace.End(task.EndNoFile, awayWait, "%s %s", name, a.whereabouts(ctx, in))
+	}
+	return workspace.End(task.EndNoFile, awayWait, "%s could not be fetched: %v", name, err)
+}
+
+// whereabouts says where a file was last, and what a person can do.
+func (a *Attempts) whereabouts(ctx context.Context, in transport.FileInput) string {
+	keepers, _ := a.cluster.keepers(ctx, "") // without them the text is less exact
+	answers := a.cluster.survey(ctx, transport.HaveRequest{}, nil)
+	var had []string
+	for _, id := range in.Keepers {
+		k := transport.Keeper{Name: a.cluster.Name(id)}
+		if i := slices.IndexFunc(keepers, func(k transport.Keeper) bool { return k.ID == id }); i >= 0 {
+			k = keepers[i]
+		}
+		if k.Away == "" && id != a.cluster.Self && answers[id] == nil {
+			k.Away = "silent"
+		}
+		if k.Away != "" && !k.Removed {
+			return fmt.Sprintf("is on %s, which is %s. To wake it: lanjobs node wake %s", k.Name, k.Away, k.Name)
+		}
+		had = append(had, k.Name)
+	}
+	cure := "Submit the job file again"
+	if in.Saved {
+		cure = "To go on without it: lanjobs retry " + in.Shard + " --from-start"
+	} else if in.Shard != "" {
+		cure = "To make it again: lanjobs retry " + in.Shard
+	}
+	return fmt.Sprintf("is no longer on %s, nor on any other machine that answers. %s", strings.Join(had, " or "), cure)
+}
+
+// watch tells the leader every second how far the transfer of an attempt is. It ends the context if the lease has ended.
+func (a *Attempts) watch(parent context.Context, w *workspace.Workspace) (ctx context.Context, m *meter, done func()) {
+	ctx, end := context.WithCancelCause(parent)
+	m = &meter{}
+	told := false
+	tell := func(ctx context.Context, text string) error {
+		return a.cluster.askLeader(ctx, transport.MethodProgress, &transport.ProgressRequest{Ref: w.Ref, Token: w.Token, Text: task.OneLine(text)}, &transport.Ack{})
+	}
+	var telling sync.WaitGroup
+	telling.Go(func() {
+		for a.cluster.pause(ctx, time.Second) {
+			told = true
+			// A leader that was replaced may not know the lease. Only a write that is refused proves its end.
+			if errors.Is(tell(ctx, m.text()), task.ErrStaleToken) && errors.Is(a.record(ctx, w, &transport.ResultsRequest{}), task.ErrStaleToken) {
+				end(task.ErrStaleToken)
+			}
+		}
+	})
+	return ctx, m, func() {
+		end(nil)
+		if telling.Wait(); told {
+			_ = tell(parent, "") // an old text does no harm
+		}
+	}
+}

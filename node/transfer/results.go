@@ -1,0 +1,86 @@
+package transfer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"golang.org/x/sync/errgroup"
+
+	"lanjobs/node/filestore"
+	"lanjobs/task"
+	"lanjobs/task/runner/files"
+	"lanjobs/task/runner/workspace"
+	"lanjobs/transport"
+)
+
+// Save implements workspace.Carrier. The ledger hears of results only after the second machine has them (two copies of a result,
+// docs/RULES.md).
+func (a *Attempts) Save(ctx context.Context, w *workspace.Workspace, results []task.File, final bool) error {
+	ctx, m, done := a.watch(ctx, w)
+	defer done()
+	m.begin(task.Saving, results, 0)
+	unpins := make([]func(), len(results))
+	defer func() {
+		a.store.Promise(task.Sums(results)...)
+		for _, unpin := range unpins {
+			if unpin != nil {
+				unpin()
+			}
+		}
+	}()
+	var adding errgroup.Group
+	adding.SetLimit(maxSyncs)
+	for i := range results {
+		adding.Go(func() (err error) {
+			if unpins[i], err = a.add(ctx, w, &results[i], final); err != nil {
+				return fmt.Errorf("%s cannot be saved: %w", task.ShowFile(results[i].Name), files.Reason(err))
+			}
+			return nil
+		})
+	}
+	if err := errors.Join(adding.Wait(), a.store.Sync()); err != nil {
+		return err
+	}
+	err := a.cluster.persist(ctx, func() error {
+		// Each try asks the second machine again, which renews its promise to keep the files.
+		keeper, problem, err := a.copier.copy(ctx, w.Ref.Job, results)
+		if err != nil {
+			return err
+		}
+		q := &transport.ResultsRequest{Files: results, Keepers: []task.NodeID{a.cluster.Self}, Final: final}
+		if keeper != "" {
+			q.Keepers = append(q.Keepers, keeper)
+		} else if problem != "" {
+			a.cluster.Log.Warn("results have one copy for now", "job", w.Ref.Job, "shard", w.Ref.Shard, "reason", problem)
+		}
+		return a.record(ctx, w, q)
+	})
+	if err != nil && ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	return err
+}
+
+// add puts a result into the store, and sets its sum.
+func (a *Attempts) add(ctx context.Context, w *workspace.Workspace, f *task.File, final bool) (unpin func(), err error) {
+	file, err := w.OpenFile(f.Name)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	if f.Sum, f.Size, err = filestore.Measure(ctx, file); err != nil {
+		return nil, err
+	}
+	path := ""
+	if final && w.Own() { // otherwise the task, or its user, could still write to the stored file
+		path = file.Name()
+	}
+	unpin = a.store.Pin(f.Sum)
+	return unpin, a.store.Add(ctx, *f, file, path)
+}
+
+func (a *Attempts) record(ctx context.Context, w *workspace.Workspace, q *transport.ResultsRequest) error {
+	q.Ref, q.Token = w.Ref, w.Token
+	return a.cluster.askLeader(ctx, transport.MethodResults, q, &transport.Ack{})
+}

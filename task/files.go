@@ -1,0 +1,161 @@
+package task
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+)
+
+// File is a file that travels with a job, or a result of it. A small file of a job has Data and is part of the spec. All others have a Size,
+// and their content is in the file stores of the machines.
+type File struct {
+	Name string `json:"name"` // relative, with slashes; see BadFileName
+	Mode uint32 `json:"mode"` // permission bits
+	Size int64  `json:"size,omitempty"`
+	Sum  Sum    `json:"sha256,omitempty"`
+	Data []byte `json:"data,omitempty"`
+}
+
+// Executable reports whether the file is a program.
+func (f File) Executable() bool { return f.Mode&0o100 != 0 }
+
+// Sum is the SHA-256 of a file's content, in lower-case hexadecimal digits.
+type Sum string
+
+// Valid reports whether the text is a sum, and so is safe as the name of a file.
+func (s Sum) Valid() bool { return len(s) == 64 && strings.Trim(string(s), "0123456789abcdef") == "" }
+
+// Home is the machine on which a job with files or results was submitted. It gets the second copy of the results.
+type Home struct {
+	Node NodeID `json:"node"`
+	// Offer names the list of original files that other machines may read there; "" if there are none.
+	Offer Sum `json:"offer,omitempty"`
+}
+
+// BadFileName says what is wrong with the name of a file that travels; "" if nothing is.
+func BadFileName(name string) string {
+	switch parts := "/" + name + "/"; {
+	case !utf8.ValidString(name) || strings.Contains(name, "\x00"):
+		return "is not UTF-8 text"
+	case len(name) > MaxFileName:
+		return "is longer than " + strconv.Itoa(MaxFileName) + " bytes"
+	case strings.Contains(parts, "//") || strings.Contains(parts, "/./") || strings.Contains(parts, "/../"):
+		return "is not a relative name without . and .."
+	}
+	return ""
+}
+
+// Sums returns the sums of the files that have one.
+func Sums(files []File) (sums []Sum) {
+	for _, f := range files {
+		if f.Sum != "" {
+			sums = append(sums, f.Sum)
+		}
+	}
+	return sums
+}
+
+// TotalSize returns how many bytes the files take in a file store.
+func TotalSize(files []File) (n int64) {
+	for _, f := range files {
+		n += f.Size
+	}
+	return n
+}
+
+// Bytes writes a size for people: 512 B, 8.2 GB, 41 GB.
+func Bytes(n int64) string {
+	size, units := float64(n), []string{"B", "kB", "MB", "GB", "TB", "PB", "EB"}
+	for size >= 999.5 {
+		size, units = size/1000, units[1:]
+	}
+	if size < 9.95 && n >= 1000 {
+		return fmt.Sprintf("%.1f %s", size, units[0])
+	}
+	return fmt.Sprintf("%.0f %s", size, units[0])
+}
+
+// ShowFile writes the name of a file for people. It is quoted if it has spaces, quotes or characters that cannot be printed.
+func ShowFile(name string) string {
+	if quoted := strconv.Quote(name); len(quoted) != len(name)+2 || strings.Contains(name, " ") {
+		return quoted
+	}
+	return name
+}
+
+// ShowFiles names the first of some files, and counts the others: "scene.blend and 41 more".
+func ShowFiles(files []File) string {
+	if len(files) == 1 {
+		return ShowFile(files[0].Name)
+	}
+	return fmt.Sprintf("%s and %d more", ShowFile(files[0].Name), len(files)-1)
+}
+
+// ItemsFrom returns the stage of which each result becomes a shard of this one; "" if there is none.
+func (s *StageSpec) ItemsFrom() string {
+	if strings.Contains(s.ShardsFrom, ".") {
+		return ""
+	}
+	return s.ShardsFrom
+}
+
+// ItemsTravel reports whether the item of each shard is a file that is brought to its machine.
+func (s *StageSpec) ItemsTravel() bool { return len(s.ItemFiles) > 0 || s.ItemsFrom() != "" }
+
+// Travels reports whether the attempts of a stage fetch files or leave results.
+func (s *Spec) Travels(st *StageSpec) bool {
+	return st.ItemsTravel() || st.FilesFrom != "" || len(st.Results) > 0 || TotalSize(st.Files) > 0 || TotalSize(s.Files) > 0
+}
+
+// HasResults reports whether any stage leaves results.
+func (s *Spec) HasResults() bool {
+	for i := range s.Stages {
+		if len(s.Stages[i].Results) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// HandsOn reports whether a later stage takes the results of a stage. Those of all other stages are the results of the job.
+func (s *Spec) HandsOn(stage int) bool {
+	for i := range s.Stages {
+		if name := s.Stages[stage].Name; s.Stages[i].FilesFrom == name || s.Stages[i].ItemsFrom() == name {
+			return true
+		}
+	}
+	return false
+}
+
+// StoredFiles returns the files of the job that were put into a file store when it was submitted.
+func (s *Spec) StoredFiles() (files []File) {
+	add := func(list []File) {
+		for _, f := range list {
+			if f.Sum != "" {
+				files = append(files, f)
+			}
+		}
+	}
+	add(s.Files)
+	for i := range s.Stages {
+		add(s.Stages[i].Files)
+		add(s.Stages[i].ItemFiles)
+	}
+	return files
+}
+
+// ResultView is a result of a shard that has succeeded.
+type ResultView struct {
+	File
+	Stage    string   `json:"stage"`
+	Shard    int      `json:"shard"`
+	NodeName string   `json:"node_name"`        // of the machine that made it
+	Copies   []string `json:"copies,omitempty"` // with copies=1: the machines that answer and have it
+}
+
+// The first words of an attempt's progress while its files travel.
+const (
+	Fetching = "fetching "
+	Saving   = "saving "
+)

@@ -1,0 +1,77 @@
+package jobfile
+
+import (
+	"cmp"
+	"fmt"
+	"io/fs"
+	"slices"
+
+	"lanjobs/task"
+	"lanjobs/task/names"
+)
+
+// addFiles adds the files that are sent with the job: those of the top level for all stages, and those of a stage for that stage. Short
+// lists of small files become part of the spec. The others have only their sizes yet; whoever submits the job uploads them.
+func addFiles(l *loader, spec *task.Spec, f *file) {
+	type list struct {
+		scope *scope
+		files *[]task.File
+	}
+	lists := []list{{f.top, &spec.Files}}
+	for i, s := range f.stages {
+		st := &spec.Stages[i]
+		if s != f.top {
+			lists = append(lists, list{s, &st.Files})
+		}
+		patterns, _ := s.values["shards.files"].([]string)
+		switch relative := slices.DeleteFunc(slices.Clone(patterns), names.IsAbsolute); {
+		case st.Workdir != "" || len(relative) == 0:
+		case len(relative) < len(patterns):
+			p := join(s.path, "shards.files")
+			l.faultAt(l.places[p], p, "shards.files has both relative and absolute patterns", "relative files are sent, absolute ones must be on every machine; use a stage for each kind")
+		default:
+			st.ItemFiles = describe(l, join(s.path, "shards.files"), st.Items)
+		}
+	}
+	for _, x := range lists {
+		patterns, _ := x.scope.values["files"].([]string)
+		for i, name := range patterns {
+			if names.IsAbsolute(name) {
+				p := l.owner(x.scope, fmt.Sprintf("files[%d]", i))
+				l.faultAt(l.places[p], p, fmt.Sprintf("files: %s is absolute", names.Quote(name)), "files sends files from the directory of the job file; for a file on a shared folder, write its path in the script")
+			}
+		}
+		*x.files = describe(l, join(x.scope.path, "files"), l.expand(x.scope, "files", l.o.Dir, patterns))
+	}
+	slices.SortStableFunc(lists, func(a, b list) int { return cmp.Compare(task.TotalSize(*a.files), task.TotalSize(*b.files)) })
+	room := int64(task.MaxFilesBytes)
+	for _, x := range lists {
+		if room -= task.TotalSize(*x.files); room < 0 {
+			return
+		}
+		for i, file := range *x.files {
+			data, err := readFile(l.disk.open(l.o.Dir), file.Name, task.MaxFilesBytes)
+			if err != nil {
+				unreadable(l, join(x.scope.path, "files"), file.Name, err)
+			}
+			(*x.files)[i] = task.File{Name: file.Name, Mode: file.Mode, Data: some(data)}
+		}
+	}
+}
+
+// describe returns size and mode of files in the directory of the job file. path is the key that names them.
+func describe(l *loader, path string, list []string) (files []task.File) {
+	for _, name := range list {
+		info, err := fs.Stat(l.disk.open(l.o.Dir), name)
+		if err != nil {
+			unreadable(l, path, name, err)
+			return nil
+		}
+		files = append(files, task.File{Name: name, Mode: uint32(info.Mode().Perm()), Size: info.Size()})
+	}
+	return files
+}
+
+func unreadable(l *loader, path, name string, err error) {
+	l.faultAt(l.places[path], path, fmt.Sprintf("files: %s %s", names.Quote(name), reason(err)), "")
+}

@@ -1,0 +1,28 @@
+package names
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"sync"
+)
+
+var windowsDevice = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?i)^(con|prn|aux|nul|com\d|lpt\d) *(\.|$)`) })
+
+// Storable returns an error if an operating system refuses the name of a file, or would silently store the file under another name.
+func Storable(goos, name string) error {
+	if goos != "windows" {
+		return nil
+	}
+	for part := range strings.SplitSeq(name, "/") {
+		switch i := strings.IndexFunc(part, func(r rune) bool { return r < ' ' || strings.ContainsRune(`<>:"\|?*`, r) }); {
+		case i >= 0:
+			return fmt.Errorf("names on Windows cannot have %q", part[i:i+1])
+		case strings.TrimRight(part, ". ") != part:
+			return fmt.Errorf("names on Windows cannot end with %q", part[len(part)-1:])
+		case windowsDevice().MatchString(part):
+			return fmt.Errorf("%q is a device on Windows", part)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,86 @@
+package runner
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"lanjobs/task"
+	"lanjobs/task/runner/setup"
+	"lanjobs/task/runner/users"
+	"lanjobs/task/runner/workspace"
+)
+
+// smallFiles returns the files of a stage that are part of the spec.
+func smallFiles(spec *task.Spec, stage *task.StageSpec) []task.File {
+	return slices.DeleteFunc(slices.Concat(spec.Files, stage.Files), func(f task.File) bool { return f.Size > 0 })
+}
+
+// fetch brings the other files of an attempt into its directory, which still belongs to the node.
+func (pr *preparer) fetch(ctx context.Context, rec *record, u *users.User, s *setup.Request) error {
+	// First, so that a machine without ffmpeg does not fetch a film to find that out.
+	check := *s
+	check.OnlyNeeds, check.Files = true, nil
+	if _, err := pr.setUp(ctx, rec, u, &check); err != nil {
+		return err
+	}
+	w := rec.Workspace
+	w.Owner, w.Results = rec.Owner, workspace.Patterns(s.Stage.Results, s.Own)
+	if err := pr.cfg.Carrier.Fetch(ctx, w); err != nil {
+		return err
+	}
+	if len(s.Stage.Command) > 0 {
+		w.MakeResultDirs()
+	}
+	s.Files = slices.DeleteFunc(s.Files, func(f task.File) bool { return w.Has(f.Name) }) // a result replaces a file of the job
+	return nil
+}
+
+// unfetched returns the end of an attempt that did not get its files, or nil if err is about something else. The caller holds Runner.mu.
+func (a *attempt) unfetched(err error) *task.Outcome {
+	switch ended, is := errors.AsType[*workspace.Ended](err); {
+	case err == nil || a.record.Workspace == nil:
+	case a.stop != "":
+		return &task.Outcome{End: a.stop.End()}
+	case is:
+		return &ended.Outcome
+	case errors.Is(err, task.ErrStaleToken):
+		return &task.Outcome{End: task.EndLeaseLost}
+	}
+	return nil
+}
+
+// hasResults reports whether the stage of an attempt leaves results.
+func (a *attempt) hasResults() bool {
+	return a.record.Workspace != nil && len(a.record.Workspace.Results) > 0
+}
+
+// succeeded reports whether an outcome is a success by the exit codes of the stage.
+func (a *attempt) succeeded(o task.Outcome) bool {
+	return o.End == task.EndExited && a.record.ExitCodes.Meaning(o.ExitCode) == task.ExitOK
+}
+
+// saveResults saves the results of a command that has succeeded, and returns how the attempt ends. The worker renews the lease meanwhile.
+// No deadline stops this: no process runs any more, and the ledger refuses results that come too late.
+func (r *Runner) saveResults(a *attempt, o task.Outcome) task.Outcome {
+	ctx, cancel := context.WithCancel(r.ctx)
+	defer cancel()
+	r.mu.Lock()
+	a.abort = cancel
+	guardDied := a.link == nil
+	r.mu.Unlock()
+	if guardDied { // perhaps by a power cut, which can leave files with their names and without their contents
+		return task.Outcome{End: task.EndGuardDied, RunMillis: o.RunMillis}
+	}
+	switch err := a.record.Workspace.SaveAll(ctx, r.cfg.Carrier); {
+	case err == nil:
+	case ctx.Err() != nil:
+		o.End = task.EndCancelled
+	case errors.Is(err, task.ErrStaleToken):
+		o.End = task.EndLeaseLost
+	default:
+		o.End, o.Message = task.EndBadResults, task.OneLine(fmt.Sprintf("exit %d, but %v", o.ExitCode, err))
+	}
+	return o
+}

@@ -1,0 +1,84 @@
+// Package workspace is the private directory of an attempt whose files travel: where its inputs go, and which of its files are results. A
+// Carrier moves them between machines.
+//
+// The agent may be root while the task belongs to another user. So inputs are written before that user gets the directory, and a result is
+// read only if the opened file is inside the directory and belongs to that user.
+package workspace
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"runtime"
+	"sync"
+
+	"lanjobs/task"
+	"lanjobs/task/names"
+	"lanjobs/task/runner/files"
+)
+
+// Carrier moves files between a workspace and the cluster. Both methods wait while there is no leader.
+type Carrier interface {
+	// Fetch puts the inputs of an attempt into its directory. An *Ended says how the attempt ends without them.
+	Fetch(ctx context.Context, w *Workspace) error
+	// Save stores results and records them under the lease. final means that the task has ended.
+	Save(ctx context.Context, w *Workspace, results []task.File, final bool) error
+}
+
+// Ended is the error of an attempt that ends before its command starts.
+type Ended struct{ task.Outcome }
+
+func (e *Ended) Error() string { return e.Message }
+
+// End returns an *Ended. The shard is tried again after wait.
+func End(end task.End, wait task.Millis, format string, args ...any) error {
+	return &Ended{task.Outcome{End: end, Wait: wait, Message: task.OneLine(fmt.Sprintf(format, args...))}}
+}
+
+// Workspace is the directory of one attempt. Its exported fields survive a restart of the agent.
+type Workspace struct {
+	Ref     task.ShardRef
+	Token   task.Token
+	Dir     string
+	Owner   files.Owner
+	Results []string // patterns, without variables
+
+	mu    sync.Mutex             // held while results are saved
+	saved map[string]fs.FileInfo // by SaveNow
+}
+
+// Own reports whether the task runs as the user of the node.
+func (w *Workspace) Own() bool { return w.Owner == files.Owner{} }
+
+// Has reports whether something with this name is in the directory.
+func (w *Workspace) Has(name string) bool {
+	_, err := os.Lstat(filepath.Join(w.Dir, name))
+	return err == nil
+}
+
+// Place returns the path for a new file, and creates its folders. The error is an *fs.PathError.
+func (w *Workspace) Place(name string) (string, error) {
+	err := names.Storable(runtime.GOOS, name)
+	switch {
+	case err != nil:
+	case !filepath.IsLocal(name):
+		err = fs.ErrInvalid
+	case w.Has(name):
+		err = errors.New("this disk takes its name for that of another file or folder of the job")
+	default:
+		return filepath.Join(w.Dir, name), w.makeDir(path.Dir(name))
+	}
+	return "", &fs.PathError{Op: "create", Path: name, Err: err}
+}
+
+func (w *Workspace) makeDir(name string) error {
+	if name == "." || w.Has(name) {
+		return nil
+	}
+	dir := filepath.Join(w.Dir, name)
+	return errors.Join(w.makeDir(path.Dir(name)), os.Mkdir(dir, 0o755), w.Owner.Give(dir))
+}

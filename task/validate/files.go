@@ -1,0 +1,104 @@
+package validate
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"lanjobs/task"
+	"lanjobs/task/glob"
+	"lanjobs/task/names"
+)
+
+// allFiles checks the files of the whole job.
+func (c *checker) allFiles(spec *task.Spec) {
+	c.files("files", spec.Files)
+	all := slices.Clone(spec.Files)
+	for i := range spec.Stages {
+		all = append(append(all, spec.Stages[i].Files...), spec.Stages[i].ItemFiles...)
+	}
+	inside := 0
+	for _, f := range all {
+		inside += len(f.Data)
+	}
+	if inside > task.MaxFilesBytes {
+		c.fault(fmt.Sprintf("files have %d KiB inside the job, more than %d", inside>>10, task.MaxFilesBytes>>10), "lanjobs submit uploads larger ones", "files")
+	}
+	if len(all) > task.MaxFiles {
+		c.fault(fmt.Sprintf("the job sends %d files, more than %d", len(all), task.MaxFiles), "put them into archives, or on a shared folder (workdir)", "files", "shards.files")
+	}
+}
+
+// files checks one list of files.
+func (c *checker) files(field string, files []task.File) {
+	for i, f := range files {
+		say := func(what string) { c.fault(fmt.Sprintf("%s: %s %s", field, names.Quote(f.Name), what), "", field) }
+		switch bad := task.BadFileName(f.Name); {
+		case bad != "":
+			say(bad)
+		case f.Mode > 0o777:
+			say(fmt.Sprintf("has mode 0%o", f.Mode))
+		case f.Size < 0 || f.Size > task.MaxFileSize || f.Size > 0 && len(f.Data) > 0 || f.Sum != "" && !f.Sum.Valid():
+			say("has an invalid size or SHA-256")
+		case i > 0 && files[i-1].Name >= f.Name:
+			c.fault(field+" are not sorted, or one appears twice", "", field)
+		case i > 0 && strings.HasPrefix(f.Name, files[i-1].Name+"/"):
+			say("makes " + names.Quote(files[i-1].Name) + " a file and a directory")
+		}
+	}
+}
+
+// travel checks what a stage says about files that it gets and leaves.
+func (c *checker) travel(spec *task.Spec, i int) {
+	s := &spec.Stages[i]
+	c.files("files", s.Files)
+	c.files("shards.files", s.ItemFiles)
+	c.results(s)
+	if s.FilesFrom != "" {
+		c.earlier(spec.Stages, i, "files.from", s.FilesFrom, s.FilesFrom)
+	}
+	if s.Workdir == "" {
+		return
+	}
+	const hint = `a stage with workdir works in that folder, and no file travels; for a private directory write workdir: ""`
+	switch {
+	case len(s.Results) > 0:
+		c.fault("results and workdir cannot be used together", hint, "results", "workdir")
+	case s.FilesFrom != "" || s.ItemsTravel():
+		c.fault("a stage with workdir cannot get the results of another stage", hint, "files.from", "shards.from", "workdir")
+	case spec.Travels(s):
+		c.fault(fmt.Sprintf("files can have %d KiB in all if they are written into a workdir", task.MaxFilesBytes>>10), "put larger ones into that folder, or remove workdir", "files", "workdir")
+	}
+}
+
+// maxPatterns bounds the patterns of a stage's results.
+const maxPatterns = 100
+
+// resultVars are the variables that a pattern of results may use.
+var resultVars = []string{"LANJOBS_SHARD", "LANJOBS_ITEM", "LANJOBS_ITEM_NAME", "LANJOBS_ITEM_STEM", "LANJOBS_ITEM_DIR", "LANJOBS_RANGE_START", "LANJOBS_RANGE_END",
+	"LANJOBS_NODE", "LANJOBS_JOB_ID"}
+
+func (c *checker) results(s *task.StageSpec) {
+	if len(s.Results) > maxPatterns || len(s.Results) > 0 && s.Shards > task.MaxFiles {
+		c.fault(fmt.Sprintf("a stage with results can have %d patterns and %d shards", maxPatterns, task.MaxFiles), "", "results")
+		return
+	}
+	for i, pattern := range s.Results {
+		field, vars := fmt.Sprintf("results[%d]", i), task.VarsIn(pattern)
+		say := func(what, hint string) {
+			c.fault(fmt.Sprintf("results: %s %s", names.Quote(pattern), what), hint, field)
+		}
+		switch bad := task.BadFileName(strings.TrimPrefix(pattern, "./")); {
+		case bad != "":
+			say(bad, `name files in the directory of the task; for a whole folder write "out/**"`)
+		case glob.Check(pattern) != nil:
+			say(glob.Check(pattern).Error(), "")
+		case strings.Contains(pattern, "$LANJOBS") || slices.ContainsFunc(vars, func(name string) bool { return !slices.Contains(resultVars, name) }):
+			say("has an unknown variable", "write *, or one of ${"+strings.Join(resultVars, "}, ${")+"}")
+		case s.Shards > 1 && len(vars) == 0 && !strings.ContainsAny(pattern, "*?["):
+			ext := path.Ext(pattern)
+			say(fmt.Sprintf("would be left by all %d shards", s.Shards), "write "+strings.TrimSuffix(pattern, ext)+"-${LANJOBS_SHARD}"+ext)
+		}
+	}
+}
