@@ -19,8 +19,8 @@ type Rules struct {
 	// Inhibit is when the machine may be kept awake for its tasks; "" = as before, power.InhibitMains at first.
 	Inhibit    power.InhibitPolicy `json:"inhibit,omitempty"`
 	Reserve    *int                `json:"reserve,omitempty"`     // percent of the machine that attempts leave free; nil = as before
-	FilesRate  *int64              `json:"files_rate,omitempty"`  // bytes of files sent in a second; 0 = no limit, nil = unchanged
-	FilesCache *int64              `json:"files_cache,omitempty"` // bytes of files kept although nobody needs them; nil = unchanged
+	FilesRate  *int64              `json:"files_rate,omitempty"`  // bytes of files sent in a second; 0 = no limit, nil = as before
+	FilesCache *int64              `json:"files_cache,omitempty"` // bytes of files kept although nobody needs them; nil = as before
 	// Labels are the labels from the machine's own command line; nil = as before, empty = none.
 	Labels []task.KV `json:"labels,omitempty"`
 }

@@ -40,6 +40,7 @@ func TestAShardThatWaitsForAnotherMachineTakesIt(t *testing.T) {
 		first, second, third task.Outcome // on b, b, c; the zero value is no attempt
 	}{
 		"its exit code asked for another one": {first: exit(69), third: lost},
+		"the first has no room for its files": {first: task.Outcome{End: task.EndNoRoom}, third: lost},
 		"it failed twice on the first":        {first: exit(1), second: exit(1), third: lost},
 	} {
 		st := simStage("s", 1, 60_000)

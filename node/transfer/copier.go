@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -46,7 +47,7 @@ func (c *copier) copy(ctx context.Context, job task.JobID, files []task.File) (k
 				problem = cmp.Or(problem, "no other machine is awake")
 				continue
 			}
-			err := c.Caller.Call(ctx, k.ID, transport.MethodKeep, &transport.FilesBody{Files: files}, nil)
+			err := c.askToKeep(ctx, k.ID, files)
 			if err == nil {
 				return k.ID, "", nil
 			}
@@ -57,6 +58,24 @@ func (c *copier) copy(ctx context.Context, job task.JobID, files []task.File) (k
 			return "", problem, context.Cause(ctx)
 		}
 	}
+}
+
+// askToKeep waits until a machine has files, however long that takes. It gives up when the leader says that the machine is away: one whose
+// disk hangs would never answer.
+func (c *copier) askToKeep(ctx context.Context, id task.NodeID, files []task.File) error {
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	watching.Go(func() {
+		for c.pause(ctx, patience) {
+			keepers, _ := c.keepers(ctx, "") // without a leader the copy goes on
+			if slices.ContainsFunc(keepers, func(k transport.Keeper) bool { return k.ID == id && k.Away != "" }) {
+				cancel()
+			}
+		}
+	})
+	return c.Caller.Call(ctx, id, transport.MethodKeep, &transport.FilesBody{Files: files}, nil)
 }
 
 // keep answers MethodKeep.

@@ -22,7 +22,8 @@ import (
 // others. The lists are not in the ledger: whoever may submit a job could then name any file of this machine.
 type offers struct {
 	*cluster
-	dir string
+	dir     string
+	looking chan struct{} // bounds the threads that a share can block; further calls wait
 
 	mu   sync.Mutex
 	made map[task.Sum]time.Duration // on the awake clock
@@ -32,7 +33,7 @@ func openOffers(c *cluster, dir string) (*offers, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
-	o := &offers{cluster: c, dir: dir, made: map[task.Sum]time.Duration{}}
+	o := &offers{cluster: c, dir: dir, looking: make(chan struct{}, 16), made: map[task.Sum]time.Duration{}}
 	list, err := os.ReadDir(dir)
 	for _, file := range list {
 		o.made[task.Sum(file.Name())] = c.Clock.Awake()
@@ -101,13 +102,29 @@ func versionOf(file *os.File) (version transport.OriginalReply, err error) {
 	return transport.OriginalReply{Size: info.Size(), Modified: info.ModTime().UnixNano()}, nil
 }
 
-// answer answers MethodOriginal.
-func (o *offers) answer(_ context.Context, _ task.NodeID, q *transport.OriginalRequest) (*transport.OriginalReply, error) {
-	file, version, err := o.open(q)
-	if err != nil {
-		return nil, err
+// answer answers MethodOriginal. The file may be on a share that hangs, so the caller does not wait for the disk itself.
+func (o *offers) answer(ctx context.Context, _ task.NodeID, q *transport.OriginalRequest) (*transport.OriginalReply, error) {
+	select {
+	case o.looking <- struct{}{}:
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
 	}
-	return &version, file.Close()
+	var version transport.OriginalReply
+	done := make(chan error, 1)
+	go func() {
+		file, found, err := o.open(q)
+		if err == nil {
+			version, err = found, file.Close()
+		}
+		<-o.looking
+		done <- err
+	}()
+	select {
+	case err := <-done:
+		return &version, err
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	}
 }
 
 // clean deletes the lists of jobs that the ledger no longer has.

@@ -78,16 +78,16 @@ func (s *sender) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		transport.WriteProblem(w, task.NewProblem(task.ErrInvalid, "this is not a request for files", ""))
 		return
 	}
+	ctx, alive, cancel := s.untilStalled(r.Context(), &o)
+	defer cancel()
 	out := &outgoing{first: o.Pieces[0].Sum, began: s.Clock.Awake()}
 	if o.size() >= large && !o.Now {
 		if !s.enter(out) {
 			transport.WriteProblem(w, errBusy)
 			return
 		}
-		defer s.leave(out)
+		context.AfterFunc(ctx, func() { s.leave(out) }) // also if reading the file hangs
 	}
-	ctx, alive, cancel := s.untilStalled(r.Context(), &o)
-	defer cancel()
 	defer transport.StopWriting(ctx, w)()
 	err := s.send(ctx, &o, writerFunc(func(b []byte) (int, error) {
 		if wait := s.count(out, len(b)); wait > 0 {

@@ -26,7 +26,7 @@ func (pr *preparer) fetch(ctx context.Context, rec *record, u *users.User, s *se
 		return err
 	}
 	w := rec.Workspace
-	w.Owner, w.Results = rec.Owner, workspace.Patterns(s.Stage.Results, s.Own)
+	w.Owner, w.Results = rec.Owner, workspace.Patterns(s.Stage.Results, append(setup.ItemVars(s.Item), s.Own...))
 	if err := pr.cfg.Carrier.Fetch(ctx, w); err != nil {
 		return err
 	}

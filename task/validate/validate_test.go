@@ -48,7 +48,7 @@ func TestSpecRefusesWhatNoFileCouldSay(t *testing.T) {
 		{"stages: 101 stages", func(s *task.Spec, _, _ *task.StageSpec) { s.Stages = make([]task.StageSpec, 101) }},
 		{"files: ", func(s *task.Spec, _, _ *task.StageSpec) { s.Files[0].Name = "../x" }},
 		{"files: ", func(s *task.Spec, _, _ *task.StageSpec) { s.Files[0].Name = "/x" }},
-		{"files: ", func(s *task.Spec, _, _ *task.StageSpec) { s.Files[0].Name = `a\b` }},
+		{"files: ", func(s *task.Spec, _, _ *task.StageSpec) { s.Files[0].Name = "a\x00b" }},
 		{"files: ", func(s *task.Spec, _, _ *task.StageSpec) { s.Files[0].Mode = 0o4755 }},
 		{"files: files have", func(s *task.Spec, _, _ *task.StageSpec) {
 			s.Files[0].Data = make([]byte, task.MaxFilesBytes+1)

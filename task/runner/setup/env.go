@@ -133,7 +133,7 @@ func (s *Request) environment(envFiles []string) (*vars, error) {
 			return nil, err
 		}
 	}
-	own := slices.Concat(s.Own, itemVars(s.Item))
+	own := slices.Concat(s.Own, ItemVars(s.Item))
 	for _, kv := range own { // visible in env …
 		v.set(kv.Name, kv.Value)
 	}
@@ -280,7 +280,7 @@ func unquote(s string) string {
 }
 
 // TaskVars returns the variables that tell a task about itself; `lanjobs help tasks` describes them. All of them are always set, some to
-// "". Those of the item are added later, see itemVars.
+// "". Those of the item are added later, see ItemVars.
 func TaskVars(i *client.TaskInfo, p files.Paths, url, secret string) []task.KV {
 	start, end := "", ""
 	if r := i.Range; r != nil {
@@ -315,8 +315,8 @@ func TaskVars(i *client.TaskInfo, p files.Paths, url, secret string) []task.KV {
 	return append(out, task.KV{Name: "LANJOBS_SOCKET", Value: p.Socket})
 }
 
-// itemVars returns the variables that tell a task its item.
-func itemVars(item string) []task.KV {
+// ItemVars returns the variables that tell a task its item.
+func ItemVars(item string) []task.KV {
 	parts := splitItem(item)
 	return []task.KV{{Name: "LANJOBS_ITEM", Value: item}, {Name: "LANJOBS_ITEM_NAME", Value: parts.name},
 		{Name: "LANJOBS_ITEM_STEM", Value: parts.stem}, {Name: "LANJOBS_ITEM_DIR", Value: parts.dir}}

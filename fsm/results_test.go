@@ -1,0 +1,119 @@
+package fsm
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"lanjobs/task"
+)
+
+// file returns a file whose sum repeats one digit.
+func file(name, digit string) task.File {
+	return task.File{Name: name, Size: 1, Sum: task.Sum(strings.Repeat(digit, 64))}
+}
+
+func results(stage, shard int, tok task.Token, final bool, files ...task.File) *PutResults {
+	return &PutResults{Ref: task.ShardRef{Job: "j1", Stage: stage, Shard: shard}, Token: tok, Files: files, Final: final}
+}
+
+// filmJob submits j1. Its stage split has two shards and the file 0, and encode has a shard for each result of split.
+func filmJob(t *testing.T) *ledger {
+	split, encode := stage("split", 2), from("encode", "split", "split")
+	split.Files, split.Results, encode.Results = []task.File{file("film", "0")}, []string{"*"}, []string{"*"}
+	l := newLedger(t)
+	l.ok(0, node("a", 1), submit("j1", split, encode))
+	return l
+}
+
+// leave lets a shard of j1 succeed with results.
+func (l *ledger) leave(stage, shard int, files ...task.File) {
+	l.t.Helper()
+	tok := l.one("j1", stage, shard)
+	l.ok(0, results(stage, shard, tok, true, files...), exit("j1", stage, shard, tok, 0))
+}
+
+// needs checks the first digits of all needed files, also in a snapshot.
+func (l *ledger) needs(digits string) {
+	l.t.Helper()
+	found := map[string]bool{}
+	reread(l.t, l.s).EachNeeded(func(sum task.Sum) { found[string(sum[:min(len(sum), 1)])] = true })
+	if got := strings.Join(slices.Sorted(maps.Keys(found)), ""); got != digits {
+		l.t.Fatalf("needed: %q, want %q", got, digits)
+	}
+}
+
+func TestFilesAreNeededUntilTheyAreFetched(t *testing.T) {
+	l, fetched := filmJob(t), &SetJob{Job: "j1", Action: JobFetched}
+	l.leave(0, 0, file("b", "1"))
+	l.leave(0, 1, file("a", "2"), file("b", "1"))
+	if items := l.s.Jobs.Get("j1").Stages[1].Items; !slices.Equal(items, []string{"a", "b"}) {
+		t.Fatalf("items %q", items)
+	}
+	l.leave(1, 0, file("new-a", "3"))
+	l.ok(0, fetched) // too early to count
+	l.needs("0123")
+	l.ok(0, exit("j1", 1, 1, l.one("j1", 1, 1), task.DataError))
+	l.needs("123")
+	l.ok(0, fetched)
+	l.needs("12")
+	l.ok(0, &RetryJob{Job: "j1"})
+	l.needs("0123")
+	l.leave(1, 1, file("new-b", "4"))
+	l.needs("34")
+	if j := l.s.Jobs.Get("j1"); j.collectable(l.s.Led+requestWindow, j.Seq) {
+		t.Error("many newer jobs push out results that nobody has fetched")
+	}
+	l.ok(0, fetched)
+	l.needs("")
+	nightly := stage("main", 1)
+	nightly.Files = []task.File{file("model", "5")}
+	l.ok(0, scheduled("s", task.OverlapAllow, nightly))
+	l.needs("5")
+}
+
+func TestOnlySavedResultsOutliveAnAttempt(t *testing.T) {
+	l := filmJob(t)
+	old := l.one("j1", 0, 0)
+	l.ok(0, results(0, 0, old, false, file("kept", "1"), file("replaced", "2")), results(0, 0, old, true, file("dropped", "3")))
+	l.lead(task.DefaultTTL)
+	l.expire()
+	l.refused("stale_token", results(0, 0, old, true, file("late", "4")))
+	l.needs("012")
+	l.leave(0, 0, file("replaced", "5"))
+	l.needs("015")
+	tok := l.one("j1", 0, 1)
+	l.refused("conflict", results(0, 1, tok, true, file("kept", "6")))
+	l.refused("invalid", results(0, 1, tok, true, file("../up", "6")), results(0, 1, tok, true, file("a", "/")))
+}
+
+func TestLostResultIsMadeAgain(t *testing.T) {
+	l, again := filmJob(t), &RetryJob{Job: "j1", Stage: "split", Shards: []task.Range{{First: 1, Last: 1}}}
+	l.leave(0, 0, file("a", "1"))
+	l.leave(0, 1, file("b", "2"))
+	tok := l.one("j1", 1, 1)
+	l.refused("conflict", again)
+	l.ok(0, &Report{Node: "a", Reports: []task.Report{{Job: "j1", Stage: 1, Shard: 1, Token: tok, Outcome: task.Outcome{End: task.EndNoFile, Wait: task.Minute}}}})
+	if sh := l.shard("j1", 1, 1); sh.Fails+sh.Losses > 0 || sh.Due != l.s.Clock.Add(task.Minute) {
+		t.Fatalf("a shard without its file: %+v", sh)
+	}
+	l.ok(0, again)
+	l.lead(2 * task.Minute)
+	l.leave(0, 1, file("b", "3"))
+	l.leave(1, 0, file("new-a", "4"))
+	l.leave(1, 1, file("new-b", "5"))
+	l.needs("45")
+}
+
+func TestShardWithoutRoomWaitsAfterEachRound(t *testing.T) {
+	l := filmJob(t)
+	l.ok(0, node("b", 1))
+	for i, id := range []string{"a", "b", "a", "b", "a"} {
+		l.ok(0, &Report{Node: task.NodeID(id), Reports: []task.Report{{Job: "j1", Token: l.at("j1", id, 0), Outcome: task.Outcome{End: task.EndNoRoom}}}})
+		if sh := l.shard("j1", 0, 0); (sh.Due > 0) != (i == 2 || i == 4) || sh.Fails+sh.Losses > 0 {
+			t.Fatalf("try %d: %+v", i, sh)
+		}
+		l.lead(noRoomWait)
+	}
+}

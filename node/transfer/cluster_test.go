@@ -1,0 +1,197 @@
+package transfer
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"maps"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"lanjobs/node/filestore"
+	"lanjobs/task"
+	"lanjobs/task/runner/workspace"
+	"lanjobs/transport"
+	"lanjobs/transport/memnet"
+)
+
+// rate is how fast machines send in these tests, so that a film takes four seconds of virtual time.
+const rate = large / 4
+
+var film = strings.Repeat("0123456789abcde\n", large/16)
+
+// lan has machines with real stores on a network in virtual time, and plays their leader.
+type lan struct {
+	t        *testing.T
+	net      *memnet.Network
+	machines map[task.NodeID]*machine
+	received atomic.Int64 // bytes on all connections for files
+
+	mu       sync.Mutex
+	away     map[task.NodeID]string
+	inputs   transport.FileInputsReply
+	recorded func(*transport.ResultsRequest)
+	fenced   bool
+	progress []string
+}
+
+type machine struct {
+	*Service
+	dir  string
+	full atomic.Bool
+}
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// onLAN runs a test with a machine for each letter.
+func onLAN(t *testing.T, letters string, test func(*testing.T, *lan)) {
+	synctest.Test(t, func(t *testing.T) {
+		l := &lan{t: t, net: memnet.New(), machines: map[task.NodeID]*machine{}, away: map[task.NodeID]string{}}
+		t.Cleanup(l.net.Close)
+		for _, letter := range letters {
+			l.add(task.NodeID(letter))
+		}
+		test(t, l)
+		l.net.Heal()
+		time.Sleep(2 * stallAfter) // senders notice that their receivers are gone
+	})
+}
+
+func (l *lan) add(id task.NodeID) {
+	m, host := &machine{dir: l.t.TempDir()}, l.net.Host(id)
+	others := func() []task.NodeID {
+		return slices.DeleteFunc(slices.Sorted(maps.Keys(l.machines)), func(other task.NodeID) bool { return other == id })
+	}
+	space := func() (int64, int64, error) {
+		if m.full.Load() {
+			return 0, 1e9, nil
+		}
+		return 1e9, 1e9, nil
+	}
+	var err error
+	m.Service, err = Open(Config{Self: id, Store: filestore.Config{Dir: m.dir, Space: space}, Rate: rate, Clock: memnet.NewClock(), Log: slog.New(slog.DiscardHandler),
+		Caller: l.net.Caller(id), Others: others, Answering: others, Name: func(id task.NodeID) string { return string(id) },
+		Leader: func(_ context.Context, _ transport.Method, request, reply any) error {
+			return l.lead(id, others(), request, reply)
+		},
+		Dial: func(ctx context.Context, to task.NodeID) (net.Conn, error) {
+			conn, err := host.Dial(ctx, to, transport.ALPNFiles)
+			return countedConn{conn, &l.received}, err
+		}})
+	check(l.t, err)
+	l.machines[id] = m
+	l.net.Serve(id, m)
+	server, listener := &http.Server{Handler: m.Handler}, host.Listen(transport.ALPNFiles)
+	go server.Serve(listener)
+	l.t.Cleanup(func() { server.Close() })
+}
+
+type countedConn struct {
+	net.Conn
+	count *atomic.Int64
+}
+
+func (c countedConn) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	c.count.Add(int64(n))
+	return n, err
+}
+
+func (l *lan) lead(from task.NodeID, others []task.NodeID, request, reply any) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.fenced || l.away[from] != "" {
+		return task.ErrStaleToken
+	}
+	switch q := request.(type) {
+	case *transport.FileInputsRequest:
+		*reply.(*transport.FileInputsReply) = l.inputs
+	case *transport.NeededRequest:
+		reply.(*transport.SumsReply).Sums = q.Sums
+	case *transport.ProgressRequest:
+		l.progress = append(l.progress, q.Text)
+	case *transport.ResultsRequest:
+		l.recorded(q)
+	case *transport.KeepersRequest:
+		r := reply.(*transport.KeepersReply)
+		for _, id := range others {
+			r.Keepers = append(r.Keepers, transport.Keeper{ID: id, Name: string(id), Away: l.away[id]})
+		}
+	}
+	return nil
+}
+
+// lose switches a machine off.
+func (l *lan) lose(id task.NodeID) {
+	l.net.Kill(id)
+	l.net.Isolate(id)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.away[id] = task.ReasonAsleep
+}
+
+// store puts a file on some machines, and makes it an input of all attempts.
+func (l *lan) store(name, content string, on ...task.NodeID) task.File {
+	f := task.File{Name: name, Size: int64(len(content)), Sum: filestore.SumOfText(content)}
+	for _, id := range on {
+		check(l.t, l.machines[id].Upload(l.t.Context(), f, 0, strings.NewReader(content)))
+	}
+	l.inputs.Inputs = append(l.inputs.Inputs, transport.FileInput{File: f, Keepers: on, Shard: "j1/make/3"})
+	return f
+}
+
+// offer makes an original film on machine a the input of all attempts, and returns its path.
+func (l *lan) offer() string {
+	dir := l.t.TempDir()
+	check(l.t, os.WriteFile(filepath.Join(dir, "film"), []byte(film), 0o600))
+	home, err := l.machines["a"].Offer(transport.OfferBody{Dir: dir, Names: []string{"film"}})
+	check(l.t, err)
+	l.inputs = transport.FileInputsReply{Home: home, Inputs: []transport.FileInput{{File: task.File{Name: "film"}, Keepers: []task.NodeID{"a"}}}}
+	return filepath.Join(dir, "film")
+}
+
+// gets checks that an attempt on a machine gets the film.
+func (l *lan) gets(id task.NodeID) {
+	l.t.Helper()
+	w := &workspace.Workspace{Dir: l.t.TempDir()}
+	err := l.machines[id].Attempts.Fetch(l.t.Context(), w)
+	if got, _ := os.ReadFile(filepath.Join(w.Dir, "film")); err != nil || string(got) != film {
+		l.t.Errorf("%s got %d bytes: %v", id, len(got), err)
+	}
+}
+
+// ends checks that an attempt on a machine ends without the film.
+func (l *lan) ends(id task.NodeID, end task.End, wait task.Millis, words string) {
+	l.t.Helper()
+	w := &workspace.Workspace{Dir: l.t.TempDir()}
+	err := l.machines[id].Attempts.Fetch(l.t.Context(), w)
+	if e, is := errors.AsType[*workspace.Ended](err); !is || e.End != end || e.Wait != wait || !strings.Contains(e.Message, words) || w.Has("film") {
+		l.t.Errorf("want %s with %q, got %#v", end, words, err)
+	}
+}
+
+// copies returns the machines whose disks have the film under its final name.
+func (l *lan) copies() (on []task.NodeID) {
+	for _, id := range slices.Sorted(maps.Keys(l.machines)) {
+		if got, err := os.ReadFile(filepath.Join(l.machines[id].dir, string(filestore.SumOfText(film)))); string(got) == film {
+			on = append(on, id)
+		} else if err == nil {
+			l.t.Errorf("%s has a wrong copy", id)
+		}
+	}
+	return on
+}

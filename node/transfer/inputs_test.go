@@ -1,0 +1,156 @@
+package transfer
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"lanjobs/task"
+	"lanjobs/task/runner/workspace"
+)
+
+func (l *lan) sentOnce() {
+	l.t.Helper()
+	if n := l.received.Load(); n > large*11/10 {
+		l.t.Errorf("%d bytes have travelled for a file of %d", n, large)
+	}
+}
+
+func TestDownloadContinuesFromAnotherMachine(t *testing.T) {
+	for _, silently := range []bool{false, true} {
+		onLAN(t, "abc", func(t *testing.T, l *lan) {
+			l.store("film", film, "a", "b")
+			l.net.Cut("b", "c")
+			time.AfterFunc(2*time.Second, func() {
+				if l.net.HealLink("b", "c"); silently {
+					l.net.Isolate("a")
+				} else {
+					l.lose("a")
+				}
+			})
+			l.gets("c")
+			l.sentOnce()
+			if !strings.HasPrefix(l.progress[0], "fetching film: ") || l.progress[len(l.progress)-1] != "" {
+				t.Errorf("progress: %q", l.progress)
+			}
+		})
+	}
+}
+
+func TestShardsOfOneMachineShareADownload(t *testing.T) {
+	onLAN(t, "ab", func(t *testing.T, l *lan) {
+		for i := range maxPieces + 2 {
+			l.store(fmt.Sprint("small/", i), strings.Repeat("x", i), "a")
+		}
+		l.store("film", film, "a")
+		var shards sync.WaitGroup
+		for range 3 {
+			shards.Go(func() { l.gets("b") })
+		}
+		shards.Wait()
+		l.sentOnce()
+	})
+}
+
+func TestNineMachinesAreServedInFourRounds(t *testing.T) {
+	onLAN(t, "abcdefghij", func(t *testing.T, l *lan) {
+		l.store("film", film, "a")
+		begin := time.Now()
+		var all sync.WaitGroup
+		for id := range l.machines {
+			all.Go(func() { l.gets(id) })
+		}
+		if all.Wait(); time.Since(begin) > 5*4*time.Second {
+			t.Errorf("it took %s, and a round takes 4s", time.Since(begin))
+		}
+	})
+}
+
+func TestDamagedCopyIsDeletedAndFetchedElsewhere(t *testing.T) {
+	onLAN(t, "abc", func(t *testing.T, l *lan) {
+		path := filepath.Join(l.machines["a"].dir, string(l.store("film", film, "a", "b").Sum))
+		info, err := os.Stat(path)
+		check(t, errors.Join(err, os.Chmod(path, 0o600), os.WriteFile(path, []byte("X"+film[1:]), 0), os.Chtimes(path, info.ModTime(), info.ModTime())))
+		l.net.Delay("b", "c", 10*time.Millisecond) // so that a is asked first
+		if l.gets("c"); !slices.Equal(l.copies(), []task.NodeID{"b", "c"}) {
+			t.Errorf("copies on %v", l.copies())
+		}
+	})
+}
+
+func TestMissingFileIsExplained(t *testing.T) {
+	onLAN(t, "abc", func(t *testing.T, l *lan) {
+		f := l.store("film", film, "a", "b")
+		l.machines["c"].full.Store(true)
+		l.ends("c", task.EndNoRoom, 0, "c cannot store film: no room")
+		l.machines["c"].full.Store(false)
+		check(t, errors.Join(os.Remove(filepath.Join(l.machines["a"].dir, string(f.Sum))), os.Remove(filepath.Join(l.machines["b"].dir, string(f.Sum)))))
+		l.ends("c", task.EndNoFile, awayWait, "a or b")
+		l.ends("c", task.EndNoFile, awayWait, "lanjobs retry j1/make/3")
+		l.lose("b")
+		l.ends("c", task.EndNoFile, awayWait, "lanjobs node wake b")
+	})
+}
+
+func TestOriginalContinuesAfterItsMachineSlept(t *testing.T) {
+	onLAN(t, "ab", func(t *testing.T, l *lan) {
+		l.offer()
+		l.gets("a")
+		time.AfterFunc(2*time.Second, func() { l.net.Isolate("a") })
+		l.ends("b", task.EndNoFile, awayWait, "lanjobs node wake a")
+		l.net.Heal()
+		l.gets("b")
+		l.sentOnce()
+	})
+}
+
+func TestOriginalThatChangesIsThrownAway(t *testing.T) {
+	for _, now := range []string{film + "more", "short", strings.ToUpper(film)} {
+		onLAN(t, "ab", func(t *testing.T, l *lan) {
+			path := l.offer()
+			check(t, os.Chtimes(path, time.Now(), time.Now()))
+			time.AfterFunc(2100*time.Millisecond, func() { _ = os.WriteFile(path, []byte(now), 0) })
+			l.ends("b", task.EndNoFile, changedWait, "film changed")
+			if parts, _ := filepath.Glob(filepath.Join(l.machines["b"].dir, "*.part")); len(parts) > 0 {
+				t.Errorf("%v is left", parts)
+			}
+		})
+	}
+}
+
+func TestOnlyOfferedOriginalsCanBeRead(t *testing.T) {
+	onLAN(t, "ab", func(t *testing.T, l *lan) {
+		check(t, os.WriteFile(l.offer()+".secret", nil, 0o600))
+		l.inputs.Inputs[0].Name = "film.secret"
+		l.ends("b", task.EndStartFailed, 0, "not submitted")
+	})
+}
+
+func TestTransferEndsWithItsLease(t *testing.T) {
+	onLAN(t, "ab", func(t *testing.T, l *lan) {
+		l.store("film", film, "a")
+		time.AfterFunc(time.Second/2, func() { l.mu.Lock(); l.fenced = true; l.mu.Unlock() })
+		if err := l.machines["b"].Attempts.Fetch(t.Context(), &workspace.Workspace{Dir: t.TempDir()}); !errors.Is(err, task.ErrStaleToken) || len(l.copies()) > 1 {
+			t.Errorf("%v, copies on %v", err, l.copies())
+		}
+	})
+}
+
+func TestReadReachesAnotherMachine(t *testing.T) {
+	onLAN(t, "ab", func(t *testing.T, l *lan) {
+		file, err := l.machines["b"].Read(t.Context(), l.store("note", "beginning and end", "a"))
+		check(t, err)
+		defer file.Close()
+		_, err = file.Seek(-3, io.SeekEnd)
+		if got, _ := io.ReadAll(file); string(got) != "end" {
+			t.Errorf("%q, %v", got, err)
+		}
+	})
+}

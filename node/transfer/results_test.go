@@ -1,0 +1,62 @@
+package transfer
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"lanjobs/task"
+	"lanjobs/task/runner/workspace"
+	"lanjobs/transport"
+)
+
+// save has machine a save the film as a result. It returns the machines that had it when the leader recorded it.
+func (l *lan) save() (copies []task.NodeID, err error) {
+	l.recorded = func(q *transport.ResultsRequest) {
+		if copies = l.copies(); slices.ContainsFunc(q.Keepers, func(id task.NodeID) bool { return !slices.Contains(copies, id) }) {
+			l.t.Errorf("recorded for %v, but it is on %v", q.Keepers, copies)
+		}
+	}
+	w := &workspace.Workspace{Dir: l.t.TempDir(), Results: []string{"*"}}
+	check(l.t, os.WriteFile(filepath.Join(w.Dir, "film"), []byte(film), 0o600))
+	err = w.SaveAll(l.t.Context(), l.machines["a"].Attempts)
+	return copies, err
+}
+
+// TestAcceptedResultIsOnTwoMachines loses the machine of the task, or the one for the second copy, at each step of saving.
+func TestAcceptedResultIsOnTwoMachines(t *testing.T) {
+	for _, lost := range []task.NodeID{"a", "b"} {
+		for _, ms := range []time.Duration{0, 15, 35, 55, 2000, 3800, 3820, 3840, 3860, 9000} {
+			onLAN(t, "abc", func(t *testing.T, l *lan) {
+				l.net.Delay("a", "b", 10*time.Millisecond)
+				time.AfterFunc(ms*time.Millisecond, func() { l.lose(lost) })
+				if copies, err := l.save(); err == nil && len(copies) < 2 || err != nil && lost != "a" {
+					t.Errorf("%s lost after %d ms: copies on %v, error %v", lost, ms, copies, err)
+				}
+			})
+		}
+	}
+}
+
+func TestMissingCopyIsMadeLater(t *testing.T) {
+	onLAN(t, "abc", func(t *testing.T, l *lan) {
+		go l.machines["a"].Run(t.Context())
+		time.Sleep(5 * time.Minute)
+		l.machines["b"].full.Store(true)
+		l.machines["c"].full.Store(true)
+		if copies, err := l.save(); err != nil || len(copies) != 1 {
+			t.Fatalf("without room elsewhere: copies on %v, error %v", copies, err)
+		}
+		l.machines["b"].full.Store(false)
+		l.machines["c"].full.Store(false)
+		if time.Sleep(2 * time.Minute); len(l.copies()) != 2 {
+			t.Fatalf("with room again: copies on %v", l.copies())
+		}
+		l.lose("b")
+		if time.Sleep(62 * time.Minute); !slices.Contains(l.copies(), "c") {
+			t.Errorf("after the loss of b: copies on %v", l.copies())
+		}
+	})
+}

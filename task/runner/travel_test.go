@@ -1,0 +1,85 @@
+//go:build linux
+
+package runner
+
+import (
+	"context"
+	"os"
+	"strings"
+	"testing"
+
+	"lanjobs/task"
+	"lanjobs/task/runner/workspace"
+)
+
+// carrier is a workspace.Carrier of two functions, which may be nil.
+type carrier struct {
+	fetch func(context.Context, *workspace.Workspace) error
+	save  func(context.Context, []task.File) error
+}
+
+func (c *carrier) Fetch(ctx context.Context, w *workspace.Workspace) error {
+	if c.fetch == nil {
+		return nil
+	}
+	return c.fetch(ctx, w)
+}
+
+func (c *carrier) Save(ctx context.Context, _ *workspace.Workspace, results []task.File, _ bool) error {
+	if c.save == nil {
+		return nil
+	}
+	return c.save(ctx, results)
+}
+
+func leaving(pattern, text string) *task.Spec {
+	return job(func(s *task.StageSpec) { s.Run, s.Results = text, []string{pattern} })
+}
+
+func TestOnlyFilesOfTheTaskBecomeResults(t *testing.T) {
+	t.Parallel()
+	asRoot(t)
+	var secret string
+	b := newBench(t, func(c *Config) {
+		c.RunAs, c.Carrier = "nobody", &carrier{fetch: func(_ context.Context, w *workspace.Workspace) error { return os.Link(secret, w.Dir+"/roots") }}
+	})
+	secret = b.file("secret", "key")
+	for text, want := range map[string]string{"touch out": "", "ln -s " + secret + " out": "escapes", "mv roots out": "another user", "mkfifo out": "matches no file"} {
+		if _, e := b.run(leaving("o*", text)); (e.Outcome.End == task.EndExited) != (want == "") || !strings.Contains(e.Outcome.Message, want) {
+			t.Errorf("%s: %+v", text, e.Outcome)
+		}
+	}
+}
+
+func TestNothingIsFetchedWithoutTheProgram(t *testing.T) {
+	t.Parallel()
+	b := newBench(t, func(c *Config) {
+		c.Carrier = &carrier{fetch: func(context.Context, *workspace.Workspace) error { return workspace.End(task.EndNoFile, 0, "away") }}
+	})
+	for program, want := range map[string]task.End{"sh": task.EndNoFile, "no-such-program": task.EndUnmet} {
+		spec := leaving("out", "true")
+		spec.Stages[0].Programs = []string{program}
+		if _, e := b.run(spec); e.Outcome.End != want {
+			t.Errorf("%s: %+v", program, e.Outcome)
+		}
+	}
+}
+
+func TestCancelStopsTransfers(t *testing.T) {
+	t.Parallel()
+	begun := make(chan bool)
+	hang := func(ctx context.Context) error { begun <- true; <-ctx.Done(); return ctx.Err() }
+	for _, slow := range []*carrier{
+		{fetch: func(ctx context.Context, _ *workspace.Workspace) error { return hang(ctx) }},
+		{save: func(ctx context.Context, _ []task.File) error { return hang(ctx) }},
+	} {
+		b := newBench(t, func(c *Config) { c.Carrier = slow })
+		x := b.start(leaving("out", "touch out"), far())
+		<-begun
+		b.run(script("true")) // other attempts do not wait for it
+		b.r.Stop(x, task.StopCancel, task.Hour)
+		if e := b.exit(x); e.Outcome.End != task.EndCancelled {
+			t.Errorf("%+v", e.Outcome)
+		}
+	}
+}
