@@ -38,6 +38,8 @@ func sample(f command.Flag) (text string, value any) {
 		return "", true
 	case int:
 		return "7", 7
+	case command.Size:
+		return "7MB/s", "7000000"
 	case int64:
 		return "7", int64(7)
 	case uint64:

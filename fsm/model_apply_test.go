@@ -96,6 +96,13 @@ func (m *model) apply(c Command) (ok bool, answer string) {
 		}
 		sh.seq, sh.data = c.Seq, string(c.Data)
 		return true, ""
+	case *PutResults:
+		sh := m.holder(c.Ref, c.Token)
+		if sh == nil || m.jobs[c.Ref.Job].spec.Stages[c.Ref.Stage].Broadcast {
+			return false, ""
+		}
+		sh.results = true
+		return true, ""
 	case *PutOutput:
 		if c.Output.Name == "" {
 			return false, ""
@@ -340,6 +347,12 @@ func (m *model) retry(c *RetryJob) bool {
 		return false
 	}
 	var some, whole = make([]map[int]bool, len(j.stages)), make([]bool, len(j.stages))
+	remake := false // it names one shard that has succeeded with results
+	if i := j.spec.Stage(c.Stage); i >= 0 && len(c.Shards) == 1 {
+		for k, sh := range j.stages[i].shards {
+			remake = remake || c.Shards[0] == task.Range{First: k, Last: k} && sh.state == "done" && sh.results
+		}
+	}
 	any := false
 	for i := range j.stages {
 		some[i] = map[int]bool{}
@@ -355,7 +368,7 @@ func (m *model) retry(c *RetryJob) bool {
 			for _, r := range c.Shards {
 				in = in || r.First <= k && k <= r.Last
 			}
-			if in && (c.Stage == "" || c.Stage == j.spec.Stages[i].Name) && (sh.state == "dead" || sh.state == "cancelled" || sh.state == "done" && c.All || waits) {
+			if in && (c.Stage == "" || c.Stage == j.spec.Stages[i].Name) && (sh.state == "dead" || sh.state == "cancelled" || sh.state == "done" && (c.All || remake) || waits) {
 				some[i][k], any = true, true
 			}
 		}
@@ -367,7 +380,8 @@ func (m *model) retry(c *RetryJob) bool {
 			up = up || b
 		}
 		when := j.spec.Stages[i].When
-		if cl, _ := j.class(i); whole[i] && cl == "open" || !whole[i] && len(some[i]) > 0 && (when == task.WhenSuccess && up || when == task.WhenFailure && !up) {
+		works := slices.ContainsFunc(st.shards, func(sh *mShard) bool { return sh.state == "assigned" || sh.state == "running" })
+		if cl, _ := j.class(i); whole[i] && cl == "open" && (!remake || works) || !whole[i] && len(some[i]) > 0 && (when == task.WhenSuccess && up || when == task.WhenFailure && !up) {
 			return false
 		}
 	}
@@ -381,6 +395,14 @@ func (m *model) retry(c *RetryJob) bool {
 	for i := range j.stages {
 		st, id := &j.stages[i], c.Job
 		cl, _ := j.class(i)
+		if whole[i] && cl == "open" { // it waited for the results that are made again
+			cl = "cancelled"
+			for _, sh := range st.shards {
+				if sh.state == "pending" {
+					sh.state = "cancelled"
+				}
+			}
+		}
 		if whole[i] || len(some[i]) > 0 {
 			st.cancelled, st.none, st.away = false, "", 0
 			if cl != "open" {
@@ -401,7 +423,7 @@ func (m *model) retry(c *RetryJob) bool {
 				continue
 			}
 			if whole[i] || c.FromStart || sh.state == "done" {
-				sh.seq, sh.data, sh.outputs = 0, "", nil
+				sh.seq, sh.data, sh.outputs, sh.results = 0, "", nil, false
 			}
 			if sh.state == "done" {
 				m.forgetOwn(task.ShardRef{Job: id, Stage: i, Shard: k})

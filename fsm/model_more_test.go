@@ -161,7 +161,7 @@ func (m *model) skipKnown(r task.ShardRef) bool {
 	if m.jobs[r.Job].spec.Stages[r.Stage].ShardKey == "" || !known {
 		return false
 	}
-	sh.state, sh.due, sh.skipped, sh.data, sh.puts = "done", 0, p.job, "", nil
+	sh.state, sh.due, sh.skipped, sh.data, sh.puts, sh.results = "done", 0, p.job, "", nil, false
 	return true
 }
 

@@ -107,6 +107,7 @@ type mShard struct {
 	seq                          uint64
 	data                         string
 	outputs                      map[string]string
+	results                      bool
 	reported                     map[task.Token]task.NodeID
 	puts                         map[task.RequestID]uint64
 	part                         *task.ShardRange

@@ -178,6 +178,9 @@ func (w *world) submit() Command {
 		st.Retry.Initial = task.Millis(w.Intn(3)) * 4 * task.Second
 		st.Success = pick(w, task.Success{}, task.Success{Percent: 50}, task.Success{Count: 1})
 		w.shape(&spec, &st)
+		if !st.Broadcast {
+			st.Results = []string{"*"}
+		}
 		spec.Stages = append(spec.Stages, st)
 	}
 	w.times(&spec)
@@ -269,6 +272,9 @@ func (w *world) checkpoint() Command {
 
 func (w *world) output() Command {
 	g := w.held()
+	if w.one(3) {
+		return &PutResults{Ref: g.ref, Token: g.token, Files: []task.File{file(pick(w, "a", "b"), "1")}}
+	}
 	c := &PutOutput{Ref: g.ref, Token: g.token, Output: task.KV{Name: pick(w, "a", "b", "c", ""), Value: pick(w, "x", "y")}, RequestID: w.request()}
 	if w.one(5) {
 		c.RequestID = ""
@@ -375,7 +381,7 @@ func (w *world) learn(b *Batch, results []Result) {
 					w.grants = append(w.grants, granted{task.ShardRef{Job: c.Job, Stage: c.Stage, Shard: c.Shards[k]}, t, c.Node})
 				}
 			}
-		case *Report, *Checkpoint, *RegisterNode:
+		case *Report, *Checkpoint, *PutResults, *RegisterNode:
 			w.past = append(w.past, c)
 		case *SubmitJob:
 			w.past = append(w.past, c)

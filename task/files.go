@@ -41,7 +41,7 @@ func BadFileName(name string) string {
 	case len(name) > MaxFileName:
 		return "is longer than " + strconv.Itoa(MaxFileName) + " bytes"
 	case strings.Contains(parts, "//") || strings.Contains(parts, "/./") || strings.Contains(parts, "/../"):
-		return "is not a relative name without . and .."
+		return "must be the relative path of a file, without . or .. in it"
 	}
 	return ""
 }

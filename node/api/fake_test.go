@@ -97,7 +97,7 @@ func bare(t testing.TB) *cluster {
 		t.Fatal(err)
 	}
 	var n atomic.Int64
-	c.api, err = New(Config{Self: "n1", Name: "mini-1", Version: "1.4.0", Clock: newClock(), Log: log, Ledger: c, Leader: c, Peers: c, Machine: c, Audit: c.audit, History: observe.NewHistory(newClock()),
+	c.api, err = New(Config{Self: "n1", Name: "mini-1", Version: "1.4.0", Clock: newClock(), Log: log, Ledger: c, Leader: c, Peers: c, Machine: c, Files: lonelyFiles(t), Audit: c.audit, History: observe.NewHistory(newClock()),
 		Metrics: observe.NewMetrics(func() observe.Machine { return observe.Machine{Version: "1.4.0", Leads: c.Standing().Leads} }),
 		NewID:   func() task.RequestID { return task.RequestID(fmt.Sprintf("made-%d", n.Add(1))) }})
 	if err != nil {

@@ -75,7 +75,7 @@ func (c *copier) askToKeep(ctx context.Context, id task.NodeID, files []task.Fil
 			}
 		}
 	})
-	return c.Caller.Call(ctx, id, transport.MethodKeep, &transport.FilesBody{Files: files}, nil)
+	return c.Caller.Call(ctx, id, transport.MethodKeep, &transport.FilesBody{Files: files}, &transport.Ack{})
 }
 
 // keep answers MethodKeep.

@@ -15,7 +15,7 @@ import (
 // save has machine a save the film as a result. It returns the machines that had it when the leader recorded it.
 func (l *lan) save() (copies []task.NodeID, err error) {
 	l.recorded = func(q *transport.ResultsRequest) {
-		if copies = l.copies(); slices.ContainsFunc(q.Keepers, func(id task.NodeID) bool { return !slices.Contains(copies, id) }) {
+		if copies = l.copies(); len(q.Keepers) != min(len(copies), 2) || slices.ContainsFunc(q.Keepers, func(id task.NodeID) bool { return !slices.Contains(copies, id) }) {
 			l.t.Errorf("recorded for %v, but it is on %v", q.Keepers, copies)
 		}
 	}
@@ -43,7 +43,7 @@ func TestAcceptedResultIsOnTwoMachines(t *testing.T) {
 func TestMissingCopyIsMadeLater(t *testing.T) {
 	onLAN(t, "abc", func(t *testing.T, l *lan) {
 		go l.machines["a"].Run(t.Context())
-		time.Sleep(5 * time.Minute)
+		time.Sleep(90 * time.Second) // past its first round
 		l.machines["b"].full.Store(true)
 		l.machines["c"].full.Store(true)
 		if copies, err := l.save(); err != nil || len(copies) != 1 {

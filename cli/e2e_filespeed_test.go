@@ -1,0 +1,107 @@
+//go:build e2e && linux
+
+package cli_test
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+)
+
+// TestFileSpeed prints the table of `make bench-files`: lanjobs beside rsync, scp and cp, between network namespaces at 1 Gbit/s. It never
+// fails because of a number.
+func TestFileSpeed(t *testing.T) {
+	if os.Getenv("LANJOBS_BENCH") != "files" {
+		t.Skip("a benchmark: make bench-files")
+	}
+	t.Run("large", func(t *testing.T) {
+		s := newSpeedLab(t, "abc", "1gbit")
+		s.at("a", "head -c 4G /dev/urandom > big")
+		s.serve("/usr/sbin/sshd", "-D", "-f", "/dev/null", "-h", s.dir+"/key", "-o", "AuthorizedKeysFile="+s.dir+"/key.pub", "-o", "StrictModes=no", "-o", "PidFile=none",
+			"-o", "Subsystem=sftp internal-sftp")
+		ours := s.at("a", "lanjobs run --on b --workdir '' --each big -- true")
+		compare("4 GiB at 1 Gbit/s", ours, "rsync", s.at("b", "rsync rsync://10.77.0.1/all/big copy/"))
+		compare("4 GiB at 1 Gbit/s", ours, "scp", s.at("b", "scp -q -i key -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null 10.77.0.1:$PWD/big copy/"))
+		compare("4 GiB on one machine", s.at("a", "lanjobs run --on a --workdir '' --each big -- true"), "cp", s.at("a", "cp big copy/"))
+	})
+	t.Run("small", func(t *testing.T) {
+		s := newSpeedLab(t, "abc", "1gbit")
+		for i := range 10_000 {
+			s.randomFile(fmt.Sprint("small/", i), 4<<10)
+		}
+		ours := s.at("a", "lanjobs run --on b --files 'small/*' -- true")
+		compare("10,000 files of 4 KiB", ours, "rsync", s.at("b", "rsync -r rsync://10.77.0.1/all/small copy/"))
+		compare("10,000 files of 4 KiB", ours, "rsync --fsync", s.at("b", "rsync -r --fsync rsync://10.77.0.1/all/small copy/"))
+	})
+	t.Run("many", func(t *testing.T) {
+		s := newSpeedLab(t, "abcdefghij", "200mbit") // ten machines share the processors and the disk of this one
+		s.randomFile("scene", 128<<20)
+		ours, theirs := s.at("a", "lanjobs run "+s.jobFile("all", "name: all\nfiles: [scene]\nbroadcast: true\nrun: 'true'\n")), time.Duration(0)
+		for _, n := range s.nodes[1:] {
+			theirs += s.at(n.name, "rsync rsync://10.77.0.1/all/scene copy/")
+		}
+		compare("128 MiB to nine at 200 Mbit/s", ours, "nine times rsync", theirs)
+	})
+	t.Run("memory", func(t *testing.T) {
+		s := newSpeedLab(t, "abc", "")
+		before := s.nodes[0].peakMemory()
+		s.at("a", "truncate -s 5GB $(seq -f hole%g 20); lanjobs run --on b --workdir '' --each 'hole*' -- true")
+		fmt.Printf("peak memory of a node: %d MB idle, %d MB after sending 100 GB\n", before, s.nodes[0].peakMemory())
+	})
+}
+
+func compare(what string, ours time.Duration, rival string, theirs time.Duration) {
+	fmt.Printf("%-32s lanjobs %5.1f s   %-16s %5.1f s   %3.0f %% of its speed\n", what, ours.Seconds(), rival, theirs.Seconds(), 100*theirs.Seconds()/ours.Seconds())
+}
+
+// speedLab is a cluster whose machine a also serves the folder of the test by rsync.
+type speedLab struct{ *lab }
+
+func newSpeedLab(t *testing.T, letters, rate string) speedLab {
+	l, w := lan(t)
+	for _, letter := range letters {
+		if n := w.host(string(letter)); rate != "" {
+			w.must("tc", "-n", n.space, "qdisc", "add", "dev", "eth0", "root", "tbf", "rate", rate, "burst", "1m", "latency", "20ms")
+		}
+	}
+	s := speedLab{l}
+	s.at("a", `mkdir -p /run/sshd; ssh-keygen -q -N '' -f key; printf '[all]\npath = %s\nuid = 0\n' $PWD > rsyncd.conf`)
+	s.serve("rsync", "--daemon", "--no-detach", "--config", l.dir+"/rsyncd.conf")
+	l.start()
+	return s
+}
+
+// serve starts a server on machine a.
+func (s speedLab) serve(words ...string) {
+	cmd := exec.CommandContext(s.t.Context(), "ip", append([]string{"netns", "exec", s.nodes[0].space}, words...)...)
+	if err := cmd.Start(); err != nil {
+		s.t.Fatal(err)
+	}
+	s.t.Cleanup(func() { _ = cmd.Wait() })
+}
+
+// at returns how long a script takes on a machine. It starts with an empty folder "copy" and a disk that has nothing to write.
+func (s speedLab) at(name, script string) (took time.Duration) {
+	for _, script := range []string{"rm -rf copy; mkdir copy; sync", script} {
+		cmd := exec.Command("ip", "netns", "exec", s.node(name).space, "sh", "-ec", script)
+		cmd.Dir, cmd.Env = s.dir, append(os.Environ(), "LANJOBS_DATA_DIR="+s.node(name).dir, "PATH="+filepath.Dir(s.exe)+":"+os.Getenv("PATH"))
+		begin := time.Now()
+		if out, err := cmd.CombinedOutput(); err != nil {
+			s.t.Fatalf("%s: %v\n%s", script, err, out)
+		}
+		took = time.Since(begin)
+	}
+	return took
+}
+
+// peakMemory returns the most memory that the agent has had, in MB.
+func (n *member) peakMemory() (mb int) {
+	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", n.pid()))
+	_, peak, _ := strings.Cut(string(status), "VmHWM:")
+	_, _ = fmt.Sscan(peak, &mb)
+	return mb / 1000
+}

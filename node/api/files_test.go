@@ -1,0 +1,22 @@
+package api
+
+import (
+	"context"
+	"testing"
+
+	"lanjobs/node/filestore"
+	"lanjobs/node/transfer"
+	"lanjobs/task"
+	"lanjobs/transport"
+)
+
+// lonelyFiles returns the real files of a machine that has no other. The tests with real processes move files through the API.
+func lonelyFiles(t testing.TB) Files {
+	files, err := transfer.Open(transfer.Config{Self: "n1", Store: filestore.Config{Dir: t.TempDir()}, Clock: newClock(),
+		Leader: func(context.Context, transport.Method, any, any) error { return nil },
+		Others: func() []task.NodeID { return nil }, Name: func(task.NodeID) string { return "mini-1" }})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return files
+}
