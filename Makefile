@@ -8,7 +8,7 @@ export CGO_ENABLED ?= 0
 # Compilers and simulations spend less time collecting garbage, and take more memory.
 build cross lint sim: export GOGC ?= 400
 
-.PHONY: help build test race sim fuzz e2e lint cross bench mutants clean
+.PHONY: help build test race sim fuzz e2e lint cross bench bench-files mutants clean
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z0-9-]+:.*## /{printf "  make %-9s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -44,6 +44,9 @@ cross: ## build for every supported system
 
 bench: ## the table of ratios
 	bash .ci/bench.sh
+
+bench-files: ## file transfers beside rsync, scp and cp (as root; needs rsync, sshd and 20 GB)
+	LANJOBS_BENCH=files $(GO) test -tags e2e ./cli -run TestFileSpeed -count=1 -timeout 1h -v
 
 mutants: ## break each law on purpose: a test must notice
 	$(GO) test -tags mutants ./cli -run TestMutantsAreCaught -timeout 3h -v

@@ -41,6 +41,11 @@ var mutants = []struct{ law, dir, function, statements string }{
 	{"every number once", "fsm", "stageEdit.split", "r.End++"},
 	{"keys that succeeded are skipped", "fsm", "Keys.find", "return \"\""},
 	{"reasons come from the plan", "node/plan", "placer.judgeShard", "return \"\""},
+	{"a name means a whole file", "node/filestore", "Part.Finish", "return p.grow()"},
+	{"two copies of a result", "node/transfer", "copier.askToKeep", "return nil"},
+	{"needed files stay", "node/filestore", "Store.dropNeeded", "sure = false"},
+	{"needed files stay", "node/filestore", "Store.remove", "allowed = func(*entry) bool { return true }"},
+	{"needed files stay", "fsm", "State.EachNeeded", "return"},
 }
 
 // TestMutantsAreCaught changes nothing in the tree: the go command reads the broken file through an overlay.

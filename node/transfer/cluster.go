@@ -70,6 +70,10 @@ func (c *cluster) keepers(ctx context.Context, job task.JobID) ([]transport.Keep
 	return reply.Keepers, err
 }
 
+func isAway(keepers []transport.Keeper, id task.NodeID) bool {
+	return slices.ContainsFunc(keepers, func(k transport.Keeper) bool { return k.ID == id && k.Away != "" })
+}
+
 // holdings says for each machine that has answered which files it has.
 type holdings map[task.NodeID]map[task.Sum]bool
 
@@ -78,8 +82,8 @@ func (h holdings) of(sum task.Sum) []task.NodeID {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(h)), func(id task.NodeID) bool { return !h[id][sum] })
 }
 
-// survey asks all other machines which of some files they have. If enough is not nil, it stops waiting once enough returns true.
-func (c *cluster) survey(ctx context.Context, q transport.HaveRequest, enough func(holdings) bool) holdings {
+// survey asks machines which of some files they have. If enough is not nil, it stops waiting once enough returns true.
+func (c *cluster) survey(ctx context.Context, machines []task.NodeID, q transport.HaveRequest, enough func(holdings) bool) holdings {
 	limit := askTimeout
 	if q.Check {
 		limit = time.Hour
@@ -89,7 +93,7 @@ func (c *cluster) survey(ctx context.Context, q transport.HaveRequest, enough fu
 	found := holdings{}
 	var mu sync.Mutex
 	var calls sync.WaitGroup
-	for _, id := range c.Others() {
+	for _, id := range machines {
 		calls.Go(func() {
 			var reply transport.SumsReply
 			if c.Caller.Call(ctx, id, transport.MethodHave, &q, &reply) != nil {

@@ -70,7 +70,7 @@ func (c *copier) askToKeep(ctx context.Context, id task.NodeID, files []task.Fil
 	watching.Go(func() {
 		for c.pause(ctx, patience) {
 			keepers, _ := c.keepers(ctx, "") // without a leader the copy goes on
-			if slices.ContainsFunc(keepers, func(k transport.Keeper) bool { return k.ID == id && k.Away != "" }) {
+			if isAway(keepers, id) {
 				cancel()
 			}
 		}
@@ -103,7 +103,7 @@ func (c *copier) repair(ctx context.Context) error {
 		if len(sums) == 0 {
 			continue
 		}
-		needed, found := setOf(sums), c.survey(ctx, transport.HaveRequest{Sums: sums}, nil)
+		needed, found := setOf(sums), c.survey(ctx, c.Others(), transport.HaveRequest{Sums: sums}, nil)
 		files = only(files, func(f task.File) bool { return needed[f.Sum] && len(found.of(f.Sum)) == 0 && c.store.Has(ctx, f.Sum) })
 		for some := range batches(files) { // one film for which nobody has room must not hold up the others
 			if _, _, err := c.copy(ctx, "", some); err != nil {

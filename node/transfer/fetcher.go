@@ -78,9 +78,9 @@ func (f *fetcher) fetch(ctx context.Context, files []task.File, m *meter) error 
 		}
 		first := files[0].Sum
 		if check {
-			f.survey(ctx, transport.HaveRequest{Sums: task.Sums(files), Check: true}, nil)
+			f.survey(ctx, f.Others(), transport.HaveRequest{Sums: task.Sums(files), Check: true}, nil)
 		}
-		found := f.survey(ctx, transport.HaveRequest{Sums: task.Sums(files)}, func(h holdings) bool {
+		found := f.survey(ctx, f.Others(), transport.HaveRequest{Sums: task.Sums(files)}, func(h holdings) bool {
 			return slices.ContainsFunc(h.of(first), func(id task.NodeID) bool { return !busy[id] })
 		})
 		senders, err := found.of(first), errNowhere

@@ -118,7 +118,7 @@ func (a *Attempts) explain(ctx context.Context, in transport.FileInput, err erro
 // whereabouts says where a file was last, and what a person can do.
 func (a *Attempts) whereabouts(ctx context.Context, in transport.FileInput) string {
 	keepers, _ := a.cluster.keepers(ctx, "") // without them the text is less exact
-	answers := a.cluster.survey(ctx, transport.HaveRequest{}, nil)
+	answers := a.cluster.survey(ctx, a.cluster.Others(), transport.HaveRequest{}, nil)
 	var had []string
 	for _, id := range in.Keepers {
 		k := transport.Keeper{Name: a.cluster.Name(id)}

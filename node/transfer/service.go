@@ -121,6 +121,7 @@ func (s *Service) Missing(ctx context.Context, files []task.File) (*transport.Mi
 		}
 	}
 	if len(v.Arrived) == 0 {
+		s.copier.single.Store(true)
 		return v, s.store.Sync()
 	}
 	if err := s.store.MakeRoom(ctx, size); err != nil {
@@ -144,7 +145,6 @@ func (s *Service) Upload(ctx context.Context, f task.File, from int64, rest io.R
 	if err := in.Append(ctx, rest, f.Size-from); err != nil {
 		return err
 	}
-	s.copier.single.Store(true)
 	return in.Commit(ctx, f.Sum)
 }
 
@@ -165,7 +165,8 @@ func (s *Service) Copy(ctx context.Context, files []task.File) (*transport.CopyV
 
 // Locate returns for each file the names of the machines that have it, and how many machines have answered.
 func (s *Service) Locate(ctx context.Context, q transport.HaveRequest) (names map[task.Sum][]string, answers int) {
-	found := s.cluster.survey(ctx, q, nil)
+	keepers, _ := s.cluster.keepers(ctx, "") // so that nobody waits for machines that sleep
+	found := s.cluster.survey(ctx, slices.DeleteFunc(s.cluster.Others(), func(id task.NodeID) bool { return isAway(keepers, id) }), q, nil)
 	own, _ := s.have(ctx, "", &q)
 	found[s.cluster.Self] = setOf(own.Sums)
 	names = map[task.Sum][]string{}
@@ -184,7 +185,7 @@ func (s *Service) Read(ctx context.Context, f task.File) (io.ReadSeekCloser, err
 	if s.store.Has(ctx, f.Sum) {
 		return s.store.Open(f.Sum)
 	}
-	senders := s.cluster.survey(ctx, transport.HaveRequest{Sums: []task.Sum{f.Sum}}, func(h holdings) bool { return len(h.of(f.Sum)) > 0 }).of(f.Sum)
+	senders := s.cluster.survey(ctx, s.cluster.Others(), transport.HaveRequest{Sums: []task.Sum{f.Sum}}, func(h holdings) bool { return len(h.of(f.Sum)) > 0 }).of(f.Sum)
 	if len(senders) == 0 {
 		return nil, task.ErrNotFound
 	}

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+	"time"
 	"unicode"
 	"unicode/utf8"
 
@@ -153,10 +154,14 @@ func (e *Endpoint) postResults(w http.ResponseWriter, req *http.Request) error {
 	if json.Unmarshal(body, &names) != nil {
 		return task.NewProblem(task.ErrInvalid, "the body is not a JSON list of names", `as in ["out/a.png"]`)
 	}
-	e.SignOfLife()
-	if err := e.SaveResults(req.Context(), names); err != nil {
-		return err
+	saved := make(chan error, 1)
+	go func() { saved <- e.SaveResults(req.Context(), names) }()
+	for {
+		e.SignOfLife() // a task that waits for a slow network has not stalled
+		select {
+		case err := <-saved:
+			return err
+		case <-e.Clock.After(time.Second / 2):
+		}
 	}
-	w.WriteHeader(http.StatusNoContent)
-	return nil
 }
