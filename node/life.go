@@ -179,6 +179,9 @@ func (m *machine) giveBack(ctx context.Context) {
 	if err := m.core.Worker().Leave(stop, longestGrace, follows); err != nil {
 		m.cfg.Log.Warn("not all work was given back", "error", err)
 	}
+	if err := m.core.Raft.PrepareRestart(ctx, orderlyTimeout); err != nil {
+		m.cfg.Log.Info("the next start replays the log", "error", err)
+	}
 }
 
 // leaveCluster waits until this machine is put out of its cluster, and then stops what it runs and its Raft. Its leases run out by themselves.

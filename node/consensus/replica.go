@@ -56,6 +56,24 @@ func Open(cfg Config, ledger *Ledger) (*Replica, error) {
 // Close ends this node's part in Raft: it neither leads nor votes any more. It may be called again.
 func (r *Replica) Close() error { return r.end() }
 
+// longReplay is the number of entries from which a snapshot is worth its time when the node stops.
+const longReplay = 256
+
+// PrepareRestart takes a snapshot if the next start would have to replay many entries. Raft reads each entry after the newest snapshot twice:
+// to find the configuration, and to apply it.
+func (r *Replica) PrepareRestart(ctx context.Context, timeout time.Duration) error {
+	last, _ := strconv.ParseUint(r.Library.Stats()["last_snapshot_index"], 10, 64) // 0 without a snapshot
+	if r.Ended() || r.Library.AppliedIndex() < last+longReplay {
+		return nil
+	}
+	return waitFuture(ctx, r.Clock, lateSnapshot{r.Library}, timeout)
+}
+
+// lateSnapshot asks for a snapshot only when it is waited for, because asking blocks while another one is being written.
+type lateSnapshot struct{ r *raft.Raft }
+
+func (s lateSnapshot) Error() error { return s.r.Snapshot().Error() }
+
 // Ended reports whether this node's Raft has ended: it confirms nothing any more.
 func (r *Replica) Ended() bool { return r.Library.State() == raft.Shutdown }
 
