@@ -100,7 +100,7 @@ func TestSimulate(t *testing.T) {
 	b.up = false // it needs no node
 	b.expect(exit.Done, "simulate")
 	book := b.out.String()
-	_, text, _ := strings.Cut(simulateCommand().Long, "As a file:\n")
+	_, text, _ := strings.Cut(simulateCommand().Long, "\n  ") // the example is indented
 	text, _, _ = strings.Cut(text, "All times")
 	b.write("book.yaml", text)
 	b.expect(exit.Done, "simulate", "book.yaml")
