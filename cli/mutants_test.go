@@ -40,6 +40,7 @@ var mutants = []struct{ law, dir, function, statements string }{
 	{"queue limits always hold", "fsm", "Queue.Room", "return math.MaxInt"},
 	{"every number once", "fsm", "stageEdit.split", "r.End++"},
 	{"keys that succeeded are skipped", "fsm", "Keys.find", "return \"\""},
+	{"one message per problem", "fsm", "State.Notification", "m = new(*m); m.Number += s.Cluster.Term"},
 	{"reasons come from the plan", "node/plan", "placer.judgeShard", "return \"\""},
 	{"a name means a whole file", "node/filestore", "Part.Finish", "return p.grow()"},
 	{"two copies of a result", "node/transfer", "copier.askToKeep", "return nil"},

@@ -127,7 +127,7 @@ func NewCore(p Parts) (_ *Core, err error) {
 	c.digests = &consensus.Digests{Ledger: c.Ledger, Caller: p.Caller, Clock: p.Clock, Log: p.Log, Diverged: p.Diverged, Others: c.othersWithLog}
 	c.clocks = &memberClocks{clock: p.Clock, caller: p.Caller, members: c.others, seen: map[task.NodeID]clockSeen{}}
 	c.orphans = &orphans{self: p.Self, name: func() string { return p.Info().Name }, clock: p.Clock, notifier: p.Notifier, read: c.Ledger.Read, silence: c.leaderless, others: c.others, caller: p.Caller}
-	c.leader = leader.New(leader.Config{Self: p.Self, Log: c.Ledger, Clock: p.Clock, Slog: p.Log, NewJobID: p.NewJobID, Elected: c.Raft.Leads, Begin: p.History.Begin, Clocks: c.clocks.times, Era: p.Era, Seats: c.Voters, Committed: p.Metrics.Committed, Renewed: c.renewed, Facts: c.facts, Notifier: p.Notifier, Outage: c.orphans.outage})
+	c.leader = leader.New(leader.Config{Self: p.Self, Log: c.Ledger, Clock: p.Clock, Slog: p.Log, NewJobID: p.NewJobID, Elected: c.Raft.Leads, Begin: p.History.Begin, Clocks: c.clocks.times, Era: p.Era, Seats: c.Voters, Committed: p.Metrics.Committed, Renewed: c.renewed, Facts: c.facts, Relay: c.relay, Notifier: p.Notifier, Outage: c.orphans.outage})
 	c.control = control.New(control.Config{Self: p.Self, Caller: p.Caller, Clock: p.Clock, Known: c.Raft.LeaderID, Members: p.Members, Out: p.Out, Crashes: p.Work.Crashes})
 	c.worker = worker.New(worker.Config{NodeInfo: p.Info, Incarnation: p.Incarnation, Clock: p.Clock, Control: c.control,
 		Store: p.Work.Outbox, Load: c.load, Disk: p.Disk.Trouble, Awake: p.Work.Awake, LogDir: p.Work.LogDir, Caller: p.Caller, Log: p.Log})

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"runtime/debug"
+	"slices"
 
 	"lanjobs/fsm"
 	"lanjobs/node/consensus"
@@ -50,6 +51,8 @@ func (c *Core) ServeCall(ctx context.Context, from task.NodeID, method transport
 		return c.parts.Local.ServeCall(ctx, from, method, body)
 	case transport.MethodDigest:
 		return transport.Answer(ctx, c.digests, from, body, (*consensus.Digests).Answer)
+	case transport.MethodNotify:
+		return transport.Answer(ctx, c, from, body, (*Core).sendForLeader)
 	case transport.MethodRegister:
 		defer c.Voters.LookSoon()
 	}
@@ -81,4 +84,29 @@ func (c *Core) ping() (*transport.PingReply, error) {
 	r := &transport.PingReply{Level: c.parts.Info().Level, Disk: c.parts.Disk.Trouble(), Wall: c.parts.Clock.Wall().UnixMilli(), NoLeader: c.orphans.known()}
 	r.LastIndex, r.Applied, r.Term = c.Raft.Progress()
 	return r, nil
+}
+
+// relay implements leader.Config.Relay. The members take turns.
+func (c *Core) relay(ctx context.Context, number uint64, turn int) bool {
+	answering := c.others()
+	others := slices.DeleteFunc(c.othersWithLog(), func(id task.NodeID) bool { return !slices.Contains(answering, id) })
+	return len(others) > 0 && c.parts.Caller.Call(ctx, others[turn%len(others)], transport.MethodNotify, &transport.NotifyRequest{Number: number}, nil) == nil
+}
+
+// sendForLeader sends a message from this member's own copy of the ledger, so it can send only what was committed.
+func (c *Core) sendForLeader(ctx context.Context, from task.NodeID, q *transport.NotifyRequest) (*struct{}, error) {
+	var ch task.Channel
+	var n task.Notification
+	c.Ledger.Read(func(s *fsm.State) {
+		for _, m := range s.Alerts.Sending {
+			if m.Number == q.Number && from == s.Cluster.Leader {
+				ch, n = *s.Alerts.Channel(m.Channel), s.Notification(m)
+			}
+		}
+	})
+	if n.ID == "" || c.parts.Notifier == nil {
+		return nil, task.ErrNotFound
+	}
+	n.Repeat = true
+	return &struct{}{}, c.parts.Notifier.Notify(ctx, ch, n)
 }

@@ -16,7 +16,12 @@ const (
 	MethodHistory Method = "history"
 	// MethodDigest is from the leader to members that keep a copy: what is the digest of the state after an entry?
 	MethodDigest Method = "digest"
+	// MethodNotify is from the leader to members that keep a copy: send a message whose service the leader cannot reach.
+	MethodNotify Method = "notify"
 )
+
+// NotifyRequest names a message of the ledger.
+type NotifyRequest struct{ Number uint64 }
 
 // DigestRequest asks for the digest of the ledger after the first command at or after Index. If Digest is set, the request instead delivers
 // the leader's digest for exactly that entry.

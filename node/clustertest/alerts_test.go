@@ -193,3 +193,20 @@ func TestLostLeadersRaiseAnAlert(t *testing.T) {
 		})
 	})
 }
+
+func TestAnotherMemberSendsWhatTheLeaderCannot(t *testing.T) {
+	p := &phone{got: map[string]int{}, meet: func(_ context.Context, m *machine) (bool, error) {
+		if m.core.Raft.Leads() {
+			return false, errors.New("no route")
+		}
+		return true, nil
+	}}
+	runWith(t, 3, func(c *cluster) { c.phone = p }, func(c *cluster) {
+		c.propose(&fsm.SetChannel{Name: "phone", URL: new("https://example.com/x")})
+		c.fail("backup")
+		time.Sleep(8 * time.Minute)
+		if _, all := p.messages(); all != 1 {
+			t.Errorf("%v", p.got)
+		}
+	})
+}

@@ -227,6 +227,13 @@ func (w *watch) sendOne(ctx context.Context, number uint64, ch task.Channel, n t
 	t := w.tries[number]
 	failed := t.failed
 	w.mu.Unlock()
+	if err != nil && failed >= 2 && w.cfg.Relay != nil { // perhaps only this machine has no internet
+		bound, cancel := transport.WithTimeout(ctx, w.cfg.Clock, notifyTime)
+		defer cancel()
+		if w.cfg.Relay(bound, number, failed) {
+			err = nil
+		}
+	}
 	done := &fsm.FinishNotification{Channel: ch.Name, Number: number}
 	if err != nil {
 		w.cfg.Slog.Warn("a message was not accepted", "channel", ch.Name, "message", n.ID, "error", err)

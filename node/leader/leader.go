@@ -50,6 +50,8 @@ type Config struct {
 	Facts func() alerts.Facts
 	// Notifier sends messages about alerts; nil = nobody is told.
 	Notifier Notifier
+	// Relay asks another member to send a message of the ledger, and reports whether the service accepted it. May be nil.
+	Relay func(ctx context.Context, number uint64, turn int) bool
 	// Outage returns how long the cluster had no leader before this term, or 0 if no alert was sent for that. May be nil.
 	Outage func(context.Context) time.Duration
 }

@@ -76,7 +76,7 @@ func New(c Config) http.Handler {
 	mux.HandleFunc("POST /theme", s.setTheme)
 	mux.HandleFunc("POST /channels", s.addChannel)
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
-		s.fail(w, r, task.NewProblem(task.ErrNotFound, "There is no page "+r.URL.Path+".", "The menu above has all pages."))
+		s.fail(w, r, task.NewProblem(task.ErrNotFound, "There is no page "+r.URL.Path+".", ""))
 	})
 	return withHeaders(http.NewCrossOriginProtection().Handler(mux))
 }

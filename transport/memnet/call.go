@@ -55,6 +55,9 @@ func (c *caller) Call(ctx context.Context, to task.NodeID, method transport.Meth
 		if a.problem != nil {
 			return a.problem
 		}
+		if reply == nil {
+			return nil
+		}
 		return transport.Decode(a.body, reply)
 	case <-ctx.Done():
 		return fmt.Errorf("call %s of %s: %w", method, to, errors.Join(task.ErrNoLeader, context.Cause(ctx)))

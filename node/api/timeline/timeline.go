@@ -91,7 +91,7 @@ func Of(v *view.View, j *fsm.Job, c Choice) task.Timeline {
 
 func attempts(v *view.View, j *fsm.Job, i, k int) []task.TimelineAttempt {
 	sh := j.Shard(i, k)
-	views := v.ShardView(j, i, k, true).History
+	views := view.Attempts(v.State, j, i, k)
 	out := make([]task.TimelineAttempt, len(views))
 	for n, a := range views {
 		out[n] = task.TimelineAttempt{Attempt: a.Attempt, Node: a.Node, Token: a.Token, State: a.State, Reason: a.Reason, From: sh.Granted, To: sh.Ended}

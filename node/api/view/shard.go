@@ -37,7 +37,7 @@ func (v *View) ShardView(j *fsm.Job, i, k int, attempts bool) task.ShardView {
 		out.CheckpointSeq, out.CheckpointAge = x.Checkpoint.Seq, &age
 	}
 	if attempts {
-		out.History = v.attempts(j, i, k)
+		out.History = Attempts(v.State, j, i, k)
 	}
 	return out
 }
@@ -69,50 +69,6 @@ func (v *View) progress(t task.Token) string {
 		return ""
 	}
 	return v.sessions.Progress(t)
-}
-
-// attempts returns the attempts of a shard, the oldest first.
-func (v *View) attempts(j *fsm.Job, i, k int) []task.AttemptView {
-	sh := j.Shard(i, k)
-	var out []task.AttemptView
-	recorded := false // the history includes the success, because its exit code is not 0
-	for n := range sh.History() {
-		a := &sh.History()[n]
-		out = append(out, v.ended(j, i, k, a))
-		recorded = a.Token == sh.Token
-	}
-	if sh.State.Leased() || sh.State == task.ShardSucceeded && sh.Tries > 0 && !recorded {
-		out = append(out, v.current(j, i, k, sh))
-	}
-	return out
-}
-
-// ended returns an attempt of the history.
-func (v *View) ended(j *fsm.Job, i, k int, a *task.AttemptRecord) task.AttemptView {
-	o := &a.Outcome
-	out := task.AttemptView{Stage: j.Spec.Stages[i].Name, Shard: k, Attempt: a.Number, Node: a.Node, NodeName: NameOf(v.State, a.Node), Token: a.Token,
-		Execution: a.Token.Execution(), State: string(o.End), Counted: a.Counted, Seconds: Seconds(a.Ended.Sub(a.Granted)), Reason: o.String() + o.Detail(), Tail: o.Tail}
-	if o.End == task.EndExited {
-		code := o.ExitCode
-		out.ExitCode = &code
-		out.State = task.ShardFailed.String()
-		if j.Spec.Stages[i].Retry.Judge(*o) == task.VerdictSucceeded {
-			out.State = task.ShardSucceeded.String()
-		}
-	}
-	return out
-}
-
-// current returns the running or successful attempt, which is stored in the shard itself and not in the history.
-func (v *View) current(j *fsm.Job, i, k int, sh *fsm.Shard) task.AttemptView {
-	n := v.Nodes.At(sh.Node)
-	out := task.AttemptView{Stage: j.Spec.Stages[i].Name, Shard: k, Attempt: int(sh.Tries), Node: n.Info.ID, NodeName: n.Name(), Token: sh.Token,
-		Execution: sh.Token.Execution(), State: sh.State.String(), Seconds: Seconds(v.Clock.Sub(sh.Granted))}
-	if sh.State == task.ShardSucceeded {
-		zero := 0
-		out.ExitCode, out.Seconds, out.Reason = &zero, Seconds(sh.Ended.Sub(sh.Granted)), "exit 0"
-	}
-	return out
 }
 
 // Weigh returns the approximate size of a shard in an answer, so that a page with large shards can end early.
