@@ -51,7 +51,9 @@ func TestProcFilesTravel(t *testing.T) {
 		films[name] = l.randomFile(name+".mov", i*1000)
 	}
 	l.must(b, "run", "--each", "*.mov", "--results", "member/*.mkv", "--", "cp", "{}", "member/{/.}.mkv")
-	l.must(&member{dir: filepath.Join(l.dir, "none")}, "run", "--each", "*.mov", "--results", "alone/*", "--", "cp", "{}", "alone/{/.}.mkv")
+	none := &member{dir: filepath.Join(l.dir, "none")}
+	_ = os.Symlink(t.TempDir(), filepath.Join(l.dir, "alone"))
+	l.must(none, "run", "--each", "*.mov", "--results", "alone/*", "--", "cp", "{}", "alone/{/.}.mkv")
 	l.login("anna", "operator", b, a).want(0, "succeeded", "", "run", "--each", "*.mov", "--results", "client/{/.}.mkv", "--", "cp", "{}", "client/{/.}.mkv")
 	for name, content := range films {
 		for _, dir := range []string{"member/", "alone/", "client/"} {
@@ -59,6 +61,10 @@ func TestProcFilesTravel(t *testing.T) {
 		}
 	}
 
+	l.want(none, 7, "none-results", "run", "--results", "100%.mov", "--", "touch", "100%.mov")
+	if rescued, _ := filepath.Glob(none.dir + "-results/*/main/100%.mov"); len(rescued) != 1 {
+		t.Error("without a node, a result that cannot be delivered is lost")
+	}
 	edited := l.randomFile("client/-rf.mkv", len(films["-rf"]))
 	l.want(c, 7, "client/-rf.mkv", "get", "cp")
 	l.hasFile("client/-rf.mkv", edited)
@@ -79,6 +85,11 @@ run: |
 `))
 	l.want(c, 5, "no results yet", "get", "render")
 	l.must(c, "submit", l.jobFile("inplace", "name: inplace\nshards: {files: [scene]}\nplacement: {require: [node!=c]}\nretry: {attempts: 1}\nrun: test -s scene\n"))
+	l.waitFor(time.Minute, "c has applied the job", func() bool {
+		status, _ := l.http(c, "GET", "/v1/jobs/inplace?consistency=stale", nil, nil)
+		return status == 200
+	})
+	l.want(c, 7, "inplace", "leave", "--yes")
 	c.poweroff()
 	l.must(a, "queue", "resume", "default")
 	l.ends(a, "render", task.JobSucceeded, time.Minute)

@@ -98,6 +98,7 @@ func TestLostResultIsMadeAgain(t *testing.T) {
 	if sh := l.shard("j1", 1, 1); sh.Fails+sh.Losses > 0 || sh.Due != l.s.Clock.Add(task.Minute) {
 		t.Fatalf("a shard without its file: %+v", sh)
 	}
+	l.refused("conflict", &RetryJob{Job: "j1", Stage: "split", Shards: again.Shards, Dead: true})
 	l.ok(0, again)
 	l.lead(2 * task.Minute)
 	l.leave(0, 1, file("b", "3"))

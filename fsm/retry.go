@@ -16,6 +16,7 @@ type RetryJob struct {
 	All       bool // also those that succeeded; else failed and cancelled ones
 	FromStart bool // drop checkpoints
 	By        string
+	Dead      bool // never a shard that has succeeded, see remakes
 }
 
 // apply gives the chosen shards new attempts. Stages that read from them run again as a whole, since what they read changes.
@@ -84,7 +85,7 @@ func (c *RetryJob) apply(s *State) Result {
 // remakes reports whether the retry names one shard that has succeeded with results. It then runs again, for example because both copies
 // of a result are lost.
 func (c *RetryJob) remakes(j *Job) bool {
-	if len(c.Shards) != 1 || c.Shards[0].First != c.Shards[0].Last {
+	if c.Dead || len(c.Shards) != 1 || c.Shards[0].First != c.Shards[0].Last {
 		return false
 	}
 	sh := j.Shard(j.Spec.Stage(c.Stage), c.Shards[0].First)

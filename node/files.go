@@ -2,9 +2,11 @@ package node
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"path/filepath"
 
+	"lanjobs/fsm"
 	"lanjobs/node/filestore"
 	"lanjobs/node/transfer"
 	"lanjobs/task"
@@ -33,4 +35,24 @@ func (m *machine) openFiles() (err error) {
 	}
 	m.files, err = transfer.Open(cfg)
 	return err
+}
+
+// mayLeaveFiles returns an error if jobs would lose files when this machine leaves its cluster.
+func (m *machine) mayLeaveFiles(ctx context.Context) (err error) {
+	if m.status.isOut() {
+		return nil
+	}
+	m.core.Ledger.Read(func(s *fsm.State) {
+		s.Jobs.Each(func(j *fsm.Job) bool {
+			if home := j.Spec.Home; !j.State.Final() && home.Offer != "" && home.Node == m.identity.NodeID {
+				err = task.NewProblem(task.ErrConflict, fmt.Sprintf("the job %s %s reads its files from this machine.", j.Spec.Name, j.ID),
+					"Wait for it, or cancel it: lanjobs cancel "+string(j.ID))
+			}
+			return err == nil
+		})
+	})
+	if err != nil {
+		return err
+	}
+	return m.files.MayLeave(ctx)
 }

@@ -32,6 +32,11 @@ func (p peers) Leave(ctx context.Context, b transport.LeaveBody, by string) (err
 		m.life.end(answerFirst, outcome{leave: true})
 		return nil
 	}
+	if !b.Force {
+		if err := m.mayLeaveFiles(ctx); err != nil {
+			return err
+		}
+	}
 	if err := m.core.PrepareLeave(ctx); err != nil && !b.Force {
 		return err
 	}

@@ -164,13 +164,19 @@ func followOutput(ctx context.Context, c *command.Call, cl *reach.Client, id tas
 	if !spec.HasResults() {
 		return follow.Follow(ctx, c.Clock, cl, []task.JobID{id}, reach.Cursor{}, displays...)
 	}
-	results := &travel.Results{Call: c, Client: cl, Job: id, Into: c.Input.Dir, Force: c.Flags.Bool("force"), Aside: inside}
+	results := &travel.Results{Call: c, Client: cl, Job: id, Into: c.Input.Dir, Force: c.Flags.Bool("force"), Own: true}
+	if inside {
+		results.Rescue = filepath.Join(c.Reach.DataDir()+"-results", string(id))
+	}
 	stop := results.Follow(ctx)
 	jobs, err := follow.Follow(ctx, c.Clock, cl, []task.JobID{id}, reach.Cursor{}, displays...)
 	if stop(); err != nil {
 		return jobs, err
 	}
-	return jobs, results.Finish(ctx)
+	if err = results.Finish(ctx); err == nil && len(results.Done) == 0 && jobs[0].State == task.JobSucceeded {
+		c.Screen.Say("lanjobs: no file was fetched. To get a file that a later stage takes, name it in the results of that stage too.")
+	}
+	return jobs, err
 }
 
 func reportDuration(c *command.Call, jobs []task.JobView) {

@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"os"
 	"path"
+	"path/filepath"
 	"time"
 
 	"lanjobs/cli/reach"
@@ -18,15 +19,22 @@ import (
 	"lanjobs/transport"
 )
 
-var errDiffers = task.NewProblem(task.ErrConflict, "is here already and differs: kept.", "")
+var errDiffers = task.NewProblem(task.ErrConflict, "a different file of this name is here already; it was kept (--force replaces it).", "")
 
-// download writes a result into the folder under a name, and reports whether it was not there yet. The file gets that name only when it
-// is complete and its sum is right. No name and no link leads out of the folder.
-func (r *Results) download(ctx context.Context, v task.ResultView, name string) (fresh bool, err error) {
-	if err := errors.Join(names.Storable(r.Call.Machine.GOOS, name), os.MkdirAll(r.Into, 0o777)); err != nil {
+// download writes a result into a folder, and reports whether it was not there yet. The file gets its name only when it
+// is complete and its sum is right. No name leads out of the folder, and no link either unless r.Own is set.
+func (r *Results) download(ctx context.Context, v task.ResultView, into string) (fresh bool, err error) {
+	name := v.Name
+	if err := names.Storable(r.Call.Machine.GOOS, name); err != nil {
 		return false, err
 	}
-	root, err := os.OpenRoot(r.Into)
+	if r.Own && filepath.IsLocal(name) {
+		into, name = filepath.Join(into, path.Dir(name)), path.Base(name)
+	}
+	if err := os.MkdirAll(into, 0o777); err != nil {
+		return false, err
+	}
+	root, err := os.OpenRoot(into)
 	if err != nil {
 		return false, err
 	}
@@ -37,7 +45,7 @@ func (r *Results) download(ctx context.Context, v task.ResultView, name string) 
 	if err := root.MkdirAll(path.Dir(name), 0o777); err != nil {
 		return false, err
 	}
-	part := path.Join(path.Dir(name), ".lanjobs-"+string(filestore.SumOfText(name + string(v.Sum))[:16])+".part")
+	part := path.Join(path.Dir(name), ".lanjobs-"+string(filestore.SumOfText(v.Name + string(v.Sum))[:16])+".part")
 	for try, check := 1, false; ; try++ {
 		err := r.continuePart(ctx, root, part, v, check)
 		if err == nil {

@@ -6,8 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"path"
-	"strings"
+	"path/filepath"
 	"sync"
 	"time"
 
@@ -27,7 +26,9 @@ type Results struct {
 	Query  url.Values // chooses a stage and shards; empty = the results of the job
 	Into   string
 	Force  bool // replace files that differ
-	Aside  bool // otherwise give such a result another name, because nobody can fetch it later
+	Own    bool // the person has just submitted the job, so links in the folder may lead elsewhere
+	// Rescue is the folder for results that Into cannot take, if nobody can fetch them later.
+	Rescue string
 
 	// Done are the results that are in the folder now.
 	Done []task.ResultView
@@ -38,7 +39,7 @@ type Results struct {
 
 func (r *Results) path() string { return "/v1/jobs/" + url.PathEscape(string(r.Job)) }
 
-// Follow copies results as they appear, until stop is called. It leaves errors to Finish.
+// Follow copies results as they appear, until stop is called. It shows errors; Finish tries those files again.
 func (r *Results) Follow(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var following sync.WaitGroup
@@ -48,7 +49,9 @@ func (r *Results) Follow(ctx context.Context) (stop func()) {
 			var j task.JobView
 			if r.Client.Get(ctx, r.path(), nil, &j) == nil && j.Shards.Succeeded != succeeded {
 				succeeded = j.Shards.Succeeded
-				_ = r.copyNew(ctx, tried)
+				if err := r.copyNew(ctx, tried); err != nil && ctx.Err() == nil {
+					r.Call.Screen.Say("lanjobs: %v", err)
+				}
 			}
 		}
 	})
@@ -96,16 +99,30 @@ func (r *Results) copyNew(ctx context.Context, tried map[string]bool) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
+	return r.failure(ctx, list.Items, errs)
+}
+
+// failure returns one error for all results that could not be copied, or nil. It rescues them if they would be lost.
+func (r *Results) failure(ctx context.Context, results []task.ResultView, errs []error) error {
+	first := cmp.Or(errs...)
+	if first == nil {
+		return nil
+	}
 	var texts []string
-	for i, err := range errs {
-		if err != nil {
-			texts = append(texts, task.ShowFile(list.Items[i].Name)+": "+err.Error())
+	hint := task.Explain(first).Hint
+	for i, v := range results {
+		if errs[i] == nil {
+			continue
+		}
+		texts = append(texts, task.ShowFile(v.Name)+": "+errs[i].Error())
+		if r.Rescue != "" {
+			hint = "These results are in " + r.Rescue
+			if _, err := r.download(ctx, v, filepath.Join(r.Rescue, v.Stage)); err != nil {
+				texts[len(texts)-1] += " It is lost: " + err.Error()
+			}
 		}
 	}
-	if err := cmp.Or(errs...); err != nil {
-		return &exit.Error{Code: exit.Code(err), Detail: task.FirstFew(texts, 10, "\n"+exit.Indent), Hint: task.Explain(err).Hint}
-	}
-	return nil
+	return &exit.Error{Code: exit.Code(first), Detail: task.FirstFew(texts, 10, "\n"+exit.Indent), Hint: hint}
 }
 
 // copyOne copies a result unless this command has done so before, and tells the person.
@@ -116,15 +133,9 @@ func (r *Results) copyOne(ctx context.Context, v task.ResultView) error {
 	if again {
 		return nil
 	}
-	name := v.Name
-	fresh, err := r.download(ctx, v, name)
-	if ext := path.Ext(name); errors.Is(err, errDiffers) && r.Aside {
-		name = strings.TrimSuffix(name, ext) + "." + string(r.Job) + ext
-		r.Call.Screen.Say("lanjobs: %s %v The new one gets another name; --force would replace it.", task.ShowFile(v.Name), errDiffers)
-		fresh, err = r.download(ctx, v, name)
-	}
+	fresh, err := r.download(ctx, v, r.Into)
 	if errors.Is(err, errDiffers) {
-		return task.NewProblem(task.ErrConflict, err.Error(), fmt.Sprintf("lanjobs get %s --into DIR, or with --force", r.Job))
+		return task.NewProblem(task.ErrConflict, err.Error(), fmt.Sprintf("Into another folder: lanjobs get %s --into DIR", r.Job))
 	} else if err != nil {
 		return err
 	}
@@ -134,7 +145,7 @@ func (r *Results) copyOne(ctx context.Context, v task.ResultView) error {
 		r.copied = map[string]task.ResultView{}
 	}
 	if r.copied[v.Name], r.Done = v, append(r.Done, v); fresh {
-		r.Call.Screen.Say("%s %s   from %s, %s", r.Call.Clock.Wall().Local().Format(time.TimeOnly), task.ShowFile(name), v.NodeName, task.Bytes(v.Size))
+		r.Call.Screen.Say("%s %s   from %s, %s", r.Call.Clock.Wall().Local().Format(time.TimeOnly), task.ShowFile(v.Name), v.NodeName, task.Bytes(v.Size))
 	}
 	return nil
 }

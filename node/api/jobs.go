@@ -105,7 +105,7 @@ func (h *jobHandlers) retry(ctx context.Context, q *request, b transport.RetryBo
 		}
 	}
 	return h.change(ctx, q, func(j *fsm.Job) (fsm.Command, error) {
-		c := &fsm.RetryJob{RequestID: q.id, Job: j.ID, Stage: b.Stage, Shards: b.Shards, All: b.All, FromStart: b.FromStart, By: q.by}
+		c := &fsm.RetryJob{RequestID: q.id, Job: j.ID, Stage: b.Stage, Shards: b.Shards, All: b.All, Dead: b.Dead, FromStart: b.FromStart, By: q.by}
 		return c, canRetry(j, &b)
 	})
 }

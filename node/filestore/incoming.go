@@ -71,6 +71,9 @@ func (in *Incoming) Append(ctx context.Context, from io.Reader, n int64) error {
 func (in *Incoming) Commit(ctx context.Context, sum task.Sum) error {
 	defer in.Discard()
 	err := in.MoveTo(ctx, sum, in.store.path(sum))
+	if _, renaming := errors.AsType[*os.LinkError](err); renaming && sealed(in.store.path(sum), in.size) {
+		err = nil // an equal file came first, and Windows does not replace a read-only one
+	}
 	if err == nil {
 		in.store.added(sum, in.size)
 	}

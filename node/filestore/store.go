@@ -46,7 +46,7 @@ type entry struct {
 
 const partSuffix = ".part"
 
-// untouched is the modification time of all stored files. Tasks get hard links to them, and root can write to a read-only file. Another time
+// untouched is the modification time of all stored files. A task may get a hard link to one, make it writable and change it. Another time
 // shows that this may have happened.
 var untouched = time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
 
@@ -95,11 +95,7 @@ func (s *Store) Arrived(sum task.Sum) (size int64, whole bool) {
 // Has reports whether a file is here, complete and unchanged.
 func (s *Store) Has(ctx context.Context, sum task.Sum) bool {
 	size, whole := s.Arrived(sum)
-	if !whole {
-		return false
-	}
-	info, err := os.Stat(s.path(sum))
-	return err == nil && info.Size() == size && info.ModTime().Equal(untouched) || s.Check(ctx, sum)
+	return whole && (sealed(s.path(sum), size) || s.Check(ctx, sum))
 }
 
 // Check reads a file and reports whether its sum is right. It deletes a file that differs.
@@ -112,9 +108,16 @@ func (s *Store) Check(ctx context.Context, sum task.Sum) bool {
 	}
 	switch {
 	case err == nil && found == sum:
-		return seal(s.path(sum)) == nil
+		_ = seal(s.path(sum)) // otherwise it is read again next time
+		return true
 	case err == nil || errors.Is(err, fs.ErrNotExist):
 		s.remove(sum, func(e *entry) bool { return e.whole })
+	case ctx.Err() == nil: // it cannot be read: let a download replace it
+		s.update(sum, func(e *entry) {
+			if e.whole {
+				e.size, e.whole = 0, false
+			}
+		})
 	}
 	return false
 }
@@ -122,6 +125,11 @@ func (s *Store) Check(ctx context.Context, sum task.Sum) bool {
 // seal makes a file read-only and gives it the time of stored files.
 func seal(path string) error {
 	return errors.Join(os.Chtimes(path, time.Time{}, untouched), os.Chmod(path, 0o444))
+}
+
+func sealed(path string, size int64) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.Size() == size && info.ModTime().Equal(untouched)
 }
 
 // remove deletes a file and its part if a condition holds. No lock is held while the disk works.

@@ -89,27 +89,32 @@ func (c *copier) keep(ctx context.Context, _ task.NodeID, q *transport.FilesBody
 	return &transport.Ack{}, c.store.Sync()
 }
 
-// repair has a second copy made of each needed file that no other machine says it has. A machine that sleeps may have one too, but nobody
-// knows whether that machine comes back.
-func (c *copier) repair(ctx context.Context) error {
+// onlyHere returns the needed files that no other machine says it has. A machine that sleeps may have one too, but nobody knows whether that
+// machine comes back.
+func (c *copier) onlyHere(ctx context.Context) (single []task.File, err error) {
 	if len(c.Others()) == 0 {
-		return nil
+		return nil, nil
 	}
 	for files := range slices.Chunk(c.store.List(), maxAsked) {
 		sums, err := c.needed(ctx, task.Sums(files), false)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		if len(sums) == 0 {
-			continue
-		}
-		needed, found := setOf(sums), c.survey(ctx, c.Others(), transport.HaveRequest{Sums: sums}, nil)
-		files = only(files, func(f task.File) bool { return needed[f.Sum] && len(found.of(f.Sum)) == 0 && c.store.Has(ctx, f.Sum) })
-		for some := range batches(files) { // one film for which nobody has room must not hold up the others
-			if _, _, err := c.copy(ctx, "", some); err != nil {
-				return err
-			}
+		if len(sums) > 0 {
+			needed, found := setOf(sums), c.survey(ctx, c.Others(), transport.HaveRequest{Sums: sums}, nil)
+			single = append(single, only(files, func(f task.File) bool { return needed[f.Sum] && len(found.of(f.Sum)) == 0 && c.store.Has(ctx, f.Sum) })...)
 		}
 	}
-	return nil
+	return single, nil
+}
+
+// repair has a second copy made of each file that is only here.
+func (c *copier) repair(ctx context.Context) error {
+	files, err := c.onlyHere(ctx)
+	for some := range batches(files) { // one film for which nobody has room must not hold up the others
+		if _, _, err := c.copy(ctx, "", some); err != nil {
+			return err
+		}
+	}
+	return err
 }

@@ -73,6 +73,10 @@ func (a *Attempts) fill(ctx context.Context, w *workspace.Workspace, plan *trans
 	return nil
 }
 
+// linkFrom is the size from which a task gets a hard link instead of a copy. A link shares its content and mode with the store and with other
+// tasks, and programs such as gunzip refuse it. Root never gets one, because root can write to a read-only file.
+const linkFrom = 256 << 20
+
 // give puts a file into the directory of an attempt.
 func (a *Attempts) give(ctx context.Context, w *workspace.Workspace, home task.Home, in transport.FileInput, m *meter) error {
 	path, err := w.Place(in.Name)
@@ -89,7 +93,8 @@ func (a *Attempts) give(ctx context.Context, w *workspace.Workspace, home task.H
 	switch {
 	case in.Sum == "":
 		err = a.fetcher.fetchOriginal(ctx, home, in.File, path, m)
-	case mode == 0o444 && w.Own() && a.store.Link(in.Sum, path) == nil: // a link shares mode and owner with the stored file
+	case mode == 0o444 && in.Size >= linkFrom && w.Own() && os.Geteuid() != 0 && a.store.Link(in.Sum, path) == nil:
+		return nil
 	default:
 		err = a.store.CopyTo(ctx, in.File, path)
 	}

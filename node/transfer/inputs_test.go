@@ -154,3 +154,12 @@ func TestReadReachesAnotherMachine(t *testing.T) {
 		}
 	})
 }
+
+func TestTaskCannotChangeTheInputOfOthers(t *testing.T) {
+	onLAN(t, "a", func(t *testing.T, l *lan) {
+		l.store("film", film, "a")
+		w := &workspace.Workspace{Dir: t.TempDir()}
+		check(t, errors.Join(l.machines["a"].Attempts.Fetch(t.Context(), w), os.Chmod(w.Dir+"/film", 0o600), os.Truncate(w.Dir+"/film", 1)))
+		l.gets("a")
+	})
+}

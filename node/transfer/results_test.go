@@ -1,6 +1,7 @@
 package transfer
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -51,12 +52,21 @@ func TestMissingCopyIsMadeLater(t *testing.T) {
 		}
 		l.machines["b"].full.Store(false)
 		l.machines["c"].full.Store(false)
-		if time.Sleep(2 * time.Minute); len(l.copies()) != 2 {
+		if time.Sleep(2 * time.Minute); len(l.copies()) != 2 || l.machines["a"].MayLeave(t.Context()) != nil {
 			t.Fatalf("with room again: copies on %v", l.copies())
 		}
 		l.lose("b")
 		if time.Sleep(62 * time.Minute); !slices.Contains(l.copies(), "c") {
 			t.Errorf("after the loss of b: copies on %v", l.copies())
+		}
+	})
+}
+
+func TestMachineWithTheOnlyCopyMayNotLeave(t *testing.T) {
+	onLAN(t, "ab", func(t *testing.T, l *lan) {
+		l.store("note", "text", "a")
+		if err := l.machines["a"].MayLeave(t.Context()); !errors.Is(err, task.ErrConflict) {
+			t.Error(err)
 		}
 	})
 }

@@ -163,6 +163,17 @@ func (s *Service) Copy(ctx context.Context, files []task.File) (*transport.CopyV
 	return &transport.CopyView{Keeper: s.cluster.Name(keeper)}, nil
 }
 
+// MayLeave returns an error while a needed file is only on this machine.
+func (s *Service) MayLeave(ctx context.Context) error {
+	files, err := s.copier.onlyHere(ctx)
+	if len(files) == 0 {
+		return err
+	}
+	s.copier.single.Store(true)
+	return task.NewProblem(task.ErrConflict, fmt.Sprintf("this machine has the only copy of %s (%s) that jobs need.", task.Count(len(files), "file"), task.Bytes(task.TotalSize(files))),
+		"Another machine copies them when it is awake and has room. Try again in a few minutes, or lose them: lanjobs leave --force")
+}
+
 // Locate returns for each file the names of the machines that have it, and how many machines have answered.
 func (s *Service) Locate(ctx context.Context, q transport.HaveRequest) (names map[task.Sum][]string, answers int) {
 	keepers, _ := s.cluster.keepers(ctx, "") // so that nobody waits for machines that sleep

@@ -19,6 +19,7 @@ import (
 	"lanjobs/task/runner/setup"
 	"lanjobs/task/runner/users"
 	"lanjobs/task/runner/workspace"
+	"lanjobs/task/sysclock"
 )
 
 // record is what the node must know about an attempt after a restart. The guard stores it. It contains no secret of the job, and no time of
@@ -37,6 +38,7 @@ type record struct {
 	Owner     files.Owner    `json:",omitzero"`  // the user that it runs as, if not the node's own
 
 	Workspace *workspace.Workspace `json:",omitempty"` // nil if no file travels
+	Boot      string               `json:",omitempty"` // with Workspace: sysclock.BootID at its start
 }
 
 func newRecord(a *task.Assignment, spec *task.Spec, node, dir string) (*record, *task.StageSpec, error) {
@@ -48,7 +50,7 @@ func newRecord(a *task.Assignment, spec *task.Spec, node, dir string) (*record, 
 		Info: client.TaskInfo{JobID: a.Job, JobName: spec.Name, Stage: stage.Name, Shard: a.Shard, Shards: a.Of, Item: a.Item, Range: a.Range, Attempt: a.Attempt,
 			ExecutionID: a.Execution(), Fence: a.Token, Node: node, Queue: spec.Queue, Dir: dir}}
 	if spec.Travels(stage) {
-		r.Workspace = &workspace.Workspace{Ref: a.Ref(), Token: a.Token, Dir: dir}
+		r.Workspace, r.Boot = &workspace.Workspace{Ref: a.Ref(), Token: a.Token, Dir: dir}, sysclock.BootID()
 	}
 	if stage.ItemsTravel() && strings.HasPrefix(a.Item, "-") { // programs would take it for a flag
 		r.Info.Item = "./" + a.Item

@@ -11,16 +11,16 @@ import (
 )
 
 // HandlesSIGTERM reports whether the process of an attempt handles SIGTERM, so that it can finish or save its work. It returns false on
-// systems other than Linux, which do not provide this information.
+// systems other than Linux, which do not provide this information. An attempt that still fetches its files can stop in order, too.
 func (r *Runner) HandlesSIGTERM(x task.ExecutionID) bool {
 	r.mu.Lock()
-	pid := 0
+	pid, fetching := 0, false
 	if a := r.attempts[x]; a != nil && !a.ended {
-		pid = a.pid
+		pid, fetching = a.pid, a.link == nil && a.abort != nil
 	}
 	r.mu.Unlock()
 	if pid == 0 {
-		return false
+		return fetching
 	}
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	return err == nil && catches(status, syscall.SIGTERM)

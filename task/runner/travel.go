@@ -10,6 +10,7 @@ import (
 	"lanjobs/task/runner/setup"
 	"lanjobs/task/runner/users"
 	"lanjobs/task/runner/workspace"
+	"lanjobs/task/sysclock"
 )
 
 // smallFiles returns the files of a stage that are part of the spec.
@@ -68,10 +69,10 @@ func (r *Runner) saveResults(a *attempt, o task.Outcome) task.Outcome {
 	defer cancel()
 	r.mu.Lock()
 	a.abort = cancel
-	guardDied := a.link == nil
+	sameBoot := a.link != nil || a.record.Boot != "" && a.record.Boot == sysclock.BootID()
 	r.mu.Unlock()
-	if guardDied { // perhaps by a power cut, which can leave files with their names and without their contents
-		return task.Outcome{End: task.EndGuardDied, RunMillis: o.RunMillis}
+	if !sameBoot { // a power cut can leave files with their names and without their contents
+		return task.Outcome{End: task.EndLeaseLost, Message: "its machine restarted before the results were saved", RunMillis: o.RunMillis}
 	}
 	switch err := a.record.Workspace.SaveAll(ctx, r.cfg.Carrier); {
 	case err == nil:

@@ -77,9 +77,33 @@ func TestCancelStopsTransfers(t *testing.T) {
 		x := b.start(leaving("out", "touch out"), far())
 		<-begun
 		b.run(script("true")) // other attempts do not wait for it
+		if b.r.HandlesSIGTERM(x) != (slow.fetch != nil) {
+			t.Error("an agent that ends must give back an attempt that fetches, and leave one that saves to the next agent")
+		}
 		b.r.Stop(x, task.StopCancel, task.Hour)
 		if e := b.exit(x); e.Outcome.End != task.EndCancelled {
 			t.Errorf("%+v", e.Outcome)
 		}
+	}
+}
+
+func TestNextAgentSavesResultsUnlessTheMachineRestarted(t *testing.T) {
+	t.Parallel()
+	begun := make(chan bool)
+	b := newBench(t, func(c *Config) {
+		c.Carrier = &carrier{save: func(ctx context.Context, _ []task.File) error { begun <- true; <-ctx.Done(); return ctx.Err() }}
+	})
+	x := b.start(leaving("out", "touch out"), far())
+	<-begun
+	b.close()
+	saved := 0
+	b.cfg.Carrier = &carrier{save: func(_ context.Context, results []task.File) error { saved += len(results); return nil }}
+	b.open()
+	e := b.exit(x)
+	if e.Outcome.End != task.EndExited || saved != 1 || !b.r.Held()[0].Running {
+		t.Errorf("%+v, %d saved, held: %+v", e.Outcome, saved, b.r.Held())
+	}
+	if o := b.r.saveResults(&attempt{record: &record{Boot: "earlier"}}, e.Outcome); o.End != task.EndLeaseLost {
+		t.Errorf("after a restart of the machine: %+v", o)
 	}
 }

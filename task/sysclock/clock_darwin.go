@@ -11,3 +11,9 @@ func bootTime() time.Duration { return readClock(unix.CLOCK_MONOTONIC_RAW) }
 
 // awakeTime is mach_absolute_time.
 func awakeTime() time.Duration { return readClock(unix.CLOCK_UPTIME_RAW) }
+
+// BootID returns a text that differs after each start of the system, or "" if the system does not tell.
+func BootID() string {
+	id, _ := unix.Sysctl("kern.bootsessionuuid")
+	return id
+}

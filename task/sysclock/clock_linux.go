@@ -1,6 +1,7 @@
 package sysclock
 
 import (
+	"os"
 	"sync/atomic"
 	"time"
 
@@ -29,3 +30,9 @@ const bootFresh = 500 * time.Microsecond
 type bootReading struct{ awake, boot time.Duration }
 
 var lastBoot atomic.Pointer[bootReading]
+
+// BootID returns a text that differs after each start of the system, or "" if the system does not tell.
+func BootID() string {
+	id, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
+	return string(id)
+}

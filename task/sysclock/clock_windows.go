@@ -23,3 +23,6 @@ func readInterruptTime(p *windows.LazyProc) time.Duration {
 	_, _, _ = p.Call(uintptr(unsafe.Pointer(&t)))
 	return time.Duration(t) * interruptPerUnit
 }
+
+// BootID returns "": Windows documents no text that differs after each start of the system.
+func BootID() string { return "" }

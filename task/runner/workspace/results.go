@@ -71,7 +71,7 @@ func (w *Workspace) OpenFile(name string) (*os.File, error) {
 // Open implements fs.FS.
 func (w *Workspace) Open(name string) (fs.File, error) { return w.OpenFile(name) }
 
-// SaveAll saves the results of a task that has ended. Each pattern must match a file, unless the task has saved results before.
+// SaveAll saves the results of a task that has ended. Each pattern must match a file.
 func (w *Workspace) SaveAll(ctx context.Context, c Carrier) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -81,7 +81,7 @@ func (w *Workspace) SaveAll(ctx context.Context, c Carrier) error {
 		if err != nil {
 			return fmt.Errorf("results: %q: %w", pattern, err)
 		}
-		if len(found) == 0 && len(w.saved) == 0 {
+		if len(found) == 0 {
 			return fmt.Errorf("results: %q matches no file. In the directory: %s", pattern, w.listing())
 		}
 		all = append(all, found...)
