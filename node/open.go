@@ -171,12 +171,7 @@ func (m *machine) openCore(ctx context.Context, incarnation uint64, audit *obser
 	m.later(m.core.Close)
 	m.built.Store(m.core)
 	m.outage = &voters.Outage{Clock: m.cfg.Clock, Log: m.cfg.Log, Name: m.net.Name, Others: m.core.Raft.OtherVoters,
-		Leaderless: func() time.Duration {
-			if m.status.isOut() {
-				return 0 // a node outside its cluster does not report a missing leader
-			}
-			return m.core.Raft.Leaderless()
-		},
+		Leaderless: m.core.leaderless,
 		Ask: func(ctx context.Context, id task.NodeID) error {
 			return m.net.Caller.Call(ctx, id, transport.MethodPing, &transport.PingRequest{}, &transport.PingReply{})
 		}}

@@ -13,6 +13,7 @@ import (
 	"go.etcd.io/bbolt"
 
 	"lanjobs/fsm"
+	"lanjobs/node/joining"
 	"lanjobs/node/local"
 	"lanjobs/task"
 )
@@ -135,5 +136,25 @@ func TestStartFlagsAreKept(t *testing.T) {
 			t.Errorf("have %q, want %q (%v)", got, want, err)
 		}
 		cfg.Slots = local.DefaultConfig().Slots
+	}
+}
+
+// The Raft of a plain worker never knows a leader. That is no outage.
+func TestAWorkerReportsNoOutage(t *testing.T) {
+	_, addr, token := portOfCluster(t)
+	cfg := lonely(t, t.TempDir(), loopbackPort(t))
+	cfg.Name = "worker"
+	if _, err := joining.WithToken(t.Context(), cfg, addr, token("").String(), true); err != nil {
+		t.Fatal(err)
+	}
+	m, err := openMachine(t.Context(), cfg, false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if d := m.outage.Leaderless(); d != 0 {
+		t.Errorf("the worker has missed a leader for %v", d)
+	}
+	if err := m.close(); err != nil {
+		t.Error(err)
 	}
 }
