@@ -38,6 +38,9 @@ func (l *loader) notes(spec *task.Spec, f *file) []string {
 			}
 		}
 		out = append(out, textNotes(st)...)
+		if name := unsentProgram(spec, st); name != "" {
+			out = append(out, fmt.Sprintf("./%s will not be found, because a task starts in an empty folder. To send it along: files: [%s]", name, name))
+		}
 		run := l.places[l.owner(s, "run")]
 		if text := l.joinedLines(run); text != "" {
 			out = append(out, fmt.Sprintf("the lines of run are joined to one: %s. For a script of several lines write  run: |  and the script below it", names.Quote(text)))
@@ -88,6 +91,19 @@ func textNotes(st *task.StageSpec) (out []string) {
 	}
 	return out
 }
+
+// unsentProgram returns NAME if a stage begins with ./NAME although its working directory is empty.
+func unsentProgram(spec *task.Spec, st *task.StageSpec) string {
+	if st.Workdir != "" || st.FilesFrom != "" || st.ShardsFrom != "" || len(spec.Files)+len(st.Files)+len(st.ItemFiles) > 0 {
+		return ""
+	}
+	if m := localProgram().FindStringSubmatch(st.Run + strings.Join(st.Command, " ")); m != nil {
+		return m[1]
+	}
+	return ""
+}
+
+var localProgram = lazy(`^\./([\w./-]+)([\s;]|$)`)
 
 // brokenDrive reports whether a text begins with a drive whose backslash YAML has read as an escape, as in "C:\temp".
 func brokenDrive(text string) bool {
