@@ -115,6 +115,9 @@ func runSpec(ctx context.Context, c *command.Call) (*task.Spec, error) {
 	}
 	if specs[0].Schedule != nil {
 		c.Screen.Say("lanjobs: the schedule of %s is left out: this is one run, now.", c.Args[0])
+		if strings.Contains(specs[0].Source, "LANJOBS_SCHEDULED_FOR") {
+			c.Screen.Say("      $LANJOBS_SCHEDULED_FOR is empty in this run. To have it set, submit the file and type: lanjobs schedule trigger %s", specs[0].Name)
+		}
 		specs[0].Schedule = nil
 	}
 	return specs[0], nil

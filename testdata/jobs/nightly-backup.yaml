@@ -15,6 +15,7 @@ timeout: 4h
 stall_timeout: 30m
 run: |
   day=${LANJOBS_SCHEDULED_FOR%%T*}             # the planned day, not that of the clock: a late run has the right name
+  day=${day:-$(date -u +%F)}                   # lanjobs run has no planned day
   mkdir -p "$TARGET"
   part=$TARGET/$day.tar.gz.f$LANJOBS_FENCE     # the fence is part of the file name
   tar -C "$SOURCE" -cvzf "$part" .
