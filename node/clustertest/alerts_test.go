@@ -4,7 +4,9 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"math/rand"
 	"slices"
+	"strconv"
 	"sync"
 	"testing"
 	"time"
@@ -99,19 +101,63 @@ func TestNoMessageIsLostWithItsLeader(t *testing.T) {
 					c.net.Rejoin(m.id)
 					m.start(false)
 				}
-				c.until(5*time.Minute, "the message", func() bool {
-					done := false
-					if l := c.leader(); l != nil {
-						l.core.Ledger.Read(func(s *fsm.State) { done = s.Alerts.Sent > 0 && len(s.Alerts.Sending) == 0 })
-					}
-					return done
-				})
-				time.Sleep(10 * time.Minute)
-				if distinct, all := p.messages(); distinct != 1 || all > 3 {
-					t.Errorf("%d messages in %d tries: %v", distinct, all, p.got)
-				}
+				c.wantOneMessage(10 * time.Minute)
 			})
 		})
+	}
+}
+
+// Two leaders die at random moments between the failure of a job and the end of its message. Some are cut off first.
+func TestNoMessageIsLostAtARandomMoment(t *testing.T) {
+	for seed := range int64(seeds(6)) {
+		t.Run(strconv.FormatInt(seed, 10), func(t *testing.T) {
+			t.Parallel()
+			r := rand.New(rand.NewSource(seed))
+			upTo := func(d time.Duration) time.Duration { return time.Duration(r.Int63n(int64(d))) }
+			// The service is slow, so that many leaders die while they send.
+			p := &phone{got: map[string]int{}, meet: func(ctx context.Context, _ *machine) (bool, error) {
+				for _, arrived := range []bool{false, true} {
+					select {
+					case <-ctx.Done():
+						return arrived, ctx.Err()
+					case <-time.After(4 * time.Second):
+					}
+				}
+				return true, nil
+			}}
+			runWith(t, 3, func(c *cluster) { c.phone = p }, func(c *cluster) {
+				c.propose(&fsm.SetChannel{Name: "phone", URL: new("https://example.com/x")})
+				c.fail("backup")
+				for _, within := range []time.Duration{45 * time.Second, 30 * time.Second} {
+					time.Sleep(upTo(within))
+					var m *machine
+					c.until(time.Minute, "a leader", func() bool { m = c.leader(); return m != nil })
+					if r.Intn(2) == 0 {
+						c.net.Isolate(m.id)
+						time.Sleep(upTo(5 * time.Second))
+					}
+					m.crash()
+					c.net.Rejoin(m.id)
+					m.start(false)
+				}
+				c.wantOneMessage(time.Minute)
+			})
+		})
+	}
+}
+
+// wantOneMessage waits for a message, and then for repeats. Each of two lost leaders may cause one, under the same id.
+func (c *cluster) wantOneMessage(repeatsWithin time.Duration) {
+	c.until(5*time.Minute, "the message", func() bool {
+		done := false
+		if l := c.leader(); l != nil {
+			l.core.Ledger.Read(func(s *fsm.State) { done = s.Alerts.Sent > 0 && len(s.Alerts.Sending) == 0 })
+		}
+		return done
+	})
+	time.Sleep(repeatsWithin)
+	if distinct, all := c.phone.messages(); distinct != 1 || all > 3 {
+		c.t.Errorf("%d messages in %d tries: %v", distinct, all, c.phone.got)
 	}
 }
 
