@@ -196,11 +196,10 @@ func (s *Site) download(w http.ResponseWriter, r *http.Request) {
 	for first := true; ; first = false {
 		resp, err := s.api.Open(r.Context(), "GET", shardPath(r)+"/attempts/"+url.PathEscape(attempt)+"/log?from="+from, "", nil)
 		if err != nil {
-			if first {
-				s.fail(w, r, err)
-			} else {
-				s.log.Warn("a download of output ended early", "error", err)
+			if !first {
+				s.abortDownload(err)
 			}
+			s.fail(w, r, err)
 			return
 		}
 		if first {
@@ -210,11 +209,20 @@ func (s *Site) download(w http.ResponseWriter, r *http.Request) {
 		n, err := io.Copy(w, resp.Body)
 		next := resp.Header.Get(transport.HeaderLogNext)
 		resp.Body.Close()
-		if err != nil || n == 0 || next == from {
+		if err != nil {
+			s.abortDownload(err)
+		}
+		if n == 0 || next == from {
 			return
 		}
 		from = next
 	}
+}
+
+// abortDownload breaks the connection and does not return. Otherwise the browser would show a part of a file as complete.
+func (s *Site) abortDownload(err error) {
+	s.log.Warn("a download ended early", "error", err)
+	panic(http.ErrAbortHandler)
 }
 
 var errLongText = errors.New("the text is too long for a page")

@@ -81,3 +81,19 @@ func TestTimesBeforeOutput(t *testing.T) {
 		t.Errorf("%q, want %q", got, want)
 	}
 }
+
+func TestBrokenDownloadDoesNotLookComplete(t *testing.T) {
+	api := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set(transport.HeaderLogNext, "4")
+		if r.FormValue("from") != "0" {
+			w.WriteHeader(http.StatusNotFound)
+		}
+		fmt.Fprint(w, "half")
+	})
+	defer func() {
+		if recover() == nil {
+			t.Error("the connection was not aborted")
+		}
+	}()
+	visitPage(t, site(transport.HandlerConn{Handler: api}), "/jobs/j7k3q9/segments/3/download?attempt=2")
+}
