@@ -32,6 +32,7 @@ Over SSH: forward the port from your own machine, as the command says, and open 
 With --phone it shows a picture instead. Scan it with a phone, or open its address on a wall display: that browser may use the dashboard of the
 cluster from then on, without this command. "lanjobs client ls" lists it, and "lanjobs client rm" ends its access.`,
 		Flags: []command.Flag{
+			{Name: "print", Value: false, Usage: "print the link instead of opening the default browser"},
 			{Name: "phone", Value: false, Usage: "let a phone or wall display in, by a QR code"},
 			{Name: "role", Usage: "`ROLE` of the phone: viewer, operator (default viewer)"},
 		},
@@ -90,7 +91,7 @@ func serveUI(ctx context.Context, c *command.Call, l net.Listener, door *web.Doo
 func openDashboard(ctx context.Context, c *command.Call, name, link string, port int, how string) {
 	getenv := c.Machine.Getenv
 	remote := getenv("SSH_CONNECTION") != ""
-	if !remote && startBrowser(ctx, c.Machine.GOOS, getenv, link) == nil {
+	if !remote && !c.Flags.Bool("print") && startBrowser(ctx, c.Machine.GOOS, getenv, link) == nil {
 		fmt.Fprintf(c.Screen.Stdout, "The dashboard of %s %s: http://127.0.0.1:%d\n", name, how, port)
 		return
 	}
