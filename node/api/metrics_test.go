@@ -15,6 +15,8 @@ func TestMetricsOfABusyCluster(t *testing.T) {
 	c.do(0, &fsm.SetQueue{Name: "video", Max: new(int)})
 	c.submit("name: nightly\nqueue: video\nschedule: {cron: \"0 3 * * *\", timezone: UTC}\nrun: ./backup.sh\n")
 	c.api.cfg.Metrics.Renewed("nas", 7*time.Millisecond)
+	c.api.cfg.Metrics.Committed(4 * time.Millisecond)
+	c.api.cfg.Metrics.Wrote(2 * time.Millisecond)
 	a := c.get("/v1/metrics")
 	a.golden("metrics.txt")
 	if kind := a.header.Get("Content-Type"); kind != "text/plain; version=0.0.4; charset=utf-8" {

@@ -20,10 +20,10 @@ import (
 //
 // All methods do nothing on a nil *Metrics.
 type Metrics struct {
-	machine         *prometheus.Registry
-	commits, writes prometheus.Observer
-	requests        *prometheus.CounterVec
-	term            atomic.Pointer[term]
+	machine  *prometheus.Registry
+	writes   prometheus.Observer
+	requests *prometheus.CounterVec
+	term     atomic.Pointer[term]
 }
 
 // Machine is what a machine shows about itself at the moment.
@@ -36,13 +36,12 @@ type Machine struct {
 }
 
 // syncBuckets are for writes to a disk, and for commits, which wait for them.
-var syncBuckets = []float64{.0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5}
+var syncBuckets = []float64{.001, .0025, .005, .01, .025, .05, .1, .25, 1, 2.5}
 
 // NewMetrics returns metrics that ask now for the state of this machine at each scrape.
 func NewMetrics(now func() Machine) *Metrics {
 	r := prometheus.NewRegistry()
 	m := &Metrics{machine: r,
-		commits:  histogram(r, "lanjobs_commit_duration_seconds", "Time from the proposal of a ledger entry until this leader has applied it.", syncBuckets).WithLabelValues(),
 		writes:   histogram(r, "lanjobs_disk_sync_duration_seconds", "Time that a write to the log of the ledger takes, until the disk has it.", syncBuckets).WithLabelValues(),
 		requests: counter(r, "lanjobs_api_requests_total", "Answered API requests.", "class", "code")}
 	r.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), gauges(func(show show) {
@@ -59,7 +58,7 @@ func NewMetrics(now func() Machine) *Metrics {
 // Committed counts a ledger entry that this leader has committed.
 func (m *Metrics) Committed(took time.Duration) {
 	if m != nil {
-		m.commits.Observe(took.Seconds())
+		m.term.Load().commits.Observe(took.Seconds())
 	}
 }
 
@@ -67,6 +66,7 @@ func (m *Metrics) Committed(took time.Duration) {
 func (m *Metrics) Wrote(took time.Duration) {
 	if m != nil {
 		m.writes.Observe(took.Seconds())
+		m.term.Load().writes.Observe(took.Seconds())
 	}
 }
 

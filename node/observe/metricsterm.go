@@ -13,6 +13,7 @@ type term struct {
 	registry      *prometheus.Registry
 	nodes, queues names
 
+	commits, writes                                  prometheus.Observer
 	renewal, delay, run                              *prometheus.HistogramVec
 	grants, renewals, expirations, refusals, changes *prometheus.CounterVec
 	submitted, finished, attempts, reassigned        *prometheus.CounterVec
@@ -21,8 +22,10 @@ type term struct {
 func newTerm() *term {
 	r := prometheus.NewRegistry()
 	return &term{registry: r,
-		nodes:  names{most: maxNodes, known: map[string]string{}},
-		queues: names{most: maxQueues, known: map[string]string{}},
+		nodes:   names{most: maxNodes, known: map[string]string{}},
+		queues:  names{most: maxQueues, known: map[string]string{}},
+		commits: histogram(r, "lanjobs_commit_duration_seconds", "Time from the proposal of a ledger entry until the leader has applied it.", syncBuckets).WithLabelValues(),
+		writes:  histogram(r, "lanjobs_leader_disk_sync_duration_seconds", "Time that a write to the log of the ledger takes on the leader.", syncBuckets).WithLabelValues(),
 		renewal: histogram(r, "lanjobs_lease_renewal_duration_seconds", "Time that renewals of leases take, as the machine measures it.",
 			[]float64{.005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30}, "node"),
 		delay: histogram(r, "lanjobs_start_delay_seconds", "Time from when a shard could run until a machine has it.",
