@@ -10,7 +10,7 @@ import (
 // The HTTP API. It is served on the node's unix socket (owner of the data folder = admin) and on the cluster port to
 // clients with a certificate. Any member answers; writes and reads that must be fresh go to the leader.
 //
-//	GET    /v1/status                          task.ClusterView
+//	GET    /v1/status?no_jobs                  task.ClusterView; no_jobs=1 leaves out its jobs, which is faster
 //	POST   /v1/jobs?dry_run=1                  body: ContentTypeSpec (canonical JSON of a task.Spec) or YAML; task.SubmitReply, 201 or 200 if it existed
 //	                                           body: ContentTypeSpecs, many jobs, a SubmitLine each: a SubmitAnswer a line, 200; without dry_run
 //	GET    /v1/jobs?q,state,queue,name,label,dead,since,until,counts,limit,after   task.JobList, newest first; q = part of name, id, label value or submitter

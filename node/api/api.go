@@ -86,7 +86,7 @@ func (a *API) routes() []route {
 	metrics := metricHandlers{ledger: ledger, metrics: c.Metrics, day: c.History, member: c.Ledger}
 	const page, filter = " limit after", " q state queue name label dead since until"
 	return []route{
-		{pattern: "GET /v1/status", where: fresh, role: fsm.RoleViewer, handle: a.status},
+		{pattern: "GET /v1/status", where: fresh, role: fsm.RoleViewer, params: "no_jobs", handle: a.status},
 		{pattern: "POST /v1/jobs", where: commit, role: fsm.RoleOperator, params: "dry_run", body: maxJobBody, handle: submits.submit, check: readSpec},
 		{pattern: "GET /v1/jobs", where: fresh, role: fsm.RoleViewer, params: "counts" + filter + page, handle: jobs.list},
 		{pattern: "POST /v1/jobs/cancel", where: commit, role: fsm.RoleOperator, params: "expect" + filter, body: maxBody, handle: jobs.actOnAll(cancelAll), check: noFields},

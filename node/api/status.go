@@ -11,9 +11,15 @@ import (
 
 // status answers GET /v1/status.
 func (a *API) status(_ context.Context, q *request) (*reply, error) {
+	noJobs, err := q.flag("no_jobs")
+	if err != nil {
+		return nil, err
+	}
 	var out task.ClusterView
 	a.views.LookAtNodes(q.copy, func(v *view.View) {
-		out = v.ClusterView()
+		if out = v.ClusterView(); !noJobs {
+			out.Jobs = v.RecentJobs()
+		}
 		out.Self, out.SelfName, out.Version = q.via, view.NameOf(v.State, q.via), a.cfg.Version
 		out.Notices = append(v.DiskNotices(q.via), out.Notices...)
 		if out.Name == "" {

@@ -74,10 +74,11 @@ func (w *want) need(any ...[]byte) {
 
 var gapNeedle = field("event", string(EventGap))
 
-// field returns a field as appendLine writes it.
+// field returns a needle for a field as appendLine writes it. A search stops wherever it meets the needle's first byte, so the needle does
+// not begin with the most frequent bytes of a line: the quote and "e".
 func field(name, value string) []byte {
 	text, _ := json.Marshal(value) // cannot fail for a string
-	return append([]byte(`"`+name+`":`), text...)
+	return append([]byte(strings.TrimPrefix(name, "e")+`":`), text...)
 }
 
 // mayMatch reports whether some of the lines may match, without decoding them.

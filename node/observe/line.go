@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io"
 	"os"
+	"slices"
 	"sort"
 	"time"
 
@@ -100,22 +101,28 @@ func endAt(f *os.File, size int64, until time.Time) int64 {
 }
 
 // eachLineBackward calls use for each complete line of a file, the last one first, until use returns false. It skips most lines
-// that are later than until, unless that is zero.
-func eachLineBackward(f *os.File, until time.Time, use func(line []byte) bool) error {
+// that are later than w.Until, unless that is zero.
+// Of a block of lines that cannot match, use gets only the oldest, so that it can tell when to stop.
+func eachLineBackward(f *os.File, w *want, use func(line []byte) bool) error {
 	info, err := f.Stat()
 	if err != nil {
 		return err
 	}
+	var buf []byte
 	var rest []byte // beginning of the read part, up to its first line end
 	first := true   // text behind the last line end is not a complete line
-	for at := endAt(f, info.Size(), until); at > 0; {
+	for at := endAt(f, info.Size(), w.Until); at > 0; {
 		n := min(at, readBytes)
 		at -= n
-		chunk := make([]byte, n, int(n)+len(rest))
+		buf = slices.Grow(buf[:0], int(n)+len(rest))
+		chunk := buf[:n]
 		if _, err := f.ReadAt(chunk, at); err != nil {
 			return err
 		}
 		chunk = append(chunk, rest...)
+		if parts := bytes.SplitN(chunk, []byte{'\n'}, 3); len(parts) == 3 && !w.mayMatch(parts[2]) {
+			chunk, first = chunk[:len(parts[0])+1+len(parts[1])], false
+		}
 		for {
 			i := bytes.LastIndexByte(chunk, '\n')
 			if i < 0 {
@@ -127,7 +134,7 @@ func eachLineBackward(f *os.File, until time.Time, use func(line []byte) bool) e
 			first = false
 			chunk = chunk[:i]
 		}
-		rest = chunk
+		rest = append(rest[:0], chunk...)
 	}
 	if !first {
 		use(rest)

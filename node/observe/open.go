@@ -106,7 +106,7 @@ func (f *file) lastOld() (Position, error) {
 		}
 		var last Position
 		found := false
-		err = eachLineBackward(file, time.Time{}, func(line []byte) bool {
+		err = eachLineBackward(file, &want{}, func(line []byte) bool {
 			last, found = parsePosition(line)
 			return !found
 		})

@@ -162,13 +162,12 @@ func (a *Audit) tail(ctx context.Context, w *want) (events []task.Event, more bo
 			break
 		}
 		key = s.first
-		n := 0
-		err = eachLineBackward(file, w.Until, func(line []byte) bool {
+		err = eachLineBackward(file, w, func(line []byte) bool {
 			at, ok := parsePosition(line)
 			if !ok || s.next != 0 && at.Index >= s.next {
 				return true
 			}
-			if n++; !w.After.Less(at) || n%1024 == 0 && ctx.Err() != nil {
+			if !w.After.Less(at) || ctx.Err() != nil {
 				done = true
 				return false
 			}

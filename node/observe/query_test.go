@@ -418,9 +418,27 @@ func TestReadingBackwardBeginsNearATime(t *testing.T) {
 	}
 	for until := int64(1); until <= events; until += 37 {
 		var first Position
-		err := eachLineBackward(file, time.UnixMilli(until), func(line []byte) bool { first, _ = parsePosition(line); return false })
+		err := eachLineBackward(file, Filter{Until: time.UnixMilli(until)}.prepare(), func(line []byte) bool { first, _ = parsePosition(line); return false })
 		if ahead := int64(first.Index) - until; err != nil || ahead < 0 || ahead > 500 {
 			t.Fatalf("for %d it begins at %d (%v)", until, first.Index, err)
+		}
+	}
+}
+
+// The one matching line lies before, on and behind the border of two blocks.
+func TestBackwardSearchSkipsOnlyBlocksWithoutAMatch(t *testing.T) {
+	const match, other = `{"job":"wanted"}`, `{"job":"another"}` + "\n"
+	const perBlock = readBytes / len(other)
+	for after := perBlock - 3; after <= perBlock+3; after++ {
+		file, err := os.CreateTemp(t.TempDir(), "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, written := file.WriteString(strings.Repeat(other, 3*perBlock) + match + "\n" + strings.Repeat(other, after) + `{"torn`)
+		seen := map[string]int{}
+		err = eachLineBackward(file, Filter{Job: "wanted"}.prepare(), func(line []byte) bool { seen[string(line)]++; return true })
+		if err = errors.Join(written, err, file.Close()); err != nil || len(seen) != 2 || seen[match] != 1 || seen[strings.TrimSpace(other)] > 2*perBlock {
+			t.Errorf("with %d later lines: %v, %v", after, seen, err)
 		}
 	}
 }

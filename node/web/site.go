@@ -233,7 +233,11 @@ func (s *Site) show(w http.ResponseWriter, r *http.Request, p page) {
 // visit asks what every page shows: the state of the cluster, and who is looking.
 func (s *Site) visit(r *http.Request) (*visit, error) {
 	v := &visit{api: s.api, r: r, clock: s.clock, now: s.clock.Wall()}
-	if err := s.api.Get(r.Context(), "/v1/status", &v.status); err != nil {
+	status := "/v1/status"
+	if r.URL.Path != "/" { // only the overview shows these jobs
+		status += "?no_jobs=1"
+	}
+	if err := s.api.Get(r.Context(), status, &v.status); err != nil {
 		return nil, err
 	}
 	return v, s.api.Get(r.Context(), "/v1/whoami", &v.who)

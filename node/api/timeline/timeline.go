@@ -38,8 +38,12 @@ func (c Choice) choose(j *fsm.Job) (places []place, leftOut int) {
 			continue
 		}
 		for _, r := range c.Shards {
-			for k := r.First; k <= min(r.Last, j.Stages[i].Len()-1); k++ {
-				sh := j.Stages[i].At(k)
+			st := &j.Stages[i]
+			for k, last := r.First, min(r.Last, st.Len()-1); k <= last; k++ {
+				sh := st.At(k)
+				if sh.Tries == 0 && sh.Extra == nil {
+					continue
+				}
 				p := place{stage: i, shard: k, length: sh.Ended.Sub(sh.Granted)}
 				switch {
 				case len(sh.History()) > 0:
@@ -54,7 +58,9 @@ func (c Choice) choose(j *fsm.Job) (places []place, leftOut int) {
 				for at > 0 && (p.rank < places[at-1].rank || p.rank == places[at-1].rank && p.length > places[at-1].length) {
 					at--
 				}
-				if places = slices.Insert(places, at, p); len(places) > c.Rows {
+				if at == c.Rows {
+					leftOut++
+				} else if places = slices.Insert(places, at, p); len(places) > c.Rows {
 					places, leftOut = places[:c.Rows], leftOut+1
 				}
 			}

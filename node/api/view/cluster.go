@@ -15,6 +15,7 @@ const (
 	NoLeader = "no_leader"
 )
 
+// ClusterView returns the cluster without its jobs; see RecentJobs.
 func (v *View) ClusterView() task.ClusterView {
 	out := task.ClusterView{Name: v.Cluster.Name, ID: v.Cluster.ID, Term: v.Cluster.Term, Index: v.Index, Clock: v.Clock,
 		Nodes: []task.NodeView{}, Jobs: []task.JobView{}, Voters: v.voters.voters}
@@ -29,7 +30,6 @@ func (v *View) ClusterView() task.ClusterView {
 		out.StaleSeconds = v.Silence.Seconds()
 	}
 	v.levels(&out)
-	out.Jobs = v.recentJobs()
 	out.Notices = append(v.warnings(), v.missedRuns()...)
 	for _, a := range v.Alerts.List {
 		if a.Open() && a.AckedBy == "" && a.Severity.AtLeast(task.SeverityLow) {
@@ -136,8 +136,8 @@ const (
 	StatusEnded = 10  // number of finished jobs there
 )
 
-// recentJobs returns the unfinished jobs and the newest finished ones, the newest first.
-func (v *View) recentJobs() []task.JobView {
+// RecentJobs returns the unfinished jobs and the newest finished ones, the newest first.
+func (v *View) RecentJobs() []task.JobView {
 	out := []task.JobView{}
 	left, live, ended := v.Jobs.Live(), statusJobs, StatusEnded
 	v.Jobs.NewestFirst(func(j *fsm.Job) bool {
