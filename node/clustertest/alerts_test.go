@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -114,8 +115,10 @@ func TestNoMessageIsLostAtARandomMoment(t *testing.T) {
 			t.Parallel()
 			r := rand.New(rand.NewSource(seed))
 			upTo := func(d time.Duration) time.Duration { return time.Duration(r.Int63n(int64(d))) }
+			var sending atomic.Bool
 			// The service is slow, so that many leaders die while they send.
 			p := &phone{got: map[string]int{}, meet: func(ctx context.Context, _ *machine) (bool, error) {
+				sending.Store(true)
 				for _, arrived := range []bool{false, true} {
 					select {
 					case <-ctx.Done():
@@ -128,7 +131,12 @@ func TestNoMessageIsLostAtARandomMoment(t *testing.T) {
 			runWith(t, 3, func(c *cluster) { c.phone = p }, func(c *cluster) {
 				c.propose(&fsm.SetChannel{Name: "phone", URL: new("https://example.com/x")})
 				c.fail("backup")
-				for _, within := range []time.Duration{45 * time.Second, 30 * time.Second} {
+				first := 45 * time.Second
+				if seed%2 == 0 { // chance alone seldom hits the sending
+					c.until(5*time.Minute, "a message on its way", sending.Load)
+					first = 9 * time.Second
+				}
+				for _, within := range []time.Duration{first, 30 * time.Second} {
 					time.Sleep(upTo(within))
 					var m *machine
 					c.until(time.Minute, "a leader", func() bool { m = c.leader(); return m != nil })
