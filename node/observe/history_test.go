@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -17,21 +18,21 @@ func TestHistoryOfADay(t *testing.T) {
 		h := NewHistory(memnet.NewClock())
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
-		active := 0
+		var active atomic.Int32
 		go func() {
 			_ = h.Run(ctx, func(add func(Subject, Activity)) {
-				add(Subject{}, Activity{Active: active})
-				add(Subject{Node: "n1"}, Activity{Active: active})
+				add(Subject{}, Activity{Active: int(active.Load())})
+				add(Subject{Node: "n1"}, Activity{Active: int(active.Load())})
 			})
 		}()
 		time.Sleep(2*time.Hour - time.Second)
-		active = 3
+		active.Store(3)
 		h.Count(&task.Event{Kind: task.EventLeaseGrant, Queue: "video", Node: "n1", Token: 1, LastToken: 5}) // shorter than a minute
 		h.Count(&task.Event{Kind: task.EventLeaseRelease, Queue: "video", Node: "n1", Token: 1, LastToken: 4, To: "succeeded"})
 		h.Count(&task.Event{Kind: task.EventLeaseExpire, Queue: "video", Node: "n1", Token: 9, End: task.EndLeaseExpired, To: "pending"})
 		h.Count(&task.Event{Kind: task.EventLeaseRelease, Queue: "video", Node: "n1", Token: 9, End: task.EndCancelled, To: "cancelled"})
 		time.Sleep(time.Minute)
-		active = 0
+		active.Store(0)
 		time.Sleep(time.Hour)
 
 		got := h.Show(24)
