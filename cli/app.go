@@ -36,7 +36,11 @@ func dispatch(ctx context.Context, w *command.World, words []string, do runFunc)
 	case help:
 		return write(w, helpOn(cmd, path))
 	case err != nil:
-		return exit.Usage(path, "%v All flags: %s --help", err, path)
+		sentence := err.Error()
+		if !strings.HasSuffix(sentence, "?") {
+			sentence = strings.TrimSuffix(sentence, ".") + "."
+		}
+		return exit.Usage(path, "%s All flags: %s --help", sentence, path)
 	}
 	root := parser(w, tree(), "lanjobs", strings.Fields(path)[1:], do)
 	app := &urfave.App{

@@ -96,7 +96,7 @@ func ParseLength(text string) (time.Duration, error) {
 
 func (f *Flag) check(text string) error {
 	if text == "" && f.Value == nil && !strings.Contains(f.Usage, `""`) {
-		return fmt.Errorf("--%s is empty (an unset variable?).", f.Name) // --job "" would otherwise mean all jobs
+		return fmt.Errorf("--%s is empty (an unset variable?)", f.Name) // --job "" would otherwise mean all jobs
 	}
 	set := flag.NewFlagSet("", flag.ContinueOnError)
 	err := f.Parser().Apply(set)
@@ -116,7 +116,7 @@ func (f *Flag) check(text string) error {
 			want = "a number"
 		}
 	}
-	return fmt.Errorf("%q is not a value for --%s: %s.", text, f.Name, want)
+	return fmt.Errorf("%q is not a value for --%s: %s", text, f.Name, want)
 }
 
 // Sort brings what was typed after the name of a command into the order that urfave/cli reads: flags, "--", operands. People may type flags
@@ -153,7 +153,7 @@ func (cmd *Command) Sort(words []string) (sorted []string, help bool, err error)
 		case !f.TakesValue():
 			text = "true"
 		case len(words) == 0:
-			err = cmp.Or(err, fmt.Errorf("flag --%s needs a value.", f.Name))
+			err = cmp.Or(err, fmt.Errorf("flag --%s needs a value", f.Name))
 		default:
 			text, words = words[0], words[1:]
 		}
