@@ -159,7 +159,7 @@ func splitFile(file []byte) (h *sealedHead, begin int, err error) {
 }
 
 // ErrPassphrase means that the passphrase does not open the file, or the file was altered or cut: the two cannot be told apart.
-var ErrPassphrase = errors.New("the passphrase does not open it")
+var ErrPassphrase = errors.New("the passphrase does not open this backup")
 
 // OpenBackup returns what SealBackup was given.
 func OpenBackup(file, passphrase []byte) ([]byte, error) {

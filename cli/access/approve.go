@@ -89,7 +89,7 @@ func decide(c *command.Call, v *transport.PairingView, code identity.PairCode, r
 	case v.Role == "":
 		return transport.PairDecision{Worker: role == "worker"}, nil
 	case role != "" && !forPerson:
-		return transport.PairDecision{}, c.Usage("%s wants to log in: --role %s is for machines; use viewer, operator or admin. %s", v.Name, role, again)
+		return transport.PairDecision{}, c.Usage("%s is a person who wants to log in, but --role %s is for machines; use viewer, operator or admin. %s", v.Name, role, again)
 	}
 	return transport.PairDecision{Role: cmp.Or(role, v.Role)}, nil
 }

@@ -41,7 +41,7 @@ whether they are made up. SKIPPED counts those left out because the previous run
 			Takes: command.TakesNode | command.TakesOutput, Run: schedules.Each("", schedules.Act("resume", resumedText))},
 		{Name: "trigger", Operands: "SCHEDULE", Min: 1, Max: 1, Short: "run a schedule now and print the id of the job",
 			Takes: command.TakesNode | command.TakesOutput | command.TakesWait, Run: command.Asking(runScheduleTrigger),
-			Flags: []command.Flag{{Name: "scheduled-for", Usage: "planned `TIME` of the run, in the schedule's zone; a day means its run on that day"}},
+			Flags: []command.Flag{{Name: "scheduled-for", Usage: "planned `TIME` of the run, in the schedule's zone; a date alone picks the run of that day"}},
 			Long: `The schedule's rule for overlapping runs holds: with skip nothing starts while a run is not over (exit 7).
   id=$(lanjobs schedule trigger nightly)      lanjobs schedule trigger nightly --wait
   lanjobs schedule trigger nightly --scheduled-for 2026-01-03      the run of another day; scripts see it as $LANJOBS_SCHEDULED_FOR

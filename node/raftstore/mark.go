@@ -17,7 +17,7 @@ import (
 
 // ErrLost means that the store does not hold what this node once confirmed. If it voted with such a store, a committed lease could disappear,
 // so it must come back as a new node.
-var ErrLost = errors.New("this node's memory of the cluster is lost")
+var ErrLost = errors.New("this node has lost its copy of the cluster's log")
 
 // Reason is what is wrong with the store.
 type Reason string

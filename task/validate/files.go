@@ -99,9 +99,9 @@ func (c *checker) results(s *task.StageSpec) {
 			say(glob.Check(pattern).Error(), "")
 		case strings.Contains(pattern, "$LANJOBS") || slices.ContainsFunc(vars, func(name string) bool { return !slices.Contains(resultVars, name) }):
 			say("has an unknown variable", "write *, or one of ${"+strings.Join(resultVars, "}, ${")+"}")
-		case s.Shards > 1 && len(vars) == 0 && !strings.ContainsAny(pattern, "*?["):
+		case (s.Shards > 1 || s.Broadcast) && len(vars) == 0 && !strings.ContainsAny(pattern, "*?["):
 			ext := path.Ext(pattern)
-			say(fmt.Sprintf("would be left by all %d shards", s.Shards), "write "+strings.TrimSuffix(pattern, ext)+"-${LANJOBS_SHARD}"+ext)
+			say("would be the name of a result of every shard", "write "+strings.TrimSuffix(pattern, ext)+"-${LANJOBS_SHARD}"+ext)
 		}
 	}
 }
