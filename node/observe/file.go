@@ -205,7 +205,7 @@ func (f *file) rotateIfDue() {
 	}
 }
 
-// turn renames the current file to an old one, starts a new one and removes the oldest.
+// turn rotates the audit log: it archives the current file, starts a new one and deletes the oldest.
 func (f *file) turn(now time.Time) error {
 	if err := errors.Join(f.sync(), f.close()); err != nil {
 		return err
@@ -225,7 +225,7 @@ func (f *file) turn(now time.Time) error {
 	return nil
 }
 
-// aside renames the current file to an old one.
+// aside archives the current audit file under a name that contains its first ledger index and the time.
 func (f *file) aside(first uint64, now time.Time) error {
 	o := oldFile{name: oldName(first, now), first: first, since: now}
 	if err := os.Rename(filepath.Join(f.cfg.Dir, currentName), filepath.Join(f.cfg.Dir, o.name)); err != nil {

@@ -26,7 +26,7 @@ type Filter struct {
 	Tail   bool             // with Limit: return the newest matching events instead of the oldest
 }
 
-// want is a filter that is prepared for many lines.
+// want is a Filter compiled for fast matching against the lines of the audit log.
 type want struct {
 	Filter
 	since   int64
@@ -65,7 +65,7 @@ func later(a, b Position) Position {
 	return a
 }
 
-// need adds a group of needles. They allow skipping most lines without decoding them.
+// need requires a matching audit line to contain one of the given byte strings. Other lines are skipped without decoding their JSON.
 func (w *want) need(any ...[]byte) {
 	if len(any) > 0 {
 		w.needles = append(w.needles, any)
@@ -74,8 +74,8 @@ func (w *want) need(any ...[]byte) {
 
 var gapNeedle = field("event", string(EventGap))
 
-// field returns a needle for a field as appendLine writes it. A search stops wherever it meets the needle's first byte, so the needle does
-// not begin with the most frequent bytes of a line: the quote and "e".
+// field returns the bytes to search for to find a JSON field in an audit line. The pattern never starts with a quote or "e", because the
+// search is slow when its first byte is frequent.
 func field(name, value string) []byte {
 	text, _ := json.Marshal(value) // cannot fail for a string
 	return append([]byte(strings.TrimPrefix(name, "e")+`":`), text...)

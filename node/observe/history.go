@@ -13,11 +13,11 @@ import (
 const (
 	sampleEvery = time.Minute
 	maxSamples  = int(24 * time.Hour / sampleEvery)
-	// maxSubjects bounds the queues and machines in one sample. What the others do counts for the whole cluster only.
+	// maxSubjects limits how many queues and machines have their own counts in a sample. The rest count only towards the cluster's total.
 	maxSubjects = 64
 )
 
-// History has a sample for each minute of the last day. It is in memory only: a restart begins anew, and the cluster commits nothing for it.
+// History records the cluster's activity for each minute of the last day. It is kept in memory and lost at a restart.
 type History struct {
 	clock task.Clock
 
@@ -38,7 +38,7 @@ type Activity struct{ Waiting, Active, Done, Failed int }
 
 type sample map[Subject]Activity
 
-// add adds to what is known of a subject.
+// add adds activity counts to the sample's entry for a queue, a machine or the cluster.
 func (s sample) add(about Subject, a Activity) {
 	was, known := s[about]
 	if a == (Activity{}) || !known && len(s) >= maxSubjects && about != (Subject{}) {
@@ -79,7 +79,7 @@ func (h *History) Count(e *task.Event) {
 	}
 }
 
-// Run takes a sample each minute until ctx ends. look calls its argument with what waits and runs now.
+// Run takes a sample each minute until ctx ends. look supplies the current numbers of waiting and running shards.
 func (h *History) Run(ctx context.Context, look func(add func(Subject, Activity))) error {
 	for bell.Sleep(ctx, h.clock, sampleEvery) {
 		seen := sample{}
@@ -89,7 +89,7 @@ func (h *History) Run(ctx context.Context, look func(add func(Subject, Activity)
 	return nil
 }
 
-// take ends a minute, with what was seen at its end.
+// take stores the sample of the past minute. seen has the numbers of waiting and running shards at the end of that minute.
 func (h *History) take(seen sample) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -109,7 +109,7 @@ func (h *History) take(seen sample) {
 
 func (h *History) minute() int { return int(time.Duration(h.clock.Boot()) / sampleEvery) }
 
-// Show returns the last day in a number of steps.
+// Show returns the activity of the last 24 hours, divided into the given number of intervals.
 func (h *History) Show(steps int) *task.History {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -59,7 +59,7 @@ func (l *lineReader) ahead() []byte {
 	return b
 }
 
-// skip moves on behind lines that ahead has returned.
+// skip advances the reader past lines that the caller has previewed with the ahead method.
 func (l *lineReader) skip(lines []byte) {
 	n, _ := l.r.Discard(len(lines))
 	l.offset += int64(n)
@@ -83,8 +83,8 @@ func (l *lineReader) next() ([]byte, error) {
 	return line[:len(line)-1], nil
 }
 
-// endAt returns an offset from which on all events of a file are later than until. Without it, the page of an old job would read all that has
-// happened since.
+// endAt returns an offset in an audit file after which all events are newer than until. Queries about old jobs can then skip the newer
+// events.
 func endAt(f *os.File, size int64, until time.Time) int64 {
 	if until.IsZero() {
 		return size

@@ -26,7 +26,7 @@ type Metrics struct {
 	term     atomic.Pointer[term]
 }
 
-// Machine is what a machine shows about itself at the moment.
+// Machine is the current state of this machine, as exported to Prometheus.
 type Machine struct {
 	Version     string
 	Level       int // highest level of the ledger that it can apply
@@ -38,7 +38,7 @@ type Machine struct {
 // syncBuckets are for writes to a disk, and for commits, which wait for them.
 var syncBuckets = []float64{.001, .0025, .005, .01, .025, .05, .1, .25, 1, 2.5}
 
-// NewMetrics returns metrics that ask now for the state of this machine at each scrape.
+// NewMetrics returns a node's Prometheus metrics. Each scrape calls the function now to get the machine's current state.
 func NewMetrics(now func() Machine) *Metrics {
 	r := prometheus.NewRegistry()
 	m := &Metrics{machine: r,
@@ -125,10 +125,10 @@ func text(from ...prometheus.Gatherer) ([]byte, error) {
 // show writes one value: name, help, value, and pairs of a label and its value. A name that ends in _total is a counter.
 type show func(name, help string, value float64, labels ...string)
 
-// gauges is a collector of values that are only known at the moment.
+// gauges is a Prometheus collector that computes its values at each scrape.
 type gauges func(show)
 
-// Describe implements prometheus.Collector. Nothing is promised, because the values depend on what the cluster has.
+// Describe implements prometheus.Collector. It sends no descriptors, because the set of metrics changes with the cluster.
 func (gauges) Describe(chan<- *prometheus.Desc) {}
 
 // Collect implements prometheus.Collector.
@@ -173,10 +173,10 @@ const (
 	MaxChannels  = 10
 )
 
-// other is the label value that the rest has together.
+// other is the label value shared by all names that exceed a metric label's limit of distinct values.
 const other = "other"
 
-// names are the values of one label. The first ones are kept, and the rest becomes "other".
+// names limits the distinct values of one metric label. Values beyond the limit are replaced by "other".
 type names struct {
 	most  int
 	mu    sync.Mutex

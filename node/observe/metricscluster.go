@@ -18,7 +18,7 @@ type Cluster struct {
 	Channels   []*task.Channel       // at most MaxChannels
 }
 
-// ScheduleState is what is shown about a schedule; nil if there is nothing to show.
+// ScheduleState holds the metric values of one schedule. Nil values are not exported.
 type ScheduleState struct {
 	Name              string
 	LastSuccess, Next *time.Time

@@ -116,7 +116,7 @@ func observe(o prometheus.Observer, took task.Millis, shards int) {
 // shardsOf returns how many shards an event about leases is about.
 func shardsOf(e *task.Event) int { return int(max(e.LastToken, e.Token)-e.Token) + 1 }
 
-// Values of the label outcome that are not only shown.
+// Values of the metric label "outcome" that the code also refers to.
 const (
 	succeeded = "succeeded"
 	cancelled = "cancelled"
@@ -136,7 +136,7 @@ var outcomes = map[task.End]string{
 	task.EndLeaseLost: "lease_lost", task.EndLeaseExpired: "lease_lost", task.EndNotConfirmed: "lease_lost",
 }
 
-// reasons say why a shard has to run again. Those that asked for it themselves are missing.
+// reasons maps how an attempt ended to the metric label that says why its shard runs again. Reruns that the task requested are omitted.
 var reasons = map[task.End]string{
 	task.EndExited: "failed", task.EndSignal: "failed", task.EndStartFailed: "failed", task.EndTimeout: "failed", task.EndStalled: "failed", task.EndOutOfMemory: "failed",
 	task.EndLeaseLost: "expired", task.EndLeaseExpired: "expired", task.EndNotConfirmed: "expired",

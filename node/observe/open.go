@@ -118,7 +118,7 @@ func (f *file) lastOld() (Position, error) {
 	return Position{}, nil
 }
 
-// survey describes the content of a file.
+// survey is the result of scanning an audit log file for valid events and damaged lines.
 type survey struct {
 	first    uint64   // index of its first event
 	last     Position // position of the last event before the first damaged line

@@ -192,7 +192,7 @@ type span struct {
 	pruned      bool // older files may have been removed
 }
 
-// spans returns the files that have events. The caller holds names.
+// spans returns the range of ledger indexes in each non-empty audit file. The caller holds the mutex f.names.
 func (f *file) spans() []span {
 	out := make([]span, 0, len(f.old)+1)
 	for _, o := range f.old {

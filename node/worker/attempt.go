@@ -89,8 +89,8 @@ func (a *attempt) releases() bool {
 	return !a.guessed && a.onSleep != task.OnSleepKeep && a.onSleep != task.OnSleepFinish
 }
 
-// lapse decides what the local deadline asks for now: nothing, SIGTERM with the grace that is left, or SIGKILL. SIGKILL is ordered once:
-// runner and guard carry it through.
+// lapse decides how to stop an attempt whose lease is expiring: not yet, by SIGTERM with the remaining grace period, or by SIGKILL. It
+// orders SIGKILL only once, because the runner and the guard then finish the kill.
 func (a *attempt) lapse(now task.Boot) (reason task.StopReason, grace task.Millis, act bool) {
 	left := max(task.MillisOf(a.deadlines.Kill.Sub(now)), 0)
 	switch {
@@ -123,7 +123,7 @@ func (a *attempt) nextLapse() task.Boot {
 	return a.deadlines.Term
 }
 
-// stopOrder is a stop for the runner.
+// stopOrder tells the runner to stop the process of one attempt.
 type stopOrder struct {
 	execution task.ExecutionID
 	token     task.Token
@@ -145,7 +145,7 @@ func (a *attempt) tell(reason task.StopReason, grace task.Millis, now task.Boot)
 	return []stopOrder{{a.Execution(), a.Token, reason, grace}}
 }
 
-// wakeStarter lets the starter look again at an attempt that waits for a confirmation.
+// wakeStarter wakes the goroutine that waits for the attempt's first lease renewal before starting it.
 func (a *attempt) wakeStarter() {
 	if a.lookNow == nil {
 		return

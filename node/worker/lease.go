@@ -26,7 +26,7 @@ type lease struct {
 	fenced bool // the shard may run elsewhere: the lease is lost and not renewed
 }
 
-// believes reports by the local deadline alone whether the lease still holds.
+// believes reports whether the lease is still valid by this machine's clock, without asking the leader.
 func (l *lease) believes(now task.Boot) bool { return !l.fenced && now < l.deadlines.End }
 
 // fresh reports whether an attempt may start without a renewal. At least half of its usable first lease must be left, and SIGTERM must not
@@ -36,7 +36,7 @@ func (l *lease) fresh(now task.Boot) bool {
 	return l.deadlines.Remaining(now) >= share/2 && now < l.deadlines.Term
 }
 
-// heartbeat returns the wait between renewals: what the stage says, and at most a third of the lease.
+// heartbeat returns the interval between lease renewals: the stage's setting, but at most a third of the lease duration.
 func (l *lease) heartbeat() time.Duration {
 	h := l.terms.Heartbeat
 	if h <= 0 {
@@ -45,8 +45,8 @@ func (l *lease) heartbeat() time.Duration {
 	return max(min(h, l.ttl/3).Duration(), minHeartbeat)
 }
 
-// timeout returns how long its renewal may stay unanswered. It grows with the failures, so that a leader whose disk needs longer than the
-// first time-out of a short lease is still reached.
+// timeout returns how long the worker waits for the leader to answer a lease renewal. The timeout grows after each failed renewal, so
+// that even a short lease can be renewed by a leader with a slow disk.
 func (l *lease) timeout() time.Duration {
 	d := task.RenewTimeout(l.ttl)
 	if l.failures > 0 {
@@ -69,7 +69,7 @@ func (l *lease) miss(now task.Boot) {
 	l.due = now.Add(jitter(task.RenewRetry(l.ttl, l.failures).Duration()))
 }
 
-// strict reports whether so many renewals have failed in a row that the stage's rule ends the attempt.
+// strict reports whether the number of consecutive failed renewals has reached the stage's limit, which ends the attempt.
 func (l *lease) strict() bool {
 	return l.terms.MaxRenewFailures > 0 && l.failures >= l.terms.MaxRenewFailures
 }

@@ -106,7 +106,8 @@ func (l *leases) remove(a *attempt) {
 	delete(l.attempts, a.Token)
 }
 
-// end drops an attempt whose report is in the outbox. If the attempt was fenced, end restarts the parked poll to offer its slot again.
+// end removes an attempt whose report is queued for the leader. If the attempt had lost its lease, end restarts the long poll to offer
+// the freed slot.
 func (l *leases) end(t task.Token) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -197,8 +198,8 @@ func (l *leases) admit(as []task.Assignment, sent, now task.Boot, known func(tas
 	return taken, left, declined
 }
 
-// registered fences the attempts that are in held but not in keep, the leader's answer to a registration. No attempt can have arrived
-// meanwhile, because the session both registers and admits.
+// registered gives up the leases that this node listed in its registration (held) but the leader did not confirm (keep). No new attempt
+// can arrive in between, because one goroutine both registers and accepts assignments.
 func (l *leases) registered(held, keep []task.Token, now task.Boot) (stops []stopOrder) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

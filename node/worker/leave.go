@@ -35,7 +35,7 @@ func (w *Worker) Leave(ctx context.Context, longest task.Millis, follows bool) e
 	return w.awaitEnds(ctx, longest, w.left)
 }
 
-// left reports whether all remaining work is meant for the restarted node.
+// left reports whether the node may exit: all remaining attempts and reports can wait until it restarts.
 func (w *Worker) left() bool {
 	return w.leases.all(func(a *attempt) bool { return a.left && !a.fenced }) && w.reporter.outbox.empty()
 }

@@ -8,14 +8,15 @@ import (
 
 // Timeouts and size limits of the worker.
 const (
-	// tick is how long the renewer sleeps at most while a task runs: a sleep or a freeze of the machine is noticed after that.
+	// tick is the longest interval between deadline checks while a task runs. The worker notices a suspended or frozen machine within this
+	// time after it resumes.
 	tick = 200 * time.Millisecond
 	// idleTick replaces tick while no task runs. Noticing a sleep is less urgent then, because there is no task to kill.
 	idleTick = 5 * time.Second
 	// A gap shorter than minSlept or minFrozen is ordinary delay on a busy machine, not a sleep or freeze.
 	minSlept  = 500 * time.Millisecond
 	minFrozen = time.Second
-	// announceAfter: a node that was away for longer registers again.
+	// announceAfter is how long a node must have been asleep or frozen before it registers with the leader again.
 	announceAfter = 5 * time.Second
 
 	// confirmDelay is how long a started attempt waits before its first renewal, so that several share one request. An attempt that ends

@@ -10,7 +10,7 @@ import (
 	"lanjobs/task"
 )
 
-// errAskAgain cancels a parked poll whose offer is out of date.
+// errAskAgain cancels a pending long poll for work, for example because the number of available slots has changed.
 var errAskAgain = errors.New("the poll was replaced by a newer one")
 
 // link tracks whether the leader knows this node and answers it.
@@ -28,7 +28,7 @@ type link struct {
 	lastErr  string
 }
 
-// askAgain cancels the parked poll, so that the session sends a new one with the current offer.
+// askAgain cancels the pending long poll for work, so that the worker polls again with its current number of slots.
 func (l *link) askAgain() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -67,7 +67,7 @@ func (l *link) setRegistered() {
 	l.registered, l.again = true, false
 }
 
-// unregister records that the leader does not know this incarnation, and makes the session register at once.
+// unregister records that the leader does not know this run of the node, and makes the worker register again at once.
 func (l *link) unregister() {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -43,7 +43,7 @@ func newLogCopier(c *Config, l *leases) *logCopier {
 	return &logCopier{cfg: c, leases: l, wake: newSignal()}
 }
 
-// backup returns the machine that gets the copies, "" = none, and whether it refuses them.
+// backup returns the machine that stores copies of this node's task logs ("" if none), and whether that machine refuses them.
 func (c *logCopier) backup() (id task.NodeID, refused bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -167,7 +167,7 @@ func (c *logCopier) copy(ctx context.Context, todo []task.ExecutionID) bool {
 	return true
 }
 
-// note remembers whether the machine takes the copies. If not, the leader chooses another one with the next poll.
+// note records whether the backup machine refused the task logs. If it did, the leader chooses another machine at the next poll.
 func (c *logCopier) note(refused bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

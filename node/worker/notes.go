@@ -11,7 +11,7 @@ import (
 	"lanjobs/task/wire"
 )
 
-// notes are the small records that a restart of the agent must not lose and that the runner does not keep.
+// notes stores deferrals and unsent reports on disk, so that they survive a restart of the node. The runner does not store them.
 type notes struct {
 	store Store // nil = nothing is kept
 	log   *slog.Logger

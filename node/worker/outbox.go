@@ -52,7 +52,7 @@ func (o *outbox) setTurns(t turns) {
 	o.turns = t
 }
 
-// empty reports whether nothing is left that this agent has to send.
+// empty reports whether the outbox has no more reports to send before the node exits.
 func (o *outbox) empty() bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -100,7 +100,7 @@ func (r *renewals) giveUp(f *renewal) {
 	f.cancel()
 }
 
-// release lets the leases of a request go into the next one. Callers hold the mutex.
+// release detaches leases from a renewal request, so that the next request can include them. Callers hold the mutex.
 func (r *renewals) release(f *renewal) {
 	f.released = true
 	for _, t := range f.tokens {
@@ -110,7 +110,7 @@ func (r *renewals) release(f *renewal) {
 	}
 }
 
-// overdue counts a request as failed, once, for the leases that were due. It may still be answered.
+// overdue counts one missed renewal for each due lease in a request that has timed out. A late answer is still accepted.
 func (r *renewals) overdue(f *renewal, now task.Boot) {
 	r.leases.mu.Lock()
 	defer r.leases.mu.Unlock()
@@ -184,7 +184,7 @@ func (r *renewals) settle(f *renewal, reply *transport.RenewReply, now task.Boot
 	return moved, stops
 }
 
-// all makes every renewal due now and gives up the requests that are on their way.
+// all schedules every lease for immediate renewal and cancels the renewal requests in flight.
 func (r *renewals) all(now task.Boot) {
 	r.leases.mu.Lock()
 	defer r.leases.mu.Unlock()

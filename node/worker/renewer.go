@@ -131,7 +131,7 @@ func newGapWatch(c task.Clock) *gapWatch {
 	return &gapWatch{boot: c.Boot(), awake: awake, until: awake}
 }
 
-// expect records that look will be called again within wait.
+// expect records when the next check for a sleep or freeze is due, so that a late check can be detected.
 func (g *gapWatch) expect(wait time.Duration) { g.until = g.awake + wait }
 
 // look returns how long the process was asleep or frozen since the last call. It returns 0 for short gaps.

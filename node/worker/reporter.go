@@ -73,7 +73,7 @@ func (r *reporter) finished(t task.Token) {
 	r.signals.changed.Ring()
 }
 
-// known returns every token that the node runs or has a report of, in order.
+// known returns the sorted lease tokens of this node's attempts and unacknowledged reports.
 func (r *reporter) known() []task.Token {
 	// Read the leases first. An attempt that ends meanwhile enters the outbox before it leaves the leases, so it cannot be missed.
 	all := append(r.leases.tokens(), r.outbox.tokens()...)

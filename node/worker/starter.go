@@ -57,7 +57,7 @@ func (s *starter) run(ctx context.Context) {
 	}
 }
 
-// prepare starts an attempt whose first lease allows it. If not, acked is closed when its first renewal was acknowledged.
+// prepare starts an attempt if enough of its lease is left. Otherwise it returns a channel that is closed once the lease is renewed.
 func (s *starter) prepare(a *attempt, spec *task.Spec) (acked <-chan struct{}) {
 	s.starts.learn(a, &spec.Stages[a.Stage])
 	d, acked, ok := s.starts.prepare(a, s.cfg.Clock.Boot())

@@ -43,7 +43,7 @@ func (s *stopper) obey(orders []transport.StopOrder) (news bool) {
 	return news
 }
 
-// lose fences an attempt because the leader refused its token.
+// lose kills or drops an attempt because the leader rejected its lease token.
 func (s *stopper) lose(t task.Token) {
 	s.halt(func(a *attempt) bool { return a.Token == t }, task.StopFenced, nil)
 	s.signals.start.send()

@@ -56,8 +56,8 @@ func (t *tasks) read(ctx context.Context, as *task.Assignment, method transport.
 	return task.NewProblem(task.ErrNoLeader, "the leader that answered does not know this lease; it is being renewed", "Ask again.")
 }
 
-// write makes a call under the lease. After the local deadline nothing is sent any more. A refusal by the leader ends the attempt, like a
-// lost renewal.
+// write sends a task's write request to the leader, unless the task's lease has expired locally. If the leader rejects the lease, the
+// attempt is killed.
 func (t *tasks) write(ctx context.Context, as *task.Assignment, method transport.Method, request, reply any) error {
 	if _, err := t.holder(as); err != nil {
 		return err
@@ -78,8 +78,8 @@ func (t *tasks) ask(ctx context.Context, method transport.Method, request, reply
 	return err
 }
 
-// Checkpoint saves and returns only after the leader has acknowledged it. Each call takes a new number, also after an unknown outcome: one
-// number with two contents could be taken for a repeat, and the second would be lost.
+// Checkpoint saves a task's checkpoint and waits for the leader's acknowledgement. Each call uses a new sequence number, even after a
+// timeout; otherwise the leader could discard new data as a duplicate.
 func (t *tasks) Checkpoint(ctx context.Context, as *task.Assignment, data []byte) (uint64, error) {
 	if len(data) > task.MaxCheckpointBytes {
 		return 0, task.NewProblem(task.ErrTooLarge, fmt.Sprintf("a checkpoint holds at most %d bytes, this one has %d", task.MaxCheckpointBytes, len(data)),
@@ -182,8 +182,8 @@ func (t *tasks) Inputs(ctx context.Context, as *task.Assignment, stage, name str
 	return out, nil
 }
 
-// Output registers an output under the lease. The same request id again is a repeat and changes nothing; without one each call is a request
-// of its own.
+// Output records a task's output with the leader; the task must hold its lease. A retry with the same request id changes nothing. Calls
+// without a request id are never treated as retries.
 func (t *tasks) Output(ctx context.Context, as *task.Assignment, kv task.KV, request task.RequestID) error {
 	a, err := t.holder(as)
 	if err != nil {

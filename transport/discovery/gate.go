@@ -51,7 +51,7 @@ func newGossipGate(book *Book, clock task.Clock) *gossipGate {
 		proven: map[task.NodeID]bool{}, sessions: map[task.NodeID]map[identity.Session]time.Duration{}}
 }
 
-// prove notes that a stream's other end has proven to be a node.
+// prove records that a node has authenticated over TLS.
 func (g *gossipGate) prove(id task.NodeID) {
 	if id == "" {
 		return
@@ -64,7 +64,7 @@ func (g *gossipGate) prove(id task.NodeID) {
 	g.proven[id] = true
 }
 
-// knows reports whether a node has proven itself, now or when it came into the book.
+// knows reports whether a node has authenticated over TLS or is already in the address book.
 func (g *gossipGate) knows(id task.NodeID) bool {
 	if _, known := g.book.Peer(id); known {
 		return true

@@ -50,7 +50,7 @@ func (h *aliveSessions) begin(now time.Duration) uint64 {
 	return h.list
 }
 
-// note enters one event into the book.
+// note applies a memberlist event (a node joined, changed or left) to the address book.
 func (g *Gossip) note(ctx context.Context, e gossipEvent) {
 	id, session, ok := parseGossipName(e.name)
 	if !ok || e.list != g.heard.list {
@@ -135,7 +135,7 @@ func (g *Gossip) adoptEarlier(now time.Duration) {
 	}
 }
 
-// report tells Changed if a node came or went.
+// report calls the Changed callback if a node has appeared in gossip or disappeared from it.
 func (g *Gossip) report(id task.NodeID) {
 	if id == g.Self {
 		return

@@ -20,7 +20,7 @@ const (
 	MaxMACs = 8
 )
 
-// WakePacket is the packet for a card.
+// WakePacket builds the Wake-on-LAN magic packet for a MAC address.
 func WakePacket(mac net.HardwareAddr) []byte {
 	return append(bytes.Repeat([]byte{0xff}, 6), bytes.Repeat(mac, 16)...)
 }

@@ -57,7 +57,8 @@ func NewAccess(name string) (a *Access, csr string, err error) {
 	return &Access{Name: name, Key: string(text)}, csr, err
 }
 
-// Credentials returns what a handshake presents and trusts. It checks that the certificate is for this client and its key.
+// Credentials returns the client's TLS certificate and trusted authorities. It checks that the certificate matches the client's id and
+// key.
 func (a *Access) Credentials() (*Credentials, error) {
 	cas, err := parseCerts(a.CACert)
 	if err != nil {
@@ -99,7 +100,7 @@ func (a *Access) Text() (names []string, texts [][]byte, err error) {
 	return []string{MembersFile, AccessFile}, [][]byte{append(members, '\n'), append(text, '\n')}, err
 }
 
-// SaveMembers remembers where the cluster is now.
+// SaveMembers writes the current addresses of the cluster's members to the login folder.
 func (a *Access) SaveMembers(dir string) error {
 	text, err := json.MarshalIndent(a.Members, "", "  ")
 	if err != nil {

@@ -90,10 +90,10 @@ func newSerial() *big.Int {
 // CertPEM returns the authority's certificate without its key.
 func (ca *CA) CertPEM() string { return certPEM(ca.cert.Raw) }
 
-// Fingerprint is what people compare, and what a token names.
+// Fingerprint returns the hash of the CA certificate, by which users and join tokens identify the cluster.
 func (ca *CA) Fingerprint() Fingerprint { return fingerprint(ca.cert) }
 
-// Cluster is the id of the cluster whose nodes it signs.
+// Cluster returns the id of the cluster that this certificate authority belongs to.
 func (ca *CA) Cluster() string { return ca.cert.URIs[0].Host }
 
 // Admit makes a node a member of the authority's cluster. Save the identity afterwards.

@@ -66,8 +66,8 @@ func (c *Credentials) Node(chain []*x509.Certificate) (task.NodeID, error) {
 	return id, c.check(chain[0], u.Host)
 }
 
-// ClientProof is what a client has proven by its handshake: that it holds a key that the cluster's authority signed for an id. Whether
-// it still may do anything is not in its certificate: the ledger is asked at every request.
+// ClientProof identifies a client that has authenticated with a TLS certificate of this cluster. It grants no permissions: those are
+// looked up in the ledger for every request.
 type ClientProof struct {
 	ID  string
 	Key []byte // hash of the public key, as CSRKeyHash returns it

@@ -12,7 +12,7 @@ import (
 	"lanjobs/transport/identity"
 )
 
-// maxJoinBytes bounds the answer to a machine or a person who is let in.
+// maxJoinBytes limits the size of the response to a join or login request.
 const maxJoinBytes = 256 << 10
 
 // JoinRequest asks to become a member, by a token. It is JSON, like the rest of /v1, and sent only after the cluster has proven

@@ -39,7 +39,7 @@ type LoginReply struct {
 	Members     []identity.Member `json:"members"`
 }
 
-// LoginHandler answers POST /v1/login. admit decides, like that of Handler.
+// LoginHandler serves POST /v1/login. It calls admit to accept or refuse each login request.
 func LoginHandler(admit func(ctx context.Context, r LoginRequest) (LoginReply, error)) http.Handler {
 	return answering(openPost[LoginRequest]{"logging in", "not a login request: ", (*LoginRequest).check},
 		func(ctx context.Context, r LoginRequest, _ string) (LoginReply, error) { return admit(ctx, r) })

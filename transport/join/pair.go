@@ -34,7 +34,7 @@ const (
 
 // Limits of pairing.
 const (
-	// PairLast is how long a machine waits under its code.
+	// PairLast is how long a joining machine waits for its pairing code to be approved.
 	PairLast = 10 * time.Minute
 	// PairHold is how long the leader holds a pairing request at most.
 	PairHold = 5 * time.Second
@@ -145,7 +145,7 @@ func (r *PairRequest) Answer(code identity.PairCode, authority identity.Fingerpr
 	return pake.Answer(t, r.Share, r.Claim)
 }
 
-// PairGrant is what an approved machine or person gets, sealed.
+// PairGrant carries the join or login token that the leader sends, encrypted, after a pairing is approved.
 type PairGrant struct {
 	Token   string `json:"token"` // for Join or Login, good for a few minutes
 	By      string `json:"by"`    // who approved

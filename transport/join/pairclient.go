@@ -34,8 +34,8 @@ const (
 	pairRetry = time.Second
 )
 
-// Pair waits with a code until a person on a member lets this machine in. Nothing is changed here. The error is a *task.Problem
-// for a person, or the context's: then the cluster has been told that nobody waits any more.
+// Pair shows a pairing code and waits until a user approves it on a cluster member. It changes no local state. It returns a
+// *task.Problem on failure. If ctx ends, it withdraws the request and returns the context's error.
 func Pair(ctx context.Context, cfg PairConfig) (*PairGrant, error) {
 	csr, err := cfg.Identity.CSR()
 	if err != nil {
@@ -45,7 +45,7 @@ func Pair(ctx context.Context, cfg PairConfig) (*PairGrant, error) {
 	return pair(ctx, cfg, csr, PairClaim{Node: i.ID, Name: i.Name, OS: i.OS, Arch: i.Arch, Version: i.Version, Worker: !i.Voter})
 }
 
-// pair waits with a code for a machine or a person; csr has the key that is to be let in.
+// pair shows a pairing code for a join or login and waits for approval. csr is the certificate request with the applicant's public key.
 func pair(ctx context.Context, cfg PairConfig, csr string, claim PairClaim) (*PairGrant, error) {
 	v, err := cfg.member()
 	if err != nil {
@@ -95,7 +95,7 @@ type pairing struct {
 	away      bool       // the user was told that the cluster does not answer
 }
 
-// prove accepts any cluster at first, and from then on only that one.
+// prove pins the cluster's certificate authority on the first connection, and rejects any other authority on later ones.
 func (p *pairing) prove(chain []*x509.Certificate) error {
 	f, err := identity.AuthorityOf(chain, p.host)
 	if err != nil {
@@ -109,7 +109,7 @@ func (p *pairing) prove(chain []*x509.Certificate) error {
 	return nil
 }
 
-// run asks until a person has decided, or time is up.
+// run polls the cluster until a user approves or rejects the pairing, or the code expires.
 func (p *pairing) run(ctx context.Context) (*PairGrant, error) {
 	if err := p.nextRound(); err != nil {
 		return nil, err
@@ -153,7 +153,7 @@ func (p *pairing) ask(ctx context.Context) (*PairReply, error) {
 	return reply, p.member.ask(ctx, p.prove, transport.PathPair, p.request, reply)
 }
 
-// giveUp tells the cluster that nobody waits any more. It does not matter whether that arrives.
+// giveUp withdraws the pairing request from the cluster, ignoring errors.
 func (p *pairing) giveUp(ctx context.Context) {
 	ctx, cancel := transport.WithTimeout(context.WithoutCancel(ctx), p.Clock, giveUpTime)
 	defer cancel()
@@ -161,7 +161,7 @@ func (p *pairing) giveUp(ctx context.Context) {
 	_, _ = p.ask(ctx)
 }
 
-// nextRound begins another exchange: a share is good for one answer.
+// nextRound starts a new key exchange, because each key share may be used only once.
 func (p *pairing) nextRound() error {
 	p.request.Round++
 	p.request.Proof, p.keys = nil, nil
@@ -222,7 +222,7 @@ func (p *pairing) answerChallenge(reply *PairReply, left time.Duration) error {
 	return p.nextRound()
 }
 
-// who names the one who asks, for a sentence.
+// who returns how messages refer to the machine or user that requests pairing.
 func (p *pairing) who() string {
 	if p.role != "" {
 		return "you"

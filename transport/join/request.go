@@ -91,7 +91,7 @@ func (m *member) ask(ctx context.Context, prove func(chain []*x509.Certificate) 
 	return nil
 }
 
-// reach connects and has the other side prove that it belongs to a cluster that prove accepts. Nothing is sent before.
+// reach opens a TLS connection to the member and verifies its certificate chain with prove, before any request is sent.
 func (m *member) reach(ctx context.Context, prove func(chain []*x509.Certificate) error) (net.Conn, error) {
 	ctx, cancel := transport.WithTimeout(ctx, m.Clock, transport.HandshakeTimeout)
 	defer cancel()

@@ -8,17 +8,18 @@ import (
 	"github.com/gtank/ristretto255"
 )
 
-// The strings of the suite, fixed by the draft.
+// The domain separation strings that the CPace specification defines for this cipher suite.
 const (
 	dsi      = "CPaceRistretto255"
 	dsiKey   = dsi + "_ISK"
 	hashSize = sha512.BlockSize // s_in_bytes
 )
 
-// ShareBytes is the length of a share.
+// ShareBytes is the length of a public Diffie-Hellman key share.
 const ShareBytes = 32
 
-// ErrShare means that the other side's share is no element of the group, or the identity, which would make the key known to all.
+// ErrShare means that the peer's key share is not a valid group element, or is the identity element, which would make the key
+// predictable.
 var ErrShare = errors.New("pairing: not a share")
 
 // prependLen writes a text with its length before it, as LEB128.
@@ -80,7 +81,7 @@ func sharedPoint(secret *ristretto255.Scalar, share []byte) ([]byte, error) {
 	return point.Encode(nil), nil
 }
 
-// sessionKey is the draft's ISK over the transcript of initiator and responder.
+// sessionKey derives CPace's intermediate session key (ISK) from the shared point and the messages of both sides.
 func sessionKey(session, point, shareA, adA, shareB, adB []byte) []byte {
 	text := lvCat([]byte(dsiKey), session, point)
 	text = append(text, lvCat(shareA, adA)...)

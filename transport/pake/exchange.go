@@ -19,14 +19,14 @@ func Channel(protocol string, joinerKey, authority []byte) []byte {
 	return lvCat([]byte(protocol), joinerKey, authority)
 }
 
-// ErrSpent means that this exchange has had its one answer.
+// ErrSpent means that Finish was called twice for one key exchange. Each exchange allows only one guess of the pairing code.
 var ErrSpent = errors.New("pairing: this exchange was used before")
 
 // ErrProof means that the other side does not have the same code, or not the same channel, session, claim or shares: it may have mistyped
 // the code, or somebody in between alters the traffic.
 var ErrProof = errors.New("pairing: the other side does not prove to have the code")
 
-// Start is the joiner's side of one exchange, until its answer comes. It is good for one answer.
+// Start is the joining machine's state in a key exchange while it waits for the leader's answer. It can be finished only once.
 type Start struct {
 	Share []byte // to be sent, with the claim
 
@@ -35,7 +35,8 @@ type Start struct {
 	secret *ristretto255.Scalar
 }
 
-// NewStart begins an exchange. claim is what the joiner says of itself; it is sent along and is proven with the rest.
+// NewStart begins a key exchange on the joining machine. claim describes that machine to the leader. The exchange authenticates the
+// claim, so it fails if the claim is altered in transit.
 func NewStart(t Terms, claim []byte) *Start { return newStart(t, claim, newScalar()) }
 
 func newStart(t Terms, claim []byte, secret *ristretto255.Scalar) *Start {
@@ -63,8 +64,8 @@ func (s *Start) Finish(share, proof []byte) (*Keys, error) {
 	return k, k.Check(proof)
 }
 
-// Answer is the leader's side of one exchange: its share, and keys that may be used once they have verified the joiner's proof. The share
-// goes to the joiner together with Keys.Proof.
+// Answer runs the leader's side of a key exchange and returns its public key share and the session keys. Send the share and Keys.Proof
+// to the joining machine, and verify that machine's proof before using the keys.
 func Answer(t Terms, share, claim []byte) (own []byte, k *Keys, err error) {
 	return answer(t, share, claim, newScalar())
 }

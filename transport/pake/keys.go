@@ -10,7 +10,7 @@ import (
 	"fmt"
 )
 
-// ErrSealed means that what was received was not sealed by the other side of this exchange for this purpose.
+// ErrSealed means that a message cannot be decrypted: it was altered, or encrypted with another key or purpose label.
 var ErrSealed = errors.New("pairing: the sealed answer was altered")
 
 // Keys are the result of an exchange. A side may use Seal and Open once it has checked the other's proof.
@@ -22,8 +22,7 @@ type Keys struct {
 	aead   cipher.AEAD
 }
 
-// newKeys derives everything from the session key: a proof for each direction, over the message that its sender has sent, and
-// a key to seal with.
+// newKeys derives an encryption key and two proofs from the session key. Each proof authenticates one side's key exchange message.
 func newKeys(session, fromJoiner, fromLeader []byte, joiner bool) (*Keys, error) {
 	tag := func(label string, message []byte) ([]byte, error) {
 		key, err := hkdf.Key(sha512.New, session, nil, label, sha512.Size)
@@ -73,7 +72,7 @@ func (k *Keys) Seal(secret []byte, purpose string) []byte {
 	return k.aead.Seal(nil, nil, secret, []byte(purpose))
 }
 
-// Open reads what the other side has sealed; ErrSealed for anything else.
+// Open decrypts a message that the peer encrypted with Seal. It returns ErrSealed if authentication fails.
 func (k *Keys) Open(sealed []byte, purpose string) ([]byte, error) {
 	secret, err := k.aead.Open(nil, nil, sealed, []byte(purpose))
 	if err != nil {

@@ -22,7 +22,7 @@ const (
 	maxPrologue     = 1024
 )
 
-// prologue is what the dialling node says first.
+// prologue is the first message on a Raft connection. It identifies the caller, the intended receiver and their cluster.
 type prologue struct {
 	Version    byte `codec:"-"`
 	Generation uint64

@@ -75,8 +75,8 @@ func newNetworkTransport(s *streamLayer) *raft.NetworkTransport {
 	})
 }
 
-// Guard tells the transport how to learn the leader that this node knows, whether its log (or a snapshot) holds anything, and
-// who votes in its configuration.
+// Guard sets the callbacks used to validate incoming Raft requests: the current leader, whether this node has any log entries or
+// snapshot, and which nodes are voters.
 func (t *Transport) Guard(leader func() task.NodeID, hasLog func() bool, votes func(task.NodeID) bool) {
 	t.guard.Store(&guards{leader: leader, hasLog: hasLog, votes: votes})
 }
