@@ -30,8 +30,8 @@ type browsers struct {
 // browserCookie is bound to this host by its name, and is sent over TLS only.
 const browserCookie = "__Host-lanjobs"
 
-// longestView is how long a browser is served without looking up again whether it is still a client. Its stream of changes then ends, and it
-// opens the next one.
+// longestView limits how long a dashboard event stream stays open. The browser then reconnects and is authenticated again, so revoked
+// access takes effect.
 const longestView = 30 * time.Second
 
 func (m *machine) browsers() http.Handler {
@@ -81,7 +81,7 @@ func browserKey(cookie string) []byte {
 	return sum[:]
 }
 
-// login changes a token into a cookie.
+// login exchanges a browser's login token for a session cookie.
 func (b *browsers) login(w http.ResponseWriter, r *http.Request) {
 	r.Body = http.MaxBytesReader(w, r.Body, transport.MaxRequestBytes)
 	token, err := identity.ParseJoinToken(r.PostFormValue("token"))

@@ -108,7 +108,7 @@ func (c *copies) tell(addr string) {
 	c.status.note(aboutCopy, fmt.Sprintf("A copy of this machine's data folder was started at %s and refused. To make it a separate node, run there: lanjobs join MACHINE --replace", addr))
 }
 
-// look looks for a copy that was started while the two could not reach each other. The one that started later stops.
+// look checks for a clone of this node that started while the two could not reach each other. Whichever started later stops.
 func (c *copies) look(ctx context.Context) {
 	copies := c.net.Gossip.Copies(c.self.NodeID)
 	own := c.net.Gossip.Session()

@@ -242,7 +242,7 @@ func (c *Core) found(ctx context.Context) {
 	}
 }
 
-// renewed counts a renewal, with the time that its node has measured.
+// renewed records the duration of a lease renewal, as measured by the worker, in the metrics.
 func (c *Core) renewed(id task.NodeID, took time.Duration) {
 	name := ""
 	c.Ledger.Read(func(s *fsm.State) { name = s.Nodes.Get(id).Name() }) // it has registered
@@ -375,7 +375,7 @@ func (c *Core) watchDisk(ctx context.Context) error {
 	return nil
 }
 
-// load returns what heartbeats carry.
+// load returns this machine's current load, which heartbeats report to the leader.
 func (c *Core) load() task.Load {
 	l := c.parts.Work.Load()
 	l.Disk = c.parts.Disk.Trouble()

@@ -20,7 +20,8 @@ func (c *Core) OtherGeneration(from task.NodeID, generation uint64) {
 	c.parts.History.Other(from, generation)
 }
 
-// lastIndexOf asks a voter how far its log is. It returns 0 if the disk of the voter does not work, since it could not lead.
+// lastIndexOf asks a voter for the last index of its Raft log. It returns 0 if the voter's disk is failing, because that voter could not
+// lead.
 func (c *Core) lastIndexOf(ctx context.Context, voter task.NodeID) (uint64, error) {
 	var r transport.PingReply
 	err := c.parts.Caller.Call(ctx, voter, transport.MethodPing, &transport.PingRequest{}, &r)
@@ -76,7 +77,7 @@ func (c *Core) admits(from task.NodeID, method transport.Method) error {
 	return task.NewProblem(task.ErrNotAllowed, fmt.Sprintf("node %s is not a member of %q", from, name), "Join as a new one: lanjobs join MACHINE --replace")
 }
 
-// ping returns how far this node's log is. It fails on a node whose Raft has ended.
+// ping returns the last index of this node's Raft log. It fails if Raft has stopped.
 func (c *Core) ping() (*transport.PingReply, error) {
 	if c.Raft.Ended() {
 		return nil, task.NewProblem(task.ErrConflict, "this machine is no longer part of its cluster", "There: lanjobs status")

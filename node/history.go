@@ -77,7 +77,7 @@ type histories struct {
 	leaderless int                    // checks without a leader; used only by follow
 }
 
-// hear keeps the generation that a member has shown.
+// hear records the cluster generation that another member has reported.
 func (h *histories) hear(id task.NodeID, generation uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -129,7 +129,7 @@ func (h *histories) ask(ctx context.Context) error {
 	return &errOver{r.Cluster, h.net.Name(id)}
 }
 
-// latest returns the answer from the latest history, nil if none is later than this machine's own.
+// latest returns the reply with the newest cluster generation, or nil if none is newer than this machine's.
 func (h *histories) latest(replies map[task.NodeID]*transport.HistoryReply) (from task.NodeID, latest *transport.HistoryReply) {
 	c := h.self.Cluster
 	for _, id := range slices.Sorted(maps.Keys(replies)) {
@@ -202,7 +202,8 @@ func (h *histories) tellTwo(id task.NodeID, r *transport.HistoryReply) {
 	h.status.note(aboutHistory, text)
 }
 
-// twoProblem says why this machine of the earlier history has stopped, and what to type.
+// twoProblem returns the error that explains that this machine stopped because two generations of its cluster are running, and how to
+// fix it.
 func (h *histories) twoProblem(id task.NodeID, r *transport.HistoryReply) *task.Problem {
 	cluster, name := h.self.Cluster.Name, h.net.Name(id)
 	own, other := identity.GenerationNumber(h.self.Cluster.Generation), identity.GenerationNumber(r.Cluster.Generation)
@@ -218,7 +219,7 @@ func (h *histories) twoProblem(id task.NodeID, r *transport.HistoryReply) *task.
 	return task.NewProblem(task.ErrConflict, what+" What ran here is stopped, so that nothing is done twice; nothing is lost.", help)
 }
 
-// tellUnknown warns that the later history does not know this machine.
+// tellUnknown warns that this machine is not a member of the recovered or restored cluster.
 func (h *histories) tellUnknown(id task.NodeID) {
 	text := fmt.Sprintf("%q was restored from a backup made before this machine joined, so %s does not know it. The data here is unchanged. To become a member again: lanjobs join MACHINE --replace, with a token of lanjobs token create on %s", h.self.Cluster.Name, h.self.Name, h.net.Name(id))
 	h.status.note(aboutHistory, text)
@@ -239,8 +240,8 @@ func mayGoOver(own uint64, r *transport.HistoryReply) bool {
 	return r.Leader != "" && identity.GenerationNumber(r.Cluster.Generation) > identity.GenerationNumber(own)
 }
 
-// goOver writes the later history into the identity of a node that does not run. The next start sets the old log aside. The node keeps its id, its
-// work and its settings.
+// goOver switches a stopped node to a newer cluster generation by updating its identity file. The next start archives the old Raft log.
+// The node keeps its id, its work and its settings.
 func goOver(cfg local.Config, over *errOver) error {
 	store, err := local.Open(cfg.DataDir) // refuses a folder in use
 	if err != nil {

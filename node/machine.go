@@ -135,7 +135,7 @@ func buildMachine(ctx context.Context, cfg local.Config, again bool) (m *machine
 	return m, nil
 }
 
-// openNetwork opens the way to the other members.
+// openNetwork sets up the networking that connects this node to the other members.
 func (m *machine) openNetwork() (err error) {
 	listen, err := m.cfg.ListenAddr(m.settings)
 	if err != nil && m.identity.Member() {
@@ -221,7 +221,7 @@ func (m *machine) info() task.NodeInfo {
 	return i
 }
 
-// load is what heartbeats carry.
+// load returns this machine's current load, which heartbeats report to the leader.
 func (m *machine) load() task.Load {
 	l := m.host.Load()
 	l.Awake = m.awake.State()

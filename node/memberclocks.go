@@ -98,7 +98,7 @@ func (c *memberClocks) show() map[task.NodeID]time.Time {
 	return out
 }
 
-// times is like show, without the names.
+// times returns the current wall clock times of the members that have answered recently, without their ids.
 func (c *memberClocks) times() (out []time.Time) {
 	for _, t := range c.show() {
 		out = append(out, t)

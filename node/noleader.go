@@ -80,7 +80,7 @@ func (o *orphans) look(ctx context.Context) {
 	o.mu.Unlock()
 }
 
-// note remembers the time without a leader, and reports whether people know of it.
+// note records how long the cluster has had no leader, and reports whether an alert was already sent.
 func (o *orphans) note(silence time.Duration) (told bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -121,7 +121,7 @@ func (o *orphans) ask(ctx context.Context, others []task.NodeID) (longest task.M
 	return longest
 }
 
-// outage returns how long nobody led before the present leader, if people were told.
+// outage returns how long the cluster had no leader before the last election, if an alert was sent about it.
 func (o *orphans) outage(ctx context.Context) time.Duration {
 	return max(o.known(), o.ask(ctx, o.others())).Duration()
 }

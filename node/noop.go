@@ -20,26 +20,26 @@ func (r *noopRunner) Start(a *task.Assignment, _ *task.Spec, _ task.Deadlines) e
 	return nil
 }
 
-// Extend has nothing to extend.
+// Extend implements worker.Runner. It does nothing, because this runner starts no processes.
 func (r *noopRunner) Extend(task.ExecutionID, task.Deadlines) {}
 
-// Shorten has nothing to shorten.
+// Shorten implements worker.Runner. It does nothing, because this runner starts no processes.
 func (r *noopRunner) Shorten(task.ExecutionID, task.Deadlines) {}
 
 // HandlesSIGTERM implements worker.Runner. No process ever runs here.
 func (r *noopRunner) HandlesSIGTERM(task.ExecutionID) bool { return false }
 
-// Stop has nothing to stop.
+// Stop implements worker.Runner. It does nothing, because this runner starts no processes.
 func (r *noopRunner) Stop(task.ExecutionID, task.StopReason, task.Millis) {}
 
-// Exits delivers the ends.
+// Exits returns the channel that delivers the exit of each attempt.
 func (r *noopRunner) Exits() <-chan runner.Exit { return r.exits }
 
 // Held returns nothing, because every attempt ends at once.
 func (r *noopRunner) Held() []runner.Held { return nil }
 
-// Resume has nothing to answer.
+// Resume implements worker.Runner. It does nothing, because no tasks survive a restart.
 func (r *noopRunner) Resume() {}
 
-// Forget has nothing to forget.
+// Forget implements worker.Runner. It does nothing, because this runner keeps no records.
 func (r *noopRunner) Forget(task.ExecutionID) {}

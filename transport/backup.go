@@ -161,7 +161,7 @@ func splitFile(file []byte) (h *sealedHead, begin int, err error) {
 // ErrPassphrase means that the passphrase does not open the file, or the file was altered or cut: the two cannot be told apart.
 var ErrPassphrase = errors.New("the passphrase does not open this backup")
 
-// OpenBackup returns what SealBackup was given.
+// OpenBackup decrypts a backup file with its passphrase.
 func OpenBackup(file, passphrase []byte) ([]byte, error) {
 	h, begin, err := splitFile(file)
 	if err != nil {

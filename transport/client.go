@@ -150,7 +150,7 @@ func (u *Unreachable) Error() string {
 	return fmt.Sprintf("cannot reach %s (%s)", name, ShortReason(u.Err))
 }
 
-// Unwrap makes it a task.ErrNoLeader: the call may be repeated.
+// Unwrap makes the error match task.ErrNoLeader, which tells callers that they may retry.
 func (u *Unreachable) Unwrap() []error { return []error{task.ErrNoLeader, u.Err} }
 
 // DropPeer closes the connections to a node that has another address or session now: calls on the old ones would only wait until their pings

@@ -50,7 +50,7 @@ func (d *clusterTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return resp, err
 }
 
-// CloseIdleConnections ends what is not in use.
+// CloseIdleConnections closes the unused HTTP connections to cluster members.
 func (d *clusterTransport) CloseIdleConnections() { d.web.CloseIdleConnections() }
 
 // tryNext makes the next request go to another member first.

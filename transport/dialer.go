@@ -105,7 +105,7 @@ func (d *Dialer) DialAddr(ctx context.Context, addr, alpn string) (net.Conn, err
 	return d.dialOne(ctx, addr, "", alpn)
 }
 
-// dialOne tries one address; want "" takes any node.
+// dialOne connects to one address and verifies that the node with the id want answers. An empty want accepts any node of the cluster.
 func (d *Dialer) dialOne(ctx context.Context, addr string, want task.NodeID, alpn string) (net.Conn, error) {
 	ctx, cancel := WithTimeout(ctx, d.Clock, DialTimeout)
 	defer cancel()
@@ -150,7 +150,7 @@ func (d *Dialer) Probe(ctx context.Context, id task.NodeID) []AddrError {
 	return out
 }
 
-// introduce does the handshake, in which both sides prove who they are, and reads the verdict of the other side.
+// introduce performs the mutual TLS handshake and then reads whether the peer accepts or refuses this node.
 func (d *Dialer) introduce(l *link, want task.NodeID, alpn string) (net.Conn, error) {
 	var found task.NodeID
 	conn := tls.Client(l, d.Trust.clientConfig(alpn, want, &found))

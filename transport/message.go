@@ -37,7 +37,7 @@ type PollRequest struct {
 	LogsRefused bool        // LogBackup refuses the copies
 }
 
-// PollReply brings work and orders.
+// PollReply is the leader's answer to a worker's poll: new assignments, and orders to stop running attempts.
 type PollReply struct {
 	Assignments wire.Assignments
 	Orders      []StopOrder
@@ -80,7 +80,7 @@ type Renewal struct {
 	TTL   task.Millis
 }
 
-// ReportRequest brings ends of attempts, from the worker's outbox.
+// ReportRequest sends the results of finished attempts from a worker to the leader.
 type ReportRequest struct {
 	Incarnation uint64
 	Reports     wire.Reports
@@ -263,10 +263,10 @@ type WhoReply struct {
 	Leader task.NodeID
 }
 
-// PingRequest asks how far a member's log is.
+// PingRequest asks a member for the last index of its Raft log.
 type PingRequest struct{}
 
-// PingReply says how far a member's log is. LastIndex is 0 if it keeps no log.
+// PingReply has the last index of a member's Raft log, or 0 if the member keeps no log.
 type PingReply struct {
 	LastIndex, Applied, Term uint64
 	Level                    int

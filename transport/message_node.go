@@ -20,7 +20,7 @@ const (
 	MethodNotify Method = "notify"
 )
 
-// NotifyRequest names a message of the ledger.
+// NotifyRequest asks a member to deliver a notification, identified by its number in the ledger.
 type NotifyRequest struct{ Number uint64 }
 
 // DigestRequest asks for the digest of the ledger after the first command at or after Index. If Digest is set, the request instead delivers
@@ -36,7 +36,7 @@ type DigestReply struct {
 	Digest string
 }
 
-// HistoryRequest asks a member for its history.
+// HistoryRequest asks a member for its cluster generation and the position of its last Raft log entry.
 type HistoryRequest struct{}
 
 // HistoryReply answers a HistoryRequest.

@@ -225,7 +225,7 @@ func (m *Mux) vet(l *link, chain []*x509.Certificate, web bool, source string) (
 	return id, nil
 }
 
-// count moves a connection from the handshakes to another limit, unless it ended meanwhile.
+// count moves an open connection from the limit on pending handshakes to the connection limit for its kind of peer.
 func (m *Mux) count(l *link, to *connLimit, source string) {
 	m.handshakes.remove(l)
 	to.add(l, source)
