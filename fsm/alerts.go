@@ -28,7 +28,7 @@ type Alert struct {
 	Told           []Told      // channels that know of the problem, and not yet of its end
 }
 
-// Told says when a channel last heard of a problem.
+// Told records when a notification channel was last notified about an alert.
 type Told struct {
 	Channel string
 	At      task.Millis // on the State.Led clock
@@ -41,7 +41,7 @@ type FailedJob struct {
 	At   task.Millis // on the State.Led clock
 }
 
-// RuleSetting is what a person changed about a rule.
+// RuleSetting holds a user's overrides for an alert rule.
 type RuleSetting struct {
 	Rule     string
 	Severity task.Severity // "" = the rule's default
@@ -122,7 +122,7 @@ func (s *State) PublicName() string {
 	return cmp.Or(s.Cluster.Name, s.Nodes.list[0].Name())
 }
 
-// Notification returns a message as its channel gets it.
+// Notification converts a queued message into the payload that is sent to its notification channel.
 func (s *State) Notification(m *Message) task.Notification {
 	n := task.Notification{ID: cmp.Or(s.PublicName(), "lanjobs") + "-" + strings.ReplaceAll(m.Group, "=", "-") + "-" + itoa(int(m.Number)),
 		Kind: m.Kind, Cluster: s.PublicName(), Group: m.Group, Alerts: []task.Alert{}, Ended: m.Ended}
@@ -169,7 +169,8 @@ func (a *Alerts) CanNotify(spec *task.Spec) *task.Problem {
 	return task.NewProblem(task.ErrNotFound, "notify: there is no channel "+name+" that takes messages", "Add it: lanjobs alerts channel add "+name+" URL")
 }
 
-// notifyEnd starts the message that a job has asked for. It is stored with the end of the job, so no change of leader can come between.
+// notifyEnd queues the notification that a job has ended, if the job asks for one. The same log entry ends the job, so a leader change cannot lose
+// it.
 func (e jobEdit) notifyEnd() {
 	a, j := &e.s.Alerts, e.j
 	if j.Spec.Notify == "" {

@@ -155,7 +155,7 @@ func (e shardEdit) endAttempt(o task.Outcome, outputs []task.KV) {
 	e.refreshReady()
 }
 
-// succeed ends the shard and remembers its key.
+// succeed marks the shard as succeeded and records its deduplication key, so that later shards with the same key are skipped.
 func (e shardEdit) succeed(outputs []task.KV) {
 	e.move(task.ShardSucceeded)
 	e.sh.Due = 0

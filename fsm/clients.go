@@ -20,7 +20,7 @@ const (
 // Valid reports whether it is one of the roles.
 func (r Role) Valid() bool { return r == RoleViewer || r == RoleOperator || r == RoleAdmin }
 
-// Client is the access of a person or a program, given by `lanjobs login`.
+// Client is a person or program that got API access through `lanjobs login`.
 type Client struct {
 	ID       string
 	Name     string // for people, as "anna@laptop"
@@ -38,7 +38,7 @@ type AdmitClient struct {
 	Key       []byte
 }
 
-// RemoveClient shuts a client out at once.
+// RemoveClient is the command that revokes a client's API access immediately.
 type RemoveClient struct{ ID, By string }
 
 const maxClients = 1000
@@ -78,7 +78,7 @@ func (c *AdmitClient) Refusal(s *State) *task.Problem {
 	return refusal
 }
 
-// judge finds the token. existed reports whether the client was admitted by this very command before.
+// judge validates the login token and returns its index. existed reports whether this is a retry for a client that is already admitted.
 func (c *AdmitClient) judge(s *State) (token int, existed bool, refusal *task.Problem) {
 	refused := func(sentinel error, hint, format string, args ...any) (int, bool, *task.Problem) {
 		return -1, false, refuse(sentinel, hint, format, args...).Err

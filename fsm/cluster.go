@@ -7,7 +7,7 @@ import (
 	"lanjobs/task"
 )
 
-// Cluster is what the members have in common. Its ID, name and keys are empty on a node that works alone.
+// Cluster holds the cluster-wide identity and state. Its ID, name and keys are empty on a standalone node.
 type Cluster struct {
 	ID, Name      string
 	CACert, CAKey []byte

@@ -73,7 +73,7 @@ func (e jobEdit) weigh(by int64) {
 	e.s.Jobs.weight += by
 }
 
-// change replaces the shard's extra by a changed copy, since snapshots and readers may have the old one.
+// change applies f to a copy of the shard's Extra record and stores the copy, because snapshots and readers may share the old record.
 func (e shardEdit) change(f func(*Extra)) {
 	x := *e.sh.extra()
 	f(&x)
@@ -107,7 +107,7 @@ func (e shardEdit) dequeue() {
 	e.st.ready.Remove(e.k)
 }
 
-// hold adds the shard's lease to the leases.
+// hold adds the shard's lease to the index of active leases.
 func (e shardEdit) hold() {
 	ref := task.ShardRef{Job: e.j.ID, Stage: e.i, Shard: e.k}
 	e.s.Leases.add(&Lease{Ref: ref, Seq: e.j.Seq, Token: e.sh.Token, Node: e.node().Info.ID, Due: e.sh.Due}, e.spec.Resources)
@@ -127,7 +127,7 @@ func (e jobEdit) refreshReady() {
 	}
 }
 
-// begin counts the job as live.
+// begin adds the job to the counts of unfinished jobs.
 func (e jobEdit) begin() {
 	e.s.Jobs.live++
 	e.j.queue.users++
@@ -136,7 +136,7 @@ func (e jobEdit) begin() {
 	}
 }
 
-// finish stops counting the job as live.
+// finish removes the job from the counts of unfinished jobs.
 func (e jobEdit) finish() {
 	e.s.Jobs.live--
 	e.j.queue.users--

@@ -162,7 +162,7 @@ func (j *Job) EachReady(stage int, f func(shard int) bool) {
 	}
 }
 
-// Item is the item of a shard, "" if the stage has none.
+// Item returns the input that a shard processes, such as a file name, or "" if the stage has no list of items.
 func (j *Job) Item(stage, shard int) string {
 	items := j.Spec.Stages[stage].Items
 	if dynamic(&j.Spec.Stages[stage]) {
@@ -369,10 +369,10 @@ func (sh *Shard) Checkpoint() *task.Checkpoint {
 // Outputs returns the registered outputs.
 func (sh *Shard) Outputs() []task.KV { return sh.extra().Outputs }
 
-// Skipped is the job in which the shard's key had succeeded, so that the shard did not run itself; "" = none.
+// Skipped returns the id of the job that already completed a shard with the same deduplication key, or "" if this shard was not skipped.
 func (sh *Shard) Skipped() task.JobID { return sh.extra().SkippedBy }
 
-// extra returns the shard's extra for reading.
+// extra returns the shard's rarely used fields. The caller must not modify them.
 func (sh *Shard) extra() *Extra {
 	if sh.Extra == nil {
 		return &noExtra

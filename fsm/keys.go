@@ -86,7 +86,7 @@ func (ks *Keys) forgetOwn(key string, job task.JobID) {
 	}
 }
 
-// purge forgets keys that no longer count.
+// purge deletes expired shard deduplication keys.
 func (ks *Keys) purge(led task.Millis) {
 	for n := 0; n < keyPurge; {
 		e, due := ks.ends.Take(int64(led))
@@ -113,7 +113,7 @@ func (ks *Keys) renumber() {
 	ks.index()
 }
 
-// index rebuilds what is derived.
+// index rebuilds the lookup indexes from the stored shard keys.
 func (ks *Keys) index() {
 	ks.at, ks.ends, ks.weight = map[string]int{}, ready.Agenda{}, 0
 	ks.table.Each(func(i int, p *KeyProof) bool {

@@ -194,8 +194,8 @@ func (e shardEdit) remember(r task.RequestID, version uint64) {
 	}
 }
 
-// Cursor says how far the task of a range shard is: it has begun nothing from Cursor on. The answer's Range is what the task works on from then
-// on, which is shorter if the shard was split.
+// Cursor is the command that records a task's progress through its range of numbers. The Cursor field is the first number that the task has not
+// started. Result.Range returns the shard's current range, which is shorter if the shard was split.
 type Cursor struct {
 	Ref       task.ShardRef
 	Token     task.Token

@@ -18,7 +18,7 @@ import (
 	taskclient "lanjobs/task/client"
 )
 
-// Group returns the commands for use inside a task.
+// Group returns `lanjobs task` and its subcommands, which a job's script calls while it runs, for example to save a checkpoint.
 func Group() *command.Command {
 	need := func() command.Flag {
 		return command.Flag{Name: "need", Value: time.Duration(0), Usage: "fail with exit code 7 if the lease is valid for less than `TIME`"}
@@ -48,7 +48,7 @@ func Group() *command.Command {
 	}}
 }
 
-// inTask connects a command to the endpoint of its attempt.
+// inTask wraps a `lanjobs task` subcommand and passes it a client for the socket of the running attempt.
 func inTask(do func(context.Context, *command.Call, *taskclient.Client) error) func(context.Context, *command.Call) error {
 	return func(ctx context.Context, c *command.Call) error {
 		t, err := taskclient.New(c.Machine.Getenv, c.Clock)

@@ -13,7 +13,7 @@ import (
 	"lanjobs/task"
 )
 
-// unended removes jobs that have ended. If all have, it returns all.
+// unended returns the ids of the unfinished jobs, or all ids if every job has finished.
 func unended(ids []task.JobID, jobs []task.JobView) []task.JobID {
 	out := slices.DeleteFunc(slices.Clone(ids), func(id task.JobID) bool {
 		return slices.ContainsFunc(jobs, func(j task.JobView) bool { return j.ID == id && j.State.Final() })
@@ -24,7 +24,7 @@ func unended(ids []task.JobID, jobs []task.JobView) []task.JobID {
 	return out
 }
 
-// waitForEnd follows jobs to their end. The exit code is theirs.
+// waitForEnd waits until the jobs finish. Their results determine the command's exit code.
 func waitForEnd(ctx context.Context, c *command.Call, cl *reach.Client, ids []task.JobID, from reach.Cursor) error {
 	jobs, err := follow.Follow(ctx, c.Clock, cl, ids, from, follow.Progress(c.Screen)...)
 	if err != nil {

@@ -70,7 +70,7 @@ func runEvents(ctx context.Context, c *command.Call, cl *reach.Client) error {
 	return nil
 }
 
-// whoHad prints a line for each lease of some shards.
+// whoHad prints the lease history of the selected shards, one line per lease.
 func whoHad(ctx context.Context, c *command.Call, cl *reach.Client, shards string) error {
 	if job := c.Flags.String("job"); job != "" {
 		shards = job + "/" + shards

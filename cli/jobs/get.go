@@ -70,7 +70,7 @@ func runGet(ctx context.Context, c *command.Call, cl *reach.Client) error {
 	return reportFetched(c, j, r)
 }
 
-// reportFetched says what is in the folder, and whether that is everything.
+// reportFetched prints a summary of the downloaded result files and says whether any are missing.
 func reportFetched(c *command.Call, j *task.JobView, r *travel.Results) error {
 	if len(r.Done) == 0 {
 		return noResults(j)

@@ -64,7 +64,7 @@ func runLogs(ctx context.Context, c *command.Call, cl *reach.Client) error {
 	return copyLogs(ctx, c, cl, job, ref, recent)
 }
 
-// zone returns the time zone of -t; "" without it.
+// zone returns the time zone for log timestamps, or "" if the -t flag is not set.
 func zone(c *command.Call) string {
 	if !c.Flags.Bool("times") {
 		return ""

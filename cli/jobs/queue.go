@@ -46,7 +46,7 @@ func queueGroup() *command.Command {
 	}}
 }
 
-// Balances are the ways to choose among machines that fit.
+// Balances returns the names of the load-balancing policies, which choose among the machines that can run a shard.
 func Balances() []string {
 	var out []string
 	for _, b := range task.Balances {

@@ -203,7 +203,7 @@ func dryRun(ctx context.Context, c *command.Call, specs []*task.Spec) error {
 	return nil
 }
 
-// preview says when a job would run and what, as lanjobs has read it. YAML may have made something else of a script than its author meant.
+// preview prints the schedule and commands of a parsed job, so that the author can see whether YAML read the script as intended.
 func preview(c *command.Call, spec *task.Spec) {
 	if s, now := spec.Schedule, c.Clock.Wall(); s != nil {
 		text := schedule.Describe(*s)

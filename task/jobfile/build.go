@@ -22,8 +22,7 @@ const (
 	defaultShell    = "auto"
 )
 
-// build makes a Spec from the scopes. A value with an error is missing there and gets its default, so that the rules can still find more
-// errors.
+// build makes a Spec from the parsed job file. Invalid values get their defaults, so that validation can continue and find more errors.
 func (l *loader) build(f *file) *task.Spec {
 	top := f.top
 	spec := &task.Spec{
@@ -152,7 +151,7 @@ func (l *loader) stageSpec(s *scope, set []task.KV) task.StageSpec {
 	return st
 }
 
-// onSleep returns the empty value for the default, release.
+// onSleep returns what a stage does when its machine sleeps. The default policy, "release", is returned as "".
 func onSleep(s *scope) task.OnSleep {
 	if v := task.OnSleep(get(s, "on_sleep", "")); v != task.OnSleepRelease {
 		return v
@@ -205,7 +204,7 @@ func some[T any](list []T) []T {
 // always has LF, and a quoted text has CR only where \r was typed.
 func script(s string) string { return strings.TrimPrefix(s, "\uFEFF") }
 
-// env merges the top level's variables, the stage's own, and those set from outside, the later over the earlier.
+// env merges a stage's environment variables. Those from --set override the stage's own, which override those at the top level of the job file.
 func env(s *scope, set []task.KV) []task.KV {
 	var out []task.KV
 	index := map[string]int{}

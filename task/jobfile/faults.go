@@ -75,7 +75,7 @@ func (f *faults) line(n int) string {
 	return strings.TrimRight(f.lines[n-1], " \t")
 }
 
-// blamed reports whether a path, a part of it, or a map or list that contains it has an error already.
+// blamed reports whether an error was already recorded for the YAML key at path, or for one of its parents or children.
 func (f *faults) blamed(path string) bool {
 	for b := range f.bad {
 		if within(path, b) || within(b, path) {
@@ -85,7 +85,7 @@ func (f *faults) blamed(path string) bool {
 	return false
 }
 
-// within reports whether path is outer or a part of it.
+// within reports whether the key path equals outer or is nested in it, as retry.max is in retry.
 func within(path, outer string) bool {
 	rest, ok := strings.CutPrefix(path, outer)
 	return ok && (rest == "" || outer == "" || rest[0] == '.' || rest[0] == '[')

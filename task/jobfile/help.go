@@ -100,7 +100,7 @@ func object(keys []key) map[string]any {
 // orNothing returns a type that also allows a key without a value, which counts as an empty list or map.
 func orNothing(t string) []string { return []string{t, "null"} }
 
-// scalar is the type of values that are used as they are written.
+// scalar lists the JSON Schema types allowed for a value that the parser reads as literal text.
 var scalar = []string{"string", "number", "boolean", "null"}
 
 const lengthPattern = `^(0|([0-9]+(\.[0-9]+)?(ms|s|m|h|d))+)$`

@@ -195,7 +195,7 @@ func (l *loader) rangeOf(s *scope, st *task.StageSpec) {
 	}
 }
 
-// sourceOf reports an empty shards.from, which looks like a missing one in a Spec.
+// sourceOf records an error if the job file has shards.from with an empty value. Later validation cannot tell an empty value from a missing key.
 func (l *loader) sourceOf(s *scope, st *task.StageSpec) {
 	path := join(s.path, "shards.from")
 	if l.places[path] != nil && st.ShardsFrom == "" && !l.blamed(path) {
@@ -203,7 +203,7 @@ func (l *loader) sourceOf(s *scope, st *task.StageSpec) {
 	}
 }
 
-// broadcastAlone reports shards together with broadcast, which makes a shard for each machine.
+// broadcastAlone records an error if a stage sets both shards and broadcast. A broadcast always has one shard per machine.
 func (l *loader) broadcastAlone(s *scope, st *task.StageSpec) {
 	path := join(s.path, "shards")
 	if st.Broadcast && l.places[path] != nil && !l.blamed(path) {

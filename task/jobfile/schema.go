@@ -28,7 +28,7 @@ const (
 	kindStages              // list of stages
 )
 
-// where says in which maps a key is allowed.
+// where is the set of places in a job file, such as the top level or a stage, in which a key is allowed.
 type where uint8
 
 const (
@@ -38,7 +38,7 @@ const (
 	inWork  = inTop | inStage
 )
 
-// key is one row of the schema.
+// key describes one YAML key that a job file may contain.
 type key struct {
 	name    string
 	kind    kind
@@ -50,7 +50,7 @@ type key struct {
 	also    []string // names of this key in other tools
 	sub     []key
 	instead string // not a key, but people write it here; this is the suggestion in the error
-	// meant maps values of other tools to words: forbid to skip.
+	// meant maps values from other schedulers to the lanjobs value to suggest, such as "forbid" to "skip".
 	meant map[string]string
 }
 
@@ -73,7 +73,7 @@ func find(keys []key, name string) *key {
 	return nil
 }
 
-// schema is the whole format, in the order of the help text.
+// schema lists all keys of a job file, in the order of the help text.
 var schema = []key{
 	{name: "version", kind: kindWord, in: inTop, def: "1", words: []string{"1"}, doc: "version of the format",
 		like: "version: 1"},

@@ -16,7 +16,7 @@ import (
 // maxPath bounds a path or variable while its variables are replaced.
 const maxPath = 4096
 
-// resolver returns a function that replaces the variables of a stage's env in a text, and those that machine knows. Others stay as they are.
+// resolver returns a function that expands ${NAME} in a string, using env and the machine lookup function. Unknown variables stay unexpanded.
 func resolver(env []task.KV, machine func(string) (string, bool)) func(string) string {
 	values := map[string]string{}
 	resolve := func(text string) string {

@@ -139,7 +139,7 @@ func (l *loader) walk(s *scope, keys []key, n *yaml.Node, field string) {
 	}
 }
 
-// unknown reports an unknown key. It also marks the key that was probably meant, so that this one is not reported as missing.
+// unknown records an error for an unknown YAML key. If it looks like a typo, the intended key gets no second error for being missing.
 func (l *loader) unknown(s *scope, keys []key, n *yaml.Node, e entry, field string) {
 	if l.full() {
 		l.more = true

@@ -15,7 +15,7 @@ import (
 	"lanjobs/task/runner/setup"
 )
 
-// attempt is one execution as the node knows it. Runner.mu protects it.
+// attempt is the runner's state for one execution of a shard. Runner.mu protects it.
 type attempt struct {
 	x           task.ExecutionID
 	record      *record

@@ -44,12 +44,12 @@ func killTargets(targets []target, guard int, mains map[int]bool) (int, error) {
 	return n, nil
 }
 
-// isOthers reports whether the pid of a target belongs to another process by now.
+// isOthers reports whether the target's pid has been reused by an unrelated process.
 func isOthers(procs []process.Info, t target) bool {
 	return slices.ContainsFunc(procs, func(p process.Info) bool { return p.PID == t.pid && process.BornAfter(p, t.heard) })
 }
 
-// killStrays kills every process whose environment has a mark with the prefix, except those of attempts to keep.
+// killStrays kills leftover task processes, found by an environment entry that starts with prefix. It spares attempts for which keep returns true.
 func killStrays(prefix string, keep func(task.ExecutionID) bool) (int, error) {
 	procs, err := process.List()
 	if err != nil {

@@ -105,7 +105,7 @@ func (r *Runner) hear(l *link, m *guard.Message) {
 	}
 }
 
-// lost handles a broken connection. If the guard still answers, lost asks it again for all its attempts; otherwise the guard is dead.
+// lost handles a broken connection to a guard. It reconnects and lists the guard's attempts again. If that fails, it treats the guard as dead.
 func (r *Runner) lost(old *link) {
 	id := old.hello.ID
 	l, pid, err := r.guards.dial(id)

@@ -57,7 +57,7 @@ func outcomeOf(e *guard.Exit) task.Outcome {
 	return o
 }
 
-// heldBack explains why a task that works may look stalled, and what to do.
+// heldBack is the hint in the error message of a stalled task: a pipe may have buffered the task's output.
 const heldBack = ". If it was working, a pipe may have buffered its output: use stdbuf -oL, sed -u or grep --line-buffered, " +
 	"call lanjobs task progress now and then, or set a longer stall_timeout"
 

@@ -91,7 +91,7 @@ type Runner struct {
 	closed   bool
 }
 
-// exitsWaiting is how many ended attempts the channel of Exits holds.
+// exitsWaiting is the buffer size of the channel that Runner.Exits returns.
 const exitsWaiting = 64
 
 // Open continues the work of an earlier run of the node: it connects to the guards of running attempts, kills processes without a guard,

@@ -13,14 +13,14 @@ import (
 	"lanjobs/task/sysclock"
 )
 
-// smallFiles returns the files of a stage that are part of the spec.
+// smallFiles returns the input files of a stage whose content is embedded in the job spec.
 func smallFiles(spec *task.Spec, stage *task.StageSpec) []task.File {
 	return slices.DeleteFunc(slices.Concat(spec.Files, stage.Files), func(f task.File) bool { return f.Size > 0 })
 }
 
-// fetch brings the other files of an attempt into its directory, which still belongs to the node.
+// fetch downloads the input files that are not embedded in the job spec. It runs while the node's user still owns the attempt's directory.
 func (pr *preparer) fetch(ctx context.Context, rec *record, u *users.User, s *setup.Request) error {
-	// First, so that a machine without ffmpeg does not fetch a film to find that out.
+	// Check the requirements before downloading, so that a machine that lacks the program does not fetch large files for nothing.
 	check := *s
 	check.OnlyNeeds, check.Files = true, nil
 	if _, err := pr.setUp(ctx, rec, u, &check); err != nil {
@@ -38,7 +38,7 @@ func (pr *preparer) fetch(ctx context.Context, rec *record, u *users.User, s *se
 	return nil
 }
 
-// unfetched returns the end of an attempt that did not get its files, or nil if err is about something else. The caller holds Runner.mu.
+// unfetched returns the outcome of an attempt whose input files were not downloaded, or nil if err has another cause. The caller holds Runner.mu.
 func (a *attempt) unfetched(err error) *task.Outcome {
 	switch ended, is := errors.AsType[*workspace.Ended](err); {
 	case err == nil || a.record.Workspace == nil:
@@ -52,7 +52,7 @@ func (a *attempt) unfetched(err error) *task.Outcome {
 	return nil
 }
 
-// hasResults reports whether the stage of an attempt leaves results.
+// hasResults reports whether the attempt's stage declares result files to save.
 func (a *attempt) hasResults() bool {
 	return a.record.Workspace != nil && len(a.record.Workspace.Results) > 0
 }

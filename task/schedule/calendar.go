@@ -203,7 +203,7 @@ func (c *Calendar) oneOff() Occurrence {
 	return Occurrence{Nominal: c.nominal, Planned: c.at}
 }
 
-// turns returns how many whole periods of every lie between start and a time.
+// turns returns how many whole intervals of an `every` schedule have passed between the schedule's start and t.
 func (c *Calendar) turns(t time.Time) int64 {
 	return floorDiv(t.UnixMilli()-c.start.UnixMilli(), int64(c.spec.Every))
 }

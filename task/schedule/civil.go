@@ -70,7 +70,7 @@ func (l label) String() string {
 	return string(out)
 }
 
-// next returns the first matching label at or after from and before until.
+// next returns the first local time in [from, until) that matches the cron expression.
 func (c *cron) next(from, until label) (label, bool) {
 	from = label(-floorDiv(-int64(from), 60)) * 60 // round up to a whole minute
 	day := floorDiv(int64(from), daySeconds)
@@ -92,7 +92,7 @@ func (c *cron) next(from, until label) (label, bool) {
 	return 0, false
 }
 
-// prev returns the last matching label at or before upTo, but not before from.
+// prev returns the last local time in [from, upTo] that matches the cron expression.
 func (c *cron) prev(upTo, from label) (label, bool) {
 	day := floorDiv(int64(upTo), daySeconds)
 	minute := (int64(upTo) - day*daySeconds) / 60

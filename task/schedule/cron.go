@@ -24,10 +24,10 @@ var (
 	allWeekdays = fields[4].all()
 )
 
-// runsOn reports whether local times that a clock change skips are not made up, because the schedule runs every hour anyway.
+// runsOn reports whether the schedule runs in every hour. Such a schedule does not catch up on runs that a daylight saving change skips.
 func (c *cron) runsOn() bool { return c.hour == allHours }
 
-// once reports whether a local time that comes twice runs only the first time.
+// once reports whether the schedule fires only once at a local time that repeats when daylight saving time ends.
 func (c *cron) once() bool { return c.hour != allHours && !c.rhythm }
 
 var macros = []struct{ name, fields string }{
@@ -160,7 +160,7 @@ var fields = [5]field{
 	{name: "weekday", high: 6, top: 7, names: []string{"sun", "mon", "tue", "wed", "thu", "fri", "sat"}, wrap: 7},
 }
 
-// all returns the set of all values.
+// all returns the bit set of all values that the cron field allows.
 func (f *field) all() uint64 { return span(f.low, f.high, 1) }
 
 func span(low, high, step int) uint64 {
@@ -239,7 +239,7 @@ func (f *field) item(item string, say func(message, suggestion string)) uint64 {
 	return span(low, high, step)
 }
 
-// sign reports characters that only other schedulers support as a fault.
+// sign rejects special characters in a cron field that only other schedulers support.
 func (f *field) sign(item string, say func(message, suggestion string)) bool {
 	upper := strings.ToUpper(item)
 	digits := strings.Trim(upper, "0123456789")
@@ -310,7 +310,7 @@ func number(s string) (int, bool) {
 	return n, err == nil
 }
 
-// format returns the text of a set, which parse accepts.
+// format converts a bit set of values back into the text of a cron field.
 func (f *field) format(set uint64, rhythm bool) string {
 	if set == f.all() {
 		return "*"

@@ -9,9 +9,9 @@ import (
 
 // An occurrence that fires late by no more than this does not count as missed.
 const (
-	// Prompt applies to every occurrence: a leader checks its schedules about once a second.
+	// Prompt is how late any scheduled run may fire and still be on time. The leader checks its schedules about once a second.
 	Prompt = 2 * task.Second
-	// OnTime applies to the latest occurrence: it may have waited for the election of a leader.
+	// OnTime is how late the most recent scheduled run may fire and still be on time. It allows for a leader election.
 	OnTime = 30 * task.Second
 )
 
@@ -32,7 +32,7 @@ type Decision struct {
 	Ahead task.Millis
 }
 
-// Settled reports whether the caller must store Last.
+// Settled reports whether the decision fires or drops any scheduled run. If so, the caller must store d.Last.
 func (d *Decision) Settled() bool { return len(d.Fire) > 0 || d.Dropped > 0 }
 
 // Decide returns which occurrences to fire now. last is the last decided occurrence from replicated state (zero for a new schedule), now is
@@ -90,7 +90,7 @@ func (c *Calendar) Decide(last Occurrence, now time.Time, done Done) Decision {
 	return d
 }
 
-// settle decides about the occurrences that are due, the latest first. newer means that a later one has fired.
+// settle records in d which due runs fire and which were missed. due is sorted newest first. newer means that a later run has already fired.
 func (c *Calendar) settle(d *Decision, due []Occurrence, now time.Time, newer bool) {
 	for i, o := range due {
 		latest := i == 0 && !newer

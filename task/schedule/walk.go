@@ -43,7 +43,7 @@ func (p period) hasStart() bool          { return p.start > minTime }
 func (p period) after(m int64) bool      { return p.start >= m }
 func (p period) startsNear(m int64) bool { return m-p.start < maxShift }
 
-// reached returns the first label that had neither come nor been skipped when p started.
+// reached returns the earliest local time that the zone's clocks had not yet shown or skipped when period p began.
 func reached(zone *time.Location, p period) label {
 	high := label(minTime)
 	for q := p; q.hasStart() && q.start > p.start-maxShift; {
@@ -141,7 +141,7 @@ func Jitter(id, nominal string, most task.Millis) task.Millis {
 	return task.Millis(h % (uint64(most) + 1))
 }
 
-// delayed sets Due. It limits the delay so that occurrences always fire in order.
+// delayed sets o.Due to the planned time plus jitter. It caps the jitter so that scheduled runs always fire in order.
 func (c *Calendar) delayed(o Occurrence) Occurrence {
 	o.Due = o.Planned
 	if c.spec.Jitter <= 0 || o.Nominal == "" {

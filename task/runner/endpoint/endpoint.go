@@ -143,7 +143,7 @@ func (e *Endpoint) routes() http.Handler {
 	return refuseOddPaths(mux)
 }
 
-// handler handles a request. answer sends the error that it returns.
+// handler is an HTTP handler that returns an error. Endpoint.answer turns the error into the HTTP response.
 type handler func(w http.ResponseWriter, req *http.Request) error
 
 // answer runs a handler if the request has the task's secret. On Unix there is no secret, because only the task's user can open the socket.

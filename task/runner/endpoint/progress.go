@@ -155,7 +155,7 @@ func (e *Endpoint) putRange(w http.ResponseWriter, req *http.Request) error {
 	return writeJSON(w, now)
 }
 
-// keepRange stores an answer of the leader. The caller holds ranging.
+// keepRange stores the shard's range as the leader last returned it. The caller holds the ranging mutex.
 func (e *Endpoint) keepRange(now task.ShardRange) {
 	text, _ := json.Marshal(now) // cannot fail: it has only two numbers
 	if err := files.WriteWhole(e.Paths.Range, text, 0o600); err != nil {
