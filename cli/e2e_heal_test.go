@@ -5,6 +5,7 @@ package cli_test
 import (
 	"encoding/json"
 	"fmt"
+	"os"
 	"strings"
 	"syscall"
 	"testing"
@@ -50,6 +51,15 @@ func (l *lab) nodeEvents(door *member, name, kind string) []task.Event {
 	}
 }
 
+// untilRegistered waits until a running node has the answer to its registration. A node that is killed earlier reports its crashes again.
+func (n *member) untilRegistered() {
+	n.lab.t.Helper()
+	n.lab.waitFor(30*time.Second, n.name+" has registered", func() bool {
+		text, _ := os.ReadFile(n.log)
+		return strings.LastIndex(string(text), "msg=registered") > strings.LastIndex(string(text), "resource limits of jobs") // the first line of a start
+	})
+}
+
 // TestProcUnstable: a machine whose agent is killed three times in a row gets no new work until a person clears it. Its running tasks
 // continue. Joining and planned stops do not count.
 func TestProcUnstable(t *testing.T) {
@@ -63,6 +73,7 @@ func TestProcUnstable(t *testing.T) {
 		c.restart()
 		starts++
 		l.counted(door, "c", starts)
+		c.untilRegistered()
 	}
 	again(syscall.SIGKILL)
 	again(syscall.SIGKILL)
@@ -116,6 +127,7 @@ func TestProcAloneUnstable(t *testing.T) {
 	up := func() {
 		t.Helper()
 		l.waitFor(30*time.Second, "it runs", func() bool { return l.status(n).Health == "healthy" })
+		n.untilRegistered()
 	}
 	up()
 	for range 2 {
@@ -126,6 +138,7 @@ func TestProcAloneUnstable(t *testing.T) {
 	port := freePort(t)
 	l.must(n, "init", "--name", "home", "--listen", fmt.Sprintf("127.0.0.1:%d", port))
 	l.waitFor(30*time.Second, "the cluster", func() bool { v := l.status(n); return v.Name == "home" && v.Health == "healthy" })
+	n.untilRegistered()
 	for range 2 {
 		n.kill(syscall.SIGKILL)
 		n.spawn("serve", "--node-name", "solo")
