@@ -56,9 +56,9 @@ int main(int c, char **v) {
     if (ev == PTRACE_EVENT_EXEC) {           // hide the vDSO so that clock reads are real system calls
       ptrace(PTRACE_GETREGS, t, 0, &r); unsigned long a = r.rsp;
       a += 8 * (ptrace(PTRACE_PEEKDATA, t, a, 0) + 2);
-      while (ptrace(PTRACE_PEEKDATA, t, a, 0)) a += 8;
+      while (ptrace(PTRACE_PEEKDATA, t, a, 0) > 0) a += 8;   // -1: the process was killed meanwhile
       for (a += 8; ; a += 16) { long k = ptrace(PTRACE_PEEKDATA, t, a, 0);
-        if (!k) break;
+        if (k <= 0) break;
         if (k == AT_SYSINFO_EHDR) ptrace(PTRACE_POKEDATA, t, a, 1L); }
     }
     ptrace(PTRACE_CONT, t, 0, (ev || s == SIGSTOP || s == SIGTRAP) ? 0 : s);
