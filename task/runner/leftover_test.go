@@ -115,9 +115,7 @@ func TestJournalOfNobodyGoes(t *testing.T) {
 		t.Fatal(err)
 	}
 	b.open()
-	if _, err := os.Stat(path); !os.IsNotExist(err) {
-		t.Errorf("the journal stays: %v", err)
-	}
+	b.until("the background writer removes the journal", func() bool { _, err := os.Stat(path); return os.IsNotExist(err) })
 }
 
 // A guard dies whose journal cannot be read at that moment, for want of files say. Its attempts have ended all the same: renewed for ever,
