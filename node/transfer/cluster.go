@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/bell"
 	"lanjobs/transport"
 )
 
@@ -43,13 +44,7 @@ func (c *cluster) persist(ctx context.Context, try func() error) error {
 
 // pause waits, and reports whether ctx still lasts.
 func (c *cluster) pause(ctx context.Context, d time.Duration) bool {
-	timer := c.Clock.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C():
-	case <-ctx.Done():
-	}
-	return ctx.Err() == nil
+	return bell.Sleep(ctx, c.Clock, d)
 }
 
 // needed implements filestore.Config.Needed.
