@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"math"
 	"reflect"
 
@@ -29,159 +28,168 @@ type Codec struct {
 	texts    *[128]string // cache of recently read strings
 }
 
-// Record is a record whose fields are not simply the exported ones of its struct. Code names them for both directions.
+// Record is implemented by a struct that chooses which of its fields are encoded. Code lists them once, for both writing and reading.
 type Record interface{ Code(c *Codec) }
 
-// Fields writes or reads fields, each given by a pointer. At the end of a record, fields that its writer did not know yet read as zero.
+// Fields writes or reads fields, each given by a pointer. If a record ends early because an older version wrote it, the remaining fields
+// keep their zero values.
 func (c *Codec) Fields(fields ...any) {
 	for _, f := range fields {
-		if c.Reading && c.inRecord && len(c.Data) == 0 {
+		if c.recordEnded() {
 			return
 		}
-		c.field(f)
+		switch f := f.(type) { // a snapshot has millions of these numbers, so they skip reflection
+		case *task.Token:
+			c.Uint64((*uint64)(f))
+		case *task.Instant:
+			signed(c, f)
+		case *task.Millis:
+			signed(c, f)
+		default:
+			c.value(reflect.ValueOf(f).Elem())
+		}
 	}
 }
 
-func (c *Codec) field(f any) {
-	switch f := f.(type) {
-	case *string:
-		c.text(f)
-	case *task.JobID:
-		c.text((*string)(f))
-	case *task.NodeID:
-		c.text((*string)(f))
-	case *task.RequestID:
-		c.text((*string)(f))
-	case *task.End:
-		c.text((*string)(f))
-	case *[]byte:
-		c.byteString(f)
-	case *bool:
-		c.flag(f)
-	case *int:
-		n := int64(*f)
-		if c.Int64(&n); c.Reading {
-			*f = narrow(n)
-		}
-	case *int32:
-		n := int64(*f)
-		if c.Int64(&n); c.Reading {
-			*f = int32(narrow(n))
-		}
-	case *int64:
-		c.Int64(f)
-	case *task.Millis:
-		c.Int64((*int64)(f))
-	case *task.Instant:
-		c.Int64((*int64)(f))
-	case *uint64:
-		c.Uint64(f)
-	case *task.Token:
-		c.Uint64((*uint64)(f))
-	case *[]task.Token:
-		codeSteps(c, f)
-	case *[]int:
-		codeSteps(c, f)
-		for i := 0; c.Reading && i < len(*f); i++ {
-			(*f)[i] = narrow(int64((*f)[i]))
-		}
-	case *[]task.KV:
-		n := c.count(len(*f))
-		for i := range n {
-			if c.Reading {
-				*f = append(*f, task.KV{})
-			}
-			c.text(&(*f)[i].Name)
-			c.text(&(*f)[i].Value)
-		}
-	case *task.Outcome:
-		c.Record(func() {
-			// Exit codes of Windows are 32 bits without a sign. An int of a 32-bit member does not hold them, so all members keep them signed.
-			code := int(int32(f.ExitCode))
-			c.Fields(&f.End, &code, &f.Signal, &f.RunMillis, &f.Wait, &f.Message, &f.Tail)
-			if c.Reading {
-				f.ExitCode = code
-			}
-		})
-	case *task.Load: // its other fields are not stored
-		c.Record(func() { c.Fields(&f.CPU, &f.MemFreeMB, &f.DiskFreeMB) })
-	case Record:
-		c.Record(func() { f.Code(c) })
-	default:
-		c.value(reflect.ValueOf(f).Elem())
-	}
-}
+func (c *Codec) recordEnded() bool { return c.Reading && c.inRecord && len(c.Data) == 0 }
 
-// narrow makes an int of a number that was read. Some members have ints of 32 bits, and all members must keep the same value.
+// narrow limits a decoded number to 32 bits. Some members have 32-bit ints, and all members must keep the same value.
 func narrow(n int64) int { return int(min(max(n, math.MinInt32), math.MaxInt32)) }
 
-// value writes or reads any other type by its kind.
+// value writes or reads an addressable value.
 func (c *Codec) value(v reflect.Value) {
+	if c.Reading {
+		c.read(v)
+	} else {
+		c.write(v)
+	}
+}
+
+func (c *Codec) write(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.String:
 		s := v.String()
-		if c.text(&s); c.Reading {
-			v.SetString(s)
+		c.Data = append(binary.AppendUvarint(c.Data, uint64(len(s))), s...)
+	case reflect.Bool:
+		c.flag(v.Bool())
+	case reflect.Int, reflect.Int8, reflect.Int16, reflect.Int32, reflect.Int64:
+		c.Data = binary.AppendVarint(c.Data, v.Int())
+	case reflect.Uint8, reflect.Uint16, reflect.Uint32, reflect.Uint64:
+		c.Data = binary.AppendUvarint(c.Data, v.Uint())
+	case reflect.Float64:
+		c.Data = binary.LittleEndian.AppendUint64(c.Data, math.Float64bits(v.Float()))
+	case reflect.Pointer:
+		if c.flag(!v.IsNil()) {
+			c.write(v.Elem())
 		}
-	case reflect.Int8, reflect.Int16, reflect.Int32, reflect.Int64:
-		n := v.Int()
-		if c.Int64(&n); v.OverflowInt(n) {
+	case reflect.Slice:
+		c.list(v)
+	default:
+		c.structure(v)
+	}
+}
+
+func (c *Codec) read(v reflect.Value) {
+	switch v.Kind() {
+	case reflect.String:
+		v.SetString(c.text())
+	case reflect.Bool:
+		v.SetBool(c.flag(false))
+	case reflect.Int, reflect.Int32:
+		v.SetInt(int64(narrow(c.varint())))
+	case reflect.Int8, reflect.Int16, reflect.Int64:
+		n := c.varint()
+		if v.SetInt(n); v.Int() != n {
 			c.Fail()
-		} else if c.Reading {
-			v.SetInt(n)
 		}
 	case reflect.Uint8, reflect.Uint16, reflect.Uint32, reflect.Uint64:
-		n := v.Uint()
-		if c.Uint64(&n); v.OverflowUint(n) {
+		n := c.uvarint()
+		if v.SetUint(n); v.Uint() != n {
 			c.Fail()
-		} else if c.Reading {
-			v.SetUint(n)
 		}
 	case reflect.Float64:
-		if !c.Reading {
-			c.Data = binary.LittleEndian.AppendUint64(c.Data, math.Float64bits(v.Float()))
-		} else if p := c.take(8); p != nil {
+		if p := c.take(8); p != nil {
 			v.SetFloat(math.Float64frombits(binary.LittleEndian.Uint64(p)))
 		}
-	case reflect.Pointer: // nil = absent
-		there := !v.IsNil()
-		if c.flag(&there); !there {
-			return
-		}
-		if c.Reading {
+	case reflect.Pointer:
+		if c.flag(false) {
 			v.Set(reflect.New(v.Type().Elem()))
+			c.read(v.Elem())
 		}
-		c.field(v.Interface())
 	case reflect.Slice:
-		pointers := v.Type().Elem().Kind() == reflect.Pointer
-		for i := range c.count(v.Len()) {
-			if c.Reading {
-				if c.Err != nil {
-					return
-				}
-				fresh := reflect.New(v.Type().Elem()).Elem()
-				if pointers {
-					fresh.Set(reflect.New(v.Type().Elem().Elem()))
-				}
-				v.Set(reflect.Append(v, fresh))
-			}
-			if e := v.Index(i); pointers { // list elements are never nil
-				c.field(e.Interface())
-			} else {
-				c.field(e.Addr().Interface())
-			}
-		}
-	case reflect.Struct:
-		c.Record(func() {
-			for i := range v.NumField() {
-				if f := v.Field(i); v.Type().Field(i).IsExported() {
-					c.Fields(f.Addr().Interface())
-				}
-			}
+		c.list(v)
+	default:
+		c.structure(v)
+	}
+}
+
+// growBy is how many elements of a list are allocated before they are read. It limits the memory that a forged length can claim.
+const growBy = 1024
+
+// list writes or reads a slice. A slice of pointers must not contain nil.
+func (c *Codec) list(v reflect.Value) {
+	n := c.count(v.Len())
+	if n == 0 {
+		return
+	}
+	switch list := v.Addr().Interface().(type) {
+	case *[]byte:
+		c.byteString(list, n)
+	case *[]task.Token:
+		differences(c, list, n, func(n int64) task.Token { return task.Token(n) })
+	case *[]int:
+		differences(c, list, n, narrow)
+	case *[]task.KV: // a pair never gets more fields, so it needs no length
+		c.elements(v, n, func(e reflect.Value) {
+			c.value(e.Field(0))
+			c.value(e.Field(1))
 		})
 	default:
-		panic(fmt.Sprintf("wire: no form for %s", v.Type()))
+		c.elements(v, n, c.value)
 	}
+}
+
+func (c *Codec) elements(list reflect.Value, n int, code func(reflect.Value)) {
+	for i := 0; i < n && c.Err == nil; i++ {
+		if c.Reading && i == list.Len() {
+			more := min(n-i, growBy)
+			list.Grow(more)
+			list.SetLen(i + more)
+		}
+		e := list.Index(i)
+		if c.Reading && e.Kind() == reflect.Pointer {
+			e.Set(reflect.New(e.Type().Elem()))
+		}
+		code(reflect.Indirect(e))
+	}
+	if c.Reading && c.Err != nil {
+		list.SetZero()
+	}
+}
+
+// structure writes or reads a struct as one record.
+func (c *Codec) structure(v reflect.Value) {
+	c.Record(func() {
+		switch r := v.Addr().Interface().(type) {
+		case Record:
+			r.Code(c)
+		case *task.Load: // the ledger stores only these three fields
+			c.Fields(&r.CPU, &r.MemFreeMB, &r.DiskFreeMB)
+		case *task.Outcome:
+			// Windows exit codes are unsigned 32-bit numbers. They are written as signed ones, so that they fit the int of a 32-bit member.
+			code := &r.ExitCode
+			if wrapped := int(int32(*code)); wrapped != *code && !c.Reading {
+				code = new(wrapped)
+			}
+			c.Fields(&r.End, code, &r.Signal, &r.RunMillis, &r.Wait, &r.Message, &r.Tail)
+		default:
+			for i, n := 0, v.NumField(); i < n && !c.recordEnded(); i++ {
+				if f := v.Field(i); f.CanSet() { // only exported fields can be set
+					c.value(f)
+				}
+			}
+		}
+	})
 }
 
 // Record encodes or decodes one length-prefixed record by calling fields. A reader skips unknown trailing fields.
@@ -189,7 +197,7 @@ func (c *Codec) Record(fields func()) {
 	outer := c.inRecord
 	c.inRecord = true
 	if c.Reading {
-		body := c.taken()
+		body := c.take(c.uvarint())
 		rest := c.Data
 		c.Data = body
 		if len(body) == 0 { // not even one field
@@ -228,59 +236,62 @@ func (c *Codec) Fail() {
 	c.Data = nil
 }
 
-// Uint64 writes or reads a number that is never negative.
+// Uint64 writes or reads an unsigned number.
 func (c *Codec) Uint64(v *uint64) {
-	if !c.Reading {
-		c.Data = binary.AppendUvarint(c.Data, *v)
-		return
-	}
-	read, n := binary.Uvarint(c.Data)
-	c.skip(n)
-	*v = read
-}
-
-// Int64 writes or reads a number.
-func (c *Codec) Int64(v *int64) {
-	if !c.Reading {
-		c.Data = binary.AppendVarint(c.Data, *v)
-		return
-	}
-	read, n := binary.Varint(c.Data)
-	c.skip(n)
-	*v = read
-}
-
-// skip goes on after a number that took n bytes.
-func (c *Codec) skip(n int) {
-	if n <= 0 {
-		c.Fail()
-		return
-	}
-	c.Data = c.Data[n:]
-}
-
-func (c *Codec) flag(v *bool) {
 	if c.Reading {
-		p := c.take(1)
-		*v = p != nil && p[0] != 0
-		return
-	}
-	if *v {
-		c.Data = append(c.Data, 1)
+		*v = c.uvarint()
 	} else {
+		c.Data = binary.AppendUvarint(c.Data, *v)
+	}
+}
+
+func signed[T ~int64](c *Codec, v *T) {
+	if c.Reading {
+		*v = T(c.varint())
+	} else {
+		c.Data = binary.AppendVarint(c.Data, int64(*v))
+	}
+}
+
+func (c *Codec) uvarint() uint64 {
+	if len(c.Data) > 1 && c.Data[0] < 0x80 { // most numbers take one byte
+		v := c.Data[0]
+		c.Data = c.Data[1:]
+		return uint64(v)
+	}
+	v, size := binary.Uvarint(c.Data)
+	if size <= 0 {
+		c.Fail()
+		return 0
+	}
+	c.Data = c.Data[size:]
+	return v
+}
+
+// varint reads a signed number in the zigzag encoding of binary.AppendVarint.
+func (c *Codec) varint() int64 {
+	u := c.uvarint()
+	return int64(u>>1) ^ -int64(u&1)
+}
+
+// flag writes v and returns it. When reading, it ignores v and returns the value that it read.
+func (c *Codec) flag(v bool) bool {
+	switch {
+	case c.Reading:
+		p := c.take(1)
+		return p != nil && p[0] != 0
+	case v:
+		c.Data = append(c.Data, 1)
+	default:
 		c.Data = append(c.Data, 0)
 	}
+	return v
 }
 
-func (c *Codec) text(s *string) {
-	if !c.Reading {
-		c.Data = append(binary.AppendUvarint(c.Data, uint64(len(*s))), *s...)
-		return
-	}
-	p := c.taken()
+func (c *Codec) text() string {
+	p := c.take(c.uvarint())
 	if !c.Keep || len(p) == 0 || len(p) > 64 {
-		*s = string(p)
-		return
+		return string(p)
 	}
 	if c.texts == nil {
 		c.texts = new([128]string)
@@ -289,38 +300,31 @@ func (c *Codec) text(s *string) {
 	if *known != string(p) {
 		*known = string(p)
 	}
-	*s = *known
+	return *known
 }
 
-func (c *Codec) byteString(b *[]byte) {
+func (c *Codec) byteString(b *[]byte, n int) {
 	if !c.Reading {
-		c.Data = append(binary.AppendUvarint(c.Data, uint64(len(*b))), *b...)
-		return
-	}
-	*b = c.taken()
-	if len(*b) == 0 {
-		*b = nil
-	} else if c.Keep {
+		c.Data = append(c.Data, *b...)
+	} else if *b = c.take(uint64(n)); c.Keep {
 		*b = bytes.Clone(*b)
 	}
 }
 
-// codeSteps writes or reads a list of numbers that lie close together, as differences.
-func codeSteps[T ~int | ~uint64](c *Codec, list *[]T) {
+// differences writes or reads n numbers, each as its difference from the previous one. Numbers that lie close together take one byte each.
+func differences[T ~int | ~uint64](c *Codec, list *[]T, n int, convert func(int64) T) {
+	if c.Reading {
+		*list = make([]T, n)
+	}
 	last := int64(0)
-	for i := range c.count(len(*list)) {
-		if !c.Reading {
-			step := int64((*list)[i]) - last
-			c.Int64(&step)
-			last += step
-			continue
+	for i, v := range *list {
+		if c.Reading {
+			last += c.varint()
+			(*list)[i] = convert(last)
+		} else {
+			c.Data = binary.AppendVarint(c.Data, int64(v)-last)
+			last = int64(v)
 		}
-		var step int64
-		if c.Int64(&step); c.Err != nil {
-			return
-		}
-		last += step
-		*list = append(*list, T(last))
 	}
 }
 
@@ -333,12 +337,6 @@ func (c *Codec) count(length int) int {
 		return 0
 	}
 	return int(n)
-}
-
-func (c *Codec) taken() []byte {
-	var n uint64
-	c.Uint64(&n)
-	return c.take(n)
 }
 
 func (c *Codec) take(n uint64) []byte {
