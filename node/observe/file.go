@@ -15,7 +15,8 @@ import (
 // file is the part of the log that is on disk or waits to be written: the current file, the old ones, and a buffer. The caller of its
 // methods holds Audit.writing, except for open.
 type file struct {
-	cfg Config
+	lines lineEncoder
+	cfg   Config
 
 	names  sync.RWMutex // write-locked while files are renamed; protects first and old
 	first  uint64       // index of the first event in the current file; 0 = it is empty
@@ -68,7 +69,7 @@ func (f *file) add(e *task.Event) {
 	if len(f.buf) == 0 {
 		f.bufTop = e.Index
 	}
-	f.buf = appendLine(f.buf, e)
+	f.buf = f.lines.appendLine(f.buf, e)
 }
 
 func (f *file) lose(e *task.Event) {
@@ -114,7 +115,7 @@ func (f *file) tellLost() {
 	l := f.lost
 	f.lost = lost{}
 	f.bufTop = l.last.Index
-	f.buf = appendLine(f.buf, &task.Event{Index: l.last.Index, N: l.last.N, Wall: l.wall, Kind: EventGap,
+	f.buf = f.lines.appendLine(f.buf, &task.Event{Index: l.last.Index, N: l.last.N, Wall: l.wall, Kind: EventGap,
 		Reason: fmt.Sprintf("%d events from %s to %s could not be written; they are in the audit logs of other members", l.n, l.first, l.last)})
 }
 

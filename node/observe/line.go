@@ -14,24 +14,6 @@ import (
 	"lanjobs/task"
 )
 
-// appendLine appends the line of one event: its JSON, and at the end the leader's wall clock in readable form.
-func appendLine(b []byte, e *task.Event) []byte {
-	line := struct {
-		*task.Event
-		Time string `json:"time,omitempty"`
-	}{Event: e}
-	if e.Wall != 0 {
-		line.Time = time.UnixMilli(e.Wall).UTC().Format("2006-01-02T15:04:05.000Z")
-	}
-	text, err := json.Marshal(line)
-	if err != nil { // only a load that is not a finite number fails, and the event is worth more
-		without := *e
-		without.Load = nil
-		return appendLine(b, &without)
-	}
-	return append(append(b, text...), '\n')
-}
-
 // readBytes is how many bytes of a file are read at once.
 const readBytes = 256 << 10
 

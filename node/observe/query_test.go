@@ -414,7 +414,7 @@ func TestReadingBackwardBeginsNearATime(t *testing.T) {
 	defer file.Close()
 	const events = 3000
 	for i := range int64(events) {
-		_, _ = file.Write(appendLine(nil, &task.Event{Index: uint64(i + 1), Wall: i + 1}))
+		_, _ = file.Write(new(lineEncoder).appendLine(nil, &task.Event{Index: uint64(i + 1), Wall: i + 1}))
 	}
 	for until := int64(1); until <= events; until += 37 {
 		var first Position
