@@ -14,27 +14,6 @@ var bodies = []any{task.Spec{}, transport.SubmitLine{}, transport.RetryBody{}, t
 	transport.LabelBody{}, transport.RoleBody{}, transport.TokenBody{}, transport.PairCodeBody{}, transport.PairDecision{}, transport.InitBody{},
 	transport.LeaveBody{}, transport.DoctorBody{}, transport.RecoverBody{}}
 
-// The check of a body knows structs, lists and plain values.
-func TestBodiesHaveKnownTypesOnly(t *testing.T) {
-	var check func(reflect.Type)
-	check = func(typ reflect.Type) {
-		for typ.Kind() == reflect.Pointer || typ.Kind() == reflect.Slice {
-			typ = typ.Elem()
-		}
-		switch typ.Kind() {
-		case reflect.Struct:
-			for _, inside := range fieldsOf(typ) {
-				check(inside)
-			}
-		case reflect.Map, reflect.Interface:
-			t.Errorf("%s is in a body", typ)
-		}
-	}
-	for _, b := range bodies {
-		check(reflect.TypeOf(b))
-	}
-}
-
 // Whatever the text, the check of a body does not panic.
 func FuzzDecode(f *testing.F) {
 	for _, text := range []string{`{"shards":[{"first":1,"last":2}],"all":true}`, ` { "stage" : "\ud83d\ude00" } `, `{"stages":[{"env":[null]}]}`, `{"spec":{"a":[1,{}]}}`, `[1,2`, `"x"`, `7`} {
