@@ -98,7 +98,9 @@ func (ls *Leases) remove(l *Lease, r task.Resources) {
 	delete(ls.byToken, l.Token)
 	h := ls.byNode[l.Node]
 	if i, found := h.find(l.Token); found {
-		h.leases = slices.Delete(h.leases, i, i+1)
+		// Old leases usually end first, so closing the gap from the front moves the fewest elements.
+		copy(h.leases[1:], h.leases[:i])
+		h.leases[0], h.leases = nil, h.leases[1:]
 	}
 	h.booked.add(r, -1)
 }

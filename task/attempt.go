@@ -55,7 +55,10 @@ type Outcome struct {
 func (o Outcome) String() string {
 	switch o.End {
 	case EndExited:
-		return fmt.Sprintf("exit %d", o.ExitCode)
+		if o.ExitCode == 0 {
+return "exit 0" // the ledger asks for every shard, so the usual answer must not allocate
+}
+return fmt.Sprintf("exit %d", o.ExitCode)
 	case EndSignal:
 		return fmt.Sprintf("killed by signal %d", o.Signal)
 	case EndOutOfMemory:

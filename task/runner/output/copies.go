@@ -22,6 +22,10 @@ type Copied struct {
 // printed at all. Files only grow, and a file of the ring that starts again has a new sequence number.
 func Next(dir string, x task.ExecutionID, c Copied, limit int) (task.LogPart, error) {
 	part := task.LogPart{Execution: x}
+	// Many short tasks print nothing. One look at the first file saves opening all slots for them.
+	if first, err := os.Stat(logPath(filepath.Join(dir, string(x)), 0)); err != nil || first.Size() <= int64(logHeader) {
+		return part, err
+	}
 	segments, err := openSegments(dir, x)
 	if err != nil {
 		return part, err
@@ -36,7 +40,7 @@ func Next(dir string, x task.ExecutionID, c Copied, limit int) (task.LogPart, er
 		if seg.seq == c.Seq {
 			from = c.Offset
 		}
-		if seg.seq < c.Seq || info.Size() <= from || seg.seq == 0 && info.Size() <= int64(logHeader) {
+		if seg.seq < c.Seq || info.Size() <= from {
 			continue
 		}
 		data := make([]byte, min(info.Size()-from, int64(max(limit, logHeader))))
