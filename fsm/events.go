@@ -1,6 +1,11 @@
 package fsm
 
-import "lanjobs/task"
+import (
+	"slices"
+	"sync"
+
+	"lanjobs/task"
+)
 
 // journal collects the audit events of the entry that is being applied.
 type journal struct {
@@ -18,7 +23,7 @@ func (s *State) emit(e task.Event) {
 func (s *State) append(e task.Event) {
 	a := &s.audit
 	if a.events == nil {
-		a.events = make([]task.Event, 0, a.expected) // allocate once: events are expensive to copy
+		a.events = slices.Grow(*spareEvents.Get().(*[]task.Event), a.expected) // grow once: events are expensive to copy
 	}
 	e.Index, e.N, e.Clock, e.Wall = s.Index, len(a.events), s.Clock, s.Wall
 	a.events = append(a.events, e)
@@ -81,3 +86,9 @@ func (g *releaseGroup) flush(s *State) {
 	s.append(g.event)
 	g.shards = g.shards[:0]
 }
+
+// spareEvents holds empty lists for the events of later entries. Under load, new lists would be most of the memory that Apply allocates.
+var spareEvents = sync.Pool{New: func() any { return new([]task.Event) }}
+
+// ReuseEvents lets Apply reuse the memory of events that it has returned. Nobody may use them afterwards.
+func ReuseEvents(events []task.Event) { spareEvents.Put(new(events[:0])) }

@@ -253,7 +253,7 @@ func (c *Core) renewed(id task.NodeID, took time.Duration) {
 // applied passes on the events of an entry.
 func (c *Core) applied(events []task.Event) {
 	c.tally.Add(events)
-	c.parts.Events.Append(events)
+	c.parts.Events.Append(events) // last, because the sink may reuse the memory of the events
 }
 
 // facts returns what this node knows for the rules of alerts.

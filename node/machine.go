@@ -238,7 +238,7 @@ func (m *machine) measure() observe.Machine {
 // events writes the events of committed entries to the audit log, and disconnects removed machines and clients.
 func (m *machine) events(audit *observe.Audit) func([]task.Event) {
 	return func(es []task.Event) {
-		audit.Append(es)
+		defer audit.Append(es) // last, because the audit log then releases the events for reuse
 		for i := range es {
 			e := &es[i]
 			if m.net.Joined() && e.Kind == task.EventClientRemove { // the removal is already applied, so it cannot reconnect

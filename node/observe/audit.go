@@ -41,6 +41,8 @@ type Config struct {
 	Keep     int           // number of old files to keep, without the current one
 	// Counted gets each event once, in order; repeats after a restart are left out. May be nil.
 	Counted func(*task.Event)
+	// Done is called with each list that was passed to Append, once the log no longer needs it. May be nil.
+	Done func([]task.Event)
 }
 
 // DefaultConfig returns a Config that keeps at most half a gigabyte.
@@ -183,6 +185,9 @@ func (a *Audit) take() bool {
 	for _, g := range groups {
 		for i := range g {
 			a.accept(&g[i])
+		}
+		if a.cfg.Done != nil {
+			a.cfg.Done(g)
 		}
 	}
 	return len(groups) > 0
