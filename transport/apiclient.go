@@ -32,16 +32,16 @@ func SocketTransport(path string) http.RoundTripper {
 
 // Get reads path, which begins with /v1/ and may have a query, into reply.
 func (c *APIClient) Get(ctx context.Context, path string, reply any) error {
-	return c.whole(ctx, http.MethodGet, path, "", nil, reply)
+	return c.Do(ctx, http.MethodGet, path, "", nil, reply)
 }
 
 // Post sends body as JSON; a []byte and a Typed are sent unchanged. id makes repeating it harmless. reply may be nil.
 func (c *APIClient) Post(ctx context.Context, path string, id task.RequestID, body, reply any) error {
-	return c.whole(ctx, http.MethodPost, path, id, body, reply)
+	return c.Do(ctx, http.MethodPost, path, id, body, reply)
 }
 
-// whole reads the whole answer.
-func (c *APIClient) whole(ctx context.Context, method, path string, id task.RequestID, body, reply any) error {
+// Do sends a request and decodes the JSON response into reply, which may be nil.
+func (c *APIClient) Do(ctx context.Context, method, path string, id task.RequestID, body, reply any) error {
 	resp, err := c.Open(ctx, method, path, id, body)
 	if err != nil {
 		return err

@@ -36,12 +36,8 @@ func WriteProblem(w http.ResponseWriter, err error) {
 	if jsonErr != nil {
 		body = []byte(`{"type":"internal","detail":"error not writable"}`)
 	}
-	status := http.StatusInternalServerError
-	if i := slices.IndexFunc(statuses, func(s codeStatus) bool { return s.code == p.Code }); i >= 0 {
-		status = statuses[i].status
-	}
 	w.Header().Set("Content-Type", contentTypeProblem)
-	w.WriteHeader(status)
+	w.WriteHeader(StatusOf(p))
 	_, _ = w.Write(append(body, '\n'))
 }
 
@@ -65,4 +61,12 @@ func ReadProblem(resp *http.Response) *task.Problem {
 	}
 	p.Retryable = p.Code == "no_leader"
 	return p
+}
+
+// StatusOf returns the HTTP status for a problem's code.
+func StatusOf(p *task.Problem) int {
+	if i := slices.IndexFunc(statuses, func(s codeStatus) bool { return s.code == p.Code }); i >= 0 {
+		return statuses[i].status
+	}
+	return http.StatusInternalServerError
 }

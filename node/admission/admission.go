@@ -1,6 +1,7 @@
 package admission
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -15,18 +16,18 @@ import (
 	"lanjobs/transport/join"
 )
 
-// Ledger is the state of the cluster, as a leader reads and changes it.
+// Ledger lets the leader read and change the state of the cluster.
 type Ledger interface {
 	Leading() bool
 	Read(func(*fsm.State))
 	Propose(context.Context, fsm.Command) (fsm.Result, error)
 }
 
-// Config is what New needs.
+// Config has the dependencies of an Admission.
 type Config struct {
-	Cluster identity.ClusterInfo // that this machine belongs to
+	Cluster identity.ClusterInfo // the cluster that this machine belongs to
 	Ledger  Ledger
-	// Addresses lists where the members are, except one.
+	// Addresses returns the addresses of all members except the given one.
 	Addresses func(except task.NodeID) []identity.Member
 	// Met is called with the addresses of a new member.
 	Met   func(task.NodeID, discovery.Peer)
@@ -34,7 +35,7 @@ type Config struct {
 	Log   *slog.Logger
 }
 
-// Admission admits newcomers.
+// Admission lets new machines join the cluster and new clients log in.
 type Admission struct {
 	Config
 	Desk *Desk
@@ -45,7 +46,7 @@ var _ transport.Handler = (*Admission)(nil)
 // New returns a member's Admission. It refuses all requests while the member does not lead.
 func New(c Config) *Admission { return &Admission{c, newDesk(c)} }
 
-// ServeCall answers what other members pass on.
+// ServeCall handles the pairing, login and join requests that other members forward to the leader.
 func (a *Admission) ServeCall(ctx context.Context, from task.NodeID, method transport.Method, body []byte) (any, error) {
 	switch method {
 	case transport.MethodPair:
@@ -78,28 +79,16 @@ func (a *Admission) join(ctx context.Context, _ task.NodeID, q *join.Request) (*
 		return nil, err
 	}
 	admit := &fsm.AdmitNode{TokenHash: identity.HashSecret(q.TokenSecret), Node: q.Info.ID, Name: q.Info.Name, Worker: !q.Info.Voter, Key: key}
-	if err := a.refusal(admit); err != nil {
-		return nil, err
-	}
-	a.Ledger.Read(func(s *fsm.State) {
-		if err = nameFree(s, q.Info); err != nil {
-			return
-		}
-		if err = versionFits(s, &q.Info); err != nil {
-			return
-		}
-		err = tokenMadeFor(s, admit.TokenHash, q.Info.Name, q.Info.ID, key)
+	err = a.admit(ctx, admit, func(s *fsm.State) error {
+		return cmp.Or(checkNameFree(s, q.Info), checkVersion(s, &q.Info), checkTokenOwner(s, admit.TokenHash, q.Info.Name, q.Info.ID, key))
 	})
 	if err != nil {
-		return nil, err
-	}
-	if err := a.commit(ctx, admit); err != nil {
 		return nil, err
 	}
 	return a.welcome(q.CSR, q.Info, q.Addrs)
 }
 
-// rejoin admits a member that lost its log under a new id, and removes the old id. The caller's certificate proves the old id.
+// rejoin gives a new node id to a member that has lost its Raft log, and removes the old id. The caller's certificate proves the old id.
 func (a *Admission) rejoin(ctx context.Context, from task.NodeID, q *transport.RejoinRequest) (*join.Reply, error) {
 	name, worker, err := "", false, error(nil)
 	a.Ledger.Read(func(s *fsm.State) {
@@ -132,32 +121,40 @@ func (a *Admission) rejoin(ctx context.Context, from task.NodeID, q *transport.R
 	return a.welcome(q.CSR, q.Info, q.Addrs)
 }
 
-// commit proposes a command. A refusal by the ledger is an error.
-func (a *Admission) commit(ctx context.Context, c fsm.Command) error {
-	r, err := a.Ledger.Propose(ctx, c)
+// commit proposes a command and waits for the result. It returns an error if the ledger refuses the command.
+func (c *Config) commit(ctx context.Context, command fsm.Command) error {
+	r, err := c.Ledger.Propose(ctx, command)
 	if err == nil && r.Err != nil {
 		err = r.Err
 	}
 	return err
 }
 
-// refusal checks an unauthenticated caller's command before it is proposed, so that an invalid token causes no log entry. Only the leader
-// knows all tokens.
-func (a *Admission) refusal(c interface {
+type admitCommand interface {
+	fsm.Command
 	Refusal(*fsm.State) *task.Problem
-}) error {
-	if !a.Ledger.Leading() {
-		return errNotLeading
-	}
-	var refusal *task.Problem
-	a.Ledger.Read(func(s *fsm.State) { refusal = c.Refusal(s) })
-	if refusal != nil {
-		return refusal
-	}
-	return nil
 }
 
-// welcome issues the certificate of a committed member, and tells it where the others are.
+// admit commits the command that admits an unauthenticated caller. It first verifies the caller's token and then calls check, so that an
+// invalid token causes no log entry and reveals nothing about the cluster.
+func (a *Admission) admit(ctx context.Context, c admitCommand, check func(*fsm.State) error) (err error) {
+	if !a.Ledger.Leading() { // only the leader knows all tokens
+		return errNotLeading
+	}
+	a.Ledger.Read(func(s *fsm.State) {
+		if refusal := c.Refusal(s); refusal != nil {
+			err = refusal
+		} else {
+			err = check(s)
+		}
+	})
+	if err != nil {
+		return err
+	}
+	return a.commit(ctx, c)
+}
+
+// welcome issues the certificate of a newly admitted member, and returns it with the addresses of the other members.
 func (a *Admission) welcome(csr string, info task.NodeInfo, addrs []string) (*join.Reply, error) {
 	reply := &join.Reply{Cluster: a.Cluster}
 	var key []byte
@@ -174,9 +171,9 @@ func (a *Admission) welcome(csr string, info task.NodeInfo, addrs []string) (*jo
 	return reply, nil
 }
 
-// versionFits refuses a machine whose version is too far from the cluster's, or older than every member's. It might be unable to read the
+// checkVersion refuses a machine whose version is too far from the cluster's, or older than every member's. It might be unable to read the
 // ledger.
-func versionFits(s *fsm.State, info *task.NodeInfo) error {
+func checkVersion(s *fsm.State, info *task.NodeInfo) error {
 	level := s.Nodes.Level()
 	if l := max(info.Level, 1); l < level || l > level+1 {
 		return leader.LevelProblem(s, info, level)
@@ -184,8 +181,8 @@ func versionFits(s *fsm.State, info *task.NodeInfo) error {
 	return nil
 }
 
-// nameFree refuses a second machine of the same name: people tell machines apart by it.
-func nameFree(s *fsm.State, info task.NodeInfo) error {
+// checkNameFree returns an error if another member already has a machine's name. Names must be unique, because users identify machines by them.
+func checkNameFree(s *fsm.State, info task.NodeInfo) error {
 	for _, n := range s.Nodes.All() {
 		if n.Gone == "" && n.Info.Name == info.Name && n.Info.ID != info.ID {
 			return nameTaken(s.Cluster.Name, info.Name, n.Online)

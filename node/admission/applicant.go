@@ -2,70 +2,57 @@ package admission
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/rand"
-	"encoding/hex"
 	"time"
 
+	"lanjobs/task/bell"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 	"lanjobs/transport/join"
 	"lanjobs/transport/pake"
 )
 
-// applicant is a machine, or a person at one, that waits for its code to be typed. The desk's mu guards it.
+// applicant is a machine or person that waits for its pairing code to be typed. Desk.mu guards it. Its states change like this:
 //
 //	again ─ a fresh share ─> waiting ─ a code is typed ─> challenge ─ right proof ─> confirmed ─ a person ─> approved, refused
 //	  ^                                                       │
 //	  └────────── wrong proof, none in time, or a share for another round (then waiting at once)
 type applicant struct {
-	request join.PairRequest // Round and Share are the newest; a share is compared with one code only
+	request join.PairRequest // has the newest round and key share; each share is tested against only one code
 	claim   join.PairClaim
 	remote  string
-	since   time.Duration // awake time of the first request
-	seen    time.Duration // awake time of the last reply to the applicant
-	held    int           // number of its requests that are waiting for a change
+	since   time.Duration // when the first request arrived, by Clock.Awake
+	seen    time.Duration // when the applicant last got a reply, by Clock.Awake
+	held    int           // number of the applicant's requests that are blocked, waiting for a change
 
 	state   join.PairState
-	own     []byte            // our share of the challenge
-	keys    *pake.Keys        // of the challenge; proven once state is confirmed
-	code    identity.PairCode // that was typed, once state is confirmed
-	pairing string            // the id by which the person who typed the code decides
+	own     []byte            // the leader's share in the key exchange
+	keys    *pake.Keys        // the result of the key exchange; verified once the state is confirmed
+	code    identity.PairCode // the code that the user typed; correct once the state is confirmed
+	pairing string            // the id with which the user who typed the code approves or refuses the applicant
 	told    bool              // the machine knows that its code was typed
 	decided time.Duration
 	by      string
 	sealed  []byte
 	granted string // the role that a person was given
-	wrong   int    // see PairReply
+	wrong   int    // number of wrong codes typed while this applicant waited
 
-	changed chan struct{} // closed when there is something to answer
+	changed bell.Bell // wakes the applicant's waiting requests
 }
 
-// change wakes the applicant's waiting requests.
-func (a *applicant) change() {
-	close(a.changed)
-	a.changed = make(chan struct{})
-}
-
-// open reports whether nobody has decided yet.
+// open reports whether the applicant has been neither approved nor refused yet.
 func (a *applicant) open() bool {
 	return a.state != join.PairApproved && a.state != join.PairRefused
 }
 
-// decidedFor returns how long ago somebody decided; 0 if nobody has.
-func (a *applicant) decidedFor(now time.Duration) time.Duration {
-	if a.open() {
-		return 0
-	}
-	return now - a.decided
-}
-
-// hear reads a new share, or the answer to a challenge, from an applicant's request. It reports whether the state changed.
-func (a *applicant) hear(q join.PairRequest, now time.Duration) (news bool) {
+// update reads a new key share, or the response to a challenge, from an applicant's request. It reports whether the state changed.
+func (a *applicant) update(q join.PairRequest, now time.Duration) (news bool) {
 	switch {
 	case !a.open():
 		return false
 	case q.Round > a.request.Round && q.Proof == nil:
-		// The applicant's code did not match the challenge, or this is its first share at this leader.
+		// The applicant's code did not match the challenge, or this is the first key share that it sends to this leader.
 		a.request.Round, a.request.Share = q.Round, bytes.Clone(q.Share)
 		a.restart(join.PairWaiting)
 	case a.state == join.PairChallenge && q.Round == a.request.Round && q.Proof != nil:
@@ -73,27 +60,27 @@ func (a *applicant) hear(q join.PairRequest, now time.Duration) (news bool) {
 			a.endRound()
 			break
 		}
-		a.state, a.pairing, a.decided = join.PairConfirmed, newPairingID(), now
+		a.state, a.pairing, a.decided = join.PairConfirmed, rand.Text(), now
 	default:
 		return false
 	}
-	a.change()
+	a.changed.Ring()
 	return true
 }
 
 // challenge asks the machine to prove that it has the code from which keys were made.
 func (a *applicant) challenge(code identity.PairCode, own []byte, keys *pake.Keys) {
 	a.state, a.code, a.own, a.keys = join.PairChallenge, code, own, keys
-	a.change()
+	a.changed.Ring()
 }
 
-// endRound asks for a fresh share: one that was compared with a code is not used again.
+// endRound asks the applicant for a new key share. A share that was tested against a code is never used again.
 func (a *applicant) endRound() {
 	a.restart(join.PairAgain)
-	a.change()
+	a.changed.Ring()
 }
 
-// restart forgets the results of the last round.
+// restart discards the results of the last round of the key exchange.
 func (a *applicant) restart(s join.PairState) {
 	a.state, a.code, a.own, a.keys, a.pairing, a.told = s, "", nil, nil, "", false
 }
@@ -101,8 +88,8 @@ func (a *applicant) restart(s join.PairState) {
 // quickDecision delays telling a machine that its code was typed, because with "approve --yes" the approval follows at once.
 const quickDecision = time.Second
 
-// nothingFor reports whether a request must wait because the applicant's state has not changed.
-func (a *applicant) nothingFor(q join.PairRequest, now time.Duration) bool {
+// mustWait reports whether a request must wait because the applicant's state has not changed.
+func (a *applicant) mustWait(q join.PairRequest, now time.Duration) bool {
 	switch a.state {
 	case join.PairWaiting:
 		return q.Round == a.request.Round
@@ -126,18 +113,9 @@ func (a *applicant) reply() join.PairReply {
 	return r
 }
 
-// view is what a person sees of an applicant. It has no code: the leader does not know it.
+// view describes an applicant for the API. The result has no pairing code, because the leader does not know it.
 func (a *applicant) view(now time.Duration) transport.PairingView {
-	role := a.claim.Role
-	if a.granted != "" {
-		role = a.granted
-	}
+	role := cmp.Or(a.granted, a.claim.Role)
 	return transport.PairingView{ID: a.pairing, Role: role, Node: a.claim.Node, Name: a.claim.Name, OS: a.claim.OS, Arch: a.claim.Arch, Version: a.claim.Version,
 		Address: a.remote, AskedSeconds: (now - a.since).Round(time.Second).Seconds(), Worker: a.claim.Worker}
-}
-
-func newPairingID() string {
-	b := make([]byte, 8)
-	_, _ = rand.Read(b) // never fails
-	return hex.EncodeToString(b)
 }

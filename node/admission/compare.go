@@ -17,8 +17,8 @@ import (
 // maxTyped is how many typed codes are remembered, so that a repeated request does not count as another guess.
 const maxTyped = 32
 
-// Check compares a code that somebody typed with those of the waiting machines, and returns the one that has proven to have it. A repeat
-// under the same request id returns the same answer.
+// Check tests a typed pairing code against all waiting machines, and returns the machine that proves to have it. A retry with the same
+// request id returns the same result.
 func (d *Desk) Check(ctx context.Context, code identity.PairCode, id task.RequestID) (*transport.PairingView, error) {
 	select {
 	case d.comparing <- struct{}{}:
@@ -33,13 +33,13 @@ func (d *Desk) Check(ctx context.Context, code identity.PairCode, id task.Reques
 			return d.outcome(t)
 		}
 	}
-	d.forget()
-	if left := d.lockedUntil - d.clock.Awake(); left > 0 {
+	d.dropExpired()
+	if left := d.lockedUntil - d.Clock.Awake(); left > 0 {
 		return nil, task.NewProblem(task.ErrNotAllowed, fmt.Sprintf("pairing is locked for %s after %d wrong codes.", left.Round(time.Second), wrongCodes),
 			"Check the code on the new machine and type it again later; it stays valid")
 	}
 	if len(d.waiting) == 0 {
-		d.await(ctx, d.news, arrivalWait)
+		d.await(ctx, d.news.Changed(), arrivalWait)
 	}
 	t := typedCode{id: id}
 	var silent []string
@@ -73,7 +73,7 @@ func (d *Desk) undecided(code identity.PairCode) *applicant {
 	return nil
 }
 
-// outcome is the answer to a typed code. Callers hold mu.
+// outcome returns the applicant that a typed code has matched, or the error that the code has caused. Callers hold mu.
 func (d *Desk) outcome(t typedCode) (*transport.PairingView, error) {
 	if t.err != nil {
 		return nil, t.err
@@ -82,19 +82,18 @@ func (d *Desk) outcome(t typedCode) (*transport.PairingView, error) {
 	if err != nil {
 		return nil, err
 	}
-	v := a.view(d.clock.Awake())
-	return &v, nil
+	return new(a.view(d.Clock.Awake())), nil
 }
 
-// compare challenges every waiting machine and waits for the answers. silent are those that did not answer in time. Callers hold mu; it is
-// released while waiting.
+// compare asks every waiting machine to prove that it has a code. It returns the machine that does, and the names of those that timed out.
+// Callers hold mu; it is released while waiting.
 func (d *Desk) compare(ctx context.Context, code identity.PairCode) (found *applicant, silent []string, err error) {
 	_, ca, err := d.cluster()
 	if err != nil {
 		return nil, nil, err
 	}
 	asked := map[*applicant]*pake.Keys{}
-	for _, a := range d.line() {
+	for _, a := range d.oldestFirst() {
 		if a.state != join.PairWaiting {
 			continue
 		}
@@ -106,7 +105,7 @@ func (d *Desk) compare(ctx context.Context, code identity.PairCode) (found *appl
 		a.challenge(code, own, keys)
 		asked[a] = keys
 	}
-	for end := d.clock.Awake() + challengeWait; ; {
+	for end := d.Clock.Awake() + challengeWait; ; {
 		pending := 0
 		for a, keys := range asked {
 			switch {
@@ -117,14 +116,14 @@ func (d *Desk) compare(ctx context.Context, code identity.PairCode) (found *appl
 				pending++
 			}
 		}
-		left := end - d.clock.Awake()
-		if pending == 0 || left <= 0 || !d.await(ctx, d.news, left) && ctx.Err() != nil {
+		left := end - d.Clock.Awake()
+		if pending == 0 || left <= 0 || !d.await(ctx, d.news.Changed(), left) {
 			break
 		}
 	}
 	for a, keys := range asked {
 		if a.keys == keys && a.state == join.PairChallenge {
-			a.endRound() // ignore a late answer
+			a.endRound() // a response that arrives after the timeout is ignored
 			silent = append(silent, a.claim.Name)
 		}
 	}
@@ -133,17 +132,17 @@ func (d *Desk) compare(ctx context.Context, code identity.PairCode) (found *appl
 
 // wrongCode counts a code that no waiting machine has, and returns the error for the person who typed it.
 func (d *Desk) wrongCode(code identity.PairCode, silent []string) error {
-	now := d.clock.Awake()
+	now := d.Clock.Awake()
 	waiting := d.views()
 	if len(waiting) > 0 {
 		if d.wrong++; d.wrong >= wrongCodes {
 			d.wrong, d.lockedUntil = 0, now+lockTime
 		}
-		d.log.Warn("a pairing code was typed that no waiting machine has", "waiting", len(waiting), "in a row", d.wrong)
+		d.Log.Warn("a pairing code was typed that no waiting machine has", "waiting", len(waiting), "in a row", d.wrong)
 	}
 	for _, a := range d.waiting {
 		a.wrong++
-		a.change()
+		a.changed.Ring()
 	}
 	detail := fmt.Sprintf("no waiting machine has the code %s. Codes have no I, L, O or U, work once, last %d minutes.", code, int(join.PairLast.Minutes()))
 	if len(waiting) == 0 {

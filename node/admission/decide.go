@@ -11,7 +11,7 @@ import (
 	"lanjobs/transport/join"
 )
 
-// Approve lets in the machine or the person whose code was typed. A repeat is harmless.
+// Approve admits the machine or person whose code was typed. Calling it again is harmless.
 func (d *Desk) Approve(ctx context.Context, pairing string, b transport.PairDecision, by string) (*transport.PairingView, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -19,7 +19,7 @@ func (d *Desk) Approve(ctx context.Context, pairing string, b transport.PairDeci
 	if err != nil {
 		return nil, err
 	}
-	if err := fits(a, b); err != nil {
+	if err := checkDecision(a, b); err != nil {
 		return nil, err
 	}
 	if a.state == join.PairConfirmed {
@@ -30,12 +30,11 @@ func (d *Desk) Approve(ctx context.Context, pairing string, b transport.PairDeci
 	if a.state != join.PairApproved {
 		return nil, task.NewProblem(task.ErrConflict, a.claim.Name+" was refused meanwhile.", "")
 	}
-	v := a.view(d.clock.Awake())
-	return &v, nil
+	return new(a.view(d.Clock.Awake())), nil
 }
 
-// fits refuses an approval with a role for a machine, or without one for a person. The approver expected the other kind of applicant.
-func fits(a *applicant, b transport.PairDecision) error {
+// checkDecision refuses an approval with a role for a machine, or without one for a person. The approver expected the other kind of applicant.
+func checkDecision(a *applicant, b transport.PairDecision) error {
 	switch {
 	case a.claim.Role == "" && b.Role != "":
 		return task.NewProblem(task.ErrInvalid, a.claim.Name+" is a machine that wants to join: it becomes a worker or a voter.", "lanjobs approve CODE --role worker")
@@ -46,7 +45,7 @@ func fits(a *applicant, b transport.PairDecision) error {
 	return nil
 }
 
-// grant makes a token for one applicant and seals it. Callers hold mu; it is released while the token is committed.
+// grant creates a join or login token for one applicant and encrypts it. Callers hold mu; it is released while the token is committed.
 func (d *Desk) grant(ctx context.Context, a *applicant, b transport.PairDecision, by string) error {
 	name, ca, err := d.cluster()
 	if err != nil {
@@ -61,16 +60,13 @@ func (d *Desk) grant(ctx context.Context, a *applicant, b transport.PairDecision
 	hash := identity.HashSecret(token.Secret)
 	c := &fsm.CreateToken{ID: pairTokenID(hash, a.claim.Name, a.claim.Node, key), Hash: hash, TTL: task.MillisOf(pairTokenTTL), Uses: 1, Worker: b.Worker, Role: fsm.Role(b.Role), By: by}
 	d.mu.Unlock()
-	r, err := d.ledger.Propose(ctx, c)
+	err = d.commit(ctx, c)
 	d.mu.Lock()
-	if err == nil && r.Err != nil {
-		err = r.Err
-	}
 	if err != nil {
 		return err
 	}
 	if a.state != join.PairConfirmed || a.keys != keys {
-		return nil // decided meanwhile, in another way or by the same request sent twice
+		return nil // another request approved or refused the applicant while mu was released
 	}
 	if a.sealed, err = (join.PairGrant{Token: token.String(), By: by, Cluster: name, Role: b.Role}).Seal(keys); err != nil {
 		return err
@@ -80,7 +76,7 @@ func (d *Desk) grant(ctx context.Context, a *applicant, b transport.PairDecision
 	return nil
 }
 
-// Refuse sends away the machine or the person whose code was typed.
+// Refuse rejects the machine or person whose code was typed.
 func (d *Desk) Refuse(pairing, by string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -100,7 +96,7 @@ func (d *Desk) Refuse(pairing, by string) error {
 }
 
 func (d *Desk) decide(a *applicant, s join.PairState, by string) {
-	a.state, a.by, a.decided = s, by, d.clock.Awake()
-	a.change()
-	d.log.Info("pairing approved or refused", "name", a.claim.Name, "asks for", cmp.Or(a.claim.Role, "join"), "gets", a.granted, "remote", a.remote, "decision", string(s), "by", by)
+	a.state, a.by, a.decided = s, by, d.Clock.Awake()
+	a.changed.Ring()
+	d.Log.Info("pairing approved or refused", "name", a.claim.Name, "asks for", cmp.Or(a.claim.Role, "join"), "gets", a.granted, "remote", a.remote, "decision", string(s), "by", by)
 }

@@ -5,12 +5,14 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"maps"
 	"slices"
 	"sync"
 	"time"
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/bell"
 	"lanjobs/task/names"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
@@ -23,11 +25,12 @@ const (
 	maxApplicantsPerHost = 4
 	// applicantSilence is how long an applicant may send no request before it is dropped.
 	applicantSilence = 20 * time.Second
-	// challengeWait is how long the waiting machines may take to answer to a typed code; it must end before a forwarded request does.
+	// challengeWait is how long waiting machines may take to prove that they have a typed code. It is shorter than the API's timeout for
+	// forwarded requests.
 	challengeWait = 2500 * time.Millisecond
 	// arrivalWait is how long a new leader waits for the previous leader's applicants to contact it.
 	arrivalWait = 2 * time.Second
-	// decideWithin is how long a person may think before saying yes.
+	// decideWithin is how long a user may take to approve an applicant after typing its code.
 	decideWithin = 2 * time.Minute
 	// decidedKeep is how long a decision is kept for a machine that does not fetch it.
 	decidedKeep = time.Minute
@@ -36,25 +39,23 @@ const (
 	// After wrongCodes wrong codes in a row pairing is locked for lockTime.
 	wrongCodes = 5
 	lockTime   = time.Minute
-	// leadTick is how soon a waiting request notices that this node does not lead any more.
+	// leadTick is how often a blocked request checks whether this node is still the leader.
 	leadTick = time.Second
 )
 
-// Desk is the leader's part of pairing: it knows who waits with a code. It keeps that in memory only, since each request of a waiting
-// machine has all that the next leader must know.
+// Desk is the leader's side of pairing. It tracks the applicants: machines and people that wait for their code to be typed. The list is
+// kept only in memory, because the next leader can rebuild it from the applicants' requests.
 type Desk struct {
-	clock  task.Clock
-	log    *slog.Logger // for approvals and refusals
-	guests *slog.Logger // for unauthenticated requests; debug level and rate-limited
-	ledger Ledger
+	Config
+	anonymousLog *slog.Logger // a rate-limited logger for unauthenticated requests
 
-	comparing chan struct{} // one typed code is compared at a time
+	comparing chan struct{} // a semaphore, so that only one typed code is checked at a time
 
 	mu          sync.Mutex
-	waiting     map[string]*applicant // by PairRequest.ID
-	news        chan struct{}         // closed when any machine has said something new
-	wrong       int                   // consecutive wrong codes
-	lockedUntil time.Duration         // awake time
+	waiting     map[string]*applicant // the applicants by PairRequest.ID
+	news        bell.Bell             // rings when a request changes the state of any applicant
+	wrong       int                   // number of wrong codes typed in a row
+	lockedUntil time.Duration         // pairing is locked until this time, by Clock.Awake
 	typed       []typedCode           // recent codes, so that a repeated request does not count as another guess
 }
 
@@ -66,24 +67,23 @@ type typedCode struct {
 }
 
 func newDesk(c Config) *Desk {
-	return &Desk{clock: c.Clock, log: c.Log, guests: transport.RateLimitedLog(c.Log, c.Clock), ledger: c.Ledger,
-		waiting: map[string]*applicant{}, news: make(chan struct{}), comparing: make(chan struct{}, 1)}
+	return &Desk{Config: c, anonymousLog: transport.RateLimitedLog(c.Log, c.Clock), waiting: map[string]*applicant{}, comparing: make(chan struct{}, 1)}
 }
 
 var errNotLeading = task.NewProblem(task.ErrNoLeader, "this machine does not lead now", "")
 
-// cluster returns the name of the cluster and the fingerprint of its authority.
+// cluster returns the name of the cluster and the fingerprint of its certificate authority.
 func (d *Desk) cluster() (name string, ca identity.Fingerprint, err error) {
-	d.ledger.Read(func(s *fsm.State) {
+	d.Ledger.Read(func(s *fsm.State) {
 		name = s.Cluster.Name
 		ca, err = identity.ClusterInfo{CACert: string(s.Cluster.CACert)}.Fingerprint()
 	})
 	return name, ca, err
 }
 
-// Ask answers a machine that wants to be let in. It holds the request until the applicant's state changes.
+// Ask handles a poll from a machine that waits for approval. It blocks until the applicant's state changes or the poll times out.
 func (d *Desk) Ask(ctx context.Context, q join.PairRequest, remote string) (join.PairReply, error) {
-	if !d.ledger.Leading() {
+	if !d.Ledger.Leading() {
 		return join.PairReply{}, errNotLeading
 	}
 	d.mu.Lock()
@@ -94,53 +94,50 @@ func (d *Desk) Ask(ctx context.Context, q join.PairRequest, remote string) (join
 		}
 		return join.PairReply{}, nil
 	}
-	d.forget()
+	d.dropExpired()
 	a, isNew, err := d.enter(q, remote)
 	if err != nil {
 		return join.PairReply{}, err
 	}
-	if a.hear(q, d.clock.Awake()) {
-		close(d.news)
-		d.news = make(chan struct{})
+	if a.update(q, d.Clock.Awake()) {
+		d.news.Ring()
 	}
 	if !isNew {
 		d.hold(ctx, a, q)
 	}
 	reply := a.reply()
 	reply.Cluster, _, _ = d.cluster()
-	a.seen = d.clock.Awake()
-	if !d.ledger.Leading() {
+	a.seen = d.Clock.Awake()
+	if !d.Ledger.Leading() {
 		return join.PairReply{}, errNotLeading
 	}
 	return reply, nil
 }
 
-// hold waits, with mu released meanwhile, until there is something to answer to q.
+// hold blocks a request until the applicant's state changes or the request times out. It releases mu while it waits.
 func (d *Desk) hold(ctx context.Context, a *applicant, q join.PairRequest) {
 	a.held++
 	defer func() { a.held-- }()
 	wrong := a.wrong
-	for end := d.clock.Awake() + join.PairHold; a.nothingFor(q, d.clock.Awake()) && a.wrong == wrong && d.ledger.Leading(); {
-		left := end - d.clock.Awake()
-		if left <= 0 || !d.await(ctx, a.changed, min(left, leadTick)) && ctx.Err() != nil {
+	for end := d.Clock.Awake() + join.PairHold; a.mustWait(q, d.Clock.Awake()) && a.wrong == wrong && d.Ledger.Leading(); {
+		left := end - d.Clock.Awake()
+		if left <= 0 || !d.await(ctx, a.changed.Changed(), min(left, leadTick)) {
 			return
 		}
 	}
 }
 
-// await waits for a channel with mu released. It reports whether the channel was closed in time.
-func (d *Desk) await(ctx context.Context, c <-chan struct{}, most time.Duration) bool {
+// await releases mu and waits until a channel is closed or the timeout is over. It returns false if ctx has ended.
+func (d *Desk) await(ctx context.Context, c <-chan struct{}, timeout time.Duration) bool {
 	d.mu.Unlock()
 	defer d.mu.Lock()
-	timer := d.clock.NewTimer(most)
-	defer timer.Stop()
 	select {
 	case <-c:
-		return true
-	case <-timer.C():
+	case <-d.Clock.After(timeout):
 	case <-ctx.Done():
+		return false
 	}
-	return false
+	return true
 }
 
 // enter finds or adds the applicant of a request. A new applicant (isNew) must be answered at once.
@@ -155,7 +152,7 @@ func (d *Desk) enter(q join.PairRequest, remote string) (a *applicant, isNew boo
 	if err != nil {
 		return nil, false, err
 	}
-	if err := d.mayAsk(claim); err != nil {
+	if err := d.checkClaim(claim); err != nil {
 		return nil, false, err
 	}
 	if _, err := identity.CSRKeyHash(q.CSR); err != nil {
@@ -164,18 +161,18 @@ func (d *Desk) enter(q join.PairRequest, remote string) (a *applicant, isNew boo
 	if !d.makeRoom(remote) {
 		return nil, false, task.NewProblem(task.ErrConflict, "too many machines wait to be let in already.", "On a member: lanjobs approve lists them. They are forgotten soon after they gave up")
 	}
-	now := d.clock.Awake()
-	a = &applicant{claim: claim, remote: remote, since: now, seen: now, state: join.PairAgain, changed: make(chan struct{})}
-	// A proof without our challenge is for the previous leader.
+	now := d.Clock.Awake()
+	a = &applicant{claim: claim, remote: remote, since: now, seen: now, state: join.PairAgain}
+	// Ignore any proof in the first request: it responds to a challenge of the previous leader.
 	a.request = join.PairRequest{ID: q.ID, Claim: q.Claim, CSR: q.CSR, Round: -1}
 	d.waiting[q.ID] = a
-	d.guests.Debug("a machine asks to be let in", "name", claim.Name, "asks for", cmp.Or(claim.Role, "join"), "remote", remote, "version", claim.Version)
+	d.anonymousLog.Debug("a machine asks to be let in", "name", claim.Name, "asks for", cmp.Or(claim.Role, "join"), "remote", remote, "version", claim.Version)
 	return a, true, nil
 }
 
-// makeRoom reports whether one more applicant from an address fits. If the list is full, it drops the oldest applicant of the address with
-// the most, provided the new one's address has fewer. So two attackers cannot block the list. A dropped applicant retries with the same
-// code. No applicant is dropped while its code is being compared.
+// makeRoom reports whether one more applicant from an address fits into the waiting list. If the list is full, it drops the oldest
+// applicant of the address with the most applicants, so that attackers cannot block the list. A dropped applicant retries with the same
+// code. An applicant is never dropped while its code is being checked.
 func (d *Desk) makeRoom(remote string) bool {
 	all, of := 0, map[string]int{}
 	for _, a := range d.waiting {
@@ -189,7 +186,7 @@ func (d *Desk) makeRoom(remote string) bool {
 		return here < maxApplicantsPerHost
 	}
 	var out *applicant
-	for _, a := range d.line() { // the longest first
+	for _, a := range d.oldestFirst() {
 		movable := a.state == join.PairWaiting || a.state == join.PairAgain
 		if movable && of[a.remote] > max(here, 1) && (out == nil || of[a.remote] > of[out.remote]) {
 			out = a
@@ -202,13 +199,13 @@ func (d *Desk) makeRoom(remote string) bool {
 	return true
 }
 
-// mayAsk refuses an applicant early if its admission would fail after approval.
-func (d *Desk) mayAsk(c join.PairClaim) (err error) {
+// checkClaim refuses an applicant early if its admission would fail after approval.
+func (d *Desk) checkClaim(c join.PairClaim) (err error) {
 	switch {
 	case c.Role == "" && names.Clean(c.Name) != c.Name:
 		return task.NewProblem(task.ErrInvalid, "the node name is not allowed: use a-z, 0-9 and -", "Give this machine another name: --node-name NAME")
 	case c.Role == "":
-		d.ledger.Read(func(s *fsm.State) { err = nameFree(s, task.NodeInfo{ID: c.Node, Name: c.Name}) })
+		d.Ledger.Read(func(s *fsm.State) { err = checkNameFree(s, task.NodeInfo{ID: c.Node, Name: c.Name}) })
 		return err
 	case !fsm.Role(c.Role).Valid():
 		return task.NewProblem(task.ErrInvalid, fmt.Sprintf("there is no role %q here: viewer, operator or admin", c.Role), "")
@@ -218,18 +215,18 @@ func (d *Desk) mayAsk(c join.PairClaim) (err error) {
 
 func (d *Desk) drop(a *applicant, why string) {
 	delete(d.waiting, a.request.ID)
-	a.change()
-	d.guests.Debug("a machine waits no longer", "name", a.claim.Name, "remote", a.remote, "reason", why)
+	a.changed.Ring()
+	d.anonymousLog.Debug("a machine waits no longer", "name", a.claim.Name, "remote", a.remote, "reason", why)
 }
 
-// forget drops machines that have gone, and decisions that were not fetched in time. Callers hold mu.
-func (d *Desk) forget() {
-	now := d.clock.Awake()
+// dropExpired drops applicants that have stopped polling, and decisions that were not fetched in time. Callers hold mu.
+func (d *Desk) dropExpired() {
+	now := d.Clock.Awake()
 	for _, a := range d.waiting {
 		switch {
 		case a.state == join.PairConfirmed && now-a.decided > decideWithin:
 			a.endRound()
-		case a.decidedFor(now) > decidedKeep && a.held == 0:
+		case !a.open() && now-a.decided > decidedKeep && a.held == 0:
 			d.drop(a, "decided")
 		case a.held == 0 && now-a.seen > applicantSilence:
 			d.drop(a, "silent")
@@ -239,39 +236,34 @@ func (d *Desk) forget() {
 	}
 }
 
-// Waiting lists the machines that wait, the longest first.
+// Waiting lists the applicants that wait for approval, the oldest first.
 func (d *Desk) Waiting() []transport.PairingView {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.forget()
+	d.dropExpired()
 	return d.views()
 }
 
 func (d *Desk) views() []transport.PairingView {
 	out := []transport.PairingView{}
-	for _, a := range d.line() {
+	for _, a := range d.oldestFirst() {
 		if a.open() {
-			out = append(out, a.view(d.clock.Awake()))
+			out = append(out, a.view(d.Clock.Awake()))
 		}
 	}
 	return out
 }
 
-// line is everybody who waits, in the order in which they came.
-func (d *Desk) line() []*applicant {
-	all := make([]*applicant, 0, len(d.waiting))
-	for _, a := range d.waiting {
-		all = append(all, a)
-	}
-	slices.SortFunc(all, func(a, b *applicant) int {
+// oldestFirst returns all applicants, the oldest first.
+func (d *Desk) oldestFirst() []*applicant {
+	return slices.SortedFunc(maps.Values(d.waiting), func(a, b *applicant) int {
 		return cmp.Or(cmp.Compare(a.since, b.since), cmp.Compare(a.request.ID, b.request.ID))
 	})
-	return all
 }
 
-// find returns the applicant whose code was typed, by the id that the person got.
+// find returns the applicant with a pairing id, as returned by Check.
 func (d *Desk) find(pairing string) (*applicant, error) {
-	d.forget()
+	d.dropExpired()
 	for _, a := range d.waiting {
 		if a.pairing == pairing && pairing != "" {
 			return a, nil

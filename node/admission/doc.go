@@ -1,14 +1,14 @@
 // Package admission lets machines and people into a cluster. It runs on the leader.
 //
-// There are three ways in: with a token that a person made, with a code that the newcomer shows and a person types on a member (Desk), and,
-// for a member that lost its log, with the certificate that it still has. Whoever comes in is committed to the ledger before a certificate
-// is issued. A newcomer without a valid token or code learns nothing of the cluster, and leaves no trace in its log.
+// A newcomer needs a token, or shows a pairing code that a user types on a member (Desk). A member that has lost its Raft log can rejoin
+// with its certificate. Every admission is committed to the ledger before a certificate is issued. A caller without a valid token or code
+// learns nothing about the cluster and causes no ledger entry.
 //
-// The package knows no network and no disk. Requests come from other members, which pass on what newcomers ask them.
+// The package uses neither network nor disk. Other members forward the newcomers' requests to it.
 //
 // What happens on failures:
 //
-//	the leader changes      waiting machines ask the next one and bring all that it must know; a code that was typed is typed again
-//	an answer is lost       the newcomer asks again
+//	the leader changes      waiting machines poll the new leader; a code that was typed but not yet approved must be typed again
+//	a response is lost      the newcomer retries
 //	somebody guesses codes  after 5 wrong codes pairing is locked for a minute
 package admission

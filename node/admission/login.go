@@ -36,21 +36,14 @@ func (a *Admission) login(ctx context.Context, _ task.NodeID, q *join.LoginReque
 	}
 	id := identity.ClientIDOf(key)
 	admit := &fsm.AdmitClient{TokenHash: identity.HashSecret(q.TokenSecret), ID: id, Name: q.Name, Key: key}
-	if err := a.refusal(admit); err != nil {
-		return nil, err
-	}
-	a.Ledger.Read(func(s *fsm.State) { err = tokenMadeFor(s, admit.TokenHash, q.Name, "", key) })
-	if err != nil {
-		return nil, err
-	}
-	if err := a.commit(ctx, admit); err != nil {
+	if err := a.admit(ctx, admit, func(s *fsm.State) error { return checkTokenOwner(s, admit.TokenHash, q.Name, "", key) }); err != nil {
 		return nil, err
 	}
 	return a.welcomeClient(q.CSR, id)
 }
 
-// welcomeClient issues the certificate of a committed client, and tells it where the machines are. It gets none of the keys that members
-// share.
+// welcomeClient issues the certificate of a newly admitted client, and returns it with the members' addresses. A client gets none of the
+// keys that members share.
 func (a *Admission) welcomeClient(csr, id string) (*join.LoginReply, error) {
 	var caKey []byte
 	var client *fsm.Client
@@ -63,14 +56,14 @@ func (a *Admission) welcomeClient(csr, id string) (*join.LoginReply, error) {
 		return nil, err
 	}
 	reply := &join.LoginReply{ID: id, Role: string(client.Role), ClusterID: a.Cluster.ID, ClusterName: a.Cluster.Name, CACert: a.Cluster.CACert, Members: a.Addresses("")}
-	if csr == "" { // a browser
+	if csr == "" { // a browser uses a cookie and needs no certificate
 		return reply, nil
 	}
 	reply.Cert, err = ca.IssueClient(csr, id)
 	return reply, err
 }
 
-// tokenRole returns the role that a token gives: "" if it is for machines, or not known here.
+// tokenRole returns the role that a login token gives. It returns "" for a join token or an unknown token.
 func (a *Admission) tokenRole(secret string) (role fsm.Role, known bool) {
 	hash := identity.HashSecret(secret)
 	a.Ledger.Read(func(s *fsm.State) {
@@ -83,8 +76,8 @@ func (a *Admission) tokenRole(secret string) (role fsm.Role, known bool) {
 	return role, known
 }
 
-// A token that was made because of a code is only for the machine or person that a member approved: that name, that node, that key. Its id
-// is a hash of them, so that every leader can check who uses it.
+// A token created by pairing is valid only for the approved applicant. The token's id is a hash of the applicant's name, node id and key,
+// so that any leader can check who uses it.
 const (
 	pairTokenPrefix = "p"
 	pairTokenChars  = 32 // characters of the hash in a token's id
@@ -100,8 +93,8 @@ func pairTokenID(hash []byte, name string, node task.NodeID, key []byte) string 
 	return pairTokenPrefix + hex.EncodeToString(h.Sum(nil))[:pairTokenChars]
 }
 
-// tokenMadeFor checks that a token created by pairing is used by the approved applicant. Other tokens are valid for any holder.
-func tokenMadeFor(s *fsm.State, hash []byte, name string, node task.NodeID, key []byte) error {
+// checkTokenOwner checks that a token created by pairing is used by the approved applicant. Other tokens are valid for any holder.
+func checkTokenOwner(s *fsm.State, hash []byte, name string, node task.NodeID, key []byte) error {
 	for _, t := range s.Tokens {
 		bound := strings.HasPrefix(t.ID, pairTokenPrefix) && len(t.ID) == len(pairTokenPrefix)+pairTokenChars
 		if bound && bytes.Equal(t.Hash, hash) && t.ID != pairTokenID(hash, name, node, key) {

@@ -47,7 +47,7 @@ func (l *pairLab) admit(_ context.Context, q join.LoginRequest) (r join.LoginRep
 	}
 	for _, t := range l.tokens {
 		if t.ID != pairTokenID(t.Hash, q.Name, "", key) {
-			continue // see tokenMadeFor
+			continue // see checkTokenOwner
 		}
 		if bytes.Equal(identity.HashSecret(q.TokenSecret), t.Hash) && t.Role != "" && (q.Role == "" || q.Role == string(t.Role)) {
 			r = join.LoginReply{ID: identity.ClientIDOf(key), Role: string(t.Role), ClusterID: l.info.ID, ClusterName: l.info.Name, CACert: l.info.CACert}
@@ -263,7 +263,7 @@ func TestATokenOfACodeIsForWhoHadTheCode(t *testing.T) {
 		{"by a person", "anybody", "", "any", true},
 		{"unknown", "anybody", "", "any", true}, // the ledger refuses it
 	} {
-		err := tokenMadeFor(s, []byte(c.hash), c.name, c.node, []byte(c.key))
+		err := checkTokenOwner(s, []byte(c.hash), c.name, c.node, []byte(c.key))
 		if (err == nil) != c.ok || err != nil && !errors.Is(err, task.ErrNotAllowed) {
 			t.Errorf("%+v: %v", c, err)
 		}

@@ -12,94 +12,78 @@ import (
 	"lanjobs/transport"
 )
 
-// actBatch is the most jobs that one request changes, so that it ends within forwardWait even on a slow disk.
-const actBatch = 200
+// bulkActionLimit limits how many jobs one bulk action changes, so that the request does not time out on a slow disk.
+const bulkActionLimit = 200
 
-// jobAct is an action on all jobs that match a filter.
-type jobAct struct {
-	fits    func(*fsm.Job) bool // whether it would change something
+// bulkAction is an action on all jobs that match a filter.
+type bulkAction struct {
+	fits    func(*fsm.Job) bool // reports whether the action would change a job
 	command func(j task.JobID, by string, id task.RequestID) fsm.Command
 }
 
 func unfinished(j *fsm.Job) bool { return !j.State.Final() && !j.Cancelling }
 
 var (
-	cancelAll = jobAct{unfinished, func(j task.JobID, by string, id task.RequestID) fsm.Command {
+	cancelAll = bulkAction{unfinished, func(j task.JobID, by string, id task.RequestID) fsm.Command {
 		return &fsm.CancelJob{Job: j, By: by, RequestID: id}
 	}}
-	retryAll = jobAct{func(j *fsm.Job) bool { return deadShards(j) > 0 && (j.State.Final() || !j.Cancelling) }, func(j task.JobID, by string, id task.RequestID) fsm.Command {
+	retryAll = bulkAction{func(j *fsm.Job) bool { return deadShards(j) > 0 && (j.State.Final() || !j.Cancelling) }, func(j task.JobID, by string, id task.RequestID) fsm.Command {
 		return &fsm.RetryJob{Job: j, By: by, RequestID: id}
 	}}
-	pauseAll = jobAct{func(j *fsm.Job) bool { return unfinished(j) && !j.Paused }, func(j task.JobID, by string, id task.RequestID) fsm.Command {
+	pauseAll = bulkAction{func(j *fsm.Job) bool { return unfinished(j) && !j.Paused }, func(j task.JobID, by string, id task.RequestID) fsm.Command {
 		return &fsm.SetJob{Job: j, Action: fsm.JobPause, By: by, RequestID: id}
 	}}
-	resumeAll = jobAct{func(j *fsm.Job) bool { return unfinished(j) && j.Paused }, func(j task.JobID, by string, id task.RequestID) fsm.Command {
+	resumeAll = bulkAction{func(j *fsm.Job) bool { return unfinished(j) && j.Paused }, func(j task.JobID, by string, id task.RequestID) fsm.Command {
 		return &fsm.SetJob{Job: j, Action: fsm.JobResume, By: by, RequestID: id}
 	}}
 )
 
-// actOnAll answers POST /v1/jobs/cancel and the similar routes: it acts on the newest actBatch jobs of a filter.
-func (h *jobHandlers) actOnAll(act jobAct) handler {
-	return func(ctx context.Context, q *request) (*reply, error) {
-		f, err := readJobFilter(q)
-		if err != nil {
-			return nil, err
-		}
-		expect, err := q.count("expect", -1, 1<<30)
-		if err != nil {
-			return nil, err
-		}
+// actOnAll returns the handler of a bulk action such as POST /v1/jobs/cancel. One request changes the newest bulkActionLimit matching jobs.
+func (h *jobHandlers) actOnAll(act bulkAction) handler {
+	return func(ctx context.Context, q *request) (any, error) {
+		f, expect := readJobFilter(q), q.count("expect", -1, 1<<30)
 		if expect < 0 {
-			return nil, view.Invalid("expect is missing", "expect is missing: give the number of jobs that should match, as in expect=4")
+			q.fail(view.Invalid("the parameter expect is missing", "give the number of jobs that should match, as in expect=4"))
 		}
-		matches, left := 0, 0
+		if q.err != nil {
+			return nil, q.err
+		}
+		matches := 0
 		var ids []task.JobID
-		h.ledger.look(q, func(v *view.View) {
-			v.Jobs.NewestFirst(func(j *fsm.Job) bool {
-				if !f.match(j) {
-					return true
+		h.views.Ledger.Read(func(s *fsm.State) {
+			for j := range f.apply(s.Jobs.NewestFirst) {
+				if matches++; act.fits(j) {
+					ids = append(ids, j.ID)
 				}
-				matches++
-				if act.fits(j) {
-					if left++; left <= actBatch {
-						ids = append(ids, j.ID)
-					}
-				}
-				return true
-			})
+			}
 		})
 		if matches > expect+expect/10 {
-			return nil, task.NewProblem(task.ErrConflict, fmt.Sprintf("you saw %s, and now %d match; nothing was changed", task.Plural(expect, "job", "jobs"), matches), "Look at the list again.")
+			return nil, task.NewProblem(task.ErrConflict, fmt.Sprintf("you saw %s, and now %d match; nothing was changed", task.Count(expect, "job"), matches), "Look at the list again.")
 		}
-		changed, err := h.proposeAll(ctx, q, ids, act)
-		if errors.Is(err, task.ErrNoLeader) {
-			return nil, err // some outcomes are unknown, so the request must be repeated
+		out := transport.ActReply{Left: len(ids)}
+		// Concurrent proposals share log entries.
+		for _, err := range inParallel(ids[:min(len(ids), bulkActionLimit)], func(id task.JobID) error { return h.commit(ctx, act.command(id, q.By, q.id)) }) {
+			switch {
+			case err == nil:
+				out.Changed++
+				out.Left--
+			case errors.Is(err, task.ErrNoLeader):
+				return nil, err // some outcomes are unknown, so the request must be retried
+			case out.Problem == nil:
+				out.Problem = task.Explain(err)
+			}
 		}
-		out := transport.ActReply{Changed: changed, Left: left - changed}
-		if err != nil {
-			out.Problem = task.Explain(err)
-		}
-		return ok(out, nil)
+		return out, nil
 	}
 }
 
-// proposeAll acts on several jobs at once, so that they share log entries. It returns how many were changed, and why one was not.
-func (h *jobHandlers) proposeAll(ctx context.Context, q *request, ids []task.JobID, act jobAct) (int, error) {
-	errs := make([]error, len(ids))
-	var all sync.WaitGroup
-	for i, id := range ids {
-		all.Go(func() { _, errs[i] = h.ledger.propose(ctx, act.command(id, q.by, q.id)) })
+// inParallel calls f for each item in a goroutine of its own, and returns the results in the order of the items.
+func inParallel[T, R any](items []T, f func(T) R) []R {
+	results := make([]R, len(items))
+	var calls sync.WaitGroup
+	for i, item := range items {
+		calls.Go(func() { results[i] = f(item) })
 	}
-	all.Wait()
-	changed := 0
-	var problem error
-	for _, err := range errs {
-		switch {
-		case err == nil:
-			changed++
-		case problem == nil || errors.Is(err, task.ErrNoLeader):
-			problem = err
-		}
-	}
-	return changed, problem
+	calls.Wait()
+	return results
 }

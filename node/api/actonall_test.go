@@ -29,7 +29,7 @@ func TestJobsAreFoundByWhatPeopleKnow(t *testing.T) {
 
 func TestActsOnAFilter(t *testing.T) {
 	c := newCluster(t)
-	const many = actBatch + 50
+	const many = bulkActionLimit + 50
 	for i := range many {
 		c.submit(strings.Replace(hello, "hello", fmt.Sprintf("film-%d", i), 1))
 	}
@@ -45,7 +45,7 @@ func TestActsOnAFilter(t *testing.T) {
 		t.Fatalf("refused acts changed something: %d jobs wait", len(l.Items))
 	}
 	all := fmt.Sprintf("q=film&expect=%d", many)
-	if r := ask("pause", all); r != (transport.ActReply{Changed: actBatch, Left: 50}) {
+	if r := ask("pause", all); r != (transport.ActReply{Changed: bulkActionLimit, Left: 50}) {
 		t.Errorf("the first batch: %+v", r)
 	}
 	if r := ask("pause", all); r != (transport.ActReply{Changed: 50}) {

@@ -17,7 +17,7 @@ import (
 	"lanjobs/transport"
 )
 
-// isBulk reports whether a body holds many jobs, one a line.
+// isBulk reports whether a request submits many jobs, one per line.
 func isBulk(r *http.Request) bool {
 	return mediaType(r.Header.Get("Content-Type")) == transport.ContentTypeSpecs
 }
@@ -27,9 +27,9 @@ func isBulk(r *http.Request) bool {
 func readLines(q *request) error {
 	switch {
 	case q.http.Header.Get("Idempotency-Key") != "":
-		return view.Invalid("the header Idempotency-Key is for one job; here each has its own idempotency_key", "")
+		return invalidf("the header Idempotency-Key is for one job; here each has its own idempotency_key")
 	case q.query.Has("dry_run"):
-		return view.Invalid("dry_run is for one job", "")
+		return invalidf("dry_run is for one job")
 	}
 	body := bytes.TrimSuffix(q.body, []byte("\n"))
 	if n := bytes.Count(body, []byte("\n")) + 1; n > transport.MaxSubmitLines {
@@ -38,15 +38,15 @@ func readLines(q *request) error {
 	lines := lineReader{now: q.arrived, same: map[string]*submission{}}
 	for line := range bytes.SplitSeq(body, []byte("\n")) {
 		s := lines.read(line)
-		if s.id == "" && s.problem == nil {
+		if s.id == "" {
 			s.id = q.id + task.RequestID("."+strconv.Itoa(len(q.lines)))
 		}
 		switch {
 		case s.problem != nil:
 		case s.id.Valid():
-			s.requestedAs(s.id)
+			s.setRequestID(s.id)
 		default:
-			s.problem = task.Explain(view.Invalid(fmt.Sprintf("request_id is up to %d letters, digits and signs", task.MaxRequestID), ""))
+			s.problem = task.Explain(badRequestID("request_id"))
 		}
 		q.lines = append(q.lines, s)
 	}
@@ -56,9 +56,9 @@ func readLines(q *request) error {
 // lineReader parses lines into submissions. It caches specs, because many lines differ only in their request id.
 type lineReader struct {
 	now  time.Time
-	same map[string]*submission // by the text of their spec
-	tail []byte                 // the last spec that ended a line, from the comma before it
-	last *submission            // the submission made from tail
+	same map[string]*submission // caches submissions by the JSON text of their spec
+	tail []byte                 // the end of the previous line, starting at `,"spec":`
+	last *submission            // the submission parsed from the previous line
 }
 
 func (r *lineReader) read(line []byte) *submission {
@@ -73,7 +73,7 @@ func (r *lineReader) read(line []byte) *submission {
 		return refused(err)
 	}
 	if len(l.Spec) == 0 {
-		return refused(view.Invalid("there is no spec in this line", ""))
+		return refused(invalidf("there is no spec in this line"))
 	}
 	known := r.same[string(l.Spec)]
 	if known == nil {
@@ -108,12 +108,12 @@ func (r *lineReader) readHead(line []byte) (task.RequestID, bool) {
 
 // submitLines answers a POST /v1/jobs of many jobs. All are proposed together, so that they share log entries. If an outcome is unknown,
 // the request is repeated without the jobs that are known to be committed.
-func (h *submitHandlers) submitLines(ctx context.Context, q *request) (*reply, error) {
+func (h *submitHandlers) submitLines(ctx context.Context, q *request) (any, error) {
 	var open []*submission
 	var jobs []fsm.SubmitJob
 	for _, s := range q.lines {
 		if !s.done && s.problem == nil {
-			open, jobs = append(open, s), append(jobs, fsm.SubmitJob{RequestID: s.id, Spec: s.data, Digest: s.sum, By: q.by})
+			open, jobs = append(open, s), append(jobs, fsm.SubmitJob{RequestID: s.id, Spec: s.data, Digest: s.sum, By: q.By})
 		}
 	}
 	results, errs := h.leader.SubmitAll(ctx, jobs)
@@ -132,7 +132,7 @@ func (h *submitHandlers) submitLines(ctx context.Context, q *request) (*reply, e
 		return nil, unknown
 	}
 	answers := make([]transport.SubmitAnswer, len(q.lines))
-	h.ledger.look(q, func(v *view.View) {
+	h.views.Look(q.view, func(v *view.View) {
 		for i, s := range q.lines {
 			if out, err := submitted(v, s); err != nil {
 				answers[i].Problem = task.Explain(err)
@@ -148,5 +148,5 @@ func (h *submitHandlers) submitLines(ctx context.Context, q *request) (*reply, e
 			return nil, err
 		}
 	}
-	return (&reply{status: http.StatusOK, body: body.Bytes()}).set("Content-Type", typeLines), nil
+	return newReply(http.StatusOK, typeLines, body.Bytes()), nil
 }

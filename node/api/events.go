@@ -2,109 +2,93 @@ package api
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"log/slog"
+	"maps"
 	"math"
 	"net/http"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
 
+	"lanjobs/fsm"
 	"lanjobs/node/api/view"
 	"lanjobs/node/observe"
 	"lanjobs/task"
+	"lanjobs/task/bell"
 )
 
-// eventHandlers answer GET /v1/events from this member's audit log, or from the leader's if there is none here.
+// eventHandlers answer GET /v1/events from the audit log.
 type eventHandlers struct {
-	ledger ledgerAccess
-	audit  Audit // nil where there is none
-	clock  task.Clock
-	log    *slog.Logger
-	api    interface {
-		identify(r *http.Request, c Caller) (Caller, error)
+	ledgerAccess
+	audit Audit
+	clock task.Clock
+	log   *slog.Logger
+	api   interface {
+		identify(ctx context.Context, c Caller) (Caller, error)
 		forward(ctx context.Context, q *request, wait time.Duration) (*reply, error)
 	}
 }
 
-// list answers GET /v1/events, oldest first. Without from, after, since or tail it starts at the oldest stored event.
-func (h *eventHandlers) list(ctx context.Context, q *request) (*reply, error) {
-	f, err := h.filter(q)
-	if err != nil {
-		return nil, err
-	}
-	if h.audit == nil {
-		return nil, h.ledger.views.NoLeader()
+// list answers GET /v1/events with a page of events, the oldest first. By default it starts at the oldest stored event.
+func (h *eventHandlers) list(ctx context.Context, q *request) (any, error) {
+	f := h.filter(q)
+	if q.err != nil {
+		return nil, q.err
 	}
 	events, more, err := h.audit.Query(ctx, f)
-	if err != nil {
-		return nil, err
-	}
 	out := task.List[task.Event]{Kind: "EventList", Index: h.audit.Last().Index, Items: events}
-	if out.Items == nil {
+	if n := len(events); n == 0 {
 		out.Items = []task.Event{}
-	}
-	if n := len(events); more && n > 0 && !f.Tail {
+	} else if more && !f.Tail {
 		out.Next = observe.At(&events[n-1]).String()
 	}
-	return ok(out, nil)
+	return out, err
 }
 
-// stream answers GET /v1/events?follow=1 with JSON lines until the client disconnects. It starts at from, after or since, or else with the
-// last tail events. Empty lines are keep-alives.
+// stream answers GET /v1/events?follow=1 with JSON lines until the client disconnects. Empty lines are keep-alives. Without one of the
+// parameters from, after, since or tail, it sends only new events.
 func (h *eventHandlers) stream(w http.ResponseWriter, q *request) error {
 	if q.forwarded {
-		return view.Invalid("a stream cannot be forwarded to the leader", "")
+		return invalidf("a stream cannot be forwarded to the leader")
 	}
-	f, err := h.filter(q)
-	if err != nil {
-		return err
+	f := h.filter(q)
+	if q.err != nil {
+		return q.err
 	}
-	ctx, cancel := context.WithCancelCause(q.http.Context())
-	s := &lines{w: w, control: http.NewResponseController(w)}
-	var last observe.Position // read before the response starts, so that the client's next action is in the stream
-	if h.audit != nil {
-		last = h.audit.Last()
-	}
+	ctx, cancel := context.WithCancel(q.http.Context())
+	s := &eventWriter{w: w, cancel: cancel}
+	last := h.audit.Last() // read this before the response starts, so that the stream includes the events of the client's next request
 	w.Header().Set("Content-Type", typeLines)
 	w.WriteHeader(http.StatusOK)
-	var beats sync.WaitGroup
-	defer beats.Wait()
-	defer cancel(nil)
-	beats.Go(func() {
-		for pause(ctx, h.clock, beat) {
-			// Check the client again. A member that has installed a snapshot, or has no ledger, sees no removal event and would leave the
-			// stream open.
-			if _, err := h.api.identify(q.http, q.caller); errors.Is(err, task.ErrNotAllowed) {
-				cancel(err)
-			}
-			if err := s.write(nil); err != nil {
-				cancel(err)
+	var keepAlives sync.WaitGroup
+	defer keepAlives.Wait()
+	defer cancel()
+	_ = s.write(nil) // sends the headers; an error cancels ctx
+	keepAlives.Go(func() {
+		for bell.Sleep(ctx, h.clock, keepAliveEvery) && s.write(nil) == nil {
+			// Check that the client still has access. A member that has installed a snapshot, or has no ledger, sees no removal event and
+			// would leave the stream open.
+			if _, err := h.api.identify(ctx, q.Caller); errors.Is(err, task.ErrNotAllowed) {
+				cancel()
 			}
 		}
 	})
-	if err := s.write(nil); err != nil {
-		return nil // gone already
-	}
-	if h.audit == nil {
+	if !h.views.Ledger.Standing().Copy {
 		h.followLeader(ctx, q, s)
-		return nil
-	}
-	err = h.follow(ctx, f, s, last)
-	if err != nil && ctx.Err() == nil && !errors.Is(err, errClient) {
+	} else if err := h.follow(ctx, f, s, last); err != nil && ctx.Err() == nil {
 		h.log.Warn("event stream ended", "error", err)
 	}
 	return nil
 }
 
-// follow streams from this member's own audit log. last is the log's end from before older events were read, so that no event is missed.
-func (h *eventHandlers) follow(ctx context.Context, f observe.Filter, s *lines, last observe.Position) error {
+// follow streams events from this member's own audit log. last is where the log ended when the request arrived. No later event is missed.
+func (h *eventHandlers) follow(ctx context.Context, f observe.Filter, s *eventWriter, last observe.Position) error {
 	switch {
 	case f.Tail:
 		events, _, err := h.audit.Query(ctx, f)
@@ -125,205 +109,120 @@ func (h *eventHandlers) follow(ctx context.Context, f observe.Filter, s *lines, 
 	return h.audit.Follow(ctx, f, s.write)
 }
 
-// followLeader streams events on a member without an audit log, by polling the leader. It first sends the client's query, and then asks for
-// events after the last one received.
-func (h *eventHandlers) followLeader(ctx context.Context, q *request, s *lines) {
-	query := url.Values{}
-	for name, values := range q.query {
-		if name != "follow" {
-			query[name] = values
-		}
+// followLeader streams events on a member without a copy of the ledger, by polling the leader. It first sends the client's query, and then
+// asks for the events after the last one received. It retries failed requests.
+func (h *eventHandlers) followLeader(ctx context.Context, q *request, s *eventWriter) {
+	ask := func(query url.Values) (list task.List[task.Event], ok bool) {
+		rep, err := h.api.forward(ctx, q.with("/v1/events", query), forwardWait)
+		ok = err == nil && rep.decode(&list) == nil
+		return list, ok
 	}
+	query := maps.Clone(q.query)
+	query.Del("follow")
 	for query.Get("from")+query.Get("after")+query.Get("since")+query.Get("tail") == "" {
-		if last, ok := h.askLeader(ctx, q, url.Values{"tail": {"1"}}); ok {
+		if last, ok := ask(url.Values{"tail": {"1"}}); ok {
 			query.Set("after", observe.Position{Index: last.Index, N: math.MaxInt32}.String())
-		} else if !pause(ctx, h.clock, followPoll) {
+		} else if !bell.Sleep(ctx, h.clock, followPoll) {
 			return
 		}
 	}
-	for {
-		list, ok := h.askLeader(ctx, q, query)
-		if ok {
-			if s.write(list.Items) != nil {
-				return
-			}
-			if n := len(list.Items); n > 0 {
-				query.Del("from")
-				query.Del("tail")
-				query.Set("after", observe.At(&list.Items[n-1]).String())
-			}
+	for ctx.Err() == nil {
+		list, ok := ask(query)
+		if n := len(list.Items); ok && s.write(list.Items) == nil && n > 0 {
+			query.Del("from")
+			query.Del("tail")
+			query.Set("after", observe.At(&list.Items[n-1]).String())
 		}
-		if (!ok || list.Next == "") && !pause(ctx, h.clock, followPoll) || ctx.Err() != nil {
-			return
+		if !ok || list.Next == "" {
+			bell.Sleep(ctx, h.clock, followPoll)
 		}
 	}
 }
 
-// askLeader gets one page from the leader.
-func (h *eventHandlers) askLeader(ctx context.Context, q *request, query url.Values) (list task.List[task.Event], ok bool) {
-	page := *q
-	page.http = q.http.Clone(ctx)
-	page.http.URL = &url.URL{Path: "/v1/events", RawQuery: query.Encode()}
-	rep, err := h.api.forward(ctx, &page, forwardWait)
-	if err != nil || rep.status != http.StatusOK || json.Unmarshal(rep.body, &list) != nil {
-		return list, false // the caller retries
-	}
-	return list, true
-}
-
-// errClient: the client of a stream has gone.
-var errClient = errors.New("the client has gone")
-
-// lines is a stream of JSON lines.
-type lines struct {
-	mu      sync.Mutex // guards w; two goroutines write events and keep-alives
-	w       http.ResponseWriter
-	control *http.ResponseController
-	buf     bytes.Buffer
+// eventWriter writes events to a client as JSON lines.
+type eventWriter struct {
+	mu     sync.Mutex // guards w and buf; one goroutine writes events, and another keep-alives
+	w      http.ResponseWriter
+	buf    bytes.Buffer
+	cancel func() // ends the stream; called when the client has disconnected
 }
 
 // write sends events, or an empty line if there are none, and flushes them.
-func (s *lines) write(events []task.Event) error {
+func (s *eventWriter) write(events []task.Event) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.buf.Reset()
+	encoder := json.NewEncoder(&s.buf)
 	for i := range events {
-		data, err := json.Marshal(&events[i])
-		if err != nil {
+		if err := encoder.Encode(&events[i]); err != nil {
 			return err
 		}
-		s.buf.Write(data)
-		s.buf.WriteByte('\n')
 	}
 	if len(events) == 0 {
 		s.buf.WriteByte('\n')
 	}
-	if _, err := s.w.Write(s.buf.Bytes()); err != nil {
-		return fmt.Errorf("%w: %w", errClient, err)
-	}
-	if err := s.control.Flush(); err != nil && !errors.Is(err, http.ErrNotSupported) {
-		return fmt.Errorf("%w: %w", errClient, err)
+	_, err := s.buf.WriteTo(s.w)
+	if err = cmp.Or(err, http.NewResponseController(s.w).Flush()); err != nil && !errors.Is(err, http.ErrNotSupported) {
+		s.cancel()
+		return err
 	}
 	return nil
 }
 
-// eventKind refuses an unknown kind of event, which would silently match nothing.
-func eventKind(kind string) error {
-	var nouns, words []string
+// checkEventKind refuses an unknown kind of event, which would silently match nothing. A group such as "lease" is a valid kind too.
+func checkEventKind(kind string) error {
+	var kinds, groups []string
 	for _, k := range task.EventKinds {
-		noun, _, _ := strings.Cut(string(k), ".")
-		if kind == noun || kind == string(k) {
+		group, _, _ := strings.Cut(string(k), ".")
+		if kind == group || kind == string(k) {
 			return nil
 		}
-		if words = append(words, string(k)); !slices.Contains(nouns, noun) {
-			nouns = append(nouns, noun)
+		if kinds = append(kinds, string(k)); !slices.Contains(groups, group) {
+			groups = append(groups, group)
 		}
 	}
-	detail := "no event is called " + view.Quote(kind) + "."
-	if near := task.Nearest(append(words, nouns...), kind); near != "" {
-		detail += fmt.Sprintf(" Did you mean %q?", near)
+	detail := strings.TrimSpace("no event is called " + view.Quote(kind) + ". " + view.Suggest(slices.Concat(kinds, groups), kind, ""))
+	group, _, _ := strings.Cut(kind, ".")
+	if alike := filtered(kinds, func(k string) bool { return strings.HasPrefix(k, group+".") }); len(alike) > 0 {
+		return view.Invalid(detail, "Those of "+group+": "+strings.Join(alike, ", "))
 	}
-	noun, _, _ := strings.Cut(kind, ".")
-	var alike []string
-	for _, w := range words {
-		if strings.HasPrefix(w, noun+".") {
-			alike = append(alike, w)
-		}
-	}
-	if len(alike) > 0 {
-		return view.Invalid(detail, "Those of "+noun+": "+strings.Join(alike, ", "))
-	}
-	return view.Invalid(detail, "One kind, as lease.expire, or all of "+strings.Join(nouns, ", "))
+	return view.Invalid(detail, "One kind, as lease.expire, or all of "+strings.Join(groups, ", "))
 }
 
 // filter parses the event filter of a request. It accepts unknown jobs and machines, because the audit log outlives both.
-func (h *eventHandlers) filter(q *request) (f observe.Filter, err error) {
-	if text := q.query.Get("from"); text != "" {
-		if f.From, err = strconv.ParseUint(text, 10, 64); err != nil {
-			return f, view.Invalid("from "+view.Quote(text)+" is not the index of an entry", "")
-		}
-	}
-	if text := q.query.Get("after"); text != "" {
-		if f.After, err = parsePosition(text); err != nil {
-			return f, err
-		}
-	}
-	if f.Until, err = q.moment("until"); err != nil {
-		return f, err
-	}
-	if f.Since, err = q.moment("since"); err != nil {
-		return f, err
-	}
-	if f.Limit, err = q.page(); err != nil {
-		return f, err
-	}
-	tail, err := q.count("tail", 0, maxPage)
-	if err != nil {
-		return f, err
-	}
-	if tail > 0 {
+func (h *eventHandlers) filter(q *request) observe.Filter {
+	f := observe.Filter{From: uint64(q.number("from")), Since: q.moment("since"), Until: q.moment("until"), Limit: q.page(), Node: q.query.Get("node")}
+	q.cursor("%d.%d", &f.After.Index, &f.After.N)
+	if tail := q.count("tail", 0, maxPage); tail > 0 {
 		f.Tail, f.Limit = true, tail
 	}
-	kinds, err := q.list("kind", nil)
-	if err != nil {
-		return f, err
+	for _, kind := range q.list("kind", nil) {
+		kind = strings.TrimSuffix(kind, ".*")
+		q.fail(checkEventKind(kind))
+		f.Kinds = append(f.Kinds, task.EventKind(kind))
 	}
-	for _, k := range kinds {
-		k = strings.TrimSuffix(k, ".*")
-		if err := eventKind(k); err != nil {
-			return f, err
-		}
-		f.Kinds = append(f.Kinds, task.EventKind(k))
-	}
-	return f, h.subject(q, &f)
-}
-
-// subject parses the parameters job, stage, shards and node. job may be JOB/STAGE/SHARDS.
-func (h *eventHandlers) subject(q *request, f *observe.Filter) error {
-	var ref task.Ref
-	var err error
 	if text := q.query.Get("job"); text != "" {
-		if ref, err = task.ParseRef(text); err != nil {
-			return view.Invalid(err.Error(), "")
+		ref, err := task.ParseRef(text)
+		if err != nil {
+			q.fail(invalidf("%v", err))
 		}
+		f.Job, f.Stage, f.Shards = task.JobID(ref.Job), ref.Stage, ref.Shards
 	}
-	f.Job, f.Stage, f.Shards, f.Node = task.JobID(ref.Job), ref.Stage, ref.Shards, q.query.Get("node")
-	if text := q.query.Get("stage"); text != "" {
-		f.Stage = text
-	}
-	shards, err := q.ranges("shards")
-	if err != nil {
-		return err
-	}
-	if len(shards) > 0 {
-		f.Shards = shards
+	selected := q.selection()
+	if f.Stage = cmp.Or(selected.Stage, f.Stage); len(selected.Shards) > 0 {
+		f.Shards = selected.Shards
 	}
 	if len(f.Shards) > maxValues {
-		return view.Invalid(fmt.Sprintf("more than %d ranges of shards", maxValues), "")
+		q.fail(invalidf("the event filter has more than %d ranges of shards", maxValues))
 	}
-	h.ledger.look(q, func(v *view.View) {
+	h.views.Ledger.Read(func(s *fsm.State) {
 		if f.Job != "" {
-			if j, err := view.FindJob(v.State, ref.Job); err == nil {
+			if j, err := view.FindJob(s, string(f.Job)); err == nil {
 				f.Job, f.Oldest = j.ID, j.Index
 			}
 		}
-		if f.Node != "" {
-			if n, err := view.FindNode(v.State, f.Node); err == nil {
-				f.Node = string(n.Info.ID)
-			}
+		if n, err := view.FindNode(s, f.Node); err == nil && f.Node != "" {
+			f.Node = string(n.Info.ID)
 		}
 	})
-	return nil
-}
-
-// parsePosition reads what List.Next gave: INDEX.N.
-func parsePosition(text string) (p observe.Position, err error) {
-	index, n, _ := strings.Cut(text, ".")
-	var err1, err2 error
-	p.Index, err1 = strconv.ParseUint(index, 10, 64)
-	p.N, err2 = strconv.Atoi(n)
-	if err1 != nil || err2 != nil {
-		return p, view.Invalid("after "+view.Quote(text)+" is not the next value of a previous page", "")
-	}
-	return p, nil
+	return f
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -183,7 +184,7 @@ func TestFollowEvents(t *testing.T) {
 		if fresh.status != 200 || fresh.header.Get("Content-Type") != typeLines || fresh.header.Get("X-Content-Type-Options") != "nosniff" {
 			t.Errorf("%d %v", fresh.status, fresh.header)
 		}
-		time.Sleep(beat + time.Second)
+		time.Sleep(keepAliveEvery + time.Second)
 		if events, empty := fresh.got(t); len(events) > 0 || empty != 1 {
 			t.Errorf("%d events, %d signs of life", len(events), empty)
 		}
@@ -203,7 +204,7 @@ func TestAStreamEndsWhenItsClientIsGone(t *testing.T) {
 		s := c.stream("follow=1")
 		s.got(t)
 		_ = s.r.Close() // every write fails from now on
-		time.Sleep(beat + time.Second)
+		time.Sleep(keepAliveEvery + time.Second)
 		select {
 		case <-s.done:
 		default:
@@ -229,7 +230,6 @@ func TestAPlainWorkerStreamsFromTheLeader(t *testing.T) {
 		defer l.auditing(t)()
 		f := follower(t, l)
 		f.standing = Standing{}
-		f.rebuild(func(cfg *Config) { cfg.Audit = nil })
 		l.submit(hello)
 		synctest.Wait()
 		fresh, old := f.stream("follow=1"), f.stream("follow=1&job=hello&from=1")
@@ -265,8 +265,9 @@ func TestAPlainWorkerStreamsFromTheLeader(t *testing.T) {
 
 func TestPositions(t *testing.T) {
 	p := observe.Position{Index: 18231, N: 3}
-	if got, err := parsePosition(p.String()); err != nil || got != p {
-		t.Errorf("%v %v", got, err)
+	q, h := &request{query: url.Values{"after": {p.String()}}}, eventHandlers{ledgerAccess: ledgerAccess{views: bare(t).api.views}}
+	if got := h.filter(q).After; q.err != nil || got != p {
+		t.Errorf("%v %v", got, q.err)
 	}
 }
 

@@ -11,7 +11,6 @@ import (
 	"net/url"
 	"path"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -21,7 +20,7 @@ import (
 	"lanjobs/transport"
 )
 
-// Uploads takes the files of new jobs. *transfer.Service implements it, and describes the methods.
+// Uploads receives the input files of new jobs. *transfer.Service implements it and documents the methods.
 type Uploads interface {
 	Missing(ctx context.Context, files []task.File) (*transport.MissingView, error)
 	Upload(ctx context.Context, f task.File, from int64, rest io.Reader) error
@@ -29,7 +28,7 @@ type Uploads interface {
 	Copy(ctx context.Context, files []task.File) (*transport.CopyView, error)
 }
 
-// Files also finds and reads the files of all machines.
+// Files receives uploads, and finds and reads files that are stored on any machine.
 type Files interface {
 	Uploads
 	Locate(ctx context.Context, q transport.HaveRequest) (names map[task.Sum][]string, answers int)
@@ -42,83 +41,75 @@ const (
 	locateWait = 2 * time.Second
 )
 
-// fileHandlers take the files of jobs, and list and serve their results.
+// fileHandlers receive the input files of jobs, and list and serve their result files.
 type fileHandlers struct {
-	ledger ledgerAccess
-	files  Files
-	clock  task.Clock
-	read   func(context.Context, *request, handler) (*reply, error) // has the leader answer
+	jobResource
+	files Files
+	clock task.Clock
+	read  func(context.Context, *request, handler) (*reply, error) // runs a read request on the leader
 }
 
 func checkFiles(files []task.File) error {
 	if len(files) > task.MaxFiles || slices.ContainsFunc(files, func(f task.File) bool { return !f.Sum.Valid() || f.Size < 0 || f.Size > task.MaxFileSize }) {
-		return view.Invalid(fmt.Sprintf("a request names up to %d files, each with its size and its SHA-256 in lower case", task.MaxFiles), "")
+		return invalidf("a request names up to %d files, each with its size and its SHA-256 in lower case", task.MaxFiles)
 	}
 	return nil
 }
 
 // missing answers POST /v1/files/missing.
-func (h *fileHandlers) missing(ctx context.Context, _ *request, b transport.FilesBody) (*reply, error) {
+func (h *fileHandlers) missing(ctx context.Context, _ *request, b transport.FilesBody) (any, error) {
 	if err := checkFiles(b.Files); err != nil {
 		return nil, err
 	}
-	return ok(h.files.Missing(ctx, b.Files))
+	return h.files.Missing(ctx, b.Files)
 }
 
 // copy answers POST /v1/files/copies.
-func (h *fileHandlers) copy(ctx context.Context, _ *request, b transport.FilesBody) (*reply, error) {
+func (h *fileHandlers) copy(ctx context.Context, _ *request, b transport.FilesBody) (any, error) {
 	if err := checkFiles(b.Files); err != nil {
 		return nil, err
 	}
-	return ok(h.files.Copy(ctx, b.Files))
+	return h.files.Copy(ctx, b.Files)
 }
 
 // offer answers POST /v1/files/offers.
-func (h *fileHandlers) offer(_ context.Context, _ *request, b transport.OfferBody) (*reply, error) {
-	return ok(h.files.Offer(b))
+func (h *fileHandlers) offer(_ context.Context, _ *request, b transport.OfferBody) (any, error) {
+	return h.files.Offer(b)
 }
 
 // upload answers PUT /v1/files/{sum}.
-func (h *fileHandlers) upload(w http.ResponseWriter, q *request) error {
-	size, err1 := strconv.ParseUint(q.query.Get("size"), 10, 63)
-	from, err2 := strconv.ParseUint(cmp.Or(q.query.Get("from"), "0"), 10, 63)
-	if err1 != nil || err2 != nil || from > size {
-		return view.Invalid("size must be the length of the whole file in bytes, and from an offset in it", "")
+func (h *fileHandlers) upload(_ http.ResponseWriter, q *request) error {
+	f, from := task.File{Sum: task.Sum(q.value("sum")), Size: q.number("size")}, q.number("from")
+	if q.err != nil || !q.query.Has("size") || from > f.Size {
+		return invalidf(`"size" must be the length of the whole file in bytes, and "from" an offset in it`)
 	}
-	f := task.File{Sum: task.Sum(q.value("sum")), Size: int64(size)}
 	if err := checkFiles([]task.File{f}); err != nil {
 		return err
 	}
-	return h.files.Upload(q.http.Context(), f, int64(from), q.http.Body)
+	return h.files.Upload(q.http.Context(), f, from, q.http.Body)
 }
 
 // list answers GET /v1/jobs/{ref}/results.
-func (h *fileHandlers) list(ctx context.Context, q *request) (*reply, error) {
-	shards, err1 := q.ranges("shards")
-	copies, err2 := q.flag("copies")
-	if err := cmp.Or(err1, err2); err != nil {
-		return nil, err
-	}
-	out := task.List[task.ResultView]{Kind: "ResultList", Items: []task.ResultView{}}
+func (h *fileHandlers) list(ctx context.Context, q *request) (any, error) {
+	selected, name, copies := q.selection(), q.query.Get("name"), q.flag("copies")
+	var out task.List[task.ResultView]
 	var sums []task.Sum
-	err := find(h.ledger.look, q, view.FindJob, func(v *view.View, j *fsm.Job) error {
-		stage, name := q.query.Get("stage"), q.query.Get("name")
-		wanted, err := view.ShardWanted(j, stage, shards)
-		out.Index = v.Index
+	err := h.inspect(q, func(v *view.View, j *fsm.Job) error {
+		out = newList[task.ResultView](v, "ResultList")
 		for i, st := range j.Spec.Stages {
-			if err != nil || len(st.Results) == 0 || stage == "" && j.Spec.HandsOn(i) {
+			if !selected.HasStage(j, i) || len(st.Results) == 0 || selected.Stage == "" && j.Spec.HandsOn(i) {
 				continue
 			}
-			for k := range j.Stages[i].Len() {
+			for _, k := range (view.Selection{Stage: st.Name, Shards: selected.Shards}).All(j) {
 				sh := j.Shard(i, k)
 				for _, f := range sh.Results() {
-					if (name == "" || f.Name == name) && wanted(i, k) {
+					if name == "" || f.Name == name {
 						sums, out.Items = append(sums, f.Sum), append(out.Items, task.ResultView{File: f, Stage: st.Name, Shard: k, NodeName: v.Nodes.At(sh.Node).Name()})
 					}
 				}
 			}
 		}
-		return err
+		return selected.Check(j)
 	})
 	if copies && len(sums) > 0 {
 		names, _ := h.locate(ctx, transport.HaveRequest{Sums: sums})
@@ -126,7 +117,7 @@ func (h *fileHandlers) list(ctx context.Context, q *request) (*reply, error) {
 			out.Items[i].Copies = names[sums[i]]
 		}
 	}
-	return ok(out, err)
+	return out, err
 }
 
 func (h *fileHandlers) locate(ctx context.Context, q transport.HaveRequest) (map[task.Sum][]string, int) {
@@ -135,22 +126,21 @@ func (h *fileHandlers) locate(ctx context.Context, q transport.HaveRequest) (map
 	return h.files.Locate(ctx, q)
 }
 
-// download answers GET /v1/jobs/{ref}/results/{stage}/{n}/{name...}. The leader says which file that is; its bytes do not pass the leader.
+// download answers GET /v1/jobs/{ref}/results/{stage}/{n}/{name...}. It asks the leader for the file's hash, and reads the content directly
+// from a machine that has it.
 func (h *fileHandlers) download(w http.ResponseWriter, q *request) error {
-	ctx := q.http.Context()
+	ctx, check := q.http.Context(), q.flag("check")
 	r, err := h.result(ctx, q)
-	if err != nil {
+	if err = cmp.Or(q.err, err); err != nil {
 		return err
 	}
-	if check, err := q.flag("check"); err != nil {
-		return err
-	} else if check {
+	if check {
 		h.files.Locate(ctx, transport.HaveRequest{Sums: []task.Sum{r.Sum}, Check: true})
 	}
 	file, err := h.files.Read(ctx, r.File)
 	if errors.Is(err, task.ErrNotFound) {
 		return task.NewProblem(err, fmt.Sprintf("no machine that answers has it; it was made on %s.", r.NodeName),
-			fmt.Sprintf("Wake the machines that sleep, or make it again: lanjobs retry %s/%s/%d", q.value("ref"), r.Stage, r.Shard))
+			fmt.Sprintf("Wake the machines that sleep, or make it again: lanjobs retry %s/%s/%d", q.ref, r.Stage, r.Shard))
 	} else if err != nil {
 		return err
 	}
@@ -165,13 +155,10 @@ func (h *fileHandlers) download(w http.ResponseWriter, q *request) error {
 	return nil
 }
 
-// result looks up the result that the path of a request names.
+// result looks up the result file that the path of a request names.
 func (h *fileHandlers) result(ctx context.Context, q *request) (*task.ResultView, error) {
-	one := *q
-	one.query = url.Values{"stage": {q.value("stage")}, "shards": {q.value("n")}, "name": {cmp.Or(q.value("name"), "/")}}
-	one.http = q.http.Clone(ctx)
-	one.http.Method, one.http.URL = http.MethodGet, &url.URL{Path: "/v1/jobs/" + q.value("ref") + "/results", RawQuery: one.query.Encode()}
-	rep, err := h.read(ctx, &one, h.list)
+	query := url.Values{"stage": {q.value("stage")}, "shards": {q.value("n")}, "name": {cmp.Or(q.value("name"), "/")}}
+	rep, err := h.read(ctx, q.with("/v1/jobs/"+q.ref+"/results", query), h.list)
 	if err != nil {
 		return nil, err
 	}
@@ -185,13 +172,13 @@ func (h *fileHandlers) result(ctx context.Context, q *request) (*task.ResultView
 	return &list.Items[0], nil
 }
 
-// beforeRetry has all machines keep the files of a job that has ended, since they are about to be needed again. It refuses the retry if
-// every machine says that one of them is gone.
+// beforeRetry wraps the retry handler. It tells all machines to keep the files of the finished job, which the retry will need. It refuses
+// the retry if no machine has one of the input files any more.
 func (h *fileHandlers) beforeRetry(retry handler) handler {
-	return func(ctx context.Context, q *request) (*reply, error) {
+	return func(ctx context.Context, q *request) (any, error) {
 		var sent, made []task.File
 		members := 0
-		_ = find(h.ledger.look, q, view.FindJob, func(v *view.View, j *fsm.Job) error { // retry reports an unknown job
+		_ = h.inspect(q, func(v *view.View, j *fsm.Job) error { // if the job does not exist, the retry handler reports that
 			if !j.State.Final() {
 				return nil
 			}
@@ -199,7 +186,7 @@ func (h *fileHandlers) beforeRetry(retry handler) handler {
 			for i := range j.Stages {
 				made = append(made, j.Stages[i].Results()...)
 			}
-			members = len(slices.DeleteFunc(slices.Clone(v.Nodes.All()), func(n *fsm.Node) bool { return n.Gone != "" }))
+			members = len(v.Present())
 			return nil
 		})
 		if len(sent)+len(made) > 0 {

@@ -18,85 +18,72 @@ import (
 // headerVia tells the leader which member the client talks to.
 const headerVia = "Lanjobs-Via"
 
-// passed lists the request headers that are forwarded to the leader.
-var passed = []string{"Content-Type", "Idempotency-Key", transport.HeaderRequestID}
+// forwardedHeaders lists the request headers that are forwarded to the leader.
+var forwardedHeaders = []string{"Content-Type", "Idempotency-Key", transport.HeaderRequestID}
 
 // forward sends a request to the leader. It returns task.ErrNoLeader if no leader answered in time.
 func (a *API) forward(ctx context.Context, q *request, wait time.Duration) (*reply, error) {
 	r := &transport.APIRequest{HTTPMethod: q.http.Method, Path: q.http.URL.RequestURI(), Body: q.body, Hops: 1,
-		By: q.caller.By, Role: string(q.caller.Role), Client: q.caller.Client, ClientKey: q.caller.Key,
+		By: q.By, Role: string(q.Role), Client: q.Client, ClientKey: q.Key,
 		Header: map[string]string{headerVia: string(a.cfg.Self)}}
-	for _, name := range passed {
+	for _, name := range forwardedHeaders {
 		if v := q.http.Header.Get(name); v != "" {
 			r.Header[name] = v
 		}
 	}
-	bound, cancel := transport.WithTimeout(ctx, a.clock, wait)
+	bound, cancel := transport.WithTimeout(ctx, a.cfg.Clock, wait)
 	defer cancel()
 	rep, err := a.cfg.Peers.Forward(bound, r)
 	switch {
 	case ctx.Err() != nil && err != nil:
-		return nil, fmt.Errorf("%w: %w", task.ErrNoLeader, context.Cause(ctx)) // the caller of forward knows whether its own time is over
+		return nil, fmt.Errorf("%w: %w", task.ErrNoLeader, context.Cause(ctx))
 	case bound.Err() != nil && err != nil:
 		return nil, fmt.Errorf("%w: it did not answer in time", task.ErrNoLeader)
 	case err != nil:
 		return nil, err
 	case rep == nil || rep.Status < 200 || rep.Status > 599:
-		return nil, task.NewProblem(errInternal, "the leader's answer cannot be read", "")
+		return nil, errBadReply
 	}
 	return &reply{status: rep.Status, header: rep.Header, body: rep.Body}, nil
 }
 
-type forwardedKey struct{}
-
-// forwarded marks a request that another member passed on.
-type forwarded struct{ via task.NodeID }
-
-// ServeForwarded answers a request that another member passed on, as transport.MethodAPI. It never forwards again, so two members that each
-// think the other leads cannot loop. An error is task.ErrNoLeader: this member does not lead, or the outcome is unknown; ask again.
+// ServeForwarded handles a request that another member has forwarded. It never forwards the request again, which prevents loops. It returns
+// task.ErrNoLeader if this member does not lead or the outcome is unknown. The sender should then retry.
 func (a *API) ServeForwarded(ctx context.Context, p *transport.APIRequest) (*transport.APIReply, error) {
 	u, err := url.ParseRequestURI(p.Path)
 	if err != nil || !strings.HasPrefix(p.Path, "/v1/") || p.By == "" {
-		return nil, view.Invalid("not a forwarded request", "")
+		return nil, invalidf("not a forwarded request")
 	}
-	ctx = withCaller(context.WithValue(ctx, forwardedKey{}, forwarded{task.NodeID(p.Header[headerVia])}), forwardedCaller(p))
+	// For a client, authorize replaces By and Role with the values in this member's own ledger.
+	ctx = withCaller(ctx, Caller{By: p.By, Role: fsm.Role(p.Role), Client: p.Client, Key: p.ClientKey, forwarded: true, via: task.NodeID(p.Header[headerVia])})
 	r, err := http.NewRequestWithContext(ctx, p.HTTPMethod, u.String(), bytes.NewReader(p.Body))
 	if err != nil {
 		return nil, view.Invalid("not a forwarded request: "+err.Error(), "")
 	}
-	for _, name := range passed {
+	for _, name := range forwardedHeaders {
 		if v := p.Header[name]; v != "" {
 			r.Header.Set(name, v)
 		}
 	}
-	c := &capture{header: http.Header{}, status: http.StatusOK}
-	a.enter(c, r)
-	if c.again != nil {
-		return nil, c.again
+	c := &recorder{header: http.Header{}, status: http.StatusOK}
+	a.dispatch(c, r)
+	if c.retry != nil {
+		return nil, c.retry
 	}
-	out := &transport.APIReply{Status: c.status, Header: map[string]string{}, Body: c.body}
+	out := &transport.APIReply{Status: c.status, Header: map[string]string{}, Body: c.Bytes()}
 	for name := range c.header {
 		out.Header[name] = c.header.Get(name)
 	}
 	return out, nil
 }
 
-// forwardedCaller returns the original caller of a forwarded request. A client's role comes from this member's own ledger.
-func forwardedCaller(p *transport.APIRequest) Caller {
-	return Caller{By: p.By, Role: fsm.Role(p.Role), Client: p.Client, Key: p.ClientKey}
-}
-
-// capture keeps an answer instead of sending it.
-type capture struct {
+// recorder is an http.ResponseWriter that stores the response to a forwarded request.
+type recorder struct {
+	bytes.Buffer
 	header http.Header
 	status int
-	body   []byte
-	again  error
+	retry  error // if set, there is no response, and the forwarding member must retry
 }
 
-func (c *capture) Header() http.Header    { return c.header }
-func (c *capture) WriteHeader(status int) { c.status = status }
-func (c *capture) Write(b []byte) (int, error) {
-	c.body = append(c.body, b...)
-	return len(b), nil
-}
+func (c *recorder) Header() http.Header    { return c.header }
+func (c *recorder) WriteHeader(status int) { c.status = status }

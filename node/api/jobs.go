@@ -1,8 +1,8 @@
 package api
 
 import (
+	"cmp"
 	"context"
-	"fmt"
 	"net/http"
 	"time"
 
@@ -14,138 +14,101 @@ import (
 	"lanjobs/transport"
 )
 
-// jobHandlers answer the routes of jobs, except those of their shards.
+// jobHandlers serve the API routes for whole jobs.
 type jobHandlers struct {
-	ledger ledgerAccess
-	audit  Audit // nil where there is none
+	jobResource
+	audit Audit
 }
 
-// get answers GET /v1/jobs/{ref}.
-func (h *jobHandlers) get(_ context.Context, q *request) (*reply, error) {
-	var out task.JobView
-	err := find(h.ledger.look, q, view.FindJob, func(v *view.View, j *fsm.Job) error { out = v.WholeJobView(j); return nil })
-	return ok(out, err)
+type jobResource = resource[*fsm.Job, task.JobView]
+
+// details answers GET /v1/jobs/{ref}.
+func (h *jobHandlers) details(_ context.Context, q *request) (any, error) {
+	return h.find(q, func(v *view.View, j *fsm.Job) (any, error) { return v.JobDetails(j), nil })
 }
 
 // spec answers GET /v1/jobs/{ref}/spec.
-func (h *jobHandlers) spec(_ context.Context, q *request) (*reply, error) {
-	return specReply(h.ledger, q, view.FindJob, func(j *fsm.Job) *fsm.Spec { return j.Spec })
+func (h *jobHandlers) spec(_ context.Context, q *request) (any, error) {
+	return h.find(q, func(_ *view.View, j *fsm.Job) (any, error) { return specReply(q, j.Spec), nil })
 }
 
 // specReply returns a job file as it was submitted, or with format=json the parsed spec. Only operators may ask for it: its env may hold
 // passwords.
-func specReply[T any](l ledgerAccess, q *request, by func(*fsm.State, string) (T, error), spec func(T) *fsm.Spec) (*reply, error) {
-	format := q.query.Get("format")
-	if format != "" && format != "json" {
-		return nil, view.Invalid("format "+view.Quote(format)+" is not known", "write json, or leave it out for the file as it was submitted")
+func specReply(q *request, spec *fsm.Spec) *reply {
+	if q.choice("format", "json") == "json" || spec.Source == "" {
+		return newReply(http.StatusOK, typeJSON, []byte(spec.JSON))
 	}
-	var source, text string
-	err := find(l.look, q, by, func(_ *view.View, found T) error {
-		source, text = spec(found).Source, spec(found).JSON
-		return nil
-	})
-	if err != nil {
-		return nil, err
-	}
-	if source == "" || format == "json" {
-		return (&reply{status: http.StatusOK, body: []byte(text)}).set("Content-Type", typeJSON), nil
-	}
-	return textReply([]byte(source)), nil
+	return newReply(http.StatusOK, typeText, []byte(spec.Source))
 }
 
 // change commits the command that f builds for the job named in the path, and returns the updated job.
-func (h *jobHandlers) change(ctx context.Context, q *request, f func(*fsm.Job) (fsm.Command, error)) (*reply, error) {
-	var id task.JobID
-	err := change(ctx, h.ledger, q, view.FindJob, func(_ *view.View, j *fsm.Job) (fsm.Command, error) {
-		id = j.ID
+func (h *jobHandlers) change(ctx context.Context, q *request, f func(*fsm.Job) (fsm.Command, error)) (any, error) {
+	return h.update(ctx, q, func(j *fsm.Job) (fsm.Command, error) {
+		q.ref = string(j.ID) // after the commit, the job's name could refer to a newer job
 		return f(j)
 	})
-	if err != nil {
-		return nil, err
-	}
-	var out *task.JobView
-	h.ledger.look(q, func(v *view.View) {
-		if j := v.Jobs.Get(id); j != nil {
-			w := v.JobView(j)
-			out = &w
-		}
-	})
-	if out == nil {
-		return nil, task.NewProblem(task.ErrNotFound, "job "+string(id)+" has been collected meanwhile", "")
-	}
-	return ok(out, nil)
 }
 
 // maxGrace bounds how long a cancelled shard may take to stop.
 const maxGrace = 24 * time.Hour
 
 // cancel answers DELETE /v1/jobs/{ref}.
-func (h *jobHandlers) cancel(ctx context.Context, q *request) (*reply, error) {
-	grace, err := q.duration("grace", maxGrace)
-	if err != nil {
-		return nil, err
-	}
-	reason := q.query.Get("reason")
-	if !view.OneLine(reason, task.MaxMessageLength) {
-		return nil, view.Invalid(fmt.Sprintf("reason is not one line of at most %d bytes", task.MaxMessageLength), "")
-	}
+func (h *jobHandlers) cancel(ctx context.Context, q *request) (any, error) {
+	grace, reason := q.duration("grace", maxGrace), q.query.Get("reason")
+	q.checkReason(reason)
 	return h.change(ctx, q, func(j *fsm.Job) (fsm.Command, error) {
-		return &fsm.CancelJob{Job: j.ID, Grace: task.MillisOf(grace), Reason: reason, By: q.by, RequestID: q.id}, nil
+		return &fsm.CancelJob{Job: j.ID, Grace: task.MillisOf(grace), Reason: reason, By: q.By, RequestID: q.id}, nil
 	})
 }
 
 // retry answers POST /v1/jobs/{ref}/retry.
-func (h *jobHandlers) retry(ctx context.Context, q *request, b transport.RetryBody) (*reply, error) {
+func (h *jobHandlers) retry(ctx context.Context, q *request, b transport.RetryBody) (any, error) {
 	if b.All && b.Dead {
 		return nil, view.Invalid("all and dead exclude each other", "dead is meant when neither is given")
 	}
 	for _, r := range b.Shards {
 		if r.First < 0 || r.Last < r.First {
-			return nil, view.Invalid(fmt.Sprintf("shards %d-%d is not a range", r.First, r.Last), "")
+			return nil, invalidf("shards %d-%d is not a range", r.First, r.Last)
 		}
 	}
 	return h.change(ctx, q, func(j *fsm.Job) (fsm.Command, error) {
-		c := &fsm.RetryJob{RequestID: q.id, Job: j.ID, Stage: b.Stage, Shards: b.Shards, All: b.All, Dead: b.Dead, FromStart: b.FromStart, By: q.by}
+		c := &fsm.RetryJob{RequestID: q.id, Job: j.ID, Stage: b.Stage, Shards: b.Shards, All: b.All, Dead: b.Dead, FromStart: b.FromStart, By: q.By}
 		return c, canRetry(j, &b)
 	})
 }
 
 // canRetry checks that the stage and shards named in a retry exist.
 func canRetry(j *fsm.Job, b *transport.RetryBody) error {
-	at := 0
-	if b.Stage != "" {
-		var err error
-		if at, err = view.FindStage(j, b.Stage); err != nil {
-			return err
-		}
-	}
 	if len(b.Shards) > 0 && b.Stage == "" && len(j.Stages) > 1 {
-		return view.Invalid("shards of which stage? job "+string(j.ID)+" has "+task.Count(len(j.Stages), "stage"), "")
+		return invalidf("job %s has %d stages: say which stage the shards belong to", j.ID, len(j.Stages))
 	}
+	stage, last := cmp.Or(b.Stage, j.Spec.Stages[0].Name), -1
 	for _, r := range b.Shards {
-		if _, err := view.FindShard(j, at, r.Last); err != nil {
-			return err
-		}
+		last = max(last, r.Last)
 	}
-	return nil
+	if last < 0 {
+		return view.Selection{Stage: stage}.Check(j)
+	}
+	_, err := view.FindShard(j, stage, last)
+	return err
 }
 
-// act returns the handler for an action without a body: pause or resume.
+// act returns the handler for a job action that has no request body, such as pause or resume.
 func (h *jobHandlers) act(act fsm.JobAction) handler {
-	return func(ctx context.Context, q *request) (*reply, error) { return h.set(ctx, q, fsm.SetJob{Action: act}) }
+	return func(ctx context.Context, q *request) (any, error) { return h.set(ctx, q, fsm.SetJob{Action: act}) }
 }
 
-func (h *jobHandlers) set(ctx context.Context, q *request, c fsm.SetJob) (*reply, error) {
+func (h *jobHandlers) set(ctx context.Context, q *request, c fsm.SetJob) (any, error) {
 	return h.change(ctx, q, func(j *fsm.Job) (fsm.Command, error) {
-		c.Job, c.By, c.RequestID = j.ID, q.by, q.id
+		c.Job, c.By, c.RequestID = j.ID, q.By, q.id
 		return &c, nil
 	})
 }
 
 // prioritize answers POST /v1/jobs/{ref}/priority.
-func (h *jobHandlers) prioritize(ctx context.Context, q *request, b transport.PriorityBody) (*reply, error) {
+func (h *jobHandlers) prioritize(ctx context.Context, q *request, b transport.PriorityBody) (any, error) {
 	if b.Priority == nil || *b.Priority < 0 || *b.Priority > maxPriority {
-		return nil, view.Invalid(fmt.Sprintf("priority is from 0 to %d, higher goes first", maxPriority), "")
+		return nil, invalidf("priority is from 0 to %d, higher goes first", maxPriority)
 	}
 	return h.set(ctx, q, fsm.SetJob{Action: fsm.JobPriority, Priority: *b.Priority})
 }
@@ -156,28 +119,19 @@ const maxPriority = 100
 const timelineRows = 40
 
 // timeline answers GET /v1/jobs/{ref}/timeline.
-func (h *jobHandlers) timeline(ctx context.Context, q *request) (_ *reply, err error) {
-	c := timeline.Choice{Stage: q.query.Get("stage")}
-	if c.Rows, err = q.count("rows", timelineRows, 500); err != nil {
-		return nil, err
-	}
-	if c.Shards, err = q.ranges("shards"); err != nil {
-		return nil, err
-	}
+func (h *jobHandlers) timeline(ctx context.Context, q *request) (any, error) {
+	rows, selected := q.count("rows", timelineRows, 500), q.selection()
 	var t task.Timeline
-	about := observe.Filter{Stage: c.Stage, Shards: c.Shards}
-	err = find(h.ledger.look, q, view.FindJob, func(v *view.View, j *fsm.Job) (err error) {
-		if c.Stage != "" {
-			_, err = view.FindStage(j, c.Stage)
-		}
-		t, about.Job, about.Oldest = timeline.Of(v, j, c), j.ID, j.Index
+	about := observe.Filter{Stage: selected.Stage, Shards: selected.Shards}
+	err := h.inspect(q, func(v *view.View, j *fsm.Job) error {
+		t, about.Job, about.Oldest = timeline.Of(v, j, selected, rows), j.ID, j.Index
 		if j.State.Final() {
 			about.Until = time.UnixMilli(j.Ended)
 		}
-		return err
+		return selected.Check(j)
 	})
-	if err == nil && h.audit != nil && len(t.Rows) > 0 {
+	if err == nil && len(t.Rows) > 0 {
 		err = timeline.AddEvents(ctx, &t, h.audit, about)
 	}
-	return ok(t, err)
+	return t, err
 }

@@ -176,7 +176,7 @@ func TestRetry(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 	c.submit(transcode)
-	c.ask("POST", "/v1/jobs/transcode/retry", `{"shards":[{"first":0,"last":1}]}`).problem(400, "invalid", "shards of which stage?")
+	c.ask("POST", "/v1/jobs/transcode/retry", `{"shards":[{"first":0,"last":1}]}`).problem(400, "invalid", "say which stage")
 }
 
 func TestShardPagesAndFilters(t *testing.T) {
@@ -292,7 +292,7 @@ func TestARareFilterEndsItsPageEarly(t *testing.T) {
 	defer func() { cancel(); <-written }()
 	rare := c.submit("name: rare\nrun: echo\n")
 	spec := []byte(specJSON(t, hello))
-	for n := 0; n < maxWalk; {
+	for n := 0; n < maxScannedJobs; {
 		var cs []fsm.Command
 		for range 5000 {
 			n++

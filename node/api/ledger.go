@@ -2,55 +2,124 @@ package api
 
 import (
 	"context"
+	"slices"
 
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
+	"lanjobs/task"
 )
 
-// ledgerAccess is what the handlers share: they read the applied state and propose changes to it.
+// ledgerAccess lets handlers read the ledger and commit changes to it.
 type ledgerAccess struct {
 	views  *view.Source
-	leader interface {
-		Propose(ctx context.Context, c fsm.Command) (fsm.Result, error)
-	}
+	leader Leader
 }
 
-// look calls f with a view of the ledger. f must be fast and must not keep references to the state.
-func (l ledgerAccess) look(q *request, f func(*view.View)) { l.views.Look(q.copy, f) }
+// look calls f with a view of the ledger and returns its result. If the request has an invalid parameter, look returns that error instead.
+// f must be fast, and its result must not point into the ledger.
+func (l ledgerAccess) look(q *request, f func(*view.View) (any, error)) (result any, err error) {
+	if q.err != nil {
+		return nil, q.err
+	}
+	l.views.Look(q.view, func(v *view.View) { result, err = f(v) })
+	return result, err
+}
 
-// lookAtNodes is like look, but its view can also show the notes about machines.
-func (l ledgerAccess) lookAtNodes(q *request, f func(*view.View)) { l.views.LookAtNodes(q.copy, f) }
+// commit proposes a command and waits for the result. It returns an error if the ledger refuses the command.
+func (l ledgerAccess) commit(ctx context.Context, c fsm.Command) error {
+	return refusal(l.leader.Propose(ctx, c))
+}
 
-// propose commits a command; a refusal is an error.
-func (l ledgerAccess) propose(ctx context.Context, c fsm.Command) (fsm.Result, error) {
-	r, err := l.leader.Propose(ctx, c)
+// refusal returns err if a proposal failed, and otherwise the error with which the ledger refused the command, if any.
+func refusal(r fsm.Result, err error) error {
 	if err == nil && r.Err != nil {
-		err = r.Err
+		return r.Err
 	}
-	return r, err
+	return err
 }
 
-// find gives f the job, queue, schedule, … that {ref} in the path names. by is view.FindJob, view.FindQueue, ….
-func find[T any](look func(*request, func(*view.View)), q *request, by func(*fsm.State, string) (T, error), f func(*view.View, T) error) error {
-	var err error
-	look(q, func(v *view.View) {
-		var found T
-		if found, err = by(v.State, q.value("ref")); err == nil {
-			err = f(v, found)
+// resource implements the operations that jobs, queues, schedules, machines, clients and channels have in common. Each operation works on
+// the item that {ref} in the request's path names. T is the item's type in the ledger, and V its type in a response.
+type resource[T, V any] struct {
+	ledgerAccess
+	lookup func(s *fsm.State, ref string) (T, error)
+	show   func(*view.View, T) V
+}
+
+func newResource[T, V any](l ledgerAccess, lookup func(*fsm.State, string) (T, error), show func(*view.View, T) V) resource[T, V] {
+	return resource[T, V]{l, lookup, show}
+}
+
+// find looks up the item that a request names, calls f with it while the ledger is locked, and returns f's result.
+func (r resource[T, V]) find(q *request, f func(*view.View, T) (any, error)) (any, error) {
+	return r.look(q, func(v *view.View) (any, error) {
+		item, err := r.lookup(v.State, q.ref)
+		if err != nil {
+			return nil, err
 		}
+		return f(v, item)
 	})
+}
+
+// inspect is like find for a function that returns only an error.
+func (r resource[T, V]) inspect(q *request, f func(*view.View, T) error) error {
+	_, err := r.find(q, func(v *view.View, item T) (any, error) { return nil, f(v, item) })
 	return err
 }
 
-// change finds what {ref} in the path names, as find does, and commits the command that f makes for it.
-func change[T any](ctx context.Context, l ledgerAccess, q *request, by func(*fsm.State, string) (T, error), f func(*view.View, T) (fsm.Command, error)) error {
-	var c fsm.Command
-	err := find(l.look, q, by, func(v *view.View, found T) (err error) {
-		c, err = f(v, found)
-		return err
-	})
-	if err == nil {
-		_, err = l.propose(ctx, c)
-	}
-	return err
+// get returns the item that a request names.
+func (r resource[T, V]) get(_ context.Context, q *request) (any, error) {
+	return r.find(q, func(v *view.View, item T) (any, error) { return r.show(v, item), nil })
 }
+
+// put commits a command that creates or changes the item of a request, and returns the updated item.
+func (r resource[T, V]) put(ctx context.Context, q *request, c fsm.Command) (any, error) {
+	if err := r.commit(ctx, c); err != nil {
+		return nil, err
+	}
+	return r.get(ctx, q)
+}
+
+// update commits the command that f builds for an existing item, and returns the updated item.
+func (r resource[T, V]) update(ctx context.Context, q *request, f func(T) (fsm.Command, error)) (any, error) {
+	c, err := r.find(q, func(_ *view.View, item T) (any, error) { return f(item) })
+	if err != nil {
+		return nil, err
+	}
+	return r.put(ctx, q, c.(fsm.Command))
+}
+
+// delete commits the command that f builds to remove an item, and returns the item as it was before.
+func (r resource[T, V]) delete(ctx context.Context, q *request, f func(T) fsm.Command) (any, error) {
+	var c fsm.Command
+	before, err := r.find(q, func(v *view.View, item T) (any, error) {
+		c = f(item)
+		return r.show(v, item), nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	return before, r.commit(ctx, c)
+}
+
+// newList returns an empty list response. Its items are not nil, so that the JSON has [] instead of null.
+func newList[V any](v *view.View, kind string) task.List[V] {
+	return task.List[V]{Kind: kind, Index: v.Index, Items: []V{}}
+}
+
+// listOf returns a list response with the result of show for each item.
+func listOf[T, V any](v *view.View, kind string, items []T, show func(*view.View, T) V) task.List[V] {
+	out := newList[V](v, kind)
+	for _, item := range items {
+		out.Items = append(out.Items, show(v, item))
+	}
+	return out
+}
+
+// filtered returns a new slice with the items for which keep returns true.
+func filtered[T any](items []T, keep func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(items), func(item T) bool { return !keep(item) })
+}
+
+// copyOf converts an item that has the same type in a response as in the ledger.
+func copyOf[T any](_ *view.View, item *T) T { return *item }

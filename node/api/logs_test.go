@@ -142,7 +142,7 @@ func TestLogOfAnAttemptThatIsNoLongerRecorded(t *testing.T) {
 		c.fail("n3", "j7k3q9", 0, 0, 1)
 		c.do(1)
 	}
-	c.get(logPath+"1/log").problem(404, "not_found", "where attempt 1 of j7k3q9/main/0 ran is no longer recorded. | It is in the audit log: lanjobs events --job j7k3q9")
+	c.get(logPath+"1/log").problem(404, "not_found", "attempt 1 of j7k3q9/main/0 is no longer recorded. | The audit log names the machine: lanjobs events --job j7k3q9")
 }
 
 // The machine that ran an attempt is off. Of the copies, the one that goes furthest is shown, and readers learn that it is one.
@@ -197,7 +197,7 @@ func TestLogQueriesThatMakeNoSense(t *testing.T) {
 	c := newCluster(t)
 	c.submit(hello)
 	for query, words := range map[string]string{
-		"from=1&tail=5": "from and tail exclude", "to=5": "to needs tail", "to=x&tail=1": `to "x" is not a number`, "times=noon": `times "noon" is not a time zone`,
+		"from=1&tail=5": "from and tail exclude", "to=5": `only together with "tail"`, "to=x&tail=1": `to "x" is not a number`, "times=noon": `times "noon" is not a time zone`,
 	} {
 		c.get(logPath+"0/log?"+query).problem(400, "invalid", words)
 	}

@@ -57,3 +57,18 @@ func TestSearchInAllOutput(t *testing.T) {
 	c.get("/v1/jobs/hello/grep").problem(400, "invalid", "q is missing")
 	c.get("/v1/jobs/hello/grep?q=x&stage=mian").problem(404, "not_found", `Did you mean "main"?`)
 }
+
+// A success with an exit code other than 0 is stored both in the shard and in its history.
+func TestSearchVisitsEachAttemptOnce(t *testing.T) {
+	c := newCluster(t)
+	c.submit("name: hello\nexit_codes: {1: ok}\nrun: echo\n")
+	c.fail("n3", "j7k3q9", 0, 0, 1)
+	var searched []task.ExecutionID
+	c.call = func(_ context.Context, _ nodeID, _ transport.Method, request, _ any) error {
+		searched = request.(*transport.SearchLogsRequest).Executions
+		return nil
+	}
+	if c.get("/v1/jobs/hello/grep?q=x").ok(nil); len(searched) != 1 {
+		t.Errorf("searched %v, want one attempt", searched)
+	}
+}

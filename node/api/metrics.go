@@ -11,43 +11,39 @@ import (
 	"lanjobs/task"
 )
 
-// metricHandlers answer with numbers: for Prometheus, and for the curves of the dashboard.
+// metricHandlers serve the metrics for Prometheus and the numbers for the dashboard's charts.
 type metricHandlers struct {
-	ledger  ledgerAccess
+	ledgerAccess
 	metrics *observe.Metrics
 	day     *observe.History
-	member  Ledger
 }
 
-// here answers GET /metrics: this machine's own part, and on the leader also that of the cluster.
-func (h *metricHandlers) here(ctx context.Context, q *request) (*reply, error) {
+// here answers GET /metrics with the metrics of this machine. The leader adds the metrics of the cluster.
+func (h *metricHandlers) here(ctx context.Context, q *request) (any, error) {
 	text, err := h.metrics.MachineText()
-	if err != nil || !h.member.Standing().Leads {
+	if err != nil || !h.views.Ledger.Standing().Leads {
 		return metricsReply(text, err)
 	}
 	cluster, err := h.metrics.ClusterText(h.state(q))
 	return metricsReply(append(text, cluster...), err)
 }
 
-// cluster answers GET /v1/metrics. Without a leader there is no answer: Prometheus shows a gap, and not old numbers.
-func (h *metricHandlers) cluster(_ context.Context, q *request) (*reply, error) {
-	if !h.member.Standing().Leads {
+// cluster answers GET /v1/metrics. It fails without a leader, so that Prometheus shows a gap instead of stale numbers.
+func (h *metricHandlers) cluster(_ context.Context, q *request) (any, error) {
+	if !h.views.Ledger.Standing().Leads {
 		return nil, task.ErrNoLeader
 	}
 	return metricsReply(h.metrics.ClusterText(h.state(q)))
 }
 
-func metricsReply(text []byte, err error) (*reply, error) {
-	if err != nil {
-		return nil, err
-	}
-	return (&reply{status: http.StatusOK, body: text}).set("Content-Type", "text/plain; version=0.0.4; charset=utf-8"), nil
+func metricsReply(text []byte, err error) (any, error) {
+	return newReply(http.StatusOK, "text/plain; version=0.0.4; charset=utf-8", text), err
 }
 
-// state returns what the leader shows of the cluster now.
+// state collects the current data for the cluster's metrics.
 func (h *metricHandlers) state(q *request) *observe.Cluster {
 	out := &observe.Cluster{Unfinished: map[task.JobState]int{}, Dead: map[string]int{}}
-	h.ledger.look(q, func(v *view.View) {
+	h.views.Look(q.view, func(v *view.View) {
 		out.ClusterView = v.ClusterView()
 		for _, qu := range v.Queues {
 			out.Queues = append(out.Queues, v.QueueView(qu))
@@ -62,15 +58,12 @@ func (h *metricHandlers) state(q *request) *observe.Cluster {
 			}
 		}
 		out.Channels = v.Alerts.Channels[:min(len(v.Alerts.Channels), observe.MaxChannels)]
-		v.Jobs.Each(func(j *fsm.Job) bool {
+		for j := range v.Jobs.Each {
 			if !j.State.Final() {
 				out.Unfinished[j.State]++
 			}
-			for i := range j.Stages {
-				out.Dead[j.Queue()] += int(j.Stages[i].Counts[task.ShardFailed])
-			}
-			return true
-		})
+			out.Dead[j.Queue()] += deadShards(j)
+		}
 	})
 	return out
 }
@@ -82,27 +75,22 @@ func scheduleState(v *view.View, s *fsm.Schedule) observe.ScheduleState {
 		out.Next = &shown.Next[0].Due
 	}
 	if i := slices.IndexFunc(shown.Runs, func(r task.RunView) bool { return r.State.Final() }); i >= 0 {
-		good := shown.Runs[i].State == task.JobSucceeded
-		out.LastGood = &good
+		out.LastGood = new(shown.Runs[i].State == task.JobSucceeded)
 	}
 	return out
 }
 
-// historySteps is the number of steps if the caller does not say how many: half an hour each.
+// historySteps is the default number of data points in the last day's history: one per half hour.
 const historySteps = 48
 
 // history answers GET /v1/history.
-func (h *metricHandlers) history(_ context.Context, q *request) (*reply, error) {
-	steps, err := q.count("steps", historySteps, 24*60)
-	if err != nil {
-		return nil, err
-	}
-	return ok(h.day.Show(max(steps, 1)), nil)
+func (h *metricHandlers) history(_ context.Context, q *request) (any, error) {
+	return h.day.Show(max(q.count("steps", historySteps, 24*60), 1)), nil
 }
 
 // Watch calls add with the current numbers of waiting and running shards, for observe.History.
 func (a *API) Watch(add func(observe.Subject, observe.Activity)) {
-	a.views.Look(view.Copy{}, func(v *view.View) {
+	a.views.Look(view.Options{}, func(v *view.View) {
 		var all observe.Activity
 		for _, q := range v.Queues {
 			shown := v.QueueView(q)
@@ -110,8 +98,8 @@ func (a *API) Watch(add func(observe.Subject, observe.Activity)) {
 			all.Waiting, all.Active = all.Waiting+shown.Pending, all.Active+shown.Active
 		}
 		add(observe.Subject{}, all)
-		view.Present(v.State, func(n *fsm.Node) {
+		for _, n := range v.Present() {
 			add(observe.Subject{Node: n.Info.ID}, observe.Activity{Active: len(v.Leases.Of(n.Info.ID))})
-		})
+		}
 	})
 }

@@ -6,88 +6,118 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"mime"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
+	"unicode/utf8"
 
 	"lanjobs/node/api/strictjson"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
 	"lanjobs/task/duration"
+	"lanjobs/task/names"
 )
 
-// flag parses a boolean parameter. A name without a value means true.
-func (q *request) flag(name string) (bool, error) {
-	values, given := q.query[name]
-	if !given {
-		return false, nil
+// fail records an error in a request, unless it already has one. This lets a handler parse all its parameters without checking each:
+// ledgerAccess.look and handler.run return the error. A handler that changes something without calling look must check q.err first.
+func (q *request) fail(err error) {
+	if q.err == nil {
+		q.err = err
 	}
-	switch values[0] {
-	case "1", "true", "yes", "":
-		return true, nil
-	case "0", "false", "no":
-		return false, nil
-	}
-	return false, view.Invalid(fmt.Sprintf("%s %s is neither 1 nor 0", name, view.Quote(values[0])), "")
 }
 
-// count parses a non-negative integer parameter and limits it to most. It returns def if the parameter is absent.
-func (q *request) count(name string, def, most int) (int, error) {
-	text := q.query.Get(name)
-	if text == "" {
-		return def, nil
+// failParam records that the value of a query parameter is invalid.
+func (q *request) failParam(name, problem, hint string) {
+	q.fail(view.Invalid(name+" "+view.Quote(q.query.Get(name))+" "+problem, hint))
+}
+
+// flag parses a boolean parameter. A name without a value means true.
+func (q *request) flag(name string) bool {
+	switch q.query.Get(name) {
+	case "1", "true", "yes", "":
+		return q.query.Has(name)
+	case "0", "false", "no":
+	default:
+		q.failParam(name, "is neither 1 nor 0", "")
 	}
-	n, err := strconv.Atoi(text)
-	if err != nil || n < 0 {
-		return 0, view.Invalid(fmt.Sprintf("%s %s is not a number from 0 on", name, view.Quote(text)), "")
+	return false
+}
+
+// number parses a non-negative integer parameter. It returns 0 if the parameter is absent.
+func (q *request) number(name string) int64 {
+	n, err := strconv.ParseUint(cmp.Or(q.query.Get(name), "0"), 10, 63)
+	if err != nil {
+		q.failParam(name, "is not a number of 0 or more", "")
 	}
-	return min(n, most), nil
+	return int64(n)
+}
+
+// count parses a non-negative integer parameter and caps it at limit. It returns def if the parameter is absent.
+func (q *request) count(name string, def, limit int) int {
+	if !q.query.Has(name) {
+		return def
+	}
+	return int(min(q.number(name), int64(limit)))
 }
 
 // page parses the page size of a list request.
-func (q *request) page() (int, error) {
-	n, err := q.count("limit", defaultPage, maxPage)
-	if n == 0 {
-		n = defaultPage
+func (q *request) page() int { return cmp.Or(q.count("limit", 0, maxPage), defaultPage) }
+
+// cursor parses the parameter "after", which says where the previous page ended, with fmt.Sscanf. It returns false for the first page.
+func (q *request) cursor(format string, parts ...any) bool {
+	text := q.query.Get("after")
+	_, err := fmt.Sscanf(text+"\n", format+"\n", parts...)
+	if err != nil && text != "" {
+		q.failParam("after", `is not the "next" value of a previous page`, "")
 	}
-	return n, err
+	return err == nil
 }
 
-// list reads a parameter with several values, separated by commas. known, if given, lists the allowed values.
-func (q *request) list(name string, known []string) ([]string, error) {
+// choice returns a parameter that must have one of the known values, or "" if it is absent.
+func (q *request) choice(name string, known ...string) string {
 	text := q.query.Get(name)
-	if text == "" {
-		return nil, nil
+	if text != "" && !slices.Contains(known, text) {
+		q.failParam(name, "is not known", "write "+strings.Join(known, " or ")+", or leave it out")
 	}
-	values := strings.Split(text, ",")
+	return text
+}
+
+// list parses a parameter with comma-separated values. If known is not nil, it lists the allowed values.
+func (q *request) list(name string, known []string) []string {
+	if !q.query.Has(name) {
+		return nil
+	}
+	values := strings.Split(q.query.Get(name), ",")
 	if len(values) > maxValues {
-		return nil, view.Invalid(fmt.Sprintf("%s has more than %d values", name, maxValues), "")
+		q.fail(invalidf("%s has more than %d values", name, maxValues))
+		return nil
 	}
 	for _, v := range values {
 		if known != nil && !slices.Contains(known, v) {
-			return nil, view.Invalid(name+" "+view.Quote(v)+" is not known", "one of "+strings.Join(known, ", "))
+			q.fail(view.Invalid(name+" "+view.Quote(v)+" is not known", "one of "+strings.Join(known, ", ")))
 		}
 	}
-	return values, nil
+	return values
 }
 
-// ranges reads shard numbers: 3,7,10-19. The result is sorted and has no overlaps, so that it can be searched.
-func (q *request) ranges(name string) ([]task.Range, error) {
-	text := q.query.Get(name)
-	if text == "" {
-		return nil, nil
+// selection parses the parameters "stage" and "shards", as in stage=encode&shards=3,7,10-19.
+func (q *request) selection() view.Selection {
+	s := view.Selection{Stage: q.query.Get("stage")}
+	if q.query.Has("shards") {
+		ranges, err := task.ParseRanges(q.query.Get("shards"))
+		if err != nil {
+			q.fail(invalidf("%v", err))
+		}
+		s.Shards = mergeRanges(ranges)
 	}
-	rs, err := task.ParseRanges(text)
-	if err != nil {
-		return nil, view.Invalid(err.Error(), "")
-	}
-	return inOrder(rs), nil
+	return s
 }
 
-func inOrder(rs []task.Range) []task.Range {
+// mergeRanges sorts ranges and merges those that overlap.
+func mergeRanges(rs []task.Range) []task.Range {
 	slices.SortFunc(rs, func(a, b task.Range) int { return cmp.Compare(a.First, b.First) })
 	out := rs[:0]
 	for _, r := range rs {
@@ -100,20 +130,19 @@ func inOrder(rs []task.Range) []task.Range {
 	return out
 }
 
-// duration reads a length of time: seconds, or as job files have it (90s, 1h30m).
-func (q *request) duration(name string, most time.Duration) (time.Duration, error) {
-	text := q.query.Get(name)
-	if text == "" {
-		return 0, nil
+// duration parses a parameter that is a number of seconds or a duration such as 1h30m. It returns 0 if the parameter is absent.
+func (q *request) duration(name string, limit time.Duration) time.Duration {
+	if !q.query.Has(name) {
+		return 0
 	}
-	d, ok := lengthOf(text)
-	if !ok || d > most {
-		return 0, view.Invalid(fmt.Sprintf("%s %s is not a length of time up to %s", name, view.Quote(text), duration.Long(most.Seconds())), "write seconds, or 90s, 5m, 1h30m")
+	d, ok := parseDuration(q.query.Get(name))
+	if !ok || d > limit {
+		q.failParam(name, "is not a length of time up to "+duration.Long(limit.Seconds()), "write seconds, or 90s, 5m, 1h30m")
 	}
-	return d, nil
+	return d
 }
 
-func lengthOf(text string) (time.Duration, bool) {
+func parseDuration(text string) (time.Duration, bool) {
 	if m, err := duration.Parse(text); err == nil {
 		return m.Duration(), true
 	}
@@ -126,26 +155,36 @@ func lengthOf(text string) (time.Duration, bool) {
 
 // secondsOf converts seconds to a duration. It returns false for an invalid number.
 func secondsOf(f float64) (time.Duration, bool) {
-	if !(f >= 0 && f <= duration.Max.Duration().Seconds()) || math.IsNaN(f) {
+	if !(f >= 0 && f <= duration.Max.Duration().Seconds()) { // NaN fails both comparisons
 		return 0, false
 	}
 	return time.Duration(f * float64(time.Second)), true
 }
 
 // moment parses a time parameter: RFC 3339, or a duration before now. It returns the zero time if the parameter is absent.
-func (q *request) moment(name string) (time.Time, error) {
+func (q *request) moment(name string) time.Time {
 	text := q.query.Get(name)
-	if text == "" {
-		return time.Time{}, nil
+	if t, err := time.Parse(time.RFC3339, text); err == nil || text == "" {
+		return t
 	}
-	if t, err := time.Parse(time.RFC3339, text); err == nil {
-		return t, nil
-	}
-	d, ok := lengthOf(text)
+	d, ok := parseDuration(text)
 	if !ok {
-		return time.Time{}, view.Invalid(name+" "+view.Quote(text)+" is neither a time nor a length of time", "write 2026-11-29T12:00:00Z, or 1h for an hour ago; the + of a zone is %2B in a query")
+		q.failParam(name, "is neither a time nor a length of time", "write 2026-11-29T12:00:00Z, or 1h for an hour ago; in a URL, write the + of a time zone as %2B")
 	}
-	return q.arrived.Add(-d), nil
+	return q.arrived.Add(-d)
+}
+
+// checkReason refuses the reason for a cancel or drain unless it is one short line of text.
+func (q *request) checkReason(s string) {
+	if len(s) > task.MaxMessageLength || !utf8.ValidString(s) || strings.ContainsFunc(s, unicode.IsControl) {
+		q.fail(invalidf("the reason must be one line of at most %d bytes", task.MaxMessageLength))
+	}
+}
+
+// badName returns the error for an invalid name of a queue, channel or cluster.
+func badName(noun, name, example string) error {
+	return view.Invalid("the "+noun+" name "+view.Quote(name)+" "+names.Fault(name),
+		fmt.Sprintf("use a-z, 0-9 and -, at most %d characters, for example %s", task.MaxNameLength, example))
 }
 
 // decode parses a JSON body. It refuses unknown fields instead of ignoring them. An empty body gives the zero value.
@@ -160,8 +199,8 @@ func (q *request) decode(v any) error {
 }
 
 // withBody wraps a function that takes a decoded request body into a handler.
-func withBody[B any](h func(context.Context, *request, B) (*reply, error)) handler {
-	return func(ctx context.Context, q *request) (*reply, error) {
+func withBody[B any](h func(context.Context, *request, B) (any, error)) handler {
+	return func(ctx context.Context, q *request) (any, error) {
 		var b B
 		if err := q.decode(&b); err != nil {
 			return nil, err

@@ -2,87 +2,54 @@ package api
 
 import (
 	"context"
-	"fmt"
 	"strings"
 
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
-	"lanjobs/task/names"
 	"lanjobs/transport"
 )
 
-// queueHandlers answer the routes of queues.
-type queueHandlers struct{ ledger ledgerAccess }
-
-// list answers GET /v1/queues, by name; it has few items and no pages.
-func (h *queueHandlers) list(_ context.Context, q *request) (*reply, error) {
-	out := task.List[task.QueueView]{Kind: "QueueList", Items: []task.QueueView{}}
-	h.ledger.look(q, func(v *view.View) {
-		out.Index = v.Index
-		for _, qu := range v.Queues {
-			out.Items = append(out.Items, v.QueueView(qu))
-		}
-	})
-	return ok(out, nil)
+// queueHandlers serve the API routes for queues.
+type queueHandlers struct {
+	resource[*fsm.Queue, task.QueueView]
 }
 
-// get answers GET /v1/queues/{ref}.
-func (h *queueHandlers) get(_ context.Context, q *request) (*reply, error) {
-	var out task.QueueView
-	err := find(h.ledger.look, q, view.FindQueue, func(v *view.View, qu *fsm.Queue) error { out = v.QueueView(qu); return nil })
-	return ok(out, err)
+// list answers GET /v1/queues with all queues in one page, sorted by name.
+func (h *queueHandlers) list(_ context.Context, q *request) (any, error) {
+	return h.look(q, func(v *view.View) (any, error) { return listOf(v, "QueueList", v.Queues, h.show), nil })
 }
 
 // set answers PATCH /v1/queues/{ref}: it creates the queue, or updates the fields given in the body.
-func (h *queueHandlers) set(ctx context.Context, q *request, b transport.QueueBody) (*reply, error) {
-	name := q.value("ref")
-	c := &fsm.SetQueue{Name: name, Max: b.Max, Paused: b.Paused, Balance: b.Balance, By: q.by, RequestID: q.id}
+func (h *queueHandlers) set(ctx context.Context, q *request, b transport.QueueBody) (any, error) {
 	switch {
-	case !view.PlainName(name):
-		return nil, view.Invalid("the queue name "+view.Quote(name)+" "+names.Fault(name), fmt.Sprintf("a-z, 0-9 and -, at most %d characters, for example video", task.MaxNameLength))
+	case !view.PlainName(q.ref):
+		return nil, badName("queue", q.ref, "video")
 	case b.Max != nil && (*b.Max < 0 || *b.Max > task.MaxShards):
-		return nil, view.Invalid(fmt.Sprintf("max %d is not from 0 (no limit) to %d", *b.Max, task.MaxShards), "")
+		return nil, invalidf("a queue's max must be from 0 (no limit) to %d, not %d", task.MaxShards, *b.Max)
 	case b.Balance != nil && !b.Balance.Known():
-		return nil, unknownBalance(*b.Balance)
-	}
-	if _, err := h.ledger.propose(ctx, c); err != nil {
-		return nil, err
-	}
-	return h.get(ctx, q)
-}
-
-func unknownBalance(b task.Balance) error {
-	var names []string
-	for _, known := range task.Balances {
-		names = append(names, string(known))
-	}
-	hint := "one of " + strings.Join(names, ", ")
-	if near := task.Nearest(names, string(b)); near != "" {
-		hint = fmt.Sprintf("Did you mean %q?", near)
-	}
-	return view.Invalid("balance "+view.Quote(string(b))+" is not known", hint)
-}
-
-// pause makes the handler of POST /v1/queues/{ref}/pause, or of resume. Running shards go on; no other shard of the queue's jobs starts.
-func (h *queueHandlers) pause(paused bool) handler {
-	return func(ctx context.Context, q *request) (*reply, error) {
-		err := change(ctx, h.ledger, q, view.FindQueue, func(_ *view.View, qu *fsm.Queue) (fsm.Command, error) {
-			return &fsm.SetQueue{Name: qu.Name, Paused: &paused, By: q.by, RequestID: q.id}, nil
-		})
-		if err != nil {
-			return nil, err
+		var known []string
+		for _, balance := range task.Balances {
+			known = append(known, string(balance))
 		}
-		return h.get(ctx, q)
+		name := string(*b.Balance)
+		return nil, view.Invalid("balance "+view.Quote(name)+" is not known", view.Suggest(known, name, "one of "+strings.Join(known, ", ")))
+	}
+	return h.put(ctx, q, &fsm.SetQueue{Name: q.ref, Max: b.Max, Paused: b.Paused, Balance: b.Balance, By: q.By, RequestID: q.id})
+}
+
+// pause returns the handler that pauses or resumes a queue. In a paused queue, running shards continue but no new ones start.
+func (h *queueHandlers) pause(paused bool) handler {
+	return func(ctx context.Context, q *request) (any, error) {
+		return h.update(ctx, q, func(queue *fsm.Queue) (fsm.Command, error) {
+			return &fsm.SetQueue{Name: queue.Name, Paused: &paused, By: q.By, RequestID: q.id}, nil
+		})
 	}
 }
 
 // remove answers DELETE /v1/queues/{ref}.
-func (h *queueHandlers) remove(ctx context.Context, q *request) (*reply, error) {
-	var out task.QueueView
-	err := change(ctx, h.ledger, q, view.FindQueue, func(v *view.View, qu *fsm.Queue) (fsm.Command, error) {
-		out = v.QueueView(qu)
-		return &fsm.SetQueue{Name: qu.Name, Remove: true, By: q.by, RequestID: q.id}, nil
+func (h *queueHandlers) remove(ctx context.Context, q *request) (any, error) {
+	return h.delete(ctx, q, func(queue *fsm.Queue) fsm.Command {
+		return &fsm.SetQueue{Name: queue.Name, Remove: true, By: q.By, RequestID: q.id}
 	})
-	return ok(out, err)
 }

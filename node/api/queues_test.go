@@ -56,7 +56,7 @@ func TestQueuesThatAreNotThere(t *testing.T) {
 	c.get("/v1/queues/vidoe").problem(404, "not_found", `no queue "vidoe". Did you mean "video"? | Queues: default, video. A new one: lanjobs queue set vidoe`)
 	c.ask("POST", "/v1/queues/vidoe/pause", "").problem(404, "not_found", "Did you mean")
 	c.ask("DELETE", "/v1/queues/vidoe", "").problem(404, "not_found", "Did you mean")
-	for body, words := range map[string]string{`{"max":-1}`: "max -1 is not from 0", `{"max":"x"}`: "cannot be read", `{"balance":"modolo"}`: `Did you mean "modulo"?`,
+	for body, words := range map[string]string{`{"max":-1}`: "max must be from 0", `{"max":"x"}`: "cannot be read", `{"balance":"modolo"}`: `Did you mean "modulo"?`,
 		`{"balance":"best"}`: "one of least-loaded", `{"limit":1}`: "unknown field"} {
 		c.ask("PATCH", "/v1/queues/video", body).problem(400, "invalid", words)
 	}

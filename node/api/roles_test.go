@@ -239,12 +239,12 @@ func TestAccessIsLookedUpEachTime(t *testing.T) {
 	c := newCluster(t)
 	c.letIn()
 	r := httptest.NewRequestWithContext(WithClient(t.Context(), identity.ClientProof{ID: "viewer", Key: []byte("viewer")}), http.MethodGet, "/v1/events?follow=1", nil)
-	caller, err := c.api.identify(r, callerOf(r.Context()))
+	caller, err := c.api.identify(r.Context(), callerOf(r.Context()))
 	if err != nil || caller.Role != fsm.RoleViewer {
 		t.Fatalf("%+v, %v", caller, err)
 	}
 	c.do(0, &fsm.RemoveClient{ID: "viewer"})
-	if _, err := c.api.identify(r, caller); err == nil {
+	if _, err := c.api.identify(r.Context(), caller); err == nil {
 		t.Error("who was let in once stays so")
 	}
 }

@@ -20,7 +20,7 @@ func TestPlannedTimeOfARunByHand(t *testing.T) {
 		"2026-01-04":           "no run", // a Sunday
 		"yesterday":            "neither a date",
 	} {
-		got, err := plannedFor(s, text)
+		got, err := parsePlannedTime(s, text)
 		if err != nil && !strings.Contains(task.Explain(err).Detail, want) || err == nil && got.UTC().Format(time.RFC3339) != want {
 			t.Errorf("%s: %s, %v", text, got, err)
 		}

@@ -14,124 +14,101 @@ import (
 	"lanjobs/task/schedule"
 )
 
-// maxNext limits how many future runs are computed for one schedule. listNext is the limit per schedule in a list.
 const (
-	maxNext     = 100
-	defaultNext = 5
-	listNext    = 1
+	maxNext     = 100 // the most future runs that a client may request for a schedule
+	defaultNext = 5   // future runs shown for a single schedule by default
 )
 
-// scheduleHandlers answer the routes of schedules.
-type scheduleHandlers struct{ ledger ledgerAccess }
-
-// list answers GET /v1/schedules, by name.
-func (h *scheduleHandlers) list(_ context.Context, q *request) (*reply, error) {
-	limit, err := q.page()
-	if err != nil {
-		return nil, err
-	}
-	next, err := q.count("next", listNext, maxNext)
-	if err != nil {
-		return nil, err
-	}
-	out := task.List[task.ScheduleView]{Kind: "ScheduleList", Items: []task.ScheduleView{}}
-	after := q.query.Get("after")
-	h.ledger.look(q, func(v *view.View) {
-		out.Index = v.Index
-		for _, s := range v.Schedules.All() {
-			if s.Name <= after {
-				continue
-			}
-			if len(out.Items) == limit {
-				out.Next = out.Items[limit-1].Name
-				return
-			}
-			out.Items = append(out.Items, v.ScheduleView(s, next))
-		}
-	})
-	return ok(out, nil)
+// scheduleHandlers serve the API routes for schedules.
+type scheduleHandlers struct {
+	resource[*fsm.Schedule, task.ScheduleView]
 }
 
-// get answers GET /v1/schedules/{ref}, with the next times that next= asks for.
-func (h *scheduleHandlers) get(_ context.Context, q *request) (*reply, error) {
-	next, err := q.count("next", defaultNext, maxNext)
-	if err != nil {
-		return nil, err
-	}
-	var out task.ScheduleView
-	err = find(h.ledger.look, q, view.FindSchedule, func(v *view.View, s *fsm.Schedule) error { out = v.ScheduleView(s, next); return nil })
-	return ok(out, err)
+func scheduleView(v *view.View, s *fsm.Schedule) task.ScheduleView {
+	return v.ScheduleView(s, defaultNext)
+}
+
+// list answers GET /v1/schedules with a page of schedules, sorted by name.
+func (h *scheduleHandlers) list(_ context.Context, q *request) (any, error) {
+	limit, next, after := q.page(), q.count("next", 1, maxNext), q.query.Get("after")
+	return h.look(q, func(v *view.View) (any, error) {
+		out := newList[task.ScheduleView](v, "ScheduleList")
+		for _, s := range v.Schedules.All() {
+			if len(out.Items) == limit {
+				out.Next = out.Items[limit-1].Name
+			} else if s.Name > after {
+				out.Items = append(out.Items, v.ScheduleView(s, next))
+			}
+		}
+		return out, nil
+	})
+}
+
+// details answers GET /v1/schedules/{ref}. The parameter "next" says how many future runs to include.
+func (h *scheduleHandlers) details(_ context.Context, q *request) (any, error) {
+	next := q.count("next", defaultNext, maxNext)
+	return h.find(q, func(v *view.View, s *fsm.Schedule) (any, error) { return v.ScheduleView(s, next), nil })
 }
 
 // spec answers GET /v1/schedules/{ref}/spec.
-func (h *scheduleHandlers) spec(_ context.Context, q *request) (*reply, error) {
-	return specReply(h.ledger, q, view.FindSchedule, func(s *fsm.Schedule) *fsm.Spec { return s.Spec })
+func (h *scheduleHandlers) spec(_ context.Context, q *request) (any, error) {
+	return h.find(q, func(_ *view.View, s *fsm.Schedule) (any, error) { return specReply(q, s.Spec), nil })
 }
 
-// act makes the handler of POST /v1/schedules/{ref}/pause, resume or ack.
+// act returns the handler of POST /v1/schedules/{ref}/pause, resume or ack.
 func (h *scheduleHandlers) act(act fsm.ScheduleAction) handler {
-	return func(ctx context.Context, q *request) (*reply, error) {
-		err := change(ctx, h.ledger, q, view.FindSchedule, func(_ *view.View, s *fsm.Schedule) (fsm.Command, error) {
-			return &fsm.SetSchedule{Name: s.Name, Action: act, By: q.by, RequestID: q.id}, nil
+	return func(ctx context.Context, q *request) (any, error) {
+		return h.update(ctx, q, func(s *fsm.Schedule) (fsm.Command, error) {
+			return &fsm.SetSchedule{Name: s.Name, Action: act, By: q.By, RequestID: q.id}, nil
 		})
-		if err != nil {
-			return nil, err
-		}
-		return h.get(ctx, q)
 	}
 }
 
-// remove answers DELETE /v1/schedules/{ref}. Its jobs stay. A repeated request succeeds although the schedule is already gone.
-func (h *scheduleHandlers) remove(ctx context.Context, q *request) (*reply, error) {
-	var out task.ScheduleView
-	err := change(ctx, h.ledger, q, view.FindSchedule, func(v *view.View, s *fsm.Schedule) (fsm.Command, error) {
-		out = v.ScheduleView(s, 0)
-		return &fsm.SetSchedule{Name: s.Name, Action: fsm.ScheduleRemove, By: q.by, RequestID: q.id}, nil
+// remove answers DELETE /v1/schedules/{ref}. The jobs that the schedule has started are not affected.
+func (h *scheduleHandlers) remove(ctx context.Context, q *request) (any, error) {
+	removed := h.resource
+	removed.show = func(v *view.View, s *fsm.Schedule) task.ScheduleView { return v.ScheduleView(s, 0) } // a removed schedule has no future runs
+	return removed.delete(ctx, q, func(s *fsm.Schedule) fsm.Command {
+		return &fsm.SetSchedule{Name: s.Name, Action: fsm.ScheduleRemove, By: q.By, RequestID: q.id}
 	})
-	return ok(out, err)
 }
 
-// trigger answers POST /v1/schedules/{ref}/trigger: it starts an extra run, under the same overlap rule. The id of its job follows from the
-// request's, so that a repeat makes the same one.
-func (h *scheduleHandlers) trigger(ctx context.Context, q *request, b triggerBody) (*reply, error) {
-	c := &fsm.FireSchedule{Name: q.value("ref"), Job: triggered(q.id), Due: q.arrived.UnixMilli(), Manual: true, By: q.by, RequestID: q.id}
+// trigger answers POST /v1/schedules/{ref}/trigger. It starts an extra run, subject to the schedule's overlap rule. The job id is derived
+// from the request id, so that a retry does not start a second job.
+func (h *scheduleHandlers) trigger(ctx context.Context, q *request, b triggerBody) (any, error) {
+	c := &fsm.FireSchedule{Name: q.ref, Job: triggeredJobID(q.id), Due: q.arrived.UnixMilli(), Manual: true, By: q.By, RequestID: q.id}
 	c.Nominal = "manual " + time.UnixMilli(c.Due).UTC().Format(time.RFC3339)
-	err := find(h.ledger.look, q, view.FindSchedule, func(_ *view.View, s *fsm.Schedule) error {
+	err := h.inspect(q, func(_ *view.View, s *fsm.Schedule) error {
 		if b.ScheduledFor == "" {
 			return nil
 		}
-		planned, err := plannedFor(s, b.ScheduledFor)
+		planned, err := parsePlannedTime(s, b.ScheduledFor)
 		c.Due = planned.UnixMilli()
 		return err
 	})
 	if err != nil {
 		return nil, err
 	}
-	r, err := h.ledger.propose(ctx, c)
-	if err != nil {
+	r, err := h.leader.Propose(ctx, c)
+	if err := refusal(r, err); err != nil {
 		return nil, err
 	}
-	out := task.SubmitReply{ID: r.Job, Name: c.Name, Schedule: c.Name}
-	err = find(h.ledger.look, q, view.FindSchedule, func(v *view.View, s *fsm.Schedule) error {
-		running := view.Running(v.State, s)
-		switch {
+	return h.find(q, func(v *view.View, s *fsm.Schedule) (any, error) {
+		out := task.SubmitReply{ID: r.Job, Name: c.Name, Schedule: c.Name}
+		switch j, running := v.Jobs.Get(r.Job), view.Running(v.State, s); {
 		case r.Job == "":
-			return task.NewProblem(task.ErrConflict, "nothing was started: the cluster has no room for another job.", "The audit log has the reason: lanjobs events --kind schedule")
-		case v.Jobs.Get(r.Job) == nil && running != "":
+			return nil, task.NewProblem(task.ErrConflict, "nothing was started: the cluster has no room for another job.", "The audit log has the reason: lanjobs events --kind schedule")
+		case j != nil:
+			out.Note = v.Why().CannotRun(&j.Spec.Spec)
+		case running != "":
 			out.Note = fmt.Sprintf("it starts when run %s has ended", running)
-		case v.Jobs.Get(r.Job) != nil:
-			out.Note = v.Why().CannotRun(&v.Jobs.Get(r.Job).Spec.Spec)
 		}
-		return nil
+		return jsonReply(http.StatusCreated, out)
 	})
-	if err != nil {
-		return nil, err
-	}
-	return jsonReply(http.StatusCreated, out)
 }
 
-// triggered derives the id of a triggered job from the request id.
-func triggered(id task.RequestID) task.JobID {
+// triggeredJobID derives the id of a triggered job from the request id.
+func triggeredJobID(id task.RequestID) task.JobID {
 	sum := sha256.Sum256([]byte("trigger " + id))
 	return task.JobID("j" + crockford.EncodeToString(sum[:5]))
 }
@@ -139,24 +116,21 @@ func triggered(id task.RequestID) task.JobID {
 // crockford is the alphabet of job ids.
 var crockford = base32.NewEncoding("0123456789abcdefghjkmnpqrstvwxyz").WithPadding(base32.NoPadding)
 
-// triggerBody asks for a run with another planned time than now.
+// triggerBody is the body of a request to trigger a schedule. It can set the run's planned time, which defaults to now.
 type triggerBody struct {
 	ScheduledFor string `json:"scheduled_for,omitempty"`
 }
 
-// plannedFor reads the planned time of a run that a person starts: a moment, a time in the schedule's zone, or a day, which means the first
-// run that is planned on it.
-func plannedFor(s *fsm.Schedule, text string) (time.Time, error) {
+// parsePlannedTime parses the planned time of a manually triggered run. A time without a zone is in the schedule's zone. A date alone means the
+// first run planned on that day.
+func parsePlannedTime(s *fsm.Schedule, text string) (time.Time, error) {
 	spec := *s.Spec.Schedule
 	spec.Jitter, spec.Paused = 0, false
 	c, err := schedule.Compile(spec, s.Name, time.UnixMilli(s.Created))
 	if err != nil {
 		return time.Time{}, err
 	}
-	if t, err := time.Parse(time.RFC3339, text); err == nil {
-		return t, nil
-	}
-	for _, form := range []string{"2006-01-02T15:04:05", "2006-01-02T15:04", "2006-01-02 15:04"} {
+	for _, form := range []string{time.RFC3339, "2006-01-02T15:04:05", "2006-01-02T15:04", "2006-01-02 15:04"} {
 		if t, err := time.ParseInLocation(form, text, c.Zone()); err == nil {
 			return t, nil
 		}
@@ -166,7 +140,7 @@ func plannedFor(s *fsm.Schedule, text string) (time.Time, error) {
 		return time.Time{}, view.Invalid("scheduled_for "+view.Quote(text)+" is neither a date nor a time", "Write 2026-01-03, or 2026-01-03T03:00")
 	}
 	before := day.Add(-time.Second)
-	if before.Before(time.UnixMilli(s.Created)) && spec.Every == 0 { // days before the schedule was made count too
+	if before.Before(time.UnixMilli(s.Created)) && spec.Every == 0 { // allow dates before the schedule was created
 		if c, err = schedule.Compile(spec, s.Name, before); err != nil {
 			return time.Time{}, err
 		}

@@ -1,12 +1,12 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
 	"path"
 	"runtime/debug"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -14,70 +14,68 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
+	"lanjobs/task/bell"
 	"lanjobs/transport"
 )
 
-// open lists the paths that need no authentication. They only reveal that the node runs.
-var open = []string{"/healthz", "/readyz"}
-
-// ServeHTTP answers a client of this member.
+// ServeHTTP handles a request from a client of this member.
 func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()
 	h.Set("X-Content-Type-Options", "nosniff")
-	h.Set("Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'") // browsers must not treat an answer as a page
+	h.Set("Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'") // browsers must not render an API response as a page
 	h.Set("Cache-Control", "no-store")
-	if err := a.admit(r); err != nil {
+	if err := a.checkCredentials(r); err != nil {
 		problemReply(err).send(w)
 		return
 	}
-	a.enter(w, r)
+	a.dispatch(w, r)
 }
 
-// admit decides who may ask at all.
-func (a *API) admit(r *http.Request) error {
-	if slices.Contains(open, r.URL.Path) {
+// checkCredentials refuses requests without credentials, and write requests from pages of other web sites.
+func (a *API) checkCredentials(r *http.Request) error {
+	if r.URL.Path == "/healthz" || r.URL.Path == "/readyz" {
 		return nil
 	}
-	if !callerOf(r.Context()).known() {
+	if c := callerOf(r.Context()); c.By == "" && c.Client == "" {
 		return &statusError{http.StatusUnauthorized, task.NewProblem(task.ErrNotAllowed, "no credential came with this request",
 			"Use the socket of the node here as its owner, or log in: lanjobs login MACHINE")}
 	}
 	if err := a.origins.Check(r); err != nil {
-		return &statusError{http.StatusForbidden, task.NewProblem(task.ErrNotAllowed, "a page of another site may not ask for changes here", "")}
+		return task.NewProblem(task.ErrNotAllowed, "a page of another site may not ask for changes here", "")
 	}
 	return nil
 }
 
-// enter routes a request. It refuses unclean paths, which http.ServeMux would answer with an HTML redirect.
-func (a *API) enter(w http.ResponseWriter, r *http.Request) {
+// dispatch routes a request. It refuses unclean paths, which http.ServeMux would answer with an HTML redirect.
+func (a *API) dispatch(w http.ResponseWriter, r *http.Request) {
 	defer func() {
 		if p := recover(); p != nil {
 			if p == http.ErrAbortHandler {
 				panic(p)
 			}
-			a.log.Error("API request failed", "method", r.Method, "path", r.URL.Path, "panic", p, "stack", string(debug.Stack()))
+			a.cfg.Log.Error("API request failed", "method", r.Method, "path", r.URL.Path, "panic", p, "stack", string(debug.Stack()))
 			problemReply(task.NewProblem(errInternal, "this request caused an internal error in lanjobs; the log of "+a.cfg.Name+" has it", "")).send(w)
 		}
 	}()
 	if p := r.URL.Path; !strings.HasPrefix(p, "/") || path.Clean(p) != p {
-		problemReply(nothingAt(p)).send(w)
+		problemReply(unknownPath(p)).send(w)
 		return
 	}
 	a.mux.ServeHTTP(w, r)
 }
 
-// nothingHere answers 404 for an unknown path and 405 for an unsupported method.
-func (a *API) nothingHere(w http.ResponseWriter, r *http.Request) {
+// unknownRoute answers 404 for an unknown path and 405 for an unsupported method.
+func (a *API) unknownRoute(w http.ResponseWriter, r *http.Request) {
 	var allowed []string
 	probe := r.Clone(r.Context())
-	for _, m := range []string{http.MethodGet, http.MethodHead, http.MethodPost, http.MethodPatch, http.MethodDelete} {
+	for _, m := range []string{http.MethodGet, http.MethodHead, http.MethodPost, http.MethodPut, http.MethodPatch, http.MethodDelete} {
 		probe.Method = m
 		if _, pattern := a.mux.Handler(probe); pattern != "/" && pattern != "" {
 			allowed = append(allowed, m)
 		}
 	}
 	if len(allowed) == 0 {
-		problemReply(nothingAt(r.URL.Path)).send(w)
+		problemReply(unknownPath(r.URL.Path)).send(w)
 		return
 	}
 	w.Header().Set("Allow", strings.Join(allowed, ", "))
@@ -85,86 +83,68 @@ func (a *API) nothingHere(w http.ResponseWriter, r *http.Request) {
 		view.Quote(r.URL.Path)+" knows only "+strings.Join(allowed, ", "), "")}).send(w)
 }
 
-func nothingAt(path string) error {
+func unknownPath(path string) error {
 	return task.NewProblem(task.ErrNotFound, "nothing is at "+view.Quote(path), "")
 }
 
-// handler answers one request from the applied state, or by a commit. It sends nothing itself.
-type handler func(ctx context.Context, q *request) (*reply, error)
+// handler computes the response to a request, without sending it. The result is a *reply, or a value to send as JSON with status 200.
+type handler func(ctx context.Context, q *request) (any, error)
 
-// serve makes a route's http.Handler.
-func (a *API) serve(rt route) http.HandlerFunc {
-	if rt.role == anyone { // the body is not read, so a slow sender blocks nothing
-		return func(w http.ResponseWriter, r *http.Request) {
-			rep, err := rt.handle(r.Context(), nil)
-			if err != nil {
-				rep = problemReply(err)
-			}
-			rep.send(w)
-		}
+// run calls a handler and encodes its result.
+func (h handler) run(ctx context.Context, q *request) (*reply, error) {
+	result, err := h(ctx, q)
+	if err = cmp.Or(q.err, err); err != nil {
+		return nil, err
+	}
+	if rep, ok := result.(*reply); ok {
+		return rep, nil
+	}
+	return jsonReply(http.StatusOK, result)
+}
+
+// serve returns the http.Handler of a route. The handler checks the caller's role and quota, and sends the response.
+func (a *API) serve(rt *route) http.HandlerFunc {
+	if rt.role == anyone {
+		return rt.public
 	}
 	return func(w http.ResponseWriter, r *http.Request) {
-		mine, who := a.allowanceOf(r.Context())
-		q := &mine.Requests
+		caller, err := a.authorize(r.Context(), rt) // an unauthorized request uses no quota, and its body is not read
+		limits, name := a.allowanceOf(caller)
+		quota, class := &limits.Requests, "write"
 		if rt.long || rt.stream != nil && r.URL.Query().Has("follow") {
-			q = &mine.Streams
+			quota, class = &limits.Streams, "stream"
+		} else if strings.HasPrefix(rt.pattern, "GET ") {
+			class = "read"
 		}
-		caller, err := a.authorize(r, rt) // before the request is counted and its body is read
 		var rep *reply
 		if err == nil {
-			if !q.Enter(who) {
-				problemReply(tooManyRequests()).send(w)
+			if !quota.Enter(name) {
+				problemReply(errTooManyRequests).send(w)
 				return
 			}
-			defer q.Leave(who)
-			rep, err = a.respond(w, r.WithContext(withCaller(r.Context(), caller)), rt)
+			defer quota.Leave(name)
+			rep, err = a.respond(w, r, rt, caller)
 		}
-		c, forwarded := w.(*capture)
-		if forwarded {
-			if again, passing := errors.AsType[*againError](err); passing {
-				c.again = again
-				return
-			}
+		rec, forwarded := w.(*recorder)
+		if _, retry := errors.AsType[*retryError](err); retry && forwarded {
+			rec.retry = err
+			return
 		}
 		if err != nil {
 			rep = problemReply(err)
 		}
-		status := http.StatusOK // the status that is counted for a stream
+		status := http.StatusOK // the metrics count a stream as a success
 		if rep != nil {
 			rep.send(w)
 			status = rep.status
 		}
-		if !forwarded { // else the member that passed it on counts it
-			a.cfg.Metrics.Answered(rt.class(q == &mine.Streams), status)
+		if !forwarded { // a forwarded request is counted by the member that received it first
+			a.cfg.Metrics.Answered(class, status)
 		}
 	}
 }
 
-// class is the kind of a request in the metrics.
-func (rt route) class(stream bool) string {
-	switch {
-	case stream:
-		return "stream"
-	case strings.HasPrefix(rt.pattern, "GET "):
-		return "read"
-	}
-	return "write"
-}
-
-// receive reads and checks a request. Job files may be large, so only a few are parsed at a time. That limit does not cover the wait for
-// the commit.
-func (a *API) receive(w http.ResponseWriter, r *http.Request, rt route) (*request, error) {
-	if rt.body == maxJobBody && !isBulk(r) {
-		mine, _ := a.allowanceOf(r.Context())
-		if err := mine.Submits.Place(r); err != nil {
-			return nil, err
-		}
-		defer mine.Submits.Leave()
-	}
-	return a.accept(w, r, rt)
-}
-
-// bodyLimit is how large the body of a request may be.
+// bodyLimit returns the size limit of a request's body.
 func (rt route) bodyLimit(r *http.Request) int64 {
 	if rt.body == maxJobBody && isBulk(r) {
 		return transport.MaxSubmitBytes
@@ -172,62 +152,53 @@ func (rt route) bodyLimit(r *http.Request) int64 {
 	return rt.body
 }
 
-// respond gives the answer of a route; nil without an error means that it was streamed.
-func (a *API) respond(w http.ResponseWriter, r *http.Request, rt route) (*reply, error) {
-	if rt.body == maxJobBody && isBulk(r) { // many jobs stay in memory until all are committed
-		mine, _ := a.allowanceOf(r.Context())
-		if err := mine.Bulks.Place(r); err != nil {
+// respond reads a request and returns its response. It returns nil, nil if the response was already streamed to w.
+func (a *API) respond(w http.ResponseWriter, r *http.Request, rt *route, c Caller) (*reply, error) {
+	ctx := r.Context()
+	if rt.body == maxJobBody && isBulk(r) { // the jobs of a bulk submit stay in memory until all are committed
+		limits, _ := a.allowanceOf(c)
+		if err := limits.Bulks.Enter(ctx); err != nil {
 			return nil, err
 		}
-		defer mine.Bulks.Leave()
+		defer limits.Bulks.Leave()
 	}
-	q, err := a.receive(w, r, rt)
-	if err != nil {
+	switch q, err := a.accept(w, r, rt, c); {
+	case err != nil:
 		return nil, err
-	}
-	if q.forwarded && rt.where == here {
-		return nil, view.Invalid("this request is about one machine and cannot be forwarded", "")
-	}
-	if rt.raw != nil {
+	case q.forwarded && rt.where == here:
+		return nil, invalidf("this request is about one machine and cannot be forwarded")
+	case rt.raw != nil:
 		return nil, rt.raw(w, q)
+	case rt.stream != nil && q.flag("follow"):
+		return nil, rt.stream(w, q)
+	case r.URL.Path == "/v1/status" && !q.forwarded:
+		return a.addNotices(a.read(ctx, q, rt.handle))
+	case rt.where == fresh:
+		return a.read(ctx, q, rt.handle)
+	case rt.where == commit:
+		return a.write(ctx, q, rt.handle)
+	default:
+		return rt.handle.run(ctx, q)
 	}
-	if rt.stream != nil {
-		follow, err := q.flag("follow")
-		if err != nil {
-			return nil, err
-		}
-		if follow {
-			return nil, rt.stream(w, q)
-		}
-	}
-	switch rt.where {
-	case fresh:
-		return a.noticed(q)(a.read(r.Context(), q, rt.handle))
-	case commit:
-		return a.write(r.Context(), q, rt.handle)
-	}
-	return rt.handle(r.Context(), q)
 }
 
-// againError tells the member that passed a request on to repeat it: there is another leader, or the outcome is unknown.
-type againError struct{ error }
+// retryError tells the member that forwarded a request to retry it, because the leader has changed or the outcome is unknown.
+type retryError struct{ error }
 
-func (e *againError) Unwrap() error { return e.error }
+var errNotLeading = &retryError{task.NewProblem(task.ErrNoLeader, "this machine does not lead now", "")}
 
-func notLeading() error {
-	return &againError{task.NewProblem(task.ErrNoLeader, "this machine does not lead now", "")}
-}
+func (e *retryError) Unwrap() error { return e.error }
 
-// read answers from the leader's state, without a leader from this member's copy.
+// read runs a read request on the leader. If there is no leader, it uses this member's copy of the ledger.
 func (a *API) read(ctx context.Context, q *request, h handler) (*reply, error) {
 	st := a.cfg.Ledger.Standing()
 	switch {
 	case st.Leads:
-		return a.local(ctx, q, h)
+		return a.runLocally(ctx, q, h)
 	case q.forwarded:
-		return nil, notLeading()
+		return nil, errNotLeading
 	case (q.stale || st.Out) && st.Copy:
-		q.copy.Orphan = st.Leader == ""
+		q.view.Leaderless = st.Leader == ""
 		return a.readCopy(ctx, q, h, st)
 	}
 	rep, err := a.forward(ctx, q, forwardWait+q.hold)
@@ -237,7 +208,7 @@ func (a *API) read(ctx context.Context, q *request, h handler) (*reply, error) {
 	if !st.Copy {
 		return nil, a.views.NoLeader()
 	}
-	q.copy.Orphan = true
+	q.view.Leaderless = true
 	rep, err = a.readCopy(ctx, q, h, a.cfg.Ledger.Standing())
 	if errors.Is(err, task.ErrNotFound) {
 		return nil, a.views.NoLeader() // a stale copy cannot prove that something does not exist
@@ -245,15 +216,17 @@ func (a *API) read(ctx context.Context, q *request, h handler) (*reply, error) {
 	return rep, err
 }
 
-// readCopy answers from a copy that may be behind, and says so.
+// readCopy runs a read request on this member's copy of the ledger. It adds a header that says how stale the copy may be.
 func (a *API) readCopy(ctx context.Context, q *request, h handler, st Standing) (*reply, error) {
-	q.copy.Silence = max(st.Silence, time.Millisecond)
+	q.view.Silence = max(st.Silence, time.Millisecond)
 	if st.Fresh {
-		a.cfg.Ledger.Read(func(s *fsm.State) { q.copy.Silence = max(q.copy.Silence, a.clock.Wall().Sub(time.UnixMilli(s.Wall))) })
+		a.cfg.Ledger.Read(func(s *fsm.State) {
+			q.view.Silence = max(q.view.Silence, a.cfg.Clock.Wall().Sub(time.UnixMilli(s.Wall)))
+		})
 	}
-	rep, err := a.local(ctx, q, h)
+	rep, err := a.runLocally(ctx, q, h)
 	if err == nil {
-		rep.set(transport.HeaderStale, strconv.FormatFloat(q.copy.Silence.Seconds(), 'f', 3, 64))
+		rep.header[transport.HeaderStale] = strconv.FormatFloat(q.view.Silence.Seconds(), 'f', 3, 64)
 	}
 	return rep, err
 }
@@ -263,18 +236,18 @@ func (a *API) readCopy(ctx context.Context, q *request, h handler, st Standing) 
 func (a *API) write(ctx context.Context, q *request, h handler) (*reply, error) {
 	if q.forwarded {
 		if !a.cfg.Ledger.Standing().Leads {
-			return nil, notLeading()
+			return nil, errNotLeading
 		}
-		rep, err := a.local(ctx, q, h)
+		rep, err := a.runLocally(ctx, q, h)
 		if errors.Is(err, task.ErrNoLeader) {
-			err = &againError{err}
+			err = &retryError{err}
 		}
 		return rep, err
 	}
-	bound, cancel := transport.WithTimeout(ctx, a.clock, q.wait)
+	bound, cancel := transport.WithTimeout(ctx, a.cfg.Clock, q.wait)
 	defer cancel()
 	for wait := firstPause; ; wait = min(2*wait, maxPause) {
-		rep, err := a.try(bound, q, h)
+		rep, err := a.writeOnce(bound, q, h)
 		if !errors.Is(err, task.ErrNoLeader) {
 			return rep, err
 		}
@@ -283,7 +256,7 @@ func (a *API) write(ctx context.Context, q *request, h handler) (*reply, error) 
 			p.Retryable = false
 			return nil, p
 		}
-		if pause(bound, a.clock, wait) {
+		if bell.Sleep(bound, a.cfg.Clock, wait) {
 			continue
 		}
 		if ctx.Err() != nil {
@@ -293,39 +266,27 @@ func (a *API) write(ctx context.Context, q *request, h handler) (*reply, error) 
 	}
 }
 
-// try writes once, here or at the leader.
-func (a *API) try(ctx context.Context, q *request, h handler) (*reply, error) {
+// writeOnce makes one attempt at a write request: locally if this member leads, and otherwise by forwarding it.
+func (a *API) writeOnce(ctx context.Context, q *request, h handler) (*reply, error) {
 	if a.cfg.Ledger.Standing().Leads {
-		return a.local(ctx, q, h)
+		return a.runLocally(ctx, q, h)
 	}
-	// A large job over a slow network takes its time.
+	// Allow extra time for a large body on a slow network.
 	return a.forward(ctx, q, forwardWait+time.Duration(len(q.body)/(256<<10))*time.Second)
 }
 
-// local answers on this member.
-func (a *API) local(ctx context.Context, q *request, h handler) (*reply, error) {
+// runLocally runs a handler on this member, and adds the ledger's index and the leader's id to the response headers.
+func (a *API) runLocally(ctx context.Context, q *request, h handler) (*reply, error) {
 	st := a.cfg.Ledger.Standing()
 	var index uint64
-	a.cfg.Ledger.Read(func(s *fsm.State) { index = s.Index }) // read first, so that the answer is at least this new
-	rep, err := h(ctx, q)
+	a.cfg.Ledger.Read(func(s *fsm.State) { index = s.Index }) // read the index first, so that the response is at least as new
+	rep, err := h.run(ctx, q)
 	if err != nil {
 		return nil, err
 	}
-	rep.set(transport.HeaderIndex, strconv.FormatUint(index, 10))
+	rep.header[transport.HeaderIndex] = strconv.FormatUint(index, 10)
 	if id := st.LeaderFor(a.cfg.Self); id != "" {
-		rep.set(transport.HeaderLeader, string(id))
+		rep.header[transport.HeaderLeader] = string(id)
 	}
 	return rep, nil
-}
-
-// pause waits; false when ctx ended first.
-func pause(ctx context.Context, clock task.Clock, d time.Duration) bool {
-	timer := clock.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C():
-		return ctx.Err() == nil
-	case <-ctx.Done():
-		return false
-	}
 }

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"net/http"
 	"net/http/httptest"
 	"os"
 	"regexp"
@@ -14,6 +13,7 @@ import (
 	"testing"
 
 	"lanjobs/fsm"
+	"lanjobs/task"
 	"lanjobs/transport"
 )
 
@@ -102,6 +102,7 @@ func TestPathsAndMethods(t *testing.T) {
 		t.Errorf("Allow: %s", got)
 	}
 	c.ask("DELETE", "/v1/status", "").problem(405, "invalid", "only GET, HEAD")
+	c.get("/v1/files/abc").problem(405, "invalid", "only PUT")
 	if a := c.ask("HEAD", "/v1/status", ""); a.status != 200 {
 		t.Errorf("HEAD gives %d", a.status)
 	}
@@ -322,9 +323,9 @@ func TestConfigFaults(t *testing.T) {
 }
 
 func TestEveryProblemHasAStatus(t *testing.T) {
-	for code, status := range statuses {
-		if http.StatusText(status) == "" {
-			t.Errorf("%s: %d", code, status)
+	for code, want := range map[string]int{"invalid": 400, "not_allowed": 403, "not_found": 404, "conflict": 409, "stale_token": 409, "too_large": 413, "no_leader": 503, "internal": 500} {
+		if got := problemReply(&task.Problem{Code: code}).status; got != want {
+			t.Errorf("%s has the status %d, want %d", code, got, want)
 		}
 	}
 	if rep := problemReply(fmt.Errorf("read: %w", context.Canceled)); rep.status != 499 {

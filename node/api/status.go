@@ -1,72 +1,100 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"net/http"
+	"runtime/debug"
+	"time"
 
 	"lanjobs/node/api/view"
 	"lanjobs/task"
+	"lanjobs/transport"
 )
 
 // status answers GET /v1/status.
-func (a *API) status(_ context.Context, q *request) (*reply, error) {
-	noJobs, err := q.flag("no_jobs")
-	if err != nil {
-		return nil, err
-	}
+func (a *API) status(_ context.Context, q *request) (any, error) {
 	var out task.ClusterView
-	a.views.LookAtNodes(q.copy, func(v *view.View) {
-		if out = v.ClusterView(); !noJobs {
+	a.views.Look(q.view, func(v *view.View) {
+		if out = v.ClusterView(); !q.flag("no_jobs") {
 			out.Jobs = v.RecentJobs()
 		}
+		out.Name = cmp.Or(out.Name, a.cfg.Cluster)
 		out.Self, out.SelfName, out.Version = q.via, view.NameOf(v.State, q.via), a.cfg.Version
 		out.Notices = append(v.DiskNotices(q.via), out.Notices...)
-		if out.Name == "" {
-			out.Name = a.cfg.Cluster
-		}
 		if q.via == a.cfg.Self {
 			out.SelfName = a.cfg.Name
 		} else if n := v.Nodes.Get(q.via); n != nil && n.Info.Version != "" {
 			out.Version = n.Info.Version
 		}
 	})
-	return ok(out, nil)
+	return out, nil
 }
 
-// health answers GET /healthz: the process lives and answers.
-func (a *API) health(context.Context, *request) (*reply, error) {
-	return textReply([]byte("ok\n")), nil
-}
-
-// ready answers GET /readyz: this member knows a leader.
-func (a *API) ready(context.Context, *request) (*reply, error) {
-	st := a.cfg.Ledger.Standing()
-	if st.Leads || st.Leader != "" {
-		return textReply([]byte("ready\n")), nil
+// addNotices adds this machine's own notices to a status response, which may have come from the leader.
+func (a *API) addNotices(rep *reply, err error) (*reply, error) {
+	if err != nil || a.cfg.Notices == nil {
+		return rep, err
 	}
-	rep := textReply([]byte("no leader\n"))
-	rep.status = 503
-	return rep, nil
+	var v task.ClusterView
+	if notices := a.cfg.Notices(); len(notices) > 0 && rep.decode(&v) == nil {
+		v.Notices = append(v.Notices, notices...)
+		rep.body, err = json.Marshal(&v)
+		rep.body = append(rep.body, '\n')
+	}
+	return rep, err
 }
 
-// noticed adds this machine's own notices to a status, even if the status came from the leader.
-func (a *API) noticed(q *request) func(*reply, error) (*reply, error) {
-	return func(rep *reply, err error) (*reply, error) {
-		if err != nil || q.forwarded || a.cfg.Notices == nil || q.http.URL.Path != "/v1/status" || rep.status != http.StatusOK {
-			return rep, err
-		}
-		said := a.cfg.Notices()
-		var v task.ClusterView
-		if len(said) == 0 || json.Unmarshal(rep.body, &v) != nil {
-			return rep, nil
-		}
-		v.Notices = append(v.Notices, said...)
-		body, err := json.Marshal(&v)
-		if err != nil {
-			return nil, err
-		}
-		rep.body = append(body, '\n')
-		return rep, nil
+// health answers GET /healthz. It always succeeds, which shows that the process is running.
+func (a *API) health(w http.ResponseWriter, _ *http.Request) {
+	newReply(http.StatusOK, typeText, []byte("ok\n")).send(w)
+}
+
+// ready answers GET /readyz. It succeeds if this member knows a leader.
+func (a *API) ready(w http.ResponseWriter, _ *http.Request) {
+	status, text := http.StatusOK, "ready\n"
+	if a.cfg.Ledger.Standing().LeaderFor(a.cfg.Self) == "" {
+		status, text = http.StatusServiceUnavailable, "no leader\n"
 	}
+	newReply(status, typeText, []byte(text)).send(w)
+}
+
+const (
+	doctorWait = 30 * time.Second // how long another machine may take for the checks of "lanjobs doctor"
+	maxDoctors = 64               // the most machines that one doctor request can check
+)
+
+// examineAll answers POST /v1/doctor. A machine that does not answer is in the list as silent.
+func (a *API) examineAll(ctx context.Context, q *request, b transport.DoctorBody) (any, error) {
+	if a.cfg.Doctor == nil {
+		return nil, errNoProcess
+	}
+	if len(b.Nodes) > maxDoctors {
+		return nil, invalidf("%d machines are more than %d", len(b.Nodes), maxDoctors)
+	}
+	if len(b.Nodes) == 0 {
+		b.Nodes = []task.NodeID{a.cfg.Self}
+	}
+	results := inParallel(b.Nodes, func(id task.NodeID) *task.DoctorView { return a.examine(ctx, id) })
+	return task.List[*task.DoctorView]{Kind: "DoctorList", Items: results}, nil
+}
+
+func (a *API) examine(ctx context.Context, id task.NodeID) (v *task.DoctorView) {
+	defer func() { // net/http does not recover panics in this goroutine
+		if p := recover(); p != nil {
+			a.cfg.Log.Error("internal error while checking a machine", "node", id, "panic", p, "stack", string(debug.Stack()))
+			v = &task.DoctorView{Node: id, Silent: true, Why: "internal error in lanjobs; the log of " + a.cfg.Name + " describes it", Findings: []task.Finding{}}
+		}
+	}()
+	if id == a.cfg.Self {
+		return a.cfg.Doctor.Doctor(ctx)
+	}
+	bound, cancel := transport.WithTimeout(ctx, a.cfg.Clock, doctorWait)
+	defer cancel()
+	var r transport.DoctorReply
+	if err := a.cfg.Peers.Call(bound, id, transport.MethodDoctor, &transport.DoctorRequest{}, &r); err != nil {
+		return &task.DoctorView{Node: id, Silent: true, Why: err.Error(), Findings: []task.Finding{}}
+	}
+	return &r.View
 }

@@ -2,6 +2,7 @@ package api
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
@@ -17,7 +18,7 @@ import (
 	"lanjobs/transport"
 )
 
-// submission is one job on its way into the ledger: decoded, checked and encoded once, however often it has to be proposed.
+// submission is a job that is being submitted. It is decoded, validated and encoded only once, even if its proposal is retried.
 type submission struct {
 	id        task.RequestID
 	spec      *task.Spec
@@ -31,7 +32,7 @@ type submission struct {
 // an entry that cannot be applied would stop every member.
 func readSpec(q *request) error {
 	if len(q.body) == 0 {
-		return view.Invalid("there is no job in the body", "")
+		return invalidf("there is no job in the body")
 	}
 	var spec *task.Spec
 	var err error
@@ -50,17 +51,19 @@ func readSpec(q *request) error {
 		}
 		var faults []task.Fault
 		if spec, faults = jobfile.Load("job.yaml", q.body, jobfile.Options{}); len(faults) > 0 || spec == nil {
-			return faulty(faults)
+			return jobFileError(faults)
 		}
 	}
-	if err := idempotencyKey(q, spec); err != nil {
-		return err
+	key := q.http.Header.Get("Idempotency-Key")
+	spec.IdempotencyKey = cmp.Or(spec.IdempotencyKey, key)
+	if key != "" && key != spec.IdempotencyKey {
+		return invalidf("the job has the idempotency key %s, but the Idempotency-Key header has a different one", view.Quote(spec.IdempotencyKey))
 	}
 	s, err := newSubmission(spec, q.arrived)
 	if err != nil {
 		return err
 	}
-	s.requestedAs(q.id)
+	s.setRequestID(q.id)
 	q.lines = []*submission{s}
 	return nil
 }
@@ -74,14 +77,14 @@ func decodeSpec(data []byte) (*task.Spec, error) {
 	return spec, strictjson.Decode(data, spec)
 }
 
-// repeatable is how far in the past a schedule's one-time run may be, so that a delayed retry of its submit is still accepted.
-const repeatable = time.Minute
+// submitRetryWindow is how far in the past a schedule's one-time run may be, so that a delayed retry of its submit is still accepted.
+const submitRetryWindow = time.Minute
 
-// newSubmission checks a spec and encodes it. What is stored is always the canonical JSON and never what a client sent: replicas
-// with other versions of a decoder must agree on it (duplicate names, upper case, broken UTF-8).
+// newSubmission validates a spec and encodes it as canonical JSON. The ledger never stores the client's own JSON, because members with
+// different versions might decode duplicate keys or invalid UTF-8 differently.
 func newSubmission(spec *task.Spec, now time.Time) (*submission, error) {
-	if faults := validate.Spec(spec, now.Add(-repeatable)); len(faults) > 0 {
-		return nil, faulty(faults)
+	if faults := validate.Spec(spec, now.Add(-submitRetryWindow)); len(faults) > 0 {
+		return nil, jobFileError(faults)
 	}
 	data, err := json.Marshal(spec)
 	if err != nil {
@@ -91,28 +94,15 @@ func newSubmission(spec *task.Spec, now time.Time) (*submission, error) {
 	return &submission{spec: spec, data: data, sum: sum}, err
 }
 
-// requestedAs sets a submission's request id. The ledger detects a reused id for jobs by comparing files, but for schedules it knows only
-// the id.
-func (s *submission) requestedAs(id task.RequestID) {
+// setRequestID sets a submission's request id. For a schedule it mixes in the file's hash, because the ledger would otherwise mistake a
+// different file with the same id for a retry.
+func (s *submission) setRequestID(id task.RequestID) {
 	if s.id = id; s.spec.Schedule != nil && id != "" {
 		s.id = id.Of(s.sum)
 	}
 }
 
-// idempotencyKey takes the idempotency key from a header if the job file has none.
-func idempotencyKey(q *request, spec *task.Spec) error {
-	key := q.http.Header.Get("Idempotency-Key")
-	if key == "" || key == spec.IdempotencyKey {
-		return nil
-	}
-	if spec.IdempotencyKey != "" {
-		return view.Invalid("the job has the idempotency key "+view.Quote(spec.IdempotencyKey)+", the header another one", "")
-	}
-	spec.IdempotencyKey = key
-	return nil
-}
-
-func faulty(faults []task.Fault) error {
+func jobFileError(faults []task.Fault) error {
 	p := task.NewProblem(task.ErrInvalid, "the job file has "+task.Count(len(faults), "problem")+"; nothing was submitted.", "")
 	if len(faults) > 0 {
 		f := faults[0]
@@ -121,21 +111,19 @@ func faulty(faults []task.Fault) error {
 			place = fmt.Sprintf("%d:%d", f.Line, f.Column)
 		}
 		if place != "" && !strings.HasPrefix(f.Message, place) {
-			place += ": "
-		} else {
-			place = ""
+			f.Message = place + ": " + f.Message
 		}
-		p.Detail += " " + place + f.Message
+		p.Detail += " " + f.Message
 		p.Hint = f.Suggestion
 	}
 	p.Faults = faults
 	return p
 }
 
-// digestOf identifies a job file by its spec, without the text that it was read from. data is the canonical JSON of the spec, whose last field
-// is that text.
+// digestOf returns a hash of a spec that ignores its source text, so that comments and formatting do not change the hash. data is the
+// spec's canonical JSON, in which the source text is the last field.
 func digestOf(spec *task.Spec, data []byte) (_ []byte, err error) {
-	if spec.Home != (task.Home{}) { // the same file is the same job, wherever it is submitted
+	if spec.Home != (task.Home{}) { // the hash must not depend on the machine where the job is submitted
 		anywhere := *spec
 		anywhere.Home = task.Home{}
 		if data, err = json.Marshal(&anywhere); err != nil {

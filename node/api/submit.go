@@ -12,53 +12,54 @@ import (
 	"lanjobs/task/duration"
 )
 
-// submitHandlers take new jobs, one or many in a request.
-type submitHandlers struct {
-	ledger ledgerAccess
-	leader interface {
-		SubmitAll(ctx context.Context, jobs []fsm.SubmitJob) ([]fsm.Result, []error)
-	}
-}
+// submitHandlers accept new jobs, either one or many per request.
+type submitHandlers struct{ ledgerAccess }
 
 // submit answers POST /v1/jobs.
-func (h *submitHandlers) submit(ctx context.Context, q *request) (*reply, error) {
+func (h *submitHandlers) submit(ctx context.Context, q *request) (any, error) {
 	if isBulk(q.http) {
 		return h.submitLines(ctx, q)
 	}
-	dry, err := q.flag("dry_run")
-	if err != nil {
-		return nil, err
-	}
 	s := q.lines[0]
-	if dry {
-		return h.dryRun(q, s)
+	if q.flag("dry_run") || q.err != nil {
+		return h.look(q, func(v *view.View) (any, error) { return dryRun(v, s) })
 	}
-	results, errs := h.leader.SubmitAll(ctx, []fsm.SubmitJob{{RequestID: s.id, Spec: s.data, Digest: s.sum, By: q.by}})
-	if errs[0] != nil {
-		return nil, errs[0]
-	}
-	s.result = results[0]
+	results, errs := h.leader.SubmitAll(ctx, []fsm.SubmitJob{{RequestID: s.id, Spec: s.data, Digest: s.sum, By: q.By}})
 	var out *task.SubmitReply
-	h.ledger.look(q, func(v *view.View) { out, err = submitted(v, s) })
+	err := errs[0]
+	if s.result = results[0]; err == nil {
+		h.views.Look(q.view, func(v *view.View) { out, err = submitted(v, s) })
+	}
 	if err != nil {
 		return nil, err
 	}
-	status := http.StatusCreated
+	rep, err := jsonReply(http.StatusCreated, out)
 	if out.Existed {
-		status = http.StatusOK
+		rep.status = http.StatusOK
 	}
-	rep, err := jsonReply(status, out)
-	if err == nil {
-		rep.set("Location", location(out))
+	rep.header["Location"] = "/v1/jobs/" + string(out.ID)
+	if out.Schedule != "" {
+		rep.header["Location"] = "/v1/schedules/" + out.Schedule
 	}
 	return rep, err
 }
 
-func location(r *task.SubmitReply) string {
-	if r.Schedule != "" {
-		return "/v1/schedules/" + r.Schedule
+// dryRun returns the response that submitting a job would get, without submitting it.
+func dryRun(v *view.View, s *submission) (*task.SubmitReply, error) {
+	if _, err := view.FindQueue(v.State, s.spec.Queue); err != nil {
+		return nil, err
 	}
-	return "/v1/jobs/" + string(r.ID)
+	if p := v.Alerts.CanNotify(s.spec); p != nil {
+		return nil, p
+	}
+	switch old := jobWithKey(v, s.spec.IdempotencyKey); {
+	case old == nil || v.Led-old.SubmittedLed >= old.Spec.KeyWindow:
+		return &task.SubmitReply{Name: s.spec.Name, Note: v.Why().CannotRun(s.spec)}, nil
+	case old.Spec.Digest != string(s.sum):
+		return nil, keyConflict(v, old.ID)
+	default:
+		return &task.SubmitReply{Name: s.spec.Name, ID: old.ID, Existed: true, Note: earlierJobNote(v, old)}, nil
+	}
 }
 
 // scheduleReply builds the reply to a submit that stored a schedule. A repeated request is answered like the first, whose reply was lost.
@@ -82,7 +83,7 @@ func scheduleReply(v *view.View, sub *submission) *task.SubmitReply {
 	return out
 }
 
-// submitted says what became of a submission.
+// submitted builds the response to a submission from the ledger's result.
 func submitted(v *view.View, s *submission) (*task.SubmitReply, error) {
 	r := &s.result
 	switch {
@@ -107,7 +108,7 @@ func submitted(v *view.View, s *submission) (*task.SubmitReply, error) {
 		// Answer a repeated request like the first one, whose reply was lost.
 		out.Existed = r.Existed && j.Request != s.id
 		if out.Existed {
-			out.Note = stateOfEarlier(v, j)
+			out.Note = earlierJobNote(v, j)
 		} else {
 			out.Note = v.Why().CannotRun(&j.Spec.Spec)
 		}
@@ -115,9 +116,9 @@ func submitted(v *view.View, s *submission) (*task.SubmitReply, error) {
 	return out, nil
 }
 
-// stateOfEarlier explains why an earlier job with the same idempotency key is not getting its work done, and what to type. It returns "" if
-// that job has succeeded or is under way.
-func stateOfEarlier(v *view.View, j *fsm.Job) string {
+// earlierJobNote returns a note for a submit whose idempotency key matches an earlier job. The note says that this job is stuck or has
+// failed, and which command helps. It is empty if the job is running or has succeeded.
+func earlierJobNote(v *view.View, j *fsm.Job) string {
 	if !j.State.Final() {
 		if note := v.JobView(j).Note; j.State == task.JobPending && note != "" {
 			return "it has not started: " + note + ". Why: lanjobs show " + string(j.ID) + " --why. Without it: lanjobs cancel " + string(j.ID)
@@ -134,56 +135,25 @@ func stateOfEarlier(v *view.View, j *fsm.Job) string {
 	return text + "), and nothing of it runs again by itself: lanjobs retry " + string(j.ID)
 }
 
-// dryRun says what a submit would do, and does nothing.
-func (h *submitHandlers) dryRun(q *request, s *submission) (*reply, error) {
-	out := task.SubmitReply{Name: s.spec.Name}
-	var err error
-	h.ledger.look(q, func(v *view.View) {
-		out.Note = v.Why().CannotRun(s.spec)
-		if _, err = view.FindQueue(v.State, s.spec.Queue); err != nil {
-			return
-		}
-		if p := v.Alerts.CanNotify(s.spec); p != nil {
-			err = p
-			return
-		}
-		switch old := keyUser(v, s.spec); {
-		case old == nil:
-		case old.Spec.Digest != string(s.sum):
-			err = keyProblem(v, old)
-		default:
-			out.ID, out.Existed, out.Note = old.ID, true, stateOfEarlier(v, old)
-		}
-	})
-	return ok(out, err)
-}
-
-// keyUser is the job that a spec's idempotency key leads to, nil if none.
-func keyUser(v *view.View, spec *task.Spec) (found *fsm.Job) {
-	if spec.IdempotencyKey == "" {
-		return nil
+// keyConflict returns the error for an idempotency key that an earlier job has used with a different file.
+func keyConflict(v *view.View, earlier task.JobID) error {
+	old := v.Jobs.Get(earlier)
+	if old == nil {
+		return task.NewProblem(task.ErrConflict, "the idempotency key was used with a different file", "")
 	}
-	v.Jobs.NewestFirst(func(j *fsm.Job) bool {
-		if j.Spec.IdempotencyKey != spec.IdempotencyKey {
-			return true
-		}
-		if v.Led-j.SubmittedLed < j.Spec.KeyWindow {
-			found = j
-		}
-		return false
-	})
-	return found
-}
-
-// keyConflict says who used the key before, and when.
-func keyConflict(v *view.View, id task.JobID) error {
-	if j := v.Jobs.Get(id); j != nil {
-		return keyProblem(v, j)
-	}
-	return task.NewProblem(task.ErrConflict, "the idempotency key was used with a different file", "")
-}
-
-func keyProblem(v *view.View, old *fsm.Job) error {
 	return task.NewProblem(task.ErrConflict, fmt.Sprintf("idempotency key %q was used %s ago by %s with a different file.",
 		old.Spec.IdempotencyKey, duration.Long(v.Ago(old.Submitted).Seconds()), old.ID), "Other work needs another key.")
+}
+
+// jobWithKey returns the newest job with an idempotency key, or nil.
+func jobWithKey(v *view.View, key string) *fsm.Job {
+	if key == "" {
+		return nil
+	}
+	for j := range v.Jobs.NewestFirst {
+		if j.Spec.IdempotencyKey == key {
+			return j
+		}
+	}
+	return nil
 }

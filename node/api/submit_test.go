@@ -113,7 +113,7 @@ func TestIdempotencyKey(t *testing.T) {
 	if c.ask("POST", "/v1/jobs", hello, "Idempotency-Key", "k1").ok(&r); c.state.Jobs.Get(r.ID).Spec.IdempotencyKey != "k1" {
 		t.Error("the key of the header was lost")
 	}
-	c.ask("POST", "/v1/jobs", invoices, "Idempotency-Key", "k1").problem(400, "invalid", "the header another one")
+	c.ask("POST", "/v1/jobs", invoices, "Idempotency-Key", "k1").problem(400, "invalid", "header has a different one")
 	c.ask("POST", "/v1/jobs", hello, "Idempotency-Key", strings.Repeat("k", 300)).problem(400, "invalid", "idempotency_key")
 }
 

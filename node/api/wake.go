@@ -3,8 +3,6 @@ package api
 import (
 	"context"
 	"fmt"
-	"slices"
-	"sync"
 	"time"
 
 	"lanjobs/fsm"
@@ -13,76 +11,47 @@ import (
 	"lanjobs/transport"
 )
 
-// wake answers POST /v1/nodes/{ref}/wake: every member that answers sends the packets of Wake-on-LAN. It commits nothing, so any
-// member can do it while nobody leads, which is when it is needed most.
-func (h *nodeHandlers) wake(ctx context.Context, q *request) (*reply, error) {
-	var macs []string
-	var from []task.NodeID
-	out := transport.WakeView{From: []transport.WakeSender{}}
-	err := h.find(q, func(v *view.View, n *fsm.Node) error {
+// wake answers POST /v1/nodes/{ref}/wake. All other members send Wake-on-LAN packets, because a packet reaches only its sender's networks
+// and the sleeping machine's network is unknown. Nothing is committed, so this also works without a leader, when it is needed most.
+func (h *nodeHandlers) wake(ctx context.Context, q *request) (any, error) {
+	var out transport.WakeView
+	err := h.inspect(q, func(v *view.View, n *fsm.Node) error {
 		out.Node = v.NodeView(n)
-		macs = slices.Clone(n.Info.MACs)
-		if n.Gone != "" {
-			return task.NewProblem(task.ErrConflict, n.Name()+" is no longer a member.", "")
-		}
-		if len(macs) == 0 {
-			return task.NewProblem(task.ErrConflict, fmt.Sprintf("no network card of %s is known, so no packet can wake it.", n.Name()),
-				"A machine reports its network cards when it registers; one inside a container has none.")
-		}
-		view.Present(v.State, func(o *fsm.Node) {
-			if o.Info.ID != n.Info.ID && o.Incarnation > 0 {
-				from = append(from, o.Info.ID)
+		for _, other := range v.Present() {
+			if other.Info.ID != n.Info.ID && other.Incarnation > 0 {
+				out.From = append(out.From, transport.WakeSender{ID: other.Info.ID, Name: other.Name()})
 			}
-		})
+		}
 		return nil
 	})
-	if err != nil {
+	switch {
+	case err != nil:
 		return nil, err
+	case out.Node.State == view.NodeLeft:
+		return nil, task.NewProblem(task.ErrConflict, out.Node.Name+" is no longer a member.", "")
+	case len(out.Node.MACs) == 0:
+		return nil, task.NewProblem(task.ErrConflict, fmt.Sprintf("no network card of %s is known, so no packet can wake it.", out.Node.Name),
+			"A machine reports its network cards when it registers; one inside a container has none.")
+	case len(out.From) == 0:
+		return nil, task.NewProblem(task.ErrConflict, "there is no other machine that could wake "+out.Node.Name+".", "")
 	}
-	if len(from) == 0 {
-		return nil, task.NewProblem(task.ErrConflict, "there is no other machine that could wake it.", "")
-	}
-	for _, r := range sendWakeUps(ctx, h.clock, h.peers, from, macs) {
-		s := transport.WakeSender{ID: r.node, Networks: r.sent}
-		h.ledger.look(q, func(v *view.View) { s.Name = view.NameOf(v.State, r.node) })
-		if r.err != nil {
-			s.Problem = task.Explain(r.err).Detail
-		} else {
-			out.Sent++
+	ctx, cancel := transport.WithTimeout(ctx, h.clock, wakeTimeout)
+	defer cancel()
+	out.From = inParallel(out.From, func(s transport.WakeSender) transport.WakeSender {
+		var r transport.WakeReply
+		if err := h.peers.Call(ctx, s.ID, transport.MethodWake, &transport.WakeRequest{MACs: out.Node.MACs}, &r); err != nil {
+			s.Problem = task.Explain(err).Detail
 		}
-		out.From = append(out.From, s)
-	}
+		s.Networks = r.Sent
+		return s
+	})
+	out.Sent = len(filtered(out.From, func(s transport.WakeSender) bool { return s.Problem == "" }))
 	if out.Sent == 0 {
 		return nil, task.NewProblem(task.ErrConflict, fmt.Sprintf("no machine could send a packet: %s: %s", out.From[0].Name, out.From[0].Problem),
-			"Packets go to the broadcast addresses of IPv4 networks.")
+			"Wake-on-LAN packets go to the broadcast addresses of IPv4 networks.")
 	}
-	return ok(out, nil)
+	return out, nil
 }
 
-// wakeTimeout is how long a machine may take to send the packets.
+// wakeTimeout is how long a machine may take to send Wake-on-LAN packets.
 const wakeTimeout = 2 * time.Second
-
-// wakeUp is what one machine sent to wake another.
-type wakeUp struct {
-	node task.NodeID
-	sent []string // broadcast addresses
-	err  error
-}
-
-// sendWakeUps asks each machine in from to send Wake-on-LAN packets to the network cards in macs. A packet reaches only the networks of its
-// sender, and nobody knows in which of them the sleeping machine is. The results are in the order of from.
-func sendWakeUps(ctx context.Context, clock task.Clock, caller transport.Caller, from []task.NodeID, macs []string) []wakeUp {
-	ctx, cancel := transport.WithTimeout(ctx, clock, wakeTimeout)
-	defer cancel()
-	out := make([]wakeUp, len(from))
-	var calls sync.WaitGroup
-	for i, id := range from {
-		calls.Go(func() {
-			var r transport.WakeReply
-			err := caller.Call(ctx, id, transport.MethodWake, &transport.WakeRequest{MACs: macs}, &r)
-			out[i] = wakeUp{node: id, sent: r.Sent, err: err}
-		})
-	}
-	calls.Wait()
-	return out
-}

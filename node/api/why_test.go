@@ -205,7 +205,7 @@ func TestReasonsAgreeWithThePlan(t *testing.T) {
 			}
 		}
 		grants := plan.Place(pv)
-		c.api.views.Look(view.Copy{}, func(v *view.View) {
+		c.api.views.Look(view.Options{}, func(v *view.View) {
 			for _, g := range grants {
 				g := g.(*fsm.Grant)
 				j := v.Jobs.Get(g.Job)

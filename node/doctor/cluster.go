@@ -10,7 +10,7 @@ import (
 	"lanjobs/task"
 )
 
-// clockWarn is how far apart wall clocks may be.
+// clockWarn is the difference between two machines' clocks above which the doctor warns.
 const clockWarn = 30 * time.Second
 
 func binary(f *Facts) task.Finding {
@@ -46,7 +46,8 @@ func clock(f *Facts) task.Finding {
 	}
 	switch {
 	case len(far) > 0:
-		return warn(strings.Join(far, ", ")+". Schedules follow most of the machines' clocks; leases follow none.", setClock(f.OS))
+		fix := byOS(f.OS, "sudo timedatectl set-ntp true", "sudo sntp -sS time.apple.com", "w32tm /resync")
+		return warn(strings.Join(far, ", ")+". Schedules follow most of the machines' clocks; leases follow none.", fix+", on the machine whose clock is wrong")
 	case len(told) > 0:
 		return ok("within 30 s of " + strings.Join(told, ", "))
 	case len(f.Node.Peers) == 0:
@@ -67,16 +68,6 @@ func Apart(d time.Duration) string {
 	return d.Round(time.Second).String()
 }
 
-func setClock(goos string) string {
-	switch goos {
-	case "darwin":
-		return "sudo sntp -sS time.apple.com, on the one that is wrong"
-	case "windows":
-		return "w32tm /resync, on the one that is wrong"
-	}
-	return "sudo timedatectl set-ntp true, on the one that is wrong"
-}
-
 // ports checks whether the cluster port is reached in both directions, by TCP and UDP.
 func ports(f *Facts) task.Finding {
 	n := f.Node
@@ -86,7 +77,7 @@ func ports(f *Facts) task.Finding {
 	var tcp, udp, fixes, fine []string
 	for _, p := range n.Peers {
 		switch {
-		case (p.Away > 0 || p.Down) && p.Err != nil: // the network check reports this
+		case (p.Away > 0 || p.Down) && p.Err != nil: // the network check reports machines that are away
 		case p.Err != nil:
 			tcp = append(tcp, fmt.Sprintf("%s is not reached from here: %v", p.Name, p.Err))
 		case p.Probed && p.Reached == 0 && len(p.Failed) > 0:
@@ -118,17 +109,20 @@ func ports(f *Facts) task.Finding {
 	return unknown("no other machine answers to try them")
 }
 
+// openPort returns instructions for opening the cluster port in a firewall.
 func openPort(goos string, port int) string {
-	switch goos {
-	case "windows":
-		return "As administrator: lanjobs doctor --fix"
-	case "darwin":
-		return "System Settings > Network > Firewall: allow lanjobs; and Privacy & Security > Local Network"
-	}
-	return fmt.Sprintf("sudo ufw allow %d   or: sudo firewall-cmd --permanent --add-port=%d/tcp --add-port=%d/udp && sudo firewall-cmd --reload", port, port, port)
+	return byOS(goos,
+		fmt.Sprintf("sudo ufw allow %d   or: sudo firewall-cmd --permanent --add-port=%d/tcp --add-port=%d/udp && sudo firewall-cmd --reload", port, port, port),
+		"System Settings > Network > Firewall: allow lanjobs; and Privacy & Security > Local Network",
+		"As administrator: lanjobs doctor --fix")
 }
 
-// lossWarn is the share of lost datagrams from which on doctor warns.
+// byOS returns the text for an operating system. Unknown systems get the text for Linux.
+func byOS(goos, linux, darwin, windows string) string {
+	return cmp.Or(map[string]string{"darwin": darwin, "windows": windows}[goos], linux)
+}
+
+// lossWarn is the fraction of lost UDP packets above which the doctor warns.
 const lossWarn = 0.02
 
 func network(f *Facts) task.Finding {
@@ -160,8 +154,8 @@ func network(f *Facts) task.Finding {
 	return ok("nothing to measure")
 }
 
-// apart are the names of interfaces for containers, virtual machines and tunnels: other machines of the network do not reach them.
-var apart = []string{"docker", "br-", "veth", "virbr", "vmnet", "vboxnet", "podman", "cni", "flannel", "cali", "lxc", "lxd", "tun", "tap", "wg", "utun", "tailscale", "zt", "ppp", "ipsec", "vEthernet"}
+// virtualPrefixes match the network interfaces of containers, virtual machines and tunnels, which other machines cannot reach.
+var virtualPrefixes = []string{"docker", "br-", "veth", "virbr", "vmnet", "vboxnet", "podman", "cni", "flannel", "cali", "lxc", "lxd", "tun", "tap", "wg", "utun", "tailscale", "zt", "ppp", "ipsec", "vEthernet"}
 
 func address(f *Facts) task.Finding {
 	n := f.Node
@@ -187,7 +181,7 @@ func address(f *Facts) task.Finding {
 }
 
 func virtual(name string) bool {
-	return slices.ContainsFunc(apart, func(p string) bool { return strings.HasPrefix(strings.ToLower(name), strings.ToLower(p)) })
+	return slices.ContainsFunc(virtualPrefixes, func(p string) bool { return strings.HasPrefix(strings.ToLower(name), strings.ToLower(p)) })
 }
 
 // disks checks what the other machines say about their disks.
@@ -247,7 +241,7 @@ func quorum(f *Facts) task.Finding {
 	return ok(fmt.Sprintf("%d voters: survives %s", all, failures(answering-need)))
 }
 
-// andList is "a", "a and b", "a, b and c".
+// andList joins names as in "a, b and c".
 func andList(names []string) string {
 	if n := len(names) - 1; n > 0 {
 		return strings.Join(names[:n], ", ") + " and " + names[n]
@@ -256,13 +250,10 @@ func andList(names []string) string {
 }
 
 func failures(n int) string {
-	switch n {
-	case 0:
+	if n == 0 {
 		return "no failure"
-	case 1:
-		return "1 failure"
 	}
-	return fmt.Sprintf("%d failures", n)
+	return task.Count(n, "failure")
 }
 
 // voters warns if two voters run on one machine: they fail together.

@@ -1,7 +1,7 @@
 // Package doctor checks a machine and its connections to the others (`lanjobs doctor`).
 //
-// Facts come first: this package looks at the machine (Look), and the node adds what it knows of the cluster. Judge is a pure function from facts
-// to findings, one for each check, always in the same order. If a system does not tell something, the finding says so. Only Fix changes anything.
+// Look collects facts about the machine, and a running node adds facts about the cluster. Judge is a pure function that returns one finding
+// per check, always in the same order. If a fact is not available, the finding says so. Only Fix changes anything.
 package doctor
 
 import (
@@ -20,14 +20,14 @@ type Facts struct {
 	Disk   Disk
 	Folder Folder
 	Sleep  Sleep
-	// Quarantined: macOS holds the program back until a person has allowed it. Empty elsewhere.
+	// Quarantined is true if macOS blocks the program until the user allows it.
 	Quarantined bool
 
-	// Node is nil where none runs.
+	// Node is nil if no node runs on this machine.
 	Node *Node
 }
 
-// Disk is where the data folder is.
+// Disk describes the disk that holds the data folder.
 type Disk struct {
 	System  string // the file system: ext4, apfs
 	Network bool   // the folder is on a network share
@@ -36,84 +36,84 @@ type Disk struct {
 	Err     error
 }
 
-// Folder is the data folder.
+// Folder describes the data folder.
 type Folder struct {
-	Path   string
-	Mode   fs.FileMode // 0 = there is none yet
-	OpenTo []string    // who else may use it, by Windows' access list
-	Socket string
-	Most   int // bytes that the system takes for a socket's path
+	Path         string
+	Mode         fs.FileMode // 0 if the folder does not exist yet
+	OpenTo       []string    // the other users who may access the folder, on Windows
+	Socket       string
+	MaxSocketLen int // the longest socket path that the operating system allows, in bytes
 }
 
-// Sleep is what this machine does when nobody uses it.
+// Sleep says whether this machine goes to sleep when it is idle.
 type Sleep struct {
 	Known  bool
 	Sleeps bool
-	After  time.Duration // idle time before it sleeps; 0 = unknown
-	How    string        // how that is known: "pmset", "logind IdleAction=suspend"
+	After  time.Duration // idle time before the machine sleeps, or 0 if unknown
+	How    string        // the source of this information, such as "pmset"
 }
 
-// Node is what the node that runs here knows.
+// Node has the facts that only a running node knows.
 type Node struct {
 	Name    string
 	Member  bool
 	Voter   bool // the node may be a voter
 	Seat    bool // the node is a voter now
 	Leads   bool
-	Limits  string // as in task.NodeInfo
-	Laptop  bool   // it has a battery
-	Awake   string // as in task.Load: whether the machine is kept awake
+	Limits  string // says whether resource limits are enforced; see task.NodeInfo
+	Laptop  bool   // the machine has a battery
+	Awake   string // says whether the machine is kept awake; see task.Load
 	Service bool
-	JobPath string // the PATH of jobs
-	First   bool   // the first process of its container
+	JobPath string // the PATH variable that jobs get
+	First   bool   // the node is process 1 of a container
 	Port    int
-	Addrs   []Addr // announced, best first
+	Addrs   []Addr // the addresses that the node announces, the best first
 	Peers   []Peer
 	Voters  []Voter
-	Members int // machines of the cluster
+	Members int // number of machines in the cluster
 	Leader  bool
 }
 
 // Addr is an address that this node announces, with its interface.
 type Addr struct{ Addr, Interface string }
 
-// Peer is another member.
+// Peer has the results of testing the connection to another member.
 type Peer struct {
 	Name    string
 	OS      string
 	Version string
-	Away    time.Duration // since it was heard of; 0 = it answers
+	Away    time.Duration // how long the peer has not answered; 0 while it answers
 	Err     error         // error of the call to this peer
-	Down    bool          // its machine answers and says that nothing listens there
+	Down    bool          // the peer's machine is on, but refuses connections to the cluster port
 	Disk    task.DiskTrouble
 	// Ahead is how far the peer's wall clock is ahead of ours. It is valid if HasClock is set.
 	HasClock bool
 	Ahead    time.Duration
 	// The results of the peer's calls back to this machine. They are valid if Probed is set.
 	Probed    bool
-	Failed    []Failed // addresses of ours that it could not reach
+	Failed    []Failed // the addresses of this machine that the peer could not reach
 	Reached   int
-	Sent, Got int // datagrams from here to it
-	BackSent  int // datagrams from the peer to this machine
+	Sent, Got int // UDP probes sent from this machine to the peer, and how many were answered
+	BackSent  int // UDP probes sent from the peer to this machine
 	BackGot   int
 }
 
 // Failed is an address that did not answer.
 type Failed struct{ Addr, Why string }
 
-// Voter is one voter.
+// Voter describes a voting member of the cluster.
 type Voter struct {
 	Name    string
-	Host    string // names its hardware, "" = not told
+	Host    string // identifies the voter's physical machine; "" if unknown
 	Answers bool
 }
 
-// Judge makes the findings.
+// Judge runs all checks that apply to the facts, and returns their findings.
 func Judge(f *Facts) []task.Finding {
 	checks := []struct {
 		name  string
 		check func(*Facts) task.Finding
-		node  bool // only where a node runs
+		node  bool // the check needs a running node
 		of    string
 	}{
 		{name: "binary", check: binary}, {name: "disk", check: dataDisk}, {name: "folder", check: folder}, {name: "paths", check: paths},

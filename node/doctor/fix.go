@@ -25,8 +25,8 @@ func (System) Run(ctx context.Context, name string, args ...string) (string, err
 // ReadFile implements Host.
 func (System) ReadFile(name string) ([]byte, error) { return os.ReadFile(name) }
 
-// Fix repairs what is harmless to repair on this machine, and returns what it did: it closes a data folder to others, takes a program out of
-// quarantine, and opens the firewall of Windows. A person does everything else.
+// Fix makes the repairs that are safe to automate, and returns a description of each. It makes the data folder private, removes the program
+// from macOS's quarantine, and opens the Windows firewall.
 func Fix(ctx context.Context, h Host, goos string, w Where, port int, found []task.Finding) (did []string) {
 	note := func(what string, err error) {
 		if err != nil {

@@ -21,7 +21,7 @@ type Host interface {
 	ReadFile(name string) ([]byte, error)
 }
 
-// Where says what to look at.
+// Where names the folder, socket and program that the doctor examines.
 type Where struct {
 	DataDir string
 	Socket  string
@@ -29,17 +29,17 @@ type Where struct {
 	Version string
 	Clock   task.Clock
 	Host    Host
-	// OpenTo names who else may use a folder, as Windows' access lists say; may be nil.
+	// OpenTo returns the other users who may access a folder on Windows. It may be nil.
 	OpenTo func(dir string) []string
 }
 
-// syncs is how often the disk is asked to write.
+// syncs is the number of synced writes with which the disk's speed is measured.
 const syncs = 50
 
 // Look gathers the facts that need no running node.
 func Look(ctx context.Context, w Where) *Facts {
 	f := &Facts{OS: runtime.GOOS, Version: w.Version, Program: w.Program}
-	f.Folder = Folder{Path: w.DataDir, Socket: w.Socket, Most: 103}
+	f.Folder = Folder{Path: w.DataDir, Socket: w.Socket, MaxSocketLen: 103}
 	if info, err := os.Stat(w.DataDir); err == nil {
 		f.Folder.Mode = info.Mode()
 		if w.OpenTo != nil {
@@ -52,7 +52,7 @@ func Look(ctx context.Context, w Where) *Facts {
 	return f
 }
 
-// lookDisk measures where the data folder is, or would be made.
+// lookDisk examines the disk that holds the data folder, or would hold it if it existed.
 func lookDisk(w Where) Disk {
 	dir := w.DataDir
 	for {
@@ -69,18 +69,19 @@ func lookDisk(w Where) Disk {
 		d.Err = err
 	}
 	if d.Err == nil && dir == w.DataDir {
-		d.Syncs, d.Err = measureWithin(dir, w.Clock, syncPatience)
+		d.Syncs, d.Err = measureWithin(dir, w.Clock, syncTimeout)
 	}
 	return d
 }
 
-// syncPatience is how long the disk may take for all writes together.
-const syncPatience = 12 * time.Second
+// syncTimeout is the timeout for measuring the disk's speed.
+const syncTimeout = 12 * time.Second
 
 var errNoAnswer = errors.New("the disk does not answer")
 
-// measureWithin gives up on a disk that hangs; the write that hangs is left alone.
-func measureWithin(dir string, clock task.Clock, patience time.Duration) ([]time.Duration, error) {
+// measureWithin measures the duration of synced writes. If the disk hangs, it returns an error after a timeout and leaves the blocked
+// goroutine behind.
+func measureWithin(dir string, clock task.Clock, timeout time.Duration) ([]time.Duration, error) {
 	type result struct {
 		took []time.Duration
 		err  error
@@ -90,7 +91,7 @@ func measureWithin(dir string, clock task.Clock, patience time.Duration) ([]time
 		took, err := disk.MeasureSync(dir, clock, syncs)
 		done <- result{took, err}
 	}()
-	timer := clock.NewTimer(patience)
+	timer := clock.NewTimer(timeout)
 	defer timer.Stop()
 	select {
 	case r := <-done:

@@ -11,10 +11,10 @@ import (
 
 // Thresholds for the disk check.
 const (
-	freeBad  = 200   // MB: the log of the cluster needs room to be written anew
-	freeWarn = 2_000 // MB
+	freeBad  = 200   // with fewer free megabytes, the node may be unable to rewrite its Raft log
+	freeWarn = 2_000 // with fewer free megabytes, the doctor warns
 	syncWarn = 200 * time.Millisecond
-	syncBad  = time.Second // as long as an election timeout
+	syncBad  = time.Second // a slower write takes longer than Raft's election timeout
 )
 
 func dataDisk(f *Facts) task.Finding {
@@ -26,8 +26,9 @@ func dataDisk(f *Facts) task.Finding {
 	if d.Err != nil {
 		return bad(fmt.Sprintf("%s cannot be written: %v", f.Folder.Path, d.Err), "Fix that, then try again")
 	}
-	text, p99 := where, percentile(d.Syncs)
+	text, p99 := where, time.Duration(0)
 	if len(d.Syncs) > 0 {
+		p99 = d.Syncs[(len(d.Syncs)*99-1)/100]
 		text += fmt.Sprintf(", fsync p99 %s (%d writes)", round(p99), len(d.Syncs))
 	}
 	text += fmt.Sprintf("; %s free", megabytes(d.FreeMB))
@@ -42,14 +43,6 @@ func dataDisk(f *Facts) task.Finding {
 		return warn(text, "Use a faster disk, or serve --tempo 2 on every machine")
 	}
 	return ok(text)
-}
-
-// percentile returns the 99th percentile of sorted durations.
-func percentile(sorted []time.Duration) time.Duration {
-	if len(sorted) == 0 {
-		return 0
-	}
-	return sorted[(len(sorted)*99-1)/100]
 }
 
 func round(d time.Duration) time.Duration {
@@ -80,8 +73,8 @@ func folder(f *Facts) task.Finding {
 
 func paths(f *Facts) task.Finding {
 	n := len(f.Folder.Socket)
-	text := fmt.Sprintf("socket path %d of %d bytes", n, f.Folder.Most)
-	if n > f.Folder.Most {
+	text := fmt.Sprintf("socket path %d of %d bytes", n, f.Folder.MaxSocketLen)
+	if n > f.Folder.MaxSocketLen {
 		return bad(text, "Choose a shorter --data-dir")
 	}
 	return ok(text)
@@ -101,20 +94,14 @@ func sleep(f *Facts) task.Finding {
 		after = " after " + strings.TrimSuffix(s.After.String(), "0s") + " idle"
 	}
 	if !voter {
-		return warn("sleeps"+after+" ("+s.How+"): its work moves to other machines", awake(f.OS))
+		return warn("sleeps"+after+" ("+s.How+"): its work moves to other machines", disableSleep(f.OS))
 	}
-	return bad("this voter sleeps"+after+" ("+s.How+")", awake(f.OS)+"   or: lanjobs node demote "+f.Node.Name)
+	return bad("this voter sleeps"+after+" ("+s.How+")", disableSleep(f.OS)+"   or: lanjobs node demote "+f.Node.Name)
 }
 
-// awake is the command that keeps a machine from sleeping.
-func awake(goos string) string {
-	switch goos {
-	case "darwin":
-		return "sudo pmset -a sleep 0"
-	case "windows":
-		return "powercfg /change standby-timeout-ac 0"
-	}
-	return "sudo systemctl mask sleep.target suspend.target hibernate.target"
+// disableSleep returns the command that keeps a machine from sleeping.
+func disableSleep(goos string) string {
+	return byOS(goos, "sudo systemctl mask sleep.target suspend.target hibernate.target", "sudo pmset -a sleep 0", "powercfg /change standby-timeout-ac 0")
 }
 
 // keptAwake checks whether lanjobs can keep the machine awake while tasks run. That matters only if it sleeps by itself.
@@ -133,7 +120,7 @@ func keptAwake(f *Facts) task.Finding {
 	fix := ""
 	switch {
 	case strings.HasPrefix(f.Node.Awake, "cannot be held"):
-		fix = awake(f.OS)
+		fix = disableSleep(f.OS)
 	case strings.HasPrefix(f.Node.Awake, "never held"):
 		fix = "Its owner may allow it: lanjobs serve --inhibit mains"
 	case strings.HasPrefix(f.Node.Awake, "not held: on battery"):
@@ -149,7 +136,7 @@ func quarantine(f *Facts) task.Finding {
 	return ok("the program is not in quarantine")
 }
 
-// programs shows the PATH of jobs: it mostly differs from that of the person who reads it.
+// programs shows the PATH that jobs get, which usually differs from the PATH in the user's shell.
 func programs(f *Facts) task.Finding {
 	return ok("jobs look for programs in " + f.Node.JobPath)
 }
@@ -169,19 +156,14 @@ func service(f *Facts) task.Finding {
 }
 
 func limits(f *Facts) task.Finding {
-	l := f.Node.Limits
+	l, fix := f.Node.Limits, ""
 	switch {
 	case l == "":
-		return unknown("not told yet whether the limits of job files are enforced")
-	case strings.HasPrefix(l, "not enforced"):
-		return warn("limits of job files are "+l, limitsFix(f))
+		return unknown("it is not known yet whether the limits of job files are enforced")
+	case !strings.HasPrefix(l, "not enforced"):
+		return ok("limits of job files are enforced (" + l + ")")
+	case f.OS == "linux" && !f.Node.Service && !strings.Contains(l, "controllers") && !strings.Contains(l, "no control groups"):
+		fix = "sudo lanjobs service install gives the node control groups of its own"
 	}
-	return ok("limits of job files are enforced (" + l + ")")
-}
-
-func limitsFix(f *Facts) string {
-	if f.OS == "linux" && !f.Node.Service && !strings.Contains(f.Node.Limits, "controllers") && !strings.Contains(f.Node.Limits, "no control groups") {
-		return "sudo lanjobs service install gives it control groups of its own"
-	}
-	return ""
+	return warn("limits of job files are "+l, fix)
 }

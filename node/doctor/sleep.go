@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// lookSleep asks this system whether it sleeps when nobody uses it.
+// lookSleep asks the operating system whether it goes to sleep when idle.
 func lookSleep(ctx context.Context, h Host) Sleep {
 	switch runtime.GOOS {
 	case "linux":
@@ -53,7 +53,7 @@ func linuxSleep(ctx context.Context, h Host) Sleep {
 	return Sleep{Known: true, How: "logind IdleAction=" + action}
 }
 
-// idleAction reads logind's configuration files in their order: the last value counts.
+// idleAction returns the setting IdleAction from logind's configuration files. The last value wins.
 func idleAction(h Host) (action string, found bool) {
 	files := []string{"/usr/lib/systemd/logind.conf", "/etc/systemd/logind.conf"}
 	drops, _ := filepath.Glob("/usr/lib/systemd/logind.conf.d/*.conf")
@@ -76,7 +76,7 @@ func idleAction(h Host) (action string, found bool) {
 
 var pmsetSleep = regexp.MustCompile(`(?m)^\s*sleep\s+(\d+)`)
 
-// macSleep reads "sleep 10 (…)", minutes, 0 = never.
+// macSleep reads the idle time before sleep from pmset. The value is in minutes, and 0 means never.
 func macSleep(ctx context.Context, h Host) Sleep {
 	out, err := h.Run(ctx, "pmset", "-g")
 	m := pmsetSleep.FindStringSubmatch(out)
@@ -89,8 +89,8 @@ func macSleep(ctx context.Context, h Host) Sleep {
 
 var powercfgIndex = regexp.MustCompile(`0x([0-9a-fA-F]{8})\s*$`)
 
-// windowsSleep reads the setting of the power plan. The text is in the language of the system; the last two numbers are always the seconds on
-// mains and on battery, 0 = never.
+// windowsSleep reads the idle time before sleep from powercfg. The output is translated, but its last two numbers are always the seconds on
+// mains and on battery. 0 means never.
 func windowsSleep(ctx context.Context, h Host) Sleep {
 	out, err := h.Run(ctx, "powercfg", "/query", "SCHEME_CURRENT", "SUB_SLEEP", "STANDBYIDLE")
 	var numbers []int64

@@ -2,9 +2,7 @@ package web
 
 import (
 	"cmp"
-	"context"
 	"errors"
-	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
@@ -17,13 +15,23 @@ import (
 	"lanjobs/transport"
 )
 
-// action is a form of the dashboard and the request of the API that it becomes.
+// action maps a form of the dashboard to a request to the API.
 type action struct {
-	path   string // as in http.ServeMux; {ref} is taken over into api
+	path   string // the form's pattern for http.ServeMux
 	method string
-	api    string
-	body   func(url.Values) any // nil = none
-	done   string               // what the next page says
+	api    string               // the path in the API; {ref} is copied from the form's path
+	body   func(url.Values) any // builds the request body from the form; nil if the request has none
+	done   string               // the confirmation that the next page shows
+}
+
+// run sends the action's request to the API and redirects the browser back to the form's page.
+func (a action) run(v *visit) {
+	var body any
+	if a.body != nil {
+		body = a.body(v.r.Form)
+	}
+	v.send(a.method, strings.Replace(a.api, "{ref}", v.segment("ref"), 1), "", body, nil)
+	v.back(a.done)
 }
 
 var actions = []action{
@@ -47,15 +55,14 @@ var actions = []action{
 	{path: "/tokens/{ref}/remove", method: http.MethodDelete, api: "/v1/tokens/{ref}", done: "The token lets nobody in any more."},
 	{path: "/clients/{ref}/remove", method: http.MethodDelete, api: "/v1/clients/{ref}", done: "The client no longer has access."},
 	{path: "/machines/{ref}/wake", method: http.MethodPost, api: "/v1/nodes/{ref}/wake", done: "Wake-on-LAN packets were sent."},
-	{path: "/alerts/{ref}/ack", method: http.MethodPost, api: "/v1/alerts/{ref}/ack", body: noFields, done: "The alert is acknowledged; no more reminders are sent."},
+	{path: "/alerts/{ref}/ack", method: http.MethodPost, api: "/v1/alerts/{ref}/ack", done: "The alert is acknowledged; no more reminders are sent."},
 	{path: "/silences", method: http.MethodPost, api: "/v1/silences", body: newSilence, done: "No messages about it are sent for a while."},
 	{path: "/silences/{ref}/end", method: http.MethodDelete, api: "/v1/silences/{ref}", done: "Messages about it are sent again."},
-	{path: "/channels/{ref}/test", method: http.MethodPost, api: "/v1/channels/{ref}/test", body: noFields, done: channelWorks},
+	{path: "/channels/{ref}/test", method: http.MethodPost, api: "/v1/channels/{ref}/test", done: channelWorks},
 	{path: "/channels/{ref}/remove", method: http.MethodDelete, api: "/v1/channels/{ref}", done: "The channel is removed."},
 }
 
 func deadShards(url.Values) any { return transport.RetryBody{Dead: true} }
-func noFields(url.Values) any   { return struct{}{} }
 
 func drainBody(url.Values) any { return transport.DrainBody{DeadlineSeconds: time.Hour.Seconds()} }
 
@@ -67,12 +74,12 @@ func labelBody(form url.Values) any {
 func limitBody(form url.Values) any {
 	limit, err := strconv.Atoi(cmp.Or(form.Get("max"), "0"))
 	if err != nil {
-		limit = -1 // the API refuses it
+		limit = -1 // send an invalid limit, so that the API reports the error
 	}
 	return transport.QueueBody{Max: &limit}
 }
 
-// ruleBody leaves out what the person has left empty.
+// ruleBody builds the request that changes an alert rule. It omits the fields that the user has left empty.
 func ruleBody(form url.Values) any {
 	var b transport.RuleBody
 	if s := form.Get("severity"); s != "" {
@@ -81,7 +88,7 @@ func ruleBody(form url.Values) any {
 	if after, err := duration.Parse(form.Get("after")); err == nil {
 		b.AfterSeconds = new(after.Seconds())
 	} else if form.Get("after") != "" {
-		b.AfterSeconds = new(-1.0) // the API refuses it
+		b.AfterSeconds = new(-1.0) // send an invalid duration, so that the API reports the error
 	}
 	return b
 }
@@ -95,95 +102,52 @@ const (
 	deadAgain = "These shards run again."
 )
 
-// actOnAll acts on all jobs of a list, batch by batch. Its query has the filter and the number of jobs that the person saw.
-func (s *Site) actOnAll(w http.ResponseWriter, r *http.Request) {
-	if !s.readForm(w, r) {
-		return
-	}
-	path := "/v1/jobs/" + url.PathEscape(r.PathValue("act")) + "?" + r.URL.RawQuery
+// actOnAll applies a bulk action to all jobs of a list, batch by batch. The query has the filter and the number of jobs that the user saw.
+func actOnAll(v *visit) {
 	reply := transport.ActReply{Left: 1, Changed: 1}
 	for batch := 0; reply.Left > 0 && reply.Changed > 0; batch++ {
-		id := task.RequestID(fmt.Sprintf("%s.%d", r.PostForm.Get("request"), batch))
 		reply = transport.ActReply{}
-		if err := s.api.Post(r.Context(), path, id, nil, &reply); err != nil {
-			s.fail(w, r, err)
-			return
-		}
+		v.send(http.MethodPost, "/v1/jobs/"+v.segment("act")+"?"+v.r.URL.RawQuery, "."+strconv.Itoa(batch), nil, &reply)
 	}
 	if reply.Problem != nil {
-		s.fail(w, r, reply.Problem)
-		return
+		v.err = reply.Problem
 	}
-	s.back(w, r, allDone)
+	v.back(allDone)
 }
 
-// retryDead runs groups of dead shards again. Each is named as in: lanjobs retry JOB/STAGE/SHARDS
-func (s *Site) retryDead(w http.ResponseWriter, r *http.Request) {
-	if !s.readForm(w, r) {
-		return
-	}
-	for _, of := range r.URL.Query()["of"] {
+// retryDead retries groups of dead shards. Each query parameter "of" names a group as JOB/STAGE/SHARDS.
+func retryDead(v *visit) {
+	for _, of := range v.query["of"] {
 		parts := append(strings.SplitN(of, "/", 3), "", "")
 		shards, err := task.ParseRanges(parts[2])
 		if parts[2] != "" && err != nil {
-			s.fail(w, r, task.NewProblem(task.ErrInvalid, err.Error(), ""))
-			return
+			v.err = task.NewProblem(task.ErrInvalid, err.Error(), "")
 		}
-		body := transport.RetryBody{Stage: parts[1], Shards: shards, Dead: true}
-		if err := s.api.Post(r.Context(), "/v1/jobs/"+url.PathEscape(parts[0])+"/retry", task.RequestID(r.PostForm.Get("request")), body, nil); err != nil {
-			s.fail(w, r, err)
-			return
-		}
+		v.send(http.MethodPost, "/v1/jobs/"+url.PathEscape(parts[0])+"/retry", "", transport.RetryBody{Stage: parts[1], Shards: shards, Dead: true}, nil)
 	}
-	s.back(w, r, deadAgain)
+	v.back(deadAgain)
 }
 
-// readForm reads a small form. It writes the error response if that fails.
-func (s *Site) readForm(w http.ResponseWriter, r *http.Request) bool {
-	r.Body = http.MaxBytesReader(w, r.Body, 64<<10)
-	err := r.ParseForm()
-	if err != nil {
-		s.fail(w, r, task.NewProblem(task.ErrInvalid, "This form could not be read: "+err.Error()+".", "Go back and try again."))
-	}
-	return err == nil
-}
-
-// act does what a form asks for and sends the browser back to where it was. The form has a request id: two clicks do it once.
-func (s *Site) act(w http.ResponseWriter, r *http.Request, a action) {
-	if !s.readForm(w, r) {
+// back redirects the browser to the page that had the form, unless the visit has failed. It never redirects to another site.
+func (v *visit) back(confirmation string) {
+	if v.err != nil {
 		return
 	}
-	var body any
-	if a.body != nil {
-		body = a.body(r.Form)
-	}
-	path := strings.Replace(a.api, "{ref}", url.PathEscape(r.PathValue("ref")), 1)
-	resp, err := s.api.Open(r.Context(), a.method, path, task.RequestID(r.PostForm.Get("request")), body)
-	if err != nil {
-		s.fail(w, r, err)
-		return
-	}
-	resp.Body.Close()
-	s.back(w, r, a.done)
-}
-
-// back sends the browser to the page on which the form was. Only a path of this site is taken.
-func (s *Site) back(w http.ResponseWriter, r *http.Request, done string) {
-	to, err := url.Parse(r.PostForm.Get("back"))
+	to, err := url.Parse(v.r.PostForm.Get("back"))
 	if err != nil || to.Host != "" || to.Scheme != "" || !strings.HasPrefix(to.Path, "/") || strings.HasPrefix(to.Path, "//") {
 		to = &url.URL{Path: "/"}
 	}
-	if done != "" {
-		http.SetCookie(w, &http.Cookie{Name: doneCookie, Value: url.QueryEscape(done), Path: "/", MaxAge: 10, HttpOnly: true, SameSite: http.SameSiteStrictMode})
+	if confirmation != "" {
+		setCookie(v.w, doneCookie, url.QueryEscape(confirmation), 10*time.Second)
 	}
-	http.Redirect(w, r, to.RequestURI(), http.StatusSeeOther)
+	http.Redirect(v.w, v.r, to.RequestURI(), http.StatusSeeOther)
 }
 
 // doneCookie carries the confirmation of an action to the next page.
 const doneCookie = "lanjobs_done"
 
-// said returns the sentence that an action left for this page.
-func said(w http.ResponseWriter, r *http.Request) string {
+// takeConfirmation returns the confirmation that the previous action stored in a cookie, and deletes the cookie. It accepts only known texts.
+func takeConfirmation(w http.ResponseWriter, r *http.Request) string {
 	c, err := r.Cookie(doneCookie)
 	if err != nil {
 		return ""
@@ -209,53 +173,41 @@ run: |
   echo "Hello from $LANJOBS_NODE"
 `
 
-// newJob shows the form, with the file of an earlier job if there is one to start from.
-func newJob(ctx context.Context, v *visit) (string, any, error) {
-	d := newJobData{Text: firstJob}
-	if from := v.r.URL.Query().Get("from"); from != "" {
-		text, err := jobFile(ctx, v, "/v1/jobs/"+url.PathEscape(from)+"/spec")
-		if err != nil {
-			return "", nil, err
-		}
-		d.Text = text
+// newJob loads the job editor, with an example or with the file of an earlier job.
+func newJob(v *visit) any {
+	if from := v.query.Get("from"); from != "" {
+		return newJobData{Text: jobFile(v, "/v1/jobs/"+url.PathEscape(from))}
 	}
-	return "New job", d, nil
+	return newJobData{Text: firstJob}
 }
 
-// submit checks or submits the job file of the form.
-func (s *Site) submit(w http.ResponseWriter, r *http.Request) {
-	v, err := s.visit(r) // first, so that a stranger's long form is never read
-	if err != nil {
-		s.fail(w, r, err)
+// submit submits the job file from the editor, or only validates it if the user clicked Check.
+func submit(v *visit) {
+	if v.loadFrame("New job"); v.err != nil { // check the login before reading a form that may be large
 		return
 	}
-	r.Body = http.MaxBytesReader(w, r.Body, 2*task.MaxJobFileBytes)
-	if err := r.ParseForm(); err != nil {
-		s.fail(w, r, task.NewProblem(task.ErrTooLarge, "This job file is too long for the page.", "Submit it with: lanjobs submit FILE"))
+	v.r.Body = http.MaxBytesReader(v.w, v.r.Body, 2*task.MaxJobFileBytes)
+	if v.r.ParseForm() != nil {
+		v.err = task.NewProblem(task.ErrTooLarge, "This job file is too long for the page.", "Submit it with: lanjobs submit FILE")
 		return
 	}
-	d := newJobData{Text: strings.ReplaceAll(r.PostForm.Get("text"), "\r\n", "\n")}
-	path := "/v1/jobs"
-	if r.PostForm.Has("check") {
+	text, check, path := strings.ReplaceAll(v.r.PostForm.Get("text"), "\r\n", "\n"), v.r.PostForm.Has("check"), "/v1/jobs"
+	if check {
 		path += "?dry_run=1"
 	}
 	var reply task.SubmitReply
-	err = s.api.Post(r.Context(), path, task.RequestID(r.PostForm.Get("request")), transport.Typed{Type: "application/yaml", Text: []byte(d.Text)}, &reply)
+	v.send(http.MethodPost, path, "", transport.Typed{Type: "application/yaml", Text: []byte(text)}, &reply)
 	switch {
-	case err == nil && !r.PostForm.Has("check"):
-		to := "/jobs/" + string(reply.ID)
-		if reply.ID == "" {
-			to = "/schedules"
-		}
-		http.Redirect(w, r, to, http.StatusSeeOther)
-		return
-	case err == nil:
-		d.Checked, d.Note = true, reply.Note
-	case errors.Is(err, transport.ErrNoNode):
-		s.fail(w, r, err)
-		return
+	case errors.Is(v.err, transport.ErrNoNode):
+	case v.err != nil: // show the error beside the editor, so that the user keeps the text
+		v.Data, v.err = newJobData{Text: text, Problem: task.Explain(v.err)}, nil
+		v.render(http.StatusOK, "new")
+	case check:
+		v.Data = newJobData{Text: text, Checked: true, Note: reply.Note}
+		v.render(http.StatusOK, "new")
+	case reply.ID == "":
+		http.Redirect(v.w, v.r, "/schedules", http.StatusSeeOther)
 	default:
-		d.Problem = task.Explain(err)
+		http.Redirect(v.w, v.r, "/jobs/"+string(reply.ID), http.StatusSeeOther)
 	}
-	s.render(w, http.StatusOK, "new", &frame{Title: "New job", Menu: "New job", Status: &v.status, Who: v.who, Now: v.now, Theme: theme(r), Here: "/new", Data: d})
 }

@@ -1,7 +1,6 @@
 package web
 
 import (
-	"context"
 	"net/http"
 	"net/url"
 	"strings"
@@ -12,44 +11,28 @@ import (
 
 type alertsData struct {
 	Open, Past []task.Alert
-	More       int // open alerts that are not shown
+	More       int // number of open alerts that are not shown
 	Silences   []task.Silence
 	Channels   []task.Channel
 	Rules      []task.AlertRule
 }
 
-// pastAlerts bounds how old ended alerts are that the page shows, and how many.
+// Limits of the alerts page: the age of ended alerts, and the numbers of ended and open alerts.
 const (
-	pastAlerts     = "30d"
-	mostPastAlerts = 30
+	pastAlerts    = "30d"
+	maxPastAlerts = 30
+	maxOpenAlerts = 40
 )
 
-const mostOpenAlerts = 40
-
-func alerts(ctx context.Context, v *visit) (string, any, error) {
-	all, err := get[task.List[task.Alert]](ctx, v, "/v1/alerts", url.Values{"since": {pastAlerts}})
-	if err != nil {
-		return "", nil, err
+func alerts(v *visit) any {
+	all := getItems[task.Alert](v, "/v1/alerts", url.Values{"since": {pastAlerts}})
+	open, past := partition(all, func(a task.Alert) bool { return a.Open() })
+	return alertsData{
+		Open: first(open, maxOpenAlerts), More: max(len(open)-maxOpenAlerts, 0), Past: first(past, maxPastAlerts),
+		Silences: getItems[task.Silence](v, "/v1/silences", nil),
+		Channels: getItems[task.Channel](v, "/v1/channels", nil),
+		Rules:    getItems[task.AlertRule](v, "/v1/rules", nil),
 	}
-	silences, err := get[task.List[task.Silence]](ctx, v, "/v1/silences", nil)
-	if err != nil {
-		return "", nil, err
-	}
-	channels, err := get[task.List[task.Channel]](ctx, v, "/v1/channels", nil)
-	if err != nil {
-		return "", nil, err
-	}
-	rules, err := get[task.List[task.AlertRule]](ctx, v, "/v1/rules", nil)
-	d := alertsData{Silences: silences.Items, Channels: channels.Items, Rules: rules.Items}
-	for _, a := range all.Items {
-		if a.Open() {
-			d.Open = append(d.Open, a)
-		} else if len(d.Past) < mostPastAlerts {
-			d.Past = append(d.Past, a)
-		}
-	}
-	d.Open, d.More = first(d.Open, mostOpenAlerts), max(len(d.Open)-mostOpenAlerts, 0)
-	return "Alerts", d, err
 }
 
 // alertLink returns the page that shows what an alert is about.
@@ -79,20 +62,10 @@ func newSilence(form url.Values) any {
 const channelWorks = "The service has accepted a test message. Look whether it has arrived."
 
 // addChannel adds or changes a channel and tests it at once.
-func (s *Site) addChannel(w http.ResponseWriter, r *http.Request) {
-	if !s.readForm(w, r) {
-		return
-	}
-	to, least := r.PostForm.Get("url"), task.Severity(r.PostForm.Get("min"))
-	path, id := "/v1/channels/"+url.PathEscape(r.PostForm.Get("name")), task.RequestID(r.PostForm.Get("request"))
-	resp, err := s.api.Open(r.Context(), http.MethodPut, path, id, transport.ChannelBody{URL: &to, Min: &least})
-	if err == nil {
-		resp.Body.Close()
-		err = s.api.Post(r.Context(), path+"/test", id+"-test", struct{}{}, nil)
-	}
-	if err != nil {
-		s.fail(w, r, err)
-		return
-	}
-	s.back(w, r, channelWorks)
+func addChannel(v *visit) {
+	form := v.r.PostForm
+	path := "/v1/channels/" + url.PathEscape(form.Get("name"))
+	v.send(http.MethodPut, path, "", transport.ChannelBody{URL: new(form.Get("url")), Min: new(task.Severity(form.Get("min")))}, nil)
+	v.send(http.MethodPost, path+"/test", "-test", nil, nil)
+	v.back(channelWorks)
 }

@@ -1,21 +1,20 @@
 package web
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"net/http"
-	"slices"
+	"net/url"
 
 	"lanjobs/task"
 	"lanjobs/transport"
 )
 
-// clusterData is who belongs to the cluster, and who may use it.
+// clusterData is the data of the cluster page: fault tolerance, pairing requests, clients and tokens.
 type clusterData struct {
 	Survives []failure
 	Waiting  []transport.PairingView
-	Asked    *transport.PairingView // who has the code that was just typed
+	Asked    *transport.PairingView // the machine or person whose pairing code was just typed
 	Clients  []transport.ClientView
 	Tokens   []transport.TokenView
 }
@@ -26,67 +25,68 @@ type failure struct {
 	When string
 }
 
-func cluster(ctx context.Context, v *visit) (string, any, error) {
-	d := clusterData{Survives: failures(&v.status)}
-	if v.who.Role != "admin" || v.status.Name == "" {
-		return "Cluster", d, nil
+func cluster(v *visit) any {
+	d := clusterData{Survives: failures(v.Status)}
+	if !v.Admin() || v.Status.Name == "" {
+		return d
 	}
-	waiting, err := get[task.List[transport.PairingView]](ctx, v, "/v1/pairings", nil)
-	if err != nil && !errors.Is(err, task.ErrNoLeader) { // only the leader knows who waits
-		return "", nil, err
+	if d.Waiting = getItems[transport.PairingView](v, "/v1/pairings", nil); errors.Is(v.err, task.ErrNoLeader) {
+		v.err = nil // only the leader knows the waiting machines, but the rest of the page works without it
 	}
-	clients, err := get[task.List[transport.ClientView]](ctx, v, "/v1/clients", nil)
-	if err != nil {
-		return "", nil, err
-	}
-	tokens, err := get[task.List[transport.TokenView]](ctx, v, "/v1/tokens", nil)
-	d.Waiting, d.Clients, d.Tokens = waiting.Items, clients.Items, tokens.Items
-	return "Cluster", d, err
+	d.Clients = getItems[transport.ClientView](v, "/v1/clients", nil)
+	d.Tokens = getItems[transport.TokenView](v, "/v1/tokens", nil)
+	return d
 }
 
 // failures lists whether the cluster survives the loss of each single voter, and of several at once.
 func failures(s *task.ClusterView) (out []failure) {
-	voters := slices.DeleteFunc(slices.Clone(s.Nodes), func(n task.NodeView) bool { return n.Role != "leader" && n.Role != "voter" })
-	if len(voters) == 0 {
-		return nil
-	}
-	present := 0
+	away := func(n task.NodeView) bool { return n.State == "silent" || n.State == "asleep" }
+	voters, _ := partition(s.Nodes, func(n task.NodeView) bool { return n.Role == "leader" || n.Role == "voter" })
+	_, present := partition(voters, away)
+	spare := len(present) - (len(voters)/2 + 1)
 	for _, n := range voters {
-		if answers(&n) {
-			present++
+		if away(n) {
+			out = append(out, failure{spare >= 0, "while " + n.Name + " does not answer"})
+		} else {
+			out = append(out, failure{spare >= 1, "if " + n.Name + " fails"})
 		}
 	}
-	majority := len(voters)/2 + 1
-	for _, n := range voters {
-		switch {
-		case !answers(&n):
-			out = append(out, failure{present >= majority, "while " + n.Name + " does not answer"})
-		default:
-			out = append(out, failure{present-1 >= majority, "if " + n.Name + " fails"})
-		}
-	}
-	if s.Survives > 0 {
+	if s.Survives > 0 && len(voters) > 0 {
 		out = append(out, failure{false, fmt.Sprintf("if %d of these machines fail at once", s.Survives+1)})
 	}
 	return out
 }
 
-func answers(n *task.NodeView) bool { return n.State != "silent" && n.State != "asleep" }
+// checkCode loads the cluster page with the machine or person whose pairing code the user has typed.
+func checkCode(v *visit) any {
+	d := clusterData{Survives: failures(v.Status)}
+	v.send(http.MethodPost, "/v1/pairings", "", transport.PairCodeBody{Code: v.r.PostForm.Get("code")}, &d.Asked)
+	return d
+}
 
-// checkCode shows who has a code that the person has typed.
-func (s *Site) checkCode(w http.ResponseWriter, r *http.Request) {
-	if !s.readForm(w, r) {
-		return
-	}
-	v, err := s.visit(r)
-	if err != nil {
-		s.fail(w, r, err)
-		return
-	}
-	d := clusterData{Survives: failures(&v.status), Asked: &transport.PairingView{}}
-	if err := s.api.Post(r.Context(), "/v1/pairings", task.RequestID(r.PostForm.Get("request")), transport.PairCodeBody{Code: r.PostForm.Get("code")}, d.Asked); err != nil {
-		s.fail(w, r, err)
-		return
-	}
-	s.render(w, http.StatusOK, "cluster", &frame{Title: "Cluster", Menu: "Cluster", Status: &v.status, Who: v.who, Now: v.now, Theme: theme(r), Here: "/cluster", Data: d})
+func machines(v *visit) any {
+	v.loadHistory()
+	return getItems[task.NodeView](v, "/v1/nodes", nil)
+}
+
+type machineData struct {
+	Node   task.NodeView
+	Leases []task.LeaseView
+	Events []task.Event
+}
+
+func oneMachine(v *visit) any {
+	node := get[task.NodeView](v, "/v1/nodes/"+v.segment("node"), nil)
+	leases := getItems[task.LeaseView](v, "/v1/nodes/"+string(node.ID)+"/leases", nil)
+	v.Title = node.Name
+	v.loadHistory()
+	return machineData{node, first(leases, 100), v.events(url.Values{"node": {string(node.ID)}, "tail": {"15"}})}
+}
+
+// checkMachine runs the checks of "lanjobs doctor" on a machine.
+func checkMachine(v *visit) any {
+	var list task.List[task.DoctorView]
+	v.Title = "Check"
+	v.send(http.MethodPost, "/v1/doctor", "", transport.DoctorBody{Nodes: []task.NodeID{task.NodeID(v.r.PathValue("node"))}}, &list)
+	return list.Items
 }

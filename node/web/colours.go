@@ -12,14 +12,14 @@ import (
 	"lanjobs/task"
 )
 
-// control finds the control sequences of terminals; the first group has the numbers of a change of colour.
+// control matches terminal escape sequences. For a colour change, its first group has the numeric codes.
 var control = regexp.MustCompile(`\x1b\[([0-9;]*)m|\x1b\[[0-?]*[ -/]*[@-~]|\x1b\][^\x07\x1b]*(?:\x07|\x1b\\)|\x1b.?`)
 
-// colours turns a task's output into HTML. Sixteen colours and bold remain, everything else that controls a terminal is dropped. Of a
-// line that was written over (progress bars) the last state remains. times: each line begins with the time when it was printed.
+// colours converts a task's output to HTML. It keeps bold text and the basic colours, and drops all other escape sequences. If a line was
+// overwritten, as progress bars do, it keeps the last version. If times is true, each line starts with a timestamp.
 func colours(text []byte, times bool) template.HTML {
 	var out strings.Builder
-	class := ""
+	var current style
 	for line := range bytes.Lines(text) {
 		out.WriteString("<span>")
 		if at, printed := cutTime(line); times && len(at) > 0 {
@@ -27,25 +27,14 @@ func colours(text []byte, times bool) template.HTML {
 			out.WriteString("<b>" + printed.Format("15:04:05.000") + "</b> ")
 		}
 		line = bytes.TrimRight(line, "\r\n")
-		if i := bytes.LastIndexByte(line, '\r'); i >= 0 {
-			line = line[i+1:]
+		text, from := string(line[bytes.LastIndexByte(line, '\r')+1:]), 0
+		for _, at := range control.FindAllStringSubmatchIndex(text, -1) {
+			writeText(&out, text[from:at[0]], current)
+			if from = at[1]; at[2] >= 0 {
+				current.apply(strings.Split(text[at[2]:at[3]], ";"))
+			}
 		}
-		rest := string(line)
-		for rest != "" {
-			at := control.FindStringSubmatchIndex(rest)
-			plain := rest
-			if at != nil {
-				plain = rest[:at[0]]
-			}
-			writeText(&out, plain, class)
-			if at == nil {
-				break
-			}
-			if at[2] >= 0 {
-				class = colourClass(class, rest[at[2]:at[3]])
-			}
-			rest = rest[at[1]:]
-		}
+		writeText(&out, text[from:], current)
 		out.WriteString("\n</span>")
 	}
 	return template.HTML(out.String()) //nolint:gosec // every text went through html.EscapeString
@@ -64,10 +53,10 @@ func cutTime(line []byte) (text []byte, at time.Time) {
 	return line[:n+1], at
 }
 
-func writeText(out *strings.Builder, text, class string) {
+func writeText(out *strings.Builder, text string, s style) {
 	text = strings.Map(func(r rune) rune {
 		if r != '\t' && !unicode.IsGraphic(r) {
-			return -1 // invisible characters, and those that change the writing direction
+			return -1 // drop invisible characters, and those that change the writing direction
 		}
 		return r
 	}, strings.ToValidUTF8(text, "\uFFFD"))
@@ -75,7 +64,7 @@ func writeText(out *strings.Builder, text, class string) {
 		return
 	}
 	text = html.EscapeString(text)
-	if class != "" {
+	if class := strings.TrimSpace(s.weight + " " + s.colour); class != "" {
 		text = `<i class="` + class + `">` + text + "</i>"
 	}
 	out.WriteString(text)
@@ -83,28 +72,23 @@ func writeText(out *strings.Builder, text, class string) {
 
 var colourNames = []string{"black", "red", "green", "yellow", "blue", "magenta", "cyan", "white"}
 
-// colourClass returns the CSS classes after a change of colour, such as 1;31 for bold red.
-func colourClass(class, numbers string) string {
-	for number := range strings.SplitSeq(numbers, ";") {
-		switch {
-		case number == "" || number == "0":
-			class = ""
-		case number == "1":
-			class = strings.TrimSpace(withoutColour(class) + " bold " + colourOf(class))
-		case number == "39":
-			class = withoutColour(class)
-		case len(number) == 2 && (number[0] == '3' || number[0] == '9') && number[1] < '8':
-			class = strings.TrimSpace(withoutColour(class) + " " + colourNames[number[1]-'0'])
+// style holds the CSS classes for the current weight and colour of terminal text.
+type style struct{ weight, colour string }
+
+// apply changes the style by the codes of an ANSI escape sequence, such as 1 and 31 for bold red.
+func (s *style) apply(codes []string) {
+	for i := 0; i < len(codes); i++ {
+		switch code := codes[i]; {
+		case code == "" || code == "0":
+			*s = style{}
+		case code == "1":
+			s.weight = "bold"
+		case code == "39":
+			s.colour = ""
+		case (code == "38" || code == "48") && i+1 < len(codes): // extended colours are not shown; skip their arguments "5;N" or "2;R;G;B"
+			i += map[string]int{"5": 2, "2": 4}[codes[i+1]]
+		case len(code) == 2 && (code[0] == '3' || code[0] == '9') && code[1] < '8':
+			s.colour = colourNames[code[1]-'0']
 		}
 	}
-	return strings.Join(strings.Fields(class), " ")
-}
-
-func colourOf(class string) string { return strings.TrimSpace(strings.ReplaceAll(class, "bold", "")) }
-
-func withoutColour(class string) string {
-	if strings.Contains(class, "bold") {
-		return "bold"
-	}
-	return ""
 }

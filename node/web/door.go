@@ -23,10 +23,10 @@ const (
 	loginLife  = 30 * 24 * time.Hour
 )
 
-// Door lets only the browser of one user open the dashboard. The user's command makes a ticket, the browser changes it into a cookie.
+// Door lets only the browser of one user open the dashboard. "lanjobs ui" creates a ticket, which the browser exchanges for a cookie.
 //
 // Cookies are sent to every port of a host, so another user of this machine could collect them with a server of their own. That is why
-// the other end of a connection must also belong to the same user, where the system tells.
+// the other end of a connection must also belong to the same user, on systems that can check this.
 type Door struct {
 	key   []byte // signs tickets and cookies; deleting its file ends all logins
 	about string // identifies the cluster shown, to tell one user's dashboards apart
@@ -34,20 +34,20 @@ type Door struct {
 	clock task.Clock
 
 	mu    sync.Mutex
-	spent map[string]bool // tickets that were used, by nonce; true = twice, which ends the login
+	spent map[string]bool // the nonces of used tickets; true if a ticket was used twice, which ends its login
 }
 
-// NewDoor returns the door of a dashboard on a port of this machine.
+// NewDoor returns the access control for a dashboard that listens on a local port.
 func NewDoor(key []byte, about string, port int, clock task.Clock) *Door {
 	return &Door{key: key, about: about, port: strconv.Itoa(port), clock: clock, spent: map[string]bool{}}
 }
 
-// URL returns an address that opens the dashboard once, within a minute.
+// URL returns a login link for the dashboard. The link works once and expires after a minute.
 func (d *Door) URL() string {
 	return "http://127.0.0.1:" + d.port + "/in?t=" + d.sign("ticket", rand.Text(), d.clock.Wall().Add(ticketLife))
 }
 
-// sign returns nonce.end.signature.
+// sign returns a signed ticket or cookie value in the form NONCE.EXPIRY.SIGNATURE.
 func (d *Door) sign(what, nonce string, end time.Time) string {
 	text := nonce + "." + strconv.FormatInt(end.Unix(), 36)
 	return text + "." + d.mac(what, text)
@@ -59,23 +59,15 @@ func (d *Door) mac(parts ...string) string {
 	return base64.RawURLEncoding.EncodeToString(m.Sum(nil))
 }
 
-// open verifies a value from sign and returns its nonce.
+// open verifies the signature and expiry of a ticket or cookie, and returns its nonce.
 func (d *Door) open(what, signed string) (nonce string, ok bool) {
-	text, mac, _ := cutLast(signed, ".")
-	nonce, end, _ := strings.Cut(text, ".")
+	nonce, rest, _ := strings.Cut(signed, ".")
+	end, mac, _ := strings.Cut(rest, ".")
 	until, err := strconv.ParseInt(end, 36, 64)
-	return nonce, err == nil && hmac.Equal([]byte(mac), []byte(d.mac(what, text))) && d.clock.Wall().Before(time.Unix(until, 0))
+	return nonce, err == nil && hmac.Equal([]byte(mac), []byte(d.mac(what, nonce+"."+end))) && d.clock.Wall().Before(time.Unix(until, 0))
 }
 
-func cutLast(s, sep string) (before, after string, found bool) {
-	i := strings.LastIndex(s, sep)
-	if i < 0 {
-		return s, "", false
-	}
-	return s[:i], s[i+len(sep):], true
-}
-
-// Guard passes on the requests of browsers that came in with a ticket.
+// Guard wraps a handler so that only logged-in browsers of the same user can reach it.
 func (d *Door) Guard(next http.Handler) http.Handler {
 	return withHeaders(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch {
@@ -99,8 +91,8 @@ func refuse(w http.ResponseWriter, why string) { http.Error(w, why, http.StatusF
 
 func (d *Door) cookie() string { return "lanjobs_" + d.port }
 
-// admit changes a ticket into a cookie. A browser does not send a strict cookie after a redirect that began on another site, so the page
-// continues by itself instead.
+// admit exchanges a login ticket for a cookie. It responds with a page that forwards the browser, because after an HTTP redirect from
+// another site the browser would not send a SameSite=Strict cookie.
 func (d *Door) admit(w http.ResponseWriter, r *http.Request) {
 	nonce, ok := d.open("ticket", r.URL.Query().Get("t"))
 	if !ok {
@@ -115,9 +107,7 @@ func (d *Door) admit(w http.ResponseWriter, r *http.Request) {
 		refuse(w, "This link was used before. Somebody else may have it, so the login that it started has ended. Get a new one: lanjobs ui")
 		return
 	}
-	http.SetCookie(w, &http.Cookie{
-		Name: d.cookie(), Value: d.sign("login", nonce, d.clock.Wall().Add(loginLife)), Path: "/", MaxAge: int(loginLife.Seconds()), HttpOnly: true, SameSite: http.SameSiteStrictMode,
-	})
+	setCookie(w, d.cookie(), d.sign("login", nonce, d.clock.Wall().Add(loginLife)), loginLife)
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	_, _ = fmt.Fprint(w, `<!doctype html><meta http-equiv="refresh" content="0;url=/"><title>lanjobs</title><a href="/">Open the dashboard</a>`)
 }
@@ -153,7 +143,7 @@ func (d *Door) Running(ctx context.Context) bool {
 // ownerKey is the context key for whether a request's connection belongs to the same user.
 type ownerKey struct{}
 
-// ConnContext is for http.Server: it lets the owner of a connection be looked up once, not for each request.
+// ConnContext is the hook for http.Server.ConnContext. It caches which user owns a connection, to avoid a lookup for each request.
 func (d *Door) ConnContext(ctx context.Context, c net.Conn) context.Context {
 	return context.WithValue(ctx, ownerKey{}, sync.OnceValue(func() bool { return ownConnection(c) }))
 }

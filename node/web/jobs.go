@@ -1,7 +1,7 @@
 package web
 
 import (
-	"context"
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -18,27 +18,27 @@ import (
 // jobsPerPage keeps a page small enough for a phone.
 const jobsPerPage = 50
 
-// button is an act that a page offers.
+// button is a button that posts a form to Path.
 type button struct{ Path, Label string }
 
 type jobsData struct {
 	Query, State string
-	Kept         []task.KV // filters that a new search keeps
+	Kept         []task.KV // the current filters, which the search form sends again as hidden fields
 	Tabs         []tab
-	Acts         []button // on all jobs of the list
+	Acts         []button // the bulk actions for all jobs of the list
 	Jobs         []task.JobView
 	Dead         []deadError
 	Older        string // link to the next page
 }
 
-// tab is a part of the list with the number of its jobs.
+// tab is a link that filters a list by state, with the number of matching items.
 type tab struct {
 	Name, Link string
 	Count      int
 	Here       bool
 }
 
-// jobTabs are the tabs with their states.
+// jobTabs lists the tabs of the jobs page, and the job states that each tab shows.
 var jobTabs = []struct{ name, states string }{
 	{"all", ""}, {"running", "running"}, {"waiting", "pending"}, {"failed", "failed,partial"}, {"succeeded", "succeeded"}, {"cancelled", "cancelled,expired"},
 }
@@ -49,42 +49,30 @@ var jobActs = []struct{ act, states, label string }{
 	{"cancel", "running,pending", "Cancel %s"},
 }
 
-func jobList(ctx context.Context, v *visit) (string, any, error) {
-	asked, filter := v.r.URL.Query(), url.Values{}
-	d := jobsData{Query: asked.Get("q"), State: asked.Get("state")}
-	for _, name := range []string{"q", "name", "queue", "label", "since"} {
-		if value := asked.Get(name); value != "" {
-			filter.Set(name, value)
-			if name != "q" {
-				d.Kept = append(d.Kept, task.KV{Name: name, Value: value})
-			}
+func jobList(v *visit) any {
+	d, filter := jobsData{Query: v.query.Get("q"), State: v.query.Get("state")}, v.params("q", "name", "queue", "label", "since")
+	for _, name := range slices.Sorted(maps.Keys(filter)) {
+		if name != "q" {
+			d.Kept = append(d.Kept, task.KV{Name: name, Value: filter.Get(name)})
 		}
 	}
-	query := maps.Clone(filter)
+	query := v.params("state", "after")
+	maps.Copy(query, filter)
 	query.Set("counts", "1")
 	query.Set("limit", strconv.Itoa(jobsPerPage))
-	for _, name := range []string{"state", "after"} {
-		if value := asked.Get(name); value != "" && value != "dead" {
-			query.Set(name, value)
-		}
+	if d.State == "dead" {
+		query.Del("state")
 	}
-	jobs, err := get[task.JobList](ctx, v, "/v1/jobs", query)
-	if err != nil {
-		return "", nil, err
-	}
+	jobs := get[task.JobList](v, "/v1/jobs", query)
 	d.count(&jobs, filter)
 	if d.State == "dead" {
 		filter.Set("limit", "40")
-		dead, err := get[task.List[task.DeadGroup]](ctx, v, "/v1/dead", filter)
-		d.Dead = deadErrors(dead.Items)
-		return "Dead shards", d, err
+		v.Title, d.Dead = "Dead shards", deadErrors(getItems[task.DeadGroup](v, "/v1/dead", filter))
+	} else if d.Jobs = jobs.Items; jobs.Next != "" {
+		v.query.Set("after", jobs.Next)
+		d.Older = "/jobs?" + v.query.Encode()
 	}
-	d.Jobs = jobs.Items
-	if jobs.Next != "" {
-		asked.Set("after", jobs.Next)
-		d.Older = "/jobs?" + asked.Encode()
-	}
-	return "Jobs", d, nil
+	return d
 }
 
 // count builds the tabs and the bulk action buttons. Each button sends the number of jobs shown, and the API refuses the action if clearly
@@ -128,7 +116,7 @@ type deadError struct {
 	Error, Tail string
 	Count       int
 	Groups      []task.DeadGroup
-	Retry       string // where their button leads
+	Retry       string // the URL that retries all these shards
 }
 
 func deadErrors(groups []task.DeadGroup) (out []deadError) {
@@ -148,66 +136,50 @@ func deadErrors(groups []task.DeadGroup) (out []deadError) {
 
 type jobData struct {
 	Job      task.JobView
-	Graph    drawing
+	Graph    graph
 	Timeline *picture
 	Stage    string // the stage whose shards are shown
 	Shards   []task.ShardView
 	Tabs     []tab
-	More     string          // link to the next shards
-	Peek     *task.ShardView // whose last lines are shown
+	More     string          // link to the next page of shards
+	Peek     *task.ShardView // the shard whose last log lines are shown
 	Output   outputPiece
 	Why      []transport.WhyView
-	Source   string // the job file; "" for viewers
+	Source   string // the job file, or "" if the user may not see it
 	Events   []task.Event
 }
 
-// shardsPerPage bounds the shards of a job's page; there may be a million.
+// shardsPerPage limits how many shards a job's page lists. A job may have a million.
 const shardsPerPage = 40
 
-// mostExplained bounds the jobs whose page explains every shard, because the ledger waits meanwhile. Larger jobs show only their note.
-const mostExplained = 50_000
+// maxExplained is the largest number of shards for which a job's page explains why they wait. Explaining more would lock the ledger for
+// too long.
+const maxExplained = 50_000
 
-func oneJob(ctx context.Context, v *visit) (string, any, error) {
-	path := "/v1/jobs/" + url.PathEscape(v.r.PathValue("job"))
-	job, err := get[task.JobView](ctx, v, path, nil)
-	if err != nil {
-		return "", nil, err
+func oneJob(v *visit) any {
+	job := get[task.JobView](v, "/v1/jobs/"+v.segment("job"), nil)
+	path := "/v1/jobs/" + string(job.ID)
+	timeline := get[task.Timeline](v, path+"/timeline", nil)
+	if v.err != nil {
+		return nil
 	}
-	path = "/v1/jobs/" + string(job.ID)
-	d := jobData{Job: job, Graph: graph(&job), Stage: openStage(&job)}
-	if asked := v.r.URL.Query().Get("stage"); asked != "" {
-		d.Stage = asked
-	}
-	timeline, err := get[task.Timeline](ctx, v, path+"/timeline", nil)
-	if err != nil {
-		return "", nil, err
-	}
-	d.Timeline = draw(&timeline)
-	if err := d.listShards(ctx, v, path); err != nil {
-		return "", nil, err
-	}
-	d.peek(ctx, v, path)
-	if !job.State.Final() && job.Shards.Total <= mostExplained {
-		why, err := get[task.List[transport.WhyView]](ctx, v, path+"/why", nil)
-		if err != nil {
-			return "", nil, err
-		}
-		d.Why = first(why.Items, 10)
-	}
-	if d.Source, err = jobFile(ctx, v, path+"/spec"); err != nil {
-		return "", nil, err
+	d := jobData{Job: job, Graph: graphOf(&job), Timeline: draw(&timeline), Stage: cmp.Or(v.query.Get("stage"), openStage(&job)), Source: jobFile(v, path)}
+	d.listShards(v, path)
+	d.peek(v, path)
+	if !job.State.Final() && job.Shards.Total <= maxExplained {
+		d.Why = first(getItems[transport.WhyView](v, path+"/why", nil), 10)
 	}
 	query := url.Values{"job": {string(job.ID)}, "tail": {"10"}}
 	if job.Ended != nil {
 		query.Set("until", job.Ended.Format(time.RFC3339Nano))
 	}
-	d.Events, err = v.events(ctx, query)
-	return job.Name, d, err
+	v.Title, d.Events = job.Name, v.events(query)
+	return d
 }
 
 // listShards gets one page of the shards of a stage, and makes the tabs for their states.
-func (d *jobData) listShards(ctx context.Context, v *visit, path string) error {
-	query := v.asked("state", "after")
+func (d *jobData) listShards(v *visit, path string) {
+	query := v.params("state", "after")
 	link := func(state, after string) string {
 		return "/jobs/" + string(d.Job.ID) + "?" + url.Values{"stage": {d.Stage}, "state": {state}, "after": {after}}.Encode() + "#shards"
 	}
@@ -227,19 +199,18 @@ func (d *jobData) listShards(ctx context.Context, v *visit, path string) error {
 	}
 	query.Set("stage", d.Stage)
 	query.Set("limit", strconv.Itoa(shardsPerPage))
-	shards, err := get[task.List[task.ShardView]](ctx, v, path+"/shards", query)
+	shards := get[task.List[task.ShardView]](v, path+"/shards", query)
 	if d.Shards = shards.Items; shards.Next != "" {
 		d.More = link(query.Get("state"), shards.Next)
 	}
-	return err
 }
 
-// peekWait is how long the page of a job waits for the last lines of a shard. Its machine may be off.
+// peekWait is how long a job's page waits for the last log lines of a shard. The machine with the log may be off.
 const peekWait = 500 * time.Millisecond
 
-// peek gets the last lines of the listed shard that matters most. If that fails, the page only links to them.
-func (d *jobData) peek(ctx context.Context, v *visit, path string) {
-	ctx, cancel := transport.WithTimeout(ctx, v.clock, peekWait)
+// peek fetches the last log lines of one listed shard, preferably a failed or running one. If that fails, the page only links to the log.
+func (d *jobData) peek(v *visit, path string) {
+	ctx, cancel := transport.WithTimeout(v.r.Context(), v.clock, peekWait)
 	defer cancel()
 	for _, states := range []string{"failed", "running", ""} {
 		if i := slices.IndexFunc(d.Shards, func(s task.ShardView) bool { return s.Attempt > 0 && has(states, s.State) }); i >= 0 {
@@ -250,7 +221,7 @@ func (d *jobData) peek(ctx context.Context, v *visit, path string) {
 	}
 }
 
-// openStage is the first stage that runs or has failed, else the last one.
+// openStage returns the first stage that is running or has failed, or else the last stage.
 func openStage(j *task.JobView) string {
 	for _, s := range j.Stages {
 		if s.State == task.StageOpen.String() || s.State == task.StageFailed.String() {
@@ -260,17 +231,11 @@ func openStage(j *task.JobView) string {
 	return j.Stages[len(j.Stages)-1].Name
 }
 
-// jobFile returns the text of a job file, or "" for people who may not see it.
-func jobFile(ctx context.Context, v *visit, path string) (string, error) {
-	resp, err := v.api.Open(ctx, "GET", path, "", nil)
-	if errors.Is(err, task.ErrNotAllowed) {
-		return "", nil
+// jobFile returns the text of a job's file, or "" if the user's role may not see it.
+func jobFile(v *visit, path string) string {
+	text, _, err := readText(v.r.Context(), v.api, path+"/spec")
+	if !errors.Is(err, task.ErrNotAllowed) {
+		v.err = cmp.Or(v.err, err)
 	}
-	if err != nil {
-		return "", err
-	}
-	defer resp.Body.Close()
-	var text strings.Builder
-	_, err = copyBounded(&text, resp.Body)
-	return text.String(), err
+	return string(text)
 }

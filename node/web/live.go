@@ -15,13 +15,13 @@ import (
 )
 
 const (
-	// gather is how long changes are gathered before a browser hears of them: a busy cluster has thousands of events a second.
-	gather = 250 * time.Millisecond
-	// measured is how often pages ask for figures that come without an event: load, progress, time left.
-	measured = 10 * time.Second
+	// batchDelay is how long changes are collected before a browser is notified. A busy cluster has thousands of events per second.
+	batchDelay = 250 * time.Millisecond
+	// refreshEvery is how often pages reload values that change without an event, such as load, progress and remaining time.
+	refreshEvery = 10 * time.Second
 )
 
-// live tells a browser what has changed, as server-sent events: each has the topics of the parts that must be reloaded.
+// live sends server-sent events that tell a browser which parts of a page to reload. Each event lists the topics that have changed.
 func (s *Site) live(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "text/event-stream")
 	resp, err := s.api.Open(r.Context(), http.MethodGet, "/v1/events?follow=1", "", nil)
@@ -33,11 +33,8 @@ func (s *Site) live(w http.ResponseWriter, r *http.Request) {
 	_, _ = fmt.Fprint(w, "retry: 250\n\n")
 	control := http.NewResponseController(w)
 	changes := make(chan task.Event)
-	go func() {
-		defer close(changes)
-		readEvents(r, resp.Body, changes)
-	}()
-	topics := map[string]bool{"measured": true} // after a pause everything may be old
+	go readEvents(r, resp.Body, changes)
+	topics := map[string]bool{"measured": true} // a browser that reconnects may have missed changes, so it reloads at once
 	timer := s.clock.NewTimer(0)
 	defer timer.Stop()
 	next := s.clock.Awake()
@@ -48,12 +45,12 @@ func (s *Site) live(w http.ResponseWriter, r *http.Request) {
 				return
 			}
 			if len(topics) == 0 {
-				timer.Reset(gather)
+				timer.Reset(batchDelay)
 			}
 			addTopics(topics, &e)
 		case <-timer.C():
 			if now := s.clock.Awake(); now >= next {
-				topics["measured"], next = true, now+measured
+				topics["measured"], next = true, now+refreshEvery
 			}
 			if len(topics) > 0 {
 				_, err := fmt.Fprintf(w, "data: %s\n\n", strings.Join(slices.Sorted(maps.Keys(topics)), " "))
@@ -62,15 +59,16 @@ func (s *Site) live(w http.ResponseWriter, r *http.Request) {
 				}
 				clear(topics)
 			}
-			timer.Reset(max(next-s.clock.Awake(), gather))
+			timer.Reset(max(next-s.clock.Awake(), batchDelay))
 		case <-r.Context().Done():
 			return
 		}
 	}
 }
 
-// readEvents passes on the events of the API's stream, which has a line of JSON for each.
+// readEvents decodes the API's event stream and sends each event to a channel. It closes the channel when the stream ends.
 func readEvents(r *http.Request, body io.Reader, changes chan<- task.Event) {
+	defer close(changes)
 	lines := bufio.NewScanner(body)
 	lines.Buffer(nil, maxText)
 	for lines.Scan() {

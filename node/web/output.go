@@ -17,13 +17,13 @@ import (
 )
 
 const (
-	// shownOutput is how much of an output a page shows at once: the newest, or a part that people go to.
+	// shownOutput is how many bytes of a task's log a page shows at once.
 	shownOutput = 64 << 10
-	// mostHTML bounds what that output may become: short or colourful lines grow many times.
-	mostHTML = 70 << 10
-	// shownLines is how many lines a page keeps while it follows (static/output.js).
+	// maxHTML limits the size of a log after conversion to HTML. Short or coloured lines grow to many times their size.
+	maxHTML = 70 << 10
+	// shownLines is how many log lines a page keeps while it follows a running task (static/output.js).
 	shownLines = 2000
-	// maxText bounds texts that a page takes over from the API.
+	// maxText limits the size of a log piece or job file that the dashboard reads from the API.
 	maxText = 4 << 20
 	// outputHold is how many seconds a request waits for more output.
 	outputHold = "20"
@@ -32,133 +32,108 @@ const (
 type shardData struct {
 	Job     task.JobView
 	Shard   task.ShardView
-	Attempt int // whose output is shown; 0 = the newest
+	Attempt int // the number of the attempt whose log is shown
 	Times   bool
 	Search  string
-	Found   *transport.FoundOutput // nil = nothing was searched
+	Found   *transport.FoundOutput // the search results, or nil if the user did not search
 	Output  outputPiece
-	Problem *task.Problem // why there is no output
-	Tail    string        // with Problem: the last lines, from the ledger
+	Problem *task.Problem // why the log cannot be shown
+	Tail    string        // the last log lines stored in the ledger; shown if the log cannot be read
 }
 
 // outputPiece is a part of an attempt's output.
 type outputPiece struct {
 	Lines template.HTML
-	From  int64  // where it begins
-	Next  int64  // where the next piece begins
-	Go    string // for the script: the next offset, then a dot and the start of an unfinished last line
-	Done  bool   // there will be no more
-	Old   bool   // it is not the newest output
-	Copy  string // what readers must know if this is a copy
+	From  int64  // the byte offset of this piece in the log
+	Next  int64  // the byte offset of the next piece
+	Go    string // the cursor for output.js: NEXT, or NEXT.START if the last line is unfinished and starts at byte START
+	Done  bool   // the log is complete
+	Old   bool   // the log has newer output after this piece
+	Copy  string // a note for the user if this piece comes from a copy of the log
 }
 
-func oneShard(ctx context.Context, v *visit) (string, any, error) {
-	job, err := get[task.JobView](ctx, v, "/v1/jobs/"+url.PathEscape(v.r.PathValue("job")), nil)
+func oneShard(v *visit) any {
+	job, shard := get[task.JobView](v, "/v1/jobs/"+v.segment("job"), nil), get[task.ShardView](v, shardPath(v.r), nil)
+	attempt, err := strconv.Atoi(cmp.Or(v.query.Get("attempt"), "0"))
 	if err != nil {
-		return "", nil, err
+		v.err = task.NewProblem(task.ErrInvalid, "There is no attempt "+v.query.Get("attempt")+".", "")
 	}
-	path := shardPath(v.r)
-	shard, err := get[task.ShardView](ctx, v, path, nil)
-	if err != nil {
-		return "", nil, err
+	v.Title = job.Name + " / " + shard.Stage + " / " + strconv.Itoa(shard.Shard)
+	d := shardData{Job: job, Shard: shard, Attempt: cmp.Or(attempt, shard.Attempt), Times: v.query.Get("times") != "", Search: v.query.Get("q")}
+	if v.err != nil || shard.Attempt == 0 {
+		return d
 	}
-	asked := v.r.URL.Query()
-	d := shardData{Job: job, Shard: shard, Times: asked.Get("times") != "", Search: asked.Get("q")}
-	if text := asked.Get("attempt"); text != "" {
-		if d.Attempt, err = strconv.Atoi(text); err != nil {
-			return "", nil, task.NewProblem(task.ErrInvalid, "There is no attempt "+text+".", "")
-		}
-	}
-	d.Attempt = cmp.Or(d.Attempt, shard.Attempt)
-	title := job.Name + " / " + shard.Stage + " / " + strconv.Itoa(shard.Shard)
-	if shard.Attempt == 0 {
-		return title, d, nil
-	}
-	if err := d.search(ctx, v, url.Values{"stage": {shard.Stage}, "shards": {strconv.Itoa(shard.Shard)}, "limit": {"50"}}); err != nil {
-		return "", nil, err
-	}
-	q := url.Values{"limit": {strconv.Itoa(shownOutput)}}
-	switch from, to := asked.Get("from"), asked.Get("to"); {
-	case from != "":
-		q.Set("from", from)
-	case to != "":
-		q.Set("to", to)
-		fallthrough
-	default:
+	d.search(v, url.Values{"stage": {shard.Stage}, "shards": {strconv.Itoa(shard.Shard)}, "limit": {"50"}})
+	q := v.params("from")
+	if len(q) == 0 {
+		q = v.params("to")
 		q.Set("tail", strconv.Itoa(shownLines))
 	}
+	q.Set("limit", strconv.Itoa(shownOutput))
 	if d.Times {
-		q.Set("times", v.now.Format("Z07:00"))
+		q.Set("times", v.Now.Format("Z07:00"))
 	}
-	d.Output, err = readOutput(ctx, v.api, path, d.Attempt, q)
-	if err != nil {
+	if d.Output, err = readOutput(v.r.Context(), v.api, shardPath(v.r), d.Attempt, q); err != nil {
 		d.Problem = task.Explain(err)
 		if h := shard.History; len(h) > 0 {
 			d.Tail = h[len(h)-1].Tail
 		}
 	}
-	return title, d, nil
+	return d
 }
 
-// searchJob is the page with the lines of all shards that have a text.
-func searchJob(ctx context.Context, v *visit) (_ string, _ any, err error) {
-	d := shardData{Search: v.r.URL.Query().Get("q")}
-	if d.Job, err = get[task.JobView](ctx, v, "/v1/jobs/"+url.PathEscape(v.r.PathValue("job")), nil); err == nil {
-		err = d.search(ctx, v, url.Values{"limit": {"100"}})
-	}
-	return "Output of " + d.Job.Name, d, err
+// searchJob loads the page that searches the logs of all of a job's shards.
+func searchJob(v *visit) any {
+	d := shardData{Job: get[task.JobView](v, "/v1/jobs/"+v.segment("job"), nil), Search: v.query.Get("q")}
+	d.search(v, url.Values{"limit": {"100"}})
+	v.Title = "Output of " + d.Job.Name
+	return d
 }
 
-func (d *shardData) search(ctx context.Context, v *visit, where url.Values) (err error) {
+func (d *shardData) search(v *visit, where url.Values) {
 	if d.Search != "" {
 		where.Set("q", d.Search)
-		d.Found, err = get[*transport.FoundOutput](ctx, v, "/v1/jobs/"+string(d.Job.ID)+"/grep", where)
+		d.Found = get[*transport.FoundOutput](v, "/v1/jobs/"+string(d.Job.ID)+"/grep", where)
 	}
-	return err
 }
 
-// shardPath is the path of a shard in the API.
+// shardPath returns the API path of the shard that a page's URL names.
 func shardPath(r *http.Request) string {
 	return "/v1/jobs/" + url.PathEscape(r.PathValue("job")) + "/shards/" + url.PathEscape(r.PathValue("stage")) + "/" + url.PathEscape(r.PathValue("shard"))
 }
 
 func readOutput(ctx context.Context, api *transport.APIClient, shard string, attempt int, query url.Values) (p outputPiece, err error) {
-	resp, err := api.Open(ctx, "GET", shard+"/attempts/"+strconv.Itoa(attempt)+"/log?"+query.Encode(), "", nil)
+	data, header, err := readText(ctx, api, shard+"/attempts/"+strconv.Itoa(attempt)+"/log?"+query.Encode())
 	if err != nil {
 		return p, err
 	}
-	defer resp.Body.Close()
-	var text bytes.Buffer
-	if _, err := copyBounded(&text, resp.Body); err != nil {
-		return p, err
-	}
-	p.From, _ = strconv.ParseInt(resp.Header.Get(transport.HeaderLogFrom), 10, 64)
-	p.Next, _ = strconv.ParseInt(resp.Header.Get(transport.HeaderLogNext), 10, 64)
-	p.Done, p.Copy = resp.Header.Get(transport.HeaderLogDone) == "true", resp.Header.Get(transport.HeaderLogCopy)
-	data, times := text.Bytes(), query.Get("times") != ""
-	open := data[bytes.LastIndexByte(data, '\n')+1:] // a line that has not ended
+	p.From, _ = strconv.ParseInt(header.Get(transport.HeaderLogFrom), 10, 64)
+	p.Next, _ = strconv.ParseInt(header.Get(transport.HeaderLogNext), 10, 64)
+	p.Done, p.Copy = header.Get(transport.HeaderLogDone) == "true", header.Get(transport.HeaderLogCopy)
+	times := query.Get("times") != ""
+	open := data[bytes.LastIndexByte(data, '\n')+1:] // the last line, if it has no newline yet
 	began := p.Next - int64(len(open))
 	if at, _ := cutTime(open); times {
 		began += int64(len(at))
 	}
 	limit, _ := strconv.ParseInt(query.Get("limit"), 10, 64)
 	p.Old = query.Get("to") != "" || query.Get("hold") == "" && query.Get("from") != "" && p.Next-p.From >= limit
-	if p.Old && len(open) > 0 && len(open) < len(data) { // the next piece has it whole
+	if p.Old && len(open) > 0 && len(open) < len(data) { // leave the cut-off line to the next piece
 		data, p.Next = data[:len(data)-len(open)], began
 	}
 	p.Go = strconv.FormatInt(p.Next, 10)
 	if len(open) > 0 && len(open) < shownOutput {
 		p.Go += "." + strconv.FormatInt(began, 10)
 	}
-	if p.Lines = colours(data, times); len(p.Lines) > mostHTML && limit > 1 {
+	if p.Lines = colours(data, times); len(p.Lines) > maxHTML && limit > 1 {
 		query.Set("limit", strconv.FormatInt(limit/2, 10))
 		return readOutput(ctx, api, shard, attempt, query)
 	}
 	return p, nil
 }
 
-// moreOutput waits for output after ?from= and answers with it as HTML, for the script that follows a running task. from is outputPiece.Go: a
-// last line that has not ended, such as a progress bar, comes again as a whole, and the script replaces it.
+// moreOutput waits for new output of a running task and sends it as HTML to the page's script. An unfinished last line, such as a progress
+// bar, is sent again in full, and the script replaces it.
 func (s *Site) moreOutput(w http.ResponseWriter, r *http.Request) {
 	asked := r.URL.Query()
 	attempt, err := strconv.Atoi(asked.Get("attempt"))
@@ -189,49 +164,36 @@ func (s *Site) moreOutput(w http.ResponseWriter, r *http.Request) {
 }
 
 // download sends the whole output of an attempt as a file, piece by piece.
-func (s *Site) download(w http.ResponseWriter, r *http.Request) {
-	attempt := r.URL.Query().Get("attempt")
+func download(v *visit) {
+	r, attempt := v.r, v.query.Get("attempt")
 	name := strings.Join([]string{r.PathValue("job"), r.PathValue("stage"), r.PathValue("shard"), attempt}, "-") + ".log"
-	from := "0"
-	for first := true; ; first = false {
-		resp, err := s.api.Open(r.Context(), "GET", shardPath(r)+"/attempts/"+url.PathEscape(attempt)+"/log?from="+from, "", nil)
-		if err != nil {
-			if !first {
-				s.abortDownload(err)
-			}
-			s.fail(w, r, err)
+	for from := "0"; ; {
+		text, header, err := readText(r.Context(), v.api, shardPath(r)+"/attempts/"+url.PathEscape(attempt)+"/log?from="+from)
+		if v.err = err; err != nil && from != "0" {
+			v.abortDownload(err)
+		} else if err != nil {
 			return
 		}
-		if first {
-			w.Header().Set("Content-Type", "text/plain; charset=utf-8")
-			w.Header().Set("Content-Disposition", `attachment; filename="`+name+`"`)
-		}
-		n, err := io.Copy(w, resp.Body)
-		next := resp.Header.Get(transport.HeaderLogNext)
-		resp.Body.Close()
-		if err != nil {
-			s.abortDownload(err)
-		}
-		if n == 0 || next == from {
+		v.w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+		v.w.Header().Set("Content-Disposition", `attachment; filename="`+name+`"`)
+		next := header.Get(transport.HeaderLogNext)
+		if n, err := v.w.Write(text); err != nil || n == 0 || next == from {
 			return
 		}
 		from = next
 	}
 }
 
-// abortDownload breaks the connection and does not return. Otherwise the browser would show a part of a file as complete.
-func (s *Site) abortDownload(err error) {
-	s.log.Warn("a download ended early", "error", err)
-	panic(http.ErrAbortHandler)
-}
-
-var errLongText = errors.New("the text is too long for a page")
-
-// copyBounded copies at most maxText bytes.
-func copyBounded(w io.Writer, r io.Reader) (int64, error) {
-	n, err := io.Copy(w, io.LimitReader(r, maxText+1))
-	if err == nil && n > maxText {
-		err = errLongText
+// readText fetches a plain text of at most maxText bytes from the API.
+func readText(ctx context.Context, api *transport.APIClient, path string) ([]byte, http.Header, error) {
+	resp, err := api.Open(ctx, http.MethodGet, path, "", nil)
+	if err != nil {
+		return nil, nil, err
 	}
-	return n, err
+	defer resp.Body.Close()
+	text, err := io.ReadAll(io.LimitReader(resp.Body, maxText+1))
+	if len(text) > maxText {
+		err = errors.New("the text is too long for a dashboard page")
+	}
+	return text, resp.Header, err
 }

@@ -1,7 +1,7 @@
 package web
 
 import (
-	"encoding/hex"
+	"fmt"
 	"net"
 	"os"
 	"slices"
@@ -31,7 +31,7 @@ func ownConnection(c net.Conn) bool {
 	return true
 }
 
-// procAddress writes an address as /proc/net/tcp does: each group of four bytes backwards, on machines that store numbers that way.
+// procAddress formats an address as /proc/net/tcp does on little-endian machines: in hexadecimal, with each group of four bytes reversed.
 func procAddress(a *net.TCPAddr, v6 bool) string {
 	ip := a.IP.To4()
 	if v6 {
@@ -41,5 +41,5 @@ func procAddress(a *net.TCPAddr, v6 bool) string {
 	for i := 0; i+4 <= len(ip); i += 4 {
 		slices.Reverse(ip[i : i+4])
 	}
-	return strings.ToUpper(hex.EncodeToString(ip)) + ":" + strings.ToUpper(hex.EncodeToString([]byte{byte(a.Port >> 8), byte(a.Port)}))
+	return fmt.Sprintf("%X:%04X", []byte(ip), a.Port)
 }

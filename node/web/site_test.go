@@ -269,6 +269,8 @@ func TestOutputKeepsColoursOnly(t *testing.T) {
 	for text, want := range map[string]string{
 		"plain\n":                      "<span>plain\n</span>",
 		"\x1b[1;31mbad\x1b[0m <b>":     `<span><i class="bold red">bad</i> &lt;b&gt;` + "\n</span>",
+		"\x1b[38;5;33mazure":           "<span>azure\n</span>",
+		"\x1b[32;48;2;0;0;31;1mok":     `<span><i class="bold green">ok</i>` + "\n</span>",
 		"10%\r20%\r30%\n":              "<span>30%\n</span>",
 		"\x1b[2J\x1b]0;title\x07clear": "<span>clear\n</span>",
 		"a\u202eb\x00c":                "<span>abc\n</span>",

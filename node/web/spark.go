@@ -2,19 +2,18 @@ package web
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 )
 
-// spark is a small curve of the last day. page/frame.html writes it as SVG.
+// spark is a sparkline: a small chart of the last day. page/frame.html renders it as SVG.
 type spark struct {
 	Label        string // text for screen readers
-	Path         string // "" = nothing is known yet
+	Path         string // the SVG path, or "" if there is no data yet
 	Highest, Sum int
 }
 
 const (
-	sparkStep   = 2 // width of a number in the picture
+	sparkStep   = 2 // width of one data point, in pixels
 	sparkHeight = 16
 )
 
@@ -22,9 +21,8 @@ const (
 func sparkOf(numbers []int, what string) spark {
 	var out spark
 	for _, n := range numbers {
-		out.Sum += max(n, 0)
+		out.Sum, out.Highest = out.Sum+max(n, 0), max(out.Highest, n)
 	}
-	out.Highest = slices.Max(append([]int{0}, numbers...))
 	var path strings.Builder
 	for i, n := range numbers {
 		if n >= 0 {

@@ -11,30 +11,30 @@ import (
 	"lanjobs/task/duration"
 )
 
-// Bounds that keep the page small, whatever happened to the job.
+// Limits that keep a job's timeline small, however many attempts the job had.
 const (
-	mostBars        = 70
-	mostCheckpoints = 200
-	mostMarks       = 10 // changes of leader; absences of one machine; earlier attempts of one shard
-	mostStories     = 4  // shards whose sentences are shown without a click
+	maxBars        = 70
+	maxCheckpoints = 200
+	maxMarks       = 10 // the most leader changes, absences per machine, or earlier attempts per shard that are drawn
+	maxStories     = 4  // the most shards whose text description is expanded by default
 )
 
-// picture is the timeline of a job; page/job.html draws it. Places are in percent of its width, so it fits every screen.
+// picture is the timeline of a job, which page/job.html renders. Positions are in percent of the width, so it fits every screen.
 type picture struct {
 	Scale, Leaders   []mark
 	Machines, Shards []lane
 	LeftOut          int
 }
 
-// lane is the row of a machine or shard.
+// lane is one row of a timeline, for a machine or a shard.
 type lane struct {
 	Name        string
 	Bars, Signs []mark
-	Story       string // the same in words
-	Moved       bool   // the story is shown at once
+	Story       string // describes the shard's attempts in sentences
+	Moved       bool   // the shard was retried or lost its lease, so its description is expanded by default
 }
 
-// mark is a bar, or without a width a sign.
+// mark is an element of a timeline: a bar or, if it has no width, a symbol.
 type mark struct {
 	Class, Text string
 	X, W        float64
@@ -49,40 +49,40 @@ func (a axis) width(d task.Instant) float64 {
 	return math.Round(1000*float64(d)/float64(a.to-a.from)) / 10
 }
 
-// bar returns a bar that is wide enough to be seen. An end of 0 means that it lasts.
+// bar returns a timeline bar that is wide enough to be seen. If to is 0, the bar extends to the end of the axis.
 func (a axis) bar(class, text string, from, to task.Instant) mark {
 	return mark{class, text, a.at(from), max(a.width(min(cmp.Or(to, a.to), a.to)-max(from, a.from)), 0.2)}
 }
 
 func (a axis) say(t task.Instant) string { return duration.Long(t.Sub(a.from).Seconds()) }
 
-// draw makes the picture: a row for each machine with the times in which nothing was heard of it, then a row for each shard.
+// draw lays out a timeline: one row per machine, which shows when it was away, and then one row per shard.
 func draw(t *task.Timeline) *picture {
 	if len(t.Rows) == 0 {
 		return nil
 	}
 	a := axis{t.From, max(t.To, t.From+1000)}
 	p := &picture{LeftOut: t.LeftOut, Scale: a.scale()}
-	for _, l := range newest(t.Leaders, mostMarks) {
+	for _, l := range newest(t.Leaders, maxMarks) {
 		p.Leaders = append(p.Leaders, mark{Text: l.Name + " became the leader at " + a.say(l.At), X: a.at(l.At)})
 	}
 	for _, m := range t.Machines {
 		l := lane{Name: m.Name, Bars: []mark{a.bar(colourOfMachine(t, m.ID), "", a.from, a.to)}}
-		for _, away := range newest(absences(t, m), mostMarks) {
+		for _, away := range newest(absences(t, m), maxMarks) {
 			l.Bars = append(l.Bars, a.bar("away", away.Why, away.From, away.To))
 		}
 		p.Machines = append(p.Machines, l)
 	}
-	stories, spare := 0, mostBars-len(t.Rows)
+	stories, spare := 0, maxBars-len(t.Rows)
 	for _, row := range t.Rows {
-		shown := newest(row.Attempts, 1+min(max(spare, 0), mostMarks))
+		shown := newest(row.Attempts, 1+min(max(spare, 0), maxMarks))
 		spare -= len(shown) - 1
 		l := a.shard(t, shown)
 		l.Name = fmt.Sprintf("%s/%d", row.Stage, row.Shard)
 		if n := len(row.Attempts) - len(shown); n > 0 {
 			l.Story = "Not shown: " + task.Count(n, "earlier attempt") + ". " + l.Story
 		}
-		if l.Moved = stories < mostStories && (len(shown) > 1 || shown[0].Heard > 0); l.Moved {
+		if l.Moved = stories < maxStories && (len(shown) > 1 || shown[0].Heard > 0); l.Moved {
 			stories++
 		}
 		p.Shards = append(p.Shards, l)
@@ -94,7 +94,8 @@ func colourOfMachine(t *task.Timeline, id task.NodeID) string {
 	return fmt.Sprint("m", slices.IndexFunc(t.Machines, func(m task.TimelineMachine) bool { return m.ID == id })%8)
 }
 
-// absences returns when a machine was away. The cluster calls a machine silent only after a minute, so its lost leases count too.
+// absences returns the periods in which a machine was away. It also derives them from expired leases, because the cluster marks a machine
+// as silent only after a minute.
 func absences(t *task.Timeline, m task.TimelineMachine) (out []task.TimelineAway) {
 	all := slices.Clone(m.Away)
 	for _, row := range t.Rows {
@@ -116,7 +117,7 @@ func absences(t *task.Timeline, m task.TimelineMachine) (out []task.TimelineAway
 	return out
 }
 
-// scale returns up to five marks of time.
+// scale returns up to five labels for the time axis.
 func (a axis) scale() (out []mark) {
 	whole := a.to.Sub(a.from)
 	step := task.Day * (1 + whole/task.Day/5)
@@ -131,7 +132,7 @@ func (a axis) scale() (out []mark) {
 	return out
 }
 
-// shard draws a bar for each attempt: solid as long as the machine was heard, pale until its lease ended.
+// shard draws a bar for each attempt of a shard. If a lease expired, the bar is pale from the last renewal to the expiry.
 func (a axis) shard(t *task.Timeline, attempts []task.TimelineAttempt) (l lane) {
 	var sentences []string
 	for i, at := range attempts {
@@ -143,8 +144,8 @@ func (a axis) shard(t *task.Timeline, attempts []task.TimelineAttempt) (l lane) 
 		if at.Heard > 0 {
 			l.Bars = append(l.Bars, a.bar("unheard "+colour, "", at.Heard, at.To))
 		}
-		// Of many checkpoints some are drawn, and always the last: the next attempt continues there.
-		step := 1 + len(at.Checkpoints)*len(attempts)*max(len(t.Rows), 10)/mostCheckpoints
+		// If there are many checkpoints, draw only some. Always draw the last one, because the next attempt resumes from it.
+		step := 1 + len(at.Checkpoints)*len(attempts)*max(len(t.Rows), 10)/maxCheckpoints
 		for k := len(at.Checkpoints) - 1; k >= 0; k -= step {
 			l.Signs = append(l.Signs, mark{Class: "checkpoint", Text: "◆", X: a.at(at.Checkpoints[k])})
 		}
@@ -163,6 +164,6 @@ func (a axis) shard(t *task.Timeline, attempts []task.TimelineAttempt) (l lane) 
 
 var endSigns = map[string]string{"succeeded": "✓", string(task.EndLeaseExpired): "▼"}
 
-// newest returns the last n items of a list, and first the first n.
+// newest returns the last n items of a list.
 func newest[T any](list []T, n int) []T { return list[max(len(list)-n, 0):] }
 func first[T any](list []T, n int) []T  { return list[:min(len(list), n)] }

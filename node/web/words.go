@@ -15,8 +15,8 @@ import (
 	"lanjobs/task/duration"
 )
 
-// words are the functions that the templates use.
-func (s *Site) words(static map[string]string) template.FuncMap {
+// templateFuncs returns the functions that the templates use.
+func templateFuncs(static map[string]string) template.FuncMap {
 	return template.FuncMap{
 		"static":  func(name string) string { return static[name] },
 		"sign":    signOf,
@@ -43,7 +43,7 @@ func (s *Site) words(static map[string]string) template.FuncMap {
 	}
 }
 
-// signs stand beside a state, so that its colour is never the only difference.
+// signs has a symbol for each state, so that states do not differ only by colour.
 var signs = map[string]string{
 	"succeeded": "✓", "ready": "✓", "active": "✓", "healthy": "✓", "open": "▷",
 	"failed": "✕", "partial": "✕", "unstable": "✕", "unable": "✕", "no_leader": "✕", "invalid": "✕", "degraded": "!",
@@ -52,27 +52,22 @@ var signs = map[string]string{
 	"silent": "☾", "asleep": "☾", "draining": "↓", "paused": "Ⅱ", "full": "■", "blocked": "■", "over": "–",
 }
 
-func signOf(state any) string {
-	if sign := signs[fmt.Sprint(state)]; sign != "" {
-		return sign
-	}
-	return "·"
-}
+func signOf(state any) string { return cmp.Or(signs[fmt.Sprint(state)], "·") }
 
-// plain returns the last n characters of a task's output, without what controls a terminal.
+// plain returns the last n characters of a task's output, without terminal escape sequences.
 func plain(output string, n int) string {
 	return string(newest([]rune(control.ReplaceAllString(output, "")), n))
 }
 
-// commands finds the commands in a hint. Three spaces separate its parts.
+// commands matches the lanjobs commands in a hint. A command ends with three spaces or with the hint.
 var commands = regexp.MustCompile(`(^|: )(lanjobs( \S*[^.\s])+)(   |$)`)
 
-// fix shows the commands of a hint as code.
+// fix converts a hint to HTML and wraps its commands in <code> tags.
 func fix(hint string) template.HTML {
-	return template.HTML(commands.ReplaceAllString(template.HTMLEscapeString(hint), "$1<code>$2</code> ")) //nolint:gosec // it was escaped
+	return template.HTML(commands.ReplaceAllString(template.HTMLEscapeString(hint), "$1<code>$2</code> ")) //nolint:gosec // the hint was HTML-escaped first
 }
 
-// latency is duration.Long for what may take less than a second.
+// latency formats a duration, in milliseconds if it is less than a second.
 func latency(seconds float64) string {
 	if seconds < 1 {
 		return fmt.Sprintf("%.0f ms", 1000*seconds)
@@ -80,7 +75,7 @@ func latency(seconds float64) string {
 	return duration.Long(seconds)
 }
 
-// when writes a moment. The browser shows it in its own time zone (static/live.js).
+// when formats a time as an HTML <time> element. static/live.js converts it to the browser's time zone.
 func when(t any) template.HTML {
 	var at time.Time
 	switch t := t.(type) {
@@ -94,13 +89,13 @@ func when(t any) template.HTML {
 	case int64: // Unix milliseconds
 		at = time.UnixMilli(t)
 	}
-	return template.HTML(fmt.Sprintf(`<time datetime="%s">%s</time>`, at.UTC().Format(time.RFC3339), at.UTC().Format("2 Jan 15:04:05 UTC"))) //nolint:gosec // digits only
+	return template.HTML(fmt.Sprintf(`<time datetime="%s">%s</time>`, at.UTC().Format(time.RFC3339), at.UTC().Format("2 Jan 15:04:05 UTC"))) //nolint:gosec // a formatted time needs no escaping
 }
 
 // noteOf returns why a job waits, or how long it still takes.
 func noteOf(j task.JobView) string {
 	facts := []string{j.Note}
-	if strings.HasPrefix(j.Note, "lanjobs retry ") { // the page has a button for it
+	if strings.HasPrefix(j.Note, "lanjobs retry ") { // the page shows a retry button instead of this command
 		facts = nil
 	}
 	if j.LeftSeconds != nil {
@@ -122,7 +117,8 @@ func usually(runs []task.RunView) string {
 	return ""
 }
 
-// sentences are the events in plain words. REASON and BY are added at the end if a sentence does not have them.
+// sentences has a text template for each kind of event. Upper-case words are placeholders. The event's reason is appended if the template
+// has no REASON.
 var sentences = map[task.EventKind]string{
 	task.EventClusterInit: "The cluster was started", task.EventLeaderElected: "NODE became the leader",
 	task.EventNodeJoin: "NODE was let in", task.EventNodeRegister: "NODE started", task.EventNodeOffline: "Nothing is heard of NODE", task.EventNodeOnline: "NODE is back",
@@ -147,12 +143,12 @@ var sentences = map[task.EventKind]string{
 	task.EventScheduleRemove: "The schedule JOB was removed", task.EventQueueSet: "A queue was set", task.EventQueueRemove: "The queue REASON was removed",
 }
 
-// becomes has the wording for each new state in a sentence about an event.
-var becomes = map[string]string{
+// stateVerbs maps a state to the verb that describes entering it, as in "The job waits".
+var stateVerbs = map[string]string{
 	"pending": "waits", "running": "runs", "open": "began", "partial": "ended in part", "cancelled": "was cancelled", "skipped": "was left out", "waiting": "waits",
 }
 
-// say writes an event as a sentence.
+// say describes an event in one sentence.
 func say(e task.Event) string {
 	text := sentences[e.Kind]
 	if text == "" {
@@ -162,9 +158,9 @@ func say(e task.Event) string {
 	if e.Attempt > 1 && e.Kind == task.EventLeaseGrant {
 		shards += fmt.Sprintf(" (attempt %d)", e.Attempt)
 	}
-	said := strings.NewReplacer("NODE", cmp.Or(e.NodeName, string(e.Node), "A machine"), "SHARDS", shards, "STAGE", e.Stage, "STATE", cmp.Or(becomes[e.To], e.To), "FROM", e.From, "TO", e.To,
+	said := strings.NewReplacer("NODE", cmp.Or(e.NodeName, string(e.Node), "A machine"), "SHARDS", shards, "STAGE", e.Stage, "STATE", cmp.Or(stateVerbs[e.To], e.To), "FROM", e.From, "TO", e.To,
 		"REASON", e.Reason, "SEQ", strconv.FormatUint(e.Seq, 10), "JOB", e.JobName).Replace(text)
-	if e.Reason != "" && !strings.Contains(text, "REASON") && e.Kind != task.EventLeaseRefuse { // its reason only repeats the sentence
+	if e.Reason != "" && !strings.Contains(text, "REASON") && e.Kind != task.EventLeaseRefuse { // the reason of a refusal would only repeat the sentence
 		said += ": " + e.Reason
 	}
 	if e.By != "" {
@@ -173,7 +169,7 @@ func say(e task.Event) string {
 	return said
 }
 
-// shardFacts says in a line what is known of a shard now.
+// shardFacts summarizes a shard in one line: its item, progress, machine, lease and checkpoint.
 func shardFacts(s task.ShardView) string {
 	facts := []string{s.Item, s.Progress}
 	if s.NodeName != "" {
@@ -186,4 +182,12 @@ func shardFacts(s task.ShardView) string {
 		facts = append(facts, fmt.Sprintf("checkpoint %d", s.CheckpointSeq))
 	}
 	return strings.Join(slices.DeleteFunc(facts, func(f string) bool { return f == "" }), " · ")
+}
+
+// cut shortens a text to n characters.
+func cut(text string, n int) string {
+	if r := []rune(text); len(r) > n {
+		return string(r[:n-1]) + "…"
+	}
+	return text
 }

@@ -11,19 +11,19 @@ import (
 	"lanjobs/transport"
 )
 
-// Bounds of one list of reasons. The ledger is locked while the list is built.
+// Limits for explaining the shards of one job. They are needed because the ledger is locked meanwhile.
 const (
-	MaxReasons = 100    // beyond them, shards are counted under one further reason
-	maxLooks   = 20_000 // shards with a reason of their own
-	maxAsked   = 500    // calls of plan.Explain
+	MaxReasons = 100    // the most distinct reasons in a list; the rest are grouped as "further reasons"
+	maxLooks   = 20_000 // the most shards that are explained individually
+	maxAsked   = 500    // the most calls of plan.Explain for one job
 )
 
-// list gathers why shards do not run, those with the same reason together.
+// list collects the reasons why shards do not run. It groups shards that have the same reason.
 type list struct {
 	items []*item
 	at    map[key]*item
 	looks int
-	asked int // calls of plan.Explain
+	asked int // number of calls of plan.Explain so far
 }
 
 type key struct{ stage, node, why string }
@@ -35,7 +35,7 @@ type item struct {
 	first  *fsm.Shard // the waiting shard with the earliest retry time
 }
 
-// add adds a reason about one shard, or with shard -1 about the job or stage.
+// add records why a shard does not run. If shard is -1, the reason applies to the whole job or stage.
 func (l *list) add(stage, node string, shard int, why, fix string) *item {
 	k := key{stage, node, why}
 	x := l.at[k]
@@ -54,7 +54,7 @@ func (l *list) add(stage, node string, shard int, why, fix string) *item {
 	return x
 }
 
-// Job says why the chosen shards of a job do not run or make no progress, machine by machine where machines are the reason.
+// Job explains why the chosen shards of a job do not run or make no progress. If no machine takes them, it gives one reason per machine.
 func (e *Explainer) Job(j *fsm.Job, chosen func(stage, shard int) bool) []transport.WhyView {
 	l := &list{at: map[key]*item{}}
 	switch {
@@ -86,7 +86,8 @@ func (e *Explainer) Job(j *fsm.Job, chosen func(stage, shard int) bool) []transp
 	return out
 }
 
-// list adds the reasons of the stage and of its shards. All ordinary shards share one entry: there may be a million.
+// list adds the reasons why a stage's shards do not run. Shards without a reason of their own share one entry, because there may be a
+// million.
 func (s *Stage) list(l *list, chosen func(stage, shard int) bool) {
 	if s.stage.Reason != "" && s.stage.State.Done() {
 		l.add(s.spec.Name, "", -1, fmt.Sprintf("the stage is %s: %s", s.stage.State, s.stage.Reason), "")
@@ -118,7 +119,7 @@ func (s *Stage) list(l *list, chosen func(stage, shard int) bool) {
 	}
 }
 
-// listOne adds the reasons of a shard that may have some of its own. It returns false if the shard has the same answer as ordinary ones.
+// listOne explains one shard individually. It adds nothing and returns false if the stage's common explanation applies to the shard.
 func (s *Stage) listOne(l *list, k int, sh *fsm.Shard) bool {
 	l.looks++
 	ready := s.ready(sh)
@@ -129,7 +130,7 @@ func (s *Stage) listOne(l *list, k int, sh *fsm.Shard) bool {
 	case l.looks > maxLooks || ready && l.asked > maxAsked:
 		l.add(s.spec.Name, "", k, "was not checked, because there are too many shards", "")
 	case s.waits(sh):
-		x := l.add(s.spec.Name, "", k, s.Last(sh)+later(sh)+s.used(sh), "lanjobs retry "+string(s.job.ID))
+		x := l.add(s.spec.Name, "", k, s.Last(sh)+deferNote(sh)+s.attemptsUsed(sh), "lanjobs retry "+string(s.job.ID))
 		if x.first == nil || sh.Due < x.first.Due {
 			x.first = sh
 		}

@@ -18,13 +18,13 @@ type machine struct {
 	node   *fsm.Node
 	name   string
 	kind   plan.Kind
-	why    string   // follows the name: "is full (2/2)"
-	fix    string   // what a person could do, often a command
-	nearly []string // its labels that nearly match a requirement: "has gpu=yes"
+	why    string   // the reason, worded to follow the machine's name: "is full (2/2)"
+	fix    string   // what the user can do about the reason, often a command
+	nearly []string // the machine's labels that nearly match a requirement: "has gpu=yes"
 }
 
-// kindQuiet is a machine with room that should have asked for work long ago. It may have stopped without anybody noticing yet: a healthy
-// machine with room asks again at once.
+// kindQuiet marks a machine that has free slots but has not asked for work for a while. It has probably stopped, because a healthy machine
+// would ask at once.
 const kindQuiet plan.Kind = "quiet"
 
 // takes reports whether a machine takes a shard now, or when it next asks for work.
@@ -32,7 +32,7 @@ func (m machine) takes() bool {
 	return m.kind == "" || m.kind == plan.KindAsked || m.kind == plan.KindOther
 }
 
-// able reports whether a machine can run the shard, at the latest when it has room.
+// able reports whether a machine can run the shard, now or as soon as it has a free slot.
 func (m machine) able() bool {
 	switch m.kind {
 	case plan.KindRequire, plan.KindRefuses, plan.KindTooSmall, plan.KindUnborn, plan.KindSilent, plan.KindAsleep, plan.KindUnstable, plan.KindDisk, plan.KindDraining, plan.KindLacks:
@@ -54,10 +54,10 @@ func (e *Explainer) machinesFor(queue string, spec *task.StageSpec) []machine {
 	return out
 }
 
-// describe puts reasons about machines into words.
+// describe converts the planner's reasons why machines do not take a shard into sentences.
 func (e *Explainer) describe(reasons []plan.Reason, queue string, spec *task.StageSpec) []machine {
 	out := make([]machine, len(reasons))
-	first := "another machine" // the machine that gets a shard before the leader does
+	first := "another machine" // the name of a machine that is preferred over the leader
 	for i := range reasons {
 		out[i] = e.machine(&reasons[i], queue, spec)
 		if out[i].takes() && first == "another machine" {
@@ -75,7 +75,7 @@ func (e *Explainer) describe(reasons []plan.Reason, queue string, spec *task.Sta
 func (e *Explainer) machine(r *plan.Reason, queue string, spec *task.StageSpec) machine {
 	n := e.Nodes.Get(r.Node)
 	m := machine{node: n, name: n.Name(), kind: r.Kind}
-	if m.able() && n.Online && e.members.Silent(n) { // without a leader, the ledger does not record silence
+	if m.able() && n.Online && e.members.Silent(n) { // without a leader, the ledger cannot record that a machine has stopped answering
 		m.kind = plan.KindSilent
 	}
 	ago, heard := e.members.Heard(r.Node)
@@ -119,7 +119,7 @@ func (e *Explainer) machine(r *plan.Reason, queue string, spec *task.StageSpec) 
 	case plan.KindLacks:
 		m.why, m.fix = "cannot start it: "+r.Missing, "mount or install it there; it is asked again within "+duration.Long(plan.LackFor.Seconds())
 	case plan.KindLeads:
-		m.why = "leads, and keeps its last free slot for that " + slots // describe completes the sentence
+		m.why = "leads, and keeps its last free slot for that " + slots // describe replaces this text if the leader only yields to another machine
 	case plan.KindPinned:
 		m.why = "has a shard of its own: this one is for " + e.name(r.Owner)
 	case plan.KindFailed:
@@ -145,11 +145,11 @@ func (e *Explainer) SilentFor(n *fsm.Node) (text string) {
 	return text
 }
 
-// lacksLabel says which requirements a machine does not meet, and how it could.
+// lacksLabel explains which requirements a machine does not meet, and suggests a fix.
 func (e *Explainer) lacksLabel(m *machine, require []task.Requirement) {
 	info := m.node.Labelled()
 	lacking := task.Unmatched(require, &info)
-	m.why, m.fix = "does not meet "+requirements(lacking), labelling(m.name, lacking)
+	m.why, m.fix = "does not meet "+requirements(lacking), labelCommand(m.name, lacking)
 	if name := wantedNode(lacking); name != "" && !e.isMember(name) {
 		m.why, m.fix = m.why+", and no machine is called "+name, "their names: lanjobs node ls"
 	}
@@ -162,7 +162,7 @@ func (e *Explainer) lacksLabel(m *machine, require []task.Requirement) {
 	m.nearly = nearly(lacking, &info)
 	if len(m.nearly) > 0 {
 		m.why += " (" + strings.Join(m.nearly, ", ") + ")"
-	} else if !onlyVariables(lacking) && strings.HasPrefix(m.fix, "lanjobs node label") { // it may lack the label only
+	} else if !onlyVariables(lacking) && strings.HasPrefix(m.fix, "lanjobs node label") { // the machine may be suitable and only lack the label
 		m.fix = "if it does: " + m.fix
 	}
 }
@@ -196,7 +196,7 @@ func tooLittle(s *plan.Shortage) string {
 	return text
 }
 
-// amount writes an amount of a resource: 2 or 1.5 (processors), 512 MiB, 8 GiB.
+// amount formats an amount of a resource, such as "1.5" processors, "512 MiB" or "8 GiB".
 func amount(s *plan.Shortage, n int) string {
 	switch {
 	case s.Resource == "cpu":
@@ -220,7 +220,7 @@ func requirements(rs []task.Requirement) string {
 	return strings.Join(texts, ", ")
 }
 
-// wantedNode returns the one machine that requirements name, "" if they name none.
+// wantedNode returns NAME if the requirements include node=NAME, and otherwise "".
 func wantedNode(rs []task.Requirement) string {
 	for _, r := range rs {
 		if r.Label == "node" && r.Op == task.OpEqual {
@@ -230,10 +230,10 @@ func wantedNode(rs []task.Requirement) string {
 	return ""
 }
 
-// writeNode begins the advice for a requirement that names a machine as if the name were a label.
+// writeNode is the start of the hint for a user who wrote require: [NAME] instead of require: [node=NAME].
 const writeNode = "write require: [node="
 
-// nodeAsLabel returns the machine whose name was written as a label that no machine has, "" if there is none.
+// nodeAsLabel detects the mistake of writing require: [NAME] instead of require: [node=NAME]. It returns the machine's name, or "".
 func (e *Explainer) nodeAsLabel(lacking []task.Requirement) string {
 	for _, r := range lacking {
 		has := func(n *fsm.Node) bool { info := n.Labelled(); _, ok := info.Label(r.Label); return n.Gone == "" && ok }
@@ -248,8 +248,8 @@ func (e *Explainer) isMember(name string) bool {
 	return slices.ContainsFunc(e.Nodes.All(), func(n *fsm.Node) bool { return n.Gone == "" && n.Info.Name == name })
 }
 
-// labelling returns the command that would make a machine meet requirements, "" if none can.
-func labelling(name string, lacking []task.Requirement) string {
+// labelCommand returns the command that would make a machine meet the requirements, or "" if no command can.
+func labelCommand(name string, lacking []task.Requirement) string {
 	words := []string{"lanjobs node label", name}
 	for _, r := range lacking {
 		switch {
@@ -268,7 +268,7 @@ func labelling(name string, lacking []task.Requirement) string {
 	return strings.Join(words, " ")
 }
 
-// nearly says what a machine has in the place of what is asked for: the label with another value, or a label with a similar name.
+// nearly lists a machine's labels that almost meet a requirement: those with a different value, or with a similar name.
 func nearly(lacking []task.Requirement, info *task.NodeInfo) []string {
 	var names, out []string
 	for _, kv := range info.Labels {
@@ -289,9 +289,8 @@ func nearly(lacking []task.Requirement, info *task.NodeInfo) []string {
 // maxNamed is how many machines one sentence names.
 const maxNamed = 3
 
-// obstacles says why no machine takes a stage: "none matches require: [gpu=true] (pc-win has gpu=yes)", "node=nas is full (2/2)",
-// "nas is full (2/2), pc-win is draining". Machines that will have room come first, then those that need help, and last the leader, which
-// only waits for the others.
+// obstacles explains why no machine takes a stage's shards, as in "nas is full (2/2), pc-win is draining". It lists busy machines first,
+// then machines that need the user's attention, and the leader last.
 func obstacles(ms []machine, require []task.Requirement) string {
 	rank := func(m machine) int {
 		switch {
@@ -340,7 +339,7 @@ func obstacles(ms []machine, require []task.Requirement) string {
 	return wanted + ": " + text
 }
 
-// noShell says that no machine that could run a stage has the shell that it names; "" if one has.
+// noShell returns an explanation if no suitable machine has the shell that a stage needs. Otherwise it returns "".
 func (e *Explainer) noShell(spec *task.StageSpec, ms []machine) string {
 	shell := spec.AsksShell()
 	if shell == "" || !anyAble(ms) {
@@ -358,8 +357,10 @@ func (e *Explainer) noShell(spec *task.StageSpec, ms []machine) string {
 	return fmt.Sprintf("none has the shell %s: %s", shell, have.join("; "))
 }
 
-// remarks gathers what is said of machines, and says it once for all machines with the same remark.
-type remarks []struct {
+// remarks groups machines by the text that describes them, so that each text is shown only once.
+type remarks []remark
+
+type remark struct {
 	text  string
 	names []string
 }
@@ -371,10 +372,7 @@ func (rs *remarks) add(name, text string) {
 			return
 		}
 	}
-	*rs = append(*rs, struct {
-		text  string
-		names []string
-	}{text, []string{name}})
+	*rs = append(*rs, remark{text, []string{name}})
 }
 
 // join returns a text such as "nas is full (2/2) (likewise mini-1, pc-win), mini-2 is draining".

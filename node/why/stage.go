@@ -19,7 +19,7 @@ type Stage struct {
 	stage *fsm.Stage
 	spec  *task.StageSpec
 
-	shared *answer // for all shards that have no reason of their own (see ordinary)
+	shared *answer // caches the explanation for all shards that have no reason of their own
 }
 
 // Stage returns the explainer for the shards of one stage of a job.
@@ -27,9 +27,9 @@ func (e *Explainer) Stage(j *fsm.Job, i int) *Stage {
 	return &Stage{Explainer: e, job: j, index: i, stage: &j.Stages[i], spec: &j.Spec.Stages[i]}
 }
 
-// answer is what plan says of a shard: one reason for all machines, or one for each.
+// answer explains why a shard does not run, with either one general reason or one reason per machine.
 type answer struct {
-	why, fix string // for all machines
+	why, fix string // the general reason and its fix, if the reason does not depend on a machine
 	machines []machine
 }
 
@@ -59,7 +59,7 @@ func (s *Stage) ordinary(sh *fsm.Shard) bool {
 	return q == nil || q.Balance != task.BalanceModulo && q.Balance != task.BalanceConsistentHash
 }
 
-// ask asks plan about a shard, once for all ordinary ones.
+// ask asks the planner why shard k does not run. It caches the result for shards that share the stage's common explanation.
 func (s *Stage) ask(k int) *answer {
 	ordinary := s.ordinary(s.stage.At(k))
 	if ordinary && s.shared != nil {
@@ -68,9 +68,9 @@ func (s *Stage) ask(k int) *answer {
 	a := &answer{}
 	reasons := plan.Explain(s.plan, s.job.ID, s.index, k)
 	if len(reasons) == 1 && reasons[0].Node == "" {
-		a.why, a.fix = s.forAll(reasons[0].Kind, k)
+		a.why, a.fix = s.generalReason(reasons[0].Kind, k)
 	} else {
-		if home := s.job.PinnedTo(s.index, k); home != "" { // other machines could only say that the shard is not theirs
+		if home := s.job.PinnedTo(s.index, k); home != "" { // for a pinned shard, only its own machine's reason matters
 			reasons = slices.DeleteFunc(reasons, func(r plan.Reason) bool { return r.Node != home })
 		}
 		a.machines = s.describe(reasons, s.job.Queue(), s.spec)
@@ -81,8 +81,8 @@ func (s *Stage) ask(k int) *answer {
 	return a
 }
 
-// forAll words a reason that keeps a shard from running on any machine.
-func (s *Stage) forAll(kind plan.Kind, k int) (why, fix string) {
+// generalReason returns the text and the fix for a reason that keeps a shard from running on any machine.
+func (s *Stage) generalReason(kind plan.Kind, k int) (why, fix string) {
 	j, q := s.job, s.Queues.Get(s.job.Queue())
 	switch kind {
 	case plan.KindStageDone:
@@ -92,7 +92,7 @@ func (s *Stage) forAll(kind plan.Kind, k int) (why, fix string) {
 	case plan.KindNeeds:
 		return "waits for " + s.needed(), ""
 	case plan.KindBackoff:
-		return s.retryIn(s.stage.At(k)) + s.used(s.stage.At(k)), "lanjobs retry " + string(j.ID)
+		return s.retryIn(s.stage.At(k)) + s.attemptsUsed(s.stage.At(k)), "lanjobs retry " + string(j.ID)
 	case plan.KindJobPaused:
 		return "the job is paused", "lanjobs resume " + string(j.ID)
 	case plan.KindQueuePaused:
@@ -102,7 +102,7 @@ func (s *Stage) forAll(kind plan.Kind, k int) (why, fix string) {
 	case plan.KindGranting:
 		return "is being given to a machine just now", ""
 	case plan.KindParallelism:
-		return fmt.Sprintf("%d of %d shards of stage %s run at once (parallelism)", s.stage.Active(), s.spec.Parallelism, s.spec.Name) + s.absentTurn(), ""
+		return fmt.Sprintf("%d of %d shards of stage %s run at once (parallelism)", s.stage.Active(), s.spec.Parallelism, s.spec.Name) + s.absentHolderNote(), ""
 	case plan.KindNoMachine:
 		return "the cluster has no machine", "lanjobs join"
 	}
@@ -122,8 +122,9 @@ func (s *Stage) needed() string {
 	return strings.Join(texts, " and ")
 }
 
-// absentTurn names a machine that is away although it is its turn in a broadcast, and how long the others wait for it.
-func (s *Stage) absentTurn() string {
+// absentHolderNote returns a note if a broadcast stage is held up by a machine that is away but still has a lease. The note says when the lease
+// ends.
+func (s *Stage) absentHolderNote() string {
 	if !s.spec.Broadcast {
 		return ""
 	}
@@ -144,13 +145,13 @@ func (s *Stage) absentTurn() string {
 func (s *Stage) Shard(k int) (why, fix string) {
 	switch sh := s.stage.At(k); {
 	case sh.State.Leased():
-		return s.leased(sh), ""
+		return s.explainLeased(sh), ""
 	case sh.State == task.ShardSucceeded:
 		return warning(sh), ""
 	case sh.State == task.ShardFailed:
 		text := "dead"
 		if last := s.Last(sh); last != "" {
-			text += ": " + last + s.used(sh)
+			text += ": " + last + s.attemptsUsed(sh)
 		}
 		return text, fmt.Sprintf("lanjobs retry %s --dead", s.job.ID)
 	case s.stage.State == task.StageWaiting, s.ready(sh), s.waits(sh):
@@ -159,7 +160,7 @@ func (s *Stage) Shard(k int) (why, fix string) {
 	return "", ""
 }
 
-// sentence puts an answer about one shard into one sentence.
+// sentence summarizes in one sentence why a shard does not run.
 func (s *Stage) sentence(a *answer, sh *fsm.Shard) (why, fix string) {
 	if a.why != "" {
 		return a.why, a.fix
@@ -176,12 +177,12 @@ func (s *Stage) sentence(a *answer, sh *fsm.Shard) (why, fix string) {
 		}
 	}
 	if failed && len(others) > 0 {
-		return "waits for a machine that it has not failed on: " + task.FirstFew(others, maxNamed, ", ") + "; " + s.Last(sh) + s.used(sh), ""
+		return "waits for a machine that it has not failed on: " + task.FirstFew(others, maxNamed, ", ") + "; " + s.Last(sh) + s.attemptsUsed(sh), ""
 	}
 	return "no machine: " + obstacles(a.machines, s.spec.Require), ""
 }
 
-// note says why nothing of an open stage runs.
+// note explains why no shard of a started stage is running.
 func (s *Stage) note() string {
 	if pending := s.stage.Counts[task.ShardPending]; pending > 0 && s.stage.Waits == pending {
 		if k := s.firstRetry(); k >= 0 {
@@ -202,7 +203,7 @@ func (s *Stage) note() string {
 	return text
 }
 
-// firstRetry returns the shard whose next attempt comes first, of the first thousand; -1 = there is none.
+// firstRetry returns the shard that will be retried first, or -1. It checks only the first thousand shards.
 func (s *Stage) firstRetry() int {
 	first := -1
 	for k := range min(s.stage.Len(), 1000) {
@@ -219,19 +220,19 @@ func (s *Stage) retryIn(sh *fsm.Shard) string {
 	if last := s.Last(sh); last != "" {
 		text += ": " + last
 	}
-	return text + later(sh)
+	return text + deferNote(sh)
 }
 
-// later explains an exit code that has deferred a shard; "" if there is none.
-func later(sh *fsm.Shard) string {
+// deferNote returns a note if a shard's last exit code meant "try again later". Otherwise it returns "".
+func deferNote(sh *fsm.Shard) string {
 	if h := sh.History(); len(h) == 0 || h[len(h)-1].Counted || h[len(h)-1].Outcome.End != task.EndExited {
 		return ""
 	}
 	return fmt.Sprintf(` means "later" (exit_codes), try %d of %d`, sh.Defers, task.MaxDefers)
 }
 
-// used says how many of the allowed attempts are used up.
-func (s *Stage) used(sh *fsm.Shard) string {
+// attemptsUsed says how many of the allowed attempts are used up.
+func (s *Stage) attemptsUsed(sh *fsm.Shard) string {
 	if sh.Fails == 0 {
 		return ""
 	}
@@ -241,8 +242,8 @@ func (s *Stage) used(sh *fsm.Shard) string {
 // assignedLong is how long a shard may stay assigned without starting before that is mentioned.
 const assignedLong = 10 * task.Second
 
-// leased says what is odd about a shard that a machine has; "" = nothing.
-func (s *Stage) leased(sh *fsm.Shard) string {
+// explainLeased explains why a leased shard makes no normal progress, for example because its machine is draining. It returns "" if all is well.
+func (s *Stage) explainLeased(sh *fsm.Shard) string {
 	n := s.Nodes.At(sh.Node)
 	name, left := n.Name(), duration.Long(sh.Due.Sub(s.Clock).Seconds())
 	held := s.Clock.Sub(max(sh.Renewed, sh.Granted))
@@ -267,7 +268,7 @@ func (s *Stage) leased(sh *fsm.Shard) string {
 	case s.members.Silent(n) || sh.State == task.ShardRunning && held > 3*s.spec.Lease.Heartbeat:
 		return fmt.Sprintf("%s has not renewed for %s: another machine takes over in %s", name, duration.Long(held.Seconds()), left)
 	case sh.Fails > 0:
-		return fmt.Sprintf("runs again after %s%s", s.Last(sh), s.used(sh))
+		return fmt.Sprintf("runs again after %s%s", s.Last(sh), s.attemptsUsed(sh))
 	}
 	return ""
 }

@@ -11,13 +11,13 @@ import (
 	"lanjobs/task"
 )
 
-// Members is what the answering member knows of machines besides the ledger.
+// Members provides facts about machines that are not in the ledger.
 type Members interface {
 	// Silent reports whether a machine does not answer.
 	Silent(n *fsm.Node) bool
-	// Heard returns how long ago the leader last heard from a machine; false = this member does not know.
+	// Heard returns how long ago the leader last heard from a machine. It returns false if this member does not know.
 	Heard(id task.NodeID) (ago time.Duration, known bool)
-	// Ago returns the time since a leader's wall clock showed so many Unix milliseconds.
+	// Ago returns the time since a timestamp of the leader, given in Unix milliseconds.
 	Ago(millis int64) time.Duration
 }
 
@@ -27,7 +27,7 @@ type Explainer struct {
 	*fsm.State
 	plan    *plan.View
 	members Members
-	fits    map[string][]machine // cached by requirements, which many jobs share
+	fits    map[string][]machine // caches which machines fit a set of requirements, because many jobs have the same
 	notes   int                  // calls of plan.Explain made by Note
 }
 
@@ -72,8 +72,8 @@ func (e *Explainer) Note(j *fsm.Job) string {
 	return ""
 }
 
-// CannotRun says which stage of a job no machine can run, however long the stage waits for a busy one: "no machine can run it now:
-// none matches require: [gpu=true] (pc-win has gpu=yes)". "" means that each stage has a machine.
+// CannotRun returns a warning if a job has a stage that no machine can run, even with free slots. It returns "" if every stage has a
+// suitable machine.
 func (e *Explainer) CannotRun(spec *task.Spec) string {
 	for i := range spec.Stages {
 		st := &spec.Stages[i]
@@ -96,7 +96,7 @@ func (e *Explainer) CannotRun(spec *task.Spec) string {
 
 // Last says how the last attempt of a shard ended: "exit 1 on pc-win". "" means that none has ended.
 func (e *Explainer) Last(sh *fsm.Shard) string {
-	if sh.State == task.ShardSucceeded && sh.Tries > 0 && warning(sh) == "" { // exit 0 is not in the history
+	if sh.State == task.ShardSucceeded && sh.Tries > 0 && warning(sh) == "" { // a shard's history does not record attempts that exit with 0
 		return "exit 0 on " + e.Nodes.At(sh.Node).Name()
 	}
 	h := sh.History()
@@ -104,11 +104,11 @@ func (e *Explainer) Last(sh *fsm.Shard) string {
 		return ""
 	}
 	a := &h[len(h)-1]
-	if end := a.Outcome.End; end == task.EndNoFile || end == task.EndNoRoom || end == task.EndBadResults { // these are whole sentences
+	if end := a.Outcome.End; end == task.EndNoFile || end == task.EndNoRoom || end == task.EndBadResults { // the messages of these outcomes are complete sentences
 		return a.Outcome.Message
 	}
 	on := " on " + e.name(a.Node)
-	return strings.TrimSuffix(a.Outcome.String(), on) + on // some outcomes name the machine themselves
+	return strings.TrimSuffix(a.Outcome.String(), on) + on // some outcome texts already end with the machine's name
 }
 
 // Failure says how a job failed: "failed: exit 12 on nas", "failed: 2 of 20 shards of segments, the first with exit 1 on pc-win".

@@ -1,27 +1,27 @@
-// Package allowance bounds how many requests the callers of the API may have under way at once.
+// Package allowance limits how many concurrent requests the callers of the API may make.
 package allowance
 
 import (
 	"context"
-	"net/http"
 	"sync"
 )
 
 // Allowance limits the concurrent requests of one kind of caller. The owner, other members and clients each have their own, so that they
 // cannot crowd each other out.
 type Allowance struct {
-	Requests, Streams Quota // beyond them a caller gets 429
-	Submits, Bulks    Gate  // requests with job files in memory; more wait
+	Requests, Streams Quota // a caller that exceeds these quotas gets HTTP status 429
+	Submits, Bulks    Gate  // limit the requests that hold job files in memory; further requests wait
 }
 
 // All has the allowances of all callers. Routes without authentication are not counted.
 type All struct {
 	Owner, Members, Clients Allowance
-	// Callers that this member does not know, while it asks the leader about them. Anybody can make up a cookie.
+	// These quotas count callers with an unknown certificate or cookie while this member asks the leader about them. They are separate,
+	// because anybody can invent a cookie.
 	UnknownCerts, UnknownCookies Quota
 }
 
-// New returns the allowances of an API that nobody uses yet.
+// New returns the allowances with their fixed limits.
 func New() *All {
 	return &All{
 		Owner:   Allowance{Quota{all: 256, each: 256}, Quota{all: 1024, each: 1024}, make(Gate, 16), make(Gate, 6)},
@@ -33,7 +33,7 @@ func New() *All {
 	}
 }
 
-// Quota bounds how many requests are under way, in all and of one caller.
+// Quota limits the number of concurrent requests, both in total and per caller.
 type Quota struct {
 	all, each int
 
@@ -42,7 +42,7 @@ type Quota struct {
 	now map[string]int
 }
 
-// Enter counts a request, unless there are too many.
+// Enter counts a new request of a caller. It returns false if that would exceed the quota.
 func (q *Quota) Enter(who string) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -67,7 +67,7 @@ func (q *Quota) Leave(who string) {
 	}
 }
 
-// Used returns how many requests are under way.
+// Used returns the number of requests in progress.
 func (q *Quota) Used() int {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -79,12 +79,12 @@ type Gate chan struct{}
 
 func (g Gate) Leave() { <-g }
 
-// Place waits until the request may proceed. It returns the context's error if that ends first.
-func (g Gate) Place(r *http.Request) error {
+// Enter waits until the request may proceed. It returns the context's error if that ends first.
+func (g Gate) Enter(ctx context.Context) error {
 	select {
 	case g <- struct{}{}:
 		return nil
-	case <-r.Context().Done():
-		return context.Cause(r.Context())
+	case <-ctx.Done():
+		return context.Cause(ctx)
 	}
 }

@@ -7,25 +7,24 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
+	"lanjobs/task/bell"
 	"lanjobs/task/duration"
 	"lanjobs/transport"
 )
 
-// How long a Reader waits.
 const (
-	AnswerWait = 5 * time.Second        // for the machine that ran the attempt, beyond the hold of the request
-	CopyWait   = 2 * time.Second        // for all other machines, if that one does not answer
-	awayWait   = 200 * time.Millisecond // for a machine that seems to be away, in case it is back
+	AnswerWait = 5 * time.Second        // how long to wait for the machine that ran an attempt, in addition to the request's hold time
+	CopyWait   = 2 * time.Second        // how long to wait for machines that may have a copy of a log
+	awayWait   = 200 * time.Millisecond // how long to wait for a machine that has recently stopped answering
 )
 
-// Peers are the machines of the cluster, this one included.
+// Peers lists and calls the machines of the cluster, including this one.
 type Peers interface {
 	transport.Caller
 	Members() []view.Member
@@ -37,67 +36,53 @@ type Reader struct {
 	Peers Peers
 }
 
-// Place is where an attempt's output lies.
+// Place says which machine has the log of an attempt.
 type Place struct {
-	ref   task.ShardRef
-	token task.Token
-	node  task.NodeID
-	live  bool   // the attempt may still write
-	tail  string // of a failed attempt, from its record
-	host  logHost
-	names map[task.NodeID]string // of all machines
+	job     task.JobID
+	attempt task.AttemptView
+	live    bool // the attempt is still running, so its log may grow
+	host    logHost
+	names   map[task.NodeID]string // the names of all machines
 }
 
 // logHost is a machine that ran attempts.
 type logHost struct {
 	name string
-	gone bool   // it is no member any more
-	away string // " is silent for 4m", " has left the cluster"; "" = it should answer
+	gone bool   // the machine has left the cluster or deleted the log
+	away string // why the machine cannot provide the log, such as " is silent for 4m"; empty if it should be able to
 }
 
 // Error is returned if the machine with a log does not answer. It includes the end of the log if the ledger has it.
 type Error struct {
 	*task.Problem
-	Body transport.LogProblem
+	Tail string
 }
 
 func (e *Error) Unwrap() error { return e.Problem }
 
-// Find finds attempt k of a shard, 0 = the newest.
-func Find(v *view.View, j *fsm.Job, stage string, shard, k int) (Place, error) {
-	i, err := view.FindStage(j, stage)
+// Find returns the place of the log of a shard's attempt. The attempt number 0 means the newest attempt.
+func Find(v *view.View, j *fsm.Job, stage string, shard, number int) (*Place, error) {
+	i, err := view.FindShard(j, stage, shard)
 	if err != nil {
-		return Place{}, err
+		return nil, err
 	}
-	sh, err := view.FindShard(j, i, shard)
-	if err != nil {
-		return Place{}, err
-	}
-	name := fmt.Sprintf("%s/%s/%d", j.ID, stage, shard)
-	p := Place{ref: task.ShardRef{Job: j.ID, Stage: i, Shard: shard}}
-	h := sh.History()
-	current := sh.State.Leased() || sh.State == task.ShardSucceeded
-	switch {
-	case sh.Tries == 0:
-		return p, task.NewProblem(task.ErrNotFound, name+" has not run yet.", fmt.Sprintf("Why: lanjobs show %s --why", name))
-	case k > int(sh.Tries):
-		return p, task.NewProblem(task.ErrNotFound, fmt.Sprintf("%s has had %s so far.", name, task.Count(int(sh.Tries), "attempt")), "")
-	case current && (k == 0 || k == int(sh.Tries)):
-		p.token, p.node, p.live = sh.Token, v.Nodes.At(sh.Node).Info.ID, sh.State.Leased()
-	case k == 0 && len(h) > 0:
-		p.take(&h[len(h)-1])
-	default:
-		for n := range h {
-			if h[n].Number == k {
-				p.take(&h[n])
-			}
+	p := &Place{job: j.ID, names: map[task.NodeID]string{}}
+	for _, a := range view.Attempts(v.State, j, i, shard) {
+		if number == 0 || a.Attempt == number {
+			p.attempt = a
 		}
 	}
-	if p.token == 0 {
-		return p, task.NewProblem(task.ErrNotFound, fmt.Sprintf("where attempt %d of %s ran is no longer recorded.", k, name),
-			fmt.Sprintf("It is in the audit log: lanjobs events --job %s --kind lease.grant", j.ID))
+	sh, name := j.Shard(i, shard), fmt.Sprintf("%s/%s/%d", j.ID, stage, shard)
+	switch {
+	case sh.Tries == 0:
+		return nil, task.NewProblem(task.ErrNotFound, name+" has not run yet.", fmt.Sprintf("Why: lanjobs show %s --why", name))
+	case number > int(sh.Tries):
+		return nil, task.NewProblem(task.ErrNotFound, fmt.Sprintf("%s has had %s so far.", name, task.Count(int(sh.Tries), "attempt")), "")
+	case p.attempt.Token == 0:
+		return nil, task.NewProblem(task.ErrNotFound, fmt.Sprintf("the machine that ran attempt %d of %s is no longer recorded.", number, name),
+			fmt.Sprintf("The audit log names the machine: lanjobs events --job %s --kind lease.grant", j.ID))
 	}
-	p.host, p.names = hostOfLog(v, p.node), map[task.NodeID]string{}
+	p.host, p.live = hostOfLog(v, p.attempt.Node), sh.State.Leased() && p.attempt.Token == sh.Token
 	for _, n := range v.Nodes.All() {
 		p.names[n.Info.ID] = n.Name()
 	}
@@ -115,125 +100,96 @@ func hostOfLog(v *view.View, id task.NodeID) logHost {
 	return h
 }
 
-func (p *Place) take(a *task.AttemptRecord) {
-	p.token, p.node, p.tail = a.Token, a.Node, a.Outcome.Tail
-}
-
-// Read asks the machine that ran the attempt, and if that does not help, all others for a copy. It fills in the attempt of r.
-// The note says that the piece is from a copy.
+// Read returns a piece of an attempt's log from the machine that ran the attempt. If that fails, it reads a copy on another machine and
+// returns a note for the user. It sets r.Node and r.Execution.
 func (h *Reader) Read(ctx context.Context, r *transport.LogRequest, p *Place) (_ *transport.LogReply, note string, _ error) {
+	r.Node, r.Execution = p.attempt.Node, p.attempt.Execution
+	if h.noteAway(r.Node, &p.host); p.host.away != "" {
+		return h.readCopy(ctx, *r, p)
+	}
+	bound, cancel := transport.WithTimeout(ctx, h.Clock, r.Hold.Duration()+AnswerWait)
+	defer cancel()
 	var piece transport.LogReply
-	r.Node, r.Execution = p.node, p.token.Execution()
-	h.noteAway(p.node, &p.host)
-	if p.host.away == "" {
-		bound, cancel := transport.WithTimeout(ctx, h.Clock, r.Hold.Duration()+AnswerWait)
-		defer cancel()
-		err := h.Peers.Call(bound, p.node, transport.MethodReadLog, r, &piece)
-		switch {
-		case ctx.Err() != nil:
-			return nil, "", context.Cause(ctx)
-		case errors.Is(err, task.ErrNotFound) && p.live:
-			// The attempt was just granted and has no log yet. A request that may wait for output pauses briefly.
-			pause, stop := transport.WithTimeout(ctx, h.Clock, min(r.Hold.Duration(), time.Second))
-			<-pause.Done()
-			stop()
-			piece = transport.LogReply{Next: r.From}
-		case errors.Is(err, task.ErrNotFound):
-			p.host.away = " no longer has this attempt's output"
-		case err != nil && (errors.Is(err, task.ErrNoLeader) || bound.Err() != nil):
-			p.host.away = " does not answer"
-		case err != nil:
-			return nil, "", err
-		}
+	switch err := h.Peers.Call(bound, r.Node, transport.MethodReadLog, r, &piece); {
+	case ctx.Err() != nil:
+		return nil, "", context.Cause(ctx)
+	case errors.Is(err, task.ErrNotFound) && p.live:
+		// The attempt was just granted and has no log yet. A request that may wait for output pauses briefly.
+		bell.Sleep(ctx, h.Clock, min(r.Hold.Duration(), time.Second))
+		return &transport.LogReply{Next: r.From}, "", nil
+	case errors.Is(err, task.ErrNotFound):
+		p.host.away, p.host.gone = " no longer has this attempt's output", true
+	case err != nil && (errors.Is(err, task.ErrNoLeader) || bound.Err() != nil):
+		p.host.away = " does not answer"
+	default:
+		return &piece, "", err
 	}
-	if p.host.away != "" {
-		found := h.copy(ctx, r)
-		if found == nil {
-			return nil, "", p.missing()
-		}
-		piece = found.LogReply
-		piece.Done = piece.Done && (piece.Ended || !p.live)
-		if found.node != p.node {
-			note = p.aboutCopy(found, h.Clock.Wall())
-		}
-	}
-	return &piece, note, nil
+	return h.readCopy(ctx, *r, p)
 }
 
-// noteAway marks a machine that has stopped answering, a minute before the ledger calls it silent. Each piece of its output would wait for it.
+// readCopy asks all machines for a piece of a log. It prefers the original, and otherwise returns the most complete copy.
+func (h *Reader) readCopy(ctx context.Context, r transport.LogRequest, p *Place) (best *transport.LogReply, note string, _ error) {
+	r.Hold = 0
+	var from task.NodeID
+	askAll(ctx, h, transport.MethodReadLog, &r, CopyWait, func(id task.NodeID, c *transport.LogReply) {
+		if best == nil || id == r.Node || from != r.Node && (c.Ended && !best.Ended || c.Ended == best.Ended && c.Until > best.Until) {
+			best, from = c, id
+		}
+	})
+	if best == nil {
+		return nil, "", p.missing()
+	}
+	best.Done = best.Done && (best.Ended || !p.live)
+	if from == r.Node {
+		return best, "", nil
+	}
+	note = fmt.Sprintf("%s%s. This is the copy on %s.", p.host.name, p.host.away, p.names[from])
+	if age := h.Clock.Wall().Sub(time.UnixMilli(best.Until)); !best.Ended {
+		note += fmt.Sprintf(" Its last line is from %s ago; what %s printed in its last 10 s may be missing.", duration.Short(age.Seconds()), p.host.name)
+	}
+	return best, note, nil
+}
+
+// noteAway marks a machine as away as soon as it stops answering. The ledger notices only a minute later, and until then every log request
+// would wait for a timeout.
 func (h *Reader) noteAway(id task.NodeID, host *logHost) {
 	if host.away == "" && slices.ContainsFunc(h.Peers.Members(), func(m view.Member) bool { return m.ID == id && m.Away > 0 }) {
 		host.away = " does not answer"
 	}
 }
 
-// copiedLog is one machine's copy of another machine's task output.
-type copiedLog struct {
-	transport.LogReply
-	node task.NodeID
-}
-
-// copy asks all machines at once, and returns the answer that goes furthest; nil if none of them has a copy.
-func (h *Reader) copy(ctx context.Context, r *transport.LogRequest) (best *copiedLog) {
-	q := *r
-	q.Hold = 0
-	for _, c := range askAll(ctx, h, transport.MethodReadLog, &q, CopyWait, func(id task.NodeID, piece transport.LogReply) copiedLog { return copiedLog{piece, id} }) {
-		if best == nil || c.node == r.Node || best.node != r.Node && (c.Ended && !best.Ended || c.Ended == best.Ended && c.Until > best.Until) {
-			best = &c
-		}
-	}
-	return best
-}
-
-// askAll asks all members at once, and returns the answers that come in time, in the order of the members.
-func askAll[R, T any](ctx context.Context, h *Reader, method transport.Method, q any, limit time.Duration, use func(task.NodeID, R) T) []T {
-	ctx, cancel := transport.WithTimeout(ctx, h.Clock, limit)
-	defer cancel()
+// askAll sends a request to all members in parallel. Then it calls use with each reply that arrived in time, in the order of the members.
+func askAll[R any](ctx context.Context, h *Reader, method transport.Method, q any, timeout time.Duration, use func(task.NodeID, *R)) {
 	members := h.Peers.Members()
-	answers := make([]*T, len(members))
-	var asked sync.WaitGroup
+	replies, errs := make([]R, len(members)), make([]error, len(members))
+	var calls sync.WaitGroup
 	for i, m := range members {
-		asked.Go(func() {
-			ctx, cancel := ctx, func() {}
+		calls.Go(func() {
+			timeout := timeout
 			if m.Away > 0 {
-				ctx, cancel = transport.WithTimeout(ctx, h.Clock, awayWait)
+				timeout = awayWait
 			}
+			ctx, cancel := transport.WithTimeout(ctx, h.Clock, timeout)
 			defer cancel()
-			var answer R
-			if h.Peers.Call(ctx, m.ID, method, q, &answer) == nil {
-				answers[i] = new(use(m.ID, answer))
-			}
+			errs[i] = h.Peers.Call(ctx, m.ID, method, q, &replies[i])
 		})
 	}
-	asked.Wait()
-	var out []T
-	for _, a := range answers {
-		if a != nil {
-			out = append(out, *a)
+	calls.Wait()
+	for i, m := range members {
+		if errs[i] == nil {
+			use(m.ID, &replies[i])
 		}
 	}
-	return out
 }
 
-// aboutCopy says that a reader sees a copy, from where, and what may be missing.
-func (p *Place) aboutCopy(c *copiedLog, now time.Time) string {
-	text := fmt.Sprintf("%s%s. This is the copy on %s", p.host.name, p.host.away, p.names[c.node])
-	if c.Ended {
-		return text + "."
-	}
-	return fmt.Sprintf("%s. Its last line is from %s ago; what %s printed in its last 10 s may be missing.", text, duration.Short(now.Sub(time.UnixMilli(c.Until)).Seconds()), p.host.name)
-}
-
-// missing is the answer if no machine has the output. The end of it may be in the ledger.
+// missing returns the error for a log that no machine can provide.
 func (p *Place) missing() error {
-	kind := task.ErrNoLeader // temporary: the log is back when the machine is
-	if p.host.gone || strings.HasPrefix(p.host.away, " no longer") {
+	kind, hint := task.ErrNoLeader, "" // the error is temporary unless the log is gone for good
+	if p.host.gone {
 		kind = task.ErrNotFound
 	}
-	e := &Error{Problem: task.NewProblem(kind, p.host.name+p.host.away+", and no other machine has a copy of this output.", "")}
-	if p.tail != "" {
-		e.Hint = "The end of it is in the ledger: lanjobs show " + string(p.ref.Job) + " --attempts"
+	if p.attempt.Tail != "" {
+		hint = "The end of it is in the ledger: lanjobs show " + string(p.job) + " --attempts"
 	}
-	e.Body = transport.LogProblem{Problem: *e.Problem, Tail: p.tail}
-	return e
+	return &Error{task.NewProblem(kind, p.host.name+p.host.away+", and no other machine has a copy of this output.", hint), p.attempt.Tail}
 }

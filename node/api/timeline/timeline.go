@@ -14,65 +14,43 @@ import (
 	"lanjobs/task"
 )
 
-// Choice says which shards a timeline shows.
-type Choice struct {
-	Rows   int          // at most
-	Stage  string       // "" = all
-	Shards []task.Range // in order, without overlap; nil = all
-}
-
 // place is a shard, with a score for how interesting it is in a timeline.
 type place struct {
 	stage, shard, rank int
 	length             task.Millis
 }
 
-// choose returns the most interesting shards: those with several attempts, then running ones, then the longest. It keeps no more than it
-// returns, because a job may have a million shards and the ledger waits meanwhile.
-func (c Choice) choose(j *fsm.Job) (places []place, leftOut int) {
-	if c.Shards == nil {
-		c.Shards = []task.Range{{Last: task.MaxShards}}
-	}
-	for i := range j.Stages {
-		if c.Stage != "" && c.Stage != j.Spec.Stages[i].Name {
+// choose returns the most interesting shards: those with several attempts, then running ones, then the longest. It never holds more than
+// rows shards, because a job may have a million and the ledger is locked meanwhile.
+func choose(j *fsm.Job, selected view.Selection, rows int) (places []place, leftOut int) {
+	candidates := 0
+	for i, k := range selected.All(j) {
+		sh := j.Stages[i].At(k)
+		p := place{stage: i, shard: k, length: sh.Ended.Sub(sh.Granted)}
+		switch {
+		case len(sh.History()) > 0:
+		case sh.State.Leased():
+			p.rank = 1
+		case sh.State == task.ShardSucceeded && sh.Tries > 0:
+			p.rank = 2
+		default:
 			continue
 		}
-		for _, r := range c.Shards {
-			st := &j.Stages[i]
-			for k, last := r.First, min(r.Last, st.Len()-1); k <= last; k++ {
-				sh := st.At(k)
-				if sh.Tries == 0 && sh.Extra == nil {
-					continue
-				}
-				p := place{stage: i, shard: k, length: sh.Ended.Sub(sh.Granted)}
-				switch {
-				case len(sh.History()) > 0:
-				case sh.State.Leased():
-					p.rank = 1
-				case sh.State == task.ShardSucceeded && sh.Tries > 0:
-					p.rank = 2
-				default:
-					continue
-				}
-				at := len(places)
-				for at > 0 && (p.rank < places[at-1].rank || p.rank == places[at-1].rank && p.length > places[at-1].length) {
-					at--
-				}
-				if at == c.Rows {
-					leftOut++
-				} else if places = slices.Insert(places, at, p); len(places) > c.Rows {
-					places, leftOut = places[:c.Rows], leftOut+1
-				}
-			}
+		at := len(places)
+		for at > 0 && (p.rank < places[at-1].rank || p.rank == places[at-1].rank && p.length > places[at-1].length) {
+			at--
+		}
+		if candidates++; at < rows {
+			places = slices.Insert(places[:min(len(places), rows-1)], at, p)
 		}
 	}
 	slices.SortFunc(places, func(a, b place) int { return cmp.Or(a.stage-b.stage, a.shard-b.shard) })
-	return places, leftOut
+	return places, candidates - len(places)
 }
 
 // Of returns the timeline of a job, as far as the ledger knows it.
-func Of(v *view.View, j *fsm.Job, c Choice) task.Timeline {
-	places, leftOut := c.choose(j)
+func Of(v *view.View, j *fsm.Job, selected view.Selection, rows int) task.Timeline {
+	places, leftOut := choose(j, selected, rows)
 	t := task.Timeline{Machines: []task.TimelineMachine{}, Rows: []task.TimelineRow{}, From: v.Clock, To: v.Clock, LeftOut: leftOut}
 	for _, p := range places {
 		row := task.TimelineRow{Stage: j.Spec.Stages[p.stage].Name, Shard: p.shard, Item: j.Item(p.stage, p.shard), Attempts: attempts(v, j, p.stage, p.shard)}
@@ -110,18 +88,19 @@ func attempts(v *view.View, j *fsm.Job, i, k int) []task.TimelineAttempt {
 	return out
 }
 
-// Audit is an audit log.
+// Audit queries the audit log.
 type Audit interface {
 	Query(ctx context.Context, f observe.Filter) (events []task.Event, more bool, err error)
 }
 
-// maxEvents bounds the events of one query.
+// maxEvents limits how many events one query of the audit log returns.
 const maxEvents = 2000
 
-// AddEvents adds what only the audit log knows. The filter names the job.
+// AddEvents adds checkpoints, lost leases, absences of machines and leader changes from the audit log to a timeline. The filter selects the
+// job.
 func AddEvents(ctx context.Context, t *task.Timeline, audit Audit, about observe.Filter) error {
 	about.Tail, about.Limit = true, maxEvents
-	checkpoints, leases := about, about // apart, so that many checkpoints cannot crowd out a lost lease
+	checkpoints, leases := about, about // use separate queries, so that many checkpoints cannot push lease events over the limit
 	checkpoints.Kinds, leases.Kinds = []task.EventKind{task.EventCheckpoint}, []task.EventKind{task.EventLeaseExpire, task.EventLeaseRefuse}
 	if about.Stage != "" {
 		leases.Kinds = append(leases.Kinds, task.EventLeaseGrant)
@@ -201,18 +180,12 @@ func addAbsence(t *task.Timeline, e *task.Event) {
 	m := &t.Machines[i]
 	last := len(m.Away) - 1
 	away := last >= 0 && m.Away[last].To == 0
-	switch e.Kind {
-	case task.EventNodeOffline, task.EventNodeSleep:
-		if !away {
-			why := "silent"
-			if e.Kind == task.EventNodeSleep {
-				why = "asleep"
-			}
-			m.Away = append(m.Away, task.TimelineAway{From: e.Clock, Why: why})
-		}
-	case task.EventNodeOnline, task.EventNodeRegister:
-		if away {
-			m.Away[last].To = e.Clock
-		}
+	switch {
+	case !away && e.Kind == task.EventNodeOffline:
+		m.Away = append(m.Away, task.TimelineAway{From: e.Clock, Why: "silent"})
+	case !away && e.Kind == task.EventNodeSleep:
+		m.Away = append(m.Away, task.TimelineAway{From: e.Clock, Why: "asleep"})
+	case away && (e.Kind == task.EventNodeOnline || e.Kind == task.EventNodeRegister):
+		m.Away[last].To = e.Clock
 	}
 }

@@ -2,10 +2,12 @@ package view
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/duration"
 )
 
 // Values of ClusterView.Health.
@@ -15,18 +17,24 @@ const (
 	NoLeader = "no_leader"
 )
 
-// ClusterView returns the cluster without its jobs; see RecentJobs.
+// ClusterView returns the status of the cluster. It leaves the list of jobs empty; RecentJobs provides that.
 func (v *View) ClusterView() task.ClusterView {
 	out := task.ClusterView{Name: v.Cluster.Name, ID: v.Cluster.ID, Term: v.Cluster.Term, Index: v.Index, Clock: v.Clock,
 		Nodes: []task.NodeView{}, Jobs: []task.JobView{}, Voters: v.voters.voters}
-	Present(v.State, func(n *fsm.Node) { out.Nodes = append(out.Nodes, v.NodeView(n)) })
+	for _, n := range v.Present() {
+		out.Nodes = append(out.Nodes, v.NodeView(n))
+	}
 	out.Survives = max(v.voters.answering-v.voters.needed(), 0)
-	out.Copies = v.copies()
-	out.Health, out.Sentence = v.health(len(out.Nodes))
+	for _, m := range v.members {
+		if m.Role != RoleWorker {
+			out.Copies++
+		}
+	}
+	out.Health, out.Sentence = v.health(len(out.Nodes), out.Copies)
 	if v.leader != "" {
 		out.Leader, out.LeaderName = v.leader, NameOf(v.State, v.leader)
 	}
-	if v.Orphan {
+	if v.Leaderless {
 		out.StaleSeconds = v.Silence.Seconds()
 	}
 	v.levels(&out)
@@ -40,61 +48,31 @@ func (v *View) ClusterView() task.ClusterView {
 }
 
 // health returns the health of the cluster, and a sentence that explains it.
-func (v *View) health(machines int) (health, sentence string) {
+func (v *View) health(machines, copies int) (health, sentence string) {
 	e := v.voters
-	if v.leader == "" && v.out { // it gets no messages of elections
-		return NoLeader, "this machine is no longer part of the cluster"
-	}
-	if v.leader == "" {
-		return NoLeader, e.sentence()
-	}
+	awake := len(slices.DeleteFunc(v.Present(), v.Silent))
+	mayVote := len(slices.DeleteFunc(v.Present(), func(n *fsm.Node) bool { return !n.Info.Voter || n.Care.Seat == fsm.NodeDemote }))
 	switch {
+	case v.leader == "" && v.out: // a removed machine is not told about elections
+		return NoLeader, "this machine is no longer part of the cluster"
+	case v.leader == "":
+		return NoLeader, e.sentence(v.State)
 	case v.Cluster.ID == "" || machines <= 1 && e.voters <= 1:
 		return Healthy, "1 voter: this machine only"
 	case e.voters == 1 && machines == 2:
 		return Healthy, "2 machines, not yet fault tolerant: " + NameOf(v.State, v.leader) + " decides alone until a third one joins"
-	case e.voters == 1 && v.mayVote() < 3:
-		return Healthy, fmt.Sprintf("%d machines: 1 voter, not yet fault tolerant: that needs 3 voters, and only %d may vote (lanjobs node promote NODE)", machines, v.mayVote())
-	case e.voters == 1 && v.awake() < 3:
-		return Healthy, fmt.Sprintf("%d of %d machines are awake: 1 of them votes; %s of the state", v.awake(), machines, task.Plural(v.copies(), "copy", "copies"))
+	case e.voters == 1 && mayVote < 3:
+		return Healthy, fmt.Sprintf("%d machines: 1 voter, not yet fault tolerant: that needs 3 voters, and only %d may vote (lanjobs node promote NODE)", machines, mayVote)
+	case e.voters == 1 && awake < 3:
+		return Healthy, fmt.Sprintf("%d of %d machines are awake: 1 of them votes; %s of the state", awake, machines, task.Plural(copies, "copy", "copies"))
 	case e.voters == 1:
 		return Healthy, fmt.Sprintf("%d machines: 1 voter, not yet fault tolerant: more become voters once they are up to date", machines)
 	case len(e.away) > 0:
-		return Degraded, fmt.Sprintf("%d voters, %s: %s", e.voters, v.awayVoters(), survives(e.answering-e.needed(), " further"))
+		return Degraded, fmt.Sprintf("%d voters, %s: %s", e.voters, v.awayVoters(), survives(e.answering-e.needed(), "further failure"))
 	case e.voters == 2:
 		return Degraded, "2 voters: survives no failure"
 	}
-	return Healthy, fmt.Sprintf("%d voters: %s", e.voters, survives(e.answering-e.needed(), ""))
-}
-
-// mayVote counts the machines that can become voters: all except those that joined as workers or were demoted.
-func (v *View) mayVote() (n int) {
-	Present(v.State, func(m *fsm.Node) {
-		if m.Info.Voter && m.Care.Seat != fsm.NodeDemote {
-			n++
-		}
-	})
-	return n
-}
-
-// awake counts the machines that answer.
-func (v *View) awake() (n int) {
-	Present(v.State, func(m *fsm.Node) {
-		if !v.Silent(m) {
-			n++
-		}
-	})
-	return n
-}
-
-// copies counts the machines that store the cluster's state.
-func (v *View) copies() (n int) {
-	for _, m := range v.members {
-		if m.Role != RoleWorker {
-			n++
-		}
-	}
-	return n
+	return Healthy, fmt.Sprintf("%d voters: %s", e.voters, survives(e.answering-e.needed(), "failure"))
 }
 
 // awayVoters says which voters are silent, and which have a disk that cannot store anything.
@@ -121,19 +99,16 @@ func (v *View) awayNames() (silent, unable []string) {
 	return silent, unable
 }
 
-func survives(n int, more string) string {
-	switch {
-	case n <= 0:
-		return "survives no" + more + " failure"
-	case n == 1:
-		return "survives 1" + more + " failure"
+func survives(n int, failure string) string {
+	if n <= 0 {
+		return "survives no " + failure
 	}
-	return fmt.Sprintf("survives %d%s failures", n, more)
+	return "survives " + task.Count(n, failure)
 }
 
 const (
 	statusJobs  = 100 // number of unfinished jobs on the status page
-	StatusEnded = 10  // number of finished jobs there
+	StatusEnded = 10  // number of finished jobs on the status page
 )
 
 // RecentJobs returns the unfinished jobs and the newest finished ones, the newest first.
@@ -154,4 +129,95 @@ func (v *View) RecentJobs() []task.JobView {
 		return (left > 0 && live > 0) || ended > 0
 	})
 	return out
+}
+
+// levels fills in the cluster's feature level, and the machines whose old version prevents a higher level. New kinds of ledger entries are
+// used only when every member can read them, including members that sleep.
+func (v *View) levels(out *task.ClusterView) {
+	out.Level = v.Nodes.Level()
+	highest := out.Level
+	for _, n := range v.Present() {
+		highest = max(highest, n.Info.Level)
+	}
+	if highest == out.Level {
+		return
+	}
+	for _, n := range v.Present() {
+		if n.Incarnation > 0 && max(n.Info.Level, 1) == out.Level {
+			out.HeldBackBy = append(out.HeldBackBy, fmt.Sprintf("%s (lanjobs %s)", n.Info.Name, n.Info.Version))
+		}
+	}
+	slices.Sort(out.HeldBackBy)
+	out.LevelSentence = fmt.Sprintf("An upgrade is not complete: the cluster works at level %d. Features of level %d wait for %s. See: lanjobs help upgrade", out.Level, highest, strings.Join(out.HeldBackBy, ", "))
+}
+
+// DiskNotices returns a notice for each machine whose disk cannot store anything. It skips the machine via, which adds its own notice.
+func (v *View) DiskNotices(via task.NodeID) (out []string) {
+	for _, n := range v.Present() {
+		if d := v.diskOf(n.Info.ID); d != "" && n.Info.ID != via && !v.Silent(n) {
+			out = append(out, fmt.Sprintf("The disk of %s %s: it does not vote or run tasks until this is fixed. What to do: %s.", n.Name(), d, d.Cure()))
+		}
+	}
+	return out
+}
+
+// warnings warns that the cluster will stop accepting changes if one more voter fails, or if voters that run on battery go to sleep. After
+// that has happened, it says what to do.
+func (v *View) warnings() []string {
+	e := v.voters
+	if v.halted() {
+		if len(v.Schedules.All()) > 0 {
+			return []string{e.advice(0), "No schedule can run: " + v.sinceHalt() + "."}
+		}
+		return []string{e.advice(0)}
+	}
+	if v.leader == "" || e.voters < 3 || e.lost() {
+		return nil
+	}
+	spare := e.answering - e.needed()
+	if spare == 0 {
+		silent, unable := v.awayNames()
+		cure := "fix the disk of " + task.FirstFew(unable, MaxNamed, ", ")
+		if len(silent) > 0 {
+			cure = "wake " + task.FirstFew(silent, MaxNamed, ", ")
+		}
+		return []string{fmt.Sprintf("If one more voter sleeps or fails, nothing can be changed until one is back: %s, or see: lanjobs help lost-quorum", cure)}
+	}
+	var battery []string
+	for _, n := range v.Present() {
+		role := v.role(n)
+		if seen, ok := v.seen(n.Info.ID); ok && seen.Load.Battery && (role == RoleVoter || role == RoleLeader) && !v.Silent(n) {
+			battery = append(battery, n.Name())
+		}
+	}
+	if len(battery) <= spare {
+		return nil
+	}
+	return []string{fmt.Sprintf("%d of %d voters run on battery (%s): if more than %d of them sleep, nothing can be changed until one wakes. Plug them in, or: lanjobs node demote NODE",
+		len(battery), e.voters, task.FirstFew(battery, MaxNamed, ", "), spare)}
+}
+
+// halted reports whether there is no leader, and no election that is about to find one.
+func (v *View) halted() bool {
+	return v.leader == "" && !v.out && (v.voters.lost() || v.voters.stuck())
+}
+
+func (v *View) sinceHalt() string {
+	return "there has been no leader for " + duration.Long(v.voters.silence.Seconds())
+}
+
+// missedRuns returns a notice about missed runs of schedules that nobody has acknowledged. A later successful run does not clear the
+// notice, because the cause may recur every night.
+func (v *View) missedRuns() []string {
+	var names, counts []string
+	for _, s := range v.Schedules.All() {
+		if s.Missed > s.MissedSeen {
+			names, counts = append(names, s.Name), append(counts, fmt.Sprintf("%d of %s", s.Missed-s.MissedSeen, s.Name))
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("Runs did not start when they were due: %s. What ran: lanjobs schedule show %s · hide this: lanjobs schedule ack %s",
+		task.FirstFew(counts, MaxNamed, ", "), names[0], strings.Join(names[:min(len(names), MaxNamed)], " "))}
 }

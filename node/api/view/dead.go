@@ -9,17 +9,19 @@ import (
 	"lanjobs/task"
 )
 
-// maxDeadLooks bounds how many shards one request for dead shards checks, because the ledger cannot change in the meantime.
+// maxDeadLooks limits how many shards one request for dead shards scans, because the ledger is locked during the scan.
 const maxDeadLooks = 2_000_000
 
-// maxDeadItems bounds the items that one group names.
+// maxDeadItems limits how many work items, such as file names, are listed for one group of dead shards.
 const maxDeadItems = 10
 
 // DeadGroups groups the dead shards of jobs by stage and by how their last attempt ended. It returns at most limit groups.
 func DeadGroups(state *fsm.State, jobs iter.Seq[*fsm.Job], limit int) []task.DeadGroup {
 	out, looks := []task.DeadGroup{}, 0
 	for j := range jobs {
-		out = append(out, deadGroups(state, j, &looks)...)
+		for i := range j.Stages {
+			out = append(out, deadGroups(state, j, i, &looks)...)
+		}
 		if len(out) >= limit || looks >= maxDeadLooks {
 			break
 		}
@@ -27,49 +29,37 @@ func DeadGroups(state *fsm.State, jobs iter.Seq[*fsm.Job], limit int) []task.Dea
 	return out[:min(len(out), limit)]
 }
 
-func deadGroups(state *fsm.State, j *fsm.Job, looks *int) []task.DeadGroup {
-	var out []task.DeadGroup
-	for i := range j.Stages {
-		st := &j.Stages[i]
-		left := int(st.Counts[task.ShardFailed])
-		at := map[string]int{}
-		shards := map[string]*task.Numbers{}
-		for k := 0; k < st.Len() && left > 0 && *looks < maxDeadLooks; k++ {
-			*looks++
-			sh := st.At(k)
-			if sh.State != task.ShardFailed {
-				continue
-			}
-			left--
-			text, tail := deadError(sh)
-			n, known := at[text]
-			if !known {
-				if len(at) >= why.MaxReasons {
-					text = "further errors"
-					if n, known = at[text]; !known {
-						tail = ""
-					}
-				}
-				if !known {
-					n = len(out)
-					at[text] = n
-					shards[text] = &task.Numbers{}
-					out = append(out, task.DeadGroup{Job: j.ID, Name: j.Spec.Name, Stage: j.Spec.Stages[i].Name, Error: text, Example: k, Node: state.Nodes.At(sh.Node).Name(), Tail: tail})
-				}
-			}
-			shards[text].Add(k)
-			out[n].Count++
-			if item := j.Item(i, k); item != "" && len(out[n].Items) < maxDeadItems {
-				out[n].Items = append(out[n].Items, item)
-			}
+// deadGroups groups the dead shards of stage i. It adds the number of shards that it has checked to looks.
+func deadGroups(state *fsm.State, j *fsm.Job, i int, looks *int) (out []task.DeadGroup) {
+	st, stage := &j.Stages[i], j.Spec.Stages[i].Name
+	var shards []task.Numbers // the shard numbers of each group in out
+	index := map[string]int{}
+	for k, left := 0, st.Counts[task.ShardFailed]; k < st.Len() && left > 0 && *looks < maxDeadLooks; k++ {
+		*looks++
+		sh := st.At(k)
+		if sh.State != task.ShardFailed {
+			continue
 		}
-		for text, n := range at {
-			g := &out[n]
-			g.Shards = shards[text].String()
-			g.Retry = fmt.Sprintf("lanjobs retry %s/%s/%s", j.ID, g.Stage, g.Shards)
-			if len(at) == 1 || !shards[text].Complete() {
-				g.Retry = fmt.Sprintf("lanjobs retry %s/%s", j.ID, g.Stage)
-			}
+		left--
+		text, tail := deadError(sh)
+		if _, known := index[text]; !known && len(out) >= why.MaxReasons {
+			text, tail = "further errors", ""
+		}
+		if _, known := index[text]; !known {
+			index[text], shards = len(out), append(shards, task.Numbers{})
+			out = append(out, task.DeadGroup{Job: j.ID, Name: j.Spec.Name, Stage: stage, Error: text, Example: k, Node: state.Nodes.At(sh.Node).Name(), Tail: tail})
+		}
+		n := index[text]
+		shards[n].Add(k)
+		if item := j.Item(i, k); item != "" && len(out[n].Items) < maxDeadItems {
+			out[n].Items = append(out[n].Items, item)
+		}
+	}
+	for n := range out {
+		g := &out[n]
+		g.Count, g.Shards, g.Retry = shards[n].Len, shards[n].String(), fmt.Sprintf("lanjobs retry %s/%s", j.ID, stage)
+		if len(out) > 1 && shards[n].Complete() {
+			g.Retry += "/" + g.Shards
 		}
 	}
 	return out

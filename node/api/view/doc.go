@@ -8,7 +8,7 @@
 //
 // # When something fails
 //
-//	no leader             views show this member's copy of the ledger, and Copy says how old it may be
+//	no leader             views show this member's copy of the ledger, and Options says how old it may be
 //	a very large job      the work for one view is bounded; shards beyond the bound are only counted
 //	an unknown time zone  the schedule is shown as invalid, with the reason
 package view

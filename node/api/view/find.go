@@ -16,47 +16,43 @@ func FindJob(s *fsm.State, ref string) (*fsm.Job, error) {
 	if j := s.Jobs.Get(task.JobID(ref)); j != nil {
 		return j, nil
 	}
-	var named *fsm.Job
 	var begins []*fsm.Job
-	s.Jobs.NewestFirst(func(j *fsm.Job) bool {
+	for j := range s.Jobs.NewestFirst {
 		if j.Spec.Name == ref {
-			named = j
-			return false
+			return j, nil
 		}
 		if len(ref) > 1 && len(begins) <= MaxNamed && strings.HasPrefix(string(j.ID), ref) {
 			begins = append(begins, j)
 		}
-		return true
-	})
-	switch {
-	case named != nil:
-		return named, nil
-	case len(begins) == 1:
-		return begins[0], nil
-	case len(begins) > 1:
-		var texts []string
-		for _, j := range begins {
-			texts = append(texts, fmt.Sprintf("%s (%s)", j.ID, j.Spec.Name))
-		}
-		return nil, Invalid(Quote(ref)+" is the beginning of more than one id: "+task.FirstFew(texts, MaxNamed, ", "), "write more characters of the id")
 	}
-	return nil, noJob(s, ref)
+	switch len(begins) {
+	case 0:
+		return nil, noJob(s, ref)
+	case 1:
+		return begins[0], nil
+	}
+	texts := textsOf(begins, func(j *fsm.Job) string { return fmt.Sprintf("%s (%s)", j.ID, j.Spec.Name) })
+	return nil, Invalid(Quote(ref)+" is the beginning of more than one id: "+task.FirstFew(texts, MaxNamed, ", "), "write more characters of the id")
+}
+
+func textsOf[T any](items []T, text func(T) string) (out []string) {
+	for _, item := range items {
+		out = append(out, text(item))
+	}
+	return out
 }
 
 func noJob(s *fsm.State, ref string) error {
 	var words []string
 	newest := map[string]*fsm.Job{}
-	n := 0
-	s.Jobs.NewestFirst(func(j *fsm.Job) bool {
+	for j := range NewestJobs(s, maxSuggested) {
 		for _, w := range []string{j.Spec.Name, string(j.ID)} {
 			if newest[w] == nil {
 				newest[w] = j
 				words = append(words, w)
 			}
 		}
-		n++
-		return n < maxSuggested
-	})
+	}
 	detail := "no job " + Quote(ref) + "."
 	if j := newest[task.Nearest(words, ref)]; j != nil {
 		detail += fmt.Sprintf(" Did you mean %q (%s, %s)?", j.Spec.Name, j.ID, j.State)
@@ -91,10 +87,7 @@ func FindNode(s *fsm.State, ref string) (*fsm.Node, error) {
 			return found[0], nil
 		}
 		if len(found) > 1 {
-			var texts []string
-			for _, n := range found {
-				texts = append(texts, string(n.Info.ID)+" ("+n.Name()+")")
-			}
+			texts := textsOf(found, func(n *fsm.Node) string { return string(n.Info.ID) + " (" + n.Name() + ")" })
 			return nil, Invalid(Quote(ref)+" is more than one machine: "+task.FirstFew(texts, MaxNamed, ", "), "write the id")
 		}
 	}
@@ -106,10 +99,7 @@ func FindQueue(s *fsm.State, ref string) (*fsm.Queue, error) {
 	if q := s.Queues.Get(ref); q != nil {
 		return q, nil
 	}
-	var names []string
-	for _, q := range s.Queues {
-		names = append(names, q.Name)
-	}
+	names := textsOf(s.Queues, func(q *fsm.Queue) string { return q.Name })
 	fresh := "NAME"
 	if PlainName(ref) {
 		fresh = ref
@@ -122,10 +112,7 @@ func FindSchedule(s *fsm.State, ref string) (*fsm.Schedule, error) {
 	if x := s.Schedules.Get(ref); x != nil {
 		return x, nil
 	}
-	var names []string
-	for _, x := range s.Schedules.All() {
-		names = append(names, x.Name)
-	}
+	names := textsOf(s.Schedules.All(), func(x *fsm.Schedule) string { return x.Name })
 	return nil, noSuch("schedule", ref, names, "All schedules: lanjobs schedule ls")
 }
 
@@ -151,53 +138,34 @@ func FindClient(s *fsm.State, ref string) (*fsm.Client, error) {
 	return nil, Invalid(Quote(ref)+" is more than one client: "+strings.Join(ids, ", "), "write the id")
 }
 
-// FindStage finds a stage of a job by its name.
-func FindStage(j *fsm.Job, name string) (int, error) {
-	if i := j.Spec.Stage(name); i >= 0 {
+// FindShard returns the index of the named stage. It returns an error if the stage or the shard does not exist.
+func FindShard(j *fsm.Job, stage string, shard int) (int, error) {
+	i, text := j.Spec.Stage(stage), "the stage has no shards yet"
+	switch {
+	case i < 0:
+		return 0, noStage(j, stage)
+	case j.Shard(i, shard) != nil:
 		return i, nil
+	case j.Stages[i].Len() > 0:
+		text = fmt.Sprintf("the stage has shards 0 to %d", j.Stages[i].Len()-1)
 	}
-	var names []string
-	for i := range j.Spec.Stages {
-		names = append(names, j.Spec.Stages[i].Name)
-	}
-	return 0, noSuch("stage", name, names, "Its stages: "+strings.Join(names, ", "))
+	return 0, task.NewProblem(task.ErrNotFound, fmt.Sprintf("%s/%s/%d does not exist: %s.", j.ID, stage, shard, text), "")
 }
 
-// FindShard finds a shard of a stage by its number.
-func FindShard(j *fsm.Job, stage, shard int) (*fsm.Shard, error) {
-	if sh := j.Shard(stage, shard); sh != nil {
-		return sh, nil
-	}
-	text := "the stage has none yet"
-	if n := j.Stages[stage].Len(); n > 0 {
-		text = fmt.Sprintf("the stage has shards 0 to %d", n-1)
-	}
-	return nil, task.NewProblem(task.ErrNotFound, fmt.Sprintf("%s/%s/%d does not exist: %s.", j.ID, j.Spec.Stages[stage].Name, shard, text), "")
+func noStage(j *fsm.Job, name string) error {
+	names := textsOf(j.Spec.Stages, func(s task.StageSpec) string { return s.Name })
+	return noSuch("stage", name, names, "Its stages: "+strings.Join(names, ", "))
 }
 
-// noSuch returns an error that nothing has this name, with a suggestion of a similar name.
-func noSuch(what, ref string, names []string, hint string) error {
-	detail := fmt.Sprintf("no %s %s.", what, Quote(ref))
-	if near := task.Nearest(names, ref); near != "" {
-		detail += fmt.Sprintf(" Did you mean %q?", near)
-	}
-	return task.NewProblem(task.ErrNotFound, detail, hint)
+// noSuch returns a "not found" error that suggests a similar name, if there is one.
+func noSuch(noun, ref string, names []string, hint string) error {
+	return task.NewProblem(task.ErrNotFound, strings.TrimSpace(fmt.Sprintf("no %s %s. %s", noun, Quote(ref), Suggest(names, ref, ""))), hint)
 }
 
-// ShardWanted returns a function that reports whether a shard is selected by a stage name ("" = all stages) and sorted ranges (none = all
-// shards).
-func ShardWanted(j *fsm.Job, stage string, shards []task.Range) (func(i, k int) bool, error) {
-	at := -1
-	if stage != "" {
-		var err error
-		if at, err = FindStage(j, stage); err != nil {
-			return nil, err
-		}
+// Suggest returns "Did you mean …?" if one of the known names is similar to name. Otherwise it returns fallback.
+func Suggest(known []string, name, fallback string) string {
+	if near := task.Nearest(known, name); near != "" {
+		return fmt.Sprintf("Did you mean %q?", near)
 	}
-	return func(i, k int) bool {
-		if at >= 0 && i != at {
-			return false
-		}
-		return Within(shards, k)
-	}, nil
+	return fallback
 }

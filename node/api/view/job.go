@@ -9,7 +9,7 @@ import (
 	"lanjobs/task"
 )
 
-// JobView returns a job as lists show it.
+// JobView describes a job for lists in the API.
 func (v *View) JobView(j *fsm.Job) task.JobView {
 	out := task.JobView{
 		ID: j.ID, Name: j.Spec.Name, State: j.State, Queue: j.Queue(), Priority: j.Priority, Key: j.Spec.IdempotencyKey,
@@ -29,11 +29,11 @@ func (v *View) JobView(j *fsm.Job) task.JobView {
 	return out
 }
 
-// WholeJobView returns a job with additional fields that are too slow to compute for lists.
-func (v *View) WholeJobView(j *fsm.Job) task.JobView {
+// JobDetails returns a job with additional fields that are too slow to compute for lists.
+func (v *View) JobDetails(j *fsm.Job) task.JobView {
 	out := v.JobView(j)
-	out.Ahead, out.Beside = place(v.State, j)
-	measured(&out, j)
+	out.Ahead, out.Beside = queuePosition(v.State, j)
+	addRunTimes(&out, j)
 	return out
 }
 
@@ -70,7 +70,7 @@ func addCounts(sum *task.Counts, c task.Counts) {
 	sum.Cancelled += c.Cancelled
 }
 
-// transfer returns the progress of the oldest attempt of a job that fetches files or saves results; "" if none does.
+// transfer returns the progress text of a job's oldest attempt that is fetching files or saving results, or "" if there is no such attempt.
 func transfer(v *View, j *fsm.Job) (text string) {
 	if j.State != task.JobRunning || j.Spec.Home.Node == "" && !j.Spec.HasResults() {
 		return ""

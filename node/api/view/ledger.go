@@ -19,9 +19,9 @@ type Ledger interface {
 // Standing says what this member knows about the leader. It may be out of date; only a committed entry is certain.
 type Standing struct {
 	Leads   bool          // this member leads and has applied all earlier entries, so the methods of Sessions work
-	Leader  task.NodeID   // "" = unknown
+	Leader  task.NodeID   // the current leader, or "" if it is unknown
 	Silence time.Duration // time since this member last knew a leader; 0 while it knows one
-	Fresh   bool          // it has not known a leader since its start, so its copy may be older than Silence
+	Fresh   bool          // this member has known no leader since it started, so its ledger may be older than Silence
 	Out     bool          // this machine is no longer part of its cluster; Notices says why
 	Copy    bool          // this member has a copy of the ledger; false on a worker without one
 }
@@ -30,9 +30,9 @@ type Standing struct {
 type Member struct {
 	ID        task.NodeID
 	Role      Role
-	Addresses []string      // ip:port, best first
-	Away      time.Duration // time since its last answer; 0 = it answers
-	Refusal   string        // why it refused the last connection
+	Addresses []string      // the machine's addresses as ip:port, the best first
+	Away      time.Duration // how long the machine has not answered; 0 while it answers
+	Refusal   string        // why the machine refused the last connection
 	Disk      task.DiskTrouble
 }
 
@@ -42,8 +42,8 @@ type Role string
 const (
 	RoleLeader  Role = "leader"
 	RoleVoter   Role = "voter"
-	RoleStandby Role = "standby" // has a copy of the ledger, but no vote
-	RoleWorker  Role = "worker"  // has no copy of the ledger
+	RoleStandby Role = "standby" // the machine has a copy of the ledger, but no vote
+	RoleWorker  Role = "worker"  // the machine has no copy of the ledger
 )
 
 // LeaderFor returns the leader, as far as this member knows. self is the id of this member.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"lanjobs/fsm"
@@ -13,7 +14,7 @@ import (
 	"lanjobs/task/duration"
 )
 
-// NodeView returns a machine.
+// NodeView describes a machine for the API.
 func (v *View) NodeView(n *fsm.Node) task.NodeView {
 	id := n.Info.ID
 	info := n.Labelled()
@@ -22,12 +23,9 @@ func (v *View) NodeView(n *fsm.Node) task.NodeView {
 		CPUs: n.Info.CPUs, Slots: n.Info.Slots, Version: n.Info.Version, Limits: n.Info.Limits, Labels: slices.Clone(info.Labels), Running: len(v.Leases.Of(id)),
 		Addresses: slices.Clone(m.Addresses), Refusal: m.Refusal, Laptop: n.Laptop(), MACs: slices.Clone(n.Info.MACs)}
 	if seen, ok := v.seen(id); ok {
-		ago := seen.Ago.Seconds()
-		load := seen.Load
-		out.SeenSeconds, out.Load, out.Renewals = &ago, &load, v.metrics.Renewals(n.Name())
+		out.SeenSeconds, out.Load, out.Renewals = new(seen.Ago.Seconds()), &seen.Load, v.metrics.Renewals(n.Name())
 	} else if m.Away > 0 && n.Gone == "" {
-		away := m.Away.Seconds()
-		out.SeenSeconds = &away
+		out.SeenSeconds = new(m.Away.Seconds())
 	}
 	switch n.Care.Seat {
 	case fsm.NodePromote:
@@ -39,12 +37,10 @@ func (v *View) NodeView(n *fsm.Node) task.NodeView {
 	return out
 }
 
-// RulesOf returns the rules of a machine's owner, which the machine sent when it registered.
+// RulesOf returns the restrictions that a machine's owner has set, such as refused queues. The machine sends them when it registers.
 func RulesOf(i *task.NodeInfo) task.RulesView {
-	r := task.RulesView{RefuseQueues: append([]string{}, i.Refuses...), RunAs: i.RunAs, AllowUsers: []string{}, Inhibit: cmp.Or(i.Inhibit, task.DefaultInhibit), ReservePercent: max(i.Reserve, 0)}
-	if i.Reserve == 0 {
-		r.ReservePercent = task.DefaultReserve
-	}
+	r := task.RulesView{RefuseQueues: append([]string{}, i.Refuses...), RunAs: i.RunAs, AllowUsers: []string{},
+		Inhibit: cmp.Or(i.Inhibit, task.DefaultInhibit), ReservePercent: max(cmp.Or(i.Reserve, task.DefaultReserve), 0)}
 	for _, l := range i.Labels {
 		if user, is := strings.CutPrefix(l.Name, task.UserLabel); is && l.Value == "true" && user != i.RunAs {
 			r.AllowUsers = append(r.AllowUsers, user)
@@ -72,8 +68,8 @@ const (
 	NodeReady    = "ready"
 	NodeSilent   = "silent"
 	NodeUnstable = "unstable"
-	NodeAsleep   = "asleep" // it announced its sleep
-	NodeUnable   = "unable" // its disk cannot store anything
+	NodeAsleep   = "asleep" // the machine announced that it is going to sleep
+	NodeUnable   = "unable" // the machine's disk cannot store anything
 	NodeDraining = "draining"
 	NodeLeft     = "left"
 )
@@ -105,12 +101,8 @@ func (v *View) nodeNote(n *fsm.Node) string {
 		return "has left"
 	case n.Incarnation == 0:
 		return "was admitted, but has not started yet"
-	case v.asleep(n):
-		return v.awayNote(n, held, "")
-	case v.Silent(n) && n.Laptop():
-		return v.awayNote(n, held, "asleep?")
 	case v.Silent(n):
-		return v.awayNote(n, held, "")
+		return v.awayNote(n, held)
 	case v.diskOf(n.Info.ID) != "":
 		d := v.diskOf(n.Info.ID)
 		return "its disk " + d.String() + ": " + d.Cure()
@@ -120,7 +112,7 @@ func (v *View) nodeNote(n *fsm.Node) string {
 		return fmt.Sprintf("crashed %d times in a row; nothing new until: lanjobs node clear %s", n.CrashesInARow(), n.Name())
 	case n.Draining:
 		return v.drainNote(n, held)
-	case v.members[n.Info.ID].Away > 0: // not silent yet, but the sentence about the cluster already mentions it
+	case v.members[n.Info.ID].Away > 0: // the machine has stopped answering, but the ledger does not count it as silent yet
 		return fmt.Sprintf("no answer for %s: silent after %s", duration.Long(v.members[n.Info.ID].Away.Seconds()), duration.Long(plan.RegistrationTTL.Seconds()))
 	case strings.HasPrefix(n.Reason, sleptPrefix) && v.Ago(n.Since) < sleptShown:
 		return n.Reason
@@ -137,7 +129,7 @@ func (v *View) diskOf(id task.NodeID) task.DiskTrouble {
 	return seen.Load.Disk
 }
 
-// drainNote says how far the drain of a machine is.
+// drainNote describes the progress of draining a machine.
 func (v *View) drainNote(n *fsm.Node, held int) string {
 	switch {
 	case held > 0 && n.DrainUntil > v.Clock:
@@ -148,7 +140,7 @@ func (v *View) drainNote(n *fsm.Node, held int) string {
 	return "runs nothing: you can switch it off"
 }
 
-// sleptPrefix is the beginning of the Reason of a node that is back from a sleep (leader.comeBack). It is shown for sleptShown.
+// When a machine wakes up, the leader records a reason that starts with sleptPrefix. The machine's note shows that reason for sleptShown.
 const (
 	sleptPrefix = "slept "
 	sleptShown  = 24 * time.Hour
@@ -160,7 +152,7 @@ func (v *View) asleep(n *fsm.Node) bool {
 }
 
 // awayNote returns the note about a machine that does not answer.
-func (v *View) awayNote(n *fsm.Node, held int, why string) string {
+func (v *View) awayNote(n *fsm.Node, held int) string {
 	var parts []string
 	if n.Care.Unstable {
 		parts = append(parts, fmt.Sprintf("crashed %d times in a row", n.CrashesInARow()))
@@ -168,22 +160,42 @@ func (v *View) awayNote(n *fsm.Node, held int, why string) string {
 	if n.Draining {
 		parts = append(parts, NodeDraining)
 	}
-	if why != "" {
-		parts = append(parts, why)
+	if n.Laptop() && !v.asleep(n) {
+		parts = append(parts, "asleep?")
+	}
+	var left task.Millis
+	for _, l := range v.Leases.Of(n.Info.ID) {
+		left = max(left, l.Due.Sub(v.Clock))
 	}
 	switch {
 	case held == 1:
-		parts = append(parts, "its lease ends in "+duration.Long(v.longest(n).Seconds()))
+		parts = append(parts, "its lease ends in "+duration.Long(left.Seconds()))
 	case held > 1:
-		parts = append(parts, fmt.Sprintf("its %d leases end within %s", held, duration.Long(v.longest(n).Seconds())))
+		parts = append(parts, fmt.Sprintf("its %d leases end within %s", held, duration.Long(left.Seconds())))
 	}
 	return strings.Join(parts, ", ")
 }
 
-// longest returns the time until the last lease of a node ends.
-func (v *View) longest(n *fsm.Node) (left task.Millis) {
-	for _, l := range v.Leases.Of(n.Info.ID) {
-		left = max(left, l.Due.Sub(v.Clock))
+// failuresEvery is how long the list of failing machines is cached. Computing it reads many shards, and it changes slowly.
+const failuresEvery = 10 * time.Second
+
+// failures caches which machines fail tasks that succeed on others.
+type failures struct {
+	mu    sync.Mutex                   // must not be locked within Ledger.Read, which could deadlock
+	known map[task.NodeID]plan.Failing // the cached result, or nil; the map is replaced and never modified
+	index uint64                       // the ledger index at which the cached result was computed
+	at    time.Duration                // when the cached result was computed, by Clock.Awake
+}
+
+// recent returns the failing machines from the cache, and recomputes them if the cache is too old.
+func (f *failures) recent(ledger Ledger, now time.Duration) map[task.NodeID]plan.Failing {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	var index uint64
+	ledger.Read(func(s *fsm.State) { index = s.Index })
+	if f.known != nil && (f.index == index || now-f.at < failuresEvery) {
+		return f.known
 	}
-	return left
+	f.known, f.index, f.at = plan.FindFailing(ledger.Read), index, now
+	return f.known
 }

@@ -13,29 +13,16 @@ type backlog struct {
 	oldest               int64 // when the oldest job with a pending shard was submitted, by the wall clock
 }
 
-// backlogOf returns the waiting work of a queue. The first call counts it for all queues.
-func (v *View) backlogOf(queue string) *backlog {
-	if v.backlogs == nil {
-		v.backlogs = backlogs(v.State)
-	}
-	return cmp.Or(v.backlogs[queue], &backlog{})
-}
-
-func backlogs(s *fsm.State) map[string]*backlog {
-	out := map[string]*backlog{}
+// backlogs counts the waiting work of all queues.
+func backlogs(s *fsm.State) map[string]backlog {
+	out := map[string]backlog{}
 	unfinished(s, func(j *fsm.Job) {
 		b := out[j.Queue()]
-		if b == nil {
-			b = &backlog{}
-			out[j.Queue()] = b
-		}
-		b.jobs++
 		pending, waits := pendingOf(j)
-		b.pending += pending
-		b.waits += waits
 		if pending+waits > 0 && (b.oldest == 0 || j.Submitted < b.oldest) {
 			b.oldest = j.Submitted
 		}
+		out[j.Queue()] = backlog{b.jobs + 1, b.pending + pending, b.waits + waits, b.oldest}
 	})
 	return out
 }
@@ -54,9 +41,6 @@ func pendingOf(j *fsm.Job) (pending, waits int) {
 // unfinished calls f for each unfinished job, the newest first.
 func unfinished(s *fsm.State, f func(*fsm.Job)) {
 	left := s.Jobs.Live()
-	if left == 0 {
-		return
-	}
 	s.Jobs.NewestFirst(func(j *fsm.Job) bool {
 		if !j.State.Final() {
 			f(j)
@@ -73,39 +57,31 @@ const (
 	QueuePaused = "paused"
 )
 
-// QueueView shows a queue.
+// QueueView describes a queue for the API.
 func (v *View) QueueView(q *fsm.Queue) task.QueueView {
-	b := v.backlogOf(q.Name)
-	out := task.QueueView{Name: q.Name, State: queueState(q), Max: q.Max, Balance: balanceOf(q), Active: q.Active, By: q.By,
+	if v.backlogs == nil {
+		v.backlogs = backlogs(v.State)
+	}
+	b := v.backlogs[q.Name]
+	out := task.QueueView{Name: q.Name, State: QueueOpen, Max: q.Max, Balance: cmp.Or(q.Balance, task.Balances[0]), Active: q.Active, By: q.By,
 		Jobs: b.jobs, Pending: b.pending, Backoff: b.waits}
 	if b.oldest > 0 {
-		age := v.Ago(b.oldest).Seconds()
-		out.OldestSeconds = &age
+		out.OldestSeconds = new(v.Ago(b.oldest).Seconds())
 	}
 	if v.leads {
 		out.StartDelay = v.metrics.StartDelay(q.Name)
 	}
 	if q.Paused {
-		out.Note = "lanjobs queue resume " + q.Name
+		out.State, out.Note = QueuePaused, "lanjobs queue resume "+q.Name
+	} else if q.Max > 0 && q.Active >= q.Max {
+		out.State = QueueFull
 	}
 	return out
 }
 
-func balanceOf(q *fsm.Queue) task.Balance { return cmp.Or(q.Balance, task.Balances[0]) }
-
-func queueState(qu *fsm.Queue) string {
-	switch {
-	case qu.Paused:
-		return QueuePaused
-	case qu.Max > 0 && qu.Active >= qu.Max:
-		return QueueFull
-	}
-	return QueueOpen
-}
-
-// place counts the other jobs in a job's queue that have waiting work: ahead are those with a higher priority, beside those with the same
+// queuePosition counts the other jobs in a job's queue that have waiting work: ahead are those with a higher priority, beside those with the same
 // one. It returns nil if the job itself has no waiting work.
-func place(s *fsm.State, j *fsm.Job) (ahead, beside *int) {
+func queuePosition(s *fsm.State, j *fsm.Job) (ahead, beside *int) {
 	if pending, _ := pendingOf(j); pending == 0 || j.Paused || j.State.Final() {
 		return nil, nil
 	}

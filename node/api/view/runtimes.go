@@ -7,17 +7,16 @@ import (
 	"lanjobs/task"
 )
 
-// maxSample bounds how many shards of a stage are measured. In a larger stage they are spread evenly.
+// maxSample limits how many shards of a stage are used for run time statistics. Larger stages are sampled evenly.
 const maxSample = 10_000
 
-// runTimes returns the run times of a stage's successful shards, by the cluster clock. It looks at no more than most shards, spread evenly,
-// and leaves out those that were skipped.
-func runTimes(st *fsm.Stage, most int) []task.Millis {
+// runTimes returns the run times of a stage's successful shards. It samples up to limit shards evenly, and ignores skipped shards.
+func runTimes(st *fsm.Stage, limit int) []task.Millis {
 	if st.Counts[task.ShardSucceeded] == 0 {
 		return nil
 	}
-	step := max((st.Len()+most-1)/most, 1)
-	out := make([]task.Millis, 0, min(st.Counts[task.ShardSucceeded], int32(most)))
+	step := max((st.Len()+limit-1)/limit, 1)
+	out := make([]task.Millis, 0, min(st.Counts[task.ShardSucceeded], int32(limit)))
 	for k := 0; k < st.Len(); k += step {
 		if sh := st.At(k); sh.State == task.ShardSucceeded && sh.Tries > 0 && sh.Skipped() == "" {
 			out = append(out, sh.Ended.Sub(sh.Granted))
@@ -26,7 +25,7 @@ func runTimes(st *fsm.Stage, most int) []task.Millis {
 	return out
 }
 
-// percentile returns the smallest value that is at least as large as percent of the sorted values.
+// percentile returns a percentile of sorted values, by the nearest-rank method.
 func percentile(sorted []task.Millis, percent int) task.Millis {
 	return sorted[(len(sorted)*percent+99)/100-1]
 }
@@ -41,15 +40,16 @@ func spread(times []task.Millis) (p50, p99, timeout *float64) {
 	return &a, &b, &c
 }
 
-// plainTimeouts are round numbers of seconds. Each is less than 1.5 times the previous one, so that the first one above 2 × P99 is below 3
-// × P99.
-var plainTimeouts = []float64{10, 12, 15, 20, 25, 30, 40, 50, 60, 75, 90, 120, 150, 180, 240, 300, 360, 480, 600, 720, 900, 1200, 1500, 1800, 2400, 3000,
+// roundTimeouts are the round timeouts, in seconds, that lanjobs may suggest. Each is at most 1.5 times the previous one, so rounding up to
+// one of them adds at most half.
+var roundTimeouts = []float64{10, 12, 15, 20, 25, 30, 40, 50, 60, 75, 90, 120, 150, 180, 240, 300, 360, 480, 600, 720, 900, 1200, 1500, 1800, 2400, 3000,
 	3600, 4500, 5400, 7200, 9000, 10800, 14400, 18000, 21600, 28800, 36000, 43200, 57600, 72000, 86400, 129600}
 
-// suggestTimeout returns 2 to 3 times P99, but at least 10 s, because a slow disk could delay a shorter task beyond its timeout.
+// suggestTimeout returns 2 to 3 times the 99th percentile of run times. It returns at least 10 s, because a slow disk could delay a short
+// task beyond a smaller timeout.
 func suggestTimeout(p99 task.Millis) float64 {
 	want := 2 * Seconds(p99)
-	for _, t := range plainTimeouts {
+	for _, t := range roundTimeouts {
 		if t >= want {
 			return t
 		}
@@ -58,8 +58,8 @@ func suggestTimeout(p99 task.Millis) float64 {
 	return float64((int64(want)/day + 1) * day)
 }
 
-// measured adds the run times of a job's shards to its view.
-func measured(out *task.JobView, j *fsm.Job) {
+// addRunTimes adds the run times of a job's shards to its view.
+func addRunTimes(out *task.JobView, j *fsm.Job) {
 	var all []task.Millis
 	var slowest float64
 	for i := range j.Stages {
@@ -74,4 +74,92 @@ func measured(out *task.JobView, j *fsm.Job) {
 	if out.P50Seconds, out.P99Seconds, _ = spread(all); len(all) > 0 {
 		out.SuggestedTimeout = &slowest
 	}
+}
+
+const (
+	// enoughDone is how many shards of a stage must have succeeded before the others are estimated from them.
+	enoughDone = 3
+	// leftSample limits how many shards of a stage are sampled to estimate the remaining time. It is small, because a list has many jobs.
+	leftSample = 500
+	// usualLooks bounds how many jobs are searched for earlier runs.
+	usualLooks = 10_000
+)
+
+// estimator estimates the remaining and the usual run time of jobs.
+type estimator struct {
+	*fsm.State
+	successes map[string]*fsm.Job // caches the newest successful job of each name
+}
+
+// lastSuccess returns the newest successful job of a name, or nil.
+func (e *estimator) lastSuccess(name string) *fsm.Job {
+	if e.successes == nil {
+		e.successes = map[string]*fsm.Job{}
+		for j := range NewestJobs(e.State, usualLooks) {
+			if j.State == task.JobSucceeded && e.successes[j.Spec.Name] == nil {
+				e.successes[j.Spec.Name] = j
+			}
+		}
+	}
+	return e.successes[name]
+}
+
+// estimate sets how long a job still takes, and how long it usually takes. The time of an unfinished stage is: waiting shards × median run
+// time ÷ parallel shards. The median comes from this job or the last successful one.
+func (e *estimator) estimate(out *task.JobView, j *fsm.Job) {
+	if j.State.Final() {
+		return
+	}
+	earlier := e.lastSuccess(j.Spec.Name)
+	if earlier != nil && earlier.Started > 0 {
+		out.UsualSeconds = new(float64(earlier.Ended-earlier.Started) / 1000)
+	}
+	if j.State != task.JobRunning || j.Cancelling || j.Paused {
+		return
+	}
+	var left float64
+	for i := range j.Stages {
+		st := &j.Stages[i]
+		if st.State.Done() {
+			continue
+		}
+		times, pending := runTimes(st, leftSample), int(st.Counts[task.ShardPending])
+		if len(times) < enoughDone && earlier != nil && i < len(earlier.Stages) && earlier.Spec.Stages[i].Name == j.Spec.Stages[i].Name {
+			times = runTimes(&earlier.Stages[i], leftSample)
+			if st.Len() == 0 { // the stage gets its shards only when it starts
+				pending = earlier.Stages[i].Len()
+			}
+		} else if len(times) < enoughDone {
+			return
+		}
+		if len(times) == 0 {
+			return
+		}
+		slices.Sort(times)
+		median := percentile(times, 50)
+		atOnce := max(out.Shards.Running+out.Shards.Assigned, 1)
+		if limit := j.Spec.Stages[i].Parallelism; limit > 0 {
+			atOnce = min(atOnce, limit)
+		}
+		atOnce = min(atOnce, max(pending+st.Active(), 1))
+		left += Seconds(median*task.Millis(pending)+e.remaining(st, median)) / float64(atOnce)
+	}
+	if left > 0 {
+		out.LeftSeconds = &left
+	}
+}
+
+// remaining returns the total remaining time of a stage's running shards. median is the expected run time of a shard.
+func (e *estimator) remaining(st *fsm.Stage, median task.Millis) (sum task.Millis) {
+	step, seen := max((st.Len()+leftSample-1)/leftSample, 1), 0
+	for k := 0; k < st.Len() && seen < st.Active(); k += step {
+		if sh := st.At(k); sh.State == task.ShardRunning || sh.State == task.ShardAssigned {
+			sum += max(median-e.Clock.Sub(sh.Granted), 0)
+			seen++
+		}
+	}
+	if seen == 0 {
+		return median * task.Millis(st.Active()) / 2
+	}
+	return sum * task.Millis(st.Active()) / task.Millis(seen)
 }

@@ -15,9 +15,9 @@ import (
 const (
 	ScheduleActive  = "active"
 	SchedulePaused  = "paused"
-	ScheduleBlocked = "blocked" // it cannot run, because there is no leader
-	ScheduleOver    = "over"    // it has no further run
-	ScheduleInvalid = "invalid" // this machine does not know its time zone
+	ScheduleBlocked = "blocked" // the schedule cannot run, because there is no leader
+	ScheduleOver    = "over"    // the schedule has no further runs
+	ScheduleInvalid = "invalid" // this machine does not know the schedule's time zone
 )
 
 // ScheduleView returns a schedule with its next n runs. This machine computes them; the leader decides when the schedule really runs.
@@ -27,74 +27,53 @@ func (v *View) ScheduleView(s *fsm.Schedule, n int) task.ScheduleView {
 		Labels: slices.Clone(s.Spec.Labels), Created: time.UnixMilli(s.Created).UTC(), By: s.By, Next: []task.OccurrenceView{}, Runs: []task.RunView{},
 		Fired: s.Fired, Missed: s.Missed, Skipped: s.Skipped}
 	out.Schedule.Paused = s.Paused
+	zone := time.UTC
 	c, err := schedule.Compile(spec, s.Name, time.UnixMilli(s.Created))
-	if err != nil {
+	if err == nil {
+		zone, out.Next = c.Zone(), nextRuns(s, c, v.now, max(n, 1))
+	}
+	switch {
+	case err != nil:
 		out.State, out.Note = ScheduleInvalid, "this machine cannot compute its next runs: "+task.Explain(err).Detail
-	} else {
-		from := v.now
-		if last := time.UnixMilli(s.LastDue); last.After(from) {
-			from = last // nothing before that fires again
-		}
-		done := plan.Done(s)
-		var next []schedule.Occurrence
-		for o, more := c.Next(from); more && len(next) < max(n, 1); o, more = c.Upcoming(o, done) {
-			if _, _, fired := done(o.Planned); !fired {
-				next = append(next, o)
-			}
-		}
-		if len(next) == 0 {
-			out.State = ScheduleOver
-		}
-		for _, o := range next[:min(n, len(next))] {
-			out.Next = append(out.Next, occurrence(o, c.Zone()))
-		}
+	case len(out.Next) == 0:
+		out.State, out.Note = ScheduleOver, "has no further runs"
+	case s.Paused:
+		out.State, out.Note = SchedulePaused, "lanjobs schedule resume "+s.Name
+	case v.halted():
+		out.State, out.Note, n = ScheduleBlocked, "cannot run: "+v.sinceHalt()+"; what helps: lanjobs status", 0
+	case s.Waiting != nil:
+		out.Note = fmt.Sprintf("the next run starts when %s has ended", Running(v.State, s))
 	}
-	if s.Paused && out.State == ScheduleActive {
-		out.State = SchedulePaused
-	}
-	if out.State == ScheduleActive && v.halted() {
-		out.State, out.Next = ScheduleBlocked, out.Next[:0]
+	out.Next = out.Next[:min(n, len(out.Next))]
+	stored := func(nominal string, due int64) *task.OccurrenceView {
+		return new(occurrence(schedule.Occurrence{Nominal: nominal, Planned: time.UnixMilli(due), Due: time.UnixMilli(due)}, zone))
 	}
 	if s.LastNominal != "" {
-		out.Last = settled(s.LastNominal, s.LastDue, c)
+		out.Last = stored(s.LastNominal, s.LastDue)
 	}
 	if w := s.Waiting; w != nil {
-		out.Waiting = settled(w.Nominal, w.Due, c)
+		out.Waiting = stored(w.Nominal, w.Due)
 	}
 	for _, id := range slices.Backward(s.Recent) {
 		if j := v.Jobs.Get(id); j != nil {
 			out.Runs = append(out.Runs, task.RunView{ID: j.ID, State: j.State, ScheduledFor: WallTime(j.ScheduledFor), Started: WallTime(j.Started), Ended: WallTime(j.Ended)})
 		}
 	}
-	if out.Note == "" {
-		out.Note = v.scheduleNote(s, out.State)
-	}
 	return out
 }
 
-// scheduleNote returns the most important fact about a schedule.
-func (v *View) scheduleNote(s *fsm.Schedule, state string) string {
-	switch {
-	case state == SchedulePaused:
-		return "lanjobs schedule resume " + s.Name
-	case state == ScheduleBlocked:
-		return "cannot run: " + v.sinceHalt() + "; what helps: lanjobs status"
-	case state == ScheduleOver:
-		return "has no further runs"
-	case s.Waiting != nil:
-		return fmt.Sprintf("the next run starts when %s has ended", Running(v.State, s))
+// nextRuns returns up to n future runs of a schedule.
+func nextRuns(s *fsm.Schedule, c *schedule.Calendar, from time.Time, n int) []task.OccurrenceView {
+	if last := time.UnixMilli(s.LastDue); last.After(from) {
+		from = last // runs before the last one never start, even if the clock was set back
 	}
-	return ""
-}
-
-// settled returns an occurrence that the ledger stores by its name and planned time.
-func settled(nominal string, due int64, c *schedule.Calendar) *task.OccurrenceView {
-	zone := time.UTC
-	if c != nil {
-		zone = c.Zone()
+	out, done := []task.OccurrenceView{}, plan.Done(s)
+	for o, more := c.Next(from); more && len(out) < n; o, more = c.Upcoming(o, done) {
+		if _, _, fired := done(o.Planned); !fired {
+			out = append(out, occurrence(o, c.Zone()))
+		}
 	}
-	out := occurrence(schedule.Occurrence{Nominal: nominal, Planned: time.UnixMilli(due), Due: time.UnixMilli(due)}, zone)
-	return &out
+	return out
 }
 
 func occurrence(o schedule.Occurrence, zone *time.Location) task.OccurrenceView {

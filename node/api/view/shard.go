@@ -1,13 +1,15 @@
 package view
 
 import (
+	"iter"
 	"slices"
+	"sort"
 
 	"lanjobs/fsm"
 	"lanjobs/task"
 )
 
-// ShardView returns a shard of a job. With attempts it includes the history of its attempts.
+// ShardView describes shard k of stage i for the API. If attempts is true, it includes the shard's attempts.
 func (v *View) ShardView(j *fsm.Job, i, k int, attempts bool) task.ShardView {
 	sh, spec := j.Shard(i, k), &j.Spec.Stages[i]
 	out := task.ShardView{Stage: spec.Name, Shard: k, State: v.ShardState(j, i, sh), Attempt: int(sh.Tries), Failures: int(sh.Fails),
@@ -24,17 +26,14 @@ func (v *View) ShardView(j *fsm.Job, i, k int, attempts bool) task.ShardView {
 		out.Execution = sh.Token.Execution()
 	}
 	if sh.State.Leased() {
-		left := max(Seconds(sh.Due.Sub(v.Clock)), 0)
-		out.LeaseSeconds = &left
+		out.LeaseSeconds = new(max(Seconds(sh.Due.Sub(v.Clock)), 0))
 		out.Progress = v.progress(sh.Token)
 	}
 	if out.State == StateBackoff {
-		wait := Seconds(sh.Due.Sub(v.Clock))
-		out.RetrySeconds = &wait
+		out.RetrySeconds = new(Seconds(sh.Due.Sub(v.Clock)))
 	}
 	if x := sh.Extra; x != nil && x.Checkpoint.Seq > 0 {
-		age := max(Seconds(v.Clock.Sub(x.CheckpointAt)), 0)
-		out.CheckpointSeq, out.CheckpointAge = x.Checkpoint.Seq, &age
+		out.CheckpointSeq, out.CheckpointAge = x.Checkpoint.Seq, new(max(Seconds(v.Clock.Sub(x.CheckpointAt)), 0))
 	}
 	if attempts {
 		out.History = Attempts(v.State, j, i, k)
@@ -42,7 +41,7 @@ func (v *View) ShardView(j *fsm.Job, i, k int, attempts bool) task.ShardView {
 	return out
 }
 
-// States that are shown but are not a task.ShardState.
+// Additional shard states that only the API shows. In the ledger, these shards are pending.
 const (
 	StateBackoff = "backoff"
 	StateWaiting = "waiting"
@@ -71,8 +70,8 @@ func (v *View) progress(t task.Token) string {
 	return v.sessions.Progress(t)
 }
 
-// Weigh returns the approximate size of a shard in an answer, so that a page with large shards can end early.
-func Weigh(s *task.ShardView) int {
+// ShardSize returns the approximate size of a shard's JSON, so that a page with large shards can end early.
+func ShardSize(s *task.ShardView) int {
 	n := 400 + len(s.Item) + len(s.Why)
 	for _, kv := range s.Outputs {
 		n += len(kv.Name) + len(kv.Value) + 24
@@ -81,4 +80,98 @@ func Weigh(s *task.ShardView) int {
 		n += 400 + len(s.History[i].Tail) + len(s.History[i].Reason)
 	}
 	return n
+}
+
+// Attempts returns the attempts of a shard, the oldest first.
+func Attempts(s *fsm.State, j *fsm.Job, i, k int) []task.AttemptView {
+	sh := j.Shard(i, k)
+	var out []task.AttemptView
+	recorded := false // whether the history has the newest attempt; it has a successful one only if the exit code was not 0
+	for n := range sh.History() {
+		a := &sh.History()[n]
+		out = append(out, endedAttempt(s, j, i, k, a))
+		recorded = a.Token == sh.Token
+	}
+	if sh.State.Leased() || sh.State == task.ShardSucceeded && sh.Tries > 0 && !recorded {
+		out = append(out, currentAttempt(s, j, i, k, sh))
+	}
+	return out
+}
+
+// endedAttempt describes an attempt from a shard's history for the API.
+func endedAttempt(s *fsm.State, j *fsm.Job, i, k int, a *task.AttemptRecord) task.AttemptView {
+	o := &a.Outcome
+	out := task.AttemptView{Stage: j.Spec.Stages[i].Name, Shard: k, Attempt: a.Number, Node: a.Node, NodeName: NameOf(s, a.Node), Token: a.Token,
+		Execution: a.Token.Execution(), State: string(o.End), Counted: a.Counted, Seconds: Seconds(a.Ended.Sub(a.Granted)), Reason: o.String() + o.Detail(), Tail: o.Tail}
+	if o.End == task.EndExited {
+		out.ExitCode = new(o.ExitCode)
+		out.State = task.ShardFailed.String()
+		if j.Spec.Stages[i].Retry.Judge(*o) == task.VerdictSucceeded {
+			out.State = task.ShardSucceeded.String()
+		}
+	}
+	return out
+}
+
+// currentAttempt returns the running or successful attempt, which is stored in the shard itself and not in the history.
+func currentAttempt(s *fsm.State, j *fsm.Job, i, k int, sh *fsm.Shard) task.AttemptView {
+	n := s.Nodes.At(sh.Node)
+	out := task.AttemptView{Stage: j.Spec.Stages[i].Name, Shard: k, Attempt: int(sh.Tries), Node: n.Info.ID, NodeName: n.Name(), Token: sh.Token,
+		Execution: sh.Token.Execution(), State: sh.State.String(), Seconds: Seconds(s.Clock.Sub(sh.Granted))}
+	if sh.State == task.ShardSucceeded {
+		out.ExitCode, out.Seconds, out.Reason = new(0), Seconds(sh.Ended.Sub(sh.Granted)), "exit 0"
+	}
+	return out
+}
+
+// Selection selects some of a job's shards.
+type Selection struct {
+	Stage  string       // the name of a stage, or "" for all stages
+	Shards []task.Range // sorted ranges of shard numbers that do not overlap, or none for all shards
+}
+
+// Check returns an error if the selection names a stage that the job does not have.
+func (s Selection) Check(j *fsm.Job) error {
+	if s.Stage != "" && j.Spec.Stage(s.Stage) < 0 {
+		return noStage(j, s.Stage)
+	}
+	return nil
+}
+
+// HasStage reports whether stage i of a job is selected.
+func (s Selection) HasStage(j *fsm.Job, i int) bool {
+	return s.Stage == "" || s.Stage == j.Spec.Stages[i].Name
+}
+
+// All yields the stage index and shard number of each selected shard, in order.
+func (s Selection) All(j *fsm.Job) iter.Seq2[int, int] { return s.After(j, task.ShardRef{Shard: -1}) }
+
+// After is like All, but starts after the given shard.
+func (s Selection) After(j *fsm.Job, last task.ShardRef) iter.Seq2[int, int] {
+	if len(s.Shards) == 0 {
+		s.Shards = []task.Range{{Last: task.MaxShards}}
+	}
+	return func(yield func(i, k int) bool) {
+		for i, first := max(last.Stage, 0), last.Shard+1; i < len(j.Stages); i, first = i+1, 0 {
+			if !s.HasStage(j, i) {
+				continue
+			}
+			for _, r := range s.Shards {
+				for k, end := max(r.First, first), min(r.Last, j.Stages[i].Len()-1); k <= end; k++ {
+					if !yield(i, k) {
+						return
+					}
+				}
+			}
+		}
+	}
+}
+
+// Within reports whether a number is in one of the sorted ranges. Without ranges it returns true.
+func Within(rs []task.Range, k int) bool {
+	if len(rs) == 0 {
+		return true
+	}
+	i := sort.Search(len(rs), func(i int) bool { return rs[i].Last >= k })
+	return i < len(rs) && rs[i].First <= k
 }

@@ -1,6 +1,7 @@
 package view
 
 import (
+	"iter"
 	"slices"
 	"time"
 
@@ -18,23 +19,24 @@ type Source struct {
 	Clock    task.Clock
 	Ledger   Ledger
 	Sessions Sessions
-	Members  func() []Member // not called within Ledger.Read
+	Members  func() []Member // lists the cluster's machines; must not be called within Ledger.Read
 	Metrics  *observe.Metrics
 
 	failures failures
 }
 
-// Copy says how far this member's copy of the ledger may be behind if no leader is known. The zero value means that it is up to date.
-type Copy struct {
-	Orphan  bool          // no leader is known
-	Silence time.Duration // time since this member last knew one
+// Options describe how to build a View. The zero value is for a ledger that is up to date.
+type Options struct {
+	Leaderless bool          // no leader is known, so this member's copy of the ledger may be behind
+	Silence    time.Duration // time since this member last knew a leader
+	Failing    bool          // also find the machines that fail tasks which succeed elsewhere; this is slow
 }
 
-// View is the data from which answers are made: the state of the ledger, and what this member knows at the moment. It is valid only within
-// one call of Look.
+// View is the data from which API responses are built: the ledger, and what this member currently knows about the others. It is valid only
+// within one call of Look.
 type View struct {
 	*fsm.State
-	Copy
+	Options
 	leads    bool
 	leader   task.NodeID
 	out      bool // this machine is no longer part of its cluster
@@ -42,20 +44,23 @@ type View struct {
 	sessions Sessions
 	metrics  *observe.Metrics
 	members  map[task.NodeID]Member
-	voters   *electorate
-	explains *why.Explainer               // see Why
-	failing  map[task.NodeID]plan.Failing // only within LookAtNodes
-	backlogs map[string]*backlog          // see backlogOf
+	voters   *voterState
+	explains *why.Explainer               // created by Why on first use
+	failing  map[task.NodeID]plan.Failing // the machines that fail tasks unusually often; set only with Options.Failing
+	backlogs map[string]backlog           // the waiting work of each queue, counted on first use
 	times    estimator
 }
 
 // Look calls f with a view. f must be fast and must not keep references to the state.
-func (s *Source) Look(c Copy, f func(*View)) {
+func (s *Source) Look(o Options, f func(*View)) {
 	st := s.Ledger.Standing()
-	v := &View{Copy: c, leads: st.Leads, leader: st.LeaderFor(s.Self), out: st.Out, now: s.Clock.Wall().UTC(), sessions: s.Sessions, metrics: s.Metrics,
+	v := &View{Options: o, leads: st.Leads, leader: st.LeaderFor(s.Self), out: st.Out, now: s.Clock.Wall().UTC(), sessions: s.Sessions, metrics: s.Metrics,
 		members: map[task.NodeID]Member{}}
-	if v.Orphan {
+	if o.Leaderless {
 		v.leads, v.leader = false, ""
+	}
+	if o.Failing {
+		v.failing = s.failures.recent(s.Ledger, s.Clock.Awake())
 	}
 	members := slices.Clone(s.Members())
 	for i, m := range members {
@@ -65,18 +70,24 @@ func (s *Source) Look(c Copy, f func(*View)) {
 	v.voters = voters(members, s.Self, st.Silence)
 	s.Ledger.Read(func(state *fsm.State) {
 		v.State, v.times.State = state, state
-		v.voters.name(state)
 		f(v)
 	})
 }
 
-// LookAtNodes is like Look, for views of machines: its view also knows which machines fail tasks that succeed on others.
-func (s *Source) LookAtNodes(c Copy, f func(*View)) {
-	failing := s.failures.recent(s.Ledger, s.Clock.Awake())
-	s.Look(c, func(v *View) {
-		v.failing = failing
-		f(v)
-	})
+// Present returns the machines that are members of the cluster, without those that have left.
+func (v *View) Present() []*fsm.Node {
+	return slices.DeleteFunc(slices.Clone(v.Nodes.All()), func(n *fsm.Node) bool { return n.Gone != "" })
+}
+
+// NewestJobs yields the newest n jobs, the newest first.
+func NewestJobs(s *fsm.State, n int) iter.Seq[*fsm.Job] {
+	return func(yield func(*fsm.Job) bool) {
+		left := n
+		s.Jobs.NewestFirst(func(j *fsm.Job) bool {
+			left--
+			return yield(j) && left > 0
+		})
+	}
 }
 
 // seen returns what the leader knows about a node. It returns false if this member does not lead.
@@ -108,7 +119,8 @@ func (v *View) Heard(id task.NodeID) (ago time.Duration, known bool) {
 	return seen.Ago, known
 }
 
-// Ago returns the time since a leader's wall clock showed millis. It is only for people, because it compares the clocks of two machines.
+// Ago returns the time since a timestamp of the leader, given in Unix milliseconds. Use it only for display, because it compares the clocks
+// of two machines.
 func (v *View) Ago(millis int64) time.Duration {
 	if millis == 0 {
 		return 0
@@ -116,18 +128,9 @@ func (v *View) Ago(millis int64) time.Duration {
 	return max(v.now.Sub(time.UnixMilli(millis)), 0)
 }
 
-// Present calls f for each machine that is a member.
-func Present(s *fsm.State, f func(*fsm.Node)) {
-	for _, n := range s.Nodes.All() {
-		if n.Gone == "" {
-			f(n)
-		}
-	}
-}
-
 // Silent reports whether a machine does not answer, according to the ledger or, while no leader is known, to this member.
 func (v *View) Silent(n *fsm.Node) bool {
-	if v.Orphan {
+	if v.Leaderless {
 		if m, known := v.members[n.Info.ID]; known {
 			return m.Away > 0
 		}

@@ -2,6 +2,7 @@ package view
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -10,21 +11,21 @@ import (
 	"lanjobs/task/duration"
 )
 
-// NoLeader returns the error for a change while there is no leader: which machines are missing, what keeps running, and what to do.
-func (s *Source) NoLeader() *task.Problem {
+// NoLeader returns the error for a request that needs a leader while there is none. The error says which machines are missing, how long
+// tasks keep running, and what to do.
+func (s *Source) NoLeader() (p *task.Problem) {
 	st := s.Ledger.Standing()
-	if st.Leads || st.Leader != "" && st.Leader != s.Self {
-		var name string
-		s.Ledger.Read(func(state *fsm.State) { name = NameOf(state, st.LeaderFor(s.Self)) })
-		return task.NewProblem(task.ErrNoLeader, name+" leads, but has not answered in time.", "Try again in a few seconds; repeating is safe.")
-	}
 	e := voters(s.Members(), s.Self, st.Silence)
-	var longest task.Millis
 	s.Ledger.Read(func(state *fsm.State) {
-		e.name(state)
+		if st.Leads || st.Leader != "" && st.Leader != s.Self {
+			p = task.NewProblem(task.ErrNoLeader, NameOf(state, st.LeaderFor(s.Self))+" leads, but has not answered in time.", "Try again in a few seconds; repeating is safe.")
+			return
+		}
+		var longest task.Millis
 		state.Leases.Each(func(l *fsm.Lease) { longest = max(longest, l.Due.Sub(state.Clock)) })
+		p = task.NewProblem(task.ErrNoLeader, e.sentence(state)+".", e.advice(longest))
 	})
-	return task.NewProblem(task.ErrNoLeader, e.sentence()+".", e.advice(longest))
+	return p
 }
 
 // restartTime is how long the restart of a node may take.
@@ -37,25 +38,21 @@ func (s *Source) OnlyVoterOff() bool {
 	return st.Leader == "" && e.voters == 1 && e.lost() && e.silence >= restartTime
 }
 
-// electorate describes the voters as this member sees them.
-type electorate struct {
+// voterState describes the voters as this member sees them.
+type voterState struct {
 	voters, answering int
 	away              []Member
-	names             []string      // names of those away, with the reason
-	silence           time.Duration // time since this member last knew a leader; its information about the others may be as old
+	silence           time.Duration // time since this member last knew a leader
 }
 
 // electionTime is how long an election may take. A member that knows no leader for longer may have lost its own network connection.
 const electionTime = 5 * time.Second
 
-func voters(members []Member, self task.NodeID, silence time.Duration) *electorate {
-	e := &electorate{silence: silence}
+func voters(members []Member, self task.NodeID, silence time.Duration) *voterState {
+	members = slices.DeleteFunc(slices.Clone(members), func(m Member) bool { return m.Role != RoleLeader && m.Role != RoleVoter })
+	e := &voterState{voters: len(members), silence: silence}
 	for _, m := range members {
-		if m.Role != RoleLeader && m.Role != RoleVoter {
-			continue
-		}
-		e.voters++
-		if m.ID != self && silence > 0 && alone(members) { // the only voter leads whenever it runs, so it is away
+		if e.voters == 1 { // a single voter leads whenever it runs, so it has been away for as long as there is no leader
 			m.Away = max(m.Away, silence)
 		}
 		if m.Away == 0 && m.Disk == "" || m.ID == self {
@@ -67,54 +64,41 @@ func voters(members []Member, self task.NodeID, silence time.Duration) *electora
 	return e
 }
 
-// alone reports whether the cluster has only one voter.
-func alone(members []Member) bool {
-	n := 0
-	for _, m := range members {
-		if m.Role == RoleLeader || m.Role == RoleVoter {
-			n++
-		}
-	}
-	return n == 1
-}
-
-func (e *electorate) name(s *fsm.State) {
+// missing names the voters that are away, each with the reason.
+func (e *voterState) missing(s *fsm.State) string {
+	var texts []string
 	for _, m := range e.away {
-		text := string(m.ID)
-		n := s.Nodes.Get(m.ID)
-		if n != nil {
-			text = n.Info.Name
-		}
-		switch {
+		reason := " silent " + duration.Long(m.Away.Seconds())
+		switch n := s.Nodes.Get(m.ID); {
 		case n != nil && !n.Online && n.Reason == task.ReasonAsleep:
-			text += " asleep " + duration.Long(m.Away.Seconds())
+			reason = " asleep " + duration.Long(m.Away.Seconds())
 		case n != nil && n.Laptop():
-			text += " silent " + duration.Long(m.Away.Seconds()) + ", asleep?"
+			reason += ", asleep?"
 		case m.Away == 0:
-			text += ", whose disk " + m.Disk.String()
-		default:
-			text += " silent " + duration.Long(m.Away.Seconds())
+			reason = ", whose disk " + m.Disk.String()
 		}
-		e.names = append(e.names, text)
+		texts = append(texts, NameOf(s, m.ID)+reason)
 	}
+	return strings.Join(texts, "; ")
 }
 
-func (e *electorate) needed() int { return e.voters/2 + 1 }
+func (e *voterState) needed() int { return e.voters/2 + 1 }
 
-func (e *electorate) lost() bool { return e.voters > 0 && e.answering < e.needed() }
+func (e *voterState) lost() bool { return e.voters > 0 && e.answering < e.needed() }
 
-// electionLong is the duration after which an election must have a problem.
+// electionLong is how long an election may last before it is reported as stuck.
 const electionLong = 30 * time.Second
 
 // stuck reports whether enough voters answer but still elect no leader.
-func (e *electorate) stuck() bool { return !e.lost() && e.silence >= electionLong }
+func (e *voterState) stuck() bool { return !e.lost() && e.silence >= electionLong }
 
-func (e *electorate) sentence() string {
+// sentence explains why there is no leader.
+func (e *voterState) sentence(s *fsm.State) string {
 	switch {
 	case e.voters == 0:
 		return "no member that can lead answers"
 	case e.voters == 1 && e.lost():
-		return "the cluster cannot take changes: its only voter does not answer (" + e.names[0] + ")"
+		return "the cluster cannot take changes: its only voter does not answer (" + e.missing(s) + ")"
 	case e.stuck():
 		return fmt.Sprintf("nobody has led for %s, although %d of %s answer", duration.Long(e.silence.Seconds()), e.answering, task.Count(e.voters, "voter"))
 	case !e.lost():
@@ -129,10 +113,10 @@ func (e *electorate) sentence() string {
 		verb = "answers"
 	}
 	return fmt.Sprintf("the cluster cannot take changes: %d of %s %s, %d are needed (%s)",
-		e.answering, task.Count(e.voters, "voter"), verb, e.needed(), strings.Join(e.names, "; "))
+		e.answering, task.Count(e.voters, "voter"), verb, e.needed(), e.missing(s))
 }
 
-func (e *electorate) advice(longest task.Millis) string {
+func (e *voterState) advice(longest task.Millis) string {
 	if e.stuck() {
 		return "To find out why they elect no leader, run on each of them: lanjobs doctor. What else helps: lanjobs help lost-quorum"
 	}

@@ -1,20 +1,19 @@
 package view
 
 import (
-	"sort"
 	"strconv"
 	"strings"
 	"time"
-	"unicode"
 	"unicode/utf8"
 
 	"lanjobs/task"
+	"lanjobs/task/names"
 )
 
 // MaxNamed is how many machines, jobs or ids one sentence lists.
 const MaxNamed = 3
 
-// maxEcho is how many characters of a user's input an answer repeats.
+// maxEcho limits how many characters of a user's input an error message repeats.
 const maxEcho = 80
 
 // Quote quotes a user's input, shortened to maxEcho characters.
@@ -25,36 +24,19 @@ func Quote(s string) string {
 	return strconv.Quote(s)
 }
 
-// OneLine reports whether a text is valid UTF-8 without control characters and has at most n bytes.
-func OneLine(s string, n int) bool {
-	return len(s) <= n && utf8.ValidString(s) && !strings.ContainsFunc(s, unicode.IsControl)
-}
-
-// Seconds converts a duration for a view.
+// Seconds converts milliseconds to seconds.
 func Seconds(m task.Millis) float64 { return float64(m) / 1000 }
 
-// WallTime converts a leader's wall clock for a view; 0 becomes nil.
+// WallTime converts Unix milliseconds to a time in UTC. It returns nil for 0.
 func WallTime(millis int64) *time.Time {
 	if millis == 0 {
 		return nil
 	}
-	t := time.UnixMilli(millis).UTC()
-	return &t
+	return new(time.UnixMilli(millis).UTC())
 }
 
-// Invalid returns an error about the request itself.
+// Invalid returns the error for an invalid request, with a hint for the user.
 func Invalid(detail, hint string) error { return task.NewProblem(task.ErrInvalid, detail, hint) }
 
-// Within reports whether a number is in one of the sorted ranges. Without ranges it returns true.
-func Within(rs []task.Range, k int) bool {
-	if len(rs) == 0 {
-		return true
-	}
-	i := sort.Search(len(rs), func(i int) bool { return rs[i].Last >= k })
-	return i < len(rs) && rs[i].First <= k
-}
-
-func PlainName(s string) bool {
-	plain := func(r rune) bool { return r >= 'a' && r <= 'z' || r >= '0' && r <= '9' || r == '-' }
-	return s != "" && len(s) <= task.MaxNameLength && strings.IndexFunc(s, func(r rune) bool { return !plain(r) }) < 0 && s[0] != '-' && s[len(s)-1] != '-'
-}
+// PlainName reports whether s is a valid name for a queue, channel or cluster.
+func PlainName(s string) bool { return names.Valid(s) && !strings.HasSuffix(s, "-") }

@@ -8,7 +8,6 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
-	"lanjobs/node/leader"
 	"lanjobs/node/observe"
 	"lanjobs/task"
 	"lanjobs/transport"
@@ -23,7 +22,7 @@ type (
 	Role     = view.Role
 )
 
-// The parts that a machine can have in Raft.
+// The roles that a machine can have in Raft.
 const (
 	RoleLeader  = view.RoleLeader
 	RoleVoter   = view.RoleVoter
@@ -39,24 +38,23 @@ type Leader interface {
 	Remove(ctx context.Context, c *fsm.SetNode, force bool) (fsm.Result, error)
 	// SubmitAll commits jobs in order under new ids. It returns one result and one error per job.
 	SubmitAll(ctx context.Context, jobs []fsm.SubmitJob) ([]fsm.Result, []error)
-	// TestChannel sends a message without alerts to a channel; the error says why the service did not accept it.
+	// TestChannel sends a test message to an alert channel. It returns an error if the receiving service does not accept the message.
 	TestChannel(ctx context.Context, channel string, id task.RequestID) error
 	view.Sessions
 }
 
-// Peers are the other members.
+// Peers lets the API reach the other members.
 type Peers interface {
 	// Forward sends a request to the leader. It returns task.ErrNoLeader if no leader answered in time; the request may have been executed
 	// anyway.
 	Forward(ctx context.Context, r *transport.APIRequest) (*transport.APIReply, error)
 	// Call implements transport.Caller.
 	Call(ctx context.Context, to task.NodeID, method transport.Method, request, reply any) error
-	// Members lists the machines by Raft's configuration and the address book, this one included. It is not called within
-	// Ledger.Read.
+	// Members lists all machines of the cluster, including this one. It must not be called within Ledger.Read.
 	Members() []Member
 }
 
-// Audit is this member's audit log; *observe.Audit is one.
+// Audit reads this member's audit log. *observe.Audit implements it.
 type Audit interface {
 	Query(ctx context.Context, f observe.Filter) (events []task.Event, more bool, err error)
 	Follow(ctx context.Context, f observe.Filter, use func([]task.Event) error) error
@@ -65,19 +63,19 @@ type Audit interface {
 
 // Machine has the operations on this machine itself, such as init and leave.
 type Machine interface {
-	// Init makes a this-machine-only node the first member of a cluster.
+	// Init creates a cluster with this standalone node as its first member.
 	Init(ctx context.Context, b transport.InitBody, by string) (*transport.InitView, error)
 	// Leave takes this machine out of its cluster. It returns once that is decided, before the machine has stopped.
 	Leave(ctx context.Context, b transport.LeaveBody, by string) error
 	// Backup returns a consistent copy of the ledger, as the body for GET /v1/backup.
 	Backup(ctx context.Context) ([]byte, error)
-	// Survey tells who is left of the cluster.
+	// Survey reports which members can still be reached, to prepare a recovery.
 	Survey(ctx context.Context) (*transport.RecoverView, error)
 	// Recover makes this machine the only voter after a majority was lost. It returns once that is decided.
 	Recover(ctx context.Context, b transport.RecoverBody, by string) (*transport.RecoverView, error)
 }
 
-// Pairing is the leader's list of machines and people that wait to be let in by their code.
+// Pairing is the leader's list of machines and people that wait for their pairing code to be typed.
 type Pairing interface {
 	Waiting() []transport.PairingView
 	// Check finds the waiting machine that has a code, and returns it with an id for the approval.
@@ -86,11 +84,23 @@ type Pairing interface {
 	Refuse(pairing, by string) error
 }
 
-// Config is what an API is built from.
+// Process describes and stops the operating system process of this node.
+type Process interface {
+	Process() transport.ProcessView
+	// Stop begins an orderly shutdown of the node, shortly after it returns. A node that stays off gives its vote away first.
+	Stop(staysOff bool)
+}
+
+// Doctor checks this machine and its connections to the others. It may take some seconds.
+type Doctor interface {
+	Doctor(ctx context.Context) *task.DoctorView
+}
+
+// Config has the dependencies of an API.
 type Config struct {
 	Self    task.NodeID
-	Name    string // of this machine, for people
-	Cluster string // "" = none; needed because the ledger may still be empty after a start
+	Name    string // the name of this machine
+	Cluster string // the cluster's name, or ""; used while the ledger is still empty after a start
 	Version string
 	Clock   task.Clock
 	Log     *slog.Logger
@@ -99,36 +109,26 @@ type Config struct {
 	Peers   Peers
 	Machine Machine
 	Files   Files
-	Doctor  Doctor          // nil = no checks
+	Doctor  Doctor          // if nil, POST /v1/doctor is not available
 	Process Process         // nil if the node is embedded in a command
 	Pairing Pairing         // nil if this machine is in no cluster
-	Notices func() []string // what status says about this machine itself; may be nil
-	Audit   Audit           // nil where Standing.Copy is false
+	Notices func() []string // returns the warnings about this machine that "lanjobs status" shows; may be nil
+	Audit   Audit           // stays empty on a member without a copy of the ledger
 	Metrics *observe.Metrics
 	History *observe.History
-	// NewID makes a request id for a write that has none: random, different at every call.
+	// NewID returns a new random request id. It is called for write requests that have none.
 	NewID func() task.RequestID
 }
 
-// Validate returns all faults at once.
-func (c *Config) Validate() error {
-	var faults []error
-	for _, f := range []struct {
-		bad  bool
-		what string
-	}{
-		{c.Self == "", "Self"}, {c.Clock == nil, "Clock"}, {c.Log == nil, "Log"}, {c.Ledger == nil, "Ledger"},
-		{c.Leader == nil, "Leader"}, {c.Peers == nil, "Peers"}, {c.Machine == nil, "Machine"}, {c.NewID == nil, "NewID"},
-		{c.Metrics == nil, "Metrics"}, {c.History == nil, "History"},
+// Validate returns an error that names all missing fields.
+func (c *Config) Validate() (err error) {
+	for field, missing := range map[string]bool{
+		"Self": c.Self == "", "Clock": c.Clock == nil, "Log": c.Log == nil, "Ledger": c.Ledger == nil, "Leader": c.Leader == nil,
+		"Peers": c.Peers == nil, "Machine": c.Machine == nil, "NewID": c.NewID == nil, "Metrics": c.Metrics == nil, "History": c.History == nil,
 	} {
-		if f.bad {
-			faults = append(faults, fmt.Errorf("api: %s is missing", f.what))
+		if missing {
+			err = errors.Join(err, fmt.Errorf("api: Config.%s is missing", field))
 		}
 	}
-	return errors.Join(faults...)
+	return err
 }
-
-var (
-	_ Leader = (*leader.Leader)(nil)
-	_ Audit  = (*observe.Audit)(nil)
-)

@@ -1,0 +1,146 @@
+package web
+
+import (
+	"bytes"
+	"errors"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"unicode"
+
+	"lanjobs/task"
+	"lanjobs/transport"
+)
+
+// visit is one request from a browser. It remembers the first error: after that its API calls do nothing and return zero values, and the
+// browser gets an error page. Handlers therefore need not check each call.
+type visit struct {
+	*Site
+	frame
+	w     http.ResponseWriter
+	r     *http.Request
+	query url.Values
+	err   error
+}
+
+// handler returns an HTTP handler that calls f, and shows an error page if the visit has failed.
+func (s *Site) handler(f func(*visit)) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		v := &visit{Site: s, frame: frame{Now: s.clock.Wall(), Here: r.URL.RequestURI()}, w: w, r: r, query: r.URL.Query()}
+		if c, err := r.Cookie(themeCookie); err == nil && (c.Value == "light" || c.Value == "dark") {
+			v.Theme = c.Value
+		}
+		if f(v); v.err != nil && r.Context().Err() == nil {
+			v.showError()
+		}
+	}
+}
+
+// form is like handler, but first reads a small form from the request's body.
+func (s *Site) form(f func(*visit)) http.HandlerFunc {
+	return s.handler(func(v *visit) {
+		v.r.Body = http.MaxBytesReader(v.w, v.r.Body, 64<<10)
+		if err := v.r.ParseForm(); err != nil {
+			v.err = task.NewProblem(task.ErrInvalid, "This form could not be read: "+err.Error()+".", "Go back and try again.")
+			return
+		}
+		f(v)
+	})
+}
+
+// get sends a GET request to the API and returns the decoded response.
+func get[T any](v *visit, path string, query url.Values) (reply T) {
+	if len(query) > 0 {
+		path += "?" + query.Encode()
+	}
+	if v.err == nil {
+		v.err = v.api.Get(v.r.Context(), path, &reply)
+	}
+	return reply
+}
+
+// getItems returns the first page of a list from the API.
+func getItems[T any](v *visit, path string, query url.Values) []T {
+	return get[task.List[T]](v, path, query).Items
+}
+
+// send sends a write request to the API and decodes the response into reply, unless that is nil. The request id comes from the form, so a
+// double click acts only once. If one form causes several requests, step makes their ids differ.
+func (v *visit) send(method, path, step string, body, reply any) {
+	if v.err == nil {
+		v.err = v.api.Do(v.r.Context(), method, path, task.RequestID(v.r.PostForm.Get("request")+step), body, reply)
+	}
+}
+
+// segment returns a wildcard of the page's path, escaped for use in another path.
+func (v *visit) segment(name string) string { return url.PathEscape(v.r.PathValue(name)) }
+
+// params returns a copy of the page's query with only the named, non-empty parameters.
+func (v *visit) params(names ...string) url.Values {
+	query := maps.Clone(v.query)
+	maps.DeleteFunc(query, func(name string, values []string) bool { return values[0] == "" || !slices.Contains(names, name) })
+	return query
+}
+
+// loadFrame fetches what every page shows: the state of the cluster, and the user's name and role.
+func (v *visit) loadFrame(menu string) {
+	status := "/v1/status"
+	if v.r.URL.Path != "/" { // only the overview needs the list of recent jobs
+		status += "?no_jobs=1"
+	}
+	v.Title, v.Menu = menu, menu
+	v.Status, v.Who = new(get[task.ClusterView](v, status, nil)), get[transport.WhoView](v, "/v1/whoami", nil)
+}
+
+// loadHistory fetches the last day's numbers for a page's charts. If that fails, the page has no charts.
+func (v *visit) loadHistory() { _ = v.api.Get(v.r.Context(), "/v1/history", &v.Day) }
+
+// render executes a template and sends the page.
+func (v *visit) render(status int, file string) {
+	var out bytes.Buffer // buffered, so that a template error sends no partial page
+	if err := v.pages.ExecuteTemplate(&out, file, &v.frame); err != nil {
+		v.log.Error("cannot render a dashboard page", "page", file, "error", err)
+		http.Error(v.w, "lanjobs could not render this page: "+err.Error(), http.StatusInternalServerError)
+		return
+	}
+	v.w.Header().Set("Content-Type", "text/html; charset=utf-8")
+	v.w.WriteHeader(status)
+	text := out.Bytes()
+	if file != "new" { // a job file in the editor must come back unchanged
+		text = bytes.Map(visible, text)
+	}
+	_, _ = v.w.Write(text)
+}
+
+// showError renders the visit's error and its hint as a page.
+func (v *visit) showError() {
+	p := task.Explain(v.err)
+	status := transport.StatusOf(p)
+	if errors.Is(v.err, transport.ErrNoNode) {
+		p = &task.Problem{Detail: "No lanjobs node runs on this machine.", Hint: "Start one: lanjobs serve. Or use the cluster from here: lanjobs login MACHINE. This page reloads by itself."}
+		status = http.StatusServiceUnavailable
+	} else if status == http.StatusInternalServerError {
+		status = http.StatusBadGateway
+	}
+	if status >= http.StatusInternalServerError && v.r.Method == http.MethodGet {
+		v.w.Header().Set("Refresh", "3") // the browser retries until a node answers
+	}
+	v.frame = frame{Title: "Problem", Now: v.Now, Theme: v.Theme, Data: p}
+	v.render(status, "problem")
+}
+
+// abortDownload breaks the connection and does not return. Otherwise the browser would show a part of a file as complete.
+func (v *visit) abortDownload(err error) {
+	v.log.Warn("a download ended early", "error", err)
+	panic(http.ErrAbortHandler)
+}
+
+// visible replaces control characters and bidirectional overrides. A name could use them to reverse the text around it, or to control a
+// terminal into which it is pasted.
+func visible(r rune) rune {
+	if r < ' ' && !unicode.IsSpace(r) || r > '~' && unicode.In(r, unicode.Cc, unicode.Bidi_Control) {
+		return unicode.ReplacementChar
+	}
+	return r
+}
