@@ -21,7 +21,7 @@ var bootTypes = map[string][]string{
 	"lanjobs/task":              {"Deadlines"},
 	"lanjobs/task/runner":       {"attempt", "target", "Held", "record", "deadlineNotes"},
 	"lanjobs/task/runner/guard": {"attempt", "stopping", "Message"}, // Message: from the agent to its own guard
-	"lanjobs/node/worker":       {"attempt", "stopping", "lease", "shortLease", "renewal", "renewals", "extension", "link", "nextLook", "gapWatch"},
+	"lanjobs/node/worker":       {"attempt", "stopping", "lease", "shortLease", "renewal", "extension", "nextCheck", "gapWatch"},
 }
 
 func TestBootClocksStayOnTheirMachine(t *testing.T) {

@@ -2,45 +2,46 @@ package worker
 
 import (
 	"lanjobs/task"
+	"lanjobs/task/bell"
 	"lanjobs/task/runner"
 )
 
-// phase is how far an attempt has come on this node (see the drawing in doc.go).
+// phase is the state of an attempt on this node. The package comment shows the transitions.
 type phase uint8
 
 const (
-	phaseQueued     phase = iota // waits for a slot
-	phasePreparing               // has a slot; its spec is being fetched
-	phaseConfirming              // does not start before its first renewal is acknowledged
-	phaseStarting                // handed to the runner, which has not answered yet
+	phaseQueued     phase = iota // the attempt waits for a free slot
+	phasePreparing               // the attempt has a slot, and the worker is fetching the job's spec
+	phaseConfirming              // the attempt waits for the leader to acknowledge its first lease renewal
+	phaseStarting                // Runner.Start was called and has not returned yet
 	phaseRunning
-	phaseEnded // its report is on the way to the outbox; it has no process
+	phaseEnded // the attempt has no process, and its report is about to be queued
 )
 
 func (p phase) String() string {
 	return [...]string{"queued", "preparing", "confirming", "starting", "running", "ended"}[p]
 }
 
-// attempt is one assignment on this node, from its arrival until its report is in the outbox. The mutex of leases guards all of it except
-// writes.
+// attempt is the worker's state for one run of a shard. It exists from the assignment until the report is queued. leases.mu guards all
+// fields except writes.
 type attempt struct {
 	task.Assignment
 	lease
 	phase phase
-	gone  bool // removed from leases
+	gone  bool // the attempt was removed from the table of leases
 
-	// Settings from the attempt's stage. They are unknown while lease.guessed is set.
+	// These settings come from the attempt's stage. They are not set until the job's spec has been fetched.
 	onSleep task.OnSleep
-	pinned  bool // no other machine may run its shard
-	rolling bool // the machines of its stage take turns
+	pinned  bool // no other machine may run the attempt's shard
+	rolling bool // the stage is a broadcast that runs on a few machines at a time
 
-	giveUp   task.Boot     // if it has not started by then, it never will
-	lookNow  chan struct{} // created in phaseConfirming; closed to wake the starter
-	left     bool          // keeps running when the node stops; the restarted node takes it over
-	lapsed   bool          // told to stop because its lease ran out or too many renewals failed
-	killed   bool          // killed at its deadline
+	giveUp   task.Boot     // the attempt is abandoned if it has not started by this time
+	renewed  chan struct{} // wakes the goroutine that waits for the first lease renewal
+	left     bool          // the task keeps running while the node restarts
+	lapsed   bool          // the task was told to stop because its lease could not be renewed
+	killed   bool          // the task was killed at the deadline of its lease
 	stop     stopping
-	deferred *task.Millis // the task asked to run later, after this wait
+	deferred *task.Millis // the delay after which the task asked to be run again, or nil
 	writes   *writes
 }
 
@@ -48,7 +49,7 @@ type attempt struct {
 type stopping struct {
 	told   bool
 	reason task.StopReason
-	kill   task.Boot // when its grace is over
+	kill   task.Boot // when the grace period ends and the task is killed
 }
 
 func newAttempt(a task.Assignment) *attempt {
@@ -71,21 +72,21 @@ func reattached(h runner.Held, now task.Boot) *attempt {
 // live reports whether a process of the attempt may exist.
 func (a *attempt) live() bool { return a.phase == phaseStarting || a.phase == phaseRunning }
 
-// over reports whether the attempt will not start any more.
+// over reports whether the attempt has ended or was dropped, so that it must not be started.
 func (a *attempt) over() bool { return a.gone || a.phase == phaseEnded }
 
 // takesSlot reports whether the attempt fills one of the node's slots.
 func (a *attempt) takesSlot() bool { return a.phase != phaseQueued && a.phase != phaseEnded }
 
-// renewable reports whether renewals may name the attempt. A stopped one is renewed until its process is gone: its last checkpoint and its
-// report are then still accepted, and the shard is free at once.
+// renewable reports whether the attempt's lease may be renewed. The lease of a stopping task is renewed until its process exits, so that
+// the leader still accepts its last checkpoint and its report.
 func (a *attempt) renewable() bool {
 	return !a.fenced && !a.final && (a.phase == phaseConfirming || a.live())
 }
 
-// releases reports whether the attempt is stopped when the machine goes to sleep. It returns false while the spec is unknown, because an
+// stopsOnSleep reports whether the attempt is stopped when the machine goes to sleep. It returns false while the spec is unknown, because an
 // unwanted stop does more harm than a lease that expires.
-func (a *attempt) releases() bool {
+func (a *attempt) stopsOnSleep() bool {
 	return !a.guessed && a.onSleep != task.OnSleepKeep && a.onSleep != task.OnSleepFinish
 }
 
@@ -108,32 +109,36 @@ func (a *attempt) lapse(now task.Boot) (reason task.StopReason, grace task.Milli
 	case now >= a.deadlines.Term:
 		a.lapsed = true
 		return task.StopLeaseLost, left, true
-	case a.strict():
+	case a.tooManyFailures():
 		a.lapsed = true
 		return task.StopLeaseLost, min(a.terms.StopGrace, left), true
 	}
 	return "", 0, false
 }
 
-// nextLapse returns the attempt's next deadline.
-func (a *attempt) nextLapse() task.Boot {
-	if a.lapsed {
-		return a.deadlines.Kill
+// nextDeadline returns when leases.enforce must next act on the attempt: send SIGTERM or SIGKILL, or abandon a start that takes too long.
+func (a *attempt) nextDeadline() (at task.Boot, ok bool) {
+	switch {
+	case !a.live():
+		return a.giveUp, a.phase != phaseEnded
+	case a.fenced || a.killed:
+		return 0, false
+	case a.lapsed:
+		return a.deadlines.Kill, true
 	}
-	return a.deadlines.Term
+	return a.deadlines.Term, true
 }
 
 // stopOrder tells the runner to stop the process of one attempt.
 type stopOrder struct {
-	execution task.ExecutionID
-	token     task.Token
-	reason    task.StopReason
-	grace     task.Millis
+	token  task.Token
+	reason task.StopReason
+	grace  task.Millis
 }
 
-// tell returns a stop order, but only if it is more urgent than earlier ones: a second SIGTERM would disturb the task's shutdown. An
+// orderStop returns a stop order, but only if it is more urgent than earlier ones: a second SIGTERM would disturb the task's shutdown. An
 // attempt that is still starting gets the order from starts.started.
-func (a *attempt) tell(reason task.StopReason, grace task.Millis, now task.Boot) []stopOrder {
+func (a *attempt) orderStop(reason task.StopReason, grace task.Millis, now task.Boot) []stopOrder {
 	kill := now.Add(grace.Duration())
 	if a.stop.told && kill >= a.stop.kill {
 		return nil
@@ -142,27 +147,18 @@ func (a *attempt) tell(reason task.StopReason, grace task.Millis, now task.Boot)
 	if a.phase != phaseRunning {
 		return nil
 	}
-	return []stopOrder{{a.Execution(), a.Token, reason, grace}}
+	return []stopOrder{{a.Token, reason, grace}}
 }
 
 // wakeStarter wakes the goroutine that waits for the attempt's first lease renewal before starting it.
-func (a *attempt) wakeStarter() {
-	if a.lookNow == nil {
-		return
-	}
-	select {
-	case <-a.lookNow:
-	default:
-		close(a.lookNow)
-	}
-}
+func (a *attempt) wakeStarter() { bell.Wake(a.renewed) }
 
-// attrs names an attempt in the log.
+// attrs returns the log attributes that identify an attempt, followed by more.
 func attrs(a *task.Assignment, more ...any) []any {
 	return append([]any{"job", a.Job, "shard", a.Shard, "attempt", a.Attempt, "token", a.Token}, more...)
 }
 
-// endReport is the report of an attempt that has no exit record.
+// endReport returns the report that tells the leader how an attempt ended.
 func endReport(a *task.Assignment, o task.Outcome) task.Report {
 	return task.Report{Job: a.Job, Stage: a.Stage, Shard: a.Shard, Token: a.Token, Outcome: o}
 }

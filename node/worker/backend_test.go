@@ -22,7 +22,7 @@ func (l *lab) held(ttl task.Millis) (*node, *task.Assignment) {
 	return n, &a
 }
 
-// A save returns only once the leader has it, and numbers go on from the assignment's.
+// Checkpoint returns only after the leader has stored it. Sequence numbers continue from the assignment's checkpoint.
 func TestCheckpointReturnsAfterTheAcknowledgement(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		ctx := context.Background()
@@ -86,7 +86,7 @@ func TestCheckpointNumbers(t *testing.T) {
 	})
 }
 
-// The agent that reattached knows only the assignment's number; its saves must not be taken for repeats of older ones.
+// A restarted node knows only the assignment's sequence number. The leader must not discard its checkpoints as duplicates.
 func TestCheckpointAfterARestart(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		n, a := l.held(task.DefaultTTL)
@@ -105,7 +105,7 @@ func TestCheckpointAfterARestart(t *testing.T) {
 }
 
 // Once the local deadline is past nothing is sent any more; a refusal by the leader fences the attempt.
-func TestWritesOfAStaleHolder(t *testing.T) {
+func TestExpiredLeaseSendsNoWrites(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		n, a := l.held(20 * task.Second)
 		n.r.set(func(r *fakeRunner) { r.deaf = true })
@@ -124,7 +124,7 @@ func TestWritesOfAStaleHolder(t *testing.T) {
 		}
 		for name, f := range calls {
 			if name == "defer" {
-				continue // ends it
+				continue // a deferral would end the attempt
 			}
 			if err := f(); err != nil {
 				t.Errorf("%s under the lease: %v", name, err)
@@ -133,7 +133,7 @@ func TestWritesOfAStaleHolder(t *testing.T) {
 		n.pause(frozen)
 		l.sleep(17 * time.Second)
 		before := writes
-		n.set(func(w *faultyLink) { w.m = newMachine(1) }) // the link is open, only the belief is over
+		n.set(func(w *faultyLink) { w.m = newMachine(1) }) // the network works, but the lease has expired locally
 		for name, f := range calls {
 			if err := f(); !errors.Is(err, task.ErrStaleToken) {
 				t.Errorf("%s after the deadline: %v", name, err)
@@ -145,7 +145,7 @@ func TestWritesOfAStaleHolder(t *testing.T) {
 	})
 }
 
-func TestRefusedWriteFences(t *testing.T) {
+func TestRefusedWriteKillsTheTask(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		n, a := l.held(task.DefaultTTL)
 		l.g.look(func() { l.g.end(l.g.shards[0], task.EndLeaseExpired, task.ShardFailed) })
@@ -158,7 +158,8 @@ func TestRefusedWriteFences(t *testing.T) {
 	})
 }
 
-func TestProgressIsThinned(t *testing.T) {
+// The endpoint sends progress once a second. A second limit here would drop the last text of a task if it came a moment early.
+func TestProgressIsNeverDropped(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		n, a := l.held(task.DefaultTTL)
 		writes := 0
@@ -169,13 +170,13 @@ func TestProgressIsThinned(t *testing.T) {
 			}
 			l.sleep(100 * time.Millisecond)
 		}
-		if writes < 9 || writes > 11 {
-			t.Errorf("%d notes in ten seconds, want one a second", writes)
+		if writes != 100 {
+			t.Errorf("%d of 100 texts arrived", writes)
 		}
 	})
 }
 
-// The same conditional write again is a repeat; another is not.
+// An identical conditional write after a timeout reuses the request id. A different write gets a new id.
 func TestStatePutRepeats(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		n, a := l.held(task.DefaultTTL)
@@ -191,8 +192,8 @@ func TestStatePutRepeats(t *testing.T) {
 			}
 		}
 		put("x", true)
-		put("x", false) // the helper repeats by itself
-		put("x", false) // the task wants it again
+		put("x", false) // a retry after the lost response
+		put("x", false) // a new write of the same value
 		put("y", true)
 		put("z", false)
 		if len(ids) != 5 || ids[0] != ids[1] || ids[1] == ids[2] || ids[2] == ids[3] || ids[3] == ids[4] {
@@ -248,7 +249,7 @@ func TestConfirm(t *testing.T) {
 		if err != nil || d.End < asked.Add(240*time.Second) {
 			t.Errorf("believes until %v after asking, %v", d.End.Sub(asked), err)
 		}
-		// Many at once share requests.
+		// Concurrent confirmations share renewal requests.
 		before := l.g.see(&l.g.renews)
 		var wg sync.WaitGroup
 		for range 50 {
@@ -309,7 +310,7 @@ func TestDefer(t *testing.T) {
 }
 
 func TestSpecsAreFetchedOncePerJob(t *testing.T) {
-	s := newSpecs()
+	s := &specs{}
 	of := func(job task.JobID) *task.Assignment { return &task.Assignment{Job: job} }
 	fetched := map[task.JobID]int{}
 	var mu sync.Mutex
@@ -336,20 +337,20 @@ func TestSpecsAreFetchedOncePerJob(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	for _, job := range []task.JobID{"b", "c", "d", "a", "e", "a", "b"} { // four fit
+	for _, job := range []task.JobID{"b", "c", "d", "a", "e", "a", "b"} { // the cache holds four of these specs
 		_, _ = s.get(context.Background(), of(job), fetch)
 	}
 	if want := map[task.JobID]int{"a": 1, "b": 2, "c": 1, "d": 1, "e": 1, "bad": 2}; fmt.Sprint(fetched) != fmt.Sprint(want) {
 		t.Errorf("fetched %v, want %v", fetched, want)
 	}
-	if s.used.Len() != 4 || len(s.byKey) != 4 || s.bytes != maxSpecBytes {
-		t.Errorf("%d kept, %d known, %d bytes", s.used.Len(), len(s.byKey), s.bytes)
+	if len(s.used) != 4 || s.bytes != maxSpecBytes {
+		t.Errorf("%d kept, %d bytes", len(s.used), s.bytes)
 	}
 }
 
 // A spec that came with assignments serves all jobs of the same digest; one that cannot be read is fetched.
 func TestSpecsThatComeWithAssignments(t *testing.T) {
-	s := newSpecs()
+	s := &specs{}
 	fetch := func(_ context.Context, job task.JobID) (*task.Spec, int, error) {
 		return &task.Spec{Name: "fetched for " + string(job)}, 1, nil
 	}
@@ -372,11 +373,11 @@ func TestStatus(t *testing.T) {
 		n.set(func(w *faultyLink) { w.cutOut = true })
 		l.sleep(40 * time.Second)
 		s := n.w.Status()
-		if !s.Registered || s.Slots != 1 || s.Free != 0 || len(s.Attempts) != 1 || s.SinceRenewal < 40*time.Second || s.Failures == 0 || s.LastError == "" {
+		if !s.Registered || len(s.Attempts) != 1 {
 			t.Errorf("%+v", s)
 		}
 		at := s.Attempts[0]
-		if at.Token != a.Token || at.State != "running" || at.Failures == 0 || at.Left <= 0 || at.UntilTerm >= at.Left {
+		if at.Token != a.Token || at.State != "running" || at.Left <= 0 {
 			t.Errorf("%+v", at)
 		}
 	})

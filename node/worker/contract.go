@@ -19,18 +19,18 @@ type Control interface {
 	Do(ctx context.Context, method transport.Method, request, reply any) error
 }
 
-// Runner runs attempts on this machine. Package task/runner is the real one; tests in virtual time bring a fake.
+// Runner runs attempts on this machine. Package task/runner implements it, and tests use a fake.
 type Runner interface {
-	// Start returns once the attempt is on disk and passed to the guard. Exits reports its end.
+	// Start starts an attempt and does not wait for it to end. Exits reports the end.
 	Start(a *task.Assignment, spec *task.Spec, d task.Deadlines) error
-	// Extend moves an attempt's deadlines after an acknowledged renewal; they never move back.
+	// Extend postpones an attempt's deadlines after its lease was renewed. It never makes them earlier.
 	Extend(x task.ExecutionID, d task.Deadlines)
 	// Shorten makes an attempt's deadlines earlier. They cannot be extended again until the node restarts.
 	Shorten(x task.ExecutionID, d task.Deadlines)
-	// HandlesSIGTERM reports whether an attempt's process handles SIGTERM, as far as the system tells.
+	// HandlesSIGTERM reports whether an attempt's process is known to have a handler for SIGTERM.
 	HandlesSIGTERM(x task.ExecutionID) bool
-	// Stop writes the reason to the attempt's LANJOBS_STOP file and sends SIGTERM. After grace it kills the whole process tree; a grace of
-	// 0 kills at once. The attempt's Exit has the reason's End.
+	// Stop writes the reason to the attempt's LANJOBS_STOP file and sends SIGTERM. After the grace period it kills all processes of the
+	// attempt. A grace period of 0 kills them at once.
 	Stop(x task.ExecutionID, reason task.StopReason, grace task.Millis)
 	// Exits delivers each ended attempt once, and again after each restart of the node until Forget is called. The runner waits when the
 	// channel is full.
@@ -38,16 +38,22 @@ type Runner interface {
 	// Held lists the attempts from before the node restarted: running ones, and ended ones that were not forgotten. Exits also delivers the
 	// ended ones.
 	Held() []runner.Held
-	// Resume starts answering the requests of the running tasks in Held.
+	// Resume starts to serve the requests of tasks that kept running while the node restarted.
 	Resume()
 	// Forget drops an ended attempt's record and private directory; its logs stay.
 	Forget(x task.ExecutionID)
 }
 
-// Store keeps small records that must survive a restart of the node (doc.go, "Where a report lives"). Each call is one transaction and is
-// on disk when it returns.
+// Store keeps small records that must survive a restart of the node. Each call is one transaction, which is on disk when the call returns.
 type Store interface {
 	Put(records map[string][]byte) error
 	Delete(keys []string) error
 	All() (map[string][]byte, error)
 }
+
+// noStore is a Store that discards all records.
+type noStore struct{}
+
+func (noStore) Put(map[string][]byte) error     { return nil }
+func (noStore) Delete([]string) error           { return nil }
+func (noStore) All() (map[string][]byte, error) { return nil, nil }

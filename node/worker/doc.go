@@ -1,25 +1,25 @@
 // Package worker holds the leases of one node: it asks the leader for work, runs the work through a Runner, renews the leases, stops tasks
 // whose leases have run out, and reports every end to the leader until the leader acknowledges it.
 //
-// It knows the leader only as a Control and the processes only as a Runner. It must not know who leads, how a grant was decided, where
-// another node is, or what a wall clock shows: it counts with the boot clock of one machine only.
+// It reaches the leader only through Control, and processes only through Runner. It must not know which node is the leader or how grants
+// are decided. It measures leases with this machine's boot clock and never reads the time of day.
 //
 // # One attempt
 //
 //	            answer to a poll
-//	                │ admit (the agent ends, the machine sleeps: declined at once)
+//	                │ admit (declined if the node is stopping or going to sleep)
 //	                v
 //	             queued ──────────── no slot until its first lease has ended ──────> dropped
 //	                │ slot free
 //	                v
 //	            preparing  spec fetched or cached
 //	                │
-//	  MustRenew, or │ less than half of the holder's share left
+//	  MustRenew, or │ less than half of the usable lease left
 //	     ┌──────────┤
 //	     v          │ first lease fresh (counted from before the poll was written)
 //	confirming      │
 //	     │ renewal  │
-//	     │ acked    │                      lost, or not kept: killed without grace,
+//	     │ acked    │                      lease lost: killed without grace,
 //	     └──────────┤                      and from then on the lease is not renewed
 //	                v                                      ^
 //	            starting ──> running ──────────────────────┘
@@ -32,31 +32,31 @@
 //
 // # Parts
 //
-//	leases    what this node holds, and until when: decides what starts and stops, and calls nobody
-//	renewals  which renewal requests are on their way
-//	link      whether the leader knows and answers this node
-//	outbox    reports that are not acknowledged
+//	leases    tracks the attempts and their deadlines, and decides which to start and stop
+//	renewals  tracks the renewal requests in flight
+//	link      tracks whether the node is registered and the leader is reachable
+//	outbox    holds the reports that the leader has not acknowledged
 //
-//	session   registers, keeps one long poll parked, admits what it brings       (one goroutine)
+//	session   registers the node and asks for new work with one long poll        (one goroutine)
 //	starter   gives queued attempts their slots, fetches specs, starts           (one goroutine, and one for each start)
-//	renewer   obeys deadlines first, then renews                                 (one goroutine, and one for each request)
-//	stopper   carries out stops
+//	renewer   enforces deadlines first, then renews leases                       (one goroutine, and one for each request)
+//	stopper   tells the runner to stop tasks
 //	reporter  takes exits from the runner and sends reports in groups            (two goroutines, and at most two requests)
 //	tasks     answers running tasks                                              (the runner's goroutines)
 //	copier    sends the output of tasks to a second machine                      (one goroutine)
 //
-// The first four hold state and decide; the others act. No mutex is held during a call to Control, Runner or Store.
+// The first four parts hold state and do no I/O. No mutex is held during a call to Control, Runner or Store.
 //
-// # How long a poll is parked
+// # How long a poll waits
 //
-// The worker counts an assignment's first lease from the moment before it sent the poll, because only that moment is certainly before the
-// grant. Time spent parked therefore shortens the first lease. So a poll is parked for at most a quarter of the shortest recent first
-// lease. That leaves 0.8 − 0.25 of the lease, and a start without a renewal needs 0.4. The upper limit is 10 s, because the poll is also
-// the heartbeat of an idle node. Before the first assignment the worker uses 5 s, which suits first leases of 20 s or more; a shorter one
-// needs one renewal before the start. The worker forgets a short lease after 10 minutes, so that an idle node does not keep polling
-// quickly.
+// The worker counts a new lease from the moment before it sent the long poll, because only that moment is certainly before the grant. The
+// time that a poll waits at the leader therefore shortens the lease. So a poll waits for at most a quarter of the shortest lease that was
+// granted in the last 10 minutes. This leaves enough of the lease to start the task without a renewal.
 //
-// # Where a report lives
+// A poll never waits for more than 10 s, because it is also the heartbeat of an idle node. Without a recent lease it waits for 5 s. A lease
+// of less than 20 s may then need a renewal before its task starts.
+//
+// # How reports survive a restart
 //
 // The guard writes an exit record for each attempt, and the runner keeps it until the leader has acknowledged the report. After a restart
 // the runner delivers the exit again. So the worker does not store the report itself, which saves a disk write per attempt. The Store holds
@@ -65,18 +65,16 @@
 //
 // # When something fails
 //
-//	leader gone, cut off        renewals are retried after TTL/60, /30, /15; work goes on; at Term SIGTERM, at Kill SIGKILL
-//	request arrives, reply lost the lease is longer than this node believes: it stops too early, never too late
-//	reply late or twice         counted from its own request; a later deadline never becomes earlier
-//	slow disk at the leader     a renewal out of time counts as failed, yet its late acknowledgement still counts
-//	poll reply lost             the leader misses the tokens in the next poll and sends them again with MustRenew: no start before an acknowledgement
-//	machine slept, was frozen   within 200 ms of running again what lapsed is killed without grace, and then everything is renewed
-//	agent killed, upgraded      the guard keeps deadlines and exits; the next agent takes them over and registers with them
-//	leader does not know it     it registers again with everything that it holds; what it may not keep is killed before anything else
-//	stale token anywhere        the attempt is killed without grace; its own report is still sent, to be refused and audited
-//	report lost, repeated       repeated until acknowledged; the leader takes it once
-//	store full, broken          logged; the report stays in memory
-//	the disk hangs or fails     nothing is asked for and nothing renewed: what runs is stopped at its deadlines, and others take over
-//	agent ends (Run's ctx)      nothing is stopped. Before it, Leave gives back what can stop in order and leaves the rest to the next agent for a
-//	                            minute; Shutdown gives back everything
+//	leader unreachable       tasks keep running while renewals are retried; before the lease ends they get SIGTERM, then SIGKILL
+//	renewal response lost    the node underestimates its lease, so a task may stop too early but never too late
+//	renewal response late    the renewal counts as failed, but still extends the lease from the time of its request
+//	poll response lost       the leader sends the assignments again, and the worker renews their leases before it starts them
+//	machine slept or froze   within 200 ms of resuming, the worker kills tasks with expired leases and then renews the other leases
+//	node killed or upgraded  the guard keeps the tasks running, and the restarted node takes them over
+//	node not registered      the worker registers again with all its leases, and kills the tasks whose leases the leader rejects
+//	lease rejected           the task is killed at once; its report is still sent, so that the audit log records the refusal
+//	report lost              the worker retries until the leader acknowledges the report; the leader ignores duplicates
+//	Store fails              the error is logged, and the report stays in memory
+//	disk hangs or fails      the worker accepts no work and renews no leases, so that other machines take over
+//	Run's context ends       tasks keep running, unless Leave or Shutdown has stopped them before
 package worker

@@ -14,7 +14,7 @@ import (
 	"lanjobs/task"
 )
 
-// play makes a move, and looks at the world.
+// play makes one move and checks the invariants.
 func (w *smallWorld) play(code byte) {
 	mv, m := moves[code%64], w.machine(code)
 	if mv.fault {
@@ -24,7 +24,7 @@ func (w *smallWorld) play(code byte) {
 	w.check()
 }
 
-// machine returns who makes a move: codes from 0 are the world's, and codes from 64 and 128 the two machines'.
+// machine returns the machine that makes a move. Codes below 64 belong to no machine, and codes from 64 and 128 to the two machines.
 func (w *smallWorld) machine(code byte) *smallMachine {
 	if code < 64 {
 		return nil
@@ -81,7 +81,7 @@ func explore(b bounds) (worlds int, bad []byte, faults []string) {
 	return len(seen), nil, nil
 }
 
-// world is what a history leads to, from a machine that was just granted the shard, and another that has nothing.
+// world replays a history. At its start one machine has just been granted the shard, and the other is idle.
 func (b bounds) world(path []byte) *smallWorld {
 	w := newSmallWorld(b.leaderRate, b.holderRate)
 	m := w.machines[0]
@@ -111,8 +111,8 @@ func (b bounds) open(w *smallWorld) (out []byte) {
 	return out
 }
 
-// over reports whether nothing is left to see: whatever runs does so under the newest lease, and nothing on its way names an older
-// one. If the shard is not done, the world goes on as the first one did, under another token.
+// over reports whether a history needs no further exploration, because no process or message refers to an old lease. From there it would
+// repeat the first history with another token.
 func (w *smallWorld) over() bool {
 	done := w.shard().State == task.ShardSucceeded
 	if !done && (w.grants < 2 || w.shard().State == task.ShardPending) {
@@ -133,7 +133,7 @@ func (w *smallWorld) over() bool {
 	return true
 }
 
-// shape is everything that decides how a world goes on.
+// shape encodes all state that affects a world's future, so that equal worlds are explored once.
 func (w *smallWorld) shape() []byte {
 	var b []byte
 	num := func(vs ...int64) {
@@ -162,7 +162,7 @@ func (w *smallWorld) shape() []byte {
 		now := w.now(m)
 		n := w.ledger.Nodes.Get(m.id)
 		num(int64(n.Incarnation), int64(len(w.ledger.Leases.Of(m.id))), int64(m.incarnation))
-		yes(m.frozen, m.leases.link.registered, m.leases.link.again, m.poll != nil, m.register != nil)
+		yes(m.frozen, m.leases.link.registered.Load(), m.leases.link.again.Load(), m.poll != nil, m.register != nil)
 		if p := m.poll; p != nil {
 			num(int64(p.incarnation), int64(p.sent))
 			tokens(p.holding)
@@ -193,8 +193,8 @@ func (w *smallWorld) shape() []byte {
 			}
 		}
 		num(int64(len(m.leases.attempts)))
-		for _, a := range m.leases.sorted() {
-			inFlight := slices.IndexFunc(m.renewals, func(r *smallRenewal) bool { return r.id == a.flight })
+		for _, a := range m.leases.where(everyAttempt) {
+			inFlight := slices.IndexFunc(m.renewals, func(r *smallRenewal) bool { return r.renewal == a.flight })
 			num(int64(a.Token), int64(a.phase), int64(a.deadlines.End), int64(inFlight), int64(a.stop.kill))
 			if !a.live() { // else nothing asks for it any more
 				num(int64(a.sent), int64(a.giveUp))

@@ -86,7 +86,7 @@ func (g *granter) poll(ctx context.Context, id task.NodeID, r *transport.PollReq
 	return g.news(id, r, arrived), nil
 }
 
-// news is what the node does not know or has to do. A grant older than the poll's arrival must be renewed first.
+// news returns the assignments and stop orders for a node. A grant that is older than the poll must be renewed before it starts.
 func (g *granter) news(id task.NodeID, r *transport.PollRequest, arrived time.Time) *transport.PollReply {
 	reply := &transport.PollReply{}
 	for _, s := range g.held(id) {

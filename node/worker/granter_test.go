@@ -13,7 +13,7 @@ import (
 // counter. It follows the contracts of package transport, and is not made from package fsm.
 type granter struct {
 	rate float64 // of the cluster clock
-	cut  float64 // 1; smaller makes it expire leases early, as a holder that believes too long would have it
+	cut  float64 // factor on the lease duration; a value below 1 expires leases too early
 
 	mu      sync.Mutex
 	origin  time.Time
@@ -23,17 +23,17 @@ type granter struct {
 	specs   map[task.JobID]*task.Spec
 	shards  []*gshard
 	nodes   map[task.NodeID]*gnode
-	asleep  []*transport.SleepRequest // what nodes said before they slept
-	slept   task.Millis               // what a registration said of it
+	asleep  []*transport.SleepRequest // the nodes that have announced a sleep
+	slept   task.Millis               // the sleep durations that registrations reported
 	last    task.Token
 	reports map[task.Token]int // accepted, with repeats
 	stale   int                // refused reports
 	orders  map[task.Token][]transport.StopOrder
 	expired []task.Token
-	freed   []task.Token // by a registration
-	renews  int          // requests
-	took    int          // milliseconds that the last one names for the one before
-	reportN int          // requests
+	freed   []task.Token // leases that a registration has freed
+	renews  int          // number of renewal requests
+	took    int          // round-trip time in milliseconds that the last renewal request reported
+	reportN int          // number of report requests
 	polls   int
 	regs    int
 	early   int                              // report requests of a start that has not registered
@@ -65,7 +65,7 @@ type gnode struct {
 type park struct {
 	want  int
 	from  time.Time
-	reply chan struct{} // closed when the node shall look
+	reply chan struct{} // closed when the poll should be answered
 }
 
 func newGranter() *granter {
@@ -92,7 +92,7 @@ func (g *granter) clock() task.Instant {
 	return task.Instant(float64(task.MillisOf(time.Since(g.origin)-unled)) * g.rate)
 }
 
-// setDown takes the leader away, or brings the next one.
+// setDown makes the leader unavailable, or elects a new one.
 func (g *granter) setDown(down bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -110,7 +110,7 @@ func (g *granter) setDown(down bool) {
 	g.down = down
 }
 
-// tend expires what is due; call it in a loop.
+// tend expires the leases that are due. Tests call it in a loop.
 func (g *granter) tend() {
 	g.mu.Lock()
 	defer g.mu.Unlock()

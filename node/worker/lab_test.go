@@ -17,7 +17,7 @@ import (
 	"lanjobs/transport"
 )
 
-// faultyLink is a node's way to the granter, with the faults of a network. It implements Control.
+// faultyLink implements Control. It connects a node to the fake leader over a simulated network with faults.
 type faultyLink struct {
 	g      *granter
 	id     task.NodeID
@@ -29,7 +29,7 @@ type faultyLink struct {
 	minDelay, delay   time.Duration // one way: minDelay plus up to delay
 	lossOut, lossBack float64
 	double            float64       // requests that arrive twice
-	reset             time.Duration // how soon a lost leg is noticed; 0 = never
+	reset             time.Duration // time until the caller notices a lost message; 0 if it never does
 	cutOut, cutBack   bool
 	renewGate         func() bool // false: this renewal's reply is lost
 }
@@ -96,7 +96,7 @@ func call[T any](ctx context.Context, l *faultyLink, apply func(context.Context)
 	}
 }
 
-// resetting tells the caller of a lost leg, on a network where the connection breaks.
+// resetting fails a call whose message was lost, like a connection reset.
 func (l *faultyLink) resetting(tell func()) {
 	l.mu.Lock()
 	reset := l.reset
@@ -197,7 +197,7 @@ type node struct {
 	disk        atomic.Value // a task.DiskTrouble
 	incarnation uint64
 	w           *Worker
-	agent       atomic.Pointer[Worker] // w while it runs
+	agent       atomic.Pointer[Worker] // the current worker, or nil while it is stopped
 	bouncing    atomic.Bool
 	stop        context.CancelFunc
 	ended       chan error
@@ -303,10 +303,10 @@ func (l *leases) recount() error {
 // prepare learns the terms of an attempt and prepares it.
 func prepare(l *leases, a *attempt, terms task.LeaseTerms, now task.Boot) (d task.Deadlines, acked <-chan struct{}, ok bool) {
 	(starts{l}).learn(a, &task.StageSpec{Lease: terms})
-	return (starts{l}).prepare(a, now)
+	return (starts{l}).begin(a, now)
 }
 
-// bounce kills the agent; the returned function starts the next. Of two at once only one does anything.
+// bounce kills the worker and returns a function that restarts it. A concurrent second call does nothing.
 func (n *node) bounce() (up func()) {
 	if !n.bouncing.CompareAndSwap(false, true) {
 		return func() {}
@@ -351,7 +351,7 @@ func (l *lab) until(limit time.Duration, what string, ok func() bool) {
 	synctest.Wait()
 }
 
-// sleep lets true time pass, and then everything that it set off come to rest, so that the test may look at it.
+// sleep advances virtual time and then waits until all goroutines are blocked.
 func (l *lab) sleep(d time.Duration) {
 	time.Sleep(d)
 	synctest.Wait()

@@ -6,31 +6,31 @@ import (
 	"lanjobs/task"
 )
 
-// lease is what this node knows of the lease of one attempt. The mutex of leases guards it.
+// lease is this node's view of one attempt's lease. leases.mu guards it.
 type lease struct {
-	terms     task.LeaseTerms // of its stage
-	guessed   bool            // the terms are a safe guess until the spec is here
-	ttl       task.Millis     // the length as granted or renewed last
+	terms     task.LeaseTerms // the lease settings of the attempt's stage
+	guessed   bool            // terms holds safe defaults, because the job's spec has not arrived yet
+	ttl       task.Millis     // duration of the lease at its last grant or renewal
 	sent      task.Boot       // when the poll that fetched the assignment was sent
-	deadlines task.Deadlines  // zero until the lease may be used
+	deadlines task.Deadlines  // when the task must stop; zero until the lease may be used
 
-	acked    bool      // renewed at least once
+	acked    bool      // the leader has acknowledged at least one renewal
 	ackSent  task.Boot // when the newest acknowledged renewal was sent
 	due      task.Boot // when the next renewal is due
-	flight   uint64    // the renewal request that it is in, 0 = none
-	wanted   task.Boot // a task wants a renewal sent after this
+	flight   *renewal  // the pending renewal request that includes this lease, or nil
+	wanted   task.Boot // when the task last asked for an immediate renewal
 	failures int       // consecutive failures of due renewals
 	misses   int       // total failed renewals
 
 	final  bool // the node is stopping and has sent its last renewal
-	fenced bool // the shard may run elsewhere: the lease is lost and not renewed
+	fenced bool // the lease is lost, and the shard may already run on another machine
 }
 
-// believes reports whether the lease is still valid by this machine's clock, without asking the leader.
-func (l *lease) believes(now task.Boot) bool { return !l.fenced && now < l.deadlines.End }
+// valid reports whether the lease is still valid by this machine's clock, without asking the leader.
+func (l *lease) valid(now task.Boot) bool { return !l.fenced && now < l.deadlines.End }
 
-// fresh reports whether an attempt may start without a renewal. At least half of its usable first lease must be left, and SIGTERM must not
-// be due yet.
+// fresh reports whether enough of a new lease is left to start the task without renewing first. At least half of the usable time must
+// remain, and SIGTERM must not be due yet.
 func (l *lease) fresh(now task.Boot) bool {
 	share := l.deadlines.End.Sub(l.sent)
 	return l.deadlines.Remaining(now) >= share/2 && now < l.deadlines.Term
@@ -62,20 +62,20 @@ func (l *lease) extend(sent task.Boot, ttl task.Millis) {
 	l.deadlines = l.deadlines.Later(l.terms.HolderDeadlines(sent, ttl))
 }
 
-// miss counts a failed renewal and sets when to try again: after TTL/60, /30, then /15.
+// miss counts a failed renewal and schedules the retry. The delay grows from 1/60 to 1/15 of the lease duration.
 func (l *lease) miss(now task.Boot) {
 	l.failures++
 	l.misses++
 	l.due = now.Add(jitter(task.RenewRetry(l.ttl, l.failures).Duration()))
 }
 
-// strict reports whether the number of consecutive failed renewals has reached the stage's limit, which ends the attempt.
-func (l *lease) strict() bool {
+// tooManyFailures reports whether the number of consecutive failed renewals has reached the stage's limit, which ends the attempt.
+func (l *lease) tooManyFailures() bool {
 	return l.terms.MaxRenewFailures > 0 && l.failures >= l.terms.MaxRenewFailures
 }
 
-// shortLease remembers the shortest first lease seen recently, which limits how long a poll may be parked (doc.go, "How long a poll is
-// parked").
+// shortLease remembers the shortest lease that this node was granted recently. A long poll for work must wait for much less than that,
+// because the waiting time counts against a new lease.
 type shortLease struct {
 	ttl  task.Millis
 	seen task.Boot

@@ -123,7 +123,7 @@ func TestHeartbeatFollowsTheShortestLease(t *testing.T) {
 	})
 }
 
-// Requests arrive and answers do not: the granter's lease is fresh, and the holder stops nevertheless, by what it knows.
+// Renewals reach the leader, but the responses are lost. The node must stop the task although the leader has extended the lease.
 func TestOneWayLoss(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		l.g.job("j1", 1, task.DefaultLease(task.Minute))
@@ -143,7 +143,7 @@ func TestOneWayLoss(t *testing.T) {
 	})
 }
 
-// A leader whose disk takes longer than the first time-out of a short lease keeps it none the less.
+// A short lease survives a leader whose disk is slower than the first renewal timeout.
 func TestLateAcknowledgementsCount(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		l.g.job("j1", 1, task.DefaultLease(2*task.Second))
@@ -157,7 +157,7 @@ func TestLateAcknowledgementsCount(t *testing.T) {
 	})
 }
 
-func TestBeliefNeverShrinksAndCountsFromItsOwnRequest(t *testing.T) {
+func TestDeadlinesCountFromTheRequestAndNeverShrink(t *testing.T) {
 	a := newAttempt(task.Assignment{FirstTTL: 30 * task.Second})
 	a.terms = task.DefaultLease(task.Minute)
 	sec := func(n int) task.Boot { return task.Boot(time.Duration(n) * time.Second) }
@@ -192,8 +192,8 @@ func TestRenewalCountsFromBeforeItWasSent(t *testing.T) {
 	})
 }
 
-// Only failures in a row count for the strict rule: an answer in between begins anew.
-func TestAnAnswerEndsARowOfFailures(t *testing.T) {
+// Only consecutive failures count toward the limit of failed renewals. An acknowledgement resets the count.
+func TestAcknowledgementResetsTheFailureCount(t *testing.T) {
 	strict := task.DefaultLease(task.DefaultTTL)
 	strict.MaxRenewFailures = 3
 	a := newAttempt(task.Assignment{FirstTTL: strict.FirstTTL()})
@@ -216,7 +216,7 @@ func TestAnAnswerEndsARowOfFailures(t *testing.T) {
 }
 
 // Three failed renewals end a strict attempt long before its deadline. A failure does not count for a lease whose renewal was not due.
-func TestStrictRule(t *testing.T) {
+func TestTooManyFailedRenewalsStopTheTask(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		strict := task.DefaultLease(task.DefaultTTL)
 		strict.MaxRenewFailures = 3
@@ -237,7 +237,7 @@ func TestStrictRule(t *testing.T) {
 		}
 		l.until(2*time.Minute, "the strict one stopped", func() bool { return strictStop() != nil })
 		took := time.Since(cut)
-		// It is due up to 30 s after the cut, then after about 5 and 10 s more.
+		// The first renewal is due up to 30 s after the network fails. The retries follow after about 5 and 10 s.
 		if took < 10*time.Second || took > 60*time.Second {
 			t.Errorf("stopped after %v", took)
 		}
@@ -247,7 +247,7 @@ func TestStrictRule(t *testing.T) {
 	})
 }
 
-func TestRetriesFollowTheTable(t *testing.T) {
+func TestRenewalRetriesBackOff(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		l.g.job("j1", 1, task.DefaultLease(task.DefaultTTL))
 		n := l.node(1, 1, endless)
@@ -297,8 +297,8 @@ func TestLostLeaseIsFenced(t *testing.T) {
 	})
 }
 
-// A process that outlives its lost lease keeps its slot, though the leader counts it as free, and nobody believes in it.
-func TestOrphanKeepsItsSlot(t *testing.T) {
+// A process that survives the loss of its lease still occupies its slot, although the leader counts the slot as free.
+func TestProcessWithALostLeaseKeepsItsSlot(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		l.g.job("j1", 1, task.DefaultLease(task.Minute))
 		n := l.node(1, 1, endless)
@@ -327,7 +327,7 @@ func TestOrphanKeepsItsSlot(t *testing.T) {
 	})
 }
 
-func TestLapseTable(t *testing.T) {
+func TestStopOrdersAtLeaseDeadlines(t *testing.T) {
 	at := func(s float64) task.Boot { return task.Boot(s * float64(time.Second)) }
 	d := task.Deadlines{Term: at(20), Kill: at(30), End: at(32)}
 	for _, c := range []struct {

@@ -2,6 +2,7 @@ package worker
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -14,24 +15,25 @@ import (
 // method calls Control, Runner or Store, so the mutex is never held for long. exhaustive_test.go checks all short histories of this type.
 type leases struct {
 	link  *link
-	awake Awake  // nil = nobody keeps the machine awake
-	due   signal // wakes the renewer
+	awake Awake  // keeps the machine awake while tasks run; may be nil
+	due   signal // wakes the goroutine that renews leases
 
-	mu       sync.Mutex // guards all below, and every attempt
+	mu       sync.Mutex // guards the fields below and the fields of every attempt
 	attempts map[task.Token]*attempt
 	slots    int
 	closing  bool // the node is stopping and accepts no work
 	disk     task.DiskTrouble
 	short    shortLease
 	counts   counts
-	look     nextLook
+	look     nextCheck
 }
 
 // counts caches the numbers of attempts by state. Counting them at each start and end would be too slow.
 type counts struct {
-	queued    int
-	live      int // attempts of which a process may exist
-	finishing int // live ones that are to end before the machine sleeps
+	queued    int // attempts that wait for a slot
+	busy      int // attempts that occupy a slot
+	live      int // attempts that are starting or running
+	finishing int // starting or running attempts with on_sleep: finish
 }
 
 func newLeases(l *link, awake Awake, due signal) *leases {
@@ -51,25 +53,45 @@ func (l *leases) setClosing(on bool) (was bool) {
 	return was
 }
 
-// setDisk records whether the disk works. A change restarts the parked poll, because it changes the number of offered slots.
+// setDisk records whether the disk works. A change restarts the long poll for work, because a node with a failing disk offers no slots.
 func (l *leases) setDisk(t task.DiskTrouble) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.disk != t {
 		l.disk = t
-		l.link.askAgain()
+		l.link.restartPoll()
 	}
 }
 
 // renews reports whether leases are renewed. A machine whose disk fails lets its leases expire, so that others take over. Callers hold mu.
-func (l *leases) renews() bool { return l.link.isRegistered() && !l.disk.EndsLeases() }
+func (l *leases) renews() bool { return l.link.registered.Load() && !l.disk.EndsLeases() }
 
 // put adds an attempt. Callers hold mu.
 func (l *leases) put(a *attempt) {
 	l.attempts[a.Token] = a
-	a.gone = true // not counted yet
+	a.gone = true // the new attempt is not in the counts yet, so it must not be subtracted
 	l.change(a, func() { a.gone = false })
 }
+
+// where returns the attempts that match, sorted by token so that requests and logs have a stable order. Callers hold mu.
+func (l *leases) where(match func(*attempt) bool) (out []*attempt) {
+	for _, a := range l.attempts {
+		if match(a) {
+			out = append(out, a)
+		}
+	}
+	slices.SortFunc(out, func(x, y *attempt) int { return cmp.Compare(x.Token, y.Token) })
+	return out
+}
+
+// find locks the mutex and returns the attempts that match, sorted by token.
+func (l *leases) find(match func(*attempt) bool) []*attempt {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.where(match)
+}
+
+func everyAttempt(*attempt) bool { return true }
 
 // change runs f, which modifies an attempt, and updates the counts. It tells Awake before the first process starts and after the last one
 // ends. Callers hold mu.
@@ -89,10 +111,13 @@ func (l *leases) count(a *attempt, by int) {
 	case a.phase == phaseQueued:
 		l.counts.queued += by
 	case a.live():
+		l.counts.busy += by
 		l.counts.live += by
 		if a.onSleep == task.OnSleepFinish {
 			l.counts.finishing += by
 		}
+	case a.takesSlot():
+		l.counts.busy += by
 	}
 }
 
@@ -114,7 +139,7 @@ func (l *leases) end(t task.Token) {
 	if a := l.attempts[t]; a != nil {
 		l.remove(a)
 		if a.fenced {
-			l.link.askAgain()
+			l.link.restartPoll()
 		}
 	}
 }
@@ -125,48 +150,31 @@ func (l *leases) reattach(h runner.Held, now task.Boot) {
 	l.put(reattached(h, now))
 }
 
-// room returns how many slots are free; it is negative after slots were taken away. Callers hold mu.
-func (l *leases) room() int {
-	n := l.slots
-	for _, a := range l.attempts {
-		if a.takesSlot() {
-			n--
-		}
-	}
-	return n
-}
-
 // decline reports whether the node refuses new assignments, and returns the outcome to report for them. Callers hold mu.
 func (l *leases) decline() (o task.Outcome, declines bool) {
 	switch {
 	case l.closing:
 		return task.Outcome{End: task.EndShutdown}, true
-	case l.link.isAsleep():
+	case l.link.asleep.Load():
 		return task.Outcome{End: task.EndDrained, Message: task.WentToSleep}, true
 	case l.disk != "":
-		return givenBack(l.disk), true
+		return diskOutcome(l.disk), true
 	}
 	return o, false
 }
 
-// givenBack returns the outcome of an attempt that cannot start because the disk does not work.
-func givenBack(d task.DiskTrouble) task.Outcome {
+// diskOutcome returns the outcome of an attempt that cannot start because the disk does not work.
+func diskOutcome(d task.DiskTrouble) task.Outcome {
 	return task.Outcome{End: task.EndDrained, Message: "the machine's disk " + d.String()}
 }
 
-// offer returns how many slots a poll offers, and how long it may be parked. It includes busy slots, because the leader subtracts this
-// node's leases itself and so can reuse a slot as soon as its report arrives. It excludes slots whose process still runs after losing its
-// lease.
+// offer returns how many slots the next long poll offers to the leader, and how long the poll may wait. Busy slots are included, because
+// the leader subtracts this node's leases itself. Slots of tasks that have lost their lease but still run are not.
 func (l *leases) offer(now task.Boot) (want int, hold task.Millis) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if _, declines := l.decline(); !declines {
-		want = l.slots
-		for _, a := range l.attempts {
-			if a.fenced && a.takesSlot() {
-				want--
-			}
-		}
+		want = l.slots - len(l.where(func(a *attempt) bool { return a.fenced && a.takesSlot() }))
 	}
 	return max(want, 0), l.short.hold(now)
 }
@@ -212,8 +220,8 @@ func (l *leases) registered(held, keep []task.Token, now task.Boot) (stops []sto
 	return stops
 }
 
-// report returns the report of an attempt whose process has ended. A deferral overrides the exit status. In a stage whose machines take
-// turns, turn is how long to delay the report in case the task is restarting this machine.
+// report builds the report of an attempt whose process has exited. If the task asked to run later, that replaces the exit status. In a
+// broadcast with limited parallelism, turn is how long to delay the report in case the task is rebooting this machine.
 func (l *leases) report(e *runner.Exit) (r task.Report, turn time.Duration) {
 	r = endReport(&e.Assignment, e.Outcome)
 	r.Outputs = e.Outputs
@@ -246,7 +254,7 @@ func (l *leases) setDeferred(t task.Token, wait task.Millis) bool {
 	return a != nil
 }
 
-// get returns the attempt of a token, nil if there is none.
+// get returns the attempt with a lease token, or nil if there is none.
 func (l *leases) get(t task.Token) *attempt {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -257,56 +265,18 @@ func (l *leases) get(t task.Token) *attempt {
 func (l *leases) holder(x task.ExecutionID, now task.Boot) (*attempt, task.Deadlines) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if a := l.attempts[x.Token()]; a != nil && a.live() && a.believes(now) {
+	if a := l.attempts[x.Token()]; a != nil && a.live() && a.valid(now) {
 		return a, a.deadlines
 	}
 	return nil, task.Deadlines{}
-}
-
-// sorted returns all attempts in the order of their tokens, so that requests and logs do not vary by chance. Callers hold mu.
-func (l *leases) sorted() []*attempt {
-	out := make([]*attempt, 0, len(l.attempts))
-	for _, a := range l.attempts {
-		out = append(out, a)
-	}
-	slices.SortFunc(out, func(x, y *attempt) int { return cmp.Compare(x.Token, y.Token) })
-	return out
 }
 
 // tokens returns the tokens of all attempts, in no order.
 func (l *leases) tokens() []task.Token {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	out := make([]task.Token, 0, len(l.attempts))
-	for t := range l.attempts {
-		out = append(out, t)
-	}
-	return out
+	return slices.AppendSeq(make([]task.Token, 0, len(l.attempts)), maps.Keys(l.attempts))
 }
 
-// running returns the attempts of which a process may exist.
-func (l *leases) running() (out []task.ExecutionID) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for _, a := range l.attempts {
-		if a.live() {
-			out = append(out, a.Execution())
-		}
-	}
-	return out
-}
-
-// all reports whether a condition holds for every attempt.
-func (l *leases) all(ok func(*attempt) bool) bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for _, a := range l.attempts {
-		if !ok(a) {
-			return false
-		}
-	}
-	return true
-}
-
-// nothing is false for every attempt, so all(nothing) reports whether there are no attempts.
-func nothing(*attempt) bool { return false }
+// none reports whether no attempt matches.
+func (l *leases) none(match func(*attempt) bool) bool { return len(l.find(match)) == 0 }

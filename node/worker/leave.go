@@ -10,24 +10,24 @@ import (
 )
 
 const (
-	// lastLine is how long a stopping node waits for tasks to exit by themselves. A script that restarts its machine usually exits right
+	// exitWait is how long a stopping node waits for tasks to exit by themselves. A script that restarts its machine usually exits right
 	// after that command.
-	lastLine = time.Second
+	exitWait = time.Second
 	// restartLease is how long a lease lasts after its node has stopped: long enough for a restart and an election. If the node does not
 	// renew it by then, the guard stops the task and another machine gets the shard.
 	restartLease = task.Minute
-	// turnTime is how long a report is delayed in a stage whose machines take turns, because a task that reboots its machine exits before
-	// the machine goes down. The delay is at most a quarter of the lease.
+	// turnTime is how long the worker delays a report in a broadcast with limited parallelism. A task that reboots its machine exits before
+	// the machine goes down, and the next machine must not start yet. The delay is at most a quarter of the lease.
 	turnTime = 5 * time.Second
 )
 
-// Leave prepares for a stop of the node. It stops tasks that handle SIGTERM or have saved a checkpoint, as Shutdown does, each with its own
-// grace period up to longest. Other tasks would lose their work, so they keep running under the guard if the node may restart soon. A task
-// that restarts its own node is therefore neither killed nor run again. If machines take turns, the next machine waits until this one is
-// back and reports. The task and the turn both end when the lease does.
+// Leave prepares for a stop of the node. It stops the tasks that handle SIGTERM or have saved a checkpoint, with a grace period of at most
+// longest. Other tasks would lose their work. If a restart follows, they keep running under the guard until their lease ends. So a task
+// that restarts its own node is neither killed nor run again. In a broadcast with limited parallelism, the next machine waits until this
+// node has restarted or the lease has ended.
 func (w *Worker) Leave(ctx context.Context, longest task.Millis, follows bool) error {
 	w.close(turnsKept)
-	_ = w.signals.awaitFor(ctx, w.cfg.Clock, lastLine, w.left)
+	_ = w.signals.awaitFor(ctx, w.cfg.Clock, exitWait, w.left)
 	if follows {
 		w.handOver(ctx)
 	}
@@ -37,7 +37,7 @@ func (w *Worker) Leave(ctx context.Context, longest task.Millis, follows bool) e
 
 // left reports whether the node may exit: all remaining attempts and reports can wait until it restarts.
 func (w *Worker) left() bool {
-	return w.leases.all(func(a *attempt) bool { return a.left && !a.fenced }) && w.reporter.outbox.empty()
+	return w.leases.none(func(a *attempt) bool { return !a.left || a.fenced }) && w.reporter.outbox.empty()
 }
 
 // handOver leaves attempts running for the restarted node and shortens their leases. It tells the guard before the leader, so that a lost
@@ -52,12 +52,12 @@ func (w *Worker) handOver(ctx context.Context) {
 		return
 	}
 	for _, s := range short {
-		w.cfg.Runner.Shorten(s.execution, s.deadlines)
+		w.cfg.Runner.Shorten(s.token.Execution(), s.deadlines)
 	}
-	w.cfg.Log.Info("left to the next start of this node", "attempts", len(short), "stopped_in", short[0].deadlines.Term.Sub(w.cfg.Clock.Boot()).Round(time.Second))
+	w.cfg.Log.Info("tasks keep running while this node restarts", "attempts", len(short), "stopped_in", short[0].deadlines.Term.Sub(w.cfg.Clock.Boot()).Round(time.Second))
 	req := &transport.RenewRequest{Incarnation: w.cfg.Incarnation, Tokens: tokens, Load: w.cfg.Load(), Most: restartLease}
-	_ = within(ctx, w.cfg.Clock, reportPatience, func(ctx context.Context) error {
-		for wait := reportBackoff(); ; {
+	_ = within(ctx, w.cfg.Clock, lastReportsTimeout, func(ctx context.Context) error {
+		for wait := slowBackoff(); ; {
 			reply, err := w.cfg.Control.Renew(ctx, req)
 			if err == nil {
 				for _, t := range reply.Lost {
@@ -72,18 +72,18 @@ func (w *Worker) handOver(ctx context.Context) {
 	})
 }
 
-// Shutdown stops everything and waits until each process is gone and its report acknowledged, so that the work goes on elsewhere at once.
-// It waits for grace and a few seconds at most: what is not acknowledged by then stays on disk for the next start. The worker takes nothing
-// afterwards: end Run's context next, or call Reopen.
+// Shutdown stops all tasks and waits until the leader has acknowledged their reports, so that other machines can continue at once. It times
+// out a few seconds after the grace period. Unacknowledged reports are sent after the next start. The worker then accepts no work until
+// Reopen is called.
 func (w *Worker) Shutdown(ctx context.Context, grace task.Millis) error {
 	w.close(turnsPassed)
 	grace = max(grace, 0)
-	w.stopper.halt(func(*attempt) bool { return true }, task.StopShutdown, func(*attempt) task.Millis { return grace })
+	w.stopper.halt(everyAttempt, task.StopShutdown, func(*attempt) task.Millis { return grace })
 	return w.awaitEnds(ctx, grace, w.reporter.idle)
 }
 
 func (w *Worker) awaitEnds(ctx context.Context, grace task.Millis, done func() bool) error {
-	err := w.signals.awaitFor(ctx, w.cfg.Clock, grace.Duration()+reportPatience, done)
+	err := w.signals.awaitFor(ctx, w.cfg.Clock, grace.Duration()+lastReportsTimeout, done)
 	if err != nil {
 		s := w.Status()
 		return fmt.Errorf("%d attempts still running, %d reports not acknowledged: %w", len(s.Attempts), s.Outbox, err)
@@ -91,12 +91,12 @@ func (w *Worker) awaitEnds(ctx context.Context, grace task.Millis, done func() b
 	return nil
 }
 
-// close stops accepting work. It restarts the parked poll, so that the leader sends no more assignments.
+// close stops accepting work. It restarts the long poll, so that the leader sends no more assignments.
 func (w *Worker) close(t turns) {
 	w.leases.setClosing(true)
 	w.reporter.outbox.setTurns(t)
 	w.signals.changed.Ring()
-	w.link.askAgain()
+	w.link.restartPoll()
 }
 
 // Reopen accepts work again after Shutdown. It is called if the node failed to leave its cluster.
@@ -105,6 +105,6 @@ func (w *Worker) Reopen() {
 	w.reporter.outbox.setTurns(turnsSettle)
 	if was {
 		w.signals.changed.Ring()
-		w.link.askAgain()
+		w.link.restartPoll()
 	}
 }

@@ -39,8 +39,8 @@ func (l *lab) state(shard int) task.ShardState {
 	return l.g.shards[shard].state
 }
 
-// A node that is restarted in order costs its tasks nothing, also if they ordered that themselves.
-func TestRestartInOrderInterruptsNothing(t *testing.T) {
+// A clean restart of the node does not interrupt its tasks, even if a task caused the restart.
+func TestCleanRestartInterruptsNoTask(t *testing.T) {
 	for name, rolling := range map[string]bool{"anywhere": false, "broadcast": true} {
 		t.Run(name, func(t *testing.T) {
 			bubble(t, func(t *testing.T, l *lab) {
@@ -76,7 +76,7 @@ func TestRestartInOrderInterruptsNothing(t *testing.T) {
 }
 
 // If no other agent follows, the task is dead and another machine has the shard after about a minute, however long its lease was.
-func TestWorkLeftBehindMovesOn(t *testing.T) {
+func TestShardMovesIfTheNodeDoesNotRestart(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		l.g.job("j1", 1, task.DefaultLease(10*task.Hour))
 		n := l.node(1, 1, endless)
@@ -111,8 +111,8 @@ func TestLeaveGrantsTheStopGrace(t *testing.T) {
 	})
 }
 
-// A renewal on its way when the agent ends must not give the task more time than the last one left it.
-func TestLateRenewalDoesNotUndoTheLast(t *testing.T) {
+// A renewal that is in flight when the node stops must not extend the deadlines that Leave has shortened.
+func TestLateRenewalKeepsShortenedDeadlines(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		l.g.job("j1", 1, task.DefaultLease(10*task.Hour))
 		n := l.node(1, 1, endless)
@@ -133,7 +133,7 @@ func TestLateRenewalDoesNotUndoTheLast(t *testing.T) {
 }
 
 // Tasks with a checkpoint or a SIGTERM handler are stopped and given back at once. All tasks are, if the node cannot restart.
-func TestLeaveGivesBackWhatCanGoOn(t *testing.T) {
+func TestLeaveStopsTasksThatCanResume(t *testing.T) {
 	for name, c := range map[string]struct{ saves, heeds, follows bool }{"checkpoint": {true, false, true}, "handles SIGTERM": {false, true, true}, "nobody follows": {false, false, false}} {
 		t.Run(name, func(t *testing.T) {
 			bubble(t, func(t *testing.T, l *lab) {
@@ -156,9 +156,9 @@ func TestLeaveGivesBackWhatCanGoOn(t *testing.T) {
 	}
 }
 
-// Where machines take turns, the next one begins when this one has stayed for a moment after its task. A task that ends with "reboot" ends
-// before its machine does: it is reported when the machine is back.
-func TestTurnPassesWhenTheMachineIsBack(t *testing.T) {
+// In a broadcast with limited parallelism, the next machine starts only if this one stays up for a moment after its task. A task that
+// reboots its machine is reported after the reboot.
+func TestBroadcastWaitsForARebootingMachine(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		l.g.job("j1", 1, task.DefaultLease(task.DefaultTTL))
 		l.g.broadcast("j1")

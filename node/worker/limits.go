@@ -11,7 +11,8 @@ const (
 	// tick is the longest interval between deadline checks while a task runs. The worker notices a suspended or frozen machine within this
 	// time after it resumes.
 	tick = 200 * time.Millisecond
-	// idleTick replaces tick while no task runs. Noticing a sleep is less urgent then, because there is no task to kill.
+	// idleTick is how often the worker checks whether the machine has slept while no task runs. The check is less urgent then, because
+	// there is no task to kill.
 	idleTick = 5 * time.Second
 	// A gap shorter than minSlept or minFrozen is ordinary delay on a busy machine, not a sleep or freeze.
 	minSlept  = 500 * time.Millisecond
@@ -28,35 +29,32 @@ const (
 	maxStarters = 16
 	// minHeartbeat is the shortest time between renewals. It prevents a busy loop if lease terms are invalid.
 	minHeartbeat = 20 * time.Millisecond
-	// maxFlights is how many renewal requests may be unanswered. The oldest is given up for a new one.
+	// maxFlights limits the number of unanswered renewal requests. A further request cancels the oldest one.
 	maxFlights = 4
 	// lateFactor is how long the worker still accepts the answer to an overdue renewal, in multiples of its timeout.
 	lateFactor = 4
 
-	firstHold    = 5 * task.Second // doc.go, "How long a poll is parked"
-	maxHold      = 10 * task.Second
-	minHold      = task.Second / 10
-	forgetShort  = 10 * time.Minute
-	pollMargin   = 4 * time.Second // a poll that is unanswered for that much longer than its Hold is lost
-	registerTime = 10 * time.Second
-	reportTime   = 5 * time.Second
-	specTime     = 5 * time.Second
-	// reportPatience is how long a shutdown waits for its reports after the last process is gone.
-	reportPatience = 5 * time.Second
+	firstHold       = 5 * task.Second // how long a poll waits for work until the worker has seen a lease
+	maxHold         = 10 * task.Second
+	minHold         = task.Second / 10
+	forgetShort     = 10 * time.Minute
+	pollMargin      = 4 * time.Second // a poll times out this long after the leader should have answered it
+	registerTimeout = 10 * time.Second
+	reportTimeout   = 5 * time.Second
+	specTimeout     = 5 * time.Second
+	// lastReportsTimeout is how long a shutdown waits for its reports after the last process is gone.
+	lastReportsTimeout = 5 * time.Second
 
-	maxReports       = 1024    // reports in one request
-	maxReportBytes   = 1 << 20 // in one request, roughly
+	maxReports       = 1024    // maximum number of reports in one request
+	maxReportBytes   = 1 << 20 // approximate maximum size of the reports in one request
 	maxReportFlights = 2
-	maxOutbox        = 4096 // unacknowledged reports; when it is full, exits wait in the runner
+	maxOutbox        = 4096 // maximum number of unacknowledged reports; further ones wait in the runner
 
-	maxSpecs     = 64       // in the cache
-	maxSpecBytes = 16 << 20 // of their JSON; a single larger spec is kept alone
+	maxSpecs     = 64       // maximum number of cached job specs
+	maxSpecBytes = 16 << 20 // maximum JSON size of the cached specs; the newest spec is always kept
 
-	progressEvery = time.Second // at most one progress text of a task in this time
 )
 
-// The backoff for calls that have no retry rule in package task.
-func sessionBackoff() backoff { return backoff{first: 100 * time.Millisecond, limit: 2 * time.Second} }
-func paceBackoff() backoff    { return backoff{first: 50 * time.Millisecond, limit: time.Second} }
-func reportBackoff() backoff  { return backoff{first: 100 * time.Millisecond, limit: 2 * time.Second} }
-func specBackoff() backoff    { return backoff{first: 50 * time.Millisecond, limit: time.Second} }
+// slowBackoff and fastBackoff return the delays between retries of calls to the leader.
+func fastBackoff() backoff { return backoff{first: 50 * time.Millisecond, limit: time.Second} }
+func slowBackoff() backoff { return backoff{first: 100 * time.Millisecond, limit: 2 * time.Second} }

@@ -12,17 +12,17 @@ import (
 )
 
 const (
-	copyEvery = 10 * time.Second // if the machine is lost, so is the output of this last interval
-	copyPause = 200 * time.Millisecond
-	copyTime  = 10 * time.Second // timeout of one request
-	lastCopy  = 2 * time.Second  // for the last requests of an agent that ends
-	copySpeed = 2 << 20          // bytes a second
-	copyBytes = 1 << 20          // in one request
-	maxCopied = 1000             // ended attempts whose output waits to be copied; beyond it, the oldest is not copied
+	copyEvery       = 10 * time.Second // interval between copies of the logs of running tasks
+	copyPause       = 200 * time.Millisecond
+	copyTimeout     = 10 * time.Second // timeout of one request
+	lastCopyTimeout = 2 * time.Second  // timeout for the final copy of the logs when the node stops
+	copySpeed       = 2 << 20          // maximum bytes per second for copying logs
+	copyBytes       = 1 << 20          // maximum bytes of logs in one request
+	maxCopied       = 1000             // maximum number of ended attempts that wait for a copy; the oldest is skipped
 )
 
-// logCopier sends the output of tasks to the machine that the leader chose, so that people can read it when this one is off. It sends what
-// is new every copyEvery while something runs, and at once when an attempt ends.
+// logCopier copies the logs of tasks to a backup machine, so that users can read them when this machine is off. The leader chooses the
+// backup machine. New output is sent periodically, and at once when an attempt ends.
 type logCopier struct {
 	cfg    *Config
 	leases *leases
@@ -30,13 +30,13 @@ type logCopier struct {
 
 	mu      sync.Mutex
 	to      task.NodeID
-	refused bool               // that machine did not take the last request
-	ended   []task.ExecutionID // not yet copied to their end
+	refused bool               // the last request to the backup machine failed
+	ended   []task.ExecutionID // ended attempts whose logs are not completely copied
 
-	// Only run uses these.
+	// The fields below need no mutex, because only one goroutine uses them.
 	sentTo task.NodeID
 	copied map[task.ExecutionID]output.Copied
-	look   time.Duration // awake clock: when the running attempts are next looked at
+	look   time.Duration // when the logs of running attempts are copied next, on the awake clock
 }
 
 func newLogCopier(c *Config, l *leases) *logCopier {
@@ -67,7 +67,7 @@ func (c *logCopier) attemptEnded(x task.ExecutionID) {
 	c.wake.send()
 }
 
-// run copies until ctx ends, and then once more: the machine may be shutting down.
+// run copies logs until ctx ends. It then makes one last copy, because the machine may be shutting down.
 func (c *logCopier) run(ctx context.Context) {
 	if c.cfg.LogDir == "" {
 		return
@@ -81,16 +81,16 @@ func (c *logCopier) run(ctx context.Context) {
 			pause(ctx, c.cfg.Clock, c.idle(), c.wake)
 		}
 	}
-	last, cancel := transport.WithTimeout(context.WithoutCancel(ctx), c.cfg.Clock, lastCopy)
+	last, cancel := transport.WithTimeout(context.WithoutCancel(ctx), c.cfg.Clock, lastCopyTimeout)
 	defer cancel()
 	c.copy(last, c.todo(c.look))
 }
 
-// idle returns how long there is nothing to copy unless an attempt starts or ends.
+// idle returns how long the log copier may wait before the next copy is due.
 func (c *logCopier) idle() time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.to == "" || len(c.ended) == 0 && len(c.leases.running()) == 0 {
+	if c.to == "" || len(c.ended) == 0 && c.leases.none((*attempt).live) {
 		return time.Hour
 	}
 	return max(c.look-c.cfg.Clock.Awake(), 0)
@@ -106,18 +106,20 @@ func (c *logCopier) todo(now time.Duration) []task.ExecutionID {
 	if c.to == "" {
 		return nil
 	}
-	if len(c.copied) > 2*maxCopied { // bound the map; the other machine reports its offsets again
+	if len(c.copied) > 2*maxCopied { // forgetting the offsets is safe, because the backup machine returns them again
 		clear(c.copied)
 	}
 	list := slices.Clone(c.ended)
 	if now >= c.look {
 		c.look = now + copyEvery
-		list = append(list, c.leases.running()...)
+		for _, a := range c.leases.find((*attempt).live) {
+			list = append(list, a.Execution())
+		}
 	}
 	return list
 }
 
-// copy sends the new output of some attempts. It returns false if the other machine does not accept it.
+// copy sends the new output of some attempts to the backup machine. It returns false if a request fails.
 func (c *logCopier) copy(ctx context.Context, todo []task.ExecutionID) bool {
 	for len(todo) > 0 {
 		q := &transport.CopyLogRequest{}
@@ -129,7 +131,7 @@ func (c *logCopier) copy(ctx context.Context, todo []task.ExecutionID) bool {
 				continue
 			}
 			part, err := output.Next(c.cfg.LogDir, x, c.copied[x], copyBytes-size)
-			if err != nil || len(part.Data) == 0 { // nothing printed, or removed already
+			if err != nil || len(part.Data) == 0 { // the task has printed nothing new, or its log was removed
 				c.complete(x)
 				continue
 			}
@@ -140,13 +142,13 @@ func (c *logCopier) copy(ctx context.Context, todo []task.ExecutionID) bool {
 			return true
 		}
 		var reply transport.CopyLogReply
-		err := within(ctx, c.cfg.Clock, copyTime, func(ctx context.Context) error {
+		err := within(ctx, c.cfg.Clock, copyTimeout, func(ctx context.Context) error {
 			return c.cfg.Caller.Call(ctx, c.sentTo, transport.MethodCopyLog, q, &reply)
 		})
 		refused := err != nil || len(reply.Sizes) != len(q.Parts)
 		c.note(refused)
 		if refused {
-			c.cfg.Log.Debug("output not copied", "node", c.sentTo, "error", err)
+			c.cfg.Log.Debug("cannot copy task logs to the backup machine", "node", c.sentTo, "error", err)
 			return false
 		}
 		for i, part := range q.Parts {
@@ -155,7 +157,7 @@ func (c *logCopier) copy(ctx context.Context, todo []task.ExecutionID) bool {
 			switch end := part.Offset + int64(len(part.Data)); {
 			case part.Last && has >= end:
 				c.complete(part.Execution)
-			case has > part.Offset: // otherwise the copy was removed, and the next round starts it again
+			case has > part.Offset: // the copy has grown, so continue; a removed copy starts again in the next round
 				rest = append(rest, part.Execution)
 			}
 		}

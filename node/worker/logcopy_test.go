@@ -77,7 +77,7 @@ func copies(t *testing.T, f func(*copyLab)) {
 	})
 }
 
-// starts makes an attempt run, and returns what it prints to.
+// starts adds a running attempt and returns the writer of its log.
 func (l *copyLab) starts(t task.Token) *output.Writer {
 	a := newAttempt(task.Assignment{Token: t})
 	l.leases.mu.Lock()
@@ -94,7 +94,7 @@ func (l *copyLab) ends(t task.Token, w *output.Writer) {
 	l.attemptEnded(t.Execution())
 }
 
-// has returns what a machine has of an attempt's output.
+// has returns a machine's copy of an attempt's log.
 func (l *copyLab) has(on task.NodeID, t task.Token) string {
 	p, _ := output.Read(filepath.Join(l.stores.dir, string(on)), output.Query{Execution: t.Execution(), Limit: 4 << 20})
 	return string(p.Data)
@@ -157,7 +157,7 @@ func TestLostSecondMachineIsReplaced(t *testing.T) {
 	})
 }
 
-func TestCopiesAreSlowerThanTheNetwork(t *testing.T) {
+func TestLogCopiesAreRateLimited(t *testing.T) {
 	copies(t, func(l *copyLab) {
 		l.setBackup("nas")
 		w := l.starts(1)

@@ -44,7 +44,7 @@ func (m *machine) runs() bool { return m.Runs() }
 // runsFor is how long it has been running without a break.
 func (m *machine) runsFor() time.Duration { return m.RunsFor() }
 
-// gate holds whoever wants to reach the machine until it runs.
+// gate blocks while the machine is asleep or frozen.
 func (m *machine) gate(ctx context.Context) bool { return m.Await(ctx) }
 
 var _ task.Clock = (*machine)(nil)

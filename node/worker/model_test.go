@@ -19,7 +19,7 @@ import (
 // network loses, delays, doubles and cuts. What must hold: at most one believer per shard, no process after its
 // deadline, no acknowledged checkpoint lost, and once all is well again everything gets done.
 
-// modelOptions break the model on purpose, to prove that it detects violations (TestModelSees…).
+// modelOptions break the model on purpose, to prove that it detects violations (TestModelDetectsViolations…).
 type modelOptions struct {
 	granterCut float64 // the granter's leases are that much shorter than it says
 	clock      func(*machine) task.Clock
@@ -40,7 +40,7 @@ type model struct {
 // modelTally shows that a run was not empty.
 type modelTally struct{ starts, renewedFirst, expired, saves, stale int }
 
-func TestModelAtMostOneBeliever(t *testing.T) {
+func TestModelHasOneHolderPerShard(t *testing.T) {
 	first, n := uint64(1), uint64(24)
 	for _, name := range []string{"LANJOBS_SEEDS", "LANJOBS_MODEL_SEEDS"} {
 		if s := os.Getenv(name); s != "" {
@@ -62,8 +62,8 @@ func TestModelAtMostOneBeliever(t *testing.T) {
 	}
 }
 
-// TestModelSees breaks the premises one by one. If one of these finds nothing, the model above proves nothing.
-func TestModelSees(t *testing.T) {
+// TestModelDetectsViolations breaks the premises one by one. If one of these finds nothing, the model above proves nothing.
+func TestModelDetectsViolations(t *testing.T) {
 	for name, opt := range map[string]modelOptions{
 		"a granter that expires early":     {granterCut: 0.7},
 		"a boot clock that stops in sleep": {clock: func(m *machine) task.Clock { return sleepless{m} }},
@@ -113,7 +113,7 @@ func runModel(t *testing.T, seed uint64, opt modelOptions, seen *modelTally) (fa
 	return faults
 }
 
-// drift is the rate of a clock, often as far off as the promise goes.
+// drift returns a random clock rate, often at the limit of what leases tolerate.
 func drift(rng *rand.Rand) float64 {
 	return []float64{0.9, 1.1, 0.9 + 0.2*rng.Float64()}[rng.IntN(3)]
 }
@@ -152,7 +152,7 @@ func (m *model) addNode(rate float64, seed uint64) {
 	m.wg.Go(func() { m.torment(n, rand.New(rand.NewPCG(seed, 4))) })
 }
 
-// part draws up to k TTLs.
+// part returns a random duration of up to k times the lease duration.
 func (m *model) part(rng *rand.Rand, k float64) time.Duration {
 	return time.Duration(rng.Float64() * k * float64(m.ttl))
 }
@@ -167,7 +167,7 @@ func (m *model) nap(d time.Duration) bool {
 	}
 }
 
-// torment brings one fault after the other over a node.
+// torment injects one random fault after another into a node.
 func (m *model) torment(n *node, rng *rand.Rand) {
 	for end := time.Now().Add(30 * m.ttl); time.Now().Before(end); {
 		if !m.nap(m.part(rng, 2)) {
@@ -198,7 +198,7 @@ func (m *model) strike(n *node, rng *rand.Rand) (undo func()) {
 	case 5, 6:
 		n.pause([]machineState{asleep, frozen}[rng.IntN(2)])
 		return func() { n.resume(); m.atResume(n) }
-	case 7: // slow, and then cut off: what was counted from a late answer would show
+	case 7: // delay responses and then cut the link, to expose deadlines that count from a response
 		n.set(func(w *faultyLink) { w.minDelay = m.part(rng, 0.06) })
 		m.nap(m.part(rng, 0.5))
 		n.set(func(w *faultyLink) { w.cutOut, w.cutBack = true, true })
@@ -217,7 +217,7 @@ func (m *model) strike(n *node, rng *rand.Rand) (undo func()) {
 	}
 }
 
-// heal waits for the tormentors to end; each undoes what it did.
+// heal waits until the goroutines that inject faults have undone them and exited.
 func (m *model) heal() { time.Sleep(5 * m.ttl) }
 
 // live is the task: it saves a checkpoint now and then and goes on from the last one.
@@ -258,7 +258,7 @@ func (m *model) live(ctx context.Context, n *node, a *task.Assignment) {
 	}
 }
 
-// atGrant is called under the granter's lock, as a new execution comes to be.
+// atGrant is called for each grant, with the granter's mutex held.
 func (m *model) atGrant(s *gshard) {
 	for _, n := range m.nodes {
 		for _, p := range n.r.alive() {
@@ -320,7 +320,7 @@ func (m *model) sample() {
 	})
 }
 
-// tokensRise is the granter's own sanity: one holder per shard.
+// tokensRise checks that the fake leader itself keeps one holder per shard.
 func (m *model) tokensRise() {
 	var seen []task.Token
 	for _, s := range m.g.shards {

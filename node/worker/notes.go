@@ -7,17 +7,16 @@ import (
 	"strings"
 
 	"lanjobs/task"
-	"lanjobs/task/runner"
 	"lanjobs/task/wire"
 )
 
-// notes stores deferrals and unsent reports on disk, so that they survive a restart of the node. The runner does not store them.
+// notes stores unsent reports and the requests of tasks to run later, so that they survive a restart of the node.
 type notes struct {
-	store Store // nil = nothing is kept
+	store Store
 	log   *slog.Logger
 }
 
-// Keys in the store: the kind, then the token.
+// A key in the store is one of these prefixes followed by the lease token.
 const (
 	reportPrefix = "report/"
 	deferPrefix  = "defer/"
@@ -25,12 +24,9 @@ const (
 
 func noteKey(prefix string, t task.Token) string { return prefix + strconv.FormatUint(uint64(t), 16) }
 
-// keep stores, in one transaction, the delayed reports that have no exit record. Most reports are acknowledged at once and are never
+// keep stores reports that must be retried, unless the runner already has them on disk. Most reports are acknowledged at once and are never
 // stored.
 func (n *notes) keep(group []*delivery) {
-	if n.store == nil {
-		return
-	}
 	records := map[string][]byte{}
 	var put []*delivery
 	for _, d := range group {
@@ -43,7 +39,7 @@ func (n *notes) keep(group []*delivery) {
 		return
 	}
 	if err := n.store.Put(records); err != nil {
-		n.log.Error("reports not stored", "count", len(records), "error", err)
+		n.log.Error("cannot store unsent reports", "count", len(records), "error", err)
 		return // storing is retried before the next send
 	}
 	for _, d := range put {
@@ -59,40 +55,29 @@ func (n *notes) remove(done []*delivery) {
 			keys = append(keys, noteKey(reportPrefix, d.report.Token), noteKey(deferPrefix, d.report.Token))
 		}
 	}
-	if n.store == nil || len(keys) == 0 {
+	if len(keys) == 0 {
 		return
 	}
 	if err := n.store.Delete(keys); err != nil {
-		n.log.Error("acknowledged reports not removed", "count", len(done), "error", err)
+		n.log.Error("cannot remove acknowledged reports from the disk", "count", len(done), "error", err)
 	}
 }
 
-// keepDeferral stores that a task asked to run later: its exit record does not say so.
+// keepDeferral records on disk that a task asked to run later. The runner stores only how the process exited.
 func (n *notes) keepDeferral(t task.Token, wait task.Millis) error {
-	if n.store == nil {
-		return nil
-	}
 	return n.store.Put(map[string][]byte{noteKey(deferPrefix, t): []byte(strconv.FormatInt(int64(wait), 10))})
 }
 
-// load reads the records from before the restart: reports go into the outbox, deferrals to the attempts that the runner still knows. It
-// removes obsolete and unreadable records.
-func (r *reporter) load(held []runner.Held) error {
-	if r.notes.store == nil {
-		return nil
-	}
+// load restores the stored reports and requests to run later after a restart of the node. It removes obsolete and unreadable records.
+func (r *reporter) load() error {
 	records, err := r.notes.store.All()
 	if err != nil {
 		return err
 	}
-	known := map[task.Token]bool{}
-	for _, h := range held {
-		known[h.Assignment.Token] = true
-	}
 	var waste []string
 	for key, value := range records {
-		if err := r.loadRecord(key, value, known); err != nil {
-			r.cfg.Log.Info("stored record removed", "key", key, "error", err)
+		if err := r.loadRecord(key, value); err != nil {
+			r.cfg.Log.Info("removing an unusable record from the store of reports", "key", key, "error", err)
 			waste = append(waste, key)
 		}
 	}
@@ -102,9 +87,9 @@ func (r *reporter) load(held []runner.Held) error {
 	return r.notes.store.Delete(waste)
 }
 
-func (r *reporter) loadRecord(key string, value []byte, known map[task.Token]bool) error {
+func (r *reporter) loadRecord(key string, value []byte) error {
 	if strings.HasPrefix(key, reportPrefix) {
-		d := &delivery{stored: true, retry: reportBackoff()}
+		d := &delivery{stored: true, retry: slowBackoff()}
 		err := wire.Read(value, &d.report)
 		if err == nil {
 			r.outbox.insert(d)
@@ -123,9 +108,8 @@ func (r *reporter) loadRecord(key string, value []byte, known map[task.Token]boo
 	if err != nil {
 		return err
 	}
-	if !known[task.Token(token)] {
-		return errors.New("the attempt is gone")
+	if !r.leases.setDeferred(task.Token(token), task.Millis(wait)) {
+		return errors.New("the attempt of this record no longer exists")
 	}
-	r.leases.setDeferred(task.Token(token), task.Millis(wait))
 	return nil
 }

@@ -1,6 +1,8 @@
 package worker
 
 import (
+	"maps"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -8,44 +10,45 @@ import (
 	"lanjobs/task"
 )
 
-// outbox holds the reports of ended attempts until the leader has acknowledged them. Those with an exit record of the runner are on disk
-// there; the others are put into the Store once they have to wait (doc.go, "Where a report lives").
+// outbox holds the reports of ended attempts in memory until the leader has acknowledged them. The package comment explains how they
+// survive a restart of the node.
 type outbox struct {
 	mu      sync.Mutex
-	waiting []*delivery // not being sent now
+	waiting []*delivery // reports that are not part of a request in flight
 	all     map[task.Token]*delivery
 	turns   turns
 }
 
-// turns says when to send the reports of stages whose machines take turns. The next machine starts when the leader has such a report.
+// turns says when to send the reports of a broadcast with limited parallelism. The leader starts the next machine when it receives such a
+// report.
 type turns uint8
 
 const (
-	turnsSettle turns = iota // after a delay, in case the machine is restarting
-	turnsKept                // after the restart, because the node is stopping
-	turnsPassed              // at once, because the node will not be back soon
+	turnsSettle turns = iota // send the report after a delay, in case the task is rebooting the machine
+	turnsKept                // send the report after the node has restarted
+	turnsPassed              // send the report at once, because the node will not be back soon
 )
 
-// delivery is one report in the outbox. Only the goroutine that took it from waiting may change its flags.
+// delivery is one report in the outbox with its retry state. Only the goroutine that is sending the report may change the flags.
 type delivery struct {
 	report   task.Report
-	recorded bool // the runner keeps it until Forget
-	stored   bool // the Store has a record for it
-	alone    bool // its group was refused as a whole, so it is sent by itself
+	recorded bool // the runner has the attempt's exit on disk
+	stored   bool // the Store has a record for the attempt
+	alone    bool // the leader refused a batch with this report, so it is retried alone
 	retry    backoff
-	ready    time.Duration // awake clock; not sent before
-	settled  time.Duration // awake clock; a report that starts the next machine's turn waits until then; otherwise 0
+	ready    time.Duration // earliest time for the next retry, on the awake clock
+	settled  time.Duration // earliest time for a report that lets the next machine of a broadcast start; otherwise 0
 }
 
 func newOutbox() *outbox { return &outbox{all: map[task.Token]*delivery{}} }
 
-// add queues a report, unless its token already has one. recorded says whether the runner has an exit record. A report that starts the next
-// machine's turn is not sent before settled, on the awake clock; for other reports settled is 0.
+// add queues a report, unless the attempt already has one. recorded says whether the runner has the exit on disk. If settled is not 0, the
+// report is delayed until that time of the awake clock.
 func (o *outbox) add(r task.Report, recorded bool, settled time.Duration) {
-	o.insert(&delivery{report: r, recorded: recorded, stored: r.Outcome.End == task.EndDeferred, retry: reportBackoff(), settled: settled})
+	o.insert(&delivery{report: r, recorded: recorded, stored: r.Outcome.End == task.EndDeferred, retry: slowBackoff(), settled: settled})
 }
 
-// setTurns sets when to send the reports that start the next machine's turn.
+// setTurns sets when to send the reports that let the next machine of a broadcast start.
 func (o *outbox) setTurns(t turns) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -95,11 +98,7 @@ func (o *outbox) len() int {
 func (o *outbox) tokens() []task.Token {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	out := make([]task.Token, 0, len(o.all))
-	for t := range o.all {
-		out = append(out, t)
-	}
-	return out
+	return slices.AppendSeq(make([]task.Token, 0, len(o.all)), maps.Keys(o.all))
 }
 
 // take returns as many ready reports as fit into one request. If none is ready, wait is the time until the first one is, or negative if
@@ -136,8 +135,8 @@ func (o *outbox) take(now time.Duration) (group []*delivery, wait time.Duration)
 	return group, wait
 }
 
-// back requeues reports that must be sent again. Each has its own backoff, so that a failing report does not delay the others.
-func (o *outbox) back(es []*delivery, now time.Duration) {
+// requeue schedules reports for a retry. Each has its own backoff, so that a failing report does not delay the others.
+func (o *outbox) requeue(es []*delivery, now time.Duration) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for _, e := range es {
@@ -146,8 +145,8 @@ func (o *outbox) back(es []*delivery, now time.Duration) {
 	o.waiting = append(o.waiting, es...)
 }
 
-// hurry ends the backoff of all waiting reports.
-func (o *outbox) hurry() {
+// resetBackoff ends the backoff of all waiting reports.
+func (o *outbox) resetBackoff() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for _, e := range o.waiting {

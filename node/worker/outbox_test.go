@@ -164,15 +164,15 @@ func TestReportsGoInGroups(t *testing.T) {
 		if c.top != maxReportFlights || c.sizes[0] != maxReports {
 			t.Errorf("%d at once, groups %v", c.top, c.sizes)
 		}
-		// Three full groups and a rest, one of them again one by one.
+		// The reports fill three batches and part of a fourth. One batch is refused, and its reports are retried one by one.
 		if len(c.sizes) != 4+maxReports {
 			t.Errorf("%d requests: %v", len(c.sizes), c.sizes)
 		}
 	})
 }
 
-// Reports that nobody can take for the time being do not hold up the others, and are not repeated as fast as can be.
-func TestStuckReportsHoldUpNobody(t *testing.T) {
+// Reports that the leader cannot accept yet are retried with a backoff and do not delay other reports.
+func TestFailingReportsDoNotDelayOthers(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		l.g.job("j1", 100, task.DefaultLease(task.DefaultTTL))
 		n := l.bareNode(8, 1, instant)
@@ -211,8 +211,7 @@ func TestGroupsAreBoundedByBytes(t *testing.T) {
 	}
 }
 
-// Ends without an exit record go to disk once they have to wait, as a group, survive the agent, and leave the disk after
-// the acknowledgement.
+// Reports of attempts that never started are stored when they need a retry. They survive a restart and are removed once acknowledged.
 func TestWaitingReportsSurviveTheAgent(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		l.g.job("j1", 3, task.DefaultLease(task.DefaultTTL))
@@ -246,7 +245,7 @@ func TestWaitingReportsSurviveTheAgent(t *testing.T) {
 	})
 }
 
-// A broken store costs the durability of a few notes, not the work.
+// Tasks still run and are reported if the Store fails.
 func TestBrokenStore(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		l.g.job("j1", 2, task.DefaultLease(task.DefaultTTL))

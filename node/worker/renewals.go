@@ -9,94 +9,65 @@ import (
 	"lanjobs/transport"
 )
 
-// renewal is one renewal request on its way.
+// renewal is one request to renew leases that the leader has not answered yet.
 type renewal struct {
-	id       uint64
 	tokens   []task.Token
 	due      []task.Token // the tokens whose renewal was due; a failure counts only for these
 	cancel   context.CancelFunc
 	timeout  time.Duration
-	sent     task.Boot   // read before the request was written
-	released bool        // its leases may go into the next request
-	took     task.Millis // how long the previous one took
+	sent     task.Boot   // the time just before the request was sent
+	released bool        // the request has timed out or ended, so the next request may include its leases
+	took     task.Millis // round-trip time of the previous renewal request
 }
 
-// renewals are the renewal requests in flight. The mutex of leases guards them, since each lease is in one request at most.
+// renewals tracks the renewal requests in flight. Each lease is in at most one of them. The mutex of leases guards all fields.
 type renewals struct {
 	leases  *leases
-	byID    map[uint64]*renewal
-	lastID  uint64
-	lastAck task.Boot   // when the newest acknowledged one was sent, 0 = none yet
-	took    task.Millis // its round trip time, to be sent to the leader; 0 = already sent
+	pending []*renewal  // unanswered renewal requests, oldest first
+	took    task.Millis // round-trip time of the last acknowledged renewal; 0 once the leader has been told
 }
 
-func newRenewals(l *leases) *renewals { return &renewals{leases: l, byID: map[uint64]*renewal{}} }
-
-// next returns the next renewal request, or nil if none is due. If an established lease is due, the request renews all leases, so that the
-// node needs only one log entry. First renewals are sent separately; otherwise every start would renew everything.
+// next returns the next renewal request, or nil if no lease is due. If a regular renewal is due, the request includes the other leases too,
+// so that one ledger entry renews them all. The first renewal of a new lease does not include them, or every task start would renew all
+// leases.
 func (r *renewals) next(now task.Boot, cancel context.CancelFunc) *renewal {
 	r.leases.mu.Lock()
 	defer r.leases.mu.Unlock()
-	if !r.leases.renews() || !r.anyDue(now) {
+	due := r.due(now)
+	if len(due) == 0 || !r.leases.renews() {
 		return nil
 	}
-	var due, along []*attempt
-	heartbeat := false
-	for _, a := range r.leases.sorted() {
-		switch {
-		case !a.renewable() || a.flight != 0:
-		case a.due <= now:
-			due = append(due, a)
-			heartbeat = heartbeat || a.acked
-		case a.acked:
-			along = append(along, a)
-		}
-	}
 	f := &renewal{cancel: cancel, due: tokensOf(due)}
-	if heartbeat {
-		due = append(due, along...)
+	if slices.ContainsFunc(due, func(a *attempt) bool { return a.acked }) {
+		due = append(due, r.leases.where(func(a *attempt) bool { return a.renewable() && a.flight == nil && a.due > now && a.acked })...)
 	}
 	f.tokens, f.timeout = tokensOf(due), due[0].timeout()
 	f.took, r.took = r.took, 0
-	r.add(f)
+	if len(r.pending) >= maxFlights {
+		r.giveUp(r.pending[0]) // the answer to the oldest request is the least useful
+	}
+	r.pending = append(r.pending, f)
 	for _, a := range due {
-		a.flight = f.id
+		a.flight = f
 		f.timeout = min(f.timeout, a.timeout())
 	}
 	return f
 }
 
-// anyDue reports whether a renewal is due. Callers hold the mutex.
-func (r *renewals) anyDue(now task.Boot) bool {
-	for _, a := range r.leases.attempts {
-		if a.renewable() && a.flight == 0 && a.due <= now {
-			return true
-		}
-	}
-	return false
+// due returns the attempts whose renewal is due and not in flight. Callers hold the mutex.
+func (r *renewals) due(now task.Boot) []*attempt {
+	return r.leases.where(func(a *attempt) bool { return a.renewable() && a.flight == nil && a.due <= now })
 }
 
-// add assigns an id to a request. Above maxFlights it abandons the oldest request, whose answer is the least useful. Callers hold the
-// mutex.
-func (r *renewals) add(f *renewal) {
-	r.lastID++
-	f.id = r.lastID
-	if len(r.byID) >= maxFlights {
-		oldest := f
-		for _, g := range r.byID {
-			if g.id < oldest.id {
-				oldest = g
-			}
-		}
-		r.giveUp(oldest)
-	}
-	r.byID[f.id] = f
+// remove deletes a renewal request from the pending ones. Callers hold the mutex.
+func (r *renewals) remove(f *renewal) {
+	r.pending = slices.DeleteFunc(r.pending, func(g *renewal) bool { return g == f })
 }
 
-// giveUp ends a request without counting a failure. Callers hold the mutex.
+// giveUp cancels a renewal request without counting a failure. Callers hold the mutex.
 func (r *renewals) giveUp(f *renewal) {
 	r.release(f)
-	delete(r.byID, f.id)
+	r.remove(f)
 	f.cancel()
 }
 
@@ -104,8 +75,8 @@ func (r *renewals) giveUp(f *renewal) {
 func (r *renewals) release(f *renewal) {
 	f.released = true
 	for _, t := range f.tokens {
-		if a := r.leases.attempts[t]; a != nil && a.flight == f.id {
-			a.flight = 0
+		if a := r.leases.attempts[t]; a != nil && a.flight == f {
+			a.flight = nil
 		}
 	}
 }
@@ -117,12 +88,12 @@ func (r *renewals) overdue(f *renewal, now task.Boot) {
 	r.countMisses(f, now, nil)
 }
 
-// failed records that a request ended without an answer.
+// failed records that a renewal request has failed, and schedules the retry.
 func (r *renewals) failed(f *renewal, now task.Boot) {
 	r.leases.mu.Lock()
 	defer r.leases.mu.Unlock()
 	r.countMisses(f, now, nil)
-	delete(r.byID, f.id)
+	r.remove(f)
 }
 
 // countMisses counts a failure for each lease that was due and is not among the renewed ones. Callers hold the mutex.
@@ -132,25 +103,26 @@ func (r *renewals) countMisses(f *renewal, now task.Boot, renewed []transport.Re
 	}
 	for _, t := range f.due {
 		done := slices.ContainsFunc(renewed, func(n transport.Renewal) bool { return n.Token == t })
-		if a := r.leases.attempts[t]; a != nil && !done && a.flight == f.id {
+		if a := r.leases.attempts[t]; a != nil && !done && a.flight == f {
 			a.miss(now)
 		}
 	}
 	r.release(f)
 }
 
-// extension is a lease with new deadlines.
+// extension holds the new deadlines of one lease.
 type extension struct {
-	execution task.ExecutionID
+	token     task.Token
 	deadlines task.Deadlines
 }
 
-// settle applies the answer to a request. Every deadline in it is counted from when the request was sent, never from now.
+// settle applies the leader's response to a renewal request. New deadlines count from when the request was sent, because the response may
+// have been delayed.
 func (r *renewals) settle(f *renewal, reply *transport.RenewReply, now task.Boot) (moved []extension, stops []stopOrder) {
 	l := r.leases
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	defer delete(r.byID, f.id)
+	defer r.remove(f)
 	r.took = max(task.MillisOf(now.Sub(f.sent)), 1)
 	for _, t := range reply.Lost {
 		if a := l.attempts[t]; a != nil {
@@ -172,10 +144,9 @@ func (r *renewals) settle(f *renewal, reply *transport.RenewReply, now task.Boot
 		if a.wanted > f.sent {
 			a.due = now
 		}
-		r.lastAck = max(r.lastAck, f.sent)
 		switch a.phase {
-		case phaseRunning: // an attempt in phaseStarting gets them from started
-			moved = append(moved, extension{a.Execution(), a.deadlines})
+		case phaseRunning: // an attempt that is still starting gets its new deadlines after the start
+			moved = append(moved, extension{a.Token, a.deadlines})
 		case phaseConfirming:
 			a.wakeStarter()
 		}
@@ -188,7 +159,7 @@ func (r *renewals) settle(f *renewal, reply *transport.RenewReply, now task.Boot
 func (r *renewals) all(now task.Boot) {
 	r.leases.mu.Lock()
 	defer r.leases.mu.Unlock()
-	for _, f := range r.byID {
+	for _, f := range slices.Clone(r.pending) {
 		r.giveUp(f)
 	}
 	for _, a := range r.leases.attempts {
@@ -196,16 +167,7 @@ func (r *renewals) all(now task.Boot) {
 	}
 }
 
-// confirmation is the state of a renewal that a task has requested.
-type confirmation uint8
-
-const (
-	confirmWaiting confirmation = iota
-	confirmDone                 // acknowledged, or the lease is lost
-	confirmMissed
-)
-
-// want makes sure that a renewal of the lease is sent after the time asked, even if an earlier request is in flight.
+// want requests an immediate renewal of a lease, even if an earlier request is in flight. It returns the number of failed renewals so far.
 func (r *renewals) want(a *attempt, asked task.Boot) (misses int) {
 	r.leases.mu.Lock()
 	defer r.leases.mu.Unlock()
@@ -214,18 +176,12 @@ func (r *renewals) want(a *attempt, asked task.Boot) (misses int) {
 	return a.misses
 }
 
-// confirmed returns the state of a renewal that a task requested at the time asked. It detects a failure by comparing the number of missed
-// renewals with the number at that time.
-func (r *renewals) confirmed(a *attempt, asked task.Boot, misses int) confirmation {
+// confirmed reports whether the renewal that a task requested is done or has failed. A lost lease counts as done. asked is the time of the
+// request, and misses is the number of failed renewals before it.
+func (r *renewals) confirmed(a *attempt, asked task.Boot, misses int) (done, failed bool) {
 	r.leases.mu.Lock()
 	defer r.leases.mu.Unlock()
-	switch {
-	case a.ackSent >= asked || a.over() || a.fenced:
-		return confirmDone
-	case a.misses != misses || !r.leases.link.isRegistered():
-		return confirmMissed
-	}
-	return confirmWaiting
+	return a.ackSent >= asked || a.over() || a.fenced, a.misses != misses || !r.leases.link.registered.Load()
 }
 
 func tokensOf(as []*attempt) []task.Token {

@@ -10,12 +10,9 @@ import (
 	"lanjobs/transport"
 )
 
-// renewer obeys the local deadlines and renews the leases.
+// renewer renews this node's leases and stops the tasks whose leases expire.
 type renewer struct {
-	cfg      *Config
-	signals  *signals
-	link     *link
-	leases   *leases
+	*shared
 	renewals *renewals
 	stopper  *stopper
 }
@@ -32,13 +29,10 @@ func (r *renewer) run(ctx context.Context) {
 		if away := gap.look(r.cfg.Clock); away > 0 {
 			r.woke(away, gap.slept)
 		}
-		for {
-			fctx, cancel := context.WithCancel(ctx)
-			f := r.renewals.next(r.cfg.Clock.Boot(), cancel)
-			if f == nil {
-				cancel()
-				break
-			}
+		fctx, cancel := context.WithCancel(ctx)
+		if f := r.renewals.next(r.cfg.Clock.Boot(), cancel); f == nil {
+			cancel()
+		} else {
 			requests.Go(func() {
 				defer cancel()
 				r.renew(fctx, f)
@@ -60,20 +54,20 @@ func (r *renewer) enforce() {
 	}
 }
 
-// woke renews everything at once after a sleep or a freeze, with new requests, since the connections of the old ones are probably dead.
-// After a long absence the node registers again as well.
+// woke renews all leases after the machine slept or the process was frozen. It cancels pending requests, because their connections are
+// probably dead. After a long gap the node also registers again.
 func (r *renewer) woke(away, slept time.Duration) {
 	r.cfg.Log.Info("woke", "away", away.Round(time.Millisecond), "slept", slept.Round(time.Millisecond))
 	r.renewals.all(r.cfg.Clock.Boot())
-	told := slept >= announceAfter && r.link.slept(sleepCount(r.cfg.Clock)) == 0 // the session has already reported the sleep
+	told := slept >= announceAfter && r.link.slept(totalSleep(r.cfg.Clock)) == 0 // the session has already reported the sleep
 	if away >= announceAfter && !told {
-		r.link.registerAgain()
-		r.link.askAgain()
+		r.link.again.Store(true)
+		r.link.restartPoll()
 	}
 }
 
-// renew sends one request and applies the answer. After its timeout the request counts as failed, and the next one may include its leases.
-// A late acknowledgement still counts, from when its own request was sent, so that a slow leader does not end short leases.
+// renew sends one renewal request and applies the response. After its timeout the request counts as failed and is retried. A late
+// acknowledgement still extends the leases, so that short leases survive a slow leader.
 func (r *renewer) renew(ctx context.Context, f *renewal) {
 	defer r.signals.changed.Ring()
 	clock := r.cfg.Clock
@@ -87,27 +81,23 @@ func (r *renewer) renew(ctx context.Context, f *renewal) {
 			r.signals.changed.Ring()
 		}
 	})
-	var reply *transport.RenewReply
-	err := within(ctx, clock, lateFactor*f.timeout, func(ctx context.Context) (err error) {
-		f.sent = clock.Boot()
-		reply, err = r.cfg.Control.Renew(ctx, req)
-		return err
-	})
+	f.sent = clock.Boot()
+	reply, err := send(ctx, clock, lateFactor*f.timeout, r.cfg.Control.Renew, req)
 	done()
 	late.Wait()
-	if ctx.Err() == nil { // a request that was given up for a newer one says nothing about the leader
-		r.link.heard(err, clock.Boot(), r.cfg.Log)
+	if ctx.Err() == nil { // a canceled request does not mean that the leader is unreachable
+		r.link.logResult(err, r.cfg.Log)
 	}
 	if err != nil {
 		r.renewals.failed(f, clock.Boot())
 		if errors.Is(err, task.ErrStaleToken) {
-			r.link.unregister() // the leader knows a different incarnation of this node
+			r.link.unregister() // the leader has the registration of a different run of this node
 		}
 		return
 	}
 	moved, stops := r.renewals.settle(f, reply, clock.Boot())
 	for _, m := range moved {
-		r.cfg.Runner.Extend(m.execution, m.deadlines)
+		r.cfg.Runner.Extend(m.token.Execution(), m.deadlines)
 	}
 	r.stopper.do(stops, nil)
 	if len(reply.Lost) > 0 {
@@ -120,10 +110,10 @@ func (r *renewer) renew(ctx context.Context, f *renewal) {
 // gapWatch notices that this process did not run for a while. While a machine sleeps, its boot clock goes on, and its awake clock and
 // timers stand still. While a process is frozen (stopped, swapped out, its container paused), both clocks go on and a timer comes late.
 type gapWatch struct {
-	boot  task.Boot     // at the last check
-	awake time.Duration // at the last check
-	until time.Duration // awake clock; when the next check is expected
-	slept time.Duration // the part of the last gap in which the machine slept
+	boot  task.Boot     // the boot clock at the last check
+	awake time.Duration // the awake clock at the last check
+	until time.Duration // when the next check is expected, on the awake clock
+	slept time.Duration // how long the machine slept between the last two checks
 }
 
 func newGapWatch(c task.Clock) *gapWatch {

@@ -15,25 +15,19 @@ import (
 
 // reporter sends the reports of ended attempts to the leader, and repeats each until it is acknowledged.
 type reporter struct {
-	cfg     *Config
-	signals *signals
-	link    *link
-	leases  *leases
-	outbox  *outbox
-	notes   notes
-	copier  *logCopier
+	*shared
+	outbox *outbox
+	notes  notes
+	copier *logCopier
 }
 
-// collect moves exits from the runner into the outbox. If that is full, the runner waits: it keeps the record anyway.
+// collect queues a report for each attempt that the runner has finished. It pauses while the outbox is full, which is safe because the
+// runner keeps each exit on disk.
 func (r *reporter) collect(ctx context.Context) {
 	exits := r.cfg.Runner.Exits()
 	for r.signals.await(ctx, func() bool { return r.outbox.len() < maxOutbox }) {
 		select {
-		case e, ok := <-exits:
-			if !ok {
-				exits = nil
-				continue
-			}
+		case e := <-exits:
 			r.ended(&e)
 		case <-ctx.Done():
 			return
@@ -41,7 +35,7 @@ func (r *reporter) collect(ctx context.Context) {
 	}
 }
 
-// ended reports an attempt whose process has ended.
+// ended queues the report of an attempt whose process has exited.
 func (r *reporter) ended(e *runner.Exit) {
 	report, turn := r.leases.report(e)
 	settled := turn
@@ -49,14 +43,14 @@ func (r *reporter) ended(e *runner.Exit) {
 		settled += r.cfg.Clock.Awake()
 	}
 	r.outbox.add(report, true, settled)
-	if r.cfg.debugs() {
+	if r.cfg.debugEnabled() {
 		r.cfg.Log.Debug("attempt ended", attrs(&e.Assignment, "end", report.Outcome.String())...)
 	}
 	r.finished(report.Token)
 	r.copier.attemptEnded(e.Assignment.Execution())
 }
 
-// finish reports attempts that have no exit record.
+// finish queues the reports of attempts that ended before their process was started.
 func (r *reporter) finish(reports ...task.Report) {
 	for _, x := range reports {
 		r.outbox.add(x, false, 0)
@@ -64,8 +58,8 @@ func (r *reporter) finish(reports ...task.Report) {
 	}
 }
 
-// finished frees the slot of an attempt whose report is in the outbox. The report must be added first, so that known never misses the
-// token.
+// finished frees the slot of an ended attempt. Its report must already be in the outbox. Otherwise a poll could omit the lease, and the
+// leader would send the assignment again.
 func (r *reporter) finished(t task.Token) {
 	r.leases.end(t)
 	r.signals.report.send()
@@ -82,7 +76,7 @@ func (r *reporter) known() []task.Token {
 }
 
 // idle reports whether no attempt runs and all reports are acknowledged.
-func (r *reporter) idle() bool { return r.leases.all(nothing) && r.outbox.len() == 0 }
+func (r *reporter) idle() bool { return r.leases.none(everyAttempt) && r.outbox.len() == 0 }
 
 // run sends reports in groups, with at most two requests in flight. New reports gather for the next group meanwhile, so groups grow with
 // the load and need no timer.
@@ -108,7 +102,7 @@ func (r *reporter) run(ctx context.Context) {
 // lists the waiting reports.
 func (r *reporter) nextGroup(ctx context.Context) []*delivery {
 	for ctx.Err() == nil {
-		if r.link.isRegistered() {
+		if r.link.registered.Load() {
 			group, wait := r.outbox.take(r.cfg.Clock.Awake())
 			if len(group) > 0 {
 				return group
@@ -126,9 +120,9 @@ func (r *reporter) nextGroup(ctx context.Context) []*delivery {
 	return nil
 }
 
-// send sends a group once and puts back what has to be repeated. If the leader refuses a group as a whole, its reports are repeated one by
-// one, so that a single bad one does not delay the others. send calls answered before it touches the disk, so that the next group need not
-// wait.
+// send sends one batch of reports and requeues those that need a retry. If the leader refuses the whole batch, each report is retried
+// alone, so that a bad report does not block the others. send calls answered as soon as the request returns, so that the next batch does
+// not wait for the disk.
 func (r *reporter) send(ctx context.Context, group []*delivery, answered func()) {
 	codes, err := r.call(ctx, group)
 	answered()
@@ -142,7 +136,7 @@ func (r *reporter) send(ctx context.Context, group []*delivery, answered func())
 	}
 	if again := r.settle(group, codes); len(again) > 0 {
 		r.notes.keep(again)
-		r.outbox.back(again, r.cfg.Clock.Awake())
+		r.outbox.requeue(again, r.cfg.Clock.Awake())
 		r.signals.report.send()
 	}
 }
@@ -152,17 +146,14 @@ func (r *reporter) call(ctx context.Context, group []*delivery) (codes []string,
 	for i, d := range group {
 		req.Reports[i] = d.report
 	}
-	err = within(ctx, r.cfg.Clock, reportTime, func(ctx context.Context) error {
-		reply, err := r.cfg.Control.Report(ctx, req)
-		if err == nil {
-			codes = reply.Codes
-		}
-		return err
-	})
+	reply, err := send(ctx, r.cfg.Clock, reportTimeout, r.cfg.Control.Report, req)
 	if ctx.Err() == nil {
-		r.link.heard(err, r.cfg.Clock.Boot(), r.cfg.Log)
+		r.link.logResult(err, r.cfg.Log)
 	}
-	return codes, err
+	if err != nil {
+		return nil, err
+	}
+	return reply.Codes, nil
 }
 
 // settle forgets the reports that were acknowledged or permanently refused, and returns those to send again.
@@ -206,7 +197,7 @@ func refuseOutputs(r *task.Report) {
 		task.MaxShardOutputBytes>>10, task.MaxOutputs)
 }
 
-// forget removes settled reports from the disk, and then from memory. In this order a crash in between only repeats them.
+// forget removes acknowledged reports from the disk and then from memory. After a crash the worker at worst sends them again.
 func (r *reporter) forget(done []*delivery) {
 	if len(done) == 0 {
 		return

@@ -64,8 +64,8 @@ func TestRestartLearnsTheTerms(t *testing.T) {
 	})
 }
 
-// What lapsed while no agent was there is killed before anything else is done.
-func TestRestartKillsWhatLapsed(t *testing.T) {
+// A restarted node first kills the tasks whose leases expired while it was down.
+func TestRestartKillsTasksWithExpiredLeases(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		l.g.job("j1", 1, task.DefaultLease(20*task.Second))
 		n := l.node(1, 1, stubborn)
@@ -83,8 +83,8 @@ func TestRestartKillsWhatLapsed(t *testing.T) {
 	})
 }
 
-// What the leader does not let a restarted node keep is killed at once, without grace, before it takes anything new.
-func TestNotKeptIsKilled(t *testing.T) {
+// A restarted node kills the tasks whose leases the leader rejects, before it accepts new work.
+func TestLeaseRejectedAtRegistrationKillsTheTask(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		l.g.job("j1", 1, task.DefaultLease(task.DefaultTTL))
 		n := l.node(1, 1, stubborn)
@@ -98,7 +98,7 @@ func TestNotKeptIsKilled(t *testing.T) {
 				t.Errorf("starts %v while %v runs", a.Token, p.Assignment.Token)
 			}
 		}
-		n.set(func(w *faultyLink) { w.renewGate = func() bool { return false } }) // no renewal tells it
+		n.set(func(w *faultyLink) { w.renewGate = func() bool { return false } }) // the node must not learn of the loss from a renewal
 		n.r.newAgent()
 		n.start()
 		l.until(10*time.Second, "the next attempt runs", func() bool { return n.r.began() == 2 })
@@ -134,7 +134,7 @@ func TestEndsAreReportedByTheNextAgent(t *testing.T) {
 	})
 }
 
-// Long without a leader, many times over: nothing is lost, whatever order ends, restarts and leaders come in.
+// No report is lost, in whatever order tasks end, the node restarts and leaders change.
 func TestManyRestarts(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		l.g.job("j1", 40, task.DefaultLease(task.DefaultTTL))

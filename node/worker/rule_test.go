@@ -10,7 +10,7 @@ import (
 	"lanjobs/transport"
 )
 
-// The deadline rule: what may start on its first lease, and from where it is counted.
+// A task starts without a renewal only if enough of its lease is left, counted from when the poll was sent.
 func TestDeadlineRule(t *testing.T) {
 	terms := task.DefaultLease(task.DefaultTTL)
 	for _, c := range []struct {
@@ -18,7 +18,7 @@ func TestDeadlineRule(t *testing.T) {
 		first     task.Millis
 		grace     task.Millis
 		mustRenew bool
-		age       time.Duration // of the poll's request when the spec is here
+		age       time.Duration // time since the poll was sent
 		mayStart  bool
 	}{
 		{"fresh", 30 * task.Second, terms.StopGrace, false, 0, true},
@@ -66,7 +66,7 @@ func TestChangesDuringTheStart(t *testing.T) {
 		t.Fatal("did not begin")
 	}
 	f := &renewal{tokens: []task.Token{1}, due: []task.Token{1}, sent: task.Boot(time.Second)}
-	moved, _ := newRenewals(b).settle(f, &transport.RenewReply{Renewed: []transport.Renewal{{Token: 1, TTL: task.DefaultTTL}}}, task.Boot(time.Second))
+	moved, _ := (&renewals{leases: b}).settle(f, &transport.RenewReply{Renewed: []transport.Renewal{{Token: 1, TTL: task.DefaultTTL}}}, task.Boot(time.Second))
 	if len(moved) != 0 {
 		t.Error("extended before the runner knows the attempt")
 	}
@@ -83,7 +83,7 @@ func TestChangesDuringTheStart(t *testing.T) {
 	}
 }
 
-// The same with a runner whose disk is slow: it ends up with the renewed lease, and a task that is told to stop before it runs.
+// Renewals and stop orders also reach a runner whose Start is slow.
 func TestSlowStart(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		l.g.job("j1", 2, task.DefaultLease(task.DefaultTTL))
@@ -146,7 +146,7 @@ func (c *oddControl) Do(ctx context.Context, m transport.Method, request, reply 
 }
 
 // The worker does not poll in a busy loop if the leader keeps rejecting the node or repeats the same answer.
-func TestFruitlessAnswersAreNotChased(t *testing.T) {
+func TestUselessResponsesCauseNoBusyLoop(t *testing.T) {
 	for name, reply := range map[string]*transport.PollReply{
 		"never knows us": {Unregistered: true},
 		"same order":     {Orders: []transport.StopOrder{{Token: 99}}},
@@ -173,7 +173,7 @@ func TestFruitlessAnswersAreNotChased(t *testing.T) {
 }
 
 // A read that a replaced leader answers from the past is no proof that the lease is lost: a renewal finds out.
-func TestReadsDoNotFence(t *testing.T) {
+func TestRefusedReadKeepsTheLease(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		past := false
 		n := l.bareNode(1, 1, endless)
@@ -254,7 +254,7 @@ func TestRefusedRenewalRegisters(t *testing.T) {
 	})
 }
 
-// Whatever tells of it, a node that the leader does not know registers at once, even with leases of 2 s and a poll parked.
+// A node that the leader does not know registers again at once, whether a poll or a renewal reveals that.
 func TestUnregisteredRegistersAgain(t *testing.T) {
 	for _, ttl := range []task.Millis{2 * task.Second, 20 * task.Second} {
 		bubble(t, func(t *testing.T, l *lab) {

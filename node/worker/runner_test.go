@@ -15,9 +15,9 @@ type work struct {
 	takes     time.Duration // until it ends by itself; 0 = at once, below 0 = never
 	exit      int
 	outputs   []task.KV
-	ignores   bool          // SIGTERM
-	ends      time.Duration // after SIGTERM
-	startTime time.Duration // of Start itself
+	ignores   bool          // the task ignores SIGTERM
+	ends      time.Duration // how long the task takes to exit after SIGTERM
+	startTime time.Duration // how long Runner.Start takes
 	fail      string        // Start's error
 }
 
@@ -26,25 +26,25 @@ type fakeRunner struct {
 	m     *machine
 	guard bool
 	heeds bool          // its tasks handle SIGTERM
-	tough bool          // against every order: a process stuck in the kernel
-	nap   time.Duration // between looks at the boot clock, which may jump
-	deaf  bool          // to a grace: only an order to kill at once is followed
+	tough bool          // tasks survive SIGKILL, like a process that is stuck in the kernel
+	nap   time.Duration // interval between reads of the boot clock, which may jump
+	deaf  bool          // the runner ignores stop orders that have a grace period
 	plan  func(a *task.Assignment) work
 	onRun func(a *task.Assignment) // called as a process begins
-	asks  func(task.ExecutionID)   // what each task asks the next agent as soon as that answers; nil = nothing
+	asks  func(task.ExecutionID)   // the request that each task sends to a restarted node; may be nil
 	// life is what a task does while it runs, until its context ends with the process.
 	life func(ctx context.Context, a *task.Assignment)
 
 	mu        sync.Mutex
 	procs     map[task.ExecutionID]*proc
-	ended     map[task.ExecutionID]runner.Exit // not forgotten
+	ended     map[task.ExecutionID]runner.Exit // ended attempts for which Forget was not called
 	exits     chan runner.Exit
 	agentDone chan struct{}
 	forgotten []task.ExecutionID
 	starts    int
 	stops     []stopCall
 	peak      int
-	kills     int // by the guard
+	kills     int // number of tasks that the guard has killed
 	wg        sync.WaitGroup
 }
 
@@ -59,7 +59,7 @@ type proc struct {
 	a      task.Assignment
 	w      work
 	d      task.Deadlines
-	change signal // 1: look at the fields again
+	change signal // signals that the fields have changed
 	reason task.StopReason
 	term   bool
 	killAt task.Boot

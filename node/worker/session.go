@@ -10,13 +10,10 @@ import (
 	"lanjobs/transport"
 )
 
-// session is the node's conversation with the leader: it registers, and then asks for work by one long poll after the other. It also polls
-// when no slot is free, so that the leader can always send orders.
+// session registers the node with the leader and then asks for work with long polls. It polls even when no slot is free, so that the leader
+// can always send stop orders.
 type session struct {
-	cfg      *Config
-	signals  *signals
-	link     *link
-	leases   *leases
+	*shared
 	reporter *reporter
 	stopper  *stopper
 	specs    *specs
@@ -24,15 +21,15 @@ type session struct {
 }
 
 func (s *session) run(ctx context.Context) {
-	wait, pace := sessionBackoff(), paceBackoff()
+	wait, pace := slowBackoff(), fastBackoff()
 	for ctx.Err() == nil {
 		if s.link.rest() {
 			s.signals.changed.Ring()
 			s.signals.await(ctx, func() bool { return !s.link.rest() })
 			continue
 		}
-		found := s.signals.leader.Changed() // before the call, so that a leader found during the call is not missed
-		if s.link.mustRegister() || s.link.slept(sleepCount(s.cfg.Clock)) > 0 {
+		found := s.signals.leader.Changed() // subscribe first, so that an election during the call is not missed
+		if s.link.mustRegister() || s.link.slept(totalSleep(s.cfg.Clock)) > 0 {
 			if err := s.register(ctx); err != nil {
 				pause(ctx, s.cfg.Clock, wait.next(), found)
 				continue
@@ -41,11 +38,11 @@ func (s *session) run(ctx context.Context) {
 		}
 		news, err := s.poll(ctx)
 		switch {
-		case errors.Is(err, errAskAgain):
+		case errors.Is(err, errPollRestarted):
 		case err != nil:
 			pause(ctx, s.cfg.Clock, wait.next(), found)
 		case !news:
-			// Pause after an early answer without news, such as repeated orders. Otherwise worker and leader would poll in a busy loop.
+			// Back off if the leader answers a poll early with nothing new. Otherwise the worker would poll in a busy loop.
 			wait.reset()
 			pause(ctx, s.cfg.Clock, pace.next(), found)
 		default:
@@ -59,14 +56,10 @@ func (s *session) run(ctx context.Context) {
 func (s *session) register(ctx context.Context) error {
 	info := s.cfg.NodeInfo()
 	s.leases.setSlots(info.Slots)
-	held, count := s.reporter.known(), sleepCount(s.cfg.Clock)
+	held, count := s.reporter.known(), totalSleep(s.cfg.Clock)
 	req := &transport.RegisterRequest{Info: info, Incarnation: s.cfg.Incarnation, Held: held, Load: s.cfg.Load(), Slept: task.MillisOf(s.link.slept(count))}
-	var reply *transport.RegisterReply
-	err := within(ctx, s.cfg.Clock, registerTime, func(ctx context.Context) (err error) {
-		reply, err = s.cfg.Control.Register(ctx, req)
-		return err
-	})
-	s.link.heard(err, s.cfg.Clock.Boot(), s.cfg.Log)
+	reply, err := send(ctx, s.cfg.Clock, registerTimeout, s.cfg.Control.Register, req)
+	s.link.logResult(err, s.cfg.Log)
 	if err != nil {
 		return fmt.Errorf("register: %w", err)
 	}
@@ -81,30 +74,25 @@ func (s *session) register(ctx context.Context) error {
 	return nil
 }
 
-// poll sends one poll. news reports whether the answer changed anything or the poll was parked for its full time.
+// poll sends one long poll for work and applies the response. news is false if the leader answered early with nothing new.
 func (s *session) poll(ctx context.Context) (news bool, err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	holding, load, clock := s.reporter.known(), s.cfg.Load(), s.cfg.Clock
 	backup, refused := s.copier.backup()
-	s.link.setPoll(cancel) // before computing the offer, so that any later change cancels the poll
+	s.link.cancelPoll.Store(&cancel) // store this first, so that a later change of the slots cancels the poll
 	want, hold := s.leases.offer(clock.Boot())
 	req := &transport.PollRequest{Incarnation: s.cfg.Incarnation, Want: want, Hold: hold, Holding: holding, Load: load, LogBackup: backup, LogsRefused: refused}
-	var reply *transport.PollReply
-	// First leases count from this moment, which is before the request is sent and so before any grant.
-	sent, count := clock.Boot(), sleepCount(clock)
-	err = within(ctx, clock, hold.Duration()+pollMargin, func(ctx context.Context) (err error) {
-		reply, err = s.cfg.Control.Poll(ctx, req)
-		return err
-	})
-	s.link.setPoll(nil)
+	// New leases count from this moment. It precedes the request, so they expire here before they expire at the leader.
+	sent, count := clock.Boot(), totalSleep(clock)
+	reply, err := send(ctx, clock, hold.Duration()+pollMargin, s.cfg.Control.Poll, req)
 	switch {
-	case err != nil && errors.Is(context.Cause(ctx), errAskAgain):
-		return false, errAskAgain
+	case err != nil && errors.Is(context.Cause(ctx), errPollRestarted):
+		return false, errPollRestarted
 	case err != nil && ctx.Err() != nil:
-		return false, err // the worker ends
+		return false, err // the worker is stopping
 	}
-	s.link.heard(err, clock.Boot(), s.cfg.Log)
+	s.link.logResult(err, s.cfg.Log)
 	if err != nil {
 		return false, err
 	}
@@ -119,18 +107,17 @@ func (s *session) poll(ctx context.Context) (news bool, err error) {
 		s.specs.put(spec.Digest, spec.JSON)
 	}
 	taken, left, declined := s.leases.admit(reply.Assignments, sent, now, s.reporter.outbox.has)
-	obeyed := s.stopper.obey(reply.Orders) // between admit and the start: an order may concern a new assignment
+	obeyed := s.stopper.obey(reply.Orders) // a stop order may be for an assignment in the same response
 	s.reporter.finish(declined...)
 	if left > 0 {
-		s.cfg.Log.Warn("more work than slots", "left", left)
+		s.cfg.Log.Warn("the leader assigned more shards than this node has slots", "left", left)
 	}
 	s.signals.start.send()
 	return obeyed || now.Sub(sent) >= hold.Duration()/2 || taken+len(declined) > 0, nil
 }
 
-// sleeps tells the leader that the machine is going to sleep, and retries until it answers. If it never does, it later finds the node
-// silent.
-func (s *session) sleeps(ctx context.Context) error {
+// announceSleep tells the leader that the machine is going to sleep. It retries until the leader answers or ctx ends.
+func (s *session) announceSleep(ctx context.Context) error {
 	wait := backoff{first: 20 * time.Millisecond, limit: 200 * time.Millisecond}
 	for {
 		found := s.signals.leader.Changed()
@@ -140,7 +127,7 @@ func (s *session) sleeps(ctx context.Context) error {
 			return err
 		}
 		if !pause(ctx, s.cfg.Clock, wait.next(), found) {
-			return fmt.Errorf("tell the leader of the sleep: %w", err)
+			return fmt.Errorf("tell the leader that this machine is going to sleep: %w", err)
 		}
 	}
 }

@@ -35,7 +35,7 @@ func TestStartsOnAFreshFirstLease(t *testing.T) {
 	})
 }
 
-// The first poll is held longer than a 2 s lease likes: the assignment is not lost, it renews before it starts.
+// A 2 s lease is too short for the time that the first poll has waited. The worker renews it before it starts the task.
 func TestStaleFirstLeaseRenewsBeforeItStarts(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		n := l.bareNode(1, 1, endless)
@@ -98,8 +98,8 @@ func TestMustRenewNeverStartsUnrenewed(t *testing.T) {
 	})
 }
 
-// Renewals arrive and their answers do not: the assignment is given back after its first lease, or the renewals would keep it
-// for ever where it cannot start.
+// Renewals reach the leader, but the responses are lost. The worker must give the assignment back, or it would renew forever a shard that
+// it cannot start.
 func TestUnconfirmedIsGivenBack(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		n := l.node(1, 1, endless)
@@ -136,7 +136,7 @@ func TestVeryShortAttemptsNeverRenew(t *testing.T) {
 }
 
 // Slots stay busy: the time for many short attempts is that of their round trips, and no slot is used twice.
-func TestThroughputShape(t *testing.T) {
+func TestShortAttemptsKeepSlotsBusy(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		const shards, slots = 4000, 8
 		n := l.node(slots, 1, lasting(2*time.Millisecond)) // a round trip takes 2 ms as well
@@ -154,7 +154,7 @@ func TestThroughputShape(t *testing.T) {
 	})
 }
 
-// An idle node talks at the pace of its polls and ticks no faster than it must.
+// An idle node sends nothing but its polls, and rarely wakes up.
 func TestIdleIsQuiet(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		n := l.bareNode(4, 1, endless)
@@ -198,7 +198,7 @@ func TestHold(t *testing.T) {
 	s.note(2*task.Second, at(2*time.Second))
 	s.note(30*task.Second, at(3*time.Second))
 	check(3*time.Second, 500)
-	check(11*time.Minute, 5*task.Second) // the short job is history
+	check(11*time.Minute, 5*task.Second) // the short lease has been forgotten
 	s.note(task.Hour, at(12*time.Minute))
 	check(12*time.Minute, 10*task.Second)
 	// At a quarter of the first lease a start needs no renewal, with 15 % of it to spare for the network.
@@ -211,7 +211,7 @@ func TestHold(t *testing.T) {
 	}
 }
 
-// More work than slots waits for one, known tokens are not taken twice, and what comes during a drain is given back.
+// Assignments wait for a free slot. Duplicates are ignored, and a stopping node gives new assignments back.
 func TestAdmit(t *testing.T) {
 	b := newLeases(&link{}, nil, nil)
 	b.setSlots(2)
@@ -314,7 +314,7 @@ func TestOrderBeforeTheStart(t *testing.T) {
 	})
 }
 
-// What never runs is reported as such: no such stage, no such job, a command that cannot start.
+// An attempt is reported as not started if its stage or job does not exist, or its command cannot start.
 func TestStartFailures(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		l.g.job("j1", 1, task.DefaultLease(task.DefaultTTL))

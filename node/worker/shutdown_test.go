@@ -10,7 +10,7 @@ import (
 )
 
 // Work that arrives when the node has just begun to end is given back at once, not left to run out.
-func TestShutdownDeclinesWhatIsOnItsWay(t *testing.T) {
+func TestShutdownDeclinesAssignmentsInFlight(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		n := l.node(2, 1, endless)
 		n.set(func(w *faultyLink) { w.minDelay = 200 * time.Millisecond })
@@ -57,7 +57,7 @@ func TestShutdownReleasesAtOnce(t *testing.T) {
 }
 
 // A machine that was to leave its cluster and could not takes work again.
-func TestWorksAgainAfterAShutdownForNothing(t *testing.T) {
+func TestReopenAcceptsWorkAgain(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		l.g.job("j1", 2, task.DefaultLease(task.DefaultTTL))
 		n := l.node(2, 1, endless)

@@ -11,30 +11,27 @@ import (
 	"lanjobs/transport"
 )
 
-// signal wakes one part of a worker and never blocks. One pending signal is enough, since the part looks at everything when it wakes.
+// signal wakes one goroutine and never blocks the sender. One pending signal is enough, because the goroutine checks all its work when it
+// wakes.
 type signal chan struct{}
 
 func newSignal() signal { return make(signal, 1) }
 
 func (s signal) send() { bell.Wake(s) }
 
-// signals are what the parts of a worker wake each other with.
+// signals holds the channels with which the goroutines of a worker wake each other.
 type signals struct {
-	renew   signal    // to the renewer: a renewal or a deadline may be due
-	start   signal    // to the starter: an attempt waits, or a slot is free
-	report  signal    // to the reporter: a report waits
-	changed bell.Bell // to everybody who waits for a condition: something changed
-	leader  bell.Bell // to everybody who waits before the next try: a leader was found
+	renew   signal    // a lease renewal or a deadline may be due
+	start   signal    // an attempt was queued, or a slot became free
+	report  signal    // a report is ready to be sent
+	changed bell.Bell // the worker's state has changed, so waiting goroutines check their conditions
+	leader  bell.Bell // a leader was found, so calls in backoff retry at once
 }
 
-func newSignals() *signals {
-	return &signals{renew: newSignal(), start: newSignal(), report: newSignal()}
-}
-
-// await waits until ok holds. It returns false if ctx ends first.
+// await waits until ok returns true. It returns false if ctx ends first.
 func (s *signals) await(ctx context.Context, ok func() bool) bool {
 	for {
-		changed := s.changed.Changed() // before the check, so that no change is missed
+		changed := s.changed.Changed() // subscribe before checking the condition, so that no change is missed
 		if ok() {
 			return true
 		}
@@ -46,7 +43,7 @@ func (s *signals) await(ctx context.Context, ok func() bool) bool {
 	}
 }
 
-// awaitFor is await with a limit of time.
+// awaitFor waits until ok returns true. It returns an error if the time limit passes or ctx ends first.
 func (s *signals) awaitFor(ctx context.Context, clock task.Clock, limit time.Duration, ok func() bool) error {
 	return within(ctx, clock, limit, func(ctx context.Context) error {
 		if !s.await(ctx, ok) {
@@ -56,8 +53,17 @@ func (s *signals) awaitFor(ctx context.Context, clock task.Clock, limit time.Dur
 	})
 }
 
-// errTimeout ends a call that took longer than it may on this node's clock.
+// errTimeout is returned when a call to another machine times out.
 var errTimeout = errors.New("no answer in time")
+
+// send calls a method of Control with a timeout on the worker's clock.
+func send[Q, R any](ctx context.Context, clock task.Clock, limit time.Duration, method func(context.Context, Q) (R, error), q Q) (r R, err error) {
+	err = within(ctx, clock, limit, func(ctx context.Context) error {
+		r, err = method(ctx, q)
+		return err
+	})
+	return r, err
+}
 
 // within calls f with a context that times out on the worker's clock.
 func within(ctx context.Context, clock task.Clock, limit time.Duration, f func(context.Context) error) error {
@@ -65,12 +71,12 @@ func within(ctx context.Context, clock task.Clock, limit time.Duration, f func(c
 	defer cancel()
 	err := f(ctx)
 	if err != nil && context.Cause(ctx) == context.DeadlineExceeded {
-		return errTimeout // says more than "context canceled"
+		return errTimeout // a timeout would otherwise be logged as "context canceled"
 	}
 	return err
 }
 
-// pause waits for a time, or until early is closed. It returns false if ctx ends first.
+// pause waits for d, or until the channel early is signaled. It returns false if ctx ends first.
 func pause(ctx context.Context, clock task.Clock, d time.Duration, early <-chan struct{}) bool {
 	timer := clock.NewTimer(d)
 	defer timer.Stop()
@@ -93,7 +99,7 @@ func retryable(err error) bool {
 	return true
 }
 
-// backoff is the wait before the next try of something that fails: it doubles from first to limit, with jitter.
+// backoff computes the delays between retries. The delay doubles from first up to limit, with jitter.
 type backoff struct {
 	first, limit, last time.Duration
 }
@@ -105,7 +111,7 @@ func (b *backoff) next() time.Duration {
 
 func (b *backoff) reset() { b.last = 0 }
 
-// jitter spreads a wait over ±20 %, so that nodes that failed together do not come back together.
+// jitter varies a delay randomly by ±20 %, so that nodes do not all retry at the same moment.
 func jitter(d time.Duration) time.Duration {
 	return time.Duration(float64(d) * (0.8 + 0.4*rand.Float64()))
 }

@@ -7,12 +7,12 @@ import (
 	"lanjobs/task"
 )
 
-// Awake is told whether anything runs here, so that the machine is kept awake meanwhile. finish means that some of it is to end before the
-// machine sleeps (task.OnSleepFinish). Want must return at once.
+// Awake keeps the machine awake while tasks run. runs says whether any task runs, and finish whether one of them has on_sleep: finish. Want
+// must not block.
 type Awake interface{ Want(runs, finish bool) }
 
-// sleepMargin is the most time reserved before a sleep for reporting to the leader, after the last process was killed. The reserve is also
-// at most a quarter of the budget.
+// sleepMargin is the time reserved for sending reports to the leader before the machine sleeps. At most a quarter of the available time is
+// reserved.
 const sleepMargin = 1500 * time.Millisecond
 
 // Sleep prepares for a sleep of the machine that begins within about budget. The node stops polling and gives back attempts that have not
@@ -24,20 +24,20 @@ func (w *Worker) Sleep(ctx context.Context, budget time.Duration) error {
 	w.reporter.outbox.setTurns(turnsPassed)
 	w.signals.report.send()
 	margin := min(budget/4, sleepMargin)
-	stopped, ended := w.stopper.halt(func(a *attempt) bool { return !a.live() || a.releases() }, task.StopSleep,
+	stopped, ended := w.stopper.halt(func(a *attempt) bool { return !a.live() || a.stopsOnSleep() }, task.StopSleep,
 		func(a *attempt) task.Millis { return min(ownGrace(a), task.MillisOf(budget-margin)) })
 	w.cfg.Log.Info("going to sleep", "stopped", stopped, "given_back", ended)
 	return within(ctx, w.cfg.Clock, budget, func(ctx context.Context) error {
 		if err := w.signals.awaitFor(ctx, w.cfg.Clock, budget-margin/2, w.atRest); err != nil {
-			w.cfg.Log.Warn("not all work was given back before the sleep", "error", err)
+			w.cfg.Log.Warn("some tasks could not be stopped and reported before the machine sleeps", "error", err)
 		}
-		return w.session.sleeps(ctx)
+		return w.session.announceSleep(ctx)
 	})
 }
 
 // atRest reports whether the leader has acknowledged the reports of all attempts that Sleep stopped.
 func (w *Worker) atRest() bool {
-	return w.leases.all(func(a *attempt) bool { return a.live() && !a.releases() && !a.fenced }) && w.reporter.outbox.len() == 0 && w.link.isResting()
+	return w.leases.none(func(a *attempt) bool { return !a.live() || a.stopsOnSleep() || a.fenced }) && w.reporter.outbox.len() == 0 && w.link.isResting()
 }
 
 // Woke undoes Sleep, even if the machine did not sleep after all. The worker checks deadlines, renews its leases, and then registers again
@@ -45,7 +45,7 @@ func (w *Worker) atRest() bool {
 func (w *Worker) Woke() {
 	w.renewer.enforce()
 	w.renewals.all(w.cfg.Clock.Boot())
-	w.link.registerAgain()
+	w.link.again.Store(true)
 	w.setAsleep(false)
 	w.reporter.outbox.setTurns(turnsSettle)
 	w.signals.renew.send()
@@ -53,7 +53,8 @@ func (w *Worker) Woke() {
 }
 
 func (w *Worker) setAsleep(on bool) {
-	w.link.setAsleep(on)
+	w.link.asleep.Store(on)
+	w.link.restartPoll()
 	w.signals.leader.Ring() // interrupt the session's backoff
 	w.signals.changed.Ring()
 }

@@ -9,7 +9,7 @@ import (
 	"lanjobs/task"
 )
 
-// fakeAwake keeps what it was told last.
+// fakeAwake records the arguments of the last call of Want.
 type fakeAwake struct {
 	mu           sync.Mutex
 	runs, finish bool
@@ -42,7 +42,7 @@ func (g *granter) on(id task.JobID, s task.OnSleep) {
 func (g *granter) toldOf() task.Millis { g.mu.Lock(); defer g.mu.Unlock(); return g.slept }
 
 // Awake is told before the first process starts and after the last one has ended, also after a restart of the agent.
-func TestAwakeIsTold(t *testing.T) {
+func TestMachineIsKeptAwakeWhileTasksRun(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		n := l.node(2, 1, lasting(30*time.Second))
 		started := false
@@ -82,7 +82,7 @@ func TestAwakeIsTold(t *testing.T) {
 func TestSleepReleasesOrKeeps(t *testing.T) {
 	for _, c := range []struct {
 		on      task.OnSleep
-		ends    time.Duration // after SIGTERM
+		ends    time.Duration // how long the task takes to exit after SIGTERM
 		ignores bool
 		stops   int
 		within  time.Duration
@@ -140,8 +140,7 @@ func TestSleepReleasesOrKeeps(t *testing.T) {
 	}
 }
 
-// Deadlines come first after a sleep: what is kept and slept past its lease is killed before anything is asked of the leader, and a
-// registration says how long the machine slept.
+// After a sleep the worker kills tasks with expired leases before it calls the leader. It then registers with the length of the sleep.
 func TestWokenAfterItsLease(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		l.g.job("j1", 1, task.DefaultLease(task.Minute))

@@ -26,13 +26,13 @@ var moves = []move{
 	{name: "another leader", fault: true, can: of(func(w *smallWorld) bool { return true }), do: func(w *smallWorld, _ *smallMachine) { w.newLeader() }},
 
 	{name: "asks for work", can: runs(func(w *smallWorld, m *smallMachine) bool {
-		return m.poll == nil && m.leases.link.registered && !m.leases.link.again && len(m.leases.attempts) == 0
+		return m.poll == nil && m.leases.link.registered.Load() && !m.leases.link.again.Load() && len(m.leases.attempts) == 0
 	}), do: func(w *smallWorld, m *smallMachine) {
 		m.poll = &smallPoll{incarnation: m.incarnation, sent: w.now(m), holding: m.known()}
 	}},
 	{name: "takes the work", can: runs(func(w *smallWorld, m *smallMachine) bool { return m.poll != nil && m.poll.reply != nil }), do: (*smallWorld).takeWork},
 	{name: "renews", can: runs(func(w *smallWorld, m *smallMachine) bool {
-		return m.leases.link.registered && m.requests.anyDue(w.now(m))
+		return m.leases.link.registered.Load() && len(m.requests.due(w.now(m))) > 0
 	}), do: func(w *smallWorld, m *smallMachine) {
 		f := m.requests.next(w.now(m), func() {})
 		f.sent = w.now(m)
@@ -125,7 +125,7 @@ func (w *smallWorld) answers(m *smallMachine) bool {
 	return w.ledger.Nodes.Get(m.id).Incarnation != m.poll.incarnation || len(w.ledger.Leases.Of(m.id)) > 0 || w.shard().State == task.ShardPending
 }
 
-// answerPoll is leader's poll: what the node holds and does not know is sent again, else the shard is granted if it is ready.
+// answerPoll acts as the leader. It resends the assignments that the node has missed, or grants the shard if it is ready.
 func (w *smallWorld) answerPoll(m *smallMachine) {
 	reply := &transport.PollReply{Unregistered: w.ledger.Nodes.Get(m.id).Incarnation != m.poll.incarnation}
 	m.poll.reply = reply
@@ -192,7 +192,7 @@ func (w *smallWorld) takeRenewal(m *smallMachine, i int) {
 	moved, stops := m.requests.settle(r.renewal, r.reply, now)
 	for _, e := range moved {
 		for t := range m.processes {
-			if t.Execution() == e.execution {
+			if t == e.token {
 				m.extend(t, e.deadlines)
 			}
 		}

@@ -39,7 +39,7 @@ type smallWorld struct {
 	faults     []string
 }
 
-// smallMachine is one machine: an agent (its leases, and what it has on its way) and a guard (the processes).
+// smallMachine models one machine: the worker's leases, its requests in flight, and the guard's processes.
 type smallMachine struct {
 	id          task.NodeID
 	rate        float64
@@ -94,7 +94,7 @@ func newSmallWorld(leaderRate, holderRate float64) *smallWorld {
 	for i := range w.machines {
 		m := &smallMachine{id: task.NodeID(fmt.Sprintf("m%d", i)), rate: holderRate, incarnation: 1, processes: map[task.Token]*smallProcess{}}
 		m.newAgent()
-		m.leases.link.registered = true
+		m.leases.link.setRegistered()
 		w.machines[i] = m
 		w.commit(&fsm.RegisterNode{Info: m.info(), Incarnation: 1})
 	}
@@ -111,7 +111,7 @@ func (m *smallMachine) info() task.NodeInfo {
 
 func (m *smallMachine) newAgent() {
 	m.leases, m.waiting = newLeases(&link{}, nil, nil), map[task.Token]<-chan struct{}{}
-	m.requests = newRenewals(m.leases)
+	m.requests = &renewals{leases: m.leases}
 }
 
 func (w *smallWorld) shard() *fsm.Shard {
@@ -172,7 +172,7 @@ func (m *smallMachine) guard(now task.Boot) {
 	}
 }
 
-// exit is the end of a process, which the agent has noted for its report before the leases let go of it.
+// exit ends a process. It queues the report before it removes the lease, as the worker does.
 func (m *smallMachine) exit(t task.Token, o task.Outcome) {
 	p := m.processes[t]
 	delete(m.processes, t)
@@ -249,7 +249,7 @@ func (m *smallMachine) extend(t task.Token, d task.Deadlines) {
 	}
 }
 
-// crash ends the agent, and with it what it had on its way; requests may still arrive. The next one finds what the guard kept.
+// crash restarts the node. Its requests in flight may still reach the leader. The restarted node takes over the guard's processes.
 func (w *smallWorld) crash(m *smallMachine, guardToo bool) {
 	for _, r := range m.renewals {
 		if r.reply == nil {
@@ -287,7 +287,7 @@ func (m *smallMachine) known() []task.Token {
 func (w *smallWorld) check() {
 	for _, m := range w.machines {
 		if m.frozen {
-			continue // nothing of it moves; what it does after the thaw is looked at then
+			continue // a frozen machine is checked after it resumes
 		}
 		now := w.now(m)
 		for t, p := range m.processes {

@@ -1,117 +1,87 @@
 package worker
 
 import (
-	"container/list"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
+	"slices"
 	"sync"
+
+	"golang.org/x/sync/singleflight"
 
 	"lanjobs/task"
 )
 
 // errBadSpec is the error of a spec from the leader that cannot be read.
-var errBadSpec = errors.New("unreadable spec")
+var errBadSpec = errors.New("cannot decode the job's spec")
 
-// specs caches the specs of jobs, so that a start costs no round trip. All shards of a job, and all jobs of the same file, share one; it
-// never changes. The cache is bounded by number and by the size of the JSON, and drops the spec that was unused for longest.
+// specs caches the specs of jobs, so that starting an attempt needs no request to the leader. A spec never changes. When the cache exceeds
+// maxSpecs or maxSpecBytes, it evicts the least recently used spec.
 type specs struct {
+	fetches singleflight.Group
+
 	mu    sync.Mutex
-	byKey map[string]*specEntry // guarded by mu, like all below
-	used  *list.List            // of *specEntry, most recently used first; without pending fetches
+	used  []specEntry // cached specs, most recently used first
 	bytes int
 }
 
 // specKey returns the key of an assignment's spec: its digest, or the job if the leader did not send one.
-func specKey(a *task.Assignment) string {
-	if a.SpecDigest != "" {
-		return a.SpecDigest
-	}
-	return string(a.Job)
-}
+func specKey(a *task.Assignment) string { return cmp.Or(a.SpecDigest, string(a.Job)) }
 
-// specEntry is a cached spec, or a pending fetch that all callers share.
+// specEntry is a cached spec with the size of its JSON.
 type specEntry struct {
 	key  string
-	done chan struct{} // closed when the fields below are set
 	spec *task.Spec
 	size int
-	err  error
-	at   *list.Element // nil while it is fetched
 }
 
-func newSpecs() *specs { return &specs{byKey: map[string]*specEntry{}, used: list.New()} }
-
-// known returns the spec of an assignment if it is cached and contains the assignment's stage, and otherwise nil.
-func (s *specs) known(a *task.Assignment) *task.Spec {
+// cached returns the spec with a key, or nil if it is not in the cache.
+func (s *specs) cached(key string) *task.Spec {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	e := s.byKey[specKey(a)]
-	if e == nil || e.at == nil || a.Stage < 0 || a.Stage >= len(e.spec.Stages) {
-		return nil
+	for i, e := range s.used {
+		if e.key == key {
+			copy(s.used[1:], s.used[:i])
+			s.used[0] = e
+			return e.spec
+		}
 	}
-	if s.used.Front() != e.at {
-		s.used.MoveToFront(e.at)
-	}
-	return e.spec
+	return nil
 }
 
 // get returns the spec of an assignment and fetches it if necessary. Concurrent callers share one fetch. A failed fetch is not kept.
 func (s *specs) get(ctx context.Context, a *task.Assignment, fetch func(context.Context, task.JobID) (*task.Spec, int, error)) (*task.Spec, error) {
 	key := specKey(a)
-	s.mu.Lock()
-	if e := s.byKey[key]; e != nil {
-		if e.at != nil {
-			s.used.MoveToFront(e.at)
+	spec, err, _ := s.fetches.Do(key, func() (any, error) {
+		if spec := s.cached(key); spec != nil {
+			return spec, nil
 		}
-		s.mu.Unlock()
-		select {
-		case <-e.done:
-			return e.spec, e.err
-		case <-ctx.Done():
-			return nil, ctx.Err()
+		spec, size, err := fetch(ctx, a.Job)
+		if err == nil {
+			s.keep(specEntry{key, spec, size})
 		}
-	}
-	e := &specEntry{key: key, done: make(chan struct{})}
-	s.byKey[key] = e
-	s.mu.Unlock()
-
-	e.spec, e.size, e.err = fetch(ctx, a.Job)
-	close(e.done)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if e.err != nil {
-		delete(s.byKey, key)
-		return nil, e.err
-	}
-	s.keep(e)
-	return e.spec, nil
+		return spec, err
+	})
+	return spec.(*task.Spec), err
 }
 
-// put takes a spec that came with assignments. One that cannot be read is fetched when it is needed, and its error is reported then.
+// put caches a spec that the leader sent with assignments. It ignores an unreadable spec, which get fetches again later.
 func (s *specs) put(digest, text string) {
 	spec := new(task.Spec)
-	if digest == "" || json.Unmarshal([]byte(text), spec) != nil {
-		return
+	if digest != "" && s.cached(digest) == nil && json.Unmarshal([]byte(text), spec) == nil {
+		s.keep(specEntry{digest, spec, len(text)})
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.byKey[digest] != nil {
-		return
-	}
-	e := &specEntry{key: digest, done: make(chan struct{}), spec: spec, size: len(text)}
-	close(e.done)
-	s.byKey[digest] = e
-	s.keep(e)
 }
 
-// keep adds an entry that has arrived, and drops the longest unused ones above the bounds. Callers hold mu.
-func (s *specs) keep(e *specEntry) {
-	e.at = s.used.PushFront(e)
+// keep adds a spec to the cache and evicts the least recently used specs that no longer fit.
+func (s *specs) keep(e specEntry) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.used = slices.Insert(s.used, 0, e)
 	s.bytes += e.size
-	for s.used.Len() > 1 && (s.used.Len() > maxSpecs || s.bytes > maxSpecBytes) {
-		old := s.used.Remove(s.used.Back()).(*specEntry)
-		s.bytes -= old.size
-		delete(s.byKey, old.key)
+	for n := len(s.used); n > 1 && (n > maxSpecs || s.bytes > maxSpecBytes); n-- {
+		s.bytes -= s.used[n-1].size
+		s.used = slices.Delete(s.used, n-1, n)
 	}
 }

@@ -14,8 +14,7 @@ import (
 
 // starter gives queued attempts their slots and starts them.
 type starter struct {
-	cfg      *Config
-	signals  *signals
+	*shared
 	starts   starts
 	reporter *reporter
 	stopper  *stopper
@@ -28,9 +27,9 @@ type starter struct {
 func (s *starter) run(ctx context.Context) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
-	for _, a := range s.starts.unlearned() {
+	for _, a := range s.leases.find(func(a *attempt) bool { return a.phase == phaseRunning && a.guessed }) {
 		wg.Go(func() {
-			if spec, _ := s.spec(ctx, a); spec != nil { // without it the guessed terms stay, which are safe
+			if spec, _ := s.spec(ctx, a); spec != nil { // without the spec the attempt keeps safe default lease settings
 				s.starts.learn(a, &spec.Stages[a.Stage])
 				s.signals.renew.send()
 			}
@@ -41,7 +40,7 @@ func (s *starter) run(ctx context.Context) {
 		for share := range slices.Chunk(queued, max((len(queued)+maxStarters-1)/maxStarters, 1)) {
 			wg.Go(func() {
 				for _, a := range share {
-					if spec := s.specs.known(&a.Assignment); spec == nil {
+					if spec := s.specs.cached(specKey(&a.Assignment)); spec == nil || !a.hasStageIn(spec) {
 						wg.Go(func() { s.fetchAndStart(ctx, a) })
 					} else if acked := s.prepare(a, spec); acked != nil {
 						wg.Go(func() { s.confirmAndStart(ctx, a, spec, acked) })
@@ -57,17 +56,17 @@ func (s *starter) run(ctx context.Context) {
 	}
 }
 
-// prepare starts an attempt if enough of its lease is left. Otherwise it returns a channel that is closed once the lease is renewed.
+// prepare starts an attempt if enough of its lease is left. Otherwise it returns a channel that is signaled once the lease is renewed.
 func (s *starter) prepare(a *attempt, spec *task.Spec) (acked <-chan struct{}) {
 	s.starts.learn(a, &spec.Stages[a.Stage])
-	d, acked, ok := s.starts.prepare(a, s.cfg.Clock.Boot())
+	d, acked, ok := s.starts.begin(a, s.cfg.Clock.Boot())
 	if ok {
 		s.start(a, spec, d)
 	}
 	return acked
 }
 
-// fetchAndStart starts an attempt whose spec is not here yet.
+// fetchAndStart fetches the job's spec from the leader and then starts the attempt.
 func (s *starter) fetchAndStart(ctx context.Context, a *attempt) {
 	switch spec, err := s.spec(ctx, a); {
 	case err != nil:
@@ -86,22 +85,18 @@ func (s *starter) confirmAndStart(ctx context.Context, a *attempt, spec *task.Sp
 		case <-ctx.Done():
 			return
 		}
-		d, again, ok := s.starts.begin(a, s.cfg.Clock.Boot())
-		if ok {
-			s.start(a, spec, d)
-		}
-		acked = again
+		acked = s.prepare(a, spec)
 	}
 }
 
-// start hands an attempt to the runner. If it was renewed or stopped meanwhile, the runner hears of it afterwards: it knows the attempt
-// only once Start has returned.
+// start passes an attempt to the runner. It then forwards any renewal or stop order that arrived meanwhile, because the runner does not
+// know the attempt until Start returns.
 func (s *starter) start(a *attempt, spec *task.Spec, d task.Deadlines) {
 	if err := s.cfg.Runner.Start(&a.Assignment, spec, d); err != nil {
 		s.failed(a, err)
 		return
 	}
-	if s.cfg.debugs() {
+	if s.cfg.debugEnabled() {
 		s.cfg.Log.Debug("attempt started", attrs(&a.Assignment)...)
 	}
 	s.copier.wake.send()
@@ -112,7 +107,7 @@ func (s *starter) start(a *attempt, spec *task.Spec, d task.Deadlines) {
 	s.stopper.do(stops, nil)
 }
 
-// failed reports an attempt that never ran, unless it was dropped before.
+// failed reports to the leader that an attempt could not be started, unless the attempt has already ended.
 func (s *starter) failed(a *attempt, err error) {
 	if s.starts.isOver(a) {
 		return
@@ -120,18 +115,18 @@ func (s *starter) failed(a *attempt, err error) {
 	s.cfg.Log.Warn("attempt not started", attrs(&a.Assignment, "error", err)...)
 	o := task.Outcome{End: task.EndStartFailed, Message: err.Error()}
 	if d := s.cfg.Disk(); d != "" {
-		o = givenBack(d) // no fault of the job
+		o = diskOutcome(d) // a failing disk must not count as a failure of the job
 	}
 	s.reporter.finish(endReport(&a.Assignment, o))
 }
 
-// spec returns the spec of an attempt and asks for it until a leader answers. nil without an error means that the attempt is over, or that
-// the worker ends: the lease of an attempt that never started runs out by itself.
+// spec returns the spec of an attempt's job. It retries until a leader answers. It returns nil and no error if the attempt ends or the
+// worker stops first.
 func (s *starter) spec(ctx context.Context, a *attempt) (*task.Spec, error) {
-	for wait := specBackoff(); ; {
+	for wait := fastBackoff(); ; {
 		spec, err := s.specs.get(ctx, &a.Assignment, s.fetch)
 		switch {
-		case err == nil && (a.Stage < 0 || a.Stage >= len(spec.Stages)):
+		case err == nil && !a.hasStageIn(spec):
 			return nil, errors.New("the job's spec has no such stage")
 		case err == nil:
 			return spec, nil
@@ -147,7 +142,7 @@ func (s *starter) spec(ctx context.Context, a *attempt) (*task.Spec, error) {
 // fetch asks the leader for a spec.
 func (s *starter) fetch(ctx context.Context, job task.JobID) (*task.Spec, int, error) {
 	var reply transport.SpecReply
-	err := within(ctx, s.cfg.Clock, specTime, func(ctx context.Context) error {
+	err := within(ctx, s.cfg.Clock, specTimeout, func(ctx context.Context) error {
 		return s.cfg.Control.Do(ctx, transport.MethodSpec, &transport.SpecRequest{Job: job}, &reply)
 	})
 	if err != nil {
@@ -158,4 +153,89 @@ func (s *starter) fetch(ctx context.Context, job task.JobID) (*task.Spec, int, e
 		return nil, 0, fmt.Errorf("%w: %w", errBadSpec, err)
 	}
 	return spec, len(reply.JSON), nil
+}
+
+func (a *attempt) hasStageIn(spec *task.Spec) bool { return a.Stage >= 0 && a.Stage < len(spec.Stages) }
+
+// starts decides when attempts may start. The starter calls takeQueued, learn, begin and started for each attempt, in this order. These
+// methods lock leases.mu and do no I/O.
+type starts struct{ leases *leases }
+
+// takeQueued assigns free slots to the attempts that have waited longest.
+func (s starts) takeQueued() []*attempt {
+	l := s.leases
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	n := min(l.counts.queued, l.slots-l.counts.busy)
+	if n <= 0 {
+		return nil
+	}
+	out := l.where(func(a *attempt) bool { return a.phase == phaseQueued })[:n]
+	for _, a := range out {
+		l.setPhase(a, phasePreparing)
+	}
+	return out
+}
+
+// learn copies the lease terms, the sleep policy and the broadcast settings from a stage to its attempt.
+func (s starts) learn(a *attempt, stage *task.StageSpec) {
+	s.leases.mu.Lock()
+	defer s.leases.mu.Unlock()
+	s.leases.change(a, func() {
+		a.terms, a.guessed = stage.Lease, false
+		a.onSleep, a.pinned, a.rolling = stage.OnSleep, stage.Broadcast, stage.Broadcast && stage.Parallelism > 0
+	})
+}
+
+// isOver reports whether an attempt has ended or was dropped.
+func (s starts) isOver(a *attempt) bool {
+	s.leases.mu.Lock()
+	defer s.leases.mu.Unlock()
+	return a.over()
+}
+
+// begin reports whether an attempt may start now, and returns its deadlines. If too little of the lease is left, begin requests a renewal
+// instead. The caller must then wait for acked and call begin again. acked is nil if the attempt will never start.
+func (s starts) begin(a *attempt, now task.Boot) (d task.Deadlines, acked <-chan struct{}, ok bool) {
+	s.leases.mu.Lock()
+	defer s.leases.mu.Unlock()
+	switch {
+	case a.over():
+		return d, nil, false
+	case a.phase == phaseConfirming:
+		ok = now < a.deadlines.Term
+	case !a.MustRenew: // with MustRenew the lease was granted before the poll was sent, so its age is unknown
+		a.deadlines = a.terms.HolderDeadlines(a.sent, a.FirstTTL)
+		ok = a.fresh(now)
+	}
+	if !ok {
+		s.leases.setPhase(a, phaseConfirming)
+		a.due, a.renewed = now, make(chan struct{}, 1)
+		return d, a.renewed, false
+	}
+	s.leases.setPhase(a, phaseStarting)
+	if !a.acked { // renew the lease during the start if the start is slow
+		a.due = now.Add(min(slowStart, a.ttl.Duration()/10))
+	}
+	s.leases.checkSooner(a)
+	return a.deadlines, nil, true
+}
+
+// started marks an attempt as running. It returns the current deadlines and any stop order that arrived during the start. Zero deadlines
+// mean that the attempt has already ended.
+func (s starts) started(a *attempt, now task.Boot) (task.Deadlines, []stopOrder) {
+	s.leases.mu.Lock()
+	defer s.leases.mu.Unlock()
+	if a.gone {
+		return task.Deadlines{}, nil
+	}
+	s.leases.setPhase(a, phaseRunning)
+	if !a.acked {
+		a.due = min(a.due, now.Add(confirmDelay))
+		s.leases.checkSooner(a)
+	}
+	if !a.stop.told {
+		return a.deadlines, nil
+	}
+	return a.deadlines, []stopOrder{{a.Token, a.stop.reason, max(task.MillisOf(a.stop.kill.Sub(now)), 0)}}
 }

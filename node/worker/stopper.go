@@ -1,23 +1,23 @@
 package worker
 
 import (
+	"time"
+
 	"lanjobs/task"
 	"lanjobs/transport"
 )
 
-// stopper executes the stop orders that type leases returns.
+// stopper tells the runner to stop tasks. The methods of leases decide which tasks to stop.
 type stopper struct {
-	cfg      *Config
-	signals  *signals
-	leases   *leases
+	*shared
 	reporter *reporter
 }
 
-// do passes stops on to the runner, and reports the attempts that ended without a process.
+// do sends stop orders to the runner, and queues the reports of attempts that ended before they started.
 func (s *stopper) do(stops []stopOrder, ends []task.Report) {
 	for _, o := range stops {
 		s.cfg.Log.Info("attempt stopped", "token", o.token, "reason", o.reason, "grace", o.grace.Duration())
-		s.cfg.Runner.Stop(o.execution, o.reason, o.grace)
+		s.cfg.Runner.Stop(o.token.Execution(), o.reason, o.grace)
 	}
 	s.reporter.finish(ends...)
 }
@@ -50,5 +50,136 @@ func (s *stopper) lose(t task.Token) {
 	s.signals.changed.Ring()
 }
 
-// ownGrace is the stop grace that the attempt's stage asks for.
+// ownGrace returns the time between SIGTERM and SIGKILL that the attempt's stage asks for.
 func ownGrace(a *attempt) task.Millis { return a.terms.StopGrace }
+
+// enforce stops attempts whose leases are expiring, and abandons those that did not start in time. If no renewal was sent for an abandoned
+// attempt, the leader expires its lease. Otherwise enforce returns a report for it, because the leader may have received the renewal and
+// extended the lease.
+func (l *leases) enforce(now task.Boot) (stops []stopOrder, dropped int, ends []task.Report) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	overdue := func(a *attempt) bool {
+		at, ok := a.nextDeadline()
+		return ok && (now >= at || a.live() && a.tooManyFailures())
+	}
+	for _, a := range l.where(overdue) {
+		switch {
+		case a.live():
+			reason, grace, act := a.lapse(now)
+			if !act {
+				continue
+			}
+			if grace == 0 {
+				a.stop.told = false // at the kill deadline, repeat the order even if one was given
+			}
+			stops = append(stops, a.orderStop(reason, grace, now)...)
+			l.link.again.Store(true) // register again as soon as the leader is reachable
+		case a.phase == phaseConfirming:
+			l.endUnstarted(a)
+			ends = append(ends, endReport(&a.Assignment, task.Outcome{End: task.EndLeaseLost, Message: "not started, because the leader did not confirm its lease in time"}))
+		default:
+			l.remove(a)
+			dropped++
+		}
+	}
+	return stops, dropped, ends
+}
+
+// halt stops the attempts that match. It returns stop orders for those with a process, and reports for those that have not started.
+func (l *leases) halt(match func(*attempt) bool, reason task.StopReason, grace func(*attempt) task.Millis, now task.Boot) (stops []stopOrder, ends []task.Report) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, a := range l.where(match) {
+		switch {
+		case a.phase == phaseEnded:
+		case reason == task.StopFenced:
+			stops = append(stops, l.fence(a, now)...)
+		case !a.live():
+			l.endUnstarted(a)
+			ends = append(ends, endReport(&a.Assignment, task.Outcome{End: reason.End()}))
+		default:
+			stops = append(stops, a.orderStop(reason, grace(a), now)...)
+		}
+	}
+	return stops, ends
+}
+
+// endUnstarted ends an attempt that has no process yet. The attempt stays listed until its report is queued, or the leader would send the
+// assignment again. Callers hold mu.
+func (l *leases) endUnstarted(a *attempt) {
+	l.setPhase(a, phaseEnded)
+	a.wakeStarter()
+}
+
+// fence gives up a lease permanently, because the shard may already run elsewhere. A process is killed without grace, an attempt without
+// one is dropped. Callers hold mu.
+func (l *leases) fence(a *attempt, now task.Boot) []stopOrder {
+	if a.fenced {
+		return nil
+	}
+	a.fenced = true
+	if a.live() {
+		return a.orderStop(task.StopFenced, 0, now)
+	}
+	if a.phase != phaseEnded {
+		l.remove(a)
+	}
+	return nil
+}
+
+// handOver marks the attempts that keep running across a restart of the node. It shortens their deadlines and returns them, so that their
+// shards move soon if the node stays down. A broadcast shard cannot move, so it always stays and keeps its full lease.
+func (l *leases) handOver(handlesStop map[task.Token]bool, now task.Boot) (short []extension, tokens []task.Token) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, a := range l.where(func(a *attempt) bool { return a.phase == phaseRunning && !a.fenced && !a.stop.told }) {
+		if !a.pinned && (a.writes.checkpoint.Load() != nil || handlesStop[a.Token]) {
+			continue
+		}
+		a.left = true
+		if a.pinned {
+			continue
+		}
+		a.final = true
+		if d := a.terms.HolderDeadlines(now, min(a.ttl, restartLease)); d.End < a.deadlines.End {
+			a.deadlines = d
+		}
+		short, tokens = append(short, extension{a.Token, a.deadlines}), append(tokens, a.Token)
+	}
+	return short, tokens
+}
+
+// nextCheck records when the worker will next check its leases for due renewals and deadlines.
+type nextCheck struct {
+	wait time.Duration
+	at   task.Boot
+}
+
+// checkSooner wakes the renewer if its next check would be too late for an attempt that is starting. Callers hold mu.
+func (l *leases) checkSooner(a *attempt) {
+	if at, _ := a.nextDeadline(); l.look.wait > tick || l.look.at > min(a.due, at) {
+		l.due.send()
+	}
+}
+
+// untilNext returns the time until the next lease renewal or deadline check is due.
+func (l *leases) untilNext(now task.Boot) time.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	wait, renews := idleTick, l.renews()
+	upTo := func(t task.Boot) { wait = min(wait, max(t.Sub(now), 0)) }
+	for _, a := range l.attempts {
+		if a.live() {
+			wait = min(wait, tick)
+		}
+		if at, ok := a.nextDeadline(); ok {
+			upTo(at)
+		}
+		if renews && a.renewable() && a.flight == nil {
+			upTo(a.due)
+		}
+	}
+	l.look = nextCheck{wait, now.Add(wait)}
+	return wait
+}

@@ -1,33 +1,33 @@
 package worker
 
 import (
+	"bytes"
+	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
+	"sync"
+	"sync/atomic"
 
 	"lanjobs/task"
-	"lanjobs/task/runner/endpoint"
 	"lanjobs/transport"
 )
 
-// tasks answers running tasks. It implements endpoint.Backend.
+// tasks serves the requests of running tasks, such as saving a checkpoint. It implements endpoint.Backend.
 type tasks struct {
-	cfg      *Config
-	signals  *signals
-	leases   *leases
+	*shared
 	renewals *renewals
 	reporter *reporter
 	stopper  *stopper
 }
 
-var _ endpoint.Backend = (*tasks)(nil)
-
-// errLost is the answer to a task whose lease has expired by this node's own clock.
+// errLost returns the error for a task whose lease has expired by this machine's clock.
 func errLost() error {
-	return task.NewProblem(task.ErrStaleToken, "lease lost: another execution may own this shard", "Stop now; whatever this attempt still writes is refused.")
+	return task.NewProblem(task.ErrStaleToken, "lease lost: another execution may own this shard", "Stop the task now. The cluster refuses all further writes of this attempt.")
 }
 
-// Lease returns the deadlines of an execution, and whether its lease holds by the local deadline alone.
+// Lease returns the deadlines of an attempt, and reports whether its lease is valid by this machine's clock.
 func (t *tasks) Lease(x task.ExecutionID) (task.Deadlines, bool) {
 	a, d := t.leases.holder(x, t.cfg.Clock.Boot())
 	return d, a != nil
@@ -41,8 +41,8 @@ func (t *tasks) holder(as *task.Assignment) (*attempt, error) {
 	return nil, errLost()
 }
 
-// read makes a call that the leader answers without a log entry. A refused token does not prove that the lease is lost, because a replaced
-// leader may answer from old state. The next renewal decides, and the task may retry until then.
+// read sends a task's read request to the leader. If the leader rejects the lease, read renews it and tells the task to retry. It does not
+// kill the task, because a deposed leader may answer from outdated state.
 func (t *tasks) read(ctx context.Context, as *task.Assignment, method transport.Method, request, reply any) error {
 	a, err := t.holder(as)
 	if err != nil {
@@ -53,7 +53,7 @@ func (t *tasks) read(ctx context.Context, as *task.Assignment, method transport.
 		return err
 	}
 	t.renewals.want(a, t.cfg.Clock.Boot())
-	return task.NewProblem(task.ErrNoLeader, "the leader that answered does not know this lease; it is being renewed", "Ask again.")
+	return task.NewProblem(task.ErrNoLeader, "the leader that answered does not know this lease; it is being renewed", "Retry the request.")
 }
 
 // write sends a task's write request to the leader, unless the task's lease has expired locally. If the leader rejects the lease, the
@@ -69,7 +69,7 @@ func (t *tasks) write(ctx context.Context, as *task.Assignment, method transport
 	return err
 }
 
-// ask makes a call for a task. If no answer comes in the caller's time, the outcome is unknown and the task hears "no leader".
+// ask sends a task's request to the leader. If ctx ends first, it returns task.ErrNoLeader, so that the task retries.
 func (t *tasks) ask(ctx context.Context, method transport.Method, request, reply any) error {
 	err := t.cfg.Control.Do(ctx, method, request, reply)
 	if err != nil && ctx.Err() != nil {
@@ -97,39 +97,34 @@ func (t *tasks) Checkpoint(ctx context.Context, as *task.Assignment, data []byte
 	}
 	req := &transport.CheckpointRequest{Ref: as.Ref(), Token: as.Token, Data: data}
 	for leap := uint64(1); ; leap *= 2 {
-		req.Seq = a.writes.nextSeq(leap)
+		a.writes.seq += leap
+		req.Seq = a.writes.seq
 		err := t.write(ctx, as, transport.MethodCheckpoint, req, &transport.Ack{})
 		switch {
 		case err == nil:
-			a.writes.setCheckpoint(req.Seq, data)
+			a.writes.checkpoint.Store(&task.Checkpoint{Seq: req.Seq, Data: bytes.Clone(data)})
 			return req.Seq, nil
 		case !errors.Is(err, task.ErrConflict) || leap > 1<<40:
 			return 0, err
 		}
-		// The task saved later checkpoints before the node restarted, so the leader refused this number. Continue after the leader's
-		// number.
+		// The leader already has a checkpoint with this sequence number, saved before the node restarted. Retry with a higher number.
 	}
 }
 
-// LastCheckpoint returns the newest accepted checkpoint that this node knows of: the assignment's, or a later one of its own.
+// LastCheckpoint returns the last checkpoint that the task has saved, or else the checkpoint that it started from.
 func (t *tasks) LastCheckpoint(as *task.Assignment) *task.Checkpoint {
 	if a := t.leases.get(as.Token); a != nil {
-		return a.writes.last()
+		return a.writes.checkpoint.Load()
 	}
 	return as.Checkpoint
 }
 
-// Progress sends a task's progress text to the leader at most once a second, and drops texts in between.
+// Progress sends a task's progress text to the leader. The endpoint calls it at most once a second.
 func (t *tasks) Progress(ctx context.Context, as *task.Assignment, text string) error {
-	a, err := t.holder(as)
-	if err != nil || !a.writes.mayProgress(t.cfg.Clock.Awake()) {
-		return err
-	}
 	return t.read(ctx, as, transport.MethodProgress, &transport.ProgressRequest{Ref: as.Ref(), Token: as.Token, Text: text}, &transport.Ack{})
 }
 
-// Confirm renews the lease with a majority now. The next renewal request carries it, so that many tasks that confirm at once cost one log
-// entry together.
+// Confirm renews a task's lease now and waits for the leader's acknowledgement. Tasks that confirm at the same time share one request.
 func (t *tasks) Confirm(ctx context.Context, as *task.Assignment) (task.Deadlines, error) {
 	a, err := t.holder(as)
 	if err != nil {
@@ -137,12 +132,12 @@ func (t *tasks) Confirm(ctx context.Context, as *task.Assignment) (task.Deadline
 	}
 	asked := t.cfg.Clock.Boot()
 	misses := t.renewals.want(a, asked)
-	var answer confirmation
-	if !t.signals.await(ctx, func() bool { answer = t.renewals.confirmed(a, asked, misses); return answer != confirmWaiting }) {
+	var done, failed bool
+	if !t.signals.await(ctx, func() bool { done, failed = t.renewals.confirmed(a, asked, misses); return done || failed }) {
 		return task.Deadlines{}, fmt.Errorf("%w: %w", task.ErrNoLeader, context.Cause(ctx))
 	}
-	if answer == confirmMissed {
-		return task.Deadlines{}, task.NewProblem(task.ErrNoLeader, "no majority confirmed the lease in time", "Keep working and ask again.")
+	if !done {
+		return task.Deadlines{}, task.NewProblem(task.ErrNoLeader, "no majority confirmed the lease in time", "The task can keep working. Retry the request later.")
 	}
 	d, ok := t.Lease(as.Execution())
 	if !ok {
@@ -151,8 +146,8 @@ func (t *tasks) Confirm(ctx context.Context, as *task.Assignment) (task.Deadline
 	return d, nil
 }
 
-// Defer ends the attempt so that its shard runs again later. It stores the deferral before it answers, because the exit record does not
-// contain it. The process is stopped as for a drain, so if the deferral is lost, the shard runs again at once.
+// Defer stops a task so that its shard runs again after wait. It first stores the request on disk, in case the node restarts. If that
+// record is lost, the shard runs again without the delay.
 func (t *tasks) Defer(_ context.Context, as *task.Assignment, wait task.Millis) error {
 	if _, err := t.holder(as); err != nil {
 		return err
@@ -172,46 +167,33 @@ func (t *tasks) Defer(_ context.Context, as *task.Assignment, wait task.Millis) 
 func (t *tasks) Inputs(ctx context.Context, as *task.Assignment, stage, name string, missing bool) ([]task.Input, error) {
 	var reply transport.InputsReply
 	err := t.read(ctx, as, transport.MethodInputs, &transport.InputsRequest{Job: as.Job, Token: as.Token, Stage: stage, Name: name, Missing: missing}, &reply)
-	if err != nil {
-		return nil, err
-	}
-	out := make([]task.Input, len(reply.Inputs))
-	for i, in := range reply.Inputs {
-		out[i] = task.Input(in)
-	}
-	return out, nil
+	return reply.Inputs, err
 }
 
 // Output records a task's output with the leader; the task must hold its lease. A retry with the same request id changes nothing. Calls
 // without a request id are never treated as retries.
 func (t *tasks) Output(ctx context.Context, as *task.Assignment, kv task.KV, request task.RequestID) error {
-	a, err := t.holder(as)
-	if err != nil {
-		return err
-	}
-	if request == "" {
-		request = a.writes.newRequest(as.Execution(), t.cfg.Incarnation)
-	}
+	request = cmp.Or(request, newRequestID())
 	req := &transport.OutputRequest{Ref: as.Ref(), Token: as.Token, RequestID: request, Output: kv}
 	return t.write(ctx, as, transport.MethodOutput, req, &transport.Ack{})
 }
 
-// StateGet reads a shared key of the job with its version.
+// StateGet returns the value and version of a key that the tasks of a job share.
 func (t *tasks) StateGet(ctx context.Context, as *task.Assignment, key string) (value []byte, version uint64, err error) {
 	var reply transport.StateValue
 	err = t.read(ctx, as, transport.MethodStateGet, &transport.StateGetRequest{Job: as.Job, Token: as.Token, Key: key}, &reply)
 	return reply.Value, reply.Version, err
 }
 
-// StatePut writes a shared key under the lease, if its version is the expected one. The same request id again is a repeat and gets the
-// first answer; without one, the same write after an unknown outcome is taken for a repeat.
+// StatePut sets a key that the tasks of a job share. If ifVersion is not nil, the key must have that version. A retry with the same request
+// id gets the first response. Without a request id, an identical write after a timeout counts as a retry.
 func (t *tasks) StatePut(ctx context.Context, as *task.Assignment, key string, value []byte, ifVersion *uint64, request task.RequestID) (uint64, error) {
 	a, err := t.holder(as)
 	if err != nil {
 		return 0, err
 	}
 	if request == "" {
-		request = a.writes.beginPut(as.Execution(), t.cfg.Incarnation, key, value, ifVersion)
+		request = a.writes.beginPut(key, value, ifVersion)
 	}
 	req := &transport.StatePutRequest{Ref: as.Ref(), Token: as.Token, RequestID: request, Key: key, Value: value, IfVersion: ifVersion}
 	var reply transport.StateValue
@@ -222,8 +204,8 @@ func (t *tasks) StatePut(ctx context.Context, as *task.Assignment, key string, v
 	return reply.Version, err
 }
 
-// Range reports a task's position and returns the range that the task now owns. The task must not have begun anything from cursor on.
-// Reporting a position needs a valid lease. With a nil cursor, Range only reads.
+// Range returns the range of numbers that a shard must process. If cursor is not nil, Range first tells the leader that the task has not
+// started the numbers from cursor on, so that the leader can give them to another shard.
 func (t *tasks) Range(ctx context.Context, as *task.Assignment, cursor *int64, request task.RequestID) (task.ShardRange, error) {
 	req := &transport.RangeRequest{Ref: as.Ref(), Token: as.Token}
 	var reply transport.RangeReply
@@ -231,14 +213,57 @@ func (t *tasks) Range(ctx context.Context, as *task.Assignment, cursor *int64, r
 		err := t.read(ctx, as, transport.MethodRange, req, &reply)
 		return reply.Range, err
 	}
-	a, err := t.holder(as)
-	if err != nil {
-		return reply.Range, err
-	}
-	if request == "" {
-		request = a.writes.newRequest(as.Execution(), t.cfg.Incarnation)
-	}
-	req.Cursor, req.HasCursor, req.RequestID = *cursor, true, request
-	err = t.write(ctx, as, transport.MethodRange, req, &reply)
+	req.Cursor, req.HasCursor, req.RequestID = *cursor, true, cmp.Or(request, newRequestID())
+	err := t.write(ctx, as, transport.MethodRange, req, &reply)
 	return reply.Range, err
+}
+
+// writes holds the sequence numbers and request ids of one attempt's writes, by which the leader recognises retries.
+type writes struct {
+	saving     chan struct{}                   // a semaphore: checkpoints are saved one at a time, so that their numbers arrive in order
+	seq        uint64                          // number of the last checkpoint that was sent; guarded by saving
+	checkpoint atomic.Pointer[task.Checkpoint] // the newest checkpoint that the leader has accepted, or nil
+
+	mu  sync.Mutex
+	put pendingPut
+}
+
+func newWrites(c *task.Checkpoint) *writes {
+	w := &writes{saving: make(chan struct{}, 1)}
+	if c != nil {
+		w.seq = c.Seq
+		w.checkpoint.Store(c)
+	}
+	return w
+}
+
+// pendingPut is the last write of a shared key whose outcome is unknown, if the task gave no request id. An identical write reuses its id.
+// Otherwise the retry of a conditional write that succeeded would fail.
+type pendingPut struct {
+	id        task.RequestID
+	key       string
+	value     []byte
+	ifVersion *uint64
+}
+
+// newRequestID returns a random id for a write to which the task gave none.
+func newRequestID() task.RequestID { return task.RequestID(rand.Text()) }
+
+func (w *writes) beginPut(key string, value []byte, ifVersion *uint64) task.RequestID {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	p := &w.put
+	same := p.ifVersion == ifVersion || p.ifVersion != nil && ifVersion != nil && *p.ifVersion == *ifVersion
+	if p.id == "" || p.key != key || !bytes.Equal(p.value, value) || !same {
+		*p = pendingPut{id: newRequestID(), key: key, value: bytes.Clone(value), ifVersion: ifVersion}
+	}
+	return p.id
+}
+
+func (w *writes) endPut(id task.RequestID) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.put.id == id {
+		w.put = pendingPut{}
+	}
 }

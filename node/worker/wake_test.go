@@ -9,8 +9,7 @@ import (
 	"lanjobs/task"
 )
 
-// Whoever sleeps or is frozen past the deadline is killed within 250 ms of going on, without grace, and has no effect
-// meanwhile.
+// If a machine sleeps or freezes past a task's deadline, the task is killed within 250 ms of resuming and can write nothing.
 func TestAwayPastTheDeadline(t *testing.T) {
 	for _, state := range []machineState{asleep, frozen} {
 		bubble(t, func(t *testing.T, l *lab) {
@@ -48,7 +47,7 @@ func TestAwayPastTheDeadline(t *testing.T) {
 }
 
 // After a short sleep, valid leases continue and are renewed at once, not at the next heartbeat.
-func TestAwayShorterThanTheLease(t *testing.T) {
+func TestShortSleepKeepsTheLease(t *testing.T) {
 	for _, c := range []struct {
 		state machineState
 		away  time.Duration

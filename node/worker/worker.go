@@ -6,34 +6,35 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
+	"time"
 
 	"lanjobs/task"
 	"lanjobs/task/runner/endpoint"
 	"lanjobs/transport"
 )
 
-// Config is everything that a worker needs. Its parts share it.
+// Config holds the settings and dependencies of a Worker.
 type Config struct {
 	// NodeInfo describes the node and is called at each registration. Its Slots limit how many attempts run at once.
 	NodeInfo func() task.NodeInfo
-	// Incarnation grows with every start of the agent on this node. The leader refuses a lower one.
+	// Incarnation increases with every start of the node. The leader refuses requests from an earlier start.
 	Incarnation uint64
 	Clock       task.Clock
 	Control     Control
-	Runner      Runner // may be set later by Attach, as a runner needs Backend first
-	// Store may be nil: then a restart of the agent forgets deferrals, and the shard runs again at once.
+	Runner      Runner // may be set later with Attach, because creating a runner needs Worker.Backend
+	// Store may be nil. A restart of the node then forgets that a task asked to run later, and its shard runs again at once.
 	Store Store
-	Load  func() task.Load // what heartbeats carry; nil = nothing
-	// Disk returns the disk's problem, or "" if it works. It is called often. nil = the disk always works.
+	Load  func() task.Load // returns the machine's load, which is sent to the leader; may be nil
+	// Disk returns the problem of this machine's disk, or "" if the disk works. It is called often and may be nil.
 	Disk  func() task.DiskTrouble
-	Awake Awake // nil = nobody keeps the machine awake
-	// LogDir has the output of tasks, which Caller sends to another machine; "" = it is not copied.
+	Awake Awake // keeps the machine awake while tasks run; may be nil
+	// LogDir is the folder with the logs of tasks. The worker copies them to another machine through Caller, unless LogDir is "".
 	LogDir string
 	Caller transport.Caller
-	Log    *slog.Logger // nil = nothing is logged
+	Log    *slog.Logger // if Log is nil, nothing is logged
 }
 
-// Validate returns an error that names everything that is missing.
+// Validate returns an error that lists all required fields that are not set.
 func (c *Config) Validate() error {
 	var faults []error
 	for what, missing := range map[string]bool{
@@ -46,15 +47,12 @@ func (c *Config) Validate() error {
 	return errors.Join(faults...)
 }
 
-// debugs reports whether debug lines are written. With very short attempts, even building a discarded line has a measurable cost.
-func (c *Config) debugs() bool { return c.Log.Enabled(context.Background(), slog.LevelDebug) }
+// debugEnabled reports whether debug lines are written. With very short attempts, even building a discarded line has a measurable cost.
+func (c *Config) debugEnabled() bool { return c.Log.Enabled(context.Background(), slog.LevelDebug) }
 
-// Worker holds the leases of one node and runs its attempts. Each part does one of its jobs.
+// Worker holds the leases of one node and runs its attempts. The package comment describes its parts.
 type Worker struct {
-	cfg      *Config
-	signals  *signals
-	link     *link
-	leases   *leases
+	*shared
 	renewals *renewals
 	reporter *reporter
 	stopper  *stopper
@@ -65,7 +63,15 @@ type Worker struct {
 	copier   *logCopier
 }
 
-// New returns a worker; nothing runs before Run.
+// shared holds the configuration and the state that all parts of a worker use.
+type shared struct {
+	cfg     *Config
+	signals *signals
+	link    *link
+	leases  *leases
+}
+
+// New returns a Worker. It does nothing until Run is called.
 func New(cfg Config) *Worker {
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
@@ -76,22 +82,22 @@ func New(cfg Config) *Worker {
 	if cfg.Disk == nil {
 		cfg.Disk = func() task.DiskTrouble { return "" }
 	}
-	c, s, l, sp := &cfg, newSignals(), &link{}, newSpecs()
-	ls := newLeases(l, cfg.Awake, s.renew)
-	rn, lc := newRenewals(ls), newLogCopier(c, ls)
-	rp := &reporter{cfg: c, signals: s, link: l, leases: ls, outbox: newOutbox(), notes: notes{cfg.Store, cfg.Log}, copier: lc}
-	st := &stopper{cfg: c, signals: s, leases: ls, reporter: rp}
-	return &Worker{
-		cfg: c, signals: s, link: l, leases: ls, renewals: rn, reporter: rp, stopper: st,
-		starter: &starter{cfg: c, signals: s, starts: starts{ls}, reporter: rp, stopper: st, specs: sp, copier: lc},
-		renewer: &renewer{cfg: c, signals: s, link: l, leases: ls, renewals: rn, stopper: st},
-		session: &session{cfg: c, signals: s, link: l, leases: ls, reporter: rp, stopper: st, specs: sp, copier: lc},
-		copier:  lc,
-		tasks:   &tasks{cfg: c, signals: s, leases: ls, renewals: rn, reporter: rp, stopper: st},
+	if cfg.Store == nil {
+		cfg.Store = noStore{}
 	}
+	s := &shared{cfg: &cfg, link: &link{}, signals: &signals{renew: newSignal(), start: newSignal(), report: newSignal()}}
+	s.leases = newLeases(s.link, cfg.Awake, s.signals.renew)
+	w := &Worker{shared: s, renewals: &renewals{leases: s.leases}, copier: newLogCopier(s.cfg, s.leases)}
+	w.reporter = &reporter{shared: s, outbox: newOutbox(), notes: notes{cfg.Store, cfg.Log}, copier: w.copier}
+	w.stopper = &stopper{shared: s, reporter: w.reporter}
+	w.starter = &starter{shared: s, starts: starts{s.leases}, reporter: w.reporter, stopper: w.stopper, specs: &specs{}, copier: w.copier}
+	w.renewer = &renewer{shared: s, renewals: w.renewals, stopper: w.stopper}
+	w.session = &session{shared: s, reporter: w.reporter, stopper: w.stopper, specs: w.starter.specs, copier: w.copier}
+	w.tasks = &tasks{shared: s, renewals: w.renewals, reporter: w.reporter, stopper: w.stopper}
+	return w
 }
 
-// Attach sets the runner, before Run.
+// Attach sets the runner. It must be called before Run.
 func (w *Worker) Attach(r Runner) { w.cfg.Runner = r }
 
 // Backend returns the handler for the requests of running tasks.
@@ -100,12 +106,12 @@ func (w *Worker) Backend() endpoint.Backend { return w.tasks }
 // LeaderFound tells the worker that a leader is known. All calls that are in backoff retry at once.
 func (w *Worker) LeaderFound() {
 	w.signals.leader.Ring()
-	w.reporter.outbox.hurry()
+	w.reporter.outbox.resetBackoff()
 	w.signals.report.send()
 }
 
-// Run works until ctx ends, and then leaves running attempts to the guard: the next agent of this node takes them over. To end the work as
-// well, call Leave or Shutdown first. An error means that the worker could not begin.
+// Run asks for work and runs it until ctx ends. Tasks then keep running under the guard, and the restarted node takes them over. To stop
+// the tasks too, call Leave or Shutdown first. Run returns an error only if the worker cannot start.
 func (w *Worker) Run(ctx context.Context) error {
 	if err := w.cfg.Validate(); err != nil {
 		return err
@@ -121,19 +127,51 @@ func (w *Worker) Run(ctx context.Context) error {
 	return nil
 }
 
-// restore takes over what the previous agent left: running attempts with their deadlines, and reports that are not acknowledged.
+// restore takes over the running attempts and unacknowledged reports from before the node restarted.
 func (w *Worker) restore() error {
 	w.leases.setSlots(w.cfg.NodeInfo().Slots)
-	w.link.answered(sleepCount(w.cfg.Clock), true)
-	held := w.cfg.Runner.Held()
+	w.link.answered(totalSleep(w.cfg.Clock), true)
 	now := w.cfg.Clock.Boot()
-	for _, h := range held {
+	for _, h := range w.cfg.Runner.Held() {
 		w.leases.reattach(h, now)
-		w.cfg.Log.Info("attempt found", attrs(&h.Assignment, "running", h.Running)...)
+		w.cfg.Log.Info("attempt found from before the restart", attrs(&h.Assignment, "running", h.Running)...)
 	}
 	w.cfg.Runner.Resume()
-	if err := w.reporter.load(held); err != nil {
+	if err := w.reporter.load(); err != nil {
 		return fmt.Errorf("read outbox: %w", err)
 	}
 	return nil
+}
+
+// Status is a snapshot of a worker's state.
+type Status struct {
+	Registered bool // the leader has accepted a registration since the node started
+	Attempts   []AttemptStatus
+	Outbox     int // number of reports that the leader has not acknowledged
+}
+
+// AttemptStatus describes one attempt on this node.
+type AttemptStatus struct {
+	Token task.Token
+	State string        // queued, preparing, confirming, starting, running, stopping or ended
+	Left  time.Duration // remaining time of the lease by the local clock; 0 if it has expired
+}
+
+// Status returns a snapshot of the worker's state.
+func (w *Worker) Status() Status {
+	now := w.cfg.Clock.Boot()
+	s := Status{Registered: w.link.registered.Load(), Outbox: w.reporter.outbox.len()}
+	w.leases.mu.Lock()
+	defer w.leases.mu.Unlock()
+	for _, a := range w.leases.where(everyAttempt) {
+		at := AttemptStatus{Token: a.Token, State: a.phase.String()}
+		if a.stop.told {
+			at.State = "stopping"
+		}
+		if a.valid(now) {
+			at.Left = a.deadlines.Remaining(now)
+		}
+		s.Attempts = append(s.Attempts, at)
+	}
+	return s
 }
