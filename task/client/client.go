@@ -27,7 +27,7 @@ type Client struct {
 	dir      string // private directory of the attempt, which is removed after its end
 	clock    task.Clock
 	began    task.Boot
-	deadline task.Boot     // when the lease ends, as far as known; 0 = unknown
+	deadline task.Boot     // the last known end of the lease; 0 if it is unknown
 	margin   time.Duration // requests are repeated until this long before deadline
 }
 
@@ -49,9 +49,9 @@ func New(getenv func(string) string, clock task.Clock) (*Client, error) {
 	return c, nil
 }
 
+// Info returns what the node knows about the task.
 func (c *Client) Info(ctx context.Context) (TaskInfo, error) {
-	var info TaskInfo
-	return info, c.getJSON(ctx, "task", &info)
+	return doJSON[TaskInfo](ctx, c, http.MethodGet, "task", nil, nil)
 }
 
 // SaveCheckpoint saves a checkpoint and returns its number when a majority has stored it.
@@ -60,11 +60,7 @@ func (c *Client) SaveCheckpoint(ctx context.Context, data []byte) (uint64, error
 		return 0, task.NewProblem(task.ErrTooLarge, fmt.Sprintf("the checkpoint has %d bytes, but at most %d are allowed", len(data), task.MaxCheckpointBytes),
 			"save the file elsewhere and checkpoint its name")
 	}
-	var reply struct{ Seq uint64 }
-	r, err := c.do(ctx, http.MethodPut, "checkpoint", data, nil)
-	if err == nil {
-		err = json.Unmarshal(r.body, &reply)
-	}
+	reply, err := doJSON[struct{ Seq uint64 }](ctx, c, http.MethodPut, "checkpoint", data, nil)
 	return reply.Seq, err
 }
 
@@ -85,35 +81,24 @@ func (c *Client) Progress(ctx context.Context, done, text string) error {
 
 // Lease asks the node, not the leader, about the lease. It returns an error if the lease is lost or ends in less than need.
 func (c *Client) Lease(ctx context.Context, need time.Duration) (LeaseInfo, error) {
-	var info LeaseInfo
-	if err := c.getJSON(ctx, "lease", &info); err != nil {
-		return info, err
-	}
-	return info, enough(info, need)
+	return c.lease(ctx, http.MethodGet, need)
 }
 
 // Confirm renews the lease with a majority now. It returns an error if the lease is lost or ends in less than need.
 func (c *Client) Confirm(ctx context.Context, need time.Duration) (LeaseInfo, error) {
-	var info LeaseInfo
-	r, err := c.do(ctx, http.MethodPost, "lease", nil, nil)
-	if err == nil {
-		err = json.Unmarshal(r.body, &info)
-	}
-	if err != nil {
-		return info, err
-	}
-	return info, enough(info, need)
+	return c.lease(ctx, http.MethodPost, need)
 }
 
-func enough(l LeaseInfo, need time.Duration) error {
-	left := time.Duration(l.RemainingSeconds * float64(time.Second))
-	switch {
+func (c *Client) lease(ctx context.Context, method string, need time.Duration) (LeaseInfo, error) {
+	l, err := doJSON[LeaseInfo](ctx, c, method, "lease", nil, nil)
+	switch left := l.remaining(); {
+	case err != nil:
 	case !l.Valid:
-		return task.NewProblem(task.ErrStaleToken, "the lease is lost", "stop now: another execution may own this shard")
+		err = task.NewProblem(task.ErrStaleToken, "the lease is lost", "stop now: another execution may own this shard")
 	case left < need:
-		return task.NewProblem(task.ErrStaleToken, fmt.Sprintf("the lease ends in %s, but %s are needed", left.Round(time.Millisecond), need), "")
+		err = task.NewProblem(task.ErrStaleToken, fmt.Sprintf("the lease ends in %s, but %s are needed", left.Round(time.Millisecond), need), "")
 	}
-	return nil
+	return l, err
 }
 
 func (c *Client) Output(ctx context.Context, name, value string) error {
@@ -157,14 +142,13 @@ func (c *Client) Input(ctx context.Context, stageDotName string) ([]string, erro
 	return strings.Split(strings.TrimSuffix(string(r.body), "\n"), "\n"), nil
 }
 
-// Inputs returns all outputs of an earlier stage in shard order, or with missing the shards that did not succeed.
+// Inputs returns all outputs of an earlier stage in shard order. If missing is set, it returns the shards that did not succeed instead.
 func (c *Client) Inputs(ctx context.Context, stage string, missing bool) ([]task.Input, error) {
 	path := "inputs/" + url.PathEscape(stage)
 	if missing {
 		path += "?missing=1"
 	}
-	var out []task.Input
-	return out, c.getJSON(ctx, path, &out)
+	return doJSON[[]task.Input](ctx, c, http.MethodGet, path, nil, http.Header{"Accept": {"application/json"}})
 }
 
 // StateGet returns the value of a key of the job, and its version for StatePut.
@@ -184,11 +168,7 @@ func (c *Client) StatePut(ctx context.Context, key string, value []byte, ifVersi
 	if ifVersion != nil {
 		h.Set("If-Match", ETag(*ifVersion))
 	}
-	var reply struct{ Version uint64 }
-	r, err := c.do(ctx, http.MethodPut, "state/"+url.PathEscape(key), value, h)
-	if err == nil {
-		err = json.Unmarshal(r.body, &reply)
-	}
+	reply, err := doJSON[struct{ Version uint64 }](ctx, c, http.MethodPut, "state/"+url.PathEscape(key), value, h)
 	return reply.Version, err
 }
 
@@ -218,8 +198,8 @@ type TaskInfo struct {
 	ScheduledFor  string           `json:"scheduled_for"`
 	Dir           string           `json:"dir"`
 	Workdir       string           `json:"workdir"`
-	CheckpointSeq uint64           `json:"checkpoint_seq"` // 0 = none
-	Stop          string           `json:"stop"`           // why the task must stop; "" = it need not
+	CheckpointSeq uint64           `json:"checkpoint_seq"` // sequence number of the last checkpoint; 0 if there is none
+	Stop          string           `json:"stop"`           // why the task must stop, or "" if it may continue
 }
 
 // LeaseInfo is the answer to GET and POST /v1/lease. RemainingSeconds is the time until the task is killed.
@@ -229,14 +209,18 @@ type LeaseInfo struct {
 	Fence            task.Token `json:"fence"`
 }
 
+func (l LeaseInfo) remaining() time.Duration {
+	return time.Duration(l.RemainingSeconds * float64(time.Second))
+}
+
 // LeaseLost is the error code that tasks get for task.ErrStaleToken.
 const LeaseLost = "lease_lost"
 
 // ETag formats a version or checkpoint number for an ETag header.
 func ETag(version uint64) string { return strconv.Quote(strconv.FormatUint(version, 10)) }
 
-// CheckOutput checks an output, both from the LANJOBS_OUTPUT file and from PUT /v1/outputs. Only the latter can have several lines. Such a
-// value is a list, of which a later stage can make shards (shards: {from: …}).
+// CheckOutput checks the name, size and encoding of a task's output. A value may have several lines, from which a later stage can create
+// shards (shards: {from: …}).
 func CheckOutput(kv task.KV) error {
 	switch {
 	case !names.ValidOutput(kv.Name):
@@ -251,17 +235,11 @@ func CheckOutput(kv task.KV) error {
 
 // Range returns the current range of the shard; its end is exclusive.
 func (c *Client) Range(ctx context.Context) (task.ShardRange, error) {
-	var now task.ShardRange
-	return now, c.getJSON(ctx, "range", &now)
+	return doJSON[task.ShardRange](ctx, c, http.MethodGet, "range", nil, nil)
 }
 
 // SetCursor reports that the task has not started the numbers from cursor on. It returns the new range of the shard, whose end may be lower
 // because another machine got the rest.
 func (c *Client) SetCursor(ctx context.Context, cursor int64) (task.ShardRange, error) {
-	var now task.ShardRange
-	r, err := c.do(ctx, http.MethodPut, "range", strconv.AppendInt(nil, cursor, 10), newRequest())
-	if err == nil {
-		err = json.Unmarshal(r.body, &now)
-	}
-	return now, err
+	return doJSON[task.ShardRange](ctx, c, http.MethodPut, "range", strconv.AppendInt(nil, cursor, 10), newRequest())
 }

@@ -10,7 +10,7 @@ import (
 	"lanjobs/task/sysclock"
 )
 
-// What a task has left behind hears that its attempt is over, and does not ask for ever.
+// A process that outlives its attempt gets an error instead of retrying forever.
 func TestTaskClientOfAnAttemptThatHasEnded(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

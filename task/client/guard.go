@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"os/exec"
+	"syscall"
 	"time"
 
 	"lanjobs/task"
@@ -21,7 +22,7 @@ func (c *Client) Guard(ctx context.Context, need time.Duration, argv []string) (
 	if err != nil {
 		return 0, err
 	}
-	c.hold(info)
+	c.deadline = c.clock.Boot().Add(info.remaining())
 	cmd := exec.Command(argv[0], argv[1:]...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = os.Stdin, os.Stdout, os.Stderr, guardedAttr()
 	if err := cmd.Start(); err != nil {
@@ -37,7 +38,7 @@ func (c *Client) Guard(ctx context.Context, need time.Duration, argv []string) (
 			killGuarded(cmd)
 			<-ended
 			return 0, ctx.Err()
-		case <-c.clock.After(guardLook):
+		case <-c.clock.After(guardInterval):
 		}
 		if !c.stillHeld(ctx) {
 			killGuarded(cmd)
@@ -47,23 +48,19 @@ func (c *Client) Guard(ctx context.Context, need time.Duration, argv []string) (
 	}
 }
 
-// guardLook is how often Guard asks for the lease, and how long it waits for the answer.
-const guardLook = 200 * time.Millisecond
-
-func (c *Client) hold(info LeaseInfo) {
-	c.deadline = c.clock.Boot().Add(time.Duration(info.RemainingSeconds * float64(time.Second)))
-}
+// guardInterval is how often Guard asks for the lease, and how long it waits for the answer.
+const guardInterval = 200 * time.Millisecond
 
 // stillHeld asks the node whether the lease is still valid. If the node does not answer, the last known deadline counts.
 func (c *Client) stillHeld(ctx context.Context) bool {
-	ctx, cancel := context.WithTimeout(ctx, guardLook)
+	ctx, cancel := context.WithTimeout(ctx, guardInterval)
 	defer cancel()
 	before := c.clock.Boot()
 	info, err := c.leaseOnce(ctx)
 	if err != nil {
 		return c.clock.Boot() < c.deadline
 	}
-	c.deadline = before.Add(time.Duration(info.RemainingSeconds * float64(time.Second)))
+	c.deadline = before.Add(info.remaining())
 	return info.Valid
 }
 
@@ -74,5 +71,5 @@ func exitCode(cmd *exec.Cmd, err error) (int, error) {
 	if code := cmd.ProcessState.ExitCode(); code >= 0 {
 		return code, nil
 	}
-	return 128 + signalOf(cmd.ProcessState), nil
+	return 128 + int(cmd.ProcessState.Sys().(syscall.WaitStatus).Signal()), nil
 }

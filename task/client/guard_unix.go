@@ -3,7 +3,6 @@
 package client
 
 import (
-	"os"
 	"os/exec"
 	"syscall"
 )
@@ -12,10 +11,3 @@ import (
 func guardedAttr() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true} }
 
 func killGuarded(cmd *exec.Cmd) { _ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
-
-func signalOf(s *os.ProcessState) int {
-	if ws, ok := s.Sys().(syscall.WaitStatus); ok && ws.Signaled() {
-		return int(ws.Signal())
-	}
-	return 0
-}

@@ -1,13 +1,10 @@
 package client
 
 import (
-	"os"
 	"os/exec"
 	"syscall"
 )
 
 func guardedAttr() *syscall.SysProcAttr { return nil }
 
-func killGuarded(cmd *exec.Cmd) { _ = cmd.Process.Kill() } // its children end with the job object of the task
-
-func signalOf(*os.ProcessState) int { return 0 }
+func killGuarded(cmd *exec.Cmd) { _ = cmd.Process.Kill() } // the command's children are killed when the task ends

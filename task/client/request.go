@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"net/http"
 	"os"
 	"time"
@@ -17,12 +18,13 @@ import (
 	"lanjobs/task/bell"
 )
 
-func (c *Client) getJSON(ctx context.Context, path string, v any) error {
-	r, err := c.do(ctx, http.MethodGet, path, nil, http.Header{"Accept": {"application/json"}})
-	if err != nil {
-		return err
+// doJSON sends a request like Client.do and decodes the JSON response.
+func doJSON[T any](ctx context.Context, c *Client, method, path string, body []byte, h http.Header) (v T, err error) {
+	r, err := c.do(ctx, method, path, body, h)
+	if err == nil {
+		err = json.Unmarshal(r.body, &v)
 	}
-	return json.Unmarshal(r.body, v)
+	return v, err
 }
 
 type taskReply struct {
@@ -70,9 +72,7 @@ func (c *Client) once(ctx context.Context, method, path string, body []byte, h h
 	if err != nil {
 		return nil, err
 	}
-	for k, v := range h {
-		req.Header[k] = v
-	}
+	maps.Copy(req.Header, h)
 	if c.token != "" {
 		req.Header.Set("Authorization", "Bearer "+c.token)
 	}
@@ -106,14 +106,14 @@ func (c *Client) learnDeadline(ctx context.Context) {
 	if err != nil {
 		return
 	}
-	c.hold(info)
+	c.deadline = c.clock.Boot().Add(info.remaining())
 	if c.margin == 0 {
-		c.margin = min(giveUpBefore, time.Duration(info.RemainingSeconds*float64(time.Second))/4)
+		c.margin = min(giveUpBefore, info.remaining()/4)
 	}
 }
 
-// giveUp returns why a request must not be repeated any more, or "". If the node does not answer, the deadline may be unknown. Then the
-// stop file counts, which the guard writes before it kills the task.
+// giveUp returns why a request must not be retried, or "" if it may be. If the end of the lease is unknown, retries end when the guard
+// writes the task's stop file.
 func (c *Client) giveUp() string {
 	if c.deadline != 0 && c.clock.Boot() >= c.deadline.Add(-c.margin) {
 		return "the lease is about to end"
@@ -130,8 +130,8 @@ func (c *Client) giveUp() string {
 	return ""
 }
 
-// over reports whether the attempt has ended and this process is left over: its private directory is gone. The directory stays while the
-// node restarts.
+// over reports whether this process has outlived its attempt. It checks for the attempt's private directory, which is removed at the end
+// but survives a restart of the node.
 func (c *Client) over() bool {
 	if c.dir == "" {
 		return false

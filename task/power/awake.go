@@ -15,8 +15,8 @@ type InhibitPolicy string
 
 // The values of InhibitPolicy.
 const (
-	InhibitAlways InhibitPolicy = "always" // while a task runs
-	InhibitMains  InhibitPolicy = "mains"  // the same, but not on battery
+	InhibitAlways InhibitPolicy = "always" // keep the machine awake while a task runs
+	InhibitMains  InhibitPolicy = "mains"  // keep the machine awake while a task runs, except on battery
 	InhibitNever  InhibitPolicy = "never"
 )
 
@@ -31,7 +31,7 @@ type Hold struct {
 	Lost    <-chan struct{}
 }
 
-// Inhibitor keeps this machine awake. SystemInhibitor returns the real one.
+// Inhibitor keeps this machine awake. SystemInhibitor returns the implementation for this operating system.
 type Inhibitor interface {
 	Take() (*Hold, error)
 	// Check returns the reason why Take would fail, as far as it is known without calling Take.
@@ -44,23 +44,23 @@ const (
 	inhibitLinger = time.Second
 	// batteryTick is how often the power source is checked while a task runs.
 	batteryTick = 15 * time.Second
-	// inhibitRetry is how long to wait before trying again after the system has refused.
+	// inhibitRetry is the delay before a retry after the system has refused to keep the machine awake.
 	inhibitRetry = time.Minute
 )
 
 type AwakeConfig struct {
 	Policy    InhibitPolicy
 	Inhibitor Inhibitor
-	OnBattery func() bool // nil = never
+	OnBattery func() bool // reports whether the machine runs on battery; may be nil
 	Clock     task.Clock
 	Log       *slog.Logger
 }
 
-// Awake keeps the machine awake while tasks run, if its owner allows it. If the agent crashes, the machine may sleep; the next agent
+// Awake keeps the machine awake while tasks run, if its owner allows it. If the node crashes, the machine may sleep; the restarted node
 // prevents it again if tasks still run.
 type Awake struct {
 	cfg    AwakeConfig
-	change chan struct{} // wakes Run; capacity 1
+	change chan struct{} // signals that tasks have started or ended
 
 	mu     sync.Mutex // protects the fields below
 	runs   bool
@@ -70,9 +70,6 @@ type Awake struct {
 
 // NewAwake returns an Awake. It does nothing until Run is called.
 func NewAwake(cfg AwakeConfig) *Awake {
-	if cfg.OnBattery == nil {
-		cfg.OnBattery = func() bool { return false }
-	}
 	a := &Awake{cfg: cfg, change: make(chan struct{}, 1)}
 	a.state = a.idle()
 	return a
@@ -81,13 +78,11 @@ func NewAwake(cfg AwakeConfig) *Awake {
 // Want says whether a task runs, and whether any of them has on_sleep: finish. It never blocks.
 func (a *Awake) Want(runs, finish bool) {
 	a.mu.Lock()
-	same := a.runs == runs && a.finish == finish
-	a.runs, a.finish = runs, finish
-	a.mu.Unlock()
-	if same {
-		return
+	defer a.mu.Unlock()
+	if a.runs != runs || a.finish != finish {
+		a.runs, a.finish = runs, finish
+		bell.Wake(a.change)
 	}
-	bell.Wake(a.change)
 }
 
 // State describes for a person whether the machine is kept awake: "held: sleep and idle", "not held: on battery", "cannot be held: …" or
@@ -98,7 +93,7 @@ func (a *Awake) State() string {
 	return a.state
 }
 
-// idle returns the state while no task runs.
+// idle returns the text that State shows while no task runs.
 func (a *Awake) idle() string {
 	if a.cfg.Policy == InhibitNever {
 		return "never held (--inhibit never)"
@@ -114,7 +109,7 @@ func (a *Awake) Run(ctx context.Context) error {
 	var h holder
 	defer h.release()
 	for {
-		wait := a.turn(&h)
+		wait := a.update(&h)
 		var lost <-chan struct{}
 		if h.hold != nil {
 			lost = h.hold.Lost
@@ -133,13 +128,13 @@ func (a *Awake) Run(ctx context.Context) error {
 	}
 }
 
-// holder is the state of Run between two turns.
+// holder tracks the sleep inhibitor that Awake.Run holds, and when to release or request it.
 type holder struct {
 	hold    *Hold
-	idled   bool          // no task has run since idle
-	idle    time.Duration // awake clock
+	idled   bool          // no task is running
+	idle    time.Duration // when the last task ended, on the awake clock
 	refused error
-	retry   time.Duration // awake clock; when to try again after a refusal
+	retry   time.Duration // when to request the sleep inhibitor again after a refusal, on the awake clock
 }
 
 func (h *holder) release() {
@@ -149,31 +144,27 @@ func (h *holder) release() {
 	}
 }
 
-// turn does what is needed now, and returns how long to wait until the next call.
-func (a *Awake) turn(h *holder) (wait time.Duration) {
+// update takes or releases the sleep inhibitor as needed. It returns how long to wait until the next call.
+func (a *Awake) update(h *holder) (wait time.Duration) {
 	a.mu.Lock()
 	runs, finish := a.runs, a.finish
 	a.mu.Unlock()
 	now := a.cfg.Clock.Awake()
 	if !runs {
-		if h.hold == nil {
-			a.tell(a.idle())
-			return time.Hour
-		}
 		if !h.idled {
 			h.idled, h.idle = true, now
 		}
-		if left := h.idle + inhibitLinger - now; left > 0 {
+		if left := h.idle + inhibitLinger - now; left > 0 && h.hold != nil {
 			return left
 		}
 		h.release()
-		a.tell(a.idle())
+		a.setState(a.idle())
 		return time.Hour
 	}
 	h.idled = false
 	if why := a.forbidden(finish); why != "" {
 		h.release()
-		a.tell(why)
+		a.setState(why)
 		return batteryTick
 	}
 	if h.hold == nil && (h.refused == nil || now >= h.retry) {
@@ -183,10 +174,10 @@ func (a *Awake) turn(h *holder) (wait time.Duration) {
 		}
 	}
 	if h.hold == nil {
-		a.tell("cannot be held: " + h.refused.Error())
+		a.setState("cannot be held: " + h.refused.Error())
 		return min(batteryTick, max(h.retry-now, time.Second))
 	}
-	a.tell("held: " + h.hold.What)
+	a.setState("held: " + h.hold.What)
 	return batteryTick
 }
 
@@ -196,13 +187,13 @@ func (a *Awake) forbidden(finish bool) string {
 	switch {
 	case a.cfg.Policy == InhibitNever:
 		return "never held (--inhibit never)"
-	case a.cfg.Policy == InhibitMains && !finish && a.cfg.OnBattery():
+	case a.cfg.Policy == InhibitMains && !finish && a.cfg.OnBattery != nil && a.cfg.OnBattery():
 		return "not held: on battery (--inhibit mains)"
 	}
 	return ""
 }
 
-func (a *Awake) tell(state string) {
+func (a *Awake) setState(state string) {
 	a.mu.Lock()
 	was := a.state
 	a.state = state

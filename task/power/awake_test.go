@@ -12,7 +12,7 @@ import (
 	"lanjobs/transport/memnet"
 )
 
-// fakeInhibitor counts.
+// fakeInhibitor counts how often it is taken and released.
 type fakeInhibitor struct {
 	mu    sync.Mutex
 	held  int

@@ -12,10 +12,10 @@ func parsePmset(text string) (has, on bool) {
 }
 
 type supply struct {
-	kind   string // Mains, Battery, USB, UPS
-	scope  string // Device: it belongs to a device, such as a mouse
+	kind   string // type of the power supply: Mains, Battery, USB or UPS
+	scope  string // "Device" if the supply powers a peripheral, such as a mouse
 	online string
-	status string // Discharging, Charging, Full, "Not charging"
+	status string // state of a battery: Discharging, Charging, Full or "Not charging"
 }
 
 // fedBy reports whether a Linux machine has a battery, and whether it runs on it now. If there is an external supply, only that decides,

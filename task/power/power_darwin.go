@@ -1,12 +1,15 @@
 package power
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"strconv"
 	"sync"
+
+	"lanjobs/task"
 )
 
 // caffeinate is part of macOS. It only prevents that an idle machine falls asleep. macOS still sleeps when the lid is closed or a person
@@ -48,4 +51,11 @@ func Battery() (has, on bool) {
 		return false, false
 	}
 	return parsePmset(string(out))
+}
+
+// WatchSleep reports that sleeps are not announced. macOS announces them only to programs that use its own frameworks, which need cgo. The
+// node notices a sleep after waking, by its clocks; until then tasks are stopped by the deadlines of their leases.
+func WatchSleep(_ context.Context, _ task.Clock, s Sleeper) error {
+	s.Watching(errors.New("this system does not announce sleeps to lanjobs; it notices them after waking"))
+	return nil
 }

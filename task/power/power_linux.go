@@ -25,7 +25,7 @@ const (
 	busAuthRequired = "org.freedesktop.DBus.Error.InteractiveAuthorizationRequired"
 )
 
-// busTimeout bounds one call. All calls here are fast.
+// busTimeout is the timeout of one D-Bus call.
 const busTimeout = 5 * time.Second
 
 // logind is a connection to systemd-logind over the system bus.
@@ -47,8 +47,8 @@ func (l *logind) call(method string, args ...any) *dbus.Call {
 	return l.conn.Object(logindName, logindPath).CallWithContext(ctx, method, 0, args...)
 }
 
-// inhibit takes a lock. The lock lasts until the returned file is closed, which happens at the latest when this process ends. It does not
-// need the connection any more.
+// inhibit takes an inhibitor lock from systemd-logind. The lock lasts until the returned file is closed or this process exits, even without
+// the D-Bus connection.
 func (l *logind) inhibit(what, why, mode string) (*os.File, error) {
 	var fd dbus.UnixFD
 	if err := l.call(logindManager+".Inhibit", what, "lanjobs", why, mode).Store(&fd); err != nil {
@@ -109,8 +109,8 @@ func (logindInhibitor) Take() (*Hold, error) {
 	return &Hold{What: what, Release: sync.OnceFunc(func() { _ = lock.Close() })}, nil
 }
 
-// How long a lock can delay a sleep (InhibitDelayMaxSec in logind.conf, 5 s by default). budget reserves a part of it to release the lock,
-// because logind does not wait longer.
+// These are the default and the maximum of the time by which lanjobs delays a sleep. InhibitDelayMaxSec in logind.conf sets the actual
+// time.
 const (
 	defaultDelay = 5 * time.Second
 	maxDelay     = 30 * time.Second
@@ -177,20 +177,18 @@ func (l *logind) delay() (*os.File, error) {
 	return l.inhibit("sleep", "moves its tasks to other machines first", "delay")
 }
 
-// budget returns how long a Sleeper may take before a sleep.
+// budget returns how long the node may prepare for a sleep. It reserves a tenth of logind's delay for releasing the lock.
 func (l *logind) budget() time.Duration {
 	d := defaultDelay
 	if v, err := l.conn.Object(logindName, logindPath).GetProperty(logindManager + ".InhibitDelayMaxUSec"); err == nil {
-		if us, ok := v.Value().(uint64); ok && us < uint64(maxDelay/time.Microsecond) {
-			d = time.Duration(us) * time.Microsecond
-		} else if ok {
-			d = maxDelay
+		if us, ok := v.Value().(uint64); ok {
+			d = time.Duration(min(us, uint64(maxDelay/time.Microsecond))) * time.Microsecond
 		}
 	}
 	return d - d/10
 }
 
-// prepareForSleep parses the signal of the same name. begins is true before a sleep and false after it.
+// prepareForSleep parses logind's PrepareForSleep signal. begins is true before a sleep and false after it.
 func prepareForSleep(sig *dbus.Signal) (begins, ok bool) {
 	if sig == nil || sig.Name != logindManager+".PrepareForSleep" || len(sig.Body) != 1 {
 		return false, false

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 	"unsafe"
 
@@ -57,37 +58,31 @@ var (
 	unregisterResume = powrprof.NewProc("PowerUnregisterSuspendResumeNotification")
 )
 
-// Constants of winuser.h, and the time before a sleep.
+// Constants for the power notifications of Windows (winuser.h).
 const (
 	deviceNotifyCallback  = 2
 	pbtSuspend            = 4
 	pbtResumeSuspend      = 7
 	pbtResumeAutomatic    = 18
-	windowsSleepBudget    = 1500 * time.Millisecond // Windows gives two seconds
+	windowsSleepBudget    = 1500 * time.Millisecond // Windows allows two seconds to prepare for a sleep
 	notificationsOldError = "this version of Windows does not announce sleeps"
 )
 
 // suspendCallback is created only once, because callbacks can never be freed. It notifies sleeper.
 var suspendCallback = sync.OnceValue(func() uintptr {
 	return windows.NewCallback(func(_ uintptr, kind uintptr, _ uintptr) uintptr {
-		sleeperMu.Lock()
-		s := sleeper
-		sleeperMu.Unlock()
-		switch {
+		switch s := sleeper.Load(); {
 		case s == nil:
 		case kind == pbtSuspend:
-			s.Sleeps(windowsSleepBudget)
+			(*s).Sleeps(windowsSleepBudget)
 		case kind == pbtResumeSuspend || kind == pbtResumeAutomatic:
-			s.Woke()
+			(*s).Woke()
 		}
 		return 0
 	})
 })
 
-var (
-	sleeperMu sync.Mutex
-	sleeper   Sleeper
-)
+var sleeper atomic.Pointer[Sleeper]
 
 // WatchSleep notifies s of each sleep until ctx ends. Windows calls s from a thread of its own and waits until it returns.
 func WatchSleep(ctx context.Context, _ task.Clock, s Sleeper) error {
@@ -95,9 +90,7 @@ func WatchSleep(ctx context.Context, _ task.Clock, s Sleeper) error {
 		s.Watching(fmt.Errorf("%s: %w", notificationsOldError, err))
 		return nil
 	}
-	sleeperMu.Lock()
-	sleeper = s
-	sleeperMu.Unlock()
+	sleeper.Store(&s)
 	params := struct{ callback, context uintptr }{callback: suspendCallback()}
 	var handle uintptr
 	if code, _, _ := registerSuspend.Call(deviceNotifyCallback, uintptr(unsafe.Pointer(&params)), uintptr(unsafe.Pointer(&handle))); code != 0 {
@@ -107,9 +100,7 @@ func WatchSleep(ctx context.Context, _ task.Clock, s Sleeper) error {
 	s.Watching(nil)
 	<-ctx.Done()
 	_, _, _ = unregisterResume.Call(handle)
-	sleeperMu.Lock()
-	sleeper = nil
-	sleeperMu.Unlock()
+	sleeper.Store(nil)
 	return nil
 }
 

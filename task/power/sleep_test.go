@@ -47,7 +47,7 @@ func untilLocks(t *testing.T, b *logindtest.Bus, want ...string) {
 	}
 }
 
-func TestLogindHoldsAsMuchAsItMay(t *testing.T) {
+func TestLogindFallsBackToAnIdleLock(t *testing.T) {
 	b := login(t)
 	if err := SystemInhibitor().Check(); err != nil {
 		t.Error(err)
@@ -76,7 +76,7 @@ func TestLogindHoldsAsMuchAsItMay(t *testing.T) {
 	}
 }
 
-func TestNoBusIsSaidPlainly(t *testing.T) {
+func TestMissingSystemBusIsReported(t *testing.T) {
 	t.Setenv("DBUS_SYSTEM_BUS_ADDRESS", "unix:path="+filepath.Join(t.TempDir(), "none"))
 	if _, err := SystemInhibitor().Take(); err == nil || !strings.HasPrefix(err.Error(), "no system bus") {
 		t.Errorf("%v", err)
@@ -86,7 +86,7 @@ func TestNoBusIsSaidPlainly(t *testing.T) {
 	}
 }
 
-// listener notes what it is told. While ready is open it is not ready to sleep.
+// listener records sleep notifications. It delays the sleep until ready is closed.
 type listener struct {
 	ready  chan struct{}
 	heard  chan string

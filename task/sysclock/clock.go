@@ -6,7 +6,7 @@ import (
 	"lanjobs/task"
 )
 
-// New is the real clock of this machine. Boot and Awake are read by clock_{linux,darwin,windows}.go.
+// New returns the real clock of this machine.
 func New() task.Clock { return systemClock{} }
 
 type systemClock struct{}
@@ -19,8 +19,8 @@ func (systemClock) After(d time.Duration) <-chan time.Time { return time.After(d
 
 func (systemClock) NewTimer(d time.Duration) task.Timer { return systemTimer{time.NewTimer(d)} }
 
-// systemTimer counts awake time: Go's timers stand still while the machine sleeps, so whoever waits for a deadline compares Boot() again
-// when one fires, and keeps the waits short.
+// systemTimer wraps a Go timer, which stops while the machine sleeps. Code that waits for a deadline must therefore use short timers and
+// check the boot clock after each one.
 type systemTimer struct{ t *time.Timer }
 
 func (t systemTimer) C() <-chan time.Time        { return t.t.C }

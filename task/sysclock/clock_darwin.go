@@ -6,13 +6,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// bootTime is mach_continuous_time: on macOS CLOCK_MONOTONIC_RAW goes on during sleep, unlike its namesake on Linux.
+// bootTime returns the time since boot, including sleep. Unlike on Linux, CLOCK_MONOTONIC_RAW keeps counting during sleep on macOS.
 func bootTime() time.Duration { return readClock(unix.CLOCK_MONOTONIC_RAW) }
 
-// awakeTime is mach_absolute_time.
+// awakeTime returns the time since boot, excluding sleep.
 func awakeTime() time.Duration { return readClock(unix.CLOCK_UPTIME_RAW) }
 
-// BootID returns a text that differs after each start of the system, or "" if the system does not tell.
+// BootID returns an id that changes with each boot of the system, or "" if it is not available.
 func BootID() string {
 	id, _ := unix.Sysctl("kern.bootsessionuuid")
 	return id

@@ -8,13 +8,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// startAwake and start tie Go's clock, which is CLOCK_MONOTONIC and read without a system call, to the kernel's value.
+// startAwake and start are simultaneous readings of the kernel's and Go's monotonic clocks. They let awakeTime avoid a system call.
 var startAwake, start = readClock(unix.CLOCK_MONOTONIC), time.Now()
 
 func awakeTime() time.Duration { return startAwake + time.Since(start) }
 
-// bootTime includes sleep, unlike Go's CLOCK_MONOTONIC. It needs a system call, so a reading is reused for bootFresh of awake time. A sleep
-// may be noticed that much later, which is no worse than an ordinary scheduling delay.
+// bootTime returns the time since boot, including sleep. Reading it needs a system call, so a reading is cached for bootFresh. A sleep may
+// be noticed that much later, which is no worse than an ordinary scheduling delay.
 func bootTime() time.Duration {
 	awake := awakeTime()
 	if last := lastBoot.Load(); last != nil && awake-last.awake < bootFresh {
@@ -31,7 +31,7 @@ type bootReading struct{ awake, boot time.Duration }
 
 var lastBoot atomic.Pointer[bootReading]
 
-// BootID returns a text that differs after each start of the system, or "" if the system does not tell.
+// BootID returns an id that changes with each boot of the system, or "" if it is not available.
 func BootID() string {
 	id, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	return string(id)

@@ -9,8 +9,8 @@ import (
 
 var (
 	kernelbase       = windows.NewLazySystemDLL("kernelbase.dll")
-	queryInterrupt   = kernelbase.NewProc("QueryInterruptTime")         // counts sleep
-	queryUnbiased    = kernelbase.NewProc("QueryUnbiasedInterruptTime") // does not count sleep
+	queryInterrupt   = kernelbase.NewProc("QueryInterruptTime")         // time since boot, including sleep
+	queryUnbiased    = kernelbase.NewProc("QueryUnbiasedInterruptTime") // time since boot, excluding sleep
 	interruptPerUnit = 100 * time.Nanosecond
 )
 
@@ -24,5 +24,5 @@ func readInterruptTime(p *windows.LazyProc) time.Duration {
 	return time.Duration(t) * interruptPerUnit
 }
 
-// BootID returns "": Windows documents no text that differs after each start of the system.
+// BootID returns "", because Windows has no documented id that changes with each boot.
 func BootID() string { return "" }

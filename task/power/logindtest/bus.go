@@ -19,6 +19,8 @@ import (
 	"time"
 
 	"github.com/godbus/dbus/v5"
+
+	"lanjobs/task/bell"
 )
 
 type Lock struct{ What, Why, Mode string }
@@ -31,9 +33,9 @@ type Bus struct {
 	mu      sync.Mutex // protects the fields below, and writes to connections
 	conns   map[*net.UnixConn]bool
 	locks   map[*os.File]Lock
-	changed chan struct{} // closed and replaced at each change of locks
-	denied  []string      // kinds of locks that are refused
-	delay   uint64        // InhibitDelayMaxUSec
+	changed bell.Bell // rings when a lock is taken or released
+	denied  []string  // kinds of locks that are refused
+	delay   uint64    // logind's InhibitDelayMaxUSec property
 	serial  uint32
 }
 
@@ -43,7 +45,7 @@ func New(dir string) (*Bus, error) {
 	if err != nil {
 		return nil, err
 	}
-	b := &Bus{ln: ln, conns: map[*net.UnixConn]bool{}, locks: map[*os.File]Lock{}, changed: make(chan struct{}), delay: 5_000_000}
+	b := &Bus{ln: ln, conns: map[*net.UnixConn]bool{}, locks: map[*os.File]Lock{}, delay: 5_000_000}
 	b.tasks.Go(b.accept)
 	return b, nil
 }
@@ -95,7 +97,7 @@ func (b *Bus) Locks() ([]Lock, <-chan struct{}) {
 		out = append(out, l)
 	}
 	slices.SortFunc(out, func(x, y Lock) int { return strings.Compare(x.Mode+x.What, y.Mode+y.What) })
-	return out, b.changed
+	return out, b.changed.Changed()
 }
 
 // PrepareForSleep sends the signal to all clients: true before a sleep, false after it.
@@ -133,13 +135,13 @@ func (b *Bus) inhibit(c *net.UnixConn, m *dbus.Message) error {
 		return err
 	}
 	b.locks[r] = l
-	b.ring()
+	b.changed.Ring()
 	b.tasks.Go(func() {
-		_, _ = io.Copy(io.Discard, r) // until every copy of the other end is closed
+		_, _ = io.Copy(io.Discard, r) // blocks until the client has released the lock
 		_ = r.Close()
 		b.mu.Lock()
 		delete(b.locks, r)
-		b.ring()
+		b.changed.Ring()
 		b.mu.Unlock()
 	})
 	err = b.reply(c, m, dbus.UnixFD(w.Fd()))
@@ -227,12 +229,6 @@ func (b *Bus) answer(c *net.UnixConn, m *dbus.Message) error {
 	return b.refuse(c, m, "org.freedesktop.DBus.Error.UnknownMethod", member)
 }
 
-// ring wakes the callers of Locks after a change. The caller holds mu.
-func (b *Bus) ring() {
-	close(b.changed)
-	b.changed = make(chan struct{})
-}
-
 func (b *Bus) reply(c *net.UnixConn, to *dbus.Message, body ...any) error {
 	return b.write(c, b.response(dbus.TypeMethodReply, to, body))
 }
@@ -268,7 +264,7 @@ func (b *Bus) write(c *net.UnixConn, m *dbus.Message) error {
 		return fmt.Errorf("encode %s: %w", m.Type, err)
 	}
 	b.serial++
-	binary.LittleEndian.PutUint32(buf.Bytes()[8:], b.serial) // the library does not export a way to set it
+	binary.LittleEndian.PutUint32(buf.Bytes()[8:], b.serial) // the D-Bus library has no way to set the serial number
 	var files []byte
 	if len(fds) > 0 {
 		files = syscall.UnixRights(fds...)
