@@ -265,7 +265,7 @@ func (m *machine) openRunner(ctx context.Context, w *worker.Worker) (worker.Runn
 	if m.cfg.Embedded { // it has no socket that a task could ask
 		nodeDir = ""
 	}
-	r, err := runner.Open(context.WithoutCancel(ctx), runner.Config{Dir: dir, Exe: m.cfg.Exe, NodeDir: nodeDir, NodeName: m.identity.Name, NodeID: m.identity.NodeID,
+	r, err := runner.Open(context.WithoutCancel(ctx), runner.Config{Dir: dir, Exe: m.cfg.Exe, NodeDir: nodeDir, NodeName: m.identity.Name,
 		Clock: m.cfg.Clock, Log: m.cfg.Log, Backend: w.Backend(), Carrier: m.files.Attempts, RunAs: m.settings.Rules.User(), AllowUsers: m.settings.Rules.AllowUsers, NormalPriority: m.cfg.Embedded})
 	if err != nil {
 		return nil, err

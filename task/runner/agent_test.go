@@ -32,7 +32,7 @@ type order struct {
 	Grace      task.Millis
 }
 
-// word is what it answers.
+// word is a response from the node process to the test.
 type word struct {
 	Held []Held `json:",omitempty"`
 	Exit *Exit  `json:",omitempty"`
@@ -88,7 +88,7 @@ func agentMain(args []string) int {
 	return 0
 }
 
-// agent is such a process, seen from the test.
+// agent is the test's handle for a node that runs in its own process.
 type agent struct {
 	t     *testing.T
 	cmd   *exec.Cmd
@@ -97,7 +97,7 @@ type agent struct {
 	held  []Held
 }
 
-// newAgent starts one; idle is how long its guard stays without work and without an agent, a second by default.
+// newAgent starts a node process. idle is how long its guard stays without tasks and without a node; the default is a second.
 func newAgent(t *testing.T, dir string, idle ...string) *agent {
 	t.Helper()
 	a := &agent{t: t, cmd: exec.Command(self(t), append([]string{"agent", dir}, idle...)...), words: make(chan word, 100)}
@@ -187,7 +187,7 @@ func (a *agent) signal(s syscall.Signal) {
 	}
 }
 
-// stampMain writes the boot clock to a file every few milliseconds and ends for nobody but SIGKILL.
+// stampMain writes the boot clock to a file every few milliseconds until it gets SIGKILL.
 func stampMain(args []string) int {
 	signal.Ignore(syscall.SIGTERM)
 	f, err := os.OpenFile(args[0], os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
@@ -200,7 +200,7 @@ func stampMain(args []string) int {
 	}
 }
 
-// taskMain is what package cli makes of `lanjobs task …`, as far as tests need it.
+// taskMain implements the subset of `lanjobs task …` that the tests need.
 func taskMain(args []string) int {
 	c, err := client.New(os.Getenv, sysclock.New())
 	if err == nil {

@@ -1,7 +1,6 @@
 package runner
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -19,36 +18,36 @@ import (
 type attempt struct {
 	x           task.ExecutionID
 	record      *record
-	assignment  task.Assignment // with the newest checkpoint at its start, or when the node restarted
+	assignment  task.Assignment // includes the checkpoint that was current when the attempt or the node started
 	deadlines   task.Deadlines
-	link        *link                // connection to its guard; nil before it is handed over and after its guard died
-	deadJournal *guard.JournalWriter // the journal of its dead guard
-	handed      task.Boot            // when it was sent to the guard
-	started     bool                 // the guard has started its process
+	link        *link                // connection to the attempt's guard; nil before the start and after the guard died
+	deadJournal *guard.JournalWriter // the journal of the attempt's guard, if that guard has died
+	handed      task.Boot            // when the attempt was sent to the guard
+	started     bool                 // the guard has started the task's process
 	pid         int
-	pidHeard    task.Boot // when the node learned pid; a process with this pid that started later is another one
+	pidHeard    task.Boot // when the node learned the pid; used to detect that the pid was reused
 	stop        task.StopReason
-	stopKill    task.Boot // while it is stopping: when to kill it
-	killing     bool      // watch is killing it, because the guard did not
-	shortened   bool      // no renewal may extend it any more, see Shorten
+	stopKill    task.Boot // when the grace period of a stop ends and the task must be killed
+	killing     bool      // the node is killing the task itself, because the guard did not
+	shortened   bool      // Shorten was called, so renewals no longer extend the deadlines
 	ended       bool
-	over        chan struct{} // closed when it has ended; created by the first call of untilEnd
+	over        bell.Bell // notifies readers of the log when the attempt ends
 	exit        *guard.Exit
-	outcome     *task.Outcome // instead of exit, if it did not get its files
-	abort       func()        // stops the transfer of its files; may be nil
+	outcome     *task.Outcome // set if the attempt ended before it was sent to the guard
+	abort       func()        // cancels the transfer of the attempt's files; may be nil
 	endpoint    *endpoint.Endpoint
 }
 
-// handOver is how long a guard may take to start an attempt. After that the deadlines of the attempt are no longer extended. A guard that
+// handOverTimeout is how long a guard may take to start an attempt. After that the deadlines of the attempt are no longer extended. A guard that
 // hangs could still start it, so no other machine may run the shard until these deadlines have passed.
-const handOver = 10 * time.Second
+const handOverTimeout = 10 * time.Second
 
 // Start starts an attempt. It returns when the attempt is sent to its guard, or earlier if preparing it may take long. Exits reports how
 // the attempt ends, also if the command could not be started. An error means that this machine could not even try, for example because its
 // disk is full.
 func (r *Runner) Start(a *task.Assignment, spec *task.Spec, d task.Deadlines) error {
 	x := a.Execution()
-	rec, stage, err := newRecord(a, spec, r.cfg.NodeName, r.preparer.paths(x).Dir)
+	rec, stage, err := newRecord(a, spec, r.cfg.NodeName, r.cfg.paths(x).Dir)
 	if err != nil {
 		return err
 	}
@@ -68,8 +67,8 @@ func (r *Runner) Start(a *task.Assignment, spec *task.Spec, d task.Deadlines) er
 	if rec.Workspace == nil && !setup.NeedsDisk(stage) && stage.User == "" && r.cfg.RunAs == "" {
 		return begin()
 	}
-	// Do not wait: a directory may be on a network share that hangs, and a process of another user may not answer. Other starts must not be
-	// delayed.
+	// Prepare the attempt in the background, so that it cannot delay other starts. A network share or another user's helper process may
+	// hang.
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.closed {
@@ -77,7 +76,9 @@ func (r *Runner) Start(a *task.Assignment, spec *task.Spec, d task.Deadlines) er
 	}
 	r.wg.Go(func() {
 		if err := begin(); err != nil {
-			r.end(at, &guard.Exit{Code: 126, StartError: err.Error()})
+			r.mu.Lock()
+			defer r.mu.Unlock()
+			r.endLocked(at, &guard.Exit{Code: 126, StartError: err.Error()})
 		}
 	})
 	return nil
@@ -102,40 +103,37 @@ func (r *Runner) admit(a *attempt) error {
 // ends. begin returns all other errors.
 func (r *Runner) begin(ctx context.Context, a *attempt, stage *task.StageSpec, files []task.File, cp *task.Checkpoint) error {
 	u, err := r.preparer.userFor(stage)
-	if end := endOf(err); end != nil {
-		r.end(a, end)
-		return nil
+	if err != nil {
+		return r.abandon(a, err)
 	}
 	a.record.Owner = u.Owner()
 	e, err := r.openEndpoint(a, false)
 	if err != nil {
-		return r.undo(a, fmt.Errorf("task endpoint: %w", err))
+		return r.abandon(a, fmt.Errorf("task endpoint: %w", err))
 	}
 	l, err := r.preparer.prepare(ctx, a.record, u, stage, files, cp)
-	r.mu.Lock()
-	a.outcome = a.unfetched(err)
-	r.mu.Unlock()
-	if end := endOf(err); end != nil || a.outcome != nil {
-		e.Close()
-		r.end(a, cmp.Or(end, &guard.Exit{}))
-		return nil
-	}
 	if err == nil {
 		err = r.handOver(a, l, e)
 	}
 	if err != nil {
 		e.Close()
-		return r.undo(a, err)
+		return r.abandon(a, err)
 	}
 	return nil
 }
 
-func (r *Runner) undo(a *attempt, err error) error {
+// abandon handles an error in the preparation of an attempt. For an expected error, such as a missing program, it ends the attempt and
+// returns nil. Otherwise it removes the attempt and returns err.
+func (r *Runner) abandon(a *attempt, err error) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if a.outcome = a.notStarted(err); a.outcome != nil {
+		r.endLocked(a, &guard.Exit{})
+		return nil
+	}
 	if r.attempts[a.x] == a {
 		delete(r.attempts, a.x)
-		r.cleaner.discard(r.preparer.paths(a.x))
+		r.cleaner.trash.Add(a.x)
 	}
 	return err
 }
@@ -154,13 +152,12 @@ func (r *Runner) handOver(a *attempt, what *guard.Launch, e *endpoint.Endpoint) 
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if a.stop != "" { // stopped while it was prepared
+	if a.stop != "" { // the attempt was stopped during its preparation
 		r.endLocked(a, &guard.Exit{Reason: a.stop})
 		e.Close()
 		return nil
 	}
-	d := a.deadlines
-	if err := l.out.Send(&guard.Message{Op: guard.OpStart, X: a.x, Deadlines: &d, Launch: what, Blob: blob}); err != nil {
+	if err := l.out.Send(&guard.Message{Op: guard.OpStart, X: a.x, Deadlines: &a.deadlines, Launch: what, Blob: blob}); err != nil {
 		return fmt.Errorf("guard: %w", err)
 	}
 	a.link, a.handed, a.endpoint = l, r.clock.Boot(), e
@@ -177,10 +174,7 @@ func (r *Runner) Extend(x task.ExecutionID, d task.Deadlines) {
 		return
 	}
 	a.deadlines = a.deadlines.Later(d)
-	if a.link != nil {
-		d = a.deadlines
-		_ = a.link.out.Send(&guard.Message{Op: guard.OpExtend, X: x, Deadlines: &d}) // a lost guard is dealt with by its reader
-	}
+	a.send(guard.Message{Op: guard.OpExtend, Deadlines: &a.deadlines})
 }
 
 // Shorten makes an attempt's deadlines earlier, and later renewals no longer extend them. This ends with a restart of the node.
@@ -192,15 +186,20 @@ func (r *Runner) Shorten(x task.ExecutionID, d task.Deadlines) {
 		return
 	}
 	a.deadlines, a.shortened = d, true
-	if a.link != nil {
-		_ = a.link.out.Send(&guard.Message{Op: guard.OpShort, X: x, Deadlines: &d})
+	a.send(guard.Message{Op: guard.OpShort, Deadlines: &d})
+}
+
+// send sends a message about the attempt to its guard, if it has one. The caller holds Runner.mu.
+func (a *attempt) send(m guard.Message) {
+	if m.X = a.x; a.link != nil {
+		_ = a.link.out.Send(&m) // Runner.listen handles a broken connection
 	}
 }
 
 // late reports whether renewals must no longer extend an attempt that its guard has not started: it was stopped, or the guard took too
 // long.
 func (a *attempt) late(now task.Boot) bool {
-	return a.link != nil && !a.started && (a.stop != "" || now.Sub(a.handed) > handOver)
+	return a.link != nil && !a.started && (a.stop != "" || now.Sub(a.handed) > handOverTimeout)
 }
 
 // Stop stops an attempt: it writes the reason into the LANJOBS_STOP file, sends SIGTERM, and kills all its processes after grace. If grace
@@ -209,7 +208,7 @@ func (r *Runner) Stop(x task.ExecutionID, reason task.StopReason, grace task.Mil
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	a := r.attempts[x]
-	if a != nil && a.abort != nil && (!a.ended || reason == task.StopCancel) { // finished work is saved unless nobody wants it
+	if a != nil && a.abort != nil && (!a.ended || reason == task.StopCancel) { // only a cancellation interrupts the saving of results
 		a.abort()
 	}
 	if a == nil || a.ended {
@@ -220,9 +219,7 @@ func (r *Runner) Stop(x task.ExecutionID, reason task.StopReason, grace task.Mil
 		a.stop, a.stopKill = reason, killAt
 	}
 	a.stopKill = min(a.stopKill, killAt)
-	if a.link != nil {
-		_ = a.link.out.Send(&guard.Message{Op: guard.OpStop, X: x, Reason: reason, Grace: grace})
-	}
+	a.send(guard.Message{Op: guard.OpStop, Reason: reason, Grace: grace})
 }
 
 // Forget removes the record and the private directory of an attempt that has ended. It keeps the log.
@@ -236,18 +233,12 @@ func (r *Runner) Forget(x task.ExecutionID) {
 	delete(r.attempts, x)
 	switch {
 	case a.link != nil:
-		_ = a.link.out.Send(&guard.Message{Op: guard.OpForget, X: x})
+		a.send(guard.Message{Op: guard.OpForget})
 		r.retire(a.link)
 	case a.deadJournal != nil:
 		a.deadJournal.Note(func(j *guard.Journal) error { return forgetDead(j, x) })
 	}
-	r.cleaner.discard(r.preparer.paths(x))
-}
-
-func (r *Runner) end(a *attempt, e *guard.Exit) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.endLocked(a, e)
+	r.cleaner.trash.Add(x)
 }
 
 // endLocked ends an attempt. If it is called several times, the first result counts. The caller holds mu.
@@ -256,10 +247,8 @@ func (r *Runner) endLocked(a *attempt, e *guard.Exit) {
 		return
 	}
 	a.ended, a.exit = true, e
-	if a.over != nil {
-		close(a.over)
-	}
-	r.exits.add(a)
+	a.over.Ring()
+	r.ended.Add(a)
 }
 
 // openEndpoint opens the socket that a task talks to. resumed means that the node has restarted since the task started.
@@ -272,11 +261,11 @@ func (r *Runner) openEndpoint(a *attempt, resumed bool) (*endpoint.Endpoint, err
 		return rec.Workspace.SaveNow(ctx, r.cfg.Carrier, names)
 	}
 	e, err := endpoint.Open(endpoint.Config{SaveResults: save, Backend: r.cfg.Backend, Clock: r.clock, Log: r.log, Assignment: &a.assignment, Info: &rec.Info,
-		Paths: r.preparer.paths(a.x), Owner: rec.Owner, URL: rec.URL, Secret: rec.Secret, Resumed: resumed, SignOfLife: func() {
+		Paths: r.cfg.paths(a.x), Owner: rec.Owner, URL: rec.URL, Secret: rec.Secret, Resumed: resumed, SignOfLife: func() {
 			r.mu.Lock()
 			defer r.mu.Unlock()
-			if rec.StallTimeout > 0 && a.link != nil && !a.ended {
-				_ = a.link.out.Send(&guard.Message{Op: guard.OpAlive, X: a.x}) // a lost guard is dealt with by its reader
+			if rec.StallTimeout > 0 && !a.ended {
+				a.send(guard.Message{Op: guard.OpAlive})
 			}
 		}})
 	if err != nil {

@@ -14,14 +14,14 @@ import (
 // fakeBackend is a worker with a leader that can be taken away.
 type fakeBackend struct {
 	mu         sync.Mutex
-	noLeader   int // so many writes find none; -1 = all
+	noLeader   int // number of writes that fail for lack of a leader; -1 for all
 	lost       bool
 	left       time.Duration // of the lease; an hour if 0
 	seq        uint64
 	checkpoint *task.Checkpoint
 	progress   []string
 	outputs    []task.KV
-	requests   []task.RequestID // of writes, those too that found no leader
+	requests   []task.RequestID // request ids of all writes, including failed ones
 	inputs     []task.Input
 	state      map[string][]byte
 	versions   map[string]uint64

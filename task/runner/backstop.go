@@ -1,10 +1,17 @@
 package runner
 
 import (
+	"context"
+	"encoding/json"
+	"log/slog"
+	"maps"
+	"os"
+	"path/filepath"
 	"time"
 
 	"lanjobs/task"
 	"lanjobs/task/bell"
+	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/guard"
 )
 
@@ -15,36 +22,26 @@ type backstop struct {
 	wake   chan struct{} // signaled when an attempt starts
 }
 
-// The node checks the same deadlines as the guard, a little later. It kills only what the guard did not kill because it hangs.
+// The node enforces the same deadlines as the guard, but later by these delays. So it kills a task only if the guard hangs.
 const (
-	backstopLate = 20 * time.Millisecond  // after Deadlines.Kill; Deadlines.End is at least 66 ms after that
-	stopLate     = 500 * time.Millisecond // after the end of the grace period of a stop
-	synthLate    = 2 * time.Second        // after killing; then the node reports the end itself
+	backstopLate = 20 * time.Millisecond  // delay after a lease's kill deadline; the lease ends at least 66 ms after that deadline
+	stopLate     = 500 * time.Millisecond // delay after the end of a task's grace period
+	reportLate   = 2 * time.Second        // how long the node waits for the guard to report a task that the node has killed
 )
 
-// run reads the boot clock while a task runs. A timer alone is not enough, because it stops while the machine sleeps.
+// run checks the deadlines periodically while a task runs. A timer for each deadline would be late, because timers stop while the machine
+// sleeps.
 func (b *backstop) run() {
 	r := b.runner
-	timer := r.clock.NewTimer(pollInterval)
-	defer timer.Stop()
-	for {
+	for r.ctx.Err() == nil {
+		if running := b.killOverdue(r.clock.Boot()); len(running) > 0 {
+			b.notes.keep(running)
+			bell.Sleep(r.ctx, r.clock, pollInterval)
+			continue
+		}
 		select {
 		case <-r.ctx.Done():
-			return
 		case <-b.wake:
-		}
-		for {
-			running := b.killOverdue(r.clock.Boot())
-			if len(running) == 0 {
-				break
-			}
-			b.notes.keep(running)
-			timer.Reset(pollInterval)
-			select {
-			case <-r.ctx.Done():
-				return
-			case <-timer.C():
-			}
 		}
 	}
 }
@@ -85,10 +82,10 @@ func (b *backstop) killForGuard(a *attempt) {
 	l := a.link
 	r.mu.Unlock()
 	if l == nil {
-		return // the guard has died, and recoverDeadGuard ends the attempt
+		return // the guard has died, and takeOver ends the attempt
 	}
 	r.killTrees([]*attempt{a}, l.hello.Pid, "")
-	if !bell.Sleep(r.ctx, r.clock, synthLate) {
+	if !bell.Sleep(r.ctx, r.clock, reportLate) {
 		return
 	}
 	r.mu.Lock()
@@ -99,5 +96,106 @@ func (b *backstop) killForGuard(a *attempt) {
 	}
 }
 
-// pollInterval is how often the agent reads the boot clock while a task runs, as the guard does.
+// pollInterval is how often the node reads the boot clock while a task runs, as the guard does.
 const pollInterval = 100 * time.Millisecond
+
+func deadlineFile(dir string) string { return filepath.Join(dir, "deadlines") }
+
+// deadlineNotes writes the current deadlines of running attempts to disk. A restarted node needs them to kill overdue tasks if their guard
+// hangs. The guard's journal has only the initial deadlines.
+//
+// The file is written in the background, so on a slow disk it may hold outdated deadlines.
+type deadlineNotes struct {
+	last   map[task.ExecutionID]task.Boot // the deadlines that were queued last
+	writes bell.Queue[map[task.ExecutionID]task.Boot]
+}
+
+func newDeadlineNotes(dir string, log *slog.Logger) *deadlineNotes {
+	n := &deadlineNotes{}
+	n.writes.Limit = 1
+	n.writes.Handle = func(kills []map[task.ExecutionID]task.Boot) {
+		data, _ := json.Marshal(kills[0]) // cannot fail for a map of numbers
+		if err := files.WriteWhole(deadlineFile(dir), data, 0o600); err != nil {
+			log.Warn("cannot store the deadlines of running attempts", "error", err)
+		}
+	}
+	return n
+}
+
+// keep stores the deadlines of all running attempts. If the disk is slow, it leaves that to a later call. Only one goroutine may call it.
+func (n *deadlineNotes) keep(kills map[task.ExecutionID]task.Boot) {
+	if !maps.Equal(kills, n.last) && n.writes.Add(kills) {
+		n.last = kills
+	}
+}
+
+// EndOverdue kills tasks that are past the deadlines stored in a runner's folder, until ctx ends. A node calls it while it starts, in case
+// a guard hangs. ctx must end before the node renews leases again.
+func EndOverdue(ctx context.Context, dir string, clock task.Clock, log *slog.Logger) {
+	kills := lastDeadlines(dir)
+	for len(kills) > 0 {
+		now := clock.Boot()
+		var targets []target
+		for x, kill := range kills {
+			if now >= kill.Add(backstopLate) {
+				targets = append(targets, target{mark: files.MarkPrefix(dir) + string(x)})
+				delete(kills, x)
+			}
+		}
+		if len(targets) > 0 {
+			if killed := killUntilNone(clock, log, func() (int, error) { return killTargets(targets, 0, nil) }); killed > 0 {
+				log.Warn("killed processes that their guard had left running past their deadline", "count", killed)
+			}
+			continue
+		}
+		if !bell.Sleep(ctx, clock, pollInterval) {
+			return
+		}
+	}
+}
+
+// lastDeadlines returns the deadlines on disk of all attempts that have not ended.
+func lastDeadlines(dir string) map[task.ExecutionID]task.Boot {
+	kills := map[task.ExecutionID]task.Boot{}
+	journals, _ := filepath.Glob(filepath.Join(files.GuardDir(dir), "*.journal")) // fails only for an invalid pattern
+	for _, path := range journals {
+		j, _, _ := guard.ReadJournal(path) // j is empty if the guard has just exited and removed its journal
+		for x, e := range j.Live {
+			rec := &record{}
+			if e.Exit == nil && json.Unmarshal(e.Record, rec) == nil && rec.Kill > 0 {
+				kills[x] = rec.Kill
+			}
+		}
+	}
+	var later map[task.ExecutionID]task.Boot
+	data, err := os.ReadFile(deadlineFile(dir))
+	if err != nil || json.Unmarshal(data, &later) != nil {
+		return kills
+	}
+	for x, kill := range later {
+		if first, runs := kills[x]; runs {
+			kills[x] = max(first, kill)
+		}
+	}
+	return kills
+}
+
+// killUntilNone repeats a search, which kills the processes that it finds, until it finds none. It returns the number of kills.
+func killUntilNone(clock task.Clock, log *slog.Logger, search func() (int, error)) (killed int) {
+	begin := clock.Awake()
+	for wait := time.Millisecond; ; wait = min(2*wait, 50*time.Millisecond) {
+		n, err := search()
+		killed += n
+		switch {
+		case err != nil:
+			log.Error("cannot search for processes", "error", err)
+			return killed
+		case n == 0:
+			return killed
+		case clock.Awake()-begin > killTimeout:
+			log.Error("processes survive SIGKILL", "count", n)
+			return killed
+		}
+		<-clock.After(wait)
+	}
+}

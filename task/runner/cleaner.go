@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"io/fs"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"lanjobs/task"
@@ -21,66 +21,52 @@ import (
 
 // cleaner removes the files of old attempts in the background, because that may take long.
 type cleaner struct {
-	dir, sockets string
-	keepLogs     int64
-	running      func(task.ExecutionID) bool
-	others       *setup.OtherUsers
-	clock        task.Clock
-	log          *slog.Logger
-	wake         chan struct{}
-
-	mu    sync.Mutex
-	trash []files.Paths
+	cfg       *Config
+	running   func(task.ExecutionID) bool
+	others    *setup.OtherUsers
+	trash     bell.Queue[task.ExecutionID] // attempts whose files are to be removed
+	clearing  sync.WaitGroup               // removals that run with the rights of another user
+	nextSweep atomic.Int64                 // earliest time for the next removal of old logs, on the awake clock
 }
 
-// discard queues the files of an attempt for removal.
-func (c *cleaner) discard(p files.Paths) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.trash = append(c.trash, p)
-	bell.Wake(c.wake)
-}
+// keepLogBytes limits the total size of the logs of ended attempts.
+const keepLogBytes = 1 << 30
 
-// sweepEvery is the shortest time between two removals of old logs. They are removed only when an attempt is forgotten.
+// sweepEvery is the minimum interval between two searches for old logs to remove.
 const sweepEvery = 10 * time.Minute
 
-// run removes private directories and old logs until ctx ends. It does nothing while no attempt is forgotten.
-func (c *cleaner) run(ctx context.Context) {
-	var clearing sync.WaitGroup
-	defer clearing.Wait()
-	swept := c.clock.Awake() - sweepEvery
-	for {
-		c.mu.Lock()
-		trash := c.trash
-		c.trash = nil
-		c.mu.Unlock()
-		for _, p := range trash {
-			c.remove(ctx, &clearing, p)
-		}
-		if now := c.clock.Awake(); now-swept >= sweepEvery {
-			swept = now
-			if err := output.RemoveOldest(files.LogDir(c.dir), c.keepLogs, time.Time{}, c.running); err != nil {
-				c.log.Warn("cannot remove old logs", "error", err)
-			}
-		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-c.wake:
-		}
+// clean removes the files of attempts that the runner no longer needs. It then removes old logs.
+func (c *cleaner) clean(ctx context.Context, forgotten []task.ExecutionID) {
+	if ctx.Err() != nil {
+		return
+	}
+	for _, x := range forgotten {
+		c.remove(ctx, x)
+	}
+	c.removeOldLogs()
+}
+
+func (c *cleaner) removeOldLogs() {
+	now, next := c.cfg.Clock.Awake(), c.nextSweep.Load()
+	if int64(now) < next || !c.nextSweep.CompareAndSwap(next, int64(now+sweepEvery)) {
+		return
+	}
+	if err := output.RemoveOldest(files.LogDir(c.cfg.Dir), keepLogBytes, time.Time{}, c.running); err != nil {
+		c.cfg.Log.Warn("cannot remove old logs", "error", err)
 	}
 }
 
 // remove removes all files of an attempt. If another user owns the private directory, its content is removed with the rights of that user,
 // who may have moved a folder with files of other users there.
-func (c *cleaner) remove(ctx context.Context, clearing *sync.WaitGroup, p files.Paths) {
+func (c *cleaner) remove(ctx context.Context, x task.ExecutionID) {
+	p := c.cfg.paths(x)
 	names := []string{p.Checkpoint, p.Seq, p.Range, p.Output, p.Stop}
 	for _, suffix := range setup.ScriptSuffixes() {
 		names = append(names, p.Script+suffix)
 	}
 	complain := func(err error) {
 		if err != nil && ctx.Err() == nil {
-			c.log.Warn("cannot remove the private directory of an attempt", "path", p.Dir, "error", err)
+			c.cfg.Log.Warn("cannot remove the private directory of an attempt", "path", p.Dir, "error", err)
 		}
 	}
 	var errs []error
@@ -89,13 +75,13 @@ func (c *cleaner) remove(ctx context.Context, clearing *sync.WaitGroup, p files.
 			errs = append(errs, err)
 		}
 	}
-	switch err := os.Remove(p.Dir); { // usually it is empty
+	switch err := os.Remove(p.Dir); { // the directory is usually empty
 	case err == nil || errors.Is(err, fs.ErrNotExist):
 	case users.OwnerOf(p.Dir) == nil:
 		errs = append(errs, files.RemoveTree(p.Dir))
 	default:
-		clearing.Go(func() { // in the background, because that user can make it take for ever
-			complain(errors.Join(c.others.Clear(ctx, users.OwnerOf(p.Dir), p.Execution(), p.Dir), os.Remove(p.Dir)))
+		c.clearing.Go(func() { // run in the background, because the other user can block the removal
+			complain(errors.Join(c.others.Clear(ctx, users.OwnerOf(p.Dir), x, p.Dir), os.Remove(p.Dir)))
 		})
 	}
 	complain(errors.Join(errs...))
@@ -103,7 +89,7 @@ func (c *cleaner) remove(ctx context.Context, clearing *sync.WaitGroup, p files.
 
 // findOld removes the files of attempts and guards that the runner does not know.
 func (c *cleaner) findOld(known func(task.ExecutionID) bool) error {
-	attempts := filepath.Join(c.dir, "attempt")
+	attempts := filepath.Join(c.cfg.Dir, "attempt")
 	entries, err := os.ReadDir(attempts)
 	if err != nil {
 		return err
@@ -120,20 +106,20 @@ func (c *cleaner) findOld(known func(task.ExecutionID) bool) error {
 		}
 		if !seen[x] {
 			seen[x] = true
-			c.discard(files.AttemptPaths(c.dir, c.sockets, x))
+			c.trash.Add(x)
 		}
 	}
-	sockets, err := os.ReadDir(c.sockets)
+	sockets, err := os.ReadDir(c.cfg.sockets)
 	for _, e := range sockets { // guards remove their own sockets
 		if !e.IsDir() && !known(task.ExecutionID(e.Name())) && !strings.HasPrefix(e.Name(), "g-") {
-			_ = os.Remove(filepath.Join(c.sockets, e.Name()))
+			_ = os.Remove(filepath.Join(c.cfg.sockets, e.Name()))
 		}
 	}
-	guards, err2 := os.ReadDir(files.GuardDir(c.dir))
-	for _, e := range guards { // logs and unfinished journals of guards that have no journal any more
+	guards, err2 := os.ReadDir(files.GuardDir(c.cfg.Dir))
+	for _, e := range guards { // remove the leftover files of guards that have no journal any more
 		id, _, _ := strings.Cut(e.Name(), ".")
-		if _, err := os.Stat(files.JournalPath(c.dir, id)); errors.Is(err, fs.ErrNotExist) {
-			_ = os.Remove(filepath.Join(files.GuardDir(c.dir), e.Name()))
+		if _, err := os.Stat(files.JournalPath(c.cfg.Dir, id)); errors.Is(err, fs.ErrNotExist) {
+			_ = os.Remove(filepath.Join(files.GuardDir(c.cfg.Dir), e.Name()))
 		}
 	}
 	return errors.Join(err, err2)

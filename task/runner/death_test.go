@@ -168,10 +168,10 @@ func soonDead(t *testing.T, stamps []task.Boot, from task.Boot) {
 	}
 }
 
-// freeze is how long agent or guard do not run: until the deadline is over by far.
+// freeze waits until a deadline has long passed.
 func freeze(d task.Deadlines) { time.Sleep(d.Kill.Sub(sysclock.New().Boot()) + 2*time.Second) }
 
-// soon are deadlines that come when the machine has had time to start a task, after the agent has started its guard.
+// soon returns deadlines that leave just enough time to start a task.
 func (a *agent) soon() task.Deadlines {
 	a.t.Helper()
 	run := func(n task.Token) time.Duration {
@@ -366,7 +366,7 @@ func TestGuardFrozenForAMoment(t *testing.T) {
 	}
 }
 
-// A killed guard: its commands die with it, their families too, and the next start has a new one.
+// When a guard is killed, its commands and their children die. The next attempt starts a new guard.
 func TestGuardKilled(t *testing.T) {
 	t.Parallel()
 	p := newPlace(t)
@@ -434,7 +434,7 @@ func TestJournalLost(t *testing.T) {
 	}
 }
 
-// Also when the old guard is frozen: it cannot be asked, so what it runs is ended.
+// A restarted node kills the tasks of a frozen guard.
 func TestGuardFrozenAtOpen(t *testing.T) {
 	t.Parallel()
 	p := newPlace(t)
@@ -450,7 +450,7 @@ func TestGuardFrozenAtOpen(t *testing.T) {
 	}
 }
 
-// An agent that leaves in order, without work: its guard leaves at once; after a crash it waits a little first.
+// An idle guard exits at once when its node stops cleanly. After a crash of the node it waits a little.
 func TestIdleGuardLeaves(t *testing.T) {
 	t.Parallel()
 	p := newPlace(t)
@@ -504,7 +504,7 @@ func copyOf(t *testing.T, path, dir string) string {
 	return to
 }
 
-// While the binary is being replaced it cannot be executed for a moment: what is to start then starts under the guard that there is.
+// While the binary is being replaced, no new guard can start. Tasks then start under the existing guard.
 func TestStartWhileTheBinaryIsReplaced(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, func(c *Config) { c.Exe = copyOf(t, c.Exe, shortDir(t)) })
@@ -515,7 +515,7 @@ func TestStartWhileTheBinaryIsReplaced(t *testing.T) {
 	if _, e := b.run(command("true")); e.Outcome.End != task.EndExited || e.Outcome.ExitCode != 0 {
 		t.Errorf("%+v", e.Outcome)
 	}
-	if entries, err := os.ReadDir(files.GuardDir(b.cfg.Dir)); err != nil || len(entries) != 2 { // the guard's journal and words
+	if entries, err := os.ReadDir(files.GuardDir(b.cfg.Dir)); err != nil || len(entries) != 2 { // the guard's journal and log
 		t.Errorf("left: %v %v", entries, err)
 	}
 }

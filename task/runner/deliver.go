@@ -6,60 +6,31 @@ import (
 	"fmt"
 	"path/filepath"
 	"strings"
-	"sync"
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/bell"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/output"
 	"lanjobs/task/runner/setup"
 )
 
-// exitQueue passes ended attempts to the reader of Runner.Exits, so that ending an attempt never waits for that reader.
-type exitQueue struct {
-	out  chan Exit // when it is full, only run waits
-	wake chan struct{}
-
-	mu    sync.Mutex
-	ended []*attempt // never more than the runner has attempts
-}
-
-func (q *exitQueue) add(a *attempt) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	q.ended = append(q.ended, a)
-	bell.Wake(q.wake)
-}
-
-// run sends the Exit of each added attempt to out, until ctx ends. An attempt that saves results does not hold up the others.
-func (q *exitQueue) run(ctx context.Context, exitOf func(*attempt) Exit) {
-	var saving sync.WaitGroup
-	defer saving.Wait()
+// deliver sends the Exit of each ended attempt to the reader of Exits. An attempt that saves results does not delay the others.
+func (r *Runner) deliver(ended []*attempt) {
 	send := func(a *attempt) {
-		if exit := exitOf(a); ctx.Err() == nil { // otherwise saving was cut short, and the next agent does it again
+		if exit := r.exitOf(a); r.ctx.Err() == nil { // if Close interrupted the saving, the restarted node repeats it
 			select {
-			case <-ctx.Done():
-			case q.out <- exit:
+			case <-r.ctx.Done():
+			case r.exits <- exit:
 			}
 		}
 	}
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-q.wake:
-		}
-		q.mu.Lock()
-		ended := q.ended
-		q.ended = nil
-		q.mu.Unlock()
-		for _, a := range ended {
-			if a.hasResults() {
-				saving.Go(func() { send(a) })
-			} else {
-				send(a)
-			}
+	for _, a := range ended {
+		switch {
+		case r.ctx.Err() != nil:
+		case a.hasResults():
+			r.wg.Go(func() { send(a) })
+		default:
+			send(a)
 		}
 	}
 }
@@ -68,22 +39,20 @@ func (q *exitQueue) run(ctx context.Context, exitOf func(*attempt) Exit) {
 // remaining processes can save nothing after the result is fixed.
 func (r *Runner) exitOf(a *attempt) Exit {
 	r.mu.Lock()
-	e, exit := a.endpoint, a.exit
+	e, exit := a.endpoint, *a.exit
 	if exit.Reason == "" && exit.Signal != 0 && a.killing {
-		killed := *exit
-		killed.Reason = a.stop
-		exit = &killed // the guard was frozen and does not know that the node killed it
+		exit.Reason = a.stop // the guard was frozen and does not know that the node killed the task
 	}
 	r.mu.Unlock()
 	if e != nil {
 		e.Close()
 	}
-	out := Exit{Assignment: a.assignment, Outcome: outcomeOf(exit)}
+	out := Exit{Assignment: a.assignment, Outcome: outcomeOf(&exit)}
 	if a.outcome != nil {
 		out.Outcome = *a.outcome
 	}
 	if a.succeeded(out.Outcome) {
-		kvs, err := readOutputs(r.preparer.paths(a.x).Output)
+		kvs, err := readOutputs(r.cfg.paths(a.x).Output)
 		if err != nil {
 			out.Outcome.ExitCode = task.DataError
 			out.Outcome.Message = task.OneLine(fmt.Sprintf("exit %d, but its LANJOBS_OUTPUT file is invalid: %v", exit.Code, err))
@@ -113,11 +82,11 @@ const logPoll = 100 * time.Millisecond
 func (r *Runner) ReadLog(ctx context.Context, q output.Query) (output.Piece, error) {
 	until := r.clock.Awake() + q.Hold.Duration()
 	for {
-		over := r.untilEnd(q.Execution) // before reading, so that output written just before the end is not missed
+		over := r.untilEnd(q.Execution) // check before reading, so that the task's last output is not missed
 		running := over != nil
 		p, err := output.Read(files.LogDir(r.cfg.Dir), q)
 		if errors.Is(err, task.ErrNotFound) && running {
-			err = nil // nothing printed yet
+			err = nil // the task has printed nothing yet
 		}
 		p.Done = p.Done && !running
 		if err != nil || len(p.Data) > 0 || p.Done || r.clock.Awake() >= until {
@@ -140,8 +109,5 @@ func (r *Runner) untilEnd(x task.ExecutionID) <-chan struct{} {
 	if a == nil || a.ended {
 		return nil
 	}
-	if a.over == nil {
-		a.over = make(chan struct{})
-	}
-	return a.over
+	return a.over.Changed()
 }

@@ -14,7 +14,7 @@ import (
 	"lanjobs/task/runner/guard"
 )
 
-// The record that reaches the journal, and the ends beside it, know no boot clock, but for the first deadline (Kill): see EndOverdue.
+// The journal contains no boot clock values except the initial kill deadline, which EndOverdue needs.
 func TestNoBootValueOnDisk(t *testing.T) {
 	spec := &task.Spec{Stages: []task.StageSpec{{Name: "main", Shards: 1}}}
 	rec, _, err := newRecord(&task.Assignment{Job: "j1", Token: 9, Checkpoint: &task.Checkpoint{Seq: 1, Data: []byte("large")}}, spec, "nas", "")
@@ -45,7 +45,7 @@ func TestNoBootValueOnDisk(t *testing.T) {
 }
 
 // A task may put anything at the places that the runner reads.
-func TestOddFilesInsteadOfOurs(t *testing.T) {
+func TestSpecialFilesAreNotRead(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.Mkdir(filepath.Join(dir, "d"), 0o700); err != nil {
 		t.Fatal(err)
@@ -67,7 +67,7 @@ func TestOddFilesInsteadOfOurs(t *testing.T) {
 }
 
 func TestConfigNamesAllFaults(t *testing.T) {
-	err := Config{Dir: "x", Exe: "y", LogKeepBytes: -1}.Validate()
+	err := Config{Dir: "x", Exe: "y", GuardIdle: -1}.Validate()
 	for _, want := range []string{`runner folder "x"`, `binary "y"`, "cannot be negative"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v lacks %s", err, want)

@@ -7,17 +7,17 @@
 //
 // # Two processes
 //
-//	agent (the node)                          guard (same binary, own session, one per node and binary)
+//	node                                      guard (same binary, own session, one per node and binary)
 //	  Runner: env, files, endpoint, exits  ⇄    starts commands, reads their output, kills them at their deadlines
 //	  kills late if the guard hangs             keeps a journal of what it started and how it ended
 //
-// An agent that runs as root has one more process for each other user that tasks run as (package setup). That process accesses all places
+// A node that runs as root has one more process for each other user that tasks run as (package setup). That process accesses all places
 // that the user can name or write to.
 //
-// All commands are children of the guard, so they keep running when the agent is killed, frozen or upgraded. Agent and guard talk over a
+// All commands are children of the guard, so they keep running when the node is killed, frozen or upgraded. Node and guard talk over a
 // unix socket in the runner's folder. Deadlines are absolute times of the boot clock.
 //
-// # States of an attempt, seen from the agent
+// # States of an attempt, seen from the node
 //
 //	Start ──► preparing ──► handed ──► running ──► ended ──► (Forget) gone
 //	              │            │          │  ▲        ▲
@@ -28,22 +28,22 @@
 //
 // # When something fails
 //
-//	agent killed       tasks keep running; the guard stops each one at its own deadline. A new agent connects to the guard: same execution,
-//	                   same process. It then reports what ended in the meantime.
-//	agent frozen       as above; the guard stops tasks at deadlines and timeouts by itself.
-//	guard killed       the kernel kills the commands (parent-death signal), the agent kills the processes that they started. The attempts end
+//	node killed        tasks keep running; the guard stops each one at its own deadline. The restarted node takes the tasks over,
+//	                   and reports those that ended in the meantime.
+//	node frozen        as above; the guard stops tasks at deadlines and timeouts by itself.
+//	guard killed       the kernel kills the commands (parent-death signal), the node kills the processes that they started. The attempts end
 //	                   as guard_died, and the next start makes a new guard.
-//	guard frozen       the agent kills tasks that reach their deadline, and reports their end. If the guard does not start an attempt within
+//	guard frozen       the node kills tasks that reach their deadline, and reports their end. If the guard does not start an attempt within
 //	                   10 s, its lease is no longer extended, so it expires before another machine may run the shard.
-//	guard frozen and   the next agent reads the deadlines from disk, and kills tasks that are past theirs before it asks the guard.
-//	agent killed
+//	guard frozen and   the restarted node reads the deadlines from disk, and kills tasks that are past theirs before it asks the guard.
+//	node killed
 //	both frozen, sleep all tasks with an expired lease are dead within 250 ms of the wake-up: the boot clock includes sleep.
 //	both killed        the next Open kills the remaining processes, by control group or by the mark in their environment, and reports the
 //	                   attempts as ended.
 //	upgrade            a new binary starts its own guard; the old one finishes its tasks and exits.
-//	no answer          if a directory, program or env file is on a network share that hangs, attempts that need it wait 10 s. Then they end
+//	a share hangs      if a directory, program or env file is on a network share that hangs, attempts that need it wait 10 s. Then they end
 //	                   as unmet, or as start_failed if the stage does not list it as a need. Repeated attempts block only one thread.
-//	hung task          with stall_timeout the guard stops a task that was silent for that time, even without an agent.
+//	hung task          with stall_timeout the guard stops a task that was silent for that time, even without a node.
 //	disk full          output is dropped and the log says so; Start fails; running tasks keep running.
 //	disk hangs         no task starts, because the journal must have it first; running tasks are still stopped in time.
 //	power cut          ends the tasks too; nothing here must survive it, so nothing is synced.

@@ -65,7 +65,7 @@ func TestExamplesOfTheManual(t *testing.T) {
 // ask opens a client to an attempt's socket, made as the Go example of the manual makes it.
 func (b *bench) ask(x task.ExecutionID) func(method, path, body string, header ...string) (int, string, http.Header) {
 	task := &http.Client{Transport: &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-		return (&net.Dialer{}).DialContext(ctx, "unix", b.r.preparer.paths(x).Socket)
+		return (&net.Dialer{}).DialContext(ctx, "unix", b.r.cfg.paths(x).Socket)
 	}}}
 	b.tb.Cleanup(task.CloseIdleConnections)
 	return func(method, path, body string, header ...string) (int, string, http.Header) {
@@ -108,7 +108,7 @@ func TestEndpointAnswers(t *testing.T) {
 		method, path, body string
 		header             []string
 		status             int
-		want               string // contained
+		want               string // text that the response must contain
 	}{
 		{"GET", "checkpoint", "", nil, 204, ""},
 		{"PUT", "checkpoint", "one", nil, 200, `{"seq":1}`},
@@ -145,7 +145,7 @@ func TestEndpointAnswers(t *testing.T) {
 		{"PUT", "state/k", strings.Repeat("x", task.MaxStateValueBytes+1), nil, 413, "too_large"},
 		{"GET", "state/k", "", nil, 200, "v3"},
 		{"POST", "defer", "10m", nil, 204, ""},
-		{"POST", "defer", "soon", nil, 400, "write 10m"},
+		{"POST", "defer", "soon", nil, 400, "such as 10m"},
 		{"POST", "progress", "", nil, 400, "progress is empty"},
 		{"GET", "nonsense", "", nil, 404, "no GET /v1/nonsense"},
 		{"DELETE", "checkpoint", "", nil, 404, "no DELETE"},
@@ -206,7 +206,7 @@ func TestTaskInfo(t *testing.T) {
 	if err := json.Unmarshal([]byte(body), &got); err != nil {
 		t.Fatal(err)
 	}
-	p := b.r.preparer.paths(x)
+	p := b.r.cfg.paths(x)
 	want := client.TaskInfo{JobID: "j000001", JobName: "test", Stage: "main", Shards: 1, Item: "a.mov", Attempt: 1, ExecutionID: x, Fence: a.Token,
 		Node: "nas", Queue: "default", Dir: p.Dir, Workdir: p.Dir, CheckpointSeq: 7}
 	if got != want {
@@ -236,7 +236,7 @@ cat "$LANJOBS_CHECKPOINT"; exit 1`))
 	if got := b.log(x, "stdout"); got != "3\n" {
 		t.Errorf("%+v %q", e.Outcome, b.log(x, ""))
 	}
-	if cp := files.LoadCheckpoint(b.r.preparer.paths(x)); cp == nil || cp.Seq != 3 || string(cp.Data) != "3\n" {
+	if cp := files.LoadCheckpoint(b.r.cfg.paths(x)); cp == nil || cp.Seq != 3 || string(cp.Data) != "3\n" {
 		t.Errorf("%+v", cp)
 	}
 }
@@ -269,7 +269,7 @@ func TestConnectionsEndWithTheirAttempt(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
 	x := b.sleeper()
-	conn, err := net.Dial("unix", b.r.preparer.paths(x).Socket)
+	conn, err := net.Dial("unix", b.r.cfg.paths(x).Socket)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -295,7 +295,7 @@ func TestLongDataFolder(t *testing.T) {
 	b := newBench(t, func(c *Config) {
 		c.Dir = filepath.Join(c.Dir, strings.Repeat("deep/", 20), "runner")
 	})
-	t.Cleanup(func() { _ = os.RemoveAll(b.r.guards.sockets) })
+	t.Cleanup(func() { _ = os.RemoveAll(b.r.cfg.sockets) })
 	x, e := b.run(script(`curl -fsS --unix-socket "$LANJOBS_SOCKET" http://task/v1/lease; echo "$LANJOBS_SOCKET"`))
 	got := b.log(x, "stdout")
 	if e.Outcome.ExitCode != 0 || !strings.Contains(got, `"valid":true`) {
@@ -304,11 +304,11 @@ func TestLongDataFolder(t *testing.T) {
 	if lines := strings.Fields(got); len(lines[len(lines)-1]) > files.MaxSocketPath {
 		t.Errorf("path of %d bytes", len(lines[len(lines)-1]))
 	}
-	if err := os.Chmod(b.r.guards.sockets, 0o777); err != nil {
+	if err := os.Chmod(b.r.cfg.sockets, 0o777); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := files.SocketDir(b.cfg.Dir); err == nil {
 		t.Error("a folder that others may write to was taken")
 	}
-	_ = os.Chmod(b.r.guards.sockets, 0o700)
+	_ = os.Chmod(b.r.cfg.sockets, 0o700)
 }

@@ -41,7 +41,7 @@ func TestGuardThatStopsInTheMiddleOfAHandshake(t *testing.T) {
 	go func() {
 		if conn, err := l.Accept(); err == nil {
 			conns <- conn
-			_ = (&guard.Outbox{Conn: conn}).Send(&guard.Message{Op: guard.OpHello, Hello: card})
+			_ = guard.NewOutbox(conn).Send(&guard.Message{Op: guard.OpHello, Hello: card})
 		}
 	}()
 	opened := make(chan struct{})
@@ -60,8 +60,8 @@ func TestGuardThatStopsInTheMiddleOfAHandshake(t *testing.T) {
 	_ = errors.Join(l.Close(), j.Close())
 }
 
-// A guard died while its agent was frozen, and its command's pid is somebody else's when the agent goes on: that one is not killed.
-func TestPidOfSomebodyElse(t *testing.T) {
+// The node must not kill an unrelated process that has reused the pid of a dead guard's command.
+func TestReusedPidIsNotKilled(t *testing.T) {
 	cmd := exec.Command("sleep", "600")
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if err := cmd.Start(); err != nil {

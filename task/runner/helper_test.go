@@ -67,7 +67,7 @@ func self(tb testing.TB) string {
 	return exe
 }
 
-// bench is one runner with its ends, and a check that nothing stays behind.
+// bench is a test runner that collects exits and checks that no process is left behind.
 type bench struct {
 	tb      testing.TB
 	r       *Runner
@@ -206,7 +206,7 @@ func guardPids(dir string) []int {
 // untilBound is the timeout for a hung test, far longer than any step takes.
 const untilBound = time.Minute
 
-// until waits for a process that cannot tell us; it looks every few milliseconds.
+// until polls a condition every few milliseconds until it is true.
 func until(tb testing.TB, what string, ok func() bool) {
 	tb.Helper()
 	for end := time.Now().Add(untilBound); !ok(); {
@@ -219,7 +219,7 @@ func until(tb testing.TB, what string, ok func() bool) {
 
 func (b *bench) until(what string, ok func() bool) { b.tb.Helper(); until(b.tb, what, ok) }
 
-// far are deadlines that do not come.
+// far returns deadlines that no test reaches.
 func far() task.Deadlines { return deadlinesIn(time.Hour, time.Hour) }
 
 func deadlinesIn(term, kill time.Duration) task.Deadlines {

@@ -32,8 +32,8 @@ func (b *bench) attemptFiles(x task.ExecutionID) (out []string) {
 	return out
 }
 
-// A node runs for months: whatever an attempt had on disk goes with it, whatever shell its script is for.
-func TestNothingOfAnAttemptStays(t *testing.T) {
+// All files of an attempt are removed, whichever shell ran its script.
+func TestAllFilesOfAnAttemptAreRemoved(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
 	spec := script("print('hi')")
@@ -98,8 +98,8 @@ func TestUnfinishedFilesGoAtTheNextStart(t *testing.T) {
 	})
 }
 
-// A journal whose record was cut short says nothing of its attempt; it must not be read at each start for ever.
-func TestJournalOfNobodyGoes(t *testing.T) {
+// A journal with only a truncated record is removed, so that it is not read again at every start.
+func TestJournalWithATruncatedRecordIsRemoved(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
 	if err := b.r.Close(); err != nil {
@@ -118,8 +118,7 @@ func TestJournalOfNobodyGoes(t *testing.T) {
 	b.until("the background writer removes the journal", func() bool { _, err := os.Stat(path); return os.IsNotExist(err) })
 }
 
-// A guard dies whose journal cannot be read at that moment, for want of files say. Its attempts have ended all the same: renewed for ever,
-// they would keep their shards for ever.
+// The attempts of a dead guard end even if its journal cannot be read. Otherwise their leases would be renewed forever.
 func TestGuardDiesAndItsJournalCannotBeRead(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)

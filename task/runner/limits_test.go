@@ -29,7 +29,7 @@ func TestOutOfMemoryNamesTheLimit(t *testing.T) {
 	if v := task.DefaultRetry().Judge(o); v != task.VerdictRetry {
 		t.Errorf("verdict %v", v)
 	}
-	// A task that went on without the process that was killed, and succeeded, has succeeded.
+	// A task that exits with 0 has succeeded, even if the kernel killed one of its processes.
 	if o := outcomeOf(&guard.Exit{OOM: true, MemoryMB: 4096}); o.End != task.EndExited || o.ExitCode != 0 || o.Message == "" {
 		t.Errorf("%+v", o)
 	}

@@ -2,39 +2,58 @@ package runner
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io/fs"
 
 	"lanjobs/task"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/guard"
 )
 
-// takeOver connects to a guard that an earlier run of the node started. If the guard does not answer, takeOver kills the guard and all its
-// tasks.
+// takeOver connects to a guard after a restart of the node or a broken connection. If the guard is dead or hangs, takeOver kills its tasks,
+// because the cluster may run them elsewhere. An error means that the journal of such a guard cannot be read.
 func (r *Runner) takeOver(id string) error {
-	l, pid, err := r.guards.dial(id)
-	var held []*guard.Message
-	if err == nil {
-		held, err = r.guards.list(l)
-	}
-	if err != nil {
-		// The guard is dead, or hangs and cannot report its attempts. The cluster may run them elsewhere, so they must not keep running
-		// here.
-		r.log.Info("guard does not answer", "guard", id, "error", err)
-		r.guards.kill(pid)
-		if err := r.recoverDeadGuard(id); err != nil {
-			return fmt.Errorf("guard %s: %w", id, err)
-		}
+	_, err := r.connect(id)
+	if err == nil || errors.Is(err, errClosed) {
 		return nil
 	}
+	r.log.Warn("guard died or does not answer", "guard", id, "error", err)
+	switch j, hello, err := guard.OpenJournal(files.JournalPath(r.cfg.Dir, id)); {
+	case errors.Is(err, fs.ErrNotExist): // the guard exited normally and had no attempts
+		r.endAttemptsOf(id, nil, "")
+	case err != nil:
+		return fmt.Errorf("guard %s: %w", id, err)
+	default:
+		r.endAttemptsOf(id, j, hello.Cgroup)
+	}
+	return nil
+}
+
+// connect connects to a guard, registers its attempts and starts to handle its messages.
+func (r *Runner) connect(id string) (*link, error) {
+	l, held, err := r.guards.connect(id)
+	if err != nil {
+		return nil, err
+	}
 	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.closed {
+		r.guards.leave(l)
+		return nil, errClosed
+	}
 	for _, m := range held {
 		r.reattach(l, m)
 	}
+	for _, a := range r.attempts {
+		if a.link != nil && a.link == r.links[id] { // the start message was lost with the previous connection
+			a.link = nil
+			r.endLocked(a, &guard.Exit{GuardDied: true})
+		}
+	}
 	r.links[id] = l
-	r.mu.Unlock()
 	r.wg.Go(func() { r.listen(l) })
-	return nil
+	return l, nil
 }
 
 // reattach registers an attempt that a guard has reported. The caller holds mu.
@@ -65,30 +84,35 @@ func (r *Runner) restore(x task.ExecutionID, blob []byte) *attempt {
 		return nil
 	}
 	a := &attempt{x: x, record: rec, assignment: rec.Assignment, handed: r.clock.Boot()}
-	a.assignment.Checkpoint = files.LoadCheckpoint(r.preparer.paths(x))
+	a.assignment.Checkpoint = files.LoadCheckpoint(r.cfg.paths(x))
 	r.attempts[x] = a
 	return a
 }
 
-// listen handles the messages of a guard until the connection ends.
+// listen handles the messages of a guard until the connection ends. If it ends unexpectedly, listen reconnects.
 func (r *Runner) listen(l *link) {
 	for {
 		m, err := guard.ReadFrame(l.in)
 		if err != nil {
 			break
 		}
-		r.hear(l, m)
+		r.handle(l, m)
 	}
 	_ = l.out.Conn.Close()
 	r.mu.Lock()
 	closed := r.closed || r.links[l.hello.ID] != l
 	r.mu.Unlock()
-	if !closed {
-		r.lost(l)
+	if closed {
+		return
+	}
+	if err := r.takeOver(l.hello.ID); err != nil {
+		// How the attempts ended is unknown, but they have ended, so their leases must not be renewed any more.
+		r.log.Error("cannot read the journal of a dead guard", "error", err)
+		r.endAttemptsOf(l.hello.ID, nil, l.hello.Cgroup)
 	}
 }
 
-func (r *Runner) hear(l *link, m *guard.Message) {
+func (r *Runner) handle(l *link, m *guard.Message) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	a := r.attempts[m.X]
@@ -105,46 +129,7 @@ func (r *Runner) hear(l *link, m *guard.Message) {
 	}
 }
 
-// lost handles a broken connection to a guard. It reconnects and lists the guard's attempts again. If that fails, it treats the guard as dead.
-func (r *Runner) lost(old *link) {
-	id := old.hello.ID
-	l, pid, err := r.guards.dial(id)
-	var held []*guard.Message
-	if err == nil {
-		held, err = r.guards.list(l)
-	}
-	if err != nil {
-		r.log.Warn("guard died", "guard", id, "error", err)
-		r.guards.kill(pid) // pid is 0 unless the guard still listens but does not answer
-		if err := r.recoverDeadGuard(id); err != nil {
-			// How the attempts ended is unknown, but they have ended, so their leases must not be renewed any more.
-			r.log.Error("cannot read the journal of a dead guard", "guard", id, "error", err)
-			_ = r.endAttemptsOf(id, nil, old.hello.Cgroup) // cannot fail without a journal
-		}
-		return
-	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.closed {
-		r.guards.leave(l)
-		return
-	}
-	known := map[task.ExecutionID]bool{}
-	for _, m := range held {
-		known[m.X] = true
-		r.reattach(l, m)
-	}
-	for _, a := range r.attempts {
-		if a.link == old && !known[a.x] { // the guard did not get its start message, so it will never start
-			a.link = nil
-			r.endLocked(a, &guard.Exit{GuardDied: true})
-		}
-	}
-	r.links[id] = l
-	r.wg.Go(func() { r.listen(l) })
-}
-
-// retire disconnects a guard of another binary when its last attempt is forgotten, so that it can exit. The caller holds mu.
+// retire disconnects from the guard of an older binary once it has no attempts left, so that it can exit. The caller holds mu.
 func (r *Runner) retire(l *link) {
 	if l.hello.Build == r.guards.build() {
 		return
@@ -175,19 +160,7 @@ func (r *Runner) guard() (*link, error) {
 		}
 		return nil, err
 	}
-	l, _, err := r.guards.dial(id)
-	if err != nil {
-		return nil, err
-	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.closed {
-		r.guards.leave(l)
-		return nil, errClosed
-	}
-	r.links[id] = l
-	r.wg.Go(func() { r.listen(l) })
-	return l, nil
+	return r.connect(id)
 }
 
 // linkOf returns the connection to a running guard of a binary, or of any binary if build is "".

@@ -48,7 +48,7 @@ func TestUnmetPathsAndPrograms(t *testing.T) {
 	}
 }
 
-// A shell that the stage names is one more thing that the machine must have; the usual one missing is a failure with its exit code.
+// If a shell that the stage names is missing, another machine gets the shard. If the default shell is missing, the attempt fails.
 func TestUnmetShell(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -72,23 +72,23 @@ func TestUnmetShell(t *testing.T) {
 	}
 }
 
-// answerBound is how long a file system may take to answer.
-const answerBound = 10 * time.Second
+// accessTimeout is how long a file system may take to answer.
+const accessTimeout = 10 * time.Second
 
-// quickBound lets the bound for an answer pass at once, when the test says so.
+// quickBound is a clock on which the test can make file system operations time out at once.
 type quickBound struct {
 	task.Clock
 	passed chan time.Time
 }
 
 func (c quickBound) After(d time.Duration) <-chan time.Time {
-	if d == answerBound {
+	if d == accessTimeout {
 		return c.passed
 	}
 	return c.Clock.After(d)
 }
 
-// A dead share holds up the attempts that need it, no others, and one thread, however often it is tried.
+// An offline share delays only the attempts that need it, and blocks only one thread.
 func TestHungPath(t *testing.T) {
 	t.Parallel()
 	clock := quickBound{sysclock.New(), make(chan time.Time)}

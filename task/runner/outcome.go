@@ -2,6 +2,7 @@ package runner
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -13,6 +14,7 @@ import (
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/guard"
 	"lanjobs/task/runner/setup"
+	"lanjobs/task/runner/workspace"
 )
 
 // outcomeOf converts the guard's Exit into an Outcome. Windows has unsigned exit codes of 32 bits (0xC0000005 is an access violation). The
@@ -20,14 +22,12 @@ import (
 func outcomeOf(e *guard.Exit) task.Outcome {
 	o := task.Outcome{ExitCode: int(int32(e.Code)), Signal: e.Signal, RunMillis: e.RunMillis}
 	switch {
-	case e.Unmet != "":
-		o.End, o.Message = task.EndUnmet, e.Unmet
 	case e.StartError != "":
 		o.End, o.Message = task.EndStartFailed, e.StartError
 	case e.GuardDied:
 		o.End = task.EndGuardDied
 	case e.Reason == task.StopStalled && e.Limit > 0:
-		o.End, o.Message = task.EndStalled, "no output, progress or checkpoint for "+duration.Format(e.Limit)+heldBack
+		o.End, o.Message = task.EndStalled, "no output, progress or checkpoint for "+duration.Format(e.Limit)+stallHint
 	case e.Reason.MayFinish() && e.Began && e.Code == 0 && e.Signal == 0:
 		o.End, o.Message = task.EndExited, "finished after it was told to stop: "+string(e.Reason)
 	case e.Reason == task.StopLeaseLost:
@@ -57,12 +57,12 @@ func outcomeOf(e *guard.Exit) task.Outcome {
 	return o
 }
 
-// heldBack is the hint in the error message of a stalled task: a pipe may have buffered the task's output.
-const heldBack = ". If it was working, a pipe may have buffered its output: use stdbuf -oL, sed -u or grep --line-buffered, " +
+// stallHint is the hint in the error message of a stalled task: a pipe may have buffered the task's output.
+const stallHint = ". If it was working, a pipe may have buffered its output: use stdbuf -oL, sed -u or grep --line-buffered, " +
 	"call lanjobs task progress now and then, or set a longer stall_timeout"
 
-// wantsTail reports whether the last lines of the output are stored with the result. They are for failures, because they usually show the
-// reason.
+// wantsTail reports whether the last lines of a task's log are stored with its outcome. They are stored for failures, because they usually
+// show the cause.
 func wantsTail(o task.Outcome) bool {
 	switch o.End {
 	case task.EndExited:
@@ -76,7 +76,7 @@ func wantsTail(o task.Outcome) bool {
 // readOutputs reads a LANJOBS_OUTPUT file, which has lines of name=value. If a name appears twice, the last value counts. Without a file
 // there are no outputs.
 func readOutputs(path string) ([]task.KV, error) {
-	const most = 4 * task.MaxShardOutputBytes // allows lines whose values are replaced later
+	const most = 4 * task.MaxShardOutputBytes // the file may exceed the limit, because later lines can replace earlier values
 	data, err := files.ReadRegular(path, most)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -131,14 +131,22 @@ func memorySize(mb int) string {
 	return fmt.Sprintf("%d MiB", mb)
 }
 
-// endOf returns the result of an attempt that could not be started because the job is wrong or this machine lacks something. It returns nil
-// for other errors.
-func endOf(err error) *guard.Exit {
-	if bad, ok := errors.AsType[*setup.StartError](err); ok {
-		return &guard.Exit{Code: bad.Code, StartError: bad.Text}
+// notStarted returns the outcome of an attempt whose preparation failed with err. It returns nil for an unexpected error, such as a full
+// disk. The caller holds Runner.mu.
+func (a *attempt) notStarted(err error) *task.Outcome {
+	ended, _ := errors.AsType[*workspace.Ended](err)
+	bad, _ := errors.AsType[*setup.StartError](err)
+	switch {
+	case a.record.Workspace != nil && a.stop != "": // Stop has canceled the download of the input files
+		return &task.Outcome{End: a.stop.End()}
+	case ended != nil:
+		return &ended.Outcome
+	case errors.Is(err, task.ErrStaleToken):
+		return &task.Outcome{End: task.EndLeaseLost}
+	case bad == nil:
+		return nil
+	case bad.Unmet:
+		return &task.Outcome{End: task.EndUnmet, Message: task.OneLine(bad.Text)}
 	}
-	if missing, ok := errors.AsType[*setup.UnmetError](err); ok {
-		return &guard.Exit{Unmet: missing.Text}
-	}
-	return nil
+	return new(outcomeOf(&guard.Exit{Code: bad.Code, StartError: cmp.Or(bad.Text, "the command cannot be started")}))
 }

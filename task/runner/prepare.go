@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,20 +26,20 @@ import (
 // record is what the node must know about an attempt after a restart. The guard stores it. It contains no secret of the job, and no time of
 // the boot clock except Kill.
 type record struct {
-	Assignment task.Assignment // without the data of the checkpoint, which has a file of its own
+	Assignment task.Assignment // omits the checkpoint's data, which is stored in its own file
 	Info       client.TaskInfo
 	Path       string // PATH of the command
 	// If StallTimeout is 0, the endpoint need not tell the guard about progress and checkpoints.
 	StallTimeout task.Millis `json:",omitempty"`
-	// ExitCodes say which exit codes are a success. Only then outputs are read.
+	// ExitCodes says which exit codes mean success. The outputs of a task are read only after a success.
 	ExitCodes task.ExitCodes `json:",omitempty"`
-	URL       string         `json:",omitempty"` // Windows: address of its endpoint, which must stay the same after a restart
+	URL       string         `json:",omitempty"` // on Windows, the address of the task's endpoint, which must survive a restart
 	Secret    string         `json:",omitempty"`
-	Kill      task.Boot      `json:",omitempty"` // its first deadline, see EndOverdue
-	Owner     files.Owner    `json:",omitzero"`  // the user that it runs as, if not the node's own
+	Kill      task.Boot      `json:",omitempty"` // the attempt's initial kill deadline; see EndOverdue
+	Owner     files.Owner    `json:",omitzero"`  // the user that the task runs as, if not the node's own
 
-	Workspace *workspace.Workspace `json:",omitempty"` // nil if no file travels
-	Boot      string               `json:",omitempty"` // with Workspace: sysclock.BootID at its start
+	Workspace *workspace.Workspace `json:",omitempty"` // nil if the attempt transfers no files
+	Boot      string               `json:",omitempty"` // the system's boot id when the attempt started; set only with Workspace
 }
 
 func newRecord(a *task.Assignment, spec *task.Spec, node, dir string) (*record, *task.StageSpec, error) {
@@ -52,7 +53,7 @@ func newRecord(a *task.Assignment, spec *task.Spec, node, dir string) (*record, 
 	if spec.Travels(stage) {
 		r.Workspace, r.Boot = &workspace.Workspace{Ref: a.Ref(), Token: a.Token, Dir: dir}, sysclock.BootID()
 	}
-	if stage.ItemsTravel() && strings.HasPrefix(a.Item, "-") { // programs would take it for a flag
+	if stage.ItemsTravel() && strings.HasPrefix(a.Item, "-") { // programs would mistake the file name for a flag
 		r.Info.Item = "./" + a.Item
 	}
 	if a.ScheduledFor != 0 {
@@ -66,8 +67,7 @@ func newRecord(a *task.Assignment, spec *task.Spec, node, dir string) (*record, 
 
 // preparer creates everything that an attempt needs before its guard can start it.
 type preparer struct {
-	cfg      Config
-	sockets  string
+	cfg      *Config
 	base     []task.KV // environment of every command, see setup.BaseEnv
 	commands string    // folder in which commands find `lanjobs`
 	probes   setup.Probes
@@ -75,12 +75,9 @@ type preparer struct {
 }
 
 // userFor returns the user that an attempt runs as, or nil for the node's own. If this machine does not allow that user, the error is a
-// *setup.UnmetError.
+// *setup.StartError.
 func (pr *preparer) userFor(stage *task.StageSpec) (*users.User, error) {
-	name := stage.User
-	if name == "" {
-		name = pr.cfg.RunAs
-	}
+	name := cmp.Or(stage.User, pr.cfg.RunAs)
 	if name == "" {
 		return nil, nil
 	}
@@ -94,11 +91,11 @@ func (pr *preparer) userFor(stage *task.StageSpec) (*users.User, error) {
 	return u, nil
 }
 
-// prepare creates an attempt's private directory and finds its command. The error is a *setup.StartError if the job is wrong, and a
-// *setup.UnmetError if this machine lacks something.
+// prepare creates an attempt's private directory and finds its command. The error is a *setup.StartError if the job is wrong or
+// this machine lacks something.
 func (pr *preparer) prepare(ctx context.Context, rec *record, u *users.User, stage *task.StageSpec, given []task.File, cp *task.Checkpoint) (*guard.Launch, error) {
-	p := pr.paths(rec.Assignment.Execution())
-	if err := os.Mkdir(p.Dir, 0o700); err != nil { // fails if it exists: another process may still use it, or another user own it
+	p := pr.cfg.paths(rec.Assignment.Execution())
+	if err := os.Mkdir(p.Dir, 0o700); err != nil { // never reuse a directory, because another process or user may still have access
 		return nil, err
 	}
 	if cp != nil {
@@ -116,14 +113,14 @@ func (pr *preparer) prepare(ctx context.Context, rec *record, u *users.User, sta
 	}
 	s := &setup.Request{Node: pr.cfg.NodeName, Commands: pr.commands, Dir: p.Dir, Script: script, Item: rec.Info.Item, Stage: *stage, Files: given,
 		Own: append(setup.TaskVars(&rec.Info, p, rec.URL, rec.Secret), askedNode), JustBooted: pr.cfg.Clock.Boot() < task.Boot(pr.cfg.DisksReady)}
-	s.Base = slices.Concat(baseFor(u, pr.base), rec.Assignment.Vars)
+	s.Base = slices.Concat(pr.base, userVars(u), rec.Assignment.Vars)
 	s.Stage.Items, s.Stage.ItemFiles, s.Stage.Files = nil, nil, nil // these lists are long, and the setup does not use them
 	if rec.Workspace != nil {
 		if err := pr.fetch(ctx, rec, u, s); err != nil {
 			return nil, err
 		}
 	}
-	if err := handOverPlaces(u, p, script); err != nil {
+	if err := chownFiles(u, p, script); err != nil {
 		return nil, err
 	}
 	found, err := pr.setUp(ctx, rec, u, s)
@@ -135,7 +132,7 @@ func (pr *preparer) prepare(ctx context.Context, rec *record, u *users.User, sta
 		Timeout: stage.Timeout, StopGrace: stage.Lease.StopGrace, StallTimeout: stage.StallTimeout, Limits: cgroup.Limits{MilliCPU: stage.Resources.MilliCPU, MemoryMB: stage.Resources.MemoryMB}, Granted: rec.Assignment.Granted}, nil
 }
 
-// setUp runs a setup with the rights of the task's user.
+// setUp finds the program, environment and working directory of a task, with the rights of the task's user.
 func (pr *preparer) setUp(ctx context.Context, rec *record, u *users.User, s *setup.Request) (*setup.Program, error) {
 	if u != nil {
 		return pr.others.SetUp(ctx, u, rec.Assignment.Execution(), s)
@@ -146,30 +143,18 @@ func (pr *preparer) setUp(ctx context.Context, rec *record, u *users.User, s *se
 	return s.Run()
 }
 
-// baseFor returns the basic environment for a user, or base if u is nil.
-func baseFor(u *users.User, base []task.KV) []task.KV {
+// userVars returns the variables that replace the node's own in a task of another user. It returns nil if u is nil.
+func userVars(u *users.User) []task.KV {
 	if u == nil {
-		return base
+		return nil
 	}
-	own := map[string]string{"HOME": u.Home, "USER": u.Name, "LOGNAME": u.Name, "SHELL": "/bin/sh", "TMPDIR": "/tmp"}
-	out := slices.Clone(base)
-	for i := range out {
-		if value, ok := own[out[i].Name]; ok {
-			out[i].Value = value
-			delete(own, out[i].Name)
-		}
-	}
-	for _, name := range []string{"HOME", "USER", "LOGNAME", "SHELL", "TMPDIR"} {
-		if value, left := own[name]; left {
-			out = append(out, task.KV{Name: name, Value: value})
-		}
-	}
-	return out
+	return []task.KV{{Name: "HOME", Value: u.Home}, {Name: "USER", Value: u.Name}, {Name: "LOGNAME", Value: u.Name},
+		{Name: "SHELL", Value: "/bin/sh"}, {Name: "TMPDIR", Value: "/tmp"}}
 }
 
-// handOverPlaces makes the user the owner of an attempt's new files. It creates the output file first: its folder belongs to root, so the
+// chownFiles makes the user the owner of an attempt's new files. It creates the output file first: its folder belongs to root, so the
 // user cannot replace the file.
-func handOverPlaces(u *users.User, p files.Paths, script string) error {
+func chownFiles(u *users.User, p files.Paths, script string) error {
 	if u == nil {
 		return nil
 	}
@@ -206,8 +191,4 @@ func commandsDir(exe, dir string) (string, error) {
 		return bin, nil
 	}
 	return bin, os.Link(exe, link) // on Windows most users cannot create symbolic links
-}
-
-func (pr *preparer) paths(x task.ExecutionID) files.Paths {
-	return files.AttemptPaths(pr.cfg.Dir, pr.sockets, x)
 }

@@ -94,7 +94,7 @@ func TestShardWithoutARange(t *testing.T) {
 	}
 }
 
-func TestRangeByTheHelper(t *testing.T) {
+func TestClientReadsAndSetsTheRange(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
 	b.backend.rng = task.ShardRange{Start: 3, End: 8}
@@ -102,7 +102,7 @@ func TestRangeByTheHelper(t *testing.T) {
 	a.Of, a.Range = 1, &task.ShardRange{Start: 3, End: 9}
 	x := b.startAs(a, command("sleep", "600"), far())
 	c, err := client.New(func(name string) string {
-		return map[string]string{"LANJOBS_SOCKET": b.r.preparer.paths(x).Socket}[name]
+		return map[string]string{"LANJOBS_SOCKET": b.r.cfg.paths(x).Socket}[name]
 	}, sysclock.New())
 	if err != nil {
 		t.Fatal(err)
@@ -120,7 +120,7 @@ func TestRangeByTheHelper(t *testing.T) {
 	if _, err := c.SetCursor(t.Context(), 6); !errors.Is(err, task.ErrStaleToken) {
 		t.Errorf("lost lease: %v", err)
 	}
-	path := b.r.preparer.paths(x).Range
+	path := b.r.cfg.paths(x).Range
 	b.r.KillAll()
 	b.exit(x)
 	b.r.Forget(x)

@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// TestCleaningUpRemovesWhatTheUserCould: folders that the user made read-only go, what others have in a folder that was moved there stays.
-func TestCleaningUpRemovesWhatTheUserCould(t *testing.T) {
+// TestCleanupHasOnlyTheRightsOfTheTasksUser: folders that the user made read-only go, what others have in a folder that was moved there stays.
+func TestCleanupHasOnlyTheRightsOfTheTasksUser(t *testing.T) {
 	t.Parallel()
 	nobody, _ := asRoot(t)
 	b := newBench(t, func(c *Config) { c.RunAs = "nobody" })
@@ -22,7 +22,7 @@ func TestCleaningUpRemovesWhatTheUserCould(t *testing.T) {
 		t.Fatal(err)
 	}
 	x, e := b.run(script("mv " + box + " ."))
-	dir := b.r.preparer.paths(x).Dir
+	dir := b.r.cfg.paths(x).Dir
 	if _, err := os.Stat(dir + "/box/root/file"); err != nil {
 		t.Fatalf("%v %+v", err, e.Outcome)
 	}

@@ -23,7 +23,7 @@ func TestScriptRunsWithOutputAndLogs(t *testing.T) {
 	if e.Outcome.End != task.EndExited || e.Outcome.ExitCode != 0 {
 		t.Fatalf("outcome %+v", e.Outcome)
 	}
-	dir := b.r.preparer.paths(x).Dir
+	dir := b.r.cfg.paths(x).Dir
 	if got, want := b.log(x, "stdout"), "hello\n"+dir+"\n0022\n"; got != want {
 		t.Errorf("stdout %q, want %q", got, want)
 	}
@@ -112,7 +112,7 @@ func TestCommandsHaveTheUmaskOfTheNode(t *testing.T) {
 	}
 }
 
-// A POSIX shell for run, none for command.
+// `run` uses a POSIX shell, and `command` uses no shell.
 func TestQuoting(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -171,7 +171,7 @@ func TestScriptsWithForeignLineEnds(t *testing.T) {
 	}
 }
 
-// What cannot start says so, and is tried elsewhere.
+// A command that cannot start is reported with the reason.
 func TestStartFailures(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -227,7 +227,7 @@ func TestStartFailures(t *testing.T) {
 	}
 }
 
-// Documented values, whatever the node was started with.
+// A task gets the documented environment, whatever environment the node has.
 func TestEnvironmentOfATask(t *testing.T) {
 	t.Setenv("SECRET_OF_THE_NODE", "x")
 	t.Setenv("LANG", "de_DE@euro")
@@ -248,7 +248,7 @@ func TestEnvironmentOfATask(t *testing.T) {
 		name, value, _ := strings.Cut(strings.TrimSpace(line), "=")
 		got[name] = value
 	}
-	p := b.r.preparer.paths(x)
+	p := b.r.cfg.paths(x)
 	for name, want := range map[string]string{
 		"LANJOBS": "1", "LANJOBS_JOB_ID": "j000001", "LANJOBS_JOB_NAME": "test", "LANJOBS_STAGE": "main", "LANJOBS_SHARD": "1", "LANJOBS_SHARDS": "2",
 		"LANJOBS_ITEM": "in/b.tar.gz", "LANJOBS_ITEM_NAME": "b.tar.gz", "LANJOBS_ITEM_STEM": "b.tar", "LANJOBS_ITEM_DIR": "in",
@@ -436,7 +436,7 @@ func TestOutOfMemory(t *testing.T) {
 	}
 }
 
-// Nothing that one attempt leaves in the environment of the next: fresh directory, signals at their defaults, no open files.
+// Each attempt gets a new directory and default signal handlers, and inherits no open files.
 func TestNextAttemptStartsFresh(t *testing.T) {
 	inherited, err := unix.Dup(0) // not closed on exec, as a careless parent may leave it
 	if err != nil {

@@ -6,10 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"lanjobs/task"
 	"lanjobs/task/bell"
@@ -28,13 +32,10 @@ type Config struct {
 	// NodeDir is the data folder of the node, with the socket for lanjobs commands in a task; "" if there is none.
 	NodeDir  string
 	NodeName string
-	NodeID   task.NodeID
-	Clock    task.Clock // nil = the system's clock, which guards always use
+	Clock    task.Clock // if nil, the system clock is used
 	Log      *slog.Logger
 	Backend  endpoint.Backend  // answers the requests of tasks
-	Carrier  workspace.Carrier // moves their files
-	// GuardArgs is the hidden subcommand that calls GuardMain; "guard" if empty.
-	GuardArgs []string
+	Carrier  workspace.Carrier // transfers the input and result files of tasks
 	// GuardIdle is how long a guard without tasks waits for a node before it exits; 1 minute if 0.
 	GuardIdle time.Duration
 	// RunAs is the user of tasks whose job names none; "" = the node's own. Jobs may name the users in AllowUsers. users.Check says whether
@@ -44,13 +45,17 @@ type Config struct {
 	// NormalPriority runs commands with the priority of the node. By default it is lower, so that tasks do not slow down a person who works
 	// at this machine.
 	NormalPriority bool
-	// DisksReady is how long after boot a missing folder may still be mounted, so that a job is tried again instead of failing; 5 minutes
-	// if 0, negative = never.
+	// DisksReady is how long after boot the machine may still be mounting disks. During this time a job with a missing folder is retried
+	// instead of failing. The default is 5 minutes, and a negative value disables the retries.
 	DisksReady time.Duration
 	// NoCgroups disables the use of control groups.
 	NoCgroups bool
-	// LogKeepBytes bounds the size of the logs of ended attempts. The oldest are removed. 1 GiB if 0.
-	LogKeepBytes int64
+
+	sockets string // the folder of sockets; set by Open
+}
+
+func (c *Config) paths(x task.ExecutionID) files.Paths {
+	return files.AttemptPaths(c.Dir, c.sockets, x)
 }
 
 // Validate returns all errors in a configuration at once.
@@ -62,8 +67,8 @@ func (c Config) Validate() error {
 	if !filepath.IsAbs(c.Exe) {
 		errs = append(errs, fmt.Errorf("binary %q is not an absolute path", c.Exe))
 	}
-	if c.LogKeepBytes < 0 || c.GuardIdle < 0 {
-		errs = append(errs, errors.New("log limits and guard idle time cannot be negative"))
+	if c.GuardIdle < 0 {
+		errs = append(errs, errors.New("the idle time of the guard cannot be negative"))
 	}
 	return errors.Join(errs...)
 }
@@ -71,14 +76,15 @@ func (c Config) Validate() error {
 // Runner runs attempts on this machine. It implements worker.Runner. The package comment describes the states of attempts and what happens
 // on failures.
 type Runner struct {
-	cfg      Config
+	cfg      *Config
 	clock    task.Clock
 	log      *slog.Logger
 	preparer preparer
 	guards   guards
 	cleaner  cleaner
 	backstop backstop
-	exits    exitQueue
+	ended    bell.Queue[*attempt] // ended attempts that have not been passed to the worker yet
+	exits    chan Exit
 	held     []Held
 
 	ctx    context.Context // canceled by Close; ends all goroutines
@@ -87,12 +93,9 @@ type Runner struct {
 
 	mu       sync.Mutex
 	attempts map[task.ExecutionID]*attempt
-	links    map[string]*link // to running guards, by guard id
+	links    map[string]*link // connections to the running guards, by guard id
 	closed   bool
 }
-
-// exitsWaiting is the buffer size of the channel that Runner.Exits returns.
-const exitsWaiting = 64
 
 // Open continues the work of an earlier run of the node: it connects to the guards of running attempts, kills processes without a guard,
 // and prepares ended attempts for Exits. When it returns, no old process runs except those of attempts in Held.
@@ -100,39 +103,33 @@ func Open(ctx context.Context, cfg Config) (*Runner, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
-	cfg = cfg.withDefaults()
+	cfg.Clock = cmp.Or(cfg.Clock, sysclock.New())
+	cfg.Log = cmp.Or(cfg.Log, slog.New(slog.DiscardHandler))
+	cfg.DisksReady = cmp.Or(cfg.DisksReady, 5*time.Minute)
+	cfg.GuardIdle = cmp.Or(cfg.GuardIdle, time.Minute)
 	ctx, cancel := context.WithCancel(ctx)
-	others := &setup.OtherUsers{Exe: cfg.Exe, Args: cfg.GuardArgs, Clock: cfg.Clock}
+	others := &setup.OtherUsers{Exe: cfg.Exe, Clock: cfg.Clock}
 	r := &Runner{
-		cfg: cfg, clock: cfg.Clock, log: cfg.Log, ctx: ctx, cancel: cancel,
-		preparer: preparer{cfg: cfg, base: setup.BaseEnv(os.Getenv), others: others},
-		guards:   guards{cfg: cfg, groups: limitsHere(cfg)},
-		exits:    exitQueue{out: make(chan Exit, exitsWaiting), wake: make(chan struct{}, 1)},
+		cfg: &cfg, clock: cfg.Clock, log: cfg.Log, ctx: ctx, cancel: cancel,
+		preparer: preparer{cfg: &cfg, base: setup.BaseEnv(os.Getenv), others: others},
+		guards:   guards{cfg: &cfg, groups: limitsHere(cfg)},
+		exits:    make(chan Exit, 64), // when this channel is full, ended attempts wait in Runner.ended
 		attempts: map[task.ExecutionID]*attempt{}, links: map[string]*link{},
 	}
-	r.backstop = backstop{runner: r, notes: newDeadlineNotes(cfg.Dir), wake: make(chan struct{}, 1)}
-	r.cleaner = cleaner{dir: cfg.Dir, keepLogs: cfg.LogKeepBytes, running: func(x task.ExecutionID) bool { return r.untilEnd(x) != nil }, others: others,
-		clock: cfg.Clock, log: cfg.Log, wake: make(chan struct{}, 1)}
+	r.backstop = backstop{runner: r, notes: newDeadlineNotes(cfg.Dir, cfg.Log), wake: make(chan struct{}, 1)}
+	r.cleaner = cleaner{cfg: &cfg, running: func(x task.ExecutionID) bool { return r.untilEnd(x) != nil }, others: others}
+	r.cleaner.trash.Handle = func(xs []task.ExecutionID) { r.cleaner.clean(ctx, xs) }
+	opening, opened := context.WithCancel(ctx)
+	defer opened()
+	r.ended.Handle = func(ended []*attempt) {
+		<-opening.Done() // leftover processes must be dead before their attempts are reported
+		r.deliver(ended)
+	}
+	r.wg.Go(func() { EndOverdue(opening, cfg.Dir, r.clock, r.log) })
 	if err := r.open(); err != nil {
 		return nil, errors.Join(err, r.Close())
 	}
 	return r, nil
-}
-
-func (c Config) withDefaults() Config {
-	if c.Clock == nil {
-		c.Clock = sysclock.New()
-	}
-	if c.Log == nil {
-		c.Log = slog.New(slog.DiscardHandler)
-	}
-	if len(c.GuardArgs) == 0 {
-		c.GuardArgs = []string{"guard"}
-	}
-	c.DisksReady = cmp.Or(c.DisksReady, 5*time.Minute)
-	c.GuardIdle = cmp.Or(c.GuardIdle, time.Minute)
-	c.LogKeepBytes = cmp.Or(c.LogKeepBytes, 1<<30)
-	return c
 }
 
 func (r *Runner) open() error {
@@ -145,7 +142,7 @@ func (r *Runner) open() error {
 	if err != nil {
 		return err
 	}
-	r.preparer.sockets, r.guards.sockets, r.cleaner.sockets = sockets, sockets, sockets
+	r.cfg.sockets = sockets
 	if err := os.MkdirAll(filepath.Join(sockets, files.NewSockets), 0o700); err != nil {
 		return err
 	}
@@ -160,25 +157,19 @@ func (r *Runner) open() error {
 			}
 		}
 	}
-	r.wg.Go(func() { r.backstop.notes.run(r.ctx, r.log) })
-	opening, opened := context.WithCancel(r.ctx)
-	defer opened()
-	r.wg.Go(func() { EndOverdue(opening, r.cfg.Dir, r.clock, r.log) })
 	ids, err := r.guards.known()
 	if err != nil {
 		return err
 	}
-	var met sync.WaitGroup // all guards at once, so that one that hangs does not delay the others
-	errs := make([]error, len(ids))
-	for i, id := range ids {
-		met.Go(func() { errs[i] = r.takeOver(id) })
+	var takeOvers errgroup.Group // in parallel, so that a guard that hangs does not delay the others
+	for _, id := range ids {
+		takeOvers.Go(func() error { return r.takeOver(id) })
 	}
-	met.Wait()
-	if err := errors.Join(errs...); err != nil {
+	if err := takeOvers.Wait(); err != nil {
 		return err
 	}
 	// Kill every process that was started from this folder and belongs to no attempt of a running guard.
-	untilNone(r.clock, r.log, func() (int, error) { return killStrays(files.MarkPrefix(r.cfg.Dir), r.cleaner.running) })
+	killUntilNone(r.clock, r.log, func() (int, error) { return killStrays(files.MarkPrefix(r.cfg.Dir), r.cleaner.running) })
 	r.guards.groups.RemoveDead()
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -188,16 +179,14 @@ func (r *Runner) open() error {
 	for _, a := range r.attempts {
 		r.held = append(r.held, Held{Assignment: a.assignment, Deadlines: a.deadlines, Running: !a.ended || a.hasResults()})
 	}
-	r.wg.Go(func() { r.exits.run(r.ctx, r.exitOf) })
 	r.wg.Go(r.backstop.run)
-	r.wg.Go(func() { r.cleaner.run(r.ctx) })
-	bell.Wake(r.backstop.wake)
+	r.wg.Go(r.cleaner.removeOldLogs)
 	return nil
 }
 
 // Exits returns the channel that reports each ended attempt once. After a restart of the node it reports again those that were not
 // forgotten.
-func (r *Runner) Exits() <-chan Exit { return r.exits.out }
+func (r *Runner) Exits() <-chan Exit { return r.exits }
 
 // Held returns the attempts that Open found. Requests of their tasks are not answered before Resume is called.
 func (r *Runner) Held() []Held { return r.held }
@@ -222,14 +211,9 @@ func (r *Runner) Resume() {
 // KillAll kills all attempts at once.
 func (r *Runner) KillAll() {
 	r.mu.Lock()
-	var running []task.ExecutionID
-	for x, a := range r.attempts {
-		if !a.ended {
-			running = append(running, x)
-		}
-	}
+	all := slices.Collect(maps.Keys(r.attempts))
 	r.mu.Unlock()
-	for _, x := range running {
+	for _, x := range all {
 		r.Stop(x, task.StopShutdown, 0)
 	}
 }
@@ -257,7 +241,11 @@ func (r *Runner) Close() error {
 		e.Close()
 	}
 	r.preparer.others.Close()
+	<-r.ended.Idle() // wait for this queue first, because it adds goroutines to wg
 	r.wg.Wait()
+	<-r.backstop.notes.writes.Idle()
+	<-r.cleaner.trash.Idle()
+	r.cleaner.clearing.Wait()
 	return nil
 }
 
@@ -290,12 +278,12 @@ func GuardMain(args []string) int {
 type Exit struct {
 	Assignment task.Assignment
 	Outcome    task.Outcome
-	Outputs    []task.KV // from its LANJOBS_OUTPUT file if it succeeded
+	Outputs    []task.KV // the values in the LANJOBS_OUTPUT file of a successful task
 }
 
 // Held is an attempt that the runner found after a restart of the node.
 type Held struct {
 	Assignment task.Assignment
 	Deadlines  task.Deadlines
-	Running    bool // or its results are being saved
+	Running    bool // the task still runs, or its results are being saved
 }

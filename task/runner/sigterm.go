@@ -10,8 +10,8 @@ import (
 	"lanjobs/task"
 )
 
-// HandlesSIGTERM reports whether the process of an attempt handles SIGTERM, so that it can finish or save its work. It returns false on
-// systems other than Linux, which do not provide this information. An attempt that still fetches its files can stop in order, too.
+// HandlesSIGTERM reports whether the process of an attempt handles SIGTERM, so that it can save its work. Only Linux provides this
+// information. It also returns true for an attempt that is still downloading its files, which has no work to lose.
 func (r *Runner) HandlesSIGTERM(x task.ExecutionID) bool {
 	r.mu.Lock()
 	pid, fetching := 0, false

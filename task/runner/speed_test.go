@@ -23,7 +23,7 @@ func BenchmarkAttempts(b *testing.B) {
 		for _, groups := range []bool{true, false} {
 			b.Run(fmt.Sprintf("%s/cgroups=%t", spec.name, groups), func(b *testing.B) {
 				h := newBench(b, func(c *Config) { c.NoCgroups = !groups })
-				h.run(spec.spec) // the guard's own start is not meant
+				h.run(spec.spec) // start the guard before the measurement
 				slots := make(chan struct{}, 16)
 				h.onExit = func(e Exit) {
 					if e.Outcome.ExitCode != 0 {

@@ -100,7 +100,7 @@ until [ -s "$OUT/ticks" ]; do sleep 0.01; done
 }
 
 // Killing one attempt spares the processes of another, even if the guard has adopted orphans of both.
-func TestNeighboursDaemonLives(t *testing.T) {
+func TestDaemonOfAnotherAttemptSurvives(t *testing.T) {
 	t.Parallel()
 	bothWays(t, func(t *testing.T, change func(*Config)) {
 		b := newBench(t, change)
@@ -127,7 +127,7 @@ read x < "$OUT/gate"`)
 }
 
 // An attempt ends when its main process does, even if child processes remain.
-func TestEndsWithItsOwnProcess(t *testing.T) {
+func TestAttemptEndsWithItsMainProcess(t *testing.T) {
 	t.Parallel()
 	bothWays(t, func(t *testing.T, change func(*Config)) {
 		b := newBench(t, change)
@@ -153,7 +153,7 @@ func TestEndsWithItsOwnProcess(t *testing.T) {
 
 // A stranger that holds the output pipe, which no search can connect with the attempt, delays its end by a moment only; what
 // was written before is kept.
-func TestStrangerHoldsThePipe(t *testing.T) {
+func TestUnrelatedProcessHoldsTheOutputPipe(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
 	spec, out := withOut(b, `echo $$ > "$OUT/pid"; read x < "$OUT/gate"; yes line | head -n 5000; exit 4`)
@@ -281,7 +281,7 @@ func TestDeadlines(t *testing.T) {
 	soonDead(t, stamps, later.Kill)
 }
 
-func TestManyAtOnceEndOnce(t *testing.T) {
+func TestConcurrentAttemptsEndExactlyOnce(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
 	var xs []task.ExecutionID
@@ -307,7 +307,7 @@ func TestManyAtOnceEndOnce(t *testing.T) {
 }
 
 // The guard itself told to end, as at a shutdown of the machine: everything is told to stop, with the job's own grace.
-func TestGuardToldToEnd(t *testing.T) {
+func TestSIGTERMToTheGuardStopsAllTasks(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
 	spec, out := withOut(b, `trap 'cat "$LANJOBS_STOP"; exit 5' TERM; echo > "$OUT/ready"; while :; do sleep 0.01 || :; done`)

@@ -18,7 +18,7 @@ import (
 
 func (b *bench) client(x task.ExecutionID) *client.Client {
 	b.tb.Helper()
-	p := b.r.preparer.paths(x)
+	p := b.r.cfg.paths(x)
 	c, err := client.New(func(name string) string {
 		return map[string]string{"LANJOBS_SOCKET": p.Socket, "LANJOBS_STOP": p.Stop}[name]
 	}, sysclock.New())
@@ -93,7 +93,7 @@ func TestTaskClient(t *testing.T) {
 	}
 }
 
-// The helper repeats while there is no leader, and while the node itself is away; not into the end of the lease.
+// The client retries while the leader or the node is unavailable, but stops before the lease ends.
 func TestTaskClientRepeats(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)

@@ -17,7 +17,7 @@ import (
 	"lanjobs/task/runner/users"
 )
 
-// asRoot skips where nobody can become somebody else, and gives two users that every Linux has.
+// asRoot skips the test unless it runs as root. It returns two users that every Linux system has.
 func asRoot(t *testing.T) (one, other *users.User) {
 	t.Helper()
 	if os.Getuid() != 0 {
@@ -39,8 +39,7 @@ func asking(name, text string) *task.Spec {
 	return job(func(s *task.StageSpec) { s.Run, s.User = text, name })
 }
 
-// TestAttemptsRunAsAnotherUser: everything that belongs to an attempt is that user's, nothing of the node's is, and what it does
-// with its socket and files works as ever.
+// The task's user owns the attempt's files and none of the node's, and can use the task's socket.
 func TestAttemptsRunAsAnotherUser(t *testing.T) {
 	t.Parallel()
 	asRoot(t)
@@ -75,7 +74,7 @@ printf saved | api checkpoint -T - >/dev/null && cat "$LANJOBS_CHECKPOINT"`
 		if !slices.Equal(e.Outputs, []task.KV{{Name: "n", Value: "42"}}) {
 			t.Errorf("as %s: outputs %v", n, e.Outputs)
 		}
-		dir := b.r.preparer.paths(x).Dir
+		dir := b.r.cfg.paths(x).Dir
 		b.r.Forget(x)
 		b.until("its private directory is removed", func() bool { _, err := os.Stat(dir); return os.IsNotExist(err) })
 	}
@@ -107,8 +106,8 @@ func TestUserThatIsNotAllowedIsUnmet(t *testing.T) {
 	}
 }
 
-// TestRootDoesNothingForATaskThatItsUserMayNot: reading files of variables, and writing the job's files into a directory of choice.
-func TestRootDoesNothingForATaskThatItsUserMayNot(t *testing.T) {
+// TestSetupHasOnlyTheRightsOfTheTasksUser: reading files of variables, and writing the job's files into a directory of choice.
+func TestSetupHasOnlyTheRightsOfTheTasksUser(t *testing.T) {
 	t.Parallel()
 	asRoot(t)
 	b := newBench(t, func(c *Config) { c.RunAs = "nobody" })
@@ -158,7 +157,7 @@ func TestRootDoesNothingForATaskThatItsUserMayNot(t *testing.T) {
 	}
 }
 
-// TestTaskOfAnotherUserIsStopped: the guard's word reaches it, its reason can be read, and what ignores it is killed.
+// A task of another user gets SIGTERM, can read its stop file, and is killed if it ignores the signal.
 func TestTaskOfAnotherUserIsStopped(t *testing.T) {
 	t.Parallel()
 	asRoot(t)
@@ -176,8 +175,8 @@ func TestTaskOfAnotherUserIsStopped(t *testing.T) {
 	b.nothingLeft(x)
 }
 
-// TestReattachedEndpointIsStillItsUsers: the next agent opens the socket again for the same user.
-func TestReattachedEndpointIsStillItsUsers(t *testing.T) {
+// TestEndpointKeepsItsOwnerAfterARestart: the next agent opens the socket again for the same user.
+func TestEndpointKeepsItsOwnerAfterARestart(t *testing.T) {
 	t.Parallel()
 	nobody, _ := asRoot(t)
 	b := newBench(t, func(c *Config) { c.RunAs = "nobody" })
@@ -188,11 +187,11 @@ func TestReattachedEndpointIsStillItsUsers(t *testing.T) {
 	}
 	b.cfg.RunAs = "" // what runs keeps its user
 	b.open()
-	info, err := os.Stat(b.r.preparer.paths(x).Socket)
+	info, err := os.Stat(b.r.cfg.paths(x).Socket)
 	if err != nil || info.Sys().(*syscall.Stat_t).Uid != nobody.UID {
 		t.Errorf("%+v, %v", info, err)
 	}
-	if err := os.WriteFile(filepath.Join(b.r.preparer.paths(x).Dir, "go"), nil, 0o644); err != nil {
+	if err := os.WriteFile(filepath.Join(b.r.cfg.paths(x).Dir, "go"), nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
 	if e := b.exit(x); b.log(x, "stdout") != "up\nheard\n" {
@@ -233,7 +232,7 @@ func TestUsersAreCheckedBeforeTheNodeStarts(t *testing.T) {
 	}
 }
 
-// TestPrivateDirectoryIsNew: whoever ran before, nobody else can own or have opened what an attempt runs in.
+// Each attempt gets a new directory, which no earlier task can own or have open.
 func TestPrivateDirectoryIsNew(t *testing.T) {
 	t.Parallel()
 	asRoot(t)
@@ -273,7 +272,7 @@ func TestEnvFileThroughAnotherProcess(t *testing.T) {
 	}
 }
 
-// TestProgramsAreLookedUpAsTheirUser: a folder that the user may not enter hides nothing behind it on the PATH, and tells nothing.
+// The search on PATH skips a folder that the task's user may not enter, and reveals nothing about it.
 func TestProgramsAreLookedUpAsTheirUser(t *testing.T) {
 	t.Parallel()
 	asRoot(t)

@@ -15,10 +15,10 @@ import (
 	"lanjobs/task/runner/files"
 )
 
-// nodeGroup is the group into which the node moves itself and its guards.
+// nodeGroup is the control group into which the node moves itself and its guards.
 const nodeGroup = "lanjobs-node"
 
-// OpenBase finds the group in which guards create theirs, and enables limits for groups below it.
+// OpenBase finds the parent of the control groups that guards create, and enables resource limits below it.
 //
 // The kernel allows limits below a group only while the group itself contains no process. So lanjobs needs a group that it may empty: one
 // that systemd has delegated, or one in which only lanjobs runs. The unit of a service should have Delegate=yes and, with systemd 254 or
@@ -31,14 +31,14 @@ func OpenBase() Base {
 	}
 	b := Base{Dir: own}
 	if parent := filepath.Dir(own); filepath.Base(own) == nodeGroup || !systemdUnit(own) && delegated(parent) {
-		b.Dir = parent // the parent of a unit belongs to systemd
+		b.Dir = parent // the parent control group was delegated to lanjobs
 	}
-	b.takeControllers(own)
+	b.enableControllers(own)
 	return b
 }
 
-// takeControllers enables the controllers for the groups that guards will create.
-func (b *Base) takeControllers(own string) {
+// enableControllers enables the controllers for the groups that guards will create.
+func (b *Base) enableControllers(own string) {
 	usable := intersect(limitControllers, words(filepath.Join(b.Dir, "cgroup.controllers")))
 	if len(usable) == 0 {
 		b.Why = "cgroup v2 has no controllers here (memory, cpu, pids)"
@@ -49,7 +49,7 @@ func (b *Base) takeControllers(own string) {
 		if b.Why = b.vacate(own); b.Why != "" {
 			return
 		}
-		b.Why = takeEach(down, usable)
+		b.Why = enableEach(down, usable)
 		b.Controllers = intersect(usable, words(down))
 	}
 	if b.Why == "" && len(b.Controllers) < len(limitControllers) {
@@ -57,7 +57,7 @@ func (b *Base) takeControllers(own string) {
 	}
 }
 
-func takeEach(down string, controllers []string) (why string) {
+func enableEach(down string, controllers []string) (why string) {
 	for _, c := range controllers {
 		if err := os.WriteFile(down, []byte("+"+c), 0); err != nil {
 			why = fmt.Sprintf("%s: +%s: %v", down, c, files.Reason(err))
@@ -66,10 +66,11 @@ func takeEach(down string, controllers []string) (why string) {
 	return why
 }
 
-// vacate moves all processes out of the group itself. It returns the reason if it cannot.
+// vacate moves all processes from the base control group into a subgroup, which the kernel requires for limits. It returns the reason if
+// that fails.
 func (b *Base) vacate(own string) (why string) {
 	if _, err := os.Stat(filepath.Join(b.Dir, "cgroup.type")); errors.Is(err, fs.ErrNotExist) {
-		return "" // the root of all groups may have processes
+		return "" // the root control group may contain processes
 	}
 	if b.Dir != own {
 		return "" // lanjobs owns this group, and this process is in a group below it
@@ -84,7 +85,7 @@ func (b *Base) vacate(own string) (why string) {
 	moved, why := moveAll(own, leaf)
 	if why != "" {
 		for _, pid := range moved {
-			_ = os.WriteFile(filepath.Join(own, "cgroup.procs"), []byte(pid), 0)
+			_ = write(own, "cgroup.procs", pid)
 		}
 		_ = unix.Rmdir(leaf)
 	}
@@ -94,7 +95,7 @@ func (b *Base) vacate(own string) (why string) {
 // moveAll moves the processes of a group if all of them run lanjobs. It moves no other programs, such as the shell from which a person
 // started the node.
 func moveAll(from, to string) (moved []string, why string) {
-	for range 10 { // repeat, because one of them may have forked in the meantime
+	for range 10 { // repeat, because a process may fork while the others are moved
 		pids := words(filepath.Join(from, "cgroup.procs"))
 		if len(pids) == 0 {
 			return moved, ""
@@ -103,7 +104,7 @@ func moveAll(from, to string) (moved []string, why string) {
 			if !ourProgram(pid) {
 				return moved, "other programs run in its control group " + from
 			}
-			err := os.WriteFile(filepath.Join(to, "cgroup.procs"), []byte(pid), 0)
+			err := write(to, "cgroup.procs", pid)
 			if err != nil && !errors.Is(err, syscall.ESRCH) {
 				return moved, fmt.Sprintf("cannot move process %s to %s: %v", pid, to, files.Reason(err))
 			}
@@ -124,7 +125,7 @@ func systemdUnit(dir string) bool {
 	return slices.Contains([]string{".service", ".scope", ".slice"}, filepath.Ext(dir))
 }
 
-// delegated reports whether systemd has delegated a group, which it marks with an attribute.
+// delegated reports whether systemd lets a service manage a control group. systemd marks such a group with an extended attribute.
 func delegated(dir string) bool {
 	for _, name := range []string{"user.delegate", "trusted.delegate"} {
 		var value [8]byte
@@ -135,15 +136,12 @@ func delegated(dir string) bool {
 	return false
 }
 
-// RemoveDead removes the empty groups of dead guards. A running guard holds a lock on its own group.
+// RemoveDead removes the empty control groups of dead guards. It skips the groups of running guards, which are locked.
 func (b Base) RemoveDead() {
 	if b.Dir == "" {
 		return
 	}
-	groups, err := filepath.Glob(filepath.Join(b.Dir, cgroupPrefix+"*"))
-	if err != nil {
-		return
-	}
+	groups, _ := filepath.Glob(filepath.Join(b.Dir, cgroupPrefix+"*")) // fails only for an invalid pattern
 	for _, dir := range groups {
 		if filepath.Base(dir) == nodeGroup {
 			continue
@@ -152,25 +150,26 @@ func (b Base) RemoveDead() {
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
-		removeEmpty(dir)
+		removeGroups(dir, false)
 		if lock >= 0 {
 			_ = unix.Close(lock)
 		}
 	}
 }
 
-// removeEmpty removes a guard's group and those of its attempts, except groups that still contain processes.
-func removeEmpty(dir string) {
+// removeGroups removes the control groups of a guard and its attempts, and reports whether they are gone. A group that contains processes
+// cannot be removed. If kill is set, these processes are killed first.
+func removeGroups(dir string, kill bool) bool {
 	subs, err := os.ReadDir(dir)
-	if err != nil {
-		return
-	}
 	for _, s := range subs {
-		if s.IsDir() {
-			_ = unix.Rmdir(filepath.Join(dir, s.Name()))
+		if sub := filepath.Join(dir, s.Name()); s.IsDir() {
+			if kill {
+				_ = write(sub, "cgroup.kill", "1")
+			}
+			_ = unix.Rmdir(sub)
 		}
 	}
-	_ = unix.Rmdir(dir)
+	return err != nil || unix.Rmdir(dir) == nil
 }
 
 // lockDir locks a directory until the returned descriptor is closed. Child processes do not inherit it. With an error it returns -1.
@@ -186,14 +185,16 @@ func lockDir(dir string) (int, error) {
 	return fd, nil
 }
 
+// words returns the words in a file, or none if it cannot be read.
 func words(path string) []string {
-	text, err := os.ReadFile(path)
-	if err != nil {
-		return nil
-	}
+	text, _ := os.ReadFile(path)
 	return strings.Fields(string(text))
 }
 
 func intersect(a, b []string) []string {
 	return slices.DeleteFunc(slices.Clone(a), func(s string) bool { return !slices.Contains(b, s) })
+}
+
+func write(group, file, value string) error {
+	return os.WriteFile(filepath.Join(group, file), []byte(value), 0)
 }

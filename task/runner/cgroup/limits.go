@@ -9,22 +9,22 @@ import (
 // no resources, the scheduler counts defaults, but enforcing these could kill tasks that worked before.
 type Limits struct {
 	MilliCPU int `json:"milli_cpu,omitempty"` // thousandths of a processor
-	MemoryMB int `json:"memory_mb,omitempty"` // MiB; swap is not allowed in addition
+	MemoryMB int `json:"memory_mb,omitempty"` // memory limit in MiB; the task may not use swap
 }
 
 // maxProcesses is how many processes and threads an attempt with limits may have. Only a fork bomb needs more.
 const maxProcesses = 16384
 
-// Values of NodeInfo.Limits.
+// These texts tell users whether a machine enforces resource limits (NodeInfo.Limits).
 const (
 	limitsEnforced    = "cgroup"
 	limitsNotEnforced = "not enforced: "
 )
 
-// Base is the group in which guards create their control groups, and what these can limit.
+// Base describes the parent of the control groups that guards create, and the resources that it can limit.
 type Base struct {
-	Dir         string   // "" = none
-	Controllers []string // the usable ones of limitControllers
+	Dir         string   // path of the control group, or "" if the system has none
+	Controllers []string // the usable controllers among memory, cpu and pids
 	Why         string   // why some or all controllers cannot be used
 }
 

@@ -14,8 +14,8 @@ import (
 	"lanjobs/task/runner/files"
 )
 
-// Take returns a new group with limits. If there are none to set, it returns a group of the pool, which may be nil. If the limits cannot be
-// set, it returns an error and a group without limits.
+// Take returns a control group for a command. It creates a new group if there are limits to set, and otherwise reuses one. The group may be
+// nil. If the limits cannot be set, Take returns an error and a group without limits.
 func (p *Pool) Take(l Limits) (*Group, error) {
 	if p == nil || !p.limited || l == (Limits{}) {
 		return p.get(), nil
@@ -36,14 +36,14 @@ func (p *Pool) makeLimited(l Limits) (*Group, error) {
 	dir := p.Dir + limitedSuffix
 	switch err := os.Mkdir(dir, 0o755); {
 	case err == nil:
-		if why := takeEach(filepath.Join(dir, "cgroup.subtree_control"), words(filepath.Join(dir, "cgroup.controllers"))); why != "" {
+		if why := enableEach(filepath.Join(dir, "cgroup.subtree_control"), words(filepath.Join(dir, "cgroup.controllers"))); why != "" {
 			return nil, errors.Join(errors.New(why), unix.Rmdir(dir))
 		}
 	case !errors.Is(err, fs.ErrExist):
 		return nil, err
 	}
 	p.made++
-	s, err := makeSlot(filepath.Join(dir, "c"+strconv.Itoa(p.made)))
+	s, err := makeGroup(filepath.Join(dir, "c"+strconv.Itoa(p.made)))
 	if err != nil {
 		return nil, err
 	}
@@ -59,17 +59,15 @@ func (p *Pool) makeLimited(l Limits) (*Group, error) {
 func (s *Group) OomKilled() int {
 	fields := words(filepath.Join(s.dir, "memory.events"))
 	if i := slices.Index(fields, "oom_kill"); i >= 0 && i+1 < len(fields) {
-		n, err := strconv.Atoi(fields[i+1])
-		if err == nil {
-			return n
-		}
+		n, _ := strconv.Atoi(fields[i+1])
+		return n
 	}
 	return 0
 }
 
 func (s *Group) limit(l Limits) error {
 	set := func(file, value string, must bool) error {
-		err := os.WriteFile(filepath.Join(s.dir, file), []byte(value), 0)
+		err := write(s.dir, file, value)
 		if err != nil && (must || !errors.Is(err, fs.ErrNotExist)) {
 			return fmt.Errorf("%s: %w", file, files.Reason(err))
 		}
@@ -83,7 +81,7 @@ func (s *Group) limit(l Limits) error {
 			set("memory.oom.group", "1", false))
 	}
 	if l.MilliCPU > 0 && slices.Contains(has, "cpu") {
-		const period = 100_000 // µs
+		const period = 100_000 // the CPU quota applies to periods of this many microseconds
 		errs = append(errs, set("cpu.max", fmt.Sprintf("%d %d", max(l.MilliCPU*period/1000, 1000), period), true))
 	}
 	if slices.Contains(has, "pids") {

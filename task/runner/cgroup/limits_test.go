@@ -2,7 +2,7 @@ package cgroup
 
 import "testing"
 
-func TestWordsOfLimits(t *testing.T) {
+func TestDescriptionOfEnforcedLimits(t *testing.T) {
 	for _, c := range []struct {
 		b    Base
 		want string

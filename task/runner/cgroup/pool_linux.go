@@ -17,7 +17,7 @@ import (
 // it, even if a process changed its session, parent or environment, and one write kills all of it. Groups are reused, because creating and
 // removing one would cost more than a short task.
 //
-// A nil Pool and a nil Group are valid. Then processes are found only by searching.
+// A nil Pool and a nil Group are valid. The guard then finds a task's processes by searching the process list.
 type Pool struct {
 	Dir     string
 	lock    int  // descriptor that locks Dir while the guard runs
@@ -28,8 +28,8 @@ type Pool struct {
 	broken  bool
 }
 
-// The groups of a guard are in cgroupPrefix+id. Those of attempts with limits are in a separate group, because the kernel's accounting
-// slows down all processes in a group a little.
+// The control group of a guard is named cgroupPrefix plus its id. Attempts with limits run below a second group with limitedSuffix, because
+// the kernel's accounting slows down all processes in a group a little.
 const (
 	cgroupPrefix  = "lanjobs-"
 	limitedSuffix = "-limited"
@@ -37,12 +37,12 @@ const (
 
 type Group struct {
 	dir   string
-	FD    int // descriptor of the directory, for clone
+	FD    int // descriptor of the group's directory, used to start a process in the group
 	procs int // descriptor of cgroup.procs, kept open because Empty reads it at the end of every attempt
 	// killed groups are not reused: on some kernels (6.18) everything that starts in a group after a write to its cgroup.kill is killed
 	// too.
 	killed atomic.Bool
-	// Limits are set once. Such a group is not reused, because its counters belong to one attempt.
+	// Limits are the group's resource limits. A group with limits is not reused, because its counters belong to one attempt.
 	Limits Limits
 }
 
@@ -56,18 +56,18 @@ func Open(base, id string) *Pool {
 		}
 		base = own
 	}
-	p := &Pool{Dir: filepath.Join(base, cgroupPrefix+id), lock: -1}
+	p := &Pool{Dir: filepath.Join(base, cgroupPrefix+id)}
 	if !p.make() {
 		return nil
 	}
 	p.limited = len(intersect(limitControllers, words(filepath.Join(base, "cgroup.subtree_control")))) > 0
-	slot := p.get()
-	if slot == nil || !slot.works() {
-		p.Put(slot)
+	group := p.get()
+	if group == nil || !group.works() {
+		p.Put(group)
 		p.Close(func() {})
 		return nil
 	}
-	p.Put(slot)
+	p.Put(group)
 	return p
 }
 
@@ -93,7 +93,7 @@ func (p *Pool) make() bool {
 // works reports whether a process can be started in the group: the right to create a group does not include that. It waits for a child
 // itself, so it must run before the reaper starts.
 func (s *Group) works() bool {
-	if unix.Access(filepath.Join(s.dir, "cgroup.kill"), unix.W_OK) != nil { // since Linux 5.14
+	if unix.Access(filepath.Join(s.dir, "cgroup.kill"), unix.W_OK) != nil { // cgroup.kill exists since Linux 5.14
 		return false
 	}
 	pid, err := syscall.ForkExec("/bin/sh", []string{"sh", "-c", ":"}, &syscall.ProcAttr{Sys: &syscall.SysProcAttr{Setsid: true, UseCgroupFD: true, CgroupFD: s.FD}})
@@ -106,17 +106,12 @@ func (s *Group) works() bool {
 }
 
 func ownCgroup() (string, bool) {
-	mounts, err := os.ReadFile("/proc/self/mountinfo")
-	if err != nil {
-		return "", false
-	}
-	groups, err := os.ReadFile("/proc/self/cgroup")
-	if err != nil {
-		return "", false
-	}
+	// If either file cannot be read, no group is found.
+	mounts, _ := os.ReadFile("/proc/self/mountinfo")
+	groups, _ := os.ReadFile("/proc/self/cgroup")
 	for line := range strings.SplitSeq(string(mounts), "\n") {
 		before, after, _ := strings.Cut(line, " - ")
-		f := strings.Fields(before) // id, parent, device, root, mount point, …
+		f := strings.Fields(before) // the fields are mount id, parent id, device, root and mount point
 		if !strings.HasPrefix(after, "cgroup2 ") || len(f) < 5 {
 			continue
 		}
@@ -145,13 +140,13 @@ func (p *Pool) get() *Group {
 		p.free = p.free[:n-1]
 		return s
 	}
-	s, err := makeSlot(filepath.Join(p.Dir, "c"+strconv.Itoa(p.made)))
+	s, err := makeGroup(filepath.Join(p.Dir, "c"+strconv.Itoa(p.made)))
 	p.made++
 	p.broken = err != nil
 	return s
 }
 
-func makeSlot(dir string) (*Group, error) {
+func makeGroup(dir string) (*Group, error) {
 	if err := os.Mkdir(dir, 0o755); err != nil {
 		return nil, err
 	}
@@ -178,10 +173,10 @@ func (p *Pool) Put(s *Group) {
 		return
 	}
 	s.release()
-	_ = unix.Rmdir(s.dir) // fails if it still contains a process; Close tries again
+	_ = unix.Rmdir(s.dir) // fails if the group still contains a process; Close retries
 }
 
-// Refuse stops the use of groups for good. It is called if the system allows creating groups but not starting processes in them.
+// Refuse disables control groups for this guard. It is called if the system allows creating groups but not starting processes in them.
 func (p *Pool) Refuse() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -196,9 +191,7 @@ func (p *Pool) Close(pause func()) {
 		s.release()
 	}
 	Remove(p.Dir, pause)
-	if p.lock >= 0 {
-		_ = unix.Close(p.lock)
-	}
+	_ = unix.Close(p.lock)
 }
 
 func (s *Group) release() {
@@ -216,7 +209,7 @@ func (s *Group) Empty() bool {
 func (s *Group) Kill() {
 	if s != nil {
 		s.killed.Store(true)
-		_ = os.WriteFile(filepath.Join(s.dir, "cgroup.kill"), []byte("1"), 0)
+		_ = write(s.dir, "cgroup.kill", "1")
 	}
 }
 
@@ -226,26 +219,9 @@ func Remove(dir string, pause func()) {
 	if !strings.HasPrefix(filepath.Base(dir), cgroupPrefix) {
 		return
 	}
-	removeGroups(dir+limitedSuffix, pause)
-	removeGroups(dir, pause)
-}
-
-func removeGroups(dir string, pause func()) {
-	for range 200 {
-		subs, err := os.ReadDir(dir)
-		if err != nil {
-			return
+	for _, dir := range []string{dir + limitedSuffix, dir} {
+		for try := 0; try < 200 && !removeGroups(dir, true); try++ {
+			pause()
 		}
-		for _, s := range subs {
-			if s.IsDir() {
-				sub := filepath.Join(dir, s.Name())
-				_ = os.WriteFile(filepath.Join(sub, "cgroup.kill"), []byte("1"), 0)
-				_ = unix.Rmdir(sub)
-			}
-		}
-		if unix.Rmdir(dir) == nil {
-			return
-		}
-		pause()
 	}
 }

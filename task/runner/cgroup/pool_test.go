@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A folder stands for a control group: what is written is what the kernel's manual asks for.
+// An ordinary folder stands in for a control group. The values written to it must match the kernel's documentation.
 func TestLimitsAsWritten(t *testing.T) {
 	for _, c := range []struct {
 		has  string
@@ -108,7 +108,7 @@ func TestKilledGuardsGroup(t *testing.T) {
 	if _, err := lockDir(dir); err == nil {
 		t.Error("a living guard's group can be locked")
 	}
-	_ = unix.Close(probe.lock) // as its death does
+	_ = unix.Close(probe.lock) // release the lock, as the guard's death would
 	for _, s := range probe.free {
 		s.release()
 	}

@@ -14,31 +14,23 @@ import (
 	"lanjobs/task/client"
 )
 
-func (e *Endpoint) putOutput(w http.ResponseWriter, req *http.Request) error {
+func (e *Endpoint) putOutput(req *http.Request, body []byte) (any, error) {
 	request, err := requestID(req.Header)
 	if err != nil {
-		return err
-	}
-	body, err := readBody(w, req, task.MaxOutputBytes+1)
-	if err != nil {
-		return err
+		return nil, err
 	}
 	kv := task.KV{Name: req.PathValue("name"), Value: strings.TrimSuffix(string(body), "\n")}
 	if err := client.CheckOutput(kv); err != nil {
-		return err
+		return nil, err
 	}
 	e.SignOfLife()
-	if err := e.Backend.Output(req.Context(), e.Assignment, kv, request.Of([]byte(kv.Name), []byte(kv.Value))); err != nil {
-		return err
-	}
-	w.WriteHeader(http.StatusNoContent)
-	return nil
+	return nil, e.Backend.Output(req.Context(), e.Assignment, kv, request.Of([]byte(kv.Name), []byte(kv.Value)))
 }
 
 // getInputs returns outputs of an earlier stage, in shard order. Each line of a value becomes a line "shard TAB name TAB line". If the
 // request names one output, the line is the value alone; with ?missing=1 it is the shard alone. With Accept: application/json the answer is
 // a list of Input.
-func (e *Endpoint) getInputs(w http.ResponseWriter, req *http.Request) error {
+func (e *Endpoint) getInputs(req *http.Request) (any, error) {
 	stage, name := req.PathValue("stage"), req.PathValue("name")
 	if name == "" {
 		stage, name, _ = strings.Cut(stage, ".")
@@ -46,55 +38,47 @@ func (e *Endpoint) getInputs(w http.ResponseWriter, req *http.Request) error {
 	missing := req.URL.Query().Get("missing") == "1"
 	inputs, err := e.Backend.Inputs(req.Context(), e.Assignment, stage, name, missing)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if strings.Contains(req.Header.Get("Accept"), "application/json") {
-		return writeJSON(w, append([]task.Input{}, inputs...))
+		return append([]task.Input{}, inputs...), nil
 	}
-	return writeText(w, inputLines(inputs, name, missing))
+	return inputLines(inputs, name, missing), nil
 }
 
-func (e *Endpoint) getState(w http.ResponseWriter, req *http.Request) error {
+func (e *Endpoint) getState(req *http.Request) (any, error) {
 	key := req.PathValue("key")
 	value, version, err := e.Backend.StateGet(req.Context(), e.Assignment, key)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if version == 0 {
-		return task.NewProblem(task.ErrNotFound, fmt.Sprintf("the job has no state %q", key), "")
+		return nil, task.NewProblem(task.ErrNotFound, fmt.Sprintf("the job has no state %q", key), "")
 	}
-	w.Header().Set("ETag", client.ETag(version))
-	w.Header().Set("Content-Type", "application/octet-stream")
-	_, err = w.Write(value)
-	return err
+	return versioned{version, value}, nil
 }
 
-func (e *Endpoint) putState(w http.ResponseWriter, req *http.Request) error {
+func (e *Endpoint) putState(req *http.Request, value []byte) (any, error) {
 	ifVersion, err := parseIfMatch(req.Header)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	request, err := requestID(req.Header)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	key := req.PathValue("key")
 	if key == "" {
-		return task.NewProblem(task.ErrInvalid, "the key is empty", "PUT /v1/state/KEY")
+		return nil, task.NewProblem(task.ErrInvalid, "the key is empty", "PUT /v1/state/KEY")
 	}
 	if !utf8.ValidString(key) || strings.ContainsFunc(key, unicode.IsControl) {
-		return task.NewProblem(task.ErrInvalid, fmt.Sprintf("the key %.80q is not UTF-8 text without control characters", key), "")
-	}
-	value, err := readBody(w, req, task.MaxStateValueBytes)
-	if err != nil {
-		return err
+		return nil, task.NewProblem(task.ErrInvalid, fmt.Sprintf("the key %.80q is not UTF-8 text without control characters", key), "")
 	}
 	version, err := e.Backend.StatePut(req.Context(), e.Assignment, key, value, ifVersion, request.Of([]byte(key), value, []byte(req.Header.Get("If-Match")+req.Header.Get("If-None-Match"))))
 	if err != nil {
-		return err
+		return nil, err
 	}
-	w.Header().Set("ETag", client.ETag(version))
-	return writeJSON(w, map[string]uint64{"version": version})
+	return versioned{version, map[string]uint64{"version": version}}, nil
 }
 
 // inputLines returns the text form of inputs, see getInputs. It repeats shard and name for each line of a value, so that readers can split
@@ -116,8 +100,8 @@ func inputLines(inputs []task.Input, name string, missing bool) string {
 	return b.String()
 }
 
-// parseIfMatch returns the version in If-Match, which is 7 or "7". 0 means that the key must not exist, as does If-None-Match: *. Without
-// these headers it returns nil: any version.
+// parseIfMatch returns the version that a conditional write expects, from the If-Match header with or without quotes. Version 0 and
+// If-None-Match: * mean that the key must not exist. It returns nil if neither header is set.
 func parseIfMatch(h http.Header) (*uint64, error) {
 	match, none := h.Values("If-Match"), h.Values("If-None-Match")
 	text := strings.TrimSpace(strings.Join(match, ", "))
@@ -139,20 +123,16 @@ func parseIfMatch(h http.Header) (*uint64, error) {
 func requestID(h http.Header) (task.RequestID, error) {
 	id := task.RequestID(h.Get(task.HeaderRequestID))
 	if id != "" && !id.Valid() {
-		return "", task.NewProblem(task.ErrInvalid, fmt.Sprintf("%s must have at most %d letters, digits and signs", task.HeaderRequestID, task.MaxRequestID), "")
+		return "", task.NewProblem(task.ErrInvalid, fmt.Sprintf("%s must have at most %d letters, digits and punctuation marks", task.HeaderRequestID, task.MaxRequestID), "")
 	}
 	return id, nil
 }
 
-// postResults saves files of the task now. The body is a JSON list of their names in its directory.
-func (e *Endpoint) postResults(w http.ResponseWriter, req *http.Request) error {
-	body, err := readBody(w, req, 1<<20)
-	if err != nil {
-		return err
-	}
+// postResults saves result files while the task still runs. The body is a JSON list of file names in the task's directory.
+func (e *Endpoint) postResults(req *http.Request, body []byte) (any, error) {
 	var names []string
 	if json.Unmarshal(body, &names) != nil {
-		return task.NewProblem(task.ErrInvalid, "the body is not a JSON list of names", `as in ["out/a.png"]`)
+		return nil, task.NewProblem(task.ErrInvalid, "the body is not a JSON list of names", `for example ["out/a.png"]`)
 	}
 	saved := make(chan error, 1)
 	go func() { saved <- e.SaveResults(req.Context(), names) }()
@@ -160,7 +140,7 @@ func (e *Endpoint) postResults(w http.ResponseWriter, req *http.Request) error {
 		e.SignOfLife() // a task that waits for a slow network has not stalled
 		select {
 		case err := <-saved:
-			return err
+			return "", err
 		case <-e.Clock.After(time.Second / 2):
 		}
 	}

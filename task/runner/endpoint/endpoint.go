@@ -1,6 +1,7 @@
 package endpoint
 
 import (
+	"cmp"
 	"context"
 	"crypto/subtle"
 	"encoding/json"
@@ -25,17 +26,17 @@ type Config struct {
 	Clock       task.Clock
 	Log         *slog.Logger
 	Assignment  *task.Assignment
-	Info        *client.TaskInfo // must be complete when the task starts
+	Info        *client.TaskInfo // describes the task; the runner completes it before the task starts
 	Paths       files.Paths
 	Owner       files.Owner // the user that the task runs as
-	URL         string      // Windows: its address before the agent restarted, "" for a new task
+	URL         string      // on Windows, the endpoint's address before the node restarted; "" for a new task
 	Secret      string      // Windows: the token that requests must have
-	Resumed     bool        // the agent has restarted since the task started
+	Resumed     bool        // the node has restarted since the task started
 	SignOfLife  func()      // called when the task reports progress or saves a checkpoint, which its guard cannot see
 	SaveResults func(ctx context.Context, names []string) error
 }
 
-// Endpoint serves one running task. It belongs to the agent; after a restart the new agent opens it again at the same address.
+// Endpoint serves the HTTP requests of one running task. After a restart the node opens it again at the same address.
 type Endpoint struct {
 	Config
 	server *http.Server
@@ -46,14 +47,14 @@ type Endpoint struct {
 	saving   sync.Mutex // held while a checkpoint is written to disk
 	savedSeq uint64
 
-	ranging     sync.Mutex // held during a request about the range
-	rangeUnsure bool       // the leader may have accepted a cursor although its answer was lost
+	ranging     sync.Mutex // serializes the requests that read or change the shard's range
+	rangeUnsure bool       // the stored range may be outdated, because a response of the leader was lost
 
-	mu       sync.Mutex
-	closed   bool
-	conns    map[net.Conn]time.Duration // when each one became idle, by the awake clock; 0 = busy
-	telling  bool                       // progress was sent less than a second ago, so newer progress waits
-	progress *string
+	mu        sync.Mutex
+	closed    bool
+	conns     map[net.Conn]time.Duration // when each connection became idle, on the awake clock; 0 while it is busy
+	throttled bool                       // progress was sent less than a second ago, so newer progress waits
+	progress  *string
 }
 
 // Open starts to serve requests. On Windows it sets URL and Secret, which the task needs.
@@ -64,12 +65,12 @@ func Open(cfg Config) (*Endpoint, error) {
 		return nil, err
 	}
 	e.ctx, e.cancel = context.WithCancel(context.Background())
-	routes := sync.OnceValue(e.routes) // built at the first request, because most tasks send none
+	routes := sync.OnceValue(e.routes) // build the routes at the first request, because most tasks send none
 	e.server = &http.Server{
 		Handler: http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) { routes().ServeHTTP(w, req) }), ReadHeaderTimeout: time.Minute, ErrorLog: slog.NewLogLogger(cfg.Log.Handler(), slog.LevelDebug),
-		BaseContext: func(net.Listener) context.Context { return e.ctx }, ConnState: e.bound,
+		BaseContext: func(net.Listener) context.Context { return e.ctx }, ConnState: e.limitConns,
 	}
-	e.wg.Go(func() { _ = e.server.Serve(l) }) // returns after Close
+	e.wg.Go(func() { _ = e.server.Serve(l) }) // Serve returns when the endpoint is closed
 	return e, nil
 }
 
@@ -79,7 +80,7 @@ func (e *Endpoint) Close() {
 	e.closed = true
 	e.mu.Unlock()
 	e.cancel()
-	_ = e.server.Close() // its listener may be closed already
+	_ = e.server.Close() // the listener may already be closed
 	e.wg.Wait()
 }
 
@@ -87,9 +88,9 @@ func (e *Endpoint) Close() {
 // open: a task that never closes its connections must not block the others.
 const maxTaskConns = 128
 
-// bound limits the number of connections. If there are too many, it closes the one that was idle for the longest time, or the new one if
+// limitConns limits the number of connections. If there are too many, it closes the one that was idle for the longest time, or the new one if
 // all are busy.
-func (e *Endpoint) bound(c net.Conn, s http.ConnState) {
+func (e *Endpoint) limitConns(c net.Conn, s http.ConnState) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	switch s {
@@ -121,21 +122,21 @@ func (e *Endpoint) routes() http.Handler {
 	for pattern, h := range map[string]handler{
 		"GET /v1/task":                  e.getTask,
 		"GET /v1/lease":                 e.getLease,
-		"POST /v1/lease":                e.leased(e.confirmLease), // for `lanjobs task guard`
+		"POST /v1/lease":                e.leased(e.confirmLease, 1024), // `lanjobs task guard` sends this request
 		"GET /v1/checkpoint":            e.getCheckpoint,
-		"PUT /v1/checkpoint":            e.leased(e.putCheckpoint),
+		"PUT /v1/checkpoint":            e.leased(e.putCheckpoint, task.MaxCheckpointBytes),
 		"GET /v1/range":                 e.getRange,
-		"PUT /v1/range":                 e.leased(e.putRange),
-		"POST /v1/progress":             e.leased(e.postProgress),
-		"PUT /v1/outputs/{name}":        e.leased(e.putOutput),
-		"POST /v1/results":              e.leased(e.postResults),
+		"PUT /v1/range":                 e.leased(e.putRange, 256),
+		"POST /v1/progress":             e.leased(e.postProgress, 4*task.MaxMessageLength),
+		"PUT /v1/outputs/{name}":        e.leased(e.putOutput, task.MaxOutputBytes+1),
+		"POST /v1/results":              e.leased(e.postResults, 1<<20),
 		"GET /v1/inputs/{stage}":        e.getInputs,
 		"GET /v1/inputs/{stage}/{name}": e.getInputs,
 		"GET /v1/state/{key...}":        e.getState,
-		"PUT /v1/state/{key...}":        e.leased(e.putState),
-		"POST /v1/defer":                e.leased(e.postDefer),
-		"/": func(_ http.ResponseWriter, req *http.Request) error {
-			return task.NewProblem(task.ErrNotFound, "no "+req.Method+" "+req.URL.Path, "lanjobs help tasks lists all requests")
+		"PUT /v1/state/{key...}":        e.leased(e.putState, task.MaxStateValueBytes),
+		"POST /v1/defer":                e.leased(e.postDefer, 1024),
+		"/": func(req *http.Request) (any, error) {
+			return nil, task.NewProblem(task.ErrNotFound, "no "+req.Method+" "+req.URL.Path, "lanjobs help tasks lists all requests")
 		},
 	} {
 		mux.Handle(pattern, e.answer(h))
@@ -143,8 +144,35 @@ func (e *Endpoint) routes() http.Handler {
 	return refuseOddPaths(mux)
 }
 
-// handler is an HTTP handler that returns an error. Endpoint.answer turns the error into the HTTP response.
-type handler func(w http.ResponseWriter, req *http.Request) error
+// handler serves one request of a task. It returns a value for writeResponse, or an error for writeProblem.
+type handler func(req *http.Request) (response any, err error)
+
+// versioned is a response with an ETag header.
+type versioned struct {
+	version uint64
+	body    any
+}
+
+// writeResponse writes nil as 204 No Content, a string as text, bytes unchanged, and other values as JSON. It ignores errors, which only mean
+// that the task has disconnected.
+func writeResponse(w http.ResponseWriter, response any) {
+	switch r := response.(type) {
+	case nil:
+		w.WriteHeader(http.StatusNoContent)
+	case versioned:
+		w.Header().Set("ETag", client.ETag(r.version))
+		writeResponse(w, r.body)
+	case string:
+		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+		_, _ = io.WriteString(w, r)
+	case []byte:
+		w.Header().Set("Content-Type", "application/octet-stream")
+		_, _ = w.Write(r)
+	default:
+		w.Header().Set("Content-Type", "application/json")
+		_ = json.NewEncoder(w).Encode(r)
+	}
+}
 
 // answer runs a handler if the request has the task's secret. On Unix there is no secret, because only the task's user can open the socket.
 func (e *Endpoint) answer(h handler) http.Handler {
@@ -153,20 +181,26 @@ func (e *Endpoint) answer(h handler) http.Handler {
 			writeProblem(w, task.NewProblem(task.ErrNotAllowed, "no valid token", "send Authorization: Bearer with LANJOBS_TOKEN"))
 			return
 		}
-		if err := h(w, req); err != nil {
+		if response, err := h(req); err != nil {
 			writeProblem(w, err)
+		} else {
+			writeResponse(w, response)
 		}
 	})
 }
 
-// leased runs a handler only while the lease is valid by this machine's clock. Later writes would be refused anyway, and the task must not
-// wait for the network to learn that.
-func (e *Endpoint) leased(h handler) handler {
-	return func(w http.ResponseWriter, req *http.Request) error {
+// leased returns a handler that calls write with the request's body of at most limit bytes. If the lease has expired by this machine's
+// clock, the handler fails at once, so that the task need not wait for the leader to refuse the write.
+func (e *Endpoint) leased(write func(req *http.Request, body []byte) (any, error), limit int64) handler {
+	return func(req *http.Request) (any, error) {
 		if d, ok := e.Backend.Lease(e.Info.ExecutionID); !ok || e.Clock.Boot() >= d.End {
-			return task.ErrStaleToken
+			return nil, task.ErrStaleToken
 		}
-		return h(w, req)
+		body, err := io.ReadAll(http.MaxBytesReader(nil, req.Body, limit))
+		if err != nil {
+			return nil, err
+		}
+		return write(req, body)
 	}
 }
 
@@ -185,10 +219,10 @@ type Backend interface {
 	Inputs(ctx context.Context, a *task.Assignment, stage, name string, missing bool) ([]task.Input, error)
 	StateGet(ctx context.Context, a *task.Assignment, key string) (value []byte, version uint64, err error)
 	StatePut(ctx context.Context, a *task.Assignment, key string, value []byte, ifVersion *uint64, request task.RequestID) (version uint64, err error)
-	// Range reports that the task has not started the numbers from cursor on, and returns the range that the shard has now. If cursor is
-	// nil, it only asks for the range.
+	// Range returns the range of numbers that the shard must process. If cursor is not nil, it also tells the leader the first number that
+	// the task has not started.
 	Range(ctx context.Context, a *task.Assignment, cursor *int64, request task.RequestID) (task.ShardRange, error)
-	// Confirm renews the lease with a majority now (lanjobs task guard).
+	// Confirm renews the lease now and returns when a majority has stored the renewal. `lanjobs task guard` uses it.
 	Confirm(ctx context.Context, a *task.Assignment) (task.Deadlines, error)
 	// Defer ends the attempt so that it is run again after wait, on another machine if possible.
 	Defer(ctx context.Context, a *task.Assignment, wait task.Millis) error
@@ -207,15 +241,14 @@ func refuseOddPaths(h http.Handler) http.Handler {
 }
 
 func writeProblem(w http.ResponseWriter, err error) {
-	var tooLong *http.MaxBytesError
-	if errors.As(err, &tooLong) {
+	if _, tooLong := errors.AsType[*http.MaxBytesError](err); tooLong {
 		err = task.NewProblem(task.ErrTooLarge, "the body is larger than allowed", "store the data elsewhere and send its name")
 	}
 	if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) {
-		err = task.NewProblem(task.ErrNoLeader, "no answer in time", "repeat the request")
+		err = task.NewProblem(task.ErrNoLeader, "the leader did not answer in time", "repeat the request")
 	}
 	p := *task.Explain(err)
-	status := statusOf(p.Code)
+	status := cmp.Or(statuses[p.Code], http.StatusInternalServerError)
 	if p.Code == task.Explain(task.ErrStaleToken).Code {
 		p.Code = client.LeaseLost
 		p.Hint = "stop now: another execution may own this shard"
@@ -228,39 +261,13 @@ func writeProblem(w http.ResponseWriter, err error) {
 	_ = json.NewEncoder(w).Encode(p) // fails only if the client has disconnected
 }
 
-// statusOf returns the HTTP status of an error code. 409 always means that the lease is lost, because scripts stop when they get it. So a
-// changed version is 412.
-func statusOf(code string) int {
-	switch code {
-	case "stale_token":
-		return http.StatusConflict
-	case "conflict":
-		return http.StatusPreconditionFailed
-	case "not_found":
-		return http.StatusNotFound
-	case "invalid":
-		return http.StatusBadRequest
-	case "not_allowed":
-		return http.StatusForbidden
-	case "too_large":
-		return http.StatusRequestEntityTooLarge
-	case "no_leader":
-		return http.StatusServiceUnavailable
-	}
-	return http.StatusInternalServerError
-}
-
-func writeJSON(w http.ResponseWriter, v any) error {
-	w.Header().Set("Content-Type", "application/json")
-	return json.NewEncoder(w).Encode(v)
-}
-
-func writeText(w http.ResponseWriter, text string) error {
-	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
-	_, err := io.WriteString(w, text)
-	return err
-}
-
-func readBody(w http.ResponseWriter, req *http.Request, limit int64) ([]byte, error) {
-	return io.ReadAll(http.MaxBytesReader(w, req.Body, limit))
+// statuses maps error codes to HTTP statuses. Scripts stop on 409, so only a lost lease has that status, and a version conflict has 412.
+var statuses = map[string]int{
+	"stale_token": http.StatusConflict,
+	"conflict":    http.StatusPreconditionFailed,
+	"not_found":   http.StatusNotFound,
+	"invalid":     http.StatusBadRequest,
+	"not_allowed": http.StatusForbidden,
+	"too_large":   http.StatusRequestEntityTooLarge,
+	"no_leader":   http.StatusServiceUnavailable,
 }

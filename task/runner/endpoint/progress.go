@@ -15,47 +15,39 @@ import (
 	"lanjobs/task/runner/files"
 )
 
-func (e *Endpoint) postProgress(w http.ResponseWriter, req *http.Request) error {
-	body, err := readBody(w, req, 4*task.MaxMessageLength)
-	if err != nil {
-		return err
-	}
+func (e *Endpoint) postProgress(req *http.Request, body []byte) (any, error) {
 	text, err := progressText(string(body))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	e.SignOfLife()
-	if err := e.tell(text, req); err != nil {
-		return err
-	}
-	w.WriteHeader(http.StatusNoContent)
-	return nil
+	return nil, e.sendProgress(text, req)
 }
 
-// tell sends progress to the backend at most once a second. Newer progress replaces progress that is waiting.
-func (e *Endpoint) tell(text string, req *http.Request) error {
+// sendProgress sends progress to the backend at most once a second. Newer progress replaces progress that is waiting.
+func (e *Endpoint) sendProgress(text string, req *http.Request) error {
 	e.mu.Lock()
 	switch {
 	case e.closed:
 		e.mu.Unlock()
 		return task.ErrStaleToken
-	case e.telling:
+	case e.throttled:
 		e.progress = &text
 		e.mu.Unlock()
 		return nil
 	}
-	e.telling = true
-	e.wg.Go(e.tellLater)
+	e.throttled = true
+	e.wg.Go(e.sendWaitingProgress)
 	e.mu.Unlock()
 	return e.Backend.Progress(req.Context(), e.Assignment, text)
 }
 
-func (e *Endpoint) tellLater() {
+func (e *Endpoint) sendWaitingProgress() {
 	for bell.Sleep(e.ctx, e.Clock, time.Second) {
 		e.mu.Lock()
 		text := e.progress
 		e.progress = nil
-		e.telling = text != nil
+		e.throttled = text != nil
 		e.mu.Unlock()
 		if text == nil {
 			return
@@ -100,20 +92,21 @@ func (e *Endpoint) currentRange() *task.ShardRange {
 	if e.Assignment.Range == nil {
 		return nil
 	}
-	if kept := loadRange(e.Paths.Range); kept != nil {
-		return kept
+	var stored task.ShardRange
+	if text, err := files.ReadRegular(e.Paths.Range, 256); err == nil && json.Unmarshal(text, &stored) == nil {
+		return &stored
 	}
 	return e.Assignment.Range
 }
 
-// getRange returns the range of the shard. It asks the leader if the answer to the last cursor was lost. Without a leader it returns the
-// range that the node knows, which is never too small.
-func (e *Endpoint) getRange(w http.ResponseWriter, req *http.Request) error {
+// getRange returns the range of numbers that the shard must process. It asks the leader if the stored range may be outdated. Without a
+// leader it returns the stored range, which is never too small.
+func (e *Endpoint) getRange(req *http.Request) (any, error) {
 	e.ranging.Lock()
 	defer e.ranging.Unlock()
 	have := e.currentRange()
 	if have == nil {
-		return noRange()
+		return nil, noRange()
 	}
 	if e.rangeUnsure {
 		switch now, err := e.Backend.Range(req.Context(), e.Assignment, nil, ""); {
@@ -121,71 +114,47 @@ func (e *Endpoint) getRange(w http.ResponseWriter, req *http.Request) error {
 			e.keepRange(now)
 			have = &now
 		case !errors.Is(err, task.ErrNoLeader):
-			return err
+			return nil, err
 		}
 	}
-	return writeJSON(w, have)
+	return have, nil
 }
 
-func (e *Endpoint) putRange(w http.ResponseWriter, req *http.Request) error {
+func (e *Endpoint) putRange(req *http.Request, body []byte) (any, error) {
 	request, err := requestID(req.Header)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	body, err := readBody(w, req, 256)
+	text := strings.TrimPrefix(strings.TrimSpace(string(body)), "cursor=")
+	cursor, err := strconv.ParseInt(text, 10, 64)
 	if err != nil {
-		return err
-	}
-	cursor, err := parseCursor(string(body))
-	if err != nil {
-		return err
+		return nil, task.NewProblem(task.ErrInvalid, fmt.Sprintf("%.80q is not a whole number", text), "send the first number that the task has not started")
 	}
 	e.SignOfLife()
 	e.ranging.Lock()
 	defer e.ranging.Unlock()
 	if e.Assignment.Range == nil {
-		return noRange()
+		return nil, noRange()
 	}
 	e.rangeUnsure = true
 	now, err := e.Backend.Range(req.Context(), e.Assignment, &cursor, request)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	e.keepRange(now)
-	return writeJSON(w, now)
+	return now, nil
 }
 
 // keepRange stores the shard's range as the leader last returned it. The caller holds the ranging mutex.
 func (e *Endpoint) keepRange(now task.ShardRange) {
-	text, _ := json.Marshal(now) // cannot fail: it has only two numbers
+	text, _ := json.Marshal(now) // encoding two numbers cannot fail
 	if err := files.WriteWhole(e.Paths.Range, text, 0o600); err != nil {
 		e.Log.Warn("cannot store the range of a shard", "execution", e.Info.ExecutionID, "error", err)
-		return // getRange will ask the leader
+		return // the next request for the range asks the leader instead
 	}
 	e.rangeUnsure = false
 }
 
-func loadRange(path string) *task.ShardRange {
-	text, err := files.ReadRegular(path, 256)
-	if err != nil {
-		return nil
-	}
-	var r task.ShardRange
-	if json.Unmarshal(text, &r) != nil {
-		return nil
-	}
-	return &r
-}
-
 func noRange() error {
 	return task.NewProblem(task.ErrNotFound, "this shard has no range", "its stage needs shards: {range: 0-999999, size: 10000}")
-}
-
-func parseCursor(body string) (int64, error) {
-	text := strings.TrimPrefix(strings.TrimSpace(body), "cursor=")
-	n, err := strconv.ParseInt(text, 10, 64)
-	if err != nil {
-		return 0, task.NewProblem(task.ErrInvalid, fmt.Sprintf("%.80q is not a whole number", text), "send the first number that the task has not started")
-	}
-	return n, nil
 }

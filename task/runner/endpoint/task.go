@@ -12,26 +12,23 @@ import (
 	"lanjobs/task/runner/files"
 )
 
-func (e *Endpoint) getTask(w http.ResponseWriter, _ *http.Request) error {
+func (e *Endpoint) getTask(_ *http.Request) (any, error) {
 	info := *e.Info
-	info.Stop, info.Range = readStop(e.Paths.Stop), e.currentRange()
+	stop, _ := files.ReadRegular(e.Paths.Stop, task.MaxMessageLength) // the file exists only once the task was told to stop
+	info.Stop, info.Range = strings.TrimSpace(string(stop)), e.currentRange()
 	if cp := e.lastCheckpoint(); cp != nil {
 		info.CheckpointSeq = cp.Seq
 	}
-	return writeJSON(w, info)
+	return info, nil
 }
 
-func (e *Endpoint) getLease(w http.ResponseWriter, _ *http.Request) error {
-	d, ok := e.Backend.Lease(e.Info.ExecutionID)
-	return writeJSON(w, e.leaseInfo(d, ok))
+func (e *Endpoint) getLease(_ *http.Request) (any, error) {
+	return e.leaseInfo(e.Backend.Lease(e.Info.ExecutionID)), nil
 }
 
-func (e *Endpoint) confirmLease(w http.ResponseWriter, req *http.Request) error {
+func (e *Endpoint) confirmLease(req *http.Request, _ []byte) (any, error) {
 	d, err := e.Backend.Confirm(req.Context(), e.Assignment)
-	if err != nil {
-		return err
-	}
-	return writeJSON(w, e.leaseInfo(d, true))
+	return e.leaseInfo(d, true), err
 }
 
 func (e *Endpoint) leaseInfo(d task.Deadlines, ok bool) client.LeaseInfo {
@@ -49,69 +46,45 @@ func (e *Endpoint) lastCheckpoint() *task.Checkpoint {
 	return files.LoadCheckpoint(e.Paths)
 }
 
-func (e *Endpoint) getCheckpoint(w http.ResponseWriter, _ *http.Request) error {
+func (e *Endpoint) getCheckpoint(_ *http.Request) (any, error) {
 	cp := e.lastCheckpoint()
 	if cp == nil {
-		w.WriteHeader(http.StatusNoContent)
-		return nil
+		return nil, nil
 	}
-	w.Header().Set("ETag", client.ETag(cp.Seq))
-	w.Header().Set("Content-Type", "application/octet-stream")
-	_, err := w.Write(cp.Data)
-	return err
+	return versioned{cp.Seq, cp.Data}, nil
 }
 
 // putCheckpoint answers only when a majority has stored the checkpoint. Then it also writes the file for the task.
-func (e *Endpoint) putCheckpoint(w http.ResponseWriter, req *http.Request) error {
-	data, err := readBody(w, req, task.MaxCheckpointBytes)
-	if err != nil {
-		return err
-	}
+func (e *Endpoint) putCheckpoint(req *http.Request, data []byte) (any, error) {
 	e.SignOfLife()
 	seq, err := e.Backend.Checkpoint(req.Context(), e.Assignment, data)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	e.saving.Lock()
 	if seq > e.savedSeq {
 		e.savedSeq = seq
 		if err := files.SaveCheckpoint(e.Paths, e.Owner, &task.Checkpoint{Seq: seq, Data: data}); err != nil {
-			e.Log.Warn("cannot write the checkpoint file of a task", "execution", e.Info.ExecutionID, "error", err) // the cluster has stored the checkpoint
+			e.Log.Warn("cannot write the checkpoint file of a task", "execution", e.Info.ExecutionID, "error", err)
 		}
 	}
 	e.saving.Unlock()
-	return writeJSON(w, map[string]uint64{"seq": seq})
+	return map[string]uint64{"seq": seq}, nil
 }
 
-func (e *Endpoint) postDefer(w http.ResponseWriter, req *http.Request) error {
-	body, err := readBody(w, req, 1024)
-	if err != nil {
-		return err
-	}
+func (e *Endpoint) postDefer(req *http.Request, body []byte) (any, error) {
 	wait, err := parseWait(string(body))
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if err := e.Backend.Defer(req.Context(), e.Assignment, wait); err != nil {
-		return err
-	}
-	w.WriteHeader(http.StatusNoContent)
-	return nil
-}
-
-func readStop(path string) string {
-	b, err := files.ReadRegular(path, task.MaxMessageLength)
-	if err != nil {
-		return ""
-	}
-	return strings.TrimSpace(string(b))
+	return nil, e.Backend.Defer(req.Context(), e.Assignment, wait)
 }
 
 func parseWait(body string) (task.Millis, error) {
 	text := strings.TrimPrefix(strings.TrimSpace(body), "wait=")
 	d, err := time.ParseDuration(text)
 	if err != nil || d < 0 || task.MillisOf(d) > 30*task.Day {
-		return 0, task.NewProblem(task.ErrInvalid, fmt.Sprintf("%.80q is not a length of time up to 30 days", text), "write 10m")
+		return 0, task.NewProblem(task.ErrInvalid, fmt.Sprintf("%.80q is not a length of time up to 30 days", text), "write a duration such as 10m")
 	}
 	return task.MillisOf(d), nil
 }

@@ -22,7 +22,7 @@ func MayExecute(path string) bool {
 	return err == nil || errors.Is(err, unix.ENOSYS)
 }
 
-// Owns reports whether a file belongs to the user. The user of the node may read whatever the node can.
+// Owns reports whether a file belongs to the user. It always returns true for the node's own user, who has the same rights as the node.
 func (o Owner) Owns(info fs.FileInfo) bool {
 	return o == Owner{} || int(info.Sys().(*syscall.Stat_t).Uid) == o.UID
 }

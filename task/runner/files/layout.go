@@ -1,6 +1,7 @@
 package files
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -37,8 +38,6 @@ func AttemptPaths(dir, sockets string, x task.ExecutionID) Paths {
 	}
 }
 
-func (p Paths) Execution() task.ExecutionID { return task.ExecutionID(filepath.Base(p.Dir)) }
-
 func LogDir(dir string) string { return filepath.Join(dir, "log") }
 
 // MaxSocketPath is the longest path of a socket on macOS. Linux allows 107 bytes.
@@ -48,7 +47,7 @@ const MaxSocketPath = 103
 const longestSocketName = len(NewSockets + "/x3w5e11264sgsf")
 
 // SocketDir returns a private folder for sockets whose paths are short enough, wherever the data folder is. The result depends only on the
-// data folder, so that a restarted agent finds the same one.
+// data folder, so that a restarted node finds the same one.
 func SocketDir(dir string) (string, error) {
 	own := filepath.Join(dir, "s")
 	if len(own)+1+longestSocketName <= MaxSocketPath {
@@ -69,8 +68,7 @@ func SocketDir(dir string) (string, error) {
 	return short, checkPrivate(short)
 }
 
-// checkPrivate returns an error if another user owns or can read the directory, which may have been created first in a folder that all
-// users can write to.
+// checkPrivate returns an error if another user owns or can read the directory. In /tmp, another user could have created it first.
 func checkPrivate(dir string) error {
 	info, err := os.Lstat(dir)
 	if err != nil {
@@ -85,7 +83,7 @@ func checkPrivate(dir string) error {
 // NewSockets is a private folder in the folder of sockets, in which new sockets are created.
 const NewSockets = "n"
 
-// socket is a listener whose file was renamed. UnixListener would remove the old name.
+// socket is a Unix listener whose file was renamed. It needs its own Close, because UnixListener would remove the old name.
 type socket struct {
 	*net.UnixListener
 	path string
@@ -134,7 +132,7 @@ func ReadRegular(path string, limit int64) ([]byte, error) {
 		return nil, err
 	}
 	if !info.Mode().IsRegular() {
-		return nil, errNotRegular
+		return nil, errors.New("it is not a regular file")
 	}
 	data, err := io.ReadAll(io.LimitReader(f, limit+1))
 	if int64(len(data)) > limit {
@@ -143,12 +141,14 @@ func ReadRegular(path string, limit int64) ([]byte, error) {
 	return data, err
 }
 
-var errNotRegular = errors.New("it is not a regular file")
-
 // WriteWhole writes a file in one step, so that readers never see a part of it. If the disk is full, it leaves nothing behind.
 func WriteWhole(path string, data []byte, mode os.FileMode) error {
+	return Owner{}.writeWhole(path, data, mode)
+}
+
+func (o Owner) writeWhole(path string, data []byte, mode os.FileMode) error {
 	next := path + Unfinished
-	err := os.WriteFile(next, data, mode)
+	err := cmp.Or(os.WriteFile(next, data, mode), o.Give(next))
 	if err == nil {
 		err = os.Rename(next, path)
 	}
@@ -173,16 +173,16 @@ func GuardDir(dir string) string { return filepath.Join(dir, "guard") }
 
 func JournalPath(dir, id string) string { return filepath.Join(GuardDir(dir), id+".journal") }
 
-// MarkName is the environment variable that identifies processes of an attempt: its private directory. An execution id is not enough,
-// because two nodes of different clusters on one machine can both have the same one.
+// MarkName is the environment variable by which lanjobs recognizes the processes of an attempt. It holds the attempt's private directory.
+// An execution id would not be unique if nodes of two clusters share a machine.
 const MarkName = "LANJOBS_DIR"
 
-// MarkPrefix returns the beginning of the MarkName entries of all attempts of a runner.
+// MarkPrefix returns the common prefix of the LANJOBS_DIR=… entries in the environments of a runner's tasks.
 func MarkPrefix(dir string) string {
 	return MarkName + "=" + filepath.Join(dir, "attempt") + string(filepath.Separator)
 }
 
-// Owner is the user that gets a file of an attempt; the zero value is the user of the node.
+// Owner is the user who owns the files of an attempt. The zero value is the node's own user.
 type Owner struct {
 	UID, GID int `json:",omitempty"`
 }
@@ -201,26 +201,12 @@ func SaveCheckpoint(p Paths, o Owner, cp *task.Checkpoint) error {
 	if err := WriteWhole(p.Seq, strconv.AppendUint(nil, cp.Seq, 10), 0o600); err != nil {
 		return err
 	}
-	if o == (Owner{}) {
-		return WriteWhole(p.Checkpoint, cp.Data, 0o600)
-	}
-	next := p.Checkpoint + Unfinished
-	err := errors.Join(os.WriteFile(next, cp.Data, 0o600), o.Give(next))
-	if err == nil {
-		err = os.Rename(next, p.Checkpoint)
-	}
-	if err != nil {
-		_ = os.Remove(next)
-	}
-	return err
+	return o.writeWhole(p.Checkpoint, cp.Data, 0o600)
 }
 
 // LoadCheckpoint returns the last stored checkpoint, or nil if there is none.
 func LoadCheckpoint(p Paths) *task.Checkpoint {
-	text, err := ReadRegular(p.Seq, 32)
-	if err != nil {
-		return nil
-	}
+	text, _ := ReadRegular(p.Seq, 32) // an unreadable file fails to parse
 	seq, err := strconv.ParseUint(string(text), 10, 64)
 	if err != nil {
 		return nil
@@ -242,7 +228,7 @@ func RemoveTree(dir string) error {
 	return removeIn(root, filepath.Base(dir))
 }
 
-// ClearDir removes everything in a directory. Nobody may be able to replace the directory itself.
+// ClearDir removes everything in a directory. The caller must ensure that no other user can replace the directory with a link.
 func ClearDir(dir string) error {
 	if err := os.Chmod(dir, 0o700); err != nil {
 		return err

@@ -13,42 +13,40 @@ import (
 	"lanjobs/task/runner/output"
 )
 
-// attempt is one attempt in the guard. guard.mu protects it. The package comment lists its states.
+// attempt is the guard's state for one run of a task. guard.mu protects it. The package comment lists its states.
 type attempt struct {
 	x         task.ExecutionID
 	launch    Launch
 	record    []byte
-	noted     <-chan struct{} // closed when the journal has it; the command starts only after that
+	noted     <-chan struct{} // closed when the attempt is in the journal; the command starts only after that
 	deadlines task.Deadlines
-	fork      uint64 // number of the fork that started it, counted by children.forks
+	fork      uint64 // sequence number of the fork that started the command
 	pid       int
 	began     task.Boot
-	timeoutAt task.Boot     // 0 = never
-	heard     time.Duration // awake clock at its last output, progress or checkpoint
+	timeoutAt task.Boot     // when the job's timeout stops the task; 0 if there is no timeout
+	heard     time.Duration // time of the task's last output, progress or checkpoint, on the awake clock
 	stop      stopping
 	done      part
-	status    Exit  // of the command's first process
+	status    Exit  // exit status of the command's first process
 	exit      *Exit // set when the attempt has ended
 	survivors []int
 	leftover  []string // programs that still ran after the command had ended by itself
 	output    *output.Writer
-	pipes     [2]*os.File // the ends from which the guard reads
+	pipes     [2]*os.File // the read ends of the task's stdout and stderr
 	child     child
-	slot      *cgroup.Group
+	group     *cgroup.Group
 }
 
-// stopping says how far the guard is with stopping an attempt.
+// stopping records the guard's progress in stopping an attempt.
 type stopping struct {
-	reason  task.StopReason // "" = it was not told to stop
-	killAt  task.Boot       // when to kill it, even if its lease is renewed
+	reason  task.StopReason // why the task was told to stop, or "" if it was not
+	killAt  task.Boot       // when to kill the task, even if its lease is renewed
 	killing bool
 }
 
-// part is a set of the things that must end before the attempt has ended.
+// part is a bit set of an attempt's processes and output pipes. The attempt has ended when all of them have.
 type part uint8
 
-// killBound is the time after which an attempt ends even if a process survives SIGKILL, for example because a network share hangs. The
-// guard keeps trying to kill that process.
 const (
 	partMain part = 1 << iota // the command's first process
 	partTree                  // all other processes of the attempt
@@ -57,7 +55,7 @@ const (
 	partAll = partMain | partTree | partOut | partErr
 )
 
-// act is what the guard must do to an attempt now.
+// act says whether the guard must send SIGTERM or SIGKILL to a task.
 type act uint8
 
 const (
@@ -66,8 +64,8 @@ const (
 	actKill
 )
 
-// due returns what the deadlines demand at now. It checks the kill first: if the machine wakes up after that deadline, the task gets no
-// time to stop by itself.
+// due returns which signal the attempt's deadlines require now, and why. If the machine wakes up after the kill deadline, the task gets
+// SIGKILL without a grace period.
 func (a *attempt) due(now task.Boot) (act, task.StopReason) {
 	switch {
 	case a.stop.killing:
@@ -86,7 +84,7 @@ func (a *attempt) due(now task.Boot) (act, task.StopReason) {
 	return actNone, ""
 }
 
-// nextDue returns the next time at which due returns something else.
+// nextDue returns the next time at which the guard must send a signal to the task.
 func (a *attempt) nextDue() task.Boot {
 	next := a.deadlines.Kill
 	if a.stop.reason != "" {
@@ -102,7 +100,7 @@ func (a *attempt) nextDue() task.Boot {
 // stop stops an attempt. If it is called several times, the first reason and the shortest grace period count. The caller holds mu.
 func (g *guard) stop(a *attempt, reason task.StopReason, grace time.Duration) {
 	if a.stop.killing || a.done&partMain != 0 {
-		return // it is ending already
+		return // the task has exited or is being killed
 	}
 	first := a.stop.reason == ""
 	killAt := g.clock.Boot().Add(grace)
@@ -112,7 +110,7 @@ func (g *guard) stop(a *attempt, reason task.StopReason, grace time.Duration) {
 	a.stop.killAt = min(a.stop.killAt, killAt)
 	bell.Wake(g.wake)
 	switch {
-	case a.pid == 0: // not started yet; launch checks the reason
+	case a.pid == 0: // the process has not started yet, so there is nothing to signal
 	case grace <= 0:
 		g.kill(a)
 	case first:
@@ -120,8 +118,9 @@ func (g *guard) stop(a *attempt, reason task.StopReason, grace time.Duration) {
 	}
 }
 
-// stopFileBound is how long SIGTERM waits until the stop file is written. The grace period runs in the meantime.
-const stopFileBound = 500 * time.Millisecond
+// stopFileTimeout is how long the guard waits for the stop file to be written before it sends SIGTERM. The wait counts against the grace
+// period.
+const stopFileTimeout = 500 * time.Millisecond
 
 // term writes the reason into the stop file, then sends SIGTERM to the command's process group.
 func (g *guard) term(a *attempt) {
@@ -137,13 +136,13 @@ func (g *guard) term(a *attempt) {
 		}
 		g.mu.Lock()
 		defer g.mu.Unlock()
-		if a.done&partMain != 0 { // the disk was slow, and the agent may already have removed the other files
+		if a.done&partMain != 0 { // the task exited during the write, so the node may already have cleaned up its files
 			_ = os.Remove(a.launch.StopFile)
 		}
 	}()
 	select {
 	case <-written:
-	case <-g.clock.After(stopFileBound):
+	case <-g.clock.After(stopFileTimeout):
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -162,13 +161,14 @@ func (g *guard) kill(a *attempt) {
 	go g.killUntilGone(a)
 }
 
-// An attempt ends after killBound even if a process survives, as on a network share that hangs. The guard goes on killing it.
+// An attempt ends after killTimeout even if a process survives SIGKILL, for example because a network share hangs. The guard keeps trying
+// to kill that process.
 const (
-	killBound       = 5 * time.Second
+	killTimeout     = 5 * time.Second
 	killWaitFirst   = time.Millisecond
 	killWaitLongest = 50 * time.Millisecond
 	killWaitLater   = time.Second
-	pipeBound       = 100 * time.Millisecond
+	pipeTimeout     = 100 * time.Millisecond
 )
 
 // killUntilGone kills an attempt's processes until a search finds none.
@@ -177,7 +177,10 @@ func (g *guard) killUntilGone(a *attempt) {
 	wait := killWaitFirst
 	reported, wide := false, false
 	for {
-		left, main := g.killProcesses(a, wide)
+		g.mu.Lock()
+		main := a.done&partMain == 0
+		g.mu.Unlock()
+		left := g.killProcesses(a, main, wide)
 		if len(left) == 0 && !main {
 			if wide {
 				break
@@ -185,7 +188,7 @@ func (g *guard) killUntilGone(a *attempt) {
 			wide = true // search once more, also outside the guard's descendants
 			continue
 		}
-		if !reported && g.clock.Awake()-begin > killBound {
+		if !reported && g.clock.Awake()-begin > killTimeout {
 			reported, wait = true, killWaitLater
 			g.giveUp(a, left)
 		}
@@ -194,7 +197,7 @@ func (g *guard) killUntilGone(a *attempt) {
 			wait = min(2*wait, killWaitLongest)
 		}
 	}
-	g.over(a, partTree)
+	g.markEnded(a, partTree)
 	g.mu.Lock()
 	g.killers--
 	g.mu.Unlock()
@@ -209,12 +212,12 @@ func (g *guard) giveUp(a *attempt, left []int) {
 	}
 	g.mu.Unlock()
 	g.log.Error("processes survive SIGKILL", "execution", a.x, "pids", left)
-	g.over(a, partMain|partTree)
+	g.markEnded(a, partMain|partTree)
 }
 
-// over records that parts of an attempt have ended. The last part finishes the attempt. Once its processes have ended, its pipes are read
-// for at most pipeBound: an unrelated process may have inherited their other ends and keep them open.
-func (g *guard) over(a *attempt, p part) {
+// markEnded records that parts of an attempt have ended. The last part finishes the attempt. Once its processes have ended, its pipes are read
+// for at most pipeTimeout: an unrelated process may have inherited their other ends and keep them open.
+func (g *guard) markEnded(a *attempt, p part) {
 	g.mu.Lock()
 	before := a.done
 	a.done |= p
@@ -223,7 +226,7 @@ func (g *guard) over(a *attempt, p part) {
 	const processes = partMain | partTree
 	if after&processes == processes && before&processes != processes && after != partAll {
 		for _, f := range a.pipes {
-			_ = f.SetReadDeadline(g.clock.Wall().Add(pipeBound)) // not supported on Windows, where ending the job object closes all ends
+			_ = f.SetReadDeadline(g.clock.Wall().Add(pipeTimeout)) // Windows has no pipe deadlines, but closes the pipes with the job object
 		}
 	}
 	if after == partAll && before != partAll {
@@ -254,17 +257,17 @@ func (g *guard) finish(a *attempt) {
 		rec.Limit = a.launch.Timeout
 	}
 	if rec.Reason == "" && rec.Signal == 9 && now >= a.deadlines.Kill {
-		rec.Reason = task.StopLeaseLost // the agent killed it at the deadline before the guard did
+		rec.Reason = task.StopLeaseLost // the node killed the task at its deadline before the guard did
 	}
 	if rec.Reason == "" && (rec.Signal == 9 || rec.Code == 128+9) {
 		rec.OOM = g.oom.risen()
 	}
-	if a.slot != nil && a.slot.Limits.MemoryMB > 0 && rec.Reason == "" && a.slot.OomKilled() > 0 {
-		rec.OOM, rec.MemoryMB = true, a.slot.Limits.MemoryMB
+	if a.group != nil && a.group.Limits.MemoryMB > 0 && rec.Reason == "" && a.group.OomKilled() > 0 {
+		rec.OOM, rec.MemoryMB = true, a.group.Limits.MemoryMB
 	}
 	a.exit = &rec
 	a.child.release()
-	g.cgroup.Put(a.slot)
+	g.cgroup.Put(a.group)
 	g.journal.Note(func(j *Journal) error { return j.Ended(a.x, &rec) })
 	g.notify(&Message{Op: OpExit, X: a.x, Exit: a.exit})
 	// Free memory: thousands of ended attempts may wait for OpForget. Keep launch.Mark, because the search for processes may still need it.

@@ -46,7 +46,7 @@ func TestDueAtDeadlines(t *testing.T) {
 		if act, reason := c.a.due(c.now); act != c.act || reason != c.reason {
 			t.Errorf("%s: %v %q, want %v %q", c.name, act, reason, c.act, c.reason)
 		}
-		// nextDue must never lie behind a moment at which due says something.
+		// No signal may be due before the time that nextDue returns.
 		if act, _ := c.a.due(c.a.nextDue() - 1); act != actNone && c.a.nextDue() > c.now {
 			t.Errorf("%s: due before nextDue %d", c.name, c.a.nextDue())
 		}

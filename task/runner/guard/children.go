@@ -11,9 +11,9 @@ type children struct {
 	// searching is read-locked from before a fork until its pid is known, and write-locked while all processes are listed. Otherwise a
 	// search could mistake a child that is about to become a command for an orphan, and kill it.
 	searching sync.RWMutex
-	born      chan struct{} // wakes the reaper when there is a new child
+	born      chan struct{} // wakes the goroutine that waits for child processes
 
-	mains    map[int]*attempt         // by pid of the command's first process
+	mains    map[int]*attempt         // running attempts, by the pid of their first process
 	forks    uint64                   // number of forks so far
 	inflight map[uint64]bool          // forks that have not returned
 	early    map[int]earlyEnd         // children that ended before their fork returned
@@ -24,25 +24,26 @@ func newChildren() children {
 	return children{born: make(chan struct{}, 1), mains: map[int]*attempt{}, inflight: map[uint64]bool{}, early: map[int]earlyEnd{}, orphans: map[int]task.ExecutionID{}}
 }
 
-// earlyEnd is the end of a child process that is not a known command: its fork has not returned yet, or it is an orphan.
+// earlyEnd is the exit status of a child process that the guard does not know. The child is an orphan, or a command that exited before its
+// fork call returned.
 type earlyEnd struct {
-	status any
-	forks  uint64 // number of forks at that time; later forks have other children, even with the same pid
+	status Exit
+	forks  uint64 // number of forks begun when the child exited
 }
 
-// of reports whether this can be the end of the child of a fork. Pids are reused: without this check the end of an orphan could be taken
-// for that of a later command.
+// of reports whether the exited process can be the child of the given fork. Pids are reused, so without this check the exit of an orphan
+// could be mistaken for that of a later command.
 func (e earlyEnd) of(fork uint64) bool { return e.forks >= fork }
 
-// takeEarly returns the end of a new command if it ended before its fork returned.
-func (c *children) takeEarly(a *attempt) (status any, ended bool) {
+// takeEarly returns the exit status of a new command that exited before its fork call returned.
+func (c *children) takeEarly(a *attempt) (status Exit, ended bool) {
 	e, ended := c.early[a.pid]
 	delete(c.early, a.pid)
 	return e.status, ended && e.of(a.fork)
 }
 
-// noteEarly stores the end of a process that is not a known command.
-func (c *children) noteEarly(pid int, status any) {
+// noteEarly stores the exit status of an unknown child process, in case a pending fork call returns its pid.
+func (c *children) noteEarly(pid int, status Exit) {
 	if len(c.inflight) > 0 {
 		c.early[pid] = earlyEnd{status, c.forks}
 	}
@@ -54,7 +55,7 @@ func (c *children) beginFork() uint64 {
 	return c.forks
 }
 
-// endFork records that a fork has returned, and removes the stored ends that no other running fork can need.
+// endFork records that a fork call has returned. It discards the stored exit statuses that cannot belong to a pending fork.
 func (c *children) endFork(fork uint64) {
 	delete(c.inflight, fork)
 	for pid, e := range c.early {

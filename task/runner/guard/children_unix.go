@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
-	"os/signal"
 	"runtime"
 	"slices"
 	"syscall"
@@ -20,8 +19,8 @@ import (
 	"lanjobs/task/runner/process"
 )
 
-// prepareProcess closes inherited files, changes to the root folder and handles signals, because commands inherit all of this.
-func prepareProcess(log *slog.Logger, onTerm func()) error {
+// prepareProcess closes inherited files and resets the guard's directory and limits, because commands inherit them.
+func prepareProcess(log *slog.Logger) error {
 	process.EachInherited(func(fd int) { _ = unix.Close(fd) })
 	if err := os.Chdir("/"); err != nil {
 		return err
@@ -35,16 +34,6 @@ func prepareProcess(log *slog.Logger, onTerm func()) error {
 	if err := usualLimits(); err != nil {
 		log.Warn("tasks keep the limits with which the node was started", "error", err)
 	}
-	// Catch signals instead of ignoring them: commands would inherit an ignored signal (nohup ignores SIGHUP this way).
-	caught := make(chan os.Signal, 8)
-	signal.Notify(caught, syscall.SIGHUP, syscall.SIGINT, syscall.SIGQUIT, syscall.SIGTERM, syscall.SIGPIPE)
-	go func() {
-		for s := range caught {
-			if s == syscall.SIGTERM {
-				onTerm()
-			}
-		}
-	}()
 	return nil
 }
 
@@ -58,7 +47,7 @@ func usualLimits() error {
 	// Go has raised the number of open files to the maximum, but passes it on to commands only after a call of Setrlimit.
 	open.Cur = min(open.Cur, 1<<16)
 	err := syscall.Setrlimit(syscall.RLIMIT_NOFILE, &open)
-	if usual := min(8_000<<10, stack.Max); stack.Cur < usual { // macOS has a little less than 8 MiB
+	if usual := min(8_000<<10, stack.Max); stack.Cur < usual { // the default stack on macOS is a little smaller than 8 MiB
 		stack.Cur = min(8<<20, stack.Max)
 		err = errors.Join(err, syscall.Setrlimit(syscall.RLIMIT_STACK, &stack))
 	}
@@ -67,7 +56,7 @@ func usualLimits() error {
 
 type child struct{ pid int }
 
-func (c child) terminate() { _ = process.SignalGroup(c.pid, syscall.SIGTERM) }
+func (c child) terminate() { process.SignalGroup(c.pid, syscall.SIGTERM) }
 
 func (c child) release() {}
 
@@ -78,12 +67,12 @@ func (g *guard) fork(a *attempt, files []*os.File) error {
 		fds[i] = f.Fd()
 	}
 	pause := func(d time.Duration) { <-g.clock.After(d) }
-	pid, err := startChild(&a.launch, fds, commandAttr(a.slot, a.launch.User), pause)
-	if err != nil && a.slot != nil && !isExecError(err) {
+	pid, err := startChild(&a.launch, fds, commandAttr(a.group, a.launch.User), pause)
+	if err != nil && a.group != nil && !isExecError(err) {
 		// Some systems allow to create a control group but not to start a process in it.
-		g.cgroup.Put(a.slot)
+		g.cgroup.Put(a.group)
 		g.cgroup.Refuse()
-		a.slot = nil
+		a.group = nil
 		pid, err = startChild(&a.launch, fds, commandAttr(nil, a.launch.User), pause)
 	}
 	if err != nil {
@@ -107,7 +96,7 @@ func lowerPriority(group int) {
 		own = 20 - own // Linux returns 20 - nice
 	}
 	if err == nil && own < taskNice {
-		_ = unix.Setpriority(unix.PRIO_PGRP, group, taskNice) // it may have ended already
+		_ = unix.Setpriority(unix.PRIO_PGRP, group, taskNice) // fails if the command has already exited
 	}
 }
 
@@ -115,8 +104,6 @@ func lowerPriority(group int) {
 func isExecError(err error) bool {
 	return errors.Is(err, syscall.ENOENT) || errors.Is(err, syscall.ENOEXEC) || errors.Is(err, syscall.E2BIG) || errors.Is(err, syscall.ENOTDIR)
 }
-
-func startReaper(g *guard) { go g.reaper() }
 
 // reaper waits for all child processes: commands, and orphans that commands left behind.
 func (g *guard) reaper() {
@@ -138,18 +125,17 @@ func (g *guard) childEnded(pid int, ws syscall.WaitStatus) {
 	delete(g.children.mains, pid)
 	delete(g.children.orphans, pid)
 	if a == nil {
-		g.children.noteEarly(pid, ws)
+		g.children.noteEarly(pid, exitOf(ws))
 	}
 	g.mu.Unlock()
 	if a != nil {
-		g.mainEnded(a, ws)
+		g.mainEnded(a, exitOf(ws))
 	}
 }
 
 // mainEnded handles the end of a command. It kills the remaining processes of the attempt. It searches for them only if there can be any,
 // because a search reads every process of the machine.
-func (g *guard) mainEnded(a *attempt, end any) {
-	status := exitOf(end.(syscall.WaitStatus))
+func (g *guard) mainEnded(a *attempt, status Exit) {
 	g.mu.Lock()
 	delete(g.children.mains, a.pid)
 	if a.done&partMain == 0 {
@@ -164,14 +150,14 @@ func (g *guard) mainEnded(a *attempt, end any) {
 		g.killers++
 		go g.endLeftovers(a)
 	default:
-		_ = process.SignalGroup(a.pid, syscall.SIGKILL)
+		process.SignalGroup(a.pid, syscall.SIGKILL)
 		g.kill(a)
 	}
 	g.mu.Unlock()
 	if clean {
-		g.over(a, partMain|partTree)
+		g.markEnded(a, partMain|partTree)
 	} else {
-		g.over(a, partMain)
+		g.markEnded(a, partMain)
 	}
 }
 
@@ -187,14 +173,14 @@ func (g *guard) endLeftovers(a *attempt) {
 		}
 		g.mu.Unlock()
 	}
-	_ = process.SignalGroup(a.pid, syscall.SIGKILL)
+	process.SignalGroup(a.pid, syscall.SIGKILL)
 	g.killUntilGone(a)
 }
 
 // leftovers reports whether an ended command may have left processes behind. It ignores known orphans of other attempts, because one daemon
 // would otherwise cause a search after every short task. The caller holds mu.
 func (g *guard) leftovers(a *attempt) bool {
-	if a.slot != nil && !a.slot.Empty() {
+	if a.group != nil && !a.group.Empty() {
 		return true
 	}
 	pids, ok := process.Orphans()
@@ -207,29 +193,23 @@ func (g *guard) leftovers(a *attempt) bool {
 	})
 }
 
-// killProcesses kills an attempt's processes once. It returns those that were still there, and whether the command itself still runs. A
-// wide search also finds processes that are not descendants of the guard.
-func (g *guard) killProcesses(a *attempt, wide bool) (left []int, main bool) {
-	g.mu.Lock()
-	main = a.done&partMain == 0
-	g.mu.Unlock()
-	a.slot.Kill()
+// killProcesses sends SIGKILL to the processes of an attempt and returns their pids. main says whether the command's first process still
+// runs. A wide search also finds processes that are not descendants of the guard.
+func (g *guard) killProcesses(a *attempt, main, wide bool) []int {
+	a.group.Kill()
 	if main {
-		_ = process.SignalGroup(a.pid, syscall.SIGKILL)
+		process.SignalGroup(a.pid, syscall.SIGKILL)
 	}
 	found, procs, claim, err := g.search(a, wide)
 	if err != nil {
 		g.log.Error("cannot list processes", "error", err)
-		return nil, main
+		return nil
 	}
-	process.KillAll(found)
-	for _, p := range found {
-		left = append(left, p.PID)
-	}
+	left := process.KillAll(found)
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.children.learnOrphans(procs, left, claim)
-	return left, main
+	return left
 }
 
 // search returns the processes of an attempt, and the list of all processes. claim returns the other attempt that an orphan belongs to, or
@@ -248,7 +228,7 @@ func (g *guard) search(a *attempt, wide bool) (found, procs []process.Info, clai
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	claim = credibleClaims(procs, running, func(pid int) task.ExecutionID { return process.ClaimOf(pid, files.MarkPrefix(g.cfg.Dir)) })
+	claim = orphanOwners(procs, running, func(pid int) task.ExecutionID { return process.ClaimOf(pid, files.MarkPrefix(g.cfg.Dir)) })
 	q := process.Query{
 		Guard: os.Getpid(), Main: a.pid, Mains: mains, Adopt: true, Wide: wide,
 		Marked:  func(pid int) bool { return process.HasMark(pid, a.launch.Mark) },
@@ -257,9 +237,9 @@ func (g *guard) search(a *attempt, wide bool) (found, procs []process.Info, clai
 	return process.Find(procs, q), procs, claim, nil
 }
 
-// credibleClaims returns a function that reads from an orphan's environment which attempt it belongs to. A program can write any attempt
-// there, so it counts only if that attempt is running and started before the orphan.
-func credibleClaims(procs []process.Info, running map[int]task.ExecutionID, markOf func(pid int) task.ExecutionID) func(process.Info) task.ExecutionID {
+// orphanOwners returns a function that finds the attempt of an orphaned process from its environment. A process can forge its environment,
+// so the attempt must be running and must have started before the orphan.
+func orphanOwners(procs []process.Info, running map[int]task.ExecutionID, markOf func(pid int) task.ExecutionID) func(process.Info) task.ExecutionID {
 	began := map[task.ExecutionID]uint64{}
 	for _, p := range procs {
 		if x, ok := running[p.PID]; ok {
@@ -289,12 +269,9 @@ func startFailure(err error, l *Launch) Exit {
 	return Exit{Code: 126, StartError: fmt.Sprintf("%s: %v", l.Path, err)}
 }
 
-// readNow reads what is available without waiting.
+// readNow reads the bytes that a pipe holds, without waiting. It returns their number, or -1 after an error.
 func readNow(fd uintptr, buf []byte) int {
-	n, err := syscall.Read(int(fd), buf)
-	if err != nil {
-		return 0
-	}
+	n, _ := syscall.Read(int(fd), buf)
 	return n
 }
 
@@ -318,7 +295,7 @@ func startChild(l *Launch, files []uintptr, attr *syscall.SysProcAttr, pause fun
 	}
 }
 
-// learnOrphans records which attempts the orphans belong to that a search did not kill.
+// learnOrphans records the attempt to which each surviving orphaned process belongs.
 func (c *children) learnOrphans(procs []process.Info, killed []int, claim func(process.Info) task.ExecutionID) {
 	found := map[int]task.ExecutionID{}
 	for _, p := range procs {

@@ -12,7 +12,7 @@ import (
 func TestClaimsOfOrphans(t *testing.T) {
 	procs := []process.Info{{PID: 20, Start: 100}, {PID: 30, Start: 200}, {PID: 21, Start: 150}, {PID: 22, Start: 250}}
 	marks := map[int]task.ExecutionID{}
-	claim := credibleClaims(procs, map[int]task.ExecutionID{20: "x", 30: "y"}, func(pid int) task.ExecutionID { return marks[pid] })
+	claim := orphanOwners(procs, map[int]task.ExecutionID{20: "x", 30: "y"}, func(pid int) task.ExecutionID { return marks[pid] })
 	for _, c := range []struct {
 		orphan int
 		mark   task.ExecutionID

@@ -5,26 +5,14 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
-	"os/signal"
 	"syscall"
 	"unsafe"
 
 	"golang.org/x/sys/windows"
 )
 
-// prepareProcess handles signals. Windows announces the shutdown of the machine as SIGTERM.
-func prepareProcess(_ *slog.Logger, onTerm func()) error {
-	caught := make(chan os.Signal, 8)
-	signal.Notify(caught, os.Interrupt, syscall.SIGTERM)
-	go func() {
-		for s := range caught {
-			if s == syscall.SIGTERM {
-				onTerm()
-			}
-		}
-	}()
-	return nil
-}
+// prepareProcess does nothing on Windows.
+func prepareProcess(*slog.Logger) error { return nil }
 
 // child is a command's first process with the job object that contains it and everything it starts. When the guard dies, the kernel closes
 // the job object and kills all of them, as the parent-death signal does on Linux.
@@ -35,7 +23,7 @@ type child struct {
 
 // terminate sends CTRL_BREAK to the command's process group.
 func (c child) terminate() {
-	_ = windows.GenerateConsoleCtrlEvent(windows.CTRL_BREAK_EVENT, uint32(c.pid)) // a program without a console does not get it and is killed later
+	_ = windows.GenerateConsoleCtrlEvent(windows.CTRL_BREAK_EVENT, uint32(c.pid)) // a program without a console ignores the event and is killed later
 }
 
 func (c child) release() {
@@ -55,7 +43,7 @@ func (g *guard) fork(a *attempt, files []*os.File) error {
 	l := &a.launch
 	flags := uint32(windows.CREATE_SUSPENDED | windows.CREATE_NEW_PROCESS_GROUP)
 	if g.cfg.LowPriority {
-		flags |= windows.BELOW_NORMAL_PRIORITY_CLASS // inherited by the processes that it starts
+		flags |= windows.BELOW_NORMAL_PRIORITY_CLASS // child processes inherit the lower priority
 	}
 	p, err := os.StartProcess(l.Path, l.Args, &os.ProcAttr{Dir: l.Dir, Env: l.Env, Files: files,
 		Sys: &syscall.SysProcAttr{CreationFlags: flags}})
@@ -67,11 +55,13 @@ func (g *guard) fork(a *attempt, files []*os.File) error {
 	}
 	g.registerChild(a, child{p.Pid, job})
 	go func() {
-		state, err := p.Wait()
-		if err != nil {
+		status := Exit{Code: 1}
+		if state, err := p.Wait(); err != nil {
 			g.log.Error("cannot wait for a command", "execution", a.x, "error", err)
+		} else {
+			status.Code = state.ExitCode()
 		}
-		g.mainEnded(a, state)
+		g.mainEnded(a, status)
 	}()
 	return nil
 }
@@ -106,14 +96,10 @@ func confine(pid int, job windows.Handle) error {
 	return nil
 }
 
-// startReaper does nothing: on Windows each process has its own goroutine that waits for it.
-func startReaper(*guard) {}
+// reaper does nothing: on Windows each process has its own goroutine that waits for it.
+func (*guard) reaper() {}
 
-func (g *guard) mainEnded(a *attempt, end any) {
-	status := Exit{Code: 1}
-	if s, ok := end.(*os.ProcessState); ok && s != nil {
-		status.Code = s.ExitCode()
-	}
+func (g *guard) mainEnded(a *attempt, status Exit) {
 	g.mu.Lock()
 	delete(g.children.mains, a.pid)
 	if a.done&partMain == 0 {
@@ -121,7 +107,7 @@ func (g *guard) mainEnded(a *attempt, end any) {
 	}
 	g.kill(a)
 	g.mu.Unlock()
-	g.over(a, partMain)
+	g.markEnded(a, partMain)
 }
 
 // jobCounts is the Windows structure JOBOBJECT_BASIC_ACCOUNTING_INFORMATION.
@@ -132,18 +118,15 @@ type jobCounts struct {
 
 // killProcesses terminates all processes in the job object. left has one element for each process that was still there; their pids are
 // unknown.
-func (g *guard) killProcesses(a *attempt, _ bool) (left []int, main bool) {
-	g.mu.Lock()
-	main = a.done&partMain == 0
-	g.mu.Unlock()
+func (g *guard) killProcesses(a *attempt, _, _ bool) (left []int) {
 	var n jobCounts
 	err := windows.QueryInformationJobObject(a.child.job, windows.JobObjectBasicAccountingInformation,
 		uintptr(unsafe.Pointer(&n)), uint32(unsafe.Sizeof(n)), nil)
 	if err != nil || n.active == 0 {
-		return nil, main
+		return nil
 	}
-	_ = windows.TerminateJobObject(a.child.job, 1) // killUntilGone repeats it until the job object is empty
-	return make([]int, n.active), main
+	_ = windows.TerminateJobObject(a.child.job, 1) // the caller retries until the job object is empty
+	return make([]int, n.active)
 }
 
 func startFailure(err error, l *Launch) Exit {

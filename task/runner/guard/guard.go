@@ -7,8 +7,10 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"os/signal"
 	"runtime/debug"
 	"sync"
+	"syscall"
 	"time"
 
 	"lanjobs/task"
@@ -25,30 +27,31 @@ type guard struct {
 	cfg    Config
 	clock  task.Clock
 	log    *slog.Logger
-	queue  chan *attempt // attempts that wait for a spawner; if it is full, the agent's messages wait in the socket
+	queue  chan *attempt // attempts that wait to be started; if it is full, the node's messages wait in the socket
 	null   *os.File
-	cgroup *cgroup.Pool // nil where the system does not allow it
+	cgroup *cgroup.Pool // nil if control groups are not available
 
-	changed chan struct{} // wakes waitIdle
-	wake    chan struct{} // wakes poll
-	stale   chan struct{} // wakes flushLogs
+	changed chan struct{} // signals that the guard may have become idle
+	wake    chan struct{} // signals that the deadlines must be checked
+	stale   chan struct{} // signals that incomplete log lines may need flushing
 
 	mu       sync.Mutex
 	held     map[task.ExecutionID]*attempt
 	children children
 	running  int  // attempts that have not ended
-	watching bool // watch is running
-	killers  int  // running calls of killUntilGone
+	watching bool // the loop that checks deadlines is running
+	killers  int  // number of goroutines that are killing processes
 	journal  *JournalWriter
-	agent    agent
-	closing  bool // the guard was told to end: start nothing new
+	node     nodeConn
+	closing  bool // the guard has received SIGTERM and starts no more tasks
 	oom      memoryKills
 }
 
-type agent struct {
+// nodeConn is the state of the connection to the node.
+type nodeConn struct {
 	out *Outbox // nil while no node is connected
 	met bool    // a node has connected before
-	bye bool    // the node has sent OpBye
+	bye bool    // the node has announced that it is stopping
 }
 
 // Config holds the command line arguments of the guard.
@@ -57,7 +60,7 @@ type Config struct {
 	Idle                   time.Duration
 	Cgroups                bool
 	LowPriority            bool   // run commands with a lower priority
-	CgroupBase             string // parent of its control groups; "" = the guard's own group
+	CgroupBase             string // parent of the guard's control groups; "" for the group that it runs in
 }
 
 // Args returns the arguments that Main parses.
@@ -74,13 +77,14 @@ func runGuard(c Config, log *slog.Logger) error {
 		held: map[task.ExecutionID]*attempt{}, children: newChildren(),
 	}
 	debug.SetGCPercent(400) // the heap is tiny, so rare collections save time and cost little memory
-	if err := prepareProcess(log, g.stopAll); err != nil {
+	if err := prepareProcess(log); err != nil {
 		return err
 	}
-	card := &Hello{ID: c.Id, Build: c.Build, Pid: os.Getpid()}
+	g.catchSignals()
+	hello := &Hello{ID: c.Id, Build: c.Build, Pid: os.Getpid()}
 	if c.Cgroups {
 		if g.cgroup = cgroup.Open(c.CgroupBase, c.Id); g.cgroup != nil {
-			card.Cgroup = g.cgroup.Dir
+			hello.Cgroup = g.cgroup.Dir
 			defer g.cgroup.Close(func() { <-g.clock.After(5 * time.Millisecond) })
 		}
 	}
@@ -90,7 +94,7 @@ func runGuard(c Config, log *slog.Logger) error {
 	}
 	defer null.Close()
 	g.null = null
-	j, err := CreateJournal(files.JournalPath(c.Dir, c.Id), card)
+	j, err := CreateJournal(files.JournalPath(c.Dir, c.Id), hello)
 	if err != nil {
 		return fmt.Errorf("journal: %w", err)
 	}
@@ -103,23 +107,37 @@ func runGuard(c Config, log *slog.Logger) error {
 	ctx, stop := context.WithCancel(context.Background())
 	defer stop()
 	g.begin(ctx)
-	go g.accept(listener, card)
+	go g.accept(listener, hello)
 	fmt.Println("ready")
 	g.waitIdle()
-	// Close the listener first: an agent that connects later then gets an error, reads the journal, and starts a new guard.
+	// Close the listener first: a node that connects later then gets an error, reads the journal, and starts a new guard.
 	return errors.Join(listener.Close(), g.journal.close())
 }
 
-// waitIdle returns when no task runs and the node has sent OpBye, or when no node was connected for some time.
+// catchSignals stops all attempts on SIGTERM, which on Windows announces a shutdown. It catches other signals instead of ignoring them,
+// because commands would inherit an ignored signal.
+func (g *guard) catchSignals() {
+	caught := make(chan os.Signal, 8)
+	signal.Notify(caught, syscall.SIGHUP, syscall.SIGINT, syscall.SIGQUIT, syscall.SIGTERM, syscall.SIGPIPE)
+	go func() {
+		for s := range caught {
+			if s == syscall.SIGTERM {
+				g.stopAll()
+			}
+		}
+	}()
+}
+
+// waitIdle returns when the guard may exit. No task may be running, and the node must have stopped or been disconnected for Config.Idle.
 func (g *guard) waitIdle() {
 	for {
 		g.mu.Lock()
-		idle := g.running == 0 && g.killers == 0 && (g.agent.out == nil || g.closing)
+		idle := g.running == 0 && g.killers == 0 && (g.node.out == nil || g.closing)
 		// Ended attempts need no running guard: a node that starts later reads them from the journal.
-		now := g.closing || g.agent.bye
+		now := g.closing || g.node.bye
 		patience := g.cfg.Idle
-		if !g.agent.met {
-			patience = max(patience, StartBound) // the node that started this guard is about to connect
+		if !g.node.met {
+			patience = max(patience, StartTimeout) // the node that started this guard is about to connect
 		}
 		g.mu.Unlock()
 		switch {
@@ -133,7 +151,7 @@ func (g *guard) waitIdle() {
 		case <-g.changed:
 		case <-g.clock.After(patience):
 			g.mu.Lock()
-			g.agent.bye = g.agent.bye || g.agent.out == nil
+			g.node.bye = g.node.bye || g.node.out == nil
 			g.mu.Unlock()
 		}
 	}
@@ -155,9 +173,9 @@ func Main(args []string) int {
 		fmt.Fprintln(os.Stderr, "lanjobs starts the guard itself; do not run it by hand.")
 		return 2
 	}
-	words := output.NewPipe(os.Stderr, sysclock.New())
-	defer words.Flush(time.Second)
-	log := slog.New(slog.NewTextHandler(words, nil)).With("guard", c.Id)
+	stderr := output.NewPipe(os.Stderr, sysclock.New())
+	defer stderr.Flush(time.Second)
+	log := slog.New(slog.NewTextHandler(stderr, nil)).With("guard", c.Id)
 	if err := runGuard(c, log); err != nil {
 		log.Error("guard failed", "error", err)
 		return 1
@@ -165,5 +183,5 @@ func Main(args []string) int {
 	return 0
 }
 
-// StartBound is how long the start of a guard may take. Most of that time loads the binary.
-const StartBound = 20 * time.Second
+// StartTimeout is how long the start of a guard may take. Most of that time loads the binary.
+const StartTimeout = 20 * time.Second

@@ -20,7 +20,7 @@ import (
 	"lanjobs/task/sysclock"
 )
 
-// quietGuard is a guard without a process of its own, for what cannot be brought about from outside.
+// quietGuard returns a guard that runs inside the test, for races that a real guard process cannot be made to show.
 func quietGuard(t *testing.T) *guard {
 	t.Helper()
 	dir := t.TempDir()
@@ -36,8 +36,8 @@ func quietGuard(t *testing.T) *guard {
 	}
 }
 
-// An agent dies right after it has sent a start, and the next one is told what the guard holds before that start is read. The cluster
-// then runs the shard elsewhere: the start must count no more.
+// The node dies right after it sends a start message, and the restarted node lists the attempts before the guard reads it. The guard must
+// ignore the start, because the shard will run elsewhere.
 func TestStartOfAReplacedConnectionIsDropped(t *testing.T) {
 	g := quietGuard(t)
 	earlier, later := &Outbox{}, &Outbox{}
@@ -45,18 +45,18 @@ func TestStartOfAReplacedConnectionIsDropped(t *testing.T) {
 		d := far()
 		return &Message{Op: OpStart, X: x, Deadlines: &d, Launch: &Launch{Path: "/bin/true", Args: []string{"true"}}}
 	}
-	g.agent.out = earlier
+	g.node.out = earlier
 	g.handle(earlier, start("x1"))
-	g.agent.out = later
+	g.node.out = later
 	g.handle(earlier, start("x2"))
 	g.handle(earlier, &Message{Op: OpBye})
 	g.handle(later, start("x3"))
-	if g.held["x1"] == nil || g.held["x2"] != nil || g.held["x3"] == nil || len(g.queue) != 2 || g.agent.bye {
-		t.Errorf("held %v, %d queued, bye %t", g.held, len(g.queue), g.agent.bye)
+	if g.held["x1"] == nil || g.held["x2"] != nil || g.held["x3"] == nil || len(g.queue) != 2 || g.node.bye {
+		t.Errorf("held %v, %d queued, bye %t", g.held, len(g.queue), g.node.bye)
 	}
 }
 
-// flakyListener has no files for its first connections.
+// flakyListener fails its first calls of Accept with "too many open files".
 type flakyListener struct {
 	net.Listener
 	short atomic.Int32
@@ -69,7 +69,7 @@ func (l *flakyListener) Accept() (net.Conn, error) {
 	return l.Listener.Accept()
 }
 
-// A guard that gave up its door for good when files were short would be killed, with all that it runs, by the next agent.
+// A guard must keep accepting connections after running out of file descriptors. Otherwise a restarted node would kill it and its tasks.
 func TestGuardGoesOnAccepting(t *testing.T) {
 	g := quietGuard(t)
 	path := filepath.Join(shortDir(t), "g")
@@ -95,8 +95,8 @@ func TestGuardGoesOnAccepting(t *testing.T) {
 	<-ended
 }
 
-// Where forks never cease, the end of an orphan must not wait until some later command is given its pid.
-func TestEndOfAnOrphanIsNobodyElses(t *testing.T) {
+// The exit status of an orphan must not be attributed to a later command with the same pid.
+func TestOrphanExitIsNotAttributedToAReusedPid(t *testing.T) {
 	g := quietGuard(t)
 	const pid = 1 << 22 // above all that the kernel gives
 	g.children.forks, g.children.inflight[1] = 1, true
@@ -116,9 +116,8 @@ func TestEndOfAnOrphanIsNobodyElses(t *testing.T) {
 	}
 }
 
-// A guard frozen in the middle of a fork, past the deadline of what it forks, must not leave that to its next poll: the agent has
-// reported the end long ago.
-func TestBornPastItsDeadline(t *testing.T) {
+// If a deadline passes during a fork, the guard must kill the new process at once. The node may already have reported the attempt's end.
+func TestProcessStartedPastItsDeadlineIsKilled(t *testing.T) {
 	g := quietGuard(t)
 	cmd := exec.Command("sleep", "600")
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
@@ -137,11 +136,11 @@ func TestBornPastItsDeadline(t *testing.T) {
 	if !killing || reason != task.StopLeaseLost {
 		t.Errorf("killing %t, reason %q", killing, reason)
 	}
-	g.over(a, partMain) // lets the killing end
+	g.markEnded(a, partMain) // lets the killing end
 	until(t, "killing ended", func() bool { g.mu.Lock(); defer g.mu.Unlock(); return !killing || g.killers == 0 })
 }
 
-// A disk that does not answer holds up the log of a task, and no deadline.
+// A disk that hangs delays the log of a task, but not the deadlines.
 func TestDeadlinesDoNotWaitForLogs(t *testing.T) {
 	g := quietGuard(t)
 	const nobody = 1 << 22 // no pid

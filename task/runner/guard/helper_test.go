@@ -11,7 +11,7 @@ import (
 	"lanjobs/task/sysclock"
 )
 
-// untilBound is a net for a hung test, far above what anything takes.
+// untilBound is the timeout for a hung test, far longer than any step takes.
 const untilBound = time.Minute
 
 func until(t *testing.T, what string, ok func() bool) {
@@ -23,7 +23,7 @@ func until(t *testing.T, what string, ok func() bool) {
 	}
 }
 
-// far are deadlines that do not come.
+// far returns deadlines that no test reaches.
 func far() task.Deadlines { return deadlinesIn(time.Hour, time.Hour) }
 
 func deadlinesIn(term, kill time.Duration) task.Deadlines {

@@ -1,12 +1,10 @@
 package guard
 
 import (
-	"bufio"
 	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"strings"
 
@@ -14,12 +12,12 @@ import (
 	"lanjobs/task/runner/files"
 )
 
-// Journal stores on disk which attempts a guard started and how they ended, until the agent forgets them. Only one process writes it: the
-// guard while it lives, and after its death the agent. Writes are not synced: the journal must survive a crash of agent and guard, but a
+// Journal stores on disk which attempts a guard started and how they ended, until the node forgets them. Only one process writes it: the
+// guard while it lives, and after its death the node. Writes are not synced: the journal must survive a crash of node and guard, but a
 // power cut ends the tasks too. Lines:
 //
 //	G {hello}        the guard that writes the journal
-//	S x {record}     attempt x was accepted; the agent's record is not read by the guard
+//	S x {record}     attempt x was accepted; the node's record is not read by the guard
 //	E x {exit}       x has ended
 //	F x              x is forgotten
 type Journal struct {
@@ -44,48 +42,42 @@ func CreateJournal(path string, h *Hello) (*Journal, error) {
 	if err != nil {
 		return nil, err
 	}
-	card, err := json.Marshal(h)
-	if err != nil {
-		return nil, err
-	}
-	j := &Journal{path: path, file: f, Live: map[task.ExecutionID]*JournalEntry{}, head: fmt.Appendf(nil, "G %s\n", card)}
+	hello, _ := json.Marshal(h) // cannot fail: Hello has only plain fields
+	j := &Journal{path: path, file: f, Live: map[task.ExecutionID]*JournalEntry{}, head: fmt.Appendf(nil, "G %s\n", hello)}
 	return j, j.append(j.head)
 }
 
 // OpenJournal reads the journal of a dead guard and opens it for writing. It removes an incomplete last line.
 func OpenJournal(path string) (*Journal, *Hello, error) {
-	f, err := os.OpenFile(path, os.O_RDWR|os.O_APPEND, 0o600)
+	j, h, err := ReadJournal(path)
 	if err != nil {
 		return nil, nil, err
 	}
-	j := &Journal{path: path, file: f, Live: map[task.ExecutionID]*JournalEntry{}}
-	h := &Hello{}
-	r := bufio.NewReaderSize(f, 64<<10)
-	for {
-		line, err := r.ReadBytes('\n')
-		if errors.Is(err, io.EOF) {
-			break
-		}
-		if err != nil {
-			return nil, nil, errors.Join(err, f.Close())
-		}
-		j.size += int64(len(line))
-		j.Replay(bytes.TrimSuffix(line, []byte("\n")), h)
+	if err := os.Truncate(path, j.size); err != nil {
+		return nil, nil, err
 	}
-	if err := f.Truncate(j.size); err != nil {
-		return nil, nil, errors.Join(err, f.Close())
-	}
-	return j, h, nil
+	return j, h, j.reopen()
 }
 
-func (j *Journal) Replay(line []byte, h *Hello) {
+// ReadJournal reads the complete lines of a journal. Its guard may still be writing to it.
+func ReadJournal(path string) (*Journal, *Hello, error) {
+	data, err := os.ReadFile(path)
+	data = data[:bytes.LastIndexByte(data, '\n')+1]
+	j, h := &Journal{path: path, size: int64(len(data)), Live: map[task.ExecutionID]*JournalEntry{}}, &Hello{}
+	for line := range bytes.Lines(data) {
+		j.replay(line[:len(line)-1], h)
+	}
+	return j, h, err
+}
+
+func (j *Journal) replay(line []byte, h *Hello) {
 	kind, rest, _ := bytes.Cut(line, []byte(" "))
 	id, body, _ := bytes.Cut(rest, []byte(" "))
 	x := task.ExecutionID(id)
 	switch string(kind) {
 	case "G":
 		j.head = append(bytes.Clone(line), '\n')
-		_ = json.Unmarshal(rest, h) // without it the agent cannot connect to the guard, but can still read the journal
+		_ = json.Unmarshal(rest, h) // the rest of the journal is usable even if this header is damaged
 	case "S":
 		j.Live[x] = &JournalEntry{Record: bytes.Clone(body)}
 	case "E":
@@ -137,7 +129,7 @@ func (j *Journal) append(line []byte) error {
 	return err
 }
 
-// reopen opens the file again if rewrite closed it and failed.
+// reopen opens the journal file for appending, unless it is already open.
 func (j *Journal) reopen() (err error) {
 	if j.file == nil {
 		j.file, err = os.OpenFile(j.path, os.O_WRONLY|os.O_APPEND, 0o600)
@@ -153,7 +145,7 @@ func (j *Journal) liveBytes() int64 {
 	return int64(n)
 }
 
-// rewrite replaces the file in one step by one without forgotten attempts. If that fails, the old file stays in use.
+// rewrite compacts the journal by replacing its file atomically. If that fails, the old file stays in use.
 func (j *Journal) rewrite() error {
 	buf := bytes.Clone(j.head)
 	for x, e := range j.Live {
@@ -162,17 +154,11 @@ func (j *Journal) rewrite() error {
 			buf = append(buf, exitLine(x, e.Exit)...)
 		}
 	}
-	next := j.path + files.Unfinished
-	err := os.WriteFile(next, buf, 0o600)
-	if err == nil {
-		if j.file != nil { // Windows cannot replace an open file
-			_ = j.file.Close() // writes are not buffered, so an error loses nothing
-			j.file = nil
-		}
-		err = os.Rename(next, j.path)
+	if j.file != nil { // Windows cannot replace an open file
+		_ = j.file.Close() // writes are not buffered, so an error loses nothing
+		j.file = nil
 	}
-	if err != nil {
-		_ = os.Remove(next)
+	if err := files.WriteWhole(j.path, buf, 0o600); err != nil {
 		return err
 	}
 	j.size, j.torn = int64(len(buf)), false

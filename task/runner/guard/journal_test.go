@@ -31,13 +31,13 @@ func TestJournalSurvivesItsGuard(t *testing.T) {
 		t.Fatal(err)
 	}
 	for range 2 { // the second time as the agent left it
-		k, card, err := OpenJournal(path)
+		k, hello, err := OpenJournal(path)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if card.ID != "g1" || card.Cgroup != "/c" || len(k.Live) != 2 || k.Live["x1"].Exit != nil || k.Live["x2"].Exit.Code != 3 ||
+		if hello.ID != "g1" || hello.Cgroup != "/c" || len(k.Live) != 2 || k.Live["x1"].Exit != nil || k.Live["x2"].Exit.Code != 3 ||
 			string(k.Live["x1"].Record) != `{"of":"x1"}` {
-			t.Errorf("card %+v, live %+v", card, k.Live)
+			t.Errorf("hello %+v, live %+v", hello, k.Live)
 		}
 		if err := k.rewrite(); err != nil {
 			t.Fatal(err)
@@ -94,8 +94,8 @@ func TestJournalDoesNotGrowWithoutEnd(t *testing.T) {
 	if err := j.Close(); err != nil {
 		t.Fatal(err)
 	}
-	k, card, err := OpenJournal(path)
-	if err != nil || card.ID != "g1" || len(k.Live) != 1 || k.Live["x0"] == nil {
+	k, hello, err := OpenJournal(path)
+	if err != nil || hello.ID != "g1" || len(k.Live) != 1 || k.Live["x0"] == nil {
 		t.Errorf("%v %+v", err, k.Live)
 	}
 	if err := k.file.Close(); err != nil {
@@ -103,7 +103,7 @@ func TestJournalDoesNotGrowWithoutEnd(t *testing.T) {
 	}
 }
 
-// A folder that refuses the new file must not cost the journal what it is told afterwards.
+// A journal must still record changes after its compaction has failed.
 func TestJournalThatCannotBeRewritten(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "g1.journal")
 	j, err := CreateJournal(path, &Hello{ID: "g1"})

@@ -36,10 +36,10 @@ func TestAGuardObeysWhileItsJournalHangs(t *testing.T) {
 	file, drain := hungFile(t)
 	_ = g.journal.journal.file.Close()
 	g.journal.journal.file = file
-	g.agent.out = &Outbox{}
+	g.node.out = &Outbox{}
 	d := far()
-	g.handle(g.agent.out, &Message{Op: OpStart, X: "x1", Deadlines: &d, Launch: &Launch{Path: "/bin/true", Args: []string{"true"}}})
-	if _, running := g.obey(g.clock.Boot(), g.clock.Awake()); !running {
+	g.handle(g.node.out, &Message{Op: OpStart, X: "x1", Deadlines: &d, Launch: &Launch{Path: "/bin/true", Args: []string{"true"}}})
+	if _, running := g.enforce(g.clock.Boot(), g.clock.Awake()); !running {
 		t.Fatal("the attempt was not taken")
 	}
 	a := <-g.queue

@@ -2,43 +2,43 @@ package guard
 
 import (
 	"bufio"
-	"cmp"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"net"
-	"sync"
+	"sync/atomic"
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/bell"
 	"lanjobs/task/runner/cgroup"
 	"lanjobs/task/runner/users"
 )
 
-// op names a message between agent and guard. Both sides ignore an unknown op, and JSON skips unknown fields, so an old guard can finish
-// its tasks after the agent was updated.
+// op names a message between node and guard. Both sides ignore an unknown op, and JSON skips unknown fields, so an old guard can finish
+// its tasks after the node was updated.
 type op string
 
 const (
-	OpStart  op = "start"  // agent → guard: run this
-	OpExtend op = "extend" // agent → guard: later deadlines
-	OpShort  op = "short"  // agent → guard: earlier deadlines
-	OpStop   op = "stop"   // agent → guard: stop the attempt for this reason
-	OpList   op = "list"   // agent → guard: send me all attempts
-	OpAlive  op = "alive"  // agent → guard: the task reported progress or saved a checkpoint
-	OpForget op = "forget" // agent → guard: drop an ended attempt
-	OpBye    op = "bye"    // agent → guard: the node stops on purpose; exit if no task runs
+	OpStart  op = "start"  // node → guard: start a command
+	OpExtend op = "extend" // node → guard: postpone an attempt's deadlines
+	OpShort  op = "short"  // node → guard: make an attempt's deadlines earlier
+	OpStop   op = "stop"   // node → guard: stop the attempt for this reason
+	OpList   op = "list"   // node → guard: send me all attempts
+	OpAlive  op = "alive"  // node → guard: the task reported progress or saved a checkpoint
+	OpForget op = "forget" // node → guard: drop an ended attempt
+	OpBye    op = "bye"    // node → guard: the node stops on purpose; exit if no task runs
 
-	OpHello   op = "hello"   // guard → agent, first on a connection
-	OpHeld    op = "held"    // guard → agent: one attempt, in answer to list
-	OpListed  op = "listed"  // guard → agent: end of the list
-	OpStarted op = "started" // guard → agent: the process of the attempt was started
-	OpExit    op = "exit"    // guard → agent: the attempt has ended
+	OpHello   op = "hello"   // guard → node: the first message on a connection, which identifies the guard
+	OpHeld    op = "held"    // guard → node: one entry in the list of attempts
+	OpListed  op = "listed"  // guard → node: end of the list
+	OpStarted op = "started" // guard → node: the process of the attempt was started
+	OpExit    op = "exit"    // guard → node: the attempt has ended
 )
 
-// Message is one message. Blob is the agent's own record of the attempt; the guard stores it and does not read it.
+// Message is a message between node and guard. Blob is the node's record of the attempt, which the guard stores but does not read.
 type Message struct {
 	Op        op               `json:"op"`
 	X         task.ExecutionID `json:"x,omitempty"`
@@ -54,8 +54,8 @@ type Message struct {
 
 // Launch holds all that the guard needs to run one command.
 type Launch struct {
-	Path      string      `json:"path"` // of the program, resolved
-	Args      []string    `json:"args"` // including argv[0]
+	Path      string      `json:"path"` // absolute path of the program
+	Args      []string    `json:"args"` // the arguments, including the program name
 	Env       []string    `json:"env"`
 	Dir       string      `json:"dir"`
 	Mark      string      `json:"mark"` // the entry of Env that identifies processes of this attempt
@@ -70,10 +70,10 @@ type Launch struct {
 	User *users.User `json:"user,omitempty"`
 }
 
-// Hello describes a guard to the agent.
+// Hello describes a guard to the node.
 type Hello struct {
 	ID     string `json:"id"`
-	Build  string `json:"build"` // build id of its binary
+	Build  string `json:"build"` // identifies the guard's binary
 	Pid    int    `json:"pid"`
 	Cgroup string `json:"cgroup,omitempty"`
 }
@@ -82,16 +82,15 @@ type Hello struct {
 type Exit struct {
 	Code       int             `json:"code,omitempty"`
 	Signal     int             `json:"signal,omitempty"`
-	Reason     task.StopReason `json:"reason,omitempty"`      // why lanjobs stopped it; "" if it ended by itself
+	Reason     task.StopReason `json:"reason,omitempty"`      // why lanjobs stopped the command; "" if it exited by itself
 	Began      bool            `json:"began,omitempty"`       // the process was started; Code and Signal say how it ended
-	StartError string          `json:"start_error,omitempty"` // why it could not be started; Code is 126 or 127
-	OOM        bool            `json:"oom,omitempty"`         // the kernel killed it for lack of memory
+	StartError string          `json:"start_error,omitempty"` // why the command could not be started; Code is 126 or 127
+	OOM        bool            `json:"oom,omitempty"`         // the kernel killed the command for lack of memory
 	RunMillis  task.Millis     `json:"run_millis,omitempty"`
 	Survivors  []int           `json:"survivors,omitempty"` // pids of processes that survived SIGKILL
 	GuardDied  bool            `json:"guard_died,omitempty"`
-	Unmet      string          `json:"unmet,omitempty"`     // why it was not started: this machine lacks a path or program
-	Limit      task.Millis     `json:"limit,omitempty"`     // the timeout or stall_timeout that it was stopped for
-	MemoryMB   int             `json:"memory_mb,omitempty"` // with OOM: the memory limit that it exceeded
+	Limit      task.Millis     `json:"limit,omitempty"`     // the timeout or stall_timeout that the command exceeded
+	MemoryMB   int             `json:"memory_mb,omitempty"` // the memory limit that the command exceeded, if any
 }
 
 // maxFrame bounds the size of one message. Real messages are far smaller.
@@ -130,12 +129,20 @@ func ReadFrame(r *bufio.Reader) (*Message, error) {
 // Outbox is the sending half of a connection. Messages that are sent during a write go out together in the next one, so that a burst of
 // short tasks needs few system calls.
 type Outbox struct {
-	Conn net.Conn
-	mu   sync.Mutex
-	buf  []byte
-	busy bool // flush is running and will also send what is appended to buf
-	last bool // Finish was called: close the connection when buf is written
-	err  error
+	Conn   net.Conn
+	frames bell.Queue[byte]
+	closed atomic.Bool // Send accepts no more messages
+}
+
+func NewOutbox(conn net.Conn) *Outbox {
+	o := &Outbox{Conn: conn}
+	o.frames.Limit = maxOutbox
+	o.frames.Handle = func(frames []byte) {
+		if _, err := conn.Write(frames); err != nil {
+			o.close()
+		}
+	}
+	return o
 }
 
 // maxOutbox bounds the bytes that wait for a peer that does not read. It is far more than all attempts of a node need. When it is full, the
@@ -144,75 +151,32 @@ const maxOutbox = 64 << 20
 
 // Send queues a message and returns at once. Messages keep their order.
 func (o *Outbox) Send(m *Message) error {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if o.err != nil || o.last {
-		return cmp.Or(o.err, net.ErrClosed)
+	if !o.Alive() {
+		return net.ErrClosed
 	}
-	buf, err := appendFrame(o.buf, m)
-	if err != nil {
-		return err
+	frame, err := appendFrame(nil, m)
+	if err == nil && !o.frames.Add(frame...) {
+		o.close()
+		return errors.New("the connection between node and guard is blocked: too many messages are unread")
 	}
-	if len(buf) > maxOutbox {
-		o.fail(errors.New("the other side does not read its messages"))
-		return o.err
-	}
-	o.buf = buf
-	if o.busy {
-		return nil
-	}
-	o.busy = true
-	go o.flush()
-	return nil
+	return err
 }
 
-func (o *Outbox) flush() {
-	var spare []byte
-	for {
-		o.mu.Lock()
-		out := o.buf
-		if len(out) == 0 || o.err != nil {
-			o.busy = false
-			if o.last {
-				o.fail(net.ErrClosed)
-			}
-			o.mu.Unlock()
-			return
-		}
-		o.buf = spare[:0]
-		o.mu.Unlock()
-		_, err := o.Conn.Write(out)
-		if err != nil {
-			o.mu.Lock()
-			o.fail(err)
-			o.mu.Unlock()
-		}
-		if cap(out) <= 1<<20 {
-			spare = out
-		}
-	}
+// Finish closes the connection in the background, once all queued messages are written or the deadline has passed.
+func (o *Outbox) Finish(deadline time.Time) {
+	o.closed.Store(true)
+	_ = o.Conn.SetWriteDeadline(deadline) // fails only on a closed connection
+	go func() {
+		<-o.frames.Idle()
+		o.close()
+	}()
 }
 
-// Finish closes the connection once all queued messages are written, or at until.
-func (o *Outbox) Finish(until time.Time) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	o.last = true
-	_ = o.Conn.SetWriteDeadline(until) // fails only on a closed connection
-	if !o.busy {
-		o.fail(net.ErrClosed)
-	}
-}
+// Alive reports whether the connection still accepts messages.
+func (o *Outbox) Alive() bool { return !o.closed.Load() }
 
-func (o *Outbox) Alive() bool {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.err == nil && !o.last
-}
-
-// fail closes the connection, which ends the goroutine that reads from it. The caller holds mu.
-func (o *Outbox) fail(err error) {
-	o.err = err
-	o.buf = nil
+// close closes the connection, which ends the goroutine that reads from it.
+func (o *Outbox) close() {
+	o.closed.Store(true)
 	_ = o.Conn.Close()
 }

@@ -3,8 +3,10 @@ package guard
 import (
 	"bufio"
 	"bytes"
+	"net"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"lanjobs/task"
 )
@@ -42,4 +44,24 @@ func TestFrames(t *testing.T) {
 	if _, err := appendFrame(nil, &Message{Blob: make([]byte, maxFrame+1)}); err == nil {
 		t.Error("too large a frame was made")
 	}
+}
+
+// A message that is queued during a write must not overwrite the bytes of that write, whatever sizes the earlier messages had.
+func TestOutboxKeepsMessagesIntactAfterALargeOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		conn, peer := net.Pipe()
+		defer conn.Close()
+		out, in := NewOutbox(conn), bufio.NewReader(peer)
+		for i, size := range []int{10, 2 << 20, 10, 10, 10} {
+			if err := out.Send(&Message{Pid: i + 1, Blob: make([]byte, size)}); err != nil {
+				t.Fatal(err)
+			}
+			if i > 0 { // the previous message is still being written
+				if m, err := ReadFrame(in); err != nil || m.Pid != i {
+					t.Fatalf("message %d: %+v, %v", i, m, err)
+				}
+			}
+			synctest.Wait()
+		}
+	})
 }

@@ -15,29 +15,17 @@ import (
 const (
 	pollInterval = 100 * time.Millisecond
 	pollShortest = time.Millisecond
-	// A gap of more than pollGap between two reads means that the machine slept or this process was frozen. The agent then gets thawGrace
-	// to send renewals that wait in the socket. Both are far below 250 ms, the time within which every task with an expired lease must be
-	// dead.
+	// A gap of more than pollGap between two deadline checks means that the machine slept or the guard was frozen. The guard then waits for
+	// thawGrace, to read renewals that are queued in its socket. Tasks with an expired lease must still be dead within 250 ms.
 	pollGap   = time.Second
 	thawGrace = 50 * time.Millisecond
-	oomSample = 10 // polls
+	oomSample = 10 // the count of out-of-memory kills is read once in this many deadline checks
 )
-
-func (g *guard) poll(ctx context.Context) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-g.wake:
-			g.watch(ctx)
-		}
-	}
-}
 
 // watch stops tasks at their deadlines until no task runs.
 func (g *guard) watch(ctx context.Context) {
 	g.oom.look()
-	g.oom.look() // twice: otherwise the first failure would be blamed on a kill of long ago
+	g.oom.look() // fill both samples, so that an old out-of-memory kill is not blamed for a new failure
 	timer := g.clock.NewTimer(pollShortest)
 	defer timer.Stop()
 	last, seen := g.clock.Boot(), g.clock.Awake()
@@ -67,7 +55,7 @@ func (g *guard) watch(ctx context.Context) {
 			}
 			bell.Wake(g.stale)
 		}
-		next, running := g.obey(now, awake)
+		next, running := g.enforce(now, awake)
 		if !running {
 			return
 		}
@@ -75,8 +63,8 @@ func (g *guard) watch(ctx context.Context) {
 	}
 }
 
-// obey stops the attempts whose deadline has passed, and returns when it must be called again.
-func (g *guard) obey(now task.Boot, awake time.Duration) (next task.Boot, running bool) {
+// enforce stops the attempts whose deadline has passed, and returns when it must be called again.
+func (g *guard) enforce(now task.Boot, awake time.Duration) (next task.Boot, running bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	next = now.Add(pollInterval)
@@ -84,18 +72,15 @@ func (g *guard) obey(now task.Boot, awake time.Duration) (next task.Boot, runnin
 		if a.pid == 0 || a.done&partMain != 0 {
 			continue
 		}
-		switch do, reason := a.due(now); do {
-		case actKill:
-			if a.stop.reason == "" {
-				a.stop.reason = reason
-			}
-			g.kill(a)
-		case actTerm:
-			g.beginStop(a, reason, now)
-		case actNone:
-			if a.stalled(awake) {
-				g.beginStop(a, task.StopStalled, now)
-			}
+		switch do, reason := a.due(now); {
+		case do == actKill:
+			g.stop(a, reason, 0)
+		case reason == task.StopLeaseLost:
+			g.stop(a, reason, a.deadlines.Kill.Sub(now))
+		case do == actTerm:
+			g.stop(a, reason, a.launch.StopGrace.Duration())
+		case a.stalled(awake):
+			g.stop(a, task.StopStalled, a.launch.StopGrace.Duration())
 		}
 		if !a.stop.killing {
 			next = min(next, a.nextDue())
@@ -127,26 +112,11 @@ func (g *guard) flushLogs(ctx context.Context) {
 	}
 }
 
-// beginStop starts to stop an attempt. After a lost lease, the grace period ends at the kill deadline of the lease; after a timeout or
-// stall it is the one of the job. The caller holds mu.
-func (g *guard) beginStop(a *attempt, reason task.StopReason, now task.Boot) {
-	a.stop.reason = reason
-	a.stop.killAt = a.deadlines.Kill
-	if graceful(reason) {
-		a.stop.killAt = now.Add(a.launch.StopGrace.Duration())
-	}
-	if a.stop.killAt <= now {
-		g.kill(a)
-		return
-	}
-	go g.term(a)
-}
-
 // memoryKills notices when the kernel kills processes for lack of memory. If a command died by SIGKILL while the count rose, it was very
 // likely one of them.
 type memoryKills struct {
 	mu     sync.Mutex
-	counts [2]uint64 // one to two seconds ago, and at the last call of look
+	counts [2]uint64 // the last two samples of the kernel's count, oldest first
 }
 
 func (m *memoryKills) look() {
@@ -177,7 +147,7 @@ func (g *guard) heardFrom(a *attempt) {
 	a.heard = g.clock.Awake()
 }
 
-// excuseSilence subtracts a time in which the guard did not run from the silence of all attempts.
+// excuseSilence extends the stall timeout of all attempts by d, a time in which the guard was frozen and could not see their output.
 func (g *guard) excuseSilence(d time.Duration) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -191,6 +161,3 @@ func (a *attempt) stalled(awake time.Duration) bool {
 	limit := a.launch.StallTimeout.Duration()
 	return limit > 0 && a.stop.reason == "" && !a.stop.killing && awake-a.heard >= limit
 }
-
-// graceful reports whether the grace period of the job applies, and not that of the lease.
-func graceful(r task.StopReason) bool { return r == task.StopTimeout || r == task.StopStalled }

@@ -19,29 +19,27 @@ import (
 // spawners as processors. More would not be faster.
 func (g *guard) begin(ctx context.Context) {
 	for range max(4, 2*runtime.NumCPU()) {
-		go g.spawner(ctx)
+		go g.spawner()
 	}
-	startReaper(g)
-	go g.poll(ctx)
+	go g.reaper()
+	go func() {
+		for range g.wake {
+			g.watch(ctx)
+		}
+	}()
 	go g.flushLogs(ctx)
 }
 
 // spawner starts commands one after the other, always on the same thread: the kernel's parent-death signal is sent when the thread that
 // forked ends, not the process. It never uses the main thread, which gets the orphans (see process.Orphans).
-func (g *guard) spawner(ctx context.Context) {
+func (g *guard) spawner() {
 	runtime.LockOSThread()
 	if threadID() == os.Getpid() {
-		go g.spawner(ctx)
-		<-ctx.Done()
-		return
+		go g.spawner()
+		select {} // block the main thread, so that it never starts a command
 	}
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case a := <-g.queue:
-			g.launch(a)
-		}
+	for a := range g.queue {
+		g.launch(a)
 	}
 }
 
@@ -49,7 +47,7 @@ func (g *guard) launch(a *attempt) {
 	<-a.noted
 	g.mu.Lock()
 	if a.stop.reason == "" && g.clock.Boot() >= a.deadlines.Term {
-		a.stop.reason = task.StopLeaseLost // its lease expired while it waited in the queue or in the socket
+		a.stop.reason = task.StopLeaseLost // the lease expired while the attempt waited to be started
 	}
 	stopped := a.stop.reason != ""
 	a.fork = g.children.beginFork()
@@ -65,32 +63,31 @@ func (g *guard) launch(a *attempt) {
 		if err != nil {
 			a.status = startFailure(err, &a.launch)
 		}
-		g.over(a, partAll)
+		g.markEnded(a, partAll)
 	}
 }
 
-// start creates the pipes and the process. After it returns nil, the reaper and the readers report the end.
+// start creates the output pipes and the process of an attempt. If it succeeds, other goroutines detect the exit.
 func (g *guard) start(a *attempt) error {
 	out, outW, err := os.Pipe()
 	if err != nil {
 		return err
 	}
+	defer outW.Close()
 	errR, errW, err := os.Pipe()
 	if err != nil {
 		_ = out.Close()
-		_ = outW.Close()
 		return err
 	}
+	defer errW.Close()
 	a.output = output.NewWriter(files.LogDir(g.cfg.Dir), a.x, g.clock, a.launch.Granted)
 	a.pipes = [2]*os.File{out, errR}
-	if a.slot, err = g.cgroup.Take(a.launch.Limits); err != nil {
+	if a.group, err = g.cgroup.Take(a.launch.Limits); err != nil {
 		g.log.Warn("cannot set resource limits", "execution", a.x, "error", err)
 	}
 	g.children.searching.RLock()
 	err = g.fork(a, []*os.File{g.null, outW, errW})
 	g.children.searching.RUnlock()
-	_ = outW.Close()
-	_ = errW.Close()
 	if err != nil {
 		_ = out.Close()
 		_ = errR.Close()
@@ -112,26 +109,17 @@ func (g *guard) registerChild(a *attempt, c child) {
 	g.children.mains[a.pid] = a
 	end, ended := g.children.takeEarly(a)
 	g.notify(&Message{Op: OpStarted, X: a.x, Pid: a.pid})
-	if !ended {
-		g.stopIfLate(a)
+	switch do, reason := a.due(a.began); { // a deadline may have passed during a slow fork
+	case ended:
+	case do == actKill:
+		g.stop(a, reason, 0)
+	case a.stop.reason != "":
+		go g.term(a)
 	}
 	g.mu.Unlock()
 	bell.Wake(g.children.born)
 	if ended {
 		go g.mainEnded(a, end)
-	}
-}
-
-// stopIfLate stops a new process whose deadline has passed, because the fork may have taken long. The caller holds mu.
-func (g *guard) stopIfLate(a *attempt) {
-	switch do, reason := a.due(a.began); {
-	case do == actKill:
-		if a.stop.reason == "" {
-			a.stop.reason = reason
-		}
-		g.kill(a)
-	case a.stop.reason != "":
-		go g.term(a)
 	}
 }
 
@@ -158,11 +146,11 @@ func (g *guard) read(a *attempt, f *os.File, s output.Stream, p part) {
 	}
 	readBuffers.Put(buf)
 	_ = f.Close()
-	g.over(a, p)
+	g.markEnded(a, p)
 }
 
-// drainBound is how much is read from a pipe after the command has ended. A pipe holds less.
-const drainBound = 2 << 20
+// maxDrain limits the bytes that are read from a pipe after the command has exited. It exceeds the capacity of a pipe.
+const maxDrain = 2 << 20
 
 // drain reads what is in a pipe now and does not wait for more.
 func drain(f *os.File, buf []byte, use func([]byte)) {
@@ -173,7 +161,7 @@ func drain(f *os.File, buf []byte, use func([]byte)) {
 	if err != nil {
 		return
 	}
-	for total := 0; total < drainBound; {
+	for total := 0; total < maxDrain; {
 		n := 0
 		err := raw.Read(func(fd uintptr) bool {
 			n = readNow(fd, buf)

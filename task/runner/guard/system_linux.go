@@ -15,7 +15,7 @@ import (
 // becomeReaper makes the kernel give this process all orphans of commands as children.
 func becomeReaper() error { return unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) }
 
-// normalOOMScore removes a protection against being killed for lack of memory, which a service file may have given the agent, so that no
+// normalOOMScore removes a protection against being killed for lack of memory, which a service file may have given the node, so that no
 // command inherits it. It keeps a raised score, which protects the machine and which only a privileged process could lower.
 func normalOOMScore() error {
 	const path = "/proc/self/oom_score_adj"
@@ -45,10 +45,10 @@ func oomKills() (uint64, bool) {
 }
 
 // commandAttr gives a command its own session and process group. The kernel kills the command if the guard dies.
-func commandAttr(slot *cgroup.Group, u *users.User) *syscall.SysProcAttr {
+func commandAttr(group *cgroup.Group, u *users.User) *syscall.SysProcAttr {
 	attr := &syscall.SysProcAttr{Setsid: true, Pdeathsig: syscall.SIGKILL, Credential: u.Credential()}
-	if slot != nil {
-		attr.UseCgroupFD, attr.CgroupFD = true, slot.FD
+	if group != nil {
+		attr.UseCgroupFD, attr.CgroupFD = true, group.FD
 	}
 	return attr
 }

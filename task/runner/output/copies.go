@@ -12,14 +12,14 @@ import (
 	"lanjobs/task"
 )
 
-// Copied says how far a log was copied: up to an offset in the file with a sequence number.
+// Copied is the position up to which a log was copied: the sequence number of a log file, and an offset in that file.
 type Copied struct {
 	Seq    uint64
 	Offset int64
 }
 
-// Next returns what a log has beyond its copy: at most limit bytes of one file. It returns no data if there is nothing new, or nothing was
-// printed at all. Files only grow, and a file of the ring that starts again has a new sequence number.
+// Next returns the next part of a log that has not been copied, at most limit bytes of one file. The part has no data if there is no new
+// output. Copied bytes never change, because a reused log file gets a new sequence number.
 func Next(dir string, x task.ExecutionID, c Copied, limit int) (task.LogPart, error) {
 	part := task.LogPart{Execution: x}
 	// Many short tasks print nothing. One look at the first file saves opening all slots for them.
@@ -48,7 +48,7 @@ func Next(dir string, x task.ExecutionID, c Copied, limit int) (task.LogPart, er
 		if err != nil && !errors.Is(err, io.EOF) {
 			return part, err
 		}
-		// Windows cannot replace an open file, so the ring may have begun it again meanwhile.
+		// Check the header again. On Windows, log rotation may have overwritten the file while it was being read.
 		if now, err := readSegmentHead(io.NewSectionReader(seg.file, 0, int64(logHeader))); err != nil || now.seq != seg.seq {
 			return part, nil
 		}
@@ -59,11 +59,11 @@ func Next(dir string, x task.ExecutionID, c Copied, limit int) (task.LogPart, er
 	return part, nil
 }
 
-// maxCopiedFile bounds a file of a copy. A file of a log can exceed logHeadSize by some long lines.
+// maxCopiedFile is the maximum size of a copied log file. Long lines can make a file somewhat larger than logHeadSize.
 const maxCopiedFile = logHeadSize + 1<<20
 
-// Store writes a part of another machine's log into a folder of copies. It returns how many bytes of that file the copy has, which is where
-// the other machine continues. Storing a part again changes nothing.
+// Store writes a part of another machine's log into a folder of copies. It returns the size of the copied file, from which the sender
+// continues. Storing the same part twice is harmless.
 func Store(dir string, p *task.LogPart) (size int64, err error) {
 	end := p.Offset + int64(len(p.Data))
 	if !plainName(string(p.Execution)) || p.Offset < 0 || end > maxCopiedFile || p.Offset == 0 && (len(p.Data) < logHeader || binary.BigEndian.Uint64(p.Data[len(logMagic):]) != p.Seq) {
@@ -78,7 +78,7 @@ func Store(dir string, p *task.LogPart) (size int64, err error) {
 	old, err := readSegmentHead(f)
 	switch {
 	case err == nil && old.seq > p.Seq:
-		return end, nil // an old repeat
+		return end, nil // the part is a late duplicate of a log file that was replaced
 	case err == nil && old.seq == p.Seq:
 		info, err := f.Stat()
 		if err != nil {
@@ -88,7 +88,7 @@ func Store(dir string, p *task.LogPart) (size int64, err error) {
 			return info.Size(), nil
 		}
 	case p.Offset > 0:
-		return 0, nil // its beginning is missing
+		return 0, nil // the copy lacks the start of the file, so the sender must start over
 	default:
 		if err := f.Truncate(0); err != nil {
 			return 0, err

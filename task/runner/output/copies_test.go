@@ -41,7 +41,7 @@ func sameLog(t *testing.T, a, b string) {
 	}
 }
 
-// A copy follows its log through all files, also when the ring has gone round between two looks.
+// A copy matches its log, even if the log files have rotated between two copies.
 func TestCopyFollowsTheLog(t *testing.T) {
 	from, to := t.TempDir(), t.TempDir()
 	w := NewWriter(from, "x1", &handClock{}, granted)
@@ -74,7 +74,7 @@ func TestCopyWithoutOutputIsNotSent(t *testing.T) {
 }
 
 // Half of a part arrived before the connection broke, and the sender has forgotten how far it was.
-func TestCopyGoesOnAfterAHalf(t *testing.T) {
+func TestCopyResumesAfterAPartialTransfer(t *testing.T) {
 	from, to := t.TempDir(), t.TempDir()
 	w := NewWriter(from, "x1", &handClock{}, granted)
 	w.Append(StreamOut, bytes.Repeat([]byte("a line\n"), 1000))
@@ -109,7 +109,7 @@ func TestCopyGoesOnAfterAHalf(t *testing.T) {
 	sameLog(t, from, to)
 }
 
-func TestStoreRefusesWhatIsNoLog(t *testing.T) {
+func TestStoreRefusesInvalidLogParts(t *testing.T) {
 	dir := t.TempDir()
 	for _, p := range []task.LogPart{
 		{Execution: "../x1", Data: make([]byte, 100)}, {Execution: "x1", Data: []byte("short")}, {Execution: "x1", Offset: -1}, {Execution: "x1", Seq: 3, Data: make([]byte, 100)},

@@ -1,6 +1,6 @@
 // Package output stores what tasks print: Writer writes it, Read, Tail and Search return it, and RemoveOldest removes the oldest. Next and
-// Store keep a copy on another machine, in the same files.
+// Store keep a copy on another machine, in the same format.
 //
-// It owns the format of these files. It does not know attempts or guards. If the disk is full or hangs, output is lost. The log then says
+// It defines the format of the log files. It does not know attempts or guards. If the disk is full or hangs, output is lost. The log then says
 // how much, if it can, and no task has to wait.
 package output

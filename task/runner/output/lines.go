@@ -9,7 +9,7 @@ import (
 	"lanjobs/task"
 )
 
-// maxTimedBytes bounds a piece with times: each of its lines grows by the length of a time, and a line may be empty.
+// maxTimedBytes limits how much of a log is read at once with timestamps. They can multiply the size of a log with short lines.
 const maxTimedBytes = 256 << 10
 
 // lines returns the lines of Data, each with where it begins in the stream and when it was printed.
@@ -29,7 +29,7 @@ func (p *Piece) lines() iter.Seq2[[]byte, mark] {
 	}
 }
 
-// cut removes the first n bytes of Data, which end with a line.
+// cut removes the first n bytes of Data. n must be at the start of a line.
 func (p *Piece) cut(n int) {
 	if n == 0 {
 		return
@@ -45,12 +45,9 @@ func (p *Piece) cut(n int) {
 	p.Data, p.From, p.midLine = p.Data[n:], first.offset, false
 }
 
-// addTimes puts the time of each line before it, in a time zone such as "+01:00" or "Z".
+// addTimes prefixes each line with the time at which it was printed, in a time zone such as "+01:00" or "Z".
 func (p *Piece) addTimes(zone string) {
-	at, err := time.Parse("Z07:00", zone)
-	if err != nil {
-		at = time.Time{}
-	}
+	at, _ := time.Parse("Z07:00", zone) // an invalid zone means UTC
 	out := make([]byte, 0, len(p.Data)*3/2)
 	for line, m := range p.lines() {
 		if m.at > 0 || !p.midLine {
@@ -64,8 +61,8 @@ func (p *Piece) addTimes(zone string) {
 
 // Found is a line that contains a searched text.
 type Found struct {
-	Offset int64 // of the line, in both streams together
-	Time   int64 // when it was printed: cluster time in Unix milliseconds
+	Offset int64 // byte offset of the line in the combined stdout and stderr
+	Time   int64 // when the line was printed, in Unix milliseconds of cluster time
 	Text   string
 }
 
@@ -94,12 +91,13 @@ func Search(dir string, x task.ExecutionID, text string, limit int) ([]Found, er
 		if len(out) == limit {
 			break
 		}
-		out = append(out, Found{m.offset, m.time, around(line, min(at, len(line)))})
+		out = append(out, Found{m.offset, m.time, around(line, at)})
 	}
 	return out, nil
 }
 
-// around returns the part of a line that is worth showing for a match: one state of a progress bar, and no more than shownMatch bytes.
+// around returns at most shownMatch bytes of a line around a search match. If a progress bar has redrawn the line, it returns only the
+// version with the match.
 func around(line []byte, at int) string {
 	line = bytes.TrimRight(line, "\r\n")
 	at = min(at, len(line))

@@ -129,7 +129,7 @@ func TestLogHeadAndTail(t *testing.T) {
 	}
 }
 
-// Any output in any pieces comes back the same, whatever is asked for.
+// Random output, written and read in pieces of random size, comes back unchanged.
 func TestLogGivesBackWhatWasWritten(t *testing.T) {
 	for seed := range uint64(40) {
 		rng := rand.New(rand.NewPCG(seed, 1))
@@ -173,7 +173,7 @@ func TestLogGivesBackWhatWasWritten(t *testing.T) {
 	}
 }
 
-func TestLogOfNobody(t *testing.T) {
+func TestLogOfAnUnknownAttempt(t *testing.T) {
 	for _, x := range []task.ExecutionID{"xzzzz", "x1", "../../etc/passwd", ""} {
 		if _, err := readLogPiece(t.TempDir(), Query{Execution: x}, streamBoth); !errors.Is(err, task.ErrNotFound) && !errors.Is(err, task.ErrInvalid) {
 			t.Errorf("%q: %v", x, err)

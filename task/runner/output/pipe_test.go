@@ -20,8 +20,8 @@ func (g *gate) Write(p []byte) (int, error) {
 	return g.text.Write(p)
 }
 
-// Whoever logs never waits for the disk that has the log.
-func TestALogThatHangsHoldsUpNobody(t *testing.T) {
+// Writing a log line never waits for the disk.
+func TestHangingLogDoesNotBlockWriters(t *testing.T) {
 	g := &gate{open: make(chan struct{})}
 	log := NewPipe(g, sysclock.New())
 	for range 3 * logPipeBytes / 100 {

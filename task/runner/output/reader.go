@@ -13,6 +13,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"lanjobs/task"
 )
@@ -21,15 +22,15 @@ import (
 type Query struct {
 	Execution task.ExecutionID
 	Stream    string // "stdout", "stderr", or "" for both in the order they arrived
-	From      int64  // byte offset in that stream; dropped output counts, lines added by lanjobs about it do not
+	From      int64  // byte offset in the task's original output at which to start
 	Limit     int    // maximum bytes to return; 0 = 1 MiB
-	Tail      int    // return this many last lines instead, at most Limit bytes
-	To        int64  // with Tail: the last lines before this offset; 0 = of all
-	Times     string // put the time before each line, in this time zone: "+01:00" or "Z"; "" = no times
+	Tail      int    // if positive, read this many lines from the end and ignore From
+	To        int64  // the offset at which Tail ends; 0 for the end of the log
+	Times     string // time zone for a timestamp before each line, such as "+01:00" or "Z"; "" for no timestamps
 	Hold      task.Millis
 }
 
-// Piece is a piece of output. Where output was dropped, Data has a line that says how much, and Next is behind the dropped part.
+// Piece is a part of a task's log. Where output was dropped, Data has a line that says how much. The offsets include the dropped bytes.
 type Piece struct {
 	Data  []byte
 	From  int64 // offset of the first byte of Data
@@ -42,7 +43,7 @@ type Piece struct {
 	midLine bool // Data begins within a line
 }
 
-// mark says which part of a stream stands from a place in Piece.Data on, and when it was printed.
+// mark maps an index in Piece.Data to its offset in the task's output and to the time at which it was printed.
 type mark struct {
 	at     int
 	offset int64
@@ -78,7 +79,7 @@ func readLogPiece(dir string, q Query, s Stream) (Piece, error) {
 	return p, err
 }
 
-// readPart returns the part of a log that a query asks for, without times.
+// readPart returns the part of a log that a query asks for, without timestamps.
 func readPart(segments []segment, q Query, s Stream, limit int64) (Piece, error) {
 	if q.Tail <= 0 {
 		return copyLog(segments, s, max(q.From, 0), math.MaxInt64, limit)
@@ -89,7 +90,7 @@ func readPart(segments []segment, q Query, s Stream, limit int64) (Piece, error)
 	}
 	to := end
 	if q.To == 0 {
-		to += limit // with what was printed since
+		to += limit // include output that the task prints during this read
 	}
 	p, err := copyLog(segments, s, max(end-limit, 0), to, 2*limit)
 	if p.midLine {
@@ -104,8 +105,8 @@ type segment struct {
 	file  *os.File
 	seq   uint64
 	start [3]int64
-	time  int64 // of the record that was read last
-	ended bool  // its end record was read
+	time  int64 // timestamp of the log record that was read last
+	ended bool  // the record that marks the end of the log was read
 }
 
 func openSegments(dir string, x task.ExecutionID) ([]segment, error) {
@@ -124,7 +125,7 @@ func openSegments(dir string, x task.ExecutionID) ([]segment, error) {
 			return nil, err
 		}
 		seg, err := readSegmentHead(f)
-		if err != nil { // created a moment ago, its header is not written yet
+		if err != nil { // the file was just created and has no header yet
 			_ = f.Close()
 			continue
 		}
@@ -168,7 +169,7 @@ func copyLog(segments []segment, s Stream, from, to, limit int64) (Piece, error)
 			continue // this file ends before the wanted offset
 		}
 		if start := seg.start[s]; c.piece.Next < start {
-			c.mark(start, seg.time)
+			c.markAt(len(c.piece.Data), start, seg.time)
 			c.piece.Data = fmt.Appendf(c.piece.Data, "[lanjobs: %d bytes of output not kept]\n", start-c.piece.Next)
 			c.piece.Next = start
 		}
@@ -185,11 +186,11 @@ func copyLog(segments []segment, s Stream, from, to, limit int64) (Piece, error)
 type logCopy struct {
 	piece  Piece
 	stream Stream
-	to     int64 // where to stop
-	left   int64 // bytes still wanted
+	to     int64 // the offset at which copying stops
+	left   int64 // how many more bytes may be copied
 }
 
-// segment copies from one file. full reports whether the limit was reached before its end.
+// segment copies output from one log file. full reports whether the size limit was reached before the end of the file.
 func (c *logCopy) segment(seg *segment) (full bool, err error) {
 	pos := seg.start[c.stream]
 	err = eachRecord(seg, c.stream, func(r *bufio.Reader, n int64) error {
@@ -226,13 +227,11 @@ func (c *logCopy) segment(seg *segment) (full bool, err error) {
 	return full, err
 }
 
-// mark notes which part of the stream comes next.
-func (c *logCopy) mark(offset int64, at int64) { c.markAt(len(c.piece.Data), offset, at) }
-
+// markAt records the stream offset and the print time of the data that begins at index place of the piece.
 func (c *logCopy) markAt(place int, offset, at int64) {
 	if n := len(c.piece.marks); n > 0 {
 		if last := c.piece.marks[n-1]; last.time == at && last.offset-int64(last.at) == offset-int64(place) {
-			return // it only goes on
+			return // the previous mark also covers this data
 		}
 	}
 	c.piece.marks = append(c.piece.marks, mark{place, offset, at})
@@ -268,7 +267,5 @@ func eachRecord(seg *segment, s Stream, use func(r *bufio.Reader, n int64) error
 
 // plainName reports whether a name can safely be part of a path.
 func plainName(s string) bool {
-	return s != "" && len(s) <= 64 && !slices.ContainsFunc([]byte(s), func(c byte) bool {
-		return (c < 'a' || c > 'z') && (c < '0' || c > '9')
-	})
+	return s != "" && len(s) <= 64 && strings.Trim(s, "abcdefghijklmnopqrstuvwxyz0123456789") == ""
 }

@@ -22,8 +22,8 @@ type keptLog struct {
 // smallestLog is the disk space that even the smallest file uses.
 const smallestLog = 4 << 10
 
-// RemoveOldest removes the oldest logs of ended attempts until the others use at most keep bytes, and those whose last write was before a
-// time. The folder may have folders with logs.
+// RemoveOldest removes the oldest logs of ended attempts until the rest use at most keep bytes. It also removes logs that were last written
+// before the given time. It searches subfolders too.
 func RemoveOldest(dir string, keep int64, before time.Time, running func(task.ExecutionID) bool) error {
 	logs := map[string]*keptLog{}
 	err := filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
@@ -32,7 +32,7 @@ func RemoveOldest(dir string, keep int64, before time.Time, running func(task.Ex
 		}
 		info, err := e.Info()
 		if err != nil {
-			return nil // removed meanwhile
+			return nil // the file was removed during the walk
 		}
 		name := strings.TrimSuffix(path, filepath.Ext(path))
 		l := logs[name]
@@ -56,7 +56,7 @@ func RemoveOldest(dir string, keep int64, before time.Time, running func(task.Ex
 			ended = append(ended, l)
 		}
 	}
-	slices.SortFunc(ended, func(a, b *keptLog) int { return b.last.Compare(a.last) }) // newest first
+	slices.SortFunc(ended, func(a, b *keptLog) int { return b.last.Compare(a.last) }) // sort the newest log first
 	var errs []error
 	for _, l := range ended {
 		if keep -= l.bytes; keep >= 0 && !l.last.Before(before) {

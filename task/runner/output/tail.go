@@ -10,13 +10,13 @@ import (
 	"lanjobs/task"
 )
 
-// logEnd returns the offset behind the last byte of a stream that is stored before an offset.
+// logEnd returns the offset at which the stored output of a stream ends. It ignores output at or after the offset before.
 func logEnd(segments []segment, s Stream, before int64) (int64, error) {
 	i := len(segments) - 1
 	for i > 0 && segments[i].start[s] >= before {
 		i--
 	}
-	last := segments[i] // a copy: this changes neither its time nor whether it has ended
+	last := segments[i] // scan a copy, so that the segment's read state does not change
 	end := last.start[s]
 	err := eachRecord(&last, s, func(r *bufio.Reader, n int64) error {
 		_, err := r.Discard(int(n))
@@ -31,8 +31,8 @@ func logEnd(segments []segment, s Stream, before int64) (int64, error) {
 	return min(end, before), err
 }
 
-// Tail returns the last n bytes of a failed attempt's output. Programs that buffer stdout print their error message first and everything
-// else after it. If the end of the output lacks the last line of stderr, the second half of the result is therefore the end of stderr.
+// Tail returns the last n bytes of a failed attempt's output. Buffered stdout can push the error message out of these bytes. If they lack
+// the last line of stderr, Tail therefore fills up to half of the result with the end of stderr.
 func Tail(dir string, x task.ExecutionID, n int) string {
 	both, bad := streamTail(dir, x, streamBoth, n), streamTail(dir, x, StreamErr, n/2)
 	if strings.Contains(both, string(lastLines([]byte(bad), 1))) {

@@ -3,6 +3,7 @@ package output
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -33,7 +34,7 @@ const (
 	logMaxLine = 64 << 10
 )
 
-// Stream is one of a command's two outputs, or both.
+// Stream selects stdout, stderr or both.
 type Stream uint8
 
 const (
@@ -44,33 +45,33 @@ const (
 	markEnd
 )
 
-// timeEvery is the shortest time between two time records.
+// timeEvery is the minimum interval between two timestamps in a log.
 const timeEvery = 100 * time.Millisecond
 
-// Writer stores the output of one attempt. The readers of stdout and stderr and the guard's poll call it at the same time.
+// Writer stores the output of one attempt. It is safe for concurrent use.
 type Writer struct {
-	base    string // path without the slot
+	base    string // path of the log files without their numeric extension
 	clock   task.Clock
 	began   task.Boot
-	granted int64 // cluster time at began
+	granted int64 // cluster time when the attempt began, in Unix milliseconds
 
 	mu      sync.Mutex
-	file    *os.File // nil until there is output
+	file    *os.File // the current log file; nil until the task prints something
 	seq     uint64
 	size    int64
-	offsets [3]uint64 // by stream; streamBoth is the sum
+	offsets [3]uint64 // bytes stored so far for each stream
 	partial [3]partialLine
-	broken  error  // the last write failed; from then on output is counted as lost
+	broken  error  // the error of the last failed write
 	lost    uint64 // bytes that could not be stored
 	scratch []byte
 	closed  bool
-	timed   task.Boot // time of the last time record
+	timed   task.Boot // when the last timestamp was written to the log
 }
 
 // partialLine is the beginning of a line whose end was not printed yet.
 type partialLine struct {
 	held []byte
-	age  int  // number of polls since it was printed
+	age  int  // number of FlushStale calls since the task last printed
 	open bool // the file already has a part of this line
 }
 
@@ -95,7 +96,7 @@ func (w *Writer) Append(s Stream, data []byte) {
 	p.held, p.age = append(p.held, data[whole:]...), 0
 }
 
-// FlushStale stores the beginning of a line that has waited for a whole poll, so that a user can see a prompt that waits for input.
+// FlushStale stores incomplete lines that have not grown since the previous call, so that users can see a prompt that waits for input.
 func (w *Writer) FlushStale() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -129,23 +130,21 @@ func (w *Writer) Close() {
 	if w.file != nil {
 		if w.offsets[streamBoth] > 0 {
 			end := binary.AppendUvarint([]byte{byte(markEnd)}, w.time(w.clock.Boot()))
-			_, _ = w.file.Write(end) // without it, readers of a copy are told that output may be missing
+			_, _ = w.file.WriteAt(end, w.size) // if the end mark is lost, readers of a copy are warned of missing output
 		}
 		_ = w.file.Close() // writes are not buffered, so an error loses nothing
 	}
 }
 
-// time returns the cluster's time at a moment of this machine.
+// time converts a reading of the boot clock to cluster time in Unix milliseconds.
 func (w *Writer) time(at task.Boot) uint64 {
 	return uint64(w.granted + at.Sub(w.began).Milliseconds())
 }
 
-// record stores a followed by b as one record. The caller holds mu.
+// record appends the bytes of a and b to the log as one record. The caller holds mu.
 func (w *Writer) record(s Stream, a, b []byte) {
 	n := len(a) + len(b)
-	if w.broken != nil && w.lost > 0 {
-		w.noteLoss()
-	}
+	w.noteLoss()
 	rec := w.scratch[:0]
 	if now := w.clock.Boot(); now.Sub(w.timed) >= timeEvery && w.file != nil {
 		rec, w.timed = binary.AppendUvarint(append(rec, byte(markTime)), w.time(now)), now
@@ -180,12 +179,9 @@ func (w *Writer) put(s Stream, rec []byte, n uint64) {
 		w.lose(err, n)
 		return
 	}
-	k, err := w.file.Write(rec)
+	k, err := w.file.WriteAt(rec, w.size)
 	if err != nil {
-		// Remove the incomplete record: it would make the rest of the file unreadable.
-		if k > 0 {
-			err = fmt.Errorf("%w; %w", err, w.file.Truncate(w.size))
-		}
+		_ = w.file.Truncate(w.size) // an incomplete record would make the rest of the file unreadable
 		w.lose(err, n)
 		return
 	}
@@ -197,10 +193,10 @@ func (w *Writer) put(s Stream, rec []byte, n uint64) {
 func (w *Writer) lose(err error, n uint64) {
 	w.broken = err
 	w.lost += n
-	w.timed = 0 // the last time record may be lost, too
+	w.timed = 0 // write a new timestamp, because the last one may be lost too
 }
 
-// noteLoss tries to write to the log how much output is missing. If that works, the disk accepts output again.
+// noteLoss adds a line to the log that says how much output could not be stored. If the disk still fails, a later call tries again.
 func (w *Writer) noteLoss() {
 	if w.lost == 0 {
 		return
@@ -252,13 +248,13 @@ func (w *Writer) open() error {
 	w.timed = w.clock.Boot()
 	head = binary.BigEndian.AppendUint64(head, w.time(w.timed))
 	if _, err := f.Write(head); err != nil {
-		return fmt.Errorf("%w; %w", err, f.Close())
+		return errors.Join(err, f.Close())
 	}
 	w.file, w.size = f, int64(len(head))
 	return nil
 }
 
-// slotOf returns the slot of the file with a sequence number.
+// slotOf returns the numeric extension of the log file with a sequence number.
 func slotOf(seq uint64) int {
 	if seq == 0 {
 		return 0

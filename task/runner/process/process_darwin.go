@@ -41,19 +41,19 @@ func IsZombie(int) bool { return false }
 
 // readEnviron returns the environment of a process of the same user. The kernel returns argc, path, arguments and environment, each ending
 // with a zero byte.
-func readEnviron(pid int) (string, error) {
+func readEnviron(pid int) string {
 	b, err := unix.SysctlRaw("kern.procargs2", pid)
 	if err != nil || len(b) < 4 {
-		return "", err
+		return ""
 	}
 	rest := b[4:]
 	argc := int(binary.NativeEndian.Uint32(b))
-	_, rest, _ = bytes.Cut(rest, []byte{0}) // path
+	_, rest, _ = bytes.Cut(rest, []byte{0}) // skip the path of the program
 	rest = bytes.TrimLeft(rest, "\x00")
 	for ; argc > 0 && len(rest) > 0; argc-- {
 		_, rest, _ = bytes.Cut(rest, []byte{0})
 	}
-	return string(rest), nil
+	return string(rest)
 }
 
 // Kill kills a process by its pid, because macOS has no handle for a process. The list is only a moment old, and pids are not reused so
@@ -62,3 +62,9 @@ func Kill(p Info) { _ = unix.Kill(p.PID, unix.SIGKILL) }
 
 // Orphans is not supported: on macOS orphans become children of launchd. They are found by group, session and environment instead.
 func Orphans() (pids []int, ok bool) { return nil, false }
+
+// Peer returns the id of the process at the other end of a unix socket, or 0 if it is unknown.
+func Peer(fd int) int {
+	pid, _ := unix.GetsockoptInt(fd, unix.SOL_LOCAL, unix.LOCAL_PEERPID)
+	return pid
+}

@@ -36,7 +36,7 @@ func List() ([]Info, error) {
 	return out, nil
 }
 
-// readStat reads one process. ok is false for zombies and for processes that have ended.
+// readStat reads the /proc/PID/stat file of a process. ok is false for zombies and for processes that have exited.
 func readStat(path string, buf []byte) (p Info, ok bool) {
 	fd, err := unix.Open(path, unix.O_RDONLY|unix.O_CLOEXEC, 0)
 	if err != nil {
@@ -83,9 +83,10 @@ func IsZombie(pid int) bool {
 	return !ok
 }
 
-func readEnviron(pid int) (string, error) {
-	b, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/environ")
-	return string(b), err
+// readEnviron returns the environment of a process, with a zero byte after each entry, or "" if it cannot be read.
+func readEnviron(pid int) string {
+	b, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/environ")
+	return string(b)
 }
 
 // Kill kills a process unless its pid was reused for another one. A descriptor of the process keeps the pid from being reused during the
@@ -93,7 +94,7 @@ func readEnviron(pid int) (string, error) {
 func Kill(p Info) {
 	fd, err := unix.PidfdOpen(p.PID, 0)
 	if errors.Is(err, unix.ENOSYS) {
-		_ = unix.Kill(p.PID, unix.SIGKILL) // Linux before 5.3 has no such descriptors
+		_ = unix.Kill(p.PID, unix.SIGKILL) // Linux before 5.3 has no pidfd
 		return
 	}
 	if err != nil {
@@ -120,4 +121,13 @@ func Orphans() (pids []int, ok bool) {
 		}
 	}
 	return pids, true
+}
+
+// Peer returns the id of the process at the other end of a unix socket, or 0 if it is unknown.
+func Peer(fd int) int {
+	cred, err := unix.GetsockoptUcred(fd, unix.SOL_SOCKET, unix.SO_PEERCRED)
+	if err != nil {
+		return 0
+	}
+	return int(cred.Pid)
 }

@@ -3,7 +3,6 @@
 package process
 
 import (
-	"errors"
 	"os"
 	"strconv"
 	"strings"
@@ -16,8 +15,8 @@ import (
 
 type Info struct {
 	PID, PPID, pgrp, SID int
-	Name                 string // of the program
-	Start                uint64 // start time by the kernel; differs when a pid is reused
+	Name                 string // name of the program
+	Start                uint64 // start time of the process, used to detect a reused pid
 }
 
 // Query describes the processes of one attempt.
@@ -25,16 +24,16 @@ type Query struct {
 	Guard int          // process of the guard, which becomes the parent of all orphans; 0 if it is dead
 	Main  int          // the command's first process, whose pid is also the id of its session and group; 0 if unknown
 	Mains map[int]bool // the first processes of all running commands
-	// Adopt counts an orphan of the guard as this attempt's if nothing ties it to another attempt. Only the guard knows enough to set it.
+	// Adopt includes orphaned children of the guard that belong to no other attempt. Only the guard may set it.
 	Adopt bool
 	// Wide also searches processes that do not descend from the guard. This reads the environment of each one.
 	Wide    bool
-	Marked  func(pid int) bool // reports whether the environment has this attempt's mark
-	Claimed func(p Info) bool  // reports whether the environment has the mark of another attempt
+	Marked  func(pid int) bool // reports whether a process has this attempt's LANJOBS_DIR
+	Claimed func(p Info) bool  // reports whether a process has the LANJOBS_DIR of another attempt
 }
 
-// Find returns the processes of an attempt. Apart from calling Marked and Claimed, which read environments and are therefore called rarely,
-// it is pure.
+// Find returns the processes that belong to an attempt. It calls q.Marked and q.Claimed as rarely as possible, because they read the
+// environment of a process.
 func Find(procs []Info, q Query) []Info {
 	byPid := make(map[int]Info, len(procs))
 	for _, p := range procs {
@@ -71,7 +70,7 @@ func (q Query) owns(p Info, byPid map[int]Info) bool {
 // ancestry follows the parents of p up to the first process of a running command (main) or to the guard. root is the last process before
 // the guard.
 func (q Query) ancestry(p Info, byPid map[int]Info) (root Info, main int, under bool) {
-	for range 1000 { // the list is no exact snapshot, so parents can seem to form a ring
+	for range 1000 { // the process list is not an atomic snapshot, so the parents may form a cycle
 		if q.Mains[p.PID] {
 			return p, p.PID, true
 		}
@@ -87,54 +86,32 @@ func (q Query) ancestry(p Info, byPid map[int]Info) (root Info, main int, under 
 	return p, 0, false
 }
 
-// KillAll sends SIGKILL to each process, unless its pid was reused since it was listed.
-func KillAll(procs []Info) {
+// KillAll sends SIGKILL to each process, unless its pid was reused since it was listed. It returns the pids.
+func KillAll(procs []Info) (pids []int) {
 	for _, p := range procs {
 		Kill(p)
+		pids = append(pids, p.PID)
 	}
-}
-
-// KillTree kills the processes of an attempt and returns those that were still alive.
-func KillTree(q Query, procs []Info) []Info {
-	left := Find(procs, q)
-	KillAll(left)
-	return left
+	return pids
 }
 
 // HasMark reports whether a process was started with the entry mark in its environment.
-func HasMark(pid int, mark string) bool {
-	env, err := readEnviron(pid)
-	return err == nil && containsEntry(env, mark)
-}
+func HasMark(pid int, mark string) bool { return containsEntry(readEnviron(pid), mark) }
 
-// ClaimOf returns the execution that a process names in its environment, in the entry that begins with prefix.
+// ClaimOf returns the execution id that follows prefix in the environment of a process, or "" if there is no such entry.
 func ClaimOf(pid int, prefix string) task.ExecutionID {
-	env, err := readEnviron(pid)
-	if err != nil {
-		return ""
-	}
-	if !strings.HasPrefix(env, prefix) {
-		_, env, _ = strings.Cut(env, "\x00"+prefix)
-		env = prefix + env
-	}
-	x, _, _ := strings.Cut(strings.TrimPrefix(env, prefix), "\x00")
+	_, rest, _ := strings.Cut("\x00"+readEnviron(pid), "\x00"+prefix)
+	x, _, _ := strings.Cut(rest, "\x00")
 	return task.ExecutionID(x)
 }
 
 // containsEntry reports whether an environment contains an entry. An empty mark matches nothing.
 func containsEntry(env, mark string) bool {
-	return mark != "" && (strings.HasPrefix(env, mark+"\x00") || strings.Contains(env, "\x00"+mark+"\x00") ||
-		env == mark || strings.HasSuffix(env, "\x00"+mark))
+	return mark != "" && strings.Contains("\x00"+env+"\x00", "\x00"+mark+"\x00")
 }
 
-// SignalGroup sends a signal to the process group of a command.
-func SignalGroup(pid int, sig syscall.Signal) error {
-	err := unix.Kill(-pid, sig)
-	if errors.Is(err, unix.ESRCH) {
-		return nil
-	}
-	return err
-}
+// SignalGroup sends a signal to the process group of a command. It ignores errors, because the group may have exited.
+func SignalGroup(pid int, sig syscall.Signal) { _ = unix.Kill(-pid, sig) }
 
 // EachInherited calls use for each file descriptor that this process inherited. Commands must not inherit them too, because the program
 // that started the node may wait until all copies are closed. Descriptors that Go opened are close-on-exec and are skipped.

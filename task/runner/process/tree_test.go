@@ -8,7 +8,7 @@ import (
 )
 
 // The guard is 10, x runs as 20, its neighbour y as 30.
-func TestBelonging(t *testing.T) {
+func TestFindProcessesOfAnAttempt(t *testing.T) {
 	procs := []Info{
 		{PID: 1}, {PID: 10, PPID: 1, SID: 10},
 		{PID: 20, PPID: 10, pgrp: 20, SID: 20}, // x

@@ -15,16 +15,24 @@ import (
 	"lanjobs/task/runner/files"
 )
 
-// StartError says why a command could not be started. Code is the exit code that a shell would return.
+// StartError says why a command could not be started.
 type StartError struct {
-	Code  int
-	Text  string
-	found bool // the program exists but is not executable
-	// missing: a directory, or a program named by its path, does not exist. Its disk may not be mounted yet.
-	missing bool
+	Text string
+	Code int // the exit code that a shell would return
+	// Unmet means that this machine lacks a path, program, shell or user that the stage needs. Another machine then gets the shard, and the
+	// attempt counts neither as failed nor as lost. Needs are checked before each start, because a network share can go offline.
+	Unmet bool
+
+	found   bool // the program exists but is not executable
+	missing bool // a directory or the path of a program does not exist; its disk may not be mounted yet
 }
 
 func (e *StartError) Error() string { return e.Text }
+
+// Unmet returns a *StartError which says that this machine lacks something that the stage needs.
+func Unmet(format string, args ...any) error {
+	return &StartError{Unmet: true, Text: fmt.Sprintf(format, args...)}
+}
 
 func cannotStart(code int, format string, args ...any) error {
 	return &StartError{Code: code, Text: fmt.Sprintf(format, args...)}
@@ -33,13 +41,13 @@ func cannotStart(code int, format string, args ...any) error {
 // shellForm says how to run a script with a shell. The script is always passed as a file that only its user can read, because every user of
 // the machine can see the arguments of a process.
 type shellForm struct {
-	programs []string // the first one that is installed is used
+	programs []string // names of the shell's program; the first installed one is used
 	flags    []string // arguments before the script file
 	suffix   string   // file name extension that the shell requires
 	begin    string   // text put before the script
 }
 
-// shells are the values of `shell`. A #! line in `run` is a comment to all of them.
+// shells lists the shells that a job file can name. All of them treat a #! line in the script as a comment.
 var shells = map[string]shellForm{
 	"sh":      {programs: []string{"sh"}, flags: []string{"-e"}},
 	"bash":    {programs: []string{"bash"}, flags: []string{"-e", "-o", "pipefail"}},
@@ -83,7 +91,12 @@ func WriteScript(p files.Paths, stage *task.StageSpec) (string, error) {
 	}
 	_, shell := shellOf(stage)
 	path := p.Script + shell.suffix
-	return path, os.WriteFile(path, []byte(cleanScript(shell.begin+strings.TrimPrefix(stage.Run, "\ufeff"), shell.suffix == ".cmd")), 0o600)
+	// Remove the byte-order mark and convert line ends, so that a script written on Windows runs everywhere. Only cmd needs CRLF.
+	script := shell.begin + strings.ReplaceAll(strings.TrimPrefix(stage.Run, "\ufeff"), "\r\n", "\n")
+	if shell.suffix == ".cmd" {
+		script = strings.ReplaceAll(script, "\n", "\r\n")
+	}
+	return path, os.WriteFile(path, []byte(script), 0o600)
 }
 
 func (s *Request) command(v *vars, dir string) (path string, args []string, err error) {
@@ -127,15 +140,6 @@ func (s *Request) shell(v *vars, dir string) (path string, args []string, err er
 	return "", nil, err
 }
 
-// cleanScript removes the byte-order mark and converts line ends, so that a script written on Windows runs everywhere. Only cmd needs CRLF.
-func cleanScript(s string, crlf bool) string {
-	s = strings.ReplaceAll(strings.TrimPrefix(s, "\ufeff"), "\r\n", "\n")
-	if crlf {
-		s = strings.ReplaceAll(s, "\n", "\r\n")
-	}
-	return s
-}
-
 // lookProgram finds a program with the rights of the command's user. It fails if the file system does not answer in time.
 func (s *Request) lookProgram(name string, v *vars, dir string) (string, error) {
 	place, where := name, ""
@@ -145,7 +149,11 @@ func (s *Request) lookProgram(name string, v *vars, dir string) (string, error) 
 		place = filepath.Join(dir, name)
 	}
 	found, err := s.Ask("program "+place+"\x00"+where, func() ([]byte, error) {
-		path, err := lookProgram(name, v, dir)
+		if isPath(name) {
+			path, err := executable(place, name, v)
+			return []byte(path), err
+		}
+		path, err := searchPath(name, where, v)
 		return []byte(path), err
 	})
 	if errors.Is(err, errNoAnswer) {
@@ -154,19 +162,11 @@ func (s *Request) lookProgram(name string, v *vars, dir string) (string, error) 
 	return string(found), err
 }
 
-// lookProgram finds a program as execvp would, in the task's PATH and from its working directory.
-func lookProgram(name string, v *vars, dir string) (string, error) {
-	if isPath(name) {
-		path := name
-		if !filepath.IsAbs(path) {
-			path = filepath.Join(dir, path)
-		}
-		return executable(path, name, v)
-	}
-	path, _ := v.get("PATH")
+// searchPath finds a program in the directories of a PATH, as execvp would.
+func searchPath(name, path string, v *vars) (string, error) {
 	var denied error
 	for _, d := range filepath.SplitList(path) {
-		if d == "" || !filepath.IsAbs(d) {
+		if !filepath.IsAbs(d) {
 			continue // an empty or relative entry would mean the current directory
 		}
 		found, err := executable(filepath.Join(d, name), name, v)

@@ -1,11 +1,11 @@
 // Package setup prepares the start of a command: it finds the directory, environment and program, and writes the files of the job.
 //
-// The user of a task can name or write to all of these places, so this work runs with the rights of that user: in the agent if it runs as
+// The user of a task can name or write to all of these places, so this work runs with the rights of that user: in the node if it runs as
 // the same user, else in a process of the other user. The kernel then checks each access when it happens.
 //
 // # When something fails
 //
 //	the job is wrong              StartError, with the exit code that a shell would return
-//	this machine lacks something  UnmetError: another machine gets the shard, and the attempt counts neither as failed nor as lost
+//	this machine lacks something  StartError.Unmet: another machine gets the shard, and the attempt counts neither as failed nor as lost
 //	a file system hangs           each access has a time limit. The same access is not started twice, so it blocks only one thread
 package setup

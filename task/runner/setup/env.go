@@ -30,11 +30,11 @@ import (
 //
 // A folder with this version of `lanjobs` then goes to the front of PATH, for `lanjobs task …`. PWD is the working directory.
 //
-// Only step 3 can multiply text: A1: "${A0}${A0}${A0}${A0}", A2: "${A1}${A1}…" is gigabytes after a dozen lines. So the size of each value
-// and of the whole environment is limited to what operating systems pass to a program.
+// Variables that refer to each other several times can grow to gigabytes in a dozen lines. So each value and the whole environment are
+// limited to the sizes that operating systems pass to a program.
 const (
-	maxText  = 128 << 10 // one variable or argument; the limit of Linux
-	maxTexts = 2 << 20   // the whole environment, or all arguments; by default Linux allows this much for both together
+	maxText  = 128 << 10 // maximum size of one variable or argument, as on Linux
+	maxTexts = 2 << 20   // maximum size of the whole environment, and of all arguments
 )
 
 // vars is an environment that is being built. Names ignore case on Windows.
@@ -55,6 +55,12 @@ func (v *vars) set(name, value string) {
 	v.size += len(name) + len(value)
 }
 
+func (v *vars) setAll(list []task.KV) {
+	for _, kv := range list {
+		v.set(kv.Name, kv.Value)
+	}
+}
+
 // define sets a variable to text, after replacing each ${NAME} in it.
 func (v *vars) define(name, text string) error {
 	value, err := v.expand(text)
@@ -65,7 +71,7 @@ func (v *vars) define(name, text string) error {
 	return v.checkSize("variable " + name)
 }
 
-// checkSize returns an error if the environment is too large. The error names last, which was added last.
+// checkSize returns an error if the environment is too large. last names the variable or file that was just added.
 func (v *vars) checkSize(last string) error {
 	if v.size > maxTexts {
 		return fmt.Errorf("%s makes the environment larger than %d MiB, which no program can be given", last, maxTexts>>20)
@@ -106,7 +112,7 @@ func (v *vars) expand(s string) (string, error) {
 	return text, nil
 }
 
-// withEnvFiles builds the environment with the env files of the stage. Their paths may use the variables of without.
+// withEnvFiles builds the environment including the stage's env files. Variables in their paths are looked up in the given environment.
 func (s *Request) withEnvFiles(without *vars) (*vars, error) {
 	var paths []string
 	for _, written := range s.Stage.EnvFiles {
@@ -121,9 +127,7 @@ func (s *Request) withEnvFiles(without *vars) (*vars, error) {
 
 func (s *Request) environment(envFiles []string) (*vars, error) {
 	v := &vars{index: make(map[string]int, 48), list: make([]task.KV, 0, 48)}
-	for _, kv := range s.Base {
-		v.set(kv.Name, kv.Value)
-	}
+	v.setAll(s.Base)
 	for _, path := range envFiles {
 		data, err := s.readEnvFile(path)
 		if err != nil {
@@ -134,17 +138,13 @@ func (s *Request) environment(envFiles []string) (*vars, error) {
 		}
 	}
 	own := slices.Concat(s.Own, ItemVars(s.Item))
-	for _, kv := range own { // visible in env …
-		v.set(kv.Name, kv.Value)
-	}
+	v.setAll(own) // the job's env may refer to the LANJOBS variables
 	for _, kv := range s.Stage.Env {
 		if err := v.define(kv.Name, kv.Value); err != nil {
 			return nil, err
 		}
 	}
-	for _, kv := range own { // … and not to be changed by it
-		v.set(kv.Name, kv.Value)
-	}
+	v.setAll(own) // the job's env must not change the LANJOBS variables
 	if path, _ := v.get("PATH"); s.Commands != "" {
 		v.set("PATH", firstInPath(s.Commands, path))
 	}
@@ -159,7 +159,7 @@ func firstInPath(dir, path string) string {
 	return strings.TrimSuffix(dir+sep+path, sep)
 }
 
-// BaseEnv returns step 1 of the environment, which is the same for all attempts. Service managers start the node with almost no variables,
+// BaseEnv returns the environment variables that all tasks inherit from the node. Service managers start the node with almost no variables,
 // so missing values come from the user database.
 func BaseEnv(getenv func(string) string) []task.KV {
 	var out []task.KV
@@ -212,16 +212,9 @@ func DefaultPath(goos string) string {
 }
 
 // JobPath returns the PATH of commands on this machine before a job changes it.
-func JobPath() string {
-	v := vars{index: map[string]int{}}
-	for _, kv := range BaseEnv(os.Getenv) {
-		v.set(kv.Name, kv.Value)
-	}
-	path, _ := v.get("PATH")
-	return path
-}
+func JobPath() string { return withFolders(os.Getenv("PATH"), DefaultPath(runtime.GOOS)) }
 
-// withFolders appends the folders of more that path lacks.
+// withFolders appends folders to a PATH, unless it already has them.
 func withFolders(path, more string) string {
 	list := filepath.SplitList(path)
 	for _, dir := range filepath.SplitList(more) {
@@ -232,14 +225,11 @@ func withFolders(path, more string) string {
 	return strings.Join(list, string(os.PathListSeparator))
 }
 
-// maxEnvFile is the largest env file that is read. A larger one would not fit into an environment anyway.
-const maxEnvFile = maxTexts
-
 func (s *Request) readEnvFile(path string) ([]byte, error) {
 	if !filepath.IsAbs(path) {
 		return nil, fmt.Errorf("env file %q is not an absolute path", path)
 	}
-	data, err := s.Ask("env file "+path, func() ([]byte, error) { return files.ReadRegular(path, maxEnvFile) })
+	data, err := s.Ask("env file "+path, func() ([]byte, error) { return files.ReadRegular(path, maxTexts) })
 	if errors.Is(err, errNoAnswer) {
 		return nil, s.noAnswer("env file " + path)
 	}
@@ -315,14 +305,14 @@ func TaskVars(i *client.TaskInfo, p files.Paths, url, secret string) []task.KV {
 	return append(out, task.KV{Name: "LANJOBS_SOCKET", Value: p.Socket})
 }
 
-// ItemVars returns the variables that tell a task its item.
+// ItemVars returns LANJOBS_ITEM and related variables, which tell a task the file or list entry that it processes.
 func ItemVars(item string) []task.KV {
 	parts := splitItem(item)
 	return []task.KV{{Name: "LANJOBS_ITEM", Value: item}, {Name: "LANJOBS_ITEM_NAME", Value: parts.name},
 		{Name: "LANJOBS_ITEM_STEM", Value: parts.stem}, {Name: "LANJOBS_ITEM_DIR", Value: parts.dir}}
 }
 
-// itemParts are the parts of an item that is a path.
+// itemParts holds the directory, the file name and the name without extension of a shard's item.
 type itemParts struct{ dir, name, stem string }
 
 func splitItem(item string) itemParts {

@@ -18,17 +18,6 @@ import (
 	"lanjobs/task/share"
 )
 
-// UnmetError says which path, program or shell this machine lacks.
-//
-// What a stage needs (placement.paths, placement.programs, a named shell) is checked just before each start and not when the machine
-// registers, because a network share comes and goes. If something is missing, another machine gets the shard. This counts neither as a
-// failure nor as a lost attempt.
-type UnmetError struct{ Text string }
-
-func (e *UnmetError) Error() string { return e.Text }
-
-func Unmet(format string, args ...any) error { return &UnmetError{fmt.Sprintf(format, args...)} }
-
 // NeedsDisk reports whether preparing an attempt accesses file systems that may hang.
 func NeedsDisk(s *task.StageSpec) bool {
 	return s.Workdir != "" || len(s.Paths) > 0 || len(s.Programs) > 0 || len(s.EnvFiles) > 0 || s.Run == "" && len(s.Command) > 0 && isPath(s.Command[0])
@@ -61,7 +50,7 @@ func (s *Request) checkPaths(v *vars, complete bool) error {
 			return Unmet("%s is not an absolute path", what)
 		}
 		err = s.check("path "+p, func() error {
-			if err := readableDir(p); err != nil { // first, because this triggers automounts
+			if err := readableDir(p); err != nil { // read the directory first, because that triggers automounts
 				return err
 			}
 			return share.Mounted(p)
@@ -94,14 +83,8 @@ func readableDir(path string) error {
 		return err
 	}
 	defer d.Close()
-	info, err := d.Stat()
-	switch {
-	case err != nil:
+	if err := enterable(path); err != nil {
 		return err
-	case !info.IsDir():
-		return errors.New("not a directory")
-	case !files.MayExecute(path):
-		return errors.New("permission denied (directory cannot be entered)")
 	}
 	if _, err := d.Readdirnames(1); err != nil && !errors.Is(err, io.EOF) {
 		return err
@@ -109,16 +92,16 @@ func readableDir(path string) error {
 	return nil
 }
 
-// answerBound is how long a file system may take to answer. Without it, a network share that is offline would block an attempt for ever.
-const answerBound = 10 * time.Second
+// accessTimeout is how long a file system may take to answer. Without it, a network share that is offline would block an attempt for ever.
+const accessTimeout = 10 * time.Second
 
-// maxHung bounds the accesses that run for longer than answerBound. Each blocks a thread until its file system answers.
+// maxHung bounds the accesses that run for longer than accessTimeout. Each blocks a thread until its file system answers.
 const maxHung = 32
 
-var errNoAnswer = errors.New("no answer")
+var errNoAnswer = errors.New("the file system does not answer")
 
-// asker runs an access to a file system and waits for its result for up to answerBound. After that the access continues in the background.
-// what identifies the access.
+// asker runs a file system operation and waits for up to accessTimeout. After a timeout the operation continues in the background.
+// Concurrent operations with the same description share one result.
 type asker func(what string, question func() ([]byte, error)) ([]byte, error)
 
 // Probes runs accesses to file systems that may hang. While one is running, a second one of the same kind waits for its result: otherwise
@@ -144,7 +127,7 @@ func (ps *Probes) Ask(ctx context.Context, clock task.Clock, what string, questi
 	select {
 	case <-p.done:
 		return p.data, p.err
-	case <-clock.After(answerBound):
+	case <-clock.After(accessTimeout):
 		ps.hang(what, p)
 		return nil, errNoAnswer
 	case <-ctx.Done():
@@ -152,7 +135,7 @@ func (ps *Probes) Ask(ctx context.Context, clock task.Clock, what string, questi
 	}
 }
 
-// begin starts the access, or returns the running one with the same name. It returns nil if too many hang.
+// begin starts a file system operation, or returns the running one with the same name. It returns nil if too many operations hang.
 func (ps *Probes) begin(what string, question func() ([]byte, error)) *probe {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
@@ -167,7 +150,7 @@ func (ps *Probes) begin(what string, question func() ([]byte, error)) *probe {
 	}
 	p := &probe{done: make(chan struct{})}
 	ps.open[what] = p
-	go func() { // not waited for when the node stops, because it may never return
+	go func() { // the node never waits for this goroutine, because it may hang forever
 		p.data, p.err = question()
 		ps.mu.Lock()
 		delete(ps.open, what)
@@ -180,7 +163,7 @@ func (ps *Probes) begin(what string, question func() ([]byte, error)) *probe {
 	return p
 }
 
-// hang records that an access did not answer in time.
+// hang records that a file system operation has timed out.
 func (ps *Probes) hang(what string, p *probe) {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()

@@ -11,6 +11,7 @@ import (
 	"net"
 	"os"
 	"os/exec"
+	"runtime"
 	"sync"
 	"syscall"
 	"time"
@@ -25,21 +26,20 @@ import (
 )
 
 // OtherUsers runs one process for each other user whose tasks need files prepared. Each process starts when it is first needed and ends
-// with the agent.
+// with the node.
 //
-// An agent that runs as root must not access paths that a task's user can change: between a check and its use, the user could replace the
-// file with a link to a file of root. So the agent starts this program again as that user, and the kernel applies the rights, groups,
+// A node that runs as root must not access paths that a task's user can change: between a check and its use, the user could replace the
+// file with a link to a file of root. So the node starts this program again as that user, and the kernel applies the rights, groups,
 // access lists and mounts of that user to each access.
 //
-// The user can stop, trace and kill that process, and so forge its answers. The agent therefore uses its answers only for attempts of the
-// same user, and never waits for them without a time limit or a way to cancel.
+// The user can stop, trace and kill the helper process, and so forge its responses. The node therefore uses them only for attempts of the
+// same user, and never waits for them without a timeout or a way to cancel.
 type OtherUsers struct {
-	Exe   string   // this program
-	Args  []string // arguments that make it call GuardMain
+	Exe   string // path of the lanjobs binary
 	Clock task.Clock
 
 	mu     sync.Mutex
-	all    map[string]*otherUser // by user id, group id and further groups
+	all    map[string]*otherUser // the helper processes, by user id and group ids
 	closed bool
 }
 
@@ -49,46 +49,42 @@ type otherUser struct {
 
 	sending sync.Mutex
 	mu      sync.Mutex
-	waiting map[task.ExecutionID]chan *answer // nil when it has ended
+	waiting map[task.ExecutionID]chan *answer // pending requests; nil after the helper process has exited
 }
 
 type question struct {
 	X     task.ExecutionID `json:"x"`
-	Setup *Request         `json:"setup,omitempty"` // set up a command
-	Clear string           `json:"clear,omitempty"` // empty this directory
+	Setup *Request         `json:"setup,omitempty"` // the command to prepare
+	Clear string           `json:"clear,omitempty"` // the directory to empty
 }
 
 type answer struct {
 	X       task.ExecutionID `json:"x"`
 	Program *Program         `json:"program,omitempty"`
-	Code    int              `json:"code,omitempty"`  // with Fault: the command cannot be started
-	Unmet   bool             `json:"unmet,omitempty"` // with Fault: this machine lacks what the stage needs
-	Fault   string           `json:"fault,omitempty"`
+	Error   *StartError      `json:"error,omitempty"`
 }
 
-// maxAnswer bounds the size of one answer, because the user can forge it. Environment and arguments are far smaller.
+// maxAnswer limits the size of a response from another user's helper process, because that user can forge it.
 const maxAnswer = 32 << 20
 
-// setUpBound is how long a setup may take in another user's process. Each file access in it has its own limit, answerBound.
-const setUpBound = 6 * answerBound
+// setUpTimeout is how long a setup may take in another user's process. Each file access in it has its own limit, accessTimeout.
+const setUpTimeout = 6 * accessTimeout
 
 var (
-	errOtherEnded  = errors.New("the process that acts for the user has ended")
-	errOtherSilent = errors.New("the process that acts for the user does not answer")
+	errOtherEnded  = errors.New("lanjobs' helper process for this user has ended")
+	errOtherSilent = errors.New("lanjobs' helper process for this user does not answer")
 )
 
-// SetUp runs a setup with the rights of another user.
+// SetUp prepares a command in a helper process with the rights of another user.
 func (s *OtherUsers) SetUp(ctx context.Context, u *users.User, x task.ExecutionID, what *Request) (*Program, error) {
-	a, err := s.ask(ctx, u, &question{X: x, Setup: what}, s.Clock.After(setUpBound))
+	a, err := s.ask(ctx, u, &question{X: x, Setup: what}, s.Clock.After(setUpTimeout))
 	switch {
 	case err != nil:
 		return nil, cannotStart(126, "user %s: %v", u.Name, err)
-	case a.Unmet:
-		return nil, Unmet("%s", a.Fault)
-	case a.Code != 0:
-		return nil, cannotStart(a.Code, "%s", a.Fault)
+	case a.Error != nil:
+		return nil, a.Error
 	case a.Program == nil:
-		return nil, cannotStart(126, "user %s: %s", u.Name, a.Fault)
+		return nil, cannotStart(126, "user %s: the helper process returned no command", u.Name)
 	}
 	return a.Program, nil
 }
@@ -96,14 +92,14 @@ func (s *OtherUsers) SetUp(ctx context.Context, u *users.User, x task.ExecutionI
 // Clear empties the private directory of an attempt with the rights of its user.
 func (s *OtherUsers) Clear(ctx context.Context, u *users.User, x task.ExecutionID, dir string) error {
 	a, err := s.ask(ctx, u, &question{X: x, Clear: dir}, nil)
-	if err == nil && a.Fault != "" {
-		err = errors.New(a.Fault)
+	if err == nil && a.Error != nil {
+		return a.Error
 	}
 	return err
 }
 
-// ask sends a question and waits for its answer. If the process ends before it answers, for example because its user logs out, ask starts a
-// new one and tries once more.
+// ask sends a request to a user's helper process and waits for the response. If the process exits first, for example because the user logs
+// out, ask starts a new one and retries once.
 func (s *OtherUsers) ask(ctx context.Context, u *users.User, q *question, late <-chan time.Time) (*answer, error) {
 	var err error
 	for range 2 {
@@ -119,7 +115,7 @@ func (s *OtherUsers) ask(ctx context.Context, u *users.User, q *question, late <
 	return nil, err
 }
 
-// of returns the running process of a user and starts it if there is none.
+// of returns the helper process of a user, and starts it if necessary.
 func (s *OtherUsers) of(u *users.User) (*otherUser, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -153,13 +149,16 @@ func (s *OtherUsers) start(u *users.User) (*otherUser, error) {
 		return nil, err
 	}
 	process.EachInherited(unix.CloseOnExec)
-	attr := &syscall.SysProcAttr{Setsid: true, Credential: u.Credential()} // without a terminal, because its user could type into it
-	cmd := &exec.Cmd{Path: ownProgram(s.Exe), Args: append(append([]string{s.Exe}, s.Args...), OtherUserArg), Env: []string{}, Dir: "/", Stdin: theirs, SysProcAttr: attr}
+	attr := &syscall.SysProcAttr{Setsid: true, Credential: u.Credential()} // detach from root's terminal, or the user could inject input into it
+	cmd := &exec.Cmd{Path: s.Exe, Args: []string{s.Exe, "guard", OtherUserArg}, Env: []string{}, Dir: "/", Stdin: theirs, SysProcAttr: attr}
+	if runtime.GOOS == "linux" {
+		cmd.Path = "/proc/self/exe" // works even if the user may not enter the folder of the binary, or an update has replaced it
+	}
 	if err := cmd.Start(); err != nil {
 		return nil, errors.Join(err, conn.Close())
 	}
 	p := &otherUser{proc: cmd.Process, conn: conn, waiting: map[task.ExecutionID]chan *answer{}}
-	go func() { _ = cmd.Wait() }() // not waited for: it may hang on a file system
+	go func() { _ = cmd.Wait() }() // reap the helper process in the background, because it may hang on a file system
 	go p.listen()
 	return p, nil
 }
@@ -176,7 +175,7 @@ func socketPair() (ours, theirs *os.File, err error) {
 	return os.NewFile(uintptr(fds[0]), "agent"), os.NewFile(uintptr(fds[1]), "other user"), nil
 }
 
-// Close ends all processes.
+// Close makes all helper processes exit.
 func (s *OtherUsers) Close() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -201,7 +200,7 @@ func (p *otherUser) ask(ctx context.Context, q *question, late <-chan time.Time)
 	}
 	p.waiting[q.X] = reply
 	p.mu.Unlock()
-	go func() { // in the background: if its user has stopped the process, writing blocks until it is killed
+	go func() { // send in the background, because the write blocks if the user has suspended the helper process
 		p.sending.Lock()
 		defer p.sending.Unlock()
 		_ = json.NewEncoder(p.conn).Encode(q) // listen deals with a broken connection
@@ -220,7 +219,7 @@ func (p *otherUser) ask(ctx context.Context, q *question, late <-chan time.Time)
 	}
 }
 
-// listen passes on the answers until the process ends.
+// listen delivers the responses of the helper process to the waiting callers until the process exits.
 func (p *otherUser) listen() {
 	limited := &io.LimitedReader{R: p.conn}
 	in := json.NewDecoder(limited)
@@ -249,7 +248,7 @@ func (p *otherUser) listen() {
 // OtherUserArg is the argument that makes GuardMain call OtherUserMain.
 const OtherUserArg = "other-user"
 
-// OtherUserMain answers the agent's questions until the agent ends.
+// OtherUserMain runs the helper process for another user. It serves the node's requests until the node disconnects.
 func OtherUserMain() int {
 	conn, err := net.FileConn(os.Stdin)
 	if err != nil {
@@ -271,7 +270,7 @@ func OtherUserMain() int {
 			a := answerTo(q, ask)
 			answering.Lock()
 			defer answering.Unlock()
-			_ = out.Encode(a) // fails only if the agent has ended
+			_ = out.Encode(a) // fails only if the node has ended
 		}()
 	}
 }
@@ -285,12 +284,8 @@ func answerTo(q *question, ask asker) *answer {
 	} else {
 		err = files.ClearDir(q.Clear)
 	}
-	if err != nil {
-		a.Fault = err.Error()
+	if err != nil && !errors.As(err, &a.Error) {
+		a.Error = &StartError{Code: 126, Text: err.Error()}
 	}
-	if bad, ok := errors.AsType[*StartError](err); ok {
-		a.Code = bad.Code
-	}
-	_, a.Unmet = errors.AsType[*UnmetError](err)
 	return a
 }

@@ -10,10 +10,9 @@ import (
 
 const OtherUserArg = "other-user"
 
-// OtherUsers is not supported on Windows; CheckUsers refuses jobs that name a user.
+// OtherUsers is not supported on Windows; users.Check refuses to start a node with other users.
 type OtherUsers struct {
 	Exe   string
-	Args  []string
 	Clock task.Clock
 }
 

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// Questions that have waited too long hold threads, so there is a limit for them. Many that begin at once are nothing unusual.
-func TestTooManyQuestionsHang(t *testing.T) {
+// The number of file system operations that have timed out is limited, because each blocks a thread. Other operations are not limited.
+func TestHangingFileOperationsAreLimited(t *testing.T) {
 	var ps Probes
 	never := make(chan struct{})
 	wait := func() ([]byte, error) { <-never; return nil, nil }

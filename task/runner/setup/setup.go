@@ -2,6 +2,7 @@ package setup
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -26,15 +27,15 @@ type Request struct {
 	Commands string         `json:"commands"`
 	Dir      string         `json:"dir"`              // the private directory of the attempt
 	Script   string         `json:"script,omitempty"` // the file with the script; "" if the stage has a command
-	Base     []task.KV      `json:"base"`             // see BaseEnv; then the machine variables
-	Own      []task.KV      `json:"own"`              // see TaskVars
+	Base     []task.KV      `json:"base"`             // the variables from BaseEnv, followed by the machine variables
+	Own      []task.KV      `json:"own"`              // the LANJOBS_… variables from TaskVars
 	Stage    task.StageSpec `json:"stage"`
 	Files    []task.File    `json:"files,omitempty"`
 	Item     string         `json:"item,omitempty"`
 
-	// JustBooted: disks may not be mounted yet, so a missing directory or program is reported as UnmetError and tried again.
+	// JustBooted means that disks may not be mounted yet. A missing directory or program then causes a retry instead of a failure.
 	JustBooted bool `json:"just_booted,omitempty"`
-	// OnlyNeeds: check the paths and programs that the stage needs, and do nothing else.
+	// OnlyNeeds makes Run return after checking the paths and programs that the stage needs.
 	OnlyNeeds bool `json:"only_needs,omitempty"`
 
 	Ask asker `json:"-"`
@@ -46,10 +47,10 @@ type Program struct {
 	Args []string `json:"args"`
 	Env  []string `json:"env"`
 	Dir  string   `json:"dir"`
-	Item string   `json:"item,omitempty"` // as this machine spells it
+	Item string   `json:"item,omitempty"` // the shard's item, with file names spelled as on this machine
 }
 
-// Run prepares the command. The error is a *StartError if the job is wrong, and an *UnmetError if this machine lacks something.
+// Run prepares the command. The error is a *StartError if the job is wrong or this machine lacks something.
 func (s *Request) Run() (*Program, error) {
 	p, err := s.find()
 	if bad, ok := errors.AsType[*StartError](err); ok && bad.missing && s.JustBooted {
@@ -75,7 +76,7 @@ func (s *Request) find() (*Program, error) {
 	}
 	if item := s.spelledItem(dir); item != s.Item {
 		s.Item = item
-		if v, err = s.checkedEnvironment(); err != nil { // env may use the item
+		if v, err = s.checkedEnvironment(); err != nil { // rebuild the environment, because variables may refer to the item
 			return nil, err
 		}
 	}
@@ -121,17 +122,17 @@ func (s *Request) spelledItem(dir string) string {
 }
 
 func (s *Request) noAnswer(what string) error {
-	return cannotStart(126, "%s on %s did not answer within %s (is it on a network share that is offline?)", what, s.Node, answerBound)
+	return cannotStart(126, "%s on %s did not answer within %s (is it on a network share that is offline?)", what, s.Node, accessTimeout)
 }
 
-// check runs an access to a file system that returns only an error.
+// check runs a file system operation with a timeout and returns its error.
 func (s *Request) check(what string, question func() error) error {
 	_, err := s.Ask(what, func() ([]byte, error) { return nil, question() })
 	return err
 }
 
-// workdir returns the directory in which the command starts: the private directory of the attempt, or the absolute path of the job file. If
-// that one does not exist or cannot be entered, the start fails; the command never runs elsewhere.
+// workdir returns the directory in which the command starts. That is the job's workdir, or by default the attempt's private directory. It
+// returns an error if the directory does not exist or cannot be entered.
 func (s *Request) workdir(v *vars) (string, error) {
 	if s.Stage.Workdir == "" {
 		return s.Dir, nil
@@ -170,8 +171,8 @@ func enterable(dir string) error {
 	return nil
 }
 
-// writeFiles writes the job's files into the working directory. No file name and no link can lead out of it. Other shards may use the same
-// directory, unless it is the attempt's own: there each file appears complete in one step, and a file that is already right stays as it is.
+// writeFiles writes the job's files into the working directory. No file name or link can lead outside it. If other shards may share the
+// directory, each file is written atomically, and an identical existing file is kept.
 func writeFiles(dir string, given []task.File, suffix string) error {
 	if len(given) == 0 {
 		return nil
@@ -201,10 +202,7 @@ func writeFile(root *os.Root, f task.File, suffix string) error {
 	if err := names.Storable(runtime.GOOS, f.Name); err != nil {
 		return err
 	}
-	mode := fs.FileMode(f.Mode).Perm()
-	if mode == 0 {
-		mode = 0o644
-	}
+	mode := cmp.Or(fs.FileMode(f.Mode).Perm(), 0o644)
 	if parent := path.Dir(f.Name); parent != "." {
 		if err := root.MkdirAll(parent, 0o755); err != nil {
 			return err

@@ -81,7 +81,7 @@ func (u *User) canReplaceIn(info fs.FileInfo) bool {
 	return ok && st.Uid == u.UID || u.may(info, 2) && info.Mode()&fs.ModeSticky == 0
 }
 
-// firstParent returns the first directory on the path to dir, including dir, for which is returns true; "" if there is none.
+// firstParent returns the topmost directory on the path to dir that satisfies a condition, or "" if none does. It includes dir itself.
 func firstParent(dir string, is func(fs.FileInfo) bool) string {
 	if parent := filepath.Dir(dir); parent != dir {
 		if at := firstParent(parent, is); at != "" {

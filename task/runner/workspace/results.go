@@ -18,7 +18,7 @@ import (
 	"lanjobs/task/runner/files"
 )
 
-// Patterns replaces the variables in the patterns of results. A * or [ in the value of a variable stands for itself.
+// Patterns expands the variables in the file patterns of a stage's results. A * or [ in the value of a variable is not a wildcard.
 func Patterns(patterns []string, vars []task.KV) (out []string) {
 	for _, pattern := range patterns {
 		pattern, _ = task.ExpandVars(pattern, 4*task.MaxFileName, func(name string) (string, bool) {
@@ -32,25 +32,25 @@ func Patterns(patterns []string, vars []task.KV) (out []string) {
 	return out
 }
 
-// MakeResultDirs creates the folders that the patterns of results name, for a command that has no shell to do so.
+// MakeResultDirs creates the folders in which a task must leave its results. A command without a shell cannot run mkdir first.
 func (w *Workspace) MakeResultDirs() {
 	for _, pattern := range w.Results {
 		if dir := glob.Dir(pattern); filepath.IsLocal(dir) {
-			_ = w.makeDir(dir) // the command will say that it is missing
+			_ = w.makeDir(dir) // if this fails, the command reports the missing folder
 		}
 	}
 }
 
-var errNotOwn = errors.New("it belongs to another user than the task")
+var errNotOwn = errors.New("the file belongs to another user than the one who runs the task")
 
-// OpenFile opens a file or folder that the task has left.
+// OpenFile opens a file or folder in the task's directory, provided that the task's user owns it.
 func (w *Workspace) OpenFile(name string) (*os.File, error) {
 	root, err := os.OpenRoot(w.Dir)
 	if err != nil {
 		return nil, err
 	}
 	defer root.Close()
-	file, err := root.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0) // opening a named pipe would wait otherwise
+	file, err := root.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0) // O_NONBLOCK keeps a named pipe from blocking the call
 	if err != nil {
 		return nil, err
 	}
@@ -90,7 +90,7 @@ func (w *Workspace) SaveAll(ctx context.Context, c Carrier) error {
 }
 
 func (w *Workspace) listing() string {
-	found, _ := glob.Files(w, "**", new(int)) // as much as can be read
+	found, _ := glob.Files(w, "**", new(int)) // an incomplete list is good enough for an error message
 	for i := range found {
 		found[i] = task.ShowFile(found[i])
 	}

@@ -1,7 +1,7 @@
-// Package workspace is the private directory of an attempt whose files travel: where its inputs go, and which of its files are results. A
-// Carrier moves them between machines.
+// Package workspace manages the private directory of an attempt that receives input files or produces result files. A Carrier transfers
+// these files between machines.
 //
-// The agent may be root while the task belongs to another user. So inputs are written before that user gets the directory, and a result is
+// The node may be root while the task belongs to another user. So inputs are written before that user gets the directory, and a result is
 // read only if the opened file is inside the directory and belongs to that user.
 package workspace
 
@@ -23,7 +23,7 @@ import (
 
 // Carrier moves files between a workspace and the cluster. Both methods wait while there is no leader.
 type Carrier interface {
-	// Fetch puts the inputs of an attempt into its directory. An *Ended says how the attempt ends without them.
+	// Fetch downloads the input files of an attempt into its directory. If a file cannot be fetched, the error is an *Ended.
 	Fetch(ctx context.Context, w *Workspace) error
 	// Save stores results and records them under the lease. final means that the task has ended.
 	Save(ctx context.Context, w *Workspace, results []task.File, final bool) error
@@ -34,21 +34,21 @@ type Ended struct{ task.Outcome }
 
 func (e *Ended) Error() string { return e.Message }
 
-// End returns an *Ended. The shard is tried again after wait.
+// End returns an error that ends an attempt before its command starts. The shard is retried after wait.
 func End(end task.End, wait task.Millis, format string, args ...any) error {
 	return &Ended{task.Outcome{End: end, Wait: wait, Message: task.OneLine(fmt.Sprintf(format, args...))}}
 }
 
-// Workspace is the directory of one attempt. Its exported fields survive a restart of the agent.
+// Workspace is the directory of one attempt. Its exported fields survive a restart of the node.
 type Workspace struct {
 	Ref     task.ShardRef
 	Token   task.Token
 	Dir     string
 	Owner   files.Owner
-	Results []string // patterns, without variables
+	Results []string // file patterns of the results, with variables expanded
 
 	mu    sync.Mutex             // held while results are saved
-	saved map[string]fs.FileInfo // by SaveNow
+	saved map[string]fs.FileInfo // the files that were already saved, by name
 }
 
 // Own reports whether the task runs as the user of the node.
@@ -68,7 +68,7 @@ func (w *Workspace) Place(name string) (string, error) {
 	case !filepath.IsLocal(name):
 		err = fs.ErrInvalid
 	case w.Has(name):
-		err = errors.New("this disk takes its name for that of another file or folder of the job")
+		err = errors.New("on this file system the name collides with another file or folder of the job")
 	default:
 		return filepath.Join(w.Dir, name), w.makeDir(path.Dir(name))
 	}

@@ -34,21 +34,7 @@ func (pr *preparer) fetch(ctx context.Context, rec *record, u *users.User, s *se
 	if len(s.Stage.Command) > 0 {
 		w.MakeResultDirs()
 	}
-	s.Files = slices.DeleteFunc(s.Files, func(f task.File) bool { return w.Has(f.Name) }) // a result replaces a file of the job
-	return nil
-}
-
-// unfetched returns the outcome of an attempt whose input files were not downloaded, or nil if err has another cause. The caller holds Runner.mu.
-func (a *attempt) unfetched(err error) *task.Outcome {
-	switch ended, is := errors.AsType[*workspace.Ended](err); {
-	case err == nil || a.record.Workspace == nil:
-	case a.stop != "":
-		return &task.Outcome{End: a.stop.End()}
-	case is:
-		return &ended.Outcome
-	case errors.Is(err, task.ErrStaleToken):
-		return &task.Outcome{End: task.EndLeaseLost}
-	}
+	s.Files = slices.DeleteFunc(s.Files, func(f task.File) bool { return w.Has(f.Name) }) // a downloaded result overrides a job file of the same name
 	return nil
 }
 
@@ -71,7 +57,7 @@ func (r *Runner) saveResults(a *attempt, o task.Outcome) task.Outcome {
 	a.abort = cancel
 	sameBoot := a.link != nil || a.record.Boot != "" && a.record.Boot == sysclock.BootID()
 	r.mu.Unlock()
-	if !sameBoot { // a power cut can leave files with their names and without their contents
+	if !sameBoot { // a power cut may have left the result files incomplete
 		return task.Outcome{End: task.EndLeaseLost, Message: "its machine restarted before the results were saved", RunMillis: o.RunMillis}
 	}
 	switch err := a.record.Workspace.SaveAll(ctx, r.cfg.Carrier); {

@@ -3,11 +3,9 @@
 package runner
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
 	"os"
-	"path/filepath"
 	"syscall"
 	"testing"
 
@@ -62,13 +60,9 @@ func TestTheLatestDeadlineOnDiskCounts(t *testing.T) {
 	if err = errors.Join(err, f.Close()); err != nil {
 		t.Fatal(err)
 	}
-	ctx, stop := context.WithCancel(context.Background())
-	notes, done := newDeadlineNotes(dir), make(chan struct{})
-	go func() { notes.run(ctx, testLog(t)); close(done) }()
+	notes := newDeadlineNotes(dir, testLog(t))
 	notes.keep(map[task.ExecutionID]task.Boot{"renewed": 300, "ended": 300, "forgotten": 300})
-	until(t, "deadlines written", func() bool { _, err := os.Stat(filepath.Join(dir, "deadlines")); return err == nil })
-	stop()
-	<-done
+	<-notes.writes.Idle()
 	if got := lastDeadlines(dir); len(got) != 2 || got["new"] != 100 || got["renewed"] != 300 {
 		t.Errorf("%v", got)
 	}

@@ -23,7 +23,7 @@ func killTargets(targets []target, guard int, mains map[int]bool) (int, error) {
 		// reused, because the guard that hangs has not reaped them.
 		for _, t := range targets {
 			if t.pid != 0 {
-				_ = process.SignalGroup(t.pid, syscall.SIGKILL)
+				process.SignalGroup(t.pid, syscall.SIGKILL)
 			}
 		}
 	}
@@ -33,19 +33,19 @@ func killTargets(targets []target, guard int, mains map[int]bool) (int, error) {
 	}
 	n := 0
 	for _, t := range targets {
-		if guard == 0 && isOthers(procs, t) {
+		if guard == 0 && pidReused(procs, t) {
 			t.pid = 0
 		}
-		n += len(process.KillTree(process.Query{
+		n += len(process.KillAll(process.Find(procs, process.Query{
 			Guard: guard, Main: t.pid, Mains: mains, Wide: true,
 			Marked: func(pid int) bool { return process.HasMark(pid, t.mark) },
-		}, procs))
+		})))
 	}
 	return n, nil
 }
 
-// isOthers reports whether the target's pid has been reused by an unrelated process.
-func isOthers(procs []process.Info, t target) bool {
+// pidReused reports whether the target's pid has been reused by an unrelated process.
+func pidReused(procs []process.Info, t target) bool {
 	return slices.ContainsFunc(procs, func(p process.Info) bool { return p.PID == t.pid && process.BornAfter(p, t.heard) })
 }
 
@@ -71,21 +71,10 @@ func killStrays(prefix string, keep func(task.ExecutionID) bool) (int, error) {
 // detached starts the guard in a session of its own, so that signals to the node's terminal or group do not reach it.
 func detached() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setsid: true} }
 
-func socketPid(conn net.Conn, ask func(fd int) (int, error)) int {
-	u, ok := conn.(*net.UnixConn)
-	if !ok {
-		return 0
-	}
-	raw, err := u.SyscallConn()
-	if err != nil {
-		return 0
-	}
-	pid := 0
-	if err := raw.Control(func(fd uintptr) { pid, err = ask(int(fd)) }); err != nil {
-		return 0
-	}
-	if err != nil {
-		return 0
+// peerPid returns the id of the process that listens at the other end of a unix socket, or 0 if it is unknown.
+func peerPid(conn net.Conn) (pid int) {
+	if raw, err := conn.(*net.UnixConn).SyscallConn(); err == nil {
+		_ = raw.Control(func(fd uintptr) { pid = process.Peer(int(fd)) })
 	}
 	return pid
 }
