@@ -33,11 +33,11 @@ type Severity string
 const (
 	SeverityHigh Severity = "high"
 	SeverityLow  Severity = "low"
-	SeverityNote Severity = "note" // listed, never sent
+	SeverityNote Severity = "note" // the alert is listed, but no message is sent
 	SeverityOff  Severity = "off"  // turns a rule off
 )
 
-// Valid reports whether it is one of the severities.
+// Valid reports whether s is a known severity.
 func (s Severity) Valid() bool { return s.Rank() > 0 }
 
 // AtLeast reports whether s matters as much as other, or more.
@@ -60,7 +60,7 @@ const (
 	SubjectRule  = "rule="
 )
 
-// Check returns what is wrong with a selector.
+// Check returns an error unless s has the form node=NAME, job=NAME, queue=NAME or rule=NAME.
 func (s Subject) Check() error {
 	for _, kind := range []string{SubjectNode, SubjectJob, SubjectQueue, SubjectRule} {
 		if name, ok := strings.CutPrefix(string(s), kind); ok && name != "" {
@@ -78,17 +78,17 @@ func (s Subject) Name() string {
 
 // Alert is a current or past problem that a person should know about.
 type Alert struct {
-	ID       string   `json:"id"` // "a17"
+	ID       string   `json:"id"` // for example "a17"
 	Rule     string   `json:"rule"`
 	Subject  Subject  `json:"subject,omitempty"`
 	Severity Severity `json:"severity"`
-	Text     string   `json:"text"`          // one sentence; contains no duration, see Since
-	Fix      string   `json:"fix,omitempty"` // a command, or what to do
+	Text     string   `json:"text"`          // the problem in one sentence, without how long it has lasted
+	Fix      string   `json:"fix,omitempty"` // a command or advice that fixes the problem
 	Job      JobID    `json:"job,omitempty"` // the job that shows the problem, for links and logs
 	Since    Moment   `json:"since"`
-	Until    Moment   `json:"until,omitempty"` // 0 = it is open
+	Until    Moment   `json:"until,omitempty"` // when the problem ended; 0 while the alert is open
 	AckedBy  string   `json:"acknowledged_by,omitempty"`
-	Times    int      `json:"times,omitempty"` // how often it came back within an hour of its end
+	Times    int      `json:"times,omitempty"` // how often the alert reopened within an hour of closing
 }
 
 // Open reports whether the problem still exists.
@@ -107,7 +107,7 @@ func (a *Alert) Group() string {
 	return "machines"
 }
 
-// SecretURL is a URL that lets anybody send messages to a person. It is written without its secret parts everywhere, except by Reveal.
+// SecretURL is the URL of a notification service, which contains credentials. Printing or encoding it hides them; only Reveal returns them.
 type SecretURL string
 
 // Reveal returns the URL with its secrets. Only code that sends messages may call it.
@@ -141,37 +141,37 @@ func (u SecretURL) GoString() string { return u.String() }
 // MarshalText implements encoding.TextMarshaler, so that JSON has no secrets.
 func (u SecretURL) MarshalText() ([]byte, error) { return []byte(u.String()), nil }
 
-// Channel is a way to reach a person: messages about alerts go there.
+// Channel is a destination for messages about alerts, such as a phone app or a mail address.
 type Channel struct {
 	Name    string    `json:"name"`
-	URL     SecretURL `json:"url"` // as a person pasted it; in JSON without its secrets
+	URL     SecretURL `json:"url"` // the URL that the user gave; JSON hides its credentials
 	Min     Severity  `json:"min"` // the least severity that is sent: high or low
 	Only    Subject   `json:"only,omitempty"`
-	By      string    `json:"by,omitempty"`      // who set it
-	Last    Moment    `json:"last,omitempty"`    // of the last try to send; 0 = never
-	Problem string    `json:"problem,omitempty"` // why that failed; "" = the service accepted the message
+	By      string    `json:"by,omitempty"`      // the user who set up the channel
+	Last    Moment    `json:"last,omitempty"`    // when a message was last tried; 0 if never
+	Problem string    `json:"problem,omitempty"` // why the last message failed; empty if the service accepted it
 }
 
 // Watchdog reports whether the channel is a service that raises an alarm when nothing is heard. It gets a heartbeat every few minutes and
 // no other messages.
 func (c *Channel) Watchdog() bool { return strings.HasPrefix(string(c.URL), "ping:") }
 
-// Silence keeps alerts from being sent until a time. They are listed all the same.
+// Silence suppresses messages about some alerts until a given time. The alerts are still listed.
 type Silence struct {
-	ID     string  `json:"id"` // "s3"
+	ID     string  `json:"id"` // for example "s3"
 	Only   Subject `json:"only"`
 	Until  Moment  `json:"until"`
 	Reason string  `json:"reason,omitempty"`
 	By     string  `json:"by,omitempty"`
 }
 
-// AlertRule is a rule by which alerts open, as it is set now.
+// AlertRule is a rule that opens alerts, with its current settings.
 type AlertRule struct {
 	Name         string   `json:"name"`
-	About        string   `json:"about"` // when it opens an alert
+	About        string   `json:"about"` // the condition that opens an alert, in words
 	Severity     Severity `json:"severity"`
 	AfterSeconds float64  `json:"after_seconds"` // how long the problem must last
-	Changed      bool     `json:"changed"`       // differs from the default
+	Changed      bool     `json:"changed"`       // the settings differ from the defaults
 }
 
 // NotificationKind is what a message reports.
@@ -179,24 +179,24 @@ type NotificationKind string
 
 // The values of NotificationKind.
 const (
-	NotifyOpened   NotificationKind = "opened"   // there are problems in this group
+	NotifyOpened   NotificationKind = "opened"   // a group of alerts has its first open problems
 	NotifyChanged  NotificationKind = "changed"  // some problems began or ended, and others continue
-	NotifyClosed   NotificationKind = "closed"   // all that was reported has ended
+	NotifyClosed   NotificationKind = "closed"   // all reported problems have ended
 	NotifyReminder NotificationKind = "reminder" // problems continue and nobody has acknowledged them
-	NotifyEnded    NotificationKind = "ended"    // a job that asked for a message has ended; there are no alerts
+	NotifyEnded    NotificationKind = "ended"    // a job with the key notify has ended
 	NotifyAlive    NotificationKind = "alive"    // heartbeat for a watchdog; lists any serious problems
-	NotifyTest     NotificationKind = "test"     // a person tries the channel; there are no alerts
+	NotifyTest     NotificationKind = "test"     // a user is testing the channel
 )
 
 // Notification is one message to one channel.
 type Notification struct {
-	ID      string           `json:"id"` // <cluster>-<group>-<number>: the same whenever the message is repeated, and never that of another
+	ID      string           `json:"id"` // <cluster>-<group>-<number>; a retried message keeps its id, so receivers can drop duplicates
 	Kind    NotificationKind `json:"kind"`
-	Cluster string           `json:"cluster"`          // its name, for people
-	Group   string           `json:"group,omitempty"`  // see Alert.Group
-	Alerts  []Alert          `json:"alerts"`           // what is new: high ones first, those that have ended last
-	Ended   JobEnd           `json:"ended,omitzero"`   // of NotifyEnded
-	Repeat  bool             `json:"repeat,omitempty"` // an earlier try may have arrived
+	Cluster string           `json:"cluster"`          // the name of the cluster
+	Group   string           `json:"group,omitempty"`  // the job or queue that the alerts are about, or "machines"
+	Alerts  []Alert          `json:"alerts"`           // the alerts that changed: severe ones first, closed ones last
+	Ended   JobEnd           `json:"ended,omitzero"`   // how the job ended, if Kind is NotifyEnded
+	Repeat  bool             `json:"repeat,omitempty"` // the message is a retry, so the receiver may already have it
 }
 
 // JobEnd is how a job ended.
@@ -204,5 +204,5 @@ type JobEnd struct {
 	Job     JobID    `json:"job"`
 	Name    string   `json:"name"`
 	State   JobState `json:"state"`
-	Seconds int64    `json:"seconds"` // since its start; 0 if it never started
+	Seconds int64    `json:"seconds"` // how long the job ran; 0 if it never started
 }

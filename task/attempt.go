@@ -6,6 +6,7 @@ import (
 	"unicode/utf8"
 )
 
+// End says how an attempt ended.
 type End string
 
 // The ways in which an attempt can end. The node reports those in the first group; the cluster decides those in the second.
@@ -18,19 +19,19 @@ const (
 	EndStartFailed End = "start_failed" // the command never ran: no directory, no program, no shell
 	EndCancelled   End = "cancelled"
 	EndDeferred    End = "deferred"
-	EndUnmet       End = "unmet"       // never started: a path or program that the stage needs is not there; neither an attempt nor a loss
-	EndNoFile      End = "no_file"     // like EndUnmet: one of its files cannot be had now
-	EndNoRoom      End = "no_room"     // like EndUnmet: its machine cannot store one of its files
+	EndUnmet       End = "unmet"       // not started, because the machine lacks a required path or program; uses up no retry
+	EndNoFile      End = "no_file"     // not started, because an input file cannot be fetched now
+	EndNoRoom      End = "no_room"     // not started, because the machine has no disk space for an input file
 	EndBadResults  End = "bad_results" // the command succeeded, but its results are missing or were refused
 	EndDrained     End = "drained"
 	EndShutdown    End = "shutdown"
-	EndLeaseLost   End = "lease_lost" // its node ended it: the lease was not renewed, or what Message says
+	EndLeaseLost   End = "lease_lost" // the node stopped the task, usually because it could not renew the lease
 	EndGuardDied   End = "guard_died" // killed because its guard process died
 
-	EndLeaseExpired  End = "lease_expired"  // no renewal for the TTL
-	EndNotConfirmed  End = "not_confirmed"  // assigned, never confirmed
-	EndNodeRestarted End = "node_restarted" // the node registered again and no longer holds it
-	EndNodeCrashed   End = "node_crashed"   // like EndNodeRestarted, but after a crash
+	EndLeaseExpired  End = "lease_expired"  // the lease was not renewed within its TTL
+	EndNotConfirmed  End = "not_confirmed"  // the node never confirmed that it received the assignment
+	EndNodeRestarted End = "node_restarted" // the node restarted and no longer runs the attempt
+	EndNodeCrashed   End = "node_crashed"   // the node crashed and no longer runs the attempt
 )
 
 // GivenBack reports whether an attempt never started because something that it needs was missing.
@@ -43,7 +44,7 @@ type Outcome struct {
 	End      End    `json:"end"`
 	ExitCode int    `json:"exit_code,omitempty"`
 	Signal   int    `json:"signal,omitempty"`
-	Message  string `json:"message,omitempty"` // one line, for a person
+	Message  string `json:"message,omitempty"` // an explanation in one line
 	Tail     string `json:"tail,omitempty"`    // last MaxTailBytes of the output of a failed attempt
 	// RunMillis is how long the process ran, on its node's clock.
 	RunMillis Millis `json:"run_millis,omitempty"`
@@ -56,14 +57,14 @@ func (o Outcome) String() string {
 	switch o.End {
 	case EndExited:
 		if o.ExitCode == 0 {
-return "exit 0" // the ledger asks for every shard, so the usual answer must not allocate
-}
-return fmt.Sprintf("exit %d", o.ExitCode)
+			return "exit 0" // a constant, so that successful shards cause no allocation
+		}
+		return fmt.Sprintf("exit %d", o.ExitCode)
 	case EndSignal:
 		return fmt.Sprintf("killed by signal %d", o.Signal)
 	case EndOutOfMemory:
 		if o.Message != "" {
-			return o.Message // it names the limit
+			return o.Message // the message names the memory limit
 		}
 		return fmt.Sprintf("killed by signal %d (out of memory)", o.Signal)
 	case EndTimeout:
@@ -76,7 +77,7 @@ return fmt.Sprintf("exit %d", o.ExitCode)
 		return "given back: " + o.Message
 	case EndLeaseLost, EndLeaseExpired:
 		if o.Message != "" {
-			return o.Message // it was lost for another reason
+			return o.Message // the message names a cause other than a missed renewal
 		}
 		return "lease ended unrenewed"
 	case EndNotConfirmed:
@@ -95,7 +96,7 @@ return fmt.Sprintf("exit %d", o.ExitCode)
 	return string(o.End)
 }
 
-// Detail returns what Message adds to String, after ": "; "" if it adds nothing.
+// Detail returns ": " followed by the outcome's message, or "" if String already contains the message.
 func (o Outcome) Detail() string {
 	if strings.Contains(o.String(), o.Message) {
 		return ""
@@ -105,12 +106,12 @@ func (o Outcome) Detail() string {
 
 // AttemptRecord is one ended attempt in a shard's history.
 type AttemptRecord struct {
-	Number  int     `json:"number"` // 1 …; all assignments count
+	Number  int     `json:"number"` // counts all attempts of the shard, starting at 1
 	Node    NodeID  `json:"node"`
 	Token   Token   `json:"token"`
 	Granted Instant `json:"granted"`
 	Ended   Instant `json:"ended"`
-	Counted bool    `json:"counted"` // used up one of retry.attempts
+	Counted bool    `json:"counted"` // the attempt counts toward the limit retry.attempts
 	Outcome Outcome `json:"outcome"`
 }
 
@@ -122,15 +123,14 @@ const (
 	StopCancel    StopReason = "cancel"
 	StopTimeout   StopReason = "timeout"
 	StopStalled   StopReason = "stalled"
-	StopLeaseLost StopReason = "lease_lost" // own deadline reached: the lease is still valid until Kill
-	StopFenced    StopReason = "fenced"     // another execution exists, or woke past the deadline: no grace
+	StopLeaseLost StopReason = "lease_lost" // the lease was not renewed and is about to end
+	StopFenced    StopReason = "fenced"     // the lease has already ended, so the task is killed at once
 	StopDrain     StopReason = "drain"
 	StopShutdown  StopReason = "shutdown"
-	StopSleep     StopReason = "sleep" // the machine was told to sleep, and on_sleep is release
+	StopSleep     StopReason = "sleep" // the machine is going to sleep, and the job has on_sleep: release
 )
 
-// WentToSleep is the message of an attempt that was stopped, or never started, because its machine goes to sleep. It ends with EndDrained:
-// it uses up no attempt and counts as no loss.
+// WentToSleep is the message of an attempt that ended because its machine went to sleep. Such an attempt counts toward no retry limit.
 const WentToSleep = "its machine goes to sleep"
 
 func (r StopReason) End() End {

@@ -2,13 +2,13 @@ package task
 
 import "errors"
 
-// Errors that callers act upon. They cross the wire by their code (see Problem).
+// Errors that callers check for. A Problem carries them between machines.
 var (
-	// ErrStaleToken means that the lease of this fence has ended; nothing was changed.
+	// ErrStaleToken means that a request was refused because the lease of its fencing token has ended.
 	ErrStaleToken = errors.New("lease lost: another execution may own this shard")
-	// ErrNotFound means that no such job, stage, shard, node.
+	// ErrNotFound means that a job, stage, shard or node does not exist.
 	ErrNotFound = errors.New("not found")
-	// ErrConflict means that the same key with another file, a version that has changed meanwhile, or a state that does not allow the change.
+	// ErrConflict means that a request contradicts the stored state, for example by reusing an idempotency key for a different job.
 	ErrConflict = errors.New("conflict")
 	// ErrInvalid means that the request is wrong; repeating it does not help.
 	ErrInvalid = errors.New("invalid request")
@@ -17,11 +17,11 @@ var (
 	// ErrNoLeader means that there is no leader, too few voters answer, or the leader cannot be reached. Nobody knows whether a write was done:
 	// repeat it with the same RequestID.
 	ErrNoLeader = errors.New("no leader")
-	// ErrTooLarge means that a limit of limits.go is exceeded.
+	// ErrTooLarge means that a request exceeds a size limit.
 	ErrTooLarge = errors.New("too large")
 )
 
-// Problem is an error for a person, and its form in messages (RFC 9457): what happened, why, and what to type.
+// Problem is an error for users: it says what happened, why, and what to type. Its JSON form follows RFC 9457.
 type Problem struct {
 	Code      string `json:"type"`   // stale_token, not_found, conflict, invalid, not_allowed, no_leader, too_large, internal
 	Detail    string `json:"detail"` // one sentence or more, no trailing newline
@@ -37,14 +37,14 @@ type Fault struct {
 	Column     int    `json:"column"`
 	Path       string `json:"path,omitempty"`
 	Message    string `json:"message"`
-	Excerpt    string `json:"excerpt,omitempty"` // the source line
+	Excerpt    string `json:"excerpt,omitempty"` // the line of the job file that has the error
 	Width      int    `json:"width,omitempty"`   // how many runes to underline
 	Suggestion string `json:"suggestion,omitempty"`
 }
 
 func (p *Problem) Error() string { return p.Detail }
 
-// Unwrap returns the sentinel of the code, so that errors.Is works on both sides of the wire.
+// Unwrap returns the sentinel error for p.Code, so that errors.Is also works for a Problem from another machine.
 func (p *Problem) Unwrap() error {
 	for _, c := range codes {
 		if c.code == p.Code {
@@ -62,7 +62,7 @@ var codes = []struct {
 	{"not_allowed", ErrNotAllowed}, {"no_leader", ErrNoLeader}, {"too_large", ErrTooLarge},
 }
 
-// Explain returns the Problem in an error, or makes one of it.
+// Explain returns the Problem that err wraps, or else converts err into a Problem.
 func Explain(err error) *Problem {
 	if p, ok := errors.AsType[*Problem](err); ok {
 		return p

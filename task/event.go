@@ -1,7 +1,7 @@
 package task
 
-// Event is one line of the audit log: something that a committed entry did. Index and N order the events and identify each one: all members
-// make the same ones.
+// Event is one line of the audit log. It records a change that a committed Raft entry made. Index and N identify and order events, and are
+// the same on all members.
 //
 // It has many fields because all kinds of events share one flat JSON format. Each kind sets only a few.
 type Event struct {
@@ -14,28 +14,28 @@ type Event struct {
 	JobName string    `json:"job_name,omitempty"`
 	Queue   string    `json:"queue,omitempty"` // only in events about jobs, stages, grants and ends of leases
 	Stage   string    `json:"stage,omitempty"`
-	// Shards is set for events about shards: "9", or "0-63" for several changed by one command on one node.
+	// Shards lists the shard numbers that the event is about, such as "9" or "0-63".
 	Shards      string      `json:"shards,omitempty"`
 	Attempt     int         `json:"attempt,omitempty"`
 	Execution   ExecutionID `json:"execution,omitempty"`
-	Token       Token       `json:"token,omitempty"`      // of the first shard; tokens of a group follow each other
-	LastToken   Token       `json:"last_token,omitempty"` // of the last shard of a group
+	Token       Token       `json:"token,omitempty"`      // the fencing token of the first shard; further shards have consecutive tokens
+	LastToken   Token       `json:"last_token,omitempty"` // the fencing token of the last shard, if the event is about several
 	Node        NodeID      `json:"node,omitempty"`
 	NodeName    string      `json:"node_name,omitempty"`
 	TTL         Millis      `json:"ttl_ms,omitempty"`
 	Expiry      Instant     `json:"expiry,omitempty"` // lease end on the cluster clock
 	LastRenewal Instant     `json:"last_renewal,omitempty"`
-	// Waited is how long a granted shard had been ready. Took is how long an ended lease lasted. In a group, both refer to the first shard.
+	// Waited is how long a shard waited for a machine. Took is how long its lease lasted. With several shards, both describe the first.
 	Waited Millis `json:"waited_ms,omitempty"`
 	Took   Millis `json:"took_ms,omitempty"`
-	End    End    `json:"end,omitempty"` // how the attempt of an ended lease ended; To is what became of its shard
+	End    End    `json:"end,omitempty"` // how the attempt ended, in events about the end of a lease
 	Load   *Load  `json:"load,omitempty"`
 	Seq    uint64 `json:"checkpoint,omitempty"`
 	Bytes  int    `json:"bytes,omitempty"`
 	From   string `json:"from,omitempty"` // old state
 	To     string `json:"to,omitempty"`   // new state
 	Reason string `json:"reason,omitempty"`
-	By     string `json:"by,omitempty"` // who asked, for acts of a person
+	By     string `json:"by,omitempty"` // the user who asked for the change
 }
 
 // EventKind names what happened: noun.verb.
@@ -45,7 +45,7 @@ type EventKind string
 const (
 	EventClusterInit   EventKind = "cluster.init"
 	EventLeaderElected EventKind = "leader.elected"
-	EventNodeJoin      EventKind = "node.join" // admitted: certificate issued
+	EventNodeJoin      EventKind = "node.join" // the machine was admitted and got its certificate
 	EventNodeRegister  EventKind = "node.register"
 	EventNodeOffline   EventKind = "node.offline"
 	EventNodeOnline    EventKind = "node.online"
@@ -53,9 +53,9 @@ const (
 	EventNodeResume    EventKind = "node.resume"
 	EventNodeLeave     EventKind = "node.leave"
 	EventNodeSleep     EventKind = "node.sleep"    // the node announced a sleep
-	EventNodeUnstable  EventKind = "node.unstable" // it crashed UnstableAfter times in a row: it gets no new work
+	EventNodeUnstable  EventKind = "node.unstable" // the node crashed repeatedly and gets no new work
 	EventNodeClear     EventKind = "node.clear"    // a person cleared the unstable state
-	EventNodeRole      EventKind = "node.role"     // a person said whether it votes
+	EventNodeRole      EventKind = "node.role"     // a user set whether the node is a Raft voter
 	EventNodeRemove    EventKind = "node.remove"
 	EventTokenCreate   EventKind = "token.create"
 	EventTokenUse      EventKind = "token.use"
@@ -66,47 +66,47 @@ const (
 	EventJobState      EventKind = "job.state"
 	EventJobCancel     EventKind = "job.cancel"
 	EventJobRetry      EventKind = "job.retry"
-	EventJobCollect    EventKind = "job.collect" // removed by its retention rule
+	EventJobCollect    EventKind = "job.collect" // the finished job was deleted after its retention time
 	EventJobPause      EventKind = "job.pause"
 	EventJobResume     EventKind = "job.resume"
 	EventJobPriority   EventKind = "job.priority"
-	EventJobExpire     EventKind = "job.expire" // start_within or deadline passed
+	EventJobExpire     EventKind = "job.expire" // the job missed its start_within or deadline limit
 	EventStageState    EventKind = "stage.state"
 	EventLeaseGrant    EventKind = "lease.grant"
-	EventLeaseConfirm  EventKind = "lease.confirm" // first renewal: assigned -> running
+	EventLeaseConfirm  EventKind = "lease.confirm" // the first renewal of a lease, which marks the shard as running
 	EventLeaseRenew    EventKind = "lease.renew"
 	EventLeaseExpire   EventKind = "lease.expire"
 	EventLeaseRelease  EventKind = "lease.release"
-	EventLeaseRefuse   EventKind = "lease.refuse" // a stale token: nothing changed
-	EventStop          EventKind = "attempt.stop" // the holder is told to stop
+	EventLeaseRefuse   EventKind = "lease.refuse" // a request was refused because its lease had ended
+	EventStop          EventKind = "attempt.stop" // the machine was told to stop an attempt
 	EventCheckpoint    EventKind = "checkpoint.save"
 	EventOutput        EventKind = "output.put"
 	EventState         EventKind = "state.put"
 	EventShardState    EventKind = "shard.state"
-	EventShardSkip     EventKind = "shard.skip" // its shard_key had succeeded before
+	EventShardSkip     EventKind = "shard.skip" // the shard was skipped, because one with the same shard_key has succeeded
 	EventShardSplit    EventKind = "shard.split"
-	EventShardCursor   EventKind = "shard.cursor" // a range task reported its position
+	EventShardCursor   EventKind = "shard.cursor" // a task reported how far it is in its range of numbers
 
-	EventScheduleSet    EventKind = "schedule.set" // made or changed
+	EventScheduleSet    EventKind = "schedule.set" // a schedule was created or changed
 	EventScheduleFire   EventKind = "schedule.fire"
-	EventScheduleSkip   EventKind = "schedule.skip"  // an occurrence without a job, and why
-	EventScheduleQueue  EventKind = "schedule.queue" // overlap: queue; the occurrence waits for the running job
+	EventScheduleSkip   EventKind = "schedule.skip"  // a scheduled run was skipped
+	EventScheduleQueue  EventKind = "schedule.queue" // a scheduled run waits for the previous run to end
 	EventSchedulePause  EventKind = "schedule.pause"
 	EventScheduleResume EventKind = "schedule.resume"
 	EventScheduleRemove EventKind = "schedule.remove"
-	EventQueueSet       EventKind = "queue.set" // made or changed, paused and resumed included
+	EventQueueSet       EventKind = "queue.set" // a queue was created, changed, paused or resumed
 	EventQueueRemove    EventKind = "queue.remove"
 
 	EventAlertOpen     EventKind = "alert.open" // an alert opened or its text changed
 	EventAlertClose    EventKind = "alert.close"
 	EventAlertAck      EventKind = "alert.ack"
-	EventChannelSet    EventKind = "channel.set" // made or changed
+	EventChannelSet    EventKind = "channel.set" // a notification channel was created or changed
 	EventChannelRemove EventKind = "channel.remove"
 	EventSilenceSet    EventKind = "silence.set"
-	EventSilenceEnd    EventKind = "silence.end" // by a person, before its time
+	EventSilenceEnd    EventKind = "silence.end" // a user ended a silence early
 	EventRuleSet       EventKind = "rule.set"
 	EventNotifyStart   EventKind = "notify.start" // a message is about to be sent
-	EventNotifyEnd     EventKind = "notify.end"   // the service accepted it, or why it did not
+	EventNotifyEnd     EventKind = "notify.end"   // the notification service accepted or refused a message
 )
 
 var EventKinds = []EventKind{

@@ -2,13 +2,14 @@ package task
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
 )
 
-// File is a file that travels with a job, or a result of it. A small file of a job has Data and is part of the spec. All others have a Size,
-// and their content is in the file stores of the machines.
+// File is an input file or a result file of a job. A small input is embedded in the spec as Data. Any other file has a Size, and its content
+// is in the machines' file stores.
 type File struct {
 	Name string `json:"name"` // relative, with slashes; see BadFileName
 	Mode uint32 `json:"mode"` // permission bits
@@ -23,17 +24,17 @@ func (f File) Executable() bool { return f.Mode&0o100 != 0 }
 // Sum is the SHA-256 of a file's content, in lower-case hexadecimal digits.
 type Sum string
 
-// Valid reports whether the text is a sum, and so is safe as the name of a file.
+// Valid reports whether s is a well-formed SHA-256 sum, which makes it safe to use as a file name.
 func (s Sum) Valid() bool { return len(s) == 64 && strings.Trim(string(s), "0123456789abcdef") == "" }
 
 // Home is the machine on which a job with files or results was submitted. It gets the second copy of the results.
 type Home struct {
 	Node NodeID `json:"node"`
-	// Offer names the list of original files that other machines may read there; "" if there are none.
+	// Offer is the hash of the list of input files that other machines may fetch from this machine. It is empty if there are none.
 	Offer Sum `json:"offer,omitempty"`
 }
 
-// BadFileName says what is wrong with the name of a file that travels; "" if nothing is.
+// BadFileName returns why name is invalid for an input or result file, or "" if it is valid.
 func BadFileName(name string) string {
 	switch parts := "/" + name + "/"; {
 	case !utf8.ValidString(name) || strings.Contains(name, "\x00"):
@@ -46,7 +47,7 @@ func BadFileName(name string) string {
 	return ""
 }
 
-// Sums returns the sums of the files that have one.
+// Sums returns the SHA-256 sums of files, skipping files without a sum.
 func Sums(files []File) (sums []Sum) {
 	for _, f := range files {
 		if f.Sum != "" {
@@ -64,7 +65,7 @@ func TotalSize(files []File) (n int64) {
 	return n
 }
 
-// Bytes writes a size for people: 512 B, 8.2 GB, 41 GB.
+// Bytes formats a size, such as 512 B, 8.2 GB or 41 GB.
 func Bytes(n int64) string {
 	size, units := float64(n), []string{"B", "kB", "MB", "GB", "TB", "PB", "EB"}
 	for size >= 999.5 {
@@ -76,7 +77,7 @@ func Bytes(n int64) string {
 	return fmt.Sprintf("%.0f %s", size, units[0])
 }
 
-// ShowFile writes the name of a file for people. It is quoted if it has spaces, quotes or characters that cannot be printed.
+// ShowFile formats a file name for display. It quotes names with spaces, quotes or unprintable characters.
 func ShowFile(name string) string {
 	if quoted := strconv.Quote(name); len(quoted) != len(name)+2 || strings.Contains(name, " ") {
 		return quoted
@@ -92,7 +93,7 @@ func ShowFiles(files []File) string {
 	return fmt.Sprintf("%s and %d more", ShowFile(files[0].Name), len(files)-1)
 }
 
-// ItemsFrom returns the stage of which each result becomes a shard of this one; "" if there is none.
+// ItemsFrom returns the earlier stage whose result files become this stage's shards, one shard per file. It returns "" if there is none.
 func (s *StageSpec) ItemsFrom() string {
 	if strings.Contains(s.ShardsFrom, ".") {
 		return ""
@@ -118,7 +119,7 @@ func (s *Spec) HasResults() bool {
 	return false
 }
 
-// HandsOn reports whether a later stage takes the results of a stage. Those of all other stages are the results of the job.
+// HandsOn reports whether a later stage uses a stage's result files as input. If not, they are final results of the job.
 func (s *Spec) HandsOn(stage int) bool {
 	for i := range s.Stages {
 		if name := s.Stages[stage].Name; s.Stages[i].FilesFrom == name || s.Stages[i].ItemsFrom() == name {
@@ -129,20 +130,17 @@ func (s *Spec) HandsOn(stage int) bool {
 }
 
 // StoredFiles returns the files of the job that were put into a file store when it was submitted.
-func (s *Spec) StoredFiles() (files []File) {
-	add := func(list []File) {
-		for _, f := range list {
-			if f.Sum != "" {
-				files = append(files, f)
-			}
-		}
-	}
-	add(s.Files)
+func (s *Spec) StoredFiles() []File {
+	return slices.DeleteFunc(s.AllFiles(), func(f File) bool { return f.Sum == "" })
+}
+
+// AllFiles returns a new list of the input files of the job and of all its stages.
+func (s *Spec) AllFiles() []File {
+	all := slices.Clone(s.Files)
 	for i := range s.Stages {
-		add(s.Stages[i].Files)
-		add(s.Stages[i].ItemFiles)
+		all = append(append(all, s.Stages[i].Files...), s.Stages[i].ItemFiles...)
 	}
-	return files
+	return all
 }
 
 // ResultView is a result of a shard that has succeeded.
@@ -150,11 +148,11 @@ type ResultView struct {
 	File
 	Stage    string   `json:"stage"`
 	Shard    int      `json:"shard"`
-	NodeName string   `json:"node_name"`        // of the machine that made it
-	Copies   []string `json:"copies,omitempty"` // with copies=1: the machines that answer and have it
+	NodeName string   `json:"node_name"`        // the machine that produced the file
+	Copies   []string `json:"copies,omitempty"` // the reachable machines that store the file; set only if the query has copies=1
 }
 
-// The first words of an attempt's progress while its files travel.
+// The prefixes of an attempt's progress text while it fetches inputs or saves results.
 const (
 	Fetching = "fetching "
 	Saving   = "saving "

@@ -8,16 +8,16 @@ type History struct {
 	Start       time.Time                `json:"start"`
 	StepSeconds int                      `json:"step_seconds"`
 	Cluster     HistorySeries            `json:"cluster"`
-	Queues      map[string]HistorySeries `json:"queues"` // those in which something happened
-	Nodes       map[NodeID]HistorySeries `json:"nodes"`  // likewise, by id
+	Queues      map[string]HistorySeries `json:"queues"` // the queues that had activity, by name
+	Nodes       map[NodeID]HistorySeries `json:"nodes"`  // the machines that had activity, by id
 }
 
-// HistorySeries has a number for each step. Waiting and Active are the highest of a step.
+// HistorySeries has one value for each time step. Waiting and Active hold the maximum during the step.
 type HistorySeries struct {
-	Waiting []int `json:"waiting"` // shards that could run and had no machine
-	Active  []int `json:"active"`  // shards that machines had
+	Waiting []int `json:"waiting"` // shards that were waiting for a machine
+	Active  []int `json:"active"`  // shards that were running
 	Done    []int `json:"done"`    // successful attempts
-	Failed  []int `json:"failed"`  // attempts that ended otherwise
+	Failed  []int `json:"failed"`  // unsuccessful attempts
 }
 
 // Spread is the median (P50) and the 99th percentile (P99) of a duration.

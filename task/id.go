@@ -48,24 +48,24 @@ func (r RequestID) Of(what ...[]byte) RequestID {
 	return r + RequestID(sum)
 }
 
-// Token is the fence of a lease: generation<<40 | n. Fences only grow, for each shard and in the whole cluster. 0 is none.
+// Token is the fencing token of a lease. Each new lease in the cluster gets a higher one. 0 means no token.
 type Token uint64
 
-// GenerationBits is how far the generation of a Token is shifted: 2^40 grants fit into one generation.
+// GenerationBits is the number of low bits of a Token that count leases. The bits above them hold the cluster's generation.
 const GenerationBits = 40
 
-// Generation returns the part that rises when a lost majority was recovered or a backup restored.
+// Generation returns the high bits of the token, which increase when the cluster is recovered or restored from a backup.
 func (t Token) Generation() uint64 { return uint64(t) >> GenerationBits }
 
 // ExecutionID identifies one attempt; every assignment has a new one.
 type ExecutionID string
 
-// Execution returns the execution id of the assignment with this fence. Fences are never used twice, so neither are ids.
+// Execution returns the id of the attempt that has this token. Tokens are unique, so the ids are too.
 func (t Token) Execution() ExecutionID {
 	return ExecutionID("x" + strconv.FormatUint(uint64(t), 36))
 }
 
-// Token returns the token of an execution, 0 if the id is not one.
+// Token returns the fencing token of the attempt, or 0 if x is malformed.
 func (x ExecutionID) Token() Token {
 	n, err := strconv.ParseUint(strings.TrimPrefix(string(x), "x"), 36, 64)
 	if err != nil {
@@ -77,15 +77,15 @@ func (x ExecutionID) Token() Token {
 type ShardRef struct {
 	Job   JobID `json:"job"`
 	Stage int   `json:"stage"` // index in Spec.Stages
-	Shard int   `json:"shard"` // 0 … N-1
+	Shard int   `json:"shard"` // the shard number, starting at 0
 }
 
-// Ref is what a person types: JOB[/STAGE[/SHARDS][#ATTEMPT]], SHARDS being "3" or "3,7,10-19".
+// Ref names a job, stage, shards or attempt as users type it: JOB[/STAGE[/SHARDS][#ATTEMPT]]. SHARDS looks like "3" or "3,7,10-19".
 type Ref struct {
 	Job     string
 	Stage   string // "" = all stages
 	Shards  []Range
-	Attempt int // 0 = the newest
+	Attempt int // 0 means the latest attempt
 }
 
 // Range is an inclusive range of shard numbers.
@@ -123,7 +123,7 @@ func ParseRef(s string) (Ref, error) {
 	return r, nil
 }
 
-// ParseRanges reads "3,7,10-19".
+// ParseRanges parses a list of shard numbers such as "3,7,10-19".
 func ParseRanges(s string) ([]Range, error) {
 	var out []Range
 	for part := range strings.SplitSeq(s, ",") {

@@ -6,7 +6,7 @@ import (
 )
 
 // A derived request id depends on the content, including the boundaries between its parts.
-func TestARequestIDIsOfWhatIsAskedFor(t *testing.T) {
+func TestRequestIDDependsOnTheContent(t *testing.T) {
 	long := RequestID(strings.Repeat("x", MaxRequestID))
 	seen := map[RequestID]bool{}
 	for _, r := range []RequestID{"a", "b", long, long[:MaxRequestID-1] + "y"} {

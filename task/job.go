@@ -1,11 +1,12 @@
 package task
 
 import (
+	"cmp"
 	"slices"
 )
 
-// Spec is a job file after it was read and checked, with all defaults filled in. The cluster stores its canonical JSON once for each
-// distinct spec. Fields are only added.
+// Spec is a parsed and validated job file, with all defaults filled in. The cluster stores the JSON of each distinct spec once, so later
+// versions may add fields but not remove them.
 type Spec struct {
 	Name           string      `json:"name"`
 	Description    string      `json:"description,omitempty"`
@@ -15,13 +16,13 @@ type Spec struct {
 	IdempotencyKey string      `json:"idempotency_key,omitempty"`
 	KeyWindow      Millis      `json:"key_window,omitempty"`
 	Schedule       *Schedule   `json:"schedule,omitempty"`     // nil: the job runs once, now
-	Deadline       Millis      `json:"deadline,omitempty"`     // of the whole job, from its first start; 0 = none
+	Deadline       Millis      `json:"deadline,omitempty"`     // time limit of the whole job, counted from its first start; 0 means no limit
 	StartWithin    Millis      `json:"start_within,omitempty"` // the job expires if it has not started this long after its submit; 0 = never
 	Notify         string      `json:"notify,omitempty"`       // the channel that gets a message when the job ends
 	Retain         Millis      `json:"retain"`
-	Files          []File      `json:"files,omitempty"` // for all stages
+	Files          []File      `json:"files,omitempty"` // input files that every stage gets
 	Home           Home        `json:"home,omitzero"`
-	Dir            string      `json:"-"`                // the folder of these files, known only to the command that submits the job
+	Dir            string      `json:"-"`                // the folder with the input files; only the submitting command knows it
 	Stages         []StageSpec `json:"stages"`           // in dependency order
 	Source         string      `json:"source,omitempty"` // the job file as submitted
 }
@@ -32,45 +33,45 @@ const DefaultStage = "main"
 // StageSpec describes one stage of a job. It has many fields because it mirrors the keys of a job file.
 type StageSpec struct {
 	Name     string   `json:"name"`
-	Needs    []string `json:"needs,omitempty"` // names of stages that must be done; a list of stages needs the one before
+	Needs    []string `json:"needs,omitempty"` // the stages that must end before this one starts
 	When     When     `json:"when"`
 	Run      string   `json:"run,omitempty"`     // script text, exclusive with Command
-	Command  []string `json:"command,omitempty"` // no shell
+	Command  []string `json:"command,omitempty"` // program and arguments, run without a shell
 	Shell    string   `json:"shell,omitempty"`   // auto, sh, bash, zsh, pwsh, cmd, python3
 	Env      []KV     `json:"env,omitempty"`
-	EnvFiles []string `json:"env_files,omitempty"` // on the machine that runs it; never stored in the cluster
+	EnvFiles []string `json:"env_files,omitempty"` // paths of files with variables on the worker; their content is never stored in the cluster
 	Workdir  string   `json:"workdir,omitempty"`   // "" = a fresh private directory
 
-	Files     []File   `json:"files,omitempty"`      // besides those of the job
-	FilesFrom string   `json:"files_from,omitempty"` // an earlier stage, of which each attempt gets all results
-	ItemFiles []File   `json:"item_files,omitempty"` // one for each item; without a sum it is read at the home of the job
+	Files     []File   `json:"files,omitempty"`      // input files that only this stage gets
+	FilesFrom string   `json:"files_from,omitempty"` // an earlier stage whose result files each attempt gets
+	ItemFiles []File   `json:"item_files,omitempty"` // one input file per shard; files without a sum are fetched from the submitting machine
 	Results   []string `json:"results,omitempty"`    // patterns of files that are kept after a success
 
-	// Shards is the number of shards, 1 … MaxShards; 0 only with ShardsFrom and Broadcast, whose number is fixed when the stage opens.
+	// Shards is the number of shards. It is 0 with ShardsFrom or Broadcast, where the number is decided when the stage starts.
 	Shards      int           `json:"shards"`
-	Items       []string      `json:"items,omitempty"`       // one per shard, or empty
-	ShardsFrom  string        `json:"shards_from,omitempty"` // "stage.output": a shard for each line of that output; "stage": for each result
-	Range       *RangeSpec    `json:"range,omitempty"`       // Shards = Range.Shards()
-	Weights     []int         `json:"weights,omitempty"`     // one per shard, or empty; the bigger ones are granted first
-	Broadcast   bool          `json:"broadcast,omitempty"`   // one shard per member that fits
-	ShardKey    string        `json:"shard_key,omitempty"`   // business key of each shard, a template; see ExpandShardKey
-	Parallelism int           `json:"parallelism,omitempty"` // 0 = as many as fit
+	Items       []string      `json:"items,omitempty"`       // the item that each shard works on; may be empty
+	ShardsFrom  string        `json:"shards_from,omitempty"` // "stage.output" makes a shard per line of that output; "stage" makes one per result file
+	Range       *RangeSpec    `json:"range,omitempty"`       // a range of numbers to divide among the shards
+	Weights     []int         `json:"weights,omitempty"`     // an optional weight for each shard; heavier shards start first
+	Broadcast   bool          `json:"broadcast,omitempty"`   // run one shard on each matching machine
+	ShardKey    string        `json:"shard_key,omitempty"`   // template of the key by which shards that succeeded earlier are skipped
+	Parallelism int           `json:"parallelism,omitempty"` // the maximum number of shards that run at once; 0 means no limit
 	Require     []Requirement `json:"require,omitempty"`
 	Prefer      []Requirement `json:"prefer,omitempty"`   // machines that match more of these are preferred
-	Paths       []string      `json:"paths,omitempty"`    // directories that must be there; what is not mounted is waited for
+	Paths       []string      `json:"paths,omitempty"`    // directories that must exist on the machine; the stage waits for unmounted shares
 	Programs    []string      `json:"programs,omitempty"` // names that must be found on PATH, or absolute paths
-	Resources   Resources     `json:"resources,omitzero"` // booked for each attempt; see Booked
-	Timeout     Millis        `json:"timeout"`            // one attempt; 0 = none
+	Resources   Resources     `json:"resources,omitzero"` // reserved on the machine for each attempt
+	Timeout     Millis        `json:"timeout"`            // time limit of one attempt; 0 means no limit
 	// StallTimeout ends an attempt that has shown no output, progress or checkpoint for so long; 0 = none.
 	StallTimeout Millis      `json:"stall_timeout,omitempty"`
-	OnSleep      OnSleep     `json:"on_sleep,omitempty"` // "" = OnSleepRelease
-	User         string      `json:"user,omitempty"`     // "" = the node's own
+	OnSleep      OnSleep     `json:"on_sleep,omitempty"` // the default is OnSleepRelease
+	User         string      `json:"user,omitempty"`     // the account that runs the task; by default the node's account
 	Lease        LeaseTerms  `json:"lease"`
 	Retry        RetryPolicy `json:"retry"`
 	Success      Success     `json:"success"`
 }
 
-// AsksShell returns the shell that the machine must have; "" = none, or any.
+// AsksShell returns the shell that the stage requires, or "" if it requires none in particular.
 func (s *StageSpec) AsksShell() string {
 	if s.Run == "" || s.Shell == "auto" {
 		return ""
@@ -83,9 +84,9 @@ type OnSleep string
 
 // The values of OnSleep.
 const (
-	OnSleepRelease OnSleep = "release" // it is stopped with its grace and goes on elsewhere from its checkpoint
-	OnSleepKeep    OnSleep = "keep"    // it keeps its lease and goes on after waking, if that still holds
-	OnSleepFinish  OnSleep = "finish"  // the machine is held awake until it has ended, as far as the system allows
+	OnSleepRelease OnSleep = "release" // the task is stopped and resumes from its checkpoint on another machine
+	OnSleepKeep    OnSleep = "keep"    // the task continues after the sleep, unless its lease has ended
+	OnSleepFinish  OnSleep = "finish"  // the machine is kept awake until the task ends, if the system allows that
 )
 
 // When is the condition for opening a stage, based on the results of the stages that it needs.
@@ -109,11 +110,7 @@ func (s Success) Needed(n int) int {
 	if s.Count > 0 {
 		return min(s.Count, n)
 	}
-	p := s.Percent
-	if p == 0 {
-		p = 100
-	}
-	return (n*p + 99) / 100
+	return (n*cmp.Or(s.Percent, 100) + 99) / 100
 }
 
 // Stage returns the index of a stage by name, -1 if there is none.
@@ -130,13 +127,13 @@ type JobState string
 
 // The job states; all but pending and running are final.
 const (
-	JobPending   JobState = "pending" // nothing of it has run yet
+	JobPending   JobState = "pending" // no shard has started yet
 	JobRunning   JobState = "running"
 	JobSucceeded JobState = "succeeded"
 	JobPartial   JobState = "partial" // enough shards succeeded, not all
 	JobFailed    JobState = "failed"
 	JobCancelled JobState = "cancelled"
-	JobExpired   JobState = "expired" // start_within or deadline passed
+	JobExpired   JobState = "expired" // the job missed its start_within or deadline limit
 )
 
 // Final reports whether the state never changes again (except by a person's retry).
@@ -151,7 +148,7 @@ const (
 	StageSucceeded
 	StagePartial
 	StageFailed
-	StageSkipped // its `when` did not hold
+	StageSkipped // the stage's `when` condition was not met
 	StageCancelled
 )
 
@@ -170,7 +167,7 @@ const (
 	ShardAssigned
 	ShardRunning
 	ShardSucceeded
-	ShardFailed // dead letter
+	ShardFailed // failed for good; only a user's retry runs it again
 	ShardCancelled
 	ShardStates = int(ShardCancelled) + 1
 )
@@ -188,7 +185,7 @@ func (s ShardState) Done() bool { return s >= ShardSucceeded }
 // DefaultQueue is the queue of a job file that names none. It is always there.
 const DefaultQueue = "default"
 
-// Balance says which of the fitting machines gets a shard of a queue's jobs.
+// Balance is a queue's strategy for choosing among the machines that can run a shard.
 type Balance string
 
 // The values of Balance.
@@ -196,7 +193,7 @@ const (
 	BalanceLeastLoaded    Balance = "least-loaded" // the default
 	BalanceRoundRobin     Balance = "round-robin"
 	BalanceModulo         Balance = "modulo"          // shard number modulo number of machines
-	BalanceConsistentHash Balance = "consistent-hash" // the same shard to the same machine, as long as it is there
+	BalanceConsistentHash Balance = "consistent-hash" // a shard always goes to the same machine while that machine is available
 )
 
 // Balances lists all balance strategies, the default first.
@@ -205,37 +202,36 @@ var Balances = []Balance{BalanceLeastLoaded, BalanceRoundRobin, BalanceModulo, B
 // Known reports whether b is one of Balances.
 func (b Balance) Known() bool { return slices.Contains(Balances, b) }
 
-// Schedule says when a job runs. Exactly one of Cron, Every and At is set, and all defaults are filled in. Package task/schedule checks it
-// and works out the planned times. Fields are only added.
+// Schedule says when a job runs. Exactly one of Cron, Every and At is set. Package task/schedule validates it and computes the run times.
 type Schedule struct {
 	Cron         string  `json:"cron,omitempty"` // five fields, or a word such as @daily
 	Every        Millis  `json:"every,omitempty"`
 	At           string  `json:"at,omitempty"`            // RFC 3339, or a local date and time in Timezone
-	Timezone     string  `json:"timezone"`                // IANA name, never the machine's own
-	Overlap      Overlap `json:"overlap"`                 // what happens while an earlier run is not over
-	Missed       Missed  `json:"missed"`                  // what happens to occurrences that could not be fired when they were due
-	MissedWithin Millis  `json:"missed_within,omitempty"` // an occurrence that is later than this does not run any more; 0 = no limit
+	Timezone     string  `json:"timezone"`                // an IANA name such as Europe/Berlin
+	Overlap      Overlap `json:"overlap"`                 // what to do if the previous run is still going
+	Missed       Missed  `json:"missed"`                  // what to do about runs that could not start on time
+	MissedWithin Millis  `json:"missed_within,omitempty"` // a missed run is dropped once it is this late; 0 means no limit
 	Jitter       Millis  `json:"jitter,omitempty"`
 	Paused       bool    `json:"paused,omitempty"`
 }
 
-// Overlap says what happens to an occurrence while a run of the same schedule is not over.
+// Overlap says what to do when a scheduled run is due while the previous run is still going.
 type Overlap string
 
 // The values of Overlap.
 const (
 	OverlapSkip    Overlap = "skip"
-	OverlapQueue   Overlap = "queue"   // at most one waits
-	OverlapReplace Overlap = "replace" // the running one is cancelled
+	OverlapQueue   Overlap = "queue"   // the new run waits; at most one run waits at a time
+	OverlapReplace Overlap = "replace" // the previous run is cancelled
 	OverlapAllow   Overlap = "allow"
 )
 
-// Missed says what happens to occurrences that could not be fired when they were due.
+// Missed says what to do about scheduled runs that could not start on time.
 type Missed string
 
 // The values of Missed.
 const (
 	MissedSkip Missed = "skip"
-	MissedOnce Missed = "once" // the latest one runs
-	MissedAll  Missed = "all"  // the latest schedule.MaxMissed run
+	MissedOnce Missed = "once" // only the latest missed run is started
+	MissedAll  Missed = "all"  // all missed runs are started, up to schedule.MaxMissed
 )

@@ -6,10 +6,10 @@ import (
 
 // LeaseTerms are the durations that govern a lease. The zero value is not valid: see DefaultLease.
 type LeaseTerms struct {
-	TTL       Millis `json:"ttl"`        // counted from when the leader receives the request; 2 s … 24 h
-	Heartbeat Millis `json:"heartbeat"`  // between renewals; at most TTL/3
-	StopGrace Millis `json:"stop_grace"` // SIGTERM to SIGKILL; at most TTL/3
-	// MaxRenewFailures ends the attempt after so many failed renewals in a row; 0 keeps trying until the deadline acts.
+	TTL       Millis `json:"ttl"`        // length of the lease, counted from when the leader receives a renewal
+	Heartbeat Millis `json:"heartbeat"`  // time between renewals; at most TTL/3
+	StopGrace Millis `json:"stop_grace"` // time between SIGTERM and SIGKILL; at most TTL/3
+	// MaxRenewFailures ends the attempt after this many failed renewals in a row. With 0 the worker keeps trying until the lease ends.
 	MaxRenewFailures int `json:"max_renew_failures,omitempty"`
 }
 
@@ -28,8 +28,8 @@ func DefaultLease(ttl Millis) LeaseTerms {
 	return LeaseTerms{TTL: ttl, Heartbeat: ttl / 10, StopGrace: min(DefaultStopGrace, ttl/10)}
 }
 
-// holderShare is the part of the TTL for which the holder uses its lease. With it the holder stops first even if the clocks of the two
-// machines differ by 11 % in speed (the holder stops first, docs/RULES.md).
+// A worker uses only 8/10 of a lease's TTL. So it stops before the leader reassigns the shard, even if their clocks differ by 11 % in speed
+// (the holder stops first, docs/RULES.md).
 const holderShareNum, holderShareDen = 8, 10
 
 // Slack returns how long before Deadlines.End a task's processes are killed: 2 s, and less for a TTL under 60 s.
@@ -39,7 +39,7 @@ func Slack(ttl Millis) Millis { return min(2*Second, ttl/30) }
 // a second, or a quarter of the TTL.
 func RenewTimeout(ttl Millis) Millis { return max(ttl/60, min(Second, ttl/4)) }
 
-// RenewRetry returns the wait after the n-th failed renewal in a row, n from 1: TTL/60, /30, then always /15 (5, 10, 20 s by default).
+// RenewRetry returns how long to wait after n failed renewals in a row. With the default TTL the waits are 5 s, 10 s, and then always 20 s.
 func RenewRetry(ttl Millis, n int) Millis {
 	switch {
 	case n <= 1:
@@ -86,18 +86,19 @@ type Assignment struct {
 	Job     JobID
 	Stage   int // index in Spec.Stages
 	Shard   int
-	Attempt int // 1 …
+	Attempt int // the attempt number, starting at 1
 	Token   Token
-	// SpecDigest identifies the job's spec in the worker's cache, which jobs share; "" = unknown.
+	// SpecDigest is the hash under which the worker caches the job's spec. It is empty if unknown.
 	SpecDigest string
 	FirstTTL   Millis // length of the lease as granted; later renewals give the job's TTL
-	// MustRenew means that the attempt may start only after a renewal. The grant is older than the poll that fetched it, so the worker
-	// cannot count the lease from that poll.
+	// MustRenew means that the worker must renew the lease before it starts the task. The lease was granted before the worker's request
+	// arrived, so the worker cannot know how much of it is left.
 	MustRenew  bool
-	Checkpoint *Checkpoint // the last accepted one, nil if none
+	Checkpoint *Checkpoint // the shard's latest checkpoint, or nil
 	// ScheduledFor is the planned time of a scheduled job in Unix milliseconds, 0 if none.
 	ScheduledFor int64
-	// Granted is the cluster's time of the grant in Unix milliseconds. Output is dated by it, since the machine's own clock may be wrong.
+	// Granted is the cluster's time of the grant in Unix milliseconds. Timestamps of output count from it, because the worker's clock may be
+	// wrong.
 	Granted int64
 	// Item is the shard's item, "" if the stage has none. Of is the number of shards of the stage when it was granted. Range is what the
 	// shard works on, nil in a stage without a range. Use these fields instead of the Spec, because a stage may get its shards when it
@@ -105,7 +106,7 @@ type Assignment struct {
 	Item  string
 	Of    int
 	Range *ShardRange
-	// Vars are the machine variables of the node. The leader sends them, because a node does not know the labels that others gave it.
+	// Vars are the environment variables from the node's env.* labels. The leader sends them, because labels can be set from other machines.
 	Vars []KV
 }
 
@@ -117,9 +118,9 @@ func (a *Assignment) Ref() ShardRef { return ShardRef{a.Job, a.Stage, a.Shard} }
 type LogPart struct {
 	Execution ExecutionID
 	Seq       uint64 // sequence number of the file
-	Offset    int64  // in the file
+	Offset    int64  // the position of Data in the file
 	Data      []byte
-	Last      bool // nothing more was written so far
+	Last      bool // Data reaches the current end of the output
 }
 
 // OutputTime is the layout of the times before lines of output.
@@ -132,5 +133,5 @@ type Report struct {
 	Shard   int
 	Token   Token
 	Outcome Outcome
-	Outputs []KV // taken only when the attempt succeeded, added to those registered while it ran
+	Outputs []KV // if the attempt succeeded, these are added to the outputs that it registered while running
 }

@@ -1,33 +1,33 @@
 package task
 
-// Limits, each enforced at the edge (job file, API, task endpoint) and checked again inside Apply.
+// Limits on what the cluster stores. They are checked where input arrives, and again when the ledger applies a command.
 const (
 	MaxNameLength       = 63
 	MaxJobFileBytes     = 256 << 10
 	MaxSpecBytes        = 4 << 20   // canonical JSON of a job, items and files included
-	MaxFilesBytes       = 256 << 10 // of files inside a spec; larger ones are uploaded
-	MaxFiles            = 20_000    // sent with a job; also the results of a stage
-	MaxResults          = 5000      // of a shard
+	MaxFilesBytes       = 256 << 10 // total size of the files embedded in a spec; larger files are uploaded
+	MaxFiles            = 20_000    // input files per job, and result files per stage
+	MaxResults          = 5000      // result files per shard
 	MaxFileName         = 1024
-	MaxFileSize         = 1 << 48 // so that the sizes of all files of a job can be added
+	MaxFileSize         = 1 << 48 // small enough that the total size of a job's files cannot overflow
 	MaxStages           = 100
 	MaxShards           = 1_000_000
 	MaxRange            = 1 << 53 // largest number in a range; every JSON reader represents it exactly
 	MaxWeight           = 1_000_000
-	MaxShardKey         = 255 // bytes of a shard's key, expanded
+	MaxShardKey         = 255 // bytes in a shard key after its variables are replaced
 	MaxMilliCPU         = 1_024_000
-	MaxResourceMB       = 1 << 30 // MiB, of memory and of disk
+	MaxResourceMB       = 1 << 30 // largest memory or disk request, in MiB
 	MaxQueues           = 1000
 	MaxSchedules        = 10_000
-	MaxFinishedJobs     = 10_000 // kept; the oldest go first
+	MaxFinishedJobs     = 10_000 // beyond this number, the oldest finished jobs are deleted
 	MaxCheckpointBytes  = 256 << 10
 	MaxOutputBytes      = MaxShardOutputBytes
 	MaxShardOutputBytes = 64 << 10
 	MaxOutputs          = 1000 // outputs per shard
 	MaxStateValueBytes  = 64 << 10
 	MaxJobStateBytes    = 1 << 20
-	MaxTailBytes        = 4 << 10  // of a failed attempt, kept in its record
-	MaxLogBytes         = 10 << 20 // of an attempt's output, kept on its machine: head and tail
+	MaxTailBytes        = 4 << 10  // how much of a failed attempt's output the ledger stores
+	MaxLogBytes         = 10 << 20 // how much output of one attempt a machine stores; the middle is dropped
 	MaxHistory          = 50       // ended attempts kept per shard; older ones are in the audit log
 	MaxDefers           = 100
 	MaxMessageLength    = 512

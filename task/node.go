@@ -14,23 +14,23 @@ type NodeInfo struct {
 	CPUs     int      `json:"cpus"`
 	MemoryMB int      `json:"memory_mb"`
 	Version  string   `json:"version"`
-	Level    int      `json:"level"`            // highest cluster level this binary can apply
-	Slots    int      `json:"slots"`            // attempts at once; the number of processors by default
+	Level    int      `json:"level"`            // the highest ledger format level that this binary understands
+	Slots    int      `json:"slots"`            // how many attempts may run at once; by default the number of processors
 	Voter    bool     `json:"voter"`            // may become a Raft voter (not joined with --worker)
-	Labels   []KV     `json:"labels,omitempty"` // sorted; set on the machine
+	Labels   []KV     `json:"labels,omitempty"` // the labels set on the machine itself, sorted by name
 	Shells   []string `json:"shells,omitempty"`
 	// Limits says whether the node enforces the resources of a job file: "cgroup", or "not enforced: " with the reason.
 	Limits string `json:"limits,omitempty"`
-	// Laptop: the machine has a battery. Host identifies the hardware, so that two nodes on one machine are noticed. MACs are for waking it
-	// by the network. Refuses are queues of which the node takes nothing.
+	// Laptop means that the machine has a battery. Host identifies the hardware, to detect two nodes on one machine. MACs are the addresses
+	// for Wake-on-LAN. Refuses lists, in sorted order, the queues whose jobs the node does not run.
 	Laptop  bool     `json:"laptop,omitempty"`
 	Host    string   `json:"host,omitempty"`
 	MACs    []string `json:"macs,omitempty"`
-	Refuses []string `json:"refuses,omitempty"` // sorted
+	Refuses []string `json:"refuses,omitempty"`
 	// Reserve is the percentage of the machine that jobs with stated resources leave free; 0 = DefaultReserve, -1 = none.
 	Reserve int `json:"reserve,omitempty"`
-	// RunAs is the user of tasks that name none; "" = that of the node. Inhibit is when the machine may be kept awake for its tasks; "" =
-	// DefaultInhibit. Both are only shown to people: the node obeys them itself.
+	// RunAs is the default account for tasks, if it is not the node's. Inhibit says when tasks may keep the machine awake, if that is not
+	// DefaultInhibit. Both are for display only, because the node enforces them itself.
 	RunAs   string `json:"run_as,omitempty"`
 	Inhibit string `json:"inhibit,omitempty"`
 }
@@ -39,7 +39,7 @@ type NodeInfo struct {
 // that label.
 const UserLabel = "user."
 
-// VarLabel begins the labels that are machine variables: env.MEDIA=/mnt/media sets MEDIA for every task on that machine.
+// VarLabel is the prefix of labels that set environment variables. The label env.MEDIA=/mnt/media sets MEDIA for every task on that machine.
 const VarLabel = "env."
 
 // SplitLabels separates machine variables from other labels. The variables lose their prefix.
@@ -54,7 +54,7 @@ func SplitLabels(all []KV) (labels, vars []KV) {
 	return labels, vars
 }
 
-// PassedOn returns the names of the variables that tasks get from the environment of a node on that system.
+// PassedOn returns the environment variables that tasks inherit from the node on the given operating system.
 func PassedOn(goos string) []string {
 	names := []string{"PATH", "HOME", "USER", "LOGNAME", "SHELL", "TMPDIR", "TZ"}
 	if goos == "windows" {
@@ -74,18 +74,17 @@ const DefaultInhibit = "mains"
 // UnstableAfter is how many crashes in a row make a node unstable: it gets no new work.
 const UnstableAfter = 3
 
-// ReasonAsleep is the reason of an offline node that has said that it goes to sleep.
+// ReasonAsleep is the reason recorded for a node that went offline after announcing a sleep.
 const ReasonAsleep = "asleep"
 
 // Load is the part of a heartbeat that says how busy a machine is.
 type Load struct {
-	CPU        float64 `json:"cpu"` // processors busy, 0 … CPUs
+	CPU        float64 `json:"cpu"` // the number of busy processors
 	MemFreeMB  int     `json:"mem_free_mb"`
 	DiskFreeMB int     `json:"disk_free_mb"`
-	// Battery: the machine runs on its battery now. Heartbeats carry it, and the ledger does not keep it.
+	// Battery means that the machine is running on its battery. It is not stored in the ledger.
 	Battery bool `json:"battery,omitempty"`
-	// Awake says for a person whether the machine is kept awake: "held: sleep and idle", "cannot be held: …"; "" = nothing runs. The ledger
-	// does not keep it.
+	// Awake describes whether tasks are keeping the machine awake. It is empty while no task runs, and is not stored in the ledger.
 	Awake string `json:"awake,omitempty"`
 	// Disk is the problem of the machine's disk; "" = none. The ledger does not keep it.
 	Disk DiskTrouble `json:"disk,omitempty"`
@@ -133,7 +132,7 @@ type Requirement struct {
 	Values []string `json:"values,omitempty"`
 }
 
-// Match reports whether a node fits.
+// Match reports whether a node meets the requirement.
 func (r Requirement) Match(n *NodeInfo) bool {
 	v, ok := n.Label(r.Label)
 	switch r.Op {

@@ -6,13 +6,13 @@ import (
 
 // RetryPolicy says what follows a failed attempt.
 type RetryPolicy struct {
-	Attempts    int     `json:"attempts"` // tries that may fail, the first included
+	Attempts    int     `json:"attempts"` // how often a shard may fail before lanjobs gives up
 	Initial     Millis  `json:"initial"`
 	Factor      float64 `json:"factor"`
 	Max         Millis  `json:"max"`
 	JitterPct   int     `json:"jitter_pct"`
 	LeaseLosses int     `json:"lease_losses"` // separate limit for attempts lost with their machine
-	// ExitCodes are what the stage's key exit_codes says.
+	// ExitCodes holds the rules from exit_codes in the job file.
 	ExitCodes ExitCodes `json:"exit_codes,omitempty"`
 }
 
@@ -21,8 +21,8 @@ func DefaultRetry() RetryPolicy {
 	return RetryPolicy{Attempts: 3, Initial: 10 * Second, Factor: 2, Max: 10 * Minute, JitterPct: 20, LeaseLosses: 10}
 }
 
-// Wait returns how long to wait after the n-th failure, n from 1: initial × factor^(n-1), at most max, ± jitter. The jitter comes from
-// seed, which all members have (the fence), so that they agree.
+// Wait returns how long to wait after the n-th failure: initial × factor^(n-1), at most max, plus or minus jitter. The jitter is derived
+// from seed, so that all members compute the same wait.
 func (p RetryPolicy) Wait(n int, seed uint64) Millis {
 	if n < 1 {
 		n = 1
@@ -33,7 +33,7 @@ func (p RetryPolicy) Wait(n int, seed uint64) Millis {
 	w := float64(p.Initial) * math.Pow(max(p.Factor, 1), float64(n-1))
 	w = min(w, float64(p.Max))
 	if p.JitterPct > 0 {
-		u := float64(splitmix(seed)>>11)/float64(1<<53)*2 - 1 // -1 … 1
+		u := float64(splitmix(seed)>>11)/float64(1<<53)*2 - 1 // between -1 and 1
 		w += w * u * float64(p.JitterPct) / 100
 	}
 	return max(Millis(w), 0)
@@ -53,13 +53,13 @@ type Verdict uint8
 // The values of Verdict.
 const (
 	VerdictSucceeded Verdict = iota
-	VerdictRetry             // counts as an attempt; back off, run again
-	VerdictElsewhere         // as retry, but another node first
-	VerdictPermanent         // dead at once
-	VerdictDefer             // back off, does not count
-	VerdictReassign          // stopped by lanjobs (drain, shutdown, lease loss): again at once, counted as a lease loss only
+	VerdictRetry             // count a failure, wait, and run the shard again
+	VerdictElsewhere         // like VerdictRetry, but prefer another node
+	VerdictPermanent         // fail the shard without a retry
+	VerdictDefer             // wait and run the shard again, without counting a failure
+	VerdictReassign          // lanjobs interrupted the task; run it again at once, without counting a failure
 	VerdictCancelled
-	VerdictUnmet // given back before it started (EndUnmet): again elsewhere or later, neither an attempt nor a loss
+	VerdictUnmet // the task could not start there; try elsewhere or later, without counting a failure
 )
 
 // Judge turns the end of an attempt into a verdict.
@@ -96,18 +96,18 @@ type ExitMeaning string
 
 // The meanings of an exit code.
 const (
-	ExitOK        ExitMeaning = "ok"        // success: the outputs are taken
+	ExitOK        ExitMeaning = "ok"        // succeeded, so the outputs are stored
 	ExitRetry     ExitMeaning = "retry"     // failed, try again
 	ExitElsewhere ExitMeaning = "elsewhere" // failed, try another machine first
-	ExitLater     ExitMeaning = "later"     // not now: try again, does not count as an attempt, at most MaxDefers times
+	ExitLater     ExitMeaning = "later"     // try again later without counting a failure, at most MaxDefers times
 	ExitFail      ExitMeaning = "fail"      // failed, no further attempt
 )
 
 var ExitMeanings = []ExitMeaning{ExitOK, ExitRetry, ExitElsewhere, ExitLater, ExitFail}
 
-// Exit codes with a name of their own.
+// Exit codes with a special meaning.
 const (
-	// TempFail is the code of "not now" (sysexits EX_TEMPFAIL).
+	// TempFail is the exit code by which a task asks to run again later (sysexits EX_TEMPFAIL).
 	TempFail = 75
 	// DataError replaces the exit code of a successful task whose outputs are invalid (sysexits EX_DATAERR). A retry would not help.
 	DataError = 65
@@ -120,7 +120,7 @@ type ExitRule struct {
 	Means ExitMeaning `json:"means"`
 }
 
-// ExitCodes are the rules of a stage, none of which overlap. Codes without a rule keep their usual meaning.
+// ExitCodes maps ranges of exit codes to meanings. The ranges do not overlap. Other codes keep their default meaning.
 type ExitCodes []ExitRule
 
 // Meaning returns what an exit code means.

@@ -40,11 +40,11 @@ type ShardRange struct {
 // Len returns how many numbers the range contains.
 func (r ShardRange) Len() int64 { return max(r.End-r.Start, 0) }
 
-// Resources are what one attempt is expected to use. They are booked on its machine, of which a part always stays free.
+// Resources are the processors, memory and disk space that are reserved for one attempt.
 type Resources struct {
-	MilliCPU int `json:"milli_cpu,omitempty"` // thousandths of a processor; 0 = not stated: DefaultMilliCPU is booked, nothing is enforced
-	MemoryMB int `json:"memory_mb,omitempty"` // MiB
-	DiskMB   int `json:"disk_mb,omitempty"`   // MiB
+	MilliCPU int `json:"milli_cpu,omitempty"` // thousandths of a processor; with 0, one processor is reserved and no limit is enforced
+	MemoryMB int `json:"memory_mb,omitempty"`
+	DiskMB   int `json:"disk_mb,omitempty"`
 }
 
 // Booked returns the resources to reserve for an attempt. A stage that states no processors gets one.
@@ -55,17 +55,15 @@ func (r Resources) Booked() Resources {
 	return r
 }
 
-// Ordinary reports whether an attempt needs at most one processor and states no memory or disk. Slots limit such attempts; larger ones also
-// reserve their resources.
+// Ordinary reports whether an attempt requests at most one processor and no memory or disk. Such an attempt only needs a free slot.
 func (r Resources) Ordinary() bool {
 	return r.MilliCPU <= DefaultMilliCPU && r.MemoryMB == 0 && r.DiskMB == 0
 }
 
-// ShardKeyVars are the variables that a shard_key may use, by the names under which a task sees them too. All of them are known
-// when a stage opens, and are the same for every attempt.
+// ShardKeyVars are the variables that a shard_key may use. Their values are known when the stage starts and are the same for every attempt.
 var ShardKeyVars = []string{"LANJOBS_JOB_NAME", "LANJOBS_STAGE", "LANJOBS_SHARD", "LANJOBS_ITEM", "LANJOBS_SCHEDULED_FOR"}
 
-// VarsIn lists what stands between ${ and } in a text, known or not, in order.
+// VarsIn returns the names of all ${NAME} references in a template, in order.
 func VarsIn(template string) []string {
 	var out []string
 	ExpandVars(template, len(template), func(name string) (string, bool) {
@@ -78,7 +76,7 @@ func VarsIn(template string) []string {
 // ExpandShardKey returns the key of one shard: value replaces ${NAME} for each of ShardKeyVars. The result is not expanded again, so an
 // item is never taken for a variable. A key of more than MaxShardKey bytes keeps its beginning and ends with a hash of the whole.
 func ExpandShardKey(template string, value func(name string) string) string {
-	// The template has MaxShardKey bytes at most, and items are no longer than a spec: there is no need for another limit.
+	// No length limit is needed here, because both the template and the items are already limited.
 	key, _ := ExpandVars(template, math.MaxInt, func(name string) (string, bool) {
 		if !slices.Contains(ShardKeyVars, name) {
 			return "", false
@@ -96,8 +94,8 @@ func ExpandShardKey(template string, value func(name string) string) string {
 	return key[:cut] + "#" + hex.EncodeToString(sum[:])
 }
 
-// ExpandVars replaces ${NAME} where value knows NAME; $${ gives ${, everything else stays byte for byte, and what was put in is not looked
-// at again. It gives up and reports false once the result is longer than limit: repeated variables could otherwise exhaust the memory.
+// ExpandVars replaces each ${NAME} for which value returns true, and turns $${ into ${. Inserted values are not expanded again. It returns
+// false once the result exceeds limit bytes, so that repeated variables cannot exhaust memory.
 func ExpandVars(s string, limit int, value func(name string) (string, bool)) (expanded string, fits bool) {
 	var b strings.Builder
 	for {

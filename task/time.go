@@ -5,7 +5,7 @@ import "time"
 // Millis is a length of time in milliseconds.
 type Millis int64
 
-// Lengths in Millis.
+// Common durations.
 const (
 	Second Millis = 1000
 	Minute        = 60 * Second
@@ -20,16 +20,16 @@ func (m Millis) Seconds() float64 { return m.Duration().Seconds() }
 // MillisOf converts from a time.Duration, rounding down.
 func MillisOf(d time.Duration) Millis { return Millis(d / time.Millisecond) }
 
-// Instant is a point on the cluster clock: the milliseconds for which some leader has led. It advances only with committed entries, so all
-// members agree on it, and a change of leader neither shortens nor extends anything. 0 is "never".
+// Instant is a point on the cluster clock, which counts the milliseconds during which the cluster had a leader. It advances only with
+// committed entries, so all members agree on it and an election neither shortens nor extends a lease. 0 means never.
 type Instant int64
 
 func (i Instant) Add(m Millis) Instant { return i + Instant(m) }
 
 func (i Instant) Sub(j Instant) Millis { return Millis(i - j) }
 
-// Boot is a point on one machine's clock that also counts sleep. It means nothing on another machine or after the next boot: it never
-// leaves the process, except to the machine's own guard, and is never stored (boot times stay at home, docs/RULES.md).
+// Boot is a reading of one machine's monotonic clock, which keeps counting during sleep. It is meaningless on another machine or after a
+// reboot, so it is never stored or sent over the network (boot times stay at home, docs/RULES.md).
 type Boot time.Duration
 
 func (b Boot) Add(d time.Duration) Boot { return b + Boot(d) }
@@ -38,13 +38,13 @@ func (b Boot) Sub(c Boot) time.Duration { return time.Duration(b - c) }
 
 // Clock is the only source of time in lanjobs.
 type Clock interface {
-	// Boot counts sleep. Deadlines of lease holders use it.
+	// Boot returns a monotonic time that includes sleep. Workers use it for lease deadlines.
 	Boot() Boot
-	// Awake does not count sleep. Leaders measure the time they have led with it.
+	// Awake returns a monotonic time that excludes sleep. The leader uses it to advance the cluster clock.
 	Awake() time.Duration
-	// Wall is for display, audit and cron only; no decision compares two machines' values.
+	// Wall returns the calendar time. It is used only for display, the audit log and schedules, because it may be wrong.
 	Wall() time.Time
-	// After fires once after d of awake time; callers compare Boot() again when it does.
+	// After fires once the machine has been awake for d. Callers with a deadline must then check Boot, because the machine may have slept.
 	After(d time.Duration) <-chan time.Time
 	// NewTimer is like After, but the timer can be stopped.
 	NewTimer(d time.Duration) Timer

@@ -29,10 +29,10 @@ type TimelineMachine struct {
 type TimelineAway struct {
 	From Instant `json:"from"`
 	To   Instant `json:"to,omitempty"`
-	Why  string  `json:"why"` // silent, asleep
+	Why  string  `json:"why"` // "silent" or "asleep"
 }
 
-// TimelineLeader is the begin of a leader's term.
+// TimelineLeader marks when a machine became the leader.
 type TimelineLeader struct {
 	At   Instant `json:"at"`
 	Name string  `json:"name"`
@@ -52,13 +52,13 @@ type TimelineAttempt struct {
 	Node        NodeID    `json:"node"`
 	Token       Token     `json:"fence"`
 	From        Instant   `json:"from"`
-	Heard       Instant   `json:"heard,omitempty"` // the last renewal of a lease that then ran out
-	To          Instant   `json:"to,omitempty"`    // 0 = it still has the shard
-	State       string    `json:"state"`           // as in AttemptView
+	Heard       Instant   `json:"heard,omitempty"` // when the lease was last renewed, if it expired
+	To          Instant   `json:"to,omitempty"`    // 0 while the attempt is running
+	State       string    `json:"state"`           // assigned, running, succeeded, or how the attempt ended
 	Reason      string    `json:"reason,omitempty"`
 	Checkpoints []Instant `json:"checkpoints,omitempty"`
 	ResumedAt   uint64    `json:"resumed_at,omitempty"` // number of the checkpoint from which it continued
-	Granted     Moment    `json:"granted,omitempty"`    // From on the wall clock; only in the timeline of one stage
+	Granted     Moment    `json:"granted,omitempty"`    // when the attempt began, by the wall clock; set only in the timeline of a single stage
 	Refused     []Instant `json:"refused,omitempty"`    // times of writes that were refused because the lease had ended
 }
 

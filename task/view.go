@@ -4,9 +4,8 @@ import (
 	"time"
 )
 
-// The view types are what status pages, the API and the CLI show: JSON whose fields are only added. Times are RFC 3339 in
-// UTC from the leader's wall clock at the moment of the change; lengths are seconds.
-// Some have many fields, because flat JSON is easiest for scripts to read.
+// The view types are the JSON that the API returns and that the dashboard and the CLI display. Later versions only add fields. Times are RFC
+// 3339 in UTC, by the leader's clock, and durations are in seconds. Some views have many fields, because scripts read flat JSON most easily.
 
 type NodeView struct {
 	ID          NodeID     `json:"id"`
@@ -19,17 +18,17 @@ type NodeView struct {
 	CPUs        int        `json:"cpus"`
 	Slots       int        `json:"slots"`
 	Version     string     `json:"version"`
-	Limits      string     `json:"limits,omitempty"` // as in NodeInfo
+	Limits      string     `json:"limits,omitempty"` // "cgroup" if resource limits are enforced, or else the reason why not
 	Labels      []KV       `json:"labels,omitempty"`
-	Addresses   []string   `json:"addresses,omitempty"` // where it is reached now; never stored in the cluster
+	Addresses   []string   `json:"addresses,omitempty"` // the node's current network addresses
 	Running     int        `json:"running"`
 	Load        *Load      `json:"load,omitempty"`
 	SeenSeconds *float64   `json:"seen_seconds,omitempty"`
-	Seat        string     `json:"seat,omitempty"` // promoted or demoted by a person's word; "" = the leader chooses who votes
+	Seat        string     `json:"seat,omitempty"` // "promoted" or "demoted" if a user chose whether the node votes
 	Note        string     `json:"note,omitempty"`
-	Refusal     string     `json:"refusal,omitempty"`  // why the last connection to it was refused, if it was
-	Laptop      bool       `json:"laptop,omitempty"`   // it has a battery, or the label laptop=true
-	MACs        []string   `json:"macs,omitempty"`     // for waking it by the network
+	Refusal     string     `json:"refusal,omitempty"`  // why the last connection to the node was refused
+	Laptop      bool       `json:"laptop,omitempty"`   // the machine has a battery or the label laptop=true
+	MACs        []string   `json:"macs,omitempty"`     // hardware addresses for Wake-on-LAN
 	Rules       RulesView  `json:"rules"`              // set by the machine's owner
 	Renewals    *Spread    `json:"renewals,omitempty"` // how long it took to renew leases, since the leader was elected
 }
@@ -37,34 +36,34 @@ type NodeView struct {
 // RulesView is what the owner of a machine lets the cluster do with it.
 type RulesView struct {
 	RefuseQueues   []string `json:"refuse_queues"`
-	RunAs          string   `json:"run_as,omitempty"` // "" = the user that the node runs as
+	RunAs          string   `json:"run_as,omitempty"` // the default account for tasks, if it is not the node's
 	AllowUsers     []string `json:"allow_users"`      // users that job files may ask for
-	Inhibit        string   `json:"inhibit"`          // always, mains, never
+	Inhibit        string   `json:"inhibit"`          // when tasks may keep the machine awake: always, mains or never
 	ReservePercent int      `json:"reserve_percent"`
 }
 
-// ClusterView is what status shows.
+// ClusterView is the state of the cluster as `lanjobs status` shows it.
 type ClusterView struct {
-	Name         string     `json:"name"` // "" = this machine only
+	Name         string     `json:"name"` // empty if this machine is not in a cluster
 	ID           string     `json:"id,omitempty"`
 	Health       string     `json:"health"`   // healthy, degraded, no_leader
-	Sentence     string     `json:"sentence"` // "3 voters: survives 1 failure"
+	Sentence     string     `json:"sentence"` // the health in words, such as "3 voters: survives 1 failure"
 	Leader       NodeID     `json:"leader,omitempty"`
 	LeaderName   string     `json:"leader_name,omitempty"`
 	Term         uint64     `json:"term"`
 	Index        uint64     `json:"index"`
 	Voters       int        `json:"voters"`
 	Survives     int        `json:"survives"`
-	Copies       int        `json:"copies,omitempty"` // machines that keep the cluster's state, with or without a vote, awake or not
+	Copies       int        `json:"copies,omitempty"` // how many machines store the cluster's state, including sleeping ones and non-voters
 	Version      string     `json:"version"`
 	Self         NodeID     `json:"self"`
 	SelfName     string     `json:"self_name"`
 	Clock        Instant    `json:"cluster_clock_ms"`
 	Nodes        []NodeView `json:"nodes"`
-	Jobs         []JobView  `json:"jobs"`                    // unfinished, and the newest finished ones
-	StaleSeconds float64    `json:"stale_seconds,omitempty"` // age of what is shown when there is no leader
-	Notices      []string   `json:"notices,omitempty"`       // what may stop the cluster soon, and what the answering machine says about itself
-	Alerts       []Alert    `json:"alerts,omitempty"`        // open ones that nobody has acknowledged
+	Jobs         []JobView  `json:"jobs"`                    // all unfinished jobs and the latest finished ones
+	StaleSeconds float64    `json:"stale_seconds,omitempty"` // how old this data is, if there is no leader
+	Notices      []string   `json:"notices,omitempty"`       // warnings about the cluster and the answering machine
+	Alerts       []Alert    `json:"alerts,omitempty"`        // open alerts that nobody has acknowledged
 	// Level is the lowest feature level among the members. Commands that need a higher level are refused until all members are upgraded.
 	Level         int      `json:"level,omitempty"`
 	HeldBackBy    []string `json:"held_back_by,omitempty"` // members whose old version keeps Level down
@@ -74,30 +73,29 @@ type ClusterView struct {
 type ScheduleView struct {
 	Name     string           `json:"name"`
 	State    string           `json:"state"` // active, paused, over (no occurrence is left), invalid
-	When     string           `json:"when"`  // in plain words
+	When     string           `json:"when"`  // the schedule in words
 	Schedule Schedule         `json:"schedule"`
 	Queue    string           `json:"queue"`
 	Priority int              `json:"priority"`
 	Labels   []KV             `json:"labels,omitempty"`
 	Created  time.Time        `json:"created"`
 	By       string           `json:"submitted_by,omitempty"`
-	Next     []OccurrenceView `json:"next"` // what would come, also while it is paused
-	// Last is the newest occurrence that was settled: fired, skipped or missed. Waiting is the one that starts when the run
-	// before it has ended (overlap: queue).
+	Next     []OccurrenceView `json:"next"` // the next planned runs, even if the schedule is paused
+	// Last is the latest run that was started, skipped or missed. Waiting is a run that waits for the previous run to end.
 	Last    *OccurrenceView `json:"last,omitempty"`
 	Waiting *OccurrenceView `json:"waiting,omitempty"`
-	Runs    []RunView       `json:"runs"` // its newest jobs that are still kept, newest first
+	Runs    []RunView       `json:"runs"` // the schedule's latest jobs, newest first
 	Fired   uint64          `json:"fired"`
-	Missed  uint64          `json:"missed"`  // were not fired when they were due; those made up count here too
-	Skipped uint64          `json:"skipped"` // were not fired because the run before was not over
+	Missed  uint64          `json:"missed"`  // runs that did not start on time, including those started later
+	Skipped uint64          `json:"skipped"` // runs that were skipped because the previous run was still going
 	Note    string          `json:"note,omitempty"`
 }
 
 // OccurrenceView is one planned time of a schedule.
 type OccurrenceView struct {
-	Name  string    `json:"name"`            // unique in its schedule: date, time and zone by its own calendar
-	Local string    `json:"local,omitempty"` // date, time and zone for a person, as clocks in the schedule's zone show them
-	Due   time.Time `json:"due"`             // with jitter
+	Name  string    `json:"name"`            // date, time and zone of the run; unique within the schedule
+	Local string    `json:"local,omitempty"` // the planned time in the schedule's time zone, for display
+	Due   time.Time `json:"due"`             // the planned time plus jitter
 }
 
 // RunView is one job that a schedule made.
@@ -112,12 +110,12 @@ type RunView struct {
 type QueueView struct {
 	Name    string  `json:"name"`
 	State   string  `json:"state"` // open, full, paused
-	Max     int     `json:"max"`   // most shards at once; 0 = no limit
+	Max     int     `json:"max"`   // how many shards may run at once; 0 means no limit
 	Balance Balance `json:"balance"`
-	Active  int     `json:"active"`  // shards that machines have
+	Active  int     `json:"active"`  // shards that are assigned or running
 	Pending int     `json:"pending"` // shards that could run now
 	Backoff int     `json:"backoff"` // shards that wait for their retry time
-	Jobs    int     `json:"jobs"`    // unfinished ones
+	Jobs    int     `json:"jobs"`    // the number of unfinished jobs
 	// OldestSeconds is the age of the oldest job with a pending shard.
 	OldestSeconds *float64 `json:"oldest_wait_seconds,omitempty"`
 	StartDelay    *Spread  `json:"start_delay,omitempty"` // how long its shards waited for a machine, since the leader was elected
@@ -143,20 +141,20 @@ const (
 	LevelUnknown Level = "unknown" // cannot be checked on this system
 )
 
-// Finding is what one check found.
+// Finding is the result of one check of `lanjobs doctor`.
 type Finding struct {
 	Check string `json:"check"`
 	Level Level  `json:"level"`
 	Text  string `json:"text"`
-	Fix   string `json:"fix,omitempty"` // what to type, or to do
+	Fix   string `json:"fix,omitempty"` // a command or advice that fixes the problem
 }
 
-// DoctorView is the checks of one machine.
+// DoctorView holds the results of `lanjobs doctor` for one machine.
 type DoctorView struct {
-	Node     NodeID    `json:"node,omitempty"` // "" = no node runs there
+	Node     NodeID    `json:"node,omitempty"` // empty if no node runs on the machine
 	Name     string    `json:"name"`
-	Silent   bool      `json:"silent,omitempty"` // it did not answer: nothing is known
-	Why      string    `json:"why,omitempty"`    // why it did not answer
+	Silent   bool      `json:"silent,omitempty"` // the machine did not answer
+	Why      string    `json:"why,omitempty"`    // why the machine did not answer
 	Findings []Finding `json:"findings"`
 }
 
@@ -169,22 +167,22 @@ func (v *DoctorView) Count(l Level) (n int) {
 	return n
 }
 
-// DiskTrouble is why a machine can neither record nor start anything; "" = its disk works. Heartbeats carry it, and the ledger does not
-// keep it.
+// DiskTrouble is a disk problem that keeps a machine from storing data and starting tasks. It is empty if the disk works.
 type DiskTrouble string
 
 // The troubles of a disk.
 const (
 	DiskHangs    DiskTrouble = "hangs"     // a small write does not complete
 	DiskFailed   DiskTrouble = "failed"    // writes fail, or the data folder is gone
-	DiskReadOnly DiskTrouble = "read_only" // mounted so, or made so by the system after errors
+	DiskReadOnly DiskTrouble = "read_only" // the disk is mounted read-only, perhaps after errors
 	DiskFull     DiskTrouble = "full"
 )
 
-// EndsLeases reports whether the work of the machine has to go on elsewhere. A full disk is no reason: tasks that write nothing go on.
+// EndsLeases reports whether the machine's tasks must move to other machines. A full disk does not require that, since tasks may write
+// nothing.
 func (d DiskTrouble) EndsLeases() bool { return d != "" && d != DiskFull }
 
-// String returns words that follow "its disk": "does not answer".
+// String describes the problem as the end of a sentence, as in: its disk "is full".
 func (d DiskTrouble) String() string {
 	switch d {
 	case "":

@@ -15,16 +15,16 @@ type JobView struct {
 	Started    *time.Time  `json:"started,omitempty"`
 	Ended      *time.Time  `json:"ended,omitempty"`
 	AgeSeconds float64     `json:"age_seconds"`
-	Shards     Counts      `json:"shards"` // over all stages opened so far and to come
+	Shards     Counts      `json:"shards"` // totals of all stages, including those that have not started
 	Stages     []StageView `json:"stages"`
-	Note       string      `json:"note,omitempty"`   // why it waits or what to do next, in plain words
+	Note       string      `json:"note,omitempty"`   // why the job waits, or what to do next
 	Reason     string      `json:"reason,omitempty"` // why the job was cancelled
 
-	Paused       bool       `json:"paused,omitempty"`        // nothing new of it starts until it is resumed
-	HasResults   bool       `json:"has_results,omitempty"`   // a stage has the key results
-	Transfer     string     `json:"transfer,omitempty"`      // the progress of a shard whose files travel just now
+	Paused       bool       `json:"paused,omitempty"`        // no further shard starts until the job is resumed
+	HasResults   bool       `json:"has_results,omitempty"`   // some stage produces result files
+	Transfer     string     `json:"transfer,omitempty"`      // the progress of a current file transfer of the job
 	Schedule     string     `json:"schedule,omitempty"`      // the schedule that started the job
-	ScheduledFor *time.Time `json:"scheduled_for,omitempty"` // the planned time of that run
+	ScheduledFor *time.Time `json:"scheduled_for,omitempty"` // the time for which the schedule planned this job
 	// Estimates for a job that has not ended. LeftSeconds is how long it still takes. UsualSeconds is how long its last successful run took.
 	LeftSeconds  *float64 `json:"left_seconds,omitempty"`
 	UsualSeconds *float64 `json:"usual_seconds,omitempty"`
@@ -35,7 +35,7 @@ type JobView struct {
 	Beside           *int     `json:"queue_beside,omitempty"`
 	P50Seconds       *float64 `json:"p50_seconds,omitempty"`
 	P99Seconds       *float64 `json:"p99_seconds,omitempty"`
-	SuggestedTimeout *float64 `json:"suggested_timeout_seconds,omitempty"` // 2 to 3 times P99 of its slowest stage
+	SuggestedTimeout *float64 `json:"suggested_timeout_seconds,omitempty"` // 2 to 3 times the 99th percentile of the run times in the slowest stage
 }
 
 // JobList is a page of jobs. With counts=1 it also counts the matching jobs by state, ignoring the state filter, and their dead shards.
@@ -64,8 +64,8 @@ type StageView struct {
 	Needs       []string `json:"needs,omitempty"`
 	Shards      Counts   `json:"shards"`
 	Parallelism int      `json:"parallelism,omitempty"`
-	// As in JobView, of this stage alone.
-	TimeoutSeconds   float64  `json:"timeout_seconds,omitempty"` // of one attempt; 0 = none
+	// The time limit and the run-time percentiles of this stage.
+	TimeoutSeconds   float64  `json:"timeout_seconds,omitempty"` // time limit of one attempt; 0 means no limit
 	P50Seconds       *float64 `json:"p50_seconds,omitempty"`
 	P99Seconds       *float64 `json:"p99_seconds,omitempty"`
 	SuggestedTimeout *float64 `json:"suggested_timeout_seconds,omitempty"`
@@ -83,21 +83,21 @@ type ShardView struct {
 	Attempts      int           `json:"attempts"`          // attempts allowed
 	Token         Token         `json:"fence,omitempty"`
 	Execution     ExecutionID   `json:"execution_id,omitempty"`
-	LeaseSeconds  *float64      `json:"lease_seconds,omitempty"` // left, on the cluster clock
-	RetrySeconds  *float64      `json:"retry_seconds,omitempty"` // until the next attempt may start
+	LeaseSeconds  *float64      `json:"lease_seconds,omitempty"` // time until the lease expires
+	RetrySeconds  *float64      `json:"retry_seconds,omitempty"` // time until the next attempt may start
 	CheckpointSeq uint64        `json:"checkpoint_seq,omitempty"`
 	CheckpointAge *float64      `json:"checkpoint_age_seconds,omitempty"`
 	Progress      string        `json:"progress,omitempty"`
 	Outputs       []KV          `json:"outputs,omitempty"`
-	Last          string        `json:"last,omitempty"` // how the last ended attempt ended: "exit 1 on pc-win"
+	Last          string        `json:"last,omitempty"` // how the latest finished attempt ended, such as "exit 1 on pc-win"
 	Why           string        `json:"why,omitempty"`
 	History       []AttemptView `json:"attempt_list,omitempty"`
-	Range         *ShardRange   `json:"range,omitempty"`   // what it works on, end exclusive, in a stage with a range
-	Pinned        NodeID        `json:"pinned,omitempty"`  // the only machine that may run it (broadcast)
-	Skipped       JobID         `json:"skipped,omitempty"` // it did not run: its key had succeeded in this job
+	Range         *ShardRange   `json:"range,omitempty"`   // the numbers that the shard works on, if the stage has a range
+	Pinned        NodeID        `json:"pinned,omitempty"`  // the only machine that may run this shard of a broadcast
+	Skipped       JobID         `json:"skipped,omitempty"` // if the shard was skipped: the earlier job in which its shard_key succeeded
 }
 
-// LeaseView is a shard that a machine has.
+// LeaseView describes a shard that is currently leased to a machine.
 type LeaseView struct {
 	Job     JobID  `json:"job"`
 	JobName string `json:"job_name"`
@@ -115,7 +115,7 @@ type AttemptView struct {
 	Execution ExecutionID `json:"execution_id"`
 	State     string      `json:"state"` // assigned, running, succeeded, or how it ended
 	Counted   bool        `json:"counted"`
-	Seconds   float64     `json:"seconds"` // from grant to end, cluster clock
+	Seconds   float64     `json:"seconds"` // how long the attempt held its lease
 	ExitCode  *int        `json:"exit_code,omitempty"`
 	Reason    string      `json:"reason,omitempty"`
 	Tail      string      `json:"tail,omitempty"`
@@ -126,22 +126,22 @@ type DeadGroup struct {
 	Job     JobID    `json:"job"`
 	Name    string   `json:"name"`
 	Stage   string   `json:"stage"`
-	Error   string   `json:"error"` // how they ended: "exit 1", "timed out"
+	Error   string   `json:"error"` // how the shards ended, such as "exit 1" or "timed out"
 	Count   int      `json:"count"`
-	Shards  string   `json:"shards"`          // 3,7,10-19; the first of them, if there are many
-	Items   []string `json:"items,omitempty"` // of the first shards
+	Shards  string   `json:"shards"`          // the shard numbers, such as 3,7,10-19; long lists are cut
+	Items   []string `json:"items,omitempty"` // the items of the first few shards
 	Example int      `json:"example"`
-	Node    string   `json:"node"` // the machine of the example
+	Node    string   `json:"node"` // the machine that ran the shard Example
 	Tail    string   `json:"tail,omitempty"`
-	Retry   string   `json:"retry"` // the command that gives them new attempts
+	Retry   string   `json:"retry"` // the command that retries these shards
 }
 
-// SubmitReply answers a submit.
+// SubmitReply is the response to submitting a job.
 type SubmitReply struct {
 	ID      JobID  `json:"id,omitempty"`
 	Name    string `json:"name"`
-	Existed bool   `json:"existed"`        // an idempotency key led to an earlier job
-	Note    string `json:"note,omitempty"` // "no machine can run it now: …"
+	Existed bool   `json:"existed"`        // an earlier job has the same idempotency key, so no new job was created
+	Note    string `json:"note,omitempty"` // a warning, for example that no machine can run the job now
 	// Schedule is set, and ID is empty, if the job file has a schedule. Existed then means that the schedule was updated instead of
 	// created. Next is its first run.
 	Schedule string          `json:"schedule,omitempty"`

@@ -69,8 +69,8 @@ func (n *Numbers) String() string {
 	return strings.Join(parts, ",")
 }
 
-// Nearest returns the word that was probably meant: one edit away, two in words of five letters and more, whatever the case and dashes; ""
-// if none is. Words longer than MaxNameLength are not compared: the comparison takes quadratic time.
+// Nearest returns the element of words that word is probably a typo of, or "". It allows one edit, or two for five or more letters, and
+// ignores case and dashes. It skips very long words, because the comparison takes quadratic time.
 func Nearest(words []string, word string) string {
 	if len(word) > MaxNameLength {
 		return ""

@@ -22,7 +22,7 @@ func TestNumbers(t *testing.T) {
 }
 
 // A word is not suggested if every letter would have to change.
-func TestNearestKeepsSomething(t *testing.T) {
+func TestNearestNeverReplacesTheWholeWord(t *testing.T) {
 	for _, word := range []string{"備份", "x", "ab"} {
 		if got := Nearest([]string{"l1", "y", "é"}, word); got != "" {
 			t.Errorf("%s: %s", word, got)

@@ -1,7 +1,7 @@
 // Package bell wakes goroutines that wait for a change. It knows neither what changed nor who waits.
 //
-// A Bell wakes any number of them, but only those that wait already. Wake is for one reader that may be busy: the wake-up stays until it
-// is taken. Sleep waits for a time instead.
+// A Bell wakes all goroutines that are already waiting. Wake signals one goroutine, and the signal stays pending while that goroutine is
+// busy. Sleep waits for a duration.
 package bell
 
 import (
@@ -12,14 +12,14 @@ import (
 	"lanjobs/task"
 )
 
-// Bell tells any number of waiters that something changed. The zero value is ready. A waiter asks for Changed before it looks: what
-// changes after the look closes the channel that it has.
+// Bell tells any number of goroutines that something changed. The zero value is ready to use. To miss no change, call Changed before reading
+// the state.
 type Bell struct {
 	mu sync.Mutex
-	c  chan struct{} // guarded by mu; closed at a ring, nil while nobody has asked since
+	c  chan struct{} // closed by Ring; nil until the next call of Changed
 }
 
-// Changed is closed at the next Ring.
+// Changed returns a channel that the next Ring closes.
 func (b *Bell) Changed() <-chan struct{} {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -29,7 +29,7 @@ func (b *Bell) Changed() <-chan struct{} {
 	return b.c
 }
 
-// Ring wakes all who wait.
+// Ring wakes all waiting goroutines.
 func (b *Bell) Ring() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -39,7 +39,7 @@ func (b *Bell) Ring() {
 	}
 }
 
-// Wake wakes the reader of a channel with room for one, and never blocks. One pending wake-up is enough.
+// Wake sends on a channel with a buffer of one, without blocking. If a signal is already pending, it does nothing.
 func Wake(c chan<- struct{}) {
 	select {
 	case c <- struct{}{}:

@@ -6,7 +6,7 @@ import (
 	"lanjobs/task/bell"
 )
 
-func TestBellWakesAllThatAskedBefore(t *testing.T) {
+func TestRingWakesAllWaiters(t *testing.T) {
 	var b bell.Bell
 	b.Ring() // nobody waits
 	one, two := b.Changed(), b.Changed()

@@ -19,7 +19,7 @@ var units = []struct {
 	size task.Millis
 }{{"d", task.Day}, {"h", task.Hour}, {"m", task.Minute}, {"s", task.Second}, {"ms", 1}}
 
-// A Parse error carries what to write instead, if that can be guessed.
+// Errors of Parse.
 var (
 	errNoLength = errors.New("is not a length of time")
 	errTooLong  = errors.New("is too long")
@@ -35,7 +35,7 @@ func Parse(s string) (task.Millis, error) {
 		return 0, errNoLength
 	}
 	var sum task.Millis
-	next := 0 // units before this one have been used
+	next := 0 // index of the largest unit that may still follow
 	for rest := s; rest != ""; {
 		digits := Digits(rest)
 		letters := strings.IndexFunc(rest[digits:], func(r rune) bool { return r >= '0' && r <= '9' })
@@ -68,13 +68,8 @@ func unitIndex(name string) int {
 	return -1
 }
 
-func Digits(s string) int {
-	n := 0
-	for n < len(s) && s[n] >= '0' && s[n] <= '9' {
-		n++
-	}
-	return n
-}
+// Digits returns the number of decimal digits at the start of s.
+func Digits(s string) int { return len(s) - len(strings.TrimLeft(s, "0123456789")) }
 
 // Short writes a length of time in one unit: 18s, 4m, 3h, 2d.
 func Short(seconds float64) string {
@@ -96,7 +91,7 @@ func Long(seconds float64) string {
 	return strings.Replace(fmt.Sprintf("%dd%dh", s/86400, s/3600%24), "d0h", "d", 1)
 }
 
-// Format writes a length the way Parse reads it: 90m is 1h30m. A day is 24h, as people say; two are 2d.
+// Format formats a duration in the form that Parse accepts, such as 1h30m. It uses days only from 48 hours on.
 func Format(m task.Millis) string {
 	if m == 0 {
 		return "0"
@@ -156,7 +151,7 @@ func Suggest(s string, err error) string {
 		}
 		unit := spellings[rest[:l]]
 		if unit == "" && l == 0 && strings.HasSuffix(b.String(), "h") {
-			unit = "m" // 1h30
+			unit = "m" // 1h30 means 1h30m
 		}
 		part := exactLength(whole, fraction, unit)
 		if part == "" {
@@ -171,7 +166,7 @@ func Suggest(s string, err error) string {
 	return "write " + b.String()
 }
 
-// exactLength writes one part with a proper unit, keeping the number as it was typed if that is possible.
+// exactLength formats one number and unit so that Parse accepts it. For example, 1.5h becomes 1h30m. It returns "" if that is impossible.
 func exactLength(whole, fraction, unit string) string {
 	factor := 1
 	if unit == "w" {

@@ -30,7 +30,7 @@ func Files(fsys fs.FS, pattern string, visited *int) ([]string, error) {
 	if err := Check(pattern); err != nil {
 		return nil, err
 	}
-	// ** after ** matches the same files more slowly.
+	// Collapse **/** to **, which matches the same files faster.
 	parts := slices.CompactFunc(strings.Split(pattern, "/"), func(a, b string) bool { return a == "**" && b == "**" })
 	g := &globber{fsys: fsys, visited: visited}
 	err := g.match(".", parts)
@@ -60,8 +60,7 @@ func (g *globber) match(dir string, parts []string) error {
 	return nil
 }
 
-// step continues with one matching name: a file at the end of the pattern, otherwise a directory. If e is known, it saves an access to the
-// disk.
+// step handles a path that matches the pattern so far: it records a file or descends into a directory. A non-nil e saves a call of Stat.
 func (g *globber) step(name string, rest []string, e fs.DirEntry) error {
 	if e != nil && e.Type().IsRegular() {
 		if len(rest) == 0 {

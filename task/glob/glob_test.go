@@ -6,7 +6,7 @@ import (
 	"testing/fstest"
 )
 
-func TestEqualPartsAllCount(t *testing.T) {
+func TestRepeatedPatternPartsAreKept(t *testing.T) {
 	for _, pattern := range []string{"*/*/*", "a/a/x", "**/**/x"} {
 		if got, err := Files(fstest.MapFS{"top": {}, "a/a/x": {}}, pattern, new(int)); !slices.Equal(got, []string{"a/a/x"}) {
 			t.Errorf("%s: %q, %v", pattern, got, err)

@@ -52,7 +52,7 @@ func (l *loader) build(f *file) *task.Spec {
 	set := l.set()
 	key, fits := task.ExpandVars(spec.IdempotencyKey, validate.MaxKey, known(env(top, set), spec.Name))
 	if !fits {
-		l.faultAt(l.places["idempotency_key"], "idempotency_key", fmt.Sprintf("idempotency_key is longer than %d bytes", validate.MaxKey), "")
+		l.refuse("idempotency_key", fmt.Sprintf("idempotency_key is longer than %d bytes", validate.MaxKey), "")
 	}
 	spec.IdempotencyKey = key
 	for i, s := range f.stages {
@@ -76,7 +76,7 @@ func (l *loader) workOnce(f *file) {
 		case first == "":
 			first = k
 		case l.places[k] != nil && l.places[first] != nil:
-			l.faultAt(l.places[k], k, fmt.Sprintf("%s and %s cannot be used together; %s is at line %d", first, k, first, l.places[first].Line), "")
+			l.refuse(k, fmt.Sprintf("%s and %s cannot be used together; %s is at line %d", first, k, first, l.places[first].Line), "")
 		}
 	}
 	if first == "stages" && f.stages[0] == f.top {
@@ -87,7 +87,7 @@ func (l *loader) workOnce(f *file) {
 	}
 	for _, k := range []string{"shards", "shard_key", "broadcast", "parallelism", "success", "results", "files.from"} {
 		if f.stages[0] != f.top && l.places[k] != nil && !l.blamed(k) {
-			l.faultAt(l.places[k], k, k+" at the top level has no effect on "+first, "write it in the stages that need it")
+			l.refuse(k, k+" at the top level has no effect on "+first, "write it in the stages that need it")
 		}
 	}
 }
@@ -129,7 +129,7 @@ func (l *loader) stageSpec(s *scope, set []task.KV) task.StageSpec {
 		Paths:       some(get(s, "placement.paths", []string(nil))),
 		Programs:    some(get(s, "placement.programs", []string(nil))),
 		Resources: task.Resources{
-			MilliCPU: get(s, "resources.cpu", 0), // not stated: booked as one processor, and not enforced
+			MilliCPU: get(s, "resources.cpu", 0), // 0 reserves one processor and enforces no limit
 			MemoryMB: get(s, "resources.memory", 0),
 			DiskMB:   get(s, "resources.disk", 0),
 		},
@@ -144,7 +144,7 @@ func (l *loader) stageSpec(s *scope, set []task.KV) task.StageSpec {
 	if len(st.Command) == 0 {
 		st.Shell = get(s, "shell", defaultShell)
 	} else if p := join(s.path, "shell"); l.places[p] != nil {
-		l.faultAt(l.places[p], p, "shell has no effect on command, which runs without a shell", "remove it, or use run")
+		l.refuse(p, "shell has no effect on command, which runs without a shell", "remove it, or use run")
 	}
 	needMachineVars(&st)
 	l.shardsOf(s, &st)
@@ -183,7 +183,7 @@ func (l *loader) exitCodes(s *scope) task.ExitCodes {
 			to, ok = integer(last)
 		}
 		if !ok || to < from {
-			l.faultAt(l.places[path], path, fmt.Sprintf("exit_codes: %s is neither an exit code nor a range of them", names.Quote(kv.Name)), "write exit_codes: {1: ok, 100-125: ok}")
+			l.refuse(path, fmt.Sprintf("exit_codes: %s is neither an exit code nor a range of them", names.Quote(kv.Name)), "write exit_codes: {1: ok, 100-125: ok}")
 			continue
 		}
 		out = append(out, task.ExitRule{From: from, To: to, Means: task.ExitMeaning(kv.Value)})
@@ -192,7 +192,7 @@ func (l *loader) exitCodes(s *scope) task.ExitCodes {
 	return out
 }
 
-// some copies a list, since stages may share what they inherit. An empty list becomes nil, as it does when a Spec is sent as JSON.
+// some copies a list, so that stages do not share an inherited slice. An empty list becomes nil, as it would after a JSON round trip.
 func some[T any](list []T) []T {
 	if len(list) == 0 {
 		return nil
@@ -200,8 +200,7 @@ func some[T any](list []T) []T {
 	return slices.Clone(list)
 }
 
-// script removes a byte-order mark, which some editors write before "#!" without showing it. It need not convert line ends: a block of text
-// always has LF, and a quoted text has CR only where \r was typed.
+// script removes a byte-order mark, which some editors invisibly put before "#!".
 func script(s string) string { return strings.TrimPrefix(s, "\uFEFF") }
 
 // env merges a stage's environment variables. Those from --set override the stage's own, which override those at the top level of the job file.
@@ -267,7 +266,7 @@ func (l *loader) schedule(s *scope) *task.Schedule {
 	for _, k := range []string{"cron", "every", "at", "timezone"} {
 		path := "schedule." + k
 		if v, ok := s.values[path]; ok && (v == "" || v == task.Millis(0)) {
-			l.faultAt(l.places[path], path, path+" has no value", like(find(scheduleKeys, k)))
+			l.refuse(path, path+" has no value", like(find(scheduleKeys, k)))
 		}
 	}
 	return &task.Schedule{
@@ -293,7 +292,7 @@ func (l *loader) conditions(s *scope, field string) []task.Requirement {
 			if hidden := names.Hidden(text); hidden != "" {
 				what = "has " + hidden
 			}
-			l.faultAt(l.places[path], path, fmt.Sprintf("%s %s %s", field, names.Quote(text), what), validate.RequirementForms)
+			l.refuse(path, fmt.Sprintf("%s %s %s", field, names.Quote(text), what), validate.RequirementForms)
 			continue
 		}
 		out = append(out, r)

@@ -2,7 +2,7 @@ package jobfile
 
 import "testing"
 
-func TestStagesStandAfterWhatTheyNeed(t *testing.T) {
+func TestStagesAreSortedByNeeds(t *testing.T) {
 	spec, faults := Load("x", []byte("name: x\nstages:\n  - {name: c, needs: [a, b], run: x}\n  - {name: b, needs: [a], run: x}\n  - {name: a, needs: [], run: x}\n  - {name: d, needs: [], run: x}\n"), Options{})
 	if len(faults) > 0 {
 		t.Fatal(Render("x", faults))

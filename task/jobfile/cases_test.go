@@ -119,7 +119,7 @@ func TestCasesOfOtherSchedulers(t *testing.T) {
 }
 
 // A Spec that was checked once is stored; when its one-off time has passed, that is no fault of its text.
-func TestOnlyTheEdgeKnowsTheTime(t *testing.T) {
+func TestPastTimesAreRefusedOnlyIfNowIsGiven(t *testing.T) {
 	data := []byte(hello + "schedule: {at: 2026-12-24T18:00Z}\n")
 	spec, faults := Load("x", data, Options{})
 	if spec == nil {

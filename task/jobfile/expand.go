@@ -51,7 +51,7 @@ func (l *loader) expand(s *scope, field, base string, patterns []string) []strin
 			continue
 		}
 		say := func(what, suggestion string) {
-			l.faultAt(l.places[path], path, fmt.Sprintf("%s: %s %s", field, names.Quote(p), what), suggestion)
+			l.refuse(path, fmt.Sprintf("%s: %s %s", field, names.Quote(p), what), suggestion)
 		}
 		fsys, pattern, prefix, err := l.disk.root(base, p)
 		if err != nil {
@@ -93,16 +93,14 @@ func (l *loader) items(s *scope, st *task.StageSpec) []string {
 	}
 	for _, k := range []string{"shards.files", "shards.lines"} {
 		if s.values[k] != nil && l.places["schedule"] != nil {
-			p := join(s.path, k)
-			l.faultAt(l.places[p], p, k+" is read once, when you submit; a schedule would use the same list every time",
+			l.refuse(join(s.path, k), k+" is read once, when you submit; a schedule would use the same list every time",
 				"shards.files with a workdir is listed for each run; make other lists in a first stage: lanjobs help schedules")
 			return nil
 		}
 	}
 	if list, ok := s.values["shards.items"].([]string); ok {
 		if len(list) == 0 && !l.blamed(join(s.path, "shards")) {
-			p := join(s.path, "shards.items")
-			l.faultAt(l.places[p], p, "shards.items is empty", "")
+			l.refuse(join(s.path, "shards.items"), "shards.items is empty", "")
 		}
 		return some(list)
 	}
@@ -114,8 +112,7 @@ func (l *loader) items(s *scope, st *task.StageSpec) []string {
 		return nil
 	}
 	if len(patterns) == 0 && !l.blamed(join(s.path, "shards")) {
-		p := join(s.path, "shards.files")
-		l.faultAt(l.places[p], p, "shards.files is empty", "")
+		l.refuse(join(s.path, "shards.files"), "shards.files is empty", "")
 	}
 	return l.expand(s, "shards.files", l.o.Dir, patterns)
 }
@@ -124,7 +121,7 @@ func (l *loader) items(s *scope, st *task.StageSpec) []string {
 func (l *loader) readLines(s *scope, name string) []string {
 	path := join(s.path, "shards.lines")
 	say := func(what, suggestion string) []string {
-		l.faultAt(l.places[path], path, fmt.Sprintf("shards.lines: %s %s", names.Quote(name), what), suggestion)
+		l.refuse(path, fmt.Sprintf("shards.lines: %s %s", names.Quote(name), what), suggestion)
 		return nil
 	}
 	fsys, file, _, err := l.disk.root(l.o.Dir, name)

@@ -121,11 +121,8 @@ func Render(name string, faults []task.Fault) string {
 	if name == "-" {
 		name = "standard input"
 	}
-	count := fmt.Sprintf("%d problems", len(faults))
-	switch n := len(faults); {
-	case n == 1:
-		count = "1 problem"
-	case n > 0 && faults[n-1].Message == andMore:
+	count := task.Count(len(faults), "problem")
+	if n := len(faults); n > 0 && faults[n-1].Message == andMore {
 		count = fmt.Sprintf("More than %d problems", n-1)
 	}
 	fmt.Fprintf(&b, "%s in %s; nothing was submitted.\n", count, name)

@@ -30,7 +30,7 @@ func TestUnderlineStandsBelowItsPlace(t *testing.T) {
 	}
 }
 
-func TestNothingOfTheFileReachesTheTerminalRaw(t *testing.T) {
+func TestErrorsEscapeControlCharacters(t *testing.T) {
 	_, faults := Load("x", []byte("name: \"\\e[31m\"\nrun: a\nq\u202eq: 1\nenv: {\"\\e]0;x\\a\": [1], \"LANJOBS_\\u0090\": 1}\n"), Options{})
 	out := Render("x", faults)
 	if len(faults) != 4 || strings.ContainsAny(out, "\x1b\x07\u0090\u202e") {

@@ -27,8 +27,7 @@ func addFiles(l *loader, spec *task.Spec, f *file) {
 		switch relative := slices.DeleteFunc(slices.Clone(patterns), names.IsAbsolute); {
 		case st.Workdir != "" || len(relative) == 0:
 		case len(relative) < len(patterns):
-			p := join(s.path, "shards.files")
-			l.faultAt(l.places[p], p, "shards.files has both relative and absolute patterns", "relative files are sent, absolute ones must be on every machine; use a stage for each kind")
+			l.refuse(join(s.path, "shards.files"), "shards.files has both relative and absolute patterns", "relative files are sent, absolute ones must be on every machine; use a stage for each kind")
 		default:
 			st.ItemFiles = describe(l, join(s.path, "shards.files"), st.Items)
 		}
@@ -37,8 +36,7 @@ func addFiles(l *loader, spec *task.Spec, f *file) {
 		patterns, _ := x.scope.values["files"].([]string)
 		for i, name := range patterns {
 			if names.IsAbsolute(name) {
-				p := l.owner(x.scope, fmt.Sprintf("files[%d]", i))
-				l.faultAt(l.places[p], p, fmt.Sprintf("files: %s is absolute", names.Quote(name)), "files sends files from the directory of the job file; for a file on a shared folder, write its path in the script")
+				l.refuse(l.owner(x.scope, fmt.Sprintf("files[%d]", i)), fmt.Sprintf("files: %s is absolute", names.Quote(name)), "files sends files from the directory of the job file; for a file on a shared folder, write its path in the script")
 			}
 		}
 		*x.files = describe(l, join(x.scope.path, "files"), l.expand(x.scope, "files", l.o.Dir, patterns))
@@ -73,5 +71,5 @@ func describe(l *loader, path string, list []string) (files []task.File) {
 }
 
 func unreadable(l *loader, path, name string, err error) {
-	l.faultAt(l.places[path], path, fmt.Sprintf("files: %s %s", names.Quote(name), reason(err)), "")
+	l.refuse(path, fmt.Sprintf("files: %s %s", names.Quote(name), reason(err)), "")
 }

@@ -8,20 +8,23 @@ import (
 )
 
 const helpHead = `A job file is one YAML or JSON document in UTF-8, at most 256 KiB. Unknown keys are refused; x-… keys at the top level
-are free, for anchors. Texts in env, labels, items and arguments are taken as written: 1.10, 010, NO and null stay that text.
+may hold anchors. Texts in env, labels, items and arguments are taken as written: 1.10, 010, NO and null stay that text.
 Numbers are plain decimals. Lengths of time are 250ms, 5s, 5m, 1h30m, 1d, or 0; a bare number is refused.
-Shown are the keys with what holds if they are not given.
+Each key is shown with its default.
 `
 
 const helpRules = `
-Rules: heartbeat and stop_grace at most a third of ttl; retry.max at least retry.initial; parallelism at most shards; needs
-without a cycle; names of stages unique; cron fires within 5 years, at lies ahead; shards.from names a stage that is needed,
-directly or through others; shard_key differs for each shard. A key of the work that stands at the top level is the default of all
-stages (env is merged by name; lease, retry, placement and resources key by key; files are added), except shards, shard_key,
-broadcast, parallelism and success.
+Rules:
+  heartbeat and stop_grace can be at most a third of ttl. retry.max must be at least retry.initial.
+  parallelism can be at most the number of shards. shard_key must differ for each shard.
+  Stages must have different names and must not need each other in a cycle. shards.from must name a stage that ends earlier.
+  cron must fire within 5 years.
+
+Stages inherit the keys of the top level, except shards, shard_key, broadcast, parallelism, results and success.
+A stage can override single keys inside env, lease, retry, placement and resources. Its files are added to those of the job.
 ${NAME} in command, env and paths is replaced by the value of that variable, if it has one; $${NAME} stays the text ${NAME}.
-In shard_key may stand: ${LANJOBS_JOB_NAME} ${LANJOBS_STAGE} ${LANJOBS_SHARD} ${LANJOBS_ITEM} ${LANJOBS_SCHEDULED_FOR}.
-A schedule is made or changed by submitting the file; each firing is one job, keyed by the schedule's name and the due time.
+shard_key may use: ${LANJOBS_JOB_NAME} ${LANJOBS_STAGE} ${LANJOBS_SHARD} ${LANJOBS_ITEM} ${LANJOBS_SCHEDULED_FOR}.
+To create or change a schedule, submit its file. Each scheduled run is a job of its own.
 `
 
 // SchemaHelp returns the text of "help job.yaml". It is made from the table that the parser uses.
@@ -76,7 +79,7 @@ func JSONSchema() []byte {
 	top["$defs"] = map[string]any{"stage": object(keysIn(inStage))}
 	out, err := json.MarshalIndent(top, "", " ")
 	if err != nil {
-		panic(err) // cannot happen: it has only texts and maps
+		panic(err) // cannot happen: the schema has only strings, numbers, lists and maps
 	}
 	return append(out, '\n')
 }

@@ -24,7 +24,8 @@ type Options struct {
 	FS func(dir string) fs.FS
 	// Set replaces variables of all stages: "env.NAME" to a value.
 	Set map[string]string
-	// MachineVar returns a machine variable of this machine, so that shards.files can be listed in a workdir that uses it; nil = it has none.
+	// MachineVar looks up a variable from this machine's env.* labels. It is needed to list shards.files in a workdir that uses one. May be
+	// nil.
 	MachineVar func(name string) (string, bool)
 	// Now is the wall time before which a one-off schedule is an error. The zero time allows any.
 	Now time.Time
@@ -36,9 +37,14 @@ type loader struct {
 	faults
 	name string
 	o    Options
-	// places has a node for each given path: for texts and numbers the value, for lists and maps the key.
+	// places maps each key path in the file to the YAML node that an error should point at: the value for scalars, otherwise the key.
 	places map[string]*yaml.Node
 	disk   source
+}
+
+// refuse records an error about the key at path, which must be in the file.
+func (l *loader) refuse(path, message, suggestion string) {
+	l.faultAt(l.places[path], path, message, suggestion)
 }
 
 // Load parses and checks a job file with one job. name is the name of the file, "-" for standard input. Either the errors or the Spec is
@@ -76,8 +82,8 @@ func load(name string, data []byte, o Options) (Job, *loader) {
 	return Job{Spec: spec, Notes: notes}, l
 }
 
-// rules checks the rules of package validate and finds the positions of errors in this file. It leaves out errors that follow from reported
-// ones: if shards is misspelled, "parallelism is more than shards" would be misleading.
+// rules validates the spec and locates each error in the file. It omits errors that follow from earlier ones. For example, if shards is
+// misspelled, "parallelism is more than shards" would mislead.
 func (l *loader) rules(spec *task.Spec, f *file) {
 	stages := slices.Concat(f.stages, f.listings)
 	validate.Each(spec, l.o.Now, func(r validate.Fault) {
@@ -127,7 +133,7 @@ func LoadAll(name string, data []byte, o Options) ([]Job, []task.Fault) {
 	}
 	var jobs []Job
 	var all []task.Fault
-	first := map[string]int{} // lines of names
+	first := map[string]int{} // the line on which each job name first appears
 	for _, part := range parts {
 		job, l := load(name, []byte(part), o)
 		if len(l.all) == 0 {

@@ -24,7 +24,7 @@ func TestOneFileHoldsSeveralJobs(t *testing.T) {
 	}
 }
 
-func TestFaultsOfSeveralJobsStandAtTheirLines(t *testing.T) {
+func TestErrorsInSeveralJobsHaveTheRightLines(t *testing.T) {
 	_, faults := LoadAll("job.yaml", []byte("name: a\nrun: x\n---\nname: b\nrum: x\n---\nname: a\nrun: y\n"), beside)
 	var lines []int
 	for _, f := range faults {

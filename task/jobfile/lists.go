@@ -108,7 +108,7 @@ func (l *loader) shards(s *scope, k *key, n, v *yaml.Node) {
 		sub := find(k.sub, e.name)
 		switch {
 		case sub == nil || sub.instead != "":
-			found = true // reported already
+			found = true // walk has already reported the unknown key
 		case e.name == "size" || e.name == "weights":
 			beside = sub
 		case first != "":
@@ -188,10 +188,9 @@ func (l *loader) rangeOf(s *scope, st *task.StageSpec) {
 		r.Size = size
 		st.Range, st.Shards = &r, int(min(r.Shards(), task.MaxShards+1)) // package validate reports more than MaxShards
 	case ok && l.places[path] == nil && !l.blamed(join(s.path, "shards")):
-		p := join(s.path, "shards.range")
-		l.faultAt(l.places[p], p, "shards.range without size", fmt.Sprintf("add the size of one piece: {range: %d-%d, size: %d}", r.Start, r.End-1, (r.End-r.Start+99)/100))
+		l.refuse(join(s.path, "shards.range"), "shards.range without size", fmt.Sprintf("add the size of one piece: {range: %d-%d, size: %d}", r.Start, r.End-1, (r.End-r.Start+99)/100))
 	case sized && s.values["shards.range"] == nil && !l.blamed(join(s.path, "shards")):
-		l.faultAt(l.places[path], path, "shards.size without range", "as in shards: {range: 0-999999, size: 10000}")
+		l.refuse(path, "shards.size without range", "as in shards: {range: 0-999999, size: 10000}")
 	}
 }
 
@@ -199,7 +198,7 @@ func (l *loader) rangeOf(s *scope, st *task.StageSpec) {
 func (l *loader) sourceOf(s *scope, st *task.StageSpec) {
 	path := join(s.path, "shards.from")
 	if l.places[path] != nil && st.ShardsFrom == "" && !l.blamed(path) {
-		l.faultAt(l.places[path], path, "shards.from names no output", "as in shards: {from: init.parts}")
+		l.refuse(path, "shards.from names no output", "as in shards: {from: init.parts}")
 	}
 }
 
@@ -207,6 +206,6 @@ func (l *loader) sourceOf(s *scope, st *task.StageSpec) {
 func (l *loader) broadcastAlone(s *scope, st *task.StageSpec) {
 	path := join(s.path, "shards")
 	if st.Broadcast && l.places[path] != nil && !l.blamed(path) {
-		l.faultAt(l.places[path], path, "shards and broadcast cannot be used together", "with broadcast: true each machine that fits gets one shard")
+		l.refuse(path, "shards and broadcast cannot be used together", "with broadcast: true each machine that fits gets one shard")
 	}
 }

@@ -111,6 +111,15 @@ func suggestSize(s string) string {
 	return how
 }
 
+func suggestPercent(s string) string {
+	if n, ok := integer(s); ok && n <= 100 {
+		return "write " + s + "%"
+	}
+	return "from 0 to 100%, without a fraction"
+}
+
+func boolean(s string) (value, ok bool) { return s == "true", s == "true" || s == "false" }
+
 func suggestBool(s string) string {
 	switch task.Fold(s) {
 	case "true", "yes", "on", "1", "y":
@@ -133,11 +142,8 @@ func suggestShare(s string) string {
 // integer parses decimal digits. It returns false for other forms of numbers, because tools disagree about them: 010 is 8 or 10, and 1e3
 // and 1_000 are numbers or texts.
 func integer(s string) (int, bool) {
-	if n := duration.Digits(s); n == 0 || n != len(s) || n > 9 || s[0] == '0' && n > 1 {
-		return 0, false
-	}
-	n, err := strconv.Atoi(s)
-	return n, err == nil
+	n, ok := bigInteger(s)
+	return int(n), ok && len(s) <= 9
 }
 
 func decimal(s string) (float64, bool) {

@@ -12,7 +12,7 @@ const (
 	kindDecimal             // digits, optionally with a decimal point
 	kindLength              // 250ms, 5s, 1h30m, 1d, or 0
 	kindPercent             // 20%, or 0
-	kindShare               // 95% or a count
+	kindShare               // a percentage such as 95%, or a count
 	kindWord                // one of key.words
 	kindBool                // true or false
 	kindBig                 // plain decimal digits, up to 2^53
@@ -21,8 +21,8 @@ const (
 	kindSize                // 512Mi, 8Gi, or 0
 	kindTexts               // list of texts
 	kindInts                // list of numbers
-	kindPairs               // free names with texts
-	kindMap                 // the keys of key.sub
+	kindPairs               // a map from any names to strings
+	kindMap                 // a map with the keys in key.sub
 	kindShards              // a number, or kindMap
 	kindFiles               // kindTexts, or kindMap
 	kindStages              // list of stages
@@ -49,7 +49,7 @@ type key struct {
 	words   []string // allowed values of kindWord
 	also    []string // names of this key in other tools
 	sub     []key
-	instead string // not a key, but people write it here; this is the suggestion in the error
+	instead string // if set, the key is a common mistake, and this is the advice to show
 	// meant maps values from other schedulers to the lanjobs value to suggest, such as "forbid" to "skip".
 	meant map[string]string
 }
@@ -77,20 +77,20 @@ func find(keys []key, name string) *key {
 var schema = []key{
 	{name: "version", kind: kindWord, in: inTop, def: "1", words: []string{"1"}, doc: "version of the format",
 		like: "version: 1"},
-	{name: "name", kind: kindText, in: inTop, doc: "required; a-z 0-9 -, at most 63", like: "name: nightly-report"},
-	{name: "description", kind: kindText, in: inTop, def: `""`, doc: "for people", like: "description: what it is for",
+	{name: "name", kind: kindText, in: inTop, doc: "required; up to 63 characters from a-z, 0-9 and -", like: "name: nightly-report"},
+	{name: "description", kind: kindText, in: inTop, def: `""`, doc: "a note about the job, for its readers", like: "description: what it is for",
 		also: []string{"desc", "comment", "title"}},
 	{name: "labels", kind: kindPairs, in: inTop, def: "{}", doc: "labels for ls -l and alerts; values are not expanded",
 		like: "labels: {team: video}", also: []string{"tags", "annotations", "metadata"}},
-	{name: "queue", kind: kindText, in: inTop, def: "default", doc: "must exist: lanjobs queue ls; limit and balance are the queue's", like: "queue: default",
+	{name: "queue", kind: kindText, in: inTop, def: "default", doc: "the queue to run in; lanjobs queue ls lists the queues", like: "queue: default",
 		also: []string{"pool", "partition", "job_queue"}},
-	{name: "priority", kind: kindInt, in: inTop, def: "50", doc: "0-100, higher first", like: "priority: 50"},
+	{name: "priority", kind: kindInt, in: inTop, def: "50", doc: "0-100; jobs with a higher priority start first", like: "priority: 50"},
 	{name: "idempotency_key", kind: kindText, in: inTop, def: `""`,
 		doc: "submitting the same key and file again returns the first job; ${NAME} of env is expanded", like: "idempotency_key: invoices-2026-11",
 		also: []string{"dedup_key", "unique_key", "request_id"}},
-	{name: "key_window", kind: kindLength, in: inTop, def: "7d", doc: "how long the key is remembered; 1m-90d",
+	{name: "key_window", kind: kindLength, in: inTop, def: "7d", doc: "how long idempotency_key and shard_key are remembered; 1m-90d",
 		like: "key_window: 7d"},
-	{name: "schedule", kind: kindMap, in: inTop, doc: "absent: run now, once; else exactly one of cron, every, at", like: `schedule: {cron: "0 3 * * *"}`,
+	{name: "schedule", kind: kindMap, in: inTop, doc: "when to run: give one of cron, every and at; without it the job runs once, now", like: `schedule: {cron: "0 3 * * *"}`,
 		also: []string{"cron", "periodic", "triggers", "on"}, sub: scheduleKeys},
 	{name: "deadline", kind: kindLength, in: inTop, def: "0", doc: "time limit for the whole job, from its first start; 0 = none", like: "deadline: 8h"},
 	{name: "start_within", kind: kindLength, in: inTop, def: "0", doc: "the job expires if nothing has started after this time; 0 = never", like: "start_within: 1h",
@@ -99,30 +99,30 @@ var schema = []key{
 	{name: "retain", kind: kindLength, in: inTop, def: "30d", doc: "how long a finished job is kept; 1m-3650d", like: "retain: 30d",
 		also: []string{"ttlSecondsAfterFinished", "retention", "keep"}},
 
-	{name: "run", kind: kindText, in: inWork, doc: "script text, given to shell", like: "run: echo hi",
+	{name: "run", kind: kindText, in: inWork, doc: "a script, which the shell runs", like: "run: echo hi",
 		also: []string{"script"}},
 	{name: "command", kind: kindTexts, in: inWork, doc: "program and arguments, no shell; ${VAR} is expanded",
 		like: `command: [prog, "an argument"]`, also: []string{"cmd", "args", "exec", "entrypoint", "argv"}},
 	{name: "shell", kind: kindWord, in: inWork, def: "auto", words: validate.Shells, doc: "auto = sh -e (pwsh on Windows); any other runs only on machines that have it",
 		like: "shell: bash", also: []string{"interpreter", "executor"}},
-	{name: "env", kind: kindPairs, in: inWork, def: "{}", doc: "texts as written; names cannot begin with LANJOBS_",
+	{name: "env", kind: kindPairs, in: inWork, def: "{}", doc: "environment variables; names cannot begin with LANJOBS_",
 		like: "env: {NAME: value}", also: []string{"environment", "variables", "envvars", "vars"}},
-	{name: "env_files", kind: kindTexts, in: inWork, def: "[]", doc: "NAME=value files on the machine, absolute; never stored in the cluster",
+	{name: "env_files", kind: kindTexts, in: inWork, def: "[]", doc: "absolute paths of NAME=value files on the worker; their content stays there",
 		like: "env_files: [/etc/lanjobs/secrets.env]", also: []string{"env_file", "envFrom", "dotenv"}},
-	{name: "files", kind: kindFiles, in: inWork, def: "[]", doc: "names and globs of any size, sent to this stage, or from the top level to all; or a map with",
+	{name: "files", kind: kindFiles, in: inWork, def: "[]", doc: "files or globs to send to this stage (at the top level: to all stages); or a map with:",
 		like: "files: [score.py]", also: []string{"input_files", "uploads", "transfer_input_files"}, sub: []key{
-			{name: "from", kind: kindText, in: inSub, doc: "all results of this earlier stage", like: "files: {from: encode}"},
+			{name: "from", kind: kindText, in: inSub, doc: "send all result files of this earlier stage", like: "files: {from: encode}"},
 		}},
 	{name: "results", kind: kindTexts, in: inWork, def: "[]", doc: "globs of files that are kept after a success, for later stages and lanjobs get; each must match",
 		like: `results: ["out/*"]`, also: []string{"artifacts", "outputs", "output_files", "transfer_output_files"}},
 	{name: "workdir", kind: kindText, in: inWork, def: `""`, doc: `"" = a fresh private directory; else absolute, must exist there; ${MEDIA}/x uses the label env.MEDIA`,
 		like: "workdir: /mnt/nas/video", also: []string{"working_dir", "working_directory", "cwd", "chdir", "dir"}},
 	{name: "user", kind: kindText, in: inWork, def: `""`, doc: "run as this user, on machines that allow it (serve --allow-user)", like: "user: anna", also: []string{"run_as", "username"}},
-	{name: "shards", kind: kindShards, in: inWork, def: "1", doc: "how many pieces, 1-1000000: a number, or a map with one of", like: "shards: 100",
+	{name: "shards", kind: kindShards, in: inWork, def: "1", doc: "how many pieces the work has: a number up to 1000000, or a map with one of:", like: "shards: 100",
 		also: []string{"replicas", "completions", "array", "instances", "tasks"}, sub: []key{
-			{name: "count", kind: kindInt, in: inSub, doc: "the number", like: "shards: {count: 100}"},
-			{name: "items", kind: kindTexts, in: inSub, doc: "one shard each", like: "shards: {items: [north, south]}", also: []string{"list", "values"}},
-			{name: "files", kind: kindTexts, in: inSub, doc: "one per file; globs with **, not of hidden files; below workdir, else sent from the job file's directory",
+			{name: "count", kind: kindInt, in: inSub, doc: "the number of shards", like: "shards: {count: 100}"},
+			{name: "items", kind: kindTexts, in: inSub, doc: "one shard for each entry of this list", like: "shards: {items: [north, south]}", also: []string{"list", "values"}},
+			{name: "files", kind: kindTexts, in: inSub, doc: "one shard per file that matches these globs, in workdir or else sent from the job file's folder",
 				like: `shards: {files: ["in/**/*.jpg"]}`, also: []string{"glob", "globs"}},
 			{name: "lines", kind: kindText, in: inSub, doc: "one shard per line of this file, blank ones skipped", like: "shards: {lines: customers.txt}",
 				also: []string{"file"}},
@@ -131,18 +131,18 @@ var schema = []key{
 				also: []string{"step", "chunk", "batch"}},
 			{name: "from", kind: kindText, in: inSub, doc: "STAGE: one shard per result of an earlier stage; STAGE.NAME: one per line of its output",
 				like: "shards: {from: init.parts}", also: []string{"output"}},
-			{name: "weights", kind: kindInts, in: inSub, doc: "1-1000000 for each shard, beside one of the others: bigger first", like: "shards: {count: 2, weights: [3, 1]}",
+			{name: "weights", kind: kindInts, in: inSub, doc: "in addition, a weight for each shard (1-1000000); heavier shards start first", like: "shards: {count: 2, weights: [3, 1]}",
 				also: []string{"weight"}},
 			{name: "broadcast", in: inSub, instead: "write broadcast: true beside run or command, and no shards"},
 		}},
 	{name: "weights", in: inWork, instead: "weights belong to the shards: shards: {count: 2, weights: [3, 1]}"},
-	{name: "shard_key", kind: kindText, in: inWork, def: `""`, doc: "a shard whose key has succeeded within key_window is skipped; ${LANJOBS_ITEM} …",
+	{name: "shard_key", kind: kindText, in: inWork, def: `""`, doc: "skip a shard if one with the same key succeeded within key_window; may use ${LANJOBS_ITEM}",
 		like: `shard_key: "invoices-${LANJOBS_ITEM}"`, also: []string{"business_key", "item_key"}},
-	{name: "broadcast", kind: kindBool, in: inWork, def: "false", doc: "one shard on every machine that fits, fixed when the stage opens", like: "broadcast: true",
+	{name: "broadcast", kind: kindBool, in: inWork, def: "false", doc: "run one shard on every machine that matches when the stage starts", like: "broadcast: true",
 		also: []string{"daemonset", "on_every_node", "all_nodes"}},
 	{name: "parallelism", kind: kindInt, in: inWork, def: "0", doc: "how many shards run at once; 0 = as many as fit; with broadcast, a machine that restarts keeps its turn", like: "parallelism: 10",
 		also: []string{"max-parallel", "max_in_flight"}},
-	{name: "placement", kind: kindMap, in: inWork, doc: "which machines", like: `placement: {require: ["gpu=true"]}`,
+	{name: "placement", kind: kindMap, in: inWork, doc: "which machines may run the work", like: `placement: {require: ["gpu=true"]}`,
 		also: []string{"affinity", "scheduling"}, sub: []key{
 			{name: "require", kind: kindTexts, in: inSub, def: "[]", doc: `all must hold: gpu=true, "os in (linux,darwin)", arch!=arm, ssd (label exists)`,
 				like: `require: ["gpu=true"]`, also: []string{"nodeSelector", "constraint", "constraints", "requires", "requirements", "labels", "groups"}},
@@ -150,7 +150,7 @@ var schema = []key{
 				also: []string{"preferred", "affinity"}},
 			{name: "paths", kind: kindTexts, in: inSub, def: "[]", doc: "directories that must exist; an empty one counts as a share that is not mounted", like: "paths: [/mnt/nas]",
 				also: []string{"directories"}},
-			{name: "programs", kind: kindTexts, in: inSub, def: "[]", doc: "must be on PATH, or absolute", like: "programs: [ffmpeg]",
+			{name: "programs", kind: kindTexts, in: inSub, def: "[]", doc: "programs that the machine must have: names on PATH, or absolute paths", like: "programs: [ffmpeg]",
 				also: []string{"binaries", "tools", "commands"}},
 		}},
 	{name: "resources", kind: kindMap, in: inWork, doc: "reserved for each attempt; a part of the machine stays free", like: "resources: {cpu: 1, memory: 4Gi}",
@@ -159,44 +159,44 @@ var schema = []key{
 		also: []string{"timeout-minutes", "activeDeadlineSeconds", "max_runtime", "time_limit", "walltime"}},
 	{name: "stall_timeout", kind: kindLength, in: inWork, def: "0", doc: "stop an attempt without output, progress or checkpoint for this time; 0 = never", like: "stall_timeout: 10m",
 		also: []string{"heartbeat_timeout"}},
-	{name: "stop_grace", kind: kindLength, in: inWork, def: "30s", doc: "time from SIGTERM to SIGKILL; exit 0 within it = done, else it runs again; at most ttl/10 by default",
+	{name: "stop_grace", kind: kindLength, in: inWork, def: "30s", doc: "time from SIGTERM to SIGKILL (by default at most ttl/10); a moved task that exits 0 in time is done",
 		like: "stop_grace: 60s", also: []string{"terminationGracePeriod", "terminationGracePeriodSeconds", "kill_timeout", "stop_grace_period"}},
 	{name: "on_sleep", kind: kindWord, in: inWork, def: "release", words: []string{"release", "keep", "finish"},
 		doc: "when its machine goes to sleep: release = it moves; keep = it stays; finish = it holds the machine awake", like: "on_sleep: keep",
 		also: []string{"on_suspend", "sleep"}, meant: map[string]string{"stop": "release", "move": "release", "leave": "keep", "wait": "keep", "ignore": "keep",
 			"inhibit": "finish", "block": "finish", "never": "finish"}},
 	{name: "lease", kind: kindMap, in: inWork, doc: "how fast a lost machine is noticed", like: "lease: {ttl: 5m}", sub: []key{
-		{name: "ttl", kind: kindLength, in: inSub, def: "5m", doc: "2s-24h", like: "lease: {ttl: 5m}", also: []string{"duration"}},
-		{name: "heartbeat", kind: kindLength, in: inSub, def: "30s", doc: "between renewals, 100ms-ttl/3; default ttl/10", like: "lease: {heartbeat: 30s}",
+		{name: "ttl", kind: kindLength, in: inSub, def: "5m", doc: "how long a lease lasts without renewal; 2s-24h", like: "lease: {ttl: 5m}", also: []string{"duration"}},
+		{name: "heartbeat", kind: kindLength, in: inSub, def: "30s", doc: "time between renewals, from 100ms to ttl/3; default ttl/10", like: "lease: {heartbeat: 30s}",
 			also: []string{"interval", "renew"}},
 		{name: "max_renew_failures", kind: kindInt, in: inSub, def: "0", doc: "stop after this many failed renewals in a row; 0 = when the lease ends", like: "lease: {max_renew_failures: 5}"},
 	}},
-	{name: "retry", kind: kindMap, in: inWork, doc: "wait = initial x factor^n, at most max, more or less jitter", like: "retry: {attempts: 5}",
+	{name: "retry", kind: kindMap, in: inWork, doc: "how often and how soon a failed shard runs again", like: "retry: {attempts: 5}",
 		also: []string{"retries", "backoffLimit", "max_retries", "retry_policy"}, sub: []key{
-			{name: "attempts", kind: kindInt, in: inSub, def: "3", doc: "tries that may fail, the first included; 1-1000", like: "retry: {attempts: 5}",
+			{name: "attempts", kind: kindInt, in: inSub, def: "3", doc: "how many tries a shard gets, including the first; 1-1000", like: "retry: {attempts: 5}",
 				also: []string{"max_attempts", "count", "tries", "limit", "max_retries", "retries"}},
-			{name: "initial", kind: kindLength, in: inSub, def: "10s", doc: "first wait", like: "retry: {initial: 10s}",
+			{name: "initial", kind: kindLength, in: inSub, def: "10s", doc: "the wait before the first retry", like: "retry: {initial: 10s}",
 				also: []string{"delay", "interval", "backoff", "wait"}},
-			{name: "factor", kind: kindDecimal, in: inSub, def: "2", doc: "1-100", like: "retry: {factor: 2}", also: []string{"multiplier", "coefficient"}},
-			{name: "max", kind: kindLength, in: inSub, def: "10m", doc: "longest wait", like: "retry: {max: 10m}", also: []string{"max_delay", "max_interval", "max_backoff", "cap"}},
-			{name: "jitter", kind: kindPercent, in: inSub, def: "20%", doc: "0-100%", like: "retry: {jitter: 20%}"},
-			{name: "lease_losses", kind: kindInt, in: inSub, def: "10", doc: "losing a machine does not count as an attempt, but the shard fails after this many; 1-1000", like: "retry: {lease_losses: 10}"},
+			{name: "factor", kind: kindDecimal, in: inSub, def: "2", doc: "each wait is this many times as long as the one before; 1-100", like: "retry: {factor: 2}", also: []string{"multiplier", "coefficient"}},
+			{name: "max", kind: kindLength, in: inSub, def: "10m", doc: "the longest wait between retries", like: "retry: {max: 10m}", also: []string{"max_delay", "max_interval", "max_backoff", "cap"}},
+			{name: "jitter", kind: kindPercent, in: inSub, def: "20%", doc: "vary each wait randomly by up to this much; 0-100%", like: "retry: {jitter: 20%}"},
+			{name: "lease_losses", kind: kindInt, in: inSub, def: "10", doc: "the shard fails after losing its machine this often; losses use up no attempts; 1-1000", like: "retry: {lease_losses: 10}"},
 		}},
 	{name: "exit_codes", kind: kindPairs, in: inWork, def: "{}", doc: "what a code or range means: ok, retry, elsewhere, later, fail; see lanjobs help exit-codes",
 		like: "exit_codes: {1: ok, 100-125: ok}", also: []string{"success_exit_codes", "SuccessExitStatus", "retry_on", "podFailurePolicy"}},
 	{name: "success", kind: kindMap, in: inWork, doc: "when a stage counts as done", like: "success: {at_least: 95%}", sub: []key{
-		{name: "at_least", kind: kindShare, in: inSub, def: "100%", doc: "of the shards, rounded up, or a count; all, any", like: "success: {at_least: 95%}",
+		{name: "at_least", kind: kindShare, in: inSub, def: "100%", doc: "how many shards must succeed: a percentage (rounded up), a count, all or any", like: "success: {at_least: 95%}",
 			also: []string{"min", "threshold", "percent"}},
 		{name: "fail_fast", kind: kindBool, in: inSub, def: "false", doc: "stop the other shards when at_least can no longer be reached", like: "success: {fail_fast: true}"},
 	}},
 
-	{name: "stages", kind: kindStages, in: inTop, doc: "list; each takes name, needs, when and the keys of the work", like: "stages: [{name: first, run: ./a.sh}]",
+	{name: "stages", kind: kindStages, in: inTop, doc: "a list of stages; each takes name, needs, when and the keys of the section above", like: "stages: [{name: first, run: ./a.sh}]",
 		also: []string{"steps", "phases", "jobs", "dag"}},
 	{name: "name", kind: kindText, in: inStage, doc: "name of the stage; required", like: "name: fetch"},
 	{name: "needs", kind: kindTexts, in: inStage, doc: "stages that must end first; default: the stage before; [] starts at once", like: "needs: [fetch]",
 		also: []string{"depends_on", "dependsOn", "dependencies", "after", "requires"}},
 	{name: "when", kind: kindWord, in: inStage, def: "success", words: []string{"success", "failure", "always"},
-		doc: "run after this end of the stages in needs: success, failure, always; the last two also after a cancel or deadline, for up to 1h", like: "when: always", also: []string{"if", "condition", "trigger_rule"}},
+		doc: "run on success or failure of the needed stages, or always; the last two also run after a cancel or deadline, for up to 1h", like: "when: always", also: []string{"if", "condition", "trigger_rule"}},
 }
 
 // elsewhere are keys of other tools that have no direct counterpart, with a suggestion for what to do instead.
@@ -228,17 +228,17 @@ var elsewhere = map[string]string{
 // The keys inside schedule and resources.
 
 var scheduleKeys = []key{
-	{name: "cron", kind: kindText, in: inSub, doc: "5 fields, names, @daily; day of month and weekday both given = either", like: `cron: "0 3 * * *"`,
+	{name: "cron", kind: kindText, in: inSub, doc: "five cron fields, or a word such as @daily; if day of month and weekday are both set, either counts", like: `cron: "0 3 * * *"`,
 		also: []string{"expression", "crontab"}},
-	{name: "every", kind: kindLength, in: inSub, doc: "1s-366d, counted from the submit", like: "every: 15m", also: []string{"interval", "period"}},
-	{name: "at", kind: kindText, in: inSub, doc: "once: 2026-12-24T18:00 in timezone, or with its offset; not in the past", like: "at: 2026-12-24T18:00",
+	{name: "every", kind: kindLength, in: inSub, doc: "run at this interval, counted from the submit; 1s-366d", like: "every: 15m", also: []string{"interval", "period"}},
+	{name: "at", kind: kindText, in: inSub, doc: "run once at a future time such as 2026-12-24T18:00, in timezone or with an offset", like: "at: 2026-12-24T18:00",
 		also: []string{"once", "date", "run_at"}},
-	{name: "timezone", kind: kindText, in: inSub, def: "UTC", doc: "IANA name. A skipped hour: first moment after; a doubled one: once", like: "timezone: Europe/Berlin",
+	{name: "timezone", kind: kindText, in: inSub, def: "UTC", doc: "an IANA name. When clocks change, a skipped time runs right after; a repeated time runs once", like: "timezone: Europe/Berlin",
 		also: []string{"tz", "time_zone", "zone"}},
 	{name: "overlap", kind: kindWord, in: inSub, def: "skip", words: []string{"skip", "queue", "replace", "allow"}, doc: "what to do if the previous run has not ended; queue: one run waits",
 		like: "overlap: skip", also: []string{"concurrencyPolicy", "concurrency"}, meant: map[string]string{"forbid": "skip", "no": "skip", "wait": "queue",
 			"buffer": "queue", "bufferone": "queue", "cancel": "replace", "cancelother": "replace", "parallel": "allow", "allowall": "allow"}},
-	{name: "missed", kind: kindWord, in: inSub, def: "once", words: []string{"once", "skip", "all"}, doc: "runs that were due while the cluster could not decide",
+	{name: "missed", kind: kindWord, in: inSub, def: "once", words: []string{"once", "skip", "all"}, doc: "what to do about runs that were due while the cluster was down",
 		like: "missed: once", also: []string{"misfire", "catchup", "backfill"}, meant: map[string]string{"latest": "once", "runonce": "once", "true": "all",
 			"runall": "all", "false": "skip", "no": "skip", "none": "skip", "ignore": "skip"}},
 	{name: "missed_within", kind: kindLength, in: inSub, def: "0", doc: "a missed run that is later than this is dropped; 0 = it runs however late", like: "missed_within: 6h",
@@ -251,7 +251,7 @@ var scheduleKeys = []key{
 
 var resourceKeys = []key{
 	{name: "cpu", kind: kindCPU, in: inSub, def: "1", doc: "processors, 0.001-1024; 0.5 = half of one", like: "cpu: 0.5", also: []string{"cpus", "cores"}},
-	{name: "memory", kind: kindSize, in: inSub, def: "0", doc: "512Mi, 4Gi; 0 = not counted", like: "memory: 4Gi", also: []string{"mem", "ram"}},
+	{name: "memory", kind: kindSize, in: inSub, def: "0", doc: "memory to reserve, such as 512Mi or 4Gi; 0 = none", like: "memory: 4Gi", also: []string{"mem", "ram"}},
 	{name: "gpu", in: inSub, instead: elsewhere["gpu"]},
-	{name: "disk", kind: kindSize, in: inSub, def: "0", doc: "20Gi; 0 = not counted", like: "disk: 20Gi", also: []string{"storage", "ephemeral-storage"}},
+	{name: "disk", kind: kindSize, in: inSub, def: "0", doc: "disk space to reserve, such as 20Gi; 0 = none", like: "disk: 20Gi", also: []string{"storage", "ephemeral-storage"}},
 }

@@ -35,7 +35,7 @@ func resolver(env []task.KV, machine func(string) (string, bool)) func(string) s
 	return resolve
 }
 
-// machineVars returns the variables in a text that tasks do not have on every machine.
+// machineVars returns the variables in text that must come from a machine's env.* labels, because tasks do not get them by default.
 func machineVars(text string) []string {
 	return slices.DeleteFunc(task.VarsIn(text), func(name string) bool {
 		usual := func(other string) bool { return strings.EqualFold(name, other) }
@@ -43,24 +43,25 @@ func machineVars(text string) []string {
 	})
 }
 
-// needMachineVars makes a stage require the machine variables that it uses, and wait for a workdir on a share as for placement.paths.
+// needMachineVars restricts a stage to machines that define the variables which it uses. If the workdir uses such a variable, the stage also
+// waits until that folder is mounted.
 func needMachineVars(st *task.StageSpec) {
 	if !slices.ContainsFunc(slices.Concat(st.EnvFiles, st.Paths, st.Command, []string{st.Workdir}), hasVars) {
 		return
 	}
 	resolve := resolver(st.Env, nil)
 	dir, _, perShard := strings.Cut(st.Workdir, "${LANJOBS")
-	if perShard { // one shard's missing folder must not keep the machine from all others
+	if perShard { // require only the parent folder, or one shard's missing folder would block all shards on the machine
 		dir = dir[:max(strings.LastIndexAny(dir, `/\`), 0)]
 	}
 	if len(machineVars(resolve(dir))) > 0 && !slices.Contains(st.Paths, dir) {
 		st.Paths = append(st.Paths, dir)
 	}
 	texts := st.EnvFiles
-	if len(texts) == 0 { // otherwise an env file may set the variables, which only the machine can tell
+	if len(texts) == 0 { // with env files nothing more can be required, because the files may define the variables
 		texts = append(slices.Clone(st.Paths), st.Workdir)
 		for _, arg := range st.Command {
-			// After a space or in small letters, ${…} usually belongs to a script or a format: sh -c 'echo ${i}', dpkg-query -f '${Version}'.
+			// Ignore ${…} after a space or in lower case. It usually belongs to a script or format, as in sh -c 'echo ${i}'.
 			word, _, _ := strings.Cut(arg, " ")
 			if used := strings.Join(task.VarsIn(word), ""); used == strings.ToUpper(used) {
 				texts = append(texts, word)
@@ -86,8 +87,8 @@ func hasVars(text string) bool { return strings.Contains(text, "${") }
 // ListOutput is the output in which `lanjobs task files` registers the names of files.
 const ListOutput = "files"
 
-// sharedFiles returns the items of shards.files for a stage with a workdir. It lists them now if it can. For a schedule, and if this machine
-// does not know the folder, it returns nil, and the stage takes its shards from a stage that lists them: see addListings.
+// sharedFiles lists the files that match shards.files in the stage's workdir. If they cannot be listed now, because the job has a schedule
+// or this machine does not know the folder, it returns nil. Then addListings adds a stage that lists them when the job runs.
 func (l *loader) sharedFiles(s *scope, st *task.StageSpec, patterns []string) []string {
 	dir := st.Workdir
 	if hasVars(dir) && l.places["schedule"] == nil && len(st.EnvFiles) == 0 {
@@ -96,7 +97,7 @@ func (l *loader) sharedFiles(s *scope, st *task.StageSpec, patterns []string) []
 	path := join(s.path, "shards.files")
 	switch {
 	case strings.Contains(dir, "${LANJOBS"):
-		l.faultAt(l.places[path], path, "shards.files searches in workdir, which depends on the task", "write a workdir without ${LANJOBS_…}, and cd in the script")
+		l.refuse(path, "shards.files searches in workdir, which depends on the task", "write a workdir without ${LANJOBS_…}, and cd in the script")
 		return nil
 	case l.places["schedule"] == nil && !hasVars(dir):
 		found := l.expand(s, "shards.files", dir, patterns)
@@ -105,10 +106,9 @@ func (l *loader) sharedFiles(s *scope, st *task.StageSpec, patterns []string) []
 		}
 		return noFlags(found)
 	}
-	for i, pattern := range patterns { // find errors now, not in the first night
+	for i, pattern := range patterns { // check the patterns now, so that errors do not wait until the first scheduled run
 		if _, err := List(func(string) fs.FS { return noFiles{} }, dir, []string{pattern}); err != nil {
-			at := fmt.Sprintf("%s[%d]", path, i)
-			l.faultAt(l.places[at], at, "shards.files: "+err.Error(), "")
+			l.refuse(fmt.Sprintf("%s[%d]", path, i), "shards.files: "+err.Error(), "")
 		}
 	}
 	st.ShardsFrom = listingName(st.Name) + "." + ListOutput
@@ -132,7 +132,8 @@ func (noFiles) Open(string) (fs.File, error) { return nil, fs.ErrNotExist }
 
 func listingName(stage string) string { return names.Clean("list-" + stage) }
 
-// addListings adds a stage for each shards.files that is listed when the job runs. It runs where the stage itself could run.
+// addListings adds a stage that lists the files for each shards.files that could not be listed at submit. The new stage has the same machine
+// requirements as the stage that uses the files.
 func addListings(spec *task.Spec, f *file) {
 	for i, s := range f.stages {
 		st := &spec.Stages[i]
@@ -146,7 +147,7 @@ func addListings(spec *task.Spec, f *file) {
 		for _, pattern := range patterns {
 			list.Command = append(list.Command, strings.ReplaceAll(pattern, "${", "$${"))
 		}
-		// An inbox is often empty, and would then count as not mounted. So check the folder of the variable instead of one inside it.
+		// An empty workdir looks like an unmounted share, but input folders are often empty. So for ${MEDIA}/inbox, check only ${MEDIA}.
 		if end := strings.Index(st.Workdir, "}/"); end >= 0 && slices.Contains(list.Paths, st.Workdir) {
 			top := st.Workdir[:end+1]
 			list.Paths = append(slices.DeleteFunc(list.Paths, func(p string) bool { return p == st.Workdir || p == top }), top)

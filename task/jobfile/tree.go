@@ -29,7 +29,7 @@ type survey struct {
 // bounded checks that following all aliases ends and does not make the file too large. It must run before anything follows an alias. It
 // visits each node only once, so a malicious file costs no more than its text.
 func (l *loader) bounded(root *yaml.Node) bool {
-	seen := map[*yaml.Node]*survey{} // of anchored nodes
+	seen := map[*yaml.Node]*survey{} // the size of each node that has an anchor
 	ok := true
 	var deep, big, long *yaml.Node // the first nodes beyond the limits
 	var visit func(n *yaml.Node) survey
@@ -80,7 +80,7 @@ func (l *loader) bounded(root *yaml.Node) bool {
 	return ok && deep == nil && big == nil && long == nil
 }
 
-// deref returns the node of an alias. bounded has checked that this ends.
+// deref follows aliases to the node that they refer to. Cycles of aliases were rejected earlier.
 func deref(n *yaml.Node) *yaml.Node {
 	for n.Kind == yaml.AliasNode {
 		n = n.Alias
@@ -175,7 +175,7 @@ func placeOf(n *yaml.Node, lines []string) place {
 		case yaml.DoubleQuotedStyle, yaml.SingleQuotedStyle:
 			p.width = quotedWidth(rest)
 		default:
-			// From an anchor or tag before the value to its end; a plain text of several lines fills its first.
+			// Underline from any anchor or tag to the end of the value, but not beyond the first line.
 			value, _, _ := strings.Cut(n.Value, "\n")
 			end := max(strings.Index(rest, value), 0) + len(value)
 			p.width = max(utf8.RuneCountInString(strings.TrimRight(rest[:min(end, len(rest))], " ")), 1)

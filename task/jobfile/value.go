@@ -3,7 +3,6 @@ package jobfile
 import (
 	"fmt"
 	"slices"
-	"strconv"
 
 	yaml "go.yaml.in/yaml/v4"
 
@@ -67,75 +66,52 @@ func (l *loader) value(s *scope, k *key, n *yaml.Node, field string) any {
 	return l.scalar(k, n, v.Value, path, field)
 }
 
+// scalarForm says how to parse one kind of value, and what to tell the user if that fails.
+type scalarForm struct {
+	parse   func(string) (any, bool)
+	fault   string
+	suggest func(string) string
+}
+
+func formOf[T any](parse func(string) (T, bool), fault string, suggest func(string) string) scalarForm {
+	return scalarForm{func(s string) (any, bool) { return parse(s) }, fault, suggest}
+}
+
+var scalarForms = map[kind]scalarForm{
+	kindInt:     formOf(integer, "is not a whole number", suggestNumber),
+	kindShards:  formOf(integer, "is not a whole number", suggestNumber),
+	kindBig:     formOf(bigInteger, "is not a whole number up to 2^53", suggestNumber),
+	kindDecimal: formOf(decimal, "is not a number", suggestNumber),
+	kindBool:    formOf(boolean, "is neither true nor false", suggestBool),
+	kindSpan:    formOf(span, "is not a range of whole numbers", suggestSpan),
+	kindCPU:     formOf(milliCPU, "is not a number of processors", suggestCPU),
+	kindSize:    formOf(megabytes, "is not a size", suggestSize),
+	kindPercent: formOf(percent, "is not a percentage", suggestPercent),
+	kindShare:   formOf(partOrCount, "is neither a percentage nor a count", suggestShare),
+}
+
 // scalar returns the value of a key that is a number, length of time, share or word.
 func (l *loader) scalar(k *key, n *yaml.Node, s, path, field string) any {
 	say := func(what, suggestion string) any {
 		l.faultAt(n, path, fmt.Sprintf("%s %s %s", field, names.Quote(s), what), suggestion)
 		return nil
 	}
+	if form, ok := scalarForms[k.kind]; ok {
+		if v, ok := form.parse(s); ok {
+			return v
+		}
+		return say(form.fault, form.suggest(s))
+	}
 	switch k.kind {
-	case kindInt, kindShards:
-		if v, ok := integer(s); ok {
-			return v
-		}
-		return say("is not a whole number", suggestNumber(s))
-	case kindDecimal:
-		if v, ok := decimal(s); ok {
-			return v
-		}
-		return say("is not a number", suggestNumber(s))
 	case kindLength:
 		v, err := duration.Parse(s)
 		if err == nil {
 			return v
 		}
 		return say(err.Error(), duration.Suggest(s, err))
-	case kindBool:
-		switch s {
-		case "true":
-			return true
-		case "false":
-			return false
-		}
-		return say("is neither true nor false", suggestBool(s))
-	case kindBig:
-		if v, ok := bigInteger(s); ok {
-			return v
-		}
-		return say("is not a whole number up to 2^53", suggestNumber(s))
-	case kindSpan:
-		if v, ok := span(s); ok {
-			return v
-		}
-		return say("is not a range of whole numbers", suggestSpan(s))
-	case kindCPU:
-		if v, ok := milliCPU(s); ok {
-			return v
-		}
-		return say("is not a number of processors", suggestCPU(s))
-	case kindSize:
-		if v, ok := megabytes(s); ok {
-			return v
-		}
-		return say("is not a size", suggestSize(s))
-	case kindPercent:
-		if v, ok := percent(s); ok {
-			return v
-		}
-		if v, ok := integer(s); ok && v <= 100 {
-			return say("is not a percentage", "write "+strconv.Itoa(v)+"%")
-		}
-		return say("is not a percentage", "from 0 to 100%, without a fraction")
-	case kindShare:
-		if v, ok := partOrCount(s); ok {
-			return v
-		}
-		return say("is neither a percentage nor a count", suggestShare(s))
 	case kindWord:
-		for _, w := range k.words {
-			if w == s {
-				return s
-			}
+		if slices.Contains(k.words, s) {
+			return s
 		}
 		if k.name == "version" {
 			return say("is not known here", "this lanjobs reads version 1; a newer one needs a newer lanjobs")

@@ -14,30 +14,22 @@ import (
 
 // scope has the values of one part of the file: the top level or a stage.
 type scope struct {
-	path   string         // "", "stages[1]"
-	name   string         // of a stage
-	values map[string]any // by the path of the key in the scope: "retry.attempts"
+	path   string         // for example "stages[1]"; empty for the top level
+	name   string         // the name of the stage
+	values map[string]any // parsed values by key path, such as "retry.attempts"
 	outer  *scope         // scope from which missing values are inherited
 }
 
 type file struct {
 	top      *scope
-	stages   []*scope // only the top level itself for a file with run or command
-	listings []*scope // those stages for which addListings has added another one
+	stages   []*scope // a file without a list of stages has one: its top level
+	listings []*scope // the stages whose files are listed by an added stage
 }
 
 var notInherited = []string{"shards", "shard_key", "broadcast", "parallelism", "success", "results", "files.from", "run", "command", "name", "needs", "when"}
 
 func (s *scope) inherits(field string) bool {
-	if s.outer == nil {
-		return false
-	}
-	for _, k := range notInherited {
-		if within(field, k) {
-			return false
-		}
-	}
-	return true
+	return s.outer != nil && !slices.ContainsFunc(notInherited, func(k string) bool { return within(field, k) })
 }
 
 // given reports whether a field, or a list or map that contains it, is in this scope.
@@ -50,7 +42,8 @@ func (s *scope) given(field string) bool {
 	return false
 }
 
-// owner returns the path of a field in the file: where it is given, here or at the top level; otherwise where it would be given.
+// owner returns the key path at which a stage's field is set, either in the stage or at the top level. For an unset field it returns the
+// path in the stage.
 func (l *loader) owner(s *scope, field string) string {
 	own := join(s.path, field)
 	if s.inherits(field) && l.places[own] == nil {

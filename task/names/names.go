@@ -1,5 +1,5 @@
-// Package names tells what is wrong with a name that a person typed. It is apart from package task, since the tables of Unicode change with
-// each version of Go, and the ledger must decide alike on every machine.
+// Package names validates names that users type. It is separate from package task because it uses Unicode tables, which change between Go
+// versions, and the ledger must behave the same on every machine.
 package names
 
 import (
@@ -74,7 +74,7 @@ func Clean(host string) string {
 	return name[:min(len(name), task.MaxNameLength)]
 }
 
-// Unfit says what makes a text impossible to hand to a program or to store, "" if nothing does.
+// Unfit returns why a string cannot be stored or passed to a program, or "" if it can.
 func Unfit(s string) string {
 	switch {
 	case strings.ContainsRune(s, 0):
@@ -85,8 +85,7 @@ func Unfit(s string) string {
 	return ""
 }
 
-// HasControl reports whether a text has signs that would move a cursor or hide letters when shown. Line feeds and tabs count
-// only if lines is false.
+// HasControl reports whether s contains control characters. If lines is true, line feeds and tabs are allowed.
 func HasControl(s string, lines bool) bool {
 	return strings.ContainsFunc(s, func(r rune) bool {
 		if lines && (r == '\n' || r == '\t') {
@@ -96,7 +95,7 @@ func HasControl(s string, lines bool) bool {
 	})
 }
 
-// Quote shows a text of the file inside a message: escaped, and not too long.
+// Quote quotes a user's text for an error message and shortens it if it is long.
 func Quote(s string) string {
 	const longest = 60
 	if len(s) > longest {
@@ -111,15 +110,18 @@ func Quote(s string) string {
 
 // Valid reports whether a text is a valid name for a job, stage or queue.
 func Valid(s string) bool {
-	if s == "" || len(s) > task.MaxNameLength || s[0] == '-' {
-		return false
-	}
-	for i := range len(s) {
-		if c := s[i]; c != '-' && (c < '0' || c > '9') && (c < 'a' || c > 'z') {
-			return false
-		}
-	}
-	return true
+	return len(s) <= task.MaxNameLength && madeOf(s, lower+digits, "-")
+}
+
+const (
+	digits  = "0123456789"
+	lower   = "abcdefghijklmnopqrstuvwxyz"
+	letters = lower + "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
+)
+
+// madeOf reports whether s starts with one of the characters in first, and continues with characters from first and later.
+func madeOf(s, first, later string) bool {
+	return s != "" && strings.Contains(first, s[:1]) && strings.Trim(s, first+later) == ""
 }
 
 // Suggest proposes a valid name similar to a text, or else describes valid names.
@@ -130,12 +132,10 @@ func Suggest(s string) string {
 		switch {
 		case r >= 'a' && r <= 'z' || r >= '0' && r <= '9':
 			b.WriteRune(r)
-		case r < utf8.RuneSelf && r > ' ':
-			b.WriteByte('-')
-		case r == ' ':
+		case r < utf8.RuneSelf && r >= ' ':
 			b.WriteByte('-')
 		default:
-			return how // a letter that has no plain form: any guess would be wrong
+			return how // do not guess a replacement for a non-ASCII letter
 		}
 	}
 	name := strings.Trim(b.String(), "-")
@@ -147,17 +147,7 @@ func Suggest(s string) string {
 
 // ValidLabel reports whether a text is a valid name for a label of a job or machine.
 func ValidLabel(s string) bool {
-	if s == "" || len(s) > task.MaxNameLength {
-		return false
-	}
-	for i := range len(s) {
-		c := s[i]
-		letter := c >= '0' && c <= '9' || c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z'
-		if !letter && (i == 0 || !strings.ContainsRune("-_./", rune(c))) {
-			return false
-		}
-	}
-	return true
+	return len(s) <= task.MaxNameLength && madeOf(s, letters+digits, "-_./")
 }
 
 // IsAbsolute reports whether a path is absolute on some system; the machine that runs it may be of another kind than this one.
@@ -181,17 +171,8 @@ func DidYouMean(words []string, word string) string {
 
 // ValidOutput reports whether a task can register an output with this name.
 func ValidOutput(s string) bool {
-	return s != "" && len(s) <= task.MaxNameLength && !strings.ContainsFunc(s, func(r rune) bool {
-		return (r < '0' || r > '9') && (r < 'a' || r > 'z') && (r < 'A' || r > 'Z') && !strings.ContainsRune("_-.", r)
-	})
+	return len(s) <= task.MaxNameLength && madeOf(s, letters+digits+"_-.", "")
 }
 
 // ValidVariable reports whether shells accept a text as the name of a variable.
-func ValidVariable(s string) bool {
-	for i, r := range s {
-		if r != '_' && (r < 'A' || r > 'Z') && (r < 'a' || r > 'z') && (i == 0 || r < '0' || r > '9') {
-			return false
-		}
-	}
-	return s != ""
-}
+func ValidVariable(s string) bool { return madeOf(s, letters+"_", digits) }

@@ -14,12 +14,12 @@ type Occurrence struct {
 	Nominal string `json:"nominal"`
 	// Planned is its time by the calendar, without jitter. Tasks get it as LANJOBS_SCHEDULED_FOR. Later occurrences have later times.
 	Planned time.Time `json:"planned"`
-	// Due is when to fire it: Planned plus jitter. It is before the Planned of the next occurrence.
+	// Due is when the run starts: Planned plus jitter. It is always before the next run's planned time.
 	Due time.Time `json:"due"`
 }
 
-// Calendar returns the occurrences of a schedule. It never changes, so any number of goroutines may use it. No method needs more work than
-// to search nine years month by month.
+// Calendar computes the run times of a schedule. It is immutable and safe for concurrent use. Searches look at most nine years ahead or
+// back.
 type Calendar struct {
 	compiled
 	spec  Spec
@@ -33,10 +33,8 @@ const (
 	maxWall = 253000000000 // 9987
 )
 
-// Compile returns the Calendar of a stored Spec. id is that of the schedule, start the wall time at which it was created; both come from
-// replicated state. cron and every have no occurrence up to start, and every counts from it in whole seconds. The error is a *task.Problem
-// with all faults (ErrInvalid). For a Spec that passed Check it can only be a time zone that this machine does not know. An `at` in the
-// past is no fault here.
+// Compile returns the Calendar of a stored schedule with the given id and creation time. Runs of cron and every begin after start. The error
+// is a *task.Problem. If spec has passed Check, the only possible error is a time zone that this machine does not know.
 func Compile(spec Spec, id string, start time.Time) (*Calendar, error) {
 	c := &Calendar{compiled: compile(&spec), spec: spec, id: id, start: start.Truncate(time.Second)}
 	if len(c.faults) > 0 {
@@ -94,8 +92,8 @@ func (c *Calendar) Before(o Occurrence) (Occurrence, bool) {
 	return c.delayed(o), true
 }
 
-// Done reports whether an occurrence has fired already although it is later than the last one that is stored. It returns the period around
-// planned, both ends included, in which no occurrence must fire again.
+// Done reports whether the run planned for a time has already fired, which can happen after the clock was set back. It also returns the
+// inclusive period around that time in which all runs have fired.
 type Done func(planned time.Time) (from, to time.Time, done bool)
 
 // Upcoming returns the same as Follow, but skips the occurrences that are done.
@@ -115,7 +113,7 @@ func (c *Calendar) Upcoming(last Occurrence, done Done) (Occurrence, bool) {
 // it returns the first one of the schedule. If last has no Nominal, only the times are compared. It ignores last.Due.
 func (c *Calendar) Follow(last Occurrence) (Occurrence, bool) {
 	o, ok := c.ahead(last.Planned)
-	// Each round advances by at least one minute of local time. Local times differ from UTC by less than maxShift, so this is enough.
+	// The loop is bounded: each round advances at least one minute, and no time zone shifts by more than maxShift.
 	for range 2 * maxShift / 60 {
 		if !ok {
 			break
@@ -128,8 +126,8 @@ func (c *Calendar) Follow(last Occurrence) (Occurrence, bool) {
 	return Occurrence{}, false
 }
 
-// follows reports whether an occurrence is later than another in both time and name. These can disagree if another machine with other time
-// zone data decided about last. Then the same local time must not fire again at its new time.
+// follows reports whether o comes after last, both in absolute and in local time. The two can disagree if an earlier leader had different
+// time zone data. Checking both keeps one local time from firing twice.
 func (c *Calendar) follows(o, last Occurrence) bool {
 	if !o.Planned.After(last.Planned) {
 		return false
@@ -142,7 +140,7 @@ func (c *Calendar) follows(o, last Occurrence) bool {
 	}
 	local, zone, _ := strings.Cut(o.Nominal, "[")
 	lastLocal, lastZone, _ := strings.Cut(last.Nominal, "[")
-	return zone != lastZone || len(local) != len(lastLocal) || local > lastLocal // a name of another length comes from another Spec
+	return zone != lastZone || len(local) != len(lastLocal) || local > lastLocal // names of different length mean that the schedule was changed
 }
 
 func (c *Calendar) nextDelayed(after time.Time) (Occurrence, bool) {

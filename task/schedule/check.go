@@ -1,6 +1,7 @@
 package schedule
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -47,7 +48,7 @@ type compiled struct {
 	cron    cron
 	zone    *time.Location
 	at      time.Time // time of a one-off schedule
-	nominal string    // name of its occurrence
+	nominal string    // the unique name of the one-off run
 	faults  []task.Fault
 }
 
@@ -86,11 +87,7 @@ func (c *compiled) times(spec *Spec) {
 	}
 	if spec.At != "" {
 		given, c.kind = append(given, "at"), kindAt
-		zone := c.zone
-		if zone == nil {
-			zone = time.UTC
-		}
-		c.at, c.nominal = parseAt(spec.At, zone, c.say("at"))
+		c.at, c.nominal = parseAt(spec.At, cmp.Or(c.zone, time.UTC), c.say("at"))
 	}
 	switch len(given) {
 	case 0:

@@ -92,7 +92,7 @@ func TestExpressionsThatAreRefused(t *testing.T) {
 	}
 }
 
-func TestExpressionsThatAreTaken(t *testing.T) {
+func TestExpressionsThatAreAccepted(t *testing.T) {
 	for expr, want := range map[string]string{
 		"0 3 * * *": "0 3 * * *", "@daily": "0 0 * * *", "@Hourly": "0 * * * *", "@weekly": "0 0 * * 0", " @monthly ": "0 0 1 * *", "@yearly": "0 0 1 1 *",
 		"0 0 * * 7": "0 0 * * 0", "0 0 * * SUN": "0 0 * * 0", "0 0 * * fri-sun": "0 0 * * 0,5-6", "0 0 * * 5-7": "0 0 * * 0,5-6", "0 0 * * 7-2": "0 0 * * 0-2",
@@ -154,7 +154,7 @@ func TestOtherFaults(t *testing.T) {
 }
 
 // A year in which 29 February is more than five years away.
-func TestFiveYears(t *testing.T) {
+func TestCronMustFireWithinFiveYears(t *testing.T) {
 	spec := Default()
 	spec.Cron = "0 0 29 2 *"
 	if f := Check(&spec, day0); f != nil {

@@ -1,9 +1,13 @@
 package schedule
 
-import "math/bits"
+import (
+	"math/bits"
+	"strings"
+	"time"
+)
 
-// label is a local date and time: the seconds since 1970-01-01 00:00 in a calendar without time zones. The label of a Unix time is that
-// time plus the offset of the zone. When clocks change, a label can belong to no Unix time or to several.
+// label is a local date and time, in seconds since 1970-01-01 00:00 local time. Around a daylight saving change, a local time can occur
+// twice or not at all.
 type label int64
 
 const (
@@ -13,32 +17,14 @@ const (
 	horizon = 9 * yearSeconds
 )
 
-// civil converts a day number (0 = 1970-01-01) of the Gregorian calendar into year, month and day of the month.
-func civil(day int64) (year int64, month, dom int) {
-	z := day + 719468 // days since 0000-03-01; years start in March here, so that 29 February is their last day
-	era := floorDiv(z, 146097)
-	d := z - era*146097
-	y := (d - d/1460 + d/36524 - d/146096) / 365
-	d -= 365*y + y/4 - y/100
-	m := (5*d + 2) / 153
-	dom = int(d-(153*m+2)/5) + 1
-	month = int(m) + 3
-	year = y + era*400
-	if month > 12 {
-		month, year = month-12, year+1
-	}
-	return year, month, dom
+// date returns the date of a day number. Day 0 is 1970-01-01.
+func date(day int64) (year int, month time.Month, dom int) {
+	return time.Unix(day*daySeconds, 0).UTC().Date()
 }
 
-// dayNumber is the inverse of civil.
-func dayNumber(year int64, month, dom int) int64 {
-	if month <= 2 {
-		year, month = year-1, month+12
-	}
-	era := floorDiv(year, 400)
-	y := year - era*400
-	d := int64((153*(month-3)+2)/5 + dom - 1)
-	return era*146097 + y*365 + y/4 - y/100 + d - 719468
+// firstDay returns the day number of the first day of a month.
+func firstDay(year int, month time.Month) int64 {
+	return time.Date(year, month, 1, 0, 0, 0, 0, time.UTC).Unix() / daySeconds
 }
 
 func floorDiv(a, b int64) int64 {
@@ -52,22 +38,7 @@ func floorDiv(a, b int64) int64 {
 // String returns for example 2026-10-25T02:30, with seconds only if they are not 0. The strings sort by time, because all years have four
 // digits.
 func (l label) String() string {
-	day := floorDiv(int64(l), daySeconds)
-	s := int64(l) - day*daySeconds
-	y, m, d := civil(day)
-	out := make([]byte, 0, 20)
-	pair := func(sign byte, n int64) {
-		out = append(out, sign, byte('0'+n/10%10), byte('0'+n%10))
-	}
-	out = append(out, byte('0'+y/1000%10), byte('0'+y/100%10), byte('0'+y/10%10), byte('0'+y%10))
-	pair('-', int64(m))
-	pair('-', int64(d))
-	pair('T', s/3600)
-	pair(':', s/60%60)
-	if s%60 != 0 {
-		pair(':', s%60)
-	}
-	return string(out)
+	return strings.TrimSuffix(time.Unix(int64(l), 0).UTC().Format("2006-01-02T15:04:05"), ":00")
 }
 
 // next returns the first local time in [from, until) that matches the cron expression.
@@ -76,9 +47,9 @@ func (c *cron) next(from, until label) (label, bool) {
 	day := floorDiv(int64(from), daySeconds)
 	minute := (int64(from) - day*daySeconds) / 60
 	for label(day*daySeconds) < until {
-		year, month, dom := civil(day)
+		year, month, dom := date(day)
 		if c.month>>month&1 == 0 {
-			day, minute = dayNumber(year, month+1, 1), 0
+			day, minute = firstDay(year, month+1), 0
 			continue
 		}
 		if c.fitsDay(day, dom) {
@@ -97,9 +68,9 @@ func (c *cron) prev(upTo, from label) (label, bool) {
 	day := floorDiv(int64(upTo), daySeconds)
 	minute := (int64(upTo) - day*daySeconds) / 60
 	for label((day+1)*daySeconds) > from {
-		year, month, dom := civil(day)
+		year, month, dom := date(day)
 		if c.month>>month&1 == 0 {
-			day, minute = dayNumber(year, month, 1)-1, 1439
+			day, minute = firstDay(year, month)-1, 1439
 			continue
 		}
 		if c.fitsDay(day, dom) {

@@ -1,11 +1,13 @@
 package schedule
 
 import (
+	"cmp"
 	"fmt"
-	"math/bits"
 	"slices"
 	"strconv"
 	"strings"
+
+	"lanjobs/task"
 )
 
 // cron is a parsed cron expression. Each field is a set of values, one bit for each value.
@@ -24,8 +26,8 @@ var (
 	allWeekdays = fields[4].all()
 )
 
-// runsOn reports whether the schedule runs in every hour. Such a schedule does not catch up on runs that a daylight saving change skips.
-func (c *cron) runsOn() bool { return c.hour == allHours }
+// everyHour reports whether the schedule runs in every hour. Such a schedule does not catch up on runs that a daylight saving change skips.
+func (c *cron) everyHour() bool { return c.hour == allHours }
 
 // once reports whether the schedule fires only once at a local time that repeats when daylight saving time ends.
 func (c *cron) once() bool { return c.hour != allHours && !c.rhythm }
@@ -80,10 +82,7 @@ func expandMacro(text string, say func(message, suggestion string)) (string, boo
 	if strings.HasPrefix(upper, "TZ=") || strings.HasPrefix(upper, "CRON_TZ=") {
 		_, zone, _ := strings.Cut(text, "=")
 		zone, rest, _ := strings.Cut(zone, " ")
-		if zone == "" {
-			zone = "Europe/Berlin"
-		}
-		suggestion := "write  timezone: " + zone
+		suggestion := "write timezone: " + cmp.Or(zone, "Europe/Berlin")
 		if rest = strings.TrimSpace(rest); rest != "" {
 			suggestion += fmt.Sprintf("  and  cron: %q", rest)
 		}
@@ -148,7 +147,7 @@ type field struct {
 	name      string
 	low, high int
 	top       int      // highest value that is accepted; 7 for weekdays
-	names     []string // names[i] = low + i
+	names     []string // names for the values, starting with the lowest
 	wrap      int      // 7 for weekdays, where a range can end on Sunday (fri-sun); else 0
 }
 
@@ -206,9 +205,9 @@ func (f *field) item(item string, say func(message, suggestion string)) uint64 {
 				return 0
 			}
 			if high == 0 && low > 0 && f.wrap != 0 {
-				high = f.wrap // fri-sun
+				high = f.wrap // a range that ends on Sunday, such as fri-sun
 			} else if low == f.wrap && high < low {
-				low = 0 // 7-2
+				low = 0 // a range that starts with Sunday as 7, such as 7-2
 			}
 		}
 	}
@@ -324,16 +323,5 @@ func (f *field) format(set uint64, rhythm bool) string {
 	if rhythm { // written as */n, so there are at least two values
 		return "*/" + strconv.Itoa(values[1]-values[0])
 	}
-	var out []string
-	for rest := set; rest != 0; {
-		low := bits.TrailingZeros64(rest)
-		high := low + bits.TrailingZeros64(^(rest >> low)) - 1
-		rest &^= span(low, high, 1)
-		text := strconv.Itoa(low)
-		if high > low {
-			text += "-" + strconv.Itoa(high)
-		}
-		out = append(out, text)
-	}
-	return strings.Join(out, ",")
+	return task.FormatRanges(values)
 }

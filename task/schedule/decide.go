@@ -22,8 +22,7 @@ type Decision struct {
 	// Dropped counts the missed ones that will never fire. The rest of Missed is in Fire.
 	Missed, Expired, Dropped int
 	More                     bool // more than MaxCount occurrences were missed, so the counts are too low
-	// Last is the last occurrence that is decided. The caller stores it together with the firing. If nothing is due, it is the one that the
-	// caller passed.
+	// Last is the latest run that was fired or dropped. The caller must store it atomically with the runs in Fire.
 	Last Occurrence
 	// Next is the first occurrence after Last; it is zero if there is none or the schedule is paused.
 	Next Occurrence
@@ -67,7 +66,7 @@ func (c *Calendar) Decide(last Occurrence, now time.Time, done Done) Decision {
 		return d
 	}
 	var due []Occurrence // occurrences that are due, the latest first
-	newer := false       // a later occurrence than all in due has fired
+	newer := false       // whether a run has already fired that is later than all runs in due
 	for o, ok := c.Prev(now); ok && c.follows(o, last); o, ok = c.Before(o) {
 		if done != nil {
 			if from, _, yes := done(o.Planned); yes {

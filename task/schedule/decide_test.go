@@ -23,7 +23,7 @@ func compiledSpec(t testing.TB, start time.Time, change func(*Spec)) *Calendar {
 var day0 = utc("2026-11-29 12:00")
 
 // A schedule runs every 5 s, everything off for 12 minutes. Then 0, 1 or 100 runs, and the normal rhythm again.
-func TestAfterABreak(t *testing.T) {
+func TestMissedRunsAfterAnOutage(t *testing.T) {
 	for _, tt := range []struct {
 		policy                         task.Missed
 		every                          task.Millis

@@ -59,8 +59,8 @@ func (c *cron) inWords(zone string) string {
 	if often, all := c.oftenInWords(); often != "" {
 		switch {
 		case all && days == "every day":
-			if c.runsOn() {
-				return often // the same in all zones
+			if c.everyHour() {
+				return often // the time zone makes no difference
 			}
 			return often + " " + zone
 		case days == "every day":
@@ -71,8 +71,8 @@ func (c *cron) inWords(zone string) string {
 	return days + " at " + c.timesInWords() + " " + zone
 }
 
-// oftenInWords returns for example "every 15 minutes", or "" for a schedule with certain times of day. all means that it runs in all hours
-// of the day.
+// oftenInWords describes a schedule's interval, such as "every 15 minutes". It returns "" for fixed times of day. The result all reports
+// whether the schedule runs around the clock.
 func (c *cron) oftenInWords() (words string, all bool) {
 	step := stride(c.minute, 60)
 	hours := stride(c.hour, 24)
@@ -189,13 +189,9 @@ func inWords(m task.Millis) string {
 	for _, u := range []struct {
 		size task.Millis
 		name string
-	}{{task.Day, "days"}, {task.Hour, "hours"}, {task.Minute, "minutes"}, {task.Second, "seconds"}} {
+	}{{task.Day, "day"}, {task.Hour, "hour"}, {task.Minute, "minute"}, {task.Second, "second"}} {
 		if n := m / u.size; n > 0 && m%u.size == 0 {
-			words := fmt.Sprintf("%d %s", n, u.name)
-			if n == 1 {
-				words = strings.TrimSuffix(words, "s")
-			}
-			return words
+			return task.Count(int(n), u.name)
 		}
 	}
 	return duration.Format(m)

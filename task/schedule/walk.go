@@ -36,7 +36,7 @@ func periodAt(zone *time.Location, moment int64) period {
 }
 
 func (p period) first() label            { return label(p.start + p.offset) }
-func (p period) last() label             { return label(p.end + p.offset) } // exclusive
+func (p period) last() label             { return label(p.end + p.offset) } // the first local time after the period
 func (p period) label(m int64) label     { return label(m + p.offset) }
 func (p period) moment(l label) int64    { return int64(l) - p.offset }
 func (p period) hasStart() bool          { return p.start > minTime }
@@ -58,10 +58,10 @@ func nextCron(c *cron, zone *time.Location, from int64) (int64, label, bool) {
 	p := periodAt(zone, from)
 	high := label(minTime)
 	if p.hasStart() && p.startsNear(from) {
-		high = reached(zone, p) // otherwise all further labels are later than those before p
+		high = reached(zone, p) // local times can repeat only shortly after a change of offset
 	}
 	for limit := from + horizon; ; {
-		if p.hasStart() && p.after(from) && p.first() > high && !c.runsOn() {
+		if p.hasStart() && p.after(from) && p.first() > high && !c.everyHour() {
 			if l, ok := c.prev(p.first(), high); ok {
 				return p.start, l, true
 			}
@@ -99,7 +99,7 @@ func prevCron(c *cron, zone *time.Location, upTo int64) (int64, label, bool) {
 		if !p.hasStart() {
 			break
 		}
-		if p.first() > high && !c.runsOn() {
+		if p.first() > high && !c.everyHour() {
 			if l, ok := c.prev(p.first(), high); ok {
 				return p.start, l, true
 			}

@@ -10,8 +10,8 @@ import (
 	"lanjobs/task"
 )
 
-// zoneList has the names of the zones that are built in, one a line. It is there for their spelling (a Mac would take
-// europe/berlin, no other machine would) and for suggestions; a zone that is not in it may still be on the machine.
+// zoneList has the names of the built-in time zones, one per line. It is used for suggestions and to check spelling, because only macOS
+// accepts europe/berlin. A machine may know further zones.
 //
 //go:embed zones.txt
 var zoneList string

@@ -63,9 +63,8 @@ func Composed(names []string) []string {
 // Delay is how long NFS and SMB may claim that a new file does not exist.
 const Delay = time.Minute
 
-// Await waits until files that another machine has written to a network share can be seen here, for at most Delay in all. It returns those
-// that are still missing. values may be any texts: Await waits only for absolute paths on a share. For a relative name it only reads the
-// folder again, because the name may as well be a number or a word.
+// Await waits up to Delay for files that another machine wrote to a network share to become visible here, and returns those still missing.
+// It waits only for values that are absolute paths on a share. Other values need not be file names at all.
 func Await(ctx context.Context, clock task.Clock, values []string) []string {
 	return await(ctx, clock, values, func(dir string) bool { return IsNetwork(MountOf(dir).System) })
 }
@@ -89,10 +88,7 @@ func await(ctx context.Context, clock task.Clock, values []string, onShare func(
 			}
 			return !shared[dir] || !filepath.IsAbs(name) || !missing(name)
 		})
-		if len(values) == 0 || clock.Awake() >= end {
-			return values
-		}
-		if !bell.Sleep(ctx, clock, time.Second) {
+		if len(values) == 0 || clock.Awake() >= end || !bell.Sleep(ctx, clock, time.Second) {
 			return values
 		}
 	}

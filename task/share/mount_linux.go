@@ -6,11 +6,11 @@ import (
 )
 
 func mountOf(dir string) Mount {
-	text, _ := os.ReadFile("/proc/self/mountinfo") // without it nothing is known
+	text, _ := os.ReadFile("/proc/self/mountinfo") // if it cannot be read, the mount is unknown
 	return mountIn(string(text), dir)
 }
 
-// mountIn returns the last mount on the longest way to a folder. A line of table is "… … … root point options … - type source options".
+// mountIn returns the innermost mount that contains dir. table has the format of /proc/self/mountinfo.
 func mountIn(table, dir string) (m Mount) {
 	for line := range strings.Lines(table) {
 		before, after, ok := strings.Cut(line, " - ")

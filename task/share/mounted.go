@@ -26,7 +26,7 @@ func Mounted(dir string) error {
 	return mounted(dir, mountOf(dir), plannedMounts(string(text)), errors.Is(peek(dir), io.EOF))
 }
 
-// mounted judges a folder that is on the file system m now. planned are the mount points in fstab.
+// mounted returns an error if dir, which is now on file system m, looks like an unmounted share. planned lists the mount points in fstab.
 func mounted(dir string, m Mount, planned []string, empty bool) error {
 	if m.Point == "" {
 		return nil

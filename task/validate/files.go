@@ -14,10 +14,7 @@ import (
 // allFiles checks the files of the whole job.
 func (c *checker) allFiles(spec *task.Spec) {
 	c.files("files", spec.Files)
-	all := slices.Clone(spec.Files)
-	for i := range spec.Stages {
-		all = append(append(all, spec.Stages[i].Files...), spec.Stages[i].ItemFiles...)
-	}
+	all := spec.AllFiles()
 	inside := 0
 	for _, f := range all {
 		inside += len(f.Data)
@@ -49,7 +46,7 @@ func (c *checker) files(field string, files []task.File) {
 	}
 }
 
-// travel checks what a stage says about files that it gets and leaves.
+// travel checks a stage's input files and result patterns.
 func (c *checker) travel(spec *task.Spec, i int) {
 	s := &spec.Stages[i]
 	c.files("files", s.Files)

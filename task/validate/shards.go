@@ -81,7 +81,7 @@ func (c *checker) weights(s *task.StageSpec, open bool) {
 	for i, w := range s.Weights {
 		if w < 1 || w > task.MaxWeight {
 			c.fault(fmt.Sprintf("shards.weights %d is not from 1 to %d", w, task.MaxWeight), "", fmt.Sprintf("shards.weights[%d]", i))
-			return // one is enough: there may be a million
+			return // report only the first bad weight, since there may be a million
 		}
 	}
 }
@@ -98,7 +98,8 @@ func (c *checker) from(stages []task.StageSpec, i int) {
 	}
 }
 
-// earlier checks that the stage from which stage i takes something exists and ends first. If value is only its name, it must leave results.
+// earlier checks that the stage from which stage i takes files or items exists and ends first. If stage i takes its result files, it must
+// have some.
 func (c *checker) earlier(stages []task.StageSpec, i int, field, value, stage string) {
 	what := field + " " + names.Quote(value)
 	switch index := slices.IndexFunc(stages, func(s task.StageSpec) bool { return s.Name == stage }); {
@@ -183,7 +184,7 @@ func (c *checker) shardKey(spec *task.Spec, i int) {
 	}
 }
 
-// leftover returns text that looks like a variable of another kind: $NAME, or ${ without an end; "" if there is none.
+// leftover returns a malformed variable reference in key, such as $NAME or an unclosed ${. It returns "" if there is none.
 func leftover(key string) string {
 	rest := key
 	for _, name := range task.VarsIn(key) {

@@ -11,8 +11,7 @@ import (
 	"lanjobs/task/names"
 )
 
-// maxArgument is the longest argument or variable that Linux passes to a program, without its end mark. With a longer one each start would
-// fail.
+// maxArgument is the longest argument or environment variable that Linux can pass to a program, not counting the final NUL.
 const maxArgument = 128<<10 - 1
 
 const (

@@ -1,7 +1,6 @@
 // Package validate has the rules for every job, wherever it comes from: a job file, another member or a client.
 //
-// A member checks each job before it reaches the ledger. An entry that a member cannot apply would stop all members, and again at each
-// start.
+// A member validates each job before proposing it to the ledger. An invalid entry could otherwise crash every member, also after a restart.
 package validate
 
 import (
@@ -19,20 +18,20 @@ import (
 // Limits that only these rules use.
 const (
 	minRetain      = task.Minute
-	minPatience    = task.Second // of deadline, start_within and stall_timeout; a shorter one has probably the wrong unit
+	minPatience    = task.Second // minimum for deadline, start_within and stall_timeout; a shorter value probably has the wrong unit
 	minWindow      = task.Minute
 	maxWindow      = 90 * task.Day
 	maxLabels      = 64
 	maxLabelValue  = 255
 	MaxKey         = 255
 	maxDescription = 4 << 10
-	maxFaults      = 100 // in one answer; people fix the first ones and try again
+	maxFaults      = 100 // errors reported at once; users fix the first ones and try again
 )
 
 // Fault is a rule that a Spec breaks.
 type Fault struct {
 	Stage      int      // -1 = the whole job
-	Fields     []string // fields of the rule; the first one is probably wrong
+	Fields     []string // the fields that the rule involves, the most likely cause first
 	Message    string
 	Suggestion string
 }
@@ -138,7 +137,7 @@ func (c *checker) job(spec *task.Spec) {
 	if !names.Valid(spec.Queue) {
 		c.fault(fmt.Sprintf("queue name %s %s", names.Quote(spec.Queue), names.Fault(spec.Queue)), names.Suggest(spec.Queue), "queue")
 	}
-	if spec.Notify != "" && !names.Valid(spec.Notify) { // not quoted: it may be a secret URL
+	if spec.Notify != "" && !names.Valid(spec.Notify) { // the error omits the value, which may be a secret URL
 		c.fault("notify must be the name of a channel", "give the URL a name: lanjobs alerts channel add phone URL; then write  notify: phone", "notify")
 	}
 	c.between("priority", spec.Priority, 0, 100)
@@ -175,7 +174,7 @@ func (c *checker) size(spec *task.Spec) {
 	if len(spec.Source) > task.MaxJobFileBytes {
 		c.fault(fmt.Sprintf("the source is larger than %d KiB", task.MaxJobFileBytes>>10), "", "source")
 	}
-	if n := textOf(spec); n > task.MaxSpecBytes { // before making JSON, because each stage repeats inherited lists
+	if n := textOf(spec); n > task.MaxSpecBytes { // check before encoding, because inherited lists can make the JSON huge
 		c.fault(fmt.Sprintf("the job has %d KiB of text with its lists, more than %d", n>>10, task.MaxSpecBytes>>10), "fewer or shorter shard items, or less env at the top level", "source")
 		return
 	}
@@ -188,7 +187,7 @@ func (c *checker) size(spec *task.Spec) {
 	}
 }
 
-// textOf returns the size of the lists that a job file can multiply.
+// textOf returns the total size of the scripts, arguments, items and variables of all stages.
 func textOf(spec *task.Spec) (n int) {
 	texts := func(list []string) {
 		for _, t := range list {

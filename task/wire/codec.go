@@ -10,7 +10,7 @@ import (
 	"lanjobs/task"
 )
 
-// ErrDamaged is the error of data that ends early or has a wrong length in it.
+// ErrDamaged means that encoded data is truncated or contains a wrong length.
 var ErrDamaged = errors.New("data ends early or a length is wrong")
 
 // Codec writes fields to the end of Data or, if Reading is set, reads them from its beginning. The zero value is ready to write. Encoding
@@ -200,7 +200,7 @@ func (c *Codec) Record(fields func()) {
 		body := c.take(c.uvarint())
 		rest := c.Data
 		c.Data = body
-		if len(body) == 0 { // not even one field
+		if len(body) == 0 { // every record has at least one field
 			c.Fail()
 		}
 		if c.Err == nil {

@@ -6,8 +6,8 @@ import (
 	"lanjobs/task"
 )
 
-// The lists that a busy worker and its leader exchange thousands of times a second. Inside a MessagePack message, which names every field,
-// they have the form of this package.
+// A busy worker and its leader exchange these lists thousands of times a second. They use this package's compact encoding even inside
+// MessagePack messages, which would otherwise repeat every field name.
 
 type Assignments []task.Assignment
 
