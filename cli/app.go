@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"io"
 	"slices"
 	"strings"
 
@@ -18,10 +17,10 @@ import (
 	"lanjobs/cli/machines"
 )
 
-// runFunc runs a command whose command line was read. Tests replace it.
+// runFunc runs a parsed command. Tests replace it.
 type runFunc func(ctx context.Context, c *command.Call) error
 
-// dispatch has urfave/cli run the command that the words of a command line name.
+// dispatch parses a command line with urfave/cli and runs the command.
 func dispatch(ctx context.Context, w *command.World, words []string, do runFunc) error {
 	if len(words) > 0 && words[0] == "--version" {
 		return write(w, "lanjobs "+w.Host.Version+"\n")
@@ -51,8 +50,8 @@ func dispatch(ctx context.Context, w *command.World, words []string, do runFunc)
 	return app.RunContext(ctx, append(strings.Fields(path), sorted...))
 }
 
-// find returns the command or group that words name, its path, and the other words. Common flags may stand between the names. --data-dir and
-// --cluster are left out there if the command does not have them, so that they can be part of an alias.
+// find returns the command or group that a command line names, its full name, and the remaining words. Common flags may come before the
+// command's name. In that position, --data-dir and --cluster are ignored by commands that lack them, so that a shell alias can set them.
 func find(words []string) (cmd *command.Command, path string, rest []string) {
 	cmd, path = tree(), "lanjobs"
 	common := command.CommonFlags(^command.Takes(0))
@@ -80,7 +79,7 @@ func find(words []string) (cmd *command.Command, path string, rest []string) {
 	return cmd, path, append(rest, words...)
 }
 
-// parser returns a command as urfave/cli runs it. Of the commands in it, it has those that names lead through, and all below them.
+// parser converts a command to a urfave/cli command. It converts only the subcommands on the path that names gives, and those below them.
 func parser(w *command.World, cmd *command.Command, path string, names []string, do runFunc) *urfave.Command {
 	p := &urfave.Command{Name: cmd.Name, HideHelp: true}
 	for _, f := range cmd.AllFlags() {
@@ -111,12 +110,9 @@ func parser(w *command.World, cmd *command.Command, path string, names []string,
 	return p
 }
 
-func write(w *command.World, text string) error {
-	_, err := io.WriteString(w.Screen.Stdout, w.Screen.Out().Text(text))
-	return err
-}
+func write(w *command.World, text string) error { return w.Screen.Write(w.Screen.Out().Text(text)) }
 
-// tree is every command there is. Help, completion and the parser are made from it.
+// tree returns all commands. Help, shell completion and the parser are generated from it.
 func tree() *command.Command {
 	return &command.Command{
 		Name: "lanjobs", Short: "run jobs on the machines of a small network",
@@ -125,7 +121,7 @@ func tree() *command.Command {
 	}
 }
 
-// sections are the headings of the program's help, with the commands in the order in which a person meets them.
+// sections groups the commands in the main help, in the order in which a new user needs them.
 var sections = []struct {
 	title string
 	names []string

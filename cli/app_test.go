@@ -51,7 +51,10 @@ func sample(f command.Flag) (text string, value any) {
 	case []string:
 		return "a=1,2", []string{"a=1,2"}
 	}
-	text = cmp.Or(map[string]string{"output": "json", "color": "never", "selector": "a=b", "require": "a=b"}[f.Name], "some text")
+	if f.Choices != nil {
+		return f.Choices[1], f.Choices[1]
+	}
+	text = cmp.Or(map[string]string{"selector": "a=b", "require": "a=b"}[f.Name], "some text")
 	return text, text
 }
 

@@ -20,7 +20,6 @@ import (
 	"lanjobs/cli/reach"
 	"lanjobs/cli/screen"
 	"lanjobs/cli/service"
-	"lanjobs/cli/system"
 	"lanjobs/node/joining"
 	"lanjobs/node/local"
 	"lanjobs/task"
@@ -110,15 +109,16 @@ func newBench(t *testing.T) *bench {
 		Screen: screen.Screen{Stdout: b.out, Stderr: b.err, Size: func() (int, int) { return 0, 0 }, Getenv: env, GOOS: "linux"},
 		Input:  command.Input{Stdin: strings.NewReader(""), Dir: dir},
 		Machine: reach.Machine{
-			GOOS: "linux", User: "anna", Getenv: env,
+			ConfigDir: func() (string, error) { return "", os.ErrNotExist },
+			GOOS:      "linux", User: "anna", Getenv: env,
 			Root:    func() bool { return b.root },
 			DataDir: func() string { return b.w.Host.Nodes.Config().DataDir },
 			Nodes:   func() []local.Node { return b.local },
 			Socket:  func(string) http.RoundTripper { return b },
 		},
 	}
-	b.w.Host = host.Host{Again: context.Background(),
-		Exe: "/usr/bin/lanjobs", Version: "1.4.0", Launch: b.launch, Lock: system.LockFile,
+	b.w.Host = host.Host{Abort: context.Background(),
+		Exe: "/usr/bin/lanjobs", Version: "1.4.0", Launch: b.launch,
 		Services: host.Services{
 			Manager: func(user bool) (service.Manager, error) {
 				if b.services == nil {

@@ -97,7 +97,7 @@ func TestNodeDoesNotStart(t *testing.T) {
 		b.w.Host.Launch = func(string, []string, string) (<-chan error, error) { return make(chan error), nil }
 		start := time.Now()
 		b.expect(exit.Bad, "submit", "job.yaml")
-		if took := time.Since(start); took > host.StartPatience+time.Second {
+		if took := time.Since(start); took > host.StartTimeout+time.Second {
 			t.Errorf("waited %s", took)
 		}
 	})

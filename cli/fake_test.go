@@ -21,34 +21,34 @@ import (
 
 // fakeAPI is the API of a cluster. Tests set its state. It schedules nothing.
 type fakeAPI struct {
-	process   transport.ProcessView
-	doctors   []*task.DoctorView
-	t         *testing.T
-	mu        sync.Mutex
-	view      task.ClusterView
-	jobs      []*fakeJob
-	events    []task.Event
-	tokens    []transport.TokenView
-	waiting   []transport.PairingView
-	approved  []transport.PairDecision
-	refused   int
-	live      bool // streams of events go on; each line means that a job has changed
-	why       []transport.WhyView
-	schedules []task.ScheduleView
-	specs     map[string]task.Spec // of schedules
-	queues    []task.QueueView
-	dead      []task.DeadGroup
-	note      string          // of the next submits
-	leader    bool            // false: everything but a stale status answers no_leader
-	refuse    *task.Problem   // every write answers this
-	outages   int             // that many requests from now answer no_leader
-	requests  []fakeRequest   // all of them
-	onSubmit  func(*fakeJob)  // what the cluster does with a job, in its own time
-	writes    map[string]bool // request ids seen
-	afterInit func()          // gives the cluster its name, later than the answer
-	leaving   time.Duration   // how long it takes to give work back
-	gone      bool            // after leave: nothing listens
-	mux       *http.ServeMux
+	process     transport.ProcessView
+	doctors     []*task.DoctorView
+	t           *testing.T
+	mu          sync.Mutex
+	view        task.ClusterView
+	jobs        []*fakeJob
+	events      []task.Event
+	tokens      []transport.TokenView
+	waiting     []transport.PairingView
+	approved    []transport.PairDecision
+	refused     int
+	knownValues bool // streams of events go on; each line means that a job has changed
+	why         []transport.WhyView
+	schedules   []task.ScheduleView
+	specs       map[string]task.Spec // of schedules
+	queues      []task.QueueView
+	dead        []task.DeadGroup
+	note        string          // of the next submits
+	leader      bool            // false: everything but a stale status answers no_leader
+	refuse      *task.Problem   // every write answers this
+	outages     int             // that many requests from now answer no_leader
+	requests    []fakeRequest   // all of them
+	onSubmit    func(*fakeJob)  // what the cluster does with a job, in its own time
+	writes      map[string]bool // request ids seen
+	afterInit   func()          // gives the cluster its name, later than the answer
+	leaving     time.Duration   // how long it takes to give work back
+	gone        bool            // after leave: nothing listens
+	mux         *http.ServeMux
 }
 
 // The answer of a member without a leader.
@@ -376,7 +376,7 @@ func (f *fakeAPI) act(n *task.NodeView, r *http.Request) any {
 }
 
 func (f *fakeAPI) listEvents(w http.ResponseWriter, r *http.Request) {
-	if f.live && r.URL.Query().Has("follow") {
+	if f.knownValues && r.URL.Query().Has("follow") {
 		f.streamJobs(w, r)
 		return
 	}

@@ -30,7 +30,7 @@ func TestSubmitWaitEndsWithTheJob(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBench(t)
 		b.write("score.yaml", scoreFile)
-		b.api.live = true
+		b.api.knownValues = true
 		var end time.Time
 		b.api.onSubmit = func(j *fakeJob) {
 			time.Sleep(30500 * time.Millisecond)

@@ -34,7 +34,6 @@ func TestGrantedLoginBelongsToItsUser(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer b.Close()
 		name, err := b.Keep(a, "home")
 		return b.Folder(name), err
 	}

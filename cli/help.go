@@ -5,7 +5,6 @@ import (
 	"context"
 	"embed"
 	"fmt"
-	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -14,6 +13,7 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
+	"lanjobs/cli/screen"
 	"lanjobs/task/jobfile"
 )
 
@@ -31,8 +31,7 @@ func helpCommand() *command.Command {
 					return c.Usage("nothing on %q.%s Topics: %s; commands: lanjobs help", word, hint, strings.Join(topicNames(), ", "))
 				}
 			}
-			_, err := io.WriteString(c.Screen.Stdout, c.Screen.Out().Text(text))
-			return err
+			return c.Screen.Write(c.Screen.Out().Text(text))
 		},
 	}
 }
@@ -73,16 +72,16 @@ func rootHelp(b *strings.Builder, root *command.Command) {
 	fmt.Fprintf(b, "\nOn a command: lanjobs COMMAND --help   On a topic: lanjobs help TOPIC\nTopics: %s\n", strings.Join(topicNames(), ", "))
 }
 
-// besideCommand is the column in which descriptions begin. With it, nearly all lines fit into 80 columns.
-const besideCommand = 29
+// descriptionColumn is the column at which command descriptions start in the main help. It lets nearly all lines fit into 80 columns.
+const descriptionColumn = 29
 
 // entry writes a command with its description, on two lines if the command is long.
 func entry(b *strings.Builder, name, text string) {
-	if len([]rune(name)) > besideCommand-4 {
+	if len([]rune(name)) > descriptionColumn-4 {
 		fmt.Fprintf(b, "  %s\n", name)
 		name = ""
 	}
-	fmt.Fprintf(b, "  %-*s%s\n", besideCommand-2, name, text)
+	fmt.Fprintf(b, "  %-*s%s\n", descriptionColumn-2, name, text)
 }
 
 func commandHelp(b *strings.Builder, cmd *command.Command, path string) {
@@ -104,28 +103,19 @@ func flagList(flags []command.Flag) string {
 			continue
 		}
 		value, text := placeholder(f.Usage)
-		left := "--" + f.Name
-		if f.Short != "" {
-			left += ", -" + f.Short
-		}
+		left := "--" + f.Name + screen.Optional(", -%s", f.Short)
 		if f.TakesValue() {
 			left += " " + cmp.Or(value, "VALUE")
 		}
-		if f.Env != "" {
-			text += "\t" + f.Env
-		}
-		fmt.Fprintf(w, "  %s\t%s\n", left, text)
+		fmt.Fprintf(w, "  %s\t%s\n", left, text+screen.Optional("\t%s", f.Env))
 	}
 	w.Flush()
 	return b.String()
 }
 
-// placeholder returns the name of a flag's value, which its usage has in back quotes, and the usage without the quotes.
+// placeholder extracts the back-quoted value name from a flag's help text. It also returns the text without the quotes.
 func placeholder(text string) (value, rest string) {
-	before, after, ok := strings.Cut(text, "`")
-	if !ok {
-		return "", text
-	}
+	before, after, _ := strings.Cut(text, "`")
 	value, after, _ = strings.Cut(after, "`")
 	return value, before + value + after
 }
@@ -139,7 +129,7 @@ func topicNames() []string {
 	return []string{"job.yaml", "job.schema.json", "exit-codes", "environment", "tasks", "schedules", "queues", "lost-quorum", "upgrade", "grafana.json", "prometheus-rules.yaml"}
 }
 
-// topic returns a help text. Those about job files are generated.
+// topic returns the text of a help topic. The topics about job files are generated from the schema.
 func topic(name string) (string, bool) {
 	switch name {
 	case "job.yaml":
@@ -156,15 +146,14 @@ func topic(name string) (string, bool) {
 
 func manCommand() *command.Command {
 	return &command.Command{
-		Name: "man", Short: "show the manual page", Takes: 0,
+		Name: "man", Short: "show the manual page",
 		Long: "On a terminal it opens it with man(1). Elsewhere it writes its source, for a folder of manual pages: lanjobs man > lanjobs.1",
 		Run: func(_ context.Context, c *command.Call) error {
 			page := manPage()
 			if c.Screen.OutTTY {
 				return readWithMan(page)
 			}
-			_, err := io.WriteString(c.Screen.Stdout, page)
-			return err
+			return c.Screen.Write(page)
 		},
 	}
 }

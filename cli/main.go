@@ -39,7 +39,14 @@ func Main(args []string, version string) int {
 }
 
 func execute(ctx context.Context, w *command.World, args []string) int {
-	return report(w, dispatch(ctx, w, args[1:], run))
+	err := dispatch(ctx, w, args[1:], run)
+	if err == nil {
+		return exit.Done
+	}
+	if text := exit.Explain(err); text != "" {
+		fmt.Fprintln(w.Screen.Stderr, text)
+	}
+	return exit.Code(err)
 }
 
 // run runs a command within its --timeout.
@@ -51,7 +58,7 @@ func run(ctx context.Context, c *command.Call) error {
 	}
 	err := c.Command.Run(ctx, c)
 	if err == nil {
-		c.Reach.RememberMembers(ctx)
+		c.Reach.RefreshMembers(ctx)
 	}
 	if cause := context.Cause(ctx); err != nil && cause != nil {
 		return exit.Early(err, cause)
@@ -59,17 +66,7 @@ func run(ctx context.Context, c *command.Call) error {
 	return err
 }
 
-func report(w *command.World, err error) int {
-	if err == nil {
-		return exit.Done
-	}
-	if text := exit.Explain(err); text != "" {
-		fmt.Fprintln(w.Screen.Stderr, text)
-	}
-	return exit.Code(err)
-}
-
-// thisMachine returns the World of a real process.
+// thisMachine returns the real terminal, clock and node functions for commands to use.
 func thisMachine(version string) *command.World {
 	w := &command.World{
 		Clock: sysclock.New(),
@@ -79,7 +76,7 @@ func thisMachine(version string) *command.World {
 		Machine: reach.Machine{GOOS: runtime.GOOS, Root: system.Privileged, Getenv: os.Getenv, Nodes: local.Nodes, Socket: transport.SocketTransport,
 			DataDir:   func() string { return local.DefaultConfig().DataDir },
 			ConfigDir: os.UserConfigDir, LogIn: join.Login, LogInByCode: join.LoginByCode},
-		Host: host.Host{Nodes: host.PackageNode(), Services: host.SystemServices(), Launch: host.LaunchDetached, Lock: system.LockFile, Version: version},
+		Host: host.Host{Nodes: host.RealNodes(), Services: host.SystemServices(), Launch: host.LaunchDetached, Version: version},
 	}
 	w.Machine.Access = func(a *identity.Access) (http.RoundTripper, error) {
 		return transport.ClusterTransport(a, transport.DialTCP, w.Clock)
@@ -106,37 +103,30 @@ func terminalSize() (columns, rows int) {
 	return 0, 0
 }
 
-// interruptible returns a context that the first Ctrl-C ends. The second one ends Host.Again, for commands that are still
-// cleaning up. From the third on the signal does what it does by default, so that nothing can keep a person waiting.
+// interruptible returns a context that the first Ctrl-C cancels. The second Ctrl-C cancels Host.Abort, which aborts any cleanup. The third
+// kills the process.
 func interruptible(ctx context.Context, w *command.World) (context.Context, func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
-	if !signal.Ignored(syscall.SIGHUP) { // nohup ignores it
+	if !signal.Ignored(syscall.SIGHUP) { // under nohup, SIGHUP must stay ignored
 		signal.Notify(signals, syscall.SIGHUP)
 	}
 	again, hurry := context.WithCancel(context.Background())
-	over, done := make(chan struct{}), make(chan struct{})
-	w.Host.Again = again
-	go func() {
-		defer close(done)
-		select {
-		case <-signals:
-			cancel(exit.ErrInterrupted)
-		case <-over:
-			return
+	w.Host.Abort = again
+	stop := reach.Background(context.Background(), func(watching context.Context) {
+		defer signal.Stop(signals)
+		for _, react := range []func(){func() { cancel(exit.ErrInterrupted) }, hurry} {
+			select {
+			case <-signals:
+				react()
+			case <-watching.Done():
+				return
+			}
 		}
-		select {
-		case <-signals:
-			hurry()
-			signal.Stop(signals)
-		case <-over:
-		}
-	}()
+	})
 	return ctx, func() {
-		signal.Stop(signals)
-		close(over)
-		<-done
+		stop()
 		cancel(nil)
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"net/http"
 	"path/filepath"
 	"testing"
+
+	"lanjobs/cli/exit"
 )
 
 // Commands in a task ask the node that runs the task, wherever it keeps its data; --data-dir names another one.
@@ -17,5 +19,16 @@ func TestCommandsInATaskAskItsNode(t *testing.T) {
 	}
 	if b.run("status", "--data-dir", "/srv/other"); asked != "/srv/other" {
 		t.Errorf("asked the node of %s in spite of --data-dir", asked)
+	}
+}
+
+func TestRequestsNeverGoToAnotherClusterThanTheNamedOne(t *testing.T) {
+	b := newBench(t)
+	b.api.view.Name = "home"
+	b.write("job.yaml", helloFile)
+	b.expect(exit.NotFound, "submit", "job.yaml", "--dry-run", "--cluster", "garage")
+	b.expect(exit.NotFound, "doctor", "--all", "--cluster", "garage")
+	if b.api.count("POST", "/v1/jobs")+b.api.count("POST", "/v1/doctor") > 0 {
+		t.Errorf("requests: %v", b.api.requests)
 	}
 }

@@ -122,7 +122,7 @@ func TestRunInsideKilled(t *testing.T) {
 		b.up = false
 		b.write("job.yaml", helloFile)
 		again, hurry := context.WithCancel(t.Context())
-		b.w.Host.Again = again
+		b.w.Host.Abort = again
 		ctx, cancel := context.WithCancelCause(t.Context())
 		time.AfterFunc(3*time.Second, func() { b.api.change(func() { b.api.leader = false }); cancel(exit.ErrInterrupted) })
 		time.AfterFunc(5*time.Second, func() { hurry() })

@@ -14,6 +14,7 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/cli/host"
 	"lanjobs/cli/service"
+	"lanjobs/node/local"
 	"lanjobs/task"
 	"lanjobs/transport"
 )
@@ -91,7 +92,7 @@ func withServices(t *testing.T) *bench {
 			b.api.change(func() { b.api.gone, b.api.process.Service = false, on })
 		}
 	}
-	b.services.user.state.Unit = "/home/user.service"
+	b.services.user.state.Unit, b.services.user.state.OfUser = "/home/user.service", true
 	b.w.Host.Exe = filepath.Join(b.w.Input.Dir, "fresh")
 	b.write("fresh", "the program")
 	return b
@@ -271,3 +272,18 @@ func (f *fakeAPI) count(method, path string) (n int) {
 	}
 	return n
 }
+
+// systemd restarts a node after every exit code but ExitLeft. launchd restarts it after every exit code but 0.
+func TestServiceStaysDownAfterLeavingItsCluster(t *testing.T) {
+	for goos, code := range map[string]int{"linux": service.ExitLeft, "darwin": exit.Done} {
+		b := newBench(t)
+		b.w.Machine.GOOS = goos
+		b.w.Host.Nodes.Open = func(context.Context, local.Config) (host.Node, error) { return leavingNode{}, nil }
+		b.expect(code, "serve", "--service")
+	}
+}
+
+// leavingNode ends at once and leaves no data, like a node that has left its cluster.
+type leavingNode struct{ host.Node }
+
+func (leavingNode) Run(context.Context) error { return nil }

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"path/filepath"
 
 	"lanjobs/cli/command"
@@ -29,7 +28,7 @@ const maxScenario = 64 << 10
 func runSimulate(ctx context.Context, c *command.Call) error {
 	scenario := simulate.Textbook()
 	if len(c.Args) > 0 {
-		data, err := readScenario(ctx, c, c.Args[0])
+		data, err := c.Input.Small(ctx, c.Args[0], maxScenario)
 		if err != nil {
 			return c.Usage("%v", err)
 		}
@@ -40,12 +39,4 @@ func runSimulate(ctx context.Context, c *command.Call) error {
 		}
 	}
 	return simulate.Run(scenario, c.Screen.Stdout)
-}
-
-func readScenario(ctx context.Context, c *command.Call, name string) ([]byte, error) {
-	data, err := c.Input.Read(ctx, name, maxScenario+1)
-	if err == nil && len(data) > maxScenario {
-		err = errors.New(name + " is larger than 64 KiB")
-	}
-	return data, err
 }

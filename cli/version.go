@@ -40,12 +40,12 @@ type versionView struct {
 	HeldBackBy   []string `json:"held_back_by,omitempty"`
 }
 
-// levelTimeout is how long version waits for the node.
+// levelTimeout is how long lanjobs version waits for the node's status.
 const levelTimeout = 2 * time.Second
 
 func clusterLevel(ctx context.Context, c *command.Call, v *versionView) (lines []string) {
 	s := &task.ClusterView{}
-	if c.Reach.Client().Try(ctx, reach.Request{Method: "GET", Path: "/v1/status", Limit: levelTimeout}, s) != nil {
+	if c.API.Try(ctx, reach.Request{Method: "GET", Path: "/v1/status", Limit: levelTimeout}, s) != nil {
 		return nil
 	}
 	v.Node, v.Cluster, v.ClusterLevel, v.HeldBackBy = s.Version, s.Name, s.Level, s.HeldBackBy

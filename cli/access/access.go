@@ -29,18 +29,10 @@ func clientGroup() *command.Command {
 }
 
 var clients = command.Kind[transport.ClientView]{Path: "/v1/clients", List: "ClientList", Many: "clients", Name: func(k *transport.ClientView) string { return k.ID },
-	Table: clientTable, None: "No clients. Let one in: lanjobs token create --role operator"}
+	Head: []string{"ID", "NAME", "ROLE", "SINCE", "LET IN BY"}, Row: clientRow, None: "No clients. Let one in: lanjobs token create --role operator"}
 
-func clientTable(c *command.Call, all []transport.ClientView) screen.Table {
-	t := screen.Table{Head: []string{"ID", "NAME", "ROLE", "SINCE", "LET IN BY"}}
-	for _, k := range all {
-		since := "-"
-		if k.Created != nil {
-			since = screen.Stamp(*k.Created, c.Clock.Wall())
-		}
-		t.Rows = append(t.Rows, screen.Cells(k.ID, k.Name, k.Role, since, cmp.Or(k.By, "-")))
-	}
-	return t
+func clientRow(c *command.Call, k *transport.ClientView) []any {
+	return []any{k.ID, k.Name, k.Role, c.Screen.Stamp(k.Created), cmp.Or(k.By, "-")}
 }
 
 func tokenGroup() *command.Command {
@@ -50,7 +42,7 @@ func tokenGroup() *command.Command {
 				{Name: "ttl", Value: time.Hour, Usage: "valid for `TIME` (1h)"},
 				{Name: "uses", Value: 1, Usage: "valid for `N` machines (default 1)"},
 				{Name: "worker", Value: false, Usage: "machines that join with it never vote"},
-				{Name: "role", Usage: "create a token for a login as `ROLE`: viewer, operator, admin"},
+				{Name: "role", Choices: roles, Usage: "create a token for a login as `ROLE`: viewer, operator, admin"},
 			}},
 		{Name: "ls", Short: "list valid tokens", Takes: command.TakesNode | command.TakesOutput | command.TakesWatch, Run: tokens.Ls},
 		{Name: "rm", Operands: "ID…", Min: 1, Max: -1, Short: "revoke tokens", Takes: command.TakesNode,
@@ -65,15 +57,12 @@ func runTokenCreate(ctx context.Context, c *command.Call) error {
 	}
 	verb, whom := "join", "machine"
 	if body.Role != "" {
-		if _, err := command.OneOf("--role", body.Role, Roles); err != nil {
-			return c.Usage("%v", err)
-		}
 		if body.Worker {
 			return c.Usage("--worker is for machines and --role for people: they exclude each other.")
 		}
 		verb, whom = "login", "login"
 	}
-	cl, v, err := c.Reach.Connect(ctx)
+	v, err := c.Status(ctx)
 	if err != nil {
 		return err
 	}
@@ -81,12 +70,11 @@ func runTokenCreate(ctx context.Context, c *command.Call) error {
 		return &exit.Error{Code: exit.Conflict, Detail: "this machine is not in a cluster yet, so there is nothing to join.", Hint: "Create a cluster: lanjobs init"}
 	}
 	t := &transport.TokenView{}
-	if err := cl.Post(ctx, "/v1/tokens", body, t); err != nil {
+	if err := c.API.Post(ctx, "/v1/tokens", body, t); err != nil {
 		return err
 	}
 	if c.Screen.Quiet && !c.Screen.ForPrograms() {
-		_, err := fmt.Fprintln(c.Screen.Stdout, t.Token)
-		return err
+		return c.Screen.Print(t.Token)
 	}
 	lines := t.Join
 	if len(lines) == 0 {
@@ -103,19 +91,15 @@ func runTokenCreate(ctx context.Context, c *command.Call) error {
 }
 
 var tokens = command.Kind[transport.TokenView]{Path: "/v1/tokens", List: "TokenList", Many: "tokens", Name: func(t *transport.TokenView) string { return t.ID },
-	Table: tokenTable, None: "No tokens. Make one: lanjobs token create"}
+	Head: []string{"ID", "FOR", "LEFT", "USES", "ROLE", "BY"}, Row: tokenRow, None: "No tokens. Make one: lanjobs token create"}
 
-func tokenTable(_ *command.Call, all []transport.TokenView) screen.Table {
-	out := screen.Table{Head: []string{"ID", "FOR", "LEFT", "USES", "ROLE", "BY"}}
-	for _, t := range all {
-		what, role := "machine", "voter"
-		switch {
-		case t.Role != "":
-			what, role = "login", t.Role
-		case t.Worker:
-			role = "worker"
-		}
-		out.Rows = append(out.Rows, screen.Cells(t.ID, what, duration.Long(t.LeftSeconds), t.UsesLeft, role, cmp.Or(t.By, "-")))
+func tokenRow(_ *command.Call, t *transport.TokenView) []any {
+	what, role := "machine", "voter"
+	switch {
+	case t.Role != "":
+		what, role = "login", t.Role
+	case t.Worker:
+		role = "worker"
 	}
-	return out
+	return []any{t.ID, what, duration.Long(t.LeftSeconds), t.UsesLeft, role, cmp.Or(t.By, "-")}
 }

@@ -25,51 +25,48 @@ func approveCommand() *command.Command {
 		Takes: command.TakesNode | command.TakesOutput | command.TakesYes,
 		Long: `CODE is what "lanjobs join" or "lanjobs login" shows on the other machine: 8 letters and digits, in upper or lower case. Without CODE
 it lists who is waiting. The code is never sent over the network. The command works on any member and with an admin's login.`,
-		Flags: []command.Flag{{Name: "role", Usage: "`ROLE` for a machine: worker, voter; for a person: viewer, operator, admin (default: as requested)"}},
-		Run:   command.Asking(runApprove),
+		Flags: []command.Flag{{Name: "role", Choices: append([]string{"voter", "worker"}, roles...),
+			Usage: "`ROLE` for a machine: worker, voter; for a person: viewer, operator, admin (default: as requested)"}},
+		Run: runApprove,
 	}
 }
 
-// admittedPatience is how long an approved machine may take until the cluster knows it.
-const admittedPatience = 30 * time.Second
+// admittedTimeout is how long lanjobs approve waits for the approved machine to join.
+const admittedTimeout = 30 * time.Second
 
-func runApprove(ctx context.Context, c *command.Call, cl *reach.Client) error {
-	role := c.Flags.String("role")
-	if _, err := command.OneOf("--role", role, append([]string{"voter", "worker"}, Roles...)); err != nil {
-		return c.Usage("%v", err)
-	}
+func runApprove(ctx context.Context, c *command.Call) error {
 	if len(c.Args) == 0 {
-		return listWaiting(ctx, c, cl)
+		return listWaiting(ctx, c)
 	}
-	code, err := identity.ParsePairCode(strings.Join(c.Args, " ")) // people copy it in two halves
+	code, err := identity.ParsePairCode(strings.Join(c.Args, " ")) // the code may be typed as two words
 	if err != nil {
 		return err
 	}
 	if !c.Opt.Yes && !c.Input.TTY {
-		return c.Usage("without a terminal, confirm with --yes.") // before the code is spent
+		return c.Usage("without a terminal, confirm with --yes.") // fail before the one-time code is used up
 	}
 	v := &transport.PairingView{}
-	if err := cl.Post(ctx, "/v1/pairings", transport.PairCodeBody{Code: code.String()}, v); err != nil {
+	if err := c.API.Post(ctx, "/v1/pairings", transport.PairCodeBody{Code: code.String()}, v); err != nil {
 		return err
 	}
-	decision, err := decide(c, v, code, role)
+	decision, err := decide(c, v, code, c.Flags.String("role"))
 	if err != nil {
 		return err
 	}
 	path := "/v1/pairings/" + url.PathEscape(v.ID)
 	if err := c.Confirm(ctx, introduce(c, v, decision)); err != nil {
-		if told := cl.Delete(context.WithoutCancel(ctx), path, nil, nil); told != nil {
+		if told := c.API.Delete(context.WithoutCancel(ctx), path, nil, nil); told != nil {
 			c.Screen.Say("%s was not told: %v", v.Name, told)
 		}
 		return err
 	}
-	if err := cl.Post(ctx, path+"/approve", decision, v); err != nil {
+	if err := c.API.Post(ctx, path+"/approve", decision, v); err != nil {
 		return err
 	}
 	if v.Role != "" {
 		return c.Screen.Done(v, []string{v.Name}, "✓ %s may use the cluster as %s. Undo: lanjobs client rm %s", v.Name, v.Role, v.Name)
 	}
-	in, err := untilAdmitted(ctx, c, cl, v.Node)
+	in, err := awaitAdmitted(ctx, c, v.Node)
 	switch {
 	case err != nil:
 		return err
@@ -79,9 +76,10 @@ func runApprove(ctx context.Context, c *command.Call, cl *reach.Client) error {
 	return c.Screen.Done(in, []string{v.Name}, "✓ %s is in.", v.Name)
 }
 
-// decide combines --role with the request. If the role does not fit it, the code stays valid and the error says which roles do.
+// decide chooses the role to grant, from --role and the role that was requested. It fails if a machine would get a person's role, or the
+// reverse.
 func decide(c *command.Call, v *transport.PairingView, code identity.PairCode, role string) (transport.PairDecision, error) {
-	forPerson := slices.Contains(Roles, role)
+	forPerson := slices.Contains(roles, role)
 	again := fmt.Sprintf("The code is still good: lanjobs approve %s", code)
 	switch {
 	case v.Role == "" && forPerson:
@@ -95,18 +93,14 @@ func decide(c *command.Call, v *transport.PairingView, code identity.PairCode, r
 }
 
 func roleMeans(role string) string {
-	switch role {
-	case "viewer":
-		return "reads only"
-	case "operator":
-		return "reads, submits and acts on jobs: runs programs on the machines"
-	case "admin":
-		return "everything, also letting in others"
-	}
-	return "unknown here"
+	return cmp.Or(map[string]string{
+		"viewer":   "can only read",
+		"operator": "can read, submit and change jobs, and so run programs on the machines",
+		"admin":    "can do everything, including giving access to others",
+	}[role], "unknown role")
 }
 
-// introduce shows who is waiting and returns the question to ask.
+// introduce prints the machine or person that waits for approval, and returns the confirmation question.
 func introduce(c *command.Call, v *transport.PairingView, d transport.PairDecision) string {
 	from := fmt.Sprintf("%s/%s   lanjobs %s   from %s   asked %s ago", v.OS, v.Arch, v.Version, v.Address, duration.Long(v.AskedSeconds))
 	if v.Role == "" {
@@ -120,16 +114,15 @@ func introduce(c *command.Call, v *transport.PairingView, d transport.PairDecisi
 	return fmt.Sprintf("Let %s in as %s?", v.Name, d.Role)
 }
 
-// listWaiting lists who is waiting. It cannot show the codes: only the waiting machines know them.
-func listWaiting(ctx context.Context, c *command.Call, cl *reach.Client) error {
+// listWaiting lists the requests that wait for approval. It cannot show their codes, because only the requesting machines know them.
+func listWaiting(ctx context.Context, c *command.Call) error {
 	var l task.List[transport.PairingView]
-	if err := cl.Get(ctx, "/v1/pairings", nil, &l); err != nil {
+	if err := c.API.Get(ctx, "/v1/pairings", nil, &l); err != nil {
 		return err
 	}
-	a := screen.Answer{Value: l, Table: screen.Table{Head: []string{"NAME", "WANTS", "SYSTEM", "VERSION", "FROM", "ASKED"}}}
+	a := screen.Answer{Value: l, Table: screen.NewTable("NAME", "WANTS", "SYSTEM", "VERSION", "FROM", "ASKED")}
 	for _, v := range l.Items {
-		a.Names = append(a.Names, v.Name)
-		a.Table.Rows = append(a.Table.Rows, screen.Cells(v.Name, wants(&v), v.OS+"/"+v.Arch, v.Version, v.Address, duration.Long(v.AskedSeconds)+" ago"))
+		a.Add(v.Name, v.Name, wants(&v), v.OS+"/"+v.Arch, v.Version, v.Address, duration.Long(v.AskedSeconds)+" ago")
 	}
 	a.Foot = []string{"Each shows its code. To let one in: lanjobs approve CODE"}
 	if len(l.Items) == 0 {
@@ -148,19 +141,14 @@ func wants(v *transport.PairingView) string {
 	return "join"
 }
 
-// untilAdmitted waits until the cluster knows an approved machine. It returns nil if that takes too long.
-func untilAdmitted(ctx context.Context, c *command.Call, cl *reach.Client, id task.NodeID) (in *task.NodeView, err error) {
-	err = reach.Poll(ctx, c.Clock, 200*time.Millisecond, admittedPatience, nil, func() (bool, error) {
-		n := &task.NodeView{}
-		err := cl.Get(ctx, "/v1/nodes/"+url.PathEscape(string(id)), nil, n)
-		if code := exit.Code(err); code == exit.NotFound || code == exit.Unreachable {
-			return false, nil
+// awaitAdmitted waits until the cluster knows an approved machine. It returns nil if that takes too long.
+func awaitAdmitted(ctx context.Context, c *command.Call, id task.NodeID) (in *task.NodeView, err error) {
+	err = reach.Poll(ctx, c.Clock, 200*time.Millisecond, admittedTimeout, nil, func() (bool, error) {
+		err := c.API.Get(ctx, "/v1/nodes/"+url.PathEscape(string(id)), nil, &in)
+		if code := exit.Code(err); err != nil && code != exit.NotFound && code != exit.Unreachable {
+			return false, fmt.Errorf("the machine was approved, but its state cannot be read: %w", err)
 		}
-		if err != nil {
-			return false, fmt.Errorf("approved, but: %w", err)
-		}
-		in = n
-		return true, nil
+		return err == nil, nil
 	})
 	return in, err
 }

@@ -15,13 +15,13 @@ import (
 )
 
 type pairingCode struct {
-	Kind        string  `json:"kind"` // PairingCode
+	Kind        string  `json:"kind"` // always "PairingCode"
 	Code        string  `json:"code"`
 	Peer        string  `json:"peer"`
 	LeftSeconds float64 `json:"left_seconds"`
 }
 
-// ShowCode returns a function that shows a code to the person here. todo says what the code is for.
+// ShowCode returns a function that prints a pairing code. todo tells the user what to do with the code.
 func ShowCode(c *command.Call, peer, todo string) func(code string, left time.Duration) {
 	found := false
 	return func(code string, left time.Duration) {
@@ -57,19 +57,13 @@ func loginByCode(ctx context.Context, c *command.Call, peer, role string) error 
 	if err != nil {
 		return err
 	}
-	return keepLogin(ctx, c, a)
+	return saveLogin(ctx, c, a)
 }
 
-// Person writes user@machine as "user on machine".
-func Person(by string) string {
-	user, machine, ok := strings.Cut(screen.OneLine(by), "@")
-	if !ok {
-		return user
-	}
-	return user + " on " + machine
-}
+// Person formats user@machine as "user on machine".
+func Person(by string) string { return strings.Replace(screen.OneLine(by), "@", " on ", 1) }
 
-// PeerAddress returns HOST:PORT of an operand.
+// PeerAddress converts a host name or address from the command line to HOST:PORT.
 func PeerAddress(path, s string) (string, error) {
 	_, addr, err := join.PeerAddr(s)
 	if err != nil {
@@ -90,7 +84,7 @@ func ReadToken(ctx context.Context, c *command.Call) (string, error) {
 		}
 		token = c.Input.Line(ctx)
 	case file != "":
-		text, err := c.Input.SecretFile(ctx, file)
+		text, err := c.Input.Small(ctx, file, command.MaxSecret)
 		if err != nil {
 			return "", c.Usage("%v", err)
 		}

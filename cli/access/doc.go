@@ -1,5 +1,5 @@
-// Package access has the commands that let machines and people in: token, client, approve, login, logout.
+// Package access implements the commands that give machines and people access to a cluster: token, client, approve, login and logout.
 //
-// It owns how codes and tokens are shown and read. It must not store keys itself: package reach keeps logins. If a cluster cannot be told of
-// a logout, the key is deleted all the same and the command says what an admin has to do.
+// It shows and reads pairing codes and tokens. Package reach stores the logins. If logout cannot reach the cluster, it still deletes the local
+// key, and prints the command with which an admin revokes the access.
 package access

@@ -30,7 +30,7 @@ import (
 	"lanjobs/transport/join"
 )
 
-var Roles = []string{"viewer", "operator", "admin"}
+var roles = []string{"viewer", "operator", "admin"}
 
 func loginCommand() *command.Command {
 	return &command.Command{
@@ -44,7 +44,7 @@ machine a login with --grant.`,
 		Flags: []command.Flag{
 			{Name: "token-file", Usage: "read the token from `FILE`, - = standard input"},
 			{Name: "token", Usage: "the `TOKEN` itself; other users can see it in the list of processes"},
-			{Name: "role", Usage: "ask for `ROLE`: viewer, operator, admin (viewer; with a token: its role)"},
+			{Name: "role", Choices: roles, Usage: "ask for `ROLE`: viewer, operator, admin (viewer; with a token: its role)"},
 			{Name: "grant", Usage: "give local `USER` access to the node here, without a token"},
 			{Name: "pem", Usage: "keep the login in `DIR` only, as files for Prometheus, and print what its configuration needs"},
 		},
@@ -62,11 +62,6 @@ func logoutCommand() *command.Command {
 
 func runLogin(ctx context.Context, c *command.Call) error {
 	role := c.Flags.String("role")
-	if role != "" {
-		if _, err := command.OneOf("--role", role, Roles); err != nil {
-			return c.Usage("%v", err)
-		}
-	}
 	if len(c.Args) == 0 {
 		if c.Flags.String("grant") != "" {
 			return c.Usage("PEER is missing: lanjobs login localhost --grant %s", c.Flags.String("grant"))
@@ -84,13 +79,9 @@ func runLogin(ctx context.Context, c *command.Call) error {
 		if c.Flags.String("pem") != "" {
 			return c.Usage("--grant and --pem exclude each other.")
 		}
-		return grantLogin(ctx, c, user, cmp.Or(role, "operator"))
+		return grantLogin(ctx, c, peer, user, cmp.Or(role, "operator"))
 	}
 	token, err := ReadToken(ctx, c)
-	if err != nil {
-		return err
-	}
-	cfg, err := c.Host.Config(host.ServeFlags{})
 	if err != nil {
 		return err
 	}
@@ -99,7 +90,7 @@ func runLogin(ctx context.Context, c *command.Call) error {
 			return fmt.Errorf("make the folder of --pem: %w", err)
 		}
 	}
-	peer = c.Host.Nodes.Locate(ctx, cfg, peer)
+	peer = c.Host.Nodes.Locate(ctx, c.Host.Config(), peer)
 	if token == "" {
 		return loginByCode(ctx, c, peer, cmp.Or(role, "viewer"))
 	}
@@ -107,7 +98,7 @@ func runLogin(ctx context.Context, c *command.Call) error {
 	if err != nil {
 		return err
 	}
-	return keepLogin(ctx, c, a)
+	return saveLogin(ctx, c, a)
 }
 
 func loginConfig(c *command.Call, peer, token, user, role string) join.LoginConfig {
@@ -118,7 +109,7 @@ func loginConfig(c *command.Call, peer, token, user, role string) join.LoginConf
 // clientName is the name of this client in lists and in the audit log: anna@laptop.
 func clientName(user string) string {
 	host, _ := os.Hostname()
-	user = strings.Map(func(r rune) rune { // as in "PC\\Anna Smith"
+	user = strings.Map(func(r rune) rune { // user names on Windows may contain spaces
 		if unicode.IsPrint(r) && r != ' ' && r != unicode.ReplacementChar {
 			return r
 		}
@@ -128,31 +119,22 @@ func clientName(user string) string {
 	return strings.ToValidUTF8(name[:min(len(name), join.MaxClientName)], "")
 }
 
-// keepLogin saves a login. It replaces an earlier login to the same cluster.
-func keepLogin(ctx context.Context, c *command.Call, a *identity.Access) error {
+// saveLogin saves a login. It replaces an earlier login to the same cluster.
+func saveLogin(ctx context.Context, c *command.Call, a *identity.Access) error {
 	if dir := c.Flags.String("pem"); dir != "" {
 		return writePEM(c, a, dir)
 	}
-	book, err := c.Reach.Logins(true)
-	if err == nil && book == nil {
-		err = errors.New("this user has no configuration folder")
-	}
-	if err != nil {
-		return fmt.Errorf("keep the login: %w", err)
-	}
-	defer book.Close()
-	want := cmp.Or(c.Reach.Cluster, a.ClusterName)
-	if book.ClusterOf(want) == a.ClusterID { // the earlier access is of no use any more
-		if old, err := identity.LoadAccess(book.Folder(want)); err == nil && old.ID != a.ID {
-			withdraw(ctx, c, old)
+	book, want := c.Reach.Logins(), cmp.Or(c.Reach.Cluster, a.ClusterName)
+	if slices.Contains(book.Names(), want) {
+		if old, err := identity.LoadAccess(book.Folder(want)); err == nil && old.ClusterID == a.ClusterID && old.ID != a.ID {
+			_ = revokeLogin(ctx, c, old) // the new login replaces the old one
 		}
 	}
 	name, err := book.Keep(a, want)
 	if err != nil {
-		return err
+		return fmt.Errorf("save the login: %w", err)
 	}
-	view := transport.WhoView{By: a.Name, Role: a.Role, Client: a.ID, Cluster: a.ClusterName}
-	if err := c.Screen.Done(view, []string{name}, "✓ logged in to \"%s\" as %s, %s", a.ClusterName, a.Name, a.Role); err != nil {
+	if err := c.Screen.Done(whoView(a), []string{name}, "✓ logged in to \"%s\" as %s, %s", a.ClusterName, a.Name, a.Role); err != nil {
 		return err
 	}
 	if name != want {
@@ -168,7 +150,7 @@ func keepLogin(ctx context.Context, c *command.Call, a *identity.Access) error {
 
 func listLogins(c *command.Call) error {
 	type view struct {
-		Name    string   `json:"name"` // for --cluster
+		Name    string   `json:"name"` // the value for --cluster
 		Cluster string   `json:"cluster"`
 		Client  string   `json:"client"`
 		Role    string   `json:"role"`
@@ -176,37 +158,28 @@ func listLogins(c *command.Call) error {
 		Addrs   []string `json:"addresses"`
 	}
 	views := []view{}
-	a := screen.Answer{Table: screen.Table{Head: []string{"NAME", "CLUSTER", "AS", "ROLE", "CLIENT", "ADDRESSES"}}}
-	book, err := c.Reach.Logins(false)
-	if err != nil {
-		return err
-	}
-	if book != nil {
-		defer book.Close()
-		for _, name := range book.Names() {
-			l, err := identity.LoadAccess(book.Folder(name))
-			if err != nil {
-				c.Screen.Say("lanjobs: %v", err)
-				continue
-			}
-			v := view{Name: name, Cluster: l.ClusterName, Client: l.ID, Role: l.Role, As: l.Name, Addrs: l.Addrs()}
-			views = append(views, v)
-			a.Names = append(a.Names, name)
-			a.Table.Rows = append(a.Table.Rows, screen.Cells(name, v.Cluster, v.As, v.Role, v.Client, v.Addrs[0]))
+	a := screen.Answer{Table: screen.NewTable("NAME", "CLUSTER", "AS", "ROLE", "CLIENT", "ADDRESSES")}
+	book := c.Reach.Logins()
+	for _, name := range book.Names() {
+		l, err := identity.LoadAccess(book.Folder(name))
+		if err != nil {
+			c.Screen.Say("lanjobs: %v", err)
+			continue
 		}
+		v := view{Name: name, Cluster: l.ClusterName, Client: l.ID, Role: l.Role, As: l.Name, Addrs: l.Addrs()}
+		views = append(views, v)
+		a.Add(name, name, v.Cluster, v.As, v.Role, v.Client, v.Addrs[0])
 	}
-	if len(views) == 0 {
-		a.Foot = []string{"No logins. To get one: lanjobs login MACHINE"}
-	}
+	a.Empty = "No logins. To get one: lanjobs login MACHINE"
 	a.Value = screen.List("LoginList", 0, views)
 	return c.Screen.Show(a)
 }
 
-// logoutPatience is how long logout tries to reach the cluster.
-const logoutPatience = 5 * time.Second
+// logoutTimeout is how long logout tries to reach the cluster.
+const logoutTimeout = 5 * time.Second
 
 func runLogout(ctx context.Context, c *command.Call) error {
-	login, err := c.Reach.Route().TakeLogin(c.Reach.Cluster)
+	login, err := c.Reach.TakeLogin(c.Reach.Cluster)
 	if err != nil {
 		return err
 	}
@@ -215,17 +188,11 @@ func runLogout(ctx context.Context, c *command.Call) error {
 		if c.Reach.Cluster != "" {
 			what = fmt.Sprintf("you have no login called %q.", c.Reach.Cluster)
 		}
-		return &exit.Error{Code: exit.NotFound, Detail: what, Hint: "Your logins: lanjobs login", Cause: task.ErrNotFound}
+		return &exit.Error{Code: exit.NotFound, Detail: what, Hint: "Your logins: lanjobs login"}
 	}
-	told := withdraw(ctx, c, login.Access)
-	book, err := c.Reach.Logins(false)
-	if err != nil || book == nil {
-		return fmt.Errorf("forget the login: %w", err)
-	}
-	defer book.Close()
-	name := filepath.Base(login.Folder)
-	if err := book.Forget(name); err != nil {
-		return fmt.Errorf("forget the login: %w", err)
+	told := revokeLogin(ctx, c, login.Access)
+	if err := c.Reach.Logins().Forget(filepath.Base(login.Folder)); err != nil {
+		return fmt.Errorf("delete the login: %w", err)
 	}
 	c.Reach.Forget()
 	if told != nil {
@@ -235,17 +202,17 @@ func runLogout(ctx context.Context, c *command.Call) error {
 	return c.Screen.Done(nil, nil, "logged out of \"%s\"", login.Access.ClusterName)
 }
 
-// withdraw removes a login from its cluster. A login that the cluster no longer knows is no error.
-func withdraw(ctx context.Context, c *command.Call, a *identity.Access) error {
+// revokeLogin removes a login from its cluster. It also succeeds if the login was already removed.
+func revokeLogin(ctx context.Context, c *command.Call, a *identity.Access) error {
 	conn, err := c.Machine.Access(a)
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, 2*logoutPatience) // a hanging connection must not block the logout
+	ctx, cancel := context.WithTimeout(ctx, 2*logoutTimeout) // a hanging connection must not block the logout
 	defer cancel()
 	cl := &reach.Client{Conn: conn, Clock: c.Clock, Target: func() string { return fmt.Sprintf("%q", a.ClusterName) }}
 	cl.Known.Store(true) // retry on a broken connection: removing the client may cut off this answer
-	err = cl.Write(ctx, reach.Request{Method: http.MethodDelete, Path: "/v1/clients/self", Patience: logoutPatience}, nil)
+	err = cl.Write(ctx, reach.Request{Method: http.MethodDelete, Path: "/v1/clients/self", Timeout: logoutTimeout}, nil)
 	if errors.Is(err, task.ErrNotAllowed) {
 		return nil
 	}
@@ -255,15 +222,15 @@ func withdraw(ctx context.Context, c *command.Call, a *identity.Access) error {
 // grantTTL is the lifetime in seconds of the token that --grant creates and uses at once.
 const grantTTL = 60
 
-// grantLogin gives another user of this machine a login. The owner of the node here may do that.
-func grantLogin(ctx context.Context, c *command.Call, name, role string) error {
+// grantLogin creates a login for another user of this machine. Only the owner of the local node may do this.
+func grantLogin(ctx context.Context, c *command.Call, peer, name, role string) error {
 	if c.Machine.GOOS == "windows" {
 		return c.Usage("--grant is not supported on Windows. As that user: lanjobs login localhost --token-file -")
 	}
 	if c.Flags.String("token") != "" || c.Flags.String("token-file") != "" {
 		return c.Usage("--grant makes its own token.")
 	}
-	host, _, _ := net.SplitHostPort(peerOrSame(c.Args[0]))
+	host, _, _ := net.SplitHostPort(peer)
 	if ip := net.ParseIP(host); host != "localhost" && (ip == nil || !ip.IsLoopback()) {
 		return c.Usage("--grant is about the node of this machine: lanjobs login localhost --grant %s", name)
 	}
@@ -279,8 +246,7 @@ func grantLogin(ctx context.Context, c *command.Call, name, role string) error {
 	if err != nil {
 		return err
 	}
-	defer book.Close()
-	cl, v, err := c.Reach.ConnectHere(ctx)
+	v, err := c.UseLocalNode(ctx)
 	if err != nil {
 		return err
 	}
@@ -289,7 +255,7 @@ func grantLogin(ctx context.Context, c *command.Call, name, role string) error {
 			Hint: "Create a cluster: lanjobs init --listen 127.0.0.1    (then it is open to this machine only)"}
 	}
 	t := &transport.TokenView{}
-	if err := cl.Post(ctx, "/v1/tokens", transport.TokenBody{Role: role, TTLSeconds: grantTTL, Uses: 1}, t); err != nil {
+	if err := c.API.Post(ctx, "/v1/tokens", transport.TokenBody{Role: role, TTLSeconds: grantTTL, Uses: 1}, t); err != nil {
 		return err
 	}
 	a, err := loginSomewhere(ctx, c, ownAddrs(v), t.Token, name)
@@ -298,37 +264,24 @@ func grantLogin(ctx context.Context, c *command.Call, name, role string) error {
 	}
 	kept, err := book.Keep(a, a.ClusterName)
 	if err != nil {
-		_ = cl.Delete(ctx, "/v1/clients/"+a.ID, nil, nil) // nobody has its key
-		e := &exit.Error{Code: exit.Bad, Detail: fmt.Sprintf("%v (below %s).", err, who.HomeDir), Cause: err}
+		_ = c.API.Delete(ctx, "/v1/clients/"+a.ID, nil, nil) // revoke the login, because its key was not saved
+		e := &exit.Error{Code: exit.Bad, Detail: fmt.Sprintf("the login cannot be saved in %s: %v.", who.HomeDir, err), Cause: err}
 		if errors.Is(err, fs.ErrPermission) {
 			e.Code, e.Hint = exit.NotAllowed, fmt.Sprintf("Only root may write for another user: sudo lanjobs login localhost --grant %s", name)
 		}
 		return e
 	}
-	return c.Screen.Done(transport.WhoView{By: a.Name, Role: a.Role, Client: a.ID, Cluster: a.ClusterName}, []string{kept},
+	return c.Screen.Done(whoView(a), []string{kept},
 		"✓ %s may use \"%s\" as %s: its key is in %s", name, a.ClusterName, a.Role, book.Folder(kept))
 }
 
-// peerOrSame returns HOST:PORT of an operand that was checked before.
-func peerOrSame(s string) string {
-	addr, err := PeerAddress("", s)
-	if err != nil {
-		return s
-	}
-	return addr
-}
-
-// ownAddrs returns the addresses of the node that has answered.
+// ownAddrs returns the addresses at which the local node may be reached.
 func ownAddrs(v *task.ClusterView) []string {
 	addrs := reach.Self(v).Addresses
 	if len(addrs) == 0 {
 		return nil
 	}
-	_, port, err := net.SplitHostPort(addrs[0])
-	if err != nil {
-		return addrs
-	}
-	return append(slices.Clone(addrs), net.JoinHostPort("localhost", port)) // add loopback, which a node on all addresses does not announce
+	return append(slices.Clone(addrs), net.JoinHostPort("localhost", host.PortOf(addrs[0]))) // a node does not announce loopback
 }
 
 // loginSomewhere logs in at the first address that answers.
@@ -341,4 +294,42 @@ func loginSomewhere(ctx context.Context, c *command.Call, addrs []string, token,
 		}
 	}
 	return nil, err
+}
+
+// scrape is the part of prometheus.yml that reads the metrics of a cluster.
+const scrape = `scrape_configs:
+  - job_name: lanjobs
+    scheme: https
+    metrics_path: /v1/metrics
+    static_configs:
+      - targets: [%q]
+    tls_config:
+      server_name: %s
+      ca_file: %q
+      cert_file: %q
+      key_file: %q`
+
+// writePEM saves a login as PEM files for Prometheus. The login is not added to the user's own logins, because the user's next login to the
+// same cluster would revoke it.
+func writePEM(c *command.Call, a *identity.Access, dir string) error {
+	dir, err := filepath.Abs(dir)
+	if err != nil {
+		return err
+	}
+	var paths []string
+	for _, f := range []struct{ name, text string }{{"ca.pem", a.CACert}, {"cert.pem", a.Cert}, {"key.pem", a.Key}} {
+		path := filepath.Join(dir, f.name)
+		if err := identity.WriteFile(path, []byte(f.text)); err != nil {
+			return fmt.Errorf("save the login: %w", err)
+		}
+		paths = append(paths, path)
+	}
+	c.Screen.Say("✓ logged in to %q as %s, %s. The key is in %s. To end this access: lanjobs client rm %s", a.ClusterName, a.Name, a.Role, dir, a.ID)
+	c.Screen.Say("Put this into prometheus.yml. The user that Prometheus runs as must be able to read the files.")
+	text := fmt.Sprintf(scrape, a.Peer, identity.ServerName, paths[0], paths[1], paths[2])
+	return c.Screen.Show(screen.Answer{Value: whoView(a), Names: paths, Head: strings.Split(text, "\n")})
+}
+
+func whoView(a *identity.Access) transport.WhoView {
+	return transport.WhoView{By: a.Name, Role: a.Role, Client: a.ID, Cluster: a.ClusterName}
 }

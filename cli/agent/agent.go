@@ -2,7 +2,6 @@ package agent
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"time"
@@ -25,7 +24,7 @@ func leaveCommand() *command.Command {
 		Takes: command.TakesNode | command.TakesYes,
 		Flags: []command.Flag{{Name: "force", Value: false, Usage: "leave even if other members do not answer or work is lost"}},
 		Run: func(ctx context.Context, c *command.Call) error {
-			cl, v, err := c.Reach.ConnectHere(ctx)
+			v, err := c.UseLocalNode(ctx)
 			if errors.Is(err, transport.ErrNoNode) && c.Flags.Bool("force") {
 				return leaveStopped(ctx, c, err)
 			}
@@ -40,7 +39,7 @@ func leaveCommand() *command.Command {
 			if err := c.Confirm(ctx, question); err != nil {
 				return err
 			}
-			if err := leaveCluster(ctx, c, cl, c.Flags.Bool("force")); err != nil {
+			if err := leaveCluster(ctx, c, c.Flags.Bool("force")); err != nil {
 				return err
 			}
 			return c.Screen.Done(nil, nil, "%s", end)
@@ -56,35 +55,33 @@ func leaveStopped(ctx context.Context, c *command.Call, noNode error) error {
 	if err := c.Confirm(ctx, fmt.Sprintf("The node here does not run, so it cannot tell the other members. Move its data (%s, in %s) aside?", reach.ClusterName(cluster), c.Reach.DataDir())); err != nil {
 		return err
 	}
-	cfg, err := c.Host.Config(host.ServeFlags{})
-	if err != nil {
-		return err
-	}
-	if err := c.Host.Nodes.SetAside(cfg); err != nil {
+	if err := c.Host.Nodes.SetAside(c.Host.Config()); err != nil {
 		return err
 	}
 	return c.Screen.Done(nil, nil, "The data of the node here was moved aside, in %s", c.Reach.DataDir())
 }
 
-// leavePatience is how long a node may take to give its work back and end.
-const leavePatience = 2 * time.Minute
+// leaveTimeout is how long a leaving node may take to stop its tasks and exit.
+const leaveTimeout = 2 * time.Minute
 
-// leaveCluster makes the node here leave its cluster and waits until its data is moved aside.
-func leaveCluster(ctx context.Context, c *command.Call, cl *reach.Client, force bool) error {
-	body, err := json.Marshal(transport.LeaveBody{Force: force})
-	if err != nil {
-		return err
-	}
-	// The node answers after it has given its work back, but may exit before the answer is sent.
-	err = cl.Write(ctx, reach.Request{Method: "POST", Path: "/v1/leave", Body: body, Limit: leavePatience}, nil)
+// leaveCluster makes the local node leave its cluster and waits until its data is moved aside.
+func leaveCluster(ctx context.Context, c *command.Call, force bool) error {
+	// The node responds after it has stopped its tasks, but may exit before the response is sent.
+	err := c.API.Write(ctx, reach.Request{Method: "POST", Path: "/v1/leave", Body: transport.LeaveBody{Force: force}, Limit: leaveTimeout}, nil)
 	if err != nil && !errors.Is(err, reach.ErrBroken) && !errors.Is(err, transport.ErrNoNode) {
 		return err
 	}
-	// The node first closes its socket and then puts its data aside. The next one needs the folder.
-	late := &exit.Error{Code: exit.Unreachable, Detail: fmt.Sprintf("the node here has not ended within %s.", leavePatience), Hint: "Its log says what it waits for: " + host.LogName}
-	return reach.Poll(ctx, c.Clock, 200*time.Millisecond, leavePatience, late, func() (bool, error) {
-		err := cl.Try(ctx, reach.Request{Method: "GET", Path: "/healthz"}, nil)
+	// The node closes its socket before it moves its data aside. Wait for both, because a new node needs the empty folder.
+	late := &exit.Error{Code: exit.Unreachable, Detail: fmt.Sprintf("the node here has not ended within %s.", leaveTimeout), Hint: "Its log says what it waits for: " + host.LogName}
+	return poll(ctx, c, leaveTimeout, late, func(cl *reach.Client) (bool, error) {
+		err := cl.Probe(ctx, "/healthz", nil)
 		_, exists := reach.NodeIn(c.Reach.DataDir())
 		return errors.Is(err, transport.ErrNoNode) && !exists, nil
 	})
+}
+
+// poll calls done with a client for the local node until done returns true or an error. After timeout it returns late.
+func poll(ctx context.Context, c *command.Call, timeout time.Duration, late error, done func(*reach.Client) (bool, error)) error {
+	cl := c.Reach.Prober(c.Reach.DataDir())
+	return reach.Poll(ctx, c.Clock, host.StartPoll, timeout, late, func() (bool, error) { return done(cl) })
 }

@@ -13,8 +13,6 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
-	"lanjobs/cli/host"
-	"lanjobs/cli/reach"
 	"lanjobs/cli/screen"
 	"lanjobs/node/recovery"
 	"lanjobs/task"
@@ -23,19 +21,17 @@ import (
 )
 
 func backupGroup() *command.Command {
-	passphrase := func() command.Flag {
-		return command.Flag{Name: "passphrase-file", Usage: "read the passphrase from `FILE`, - = standard input"}
-	}
+	passphrase := command.Flag{Name: "passphrase-file", Usage: "read the passphrase from `FILE`, - = standard input"}
 	return &command.Command{Name: "backup", Short: "save and restore the state of the cluster", Commands: []*command.Command{
 		{Name: "save", Short: "write a backup file, encrypted with a passphrase", Takes: command.TakesNode | command.TakesOutput | command.TakesYes, Run: runBackupSave,
 			Long: `A backup contains jobs, schedules, queues, checkpoints, members and the cluster's key. It contains no task output and no audit
 log. Any voter or stand-by can make one while the cluster keeps working. In a script:
   lanjobs backup save --out /backup/home --passphrase-file /etc/lanjobs-passphrase --yes -q`,
 			Flags: []command.Flag{
-				{Name: "out", Usage: "write to `FILE` (default: CLUSTER-TIME.backup)"}, passphrase()}},
+				{Name: "out", Usage: "write to `FILE` (default: CLUSTER-TIME.backup)"}, passphrase}},
 		{Name: "show", Operands: "FILE", Min: 1, Max: 1, Short: "show what a backup contains", Takes: command.TakesOutput, Run: runBackupShow,
 			Long:  `Without the passphrase (--check or --passphrase-file), it shows only the unencrypted header.`,
-			Flags: []command.Flag{passphrase(), {Name: "check", Value: false, Usage: "ask for the passphrase and check the whole file"}}},
+			Flags: []command.Flag{passphrase, {Name: "check", Value: false, Usage: "ask for the passphrase and check the whole file"}}},
 		{Name: "restore", Operands: "FILE", Min: 1, Max: 1, Short: "restore the cluster of a backup on this machine", Takes: command.TakesDataDir | command.TakesOutput | command.TakesDryRun | command.TakesYes,
 			Run: runBackupRestore,
 			Long: `Use this if no machine of the cluster is left. This machine becomes the only voter of the same cluster, in a new generation.
@@ -45,32 +41,32 @@ soon as it meets the restored one. To test a backup: lanjobs backup show FILE --
 A backup does not know who was removed after it was made. So its tokens become invalid, and clients must log in again unless you
 give --keep-clients. Exclude removed machines with --without. On a terminal the command lists the machines and asks first.`,
 			Flags: []command.Flag{
-				passphrase(),
+				passphrase,
 				{Name: "replace", Value: false, Usage: "move the data of the node here aside"},
 				{Name: "without", Value: []string(nil), Usage: "refuse machine or client `NAME` of the backup (repeatable)"},
 				{Name: "keep-clients", Value: false, Usage: "let clients of the backup continue without a new login"},
 				{Name: "node-name", Usage: "`NAME` of this machine (default: its host name); it replaces a machine of that name in the backup"},
-				{Name: "listen", Usage: "`ADDR[:PORT]` of the cluster port (all addresses, " + host.DefaultPort + ")"},
-				{Name: "foreground", Value: false, Usage: "run the node in the foreground"},
+				listenFlag,
+				foregroundFlag,
 			}},
 	}}
 }
 
-// savePatience is how long the node may take for the backup of a large state.
-const savePatience = 2 * time.Minute
+// saveTimeout is how long the node may take for the backup of a large state.
+const saveTimeout = 2 * time.Minute
 
 func runBackupSave(ctx context.Context, c *command.Call) error {
 	out := c.Flags.String("out")
 	if out != "" {
-		if err := mayWrite(c, c.Input.Path(out)); err != nil { // before the passphrase is asked for
+		if err := mayWrite(c, c.Input.Path(out)); err != nil { // fail before asking for the passphrase
 			return err
 		}
 	}
-	cl, v, err := c.Reach.ConnectHere(ctx)
+	v, err := c.UseLocalNode(ctx)
 	if err != nil {
 		return err
 	}
-	plain, err := cl.Bytes(ctx, "/v1/backup", savePatience)
+	plain, err := c.API.Bytes(ctx, "/v1/backup", saveTimeout)
 	if err != nil {
 		return err
 	}
@@ -115,7 +111,7 @@ type savedView struct {
 
 func mayWrite(c *command.Call, path string) error {
 	if _, err := os.Lstat(path); err == nil && !c.Opt.Yes {
-		return &exit.Error{Code: exit.Conflict, Detail: fmt.Sprintf("%s exists.", path), Hint: "Take another name, or --yes to write over it.", Cause: task.ErrConflict}
+		return &exit.Error{Code: exit.Conflict, Detail: fmt.Sprintf("%s exists.", path), Hint: "Take another name, or --yes to write over it."}
 	}
 	return nil
 }
@@ -156,12 +152,7 @@ func runBackupShow(ctx context.Context, c *command.Call) error {
 	if err != nil {
 		return err
 	}
-	v, err := c.Host.Nodes.CheckBackup(plain)
-	if err != nil {
-		return err
-	}
-	v.Seeds = nil
-	return c.Screen.Show(screen.Answer{Value: v, Names: []string{v.Cluster}, Head: restoreLines(v)})
+	return showContents(c, plain)
 }
 
 func backupLines(h *transport.BackupHead) []string {
@@ -175,7 +166,7 @@ func newPassphrase(ctx context.Context, c *command.Call) ([]byte, error) {
 	if err != nil || c.Flags.String("passphrase-file") != "" {
 		return first, err
 	}
-	if err := transport.CheckPassphrase(first); err != nil { // before it is typed again
+	if err := transport.CheckPassphrase(first); err != nil { // reject a weak passphrase before asking to repeat it
 		return nil, err
 	}
 	second, err := readPassphrase(ctx, c, "Again: ")
@@ -192,7 +183,7 @@ func readPassphrase(ctx context.Context, c *command.Call, prompt string) ([]byte
 	var err error
 	switch name := c.Flags.String("passphrase-file"); {
 	case name != "":
-		text, err = c.Input.SecretFile(ctx, name)
+		text, err = c.Input.Small(ctx, name, command.MaxSecret)
 	case !c.Input.TTY:
 		return nil, c.Usage("without a terminal, the passphrase comes from a file: --passphrase-file FILE.")
 	default:
@@ -211,18 +202,20 @@ func readPassphrase(ctx context.Context, c *command.Call, prompt string) ([]byte
 	return text, nil
 }
 
-func restoreLines(v *transport.RestoreView) []string {
-	return append(backupLines(&v.BackupHead), fmt.Sprintf("  %s; machines then: %s", task.Count(v.Jobs, "unfinished job"), strings.Join(v.Machines, ", ")),
-		fmt.Sprintf("  clients then: %s; %s", screen.OrNone(v.Clients), task.Count(v.Tokens, "token")), "  it opens, and all of it can be read")
-}
-
-func runBackupRestore(ctx context.Context, c *command.Call) error {
-	listen, err := listenAddress(c.Path, c.Flags.String("listen"))
+// showContents checks a decrypted backup and prints what it contains.
+func showContents(c *command.Call, plain []byte, foot ...string) error {
+	v, err := c.Host.Nodes.CheckBackup(plain)
 	if err != nil {
 		return err
 	}
-	f := host.ServeFlags{Listen: listen, Name: c.Flags.String("node-name")}
-	cfg, err := c.Host.Config(f)
+	v.Seeds = nil
+	lines := append(backupLines(&v.BackupHead), fmt.Sprintf("  %s; machines then: %s", task.Count(v.Jobs, "unfinished job"), strings.Join(v.Machines, ", ")),
+		fmt.Sprintf("  clients then: %s; %s", screen.OrNone(v.Clients), task.Count(v.Tokens, "token")), "  it opens, and all of it can be read")
+	return c.Screen.Show(screen.Answer{Value: v, Names: []string{v.Cluster}, Head: lines, Foot: foot})
+}
+
+func runBackupRestore(ctx context.Context, c *command.Call) error {
+	cfg, err := nodeConfig(c)
 	if err != nil {
 		return err
 	}
@@ -230,7 +223,7 @@ func runBackupRestore(ctx context.Context, c *command.Call) error {
 	if err != nil {
 		return err
 	}
-	if err := nodeStopped(ctx, c); err != nil && !c.Opt.DryRun {
+	if err := checkStopped(ctx, c); err != nil && !c.Opt.DryRun {
 		return err
 	}
 	plain, err := openBackup(ctx, c, c.Args[0], file)
@@ -238,12 +231,7 @@ func runBackupRestore(ctx context.Context, c *command.Call) error {
 		return err
 	}
 	if c.Opt.DryRun {
-		v, err := c.Host.Nodes.CheckBackup(plain)
-		if err != nil {
-			return err
-		}
-		v.Seeds = nil
-		return c.Screen.Show(screen.Answer{Value: v, Names: []string{v.Cluster}, Head: append(restoreLines(v), "  nothing was changed")})
+		return showContents(c, plain, "  nothing was changed")
 	}
 	how := recovery.How{Replace: c.Flags.Bool("replace"), KeepClients: c.Flags.Bool("keep-clients"), Without: c.Flags.StringSlice("without")}
 	if err := confirmRestore(ctx, c, plain, how); err != nil {
@@ -254,21 +242,11 @@ func runBackupRestore(ctx context.Context, c *command.Call) error {
 		return err
 	}
 	v.Seeds = nil
-	if c.Flags.Bool("foreground") {
-		if err := reportRestored(c, v); err != nil {
-			return err
-		}
-		return serveNode(ctx, c, cfg)
-	}
-	started, err := c.Host.Start(ctx, f)
-	if err != nil {
-		return err
-	}
-	c.Host.ReportStart(started)
-	return reportRestored(c, v)
+	return startNode(ctx, c, cfg, func() error { return reportRestored(c, v) })
 }
 
-// confirmRestore shows whom the restored cluster will let in, and asks. Only a person knows who was removed after the backup.
+// confirmRestore lists the machines and clients that the restored cluster will accept, and asks for confirmation. Only the user knows whether
+// any of them were removed after the backup was made.
 func confirmRestore(ctx context.Context, c *command.Call, plain []byte, how recovery.How) error {
 	if !c.Input.TTY || c.Opt.Yes {
 		return nil
@@ -301,9 +279,9 @@ func reportRestored(c *command.Call, v *transport.RestoreView) error {
 		v.Created.Local().Format("2006-01-02 15:04:05"), v.NewGeneration, task.Count(v.Jobs, "unfinished job"), v.Fingerprint, more.String())
 }
 
-// nodeStopped refuses to restore into the folder of a running node.
-func nodeStopped(ctx context.Context, c *command.Call) error {
-	err := c.Reach.ClientHere().Try(ctx, reach.Request{Method: "GET", Path: "/healthz"}, nil)
+// checkStopped returns an error if a node is running on the data folder into which a backup would be restored.
+func checkStopped(ctx context.Context, c *command.Call) error {
+	err := c.Reach.ClientHere().Probe(ctx, "/healthz", nil)
 	if errors.Is(err, transport.ErrNoNode) {
 		return nil
 	}
@@ -311,5 +289,5 @@ func nodeStopped(ctx context.Context, c *command.Call) error {
 		return err
 	}
 	return &exit.Error{Code: exit.Conflict, Detail: "a node runs here, on " + c.Reach.DataDir() + ": nothing was changed.",
-		Hint: "Remove it from its cluster (lanjobs leave --force), stop it (lanjobs stop), or use another folder (--data-dir)", Cause: task.ErrConflict}
+		Hint: "Remove it from its cluster (lanjobs leave --force), stop it (lanjobs stop), or use another folder (--data-dir)"}
 }

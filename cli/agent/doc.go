@@ -1,4 +1,4 @@
-// Package agent has the commands about the node of this machine: init, join, leave, serve, stop, restart, service, backup, recover.
+// Package agent implements the commands that manage the local node: init, join, leave, serve, stop, restart, service, backup and recover.
 //
-// It must not know jobs. A command that fails half-way leaves the node as it was, or says what has changed and how to continue.
+// A command that fails half-way leaves the node unchanged, or says what has changed and how to continue.
 package agent

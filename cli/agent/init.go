@@ -14,7 +14,6 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/cli/host"
 	"lanjobs/cli/reach"
-	"lanjobs/task"
 	"lanjobs/task/names"
 	"lanjobs/transport"
 )
@@ -29,16 +28,16 @@ Makes the cluster's certificate authority and opens one port, TCP and UDP. A nod
 its jobs. From now on machines may ask to join, and come in once somebody here has typed their code: lanjobs approve CODE`,
 		Flags: append([]command.Flag{
 			{Name: "name", Usage: "the same as the operand `NAME`"},
-			{Name: "node-name", Usage: "`NAME` of this machine (default: its host name)"},
-			{Name: "listen", Usage: "`ADDR[:PORT]` of the cluster port (all addresses, " + host.DefaultPort + ")"},
-			{Name: "foreground", Value: false, Usage: "run the node in the foreground"},
-		}, ruleFlags()...),
+			nameFlag,
+			listenFlag,
+			foregroundFlag,
+		}, ruleFlags...),
 		Run: runInit,
 	}
 }
 
 func runInit(ctx context.Context, c *command.Call) error {
-	listen, err := listenAddress(c.Path, c.Flags.String("listen"))
+	cfg, err := nodeConfig(c)
 	if err != nil {
 		return err
 	}
@@ -53,81 +52,48 @@ func runInit(ctx context.Context, c *command.Call) error {
 	if name != names.Clean(name) {
 		return c.Usage("the name %q: use a-z, 0-9 and -, for example %q.", name, names.Clean(name))
 	}
-	f := host.ServeFlags{Listen: listen, Name: c.Flags.String("node-name"), Rules: givenRules(c)}
-	cl, v, err := c.Reach.ConnectHere(ctx)
+	v, err := c.UseLocalNode(ctx)
 	switch {
 	case err == nil && v.Name != "":
 		return &exit.Error{Code: exit.Conflict, Detail: fmt.Sprintf("this machine is a member of %q already.", v.Name),
-			Hint: "lanjobs status shows it; lanjobs leave ends it.", Cause: task.ErrConflict}
+			Hint: "lanjobs status shows it; lanjobs leave ends it."}
 	case err == nil:
-		return initRunning(ctx, c, cl, name, f)
+		return initRunning(ctx, c, name, cfg.Listen)
 	case !errors.Is(err, transport.ErrNoNode):
 		return err
 	}
 	if err := c.Reach.NoSecondNode(); err != nil {
 		return err
 	}
-	return initStopped(ctx, c, name, f)
+	warnRoot(c, cfg.Rules)
+	view, err := c.Host.Nodes.Create(cfg, name) // a stopped node keeps its jobs
+	if err != nil {
+		return err
+	}
+	return startNode(ctx, c, cfg, func() error { return reportCluster(c, view, cfg.Listen) })
 }
 
 // initRunning turns the running node into the first member of a cluster. Its jobs stay.
-func initRunning(ctx context.Context, c *command.Call, cl *reach.Client, name string, f host.ServeFlags) error {
+func initRunning(ctx context.Context, c *command.Call, name, listen string) error {
 	if c.Flags.Bool("foreground") {
 		return c.Usage("a node runs here already, in the background: --foreground is for a fresh start.")
 	}
-	if f.Name != "" {
+	if c.Flags.IsSet("node-name") {
 		return c.Usage("the node here has its name already: --node-name is for a fresh start.")
 	}
-	if string(f.Rules.Inhibit) == c.Machine.Getenv("LANJOBS_INHIBIT") {
-		f.Rules.Inhibit = "" // the user did not set --inhibit
-	}
-	if args := host.RuleArgs(f.Rules); len(args) > 0 {
+	if args := forward(c, ruleFlags...); len(args) > 0 {
 		return c.Usage("the node here runs already: %s is for its start, as in lanjobs serve %s.", args[0], strings.Join(args, " "))
 	}
-	if f.Listen == "" {
-		f.Listen = c.Host.Nodes.Config().Listen
-	}
 	view := &transport.InitView{}
-	if err := cl.Post(ctx, "/v1/init", transport.InitBody{Cluster: name, Listen: f.Listen}, view); err != nil {
+	if err := c.API.Post(ctx, "/v1/init", transport.InitBody{Cluster: name, Listen: listen}, view); err != nil {
 		return err
 	}
-	untilLeading(ctx, c, name)
-	return reportCluster(c, view, f.Listen)
-}
-
-// untilLeading waits until the local node has restarted after init and leads its cluster, so that the next command does not reach the old
-// node. A timeout is no error, because the cluster exists anyway.
-func untilLeading(ctx context.Context, c *command.Call, cluster string) {
-	cl := c.Reach.Prober(c.Reach.DataDir())
-	_ = reach.Poll(ctx, c.Clock, host.StartPoll, host.StartPatience, nil, func() (bool, error) {
+	// Wait until the node has restarted, so that the next command does not reach the old node. The cluster exists even if this times out.
+	_ = poll(ctx, c, host.StartTimeout, nil, func(cl *reach.Client) (bool, error) {
 		v := cl.Status(ctx)
-		return v != nil && v.Name == cluster && v.Leader != "", nil
+		return v != nil && v.Name == name && v.Leader != "", nil
 	})
-}
-
-// initStopped creates the cluster on disk and then starts its node. A node that was stopped here keeps its jobs.
-func initStopped(ctx context.Context, c *command.Call, name string, f host.ServeFlags) error {
-	cfg, err := c.Host.Config(f)
-	if err != nil {
-		return err
-	}
-	warnRoot(c, f.Rules)
-	view, err := c.Host.Nodes.Create(cfg, name)
-	if err != nil {
-		return err
-	}
-	if c.Flags.Bool("foreground") {
-		if err := reportCluster(c, view, cfg.Listen); err != nil {
-			return err
-		}
-		return serveNode(ctx, c, cfg)
-	}
-	v, err := c.Host.Start(ctx, f)
-	if err != nil {
-		return err
-	}
-	c.Host.ReportStart(v)
-	return reportCluster(c, view, cfg.Listen)
+	return reportCluster(c, view, listen)
 }
 
 func reportCluster(c *command.Call, v *transport.InitView, listen string) error {
@@ -146,7 +112,8 @@ func joinWord(v *transport.InitView) string {
 	return v.Addresses[0]
 }
 
-// listenAddress reads ADDR, ADDR:PORT, :PORT or PORT. "" stays "": the node then uses its saved address or the default.
+// listenAddress converts ADDR, ADDR:PORT, :PORT or PORT to ADDR:PORT. It returns "" for "", so that the node uses its saved or default
+// address.
 func listenAddress(path, s string) (string, error) {
 	if s == "" {
 		return "", nil

@@ -1,9 +1,11 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -32,27 +34,27 @@ as a separate PairingCode object.`,
 		Flags: append([]command.Flag{
 			{Name: "token-file", Usage: "read the token from `FILE`, - = standard input"},
 			{Name: "token", Usage: "the `TOKEN` itself"},
-			{Name: "node-name", Usage: "`NAME` of this machine (default: its host name)"},
-			{Name: "listen", Usage: "`ADDR[:PORT]` of the cluster port here"},
+			nameFlag,
+			listenFlag,
 			{Name: "worker", Value: false, Usage: "only run jobs, never vote"},
-			{Name: "label", Value: []string(nil), Usage: "label this machine `KEY=VALUE` (saved; \"\" removes all labels)"},
-			{Name: "foreground", Value: false, Usage: "run the node in the foreground"},
+			labelFlag,
+			foregroundFlag,
 			{Name: "replace", Value: false, Usage: "move the data of the node here aside, even of another cluster"},
-		}, ruleFlags()...),
+		}, ruleFlags...),
 		Run: runJoin,
 	}
 }
 
-// joinPatience is how long a new member may take until it is ready.
-const joinPatience = 60 * time.Second
+// joinTimeout is how long a new member may take until it is ready.
+const joinTimeout = 60 * time.Second
 
 func runJoin(ctx context.Context, c *command.Call) error {
-	if len(c.Args) > 0 { // before anything is done
+	if len(c.Args) > 0 { // check the address before changing anything
 		if _, err := access.PeerAddress(c.Path, c.Args[0]); err != nil {
 			return err
 		}
 	}
-	listen, err := listenAddress(c.Path, c.Flags.String("listen"))
+	cfg, err := nodeConfig(c)
 	if err != nil {
 		return err
 	}
@@ -60,16 +62,11 @@ func runJoin(ctx context.Context, c *command.Call) error {
 	if err != nil {
 		return err
 	}
-	f := host.ServeFlags{Listen: listen, Name: c.Flags.String("node-name"), Labels: c.Flags.StringSlice("label"), Rules: givenRules(c)}
-	cfg, err := c.Host.Config(f)
+	leaveOld, err := checkOldNode(ctx, c, append(c.Args, "MACHINE")[0])
 	if err != nil {
 		return err
 	}
-	leaveOld, err := makeRoom(ctx, c, append(c.Args, "MACHINE")[0])
-	if err != nil {
-		return err
-	}
-	warnRoot(c, f.Rules)
+	warnRoot(c, cfg.Rules)
 	peer, err := findPeer(ctx, c, cfg, token)
 	if err != nil {
 		return err
@@ -91,29 +88,24 @@ func runJoin(ctx context.Context, c *command.Call) error {
 	if err != nil {
 		return err
 	}
-	if c.Flags.Bool("foreground") {
-		c.Screen.Say("✓ joined \"%s\" as %s", cluster, cfg.Name)
-		return serveNode(ctx, c, cfg)
-	}
-	if _, err := c.Host.Start(ctx, f); err != nil {
-		return err
-	}
-	v, err := untilMember(ctx, c)
-	if err != nil {
-		return err
-	}
-	if !c.Flags.Bool("worker") {
-		v = untilRole(ctx, c, v)
-	}
-	c.Host.ReportStart(v)
-	return c.Screen.Done(v, []string{cluster}, "✓ joined \"%s\" as %s", cluster, joinedAs(v, cfg.Name, c.Flags.Bool("worker")))
+	return startNode(ctx, c, cfg, func() error {
+		if c.Flags.Bool("foreground") {
+			c.Screen.Say("✓ joined %q as %s", cluster, cfg.Name)
+			return nil
+		}
+		v, err := awaitMember(ctx, c)
+		if err != nil {
+			return err
+		}
+		return c.Screen.Done(v, []string{cluster}, "✓ joined %q as %s", cluster, joinedAs(v, c.Flags.Bool("worker")))
+	})
 }
 
-// makeRoom checks whether this machine already has a node. It returns a function that makes that node leave, which is called only after
-// this machine was admitted. The join itself moves the data of a stopped node aside.
-func makeRoom(ctx context.Context, c *command.Call, peer string) (leaveOld func(context.Context) error, err error) {
+// checkOldNode fails if this machine already has a node that must be kept. Otherwise it returns a function that makes the old node leave its
+// cluster. The caller calls that function only after the new cluster has admitted this machine.
+func checkOldNode(ctx context.Context, c *command.Call, peer string) (leaveOld func(context.Context) error, err error) {
 	replace := c.Flags.Bool("replace")
-	cl, v, err := c.Reach.ConnectHere(ctx)
+	v, err := c.UseLocalNode(ctx)
 	if errors.Is(err, transport.ErrNoNode) {
 		if err := c.Reach.NoSecondNode(); err != nil {
 			return nil, err
@@ -126,33 +118,23 @@ func makeRoom(ctx context.Context, c *command.Call, peer string) (leaveOld func(
 			return nil, alreadyUsed(cluster, 0, peer)
 		}
 		return nil, &exit.Error{Code: exit.Conflict, Detail: fmt.Sprintf("a node that does not run has its data in %s.", c.Reach.DataDir()),
-			Hint: fmt.Sprintf("start it: lanjobs restart · or move its data aside: lanjobs join %s --replace", peer), Cause: task.ErrConflict}
+			Hint: fmt.Sprintf("start it: lanjobs restart · or move its data aside: lanjobs join %s --replace", peer)}
 	}
 	if err != nil {
 		return nil, err
 	}
-	todo := unfinished(v.Jobs)
+	todo := len(slices.DeleteFunc(v.Jobs, func(j task.JobView) bool { return j.State.Final() }))
 	if !replace && (v.Name != "" || todo > 0) {
 		return nil, alreadyUsed(v.Name, todo, peer)
 	}
 	return func(ctx context.Context) error {
 		c.Screen.Say("The node here stops, and its data is moved aside.")
-		return leaveCluster(ctx, c, cl, replace)
+		return leaveCluster(ctx, c, replace)
 	}, nil
 }
 
-func unfinished(jobs []task.JobView) int {
-	n := 0
-	for _, j := range jobs {
-		if !j.State.Final() {
-			n++
-		}
-	}
-	return n
-}
-
 func alreadyUsed(cluster string, todo int, peer string) error {
-	e := &exit.Error{Code: exit.Conflict, Cause: task.ErrConflict}
+	e := &exit.Error{Code: exit.Conflict}
 	jobs := ""
 	if todo > 0 {
 		jobs = " (" + task.Count(todo, "unfinished job") + ")"
@@ -166,12 +148,11 @@ func alreadyUsed(cluster string, todo int, peer string) error {
 	return e
 }
 
-// untilMember waits until the cluster reports this machine as ready.
-func untilMember(ctx context.Context, c *command.Call) (v *task.ClusterView, err error) {
-	cl := c.Reach.Prober(c.Reach.DataDir())
-	late := &exit.Error{Code: exit.Unreachable, Detail: fmt.Sprintf("this machine was admitted, but is not ready after %s.", joinPatience),
-		Hint: "The node keeps trying. See: lanjobs status", Cause: task.ErrNoLeader}
-	err = reach.Poll(ctx, c.Clock, 200*time.Millisecond, joinPatience, late, func() (bool, error) {
+// awaitMember waits until the cluster reports this machine as ready.
+func awaitMember(ctx context.Context, c *command.Call) (v *task.ClusterView, err error) {
+	late := &exit.Error{Code: exit.Unreachable, Detail: fmt.Sprintf("this machine was admitted, but is not ready after %s.", joinTimeout),
+		Hint: "The node keeps trying. See: lanjobs status"}
+	err = poll(ctx, c, joinTimeout, late, func(cl *reach.Client) (bool, error) {
 		v = &task.ClusterView{}
 		if err := cl.Get(ctx, "/v1/status", nil, v); err != nil {
 			if exit.Code(err) == exit.Unreachable {
@@ -181,37 +162,28 @@ func untilMember(ctx context.Context, c *command.Call) (v *task.ClusterView, err
 		}
 		return v.Health != "no_leader" && reach.Self(v).State == "ready", nil
 	})
+	if err == nil && !c.Flags.Bool("worker") {
+		// A machine joins as a worker. The leader then makes it a stand-by, and a voter if the cluster needs more voters.
+		_ = poll(ctx, c, roleTimeout, nil, func(cl *reach.Client) (bool, error) {
+			v = cmp.Or(cl.Status(ctx), v)
+			return hasRole(v), nil
+		})
+	}
 	return v, err
 }
 
-// seatPatience is how long join waits until the leader has decided whether this machine votes.
-const seatPatience = 4 * time.Second
+// roleTimeout is how long join waits until the leader has decided whether this machine votes.
+const roleTimeout = 4 * time.Second
 
-// untilRole waits until a new member has its role. It joins as a worker, then keeps a copy of the ledger, and votes if more voters are
-// wanted.
-func untilRole(ctx context.Context, c *command.Call, v *task.ClusterView) *task.ClusterView {
-	cl := c.Reach.Prober(c.Reach.DataDir())
-	_ = reach.Poll(ctx, c.Clock, 200*time.Millisecond, seatPatience, nil, func() (bool, error) {
-		if fresh := cl.Status(ctx); fresh != nil {
-			v = fresh
-		}
-		return hasRole(v), nil
-	})
-	return v
-}
-
-// hasRole reports whether the role of this machine is final for now.
+// hasRole reports whether the leader has finished promoting this newly joined machine.
 func hasRole(v *task.ClusterView) bool {
 	role := reach.Self(v).Role
 	return role == "voter" || role == "leader" || role == "standby" && (v.Voters >= 3 || len(v.Nodes) < 3)
 }
 
-// joinedAs describes the role of this machine. worker: it was told to stay a worker.
-func joinedAs(v *task.ClusterView, name string, worker bool) string {
+// joinedAs describes the name and role of a machine that has just joined. worker is the value of --worker.
+func joinedAs(v *task.ClusterView, worker bool) string {
 	n := reach.Self(v)
-	if n.Name == "" {
-		return name
-	}
 	text := n.Name + ", " + n.Role
 	switch {
 	case n.Role == "worker" && !worker:
@@ -219,26 +191,22 @@ func joinedAs(v *task.ClusterView, name string, worker bool) string {
 	case n.Role == "standby":
 		text += ", may become a voter"
 	}
-	if v.Sentence != "" {
-		text += " (" + v.Sentence + ")"
-	}
-	return text
+	return text + screen.Optional(" (%s)", v.Sentence)
 }
 
 func joinByCode(ctx context.Context, c *command.Call, cfg local.Config, peer string) (joining.Admission, error) {
 	talk := joining.Talk{Say: func(text string) { c.Screen.Say("%s", text) }}
 	talk.Show = access.ShowCode(c, peer, "This machine is not a member. On any member type:")
 	a, err := c.Host.Nodes.Pair(ctx, cfg, peer, c.Flags.Bool("worker"), talk)
-	if err != nil {
-		return a, err
+	if err == nil {
+		c.Screen.Say("✓ approved by %s", access.Person(a.By))
 	}
-	c.Screen.Say("✓ approved by %s", access.Person(a.By))
-	return a, nil
+	return a, err
 }
 
 type foundView struct {
 	Cluster string `json:"cluster"`
-	CA      string `json:"ca"` // beginning of the authority's fingerprint
+	CA      string `json:"ca"` // the beginning of the CA certificate's fingerprint
 	Node    string `json:"node"`
 	Version string `json:"version"`
 	Address string `json:"address"`
@@ -254,7 +222,7 @@ func findPeer(ctx context.Context, c *command.Call, cfg local.Config, token stri
 	if err != nil {
 		return "", err
 	}
-	if token != "" { // it says which cluster is meant
+	if token != "" { // the token identifies the cluster
 		t, err := identity.ParseJoinToken(token)
 		if err != nil {
 			return "", err
@@ -265,56 +233,43 @@ func findPeer(ctx context.Context, c *command.Call, cfg local.Config, token stri
 				return f.Addr, nil
 			}
 		}
-		return "", &exit.Error{Code: exit.Unreachable, Cause: task.ErrNoLeader, Hint: nameOne(),
+		return "", &exit.Error{Code: exit.Unreachable, Hint: noMemberHint,
 			Detail: fmt.Sprintf("no member of this token's cluster answers on the local network (%s of others).", task.Count(len(found), "member"))}
 	}
 	return chooseCluster(ctx, c, found)
 }
 
-// nameOne is the advice if no member answers.
-func nameOne() string {
-	return "Name a member: lanjobs join MACHINE. It may be in another network, or a firewall keeps UDP " + host.DefaultPort + " out."
-}
+var noMemberHint = "Name a member: lanjobs join MACHINE. It may be in another network, or a firewall blocks UDP port " + host.DefaultPort + "."
 
 // chooseCluster asks whether to join the only cluster that was found. If there are several, it lists them.
 func chooseCluster(ctx context.Context, c *command.Call, found []discovery.Found) (string, error) {
 	if len(found) == 0 {
-		return "", &exit.Error{Code: exit.Unreachable, Detail: "no cluster answers on the local network.", Hint: nameOne() + " To start one here: lanjobs init", Cause: task.ErrNoLeader}
+		return "", &exit.Error{Code: exit.Unreachable, Detail: "no cluster answers on the local network.", Hint: noMemberHint + " To start one here: lanjobs init"}
 	}
-	one := found[0].CA == found[len(found)-1].CA // they are sorted
-	if !one || !c.Opt.Yes && !c.Input.TTY {
-		if err := showFound(c, found); err != nil {
-			return "", err
-		}
-		return "", c.Usage("say which one, for example: lanjobs join %s", found[0].Addr)
-	}
-	if !c.Opt.Yes && !c.Screen.ForPrograms() {
+	several := found[0].CA != found[len(found)-1].CA // the list is sorted by cluster
+	undecided := several || !c.Opt.Yes && !c.Input.TTY
+	if undecided || !c.Opt.Yes && !c.Screen.ForPrograms() {
 		if err := showFound(c, found); err != nil {
 			return "", err
 		}
 	}
-	if err := c.Confirm(ctx, fmt.Sprintf("Join %q by %s (%s)?", found[0].Cluster, found[0].Node, found[0].Addr)); err != nil {
-		return "", err
+	if undecided {
+		return "", c.Usage("name a member of the cluster to join, for example: lanjobs join %s", found[0].Addr)
 	}
-	return found[0].Addr, nil
+	return found[0].Addr, c.Confirm(ctx, fmt.Sprintf("Join %q by %s (%s)?", found[0].Cluster, found[0].Node, found[0].Addr))
 }
 
 func showFound(c *command.Call, found []discovery.Found) error {
-	a := screen.Answer{Table: screen.Table{Head: []string{"CLUSTER", "CA", "MEMBER", "ADDRESS", "VERSION"}}}
+	a := screen.Answer{Table: screen.NewTable("CLUSTER", "CA", "MEMBER", "ADDRESS", "VERSION")}
 	views := make([]foundView, len(found))
 	for i, f := range found {
-		views[i] = foundView{Cluster: f.Cluster, CA: grouped(f.CA), Node: f.Node, Version: f.Version, Address: f.Addr}
-		a.Names = append(a.Names, f.Addr)
-		a.Table.Rows = append(a.Table.Rows, screen.Cells(f.Cluster, grouped(f.CA), f.Node, f.Addr, f.Version))
+		ca := strings.ToUpper(f.CA)
+		if len(ca) >= 8 {
+			ca = ca[:4] + "-" + ca[4:8] // format the fingerprint as lanjobs init does
+		}
+		views[i] = foundView{Cluster: f.Cluster, CA: ca, Node: f.Node, Version: f.Version, Address: f.Addr}
+		a.Add(f.Addr, f.Cluster, ca, f.Node, f.Addr, f.Version)
 	}
 	a.Value = screen.List("ClusterList", 0, views)
 	return c.Screen.Show(a)
-}
-
-// grouped writes the beginning of a fingerprint as init does: 3F9A-7C21.
-func grouped(hex string) string {
-	if len(hex) < 8 {
-		return strings.ToUpper(hex)
-	}
-	return strings.ToUpper(hex[:4] + "-" + hex[4:8])
 }

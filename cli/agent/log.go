@@ -9,11 +9,11 @@ import (
 	"lanjobs/cli/host"
 )
 
-// maxNodeLog is the largest size of node.log. The text before that is kept once, as node.log.1.
+// maxNodeLog is the size at which node.log is rotated. One old log is kept, as node.log.1.
 const maxNodeLog = 10 << 20
 
-// nodeLog writes to the log of a node in the background and limits its size. It empties the file instead of renaming it: standard error of
-// the process leads to the same file, and Go writes there why a process has crashed.
+// nodeLog writes the log of a background node and limits its size. It truncates the file instead of renaming it, because standard error points
+// to the same file and Go writes crash reports there.
 type nodeLog struct {
 	path string
 	max  int64
@@ -44,8 +44,7 @@ func (l *nodeLog) rotate() error {
 	return os.Truncate(l.path, 0)
 }
 
-// boundLog returns a writer that limits the log of a data folder, if out is that file. Otherwise it returns out, such as a terminal or the
-// journal of a service manager.
+// boundLog adds log rotation to out if out is the file node.log in dataDir. It returns other writers, such as a terminal, unchanged.
 func boundLog(out io.Writer, dataDir string) io.Writer {
 	f, ok := out.(*os.File)
 	if !ok {

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -28,16 +29,20 @@ confirm, type the name of the cluster, or give --yes --cluster NAME. --dry-run o
 	}
 }
 
-// recoverPatience is how long this machine may take to become the leader.
-const recoverPatience = 60 * time.Second
+// recoverTimeout is how long lanjobs recover waits for this machine to become the leader.
+const recoverTimeout = 60 * time.Second
 
 func runRecover(ctx context.Context, c *command.Call) error {
-	cl, err := recoverClient(ctx, c)
+	_, err := c.UseLocalNode(ctx)
+	cluster, _ := reach.NodeIn(c.Reach.DataDir())
+	if errors.Is(err, transport.ErrNoNode) && cluster != "" && cmp.Or(c.Reach.Cluster, cluster) == cluster {
+		_, err = c.Host.Start(ctx, nil, nil) // only a running node can ask the other members
+	}
 	if err != nil {
 		return err
 	}
 	v := &transport.RecoverView{}
-	if err := cl.Try(ctx, reach.Request{Method: "GET", Path: "/v1/recover"}, v); err != nil {
+	if err := c.API.Probe(ctx, "/v1/recover", v); err != nil {
 		return err
 	}
 	older := c.Flags.Bool("older")
@@ -49,38 +54,21 @@ func runRecover(ctx context.Context, c *command.Call) error {
 	}
 	switch {
 	case refused:
-		return &exit.Error{Code: exit.Conflict, Detail: v.Refusal, Hint: v.Hint, Cause: task.ErrConflict}
+		return &exit.Error{Code: exit.Conflict, Detail: v.Refusal, Hint: v.Hint}
 	case c.Opt.DryRun:
 		return nil
 	}
-	if err := typedName(ctx, c, v); err != nil {
+	if err := confirmByName(ctx, c, v); err != nil {
 		return err
 	}
-	if err := cl.Post(ctx, "/v1/recover", transport.RecoverBody{Cluster: v.Cluster, Older: older}, v); err != nil {
+	if err := c.API.Post(ctx, "/v1/recover", transport.RecoverBody{Cluster: v.Cluster, Older: older}, v); err != nil {
 		return err
 	}
-	return untilAlone(ctx, c, v)
+	return awaitRecovered(ctx, c, v)
 }
 
-// recoverClient returns a client of the node here. It starts the node if necessary: only a running one can ask the other members.
-func recoverClient(ctx context.Context, c *command.Call) (*reach.Client, error) {
-	cl, _, err := c.Reach.ConnectHere(ctx)
-	if !errors.Is(err, transport.ErrNoNode) {
-		return cl, err
-	}
-	if cluster, exists := reach.NodeIn(c.Reach.DataDir()); !exists || cluster == "" || c.Reach.Cluster != "" && c.Reach.Cluster != cluster {
-		return nil, err
-	}
-	started, err := c.Host.Start(ctx, host.ServeFlags{})
-	if err != nil {
-		return nil, err
-	}
-	c.Host.ReportStart(started)
-	return c.Reach.ClientHere(), nil
-}
-
-// typedName makes the person type the name of the cluster. With --yes the name must be in --cluster, which ConnectHere has compared.
-func typedName(ctx context.Context, c *command.Call, v *transport.RecoverView) error {
+// confirmByName asks the user to type the name of the cluster. With --yes, the name must be given in --cluster instead.
+func confirmByName(ctx context.Context, c *command.Call, v *transport.RecoverView) error {
 	if c.Opt.Yes {
 		if c.Reach.Cluster == "" {
 			return c.Usage("--yes needs the name of the cluster beside it: --cluster %s", v.Cluster)
@@ -100,12 +88,9 @@ func typedName(ctx context.Context, c *command.Call, v *transport.RecoverView) e
 }
 
 func recoverAnswer(v *transport.RecoverView) screen.Answer {
-	t := screen.Table{Head: []string{"NODE", "ROLE", "ANSWERS", "LOG", "BEHIND", ""}}
+	t := screen.NewTable("NODE", "ROLE", "ANSWERS", "LOG", "BEHIND", "")
 	for _, s := range v.Machines {
-		answers, log, behind := "no", "-", "-"
-		if s.Answers {
-			answers = "yes"
-		}
+		log, behind := "-", "-"
 		if s.LastIndex > 0 {
 			log, behind = fmt.Sprintf("entry %d, term %d", s.LastIndex, s.LastTerm), fmt.Sprint(s.Behind)
 		}
@@ -116,7 +101,7 @@ func recoverAnswer(v *transport.RecoverView) screen.Answer {
 		case note == "" && !s.Answers && s.AwaySeconds > 0:
 			note = "silent for " + duration.Short(s.AwaySeconds)
 		}
-		t.Rows = append(t.Rows, screen.Cells(s.Name, s.Role, answers, log, behind, screen.InParens(note)))
+		t.Add(s.Name, s.Role, screen.YesNo(s.Answers), log, behind, screen.InParens(note))
 	}
 	foot := fmt.Sprintf("%d of %d voters answer, %d are needed.", v.Answering, v.Voters, v.Needed)
 	if v.Answering == 1 {
@@ -125,12 +110,11 @@ func recoverAnswer(v *transport.RecoverView) screen.Answer {
 	return screen.Answer{Value: v, Names: []string{v.Best}, Table: t, Foot: []string{foot}}
 }
 
-func untilAlone(ctx context.Context, c *command.Call, was *transport.RecoverView) error {
-	cl := c.Reach.Prober(c.Reach.DataDir())
+func awaitRecovered(ctx context.Context, c *command.Call, was *transport.RecoverView) error {
 	v, now := &task.ClusterView{}, &transport.RecoverView{}
-	late := &exit.Error{Code: exit.Unreachable, Detail: fmt.Sprintf("this machine does not lead within %s.", recoverPatience), Hint: "lanjobs status shows its state; its log: " + host.LogName, Cause: task.ErrNoLeader}
-	err := reach.Poll(ctx, c.Clock, 200*time.Millisecond, recoverPatience, late, func() (bool, error) {
-		if v = cl.Status(ctx); v == nil || cl.Try(ctx, reach.Request{Method: "GET", Path: "/v1/recover"}, now) != nil {
+	late := &exit.Error{Code: exit.Unreachable, Detail: fmt.Sprintf("this machine does not lead within %s.", recoverTimeout), Hint: "lanjobs status shows its state; its log: " + host.LogName}
+	err := poll(ctx, c, recoverTimeout, late, func(cl *reach.Client) (bool, error) {
+		if v = cl.Status(ctx); v == nil || cl.Probe(ctx, "/v1/recover", now) != nil {
 			return false, nil
 		}
 		for _, n := range v.Notices {

@@ -10,36 +10,32 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/host"
-	"lanjobs/cli/reach"
 	"lanjobs/cli/screen"
 	"lanjobs/cli/service"
-	"lanjobs/task"
 	"lanjobs/transport"
 )
 
 func serviceGroup() *command.Command {
-	ofUser := func() command.Flag {
-		return command.Flag{Name: "user", Value: false, Usage: "the service of this user, without root"}
-	}
+	ofUser := command.Flag{Name: "user", Value: false, Usage: "the service of this user, without root"}
 	return &command.Command{Name: "service", Short: "start the node with the machine", Commands: []*command.Command{
 		{Name: "install", Short: "install a service that starts the node with the machine and after a crash", Takes: command.TakesDataDir | command.TakesDryRun | command.TakesOutput, Run: runServiceInstall,
 			Long: `Copies this program to a permanent place and installs it as a systemd, launchd or Windows service. The service runs as the user
 who called sudo, with the same data folder. A node that runs in the background is stopped first. Run the command again to
 install a new version. --dry-run prints what would be installed. Undo: lanjobs service uninstall`,
-			Flags: []command.Flag{ofUser(),
+			Flags: []command.Flag{ofUser,
 				{Name: "as", Usage: "run as `USER` (default: the user who called sudo)"},
 				{Name: "label", Value: []string(nil), Usage: "label this machine `KEY=VALUE` (default: the labels of the running node)"},
-				{Name: "slots", Value: 0, Usage: "run `N` attempts at once (default: the number of processors)"},
-				{Name: "tempo", Value: 0.0, Usage: "multiply the time-outs of elections by `N`, for slow disks and Wi-Fi (default 1)"},
+				slotsFlag,
+				tempoFlag,
 			}},
-		{Name: "uninstall", Short: "stop and remove the service; data and program stay", Takes: command.TakesOutput, Run: runServiceUninstall, Flags: []command.Flag{ofUser()}},
-		{Name: "start", Short: "start the installed service", Takes: command.TakesOutput, Run: runServiceStart, Flags: []command.Flag{ofUser()}},
-		{Name: "stop", Short: "stop the service until the machine starts again", Takes: command.TakesOutput, Run: runServiceStop, Flags: []command.Flag{ofUser()}},
-		{Name: "status", Short: "show whether the service is installed and runs; exit 3 if not", Takes: command.TakesOutput, Run: runServiceStatus, Flags: []command.Flag{ofUser()}},
+		{Name: "uninstall", Short: "stop and remove the service; data and program stay", Takes: command.TakesOutput, Run: runServiceUninstall, Flags: []command.Flag{ofUser}},
+		{Name: "start", Short: "start the installed service", Takes: command.TakesOutput, Run: runServiceStart, Flags: []command.Flag{ofUser}},
+		{Name: "stop", Short: "stop the service until the machine starts again", Takes: command.TakesOutput, Run: runServiceStop, Flags: []command.Flag{ofUser}},
+		{Name: "status", Short: "show whether the service is installed and runs; exit 3 if not", Takes: command.TakesOutput, Run: runServiceStatus, Flags: []command.Flag{ofUser}},
 	}}
 }
 
-// installedService returns the service of this machine, or the one of this user if there is only that.
+// installedService returns the system-wide service. It returns the user's own service with --user, or if only that one is installed.
 func installedService(ctx context.Context, c *command.Call) (service.Manager, service.State, error) {
 	user := c.Flags.Bool("user")
 	m, err := c.Host.Services.Manager(user)
@@ -66,21 +62,12 @@ func needRoot(c *command.Call, user bool) error {
 	if user || c.Machine.Root() {
 		return nil
 	}
-	e := &exit.Error{Code: exit.NotAllowed, Detail: "only root may install a service for the whole machine.", Cause: task.ErrNotAllowed}
+	e := &exit.Error{Code: exit.NotAllowed, Detail: "only root may install a service for the whole machine."}
 	e.Hint = "sudo " + c.Path + "   or for you alone, without root: " + c.Path + " --user"
 	if c.Machine.GOOS == "windows" {
 		e.Detail, e.Hint = "services need an administrator.", "Open a terminal with “Run as administrator”, then: "+c.Path
 	}
 	return e
-}
-
-func isUserService(c *command.Call, st service.State) bool {
-	m, err := c.Host.Services.Manager(true)
-	if err != nil {
-		return false
-	}
-	place, _ := m.Unit(service.Spec{})
-	return place == st.Unit
 }
 
 // changeableService returns the installed service if this user may change it.
@@ -92,7 +79,7 @@ func changeableService(ctx context.Context, c *command.Call) (service.Manager, s
 	if !st.Installed {
 		return m, st, &exit.Error{Code: exit.NoNode, Detail: "the service is not installed.", Hint: "sudo lanjobs service install   or for you alone: lanjobs service install --user"}
 	}
-	return m, st, needRoot(c, isUserService(c, st))
+	return m, st, needRoot(c, st.OfUser)
 }
 
 func runServiceStart(ctx context.Context, c *command.Call) error {
@@ -100,19 +87,19 @@ func runServiceStart(ctx context.Context, c *command.Call) error {
 	if err != nil {
 		return err
 	}
-	st.DataDir = cmp.Or(st.DataDir, c.Reach.DataDir()) // a unit that lanjobs did not write does not say it
-	c.Reach.Folder = cmp.Or(c.Reach.Folder, st.DataDir)
+	st.DataDir = cmp.Or(st.DataDir, c.Reach.DataDir()) // the data folder is unknown if lanjobs did not write the unit
+	c.Reach.Folder = st.DataDir
 	if !st.Running {
-		if _, err := takeOver(ctx, c, st.DataDir); err != nil {
+		if _, err := takeOver(ctx, c); err != nil {
 			return err
 		}
 	}
 	if err := m.Start(ctx); err != nil {
 		return err
 	}
-	ready, err := untilServiceReady(ctx, c, st.DataDir)
+	ready, err := awaitServiceReady(ctx, c)
 	if err != nil {
-		return serviceSilent(c, st, err)
+		return serviceNotAnswering(st, err)
 	}
 	return doneService(ctx, c, m, "the service runs%s.", ready)
 }
@@ -139,7 +126,7 @@ func runServiceUninstall(ctx context.Context, c *command.Call) error {
 	case !st.Ours:
 		return foreignUnit(st)
 	}
-	if err := needRoot(c, isUserService(c, st)); err != nil {
+	if err := needRoot(c, st.OfUser); err != nil {
 		return err
 	}
 	if err := m.Uninstall(ctx); err != nil {
@@ -153,7 +140,7 @@ func runServiceUninstall(ctx context.Context, c *command.Call) error {
 
 func foreignUnit(st service.State) error {
 	return &exit.Error{Code: exit.Conflict, Detail: st.Unit + " was not written by lanjobs service install.",
-		Hint: "It is left alone. Rename or remove it first.", Cause: task.ErrConflict}
+		Hint: "It is left alone. Rename or remove it first."}
 }
 
 func runServiceStatus(ctx context.Context, c *command.Call) error {
@@ -161,17 +148,13 @@ func runServiceStatus(ctx context.Context, c *command.Call) error {
 	if err != nil {
 		return err
 	}
-	v := serviceView(ctx, c, st)
-	if err := c.Screen.Show(serviceAnswer(v)); err != nil {
+	if err := c.Screen.Show(serviceAnswer(serviceView(ctx, c, st))); err != nil || st.Running {
 		return err
 	}
-	if !st.Running {
-		return exit.Silently(exit.NoNode)
-	}
-	return nil
+	return exit.Silently(exit.NoNode)
 }
 
-// doneService reports a change. For programs it prints the state of the service afterwards.
+// doneService prints a message about a change to the service. With -o json or yaml it prints the new state instead.
 func doneService(ctx context.Context, c *command.Call, m service.Manager, format string, args ...any) error {
 	st, err := m.State(ctx)
 	if err != nil {
@@ -193,11 +176,8 @@ func serviceView(ctx context.Context, c *command.Call, st service.State) *Servic
 		return v
 	}
 	cl := c.Reach.Prober(st.DataDir)
-	node, status := &transport.ProcessView{}, &task.ClusterView{}
-	if cl.Try(ctx, reach.Request{Method: "GET", Path: "/v1/process"}, node) == nil {
-		v.Node = node
-	}
-	if cl.Try(ctx, reach.Request{Method: "GET", Path: "/v1/status"}, status) == nil {
+	_ = cl.Probe(ctx, "/v1/process", &v.Node) // v.Node stays nil if the node does not answer
+	if status := cl.Status(ctx); status != nil {
 		v.Name = status.SelfName
 	}
 	return v
@@ -235,15 +215,15 @@ func serviceAnswer(v *ServiceView) screen.Answer {
 	return a
 }
 
-// serviceSilent returns the error for a service whose node does not answer. It says where the log is.
-func serviceSilent(c *command.Call, st service.State, err error) error {
+// serviceNotAnswering returns the error for a service whose node does not answer. It says where the log is.
+func serviceNotAnswering(st service.State, err error) error {
 	if _, ok := errors.AsType[*exit.Error](err); ok {
 		return err
 	}
 	hint := "Its log: " + filepath.Join(st.DataDir, host.LogName)
 	if st.Manager == "systemd" {
 		hint = "Its log: journalctl -n 30 -u lanjobs"
-		if isUserService(c, st) {
+		if st.OfUser {
 			hint = "Its log: journalctl --user -n 30 -u lanjobs"
 		}
 	}

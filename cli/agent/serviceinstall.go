@@ -11,7 +11,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -23,7 +22,6 @@ import (
 	"lanjobs/cli/service"
 	"lanjobs/cli/system"
 	"lanjobs/node/local"
-	"lanjobs/task"
 	"lanjobs/task/runner/setup"
 	"lanjobs/transport"
 )
@@ -53,13 +51,14 @@ func runServiceInstall(ctx context.Context, c *command.Call) error {
 			return err
 		}
 	}
-	before, _ := os.ReadFile(spec.Exe) // nil if there is none
+	c.Reach.Folder = spec.DataDir
+	before, _ := os.ReadFile(spec.Exe) // nil if no program is installed yet
 	did, err := placeProgram(c.Host.Exe, spec.Exe)
 	if err != nil {
 		return err
 	}
 	c.Screen.Say("%s", did)
-	if err := giveNode(ctx, c, m, spec, who); err != nil {
+	if err := moveToService(ctx, c, m, spec, who); err != nil {
 		if back := restoreProgram(spec.Exe, before); back != nil {
 			c.Screen.Say("lanjobs: %s could not be restored: %v", spec.Exe, back)
 		}
@@ -68,9 +67,9 @@ func runServiceInstall(ctx context.Context, c *command.Call) error {
 	return reportInstalled(ctx, c, m, user, spec)
 }
 
-// giveNode moves a node from its current process to the service manager.
-func giveNode(ctx context.Context, c *command.Call, m service.Manager, spec service.Spec, who *host.Account) error {
-	flags, err := takeOver(ctx, c, spec.DataDir)
+// moveToService stops the background node, if one runs, and installs the service in its place.
+func moveToService(ctx context.Context, c *command.Call, m service.Manager, spec service.Spec, who *host.Account) error {
+	flags, err := takeOver(ctx, c)
 	if err != nil {
 		return err
 	}
@@ -78,7 +77,12 @@ func giveNode(ctx context.Context, c *command.Call, m service.Manager, spec serv
 	if err := ownLog(c.Machine.GOOS, spec, who); err != nil {
 		return err
 	}
-	return giveToManager(ctx, c, m, spec)
+	err = m.Install(ctx, spec)
+	if w, ok := errors.AsType[*service.Warning](err); ok {
+		c.Screen.Say("lanjobs: %s.", w.Text)
+		return nil
+	}
+	return err
 }
 
 func serviceOwner(c *command.Call, user bool) (*host.Account, error) {
@@ -127,17 +131,9 @@ func serviceSpec(c *command.Call, user bool, who *host.Account) (service.Spec, e
 	return spec, err
 }
 
-// serviceFlags returns the flags for serve: those given here, and for the others those of the running node.
+// serviceFlags returns the flags for the service's command line. Flags given to service install override those of the running node.
 func serviceFlags(c *command.Call, running []string) (out []string) {
-	for _, l := range c.Flags.StringSlice("label") {
-		out = append(out, "--label", l)
-	}
-	if n := c.Flags.Int("slots"); n != 0 {
-		out = append(out, "--slots", strconv.Itoa(n))
-	}
-	if t := c.Flags.Float64("tempo"); t != 0 {
-		out = append(out, "--tempo", strconv.FormatFloat(t, 'g', -1, 64))
-	}
+	out = forward(c, labelFlag, slotsFlag, tempoFlag)
 	given := len(out)
 	for i := 0; i+1 < len(running); i += 2 {
 		if !slices.Contains(out[:given], running[i]) {
@@ -172,12 +168,12 @@ func mayInstall(ctx context.Context, c *command.Call, m service.Manager, user bo
 		return foreignUnit(st)
 	case st.Installed && st.DataDir != "" && st.DataDir != spec.DataDir:
 		return &exit.Error{Code: exit.Conflict, Detail: fmt.Sprintf("the service is installed for another data folder, %s.", st.DataDir),
-			Hint: "Remove it first: lanjobs service uninstall   or install that one again: --data-dir " + st.DataDir, Cause: task.ErrConflict}
+			Hint: "Remove it first: lanjobs service uninstall   or install that one again: --data-dir " + st.DataDir}
 	}
 	if _, exists := reach.NodeIn(spec.DataDir); !exists && c.Reach.Folder == "" {
 		for _, n := range c.Machine.Nodes() { // avoid a second, empty node, for example after sudo lanjobs join
 			return &exit.Error{Code: exit.Conflict, Detail: fmt.Sprintf("the node of this machine, %s, belongs to user %q, and %s has none.", reach.NodeName(n), n.Owner, cmp.Or(spec.User, c.Machine.User)),
-				Hint: fmt.Sprintf("Make that node the service: sudo lanjobs service install --as %s --data-dir %s", n.Owner, reach.ShellWord(n.DataDir)), Cause: task.ErrConflict}
+				Hint: fmt.Sprintf("Make that node the service: sudo lanjobs service install --as %s --data-dir %s", n.Owner, reach.ShellWord(n.DataDir))}
 		}
 	}
 	if c.Machine.GOOS == "windows" || spec.User == "" {
@@ -185,7 +181,7 @@ func mayInstall(ctx context.Context, c *command.Call, m service.Manager, user bo
 	}
 	if _, err := os.Stat(spec.DataDir); err == nil && system.OwnerOf(spec.DataDir) != spec.User {
 		return &exit.Error{Code: exit.Conflict, Detail: fmt.Sprintf("%s belongs to %s, and the service would run as %s.", spec.DataDir, system.OwnerOf(spec.DataDir), spec.User),
-			Hint: "Run it as its owner: --as " + system.OwnerOf(spec.DataDir), Cause: task.ErrConflict}
+			Hint: "Run it as its owner: --as " + system.OwnerOf(spec.DataDir)}
 	}
 	return nil
 }
@@ -195,9 +191,9 @@ func reportInstalled(ctx context.Context, c *command.Call, m service.Manager, us
 	if err != nil {
 		return err
 	}
-	ready, err := untilServiceReady(ctx, c, spec.DataDir)
+	ready, err := awaitServiceReady(ctx, c)
 	if err != nil {
-		return serviceSilent(c, st, err)
+		return serviceNotAnswering(st, err)
 	}
 	if c.Machine.GOOS == "windows" {
 		openFirewall(ctx, c, spec)
@@ -210,7 +206,7 @@ func reportInstalled(ctx context.Context, c *command.Call, m service.Manager, us
 		undo = "sudo " + undo
 	}
 	return doneService(ctx, c, m, `✓ the service is installed%s: %s runs %s as %s, with the machine and again after a crash.
-Data: %s   Undo: %s`, ready, st.Manager, spec.Exe, cmp.Or(spec.User, cmp.Or(c.Machine.User, "this user")), spec.DataDir, undo)
+Data: %s   Undo: %s`, ready, st.Manager, spec.Exe, cmp.Or(spec.User, c.Machine.User, "this user"), spec.DataDir, undo)
 }
 
 // placeProgram copies this program to the path that the service uses, and says what it did. It does not overwrite other programs.
@@ -224,7 +220,7 @@ func placeProgram(from, to string) (did string, err error) {
 	case err == nil && bytes.Equal(old, text):
 		return "The program is in " + to + " already.", nil
 	case err == nil && !isLanjobs(to):
-		return "", &exit.Error{Code: exit.Conflict, Detail: to + " is there and is not lanjobs.", Hint: "It is left alone. Move it away, then try again.", Cause: task.ErrConflict}
+		return "", &exit.Error{Code: exit.Conflict, Detail: to + " is there and is not lanjobs.", Hint: "It is left alone. Move it away, then try again."}
 	case err == nil:
 		did = "The program in " + to + " is replaced by this one."
 	case errors.Is(err, fs.ErrNotExist):
@@ -244,7 +240,7 @@ func writeProgram(to string, text []byte) error {
 	if err := os.WriteFile(fresh, text, 0o755); err != nil {
 		return err
 	}
-	if err := os.Chmod(fresh, 0o755); err != nil { // whatever the umask
+	if err := os.Chmod(fresh, 0o755); err != nil { // override the umask
 		return err
 	}
 	if err := os.Rename(fresh, to); err == nil {
@@ -292,7 +288,7 @@ func ownLog(goos string, spec service.Spec, who *host.Account) error {
 	return errors.Join(f.Chown(who.UID, who.GID), f.Close())
 }
 
-// readPassword asks for the password of an account of Windows, which its service manager wants.
+// readPassword asks for the password of the account that a Windows service will run as.
 func readPassword(ctx context.Context, c *command.Call, user string) (string, error) {
 	c.Screen.Say("Password of %s (it is given to Windows only): ", user)
 	read := c.Input.Secret
@@ -321,15 +317,16 @@ func openFirewall(ctx context.Context, c *command.Call, spec service.Spec) {
 }
 
 func closeFirewall(ctx context.Context) {
-	_, _ = service.System{}.Run(ctx, "netsh", "advfirewall", "firewall", "delete", "rule", "name="+firewallRule) // there may be none
+	_, _ = service.System{}.Run(ctx, "netsh", "advfirewall", "firewall", "delete", "rule", "name="+firewallRule) // fails if there is no rule
 }
 
 // takeOver stops the node that runs on a data folder, and returns its flags. It does nothing if no node runs, or if the service already
 // runs it.
-func takeOver(ctx context.Context, c *command.Call, dataDir string) (flags []string, err error) {
+func takeOver(ctx context.Context, c *command.Call) (flags []string, err error) {
+	dataDir := c.Reach.DataDir()
 	cl := c.Reach.Prober(dataDir)
 	v := &transport.ProcessView{}
-	err = cl.Try(ctx, reach.Request{Method: "GET", Path: "/v1/process"}, v)
+	err = cl.Probe(ctx, "/v1/process", v)
 	switch {
 	case errors.Is(err, transport.ErrNoNode):
 		return nil, nil
@@ -339,50 +336,38 @@ func takeOver(ctx context.Context, c *command.Call, dataDir string) (flags []str
 		return v.Flags, nil
 	}
 	c.Screen.Say("A node runs on %s (process %d): it returns its work and stops, and the service continues with its data.", dataDir, v.PID)
-	if err := cl.Write(ctx, reach.Request{Method: "POST", Path: "/v1/process/stop", Body: []byte("{}")}, nil); err != nil && !errors.Is(err, reach.ErrBroken) {
+	if err := cl.Post(ctx, "/v1/process/stop", transport.StopBody{}, nil); err != nil && !errors.Is(err, reach.ErrBroken) {
 		return nil, err
 	}
-	return v.Flags, c.Host.UntilFree(ctx, dataDir)
+	return v.Flags, c.Host.AwaitFree(ctx, dataDir)
 }
 
-// giveToManager installs the service. It shows warnings and does not treat them as errors.
-func giveToManager(ctx context.Context, c *command.Call, m service.Manager, spec service.Spec) error {
-	err := m.Install(ctx, spec)
-	if w, ok := errors.AsType[*service.Warning](err); ok {
-		c.Screen.Say("lanjobs: %s.", w.Text)
-		return nil
-	}
-	return err
-}
-
-// readyPatience is how long a service may take until its node answers, and then until that knows a leader.
+// Timeouts after a service was started: until its node responds, and then until the node knows a leader.
 const (
-	readyPatience  = 60 * time.Second
-	leaderPatience = 15 * time.Second
+	readyTimeout  = 60 * time.Second
+	leaderTimeout = 15 * time.Second
 )
 
-// untilServiceReady waits until the node of the service answers, and then a little for a leader, which may need machines that are off.
-func untilServiceReady(ctx context.Context, c *command.Call, dataDir string) (text string, err error) {
-	cl := c.Reach.Prober(dataDir)
-	err = reach.Poll(ctx, c.Clock, 200*time.Millisecond, readyPatience, fmt.Errorf("not within %s", readyPatience), func() (bool, error) {
+// awaitServiceReady waits until the service's node responds, and then briefly for a leader. It returns the result as part of a sentence.
+func awaitServiceReady(ctx context.Context, c *command.Call) (text string, err error) {
+	err = poll(ctx, c, readyTimeout, fmt.Errorf("not within %s", readyTimeout), func(cl *reach.Client) (bool, error) {
 		v := &transport.ProcessView{}
-		err := cl.Try(ctx, reach.Request{Method: "GET", Path: "/v1/process"}, v)
+		err := cl.Probe(ctx, "/v1/process", v)
 		return err == nil && v.Service, nil
 	})
 	if err != nil {
 		return "", err
 	}
-	if led, err := untilLed(ctx, c, dataDir); err != nil || led {
+	if led, err := awaitLeader(ctx, c); err != nil || led {
 		return " and is ready", err
 	}
 	return ", but knows no leader yet", nil
 }
 
-// untilLed waits a little for a leader and reports whether the node knows one.
-func untilLed(ctx context.Context, c *command.Call, dataDir string) (led bool, err error) {
-	cl := c.Reach.Prober(dataDir)
-	err = reach.Poll(ctx, c.Clock, 200*time.Millisecond, leaderPatience, nil, func() (bool, error) {
-		led = cl.Try(ctx, reach.Request{Method: "GET", Path: "/readyz"}, nil) == nil
+// awaitLeader waits briefly until the local node knows a leader, and reports whether it does.
+func awaitLeader(ctx context.Context, c *command.Call) (led bool, err error) {
+	err = poll(ctx, c, leaderTimeout, nil, func(cl *reach.Client) (bool, error) {
+		led = cl.Probe(ctx, "/readyz", nil) == nil
 		return led, nil
 	})
 	return led, err

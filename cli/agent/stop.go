@@ -7,7 +7,6 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
-	"lanjobs/cli/host"
 	"lanjobs/cli/reach"
 	"lanjobs/cli/service"
 	"lanjobs/task"
@@ -36,18 +35,18 @@ If the node runs as a service, use sudo lanjobs service install, which puts this
 }
 
 func runStop(ctx context.Context, c *command.Call) error {
-	cl, v, err := c.Reach.ConnectHere(ctx)
+	v, err := c.UseLocalNode(ctx)
 	if err != nil {
 		return err
 	}
-	p, err := ownProcess(ctx, c, cl)
+	p, err := ownProcess(ctx, c)
 	if err != nil {
 		return err
 	}
-	if err := stopProcess(ctx, c, cl, p, transport.StopBody{StaysOff: true}); err != nil {
+	if err := stopProcess(ctx, c, p, transport.StopBody{StaysOff: true}); err != nil {
 		return err
 	}
-	return c.Screen.Done(p, []string{v.SelfName}, "The node %s has stopped. Start it again: %s", v.SelfName, c.Reach.CommandHere("lanjobs restart"))
+	return c.Screen.Done(p, []string{v.SelfName}, "The node %s has stopped. Start it again: %s", v.SelfName, c.Reach.WithDataDir("lanjobs restart"))
 }
 
 func runRestart(ctx context.Context, c *command.Call) error {
@@ -55,9 +54,9 @@ func runRestart(ctx context.Context, c *command.Call) error {
 		return task.NewProblem(task.ErrConflict, "a task cannot restart its own node like this: the new node would end together with the task.",
 			"Let the node run as a service (sudo lanjobs service install), and restart that service.")
 	}
-	cl, _, err := c.Reach.ConnectHere(ctx)
+	_, err := c.UseLocalNode(ctx)
 	_, exists := reach.NodeIn(c.Reach.DataDir())
-	was, f := "", host.ServeFlags{}
+	p := &transport.ProcessView{Version: c.Host.Version}
 	switch {
 	case errors.Is(err, transport.ErrNoNode) && exists:
 		if err := c.Host.MayStart(c.Reach.DataDir()); err != nil {
@@ -69,32 +68,31 @@ func runRestart(ctx context.Context, c *command.Call) error {
 				return err
 			}
 		}
-		if f.More, err = c.Host.Nodes.StartFlags(c.Reach.DataDir()); err != nil {
+		if p.Flags, err = c.Host.Nodes.StartFlags(c.Reach.DataDir()); err != nil {
 			return err
 		}
 	case err != nil:
 		return err
 	default:
-		p, err := ownProcess(ctx, c, cl)
-		if err != nil {
+		if p, err = ownProcess(ctx, c); err != nil {
 			return err
 		}
-		if err := c.Host.MayStart(c.Reach.DataDir()); err != nil { // before the node is stopped
+		if err := c.Host.MayStart(c.Reach.DataDir()); err != nil { // do not stop a node that cannot be started again
 			return err
 		}
-		if err := stopProcess(ctx, c, cl, p, transport.StopBody{}); err != nil {
+		if err := stopProcess(ctx, c, p, transport.StopBody{}); err != nil {
 			return err
-		}
-		f.More = p.Flags
-		if p.Version != c.Host.Version {
-			was = fmt.Sprintf(" (was %s)", p.Version)
 		}
 	}
-	v, err := c.Host.Start(ctx, f)
+	was := ""
+	if p.Version != c.Host.Version {
+		was = fmt.Sprintf(" (was %s)", p.Version)
+	}
+	v, err := c.Host.Start(ctx, nil, p.Flags)
 	if err != nil {
 		return err
 	}
-	led, err := untilLed(ctx, c, c.Reach.DataDir())
+	led, err := awaitLeader(ctx, c)
 	if err != nil {
 		return err
 	}
@@ -102,44 +100,42 @@ func runRestart(ctx context.Context, c *command.Call) error {
 	if !led {
 		ready = ", but knows no leader yet. Check it: lanjobs status"
 	}
-	c.Host.ReportStart(v)
 	return c.Screen.Done(v, []string{v.SelfName}, "The node %s runs lanjobs %s%s%s.", v.SelfName, v.Version, was, ready)
 }
 
-// ownProcess returns the process of the node here. It refuses if a service manager runs the node, since that would start it again.
-func ownProcess(ctx context.Context, c *command.Call, cl *reach.Client) (*transport.ProcessView, error) {
+// ownProcess returns information about the process of the local node. It fails if the node runs as a service, because the service manager
+// would restart a stopped node.
+func ownProcess(ctx context.Context, c *command.Call) (*transport.ProcessView, error) {
 	p := &transport.ProcessView{}
-	if err := cl.Get(ctx, "/v1/process", nil, p); err != nil {
+	if err := c.API.Get(ctx, "/v1/process", nil, p); err != nil {
 		return nil, err
 	}
 	if !p.Service {
 		return p, nil
 	}
-	manager, sudo := "a service manager", "sudo "
-	if _, st, err := installedService(ctx, c); err == nil && st.Installed {
+	manager, how := "a service manager", "sudo lanjobs service "
+	_, st, err := installedService(ctx, c)
+	if err == nil && st.Installed {
 		manager = st.Manager
-		if isUserService(c, st) {
-			sudo = ""
-		}
 	}
-	if c.Machine.GOOS == "windows" {
-		sudo = ""
+	if st.OfUser || c.Machine.GOOS == "windows" {
+		how = "lanjobs service "
 	}
-	hint := "Stop the service: " + sudo + "lanjobs service stop"
+	hint := "Stop the service: " + how + "stop"
 	if c.Command.Name == "restart" {
-		hint = "Put this program in place and restart the service: " + sudo + "lanjobs service install"
-		if sudo == "" && c.Machine.GOOS != "windows" {
+		hint = "Install this version and restart the service: " + how + "install"
+		if st.OfUser {
 			hint += " --user"
 		}
 	}
-	return nil, &exit.Error{Code: exit.Conflict, Detail: fmt.Sprintf("the node here runs as the service %s of %s.", service.Name, manager), Hint: hint, Cause: task.ErrConflict}
+	return nil, &exit.Error{Code: exit.Conflict, Detail: fmt.Sprintf("the node here runs as the service %s of %s.", service.Name, manager), Hint: hint}
 }
 
-func stopProcess(ctx context.Context, c *command.Call, cl *reach.Client, p *transport.ProcessView, how transport.StopBody) error {
+func stopProcess(ctx context.Context, c *command.Call, p *transport.ProcessView, how transport.StopBody) error {
 	c.Screen.Say("Stopping the node here (process %d): its work is given back …", p.PID)
-	err := cl.Post(ctx, "/v1/process/stop", how, nil)
+	err := c.API.Post(ctx, "/v1/process/stop", how, nil)
 	if err != nil && !errors.Is(err, reach.ErrBroken) {
 		return err
 	}
-	return c.Host.UntilFree(ctx, p.DataDir)
+	return c.Host.AwaitFree(ctx, p.DataDir)
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
+	"strings"
 	"time"
 
 	"lanjobs/cli/command"
@@ -36,7 +37,8 @@ func alertGroup() *command.Command {
 		{Name: "rule", Operands: "[RULE]", Max: 1, Short: "list the rules, or change one", Takes: command.TakesNode | command.TakesOutput, Run: runRule,
 			Long: `  lanjobs alerts rule backlog --after 4h --severity high
   lanjobs alerts rule backlog --severity default --after 0          the default`,
-			Flags: []command.Flag{{Name: "severity", Usage: "set it to `SEVERITY`: high, low, note (listed, never sent), off, default"},
+			Flags: []command.Flag{{Name: "severity", Choices: []string{"high", "low", "note", "off", "default"},
+				Usage: "set it to `SEVERITY`: high, low, note (listed, never sent), off, default"},
 				{Name: "after", Value: time.Duration(0), Usage: "only when the problem has lasted for `TIME`; 0 = the default"}}},
 		channelGroup(),
 	}}
@@ -47,17 +49,13 @@ func runLs(ctx context.Context, c *command.Call) error {
 	if since := c.Flags.String("since"); since != "" {
 		query = url.Values{"since": {since}}
 	}
-	cl, err := c.Reach.Ask(ctx)
-	if err != nil {
-		return err
-	}
 	return c.Screen.ShowOrWatch(ctx, func(ctx context.Context) (screen.Answer, error) {
 		var list task.List[task.Alert]
 		var silences task.List[task.Silence]
-		if err := cl.Get(ctx, "/v1/alerts", query, &list); err != nil {
+		if err := c.API.Get(ctx, "/v1/alerts", query, &list); err != nil {
 			return screen.Answer{}, err
 		}
-		if err := cl.Get(ctx, silencesPath, nil, &silences); err != nil {
+		if err := c.API.Get(ctx, silencesPath, nil, &silences); err != nil {
 			return screen.Answer{}, err
 		}
 		return alertAnswer(c, list, silences.Items), nil
@@ -66,7 +64,7 @@ func runLs(ctx context.Context, c *command.Call) error {
 
 func alertAnswer(c *command.Call, list task.List[task.Alert], silences []task.Silence) screen.Answer {
 	list.Kind = "AlertList"
-	a := screen.Answer{Value: list, Table: screen.Table{Head: []string{"ALERT", "SEVERITY", "FOR", "STATE", "PROBLEM", "WHAT HELPS"}}}
+	a := screen.Answer{Value: list, Table: screen.NewTable("ALERT", "SEVERITY", "FOR", "STATE", "PROBLEM", "WHAT HELPS")}
 	for i := range list.Items {
 		al := &list.Items[i]
 		state, end := "open", c.Clock.Wall()
@@ -78,12 +76,9 @@ func alertAnswer(c *command.Call, list task.List[task.Alert], silences []task.Si
 		case al.AckedBy != "":
 			state = "known to " + al.AckedBy
 		}
-		a.Names = append(a.Names, al.ID)
-		a.Table.Rows = append(a.Table.Rows, screen.Cells(al.ID, al.Severity, duration.Short(end.Sub(al.Since.Time()).Seconds()), state, al.Text, al.Fix))
+		a.Add(al.ID, al.ID, al.Severity, duration.Short(end.Sub(al.Since.Time()).Seconds()), state, al.Text, al.Fix)
 	}
-	if len(list.Items) == 0 {
-		a.Foot = []string{"Nothing needs you."}
-	}
+	a.Empty = "Nothing needs you."
 	for _, s := range silences {
 		text := fmt.Sprintf("No messages about %s for %s", s.Only, duration.Short(s.Until.Time().Sub(c.Clock.Wall()).Seconds()))
 		if s.By+s.Reason != "" {
@@ -95,13 +90,9 @@ func alertAnswer(c *command.Call, list task.List[task.Alert], silences []task.Si
 }
 
 func runAck(ctx context.Context, c *command.Call) error {
-	cl, err := c.Reach.Ask(ctx)
-	if err != nil {
-		return err
-	}
 	for _, id := range c.Args {
 		a := &task.Alert{}
-		if err := cl.Post(ctx, "/v1/alerts/"+url.PathEscape(id)+"/ack", struct{}{}, a); err != nil {
+		if err := c.API.Post(ctx, "/v1/alerts/"+url.PathEscape(id)+"/ack", struct{}{}, a); err != nil {
 			return err
 		}
 		if err := c.Screen.Done(a, []string{a.ID}, "%s is acknowledged: %s. You will hear when it ends.", a.ID, a.Text); err != nil {
@@ -115,24 +106,20 @@ const silencesPath = "/v1/silences"
 
 func runSilence(ctx context.Context, c *command.Call) error {
 	only, length := task.Subject(c.Args[0]), c.Flags.Duration("for")
-	cl, err := c.Reach.Ask(ctx)
-	if err != nil {
-		return err
-	}
 	if length > 0 {
 		s := &task.Silence{}
-		if err := cl.Post(ctx, silencesPath, transport.SilenceBody{Only: only, ForSeconds: length.Seconds(), Reason: c.Flags.String("reason")}, s); err != nil {
+		if err := c.API.Post(ctx, silencesPath, transport.SilenceBody{Only: only, ForSeconds: length.Seconds(), Reason: c.Flags.String("reason")}, s); err != nil {
 			return err
 		}
 		return c.Screen.Done(s, []string{s.ID}, "no messages about %s for %s. Undo: lanjobs alerts silence %s --for 0", s.Only, duration.Long(length.Seconds()), s.Only)
 	}
 	var all task.List[task.Silence]
-	if err := cl.Get(ctx, silencesPath, nil, &all); err != nil {
+	if err := c.API.Get(ctx, silencesPath, nil, &all); err != nil {
 		return err
 	}
 	for _, s := range all.Items {
 		if s.Only == only || s.Only.Name() == string(only) {
-			if err := cl.Delete(ctx, silencesPath+"/"+url.PathEscape(s.ID), nil, nil); err != nil {
+			if err := c.API.Delete(ctx, silencesPath+"/"+url.PathEscape(s.ID), nil, nil); err != nil {
 				return err
 			}
 		}
@@ -140,36 +127,22 @@ func runSilence(ctx context.Context, c *command.Call) error {
 	return c.Screen.Done(nil, nil, "you get messages about %s again", only)
 }
 
-var rules = command.Kind[task.AlertRule]{Path: "/v1/rules", List: "RuleList", Many: "rules", Name: func(r *task.AlertRule) string { return r.Name }, Table: ruleTable}
+var rules = command.Kind[task.AlertRule]{Path: "/v1/rules", List: "RuleList", Many: "rules", Name: func(r *task.AlertRule) string { return r.Name },
+	Head: []string{"RULE", "SEVERITY", "AFTER", "", "OPENS WHEN"}, Row: ruleRow}
 
-func ruleTable(_ *command.Call, all []task.AlertRule) screen.Table {
-	t := screen.Table{Head: []string{"RULE", "SEVERITY", "AFTER", "", "OPENS WHEN"}}
-	for _, r := range all {
-		changed := ""
-		if r.Changed {
-			changed = "changed"
-		}
-		t.Rows = append(t.Rows, screen.Cells(r.Name, r.Severity, duration.Short(r.AfterSeconds), changed, r.About))
+func ruleRow(_ *command.Call, r *task.AlertRule) []any {
+	changed := ""
+	if r.Changed {
+		changed = "changed"
 	}
-	return t
+	return []any{r.Name, r.Severity, duration.Short(r.AfterSeconds), changed, r.About}
 }
 
 func runRule(ctx context.Context, c *command.Call) error {
-	body := transport.RuleBody{}
-	if c.Flags.IsSet("severity") {
-		word, err := command.OneOf("--severity", c.Flags.String("severity"), []string{"high", "low", "note", "off", "default"})
-		if err != nil {
-			return c.Usage("%v", err)
-		}
-		severity := task.Severity(word)
-		if word == "default" {
-			severity = ""
-		}
-		body.Severity = &severity
-	}
-	if c.Flags.IsSet("after") {
-		seconds := c.Flags.Duration("after").Seconds()
-		body.AfterSeconds = &seconds
+	severity := task.Severity(strings.TrimPrefix(c.Flags.String("severity"), "default")) // in the API, "" means the default
+	body := transport.RuleBody{
+		Severity:     command.Given(c, "severity", severity),
+		AfterSeconds: command.Given(c, "after", c.Flags.Duration("after").Seconds()),
 	}
 	changes := body != transport.RuleBody{}
 	switch {
@@ -180,13 +153,9 @@ func runRule(ctx context.Context, c *command.Call) error {
 	case !changes:
 		return c.Usage("say what to change: --severity, --after")
 	}
-	cl, err := c.Reach.Ask(ctx)
+	r, err := rules.Set(ctx, c, "PATCH", body)
 	if err != nil {
 		return err
 	}
-	r := &task.AlertRule{}
-	if err := cl.Patch(ctx, rules.PathOf(c.Args[0]), body, r); err != nil {
-		return err
-	}
-	return c.Screen.Done(r, []string{r.Name}, "rule %s: %s, after %s", r.Name, r.Severity, duration.Long(r.AfterSeconds))
+	return rules.Done(c, r, "rule %s: %s, after %s", r.Name, r.Severity, duration.Long(r.AfterSeconds))
 }

@@ -29,7 +29,8 @@ func channelGroup() *command.Command {
   lanjobs alerts channel add script job:notify.yaml                       runs this job, with the message in LANJOBS_ALERT_TITLE and _TEXT
   lanjobs alerts channel add watchdog ping:https://hc-ping.com/…          raises an alarm there when lanjobs falls silent
 More services, such as pushover://, gotify:// and matrix://, take the URLs of shoutrrr: https://shoutrrr.nickfedor.com`,
-			Flags: []command.Flag{{Name: "min", Usage: "only alerts of at least this `SEVERITY`: low, high"}, {Name: "only", Usage: "only alerts about `SUBJECT`: " + subjects}}},
+			Flags: []command.Flag{{Name: "min", Choices: []string{"low", "high"}, Usage: "only alerts of at least this `SEVERITY`: low, high"},
+				{Name: "only", Usage: "only alerts about `SUBJECT`: " + subjects}}},
 		{Name: "test", Operands: "CHANNEL", Min: 1, Max: 1, Short: "send a test message", Takes: command.TakesNode | command.TakesOutput,
 			Run: channels.Each("", testChannel)},
 		{Name: "rm", Operands: "CHANNEL…", Min: 1, Max: -1, Short: "remove channels", Takes: command.TakesNode | command.TakesOutput | command.TakesYes,
@@ -38,22 +39,18 @@ More services, such as pushover://, gotify:// and matrix://, take the URLs of sh
 }
 
 var channels = command.Kind[task.Channel]{Path: "/v1/channels", List: "ChannelList", Many: "channels", Name: func(ch *task.Channel) string { return ch.Name },
-	Table: channelTable, None: "No channels: nobody hears of alerts. Add one: lanjobs alerts channel add phone https://ntfy.sh/TOPIC"}
+	Head: []string{"CHANNEL", "TO", "GETS", "ABOUT", "LAST", "BY", ""}, Row: channelRow,
+	None: "No channels: nobody hears of alerts. Add one: lanjobs alerts channel add phone https://ntfy.sh/TOPIC"}
 
-func channelTable(c *command.Call, all []task.Channel) screen.Table {
-	t := screen.Table{Head: []string{"CHANNEL", "TO", "GETS", "ABOUT", "LAST", "BY", ""}}
-	for i := range all {
-		ch := &all[i]
-		last, gets := "-", "high and low"
-		if ch.Last != 0 {
-			last = duration.Short(c.Clock.Wall().Sub(ch.Last.Time()).Seconds()) + " ago"
-		}
-		if ch.Min == task.SeverityHigh {
-			gets = "high"
-		}
-		t.Rows = append(t.Rows, screen.Cells(ch.Name, ch.URL, gets, cmp.Or(string(ch.Only), "everything"), last, cmp.Or(ch.By, "-"), screen.InParens(ch.Problem)))
+func channelRow(c *command.Call, ch *task.Channel) []any {
+	last, gets := "-", "high and low"
+	if ch.Last != 0 {
+		last = duration.Short(c.Clock.Wall().Sub(ch.Last.Time()).Seconds()) + " ago"
 	}
-	return t
+	if ch.Min == task.SeverityHigh {
+		gets = "high"
+	}
+	return []any{ch.Name, ch.URL, gets, cmp.Or(string(ch.Only), "everything"), last, cmp.Or(ch.By, "-"), screen.InParens(ch.Problem)}
 }
 
 func runAdd(ctx context.Context, c *command.Call) error {
@@ -61,39 +58,28 @@ func runAdd(ctx context.Context, c *command.Call) error {
 	if err != nil {
 		return err
 	}
-	body := transport.ChannelBody{URL: &to}
-	if c.Flags.IsSet("min") {
-		word, err := command.OneOf("--min", c.Flags.String("min"), []string{"low", "high"})
-		if err != nil {
-			return c.Usage("%v", err)
-		}
-		body.Min = new(task.Severity(word))
-	}
+	body := transport.ChannelBody{URL: &to, Min: command.Given(c, "min", task.Severity(c.Flags.String("min")))}
 	if c.Flags.IsSet("only") {
 		body.Only = new(task.Subject(c.Flags.String("only")))
 		if err := body.Only.Check(); *body.Only != "" && err != nil {
 			return c.Usage("--only: %v.", err)
 		}
 	}
-	cl, err := c.Reach.Ask(ctx)
+	ch, err := channels.Set(ctx, c, http.MethodPut, body)
 	if err != nil {
 		return err
 	}
-	ch := &task.Channel{}
-	if err := cl.Put(ctx, channels.PathOf(c.Args[0]), body, ch); err != nil {
-		return err
-	}
-	now, text, err := testChannel(ctx, cl, ch)
+	now, text, err := testChannel(ctx, c, ch)
 	if err != nil {
 		return err
 	}
-	return c.Screen.Done(now, []string{now.Name}, "%s", text)
+	return channels.Done(c, now, "%s", text)
 }
 
 // testChannel sends a test message.
-func testChannel(ctx context.Context, cl *reach.Client, ch *task.Channel) (*task.Channel, string, error) {
+func testChannel(ctx context.Context, c *command.Call, ch *task.Channel) (*task.Channel, string, error) {
 	now := &task.Channel{}
-	err := cl.Write(ctx, reach.Request{Method: http.MethodPost, Path: channels.PathOf(ch.Name, "test"), Body: []byte("{}"), Limit: 2 * reach.TryTimeout}, now)
+	err := c.API.Write(ctx, reach.Request{Method: http.MethodPost, Path: channels.PathOf(ch.Name, "test"), Body: []byte("{}"), Limit: 2 * reach.TryTimeout}, now)
 	return now, fmt.Sprintf("%s has accepted a test message. Look whether it has arrived.", ch.URL), err
 }
 

@@ -1,2 +1,2 @@
-// Package alerts has the commands about problems that people should know about, and about the channels by which they hear of them.
+// Package alerts implements the commands that list and silence alerts, change their rules, and set up notification channels.
 package alerts

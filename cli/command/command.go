@@ -16,23 +16,23 @@ import (
 	"lanjobs/task"
 )
 
-// Command is one command of the program: what may be typed, and what it does. A group such as "node" has commands instead of Run.
+// Command defines a command: its operands, flags, help and implementation. A group such as "node" has Commands instead of Run.
 type Command struct {
 	Name     string
-	Operands string // as usage shows them: "JOB…"
-	Short    string // one line in lists
-	Long     string // the rest of its help
-	Min, Max int    // number of operands; max < 0: any number
+	Operands string // the operands in the usage line, such as "JOB…"
+	Short    string // a one-line description
+	Long     string // the detailed help text
+	Min, Max int    // the allowed number of operands; a negative Max means no limit
 	Line     bool   // the words after "--" are a command line to run
-	Takes    Takes  // the common flags that it has
+	Takes    Takes  // the common flags that the command accepts
 	Flags    []Flag
 	Hidden   bool
 	Run      func(ctx context.Context, c *Call) error
 	Commands []*Command
-	Default  string // of a group: the command that runs if none is named
+	Default  string // the subcommand that runs if none is named
 }
 
-// Find returns the command of a name in a group, nil if there is none.
+// Find returns the named subcommand, or nil if there is none.
 func (cmd *Command) Find(name string) *Command {
 	for _, sub := range cmd.Commands {
 		if sub.Name == name {
@@ -42,7 +42,7 @@ func (cmd *Command) Find(name string) *Command {
 	return nil
 }
 
-// Names returns the names of a group's commands that help shows.
+// Names returns the names of the subcommands that are not hidden.
 func (cmd *Command) Names() (names []string) {
 	for _, sub := range cmd.Commands {
 		if !sub.Hidden {
@@ -52,13 +52,13 @@ func (cmd *Command) Names() (names []string) {
 	return names
 }
 
-// Call is one use of a command: what was typed, and what the command works with.
+// Call is one invocation of a command. It holds the parsed command line and the command's dependencies.
 type Call struct {
 	Command *Command
-	Path    string   // "lanjobs node drain"
-	Args    []string // operands
+	Path    string   // the full name of the command, such as "lanjobs node drain"
+	Args    []string // the operands on the command line
 	After   []string // the words after "--", if Command.Line is set
-	Dash    bool     // "--" was there
+	Dash    bool     // the command line contains "--"
 	Flags   *urfave.Context
 	Opt     options
 
@@ -67,6 +67,7 @@ type Call struct {
 	Input   *Input
 	Machine *reach.Machine
 	Reach   *reach.Reach
+	API     *reach.Client // sends requests to the local node, or to the cluster of a login
 	Host    *host.Host
 }
 
@@ -90,6 +91,7 @@ func (c *Call) Read(u *urfave.Context) error {
 	if c.Screen.ErrTTY && !c.Screen.Quiet {
 		c.Reach.Slow = func(text string) { c.Screen.Say("%s", text) }
 	}
+	c.API = c.Reach.Client()
 	return c.countOperands()
 }
 
@@ -117,7 +119,18 @@ func (c *Call) countOperands() error {
 // Usage returns the error for a wrong command line.
 func (c *Call) Usage(format string, args ...any) error { return exit.Usage(c.Path, format, args...) }
 
-// Confirm asks a person. It fails without a terminal and without the answer "y" or "yes".
+// Status requests the status of the cluster.
+func (c *Call) Status(ctx context.Context) (*task.ClusterView, error) {
+	return c.Reach.Connect(ctx, c.API)
+}
+
+// UseLocalNode makes c.API send requests only to the local node, never through a login. It returns the status of the cluster.
+func (c *Call) UseLocalNode(ctx context.Context) (*task.ClusterView, error) {
+	c.API = c.Reach.ClientHere()
+	return c.Reach.ConnectHere(ctx, c.API)
+}
+
+// Confirm asks the user a yes/no question, unless --yes was given. It returns an error if the answer is not yes, or if there is no terminal.
 func (c *Call) Confirm(ctx context.Context, question string) error {
 	if c.Opt.Yes {
 		return nil
@@ -133,27 +146,13 @@ func (c *Call) Confirm(ctx context.Context, question string) error {
 	return &exit.Error{Code: exit.Bad, Detail: "nothing was changed."}
 }
 
-// Asking wraps a function that needs an API client into a command.
-func Asking(run func(context.Context, *Call, *reach.Client) error) func(context.Context, *Call) error {
-	return func(ctx context.Context, c *Call) error {
-		cl, err := c.Reach.Ask(ctx)
-		if err != nil {
-			return err
-		}
-		return run(ctx, c, cl)
-	}
-}
-
 // UsageLine returns a line such as "lanjobs logs [flags] JOB[/STAGE/N[#K]]".
 func UsageLine(cmd *Command, path string) string {
 	line := path
 	if len(cmd.Flags) > 0 || cmd.Takes != 0 {
 		line += " [flags]"
 	}
-	if cmd.Operands != "" {
-		line += " " + cmd.Operands
-	}
-	return line
+	return line + screen.Optional(" %s", cmd.Operands)
 }
 
 // World is the environment of all commands. Tests replace it to simulate terminals and machines.

@@ -1,5 +1,5 @@
-// Package command says what a command is: its name, operands, flags and help, and what it gets when it runs.
+// Package command provides the types that define a command and its flags. It contains no commands itself.
 //
-// A command gets a Call: what was typed, a screen, its input, and the ways to a node. It must not know any single command. A flag or an
-// operand that would have no effect is refused with exit code 2 before the command runs.
+// A running command gets a Call, which holds the parsed command line, input, output and an API client. Invalid flags and operands are rejected
+// with exit code 2 before the command runs.
 package command

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,16 +15,19 @@ import (
 
 	urfave "github.com/urfave/cli/v2"
 
+	"lanjobs/cli/screen"
 	"lanjobs/task"
 	"lanjobs/task/duration"
 )
 
-// Flag is a flag of a command. The type of its default Value says what may be typed; nil stands for text.
+// Flag defines a command-line flag. The type of its default Value is the type of the flag; nil means a string.
 type Flag struct {
 	Name, Short string
-	Usage       string // with the name of the value in back quotes
-	Value       any    // bool, int, int64, uint64, float64, time.Duration, Size, []string (may be repeated)
-	Env         string // a variable that is read if the flag is not typed
+	Usage       string   // the help text, with the name of the value in back quotes
+	Value       any      // the default: a bool, int, int64, uint64, float64, time.Duration, Size, or []string for a repeatable flag
+	Env         string   // the environment variable that is read if the flag is not given
+	Choices     []string // the allowed values of a text flag; nil allows any text
+	Min, Max    int      // the allowed range of an int flag; Max 0 means no upper limit
 	Hidden      bool
 }
 
@@ -33,7 +37,7 @@ func (f *Flag) TakesValue() bool {
 	return !isSwitch
 }
 
-// Parser returns the flag of urfave/cli that reads the value.
+// Parser converts the flag to a urfave/cli flag.
 func (f *Flag) Parser() urfave.Flag {
 	env := strings.Fields(f.Env)
 	switch v := f.Value.(type) {
@@ -52,12 +56,12 @@ func (f *Flag) Parser() urfave.Flag {
 	case Size:
 		return &urfave.GenericFlag{Name: f.Name, EnvVars: env, Value: &v}
 	case time.Duration:
-		return &urfave.GenericFlag{Name: f.Name, EnvVars: env, Value: (*length)(&v)}
+		return &urfave.GenericFlag{Name: f.Name, EnvVars: env, Value: (*durationValue)(&v)}
 	}
 	return &urfave.StringFlag{Name: f.Name, EnvVars: env}
 }
 
-// Size is a number of bytes as people type it: 10GB, 512Mi, or 5MB/s for a rate. Flags.Int64 returns it.
+// Size is a flag value for a number of bytes, such as 10GB, 512Mi or 5MB/s. Read it with Flags.Int64.
 type Size int64
 
 func (s *Size) String() string { return strconv.FormatInt(int64(*s), 10) }
@@ -71,19 +75,19 @@ func (s *Size) Set(text string) error {
 	return nil
 }
 
-// length is a length of time as people type it. urfave/cli reads it back from String.
-type length time.Duration
+// durationValue is a flag value for a duration that also accepts days, such as 7d.
+type durationValue time.Duration
 
-func (l *length) String() string { return time.Duration(*l).String() }
+func (l *durationValue) String() string { return time.Duration(*l).String() }
 
-func (l *length) Set(text string) error {
-	d, err := ParseLength(text)
-	*l = length(d)
+func (l *durationValue) Set(text string) error {
+	d, err := ParseDuration(text)
+	*l = durationValue(d)
 	return err
 }
 
-// ParseLength reads a length of time, written as in job files (30s, 1h30m, 7d) or as in Go (1.5h).
-func ParseLength(text string) (time.Duration, error) {
+// ParseDuration parses a duration written as in job files (30s, 1h30m, 7d) or as in Go (1.5h).
+func ParseDuration(text string) (time.Duration, error) {
 	m, err := duration.Parse(text)
 	if err == nil {
 		return m.Duration(), nil
@@ -119,8 +123,8 @@ func (f *Flag) check(text string) error {
 	return fmt.Errorf("%q is not a value for --%s: %s", text, f.Name, want)
 }
 
-// Sort brings what was typed after the name of a command into the order that urfave/cli reads: flags, "--", operands. People may type flags
-// at any place before "--". If help was asked for, err does not matter.
+// Sort moves the flags of a command line before the operands, because urfave/cli stops parsing flags at the first operand. If help is true,
+// the user gave --help and err can be ignored.
 func (cmd *Command) Sort(words []string) (sorted []string, help bool, err error) {
 	flags := cmd.AllFlags()
 	var operands []string
@@ -131,7 +135,7 @@ func (cmd *Command) Sort(words []string) (sorted []string, help bool, err error)
 		case word == "--" && !cmd.Line:
 			operands, words = append(operands, words...), nil
 			continue
-		case word == "--", cmd.Run == nil && !IsFlag(word): // an unknown command: its flags are unknown, too
+		case word == "--", cmd.Run == nil && !IsFlag(word): // do not check the flags of an unknown subcommand
 			operands, words = append(append(operands, word), words...), nil
 			continue
 		case !IsFlag(word):
@@ -140,7 +144,7 @@ func (cmd *Command) Sort(words []string) (sorted []string, help bool, err error)
 		}
 		f := FindFlag(flags, word)
 		if f == nil {
-			if letters := apart(flags, word); letters != nil {
+			if letters := splitLetters(flags, word); letters != nil {
 				words = append(letters, words...)
 			} else {
 				err = cmp.Or(err, noFlag(flags, word))
@@ -180,8 +184,8 @@ func FindFlag(flags []Flag, word string) *Flag {
 	return &flags[i]
 }
 
-// apart splits joined flags, such as -fq into -f -q. It returns nil if a letter is not a flag.
-func apart(flags []Flag, word string) (out []string) {
+// splitLetters splits joined flags, such as -fq into -f -q. It returns nil if a letter is not a flag.
+func splitLetters(flags []Flag, word string) (out []string) {
 	for _, r := range word[1:] {
 		if FindFlag(flags, string(r)) == nil {
 			return nil
@@ -193,14 +197,39 @@ func apart(flags []Flag, word string) (out []string) {
 
 func noFlag(flags []Flag, word string) error {
 	name, _, _ := strings.Cut(strings.TrimLeft(word, "-"), "=")
-	var names []string
-	for _, f := range flags {
-		names = append(names, f.Name)
+	near := Nearest(screen.Map(flags, func(f Flag) string { return f.Name }), name)
+	quoted := strconv.Quote(name) // escape control characters, which would move the cursor
+	return fmt.Errorf("no flag --%s.%s", quoted[1:len(quoted)-1], screen.Optional(" Did you mean --%s?", near))
+}
+
+// checkAllowed checks the parsed value of a flag against Choices, Min and Max.
+func (f *Flag) checkAllowed(u *urfave.Context) error {
+	_, isInt := f.Value.(int)
+	switch n := u.Int(f.Name); {
+	case f.Choices != nil:
+		return OneOf("--"+f.Name, u.String(f.Name), f.Choices)
+	case isInt && u.IsSet(f.Name) && (n < f.Min || f.Max > 0 && n > f.Max):
+		upper, help := screen.Optional(" and at most %d", f.Max), strings.ReplaceAll(f.Usage, "`", "")
+		return fmt.Errorf("--%s must be at least %d%s, not %d (%s)", f.Name, f.Min, upper, n, help)
 	}
-	hint := ""
-	if near := Nearest(names, name); near != "" {
-		hint = " Did you mean --" + near + "?"
+	return nil
+}
+
+// Given returns a pointer to value if the named flag was given, and nil otherwise.
+func Given[T any](c *Call, name string, value T) *T {
+	if !c.Flags.IsSet(name) {
+		return nil
 	}
-	quoted := strconv.Quote(name) // control characters would move the cursor
-	return fmt.Errorf("no flag --%s.%s", quoted[1:len(quoted)-1], hint)
+	return &value
+}
+
+// Query returns the named flags as query parameters. It omits flags that were not given.
+func (c *Call) Query(names ...string) url.Values {
+	q := url.Values{}
+	for _, name := range names {
+		if v := c.Flags.String(name); v != "" {
+			q.Set(name, v)
+		}
+	}
+	return q
 }

@@ -15,26 +15,25 @@ import (
 	"golang.org/x/term"
 )
 
-// Input is what a command reads: standard input, and files that are named from the directory in which it was called.
+// Input reads standard input and files for a command. Relative paths start at Dir.
 //
-// A read may block for ever on a terminal, a pipe that nobody writes to, a device. So each read ends with its context (Ctrl-C, --timeout)
-// and has a limit. An interrupted read is abandoned until the program exits.
+// A read from a terminal, pipe or device may block forever, so every read returns when its context ends (Ctrl-C, --timeout). The blocked
+// goroutine then remains until the program exits.
 type Input struct {
 	Stdin  io.Reader
 	TTY    bool                                  // standard input is a terminal
-	Dir    string                                // "" = unknown
+	Dir    string                                // the working directory; empty if it is unknown
 	Secret func(context.Context) ([]byte, error) // reads a line from the terminal without showing it
 }
 
-func (in *Input) reader(ctx context.Context) io.Reader { return &interruptibleReader{ctx, in.Stdin} }
-
 // Line reads a line of standard input.
 func (in *Input) Line(ctx context.Context) string {
-	line, _ := bufio.NewReader(io.LimitReader(in.reader(ctx), MaxSecret)).ReadString('\n')
-	return strings.TrimSpace(line)
+	r := bufio.NewReader(io.LimitReader(in.Stdin, MaxSecret))
+	line, _ := interruptible(ctx, func() ([]byte, error) { return r.ReadBytes('\n') })
+	return strings.TrimSpace(string(line))
 }
 
-// Path makes a name absolute.
+// Path returns the absolute path of a file name.
 func (in *Input) Path(name string) string {
 	if filepath.IsAbs(name) {
 		return name
@@ -45,13 +44,13 @@ func (in *Input) Path(name string) string {
 // ErrDirectory is returned for a directory that was named as a file.
 var ErrDirectory = errors.New("is a directory")
 
-// Read reads the beginning of a file, or of standard input for "-".
+// Read reads at most limit bytes from a file, or from standard input if name is "-".
 func (in *Input) Read(ctx context.Context, name string, limit int64) ([]byte, error) {
-	if name == "-" {
-		return io.ReadAll(io.LimitReader(in.reader(ctx), limit))
+	if stdin := in.Stdin; name == "-" {
+		return interruptible(ctx, func() ([]byte, error) { return io.ReadAll(io.LimitReader(stdin, limit)) })
 	}
 	file := in.Path(name)
-	return unlessOver(ctx, func() ([]byte, error) {
+	return interruptible(ctx, func() ([]byte, error) {
 		f, err := os.Open(file)
 		if err != nil {
 			return nil, err
@@ -67,11 +66,11 @@ func (in *Input) Read(ctx context.Context, name string, limit int64) ([]byte, er
 // MaxSecret limits the length of a token or passphrase that is read.
 const MaxSecret = 4096
 
-// SecretFile reads a file with one line in it.
-func (in *Input) SecretFile(ctx context.Context, name string) ([]byte, error) {
-	text, err := in.Read(ctx, name, MaxSecret+1)
-	if err == nil && len(text) > MaxSecret {
-		err = fmt.Errorf("%s is larger than %d KiB", name, MaxSecret>>10)
+// Small reads a whole file, or standard input for "-". It fails if there are more than limit bytes.
+func (in *Input) Small(ctx context.Context, name string, limit int) ([]byte, error) {
+	text, err := in.Read(ctx, name, int64(limit)+1)
+	if err == nil && len(text) > limit {
+		err = fmt.Errorf("%s is larger than %d KiB", name, limit>>10)
 	}
 	return text, err
 }
@@ -84,23 +83,8 @@ func (in *Input) Whole(ctx context.Context, name string) ([]byte, error) {
 	return in.Read(ctx, name, math.MaxInt64)
 }
 
-// interruptibleReader reads until its context ends.
-type interruptibleReader struct {
-	ctx context.Context
-	r   io.Reader
-}
-
-func (r *interruptibleReader) Read(p []byte) (int, error) {
-	text, err := unlessOver(r.ctx, func() ([]byte, error) {
-		own := make([]byte, len(p)) // the caller may use p again after ctx has ended
-		n, err := r.r.Read(own)
-		return own[:n], err
-	})
-	return copy(p, text), err
-}
-
-// unlessOver calls read and waits for it, but no longer than ctx lasts.
-func unlessOver(ctx context.Context, read func() ([]byte, error)) ([]byte, error) {
+// interruptible calls read in a new goroutine and returns its result. It returns early if ctx ends.
+func interruptible(ctx context.Context, read func() ([]byte, error)) ([]byte, error) {
 	type result struct {
 		text []byte
 		err  error
@@ -118,14 +102,14 @@ func unlessOver(ctx context.Context, read func() ([]byte, error)) ([]byte, error
 	}
 }
 
-// ReadSecret reads a line from the terminal without showing it. After an interruption the terminal shows again what is typed.
+// ReadSecret reads a line from the terminal with echo turned off. It turns echo back on even if it is interrupted.
 func ReadSecret(ctx context.Context) ([]byte, error) {
 	fd := int(os.Stdin.Fd())
 	before, err := term.GetState(fd)
 	if err != nil {
 		return nil, err
 	}
-	text, err := unlessOver(ctx, func() ([]byte, error) { return term.ReadPassword(fd) })
+	text, err := interruptible(ctx, func() ([]byte, error) { return term.ReadPassword(fd) })
 	if ctx.Err() != nil {
 		_ = term.Restore(fd, before)
 	}

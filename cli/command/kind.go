@@ -12,66 +12,76 @@ import (
 	"lanjobs/task"
 )
 
-// Kind is a kind of thing that the cluster keeps: jobs, queues, schedules, machines, tokens, clients. It has what the commands about them
-// have in common.
+// Kind describes a collection in the API, such as jobs, queues or machines. Its methods implement the commands that list, show and change
+// the items.
 type Kind[T any] struct {
 	Path string          // API path of the collection
-	List string          // the kind of their list, for programs
-	Many string          // "queues"
+	List string          // the "kind" field of a list in JSON output
+	Many string          // the plural for messages, such as "queues"
 	Name func(*T) string // returns the name by which the API finds an item
 
-	Paged bool                 // the API returns them in pages
-	Keep  func(*Call, *T) bool // whether Ls shows one; nil = yes
-	Table func(c *Call, all []T) screen.Table
-	None  string // message for an empty list
+	Paged bool                  // the API returns the list in pages
+	Keep  func(*Call, *T) bool  // reports whether to list an item; if nil, all items are listed
+	Head  []string              // the headings of the table's columns
+	Wide  []string              // the headings of columns that appear only with -o wide
+	Row   func(*Call, *T) []any // returns the table row of an item
+	None  string                // message for an empty list
 }
 
 // Ls is the command that lists all items of this kind.
 func (k Kind[T]) Ls(ctx context.Context, c *Call) error {
-	cl, err := c.Reach.Ask(ctx)
-	if err != nil {
-		return err
-	}
-	return c.Screen.ShowOrWatch(ctx, func(ctx context.Context) (screen.Answer, error) {
+	return c.Screen.ShowOrWatch(ctx, func(ctx context.Context) (_ screen.Answer, err error) {
 		var l task.List[T]
 		if k.Paged {
-			l, err = reach.Gather[T](ctx, cl, k.Path, nil, nil)
+			l, err = reach.Gather[T](ctx, c.API, k.Path)
 		} else {
-			err = cl.Get(ctx, k.Path, nil, &l)
+			err = c.API.Get(ctx, k.Path, nil, &l)
 		}
-		if err != nil {
-			return screen.Answer{}, err
-		}
-		l.Kind = k.List
 		if k.Keep != nil {
 			l.Items = slices.DeleteFunc(l.Items, func(v T) bool { return !k.Keep(c, &v) })
 		}
-		a := screen.Answer{Value: l, Table: k.Table(c, l.Items)}
-		for i := range l.Items {
-			a.Names = append(a.Names, k.Name(&l.Items[i]))
+		a := k.Answer(c, l.Index, l.Items)
+		if len(c.Opt.Selector) > 0 {
+			a.Empty = fmt.Sprintf("No such %s. All: %s", k.Many, c.Path)
 		}
-		switch {
-		case len(l.Items) > 0:
-		case len(c.Opt.Selector) > 0:
-			a.Foot = []string{fmt.Sprintf("No such %s. All: %s", k.Many, c.Path)}
-		case k.None != "":
-			a.Foot = []string{k.None}
-		}
-		return a, nil
+		return a, err
 	})
+}
+
+// Answer returns the output for a list of items. index is the ledger index at which the list was read.
+func (k Kind[T]) Answer(c *Call, index uint64, items []T) screen.Answer {
+	a := screen.Answer{Value: screen.List(k.List, index, items), Table: screen.NewTable(k.Head...), Empty: k.None}
+	for i := range items {
+		a.Add(k.Name(&items[i]), k.Row(c, &items[i])...)
+	}
+	if !c.Screen.Wide() {
+		a.Table.Drop(k.Wide...)
+	}
+	return a
+}
+
+// Done prints a message about a changed item, or with -o the item itself.
+func (k Kind[T]) Done(c *Call, v *T, format string, args ...any) error {
+	return c.Screen.Done(v, []string{k.Name(v)}, format, args...)
+}
+
+// Set creates or updates the item that the first operand names, and returns the result. method is PUT or PATCH.
+func (k Kind[T]) Set(ctx context.Context, c *Call, method string, body any) (*T, error) {
+	v := new(T)
+	return v, c.API.Write(ctx, reach.Request{Method: method, Path: k.PathOf(c.Args[0]), Body: body}, v)
 }
 
 // Show returns the command that shows one item of this kind.
 func (k Kind[T]) Show(answer func(*Call, *T) screen.Answer) func(context.Context, *Call) error {
-	return Asking(func(ctx context.Context, c *Call, cl *reach.Client) error {
+	return func(ctx context.Context, c *Call) error {
 		return c.Screen.ShowOrWatch(ctx, func(ctx context.Context) (screen.Answer, error) {
-			v, err := k.Get(ctx, cl, c.Args[0])
+			v, err := k.Get(ctx, c, c.Args[0])
 			if err != nil {
 				return screen.Answer{}, err
 			}
 			return answer(c, v), nil
 		})
-	})
+	}
 }
 
 // PathOf returns the API path of an item, or of an action on it.
@@ -80,42 +90,42 @@ func (k Kind[T]) PathOf(ref string, act ...string) string {
 }
 
 // Get fetches one item of this kind from the API.
-func (k Kind[T]) Get(ctx context.Context, cl *reach.Client, ref string) (*T, error) {
+func (k Kind[T]) Get(ctx context.Context, c *Call, ref string) (*T, error) {
 	v := new(T)
-	return v, cl.Get(ctx, k.PathOf(ref), nil, v)
+	return v, c.API.Get(ctx, k.PathOf(ref), nil, v)
 }
 
 // Post requests an action on an item, and returns the updated item.
-func (k Kind[T]) Post(ctx context.Context, cl *reach.Client, ref, act string, body any) (*T, error) {
+func (k Kind[T]) Post(ctx context.Context, c *Call, ref, act string, body any) (*T, error) {
 	v := new(T)
-	return v, cl.Post(ctx, k.PathOf(ref, act), body, v)
+	return v, c.API.Post(ctx, k.PathOf(ref, act), body, v)
 }
 
-// Change changes one thing. It returns the thing as it is afterwards, and what to tell a person.
-type Change[T any] func(ctx context.Context, cl *reach.Client, v *T) (now *T, text string, err error)
+// Change changes one item through the API. It returns the updated item and a message for the user.
+type Change[T any] func(ctx context.Context, c *Call, v *T) (now *T, text string, err error)
 
 // Act returns a Change that posts an action without a body, such as pause.
 func (k Kind[T]) Act(act string, text func(*T) string) Change[T] {
-	return func(ctx context.Context, cl *reach.Client, v *T) (*T, string, error) {
-		now, err := k.Post(ctx, cl, k.Name(v), act, struct{}{})
+	return func(ctx context.Context, c *Call, v *T) (*T, string, error) {
+		now, err := k.Post(ctx, c, k.Name(v), act, struct{}{})
 		return now, text(now), err
 	}
 }
 
 // Remove returns a Change that deletes an item. text is the message, with a placeholder for the item's name.
 func (k Kind[T]) Remove(text string) Change[T] {
-	return func(ctx context.Context, cl *reach.Client, v *T) (*T, string, error) {
-		return v, fmt.Sprintf(text, k.Name(v)), cl.Delete(ctx, k.PathOf(k.Name(v)), nil, nil)
+	return func(ctx context.Context, c *Call, v *T) (*T, string, error) {
+		return v, fmt.Sprintf(text, k.Name(v)), c.API.Delete(ctx, k.PathOf(k.Name(v)), nil, nil)
 	}
 }
 
-// Each returns the command that changes all things that are named. It looks up all of them first, so that a typing error changes nothing.
-// With a verb, such as Remove, it asks before it changes several.
+// Each returns a command that applies change to every item named on the command line. It fetches all items first, so that a typing error
+// changes nothing. If verb is not empty, it asks for confirmation before it changes several items.
 func (k Kind[T]) Each(verb string, change Change[T]) func(context.Context, *Call) error {
-	return Asking(func(ctx context.Context, c *Call, cl *reach.Client) error {
+	return func(ctx context.Context, c *Call) error {
 		all := make([]*T, len(c.Args))
 		for i, ref := range c.Args {
-			v, err := k.Get(ctx, cl, ref)
+			v, err := k.Get(ctx, c, ref)
 			if err != nil {
 				return err
 			}
@@ -127,7 +137,7 @@ func (k Kind[T]) Each(verb string, change Change[T]) func(context.Context, *Call
 			}
 		}
 		for i, v := range all {
-			now, text, err := change(ctx, cl, v)
+			now, text, err := change(ctx, c, v)
 			if err != nil {
 				return err
 			}
@@ -135,7 +145,7 @@ func (k Kind[T]) Each(verb string, change Change[T]) func(context.Context, *Call
 			if c.Screen.ForPrograms() {
 				continue
 			}
-			if err := c.Screen.Done(nil, []string{k.Name(now)}, "%s", text); err != nil {
+			if err := k.Done(c, now, "%s", text); err != nil {
 				return err
 			}
 		}
@@ -143,16 +153,15 @@ func (k Kind[T]) Each(verb string, change Change[T]) func(context.Context, *Call
 			return c.Screen.Show(screen.Answer{Value: screen.OneOrList(k.List, all)})
 		}
 		return nil
-	})
+	}
 }
 
-// Rm returns the command that removes things at once, without a question. text says what was removed: ref is what was typed, and v what
-// the API says of it.
+// Rm returns a command that deletes the named items without confirmation. text builds the message from the typed name and the API's response.
 func (k Kind[T]) Rm(text func(ref string, v *T) string) func(context.Context, *Call) error {
-	return Asking(func(ctx context.Context, c *Call, cl *reach.Client) error {
+	return func(ctx context.Context, c *Call) error {
 		for _, ref := range c.Args {
 			v := new(T)
-			if err := cl.Delete(ctx, k.PathOf(ref), nil, v); err != nil {
+			if err := c.API.Delete(ctx, k.PathOf(ref), nil, v); err != nil {
 				return err
 			}
 			if err := c.Screen.Done(nil, nil, "%s", text(ref, v)); err != nil {
@@ -160,5 +169,5 @@ func (k Kind[T]) Rm(text func(ref string, v *T) string) func(context.Context, *C
 			}
 		}
 		return nil
-	})
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"lanjobs/cli/screen"
 	"lanjobs/task"
 	"lanjobs/task/validate"
 )
@@ -14,30 +15,30 @@ import (
 type Takes uint
 
 const (
-	TakesNode     Takes = 1 << iota // --data-dir, --cluster, --timeout: it asks a node
-	TakesOutput                     // -o
-	TakesWatch                      // -w
-	TakesWait                       // --wait
-	TakesSelector                   // -l
-	TakesYes                        // -y
-	TakesDryRun                     // -n
-	TakesDataDir                    // --data-dir alone: it is about a node that does not run
+	TakesNode     Takes = 1 << iota // accepts --data-dir, --cluster and --timeout, for requests to a node
+	TakesOutput                     // accepts --output
+	TakesWatch                      // accepts --watch
+	TakesWait                       // accepts --wait and --timeout
+	TakesSelector                   // accepts --selector
+	TakesYes                        // accepts --yes
+	TakesDryRun                     // accepts --dry-run
+	TakesDataDir                    // accepts --data-dir, but sends no requests to a node
 )
 
 var (
-	Outputs = []string{"table", "wide", "json", "yaml", "name"}
-	Colors  = []string{"auto", "always", "never"}
+	outputs = []string{"table", "wide", "json", "yaml", "name"}
+	colors  = []string{"auto", "always", "never"}
 )
 
-// CommonFlags returns the flags that mean the same everywhere. The variable of --output is LANJOBS_FORMAT, since LANJOBS_OUTPUT is the name
-// of a file in every running task.
+// CommonFlags returns the flags that many commands share. --output reads LANJOBS_FORMAT, because running tasks use LANJOBS_OUTPUT for a file
+// name.
 func CommonFlags(t Takes) []Flag {
 	type row struct {
 		when Takes
 		flag Flag
 	}
 	rows := []row{
-		{TakesOutput, Flag{Name: "output", Short: "o", Env: "LANJOBS_FORMAT", Usage: "`FORMAT`: table, wide, json, yaml, name"}},
+		{TakesOutput, Flag{Name: "output", Short: "o", Env: "LANJOBS_FORMAT", Choices: outputs, Usage: "`FORMAT`: table, wide, json, yaml, name"}},
 		{TakesWatch, Flag{Name: "watch", Value: false, Short: "w", Env: "LANJOBS_WATCH", Usage: "keep showing changes"}},
 		{TakesWait, Flag{Name: "wait", Value: false, Env: "LANJOBS_WAIT", Usage: "wait for the end"}},
 		{TakesNode | TakesWait, Flag{Name: "timeout", Value: time.Duration(0), Env: "LANJOBS_TIMEOUT", Usage: "stop waiting after `TIME` (30s, 5m) with exit code 8"}},
@@ -46,7 +47,7 @@ func CommonFlags(t Takes) []Flag {
 		{TakesDryRun, Flag{Name: "dry-run", Value: false, Short: "n", Env: "LANJOBS_DRY_RUN", Usage: "check only, change nothing"}},
 		{TakesNode, Flag{Name: "cluster", Env: "LANJOBS_CLUSTER", Usage: "use cluster `NAME`: that of the node here or of a login"}},
 		{TakesNode | TakesDataDir, Flag{Name: "data-dir", Env: "LANJOBS_DATA_DIR", Usage: "use the node with data folder `DIR`"}},
-		{^Takes(0), Flag{Name: "color", Env: "LANJOBS_COLOR", Usage: "`WHEN`: auto, always, never"}},
+		{^Takes(0), Flag{Name: "color", Env: "LANJOBS_COLOR", Choices: colors, Usage: "`WHEN`: auto, always, never"}},
 		{^Takes(0), Flag{Name: "quiet", Value: false, Short: "q", Env: "LANJOBS_QUIET", Usage: "no hints, no progress"}},
 		{^Takes(0), Flag{Name: "help", Short: "h", Value: false, Usage: "show this help"}},
 	}
@@ -64,7 +65,7 @@ func (cmd *Command) AllFlags() []Flag {
 	return slices.Concat(cmd.Flags, CommonFlags(cmd.Takes))
 }
 
-// options are the common flags that commands read themselves. The others are in Screen and Reach.
+// options holds the values of the common flags that are not stored in Screen or Reach.
 type options struct {
 	Wait        bool
 	Timeout     time.Duration
@@ -72,34 +73,27 @@ type options struct {
 	Yes, DryRun bool
 }
 
-func (c *Call) readOptions() error {
+func (c *Call) readOptions() (err error) {
 	u := c.Flags
 	c.Opt = options{Wait: u.Bool("wait"), Timeout: u.Duration("timeout"), Yes: u.Bool("yes"), DryRun: u.Bool("dry-run")}
 	c.Screen.Quiet, c.Screen.Watching = u.Bool("quiet"), u.Bool("watch")
 	c.Reach.Cluster, c.Reach.Folder = u.String("cluster"), u.String("data-dir")
-	var err error
-	if c.Screen.Format, err = OneOf("--output", u.String("output"), Outputs); err != nil {
-		return err
-	}
-	if c.Screen.Color, err = OneOf("--color", u.String("color"), Colors); err != nil {
-		return err
-	}
-	if c.Opt.Timeout < 0 {
-		return fmt.Errorf("--timeout %s is negative", c.Opt.Timeout)
+	c.Screen.Format, c.Screen.Color = u.String("output"), u.String("color")
+	for _, f := range c.Command.AllFlags() {
+		if err := f.checkAllowed(u); err != nil {
+			return err
+		}
 	}
 	c.Opt.Selector, err = ParseSelector(u.String("selector"))
 	return err
 }
 
-// OneOf checks that a word is one of several. "" means the first.
-func OneOf(flag, word string, words []string) (string, error) {
-	if word == "" {
-		return words[0], nil
+// OneOf returns an error unless word is empty or one of words.
+func OneOf(flag, word string, words []string) error {
+	if word == "" || slices.Contains(words, word) {
+		return nil
 	}
-	if slices.Contains(words, word) {
-		return word, nil
-	}
-	return "", fmt.Errorf("%s %q is none of %s.%s", flag, word, strings.Join(words, ", "), DidYouMean(words, word))
+	return fmt.Errorf("%s %q is not one of %s.%s", flag, word, strings.Join(words, ", "), DidYouMean(words, word))
 }
 
 // ParseSelector reads conditions such as "group=encoders,os!=windows,arch in (amd64,arm64),ssd".
@@ -135,33 +129,26 @@ func SplitOutsideParens(s string) []string {
 	return out
 }
 
-// Labelled reports whether labels match a selector.
-func Labelled(selector []task.Requirement, labels []task.KV) bool {
-	sorted := slices.SortedFunc(slices.Values(labels), func(a, b task.KV) int { return strings.Compare(a.Name, b.Name) })
-	return len(task.Unmatched(selector, &task.NodeInfo{Labels: sorted})) == 0
+// Selects reports whether the labels of a machine, job or schedule match --selector.
+func (c *Call) Selects(n task.NodeInfo) bool {
+	n.Labels = slices.SortedFunc(slices.Values(n.Labels), func(a, b task.KV) int { return strings.Compare(a.Name, b.Name) })
+	return len(task.Unmatched(c.Opt.Selector, &n)) == 0
 }
 
-// DidYouMean returns a question after an error about a word, with a space in front. It is "" if no word is near.
+// DidYouMean suggests a correction for a misspelt word, to append to an error message. It returns "" if none of words is similar.
 func DidYouMean(words []string, word string) string {
-	if near := Nearest(words, word); near != "" {
-		return fmt.Sprintf(" Did you mean %q?", near)
-	}
-	return ""
+	return screen.Optional(" Did you mean %q?", Nearest(words, word))
 }
 
-// Nearest returns the word that was probably meant: a similar one, or the only one with this beginning. It returns "" if there is none.
+// Nearest returns the entry of words that the user probably meant: a similar one, or the only one that starts with word. Otherwise it returns
+// "".
 func Nearest(words []string, word string) string {
 	if w := task.Nearest(words, word); w != "" || len(word) < 2 {
 		return w
 	}
-	begins := ""
-	for _, w := range words {
-		if strings.HasPrefix(w, strings.ToLower(word)) {
-			if begins != "" {
-				return "" // more than one: no guess
-			}
-			begins = w
-		}
+	longer := slices.DeleteFunc(slices.Clone(words), func(w string) bool { return !strings.HasPrefix(w, strings.ToLower(word)) })
+	if len(longer) != 1 {
+		return ""
 	}
-	return begins
+	return longer[0]
 }

@@ -13,23 +13,23 @@ import (
 
 // The exit codes. They never change, so scripts may rely on them.
 const (
-	Done        = 0   // includes a partial success that meets the job's threshold
-	Bad         = 1   // it worked, but the answer is bad: job failed, cluster degraded
-	BadUsage    = 2   // wrong usage or invalid job file, nothing was sent
-	NoNode      = 3   // no node here, or it is no member
-	NotAllowed  = 4   // not allowed, approval needed
-	NotFound    = 5   // no such job, node, queue
-	Unreachable = 6   // no leader, no quorum, peer unreachable: try again
-	Conflict    = 7   // same key with another file, lease lost, changed meanwhile
-	TimedOut    = 8   // --timeout passed while waiting, the job goes on
-	Interrupted = 130 // Ctrl-C, the job goes on
+	Done        = 0   // success, including a partial success that meets the job's threshold
+	Bad         = 1   // a job failed, the cluster is degraded, or another error occurred
+	BadUsage    = 2   // the command line or job file is invalid; nothing was sent
+	NoNode      = 3   // no node is running on this machine
+	NotAllowed  = 4   // the user lacks permission or approval
+	NotFound    = 5   // the named job, node or queue does not exist
+	Unreachable = 6   // the cluster has no leader, or a machine cannot be reached; try again
+	Conflict    = 7   // the request conflicts with the current state, for example after a lease was lost
+	TimedOut    = 8   // --timeout expired; the job keeps running
+	Interrupted = 130 // the user pressed Ctrl-C; the job keeps running
 )
 
-// Error ends a command with a code and a text. An empty text means that everything was already said.
+// Error ends a command with an exit code and a message. Detail is empty if the command has already printed the reason.
 type Error struct {
 	Code         int
 	Detail, Hint string
-	Bare         bool // without "lanjobs: " in front
+	Bare         bool // print the message without the prefix "lanjobs: "
 	Cause        error
 }
 
@@ -37,16 +37,18 @@ func (e *Error) Error() string { return e.Detail }
 
 func (e *Error) Unwrap() error { return e.Cause }
 
-// Silently returns an error without a text.
-func Silently(code int) error { return &Error{Code: code} }
+// Silently returns an error that sets the exit code and prints nothing. It returns nil for Done.
+func Silently(code int) error {
+	if code == Done {
+		return nil
+	}
+	return &Error{Code: code}
+}
 
 // Code returns the exit code for an error.
 func Code(err error) int {
 	if e, ok := errors.AsType[*Error](err); ok {
 		return e.Code
-	}
-	if _, ok := errors.AsType[*usageError](err); ok {
-		return BadUsage
 	}
 	for _, m := range []struct {
 		err  error
@@ -64,30 +66,22 @@ func Code(err error) int {
 	return Bad
 }
 
-// Early replaces an error that was caused by Ctrl-C or --timeout. Errors that already explain this stay, and so does a "no leader" error.
+// Early returns the error for a command that Ctrl-C or --timeout has ended. It keeps err if that is more specific: an Error that the command
+// has built for this case, or a "no leader" error at a timeout.
 func Early(err, cause error) error {
-	if _, ok := errors.AsType[*Error](err); ok {
-		return err
-	}
-	switch {
-	case errors.Is(cause, ErrInterrupted):
-		return &Error{Code: Interrupted, Cause: ErrInterrupted}
-	case errors.Is(cause, ErrTimedOut) && errors.Is(err, task.ErrNoLeader):
-		return err
-	case errors.Is(cause, ErrTimedOut):
-		return &Error{Code: TimedOut, Detail: "time is up (--timeout).", Cause: ErrTimedOut}
-	case errors.Is(cause, context.Canceled):
-		return &Error{Code: Interrupted}
+	switch e, explained := errors.AsType[*Error](err); {
+	case explained && e.Code != BadUsage:
+	case errors.Is(cause, ErrInterrupted), errors.Is(cause, context.Canceled):
+		return Silently(Interrupted)
+	case errors.Is(cause, ErrTimedOut) && !errors.Is(err, task.ErrNoLeader):
+		return &Error{Code: TimedOut, Detail: "time is up (--timeout)."}
 	}
 	return err
 }
 
-type usageError struct{ path, text string }
-
-func (e *usageError) Error() string { return e.path + ": " + e.text }
-
+// Usage returns the error for an invalid command line. path is the command, such as "lanjobs node drain".
 func Usage(path, format string, args ...any) error {
-	return &usageError{path, fmt.Sprintf(format, args...)}
+	return &Error{Code: BadUsage, Bare: true, Detail: path + ": " + fmt.Sprintf(format, args...)}
 }
 
 // Causes for which a command's context ends.
@@ -96,7 +90,7 @@ var (
 	ErrTimedOut    = errors.New("time is up")
 )
 
-// Indent stands before all lines of an error but the first.
+// Indent is the indentation of the second and later lines of an error message.
 const Indent = "      "
 
 // Explain returns the text of an error: what happened, why, and what to type.
@@ -106,9 +100,6 @@ func Explain(err error) string {
 			return withHint(e.Detail, e.Hint)
 		}
 		return withHint("lanjobs: "+e.Detail, e.Hint)
-	}
-	if e, ok := errors.AsType[*usageError](err); ok {
-		return e.Error()
 	}
 	if errors.Is(err, transport.ErrNoNode) {
 		return withHint("lanjobs: "+transport.ErrNoNode.Error()+".", noNodeHint)

@@ -13,20 +13,18 @@ import (
 
 const (
 	barCells  = 24
-	barRows   = 20 // most stages shown for one job
-	newsLines = 5  // kept below the bars
+	barRows   = 20 // the maximum number of stages shown for one job
+	newsLines = 5  // the number of recent events shown below the progress bars
 )
 
 // bars shows each job with its stages as progress bars, and redraws them in place.
 type bars struct {
 	screen *screen.Screen
-	lines  int // height of the last frame
+	lines  int // the number of lines drawn last time
 	jobs   []task.JobView
-	news   *news
+	*news
 	recent []string
 }
-
-func (b *bars) event(e task.Event) { b.news.add(e) }
 
 func (b *bars) update(jobs []task.JobView) {
 	b.jobs, b.news.many = jobs, len(jobs) > 1
@@ -50,11 +48,7 @@ func (b *bars) draw(trouble string) {
 	if trouble != "" {
 		out = append(out, "  "+s.Text(trouble))
 	}
-	if s.Width > 1 { // a line that the terminal wraps would break the count of lines
-		for i := range out {
-			out[i] = s.Clip(out[i], s.Width-1)
-		}
-	}
+	out = screen.Map(out, s.ClipLine) // a wrapped line would break the line count that redrawing relies on
 	for _, r := range b.recent {
 		out = append(out, s.Wrap(s.Text(r), 2, 12)...)
 	}
@@ -65,10 +59,7 @@ func (b *bars) draw(trouble string) {
 
 func jobBlock(s *screen.Stream, j *task.JobView) []string {
 	name := fmt.Sprintf("%s %s", j.Name, j.ID)
-	age := duration.Long(RunSeconds(j))
-	if rest := Left(j); rest != "" {
-		age += ", " + rest
-	}
+	age := duration.Long(RunSeconds(j)) + screen.Optional(", %s", TimeLeft(j))
 	if j.State != task.JobRunning {
 		age += "  " + string(j.State)
 	}
@@ -94,10 +85,7 @@ func stageBar(s *screen.Stream, st task.StageView) string {
 	n := st.Shards
 	switch st.State {
 	case "waiting":
-		if len(st.Needs) > 0 {
-			return s.Text("· waits for " + strings.Join(st.Needs, ", "))
-		}
-		return s.Text("· waits")
+		return s.Text("· waits" + screen.Optional(" for %s", strings.Join(st.Needs, ", ")))
 	case "succeeded":
 		return s.Text(fmt.Sprintf("✓ %d/%d", n.Succeeded, n.Total))
 	case "skipped":
@@ -114,7 +102,7 @@ func RunSeconds(j *task.JobView) float64 {
 	switch {
 	case j.Started != nil && j.Ended != nil:
 		return j.Ended.Sub(*j.Started).Seconds()
-	case j.Ended != nil: // it never started
+	case j.Ended != nil: // the job ended without starting
 		return j.Ended.Sub(j.Submitted).Seconds()
 	case j.Started != nil:
 		return j.AgeSeconds - j.Started.Sub(j.Submitted).Seconds()
@@ -122,8 +110,8 @@ func RunSeconds(j *task.JobView) float64 {
 	return j.AgeSeconds
 }
 
-// Left says how long a job still takes, as the cluster estimates it; "" if it does not know.
-func Left(j *task.JobView) string {
+// TimeLeft formats the estimated remaining time of a job. It returns "" if there is no estimate.
+func TimeLeft(j *task.JobView) string {
 	if j.LeftSeconds == nil {
 		return ""
 	}

@@ -1,8 +1,8 @@
 // Package follow shows jobs while they run: their progress and the output of their tasks.
 //
-// It owns bars, lines and streams of output. It must not change anything in the cluster.
+// It only reads from the cluster. It handles failures as follows:
 //
-//	no leader, node away       a line says so once; it waits until the person gives up
-//	output cannot be read      said once, and tried again while the attempt lives
-//	output cannot be written   the command ends: nobody reads it any more
+//	no leader or no node       it prints one notice and retries until the user interrupts it
+//	a log cannot be read       it prints one notice and retries until the job ends
+//	output cannot be written   the command fails
 package follow

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"net/url"
+	"slices"
 	"time"
 
 	"lanjobs/cli/exit"
@@ -15,140 +16,91 @@ import (
 	"lanjobs/transport"
 )
 
-// How often a follower looks: quickly at first, so that a short job ends as soon as it is done, then once a second.
+// The shortest and longest interval between two polls of a job. Polling starts fast, so that the end of a short job is noticed at once.
 const (
-	followFirst = 100 * time.Millisecond
-	followMost  = time.Second
+	minPoll = 100 * time.Millisecond
+	maxPoll = time.Second
 )
 
 // Display shows jobs while they run.
 type Display interface {
 	update(jobs []task.JobView) // shows the current state of the jobs
-	event(e task.Event)         // something that happened to one of them
+	event(e task.Event)         // receives an event of one of the jobs
 	trouble(text string)        // shows why the node cannot answer at the moment
-	close()                     // nothing more comes
+	close()                     // is called once, after the last update
 }
 
-type followed struct {
-	id     task.JobID
-	view   *task.JobView
-	cursor reach.Cursor
-}
-
-// Follow shows jobs until all have ended, with the events after from. It returns their last known states, also with an error. While no node
-// or leader answers, it shows that and keeps trying.
-func Follow(ctx context.Context, clock task.Clock, cl *reach.Client, ids []task.JobID, from reach.Cursor, displays ...Display) ([]task.JobView, error) {
-	defer each(displays, Display.close)
-	jobs := make([]*followed, len(ids))
-	for i, id := range ids {
-		jobs[i] = &followed{id: id, cursor: from}
+// Jobs displays jobs until all have ended, starting with the events after from. It returns their last known states, even if ctx ends. While
+// the node or the leader is unavailable, it says so and retries.
+func Jobs(ctx context.Context, cl *reach.Client, ids []task.JobID, from reach.Cursor, d Display) ([]task.JobView, error) {
+	defer d.close()
+	jobs := slices.Repeat([]task.JobView{{State: task.JobPending}}, len(ids))
+	cursors := slices.Repeat([]reach.Cursor{from}, len(ids))
+	changed := make(chan struct{}, 1)
+	if len(ids) == 1 { // several jobs are only polled, because each event would cause a request for every job
+		defer reach.Background(ctx, func(ctx context.Context) { listen(ctx, cl, ids[0], changed) })()
 	}
-	start := clock.Awake()
-	var news <-chan struct{} // stays nil for several jobs, or each job's end would poll all of them
-	if len(ids) == 1 {
-		listening, stop := context.WithCancel(ctx)
-		heard, done := listen(listening, cl, ids[0])
-		news = heard
-		defer func() { stop(); <-done }()
-	}
-	for {
-		all, err := look(ctx, cl, jobs, displays)
+	for start := cl.Clock.Awake(); ; {
+		var err error
+		for i := 0; i < len(ids) && err == nil; i++ {
+			if !jobs[i].State.Final() {
+				err = poll(ctx, cl, ids[i], &jobs[i], &cursors[i], d)
+			}
+		}
 		switch {
 		case ctx.Err() != nil:
-			return views(jobs), context.Cause(ctx)
+			return jobs, context.Cause(ctx)
 		case errors.Is(err, transport.ErrNoNode):
-			tell(displays, exit.Explain(transport.ErrNoNode))
-		case err != nil && exit.Code(err) != exit.Unreachable:
-			return nil, err
+			d.trouble(screen.FirstLine(exit.Explain(transport.ErrNoNode)))
+		case exit.Code(err) == exit.Unreachable:
+			d.trouble(screen.FirstLine(exit.Explain(err)))
 		case err != nil:
-			tell(displays, exit.Explain(err))
+			return nil, err
 		default:
-			now := views(jobs)
-			each(displays, func(d Display) { d.update(now) })
-			if all {
-				return views(jobs), nil
+			d.update(jobs)
+			if !slices.ContainsFunc(jobs, func(j task.JobView) bool { return !j.State.Final() }) {
+				return jobs, nil
 			}
 		}
-		pause := min(max(followFirst, (clock.Awake()-start)/10), followMost)
 		select {
-		case <-clock.After(pause):
-		case <-news:
+		case <-cl.Clock.After(min(max(minPoll, (cl.Clock.Awake()-start)/10), maxPoll)):
+		case <-changed:
 		case <-ctx.Done():
-			return views(jobs), context.Cause(ctx)
+			return jobs, context.Cause(ctx)
 		}
 	}
 }
 
-func each(displays []Display, do func(Display)) {
-	for _, d := range displays {
-		do(d)
+// listen signals changed whenever the state of a job changes, until the event stream ends. Missed events do no harm, because the job is
+// also polled.
+func listen(ctx context.Context, cl *reach.Client, id task.JobID, changed chan<- struct{}) {
+	resp, err := cl.Open(ctx, "/v1/events", url.Values{"follow": {"1"}, "job": {string(id)}, "kind": {string(task.EventJobState)}})
+	if err != nil {
+		return
+	}
+	defer resp.Body.Close()
+	first := true // the job may have ended before the stream began
+	for lines := bufio.NewScanner(resp.Body); lines.Scan(); first = false {
+		if first || len(lines.Bytes()) > 0 { // an empty line is a keep-alive
+			bell.Wake(changed)
+		}
 	}
 }
 
-func tell(displays []Display, trouble string) {
-	each(displays, func(d Display) { d.trouble(screen.FirstLine(trouble)) })
-}
-
-// listen reports on news when a job changes, while the stream of events lasts. Follow also looks at intervals, so missed events do no harm.
-// done is closed when the stream or ctx has ended.
-func listen(ctx context.Context, cl *reach.Client, id task.JobID) (news, done chan struct{}) {
-	news, done = make(chan struct{}, 1), make(chan struct{})
-	go func() {
-		defer close(done)
-		resp, err := cl.Open(ctx, "/v1/events", url.Values{"follow": {"1"}, "job": {string(id)}, "kind": {string(task.EventJobState)}})
-		if err != nil {
-			return
-		}
-		defer resp.Body.Close()
-		first := true // the job may have ended before the stream began
-		for lines := bufio.NewScanner(resp.Body); lines.Scan(); first = false {
-			if !first && len(lines.Bytes()) == 0 {
-				continue // an empty line is a keep-alive
-			}
-			bell.Wake(news)
-		}
-	}()
-	return news, done
-}
-
-// look asks for the state and the new events of all unfinished jobs. It asks for the state first: if the job has ended, the events that
-// follow are the last.
-func look(ctx context.Context, cl *reach.Client, jobs []*followed, displays []Display) (allEnded bool, err error) {
-	allEnded = true
-	for _, f := range jobs {
-		if f.view != nil && f.view.State.Final() {
-			continue
-		}
-		v := &task.JobView{}
-		if err := cl.Get(ctx, "/v1/jobs/"+url.PathEscape(string(f.id)), nil, v); err != nil {
-			return false, err
-		}
-		if err := f.readEvents(ctx, cl, displays); err != nil {
-			return false, err
-		}
-		f.view = v
-		allEnded = allEnded && v.State.Final()
+// poll updates the view of a job and passes its new events to the display. It requests the view first, so that no event of a finished job
+// is missed.
+func poll(ctx context.Context, cl *reach.Client, id task.JobID, view *task.JobView, cursor *reach.Cursor, d Display) error {
+	var v task.JobView
+	if err := cl.Get(ctx, "/v1/jobs/"+url.PathEscape(string(id)), nil, &v); err != nil {
+		return err
 	}
-	return allEnded, nil
+	q := url.Values{"job": {string(id)}, "kind": {string(followKinds)}}
+	err := cursor.Read(ctx, cl, q, func(e task.Event) error { d.event(e); return nil })
+	if err == nil {
+		*view = v
+	}
+	return err
 }
 
-// followKinds are the events that displays use. Renewals are left out: they are most of all events.
+// followKinds are the kinds of events that displays need. Lease renewals are omitted, because they are very frequent.
 const followKinds = task.EventLeaseGrant + "," + task.EventLeaseExpire + "," + task.EventLeaseRelease + "," + task.EventShardState + "," + task.EventStop + "," + task.EventCheckpoint
-
-func (f *followed) readEvents(ctx context.Context, cl *reach.Client, displays []Display) error {
-	q := url.Values{"job": {string(f.id)}, "kind": {string(followKinds)}}
-	return f.cursor.Read(ctx, cl, q, func(e task.Event) error {
-		each(displays, func(d Display) { d.event(e) })
-		return nil
-	})
-}
-
-func views(jobs []*followed) []task.JobView {
-	var out []task.JobView
-	for _, f := range jobs {
-		if f.view != nil {
-			out = append(out, *f.view)
-		}
-	}
-	return out
-}

@@ -2,37 +2,39 @@ package follow
 
 import (
 	"fmt"
-	"strings"
+	"regexp"
 	"time"
 
 	"lanjobs/cli/screen"
 	"lanjobs/task"
 )
 
-// Progress returns bars on a terminal and lines elsewhere, both on standard error, and nothing with -q.
-func Progress(s *screen.Screen) []Display {
-	switch {
-	case s.Quiet:
-		return nil
-	case s.ErrTTY:
-		return []Display{&bars{screen: s, news: NewNews()}}
+// Progress returns a display that draws progress bars on a terminal, and prints lines elsewhere. With -q it shows nothing.
+func Progress(s *screen.Screen) Display {
+	if s.ErrTTY && !s.Quiet {
+		return &bars{screen: s, news: newNews()}
 	}
-	return []Display{&Lines{Screen: s, News: NewNews()}}
+	return Lines(s, false)
 }
 
-// lineEvery is the longest time without a progress line. lineMost is the shortest time between two lines about a stage whose state has not
+// Lines returns a display that prints a line for each change. If brief is set, it omits the progress of jobs that have only one shard.
+func Lines(s *screen.Screen, brief bool) Display {
+	return &lines{screen: s, news: newNews(), brief: brief, said: map[string]saidLine{}}
+}
+
+// maxLineGap is the longest time without a progress line. minLineGap is the shortest time between two lines about a stage whose state has not
 // changed.
 const (
-	lineEvery     = 30 * time.Second
-	lineMost      = time.Second
+	maxLineGap    = 30 * time.Second
+	minLineGap    = time.Second
 	transferEvery = 10 * time.Second
 )
 
-// Lines prints a line for each change, and at least one every 30 s.
-type Lines struct {
-	Screen *screen.Screen
-	News   *news
-	Calm   bool // print progress only for jobs with several shards
+// lines prints a line for each change, and at least one every 30 s.
+type lines struct {
+	*news
+	screen *screen.Screen
+	brief  bool // print progress only for jobs with several shards
 	said   map[string]saidLine
 	waits  waits
 	stuck  bool
@@ -45,21 +47,21 @@ type saidLine struct {
 	at          time.Duration
 }
 
-func (l *Lines) update(jobs []task.JobView) {
-	l.stuck, l.News.many = false, len(jobs) > 1
-	for _, text := range l.News.take() {
+func (l *lines) update(jobs []task.JobView) {
+	l.stuck, l.many = false, len(jobs) > 1
+	for _, text := range l.take() {
 		l.line(text)
 	}
 	for i := range jobs {
 		j := &jobs[i]
-		if text := l.waits.update(j, l.Screen.Clock.Awake()); text != "" {
+		if text := l.waits.update(j, l.screen.Clock.Awake()); text != "" {
 			l.line(jobPrefix(jobs, j) + text)
 		}
-		if now := l.Screen.Clock.Awake(); j.Transfer != "" && now >= l.nextTransfer {
+		if now := l.screen.Clock.Awake(); j.Transfer != "" && now >= l.nextTransfer {
 			l.nextTransfer = now + transferEvery
 			l.line(jobPrefix(jobs, j) + screen.OneLine(j.Transfer))
 		}
-		if l.Calm && j.Shards.Total <= 1 {
+		if l.brief && j.Shards.Total <= 1 {
 			continue
 		}
 		for _, st := range j.Stages {
@@ -71,37 +73,32 @@ func (l *Lines) update(jobs []task.JobView) {
 	}
 }
 
-func (l *Lines) stage(name string, st task.StageView) {
-	if l.said == nil {
-		l.said = map[string]saidLine{}
-	}
-	now, last := l.Screen.Clock.Awake(), l.said[name]
+func (l *lines) stage(name string, st task.StageView) {
+	now, last := l.screen.Clock.Awake(), l.said[name]
 	text := name + " " + stageWords(st)
-	if text == last.text && now-last.at < lineEvery || text == last.text && st.State != "open" {
+	if text == last.text && now-last.at < maxLineGap || text == last.text && st.State != "open" {
 		return
 	}
-	if st.State == last.state && last.text != "" && now-last.at < lineMost {
+	if st.State == last.state && last.text != "" && now-last.at < minLineGap {
 		return
 	}
 	l.said[name] = saidLine{text, st.State, now}
 	l.line(text)
 }
 
-func (l *Lines) line(text string) {
-	l.Screen.Say("%s %s", l.Screen.Clock.Wall().Local().Format(time.TimeOnly), text)
+func (l *lines) line(text string) {
+	l.screen.Say("%s %s", l.screen.Clock.Wall().Local().Format(time.TimeOnly), text)
 }
 
-func (l *Lines) event(e task.Event) { l.News.add(e) }
-
-func (l *Lines) trouble(text string) {
+func (l *lines) trouble(text string) {
 	if !l.stuck {
 		l.stuck = true
 		l.line(text + " Waiting.")
 	}
 }
 
-func (l *Lines) close() {
-	for _, text := range l.News.take() {
+func (l *lines) close() {
+	for _, text := range l.take() {
 		l.line(text)
 	}
 }
@@ -110,22 +107,16 @@ func (l *Lines) close() {
 func stageWords(st task.StageView) string {
 	n := st.Shards
 	words := fmt.Sprintf("%d/%d done, %d running", n.Succeeded, n.Total, n.Running+n.Assigned)
-	if n.Backoff > 0 {
-		words += fmt.Sprintf(", %d retrying", n.Backoff)
-	}
-	if n.Failed > 0 {
-		words += fmt.Sprintf(", %d dead", n.Failed)
-	}
-	if n.Cancelled > 0 {
-		words += fmt.Sprintf(", %d cancelled", n.Cancelled)
-	}
+	words += screen.Optional(", %d retrying", n.Backoff)
+	words += screen.Optional(", %d dead", n.Failed)
+	words += screen.Optional(", %d cancelled", n.Cancelled)
 	if st.State != "open" {
 		words += " (" + st.State + ")"
 	}
 	return words
 }
 
-// jobPrefix names the job if there are several.
+// jobPrefix returns the job's name as a prefix for a progress line, or "" if only one job is shown.
 func jobPrefix(jobs []task.JobView, j *task.JobView) string {
 	if len(jobs) < 2 {
 		return ""
@@ -133,17 +124,18 @@ func jobPrefix(jobs []task.JobView, j *task.JobView) string {
 	return j.Name + "/"
 }
 
-// waits finds out when to say why a job does not make progress: after nothing has run for a moment, when the reason changes, and every 30
-// s.
+// waits decides when to print why a job is waiting: after it has been idle for a moment, when the reason changes, and every 30 s.
 type waits struct {
 	idle map[task.JobID]time.Duration // when each job last had a running shard
 	said map[task.JobID]saidLine
 }
 
-// waitsAfter is how long nothing may run before that is reported. Between two shards there is always a short pause.
+// waitsAfter is how long a job must be idle before the reason is printed. A short pause between two shards is normal.
 const waitsAfter = 2 * time.Second
 
-// update returns the text that is due for a job, "" if there is none.
+var digits = regexp.MustCompile(`\d`)
+
+// update returns the reason why a job waits if it is time to print it, and "" otherwise.
 func (w *waits) update(j *task.JobView, now time.Duration) string {
 	if w.idle == nil {
 		w.idle, w.said = map[task.JobID]time.Duration{}, map[task.JobID]saidLine{}
@@ -157,20 +149,15 @@ func (w *waits) update(j *task.JobView, now time.Duration) string {
 		w.idle[j.ID] = now
 		return ""
 	}
-	last, reason := w.said[j.ID], withoutDigits(j.Note)
-	if now-since < waitsAfter || reason == last.text && now-last.at < lineEvery {
+	last, reason := w.said[j.ID], digits.ReplaceAllString(j.Note, "") // a countdown in the note is not a new reason
+	if now-since < waitsAfter || reason == last.text && now-last.at < maxLineGap {
 		return ""
 	}
 	w.said[j.ID] = saidLine{text: reason, at: now}
 	return "waits: " + j.Note
 }
 
-// withoutDigits makes reasons equal that differ only in the remaining time.
-func withoutDigits(s string) string {
-	return strings.Map(func(r rune) rune {
-		if r >= '0' && r <= '9' {
-			return -1
-		}
-		return r
-	}, s)
+// Silent returns a display that shows nothing.
+func Silent(s *screen.Screen) Display {
+	return Lines(&screen.Screen{Clock: s.Clock, Quiet: true}, true)
 }

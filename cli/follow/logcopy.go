@@ -4,10 +4,8 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
-	"net/http"
 	"net/url"
 	"strconv"
 	"sync"
@@ -16,6 +14,7 @@ import (
 	"lanjobs/cli/reach"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
+	"lanjobs/task/bell"
 	"lanjobs/transport"
 )
 
@@ -33,132 +32,98 @@ func (a Attempt) path() string {
 	return fmt.Sprintf("/v1/jobs/%s/shards/%s/%d/attempts/%d/log", url.PathEscape(string(a.Job)), url.PathEscape(a.Stage), a.Shard, a.Number)
 }
 
-// How long a node may hold a log request until there is more, and the pause after an answer that brought nothing.
+// logHold is how long a node may delay a log request while it waits for new output. logPause is the pause after an empty response.
 const (
 	logHold  = 10 * time.Second
 	logPause = 300 * time.Millisecond
 )
 
-// LogCopy copies the output of one attempt.
-type LogCopy struct {
-	Cl      *reach.Client
-	Attempt Attempt
-	Stream  string       // stdout, stderr, "" = both as written
-	Tail    int          // only the last lines; 0 = all
-	Times   string       // put the time before each line, in this zone; "" = no times
-	Note    func(string) // receives the notice that the output comes from a copy; may be nil
-	follow  bool         // until the attempt has ended
-	// claim reports whether this reader may print an execution's output, so that no two print the same. nil = always.
-	claim func(execution string) bool
-	// patience reports whether a missing log may still appear: an attempt that has just been granted has none yet.
-	patience func() bool
-	trouble  func(error)
-	copied   string // the last notice that the output comes from a copy
+// Logs prints the output of attempts.
+type Logs struct {
+	API    *reach.Client
+	Screen *screen.Screen
+	Sinks  map[string]*Sink // the destination of each stream: "stdout", "stderr", or "" for both in their original order
+	Prefix bool             // put stage/shard before each line
+	Tail   int              // if positive, print only this many lines from the end
+	Times  string           // if set, put the time in this zone before each line
+
+	live *logStream // nil unless the logs are being followed
 }
 
-// To copies until the attempt has ended, or without follow until there is no more output now. prefix puts the shard before each line.
-func (l *LogCopy) To(ctx context.Context, sink *Sink, prefix bool) error {
-	src := &Source{Sink: sink}
-	if prefix {
-		src.Prefix = l.Attempt.Name() + " | "
-	}
-	err := cmp.Or(l.copy(ctx, src), src.Close())
-	if l.copied != "" && l.Note != nil {
-		l.Note(l.Attempt.Name() + ": " + l.copied)
+// Copy prints the output that an attempt has written so far.
+func (l *Logs) Copy(ctx context.Context, a Attempt) (err error) {
+	for stream := range l.Sinks {
+		err = cmp.Or(err, l.copy(ctx, a, stream))
 	}
 	return err
 }
 
-func (l *LogCopy) copy(ctx context.Context, w io.Writer) error {
+// copy prints one output stream of an attempt. If the logs are being followed, it continues until the attempt has ended.
+func (l *Logs) copy(ctx context.Context, a Attempt, stream string) (err error) {
+	out := &Source{Sink: l.Sinks[stream]}
+	if l.Prefix {
+		out.Prefix = a.Name() + " | "
+	}
 	var from int64
-	execution := ""
-	for first := true; ; first = false {
-		resp, err := l.Cl.Open(ctx, l.Attempt.path(), l.query(from, first))
-		if err != nil {
-			if retry, err := l.afterFault(ctx, err); !retry {
-				return err
-			}
-			continue
+	var execution, copyNotice string
+	defer func() {
+		if err = cmp.Or(err, out.Close()); copyNotice != "" {
+			l.Screen.Say("lanjobs: %s: %s", a.Name(), copyNotice)
 		}
-		if now := resp.Header.Get(transport.HeaderLogAttempt); now != execution || first {
-			if l.claim != nil && !l.claim(now) {
-				return resp.Body.Close()
+	}()
+	for first := true; ctx.Err() == nil; first = false {
+		var n int64
+		resp, err := l.API.Open(ctx, a.path(), l.query(stream, from, first))
+		if err == nil {
+			if now := resp.Header.Get(transport.HeaderLogAttempt); now != execution {
+				if l.live != nil && !l.live.claim(stream, now) {
+					return resp.Body.Close()
+				}
+				if execution = now; !first {
+					// A newer attempt has begun, so the requested offset belongs to the wrong log.
+					from = 0
+					resp.Body.Close()
+					continue
+				}
 			}
-			execution = now
-			if !first {
-				// A newer attempt has begun. This piece begins at an offset of the old one.
-				from = 0
-				resp.Body.Close()
-				continue
+			n, err = io.Copy(out, resp.Body)
+			resp.Body.Close()
+			copyNotice, from = resp.Header.Get(transport.HeaderLogCopy), from+n
+			if next, err := strconv.ParseInt(resp.Header.Get(transport.HeaderLogNext), 10, 64); err == nil {
+				from = next
+			}
+			if err == nil && (resp.Header.Get(transport.HeaderLogDone) == "true" || l.live == nil && n == 0) {
+				return nil
 			}
 		}
-		n, err := io.Copy(w, resp.Body)
-		resp.Body.Close()
-		l.copied = resp.Header.Get(transport.HeaderLogCopy)
-		next, end := logEnd(resp.Header, from+n)
-		from = next
-		switch {
-		case err != nil && ctx.Err() == nil && !errors.As(err, new(*writeError)):
-			if retry, err := l.afterFault(ctx, err); !retry {
-				return err
-			}
-			continue
-		case err != nil:
-			return err
-		case end || !l.follow && n == 0:
-			return nil
+		if err != nil && (l.live == nil || !l.live.mayRetry(a, err)) {
+			return cmp.Or(context.Cause(ctx), err)
 		}
-		if n == 0 && reach.Wait(ctx, l.Cl.Clock, logPause) != nil {
-			return context.Cause(ctx)
+		if err != nil || n == 0 {
+			bell.Sleep(ctx, l.API.Clock, logPause)
 		}
 	}
+	return context.Cause(ctx)
 }
 
-func (l *LogCopy) query(from int64, first bool) url.Values {
-	q := url.Values{}
-	if l.Stream != "" {
-		q.Set("stream", l.Stream)
-	}
+func (l *Logs) query(stream string, from int64, first bool) url.Values {
+	q := url.Values{"from": {strconv.FormatInt(from, 10)}}
 	if l.Tail > 0 && first {
-		q.Set("tail", strconv.Itoa(l.Tail))
-	} else {
-		q.Set("from", strconv.FormatInt(from, 10))
+		q = url.Values{"tail": {strconv.Itoa(l.Tail)}}
+	}
+	if stream != "" {
+		q.Set("stream", stream)
 	}
 	if l.Times != "" {
 		q.Set("times", l.Times)
 	}
-	if l.follow {
+	if l.live != nil {
 		q.Set("hold", strconv.Itoa(int(logHold.Seconds())))
 	}
 	return q
 }
 
-// afterFault waits if it makes sense to try again.
-func (l *LogCopy) afterFault(ctx context.Context, err error) (retry bool, _ error) {
-	missing := errors.Is(err, task.ErrNotFound)
-	switch {
-	case ctx.Err() != nil:
-		return false, context.Cause(ctx)
-	case !l.follow, l.patience == nil, !l.patience():
-		return false, err
-	case !missing && !l.Cl.Passing(err):
-		return false, err
-	case !missing && l.trouble != nil:
-		l.trouble(err)
-	}
-	return reach.Wait(ctx, l.Cl.Clock, logPause) == nil, context.Cause(ctx)
-}
-
-// logEnd returns where the next piece begins, and whether the output is complete.
-func logEnd(h http.Header, fallback int64) (next int64, end bool) {
-	next, err := strconv.ParseInt(h.Get(transport.HeaderLogNext), 10, 64)
-	if err != nil {
-		next = fallback
-	}
-	return next, h.Get(transport.HeaderLogDone) == "true"
-}
-
-// writeError is an error of our own output, for example if the reader of a pipe has ended.
+// writeError is an error in writing this command's output, such as a broken pipe.
 type writeError struct{ error }
 
 func (e *writeError) Unwrap() error { return e.error }
@@ -167,7 +132,7 @@ func (e *writeError) Unwrap() error { return e.error }
 type Sink struct {
 	mu  sync.Mutex
 	Out io.Writer
-	TTY bool // a terminal, so control sequences are filtered
+	TTY bool // Out is a terminal, so control sequences must be filtered
 }
 
 func (s *Sink) write(b []byte) error {

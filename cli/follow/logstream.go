@@ -3,7 +3,6 @@ package follow
 import (
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -12,68 +11,56 @@ import (
 	"lanjobs/cli/reach"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
+	"lanjobs/task/bell"
 )
 
-// maxStreams limits how many attempts are read at once. The others wait.
+// maxStreams limits how many attempts have their logs read concurrently. Further attempts wait in a queue.
 const maxStreams = 256
 
-// logGrace is how long the last output may take after the job has ended.
+// logGrace is how long to wait for remaining output after a job has ended.
 const logGrace = 5 * time.Second
 
-// logStream is a display that copies the output of each attempt from its start.
+// logStream is a display that prints the output of each attempt as soon as the attempt starts.
 type logStream struct {
-	outs   []StreamOut
-	Prefix bool
-	Only   func(task.Event, ShardKey) bool // nil = every attempt
-	Tail   int
-	Times  string
-	Warn   func(string)
-	Fail   func(error) // our own output cannot be written: the command is over
-
-	clock  task.Clock
-	copy   func(Attempt, *StreamOut) error
-	ended  <-chan struct{} // the command is over
-	cancel func()          // ends all copies
+	Display // shows the progress of the job
+	logs    *Logs
+	only    func(task.Event, ShardKey) bool
+	copy    func(a Attempt, stream string)
+	cancel  func(error) // stops all copies
 
 	mu     sync.Mutex
-	queue  []Attempt // bounded by the shards of the job
+	queue  []Attempt // attempts that wait for a free goroutine; bounded by the size of the job
 	active int
-	taken  map[string]bool // executions already being printed, by stream
+	taken  sync.Map // the output streams that are already being printed
 	copies sync.WaitGroup
-	over   atomic.Bool // the jobs have ended, so no new logs will appear
+	over   atomic.Bool // the job has ended, so no new logs will appear
 	warned atomic.Bool
 }
 
-// StreamOut is the destination of one output stream of all attempts.
-type StreamOut struct {
-	Stream string
-	Sink   *Sink
-}
-
-func NewLogStream(ctx context.Context, cl *reach.Client, outs []StreamOut) *logStream {
-	ctx, cancel := context.WithCancel(ctx)
-	s := &logStream{outs: outs, clock: cl.Clock, ended: ctx.Done(), cancel: cancel, taken: map[string]bool{}}
-	s.copy = func(a Attempt, o *StreamOut) error {
-		l := &LogCopy{Cl: cl, Attempt: a, Stream: o.Stream, Tail: s.Tail, Times: s.Times, Note: func(text string) { s.Warn("lanjobs: " + text) }, follow: true,
-			claim: func(x string) bool { return s.claim(o.Stream, x) }, patience: func() bool { return !s.over.Load() }, trouble: func(err error) { s.complain(a, err) }}
-		if err := l.To(ctx, o.Sink, s.Prefix); ctx.Err() == nil {
-			return err
+// Follow prints the output of a job until the job has ended, and returns its last state. If only is not nil, it selects the attempts.
+func (l *Logs) Follow(ctx context.Context, id task.JobID, progress Display, only func(task.Event, ShardKey) bool) ([]task.JobView, error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	l.live = &logStream{Display: progress, logs: l, only: only, cancel: cancel}
+	l.live.copy = func(a Attempt, stream string) {
+		switch err := l.copy(ctx, a, stream); {
+		case err == nil, ctx.Err() != nil, errors.Is(err, task.ErrNotFound): // an attempt that never started has no output
+		case errors.As(err, new(*writeError)):
+			cancel(err)
+		default:
+			l.live.complain(a, err)
 		}
-		return nil
 	}
-	return s
+	return Jobs(ctx, l.API, []task.JobID{id}, reach.Cursor{}, l.live)
 }
-
-func (s *logStream) update([]task.JobView) {}
-
-func (s *logStream) trouble(string) {}
 
 func (s *logStream) event(e task.Event) {
+	s.Display.event(e)
 	if e.Kind != task.EventLeaseGrant {
 		return
 	}
 	for _, k := range ShardsOf(e) {
-		if s.Only == nil || s.Only(e, k) {
+		if s.only == nil || s.only(e, k) {
 			s.add(Attempt{e.Job, e.Stage, k.Shard, e.Attempt})
 		}
 	}
@@ -89,15 +76,22 @@ func (s *logStream) add(a Attempt) {
 	}
 }
 
+// claim reports whether the caller is the first to print an output stream of an attempt, so that no output appears twice.
 func (s *logStream) claim(stream, execution string) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	key := stream + " " + execution
-	if execution == "" || !s.taken[key] {
-		s.taken[key] = true
+	_, taken := s.taken.LoadOrStore(stream+" "+execution, true)
+	return execution == "" || !taken
+}
+
+// mayRetry reports whether to repeat a failed log request. A missing log may still appear, because the attempt may not have started yet.
+func (s *logStream) mayRetry(a Attempt, err error) bool {
+	if s.over.Load() {
+		return false
+	}
+	if s.logs.API.Retryable(err) {
+		s.complain(a, err)
 		return true
 	}
-	return false
+	return errors.Is(err, task.ErrNotFound)
 }
 
 func (s *logStream) work() {
@@ -112,51 +106,36 @@ func (s *logStream) work() {
 		s.queue = s.queue[1:]
 		s.mu.Unlock()
 		var streams sync.WaitGroup
-		for i := range s.outs {
-			streams.Go(func() { s.note(a, s.copy(a, &s.outs[i])) })
+		for stream := range s.logs.Sinks {
+			streams.Go(func() { s.copy(a, stream) })
 		}
 		streams.Wait()
 	}
 }
 
-// note reports a copy that has failed. An attempt that never started has no output, which is no error.
-func (s *logStream) note(a Attempt, err error) {
-	var own *writeError
-	switch {
-	case err == nil || errors.Is(err, task.ErrNotFound):
-	case errors.As(err, &own):
-		s.Fail(err)
-	default:
-		s.complain(a, err)
-	}
-}
-
 func (s *logStream) complain(a Attempt, err error) {
 	if s.warned.CompareAndSwap(false, true) {
-		s.Warn(fmt.Sprintf("lanjobs: the output of %s cannot be read now: %s", a.Name(), exit.Sentence(task.Explain(err).Detail)))
+		s.logs.Screen.Say("lanjobs: the output of %s cannot be read now: %s", a.Name(), exit.Sentence(task.Explain(err).Detail))
 	}
 }
 
 func (s *logStream) close() {
 	s.over.Store(true)
-	defer s.cancel()
-	done := make(chan struct{})
-	go func() { s.copies.Wait(); close(done) }()
-	select {
-	case <-done:
-		return
-	case <-s.ended:
-	case <-s.clock.After(logGrace):
-		s.Warn("lanjobs: some output did not arrive in time; see lanjobs logs.")
-		s.cancel()
-	}
-	<-done
+	stop := reach.Background(context.Background(), func(ctx context.Context) {
+		if bell.Sleep(ctx, s.logs.API.Clock, logGrace) {
+			s.logs.Screen.Say("lanjobs: some output did not arrive in time; see lanjobs logs.")
+			s.cancel(nil)
+		}
+	})
+	s.copies.Wait()
+	stop()
+	s.Display.close()
 }
 
-// OutsOf returns one stream at a terminal, which keeps the order in which a task has written, and two streams elsewhere.
-func OutsOf(s *screen.Screen) []StreamOut {
+// Sinks returns the destinations for the output of tasks. A terminal gets both streams together, which keeps the order of their lines.
+func Sinks(s *screen.Screen) map[string]*Sink {
 	if s.OutTTY {
-		return []StreamOut{{"", &Sink{Out: s.Stdout, TTY: true}}}
+		return map[string]*Sink{"": {Out: s.Stdout, TTY: true}}
 	}
-	return []StreamOut{{"stdout", &Sink{Out: s.Stdout}}, {"stderr", &Sink{Out: s.Stderr, TTY: s.ErrTTY}}}
+	return map[string]*Sink{"stdout": {Out: s.Stdout}, "stderr": {Out: s.Stderr, TTY: s.ErrTTY}}
 }

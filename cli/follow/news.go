@@ -11,9 +11,9 @@ import (
 
 // news turns events into sentences such as "segments/9 moved mini-2 → nas: lease ended unrenewed; resumes at checkpoint 3".
 type news struct {
-	many        bool                   // several jobs: their names are told too
+	many        bool                   // several jobs are shown, so each sentence includes the job's name
 	lost        map[ShardKey]lostLease // failed or lost attempts whose shard was not granted again yet
-	checkpoints map[ShardKey]uint64    // the last one saved
+	checkpoints map[ShardKey]uint64    // the number of each shard's latest checkpoint
 	sentences   []string
 }
 
@@ -25,10 +25,10 @@ type ShardKey struct {
 
 type lostLease struct{ node, reason string }
 
-// newsLimit limits the memory for a job with a million shards. Beyond it, older facts are forgotten.
+// newsLimit limits how many shards are tracked, to bound the memory for very large jobs. Above the limit, all are forgotten.
 const newsLimit = 10_000
 
-func NewNews() *news {
+func newNews() *news {
 	return &news{lost: map[ShardKey]lostLease{}, checkpoints: map[ShardKey]uint64{}}
 }
 
@@ -38,7 +38,7 @@ func (n *news) take() []string {
 	return out
 }
 
-func (n *news) add(e task.Event) {
+func (n *news) event(e task.Event) {
 	if len(n.lost)+len(n.checkpoints) > newsLimit {
 		clear(n.lost)
 		clear(n.checkpoints)
@@ -67,7 +67,7 @@ func (n *news) name(e task.Event, shards string) string {
 	return e.Stage + "/" + shards
 }
 
-// succeeded is the reason of a release after a successful attempt.
+// succeeded is the reason in a lease.release event after a successful attempt.
 var succeeded = task.Outcome{End: task.EndExited}.String()
 
 func (n *news) released(e task.Event) {
@@ -105,10 +105,7 @@ func (n *news) granted(e task.Event) {
 			// If a lease ended and its shard was granted again between two polls, report both in one sentence.
 			n.drop(n.endedOn(e, strconv.Itoa(k.Shard), l.node, l.reason))
 		}
-		if seq := n.checkpoints[k]; seq > 0 {
-			text += fmt.Sprintf("; resumes at checkpoint %d", seq)
-		}
-		n.sentences = append(n.sentences, text)
+		n.sentences = append(n.sentences, text+screen.Optional("; resumes at checkpoint %d", n.checkpoints[k]))
 	}
 }
 

@@ -9,7 +9,7 @@ import (
 )
 
 func TestNews(t *testing.T) {
-	n := NewNews()
+	n := newNews()
 	for _, e := range []task.Event{
 		{Kind: task.EventLeaseGrant, Stage: "a", Shards: "0-3", NodeName: "nas"},
 		{Kind: task.EventLeaseRelease, Stage: "a", Shards: "0", NodeName: "nas", Reason: "exit 0"},
@@ -29,7 +29,7 @@ func TestNews(t *testing.T) {
 		{Kind: task.EventLeaseRelease, Stage: "a", Shards: "3", NodeName: "nas", Reason: "exit 64"},
 		{Kind: task.EventShardState, Stage: "a", Shards: "3", NodeName: "nas", From: "running", To: "failed", Reason: "exit 64 is permanent"},
 	} {
-		n.add(e)
+		n.event(e)
 	}
 	want := []string{
 		"a/1 moved nas → pc: exit 1",

@@ -2,6 +2,7 @@ package host
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -19,19 +21,17 @@ import (
 	"lanjobs/cli/system"
 	"lanjobs/node/local"
 	"lanjobs/task"
-	"lanjobs/task/names"
-	"lanjobs/task/validate"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )
 
-// LogName is the log of a node in the background, in its data folder.
+// LogName is the name of a background node's log file in its data folder.
 const LogName = "node.log"
 
-// How long a node in the background may take until it answers.
+// The timeout and the polling interval for a newly started node to respond.
 const (
-	StartPatience = 15 * time.Second
-	StartPoll     = 50 * time.Millisecond
+	StartTimeout = 15 * time.Second
+	StartPoll    = 50 * time.Millisecond
 )
 
 // launcher starts a program that outlives this one: in a session of its own, without a terminal, with its output appended to logFile.
@@ -43,111 +43,49 @@ type Host struct {
 	Nodes        Nodes
 	Services     Services
 	Launch       launcher
-	Lock         func(file string) (unlock func(), free bool, err error)
-	Exe, Version string          // of this program
-	Again        context.Context // ends at the second Ctrl-C
+	Exe, Version string          // the path and version of the running program
+	Abort        context.Context // is cancelled when the user presses Ctrl-C a second time
 
-	Reach     *reach.Reach
-	Screen    *screen.Screen
-	byService bool // the service manager has started the node
+	Reach  *reach.Reach
+	Screen *screen.Screen
 }
 
-// ServeFlags are the settings of a node besides its data folder.
-type ServeFlags struct {
-	Listen, Name string
-	Labels       []string
-	Rules        local.Rules
-	More         []string // other flags of serve, as they are typed
-}
-
-func (f ServeFlags) args(dataDir string) []string {
-	args := []string{"serve", "--data-dir", dataDir}
-	if f.Listen != "" {
-		args = append(args, "--listen", f.Listen)
-	}
-	if f.Name != "" {
-		args = append(args, "--node-name", f.Name)
-	}
-	for _, l := range f.Labels {
-		args = append(args, "--label", l)
-	}
-	return append(append(args, RuleArgs(f.Rules)...), f.More...)
-}
-
-// Config returns the default configuration with the settings of the command line.
-func (h *Host) Config(f ServeFlags) (local.Config, error) {
+// Config returns the default configuration for a node in the chosen data folder.
+func (h *Host) Config() local.Config {
 	cfg := h.Nodes.Config()
-	cfg.DataDir, cfg.Version, cfg.Exe, cfg.Clock, cfg.Rules = h.Reach.DataDir(), h.Version, h.Exe, h.Reach.Clock, f.Rules
-	if f.Listen != "" {
-		cfg.Listen = f.Listen
-	}
-	if f.Name != "" {
-		cfg.Name = f.Name
-	}
-	for _, word := range f.Labels {
-		if word == "" { // removes the saved labels
-			cfg.Labels = append([]task.KV{}, cfg.Labels...)
-			continue
-		}
-		name, value, ok := strings.Cut(word, "=")
-		if !ok || name == "" {
-			return cfg, exit.Usage(h.Reach.Command, "--label %q: write KEY=VALUE.", word)
-		}
-		if variable, ok := strings.CutPrefix(name, task.VarLabel); ok {
-			if bad := validate.BadMachineVariable(variable, value); bad != "" {
-				return cfg, exit.Usage(h.Reach.Command, "--label: machine variable %s.", bad)
-			}
-		} else if hidden := names.Hidden(word); hidden != "" {
-			return cfg, exit.Usage(h.Reach.Command, "--label %q has %s.", word, hidden)
-		}
-		cfg.Labels = append(cfg.Labels, task.KV{Name: name, Value: value})
-	}
-	if err := cfg.Validate(); err != nil {
-		return cfg, exit.Usage(h.Reach.Command, "%v", err)
-	}
-	return cfg, nil
+	cfg.DataDir, cfg.Version, cfg.Exe, cfg.Clock = h.Reach.DataDir(), h.Version, h.Exe, h.Reach.Clock
+	return cfg
 }
 
-// ConnectOrStart returns a client of the node here. If none runs it starts one in the background, unless noStart is set.
-func (h *Host) ConnectOrStart(ctx context.Context, noStart bool) (*reach.Client, error) {
-	cl, _, err := h.Reach.Connect(ctx)
-	if err == nil || !errors.Is(err, transport.ErrNoNode) || noStart {
-		return cl, err
-	}
-	if h.Reach.Cluster != "" {
-		return nil, err // a new node might not belong to the requested cluster
+// ConnectOrStart checks that cl reaches a node. If no node runs, it starts one in the background, unless noStart is set.
+func (h *Host) ConnectOrStart(ctx context.Context, cl *reach.Client, noStart bool) error {
+	_, err := h.Reach.Connect(ctx, cl)
+	if !errors.Is(err, transport.ErrNoNode) || noStart || h.Reach.Cluster != "" { // a new node might not belong to the requested cluster
+		return err
 	}
 	if err := h.Reach.NoSecondNode(); err != nil {
-		return nil, err
+		return err
 	}
-	v, err := h.Start(ctx, ServeFlags{})
-	if err != nil {
-		return nil, err
-	}
-	h.ReportStart(v)
-	return h.Reach.ClientHere(), nil
+	_, err = h.Start(ctx, nil, nil)
+	return err
 }
 
-// ReportStart tells a person that a node was started, and how to keep it.
-func (h *Host) ReportStart(v *task.ClusterView) {
+// reportStart tells the user that a node was started, and how to make it start at boot.
+func (h *Host) reportStart(v *task.ClusterView, byService bool) {
 	what := `"this machine only", no network`
 	if v.Name != "" {
 		what = fmt.Sprintf("member of %q", v.Name)
 	}
-	if h.byService {
+	if byService {
 		h.Screen.Say("lanjobs: started the service (%s).", what)
 		return
 	}
 	h.Screen.Say("lanjobs: started a node in the background (%s; log: %s).", what, logFile(h.Reach.DataDir()))
-	h.Screen.Say("%sIt does not survive a restart of this machine. To keep it: %s", exit.Indent, h.Reach.ToKeep())
+	h.Screen.Say("%sIt does not survive a restart of this machine. To keep it: %s", exit.Indent, h.Reach.InstallCommand())
 }
 
-// startService starts the service if one is installed for this folder and this user may start it. Labels are not saved in the folder, so a
-// node with new labels needs a start with flags.
-func (h *Host) startService(ctx context.Context, dir string, f ServeFlags) bool {
-	if len(f.Labels) > 0 {
-		return false
-	}
+// startService starts the service if one is installed for this folder and this user may start it.
+func (h *Host) startService(ctx context.Context, dir string) bool {
 	for _, user := range []bool{false, true} {
 		m, err := h.Services.Manager(user)
 		if err != nil || !user && !h.Reach.Machine.Root() {
@@ -161,8 +99,9 @@ func (h *Host) startService(ctx context.Context, dir string, f ServeFlags) bool 
 	return false
 }
 
-// Start starts a node, as the service that is installed for it or in the background, and waits until it answers.
-func (h *Host) Start(ctx context.Context, f ServeFlags) (*task.ClusterView, error) {
+// Start starts the local node and waits until it responds. It uses the installed service if there is one, and otherwise a background process.
+// flags are new flags for lanjobs serve, and previous are the flags of the node's last start.
+func (h *Host) Start(ctx context.Context, flags, previous []string) (*task.ClusterView, error) {
 	dir, err := filepath.Abs(h.Reach.DataDir())
 	if err != nil {
 		return nil, err
@@ -175,33 +114,29 @@ func (h *Host) Start(ctx context.Context, f ServeFlags) (*task.ClusterView, erro
 	}
 	log := logFile(dir)
 	before := fileSize(log)
-	var exited <-chan error // stays nil for a service
-	if h.byService = h.startService(ctx, dir, f); !h.byService {
-		if exited, err = h.Launch(h.Exe, f.args(dir), log); err != nil {
+	var exited <-chan error                                                     // stays nil for a service
+	byService := !slices.Contains(flags, "--label") && h.startService(ctx, dir) // a service would not get the new labels
+	if !byService {
+		if exited, err = h.Launch(h.Exe, slices.Concat([]string{"serve", "--data-dir", dir}, flags, previous), log); err != nil {
 			return nil, fmt.Errorf("start a node: %w", err)
 		}
 	}
 	var v *task.ClusterView
 	cl := h.Reach.Prober(h.Reach.DataDir())
-	answers := func() bool {
-		v = &task.ClusterView{}
-		return cl.Try(ctx, reach.Request{Method: "GET", Path: "/v1/status"}, v) == nil
-	}
-	late := fmt.Errorf("no answer within %s", StartPatience)
-	err = reach.Poll(ctx, h.Reach.Clock, StartPoll, StartPatience, late, func() (bool, error) {
-		if answers() {
-			return true, nil
-		}
+	late := fmt.Errorf("no answer within %s", StartTimeout)
+	err = reach.Poll(ctx, h.Reach.Clock, StartPoll, StartTimeout, late, func() (bool, error) {
+		var failed error
 		select {
 		case err := <-exited:
-			// Another command may have started a node at the same moment. Then ours has ended, and the other one answers.
-			if answers() {
-				return true, nil
-			}
-			return false, startFailed(log, before, err)
+			failed = startFailed(log, before, cmp.Or(err, errors.New("it ended")))
 		default:
-			return false, nil
 		}
+		// Ask even if the new process has exited: another command may have started a node at the same moment.
+		if v = cl.Status(ctx); v == nil {
+			return false, failed
+		}
+		h.reportStart(v, byService)
+		return true, nil
 	})
 	if err == late {
 		err = startFailed(log, before, late)
@@ -209,13 +144,9 @@ func (h *Host) Start(ctx context.Context, f ServeFlags) (*task.ClusterView, erro
 	return v, err
 }
 
-// startFailed shows the end of what a node has logged since it was started.
+// startFailed returns the error for a node that did not start. The error includes the last lines of the node's log.
 func startFailed(logFile string, from int64, err error) error {
-	why := "it ended"
-	if err != nil {
-		why = err.Error()
-	}
-	e := &exit.Error{Code: exit.Bad, Detail: fmt.Sprintf("the node in the background did not start (%s).", why), Cause: err}
+	e := &exit.Error{Code: exit.Bad, Detail: fmt.Sprintf("the node in the background did not start (%v).", err), Cause: err}
 	text, _ := os.ReadFile(logFile)
 	if int64(len(text)) < from { // the node has begun a new log
 		from = 0
@@ -247,24 +178,24 @@ func (h *Host) MayStart(dataDir string) error {
 		return nil
 	}
 	return &exit.Error{Code: exit.NotAllowed, Detail: fmt.Sprintf("the node in %s belongs to %s, and you are root: its tasks would run as root.", dataDir, owner),
-		Hint: fmt.Sprintf("Start it as its owner: sudo -u %s lanjobs restart --data-dir %s", owner, dataDir), Cause: task.ErrNotAllowed}
+		Hint: fmt.Sprintf("Start it as its owner: sudo -u %s lanjobs restart --data-dir %s", owner, dataDir)}
 }
 
-// stopPatience is how long a node may take to give its work back and end.
-const stopPatience = 2 * time.Minute
+// stopTimeout is how long a node may take to stop its tasks and exit.
+const stopTimeout = 2 * time.Minute
 
-// UntilFree waits until no process uses a data folder.
-func (h *Host) UntilFree(ctx context.Context, dataDir string) error {
+// AwaitFree waits until no process uses a data folder.
+func (h *Host) AwaitFree(ctx context.Context, dataDir string) error {
 	cl, file := h.Reach.Prober(dataDir), filepath.Join(dataDir, "node.db")
-	late := &exit.Error{Code: exit.Unreachable, Detail: fmt.Sprintf("the node on %s has not ended within %s.", dataDir, stopPatience)}
-	return reach.Poll(ctx, h.Reach.Clock, 200*time.Millisecond, stopPatience, late, func() (bool, error) {
-		if !errors.Is(cl.Try(ctx, reach.Request{Method: "GET", Path: "/healthz"}, nil), transport.ErrNoNode) {
+	late := &exit.Error{Code: exit.Unreachable, Detail: fmt.Sprintf("the node on %s has not ended within %s.", dataDir, stopTimeout)}
+	return reach.Poll(ctx, h.Reach.Clock, 200*time.Millisecond, stopTimeout, late, func() (bool, error) {
+		if !errors.Is(cl.Probe(ctx, "/healthz", nil), transport.ErrNoNode) {
 			return false, nil
 		}
 		if fileSize(file) == 0 {
 			return true, nil
 		}
-		unlock, free, err := h.Lock(file)
+		unlock, free, err := system.LockFile(file)
 		if free {
 			unlock()
 		}
@@ -272,49 +203,14 @@ func (h *Host) UntilFree(ctx context.Context, dataDir string) error {
 	})
 }
 
-// StopAtOnce stops a node in this process without delay at the second Ctrl-C, until over is called.
-func (h *Host) StopAtOnce(n Node) (over func()) {
-	stopped := make(chan struct{})
-	forget := context.AfterFunc(h.Again, func() {
-		defer close(stopped)
-		_ = n.Stop(h.Again)
+// StopAtOnce makes the second Ctrl-C stop an in-process node immediately. Calling release ends this.
+func (h *Host) StopAtOnce(n Node) (release func()) {
+	return reach.Background(h.Abort, func(ctx context.Context) {
+		<-ctx.Done()
+		if h.Abort.Err() != nil {
+			_ = n.Stop(h.Abort)
+		}
 	})
-	return func() {
-		if !forget() {
-			<-stopped
-		}
-	}
-}
-
-// RuleArgs returns rules as flags of serve.
-func RuleArgs(r local.Rules) []string {
-	var args []string
-	list := func(flag string, words []string) {
-		if words != nil && len(words) == 0 {
-			words = []string{""}
-		}
-		for _, w := range words {
-			args = append(args, flag, w)
-		}
-	}
-	list("--refuse-queue", r.Refuses)
-	if r.RunAs != nil {
-		args = append(args, "--run-as", *r.RunAs)
-	}
-	list("--allow-user", r.AllowUsers)
-	if r.Reserve != nil {
-		args = append(args, "--reserve", strconv.Itoa(*r.Reserve))
-	}
-	if r.FilesRate != nil {
-		args = append(args, "--files-rate", fmt.Sprint(*r.FilesRate))
-	}
-	if r.FilesCache != nil {
-		args = append(args, "--files-cache", fmt.Sprint(*r.FilesCache))
-	}
-	if r.Inhibit != "" {
-		args = append(args, "--inhibit", string(r.Inhibit))
-	}
-	return args
 }
 
 // LaunchDetached starts a program that is independent of this terminal and writes its output to a file. The channel reports its end.
@@ -331,7 +227,7 @@ func LaunchDetached(exe string, args []string, logFile string) (<-chan error, er
 		return nil, err
 	}
 	exited := make(chan error, 1)
-	go func() { exited <- cmd.Wait() }() // also so that it does not become a zombie
+	go func() { exited <- cmd.Wait() }() // waiting also prevents a zombie process
 	return exited, nil
 }
 
@@ -348,7 +244,7 @@ func PortOf(address string) string {
 	return DefaultPort
 }
 
-// Port is the cluster port of the node of a data folder.
+// Port returns the cluster port of the node that uses dataDir, or the default port if the node does not respond.
 func (h *Host) Port(ctx context.Context, dataDir string) string {
 	if v := h.Reach.Prober(dataDir).Status(ctx); v != nil {
 		if addrs := reach.Self(v).Addresses; len(addrs) > 0 {

@@ -22,7 +22,7 @@ import (
 
 // Nodes are the functions of package node that commands use. Tests replace them.
 type Nodes struct {
-	Config func() local.Config // this user's node on this machine
+	Config func() local.Config // returns the default configuration for this user
 	Open   func(context.Context, local.Config) (Node, error)
 	Create func(local.Config, string) (*transport.InitView, error)
 	Check  func(context.Context, local.Config) *task.DoctorView // runs the doctor's checks without a node
@@ -32,7 +32,7 @@ type Nodes struct {
 	Locate func(ctx context.Context, cfg local.Config, peer string) (addr string) // resolves a member's node name to its address
 	Pair   func(ctx context.Context, cfg local.Config, peer string, worker bool, talk joining.Talk) (joining.Admission, error)
 
-	StartFlags     func(dataDir string) ([]string, error) // of serve, at the last start of a node that does not run
+	StartFlags     func(dataDir string) ([]string, error) // returns the flags with which a stopped node last ran
 	ConfirmMachine func(dataDir string) error             // binds a data folder to this machine after its system was reinstalled
 	Restore        func(ctx context.Context, cfg local.Config, plain []byte, how recovery.How) (*transport.RestoreView, error)
 	SetAside       func(cfg local.Config) error
@@ -41,13 +41,13 @@ type Nodes struct {
 
 // Node is a node that runs in this process.
 type Node interface {
-	Run(context.Context) error // until the context ends or it breaks
+	Run(context.Context) error // runs the node until the context ends or the node fails
 	API() http.Handler
-	Stop(context.Context) error // if the context has ended, it kills the tasks at once
+	Stop(context.Context) error // stops the node; kills tasks at once if the context has ended
 }
 
-// PackageNode returns the real implementation of Nodes.
-func PackageNode() Nodes {
+// RealNodes returns the real implementation of Nodes.
+func RealNodes() Nodes {
 	return Nodes{
 		Config: local.DefaultConfig,
 		Open:   func(ctx context.Context, cfg local.Config) (Node, error) { return node.Open(ctx, cfg) },
@@ -67,8 +67,8 @@ func PackageNode() Nodes {
 // Services gives access to the service managers. Tests replace it.
 type Services struct {
 	Manager  func(user bool) (service.Manager, error)
-	Programs func(user bool, home string) string           // the folder for this program
-	Account  func(name string) (owner *Account, err error) // "" = whoever calls
+	Programs func(user bool, home string) string           // returns the folder into which to install lanjobs
+	Account  func(name string) (owner *Account, err error) // looks up a user; "" means the current user
 }
 
 type Account struct {
@@ -85,7 +85,7 @@ func SystemServices() Services {
 	}
 }
 
-// programFolder is where programs belong that no package manager has installed.
+// programFolder returns the system's usual folder for programs that are installed without a package manager.
 func programFolder(user bool, home string) string {
 	switch {
 	case runtime.GOOS == "windows":

@@ -1,5 +1,5 @@
 // Package intask has the commands that a running task uses: lanjobs task checkpoint, progress, output and others.
 //
-// Each one is a single request to the endpoint of its attempt. It must not ask the cluster directly: only the endpoint knows whether the
-// lease still holds. Outside of a task, every command fails with exit code 2.
+// The commands talk only to the local socket of the running attempt, because only the node knows whether the attempt's lease is still valid.
+// Outside a task, they fail with exit code 2.
 package intask

@@ -6,7 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"os/exec"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -16,13 +18,14 @@ import (
 	"lanjobs/cli/screen"
 	"lanjobs/task"
 	taskclient "lanjobs/task/client"
+	"lanjobs/task/jobfile"
+	"lanjobs/task/names"
+	"lanjobs/task/share"
 )
 
 // Group returns `lanjobs task` and its subcommands, which a job's script calls while it runs, for example to save a checkpoint.
 func Group() *command.Command {
-	need := func() command.Flag {
-		return command.Flag{Name: "need", Value: time.Duration(0), Usage: "fail with exit code 7 if the lease is valid for less than `TIME`"}
-	}
+	need := command.Flag{Name: "need", Value: time.Duration(0), Usage: "fail with exit code 7 if the lease is valid for less than `TIME`"}
 	return &command.Command{Name: "task", Short: "commands for use inside a task: lanjobs help tasks", Commands: []*command.Command{
 		{Name: "info", Short: "describe this task as JSON, and why it must stop", Run: inTask(taskInfo)},
 		{Name: "checkpoint", Operands: "[get]", Max: 1, Short: "save a checkpoint from standard input; get: print the last one", Run: inTask(taskCheckpoint)},
@@ -30,7 +33,7 @@ func Group() *command.Command {
 			Flags: []command.Flag{{Name: "message", Short: "m", Usage: "describe the current step: `TEXT` (may be \"\")"}}},
 		{Name: "range", Short: "print the range of this shard, START END (without END), and report progress in it", Run: inTask(taskRange),
 			Flags: []command.Flag{{Name: "cursor", Value: int64(0), Usage: "numbers from `N` on are not started yet; another machine may take them"}}},
-		{Name: "lease", Short: "show as JSON whether the lease is still valid", Run: inTask(taskLease), Flags: []command.Flag{need()}},
+		{Name: "lease", Short: "show as JSON whether the lease is still valid", Run: inTask(taskLease), Flags: []command.Flag{need}},
 		{Name: "output", Operands: "NAME VALUE", Min: 2, Max: 2, Short: "register an output for later stages", Run: inTask(taskOutput)},
 		{Name: "result", Operands: "FILE…", Min: 1, Max: -1, Short: "save results now; the next attempt finds them in its directory", Run: inTask(taskResult)},
 		{Name: "input", Operands: "STAGE.NAME", Min: 1, Max: 1, Short: "print an output of an earlier stage, one line per shard", Run: inTask(taskInput)},
@@ -38,7 +41,7 @@ func Group() *command.Command {
 			Flags: []command.Flag{{Name: "missing", Value: false, Usage: "print the shards that did not succeed instead"}}},
 		{Name: "files", Operands: "GLOB…", Min: 1, Max: -1, Short: "register the names of matching files as the output \"files\"", Run: inTask(taskFiles)},
 		{Name: "guard", Operands: "-- COMMAND…", Line: true, Short: "run a command only while the lease is valid",
-			Run: inTask(taskGuard), Flags: []command.Flag{need()}},
+			Run: inTask(taskGuard), Flags: []command.Flag{need}},
 		{Name: "defer", Operands: "TIME", Min: 1, Max: 1, Short: "return the shard; it runs again after TIME (10m)", Run: inTask(taskDefer)},
 		{Name: "state", Short: "values shared by the job's tasks", Commands: []*command.Command{
 			{Name: "get", Operands: "KEY", Min: 1, Max: 1, Takes: command.TakesOutput, Short: "print a value; -o json: with its version", Run: inTask(taskStateGet)},
@@ -103,8 +106,7 @@ func taskRange(ctx context.Context, c *command.Call, t *taskclient.Client) error
 	if err != nil {
 		return err
 	}
-	_, err = fmt.Fprintln(c.Screen.Stdout, now.Start, now.End)
-	return err
+	return c.Screen.Print(fmt.Sprint(now.Start, now.End))
 }
 
 func taskLease(ctx context.Context, c *command.Call, t *taskclient.Client) error {
@@ -129,12 +131,7 @@ func taskInput(ctx context.Context, c *command.Call, t *taskclient.Client) error
 		return err
 	}
 	awaitFiles(ctx, c, values)
-	for _, v := range values {
-		if _, err := fmt.Fprintln(c.Screen.Stdout, v); err != nil {
-			return err
-		}
-	}
-	return nil
+	return c.Screen.Print(values...)
 }
 
 func taskInputs(ctx context.Context, c *command.Call, t *taskclient.Client) error {
@@ -143,22 +140,14 @@ func taskInputs(ctx context.Context, c *command.Call, t *taskclient.Client) erro
 	if err != nil {
 		return err
 	}
-	var values []string
-	for _, in := range inputs {
-		values = append(values, in.Value)
-	}
-	awaitFiles(ctx, c, values)
-	for _, in := range inputs {
-		lines := strconv.Itoa(in.Shard)
-		if !missing { // a value of several lines is several lines here too
-			head := fmt.Sprintf("%d\t%s\t", in.Shard, in.Name)
-			lines = head + strings.ReplaceAll(in.Value, "\n", "\n"+head)
+	awaitFiles(ctx, c, screen.Map(inputs, func(in task.Input) string { return in.Value }))
+	return c.Screen.Print(screen.Map(inputs, func(in task.Input) string {
+		if missing {
+			return strconv.Itoa(in.Shard)
 		}
-		if _, err := fmt.Fprintln(c.Screen.Stdout, lines); err != nil {
-			return err
-		}
-	}
-	return nil
+		head := fmt.Sprintf("%d\t%s\t", in.Shard, in.Name) // repeated before each line of the value
+		return head + strings.ReplaceAll(in.Value, "\n", "\n"+head)
+	})...)
 }
 
 func taskGuard(ctx context.Context, c *command.Call, t *taskclient.Client) error {
@@ -166,7 +155,7 @@ func taskGuard(ctx context.Context, c *command.Call, t *taskclient.Client) error
 		return c.Usage("no command. Usage: %s", command.UsageLine(c.Command, c.Path))
 	}
 	code, err := t.Guard(ctx, c.Flags.Duration("need"), c.After)
-	if err == nil && code != 0 {
+	if err == nil {
 		return exit.Silently(code) // the command has printed its own error
 	}
 	if code := notStarted(err); code != 0 {
@@ -175,8 +164,7 @@ func taskGuard(ctx context.Context, c *command.Call, t *taskclient.Client) error
 	return err
 }
 
-// notStarted returns the exit code that shells use for a command that could not be started, which retry rules of jobs know. It returns 0
-// for other errors.
+// notStarted returns the exit code that a shell uses if a command is missing (127) or not executable (126). It returns 0 for other errors.
 func notStarted(err error) int {
 	switch {
 	case errors.Is(err, exec.ErrNotFound), errors.Is(err, fs.ErrNotExist):
@@ -188,7 +176,7 @@ func notStarted(err error) int {
 }
 
 func taskDefer(ctx context.Context, c *command.Call, t *taskclient.Client) error {
-	wait, err := command.ParseLength(c.Args[0])
+	wait, err := command.ParseDuration(c.Args[0])
 	if err != nil {
 		return c.Usage("%q is not a length of time: %v.", c.Args[0], err)
 	}
@@ -203,8 +191,7 @@ func taskStateGet(ctx context.Context, c *command.Call, t *taskclient.Client) er
 	if c.Screen.ForPrograms() {
 		return c.Screen.Show(screen.Answer{Value: map[string]any{"key": c.Args[0], "value": string(value), "version": version}})
 	}
-	_, err = c.Screen.Stdout.Write(value)
-	return err
+	return c.Screen.Write(string(value))
 }
 
 func taskStatePut(ctx context.Context, c *command.Call, t *taskclient.Client) error {
@@ -217,15 +204,51 @@ func taskStatePut(ctx context.Context, c *command.Call, t *taskclient.Client) er
 			return err
 		}
 	}
-	var ifVersion *uint64
-	if c.Flags.IsSet("if-version") {
-		v := c.Flags.Uint64("if-version")
-		ifVersion = &v
-	}
-	version, err := t.StatePut(ctx, c.Args[0], value, ifVersion)
+	version, err := t.StatePut(ctx, c.Args[0], value, command.Given(c, "if-version", c.Flags.Uint64("if-version")))
 	if err != nil {
 		return err
 	}
-	_, err = fmt.Fprintln(c.Screen.Stdout, version)
-	return err
+	return c.Screen.Print(fmt.Sprint(version))
+}
+
+// settled is how long a file must be unchanged before a scheduled run takes it. Somebody may still be copying it.
+const settled = time.Minute
+
+// taskFiles registers the names of matching files as an output, so that a later stage can run one shard per file.
+func taskFiles(ctx context.Context, c *command.Call, t *taskclient.Client) error {
+	found, err := jobfile.List(os.DirFS, c.Input.Dir, c.Args)
+	if err != nil {
+		return err
+	}
+	scheduled := c.Machine.Getenv("LANJOBS_SCHEDULED_FOR") != ""
+	if len(found) == 0 && !scheduled {
+		return &exit.Error{Code: task.DataError, Detail: fmt.Sprintf("no file in %s matches %s.", c.Input.Dir, strings.Join(c.Args, " or "))}
+	}
+	found = slices.DeleteFunc(found, func(name string) bool {
+		switch info, err := os.Stat(c.Input.Path(name)); {
+		case err != nil:
+			c.Screen.Say("%q is left out: %v", name, err)
+		case names.Unfit(name) != "" || strings.ContainsAny(name, "\r\n"):
+			c.Screen.Say("%q is left out: its name has a line break or is not UTF-8. Rename it.", name)
+		case scheduled && c.Clock.Wall().Sub(info.ModTime()).Abs() < settled:
+			c.Screen.Say("%q has changed within the last minute and waits for the next run.", name)
+		default:
+			return false
+		}
+		return true
+	})
+	list := strings.Join(share.Composed(found), "\n")
+	if len(jobfile.ListOutput)+len(list) > task.MaxOutputBytes {
+		return &exit.Error{Code: task.DataError, Detail: fmt.Sprintf("the names of %d files in %s take more than %d KiB.", len(found), c.Input.Dir, task.MaxOutputBytes>>10),
+			Hint: "Move finished files away, or run the job once on a machine that has the folder: lanjobs submit FILE, without the key schedule"}
+	}
+	c.Screen.Say("%s in %s", task.Count(len(found), "file"), c.Input.Dir)
+	return t.Output(ctx, jobfile.ListOutput, list)
+}
+
+// awaitFiles waits until the files that an earlier stage wrote to a network share are visible on this machine.
+func awaitFiles(ctx context.Context, c *command.Call, values []string) {
+	if missing := share.Await(ctx, c.Clock, strings.Split(strings.Join(values, "\n"), "\n")); len(missing) > 0 {
+		c.Screen.Say("lanjobs: not on the share after a minute: %s", task.FirstFew(missing, 3, ", "))
+	}
 }

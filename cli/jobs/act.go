@@ -3,7 +3,6 @@ package jobs
 import (
 	"context"
 	"fmt"
-	"net/url"
 	"strconv"
 	"strings"
 	"time"
@@ -20,7 +19,7 @@ func pauseCommand() *command.Command {
 		Name: "pause", Operands: "JOB…", Min: 1, Max: -1, Short: "pause jobs; running tasks continue",
 		Long: `  lanjobs pause score      then: lanjobs resume score
 All runs of a schedule: lanjobs schedule pause NAME. All jobs of a queue: lanjobs queue pause NAME.`,
-		Takes: command.TakesNode | command.TakesOutput, Run: wholeJobs("paused", theJobs.Each("", theJobs.Act("pause", func(j *task.JobView) string {
+		Takes: command.TakesNode | command.TakesOutput, Run: wholeJobs("paused", Jobs.Each("", Jobs.Act("pause", func(j *task.JobView) string {
 			return fmt.Sprintf("%s %s is paused (%d running). Undo: lanjobs resume %s", j.Name, j.ID, j.Shards.Running+j.Shards.Assigned, j.ID)
 		}))),
 	}
@@ -30,7 +29,7 @@ func resumeCommand() *command.Command {
 	return &command.Command{
 		Name: "resume", Operands: "JOB…", Min: 1, Max: -1, Short: "resume paused jobs",
 		Takes: command.TakesNode | command.TakesOutput,
-		Run: wholeJobs("resumed", theJobs.Each("", theJobs.Act("resume", func(j *task.JobView) string {
+		Run: wholeJobs("resumed", Jobs.Each("", Jobs.Act("resume", func(j *task.JobView) string {
 			return fmt.Sprintf("%s %s goes on: %s to do", j.Name, j.ID, todoText(j))
 		}))),
 	}
@@ -41,11 +40,9 @@ func priorityCommand() *command.Command {
 		Name: "priority", Operands: "JOB NUMBER", Min: 2, Max: 2, Short: "change the priority of a job: 0 to 100, higher first",
 		Long: `The new priority applies to shards that wait; running shards continue. The default is 50.
   lanjobs priority score 90`,
-		Takes: command.TakesNode | command.TakesOutput, Run: command.Asking(runPriority),
+		Takes: command.TakesNode | command.TakesOutput, Run: runPriority,
 	}
 }
-
-var theJobs = command.Kind[task.JobView]{Path: "/v1/jobs", List: "JobList", Many: "jobs", Name: func(j *task.JobView) string { return string(j.ID) }}
 
 // wholeJobs refuses references to single shards or attempts. done is the verb for the error message.
 func wholeJobs(done string, run func(context.Context, *command.Call) error) func(context.Context, *command.Call) error {
@@ -64,20 +61,20 @@ func todoText(j *task.JobView) string {
 	return task.Count(j.Shards.Total-j.Shards.Succeeded-j.Shards.Failed-j.Shards.Cancelled, "shard")
 }
 
-func runPriority(ctx context.Context, c *command.Call, cl *reach.Client) error {
+func runPriority(ctx context.Context, c *command.Call) error {
 	n, err := strconv.Atoi(c.Args[1])
 	if err != nil || n < 0 || n > 100 {
 		return c.Usage("%q is not a number from 0 to 100.", c.Args[1])
 	}
-	j, err := theJobs.Get(ctx, cl, c.Args[0])
+	j, err := Jobs.Get(ctx, c, c.Args[0])
 	if err != nil {
 		return err
 	}
-	v, err := theJobs.Post(ctx, cl, string(j.ID), "priority", transport.PriorityBody{Priority: &n})
+	v, err := Jobs.Post(ctx, c, string(j.ID), "priority", transport.PriorityBody{Priority: &n})
 	if err != nil {
 		return err
 	}
-	return c.Screen.Done(v, []string{string(v.ID)}, "%s %s has priority %d (had %d)", v.Name, v.ID, v.Priority, j.Priority)
+	return Jobs.Done(c, v, "%s %s has priority %d (had %d)", v.Name, v.ID, v.Priority, j.Priority)
 }
 
 func cancelCommand() *command.Command {
@@ -88,48 +85,39 @@ func cancelCommand() *command.Command {
 			{Name: "grace", Value: time.Duration(0), Usage: "`TIME` between asking a task to stop and killing it (its stop_grace)"},
 			{Name: "reason", Usage: "`TEXT` for the audit log"},
 		},
-		Run: wholeJobs("cancelled", command.Asking(runCancel)),
+		Run: wholeJobs("cancelled", runCancel),
 	}
 }
 
-func runCancel(ctx context.Context, c *command.Call, cl *reach.Client) error {
-	before, err := eventsSoFar(ctx, c, cl)
+func runCancel(ctx context.Context, c *command.Call) error {
+	before, err := eventsSoFar(ctx, c)
 	if err != nil {
 		return err
 	}
+	q := c.Query("reason")
+	if grace := c.Flags.Duration("grace"); grace > 0 {
+		q.Set("grace", seconds(grace))
+	}
 	var ids []task.JobID
-	err = theJobs.Each("Cancel", func(ctx context.Context, cl *reach.Client, j *task.JobView) (*task.JobView, string, error) {
+	err = Jobs.Each("Cancel", func(ctx context.Context, c *command.Call, j *task.JobView) (*task.JobView, string, error) {
 		v := &task.JobView{}
-		err := cl.Delete(ctx, theJobs.PathOf(string(j.ID)), cancelQuery(c), v)
+		err := c.API.Delete(ctx, Jobs.PathOf(string(j.ID)), q, v)
 		ids = append(ids, v.ID)
 		return v, cancelText(j, v), err
 	})(ctx, c)
 	if err != nil || !c.Opt.Wait {
 		return err
 	}
-	if ended, err := follow.Follow(ctx, c.Clock, cl, ids, before, follow.Progress(c.Screen)...); err != nil {
-		return leftFollowing(ctx, c, unended(ids, ended), err)
-	}
-	return nil
+	ended, err := follow.Jobs(ctx, c.API, ids, before, follow.Progress(c.Screen))
+	return stoppedWaiting(ctx, c, unfinished(ids, ended), err)
 }
 
 // eventsSoFar returns the current end of the audit log, from which --wait follows a job.
-func eventsSoFar(ctx context.Context, c *command.Call, cl *reach.Client) (reach.Cursor, error) {
+func eventsSoFar(ctx context.Context, c *command.Call) (reach.Cursor, error) {
 	if !c.Opt.Wait {
 		return reach.Cursor{}, nil
 	}
-	return reach.Newest(ctx, cl)
-}
-
-func cancelQuery(c *command.Call) url.Values {
-	q := url.Values{}
-	if grace := c.Flags.Duration("grace"); grace > 0 {
-		q.Set("grace", seconds(grace))
-	}
-	if reason := c.Flags.String("reason"); reason != "" {
-		q.Set("reason", reason)
-	}
-	return q
+	return reach.Newest(ctx, c.API)
 }
 
 func cancelText(before, now *task.JobView) string {
@@ -155,29 +143,22 @@ A shard that waits for its next attempt starts at once. A single shard that has 
 			{Name: "all", Value: false, Usage: "retry the whole job, including finished shards"},
 			{Name: "from-start", Value: false, Usage: "start from the beginning, without checkpoints"},
 		},
-		Run: command.Asking(runRetry),
+		Run: runRetry,
 	}
 }
 
-func runRetry(ctx context.Context, c *command.Call, cl *reach.Client) error {
-	ref, err := task.ParseRef(c.Args[0])
-	if err != nil {
-		return c.Usage("%v", err)
-	}
+func runRetry(ctx context.Context, c *command.Call) error {
 	body := transport.RetryBody{Dead: c.Flags.Bool("dead"), All: c.Flags.Bool("all"), FromStart: c.Flags.Bool("from-start")}
-	switch {
-	case ref.Attempt > 0:
+	switch _, part, _ := strings.Cut(c.Args[0], "/"); {
+	case strings.Contains(c.Args[0], "#"):
 		return c.Usage("%q: you can retry a shard, but not a single attempt.", c.Args[0])
 	case body.Dead && body.All:
 		return c.Usage("--dead and --all exclude each other.")
-	case body.All && ref.Stage != "":
-		return c.Usage("--all is about the whole job: leave out %q.", ref.Stage)
+	case body.All && part != "":
+		return c.Usage("--all is about the whole job: leave out %q.", part)
 	}
-	j, err := theJobs.Get(ctx, cl, ref.Job)
+	j, ref, err := findJob(ctx, c, c.Args[0])
 	if err != nil {
-		return err
-	}
-	if ref, err = stageOf(j, ref); err != nil {
 		return err
 	}
 	if body.All {
@@ -186,19 +167,16 @@ func runRetry(ctx context.Context, c *command.Call, cl *reach.Client) error {
 		}
 	}
 	body.Stage, body.Shards = ref.Stage, ref.Shards
-	before, err := eventsSoFar(ctx, c, cl)
+	before, err := eventsSoFar(ctx, c)
 	if err != nil {
 		return err
 	}
-	v, err := theJobs.Post(ctx, cl, string(j.ID), "retry", body)
+	v, err := Jobs.Post(ctx, c, string(j.ID), "retry", body)
 	if err != nil {
 		return err
 	}
-	if err := c.Screen.Done(v, []string{string(v.ID)}, "%s %s runs again: %s to do", v.Name, v.ID, todoText(v)); err != nil {
+	if err := Jobs.Done(c, v, "%s %s runs again: %s to do", v.Name, v.ID, todoText(v)); err != nil || !c.Opt.Wait {
 		return err
 	}
-	if c.Opt.Wait {
-		return waitForEnd(ctx, c, cl, []task.JobID{v.ID}, before)
-	}
-	return nil
+	return waitForEnd(ctx, c, []task.JobID{v.ID}, before)
 }

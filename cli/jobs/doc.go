@@ -1,5 +1,4 @@
 // Package jobs has the commands about jobs, schedules and queues: run, submit, ls, show, logs, cancel, retry and others.
 //
-// It must not decide where or when a job runs: that is the leader's work. A command that stops waiting leaves the job running, except for a
-// job that run has started inside its own process.
+// If a command stops waiting, its job keeps running. The exception is a job that lanjobs run executes in its own process, without a node.
 package jobs

@@ -13,8 +13,8 @@ import (
 	"lanjobs/task"
 )
 
-// unended returns the ids of the unfinished jobs, or all ids if every job has finished.
-func unended(ids []task.JobID, jobs []task.JobView) []task.JobID {
+// unfinished returns the ids of the unfinished jobs, or all ids if every job has finished.
+func unfinished(ids []task.JobID, jobs []task.JobView) []task.JobID {
 	out := slices.DeleteFunc(slices.Clone(ids), func(id task.JobID) bool {
 		return slices.ContainsFunc(jobs, func(j task.JobView) bool { return j.ID == id && j.State.Final() })
 	})
@@ -25,62 +25,61 @@ func unended(ids []task.JobID, jobs []task.JobView) []task.JobID {
 }
 
 // waitForEnd waits until the jobs finish. Their results determine the command's exit code.
-func waitForEnd(ctx context.Context, c *command.Call, cl *reach.Client, ids []task.JobID, from reach.Cursor) error {
-	jobs, err := follow.Follow(ctx, c.Clock, cl, ids, from, follow.Progress(c.Screen)...)
+func waitForEnd(ctx context.Context, c *command.Call, ids []task.JobID, from reach.Cursor) error {
+	jobs, err := follow.Jobs(ctx, c.API, ids, from, follow.Progress(c.Screen))
 	if err != nil {
-		return leftFollowing(ctx, c, unended(ids, jobs), err)
+		return stoppedWaiting(ctx, c, unfinished(ids, jobs), err)
 	}
 	return outcome(c, jobs, true)
 }
 
-// leftFollowing returns the error of a command that stops waiting while its jobs continue.
-func leftFollowing(ctx context.Context, c *command.Call, ids []task.JobID, err error) error {
+// stoppedWaiting returns the error of a command that stops waiting while its jobs continue.
+func stoppedWaiting(ctx context.Context, c *command.Call, ids []task.JobID, err error) error {
 	id := string(ids[0])
 	next := fmt.Sprintf("follow: lanjobs logs %s -f · its state: lanjobs show %s · stop it: lanjobs cancel %s", id, id, id)
 	subject := "job " + id + " goes on"
 	if len(ids) > 1 {
 		subject = fmt.Sprintf("%d jobs go on", len(ids))
 	}
-	switch context.Cause(ctx) {
-	case exit.ErrInterrupted:
-		return &exit.Error{Code: exit.Interrupted, Detail: subject + ".", Hint: next, Cause: exit.ErrInterrupted}
-	case exit.ErrTimedOut:
-		return &exit.Error{Code: exit.TimedOut, Detail: fmt.Sprintf("%s passed (--timeout); %s.", c.Opt.Timeout, subject), Hint: next, Cause: exit.ErrTimedOut}
+	return endedEarly(ctx, c, err, subject, next)
+}
+
+// outcome reports failed jobs and returns the error that sets the exit code. nodeStays is false if the node ends with this command; then no
+// further commands are suggested.
+func outcome(c *command.Call, jobs []task.JobView, nodeStays bool) (err error) {
+	for _, j := range jobs {
+		if !succeeded(&j) {
+			err = exit.Silently(exit.Bad)
+			reportFailure(c, &j, "", nodeStays)
+		}
 	}
 	return err
 }
 
-// outcome reports jobs that have failed and returns the exit code. here: a node is running, so that commands can ask about the jobs later.
-func outcome(c *command.Call, jobs []task.JobView, here bool) error {
-	bad := false
-	for _, j := range jobs {
-		if j.State == task.JobSucceeded || j.State == task.JobPartial {
-			continue
-		}
-		bad = true
-		reportFailure(c, &j, "", here)
-	}
-	if bad {
-		return exit.Silently(exit.Bad)
-	}
-	return nil
+func succeeded(j *task.JobView) bool {
+	return j.State == task.JobSucceeded || j.State == task.JobPartial
 }
 
-// reportFailure says how a job has failed and what to do. how describes the end of its only shard, "" if it has several.
-func reportFailure(c *command.Call, j *task.JobView, how string, here bool) {
+// endedEarly replaces an error that Ctrl-C or --timeout caused. fate tells the user what happens to the job.
+func endedEarly(ctx context.Context, c *command.Call, err error, fate, hint string) error {
+	switch cause := context.Cause(ctx); {
+	case err != nil && cause == exit.ErrInterrupted:
+		return &exit.Error{Code: exit.Interrupted, Detail: fate + ".", Hint: hint}
+	case err != nil && cause == exit.ErrTimedOut:
+		return &exit.Error{Code: exit.TimedOut, Detail: fmt.Sprintf("%s passed (--timeout); %s.", c.Opt.Timeout, fate), Hint: hint}
+	}
+	return err
+}
+
+// reportFailure prints that a job has failed and what to do next. For a job with one shard, how may describe the end of that shard.
+func reportFailure(c *command.Call, j *task.JobView, how string, nodeStays bool) {
 	text := fmt.Sprintf("lanjobs: %s %s %s", j.Name, j.ID, j.State)
 	if j.Shards.Failed > 0 && j.Shards.Total > 1 {
 		how = fmt.Sprintf("%d of %s dead", j.Shards.Failed, task.Count(j.Shards.Total, "shard"))
 	}
-	if how != "" {
-		text += ": " + how
-	}
-	if j.Reason != "" {
-		text += " (" + screen.OneLine(j.Reason) + ")"
-	}
-	c.Screen.Say("%s.", text)
+	c.Screen.Say("%s%s%s.", text, screen.Optional(": %s", how), screen.Optional(" (%s)", screen.OneLine(j.Reason)))
 	switch {
-	case !here || j.State != task.JobFailed:
+	case !nodeStays || j.State != task.JobFailed:
 	case j.Shards.Failed > 0:
 		c.Screen.Say("%swhy: lanjobs show %s --dead · again, from its checkpoints: lanjobs retry %s --dead", exit.Indent, j.ID, j.ID)
 	default:

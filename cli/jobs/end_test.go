@@ -37,10 +37,10 @@ func TestOutcomeNamesTheRightCommand(t *testing.T) {
 func TestJobsThatHaveEndedDoNotGoOn(t *testing.T) {
 	ids := []task.JobID{"a", "b", "c"}
 	views := []task.JobView{{ID: "a", State: task.JobSucceeded}, {ID: "b", State: task.JobRunning}}
-	if got := unended(ids, views); !slices.Equal(got, []task.JobID{"b", "c"}) {
+	if got := unfinished(ids, views); !slices.Equal(got, []task.JobID{"b", "c"}) {
 		t.Errorf("%v", got)
 	}
-	if got := unended(ids[:1], views); len(got) != 1 {
+	if got := unfinished(ids[:1], views); len(got) != 1 {
 		t.Errorf("the last one ended just now: %v", got)
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net/url"
-	"strconv"
+	"slices"
 	"strings"
 	"time"
 
@@ -17,6 +17,7 @@ import (
 	"lanjobs/cli/reach"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
+	"lanjobs/task/bell"
 	"lanjobs/task/duration"
 )
 
@@ -34,60 +35,52 @@ func eventsCommand() *command.Command {
 			{Name: "who-had", Usage: "say which machines had `JOB/STAGE/N`, and when"},
 			{Name: "audit", Value: false, Usage: "every event, with fences and deadlines"},
 		},
-		Run: command.Asking(runEvents),
+		Run: runEvents,
 	}
 }
 
-func runEvents(ctx context.Context, c *command.Call, cl *reach.Client) error {
+func runEvents(ctx context.Context, c *command.Call) error {
 	if c.Screen.Format == "name" {
 		return c.Usage("events have no names: -o table, wide, json or yaml")
 	}
 	if shards := c.Flags.String("who-had"); shards != "" {
-		return whoHad(ctx, c, cl, shards)
+		return whoHad(ctx, c, shards)
 	}
-	q := url.Values{}
+	q := c.Query("job", "node", "kind", "since")
+	filters := "" // repeated if nothing is found, so that the user notices a typing error
 	for _, name := range []string{"job", "node", "kind"} {
-		if v := c.Flags.String(name); v != "" {
-			q.Set(name, v)
-		}
+		filters += screen.Optional(" of "+name+" %q", q.Get(name))
 	}
-	switch since := c.Flags.String("since"); {
-	case since != "":
-		q.Set("since", since)
-	case q.Get("job") == "":
+	filters += screen.Optional(" since %s", q.Get("since"))
+	if !q.Has("since") && !q.Has("job") {
 		q.Set("since", seconds(eventsSince))
+		filters += " in the last " + duration.Short(eventsSince.Seconds()) + "; earlier ones: --since 7d"
 	}
 	p := &eventPrinter{c: c, all: c.Flags.Bool("audit") || c.Flags.String("kind") != ""}
 	if c.Flags.Bool("follow") {
-		return followEvents(ctx, c, cl, q, p)
+		return followEvents(ctx, c, q, p)
 	}
-	if err := new(reach.Cursor).Read(ctx, cl, q, p.print); err != nil {
+	if err := new(reach.Cursor).Read(ctx, c.API, q, p.print); err != nil {
 		return err
 	}
 	if !p.printed {
-		c.Screen.Say("lanjobs: found no events%s.", ofWhat(c, q))
+		c.Screen.Say("lanjobs: found no events%s.", filters)
 	}
 	return nil
 }
 
 // whoHad prints the lease history of the selected shards, one line per lease.
-func whoHad(ctx context.Context, c *command.Call, cl *reach.Client, shards string) error {
-	if job := c.Flags.String("job"); job != "" {
-		shards = job + "/" + shards
-	}
-	ref, err := task.ParseRef(shards)
-	if err != nil || ref.Stage == "" {
+func whoHad(ctx context.Context, c *command.Call, shards string) error {
+	shards = screen.Optional("%s/", c.Flags.String("job")) + shards
+	if ref, err := task.ParseRef(shards); err != nil || ref.Stage == "" {
 		return c.Usage("--who-had %q names no shard. Write JOB/STAGE/N, as in transcode/segments/9", shards)
 	}
-	job, err := theJobs.Get(ctx, cl, ref.Job)
+	job, ref, err := findJob(ctx, c, shards)
 	if err != nil {
 		return err
 	}
-	if ref, err = stageOf(job, ref); err != nil {
-		return err
-	}
 	var t task.Timeline
-	if err := cl.Get(ctx, theJobs.PathOf(string(job.ID), "timeline"), shardQuery(ref), &t); err != nil {
+	if err := c.API.Get(ctx, Jobs.PathOf(string(job.ID), "timeline"), shardQuery(ref), &t); err != nil {
 		return err
 	}
 	answer := screen.Answer{Value: t}
@@ -97,7 +90,7 @@ func whoHad(ctx context.Context, c *command.Call, cl *reach.Client, shards strin
 				if a.Granted == 0 { // the audit log no longer has the grant
 					return "+" + duration.Long(at.Sub(t.From).Seconds())
 				}
-				return screen.Stamp(a.Granted.Time().Add(at.Sub(a.From).Duration()), c.Clock.Wall())
+				return c.Screen.Stamp(new(a.Granted.Time().Add(at.Sub(a.From).Duration())))
 			})))
 		}
 	}
@@ -109,37 +102,20 @@ func whoHad(ctx context.Context, c *command.Call, cl *reach.Client, shards strin
 	return c.Screen.Show(answer)
 }
 
-// ofWhat describes the active filters for the "no events" message, so that a person notices a typing error.
-func ofWhat(c *command.Call, q url.Values) string {
-	text := ""
-	for _, name := range []string{"job", "node", "kind"} {
-		if v := c.Flags.String(name); v != "" {
-			text += fmt.Sprintf(" of %s %q", name, v)
-		}
-	}
-	if since := c.Flags.String("since"); since != "" {
-		return text + " since " + since
-	}
-	if q.Get("since") != "" {
-		return text + " in the last " + duration.Short(eventsSince.Seconds()) + "; earlier ones: --since 7d"
-	}
-	return text
-}
-
-// eventsSince is the period that events shows by default.
+// eventsSince is how far back lanjobs events looks by default.
 const eventsSince = time.Hour
 
 // followEvents prints events as they happen. If the connection breaks, it continues after the last event.
-func followEvents(ctx context.Context, c *command.Call, cl *reach.Client, q url.Values, p *eventPrinter) error {
+func followEvents(ctx context.Context, c *command.Call, q url.Values, p *eventPrinter) error {
 	q.Set("follow", "1")
 	told := false
 	for {
-		err := streamEvents(ctx, cl, q, p)
+		err := streamEvents(ctx, c, q, p)
 		switch {
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
-		case err != nil && !cl.Passing(err):
-			return cl.Explained(err)
+		case err != nil && !c.API.Retryable(err):
+			return c.API.Explained(err)
 		case err != nil && !told:
 			told = true
 			c.Screen.Say("lanjobs: %s Waiting.", exit.Sentence(task.Explain(err).Detail))
@@ -150,15 +126,15 @@ func followEvents(ctx context.Context, c *command.Call, cl *reach.Client, q url.
 			q.Set("after", after)
 			q.Del("since")
 		}
-		if reach.Wait(ctx, c.Clock, time.Second) != nil {
+		if !bell.Sleep(ctx, c.Clock, time.Second) {
 			return context.Cause(ctx)
 		}
 	}
 }
 
 // streamEvents prints one stream of events until it ends.
-func streamEvents(ctx context.Context, cl *reach.Client, q url.Values, p *eventPrinter) error {
-	resp, err := cl.Open(ctx, "/v1/events", q)
+func streamEvents(ctx context.Context, c *command.Call, q url.Values, p *eventPrinter) error {
+	resp, err := c.API.Open(ctx, "/v1/events", q)
 	if err != nil {
 		return err
 	}
@@ -167,7 +143,7 @@ func streamEvents(ctx context.Context, cl *reach.Client, q url.Values, p *eventP
 	for {
 		line, err := r.ReadBytes('\n')
 		if err == io.EOF {
-			return nil // a last line without an end is half an event
+			return nil // ignore an incomplete last line
 		}
 		if err != nil {
 			return fmt.Errorf("%w (%v)", reach.ErrBroken, err)
@@ -197,22 +173,13 @@ func (p *eventPrinter) print(e task.Event) error {
 		return nil
 	}
 	p.printed = true
-	if p.c.Screen.ForPrograms() {
-		return p.writeForPrograms(e)
-	}
-	return p.c.Screen.Out().Print(p.line(e))
-}
-
-func (p *eventPrinter) writeForPrograms(e task.Event) error {
-	if p.c.Screen.Format == "json" {
+	switch p.c.Screen.Format {
+	case "json":
 		return screen.WriteJSON(p.c.Screen.Stdout, e, "")
+	case "yaml":
+		return cmp.Or(p.c.Screen.Print("---"), p.c.Screen.Show(screen.Answer{Value: e}))
 	}
-	text, err := screen.ToYAML(e)
-	if err != nil {
-		return err
-	}
-	_, err = fmt.Fprintf(p.c.Screen.Stdout, "---\n%s", text)
-	return err
+	return p.c.Screen.Print(p.line(e))
 }
 
 // line formats an event for people: "12:04:11  lease.expire  transcode/segments/9#1  mini-2  lease ended unrenewed".
@@ -220,16 +187,13 @@ func (p *eventPrinter) line(e task.Event) string {
 	s := p.c.Screen.Out()
 	when := "-"
 	if e.Wall > 0 {
-		when = screen.Stamp(time.UnixMilli(e.Wall), p.c.Clock.Wall())
+		when = p.c.Screen.Stamp(new(time.UnixMilli(e.Wall)))
 	}
-	words := []string{when, s.Paint(eventStyle(e.Kind), fmt.Sprintf("%-15s", e.Kind))}
-	if subject := eventSubject(e); subject != "" {
-		words = append(words, subject)
-	}
-	if e.NodeName != "" {
-		words = append(words, e.NodeName)
-	}
+	subject := cmp.Or(e.JobName, string(e.Job)) + screen.Optional("/%s", e.Stage)
+	subject += screen.Optional("/%s", e.Shards) + screen.Optional("#%d", e.Attempt)
+	words := []string{when, s.Paint(eventStyle(e.Kind), fmt.Sprintf("%-15s", e.Kind)), subject, e.NodeName}
 	words = append(words, eventFacts(e, p.c.Flags.Bool("audit") || p.c.Screen.Wide())...)
+	words = slices.DeleteFunc(words, func(w string) bool { return w == "" })
 	return s.Text(strings.TrimRight(strings.Join(words, "  "), " "))
 }
 
@@ -243,21 +207,7 @@ func eventStyle(k task.EventKind) screen.Style {
 	return screen.Plain
 }
 
-func eventSubject(e task.Event) string {
-	out := cmp.Or(e.JobName, string(e.Job))
-	if e.Stage != "" {
-		out += "/" + e.Stage
-	}
-	if e.Shards != "" {
-		out += "/" + e.Shards
-	}
-	if e.Attempt > 0 {
-		out += "#" + strconv.Itoa(e.Attempt)
-	}
-	return out
-}
-
-// eventFacts returns the other fields: the most important ones, or all.
+// eventFacts formats the details of an event. If full is set, it includes fences, lease times and the ledger index.
 func eventFacts(e task.Event, full bool) []string {
 	var out []string
 	add := func(format string, args ...any) { out = append(out, fmt.Sprintf(format, args...)) }
@@ -267,12 +217,7 @@ func eventFacts(e task.Event, full bool) []string {
 	if e.Seq > 0 {
 		add("checkpoint %d (%d bytes)", e.Seq, e.Bytes)
 	}
-	if e.Reason != "" {
-		add("%s", screen.OneLine(e.Reason))
-	}
-	if e.By != "" {
-		add("by %s", screen.OneLine(e.By))
-	}
+	out = append(out, screen.OneLine(e.Reason), screen.Optional("by %s", screen.OneLine(e.By)))
 	if !full {
 		return out
 	}
@@ -282,9 +227,7 @@ func eventFacts(e task.Event, full bool) []string {
 	case e.Token > 0:
 		add("fence %d", e.Token)
 	}
-	if e.Execution != "" {
-		add("execution %s", e.Execution)
-	}
+	out = append(out, screen.Optional("execution %s", e.Execution))
 	if e.TTL > 0 {
 		add("for %s", duration.Long(e.TTL.Duration().Seconds()))
 	}

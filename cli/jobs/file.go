@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"net/url"
 	"os"
@@ -40,11 +39,11 @@ func loadFile(ctx context.Context, c *command.Call, name string, set map[string]
 	return jobs, faults, nil
 }
 
-// machineVar returns a function that looks up the machine variables of the node here. It asks the node only when one is needed. Without a
+// machineVar returns a function that looks up the machine variables of the local node. It asks the node only when one is needed. Without a
 // node there are none.
 func machineVar(ctx context.Context, c *command.Call) func(string) (string, bool) {
 	self := sync.OnceValue(func() *task.NodeInfo {
-		_, v, err := c.Reach.ConnectHere(ctx)
+		v, err := c.Reach.ConnectHere(ctx, c.Reach.ClientHere())
 		if err != nil {
 			return &task.NodeInfo{}
 		}
@@ -71,9 +70,9 @@ func unreadable(name string, err error) string {
 	return fmt.Sprintf("%s: cannot be read: %v%s", name, err, hint)
 }
 
-func showFile(ctx context.Context, c *command.Call, cl *reach.Client, path string) error {
+func showFile(ctx context.Context, c *command.Call, path string) error {
 	spec := &task.Spec{}
-	if err := cl.Get(ctx, path+"/spec", url.Values{"format": {"json"}}, spec); err != nil {
+	if err := c.API.Get(ctx, path+"/spec", url.Values{"format": {"json"}}, spec); err != nil {
 		return err
 	}
 	if c.Screen.Format == "json" {
@@ -81,13 +80,13 @@ func showFile(ctx context.Context, c *command.Call, cl *reach.Client, path strin
 	}
 	if spec.Source == "" {
 		return &exit.Error{Code: exit.NotFound, Detail: fmt.Sprintf("%s was submitted by a program, without a job file.", spec.Name),
-			Hint: "What it runs, as JSON: add -o json", Cause: task.ErrNotFound}
+			Hint: "What it runs, as JSON: add -o json"}
 	}
 	text, err := asYAML(spec.Source)
 	if err != nil {
 		return err
 	}
-	if _, err := io.WriteString(c.Screen.Stdout, text); err != nil {
+	if err := c.Screen.Write(text); err != nil {
 		return err
 	}
 	for _, missing := range notInFile(spec) {
@@ -108,7 +107,7 @@ func asYAML(source string) (string, error) {
 	if len(n.Content) == 1 {
 		pairs := n.Content[0].Content
 		for i := 0; i+1 < len(pairs); i += 2 {
-			if pairs[i].Value == "name" { // first, as people write it
+			if pairs[i].Value == "name" { // move the name to the top, where people write it
 				n.Content[0].Content = slices.Concat(pairs[i:i+2], pairs[:i], pairs[i+2:])
 				break
 			}
@@ -118,16 +117,13 @@ func asYAML(source string) (string, error) {
 	return string(text), err
 }
 
-// notInFile lists what was submitted besides the job file.
+// notInFile returns notes about the files and --set values that are needed, besides the job file, to submit a job again.
 func notInFile(spec *task.Spec) (out []string) {
-	var names []string
 	files := spec.Files
 	for _, st := range spec.Stages {
 		files = slices.Concat(files, st.Files)
 	}
-	for _, f := range files {
-		names = append(names, f.Name)
-	}
+	names := screen.Map(files, func(f task.File) string { return f.Name })
 	if len(names) > 0 {
 		out = append(out, "these files were sent with it and must lie beside it to submit it again: "+task.FirstFew(names, 20, ", "))
 	}
@@ -153,22 +149,16 @@ func notInFile(spec *task.Spec) (out []string) {
 	return out
 }
 
-// localZone returns the time zone of this machine under its name in the zone database, such as Europe/Berlin; nil if nothing tells it.
+// localZone returns this machine's time zone with its IANA name, such as Europe/Berlin. It returns nil if the name is unknown.
 func localZone() *time.Location {
 	name, given := os.LookupEnv("TZ")
 	if !given {
-		link, err := os.Readlink("/etc/localtime")
-		if err != nil {
-			return nil
-		}
+		link, _ := os.Readlink("/etc/localtime")
 		_, name, _ = strings.Cut(link, "zoneinfo/")
 	}
 	if name == "" {
 		return nil
 	}
-	zone, err := time.LoadLocation(strings.TrimPrefix(name, ":"))
-	if err != nil {
-		return nil
-	}
+	zone, _ := time.LoadLocation(strings.TrimPrefix(name, ":"))
 	return zone
 }

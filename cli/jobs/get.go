@@ -26,41 +26,34 @@ func getCommand() *command.Command {
 The cluster keeps results until they were fetched, or until the job's retain ends (30 days).`,
 		Takes: command.TakesNode | command.TakesOutput | command.TakesWait | command.TakesDryRun,
 		Flags: []command.Flag{{Name: "into", Usage: "write into `DIR` (default: the current directory)"}, forceFlag},
-		Run:   command.Asking(runGet),
+		Run:   runGet,
 	}
 }
 
-func runGet(ctx context.Context, c *command.Call, cl *reach.Client) error {
-	ref, err := task.ParseRef(c.Args[0])
-	switch {
-	case err != nil:
-		return c.Usage("%v", err)
-	case ref.Attempt > 0:
+func runGet(ctx context.Context, c *command.Call) error {
+	if strings.Contains(c.Args[0], "#") {
 		return c.Usage("%q: results belong to a shard, not to an attempt.", c.Args[0])
 	}
-	j, err := theJobs.Get(ctx, cl, ref.Job)
+	j, ref, err := findJob(ctx, c, c.Args[0])
 	if err != nil {
-		return err
-	}
-	if ref, err = stageOf(j, ref); err != nil {
 		return err
 	}
 	if !j.HasResults {
 		return &exit.Error{Code: exit.NotFound, Detail: j.Name + " keeps no files.", Hint: `In the job file: results: ["out/*"]`}
 	}
 	if c.Opt.DryRun {
-		return showResults(ctx, c, cl, j, ref)
+		return showResults(ctx, c, j, ref)
 	}
-	r := &travel.Results{Call: c, Client: cl, Job: j.ID, Query: shardQuery(ref), Into: c.Input.Path(cmp.Or(c.Flags.String("into"), ".")), Force: c.Flags.Bool("force")}
+	r := &travel.Results{Call: c, Job: j.ID, Query: shardQuery(ref), Into: c.Input.Path(cmp.Or(c.Flags.String("into"), ".")), Force: c.Flags.Bool("force")}
 	if c.Opt.Wait && !j.State.Final() {
-		from, err := reach.Newest(ctx, cl)
+		from, err := reach.Newest(ctx, c.API)
 		if err != nil {
 			return err
 		}
 		stop := r.Follow(ctx)
-		ended, err := follow.Follow(ctx, c.Clock, cl, []task.JobID{j.ID}, from, &follow.Lines{Screen: c.Screen, News: follow.NewNews()})
+		ended, err := follow.Jobs(ctx, c.API, []task.JobID{j.ID}, from, follow.Lines(c.Screen, false))
 		if stop(); err != nil {
-			return leftFollowing(ctx, c, []task.JobID{j.ID}, err)
+			return stoppedWaiting(ctx, c, []task.JobID{j.ID}, err)
 		}
 		j = &ended[0]
 	}
@@ -75,10 +68,7 @@ func reportFetched(c *command.Call, j *task.JobView, r *travel.Results) error {
 	if len(r.Done) == 0 {
 		return noResults(j)
 	}
-	var names []string
-	for _, v := range r.Done {
-		names = append(names, v.Name)
-	}
+	names := screen.Map(r.Done, func(v task.ResultView) string { return v.Name })
 	if err := c.Screen.Done(screen.List("ResultList", 0, r.Done), names, "%s of %s in %s", countResults(r.Done), j.Name, r.Into); err != nil {
 		return err
 	}
@@ -97,34 +87,33 @@ func noResults(j *task.JobView) error {
 		Hint: fmt.Sprintf("lanjobs get %s --wait", j.ID)}
 }
 
-// listResults returns results with the machines that have them.
-func listResults(ctx context.Context, cl *reach.Client, j *task.JobView, ref task.Ref) (list task.List[task.ResultView], err error) {
+// listResults returns the result files of a job, each with the machines that hold a copy.
+func listResults(ctx context.Context, c *command.Call, j *task.JobView, ref task.Ref) (list task.List[task.ResultView], err error) {
 	q := shardQuery(ref)
 	q.Set("copies", "1")
-	err = cl.Get(ctx, theJobs.PathOf(string(j.ID), "results"), q, &list)
+	err = c.API.Get(ctx, Jobs.PathOf(string(j.ID), "results"), q, &list)
 	return list, err
 }
 
-func showResults(ctx context.Context, c *command.Call, cl *reach.Client, j *task.JobView, ref task.Ref) error {
-	list, err := listResults(ctx, cl, j, ref)
+func showResults(ctx context.Context, c *command.Call, j *task.JobView, ref task.Ref) error {
+	list, err := listResults(ctx, c, j, ref)
 	if err != nil || len(list.Items) == 0 {
 		return cmp.Or(err, noResults(j))
 	}
-	a := screen.Answer{Value: list, Table: screen.Table{Head: []string{"FILE", "SIZE", "SHARD", "COPIES"}}}
+	a := screen.Answer{Value: list, Table: screen.NewTable("FILE", "SIZE", "SHARD", "COPIES")}
 	for _, v := range list.Items {
-		a.Names = append(a.Names, v.Name)
-		a.Table.Rows = append(a.Table.Rows, screen.Cells(task.ShowFile(v.Name), task.Bytes(v.Size), fmt.Sprintf("%s/%d", v.Stage, v.Shard),
-			cmp.Or(strings.Join(v.Copies, ", "), "on no machine that answers")))
+		a.Add(v.Name, task.ShowFile(v.Name), task.Bytes(v.Size), fmt.Sprintf("%s/%d", v.Stage, v.Shard),
+			cmp.Or(strings.Join(v.Copies, ", "), "on no machine that answers"))
 	}
 	return c.Screen.Show(a)
 }
 
 // resultsText sums up the results of a job for lanjobs show; "" if it has none.
-func resultsText(ctx context.Context, cl *reach.Client, j *task.JobView) string {
+func resultsText(ctx context.Context, c *command.Call, j *task.JobView) string {
 	if !j.HasResults {
 		return ""
 	}
-	list, err := listResults(ctx, cl, j, task.Ref{})
+	list, err := listResults(ctx, c, j, task.Ref{})
 	if err != nil || len(list.Items) == 0 {
 		return ""
 	}
@@ -133,11 +122,8 @@ func resultsText(ctx context.Context, cl *reach.Client, j *task.JobView) string 
 		withCopies[min(len(v.Copies), 2)]++
 	}
 	text := countResults(list.Items)
-	for copies, where := range []string{"no machine that answers", "one machine only"} {
-		if n := withCopies[copies]; n > 0 {
-			text += fmt.Sprintf(", %d on %s", n, where)
-		}
-	}
+	text += screen.Optional(", %d on no machine that answers", withCopies[0])
+	text += screen.Optional(", %d on one machine only", withCopies[1])
 	return text + ": lanjobs get " + string(j.ID)
 }
 

@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"time"
 
@@ -15,12 +16,12 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/cli/follow"
 	"lanjobs/cli/reach"
-	"lanjobs/cli/travel"
+	"lanjobs/cli/system"
 	"lanjobs/task"
 	"lanjobs/transport"
 )
 
-// insideDirs limits how many jobs may run in processes of their own at the same time.
+// insideDirs limits how many lanjobs run commands may run an embedded node at the same time.
 const insideDirs = 64
 
 // Timeouts for a node embedded in this process: until it is ready, and until a cancelled job has ended.
@@ -36,30 +37,29 @@ func runInside(ctx context.Context, c *command.Call, spec *task.Spec) error {
 		return err
 	}
 	defer unlock()
-	cfg := c.Host.Nodes.Config()
-	cfg.DataDir, cfg.Embedded, cfg.Version, cfg.Exe, cfg.Clock = dir, true, c.Host.Version, c.Host.Exe, c.Clock
-	// The node is not to end with ctx: on Ctrl-C it is still needed, to stop the job.
+	cfg := c.Host.Config()
+	cfg.DataDir, cfg.Embedded = dir, true
+	// The node must outlive ctx, because it has to stop the job after Ctrl-C.
 	always := context.WithoutCancel(ctx)
 	n, err := c.Host.Nodes.Open(always, cfg)
 	if err != nil {
 		return err
 	}
-	nodeCtx, stop := context.WithCancel(always)
-	jobCtx, fail := context.WithCancelCause(ctx)
-	defer fail(nil)
-	ended := make(chan struct{})
-	go func() {
-		defer close(ended)
-		fault := n.Run(nodeCtx)
+	ctx, fail := context.WithCancelCause(ctx)
+	defer reach.Background(always, func(ctx context.Context) {
 		// If the node fails, the job ends with it.
-		fail(fmt.Errorf("the node in this process ended: %w", cmp.Or(fault, errEndedItself)))
-	}()
-	defer func() { stop(); <-ended }()
+		fail(fmt.Errorf("the node in this process ended: %w", cmp.Or(n.Run(ctx), errors.New("reason unknown"))))
+	})()
 	defer c.Host.StopAtOnce(n)()
-	return runOn(jobCtx, c, &reach.Client{Conn: transport.HandlerConn{Handler: n.API()}, Clock: c.Clock}, spec)
+	c.API = &reach.Client{Conn: transport.HandlerConn{Handler: n.API()}, Clock: c.Clock}
+	if err := awaitReady(ctx, c); err != nil {
+		return err
+	}
+	if err := cancelLeftovers(ctx, c); err != nil {
+		return err
+	}
+	return runJob(ctx, c, spec, true)
 }
-
-var errEndedItself = errors.New("without saying why")
 
 // insideDir returns a data folder that no other run uses: <data-dir>-run, <data-dir>-run-2 and so on.
 func insideDir(c *command.Call) (dir string, unlock func(), err error) {
@@ -75,7 +75,7 @@ func insideDir(c *command.Call) (dir string, unlock func(), err error) {
 		if err := os.MkdirAll(dir, 0o700); err != nil {
 			return "", nil, err
 		}
-		unlock, free, err := c.Host.Lock(filepath.Join(dir, "run.lock"))
+		unlock, free, err := system.LockFile(filepath.Join(dir, "run.lock"))
 		if err != nil {
 			return "", nil, fmt.Errorf("lock %s: %w", dir, err)
 		}
@@ -87,47 +87,12 @@ func insideDir(c *command.Call) (dir string, unlock func(), err error) {
 		Hint: "Hand it to a node instead: lanjobs submit"}
 }
 
-func runOn(ctx context.Context, c *command.Call, cl *reach.Client, spec *task.Spec) error {
-	if err := untilReady(ctx, cl); err != nil {
-		return err
-	}
-	if err := cancelLeftovers(ctx, c, cl); err != nil {
-		return err
-	}
-	if err := travel.Send(ctx, c, cl, spec, false); err != nil {
-		return err
-	}
-	reply, err := submitSpec(ctx, cl, spec, false)
-	if err != nil {
-		return err
-	}
-	if reply.Note != "" {
-		c.Screen.Say("lanjobs: %s.", reply.Note)
-	}
-	jobs, err := followOutput(ctx, c, cl, reply.ID, spec, true)
-	switch {
-	case err == nil:
-		reportDuration(c, jobs)
-		return outcome(c, jobs, false)
-	case ctx.Err() == nil:
-		return err
-	}
-	stopJob(ctx, c, cl, reply.ID)
-	if context.Cause(ctx) == exit.ErrInterrupted {
-		return &exit.Error{Code: exit.Interrupted, Detail: fmt.Sprintf("%s was stopped.", reply.Name), Cause: exit.ErrInterrupted}
-	}
-	if context.Cause(ctx) == exit.ErrTimedOut {
-		return &exit.Error{Code: exit.TimedOut, Detail: fmt.Sprintf("%s passed (--timeout); %s was stopped.", c.Opt.Timeout, reply.Name), Cause: exit.ErrTimedOut}
-	}
-	return context.Cause(ctx)
-}
-
-// untilReady waits until the node leads itself and its machine is ready. Before that, it would report that no machine can run the job.
-func untilReady(ctx context.Context, cl *reach.Client) error {
+// awaitReady waits until the embedded node is the leader and can run tasks. Before that, it would report that no machine can run the job.
+func awaitReady(ctx context.Context, c *command.Call) error {
 	late := task.NewProblem(task.ErrNoLeader, "the node in this process was not ready within "+insideReady.String(), "")
-	return reach.Poll(ctx, cl.Clock, 10*time.Millisecond, insideReady, late, func() (bool, error) {
+	return reach.Poll(ctx, c.API.Clock, 10*time.Millisecond, insideReady, late, func() (bool, error) {
 		v := &task.ClusterView{}
-		err := cl.Try(ctx, reach.Request{Method: "GET", Path: "/v1/status"}, v)
+		err := c.API.Probe(ctx, "/v1/status", v)
 		if exit.Code(err) == exit.Unreachable {
 			return false, nil
 		}
@@ -136,30 +101,27 @@ func untilReady(ctx context.Context, cl *reach.Client) error {
 }
 
 // cancelLeftovers cancels jobs of an earlier run that was killed.
-func cancelLeftovers(ctx context.Context, c *command.Call, cl *reach.Client) error {
-	left, err := reach.Gather(ctx, cl, "/v1/jobs", nil, func(j task.JobView) bool { return !j.State.Final() })
+func cancelLeftovers(ctx context.Context, c *command.Call) error {
+	all, err := reach.Gather[task.JobView](ctx, c.API, Jobs.Path)
 	if err != nil {
 		return err
 	}
-	q := stopQuery("left by an earlier lanjobs run")
-	for _, j := range left.Items {
+	q := url.Values{"reason": {"left by an earlier lanjobs run"}}
+	for _, j := range slices.DeleteFunc(all.Items, func(j task.JobView) bool { return j.State.Final() }) {
 		c.Screen.Say("lanjobs: %s %s, left by an earlier run, is stopped.", j.Name, j.ID)
-		if err := cl.Delete(ctx, theJobs.PathOf(string(j.ID)), q, nil); err != nil {
+		if err := c.API.Delete(ctx, Jobs.PathOf(string(j.ID)), q, nil); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func stopJob(ctx context.Context, c *command.Call, cl *reach.Client, id task.JobID) {
+func stopJob(ctx context.Context, c *command.Call, id task.JobID) {
 	c.Screen.Say("Stopping … (Ctrl-C again kills)")
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), insideGrace)
 	defer cancel()
-	defer context.AfterFunc(c.Host.Again, cancel)()
-	if cl.Delete(ctx, theJobs.PathOf(string(id)), stopQuery("Ctrl-C"), nil) != nil {
-		return
+	defer context.AfterFunc(c.Host.Abort, cancel)()
+	if c.API.Delete(ctx, Jobs.PathOf(string(id)), url.Values{"reason": {"Ctrl-C"}}, nil) == nil {
+		_, _ = follow.Jobs(ctx, c.API, []task.JobID{id}, reach.Cursor{}, follow.Silent(c.Screen))
 	}
-	_, _ = follow.Follow(ctx, c.Clock, cl, []task.JobID{id}, reach.Cursor{})
 }
-
-func stopQuery(reason string) url.Values { return url.Values{"reason": {reason}} }

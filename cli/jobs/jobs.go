@@ -3,7 +3,6 @@ package jobs
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net/url"
 	"slices"
@@ -11,6 +10,7 @@ import (
 	"strings"
 
 	"lanjobs/cli/command"
+	"lanjobs/cli/exit"
 	"lanjobs/cli/follow"
 	"lanjobs/cli/reach"
 	"lanjobs/cli/screen"
@@ -37,57 +37,72 @@ func lsCommand() *command.Command {
 			{Name: "dead", Value: false, Usage: "dead shards instead of jobs, grouped by their error"},
 			{Name: "since", Usage: "only jobs submitted within the last `TIME` (90m, 7d), or from a moment on (2026-11-29T12:00:00Z)"},
 			{Name: "until", Usage: "only jobs submitted before `TIME`, written as for --since"},
-			{Name: "limit", Value: 0, Usage: "the newest `N`"},
+			{Name: "limit", Value: 0, Min: 1, Usage: "the newest `N`"},
 		},
-		Run: command.Asking(runLs),
+		Run: runLs,
 	}
 }
 
 var States = []string{"pending", "running", "succeeded", "partial", "failed", "cancelled", "expired"}
 
-func runLs(ctx context.Context, c *command.Call, cl *reach.Client) error {
+// Jobs describes the API's collection of jobs.
+var Jobs = command.Kind[task.JobView]{
+	Path: "/v1/jobs", List: "JobList", Many: "jobs", Name: func(j *task.JobView) string { return string(j.ID) },
+	Head: []string{"JOB", "ID", "STATE", "DONE", "RUN", "WAIT", "DEAD", "AGE", "QUEUE", "PRIORITY", "BY", "LABELS", "NOTE"},
+	Wide: []string{"QUEUE", "PRIORITY", "BY", "LABELS"}, Row: jobRow, None: "No jobs. To submit one: lanjobs submit job.yaml",
+}
+
+// findJob parses a reference such as JOB/STAGE/3, fetches the job and checks the stage. If a job has one stage, JOB/3 means its shard 3.
+func findJob(ctx context.Context, c *command.Call, text string) (*task.JobView, task.Ref, error) {
+	ref, err := task.ParseRef(text)
+	if err != nil {
+		return nil, ref, c.Usage("%v", err)
+	}
+	job, err := Jobs.Get(ctx, c, ref.Job)
+	names := screen.Map(job.Stages, func(st task.StageView) string { return st.Name })
+	if err != nil || ref.Stage == "" || slices.Contains(names, ref.Stage) {
+		return job, ref, err
+	}
+	if ranges, err := task.ParseRanges(ref.Stage); err == nil && len(names) == 1 && len(ref.Shards) == 0 {
+		ref.Stage, ref.Shards = names[0], ranges
+		return job, ref, nil
+	}
+	detail := fmt.Sprintf("job %q has no stage %q.%s", job.Name, ref.Stage, command.DidYouMean(names, ref.Stage))
+	return nil, ref, &exit.Error{Code: exit.NotFound, Detail: detail}
+}
+
+func runLs(ctx context.Context, c *command.Call) error {
 	q, err := lsQuery(c)
 	if err != nil {
 		return err
 	}
 	limit := c.Flags.Int("limit")
-	if limit < 0 || c.Flags.IsSet("limit") && limit == 0 {
-		return c.Usage("--limit %d: write a number from 1 on.", limit)
-	}
 	if c.Flags.Bool("dead") {
 		if limit > 0 {
 			q.Set("limit", strconv.Itoa(limit))
 		}
-		return c.Screen.ShowOrWatch(ctx, func(ctx context.Context) (screen.Answer, error) { return deadAnswer(ctx, cl, q) })
+		return c.Screen.ShowOrWatch(ctx, func(ctx context.Context) (screen.Answer, error) { return deadAnswer(ctx, c, q) })
 	}
 	return c.Screen.ShowOrWatch(ctx, func(ctx context.Context) (screen.Answer, error) {
-		jobs, err := listJobs(ctx, c, cl, q, limit)
-		if err != nil {
-			return screen.Answer{}, err
-		}
-		a := screen.Answer{Value: jobs, Table: Table(c, jobs.Items)}
-		for _, j := range jobs.Items {
-			a.Names = append(a.Names, string(j.ID))
-		}
-		if len(jobs.Items) == 0 {
-			a.Foot = []string{"No jobs. To submit one: lanjobs submit job.yaml"}
-			if len(q) > 0 {
-				a.Foot = []string{"No such jobs. All: lanjobs ls"}
+		var items []task.JobView
+		index, err := reach.Pages(ctx, c.API, Jobs.Path, q, func(j task.JobView) bool {
+			if c.Selects(task.NodeInfo{Labels: j.Labels}) {
+				items = append(items, j)
 			}
+			return limit == 0 || len(items) < limit
+		})
+		a := Jobs.Answer(c, index, items)
+		if len(q) > 0 {
+			a.Empty = "No such jobs. All: lanjobs ls"
 		}
-		return a, nil
+		return a, err
 	})
 }
 
 func lsQuery(c *command.Call) (url.Values, error) {
-	q := url.Values{}
-	for _, name := range []string{"state", "queue", "name", "since", "until"} {
-		if v := c.Flags.String(name); v != "" {
-			q.Set(name, v)
-		}
-	}
+	q := c.Query("state", "queue", "name", "since", "until")
 	for _, word := range strings.Split(q.Get("state"), ",") {
-		if _, err := command.OneOf("--state", cmp.Or(word, States[0]), States); err != nil {
+		if err := command.OneOf("--state", word, States); err != nil {
 			return nil, c.Usage("%v", err)
 		}
 	}
@@ -101,63 +116,23 @@ func lsQuery(c *command.Call) (url.Values, error) {
 		}
 		c.Opt.Selector = append(c.Opt.Selector, more...)
 	}
-	var conditions []string
-	for _, r := range c.Opt.Selector {
-		conditions = append(conditions, r.String())
-	}
-	if len(conditions) > 0 {
+	if conditions := screen.Map(c.Opt.Selector, task.Requirement.String); len(conditions) > 0 {
 		q.Set("label", strings.Join(conditions, ","))
 	}
 	return q, nil
 }
 
-var errEnough = errors.New("enough")
-
-func listJobs(ctx context.Context, c *command.Call, cl *reach.Client, q url.Values, limit int) (task.List[task.JobView], error) {
-	var items []task.JobView
-	index, err := reach.Pages(ctx, cl, "/v1/jobs", q, func(j task.JobView) error {
-		if command.Labelled(c.Opt.Selector, j.Labels) {
-			items = append(items, j)
-		}
-		if limit > 0 && len(items) == limit {
-			return errEnough
-		}
-		return nil
-	})
-	if errors.Is(err, errEnough) {
-		err = nil
-	}
-	return screen.List("JobList", index, items), err
-}
-
-// Table returns a table of jobs.
-func Table(c *command.Call, jobs []task.JobView) screen.Table {
-	t := screen.Table{Head: []string{"JOB", "ID", "STATE", "DONE", "RUN", "WAIT", "DEAD", "AGE", "NOTE"}}
-	if c.Screen.Wide() {
-		t.Head = slices.Insert(t.Head, len(t.Head)-1, "QUEUE", "PRIORITY", "BY", "LABELS")
-	}
-	for i := range jobs {
-		j := &jobs[i]
-		row := jobRow(j)
-		if c.Screen.Wide() {
-			row = slices.Insert(row, len(row)-1, screen.Cells(j.Queue, j.Priority, cmp.Or(j.By, "-"), cmp.Or(screen.LabelText(j.Labels), "-"))...)
-		}
-		t.Rows = append(t.Rows, row)
-	}
-	return t
-}
-
-func jobRow(j *task.JobView) []screen.Cell {
+func jobRow(_ *command.Call, j *task.JobView) []any {
 	n := j.Shards
 	dead := screen.Cell{Text: strconv.Itoa(n.Failed)}
 	if n.Failed > 0 {
 		dead.Style = screen.Red
 	}
-	return screen.Cells(j.Name, j.ID, screen.State(string(j.State)), fmt.Sprintf("%d/%d", n.Succeeded, n.Total), n.Running+n.Assigned, n.Pending+n.Waiting, dead,
-		duration.Short(j.AgeSeconds), jobNote(j))
+	return []any{j.Name, j.ID, screen.State(string(j.State)), fmt.Sprintf("%d/%d", n.Succeeded, n.Total), n.Running + n.Assigned, n.Pending + n.Waiting, dead,
+		duration.Short(j.AgeSeconds), j.Queue, j.Priority, cmp.Or(j.By, "-"), cmp.Or(screen.LabelText(j.Labels), "-"), jobNote(j)}
 }
 
-// jobNote returns the note of the cluster, or what a person can do next.
+// jobNote returns the NOTE column of a job: why it waits, how long it still needs, or how to retry it.
 func jobNote(j *task.JobView) string {
 	switch {
 	case j.Note != "":
@@ -165,7 +140,7 @@ func jobNote(j *task.JobView) string {
 	case j.State == task.JobFailed && j.Shards.Failed > 0:
 		return "lanjobs retry " + string(j.ID) + " --dead"
 	case j.State == task.JobRunning:
-		return cmp.Or(j.Transfer, follow.Left(j))
+		return cmp.Or(j.Transfer, follow.TimeLeft(j))
 	case j.State == task.JobCancelled:
 		return j.Reason
 	}

@@ -12,87 +12,59 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
-	"lanjobs/cli/reach"
+	"lanjobs/cli/screen"
 	"lanjobs/task"
 )
 
-// replaced describes a schedule that a submitted job file replaces.
-type replaced struct {
-	name    string
-	by      string
-	changes []string   // keys of the job file, sorted
-	other   bool       // the file runs something else
-	pending task.JobID // a run that has not begun, and is replaced too
-}
-
-// String says what is replaced and what changes.
-func (r *replaced) String() string {
-	text := "the schedule " + r.name
-	if r.by != "" {
-		text += " of " + r.by
-	}
-	text += "; it changes " + strings.Join(r.changes, ", ")
-	if r.pending != "" {
-		text += fmt.Sprintf(". Its run %s has not begun and is replaced by one of the new file", r.pending)
-	}
-	return text
-}
-
-// mayReplace says which schedules will be replaced. At a terminal it asks first if the new file runs something else: two files may have the
-// same name by accident.
-func mayReplace(ctx context.Context, c *command.Call, cl *reach.Client, specs []*task.Spec) error {
+// confirmReplace prints which schedules the submitted files replace. On a terminal, it asks for confirmation if a new file runs different
+// commands, because two jobs may have the same name by accident.
+func confirmReplace(ctx context.Context, c *command.Call, specs []*task.Spec) error {
 	for _, spec := range specs {
-		r, err := findReplaced(ctx, cl, spec)
+		text, otherWork, err := findReplaced(ctx, c, spec)
 		if err != nil {
 			return err
 		}
-		if r == nil {
+		if text == "" {
 			continue
 		}
-		c.Screen.Say("lanjobs: this replaces %s.", r)
-		if !r.other || !c.Input.TTY {
+		c.Screen.Say("lanjobs: this replaces %s.", text)
+		if !otherWork || !c.Input.TTY {
 			continue
 		}
-		if err := c.Confirm(ctx, fmt.Sprintf("It runs something else than before (see it: lanjobs schedule show %s --file). Replace it?", r.name)); err != nil {
+		if err := c.Confirm(ctx, fmt.Sprintf("It runs something else than before (see it: lanjobs schedule show %s --file). Replace it?", spec.Name)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// findReplaced compares a job file with the schedule of the same name. It returns nil if there is none or nothing changes.
-func findReplaced(ctx context.Context, cl *reach.Client, spec *task.Spec) (*replaced, error) {
+// findReplaced describes how a job file would change the schedule of the same name. text is empty if there is no such schedule or no change.
+// otherWork reports whether the new file runs different commands.
+func findReplaced(ctx context.Context, c *command.Call, spec *task.Spec) (text string, otherWork bool, err error) {
 	if spec.Schedule == nil {
-		return nil, nil
+		return "", false, nil
 	}
 	old, view := &task.Spec{}, &task.ScheduleView{}
-	err := cl.Get(ctx, schedules.PathOf(spec.Name, "spec"), url.Values{"format": {"json"}}, old)
+	err = c.API.Get(ctx, schedules.PathOf(spec.Name, "spec"), url.Values{"format": {"json"}}, old)
 	if err == nil {
-		err = cl.Get(ctx, schedules.PathOf(spec.Name), nil, view)
+		view, err = schedules.Get(ctx, c, spec.Name)
 	}
 	if exit.Code(err) == exit.NotFound {
-		return nil, nil
+		return "", false, nil
 	}
-	if err != nil {
-		return nil, err
+	changes := changedKeys(old, spec)
+	if err != nil || len(changes) == 0 {
+		return "", false, err
 	}
-	r := &replaced{name: spec.Name, by: view.By, changes: changedKeys(old, spec), other: workOf(old) != workOf(spec)}
-	if len(r.changes) == 0 {
-		return nil, nil
-	}
+	text = "the schedule " + spec.Name + screen.Optional(" of %s", view.By) + "; it changes " + strings.Join(changes, ", ")
 	if len(view.Runs) > 0 && view.Runs[0].State == task.JobPending && spec.Schedule.Overlap != task.OverlapAllow {
-		r.pending = view.Runs[0].ID
+		text += fmt.Sprintf(". Its run %s has not begun and is replaced by one of the new file", view.Runs[0].ID)
 	}
-	return r, nil
+	return text, !slices.EqualFunc(old.Stages, spec.Stages, sameWork), nil
 }
 
-// workOf returns what a job file runs, without its settings.
-func workOf(spec *task.Spec) string {
-	var b strings.Builder
-	for _, st := range spec.Stages {
-		fmt.Fprintf(&b, "%q %q %q\n", st.Name, st.Run, st.Command)
-	}
-	return b.String()
+func sameWork(a, b task.StageSpec) bool {
+	return a.Name == b.Name && a.Run == b.Run && slices.Equal(a.Command, b.Command)
 }
 
 // changedKeys returns the keys in which two job files differ, such as run, schedule.cron or fetch.env.TOKEN.
@@ -109,7 +81,7 @@ func changedKeys(old, now *task.Spec) []string {
 	return slices.Sorted(maps.Keys(changed))
 }
 
-// keysOf returns all values of a spec by their path.
+// keysOf flattens a job spec into a map from field paths to values.
 func keysOf(spec *task.Spec) map[string]string {
 	plain := *spec
 	plain.Source, plain.Home = "", task.Home{}
@@ -123,16 +95,16 @@ func keysOf(spec *task.Spec) map[string]string {
 	return out
 }
 
-// pathSign separates the parts of a path. Names in a job file cannot contain it.
-const pathSign = "\n"
+// pathSeparator separates the parts of a field path. Names in a job file cannot contain it.
+const pathSeparator = "\n"
 
-// flatten stores each value under its path. Elements of a list go by their name, if they have one.
+// flatten adds each leaf of a JSON value to out, keyed by its path. List elements are identified by name, or by index if they have no name.
 func flatten(v any, path string, out map[string]string) {
 	switch v := v.(type) {
 	case map[string]any:
 		for key, value := range v {
 			if key != "name" || path == "" {
-				flatten(value, strings.TrimPrefix(path+pathSign+key, pathSign), out)
+				flatten(value, strings.TrimPrefix(path+pathSeparator+key, pathSeparator), out)
 			}
 		}
 	case []any:
@@ -141,22 +113,22 @@ func flatten(v any, path string, out map[string]string) {
 			if m, ok := value.(map[string]any); ok && m["name"] != nil {
 				name = fmt.Sprint(m["name"])
 			}
-			flatten(value, path+pathSign+name, out)
+			flatten(value, path+pathSeparator+name, out)
 		}
 	default:
 		out[path] = fmt.Sprint(v)
 	}
 }
 
-// specKeys are fields of a spec that have another name in job files.
+// specKeys maps fields of task.Spec to job file keys, where the names differ.
 var specKeys = map[string]string{
 	"require": "placement.require", "prefer": "placement.prefer", "paths": "placement.paths", "programs": "placement.programs",
 	"items": "shards", "shards_from": "shards", "range": "shards", "weights": "shards", "needs": "stages", "files_from": "files",
 }
 
-// fileKey returns the key of a job file for a path in its spec: stages, main, env, TOKEN, value becomes env.TOKEN.
+// fileKey converts a field path in a spec to a job file key. For example, stages/main/env/TOKEN/value becomes env.TOKEN.
 func fileKey(path string) string {
-	stage, words := "", strings.Split(path, pathSign)
+	stage, words := "", strings.Split(path, pathSeparator)
 	if words[0] == "stages" && len(words) > 2 {
 		if stage = words[1] + "."; words[1] == task.DefaultStage {
 			stage = ""

@@ -7,12 +7,14 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/follow"
 	"lanjobs/cli/reach"
+	"lanjobs/cli/screen"
 	"lanjobs/cli/travel"
 	"lanjobs/task"
 	"lanjobs/task/duration"
@@ -34,7 +36,7 @@ With --each, one shard per file; in the command's words, each of them one argume
   {} the file   {.} without extension   {/} its name   {/.} its name without extension   {//} its directory   {#} the shard, from 0
   lanjobs run --each 'in/*.mov' --results 'out/*.mkv' -- ffmpeg -i {} out/{/.}.mkv`,
 		Flags: []command.Flag{
-			{Name: "shards", Value: 0, Usage: "run the command `N` times, with LANJOBS_SHARD from 0"},
+			{Name: "shards", Value: 0, Min: 1, Max: task.MaxShards, Usage: "run the command `N` times, with LANJOBS_SHARD from 0"},
 			{Name: "each", Usage: "one shard per file that matches `GLOB`"},
 			{Name: "files", Value: []string(nil), Usage: "send the files that match `GLOB` to each shard"},
 			{Name: "results", Value: []string(nil), Usage: "bring back the files that match `GLOB`"},
@@ -60,21 +62,12 @@ func runRun(ctx context.Context, c *command.Call) error {
 		return c.Usage("--local and --detach exclude each other: what runs in this process ends with it.")
 	}
 	if detach {
-		cl, err := c.Host.ConnectOrStart(ctx, false)
-		if err != nil {
-			return err
-		}
-		if err := travel.Send(ctx, c, cl, spec, false); err != nil {
-			return err
-		}
-		_, err = submitAll(ctx, c, cl, []*task.Spec{spec}, nil)
-		return err
+		return submit(ctx, c, []*task.Spec{spec}, nil)
 	}
 	if !local {
-		cl, _, err := c.Reach.Connect(ctx)
-		switch {
+		switch _, err := c.Status(ctx); {
 		case err == nil:
-			return runHere(ctx, c, cl, spec)
+			return runJob(ctx, c, spec, false)
 		case !errors.Is(err, transport.ErrNoNode):
 			return err
 		case c.Reach.Cluster != "":
@@ -97,7 +90,7 @@ func runSpec(ctx context.Context, c *command.Call) (*task.Spec, error) {
 	case c.Dash && len(c.After) == 0:
 		return nil, c.Usage("no command after \"--\".")
 	case c.Dash:
-		return quickSpec(ctx, c)
+		return commandSpec(ctx, c)
 	case len(c.Args) == 0:
 		return nil, c.Usage("FILE is missing, or -- and a command. Usage: %s", command.UsageLine(c.Command, c.Path))
 	}
@@ -126,53 +119,57 @@ func runSpec(ctx context.Context, c *command.Call) (*task.Spec, error) {
 // suggestCommand adds a hint for people who have typed a program instead of a job file.
 func suggestCommand(c *command.Call, err error) error {
 	e, ok := errors.AsType[*exit.Error](err)
-	if _, missing := os.Stat(c.Input.Path(c.Args[0])); !ok || !errors.Is(missing, fs.ErrNotExist) || strings.HasSuffix(c.Args[0], ".yaml") || strings.HasSuffix(c.Args[0], ".yml") {
+	isYAML := strings.HasSuffix(c.Args[0], ".yaml") || strings.HasSuffix(c.Args[0], ".yml")
+	if _, missing := os.Stat(c.Input.Path(c.Args[0])); !ok || e.Cause != task.ErrInvalid || !errors.Is(missing, fs.ErrNotExist) || isYAML {
 		return err
 	}
 	e.Hint = "If you mean the program: lanjobs run -- " + c.Args[0]
 	return e
 }
 
-func runHere(ctx context.Context, c *command.Call, cl *reach.Client, spec *task.Spec) error {
-	if err := travel.Send(ctx, c, cl, spec, false); err != nil {
+// runJob submits a job and shows its output until it ends. inside is true if the node runs in this process; then Ctrl-C stops the job.
+func runJob(ctx context.Context, c *command.Call, spec *task.Spec, inside bool) error {
+	if err := travel.Send(ctx, c, spec); err != nil {
 		return err
 	}
-	reply, err := submitSpec(ctx, cl, spec, false)
+	reply, err := submitSpec(ctx, c, spec)
 	if err != nil {
 		return err
 	}
-	if text := submittedNote(reply); text != "" {
-		c.Screen.Say("%s", text)
+	note := submittedNote(reply)
+	if inside {
+		note = screen.Optional("lanjobs: %s.", reply.Note)
 	}
-	jobs, err := followOutput(ctx, c, cl, reply.ID, spec, false)
+	if note != "" {
+		c.Screen.Say("%s", note)
+	}
+	jobs, err := followOutput(ctx, c, reply.ID, spec, inside)
+	if err != nil && inside && ctx.Err() != nil {
+		stopJob(ctx, c, reply.ID)
+		return endedEarly(ctx, c, context.Cause(ctx), reply.Name+" was stopped", "")
+	}
 	if err != nil {
-		return leftFollowing(ctx, c, []task.JobID{reply.ID}, err)
+		return stoppedWaiting(ctx, c, []task.JobID{reply.ID}, err)
 	}
-	reportDuration(c, jobs)
-	return outcome(c, jobs, true)
+	if j := &jobs[0]; j.Shards.Total > 1 && succeeded(j) {
+		c.Screen.Say("%s %s: %d/%d in %s", j.Name, j.State, j.Shards.Succeeded, j.Shards.Total, duration.Long(follow.RunSeconds(j)))
+	}
+	return outcome(c, jobs, !inside)
 }
 
 // followOutput copies the output of a job to standard output and shows its progress on standard error. It writes the results into the
 // current folder. inside says that the node ends with this command.
-func followOutput(ctx context.Context, c *command.Call, cl *reach.Client, id task.JobID, spec *task.Spec, inside bool) ([]task.JobView, error) {
-	ctx, fail := context.WithCancelCause(ctx)
-	defer fail(nil)
-	s := follow.NewLogStream(ctx, cl, follow.OutsOf(c.Screen))
-	s.Prefix = len(spec.Stages) > 1 || spec.Stages[0].Shards > 1
-	s.Fail, s.Warn = fail, func(text string) { c.Screen.Say("%s", text) }
-	displays := []follow.Display{s}
-	if !c.Screen.Quiet {
-		displays = append(displays, &follow.Lines{Screen: c.Screen, News: follow.NewNews(), Calm: true})
-	}
+func followOutput(ctx context.Context, c *command.Call, id task.JobID, spec *task.Spec, inside bool) ([]task.JobView, error) {
+	logs := &follow.Logs{API: c.API, Screen: c.Screen, Sinks: follow.Sinks(c.Screen), Prefix: len(spec.Stages) > 1 || spec.Stages[0].Shards > 1}
 	if !spec.HasResults() {
-		return follow.Follow(ctx, c.Clock, cl, []task.JobID{id}, reach.Cursor{}, displays...)
+		return logs.Follow(ctx, id, follow.Lines(c.Screen, true), nil)
 	}
-	results := &travel.Results{Call: c, Client: cl, Job: id, Into: c.Input.Dir, Force: c.Flags.Bool("force"), Own: true}
+	results := &travel.Results{Call: c, Job: id, Into: c.Input.Dir, Force: c.Flags.Bool("force"), Own: true}
 	if inside {
 		results.Rescue = filepath.Join(c.Reach.DataDir()+"-results", string(id))
 	}
 	stop := results.Follow(ctx)
-	jobs, err := follow.Follow(ctx, c.Clock, cl, []task.JobID{id}, reach.Cursor{}, displays...)
+	jobs, err := logs.Follow(ctx, id, follow.Lines(c.Screen, true), nil)
 	if stop(); err != nil {
 		return jobs, err
 	}
@@ -182,17 +179,9 @@ func followOutput(ctx context.Context, c *command.Call, cl *reach.Client, id tas
 	return jobs, err
 }
 
-func reportDuration(c *command.Call, jobs []task.JobView) {
-	for _, j := range jobs {
-		if j.Shards.Total > 1 && (j.State == task.JobSucceeded || j.State == task.JobPartial) {
-			c.Screen.Say("%s %s: %d/%d in %s", j.Name, j.State, j.Shards.Succeeded, j.Shards.Total, duration.Long(follow.RunSeconds(&j)))
-		}
-	}
-}
-
-// quickSpec turns a command into a job. It uses the reader for job files, so that the same defaults and rules apply.
-func quickSpec(ctx context.Context, c *command.Call) (*task.Spec, error) {
-	file, err := quickFile(c)
+// commandSpec turns the command after "--" into a job. It uses the job file parser, so that the same defaults and checks apply.
+func commandSpec(ctx context.Context, c *command.Call) (*task.Spec, error) {
+	file, err := commandFile(c)
 	if err != nil {
 		return nil, err
 	}
@@ -200,26 +189,23 @@ func quickSpec(ctx context.Context, c *command.Call) (*task.Spec, error) {
 	if err != nil {
 		return nil, err
 	}
-	set, err := setPairs(c.Path, c.Flags.StringSlice("set"), c.Machine.Getenv)
+	set, err := setPairs(c)
 	if err != nil {
 		return nil, err
 	}
 	spec, faults := jobfile.Load("run", text, jobfile.Options{Dir: c.Input.Dir, FS: os.DirFS, Set: set, MachineVar: machineVar(ctx, c), Now: c.Clock.Wall()})
 	if len(faults) > 0 {
 		// Leave out lines and columns: this job file was generated.
-		var words []string
-		for _, f := range faults {
-			words = append(words, exit.Sentence(f.Message))
-		}
+		words := screen.Map(faults, func(f task.Fault) string { return exit.Sentence(f.Message) })
 		return nil, c.Usage("%s", strings.Join(words, "\n"+exit.Indent))
 	}
 	spec.Dir = c.Input.Dir
 	return spec, nil
 }
 
-func quickFile(c *command.Call) (map[string]any, error) {
+func commandFile(c *command.Call) (map[string]any, error) {
 	words, shards, each := c.After, c.Flags.Int("shards"), c.Flags.String("each")
-	// One attempt: a person sees that the command has failed and can repeat it. A lost machine does not count as an attempt.
+	// Do not retry a failed command: the user sees the failure and can run it again. Losing a machine does not count as an attempt.
 	name := names.Clean(strings.TrimSuffix(filepath.Base(words[0]), filepath.Ext(words[0])))
 	file := map[string]any{"name": name, "retry": map[string]any{"attempts": 1}}
 	switch {
@@ -228,25 +214,23 @@ func quickFile(c *command.Call) (map[string]any, error) {
 	case each != "":
 		file["shards"] = map[string]any{"files": []string{each}}
 		words = placeholders(words)
-	case c.Flags.IsSet("shards") && (shards < 1 || shards > task.MaxShards):
-		return nil, c.Usage("--shards %d is not from 1 to %d.", shards, task.MaxShards)
 	case c.Flags.IsSet("shards"):
 		file["shards"] = shards
 	}
 	file["command"] = words
-	require, err := quickRequire(c.Path, c.Flags.String("require"), c.Flags.String("on"))
-	if err != nil {
-		return nil, err
+	if _, err := command.ParseSelector(c.Flags.String("require")); err != nil {
+		return nil, c.Usage("--require: %v", err)
+	}
+	require := command.SplitOutsideParens(c.Flags.String("require"))
+	if on := c.Flags.String("on"); on != "" {
+		require = append(require, "node="+on)
 	}
 	if len(require) > 0 {
 		file["placement"] = map[string]any{"require": require}
 	}
 	dir := c.Input.Dir
 	if sent, results := c.Flags.StringSlice("files"), c.Flags.StringSlice("results"); len(sent)+len(results) > 0 {
-		patterns := []string{}
-		for _, pattern := range results {
-			patterns = append(patterns, placeholderStrings.Replace(pattern))
-		}
+		patterns := screen.Map(results, placeholderStrings.Replace)
 		file["files"], file["results"], dir = append([]string{}, sent...), patterns, ""
 	}
 	if c.Flags.IsSet("workdir") {
@@ -259,27 +243,11 @@ func quickFile(c *command.Call) (map[string]any, error) {
 	return file, nil
 }
 
-func quickRequire(path, selector, on string) ([]string, error) {
-	if _, err := command.ParseSelector(selector); err != nil {
-		return nil, exit.Usage(path, "--require: %v", err)
-	}
-	require := command.SplitOutsideParens(selector)
-	if on != "" {
-		require = append(require, "node="+on)
-	}
-	return require, nil
-}
-
 // placeholders replaces the placeholders of GNU parallel by variables of a task. The file name stays a single argument and never becomes
 // part of a script. Without a placeholder, it is added as the last argument.
 func placeholders(words []string) []string {
-	out := make([]string, len(words))
-	found := false
-	for i, w := range words {
-		out[i] = placeholderStrings.Replace(w)
-		found = found || out[i] != w
-	}
-	if !found {
+	out := screen.Map(words, placeholderStrings.Replace)
+	if slices.Equal(out, words) {
 		out = append(out, placeholderStrings.Replace("{}"))
 	}
 	return out

@@ -4,21 +4,21 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net/url"
-	"strconv"
 	"time"
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
-	"lanjobs/cli/reach"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
+	"lanjobs/task/bell"
 	"lanjobs/task/duration"
 )
 
 var schedules = command.Kind[task.ScheduleView]{Path: "/v1/schedules", List: "ScheduleList", Many: "schedules", Name: func(s *task.ScheduleView) string { return s.Name },
-	Paged: true, Keep: func(c *command.Call, s *task.ScheduleView) bool { return command.Labelled(c.Opt.Selector, s.Labels) },
-	Table: scheduleTable, None: "No schedules. A job file with the key schedule makes one: lanjobs help job.yaml"}
+	Paged: true, Keep: func(c *command.Call, s *task.ScheduleView) bool { return c.Selects(task.NodeInfo{Labels: s.Labels}) },
+	Head: []string{"SCHEDULE", "STATE", "NEXT", "HERE", "IN", "LAST RUN", "FIRED", "MISSED", "SKIPPED", "QUEUE", "BY", "LABELS", "WHEN", ""},
+	Wide: []string{"QUEUE", "BY", "LABELS"}, Row: scheduleRow,
+	None: "No schedules. A job file with the key schedule makes one: lanjobs help job.yaml"}
 
 func scheduleGroup() *command.Command {
 	return &command.Command{Name: "schedule", Short: "jobs that run at set times", Commands: []*command.Command{
@@ -26,8 +26,8 @@ func scheduleGroup() *command.Command {
 			Long: `A schedule is made by a job file with the key schedule: lanjobs submit nightly.yaml. Submitting a file of the same name changes it.
   lanjobs schedule ls -l team=media`},
 		{Name: "show", Operands: "SCHEDULE", Min: 1, Max: 1, Short: "show a schedule with its next and last runs",
-			Takes: command.TakesNode | command.TakesOutput | command.TakesWatch, Run: command.Asking(runScheduleShow),
-			Flags: []command.Flag{{Name: "next", Value: 5, Usage: "show the next `N` runs, at most 100"},
+			Takes: command.TakesNode | command.TakesOutput | command.TakesWatch, Run: runScheduleShow,
+			Flags: []command.Flag{{Name: "next", Value: 5, Max: 100, Usage: "show the next `N` runs, at most 100"},
 				{Name: "file", Value: false, Usage: "the job file that was submitted; with -o json the parsed job"}},
 			Long: `  lanjobs schedule show nightly --next 20
   lanjobs schedule show nightly --file > nightly.yaml       to change it: edit the file, then lanjobs submit nightly.yaml
@@ -40,7 +40,7 @@ whether they are made up. SKIPPED counts those left out because the previous run
 		{Name: "resume", Operands: "SCHEDULE…", Min: 1, Max: -1, Short: "resume schedules; missed times are not made up",
 			Takes: command.TakesNode | command.TakesOutput, Run: schedules.Each("", schedules.Act("resume", resumedText))},
 		{Name: "trigger", Operands: "SCHEDULE", Min: 1, Max: 1, Short: "run a schedule now and print the id of the job",
-			Takes: command.TakesNode | command.TakesOutput | command.TakesWait, Run: command.Asking(runScheduleTrigger),
+			Takes: command.TakesNode | command.TakesOutput | command.TakesWait, Run: runScheduleTrigger,
 			Flags: []command.Flag{{Name: "scheduled-for", Usage: "planned `TIME` of the run, in the schedule's zone; a date alone picks the run of that day"}},
 			Long: `The schedule's rule for overlapping runs holds: with skip nothing starts while a run is not over (exit 7).
   id=$(lanjobs schedule trigger nightly)      lanjobs schedule trigger nightly --wait
@@ -55,43 +55,28 @@ whether they are made up. SKIPPED counts those left out because the previous run
 	}}
 }
 
-func scheduleTable(c *command.Call, all []task.ScheduleView) screen.Table {
-	t := screen.Table{Head: []string{"SCHEDULE", "STATE", "NEXT", "HERE", "IN", "LAST RUN", "FIRED", "MISSED", "SKIPPED"}}
-	if c.Screen.Wide() {
-		t.Head = append(t.Head, "QUEUE", "BY", "LABELS")
+func scheduleRow(c *command.Call, s *task.ScheduleView) []any {
+	next, here, in := "-", "-", "-"
+	if len(s.Next) > 0 {
+		next, here, in = s.Next[0].Local, localTime(s.Next[0].Due), duration.Short(s.Next[0].Due.Sub(c.Clock.Wall()).Seconds())
 	}
-	t.Head = append(t.Head, "WHEN", "")
-	for _, s := range all {
-		next, here, in := "-", "-", "-"
-		if len(s.Next) > 0 {
-			next, here, in = s.Next[0].Local, localTime(s.Next[0].Due), duration.Short(s.Next[0].Due.Sub(c.Clock.Wall()).Seconds())
-		}
-		last := screen.Cell{Text: "-"}
-		if len(s.Runs) > 0 {
-			last = screen.Cell{Text: fmt.Sprintf("%s %s", s.Runs[0].ID, s.Runs[0].State), Style: screen.StateStyle(string(s.Runs[0].State))}
-		}
-		row := screen.Cells(s.Name, screen.State(s.State), next, here, in, last, s.Fired, s.Missed, s.Skipped)
-		if c.Screen.Wide() {
-			row = append(row, screen.Cells(s.Queue, cmp.Or(s.By, "-"), cmp.Or(screen.LabelText(s.Labels), "-"))...)
-		}
-		t.Rows = append(t.Rows, append(row, screen.Cells(s.When, screen.InParens(s.Note))...))
+	last := screen.Cell{Text: "-"}
+	if len(s.Runs) > 0 {
+		last = screen.Cell{Text: fmt.Sprintf("%s %s", s.Runs[0].ID, s.Runs[0].State), Style: screen.StateStyle(string(s.Runs[0].State))}
 	}
-	return t
+	return []any{s.Name, screen.State(s.State), next, here, in, last, s.Fired, s.Missed, s.Skipped,
+		s.Queue, cmp.Or(s.By, "-"), cmp.Or(screen.LabelText(s.Labels), "-"), s.When, screen.InParens(s.Note)}
 }
 
 func localTime(t time.Time) string { return t.Local().Format("Mon 2006-01-02 15:04:05 MST") }
 
-func runScheduleShow(ctx context.Context, c *command.Call, cl *reach.Client) error {
-	next := c.Flags.Int("next")
-	if next < 0 || next > 100 {
-		return c.Usage("--next %d is not from 0 to 100.", next)
-	}
+func runScheduleShow(ctx context.Context, c *command.Call) error {
 	if c.Flags.Bool("file") {
-		return showFile(ctx, c, cl, schedules.PathOf(c.Args[0]))
+		return showFile(ctx, c, schedules.PathOf(c.Args[0]))
 	}
 	return c.Screen.ShowOrWatch(ctx, func(ctx context.Context) (screen.Answer, error) {
 		s := &task.ScheduleView{}
-		if err := cl.Get(ctx, schedules.PathOf(c.Args[0]), url.Values{"next": {strconv.Itoa(next)}}, s); err != nil {
+		if err := c.API.Get(ctx, schedules.PathOf(c.Args[0]), c.Query("next"), s); err != nil {
 			return screen.Answer{}, err
 		}
 		return scheduleAnswer(c, s), nil
@@ -115,11 +100,7 @@ func scheduleAnswer(c *command.Call, s *task.ScheduleView) screen.Answer {
 	a.Fact("missed", missed)
 	a.Fact("queue", fmt.Sprintf("%s, priority %d", s.Queue, s.Priority))
 	a.Fact("labels", screen.LabelText(s.Labels))
-	submitted := screen.Stamp(s.Created, now)
-	if s.By != "" {
-		submitted += " by " + s.By
-	}
-	a.Fact("submitted", submitted)
+	a.Fact("submitted", c.Screen.Stamp(&s.Created)+screen.Optional(" by %s", s.By))
 	a.Fact("runs", fmt.Sprintf("%d fired, %d missed, %d skipped", s.Fired, s.Missed, s.Skipped))
 	if s.Last != nil {
 		a.Fact("last", s.Last.Local)
@@ -128,23 +109,17 @@ func scheduleAnswer(c *command.Call, s *task.ScheduleView) screen.Answer {
 		a.Fact("waiting", s.Waiting.Local)
 	}
 	a.Fact("note", s.Note)
-	next := screen.Table{Head: []string{"NEXT", "HERE", "IN"}}
+	next := screen.NewTable("NEXT", "HERE", "IN")
 	for _, o := range s.Next {
-		next.Rows = append(next.Rows, screen.Cells(o.Local, localTime(o.Due), duration.Short(o.Due.Sub(now).Seconds())))
+		next.Add(o.Local, localTime(o.Due), duration.Short(o.Due.Sub(now).Seconds()))
 	}
-	runs := screen.Table{Head: []string{"RUN", "STATE", "FOR", "STARTED", "TOOK"}}
+	runs := screen.NewTable("RUN", "STATE", "FOR", "STARTED", "TOOK")
 	for _, r := range s.Runs {
-		planned, started, took := "-", "-", "-"
-		if r.ScheduledFor != nil {
-			planned = screen.Stamp(*r.ScheduledFor, now)
+		took := "-"
+		if r.Started != nil && r.Ended != nil {
+			took = duration.Long(r.Ended.Sub(*r.Started).Seconds())
 		}
-		if r.Started != nil {
-			started = screen.Stamp(*r.Started, now)
-			if r.Ended != nil {
-				took = duration.Long(r.Ended.Sub(*r.Started).Seconds())
-			}
-		}
-		runs.Rows = append(runs.Rows, screen.Cells(r.ID, screen.State(string(r.State)), planned, started, took))
+		runs.Add(r.ID, screen.State(string(r.State)), c.Screen.Stamp(r.ScheduledFor), c.Screen.Stamp(r.Started), took)
 	}
 	if len(next.Rows)+len(runs.Rows) > 0 {
 		a.Head = append(a.Head, "")
@@ -160,8 +135,8 @@ func resumedText(s *task.ScheduleView) string {
 	return s.Name + " is resumed, but it has no further runs"
 }
 
-func runScheduleTrigger(ctx context.Context, c *command.Call, cl *reach.Client) error {
-	before, err := eventsSoFar(ctx, c, cl)
+func runScheduleTrigger(ctx context.Context, c *command.Call) error {
+	before, err := eventsSoFar(ctx, c)
 	if err != nil {
 		return err
 	}
@@ -170,15 +145,10 @@ func runScheduleTrigger(ctx context.Context, c *command.Call, cl *reach.Client) 
 	if c.Flags.IsSet("scheduled-for") {
 		body["scheduled_for"] = c.Flags.String("scheduled-for")
 	}
-	if err := cl.Post(ctx, schedules.PathOf(c.Args[0], "trigger"), body, r); err != nil {
+	if err := c.API.Post(ctx, schedules.PathOf(c.Args[0], "trigger"), body, r); err != nil {
 		return err
 	}
-	if c.Screen.ForPrograms() {
-		err = c.Screen.Show(screen.Answer{Value: r})
-	} else {
-		_, err = fmt.Fprintln(c.Screen.Stdout, r.ID)
-	}
-	if err != nil {
+	if err := c.Screen.Done(r, []string{string(r.ID)}, "%s", r.ID); err != nil {
 		return err
 	}
 	switch {
@@ -190,23 +160,23 @@ func runScheduleTrigger(ctx context.Context, c *command.Call, cl *reach.Client) 
 	if !c.Opt.Wait {
 		return nil
 	}
-	if err := untilCreated(ctx, c, cl, r); err != nil {
+	if err := awaitCreated(ctx, c, r); err != nil {
 		return err
 	}
-	return waitForEnd(ctx, c, cl, []task.JobID{r.ID}, before)
+	return waitForEnd(ctx, c, []task.JobID{r.ID}, before)
 }
 
-// untilCreated waits for the job of a run that starts when another one has ended.
-func untilCreated(ctx context.Context, c *command.Call, cl *reach.Client, r *task.SubmitReply) error {
+// awaitCreated waits until the job of a triggered run exists. The schedule may delay the job until its previous run has ended.
+func awaitCreated(ctx context.Context, c *command.Call, r *task.SubmitReply) error {
 	for {
-		s, err := schedules.Get(ctx, cl, r.Schedule) // read this first: once the run no longer waits, its job exists or never will
+		s, err := schedules.Get(ctx, c, r.Schedule) // fetch the schedule before the job, or a run that starts in between would be missed
 		if err != nil && exit.Code(err) != exit.NotFound {
 			return err
 		}
-		if _, err := theJobs.Get(ctx, cl, string(r.ID)); exit.Code(err) != exit.NotFound || s.Waiting == nil {
+		if _, err := Jobs.Get(ctx, c, string(r.ID)); exit.Code(err) != exit.NotFound || s.Waiting == nil {
 			return err
 		}
-		if reach.Wait(ctx, c.Clock, time.Second) != nil {
+		if !bell.Sleep(ctx, c.Clock, time.Second) {
 			return context.Cause(ctx)
 		}
 	}

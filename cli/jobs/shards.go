@@ -25,28 +25,19 @@ type outputView struct {
 }
 
 // outputAnswer lists what the tasks of a job have registered with "lanjobs task output".
-func outputAnswer(ctx context.Context, cl *reach.Client, job *task.JobView, ref task.Ref) (screen.Answer, error) {
-	a := screen.Answer{Table: screen.Table{Head: []string{"SHARD", "NAME", "VALUE"}}}
+func outputAnswer(ctx context.Context, c *command.Call, job *task.JobView, ref task.Ref) (screen.Answer, error) {
+	a := screen.Answer{Table: screen.NewTable("SHARD", "NAME", "VALUE")}
 	var views []outputView
-	err := eachShard(ctx, cl, job.ID, shardQuery(ref), func(v task.ShardView) error {
+	err := eachShard(ctx, c, job.ID, ref, "", func(v task.ShardView) error {
 		for _, kv := range v.Outputs {
 			views = append(views, outputView{v.Stage, v.Shard, v.Item, kv.Name, kv.Value})
-			a.Names = append(a.Names, kv.Value)
-			a.Table.Rows = append(a.Table.Rows, screen.Cells(fmt.Sprintf("%s/%d", v.Stage, v.Shard), kv.Name, screen.OneLine(kv.Value)))
+			a.Add(kv.Value, fmt.Sprintf("%s/%d", v.Stage, v.Shard), kv.Name, screen.OneLine(kv.Value))
 		}
 		return nil
 	})
-	if err == nil && len(views) == 0 {
-		err = noneOf(ctx, cl, job.ID, ref)
-	}
-	if err != nil {
-		return screen.Answer{}, err
-	}
-	if len(views) == 0 {
-		a.Foot = []string{"No outputs. A task registers one with: lanjobs task output NAME VALUE"}
-	}
 	a.Value = screen.List("OutputList", 0, views)
-	return a, nil
+	a.Empty = "No outputs. A task registers one with: lanjobs task output NAME VALUE"
+	return a, err
 }
 
 func shardQuery(ref task.Ref) url.Values {
@@ -55,135 +46,98 @@ func shardQuery(ref task.Ref) url.Values {
 		q.Set("stage", ref.Stage)
 	}
 	if len(ref.Shards) > 0 {
-		q.Set("shards", formatRanges(ref.Shards))
+		ranges := screen.Map(ref.Shards, func(r task.Range) string {
+			if r.First == r.Last {
+				return strconv.Itoa(r.First)
+			}
+			return fmt.Sprintf("%d-%d", r.First, r.Last)
+		})
+		q.Set("shards", strings.Join(ranges, ","))
 	}
 	return q
 }
 
-func formatRanges(ranges []task.Range) string {
-	var words []string
-	for _, r := range ranges {
-		if r.First == r.Last {
-			words = append(words, strconv.Itoa(r.First))
-		} else {
-			words = append(words, strconv.Itoa(r.First)+"-"+strconv.Itoa(r.Last))
-		}
+// eachShard calls do for the selected shards of a job. It reads them in pages, since a job may have a million. detail asks the API for more
+// information: "why", "attempts" or "".
+func eachShard(ctx context.Context, c *command.Call, job task.JobID, ref task.Ref, detail string, do func(task.ShardView) error) (failed error) {
+	q, path, found := shardQuery(ref), Jobs.PathOf(string(job), "shards"), false
+	if detail != "" {
+		q.Set(detail, "1")
 	}
-	return strings.Join(words, ",")
-}
-
-// eachShard calls do for all shards of a job. It reads them in pages, since a job may have a million.
-func eachShard(ctx context.Context, cl *reach.Client, job task.JobID, q url.Values, do func(task.ShardView) error) error {
-	_, err := reach.Pages(ctx, cl, theJobs.PathOf(string(job), "shards"), q, do)
-	return err
-}
-
-// noneOf returns the error for a reference to shards that do not exist. It returns nil if they exist.
-func noneOf(ctx context.Context, cl *reach.Client, job task.JobID, ref task.Ref) error {
-	if len(ref.Shards) == 0 {
-		return nil
+	_, err := reach.Pages(ctx, c.API, path, q, func(v task.ShardView) bool {
+		found, failed = true, do(v)
+		return failed == nil
+	})
+	if err == nil && !found && len(ref.Shards) > 0 { // let the API explain that the shard does not exist
+		return c.API.Get(ctx, fmt.Sprintf("%s/%s/%d", path, url.PathEscape(ref.Stage), ref.Shards[0].First), nil, nil)
 	}
-	var v task.ShardView
-	return cl.Get(ctx, theJobs.PathOf(string(job), "shards", url.PathEscape(ref.Stage), strconv.Itoa(ref.Shards[0].First)), nil, &v)
+	return cmp.Or(err, failed)
 }
 
-// shardGroup is a set of shards that look the same.
+// shardGroup is a set of shards that share one table row, because all their columns are equal.
 type shardGroup struct {
 	stage  string
 	shards []int
-	row    []screen.Cell
+	row    []any
 }
 
-var shardHead = []string{"STAGE", "SHARDS", "STATE", "NODE", "ATTEMPT", "LEASE LEFT", "CHECKPOINT", "PROGRESS"}
-
-// shardAnswer lists the shards of a job. People get one row for all shards that look the same, programs one entry per shard.
-func shardAnswer(ctx context.Context, c *command.Call, cl *reach.Client, job *task.JobView, ref task.Ref) (screen.Answer, error) {
+// shardAnswer lists the shards of a job. The table combines equal shards into one row. JSON and YAML have one entry per shard.
+func shardAnswer(ctx context.Context, c *command.Call, job *task.JobView, ref task.Ref) (screen.Answer, error) {
+	a := screen.Answer{Table: screen.NewTable("STAGE", "SHARDS", "STATE", "NODE", "ATTEMPT", "LEASE LEFT", "CHECKPOINT", "PROGRESS")}
+	if c.Screen.Wide() {
+		a.Table.Head = append(a.Table.Head, "PIECE")
+	}
 	var groups []*shardGroup
 	byKey := map[string]*shardGroup{}
 	var items []task.ShardView
-	keep := c.Screen.ForPrograms() || c.Screen.Format == "name"
-	wide := c.Screen.Wide()
-	q := shardQuery(ref)
-	q.Set("why", "1")
-	err := eachShard(ctx, cl, job.ID, q, func(v task.ShardView) error {
-		if keep {
+	err := eachShard(ctx, c, job.ID, ref, "why", func(v task.ShardView) error {
+		if c.Screen.ForPrograms() || c.Screen.Format == "name" {
 			items = append(items, v)
+			a.Names = append(a.Names, fmt.Sprintf("%s/%s/%d", job.ID, v.Stage, v.Shard))
 			return nil
 		}
 		row := shardRow(v)
-		if wide {
-			row = append(row, screen.Cell{Text: pieceText(v)})
+		if c.Screen.Wide() {
+			row = append(row, inputText(v))
 		}
-		key := v.Stage + "\x00" + rowText(row)
-		g := byKey[key]
-		if g == nil {
-			g = &shardGroup{stage: v.Stage, row: row}
-			byKey[key] = g
-			groups = append(groups, g)
+		key := fmt.Sprintf("%s %q", v.Stage, row)
+		if byKey[key] == nil {
+			byKey[key] = &shardGroup{stage: v.Stage, row: row}
+			groups = append(groups, byKey[key])
 		}
-		g.shards = append(g.shards, v.Shard)
+		byKey[key].shards = append(byKey[key].shards, v.Shard)
 		return nil
 	})
-	if err == nil && len(groups)+len(items) == 0 {
-		err = noneOf(ctx, cl, job.ID, ref)
-	}
-	if err != nil {
-		return screen.Answer{}, err
-	}
-	a := screen.Answer{Value: screen.List("ShardList", 0, items), Table: screen.Table{Head: shardHead}}
-	if wide {
-		a.Table.Head = append(slices.Clone(shardHead), "PIECE")
-	}
-	for _, v := range items {
-		a.Names = append(a.Names, fmt.Sprintf("%s/%s/%d", job.ID, v.Stage, v.Shard))
-	}
+	a.Value = screen.List("ShardList", 0, items)
 	for _, g := range groups {
 		slices.Sort(g.shards)
-		a.Table.Rows = append(a.Table.Rows, append(screen.Cells(g.stage, task.FormatRanges(g.shards)), g.row...))
+		a.Table.Add(append([]any{g.stage, task.FormatRanges(g.shards)}, g.row...)...)
 	}
-	return a, nil
+	return a, err
 }
 
-func rowText(row []screen.Cell) string {
-	words := make([]string, len(row))
-	for i, c := range row {
-		words[i] = c.Text
-	}
-	return strings.Join(words, "\x00")
-}
-
-// shardRow returns what distinguishes a shard from others. For a finished one that is only its state.
-func shardRow(v task.ShardView) []screen.Cell {
-	s := screen.State(v.State)
+// shardRow returns the table cells of a shard. It omits most details of finished shards, so that they can share a row.
+func shardRow(v task.ShardView) []any {
+	state, node, failures := screen.State(v.State), cmp.Or(v.NodeName, "-"), fmt.Sprintf("%d of %d", v.Failures, v.Attempts)
 	switch v.State {
 	case "succeeded", "cancelled", "waiting", "skipped":
-		if v.Skipped != "" {
-			return append([]screen.Cell{s}, screen.Cells("", "", "", "", "not run again: its key had succeeded in "+string(v.Skipped))...)
-		}
-		return append([]screen.Cell{s}, screen.Cells("", "", "", "", v.Why)...)
+		return []any{state, "", "", "", "", cmp.Or(screen.Optional("not run again: its key had succeeded in %s", v.Skipped), v.Why)}
 	case "pending":
-		return append([]screen.Cell{s}, screen.Cells("-", "-", "-", checkpointText(v), v.Why)...)
+		return []any{state, "-", "-", "-", checkpointText(v), v.Why}
 	case "backoff":
 		words := "retry"
 		if v.RetrySeconds != nil {
 			words = "retry in " + duration.Short(*v.RetrySeconds)
 		}
-		if v.Last != "" {
-			words += ": " + v.Last
-		}
-		return append([]screen.Cell{s}, screen.Cells("-", attemptsText(v), "-", checkpointText(v), words)...)
+		return []any{state, "-", failures, "-", checkpointText(v), words + screen.Optional(": %s", v.Last)}
 	case "failed":
-		return append([]screen.Cell{s}, screen.Cells(cmp.Or(v.NodeName, "-"), attemptsText(v), "", checkpointText(v), v.Last)...)
+		return []any{state, node, failures, "", checkpointText(v), v.Last}
 	}
-	left := "-"
-	if v.LeaseSeconds != nil {
-		left = duration.Long(*v.LeaseSeconds)
-	}
-	return append([]screen.Cell{s}, screen.Cells(cmp.Or(v.NodeName, "-"), strconv.Itoa(v.Attempt), left, checkpointText(v), v.Progress)...)
+	return []any{state, node, strconv.Itoa(v.Attempt), screen.OrDash(duration.Long, v.LeaseSeconds), checkpointText(v), v.Progress}
 }
 
-// pieceText returns what a shard works on: its item, its range (without the end) or its machine.
-func pieceText(v task.ShardView) string {
+// inputText describes the input of a shard: its item, its range of numbers, or the machine to which it is pinned.
+func inputText(v task.ShardView) string {
 	switch {
 	case v.Range != nil:
 		return fmt.Sprintf("%d-%d", v.Range.Start, v.Range.End)
@@ -195,8 +149,6 @@ func pieceText(v task.ShardView) string {
 	return ""
 }
 
-func attemptsText(v task.ShardView) string { return fmt.Sprintf("%d of %d", v.Failures, v.Attempts) }
-
 func checkpointText(v task.ShardView) string {
 	switch {
 	case v.CheckpointSeq == 0:
@@ -207,25 +159,22 @@ func checkpointText(v task.ShardView) string {
 	return fmt.Sprint(v.CheckpointSeq)
 }
 
-func deadAnswer(ctx context.Context, cl *reach.Client, q url.Values) (screen.Answer, error) {
+func deadAnswer(ctx context.Context, c *command.Call, q url.Values) (screen.Answer, error) {
 	var l task.List[task.DeadGroup]
-	if err := cl.Get(ctx, "/v1/dead", q, &l); err != nil {
+	if err := c.API.Get(ctx, "/v1/dead", q, &l); err != nil {
 		return screen.Answer{}, err
 	}
-	a := screen.Answer{Value: l, Table: screen.Table{Head: []string{"JOB", "ID", "STAGE", "DEAD", "SHARDS", "ERROR", "ON", "AGAIN"}}}
+	a := screen.Answer{Value: l, Table: screen.NewTable("JOB", "ID", "STAGE", "DEAD", "SHARDS", "ERROR", "ON", "AGAIN"), Empty: "No dead shards."}
 	for _, g := range l.Items {
-		a.Table.Rows = append(a.Table.Rows, screen.Cells(g.Name, g.Job, g.Stage, screen.Cell{Text: strconv.Itoa(g.Count), Style: screen.Red}, g.Shards, g.Error, g.Node, g.Retry))
+		a.Table.Add(g.Name, g.Job, g.Stage, screen.Cell{Text: strconv.Itoa(g.Count), Style: screen.Red}, g.Shards, g.Error, g.Node, g.Retry)
 		a.Names = append(a.Names, strings.TrimPrefix(g.Retry, "lanjobs retry "))
-	}
-	if len(l.Items) == 0 {
-		a.Foot = []string{"No dead shards."}
 	}
 	return a, nil
 }
 
 // deadOfJob lists the dead shards of one job, with the end of the output of one shard per group.
-func deadOfJob(ctx context.Context, cl *reach.Client, job *task.JobView) (screen.Answer, error) {
-	a, err := deadAnswer(ctx, cl, url.Values{"job": {string(job.ID)}})
+func deadOfJob(ctx context.Context, c *command.Call, job *task.JobView) (screen.Answer, error) {
+	a, err := deadAnswer(ctx, c, url.Values{"job": {string(job.ID)}})
 	if err != nil {
 		return a, err
 	}

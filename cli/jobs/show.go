@@ -5,12 +5,10 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/follow"
-	"lanjobs/cli/reach"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
 	"lanjobs/task/duration"
@@ -34,70 +32,53 @@ func showCommand() *command.Command {
 			{Name: "file", Value: false, Usage: "the job file that was submitted; with -o json the parsed job"},
 			{Name: "why", Value: false, Usage: "why something does not run, machine by machine"},
 		},
-		Run: command.Asking(runShow),
+		Run: runShow,
 	}
 }
 
-func runShow(ctx context.Context, c *command.Call, cl *reach.Client) error {
-	ref, err := task.ParseRef(c.Args[0])
-	if err != nil {
-		return c.Usage("%v", err)
-	}
-	modes := 0
-	for _, name := range []string{"shards", "attempts", "dead", "outputs", "file", "why"} {
-		if c.Flags.Bool(name) {
-			modes++
-		}
-	}
-	if modes > 1 {
+func runShow(ctx context.Context, c *command.Call) error {
+	views := []string{"shards", "attempts", "dead", "outputs", "file", "why"}
+	if i := slices.IndexFunc(views, c.Flags.Bool); slices.ContainsFunc(views[i+1:], c.Flags.Bool) {
 		return c.Usage("--shards, --attempts, --dead, --outputs, --file and --why are views: choose one.")
 	}
 	if c.Flags.Bool("file") {
-		return showFile(ctx, c, cl, theJobs.PathOf(string(ref.Job)))
+		ref, err := task.ParseRef(c.Args[0])
+		if err != nil {
+			return c.Usage("%v", err)
+		}
+		return showFile(ctx, c, Jobs.PathOf(string(ref.Job)))
 	}
 	return c.Screen.ShowOrWatch(ctx, func(ctx context.Context) (screen.Answer, error) {
-		job, err := theJobs.Get(ctx, cl, ref.Job)
-		if err != nil {
-			return screen.Answer{}, err
-		}
-		ref, err := stageOf(job, ref)
-		if err != nil {
-			return screen.Answer{}, err
-		}
+		job, ref, err := findJob(ctx, c, c.Args[0])
 		switch {
+		case err != nil:
+			return screen.Answer{}, err
 		case c.Flags.Bool("attempts"):
-			return attemptAnswer(ctx, cl, job, ref)
+			return attemptAnswer(ctx, c, job, ref)
 		case c.Flags.Bool("dead"):
-			return deadOfJob(ctx, cl, job)
+			return deadOfJob(ctx, c, job)
 		case c.Flags.Bool("outputs"):
-			return outputAnswer(ctx, cl, job, ref)
+			return outputAnswer(ctx, c, job, ref)
 		case c.Flags.Bool("why"):
-			return whyAnswer(ctx, cl, job, ref)
+			return whyAnswer(ctx, c, job, ref)
 		case c.Flags.Bool("shards"), ref.Stage != "":
-			return shardAnswer(ctx, c, cl, job, ref)
+			return shardAnswer(ctx, c, job, ref)
 		}
-		return jobAnswer(c, job, resultsText(ctx, cl, job)), nil
+		return jobAnswer(c, job, resultsText(ctx, c, job)), nil
 	})
 }
 
 func jobAnswer(c *command.Call, j *task.JobView, results string) screen.Answer {
-	now := c.Clock.Wall()
 	a := screen.Answer{Value: j, Names: []string{string(j.ID)}, Head: []string{fmt.Sprintf("%s %s   %s", j.Name, j.ID, j.State)}, Foot: nextSteps(j)}
-	submitted := screen.Stamp(j.Submitted, now)
-	if j.By != "" {
-		submitted += " by " + j.By
-	}
-	a.Fact("submitted", submitted)
-	if j.Started != nil {
-		a.Fact("started", screen.Stamp(*j.Started, now))
-	}
+	a.Fact("submitted", c.Screen.Stamp(&j.Submitted)+screen.Optional(" by %s", j.By))
+	a.Fact("started", c.Screen.Stamp(j.Started))
 	if j.Ended != nil {
-		a.Fact("ended", screen.Stamp(*j.Ended, now)+" after "+duration.Long(follow.RunSeconds(j)))
+		a.Fact("ended", c.Screen.Stamp(j.Ended)+" after "+duration.Long(follow.RunSeconds(j)))
 	}
 	if j.Schedule != "" {
 		of := "run of " + j.Schedule
 		if j.ScheduledFor != nil {
-			of += " for " + screen.Stamp(*j.ScheduledFor, now)
+			of += " for " + c.Screen.Stamp(j.ScheduledFor)
 		}
 		a.Fact("schedule", of)
 	}
@@ -112,39 +93,31 @@ func jobAnswer(c *command.Call, j *task.JobView, results string) screen.Answer {
 	a.Fact("labels", screen.LabelText(j.Labels))
 	a.Fact("reason", j.Reason)
 	a.Fact("note", jobNote(j))
-	t := screen.Table{Head: []string{"STAGE", "STATE", "DONE", "RUN", "WAIT", "RETRY", "DEAD", "NEEDS"}}
-	timed := len(j.Stages) > 1 && j.P99Seconds != nil
-	if timed {
-		t.Head = slices.Insert(t.Head, 7, "P50", "P99", "TIMEOUT", "SUGGESTED")
-	}
+	t := screen.NewTable("STAGE", "STATE", "DONE", "RUN", "WAIT", "RETRY", "DEAD", "P50", "P99", "TIMEOUT", "SUGGESTED", "NEEDS")
 	for _, st := range j.Stages {
 		n := st.Shards
-		row := screen.Cells(st.Name, screen.State(st.State), fmt.Sprintf("%d/%d", n.Succeeded, n.Total), n.Running+n.Assigned, n.Pending+n.Waiting-n.Backoff, n.Backoff, n.Failed,
-			strings.Join(st.Needs, ","))
-		if timed {
-			row = slices.Insert(row, 7, screen.Cells(screen.OrDash(duration.Long, st.P50Seconds), screen.OrDash(duration.Long, st.P99Seconds), timeoutText(st.TimeoutSeconds), screen.OrDash(duration.Long, st.SuggestedTimeout))...)
-		}
-		t.Rows = append(t.Rows, row)
+		t.Add(st.Name, screen.State(st.State), fmt.Sprintf("%d/%d", n.Succeeded, n.Total), n.Running+n.Assigned, n.Pending+n.Waiting-n.Backoff,
+			n.Backoff, n.Failed, screen.OrDash(duration.Long, st.P50Seconds), screen.OrDash(duration.Long, st.P99Seconds),
+			timeoutText(st.TimeoutSeconds), screen.OrDash(duration.Long, st.SuggestedTimeout), strings.Join(st.Needs, ","))
+	}
+	if len(j.Stages) == 1 || j.P99Seconds == nil {
+		t.Drop("P50", "P99", "TIMEOUT", "SUGGESTED")
 	}
 	a.Head, a.Table = append(a.Head, ""), t
 	return a
 }
 
-func placeText(ahead, beside int) string {
-	text := ""
+func placeText(ahead, beside int) (text string) {
 	if ahead > 0 {
-		text += fmt.Sprintf("; %s of higher priority %s first", task.Count(ahead, "job"), screen.Plural(ahead, "goes", "go"))
+		text += "; " + task.Plural(ahead, "job of higher priority goes first", "jobs of higher priority go first")
 	}
 	if beside > 0 {
-		text += fmt.Sprintf("; shares with %s", screen.Plural(beside, "another job", strconv.Itoa(beside)+" other jobs"))
+		text += "; shares with " + task.Count(beside, "other job")
 	}
-	if text == "" {
-		text = "; no other job goes first"
-	}
-	return text
+	return cmp.Or(text, "; no other job goes first")
 }
 
-// runTimeText says how long shards took, and for a job of one stage which timeout would fit.
+// runTimeText formats the run times of a job's shards. For a job with one stage, it also suggests a timeout.
 func runTimeText(j *task.JobView) string {
 	if j.P50Seconds == nil || j.P99Seconds == nil {
 		return ""
@@ -175,56 +148,28 @@ func nextSteps(j *task.JobView) []string {
 	return nil
 }
 
-func attemptAnswer(ctx context.Context, cl *reach.Client, job *task.JobView, ref task.Ref) (screen.Answer, error) {
-	q := shardQuery(ref)
-	q.Set("attempts", "1")
-	t := screen.Table{Head: []string{"SHARD", "ATTEMPT", "NODE", "STATE", "TIME", "FENCE", "COUNTS", "HOW IT ENDED"}}
+func attemptAnswer(ctx context.Context, c *command.Call, job *task.JobView, ref task.Ref) (screen.Answer, error) {
 	var items []task.AttemptView
-	err := eachShard(ctx, cl, job.ID, q, func(v task.ShardView) error {
-		for _, a := range v.History {
-			if ref.Attempt > 0 && a.Attempt != ref.Attempt {
-				continue
-			}
-			items = append(items, a)
-			counts := "no"
-			if a.Counted {
-				counts = "yes"
-			}
-			t.Rows = append(t.Rows, screen.Cells(fmt.Sprintf("%s/%d", a.Stage, a.Shard), a.Attempt, cmp.Or(a.NodeName, "-"), screen.State(a.State), duration.Long(a.Seconds), a.Token, counts,
-				a.Reason))
-		}
+	err := eachShard(ctx, c, job.ID, ref, "attempts", func(v task.ShardView) error {
+		items = append(items, v.History...)
 		return nil
 	})
-	if err == nil && len(items) == 0 {
-		err = noneOf(ctx, cl, job.ID, ref)
+	items = slices.DeleteFunc(items, func(v task.AttemptView) bool { return ref.Attempt > 0 && v.Attempt != ref.Attempt })
+	a := screen.Answer{Value: screen.List("AttemptList", 0, items), Empty: "No attempt yet. Why: lanjobs show " + string(job.ID) + " --why"}
+	a.Table = screen.NewTable("SHARD", "ATTEMPT", "NODE", "STATE", "TIME", "FENCE", "COUNTS", "HOW IT ENDED")
+	for _, v := range items {
+		name := fmt.Sprintf("%s/%d#%d", v.Stage, v.Shard, v.Attempt)
+		a.Add(string(job.ID)+"/"+name, fmt.Sprintf("%s/%d", v.Stage, v.Shard), v.Attempt, cmp.Or(v.NodeName, "-"), screen.State(v.State),
+			duration.Long(v.Seconds), v.Token, screen.YesNo(v.Counted), v.Reason)
+		if v.Tail != "" && len(items) <= tailsShown {
+			a.Foot = append(a.Foot, tailLines(name, v.Tail)...)
+		}
 	}
-	if err != nil {
-		return screen.Answer{}, err
-	}
-	a := screen.Answer{Value: screen.List("AttemptList", 0, items), Table: t}
-	for _, item := range items {
-		a.Names = append(a.Names, fmt.Sprintf("%s/%s/%d#%d", job.ID, item.Stage, item.Shard, item.Attempt))
-	}
-	if len(items) == 0 {
-		a.Foot = []string{"No attempt yet. Why: lanjobs show " + string(job.ID) + " --why"}
-	}
-	if n := len(items); n > 0 && n <= tailsShown {
-		a.Foot = tails(items)
-	}
-	return a, nil
+	return a, err
 }
 
 // tailsShown is the largest number of attempts for which the end of the output is shown.
 const tailsShown = 3
-
-func tails(items []task.AttemptView) (out []string) {
-	for _, a := range items {
-		if a.Tail != "" {
-			out = append(out, tailLines(fmt.Sprintf("%s/%d#%d", a.Stage, a.Shard, a.Attempt), a.Tail)...)
-		}
-	}
-	return out
-}
 
 func tailLines(of, tail string) []string {
 	out := []string{"", "end of the output of " + of + ":"}
@@ -234,22 +179,15 @@ func tailLines(of, tail string) []string {
 	return out
 }
 
-func whyAnswer(ctx context.Context, cl *reach.Client, job *task.JobView, ref task.Ref) (screen.Answer, error) {
+func whyAnswer(ctx context.Context, c *command.Call, job *task.JobView, ref task.Ref) (screen.Answer, error) {
 	var l task.List[transport.WhyView]
-	if err := cl.Get(ctx, theJobs.PathOf(string(job.ID), "why"), shardQuery(ref), &l); err != nil {
+	if err := c.API.Get(ctx, Jobs.PathOf(string(job.ID), "why"), shardQuery(ref), &l); err != nil {
 		return screen.Answer{}, err
 	}
-	a := screen.Answer{Value: l, Table: screen.Table{Head: []string{"SHARDS", "NODE", "WHY", "WHAT WOULD CHANGE IT"}}}
+	a := screen.Answer{Value: l, Table: screen.NewTable("SHARDS", "NODE", "WHY", "WHAT WOULD CHANGE IT")}
 	for _, w := range l.Items {
-		shards := w.Stage
-		if w.Shards != "" {
-			shards += "/" + w.Shards
-		}
-		a.Table.Rows = append(a.Table.Rows, screen.Cells(shards, cmp.Or(w.Node, "-"), w.Why, w.Fix))
-		a.Names = append(a.Names, w.Why)
+		a.Add(w.Why, w.Stage+screen.Optional("/%s", w.Shards), cmp.Or(w.Node, "-"), w.Why, w.Fix)
 	}
-	if len(l.Items) == 0 {
-		a.Foot = []string{fmt.Sprintf("Nothing of %s is kept from running.", job.ID)}
-	}
+	a.Empty = fmt.Sprintf("Nothing of %s is kept from running.", job.ID)
 	return a, nil
 }

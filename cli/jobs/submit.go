@@ -69,51 +69,44 @@ func runSubmit(ctx context.Context, c *command.Call) error {
 	if c.Opt.DryRun {
 		return dryRun(ctx, c, specs)
 	}
-	cl, err := c.Host.ConnectOrStart(ctx, c.Flags.Bool("no-start"))
-	if err != nil {
+	return submit(ctx, c, specs, files)
+}
+
+// submit uploads the files of jobs and submits the jobs. It prints the accepted ones even if others are refused. files names the job file
+// of each spec.
+func submit(ctx context.Context, c *command.Call, specs []*task.Spec, files []string) error {
+	if err := c.Host.ConnectOrStart(ctx, c.API, c.Flags.Bool("no-start")); err != nil {
 		return err
 	}
 	for _, spec := range specs {
-		if err := travel.Send(ctx, c, cl, spec, c.Flags.Bool("upload")); err != nil {
+		if err := travel.Send(ctx, c, spec); err != nil {
 			return err
 		}
 	}
-	if err := mayReplace(ctx, c, cl, specs); err != nil {
+	if err := confirmReplace(ctx, c, specs); err != nil {
 		return err
 	}
-	ids, err := submitAll(ctx, c, cl, specs, files)
-	if err != nil || !c.Opt.Wait {
-		return err
-	}
-	return waitForEnd(ctx, c, cl, ids, reach.Cursor{})
-}
-
-// submitAll submits jobs. It prints the accepted ones even if others are refused. files are the names of the files that specs come from.
-func submitAll(ctx context.Context, c *command.Call, cl *reach.Client, specs []*task.Spec, files []string) ([]task.JobID, error) {
-	var ids []task.JobID
-	var replies []task.SubmitReply
-	use := func(r *task.SubmitReply) error {
-		if r.ID != "" {
-			ids = append(ids, r.ID)
-		}
-		replies = append(replies, *r)
+	var replies []*task.SubmitReply
+	err := submitInBatches(ctx, c, specs, files, func(r *task.SubmitReply) error {
+		replies = append(replies, r)
 		return showSubmitted(c, r)
-	}
-	fault := submitInBatches(ctx, cl, specs, files, use)
+	})
 	if c.Screen.ForPrograms() && len(replies) > 0 {
-		if err := c.Screen.Show(screen.Answer{Value: screen.OneOrList("SubmitList", replies)}); err != nil {
-			return ids, err
-		}
+		err = cmp.Or(c.Screen.Show(screen.Answer{Value: screen.OneOrList("SubmitList", replies)}), err)
 	}
-	if fault == nil {
-		travel.AwaitCopy(ctx, c, cl, specs)
+	if err != nil {
+		return err
 	}
-	return ids, fault
+	travel.AwaitCopy(ctx, c, specs)
+	if !c.Opt.Wait {
+		return nil
+	}
+	return waitForEnd(ctx, c, screen.Map(replies, func(r *task.SubmitReply) task.JobID { return r.ID }), reach.Cursor{})
 }
 
 // loadAll reads and checks all files, and reports the errors of all files at once. files has the name of the file of each job.
 func loadAll(ctx context.Context, c *command.Call, names []string) (specs []*task.Spec, files []string, err error) {
-	set, err := setPairs(c.Path, c.Flags.StringSlice("set"), c.Machine.Getenv)
+	set, err := setPairs(c)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -144,17 +137,17 @@ func loadAll(ctx context.Context, c *command.Call, names []string) (specs []*tas
 	return specs, files, nil
 }
 
-// setPairs reads --set. A name without a value takes it from the environment, so that it does not appear in the list of processes.
-func setPairs(path string, words []string, getenv func(string) string) (map[string]string, error) {
+// setPairs parses the --set flags. A name without a value gets its value from the environment, which keeps secrets out of the process list.
+func setPairs(c *command.Call) (map[string]string, error) {
 	out := map[string]string{}
-	for _, word := range words {
+	for _, word := range c.Flags.StringSlice("set") {
 		name, value, ok := strings.Cut(word, "=")
 		if !strings.HasPrefix(name, "env.") || name == "env." {
-			return nil, exit.Usage(path, "--set %q: write --set env.NAME=VALUE", word)
+			return nil, c.Usage("--set %q: write --set env.NAME=VALUE", word)
 		}
 		if own := strings.TrimPrefix(name, "env."); !ok {
-			if value = getenv(own); value == "" {
-				return nil, exit.Usage(path, "--set %s: %s is not set in your environment; write --set %s=VALUE", word, own, word)
+			if value = c.Machine.Getenv(own); value == "" {
+				return nil, c.Usage("--set %s: %s is not set in your environment; write --set %s=VALUE", word, own, word)
 			}
 		}
 		out[name] = value
@@ -162,29 +155,28 @@ func setPairs(path string, words []string, getenv func(string) string) (map[stri
 	return out, nil
 }
 
-func submitSpec(ctx context.Context, cl *reach.Client, spec *task.Spec, dry bool) (*task.SubmitReply, error) {
+func submitSpec(ctx context.Context, c *command.Call, spec *task.Spec) (*task.SubmitReply, error) {
 	body, err := json.Marshal(spec)
 	if err != nil {
 		return nil, err
 	}
-	r := reach.Request{Method: "POST", Path: "/v1/jobs", Kind: transport.ContentTypeSpec, Body: body}
+	r := reach.Request{Method: "POST", Path: "/v1/jobs", Body: transport.Typed{Type: transport.ContentTypeSpec, Text: body}}
 	reply := &task.SubmitReply{}
-	if dry {
+	if c.Opt.DryRun {
 		r.Query = url.Values{"dry_run": {"1"}}
-		return reply, cl.Read(ctx, r, reply)
+		return reply, c.API.Read(ctx, r, reply)
 	}
-	return reply, cl.Write(ctx, r, reply)
+	return reply, c.API.Write(ctx, r, reply)
 }
 
 func dryRun(ctx context.Context, c *command.Call, specs []*task.Spec) error {
-	cl := c.Reach.Client()
 	for _, spec := range specs {
 		c.Screen.Say("%s is valid (%s, %s); nothing was submitted.", spec.Name, task.Count(len(spec.Stages), "stage"), shardCount(spec))
 		preview(c, spec)
-		if err := travel.Send(ctx, c, cl, spec, c.Flags.Bool("upload")); err != nil {
+		if err := travel.Send(ctx, c, spec); err != nil {
 			return err
 		}
-		reply, err := submitSpec(ctx, cl, spec, true)
+		reply, err := submitSpec(ctx, c, spec)
 		switch {
 		case errors.Is(err, transport.ErrNoNode) || exit.Code(err) == exit.Unreachable:
 			c.Screen.Say("No node was asked whether a machine can run it.")
@@ -193,8 +185,8 @@ func dryRun(ctx context.Context, c *command.Call, specs []*task.Spec) error {
 		case reply.Note != "":
 			c.Screen.Say("lanjobs: %s.", strings.TrimRight(reply.Note, "."))
 		}
-		if r, err := findReplaced(ctx, cl, spec); err == nil && r != nil {
-			c.Screen.Say("lanjobs: it would replace %s.", r)
+		if text, _, _ := findReplaced(ctx, c, spec); text != "" {
+			c.Screen.Say("lanjobs: it would replace %s.", text)
 		}
 	}
 	if c.Screen.ForPrograms() {
@@ -226,9 +218,9 @@ func preview(c *command.Call, spec *task.Spec) {
 }
 
 // submitInBatches submits several jobs in as few requests as possible.
-func submitInBatches(ctx context.Context, cl *reach.Client, specs []*task.Spec, files []string, use func(*task.SubmitReply) error) error {
+func submitInBatches(ctx context.Context, c *command.Call, specs []*task.Spec, files []string, use func(*task.SubmitReply) error) error {
 	if len(specs) == 1 {
-		reply, err := submitSpec(ctx, cl, specs[0], false)
+		reply, err := submitSpec(ctx, c, specs[0])
 		if err != nil {
 			return err
 		}
@@ -237,11 +229,11 @@ func submitInBatches(ctx context.Context, cl *reach.Client, specs []*task.Spec, 
 	var refused []error
 	n := 0
 	for n < len(specs) {
-		body, lines, err := linesOf(specs[n:])
+		body, lines, err := encodeBatch(specs[n:])
 		if err != nil {
 			return err
 		}
-		answers, err := submitLines(ctx, cl, body, lines)
+		answers, err := submitBatch(ctx, c, body, lines)
 		if err != nil {
 			return err
 		}
@@ -260,8 +252,8 @@ func submitInBatches(ctx context.Context, cl *reach.Client, specs []*task.Spec, 
 	return joinProblems(refused)
 }
 
-// linesOf puts as many jobs into one request as allowed, at least one.
-func linesOf(specs []*task.Spec) (body []byte, lines int, err error) {
+// encodeBatch encodes as many jobs as fit into one request, and at least one.
+func encodeBatch(specs []*task.Spec) (body []byte, lines int, err error) {
 	for _, spec := range specs {
 		text, err := json.Marshal(spec)
 		if err != nil {
@@ -279,8 +271,8 @@ func linesOf(specs []*task.Spec) (body []byte, lines int, err error) {
 	return body, lines, nil
 }
 
-// submitLines sends a request with several jobs and returns one answer for each.
-func submitLines(ctx context.Context, cl *reach.Client, body []byte, lines int) ([]transport.SubmitAnswer, error) {
+// submitBatch sends a request with several jobs and returns one answer for each.
+func submitBatch(ctx context.Context, c *command.Call, body []byte, lines int) ([]transport.SubmitAnswer, error) {
 	var out []transport.SubmitAnswer
 	read := func(d *json.Decoder) error {
 		out = out[:0]
@@ -290,7 +282,7 @@ func submitLines(ctx context.Context, cl *reach.Client, body []byte, lines int) 
 				return err
 			}
 			if a.Problem == nil && a.SubmitReply == nil {
-				return errors.New("an answer without a job")
+				return errors.New("the response contains neither a job nor an error")
 			}
 			out = append(out, a)
 		}
@@ -298,7 +290,8 @@ func submitLines(ctx context.Context, cl *reach.Client, body []byte, lines int) 
 	}
 	// The answer comes after all jobs are committed, which may exceed the usual timeout on slow disks.
 	limit := reach.TryTimeout + time.Duration(lines)*20*time.Millisecond
-	err := cl.Write(ctx, reach.Request{Method: "POST", Path: "/v1/jobs", Kind: transport.ContentTypeSpecs, Body: body, Limit: limit}, reach.ReplyReader(read))
+	r := reach.Request{Method: "POST", Path: "/v1/jobs", Body: transport.Typed{Type: transport.ContentTypeSpecs, Text: body}, Limit: limit}
+	err := c.API.Write(ctx, r, reach.ReplyReader(read))
 	return out, err
 }
 
@@ -307,17 +300,14 @@ func joinProblems(errs []error) error {
 	if len(errs) < 2 {
 		return errors.Join(errs...)
 	}
-	var texts []string
-	for _, err := range errs {
-		texts = append(texts, exit.Explain(err))
-	}
+	texts := screen.Map(errs, exit.Explain)
 	return &exit.Error{Code: exit.Code(errs[0]), Bare: true, Detail: strings.Join(texts, "\n"), Cause: errs[0]}
 }
 
 // showSubmitted prints the id to standard output and hints to standard error.
 func showSubmitted(c *command.Call, r *task.SubmitReply) error {
 	if !c.Screen.ForPrograms() {
-		if _, err := fmt.Fprintln(c.Screen.Stdout, cmp.Or(string(r.ID), r.Schedule)); err != nil {
+		if err := c.Screen.Print(cmp.Or(string(r.ID), r.Schedule)); err != nil {
 			c.Screen.Say("lanjobs: submitted %s, but that could not be written.", cmp.Or(string(r.ID), r.Schedule))
 			return err
 		}
@@ -342,7 +332,7 @@ func reportSchedule(c *command.Call, r *task.SubmitReply) {
 	next := "it has no further runs"
 	if r.Next != nil {
 		when := "in " + duration.Short(r.Next.Due.Sub(c.Clock.Wall()).Seconds())
-		if here := localTime(r.Next.Due); here != r.Next.Local { // another zone
+		if here := localTime(r.Next.Due); here != r.Next.Local { // the schedule uses another time zone than this machine
 			when = here + " here, " + when
 		}
 		next = fmt.Sprintf("next %s (%s)", r.Next.Local, when)
@@ -353,7 +343,7 @@ func reportSchedule(c *command.Call, r *task.SubmitReply) {
 	}
 }
 
-// submittedNote says that a job existed before, or why it waits. It returns "" if there is nothing to say.
+// submittedNote returns a notice if a submitted job already existed or cannot start yet, and "" otherwise.
 func submittedNote(r *task.SubmitReply) string {
 	switch {
 	case r.Existed && r.Note != "":

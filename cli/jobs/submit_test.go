@@ -45,7 +45,7 @@ func TestManyLinesAreCut(t *testing.T) {
 	}
 	var sizes []int
 	for n := 0; n < len(specs); {
-		body, lines, err := linesOf(specs[n:])
+		body, lines, err := encodeBatch(specs[n:])
 		if err != nil || lines == 0 || strings.Count(string(body), "\n") != lines || len(body) > 16<<20 {
 			t.Fatalf("%d lines of %d bytes: %v", lines, len(body), err)
 		}

@@ -1,4 +1,4 @@
-// Package machines has the commands about the machines of a cluster: status, doctor, node.
+// Package machines implements the commands that show and manage the machines of a cluster: status, ui, doctor and node.
 //
-// It must not start or stop a node. Without a leader, status shows what the node here knew last and exits with code 6.
+// If the cluster has no leader, status shows the last state that the local node knows, and exits with code 6.
 package machines

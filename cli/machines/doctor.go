@@ -1,8 +1,8 @@
 package machines
 
 import (
+	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"strconv"
@@ -10,7 +10,6 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
-	"lanjobs/cli/host"
 	"lanjobs/cli/reach"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
@@ -33,8 +32,8 @@ firewall (as administrator).`,
 	}
 }
 
-// doctorPatience is how long the checks may take. A machine may have to wait for others.
-const doctorPatience = 60 * time.Second
+// doctorTimeout is the timeout for all checks of lanjobs doctor. It is long, because the checks may wait for unreachable machines.
+const doctorTimeout = 60 * time.Second
 
 func runDoctor(ctx context.Context, c *command.Call) error {
 	one, all, fix := c.Flags.String("node"), c.Flags.Bool("all"), c.Flags.Bool("fix")
@@ -48,122 +47,75 @@ func runDoctor(ctx context.Context, c *command.Call) error {
 	if err != nil {
 		return err
 	}
-	var did []string
 	if fix {
-		if did, err = fixHere(ctx, c, l.Items[0]); err != nil {
+		cfg := c.Host.Config()
+		port, _ := strconv.Atoi(c.Host.Port(ctx, cfg.DataDir))
+		repairs := c.Host.Nodes.Fix(ctx, cfg, c.Machine.GOOS, port, l.Items[0].Findings)
+		if len(repairs) == 0 {
+			c.Screen.Say("Nothing here can be fixed automatically.")
+		} else if l, err = examine(ctx, c, one, all); err != nil {
 			return err
 		}
-		if len(did) > 0 {
-			if l, err = examine(ctx, c, one, all); err != nil {
-				return err
-			}
+		for _, line := range repairs {
+			c.Screen.Say("fixed  %s", line)
 		}
 	}
-	a, bad := doctorAnswer(l)
-	for _, line := range did {
-		c.Screen.Say("fixed  %s", line)
+	a, code := doctorAnswer(l)
+	if one != "" && l.Items[0].Silent {
+		code = exit.Unreachable
 	}
-	if fix && len(did) == 0 {
-		c.Screen.Say("Nothing here can be fixed automatically.")
-	}
-	if err := c.Screen.Show(a); err != nil {
-		return err
-	}
-	switch {
-	case bad:
-		return exit.Silently(exit.Bad)
-	case one != "" && l.Items[0].Silent:
-		return exit.Silently(exit.Unreachable)
-	}
-	return nil
+	return cmp.Or(c.Screen.Show(a), exit.Silently(code))
 }
 
 // examine checks the chosen machines. Without a node, this process checks its own machine.
-func examine(ctx context.Context, c *command.Call, one string, all bool) (*task.List[*task.DoctorView], error) {
-	l := &task.List[*task.DoctorView]{}
-	cl := c.Reach.ClientHere() // this machine is meant, not the one that a login happens to reach
-	if one != "" || all {
-		cl = c.Reach.Client()
-	}
-	cl.Slow = nil
-	var body transport.DoctorBody
-	names := map[task.NodeID]string{}
+func examine(ctx context.Context, c *command.Call, one string, all bool) (l task.List[*task.DoctorView], err error) {
+	cl := c.API
+	var chosen task.List[task.NodeView]
 	switch {
 	case one != "":
-		n := &task.NodeView{}
-		if err := cl.Get(ctx, nodes.PathOf(one), nil, n); err != nil {
-			return nil, err
-		}
-		body.Nodes, names[n.ID] = []task.NodeID{n.ID}, n.Name
+		chosen.Items = make([]task.NodeView, 1)
+		err = cl.Get(ctx, nodes.PathOf(one), nil, &chosen.Items[0])
 	case all:
-		ns := &task.List[task.NodeView]{}
-		if err := cl.Get(ctx, "/v1/nodes", nil, ns); err != nil {
-			return nil, err
-		}
-		for _, n := range ns.Items {
-			body.Nodes, names[n.ID] = append(body.Nodes, n.ID), n.Name
-		}
+		err = cl.Get(ctx, nodes.Path, nil, &chosen)
+	default:
+		cl = c.Reach.ClientHere() // check this machine, not the member that a login would reach
 	}
-	text, err := json.Marshal(body)
 	if err != nil {
-		return nil, err
+		return l, err
 	}
+	var body transport.DoctorBody
+	names := map[task.NodeID]string{}
+	for _, n := range chosen.Items {
+		body.Nodes, names[n.ID] = append(body.Nodes, n.ID), n.Name
+	}
+	cl.Slow = nil
 	c.Screen.Say("Checking; this takes some seconds …")
-	err = cl.Try(ctx, reach.Request{Method: "POST", Path: "/v1/doctor", Body: text, Limit: doctorPatience}, l)
-	switch {
-	case errors.Is(err, transport.ErrNoNode) && one == "" && !all:
-		cfg, err := c.Host.Config(host.ServeFlags{})
-		if err != nil {
-			return nil, err
-		}
-		l.Kind, l.Items = "DoctorList", []*task.DoctorView{c.Host.Nodes.Check(ctx, cfg)}
-	case err != nil:
-		return nil, err
+	err = cl.Try(ctx, reach.Request{Method: "POST", Path: "/v1/doctor", Body: body, Limit: doctorTimeout}, &l)
+	if errors.Is(err, transport.ErrNoNode) && one == "" && !all {
+		return screen.List("DoctorList", 0, []*task.DoctorView{c.Host.Nodes.Check(ctx, c.Host.Config())}), nil
 	}
 	for _, v := range l.Items {
-		if v.Name == "" {
-			v.Name = names[v.Node]
-		}
+		v.Name = cmp.Or(v.Name, names[v.Node])
 	}
-	return l, nil
+	return l, err
 }
 
-func fixHere(ctx context.Context, c *command.Call, v *task.DoctorView) ([]string, error) {
-	cfg, err := c.Host.Config(host.ServeFlags{})
-	if err != nil {
-		return nil, err
-	}
-	port, err := strconv.Atoi(c.Host.Port(ctx, cfg.DataDir))
-	if err != nil {
-		return nil, err
-	}
-	return c.Host.Nodes.Fix(ctx, cfg, c.Machine.GOOS, port, v.Findings), nil
-}
+var levelStyles = map[task.Level]screen.Style{task.LevelOK: screen.Green, task.LevelWarn: screen.Yellow, task.LevelBad: screen.Red}
 
-// doctorAnswer lists the findings. It reports whether one of them is bad.
-func doctorAnswer(l *task.List[*task.DoctorView]) (a screen.Answer, bad bool) {
-	a = screen.Answer{Value: l}
-	several := len(l.Items) > 1
-	row := func(v *task.DoctorView, values ...any) {
-		if several {
-			values = append([]any{v.Name}, values...)
-		}
-		a.Table.Rows = append(a.Table.Rows, screen.Cells(values...))
-	}
-	if several {
-		a.Table.Head = []string{"NODE", "LEVEL", "CHECK", "FINDING"}
-	}
+// doctorAnswer lists the findings. It also returns the exit code, which is 1 if a finding is bad.
+func doctorAnswer(l task.List[*task.DoctorView]) (a screen.Answer, code int) {
+	a = screen.Answer{Value: l, Table: screen.NewTable("NODE", "LEVEL", "CHECK", "FINDING")}
 	bads, warns := 0, 0
 	for _, v := range l.Items {
 		a.Names = append(a.Names, v.Name)
 		if v.Silent {
-			row(v, screen.Cell{Text: "silent", Style: screen.Red}, "-", v.Why)
+			a.Table.Add(v.Name, screen.Cell{Text: "silent", Style: screen.Red}, "-", v.Why)
 			warns++
 		}
 		for _, f := range v.Findings {
-			row(v, screen.Cell{Text: string(f.Level), Style: levelStyle(f.Level)}, f.Check, f.Text)
+			a.Table.Add(v.Name, screen.Cell{Text: string(f.Level), Style: cmp.Or(levelStyles[f.Level], screen.Grey)}, f.Check, f.Text)
 			if f.Fix != "" && f.Level != task.LevelOK {
-				row(v, "", "", "fix: "+f.Fix)
+				a.Table.Add(v.Name, "", "", "fix: "+f.Fix)
 			}
 		}
 		bads, warns = bads+v.Count(task.LevelBad), warns+v.Count(task.LevelWarn)
@@ -172,17 +124,9 @@ func doctorAnswer(l *task.List[*task.DoctorView]) (a screen.Answer, bad bool) {
 	if bads+warns == 0 {
 		a.Foot = []string{"All is well."}
 	}
-	return a, bads > 0
-}
-
-func levelStyle(l task.Level) screen.Style {
-	switch l {
-	case task.LevelOK:
-		return screen.Green
-	case task.LevelWarn:
-		return screen.Yellow
-	case task.LevelBad:
-		return screen.Red
+	if len(l.Items) == 1 {
+		a.Table.Drop("NODE")
+		a.Table.Head = nil
 	}
-	return screen.Grey
+	return a, min(bads, exit.Bad)
 }

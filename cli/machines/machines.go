@@ -29,36 +29,23 @@ func statusCommand() *command.Command {
 }
 
 func runStatus(ctx context.Context, c *command.Call) error {
-	cl, _, err := c.Reach.Connect(ctx)
-	if err != nil {
-		return err
-	}
-	health := ""
-	err = c.Screen.ShowOrWatch(ctx, func(ctx context.Context) (screen.Answer, error) {
-		v := &task.ClusterView{}
-		if err := cl.Get(ctx, "/v1/status", nil, v); err != nil {
+	code := exit.Done
+	err := c.Screen.ShowOrWatch(ctx, func(ctx context.Context) (screen.Answer, error) {
+		v, err := c.Status(ctx)
+		if err != nil {
 			return screen.Answer{}, err
 		}
-		health = v.Health
+		code = map[string]int{"degraded": exit.Bad, "no_leader": exit.Unreachable}[v.Health]
 		return statusAnswer(c, v), nil
 	})
-	if err != nil {
-		return err
-	}
-	switch health {
-	case "degraded":
-		return exit.Silently(exit.Bad)
-	case "no_leader":
-		return exit.Silently(exit.Unreachable)
-	}
-	return nil
+	return cmp.Or(err, exit.Silently(code))
 }
 
 // maxAlerts is how many alerts status shows.
 const maxAlerts = 5
 
 func statusAnswer(c *command.Call, v *task.ClusterView) screen.Answer {
-	v.Nodes = slices.DeleteFunc(v.Nodes, func(n task.NodeView) bool { return !matches(c.Opt.Selector, &n) })
+	v.Nodes = slices.DeleteFunc(v.Nodes, func(n task.NodeView) bool { return !matches(c, &n) })
 	a := screen.Answer{Value: v, Names: []string{cmp.Or(v.Name, v.SelfName)}, Head: []string{statusLine(v)}}
 	if v.StaleSeconds > 0 {
 		a.Head = append(a.Head, fmt.Sprintf("no leader: this is what was known %s ago", duration.Short(v.StaleSeconds)))
@@ -74,9 +61,9 @@ func statusAnswer(c *command.Call, v *task.ClusterView) screen.Answer {
 		}
 		a.Head = append(a.Head, fmt.Sprintf("%s: %s, since %s. %s", al.ID, al.Text, screen.ShortStamp(al.Since.Time(), c.Clock.Wall()), al.Fix))
 	}
-	a.Table, a.More = nodeTable(c, v.Nodes), []screen.Table{jobs.Table(c, v.Jobs)}
+	a.Table, a.More = nodes.Answer(c, 0, v.Nodes).Table, []screen.Table{jobs.Jobs.Answer(c, 0, v.Jobs).Table}
 	if len(v.Jobs) == 0 {
-		a.Foot = []string{"No jobs. To submit one: lanjobs submit job.yaml"}
+		a.Foot = []string{jobs.Jobs.None}
 	}
 	return a
 }

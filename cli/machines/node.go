@@ -5,22 +5,22 @@ import (
 	"context"
 	"fmt"
 	"net/url"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
-	"lanjobs/cli/reach"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
+	"lanjobs/task/bell"
 	"lanjobs/task/duration"
 	"lanjobs/transport"
 )
 
 var nodes = command.Kind[task.NodeView]{Path: "/v1/nodes", List: "NodeList", Many: "machines", Name: func(n *task.NodeView) string { return n.Name },
-	Paged: true, Keep: func(c *command.Call, n *task.NodeView) bool { return matches(c.Opt.Selector, n) }, Table: nodeTable}
+	Paged: true, Keep: matches, Row: nodeRow, Wide: []string{"SLOTS", "ARCH", "VERSION", "ID", "ADDRESSES"},
+	Head: []string{"NODE", "ROLE", "STATE", "LOAD", "RUNNING", "SEEN", "SLOTS", "ARCH", "VERSION", "ID", "ADDRESSES", "LABELS", ""}}
 
 func nodeGroup() *command.Command {
 	return &command.Command{Name: "node", Short: "the machines of the cluster", Commands: []*command.Command{
@@ -37,13 +37,13 @@ Example: lanjobs node drain nas --deadline 1h --wait --reason "new disk"`,
 			}},
 		{Name: "resume", Operands: "[NODE]", Max: 1, Short: "let a drained machine work again", Takes: command.TakesNode | command.TakesOutput, Run: runNodeResume,
 			Flags: []command.Flag{{Name: "self", Value: false, Usage: "this machine"}}},
-		{Name: "wake", Operands: "NODE", Min: 1, Max: 1, Short: "wake a sleeping machine by the network (Wake-on-LAN)", Takes: command.TakesNode | command.TakesOutput, Run: command.Asking(runNodeWake),
+		{Name: "wake", Operands: "NODE", Min: 1, Max: 1, Short: "wake a sleeping machine by the network (Wake-on-LAN)", Takes: command.TakesNode | command.TakesOutput, Run: runNodeWake,
 			Long: `The other machines send Wake-on-LAN packets on all their networks. Enable Wake-on-LAN on the sleeping machine, in its firmware
 and in its system ("Wake for network access", or the driver of the network card). It usually needs a cable. lanjobs status shows
 whether the machine woke up.`},
 		{Name: "label", Operands: "NODE KEY=VALUE…|KEY-…", Min: 2, Max: -1, Short: "set labels of a machine; KEY- removes one",
 			Takes: command.TakesNode | command.TakesOutput, Run: runNodeLabel},
-		{Name: "rm", Operands: "NODE", Min: 1, Max: 1, Short: "remove a machine from the cluster for good", Takes: command.TakesNode | command.TakesYes, Run: command.Asking(runNodeRm),
+		{Name: "rm", Operands: "NODE", Min: 1, Max: 1, Short: "remove a machine from the cluster for good", Takes: command.TakesNode | command.TakesYes, Run: runNodeRm,
 			Flags: []command.Flag{{Name: "force", Value: false, Usage: "even if too few other voters answer, which then lose their votes"}}},
 		{Name: "promote", Operands: "NODE", Min: 1, Max: 1, Short: "prefer a machine as a voter", Takes: command.TakesNode | command.TakesOutput, Run: runNodePromote,
 			Long: `The cluster decides the number of voters: 1 with one or two machines, 3 with three to six, 5 with seven or more. A promoted
@@ -56,31 +56,19 @@ machine replaces the voter that is online least. --auto undoes a promote or demo
 }
 
 // matches reports whether a machine matches a selector. Labels such as os, which every machine has, count too.
-func matches(selector []task.Requirement, n *task.NodeView) bool {
-	labels := slices.SortedFunc(slices.Values(n.Labels), func(a, b task.KV) int { return strings.Compare(a.Name, b.Name) })
-	return len(task.Unmatched(selector, &task.NodeInfo{Name: n.Name, OS: n.OS, Arch: n.Arch, Laptop: n.Laptop, Labels: labels})) == 0
+func matches(c *command.Call, n *task.NodeView) bool {
+	return c.Selects(task.NodeInfo{Name: n.Name, OS: n.OS, Arch: n.Arch, Laptop: n.Laptop, Labels: n.Labels})
 }
 
-func nodeTable(c *command.Call, all []task.NodeView) screen.Table {
-	t := screen.Table{Head: []string{"NODE", "ROLE", "STATE", "LOAD", "RUNNING", "SEEN"}}
-	if c.Screen.Wide() {
-		t.Head = append(t.Head, "SLOTS", "ARCH", "VERSION", "ID", "ADDRESSES")
+func nodeRow(c *command.Call, n *task.NodeView) []any {
+	running := strconv.Itoa(n.Running)
+	if n.State == "left" {
+		running = "-"
 	}
-	t.Head = append(t.Head, "LABELS", "")
-	for _, n := range all {
-		running := strconv.Itoa(n.Running)
-		if n.State == "left" {
-			running = "-"
-		}
-		row := screen.Cells(n.Name, n.Role, screen.State(n.State), loadText(n), running, screen.OrDash(duration.Short, n.SeenSeconds))
-		if c.Screen.Wide() {
-			row = append(row, screen.Cells(n.Slots, n.Arch, n.Version, n.ID, cmp.Or(strings.Join(n.Addresses, ","), "-"))...)
-		}
-		plain, _ := task.SplitLabels(n.Labels)
-		labels := screen.LabelText(append([]task.KV{{Name: "os", Value: n.OS}}, plain...))
-		t.Rows = append(t.Rows, append(row, screen.Cells(labels, noteText(n, c.Clock.Wall()))...))
-	}
-	return t
+	plain, _ := task.SplitLabels(n.Labels)
+	labels := screen.LabelText(append([]task.KV{{Name: "os", Value: n.OS}}, plain...))
+	return []any{n.Name, n.Role, screen.State(n.State), loadText(*n), running, screen.OrDash(duration.Short, n.SeenSeconds),
+		n.Slots, n.Arch, n.Version, n.ID, cmp.Or(strings.Join(n.Addresses, ","), "-"), labels, noteText(*n, c.Clock.Wall())}
 }
 
 func loadText(n task.NodeView) string {
@@ -91,14 +79,10 @@ func loadText(n task.NodeView) string {
 }
 
 func noteText(n task.NodeView, now time.Time) string {
-	note := sleepNote(n, now)
-	if n.Refusal != "" {
-		note = strings.TrimPrefix(note+"; "+n.Refusal, "; ")
-	}
-	return screen.InParens(note)
+	return screen.InParens(strings.Trim(sleepNote(n, now)+"; "+n.Refusal, "; "))
 }
 
-// sleepNote returns the note of a machine with times in the zone of this person.
+// sleepNote adds to a machine's status note the local time at which it fell asleep or woke up.
 func sleepNote(n task.NodeView, now time.Time) string {
 	if n.Since == nil {
 		return n.Note
@@ -120,10 +104,8 @@ func nodeAnswer(c *command.Call, n *task.NodeView) screen.Answer {
 	a.Fact("id", string(n.ID))
 	a.Fact("system", n.OS+"/"+n.Arch)
 	a.Fact("version", n.Version)
-	a.Fact("limits", n.Limits) // of memory and cpu in job files
-	if n.Since != nil {
-		a.Fact("since", screen.Stamp(*n.Since, c.Clock.Wall()))
-	}
+	a.Fact("limits", n.Limits) // whether memory and CPU limits are enforced
+	a.Fact("since", c.Screen.Stamp(n.Since))
 	if n.SeenSeconds != nil {
 		a.Fact("seen", duration.Short(*n.SeenSeconds)+" ago")
 	}
@@ -145,13 +127,9 @@ func nodeAnswer(c *command.Call, n *task.NodeView) screen.Answer {
 
 // ruleFacts adds the rules of a machine's owner that differ from the defaults.
 func ruleFacts(a *screen.Answer, r task.RulesView) {
-	if len(r.RefuseQueues) > 0 {
-		a.Fact("refuses", "queue "+strings.Join(r.RefuseQueues, ", "))
-	}
+	a.Fact("refuses", screen.Optional("queue %s", strings.Join(r.RefuseQueues, ", ")))
 	a.Fact("run as", r.RunAs)
-	if len(r.AllowUsers) > 0 {
-		a.Fact("users", "job files may name "+strings.Join(r.AllowUsers, ", "))
-	}
+	a.Fact("users", screen.Optional("job files may name %s", strings.Join(r.AllowUsers, ", ")))
 	if r.Inhibit != task.DefaultInhibit {
 		a.Fact("inhibit", r.Inhibit)
 	}
@@ -164,45 +142,16 @@ func awakeText(n *task.NodeView) string {
 	if n.Load == nil || !answers(n) {
 		return ""
 	}
-	text := n.Load.Awake
-	if text == "" {
-		text = "may sleep: nothing runs"
-	}
+	text := cmp.Or(n.Load.Awake, "may sleep: nothing runs")
 	if n.Load.Battery {
 		text += "; on battery now"
 	}
 	return text
 }
 
-// targetNode returns the machine that was named, or this one with --self.
-func targetNode(ctx context.Context, c *command.Call) (*reach.Client, string, error) {
-	self := c.Flags.Bool("self")
-	switch {
-	case self && len(c.Args) > 0:
-		return nil, "", c.Usage("--self and %q exclude each other.", c.Args[0])
-	case !self && len(c.Args) == 0:
-		return nil, "", c.Usage("NODE is missing, or --self for this machine. Usage: %s", command.UsageLine(c.Command, c.Path))
-	case !self:
-		cl, err := c.Reach.Ask(ctx)
-		return cl, c.Args[0], err
-	}
-	cl, v, err := c.Reach.ConnectHere(ctx)
-	if err != nil {
-		return nil, "", err
-	}
-	return cl, string(v.Self), nil
-}
-
 func runNodeDrain(ctx context.Context, c *command.Call) error {
-	cl, ref, err := targetNode(ctx, c)
-	if err != nil {
-		return err
-	}
 	deadline := c.Flags.Duration("deadline")
-	if deadline < 0 {
-		return c.Usage("--deadline %s is negative.", deadline)
-	}
-	n, err := nodes.Post(ctx, cl, ref, "drain", transport.DrainBody{DeadlineSeconds: deadline.Seconds(), Reason: c.Flags.String("reason")})
+	n, err := actOnNode(ctx, c, "drain", transport.DrainBody{DeadlineSeconds: deadline.Seconds(), Reason: c.Flags.String("reason")})
 	if err != nil {
 		return err
 	}
@@ -212,14 +161,14 @@ func runNodeDrain(ctx context.Context, c *command.Call) error {
 			c.Screen.Say("waiting for %s on %s …", task.Count(n.Running, "shard"), n.Name)
 			said = n.Running
 		}
-		if reach.Wait(ctx, c.Clock, time.Second) != nil {
+		if !bell.Sleep(ctx, c.Clock, time.Second) {
 			return context.Cause(ctx)
 		}
-		if err := cl.Get(ctx, nodes.PathOf(ref), nil, n); err != nil && exit.Code(err) != exit.Unreachable {
+		if err := c.API.Get(ctx, nodes.PathOf(string(n.ID)), nil, n); err != nil && exit.Code(err) != exit.Unreachable {
 			return err
 		}
 	}
-	return c.Screen.Done(n, []string{n.Name}, "%s gets no new work; %s. Undo: lanjobs node resume %s", n.Name, drainText(n, deadline), n.Name)
+	return nodes.Done(c, n, "%s gets no new work; %s. Undo: lanjobs node resume %s", n.Name, drainText(n, deadline), n.Name)
 }
 
 func drainText(n *task.NodeView, deadline time.Duration) string {
@@ -233,19 +182,15 @@ func drainText(n *task.NodeView, deadline time.Duration) string {
 }
 
 func runNodeResume(ctx context.Context, c *command.Call) error {
-	cl, ref, err := targetNode(ctx, c)
+	n, err := actOnNode(ctx, c, "resume", struct{}{})
 	if err != nil {
 		return err
 	}
-	n, err := nodes.Post(ctx, cl, ref, "resume", struct{}{})
-	if err != nil {
-		return err
-	}
-	return c.Screen.Done(n, []string{n.Name}, "%s%s", n.Name, atWork(n))
+	return nodes.Done(c, n, "%s%s", n.Name, resumeText(n))
 }
 
-// atWork says whether a machine takes work again, or what still prevents it.
-func atWork(n *task.NodeView) string {
+// resumeText says whether a machine takes work again, or what still prevents it.
+func resumeText(n *task.NodeView) string {
 	switch n.State {
 	case "draining":
 		return " is still draining: lanjobs node resume " + n.Name
@@ -268,13 +213,13 @@ func runNodeDemote(ctx context.Context, c *command.Call) error {
 	return setRole(ctx, c, "worker", "%s loses its vote, if it has one and others can do without (now: %s). It still runs jobs.")
 }
 
-// setRole decides whether a machine may vote. text gets its name and its current role.
+// setRole sets whether a machine may vote. text is the format of the message, which receives the machine's name and current role.
 func setRole(ctx context.Context, c *command.Call, role, text string) error {
 	n, err := actOnNode(ctx, c, "role", transport.RoleBody{Role: role})
 	if err != nil {
 		return err
 	}
-	return c.Screen.Done(n, []string{n.Name}, text, n.Name, n.Role)
+	return nodes.Done(c, n, text, n.Name, n.Role)
 }
 
 func runNodeClear(ctx context.Context, c *command.Call) error {
@@ -282,16 +227,24 @@ func runNodeClear(ctx context.Context, c *command.Call) error {
 	if err != nil {
 		return err
 	}
-	return c.Screen.Done(n, []string{n.Name}, "%s%s. Its crashes are forgotten; what it ran then: lanjobs events --node %s", n.Name, atWork(n), n.Name)
+	return nodes.Done(c, n, "%s%s. Its crashes are forgotten; what it ran then: lanjobs events --node %s", n.Name, resumeText(n), n.Name)
 }
 
-// actOnNode requests an action on the machine that was named.
+// actOnNode requests an action on the named machine, or with --self on this machine.
 func actOnNode(ctx context.Context, c *command.Call, act string, body any) (*task.NodeView, error) {
-	cl, err := c.Reach.Ask(ctx)
+	switch self := c.Flags.Bool("self"); {
+	case self && len(c.Args) > 0:
+		return nil, c.Usage("--self and %q exclude each other.", c.Args[0])
+	case !self && len(c.Args) == 0:
+		return nil, c.Usage("NODE is missing, or --self for this machine. Usage: %s", command.UsageLine(c.Command, c.Path))
+	case !self:
+		return nodes.Post(ctx, c, c.Args[0], act, body)
+	}
+	v, err := c.UseLocalNode(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return nodes.Post(ctx, cl, c.Args[0], act, body)
+	return nodes.Post(ctx, c, string(v.Self), act, body)
 }
 
 func runNodeLabel(ctx context.Context, c *command.Call) error {
@@ -314,11 +267,11 @@ func runNodeLabel(ctx context.Context, c *command.Call) error {
 	if err != nil {
 		return err
 	}
-	return c.Screen.Done(n, []string{n.Name}, "%s: %s", n.Name, cmp.Or(screen.LabelText(n.Labels), "no labels"))
+	return nodes.Done(c, n, "%s: %s", n.Name, cmp.Or(screen.LabelText(n.Labels), "no labels"))
 }
 
-func runNodeRm(ctx context.Context, c *command.Call, cl *reach.Client) error {
-	n, err := nodes.Get(ctx, cl, c.Args[0])
+func runNodeRm(ctx context.Context, c *command.Call) error {
+	n, err := nodes.Get(ctx, c, c.Args[0])
 	if err != nil {
 		return err
 	}
@@ -333,15 +286,15 @@ func runNodeRm(ctx context.Context, c *command.Call, cl *reach.Client) error {
 	if c.Flags.Bool("force") {
 		q = url.Values{"force": {"1"}}
 	}
-	if err := cl.Delete(ctx, nodes.PathOf(string(n.ID)), q, nil); err != nil {
+	if err := c.API.Delete(ctx, nodes.PathOf(string(n.ID)), q, nil); err != nil {
 		return err
 	}
 	return c.Screen.Done(nil, nil, "%s is removed", n.Name)
 }
 
-func runNodeWake(ctx context.Context, c *command.Call, cl *reach.Client) error {
+func runNodeWake(ctx context.Context, c *command.Call) error {
 	v := &transport.WakeView{}
-	if err := cl.Post(ctx, nodes.PathOf(c.Args[0], "wake"), struct{}{}, v); err != nil {
+	if err := c.API.Post(ctx, nodes.PathOf(c.Args[0], "wake"), struct{}{}, v); err != nil {
 		return err
 	}
 	if c.Screen.ForPrograms() {

@@ -10,16 +10,21 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"net/netip"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strconv"
 	"time"
 
+	"rsc.io/qr"
+
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/reach"
+	"lanjobs/cli/screen"
 	"lanjobs/node/web"
+	"lanjobs/task"
 	"lanjobs/transport"
 )
 
@@ -34,7 +39,7 @@ cluster from then on, without this command. "lanjobs client ls" lists it, and "l
 		Flags: []command.Flag{
 			{Name: "print", Value: false, Usage: "print the link instead of opening the default browser"},
 			{Name: "phone", Value: false, Usage: "let a phone or wall display in, by a QR code"},
-			{Name: "role", Usage: "`ROLE` of the phone: viewer, operator (default viewer)"},
+			{Name: "role", Choices: []string{"viewer", "operator"}, Usage: "`ROLE` of the phone: viewer, operator (default viewer)"},
 		},
 		Run: runUI,
 	}
@@ -44,7 +49,7 @@ cluster from then on, without this command. "lanjobs client ls" lists it, and "l
 const firstUIPort, lastUIPort = 7421, 7430
 
 func runUI(ctx context.Context, c *command.Call) error {
-	_, status, err := c.Reach.Connect(ctx)
+	status, err := c.Status(ctx)
 	if err != nil {
 		return err
 	}
@@ -52,7 +57,7 @@ func runUI(ctx context.Context, c *command.Call) error {
 		return showPhoneCode(ctx, c, status)
 	}
 	var who transport.WhoView
-	if err := c.Reach.Client().Get(ctx, "/v1/whoami", nil, &who); err != nil {
+	if err := c.API.Get(ctx, "/v1/whoami", nil, &who); err != nil {
 		return err
 	}
 	key, err := uiKey(c.Machine.ConfigDir)
@@ -78,16 +83,16 @@ func runUI(ctx context.Context, c *command.Call) error {
 
 func serveUI(ctx context.Context, c *command.Call, l net.Listener, door *web.Door) error {
 	log := slog.New(slog.NewTextHandler(c.Screen.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
-	site := web.New(web.Config{API: c.Reach.Route(), Clock: c.Clock, Log: log})
+	site := web.New(web.Config{API: c.Reach, Clock: c.Clock, Log: log})
 	server := &http.Server{Handler: door.Guard(site), ConnContext: door.ConnContext, ReadHeaderTimeout: 10 * time.Second, ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelWarn)}
 	defer context.AfterFunc(ctx, func() { _ = server.Close() })()
 	if err := server.Serve(l); !errors.Is(err, http.ErrServerClosed) {
 		return err
 	}
-	return nil // Ctrl-C is how it ends
+	return nil // Ctrl-C is the normal way to close the dashboard
 }
 
-// openDashboard opens a link in the browser, or shows it where there is none.
+// openDashboard opens the dashboard in the browser. If there is no browser, it prints the link.
 func openDashboard(ctx context.Context, c *command.Call, name, link string, port int, how string) {
 	getenv := c.Machine.Getenv
 	remote := getenv("SSH_CONNECTION") != ""
@@ -131,7 +136,7 @@ func uiKey(configDir func() (string, error)) ([]byte, error) {
 	}
 	f, err := os.OpenFile(file, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
 	if errors.Is(err, fs.ErrExist) {
-		return os.ReadFile(file) // another command was faster
+		return os.ReadFile(file) // another process has just created the key
 	}
 	if err != nil {
 		return nil, err
@@ -139,4 +144,59 @@ func uiKey(configDir func() (string, error)) ([]byte, error) {
 	key = []byte(rand.Text())
 	_, err = f.Write(key)
 	return key, errors.Join(err, f.Close())
+}
+
+// phoneTTL is how many seconds a person has to scan the code.
+const phoneTTL = 600
+
+// showPhoneCode shows a QR code that lets one browser use the dashboard on the cluster port.
+func showPhoneCode(ctx context.Context, c *command.Call, status *task.ClusterView) error {
+	role := cmp.Or(c.Flags.String("role"), "viewer")
+	addr := phoneAddr(status)
+	if addr == "" {
+		return &exit.Error{Code: exit.Bad, Detail: "this machine has no address on a network where a phone could find it.", Hint: "Create a cluster: lanjobs init"}
+	}
+	token := &transport.TokenView{}
+	if err := c.API.Post(ctx, "/v1/tokens", transport.TokenBody{Role: role, TTLSeconds: phoneTTL, Uses: 1}, token); err != nil {
+		return err
+	}
+	link := "https://" + addr + "/in#" + token.Token
+	code, err := qr.Encode(link, qr.L)
+	if err != nil {
+		return err
+	}
+	err = c.Screen.Print(append(drawQR(c.Screen.Out(), code), link)...)
+	c.Screen.Say("Scan this with the phone within 10 minutes. It becomes %s of %s. Its browser warns that it does not know the certificate: continue anyway.", role, reach.ClusterName(status.Name))
+	return err
+}
+
+const blackOnWhite screen.Style = "30;107"
+
+// phoneAddr returns an address at which a phone can reach the responding member. It prefers IPv4, which gives a smaller QR code.
+func phoneAddr(status *task.ClusterView) (best string) {
+	for _, text := range reach.Self(status).Addresses {
+		a, err := netip.ParseAddrPort(text)
+		if err != nil || a.Addr().IsLoopback() || a.Addr().IsLinkLocalUnicast() {
+			continue
+		}
+		if a.Addr().Is4() {
+			return text
+		}
+		best = cmp.Or(best, text)
+	}
+	return best
+}
+
+// drawQR returns a QR code as lines of text, with the white border that scanners need. Each character shows two pixels.
+func drawQR(out *screen.Stream, code *qr.Code) (lines []string) {
+	const border = 2
+	blocks := map[[2]bool]string{{true, true}: "█", {true, false}: "▀", {false, true}: "▄", {false, false}: " "}
+	for y := -border; y < code.Size+border; y += 2 {
+		line := ""
+		for x := -border; x < code.Size+border; x++ {
+			line += blocks[[2]bool{code.Black(x, y), code.Black(x, y+1)}]
+		}
+		lines = append(lines, out.Paint(blackOnWhite, line))
+	}
+	return lines
 }

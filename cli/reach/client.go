@@ -10,19 +10,21 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"sync"
 	"sync/atomic"
 	"time"
 
 	"lanjobs/cli/exit"
 	"lanjobs/task"
+	"lanjobs/task/bell"
 	"lanjobs/task/duration"
 	"lanjobs/transport"
 )
 
 const (
-	writePatience = 30 * time.Second // how long a write is repeated while the cluster has no leader
-	readPatience  = 5 * time.Second  // how long a read is repeated while the cluster has no leader
-	TryTimeout    = 10 * time.Second // of one try; then another member may lead
+	writeTimeout  = 30 * time.Second // how long a write is repeated while the cluster has no leader
+	readTimeout   = 5 * time.Second  // how long a read is repeated while the cluster has no leader
+	TryTimeout    = 10 * time.Second // the timeout of a single try; the next try may reach a new leader
 	slowAfter     = 100 * time.Millisecond
 	maxReplyBytes = 256 << 20
 )
@@ -31,80 +33,61 @@ const (
 type Client struct {
 	Conn    http.RoundTripper
 	Clock   task.Clock
-	Target  func() string     // names the node or cluster in messages; nil = the node here
-	Slow    func(string)      // is called once if an answer is slow; nil = not at all
-	explain func(error) error // adds what a person can do if no node answers; nil = errors stay as they are
-	Known   atomic.Bool       // the node has answered before, so it probably comes back if it is silent now
-	told    atomic.Bool       // slow was called
+	Target  func() string     // names the destination in messages; nil means the local node
+	Slow    func(string)      // if not nil, prints a notice the first time that a response is slow
+	explain func(error) error // if not nil, adds advice for the user to connection errors
+	Known   atomic.Bool       // the node has responded before, so connection errors are retried
+	told    atomic.Bool       // the notice about a slow response was already printed
 }
 
+// Request is a request to the HTTP API.
 type Request struct {
 	Method string
 	Path   string
 	Query  url.Values
-	Kind   string // content type of the body, application/json by default
-	Body   []byte
-	id     string         // request id of a write
-	Raw    *transport.Raw // instead of Body, for Do
+	Body   any    // sent as JSON, unless it is a transport.Typed or a *transport.Raw
+	id     string // the request id, which makes it safe to retry a write
 
-	Limit    time.Duration // timeout of one try; TryTimeout by default
-	Patience time.Duration // for all tries together; readPatience or writePatience by default
+	Limit   time.Duration // timeout of one try; TryTimeout by default
+	Timeout time.Duration // timeout of all tries together; readTimeout or writeTimeout by default
 }
 
-// Get reads a view.
+// Get sends a GET request with retries and decodes the JSON response into reply.
 func (c *Client) Get(ctx context.Context, path string, query url.Values, reply any) error {
 	return c.Read(ctx, Request{Method: http.MethodGet, Path: path, Query: query}, reply)
 }
 
-// Read sends a request that changes nothing.
+// Read sends a read-only request, with retries.
 func (c *Client) Read(ctx context.Context, r Request, reply any) error {
-	return c.repeat(ctx, cmp.Or(r.Patience, readPatience), r, reply)
+	return c.retry(ctx, cmp.Or(r.Timeout, readTimeout), r, reply)
 }
 
-// Write changes something. All tries carry the same request id, so that the change happens once.
+// Write sends a request that changes the cluster, with retries. All tries carry the same request id, so the change is applied only once.
 func (c *Client) Write(ctx context.Context, r Request, reply any) error {
 	r.id = rand.Text()
-	return c.repeat(ctx, cmp.Or(r.Patience, writePatience), r, reply)
+	return c.retry(ctx, cmp.Or(r.Timeout, writeTimeout), r, reply)
 }
 
 func (c *Client) Post(ctx context.Context, path string, body, reply any) error {
-	return c.send(ctx, http.MethodPost, path, body, reply)
-}
-
-// Patch sends a JSON body with what is to change.
-func (c *Client) Patch(ctx context.Context, path string, body, reply any) error {
-	return c.send(ctx, http.MethodPatch, path, body, reply)
-}
-
-// Put sends a JSON body with the desired state of a resource.
-func (c *Client) Put(ctx context.Context, path string, body, reply any) error {
-	return c.send(ctx, http.MethodPut, path, body, reply)
-}
-
-func (c *Client) send(ctx context.Context, method, path string, body, reply any) error {
-	text, err := json.Marshal(body)
-	if err != nil {
-		return err
-	}
-	return c.Write(ctx, Request{Method: method, Path: path, Body: text}, reply)
+	return c.Write(ctx, Request{Method: http.MethodPost, Path: path, Body: body}, reply)
 }
 
 func (c *Client) Delete(ctx context.Context, path string, query url.Values, reply any) error {
 	return c.Write(ctx, Request{Method: http.MethodDelete, Path: path, Query: query}, reply)
 }
 
-// repeat sends a request again while that may help: the cluster has no leader, or a node that has answered before does not.
-func (c *Client) repeat(ctx context.Context, patience time.Duration, r Request, reply any) error {
+// retry sends a request and retries it with backoff, as long as the error is temporary and the timeout has not expired.
+func (c *Client) retry(ctx context.Context, timeout time.Duration, r Request, reply any) error {
 	start, pause := c.Clock.Awake(), 100*time.Millisecond
 	for {
 		err := c.once(ctx, r, reply)
-		left := patience - (c.Clock.Awake() - start)
-		if err == nil || ctx.Err() != nil || !c.Passing(err) || left <= 0 {
+		left := timeout - (c.Clock.Awake() - start)
+		if err == nil || ctx.Err() != nil || !c.Retryable(err) || left <= 0 {
 			return c.Explained(err)
 		}
 		c.tell("no leader answers; trying again for " + duration.Long(left.Seconds()) + " …")
-		if Wait(ctx, c.Clock, min(pause, left)) != nil {
-			return c.Explained(err) // the error says more than the end of ctx
+		if !bell.Sleep(ctx, c.Clock, min(pause, left)) {
+			return c.Explained(err) // the request's error is more useful than the context's
 		}
 		pause = min(pause*2, time.Second)
 	}
@@ -115,13 +98,18 @@ func (c *Client) Try(ctx context.Context, r Request, reply any) error {
 	return c.Explained(c.once(ctx, r, reply))
 }
 
-// Status asks for the cluster's state once. It returns nil without an answer.
+// Status requests the state of the cluster, without retries. It returns nil if the request fails.
 func (c *Client) Status(ctx context.Context) *task.ClusterView {
 	v := &task.ClusterView{}
-	if c.once(ctx, Request{Method: http.MethodGet, Path: "/v1/status"}, v) != nil {
+	if c.Probe(ctx, "/v1/status", v) != nil {
 		return nil
 	}
 	return v
+}
+
+// Probe sends a GET request without retries.
+func (c *Client) Probe(ctx context.Context, path string, reply any) error {
+	return c.Try(ctx, Request{Method: http.MethodGet, Path: path}, reply)
 }
 
 func (c *Client) Explained(err error) error {
@@ -131,8 +119,8 @@ func (c *Client) Explained(err error) error {
 	return c.explain(err)
 }
 
-// Passing reports whether a request that failed like this may succeed a little later.
-func (c *Client) Passing(err error) bool {
+// Retryable reports whether a request that failed with err may succeed later.
+func (c *Client) Retryable(err error) bool {
 	if errors.Is(err, transport.ErrNoNode) || errors.Is(err, ErrBroken) {
 		return c.Known.Load()
 	}
@@ -157,14 +145,14 @@ func (c *Client) once(ctx context.Context, r Request, reply any) error {
 	return err
 }
 
-// Open sends a request once and leaves the body to the caller, who must close it: logs and streams of events.
+// Open sends a GET request for a stream, such as a log. It does not retry. The caller must close the response body.
 func (c *Client) Open(ctx context.Context, path string, query url.Values) (*http.Response, error) {
 	return c.Do(ctx, Request{Method: http.MethodGet, Path: path, Query: query})
 }
 
-// Bytes reads an answer that is not JSON.
-func (c *Client) Bytes(ctx context.Context, path string, patience time.Duration) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+// Bytes sends a GET request and returns the raw response body.
+func (c *Client) Bytes(ctx context.Context, path string, timeout time.Duration) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	resp, err := c.Open(ctx, path, nil)
 	if err != nil {
@@ -181,22 +169,16 @@ func (c *Client) Bytes(ctx context.Context, path string, patience time.Duration)
 // ErrBroken is returned if the connection broke before the answer was complete.
 var ErrBroken = errors.New("the connection broke")
 
-// Do is Open for any request.
+// Do sends a request once. The caller must close the response body.
 func (c *Client) Do(ctx context.Context, r Request) (*http.Response, error) {
-	path := r.Path // its parts are escaped already
+	path := r.Path // the path is already escaped
 	if q := r.Query.Encode(); q != "" {
 		path += "?" + q
 	}
-	var body any
-	if len(r.Body) > 0 {
-		body = transport.Typed{Type: cmp.Or(r.Kind, "application/json"), Text: r.Body}
-	} else if r.Raw != nil {
-		body = r.Raw
-	}
-	resp, err := transport.NewAPIClient(c.Conn).Open(ctx, r.Method, path, task.RequestID(r.id), body)
+	resp, err := transport.NewAPIClient(c.Conn).Open(ctx, r.Method, path, task.RequestID(r.id), r.Body)
 	_, answered := errors.AsType[*task.Problem](err)
-	if unclear, ok := errors.AsType[*exit.Error](err); ok { // the person has several logins: nothing was sent
-		return nil, unclear
+	if e, ok := errors.AsType[*exit.Error](err); ok { // no node or login could be chosen, so nothing was sent
+		return nil, e
 	}
 	switch {
 	case err == nil, answered:
@@ -215,41 +197,27 @@ func (c *Client) name() string {
 	return c.Target()
 }
 
-// watchSlow tells the person if an answer takes longer than people expect, until stop is called.
+// watchSlow prints a notice if a response is slow. The caller calls stop when the response has arrived.
 func (c *Client) watchSlow() (stop func()) {
 	if c.Slow == nil || c.told.Load() {
 		return func() {}
 	}
-	t, over, done := c.Clock.NewTimer(slowAfter), make(chan struct{}), make(chan struct{})
-	go func() {
-		defer close(done)
-		select {
-		case <-t.C():
-			c.tell(c.whySlow(over))
-		case <-over:
+	return Background(context.Background(), func(ctx context.Context) {
+		if bell.Sleep(ctx, c.Clock, slowAfter) {
+			c.tell(c.whySlow(ctx))
 		}
-	}()
-	return func() { t.Stop(); close(over); <-done }
+	})
 }
 
-// whySlow asks the node, which may know that the cluster has no leader and which machine is missing.
-func (c *Client) whySlow(over <-chan struct{}) string {
-	ctx, cancel := context.WithTimeout(context.Background(), 3*slowAfter)
-	defer cancel()
-	go func() {
-		select {
-		case <-over:
-			cancel()
-		case <-ctx.Done():
-		}
-	}()
+// whySlow returns the notice for a slow request. It asks the node, which may know that the cluster has no leader.
+func (c *Client) whySlow(ctx context.Context) string {
 	var v task.ClusterView
-	resp, err := c.Do(ctx, Request{Method: http.MethodGet, Path: "/v1/status", Query: url.Values{"consistency": {"stale"}}})
-	if err == nil {
-		defer resp.Body.Close()
-		err = decodeReply(resp.Body, &v)
+	quiet := &Client{Conn: c.Conn, Clock: c.Clock}
+	r := Request{Method: http.MethodGet, Path: "/v1/status", Query: url.Values{"consistency": {"stale"}}, Limit: 3 * slowAfter}
+	if quiet.Try(ctx, r, &v) == nil {
+		c.Known.Store(true)
 	}
-	if err != nil || v.Health != "no_leader" {
+	if v.Health != "no_leader" {
 		return "contacting " + c.name() + " …"
 	}
 	return v.Sentence + "; trying again …"
@@ -261,7 +229,7 @@ func (c *Client) tell(text string) {
 	}
 }
 
-// ReplyReader reads an answer that is not one JSON value.
+// ReplyReader decodes a response that consists of several JSON values.
 type ReplyReader func(*json.Decoder) error
 
 func decodeReply(body io.Reader, reply any) error {
@@ -280,30 +248,25 @@ func decodeReply(body io.Reader, reply any) error {
 	return nil
 }
 
-// Wait waits for a time, or until the context ends.
-func Wait(ctx context.Context, clock task.Clock, d time.Duration) error {
-	t := clock.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C():
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}
-
-// Poll calls ask again and again until it reports that it is done or fails. It returns late if that takes longer than patience, and the cause
-// of ctx if that ends.
-func Poll(ctx context.Context, clock task.Clock, every, patience time.Duration, late error, ask func() (done bool, err error)) error {
+// Poll calls ask at intervals until ask returns true or an error. It returns late after the timeout, and the context's cause if ctx ends.
+func Poll(ctx context.Context, clock task.Clock, every, timeout time.Duration, late error, ask func() (done bool, err error)) error {
 	for start := clock.Awake(); ; {
 		if done, err := ask(); done || err != nil {
 			return err
 		}
-		if clock.Awake()-start > patience {
+		if clock.Awake()-start > timeout {
 			return late
 		}
-		if Wait(ctx, clock, every) != nil {
+		if !bell.Sleep(ctx, clock, every) {
 			return context.Cause(ctx)
 		}
 	}
+}
+
+// Background calls run in a new goroutine. stop cancels the goroutine's context and waits until run returns.
+func Background(ctx context.Context, run func(context.Context)) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	running.Go(func() { run(ctx) })
+	return func() { cancel(); running.Wait() }
 }

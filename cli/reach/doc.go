@@ -1,9 +1,9 @@
-// Package reach finds the node or cluster that a command is about, and sends requests to it.
+// Package reach connects a command to a node or cluster and sends its API requests.
 //
-// It owns the choice between the node of this machine and a login, the files of logins, and the retries while a cluster elects a leader. It
-// must not know commands, nor start a node.
+// It chooses between the local node and a saved login, stores the logins, and retries requests. It never starts a node. It handles failures as
+// follows:
 //
-//	no node here      the request fails with ErrNoNode, and with what a person can do about it
-//	no leader         a write is repeated with its request id for 30 s, a read for 5 s
-//	node goes away    the same; a login never takes the place of a node that has answered
+//	no local node     the request fails with ErrNoNode and advice for the user
+//	no leader         a write is retried with the same request id for 30 s, a read for 5 s
+//	the node stops    the request is retried in the same way, and never switches to a login
 package reach

@@ -1,6 +1,7 @@
 package reach
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -9,16 +10,16 @@ import (
 	"os/user"
 	"path"
 	"path/filepath"
-	"slices"
 	"strconv"
 
 	"lanjobs/cli/exit"
+	"lanjobs/cli/screen"
 	"lanjobs/task/names"
 	"lanjobs/transport/identity"
 )
 
-// LoginsOf opens the logins of another user, below that user's home folder.
-func LoginsOf(u *user.User, goos string) (*loginBook, error) {
+// LoginsOf returns the logins of another user, which are stored in that user's home folder.
+func LoginsOf(u *user.User, goos string) (*Logins, error) {
 	uid, err1 := strconv.Atoi(u.Uid)
 	gid, err2 := strconv.Atoi(u.Gid)
 	if err := errors.Join(err1, err2); err != nil {
@@ -36,69 +37,38 @@ func LoginsOf(u *user.User, goos string) (*loginBook, error) {
 	if goos == "darwin" {
 		settings = "Library/Application Support"
 	}
-	dir := path.Join(settings, loginsIn)
-	return &loginBook{root: root, dir: dir, at: filepath.Join(u.HomeDir, filepath.FromSlash(dir)), uid: uid, gid: gid}, nil
+	return &Logins{base: u.HomeDir, dir: path.Join(settings, loginsDir), uid: uid, gid: gid}, root.Close()
 }
 
-// loginBook holds the logins of one person on this machine: a folder for each cluster, with a key that only that person can read. With
-// login --grant that is another person than the caller, and the caller is root. So new files belong to that person, and no link leads out
-// of that person's home folder.
-type loginBook struct {
-	root     *os.Root
-	dir      string // the folder of the logins within root, with slashes
-	at       string // dir as an absolute path
-	uid, gid int    // the owner of new files; -1 = the caller
+// Logins stores the logins of one user: a folder for each cluster, with a key that only this user can read. With login --grant, root writes
+// for another user. So new files are given to that user, and writes never follow a link out of the base folder.
+type Logins struct {
+	base     string // the user's home or configuration folder; empty if the user has none
+	dir      string // the folder of the logins, relative to base
+	uid, gid int    // the owner of new files; -1 means the calling user
 }
 
-// loginsIn is the folder of the logins in a person's folder of settings.
-const loginsIn = "lanjobs/logins"
-
-// openLogins opens the logins in a folder of settings. It returns nil if there is no such folder, unless create is set.
-func openLogins(configDir string, create bool) (*loginBook, error) {
-	if create {
-		if err := os.MkdirAll(configDir, 0o700); err != nil {
-			return nil, err
-		}
-	}
-	root, err := os.OpenRoot(configDir)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	return &loginBook{root: root, dir: loginsIn, at: filepath.Join(configDir, filepath.FromSlash(loginsIn)), uid: -1, gid: -1}, nil
+// Logins returns the logins of the calling user.
+func (r *Reach) Logins() *Logins {
+	base, _ := r.Machine.ConfigDir() // a user without a home folder has no logins
+	return &Logins{base: base, dir: loginsDir, uid: -1, gid: -1}
 }
 
-func (b *loginBook) Close() { _ = b.root.Close() }
+// loginsDir is the folder of the logins, relative to a user's configuration folder.
+const loginsDir = "lanjobs/logins"
 
-// Names returns the names of the logins, as --cluster takes them.
-func (b *loginBook) Names() []string {
-	f, err := b.root.Open(b.dir)
-	if err != nil {
-		return nil
-	}
-	defer f.Close()
-	entries, err := f.ReadDir(-1)
-	if err != nil {
-		return nil
-	}
-	var out []string
-	for _, e := range entries {
-		if _, err := b.root.Stat(path.Join(b.dir, e.Name(), identity.AccessFile)); err == nil {
-			out = append(out, e.Name())
-		}
-	}
-	slices.Sort(out)
-	return out
+// Names returns the sorted names of the logins, which are the values for --cluster.
+func (b *Logins) Names() []string {
+	files, _ := fs.Glob(os.DirFS(b.base), path.Join(b.dir, "*", identity.AccessFile))
+	return screen.Map(files, func(file string) string { return path.Base(path.Dir(file)) })
 }
 
 // Folder returns the path of a login.
-func (b *loginBook) Folder(name string) string { return filepath.Join(b.at, name) }
+func (b *Logins) Folder(name string) string { return filepath.Join(b.base, b.dir, name) }
 
-// ClusterOf returns the id of the cluster that a login is for, "" if there is no such login.
-func (b *loginBook) ClusterOf(name string) string {
-	text, err := b.root.ReadFile(path.Join(b.dir, name, identity.AccessFile))
+// clusterOf returns the id of the cluster that a login is for, "" if there is no such login.
+func (b *Logins) clusterOf(root *os.Root, name string) string {
+	text, err := root.ReadFile(path.Join(b.dir, name, identity.AccessFile))
 	if err != nil {
 		return ""
 	}
@@ -110,14 +80,22 @@ func (b *loginBook) ClusterOf(name string) string {
 }
 
 // Keep saves a login under a name, and returns the name. If another cluster has that name already, a number is added to it.
-func (b *loginBook) Keep(a *identity.Access, name string) (string, error) {
-	if name == "" || name != names.Clean(name) { // it comes from the cluster and becomes a path
-		return name, fmt.Errorf("keep the login: %q is no name of a cluster", name)
+func (b *Logins) Keep(a *identity.Access, name string) (string, error) {
+	if name == "" || name != names.Clean(name) { // the name comes from the cluster and becomes part of a path
+		return name, fmt.Errorf("%q is not a valid cluster name", name)
 	}
-	for n, base := 2, name; ; n++ {
-		if have := b.ClusterOf(name); have == "" || have == a.ClusterID {
-			break
-		}
+	if b.base == "" {
+		return name, errors.New("this user has no configuration folder")
+	}
+	if err := os.MkdirAll(b.base, 0o700); err != nil {
+		return name, err
+	}
+	root, err := os.OpenRoot(b.base)
+	if err != nil {
+		return name, err
+	}
+	defer root.Close()
+	for n, base := 2, name; cmp.Or(b.clusterOf(root, name), a.ClusterID) != a.ClusterID; n++ {
 		name = fmt.Sprintf("%s-%d", base, n)
 	}
 	names, texts, err := a.Text()
@@ -125,41 +103,37 @@ func (b *loginBook) Keep(a *identity.Access, name string) (string, error) {
 		return name, err
 	}
 	dir := path.Join(b.dir, name)
-	if err := b.mkdir(dir); err != nil {
-		return name, fmt.Errorf("keep the login: %w", err)
+	err = b.mkdir(root, dir)
+	for i := 0; i < len(names) && err == nil; i++ {
+		err = b.write(root, path.Join(dir, names[i]), texts[i])
 	}
-	for i := range names {
-		if err := b.write(path.Join(dir, names[i]), texts[i]); err != nil {
-			return name, fmt.Errorf("keep the login: %w", err)
-		}
-	}
-	return name, nil
+	return name, err
 }
 
-func (b *loginBook) mkdir(dir string) error {
+func (b *Logins) mkdir(root *os.Root, dir string) error {
 	if dir == "." {
 		return nil
 	}
-	if err := b.mkdir(path.Dir(dir)); err != nil {
+	if err := b.mkdir(root, path.Dir(dir)); err != nil {
 		return err
 	}
-	err := b.root.Mkdir(dir, 0o700)
+	err := root.Mkdir(dir, 0o700)
 	if errors.Is(err, fs.ErrExist) {
 		return nil
 	}
 	if err == nil && b.uid >= 0 {
-		err = b.root.Lchown(dir, b.uid, b.gid)
+		err = root.Lchown(dir, b.uid, b.gid)
 	}
 	return err
 }
 
-// write replaces a file in one step. Only its owner may read it.
-func (b *loginBook) write(name string, text []byte) error {
+// write replaces a file atomically. Only its owner may read the new file.
+func (b *Logins) write(root *os.Root, name string, text []byte) error {
 	next := name + ".new"
-	if err := b.root.Remove(next); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := root.Remove(next); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	f, err := b.root.OpenFile(next, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
+	f, err := root.OpenFile(next, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
 	if err != nil {
 		return err
 	}
@@ -169,20 +143,19 @@ func (b *loginBook) write(name string, text []byte) error {
 	if err == nil {
 		_, err = f.Write(text)
 	}
-	if err == nil {
-		err = f.Sync()
+	if err := cmp.Or(err, f.Sync(), f.Close()); err != nil {
+		return err
 	}
-	if closed := f.Close(); err == nil {
-		err = closed
-	}
-	if err == nil {
-		err = b.root.Rename(next, name)
-	}
-	return err
+	return root.Rename(next, name)
 }
 
-// Forget deletes a login, its key first.
-func (b *loginBook) Forget(name string) error {
+// Forget deletes a saved login. It deletes the private key first.
+func (b *Logins) Forget(name string) error {
+	root, err := os.OpenRoot(b.base)
+	if err != nil {
+		return err
+	}
+	defer root.Close()
 	dir := path.Join(b.dir, name)
-	return errors.Join(b.root.Remove(path.Join(dir, identity.AccessFile)), b.root.RemoveAll(dir))
+	return errors.Join(root.Remove(path.Join(dir, identity.AccessFile)), root.RemoveAll(dir))
 }

@@ -1,6 +1,7 @@
 package reach
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -13,8 +14,8 @@ import (
 
 const pageSize = 1000
 
-// Pages calls do for each element of a list of any length. It returns the index of the first page.
-func Pages[T any](ctx context.Context, cl *Client, path string, q url.Values, do func(T) error) (index uint64, err error) {
+// Pages calls do for each item of a paginated list, until do returns false. It returns the ledger index of the first page.
+func Pages[T any](ctx context.Context, cl *Client, path string, q url.Values, do func(T) bool) (index uint64, err error) {
 	if q = maps.Clone(q); q == nil { // the caller may use q again
 		q = url.Values{}
 	}
@@ -24,12 +25,10 @@ func Pages[T any](ctx context.Context, cl *Client, path string, q url.Values, do
 		if err := cl.Get(ctx, path, q, &l); err != nil {
 			return index, err
 		}
-		if index == 0 {
-			index = l.Index
-		}
+		index = cmp.Or(index, l.Index)
 		for _, item := range l.Items {
-			if err := do(item); err != nil {
-				return index, err
+			if !do(item) {
+				return index, nil
 			}
 		}
 		if l.Next == "" || l.Next == q.Get("after") {
@@ -40,27 +39,19 @@ func Pages[T any](ctx context.Context, cl *Client, path string, q url.Values, do
 }
 
 // Gather fetches all pages of a list.
-func Gather[T any](ctx context.Context, cl *Client, path string, q url.Values, keep func(T) bool) (task.List[T], error) {
+func Gather[T any](ctx context.Context, cl *Client, path string) (task.List[T], error) {
 	var items []T
-	index, err := Pages(ctx, cl, path, q, func(item T) error {
-		if keep == nil || keep(item) {
-			items = append(items, item)
-		}
-		return nil
-	})
+	index, err := Pages(ctx, cl, path, nil, func(item T) bool { items = append(items, item); return true })
 	return screen.List("", index, items), err
 }
 
-const eventsLimit = 1000
-
-// Cursor is a place in the events of a cluster. An event that a node sends twice, after a change of leader or at the end of a page, is
-// delivered only once.
+// Cursor is a position in the cluster's event log. It filters out events that arrive twice, for example after a change of leader.
 type Cursor struct {
 	index uint64
 	n     int
 }
 
-// Newest returns the position after all events so far.
+// Newest returns a cursor at the current end of the event log.
 func Newest(ctx context.Context, cl *Client) (Cursor, error) {
 	var l task.List[task.Event]
 	var c Cursor
@@ -71,7 +62,7 @@ func Newest(ctx context.Context, cl *Client) (Cursor, error) {
 	return c, err
 }
 
-// Pass reports whether an event is new, and moves the cursor behind it.
+// Pass reports whether an event comes after the cursor, and if so advances the cursor.
 func (c *Cursor) Pass(e task.Event) bool {
 	if e.Index < c.index || e.Index == c.index && c.index > 0 && e.N <= c.n {
 		return false
@@ -80,7 +71,7 @@ func (c *Cursor) Pass(e task.Event) bool {
 	return true
 }
 
-// After returns the cursor as the API writes it, "" at the beginning.
+// After formats the cursor for the API's "after" parameter. It returns "" at the start of the log.
 func (c *Cursor) After() string {
 	if c.index == 0 {
 		return ""
@@ -91,7 +82,7 @@ func (c *Cursor) After() string {
 // Read calls do for every event after the cursor, page by page.
 func (c *Cursor) Read(ctx context.Context, cl *Client, q url.Values, do func(task.Event) error) error {
 	q = maps.Clone(q)
-	q.Set("limit", fmt.Sprint(eventsLimit))
+	q.Set("limit", fmt.Sprint(pageSize))
 	for {
 		if after := c.After(); after != "" {
 			q.Set("after", after)

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"syscall"
 
 	"lanjobs/cli/exit"
@@ -26,107 +27,76 @@ type Machine struct {
 	GOOS, User  string
 	Root        func() bool
 	Getenv      func(string) string
-	DataDir     func() string                       // in which this user's node keeps its data by default
-	Nodes       func() []local.Node                 // that run here, also those of other users
-	Socket      func(path string) http.RoundTripper // to the API of the node behind a socket
-	ConfigDir   func() (string, error)              // this user's folder of settings; nil = no logins
+	DataDir     func() string                       // returns this user's default data folder
+	Nodes       func() []local.Node                 // lists the running nodes of all users on this machine
+	Socket      func(path string) http.RoundTripper // connects to a node's API through its socket
+	ConfigDir   func() (string, error)              // returns this user's configuration folder
 	Access      func(*identity.Access) (http.RoundTripper, error)
 	LogIn       func(context.Context, join.LoginConfig) (*identity.Access, error)
 	LogInByCode func(context.Context, join.CodeLogin) (*identity.Access, error)
 }
 
-// Reach finds the node or cluster that a command is about: what its flags name, the node of this machine, or a login of this user.
+// Reach decides where the requests of a command go: to the local node, or to a cluster that the user has logged in to.
 type Reach struct {
 	Machine *Machine
 	Clock   task.Clock
 	Command string       // the running command, such as "lanjobs node drain"
-	Folder  string       // --data-dir
-	Cluster string       // --cluster
-	Slow    func(string) // is called once if an answer is slow; nil = not at all
-	route   *route       // of this command's requests
+	Folder  string       // the value of --data-dir
+	Cluster string       // the value of --cluster
+	Slow    func(string) // if not nil, prints a notice when a response is slow
+
+	chosen       atomic.Pointer[Login] // the destination of all requests; nil before the first response
+	membersSaved atomic.Bool           // this command has already saved the login's list of members
 }
 
-// DataDir returns the data folder of the node that the command is about.
+// DataDir returns the folder from --data-dir, or the default data folder.
 func (r *Reach) DataDir() string { return cmp.Or(r.Folder, r.Machine.DataDir()) }
 
-// askedDir returns the data folder of the node to ask. Inside a task that is the node that runs the task.
-func (r *Reach) askedDir() string {
-	if dir := r.Machine.Getenv("LANJOBS_NODE_DIR"); dir != "" && r.Folder == "" {
-		return dir
-	}
-	return r.DataDir()
-}
-
-// Client asks the node here, or the cluster of a login if no node runs here. The first request finds out.
+// Client returns a client for the local node, or for the cluster of a login. RoundTrip chooses between them.
 func (r *Reach) Client() *Client {
-	route := r.Route()
-	return r.clientBy(route, route.target)
+	return &Client{Conn: r, Clock: r.Clock, Target: r.target, Slow: r.Slow, explain: r.Explain}
 }
 
-// ClientHere asks the node here and no other.
+// ClientHere returns a client for the local node. Inside a task, that is the node that runs the task.
 func (r *Reach) ClientHere() *Client {
-	return r.clientBy(r.Machine.Socket(transport.SocketPath(r.askedDir())), nil)
+	cl := r.Prober(r.localDir())
+	cl.Slow, cl.explain = r.Slow, r.Explain
+	return cl
 }
 
-func (r *Reach) clientBy(conn http.RoundTripper, target func() string) *Client {
-	return &Client{Conn: conn, Clock: r.Clock, Target: target, Slow: r.Slow, explain: r.Explain}
+func (r *Reach) localDir() string {
+	return cmp.Or(r.Folder, r.Machine.Getenv("LANJOBS_NODE_DIR"), r.DataDir())
 }
 
-// Prober asks the node of a data folder. It explains no errors and reports no delays: it is for code that waits for a node.
+// Prober returns a client for polling the node that uses dataDir. The client prints no notices and adds no advice to errors.
 func (r *Reach) Prober(dataDir string) *Client {
 	return &Client{Conn: r.Machine.Socket(transport.SocketPath(dataDir)), Clock: r.Clock}
 }
 
-// Connect returns a client that has answered, and the status that it gave. With --cluster the node here must belong to that cluster,
-// or there must be a login of that name.
-func (r *Reach) Connect(ctx context.Context) (*Client, *task.ClusterView, error) {
-	cl, v, err := status(ctx, r.Client())
-	if err != nil {
-		return nil, nil, err
-	}
-	if r.Cluster == "" || r.Cluster == v.Name || r.route.login() != nil {
-		r.noteMembers(v)
-		return cl, v, nil
-	}
-	switch login, err := r.route.TakeLogin(r.Cluster); {
-	case err != nil:
-		return nil, nil, err
-	case login != nil:
-		return status(ctx, r.Client())
-	}
-	return nil, nil, r.otherCluster(v.Name)
-}
-
-// ConnectHere is Connect for commands about this machine. It never uses a login.
-func (r *Reach) ConnectHere(ctx context.Context) (*Client, *task.ClusterView, error) {
-	cl, v, err := status(ctx, r.ClientHere())
-	if errors.Is(err, transport.ErrNoNode) {
-		return nil, nil, r.needsNode(err)
-	}
-	if err == nil && r.Cluster != "" && r.Cluster != v.Name {
-		return nil, nil, r.otherCluster(v.Name)
-	}
-	return cl, v, err
-}
-
-// Ask is Connect for commands that do not need the status. It asks for it only to compare --cluster.
-func (r *Reach) Ask(ctx context.Context) (*Client, error) {
-	if r.Cluster == "" {
-		return r.Client(), nil
-	}
-	cl, _, err := r.Connect(ctx)
-	return cl, err
-}
-
-func status(ctx context.Context, cl *Client) (*Client, *task.ClusterView, error) {
+// Connect requests the status of the cluster through cl. If a login is used, it also saves the addresses of the members.
+func (r *Reach) Connect(ctx context.Context, cl *Client) (*task.ClusterView, error) {
 	v := &task.ClusterView{}
 	if err := cl.Get(ctx, "/v1/status", nil, v); err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	return cl, v, nil
+	r.saveMembers(v)
+	return v, nil
 }
 
-// Self returns the node that has answered, as its cluster sees it. It is empty if the cluster does not know it.
+// ConnectHere requests the status from the local node, which cl must be a client of. It fails if --cluster names another cluster.
+func (r *Reach) ConnectHere(ctx context.Context, cl *Client) (*task.ClusterView, error) {
+	v := &task.ClusterView{}
+	err := cl.Get(ctx, "/v1/status", nil, v)
+	if errors.Is(err, transport.ErrNoNode) {
+		return nil, r.needsNode(err)
+	}
+	if err == nil && r.Cluster != "" && r.Cluster != v.Name {
+		return nil, r.otherCluster(v.Name)
+	}
+	return v, err
+}
+
+// Self returns the responding node's own entry in a cluster status, or the zero value if there is none.
 func Self(v *task.ClusterView) task.NodeView {
 	for _, n := range v.Nodes {
 		if n.ID == v.Self {
@@ -136,9 +106,9 @@ func Self(v *task.ClusterView) task.NodeView {
 	return task.NodeView{}
 }
 
-// needsNode explains that a command needs a node here, to a person who only has logins.
+// needsNode improves a "no node" error for a user who has a login, by explaining that this command cannot use a login.
 func (r *Reach) needsNode(err error) error {
-	names := r.LoggedInTo()
+	names := r.Logins().Names()
 	if _, exists := NodeIn(r.DataDir()); exists || len(names) == 0 || r.OtherNode() != nil {
 		return err
 	}
@@ -147,18 +117,19 @@ func (r *Reach) needsNode(err error) error {
 }
 
 func (r *Reach) otherCluster(name string) error {
-	return &exit.Error{Code: exit.NotFound, Detail: fmt.Sprintf("the node here belongs to %s, not to %q.", ClusterName(name), r.Cluster), Hint: r.loginsHint("")}
+	return &exit.Error{Code: exit.NotFound, Detail: fmt.Sprintf("the node here belongs to %s, not to %q.", ClusterName(name), r.Cluster),
+		Hint: r.loginsHint(""), Cause: errOtherCluster}
 }
 
 // loginsHint names the logins of this user, if there are any.
 func (r *Reach) loginsHint(none string) string {
-	if names := r.LoggedInTo(); len(names) > 0 {
+	if names := r.Logins().Names(); len(names) > 0 {
 		return "You are logged in to: " + strings.Join(names, ", ")
 	}
 	return none
 }
 
-// Explain adds to an error what a person can do if no node has answered.
+// Explain adds advice for the user to an error about a missing or inaccessible node.
 func (r *Reach) Explain(err error) error {
 	if _, ok := errors.AsType[*exit.Error](err); ok {
 		return err
@@ -180,26 +151,26 @@ func (r *Reach) Explain(err error) error {
 	}
 	if _, exists := NodeIn(r.DataDir()); exists {
 		return &exit.Error{Code: exit.NoNode, Detail: transport.ErrNoNode.Error() + ", but one was: its data is in " + r.DataDir() + ".",
-			Hint: "start it again: " + r.CommandHere("lanjobs restart") + " · now and whenever this machine starts: " + r.ToKeep(), Cause: transport.ErrNoNode}
+			Hint: "start it again: " + r.WithDataDir("lanjobs restart") + " · now and whenever this machine starts: " + r.InstallCommand(), Cause: transport.ErrNoNode}
 	}
 	return err
 }
 
-// ToKeep returns the command that makes the node start with this machine.
-func (r *Reach) ToKeep() string {
+// InstallCommand returns the command line that installs the node as a service.
+func (r *Reach) InstallCommand() string {
 	if r.Machine.GOOS == "windows" {
-		return r.CommandHere("lanjobs service install") + ", as administrator"
+		return r.WithDataDir("lanjobs service install") + ", as administrator"
 	}
 	install := "sudo lanjobs service install"
-	if r.Machine.Root() && r.Machine.Getenv("SUDO_USER") != "" { // without --as it would be a service of the person who calls sudo
+	if r.Machine.Root() && r.Machine.Getenv("SUDO_USER") != "" { // without --as, the service would run as the user who called sudo
 		install += " --as root"
 	}
-	return r.CommandHere(install)
+	return r.WithDataDir(install)
 }
 
-// CommandHere adds --data-dir to a command if this one has it, so that both are about the same node. A folder from the environment needs
-// no flag, except for sudo, which drops the variable.
-func (r *Reach) CommandHere(command string) string {
+// WithDataDir adds the current --data-dir to a command that a hint suggests. It omits the flag if LANJOBS_DATA_DIR sets the folder, unless the
+// command uses sudo, which clears the environment.
+func (r *Reach) WithDataDir(command string) string {
 	if r.Folder == "" || r.Folder == r.Machine.Getenv("LANJOBS_DATA_DIR") && !strings.HasPrefix(command, "sudo ") {
 		return command
 	}
@@ -213,8 +184,8 @@ func ClusterName(name string) string {
 	return strconv.Quote(name)
 }
 
-// NodeIn reports whether a data folder belongs to a node, and the name of its cluster, "" if it is in none. A node whose identity cannot be
-// read counts: starting it shows what is wrong.
+// NodeIn reports whether a data folder contains a node, and returns the name of the node's cluster, if any. A node with a damaged identity
+// file counts as existing, so that starting it reports the damage.
 func NodeIn(dataDir string) (cluster string, exists bool) {
 	self, err := identity.Load(dataDir)
 	if err != nil {
@@ -223,8 +194,8 @@ func NodeIn(dataDir string) (cluster string, exists bool) {
 	return self.Cluster.Name, true
 }
 
-// OtherNode explains that this machine has a node, but not the one that this command has looked for: it belongs to another user, or keeps
-// its data in another folder. It returns nil if there is none, or if --data-dir says which node is meant.
+// OtherNode returns an error with advice if this machine runs a node of another user or with another data folder. It returns nil if there is
+// no such node, or if --data-dir was given.
 func (r *Reach) OtherNode() error {
 	if r.Folder != "" {
 		return nil
@@ -285,8 +256,8 @@ func (r *Reach) howToUse(n local.Node) string {
 	return fmt.Sprintf("Get your own access, once: sudo lanjobs login localhost --grant %s --data-dir %s\nOr use it as root: sudo %s", r.Machine.User, ShellWord(n.DataDir), there)
 }
 
-// NoSecondNode refuses to make a node beside one that runs on this machine, unless --data-dir asks for it: two nodes would share its
-// processors and memory without knowing of each other, and each would have jobs that the other does not show.
+// NoSecondNode returns an error if another node already runs on this machine and --data-dir was not given. Two nodes would compete for
+// processors and memory, and neither would show the other's jobs.
 func (r *Reach) NoSecondNode() error {
 	e, ok := r.OtherNode().(*exit.Error)
 	if !ok {
@@ -296,32 +267,10 @@ func (r *Reach) NoSecondNode() error {
 	return e
 }
 
-// ShellWord quotes a path for a shell if it needs that, as those of macOS do.
+// ShellWord quotes a path for a shell if it contains spaces, as the default data folder on macOS does.
 func ShellWord(path string) string {
 	if strings.Contains(path, " ") {
 		return `"` + path + `"`
 	}
 	return path
-}
-
-// Logins opens the logins of this user. It returns nil if there are none and create is false.
-func (r *Reach) Logins(create bool) (*loginBook, error) {
-	if r.Machine.ConfigDir == nil {
-		return nil, nil
-	}
-	dir, err := r.Machine.ConfigDir()
-	if err != nil {
-		return nil, nil // no home folder: no logins
-	}
-	return openLogins(dir, create)
-}
-
-// LoggedInTo returns the names of the logins of this user.
-func (r *Reach) LoggedInTo() []string {
-	book, _ := r.Logins(false)
-	if book == nil {
-		return nil
-	}
-	defer book.Close()
-	return book.Names()
 }

@@ -1,6 +1,7 @@
 package reach
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,7 +10,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
-	"sync/atomic"
 	"time"
 
 	"lanjobs/cli/exit"
@@ -19,50 +19,30 @@ import (
 	"lanjobs/transport/identity"
 )
 
-// route sends the requests of one command to the node here. If none runs here, or it belongs to somebody else, it sends them to the cluster
-// that this user has logged in to. The first request decides: if a node that has answered stops, a login does not replace it.
-type route struct {
-	reach  *Reach
-	here   http.RoundTripper
-	chosen atomic.Pointer[Login] // nil before the first answer
-}
-
-// Login is the login that a command uses. Without Access, the command uses the local node.
+// Login is the destination of a command's requests. Access is nil if the destination is the local node.
 type Login struct {
 	Access *identity.Access
 	Folder string
 	conn   http.RoundTripper
 }
 
-// Route is created once, so that all requests of a command go to the same place.
-func (r *Reach) Route() *route {
-	if r.route == nil {
-		r.route = &route{reach: r, here: r.Machine.Socket(transport.SocketPath(r.askedDir()))}
-	}
-	return r.route
-}
-
 // Forget makes the next request choose again between the local node and a login.
-func (r *Reach) Forget() { r.route = nil }
+func (r *Reach) Forget() { r.chosen.Store(nil) }
 
-func (w *route) RoundTrip(req *http.Request) (*http.Response, error) {
-	if chosen := w.chosen.Load(); chosen != nil {
+// RoundTrip implements http.RoundTripper. It sends requests to the local node. It uses a login instead if no node runs here, if the node
+// belongs to another user, or if --cluster names another cluster. The first response decides for all later requests of the command.
+func (r *Reach) RoundTrip(req *http.Request) (*http.Response, error) {
+	if chosen := r.chosen.Load(); chosen != nil {
 		return chosen.conn.RoundTrip(req)
 	}
-	resp, err := w.here.RoundTrip(req)
-	if err == nil {
-		w.chosen.Store(&Login{conn: w.here})
-		return resp, nil
+	resp, err := r.tryLocal(req)
+	noNode := errors.Is(err, transport.ErrNoNode) && r.Folder == ""
+	if !noNode && !errors.Is(err, transport.ErrSocketPermission) && !errors.Is(err, errOtherCluster) {
+		return resp, err
 	}
-	if theirs := errors.Is(err, transport.ErrSocketPermission); !theirs && (w.reach.Folder != "" || !errors.Is(err, transport.ErrNoNode)) {
-		return nil, err
-	}
-	login, failed := w.TakeLogin(w.reach.Cluster)
-	if failed != nil {
-		return nil, failed
-	}
+	login, failed := r.TakeLogin(r.Cluster)
 	if login == nil {
-		return nil, err
+		return nil, cmp.Or(failed, err)
 	}
 	again := req.Clone(req.Context())
 	if req.GetBody != nil {
@@ -73,27 +53,44 @@ func (w *route) RoundTrip(req *http.Request) (*http.Response, error) {
 	return login.conn.RoundTrip(again)
 }
 
-func (w *route) login() *Login {
-	if chosen := w.chosen.Load(); chosen != nil && chosen.Access != nil {
+var errOtherCluster = errors.New("the local node belongs to another cluster")
+
+// tryLocal sends the first request to the local node, unless --cluster names another cluster.
+func (r *Reach) tryLocal(req *http.Request) (*http.Response, error) {
+	here := r.Prober(r.localDir())
+	if r.Cluster != "" {
+		var v task.ClusterView
+		if err := here.Probe(req.Context(), "/v1/status", &v); err != nil {
+			return nil, err
+		}
+		if v.Name != r.Cluster {
+			return nil, r.otherCluster(v.Name)
+		}
+	}
+	resp, err := here.Conn.RoundTrip(req)
+	if err == nil {
+		r.chosen.Store(&Login{conn: here.Conn})
+	}
+	return resp, err
+}
+
+func (r *Reach) login() *Login {
+	if chosen := r.chosen.Load(); chosen != nil && chosen.Access != nil {
 		return chosen
 	}
 	return nil
 }
 
-func (w *route) target() string {
-	if l := w.login(); l != nil {
+func (r *Reach) target() string {
+	if l := r.login(); l != nil {
 		return strconv.Quote(l.Access.ClusterName)
 	}
 	return "the node here"
 }
 
 // TakeLogin sends all further requests to the cluster of a login. name "" means the only login. It returns nil if there is no such login.
-func (w *route) TakeLogin(name string) (*Login, error) {
-	book, err := w.reach.Logins(false)
-	if book == nil || err != nil {
-		return nil, err
-	}
-	defer book.Close()
+func (r *Reach) TakeLogin(name string) (_ *Login, err error) {
+	book := r.Logins()
 	names := book.Names()
 	switch {
 	case name == "" && len(names) == 1:
@@ -108,39 +105,38 @@ func (w *route) TakeLogin(name string) (*Login, error) {
 	if l.Access, err = identity.LoadAccess(l.Folder); err != nil {
 		return nil, &exit.Error{Code: exit.NotAllowed, Detail: err.Error() + ".", Hint: "Log in again: lanjobs login MACHINE", Cause: err}
 	}
-	if l.conn, err = w.reach.Machine.Access(l.Access); err != nil {
+	if l.conn, err = r.Machine.Access(l.Access); err != nil {
 		return nil, err
 	}
-	w.chosen.Store(l)
+	r.chosen.Store(l)
 	return l, nil
 }
 
-// A login keeps a list of the cluster's members. A command that has worked renews it if it is older than membersFresh.
+// A login caches the addresses of the cluster's members. A successful command refreshes the cache if it is older than membersFresh.
 const (
-	membersFresh    = time.Hour
-	membersPatience = 2 * time.Second
+	membersFresh   = time.Hour
+	membersTimeout = 2 * time.Second
 )
 
-// RememberMembers renews the list of members, if a login was used and the list is old.
-func (r *Reach) RememberMembers(ctx context.Context) {
-	if r.route == nil || r.route.login() == nil || ctx.Err() != nil {
+// RefreshMembers updates the cached member addresses of the login that was used, if they are old.
+func (r *Reach) RefreshMembers(ctx context.Context) {
+	if r.login() == nil || ctx.Err() != nil {
 		return
 	}
-	info, err := os.Stat(filepath.Join(r.route.login().Folder, identity.MembersFile))
+	info, err := os.Stat(filepath.Join(r.login().Folder, identity.MembersFile))
 	if err == nil && r.Clock.Wall().Sub(info.ModTime()).Abs() < membersFresh {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, membersPatience)
+	ctx, cancel := context.WithTimeout(ctx, membersTimeout)
 	defer cancel()
 	if v := r.Client().Status(ctx); v != nil {
-		r.noteMembers(v)
+		r.saveMembers(v)
 	}
 }
 
-// noteMembers saves the addresses of the cluster's members beside the login that was used. Errors are ignored: the list only helps the next
-// command.
-func (r *Reach) noteMembers(v *task.ClusterView) {
-	if r.route == nil || r.route.login() == nil || v.StaleSeconds > 0 {
+// saveMembers caches the addresses of the cluster's members in the login's folder. It ignores errors, because the cache is optional.
+func (r *Reach) saveMembers(v *task.ClusterView) {
+	if r.login() == nil || v.StaleSeconds > 0 || r.membersSaved.Swap(true) {
 		return
 	}
 	var now []identity.Member
@@ -149,7 +145,7 @@ func (r *Reach) noteMembers(v *task.ClusterView) {
 			now = append(now, identity.Member{ID: n.ID, Name: n.Name, Addrs: n.Addresses})
 		}
 	}
-	if l := r.route.login(); len(now) > 0 {
+	if l := r.login(); len(now) > 0 {
 		l.Access.Members = now
 		_ = l.Access.SaveMembers(l.Folder)
 	}

@@ -3,15 +3,15 @@ package screen
 // Cleaner removes terminal control sequences from a task's output: cursor movement, clearing, titles, other character sets. Text, colours,
 // tabs and line ends stay. A carriage return stays as well: it can only rewrite the task's own line, and progress bars need it.
 type Cleaner struct {
-	state    func(*Cleaner, byte) // of the sequence that is being read; nil = text
+	state    func(*Cleaner, byte) // handles the next byte of an escape sequence; nil in plain text
 	sequence []byte               // the beginning of a sequence that may set a colour
 	out      []byte
 }
 
-// maxColour bounds a sequence that sets colours.
+// maxColour is the maximum length of an escape sequence that sets colours.
 const maxColour = 64
 
-// Clean returns what may be shown of the next piece of output. A sequence may begin in one piece and end in another.
+// Clean returns the next chunk of output without control sequences. A sequence may span several chunks.
 func (c *Cleaner) Clean(piece []byte) []byte {
 	c.out = make([]byte, 0, len(piece))
 	for _, b := range piece {
@@ -29,7 +29,7 @@ func (c *Cleaner) text(b byte) {
 	switch {
 	case b == 0x1b:
 		c.state = (*Cleaner).escape
-	case b == 0xc2: // the first byte of U+0080 to U+009F, which are control characters, and of letters
+	case b == 0xc2: // in UTF-8, this byte may start a control character (U+0080 to U+009F)
 		c.state = (*Cleaner).control
 	case b >= ' ' && b != 0x7f, b == '\n', b == '\t', b == '\r':
 		c.out = append(c.out, b)
@@ -69,7 +69,7 @@ func (c *Cleaner) begin() {
 	c.sequence, c.state = append(c.sequence[:0], "\x1b["...), (*Cleaner).parameters
 }
 
-// parameters reads a sequence that begins with ESC [ up to its last byte, which says what it does.
+// parameters handles a byte of a CSI sequence (ESC [ …). It keeps the sequence only if it sets colours.
 func (c *Cleaner) parameters(b byte) {
 	switch {
 	case b >= ' ' && b < '@':

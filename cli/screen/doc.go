@@ -1,5 +1,5 @@
-// Package screen shows answers: tables, colours, JSON and YAML, --watch.
+// Package screen prints the output of commands as tables, JSON or YAML, and implements --watch.
 //
-// It owns how text fits a terminal and what tasks may write to one. It must not ask a node for anything, nor know what a job is. Nothing is
-// cut where a terminal is narrow: long cells continue on the next line. If standard output cannot be written, the command fails.
+// On a narrow terminal, long table cells are wrapped, never truncated. The package also filters control sequences from the output of tasks. It
+// sends no requests. If standard output cannot be written, the command fails.
 package screen

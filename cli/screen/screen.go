@@ -17,24 +17,38 @@ import (
 type Screen struct {
 	Stdout, Stderr io.Writer
 	OutTTY, ErrTTY bool                       // whether standard output and standard error are terminals
-	Size           func() (columns, rows int) // of the terminal, 0 = unknown
+	Size           func() (columns, rows int) // returns the size of the terminal, or zeros if it is unknown
 	Getenv         func(string) string
 	GOOS           string
 	Clock          task.Clock
 
-	Format   string // -o: table, wide, json, yaml, name
-	Color    string // --color: auto, always, never
-	Quiet    bool   // -q
-	Watching bool   // -w
+	Format   string // the value of --output: table, wide, json, yaml or name
+	Color    string // the value of --color: auto, always or never
+	Quiet    bool   // --quiet was given
+	Watching bool   // --watch was given
 }
 
-func (s *Screen) Out() *Stream { return s.stream(s.Stdout, s.OutTTY) }
+func (s *Screen) Out() *Stream { return s.stream(s.OutTTY) }
 
-func (s *Screen) Err() *Stream { return s.stream(s.Stderr, s.ErrTTY) }
+func (s *Screen) Err() *Stream { return s.stream(s.ErrTTY) }
 
-// stream describes an output stream. Colours follow NO_COLOR, CLICOLOR and CLICOLOR_FORCE.
-func (s *Screen) stream(out io.Writer, tty bool) *Stream {
-	t := &Stream{out: out, utf8: s.utf8()}
+// Write writes text to standard output unchanged.
+func (s *Screen) Write(text string) error {
+	_, err := io.WriteString(s.Stdout, text)
+	return err
+}
+
+// Print writes lines to standard output.
+func (s *Screen) Print(lines ...string) error {
+	if len(lines) == 0 {
+		return nil
+	}
+	return s.Write(strings.Join(lines, "\n") + "\n")
+}
+
+// stream returns the formatter for an output stream. It honours NO_COLOR, CLICOLOR and CLICOLOR_FORCE.
+func (s *Screen) stream(tty bool) *Stream {
+	t := &Stream{utf8: s.utf8()}
 	if tty {
 		t.Width, t.height = s.Size()
 	}
@@ -50,7 +64,7 @@ func (s *Screen) stream(out io.Writer, tty bool) *Stream {
 	return t
 }
 
-// utf8 reports whether text may be UTF-8, by the variables of the locale. Terminals of Windows and macOS show it without them.
+// utf8 reports whether the locale supports UTF-8. If no locale is set, it assumes UTF-8 on Windows and macOS only.
 func (s *Screen) utf8() bool {
 	for _, name := range []string{"LC_ALL", "LC_CTYPE", "LANG"} {
 		if v := strings.ToLower(s.Getenv(name)); v != "" {
@@ -67,7 +81,7 @@ func (s *Screen) Say(format string, args ...any) {
 	}
 }
 
-// Done reports what a command has changed: in words, or as the view of what was changed.
+// Done prints a message about a successful change. With -o json, yaml or name, it prints the changed object instead.
 func (s *Screen) Done(view any, names []string, format string, args ...any) error {
 	return s.Show(Answer{Value: view, Names: names, Head: []string{fmt.Sprintf(format, args...)}})
 }
@@ -75,10 +89,10 @@ func (s *Screen) Done(view any, names []string, format string, args ...any) erro
 // ForPrograms reports whether the output is JSON or YAML.
 func (s *Screen) ForPrograms() bool { return s.Format == "json" || s.Format == "yaml" }
 
-// Wide reports whether tables have more columns.
+// Wide reports whether -o wide was given, which adds columns to tables.
 func (s *Screen) Wide() bool { return s.Format == "wide" }
 
-// Show writes an answer in the format that was chosen.
+// Show prints the output of a command in the format chosen with --output.
 func (s *Screen) Show(a Answer) error {
 	switch s.Format {
 	case "json":
@@ -88,24 +102,18 @@ func (s *Screen) Show(a Answer) error {
 		if err != nil {
 			return err
 		}
-		_, err = s.Stdout.Write(text)
-		return err
+		return s.Write(string(text))
 	case "name":
-		for _, n := range a.Names {
-			if _, err := fmt.Fprintln(s.Stdout, n); err != nil {
-				return err
-			}
-		}
-		return nil
+		return s.Print(a.Names...)
 	}
-	return s.Out().Print(s.frame(a)...)
+	return s.Print(s.frame(a)...)
 }
 
 func (s *Screen) frame(a Answer) []string {
 	out := s.Out()
 	var lines []string
 	for _, l := range a.Head {
-		lines = append(lines, out.overlong(l)...)
+		lines = append(lines, out.wrapLine(l)...)
 	}
 	for i, t := range a.tables() {
 		if a.Gap && i > 0 {
@@ -113,24 +121,28 @@ func (s *Screen) frame(a Answer) []string {
 		}
 		lines = append(lines, out.Lines(t)...)
 	}
+	if len(a.Table.Rows) == 0 && a.Empty != "" {
+		lines = append(lines, out.wrapLine(a.Empty)...)
+	}
 	for _, l := range a.Foot {
-		lines = append(lines, out.overlong(l)...)
+		lines = append(lines, out.wrapLine(l)...)
 	}
 	return lines
 }
 
 // Answer is the output of a command in all formats.
 type Answer struct {
-	Value any      // for json and yaml: a view, or a task.List
+	Value any      // printed with -o json and -o yaml
 	Names []string // printed with -o name
 	Head  []string // lines above the table
 	Table Table    // printed with -o table and -o wide
-	More  []Table  // below the first table
-	Gap   bool     // an empty line between tables
+	More  []Table  // further tables, printed below the first
+	Gap   bool     // print an empty line between tables
 	Foot  []string // lines below the tables
+	Empty string   // printed instead of Table if that has no rows
 }
 
-// Fact adds a line "name value" to the head. An empty value is left out.
+// Fact adds a line with a name and a value above the table. It does nothing if the value is empty.
 func (a *Answer) Fact(name, value string) {
 	if value != "" && value != "-" {
 		a.Head = append(a.Head, fmt.Sprintf("  %-10s %s", name, OneLine(value)))
@@ -139,6 +151,12 @@ func (a *Answer) Fact(name, value string) {
 
 func (a *Answer) tables() []Table {
 	return slices.DeleteFunc(append([]Table{a.Table}, a.More...), func(t Table) bool { return len(t.Rows) == 0 })
+}
+
+// Add appends an item to a list: its name for -o name, and its row in the table.
+func (a *Answer) Add(name string, row ...any) {
+	a.Names = append(a.Names, name)
+	a.Table.Add(row...)
 }
 
 // List returns a list in the form in which the API returns lists.
@@ -177,7 +195,7 @@ func ToYAML(v any) ([]byte, error) {
 	return WriteYAML(&n)
 }
 
-// WriteYAML writes a document that was read from JSON in the style in which people write YAML.
+// WriteYAML encodes a document that was parsed from JSON as block-style YAML.
 func WriteYAML(n *yaml.Node) ([]byte, error) {
 	plainStyle(n)
 	var out bytes.Buffer
@@ -189,7 +207,7 @@ func WriteYAML(n *yaml.Node) ([]byte, error) {
 	return out.Bytes(), e.Close()
 }
 
-// plainStyle removes the braces and quotes of JSON. The encoder adds quotes where a text would be read as something else.
+// plainStyle removes JSON's braces and quotes from a YAML tree. The encoder adds quotes again where a string would be ambiguous.
 func plainStyle(n *yaml.Node) {
 	n.Style = 0
 	for _, c := range n.Content {

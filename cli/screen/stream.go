@@ -2,11 +2,10 @@ package screen
 
 import (
 	"fmt"
-	"io"
 	"strings"
 )
 
-// Style is one of the 16 basic colours. Nothing is told by colour alone.
+// Style is an ANSI code for one of the 16 basic colours. Output must stay understandable without colours.
 type Style string
 
 const (
@@ -20,10 +19,9 @@ const (
 
 // Stream formats text for one output stream.
 type Stream struct {
-	out    io.Writer
 	colour bool
 	utf8   bool
-	Width  int // 0 = unlimited
+	Width  int // the width of the terminal; 0 means unlimited
 	height int
 }
 
@@ -35,7 +33,7 @@ func (s *Stream) Paint(st Style, text string) string {
 	return "\x1b[" + string(st) + "m" + text + "\x1b[0m"
 }
 
-// Text replaces signs that a terminal without UTF-8 cannot show.
+// Text replaces symbols with ASCII if the terminal does not support UTF-8.
 func (s *Stream) Text(t string) string {
 	if s.utf8 {
 		return t
@@ -45,7 +43,7 @@ func (s *Stream) Text(t string) string {
 
 var signs = strings.NewReplacer("✓", "ok", "✕", "x", "█", "#", "░", ".", "→", "->", "…", "...", "·", "-", "–", "-", "×", "x", "≥", ">=", "≤", "<=", "“", `"`, "”", `"`)
 
-// State returns a cell with a state in its colour.
+// State returns a table cell for a state such as "failed", in the colour of that state.
 func State(word string) Cell { return Cell{word, StateStyle(word)} }
 
 func StateStyle(word string) Style {
@@ -66,15 +64,15 @@ func StateStyle(word string) Style {
 
 // Clip shortens a text to a number of columns.
 func (s *Stream) Clip(text string, room int) string {
-	if wide(text) <= room {
+	if textWidth(text) <= room {
 		return text
 	}
 	end := s.Text("…")
-	head, _ := cutAt(text, max(room-wide(end), 0))
+	head, _ := cutAt(text, max(room-textWidth(end), 0))
 	return head + end
 }
 
-// Fit shortens a frame to the height of the terminal. Lines that have scrolled away could not be redrawn.
+// Fit drops lines that exceed the height of the terminal, because lines that scroll away cannot be redrawn.
 func (s *Stream) Fit(lines []string) []string {
 	if s.height < 3 || len(lines) < s.height {
 		return lines
@@ -88,20 +86,20 @@ func (s *Stream) Wrap(text string, first, others int) []string {
 	var out []string
 	line := strings.Repeat(" ", first)
 	empty := true
-	for _, word := range s.unbroken(text, s.Width-others) {
-		if !empty && s.Width > 1 && wide(line)+wide(strings.TrimRight(word, " ")) >= s.Width {
+	for _, word := range s.wrapUnits(text, s.Width-others) {
+		if !empty && s.Width > 1 && textWidth(line)+textWidth(strings.TrimRight(word, " ")) >= s.Width {
 			out = append(out, strings.TrimRight(line, " "))
 			line = strings.Repeat(" ", others)
 		}
 		line += word
 		empty = false
 	}
-	return append(out, s.clipped(line))
+	return append(out, s.ClipLine(line))
 }
 
-// unbroken splits a text where a line may end: between words, but not inside a command, which people copy as a whole. A command reaches
-// from lanjobs or sudo to the next punctuation mark. It is split only if it is longer than room.
-func (s *Stream) unbroken(text string, room int) []string {
+// wrapUnits splits text into the pieces between which a line may be wrapped. A suggested command (from "lanjobs" or "sudo" to the next
+// punctuation mark) stays in one piece if it fits, so that users can copy it.
+func (s *Stream) wrapUnits(text string, room int) []string {
 	words := strings.SplitAfter(text, " ")
 	var out []string
 	for i := 0; i < len(words); {
@@ -111,7 +109,7 @@ func (s *Stream) unbroken(text string, room int) []string {
 				end++
 			}
 		}
-		if unit := strings.Join(words[i:end], ""); end > i+1 && wide(unit) < room {
+		if unit := strings.Join(words[i:end], ""); end > i+1 && textWidth(unit) < room {
 			out = append(out, unit)
 		} else {
 			out = append(out, words[i:end]...)
@@ -127,35 +125,27 @@ func endsCommand(word string) bool {
 	return word == "" || strings.ContainsAny(word[len(word)-1:], ".,;:)")
 }
 
-// overlong wraps a line above or below a table to the width of the terminal.
-func (s *Stream) overlong(line string) []string {
+// wrapLine wraps a line above or below a table to the width of the terminal.
+func (s *Stream) wrapLine(line string) []string {
 	if first, rest, more := strings.Cut(line, "\n"); more {
-		return append(s.overlong(first), s.overlong(rest)...)
+		return append(s.wrapLine(first), s.wrapLine(rest)...)
 	}
-	if line = s.Text(line); s.Width <= 1 || wide(line) < s.Width {
+	if line = s.Text(line); s.Width <= 1 || textWidth(line) < s.Width {
 		return []string{line}
 	}
-	indent := wide(line) - wide(strings.TrimLeft(line, " "))
+	indent := textWidth(line) - textWidth(strings.TrimLeft(line, " "))
 	return s.Wrap(strings.TrimLeft(line, " "), indent, indent+2)
 }
 
-func (s *Stream) clipped(line string) string {
+// ClipLine shortens a line so that the terminal does not wrap it.
+func (s *Stream) ClipLine(line string) string {
 	if s.Width > 1 {
 		return s.Clip(line, s.Width-1)
 	}
 	return line
 }
 
-func (s *Stream) Print(lines ...string) error {
-	for _, l := range lines {
-		if _, err := fmt.Fprintln(s.out, l); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// Bar is a progress bar of n cells.
+// Bar returns a progress bar that is n characters wide.
 func (s *Stream) Bar(done, total, n int) string {
 	if total <= 0 {
 		return strings.Repeat(" ", n)

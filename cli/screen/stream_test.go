@@ -13,9 +13,9 @@ On another machine: lanjobs join 192.168.1.5
 how it failed: lanjobs show j7k3q9 --dead · again: lanjobs retry j7k3q9 --dead`
 	for width := 40; width < 130; width++ {
 		s := &Stream{utf8: true, Width: width}
-		lines := s.overlong(text)
+		lines := s.wrapLine(text)
 		for _, line := range lines {
-			if wide(line) >= width || strings.Contains(line, "\n") {
+			if textWidth(line) >= width || strings.Contains(line, "\n") {
 				t.Errorf("%d columns: %q", width, line)
 			}
 		}

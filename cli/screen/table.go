@@ -13,47 +13,55 @@ type Cell struct {
 	Style Style
 }
 
-// Cells returns the cells of a row. A Cell stays as it is, other values become text.
+// Cells converts values to the cells of a table row. Values other than a Cell are formatted with fmt.Sprint.
 func Cells(values ...any) []Cell {
-	out := make([]Cell, len(values))
-	for i, v := range values {
+	return Map(values, func(v any) Cell {
 		if c, ok := v.(Cell); ok {
-			out[i] = c
-		} else {
-			out[i].Text = fmt.Sprint(v)
+			return c
 		}
-	}
-	return out
+		return Cell{Text: fmt.Sprint(v)}
+	})
 }
 
-// Table is a table with a head. Its last column is free text: on a narrow terminal it gets the room that the others leave.
+// Table holds column headings and rows. On a narrow terminal, the last column gets the width that the other columns leave.
 type Table struct {
 	Head []string
 	Rows [][]Cell
 }
 
+// NewTable returns an empty table with the given column headings.
+func NewTable(head ...string) Table { return Table{Head: head} }
+
+// Add appends a row to the table.
+func (t *Table) Add(values ...any) { t.Rows = append(t.Rows, Cells(values...)) }
+
+// Drop removes the columns with the given headings from the table.
+func (t *Table) Drop(headings ...string) {
+	for _, heading := range headings {
+		i := slices.Index(t.Head, heading)
+		t.Head = slices.Concat(t.Head[:i], t.Head[i+1:])
+		t.Rows = Map(t.Rows, func(row []Cell) []Cell { return slices.Delete(row, i, i+1) })
+	}
+}
+
 // How a table that is wider than its terminal is laid out.
 const (
-	lastLeast  = 24 // the least width of the last column; if there is less room, it goes below its row
-	otherLeast = 12 // the least width of other columns; longer cells continue on the next line
-	belowBy    = 4  // indent of a last column that moved below its row
+	minLastWidth = 24 // the minimum width of the last column; with less room, it moves below its row
+	minWidth     = 12 // the minimum width of the other columns; longer cells are wrapped
+	wrapIndent   = 4  // indent of a last column that moved below its row
 )
 
 type layout struct {
 	widths []int
-	breaks []int // columns that begin another line
+	breaks []int // the indexes of the columns that start a new line
 }
 
-// Lines lays out a table. Nothing is cut: what does not fit continues on the next line.
+// Lines formats a table for the width of the terminal. Cells that do not fit are wrapped.
 func (s *Stream) Lines(t Table) []string {
 	l := s.layOut(t)
 	var out []string
 	if len(t.Head) > 0 {
-		head := make([]Cell, len(t.Head))
-		for i, h := range t.Head {
-			head[i].Text = h
-		}
-		out = s.row(out, head, l)
+		out = s.row(out, Map(t.Head, func(h string) Cell { return Cell{Text: h} }), l)
 	}
 	for _, row := range t.Rows {
 		out = s.row(out, row, l)
@@ -68,36 +76,36 @@ func (s *Stream) layOut(t Table) layout {
 	}
 	natural, least := make([]int, columns), make([]int, columns)
 	for i, h := range t.Head {
-		natural[i], least[i] = wide(h), wide(h)
+		natural[i], least[i] = textWidth(h), textWidth(h)
 	}
 	for _, row := range t.Rows {
 		for i, c := range row {
-			natural[i] = max(natural[i], wide(s.Text(OneLine(c.Text))))
+			natural[i] = max(natural[i], textWidth(s.Text(OneLine(c.Text))))
 		}
 	}
 	for i := range least {
-		least[i] = min(max(least[i], otherLeast), natural[i])
+		least[i] = min(max(least[i], minWidth), natural[i])
 	}
 	l, last, room := layout{widths: natural}, columns-1, s.Width-1
 	if s.Width <= 1 || total(natural) <= room || columns == 0 {
 		return l
 	}
 	beside := slices.Clone(natural)
-	beside[last] = min(natural[last], lastLeast)
+	beside[last] = min(natural[last], minLastWidth)
 	if shrink(beside, least, last, room) {
 		beside[last] = max(beside[last], room-total(beside[:last])-2)
 		l.widths = beside
 		return l
 	}
 	if last > 0 && shrink(natural[:last], least[:last], last, room) {
-		natural[last] = min(natural[last], room-belowBy)
+		natural[last] = min(natural[last], room-wrapIndent)
 		l.breaks = []int{last}
 		return l
 	}
-	at := 0 // still too wide: each line takes as many columns as fit
+	at := 0 // the table is still too wide, so spread each row over several lines
 	for i := range natural {
-		indent := min(len(l.breaks), 1) * belowBy
-		natural[i] = min(natural[i], max(room-belowBy, 1))
+		indent := min(len(l.breaks), 1) * wrapIndent
+		natural[i] = min(natural[i], max(room-wrapIndent, 1))
 		if i > at && indent+total(natural[at:i+1]) > room {
 			l.breaks, at = append(l.breaks, i), i
 		}
@@ -136,7 +144,7 @@ func (s *Stream) row(out []string, row []Cell, l layout) []string {
 		if from = min(from, len(row)); i == 0 {
 			out = s.rowLines(out, row[:min(to, len(row))], l.widths, 0)
 		} else if part := row[from:min(max(to, from), len(row))]; !blank(part) {
-			out = s.rowLines(out, part, l.widths[from:], belowBy)
+			out = s.rowLines(out, part, l.widths[from:], wrapIndent)
 		}
 		from = to
 	}
@@ -152,8 +160,8 @@ func (s *Stream) rowLines(out []string, row []Cell, widths []int, indent int) []
 	for i, c := range row {
 		text := s.Text(OneLine(c.Text))
 		parts[i] = []string{text}
-		if wide(text) > widths[i] {
-			parts[i] = folded(text, widths[i])
+		if textWidth(text) > widths[i] {
+			parts[i] = wrapCell(text, widths[i])
 		}
 		height = max(height, len(parts[i]))
 	}
@@ -170,7 +178,7 @@ func (s *Stream) rowLines(out []string, row []Cell, widths []int, indent int) []
 				b.WriteString(strings.Repeat(" ", gap) + s.Paint(c.Style, text))
 				gap = 0
 			}
-			gap += widths[i] - wide(text) + 2
+			gap += widths[i] - textWidth(text) + 2
 		}
 		out = append(out, b.String())
 	}
@@ -180,20 +188,20 @@ func (s *Stream) rowLines(out []string, row []Cell, widths []int, indent int) []
 // terminal measures text as terminals show it: Chinese, Japanese and Korean characters and emoji take two columns, combining accents none.
 var terminal = runewidth.Condition{StrictEmojiNeutral: true}
 
-func wide(text string) int { return terminal.StringWidth(text) }
+func textWidth(text string) int { return terminal.StringWidth(text) }
 
 func cutAt(text string, room int) (head, rest string) {
-	if wide(text) <= room {
+	if textWidth(text) <= room {
 		return text, ""
 	}
 	head = terminal.Truncate(text, room, "")
 	return head, text[len(head):]
 }
 
-// folded breaks a text into lines: between words, after a hyphen, slash or comma in a long word, or anywhere if nothing else helps.
-func folded(text string, room int) []string {
+// wrapCell breaks a text into lines: between words, after a hyphen, slash or comma in a long word, or anywhere if nothing else helps.
+func wrapCell(text string, room int) []string {
 	var out []string
-	for room = max(room, 2); wide(text) > room; {
+	for room = max(room, 2); textWidth(text) > room; {
 		head, rest := cutAt(text, room)
 		space, inside := strings.LastIndexByte(head, ' '), strings.LastIndexAny(head, "-/,")+1
 		switch {

@@ -35,7 +35,7 @@ func TestTablesKeepTheirText(t *testing.T) {
 			}
 		}
 		for _, l := range s.Lines(tab) {
-			if s.Width >= 24 && wide(l) > s.Width {
+			if s.Width >= 24 && textWidth(l) > s.Width {
 				t.Fatalf("%d columns: %q", s.Width, l)
 			}
 			for _, r := range l {
@@ -55,11 +55,11 @@ func TestWideSigns(t *testing.T) {
 	s := &Stream{utf8: true}
 	lines := s.Lines(Table{Head: []string{"A", "B"}, Rows: [][]Cell{Cells("日本", "x"), Cells("e\u0301a", "x"), Cells("abcd", "x")}})
 	for _, l := range lines[1:] {
-		if head, _, _ := strings.Cut(l, "x"); wide(head) != 6 {
-			t.Errorf("%q: the second column begins at %d", l, wide(head))
+		if head, _, _ := strings.Cut(l, "x"); textWidth(head) != 6 {
+			t.Errorf("%q: the second column begins at %d", l, textWidth(head))
 		}
 	}
-	if got := s.Clip("日本語", 5); wide(got) > 5 || !strings.HasSuffix(got, "…") {
+	if got := s.Clip("日本語", 5); textWidth(got) > 5 || !strings.HasSuffix(got, "…") {
 		t.Errorf("clipped to %q", got)
 	}
 }

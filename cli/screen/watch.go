@@ -5,18 +5,18 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 	"time"
 
 	"lanjobs/cli/exit"
+	"lanjobs/task/bell"
 )
 
 const watchEvery = 2 * time.Second
 
-// ShowOrWatch shows an answer once, or with --watch until the context ends: on a terminal in place, elsewhere by
-// appending the rows that changed, as JSON lines with -o json.
+// ShowOrWatch prints the result of get. With --watch it repeats this until ctx ends. On a terminal it then redraws the output in place.
+// Elsewhere it appends the rows that have changed.
 func (s *Screen) ShowOrWatch(ctx context.Context, get func(context.Context) (Answer, error)) error {
 	if !s.Watching {
 		a, err := get(ctx)
@@ -38,11 +38,7 @@ func (s *Screen) ShowOrWatch(ctx context.Context, get func(context.Context) (Ans
 				return err
 			}
 		}
-		t := s.Clock.NewTimer(watchEvery)
-		select {
-		case <-t.C():
-		case <-ctx.Done():
-			t.Stop()
+		if !bell.Sleep(ctx, s.Clock, watchEvery) {
 			return ctx.Err()
 		}
 	}
@@ -53,12 +49,12 @@ func FirstLine(text string) string {
 	return line
 }
 
-// watcher remembers what it has written.
+// watcher remembers the previous output of --watch, to redraw it or to print only the changes.
 type watcher struct {
 	screen *Screen
 	shown  bool
-	lines  int             // height of the last frame on a terminal
-	seen   map[string]bool // rows of the last frame, elsewhere
+	lines  int             // the number of lines last drawn on the terminal
+	seen   map[string]bool // the keys of the previous lines, if the output is not a terminal
 }
 
 func (w *watcher) next(a Answer) error {
@@ -81,8 +77,7 @@ func (w *watcher) redraw(lines []string) error {
 	return err
 }
 
-// Overdraw returns the bytes that replace a frame of last lines on a terminal: they move the cursor up, write the new lines and clear the
-// rest of each line and of the screen.
+// Overdraw returns the terminal output that overwrites previously drawn lines with new ones. last is the number of lines to overwrite.
 func Overdraw(last int, lines []string) []byte {
 	var b bytes.Buffer
 	if last > 0 {
@@ -95,41 +90,43 @@ func Overdraw(last int, lines []string) []byte {
 	return b.Bytes()
 }
 
-// appendNew writes the lines whose key was not in the last frame.
+// appendNew prints the lines that were not in the previous output. It compares lines by their keys.
 func (w *watcher) appendNew(keys, lines []string) error {
 	now := map[string]bool{}
+	var changed []string
 	for i, l := range lines {
 		now[keys[i]] = true
-		if w.seen[keys[i]] {
-			continue
-		}
-		if _, err := io.WriteString(w.screen.Stdout, l+"\n"); err != nil {
-			return err
+		if !w.seen[keys[i]] {
+			changed = append(changed, l)
 		}
 	}
 	w.seen = now
-	return nil
+	return w.screen.Print(changed...)
 }
 
-// passing lists the columns that change constantly. A change in them alone does not print the row again.
-var passing = []string{"AGE", "SEEN", "LOAD", "LEASE LEFT"}
+// volatileColumns lists the columns that change constantly. A change in them alone does not print the row again.
+var volatileColumns = []string{"AGE", "SEEN", "LOAD", "LEASE LEFT"}
 
-// rowKeys returns a key for each line of a frame. A line is written again if its key changes.
+// rowKeys returns one key for each line of an answer. With --watch, a line is printed again if its key changes.
 func (w *watcher) rowKeys(a Answer) []string {
-	keys := slices.Clone(a.Head)
-	for _, t := range a.tables() {
-		keys = append(keys, strings.Join(t.Head, " "))
+	// One cell per row, so that a key does not depend on the widths of other rows.
+	a.More = Map(a.tables(), func(t Table) Table {
+		keys := NewTable(strings.Join(t.Head, " "))
 		for _, row := range t.Rows {
-			var key strings.Builder
+			var key []string
 			for i, cell := range row {
-				if !slices.Contains(passing, t.Head[i]) {
-					key.WriteString(cell.Text + "\x00")
+				if !slices.Contains(volatileColumns, t.Head[i]) {
+					key = append(key, cell.Text)
 				}
 			}
-			keys = append(keys, key.String())
+			keys.Add(fmt.Sprintf("%q", key))
 		}
+		return keys
+	})
+	if len(a.Table.Rows) > 0 {
+		a.Table, a.More = a.More[0], a.More[1:]
 	}
-	return append(keys, a.Foot...)
+	return w.screen.frame(a)
 }
 
 // appendJSON writes the elements of a list that have changed, or a single view, as one line each.
@@ -142,40 +139,30 @@ func (w *watcher) appendJSON(a Answer) error {
 	if json.Unmarshal(text.Bytes(), &l) != nil || l.Items == nil {
 		l.Items = []json.RawMessage{bytes.TrimSpace(text.Bytes())}
 	}
-	var keys, lines []string
-	for _, item := range l.Items {
-		keys, lines = append(keys, jsonKey(item)), append(lines, string(item))
-	}
-	return w.appendNew(keys, lines)
+	lines := Map(l.Items, func(item json.RawMessage) string { return string(item) })
+	return w.appendNew(Map(l.Items, jsonKey), lines)
 }
 
 // jsonKey returns a JSON text without the fields that change all the time.
-func jsonKey(text []byte) string {
+func jsonKey(text json.RawMessage) string {
 	var v any
-	if json.Unmarshal(text, &v) != nil {
-		return string(text)
-	}
-	key, err := json.Marshal(lasting(v))
-	if err != nil {
-		return string(text)
-	}
-	return string(key)
+	_ = json.Unmarshal(text, &v) // the text was just encoded, so it is valid
+	dropVolatile(v)
+	return fmt.Sprintf("%#v", v)
 }
 
-func lasting(v any) any {
+func dropVolatile(v any) {
 	switch v := v.(type) {
 	case map[string]any:
 		for k, e := range v {
 			if strings.HasSuffix(k, "_seconds") || k == "load" || k == "index" || k == "cluster_clock_ms" {
 				delete(v, k)
-				continue
 			}
-			v[k] = lasting(e)
+			dropVolatile(e)
 		}
 	case []any:
-		for i := range v {
-			v[i] = lasting(v[i])
+		for _, e := range v {
+			dropVolatile(e)
 		}
 	}
-	return v
 }

@@ -1,14 +1,16 @@
 package screen
 
 import (
+	"cmp"
 	"fmt"
+	"strconv"
 	"strings"
 	"time"
 
 	"lanjobs/task"
 )
 
-// OrDash formats a length of time, or returns "-" for nil.
+// OrDash formats a duration in seconds, or returns "-" for nil.
 func OrDash(format func(float64) string, seconds *float64) string {
 	if seconds == nil {
 		return "-"
@@ -25,54 +27,52 @@ func ShortStamp(t, now time.Time) string {
 	return t.Format("2 Jan 15:04")
 }
 
-// Stamp formats a time to the second, with the day if it is not today.
-func Stamp(t, now time.Time) string {
-	t, now = t.Local(), now.Local()
-	if t.Format(time.DateOnly) == now.Format(time.DateOnly) {
-		return t.Format(time.TimeOnly)
+// Stamp formats a time to the second, with the date if it is not today. It returns "-" for nil.
+func (s *Screen) Stamp(t *time.Time) string {
+	if t == nil {
+		return "-"
 	}
-	return t.Format("2006-01-02 15:04:05")
+	return strings.TrimPrefix(t.Local().Format(time.DateTime), s.Clock.Wall().Local().Format(time.DateOnly+" "))
 }
 
 func LabelText(labels []task.KV) string {
-	words := make([]string, len(labels))
-	for i, l := range labels {
-		words[i] = l.Name + "=" + l.Value
-	}
-	return strings.Join(words, " ")
+	return strings.Join(Map(labels, func(l task.KV) string { return l.Name + "=" + l.Value }), " ")
 }
 
-func Plural(n int, one, many string) string {
-	if n == 1 {
-		return one
+// Map returns the result of f for each item.
+func Map[T, U any](items []T, f func(T) U) []U {
+	out := make([]U, len(items))
+	for i, item := range items {
+		out[i] = f(item)
 	}
-	return many
+	return out
 }
 
-// AndList returns a text such as `"a" and "b"`.
-func AndList(words []string) string {
-	quoted := make([]string, len(words))
-	for i, w := range words {
-		quoted[i] = fmt.Sprintf("%q", w)
-	}
-	return strings.Join(quoted, " and ")
-}
+// AndList quotes words and joins them with "and".
+func AndList(words []string) string { return strings.Join(Map(words, strconv.Quote), " and ") }
 
-func OrNone(names []string) string {
-	if len(names) == 0 {
-		return "none"
-	}
-	return strings.Join(names, ", ")
-}
+// OrNone joins names with commas. It returns "none" if there are no names.
+func OrNone(names []string) string { return cmp.Or(strings.Join(names, ", "), "none") }
 
-func InParens(text string) string {
-	if text == "" {
+// Optional formats an optional part of a message. It returns "" if value is zero or empty.
+func Optional[T comparable](format string, value T) string {
+	if value == *new(T) {
 		return ""
 	}
-	return "(" + text + ")"
+	return fmt.Sprintf(format, value)
 }
 
-// OneLine replaces control characters, so that a text of a task or a person cannot break a table or steer the terminal.
+// YesNo returns "yes" or "no".
+func YesNo(b bool) string {
+	if b {
+		return "yes"
+	}
+	return "no"
+}
+
+func InParens(text string) string { return Optional("(%s)", text) }
+
+// OneLine replaces control characters with spaces, so that untrusted text cannot break a table or control the terminal.
 func OneLine(text string) string {
 	return strings.Map(func(r rune) rune {
 		if r < ' ' || r == 0x7f || r >= 0x80 && r < 0xa0 {

@@ -1,11 +1,11 @@
-// Package service installs and controls a service of this machine, by systemd, launchd or the service control manager of Windows. It knows no
-// node: a service is a command line.
+// Package service installs and controls a system service with systemd, launchd or the Windows service control manager. It depends on no other
+// package of lanjobs.
 //
-// The units are templates of this package. However the node ends, its manager starts it again after 2 seconds. Managers stop the node
-// only, never its guard: running tasks wait there for the next node (KillMode=process, AbandonProcessGroup). An orderly end has 90 seconds,
-// enough to give work back and hand leadership over. Units contain no address, since machines get new ones.
+// The service manager restarts a crashed node after 2 seconds. It stops only the node's process, so running tasks survive a restart
+// (KillMode=process, AbandonProcessGroup). It allows 90 seconds for a graceful shutdown. Unit files contain no network address, because
+// addresses change.
 //
-// If a manager refuses something, the error has the manager's own words, and the previous unit file is restored.
+// If the service manager rejects a unit, the error includes its message, and the previous unit file is restored.
 package service
 
 import (
@@ -14,36 +14,36 @@ import (
 	"fmt"
 )
 
-// Name is the service's name for every manager.
+// Name is the name of the service on all systems.
 const Name = "lanjobs"
 
-// Mark begins the first line of every unit that this package wrote. A unit without it is somebody's own and is left alone.
+// Mark is the text in the first line of every unit file that lanjobs writes. lanjobs never changes a unit file without it.
 const Mark = "Written by lanjobs service install"
 
-// ExitLeft is the exit code of a node that left its cluster: its data were put aside, and it is not to be started again. It is also
-// what systemctl says of a unit that does not run.
+// ExitLeft is the exit code of a node that has left its cluster. It tells systemd not to restart the node.
 const ExitLeft = 3
 
-// Spec is what a service runs.
+// Spec describes the service to install.
 type Spec struct {
-	Exe     string   // absolute
-	Args    []string // without the program
-	User    string   // "" = the service manager's own user
+	Exe     string   // the absolute path of the program
+	Args    []string // the arguments, without the program's name
+	User    string   // the user to run as; empty means the service manager's own user
 	Home    string   // home folder of User
-	DataDir string   // of the node: absolute
+	DataDir string   // the absolute path of the node's data folder
 	LogFile string   // where launchd writes the node's output
-	Path    string   // where the programs of jobs are looked for; "" = where the manager says
-	// Password of User, where the manager wants one (Windows).
+	Path    string   // the PATH variable; empty means the service manager's default
+	// Password is the password of User. Only Windows needs it.
 	Password string
 }
 
-// State is what a manager knows of the service.
+// State is the state of the service, as the service manager reports it.
 type State struct {
-	Manager   string `json:"manager"` // systemd, launchd, windows
-	Unit      string `json:"unit"`    // its file, or its name
+	Manager   string `json:"manager"` // "systemd", "launchd" or "windows"
+	Unit      string `json:"unit"`    // the path of the unit file, or on Windows the service's name
 	Installed bool   `json:"installed"`
-	Ours      bool   `json:"-"`       // written by this package
-	Running   bool   `json:"running"` // running or starting
+	Ours      bool   `json:"-"`       // lanjobs wrote the unit
+	OfUser    bool   `json:"-"`       // the service belongs to one user, not to the machine
+	Running   bool   `json:"running"` // the service is running or starting
 	AtBoot    bool   `json:"starts_with_machine"`
 	PID       int    `json:"pid,omitempty"`
 	User      string `json:"user,omitempty"`
@@ -53,29 +53,29 @@ type State struct {
 
 // Manager is the service manager of a machine or of one user.
 type Manager interface {
-	// Check returns an ErrNoManager with the reason if the manager does not run here. Unit works all the same.
+	// Check returns an error that wraps ErrNoManager if the service manager is not running.
 	Check(context.Context) error
-	// Unit returns what Install would give the manager, for people.
+	// Unit returns the path and text of the unit file that Install would write. It works even if the service manager is not running.
 	Unit(Spec) (place, text string)
 	// Install registers or replaces the service, enables it at boot and starts it. A *Warning means that it succeeded with a limitation.
 	Install(context.Context, Spec) error
-	Uninstall(context.Context) error // stopped first; one that is not there is no error
+	Uninstall(context.Context) error // stops and removes the service; succeeds if it is not installed
 	Start(context.Context) error
-	Stop(context.Context) error // returns when it has ended
+	Stop(context.Context) error // stops the service and waits until it has exited
 	State(context.Context) (State, error)
 }
 
-// ErrNoManager means that no service manager that this package knows runs here.
+// ErrNoManager means that this machine has no supported service manager.
 var ErrNoManager = errors.New("no service manager")
 
-// Warning is what a person has to know of a service that was installed.
+// Warning is returned by Install if the service was installed with a limitation that the user should know about.
 type Warning struct{ Text string }
 
 func (w *Warning) Error() string { return w.Text }
 
-// Host is the machine as a manager needs it; System is the real one.
+// Host gives access to the machine's programs and files. System implements it, and tests replace it.
 type Host interface {
-	// Run runs a program and returns its output. An error has the last line of it.
+	// Run runs a program and returns its output. If the program fails, the error includes the last line of the output.
 	Run(ctx context.Context, name string, args ...string) (string, error)
 	ReadFile(name string) ([]byte, error)
 	WriteFile(name string, text []byte) error // also creates the parent folders
@@ -86,7 +86,7 @@ type Host interface {
 	Home() string
 }
 
-// New returns the manager of the machine, or with user that of the calling user.
+// New returns the system-wide service manager, or the current user's if user is true.
 func New(h Host, goos string, user bool) (Manager, error) {
 	switch {
 	case goos == "linux":

@@ -33,25 +33,18 @@ func (l *launchd) domain() string {
 func (l *launchd) target() string { return l.domain() + "/" + Name }
 
 func (l *launchd) Unit(spec Spec) (place, text string) {
-	return l.path(), unit{Spec: spec, ForUser: l.user}.text("launchd.plist.tmpl")
+	return l.path(), render("launchd.plist.tmpl", spec, l.user, false)
 }
 
 func (l *launchd) Install(ctx context.Context, spec Spec) error {
 	place, text := l.Unit(spec)
 	return replaceUnit(l.host, place, text, func() error {
-		_ = l.bootout(ctx) // unload an earlier service, if any, so that the new file is read
-		for _, args := range [][]string{{"enable", l.target()}, {"bootstrap", l.domain(), place}} {
-			if _, err := l.host.Run(ctx, "launchctl", args...); err != nil {
-				return err
-			}
+		_ = l.ctl(ctx, "bootout", l.target()) // unload an earlier service, if any, so that the new file is read
+		if err := l.ctl(ctx, "enable", l.target()); err != nil {
+			return err
 		}
-		return nil
+		return l.ctl(ctx, "bootstrap", l.domain(), place)
 	})
-}
-
-func (l *launchd) bootout(ctx context.Context) error {
-	_, err := l.host.Run(ctx, "launchctl", "bootout", l.target())
-	return err
 }
 
 func (l *launchd) loaded(ctx context.Context) (string, bool) {
@@ -60,21 +53,21 @@ func (l *launchd) loaded(ctx context.Context) (string, bool) {
 }
 
 func (l *launchd) Uninstall(ctx context.Context) error {
-	if err := l.Stop(ctx); err != nil {
+	if err := l.Stop(ctx); err != nil || !l.host.Exists(l.path()) {
 		return err
-	}
-	if !l.host.Exists(l.path()) {
-		return nil
 	}
 	return l.host.Remove(l.path())
 }
 
 func (l *launchd) Start(ctx context.Context) error {
 	if _, ok := l.loaded(ctx); ok {
-		_, err := l.host.Run(ctx, "launchctl", "kickstart", l.target())
-		return err
+		return l.ctl(ctx, "kickstart", l.target())
 	}
-	_, err := l.host.Run(ctx, "launchctl", "bootstrap", l.domain(), l.path())
+	return l.ctl(ctx, "bootstrap", l.domain(), l.path())
+}
+
+func (l *launchd) ctl(ctx context.Context, args ...string) error {
+	_, err := l.host.Run(ctx, "launchctl", args...)
 	return err
 }
 
@@ -83,13 +76,13 @@ func (l *launchd) Stop(ctx context.Context) error {
 	if _, ok := l.loaded(ctx); !ok {
 		return nil
 	}
-	return l.bootout(ctx)
+	return l.ctl(ctx, "bootout", l.target())
 }
 
 var launchdPID = regexp.MustCompile(`(?m)^\s*pid = (\d+)`)
 
 func (l *launchd) State(ctx context.Context) (State, error) {
-	st := State{Manager: "launchd", Unit: l.path()}
+	st := State{Manager: "launchd", Unit: l.path(), OfUser: l.user}
 	text, err := l.host.ReadFile(st.Unit)
 	if err != nil {
 		return st, nil

@@ -4,7 +4,7 @@ package service
 
 import "context"
 
-// newSCM is asked for on Windows only.
+// newSCM is never called on systems other than Windows.
 func newSCM() Manager { return nil }
 
 // Managed runs a node until its context ends. Only on Windows must it also talk to the service manager.

@@ -18,29 +18,21 @@ type scm struct{}
 
 func newSCM() Manager { return scm{} }
 
-func (scm) Check(context.Context) error { return nil } // it runs on every Windows
+func (scm) Check(context.Context) error { return nil } // the service manager always runs on Windows
 
-// How long a node may take to stop, since it gives its work back.
+// The timeout and the polling interval for the service to stop.
 const (
-	scmPatience = 95 * time.Second
-	scmPoll     = 200 * time.Millisecond
+	scmTimeout = 95 * time.Second
+	scmPoll    = 200 * time.Millisecond
 )
-
-func commandLine(spec Spec) string {
-	words := []string{windows.EscapeArg(spec.Exe)}
-	for _, a := range spec.Args {
-		words = append(words, windows.EscapeArg(a))
-	}
-	return strings.Join(words, " ")
-}
 
 func (scm) Unit(spec Spec) (place, text string) {
 	return Name, fmt.Sprintf("service:  %s (%s)\nprogram:  %s\naccount:  %s\nstart:    automatic\nfailure:  restart after 2 s\n",
-		Name, Mark, commandLine(spec), cmp.Or(spec.User, "LocalSystem"))
+		Name, Mark, windows.ComposeCommandLine(append([]string{spec.Exe}, spec.Args...)), cmp.Or(spec.User, "LocalSystem"))
 }
 
-// opened calls f with the service, if there is one.
-func opened(f func(*mgr.Service) error) (there bool, err error) {
+// withService calls f with a handle of the Windows service, if the service is installed.
+func withService(f func(*mgr.Service) error) (there bool, err error) {
 	m, err := mgr.Connect()
 	if err != nil {
 		return false, err
@@ -86,12 +78,12 @@ func (c scm) Uninstall(ctx context.Context) error {
 	if err := c.Stop(ctx); err != nil {
 		return err
 	}
-	_, err := opened((*mgr.Service).Delete)
+	_, err := withService((*mgr.Service).Delete)
 	return err
 }
 
 func (scm) Start(context.Context) error {
-	there, err := opened(func(s *mgr.Service) error {
+	there, err := withService(func(s *mgr.Service) error {
 		if err := s.Start(); !errors.Is(err, windows.ERROR_SERVICE_ALREADY_RUNNING) {
 			return err
 		}
@@ -104,7 +96,7 @@ func (scm) Start(context.Context) error {
 }
 
 func (scm) Stop(ctx context.Context) error {
-	_, err := opened(func(s *mgr.Service) error { return end(ctx, s) })
+	_, err := withService(func(s *mgr.Service) error { return end(ctx, s) })
 	return err
 }
 
@@ -112,7 +104,7 @@ func end(ctx context.Context, s *mgr.Service) error {
 	if _, err := s.Control(svc.Stop); err != nil && !errors.Is(err, windows.ERROR_SERVICE_NOT_ACTIVE) {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, scmPatience)
+	ctx, cancel := context.WithTimeout(ctx, scmTimeout)
 	defer cancel()
 	for {
 		st, err := s.Query()
@@ -127,7 +119,7 @@ func end(ctx context.Context, s *mgr.Service) error {
 	}
 }
 
-// State implements Manager. Unlike the rest it needs no administrator.
+// State implements Manager. It does not need administrator rights.
 func (scm) State(context.Context) (State, error) {
 	st := State{Manager: "windows", Unit: Name}
 	h, err := windows.OpenSCManager(nil, nil, windows.SC_MANAGER_CONNECT)
@@ -135,11 +127,7 @@ func (scm) State(context.Context) (State, error) {
 		return st, err
 	}
 	defer windows.CloseServiceHandle(h)
-	name, err := windows.UTF16PtrFromString(Name)
-	if err != nil {
-		return st, err
-	}
-	one, err := windows.OpenService(h, name, windows.SERVICE_QUERY_CONFIG|windows.SERVICE_QUERY_STATUS)
+	one, err := windows.OpenService(h, windows.StringToUTF16Ptr(Name), windows.SERVICE_QUERY_CONFIG|windows.SERVICE_QUERY_STATUS)
 	if errors.Is(err, windows.ERROR_SERVICE_DOES_NOT_EXIST) {
 		return st, nil
 	}
@@ -164,8 +152,8 @@ func (scm) State(context.Context) (State, error) {
 	return st, err
 }
 
-// Managed runs a node until its context ends. Under the service control manager, a stop or shutdown request cancels the context, so that
-// the node gives its work back. An error of run is a failure after which the manager starts the service again.
+// Managed runs a node until its context ends. A stop or shutdown request from the Windows service manager cancels the context. If run returns
+// an error, the manager restarts the service.
 func Managed(ctx context.Context, run func(context.Context) error) error {
 	if is, err := svc.IsWindowsService(); err != nil || !is {
 		return run(ctx)
@@ -183,7 +171,7 @@ type handler struct {
 	err error
 }
 
-// failed is what the manager is told of a run that ended with an error.
+// failed is the exit code that the service manager gets if the node returns an error.
 const failed = 1
 
 func (h *handler) Execute(_ []string, requests <-chan svc.ChangeRequest, status chan<- svc.Status) (specific bool, code uint32) {
@@ -201,7 +189,7 @@ func (h *handler) Execute(_ []string, requests <-chan svc.ChangeRequest, status 
 			case svc.Interrogate:
 				status <- r.CurrentStatus
 			case svc.Stop, svc.Shutdown, svc.PreShutdown:
-				status <- svc.Status{State: svc.StopPending, WaitHint: uint32(scmPatience.Milliseconds())}
+				status <- svc.Status{State: svc.StopPending, WaitHint: uint32(scmTimeout.Milliseconds())}
 				stop()
 			}
 		case h.err = <-ended:

@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// systemd is the manager of most Linux machines.
+// systemd implements Manager for Linux.
 type systemd struct {
 	host Host
 	user bool
@@ -58,22 +58,18 @@ func (s *systemd) ctl(ctx context.Context, args ...string) (string, error) {
 }
 
 func (s *systemd) Unit(spec Spec) (place, text string) {
-	return s.path(), unit{Spec: spec, ForUser: s.user, Subgroup: s.version() >= subgroupSince}.text("systemd.service.tmpl")
+	return s.path(), render("systemd.service.tmpl", spec, s.user, s.version() >= subgroupSince)
 }
 
 func (s *systemd) Install(ctx context.Context, spec Spec) error {
 	place, text := s.Unit(spec)
 	first := !s.host.Exists(place)
 	err := replaceUnit(s.host, place, text, func() error {
-		for _, args := range [][]string{{"daemon-reload"}, {"enable", Name}, {"restart", Name}} {
-			if _, err := s.ctl(ctx, args...); err != nil {
-				if first {
-					_, _ = s.ctl(ctx, "disable", Name)
-				}
-				return err
-			}
+		err := s.do(ctx, "daemon-reload", "enable "+Name, "restart "+Name)
+		if err != nil && first {
+			_ = s.do(ctx, "disable "+Name)
 		}
-		return nil
+		return err
 	})
 	if err != nil {
 		_, _ = s.ctl(ctx, "daemon-reload")
@@ -91,30 +87,31 @@ func (s *systemd) Uninstall(ctx context.Context) error {
 	if !s.host.Exists(s.path()) {
 		return nil
 	}
-	for _, args := range [][]string{{"stop", Name}, {"disable", Name}} {
-		if _, err := s.ctl(ctx, args...); err != nil {
-			return err
-		}
+	if err := s.do(ctx, "stop "+Name, "disable "+Name); err != nil {
+		return err
 	}
 	if err := s.host.Remove(s.path()); err != nil {
 		return err
 	}
-	_, err := s.ctl(ctx, "daemon-reload")
-	return err
+	return s.do(ctx, "daemon-reload")
 }
 
-func (s *systemd) Start(ctx context.Context) error {
-	_, err := s.ctl(ctx, "start", Name)
-	return err
-}
+func (s *systemd) Start(ctx context.Context) error { return s.do(ctx, "start "+Name) }
 
-func (s *systemd) Stop(ctx context.Context) error {
-	_, err := s.ctl(ctx, "stop", Name)
-	return err
+func (s *systemd) Stop(ctx context.Context) error { return s.do(ctx, "stop "+Name) }
+
+// do runs systemctl commands until one fails.
+func (s *systemd) do(ctx context.Context, commands ...string) error {
+	for _, command := range commands {
+		if _, err := s.ctl(ctx, strings.Fields(command)...); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (s *systemd) State(ctx context.Context) (State, error) {
-	st := State{Manager: "systemd", Unit: s.path()}
+	st := State{Manager: "systemd", Unit: s.path(), OfUser: s.user}
 	text, err := s.host.ReadFile(st.Unit)
 	if err != nil {
 		return st, nil

@@ -1,6 +1,7 @@
 package service
 
 import (
+	"cmp"
 	"context"
 	"embed"
 	"encoding/json"
@@ -20,35 +21,20 @@ var files embed.FS
 
 var templates = template.Must(template.New("").Funcs(template.FuncMap{"quote": quoteUnit, "xml": escapeXML}).ParseFS(files, "*.tmpl"))
 
-// unit is the data for the template of a service file.
-type unit struct {
-	Spec
-	ForUser  bool // of one user, not of the machine
-	Subgroup bool // systemd knows DelegateSubgroup
-}
-
-// Name returns the name of the service.
-func (unit) Name() string { return Name }
-
-// Mark returns the text that marks a unit as written by lanjobs.
-func (unit) Mark() string { return Mark }
-
-// ExitLeft is the exit code after which a node is not started again.
-func (unit) ExitLeft() int { return ExitLeft }
-
-// Command is what the service runs.
-func (u unit) Command() []string { return append([]string{u.Exe}, u.Args...) }
-
-// Note returns a comment for the unit file, from which State later reads the settings.
-func (u unit) Note() string {
-	b, _ := json.Marshal(note{u.User, u.DataDir, u.Exe})
-	return notePrefix + strings.ReplaceAll(string(b), "--", `-\u002d`) // XML allows no "--" in comments
-}
-
-func (u unit) text(name string) string {
+// render fills the template of a service file. subgroup says whether systemd supports DelegateSubgroup.
+func render(name string, spec Spec, forUser, subgroup bool) string {
+	settings, _ := json.Marshal(note{spec.User, spec.DataDir, spec.Exe})
+	comment := notePrefix + strings.ReplaceAll(string(settings), "--", `-\u002d`) // XML allows no "--" in comments
+	data := struct {
+		Spec
+		ForUser, Subgroup bool
+		Name, Mark, Note  string
+		ExitLeft          int
+		Command           []string
+	}{spec, forUser, subgroup, Name, Mark, comment, ExitLeft, append([]string{spec.Exe}, spec.Args...)}
 	var b strings.Builder
-	if err := templates.ExecuteTemplate(&b, name, u); err != nil {
-		panic(err) // the templates are part of the program, and tests fill them
+	if err := templates.ExecuteTemplate(&b, name, data); err != nil {
+		panic(err) // the templates are embedded and tested, so this is a programming error
 	}
 	return b.String()
 }
@@ -57,7 +43,7 @@ const notePrefix = "installed: "
 
 type note struct{ User, DataDir, Program string }
 
-// read takes from a unit's file what Note wrote into it. Units that this package did not write have no note.
+// read parses the settings that render has stored in a comment of the unit file. Other unit files have no such comment.
 func (st *State) read(text string) {
 	st.Installed, st.Ours = true, strings.Contains(text, Mark)
 	if _, after, ok := strings.Cut(text, notePrefix); ok {
@@ -68,7 +54,7 @@ func (st *State) read(text string) {
 	}
 }
 
-// replaceUnit writes a unit and has its manager take it. If the manager refuses, the file is again as it was.
+// replaceUnit writes a unit file and calls take to load it. If that fails, it restores the previous file.
 func replaceUnit(h Host, place, text string, take func() error) error {
 	before, none := h.ReadFile(place)
 	if err := h.WriteFile(place, []byte(text)); err != nil {
@@ -111,17 +97,12 @@ func escapeXML(s string) string {
 // System implements Host for the real machine.
 type System struct{}
 
-var _ Host = System{}
-
 func (System) Run(ctx context.Context, name string, args ...string) (string, error) {
 	out, err := exec.CommandContext(ctx, name, args...).CombinedOutput()
 	text := strings.TrimSpace(string(out))
 	if err != nil {
 		line := text[strings.LastIndexByte(text, '\n')+1:]
-		if line == "" {
-			line = err.Error()
-		}
-		err = fmt.Errorf("%s %s: %s", name, strings.Join(args, " "), line)
+		err = fmt.Errorf("%s %s: %s", name, strings.Join(args, " "), cmp.Or(line, err.Error()))
 	}
 	return text, err
 }

@@ -1,4 +1,4 @@
-// Package system has what Unix and Windows do differently: processes that outlive a terminal, file locks, owners of files.
+// Package system hides differences between Unix and Windows: detached processes, file locks, file owners and terminals.
 //
-// It must not know lanjobs. Where a system has no answer, the function says so in its comment.
+// It depends on no other package of lanjobs.
 package system

@@ -34,7 +34,7 @@ func OwnerOf(dir string) string {
 	return id
 }
 
-// LockFile takes a lock that the system drops when this process ends, however it ends.
+// LockFile tries to lock a file. The operating system releases the lock when the process exits, even after a crash.
 func LockFile(name string) (unlock func(), free bool, err error) {
 	f, err := os.OpenFile(name, os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {

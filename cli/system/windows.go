@@ -18,7 +18,7 @@ func Detached() *syscall.SysProcAttr {
 // OwnerOf returns no name on Windows, where access lists decide instead of a single owner.
 func OwnerOf(string) string { return "another one" }
 
-// LockFile takes a lock that the system drops when this process ends, however it ends.
+// LockFile tries to lock a file. The operating system releases the lock when the process exits, even after a crash.
 func LockFile(name string) (unlock func(), free bool, err error) {
 	f, err := os.OpenFile(name, os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
@@ -38,7 +38,7 @@ func LockFile(name string) (unlock func(), free bool, err error) {
 // Privileged reports whether this process runs as an administrator.
 func Privileged() bool { return windows.GetCurrentProcessToken().IsElevated() }
 
-// EnableTerminal switches a console to escape sequences; it fails where there are none.
+// EnableTerminal turns on escape sequences in a Windows console. It fails if the console does not support them.
 func EnableTerminal(f *os.File) error {
 	var mode uint32
 	h := windows.Handle(f.Fd())

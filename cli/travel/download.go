@@ -15,14 +15,15 @@ import (
 	"lanjobs/cli/reach"
 	"lanjobs/node/filestore"
 	"lanjobs/task"
+	"lanjobs/task/bell"
 	"lanjobs/task/names"
 	"lanjobs/transport"
 )
 
 var errDiffers = task.NewProblem(task.ErrConflict, "a different file of this name is here already; it was kept (--force replaces it).", "")
 
-// download writes a result into a folder, and reports whether it was not there yet. The file gets its name only when it
-// is complete and its sum is right. No name leads out of the folder, and no link either unless r.Own is set.
+// download writes a result file into a folder and reports whether the file is new. The file gets its final name only after its checksum is
+// verified. A name cannot escape the folder, and a symbolic link can do so only if r.Own is set.
 func (r *Results) download(ctx context.Context, v task.ResultView, into string) (fresh bool, err error) {
 	name := v.Name
 	if err := names.Storable(r.Call.Machine.GOOS, name); err != nil {
@@ -39,7 +40,7 @@ func (r *Results) download(ctx context.Context, v task.ResultView, into string) 
 		return false, err
 	}
 	defer root.Close()
-	if there, err := r.isThere(ctx, root, name, v.File); there || err != nil {
+	if there, err := r.haveFile(ctx, root, name, v.File); there || err != nil {
 		return false, err
 	}
 	if err := root.MkdirAll(path.Dir(name), 0o777); err != nil {
@@ -47,7 +48,7 @@ func (r *Results) download(ctx context.Context, v task.ResultView, into string) 
 	}
 	part := path.Join(path.Dir(name), ".lanjobs-"+string(filestore.SumOfText(v.Name + string(v.Sum))[:16])+".part")
 	for try, check := 1, false; ; try++ {
-		err := r.continuePart(ctx, root, part, v, check)
+		err := r.resumePart(ctx, root, part, v, check)
 		if err == nil {
 			break
 		}
@@ -55,12 +56,12 @@ func (r *Results) download(ctx context.Context, v task.ResultView, into string) 
 		if info, failed := root.Stat(part); wrong || failed == nil && info.Size() == 0 {
 			_ = root.Remove(part)
 		}
-		if again := wrong && !check || r.Client.Passing(err); !again || try == maxTries || reach.Wait(ctx, r.Call.Clock, time.Second) != nil {
+		if again := wrong && !check || r.Call.API.Retryable(err); !again || try == maxTries || !bell.Sleep(ctx, r.Call.Clock, time.Second) {
 			return false, err
 		}
 		check = wrong
 	}
-	r.mu.Lock() // on some disks, two results such as a.txt and A.txt have the same name
+	r.mu.Lock() // on a case-insensitive file system, a.txt and A.txt are the same file
 	defer r.mu.Unlock()
 	if _, err := root.Lstat(name); err == nil && !r.Force {
 		return false, errors.Join(errDiffers, root.Remove(part))
@@ -68,8 +69,9 @@ func (r *Results) download(ctx context.Context, v task.ResultView, into string) 
 	return true, root.Rename(part, name)
 }
 
-// isThere reports whether the folder has a file already. The error is errDiffers if it has another one that must stay.
-func (r *Results) isThere(ctx context.Context, root *os.Root, name string, f task.File) (bool, error) {
+// haveFile reports whether the folder already contains the file. It returns errDiffers if a file of that name has other content, unless
+// --force was given.
+func (r *Results) haveFile(ctx context.Context, root *os.Root, name string, f task.File) (bool, error) {
 	info, err := root.Stat(name)
 	if errors.Is(err, fs.ErrNotExist) {
 		return false, nil
@@ -92,8 +94,9 @@ func (r *Results) isThere(ctx context.Context, root *os.Root, name string, f tas
 	return false, errDiffers
 }
 
-// continuePart downloads what a part lacks, and checks it. With check, the machines check their copies first.
-func (r *Results) continuePart(ctx context.Context, root *os.Root, name string, v task.ResultView, check bool) error {
+// resumePart downloads the rest of a partial file and verifies its checksum. If check is set, the sending machines first verify their own
+// copies.
+func (r *Results) resumePart(ctx context.Context, root *os.Root, name string, v task.ResultView, check bool) error {
 	mode := fs.FileMode(0o666)
 	if v.Executable() {
 		mode = 0o777
@@ -108,9 +111,9 @@ func (r *Results) continuePart(ctx context.Context, root *os.Root, name string, 
 	}
 	defer part.Close()
 	if part.Size() < v.Size {
-		resp, err := r.Client.Do(ctx, reach.Request{Method: http.MethodGet, Path: fmt.Sprintf("%s/results/%s/%d/%s", r.path(), v.Stage, v.Shard, url.PathEscape(v.Name)),
+		resp, err := r.Call.API.Do(ctx, reach.Request{Method: http.MethodGet, Path: fmt.Sprintf("%s/results/%s/%d/%s", r.path(), v.Stage, v.Shard, url.PathEscape(v.Name)),
 			Query: url.Values{"check": {fmt.Sprint(check)}},
-			Raw:   &transport.Raw{Range: fmt.Sprintf("bytes=%d-", part.Size())}})
+			Body:  &transport.Raw{Range: fmt.Sprintf("bytes=%d-", part.Size())}})
 		if err != nil {
 			return err
 		}

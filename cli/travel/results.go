@@ -16,38 +16,36 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/cli/reach"
 	"lanjobs/task"
+	"lanjobs/task/bell"
 )
 
 // Results copies the results of a job into a folder.
 type Results struct {
-	Call   *command.Call
-	Client *reach.Client
-	Job    task.JobID
-	Query  url.Values // chooses a stage and shards; empty = the results of the job
-	Into   string
-	Force  bool // replace files that differ
-	Own    bool // the person has just submitted the job, so links in the folder may lead elsewhere
-	// Rescue is the folder for results that Into cannot take, if nobody can fetch them later.
+	Call  *command.Call
+	Job   task.JobID
+	Query url.Values // selects a stage and shards; if empty, the job's final results are copied
+	Into  string
+	Force bool // overwrite existing files that have other content
+	Own   bool // the user wrote this job, so its results may follow symbolic links out of the folder
+	// Rescue is a fallback folder for results that cannot be written to Into. It is set if the node ends with this command.
 	Rescue string
 
-	// Done are the results that are in the folder now.
+	// Done lists the results that have been copied so far.
 	Done []task.ResultView
 
 	mu     sync.Mutex
-	copied map[string]task.ResultView // by name
+	copied sync.Map // the checksum of each copied result, by file name
 }
 
 func (r *Results) path() string { return "/v1/jobs/" + url.PathEscape(string(r.Job)) }
 
 // Follow copies results as they appear, until stop is called. It shows errors; Finish tries those files again.
 func (r *Results) Follow(ctx context.Context) (stop func()) {
-	ctx, cancel := context.WithCancel(ctx)
-	var following sync.WaitGroup
-	following.Go(func() {
+	return reach.Background(ctx, func(ctx context.Context) {
 		tried := map[string]bool{}
-		for succeeded := 0; reach.Wait(ctx, r.Call.Clock, time.Second) == nil; {
+		for succeeded := 0; bell.Sleep(ctx, r.Call.Clock, time.Second); {
 			var j task.JobView
-			if r.Client.Get(ctx, r.path(), nil, &j) == nil && j.Shards.Succeeded != succeeded {
+			if r.Call.API.Get(ctx, r.path(), nil, &j) == nil && j.Shards.Succeeded != succeeded {
 				succeeded = j.Shards.Succeeded
 				if err := r.copyNew(ctx, tried); err != nil && ctx.Err() == nil {
 					r.Call.Screen.Say("lanjobs: %v", err)
@@ -55,21 +53,20 @@ func (r *Results) Follow(ctx context.Context) (stop func()) {
 			}
 		}
 	})
-	return func() { cancel(); following.Wait() }
 }
 
-// Finish copies what is still missing. If the folder then has all results of a job that has ended, the cluster may clean them up.
+// Finish copies the remaining results. If the job has ended and all results were copied, it tells the cluster that it may delete them.
 func (r *Results) Finish(ctx context.Context) error {
 	var before, after task.JobView
-	if err := r.Client.Get(ctx, r.path(), nil, &before); err != nil {
+	if err := r.Call.API.Get(ctx, r.path(), nil, &before); err != nil {
 		return err
 	}
 	if err := r.copyNew(ctx, map[string]bool{}); err != nil || len(r.Query) > 0 || before.Ended == nil {
 		return err
 	}
-	// A retry may have made other results meanwhile. Errors do not matter here: the cluster then keeps the files until retain ends.
-	if r.Client.Get(ctx, r.path(), nil, &after) == nil && after.Ended != nil && after.Ended.Equal(*before.Ended) {
-		_ = r.Client.Try(ctx, reach.Request{Method: "POST", Path: r.path() + "/results/fetched"}, nil)
+	// Check that the job was not retried meanwhile, which would create new results. On an error, the cluster just keeps the files longer.
+	if r.Call.API.Get(ctx, r.path(), nil, &after) == nil && after.Ended != nil && after.Ended.Equal(*before.Ended) {
+		_ = r.Call.API.Try(ctx, reach.Request{Method: "POST", Path: r.path() + "/results/fetched"}, nil)
 	}
 	return nil
 }
@@ -77,11 +74,11 @@ func (r *Results) Finish(ctx context.Context) error {
 // copyNew copies the results whose names are not in tried. One that fails does not stop the others.
 func (r *Results) copyNew(ctx context.Context, tried map[string]bool) error {
 	var list task.List[task.ResultView]
-	if err := r.Client.Get(ctx, r.path()+"/results", r.Query, &list); err != nil {
+	if err := r.Call.API.Get(ctx, r.path()+"/results", r.Query, &list); err != nil {
 		return err
 	}
 	var downloads errgroup.Group
-	downloads.SetLimit(atOnce)
+	downloads.SetLimit(parallelTransfers)
 	errs, first := make([]error, len(list.Items)), map[string]task.ResultView{}
 	for i, v := range list.Items {
 		if other, twice := first[v.Name]; !twice {
@@ -102,7 +99,7 @@ func (r *Results) copyNew(ctx context.Context, tried map[string]bool) error {
 	return r.failure(ctx, list.Items, errs)
 }
 
-// failure returns one error for all results that could not be copied, or nil. It rescues them if they would be lost.
+// failure combines the errors of failed downloads into one, or returns nil. If r.Rescue is set, it downloads those files into that folder.
 func (r *Results) failure(ctx context.Context, results []task.ResultView, errs []error) error {
 	first := cmp.Or(errs...)
 	if first == nil {
@@ -125,12 +122,9 @@ func (r *Results) failure(ctx context.Context, results []task.ResultView, errs [
 	return &exit.Error{Code: exit.Code(first), Detail: task.FirstFew(texts, 10, "\n"+exit.Indent), Hint: hint}
 }
 
-// copyOne copies a result unless this command has done so before, and tells the person.
+// copyOne downloads a result file and prints its name, unless this command has already downloaded it.
 func (r *Results) copyOne(ctx context.Context, v task.ResultView) error {
-	r.mu.Lock()
-	again := r.copied[v.Name].Sum == v.Sum
-	r.mu.Unlock()
-	if again {
+	if sum, _ := r.copied.Load(v.Name); sum == v.Sum {
 		return nil
 	}
 	fresh, err := r.download(ctx, v, r.Into)
@@ -141,10 +135,8 @@ func (r *Results) copyOne(ctx context.Context, v task.ResultView) error {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.copied == nil {
-		r.copied = map[string]task.ResultView{}
-	}
-	if r.copied[v.Name], r.Done = v, append(r.Done, v); fresh {
+	r.copied.Store(v.Name, v.Sum)
+	if r.Done = append(r.Done, v); fresh {
 		r.Call.Screen.Say("%s %s   from %s, %s", r.Call.Clock.Wall().Local().Format(time.TimeOnly), task.ShowFile(v.Name), v.NodeName, task.Bytes(v.Size))
 	}
 	return nil

@@ -3,7 +3,6 @@ package travel
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -21,23 +20,25 @@ import (
 	"lanjobs/cli/reach"
 	"lanjobs/node/filestore"
 	"lanjobs/task"
+	"lanjobs/task/bell"
 	"lanjobs/transport"
 )
 
 const (
-	// atOnce is how many files a command sends or receives at a time.
-	atOnce = 4
-	// maxTries is how often a transfer is begun again, a second after it broke.
+	// parallelTransfers is how many files a command sends or receives at a time.
+	parallelTransfers = 4
+	// maxTries limits the tries of a file transfer. There is a pause of one second between tries.
 	maxTries = 30
-	// noticeable is the size from which a person is told what takes so long.
-	noticeable = 200e6
-	// noLimit is the time limit of requests that take as long as their files need.
+	// largeFile is the size in bytes from which reading or uploading a file prints a progress message.
+	largeFile = 200e6
+	// noLimit is a practically infinite timeout, for requests whose duration depends on the size of files.
 	noLimit = 365 * 24 * time.Hour
 )
 
-// Send makes the files of a job available to the cluster, and completes its spec. The files of shards stay where they are, unless all is
-// set or the node may not read them. With --dry-run it only computes the sums.
-func Send(ctx context.Context, c *command.Call, cl *reach.Client, spec *task.Spec, all bool) error {
+// Send uploads the files of a job and records their checksums in the spec. The node reads the input files of single shards in place, unless
+// --upload is given or it lacks permission. With --dry-run, Send only computes the checksums.
+func Send(ctx context.Context, c *command.Call, spec *task.Spec) error {
+	all := c.Flags.Bool("upload")
 	var files, items []*task.File
 	large := func(list []task.File) {
 		for i := range list {
@@ -58,7 +59,7 @@ func Send(ctx context.Context, c *command.Call, cl *reach.Client, spec *task.Spe
 		return nil
 	}
 	if len(items) > 0 && !all && !c.Opt.DryRun {
-		err := post(ctx, cl, "offers", offer, &spec.Home)
+		err := post(ctx, c, "offers", offer, &spec.Home)
 		if all = errors.Is(err, task.ErrNotAllowed); err != nil && !all {
 			return err
 		}
@@ -66,24 +67,20 @@ func Send(ctx context.Context, c *command.Call, cl *reach.Client, spec *task.Spe
 	if all {
 		files = append(files, items...)
 	}
-	if err := measure(ctx, c, spec.Dir, files); err != nil || c.Opt.DryRun {
+	if err := computeSums(ctx, c, spec.Dir, files); err != nil || c.Opt.DryRun {
 		return err
 	}
-	return upload(ctx, c, cl, spec)
+	return upload(ctx, c, spec)
 }
 
-func post(ctx context.Context, cl *reach.Client, what string, body, reply any) error {
-	text, err := json.Marshal(body)
-	if err != nil {
-		return err
-	}
-	return cl.Write(ctx, reach.Request{Method: http.MethodPost, Path: "/v1/files/" + what, Body: text, Limit: noLimit}, reply)
+func post(ctx context.Context, c *command.Call, what string, body, reply any) error {
+	return c.API.Write(ctx, reach.Request{Method: http.MethodPost, Path: "/v1/files/" + what, Body: body, Limit: noLimit}, reply)
 }
 
-// measure sets the sums of files.
-func measure(ctx context.Context, c *command.Call, dir string, files []*task.File) error {
+// computeSums computes the checksum of each file.
+func computeSums(ctx context.Context, c *command.Call, dir string, files []*task.File) error {
 	for _, f := range files {
-		if f.Size >= noticeable {
+		if f.Size >= largeFile {
 			c.Screen.Say("lanjobs: reading %s …", describe([]task.File{*f}))
 		}
 		file, err := os.Open(filepath.Join(dir, f.Name))
@@ -109,28 +106,28 @@ func describe(files []task.File) string {
 	return fmt.Sprintf("%s (%s)", task.ShowFiles(files), task.Bytes(task.TotalSize(files)))
 }
 
-// upload sends files until the machine that answers lacks none.
-func upload(ctx context.Context, c *command.Call, cl *reach.Client, spec *task.Spec) error {
+// upload uploads the job's files that the node does not have yet. It resumes interrupted uploads.
+func upload(ctx context.Context, c *command.Call, spec *task.Spec) error {
 	files, last := spec.StoredFiles(), errors.New("the machine does not keep them")
 	for range maxTries {
 		var missing transport.MissingView
-		if err := post(ctx, cl, "missing", transport.FilesBody{Files: files}, &missing); err != nil || len(missing.Arrived) == 0 {
+		if err := post(ctx, c, "missing", transport.FilesBody{Files: files}, &missing); err != nil || len(missing.Arrived) == 0 {
 			spec.Home.Node = missing.Node
 			return err
 		}
 		uploads, each := errgroup.WithContext(ctx)
-		uploads.SetLimit(atOnce)
+		uploads.SetLimit(parallelTransfers)
 		for _, f := range files {
 			if from, lacks := missing.Arrived[f.Sum]; lacks {
 				delete(missing.Arrived, f.Sum)
-				uploads.Go(func() error { return put(each, cl, spec.Dir, f, from) })
-				if f.Size-from >= noticeable {
+				uploads.Go(func() error { return put(each, c, spec.Dir, f, from) })
+				if f.Size-from >= largeFile {
 					c.Screen.Say("lanjobs: uploading %s …", describe([]task.File{f}))
 				}
 			}
 		}
 		if err := uploads.Wait(); err != nil {
-			if last = err; !cl.Passing(err) && !errors.Is(err, task.ErrConflict) || reach.Wait(ctx, c.Clock, time.Second) != nil {
+			if last = err; !c.API.Retryable(err) && !errors.Is(err, task.ErrConflict) || !bell.Sleep(ctx, c.Clock, time.Second) {
 				return err
 			}
 		}
@@ -138,14 +135,14 @@ func upload(ctx context.Context, c *command.Call, cl *reach.Client, spec *task.S
 	return fmt.Errorf("%s could not be uploaded: %w. Submit again to continue", describe(files), last)
 }
 
-func put(ctx context.Context, cl *reach.Client, dir string, f task.File, from int64) error {
+func put(ctx context.Context, c *command.Call, dir string, f task.File, from int64) error {
 	file, err := os.Open(filepath.Join(dir, f.Name))
 	if err != nil {
 		return err
 	}
 	defer file.Close()
 	query := url.Values{"size": {strconv.FormatInt(f.Size, 10)}, "from": {strconv.FormatInt(from, 10)}}
-	resp, err := cl.Do(ctx, reach.Request{Method: http.MethodPut, Path: "/v1/files/" + string(f.Sum), Query: query, Raw: &transport.Raw{Body: io.NewSectionReader(file, from, f.Size-from)}})
+	resp, err := c.API.Do(ctx, reach.Request{Method: http.MethodPut, Path: "/v1/files/" + string(f.Sum), Query: query, Body: &transport.Raw{Body: io.NewSectionReader(file, from, f.Size-from)}})
 	if err == nil {
 		return resp.Body.Close()
 	}
@@ -156,12 +153,12 @@ func put(ctx context.Context, cl *reach.Client, dir string, f task.File, from in
 }
 
 // AwaitCopy waits until the files of submitted jobs are on a second machine, and says whether this one may sleep.
-func AwaitCopy(ctx context.Context, c *command.Call, cl *reach.Client, specs []*task.Spec) {
+func AwaitCopy(ctx context.Context, c *command.Call, specs []*task.Spec) {
 	specs = slices.DeleteFunc(slices.Clone(specs), func(s *task.Spec) bool { return s.Home.Offer == "" && len(s.StoredFiles()) == 0 })
 	if len(specs) == 0 {
 		return
 	}
-	if v := cl.Status(ctx); v != nil && len(v.Nodes) == 1 {
+	if v := c.API.Status(ctx); v != nil && len(v.Nodes) == 1 {
 		return
 	}
 	maySleep := true
@@ -176,7 +173,7 @@ func AwaitCopy(ctx context.Context, c *command.Call, cl *reach.Client, specs []*
 		}
 		c.Screen.Say("lanjobs: copying %s to a second machine …", describe(files))
 		var copied transport.CopyView
-		if err := post(ctx, cl, "copies", transport.FilesBody{Files: files}, &copied); err != nil {
+		if err := post(ctx, c, "copies", transport.FilesBody{Files: files}, &copied); err != nil {
 			copied.Problem = cmp.Or(context.Cause(ctx), err).Error()
 		}
 		if copied.Keeper == "" {

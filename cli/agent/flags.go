@@ -1,0 +1,105 @@
+package agent
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"lanjobs/cli/command"
+	"lanjobs/cli/host"
+	"lanjobs/node/local"
+	"lanjobs/task"
+	"lanjobs/task/names"
+	"lanjobs/task/power"
+	"lanjobs/task/validate"
+)
+
+// Flags that several commands share.
+var (
+	nameFlag       = command.Flag{Name: "node-name", Usage: "`NAME` of this machine (default: its host name)"}
+	listenFlag     = command.Flag{Name: "listen", Usage: "`ADDR[:PORT]` of the cluster port (default: all addresses, port " + host.DefaultPort + ")"}
+	labelFlag      = command.Flag{Name: "label", Value: []string(nil), Usage: "label this machine `KEY=VALUE` (saved; \"\" removes all labels)"}
+	slotsFlag      = command.Flag{Name: "slots", Value: 0, Usage: "run up to `N` tasks at once (default: the number of processors)"}
+	tempoFlag      = command.Flag{Name: "tempo", Value: 0.0, Usage: "multiply the election timeouts by `N`, for slow disks and Wi-Fi (default 1)"}
+	foregroundFlag = command.Flag{Name: "foreground", Value: false, Usage: "run the node in the foreground"}
+)
+
+// ruleFlags set the rules by which the owner of a machine limits what jobs may do on it.
+var ruleFlags = []command.Flag{
+	{Name: "refuse-queue", Value: []string(nil), Usage: "refuse jobs of queue `NAME` (saved; \"\" accepts all queues)"},
+	{Name: "run-as", Usage: "run tasks as `USER` if the node runs as root (saved; \"\" removes it)"},
+	{Name: "allow-user", Value: []string(nil), Usage: "allow `USER` in job files (user: …) if the node runs as root (saved; \"\" removes all)"},
+	{Name: "reserve", Value: 0, Usage: "keep `PERCENT` of the machine free of jobs (default 20; saved)"},
+	{Name: "files-rate", Value: command.Size(0), Usage: "send files no faster than `RATE`: 5MB/s (0 = no limit; saved)"},
+	{Name: "files-cache", Value: command.Size(0), Usage: "keep `SIZE` of files that no job needs any more (default 10GB; saved)"},
+	{Name: "inhibit", Env: "LANJOBS_INHIBIT", Usage: "keep the machine awake while tasks run, `WHEN`: mains (not on battery), always, never (saved)"},
+}
+
+// nodeConfig returns the configuration of the local node with the settings from the command line.
+func nodeConfig(c *command.Call) (local.Config, error) {
+	cfg, f := c.Host.Config(), c.Flags
+	listen, err := listenAddress(c.Path, f.String("listen"))
+	if err != nil {
+		return cfg, err
+	}
+	if listen != "" {
+		_ = f.Set("listen", listen) // a background node gets the complete address
+	}
+	cfg.Listen, cfg.Name = cmp.Or(listen, cfg.Listen), cmp.Or(f.String("node-name"), cfg.Name)
+	cfg.Slots, cfg.Tempo = cmp.Or(f.Int("slots"), cfg.Slots), cmp.Or(f.Float64("tempo"), cfg.Tempo)
+	cfg.Service, cfg.NoopRunner = f.Bool("service"), f.Bool("noop-runner")
+	cfg.Rules = local.Rules{
+		Refuses:    givenList(c, "refuse-queue"),
+		RunAs:      command.Given(c, "run-as", f.String("run-as")),
+		AllowUsers: givenList(c, "allow-user"),
+		Reserve:    command.Given(c, "reserve", f.Int("reserve")),
+		FilesRate:  command.Given(c, "files-rate", f.Int64("files-rate")),
+		FilesCache: command.Given(c, "files-cache", f.Int64("files-cache")),
+		Inhibit:    power.InhibitPolicy(f.String("inhibit")),
+	}
+	if f.IsSet("label") {
+		cfg.Labels = []task.KV{} // an empty list removes the saved labels
+	}
+	for _, word := range givenList(c, "label") {
+		name, value, ok := strings.Cut(word, "=")
+		if !ok || name == "" {
+			return cfg, c.Usage("--label %q: write KEY=VALUE.", word)
+		}
+		if variable, ok := strings.CutPrefix(name, task.VarLabel); ok {
+			if bad := validate.BadMachineVariable(variable, value); bad != "" {
+				return cfg, c.Usage("--label: machine variable %s.", bad)
+			}
+		} else if hidden := names.Hidden(word); hidden != "" {
+			return cfg, c.Usage("--label %q has %s.", word, hidden)
+		}
+		cfg.Labels = append(cfg.Labels, task.KV{Name: name, Value: value})
+	}
+	if err := cfg.Validate(); err != nil {
+		return cfg, c.Usage("%v", err)
+	}
+	return cfg, nil
+}
+
+// givenList returns the non-empty values of a repeatable flag. It returns nil only if the flag was not given, because an empty list removes
+// the saved values.
+func givenList(c *command.Call, name string) []string {
+	if !c.Flags.IsSet(name) {
+		return nil
+	}
+	return slices.DeleteFunc(append([]string{}, c.Flags.StringSlice(name)...), func(w string) bool { return w == "" })
+}
+
+// forward returns the flags that the user has typed, as arguments for lanjobs serve. It skips values that come from the environment,
+// which the new process inherits.
+func forward(c *command.Call, flags ...command.Flag) (args []string) {
+	for _, f := range flags {
+		values := c.Flags.StringSlice(f.Name)
+		if v := c.Flags.String(f.Name); values == nil && c.Flags.IsSet(f.Name) && (f.Env == "" || v != c.Machine.Getenv(f.Env)) {
+			values = []string{v}
+		}
+		for _, v := range values {
+			args = append(args, "--"+f.Name, v)
+		}
+	}
+	return args
+}
