@@ -209,7 +209,7 @@ func TestProcDiskHangs(t *testing.T) {
 	if s := l.state(door, stuck.name); s.State != "unable" || s.Running != 0 {
 		t.Errorf("%s is %s and holds %d", stuck.name, s.State, s.Running)
 	}
-	if out, _, _ := l.cli(door, "", "doctor"); !strings.Contains(out, "that of "+stuck.name+" does not answer") {
+	if out, _, _ := l.cli(door, "", "doctor"); !strings.Contains(out, "the disk of "+stuck.name+" does not answer") {
 		t.Errorf("doctor on another machine does not name it:\n%s", out)
 	}
 	mend()

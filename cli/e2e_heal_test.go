@@ -85,7 +85,7 @@ func TestProcUnstable(t *testing.T) {
 	l.starts("runs", 1, 30*time.Second)
 	l.renewed(runs, longLease)
 	again(syscall.SIGKILL)
-	if n := l.state(door, "c"); n.State != "unstable" || n.Note != "crashed 3 times in a row; nothing new until: lanjobs node clear c" {
+	if n := l.state(door, "c"); n.State != "unstable" || n.Note != "crashed 3 times in a row; gets no new work until you run: lanjobs node clear c" {
 		t.Fatalf("after three: %+v", n)
 	}
 	if es := l.nodeEvents(door, "c", "node.unstable"); len(es) != 1 {
@@ -100,7 +100,7 @@ func TestProcUnstable(t *testing.T) {
 	l.waitFor(20*time.Second, "it says why it waits", func() bool { return l.ask(door, &why, "show", only, "--why") && len(why.Items) > 0 })
 	found := false
 	for _, w := range why.Items {
-		found = found || w.Node == "c" && w.Why == "crashed 3 times in a row: it gets nothing new" && w.Fix == "lanjobs node clear c"
+		found = found || w.Node == "c" && w.Why == "crashed 3 times in a row and gets no new work" && w.Fix == "lanjobs node clear c"
 	}
 	if !found {
 		t.Errorf("why: %+v", why.Items)

@@ -61,7 +61,7 @@ func TestProcLoginByCode(t *testing.T) {
 	waiting.waits("✓ approved by ")
 	waiting.ends(0, 30*time.Second)
 	anna.want(0, "3 voters", "", "status")
-	anna.want(4, "a viewer: this takes the role operator", "", "node", "drain", lead.name)
+	anna.want(4, "a viewer: this requires the role operator", "", "node", "drain", lead.name)
 	l.want(lead, 4, "no waiting machine has the code", "approve", "-y", code)
 
 	// An admin grants another role. The new login can then approve other people.
@@ -72,7 +72,7 @@ func TestProcLoginByCode(t *testing.T) {
 	waiting.ends(0, 30*time.Second)
 	ben := l.person("ben")
 	waiting, code = ben.asks(rest[1].peer, "--role", "operator")
-	anna.want(4, "a viewer: this takes the role admin", "", "approve", "-y", code)
+	anna.want(4, "a viewer: this requires the role admin", "", "approve", "-y", code)
 	boss.want(0, "may use the cluster as operator.", "", "approve", "-y", code)
 	waiting.ends(0, 30*time.Second)
 	ben.want(0, "", "", "ls")

@@ -108,7 +108,7 @@ func TestProcService(t *testing.T) {
 	h.do(0, "service", "install", "--user") // again: restarted in order
 	h.waitFor(30*time.Second, "it is started again", func() bool { return h.process(&p) && p.PID != before })
 	h.do(0, "service", "status")
-	if out, _ := h.do(0, "doctor", "-q"); !strings.Contains(out, "a service manager runs it") {
+	if out, _ := h.do(0, "doctor", "-q"); !strings.Contains(out, "runs as a service") {
 		t.Errorf("%s", out)
 	}
 	h.do(0, "leave", "--yes")

@@ -72,7 +72,7 @@ func (a *Admission) join(ctx context.Context, _ task.NodeID, q *join.Request) (*
 		return nil, task.NewProblem(task.ErrInvalid, fmt.Sprintf("node name %q: use a-z, 0-9 and -", q.Info.Name), "")
 	}
 	if role, _ := a.tokenRole(q.TokenSecret); role != "" {
-		return nil, task.NewProblem(task.ErrNotAllowed, "this token lets people in, not machines.", "For a machine, on a member: lanjobs token create")
+		return nil, task.NewProblem(task.ErrNotAllowed, "this is a login token; a machine needs a join token.", "Create a join token on a member: lanjobs token create")
 	}
 	key, err := identity.CSRKeyHash(q.CSR)
 	if err != nil {
@@ -95,7 +95,7 @@ func (a *Admission) rejoin(ctx context.Context, from task.NodeID, q *transport.R
 		n := s.Nodes.Get(from)
 		switch {
 		case n == nil || n.Gone != "":
-			err = task.NewProblem(task.ErrNotAllowed, "only a member can come back as a new one", "Join anew: lanjobs join MACHINE --replace")
+			err = task.NewProblem(task.ErrNotAllowed, "only a current member can rejoin the cluster under a new id", "Join again: lanjobs join MACHINE --replace")
 		case s.Nodes.Get(q.Info.ID) != nil:
 			err = task.NewProblem(task.ErrConflict, fmt.Sprintf("node %s is known already", q.Info.ID), "")
 		default:
@@ -194,10 +194,10 @@ func checkNameFree(s *fsm.State, info task.NodeInfo) error {
 // nameTaken returns the error for a name that is already in use. It suggests removing the other node only if that is silent: a node that
 // answers may be on this same machine, run by another user.
 func nameTaken(cluster, name string, online bool) error {
-	detail, hint := fmt.Sprintf("%q already has a machine called %q", cluster, name), "Give this one another name: --node-name NAME. "
+	detail, hint := fmt.Sprintf("%q already has a machine called %q", cluster, name), "Give the new machine another name: --node-name NAME. "
 	if online {
-		return task.NewProblem(task.ErrConflict, detail+", and it answers", hint+"If it is this very machine, another user runs its node. See it: sudo lanjobs status")
+		return task.NewProblem(task.ErrConflict, detail+", and it answers", hint+"If that is this machine, another user runs its node. See it: sudo lanjobs status")
 	}
 	return task.NewProblem(task.ErrConflict, detail+", which is silent",
-		hint+"If it is this very machine, start its node: lanjobs restart. If its data is lost, remove the old entry: lanjobs node rm "+name)
+		hint+"If that is this machine, start its node: lanjobs restart. If its data is lost, remove the old entry: lanjobs node rm "+name)
 }

@@ -21,7 +21,7 @@ func (copyOfLedger) Propose(context.Context, fsm.Command) (fsm.Result, error) {
 }
 
 // Only a member may ask for a new id, and that id must be unused.
-func TestWhoMayComeBackAsANewMember(t *testing.T) {
+func TestOnlyMembersMayRejoin(t *testing.T) {
 	s := fsm.New()
 	s.ApplyBatch(1, &fsm.Batch{Commands: []fsm.Command{&fsm.InitCluster{ID: "c", Name: "home"}, &fsm.AdmitNode{Node: "in", Name: "in"}, &fsm.AdmitNode{Node: "out", Name: "out"},
 		&fsm.SetNode{Node: "out", Action: fsm.NodeRemove}}})
@@ -36,7 +36,7 @@ func TestWhoMayComeBackAsANewMember(t *testing.T) {
 	}
 }
 
-// TestAdviceOnATakenName: removing the entry of a machine that answers would shut out a live one.
+// The hint for a duplicate name must not suggest removing a machine that is online.
 func TestAdviceOnATakenName(t *testing.T) {
 	for online, removes := range map[bool]bool{true: false, false: true} {
 		p := task.Explain(nameTaken("home", "mac", online))

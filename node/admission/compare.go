@@ -144,9 +144,9 @@ func (d *Desk) wrongCode(code identity.PairCode, silent []string) error {
 		a.wrong++
 		a.changed.Ring()
 	}
-	detail := fmt.Sprintf("no waiting machine has the code %s. Codes have no I, L, O or U, work once, last %d minutes.", code, int(join.PairLast.Minutes()))
+	detail := fmt.Sprintf("no waiting machine has the code %s. A code has no I, L, O or U, works once, and lasts %d minutes.", code, int(join.PairLast.Minutes()))
 	if len(waiting) == 0 {
-		return task.NewProblem(task.ErrNotAllowed, detail, "No machine waits now. On the new one: lanjobs join MACHINE, or lanjobs login MACHINE")
+		return task.NewProblem(task.ErrNotAllowed, detail, "No machine is waiting for approval. On the new machine, run: lanjobs join MACHINE, or lanjobs login MACHINE")
 	}
 	var names []string
 	for _, v := range waiting {

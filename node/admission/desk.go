@@ -144,7 +144,7 @@ func (d *Desk) await(ctx context.Context, c <-chan struct{}, timeout time.Durati
 func (d *Desk) enter(q join.PairRequest, remote string) (a *applicant, isNew bool, err error) {
 	if a := d.waiting[q.ID]; a != nil {
 		if a.request.CSR != q.CSR || string(a.request.Claim) != string(q.Claim) {
-			return nil, false, task.NewProblem(task.ErrInvalid, "another machine waits under this id", "")
+			return nil, false, task.NewProblem(task.ErrInvalid, "another machine already uses this pairing request id", "")
 		}
 		return a, false, nil
 	}
@@ -159,7 +159,7 @@ func (d *Desk) enter(q join.PairRequest, remote string) (a *applicant, isNew boo
 		return nil, false, err
 	}
 	if !d.makeRoom(remote) {
-		return nil, false, task.NewProblem(task.ErrConflict, "too many machines wait to be let in already.", "On a member: lanjobs approve lists them. They are forgotten soon after they gave up")
+		return nil, false, task.NewProblem(task.ErrConflict, "too many machines are already waiting for approval.", "To list the waiting machines, run on a member: lanjobs approve. A machine leaves the list soon after it stops asking")
 	}
 	now := d.Clock.Awake()
 	a = &applicant{claim: claim, remote: remote, since: now, seen: now, state: join.PairAgain}
@@ -195,7 +195,7 @@ func (d *Desk) makeRoom(remote string) bool {
 	if out == nil {
 		return false
 	}
-	d.drop(out, "gave way to another address")
+	d.drop(out, "the waiting list is full")
 	return true
 }
 
@@ -216,7 +216,7 @@ func (d *Desk) checkClaim(c join.PairClaim) (err error) {
 func (d *Desk) drop(a *applicant, why string) {
 	delete(d.waiting, a.request.ID)
 	a.changed.Ring()
-	d.anonymousLog.Debug("a machine waits no longer", "name", a.claim.Name, "remote", a.remote, "reason", why)
+	d.anonymousLog.Debug("a machine stopped waiting for approval", "name", a.claim.Name, "remote", a.remote, "reason", why)
 }
 
 // dropExpired drops applicants that have stopped polling, and decisions that were not fetched in time. Callers hold mu.
@@ -269,5 +269,5 @@ func (d *Desk) find(pairing string) (*applicant, error) {
 			return a, nil
 		}
 	}
-	return nil, task.NewProblem(task.ErrNotFound, "this machine does not wait any more, or the leader has changed.", "If it still shows its code: lanjobs approve CODE")
+	return nil, task.NewProblem(task.ErrNotFound, "the machine is no longer waiting for approval, or the leader has changed.", "If the machine still shows its code: lanjobs approve CODE")
 }

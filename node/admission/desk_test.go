@@ -27,7 +27,7 @@ func TestPairingLetsIn(t *testing.T) {
 		if v.Node != s.id || v.ID == "" {
 			t.Errorf("found %+v", v)
 		}
-		time.Sleep(2 * time.Second) // the person thinks
+		time.Sleep(2 * time.Second) // the user takes a moment to decide
 		if !s.heard(`typed on a member of "home"`) {
 			t.Errorf("the machine says %q", s.said)
 		}
@@ -83,11 +83,11 @@ func TestPairingOneOfTwo(t *testing.T) {
 func TestPairingWrongCode(t *testing.T) {
 	pairing(t, func(t *testing.T, l *pairLab) {
 		_, err := l.check("00000000")
-		refused(t, err, task.ErrNotAllowed, "No machine waits now.")
+		refused(t, err, task.ErrNotAllowed, "No machine is waiting")
 		s := l.join("pc-win", "mini-1")
 		code := s.code(t)
 		_, err = l.check(wrongCode(code))
-		refused(t, err, task.ErrNotAllowed, "Codes have no I, L, O or U, work once, last 10 minutes.")
+		refused(t, err, task.ErrNotAllowed, "A code has no I, L, O or U, works once, and lasts 10 minutes.")
 		refused(t, err, task.ErrNotAllowed, "Waiting now: pc-win (pc-win), ")
 		refused(t, err, task.ErrNotAllowed, "If the code is right and fresh, someone may be altering the traffic.")
 		time.Sleep(time.Second)
@@ -100,8 +100,8 @@ func TestPairingWrongCode(t *testing.T) {
 	})
 }
 
-// TestPairingRests: five wrong codes in a row, then none is compared for a minute; a request that is sent again counts once.
-func TestPairingRests(t *testing.T) {
+// Five wrong codes in a row lock pairing for a minute. A retried request counts only once.
+func TestPairingLocksAfterWrongCodes(t *testing.T) {
 	pairing(t, func(t *testing.T, l *pairLab) {
 		s := l.join("pc-win", "mini-1")
 		code := s.code(t)
@@ -159,7 +159,7 @@ func TestPairingRefused(t *testing.T) {
 	})
 }
 
-// TestPairingUncommitted: without a majority nothing is promised to the machine; the next try works.
+// If the token cannot be committed, the machine is not approved. Approving it again works.
 func TestPairingUncommitted(t *testing.T) {
 	pairing(t, func(t *testing.T, l *pairLab) {
 		s := l.join("pc-win", "mini-1")
@@ -180,7 +180,7 @@ func TestPairingUncommitted(t *testing.T) {
 	})
 }
 
-// TestPairingGivesUp: Ctrl-C on the machine is heard at once.
+// After Ctrl-C on the new machine, the leader drops it from the waiting list at once.
 func TestPairingGivesUp(t *testing.T) {
 	pairing(t, func(t *testing.T, l *pairLab) {
 		s := l.join("pc-win", "mini-1")
@@ -195,7 +195,7 @@ func TestPairingGivesUp(t *testing.T) {
 }
 
 // A machine waits for ten minutes. One that has vanished is forgotten within half a minute.
-func TestPairingEnds(t *testing.T) {
+func TestPairingExpires(t *testing.T) {
 	pairing(t, func(t *testing.T, l *pairLab) {
 		s, gone := l.join("pc-win", "mini-1"), l.join("pc-gone", "mini-1")
 		l.net.Isolate("pc-gone")
@@ -220,7 +220,7 @@ func TestPairingEnds(t *testing.T) {
 	})
 }
 
-// TestPairingUndecided: a person who never answers does not block the machine: the same code can be typed again.
+// If the user types a code and never decides, the same code can be typed again later.
 func TestPairingUndecided(t *testing.T) {
 	pairing(t, func(t *testing.T, l *pairLab) {
 		s := l.join("pc-win", "mini-1")
@@ -230,14 +230,14 @@ func TestPairingUndecided(t *testing.T) {
 		}
 		time.Sleep(decideWithin + 10*time.Second)
 		_, err = l.desk.Approve(t.Context(), v.ID, transport.PairDecision{}, "anna")
-		refused(t, err, task.ErrNotFound, "does not wait any more")
+		refused(t, err, task.ErrNotFound, "no longer waiting")
 		if _, err := l.check(s.code(t)); err != nil {
 			t.Errorf("typed again: %v", err)
 		}
 	})
 }
 
-// TestPairingLimits: eight machines, four of one address; a name that is taken is refused before anybody types a code.
+// At most eight machines can wait, and four per address. A duplicate name is refused before anybody types a code.
 func TestPairingLimits(t *testing.T) {
 	pairing(t, func(t *testing.T, l *pairLab) {
 		l.net.Host("pc-0").Move("crowd:1")
@@ -248,11 +248,11 @@ func TestPairingLimits(t *testing.T) {
 			l.join(name, "mini-1").code(t)
 		}
 		_, err := l.join("pc-4", "mini-1").outcome()
-		refused(t, err, task.ErrConflict, "too many machines wait")
+		refused(t, err, task.ErrConflict, "too many machines")
 		for _, name := range []string{"pc-5", "pc-6", "pc-7", "pc-8"} {
 			l.join(name, "mini-1").code(t)
 		}
-		for _, name := range []string{"pc-9", "pc-10", "pc-11"} { // the crowd gives way until nobody has more than one place
+		for _, name := range []string{"pc-9", "pc-10", "pc-11"} { // addresses with several applicants lose them to new addresses
 			s := l.join(name, "mini-1")
 			if v, err := l.check(s.code(t)); err != nil || v.Name != name {
 				t.Errorf("%s: %+v, %v", name, v, err)
@@ -262,14 +262,14 @@ func TestPairingLimits(t *testing.T) {
 		refused(t, err, task.ErrConflict, "too many")
 	})
 	pairing(t, func(t *testing.T, l *pairLab) {
-		l.net.Host("mini-1") // the name is that of the member; its address stays
+		l.net.Host("mini-1") // the new machine has the same name as the member
 		s := l.joinAs("mini-1", "other", "mini-1")
 		_, err := s.outcome()
 		refused(t, err, task.ErrConflict, `already has a machine called "mini-1"`)
 	})
 }
 
-// TestPairingNewLeader: the machines bring all that a new leader must know.
+// A new leader rebuilds the waiting list from the machines' requests.
 func TestPairingNewLeader(t *testing.T) {
 	pairing(t, func(t *testing.T, l *pairLab) {
 		s := l.join("pc-win", "mini-1")
@@ -296,7 +296,7 @@ func TestPairingNewLeader(t *testing.T) {
 	})
 }
 
-// TestPairingWithoutLeader: the machine waits on, and a leader that lost its office says so within a second.
+// A machine keeps waiting while there is no leader. A former leader ends blocked requests within a second.
 func TestPairingWithoutLeader(t *testing.T) {
 	pairing(t, func(t *testing.T, l *pairLab) {
 		s := l.join("pc-win", "mini-1")
@@ -343,8 +343,8 @@ func TestPairingManyCodes(t *testing.T) {
 	})
 }
 
-// TestPairingStranger: what a stranger says is checked before a person sees it.
-func TestPairingStranger(t *testing.T) {
+// An applicant's description of itself is validated before a user sees it.
+func TestPairingValidatesJoinClaims(t *testing.T) {
 	pairing(t, func(t *testing.T, l *pairLab) {
 		id := strings.Repeat("a", 32)
 		for what, claim := range map[string]string{

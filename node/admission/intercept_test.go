@@ -29,7 +29,7 @@ func TestPairingInterceptor(t *testing.T) {
 }
 
 // Control run: the same relay works without its own authority, so the authority is what the exchange detects.
-func TestPairingControl(t *testing.T) {
+func TestPairingWorksThroughAnHonestRelay(t *testing.T) {
 	pairing(t, func(t *testing.T, l *pairLab) {
 		l.serve("relay", l.info, l.ca, l.desk.Ask)
 		s := l.join("pc-win", "relay")
@@ -39,7 +39,7 @@ func TestPairingControl(t *testing.T) {
 	})
 }
 
-// TestPairingAltered: a member that is broken, or has been taken over, relays but alters one thing on the way.
+// Pairing fails if a faulty or compromised member alters a message that it forwards.
 func TestPairingAltered(t *testing.T) {
 	own, err := identity.New("evil")
 	if err != nil {
@@ -82,7 +82,7 @@ func TestPairingAlteredProof(t *testing.T) {
 	})
 }
 
-// TestPairingAlteredGrant: a token that was not sealed by the leader is not used, and the machine says why.
+// The new machine rejects a token that the leader did not encrypt, and reports why.
 func TestPairingAlteredGrant(t *testing.T) {
 	pairing(t, func(t *testing.T, l *pairLab) {
 		l.serve("relay", l.info, l.ca, l.bent(nil, func(r *join.PairReply) { swap(r.Sealed) }))
@@ -116,7 +116,7 @@ func TestPairingEarlyApproval(t *testing.T) {
 }
 
 // The pairing fails if the member suddenly presents a different authority.
-func TestPairingAnotherClusterNow(t *testing.T) {
+func TestPairingFailsIfTheAuthorityChanges(t *testing.T) {
 	pairing(t, func(t *testing.T, l *pairLab) {
 		s := l.join("pc-win", "mini-1")
 		s.code(t)

@@ -22,28 +22,27 @@ import (
 	"lanjobs/transport/memnet"
 )
 
-// pairLab is a member with the leader's desk behind it and machines that want to be let in, all with their real TLS and HTTP, on
-// a network in memory and in virtual time.
+// pairLab runs a leader's Desk and joining machines with real TLS and HTTP, on an in-memory network and in virtual time.
 type pairLab struct {
 	t     *testing.T
 	net   *memnet.Network
 	clock *memnet.Clock
 	info  identity.ClusterInfo
 	ca    *identity.CA
-	state *fsm.State // with one machine, mini-1
+	state *fsm.State // a ledger with one machine, mini-1
 	stop  []func()
 
 	mu     sync.Mutex
 	desk   *Desk
 	leads  bool
 	tokens []*fsm.CreateToken
-	fail   error // of the next commit
-	unled  int   // so many logins are answered as by a member that knows no leader
+	fail   error // the error that the next commit returns
+	unled  int   // number of logins that fail because there is no leader
 }
 
 var silent = slog.New(slog.DiscardHandler)
 
-// pairing runs a test in a lab.
+// pairing runs a test with a new pairLab.
 func pairing(t *testing.T, test func(t *testing.T, l *pairLab)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -60,7 +59,7 @@ func pairing(t *testing.T, test func(t *testing.T, l *pairLab)) {
 			stop()
 		}
 		l.net.Close()
-		time.Sleep(time.Minute) // what is held ends by its own time
+		time.Sleep(time.Minute) // let blocked requests time out
 	})
 }
 
@@ -99,14 +98,14 @@ func (l *pairLab) at() *Desk {
 	return l.desk
 }
 
-// elect puts an empty desk in the place of the leader's.
+// elect simulates a leader change by replacing the Desk with an empty one.
 func (l *pairLab) elect() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.desk = l.newDesk()
 }
 
-// serve opens a machine's port; what answers /v1/pair there is given.
+// serve starts a machine's server with the given handler for /v1/pair.
 func (l *pairLab) serve(name string, info identity.ClusterInfo, ca *identity.CA, ask func(context.Context, join.PairRequest, string) (join.PairReply, error)) {
 	l.t.Helper()
 	i, err := identity.New(name)
@@ -151,14 +150,14 @@ type stranger struct {
 	codes  []string
 	said   []string
 	grant  *join.PairGrant
-	access *identity.Access // of a person
+	access *identity.Access // the result of a login
 	err    error
 }
 
-// join lets a machine ask at peer, from an address of its own.
+// join starts a machine that asks peer to join the cluster. Each machine has its own address.
 func (l *pairLab) join(name, peer string) *stranger { l.t.Helper(); return l.joinAs(name, name, peer) }
 
-// joinAs is join from a host of another name.
+// joinAs is like join, but the host name differs from the node name.
 func (l *pairLab) joinAs(name, from, peer string) *stranger {
 	l.t.Helper()
 	i, err := identity.New(name)
@@ -175,7 +174,7 @@ func (l *pairLab) joinAs(name, from, peer string) *stranger {
 	})
 }
 
-// from is how a host connects.
+// from returns the settings with which a host connects.
 func (l *pairLab) from(name string) transport.NetDial {
 	host := l.net.Host(task.NodeID(name))
 	if host.Addr() == "" {
@@ -184,7 +183,7 @@ func (l *pairLab) from(name string) transport.NetDial {
 	return func(ctx context.Context, addr string) (net.Conn, error) { return host.DialAddr(ctx, addr, "tcp") }
 }
 
-// stranger starts somebody who asks, until the lab ends.
+// stranger starts an applicant that runs until the test ends.
 func (l *pairLab) stranger(id task.NodeID, ask func(context.Context, *stranger)) *stranger {
 	ctx, cancel := context.WithCancel(context.Background())
 	s := &stranger{id: id, cancel: cancel, ended: make(chan struct{})}
@@ -209,7 +208,7 @@ func (s *stranger) say(text string) {
 	s.said = append(s.said, text)
 }
 
-// code is the one that is shown now.
+// code returns the pairing code that the applicant currently shows.
 func (s *stranger) code(t *testing.T) identity.PairCode {
 	t.Helper()
 	s.mu.Lock()
@@ -231,7 +230,7 @@ func (s *stranger) heard(words string) bool {
 	return strings.Contains(strings.Join(s.said, "\n"), words)
 }
 
-// outcome waits for the end.
+// outcome waits until the applicant has finished, and returns its result.
 func (s *stranger) outcome() (*join.PairGrant, error) {
 	<-s.ended
 	return s.grant, s.err
@@ -245,7 +244,7 @@ func (l *pairLab) check(code identity.PairCode) (*transport.PairingView, error) 
 	return l.at().Check(l.t.Context(), code, task.RequestID(fmt.Sprint("r", requests)))
 }
 
-// refused fails unless an error is a problem of a kind with some words.
+// refused fails the test unless an error has the given kind and contains the given text.
 func refused(t *testing.T, err, kind error, words string) {
 	t.Helper()
 	p, ok := errors.AsType[*task.Problem](err)
@@ -254,7 +253,7 @@ func refused(t *testing.T, err, kind error, words string) {
 	}
 }
 
-// wrongCode is not the one that a machine shows.
+// wrongCode returns a pairing code that differs from the given one.
 func wrongCode(code identity.PairCode) identity.PairCode {
 	last := code[len(code)-1]
 	other := byte('0')
@@ -264,7 +263,7 @@ func wrongCode(code identity.PairCode) identity.PairCode {
 	return code[:len(code)-1] + identity.PairCode(other)
 }
 
-// interceptor stands between a machine and the cluster with an authority of its own, and passes on what it likes.
+// interceptor is a man in the middle between a new machine and the cluster, with its own certificate authority.
 func (l *pairLab) interceptor(name string, reply func(*join.PairReply)) {
 	info, ca := l.cluster("home")
 	l.serve(name, info, ca, l.bent(nil, reply))

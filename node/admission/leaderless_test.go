@@ -10,8 +10,8 @@ import (
 	"lanjobs/transport/join"
 )
 
-// TestPairingBeforeALeader: a machine that asks a member during an election waits for it and then shows its code; without any leader it
-// gives up, and where nobody answers at all it says so at once.
+// During an election, a new machine waits and then shows its code. It gives up if no leader is elected, and fails at once if no member
+// answers.
 func TestPairingBeforeALeader(t *testing.T) {
 	pairing(t, func(t *testing.T, l *pairLab) {
 		lead := func(now bool) {
@@ -52,14 +52,14 @@ func TestPairingBeforeALeader(t *testing.T) {
 	})
 }
 
-// TestLoginBeforeALeader: the same with a token.
+// A login with a token waits for an election to end.
 func TestLoginBeforeALeader(t *testing.T) {
 	pairing(t, func(t *testing.T, l *pairLab) {
 		token := identity.NewJoinToken(l.ca.Fingerprint())
 		cfg := join.LoginConfig{Peer: "mini-1", Token: token.String(), Name: "anna@laptop", Clock: l.clock, Net: l.from("laptop")}
 		l.unled = 3
 		_, err := join.Login(t.Context(), cfg)
-		refused(t, err, task.ErrNotAllowed, "no such token") // the leader's word, after three answers without one
+		refused(t, err, task.ErrNotAllowed, "no such token") // the fourth request reaches a leader
 		if l.unled != 0 {
 			t.Errorf("%d answers were not waited for", l.unled)
 		}

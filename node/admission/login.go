@@ -18,7 +18,7 @@ import (
 func (a *Admission) login(ctx context.Context, _ task.NodeID, q *join.LoginRequest) (*join.LoginReply, error) {
 	role, known := a.tokenRole(q.TokenSecret)
 	if known && role == "" {
-		return nil, task.NewProblem(task.ErrNotAllowed, "this token lets machines in, not people.", "For a login, on a member: lanjobs token create --role operator")
+		return nil, task.NewProblem(task.ErrNotAllowed, "this is a join token for machines; logging in needs a login token.", "Create a login token on a member: lanjobs token create --role operator")
 	}
 	if role != "" && q.Role != "" && fsm.Role(q.Role) != role {
 		return nil, task.NewProblem(task.ErrNotAllowed, fmt.Sprintf("this token gives the role %s, not %s. It was not used up.", role, q.Role),
@@ -49,7 +49,7 @@ func (a *Admission) welcomeClient(csr, id string) (*join.LoginReply, error) {
 	var client *fsm.Client
 	a.Ledger.Read(func(s *fsm.State) { caKey, client = s.Cluster.CAKey, s.Clients.Get(id) })
 	if client == nil {
-		return nil, task.NewProblem(task.ErrNotAllowed, "this access was removed again just now", "")
+		return nil, task.NewProblem(task.ErrNotAllowed, "the client was removed while it was logging in", "")
 	}
 	ca, err := identity.ParseCA(caKey)
 	if err != nil {
@@ -98,7 +98,7 @@ func checkTokenOwner(s *fsm.State, hash []byte, name string, node task.NodeID, k
 	for _, t := range s.Tokens {
 		bound := strings.HasPrefix(t.ID, pairTokenPrefix) && len(t.ID) == len(pairTokenPrefix)+pairTokenChars
 		if bound && bytes.Equal(t.Hash, hash) && t.ID != pairTokenID(hash, name, node, key) {
-			return task.NewProblem(task.ErrNotAllowed, fmt.Sprintf("this token was made for another name or key than that of %q. It was not used up.", name), "Request a new code with the right name")
+			return task.NewProblem(task.ErrNotAllowed, fmt.Sprintf("this token was made for another name or key, not for %q. The token is still unused.", name), "Request a new code with the right name")
 		}
 	}
 	return nil

@@ -75,7 +75,7 @@ func TestPairingLogin(t *testing.T) {
 		if !s.heard(`typed on a member of "home"; a person there is asked whether to let you in`) {
 			t.Errorf("it says %q", s.said)
 		}
-		for range 2 { // a repeat is harmless
+		for range 2 { // approving twice is harmless
 			if v, err = l.desk.Approve(t.Context(), v.ID, transport.PairDecision{Role: "operator"}, "root@mini-1"); err != nil || v.Role != "operator" {
 				t.Fatalf("%+v, %v", v, err)
 			}
@@ -94,8 +94,8 @@ func TestPairingLogin(t *testing.T) {
 	})
 }
 
-// TestPairingKindsApart: a decision about a machine lets no person in, and the reverse; the code stays good for the right one.
-func TestPairingKindsApart(t *testing.T) {
+// An approval for a machine cannot admit a person, and vice versa. The code stays valid after such a mistake.
+func TestPairingSeparatesJoinFromLogin(t *testing.T) {
 	pairing(t, func(t *testing.T, l *pairLab) {
 		person, machine := l.login("anna@laptop", "viewer", "mini-1"), l.join("pc-win", "mini-1")
 		for s, wrong := range map[*stranger][]transport.PairDecision{
@@ -122,7 +122,7 @@ func TestPairingKindsApart(t *testing.T) {
 	})
 }
 
-// TestPairingAlteredKind: a relay passes one kind of request off as the other, or alters what the person is shown of it.
+// Pairing fails if a relay turns a join request into a login or vice versa, or alters the details that the user sees.
 func TestPairingAlteredKind(t *testing.T) {
 	machine := `{"node":"3f0c4d52-6f0e-4d0c-9d53-2b1a6f1f8a11","name":"pc","os":"linux","arch":"amd64","version":"1.4.0"}`
 	change := func(from, to string) func([]byte) []byte {
@@ -202,8 +202,8 @@ func TestPairingLoginRefused(t *testing.T) {
 	})
 }
 
-// TestPairingLoginStranger: what cannot be let in, or could mislead on a screen, is refused before anybody types a code.
-func TestPairingLoginStranger(t *testing.T) {
+// A login request with an invalid or misleading name or role is refused before anybody types a code.
+func TestPairingValidatesLoginClaims(t *testing.T) {
 	pairing(t, func(t *testing.T, l *pairLab) {
 		i, err := identity.New("x")
 		if err != nil {
@@ -239,8 +239,8 @@ func TestPairingLoginStranger(t *testing.T) {
 	})
 }
 
-// TestATokenOfACodeIsForWhoHadTheCode: under another name or with another key it lets nobody in, and is not used up.
-func TestATokenOfACodeIsForWhoHadTheCode(t *testing.T) {
+// A token from pairing does not work with another name or key, and such an attempt does not use it up.
+func TestPairingTokenIsBoundToItsApplicant(t *testing.T) {
 	hash, key := []byte("hash of the secret"), []byte("key")
 	s := fsm.New()
 	s.ApplyBatch(1, &fsm.Batch{Commands: []fsm.Command{
@@ -261,7 +261,7 @@ func TestATokenOfACodeIsForWhoHadTheCode(t *testing.T) {
 		{"hash of the secret", "anna@laptop", "", "other", false},
 		{"hash of the secret", "anna@laptop", "n1", "key", false},
 		{"by a person", "anybody", "", "any", true},
-		{"unknown", "anybody", "", "any", true}, // the ledger refuses it
+		{"unknown", "anybody", "", "any", true}, // the ledger refuses unknown tokens
 	} {
 		err := checkTokenOwner(s, []byte(c.hash), c.name, c.node, []byte(c.key))
 		if (err == nil) != c.ok || err != nil && !errors.Is(err, task.ErrNotAllowed) {

@@ -9,7 +9,7 @@ import (
 	"lanjobs/transport"
 )
 
-func TestJobsAreFoundByWhatPeopleKnow(t *testing.T) {
+func TestJobSearchByText(t *testing.T) {
 	c := newCluster(t)
 	c.submit("name: film\nlabels: {team: Media}\nrun: echo\n")                            // j7k3q9
 	c.submit("name: score\nretry: {attempts: 1}\nshards: 2\nlabels: {x: y}\nrun: echo\n") // j7k2xz
@@ -27,7 +27,7 @@ func TestJobsAreFoundByWhatPeopleKnow(t *testing.T) {
 	}
 }
 
-func TestActsOnAFilter(t *testing.T) {
+func TestBulkActionsOnAFilter(t *testing.T) {
 	c := newCluster(t)
 	const many = bulkActionLimit + 50
 	for i := range many {

@@ -23,7 +23,7 @@ func fill(q *allowance.Quota, who string) {
 	}
 }
 
-// status sends GET /v1/status as a client.
+// statusAs sends GET /v1/status as a client and returns the HTTP status.
 func (c *cluster) statusAs(id string) int {
 	w := httptest.NewRecorder()
 	ctx := WithClient(c.t.Context(), identity.ClientProof{ID: id, Key: []byte(id)})
@@ -44,8 +44,7 @@ func TestTooManyRequests(t *testing.T) {
 	c.get("/v1/status").ok(nil)
 }
 
-// TestCallersDoNotShareLimits: with every place of its kind taken, a client keeps out neither the owner, nor another member, nor another
-// client.
+// A client that has used up its quota does not block the owner, other members or other clients.
 func TestCallersDoNotShareLimits(t *testing.T) {
 	c := newCluster(t)
 	for _, id := range []string{"anna", "ben"} {
@@ -73,7 +72,7 @@ func TestCallersDoNotShareLimits(t *testing.T) {
 }
 
 // A follower asks the leader about each cookie that it does not know. While it waits, its clients are served.
-func TestMadeUpCookiesKeepNoClientOut(t *testing.T) {
+func TestUnknownCookiesDoNotBlockClients(t *testing.T) {
 	c := newCluster(t)
 	c.letIn()
 	c.standing = Standing{Leader: "n2", Copy: true}
@@ -102,8 +101,8 @@ func TestMadeUpCookiesKeepNoClientOut(t *testing.T) {
 	asking.Wait()
 }
 
-// TestHealthWaitsForNothing: /healthz answers with all places taken, and reads nothing of a body that never ends.
-func TestHealthWaitsForNothing(t *testing.T) {
+// /healthz answers even if all quotas are used up, and does not read the request body.
+func TestHealthCheckNeverBlocks(t *testing.T) {
 	c := newCluster(t)
 	fill(&c.api.allowed.Owner.Requests, "")
 	body, end := io.Pipe()

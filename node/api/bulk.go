@@ -27,13 +27,13 @@ func isBulk(r *http.Request) bool {
 func readLines(q *request) error {
 	switch {
 	case q.http.Header.Get("Idempotency-Key") != "":
-		return invalidf("the header Idempotency-Key is for one job; here each has its own idempotency_key")
+		return invalidf("the header Idempotency-Key is for one job; in a bulk submit, set idempotency_key in each job")
 	case q.query.Has("dry_run"):
-		return invalidf("dry_run is for one job")
+		return invalidf("dry_run is for one job and does not work in a bulk submit")
 	}
 	body := bytes.TrimSuffix(q.body, []byte("\n"))
 	if n := bytes.Count(body, []byte("\n")) + 1; n > transport.MaxSubmitLines {
-		return task.NewProblem(task.ErrTooLarge, fmt.Sprintf("the body has %d jobs, at most %d are allowed", n, transport.MaxSubmitLines), "Send the rest in a request of its own.")
+		return task.NewProblem(task.ErrTooLarge, fmt.Sprintf("the body has %d jobs, at most %d are allowed", n, transport.MaxSubmitLines), "Send the remaining jobs in another request.")
 	}
 	lines := lineReader{now: q.arrived, same: map[string]*submission{}}
 	for line := range bytes.SplitSeq(body, []byte("\n")) {
@@ -73,7 +73,7 @@ func (r *lineReader) read(line []byte) *submission {
 		return refused(err)
 	}
 	if len(l.Spec) == 0 {
-		return refused(invalidf("there is no spec in this line"))
+		return refused(invalidf("this line of the bulk submit has no spec"))
 	}
 	known := r.same[string(l.Spec)]
 	if known == nil {

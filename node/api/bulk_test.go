@@ -11,7 +11,7 @@ import (
 	"lanjobs/transport"
 )
 
-// bulk sends lines and reads as many answers.
+// bulk submits one job per line and returns the response to each.
 func (c *cluster) bulk(lines []string, header ...string) []transport.SubmitAnswer {
 	c.t.Helper()
 	a := c.ask("POST", "/v1/jobs", strings.Join(lines, "\n")+"\n", append(header, "Content-Type", transport.ContentTypeSpecs)...).ok(nil)
@@ -95,14 +95,14 @@ func TestManyJobsInOneRequest(t *testing.T) {
 // Reusing a request id for different work is refused. Treating it as a repeat would silently lose that work.
 func TestARequestIDIsForOneRequest(t *testing.T) {
 	c := newCluster(t)
-	const words = `the request id "x" was used 1h ago by j7k3q9 (job-1) with a different file; nothing was submitted. | Other work needs another id.`
+	const words = `the request id "x" was used 1h ago by j7k3q9 (job-1) with a different file; nothing was submitted. | Use a new request id for a different job.`
 	got := c.bulk([]string{specLine(t, "x", jobNamed(1)), specLine(t, "x", jobNamed(2)), specLine(t, "x", jobNamed(1))})
 	if got[0].Problem != nil || got[1].Problem == nil || got[1].Problem.Error() != strings.Split(words, " | ")[0] || got[2].Problem != nil || got[2].ID != got[0].ID {
 		t.Errorf("%+v", got)
 	}
 	id := []string{transport.HeaderRequestID, "x"}
 	c.ask("POST", "/v1/jobs", jobNamed(2), id...).problem(409, "conflict", words)
-	for _, act := range []string{"pause", "resume", "pause"} { // the last is a repeat of the first, and answered as it is now
+	for _, act := range []string{"pause", "resume", "pause"} { // the last request is a retry of the first, and returns the current state
 		c.ask("POST", "/v1/queues/default/"+act, "", id...).ok(nil)
 		c.ask("POST", "/v1/jobs/job-1/"+act, "", id...).ok(nil)
 	}
@@ -144,7 +144,7 @@ func TestLimitsOfManyJobs(t *testing.T) {
 }
 
 // After an unknown outcome, only the jobs that are not yet in the ledger are proposed again.
-func TestManyJobsWhoseFateIsUnknown(t *testing.T) {
+func TestBulkSubmitRetriesUnknownOutcomes(t *testing.T) {
 	c := newCluster(t)
 	var lines []string
 	for i := range 10 {
@@ -177,7 +177,7 @@ func TestManyJobsThroughAFollower(t *testing.T) {
 	}
 }
 
-// digest returns what digestOf makes of a spec.
+// digest returns the hash of a spec.
 func digest(spec *task.Spec) ([]byte, error) {
 	data, err := json.Marshal(spec)
 	if err != nil {
@@ -204,7 +204,7 @@ func TestTheDigestIsThatOfTheSpecWithoutItsSource(t *testing.T) {
 	}
 }
 
-// BenchmarkManyJobs is what a request of 1000 different small jobs costs beside the log: decode, check, encode, apply.
+// BenchmarkManyJobs measures decoding, validating and encoding the 1000 small jobs of a bulk submit.
 func BenchmarkManyJobs(b *testing.B) {
 	for _, different := range []bool{true, false} {
 		b.Run(fmt.Sprintf("different=%v", different), func(b *testing.B) {
@@ -229,7 +229,7 @@ func BenchmarkManyJobs(b *testing.B) {
 }
 
 // Caching the previous line's spec does not change how a line is parsed.
-func TestALineIsReadTheSameAfterAnother(t *testing.T) {
+func TestSpecCacheDoesNotChangeParsing(t *testing.T) {
 	spec, other := specJSON(t, jobNamed(1)), specJSON(t, jobNamed(2))
 	tail := `,"spec":` + spec + `}`
 	lines := []string{

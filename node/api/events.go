@@ -183,9 +183,9 @@ func checkEventKind(kind string) error {
 	detail := strings.TrimSpace("no event is called " + view.Quote(kind) + ". " + view.Suggest(slices.Concat(kinds, groups), kind, ""))
 	group, _, _ := strings.Cut(kind, ".")
 	if alike := filtered(kinds, func(k string) bool { return strings.HasPrefix(k, group+".") }); len(alike) > 0 {
-		return view.Invalid(detail, "Those of "+group+": "+strings.Join(alike, ", "))
+		return view.Invalid(detail, "Events of the group "+group+": "+strings.Join(alike, ", "))
 	}
-	return view.Invalid(detail, "One kind, as lease.expire, or all of "+strings.Join(groups, ", "))
+	return view.Invalid(detail, "Name a kind such as lease.expire, or one of the groups "+strings.Join(groups, ", "))
 }
 
 // filter parses the event filter of a request. It accepts unknown jobs and machines, because the audit log outlives both.

@@ -122,7 +122,7 @@ func (c *cluster) stream(query string) *stream {
 	return s
 }
 
-// got gives the events that have come so far.
+// got returns the events received so far.
 func (s *stream) got(t *testing.T) (events []task.Event, empty int) {
 	t.Helper()
 	synctest.Wait()
@@ -149,7 +149,7 @@ func (s *stream) end() {
 	<-s.done
 }
 
-// auditing runs the audit log's writer within a bubble.
+// auditing runs the audit log's writer inside a synctest bubble.
 func (c *cluster) auditing(t *testing.T) (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 1)
@@ -221,7 +221,7 @@ func TestStreamsAreCounted(t *testing.T) {
 	}
 	c.get("/v1/events?follow=1").problem(429, "no_leader", "")
 	c.get("/v1/events?follow").problem(429, "no_leader", "")
-	c.get("/v1/status").ok(nil) // others are not
+	c.get("/v1/status").ok(nil) // ordinary requests have their own quota
 }
 
 func TestAPlainWorkerStreamsFromTheLeader(t *testing.T) {
@@ -263,7 +263,7 @@ func TestAPlainWorkerStreamsFromTheLeader(t *testing.T) {
 	})
 }
 
-func TestPositions(t *testing.T) {
+func TestEventCursorRoundTrip(t *testing.T) {
 	p := observe.Position{Index: 18231, N: 3}
 	q, h := &request{query: url.Values{"after": {p.String()}}}, eventHandlers{ledgerAccess: ledgerAccess{views: bare(t).api.views}}
 	if got := h.filter(q).After; q.err != nil || got != p {
@@ -276,6 +276,6 @@ func TestKindsOfEventsAreKnown(t *testing.T) {
 	for _, kind := range []string{"lease", "lease.*", "lease.expire", "lease,node.join", "schedule.fire"} {
 		c.get("/v1/events?kind=" + kind).ok(nil)
 	}
-	c.get("/v1/events?kind=lease.exipre").problem(400, "invalid", `no event is called "lease.exipre". Did you mean "lease.expire"? | Those of lease: lease.grant, lease.confirm`)
-	c.get("/v1/events?kind=leese").problem(400, "invalid", `Did you mean "lease"? | One kind, as lease.expire, or all of cluster, leader, node`)
+	c.get("/v1/events?kind=lease.exipre").problem(400, "invalid", `no event is called "lease.exipre". Did you mean "lease.expire"? | Events of the group lease: lease.grant, lease.confirm`)
+	c.get("/v1/events?kind=leese").problem(400, "invalid", `Did you mean "lease"? | Name a kind such as lease.expire, or one of the groups cluster, leader, node`)
 }

@@ -42,24 +42,23 @@ func newClock() clock { return clock{memnet.NewClock()} }
 
 func (c clock) Wall() time.Time { return noon }
 
-// cluster is a real ledger behind the interfaces that the API needs, on one member of a cluster whose other members are
-// as the test says.
+// cluster implements the API's dependencies with a real ledger. The test controls how the other members behave.
 type cluster struct {
 	t  testing.TB
-	mu sync.RWMutex // guards all below
+	mu sync.RWMutex // guards all fields below
 
 	state     *fsm.State
 	index     uint64
-	wall      time.Time // of the next batch
+	wall      time.Time // the wall clock time of the next ledger entry
 	ids       []task.JobID
-	made      int // ids beyond those
+	made      int // number of job ids generated after the list ids ran out
 	standing  Standing
 	members   []Member
 	seen      map[task.NodeID]leader.Seen
 	progress  map[task.Token]string
-	commands  []fsm.Command // proposed through Leader
-	lose      int           // so many proposals are committed and their answers lost
-	refuse    int           // so many are never committed
+	commands  []fsm.Command // the commands that the API has proposed
+	lose      int           // number of upcoming proposals that are committed but reported as failed
+	refuse    int           // number of upcoming proposals that fail without being committed
 	audit     *observe.Audit
 	forward   func(context.Context, *transport.APIRequest) (*transport.APIReply, error)
 	call      func(ctx context.Context, to task.NodeID, method transport.Method, request, reply any) error
@@ -85,7 +84,7 @@ func newCluster(t testing.TB) *cluster {
 	return c
 }
 
-// bare is this machine only, without a leader.
+// bare returns a node with an empty ledger that is in no cluster.
 func bare(t testing.TB) *cluster {
 	c := &cluster{t: t, state: fsm.New(), wall: noon.Add(-time.Hour), seen: map[task.NodeID]leader.Seen{}, progress: map[task.Token]string{},
 		standing: Standing{Leads: true, Leader: "n1", Copy: true}, log: &bytes.Buffer{},
@@ -106,7 +105,7 @@ func bare(t testing.TB) *cluster {
 	return c
 }
 
-// rebuild makes the API anew with another configuration.
+// rebuild recreates the API with a changed configuration.
 func (c *cluster) rebuild(change func(*Config)) {
 	c.t.Helper()
 	cfg := c.api.cfg
@@ -125,7 +124,7 @@ func caCert(t testing.TB) []byte {
 	return []byte(info.CACert)
 }
 
-// do applies commands; none may be refused.
+// do applies commands, and fails the test if the ledger refuses one.
 func (c *cluster) do(elapsed task.Millis, cs ...fsm.Command) []fsm.Result {
 	c.t.Helper()
 	rs := c.apply(elapsed, cs...)
@@ -155,7 +154,7 @@ func (c *cluster) apply(elapsed task.Millis, cs ...fsm.Command) []fsm.Result {
 	return rs
 }
 
-// lead lets time pass on the cluster clock and the wall.
+// lead advances the cluster clock and the wall clock.
 func (c *cluster) lead(d time.Duration) {
 	c.t.Helper()
 	for ; d > 0; d -= 10 * time.Second {
@@ -165,7 +164,7 @@ func (c *cluster) lead(d time.Duration) {
 	}
 }
 
-// machine admits and registers a node, and has it heard a second ago. Labels may name its os.
+// machine adds a node from which the leader heard a second ago. A label "os=…" sets its operating system.
 func (c *cluster) machine(id task.NodeID, name string, slots int, labels ...string) {
 	c.t.Helper()
 	info := task.NodeInfo{ID: id, Name: name, OS: "linux", Arch: "amd64", CPUs: slots, Slots: slots, Version: "1.4.0", Voter: true}
@@ -253,15 +252,15 @@ func (c *cluster) fail(node task.NodeID, job task.JobID, stage, shard, code int)
 	c.exit(node, job, stage, shard, tok, task.Outcome{End: task.EndExited, ExitCode: code, Tail: "Traceback\nKeyError: 'a'\n"})
 }
 
-// The interfaces.
+// The following methods implement the interfaces in Config.
 
 func (c *cluster) Read(f func(*fsm.State)) { c.mu.RLock(); defer c.mu.RUnlock(); f(c.state) }
 func (c *cluster) Standing() Standing      { c.mu.RLock(); defer c.mu.RUnlock(); return c.standing }
 func (c *cluster) Members() []Member       { c.mu.RLock(); defer c.mu.RUnlock(); return c.members }
 func (c *cluster) Progress(t task.Token) string {
-	return c.progress[t] // called within Read
+	return c.progress[t] // the caller holds mu through Read
 }
-func (c *cluster) View(s *fsm.State) *plan.View { // called within Read
+func (c *cluster) View(s *fsm.State) *plan.View { // the caller holds mu through Read
 	if !c.standing.Leads {
 		return nil
 	}
@@ -299,7 +298,7 @@ func (c *cluster) Propose(_ context.Context, cmd fsm.Command) (fsm.Result, error
 	return r, nil
 }
 
-// Remove refuses, without force, what would leave too few voters that answer.
+// Remove refuses to remove a machine if too few voters would be left online, unless force is set.
 func (c *cluster) Remove(ctx context.Context, cmd *fsm.SetNode, force bool) (fsm.Result, error) {
 	answering, others := 0, 0
 	for _, m := range c.Members() {
@@ -360,7 +359,7 @@ func (c *cluster) Leave(_ context.Context, b transport.LeaveBody, by string) err
 	return nil
 }
 
-// answer is what a client got.
+// answer is an HTTP response that a test has received.
 type answer struct {
 	t      testing.TB
 	status int
@@ -368,7 +367,7 @@ type answer struct {
 	body   string
 }
 
-// ask sends a request as anna. header is pairs.
+// ask sends a request as the owner "anna". header alternates names and values.
 func (c *cluster) ask(method, path, body string, header ...string) *answer {
 	c.t.Helper()
 	r := httptest.NewRequestWithContext(WithBy(c.t.Context(), "anna"), method, path, strings.NewReader(body))
@@ -395,14 +394,14 @@ func (c *cluster) serve(r *http.Request) *answer {
 
 func (c *cluster) get(path string) *answer { c.t.Helper(); return c.ask("GET", path, "") }
 
-// ok expects success and reads the body.
+// ok checks that a response is a success, and decodes its body into v.
 func (a *answer) ok(v any) *answer {
 	a.t.Helper()
 	if a.status != 200 && a.status != 201 {
 		a.t.Fatalf("status %d: %s", a.status, a.body)
 	}
 	if v != nil {
-		reflect.ValueOf(v).Elem().SetZero() // a field that is left out is zero, whatever was read before
+		reflect.ValueOf(v).Elem().SetZero() // omitted fields must not keep values from an earlier response
 		if err := json.Unmarshal([]byte(a.body), v); err != nil {
 			a.t.Fatalf("%v in %s", err, a.body)
 		}
@@ -410,7 +409,7 @@ func (a *answer) ok(v any) *answer {
 	return a
 }
 
-// problem expects an error.
+// problem checks that a response is an error with the given status, code and text.
 func (a *answer) problem(status int, code, words string) *task.Problem {
 	a.t.Helper()
 	p := &task.Problem{}
@@ -423,7 +422,7 @@ func (a *answer) problem(status int, code, words string) *task.Problem {
 	return p
 }
 
-// golden compares with a file of testdata.
+// golden compares a response with a file in testdata.
 func (a *answer) golden(name string) {
 	a.t.Helper()
 	a.ok(nil)

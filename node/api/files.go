@@ -51,7 +51,7 @@ type fileHandlers struct {
 
 func checkFiles(files []task.File) error {
 	if len(files) > task.MaxFiles || slices.ContainsFunc(files, func(f task.File) bool { return !f.Sum.Valid() || f.Size < 0 || f.Size > task.MaxFileSize }) {
-		return invalidf("a request names up to %d files, each with its size and its SHA-256 in lower case", task.MaxFiles)
+		return invalidf("a request may name up to %d files, each with its size and its SHA-256 in lower case", task.MaxFiles)
 	}
 	return nil
 }
@@ -139,7 +139,7 @@ func (h *fileHandlers) download(w http.ResponseWriter, q *request) error {
 	}
 	file, err := h.files.Read(ctx, r.File)
 	if errors.Is(err, task.ErrNotFound) {
-		return task.NewProblem(err, fmt.Sprintf("no machine that answers has it; it was made on %s.", r.NodeName),
+		return task.NewProblem(err, fmt.Sprintf("no reachable machine has this result file; it was made on %s.", r.NodeName),
 			fmt.Sprintf("Wake the machines that sleep, or make it again: lanjobs retry %s/%s/%d", q.ref, r.Stage, r.Shard))
 	} else if err != nil {
 		return err

@@ -10,7 +10,7 @@ import (
 	"lanjobs/transport"
 )
 
-// lonelyFiles returns the real files of a machine that has no other. The tests with real processes move files through the API.
+// lonelyFiles returns a real file service for a machine without peers. The end-to-end tests cover transfers between machines.
 func lonelyFiles(t testing.TB) Files {
 	files, err := transfer.Open(transfer.Config{Self: "n1", Store: filestore.Config{Dir: t.TempDir()}, Clock: newClock(),
 		Leader: func(context.Context, transport.Method, any, any) error { return nil },

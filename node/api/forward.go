@@ -38,7 +38,7 @@ func (a *API) forward(ctx context.Context, q *request, wait time.Duration) (*rep
 	case ctx.Err() != nil && err != nil:
 		return nil, fmt.Errorf("%w: %w", task.ErrNoLeader, context.Cause(ctx))
 	case bound.Err() != nil && err != nil:
-		return nil, fmt.Errorf("%w: it did not answer in time", task.ErrNoLeader)
+		return nil, fmt.Errorf("%w: the leader did not answer in time", task.ErrNoLeader)
 	case err != nil:
 		return nil, err
 	case rep == nil || rep.Status < 200 || rep.Status > 599:
@@ -52,13 +52,13 @@ func (a *API) forward(ctx context.Context, q *request, wait time.Duration) (*rep
 func (a *API) ServeForwarded(ctx context.Context, p *transport.APIRequest) (*transport.APIReply, error) {
 	u, err := url.ParseRequestURI(p.Path)
 	if err != nil || !strings.HasPrefix(p.Path, "/v1/") || p.By == "" {
-		return nil, invalidf("not a forwarded request")
+		return nil, invalidf("invalid forwarded request")
 	}
 	// For a client, authorize replaces By and Role with the values in this member's own ledger.
 	ctx = withCaller(ctx, Caller{By: p.By, Role: fsm.Role(p.Role), Client: p.Client, Key: p.ClientKey, forwarded: true, via: task.NodeID(p.Header[headerVia])})
 	r, err := http.NewRequestWithContext(ctx, p.HTTPMethod, u.String(), bytes.NewReader(p.Body))
 	if err != nil {
-		return nil, view.Invalid("not a forwarded request: "+err.Error(), "")
+		return nil, view.Invalid("invalid forwarded request: "+err.Error(), "")
 	}
 	for _, name := range forwardedHeaders {
 		if v := p.Header[name]; v != "" {

@@ -28,7 +28,7 @@ func follower(t *testing.T, leads *cluster) *cluster {
 	return f
 }
 
-func TestAFollowerPassesReadsAndWritesOn(t *testing.T) {
+func TestFollowerForwardsReadsAndWrites(t *testing.T) {
 	l := newCluster(t)
 	f := follower(t, l)
 	l.index += 100 // the leader's state is newer
@@ -67,7 +67,7 @@ func TestAFollowerPassesReadsAndWritesOn(t *testing.T) {
 	}
 }
 
-func TestForwardedRequestsGoNoFurther(t *testing.T) {
+func TestRequestsAreForwardedOnlyOnce(t *testing.T) {
 	f := newCluster(t)
 	f.standing = Standing{Leader: "n2", Copy: true}
 	f.forward = func(context.Context, *transport.APIRequest) (*transport.APIReply, error) {
@@ -115,7 +115,7 @@ func TestReadsWithoutALeaderSayHowOldTheyAre(t *testing.T) {
 	}
 	const words = "the cluster cannot take changes: 1 of 3 voters answers, 2 are needed (mini-2 silent 12m, asleep?; nas silent 3m). | " +
 		"Wake one of the two. Both lost for good: lanjobs help lost-quorum, then lanjobs recover"
-	p := c.get("/v1/jobs/other").problem(503, "no_leader", words) // it may exist all the same
+	p := c.get("/v1/jobs/other").problem(503, "no_leader", words) // the job may exist even though this stale copy lacks it
 	if !p.Retryable {
 		t.Error("not retryable")
 	}
@@ -124,12 +124,12 @@ func TestReadsWithoutALeaderSayHowOldTheyAre(t *testing.T) {
 	if v.Health != view.NoLeader || v.StaleSeconds != 12 || v.Leader != "" || v.Nodes[1].State != view.NodeSilent || v.Nodes[0].Role != string(RoleVoter) {
 		t.Errorf("%+v", v)
 	}
-	// A plain worker has nothing to show.
+	// A member without a copy of the ledger cannot answer at all.
 	c.standing.Copy = false
 	c.get("/v1/jobs/hello").problem(503, "no_leader", "cannot take changes")
 }
 
-func TestStaleByChoiceIsNotWithoutALeader(t *testing.T) {
+func TestRequestedStaleReadStillShowsTheLeader(t *testing.T) {
 	l := newCluster(t)
 	f := follower(t, l)
 	f.forward = nil
@@ -179,14 +179,14 @@ func TestWritesWaitForALeader(t *testing.T) {
 	})
 }
 
-func TestALeaderThatDoesNotAnswerIsLeftForTheNext(t *testing.T) {
+func TestWriteIsRetriedWhenTheLeaderHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newCluster(t)
 		f := follower(t, l)
 		tries := 0
 		f.forward = func(ctx context.Context, r *transport.APIRequest) (*transport.APIReply, error) {
 			if tries++; tries == 1 {
-				<-ctx.Done() // frozen
+				<-ctx.Done() // the leader hangs
 				return nil, context.Cause(ctx)
 			}
 			return l.api.ServeForwarded(ctx, r)
@@ -205,7 +205,7 @@ func TestALeaderThatDoesNotAnswerIsLeftForTheNext(t *testing.T) {
 	})
 }
 
-func TestAWriteWhoseFateIsUnknownIsRepeatedAtTheLeader(t *testing.T) {
+func TestWriteWithUnknownOutcomeIsRetried(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newCluster(t)
 		f := follower(t, l)
@@ -216,7 +216,7 @@ func TestAWriteWhoseFateIsUnknownIsRepeatedAtTheLeader(t *testing.T) {
 			t.Errorf("%d jobs, %+v, %d proposals", l.state.Jobs.NextSeq(), r, len(l.commands))
 		}
 		l.lose = 1
-		f.ask("DELETE", "/v1/nodes/pc-win", "").ok(nil) // removed already at the second try
+		f.ask("DELETE", "/v1/nodes/pc-win", "").ok(nil) // the retry finds the machine already removed
 		l.lose = 1
 		var tok transport.TokenView
 		f.ask("POST", "/v1/tokens", `{"uses":3}`).ok(&tok)
@@ -230,7 +230,7 @@ func TestAWriteWhoseFateIsUnknownIsRepeatedAtTheLeader(t *testing.T) {
 	})
 }
 
-func TestAClientThatLeavesEndsItsWrite(t *testing.T) {
+func TestDisconnectCancelsAWrite(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		c.standing = Standing{Copy: true}
@@ -244,7 +244,7 @@ func TestAClientThatLeavesEndsItsWrite(t *testing.T) {
 	})
 }
 
-func TestAnAnswerThatIsNone(t *testing.T) {
+func TestMalformedReplyFromTheLeader(t *testing.T) {
 	l := newCluster(t)
 	f := follower(t, l)
 	for _, rep := range []*transport.APIReply{nil, {}, {Status: 99}, {Status: 1000}} {
@@ -261,7 +261,7 @@ func TestNoLeaderSentences(t *testing.T) {
 	min := time.Minute
 	for _, x := range []struct {
 		name     string
-		away     []time.Duration // of the voters
+		away     []time.Duration // how long each voter has not answered
 		lease    bool
 		sentence string
 		advice   string
@@ -271,7 +271,7 @@ func TestNoLeaderSentences(t *testing.T) {
 		{"two of two", []time.Duration{0, min}, false, "the cluster cannot take changes: 1 of 2 voters answers, 2 are needed (mini-2 silent 1m, asleep?).", "Wake it. Lost for good: lanjobs help lost-quorum"},
 		{"with leases", []time.Duration{0, min, min}, true, "1 of 3 voters answers, 2 are needed (mini-2 silent 1m, asleep?; nas silent 1m).", "Running tasks go on until their leases end (longest: 30s). Wake one of the two."},
 		{"three of four", []time.Duration{0, min, min, min}, false, "1 of 4 voters answers, 3 are needed", "Wake 2 of them. Lost for good"},
-		{"nobody known", nil, false, "no member that can lead answers.", "Try again"},
+		{"nobody known", nil, false, "no member that could become the leader is reachable.", "Try again"},
 	} {
 		t.Run(x.name, func(t *testing.T) {
 			c := newCluster(t)
@@ -296,8 +296,8 @@ func TestNoLeaderSentences(t *testing.T) {
 	}
 }
 
-// TestAMachineWithoutItsCable checks that an isolated machine says how old its knowledge of the others is.
-func TestAMachineWithoutItsCable(t *testing.T) {
+// TestStatusOfAnIsolatedMachine checks that an isolated machine says how old its knowledge of the others is.
+func TestStatusOfAnIsolatedMachine(t *testing.T) {
 	c := newCluster(t)
 	c.standing = Standing{Silence: 12 * time.Second}
 	a := c.get("/v1/jobs")
@@ -305,7 +305,7 @@ func TestAMachineWithoutItsCable(t *testing.T) {
 	a.problem(503, "no_leader", "network")
 }
 
-func TestForwardedHeadersAreOnlyThoseThatMatter(t *testing.T) {
+func TestOnlyListedHeadersAreForwarded(t *testing.T) {
 	l := newCluster(t)
 	f := follower(t, l)
 	var got *transport.APIRequest

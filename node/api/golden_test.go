@@ -20,8 +20,7 @@ stages:
   - {name: merge, run: ./merge.sh}
 `
 
-// busy is a cluster in the middle of things: a job that runs with a checkpoint, a retry and a full stage, one that failed,
-// one that no machine can take; mini-2 asleep, pc-win draining.
+// busy returns a cluster with a running job, a failed job, and a job that no machine can run. mini-2 is asleep and pc-win is draining.
 func busy(t *testing.T) *cluster {
 	c := newCluster(t)
 	transcodeID := c.submit(transcode)

@@ -64,7 +64,7 @@ func (h *jobHandlers) cancel(ctx context.Context, q *request) (any, error) {
 // retry answers POST /v1/jobs/{ref}/retry.
 func (h *jobHandlers) retry(ctx context.Context, q *request, b transport.RetryBody) (any, error) {
 	if b.All && b.Dead {
-		return nil, view.Invalid("all and dead exclude each other", "dead is meant when neither is given")
+		return nil, view.Invalid("the retry options all and dead exclude each other", "without either option, only dead shards are retried")
 	}
 	for _, r := range b.Shards {
 		if r.First < 0 || r.Last < r.First {
@@ -108,7 +108,7 @@ func (h *jobHandlers) set(ctx context.Context, q *request, c fsm.SetJob) (any, e
 // prioritize answers POST /v1/jobs/{ref}/priority.
 func (h *jobHandlers) prioritize(ctx context.Context, q *request, b transport.PriorityBody) (any, error) {
 	if b.Priority == nil || *b.Priority < 0 || *b.Priority > maxPriority {
-		return nil, invalidf("priority is from 0 to %d, higher goes first", maxPriority)
+		return nil, invalidf("the priority must be from 0 to %d; higher priorities run first", maxPriority)
 	}
 	return h.set(ctx, q, fsm.SetJob{Action: fsm.JobPriority, Priority: *b.Priority})
 }

@@ -107,7 +107,7 @@ func TestJobPages(t *testing.T) {
 	if l := c.jobs("limit=7"); l.Next != "" || len(l.Items) != 7 {
 		t.Errorf("a page that holds all: %d, next %q", len(l.Items), l.Next)
 	}
-	// The last job of a page is collected before the next page is asked for: the list goes on behind it.
+	// Paging continues correctly if the last job of a page is deleted before the next page is requested.
 	if l := c.jobs("limit=3&after=0-jgone"); ids(l) != strings.Join(want[:3], " ") {
 		t.Errorf("after a collected job: %s", ids(l))
 	}
@@ -165,7 +165,7 @@ func TestRetry(t *testing.T) {
 	if c.get("/v1/jobs/score").ok(&j); j.State != task.JobFailed || j.Note != "lanjobs retry j7k3q9 --dead" {
 		t.Errorf("%+v", j)
 	}
-	c.ask("POST", "/v1/jobs/score/retry", `{"stage":"mian"}`).problem(404, "not_found", `no stage "mian". Did you mean "main"? | Its stages: main`)
+	c.ask("POST", "/v1/jobs/score/retry", `{"stage":"mian"}`).problem(404, "not_found", `no stage "mian". Did you mean "main"? | The job's stages: main`)
 	c.ask("POST", "/v1/jobs/score/retry", `{"shards":[{"first":0,"last":1}]}`).problem(409, "conflict", "no failed shard")
 	c.ask("POST", "/v1/jobs/score/retry", `{"shards":[{"first":2,"last":3}]}`).problem(404, "not_found", "j7k3q9/main/3 does not exist: the stage has shards 0 to 2")
 	c.ask("POST", "/v1/jobs/score/retry", `{"dead":true}`, transport.HeaderRequestID, "q").ok(&j)
@@ -220,7 +220,7 @@ func TestShardPagesAndFilters(t *testing.T) {
 	c.get("/v1/jobs/transcode/shards?stage=segmnts").problem(404, "not_found", `Did you mean "segments"?`)
 }
 
-// TestALargePageEndsEarly: outputs and tails could make a page of a thousand shards hundreds of megabytes.
+// A page of shards ends early if they are large. Otherwise it could have hundreds of megabytes.
 func TestALargePageEndsEarly(t *testing.T) {
 	c := newCluster(t)
 	c.submit("name: big\nshards: 200\nrun: echo\n")
@@ -283,12 +283,12 @@ func TestASkippedStageCountsNothing(t *testing.T) {
 	c.wantWhy("hello/why", "")
 }
 
-// TestARareFilterEndsItsPageEarly: a page looks at so many jobs and no more, and the next one goes on behind them.
+// A page scans a limited number of jobs, and the next page continues after them.
 func TestARareFilterEndsItsPageEarly(t *testing.T) {
 	c := newCluster(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	written := make(chan error, 1)
-	go func() { written <- c.audit.Run(ctx) }() // so many events have to go somewhere
+	go func() { written <- c.audit.Run(ctx) }() // the audit log's queue would overflow without its writer
 	defer func() { cancel(); <-written }()
 	rare := c.submit("name: rare\nrun: echo\n")
 	spec := []byte(specJSON(t, hello))

@@ -74,12 +74,12 @@ func TestLogOfAMachineThatIsOff(t *testing.T) {
 	c.do(0, &fsm.SetOnline{Node: "n3"})
 	delete(c.seen, "n3")
 	a := c.get(logPath + "0/log")
-	p := a.problem(503, "no_leader", "nas is silent for 1h, and no other machine has a copy of this output. | The end of it is in the ledger: lanjobs show j7k3q9 --attempts")
+	p := a.problem(503, "no_leader", "nas is silent for 1h, and no other machine has a copy of this output. | The last lines of the output are in the ledger: lanjobs show j7k3q9 --attempts")
 	var l transport.LogProblem
 	if err := json.Unmarshal([]byte(a.body), &l); err != nil || l.Tail != "Traceback\nKeyError: 'a'\n" || l.Detail != p.Detail || !l.Retryable {
 		t.Errorf("%+v %v", l, err)
 	}
-	// At a follower it is the same answer, not that of a missing leader.
+	// A follower returns the same error, and does not report a missing leader.
 	f := follower(t, c)
 	if b := f.get(logPath + "0/log"); b.status != 503 || b.body != a.body {
 		t.Errorf("at a follower: %d %s", b.status, b.body)
@@ -122,7 +122,7 @@ func TestLogOfAnAttemptThatHasNotBegunIsEmpty(t *testing.T) {
 		if a.body != "" || a.header.Get(transport.HeaderLogNext) != "7" || a.header.Get(transport.HeaderLogDone) != "false" || time.Since(start) != time.Second {
 			t.Errorf("%q %v after %s", a.body, a.header, time.Since(start))
 		}
-		// A machine that takes the request and says nothing is given up.
+		// The request times out if the machine accepts it and never responds.
 		c.call = func(ctx context.Context, _ nodeID, _ transport.Method, _, _ any) error {
 			<-ctx.Done()
 			return context.Cause(ctx)
@@ -145,7 +145,7 @@ func TestLogOfAnAttemptThatIsNoLongerRecorded(t *testing.T) {
 	c.get(logPath+"1/log").problem(404, "not_found", "attempt 1 of j7k3q9/main/0 is no longer recorded. | The audit log names the machine: lanjobs events --job j7k3q9")
 }
 
-// The machine that ran an attempt is off. Of the copies, the one that goes furthest is shown, and readers learn that it is one.
+// If the machine that ran an attempt is off, the most complete copy of its log is shown, with a note.
 func TestLogFromACopy(t *testing.T) {
 	c := newCluster(t)
 	c.submit(hello)
@@ -177,7 +177,7 @@ func TestLogFromACopy(t *testing.T) {
 	read("nas has left the cluster. This is the copy on mini-2.")
 }
 
-// An attempt that may still write is not over because its copy ends.
+// The log of a running attempt is not reported as complete when its copy ends.
 func TestCopyOfARunningAttemptIsNotDone(t *testing.T) {
 	c := newCluster(t)
 	c.submit(hello)
@@ -193,7 +193,7 @@ func TestCopyOfARunningAttemptIsNotDone(t *testing.T) {
 	}
 }
 
-func TestLogQueriesThatMakeNoSense(t *testing.T) {
+func TestInvalidLogQueries(t *testing.T) {
 	c := newCluster(t)
 	c.submit(hello)
 	for query, words := range map[string]string{

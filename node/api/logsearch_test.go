@@ -10,7 +10,7 @@ import (
 	"lanjobs/transport"
 )
 
-// Each machine searches what it ran. What a silent machine ran is found in the copies, once.
+// Each machine searches its own logs. The logs of a silent machine are searched in their copies, without duplicate matches.
 func TestSearchInAllOutput(t *testing.T) {
 	c := newCluster(t)
 	c.submit("name: hello\nretry: {jitter: 0%, initial: 0}\nshards: 3\nrun: echo\n")

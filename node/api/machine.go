@@ -61,7 +61,7 @@ func (h *machineHandlers) stop(_ context.Context, _ *request, b transport.StopBo
 // backup answers GET /v1/backup. The backup contains the key of the certificate authority, so it is served only to local callers.
 func (h *machineHandlers) backup(ctx context.Context, q *request) (any, error) {
 	if transport.PeerFrom(q.http.Context()) != "" {
-		return nil, task.NewProblem(task.ErrNotAllowed, "a backup holds the cluster's key and is made only on the machine itself, by its owner.", "There: lanjobs backup save")
+		return nil, task.NewProblem(task.ErrNotAllowed, "a backup holds the cluster's key and is made only on the machine itself, by its owner.", "On that machine, run: lanjobs backup save")
 	}
 	data, err := h.machine.Backup(ctx)
 	return newReply(http.StatusOK, "application/octet-stream", data), err

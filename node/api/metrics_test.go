@@ -28,7 +28,7 @@ func TestMetricsOfABusyCluster(t *testing.T) {
 	}
 }
 
-// Old numbers would look like new ones, and two members would count the same work twice.
+// Only the leader serves the cluster's metrics. Other members would report stale numbers and count the same work twice.
 func TestOnlyTheLeaderShowsTheCluster(t *testing.T) {
 	c := busy(t)
 	c.standing = Standing{Copy: true, Leader: "n2"}

@@ -10,8 +10,8 @@ import (
 	"lanjobs/transport"
 )
 
-// TestNoAnswerIsSaid: a machine that does not answer is told before it counts as silent: the sentence above the table says so already.
-func TestNoAnswerIsSaid(t *testing.T) {
+// The status notes that a machine does not answer, even before the ledger counts it as silent.
+func TestStatusNotesAnUnresponsiveMachine(t *testing.T) {
 	c := newCluster(t)
 	c.members[2].Away = 14 * time.Second
 	var n task.NodeView
@@ -25,9 +25,8 @@ func TestNoAnswerIsSaid(t *testing.T) {
 	}
 }
 
-// TestACopyOfBeforeTheStart: a member that has just started and knows no leader shows the state of its last snapshot, and says how old
-// that is.
-func TestACopyOfBeforeTheStart(t *testing.T) {
+// A member that has just started and knows no leader shows its last snapshot, and says how old that is.
+func TestStatusAfterRestartWithoutALeader(t *testing.T) {
 	c := newCluster(t)
 	c.submit(hello)
 	c.standing = Standing{Silence: time.Second, Fresh: true, Copy: true}
@@ -37,8 +36,8 @@ func TestACopyOfBeforeTheStart(t *testing.T) {
 	}
 }
 
-// TestOutOfTheCluster: a machine that was removed does not speak of an election.
-func TestOutOfTheCluster(t *testing.T) {
+// The status on a removed machine does not mention an election.
+func TestStatusOfARemovedMachine(t *testing.T) {
 	c := newCluster(t)
 	c.standing = Standing{Silence: time.Minute, Copy: true, Out: true}
 	var v task.ClusterView
@@ -47,7 +46,7 @@ func TestOutOfTheCluster(t *testing.T) {
 	}
 }
 
-// TestTheOnlyVoterIsNamed: where one machine alone can lead, nobody else is being chosen while it is off.
+// If the only voter is off, the status names it and does not claim that an election is running.
 func TestTheOnlyVoterIsNamed(t *testing.T) {
 	c := newCluster(t)
 	c.api.views.Self = "n2"

@@ -47,7 +47,7 @@ func (h *nodeHandlers) set(ctx context.Context, q *request, c fsm.SetNode) (any,
 		case n.Gone != "":
 			return nil, task.NewProblem(task.ErrConflict, n.Name()+" is no longer a member.", "")
 		case c.Action == fsm.NodePromote && (n.WorkerOnly || !n.Info.Voter):
-			return nil, task.NewProblem(task.ErrConflict, n.Name()+" joined with --worker: it keeps no log and cannot vote.",
+			return nil, task.NewProblem(task.ErrConflict, n.Name()+" joined with --worker: it has no copy of the ledger and cannot vote.",
 				"On "+n.Name()+": lanjobs leave, then join again without --worker")
 		}
 		c.Node, c.By, q.ref = n.Info.ID, q.By, string(n.Info.ID)
@@ -62,7 +62,7 @@ const maxDrain = 30 * 24 * time.Hour
 func (h *nodeHandlers) drain(ctx context.Context, q *request, b transport.DrainBody) (any, error) {
 	after, ok := secondsOf(b.DeadlineSeconds)
 	if !ok || after > maxDrain {
-		return nil, invalidf("deadline_seconds %v is not from 0 to %.0f", b.DeadlineSeconds, maxDrain.Seconds())
+		return nil, invalidf("deadline_seconds is %v, but must be from 0 to %.0f", b.DeadlineSeconds, maxDrain.Seconds())
 	}
 	q.checkReason(b.Reason)
 	return h.set(ctx, q, fsm.SetNode{Action: fsm.NodeDrain, After: task.MillisOf(after), Reason: b.Reason})
@@ -81,7 +81,7 @@ const maxLabels = 64
 // label answers POST /v1/nodes/{ref}/label. It refuses labels that could not be written in a job file's requirements.
 func (h *nodeHandlers) label(ctx context.Context, q *request, b transport.LabelBody) (any, error) {
 	if len(b.Set) == 0 || len(b.Set) > maxLabels {
-		return nil, view.Invalid(fmt.Sprintf("%d labels are not from 1 to %d", len(b.Set), maxLabels), `as in {"set": [{"name": "gpu", "value": "true"}]}`)
+		return nil, view.Invalid(fmt.Sprintf("the request has %d labels, but must have 1 to %d", len(b.Set), maxLabels), `for example {"set": [{"name": "gpu", "value": "true"}]}`)
 	}
 	for i, kv := range b.Set {
 		if slices.ContainsFunc(b.Set[:i], func(o task.KV) bool { return o.Name == kv.Name }) {
@@ -102,7 +102,7 @@ func (h *nodeHandlers) label(ctx context.Context, q *request, b transport.LabelB
 		}
 		r, ok := validate.ParseRequirement(text)
 		if !ok || r.Label != kv.Name || kv.Value != "" && (r.Op != task.OpEqual || r.Values[0] != kv.Value) {
-			return nil, view.Invalid("label "+view.Quote(text)+" "+names.Fault(text), "a name has letters, digits and - _ . /, a value no spaces around it and none of = ! < > ( ) ,")
+			return nil, view.Invalid("label "+view.Quote(text)+" "+names.Fault(text), "a label's name may contain letters, digits and - _ . /; its value must not start or end with a space, or contain = ! < > ( ) ,")
 		}
 	}
 	return h.set(ctx, q, fsm.SetNode{Action: fsm.NodeLabel, Labels: b.Set})

@@ -25,7 +25,7 @@ func TestNodeReferences(t *testing.T) {
 			t.Errorf("%s is %s", ref, n.ID)
 		}
 	}
-	c.get("/v1/nodes/twin").problem(400, "invalid", `"twin" is more than one machine: 5b0c9a62-aaaa (twin), 5b0c9a62-bbbb (twin) | write the id`)
+	c.get("/v1/nodes/twin").problem(400, "invalid", `"twin" matches more than one machine: 5b0c9a62-aaaa (twin), 5b0c9a62-bbbb (twin) | use the id`)
 	c.get("/v1/nodes/5b0c").problem(400, "invalid", "more than one machine")
 	c.get("/v1/nodes/naz").problem(404, "not_found", `no node "naz". Did you mean "nas"? | All machines: lanjobs node ls`)
 	c.do(0, &fsm.SetNode{Node: "5b0c9a62-aaaa", Action: fsm.NodeRemove})
@@ -34,7 +34,7 @@ func TestNodeReferences(t *testing.T) {
 		t.Errorf("the one that is left is meant, not %s", n.ID)
 	}
 	c.do(0, &fsm.SetNode{Node: "5b0c9a62-bbbb", Action: fsm.NodeLeave})
-	// Without a member of that name the one that left last is meant.
+	// If no member has a name, it refers to the last machine of that name that left.
 	if c.get("/v1/nodes/twin").ok(&n); n.ID != "5b0c9a62-bbbb" || n.State != view.NodeLeft || n.Note != "has left" {
 		t.Errorf("%+v", n)
 	}
@@ -86,11 +86,11 @@ func TestUnstableAndClear(t *testing.T) {
 	info := c.state.Nodes.Get("n3").Info
 	c.do(0, &fsm.RegisterNode{Info: info, Incarnation: 9, Crashes: task.UnstableAfter})
 	var n task.NodeView
-	if c.get("/v1/nodes/nas").ok(&n); n.State != view.NodeUnstable || n.Note != "crashed 3 times in a row; nothing new until: lanjobs node clear nas" {
+	if c.get("/v1/nodes/nas").ok(&n); n.State != view.NodeUnstable || n.Note != "crashed 3 times in a row; gets no new work until you run: lanjobs node clear nas" {
 		t.Errorf("%+v", n)
 	}
 	var j task.JobView
-	if c.get("/v1/jobs/hello").ok(&j); j.Note != "no machine: node=nas crashed 3 times in a row: it gets nothing new" {
+	if c.get("/v1/jobs/hello").ok(&j); j.Note != "no machine: node=nas crashed 3 times in a row and gets no new work" {
 		t.Errorf("%s", j.Note)
 	}
 	c.ask("POST", "/v1/nodes/nas/drain", "").ok(&n)
@@ -138,12 +138,12 @@ func TestRemove(t *testing.T) {
 		t.Fatal("removed")
 	}
 	var n task.NodeView
-	c.ask("DELETE", "/v1/nodes/mini-2", "").ok(&n) // a silent one may go: the others answer
+	c.ask("DELETE", "/v1/nodes/mini-2", "").ok(&n) // a silent voter can be removed, because the others answer
 	if n.State != view.NodeLeft || n.Note != "was removed" || n.Role != string(RoleWorker) {
 		t.Errorf("%+v", n)
 	}
 	c.ask("DELETE", "/v1/nodes/nas?force=1", "").ok(nil)
-	c.ask("DELETE", "/v1/nodes/n3", "").ok(nil) // again: it is what was asked for
+	c.ask("DELETE", "/v1/nodes/n3", "").ok(nil) // removing a machine twice succeeds
 	c.ask("POST", "/v1/nodes/n3/drain", "").problem(409, "conflict", "nas is no longer a member")
 	c.ask("DELETE", "/v1/nodes/pc-win", "").ok(nil)
 }
@@ -241,7 +241,7 @@ func TestTokens(t *testing.T) {
 	}
 }
 
-func TestATokenOfNoCluster(t *testing.T) {
+func TestTokenNeedsACluster(t *testing.T) {
 	c := bare(t)
 	c.ask("POST", "/v1/tokens", `{}`).problem(409, "conflict", "not in a cluster yet, so there is nothing to join. | Create a cluster: lanjobs init")
 }
@@ -262,7 +262,7 @@ func TestInitAndLeave(t *testing.T) {
 	}
 }
 
-func TestWhetherAMachineVotes(t *testing.T) {
+func TestPromoteAndDemote(t *testing.T) {
 	c := newCluster(t)
 	c.do(0, &fsm.AdmitNode{Node: "n9", Name: "helper", Worker: true})
 	var n task.NodeView
@@ -281,7 +281,7 @@ func TestWhetherAMachineVotes(t *testing.T) {
 }
 
 // At night, when few machines are awake, one of them votes alone; status says so, and how many copies there are.
-func TestStatusAtNight(t *testing.T) {
+func TestStatusWhileMostMachinesSleep(t *testing.T) {
 	c := newCluster(t)
 	c.do(0, &fsm.SetOnline{Node: "n2", Reason: task.ReasonAsleep}, &fsm.SetOnline{Node: "n4", Reason: task.ReasonAsleep})
 	c.members[1].Role, c.members[2].Role = RoleStandby, RoleStandby
@@ -318,7 +318,7 @@ func TestStatusWarnsBeforeTheNextSleepStopsTheCluster(t *testing.T) {
 	}
 }
 
-// A machine whose disk hangs answers as ever: it counts as no voter, and the others say what is wrong and what to do.
+// A machine whose disk hangs still answers, but does not count as a working voter. The status names the problem and its fix.
 func TestAMachineWhoseDiskHangsIsNamed(t *testing.T) {
 	c := newCluster(t)
 	c.seen["n2"] = leader.Seen{Load: task.Load{Disk: task.DiskHangs}}

@@ -99,7 +99,7 @@ func (s *schemas) named(name string) object {
 		return s.of(s.types[name])
 	}
 	if s.used[name] == nil {
-		s.used[name] = true // it may contain itself
+		s.used[name] = true // stops the recursion for types that contain themselves
 		s.used[name] = s.of(s.types[name])
 	}
 	return object{"$ref": "#/components/schemas/" + name}

@@ -71,7 +71,7 @@ func crowded(t testing.TB, jobs int) *cluster {
 
 var pages = strings.Fields("/ /jobs /jobs?q=huge /jobs?state=dead /jobs/old /jobs/huge /jobs/huge/main/0 /schedules /queues /machines /machines/mini-1 /alerts /events")
 
-// The sizes include styles and scripts.
+// The page sizes include style sheets and scripts.
 func TestPagesStaySmall(t *testing.T) {
 	visit := crowded(t, 300).browser()
 	for _, path := range pages {

@@ -12,7 +12,7 @@ import (
 
 // desk is a Pairing with one machine that waits, whose code is K7QF2M9X.
 type desk struct {
-	asked    []string // what came of requests
+	asked    []string // the calls received so far
 	decision transport.PairDecision
 }
 
@@ -68,7 +68,7 @@ func TestPairings(t *testing.T) {
 	}
 }
 
-// TestPairingsWithoutCluster: nobody can join a machine that is no cluster.
+// Pairing requests fail on a machine that is in no cluster.
 func TestPairingsWithoutCluster(t *testing.T) {
 	c := bare(t)
 	c.get("/v1/pairings").problem(409, "conflict", "nothing to join")

@@ -49,11 +49,11 @@ func TestQueues(t *testing.T) {
 	}
 }
 
-func TestQueuesThatAreNotThere(t *testing.T) {
+func TestInvalidQueueRequests(t *testing.T) {
 	c := newCluster(t)
 	c.ask("PATCH", "/v1/queues/video", `{"max":2}`).ok(nil)
 	n := len(c.commands)
-	c.get("/v1/queues/vidoe").problem(404, "not_found", `no queue "vidoe". Did you mean "video"? | Queues: default, video. A new one: lanjobs queue set vidoe`)
+	c.get("/v1/queues/vidoe").problem(404, "not_found", `no queue "vidoe". Did you mean "video"? | Queues: default, video. Create a queue: lanjobs queue set vidoe`)
 	c.ask("POST", "/v1/queues/vidoe/pause", "").problem(404, "not_found", "Did you mean")
 	c.ask("DELETE", "/v1/queues/vidoe", "").problem(404, "not_found", "Did you mean")
 	for body, words := range map[string]string{`{"max":-1}`: "max must be from 0", `{"max":"x"}`: "cannot be read", `{"balance":"modolo"}`: `Did you mean "modulo"?`,
@@ -145,7 +145,7 @@ func TestRunTimes(t *testing.T) {
 	}
 }
 
-func TestDeadLetters(t *testing.T) {
+func TestDeadShardGroups(t *testing.T) {
 	c := newCluster(t)
 	id := c.submit("name: score\nlabels: {team: a}\nretry: {attempts: 1}\nstages:\n  - {name: one, shards: 6, run: ./x}\n  - {name: two, when: always, run: ./y}\n")
 	for k, code := range []int{1, 2, 1, 0, 1} {
@@ -165,7 +165,7 @@ func TestDeadLetters(t *testing.T) {
 	}
 	c.get("/v1/dead?job=scor").problem(404, "not_found", `Did you mean "score"`)
 	c.get("/v1/dead").ok(&l)
-	for _, g := range l.Items { // what it says to type means exactly these shards
+	for _, g := range l.Items { // each suggested retry command must select exactly the group's shards
 		ref, err := task.ParseRef(strings.TrimPrefix(g.Retry, "lanjobs retry "))
 		n := 0
 		for _, r := range ref.Shards {

@@ -22,7 +22,7 @@ func (c *cluster) Recover(_ context.Context, b transport.RecoverBody, by string)
 	return &transport.RecoverView{Cluster: b.Cluster}, nil
 }
 
-// TestABackupStaysOnItsMachine: it holds the key from which members are made, so another member is not given it.
+// A backup contains the certificate authority's key, so another member cannot download it.
 func TestABackupStaysOnItsMachine(t *testing.T) {
 	c := newCluster(t)
 	if a := c.get("/v1/backup"); a.status != 200 || !strings.HasSuffix(a.body, "state") {

@@ -81,7 +81,7 @@ func (q *request) checkParams(params string) {
 	for name, values := range q.query {
 		switch {
 		case !slices.Contains(known, name):
-			q.fail(view.Invalid("the parameter "+view.Quote(name)+" is not known here", view.Suggest(known, name, "Known here: "+strings.Join(known, ", "))))
+			q.fail(view.Invalid("the parameter "+view.Quote(name)+" is not known here", view.Suggest(known, name, "Valid parameters: "+strings.Join(known, ", "))))
 		case len(values) > 1:
 			q.fail(invalidf("%s is given twice", name))
 		case values[0] == "" && !slices.Contains(mayBeEmpty, name):
@@ -158,7 +158,7 @@ func (a *API) readBody(w http.ResponseWriter, r *http.Request, limit int64) ([]b
 	_, err := into.ReadFrom(http.MaxBytesReader(w, r.Body, max(limit, 1)))
 	body := into.Bytes()
 	if err != nil && context.Cause(ctx) == context.DeadlineExceeded {
-		return nil, &statusError{http.StatusRequestTimeout, task.NewProblem(task.ErrInvalid, fmt.Sprintf("the body did not come within %s", bodyWait), "")}
+		return nil, &statusError{http.StatusRequestTimeout, task.NewProblem(task.ErrInvalid, fmt.Sprintf("the request body did not arrive within %s", bodyWait), "")}
 	}
 	if _, large := errors.AsType[*http.MaxBytesError](err); large || err == nil && int64(len(body)) > limit {
 		if limit == 0 {

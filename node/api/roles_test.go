@@ -23,7 +23,7 @@ func (c *cluster) asClient(id, key, method, path, body string) *answer {
 	return c.serve(httptest.NewRequestWithContext(WithClient(c.t.Context(), identity.ClientProof{ID: id, Key: []byte(key)}), method, path, strings.NewReader(body)))
 }
 
-// letIn admits a client of each role: its id is the role, its key the role as well.
+// letIn admits one client per role. The role's name is also the client's id and key.
 func (c *cluster) letIn() {
 	c.t.Helper()
 	for _, r := range []fsm.Role{fsm.RoleViewer, fsm.RoleOperator, fsm.RoleAdmin} {
@@ -33,14 +33,13 @@ func (c *cluster) letIn() {
 	}
 }
 
-// example is a route's pattern with something in the place of every part.
+// example returns a route's method and path, with sample values for the wildcards.
 func (rt route) example() (method, path string) {
 	method, path, _ = strings.Cut(rt.pattern, " ")
 	return method, strings.NewReplacer("{ref}", "x", "{stage}", "main", "{n}", "0", "{k}", "0", "{id}", "t").Replace(path)
 }
 
-// TestEveryRouteHasARole: none is forgotten, none that changes something is a viewer's, and what lets others in or puts machines out is
-// an admin's.
+// Every route names a role. Viewers cannot change anything, and only admins can manage access and membership.
 func TestEveryRouteHasARole(t *testing.T) {
 	mayAnyone := map[string]bool{"GET /healthz": true, "GET /readyz": true}
 	viewersOwn := map[string]bool{"DELETE /v1/clients/self": true} // giving up one's own access
@@ -71,9 +70,9 @@ func TestEveryRouteHasARole(t *testing.T) {
 	}
 }
 
-// TestRolesDecide tries every route as a client of each role: one that is too low is refused before anything is read, and told who it
-// is and what it would take; one that is enough gets to the route.
-func TestRolesDecide(t *testing.T) {
+// TestEveryRouteChecksTheRole calls every route with every role. A role that is too low is refused before the body is read, and the error names the
+// required role.
+func TestEveryRouteChecksTheRole(t *testing.T) {
 	for _, rt := range newCluster(t).api.routes() {
 		method, path := rt.example()
 		for _, role := range []fsm.Role{fsm.RoleViewer, fsm.RoleOperator, fsm.RoleAdmin} {
@@ -83,7 +82,7 @@ func TestRolesDecide(t *testing.T) {
 			a := c.asClient(string(role), string(role), method, path, "{")
 			var p task.Problem
 			_ = json.Unmarshal([]byte(a.body), &p)
-			refused := a.status == 403 && strings.Contains(p.Detail, "this takes the role")
+			refused := a.status == 403 && strings.Contains(p.Detail, "this requires the role")
 			if want := !allows(role, rt.role); refused != want {
 				t.Errorf("%s as %s: %d %s", rt.pattern, role, a.status, a.body)
 			}
@@ -149,8 +148,8 @@ func TestClientsAreListedAndRemoved(t *testing.T) {
 	c.ask("DELETE", "/v1/clients/same", "").problem(400, "invalid", "more than one client: one, two")
 }
 
-// TestCertificateAloneProvesNothing: a certificate of a key that the ledger does not name, for an id that it has.
-func TestCertificateAloneProvesNothing(t *testing.T) {
+// A certificate with a known client id is refused if its key differs from the one in the ledger.
+func TestCertificateKeyMustMatchTheLedger(t *testing.T) {
 	c := newCluster(t)
 	c.letIn()
 	c.asClient("admin", "another key", "GET", "/v1/status", "").problem(401, "not_allowed", "")
@@ -158,9 +157,8 @@ func TestCertificateAloneProvesNothing(t *testing.T) {
 	c.asClient("ghost", "ghost", "GET", "/healthz", "").ok(nil)
 }
 
-// TestTheLeaderAsksItsOwnLedger: what a member passes on says who asks, and the leader looks that client up itself, whatever the member
-// took it for.
-func TestTheLeaderAsksItsOwnLedger(t *testing.T) {
+// The leader looks up the client of a forwarded request in its own ledger, and ignores the role that the forwarding member claims.
+func TestLeaderChecksForwardedClientsItself(t *testing.T) {
 	follower, leader := newCluster(t), newCluster(t)
 	follower.letIn()
 	leader.letIn()
@@ -174,17 +172,17 @@ func TestTheLeaderAsksItsOwnLedger(t *testing.T) {
 	if r := passed[0]; r.Client != "viewer" || string(r.ClientKey) != "viewer" || r.Role != "viewer" || r.By != "viewer@laptop (viewer)" {
 		t.Errorf("%+v", r)
 	}
-	follower.asClient("viewer", "viewer", "POST", "/v1/nodes/nas/drain", "{}").problem(403, "not_allowed", "takes the role operator")
+	follower.asClient("viewer", "viewer", "POST", "/v1/nodes/nas/drain", "{}").problem(403, "not_allowed", "requires the role operator")
 	if len(passed) != 1 {
 		t.Error("a request that is not allowed was passed on")
 	}
-	// Removed at the leader, and not yet here.
+	// The leader has removed the client, but this member does not know that yet.
 	leader.do(0, &fsm.RemoveClient{ID: "viewer"})
 	follower.asClient("viewer", "viewer", "GET", "/v1/jobs", "").problem(401, "not_allowed", "was removed")
-	// Let in at the leader, and not yet here.
+	// The leader has admitted the client, but this member does not know that yet.
 	follower.do(0, &fsm.RemoveClient{ID: "operator"})
 	follower.asClient("operator", "operator", "POST", "/v1/nodes/nas/drain", "{}").ok(nil)
-	// A member that lies about the role, or knows nobody.
+	// The forwarding member claims a wrong role or an unknown client.
 	for _, r := range []transport.APIRequest{
 		{Client: "admin", ClientKey: []byte("another"), Role: "admin", By: "admin"},
 		{Client: "operator", ClientKey: []byte("operator"), Role: "admin", By: "root"},
@@ -203,14 +201,14 @@ func TestTheLeaderAsksItsOwnLedger(t *testing.T) {
 	follower.forward = nil
 	follower.asClient("admin", "admin", "GET", "/v1/status", "").ok(nil)
 	follower.asClient("ghost", "ghost", "GET", "/v1/status", "").problem(503, "no_leader", "")
-	// A worker has no ledger, and asks the leader for each.
+	// A member without a ledger asks the leader about every client.
 	worker := bare(t)
 	worker.standing = Standing{Leader: "n2"}
 	worker.forward = func(ctx context.Context, r *transport.APIRequest) (*transport.APIReply, error) {
 		return leader.api.ServeForwarded(ctx, r)
 	}
 	worker.asClient("admin", "admin", "GET", "/v1/jobs", "").ok(nil)
-	worker.asClient("operator", "operator", "GET", "/v1/tokens", "").problem(403, "not_allowed", "takes the role admin")
+	worker.asClient("operator", "operator", "GET", "/v1/tokens", "").problem(403, "not_allowed", "requires the role admin")
 	worker.asClient("viewer", "viewer", "GET", "/v1/jobs", "").problem(401, "not_allowed", "")
 	worker.asClient("viewer", "viewer", "GET", "/v1/events?follow=1", "").problem(401, "not_allowed", "")
 	worker.asClient("admin", "admin", "POST", "/v1/leave", "{}").problem(403, "not_allowed", "owner of the machine itself")
@@ -272,11 +270,11 @@ func TestViewersSeeNoEnv(t *testing.T) {
 	for _, rt := range c.api.routes() {
 		method, path, _ := strings.Cut(rt.pattern, " ")
 		if rt.role != fsm.RoleViewer && rt.role != anyone {
-			show(method, strings.NewReplacer("{ref}", "dead", "{id}", "x").Replace(path), file+"run: ./load\n") // a refusal does not repeat it
+			show(method, strings.NewReplacer("{ref}", "dead", "{id}", "x").Replace(path), file+"run: ./load\n") // error messages must not contain the password either
 			continue
 		}
 		if method != "GET" {
-			continue // of its own access
+			continue // the viewer would remove its own access
 		}
 		query := "?"
 		for _, flag := range []string{"attempts", "why", "all", "dead"} {

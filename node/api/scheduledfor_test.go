@@ -9,7 +9,7 @@ import (
 	"lanjobs/task"
 )
 
-func TestPlannedTimeOfARunByHand(t *testing.T) {
+func TestPlannedTimeOfAManualRun(t *testing.T) {
 	s := &fsm.Schedule{Name: "nightly", Created: time.Date(2026, 6, 1, 0, 0, 0, 0, time.UTC).UnixMilli(),
 		Spec: &fsm.Spec{Spec: task.Spec{Schedule: &task.Schedule{Cron: "0 3 * * 1-6", Timezone: "Europe/Berlin", Jitter: task.Hour, Overlap: task.OverlapSkip, Missed: task.MissedOnce}}}}
 	for text, want := range map[string]string{

@@ -48,7 +48,7 @@ func TestSpecOfASchedule(t *testing.T) {
 	c.get("/v1/schedules/nightli/spec").problem(404, "not_found", "nightly")
 	c.letIn()
 	for _, path := range []string{"/v1/schedules/nightly/spec", "/v1/jobs/nightly/spec"} { // env may hold passwords
-		c.asClient("viewer", "viewer", "GET", path, "").problem(403, "not_allowed", "takes the role operator")
+		c.asClient("viewer", "viewer", "GET", path, "").problem(403, "not_allowed", "requires the role operator")
 	}
 }
 
@@ -80,7 +80,7 @@ func TestScheduleViews(t *testing.T) {
 	c.get("/v1/schedules/nightly?next=x").problem(400, "invalid", "is not a number")
 }
 
-func TestActsOnASchedule(t *testing.T) {
+func TestScheduleActions(t *testing.T) {
 	c := scheduled(t)
 	var s task.ScheduleView
 	c.ask("POST", "/v1/schedules/nightly/pause", "").ok(&s)
@@ -133,14 +133,14 @@ func TestARepeatedSubmitOfASchedule(t *testing.T) {
 		{"repeated", "q1", nightly, false, ""},
 		{"the same again by another request", "q2", nightly, true, ""},
 		{"changed", "q3", other, true, ""},
-		{"repeated when it has been changed since", "q1", nightly, false, "it has been changed since by anna"},
+		{"repeated when it has been changed since", "q1", nightly, false, "the schedule has since been changed by anna"},
 	} {
 		if r := send(x.id, x.file); r.Existed != x.existed || r.Note != x.note || r.Schedule != "nightly" || r.Next == nil {
 			t.Errorf("%s: %+v", x.what, r)
 		}
 	}
 	c.ask("DELETE", "/v1/schedules/nightly", "").ok(nil)
-	if r := send("q1", nightly); r.Existed || r.Note != "it was removed since" || r.Next != nil {
+	if r := send("q1", nightly); r.Existed || r.Note != "the schedule has since been removed" || r.Next != nil {
 		t.Errorf("repeated when it has been removed since: %+v", r)
 	}
 }
@@ -164,7 +164,7 @@ func TestATriggeredRunWaitsForTheOneBefore(t *testing.T) {
 	}
 }
 
-func TestAScheduleWhoseLastTimeLiesAhead(t *testing.T) {
+func TestScheduleWithLastRunInTheFuture(t *testing.T) {
 	c := scheduled(t)
 	ahead := noon.Add(72 * time.Hour)
 	c.do(0, &fsm.FireSchedule{Name: "nightly", Nominal: "x", Due: ahead.UnixMilli(), Job: "jx"})

@@ -37,11 +37,11 @@ func (a *API) checkCredentials(r *http.Request) error {
 		return nil
 	}
 	if c := callerOf(r.Context()); c.By == "" && c.Client == "" {
-		return &statusError{http.StatusUnauthorized, task.NewProblem(task.ErrNotAllowed, "no credential came with this request",
-			"Use the socket of the node here as its owner, or log in: lanjobs login MACHINE")}
+		return &statusError{http.StatusUnauthorized, task.NewProblem(task.ErrNotAllowed, "this request has no credentials",
+			"Connect to the local node's socket as its owner, or log in: lanjobs login MACHINE")}
 	}
 	if err := a.origins.Check(r); err != nil {
-		return task.NewProblem(task.ErrNotAllowed, "a page of another site may not ask for changes here", "")
+		return task.NewProblem(task.ErrNotAllowed, "write requests from pages of other web sites are not allowed", "")
 	}
 	return nil
 }
@@ -54,7 +54,7 @@ func (a *API) dispatch(w http.ResponseWriter, r *http.Request) {
 				panic(p)
 			}
 			a.cfg.Log.Error("API request failed", "method", r.Method, "path", r.URL.Path, "panic", p, "stack", string(debug.Stack()))
-			problemReply(task.NewProblem(errInternal, "this request caused an internal error in lanjobs; the log of "+a.cfg.Name+" has it", "")).send(w)
+			problemReply(task.NewProblem(errInternal, "this request caused an internal error in lanjobs; the log of "+a.cfg.Name+" has the details", "")).send(w)
 		}
 	}()
 	if p := r.URL.Path; !strings.HasPrefix(p, "/") || path.Clean(p) != p {
@@ -80,11 +80,11 @@ func (a *API) unknownRoute(w http.ResponseWriter, r *http.Request) {
 	}
 	w.Header().Set("Allow", strings.Join(allowed, ", "))
 	problemReply(&statusError{http.StatusMethodNotAllowed, task.NewProblem(task.ErrInvalid,
-		view.Quote(r.URL.Path)+" knows only "+strings.Join(allowed, ", "), "")}).send(w)
+		view.Quote(r.URL.Path)+" supports only the methods "+strings.Join(allowed, ", "), "")}).send(w)
 }
 
 func unknownPath(path string) error {
-	return task.NewProblem(task.ErrNotFound, "nothing is at "+view.Quote(path), "")
+	return task.NewProblem(task.ErrNotFound, "the API has no endpoint "+view.Quote(path), "")
 }
 
 // handler computes the response to a request, without sending it. The result is a *reply, or a value to send as JSON with status 200.

@@ -17,8 +17,8 @@ import (
 	"lanjobs/transport"
 )
 
-// TestRoutesAreThoseOfTheDescription compares the routes and their parameters with the list in transport/api.go.
-func TestRoutesAreThoseOfTheDescription(t *testing.T) {
+// TestRoutesMatchTheirDocumentation compares the routes and their parameters with the list in transport/api.go.
+func TestRoutesMatchTheirDocumentation(t *testing.T) {
 	text, err := os.ReadFile("../../transport/api.go")
 	if err != nil {
 		t.Fatal(err)
@@ -46,7 +46,7 @@ func TestRoutesAreThoseOfTheDescription(t *testing.T) {
 		delete(described, rt.pattern)
 		names := strings.Fields(rt.params)
 		slices.Sort(names)
-		if rt.pattern == "GET /v1/nodes" || rt.pattern == "GET /v1/tokens" { // short lists take what every list takes
+		if rt.pattern == "GET /v1/nodes" || rt.pattern == "GET /v1/tokens" { // these lists have no pages, but accept the paging parameters
 			names = slices.DeleteFunc(names, func(n string) bool { return n == "limit" || n == "after" })
 		}
 		if !slices.Equal(names, want) {
@@ -58,7 +58,7 @@ func TestRoutesAreThoseOfTheDescription(t *testing.T) {
 	}
 }
 
-func TestNobodyGetsNothing(t *testing.T) {
+func TestRequestsWithoutCredentialsAreRefused(t *testing.T) {
 	c := newCluster(t)
 	for _, rt := range c.api.routes() {
 		method, path, _ := strings.Cut(rt.pattern, " ")
@@ -82,8 +82,8 @@ func TestNobodyGetsNothing(t *testing.T) {
 
 func TestPagesOfOtherSitesChangeNothing(t *testing.T) {
 	c := newCluster(t)
-	c.ask("POST", "/v1/leave", "{}", "Sec-Fetch-Site", "cross-site").problem(403, "not_allowed", "another site")
-	c.ask("POST", "/v1/leave", "{}", "Origin", "https://evil.example").problem(403, "not_allowed", "another site")
+	c.ask("POST", "/v1/leave", "{}", "Sec-Fetch-Site", "cross-site").problem(403, "not_allowed", "other web sites")
+	c.ask("POST", "/v1/leave", "{}", "Origin", "https://evil.example").problem(403, "not_allowed", "other web sites")
 	if c.left != nil {
 		t.Error("left")
 	}
@@ -91,18 +91,18 @@ func TestPagesOfOtherSitesChangeNothing(t *testing.T) {
 
 func TestPathsAndMethods(t *testing.T) {
 	c := newCluster(t)
-	c.get("/v1/nothing").problem(404, "not_found", `nothing is at "/v1/nothing"`)
+	c.get("/v1/nothing").problem(404, "not_found", `the API has no endpoint "/v1/nothing"`)
 	c.get("/v1/jobs/").problem(404, "not_found", "")
 	c.get("//v1//jobs").problem(404, "not_found", "")
 	c.get("/v1/jobs/../status").problem(404, "not_found", "")
 	c.get("/v1/jobs/%2e%2e/why").problem(404, "not_found", "")
 	a := c.ask("PUT", "/v1/jobs", "")
-	a.problem(405, "invalid", "knows only GET, HEAD, POST")
+	a.problem(405, "invalid", "only the methods GET, HEAD, POST")
 	if got := a.header.Get("Allow"); got != "GET, HEAD, POST" {
 		t.Errorf("Allow: %s", got)
 	}
-	c.ask("DELETE", "/v1/status", "").problem(405, "invalid", "only GET, HEAD")
-	c.get("/v1/files/abc").problem(405, "invalid", "only PUT")
+	c.ask("DELETE", "/v1/status", "").problem(405, "invalid", "only the methods GET, HEAD")
+	c.get("/v1/files/abc").problem(405, "invalid", "only the methods PUT")
 	if a := c.ask("HEAD", "/v1/status", ""); a.status != 200 {
 		t.Errorf("HEAD gives %d", a.status)
 	}
@@ -113,7 +113,7 @@ func TestParameters(t *testing.T) {
 	c.submit("name: hello\nrun: echo\n")
 	for path, words := range map[string]string{
 		"/v1/jobs?stat=running":                                     `the parameter "stat" is not known here | Did you mean "state"?`,
-		"/v1/jobs?zzzzzzz=1":                                        "Known here: counts, q, state, queue, name",
+		"/v1/jobs?zzzzzzz=1":                                        "Valid parameters: counts, q, state, queue, name",
 		"/v1/jobs?state=runing":                                     `state "runing" is not known | one of pending`,
 		"/v1/jobs?limit=-1":                                         `limit "-1" is not a number`,
 		"/v1/jobs?limit=x":                                          `limit "x" is not a number`,
@@ -283,7 +283,7 @@ func TestHostileTextStaysText(t *testing.T) {
 	}
 }
 
-func TestAPanicIsOneAnswer(t *testing.T) {
+func TestPanicFailsOnlyItsRequest(t *testing.T) {
 	c := newCluster(t)
 	c.call = func(context.Context, nodeID, transport.Method, any, any) error { panic("boom") }
 	c.submit("name: hello\nrun: echo\n")

@@ -56,7 +56,7 @@ func TestOverARealServer(t *testing.T) {
 		if err := json.Unmarshal(lines.Bytes(), &e); err != nil || e.Job != r.ID || e.Kind != task.EventJobSubmit {
 			t.Errorf("%s: %v", lines.Text(), err)
 		}
-		break // it came while the stream is open: nothing is held back
+		break // the event arrived while the stream is open, so it was not buffered
 	}
 	large, err := http.Post(s.URL+"/v1/jobs", "application/yaml", strings.NewReader(strings.Repeat("#", maxJobBody+1)))
 	if err != nil {
@@ -78,8 +78,8 @@ func TestOverARealServer(t *testing.T) {
 	}
 }
 
-// TestEverythingAtOnce reads every view while jobs are submitted, run and cancelled; run it with -race.
-func TestEverythingAtOnce(t *testing.T) {
+// TestConcurrentReadsAndWrites reads every view while jobs are submitted, run and cancelled; run it with -race.
+func TestConcurrentReadsAndWrites(t *testing.T) {
 	c := newCluster(t)
 	c.submit("name: work\nshards: 50\nparallelism: 2\nretry: {attempts: 2, initial: 0, jitter: 0%}\nrun: echo\n")
 	stop := make(chan struct{})
@@ -107,7 +107,7 @@ func TestEverythingAtOnce(t *testing.T) {
 	}
 	loop(func(n int) {
 		time.Sleep(time.Millisecond)
-		if n >= 150 { // more of them would only make every view slower, and the slower machine has the more of them
+		if n >= 150 { // limit the number of jobs, or a slow machine would get ever slower
 			return
 		}
 		body := strings.Replace(hello, "hello", fmt.Sprintf("job-%d", n), 1)
@@ -132,7 +132,7 @@ func TestEverythingAtOnce(t *testing.T) {
 	}
 }
 
-// FuzzRequests sends anything at all: the answer is JSON or plain text, and never a fault of our own.
+// FuzzRequests sends arbitrary requests. Every response must be JSON or plain text, and never an internal error.
 func FuzzRequests(f *testing.F) {
 	for _, rt := range (&API{}).routes() {
 		method, path, _ := strings.Cut(rt.pattern, " ")
@@ -151,7 +151,7 @@ func FuzzRequests(f *testing.F) {
 	f.Add("GET", "/v1/jobs/%00", "label=a in (b,c),d!=e", "", "")
 	f.Fuzz(func(t *testing.T, method, path, query, body, kind string) {
 		if strings.Contains(query, "follow") {
-			return // it would go on
+			return // an event stream would never end
 		}
 		r, err := http.NewRequestWithContext(WithBy(t.Context(), "anna"), method, "http://lanjobs/", strings.NewReader(body))
 		if err != nil {

@@ -16,7 +16,7 @@ import (
 	"lanjobs/task"
 )
 
-// handClock is a clock whose timers of one length run out when the test says so.
+// handClock is a clock whose timers of one particular duration fire only when the test triggers them.
 type handClock struct {
 	clock
 	length time.Duration
@@ -38,8 +38,8 @@ func (c *handClock) NewTimer(d time.Duration) task.Timer {
 	return t
 }
 
-// Clients that begin a job and never send the rest of it keep others out for a moment only.
-func TestSlowBodiesKeepNobodyOut(t *testing.T) {
+// Clients that stop in the middle of sending a job block other clients only until the timeout.
+func TestSlowBodiesTimeOut(t *testing.T) {
 	c := newCluster(t)
 	places := cap(c.api.allowed.Owner.Submits)
 	hand := &handClock{clock: newClock(), length: bodyWait, timers: make(chan *handTimer, 2*places)}
@@ -78,14 +78,14 @@ func TestSlowBodiesKeepNobodyOut(t *testing.T) {
 			t.Fatal(err)
 		}
 		body, _ := io.ReadAll(r.Body)
-		if r.StatusCode != http.StatusRequestTimeout || !strings.Contains(string(body), "did not come within 20s") {
+		if r.StatusCode != http.StatusRequestTimeout || !strings.Contains(string(body), "did not arrive within 20s") {
 			t.Errorf("%s %s", r.Status, body)
 		}
 	}
 }
 
-// TestResetBodiesEndNothing: job files that are reset on their way, by HTTP/2, end their requests and not the process.
-func TestResetBodiesEndNothing(t *testing.T) {
+// An HTTP/2 stream that is reset while it sends a job file ends only its request, and does not crash the process.
+func TestResetStreamsDoNotCrashTheServer(t *testing.T) {
 	c := newCluster(t)
 	s := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		c.api.ServeHTTP(w, r.WithContext(WithBy(r.Context(), "anna")))

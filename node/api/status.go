@@ -71,7 +71,7 @@ func (a *API) examineAll(ctx context.Context, q *request, b transport.DoctorBody
 		return nil, errNoProcess
 	}
 	if len(b.Nodes) > maxDoctors {
-		return nil, invalidf("%d machines are more than %d", len(b.Nodes), maxDoctors)
+		return nil, invalidf("the request names %d machines, but the doctor checks at most %d at once", len(b.Nodes), maxDoctors)
 	}
 	if len(b.Nodes) == 0 {
 		b.Nodes = []task.NodeID{a.cfg.Self}

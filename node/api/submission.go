@@ -32,7 +32,7 @@ type submission struct {
 // an entry that cannot be applied would stop every member.
 func readSpec(q *request) error {
 	if len(q.body) == 0 {
-		return invalidf("there is no job in the body")
+		return invalidf("there is no job in the request body")
 	}
 	var spec *task.Spec
 	var err error
@@ -44,7 +44,7 @@ func readSpec(q *request) error {
 			return err
 		}
 	case "multipart/form-data":
-		return view.Invalid("a job is the body itself, not a form", "curl --data-binary @job.yaml")
+		return view.Invalid("send the job file as the request body, not as a form", "curl --data-binary @job.yaml")
 	default: // any other content type, such as curl's default
 		if len(q.body) > task.MaxJobFileBytes {
 			return task.NewProblem(task.ErrTooLarge, fmt.Sprintf("a job file has at most %d KiB", task.MaxJobFileBytes>>10), "")

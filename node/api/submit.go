@@ -70,10 +70,10 @@ func scheduleReply(v *view.View, sub *submission) *task.SubmitReply {
 	s := v.Schedules.Get(r.Schedule)
 	switch {
 	case s == nil:
-		out.Note = "it was removed since"
+		out.Note = "the schedule has since been removed"
 		return out
 	case r.Repeated && s.Spec.Digest != string(sub.sum):
-		out.Note = "it has been changed since by " + s.By
+		out.Note = "the schedule has since been changed by " + s.By
 	default:
 		out.Note = v.Why().CannotRun(&s.Spec.Spec)
 	}
@@ -102,7 +102,7 @@ func submitted(v *view.View, s *submission) (*task.SubmitReply, error) {
 	if j := v.Jobs.Get(r.Job); j != nil {
 		if j.Spec.Digest != string(s.sum) {
 			return nil, task.NewProblem(task.ErrConflict, fmt.Sprintf("the request id %q was used %s ago by %s (%s) with a different file; nothing was submitted.",
-				s.id, duration.Long(v.Ago(j.Submitted).Seconds()), j.ID, j.Spec.Name), "Other work needs another id.")
+				s.id, duration.Long(v.Ago(j.Submitted).Seconds()), j.ID, j.Spec.Name), "Use a new request id for a different job.")
 		}
 		out.Name = j.Spec.Name
 		// Answer a repeated request like the first one, whose reply was lost.
@@ -121,7 +121,7 @@ func submitted(v *view.View, s *submission) (*task.SubmitReply, error) {
 func earlierJobNote(v *view.View, j *fsm.Job) string {
 	if !j.State.Final() {
 		if note := v.JobView(j).Note; j.State == task.JobPending && note != "" {
-			return "it has not started: " + note + ". Why: lanjobs show " + string(j.ID) + " --why. Without it: lanjobs cancel " + string(j.ID)
+			return "it has not started: " + note + ". Why: lanjobs show " + string(j.ID) + " --why. To cancel it: lanjobs cancel " + string(j.ID)
 		}
 		return ""
 	}
@@ -132,7 +132,7 @@ func earlierJobNote(v *view.View, j *fsm.Job) string {
 	if j.CancelReason != "" {
 		text += ": " + j.CancelReason
 	}
-	return text + "), and nothing of it runs again by itself: lanjobs retry " + string(j.ID)
+	return text + "), and does not run again by itself: lanjobs retry " + string(j.ID)
 }
 
 // keyConflict returns the error for an idempotency key that an earlier job has used with a different file.
@@ -142,7 +142,7 @@ func keyConflict(v *view.View, earlier task.JobID) error {
 		return task.NewProblem(task.ErrConflict, "the idempotency key was used with a different file", "")
 	}
 	return task.NewProblem(task.ErrConflict, fmt.Sprintf("idempotency key %q was used %s ago by %s with a different file.",
-		old.Spec.IdempotencyKey, duration.Long(v.Ago(old.Submitted).Seconds()), old.ID), "Other work needs another key.")
+		old.Spec.IdempotencyKey, duration.Long(v.Ago(old.Submitted).Seconds()), old.ID), "Use a new idempotency key for a different job.")
 }
 
 // jobWithKey returns the newest job with an idempotency key, or nil.

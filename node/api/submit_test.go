@@ -14,7 +14,7 @@ import (
 
 const hello = "name: hello\nrun: echo hi\n"
 
-// specJSON is what a client makes of a job file.
+// specJSON converts a job file to the JSON spec that a client would send.
 func specJSON(t *testing.T, text string) string {
 	t.Helper()
 	spec, faults := jobfile.Load("job.yaml", []byte(text), jobfile.Options{})
@@ -55,17 +55,17 @@ func TestSubmit(t *testing.T) {
 	}
 }
 
-func TestSubmitOfWhatIsNoJob(t *testing.T) {
+func TestSubmitRefusesInvalidBodies(t *testing.T) {
 	c := newCluster(t)
 	spec := specJSON(t, hello)
 	for _, x := range []struct{ kind, body, words string }{
-		{"", "", "no job in the body"},
+		{"", "", "no job in the request body"},
 		{"", "name: hello\natempts: 5\nrun: x\n", `2:1: unknown key "atempts"`},
 		{"", "name: hello\nfiles: [a.sh]\nrun: x\n", "only on the machine that submits"},
 		{"", "name: hello\nenv_files: [x]\nrun: x\n", "absolute"},
 		{"", "\x00", ""},
 		{"", "{", ""},
-		{"multipart/form-data; boundary=x", "--x", "not a form"},
+		{"multipart/form-data; boundary=x", "--x", "not as a form"},
 		{transport.ContentTypeSpec, hello, "cannot be read"},
 		{transport.ContentTypeSpec, `null`, "it is null"},
 		{transport.ContentTypeSpec, strings.Replace(spec, `"name":"hello"`, `"name":"hello","name":"other"`, 1), "name is given twice"},
@@ -87,7 +87,7 @@ func TestSubmitOfWhatIsNoJob(t *testing.T) {
 	if len(c.commands) > 0 {
 		t.Errorf("%T was proposed", c.commands[0])
 	}
-	// Without a leader a faulty file is refused all the same, and at once.
+	// An invalid job file is refused at once, even without a leader.
 	c.standing = Standing{}
 	c.ask("POST", "/v1/jobs", "name: hello\n").problem(400, "invalid", "nothing to run")
 }
@@ -104,7 +104,7 @@ func TestIdempotencyKey(t *testing.T) {
 		t.Errorf("%d %+v", a.status, r)
 	}
 	other := strings.Replace(invoices, "invoice.sh", "other.sh", 1)
-	const words = `idempotency key "invoices-2026-11" was used 3h ago by j7k3q9 with a different file. | Other work needs another key.`
+	const words = `idempotency key "invoices-2026-11" was used 3h ago by j7k3q9 with a different file. | Use a new idempotency key for a different job.`
 	c.ask("POST", "/v1/jobs", other).problem(409, "conflict", words)
 	c.ask("POST", "/v1/jobs?dry_run=1", other).problem(409, "conflict", words)
 	if c.ask("POST", "/v1/jobs?dry_run=1", invoices).ok(&r); r.ID != first || !r.Existed {
@@ -223,14 +223,14 @@ func TestARepeatedSubmitIsOneJob(t *testing.T) {
 	if r.ID != "j7k3q9" || r.Existed {
 		t.Errorf("%+v", r)
 	}
-	// The client repeats by itself.
+	// The client retries the request with the same id.
 	c.ask("POST", "/v1/jobs", hello, transport.HeaderRequestID, "q1").ok(&r)
 	if r.ID != "j7k3q9" || r.Existed || c.state.Jobs.NextSeq() != 1 {
 		t.Errorf("%+v, %d jobs", r, c.state.Jobs.NextSeq())
 	}
 }
 
-func TestARefusalOfTheLedgerIsTold(t *testing.T) {
+func TestSubmitReportsLedgerRefusal(t *testing.T) {
 	c := newCluster(t)
 	// More shards than all jobs of a cluster may have together; each job by itself is allowed.
 	for range 10 {
@@ -241,7 +241,7 @@ func TestARefusalOfTheLedgerIsTold(t *testing.T) {
 
 var _ fsm.Command = (*fsm.SubmitJob)(nil)
 
-// A one-off time that has passed is refused also where the file was checked elsewhere, but not for a repeat right after it.
+// The server refuses a one-time schedule whose time has passed, but accepts a retry shortly after that time.
 func TestSubmitOfATimeThatHasPassed(t *testing.T) {
 	for _, x := range []struct {
 		ago    time.Duration

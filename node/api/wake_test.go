@@ -19,7 +19,7 @@ func (c *cluster) carded(id task.NodeID, name string, macs ...string) {
 	c.do(0, &fsm.RegisterNode{Info: task.NodeInfo{ID: id, Name: name, OS: "darwin", Arch: "arm64", CPUs: 8, Slots: 8, Laptop: true, MACs: macs}, Incarnation: 1})
 }
 
-func TestEveryoneWakes(t *testing.T) {
+func TestAllMembersSendWakePackets(t *testing.T) {
 	c := newCluster(t)
 	c.ask("POST", "/v1/nodes/nas/wake", "").problem(409, "conflict", "no network card of nas is known")
 	c.ask("POST", "/v1/nodes/naz/wake", "").problem(404, "not_found", `Did you mean "nas"?`)
@@ -40,7 +40,7 @@ func TestEveryoneWakes(t *testing.T) {
 		return nil
 	}
 	c.do(0, &fsm.SetOnline{Node: "n2", Reason: task.ReasonAsleep})
-	for _, leads := range []bool{true, false} { // without a leader it is needed most
+	for _, leads := range []bool{true, false} { // waking a machine must also work without a leader
 		asked = nil
 		c.standing = Standing{Leads: leads, Copy: true}
 		var v transport.WakeView
@@ -77,7 +77,7 @@ func TestSleepInViews(t *testing.T) {
 	c.do(0, &fsm.SetOnline{Node: "n2", Online: true, Reason: "slept 7h12m"})
 	see(view.NodeReady, "slept 7h12m")
 	c.do(0, &fsm.SetOnline{Node: "n2", Reason: "no answer for 1 minute"})
-	see(view.NodeSilent, "asleep?") // it is a laptop
+	see(view.NodeSilent, "asleep?") // a silent laptop is probably asleep
 	c.do(0, &fsm.SetOnline{Node: "n2", Online: true})
 	see(view.NodeReady, "")
 	c.do(0, &fsm.SetNode{Node: "n2", Action: fsm.NodeLeave})

@@ -52,7 +52,7 @@ func TestWhyMachineByMachine(t *testing.T) {
 	c.do(0, &fsm.SetOnline{Node: "n2"}, &fsm.AdmitNode{Node: "n5", Name: "pi"})
 	c.seen["n2"] = leader.Seen{Ago: 12 * time.Minute}
 	c.wantWhy("hello/why", `
-main/0-2 mini-1: leads, and keeps its last free slot for that (7/8)
+main/0-2 mini-1: is the leader and keeps its last slot free (7/8)
 main/0-2 mini-2: is silent for 12m, asleep? [wake or start it]
 main/0-2 nas: is full (2/2)
 main/0-2 pc-win: does not meet os!=windows (has os=windows)
@@ -67,7 +67,7 @@ main/0-2 pi: was admitted but has not started yet [start lanjobs on it]`)
 		t.Errorf("%s", got)
 	}
 	c.wantWhy("filler/why", "main/0-1: nas is draining: it is being stopped and runs again elsewhere")
-	c.get("/v1/jobs/hello/why?stage=x").problem(404, "not_found", "Its stages: main")
+	c.get("/v1/jobs/hello/why?stage=x").problem(404, "not_found", "The job's stages: main")
 	if got := c.why("hello/why?shards=1"); !strings.HasPrefix(got, "main/1 mini-1") {
 		t.Errorf("%s", got)
 	}
@@ -120,7 +120,7 @@ func TestWhyAShardWaitsForAnotherMachine(t *testing.T) {
 	}
 }
 
-// A machine that died a moment ago still has its shards by modulo. Nobody may believe that it is about to take them.
+// With balance "modulo", shards still belong to a machine that has just died. The explanation must not claim that it will take them.
 func TestWhyAShardWaitsForAMachineThatIsQuiet(t *testing.T) {
 	c := newCluster(t)
 	balance := task.BalanceModulo
@@ -131,7 +131,7 @@ func TestWhyAShardWaitsForAMachineThatIsQuiet(t *testing.T) {
 	c.wantWhy("m/why", `
 main/1 mini-1: does not meet node in (nas,pc-win)
 main/1 mini-2: does not meet node in (nas,pc-win)
-main/1 nas: is not its machine: by modulo it belongs to pc-win
+main/1 nas: is not chosen: the balance rule modulo gives the shard to pc-win
 main/1 pc-win: does not ask for work, last heard of 28s ago: after 1m it counts as silent, and others take its shards [start or wake it]`)
 	var j task.JobView
 	if c.get("/v1/jobs/m").ok(&j); !strings.Contains(j.Note, "pc-win does not ask for work, last heard of 28s ago") {
@@ -144,7 +144,7 @@ main/1 pc-win: does not ask for work, last heard of 28s ago: after 1m it counts 
 }
 
 // The message of a failed start already names the machine.
-func TestAPlaceIsNamedOnce(t *testing.T) {
+func TestFailureNamesItsMachineOnce(t *testing.T) {
 	c := newCluster(t)
 	c.submit(hello)
 	tok := c.grant("n3", "j7k3q9", 0, 0)[0]
@@ -191,8 +191,8 @@ func TestManyReasonsAreBounded(t *testing.T) {
 	}
 }
 
-// TestReasonsAgreeWithThePlan makes random clusters and compares what is said with what plan does: what it grants had
-// nothing in its way, and when it grants nothing everything had.
+// TestReasonsAgreeWithThePlan compares explanations with the planner's decisions in random clusters. A granted shard must have no obstacle.
+// If nothing is granted, every shard must have one.
 func TestReasonsAgreeWithThePlan(t *testing.T) {
 	granted, kept := 0, 0
 	for seed := range int64(800) {
@@ -213,7 +213,7 @@ func TestReasonsAgreeWithThePlan(t *testing.T) {
 				name := j.Spec.Stages[g.Stage].Name
 				for _, k := range g.Shards {
 					if granted++; len(grants) > 1 || len(g.Shards) > 1 {
-						continue // each grant changes what is said of the next
+						continue // each grant changes the explanation for the next shard
 					}
 					if text, _ := s.Shard(k); text != "is next" {
 						t.Errorf("seed %d: %s/%d is granted although it %s", seed, name, k, text)

@@ -24,7 +24,7 @@ func binary(f *Facts) task.Finding {
 		}
 	}
 	if len(others) > 0 {
-		return warn(fmt.Sprintf("%s here; %s", f.Version, strings.Join(others, ", ")), "Bring all machines to one version: lanjobs service install, with the new program, on each")
+		return warn(fmt.Sprintf("%s here; %s", f.Version, strings.Join(others, ", ")), "Install the same version everywhere. On each machine, run with the new program: lanjobs service install")
 	}
 	return ok(fmt.Sprintf("%s; whole cluster %s", f.Version, f.Version))
 }
@@ -47,13 +47,13 @@ func clock(f *Facts) task.Finding {
 	switch {
 	case len(far) > 0:
 		fix := byOS(f.OS, "sudo timedatectl set-ntp true", "sudo sntp -sS time.apple.com", "w32tm /resync")
-		return warn(strings.Join(far, ", ")+". Schedules follow most of the machines' clocks; leases follow none.", fix+", on the machine whose clock is wrong")
+		return warn(strings.Join(far, ", ")+". Schedules use the time that most machines agree on; leases are not affected.", fix+", on the machine whose clock is wrong")
 	case len(told) > 0:
 		return ok("within 30 s of " + strings.Join(told, ", "))
 	case len(f.Node.Peers) == 0:
 		return ok("there is no other machine to compare with")
 	}
-	return unknown("no other machine told the time")
+	return unknown("no other machine reported its time")
 }
 
 // Apart describes how far apart two clocks are.
@@ -104,9 +104,9 @@ func ports(f *Facts) task.Finding {
 	case len(fine) > 0:
 		return ok(fmt.Sprintf("%d/tcp and %d/udp reachable both ways: %s", n.Port, n.Port, strings.Join(fine, ", ")))
 	case len(n.Peers) == 0:
-		return ok(fmt.Sprintf("%d/tcp and %d/udp are open; no other machine to try them", n.Port, n.Port))
+		return ok(fmt.Sprintf("%d/tcp and %d/udp are open; there is no other machine to test them", n.Port, n.Port))
 	}
-	return unknown("no other machine answers to try them")
+	return unknown("the ports cannot be tested, because no other machine answers")
 }
 
 // openPort returns instructions for opening the cluster port in a firewall.
@@ -149,9 +149,9 @@ func network(f *Facts) task.Finding {
 	case len(silent) > 0:
 		return warn("silent: "+strings.Join(silent, ", "), "Wake or start them; if they are gone for good: lanjobs node rm NAME")
 	case tried > 0:
-		return ok(fmt.Sprintf("no gossip datagram lost of %d", tried))
+		return ok(fmt.Sprintf("no significant loss among %d UDP test packets", tried))
 	}
-	return ok("nothing to measure")
+	return ok("there is no UDP traffic in which to measure packet loss")
 }
 
 // virtualPrefixes match the network interfaces of containers, virtual machines and tunnels, which other machines cannot reach.
@@ -173,7 +173,7 @@ func address(f *Facts) task.Finding {
 	}
 	switch {
 	case virtual(first.Interface) && len(usual) > 0:
-		return warn(fmt.Sprintf("%s, which others try first, is of %s: a tunnel or a network of containers", first.Addr, first.Interface), "Name the address of the local network: serve --listen ADDR:PORT")
+		return warn(fmt.Sprintf("%s, which other machines try first, belongs to %s, a tunnel or container network", first.Addr, first.Interface), "Name the address of the local network: serve --listen ADDR:PORT")
 	case len(usual) > 1:
 		return ok(fmt.Sprintf("others try %s first (%s), then those of %s", first.Addr, first.Interface, strings.Join(usual[1:], ", ")))
 	}
@@ -192,7 +192,7 @@ func disks(f *Facts) task.Finding {
 		switch {
 		case p.Err != nil:
 		case p.Disk != "":
-			broken = append(broken, fmt.Sprintf("that of %s %s", p.Name, p.Disk))
+			broken = append(broken, fmt.Sprintf("the disk of %s %s", p.Name, p.Disk))
 			fixes = append(fixes, fmt.Sprintf("On %s: %s", p.Name, p.Disk.Cure()))
 		default:
 			tried++
@@ -224,11 +224,11 @@ func quorum(f *Facts) task.Finding {
 	text := fmt.Sprintf("%d of %d voters answer, %d are needed", answering, all, need)
 	switch {
 	case all == 0:
-		return unknown("this machine keeps no log and does not know the voters")
+		return unknown("this machine has no copy of the ledger and does not know the voters")
 	case answering < need:
 		return bad(text+": nothing can be changed", "Wake "+strings.Join(away, " or ")+"; lost for good: lanjobs help lost-quorum, then lanjobs recover")
 	case !n.Leader:
-		return bad(text+", but nobody leads", "If that stays, run lanjobs doctor on each of them; lanjobs help lost-quorum")
+		return bad(text+", but nobody leads", "If this continues, run lanjobs doctor on each voter. See also: lanjobs help lost-quorum")
 	case len(away) > 0:
 		return warn(fmt.Sprintf("%s: survives %s more", text, failures(answering-need)), "Wake "+strings.Join(away, " and "))
 	case all == 1 && n.Members > 2:
@@ -276,13 +276,13 @@ func voters(f *Facts) task.Finding {
 	slices.Sort(shared)
 	switch {
 	case len(shared) > 0:
-		return warn(strings.Join(shared, "; ")+" vote and are one machine: they fail together", "lanjobs node demote one of them")
+		return warn(strings.Join(shared, "; ")+" are voters on the same machine, so they fail together", "Take the vote from one of these nodes: lanjobs node demote NODE")
 	case f.Node.Member && len(f.Node.Voters) == 0:
-		return unknown("this machine keeps no log and does not know the voters")
+		return unknown("this machine has no copy of the ledger and does not know the voters")
 	case len(f.Node.Voters) < 2:
 		return ok("one voter")
 	case untold > 0:
-		return unknown("not all voters tell which machine they are on")
+		return unknown("some voters do not report which machine they run on")
 	}
-	return ok("each voter is a machine of its own")
+	return ok("each voter runs on a separate machine")
 }

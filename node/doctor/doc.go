@@ -133,7 +133,7 @@ func Judge(f *Facts) []task.Finding {
 		out = append(out, finding)
 	}
 	if f.Node == nil {
-		out = append(out, task.Finding{Check: "node", Level: task.LevelWarn, Text: "no node runs here: what needs one was not checked", Fix: "lanjobs init, or lanjobs join MACHINE"})
+		out = append(out, task.Finding{Check: "node", Level: task.LevelWarn, Text: "no node runs here, so the checks that need a running node were skipped", Fix: "lanjobs init, or lanjobs join MACHINE"})
 	}
 	return out
 }

@@ -15,7 +15,7 @@ import (
 	"lanjobs/task/sysclock"
 )
 
-// well is a voter of three, with nothing to say against it.
+// well returns the facts of a healthy machine that is one of three voters.
 func well() *Facts {
 	peer := func(name string) Peer {
 		return Peer{Name: name, Version: "1.4.0", HasClock: true, Ahead: time.Second, Probed: true, Reached: 1, Sent: 20, Got: 20, BackSent: 20, BackGot: 20}
@@ -29,7 +29,7 @@ func well() *Facts {
 			Voters: []Voter{{"mini-1", "h1", true}, {"nas", "h2", true}, {"pc-win", "h3", true}}}}
 }
 
-func TestAllIsWell(t *testing.T) {
+func TestHealthyMachineHasNoWarnings(t *testing.T) {
 	for _, f := range Judge(well()) {
 		if f.Level != task.LevelOK || f.Fix != "" {
 			t.Errorf("%+v", f)
@@ -45,12 +45,12 @@ func TestFindings(t *testing.T) {
 		text  string
 		fix   string
 	}{
-		{"binary", func(f *Facts) { f.Node.Peers[0].Version = "1.3.9" }, task.LevelWarn, "1.4.0 here; nas 1.3.9", "one version"},
+		{"binary", func(f *Facts) { f.Node.Peers[0].Version = "1.3.9" }, task.LevelWarn, "1.4.0 here; nas 1.3.9", "same version"},
 		{"disk", nil, task.LevelOK, "data folder on ext4, fsync p99 8ms (50 writes); 212 GB free", ""},
 		{"disk", func(f *Facts) { f.Disk.System, f.Disk.Network = "nfs4", true }, task.LevelBad, "nfs4, a network share", "--data-dir"},
-		{"disk", func(f *Facts) { f.Disk.Err = errors.New("read-only") }, task.LevelBad, "/data cannot be written: read-only", "Fix"},
-		{"disk", func(f *Facts) { f.Disk.FreeMB = 150 }, task.LevelBad, "150 MB free", "Make room"},
-		{"disk", func(f *Facts) { f.Disk.FreeMB = 1500 }, task.LevelWarn, "1500 MB free", "Make room"},
+		{"disk", func(f *Facts) { f.Disk.Err = errors.New("read-only") }, task.LevelBad, "/data cannot be written: read-only", "writable"},
+		{"disk", func(f *Facts) { f.Disk.FreeMB = 150 }, task.LevelBad, "150 MB free", "disk space"},
+		{"disk", func(f *Facts) { f.Disk.FreeMB = 1500 }, task.LevelWarn, "1500 MB free", "disk space"},
 		{"disk", func(f *Facts) { f.Disk.Syncs[49] = 300 * time.Millisecond }, task.LevelWarn, "fsync p99 300ms", "--tempo 2"},
 		{"disk", func(f *Facts) { f.Disk.Syncs[49] = 2 * time.Second }, task.LevelBad, "fsync p99 2s", "--tempo 3"},
 		{"folder", func(f *Facts) { f.Folder.Mode = fs.ModeDir | 0o755 }, task.LevelBad, "open to other users (0755)", "chmod 700 /data"},
@@ -83,9 +83,9 @@ func TestFindings(t *testing.T) {
 			f.Node.Limits, f.Node.Service = "not enforced: systemd has not delegated the control group", false
 		}, task.LevelWarn, "not enforced: systemd has not delegated", "service install"},
 		{"limits", func(f *Facts) { f.Node.Limits = "not enforced: no controllers" }, task.LevelWarn, "no controllers", ""},
-		{"clock", func(f *Facts) { f.Node.Peers[0].Ahead = -94 * time.Second }, task.LevelWarn, "nas is 1m34s behind mini-1. Schedules follow", "timedatectl"},
+		{"clock", func(f *Facts) { f.Node.Peers[0].Ahead = -94 * time.Second }, task.LevelWarn, "nas is 1m34s behind mini-1. Schedules use", "timedatectl"},
 		{"clock", func(f *Facts) { f.Node.Peers[0].Ahead = 31 * time.Second }, task.LevelWarn, "nas is 31s ahead of mini-1", ""},
-		{"clock", func(f *Facts) { f.Node.Peers[0].HasClock, f.Node.Peers[1].HasClock = false, false }, task.LevelUnknown, "told the time", ""},
+		{"clock", func(f *Facts) { f.Node.Peers[0].HasClock, f.Node.Peers[1].HasClock = false, false }, task.LevelUnknown, "reported its time", ""},
 		{"ports", nil, task.LevelOK, "7420/tcp and 7420/udp reachable both ways: nas, pc-win", ""},
 		{"ports", func(f *Facts) { f.Node.Peers[1].Err = errors.New("i/o timeout") }, task.LevelBad, "pc-win is not reached from here: i/o timeout", "ufw allow 7420"},
 		{"ports", func(f *Facts) {
@@ -93,7 +93,7 @@ func TestFindings(t *testing.T) {
 		}, task.LevelBad, "pc-win does not reach 192.168.1.5:7420 (i/o timeout)", "ufw"},
 		{"ports", func(f *Facts) { f.OS, f.Node.Peers[1].BackGot = "windows", 0 }, task.LevelWarn, "7420/udp is blocked into mini-1 from pc-win", "On mini-1: As administrator: lanjobs doctor --fix"},
 		{"ports", func(f *Facts) { f.Node.Peers[0].OS, f.Node.Peers[0].Got = "windows", 0 }, task.LevelWarn, "7420/udp is blocked into nas", "On nas: As administrator"},
-		{"ports", func(f *Facts) { // its answer to the call back came too late, since it waited for datagrams
+		{"ports", func(f *Facts) { // the peer's reply timed out, because it was waiting for UDP packets
 			p := &f.Node.Peers[0]
 			p.Probed, p.Reached, p.Sent, p.Got, p.BackSent, p.BackGot = false, 0, 0, 0, 0, 0
 		}, task.LevelWarn, "7420/udp is blocked between mini-1 and nas", "ufw allow 7420"},
@@ -103,8 +103,8 @@ func TestFindings(t *testing.T) {
 		{"network", func(f *Facts) { f.Node.Peers[0].Away = 4 * time.Minute }, task.LevelWarn, "silent: nas (for 4m0s)", ""},
 		{"address", func(f *Facts) {
 			f.Node.Addrs = []Addr{{"100.64.0.7:7420", "tailscale0"}, {"192.168.1.5:7420", "eth0"}}
-		}, task.LevelWarn, "100.64.0.7:7420, which others try first, is of tailscale0", "--listen"},
-		{"address", func(f *Facts) { f.Node.Addrs = []Addr{{"100.64.0.7:7420", "tailscale0"}} }, task.LevelOK, "tailscale0", ""}, // all that there is
+		}, task.LevelWarn, "100.64.0.7:7420, which other machines try first, belongs to tailscale0", "--listen"},
+		{"address", func(f *Facts) { f.Node.Addrs = []Addr{{"100.64.0.7:7420", "tailscale0"}} }, task.LevelOK, "tailscale0", ""}, // the machine has no other address
 		{"address", func(f *Facts) {
 			f.Node.Addrs = []Addr{{"192.168.1.5:7420", "eth0"}, {"192.168.2.5:7420", "wlan0"}}
 		}, task.LevelOK, "192.168.1.5:7420 first (eth0), then those of wlan0", ""},
@@ -113,8 +113,8 @@ func TestFindings(t *testing.T) {
 		{"quorum", func(f *Facts) { f.Node.Voters[1].Answers, f.Node.Voters[2].Answers = false, false }, task.LevelBad, "nothing can be changed", "lost-quorum"},
 		{"quorum", func(f *Facts) { f.Node.Voters, f.Node.Members = f.Node.Voters[:1], 2 }, task.LevelWarn, "1 voter", "third machine"},
 		{"quorum", func(f *Facts) { f.Node.Voters, f.Node.Members = f.Node.Voters[:1], 3 }, task.LevelWarn, "1 voter", "lanjobs status"},
-		{"voters", func(f *Facts) { f.Node.Voters[2].Host = "h1" }, task.LevelWarn, "mini-1 and pc-win vote and are one machine", "demote"},
-		{"voters", func(f *Facts) { f.Node.Voters[2].Host = "" }, task.LevelUnknown, "not all voters tell", ""},
+		{"voters", func(f *Facts) { f.Node.Voters[2].Host = "h1" }, task.LevelWarn, "mini-1 and pc-win are voters on the same machine", "demote"},
+		{"voters", func(f *Facts) { f.Node.Voters[2].Host = "" }, task.LevelUnknown, "some voters do not report", ""},
 		{"ports", func(f *Facts) { f.Node.Member = false }, task.LevelOK, "this machine only", ""},
 		{"node", func(f *Facts) { f.Node = nil }, task.LevelWarn, "no node runs here", "lanjobs init"},
 	} {
@@ -138,7 +138,7 @@ func TestFindings(t *testing.T) {
 	}
 }
 
-// told is a machine whose programs and files say what they are told to.
+// told is a fake Host with fixed program output and file contents.
 type told map[string]string
 
 func (h told) Run(_ context.Context, name string, args ...string) (string, error) {
@@ -174,7 +174,7 @@ func TestSleepOfEachSystem(t *testing.T) {
 		{"container", linuxSleep, told{}, Sleep{How: "no systemd-logind"}},
 		{"mac", macSleep, told{"pmset -g": "System-wide power settings:\n displaysleep         5\n disksleep            10\n sleep                10 (sleep prevented by powerd)\n"}, Sleep{Known: true, Sleeps: true, After: 10 * time.Minute, How: "pmset"}},
 		{"mac never", macSleep, told{"pmset -g": " sleep                0\n"}, Sleep{Known: true, How: "pmset"}},
-		{"mac silent", macSleep, told{}, Sleep{How: "pmset says nothing"}},
+		{"mac silent", macSleep, told{}, Sleep{How: "pmset reports no sleep setting"}},
 		{"windows", windowsSleep, told{"powercfg /query SCHEME_CURRENT SUB_SLEEP STANDBYIDLE": "  Minimum: 0x00000000\r\n  Maximum: 0xffffffff\r\n  Netz: 0x00000708\r\n  Batterie: 0x00000384\r\n"}, Sleep{Known: true, Sleeps: true, After: 30 * time.Minute, How: "powercfg, on mains"}},
 		{"windows never", windowsSleep, told{"powercfg /query SCHEME_CURRENT SUB_SLEEP STANDBYIDLE": "a: 0x00000000\nb: 0x00000384\n"}, Sleep{Known: true, How: "powercfg, on mains"}},
 	} {
@@ -210,7 +210,7 @@ func TestLookAndFix(t *testing.T) {
 	if did := Fix(t.Context(), told{}, "windows", w, 7420, ports); len(did) != 2 {
 		t.Errorf("%v", did)
 	}
-	// A folder that is not there yet is judged by the one above.
+	// If the data folder does not exist yet, the doctor checks its parent.
 	w.DataDir = filepath.Join(dir, "a", "b")
 	if f := Look(t.Context(), w); f.Disk.Err != nil || f.Disk.System == "" || f.Folder.Mode != 0 {
 		t.Errorf("%+v", f)

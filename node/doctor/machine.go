@@ -24,7 +24,7 @@ func dataDisk(f *Facts) task.Finding {
 		return bad(where+", a network share: the log of the cluster needs memory maps and locks", "Move the folder to a disk of this machine: --data-dir DIR")
 	}
 	if d.Err != nil {
-		return bad(fmt.Sprintf("%s cannot be written: %v", f.Folder.Path, d.Err), "Fix that, then try again")
+		return bad(fmt.Sprintf("%s cannot be written: %v", f.Folder.Path, d.Err), "Make the data folder writable, then try again")
 	}
 	text, p99 := where, time.Duration(0)
 	if len(d.Syncs) > 0 {
@@ -34,11 +34,11 @@ func dataDisk(f *Facts) task.Finding {
 	text += fmt.Sprintf("; %s free", megabytes(d.FreeMB))
 	switch {
 	case d.FreeMB < freeBad:
-		return bad(text, "Make room: below 200 MB the node may stop")
+		return bad(text, "Free some disk space: below 200 MB the node may stop")
 	case p99 > syncBad:
 		return bad(text, "Use a faster disk, or serve --tempo 3 on every machine")
 	case d.FreeMB < freeWarn:
-		return warn(text, "Make room")
+		return warn(text, "Free some disk space")
 	case p99 > syncWarn:
 		return warn(text, "Use a faster disk, or serve --tempo 2 on every machine")
 	}
@@ -68,7 +68,7 @@ func folder(f *Facts) task.Finding {
 	case f.OS != "windows" && f.Folder.Mode.Perm()&0o077 != 0:
 		return bad(fmt.Sprintf("%s is open to other users (%#o): it holds this machine's key", f.Folder.Path, f.Folder.Mode.Perm()), "chmod 700 "+f.Folder.Path+"   or: lanjobs doctor --fix")
 	}
-	return ok(f.Folder.Path + " is its owner's alone")
+	return ok(f.Folder.Path + " is accessible only to its owner")
 }
 
 func paths(f *Facts) task.Finding {
@@ -122,9 +122,9 @@ func keptAwake(f *Facts) task.Finding {
 	case strings.HasPrefix(f.Node.Awake, "cannot be held"):
 		fix = disableSleep(f.OS)
 	case strings.HasPrefix(f.Node.Awake, "never held"):
-		fix = "Its owner may allow it: lanjobs serve --inhibit mains"
+		fix = "To let lanjobs keep the machine awake: lanjobs serve --inhibit mains"
 	case strings.HasPrefix(f.Node.Awake, "not held: on battery"):
-		fix = "Plug it in, or its owner allows it: lanjobs serve --inhibit always"
+		fix = "Plug the machine in, or keep it awake on battery too: lanjobs serve --inhibit always"
 	}
 	return warn(text+": its work moves to other machines when it sleeps", fix)
 }
@@ -144,15 +144,15 @@ func programs(f *Facts) task.Finding {
 func service(f *Facts) task.Finding {
 	switch {
 	case f.Node.Service:
-		return ok("a service manager runs it: it starts with the machine")
+		return ok("the node runs as a service and starts with the machine")
 	case f.Node.First:
-		return ok("it is the first process of its container")
+		return ok("the node is the first process of its container")
 	}
 	fix := "sudo lanjobs service install   or: lanjobs service install --user"
 	if f.OS == "windows" {
 		fix = "As administrator: lanjobs service install"
 	}
-	return warn("started by hand: it does not survive a restart of this machine", fix)
+	return warn("started by hand: the node does not survive a restart of this machine", fix)
 }
 
 func limits(f *Facts) task.Finding {

@@ -21,7 +21,7 @@ func lookSleep(ctx context.Context, h Host) Sleep {
 	case "windows":
 		return windowsSleep(ctx, h)
 	}
-	return Sleep{How: runtime.GOOS + " is not known well enough"}
+	return Sleep{How: runtime.GOOS + " is not supported by this check"}
 }
 
 // linuxSleep asks systemd whether sleep is forbidden, then GNOME, then logind. Other desktops have settings of their own, so the answer for them is
@@ -81,7 +81,7 @@ func macSleep(ctx context.Context, h Host) Sleep {
 	out, err := h.Run(ctx, "pmset", "-g")
 	m := pmsetSleep.FindStringSubmatch(out)
 	if err != nil || m == nil {
-		return Sleep{How: "pmset says nothing"}
+		return Sleep{How: "pmset reports no sleep setting"}
 	}
 	minutes, _ := strconv.Atoi(m[1])
 	return Sleep{Known: true, Sleeps: minutes > 0, After: time.Duration(minutes) * time.Minute, How: "pmset"}
@@ -101,7 +101,7 @@ func windowsSleep(ctx context.Context, h Host) Sleep {
 		}
 	}
 	if err != nil || len(numbers) < 2 {
-		return Sleep{How: "powercfg says nothing"}
+		return Sleep{How: "powercfg reports no sleep setting"}
 	}
 	seconds := numbers[len(numbers)-2]
 	return Sleep{Known: true, Sleeps: seconds > 0, After: time.Duration(seconds) * time.Second, How: "powercfg, on mains"}

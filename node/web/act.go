@@ -37,27 +37,27 @@ func (a action) run(v *visit) {
 var actions = []action{
 	{path: "/jobs/{ref}/cancel", method: http.MethodDelete, api: "/v1/jobs/{ref}", done: "The job is being cancelled."},
 	{path: "/jobs/{ref}/retry", method: http.MethodPost, api: "/v1/jobs/{ref}/retry", body: deadShards, done: "The failed shards run again."},
-	{path: "/jobs/{ref}/pause", method: http.MethodPost, api: "/v1/jobs/{ref}/pause", done: "Nothing more of this job starts until you resume it."},
-	{path: "/jobs/{ref}/resume", method: http.MethodPost, api: "/v1/jobs/{ref}/resume", done: "The job goes on."},
+	{path: "/jobs/{ref}/pause", method: http.MethodPost, api: "/v1/jobs/{ref}/pause", done: "No more shards of this job start until you resume it."},
+	{path: "/jobs/{ref}/resume", method: http.MethodPost, api: "/v1/jobs/{ref}/resume", done: "The job is resumed."},
 	{path: "/schedules/{ref}/trigger", method: http.MethodPost, api: "/v1/schedules/{ref}/trigger", done: "A run has started."},
 	{path: "/schedules/{ref}/pause", method: http.MethodPost, api: "/v1/schedules/{ref}/pause", done: "The schedule is paused."},
 	{path: "/schedules/{ref}/resume", method: http.MethodPost, api: "/v1/schedules/{ref}/resume", done: "The schedule is active again."},
-	{path: "/queues/{ref}/pause", method: http.MethodPost, api: "/v1/queues/{ref}/pause", done: "Nothing more of this queue starts until you resume it."},
-	{path: "/queues/{ref}/resume", method: http.MethodPost, api: "/v1/queues/{ref}/resume", done: "The queue goes on."},
-	{path: "/machines/{ref}/drain", method: http.MethodPost, api: "/v1/nodes/{ref}/drain", body: drainBody, done: "The machine gets no new work. What runs there may finish within an hour; then it moves."},
+	{path: "/queues/{ref}/pause", method: http.MethodPost, api: "/v1/queues/{ref}/pause", done: "No more shards of this queue start until you resume it."},
+	{path: "/queues/{ref}/resume", method: http.MethodPost, api: "/v1/queues/{ref}/resume", done: "The queue is resumed."},
+	{path: "/machines/{ref}/drain", method: http.MethodPost, api: "/v1/nodes/{ref}/drain", body: drainBody, done: "The machine gets no new work. Running tasks have an hour to finish; then they move to other machines."},
 	{path: "/machines/{ref}/label", method: http.MethodPost, api: "/v1/nodes/{ref}/label", body: labelBody, done: "The label is changed."},
 	{path: "/queues/{ref}/limit", method: http.MethodPatch, api: "/v1/queues/{ref}", body: limitBody, done: "The limit is set."},
 	{path: "/rules/{ref}", method: http.MethodPatch, api: "/v1/rules/{ref}", body: ruleBody, done: "The rule is changed."},
 	{path: "/machines/{ref}/resume", method: http.MethodPost, api: "/v1/nodes/{ref}/resume", done: "The machine gets work again."},
-	{path: "/machines/{ref}/clear", method: http.MethodPost, api: "/v1/nodes/{ref}/clear", done: "Its crashes are forgotten; the machine gets work again."},
-	{path: "/pairings/{ref}/approve", method: http.MethodPost, api: "/v1/pairings/{ref}/approve", body: decision, done: "It was let in."},
-	{path: "/pairings/{ref}/refuse", method: http.MethodDelete, api: "/v1/pairings/{ref}", done: "It was sent away."},
-	{path: "/tokens/{ref}/remove", method: http.MethodDelete, api: "/v1/tokens/{ref}", done: "The token lets nobody in any more."},
+	{path: "/machines/{ref}/clear", method: http.MethodPost, api: "/v1/nodes/{ref}/clear", done: "The crash count is reset, and the machine gets work again."},
+	{path: "/pairings/{ref}/approve", method: http.MethodPost, api: "/v1/pairings/{ref}/approve", body: decision, done: "The pairing request was approved."},
+	{path: "/pairings/{ref}/refuse", method: http.MethodDelete, api: "/v1/pairings/{ref}", done: "The pairing request was refused."},
+	{path: "/tokens/{ref}/remove", method: http.MethodDelete, api: "/v1/tokens/{ref}", done: "The token can no longer be used."},
 	{path: "/clients/{ref}/remove", method: http.MethodDelete, api: "/v1/clients/{ref}", done: "The client no longer has access."},
 	{path: "/machines/{ref}/wake", method: http.MethodPost, api: "/v1/nodes/{ref}/wake", done: "Wake-on-LAN packets were sent."},
 	{path: "/alerts/{ref}/ack", method: http.MethodPost, api: "/v1/alerts/{ref}/ack", done: "The alert is acknowledged; no more reminders are sent."},
-	{path: "/silences", method: http.MethodPost, api: "/v1/silences", body: newSilence, done: "No messages about it are sent for a while."},
-	{path: "/silences/{ref}/end", method: http.MethodDelete, api: "/v1/silences/{ref}", done: "Messages about it are sent again."},
+	{path: "/silences", method: http.MethodPost, api: "/v1/silences", body: newSilence, done: "The alerts are silenced for a while."},
+	{path: "/silences/{ref}/end", method: http.MethodDelete, api: "/v1/silences/{ref}", done: "The silence has ended, so alert messages are sent again."},
 	{path: "/channels/{ref}/test", method: http.MethodPost, api: "/v1/channels/{ref}/test", done: channelWorks},
 	{path: "/channels/{ref}/remove", method: http.MethodDelete, api: "/v1/channels/{ref}", done: "The channel is removed."},
 }
@@ -98,7 +98,7 @@ func decision(form url.Values) any {
 }
 
 const (
-	allDone   = "This was done to all jobs of the list."
+	allDone   = "The action was applied to all jobs of the list."
 	deadAgain = "These shards run again."
 )
 

@@ -59,7 +59,7 @@ func newSilence(form url.Values) any {
 	return transport.SilenceBody{Only: task.Subject(form.Get("only")), ForSeconds: seconds, Reason: form.Get("reason")}
 }
 
-const channelWorks = "The service has accepted a test message. Look whether it has arrived."
+const channelWorks = "The service has accepted a test message. Check that it has arrived."
 
 // addChannel adds or changes a channel and tests it at once.
 func addChannel(v *visit) {

@@ -21,7 +21,7 @@ func TestAPageAddsAndTestsAChannel(t *testing.T) {
 	}
 }
 
-func TestTheOverviewShowsWhatNobodyKnowsYet(t *testing.T) {
+func TestOverviewShowsUnacknowledgedAlerts(t *testing.T) {
 	_, page := visitPage(t, site(&fakeAPI{role: "admin"}), "/")
 	if !strings.Contains(page, "backup failed, exit 12 on nas") || !strings.Contains(page, `action="/alerts/a2/ack"`) {
 		t.Error("an open alert is missing")

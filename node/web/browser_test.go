@@ -34,7 +34,8 @@ func startBrowser(t *testing.T) context.Context {
 	return ctx
 }
 
-// Every page in light, dark and on a phone: the content security policy blocks nothing, and axe finds no fault of accessibility.
+// Every page works in light and dark mode and on a phone. The content security policy blocks nothing, and axe finds no accessibility
+// problem.
 func TestPagesInABrowser(t *testing.T) {
 	ctx := startBrowser(t)
 	server := httptest.NewServer(site(&fakeAPI{role: "admin"}))
@@ -102,7 +103,7 @@ func takePicture(ctx context.Context, t *testing.T, look, path string) {
 	}
 }
 
-// A change reaches an open page by itself, but not while somebody types there.
+// An open page updates itself, but not while the user is typing in it.
 func TestPagesFollowWhatHappens(t *testing.T) {
 	ctx := startBrowser(t)
 	api := &fakeAPI{role: "admin", stream: make(chan string)}
@@ -119,7 +120,7 @@ func TestPagesFollowWhatHappens(t *testing.T) {
 	}
 }
 
-// A job that was just submitted has no timeline yet. It appears by itself, also in the ninth tab.
+// A new job has no timeline yet. The timeline appears without a reload, even with nine tabs open.
 func TestNewPartsAppearInEveryTab(t *testing.T) {
 	ctx := startBrowser(t)
 	var started atomic.Bool

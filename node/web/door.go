@@ -74,7 +74,7 @@ func (d *Door) Guard(next http.Handler) http.Handler {
 		case !slices.Contains([]string{"127.0.0.1:" + d.port, "localhost:" + d.port, "[::1]:" + d.port}, r.Host):
 			refuse(w, "This address does not belong to the dashboard.") // a foreign host name that resolves to this machine (DNS rebinding)
 		case !sameUser(r):
-			refuse(w, "The dashboard is open for the user who started it. Start your own: lanjobs ui")
+			refuse(w, "Only the user who started this dashboard can open it. Start your own: lanjobs ui")
 		case r.URL.Path == "/hello":
 			_, _ = fmt.Fprint(w, d.mac("hello", d.about, r.URL.Query().Get("nonce")))
 		case r.URL.Path == "/in":
@@ -96,7 +96,7 @@ func (d *Door) cookie() string { return "lanjobs_" + d.port }
 func (d *Door) admit(w http.ResponseWriter, r *http.Request) {
 	nonce, ok := d.open("ticket", r.URL.Query().Get("t"))
 	if !ok {
-		refuse(w, "This link has ended. Get a new one: lanjobs ui")
+		refuse(w, "This link has expired. Get a new one: lanjobs ui")
 		return
 	}
 	d.mu.Lock()

@@ -12,7 +12,7 @@ import (
 	"lanjobs/task"
 )
 
-// stillClock shows one moment, which a test may move.
+// stillClock is a clock that advances only when the test sets it.
 type stillClock struct {
 	task.Clock
 	ahead time.Duration
@@ -31,7 +31,7 @@ func serveDoor(t *testing.T, clock task.Clock) *Door {
 	}
 	d := NewDoor([]byte("key"), "home", l.Addr().(*net.TCPAddr).Port, clock)
 	s := &http.Server{Handler: d.Guard(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "the dashboard") })), ConnContext: d.ConnContext}
-	go s.Serve(l) //nolint:errcheck // it ends with the test
+	go s.Serve(l) //nolint:errcheck // the server stops when the test ends
 	t.Cleanup(func() { _ = s.Close() })
 	return d
 }
@@ -90,10 +90,10 @@ func (d *Door) number(t *testing.T) int {
 	return port
 }
 
-func TestTicketsAndLoginsEnd(t *testing.T) {
+func TestTicketsAndLoginsExpire(t *testing.T) {
 	d := serveDoor(t, stillClock{ahead: 2 * time.Minute})
 	early := NewDoor([]byte("key"), "home", d.number(t), stillClock{})
-	if got := visitURL(t, browser(t), early.URL()); !strings.Contains(got, "has ended") {
+	if got := visitURL(t, browser(t), early.URL()); !strings.Contains(got, "has expired") {
 		t.Errorf("a ticket of two minutes ago: %s", got)
 	}
 	if _, ok := d.open("login", early.sign("login", "n", early.clock.Wall().Add(time.Minute))); ok {
@@ -104,13 +104,13 @@ func TestTicketsAndLoginsEnd(t *testing.T) {
 	}
 }
 
-func TestOtherNamesAreRefused(t *testing.T) {
+func TestForeignHostNamesAreRefused(t *testing.T) {
 	d := serveDoor(t, stillClock{})
 	req, err := http.NewRequest(http.MethodGet, d.URL(), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	req.Host = "evil.example.com:" + d.port // its name was made to lead to this machine
+	req.Host = "evil.example.com:" + d.port // simulates DNS rebinding
 	resp, err := http.DefaultClient.Do(req)
 	if err != nil {
 		t.Fatal(err)

@@ -15,8 +15,8 @@ import (
 	"lanjobs/task"
 )
 
-// The picture of docs/timeline.png: pc-win freezes while it has a shard, and nas goes on at the last checkpoint. With LANJOBS_SCREENSHOTS it
-// is made anew.
+// This test renders docs/timeline.png, in which pc-win freezes and nas resumes its shard from a checkpoint. Set LANJOBS_SCREENSHOTS to save
+// the picture.
 func TestPictureOfATimeline(t *testing.T) {
 	const second = task.Instant(1000)
 	bar := func(attempt int, node task.NodeID, from, to task.Instant, state string, checkpoints ...task.Instant) task.TimelineAttempt {

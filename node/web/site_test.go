@@ -21,14 +21,14 @@ import (
 	"lanjobs/transport"
 )
 
-// fakeAPI answers with what the API of a busy cluster answers: the golden files of its own tests.
+// fakeAPI serves the golden files of the API's tests, which describe a busy cluster.
 type fakeAPI struct {
 	role    string
-	replace func(path, reply string) string // changes a reply; nil = none
+	replace func(path, reply string) string // if not nil, modifies each response
 	mu      sync.Mutex
 	printed string      // output of each attempt, guarded by mu
 	asked   []string    // method and path of each request that changes something
-	stream  chan string // what GET /v1/events?follow=1 sends; nil = nothing
+	stream  chan string // the lines that GET /v1/events?follow=1 sends; may be nil
 }
 
 // inline are replies that have no golden file.
@@ -95,7 +95,7 @@ func (a *fakeAPI) print(text string) {
 	a.printed += text
 }
 
-// log answers as a machine with output of a.printed does.
+// log serves a.printed as the log of an attempt.
 func (a *fakeAPI) log(w http.ResponseWriter, q url.Values) {
 	a.mu.Lock()
 	text := cmp.Or(a.printed, "frame 12\n")
@@ -153,7 +153,7 @@ func visitPage(t *testing.T, h http.Handler, path string) (code int, page string
 	return w.Code, w.Body.String()
 }
 
-// paths are one of each page.
+// paths has an example URL for each page.
 var paths = []string{"/", "/jobs", "/jobs?state=dead", "/jobs?state=failed", "/jobs/j7k3q9", "/jobs/j7k3q9/segments/3", "/jobs/j7k3q9/segments/3?q=memory&times=1", "/jobs/j7k3q9/segments/3?from=0", "/jobs/j7k3q9/search?q=memory", "/machines/n4/check", "/schedules", "/queues", "/machines", "/machines/n4", "/alerts", "/events", "/cluster", "/new"}
 
 var (
@@ -163,7 +163,7 @@ var (
 )
 
 // Every page can be made from what the API answers, and leads only to pages and actions that exist.
-func TestPagesLeadSomewhere(t *testing.T) {
+func TestPagesHaveNoBrokenLinks(t *testing.T) {
 	api := &fakeAPI{role: "admin"}
 	h := site(api)
 	seen := map[string]bool{}
@@ -191,7 +191,7 @@ func TestPagesLeadSomewhere(t *testing.T) {
 			}
 		}
 		for _, m := range forms.FindAllStringSubmatch(page, -1) {
-			if strings.HasPrefix(m[1], "/theme") || m[1] == "/cluster" { // these answer by themselves
+			if strings.HasPrefix(m[1], "/theme") || m[1] == "/cluster" { // these forms have their own handlers
 				continue
 			}
 			api.asked = nil
@@ -229,7 +229,7 @@ func TestViewersGetNoFormsAndNoJobFiles(t *testing.T) {
 	}
 }
 
-func TestForeignTextStaysText(t *testing.T) {
+func TestUntrustedTextIsEscaped(t *testing.T) {
 	const hostile = `<script>alert(1)</script>\u202e\u001b[2J\"><img src=x onerror=alert(1)>`
 	names := regexp.MustCompile(`"(name|node_name|job_name|text|fix|about|only|problem|by|acknowledged_by|sentence|note|reason|item|error|tail|last|why|when|value)": "[^"]*"`)
 	h := site(&fakeAPI{role: "admin", replace: func(_, reply string) string {
@@ -281,7 +281,7 @@ func TestOutputKeepsColoursOnly(t *testing.T) {
 	}
 }
 
-func TestEventsNameWhatIsOld(t *testing.T) {
+func TestEventsMarkTopicsAsStale(t *testing.T) {
 	for kind, want := range map[task.EventKind][]string{
 		task.EventLeaseRenew: {"j1"}, task.EventJobState: {"events", "j1", "jobs"}, task.EventNodeDrain: {"events", "j1", "machines"},
 	} {
@@ -305,7 +305,7 @@ func post(h http.Handler, path string, form url.Values) *httptest.ResponseRecord
 	return w
 }
 
-// The buttons below a list act on what the person saw: the same filter, the states in which the act does something, and their number.
+// A bulk action button sends the list's filter, the states to which the action applies, and the number of jobs that the user saw.
 func TestActsOnAllJobsOfAList(t *testing.T) {
 	api := &fakeAPI{role: "operator", replace: func(_, reply string) string {
 		return strings.Replace(reply, `"counts": {`, `"counts": {"running": 3, "pending": 4, "failed": 5}, "unused": {`, 1)
@@ -363,7 +363,7 @@ func TestClusterSaysWhichFailuresItSurvives(t *testing.T) {
 	}
 }
 
-func TestColoursAreKept(t *testing.T) {
+func TestThemeIsRemembered(t *testing.T) {
 	h := site(&fakeAPI{role: "viewer"})
 	w := post(h, "/theme?to=dark", url.Values{"back": {"/jobs"}})
 	r := httptest.NewRequest(http.MethodGet, "http://127.0.0.1:7421"+w.Header().Get("Location"), nil)
@@ -400,7 +400,7 @@ func TestACodeLetsAMachineIn(t *testing.T) {
 	}
 }
 
-func TestAStrangersJobFileIsNotRead(t *testing.T) {
+func TestLoginIsCheckedBeforeTheJobFormIsRead(t *testing.T) {
 	refuse := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { transport.WriteProblem(w, task.ErrNoLeader) })
 	form := strings.NewReader("text=x")
 	r := httptest.NewRequest(http.MethodPost, "/new", form)

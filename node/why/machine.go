@@ -96,7 +96,7 @@ func (e *Explainer) machine(r *plan.Reason, queue string, spec *task.StageSpec) 
 	case plan.KindRequire:
 		e.lacksLabel(&m, spec.Require)
 	case plan.KindRefuses:
-		m.why, m.fix = "refuses queue "+queue, "start it without that: lanjobs serve --refuse-queue \"\" on "+m.name
+		m.why, m.fix = "refuses queue "+queue, "to accept all queues, run: lanjobs serve --refuse-queue \"\" on "+m.name
 	case plan.KindTooSmall:
 		m.why, m.fix = tooSmall(&r.Short)
 	case plan.KindResources:
@@ -108,7 +108,7 @@ func (e *Explainer) machine(r *plan.Reason, queue string, spec *task.StageSpec) 
 	case plan.KindAsleep:
 		m.why, m.fix = "is asleep for "+duration.Long(e.members.Ago(n.Since).Seconds()), "wake it: lanjobs node wake "+m.name
 	case plan.KindUnstable:
-		m.why, m.fix = fmt.Sprintf("crashed %d times in a row: it gets nothing new", n.CrashesInARow()), "lanjobs node clear "+m.name
+		m.why, m.fix = fmt.Sprintf("crashed %d times in a row and gets no new work", n.CrashesInARow()), "lanjobs node clear "+m.name
 	case plan.KindDisk:
 		disk := e.plan.Nodes[r.Node].Load.Disk
 		m.why, m.fix = "cannot start anything: its disk "+disk.String(), disk.Cure()
@@ -117,15 +117,15 @@ func (e *Explainer) machine(r *plan.Reason, queue string, spec *task.StageSpec) 
 	case plan.KindUnheard:
 		m.why = "has not been heard of since the last election"
 	case plan.KindLacks:
-		m.why, m.fix = "cannot start it: "+r.Missing, "mount or install it there; it is asked again within "+duration.Long(plan.LackFor.Seconds())
+		m.why, m.fix = "cannot start it: "+r.Missing, "mount or install it there; the machine is checked again within "+duration.Long(plan.LackFor.Seconds())
 	case plan.KindLeads:
-		m.why = "leads, and keeps its last free slot for that " + slots // describe replaces this text if the leader only yields to another machine
+		m.why = "is the leader and keeps its last slot free " + slots // describe replaces this text if the leader only yields to another machine
 	case plan.KindPinned:
-		m.why = "has a shard of its own: this one is for " + e.name(r.Owner)
+		m.why = "has its own shard of the broadcast; this shard is for " + e.name(r.Owner)
 	case plan.KindFailed:
-		m.why = "had trouble with it: it waits for another machine"
+		m.why = "has failed this shard before, so the shard waits for another machine"
 	case plan.KindBelongs:
-		m.why = fmt.Sprintf("is not its machine: by %s it belongs to %s", e.Queues.Get(queue).Balance, e.name(r.Owner))
+		m.why = fmt.Sprintf("is not chosen: the balance rule %s gives the shard to %s", e.Queues.Get(queue).Balance, e.name(r.Owner))
 	case plan.KindFull:
 		m.why = "is full " + slots
 	}
@@ -151,7 +151,7 @@ func (e *Explainer) lacksLabel(m *machine, require []task.Requirement) {
 	lacking := task.Unmatched(require, &info)
 	m.why, m.fix = "does not meet "+requirements(lacking), labelCommand(m.name, lacking)
 	if name := wantedNode(lacking); name != "" && !e.isMember(name) {
-		m.why, m.fix = m.why+", and no machine is called "+name, "their names: lanjobs node ls"
+		m.why, m.fix = m.why+", and no machine is called "+name, "list the machines: lanjobs node ls"
 	}
 	if name := e.nodeAsLabel(lacking); name != "" {
 		m.fix = writeNode + name + "]"
@@ -317,7 +317,7 @@ func obstacles(ms []machine, require []task.Requirement) string {
 	wanted, text := requirements(require), others.join(", ")
 	switch {
 	case len(ms) == 0:
-		return "the cluster has none"
+		return "the cluster has no members"
 	case len(others) == 0: // no machine meets the requirements
 		text = "none matches require: [" + wanted + "]"
 		if onlyVariables(require) {

@@ -16,7 +16,7 @@ import (
 
 var update = flag.Bool("update", false, "write the golden file anew")
 
-// members knows nothing but what the ledger says.
+// members implements Members with only the facts in the ledger.
 type members struct{}
 
 func (members) Silent(n *fsm.Node) bool                 { return !n.Online }

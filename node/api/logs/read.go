@@ -189,7 +189,7 @@ func (p *Place) missing() error {
 		kind = task.ErrNotFound
 	}
 	if p.attempt.Tail != "" {
-		hint = "The end of it is in the ledger: lanjobs show " + string(p.job) + " --attempts"
+		hint = "The last lines of the output are in the ledger: lanjobs show " + string(p.job) + " --attempts"
 	}
 	return &Error{task.NewProblem(kind, p.host.name+p.host.away+", and no other machine has a copy of this output.", hint), p.attempt.Tail}
 }

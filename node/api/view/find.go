@@ -88,7 +88,7 @@ func FindNode(s *fsm.State, ref string) (*fsm.Node, error) {
 		}
 		if len(found) > 1 {
 			texts := textsOf(found, func(n *fsm.Node) string { return string(n.Info.ID) + " (" + n.Name() + ")" })
-			return nil, Invalid(Quote(ref)+" is more than one machine: "+task.FirstFew(texts, MaxNamed, ", "), "write the id")
+			return nil, Invalid(Quote(ref)+" matches more than one machine: "+task.FirstFew(texts, MaxNamed, ", "), "use the id instead of the name")
 		}
 	}
 	return nil, noSuch("node", ref, names, "All machines: lanjobs node ls")
@@ -104,7 +104,7 @@ func FindQueue(s *fsm.State, ref string) (*fsm.Queue, error) {
 	if PlainName(ref) {
 		fresh = ref
 	}
-	return nil, noSuch("queue", ref, names, "Queues: "+task.FirstFew(names, 2*MaxNamed, ", ")+". A new one: lanjobs queue set "+fresh)
+	return nil, noSuch("queue", ref, names, "Queues: "+task.FirstFew(names, 2*MaxNamed, ", ")+". Create a queue: lanjobs queue set "+fresh)
 }
 
 // FindSchedule finds a schedule by its name.
@@ -135,7 +135,7 @@ func FindClient(s *fsm.State, ref string) (*fsm.Client, error) {
 	case 0:
 		return nil, noSuch("client", ref, names, "All clients: lanjobs client ls")
 	}
-	return nil, Invalid(Quote(ref)+" is more than one client: "+strings.Join(ids, ", "), "write the id")
+	return nil, Invalid(Quote(ref)+" matches more than one client: "+strings.Join(ids, ", "), "use the id instead of the name")
 }
 
 // FindShard returns the index of the named stage. It returns an error if the stage or the shard does not exist.
@@ -154,7 +154,7 @@ func FindShard(j *fsm.Job, stage string, shard int) (int, error) {
 
 func noStage(j *fsm.Job, name string) error {
 	names := textsOf(j.Spec.Stages, func(s task.StageSpec) string { return s.Name })
-	return noSuch("stage", name, names, "Its stages: "+strings.Join(names, ", "))
+	return noSuch("stage", name, names, "The job's stages: "+strings.Join(names, ", "))
 }
 
 // noSuch returns a "not found" error that suggests a similar name, if there is one.

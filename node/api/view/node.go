@@ -109,7 +109,7 @@ func (v *View) nodeNote(n *fsm.Node) string {
 	case n.Care.Unstable && n.Draining:
 		return fmt.Sprintf("crashed %d times in a row; draining, %s", n.CrashesInARow(), v.drainNote(n, held))
 	case n.Care.Unstable:
-		return fmt.Sprintf("crashed %d times in a row; nothing new until: lanjobs node clear %s", n.CrashesInARow(), n.Name())
+		return fmt.Sprintf("crashed %d times in a row; gets no new work until you run: lanjobs node clear %s", n.CrashesInARow(), n.Name())
 	case n.Draining:
 		return v.drainNote(n, held)
 	case v.members[n.Info.ID].Away > 0: // the machine has stopped answering, but the ledger does not count it as silent yet

@@ -6,7 +6,7 @@ import (
 	"lanjobs/task"
 )
 
-// TestSuggestedTimeouts are 2 to 3 times P99, and never below 10 s.
+// Suggested timeouts are 2 to 3 times the 99th percentile, and never below 10 s.
 func TestSuggestedTimeouts(t *testing.T) {
 	for ms := task.Millis(1); ms < 30*task.Day; ms += ms/50 + 1 {
 		got, p99 := suggestTimeout(ms), Seconds(ms)

@@ -96,7 +96,7 @@ func (e *voterState) stuck() bool { return !e.lost() && e.silence >= electionLon
 func (e *voterState) sentence(s *fsm.State) string {
 	switch {
 	case e.voters == 0:
-		return "no member that can lead answers"
+		return "no member that could become the leader is reachable"
 	case e.voters == 1 && e.lost():
 		return "the cluster cannot take changes: its only voter does not answer (" + e.missing(s) + ")"
 	case e.stuck():
