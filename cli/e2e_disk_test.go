@@ -110,7 +110,7 @@ func TestProcDiskFull(t *testing.T) {
 	l.waitFor(60*time.Second, "it ends, or what it had to write fitted into freed pages", func() bool { return ended() || l.status(full).Leader != "" })
 	free()
 	if ended() {
-		if !full.logged("is full") || !full.logged("Make room there") {
+		if !full.logged("is full") || !full.logged("Free about") {
 			t.Error("a start on a full disk does not say what to do")
 		}
 		full.restart()

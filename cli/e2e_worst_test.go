@@ -73,7 +73,7 @@ func TestProcLostQuorum(t *testing.T) {
 	}
 	l.readies(stay, 3, 60*time.Second)
 	for _, n := range lost {
-		if !n.logged("it goes over to the later history") || !n.holds("raft.lost-1") || !n.holds("audit.generation-1") {
+		if !n.logged("joining the new generation") || !n.holds("raft.lost-1") || !n.holds("audit.generation-1") {
 			t.Errorf("%s has not gone over with its log set aside", n.name)
 		}
 		l.waitFor(30*time.Second, n.name+" has nothing more to say", func() bool { return l.notices(n) == "" })
@@ -112,7 +112,7 @@ func TestProcTwoRecoveries(t *testing.T) {
 	l.submit(other, l.file("second", "", "say start"))
 	one.restart()
 	l.waitFor(60*time.Second, "one of them has stopped", func() bool {
-		return strings.Contains(l.notices(one)+l.notices(other), `What ran here is stopped`)
+		return strings.Contains(l.notices(one)+l.notices(other), `has stopped its tasks`)
 	})
 	stays, job := one, "first"
 	if strings.Contains(l.notices(one), "stopped") {
@@ -120,7 +120,7 @@ func TestProcTwoRecoveries(t *testing.T) {
 	}
 	v := l.status(stays)
 	l.waitFor(60*time.Second, stays.name+" leads", func() bool { v = l.status(stays); return v.Leader != "" && v.Leader == v.Self })
-	if v.Voters != 1 || len(v.Jobs) != 1 || v.Jobs[0].Name != job || strings.Contains(l.notices(stays), "is stopped") {
+	if v.Voters != 1 || len(v.Jobs) != 1 || v.Jobs[0].Name != job || strings.Contains(l.notices(stays), "has stopped its tasks") {
 		t.Errorf("%s: %d voters, led by %s, jobs %+v", stays.name, v.Voters, v.LeaderName, v.Jobs)
 	}
 	ended := l.others(stays)[0]
@@ -158,7 +158,7 @@ func TestProcOldMembersAllAtOnce(t *testing.T) {
 		n.restart()
 	}
 	for _, n := range old {
-		l.waitFor(60*time.Second, n.name+" goes over", func() bool { return n.logged("it goes over to the later history") })
+		l.waitFor(60*time.Second, n.name+" goes over", func() bool { return n.logged("joining the new generation") })
 	}
 	l.readies(d, 4, 60*time.Second)
 	l.open("night")
@@ -208,7 +208,7 @@ func TestProcRestore(t *testing.T) {
 
 	d := l.add("d", fmt.Sprintf("127.0.0.9:%d", l.port))
 	restore := []string{"backup", "restore", file, "--passphrase-file", pass, "--node-name", "d", "--listen", d.listen}
-	if _, diag, code := l.cli(d, "", restore...); code != 7 || !strings.Contains(diag, "lives and has a leader") || d.holds("identity.json") {
+	if _, diag, code := l.cli(d, "", restore...); code != 7 || !strings.Contains(diag, "still running and has a leader") || d.holds("identity.json") {
 		t.Fatalf("a restore beside a living cluster: exit %d %s", code, diag)
 	}
 	if _, diag, code := l.cli(a, "", restore...); code != 7 || !strings.Contains(diag, "a node runs here") {
@@ -223,7 +223,7 @@ func TestProcRestore(t *testing.T) {
 	if _, diag, code := l.cli(d, "", "backup", "restore", file, "--passphrase-file", token); code != 4 || d.holds("identity.json") {
 		t.Errorf("a wrong passphrase: exit %d %s", code, diag)
 	}
-	if _, diag, code := l.cli(d, "", append(restore, "--without", "nobody")...); code != 5 || !strings.Contains(diag, "It has: ") || d.holds("identity.json") {
+	if _, diag, code := l.cli(d, "", append(restore, "--without", "nobody")...); code != 5 || !strings.Contains(diag, "The backup has: ") || d.holds("identity.json") {
 		t.Errorf("a name that the backup does not have: exit %d %s", code, diag)
 	}
 	d.spawn(append(restore, "--foreground")...)
@@ -244,7 +244,7 @@ func TestProcRestore(t *testing.T) {
 	l.person("finder").want(4, "", early, "login", d.peer, "--token-file", "-")
 	// One after the other: two of three old voters would elect a leader of the old generation before they find d.
 	b.restart()
-	l.waitFor(60*time.Second, "b goes over", func() bool { return b.logged("it goes over to the later history") })
+	l.waitFor(60*time.Second, "b goes over", func() bool { return b.logged("joining the new generation") })
 	c.restart()
 	l.waitFor(60*time.Second, "b and c are back and vote", func() bool { v := l.status(d); return v.Voters == 3 && v.Health == "healthy" })
 	anna.want(4, "", "", "status", "--timeout", "10s") // she knows the addresses of b and c

@@ -1,7 +1,9 @@
 package node
 
 import (
+	"cmp"
 	"context"
+	"maps"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -14,126 +16,103 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/api"
 	"lanjobs/node/joining"
-	"lanjobs/node/notify"
 	"lanjobs/node/observe"
 	"lanjobs/task"
 	"lanjobs/transport"
 )
 
-// peers gives the API access to this machine and the other members.
-type peers struct{ m *machine }
-
-var (
-	_ api.Peers   = peers{}
-	_ api.Ledger  = peers{}
-	_ api.Machine = peers{}
-	_ api.Process = peers{}
-	_ api.Doctor  = peers{}
-)
+// backend gives the API and other members access to this machine. It is a type of its own, so that machine has only the
+// methods that start and stop a node.
+type backend struct{ *machine }
 
 func (m *machine) newAPI(audit *observe.Audit) (*api.API, error) {
-	var pairing api.Pairing // nil where there is no cluster to join
+	var pairing api.Pairing // stays nil if this node has no cluster that others could join
 	if m.net.Joined() {
 		pairing = m.admission.Desk
 	}
-	var process api.Process // nil inside `lanjobs run`, which ends by itself
+	var process api.Process // stays nil inside `lanjobs run`, whose node cannot be stopped through the API
 	if !m.cfg.Embedded {
-		process = peers{m}
+		process = backend{m}
 	}
 	return api.New(api.Config{Self: m.identity.NodeID, Name: m.identity.Name, Cluster: m.identity.Cluster.Name, Version: m.cfg.Version, Clock: commonClock{m.cfg.Clock, m.core.clocks}, Log: m.cfg.Log,
-		Ledger: peers{m}, Leader: m.core.leader, Peers: peers{m}, Machine: peers{m}, Process: process, Doctor: peers{m}, Pairing: pairing, Audit: audit, Notices: m.notices, Metrics: m.metrics, History: m.history,
+		Ledger: backend{m}, Leader: m.core.leader, Peers: backend{m}, Machine: backend{m}, Process: process, Doctor: backend{m}, Pairing: pairing, Audit: audit, Notices: m.notices, Metrics: m.metrics, History: m.history,
 		Files: m.files, NewID: func() task.RequestID { return task.RequestID(uuid.NewString()) }})
 }
 
-// notifier returns the sender of alert messages. It uses this node's API like a client.
-func (m *machine) notifier() *notify.Sender {
-	own := func(w http.ResponseWriter, r *http.Request) {
-		m.api.ServeHTTP(w, r.WithContext(api.WithBy(r.Context(), "alerts")))
-	}
-	return notify.New(notify.Config{API: transport.HandlerConn{Handler: http.HandlerFunc(own)}, Clock: m.cfg.Clock, Zone: time.Local})
+// actingAs returns this node's API for a caller with the rights of an admin. The audit log shows the caller under the given name.
+func (m *machine) actingAs(name string) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		m.api.ServeHTTP(w, r.WithContext(api.WithBy(r.Context(), name)))
+	})
 }
 
-// Forward implements api.Peers: the leader answers a client's request.
-func (p peers) Forward(ctx context.Context, r *transport.APIRequest) (*transport.APIReply, error) {
-	return p.m.core.control.Forward(ctx, r)
+// Forward implements api.Peers. It sends a client's request to the leader.
+func (m backend) Forward(ctx context.Context, r *transport.APIRequest) (*transport.APIReply, error) {
+	return m.core.control.Forward(ctx, r)
 }
 
 // Call implements api.Peers.
-func (p peers) Call(ctx context.Context, to task.NodeID, method transport.Method, request, reply any) error {
-	return p.m.net.Caller.Call(ctx, to, method, request, reply)
+func (m backend) Call(ctx context.Context, to task.NodeID, method transport.Method, request, reply any) error {
+	return m.net.Caller.Call(ctx, to, method, request, reply)
 }
 
-// Members implements api.Peers. It knows machines from Raft's configuration, the ledger and the address book.
-func (p peers) Members() []api.Member {
-	m := p.m
-	leader := m.core.Raft.LeaderID()
-	byID := map[task.NodeID]*api.Member{}
-	var order []task.NodeID
-	add := func(id task.NodeID, role api.Role) {
-		if byID[id] == nil {
-			byID[id] = &api.Member{ID: id, Role: role}
-			order = append(order, id)
-		}
-	}
-	for _, s := range m.core.Raft.Servers() {
-		role := api.RoleStandby
-		if s.Suffrage == raft.Voter {
-			role = api.RoleVoter
-		}
-		if task.NodeID(s.ID) == leader {
-			role = api.RoleLeader
-		}
-		add(task.NodeID(s.ID), role)
-	}
-	m.core.Ledger.Read(func(s *fsm.State) {
+// Members implements api.Peers. It combines Raft's configuration, the ledger and the address book.
+func (m backend) Members() (out []api.Member) {
+	roles := map[task.NodeID]api.Role{}
+	m.Read(func(s *fsm.State) {
 		for _, n := range s.Nodes.All() {
 			if n.Gone == "" {
-				add(n.Info.ID, api.RoleWorker)
+				roles[n.Info.ID] = api.RoleWorker
 			}
 		}
 	})
-	slices.Sort(order)
-	out := make([]api.Member, 0, len(order))
-	for _, id := range order {
-		e := byID[id]
-		if m.net.Joined() {
-			if id == m.identity.NodeID {
-				e.Addresses = m.net.Gossip.Addrs()
-			} else {
-				e.Addresses = m.net.Book.Lookup(id)
-				e.Away = max(m.net.Away(id), m.outage.Away(id))
-				if m.core.Gone(id) { // a removed machine may still appear in gossip
-					e.Away = max(e.Away, time.Millisecond)
-				}
-				e.Refusal = m.net.Refusal(id)
+	leader := m.core.Raft.LeaderID()
+	for _, s := range m.core.Raft.Servers() {
+		switch id := task.NodeID(s.ID); {
+		case id == leader:
+			roles[id] = api.RoleLeader
+		case s.Suffrage == raft.Voter:
+			roles[id] = api.RoleVoter
+		default:
+			roles[id] = api.RoleStandby
+		}
+	}
+	for _, id := range slices.Sorted(maps.Keys(roles)) {
+		e := api.Member{ID: id, Role: roles[id]}
+		switch {
+		case !m.net.Joined():
+		case id == m.identity.NodeID:
+			e.Addresses = m.net.Gossip.Addrs()
+		default:
+			e.Addresses, e.Refusal = m.net.Book.Lookup(id), m.net.Refusal(id)
+			e.Away = max(m.net.Away(id), m.outage.Away(id))
+			if m.core.Gone(id) { // a removed machine may still appear in gossip
+				e.Away = max(e.Away, time.Millisecond)
 			}
 		}
-		out = append(out, *e)
+		out = append(out, e)
 	}
 	return out
 }
 
 // Init implements api.Peers. It writes the new cluster's identity. The node then restarts and keeps its jobs.
-func (p peers) Init(_ context.Context, b transport.InitBody, _ string) (*transport.InitView, error) {
-	m := p.m
+func (m backend) Init(_ context.Context, b transport.InitBody, _ string) (*transport.InitView, error) {
 	cfg := m.cfg
-	if b.Listen != "" {
-		cfg.Listen = b.Listen
-	}
+	cfg.Listen = cmp.Or(b.Listen, cfg.Listen)
 	view, err := joining.Found(cfg, m.store, m.identity, b.Cluster)
 	if err != nil {
 		return nil, err
 	}
-	m.life.end(answerFirst, outcome{restart: true})
+	m.life.end(responseDelay, outcome{restart: true})
 	return view, nil
 }
 
 // Read implements api.Ledger.
-func (p peers) Read(f func(*fsm.State)) { p.m.core.Ledger.Read(f) }
+func (m backend) Read(f func(*fsm.State)) { m.core.Ledger.Read(f) }
 
 // Standing implements api.Ledger.
-func (p peers) Standing() api.Standing {
-	c, out := p.m.core, p.m.status.isOut()
+func (m backend) Standing() api.Standing {
+	c, out := m.core, m.status.excluded()
 	// A removed machine is no longer in Raft's configuration, but still shows its last state.
 	_, applied, _ := c.Raft.Progress()
 	known := c.Raft.HasCopy() || out && applied > 0
@@ -141,8 +120,8 @@ func (p peers) Standing() api.Standing {
 }
 
 // Process implements api.Process. It includes the flags needed to restart this node with the same settings.
-func (p peers) Process() transport.ProcessView {
-	cfg := p.m.cfg
+func (m backend) Process() transport.ProcessView {
+	cfg := m.cfg
 	v := transport.ProcessView{PID: os.Getpid(), Exe: cfg.Exe, Version: cfg.Version, DataDir: cfg.DataDir, Service: cfg.Service, Flags: []string{}}
 	if abs, err := filepath.Abs(cfg.DataDir); err == nil {
 		v.DataDir = abs
@@ -155,6 +134,6 @@ func (p peers) Process() transport.ProcessView {
 }
 
 // Stop implements api.Process.
-func (p peers) Stop(staysOff bool) {
-	p.m.life.end(answerFirst, outcome{giveBack: true, staysOff: staysOff})
+func (m backend) Stop(staysOff bool) {
+	m.life.end(responseDelay, outcome{giveBack: true, staysOff: staysOff})
 }

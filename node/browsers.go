@@ -27,25 +27,25 @@ type browsers struct {
 	clock task.Clock
 }
 
-// browserCookie is bound to this host by its name, and is sent over TLS only.
+// browserCookie is the name of the session cookie. The prefix __Host- makes browsers send it only to this host, and only over TLS.
 const browserCookie = "__Host-lanjobs"
 
-// longestView limits how long a dashboard event stream stays open. The browser then reconnects and is authenticated again, so revoked
+// maxStreamTime limits how long a dashboard event stream stays open. The browser then reconnects and is authenticated again, so revoked
 // access takes effect.
-const longestView = 30 * time.Second
+const maxStreamTime = 30 * time.Second
 
 func (m *machine) browsers() http.Handler {
 	own := transport.HandlerConn{Handler: m.api}
-	site := sync.OnceValue(func() http.Handler { return web.New(web.Config{API: own, Clock: m.cfg.Clock, Log: m.cfg.Log}) }) // most machines never need it
+	site := sync.OnceValue(func() http.Handler { return web.New(web.Config{API: own, Clock: m.cfg.Clock, Log: m.cfg.Log}) }) // most machines never serve the dashboard
 	b := &browsers{site: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { site().ServeHTTP(w, r) }), api: transport.NewAPIClient(own), clock: m.cfg.Clock,
 		admit: func(ctx context.Context, q join.LoginRequest) (join.LoginReply, error) {
-			return passOn[join.LoginReply](ctx, m, transport.MethodLogin, &q)
+			return callLeader[join.LoginReply](ctx, m, transport.MethodLogin, &q)
 		}}
 	return http.NewCrossOriginProtection().Handler(b)
 }
 
 func (b *browsers) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	ctx, cancel := transport.WithTimeout(r.Context(), b.clock, longestView)
+	ctx, cancel := transport.WithTimeout(r.Context(), b.clock, maxStreamTime)
 	defer cancel()
 	switch known := b.client(ctx, r); {
 	case r.URL.Path == "/in" && r.Method == http.MethodPost:
@@ -93,7 +93,7 @@ func (b *browsers) login(w http.ResponseWriter, r *http.Request) {
 		transport.WriteProblem(w, err)
 		return
 	}
-	// Lax: a link in a message opens the dashboard, and no other site can send a form with this cookie.
+	// With SameSite=Lax, a link in an alert message can open the dashboard, but other sites cannot submit forms with this cookie.
 	http.SetCookie(w, &http.Cookie{Name: browserCookie, Value: cookie, Path: "/", MaxAge: 400 * 24 * 60 * 60, Secure: true, HttpOnly: true, SameSite: http.SameSiteLaxMode})
 	http.Redirect(w, r, "/", http.StatusSeeOther)
 }

@@ -74,10 +74,10 @@ func (p *phone) login(token identity.JoinToken, header ...string) int {
 	return code
 }
 
-// portOfCluster runs a cluster of one machine. token makes a login token that works once.
+// portOfCluster runs a cluster of one machine and returns its address. token creates a single-use login token.
 func portOfCluster(t *testing.T) (m *machine, addr string, token func(fsm.Role) identity.JoinToken) {
 	t.Helper()
-	cfg := lonely(t, t.TempDir(), loopbackPort(t))
+	cfg := founderConfig(t, t.TempDir(), loopbackPort(t))
 	if _, err := joining.CreateCluster(cfg, "home"); err != nil {
 		t.Fatal(err)
 	}
@@ -94,7 +94,7 @@ func portOfCluster(t *testing.T) (m *machine, addr string, token func(fsm.Role) 
 			t.Error(err)
 		}
 	})
-	m = n.current()
+	m = n.live.Load()
 	<-m.life.ready
 	authority, err := m.identity.Cluster.Fingerprint()
 	if err != nil {
@@ -109,8 +109,7 @@ func portOfCluster(t *testing.T) (m *machine, addr string, token func(fsm.Role) 
 	}
 }
 
-// A phone becomes a client of the cluster by a token, once. Nobody else gets in with what was seen on the way, and the phone is out as soon
-// as somebody ends its access.
+// A phone logs in with a single-use token. Nobody can reuse the token, and revoking the client locks the phone out at once.
 func TestBrowsersOnTheClusterPort(t *testing.T) {
 	m, addr, token := portOfCluster(t)
 	viewer := token(fsm.RoleViewer)

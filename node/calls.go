@@ -14,49 +14,46 @@ import (
 	"lanjobs/transport/join"
 )
 
-// localCalls answers the calls of other members that are about this machine: API requests, logs, joining.
-type localCalls struct{ m *machine }
-
 // ServeCall implements transport.Handler.
-func (l *localCalls) ServeCall(ctx context.Context, from task.NodeID, method transport.Method, body []byte) (any, error) {
+func (m backend) ServeCall(ctx context.Context, from task.NodeID, method transport.Method, body []byte) (any, error) {
 	switch method {
 	case transport.MethodAPI:
-		return transport.Answer(ctx, l, from, body, (*localCalls).api)
+		return transport.Answer(ctx, m, from, body, backend.answerAPI)
 	case transport.MethodReadLog:
-		return transport.Answer(ctx, l.m.logs, from, body, (*logs).read)
+		return transport.Answer(ctx, m.logs, from, body, (*logs).read)
 	case transport.MethodCopyLog:
-		return transport.Answer(ctx, l.m.logs, from, body, (*logs).store)
+		return transport.Answer(ctx, m.logs, from, body, (*logs).store)
 	case transport.MethodSearchLogs:
-		return transport.Answer(ctx, l.m.logs, from, body, (*logs).search)
+		return transport.Answer(ctx, m.logs, from, body, (*logs).search)
 	case transport.MethodHave, transport.MethodKeep, transport.MethodOriginal:
-		return l.m.files.ServeCall(ctx, from, method, body)
+		return m.files.ServeCall(ctx, from, method, body)
 	case transport.MethodTwin:
-		return transport.Answer(ctx, l.m.copies, from, body, (*copies).answer)
+		return transport.Answer(ctx, m.clones, from, body, (*clones).answer)
 	case transport.MethodProbe:
-		return transport.Answer(ctx, l, from, body, (*localCalls).probe)
+		return transport.Answer(ctx, m, from, body, backend.answerProbe)
 	case transport.MethodDoctor:
-		return transport.Answer(ctx, l, from, body, (*localCalls).doctor)
+		return transport.Answer(ctx, m, from, body, backend.answerDoctor)
 	case transport.MethodWake:
-		return transport.Answer(ctx, l, from, body, (*localCalls).wake)
+		return transport.Answer(ctx, m, from, body, backend.answerWake)
 	case transport.MethodHistory:
-		return transport.Answer(ctx, l, from, body, (*localCalls).history)
+		return transport.Answer(ctx, m, from, body, backend.answerHistory)
 	case transport.MethodRejoin, transport.MethodPair, transport.MethodLogin, transport.MethodJoin:
-		return l.m.admission.ServeCall(ctx, from, method, body)
+		return m.admission.ServeCall(ctx, from, method, body)
 	}
 	return nil, task.NewProblem(task.ErrInvalid, "unknown call "+string(method), "")
 }
 
-// api answers MethodAPI.
-func (l *localCalls) api(ctx context.Context, _ task.NodeID, q *transport.APIRequest) (*transport.APIReply, error) {
-	return l.m.api.ServeForwarded(ctx, q)
+// answerAPI answers MethodAPI.
+func (m backend) answerAPI(ctx context.Context, _ task.NodeID, q *transport.APIRequest) (*transport.APIReply, error) {
+	return m.api.ServeForwarded(ctx, q)
 }
 
-// doctor answers MethodDoctor.
-func (l *localCalls) doctor(ctx context.Context, _ task.NodeID, _ *transport.DoctorRequest) (*transport.DoctorReply, error) {
-	return &transport.DoctorReply{View: *peers{l.m}.Doctor(ctx)}, nil
+// answerDoctor answers MethodDoctor.
+func (m backend) answerDoctor(ctx context.Context, _ task.NodeID, _ *transport.DoctorRequest) (*transport.DoctorReply, error) {
+	return &transport.DoctorReply{View: *m.Doctor(ctx)}, nil
 }
 
-// leadersLedger lets the admission change the ledger while this machine leads.
+// leadersLedger lets package admission read and change the ledger while this machine is the leader.
 type leadersLedger struct{ *Core }
 
 // Leading implements admission.Ledger.
@@ -65,9 +62,9 @@ func (l leadersLedger) Leading() bool { return l.leader.Leading() }
 // Read implements admission.Ledger.
 func (l leadersLedger) Read(f func(*fsm.State)) { l.Ledger.Read(f) }
 
-// addresses returns where the members are, except one.
+// addresses returns the network addresses of all members except the given one.
 func (m *machine) addresses(except task.NodeID) (out []identity.Member) {
-	for _, p := range (peers{m}).Members() {
+	for _, p := range (backend{m}).Members() {
 		if p.ID != except && len(p.Addresses) > 0 {
 			out = append(out, identity.Member{ID: p.ID, Name: m.net.Name(p.ID), Addrs: p.Addresses})
 		}
@@ -75,8 +72,8 @@ func (m *machine) addresses(except task.NodeID) (out []identity.Member) {
 	return out
 }
 
-// wake answers MethodWake.
-func (l *localCalls) wake(_ context.Context, _ task.NodeID, q *transport.WakeRequest) (*transport.WakeReply, error) {
+// answerWake answers MethodWake.
+func (m backend) answerWake(_ context.Context, _ task.NodeID, q *transport.WakeRequest) (*transport.WakeReply, error) {
 	table, err := discovery.SystemInterfaces()
 	if err != nil {
 		return nil, err
@@ -85,16 +82,15 @@ func (l *localCalls) wake(_ context.Context, _ task.NodeID, q *transport.WakeReq
 	return &transport.WakeReply{Sent: sent}, err
 }
 
-// history answers MethodHistory.
-func (l *localCalls) history(_ context.Context, from task.NodeID, _ *transport.HistoryRequest) (*transport.HistoryReply, error) {
-	m := l.m
+// answerHistory answers MethodHistory.
+func (m backend) answerHistory(_ context.Context, from task.NodeID, _ *transport.HistoryRequest) (*transport.HistoryReply, error) {
 	core, begun := m.built.Load(), false
 	r := &transport.HistoryReply{Cluster: m.identity.Cluster, Leader: core.Raft.LeaderID()}
-	if m.status.isOut() {
-		r.Leader = "" // its Raft has stopped or is stopping
+	if m.status.excluded() {
+		r.Leader = "" // an excluded node stops Raft, so its view of the leader is stale
 	}
 	r.LastTerm, r.LastIndex = core.Raft.Newest()
-	r.Cluster.GossipKey, r.Cluster.SearchKey = nil, nil // for members only
+	r.Cluster.GossipKey, r.Cluster.SearchKey = nil, nil // only members may get the cluster's keys
 	core.Ledger.Read(func(s *fsm.State) {
 		n := s.Nodes.Get(from)
 		r.Member, r.Gone = n != nil && n.Gone == "", network.RemovedNodes(s)
@@ -103,13 +99,13 @@ func (l *localCalls) history(_ context.Context, from task.NodeID, _ *transport.H
 		}
 		begun = s.Cluster.ID == m.identity.Cluster.ID && max(s.Cluster.Generation, 1) >= identity.GenerationNumber(m.identity.Cluster.Generation)
 	})
-	if !begun || !core.Raft.HasCopy() { // without a ledger it cannot say who is a member
+	if !begun || !core.Raft.HasCopy() { // a node without a ledger cannot tell who is a member
 		return nil, task.NewProblem(task.ErrNoLeader, "this machine has no copy of the cluster's state yet", "")
 	}
 	return r, nil
 }
 
-// services returns what this member answers on the cluster port.
+// services returns the handlers that this member serves on the cluster port.
 func (m *machine) services() transport.Services {
 	clients := http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
 		if proof := transport.ClientFrom(r.Context()); proof.ID != "" {
@@ -119,18 +115,18 @@ func (m *machine) services() transport.Services {
 	})
 	return transport.Services{Calls: m.core, Files: m.files.Handler, API: clients, Web: m.browsers(), Clock: m.cfg.Clock, Log: m.cfg.Log,
 		Join: join.Handler(func(ctx context.Context, q join.Request, _ string) (join.Reply, error) {
-			return passOn[join.Reply](ctx, m, transport.MethodJoin, &q)
+			return callLeader[join.Reply](ctx, m, transport.MethodJoin, &q)
 		}),
 		Pair: join.PairHandler(func(ctx context.Context, q join.PairRequest, remote string) (join.PairReply, error) {
-			return passOn[join.PairReply](ctx, m, transport.MethodPair, &join.PairRelay{Request: q, Remote: remote})
+			return callLeader[join.PairReply](ctx, m, transport.MethodPair, &join.PairRelay{Request: q, Remote: remote})
 		}),
 		Login: join.LoginHandler(func(ctx context.Context, q join.LoginRequest) (join.LoginReply, error) {
-			return passOn[join.LoginReply](ctx, m, transport.MethodLogin, &q)
+			return callLeader[join.LoginReply](ctx, m, transport.MethodLogin, &q)
 		})}
 }
 
-// passOn forwards a join or login request to the leader, because only the leader admits anybody.
-func passOn[R any](ctx context.Context, m *machine, method transport.Method, request any) (reply R, err error) {
+// callLeader forwards a join or login request to the leader, because only the leader admits anybody.
+func callLeader[R any](ctx context.Context, m *machine, method transport.Method, request any) (reply R, err error) {
 	err = m.core.control.Do(ctx, method, request, &reply)
 	return reply, err
 }

@@ -36,10 +36,9 @@ func (l *textLog) String() string {
 	return l.text.String()
 }
 
-// TestStrangersLeaveNoTrace: neither a wrong token, nor one that is for something else, nor a machine that waits with its code writes to
-// the cluster's log or to the node's.
-func TestStrangersLeaveNoTrace(t *testing.T) {
-	cfg, log := lonely(t, t.TempDir(), loopbackPort(t)), &textLog{}
+// Invalid tokens and unapproved pairing requests cause no writes to the Raft log or to the node's log.
+func TestUnauthorizedRequestsWriteNothing(t *testing.T) {
+	cfg, log := founderConfig(t, t.TempDir(), loopbackPort(t)), &textLog{}
 	cfg.Log = slog.New(slog.NewTextHandler(log, nil))
 	if _, err := joining.CreateCluster(cfg, "home"); err != nil {
 		t.Fatal(err)
@@ -57,7 +56,7 @@ func TestStrangersLeaveNoTrace(t *testing.T) {
 			t.Error(err)
 		}
 	}()
-	m := n.current()
+	m := n.live.Load()
 	<-m.life.ready
 	authority, err := m.identity.Cluster.Fingerprint()
 	if err != nil {

@@ -26,8 +26,7 @@ import (
 	"lanjobs/transport"
 )
 
-// Parts are what a Core is built from. All that touches the machine comes from outside, so that tests run whole clusters in virtual time
-// with the same code.
+// Parts holds the dependencies of a Core. Clock, disk and network are injected, so that tests can run whole clusters in virtual time.
 //
 // It has many fields because it lists everything that a test must replace.
 type Parts struct {
@@ -37,59 +36,57 @@ type Parts struct {
 	Clock       task.Clock
 	Log         *slog.Logger
 	Caller      transport.Caller
-	Members     func() []task.NodeID // all known members: one of them knows the leader
-	Answering   func() []task.NodeID // the members that probably answer
+	Members     func() []task.NodeID // returns all known members, which can be asked who the leader is
+	Answering   func() []task.NodeID // returns the members that are probably reachable
 	NewJobID    func() task.JobID
-	Era         time.Time         // see leader.Config
-	Out         func() error      // why this node takes no part in its cluster, nil if it does; may be nil
-	Local       transport.Handler // answers calls about this machine: logs, API, join
+	Era         time.Time         // a wall clock that shows an earlier date is treated as wrong
+	Out         func() error      // optional; returns an error once this node is excluded from its cluster
+	Local       transport.Handler // handles calls about this machine, such as log reads and API requests
 	Disk        *disk.Monitor
 	// OpenRaft starts Raft on the ledger and returns a function that stops it.
 	OpenRaft func(raft.FSM) (r *raft.Raft, end func() error, err error)
-	// Stuck is called if this node leads and can commit nothing: the cure is to start it again.
-	Stuck func(error)
 	// Diverged is called with the result of each comparison of this node's state with the leader's.
 	Diverged func(index uint64, differs bool)
 	Events   EventSink
-	Metrics  *observe.Metrics // nil = nothing is counted
+	Metrics  *observe.Metrics // if nil, no metrics are recorded
 	Founding Founding
 	History  History
 	Work     Work
-	Notifier leader.Notifier // sends messages about alerts; nil = nobody is told
+	Notifier leader.Notifier // sends alert messages; if nil, none are sent
 }
 
-// EventSink takes the events of committed entries; see consensus.LedgerConfig.
+// EventSink receives the events of committed ledger entries, for the audit log.
 type EventSink struct {
 	Append   func([]task.Event)
 	Sync     func() error
 	Restored func(index uint64)
 }
 
-// Founding is the work that the first leader of a new cluster must commit.
+// Founding holds the commands that the first leader of a new cluster must commit.
 type Founding struct {
-	Init *fsm.InitCluster // nil = the cluster exists
+	Init *fsm.InitCluster // nil if the cluster already exists
 	Done func()
 	// Replaces lists the nodes in a restored backup that this node replaces.
 	Replaces []task.NodeID
 }
 
-// History is the history of the cluster that this node belongs to; see identity.GenerationNumber.
+// History says which generation of the cluster this node belongs to. Each recovery or restore starts a new generation.
 type History struct {
 	Generation uint64
-	// Other is called with the generation of members of another history.
+	// Other is called when a member of a different generation calls this node.
 	Other func(from task.NodeID, generation uint64)
 	// Begin is the first command of a leader after a recovery or restore; otherwise nil.
 	Begin *fsm.NewGeneration
 }
 
-// Work is what the worker needs.
+// Work holds the dependencies of the node's worker.
 type Work struct {
 	Runner  func(*worker.Worker) (worker.Runner, error)
 	Outbox  worker.Store
-	Crashes control.Crashes // nil = not counted
+	Crashes control.Crashes // if nil, crashes are not counted
 	Load    func() task.Load
-	Awake   worker.Awake // keeps the machine awake; nil = nobody
-	LogDir  string       // see worker.Config
+	Awake   worker.Awake // optional; keeps the machine awake while tasks run
+	LogDir  string       // the folder with the output of tasks
 }
 
 // Core is the part of a node that is independent of real hardware: it connects ledger, Raft, leader and worker, and answers the calls of
@@ -99,15 +96,15 @@ type Core struct {
 	Raft   *consensus.Replica
 	Voters *voters.Keeper
 
-	parts   Parts
-	digests *consensus.Digests
-	leader  *leader.Leader
-	worker  *worker.Worker
-	control *control.Control
-	clocks  *memberClocks
-	orphans *orphans
-	tally   alerts.Tally
-	asleep  atomic.Bool // from Sleep to Woke
+	parts         Parts
+	digests       *consensus.Digests
+	leader        *leader.Leader
+	worker        *worker.Worker
+	control       *control.Control
+	clocks        *memberClocks
+	noLeaderAlert *noLeaderAlert
+	tally         alerts.Tally
+	asleep        atomic.Bool // true while the node is prepared for the machine's sleep
 }
 
 var (
@@ -115,7 +112,7 @@ var (
 	_ transport.GenerationKeeper = (*Core)(nil)
 )
 
-// NewCore builds a core and starts Raft. It leads and works once Run is called. Close ends Raft.
+// NewCore builds a Core and starts Raft. Run starts its leader and worker, and Close stops Raft.
 func NewCore(p Parts) (_ *Core, err error) {
 	c := &Core{parts: p}
 	c.Ledger = consensus.NewLedger(consensus.LedgerConfig{Clock: p.Clock, Log: p.Log, Events: c.applied, SyncEvents: p.Events.Sync, Restored: p.Events.Restored})
@@ -126,8 +123,8 @@ func NewCore(p Parts) (_ *Core, err error) {
 	c.Voters = voters.New(voters.Config{Self: p.Self, Clock: p.Clock, Log: p.Log, Raft: c.Raft, Ledger: c.Ledger, Caller: p.Caller, HandOver: c.handOverTo})
 	c.digests = &consensus.Digests{Ledger: c.Ledger, Caller: p.Caller, Clock: p.Clock, Log: p.Log, Diverged: p.Diverged, Others: c.othersWithLog}
 	c.clocks = &memberClocks{clock: p.Clock, caller: p.Caller, members: c.others, seen: map[task.NodeID]clockSeen{}}
-	c.orphans = &orphans{self: p.Self, name: func() string { return p.Info().Name }, clock: p.Clock, notifier: p.Notifier, read: c.Ledger.Read, silence: c.leaderless, others: c.others, caller: p.Caller}
-	c.leader = leader.New(leader.Config{Self: p.Self, Log: c.Ledger, Clock: p.Clock, Slog: p.Log, NewJobID: p.NewJobID, Elected: c.Raft.Leads, Begin: p.History.Begin, Clocks: c.clocks.times, Era: p.Era, Seats: c.Voters, Committed: p.Metrics.Committed, Renewed: c.renewed, Facts: c.facts, Relay: c.relay, Notifier: p.Notifier, Outage: c.orphans.outage})
+	c.noLeaderAlert = &noLeaderAlert{core: c}
+	c.leader = leader.New(leader.Config{Self: p.Self, Log: c.Ledger, Clock: p.Clock, Slog: p.Log, NewJobID: p.NewJobID, Elected: c.Raft.Leads, Begin: p.History.Begin, Clocks: c.clocks.times, Era: p.Era, Seats: c.Voters, Committed: p.Metrics.Committed, Renewed: c.renewed, Facts: c.facts, Relay: c.relay, Notifier: p.Notifier, Outage: c.noLeaderAlert.outage})
 	c.control = control.New(control.Config{Self: p.Self, Caller: p.Caller, Clock: p.Clock, Known: c.Raft.LeaderID, Members: p.Members, Out: p.Out, Crashes: p.Work.Crashes})
 	c.worker = worker.New(worker.Config{NodeInfo: p.Info, Incarnation: p.Incarnation, Clock: p.Clock, Control: c.control,
 		Store: p.Work.Outbox, Load: c.load, Disk: p.Disk.Trouble, Awake: p.Work.Awake, LogDir: p.Work.LogDir, Caller: p.Caller, Log: p.Log})
@@ -139,39 +136,27 @@ func NewCore(p Parts) (_ *Core, err error) {
 	return c, nil
 }
 
-// Run runs the worker, and the leader whenever this node is elected. It ends with ctx, leaving running attempts to the guard, or with the
-// first part that fails.
+// Run runs the worker, and the leader whenever this node is elected. It returns when ctx ends or a part fails. Running tasks continue under
+// the guard process.
 func (c *Core) Run(ctx context.Context) error {
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	var parts sync.WaitGroup
-	part := func(f func(context.Context) error) {
-		parts.Go(func() {
-			if err := f(ctx); err != nil && ctx.Err() == nil {
-				stop(err)
-			}
+	wait := startParts(ctx, stop, c.worker.Run, c.clocks.run, c.noLeaderAlert.run, c.watchDisk,
+		func(ctx context.Context) error { return c.Raft.RunTerms(ctx, c.leadTerm) },
+		func(ctx context.Context) error {
+			return c.Raft.WatchLeader(ctx, func(id task.NodeID) {
+				c.control.LeaderIs(id)
+				c.worker.LeaderFound()
+			})
 		})
-	}
-	part(c.worker.Run)
-	part(c.clocks.run)
-	part(c.orphans.run)
-	part(c.watchDisk)
-	part(func(ctx context.Context) error { return c.Raft.RunTerms(ctx, c.leadTerm, c.parts.Stuck) })
-	part(func(ctx context.Context) error {
-		return c.Raft.WatchLeader(ctx, func(id task.NodeID) {
-			c.control.LeaderIs(id)
-			c.worker.LeaderFound()
-		})
-	})
-	<-ctx.Done()
-	parts.Wait()
+	wait()
 	if err := context.Cause(ctx); !errors.Is(err, context.Canceled) {
 		return err
 	}
 	return nil
 }
 
-// leaderless returns how long this member has known no leader; 0 if there is one, or if it has no part in the cluster.
+// leaderless returns how long this node has been without a leader. It returns 0 if there is a leader, or if this node does not run Raft.
 func (c *Core) leaderless() time.Duration {
 	if !c.Raft.HasCopy() || c.parts.Out != nil && c.parts.Out() != nil {
 		return 0
@@ -179,10 +164,10 @@ func (c *Core) leaderless() time.Duration {
 	return c.Raft.Leaderless()
 }
 
-// Close ends Raft. Run must have ended.
+// Close stops Raft. It must be called after Run has returned.
 func (c *Core) Close() error { return c.Raft.Close() }
 
-// others returns the other members that probably answer.
+// others returns the other members that are probably reachable.
 func (c *Core) others() []task.NodeID {
 	return slices.DeleteFunc(slices.Clone(c.parts.Answering()), func(id task.NodeID) bool { return id == c.parts.Self || c.Gone(id) })
 }
@@ -198,9 +183,9 @@ func (c *Core) othersWithLog() (ids []task.NodeID) {
 
 func (c *Core) leadTerm(ctx context.Context, number uint64) {
 	c.parts.Log.Info("leading", "term", number)
-	keepVoters := c.Voters.Begin() // before anybody can ask this leader to change the members
+	keepVoters := c.Voters.Begin() // must happen before the leader accepts membership changes
 	var parts sync.WaitGroup
-	parts.Go(func() { _ = c.leader.Lead(ctx, number) }) // it returns only when the term ends
+	parts.Go(func() { _ = c.leader.Lead(ctx, number) }) // Lead returns only when the term ends
 	parts.Go(func() { c.found(ctx) })
 	parts.Go(func() { keepVoters(ctx) })
 	parts.Go(func() {
@@ -213,7 +198,7 @@ func (c *Core) leadTerm(ctx context.Context, number uint64) {
 
 const retryFounding = time.Second
 
-// found gives a new cluster its name and keys in its first term.
+// found commits the name, keys and first member of a new cluster. It retries until it succeeds or the term ends.
 func (c *Core) found(ctx context.Context) {
 	f := c.parts.Founding
 	if f.Init == nil {
@@ -235,40 +220,39 @@ func (c *Core) found(ctx context.Context) {
 		if err == nil { // the founder needs no token to be a member
 			err = c.commit(ctx, &fsm.AdmitNode{Node: c.parts.Self, Name: c.parts.Info().Name})
 		}
-		if err == nil {
-			continue
+		if err != nil {
+			bell.Sleep(ctx, c.parts.Clock, retryFounding)
 		}
-		bell.Sleep(ctx, c.parts.Clock, retryFounding)
 	}
 }
 
 // renewed records the duration of a lease renewal, as measured by the worker, in the metrics.
 func (c *Core) renewed(id task.NodeID, took time.Duration) {
 	name := ""
-	c.Ledger.Read(func(s *fsm.State) { name = s.Nodes.Get(id).Name() }) // it has registered
+	c.Ledger.Read(func(s *fsm.State) { name = s.Nodes.Get(id).Name() }) // only registered nodes renew leases
 	c.parts.Metrics.Renewed(name, took)
 	c.tally.Renewed(id, took)
 }
 
-// applied passes on the events of an entry.
+// applied passes the events of an applied ledger entry to the alert counters and the audit log.
 func (c *Core) applied(events []task.Event) {
 	c.tally.Add(events)
 	c.parts.Events.Append(events) // last, because the sink may reuse the memory of the events
 }
 
-// facts returns what this node knows for the rules of alerts.
+// facts returns the data that alert rules need in addition to the ledger.
 func (c *Core) facts() alerts.Facts {
-	clocks := c.clocks.show()
+	clocks := c.clocks.current()
 	clocks[c.parts.Self] = c.parts.Clock.Wall()
 	return alerts.Facts{Recent: c.tally.Until(commonClock{c.parts.Clock, c.clocks}.Wall()), Clocks: clocks, Differs: c.digests.Differs()}
 }
 
-// Propose commits a command if this node leads; see leader.Leader.
+// Propose commits a command to the ledger. It fails if this node is not the leader.
 func (c *Core) Propose(ctx context.Context, cmd fsm.Command) (fsm.Result, error) {
 	return c.leader.Propose(ctx, cmd)
 }
 
-// commit is like Propose, but a refusal is an error.
+// commit proposes a command, and also returns an error if the ledger rejects it.
 func (c *Core) commit(ctx context.Context, cmd fsm.Command) error {
 	r, err := c.leader.Propose(ctx, cmd)
 	if err == nil && r.Err != nil {
@@ -280,7 +264,7 @@ func (c *Core) commit(ctx context.Context, cmd fsm.Command) error {
 // Worker returns this node's worker.
 func (c *Core) Worker() *worker.Worker { return c.worker }
 
-// Gone reports whether a node was removed from the cluster, by this member's applied state.
+// Gone reports whether this member's ledger says that a node was removed from the cluster.
 func (c *Core) Gone(id task.NodeID) (gone bool) {
 	c.Ledger.Read(func(s *fsm.State) {
 		n := s.Nodes.Get(id)
@@ -289,7 +273,7 @@ func (c *Core) Gone(id task.NodeID) (gone bool) {
 	return gone
 }
 
-// HandOver gives the lead to another voter before a planned stop. Not leading is no error.
+// HandOver transfers leadership to another voter before a planned stop. It returns nil if this node is not the leader.
 func (c *Core) HandOver(ctx context.Context) error { return c.handOverTo(ctx, "") }
 
 func (c *Core) handOverTo(ctx context.Context, to task.NodeID) error {
@@ -304,8 +288,7 @@ func (c *Core) handOverTo(ctx context.Context, to task.NodeID) error {
 	return err
 }
 
-// PrepareLeave makes sure that the cluster goes on without this node; see voters.Keeper.Yield. A cluster of one has no other machine to lead
-// it, and that is no error.
+// PrepareLeave transfers leadership before this node leaves the cluster. It does nothing on a follower, or in a cluster of one machine.
 func (c *Core) PrepareLeave(ctx context.Context) error {
 	if !c.Raft.Leads() || len(c.Raft.Servers()) <= 1 {
 		return nil
@@ -322,8 +305,8 @@ func (c *Core) Stay() {
 // voteRetry is the pause between tries to give up this node's vote. It is short, because a new leader is expected at once.
 const voteRetry = 50 * time.Millisecond
 
-// Sleep prepares this node for its machine's sleep, which begins within about budget: it gives up leadership and its vote, stops or keeps
-// each task according to on_sleep, and tells the leader. Woke undoes it.
+// Sleep prepares this node for a system sleep that starts after budget. The node gives up leadership and its vote, stops or keeps each task
+// according to on_sleep, and notifies the leader.
 func (c *Core) Sleep(ctx context.Context, budget time.Duration) {
 	c.asleep.Store(true)
 	ctx, cancel := transport.WithTimeout(ctx, c.parts.Clock, budget)
@@ -331,17 +314,17 @@ func (c *Core) Sleep(ctx context.Context, budget time.Duration) {
 	var hand sync.WaitGroup
 	hand.Go(func() {
 		if err := c.HandOver(ctx); err != nil {
-			c.parts.Log.Info("leadership not handed over before the sleep", "error", err)
+			c.parts.Log.Info("cannot transfer leadership before the machine sleeps", "error", err)
 		}
 		c.giveVote(ctx)
 	})
 	if err := c.worker.Sleep(ctx, budget); err != nil {
-		c.parts.Log.Warn("the leader does not know of the sleep", "error", err)
+		c.parts.Log.Warn("cannot tell the leader that this machine is going to sleep", "error", err)
 	}
 	hand.Wait()
 }
 
-// giveVote has the leader give this node's vote to a machine that stays awake.
+// giveVote asks the leader to move this node's vote to a machine that stays awake.
 func (c *Core) giveVote(ctx context.Context) {
 	if _, votes := c.Raft.Part(c.parts.Self); !votes {
 		return
@@ -362,7 +345,7 @@ func (c *Core) Woke() {
 	}
 }
 
-// watchDisk runs the monitor of the disk, and logs when it begins or ends to be in trouble.
+// watchDisk runs the disk monitor, and logs when the disk fails or recovers.
 func (c *Core) watchDisk(ctx context.Context) error {
 	busy := func() bool { return len(c.worker.Status().Attempts) > 0 }
 	c.parts.Disk.Run(ctx, busy, func(t task.DiskTrouble) {

@@ -23,20 +23,19 @@ func (c *Core) OtherGeneration(from task.NodeID, generation uint64) {
 // lastIndexOf asks a voter for the last index of its Raft log. It returns 0 if the voter's disk is failing, because that voter could not
 // lead.
 func (c *Core) lastIndexOf(ctx context.Context, voter task.NodeID) (uint64, error) {
-	var r transport.PingReply
-	err := c.parts.Caller.Call(ctx, voter, transport.MethodPing, &transport.PingRequest{}, &r)
+	r, err := transport.Ping(ctx, c.parts.Caller, voter)
 	if r.Disk != "" {
 		return 0, err
 	}
 	return r.LastIndex, err
 }
 
-// ServeCall answers a call from a node of the cluster, or from this node itself. A call that panics fails, and the node goes on.
+// ServeCall handles a call from a member or from this node itself. If the handler panics, the call fails and the node keeps running.
 func (c *Core) ServeCall(ctx context.Context, from task.NodeID, method transport.Method, body []byte) (reply any, err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			c.parts.Log.Error("internal error in a call", "call", string(method), "node", from, "panic", p, "stack", string(debug.Stack()))
-			reply, err = nil, &task.Problem{Code: "internal", Detail: "internal error in lanjobs; the log of the machine that was asked describes it"}
+			reply, err = nil, &task.Problem{Code: "internal", Detail: "internal error in lanjobs; see the log of the machine that handled the request"}
 		}
 	}()
 	switch method {
@@ -74,27 +73,28 @@ func (c *Core) admits(from task.NodeID, method transport.Method) error {
 	if !stranger {
 		return nil
 	}
-	return task.NewProblem(task.ErrNotAllowed, fmt.Sprintf("node %s is not a member of %q", from, name), "Join as a new one: lanjobs join MACHINE --replace")
+	return task.NewProblem(task.ErrNotAllowed, fmt.Sprintf("node %s is not a member of %q", from, name), "Join as a new member: lanjobs join MACHINE --replace")
 }
 
 // ping returns the last index of this node's Raft log. It fails if Raft has stopped.
 func (c *Core) ping() (*transport.PingReply, error) {
 	if c.Raft.Ended() {
-		return nil, task.NewProblem(task.ErrConflict, "this machine is no longer part of its cluster", "There: lanjobs status")
+		return nil, task.NewProblem(task.ErrConflict, "this machine is no longer part of its cluster", "To see why, run on that machine: lanjobs status")
 	}
-	r := &transport.PingReply{Level: c.parts.Info().Level, Disk: c.parts.Disk.Trouble(), Wall: c.parts.Clock.Wall().UnixMilli(), NoLeader: c.orphans.known()}
+	r := &transport.PingReply{Level: c.parts.Info().Level, Disk: c.parts.Disk.Trouble(), Wall: c.parts.Clock.Wall().UnixMilli(), NoLeader: c.noLeaderAlert.reported()}
 	r.LastIndex, r.Applied, r.Term = c.Raft.Progress()
 	return r, nil
 }
 
-// relay implements leader.Config.Relay. The members take turns.
+// relay asks another member to send an alert message that the leader could not deliver. Each retry uses the next member.
 func (c *Core) relay(ctx context.Context, number uint64, turn int) bool {
 	answering := c.others()
 	others := slices.DeleteFunc(c.othersWithLog(), func(id task.NodeID) bool { return !slices.Contains(answering, id) })
 	return len(others) > 0 && c.parts.Caller.Call(ctx, others[turn%len(others)], transport.MethodNotify, &transport.NotifyRequest{Number: number}, nil) == nil
 }
 
-// sendForLeader sends a message from this member's own copy of the ledger, so it can send only what was committed.
+// sendForLeader sends an alert message on behalf of the leader. It reads the message from its own ledger, so it sends only committed
+// messages.
 func (c *Core) sendForLeader(ctx context.Context, from task.NodeID, q *transport.NotifyRequest) (*struct{}, error) {
 	var ch task.Channel
 	var n task.Notification

@@ -20,8 +20,8 @@ import (
 	"lanjobs/transport/identity"
 )
 
-// lonely is the configuration of a founder of a cluster of one on loopback.
-func lonely(t *testing.T, dir, listen string) local.Config {
+// founderConfig is the configuration of a founder of a cluster of one on loopback.
+func founderConfig(t *testing.T, dir, listen string) local.Config {
 	t.Helper()
 	cfg := local.DefaultConfig()
 	cfg.DataDir, cfg.Name, cfg.Listen, cfg.Version, cfg.NoopRunner = dir, "here", listen, "0.1.0", true
@@ -29,8 +29,7 @@ func lonely(t *testing.T, dir, listen string) local.Config {
 	return cfg
 }
 
-// loopbackPort gives a port that is free, and below the range from which outgoing connections are given theirs: it stays free while a
-// test opens a node on it again and again.
+// loopbackPort returns a free port below the ephemeral range, so that it stays free while a test restarts its node.
 func loopbackPort(t *testing.T) string {
 	t.Helper()
 	for port := 10_000 + os.Getpid()%10_000; port < 30_000; port++ {
@@ -48,7 +47,7 @@ func loopbackPort(t *testing.T) string {
 func usedFolder(t *testing.T, listen string) string {
 	t.Helper()
 	dir := t.TempDir()
-	cfg := lonely(t, dir, listen)
+	cfg := founderConfig(t, dir, listen)
 	if _, err := joining.CreateCluster(cfg, "home"); err != nil {
 		t.Fatal(err)
 	}
@@ -59,15 +58,15 @@ func usedFolder(t *testing.T, listen string) string {
 	}
 	done := make(chan error, 1)
 	go func() { done <- n.Run(ctx) }()
-	<-n.current().life.ready
-	if err := n.current().core.Raft.Library.Snapshot().Error(); err != nil {
+	<-n.live.Load().life.ready
+	if err := n.live.Load().core.Raft.Library.Snapshot().Error(); err != nil {
 		t.Fatal(err)
 	}
 	stop()
 	if err := <-done; err != nil {
 		t.Fatal(err)
 	}
-	given := dir + "-moved" // beside the folder that it was made in, any other would be refused as its copy
+	given := dir + "-moved" // copies of the folder would be refused if the original were still in place
 	if err := os.Rename(dir, given); err != nil {
 		t.Fatal(err)
 	}
@@ -75,7 +74,7 @@ func usedFolder(t *testing.T, listen string) string {
 	return given
 }
 
-// copyFolder copies what a stopped node left.
+// copyFolder copies the data folder of a stopped node.
 func copyFolder(t *testing.T, from string) string {
 	t.Helper()
 	to := t.TempDir()
@@ -85,7 +84,7 @@ func copyFolder(t *testing.T, from string) string {
 	return to
 }
 
-func theOne(t *testing.T, pattern string) string {
+func lastMatch(t *testing.T, pattern string) string {
 	t.Helper()
 	found, err := filepath.Glob(pattern)
 	if err != nil || len(found) == 0 {
@@ -94,10 +93,9 @@ func theOne(t *testing.T, pattern string) string {
 	return found[len(found)-1]
 }
 
-// TestDamagedFilesAreToldPlainly: whatever a power cut or a bad disk makes of a file in the data folder, a start either goes on as
-// before or ends with one message that names what is wrong and what to type. It neither panics nor hangs, and it never begins
-// anew as if nothing had been.
-func TestDamagedFilesAreToldPlainly(t *testing.T) {
+// Whichever file in the data folder is damaged, the node either starts with its old identity or fails with a helpful error. It never
+// panics, hangs or silently starts empty.
+func TestDamagedFilesGiveHelpfulErrors(t *testing.T) {
 	if testing.Short() {
 		t.Skip("opens a node about sixty times")
 	}
@@ -116,7 +114,7 @@ func TestDamagedFilesAreToldPlainly(t *testing.T) {
 		for how, change := range damage {
 			t.Run(what+" "+how, func(t *testing.T) {
 				dir := copyFolder(t, whole)
-				path := theOne(t, filepath.Join(dir, pattern))
+				path := lastMatch(t, filepath.Join(dir, pattern))
 				b, err := os.ReadFile(path)
 				if err != nil {
 					t.Fatal(err)
@@ -131,7 +129,7 @@ func TestDamagedFilesAreToldPlainly(t *testing.T) {
 				}
 				ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
 				defer cancel()
-				n, err := Open(ctx, lonely(t, dir, listen))
+				n, err := Open(ctx, founderConfig(t, dir, listen))
 				if err == nil {
 					checkSame(t, n, whole)
 					return
@@ -149,10 +147,10 @@ func TestDamagedFilesAreToldPlainly(t *testing.T) {
 	}
 }
 
-// TestAFileInThePlaceOfAFolder: the message names the file and what to do with it.
+// If a file is where the node needs a folder, the error names the file and gives advice.
 func TestAFileInThePlaceOfAFolder(t *testing.T) {
 	for _, name := range []string{"audit", "runner", "runner/log", "raft", "raft/snapshots"} {
-		cfg := lonely(t, t.TempDir(), "")
+		cfg := founderConfig(t, t.TempDir(), "")
 		cfg.Embedded = true
 		path := filepath.Join(cfg.DataDir, name)
 		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, nil, 0o600)); err != nil {
@@ -171,7 +169,7 @@ func TestAFileInThePlaceOfAFolder(t *testing.T) {
 	}
 }
 
-// checkSame wants a node that opened to be the one it was.
+// checkSame checks that an opened node still has its old identity and its log.
 func checkSame(t *testing.T, n *Node, whole string) {
 	t.Helper()
 	defer func() {
@@ -183,15 +181,15 @@ func checkSame(t *testing.T, n *Node, whole string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if now := n.current().identity; now.NodeID != was.NodeID || now.Cluster.ID != was.Cluster.ID {
+	if now := n.live.Load().identity; now.NodeID != was.NodeID || now.Cluster.ID != was.Cluster.ID {
 		t.Errorf("it began anew as %s of %q", now.NodeID, now.Cluster.Name)
 	}
-	if !n.current().core.Raft.HasCopy() {
+	if !n.live.Load().core.Raft.HasCopy() {
 		t.Error("its log is gone, and it said nothing")
 	}
 }
 
-// filesOf leaves sockets out.
+// filesOf is a file system that hides sockets.
 type filesOf struct{ fs.FS }
 
 func (f filesOf) ReadDir(name string) ([]fs.DirEntry, error) {
@@ -199,15 +197,14 @@ func (f filesOf) ReadDir(name string) ([]fs.DirEntry, error) {
 	return slices.DeleteFunc(all, func(e fs.DirEntry) bool { return !e.IsDir() && !e.Type().IsRegular() }), err
 }
 
-// TestALostStoreCountsOn: the starts of a machine are counted in node.db. One that is begun anew must not count below the old
-// one, or the cluster would take the machine for a copy of its former self.
-func TestALostStoreCountsOn(t *testing.T) {
+// A replaced node.db must count starts from a higher number than the old one. Otherwise the cluster would take the node for an old clone.
+func TestReplacedStoreKeepsCountersIncreasing(t *testing.T) {
 	listen := loopbackPort(t)
 	dir := usedFolder(t, listen)
 	if err := os.WriteFile(filepath.Join(dir, local.StoreFile), []byte("no store at all"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	n, err := Open(t.Context(), lonely(t, dir, listen))
+	n, err := Open(t.Context(), founderConfig(t, dir, listen))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -216,7 +213,7 @@ func TestALostStoreCountsOn(t *testing.T) {
 			t.Error(err)
 		}
 	}()
-	if m := n.current(); m.core.parts.Incarnation < 1_000_000 || !strings.Contains(strings.Join(m.status.sentences(), " "), "begun anew") {
+	if m := n.live.Load(); m.core.parts.Incarnation < 1_000_000 || !strings.Contains(strings.Join(m.status.sentences(), " "), "has been replaced") {
 		t.Errorf("start %d; it says %q", m.core.parts.Incarnation, m.status.sentences())
 	}
 	if _, err := os.Stat(filepath.Join(dir, local.StoreFile+".damaged")); err != nil {

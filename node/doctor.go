@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"maps"
 	"net"
 	"net/http"
 	"net/netip"
@@ -13,8 +14,6 @@ import (
 	"sync"
 	"syscall"
 	"time"
-
-	"github.com/hashicorp/raft"
 
 	"lanjobs/fsm"
 	"lanjobs/node/api"
@@ -27,13 +26,13 @@ import (
 	"lanjobs/transport/identity"
 )
 
-// How long the checks of a member may take, and how many datagrams measure the loss.
+// The doctor checks each member for at most peerTimeout, and sends it this many UDP echoes to measure packet loss.
 const (
 	peerTimeout = 15 * time.Second
 	echoes      = 20
 )
 
-// CheckHere checks this machine without a node.
+// CheckHere runs the doctor's checks on a machine where no node is running.
 func CheckHere(ctx context.Context, cfg local.Config) *task.DoctorView {
 	return &task.DoctorView{Name: cfg.Name, Findings: doctor.Judge(doctor.Look(ctx, whereOf(cfg)))}
 }
@@ -48,15 +47,15 @@ func whereOf(cfg local.Config) doctor.Where {
 }
 
 // Doctor implements api.Doctor. It checks this machine and its connections to the others.
-func (p peers) Doctor(ctx context.Context) *task.DoctorView {
-	m := p.m
+func (m backend) Doctor(ctx context.Context) *task.DoctorView {
 	f := doctor.Look(ctx, whereOf(m.cfg))
-	f.Node = p.nodeFacts()
+	f.Node = m.nodeFacts()
 	if m.net.Joined() {
-		asked := p.askedMembers(ctx)
-		p.addAsked(f.Node, asked)
-		f.Node.Peers = p.lookAtPeers(ctx, asked)
-		for i := range f.Node.Voters { // the probe's result is newer than gossip's
+		f.Node.Addrs = withInterfaces(m.net.Gossip.Addrs())
+		asked := m.membersFromLeader(ctx)
+		m.addMembers(f.Node, asked)
+		f.Node.Peers = m.checkPeers(ctx, asked)
+		for i := range f.Node.Voters { // the connection tests are more recent than gossip
 			v := &f.Node.Voters[i]
 			v.Answers = v.Answers && !slices.ContainsFunc(f.Node.Peers, func(p doctor.Peer) bool { return p.Name == v.Name && (p.Err != nil || p.Disk != "") })
 		}
@@ -64,9 +63,8 @@ func (p peers) Doctor(ctx context.Context) *task.DoctorView {
 	return &task.DoctorView{Node: m.identity.NodeID, Name: m.identity.Name, Findings: doctor.Judge(f)}
 }
 
-// nodeFacts returns what this node knows without asking others.
-func (p peers) nodeFacts() *doctor.Node {
-	m := p.m
+// nodeFacts collects the facts for the doctor that need no network calls.
+func (m backend) nodeFacts() *doctor.Node {
 	n := &doctor.Node{Name: m.identity.Name, Member: m.identity.Member(), Voter: !m.settings.Worker, Leads: m.core.Raft.Leads(), Limits: m.info().Limits,
 		Laptop: m.info().Laptop, Awake: m.awake.State(), Service: m.cfg.Service, JobPath: setup.JobPath(), First: os.Getpid() == 1, Port: int(m.net.Port()), Leader: m.core.Raft.LeaderID() != ""}
 	hosts := map[task.NodeID]string{}
@@ -78,17 +76,10 @@ func (p peers) nodeFacts() *doctor.Node {
 			}
 		}
 	})
-	for _, s := range m.core.Raft.Servers() {
-		if s.Suffrage != raft.Voter {
-			continue
-		}
-		id := task.NodeID(s.ID)
+	for _, id := range m.core.Raft.Voters() {
 		answers := id == m.identity.NodeID || m.net.Joined() && m.net.Away(id) == 0
 		n.Seat = n.Seat || id == m.identity.NodeID
 		n.Voters = append(n.Voters, doctor.Voter{Name: m.net.Name(id), Host: hosts[id], Answers: answers})
-	}
-	if m.net.Joined() {
-		n.Addrs = withInterfaces(m.net.Gossip.Addrs())
 	}
 	return n
 }
@@ -110,48 +101,38 @@ func withInterfaces(addrs []string) (out []doctor.Addr) {
 	return out
 }
 
-// lookAtPeers checks all other members at the same time. asked are members that the leader knows and this machine does not.
-func (p peers) lookAtPeers(ctx context.Context, asked []task.NodeView) []doctor.Peer {
-	m := p.m
+// checkPeers tests the connections to all other members in parallel. fromLeader lists the members if this machine has no ledger.
+func (m backend) checkPeers(ctx context.Context, fromLeader []task.NodeView) []doctor.Peer {
 	known := map[task.NodeID]doctor.Peer{}
-	m.core.Ledger.Read(func(s *fsm.State) {
-		for _, n := range s.Nodes.All() {
-			known[n.Info.ID] = doctor.Peer{OS: n.Info.OS, Version: n.Info.Version}
+	members := m.Members()
+	m.Read(func(s *fsm.State) {
+		for _, member := range members {
+			info := cmp.Or(s.Nodes.Get(member.ID), &fsm.Node{}).Info
+			known[member.ID] = doctor.Peer{OS: info.OS, Version: info.Version}
 		}
 	})
-	var ids []task.NodeID
-	for _, member := range p.Members() {
-		if member.ID != m.identity.NodeID {
-			ids = append(ids, member.ID)
-		}
+	for _, v := range fromLeader {
+		known[v.ID] = doctor.Peer{OS: v.OS, Version: v.Version}
 	}
-	for _, v := range asked {
-		if known[v.ID] = (doctor.Peer{OS: v.OS, Version: v.Version}); v.ID != m.identity.NodeID && !slices.Contains(ids, v.ID) {
-			ids = append(ids, v.ID)
-		}
-	}
-	out := make([]doctor.Peer, len(ids))
+	delete(known, m.identity.NodeID)
+	out := make([]doctor.Peer, len(known))
 	var all sync.WaitGroup
-	for i, id := range ids {
-		all.Go(func() {
-			out[i] = p.lookAtPeer(ctx, id)
-			out[i].OS, out[i].Version = known[id].OS, cmp.Or(out[i].Version, known[id].Version)
-		})
+	for i, id := range slices.Sorted(maps.Keys(known)) {
+		all.Go(func() { out[i] = m.checkPeer(ctx, id, known[id]) })
 	}
 	all.Wait()
 	return out
 }
 
-func (p peers) lookAtPeer(ctx context.Context, id task.NodeID) doctor.Peer {
-	m := p.m
+func (m backend) checkPeer(ctx context.Context, id task.NodeID, peer doctor.Peer) doctor.Peer {
 	ctx, cancel := transport.WithTimeout(ctx, m.cfg.Clock, peerTimeout)
 	defer cancel()
-	peer := doctor.Peer{Name: m.net.Name(id), Away: m.net.Away(id)}
+	peer.Name, peer.Away = m.net.Name(id), m.net.Away(id)
 	if info, ok := m.net.Book.Peer(id); ok {
-		peer.Version = info.Version
+		peer.Version = cmp.Or(info.Version, peer.Version)
 	}
 	var warm transport.PingReply // connect first, so that the handshake does not distort the clock comparison
-	if peer.Err = m.net.Caller.Call(ctx, id, transport.MethodPing, &transport.PingRequest{}, &warm); peer.Err != nil {
+	if warm, peer.Err = transport.Ping(ctx, m.net.Caller, id); peer.Err != nil {
 		peer.Down = errors.Is(peer.Err, syscall.ECONNREFUSED)
 		return peer
 	}
@@ -175,62 +156,53 @@ func (p peers) lookAtPeer(ctx context.Context, id task.NodeID) doctor.Peer {
 	return peer
 }
 
-// probe answers MethodProbe: it calls a member back at every address that this machine knows of it.
-func (l *localCalls) probe(ctx context.Context, from task.NodeID, _ *transport.ProbeRequest) (*transport.ProbeReply, error) {
-	m, r := l.m, &transport.ProbeReply{}
+// answerProbe handles the doctor's connection test. It connects back to the caller at each of the caller's known addresses.
+func (m backend) answerProbe(ctx context.Context, from task.NodeID, _ *transport.ProbeRequest) (*transport.ProbeReply, error) {
+	r := &transport.ProbeReply{}
 	disk := make(chan task.DiskTrouble, 1)
 	go func() { disk <- m.disk.Check() }()
 	if !m.net.Joined() {
 		return r, nil
 	}
 	for _, a := range m.net.Dialer.Probe(ctx, from) {
-		p := transport.ProbedAddr{Addr: a.Addr}
-		if a.Err != nil {
-			p.Err = plainNetError(a.Err)
+		probed := transport.ProbedAddr{Addr: a.Addr}
+		if op, ok := errors.AsType[*net.OpError](a.Err); ok {
+			probed.Err = op.Err.Error() // the report shows the address beside the error, so do not repeat it
+		} else if a.Err != nil {
+			probed.Err = a.Err.Error()
 		}
-		r.TCP = append(r.TCP, p)
+		r.TCP = append(r.TCP, probed)
 	}
 	r.Sent, r.Got = m.net.Gossip.Echo(ctx, from, echoes)
 	r.Disk = <-disk
 	return r, nil
 }
 
-// plainNetError leaves out the address, which is shown beside the error.
-func plainNetError(err error) string {
-	if op, ok := errors.AsType[*net.OpError](err); ok {
-		return op.Err.Error()
-	}
-	return err.Error()
-}
-
-// askedMembers asks the leader for the machines of the cluster, on a machine that keeps no copy of the log. It returns nil on others, and if no
-// leader answers.
-func (p peers) askedMembers(ctx context.Context) []task.NodeView {
-	if !p.m.net.Joined() || p.m.core.Raft.HasCopy() {
+// membersFromLeader fetches the list of members from the leader. It returns nil if this machine has its own ledger, or if the request
+// fails.
+func (m backend) membersFromLeader(ctx context.Context) []task.NodeView {
+	if m.core.Raft.HasCopy() {
 		return nil
 	}
-	ctx, cancel := transport.WithTimeout(ctx, p.m.cfg.Clock, peerTimeout)
+	ctx, cancel := transport.WithTimeout(ctx, m.cfg.Clock, peerTimeout)
 	defer cancel()
-	r, err := p.Forward(ctx, &transport.APIRequest{HTTPMethod: http.MethodGet, Path: "/v1/nodes", Hops: 1, By: "doctor of " + p.m.identity.Name, Role: string(fsm.RoleViewer)})
-	if err != nil || r.Status != http.StatusOK {
-		return nil
-	}
+	r, err := m.Forward(ctx, &transport.APIRequest{HTTPMethod: http.MethodGet, Path: "/v1/nodes", Hops: 1, By: "doctor of " + m.identity.Name, Role: string(fsm.RoleViewer)})
 	var l task.List[task.NodeView]
-	if json.Unmarshal(r.Body, &l) != nil {
+	if err != nil || r.Status != http.StatusOK || json.Unmarshal(r.Body, &l) != nil {
 		return nil
 	}
 	return l.Items
 }
 
-// addAsked adds the members that the leader has named to the facts.
-func (p peers) addAsked(n *doctor.Node, asked []task.NodeView) {
+// addMembers fills in the doctor's member count and voters from the leader's list of members.
+func (m backend) addMembers(n *doctor.Node, asked []task.NodeView) {
 	if len(asked) == 0 {
 		return
 	}
 	n.Members, n.Voters = len(asked), nil
 	for _, v := range asked {
 		if v.Role == string(api.RoleVoter) || v.Role == string(api.RoleLeader) {
-			n.Voters = append(n.Voters, doctor.Voter{Name: v.Name, Answers: p.m.net.Away(v.ID) == 0})
+			n.Voters = append(n.Voters, doctor.Voter{Name: v.Name, Answers: m.net.Away(v.ID) == 0})
 		}
 	}
 }

@@ -13,14 +13,14 @@ import (
 	"lanjobs/transport"
 )
 
-// openFiles opens the file store. It comes before the core, because the runner may have results to save as soon as it opens.
+// openFiles opens the file store. It must be called before the runner opens, because the runner may save results at once.
 func (m *machine) openFiles() (err error) {
 	store, rules := filestore.Config{Dir: filepath.Join(m.cfg.DataDir, "files"), Cache: filestore.DefaultCache}, m.settings.Rules
 	if rules.FilesCache != nil {
 		store.Cache = *rules.FilesCache
 	}
-	if m.cfg.Embedded { // lanjobs run fetches the results, and no later command can
-		m.later(func() error { return os.RemoveAll(store.Dir) })
+	if m.cfg.Embedded { // no later command can fetch files from a node inside `lanjobs run`
+		m.onClose(func() error { return os.RemoveAll(store.Dir) })
 	}
 	cfg := transfer.Config{Self: m.identity.NodeID, Store: store, Clock: m.cfg.Clock, Log: m.cfg.Log,
 		Caller: m.net.Caller, Dial: m.net.DialFiles, Others: m.net.Others, Answering: m.net.Answering, Name: m.net.Name,
@@ -39,14 +39,14 @@ func (m *machine) openFiles() (err error) {
 
 // mayLeaveFiles returns an error if jobs would lose files when this machine leaves its cluster.
 func (m *machine) mayLeaveFiles(ctx context.Context) (err error) {
-	if m.status.isOut() {
+	if m.status.excluded() {
 		return nil
 	}
 	m.core.Ledger.Read(func(s *fsm.State) {
 		s.Jobs.Each(func(j *fsm.Job) bool {
 			if home := j.Spec.Home; !j.State.Final() && home.Offer != "" && home.Node == m.identity.NodeID {
 				err = task.NewProblem(task.ErrConflict, fmt.Sprintf("the job %s %s reads its files from this machine.", j.Spec.Name, j.ID),
-					"Wait for it, or cancel it: lanjobs cancel "+string(j.ID))
+					"Wait for the job, or cancel it: lanjobs cancel "+string(j.ID))
 			}
 			return err == nil
 		})

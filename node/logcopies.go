@@ -17,8 +17,8 @@ import (
 	"lanjobs/transport"
 )
 
-// Copies of other machines' output are removed when they are older than keepCopies, and the oldest ones when they use more than copiesBytes.
-// Both are checked every sweepCopies, and after sweepBytes were stored.
+// Limits for the copies of other machines' task output. A clean-up deletes the oldest copies when they exceed the size or the age. It runs
+// every sweepCopies, and whenever sweepBytes have been stored.
 const (
 	copiesBytes = 1 << 30
 	keepCopies  = 30 * 24 * time.Hour
@@ -26,7 +26,7 @@ const (
 	sweepBytes  = 64 << 20
 )
 
-// logs has the output of tasks that is on this machine: that of its own attempts, and copies from other machines, in a folder for each.
+// logs serves the task output that is stored on this machine, both from its own attempts and copied from other machines.
 type logs struct {
 	self        task.NodeID
 	dir, copies string
@@ -34,7 +34,7 @@ type logs struct {
 	clock       task.Clock
 	log         *slog.Logger
 
-	stored atomic.Int64 // bytes since the last sweep
+	stored atomic.Int64 // bytes stored since the last clean-up
 }
 
 // copiesOf returns the folder with copies from a machine. The id is untrusted input and must not escape the folder.
@@ -63,7 +63,7 @@ func (l *logs) read(ctx context.Context, _ task.NodeID, q *transport.LogRequest)
 	return &transport.LogReply{Data: p.Data, From: p.From, Next: p.Next, Done: p.Done, Ended: p.Ended, Until: p.Until}, nil
 }
 
-// store answers MethodCopyLog. A machine can write only to its own folder.
+// store saves a copy of another machine's task output. Each machine can write only to its own folder.
 func (l *logs) store(_ context.Context, from task.NodeID, q *transport.CopyLogRequest) (*transport.CopyLogReply, error) {
 	dir, err := l.copiesOf(from)
 	if err == nil {
@@ -112,14 +112,13 @@ func (l *logs) search(ctx context.Context, _ task.NodeID, q *transport.SearchLog
 	return r, ctx.Err()
 }
 
-// run removes old copies until ctx ends.
+// run regularly deletes old copies of task output until ctx ends.
 func (l *logs) run(ctx context.Context) error {
-	for {
+	for ctx.Err() == nil {
 		l.sweep()
-		if !bell.Sleep(ctx, l.clock, sweepCopies) {
-			return nil
-		}
+		bell.Sleep(ctx, l.clock, sweepCopies)
 	}
+	return nil
 }
 
 func (l *logs) sweep() {

@@ -1,10 +1,10 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -21,6 +21,7 @@ import (
 	"lanjobs/node/transfer"
 	"lanjobs/node/voters"
 	"lanjobs/task"
+	"lanjobs/task/bell"
 	"lanjobs/task/power"
 	"lanjobs/task/runner"
 	"lanjobs/transport"
@@ -43,29 +44,30 @@ type machine struct {
 	disk   *disk.Monitor
 	awake  *power.Awake
 	runner *runner.Runner
+	limits atomic.Value // a string that says how the runner enforces resource limits; unset until the runner is open
 	logs   *logs
 	files  *transfer.Service
 
-	net       *network.Network
-	core      *Core
-	built     atomic.Pointer[Core] // same as core, for connections that may arrive before it is set
-	admission *admission.Admission
-	api       *api.API
-	outage    *voters.Outage
-	copies    *copies
-	histories *histories
-	metrics   *observe.Metrics
-	history   *observe.History
+	net         *network.Network
+	core        *Core
+	built       atomic.Pointer[Core] // holds core for goroutines that may run before the core is built
+	admission   *admission.Admission
+	api         *api.API
+	outage      *voters.Outage
+	clones      *clones
+	generations *generations
+	metrics     *observe.Metrics
+	history     *observe.History
 
 	status   *status
-	life     life
+	life     lifecycle
 	cleanups []func() error
 }
 
-// later registers a clean-up function. close runs them in reverse order.
-func (m *machine) later(f func() error) { m.cleanups = append(m.cleanups, f) }
+// onClose registers a clean-up function. close runs them in reverse order.
+func (m *machine) onClose(f func() error) { m.cleanups = append(m.cleanups, f) }
 
-// close takes down what was built. The parts started by run must have ended.
+// close closes all parts of the node in reverse order. It must be called after run has returned.
 func (m *machine) close() error {
 	var errs []error
 	for _, f := range slices.Backward(m.cleanups) {
@@ -78,14 +80,14 @@ func (m *machine) close() error {
 // buildMachine builds a node on its data folder. It locks the folder first, opens the audit log before the ledger, and starts Raft before
 // the worker. again is true for a restart within the same process.
 func buildMachine(ctx context.Context, cfg local.Config, again bool) (m *machine, err error) {
-	m = &machine{cfg: cfg, status: newStatus(cfg.Log), life: newLife(cfg.Clock)}
+	m = &machine{cfg: cfg, status: newStatus(cfg.Log), life: newLifecycle(cfg.Clock)}
 	m.folder.Dir, m.folder.Needs = cfg.DataDir, local.StoreFile
 	m.disk = disk.NewMonitor(cfg.Clock, m.folder.Try)
 	m.disk.Reopen = func() { m.life.end(0, outcome{restart: true}) }
 	m.host = host.New(cfg.Clock, m.folder.Free)
 	defer func() {
 		if err != nil {
-			m.endLife()
+			m.recordStop()
 			err = errors.Join(err, m.close())
 			m = nil
 		}
@@ -93,10 +95,10 @@ func buildMachine(ctx context.Context, cfg local.Config, again bool) (m *machine
 	if err := m.openFolder(); err != nil {
 		return m, err
 	}
-	if err := m.beginLife(again); err != nil {
+	if err := m.recordStart(again); err != nil {
 		return m, err
 	}
-	// Other machines are asked before the runner opens, and may take seconds to answer. Tasks past their deadlines must not run on meanwhile.
+	// The next steps may wait seconds for other machines. Meanwhile, kill leftover tasks whose leases expire.
 	starting, started := context.WithCancel(ctx)
 	defer started()
 	if dir, err := cfg.RunnerDir(); err == nil {
@@ -141,81 +143,68 @@ func (m *machine) openNetwork() (err error) {
 	if err != nil && m.identity.Member() {
 		return err
 	}
-	m.histories = &histories{clock: m.cfg.Clock, started: m.cfg.Clock.Boot(), self: m.identity, status: m.status, heard: map[task.NodeID]uint64{},
-		leader: m.leader, goOver: func(over *errOver) {
-			m.life.end(0, outcome{restart: true, before: func() (string, error) { return "", goOver(m.cfg, over) }})
+	m.generations = &generations{clock: m.cfg.Clock, started: m.cfg.Clock.Boot(), self: m.identity, status: m.status, seen: map[task.NodeID]uint64{},
+		leader: m.leader, switchGeneration: func(over *newGenerationError) {
+			m.life.end(0, outcome{restart: true, before: func() (string, error) { return "", switchGeneration(m.cfg, over) }})
 		}}
 	m.net, err = network.Open(network.Config{Self: m.identity, Listen: listen, DataDir: m.cfg.DataDir, Version: m.cfg.Version, Seeds: m.settings.Seeds, Store: m.store,
-		Clock: m.cfg.Clock, Log: m.cfg.Log, About: m.info, Out: m.status.isOut, Refused: m.refused, OtherGeneration: m.histories.hear, Leader: m.leader,
+		Clock: m.cfg.Clock, Log: m.cfg.Log, About: m.info, Out: m.status.excluded, Refused: m.refused, OtherGeneration: m.generations.record, Leader: m.leader,
 		Calls: transport.HandlerFunc(func(ctx context.Context, from task.NodeID, method transport.Method, body []byte) (any, error) {
 			return m.core.ServeCall(ctx, from, method, body)
 		}),
 		Removed: func(id task.NodeID) bool { core := m.built.Load(); return core != nil && core.Gone(id) },
-		Changed: func() { m.core.Voters.LookSoon() }, // gossip runs after everything is built
+		Changed: func() { m.core.Voters.LookSoon() }, // gossip starts only after the core is built
 	})
 	if err != nil {
 		return err
 	}
-	m.later(m.net.Close)
-	m.histories.net = m.net
-	m.copies = &copies{self: m.identity, dataDir: m.cfg.DataDir, net: m.net, status: m.status, clock: m.cfg.Clock}
+	m.onClose(m.net.Close)
+	m.generations.net = m.net
+	m.clones = &clones{self: m.identity, dataDir: m.cfg.DataDir, net: m.net, status: m.status, clock: m.cfg.Clock}
 	return nil
 }
 
-// leader returns the leader of this machine's own history, "" if it knows none.
+// leader returns the leader of this node's cluster generation, or "" if none is known.
 func (m *machine) leader() task.NodeID {
-	if id := m.core.Raft.LeaderID(); id != "" {
-		return id
-	}
-	return m.core.control.Learned()
+	return cmp.Or(m.core.Raft.LeaderID(), m.core.control.Learned())
 }
 
-// askOthers checks for clones of this node and for a newer generation before Raft starts. The checks run in parallel, because sleeping
-// machines make each time out. A clone does not switch generations.
+// askOthers checks for clones of this node and for a newer generation before Raft starts. Both checks wait for sleeping machines to time
+// out, so they run in parallel. If both fail, the clone error is returned.
 func (m *machine) askOthers(ctx context.Context) error {
 	over := make(chan error, 1)
-	go func() { over <- m.histories.ask(ctx) }()
-	err, later := m.copies.refuse(ctx), <-over
-	if err != nil {
-		return err
-	}
-	return later
+	go func() { over <- m.generations.ask(ctx) }()
+	cloned := m.clones.refuse(ctx)
+	return cmp.Or(cloned, <-over)
 }
 
 // openSocket opens the unix socket for commands on this machine.
 func (m *machine) openSocket(ctx context.Context) error {
-	socket, err := local.Listen(ctx, m.cfg.DataDir, asOwner(m.api), m.cfg.Clock)
+	socket, err := local.Listen(ctx, m.cfg.DataDir, m.actingAs(local.Owner()), m.cfg.Clock)
 	if err != nil {
 		return err
 	}
 	m.life.serve = socket.Serve
-	m.later(socket.Close)
+	m.onClose(socket.Close)
 	n := local.Node{Name: m.identity.Name, Cluster: m.identity.Cluster.Name, DataDir: m.cfg.DataDir}
 	if addr, err := m.cfg.ListenAddr(m.settings); err == nil && m.net.Joined() {
 		n.Address = addr.String()
 	}
 	leave, err := local.Announce(n)
 	if err != nil {
-		m.cfg.Log.Debug("other users of this machine do not see this node", "error", err)
+		m.cfg.Log.Debug("cannot make this node visible to other users of this machine", "error", err)
 		return nil
 	}
-	m.later(leave)
+	m.onClose(leave)
 	return nil
 }
 
-// asOwner marks all requests to a handler as coming from this machine's owner, who is an admin.
-func asOwner(h http.Handler) http.Handler {
-	who := local.Owner()
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		h.ServeHTTP(w, r.WithContext(api.WithBy(r.Context(), who)))
-	})
-}
-
-// info is what this node tells the cluster about itself when it registers.
+// info returns the description that this node sends to the leader when it registers.
 func (m *machine) info() task.NodeInfo {
 	i := m.host.Info()
 	i.ID, i.Name, i.Version, i.Level, i.Slots, i.Voter = m.identity.NodeID, m.identity.Name, m.cfg.Version, fsm.Level, m.cfg.Slots, !m.settings.Worker
 	i.Labels = slices.Clone(m.cfg.Labels)
+	i.Limits, _ = m.limits.Load().(string)
 	m.settings.Rules.Describe(&i)
 	slices.SortFunc(i.Labels, func(a, b task.KV) int { return strings.Compare(a.Name, b.Name) })
 	return i
@@ -228,7 +217,7 @@ func (m *machine) load() task.Load {
 	return l
 }
 
-// measure returns what the metrics show of this machine.
+// measure returns the current values of this machine's metrics.
 func (m *machine) measure() observe.Machine {
 	_, applied, _ := m.core.Raft.Progress()
 	common := commonClock{m.cfg.Clock, m.core.clocks}.Wall()
@@ -240,14 +229,13 @@ func (m *machine) events(audit *observe.Audit) func([]task.Event) {
 	return func(es []task.Event) {
 		defer audit.Append(es) // last, because the audit log then releases the events for reuse
 		for i := range es {
-			e := &es[i]
-			if m.net.Joined() && e.Kind == task.EventClientRemove { // the removal is already applied, so it cannot reconnect
+			switch e := &es[i]; {
+			case !m.net.Joined():
+			case e.Kind == task.EventClientRemove: // the removal is already applied, so the client cannot reconnect
 				m.net.Trust.CloseClients(m.noClient)
-			}
-			switch {
-			case !m.net.Joined() || e.Kind != task.EventNodeRemove: // a machine that leaves by itself still waits for its answer
+			case e.Kind != task.EventNodeRemove: // a machine that leaves by itself stays connected, because it waits for a response
 			case e.Node == m.identity.NodeID:
-				m.status.putOut(m.removedProblem(""))
+				m.status.exclude(m.removedProblem(""))
 			default:
 				m.net.Trust.CloseNode(e.Node)
 			}
@@ -255,67 +243,64 @@ func (m *machine) events(audit *observe.Audit) func([]task.Event) {
 	}
 }
 
-// noClient reports whether this member's ledger has no client with an id.
+// noClient reports whether a client id is missing from this member's ledger.
 func (m *machine) noClient(id string) (gone bool) {
-	if core := m.built.Load(); core != nil { // nil while the log is replayed at start
+	if core := m.built.Load(); core != nil { // the core is nil while Raft replays its log at start
 		core.Ledger.Read(func(s *fsm.State) { gone = s.Clients.Get(id) == nil })
 	}
 	return gone
 }
 
-// refused is called for connections that either side refused. If an authenticated member says that this machine was removed, that is
-// trusted, because it comes from a committed entry.
+// refused is called when either side refuses a connection. If a member says that this node was removed, this node stops. The member is
+// authenticated and has the removal from a committed entry, so it can be trusted.
 func (m *machine) refused(r *transport.Refusal) {
 	if self := m.identity.NodeID; r.To == self && r.By != self && errors.Is(r.Reason, transport.ErrRemoved) {
-		m.status.putOut(m.removedProblem(r.By))
+		m.status.exclude(m.removedProblem(r.By))
 	}
 }
 
-// removedProblem says what happened and what to type; by is the member that told, "" = this machine's own log.
+// removedProblem returns the error that tells the user that this machine was removed. by is the member that reported the removal, or "" if
+// this machine read it in its own log.
 func (m *machine) removedProblem(by task.NodeID) *task.Problem {
 	says := ""
 	if by != "" {
 		says = ", says " + m.net.Name(by)
 	}
 	return task.NewProblem(task.ErrNotAllowed,
-		fmt.Sprintf("This machine was removed from %q%s. What ran here is stopped, and nothing of it counts any more.", m.identity.Cluster.Name, says),
+		fmt.Sprintf("This machine was removed from %q%s. Its tasks were stopped, and their results are ignored.", m.identity.Cluster.Name, says),
 		"To come back as a new member: lanjobs join MACHINE --replace")
 }
 
 // watchEvery is the interval of the checks that produce this machine's status notices.
 const watchEvery = 2 * time.Second
 
-// watch looks for copies of this node, later histories of its cluster, a wrong clock and a firewall, until ctx ends.
+// watch regularly checks for clones of this node, a newer cluster generation, a wrong clock and blocked UDP, until ctx ends.
 func (m *machine) watch(ctx context.Context) error {
 	clock := clockWatch{clock: m.cfg.Clock, status: m.status, clocks: m.core.clocks, name: m.net.Name}
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-m.cfg.Clock.After(watchEvery):
-		}
-		m.copies.look(ctx)
-		m.histories.follow(ctx)
-		clock.look()
+	for bell.Sleep(ctx, m.cfg.Clock, watchEvery) {
+		m.clones.check(ctx)
+		m.generations.follow(ctx)
+		clock.check()
 		text := ""
 		if m.net.Gossip.UDPBlocked() {
-			text = fmt.Sprintf("Other machines answer over TCP but not over UDP: a firewall is in the way. All works, but changes are noticed later; let UDP %d through.", m.net.Port())
+			text = fmt.Sprintf("Other machines answer over TCP but not over UDP, probably because of a firewall. The cluster works, but notices changes later. Open UDP port %d.", m.net.Port())
 		}
 		m.status.note(aboutUDP, text)
 	}
+	return nil
 }
 
-// notices are what lanjobs status says about this machine itself.
+// notices returns the warnings that `lanjobs status` shows about this machine.
 func (m *machine) notices() []string {
 	out := m.status.sentences()
 	if text := m.folder.Describe(m.disk.Trouble()); text != "" {
 		out = append(out, text)
 	}
-	if text := clockNote(m.cfg.Clock.Wall(), nil); !m.net.Joined() && text != "" { // there is nobody to compare with
+	if text := clockNote(m.cfg.Clock.Wall(), nil); !m.net.Joined() && text != "" { // a standalone node has no other clocks to compare with
 		out = append(out, text)
 	}
 	if err := m.core.Ledger.Broken(); err != nil {
-		out = append(out, fmt.Sprintf("This machine does not understand what the others agreed on and takes no part (%v). Run the version of lanjobs that they run.", err))
+		out = append(out, fmt.Sprintf("This machine cannot read the cluster's log and has stopped taking part (%v). Install the version of lanjobs that the other machines run.", err))
 	}
 	return out
 }

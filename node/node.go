@@ -5,59 +5,54 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"sync"
+	"sync/atomic"
 
 	"lanjobs/fsm"
 	"lanjobs/node/joining"
 	"lanjobs/node/local"
 	"lanjobs/node/raftstore"
-	"lanjobs/task"
 )
 
 // Level is the highest version of the ledger's entries that this binary can apply.
 const Level = fsm.Level
 
-// errRestart means that the node must be built anew on the same data folder: it has become a member of a cluster, or belongs to another history.
+// errRestart means that the node must restart within the process, for example after it has founded or recovered a cluster.
 var errRestart = errors.New("restart")
 
-// Node is a running node. It may restart within the process; running tasks do not notice, since the guard has them.
+// Node is a running node. It may restart within the process. That does not affect running tasks, because the guard process owns them.
 type Node struct {
-	cfg local.Config
-
-	mu   sync.Mutex
-	live *machine
-	run  sync.WaitGroup
-	stop context.CancelCauseFunc // cancels Run; nil before Run is called
+	cfg  local.Config
+	live atomic.Pointer[machine]
+	stop atomic.Pointer[context.CancelCauseFunc] // cancels Run; nil before Run is called
+	done chan struct{}                           // closed when Run returns
 }
 
-// errKill ends a node at once: its tasks are killed.
-var errKill = errors.New("told to stop at once")
+// errKill is the cancellation cause that makes a node stop at once and kill its tasks.
+var errKill = errors.New("the node was told to stop immediately")
 
-// Open builds a node. Its socket exists when Open returns, unless the node is embedded, and answers once Run is called. An error is a
-// *task.Problem that says what to do.
+// Open builds a node and creates its unix socket, unless the node is embedded. Requests wait until Run is called. Errors are of type
+// *task.Problem and include advice.
 func Open(ctx context.Context, cfg local.Config) (*Node, error) {
 	if err := cfg.Validate(); err != nil {
-		return nil, task.NewProblem(task.ErrInvalid, err.Error(), "")
+		return nil, err
 	}
 	m, err := openMachine(ctx, cfg, false)
 	if err != nil {
 		return nil, local.StartProblem(cfg.DataDir, err)
 	}
-	return &Node{cfg: cfg, live: m}, nil
+	n := &Node{cfg: cfg, done: make(chan struct{})}
+	n.live.Store(m)
+	return n, nil
 }
 
-// Run keeps the node going until ctx ends, Stop is called or a part of it fails. When told to end it hands leadership over and gives its work
-// back.
+// Run runs the node until ctx ends, Stop is called or a part fails. On a graceful stop it hands over leadership and running tasks.
 func (n *Node) Run(ctx context.Context) error {
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	n.mu.Lock()
-	n.stop = stop
-	n.run.Add(1)
-	n.mu.Unlock()
-	defer n.run.Done()
+	n.stop.Store(&stop)
+	defer close(n.done)
 	for {
-		m := n.current()
+		m := n.live.Load()
 		err := m.run(ctx)
 		err = errors.Join(err, m.close())
 		how := m.life.outcome()
@@ -76,12 +71,8 @@ func (n *Node) Run(ctx context.Context) error {
 		if m, err = openMachine(ctx, n.cfg, true); err != nil {
 			return err
 		}
-		if notice != "" {
-			m.status.note(aboutHistory, notice)
-		}
-		n.mu.Lock()
-		n.live = m
-		n.mu.Unlock()
+		m.status.note(aboutGeneration, notice)
+		n.live.Store(m)
 	}
 }
 
@@ -89,8 +80,8 @@ func (n *Node) Run(ctx context.Context) error {
 // switches to that.
 func openMachine(ctx context.Context, cfg local.Config, again bool) (*machine, error) {
 	m, err := buildMachine(ctx, cfg, again)
-	if over, is := errors.AsType[*errOver](err); is {
-		if err := goOver(cfg, over); err != nil {
+	if over, is := errors.AsType[*newGenerationError](err); is {
+		if err := switchGeneration(cfg, over); err != nil {
 			return nil, err
 		}
 		m, err = buildMachine(ctx, cfg, again)
@@ -99,58 +90,49 @@ func openMachine(ctx context.Context, cfg local.Config, again bool) (*machine, e
 	if !is {
 		return m, err
 	}
-	aside, err := joining.Again(ctx, cfg, lost)
+	aside, err := joining.Rejoin(ctx, cfg, lost)
 	if err != nil {
 		return nil, err
 	}
 	m, err = buildMachine(ctx, cfg, again)
 	if err == nil {
-		m.status.note(aboutStore, fmt.Sprintf("This machine's log of the cluster was lost (%s) and comes from the others anew; what was left of it is in %s.", lost.Reason, aside))
+		m.status.note(aboutStore, fmt.Sprintf("This machine's log of the cluster was lost (%s). The other members send a new copy. The old files are in %s.", lost.Reason, aside))
 	}
 	return m, err
 }
 
-func (n *Node) current() *machine {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return n.live
-}
-
-// API answers the requests of this machine's owner, for a process that embeds the node.
+// API returns the node's HTTP API with the owner's rights, for a process that embeds the node.
 func (n *Node) API() http.Handler {
-	return asOwner(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		m := n.current()
+	owner := local.Owner()
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		m := n.live.Load()
 		select {
 		case <-m.life.ready:
 		case <-r.Context().Done():
 		}
-		m.api.ServeHTTP(w, r)
-	}))
+		m.actingAs(owner).ServeHTTP(w, r)
+	})
 }
 
-// Stop ends Run in order and waits for it. If ctx ends before that, it kills the running tasks.
+// Stop shuts the node down gracefully and waits for Run to return. If ctx ends first, it kills the running tasks.
 func (n *Node) Stop(ctx context.Context) error {
-	n.mu.Lock()
-	stop := n.stop
-	n.mu.Unlock()
+	stop := n.stop.Load()
 	if stop == nil {
-		n.current().endLife()
-		return n.current().close()
+		n.live.Load().recordStop()
+		return n.live.Load().close()
 	}
 	if ctx.Err() != nil {
-		n.current().runner.KillAll()
-		stop(errKill)
+		n.live.Load().runner.KillAll()
+		(*stop)(errKill)
 	} else {
-		stop(context.Canceled)
+		(*stop)(context.Canceled)
 	}
-	done := make(chan struct{})
-	go func() { n.run.Wait(); close(done) }()
 	select {
-	case <-done:
+	case <-n.done:
 		return nil
 	case <-ctx.Done():
-		n.current().runner.KillAll()
-		<-done
+		n.live.Load().runner.KillAll()
+		<-n.done
 		return context.Cause(ctx)
 	}
 }

@@ -1,16 +1,12 @@
 package node
 
 import (
-	"lanjobs/node/worker"
 	"lanjobs/task"
 	"lanjobs/task/runner"
 )
 
-// noopRunner ends every attempt at once with exit 0 and starts no process: it measures all of lanjobs but the commands. Only a
-// benchmark asks for it (Config.NoopRunner).
+// noopRunner lets every attempt succeed at once without starting a process. Benchmarks use it to measure the overhead of lanjobs.
 type noopRunner struct{ exits chan runner.Exit }
-
-var _ worker.Runner = (*noopRunner)(nil)
 
 func newNoopRunner() *noopRunner { return &noopRunner{exits: make(chan runner.Exit, task.MaxSlots)} }
 
@@ -20,26 +16,15 @@ func (r *noopRunner) Start(a *task.Assignment, _ *task.Spec, _ task.Deadlines) e
 	return nil
 }
 
-// Extend implements worker.Runner. It does nothing, because this runner starts no processes.
-func (r *noopRunner) Extend(task.ExecutionID, task.Deadlines) {}
-
-// Shorten implements worker.Runner. It does nothing, because this runner starts no processes.
-func (r *noopRunner) Shorten(task.ExecutionID, task.Deadlines) {}
-
-// HandlesSIGTERM implements worker.Runner. No process ever runs here.
-func (r *noopRunner) HandlesSIGTERM(task.ExecutionID) bool { return false }
-
-// Stop implements worker.Runner. It does nothing, because this runner starts no processes.
-func (r *noopRunner) Stop(task.ExecutionID, task.StopReason, task.Millis) {}
-
 // Exits returns the channel that delivers the exit of each attempt.
 func (r *noopRunner) Exits() <-chan runner.Exit { return r.exits }
 
-// Held returns nothing, because every attempt ends at once.
-func (r *noopRunner) Held() []runner.Held { return nil }
+// The other methods of worker.Runner have nothing to do, because this runner starts no processes.
 
-// Resume implements worker.Runner. It does nothing, because no tasks survive a restart.
-func (r *noopRunner) Resume() {}
-
-// Forget implements worker.Runner. It does nothing, because this runner keeps no records.
-func (r *noopRunner) Forget(task.ExecutionID) {}
+func (*noopRunner) Extend(task.ExecutionID, task.Deadlines)             {}
+func (*noopRunner) Shorten(task.ExecutionID, task.Deadlines)            {}
+func (*noopRunner) HandlesSIGTERM(task.ExecutionID) bool                { return false }
+func (*noopRunner) Stop(task.ExecutionID, task.StopReason, task.Millis) {}
+func (*noopRunner) Held() []runner.Held                                 { return nil }
+func (*noopRunner) Resume()                                             {}
+func (*noopRunner) Forget(task.ExecutionID)                             {}

@@ -16,6 +16,7 @@ import (
 	"lanjobs/node/consensus"
 	"lanjobs/node/disk"
 	"lanjobs/node/local"
+	"lanjobs/node/notify"
 	"lanjobs/node/observe"
 	"lanjobs/node/raftstore"
 	"lanjobs/node/voters"
@@ -39,14 +40,14 @@ func (m *machine) openFolder() error {
 		return local.NewerProblem(m.cfg.Version, dir, newer.By, newer.Error())
 	}
 	if errors.Is(err, local.ErrDamaged) {
-		m.status.note(aboutStore, fmt.Sprintf("This machine's own store was damaged and is begun anew; what was left is in %s.", filepath.Join(dir, local.StoreFile+".damaged")))
+		m.status.note(aboutStore, fmt.Sprintf("This machine's local database was damaged and has been replaced. The old file is %s.", filepath.Join(dir, local.StoreFile+".damaged")))
 		store, err = local.Replace(dir, eraSeconds(m.cfg.Clock))
 	}
 	if err != nil {
 		return err
 	}
 	m.store = store
-	m.later(store.Close)
+	m.onClose(store.Close)
 	m.identity, err = identity.Load(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		if m.identity, err = identity.New(m.cfg.Name); err == nil {
@@ -57,9 +58,9 @@ func (m *machine) openFolder() error {
 		return local.NewerProblem(m.cfg.Version, dir, store.WrittenBy(), newer.Error())
 	}
 	if err != nil {
-		return identityProblem(dir, err)
+		return local.Explain(dir, err, task.NewProblem(task.ErrConflict, fmt.Sprintf("cannot read this node's identity: %v, in %s.", err, dir), local.UseNewFolder))
 	}
-	if err := raftstore.CheckForms(m.storeConfig()); errors.Is(err, fsm.ErrUnknownCommand) { // damage is judged where the stores are opened
+	if err := raftstore.CheckFormat(m.storeConfig()); errors.Is(err, fsm.ErrUnknownCommand) { // raftstore.Open reports all other errors
 		return local.NewerProblem(m.cfg.Version, dir, store.WrittenBy(), fmt.Sprintf("the log of the cluster has entries that %s does not know (%v)", m.cfg.Version, err))
 	}
 	if !m.identity.InPlace(dir) { // the data folder was moved
@@ -67,7 +68,7 @@ func (m *machine) openFolder() error {
 			return err
 		}
 	}
-	if err := store.Sign(m.cfg.Version); err != nil {
+	if err := store.RecordVersion(m.cfg.Version); err != nil {
 		return err
 	}
 	m.settings, err = store.Start(m.cfg)
@@ -75,18 +76,7 @@ func (m *machine) openFolder() error {
 	return err
 }
 
-// identityProblem says what to do if the identity of a node cannot be read.
-func identityProblem(dir string, err error) error {
-	if _, is := errors.AsType[*task.Problem](err); is {
-		return err
-	}
-	if p, is := errors.AsType[*task.Problem](local.Problem(dir, err)); is {
-		return p
-	}
-	return task.NewProblem(task.ErrConflict, fmt.Sprintf("this machine no longer knows which node it is: %v, in %s.", err, dir), local.UseNewFolder)
-}
-
-// openAudit opens the audit log and starts its writer: Raft replays into it before anything else runs.
+// openAudit opens the audit log and starts its writer. It must be called before Raft starts, because replayed entries produce events.
 func (m *machine) openAudit(ctx context.Context) (*observe.Audit, error) {
 	c := observe.DefaultConfig(m.cfg.AuditDir(), m.cfg.Clock, m.cfg.Log)
 	c.Counted = func(e *task.Event) {
@@ -101,7 +91,7 @@ func (m *machine) openAudit(ctx context.Context) (*observe.Audit, error) {
 	ctx, stop := context.WithCancel(context.WithoutCancel(ctx))
 	done := make(chan error, 1)
 	go func() { done <- a.Run(ctx) }()
-	m.later(func() error {
+	m.onClose(func() error {
 		stop()
 		return <-done
 	})
@@ -128,7 +118,7 @@ func (m *machine) founding() (*fsm.InitCluster, error) {
 	return &fsm.InitCluster{ID: c.ID, Name: c.Name, CACert: []byte(c.CACert), CAKey: key, GossipKey: c.GossipKey, SearchKey: c.SearchKey, By: local.Owner()}, nil
 }
 
-// founded deletes the authority's key from the data folder once the ledger has it: with the key, this folder could found the cluster again.
+// founded deletes the CA key from the data folder once the ledger has it. Otherwise this folder could found the cluster a second time.
 func (m *machine) founded() {
 	if m.settings.Begin.Admit {
 		s := m.settings
@@ -138,7 +128,7 @@ func (m *machine) founded() {
 		}
 	}
 	if err := identity.ForgetCA(m.cfg.DataDir); err != nil {
-		m.cfg.Log.Error("the authority's key could not be deleted from the data folder", "error", err)
+		m.cfg.Log.Error("cannot delete the cluster's CA key from the data folder", "error", err)
 	}
 }
 
@@ -155,27 +145,21 @@ func (m *machine) openCore(ctx context.Context, incarnation uint64, audit *obser
 	m.logs = &logs{self: m.identity.NodeID, dir: files.LogDir(dir), copies: filepath.Join(dir, "copies"), clock: m.cfg.Clock, log: m.cfg.Log}
 	m.core, err = NewCore(Parts{
 		Self: m.identity.NodeID, Info: m.info, Incarnation: incarnation, Clock: m.cfg.Clock, Log: m.cfg.Log, Caller: m.net.Caller, Members: m.net.Members, Answering: m.net.Answering,
-		NewJobID: newJobID, Era: era, Out: m.status.outError, Local: &localCalls{m}, Disk: m.disk, Metrics: m.metrics, OpenRaft: m.openRaft, Diverged: m.diverged,
-		Stuck: func(err error) {
-			m.cfg.Log.Error("this node leads and can commit nothing; if this stays, start it again", "error", err)
-		},
+		NewJobID: newJobID, Era: era, Out: m.status.exclusion, Local: backend{m}, Disk: m.disk, Metrics: m.metrics, OpenRaft: m.openRaft, Diverged: m.diverged,
 		Events:   EventSink{Append: m.events(audit), Sync: audit.Sync, Restored: audit.Jumped},
 		Founding: Founding{Init: founding, Done: m.founded, Replaces: m.settings.Begin.Replaces},
-		History:  History{Generation: m.identity.Cluster.Generation, Other: m.histories.hear, Begin: m.newGeneration()},
-		Work: Work{Runner: func(w *worker.Worker) (worker.Runner, error) { return m.openRunner(ctx, w) },
+		History:  History{Generation: m.identity.Cluster.Generation, Other: m.generations.record, Begin: m.newGeneration()},
+		Work: Work{Runner: func(w *worker.Worker) (worker.Runner, error) { return m.openRunner(ctx, dir, w) },
 			Outbox: m.store.Outbox(), Crashes: m.store, Load: m.load, Awake: m.awake, LogDir: m.logs.dir},
-		Notifier: m.notifier(),
+		Notifier: notify.New(notify.Config{API: transport.HandlerConn{Handler: m.actingAs("alerts")}, Clock: m.cfg.Clock, Zone: time.Local}),
 	})
 	if err != nil {
 		return err
 	}
-	m.later(m.core.Close)
+	m.onClose(m.core.Close)
 	m.built.Store(m.core)
 	m.outage = &voters.Outage{Clock: m.cfg.Clock, Log: m.cfg.Log, Name: m.net.Name, Others: m.core.Raft.OtherVoters,
-		Leaderless: m.core.leaderless,
-		Ask: func(ctx context.Context, id task.NodeID) error {
-			return m.net.Caller.Call(ctx, id, transport.MethodPing, &transport.PingRequest{}, &transport.PingReply{})
-		}}
+		Leaderless: m.core.leaderless, Caller: m.net.Caller}
 	return nil
 }
 
@@ -183,12 +167,12 @@ func (m *machine) openCore(ctx context.Context, incarnation uint64, audit *obser
 func (m *machine) diverged(index uint64, differs bool) {
 	text := ""
 	if differs {
-		text = fmt.Sprintf("This machine's state differs from the leader's at entry %d: a disk is damaged, or lanjobs has a fault. Back up on the leader (lanjobs backup save), then have this machine fetch everything anew: lanjobs join MACHINE --replace. Please report it.", index)
+		text = fmt.Sprintf("This machine's state differs from the leader's at entry %d: a disk is damaged, or lanjobs has a fault. Back up on the leader (lanjobs backup save), then replace this machine's copy: lanjobs join MACHINE --replace. Please report it.", index)
 	}
 	m.status.note(aboutState, text)
 }
 
-// newGeneration is the first command of the first leader after a recovery or a restore; nil if there was none.
+// newGeneration returns the command that the first leader commits after a recovery or restore. It returns nil in the first generation.
 func (m *machine) newGeneration() *fsm.NewGeneration {
 	n := identity.GenerationNumber(m.identity.Cluster.Generation)
 	if n <= 1 {
@@ -198,27 +182,26 @@ func (m *machine) newGeneration() *fsm.NewGeneration {
 	return &fsm.NewGeneration{By: b.By, Reason: cmp.Or(b.Reason, "recovered"), AtLeast: n}
 }
 
-// openRaft starts Raft on the ledger. Only a founder, or a node without a cluster, begins a log of its own; another member without a log waits
-// until a leader sends one.
+// openRaft starts Raft. Only a founder or a standalone node creates a new log. Other members wait for the leader to send it.
 func (m *machine) openRaft(f raft.FSM) (*raft.Raft, func() error, error) {
 	stores, err := raftstore.Open(m.storeConfig())
 	if err != nil {
 		return nil, nil, err
 	}
-	took, err := disk.MeasureSync(m.cfg.DataDir, m.cfg.Clock, 20) // the slowest of them is about the 95th percentile
+	took, err := disk.MeasureSync(m.cfg.DataDir, m.cfg.Clock, 20) // the slowest of 20 writes is about the 95th percentile
 	if err != nil {
 		return nil, nil, errors.Join(err, stores.Close())
 	}
 	cfg := consensus.RaftConfig(m.identity.NodeID, m.cfg.Tempo, took[len(took)-1], m.cfg.Log)
 	m.disk.Tempo = consensus.Tempo(cfg)
-	if !m.net.Joined() { // always the only voter, so elections can be fast
+	if !m.net.Joined() { // a standalone node is the only voter, so elections can be fast
 		cfg.HeartbeatTimeout, cfg.ElectionTimeout, cfg.LeaderLeaseTimeout = aloneTimeout, aloneTimeout, aloneTimeout
 	}
 	ending := make(chan struct{}) // closed to abort writes that wait for the disk
 	stores.Store = raftstore.Watch(stores.Store, timedDisk{m.disk, m.metrics}, m.cfg.Clock, ending)
 	trans := raftnet.NewTransport(m.net.Layer)
 	trans.Mute(m.disk.Late)
-	_, founds := identity.LoadCA(m.cfg.DataDir) // nil: this node was told to found its cluster, and has not done so yet
+	_, founds := identity.LoadCA(m.cfg.DataDir) // the CA key exists only between `lanjobs init` and the first commit
 	if !stores.HasLog() && (!m.identity.Member() || founds == nil) {
 		if err := consensus.Found(cfg, stores, trans); err != nil {
 			return nil, nil, errors.Join(err, trans.Close(), stores.Close())
@@ -250,19 +233,15 @@ func (d timedDisk) Record(write func() error) error {
 	return err
 }
 
-// storeConfig says where this node's Raft store is, and of which generation it must be.
+// storeConfig returns the location and expected generation of this node's Raft store.
 func (m *machine) storeConfig() raftstore.Config {
 	return raftstore.Config{DataDir: m.cfg.DataDir, Self: m.identity.NodeID, Generation: m.identity.Cluster.Generation, Log: m.cfg.Log}
 }
 
 // openRunner opens the runner, which takes over running tasks from the guard.
-func (m *machine) openRunner(ctx context.Context, w *worker.Worker) (worker.Runner, error) {
-	dir, err := m.cfg.RunnerDir()
-	if err != nil {
-		return nil, err
-	}
+func (m *machine) openRunner(ctx context.Context, dir string, w *worker.Worker) (worker.Runner, error) {
 	nodeDir := m.cfg.DataDir
-	if m.cfg.Embedded { // it has no socket that a task could ask
+	if m.cfg.Embedded { // an embedded node has no socket for tasks to connect to
 		nodeDir = ""
 	}
 	r, err := runner.Open(context.WithoutCancel(ctx), runner.Config{Dir: dir, Exe: m.cfg.Exe, NodeDir: nodeDir, NodeName: m.identity.Name,
@@ -271,26 +250,26 @@ func (m *machine) openRunner(ctx context.Context, w *worker.Worker) (worker.Runn
 		return nil, err
 	}
 	m.runner, m.logs.runner = r, r
-	m.host.SetLimits(r.Limits())
-	m.later(r.Close)
+	m.limits.Store(r.Limits())
+	m.onClose(r.Close)
 	if m.cfg.NoopRunner {
 		return newNoopRunner(), nil
 	}
 	return r, nil
 }
 
-// aloneTimeout is the time-out of elections on a node without a cluster.
+// aloneTimeout is Raft's election timeout on a node without a cluster.
 const aloneTimeout = 30 * time.Millisecond
 
-// jobIDChars are Crockford's base 32 in lower case: no i, l, o or u to misread.
+// jobIDChars is Crockford's base 32 alphabet in lower case. It omits i, l, o and u, which are easy to misread.
 const jobIDChars = "0123456789abcdefghjkmnpqrstvwxyz"
 
 // newJobID returns a random job id: "j" and six characters.
 func newJobID() task.JobID {
 	id := make([]byte, 7)
-	_, _ = rand.Read(id) // never fails
+	_, _ = rand.Read(id) // rand.Read never fails
 	for i, b := range id {
-		id[i] = jobIDChars[int(b)%len(jobIDChars)] // 32 of them: each as likely as the others
+		id[i] = jobIDChars[int(b)%len(jobIDChars)] // 32 divides 256, so all characters are equally likely
 	}
 	id[0] = 'j'
 	return task.JobID(id)

@@ -18,8 +18,8 @@ import (
 	"lanjobs/task"
 )
 
-// TestALaterFormIsRefusedBeforeAnythingChanges: node.db, identity.json, the log and its snapshot.
-func TestALaterFormIsRefusedBeforeAnythingChanges(t *testing.T) {
+// A node refuses to start, and changes nothing, if a newer version wrote node.db, identity.json, the log or a snapshot.
+func TestNewerFormatIsRefusedWithoutChanges(t *testing.T) {
 	listen := loopbackPort(t)
 	used := usedFolder(t, listen)
 	for name, later := range map[string]func(t *testing.T, dir string){
@@ -72,7 +72,7 @@ func TestALaterFormIsRefusedBeforeAnythingChanges(t *testing.T) {
 			dir := copyFolder(t, used)
 			later(t, dir)
 			before := contents(t, dir)
-			cfg := lonely(t, dir, listen)
+			cfg := founderConfig(t, dir, listen)
 			_, err := Open(t.Context(), cfg)
 			p, ok := errors.AsType[*task.Problem](err)
 			if !ok || !errors.Is(err, task.ErrConflict) || !strings.Contains(p.Detail, "this is lanjobs 0.1.0") || !strings.Contains(p.Detail, "Nothing was changed") || !strings.Contains(p.Hint, "lanjobs help upgrade") {
@@ -83,7 +83,7 @@ func TestALaterFormIsRefusedBeforeAnythingChanges(t *testing.T) {
 			}
 			after := contents(t, dir)
 			for f, b := range before {
-				if after[f] != b && f != "node.db" { // bbolt may lay pages anew without a change of what is in them
+				if after[f] != b && f != "node.db" { // bbolt may rewrite pages without changing their content
 					t.Errorf("%s was changed", f)
 				}
 			}
@@ -94,7 +94,7 @@ func TestALaterFormIsRefusedBeforeAnythingChanges(t *testing.T) {
 	}
 }
 
-// contents are the files of a folder.
+// contents returns the content of every file in a folder.
 func contents(t *testing.T, dir string) map[string]string {
 	t.Helper()
 	out := map[string]string{}
@@ -113,14 +113,14 @@ func contents(t *testing.T, dir string) map[string]string {
 	return out
 }
 
-// laterEntry is one in a form of a later version.
+// laterEntry returns a log entry in the format of a newer version.
 func laterEntry(index uint64) *raft.Log {
 	data := (&fsm.Batch{}).Encode()
 	data[0]++
 	return &raft.Log{Index: index, Term: 2, Type: raft.LogCommand, Data: data}
 }
 
-// TestStartFlagsAreKept: a node that was stopped can be started again as it was.
+// A stopped node can be restarted with the flags of its last start.
 func TestStartFlagsAreKept(t *testing.T) {
 	cfg := local.DefaultConfig()
 	cfg.DataDir, cfg.Slots = t.TempDir(), 77
@@ -142,7 +142,7 @@ func TestStartFlagsAreKept(t *testing.T) {
 // The Raft of a plain worker never knows a leader. That is no outage.
 func TestAWorkerReportsNoOutage(t *testing.T) {
 	_, addr, token := portOfCluster(t)
-	cfg := lonely(t, t.TempDir(), loopbackPort(t))
+	cfg := founderConfig(t, t.TempDir(), loopbackPort(t))
 	cfg.Name = "worker"
 	if _, err := joining.WithToken(t.Context(), cfg, addr, token("").String(), true); err != nil {
 		t.Fatal(err)

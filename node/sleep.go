@@ -2,27 +2,24 @@ package node
 
 import (
 	"context"
-	"sync"
+	"sync/atomic"
 	"time"
 
-	"lanjobs/task/power"
+	"lanjobs/task/bell"
 )
 
-// calledOff is how long the node waits for an announced sleep. If the machine is still awake then, the node resumes work.
-const calledOff = time.Minute
+// sleepTimeout is how long the node waits for an announced sleep. If the machine is still awake then, the node resumes work.
+const sleepTimeout = time.Minute
 
-// sleepWatch prepares the node when the system announces that the machine goes to sleep. Without such notice the node notices a sleep by the
-// clocks, after it.
+// sleepWatch prepares the node when the system announces a sleep. Without an announcement, the node detects the sleep after waking by
+// comparing its clocks.
 type sleepWatch struct {
 	m   *machine
 	ctx context.Context
 
-	mu   sync.Mutex    // guards all below
-	woke chan struct{} // closed by Woke; nil while no sleep is being prepared
-	said bool
+	woke   bell.Bell   // rung to cancel the wait for an announced sleep
+	warned atomic.Bool // the log already says that this system gives no warning before a sleep
 }
-
-var _ power.Sleeper = (*sleepWatch)(nil)
 
 // watchSleep waits for the system's sleep warnings until ctx ends.
 func (m *machine) watchSleep(ctx context.Context) error {
@@ -36,13 +33,11 @@ func (s *sleepWatch) Sleeps(budget time.Duration) {
 	before := m.cfg.Clock.Awake()
 	m.core.Sleep(s.ctx, budget)
 	m.cfg.Log.Info("ready to sleep", "after", (m.cfg.Clock.Awake() - before).Round(time.Millisecond).String())
-	woke := make(chan struct{})
-	s.awaits(woke)
-	go func() { // its timer stands still while the machine sleeps
-		timer := m.cfg.Clock.NewTimer(calledOff)
-		defer timer.Stop()
+	s.woke.Ring()
+	woke := s.woke.Changed()
+	go func() { // Go's timers do not advance while the machine sleeps
 		select {
-		case <-timer.C():
+		case <-m.cfg.Clock.After(sleepTimeout):
 			m.cfg.Log.Info("the announced sleep did not happen; resuming work")
 			m.core.Woke()
 		case <-woke:
@@ -51,33 +46,19 @@ func (s *sleepWatch) Sleeps(budget time.Duration) {
 	}()
 }
 
-// awaits cancels the timeout of an earlier sleep, and stores woke as the channel for the next one.
-func (s *sleepWatch) awaits(woke chan struct{}) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.woke != nil {
-		close(s.woke)
-	}
-	s.woke = woke
-}
-
 // Woke implements power.Sleeper.
 func (s *sleepWatch) Woke() {
-	s.awaits(nil)
+	s.woke.Ring()
 	s.m.net.Renew()
 	s.m.core.Woke()
 }
 
-// Watching implements power.Sleeper. A system without notices is mentioned once.
+// Watching implements power.Sleeper. It logs once if the system cannot announce a sleep.
 func (s *sleepWatch) Watching(err error) {
-	s.mu.Lock()
-	said := s.said
-	s.said = err != nil
-	s.mu.Unlock()
-	switch {
+	switch warned := s.warned.Swap(err != nil); {
 	case err == nil:
 		s.m.cfg.Log.Debug("this system warns before it sleeps")
-	case !said:
-		s.m.cfg.Log.Info("no notice before this machine sleeps; a sleep is found out after waking", "why", err.Error())
+	case !warned:
+		s.m.cfg.Log.Info("this system gives no warning before it sleeps; the node will detect a sleep after waking", "why", err.Error())
 	}
 }

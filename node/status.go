@@ -10,22 +10,22 @@ import (
 // status holds the local problems that lanjobs status shows for this machine, including why it has stopped taking part in its cluster.
 type status struct {
 	log  *slog.Logger
-	left chan struct{} // closed by putOut
+	left chan struct{} // closed when this node is excluded from its cluster
 
 	mu      sync.Mutex
-	out     *task.Problem     // why this machine takes no part in its cluster; nil = it does
-	notices map[string]string // by topic
+	out     *task.Problem // why this node was excluded from its cluster, or nil
+	notices [topics]string
 }
 
 func newStatus(log *slog.Logger) *status {
-	return &status{log: log, left: make(chan struct{}), notices: map[string]string{}}
+	return &status{log: log, left: make(chan struct{})}
 }
 
-// isOut reports whether this machine takes no part in its cluster any more.
-func (s *status) isOut() bool { return s.outError() != nil }
+// excluded reports whether this node has stopped taking part in its cluster, for example because it was removed.
+func (s *status) excluded() bool { return s.exclusion() != nil }
 
-// outError returns why this machine takes no part in its cluster, nil if it does.
-func (s *status) outError() error {
+// exclusion returns the reason why this node has stopped taking part in its cluster, or nil.
+func (s *status) exclusion() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.out == nil {
@@ -34,9 +34,9 @@ func (s *status) outError() error {
 	return s.out
 }
 
-// putOut ends this machine's part in its cluster until the next start: what it runs is stopped, Raft ends, and every command says why. It
-// returns at once; leaveCluster does the work. Only the first reason counts.
-func (s *status) putOut(p *task.Problem) {
+// exclude takes this node out of its cluster until the next start. Raft and all tasks are stopped in the background, and commands fail with
+// the given error. Only the first call has an effect.
+func (s *status) exclude(p *task.Problem) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.out == nil {
@@ -47,7 +47,7 @@ func (s *status) putOut(p *task.Problem) {
 }
 
 // note sets the status notice for a topic and logs it if it is new. An empty text removes the notice.
-func (s *status) note(about, text string) {
+func (s *status) note(about topic, text string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.notices[about] != text && text != "" {
@@ -57,21 +57,24 @@ func (s *status) note(about, text string) {
 }
 
 // noted reports whether a topic has a status notice.
-func (s *status) noted(about string) bool {
+func (s *status) noted(about topic) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.notices[about] != ""
 }
 
-// The topics of status notices.
+// topic is what a status notice is about. lanjobs status shows the notices in the order of their topics.
+type topic int
+
 const (
-	aboutHistory = "history"
-	aboutCopy    = "copy"
-	aboutDisk    = "disk"
-	aboutState   = "state"
-	aboutClock   = "clock"
-	aboutUDP     = "udp"
-	aboutStore   = "store"
+	aboutGeneration topic = iota
+	aboutClone
+	aboutDisk
+	aboutState
+	aboutClock
+	aboutUDP
+	aboutStore
+	topics
 )
 
 // sentences returns the notices for lanjobs status, the most serious first.
@@ -81,8 +84,8 @@ func (s *status) sentences() (out []string) {
 	if s.out != nil {
 		out = append(out, s.out.Detail+" "+s.out.Hint)
 	}
-	for _, about := range []string{aboutHistory, aboutCopy, aboutDisk, aboutState, aboutClock, aboutUDP, aboutStore} {
-		if text := s.notices[about]; text != "" {
+	for _, text := range s.notices {
+		if text != "" {
 			out = append(out, text)
 		}
 	}

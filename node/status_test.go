@@ -29,7 +29,7 @@ func bareMachine(t *testing.T, cmds ...fsm.Command) *machine {
 	id.Cluster.Name = "home"
 	cfg := local.DefaultConfig()
 	cfg.DataDir = t.TempDir()
-	m := &machine{disk: disk.NewMonitor(cfg.Clock, nil), cfg: cfg, identity: id, status: newStatus(cfg.Log), life: newLife(cfg.Clock)}
+	m := &machine{disk: disk.NewMonitor(cfg.Clock, nil), cfg: cfg, identity: id, status: newStatus(cfg.Log), life: newLifecycle(cfg.Clock)}
 	if err := m.openNetwork(); err != nil {
 		t.Fatal(err)
 	}
@@ -65,7 +65,7 @@ func TestAStreamOfARemovedNodeIsRefused(t *testing.T) {
 }
 
 // A node counts as removed only if another node says so. Its own refusals of removed peers give the same error.
-func TestWhoIsToldThatItWasRemoved(t *testing.T) {
+func TestOnlyARefusalAsRemovedExcludesANode(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		by, to string
@@ -91,7 +91,7 @@ func TestWhoIsToldThatItWasRemoved(t *testing.T) {
 			r.To = m.identity.NodeID
 		}
 		m.net.Layer.Refused(r)
-		m.net.Layer.Refused(r) // each dial brings it again
+		m.net.Layer.Refused(r) // each connection attempt repeats the refusal
 		select {
 		case <-m.status.left:
 			if !c.out {
@@ -109,13 +109,13 @@ func TestWhoIsToldThatItWasRemoved(t *testing.T) {
 	}
 }
 
-func TestAMachineThatIsOutAsksNobody(t *testing.T) {
+func TestExcludedNodeDoesNotCallTheLeader(t *testing.T) {
 	m := bareMachine(t)
-	c := control.New(control.Config{Out: m.status.outError, Known: func() task.NodeID { return "leader" }, Caller: m.net.Caller})
+	c := control.New(control.Config{Out: m.status.exclusion, Known: func() task.NodeID { return "leader" }, Caller: m.net.Caller})
 	if err := c.Do(t.Context(), transport.MethodPing, nil, nil); !errors.Is(err, task.ErrNoLeader) {
 		t.Errorf("before: %v", err)
 	}
-	m.status.putOut(task.NewProblem(task.ErrNotAllowed, "Put out.", ""))
+	m.status.exclude(task.NewProblem(task.ErrNotAllowed, "Put out.", ""))
 	if err := c.Do(t.Context(), transport.MethodPing, nil, nil); !errors.Is(err, task.ErrNotAllowed) {
 		t.Errorf("after: %v", err)
 	}
@@ -130,12 +130,12 @@ func TestNotices(t *testing.T) {
 	}
 	st.note(aboutUDP, "No UDP.")
 	st.note(aboutUDP, "No UDP.")
-	st.note(aboutCopy, "A copy.")
+	st.note(aboutClone, "A copy.")
 	if n := strings.Count(log.String(), "No UDP."); n != 1 {
 		t.Errorf("logged %d times", n)
 	}
-	st.putOut(task.NewProblem(task.ErrConflict, "Out.", "Help."))
-	st.putOut(task.NewProblem(task.ErrConflict, "Another.", ""))
+	st.exclude(task.NewProblem(task.ErrConflict, "Out.", "Help."))
+	st.exclude(task.NewProblem(task.ErrConflict, "Another.", ""))
 	if got := st.sentences(); !slices.Equal(got, []string{"Out. Help.", "A copy.", "No UDP."}) {
 		t.Errorf("said %q", got)
 	}

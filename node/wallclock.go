@@ -1,38 +1,44 @@
 package node
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"time"
+
+	"lanjobs/node/plan"
+	"lanjobs/task/bell"
+	"lanjobs/transport"
 
 	"lanjobs/node/doctor"
 	"lanjobs/task"
 )
 
-// A wall clock may be wrong by years, for example after the battery was empty. Leases, tokens and certificates do not use it. Schedules
-// follow most of the members' clocks (plan.WallClock). But people read its times, so a machine whose clock is wrong says so in its status.
+// A wall clock may be wrong by years, for example after the battery was empty. Leases, tokens and certificates do not use it, and schedules
+// use the median of all members' clocks. Timestamps would still confuse people, so `lanjobs status` warns of a wrong clock.
 
 // era is a date before the release of this version. A clock that shows an earlier time is wrong.
 var era = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
 const (
-	clockEvery = 10 * time.Minute // between looks at the others' clocks
-	clockSoon  = time.Minute      // replaces clockEvery while a clock is wrong
-	clockFar   = 5 * time.Minute  // a difference that status mentions; doctor also mentions smaller ones
+	clockEvery = 10 * time.Minute // how often this machine's clock is compared with the others
+	clockSoon  = time.Minute      // how often clocks are compared while one is wrong
+	clockFar   = 5 * time.Minute  // `lanjobs status` warns if clocks differ by more than this
 )
 
-// clockWatch compares this machine's wall clock with the others', now and then.
+// clockWatch regularly compares this machine's wall clock with those of the other members.
 type clockWatch struct {
 	clock  task.Clock
 	clocks *memberClocks
 	status *status
 	name   func(task.NodeID) string
-	seen   time.Duration // Awake() of the last look at the others' clocks
+	seen   time.Duration // awake time of the last comparison of the clocks
 }
 
-func (c *clockWatch) look() {
+func (c *clockWatch) check() {
 	now, every := c.clock.Awake(), clockEvery
 	if c.status.noted(aboutClock) {
 		every = clockSoon
@@ -41,11 +47,11 @@ func (c *clockWatch) look() {
 		return
 	}
 	ahead, wall := map[string]time.Duration{}, c.clock.Wall()
-	for id, shown := range c.clocks.show() {
+	for id, shown := range c.clocks.current() {
 		ahead[c.name(id)] = shown.Sub(wall)
 	}
 	if len(ahead) > 0 || c.seen > 0 {
-		c.seen = now // at the start it looks again until somebody answers
+		c.seen = now // after a start, keep checking until a member has reported its time
 	}
 	c.status.note(aboutClock, clockNote(wall, ahead))
 }
@@ -64,26 +70,126 @@ func clockNote(now time.Time, ahead map[string]time.Duration) string {
 		far = append(far, fmt.Sprintf("that of %s is %s %s", name, doctor.Apart(d), map[bool]string{true: "ahead", false: "behind"}[d > 0]))
 	}
 	what := "This machine's clock shows " + now.UTC().Format("2006-01-02 15:04 UTC")
+	if now.Before(era) {
+		what += ", before this version was made"
+	}
+	if len(far) > 0 {
+		what += "; " + strings.Join(far, ", ")
+	}
 	switch {
 	case now.Before(era):
-		what += ", before this version was made"
-		if len(far) > 0 {
-			what += "; " + strings.Join(far, ", ")
-		}
 	case len(far) == 0:
 		return ""
-	default:
-		what += "; " + strings.Join(far, ", ")
-		switch {
-		case near > len(far):
-		case near < len(far) && len(far) > 1:
-			what += ": this one is probably wrong"
-		default:
-			what += ": one of them is wrong"
-		}
+	case near < len(far) && len(far) > 1:
+		what += ": this one is probably wrong"
+	case near <= len(far):
+		what += ": one of them is wrong"
 	}
-	return what + ". Schedules follow most of the machines' clocks; leases follow none. What to do: lanjobs doctor --all"
+	return what + ". Schedules use the median of all clocks, and leases are not affected. To compare the clocks: lanjobs doctor --all"
 }
 
-// eraSeconds returns the Unix time, but no less than era: for counters that must not decrease.
+// eraSeconds returns the Unix time, or this version's earliest possible date if the clock is behind. It seeds counters that must not
+// decrease.
 func eraSeconds(clock task.Clock) uint64 { return uint64(max(clock.Wall().Unix(), era.Unix())) }
+
+const (
+	clocksFirst = time.Second     // first interval for polling the members' clocks; it doubles each time
+	clocksEvery = time.Minute     // longest interval for polling the members' clocks
+	clocksKept  = 5 * time.Minute // a member's clock reading expires after this time
+	clocksCheck = 10 * time.Second
+	clocksAsk   = 2 * time.Second
+)
+
+// memberClocks tracks the wall clocks of the other members. It stores them as offsets from this machine's boot clock, which cannot be set.
+type memberClocks struct {
+	clock   task.Clock
+	caller  transport.Caller
+	members func() []task.NodeID // returns the members whose clocks are polled
+
+	mu   sync.Mutex
+	seen map[task.NodeID]clockSeen
+}
+
+type clockSeen struct {
+	zero time.Time // the member's wall time at the moment when this machine booted
+	at   task.Boot
+}
+
+// run polls the members' clocks until ctx ends. It polls at once when this machine's clock has been changed.
+func (c *memberClocks) run(ctx context.Context) error {
+	every, asked, own := clocksFirst, task.Boot(0), time.Time{}
+	for {
+		boot := c.clock.Boot()
+		zero := c.clock.Wall().Add(-time.Duration(boot))
+		if zero.Sub(own).Abs() > time.Second {
+			every, asked = clocksFirst, 0
+		}
+		own = zero
+		if asked == 0 || boot.Sub(asked) >= every {
+			if asked > 0 {
+				every = min(2*every, clocksEvery)
+			}
+			asked = boot
+			c.ask(ctx)
+		}
+		if !bell.Sleep(ctx, c.clock, min(every, clocksCheck)) {
+			return nil
+		}
+	}
+}
+
+// ask reads the clocks of all members in parallel.
+func (c *memberClocks) ask(ctx context.Context) {
+	ctx, cancel := transport.WithTimeout(ctx, c.clock, clocksAsk)
+	defer cancel()
+	var asked sync.WaitGroup
+	for _, id := range c.members() {
+		asked.Go(func() { c.askOne(ctx, id) })
+	}
+	asked.Wait()
+}
+
+// askOne reads one member's clock. It corrects the reading by half of the round-trip time.
+func (c *memberClocks) askOne(ctx context.Context, id task.NodeID) (shown time.Time, ok bool) {
+	sent := c.clock.Boot()
+	ping, err := transport.Ping(ctx, c.caller, id)
+	if err != nil || ping.Wall <= 0 {
+		return time.Time{}, false
+	}
+	now := c.clock.Boot()
+	shown = time.UnixMilli(ping.Wall).Add(now.Sub(sent) / 2)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.seen[id] = clockSeen{zero: shown.Add(-time.Duration(now)), at: now}
+	return shown, true
+}
+
+// current returns the current wall clock times of the members that have answered recently.
+func (c *memberClocks) current() map[task.NodeID]time.Time {
+	boot := c.clock.Boot()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	out := make(map[task.NodeID]time.Time, len(c.seen))
+	for id, s := range c.seen {
+		if boot.Sub(s.at) <= clocksKept {
+			out[id] = s.zero.Add(time.Duration(boot))
+		}
+	}
+	return out
+}
+
+// times returns the current wall clock times of the members that have answered recently, without their ids.
+func (c *memberClocks) times() []time.Time { return slices.Collect(maps.Values(c.current())) }
+
+// commonClock is a task.Clock whose wall time is the median of the members' clocks. It is used for times that are shown to people.
+type commonClock struct {
+	task.Clock
+	members *memberClocks
+}
+
+// Wall implements task.Clock.
+func (c commonClock) Wall() time.Time {
+	own := c.Clock.Wall()
+	now, _ := plan.WallClock(own, c.members.times(), own, time.Time{})
+	return now
+}

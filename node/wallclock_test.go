@@ -6,14 +6,14 @@ import (
 	"time"
 )
 
-func TestWhatStatusSaysOfClocks(t *testing.T) {
+func TestClockNotice(t *testing.T) {
 	const year = 365 * 24 * time.Hour
 	type ahead = map[string]time.Duration
 	right := time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)
 	for _, c := range []struct {
 		now   time.Time
 		ahead ahead
-		want  string // "" = nothing is said
+		want  string // empty if no notice is expected
 	}{
 		{right, ahead{}, ""},
 		{right, ahead{"b": time.Minute, "c": -4 * time.Minute}, ""},

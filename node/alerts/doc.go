@@ -1,14 +1,13 @@
-// Package alerts decides which problems a cluster has that a person should know about, and which messages about them are due. It is pure, like
-// package plan: it takes what the leader knows and returns commands for the ledger. The leader commits them, and sends a message only after
-// that (leader/alerts.go).
+// Package alerts decides which problems of a cluster become alerts, and which messages about them are due. It takes the leader's view of
+// the cluster and returns commands for the ledger. The leader sends a message only after committing its command.
 //
-//	rules.go      the table of rules; machines.go, jobs.go and notes.go find their problems and write the sentences
-//	tally.go      counts recent events, for the few rules about rates
-//	watch.go      compares the problems with the alerts in the ledger: which open, change and close
-//	messages.go   who has to hear of them: groups, recoveries, reminders, silences
+//   - rules.go lists the rules. machines.go, jobs.go and notes.go implement them.
+//   - tally.go counts recent events for the rules about rates.
+//   - watch.go opens, updates and closes alerts.
+//   - messages.go groups alerts into messages, and handles reminders and silences.
 //
-// Most rules look at the ledger as it is, not at what has happened. So a new leader finds the same problems as the last one, and a problem
-// ends by itself once its cause is gone. Sentences come from package why wherever a job or a machine is explained.
+// Most rules examine the current ledger instead of past events. So a new leader finds the same problems as the previous one, and an alert
+// closes once its cause is gone.
 //
-// It must not know how a message reaches a person (package notify), and it reads no clock.
+// The package reads no clock, and does not know how messages are delivered (package notify).
 package alerts

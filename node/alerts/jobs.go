@@ -13,16 +13,17 @@ import (
 
 func aboutJob(j *fsm.Job) task.Subject { return task.SubjectJob + task.Subject(j.Spec.Name) }
 
-// failureMatters is how long the failure of a job without a schedule is worth an alert: most such jobs never run again.
-const failureMatters = 7 * task.Day
+// failureExpires is how long an alert about a failed, unscheduled job stays open. Most such jobs never run again, so nothing else would
+// close it.
+const failureExpires = 7 * task.Day
 
-func jobFailed(l *look) {
+func jobFailed(l *scan) {
 	for _, f := range l.State.Alerts.Failing {
 		scheduled := l.State.Schedules.Get(f.Name) != nil
-		if !scheduled && l.Led-f.At >= failureMatters {
+		if !scheduled && l.Led-f.At >= failureExpires {
 			continue
 		}
-		l.add(problem{subject: task.SubjectJob + task.Subject(f.Name), job: f.Job, raise: scheduled, say: func() (string, string) {
+		l.add(problem{subject: task.SubjectJob + task.Subject(f.Name), job: f.Job, raise: scheduled, describe: func() (string, string) {
 			j := l.State.Jobs.Get(f.Job)
 			if j == nil {
 				return f.Name + " failed", "lanjobs ls --name " + f.Name
@@ -33,22 +34,22 @@ func jobFailed(l *look) {
 }
 
 const (
-	slowTimes   = 3
-	slowByLeast = 10 * task.Minute // minimum delay beyond a job's usual run time
+	slowTimes = 3
+	minDelay  = 10 * task.Minute // a job counts as slow only if it exceeds its usual run time by this much
 )
 
-func jobSlow(l *look) {
+func jobSlow(l *scan) {
 	looked := 0
 	for _, j := range l.live {
 		lasted := l.Led - j.StartedLed
-		if j.State != task.JobRunning || j.Paused || lasted <= slowByLeast {
+		if j.State != task.JobRunning || j.Paused || lasted <= minDelay {
 			continue
 		}
 		if looked++; looked > maxFound {
 			return
 		}
-		if usual, runs := l.usual(j); runs >= 2 && lasted > slowTimes*usual && lasted > usual+slowByLeast {
-			l.add(problem{subject: aboutJob(j), job: j.ID, say: func() (string, string) {
+		if usual, runs := l.usual(j); runs >= 2 && lasted > slowTimes*usual && lasted > usual+minDelay {
+			l.add(problem{subject: aboutJob(j), job: j.ID, describe: func() (string, string) {
 				return fmt.Sprintf("%s has run for %s; the last runs took %s at most", j.Spec.Name, duration.Long(lasted.Seconds()), duration.Long(usual.Seconds())),
 					fmt.Sprintf("lanjobs logs %s   Stop it: lanjobs cancel %s", j.ID, j.ID)
 			}})
@@ -56,8 +57,8 @@ func jobSlow(l *look) {
 	}
 }
 
-// usual returns the longest of the last successful runs of a job: those of its schedule, or those of the same file.
-func (l *look) usual(j *fsm.Job) (longest task.Millis, runs int) {
+// usual returns the longest run time among the recent successful runs of the same schedule or job file, and the number of these runs.
+func (l *scan) usual(j *fsm.Job) (longest task.Millis, runs int) {
 	count := func(old *fsm.Job) {
 		if old != nil && old.State == task.JobSucceeded {
 			longest, runs = max(longest, old.EndedLed-old.StartedLed), runs+1
@@ -77,10 +78,10 @@ func (l *look) usual(j *fsm.Job) (longest task.Millis, runs int) {
 	return longest, runs
 }
 
-// maxWaiting bounds how many waiting jobs are looked at.
+// maxWaiting limits how many waiting jobs an alert rule examines.
 const maxWaiting = 100
 
-func jobWaiting(l *look) {
+func jobWaiting(l *scan) {
 	looked := 0
 	l.State.EachReady(math.MaxInt, 0, func(j *fsm.Job) ready.Next {
 		active := 0
@@ -88,7 +89,7 @@ func jobWaiting(l *look) {
 			active += j.Stages[i].Active()
 		}
 		if active == 0 {
-			l.add(problem{subject: aboutJob(j), job: j.ID, say: func() (string, string) {
+			l.add(problem{subject: aboutJob(j), job: j.ID, describe: func() (string, string) {
 				return j.Spec.Name + " waits: " + cmp.Or(l.why.Note(j), "no machine has taken it"), "lanjobs show " + string(j.ID) + " --why"
 			}})
 		}
@@ -99,27 +100,25 @@ func jobWaiting(l *look) {
 	})
 }
 
-func scheduleMissed(l *look) {
+func scheduleMissed(l *scan) {
 	for _, sc := range l.State.Schedules.All() {
 		if sc.MissedDue > 0 && !sc.Paused {
-			l.add(problem{subject: task.SubjectJob + task.Subject(sc.Name), say: func() (string, string) {
-				return sc.Name + " missed a run, and no later run has succeeded yet", "Its runs: lanjobs schedule show " + sc.Name + "   Run it now: lanjobs schedule trigger " + sc.Name
-			}})
+			l.report(task.SubjectJob+task.Subject(sc.Name), sc.Name+" missed a run, and no later run has succeeded yet",
+				"Its runs: lanjobs schedule show "+sc.Name+"   Run it now: lanjobs schedule trigger "+sc.Name)
 		}
 	}
 }
 
-func scheduleSkipped(l *look) {
+func scheduleSkipped(l *scan) {
 	for _, sc := range l.State.Schedules.All() {
 		if sc.SkipReason != "" && !sc.Paused {
-			l.add(problem{subject: task.SubjectJob + task.Subject(sc.Name), say: func() (string, string) {
-				return "runs of " + sc.Name + " are left out: " + sc.SkipReason, "Its runs: lanjobs schedule show " + sc.Name
-			}})
+			l.report(task.SubjectJob+task.Subject(sc.Name), "runs of "+sc.Name+" are left out: "+sc.SkipReason,
+				"Its runs: lanjobs schedule show "+sc.Name)
 		}
 	}
 }
 
-func backlog(l *look) {
+func backlog(l *scan) {
 	moves, waits := map[string]bool{}, map[string]bool{}
 	l.leased(func(j *fsm.Job, _ *fsm.Lease, sh *fsm.Shard) {
 		moves[j.Queue()] = moves[j.Queue()] || l.Now.Sub(sh.Granted) < 15*task.Minute
@@ -130,13 +129,13 @@ func backlog(l *look) {
 	for _, q := range l.State.Queues {
 		if !q.Paused && q.Room() == 0 && waits[q.Name] && !moves[q.Name] {
 			l.report(task.SubjectQueue+task.Subject(q.Name), "jobs wait in the queue "+q.Name+", which is full and starts nothing",
-				fmt.Sprintf("What fills it: lanjobs ls --queue %s   Run more at once: lanjobs queue set %[1]s --max %d", q.Name, q.Max+1))
+				fmt.Sprintf("See the jobs in the queue: lanjobs ls --queue %s   Run more at once: lanjobs queue set %[1]s --max %d", q.Name, q.Max+1))
 		}
 	}
 }
 
-// leased calls f for each shard that a machine has.
-func (l *look) leased(f func(*fsm.Job, *fsm.Lease, *fsm.Shard)) {
+// leased calls f for each shard that is currently leased to a machine.
+func (l *scan) leased(f func(*fsm.Job, *fsm.Lease, *fsm.Shard)) {
 	l.State.Leases.Each(func(ls *fsm.Lease) {
 		j := l.State.Jobs.BySeq(ls.Seq)
 		f(j, ls, j.Shard(ls.Ref.Stage, ls.Ref.Shard))
@@ -144,7 +143,7 @@ func (l *look) leased(f func(*fsm.Job, *fsm.Lease, *fsm.Shard)) {
 }
 
 // attempts adds up the recent attempts. It leaves out jobs that have failed, because each of them has its own alert.
-func (l *look) attempts() (sum attempts) {
+func (l *scan) attempts() (sum attempts) {
 	for name, a := range l.Recent.attempts {
 		if !l.exists[key{"job_failed", task.SubjectJob + task.Subject(name)}] {
 			sum.add(a)
@@ -153,15 +152,15 @@ func (l *look) attempts() (sum attempts) {
 	return sum
 }
 
-const whyAttemptsEnd = "See how they ended: lanjobs events --kind lease.release,lease.expire"
+const whyAttemptsEnd = "See how the attempts ended: lanjobs events --kind lease.release,lease.expire"
 
-func failureRate(l *look) {
+func failureRate(l *scan) {
 	if a := l.attempts(); a.all >= 20 && 5*a.failed > a.all || l.open("failure_rate", "") && 10*a.failed > a.all {
 		l.report("", "many attempts fail", whyAttemptsEnd)
 	}
 }
 
-func retries(l *look) {
+func retries(l *scan) {
 	if l.attempts().repeated > 50 && !l.exists[key{rule: "failure_rate"}] && len(l.lost) == 0 {
 		l.report("", "many attempts have to be repeated", whyAttemptsEnd)
 	}

@@ -17,22 +17,22 @@ func expected(n *fsm.Node) bool {
 	return !n.Laptop() && !n.Draining && n.Care.Absent*4 <= n.Care.Present
 }
 
-// missing reports whether a machine is silent although it should be there.
+// missing reports whether a machine that should always be online is unreachable.
 func missing(n *fsm.Node) bool { return !n.Online && n.Reason != task.ReasonAsleep && expected(n) }
 
 const lostWithin = 5 * task.Minute
 
-func machinesLost(l *look) {
+func machinesLost(l *scan) {
 	all := 0
 	var away []*fsm.Node
-	l.members(func(n *fsm.Node) {
+	for _, n := range l.members {
 		if expected(n) {
 			all++
 		}
 		if missing(n) {
 			away = append(away, n)
 		}
-	})
+	}
 	slices.SortStableFunc(away, func(a, b *fsm.Node) int { return cmp.Compare(a.Care.Changed, b.Care.Changed) })
 	from, to := 0, 0
 	for i, k := 0, 0; k < len(away); k++ {
@@ -52,131 +52,107 @@ func machinesLost(l *look) {
 		names = append(names, n.Name())
 	}
 	slices.Sort(names)
-	l.add(problem{say: func() (string, string) {
-		return task.FirstFew(names, 10, ", ") + " fell silent within 5 minutes", "Check their power and the network between them, then: lanjobs status"
-	}})
+	l.report("", task.FirstFew(names, 10, ", ")+" fell silent within 5 minutes", "Check their power and the network between them, then: lanjobs status")
 }
 
-func machineSilent(l *look) {
-	l.members(func(n *fsm.Node) {
-		if missing(n) {
-			l.add(problem{subject: l.machine(n), lasted: l.Led - n.Care.Changed, known: l.lost[n.Info.ID], say: func() (string, string) {
-				return n.Name() + " does not answer", "Start or wake it. If it is gone for good: lanjobs node rm " + n.Name()
-			}})
-		}
-	})
+func machineSilent(l *scan, n *fsm.Node) {
+	if missing(n) {
+		l.add(problem{subject: l.machine(n), lasted: l.Led - n.Care.Changed, known: l.lost[n.Info.ID], describe: func() (string, string) {
+			return n.Name() + " does not answer", "Start or wake the machine. If it is gone for good: lanjobs node rm " + n.Name()
+		}})
+	}
 }
 
-// machine names a machine, by its id if another one has its name.
-func (l *look) machine(n *fsm.Node) task.Subject {
-	same := 0
-	l.members(func(o *fsm.Node) {
-		if o.Name() == n.Name() {
-			same++
-		}
-	})
-	if same > 1 {
+// machine returns the alert subject for a machine. It uses the id if several machines have the same name.
+func (l *scan) machine(n *fsm.Node) task.Subject {
+	if len(slices.DeleteFunc(slices.Clone(l.members), func(o *fsm.Node) bool { return o.Name() != n.Name() })) > 1 {
 		return task.SubjectNode + task.Subject(n.Info.ID)
 	}
 	return task.SubjectNode + task.Subject(n.Name())
 }
 
-func machineUnstable(l *look) {
-	l.members(func(n *fsm.Node) {
-		if n.Care.Unstable {
-			l.add(problem{subject: l.machine(n), say: func() (string, string) {
-				return fmt.Sprintf("%s crashed %d times in a row and gets nothing new", n.Name(), n.CrashesInARow()), "lanjobs node clear " + n.Name()
-			}})
-		}
-	})
+func machineUnstable(l *scan, n *fsm.Node) {
+	if n.Care.Unstable {
+		l.report(l.machine(n), fmt.Sprintf("%s crashed %d times in a row and gets nothing new", n.Name(), n.CrashesInARow()),
+			"lanjobs node clear "+n.Name())
+	}
 }
 
 const (
 	diskLowMB  = 1 << 10
-	diskFineMB = 2 << 10 // an open alert closes at this much free space
+	diskFineMB = 2 << 10 // a low-disk alert closes at this much free space
 )
 
-func diskLow(l *look) {
-	l.members(func(n *fsm.Node) {
-		p, about := l.Nodes[n.Info.ID], l.machine(n)
-		limit := diskLowMB
-		if l.open("disk_low", about) {
-			limit = diskFineMB
-		}
-		switch trouble := p.Load.Disk; {
-		case !p.Heard || !n.Online:
-		case trouble != "":
-			l.add(problem{subject: about, say: func() (string, string) {
-				return "the disk of " + n.Name() + " " + trouble.String(), trouble.Cure()
-			}})
-		case p.Load.DiskFreeMB > 0 && p.Load.DiskFreeMB < limit:
-			l.add(problem{subject: about, say: func() (string, string) {
-				return n.Name() + " has less than 1 GiB of free disk", "Make room there: lanjobs keeps its records and the output of tasks on it."
-			}})
-		}
-	})
-}
-
-func machineFailing(l *look) {
-	l.members(func(n *fsm.Node) {
-		if l.Failing[n.Info.ID].Flagged() && !n.Draining {
-			l.report(l.machine(n), "attempts fail on "+n.Name()+" and then succeed elsewhere",
-				"See why: lanjobs events --kind lease.release --node "+n.Name()+"   Give it no work: lanjobs node drain "+n.Name())
-		}
-	})
-}
-
-func machinesBelow(l *look) {
-	all, there := 0, 0
-	l.members(func(n *fsm.Node) {
-		if all++; n.Online {
-			there++
-		}
-	})
-	if 2*there < all && len(l.lost) == 0 {
-		l.report("", fmt.Sprintf("only %d of %d machines are there", there, all), "Which are missing: lanjobs node ls")
+func diskLow(l *scan, n *fsm.Node) {
+	p, about := l.Nodes[n.Info.ID], l.machine(n)
+	limit := diskLowMB
+	if l.open("disk_low", about) {
+		limit = diskFineMB
+	}
+	switch trouble := p.Load.Disk; {
+	case !p.Heard || !n.Online:
+	case trouble != "":
+		l.report(about, "the disk of "+n.Name()+" "+trouble.String(), trouble.Cure())
+	case p.Load.DiskFreeMB > 0 && p.Load.DiskFreeMB < limit:
+		l.report(about, n.Name()+" has less than 1 GiB of free disk",
+			"Free some space on that disk. lanjobs needs it for its records and the output of tasks.")
 	}
 }
 
-func renewalsSlow(l *look) {
-	l.members(func(n *fsm.Node) {
-		r, about := l.Recent.renewals[n.Info.ID], l.machine(n)
-		if l.open("renewals_slow", about) {
-			r.slow = r.sluggish
-		}
-		if n.Online && r.all >= 10 && 100*r.slow > r.all {
-			l.report(about, n.Name()+" renews its leases slowly and may lose them", "Check its network and the disks of the voters: lanjobs doctor --all")
-		}
-	})
+func machineFailing(l *scan, n *fsm.Node) {
+	if l.Failing[n.Info.ID].Flagged() && !n.Draining {
+		l.report(l.machine(n), "attempts fail on "+n.Name()+" and then succeed elsewhere",
+			"See why: lanjobs events --kind lease.release --node "+n.Name()+"   Give it no work: lanjobs node drain "+n.Name())
+	}
 }
 
-func leaderChanged(l *look) {
+func machinesBelow(l *scan) {
+	all, there := 0, 0
+	for _, n := range l.members {
+		if all++; n.Online {
+			there++
+		}
+	}
+	if 2*there < all && len(l.lost) == 0 {
+		l.report("", fmt.Sprintf("only %d of %d machines are online", there, all), "See which machines are missing: lanjobs node ls")
+	}
+}
+
+func renewalsSlow(l *scan, n *fsm.Node) {
+	r, about := l.Recent.renewals[n.Info.ID], l.machine(n)
+	if l.open("renewals_slow", about) {
+		r.slow = r.sluggish
+	}
+	if n.Online && r.all >= 10 && 100*r.slow > r.all {
+		l.report(about, n.Name()+" renews its leases slowly and may lose them", "Check its network and the disks of the voters: lanjobs doctor --all")
+	}
+}
+
+func leaderChanged(l *scan) {
 	if lost := l.Recent.leadersLost; lost >= 3 || lost > 0 && l.open("leader_changed", "") {
 		l.report("", "the cluster keeps losing its leader", "Check the network and the disks of the voters: lanjobs doctor --all")
 	}
 }
 
-func copiesDiffer(l *look) {
-	l.members(func(n *fsm.Node) {
-		// A new leader has compared nothing yet. That is no recovery.
-		if differs, compared := l.Differs[n.Info.ID]; differs || !compared && l.open("copies_differ", l.machine(n)) {
-			l.report(l.machine(n), "the copy of the ledger on "+n.Name()+" differs from the leader's: a disk is damaged, or lanjobs has a fault",
-				"On the leader: lanjobs backup save FILE   Then on "+n.Name()+": lanjobs join --replace")
-		}
-	})
+func copiesDiffer(l *scan, n *fsm.Node) {
+	// A new leader has not compared the ledgers yet, so it keeps an existing alert open.
+	if differs, compared := l.Differs[n.Info.ID]; differs || !compared && l.open("copies_differ", l.machine(n)) {
+		l.report(l.machine(n), "the copy of the ledger on "+n.Name()+" differs from the leader's: a disk is damaged, or lanjobs has a fault",
+			"On the leader: lanjobs backup save FILE   Then on "+n.Name()+": lanjobs join --replace")
+	}
 }
 
-func clockWrong(l *look) {
-	l.members(func(n *fsm.Node) {
-		if shown, known := l.Clocks[n.Info.ID]; known && shown.Sub(l.wall).Abs() > time.Minute {
-			l.report(l.machine(n), "the clock of "+n.Name()+" is more than a minute off", "Let that machine set its clock from the network.")
-		}
-	})
+func clockWrong(l *scan, n *fsm.Node) {
+	if shown, known := l.Clocks[n.Info.ID]; known && shown.Sub(l.wall).Abs() > time.Minute {
+		l.report(l.machine(n), "the clock of "+n.Name()+" is more than a minute off", "Let that machine set its clock from the network.")
+	}
 }
 
-func versionsDiffer(l *look) {
+func versionsDiffer(l *scan) {
 	versions := map[string]bool{}
-	l.members(func(n *fsm.Node) { versions[n.Info.Version] = true })
+	for _, n := range l.members {
+		versions[n.Info.Version] = true
+	}
 	if len(versions) > 1 {
 		l.report("", "the machines run different versions of lanjobs: "+task.FirstFew(slices.Sorted(maps.Keys(versions)), 3, ", "), "lanjobs help upgrade")
 	}

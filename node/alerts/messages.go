@@ -8,11 +8,11 @@ import (
 	"lanjobs/task"
 )
 
-// Times between messages.
+// Delays and limits for alert messages.
 const (
-	gather     = 30 * task.Second // wait for more alerts of a group before sending
+	gather     = 30 * task.Second // how long to collect related alerts before sending a message
 	gatherHigh = 10 * task.Second
-	changeGap  = 5 * task.Minute // between two messages about one group
+	changeGap  = 5 * task.Minute // minimum time between two messages about one group of alerts
 	remindGap  = task.Day
 	flapping   = 3         // an alert that returns this often within an hour is flapping
 	calmAfter  = task.Hour // how long a flapping alert must stay closed before its end is reported
@@ -36,7 +36,7 @@ func Messages(s *fsm.State, led task.Millis, wall time.Time) (out []fsm.Command)
 		}
 		for _, m := range s.Alerts.Sending {
 			if m.Channel == ch.Name {
-				delete(groups, m.Group) // one at a time, so that they arrive in order
+				delete(groups, m.Group) // send one message per group at a time, to keep them in order
 			}
 		}
 		for _, name := range order {
@@ -50,10 +50,10 @@ func Messages(s *fsm.State, led task.Millis, wall time.Time) (out []fsm.Command)
 
 // group tracks which alerts of one group a channel has and has not been told about.
 type group struct {
-	news                    []string // ids of what a message would tell
-	opened, closed, overdue int      // of them: new problems, ended ones, and those to remind of
-	known                   int      // open alerts that the channel knows of
-	ripe                    bool     // a new alert has waited for the gather time
+	news                    []string // ids of the alerts for the next message
+	opened, closed, overdue int      // how many of those alerts are new, resolved, or due for a reminder
+	known                   int      // number of open alerts that were already sent to the channel
+	gathered                bool     // a new alert has waited long enough for related alerts
 	last                    task.Millis
 }
 
@@ -73,7 +73,7 @@ func (g *group) add(al *fsm.Alert, ch *task.Channel, led task.Millis, silent boo
 			wait = gatherHigh
 		}
 		g.opened++
-		g.ripe = g.ripe || led-al.Opened >= wait
+		g.gathered = g.gathered || led-al.Opened >= wait
 	case al.Open() && told >= 0:
 		g.known++
 		if !wanted || led-told < remindGap {
@@ -88,12 +88,12 @@ func (g *group) add(al *fsm.Alert, ch *task.Channel, led task.Millis, silent boo
 	g.news = append(g.news, al.ID)
 }
 
-// due reports whether a message is to be sent now.
+// due reports whether a message about this group of alerts should be sent now.
 func (g *group) due(led task.Millis) bool {
 	if g.last > 0 && led-g.last < changeGap {
 		return false
 	}
-	return g.ripe || g.closed > 0 || g.overdue > 0
+	return g.gathered || g.closed > 0 || g.overdue > 0
 }
 
 func (g *group) kind() task.NotificationKind {
@@ -143,4 +143,31 @@ func silenced(a *fsm.Alerts, al *fsm.Alert, wall time.Time) bool {
 		}
 	}
 	return false
+}
+
+// Leaderless returns the "no leader" message and the channels to send it to, or no channels if it is too early. The message names the
+// sending machine, which may merely be cut off. silence is the time without a leader, and waited is the part of it that counts towards the
+// alert's delay.
+func Leaderless(s *fsm.State, self string, silence, waited time.Duration, wall time.Time) (n task.Notification, to []task.Channel) {
+	r := setting(NoLeader, &s.Alerts)
+	if waited < r.after.Duration() || !r.severity.AtLeast(task.SeverityLow) {
+		return n, nil
+	}
+	a := fsm.Alert{Alert: task.Alert{Rule: NoLeader, Severity: r.severity, Since: task.MomentOf(wall.Add(-silence)),
+		Text: self + " finds no leader: nothing can be started or changed", Fix: "lanjobs status"}}
+	for _, ch := range s.Alerts.Channels {
+		if a.Severity.AtLeast(ch.Min) && a.Matches(ch.Only) && !ch.Watchdog() && !silenced(&s.Alerts, &a, wall) {
+			to = append(to, *ch)
+		}
+	}
+	m := &fsm.Message{Kind: task.NotifyOpened, Group: NoLeader, Number: s.Cluster.Term} // the term gives all senders the same message id
+	n = s.Notification(m)
+	n.Alerts = []task.Alert{a.Alert}
+	return n, to
+}
+
+// Outage returns the command with which a new leader records a past "no leader" alert. Closing that alert then sends a "resolved" message.
+func Outage(s *fsm.State, length time.Duration, wall time.Time) fsm.Command {
+	return &fsm.SetAlert{Action: fsm.AlertOpen, Known: true, Alert: task.Alert{Rule: NoLeader, Severity: setting(NoLeader, &s.Alerts).severity, Since: task.MomentOf(wall.Add(-length)),
+		Text: "there was no leader: nothing could be started or changed", Fix: "lanjobs status"}}
 }

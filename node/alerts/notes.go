@@ -8,26 +8,26 @@ import (
 	"lanjobs/task/duration"
 )
 
-func stuckJob(l *look) {
+func stuckJob(l *scan) {
 	for _, j := range l.live[:min(len(l.live), maxWaiting)] {
-		if j.State != task.JobPending || j.Spec.StartWithin > 0 || l.open("job_waiting", aboutJob(j)) { // start_within ends it
+		if j.State != task.JobPending || j.Spec.StartWithin > 0 || l.open("job_waiting", aboutJob(j)) { // a job with start_within expires by itself
 			continue
 		}
 		if why := l.why.CannotRun(&j.Spec.Spec); why != "" {
-			l.add(problem{subject: aboutJob(j), job: j.ID, lasted: l.Led - j.SubmittedLed, say: func() (string, string) {
-				return j.Spec.Name + ": " + why, fmt.Sprintf("lanjobs show %s --why   Give it up: lanjobs cancel %[1]s", j.ID)
+			l.add(problem{subject: aboutJob(j), job: j.ID, lasted: l.Led - j.SubmittedLed, describe: func() (string, string) {
+				return j.Spec.Name + ": " + why, fmt.Sprintf("lanjobs show %s --why   Cancel the job: lanjobs cancel %[1]s", j.ID)
 			}})
 		}
 	}
 }
 
-func stuckShard(l *look) {
+func stuckShard(l *scan) {
 	l.leased(func(j *fsm.Job, ls *fsm.Lease, sh *fsm.Shard) {
 		quiet := l.Now.Sub(sh.Granted)
 		if sh.Checkpoint() != nil {
 			quiet = min(quiet, l.Now.Sub(sh.Extra.CheckpointAt))
 		}
-		if quiet <= slowByLeast {
+		if quiet <= minDelay {
 			return
 		}
 		st, longest, done := &j.Stages[ls.Ref.Stage], task.Millis(0), 0
@@ -36,8 +36,8 @@ func stuckShard(l *look) {
 				longest, done = max(longest, other.Ended.Sub(other.Granted)), done+1
 			}
 		}
-		if done >= 3 && quiet > 5*longest && quiet > longest+slowByLeast {
-			l.add(problem{subject: aboutJob(j), job: j.ID, say: func() (string, string) {
+		if done >= 3 && quiet > 5*longest && quiet > longest+minDelay {
+			l.add(problem{subject: aboutJob(j), job: j.ID, describe: func() (string, string) {
 				shard := fmt.Sprintf("%s/%d", j.Spec.Stages[ls.Ref.Stage].Name, ls.Ref.Shard)
 				return fmt.Sprintf("%s of %s may hang on %s: other shards took %s at most", shard, j.Spec.Name, l.State.Nodes.Get(ls.Node).Name(), duration.Long(longest.Seconds())),
 					fmt.Sprintf("lanjobs logs %s/%s   A job file with stall_timeout stops such attempts.", j.ID, shard)
@@ -46,10 +46,10 @@ func stuckShard(l *look) {
 	})
 }
 
-func stuckCancel(l *look) {
+func stuckCancel(l *scan) {
 	l.leased(func(j *fsm.Job, ls *fsm.Lease, _ *fsm.Shard) {
 		if j.Stops(ls.Ref.Stage) {
-			l.add(problem{subject: aboutJob(j), job: j.ID, say: func() (string, string) {
+			l.add(problem{subject: aboutJob(j), job: j.ID, describe: func() (string, string) {
 				name := l.State.Nodes.Get(ls.Node).Name()
 				return j.Spec.Name + " was cancelled and still runs on " + name, "Start or wake that machine, or end the process there: lanjobs node show " + name
 			}})
@@ -57,23 +57,21 @@ func stuckCancel(l *look) {
 	})
 }
 
-func stuckDrain(l *look) {
-	l.members(func(n *fsm.Node) {
-		if n.Draining && n.DrainUntil <= l.Now && len(l.State.Leases.Of(n.Info.ID)) > 0 {
-			l.report(l.machine(n), n.Name()+" is drained, and its tasks do not stop", "Start or wake it, or end the processes there: lanjobs node show "+n.Name())
-		}
-	})
+func stuckDrain(l *scan, n *fsm.Node) {
+	if n.Draining && n.DrainUntil <= l.Now && len(l.State.Leases.Of(n.Info.ID)) > 0 {
+		l.report(l.machine(n), n.Name()+" is drained, and its tasks do not stop", "Start or wake the machine, or end the processes there: lanjobs node show "+n.Name())
+	}
 }
 
-func stuckJoin(l *look) {
+func stuckJoin(l *scan) {
 	for _, n := range l.State.Nodes.All() {
 		if n.Gone == "" && n.Incarnation == 0 {
-			l.report(l.machine(n), n.Name()+" was let in and has never started", "Type there: lanjobs serve   Or forget it: lanjobs node rm "+string(n.Info.ID))
+			l.report(l.machine(n), n.Name()+" joined the cluster but has never started", "Run on that machine: lanjobs serve   Or remove the machine: lanjobs node rm "+string(n.Info.ID))
 		}
 	}
 }
 
-func deadShards(l *look) {
+func deadShards(l *scan) {
 	newer := map[string]bool{}
 	for _, j := range l.jobs {
 		dead := 0
@@ -81,7 +79,7 @@ func deadShards(l *look) {
 			dead += int(j.Stages[i].Counts[task.ShardFailed])
 		}
 		if j.State == task.JobPartial && dead > 0 && !newer[j.Spec.Name] { // a job that failed has its own alert
-			l.add(problem{subject: aboutJob(j), job: j.ID, lasted: l.Led - j.EndedLed, say: func() (string, string) {
+			l.add(problem{subject: aboutJob(j), job: j.ID, lasted: l.Led - j.EndedLed, describe: func() (string, string) {
 				return j.Spec.Name + " has " + task.Count(dead, "dead shard"), fmt.Sprintf("lanjobs retry %s --dead", j.ID)
 			}})
 		}
@@ -89,35 +87,31 @@ func deadShards(l *look) {
 	}
 }
 
-func paused(l *look) {
+func paused(l *scan) {
 	for _, j := range l.live {
 		if j.Paused {
-			l.add(problem{subject: aboutJob(j), job: j.ID, say: func() (string, string) { return j.Spec.Name + " is paused", "lanjobs resume " + string(j.ID) }})
+			l.add(problem{subject: aboutJob(j), job: j.ID, describe: func() (string, string) { return j.Spec.Name + " is paused", "lanjobs resume " + string(j.ID) }})
 		}
 	}
 	for _, q := range l.State.Queues {
 		if q.Paused {
-			l.add(problem{subject: task.SubjectQueue + task.Subject(q.Name), say: func() (string, string) {
-				return "the queue " + q.Name + " is paused", "lanjobs queue resume " + q.Name
-			}})
+			l.report(task.SubjectQueue+task.Subject(q.Name), "the queue "+q.Name+" is paused", "lanjobs queue resume "+q.Name)
 		}
 	}
-	l.members(func(n *fsm.Node) {
+	for _, n := range l.members {
 		if n.Draining {
-			l.add(problem{subject: l.machine(n), say: func() (string, string) {
-				return n.Name() + " is drained: it gets no work", "lanjobs node resume " + n.Name()
-			}})
+			l.report(l.machine(n), n.Name()+" is drained: it gets no work", "lanjobs node resume "+n.Name())
 		}
-	})
+	}
 }
 
-func noChannel(l *look) {
+func noChannel(l *scan) {
 	if len(l.State.Alerts.Channels) == 0 && len(l.State.Schedules.All()) > 0 {
 		l.report("", "nobody gets a message when a scheduled job fails", "lanjobs alerts channel add phone https://ntfy.sh/TOPIC")
 	}
 }
 
-func channelFailing(l *look) {
+func channelFailing(l *scan) {
 	for _, ch := range l.State.Alerts.Channels {
 		if ch.Problem != "" {
 			l.report("", "the channel "+ch.Name+" does not accept messages", "lanjobs alerts channel test "+ch.Name)

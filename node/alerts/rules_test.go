@@ -26,7 +26,7 @@ func (o *office) submit(id task.JobID, shards int, change func(*task.Spec)) {
 	o.do(&fsm.SubmitJob{Job: id, Spec: data, Digest: sum[:]})
 }
 
-// start has nas begin a shard, and returns what ends it.
+// start starts a shard on the machine "nas", and returns a function that ends it.
 func (o *office) start(id task.JobID, shard int) (end func(exit int)) {
 	o.t.Helper()
 	tokens := o.do(&fsm.Grant{Node: "nas", Incarnation: 1, Job: id, Shards: []int{shard}})[0].Tokens
@@ -36,7 +36,7 @@ func (o *office) start(id task.JobID, shard int) (end func(exit int)) {
 	}
 }
 
-// hang starts a job, and returns what ends it.
+// hang starts a job, and returns a function that ends it.
 func (o *office) hang(id task.JobID) func() {
 	o.submit(id, 1, nil)
 	end := o.start(id, 0)
@@ -57,7 +57,7 @@ func (o *office) flaky(shards, failing int) func() {
 
 func (o *office) later(c fsm.Command) func() { return func() { o.do(c) } }
 
-// Each rule opens its alert and no other, and closes it after the cure.
+// Each rule opens only its own alert, and closes it when the problem is fixed.
 func TestRulesOpenAndClose(t *testing.T) {
 	const day = 24 * time.Hour
 	for _, c := range []struct {
@@ -87,14 +87,14 @@ func TestRulesOpenAndClose(t *testing.T) {
 		}},
 		{"leader_changed", 2 * time.Minute, func(o *office) func() {
 			o.do(&fsm.Elected{Node: "nas"}, &fsm.Elected{Node: "pc"}, &fsm.Elected{Node: "pi"}, &fsm.Elected{Node: "nas"}, &fsm.SetOnline{Node: "pi", Reason: task.ReasonAsleep})
-			o.pass(10 * time.Minute) // the last of them was planned
+			o.pass(10 * time.Minute) // the last election was planned
 			o.do(&fsm.Elected{Node: "pc"})
 			return func() {}
 		}},
 		{"copies_differ node=pc", 0, func(o *office) func() {
 			o.facts.Differs = map[task.NodeID]bool{"pc": true, "pi": false}
 			o.pass(time.Minute)
-			clear(o.facts.Differs) // a new leader
+			clear(o.facts.Differs) // a new leader has no comparison results yet
 			return func() { o.facts.Differs["pc"] = false }
 		}},
 		{"job_slow job=film", 10 * time.Minute, func(o *office) func() {
@@ -110,7 +110,7 @@ func TestRulesOpenAndClose(t *testing.T) {
 		}},
 		{"failure_rate", 5 * time.Minute, func(o *office) func() { return o.flaky(60, 60) }},
 		{"retries", 5 * time.Minute, func(o *office) func() { return o.flaky(300, 51) }},
-		{"job_failed job=film", 0, func(o *office) func() { // and no failure_rate
+		{"job_failed job=film", 0, func(o *office) func() { // the failure_rate alert must not open too
 			o.submit("film1", 30, nil)
 			for k := range 30 {
 				o.start("film1", k)(1)
@@ -190,7 +190,7 @@ func TestRulesOpenAndClose(t *testing.T) {
 	}
 }
 
-func TestAJobTellsOfItsEndOnce(t *testing.T) {
+func TestJobEndIsNotifiedOnce(t *testing.T) {
 	o := newOffice(t, "nas")
 	for exit, open := range []string{"", "job_failed job=film"} {
 		id := task.JobID(fmt.Sprint("film", exit))

@@ -8,31 +8,31 @@ import (
 	"lanjobs/task"
 )
 
-// Tally counts what the ledger does not remember: recent attempts, elections and renewals. Every member feeds it the same events, so a new
-// leader knows the minutes before its election. The zero value is ready to use.
+// Tally counts recent attempts, elections and lease renewals for the alert rules. Every member counts the same events, so a new leader also
+// has the numbers from before its election. The zero value is ready to use.
 type Tally struct {
 	mu      sync.Mutex
-	minutes [attemptMinutes]minute // a ring
+	minutes [attemptMinutes]minute // ring buffer with the counts of each minute
 	newest  int64                  // wall time of the last event
 	leader  task.NodeID
-	left    int64  // wall time at which the leader announced that it goes
-	losses  []loss // the last maxLosses
+	left    int64  // wall time at which the leader announced a sleep, drain or removal
+	losses  []loss // the most recent unplanned changes of leader
 }
 
 const (
 	attemptMinutes = 15
 	renewalMinutes = 5
-	maxNames       = 100 // of jobs in a minute; the others count together
+	maxNames       = 100 // job names counted separately per minute; further names share one count
 	maxLosses      = 10
-	// excusedWithin is how close to an election the old leader must sleep, restart or be drained for the election to count as planned.
-	excusedWithin = 2 * task.Minute
+	// plannedWithin is how close to an election the old leader must sleep, restart or be drained for the election to count as planned.
+	plannedWithin = 2 * task.Minute
 )
 
-// Recent is what has happened lately.
+// Recent holds the counts of recent attempts, lease renewals and lost leaders.
 type Recent struct {
-	attempts    map[string]attempts // by name of the job
+	attempts    map[string]attempts // attempt counts by job name
 	renewals    map[task.NodeID]renewals
-	leadersLost int // within an hour
+	leadersLost int // unplanned changes of leader in the last hour
 }
 
 func newRecent() Recent {
@@ -50,16 +50,16 @@ func (a *attempts) add(b attempts) {
 	*a = attempts{a.all + b.all, a.failed + b.failed, a.repeated + b.repeated}
 }
 
-// renewals counts all, those over 250 ms, and those over 500 ms.
+// renewals counts a machine's lease renewals in total, those slower than 250 ms, and those slower than 500 ms.
 type renewals struct{ all, sluggish, slow int }
 
-// loss is an election that nobody had planned.
+// loss records an unplanned change of leader.
 type loss struct {
 	leader task.NodeID
 	at     int64
 }
 
-// now returns the minute of the last event.
+// now returns the counters for the minute of the latest event.
 func (t *Tally) now() *minute {
 	number := max(t.newest, 0) / int64(task.Minute)
 	m := &t.minutes[number%attemptMinutes]
@@ -69,14 +69,14 @@ func (t *Tally) now() *minute {
 	return m
 }
 
-// Add counts the events of an entry.
+// Add counts the events of one ledger entry.
 func (t *Tally) Add(events []task.Event) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for i := range events {
 		e := &events[i]
 		t.newest = e.Wall
-		near := func(at int64) bool { return e.Wall-at < int64(excusedWithin) }
+		near := func(at int64) bool { return e.Wall-at < int64(plannedWithin) }
 		switch e.Kind {
 		case task.EventLeaseRelease, task.EventLeaseExpire:
 			t.now().ended(e)
@@ -117,7 +117,7 @@ func (m *minute) ended(e *task.Event) {
 	m.attempts[name] = a
 }
 
-// Renewed counts a renewal. Only the leader hears how long it took.
+// Renewed counts a lease renewal and its duration. It is called only on the leader.
 func (t *Tally) Renewed(id task.NodeID, took time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -132,7 +132,7 @@ func (t *Tally) Renewed(id task.NodeID, took time.Duration) {
 	t.now().renewals[id] = r
 }
 
-// Until returns what has happened in the minutes before a time of the cluster's wall clock.
+// Until adds up the counts of the last minutes before the given time.
 func (t *Tally) Until(wall time.Time) Recent {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -1,6 +1,8 @@
 package alerts
 
 import (
+	"cmp"
+	"slices"
 	"time"
 
 	"lanjobs/fsm"
@@ -12,32 +14,33 @@ import (
 // Watch remembers when the leader first saw each problem, and when the problem of each open alert ended. A new leader starts with an empty
 // Watch, so an alert may open or close a little later.
 type Watch struct {
-	seen, over map[key]task.Millis // on the State.Led clock
+	seen, over map[key]task.Millis // times are measured on the cluster's State.Led clock
 }
 
-// key names a problem.
+// key identifies a problem by its alert rule and its subject.
 type key struct {
 	rule    string
 	subject task.Subject
 }
 
-// Facts are what the leader knows besides the ledger and its sessions.
+// Facts holds the input of the alert rules that is not in the ledger.
 type Facts struct {
 	Recent  Recent
 	Failing map[task.NodeID]plan.Failing
-	Clocks  map[task.NodeID]time.Time // what the wall clocks of the members show
+	Clocks  map[task.NodeID]time.Time // the current wall time of each member
 	Differs map[task.NodeID]bool      // result of the last comparison of each member's ledger with the leader's
 }
 
-// Bounds of one search, during which the ledger waits.
+// Limits for one evaluation of the alert rules, which blocks changes to the ledger.
 const (
-	maxJobs = 20_000 // the newest jobs among which unfinished ones are looked for
-	sample  = 1000   // jobs or shards from which a rule learns what is usual
+	maxJobs = 20_000 // only this many of the newest jobs are searched for unfinished ones
+	sample  = 1000   // number of jobs or shards used to estimate the usual run time
 )
 
-func newLook(v *plan.View, wall time.Time, facts Facts) *look {
-	l := &look{View: v, Facts: facts, wall: wall, lost: map[task.NodeID]bool{}, exists: map[key]bool{}}
+func newScan(v *plan.View, wall time.Time, facts Facts) *scan {
+	l := &scan{View: v, Facts: facts, wall: wall, lost: map[task.NodeID]bool{}, exists: map[key]bool{}}
 	l.why = why.New(v, l)
+	l.members = slices.DeleteFunc(slices.Clone(v.State.Nodes.All()), func(n *fsm.Node) bool { return n.Gone != "" || n.Incarnation == 0 })
 	looked := 0
 	v.State.Jobs.NewestFirst(func(j *fsm.Job) bool {
 		if looked++; looked <= sample {
@@ -51,9 +54,9 @@ func newLook(v *plan.View, wall time.Time, facts Facts) *look {
 	return l
 }
 
-// Alerts returns the commands that bring the alerts of the ledger in line with the problems that exist.
+// Alerts evaluates all rules, and returns the commands that open, update and close alerts in the ledger.
 func (w *Watch) Alerts(v *plan.View, wall time.Time, facts Facts) (out []fsm.Command) {
-	l := newLook(v, wall, facts)
+	l := newScan(v, wall, facts)
 	a := &v.State.Alerts
 	seen, over, exists := map[key]task.Millis{}, map[key]task.Millis{}, l.exists
 	room := fsm.MaxOpenAlerts
@@ -62,10 +65,8 @@ func (w *Watch) Alerts(v *plan.View, wall time.Time, facts Facts) (out []fsm.Com
 			room--
 		}
 	}
-	calm := map[string]task.Millis{}
 	for _, r := range rules {
 		r, _ = r.set(a)
-		calm[r.name] = r.calm
 		if r.severity == task.SeverityOff {
 			continue
 		}
@@ -74,19 +75,17 @@ func (w *Watch) Alerts(v *plan.View, wall time.Time, facts Facts) (out []fsm.Com
 		for _, p := range l.found {
 			k := key{r.name, p.subject}
 			if exists[k] {
-				continue // two jobs of one name
+				continue // jobs with the same name share one alert
 			}
 			exists[k] = true
 			open := a.Find(r.name, p.subject)
 			if open == nil {
-				if seen[k] = v.Led; w.seen[k] > 0 {
-					seen[k] = w.seen[k]
-				}
+				seen[k] = cmp.Or(w.seen[k], v.Led)
 				if p.known || max(v.Led-seen[k], p.lasted) < r.after {
 					continue
 				}
 				if room <= 0 || r.severity == task.SeverityNote && room <= fsm.MaxOpenAlerts/2 {
-					continue // the ledger would refuse it at every look; notes leave room for what is sent
+					continue // the ledger limits open alerts, and mere notes may use only half of that limit
 				}
 				room--
 			}
@@ -97,11 +96,11 @@ func (w *Watch) Alerts(v *plan.View, wall time.Time, facts Facts) (out []fsm.Com
 			switch {
 			case open == nil:
 				alert.Since = task.MomentOf(wall.Add(-max(v.Led-seen[k], p.lasted).Duration()))
-				alert.Text, alert.Fix = p.say()
+				alert.Text, alert.Fix = p.describe()
 			case p.job != "" && p.job == open.Job:
 				alert.Text, alert.Fix = open.Text, open.Fix
 			default:
-				alert.Text, alert.Fix = p.say()
+				alert.Text, alert.Fix = p.describe()
 			}
 			if open == nil || open.Text != alert.Text || open.Fix != alert.Fix || open.Severity != alert.Severity || open.Job != alert.Job {
 				out = append(out, &fsm.SetAlert{Alert: alert, Action: fsm.AlertOpen})
@@ -113,15 +112,13 @@ func (w *Watch) Alerts(v *plan.View, wall time.Time, facts Facts) (out []fsm.Com
 		if !al.Open() || exists[k] {
 			continue
 		}
-		if over[k] = v.Led; w.over[k] > 0 {
-			over[k] = w.over[k]
-		}
-		wait, known := calm[al.Rule]
-		if v.Led-over[k] < wait {
+		over[k] = cmp.Or(w.over[k], v.Led)
+		r := setting(al.Rule, a)
+		if v.Led-over[k] < r.calm {
 			continue
 		}
 		c := &fsm.SetAlert{Alert: task.Alert{Rule: al.Rule, Subject: al.Subject}, Action: fsm.AlertClose}
-		if r := setting(al.Rule, a); !known || r.severity == task.SeverityOff || al.Rule == "job_failed" && failing(a, al) {
+		if r.name == "" || r.severity == task.SeverityOff || al.Rule == "job_failed" && failing(a, al) {
 			c.Action = fsm.AlertForget
 		}
 		out = append(out, c)
@@ -130,7 +127,7 @@ func (w *Watch) Alerts(v *plan.View, wall time.Time, facts Facts) (out []fsm.Com
 	return out
 }
 
-// setting returns a rule as it is set now.
+// setting returns the named alert rule with the user's overrides, or the zero value if it does not exist.
 func setting(name string, a *fsm.Alerts) rule {
 	for _, r := range rules {
 		if r.name == name {
@@ -141,7 +138,7 @@ func setting(name string, a *fsm.Alerts) rule {
 	return rule{}
 }
 
-// failing reports whether the job of an alert has not succeeded since.
+// failing reports whether the job that an alert is about is still failing.
 func failing(a *fsm.Alerts, al *fsm.Alert) bool {
 	for _, f := range a.Failing {
 		if task.SubjectJob+task.Subject(f.Name) == al.Subject {

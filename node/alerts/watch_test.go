@@ -14,7 +14,7 @@ import (
 	"lanjobs/task/duration"
 )
 
-// office is a cluster whose leader looks once a minute, and sends every message at once.
+// office is a simulated cluster whose leader evaluates the alert rules every minute and sends messages at once.
 type office struct {
 	t     *testing.T
 	s     *fsm.State
@@ -50,7 +50,7 @@ func (o *office) do(commands ...fsm.Command) []fsm.Result {
 	return results
 }
 
-// pass lets time pass in the steps of a leader.
+// pass advances the time, and evaluates the rules as a leader would.
 func (o *office) pass(d time.Duration) {
 	o.t.Helper()
 	for ; d > 0; d -= time.Minute {
@@ -133,7 +133,7 @@ func (o *office) run(id task.JobID, exit int) {
 	}
 }
 
-func TestAFailureIsToldOnceAndSoIsTheRecovery(t *testing.T) {
+func TestFailureAndRecoveryAreSentOnce(t *testing.T) {
 	o := newOffice(t, "nas")
 	o.job("j1", "backup", 0)
 	o.pass(10 * time.Minute)
@@ -152,7 +152,7 @@ func TestAFailureIsToldOnceAndSoIsTheRecovery(t *testing.T) {
 	o.expect("", "closed job_failed")
 }
 
-func TestSomebodyIsRemindedUntilHeAcknowledges(t *testing.T) {
+func TestRemindersRepeatUntilAcknowledged(t *testing.T) {
 	o := newOffice(t, "nas")
 	o.job("j1", "backup", 12)
 	o.pass(49 * time.Hour)
@@ -161,10 +161,10 @@ func TestSomebodyIsRemindedUntilHeAcknowledges(t *testing.T) {
 	o.pass(48 * time.Hour)
 	o.expect("job_failed job=backup", "")
 	o.pass(5 * 24 * time.Hour)
-	o.expect("", "") // nobody will run it again
+	o.expect("", "") // the alert closes, because the job will not run again
 }
 
-func TestOneDeadSwitchIsOneMessage(t *testing.T) {
+func TestMachinesLostTogetherShareOneMessage(t *testing.T) {
 	o := newOffice(t, "a", "b", "c", "d", "e")
 	o.online("c", false)
 	o.pass(2 * time.Minute)
@@ -179,10 +179,10 @@ func TestOneDeadSwitchIsOneMessage(t *testing.T) {
 	o.expect("", "closed machines_lost")
 }
 
-func TestOnlyAMachineThatShouldBeThereIsMissed(t *testing.T) {
+func TestOnlyAlwaysOnMachinesRaiseSilenceAlerts(t *testing.T) {
 	o := newOffice(t, "nas", "pc", "drained")
 	o.do(&fsm.SetNode{Node: "drained", Action: fsm.NodeDrain})
-	for range 3 { // somebody switches it off every night
+	for range 3 { // the machine is switched off every night
 		o.online("pc", false)
 		o.pass(9 * time.Hour)
 		o.online("pc", true)
@@ -203,7 +203,7 @@ func TestOnlyAMachineThatShouldBeThereIsMissed(t *testing.T) {
 	o.expect("", "closed machine_silent")
 }
 
-func TestAnAlertThatComesAndGoesIsNotToldEachTime(t *testing.T) {
+func TestFlappingAlertIsDamped(t *testing.T) {
 	o := newOffice(t, "nas")
 	for i := range 10 {
 		o.job(task.JobID(fmt.Sprint("bad", i)), "sync", 1)
@@ -218,7 +218,7 @@ func TestAnAlertThatComesAndGoesIsNotToldEachTime(t *testing.T) {
 	o.expect("", "closed job_failed")
 }
 
-func TestSilencesRulesAndChannelsChoose(t *testing.T) {
+func TestSilencesRulesAndChannelsFilterMessages(t *testing.T) {
 	o := newOffice(t, "nas")
 	o.do(&fsm.SetChannel{Name: "phone", Only: new(task.Subject("job=backup"))}, &fsm.SetChannel{Name: "urgent", URL: new("https://ntfy.sh/y"), Min: new(task.SeverityHigh)})
 	o.job("j1", "film", 1)
@@ -236,7 +236,7 @@ func TestSilencesRulesAndChannelsChoose(t *testing.T) {
 }
 
 // A missed run is a problem until a later run, or one for the missed time, has succeeded.
-func TestAMissedRunIsMadeGoodByALaterOne(t *testing.T) {
+func TestLaterSuccessClosesMissedRunAlert(t *testing.T) {
 	o := newOffice(t, "nas")
 	data, _ := json.Marshal(task.Spec{Name: "backup", Queue: "default", Retain: task.Day, Schedule: &task.Schedule{Cron: "@daily", Timezone: "UTC", Overlap: task.OverlapAllow},
 		Stages: []task.StageSpec{oneShard()}})

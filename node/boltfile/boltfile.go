@@ -15,19 +15,18 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// ErrDamaged means that a file cannot be read as a whole.
+// ErrDamaged means that a bbolt file is corrupt or truncated.
 var ErrDamaged = errors.New("damaged store")
 
-// lockTimeout bounds the wait for a file that another process has open.
+// lockTimeout limits the wait for a file that another process has locked.
 const lockTimeout = 2 * time.Second
 
-// Options returns the options of all files: the free list is rebuilt at opening instead of being written with every entry.
+// Options returns the bbolt options for all files. To make writes faster, the free list is rebuilt on open instead of being stored.
 func Options() *bbolt.Options {
 	return &bbolt.Options{Timeout: lockTimeout, NoFreelistSync: true, FreelistType: bbolt.FreelistMapType}
 }
 
-// Guard calls f and returns a panic of it as an ErrDamaged: bbolt panics on pages that are not what they should be, and a file that was cut
-// short faults in memory.
+// Guard calls f and converts a panic into ErrDamaged. bbolt panics on corrupt pages, and a truncated file causes a memory fault.
 func Guard(f func() error) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
@@ -38,14 +37,14 @@ func Guard(f func() error) (err error) {
 	return f()
 }
 
-// View reads a file before it is opened for writing: bbolt then rebuilds its list of free pages in a goroutine of its own, where a panic
-// could not be caught. An error of opening is returned as bbolt has it.
+// View opens a bbolt file read-only and calls read. Use it to check a file before opening it for writing. A writable open scans the file in
+// another goroutine, where a panic could not be recovered.
 func View(path string, read func(*bbolt.Tx) error) error {
 	info, err := os.Stat(path)
 	if err != nil {
 		return err
 	}
-	if err := checkHeads(path); err != nil {
+	if err := checkMetaPages(path); err != nil {
 		return err
 	}
 	return Guard(func() error {
@@ -65,31 +64,32 @@ func View(path string, read func(*bbolt.Tx) error) error {
 	})
 }
 
-// checkHeads requires both of bbolt's meta pages whole, with consecutive transactions. With one lost, bbolt would open the file as of the
-// transaction before: a confirmed entry or a vote would be gone. (A meta lies within one sector, so that a power cut does not tear it.)
-func checkHeads(path string) error {
+// checkMetaPages verifies that both of bbolt's meta pages are intact and have consecutive transaction ids. If one is lost, bbolt silently
+// falls back to the previous transaction, which would drop an acknowledged entry or a vote. A power cut cannot tear a meta page, because
+// its data fits into one sector.
+func checkMetaPages(path string) error {
 	f, err := os.Open(path)
 	if err != nil {
 		return err
 	}
 	defer f.Close()
-	first, size, err := ReadHead(f, 0)
+	first, size, err := ReadMeta(f, 0)
 	if err != nil {
 		return err
 	}
-	second, _, err := ReadHead(f, int64(size))
+	second, _, err := ReadMeta(f, int64(size))
 	if err != nil {
 		return err
 	}
 	if first+1 != second && second+1 != first {
-		return fmt.Errorf("%w: transactions %d and %d in its meta pages", ErrDamaged, first, second)
+		return fmt.Errorf("%w: the meta pages have the non-consecutive transactions %d and %d", ErrDamaged, first, second)
 	}
 	return nil
 }
 
-// ReadHead reads one meta page of the bbolt format: a page header of 16 bytes; then magic, version, page size, flags (4 bytes each), root,
+// ReadMeta reads one meta page of the bbolt format: a page header of 16 bytes; then magic, version, page size, flags (4 bytes each), root,
 // sequence, free list, pages, transaction, checksum (8 each), in the machine's own byte order.
-func ReadHead(f *os.File, at int64) (tx uint64, pageSize uint32, err error) {
+func ReadMeta(f *os.File, at int64) (tx uint64, pageSize uint32, err error) {
 	const header, sum = 16, 56
 	var page [header + sum + 8]byte
 	if _, err := f.ReadAt(page[:], at); err != nil {

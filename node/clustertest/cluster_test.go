@@ -154,10 +154,10 @@ func (m *machine) start(found bool) {
 		Caller: m.c.net.Caller(m.id), Members: m.c.ids, Answering: m.c.ids, NewJobID: newJobID(),
 		OpenRaft: func(f raft.FSM) (*raft.Raft, func() error, error) { return m.openRaft(f, found, watched) },
 		Era:      m.c.era,
-		Stuck:    func(error) {}, Diverged: func(uint64, bool) {},
-		Events:  node.EventSink{Append: m.tell, Sync: func() error { return nil }, Restored: func(uint64) {}},
-		History: node.History{Other: func(task.NodeID, uint64) {}},
-		Work:    node.Work{Awake: awake, Load: func() task.Load { return task.Load{} }, Runner: func(w *worker.Worker) (worker.Runner, error) { m.runner.worker = w; return m.runner, nil }},
+		Diverged: func(uint64, bool) {},
+		Events:   node.EventSink{Append: m.tell, Sync: func() error { return nil }, Restored: func(uint64) {}},
+		History:  node.History{Other: func(task.NodeID, uint64) {}},
+		Work:     node.Work{Awake: awake, Load: func() task.Load { return task.Load{} }, Runner: func(w *worker.Worker) (worker.Runner, error) { m.runner.worker = w; return m.runner, nil }},
 	}
 	if m.c.phone != nil {
 		parts.Notifier = sender{m.c.phone, m}

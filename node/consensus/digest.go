@@ -1,12 +1,14 @@
 package consensus
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"log/slog"
 	"maps"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"lanjobs/fsm"
@@ -24,43 +26,33 @@ const (
 // before the request arrives.
 var digestAhead = []uint64{2, 64, 2048}
 
-// Digests compares the state of this member with that of the others, since members that have applied the same entries must have the same state
-// (docs/RULES.md). A disk that changed bits, or a fault of lanjobs, could make them differ unnoticed. The leader asks every 5 minutes, unless
-// the cluster is idle.
+// Digests detects members whose ledger differs from the leader's, for example because of a faulty disk or a bug. Every 5 minutes the leader
+// compares hashes of the ledgers at the same log index, unless the cluster is idle.
 type Digests struct {
 	Ledger *Ledger
 	Caller transport.Caller
 	Clock  task.Clock
 	Log    *slog.Logger
-	// Others returns the other members with a log.
+	// Others returns the other members that keep a Raft log.
 	Others func() []task.NodeID
-	// Diverged is called with the result of each comparison with the leader.
+	// Diverged is called each time this member's ledger has been compared with the leader's.
 	Diverged func(index uint64, differs bool)
 
-	mu      sync.Mutex
-	differs map[task.NodeID]bool
+	last    atomic.Pointer[transport.DigestReply] // the newest digest of this member's ledger
+	differs atomic.Pointer[map[task.NodeID]bool]
 }
 
-// Differs returns for each member that this leader has compared whether its state differed the last time.
+// Differs reports, for each member, whether its ledger differed from the leader's in the last comparison.
 func (d *Digests) Differs() map[task.NodeID]bool {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return maps.Clone(d.differs)
-}
-
-func (d *Digests) setDiffers(differs map[task.NodeID]bool) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.differs = differs
+	return maps.Clone(*cmp.Or(d.differs.Load(), &map[task.NodeID]bool{}))
 }
 
 // frozenState holds a snapshot of the ledger until its digest is computed.
 type frozenState struct {
 	mu     sync.Mutex
-	at     uint64 // the entry, 0 = none is wanted
+	at     uint64 // the log index at which to take a snapshot, or 0 for none
 	frozen *fsm.Snapshot
-	index  uint64 // of frozen, or of the last digest
-	digest string // the last that was taken
+	index  uint64 // the log index of the snapshot
 }
 
 // want requests a snapshot after the first command at or after a log index, which is the same entry on every member. 0 cancels the request
@@ -71,7 +63,7 @@ func (f *frozenState) want(index uint64) {
 	f.at, f.frozen = index, nil
 }
 
-// passed is called under the ledger's lock after each entry, so it only takes the snapshot and leaves the hashing for later.
+// passed takes the requested snapshot once the ledger has reached its index. It runs under the ledger's lock, so hashing is left for later.
 func (f *frozenState) passed(s *fsm.State) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -80,11 +72,14 @@ func (f *frozenState) passed(s *fsm.State) {
 	}
 }
 
-// take returns the digest of the frozen state once, "" while there is none.
-func (f *frozenState) take() (digest string, index uint64) {
+// await waits until the ledger has reached a log index, and returns the digest of the snapshot that was requested there. It returns "" if
+// ctx ends first.
+func (d *Digests) await(ctx context.Context, wanted uint64) (digest string, index uint64) {
+	d.Ledger.Await(ctx, func(s *fsm.State) bool { return s.Index >= wanted })
+	f := &d.Ledger.digest
 	f.mu.Lock()
-	frozen := f.frozen
-	f.frozen, index = nil, f.index
+	frozen, index := f.frozen, f.index
+	f.at, f.frozen = 0, nil
 	f.mu.Unlock()
 	if frozen == nil {
 		return "", 0
@@ -92,32 +87,8 @@ func (f *frozenState) take() (digest string, index uint64) {
 	h := sha256.New()
 	_ = frozen.Write(h) // writing to a hash cannot fail
 	digest = hex.EncodeToString(h.Sum(nil))
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.digest = digest
+	d.last.Store(&transport.DigestReply{Digest: digest, Index: index})
 	return digest, index
-}
-
-func (f *frozenState) last() (digest string, index uint64) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	return f.digest, f.index
-}
-
-// await waits for the digest that was wanted; it returns "" if ctx ends before.
-func (d *Digests) await(ctx context.Context) (digest string, index uint64) {
-	for {
-		changed := d.Ledger.Changed()
-		if digest, index := d.Ledger.digest.take(); digest != "" {
-			return digest, index
-		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
-			d.Ledger.digest.want(0)
-			return "", 0
-		}
-	}
 }
 
 func (d *Digests) applied() (index uint64) {
@@ -125,28 +96,29 @@ func (d *Digests) applied() (index uint64) {
 	return index
 }
 
-// Answer answers transport.MethodDigest: it returns the digest after an entry, or compares the leader's digest with its own.
+// Answer handles the leader's digest requests. It either returns the hash of this member's ledger at a log index, or compares that hash
+// with the leader's.
 func (d *Digests) Answer(ctx context.Context, _ task.NodeID, q *transport.DigestRequest) (*transport.DigestReply, error) {
 	if q.Digest != "" {
-		if own, index := d.Ledger.digest.last(); index == q.Index {
-			d.Diverged(index, own != q.Digest)
+		if own := d.last.Load(); own != nil && own.Index == q.Index {
+			d.Diverged(q.Index, own.Digest != q.Digest)
 		}
 		return &transport.DigestReply{}, nil
 	}
 	d.Ledger.digest.want(q.Index)
 	if d.applied() >= q.Index {
 		d.Ledger.digest.want(0)
-		return &transport.DigestReply{}, nil // that entry is already applied
+		return &transport.DigestReply{}, nil // too late: the requested entry is already applied
 	}
 	ctx, cancel := transport.WithTimeout(ctx, d.Clock, digestTimeout)
 	defer cancel()
-	digest, index := d.await(ctx)
+	digest, index := d.await(ctx, q.Index)
 	return &transport.DigestReply{Digest: digest, Index: index}, nil
 }
 
-// Run compares until ctx ends. It is called while this node leads.
+// Run regularly compares the members' ledgers until ctx ends. Only the leader calls it.
 func (d *Digests) Run(ctx context.Context) {
-	defer d.setDiffers(nil)
+	defer d.differs.Store(nil)
 	var last uint64
 	for bell.Sleep(ctx, d.Clock, digestEvery) {
 		now := d.applied()
@@ -163,27 +135,18 @@ func (d *Digests) Run(ctx context.Context) {
 	}
 }
 
-// compare asks others for their digest after the same entry, and tells each of them the digest of this node. It reports whether any could be
-// compared.
+// compare compares the members' ledger digests with the leader's at one log index, and sends them the leader's digest. It reports whether
+// at least one member could be compared.
 func (d *Digests) compare(ctx context.Context, others []task.NodeID, ahead uint64) (compared bool) {
 	ctx, cancel := transport.WithTimeout(ctx, d.Clock, digestTimeout)
 	defer cancel()
 	index := d.applied() + ahead
 	d.Ledger.digest.want(index)
-	replies := make([]transport.DigestReply, len(others))
-	var asked sync.WaitGroup
-	for i, id := range others {
-		asked.Go(func() {
-			_ = d.Caller.Call(ctx, id, transport.MethodDigest, &transport.DigestRequest{Index: index}, &replies[i]) // no answer, no comparison
-		})
-	}
-	digest, at := d.await(ctx)
-	asked.Wait()
-	differs := map[task.NodeID]bool{}
-	maps.Copy(differs, d.Differs())
-	defer d.setDiffers(differs)
-	for i, id := range others {
-		r := replies[i]
+	replies := transport.CallAll[transport.DigestReply](ctx, d.Caller, d.Clock, digestTimeout, others, transport.MethodDigest, &transport.DigestRequest{Index: index})
+	digest, at := d.await(ctx, index)
+	differs := d.Differs()
+	defer d.differs.Store(&differs)
+	for id, r := range replies {
 		if digest == "" || r.Digest == "" || r.Index != at {
 			continue
 		}
@@ -191,7 +154,7 @@ func (d *Digests) compare(ctx context.Context, others []task.NodeID, ahead uint6
 		if differs[id] {
 			d.Log.Error("the state of a member differs from this leader's", "node", id, "entry", at, "there", r.Digest, "here", digest)
 		}
-		_ = d.Caller.Call(ctx, id, transport.MethodDigest, &transport.DigestRequest{Index: at, Digest: digest}, nil) // on failure, the next round tells the member
+		_ = d.Caller.Call(ctx, id, transport.MethodDigest, &transport.DigestRequest{Index: at, Digest: digest}, nil) // if this call fails, the next comparison repeats it
 	}
 	return compared
 }

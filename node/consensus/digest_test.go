@@ -39,7 +39,7 @@ func testLedger() *Ledger {
 }
 
 // The leader finds the member whose state differs after the same entries, and tells it.
-func TestAStateThatDiffersIsAnAlarm(t *testing.T) {
+func TestDivergedLedgerIsReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log strings.Builder
 		said := map[task.NodeID]string{}
@@ -69,7 +69,7 @@ func TestAStateThatDiffersIsAnAlarm(t *testing.T) {
 		if !compare() || said["b"] != "3 false" || said["c"] != "3 false" || log.Len() > 0 {
 			t.Fatalf("equal states: %v\n%s", said, log.String())
 		}
-		// The entry has another bit on c.
+		// Member c gets a corrupted version of the entry.
 		apply(&fsm.CreateToken{ID: "t", Hash: []byte("h"), TTL: 1000, Uses: 1}, "a", "b")
 		all["c"].Ledger.Apply(&raft.Log{Index: index, Type: raft.LogCommand, Data: (&fsm.Batch{Elapsed: 1, Commands: []fsm.Command{&fsm.CreateToken{ID: "t", Hash: []byte("i"), TTL: 1000, Uses: 1}}}).Encode()})
 		at := index + 2
@@ -89,7 +89,7 @@ func TestAStateThatDiffersIsAnAlarm(t *testing.T) {
 }
 
 // A copy of the state that nobody needs any more must not stay in memory.
-func TestADigestThatNobodyTakesHoldsNoState(t *testing.T) {
+func TestAbandonedDigestFreesItsSnapshot(t *testing.T) {
 	d := &Digests{Ledger: testLedger(), Clock: memnet.NewClock(), Log: silent}
 	entry := func(index uint64) {
 		d.Ledger.Apply(&raft.Log{Index: index, Type: raft.LogCommand, Data: (&fsm.Batch{Elapsed: 1}).Encode()})
@@ -97,8 +97,8 @@ func TestADigestThatNobodyTakesHoldsNoState(t *testing.T) {
 	over, cancel := context.WithCancel(t.Context())
 	cancel()
 	for i, ask := range []func(){
-		func() { d.Ledger.digest.want(2); d.await(over) },
-		func() { _, _ = d.Answer(t.Context(), "b", &transport.DigestRequest{Index: 1}) }, // too late
+		func() { d.Ledger.digest.want(2); d.await(over, 2) },
+		func() { _, _ = d.Answer(t.Context(), "b", &transport.DigestRequest{Index: 1}) }, // the request arrives after its entry was applied
 	} {
 		ask()
 		entry(uint64(2 + i))

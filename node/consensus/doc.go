@@ -1,17 +1,17 @@
-// Package consensus is a node's part in Raft: it starts hashicorp/raft, applies committed entries to the ledger, runs one term after the other
-// while this node leads, and hands the lead over.
+// Package consensus runs hashicorp/raft for a node. It does not know what a leader decides, or who should vote (node/voters).
 //
-//	Replica   this node's Raft: who leads, who votes
-//	Ledger    the applied state; raft.FSM on one side, leader.Log on the other
-//	Terms     calls a function for each term that this node leads
-//	Transfer  hands the lead over to a voter that is ready
-//	Digests   compares the state with that of the other members
+//   - Replica wraps the Raft instance and reports the leader and the voters.
+//   - Ledger applies committed entries to the cluster's state.
+//   - Terms calls a function for each term in which this node is the leader.
+//   - Transfer hands leadership to a voter that has the whole log.
+//   - Digests compares the members' ledgers.
 //
-// It does not know what a leader decides, nor who should vote (node/voters). Its tests run the library in virtual time, with and without the
-// guards of this package and of raftnet.Transport, and show each fault that a guard prevents.
+// This package and raftnet.Transport work around several faults of the library. The tests reproduce each fault in virtual time.
 //
-//	this node leads and can commit nothing   Stuck is called; the cure is to start the node again
-//	an entry of a newer version              the ledger applies nothing after it, and says why
-//	the disk hangs                           the node counts as no leader, if another machine votes
-//	the lead cannot be handed over           the node just stops, and the others elect one of themselves
+// On failures:
+//
+//   - If the leader cannot commit anything, it logs an error that asks for a restart.
+//   - If an entry was written by a newer version, the ledger stops applying entries and reports why.
+//   - If the disk hangs, the node stops acting as the leader, unless it is the only voter.
+//   - If a leadership transfer fails, the node stops anyway, and the others hold an election.
 package consensus

@@ -34,14 +34,14 @@ var silent = slog.New(slog.DiscardHandler)
 type lab struct {
 	t       *testing.T
 	net     *memnet.Network
-	guarded bool // false = control run
+	guarded bool // false in a control run without our protections
 	// inFlight is MaxRPCsInFlight of the library's transport; 1 = no pipelines.
 	inFlight int
 	nodes    map[task.NodeID]*labNode
-	// resolve returns which machine really answers when from dials to; nil = to.
+	// resolve optionally redirects a connection to another machine than the one that was dialled.
 	resolve func(from, to task.NodeID) task.NodeID
 	admit   func(task.NodeID, identity.Session) error
-	// dialer replaces dialling by name; nil = by name.
+	// dialer optionally replaces the default way of dialling a machine by its name.
 	dialer func(ctx context.Context, from, to task.NodeID) (net.Conn, error)
 }
 
@@ -251,7 +251,7 @@ func (l *lab) close() {
 		}
 	}
 	l.net.Close()
-	time.Sleep(time.Minute) // the library's accept loops end at their next look
+	time.Sleep(time.Minute) // give the library's accept loops time to notice the shutdown
 }
 
 // until waits in virtual time until ok returns true. It returns false if that takes longer than limit.
@@ -333,7 +333,7 @@ func (l *lab) level(limit time.Duration) bool {
 	})
 }
 
-// header is the sender of a request written by hand.
+// header returns the RPC header for a hand-made Raft request.
 func header(id task.NodeID) raft.RPCHeader {
 	return raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(id), Addr: []byte(id)}
 }

@@ -14,22 +14,23 @@ import (
 	"lanjobs/node/leader"
 	"lanjobs/node/raftstore"
 	"lanjobs/task"
+	"lanjobs/task/bell"
 )
 
-// Ledger is the state that this member has applied. It implements raft.FSM and leader.Log, and passes events on; it makes no decision.
+// Ledger holds this member's copy of the cluster state and applies committed entries to it. It implements raft.FSM and leader.Log.
 type Ledger struct {
 	LedgerConfig
 
-	mu      sync.RWMutex // guards state, broken and changed
-	state   *fsm.State
-	broken  error         // an entry that this version cannot apply: it applies nothing after it
-	changed chan struct{} // closed and replaced at each entry
+	mu     sync.RWMutex // protects the fields state and broken
+	state  *fsm.State
+	broken error // set when an entry cannot be applied; all later entries are skipped
 
-	digest frozenState
-	raft   *raft.Raft // set before the first Propose
+	changed bell.Bell // wakes waiting goroutines after each applied entry
+	digest  frozenState
+	raft    *raft.Raft // set when Raft has started, before any entry is proposed
 }
 
-// LedgerConfig is what a Ledger is built from.
+// LedgerConfig holds the dependencies of a Ledger.
 type LedgerConfig struct {
 	Clock task.Clock
 	Log   *slog.Logger
@@ -43,10 +44,10 @@ type LedgerConfig struct {
 
 // NewLedger returns an empty ledger.
 func NewLedger(cfg LedgerConfig) *Ledger {
-	return &Ledger{LedgerConfig: cfg, state: fsm.New(), changed: make(chan struct{})}
+	return &Ledger{LedgerConfig: cfg, state: fsm.New()}
 }
 
-// Apply applies one committed entry. The leader's Future returns what Apply returns.
+// Apply applies one committed Raft entry. It returns the results of the entry's commands, or an error.
 func (l *Ledger) Apply(e *raft.Log) any {
 	if e.Type != raft.LogCommand {
 		return nil
@@ -64,8 +65,7 @@ func (l *Ledger) Apply(e *raft.Log) any {
 		return err
 	}
 	l.digest.passed(l.state)
-	close(l.changed)
-	l.changed = make(chan struct{})
+	l.changed.Ring()
 	l.mu.Unlock()
 	if len(events) > 0 {
 		l.Events(events)
@@ -73,18 +73,28 @@ func (l *Ledger) Apply(e *raft.Log) any {
 	return results
 }
 
-// Read calls f with the applied state; f must only read.
+// Read calls f with the applied state. f must not modify it.
 func (l *Ledger) Read(f func(*fsm.State)) {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
 	f(l.state)
 }
 
-// Changed is closed at the next applied entry.
-func (l *Ledger) Changed() <-chan struct{} {
-	l.mu.RLock()
-	defer l.mu.RUnlock()
-	return l.changed
+// Changed returns a channel that is closed when the next entry is applied.
+func (l *Ledger) Changed() <-chan struct{} { return l.changed.Changed() }
+
+// Await waits until the applied state satisfies a condition, or ctx ends.
+func (l *Ledger) Await(ctx context.Context, condition func(*fsm.State) bool) {
+	for ctx.Err() == nil {
+		changed, done := l.Changed(), false
+		if l.Read(func(s *fsm.State) { done = condition(s) }); done {
+			return
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+		}
+	}
 }
 
 // Broken returns why this member can no longer apply entries, nil if it can.
@@ -107,14 +117,14 @@ func (l *Ledger) Snapshot() (raft.FSMSnapshot, error) {
 	return raftstore.Snapshot{Snapshot: l.state.Snapshot()}, nil
 }
 
-// Freeze returns a copy of the state. Writing it out takes no lock.
+// Freeze returns a snapshot of the ledger that can be encoded without holding a lock.
 func (l *Ledger) Freeze() *fsm.Snapshot {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.state.Snapshot()
 }
 
-// Restore replaces the state. After an error the state is as it was.
+// Restore replaces the ledger with a snapshot. On error the ledger is unchanged.
 func (l *Ledger) Restore(r io.ReadCloser) error {
 	defer r.Close()
 	s, err := fsm.Read(r)
@@ -125,19 +135,17 @@ func (l *Ledger) Restore(r io.ReadCloser) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.state = s
-	close(l.changed)
-	l.changed = make(chan struct{})
+	l.changed.Ring()
 	return nil
 }
 
-// proposeTimeout bounds how long an entry may wait until Raft accepts it, applyTimeout how long for its result: Raft's futures can hang for
-// ever (hashicorp/raft#498).
+// How long to wait for Raft to accept an entry, and to apply it. Raft's futures can otherwise hang for ever (hashicorp/raft#498).
 const (
 	proposeTimeout = 2 * time.Second
 	applyTimeout   = 10 * time.Second
 )
 
-// Propose hands an entry to Raft.
+// Propose submits a ledger entry to Raft and returns a future for its results.
 func (l *Ledger) Propose(entry []byte) leader.Future {
 	return &applyFuture{l.raft.Apply(entry, proposeTimeout), l.Clock}
 }
@@ -157,6 +165,6 @@ func (f *applyFuture) Wait(ctx context.Context) ([]fsm.Result, error) {
 	case error:
 		return nil, r
 	default:
-		return nil, fmt.Errorf("entry gave %T", r)
+		return nil, fmt.Errorf("applying a log entry returned the unexpected type %T", r)
 	}
 }

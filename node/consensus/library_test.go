@@ -19,7 +19,7 @@ import (
 	"lanjobs/transport/memnet"
 )
 
-// both runs a test guarded and as a control.
+// both runs a test twice, with and without our protections.
 func both(t *testing.T, experiment func(t *testing.T, guarded bool)) {
 	for name, guarded := range map[string]bool{"guarded": true, "control": false} {
 		t.Run(name, func(t *testing.T) {
@@ -28,7 +28,7 @@ func both(t *testing.T, experiment func(t *testing.T, guarded bool)) {
 	}
 }
 
-// sleeper lets a machine believe for long that it leads, like one that has slept: Go's clock stood still meanwhile.
+// sleeper makes a machine believe for a long time that it is still the leader, as it would after a sleep.
 func sleeper(c *raft.Config) {
 	c.HeartbeatTimeout, c.ElectionTimeout, c.LeaderLeaseTimeout = 20*time.Second, 20*time.Second, 20*time.Second
 }
@@ -77,7 +77,7 @@ func TestHeartbeatUnderADeposedLeader(t *testing.T) {
 	})
 }
 
-// ready returns the LastIndex of a Transfer on a machine.
+// ready returns the function with which a machine's Transfer asks voters for their last index.
 func (l *lab) ready(from task.NodeID) func(context.Context, task.NodeID) (uint64, error) {
 	for id, n := range l.nodes {
 		l.net.Serve(id, transport.HandlerFunc(func(context.Context, task.NodeID, transport.Method, []byte) (any, error) {
@@ -93,7 +93,7 @@ func (l *lab) ready(from task.NodeID) func(context.Context, task.NodeID) (uint64
 
 // hashicorp/raft#696: after repeated transfers to a peer that does not answer, a flag stays set, with which this node refuses everything
 // when it leads again. Guard: only to a voter that answers, and one try per term. Cure: restart Raft.
-func TestTransferIntoABlackHole(t *testing.T) {
+func TestTransferToUnreachableVoter(t *testing.T) {
 	both(t, func(t *testing.T, guarded bool) {
 		l := newLab(t, guarded, "a", "b", "c")
 		defer l.close()
@@ -114,7 +114,7 @@ func TestTransferIntoABlackHole(t *testing.T) {
 			}
 			f := a.raft.LeadershipTransferToServer("b", "b")
 			_ = waitFuture(t.Context(), memnet.NewClock(), f, 550*time.Millisecond)
-			time.Sleep(10 * time.Millisecond) // the flag of a try that ended in time is taken back by now
+			time.Sleep(10 * time.Millisecond) // by now, Raft has cleared the flag of any transfer that finished normally
 		}
 		if !guarded {
 			defer stuckTransfers(a.raft, "b")()
@@ -122,7 +122,7 @@ func TestTransferIntoABlackHole(t *testing.T) {
 				t.Fatalf("control: no transfer is stuck: %v", err)
 			}
 		}
-		// The others have a new leader, and its term reaches a with the answer to what was under way to b.
+		// The others elect a new leader. Node a learns the new term from b's response to a pending request.
 		l.net.Isolate("a")
 		l.leader("a")
 		l.net.Heal()
@@ -183,7 +183,7 @@ func runTerms(n *labNode, d time.Duration) (led int, stuck error) {
 // again and again. Guard: a trailing log longer than that.
 func TestSnapshotInstalledForEver(t *testing.T) {
 	both(t, func(t *testing.T, guarded bool) {
-		l := newLab(t, true, "a", "b", "c") // the guard is the setting alone
+		l := newLab(t, true, "a", "b", "c") // the only protection here is the TrailingLogs setting
 		defer l.close()
 		for _, n := range l.nodes {
 			n.tune = func(c *raft.Config) {
@@ -199,7 +199,7 @@ func TestSnapshotInstalledForEver(t *testing.T) {
 		a.mustApply("first")
 		l.level(5 * time.Second)
 		for _, pair := range [][2]task.NodeID{{"a", "b"}, {"a", "c"}, {"b", "c"}} {
-			l.net.Delay(pair[0], pair[1], 5*time.Millisecond) // or the loop would take no time at all
+			l.net.Delay(pair[0], pair[1], 5*time.Millisecond) // without a delay, the endless loop would stop virtual time
 		}
 
 		l.net.Isolate("a")
@@ -224,8 +224,8 @@ func TestSnapshotInstalledForEver(t *testing.T) {
 	})
 }
 
-// Raft's requests name no receiver: addresses of three dead voters that lead to one live node make a majority of two. Guard: the
-// prologue names the receiver.
+// Raft's requests do not name their receiver. If the addresses of dead voters lead to one live node, it is counted several times. Guard:
+// the stream's prologue names the receiver.
 func TestRequestsThatReachTheWrongNode(t *testing.T) {
 	both(t, func(t *testing.T, guarded bool) {
 		l := newLab(t, guarded, "a", "b")

@@ -51,7 +51,7 @@ func TestAmnesiacVoter(t *testing.T) {
 
 // The leader of one cluster adds a node that leads another cluster. The library takes equal index and term for the same entry and mixes the
 // two. Guard: each stream begins with the name of the cluster.
-func TestTwoClustersTouch(t *testing.T) {
+func TestLogsOfTwoClustersDoNotMix(t *testing.T) {
 	both(t, func(t *testing.T, guarded bool) {
 		l := newLab(t, guarded, "x", "y")
 		defer l.close()
@@ -85,7 +85,7 @@ func TestVerifyLeaderIsNoProof(t *testing.T) {
 		l := newLab(t, true, "a", "b", "c")
 		defer l.close()
 		l.nodes["a"].tune = sleeper
-		for _, id := range []task.NodeID{"b", "c"} { // quick enough to have elected one of them before the answers arrive
+		for _, id := range []task.NodeID{"b", "c"} { // the followers must elect a new leader before the delayed responses arrive
 			l.nodes[id].tune = func(c *raft.Config) {
 				c.HeartbeatTimeout, c.ElectionTimeout, c.LeaderLeaseTimeout = 200*time.Millisecond, 200*time.Millisecond, 150*time.Millisecond
 			}
@@ -95,7 +95,7 @@ func TestVerifyLeaderIsNoProof(t *testing.T) {
 		a := l.leadBy("a")
 		a.mustApply("before")
 		l.level(5 * time.Second)
-		if err := a.raft.VerifyLeader().Error(); err != nil { // and so the streams for heartbeats are open
+		if err := a.raft.VerifyLeader().Error(); err != nil { // this also opens the heartbeat streams
 			t.Fatal(err)
 		}
 		time.Sleep(time.Second)
@@ -151,7 +151,7 @@ func TestRemovedWhileAway(t *testing.T) {
 					t.Fatal(err)
 				}
 				removed.Store(true)
-				time.Sleep(15 * time.Second) // a has given up telling d by the log
+				time.Sleep(15 * time.Second) // by now, a has stopped replicating the removal to d
 				d.start()
 				term := a.raft.CurrentTerm()
 				time.Sleep(30 * time.Second)

@@ -77,7 +77,7 @@ func (n *labNode) configured() string {
 
 // A follower gets another address and catches up at once, without any change of the configuration. In the control run the streams to the old
 // address stay open.
-func TestFollowerMoves(t *testing.T) {
+func TestFollowerChangesAddress(t *testing.T) {
 	took := map[bool]time.Duration{}
 	for _, dropping := range []bool{true, false} {
 		synctest.Test(t, func(t *testing.T) {
@@ -113,7 +113,7 @@ func TestFollowerMoves(t *testing.T) {
 }
 
 // All machines have other addresses after a power cut (nomad#12926, consul#457). They have a leader and all data within 15 s.
-func TestAllMove(t *testing.T) {
+func TestAllAddressesChange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newMovers(t, "a", "b", "c")
 		defer m.close()

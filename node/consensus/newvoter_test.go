@@ -11,8 +11,8 @@ import (
 	"lanjobs/transport/memnet"
 )
 
-// The leader dies before c has heard of the last changes of the configuration. c would never vote for the new voter d, which it takes for a
-// stand-by or does not know at all, while d needs that vote: two of three voters live, and nobody leads until the dead one comes back.
+// The leader dies before c knows that d was promoted. Without our guard, c would never vote for d, so two live voters of three could not
+// elect a leader.
 func TestLeaderDiesBeforeAVoterKnowsTheNewOne(t *testing.T) {
 	for name, stranger := range map[string]bool{"promoted": false, "in place of another": true} {
 		for _, guarded := range []bool{true, false} {

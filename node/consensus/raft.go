@@ -23,9 +23,9 @@ const (
 	raftLease     = 400 * time.Millisecond
 	raftCommit    = 100 * time.Millisecond
 
-	raftMaxAppend    = 512 // the default of 64 is too slow under load; the transport limits the bytes
+	raftMaxAppend    = 512 // Raft's default of 64 entries per request is too slow under load
 	raftLogCache     = 512
-	raftTrailing     = 10_240 // with fewer, a node may install snapshots in an endless loop (raft#697)
+	raftTrailing     = 10_240 // if fewer entries are kept, snapshots may be installed in an endless loop (raft#697)
 	raftSnapshotAt   = 8192
 	raftSnapshotEach = 2 * time.Minute
 )
@@ -36,9 +36,7 @@ func RaftConfig(self task.NodeID, tempo float64, worstSync time.Duration, log *s
 	if tempo <= 0 {
 		tempo = 1
 	}
-	if slow := float64(2*worstSync) / float64(raftLease); slow > tempo {
-		tempo = slow
-	}
+	tempo = max(tempo, float64(2*worstSync)/float64(raftLease))
 	scaled := func(d time.Duration) time.Duration { return time.Duration(float64(d) * tempo) }
 	c := raft.DefaultConfig()
 	c.LocalID = raft.ServerID(self)
@@ -46,7 +44,7 @@ func RaftConfig(self task.NodeID, tempo float64, worstSync time.Duration, log *s
 	c.CommitTimeout = raftCommit
 	c.MaxAppendEntries = raftMaxAppend
 	c.TrailingLogs, c.SnapshotThreshold, c.SnapshotInterval = raftTrailing, raftSnapshotAt, raftSnapshotEach
-	c.ShutdownOnRemove = false // the node decides what it does when it is removed
+	c.ShutdownOnRemove = false // a removed node stops Raft itself
 	c.NoLegacyTelemetry = true
 	c.Logger = raftnet.Logger(log)
 	return c
@@ -62,7 +60,7 @@ func Found(cfg *raft.Config, stores *raftstore.Stores, trans raft.Transport) err
 	return nil
 }
 
-// Start starts Raft on the stores. Where Raft would panic because of their content, Start returns a raftstore.LostError.
+// Start starts Raft. It returns a *raftstore.LostError if damaged stores make Raft panic.
 func Start(cfg *raft.Config, machine raft.FSM, stores *raftstore.Stores, trans *raftnet.Transport) (r *raft.Raft, err error) {
 	cached, err := raft.NewLogCache(raftLogCache, stores.Store)
 	if err != nil {
@@ -83,34 +81,36 @@ func Start(cfg *raft.Config, machine raft.FSM, stores *raftstore.Stores, trans *
 	return r, nil
 }
 
-// Guard tells the transport what it needs to know about a running Raft; see raftnet.Transport.
+// Guard lets the transport look up the leader and the voters of a running Raft, so that it can filter unsafe vote requests.
 func Guard(trans *raftnet.Transport, r *raft.Raft, hasLog func() bool) {
 	trans.Guard(func() task.NodeID {
 		_, id := r.LeaderWithID()
 		return task.NodeID(id)
-	}, hasLog, func(id task.NodeID) bool { return isVoter(r, id) })
+	}, hasLog, func(id task.NodeID) bool { return slices.Contains(votersIn(r.GetConfiguration()), id) })
 }
 
-// isVoter reports whether a node has a vote in the newest configuration that this node's log holds.
-func isVoter(r *raft.Raft, id task.NodeID) bool {
-	f := r.GetConfiguration()
-	return f.Error() == nil && slices.ContainsFunc(f.Configuration().Servers, func(s raft.Server) bool {
-		return s.ID == raft.ServerID(id) && s.Suffrage == raft.Voter
-	})
+// votersIn returns the voters in a Raft configuration.
+func votersIn(f raft.ConfigurationFuture) (ids []task.NodeID) {
+	for _, s := range f.Configuration().Servers { // Raft answers GetConfiguration at once and without error
+		if s.Suffrage == raft.Voter {
+			ids = append(ids, task.NodeID(s.ID))
+		}
+	}
+	return ids
 }
 
-// shutdownTimeout bounds the end of Raft: it waits for its goroutines, and one may hang in a write to the disk.
+// shutdownTimeout limits the wait for Raft to stop, because one of its goroutines may hang in a disk write.
 const shutdownTimeout = 5 * time.Second
 
-// Stop ends Raft and records its progress in the stores. It closes the streams first, so that no request delays the end.
+// Stop shuts Raft down and records its progress in raft.mark. It closes the connections first, so that no request delays the shutdown.
 func Stop(ctx context.Context, r *raft.Raft, stores *raftstore.Stores, trans *raftnet.Transport, clock task.Clock) error {
 	err := trans.Close()
 	err = errors.Join(err, waitFuture(ctx, clock, r.Shutdown(), shutdownTimeout))
 	return errors.Join(err, stores.Mark(r.CurrentTerm(), r.AppliedIndex()))
 }
 
-// waitFuture waits for one of Raft's futures, but never longer than timeout: some never end (raft#498). After an error of ctx or a time-out
-// the outcome is unknown.
+// waitFuture waits for a Raft future with a timeout, because some futures never complete (hashicorp/raft#498). After a timeout or
+// cancellation the operation may still succeed.
 func waitFuture(ctx context.Context, clock task.Clock, f raft.Future, timeout time.Duration) error {
 	done := make(chan error, 1)
 	go func() { done <- f.Error() }()
@@ -120,11 +120,11 @@ func waitFuture(ctx context.Context, clock task.Clock, f raft.Future, timeout ti
 	case err := <-done:
 		return err
 	case <-timer.C():
-		return fmt.Errorf("no answer of raft within %s: %w", timeout, context.DeadlineExceeded)
+		return fmt.Errorf("raft did not respond within %s: %w", timeout, context.DeadlineExceeded)
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
 }
 
-// Tempo returns how many times slower than usual the settings are.
+// Tempo returns the factor by which a Raft configuration's timeouts exceed the defaults.
 func Tempo(cfg *raft.Config) float64 { return float64(cfg.ElectionTimeout) / float64(raftElection) }

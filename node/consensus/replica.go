@@ -14,26 +14,26 @@ import (
 	"lanjobs/task"
 )
 
-// Config is what a Replica is built from.
+// Config holds the dependencies of a Replica.
 type Config struct {
 	Self  task.NodeID
 	Clock task.Clock
 	Log   *slog.Logger
 	// Start starts Raft on the ledger and returns a function that stops it.
 	Start func(raft.FSM) (r *raft.Raft, end func() error, err error)
-	// Late reports whether the disk holds up Raft's log.
+	// Late reports whether writes of Raft's log hang or fail.
 	Late func() bool
 	// LastIndex asks a voter for the last index of its log.
 	LastIndex func(ctx context.Context, voter task.NodeID) (uint64, error)
 }
 
-// Replica is this node's part in Raft. A plain worker has an empty log: it knows no leader and no servers.
+// Replica wraps this node's Raft instance. On a plain worker the log is empty, so the Replica knows no leader and no members.
 type Replica struct {
 	Config
 	Library  *raft.Raft
 	end      func() error
 	transfer *Transfer
-	// leaderless is the awake time since which no leader is known, or the constant hasLeader.
+	// leaderless is the awake time at which the leader was lost. It holds the constant hasLeader while there is a leader.
 	leaderless atomic.Int64
 	knewLeader atomic.Bool // a leader was known at some time since the start
 }
@@ -53,28 +53,28 @@ func Open(cfg Config, ledger *Ledger) (*Replica, error) {
 	return r, nil
 }
 
-// Close ends this node's part in Raft: it neither leads nor votes any more. It may be called again.
+// Close stops this node's Raft instance. It may be called more than once.
 func (r *Replica) Close() error { return r.end() }
 
-// longReplay is the number of entries from which a snapshot is worth its time when the node stops.
+// longReplay is the number of entries since the last snapshot above which a stopping node takes a new snapshot.
 const longReplay = 256
 
 // PrepareRestart takes a snapshot if the next start would have to replay many entries. Raft reads each entry after the newest snapshot twice:
 // to find the configuration, and to apply it.
 func (r *Replica) PrepareRestart(ctx context.Context, timeout time.Duration) error {
-	last, _ := strconv.ParseUint(r.Library.Stats()["last_snapshot_index"], 10, 64) // 0 without a snapshot
+	last, _ := strconv.ParseUint(r.Library.Stats()["last_snapshot_index"], 10, 64) // the index is 0 if there is no snapshot
 	if r.Ended() || r.Library.AppliedIndex() < last+longReplay {
 		return nil
 	}
-	return waitFuture(ctx, r.Clock, lateSnapshot{r.Library}, timeout)
+	return waitFuture(ctx, r.Clock, lazySnapshot{r.Library}, timeout)
 }
 
-// lateSnapshot asks for a snapshot only when it is waited for, because asking blocks while another one is being written.
-type lateSnapshot struct{ r *raft.Raft }
+// lazySnapshot is a future that requests its snapshot inside Error. The request itself can block, so the caller's timeout must cover it.
+type lazySnapshot struct{ r *raft.Raft }
 
-func (s lateSnapshot) Error() error { return s.r.Snapshot().Error() }
+func (s lazySnapshot) Error() error { return s.r.Snapshot().Error() }
 
-// Ended reports whether this node's Raft has ended: it confirms nothing any more.
+// Ended reports whether this node's Raft instance has been shut down.
 func (r *Replica) Ended() bool { return r.Library.State() == raft.Shutdown }
 
 // Progress returns the last index of the log, the last applied one, and the term.
@@ -82,7 +82,7 @@ func (r *Replica) Progress() (last, applied, term uint64) {
 	return r.Library.LastIndex(), r.Library.AppliedIndex(), r.Library.CurrentTerm()
 }
 
-// Newest returns the newest entry of the log or the snapshot, committed or not; 0, 0 without any.
+// Newest returns the term and index of the last log entry, even if it is not committed. It returns zeros for an empty log.
 func (r *Replica) Newest() (term, index uint64) {
 	s := r.Library.Stats()
 	number := func(key string) uint64 { n, _ := strconv.ParseUint(s[key], 10, 64); return n }
@@ -92,13 +92,9 @@ func (r *Replica) Newest() (term, index uint64) {
 	return number("last_snapshot_term"), number("last_snapshot_index")
 }
 
-// Servers returns Raft's newest configuration: who has a log, and who votes.
+// Servers returns the voters and stand-bys in Raft's newest configuration.
 func (r *Replica) Servers() []raft.Server {
-	f := r.Library.GetConfiguration()
-	if f.Error() != nil {
-		return nil
-	}
-	return slices.Clone(f.Configuration().Servers)
+	return slices.Clone(r.Library.GetConfiguration().Configuration().Servers)
 }
 
 // Part returns whether a node is a voter, a stand-by or neither in Raft's newest configuration.
@@ -111,21 +107,19 @@ func (r *Replica) Part(id task.NodeID) (member, votes bool) {
 	return false, false
 }
 
-// OtherVoters returns the voters without this node.
-func (r *Replica) OtherVoters() (ids []task.NodeID) {
-	for _, s := range r.Servers() {
-		if id := task.NodeID(s.ID); s.Suffrage == raft.Voter && id != r.Self {
-			ids = append(ids, id)
-		}
-	}
-	return ids
+// Voters returns the voters in Raft's newest configuration.
+func (r *Replica) Voters() []task.NodeID { return votersIn(r.Library.GetConfiguration()) }
+
+// OtherVoters returns all voters except this node.
+func (r *Replica) OtherVoters() []task.NodeID {
+	return slices.DeleteFunc(r.Voters(), func(id task.NodeID) bool { return id == r.Self })
 }
 
 // waitsForDisk reports whether Raft is blocked on its disk, so that its view of the leader may be stale. It is false for a sole voter,
 // because no other node could take over.
 func (r *Replica) waitsForDisk() bool { return r.Late() && len(r.OtherVoters()) > 0 }
 
-// HasCopy reports whether this node applies the cluster's log.
+// HasCopy reports whether this node keeps an up-to-date copy of the ledger.
 func (r *Replica) HasCopy() bool {
 	member, _ := r.Part(r.Self)
 	return member && !r.waitsForDisk()
@@ -140,15 +134,15 @@ func (r *Replica) LeaderID() task.NodeID {
 	return task.NodeID(id)
 }
 
-// Leads reports whether this node believes that it leads. It is for display and routing: only a committed entry proves it.
+// Leads reports whether this node believes that it is the leader. The answer may be stale, so use it only for display and routing.
 func (r *Replica) Leads() bool {
 	return r.Library.State() == raft.Leader && !r.waitsForDisk()
 }
 
-// Leaderless returns for how long no leader has been known, by the awake clock; 0 while there is one.
+// Leaderless returns how long this node has known no leader, not counting sleep. It returns 0 if there is a leader.
 func (r *Replica) Leaderless() time.Duration {
 	since := r.leaderless.Load()
-	if r.LeaderID() != "" || since == hasLeader { // hasLeader here means that the leader was lost just now
+	if r.LeaderID() != "" || since == hasLeader { // the leader may have been lost so recently that no time is recorded yet
 		return 0
 	}
 	return r.Clock.Awake() - time.Duration(since)
@@ -182,9 +176,11 @@ func (r *Replica) WatchLeader(ctx context.Context, found func(task.NodeID)) erro
 	}
 }
 
-// RunTerms calls lead for each term that this node leads; see Terms.
-func (r *Replica) RunTerms(ctx context.Context, lead func(ctx context.Context, term uint64), stuck func(error)) error {
-	terms := &Terms{Raft: raftWithDisk{r.Library, r.waitsForDisk}, Clock: r.Clock, Lead: lead, Stuck: func(_ uint64, err error) { stuck(err) }}
+// RunTerms calls lead once for each term in which this node is the leader, until ctx ends.
+func (r *Replica) RunTerms(ctx context.Context, lead func(ctx context.Context, term uint64)) error {
+	terms := &Terms{Raft: raftWithDisk{r.Library, r.waitsForDisk}, Clock: r.Clock, Lead: lead, Stuck: func(_ uint64, err error) {
+		r.Log.Error("this node is the leader but cannot commit anything; restart it if this continues", "error", err)
+	}}
 	return terms.Run(ctx)
 }
 
@@ -194,7 +190,7 @@ type raftWithDisk struct {
 	waits func() bool
 }
 
-// State implements termed.
+// State implements termRaft.
 func (r raftWithDisk) State() raft.RaftState {
 	if r.waits() {
 		return raft.Follower
@@ -202,10 +198,10 @@ func (r raftWithDisk) State() raft.RaftState {
 	return r.Raft.State()
 }
 
-// HandOver gives the lead to a voter, or to any for ""; see Transfer.
+// HandOver transfers leadership to the given voter, or to any voter if the id is empty.
 func (r *Replica) HandOver(ctx context.Context, to task.NodeID) error { return r.transfer.Do(ctx, to) }
 
-// changeTimeout bounds one change of the configuration.
+// changeTimeout limits how long one change of Raft's configuration may take.
 const changeTimeout = 5 * time.Second
 
 // settleTimeout is how long a change of the configuration may take before waitChange appends another entry to unblock it.
@@ -234,12 +230,10 @@ func (r *Replica) SetPart(ctx context.Context, id task.NodeID, member, votes boo
 func waitChange(ctx context.Context, clock task.Clock, r *raft.Raft, f raft.Future, timeout time.Duration) error {
 	done := make(chan error, 1)
 	go func() { done <- waitFuture(ctx, clock, f, timeout) }()
-	timer := clock.NewTimer(settleTimeout)
-	defer timer.Stop()
 	select {
 	case err := <-done:
 		return err
-	case <-timer.C():
+	case <-clock.After(settleTimeout):
 		r.Barrier(timeout)
 		return <-done
 	}

@@ -12,7 +12,7 @@ import (
 	"lanjobs/task/bell"
 )
 
-// ErrLeadershipLost is the cause with which the context of a term ends.
+// ErrLeadershipLost is the cancellation cause of a term's context when this node stops being the leader.
 var ErrLeadershipLost = errors.New("leadership lost")
 
 const (
@@ -21,25 +21,24 @@ const (
 	barrierRetry   = 500 * time.Millisecond
 )
 
-// termed is the part of *raft.Raft that terms need.
-type termed interface {
+// termRaft has the methods of *raft.Raft that are needed to follow leadership terms.
+type termRaft interface {
 	State() raft.RaftState
 	CurrentTerm() uint64
 	LeaderCh() <-chan bool
 	Barrier(time.Duration) raft.Future
 }
 
-// Terms calls Lead for each term in which this node leads, one at a time. The context of Lead ends with ErrLeadershipLost as soon as the
-// term is over; the next term waits until Lead has returned.
+// Terms calls Lead once for each term in which this node is the leader. It cancels Lead's context when the term ends, and waits for Lead to
+// return before it starts the next term.
 //
-// Before Lead is called, a barrier of that term was committed and applied: the state then holds all that former leaders committed. Only that
-// is a proof that this node leads; State and LeaderCh are hints.
+// Before calling Lead it commits a Raft barrier. That proves leadership, and ensures that all entries of earlier leaders are applied.
 type Terms struct {
-	Raft  termed
+	Raft  termRaft
 	Clock task.Clock
 	Lead  func(ctx context.Context, term uint64)
-	// Stuck is called if Raft leads but has committed no barrier for barrierTimeout: the disk hangs (raft#503), or a transfer of the lead
-	// never ended (#696). The cure is to restart Raft. May be nil.
+	// Stuck is optional. It is called if a new leader cannot commit anything, because its disk hangs (raft#503) or a leadership transfer never
+	// finished (raft#696). Only a restart of Raft helps.
 	Stuck func(term uint64, err error)
 }
 
@@ -50,8 +49,8 @@ type heldTerm struct {
 	done   chan struct{}
 }
 
-// Run works until ctx ends. LeaderCh only wakes it: the channel keeps just the latest value, so a lost and regained lead reads as "true"
-// twice.
+// Run follows leadership changes until ctx ends. It compares term numbers, because Raft's LeaderCh drops values and can hide that
+// leadership was lost and regained.
 func (t *Terms) Run(ctx context.Context) error {
 	var now *heldTerm
 	poll := t.Clock.NewTimer(termPoll)
@@ -62,7 +61,7 @@ func (t *Terms) Run(ctx context.Context) error {
 		if now != nil && (!leads || term != now.term) {
 			now.end(ErrLeadershipLost)
 			now = nil
-			continue // lead may have taken long to return: look again
+			continue // stopping the old term may have taken long, so check the leadership again
 		}
 		if now == nil && leads {
 			now = t.begin(ctx, term)
@@ -77,8 +76,9 @@ func (t *Terms) Run(ctx context.Context) error {
 	}
 }
 
-// leadership returns the term that this node leads. The term is read twice, since term and state change one after the other.
-func leadership(r termed) (term uint64, leads bool) {
+// leadership returns the current term and whether this node is its leader. It reads the term twice, because Raft does not update term and
+// role atomically.
+func leadership(r termRaft) (term uint64, leads bool) {
 	for {
 		term = r.CurrentTerm()
 		leads = r.State() == raft.Leader
@@ -109,7 +109,7 @@ func (h *heldTerm) end(cause error) {
 	<-h.done
 }
 
-// confirm commits a barrier. It tries again until that succeeds or the term ends.
+// confirm commits a Raft barrier to prove that this node is the leader. It retries until that succeeds or the term ends.
 func (t *Terms) confirm(ctx context.Context, term uint64) bool {
 	start, told := t.Clock.Awake(), false
 	for ctx.Err() == nil {
@@ -117,12 +117,12 @@ func (t *Terms) confirm(ctx context.Context, term uint64) bool {
 		now, leads := leadership(t.Raft)
 		switch {
 		case !leads || now != term:
-			return false // Run ends the term
+			return false // this node has lost leadership
 		case err == nil:
 			return true
 		case !told && t.Stuck != nil && t.Clock.Awake()-start >= barrierTimeout && ctx.Err() == nil:
 			told = true
-			t.Stuck(term, fmt.Errorf("leader of term %d without a barrier for %s: %w", term, barrierTimeout, err))
+			t.Stuck(term, fmt.Errorf("the leader of term %d could not commit its first entry within %s: %w", term, barrierTimeout, err))
 		}
 		bell.Sleep(ctx, t.Clock, barrierRetry)
 	}

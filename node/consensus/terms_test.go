@@ -135,8 +135,8 @@ func TestTermsNeverOverlap(t *testing.T) {
 	})
 }
 
-// The lead is lost and won again between two looks: the channel returns true twice (raft PR 384).
-func TestTermAfterTerm(t *testing.T) {
+// Leadership is lost and regained between two checks, so LeaderCh delivers true twice (raft PR 384).
+func TestRegainedLeadershipStartsNewTerm(t *testing.T) {
 	termsOf(t, func(f *fakeLead, terms *Terms) {
 		var log []string
 		terms.Lead = func(ctx context.Context, term uint64) {
@@ -215,7 +215,7 @@ func TestTermThatEndedDuringItsBarrier(t *testing.T) {
 }
 
 // A change that LeaderCh missed is found by polling.
-func TestTermsLookForThemselves(t *testing.T) {
+func TestTermsPollForMissedChanges(t *testing.T) {
 	termsOf(t, func(f *fakeLead, terms *Terms) {
 		var led []uint64
 		terms.Lead = func(ctx context.Context, term uint64) {

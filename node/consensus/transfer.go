@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -14,26 +15,26 @@ import (
 	"lanjobs/transport"
 )
 
-// Why leadership was not handed over.
+// The errors of a leadership transfer.
 var (
-	// ErrNotLeading means that there is nothing to hand over.
+	// ErrNotLeading means that this node cannot transfer leadership because it is not the leader.
 	ErrNotLeading = errors.New("this node does not lead")
 	// ErrNoSuccessor means that no other voter answered in time with all of the log. The caller may stop anyway; the others will hold an
 	// election.
 	ErrNoSuccessor = errors.New("no voter is ready to take over the lead")
-	// ErrTransferTried means that this leader has tried before: it may do so once per term.
+	// ErrTransferTried means that the leader has already used the one leadership transfer that is allowed per term.
 	ErrTransferTried = errors.New("leadership was already being handed over in this term")
 )
 
 const (
-	readyTimeout    = time.Second // a later answer would be stale
-	readyPatience   = 3 * readyTimeout
-	readyPause      = 20 * time.Millisecond // followers need a moment to get the last entry
-	transferTimeout = 5 * time.Second
+	readyTimeout     = time.Second // how long a voter may take to report its last log index
+	successorTimeout = 3 * readyTimeout
+	readyPause       = 20 * time.Millisecond // followers need a moment to get the last entry
+	transferTimeout  = 5 * time.Second
 )
 
-// leading is the part of *raft.Raft that a transfer needs.
-type leading interface {
+// transferRaft has the methods of *raft.Raft that a leadership transfer needs.
+type transferRaft interface {
 	State() raft.RaftState
 	CurrentTerm() uint64
 	LastIndex() uint64
@@ -41,40 +42,26 @@ type leading interface {
 	LeadershipTransferToServer(raft.ServerID, raft.ServerAddress) raft.Future
 }
 
-var (
-	_ leading = (*raft.Raft)(nil)
-	_ termed  = (*raft.Raft)(nil)
-)
-
 // Transfer hands the lead over before a planned stop or sleep. Two transfers to an unreachable voter would leave Raft unable ever to lead
 // again (raft#696). So it tries once per term, and only with a voter that has just confirmed that it has the whole log.
 type Transfer struct {
 	Self  task.NodeID
-	Raft  leading
+	Raft  transferRaft
 	Clock task.Clock
 	// LastIndex asks a voter for the last index of its log.
 	LastIndex func(ctx context.Context, voter task.NodeID) (uint64, error)
 
 	mu    sync.Mutex
-	tried uint64 // term
+	tried uint64 // the last term in which a leadership transfer was tried
 }
 
-// Do returns nil once another node takes over: to, or any for "". The caller proposes nothing meanwhile.
+// Do transfers leadership to the given voter, or to any voter if the id is empty. The caller must not propose entries meanwhile.
 func (t *Transfer) Do(ctx context.Context, to task.NodeID) error {
 	term := t.Raft.CurrentTerm()
 	if t.Raft.State() != raft.Leader {
 		return ErrNotLeading
 	}
-	config := t.Raft.GetConfiguration()
-	if err := waitFuture(ctx, t.Clock, config, readyTimeout); err != nil {
-		return fmt.Errorf("hand over the lead: %w", err)
-	}
-	var voters []task.NodeID
-	for _, s := range config.Configuration().Servers {
-		if s.Suffrage == raft.Voter && s.ID != raft.ServerID(t.Self) && (to == "" || s.ID == raft.ServerID(to)) {
-			voters = append(voters, task.NodeID(s.ID))
-		}
-	}
+	voters := slices.DeleteFunc(votersIn(t.Raft.GetConfiguration()), func(id task.NodeID) bool { return id == t.Self || to != "" && id != to })
 	if len(voters) == 0 {
 		return ErrNoSuccessor
 	}
@@ -82,7 +69,7 @@ func (t *Transfer) Do(ctx context.Context, to task.NodeID) error {
 		if to, ok := t.successor(ctx, voters); ok {
 			return t.hand(ctx, term, to)
 		}
-		if t.Clock.Awake()-start >= readyPatience-readyTimeout {
+		if t.Clock.Awake()-start >= successorTimeout-readyTimeout {
 			return ErrNoSuccessor
 		}
 		if !bell.Sleep(ctx, t.Clock, readyPause) {
@@ -91,7 +78,7 @@ func (t *Transfer) Do(ctx context.Context, to task.NodeID) error {
 	}
 }
 
-// successor returns the first voter that answers with all of the log.
+// successor returns the first voter that confirms that it has the complete log.
 func (t *Transfer) successor(ctx context.Context, voters []task.NodeID) (task.NodeID, bool) {
 	ctx, cancel := transport.WithTimeout(ctx, t.Clock, readyTimeout)
 	defer cancel()
@@ -127,7 +114,7 @@ func (t *Transfer) hand(ctx context.Context, term uint64, to task.NodeID) error 
 	}
 	t.tried = term
 	f := t.Raft.LeadershipTransferToServer(raft.ServerID(to), raft.ServerAddress(to))
-	// Raft may report the loss of the lead, which is what was asked for, as an error.
+	// Raft may report a successful transfer as ErrLeadershipLost.
 	if err := waitFuture(ctx, t.Clock, f, transferTimeout); err != nil && !errors.Is(err, raft.ErrLeadershipLost) {
 		return fmt.Errorf("hand the lead over to %s: %w", to, err)
 	}

@@ -13,7 +13,7 @@ import (
 	"lanjobs/transport/memnet"
 )
 
-// fakeLeading is a leader of a, b, c and the non-voter d that counts what it is asked.
+// fakeLeading is a fake Raft leader with voters a, b and c and non-voter d. It records the requested transfers.
 type fakeLeading struct {
 	fakeLead
 	asked []raft.ServerID
@@ -38,7 +38,7 @@ func (fakeConfiguration) Configuration() raft.Configuration {
 	}}
 }
 
-func TestTransferAsksOnlyWhoIsReady(t *testing.T) {
+func TestTransferChoosesUpToDateVoter(t *testing.T) {
 	hang := func(ctx context.Context) (uint64, error) {
 		<-ctx.Done()
 		return 0, context.Cause(ctx)
@@ -46,7 +46,7 @@ func TestTransferAsksOnlyWhoIsReady(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		ready map[task.NodeID]func(context.Context) (uint64, error)
-		want  raft.ServerID // "" = nobody
+		want  raft.ServerID // empty if no transfer is expected
 	}{
 		{"all are", map[task.NodeID]func(context.Context) (uint64, error){
 			"b": func(context.Context) (uint64, error) { return 100, nil },
@@ -75,13 +75,13 @@ func TestTransferAsksOnlyWhoIsReady(t *testing.T) {
 				if c.want != "" && (err != nil || len(f.asked) != 1 || f.asked[0] != c.want) {
 					t.Errorf("%v, asked %v, not %s", err, f.asked, c.want)
 				}
-				time.Sleep(2 * time.Second) // late answers
+				time.Sleep(2 * time.Second) // wait for late responses
 			})
 		})
 	}
 }
 
-func TestTransferDoesNotWaitForAVoterThatIsNone(t *testing.T) {
+func TestTransferToNonVoterFailsAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		transfer := &Transfer{Self: "a", Raft: &fakeLeading{fakeLead: fakeLead{term: 5, leads: true}}, Clock: memnet.NewClock()}
 		start := time.Now()

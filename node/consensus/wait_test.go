@@ -19,7 +19,7 @@ func TestFuturesWithoutAQuorum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLab(t, true, "a", "b", "c")
 		defer l.close()
-		l.nodes["a"].tune = sleeper // it goes on believing that it leads, so that nothing fails by itself
+		l.nodes["a"].tune = sleeper // the leader must not step down, or the requests would fail by themselves
 		l.bootstrap("a", "b", "c")
 		l.start("a", "b", "c")
 		a := l.leadBy("a")
@@ -50,7 +50,7 @@ func TestFuturesWithoutAQuorum(t *testing.T) {
 // hangingStore never ends a write while it hangs.
 type hangingStore struct {
 	raftstore.Backend
-	hang chan struct{} // nil = well; closed = well again
+	hang chan struct{} // writes block until this channel is closed; nil means they never block
 }
 
 func (h *hangingStore) StoreLogs(logs []*raft.Log) error {
@@ -98,7 +98,7 @@ func (f *watchedFuture) Error() error {
 	return f.Future.Error()
 }
 
-// slowStore is a disk that takes its time.
+// slowStore is a Raft store with slow writes.
 type slowStore struct {
 	raftstore.Backend
 	sync time.Duration
@@ -111,7 +111,7 @@ func (s slowStore) StoreLogs(logs []*raft.Log) error {
 
 // Heartbeats wait for disk writes here (raft#695), so the leader changes all the time if its lease is shorter than a write. Guard:
 // RaftConfig makes the lease longer on a slow disk.
-func TestLeaseFollowsTheDisk(t *testing.T) {
+func TestSlowDiskLengthensLeaderLease(t *testing.T) {
 	for _, known := range []bool{true, false} {
 		synctest.Test(t, func(t *testing.T) {
 			const worst = 700 * time.Millisecond

@@ -1,11 +1,13 @@
 package control
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"lanjobs/task"
@@ -13,33 +15,34 @@ import (
 	"lanjobs/transport"
 )
 
-// Config is what a Control needs.
+// Config holds the dependencies of a Control.
 type Config struct {
 	Self    task.NodeID
 	Caller  transport.Caller
 	Clock   task.Clock
-	Known   func() task.NodeID   // the leader by this node's own Raft, "" if it knows none
-	Members func() []task.NodeID // the nodes to ask if Known returns ""
-	Out     func() error         // why this node takes no part in the cluster; may be nil, like its result
-	Crashes Crashes              // nil = not counted
+	Known   func() task.NodeID   // returns the leader that the local Raft knows, or ""
+	Members func() []task.NodeID // returns the nodes to ask if the local Raft knows no leader
+	Out     func() error         // optional; returns an error once this node is excluded from its cluster
+	Crashes Crashes              // if nil, crashes are not reported
 }
 
-// Crashes keeps the number of a node's crashes. It does not wait long for a disk that hangs.
+// Crashes stores how often a node has crashed. Its methods time out if the disk hangs.
 type Crashes interface {
 	Crashes() (int, error)
-	Forgive() error
+	ResetCrashes() error
 }
 
-// Control calls the leader.
+// Control finds the cluster's leader and sends calls to it.
 type Control struct {
 	Config
 
-	mu     sync.Mutex
-	leader task.NodeID        // learned by asking; "" = ask again
-	calls  map[*call]struct{} // pending calls
+	learned atomic.Pointer[task.NodeID] // the leader that other members have named; nil if they must be asked again
+
+	mu    sync.Mutex
+	calls map[*call]struct{} // calls that are waiting for the leader's response
 }
 
-// New makes a Control.
+// New returns a Control that has not looked for the leader yet.
 func New(c Config) *Control { return &Control{Config: c, calls: map[*call]struct{}{}} }
 
 // call is a pending call to the node that was leader when the call began.
@@ -48,10 +51,10 @@ type call struct {
 	stop context.CancelCauseFunc
 }
 
-// errOtherLeader ends a call to an old leader.
+// errOtherLeader cancels a pending call when another node becomes the leader.
 var errOtherLeader = fmt.Errorf("%w: another machine leads now", task.ErrNoLeader)
 
-// askTimeout bounds one question for the leader.
+// askTimeout limits how long members may take to say who the leader is.
 const askTimeout = time.Second
 
 // LeaderIs announces the current leader. It cancels pending calls to other nodes, so that their callers retry with the new leader.
@@ -88,8 +91,8 @@ func (c *Control) callLeader(ctx context.Context, id task.NodeID, method transpo
 	return err
 }
 
-// Forward has the leader answer a client's request. If another machine takes over meanwhile, that one is asked: request ids make it harmless
-// if both do what is asked.
+// Forward sends a client's request to the leader, and sends it again if the leader changes. The request id prevents it from being executed
+// twice.
 func (c *Control) Forward(ctx context.Context, r *transport.APIRequest) (*transport.APIReply, error) {
 	watching, stop := context.WithCancel(ctx)
 	defer stop()
@@ -104,27 +107,24 @@ func (c *Control) Forward(ctx context.Context, r *transport.APIRequest) (*transp
 	}
 }
 
-// watch asks the others for the leader, on a machine whose own Raft does not know it, until ctx ends.
+// watch polls the members for a change of leader until ctx ends. It is needed on machines that do not run Raft.
 func (c *Control) watch(ctx context.Context) {
 	for bell.Sleep(ctx, c.Clock, askTimeout) {
 		if id, _ := c.ask(ctx); id != "" && id != c.Learned() {
-			c.learn(id)
+			c.learned.Store(&id)
 			c.LeaderIs(id)
 		}
 	}
 }
 
-// find returns the leader's id, "" if nobody knows one. removed is the reason if this node was removed from the cluster.
+// find returns the leader's id, or "" if no member knows one. It returns an error if this node was removed from the cluster.
 func (c *Control) find(ctx context.Context) (leader task.NodeID, removed error) {
-	if id := c.Known(); id != "" {
-		return id, nil
-	}
-	if id := c.Learned(); id != "" {
+	if id := cmp.Or(c.Known(), c.Learned()); id != "" {
 		return id, nil
 	}
 	id, removed := c.ask(ctx)
 	if id != "" {
-		c.learn(id)
+		c.learned.Store(&id)
 	}
 	return id, removed
 }
@@ -151,43 +151,24 @@ func (c *Control) ask(ctx context.Context) (leader task.NodeID, removed error) {
 		if a.err == nil && a.leader != "" {
 			return a.leader, nil
 		}
-		if c.SaysRemoved(a.err) {
+		if c.RefusedAsRemoved(a.err) {
 			removed = a.err
 		}
 	}
 	return "", removed
 }
 
-// SaysRemoved reports whether another member refused this node because it was removed. It is false if this node refused a removed peer,
+// RefusedAsRemoved reports whether another member refused this node because it was removed. It is false if this node refused a removed peer,
 // which gives the same error.
-func (c *Control) SaysRemoved(err error) bool {
+func (c *Control) RefusedAsRemoved(err error) bool {
 	refusal, ok := errors.AsType[*transport.Refusal](err)
 	return ok && refusal.To == c.Self && errors.Is(refusal, transport.ErrRemoved)
 }
 
-// Learned returns the leader that was found by asking and has answered since; "" if there is none.
-func (c *Control) Learned() task.NodeID {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.leader
-}
+// Learned returns the cached leader that other members have named, or "" if there is none.
+func (c *Control) Learned() task.NodeID { return *cmp.Or(c.learned.Load(), new(task.NodeID)) }
 
-func (c *Control) learn(id task.NodeID) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.leader = id
-}
-
-// forget drops the cached leader after a call to it has failed.
-func (c *Control) forget(id task.NodeID) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.leader == id {
-		c.leader = ""
-	}
-}
-
-// Do calls the leader once. task.ErrNoLeader means that there is none now or that it did not answer.
+// Do calls the leader once. It returns task.ErrNoLeader if there is no leader or the leader does not respond.
 func (c *Control) Do(ctx context.Context, method transport.Method, request, reply any) error {
 	if c.Out != nil {
 		if err := c.Out(); err != nil {
@@ -202,8 +183,8 @@ func (c *Control) Do(ctx context.Context, method transport.Method, request, repl
 		return task.NewProblem(task.ErrNoLeader, "no leader is known now", "")
 	}
 	err := c.callLeader(ctx, id, method, request, reply)
-	if errors.Is(err, task.ErrNoLeader) {
-		c.forget(id)
+	if learned := c.learned.Load(); errors.Is(err, task.ErrNoLeader) && learned != nil && *learned == id {
+		c.learned.CompareAndSwap(learned, nil)
 	}
 	return err
 }
@@ -232,20 +213,16 @@ func (c *Control) Report(ctx context.Context, r *transport.ReportRequest) (*tran
 	return Ask[transport.ReportReply](ctx, c, transport.MethodReport, r)
 }
 
-// Register implements worker.Control. It tells the leader how often this node has crashed, until a registration with that number is
-// accepted. The leader ignores the number of a repeated registration. Errors of the crash store are ignored, because a node that fails to
-// register loses its leases.
+// Register implements worker.Control. It adds this node's crash count to the request, and resets the count once the leader has accepted it.
+// It ignores errors of the crash store, because a node that fails to register loses its leases.
 func (c *Control) Register(ctx context.Context, r *transport.RegisterRequest) (*transport.RegisterReply, error) {
 	told := *r
 	if c.Crashes != nil {
 		told.Crashes, _ = c.Crashes.Crashes()
 	}
 	reply, err := Ask[transport.RegisterReply](ctx, c, transport.MethodRegister, &told)
-	if err != nil {
-		return nil, err
+	if err == nil && told.Crashes > 0 {
+		_ = c.Crashes.ResetCrashes() // at worst the crashes are reported again
 	}
-	if told.Crashes > 0 {
-		_ = c.Crashes.Forgive() // at worst the crashes are reported again
-	}
-	return reply, nil
+	return reply, err
 }

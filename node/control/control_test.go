@@ -27,8 +27,7 @@ func (s sleepers) Call(ctx context.Context, to task.NodeID, _ transport.Method, 
 	return nil
 }
 
-// A worker without a log finds the leader at once, however many machines sleep: asked one after the other they would take longer than
-// any call of a worker waits.
+// A worker without a log finds the leader at once, however many machines sleep. Asking them one by one would time out.
 func TestLeaderIsFoundAmongSleepers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		members := []task.NodeID{"a", "b", "c", "d", "e", "f", "g", "h"}
@@ -45,11 +44,11 @@ func TestLeaderIsFoundAmongSleepers(t *testing.T) {
 	})
 }
 
-// fullDisk is where crashes are counted on a disk that takes nothing more.
+// fullDisk is a crash counter whose writes fail.
 type fullDisk struct{}
 
 func (fullDisk) Crashes() (int, error) { return 1, nil }
-func (fullDisk) Forgive() error        { return errors.New("no space left on device") }
+func (fullDisk) ResetCrashes() error   { return errors.New("no space left on device") }
 
 // A node registers even if it cannot reset its crash count. Otherwise it could not renew its leases.
 func TestRegistrationDoesNotWaitForTheDisk(t *testing.T) {

@@ -16,7 +16,7 @@ func reopen(t *testing.T, dir string, before *local.Store, told bool) *local.Sto
 	t.Helper()
 	if before != nil {
 		if told {
-			if err := before.EndLife(); err != nil {
+			if err := before.RecordStop(); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -28,7 +28,7 @@ func reopen(t *testing.T, dir string, before *local.Store, told bool) *local.Sto
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := s.BeginLife(); err != nil {
+	if err := s.RecordStart(); err != nil {
 		t.Fatal(err)
 	}
 	return s
@@ -46,7 +46,7 @@ func (r *registrar) Call(_ context.Context, _ task.NodeID, _ transport.Method, r
 	return r.err
 }
 
-func TestAnEndThatNobodyAskedForIsACrash(t *testing.T) {
+func TestUnrequestedExitCountsAsCrash(t *testing.T) {
 	dir := t.TempDir()
 	lead := &registrar{}
 	register := func(s *local.Store) error {
@@ -66,7 +66,7 @@ func TestAnEndThatNobodyAskedForIsACrash(t *testing.T) {
 	s = reopen(t, dir, s, true)
 	check(s, 0)
 	s = reopen(t, dir, s, false)
-	s = reopen(t, dir, s, false) // before it could tell anybody
+	s = reopen(t, dir, s, false) // the node crashes again before it has registered
 	lead.err = task.NewProblem(task.ErrNoLeader, "no", "")
 	check(s, 2)
 	check(s, 2)

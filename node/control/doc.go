@@ -1,10 +1,10 @@
-// Package control calls the leader of the cluster, whichever member that is. The worker, the API and the join and login handlers use it.
+// Package control finds the cluster's leader and sends calls to it. The worker, the API and the join and login handlers use it.
 //
-// A member that runs Raft knows the leader. Others ask all members for it, and remember it until it does not answer as one.
+// A member that runs Raft knows the leader. Other nodes ask all members, and cache the answer until a call to that leader fails.
 //
-// What happens on failures:
+// On failures:
 //
-//	another machine takes over      calls to the old leader end at once, as it may never answer
-//	nobody leads                    task.ErrNoLeader: the caller tries again
-//	this node was removed           the refusal of the member that says so
+//   - If the leader changes, pending calls to the old leader are cancelled, because it may never respond.
+//   - If there is no leader, calls fail with task.ErrNoLeader, and the caller retries.
+//   - If this node was removed, calls fail with the refusal that a member has sent.
 package control

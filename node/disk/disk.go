@@ -14,11 +14,11 @@ import (
 // Limits for judging a disk. Durations are measured by counting checks, so that a sleep or freeze of the machine does not look like a slow
 // disk.
 const (
-	lookEvery = 500 * time.Millisecond // between looks while something is written
-	// leaderPatience is how long a write of Raft's log may take on the leader: until it ends, the whole cluster waits.
-	leaderPatience = 2 * time.Second
-	// writePatience is how long the disk may take for a small write: one that has to spin up first needs up to 10 s.
-	writePatience = 10 * time.Second
+	lookEvery = 500 * time.Millisecond // how often pending writes are checked
+	// leaderTimeout is how long a write of Raft's log may take on the leader. It is short, because the whole cluster waits for that write.
+	leaderTimeout = 2 * time.Second
+	// writeTimeout is how long a small write may take. A hard disk needs up to 10 s to spin up.
+	writeTimeout = 10 * time.Second
 	// tryBusy is the interval of test writes while the machine holds leases. tryBroken is the interval while the disk fails.
 	tryBusy   = 5 * time.Second
 	tryBroken = 2 * time.Second
@@ -26,32 +26,32 @@ const (
 	tryUntil = 10 * time.Minute
 )
 
-// Monitor detects whether this machine's disk works. It observes each write of Raft's log. Between them it calls Try at growing intervals,
-// and stops after ten idle minutes unless the machine holds leases.
+// Monitor detects whether this machine's disk works. It observes each write of Raft's log, and makes test writes at growing intervals in
+// between. Test writes stop after ten idle minutes, unless the machine holds leases.
 type Monitor struct {
 	Clock task.Clock
-	// Try writes something small to the data folder and returns when it is on disk. It may hang.
+	// Try makes a small test write in the data folder and syncs it. It may hang.
 	Try func() error
-	// Tempo multiplies leaderPatience; 0 = 1.
+	// Tempo multiplies the leader's write timeout on slow machines. Values below 1 count as 1.
 	Tempo float64
-	// Reopen is called, maybe again and again, when the disk works and Raft's store does not: the disk was unplugged and is back, or the
-	// file is damaged. Only opening the store again tells.
+	// Reopen is called, possibly several times, when test writes succeed but Raft's store still fails. The disk may have been unplugged and
+	// reconnected, so the store must be opened again.
 	Reopen func()
 
-	wake chan struct{} // ends the wait of Run
+	wake chan struct{} // makes Run check the disk at once
 
-	mu      sync.Mutex    // never held while anything is written
-	log     inFlight      // writes of Raft's log
-	try     inFlight      // calls of Try
-	asleep  bool          // Run is in a long wait
-	looked  time.Duration // awake clock, like the next five
+	mu      sync.Mutex    // never held during a disk write
+	log     inFlight      // pending writes of Raft's log
+	try     inFlight      // pending test writes
+	asleep  bool          // the monitor is idle and must be woken when a write starts
+	looked  time.Duration // when pending writes were last checked; all times are on the awake clock
 	wrote   time.Duration // when the last write of the log ended
-	tried   time.Duration // when Try returned last
-	worked  time.Duration // when Try last succeeded
-	started time.Duration // when an attempt was started last
-	failing time.Duration // when writes of the log began to fail; 0 = they do not
+	tried   time.Duration // when the last test write ended
+	worked  time.Duration // when a test write last succeeded
+	started time.Duration // when a task was last started
+	failing time.Duration // when writes of Raft's log began to fail, or 0 if they succeed
 	trouble task.DiskTrouble
-	tries   int // calls of Try that returned
+	tries   int // number of finished test writes
 }
 
 // inFlight counts pending writes, and the checks since a write last completed.
@@ -63,35 +63,35 @@ func (f *inFlight) look() {
 	}
 }
 
-func (f *inFlight) late(patience time.Duration) bool {
-	return f.writes > 0 && time.Duration(f.looks)*lookEvery >= patience
+func (f *inFlight) late(timeout time.Duration) bool {
+	return f.writes > 0 && time.Duration(f.looks)*lookEvery >= timeout
 }
 
-// NewMonitor returns a monitor that begins its work with Run.
+// NewMonitor returns a disk monitor. Call Run to start it.
 func NewMonitor(clock task.Clock, try func() error) *Monitor {
 	return &Monitor{Clock: clock, Try: try, Reopen: func() {}, wake: make(chan struct{}, 1), wrote: clock.Awake(), tried: clock.Awake()}
 }
 
-// Trouble returns why this machine can store nothing, "" if it can.
+// Trouble returns the disk's current problem, or "" if the disk works.
 func (m *Monitor) Trouble() task.DiskTrouble {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.judge()
+	return m.troubleLocked()
 }
 
-// checkEvery is how often Check polls for the result of its test write.
-const checkEvery = 50 * time.Millisecond
+// pollEvery is how often Check polls for the result of its test write.
+const pollEvery = 50 * time.Millisecond
 
-// Check tries the disk at once, and returns Trouble as it is after that.
+// Check makes a test write at once, and then returns the disk's problem, or "" if the disk works.
 func (m *Monitor) Check() task.DiskTrouble {
 	m.mu.Lock()
 	before := m.tries
 	m.begin()
 	m.mu.Unlock()
-	for waited := time.Duration(0); waited < writePatience; waited += checkEvery {
-		<-m.Clock.After(checkEvery)
+	for waited := time.Duration(0); waited < writeTimeout; waited += pollEvery {
+		<-m.Clock.After(pollEvery)
 		m.mu.Lock()
-		trouble, over := m.judge(), m.tries > before
+		trouble, over := m.troubleLocked(), m.tries > before
 		m.mu.Unlock()
 		if over || trouble != "" {
 			return trouble
@@ -100,7 +100,7 @@ func (m *Monitor) Check() task.DiskTrouble {
 	return task.DiskHangs
 }
 
-// begin calls Try unless that is under way. Nobody waits for it: it may never come back. Callers hold mu.
+// begin starts a test write in a goroutine, unless one is pending. The caller holds mu.
 func (m *Monitor) begin() {
 	if m.try.writes == 0 {
 		m.try.writes++
@@ -109,20 +109,20 @@ func (m *Monitor) begin() {
 	}
 }
 
-// judge is Trouble for callers that hold mu.
-func (m *Monitor) judge() task.DiskTrouble {
-	if m.try.late(writePatience) {
+// troubleLocked returns the disk's current problem. The caller holds mu.
+func (m *Monitor) troubleLocked() task.DiskTrouble {
+	if m.try.late(writeTimeout) {
 		return task.DiskHangs
 	}
 	return m.trouble
 }
 
-// Late reports whether a leader with this disk holds up its cluster.
+// Late reports whether the disk is too slow or too broken for this node to be the leader.
 func (m *Monitor) Late() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	patience := time.Duration(max(m.Tempo, 1) * float64(leaderPatience))
-	return m.judge() != "" || m.log.late(patience) || m.try.late(patience)
+	timeout := time.Duration(max(m.Tempo, 1) * float64(leaderTimeout))
+	return m.troubleLocked() != "" || m.log.late(timeout) || m.try.late(timeout)
 }
 
 // Start calls begin, which starts an attempt. If that fails because of the disk, Trouble reports it by the time Start returns. The worker
@@ -168,7 +168,7 @@ func (m *Monitor) Record(write func() error) error {
 	return err
 }
 
-// setTrouble sets the trouble until Try succeeds.
+// setTrouble records a disk problem. The next successful test write clears it.
 func (m *Monitor) setTrouble(t task.DiskTrouble) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -189,13 +189,13 @@ func TroubleOf(err error) task.DiskTrouble {
 	return task.DiskFailed
 }
 
-// Run looks at the disk until ctx ends. busy reports whether the machine holds leases; changed is called after Trouble has changed.
+// Run monitors the disk until ctx ends. busy reports whether the machine holds leases. changed is called when the disk fails or recovers.
 func (m *Monitor) Run(ctx context.Context, busy func() bool, changed func(task.DiskTrouble)) {
-	said := task.DiskTrouble("")
+	reported := task.DiskTrouble("")
 	for {
 		now, wait := m.look(busy())
-		if now != said {
-			said = now
+		if now != reported {
+			reported = now
 			changed(now)
 		}
 		timer := m.Clock.NewTimer(wait)
@@ -225,12 +225,12 @@ func (m *Monitor) look(busy bool) (trouble task.DiskTrouble, wait time.Duration)
 	}
 	m.asleep = m.log.writes+m.try.writes == 0 && m.trouble == "" && now-m.wrote > lookEvery
 	if m.asleep {
-		return m.judge(), tryBusy
+		return m.troubleLocked(), tryBusy
 	}
-	return m.judge(), lookEvery
+	return m.troubleLocked(), lookEvery
 }
 
-// due reports whether the disk is to be tried now. Callers hold mu.
+// due reports whether it is time for a test write. The caller holds mu.
 func (m *Monitor) due(now time.Duration, busy bool) bool {
 	since, quiet := min(now-m.tried, now-m.wrote), m.tried-m.wrote
 	switch {

@@ -49,7 +49,7 @@ func (d *triedDisk) hang() (mend func()) {
 	return func() { d.hangs.Store(nil); close(hangs) }
 }
 
-func TestAQuietDiskIsLeftAlone(t *testing.T) {
+func TestIdleDiskGetsNoTestWrites(t *testing.T) {
 	onDisk(t, func(d *triedDisk) {
 		time.Sleep(time.Hour)
 		d.tries.Store(0)
@@ -65,7 +65,7 @@ func TestAQuietDiskIsLeftAlone(t *testing.T) {
 	})
 }
 
-func TestADiskThatHangsIsNoticedAndForgiven(t *testing.T) {
+func TestHangingDiskIsDetectedAndRecovers(t *testing.T) {
 	onDisk(t, func(d *triedDisk) {
 		d.busy.Store(true)
 		mend := d.hang()
@@ -82,7 +82,7 @@ func TestADiskThatHangsIsNoticedAndForgiven(t *testing.T) {
 }
 
 // A slow Raft write triggers a disk test. The leader steps down, but the worker continues as long as the disk answers.
-func TestASlowLogCostsTheLeadAndNoLease(t *testing.T) {
+func TestSlowLogEndsLeadershipButKeepsLeases(t *testing.T) {
 	onDisk(t, func(d *triedDisk) {
 		over := make(chan struct{})
 		go func() { _ = d.Record(func() error { <-over; return nil }) }()
@@ -99,12 +99,12 @@ func TestASlowLogCostsTheLeadAndNoLease(t *testing.T) {
 }
 
 // Neither a sleep nor a freeze in the middle of a write is the disk's fault.
-func TestAFrozenMachineDoesNotBlameItsDisk(t *testing.T) {
+func TestFreezeIsNotADiskProblem(t *testing.T) {
 	onDisk(t, func(d *triedDisk) {
 		d.busy.Store(true)
 		mend := d.hang()
 		defer mend()
-		time.Sleep(6 * time.Second) // a try is under way
+		time.Sleep(6 * time.Second) // a test write is pending now
 		for _, stop := range []func(){d.clock.Freeze, d.clock.Suspend} {
 			stop()
 			time.Sleep(time.Hour)
@@ -117,7 +117,7 @@ func TestAFrozenMachineDoesNotBlameItsDisk(t *testing.T) {
 	})
 }
 
-func TestWhatAnErrorSaysOfTheDisk(t *testing.T) {
+func TestWriteErrorsAreClassified(t *testing.T) {
 	for err, want := range map[error]task.DiskTrouble{
 		syscall.ENOSPC: task.DiskFull, syscall.EROFS: task.DiskReadOnly, syscall.EIO: task.DiskFailed, syscall.ENOENT: task.DiskFailed,
 	} {

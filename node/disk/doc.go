@@ -1,10 +1,9 @@
-// Package disk watches the disk that holds a node's data folder: whether writes succeed, how long they take, and how much room is left.
+// Package disk monitors the disk that holds a node's data folder for failed writes, slow writes and low space.
 //
-// A machine whose disk hangs still answers messages, so nobody else can notice. The package knows no Raft and no leases; it calls back with
-// what it finds.
+// A machine whose disk hangs still responds on the network, so only the machine itself can detect the problem. The package knows nothing of
+// Raft or leases. Its callers react as follows:
 //
-//	a write takes long     a leader gives up its lead after 2 s, a node its leases after 10 s
-//	writes fail            the same at once, until a small write succeeds again
-//	the disk is full       the same; a warning comes before, while some room is left
-//	nothing is written     after ten minutes the disk is left alone, so that it can sleep
+//   - If a write hangs, a leader steps down after 2 s, and a worker stops renewing its leases after 10 s.
+//   - If writes fail or the disk is full, both happen at once. The node resumes when a test write succeeds.
+//   - If the disk is nearly full, the node's status shows a warning.
 package disk

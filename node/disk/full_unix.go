@@ -4,5 +4,5 @@ package disk
 
 import "syscall"
 
-// errQuota: the user's share of the disk is used up.
+// errQuota means that the user's disk quota is exceeded.
 const errQuota = syscall.EDQUOT

@@ -1,6 +1,7 @@
 package disk
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,21 +19,21 @@ import (
 	"lanjobs/task/bell"
 )
 
-// How the free space is judged.
+// How often free disk space is checked, and below how many bytes a disk counts as nearly full or full.
 const (
 	spaceEvery = 10 * time.Second
 	spaceLow   = 64 << 20
 	spaceNone  = 1 << 20
 )
 
-// Folder is a data folder on a disk.
+// Folder tests and measures the disk that holds a data folder.
 type Folder struct {
 	Dir string
-	// Needs is a file that is always there: a disk that was unplugged leaves an empty folder in its place.
+	// Needs names a file that must exist in the folder. If it is missing, the disk was probably unplugged.
 	Needs string
 
 	asking atomic.Bool
-	free   atomic.Uint64 // 0 = not known yet
+	free   atomic.Uint64 // free bytes on the disk, or 0 before the first measurement
 }
 
 // Try overwrites a small file in place. Growing a file would also wait for other files' data, and a busy disk could look like one that
@@ -58,7 +59,7 @@ func (f *Folder) Try() (err error) {
 	return nil
 }
 
-// Free returns the free bytes, 0 while they are not known. It never waits for the disk: the answer is that of the call before.
+// Free returns the disk's free bytes, or 0 if they are not known yet. It returns a cached value and refreshes it in the background.
 func (f *Folder) Free() uint64 {
 	if f.asking.CompareAndSwap(false, true) {
 		go func() {
@@ -71,7 +72,7 @@ func (f *Folder) Free() uint64 {
 	return f.free.Load()
 }
 
-// WatchSpace calls warn with a sentence while the disk is nearly full, and with "" while it is not, until ctx ends.
+// WatchSpace checks the free disk space until ctx ends. It calls warn with a message if the disk is nearly full, and otherwise with "".
 func (f *Folder) WatchSpace(ctx context.Context, m *Monitor, warn func(text string)) error {
 	for {
 		text := ""
@@ -80,7 +81,7 @@ func (f *Folder) WatchSpace(ctx context.Context, m *Monitor, warn func(text stri
 		case free < spaceNone:
 			m.setTrouble(task.DiskFull)
 		case free < spaceLow:
-			text = fmt.Sprintf("The disk that holds %s has only %d MB left. When nothing is left, this machine neither leads nor takes work.", f.Dir, free>>20)
+			text = fmt.Sprintf("The disk that holds %s has only %d MB left. When the disk is full, this machine neither leads nor takes work.", f.Dir, free>>20)
 		}
 		warn(text)
 		if !bell.Sleep(ctx, m.Clock, spaceEvery) {
@@ -110,10 +111,8 @@ func MeasureSync(dir string, clock task.Clock, writes int) (took []time.Duration
 	page := make([]byte, 4096)
 	for range writes {
 		start := clock.Awake()
-		if _, err := f.Write(page); err != nil {
-			return nil, fmt.Errorf("measure the disk in %s: %w", filepath.Clean(dir), err)
-		}
-		if err := f.Sync(); err != nil {
+		_, err := f.Write(page)
+		if err = cmp.Or(err, f.Sync()); err != nil {
 			return nil, fmt.Errorf("measure the disk in %s: %w", filepath.Clean(dir), err)
 		}
 		took = append(took, clock.Awake()-start)

@@ -7,8 +7,8 @@ import (
 	"github.com/shirou/gopsutil/v4/load"
 )
 
-// cpuMeter measures how many processors were busy since the last call. The load averages of systems would not do: on Linux they count
-// processes that wait for a disk, on Windows there is none.
+// cpuMeter measures how many processors were busy since the last call. The load average is no substitute, because Linux includes processes
+// that wait for a disk and Windows has none.
 type cpuMeter struct{ last cpu.TimesStat }
 
 // busy returns how many processors are busy. The first call returns the load average, because there is no earlier reading.

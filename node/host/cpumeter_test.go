@@ -27,7 +27,7 @@ func TestBusyProcessors(t *testing.T) {
 	}
 }
 
-// The system's counters are there and move.
+// The system's CPU counters exist and advance.
 func TestCPUMeterReadsThisSystem(t *testing.T) {
 	var m cpuMeter
 	m.busy()

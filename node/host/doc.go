@@ -1,4 +1,4 @@
-// Package host tells what this machine is and how busy it is: processors, memory, battery, shells, network cards.
+// Package host describes this machine and its load: processors, memory, battery, shells and network cards.
 //
-// It only reads. What a system does not tell is the zero value. Slow answers are kept for some seconds, so that a heartbeat never waits.
+// Values that the system does not provide are zero. Slow readings are cached for a few seconds, so that they do not delay heartbeats.
 package host

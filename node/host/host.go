@@ -1,10 +1,11 @@
 package host
 
 import (
+	"context"
 	"os/exec"
 	"runtime"
+	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/shirou/gopsutil/v4/mem"
@@ -22,56 +23,48 @@ const (
 	cardsEvery   = 30 * time.Second
 )
 
-// shells are those that a job file may name.
+// shells lists the shells that a job file may ask for.
 var shells = []string{"sh", "bash", "zsh", "pwsh", "cmd", "python3"}
 
-// Host is this machine.
+// Host reads and caches the hardware facts and the load of this machine.
 type Host struct {
 	clock task.Clock
-	free  func() uint64 // bytes on the disk of the data folder, 0 while they are not known
+	free  func() uint64 // returns the free bytes on the data folder's disk, or 0 if unknown
 	about func() task.NodeInfo
-	// limits says how the limits of job files are enforced; nil until SetLimits.
-	limits atomic.Pointer[string]
 
-	mu      sync.Mutex // guards all below
+	mu      sync.Mutex // protects the fields below
 	cpu     cpuMeter
-	load    kept[task.Load]
-	battery kept[battery]
-	cards   kept[[]string]
+	load    cached[task.Load]
+	battery cached[battery]
+	cards   cached[[]string]
 }
 
 type battery struct{ has, used bool }
 
-// kept is a cached reading with its time on the awake clock.
-type kept[T any] struct {
+// cached holds a measured value and the time at which it was read.
+type cached[T any] struct {
 	value T
 	at    time.Duration
 	read  bool
 }
 
-func (k *kept[T]) get(now, every time.Duration, read func() T) T {
+func (k *cached[T]) get(now, every time.Duration, read func() T) T {
 	if !k.read || now-k.at >= every {
 		k.value, k.at, k.read = read(), now, true
 	}
 	return k.value
 }
 
-// New returns this machine. free returns the free bytes on the disk of the data folder, 0 while they are not known.
+// New returns a Host for this machine. free must return the free bytes on the data folder's disk, or 0 if they are unknown.
 func New(clock task.Clock, free func() uint64) *Host {
 	h := &Host{clock: clock, free: free}
 	h.about = sync.OnceValue(h.readAbout)
 	return h
 }
 
-// SetLimits notes how the limits of job files are enforced here, as in task.NodeInfo.
-func (h *Host) SetLimits(text string) { h.limits.Store(&text) }
-
 // Info describes the machine's hardware and system.
 func (h *Host) Info() task.NodeInfo {
 	i := h.about()
-	if limits := h.limits.Load(); limits != nil {
-		i.Limits = *limits
-	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	i.MACs = h.cards.get(h.clock.Awake(), cardsEvery, func() []string {
@@ -92,7 +85,7 @@ func (h *Host) readAbout() task.NodeInfo {
 	}
 	for _, s := range shells {
 		_, err := exec.LookPath(s)
-		if err != nil && s == "pwsh" { // Windows PowerShell is good enough
+		if err != nil && s == "pwsh" { // Windows PowerShell can replace pwsh
 			_, err = exec.LookPath("powershell")
 		}
 		if err == nil {
@@ -120,7 +113,7 @@ func (h *Host) Load() task.Load {
 // OnBattery reports whether the machine runs on its battery.
 func (h *Host) OnBattery() bool { return h.readBattery().used }
 
-// readBattery asks a machine without a battery only once: batteries do not come and go while it runs.
+// readBattery returns the cached battery state. A machine without a battery is checked only once.
 func (h *Host) readBattery() battery {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -132,3 +125,12 @@ func (h *Host) readBattery() battery {
 		return b
 	})
 }
+
+// ShutsDown reports whether the operating system is shutting down. Tasks can then be stopped while the network and shared folders still
+// work. It always returns false without systemd.
+func ShutsDown(ctx context.Context) bool {
+	out, _ := exec.CommandContext(ctx, "systemctl", "is-system-running").Output() // the exit code adds nothing to the output
+	return shutsDown(string(out))
+}
+
+func shutsDown(state string) bool { return strings.TrimSpace(state) == "stopping" }

@@ -1,6 +1,7 @@
 package joining
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,11 +16,8 @@ import (
 	"lanjobs/transport/identity"
 )
 
-// CreateCluster makes the node of a data folder the first member of a new cluster, while it does not run. Its jobs stay.
+// CreateCluster makes a stopped node the first member of a new cluster. The node keeps its jobs.
 func CreateCluster(cfg local.Config, name string) (*transport.InitView, error) {
-	if err := cfg.Validate(); err != nil {
-		return nil, task.NewProblem(task.ErrInvalid, err.Error(), "")
-	}
 	if err := local.CheckStart(cfg); err != nil {
 		return nil, err
 	}
@@ -38,14 +36,12 @@ func CreateCluster(cfg local.Config, name string) (*transport.InitView, error) {
 	return Found(cfg, store, self, name)
 }
 
-// Found writes settings, the authority's key and the identity of a founder into the data folder. The cluster begins with the next start.
+// Found writes the settings, CA key and identity for a new cluster into the data folder. The node creates the cluster at its next start.
 func Found(cfg local.Config, store *local.Store, self *identity.Identity, name string) (*transport.InitView, error) {
 	if self.Member() {
-		return nil, task.NewProblem(task.ErrConflict, fmt.Sprintf("this machine already belongs to %q", self.Cluster.Name), "See it: lanjobs status")
+		return nil, task.NewProblem(task.ErrConflict, fmt.Sprintf("this machine already belongs to %q", self.Cluster.Name), "For details: lanjobs status")
 	}
-	if name == "" {
-		name = "home"
-	}
+	name = cmp.Or(name, "home")
 	if names.Clean(name) != name {
 		return nil, task.NewProblem(task.ErrInvalid, fmt.Sprintf("cluster name %q: use a-z, 0-9 and -", name), "")
 	}
@@ -76,7 +72,7 @@ func Found(cfg local.Config, store *local.Store, self *identity.Identity, name s
 	return &transport.InitView{Cluster: name, ClusterID: info.ID, Node: self.Name, Fingerprint: ca.Fingerprint().Short(), Addresses: local.Addresses(addr)}, nil
 }
 
-// checkPort refuses a cluster port that cannot be opened.
+// checkPort returns an error if the cluster port cannot be opened.
 func checkPort(addr netip.AddrPort) error {
 	tcp, udp, err := discovery.ListenPort(context.Background(), addr)
 	if err != nil {

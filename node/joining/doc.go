@@ -1,11 +1,11 @@
-// Package joining makes the node of a data folder a member of a cluster: of a new one (CreateCluster), of an existing one by a token or a code
-// (WithToken, WithCode), or of its own again after its log was lost (Again). It also finds clusters on the local network.
+// Package joining makes a stopped node a member of a cluster. The node can found a cluster, join one with a token or a pairing code, or
+// rejoin after losing its Raft log. The package also finds clusters on the local network.
 //
-// The node does not run meanwhile. Its previous data is set aside, since an id is never used again with an empty log.
+// A joining node gets a new id and sets its old data aside, because an id must never be reused with an empty log.
 //
-// What happens on failures:
+// On failures:
 //
-//	the machine could not start as a member   nobody is asked, and the token stays good
-//	the cluster refuses or does not answer    nothing has changed here
-//	the program ends half-way                 the identity, written last, makes the membership count
+//   - If the machine could not start as a member, the cluster is not contacted, and the token stays valid.
+//   - If the cluster refuses or does not respond, the data folder is unchanged.
+//   - If the process dies half-way, the node is not a member, because the identity file is written last.
 package joining

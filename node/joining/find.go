@@ -4,6 +4,7 @@ import (
 	"context"
 	"net"
 	"net/netip"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -23,12 +24,12 @@ func FindClusters(ctx context.Context, cfg local.Config) ([]discovery.Found, err
 	return discovery.Search(ctx, discovery.SearchConfig{Interfaces: discovery.SystemInterfaces, Ports: ports, Clock: cfg.Clock})
 }
 
-// lookupLead is how long the system may take to resolve a name before the local network is asked as well: without mDNS a name
-// like mini-1.local takes many seconds to fail.
-const lookupLead = 500 * time.Millisecond
+// lookupTimeout is how long to wait for the system's resolver before searching the local network. Without mDNS, a name like mini-1.local
+// takes many seconds to fail.
+const lookupTimeout = 500 * time.Millisecond
 
-// FindPeer resolves a node name by searching the local network, if the system's resolver does not know it. Otherwise it returns the input
-// unchanged.
+// FindPeer returns the address of a named node on the local network. It returns the name unchanged if the system can resolve it, or if the
+// search fails.
 func FindPeer(ctx context.Context, cfg local.Config, peer string) string {
 	label, port, ok := nodeLabel(peer)
 	if !ok {
@@ -45,14 +46,12 @@ func FindPeer(ctx context.Context, cfg local.Config, peer string) string {
 		_, err := net.DefaultResolver.LookupHost(ctx, host)
 		resolved <- err == nil
 	}()
-	timer := cfg.Clock.NewTimer(lookupLead)
-	defer timer.Stop()
 	select {
 	case known := <-resolved:
 		if known {
 			return peer
 		}
-	case <-timer.C():
+	case <-cfg.Clock.After(lookupTimeout):
 	case <-ctx.Done():
 		return peer
 	}
@@ -65,19 +64,11 @@ func FindPeer(ctx context.Context, cfg local.Config, peer string) string {
 
 // memberAt returns the address of the member with a name. If there is none, or more than one, it returns what was typed.
 func memberAt(found []discovery.Found, label, port, typed string) string {
-	at := ""
-	for _, f := range found {
-		if f.Node != label {
-			continue
-		}
-		if at != "" {
-			return typed
-		}
-		at = f.Addr
-	}
-	if at == "" {
+	found = slices.DeleteFunc(slices.Clone(found), func(f discovery.Found) bool { return f.Node != label })
+	if len(found) != 1 {
 		return typed
 	}
+	at := found[0].Addr
 	if port == "" || port == strconv.Itoa(transport.DefaultPort) {
 		return at // no port was typed, so use the member's own
 	}
@@ -88,8 +79,8 @@ func memberAt(found []discovery.Found, label, port, typed string) string {
 	return net.JoinHostPort(host, port)
 }
 
-// nodeLabel takes the node name out of NAME, NAME.local or either with :PORT; false for addresses and for names that only the
-// system's resolver can know.
+// nodeLabel extracts the node name from NAME or NAME.local, with an optional :PORT. It returns false for IP addresses and other domain
+// names.
 func nodeLabel(peer string) (label, port string, ok bool) {
 	host := peer
 	if h, p, err := net.SplitHostPort(peer); err == nil {

@@ -16,7 +16,7 @@ import (
 	"lanjobs/transport/join"
 )
 
-// WithToken makes the node of a data folder a member of the cluster that peer belongs to.
+// WithToken uses a join token to make this machine a member of the cluster that peer belongs to.
 func WithToken(ctx context.Context, cfg local.Config, peer, token string, worker bool) (cluster string, err error) {
 	j, err := newJoiner(ctx, cfg, peer, worker)
 	if err != nil {
@@ -27,19 +27,19 @@ func WithToken(ctx context.Context, cfg local.Config, peer, token string, worker
 
 // Talk has the callbacks through which pairing informs the user.
 type Talk struct {
-	// Show shows the code to type on a member, and how long it is good; it is called again if the code had to be changed.
+	// Show displays the pairing code and how long it is valid. It is called again if the code changes.
 	Show func(code string, left time.Duration)
 	// Say shows progress messages.
 	Say func(text string)
 }
 
-// Admission is a machine that was let in by its code. Nothing has been changed here yet.
+// Admission is an approved request to join by a pairing code. The data folder stays unchanged until Join is called.
 type Admission struct {
-	By   string                                            // who approved
+	By   string                                            // the user who approved the request
 	Join func(context.Context) (cluster string, err error) // makes this machine a member
 }
 
-// WithCode waits with a code until a person on a member lets this machine in.
+// WithCode shows a pairing code and waits until a user approves it on a member of the cluster.
 func WithCode(ctx context.Context, cfg local.Config, peer string, worker bool, talk Talk) (a Admission, err error) {
 	j, err := newJoiner(ctx, cfg, peer, worker)
 	if err != nil {
@@ -53,7 +53,7 @@ func WithCode(ctx context.Context, cfg local.Config, peer string, worker bool, t
 	return Admission{grant.By, func(ctx context.Context) (string, error) { return j.join(ctx, grant.Token) }}, nil
 }
 
-// joiner is a machine that joins, under the identity that it will have in the cluster.
+// joiner holds the new identity and the settings of a machine that is joining a cluster.
 type joiner struct {
 	cfg    local.Config
 	listen netip.AddrPort
@@ -63,9 +63,6 @@ type joiner struct {
 }
 
 func newJoiner(ctx context.Context, cfg local.Config, peer string, worker bool) (*joiner, error) {
-	if err := cfg.Validate(); err != nil {
-		return nil, task.NewProblem(task.ErrInvalid, err.Error(), "")
-	}
 	addr, err := cfg.ListenAddr(local.Settings{})
 	if err != nil {
 		return nil, err
@@ -79,24 +76,24 @@ func newJoiner(ctx context.Context, cfg local.Config, peer string, worker bool) 
 	}
 	peer = FindPeer(ctx, cfg, peer)
 	return &joiner{cfg: cfg, listen: addr, worker: worker, self: self, conf: join.Config{
-		Peer: peer, Identity: self, Net: transport.DialTCP, Addrs: local.Addresses(addr, ownToward(ctx, peer)...), Clock: cfg.Clock,
+		Peer: peer, Identity: self, Net: transport.DialTCP, Addrs: local.Addresses(addr, localAddrFor(ctx, peer)...), Clock: cfg.Clock,
 		Info:     infoOf(self, cfg, worker),
 		HasRoute: func(a netip.AddrPort) bool { _, ok := discovery.LocalToward(a); return ok }}}, nil
 }
 
-// infoOf is what a cluster must know of a machine before its first registration.
+// infoOf returns the description that a machine sends with its join request.
 func infoOf(self *identity.Identity, cfg local.Config, worker bool) task.NodeInfo {
 	return task.NodeInfo{ID: self.NodeID, Name: self.Name, OS: runtime.GOOS, Arch: runtime.GOARCH, Version: cfg.Version, Level: fsm.Level, Voter: !worker, Slots: cfg.Slots}
 }
 
-// ownToward returns the local address that routes to a member, without sending anything. The join must announce this address, or a machine
+// localAddrFor returns the local address that routes to a member, without sending anything. The join must announce this address, or a machine
 // with many interfaces might be unreachable at first.
-func ownToward(ctx context.Context, peer string) []netip.Addr {
+func localAddrFor(ctx context.Context, peer string) []netip.Addr {
 	_, addr, err := join.PeerAddr(peer)
 	if err != nil {
 		return nil
 	}
-	conn, err := (&net.Dialer{Timeout: lookupLead}).DialContext(ctx, "udp", addr)
+	conn, err := (&net.Dialer{Timeout: lookupTimeout}).DialContext(ctx, "udp", addr)
 	if err != nil {
 		return nil
 	}
@@ -107,7 +104,7 @@ func ownToward(ctx context.Context, peer string) []netip.Addr {
 // join redeems a token, sets the old data aside and writes the new identity. Local steps that can fail come first, because the token is
 // used up once the cluster answers.
 func (j *joiner) join(ctx context.Context, token string) (cluster string, err error) {
-	rules, err := local.StoredRules(j.cfg.DataDir) // they belong to the machine, whichever cluster it is in
+	rules, err := local.StoredRules(j.cfg.DataDir) // the owner's rules carry over to the new cluster
 	if err != nil {
 		return "", err
 	}
@@ -122,32 +119,16 @@ func (j *joiner) join(ctx context.Context, token string) (cluster string, err er
 	if err := j.self.Adopt(reply.Cluster, reply.Cert); err != nil {
 		return "", err
 	}
-	j.cfg.Rules = j.cfg.Rules.Over(rules)
-	if err := local.SetAside(j.cfg.DataDir); err != nil {
-		return "", err
-	}
-	return reply.Cluster.Name, j.writeFolder(reply.Members)
-}
-
-// writeFolder writes a new member's data folder; the identity last.
-func (j *joiner) writeFolder(members []identity.Member) error {
-	if err := identity.MakeFolder(j.cfg.DataDir); err != nil {
-		return err
-	}
-	store, err := local.Open(j.cfg.DataDir)
-	if err != nil {
-		return err
-	}
-	defer store.Close()
-	s := local.Settings{Listen: j.cfg.Listen, Worker: j.worker, Rules: j.cfg.Rules}
-	for _, m := range members {
+	s := local.Settings{Listen: j.cfg.Listen, Worker: j.worker, Rules: j.cfg.Rules.Over(rules)}
+	for _, m := range reply.Members {
 		s.Seeds = append(s.Seeds, m.Addrs...)
-		if err := store.Book().Save(m.ID, discovery.Peer{About: discovery.About{Name: m.Name}, Addrs: m.Addrs}); err != nil {
-			return err
+	}
+	return reply.Cluster.Name, local.ReplaceNode(j.cfg.DataDir, j.self, s, func(store *local.Store) error {
+		for _, m := range reply.Members {
+			if err := store.Book().Save(m.ID, discovery.Peer{About: discovery.About{Name: m.Name}, Addrs: m.Addrs}); err != nil {
+				return err
+			}
 		}
-	}
-	if err := store.SetSettings(s); err != nil {
-		return err
-	}
-	return j.self.Save(j.cfg.DataDir)
+		return nil
+	})
 }

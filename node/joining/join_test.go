@@ -8,8 +8,8 @@ import (
 	"lanjobs/transport/identity"
 )
 
-// TestAJoinThatCannotStartAsksNobody: the cluster would keep an entry that nobody answers for, and the token would be used up.
-func TestAJoinThatCannotStartAsksNobody(t *testing.T) {
+// A machine that could not start does not contact the cluster. Otherwise it would waste its token and leave a dead member.
+func TestJoinChecksLocalSetupFirst(t *testing.T) {
 	member, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

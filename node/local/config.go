@@ -19,26 +19,26 @@ import (
 	"lanjobs/transport/discovery"
 )
 
-// Config configures a node. Flags > environment > default; there is no configuration file. Start from DefaultConfig.
+// Config configures a node. Start from DefaultConfig. Flags override environment variables, and there is no configuration file.
 type Config struct {
-	DataDir string    // identity, Raft store, logs; one node per folder
-	Name    string    // shown to people; the host name by default
+	DataDir string    // holds the identity, Raft store and logs of exactly one node
+	Name    string    // the node's display name; the host name by default
 	Listen  string    // ADDR:PORT of the cluster port; used once the node is a member
-	Labels  []task.KV // nil = keep the saved labels, empty = none
-	Slots   int       // attempts at once
-	// Rules are what the owner of this machine lets the cluster do with it; a nil field keeps its saved value.
+	Labels  []task.KV // nil keeps the saved labels, and an empty slice removes them
+	Slots   int       // how many attempts may run at the same time
+	// Rules restrict what the cluster may do with this machine. A nil field keeps its saved value.
 	Rules Rules
-	// Embedded: inside `lanjobs run`, nothing listens, not even the unix socket.
+	// Embedded is true for a node inside `lanjobs run`. Such a node opens no port and no unix socket.
 	Embedded bool
 	Version  string
-	Exe      string // this binary, for the guard and the task helper
+	Exe      string // path of the lanjobs binary, which the guard process and tasks run
 	Log      *slog.Logger
 	Clock    task.Clock
 	// Service is true if a service manager runs the node.
 	Service bool
 	// NoopRunner is for benchmarks: attempts succeed without a process.
 	NoopRunner bool
-	// Inhibitor keeps the machine awake, Sleeps tells when it goes to sleep.
+	// Inhibitor keeps the machine awake. Sleeps watches for the system's sleep announcements.
 	Inhibitor power.Inhibitor
 	Sleeps    func(context.Context, task.Clock, power.Sleeper) error
 	// Tempo multiplies Raft's time-outs for slow disks and Wi-Fi; 1 by default.
@@ -74,7 +74,7 @@ func defaultDataDir() string {
 	return filepath.Join(os.TempDir(), "lanjobs")
 }
 
-// DataDirIn returns where a node of another user keeps its data, by that user's home.
+// DataDirIn returns the default data folder of the user with the given home directory.
 func DataDirIn(home string) string {
 	switch runtime.GOOS {
 	case "darwin":
@@ -85,7 +85,7 @@ func DataDirIn(home string) string {
 	return filepath.Join(home, ".local", "share", "lanjobs")
 }
 
-// Validate returns all faults at once.
+// Validate checks the configuration and returns all of its errors at once.
 func (c Config) Validate() error {
 	var errs []error
 	if c.DataDir == "" {
@@ -99,13 +99,13 @@ func (c Config) Validate() error {
 	if c.Slots < 1 || c.Slots > task.MaxSlots {
 		errs = append(errs, fmt.Errorf("slots %d: use 1 to %d", c.Slots, task.MaxSlots))
 	}
-	if err := c.Rules.fault(); err != nil {
-		errs = append(errs, err)
+	if err := errors.Join(append(errs, c.Rules.validate())...); err != nil {
+		return task.NewProblem(task.ErrInvalid, err.Error(), "")
 	}
-	return errors.Join(errs...)
+	return nil
 }
 
-// ListenAddr returns the address of the cluster port: that of the command line, else the one that init or join was told.
+// ListenAddr returns the address of the cluster port. The --listen flag overrides the address that init or join has saved.
 func (c Config) ListenAddr(s Settings) (netip.AddrPort, error) {
 	text := c.Listen
 	if s.Listen != "" && text == transport.DefaultListen() {
@@ -118,14 +118,13 @@ func (c Config) ListenAddr(s Settings) (netip.AddrPort, error) {
 	return addr, nil
 }
 
-// AuditDir is the folder of the audit log.
+// AuditDir returns the folder of the audit log.
 func (c Config) AuditDir() string { return filepath.Join(c.DataDir, "audit") }
 
-// RunnerDir is the runner's folder. It is absolute, as tasks run elsewhere.
+// RunnerDir returns the runner's folder. The path is absolute, because tasks run in other working directories.
 func (c Config) RunnerDir() (string, error) { return filepath.Abs(filepath.Join(c.DataDir, "runner")) }
 
-// Addresses returns the addresses under which this machine can be reached, best first: those in use toward other machines, as far as they are
-// known.
+// Addresses returns the addresses at which this machine can be reached. Those that are known to route to other members come first.
 func Addresses(listen netip.AddrPort, toward ...netip.Addr) []string {
 	table, err := discovery.SystemInterfaces()
 	if err != nil && listen.Addr().IsUnspecified() {
@@ -148,7 +147,7 @@ func Owner() string {
 	return name + "@" + names.Clean(host)
 }
 
-// Flags returns the flags of serve that differ from the defaults, apart from what Settings keeps otherwise.
+// Flags returns the --slots and --tempo flags of `lanjobs serve`, if they differ from the defaults.
 func (c Config) Flags() (out []string) {
 	if c.Slots != runtime.NumCPU() {
 		out = append(out, "--slots", fmt.Sprint(c.Slots))

@@ -1,29 +1,19 @@
 package local
 
 import (
-	"encoding/binary"
-	"errors"
+	"sync/atomic"
 
 	"go.etcd.io/bbolt"
-
-	"lanjobs/task/sysclock"
 )
 
-// A node counts its own crashes. It notes in its data folder that it runs, and deletes the note when it is told to end. A start that finds
-// the note follows a crash: SIGKILL, a panic, too little memory, a power cut, or a part of the node that failed. The note is deleted when
-// the shutdown begins, so a power cut during a shutdown is no crash. Neither is a refused start.
+// A node counts its own crashes. It sets a marker in node.db when it starts, and deletes the marker when a shutdown begins or the start
+// fails. If the next start finds the marker, the node has crashed, for example through SIGKILL, a panic or a power cut.
 
-var (
-	keyRuns    = []byte("runs")
-	keyCrashes = []byte("crashes")
-)
-
-// BeginLife notes that the node runs, and counts a crash if the previous run did not stop in order.
-func (s *Store) BeginLife() error {
-	return s.db.Update(func(tx *bbolt.Tx) error {
-		b := tx.Bucket(bucketMeta)
+// RecordStart marks the node as running. It counts a crash if the previous run did not shut down gracefully.
+func (s *Store) RecordStart() error {
+	return s.update(bucketMeta, func(b *bbolt.Bucket) error {
 		if b.Get(keyRuns) != nil {
-			if err := b.Put(keyCrashes, binary.BigEndian.AppendUint64(nil, crashesIn(b)+1)); err != nil {
+			if err := putNumber(b, keyCrashes, getNumber(b, keyCrashes)+1); err != nil {
 				return err
 			}
 		}
@@ -31,53 +21,22 @@ func (s *Store) BeginLife() error {
 	})
 }
 
-// EndLife notes that the node was told to end.
-func (s *Store) EndLife() error {
-	return s.update(func(tx *bbolt.Tx) error { return tx.Bucket(bucketMeta).Delete(keyRuns) })
+// RecordStop records that the node has begun a graceful shutdown.
+func (s *Store) RecordStop() error {
+	return withTimeout(s.update, bucketMeta, func(b *bbolt.Bucket) error { return b.Delete(keyRuns) })
 }
 
-// Crashes returns how often the node has crashed since the last Forgive.
-func (s *Store) Crashes() (n int, err error) {
-	read := make(chan int, 1)
-	err = within(func() error {
-		return s.db.View(func(tx *bbolt.Tx) error {
-			read <- int(crashesIn(tx.Bucket(bucketMeta)))
-			return nil
-		})
+// Crashes returns how often the node has crashed since the count was last reset.
+func (s *Store) Crashes() (int, error) {
+	var n atomic.Uint64
+	err := withTimeout(s.view, bucketMeta, func(b *bbolt.Bucket) error {
+		n.Store(getNumber(b, keyCrashes))
+		return nil
 	})
-	if err != nil {
-		return 0, err
-	}
-	return <-read, nil
+	return int(n.Load()), err
 }
 
-// Forgive forgets the crashes: the leader has heard of them.
-func (s *Store) Forgive() error {
-	return s.update(func(tx *bbolt.Tx) error { return tx.Bucket(bucketMeta).Delete(keyCrashes) })
-}
-
-func crashesIn(b *bbolt.Bucket) uint64 {
-	if v := b.Get(keyCrashes); len(v) == 8 {
-		return binary.BigEndian.Uint64(v)
-	}
-	return 0
-}
-
-// update writes, but does not wait for a disk that hangs.
-func (s *Store) update(f func(*bbolt.Tx) error) error {
-	return within(func() error { return s.db.Update(f) })
-}
-
-// within runs a disk operation and stops waiting for it after a timeout.
-func within(do func() error) error {
-	done := make(chan error, 1)
-	go func() { done <- do() }()
-	timer := sysclock.New().NewTimer(writeTimeout)
-	defer timer.Stop()
-	select {
-	case err := <-done:
-		return err
-	case <-timer.C():
-		return errors.New("the disk does not answer")
-	}
+// ResetCrashes sets the crash count to zero after it has been reported to the leader.
+func (s *Store) ResetCrashes() error {
+	return withTimeout(s.update, bucketMeta, func(b *bbolt.Bucket) error { return b.Delete(keyCrashes) })
 }

@@ -13,14 +13,10 @@ import (
 	"lanjobs/transport/identity"
 )
 
-// MakeFolder makes the data folder if there is none, and refuses one that a node cannot use or that is open to others.
+// MakeFolder creates the data folder if necessary. It fails if the folder is unusable, open to other users or on a network share.
 func MakeFolder(dir string) error {
 	if err := identity.SecureFolder(dir); err != nil {
-		err = Problem(dir, err)
-		if _, is := errors.AsType[*task.Problem](err); is {
-			return err
-		}
-		return task.NewProblem(task.ErrNotAllowed, fmt.Sprintf("the data folder cannot be made: %v", err), "Choose another one with --data-dir.")
+		return Explain(dir, err, task.NewProblem(task.ErrNotAllowed, fmt.Sprintf("the data folder cannot be made: %v", err), "Choose another folder with --data-dir."))
 	}
 	if system := share.MountOf(dir).System; share.IsNetwork(system) {
 		return task.NewProblem(task.ErrConflict, fmt.Sprintf("%s is on a network share (%s): the log of the cluster needs memory maps and locks, which are not safe there.", dir, system),
@@ -29,9 +25,12 @@ func MakeFolder(dir string) error {
 	return nil
 }
 
-// CheckStart reports whether a node could start with a configuration. It is called before the cluster is asked: a machine that joined and
-// cannot start would leave a dead member, and a token that is used up.
+// CheckStart returns an error if a node could not start with a configuration. Call it before joining. A machine that joins and then cannot
+// start would waste its token and leave a dead member.
 func CheckStart(c Config) error {
+	if err := c.Validate(); err != nil {
+		return err
+	}
 	if err := MakeFolder(c.DataDir); err != nil {
 		return err
 	}
@@ -40,14 +39,14 @@ func CheckStart(c Config) error {
 	}
 	f, err := os.CreateTemp(c.DataDir, "try-")
 	if err != nil {
-		return Problem(c.DataDir, err)
+		return Explain(c.DataDir, err, err)
 	}
 	return errors.Join(f.Close(), os.Remove(f.Name()))
 }
 
-// letThrough lets other users pass through the data folder on the way to their tasks' working directories. They cannot list it, and everything
+// allowTraversal lets other users pass through the data folder on the way to their tasks' working directories. They cannot list it, and everything
 // else in it is closed to them.
-func letThrough(dataDir string) error {
+func allowTraversal(dataDir string) error {
 	entries, err := os.ReadDir(dataDir)
 	if err != nil {
 		return err
@@ -69,20 +68,20 @@ func letThrough(dataDir string) error {
 	return os.Chmod(dataDir, 0o711)
 }
 
-// ofNode lists the files in a data folder that belong to one node.
-var ofNode = []string{"identity.json", "node.key", "node.key.next", "ca.key", StoreFile, "raft", "raft.mark", "raft.next", "audit", "runner"}
+// nodeFiles lists the files in a data folder that belong to one node.
+var nodeFiles = []string{"identity.json", "node.key", "node.key.next", "ca.key", StoreFile, "raft", "raft.mark", "raft.next", "audit", "runner"}
 
-// SetAside moves the data of a node that does not run into a folder of its own; nothing is deleted. The rules of the machine's owner stay:
-// they also apply to the next node in this folder.
+// SetAside moves the data of a stopped node into a numbered subfolder. It keeps the owner's rules in place for the next node in this
+// folder.
 func SetAside(dataDir string) error {
-	there := slices.ContainsFunc(ofNode, func(name string) bool {
+	there := slices.ContainsFunc(nodeFiles, func(name string) bool {
 		_, err := os.Lstat(filepath.Join(dataDir, name))
 		return err == nil
 	})
 	if !there {
 		return nil
 	}
-	rules, err := StoredRules(dataDir) // refuses a folder in use
+	rules, err := StoredRules(dataDir) // fails if a running node has locked the folder
 	if err != nil {
 		return err
 	}
@@ -101,7 +100,7 @@ func moveAside(dataDir string) error {
 	if err := os.Mkdir(aside, 0o700); err != nil {
 		return err
 	}
-	for _, name := range ofNode {
+	for _, name := range nodeFiles {
 		err := os.Rename(filepath.Join(dataDir, name), filepath.Join(aside, name))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
@@ -117,4 +116,38 @@ func FreePath(path func(n int) string) string {
 			return path(n)
 		}
 	}
+}
+
+// OpenStopped locks the data folder of a stopped node and reads its identity and settings. The caller must close the store.
+func OpenStopped(dataDir string) (store *Store, self *identity.Identity, settings Settings, err error) {
+	if store, err = Open(dataDir); err != nil {
+		return nil, nil, settings, err
+	}
+	if self, err = identity.Load(dataDir); err == nil {
+		settings, err = store.Settings()
+	}
+	if err != nil {
+		_ = store.Close()
+	}
+	return store, self, settings, err
+}
+
+// ReplaceNode sets the old data in a folder aside and writes the files of a new member. fill adds the caller's own data. The identity is
+// written last, because it makes the membership valid.
+func ReplaceNode(dataDir string, self *identity.Identity, s Settings, fill func(*Store) error) error {
+	if err := SetAside(dataDir); err != nil {
+		return err
+	}
+	if err := identity.MakeFolder(dataDir); err != nil {
+		return err
+	}
+	store, err := Open(dataDir)
+	if err != nil {
+		return err
+	}
+	defer store.Close()
+	if err := errors.Join(store.SetSettings(s), fill(store)); err != nil {
+		return err
+	}
+	return self.Save(dataDir)
 }

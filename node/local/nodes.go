@@ -1,6 +1,7 @@
 package local
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"io"
@@ -13,36 +14,30 @@ import (
 	"lanjobs/task/names"
 )
 
-// Node is a node that runs on this machine, whoever started it.
+// Node describes a node that any user runs on this machine.
 type Node struct {
 	Name    string `json:"node"`
-	Cluster string `json:"cluster,omitempty"` // "" = this machine only
-	Address string `json:"address,omitempty"` // of its cluster port
+	Cluster string `json:"cluster,omitempty"` // empty if the node belongs to no cluster
+	Address string `json:"address,omitempty"` // the address of the node's cluster port
 	DataDir string `json:"data_dir"`
-	// Owner is the user who runs the node. It comes from the entry's file owner, not from its content.
+	// Owner is the user who runs the node. It is taken from the owner of the entry file, because the content could be forged.
 	Owner string `json:"-"`
 }
 
-// Each running node has an entry, a small file in a folder where every user of the machine may create files but nobody can change or
-// remove those of others. An entry only names the node, so that commands of another user can say whose it is. Nothing connects to a
-// node because of it: any user could write an entry. The node holds a lock on its entry, which ends with the process; an entry without a
-// lock was left by a crash.
+// Each running node announces itself with an entry file in a folder that all users share. Commands read these files to tell a user who else
+// runs a node on this machine. Any user can forge an entry, so commands never connect to a node because of one. A node locks its entry
+// while it runs, so an unlocked entry was left by a crash.
 const (
 	entryPrefix = "lanjobs-node-"
 	maxEntry    = 8 << 10
-	// maxEntries bounds how many entries are read; a user could make any number.
+	// maxEntries limits how many entry files are read, because any user can create them.
 	maxEntries = 256
 )
 
-// entryFolder returns the folder with the entries. LANJOBS_NODES_DIR moves it, for tests.
-func entryFolder() string {
-	if dir := os.Getenv("LANJOBS_NODES_DIR"); dir != "" {
-		return dir
-	}
-	return sharedFolder()
-}
+// entryFolder returns the shared folder in which running nodes announce themselves. Tests override it with LANJOBS_NODES_DIR.
+func entryFolder() string { return cmp.Or(os.Getenv("LANJOBS_NODES_DIR"), sharedFolder()) }
 
-// Announce writes the entry of a node and locks it until leave is called.
+// Announce makes a running node visible to the other users of this machine, until leave is called.
 func Announce(n Node) (leave func() error, err error) {
 	if abs, err := filepath.Abs(n.DataDir); err == nil {
 		n.DataDir = abs
@@ -51,24 +46,24 @@ func Announce(n Node) (leave func() error, err error) {
 }
 
 func announceIn(folder string, n Node) (leave func() error, err error) {
-	_ = nodesIn(folder, os.Remove) // entries of crashed nodes; those of other users cannot be removed
+	_ = nodesIn(folder, os.Remove) // delete the entry files of this user's crashed nodes
 	text, err := json.Marshal(n)
 	if err != nil {
 		return nil, err
 	}
 	for range 10 {
-		f, err := os.CreateTemp(folder, entryPrefix+"*") // only its owner may open it yet, so nobody else can lock it
+		f, err := os.CreateTemp(folder, entryPrefix+"*") // the new file is private, so no other user can lock it first
 		if err != nil {
 			return nil, err
 		}
 		leave = func() error {
-			err := f.Close() // first: Windows removes no open file
+			err := f.Close() // close first, because Windows cannot remove an open file
 			if gone := os.Remove(f.Name()); !errors.Is(gone, fs.ErrNotExist) {
 				err = errors.Join(err, gone)
 			}
 			return err
 		}
-		if err := lockEntry(f); err != nil || !inPlace(f) { // another node has locked it to remove it as stale
+		if err := lockEntry(f); err != nil || !inPlace(f) { // another node is deleting the new file as stale
 			_ = leave()
 			continue
 		}
@@ -83,7 +78,7 @@ func announceIn(folder string, n Node) (leave func() error, err error) {
 	return nil, errors.New("the node's entry file was removed each time it was created")
 }
 
-// inPlace reports whether a file is still where it was opened.
+// inPlace reports whether an open file still exists under its name.
 func inPlace(f *os.File) bool {
 	opened, err1 := f.Stat()
 	there, err2 := os.Lstat(f.Name())
@@ -93,7 +88,7 @@ func inPlace(f *os.File) bool {
 // Nodes returns the nodes that run on this machine, also those of other users.
 func Nodes() []Node { return nodesIn(entryFolder(), func(string) error { return nil }) }
 
-// nodesIn reads the entries in a folder and calls left for each one whose node has ended.
+// nodesIn reads the entry files of running nodes in a folder. It calls left for each file whose node has exited.
 func nodesIn(folder string, left func(name string) error) (out []Node) {
 	files, _ := filepath.Glob(filepath.Join(folder, entryPrefix+"*"))
 	for _, name := range files[:min(len(files), maxEntries)] {
@@ -109,7 +104,7 @@ func nodesIn(folder string, left func(name string) error) (out []Node) {
 	return out
 }
 
-// readEntry reads an entry, which is untrusted: any user of this machine may have written it.
+// readEntry reads a node's entry file. The content is untrusted, because any user of this machine may have written it.
 func readEntry(name string) (n Node, held bool, err error) {
 	f, err := openEntry(name)
 	if err != nil {
@@ -127,13 +122,14 @@ func readEntry(name string) (n Node, held bool, err error) {
 		return n, true, err
 	}
 	if json.Unmarshal(text, &n) != nil {
-		return Node{}, true, nil // it is being written
+		return Node{}, true, nil // the node is still writing the file
 	}
 	n.Owner = entryOwner(f, n.DataDir)
 	return n, true, nil
 }
 
-// valid reports whether an entry can be shown to a person, who may copy the data folder into a command.
+// valid reports whether a node's entry is safe to display. Users may paste its data folder into a shell, so special characters are
+// rejected.
 func (n Node) valid() bool {
 	_, err := netip.ParseAddrPort(n.Address)
 	plain := !strings.ContainsFunc(n.DataDir, func(r rune) bool {

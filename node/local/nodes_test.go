@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// TestRunningNodesAreFound: a node is known while it runs, and not after it has ended or crashed.
+// A node is listed while it runs, but not after it has stopped or crashed.
 func TestRunningNodesAreFound(t *testing.T) {
 	folder := t.TempDir()
 	t.Setenv("LANJOBS_NODES_DIR", folder)
@@ -47,7 +47,7 @@ func TestRunningNodesAreFound(t *testing.T) {
 	}
 }
 
-// TestEntriesOfOthersAreNotTrusted: any user of the machine may write them, and people copy from what is shown.
+// Entry files are validated, because any user can write them and people paste their content into a shell.
 func TestEntriesOfOthersAreNotTrusted(t *testing.T) {
 	folder, dir := t.TempDir(), t.TempDir()
 	for _, n := range []Node{

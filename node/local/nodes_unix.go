@@ -22,19 +22,19 @@ func sharedFolder() string {
 	return "/tmp"
 }
 
-// openEntry opens an entry for reading. It follows no link and does not wait for the writer of a pipe.
+// openEntry opens a node's entry file for reading. It does not follow symbolic links or block on a named pipe.
 func openEntry(name string) (*os.File, error) {
 	return os.OpenFile(name, os.O_RDONLY|unix.O_NOFOLLOW|unix.O_NONBLOCK, 0)
 }
 
 func lockEntry(f *os.File) error { return unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB) }
 
-// entryHeld reports whether the node of an entry runs.
+// entryHeld reports whether a running node has locked its entry file.
 func entryHeld(f *os.File) bool {
 	return errors.Is(unix.Flock(int(f.Fd()), unix.LOCK_SH|unix.LOCK_NB), unix.EWOULDBLOCK)
 }
 
-// entryOwner returns the user who wrote an entry, or "" if the data folder that it names belongs to somebody else.
+// entryOwner returns the user who owns a node's entry file, or "" if the node's data folder belongs to a different user.
 func entryOwner(f *os.File, dataDir string) string {
 	info, err := f.Stat()
 	if err != nil {

@@ -11,44 +11,38 @@ import (
 	"lanjobs/task"
 )
 
-// UseNewFolder is the advice where the contents of a data folder are of no use any more.
+// UseNewFolder is the hint for errors that make a data folder unusable.
 const UseNewFolder = "Come back as a new member: lanjobs join MACHINE --replace. If it was the only machine of its cluster: lanjobs backup restore FILE --replace, or without a backup lanjobs leave --force, which puts the data aside."
 
-// Problem adds advice to a disk error in a data folder. It returns err unchanged if it has no advice.
-func Problem(dir string, err error) error {
-	switch {
-	case err == nil:
-		return nil
+// Explain turns an error about a data folder into a message with advice. It returns fallback if it has no advice for the error.
+func Explain(dir string, err, fallback error) error {
+	switch _, explained := errors.AsType[*task.Problem](err); {
+	case explained, errors.Is(err, context.Canceled):
+		return err
 	case disk.TroubleOf(err) == task.DiskFull:
-		return task.NewProblem(task.ErrConflict, "the disk that holds "+dir+" is full.", "Make room there and start again; nothing is lost. lanjobs needs some 100 MB.")
+		return task.NewProblem(task.ErrConflict, "the disk that holds "+dir+" is full.", "Free about 100 MB on that disk and start again. No data is lost.")
 	case disk.TroubleOf(err) == task.DiskReadOnly:
-		return task.NewProblem(task.ErrConflict, "the disk that holds "+dir+" is read-only: it was mounted so, or the system made it so after errors.", "Look at the system's log, repair or remount the disk, then start again. Another folder: --data-dir")
+		return task.NewProblem(task.ErrConflict, "the disk that holds "+dir+" is read-only. The system may have remounted it after disk errors.", "Look at the system's log, repair or remount the disk, then start again. Another folder: --data-dir")
 	case errors.Is(err, syscall.ENOTDIR):
 		path := dir
 		if p, is := errors.AsType[*fs.PathError](err); is {
 			path = p.Path
 		}
-		return task.NewProblem(task.ErrConflict, path+" is a file, and lanjobs needs a folder there.", "Move it away, then start again. Another data folder: --data-dir")
+		return task.NewProblem(task.ErrConflict, path+" is a file, and lanjobs needs a folder there.", "Move the file away, then start again. Another data folder: --data-dir")
 	case errors.Is(err, fs.ErrPermission):
-		return task.NewProblem(task.ErrNotAllowed, fmt.Sprintf("%s may not be written: %v.", dir, err), "Start as the user who owns it, or choose another folder: --data-dir")
+		return task.NewProblem(task.ErrNotAllowed, fmt.Sprintf("%s may not be written: %v.", dir, err), "Start as the user who owns the folder, or choose another folder: --data-dir")
 	}
-	return err
+	return fallback
 }
 
-// StartProblem returns a *task.Problem for any error of a start: it says what is wrong, where, and what to do.
+// StartProblem converts an error from starting a node into a *task.Problem with advice.
 func StartProblem(dir string, err error) error {
-	if _, is := errors.AsType[*task.Problem](err); is || errors.Is(err, context.Canceled) {
-		return err
-	}
-	err = Problem(dir, err)
-	if _, is := errors.AsType[*task.Problem](err); is {
-		return err
-	}
-	return task.NewProblem(task.ErrConflict, fmt.Sprintf("the node in %s cannot start: %v", dir, err), "lanjobs doctor checks the folder and its disk. "+UseNewFolder)
+	return Explain(dir, err, task.NewProblem(task.ErrConflict, fmt.Sprintf("the node in %s cannot start: %v", dir, err),
+		"lanjobs doctor checks the folder and its disk. "+UseNewFolder))
 }
 
-// NewerProblem refuses a folder in which something was written by a later version: a field that this version skips could make this machine
-// decide differently from the others. by is that version, "" if unknown.
+// NewerProblem returns the error for a data folder that a newer version of lanjobs has written. This version could misread the data and
+// diverge from the other members. by is the newer version, or "" if it is unknown.
 func NewerProblem(version, dir, by, what string) *task.Problem {
 	if by == "" {
 		by = "a newer version"

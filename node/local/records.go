@@ -3,7 +3,6 @@ package local
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 
 	"go.etcd.io/bbolt"
 
@@ -11,17 +10,17 @@ import (
 	"lanjobs/transport/discovery"
 )
 
-// Outbox keeps what a worker has not told its leader yet.
+// Outbox stores the reports that a worker has not yet delivered to the leader.
 type Outbox struct{ *Store }
 
-// Outbox returns the records of the store for its worker.
+// Outbox returns the part of node.db that holds the worker's undelivered reports.
 func (s *Store) Outbox() Outbox { return Outbox{s} }
 
 // Put stores all records in one transaction.
 func (s Outbox) Put(records map[string][]byte) error {
-	return s.db.Update(func(tx *bbolt.Tx) error {
+	return s.update(bucketOutbox, func(b *bbolt.Bucket) error {
 		for k, v := range records {
-			if err := tx.Bucket(bucketOutbox).Put([]byte(k), v); err != nil {
+			if err := b.Put([]byte(k), v); err != nil {
 				return err
 			}
 		}
@@ -31,9 +30,9 @@ func (s Outbox) Put(records map[string][]byte) error {
 
 // Delete removes keys in one transaction.
 func (s Outbox) Delete(keys []string) error {
-	return s.db.Update(func(tx *bbolt.Tx) error {
+	return s.update(bucketOutbox, func(b *bbolt.Bucket) error {
 		for _, k := range keys {
-			if err := tx.Bucket(bucketOutbox).Delete([]byte(k)); err != nil {
+			if err := b.Delete([]byte(k)); err != nil {
 				return err
 			}
 		}
@@ -41,11 +40,11 @@ func (s Outbox) Delete(keys []string) error {
 	})
 }
 
-// All returns every record.
+// All returns every record in the outbox.
 func (s Outbox) All() (map[string][]byte, error) {
 	out := map[string][]byte{}
-	err := s.db.View(func(tx *bbolt.Tx) error {
-		return tx.Bucket(bucketOutbox).ForEach(func(k, v []byte) error {
+	err := s.view(bucketOutbox, func(b *bbolt.Bucket) error {
+		return b.ForEach(func(k, v []byte) error {
 			out[string(k)] = bytes.Clone(v)
 			return nil
 		})
@@ -56,45 +55,36 @@ func (s Outbox) All() (map[string][]byte, error) {
 // Book stores the address book. Its writes have a timeout, because gossip holds a lock while it saves.
 type Book struct{ *Store }
 
-var _ discovery.BookStore = Book{}
-
 // Book returns the address book in the store.
 func (s *Store) Book() Book { return Book{s} }
 
-var errBookFull = errors.New("the address book is too large; some entries are ignored")
-
-// Load reads the book, at most so many entries.
+// Load reads the address book, up to the given number of entries.
 func (s Book) Load(most int) (map[task.NodeID]discovery.Peer, error) {
 	out := map[task.NodeID]discovery.Peer{}
-	err := s.db.View(func(tx *bbolt.Tx) error {
-		return tx.Bucket(bucketBook).ForEach(func(k, v []byte) error {
-			if len(out) >= most {
-				return errBookFull
-			}
+	err := s.view(bucketBook, func(b *bbolt.Bucket) error {
+		c := b.Cursor()
+		for k, v := c.First(); k != nil && len(out) < most; k, v = c.Next() {
 			var p discovery.Peer
 			if err := json.Unmarshal(v, &p); err != nil {
 				return err
 			}
 			out[task.NodeID(k)] = p
-			return nil
-		})
+		}
+		return nil
 	})
-	if errors.Is(err, errBookFull) {
-		err = nil
-	}
 	return out, err
 }
 
-// Save stores one entry.
+// Save stores the addresses of one member.
 func (s Book) Save(id task.NodeID, p discovery.Peer) error {
-	b, err := json.Marshal(p)
+	text, err := json.Marshal(p)
 	if err != nil {
 		return err
 	}
-	return s.update(func(tx *bbolt.Tx) error { return tx.Bucket(bucketBook).Put([]byte(id), b) })
+	return withTimeout(s.update, bucketBook, func(b *bbolt.Bucket) error { return b.Put([]byte(id), text) })
 }
 
-// Delete removes one entry.
+// Delete removes one member from the address book.
 func (s Book) Delete(id task.NodeID) error {
-	return s.update(func(tx *bbolt.Tx) error { return tx.Bucket(bucketBook).Delete([]byte(id)) })
+	return withTimeout(s.update, bucketBook, func(b *bbolt.Bucket) error { return b.Delete([]byte(id)) })
 }

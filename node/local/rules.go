@@ -3,6 +3,7 @@ package local
 import (
 	"cmp"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -10,18 +11,18 @@ import (
 	"lanjobs/task/power"
 )
 
-// Rules are what the owner of a machine lets the cluster do with it. They are kept: a node that is started again without them still obeys
-// them, or a forgotten flag would run tasks as root. Only the machine's own command line changes them.
+// Rules are the restrictions that a machine's owner sets on its command line. They are saved across restarts, because otherwise a forgotten
+// flag could run tasks as root. A nil field keeps its saved value, and an empty one clears it.
 type Rules struct {
-	Refuses    []string `json:"refuses,omitempty"`     // queues of which it takes nothing; nil = as before, empty = none
-	RunAs      *string  `json:"run_as,omitempty"`      // the user of tasks that ask for none; nil = as before, "" = the node's own
-	AllowUsers []string `json:"allow_users,omitempty"` // users that tasks may ask for; nil = as before, empty = none
-	// Inhibit is when the machine may be kept awake for its tasks; "" = as before, power.InhibitMains at first.
+	Refuses    []string `json:"refuses,omitempty"`     // queues whose jobs this machine does not run
+	RunAs      *string  `json:"run_as,omitempty"`      // the default user for tasks; "" means the node's own user
+	AllowUsers []string `json:"allow_users,omitempty"` // the users that a job may ask to run as
+	// Inhibit says when tasks may keep the machine awake. An empty value keeps the saved policy.
 	Inhibit    power.InhibitPolicy `json:"inhibit,omitempty"`
-	Reserve    *int                `json:"reserve,omitempty"`     // percent of the machine that attempts leave free; nil = as before
-	FilesRate  *int64              `json:"files_rate,omitempty"`  // bytes of files sent in a second; 0 = no limit, nil = as before
-	FilesCache *int64              `json:"files_cache,omitempty"` // bytes of files kept although nobody needs them; nil = as before
-	// Labels are the labels from the machine's own command line; nil = as before, empty = none.
+	Reserve    *int                `json:"reserve,omitempty"`     // percentage of the machine that tasks must leave free
+	FilesRate  *int64              `json:"files_rate,omitempty"`  // limit for sending files, in bytes per second; 0 means no limit
+	FilesCache *int64              `json:"files_cache,omitempty"` // size of the cache for files that no job needs, in bytes
+	// Labels are the labels that were set on this machine's command line.
 	Labels []task.KV `json:"labels,omitempty"`
 }
 
@@ -30,18 +31,12 @@ func (r Rules) Over(before Rules) Rules {
 	if r.Refuses == nil {
 		r.Refuses = before.Refuses
 	}
-	if r.RunAs == nil {
-		r.RunAs = before.RunAs
-	}
 	if r.AllowUsers == nil {
 		r.AllowUsers = before.AllowUsers
 	}
-	if r.Inhibit == "" {
-		r.Inhibit = before.Inhibit
-	}
-	if r.Reserve == nil {
-		r.Reserve = before.Reserve
-	}
+	r.RunAs = cmp.Or(r.RunAs, before.RunAs)
+	r.Inhibit = cmp.Or(r.Inhibit, before.Inhibit)
+	r.Reserve = cmp.Or(r.Reserve, before.Reserve)
 	r.FilesRate, r.FilesCache = cmp.Or(r.FilesRate, before.FilesRate), cmp.Or(r.FilesCache, before.FilesCache)
 	if r.Labels == nil {
 		r.Labels = before.Labels
@@ -49,33 +44,26 @@ func (r Rules) Over(before Rules) Rules {
 	return r
 }
 
-// KeepAwake returns when the machine is kept awake.
-func (r Rules) KeepAwake() power.InhibitPolicy {
-	if r.Inhibit == "" {
-		return power.InhibitMains
-	}
-	return r.Inhibit
-}
+// KeepAwake returns the policy for keeping the machine awake. By default it is kept awake only on mains power.
+func (r Rules) KeepAwake() power.InhibitPolicy { return cmp.Or(r.Inhibit, power.InhibitMains) }
 
 // isSet reports whether any rule is set.
-func (r Rules) isSet() bool {
-	return r.Refuses != nil || r.RunAs != nil || r.AllowUsers != nil || r.Inhibit != "" || r.Reserve != nil || r.Labels != nil || r.FilesRate != nil || r.FilesCache != nil
-}
+func (r Rules) isSet() bool { return !reflect.ValueOf(r).IsZero() }
 
 const (
 	// maxRules limits each list in Rules, so that the node's info stays small.
 	maxRules = 32
-	// maxReserve is the most that a machine may keep for itself, in percent: with more it could run nothing.
+	// maxReserve is the highest value of --reserve, in percent. A machine that reserved more could run nothing.
 	maxReserve = 90
-	// minFilesRate is the lowest limit, in bytes a second. A slower transfer would count as stalled.
+	// minFilesRate is the lowest value of --files-rate, in bytes per second. A slower transfer would count as stalled.
 	minFilesRate = 100e3
 )
 
-// fault returns what is wrong with the rules.
-func (r Rules) fault() error {
+// validate returns an error if a rule has an invalid value.
+func (r Rules) validate() error {
 	for _, list := range [][]string{r.Refuses, r.users()} {
 		if len(list) > maxRules {
-			return fmt.Errorf("%d queues or users: at most %d", len(list), maxRules)
+			return fmt.Errorf("%d queues or users are listed, but at most %d are allowed", len(list), maxRules)
 		}
 		for _, name := range list {
 			if name == "" || len(task.UserLabel+name) > task.MaxNameLength || strings.ContainsFunc(name, func(r rune) bool { return r <= ' ' || r == 0x7f }) {
@@ -95,13 +83,8 @@ func (r Rules) fault() error {
 	return nil
 }
 
-// User returns the user of tasks that ask for none; "" is the node's own.
-func (r Rules) User() string {
-	if r.RunAs == nil {
-		return ""
-	}
-	return *r.RunAs
-}
+// User returns the user as which tasks run by default, or "" for the node's own user.
+func (r Rules) User() string { return *cmp.Or(r.RunAs, new("")) }
 
 // users returns all users that a job may ask for, each once.
 func (r Rules) users() (out []string) {
@@ -113,13 +96,11 @@ func (r Rules) users() (out []string) {
 	return out
 }
 
-// Describe writes the rules into what a machine tells the cluster about itself: queues by name, users as labels.
+// Describe adds the owner's rules to the description that a node sends to the leader. Allowed users become labels.
 func (r Rules) Describe(i *task.NodeInfo) {
 	i.Refuses = slices.Sorted(slices.Values(r.Refuses))
 	if r.Reserve != nil {
-		if i.Reserve = *r.Reserve; i.Reserve == 0 {
-			i.Reserve = -1
-		}
+		i.Reserve = cmp.Or(*r.Reserve, -1)
 	}
 	i.RunAs, i.Inhibit = r.User(), string(r.Inhibit)
 	for _, user := range r.users() {

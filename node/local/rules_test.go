@@ -48,7 +48,7 @@ func TestRulesAreKept(t *testing.T) {
 	}
 }
 
-// TestLabelsAreKept: a machine that is started again without a word about its labels still has them: jobs wait for them.
+// A machine that is restarted without --label keeps its labels, because jobs depend on them.
 func TestLabelsAreKept(t *testing.T) {
 	gpu, disk := []task.KV{{Name: "gpu", Value: "true"}}, []task.KV{{Name: "disk", Value: "big"}}
 	cfg := DefaultConfig()
@@ -98,12 +98,12 @@ func TestRulesAreChecked(t *testing.T) {
 			t.Errorf("%+v: %v", r, err)
 		}
 	}
-	if err := (Rules{Refuses: make([]string, maxRules+1)}).fault(); err == nil {
+	if err := (Rules{Refuses: make([]string, maxRules+1)}).validate(); err == nil {
 		t.Error("too many are taken")
 	}
 }
 
-// TestRulesOutliveTheMembership: a machine that joins another cluster still obeys its owner.
+// The owner's rules still apply after the machine joins another cluster.
 func TestRulesOutliveTheMembership(t *testing.T) {
 	dir := t.TempDir()
 	if r, err := StoredRules(dir); err != nil || r.isSet() {
@@ -122,7 +122,7 @@ func TestRulesOutliveTheMembership(t *testing.T) {
 	}
 }
 
-func TestRulesAreWhatTheMachineSaysOfItself(t *testing.T) {
+func TestRulesAppearInNodeInfo(t *testing.T) {
 	anna := "anna"
 	i := task.NodeInfo{Labels: []task.KV{{Name: "gpu", Value: "true"}}}
 	Rules{Refuses: []string{"night", "day"}, RunAs: &anna, AllowUsers: []string{"ben", "anna"}, Inhibit: "never"}.Describe(&i)
@@ -131,8 +131,8 @@ func TestRulesAreWhatTheMachineSaysOfItself(t *testing.T) {
 	}
 }
 
-// TestDataFolderLetsThroughToTheRunnerAlone: whatever the modes were, other users may pass through the folder and open nothing in it.
-func TestDataFolderLetsThroughToTheRunnerAlone(t *testing.T) {
+// Other users may pass through the data folder to the runner's folder, but cannot open anything else.
+func TestOtherUsersReachOnlyTheRunnerFolder(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("no modes")
 	}
@@ -151,7 +151,7 @@ func TestDataFolderLetsThroughToTheRunnerAlone(t *testing.T) {
 	if err := os.Symlink(outside, filepath.Join(dir, "link")); err != nil {
 		t.Fatal(err)
 	}
-	if err := letThrough(dir); err != nil {
+	if err := allowTraversal(dir); err != nil {
 		t.Fatal(err)
 	}
 	for path, want := range map[string]os.FileMode{"": 0o711, "raft": 0o700, "audit": 0o700, "runner": 0o755, "node.key": 0o600, "link": 0o644} {
@@ -162,7 +162,7 @@ func TestDataFolderLetsThroughToTheRunnerAlone(t *testing.T) {
 }
 
 // The owner's rules survive when leaving sets the data aside. A damaged store does not prevent leaving.
-func TestRulesOutliveTheData(t *testing.T) {
+func TestRulesSurviveSetAside(t *testing.T) {
 	dir := t.TempDir()
 	store, err := Open(dir)
 	if err != nil {

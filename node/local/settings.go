@@ -17,28 +17,26 @@ import (
 // Settings are the options from init, join or an earlier start that later starts need.
 type Settings struct {
 	Listen string   `json:"listen,omitempty"`
-	Worker bool     `json:"worker,omitempty"` // joined with --worker: never a voter
+	Worker bool     `json:"worker,omitempty"` // the node joined with --worker, so it never votes
 	Seeds  []string `json:"seeds,omitempty"`  // addresses of members at the time of joining
 	Rules  Rules    `json:"rules,omitzero"`
 	Begin  Begin    `json:"begin,omitzero"`
-	// Flags are those of the last start that are not kept otherwise, for lanjobs restart.
+	// Flags holds the --slots and --tempo flags of the last start, so that `lanjobs restart` can repeat them.
 	Flags []string `json:"flags,omitempty"`
 }
 
-// Begin is what the first leader of a recovered or restored cluster has to commit on this machine.
+// Begin describes a recovery or restore, which this node must record in the ledger when it first becomes the leader.
 type Begin struct {
 	By       string        `json:"by,omitempty"`
 	Reason   string        `json:"reason,omitempty"`
-	Admit    bool          `json:"admit,omitempty"`    // restored: this machine is new in the state
-	Replaces []task.NodeID `json:"replaces,omitempty"` // with Admit: the nodes that this machine replaces
+	Admit    bool          `json:"admit,omitempty"`    // the restored ledger does not list this node yet
+	Replaces []task.NodeID `json:"replaces,omitempty"` // the nodes in the backup that this node replaces
 }
-
-var keySettings = []byte("settings")
 
 // Settings returns the stored settings.
 func (s *Store) Settings() (out Settings, err error) {
-	err = s.db.View(func(tx *bbolt.Tx) error {
-		if v := tx.Bucket(bucketMeta).Get(keySettings); v != nil {
+	err = s.view(bucketMeta, func(b *bbolt.Bucket) error {
+		if v := b.Get(keySettings); v != nil {
 			return json.Unmarshal(v, &out)
 		}
 		return nil
@@ -48,15 +46,15 @@ func (s *Store) Settings() (out Settings, err error) {
 
 // SetSettings stores the settings.
 func (s *Store) SetSettings(v Settings) error {
-	b, err := json.Marshal(v)
+	text, err := json.Marshal(v)
 	if err != nil {
 		return err
 	}
-	return s.db.Update(func(tx *bbolt.Tx) error { return tx.Bucket(bucketMeta).Put(keySettings, b) })
+	return s.update(bucketMeta, func(b *bbolt.Bucket) error { return b.Put(keySettings, text) })
 }
 
-// Start returns the settings for a start with a configuration, and stores what the configuration changes. It fails if the machine cannot obey
-// the rules.
+// Start merges a configuration into the saved settings, saves the result and returns it. It fails if tasks cannot run as the configured
+// users.
 func (s *Store) Start(c Config) (Settings, error) {
 	before, err := s.Settings()
 	if err != nil {
@@ -71,7 +69,7 @@ func (s *Store) Start(c Config) (Settings, error) {
 		return now, err
 	}
 	if len(now.Rules.users()) > 0 && os.Getuid() == 0 {
-		if err := letThrough(c.DataDir); err != nil {
+		if err := allowTraversal(c.DataDir); err != nil {
 			return now, fmt.Errorf("let the users of tasks reach their working directories: %w", err)
 		}
 	}
@@ -81,7 +79,7 @@ func (s *Store) Start(c Config) (Settings, error) {
 	return now, s.SetSettings(now)
 }
 
-// checkUsers reports whether this machine has the users whose names are in some rules, and may run tasks as them.
+// checkUsers returns an error if a user named in the rules does not exist, or if this node cannot run tasks as that user.
 func (c Config) checkUsers(r Rules) error {
 	dir, err := c.RunnerDir()
 	if err != nil {
@@ -90,26 +88,25 @@ func (c Config) checkUsers(r Rules) error {
 	return users.Check(r.User(), r.AllowUsers, dir)
 }
 
-// StartFlags returns the flags of serve with which the node of a data folder last started. The node must not run.
+// StartFlags returns the flags with which a stopped node was last started.
 func StartFlags(dataDir string) ([]string, error) {
 	s, err := storedSettings(dataDir)
 	return s.Flags, err
 }
 
-// StoredRules returns the rules in a data folder whose node does not run.
+// StoredRules returns the owner's rules from the data folder of a stopped node.
 func StoredRules(dataDir string) (Rules, error) {
 	s, err := storedSettings(dataDir)
 	return s.Rules, err
 }
 
-// storedSettings reads the settings in a data folder whose node does not run; the zero value if there are none, or none that this version
-// can read.
+// storedSettings reads the settings of a stopped node. It returns the zero value if node.db is missing, damaged or too new.
 func storedSettings(dataDir string) (Settings, error) {
 	if _, err := os.Stat(filepath.Join(dataDir, StoreFile)); err != nil {
 		return Settings{}, nil
 	}
 	store, err := Open(dataDir)
-	if errors.Is(err, ErrNewer) || errors.Is(err, ErrDamaged) {
+	if _, newer := errors.AsType[*FormatError](err); newer || errors.Is(err, ErrDamaged) {
 		return Settings{}, nil
 	}
 	if err != nil {

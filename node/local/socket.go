@@ -2,7 +2,6 @@ package local
 
 import (
 	"context"
-	"errors"
 	"net"
 	"net/http"
 	"time"
@@ -18,10 +17,10 @@ type Socket struct {
 	clock    task.Clock
 }
 
-// headerTimeout bounds how slowly a client may send its request's head.
+// headerTimeout limits how long a client may take to send its request headers.
 const headerTimeout = 10 * time.Second
 
-// Listen opens the socket at once, so that a command that sees the node started finds it. Requests wait until Serve.
+// Listen creates the node's unix socket. Commands can connect at once, but their requests wait until Serve is called.
 func Listen(ctx context.Context, dataDir string, h http.Handler, clock task.Clock) (*Socket, error) {
 	ln, err := transport.ListenSocket(ctx, dataDir)
 	if err != nil {
@@ -32,25 +31,23 @@ func Listen(ctx context.Context, dataDir string, h http.Handler, clock task.Cloc
 
 // Serve answers requests until ctx ends.
 func (s *Socket) Serve(ctx context.Context) error {
-	ended := make(chan struct{})
-	go func() {
-		defer close(ended)
-		<-ctx.Done()
-		stop, cancel := transport.WithTimeout(context.Background(), s.clock, time.Second)
-		defer cancel()
-		if s.server.Shutdown(stop) != nil {
-			_ = s.server.Close() // end the streams, which never finish by themselves
-		}
-	}()
-	err := s.server.Serve(s.listener)
-	if errors.Is(err, http.ErrServerClosed) {
-		<-ended
-		return nil
+	failed := make(chan error, 1)
+	go func() { failed <- s.server.Serve(s.listener) }()
+	select {
+	case err := <-failed:
+		return err
+	case <-ctx.Done():
 	}
-	return err
+	stop, cancel := transport.WithTimeout(context.Background(), s.clock, time.Second)
+	defer cancel()
+	if s.server.Shutdown(stop) != nil {
+		_ = s.server.Close() // end the streaming responses, which never finish by themselves
+	}
+	<-failed
+	return nil
 }
 
-// Close removes the socket. Repeating it is harmless.
+// Close removes the socket. It may be called more than once.
 func (s *Socket) Close() error {
 	_ = s.listener.Close()
 	return nil

@@ -14,24 +14,12 @@ import (
 
 	"lanjobs/node/boltfile"
 	"lanjobs/task"
+	"lanjobs/task/sysclock"
 	"lanjobs/transport/identity"
 )
 
-// Store is node.db: what a node keeps for itself. Its lock also keeps a second process out of the data folder.
-type Store struct{ db guardedDB }
-
-// guardedDB returns an error where bbolt would panic, or fault in memory, since its disk is gone.
-type guardedDB struct{ *bbolt.DB }
-
-// Update is bbolt's Update, but returns a panic as an error.
-func (d guardedDB) Update(f func(*bbolt.Tx) error) error {
-	return boltfile.Guard(func() error { return d.DB.Update(f) })
-}
-
-// View is bbolt's View, but returns a panic as an error.
-func (d guardedDB) View(f func(*bbolt.Tx) error) error {
-	return boltfile.Guard(func() error { return d.DB.View(f) })
-}
+// Store is node.db, the database for a node's local data. Its file lock keeps other processes out of the data folder.
+type Store struct{ db *bbolt.DB }
 
 var (
 	bucketMeta   = []byte("meta")
@@ -39,17 +27,25 @@ var (
 	bucketBook   = []byte("book")
 )
 
-// StoreFile is the file's name in the data folder.
-const StoreFile = "node.db"
-
+// The keys in the bucket "meta" of node.db.
 var (
-	// ErrDamaged means that node.db cannot be read, and neither its lock nor the state of the disk is the reason. See Replace.
-	ErrDamaged = errors.New("node.db is damaged")
-	// ErrNewer means that node.db was written by a later version of lanjobs. The error is a *FormatError.
-	ErrNewer = errors.New("written in a newer format than this version supports")
+	keyFormat      = []byte("format")
+	keyVersion     = []byte("version")
+	keySettings    = []byte("settings")
+	keyIncarnation = []byte("incarnation")
+	keySession     = []byte("session")
+	keyRuns        = []byte("runs")
+	keyCrashes     = []byte("crashes")
 )
 
-// Open opens the store of a data folder. An error is a *task.Problem that says what to do, or wraps ErrDamaged or ErrNewer.
+// StoreFile is the name of the node's local database in the data folder.
+const StoreFile = "node.db"
+
+// ErrDamaged means that the content of node.db is corrupt. Replace starts a new file.
+var ErrDamaged = errors.New("node.db is damaged")
+
+// Open opens and locks node.db in a data folder. It returns ErrDamaged for a corrupt file, a *FormatError for a newer format, and otherwise
+// a *task.Problem.
 func Open(dataDir string) (*Store, error) {
 	if err := inspect(dataDir); err != nil {
 		return nil, err
@@ -57,7 +53,7 @@ func Open(dataDir string) (*Store, error) {
 	return open(dataDir)
 }
 
-// inspect reads node.db through before it is opened for writing. A folder without a node has none yet.
+// inspect checks all of node.db for damage before it is opened for writing. The file may be missing only in a new data folder.
 func inspect(dataDir string) error {
 	path := filepath.Join(dataDir, StoreFile)
 	info, err := os.Stat(path)
@@ -66,9 +62,9 @@ func inspect(dataDir string) error {
 		if _, err := os.Stat(filepath.Join(dataDir, "identity.json")); err != nil {
 			return nil
 		}
-		return fmt.Errorf("%w: it is gone or empty", ErrDamaged)
+		return fmt.Errorf("%w: the file is missing or empty", ErrDamaged)
 	case err != nil:
-		return nil // the later open reports this error
+		return nil // opening the file for writing will report this error
 	}
 	err = boltfile.View(path, func(tx *bbolt.Tx) error {
 		return tx.ForEach(func(_ []byte, b *bbolt.Bucket) error { return b.ForEach(func(_, _ []byte) error { return nil }) })
@@ -76,7 +72,7 @@ func inspect(dataDir string) error {
 	if errors.Is(err, boltfile.ErrDamaged) {
 		return fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
-	return nil // the later open reports other errors
+	return nil // opening the file for writing will report any other error
 }
 
 func open(dataDir string) (*Store, error) {
@@ -87,7 +83,7 @@ func open(dataDir string) (*Store, error) {
 		return err
 	})
 	if errors.Is(err, berrors.ErrTimeout) {
-		return nil, task.NewProblem(task.ErrConflict, "another lanjobs process is using "+dataDir, "One node per data folder: stop the other one, or give this one its own --data-dir.")
+		return nil, task.NewProblem(task.ErrConflict, "another lanjobs process is using "+dataDir, "One node per data folder: stop the other process, or give this node its own --data-dir.")
 	}
 	if err != nil {
 		return nil, openProblem(path, err)
@@ -108,16 +104,13 @@ func open(dataDir string) (*Store, error) {
 		_ = db.Close()
 		return nil, openProblem(path, err)
 	}
-	return &Store{guardedDB{db}}, nil
+	return &Store{db}, nil
 }
 
-// openProblem tells why the file could not be opened.
+// openProblem returns the error, with advice, for a node.db that cannot be opened.
 func openProblem(path string, err error) error {
-	p := Problem(filepath.Dir(path), err)
-	if _, is := errors.AsType[*task.Problem](p); is {
-		return p
-	}
-	return task.NewProblem(task.ErrConflict, fmt.Sprintf("%s cannot be opened: %v", path, err), "Repair the disk, then start again. Another folder: --data-dir")
+	return Explain(filepath.Dir(path), err, task.NewProblem(task.ErrConflict, fmt.Sprintf("%s cannot be opened: %v", path, err),
+		"Repair the disk, then start again. Another folder: --data-dir"))
 }
 
 // Replace sets a damaged node.db aside and begins a new one. The new counters must exceed the lost ones, so they start at the Unix time,
@@ -125,95 +118,108 @@ func openProblem(path string, err error) error {
 func Replace(dataDir string, seconds uint64) (*Store, error) {
 	path := filepath.Join(dataDir, StoreFile)
 	if err := os.Rename(path, path+".damaged"); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, Problem(dataDir, err)
+		return nil, Explain(dataDir, err, err)
 	}
 	s, err := open(dataDir)
 	if err != nil {
 		return nil, err
 	}
-	from := binary.BigEndian.AppendUint64(nil, seconds)
-	err = s.db.Update(func(tx *bbolt.Tx) error {
-		b := tx.Bucket(bucketMeta)
-		return errors.Join(b.Put([]byte("incarnation"), from), b.Put([]byte("session"), from))
+	err = s.update(bucketMeta, func(b *bbolt.Bucket) error {
+		return errors.Join(putNumber(b, keyIncarnation, seconds), putNumber(b, keySession, seconds))
 	})
 	if err != nil {
-		return nil, errors.Join(Problem(dataDir, err), s.Close())
+		return nil, errors.Join(Explain(dataDir, err, err), s.Close())
 	}
 	return s, identity.SyncDir(dataDir)
 }
 
-// storeFormat is the form of node.db that this binary writes, and the newest that it reads.
+// storeFormat is the format version of node.db that this binary writes. It cannot read higher versions.
 const storeFormat = 1
 
-var (
-	keyFormat  = []byte("format")
-	keyVersion = []byte("version")
-)
-
-// checkFormat refuses a file of a later form, before anything is written to it.
+// checkFormat returns an error if node.db has a newer format than this binary supports.
 func checkFormat(tx *bbolt.Tx) error {
-	meta := tx.Bucket(bucketMeta)
-	if meta == nil {
-		return nil
-	}
-	if v := meta.Get(keyFormat); len(v) == 8 && binary.BigEndian.Uint64(v) > storeFormat {
-		return &FormatError{binary.BigEndian.Uint64(v), string(meta.Get(keyVersion))}
+	if meta := tx.Bucket(bucketMeta); meta != nil && getNumber(meta, keyFormat) > storeFormat {
+		return &FormatError{getNumber(meta, keyFormat), string(meta.Get(keyVersion))}
 	}
 	return nil
 }
 
-// FormatError is an ErrNewer that knows who wrote the file.
+// FormatError means that a newer version of lanjobs wrote node.db.
 type FormatError struct {
 	Format uint64
-	By     string // the version of lanjobs
+	By     string // the version of lanjobs that wrote the file
 }
 
 func (e *FormatError) Error() string {
 	return fmt.Sprintf("node.db has format %d, and this version knows %d", e.Format, storeFormat)
 }
 
-// Unwrap makes it an ErrNewer.
-func (e *FormatError) Unwrap() error { return ErrNewer }
-
-// Sign notes which version uses this folder now, for the error of an older version that cannot read it.
-func (s *Store) Sign(version string) error {
+// RecordVersion stores which version of lanjobs uses the data folder. An older version that cannot read the folder names it in its error.
+func (s *Store) RecordVersion(version string) error {
 	if s.WrittenBy() == version {
 		return nil
 	}
-	return s.db.Update(func(tx *bbolt.Tx) error {
-		b := tx.Bucket(bucketMeta)
-		return errors.Join(b.Put(keyFormat, binary.BigEndian.AppendUint64(nil, storeFormat)), b.Put(keyVersion, []byte(version)))
+	return s.update(bucketMeta, func(b *bbolt.Bucket) error {
+		return errors.Join(putNumber(b, keyFormat, storeFormat), b.Put(keyVersion, []byte(version)))
 	})
 }
 
-// WrittenBy returns the version that used this folder last, "" if none is noted.
+// WrittenBy returns the version of lanjobs that last used the data folder, or "" if it is unknown.
 func (s *Store) WrittenBy() (version string) {
-	_ = s.db.View(func(tx *bbolt.Tx) error { version = string(tx.Bucket(bucketMeta).Get(keyVersion)); return nil })
+	_ = s.view(bucketMeta, func(b *bbolt.Bucket) error { version = string(b.Get(keyVersion)); return nil })
 	return version
 }
 
-// NextIncarnation counts a start of the node.
-func (s *Store) NextIncarnation() (uint64, error) { return s.count("incarnation") }
+// NextIncarnation increments and returns the number of times that this node has started.
+func (s *Store) NextIncarnation() (uint64, error) { return s.count(keyIncarnation) }
 
-// NextSession counts a session of gossip.
-func (s *Store) NextSession() (uint64, error) { return s.count("session") }
+// NextSession increments and returns the number of this node's gossip sessions.
+func (s *Store) NextSession() (uint64, error) { return s.count(keySession) }
 
 // count increments a counter and stores it before returning it.
-func (s *Store) count(name string) (n uint64, err error) {
-	err = s.db.Update(func(tx *bbolt.Tx) error {
-		b := tx.Bucket(bucketMeta)
-		if v := b.Get([]byte(name)); len(v) == 8 {
-			n = binary.BigEndian.Uint64(v)
-		}
-		n++
-		return b.Put([]byte(name), binary.BigEndian.AppendUint64(nil, n))
+func (s *Store) count(key []byte) (n uint64, err error) {
+	err = s.update(bucketMeta, func(b *bbolt.Bucket) error {
+		n = getNumber(b, key) + 1
+		return putNumber(b, key, n)
 	})
 	return n, err
 }
 
-// Close closes the file.
+func getNumber(b *bbolt.Bucket, key []byte) uint64 {
+	if v := b.Get(key); len(v) == 8 {
+		return binary.BigEndian.Uint64(v)
+	}
+	return 0
+}
+
+func putNumber(b *bbolt.Bucket, key []byte, n uint64) error {
+	return b.Put(key, binary.BigEndian.AppendUint64(nil, n))
+}
+
+// view calls f with a bucket in a read transaction. If bbolt panics because its disk is gone, view returns an error.
+func (s *Store) view(bucket []byte, f func(*bbolt.Bucket) error) error {
+	return boltfile.Guard(func() error { return s.db.View(func(tx *bbolt.Tx) error { return f(tx.Bucket(bucket)) }) })
+}
+
+// update calls f with a bucket in a write transaction. If bbolt panics because its disk is gone, update returns an error.
+func (s *Store) update(bucket []byte, f func(*bbolt.Bucket) error) error {
+	return boltfile.Guard(func() error { return s.db.Update(func(tx *bbolt.Tx) error { return f(tx.Bucket(bucket)) }) })
+}
+
+// Close closes node.db and unlocks the data folder.
 func (s *Store) Close() error { return s.db.Close() }
 
-// writeTimeout bounds the writes that others wait for: on a disk that hangs, work is still given back, the node still registers, and gossip
-// goes on.
+// writeTimeout limits the wait for node.db, so that a hanging disk does not block shutdown, registration or gossip.
 const writeTimeout = 2 * time.Second
+
+// withTimeout runs a transaction, and stops waiting for it if the disk hangs. The transaction may still finish later.
+func withTimeout(transaction func([]byte, func(*bbolt.Bucket) error) error, bucket []byte, f func(*bbolt.Bucket) error) error {
+	done := make(chan error, 1)
+	go func() { done <- transaction(bucket, f) }()
+	select {
+	case err := <-done:
+		return err
+	case <-sysclock.New().After(writeTimeout):
+		return errors.New("the disk does not answer")
+	}
+}

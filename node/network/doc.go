@@ -1,13 +1,11 @@
-// Package network connects a member with the others: it opens the cluster port, knows where the members are and which of them answer, and keeps
-// the keys that they share.
+// Package network connects a node to the other members. It opens the cluster port, tracks the members' addresses and reachability, and
+// keeps the gossip key up to date. It carries Raft's streams and other calls without knowing their content.
 //
-// A node that belongs to no cluster has a Network, too. Nothing listens then, and it reaches only itself.
+// A node without a cluster also has a Network. It opens no port and can call only itself.
 //
-// The package knows no jobs and no Raft, and only carries their streams and calls. Config tells it which machines were removed.
+// On failures:
 //
-// What happens on failures:
-//
-//	the machine sleeps or changes its address  connections are made anew at once, instead of waiting for each to time out
-//	a member was removed                       its connections are closed, and the gossip key changes, since it knows the old one
-//	a member is refused or refuses             the reason is kept for lanjobs status
+//   - If the machine sleeps or changes its address, all connections are replaced at once instead of timing out.
+//   - If a member is removed, its connections are closed and the gossip key is replaced.
+//   - If a connection is refused, the reason is kept for `lanjobs status`.
 package network

@@ -5,7 +5,6 @@ import (
 	"context"
 	"log/slog"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -18,13 +17,11 @@ import (
 	"lanjobs/transport/identity"
 )
 
-// The gossip key changes when a machine is removed, since that machine knows it:
+// The gossip key is replaced after a machine is removed, because that machine knows the key. The leader commits the new key only after the
+// machine has left Raft, so it receives no log entry or snapshot with that key.
 //
-//	the leader    commits another one as soon as the removed machine has no part in Raft any more: so the key is in no log or snapshot that the
-//	              removed machine is sent
-//	each machine  asks the leader for it over TLS now and then. One that knows no leader, as it has just woken up elsewhere, asks all members
-//
-// Streams of gossip go over TLS and need no key, so a machine with an old key still takes part.
+// Each member regularly fetches the key from the leader over TLS, or from all members if it knows no leader. Gossip streams use TLS instead
+// of the key, so a member with an old key stays connected.
 
 // KeyRenewal replaces the gossip key after a removal. It runs on the leader.
 type KeyRenewal struct {
@@ -37,12 +34,12 @@ type KeyRenewal struct {
 
 const renewalEvery = 2 * time.Second
 
-// Run renews the key when it is due, until ctx ends.
+// Run commits a new gossip key after each removal of a machine, until ctx ends.
 func (r KeyRenewal) Run(ctx context.Context) {
 	for ctx.Err() == nil {
 		if removed := r.due(); removed > 0 {
 			err := r.Commit(ctx, &fsm.RenewGossipKey{Key: identity.NewKey(), Removed: removed})
-			r.Log.Info("the cluster has another gossip key, as a machine was removed", "error", err)
+			r.Log.Info("replacing the gossip key because a machine was removed", "error", err)
 		}
 		bell.Sleep(ctx, r.Clock, renewalEvery)
 	}
@@ -85,59 +82,50 @@ const (
 
 // keyKeeper keeps this machine's gossip key up to date. On a machine without a ledger it also tracks the removed machines.
 type keyKeeper struct {
-	cluster identity.ClusterInfo // as it was when the node started
-	ask     func(context.Context, []task.NodeID) map[task.NodeID]*transport.HistoryReply
-	leader  func() task.NodeID // "" if none is known
-	members func() []task.NodeID
-	use     func(key []byte) error
-	save    func(key []byte) error
-	shutOut func(task.NodeID) // ends the connections of a removed machine
-	clock   task.Clock
-	log     *slog.Logger
+	use        func(key []byte) error
+	save       func(key []byte) error
+	disconnect func(task.NodeID) // ends the connections of a removed machine
+	log        *slog.Logger
 
-	saved []byte // used by run alone
-	gone  atomic.Pointer[map[task.NodeID]bool]
+	saved []byte // the gossip key that is stored on disk
+	gone  atomic.Pointer[[]task.NodeID]
 }
 
 func (n *Network) newKeyKeeper() *keyKeeper {
-	return &keyKeeper{cluster: n.cfg.Self.Cluster, ask: n.AskHistories, members: n.Others, leader: n.cfg.Leader, use: n.Gossip.ChangeKey,
+	return &keyKeeper{saved: n.cfg.Self.Cluster.GossipKey, use: n.Gossip.ChangeKey,
 		save: func(key []byte) error {
-			next := *n.cfg.Self // a copy, because other goroutines read the original
+			next := *n.cfg.Self // copy the identity, because other goroutines read the original
 			next.Cluster.GossipKey = key
 			return next.Save(n.cfg.DataDir)
 		},
-		shutOut: n.Trust.CloseNode, clock: n.cfg.Clock, log: n.cfg.Log}
+		disconnect: n.Trust.CloseNode, log: n.cfg.Log}
 }
 
-// removed reports whether a machine was removed, as members have said.
+// removed reports whether another member has said that a machine was removed.
 func (k *keyKeeper) removed(id task.NodeID) bool {
 	gone := k.gone.Load()
-	return gone != nil && (*gone)[id]
+	return gone != nil && slices.Contains(*gone, id)
 }
 
-// run regularly fetches the current gossip key until ctx ends.
-func (k *keyKeeper) run(ctx context.Context) error {
-	k.saved = k.cluster.GossipKey
-	for {
-		if r := k.newest(ctx); r != nil {
-			k.take(r)
+// fetchKeys regularly fetches the current gossip key until ctx ends.
+func (n *Network) fetchKeys(ctx context.Context) error {
+	for ctx.Err() == nil {
+		if r := n.newestKey(ctx); r != nil {
+			n.keys.take(r)
 		}
-		if !bell.Sleep(ctx, k.clock, keyEvery) {
-			return nil
-		}
+		bell.Sleep(ctx, n.cfg.Clock, keyEvery)
 	}
+	return nil
 }
 
-// newest returns the leader's answer, or without a leader that of the member with the newest log; nil if there is none.
-func (k *keyKeeper) newest(ctx context.Context) (newest *transport.HistoryReply) {
-	ctx, cancel := transport.WithTimeout(ctx, k.clock, keyTimeout)
-	defer cancel()
-	ids := k.members()
-	if id := k.leader(); id != "" {
+// newestKey asks the leader for the gossip key. Without a leader it uses the member with the newest log. It returns nil if nobody answers.
+func (n *Network) newestKey(ctx context.Context) (newest *transport.HistoryReply) {
+	own, ids := n.cfg.Self.Cluster, n.Others()
+	if id := n.cfg.Leader(); id != "" {
 		ids = []task.NodeID{id}
 	}
-	for _, r := range k.ask(ctx, ids) {
-		if r.Cluster.ID != k.cluster.ID || max(r.Cluster.Generation, 1) != max(k.cluster.Generation, 1) || !r.Member || len(r.Cluster.GossipKey) == 0 {
+	for _, r := range n.AskHistories(ctx, keyTimeout, ids) {
+		if r.Cluster.ID != own.ID || max(r.Cluster.Generation, 1) != max(own.Generation, 1) || !r.Member || len(r.Cluster.GossipKey) == 0 {
 			continue
 		}
 		if newest == nil || r.LastTerm > newest.LastTerm || r.LastTerm == newest.LastTerm && r.LastIndex > newest.LastIndex {
@@ -147,16 +135,12 @@ func (k *keyKeeper) newest(ctx context.Context) (newest *transport.HistoryReply)
 	return newest
 }
 
-// take applies the gossip key and the removed machines from an answer.
+// take installs the gossip key from a member's reply, and disconnects the machines that the reply lists as removed.
 func (k *keyKeeper) take(r *transport.HistoryReply) {
-	gone := map[task.NodeID]bool{}
+	before := k.gone.Swap(&r.Gone)
 	for _, id := range r.Gone {
-		gone[id] = true
-	}
-	before := k.gone.Swap(&gone)
-	for id := range gone {
-		if before == nil || !(*before)[id] {
-			k.shutOut(id)
+		if before == nil || !slices.Contains(*before, id) {
+			k.disconnect(id)
 		}
 	}
 	if bytes.Equal(r.Cluster.GossipKey, k.saved) {
@@ -173,24 +157,7 @@ func (k *keyKeeper) take(r *transport.HistoryReply) {
 	k.saved = r.Cluster.GossipKey
 }
 
-// AskHistories asks members for the history of the cluster that they belong to, all at once. Members that do not answer are left out.
-func (n *Network) AskHistories(ctx context.Context, ids []task.NodeID) map[task.NodeID]*transport.HistoryReply {
-	var (
-		asked sync.WaitGroup
-		mu    sync.Mutex
-	)
-	out := map[task.NodeID]*transport.HistoryReply{}
-	for _, id := range ids {
-		asked.Go(func() {
-			r := &transport.HistoryReply{}
-			if n.Caller.Call(ctx, id, transport.MethodHistory, &transport.HistoryRequest{}, r) != nil {
-				return
-			}
-			mu.Lock()
-			defer mu.Unlock()
-			out[id] = r
-		})
-	}
-	asked.Wait()
-	return out
+// AskHistories asks members in parallel for their cluster generation, leader and keys. Members that do not respond are left out.
+func (n *Network) AskHistories(ctx context.Context, timeout time.Duration, ids []task.NodeID) map[task.NodeID]*transport.HistoryReply {
+	return transport.CallAll[transport.HistoryReply](ctx, n.Caller, n.cfg.Clock, timeout, ids, transport.MethodHistory, &transport.HistoryRequest{})
 }

@@ -18,7 +18,7 @@ import (
 	"lanjobs/transport/raftnet"
 )
 
-// Config is what Open needs. Its functions may be called before the ledger is there.
+// Config configures a Network. Its callbacks may be called before the ledger is open.
 type Config struct {
 	Self    *identity.Identity
 	Listen  netip.AddrPort
@@ -28,19 +28,19 @@ type Config struct {
 	Store   *local.Store
 	Clock   task.Clock
 	Log     *slog.Logger
-	// Calls answers this node's calls to itself.
+	// Calls handles the calls that this node makes to itself.
 	Calls transport.Handler
 	About func() task.NodeInfo
-	// Removed reports whether a node was removed from the cluster, by this member's copy of the ledger.
+	// Removed reports whether this member's ledger says that a node was removed from the cluster.
 	Removed func(task.NodeID) bool
-	Leader  func() task.NodeID // "" if none is known
-	// Out reports whether this node takes no part in its cluster any more.
+	Leader  func() task.NodeID // returns the current leader, or "" if none is known
+	// Out reports whether this node was excluded from its cluster.
 	Out func() bool
 	// Changed is called when gossip finds or loses a node.
 	Changed func()
 	// Refused is called when a connection to or from this node was refused.
 	Refused func(*transport.Refusal)
-	// OtherGeneration is called when a member turns out to be of another generation.
+	// OtherGeneration is called when a member reports a different cluster generation.
 	OtherGeneration func(task.NodeID, uint64)
 }
 
@@ -61,12 +61,12 @@ type Network struct {
 	cleanups []func()
 }
 
-// Open binds the cluster port, if the node belongs to a cluster, and prepares what uses it. Nothing is accepted before Run.
+// Open sets up a node's networking, and binds the cluster port if the node is a member. Connections are accepted once the Parts run.
 func Open(cfg Config) (*Network, error) {
 	n := &Network{cfg: cfg, presence: newPresence(cfg.Clock)}
 	layer := raftnet.LayerConfig{Self: cfg.Self.NodeID, Cluster: cfg.Self.Cluster.ID, Generation: cfg.Self.Cluster.Generation,
-		Session: func() identity.Session { return identity.Session{} }, Dial: nowhere, Admit: n.admitStream, Refused: n.refused, Clock: cfg.Clock, Log: cfg.Log}
-	dial := nowhere
+		Session: func() identity.Session { return identity.Session{} }, Dial: dialWithoutCluster, Admit: n.admitStream, Refused: n.refused, Clock: cfg.Clock, Log: cfg.Log}
+	dial := dialWithoutCluster
 	if cfg.Self.Member() {
 		if err := n.listen(); err != nil {
 			return nil, errors.Join(err, n.Close())
@@ -80,20 +80,20 @@ func Open(cfg Config) (*Network, error) {
 	n.cleanups = append(n.cleanups, n.Layer.Close, n.Caller.Close)
 	if n.Joined() {
 		n.keys = n.newKeyKeeper()
-		n.cleanups = append(n.cleanups, n.Book.Watch(n.reconnect)) // connections to an old address lead nowhere
+		n.cleanups = append(n.cleanups, n.Book.Watch(n.reconnect)) // reconnect when a member's address changes
 	}
 	return n, nil
 }
 
-// DialFiles opens a connection for the contents of files.
+// DialFiles opens a connection to a member for file transfers.
 func (n *Network) DialFiles(ctx context.Context, id task.NodeID) (net.Conn, error) {
 	if !n.Joined() {
-		return nowhere(ctx, id)
+		return dialWithoutCluster(ctx, id)
 	}
 	return n.Dialer.Dial(ctx, id, transport.ALPNFiles)
 }
 
-func nowhere(_ context.Context, id task.NodeID) (net.Conn, error) {
+func dialWithoutCluster(_ context.Context, id task.NodeID) (net.Conn, error) {
 	return nil, task.NewProblem(task.ErrNoLeader, fmt.Sprintf("this machine belongs to no cluster and cannot reach %s", id), "")
 }
 
@@ -103,7 +103,7 @@ func (n *Network) listen() error {
 	if err != nil {
 		return err
 	}
-	n.cleanups = append(n.cleanups, func() { _, _ = tcp.Close(), udp.Close() }) // they may be closed already
+	n.cleanups = append(n.cleanups, func() { _, _ = tcp.Close(), udp.Close() }) // the listeners may be closed already
 	if n.Book, err = discovery.OpenBook(cfg.Store.Book(), cfg.Clock, cfg.Log); err != nil {
 		return err
 	}
@@ -145,12 +145,9 @@ func (n *Network) announcement() discovery.Announcement {
 	return a
 }
 
-// Parts returns the functions to run for the life of the node. Each returns when its context ends.
+// Parts returns the functions that a node must run while it is a member of a cluster. Each returns when its context ends.
 func (n *Network) Parts(s transport.Services) []func(context.Context) error {
-	if !n.Joined() {
-		return nil
-	}
-	return []func(context.Context) error{n.mux.Run, n.Gossip.Run, n.keys.run, n.watchPlace,
+	return []func(context.Context) error{n.mux.Run, n.Gossip.Run, n.fetchKeys, n.watchConnections,
 		func(context.Context) error { return n.Layer.Serve(n.raft) },
 		func(ctx context.Context) error { <-ctx.Done(); return n.raft.Close() },
 		func(ctx context.Context) error { return transport.Serve(ctx, n.mux, s) }}
@@ -167,7 +164,7 @@ func (n *Network) Close() error {
 // Joined reports whether this node belongs to a cluster.
 func (n *Network) Joined() bool { return n.Gossip != nil }
 
-// Removed reports whether a node was removed from the cluster, as far as this member has heard.
+// Removed reports whether a node was removed from the cluster, according to the local ledger or other members.
 func (n *Network) Removed(id task.NodeID) bool {
 	return n.cfg.Removed(id) || n.keys != nil && n.keys.removed(id)
 }

@@ -9,14 +9,14 @@ import (
 	"lanjobs/transport"
 )
 
-// presence keeps since when nodes are silent, and why their connections were refused. It is for people: nothing is decided by it.
+// presence records since when nodes have been unreachable, and why their connections were refused. It is used only for display.
 type presence struct {
 	clock   task.Clock
 	started time.Duration
 
 	mu      sync.Mutex
-	lost    map[task.NodeID]time.Duration // Awake() when gossip lost a node
-	refused map[task.NodeID]string        // the last reason, until the node is heard again
+	lost    map[task.NodeID]time.Duration // awake time at which gossip lost each node
+	refused map[task.NodeID]string        // why each node's last connection was refused
 }
 
 func newPresence(clock task.Clock) presence {
@@ -49,7 +49,7 @@ func (n *Network) refused(r *transport.Refusal) {
 	n.cfg.Refused(r)
 }
 
-// Refusal returns why the last connection to or from a silent node was refused, "" if it was not.
+// Refusal returns why the last connection with an unreachable node was refused, or "" if none was refused.
 func (n *Network) Refusal(id task.NodeID) string {
 	if n.Gossip.Alive(id) {
 		return ""
@@ -59,7 +59,7 @@ func (n *Network) Refusal(id task.NodeID) string {
 	return n.presence.refused[id]
 }
 
-// Away returns how long a node has been silent; 0 if it is heard.
+// Away returns how long a node has been unreachable, or 0 if it is reachable.
 func (n *Network) Away(id task.NodeID) time.Duration {
 	if n.Gossip.Alive(id) {
 		return 0
@@ -68,7 +68,7 @@ func (n *Network) Away(id task.NodeID) time.Duration {
 	defer n.presence.mu.Unlock()
 	at, ok := n.presence.lost[id]
 	if !ok {
-		at = n.presence.started // not met since this start
+		at = n.presence.started // gossip has not seen that node since this node started
 	}
 	return max(n.presence.clock.Awake()-at, time.Millisecond)
 }
@@ -81,17 +81,17 @@ func (n *Network) Members() []task.NodeID {
 	return n.Book.IDs()
 }
 
-// Others returns the members without this node.
+// Others returns all known members except this node.
 func (n *Network) Others() []task.NodeID {
 	return slices.DeleteFunc(n.Members(), func(id task.NodeID) bool { return id == n.cfg.Self.NodeID })
 }
 
-// Answering returns the members that gossip hears now.
+// Answering returns the members that gossip currently reports as alive.
 func (n *Network) Answering() []task.NodeID {
 	return slices.DeleteFunc(n.Members(), func(id task.NodeID) bool { return !n.Gossip.Alive(id) })
 }
 
-// Name returns a node's name for people, its id if none is known.
+// Name returns a node's display name, or its id if the name is unknown.
 func (n *Network) Name(id task.NodeID) string {
 	if id == n.cfg.Self.NodeID {
 		return n.cfg.Self.Name

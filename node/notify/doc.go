@@ -1,19 +1,16 @@
-// Package notify sends messages about alerts to people: to their phones, chats, mailboxes and scripts.
+// Package notify delivers alert messages to phones, chats, mailboxes and scripts.
 //
-// Sender sends one message to one channel, once. It does not decide what is sent, when, or how often it is repeated: the leader does, and
-// gives every message an id by which receivers can drop a repeat.
+// A Sender makes one attempt to deliver one message. The leader decides what to send and when to retry. It gives every message an id, so
+// that receivers can drop duplicates. The channel's URL selects the kind of delivery:
 //
-//	what a person pasted                       goes through
-//	a URL of ntfy, Slack, Discord, Telegram,   shoutrrr, in its own form (ServiceURL)
-//	mail, or one that shoutrrr knows
-//	any other https://… or http://…            a webhook: the message as JSON
-//	job:…                                      a job of the cluster, with the message in its environment
-//	ping:https://…                             a service that raises an alarm when nothing is heard
+//   - URLs of ntfy, Slack, Discord, Telegram, mail and similar services are handled by the shoutrrr library.
+//   - Any other HTTP or HTTPS URL is a webhook, which receives the message as JSON.
+//   - "job:…" submits a job that gets the message in environment variables.
+//   - "ping:https://…" sends heartbeats to a watchdog service, which raises an alarm when they stop.
 //
-// # What fails
+// On failures:
 //
-//	the service refuses or is silent   an error says so, after 10 seconds at most. The leader tries again
-//	the service redirects              an error: the message would get lost, or go to a stranger
-//	an answer or a library shows       hide removes every secret part of the URL from every error
-//	the URL
+//   - If the service refuses the message or does not respond within 10 seconds, Notify returns an error.
+//   - If the service redirects, Notify returns an error, because the message could be lost or reach a stranger.
+//   - If a response or a library quotes the URL, its secret parts are removed from the error.
 package notify

@@ -9,8 +9,8 @@ import (
 	"lanjobs/transport"
 )
 
-// submit runs the job of a channel, with the message in the environment of each stage. The id of the message is its idempotency key, so a repeated
-// message runs nothing twice.
+// submit delivers an alert message by submitting a job that gets the message in environment variables. The message id is the job's
+// idempotency key, so a repeated message runs nothing twice.
 func (s *Sender) submit(ctx context.Context, file string, n *task.Notification, m message) error {
 	spec, faults := jobfile.Load("job.yaml", []byte(file), jobfile.Options{})
 	if len(faults) > 0 {
@@ -25,7 +25,7 @@ func (s *Sender) submit(ctx context.Context, file string, n *task.Notification, 
 			task.KV{Name: "LANJOBS_ALERT_TITLE", Value: m.title}, task.KV{Name: "LANJOBS_ALERT_TEXT", Value: m.text})
 	}
 	spec.IdempotencyKey, spec.Source = n.ID, ""
-	spec.Notify = "" // or the message about its end could run it again, for ever
+	spec.Notify = "" // a notification about this job's end could start the job again, endlessly
 	text, err := json.Marshal(spec)
 	if err != nil {
 		return err

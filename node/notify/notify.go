@@ -13,20 +13,20 @@ import (
 )
 
 const (
-	// patience is how long a service may take to accept a message.
-	patience = 10 * time.Second
-	// mostSending bounds the messages that are on their way at once. Mail servers can hold one for longer than patience.
-	mostSending = 32
+	// sendTimeout is how long a service may take to accept a message.
+	sendTimeout = 10 * time.Second
+	// maxSending limits how many messages are sent concurrently. A mail server can block a goroutine beyond the timeout.
+	maxSending = 32
 )
 
-// Config says what a Sender needs.
+// Config holds the dependencies of a Sender.
 type Config struct {
-	API   http.RoundTripper // leads to this node's own API: for the last output of failed jobs, and for channels that are jobs
+	API   http.RoundTripper // this node's API, used to read job output and to submit jobs
 	Clock task.Clock
-	Zone  *time.Location // in which messages write times
+	Zone  *time.Location // the time zone for times in messages
 }
 
-// Sender sends messages to channels.
+// Sender delivers alert messages to channels such as chats, mailboxes and webhooks.
 type Sender struct {
 	api     *transport.APIClient
 	clock   task.Clock
@@ -35,18 +35,18 @@ type Sender struct {
 	sending chan struct{}
 }
 
-// New makes a Sender.
+// New returns a Sender whose HTTP client does not follow redirects.
 func New(c Config) *Sender {
 	web := http.DefaultTransport.(*http.Transport).Clone()
-	web.DisableKeepAlives = true // messages are rare
-	return &Sender{api: transport.NewAPIClient(c.API), clock: c.Clock, zone: c.Zone, sending: make(chan struct{}, mostSending),
+	web.DisableKeepAlives = true // alert messages are too rare to reuse connections
+	return &Sender{api: transport.NewAPIClient(c.API), clock: c.Clock, zone: c.Zone, sending: make(chan struct{}, maxSending),
 		web: &http.Client{Transport: web, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}}
 }
 
 // Notify sends a message once. It returns nil when the service has accepted it. Its error can be shown to everybody: it has no secret part of the
 // channel's URL.
 func (s *Sender) Notify(ctx context.Context, c task.Channel, n task.Notification) error {
-	ctx, cancel := transport.WithTimeout(ctx, s.clock, patience)
+	ctx, cancel := transport.WithTimeout(ctx, s.clock, sendTimeout)
 	defer cancel()
 	kind, rest, _ := strings.Cut(c.URL.Reveal(), ":")
 	msg := write(&n, s.lastOutput(ctx, &n), s.clock.Wall().In(s.zone))
@@ -66,16 +66,16 @@ func (s *Sender) Notify(ctx context.Context, c task.Channel, n task.Notification
 	return s.service(ctx, c.URL.Reveal(), service, &n, msg)
 }
 
-// lastOutput returns the end of what the failed jobs of a message have printed. A message goes out without it rather than late.
+// lastOutput returns the last output of the failed jobs in a message. It has a short timeout, so that it cannot delay the message much.
 func (s *Sender) lastOutput(ctx context.Context, n *task.Notification) map[task.JobID]string {
-	ctx, cancel := transport.WithTimeout(ctx, s.clock, patience/5)
+	ctx, cancel := transport.WithTimeout(ctx, s.clock, sendTimeout/5)
 	defer cancel()
 	out := map[task.JobID]string{}
 	var jobs []task.JobID
 	if n.Ended.State == task.JobFailed {
 		jobs = append(jobs, n.Ended.Job)
 	}
-	for _, a := range n.Alerts[:min(len(n.Alerts), mostAlerts)] {
+	for _, a := range n.Alerts[:min(len(n.Alerts), maxAlerts)] {
 		if a.Job != "" && a.Open() {
 			jobs = append(jobs, a.Job)
 		}
@@ -89,8 +89,8 @@ func (s *Sender) lastOutput(ctx context.Context, n *task.Notification) map[task.
 	return out
 }
 
-// errBusy means that many earlier messages are still on their way.
-var errBusy = errors.New("earlier messages are still on their way, and their services do not answer")
+// errBusy means that too many earlier messages are still being sent.
+var errBusy = errors.New("too many earlier messages are still waiting for their services to respond")
 
 // inBackground calls a function that cannot be interrupted, and waits for it until ctx ends.
 func (s *Sender) inBackground(ctx context.Context, send func() error) error {

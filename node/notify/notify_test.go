@@ -131,7 +131,7 @@ func TestRefusedURLsStaySecret(t *testing.T) {
 	}
 }
 
-func TestASilentServiceIsGivenUp(t *testing.T) {
+func TestSilentServiceTimesOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := sender(answer(404, "{}"), func(r *http.Request) (*http.Response, error) {
 			<-r.Context().Done()
@@ -145,7 +145,7 @@ func TestASilentServiceIsGivenUp(t *testing.T) {
 				t.Errorf("%s: %v", kind, err)
 			}
 		}
-		if took := time.Since(began); took > 2*patience {
+		if took := time.Since(began); took > 2*sendTimeout {
 			t.Errorf("two messages took %s", took)
 		}
 	})

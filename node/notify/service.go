@@ -19,7 +19,7 @@ var titled = []string{"bark", "discord", "gotify", "join", "ntfy", "opsgenie", "
 // urgent is, for each service, the priority that makes a phone ring.
 var urgent = map[string]string{"gotify": "8", "ntfy": "max", "pushover": "1"}
 
-// service sends a message through shoutrrr, which gets no logger: it would write URLs.
+// service sends a message with the shoutrrr library. The library gets no logger, because it would log secret URLs.
 func (s *Sender) service(ctx context.Context, pasted, to string, n *task.Notification, m message) error {
 	scheme, _, _ := strings.Cut(to, ":")
 	kind, _, _ := strings.Cut(scheme, "+")
@@ -31,7 +31,7 @@ func (s *Sender) service(ctx context.Context, pasted, to string, n *task.Notific
 	if m.urgent && urgent[kind] != "" {
 		params["priority"] = urgent[kind]
 	}
-	if kind == "ntfy" || kind == "smtp" { // there the title is a header
+	if kind == "ntfy" || kind == "smtp" { // these services send the title in a header
 		params.SetTitle(mime.QEncoding.Encode("utf-8", m.title))
 	}
 	if kind == "ntfy" {
@@ -41,14 +41,14 @@ func (s *Sender) service(ctx context.Context, pasted, to string, n *task.Notific
 	err := s.inBackground(ctx, func() error {
 		service, err := new(router.ServiceRouter).Locate(to)
 		if err != nil {
-			return invalid("this URL is not accepted: "+hide(err.Error(), pasted), "What can be pasted: lanjobs alerts channel add --help")
+			return invalid("this URL is not accepted: "+redact(err.Error(), pasted), "See the supported URLs: lanjobs alerts channel add --help")
 		}
 		if setter, ok := service.(types.HTTPClientSetter); ok {
 			setter.SetHTTPClient(e)
 		}
 		err = service.Send(text, &params)
 		if err != nil && e.problem == nil {
-			return errors.New(line(kind+": "+hide(err.Error(), pasted), maxReason))
+			return errors.New(line(kind+": "+redact(err.Error(), pasted), maxReason))
 		}
 		return e.problem
 	})

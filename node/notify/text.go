@@ -14,24 +14,24 @@ import (
 )
 
 const (
-	maxTitle   = 120  // bytes: a lock screen shows less
-	maxText    = 1800 // bytes: Discord takes 2,000 characters with the title
-	maxLine    = 200  // bytes of a line of output
-	mostAlerts = 5    // alerts described in one message; the rest are only counted
-	mostLines  = 5    // lines of a failed job's output in a message
+	maxTitle  = 120  // longest title in bytes; a phone's lock screen shows even less
+	maxText   = 1800 // longest text in bytes; Discord allows 2,000 characters including the title
+	maxLine   = 200  // longest quoted line of task output, in bytes
+	maxAlerts = 5    // alerts described in one message; the rest are only counted
+	maxLines  = 5    // lines of a failed job's output in a message
 )
 
-// message is what a person reads.
+// message is a notification formatted for people.
 type message struct {
-	title  string // fits a lock screen
+	title  string // short enough for a phone's lock screen
 	text   string
 	urgent bool
-	over   bool // nothing is wrong any more
+	over   bool // the message is good news, such as a resolved alert
 }
 
 func (m message) whole() string { return strings.TrimSpace(m.title + "\n" + m.text) }
 
-// tag names the picture that ntfy shows before the title.
+// tag returns the name of the emoji that the ntfy app shows before the title.
 func (m message) tag() string {
 	switch {
 	case m.over:
@@ -42,7 +42,8 @@ func (m message) tag() string {
 	return "warning"
 }
 
-// write makes a message: the most important alert as the title, then since when, the last output of failed jobs, and the command that helps.
+// write formats a notification. The most important alert becomes the title. The text gives each alert's start time, the last output of a
+// failed job, and a command that helps.
 func write(n *task.Notification, output map[task.JobID]string, now time.Time) message {
 	m := message{over: n.Kind == task.NotifyClosed || n.Kind == task.NotifyTest}
 	if n.Kind == task.NotifyTest {
@@ -52,7 +53,7 @@ func write(n *task.Notification, output map[task.JobID]string, now time.Time) me
 	if n.Kind == task.NotifyEnded {
 		return writeEnd(n, output[n.Ended.Job])
 	}
-	if len(n.Alerts) == 0 { // task.NotifyAlive
+	if len(n.Alerts) == 0 { // this is a heartbeat for a watchdog service
 		return message{title: n.Cluster + ": nothing is wrong", over: true}
 	}
 	title := n.Cluster + ": "
@@ -62,10 +63,10 @@ func write(n *task.Notification, output map[task.JobID]string, now time.Time) me
 		m.urgent = m.urgent || a.Open() && a.Severity == task.SeverityHigh
 		if i == 0 {
 			title += headline(n.Kind, a, now)
-		} else if i < mostAlerts {
+		} else if i < maxAlerts {
 			fmt.Fprintf(&body, "\n%s\n", line(headline(n.Kind, a, now), maxLine))
 		}
-		if i < mostAlerts {
+		if i < maxAlerts {
 			describe(&body, a, output[a.Job], now)
 		}
 	}
@@ -75,7 +76,7 @@ func write(n *task.Notification, output map[task.JobID]string, now time.Time) me
 	}
 	m.title, m.text = line(title, maxTitle), strings.TrimSpace(body.String())
 	last := ""
-	if more := len(n.Alerts) - mostAlerts; more > 0 {
+	if more := len(n.Alerts) - maxAlerts; more > 0 {
 		last = fmt.Sprintf("\n%d more: lanjobs alerts", more)
 	}
 	if n.Repeat {
@@ -87,7 +88,7 @@ func write(n *task.Notification, output map[task.JobID]string, now time.Time) me
 
 const repeated = "\n(This may be a repeat.)"
 
-// writeEnd makes the message about the end of a job.
+// writeEnd formats the message that a job has ended.
 func writeEnd(n *task.Notification, output string) message {
 	e := &n.Ended
 	how := cmp.Or(map[task.JobState]string{task.JobPartial: "succeeded in part", task.JobCancelled: "was cancelled"}[e.State], string(e.State))
@@ -102,7 +103,7 @@ func writeEnd(n *task.Notification, output string) message {
 	return m
 }
 
-// headline says what has happened to an alert.
+// headline returns an alert's text, with a prefix if the alert is resolved or this is a reminder.
 func headline(kind task.NotificationKind, a *task.Alert, now time.Time) string {
 	switch {
 	case !a.Open():
@@ -113,7 +114,7 @@ func headline(kind task.NotificationKind, a *task.Alert, now time.Time) string {
 	return a.Text
 }
 
-// describe writes what helps with an alert.
+// describe writes the details of an alert, which are its start time, the job's last output and advice.
 func describe(b *strings.Builder, a *task.Alert, output string, now time.Time) {
 	since := a.Since.Time().In(now.Location()).Format("Mon 2 Jan 15:04 MST")
 	if !a.Open() {
@@ -127,7 +128,7 @@ func describe(b *strings.Builder, a *task.Alert, output string, now time.Time) {
 	if a.Fix != "" {
 		fmt.Fprintln(b, a.Fix)
 	}
-	if a.AckedBy == "" && a.ID != "" { // without a leader there is no id
+	if a.AckedBy == "" && a.ID != "" { // the "no leader" alert has no id
 		fmt.Fprintf(b, "No more reminders: lanjobs alerts ack %s\n", a.ID)
 	}
 }
@@ -139,15 +140,15 @@ func lastLines(output string) []string {
 			out = append(out, l)
 		}
 	}
-	return out[max(0, len(out)-mostLines):]
+	return out[max(0, len(out)-maxLines):]
 }
 
-// steering matches terminal escape sequences.
-var steering = regexp.MustCompile(`\x1b(\[[0-?]*[ -/]*[@-~]|\][^\a\x1b]*(\a|\x1b\\)?|.)`)
+// escapeSequence matches terminal escape sequences.
+var escapeSequence = regexp.MustCompile(`\x1b(\[[0-?]*[ -/]*[@-~]|\][^\a\x1b]*(\a|\x1b\\)?|.)`)
 
-// line returns a text as one line of at most n bytes, without anything that a reader cannot see.
+// line converts a text to one line of at most n bytes. It removes escape sequences and unprintable characters.
 func line(text string, n int) string {
-	text = strings.ToValidUTF8(steering.ReplaceAllString(text, ""), "�")
+	text = strings.ToValidUTF8(escapeSequence.ReplaceAllString(text, ""), "�")
 	text = strings.Map(func(r rune) rune {
 		switch {
 		case unicode.IsSpace(r):
@@ -160,7 +161,7 @@ func line(text string, n int) string {
 	return cut(strings.TrimSpace(text), n)
 }
 
-// cut shortens a text to n bytes, between characters.
+// cut shortens a text to n bytes without splitting a UTF-8 character.
 func cut(text string, n int) string {
 	if len(text) <= n {
 		return text

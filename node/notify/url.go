@@ -9,11 +9,11 @@ import (
 	"lanjobs/task"
 )
 
-// ServiceURL converts the URL that a service gave out into shoutrrr's form. It returns "" for a plain JSON webhook.
+// ServiceURL converts the URL of a notification service into the format of the shoutrrr library. It returns "" for a plain JSON webhook.
 func ServiceURL(pasted string) (string, error) {
 	u, err := url.Parse(pasted)
 	if err != nil || u.Scheme == "" || u.Host == "" {
-		return "", errNotWhole
+		return "", errIncompleteURL
 	}
 	parts := strings.Split(strings.Trim(u.Path, "/"), "/")
 	last := parts[len(parts)-1]
@@ -22,7 +22,7 @@ func ServiceURL(pasted string) (string, error) {
 	case u.Scheme == "smtp" || u.Scheme == "smtps":
 		return mailURL(u)
 	case u.Scheme == "logger":
-		return "", invalid("logger:// reaches nobody.", "")
+		return "", invalid("logger:// URLs are not supported, because they deliver no messages.", "")
 	case u.Scheme != "https" && u.Scheme != "http":
 		return pasted, nil
 	case host == "ntfy.sh":
@@ -50,7 +50,7 @@ func ServiceURL(pasted string) (string, error) {
 	return out.String(), nil
 }
 
-// mailURL adds what a mail needs. Unless the URL allows it, neither message nor password is sent without encryption.
+// mailURL fills in the default sender, port and encryption of an SMTP URL. TLS is required unless the URL turns it off.
 func mailURL(u *url.URL) (string, error) {
 	query := u.Query()
 	to := query.Get("to")
@@ -74,6 +74,6 @@ func mailURL(u *url.URL) (string, error) {
 	return (&url.URL{Scheme: "smtp", User: u.User, Host: host, Path: "/", RawQuery: query.Encode()}).String(), nil
 }
 
-var errNotWhole = invalid("this is not a whole URL.", "Paste what the service shows, beginning with https://")
+var errIncompleteURL = invalid("this is not a complete URL.", "Paste the URL that the service gives you, beginning with https://")
 
 func invalid(detail, hint string) error { return task.NewProblem(task.ErrInvalid, detail, hint) }

@@ -29,13 +29,13 @@ func TestServiceURL(t *testing.T) {
 	}
 }
 
-func TestHideLeavesTheRest(t *testing.T) {
+func TestRedactKeepsOtherText(t *testing.T) {
 	for text, want := range map[string]string{
 		"lookup ntfy.sh: no such host":                 "lookup ntfy.sh: no such host",
 		"401: user anna, password hunter2, key a-b=c?": "401: user ••••, password ••••, key ••••?",
 		"/in/HUNTER2%2Fx":                              "/in/••••%2Fx",
 	} {
-		if got := hide(text, "https://anna:hunter2@ntfy.sh/topic?no=no&k=a-b%3Dc"); got != want {
+		if got := redact(text, "https://anna:hunter2@ntfy.sh/topic?no=no&k=a-b%3Dc"); got != want {
 			t.Errorf("%q became %q, want %q", text, got, want)
 		}
 	}

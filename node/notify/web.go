@@ -19,22 +19,22 @@ import (
 )
 
 const (
-	// maxAnswer bounds what is read of a service's answer.
+	// maxAnswer limits how many bytes of a notification service's response are read.
 	maxAnswer = 64 << 10
 	// maxReason limits how much of a service's answer an error quotes.
 	maxReason = 200
 )
 
-// exchange sends the requests of one message. A service that answers with anything but success has refused the message; problem then says why.
+// exchange sends the HTTP requests for one message. If the service does not accept the message, the field problem holds the reason.
 type exchange struct {
-	ctx     context.Context //nolint:containedctx // shoutrrr passes none on
+	ctx     context.Context //nolint:containedctx // the shoutrrr library does not pass a context to its requests
 	web     *http.Client
-	id      string // of the message
-	secret  string // the URL that no error may show
+	id      string // the message id, which lets receivers drop duplicates
+	secret  string // the channel's URL, which must not appear in errors
 	problem error
 }
 
-// Do implements the client that shoutrrr uses.
+// Do sends one HTTP request. It implements the HTTP client interface of the shoutrrr library.
 func (e *exchange) Do(r *http.Request) (*http.Response, error) {
 	r = r.WithContext(e.ctx)
 	r.Header.Set("Idempotency-Key", e.id)
@@ -43,7 +43,7 @@ func (e *exchange) Do(r *http.Request) (*http.Response, error) {
 	resp, err := e.web.Do(r)
 	if err != nil {
 		if inner, ok := errors.AsType[*url.Error](err); ok {
-			err = inner.Err // without the URL
+			err = inner.Err // the outer error contains the secret URL
 		}
 		if e.ctx.Err() != nil {
 			err = context.Cause(e.ctx)
@@ -63,12 +63,12 @@ func (e *exchange) Do(r *http.Request) (*http.Response, error) {
 	return resp, e.problem
 }
 
-// failed says that there was no answer.
+// failed returns the error for a service that timed out or could not be reached.
 func (e *exchange) failed(host string, err error) error {
 	if errors.Is(err, context.DeadlineExceeded) {
-		return fmt.Errorf("%s did not answer within %s", host, duration.Long(patience.Seconds()))
+		return fmt.Errorf("%s did not answer within %s", host, duration.Long(sendTimeout.Seconds()))
 	}
-	return fmt.Errorf("%s cannot be reached: %s", host, hide(err.Error(), e.secret))
+	return fmt.Errorf("%s cannot be reached: %s", host, redact(err.Error(), e.secret))
 }
 
 // statusOf returns the standard text of an HTTP status, ignoring the service's own.
@@ -76,7 +76,7 @@ func statusOf(resp *http.Response) string {
 	return strings.TrimSpace(fmt.Sprintf("%d %s", resp.StatusCode, http.StatusText(resp.StatusCode)))
 }
 
-// reason returns what a service says about its refusal, as ": chat not found", or "".
+// reason extracts the error message from a service's response, such as ": chat not found". It returns "" if there is none.
 func (e *exchange) reason(body []byte) string {
 	var fields map[string]any
 	text := string(body)
@@ -87,18 +87,18 @@ func (e *exchange) reason(body []byte) string {
 			text = cmp.Or(text, said)
 		}
 	}
-	text = line(hide(text, e.secret), maxReason)
-	if text == "" || text[0] == '<' { // a page for browsers
+	text = line(redact(text, e.secret), maxReason)
+	if text == "" || text[0] == '<' { // do not quote HTML error pages
 		return ""
 	}
 	return ": " + text
 }
 
-// post sends a body to a URL of this channel.
+// post sends an HTTP POST request to a channel's URL.
 func (s *Sender) post(ctx context.Context, to, contentType string, body []byte, id string) error {
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, to, bytes.NewReader(body))
 	if err != nil || r.URL.Host == "" {
-		return errNotWhole
+		return errIncompleteURL
 	}
 	r.Header.Set("Content-Type", contentType)
 	r.Header.Set("User-Agent", "lanjobs")
@@ -107,7 +107,7 @@ func (s *Sender) post(ctx context.Context, to, contentType string, body []byte, 
 	return err
 }
 
-// webhookBody is what webhooks get. Receivers that were made for Slack show text.
+// webhookBody is the JSON that webhooks receive. Slack-compatible receivers display its "text" field.
 type webhookBody struct {
 	Text string `json:"text"`
 	*task.Notification
@@ -126,7 +126,7 @@ func (s *Sender) ping(ctx context.Context, to string, n *task.Notification, m me
 	for i := range n.Alerts {
 		if a := &n.Alerts[i]; a.Open() && a.Severity == task.SeverityHigh {
 			if to, err = url.JoinPath(to, "fail"); err != nil {
-				return errNotWhole
+				return errIncompleteURL
 			}
 			break
 		}

@@ -21,7 +21,7 @@ type Position struct {
 	N     int
 }
 
-// At returns the position of an event.
+// At returns the position of an event in the audit log.
 func At(e *task.Event) Position { return Position{e.Index, e.N} }
 
 // Less reports whether p comes before q.
@@ -33,13 +33,13 @@ func (p Position) String() string { return fmt.Sprintf("%d.%d", p.Index, p.N) }
 
 // Config configures an audit log.
 type Config struct {
-	Dir      string // created if it does not exist
+	Dir      string // the folder of the audit log; created if it does not exist
 	Clock    task.Clock
 	Log      *slog.Logger
 	MaxBytes int64         // largest size of one file
 	MaxAge   time.Duration // longest time covered by one file, by this machine's wall clock
 	Keep     int           // number of old files to keep, without the current one
-	// Counted gets each event once, in order; repeats after a restart are left out. May be nil.
+	// Counted is optional. It is called once for each event, in order, but not for events that are replayed after a restart.
 	Counted func(*task.Event)
 	// Done is called with each list that was passed to Append, once the log no longer needs it. May be nil.
 	Done func([]task.Event)
@@ -50,27 +50,10 @@ func DefaultConfig(dir string, clock task.Clock, log *slog.Logger) Config {
 	return Config{Dir: dir, Clock: clock, Log: log, MaxBytes: 32 << 20, MaxAge: 7 * 24 * time.Hour, Keep: 15}
 }
 
-// Validate returns all errors in a configuration at once.
-func (c Config) Validate() error {
-	var faults []error
-	for _, f := range []struct {
-		bad  bool
-		what string
-	}{
-		{c.Dir == "", "Dir"}, {c.Clock == nil, "Clock"}, {c.Log == nil, "Log"},
-		{c.MaxBytes < 1, "MaxBytes"}, {c.MaxAge <= 0, "MaxAge"}, {c.Keep < 1, "Keep"},
-	} {
-		if f.bad {
-			faults = append(faults, fmt.Errorf("audit log: %s is missing", f.what))
-		}
-	}
-	return errors.Join(faults...)
-}
-
-// Sizes and times of the writer.
+// Limits of the audit log's queue and write buffer.
 const (
-	maxQueued  = 1 << 16     // events; if there are more, Append waits
-	flushBytes = 256 << 10   // bytes of lines after which they are written even if more events are queued
+	maxQueued  = 1 << 16     // Append blocks when this many events are queued
+	flushBytes = 256 << 10   // the buffer is written at this size, even if more events are queued
 	flushEvery = time.Second // the longest time that a line waits to be written
 	maxPending = 4 << 20     // bytes of lines kept in memory while the disk cannot store them
 )
@@ -89,14 +72,11 @@ type Audit struct {
 
 	writing sync.Mutex // held while events move from the queue to the file; protects the fields below
 	file    *file
-	last    Position // of the last event taken from the queue; earlier events are repeats after a restart
+	last    Position // position of the newest event; earlier ones are replays after a restart
 }
 
 // Open opens an audit log and finds its end. It writes nothing to disk; Run and Sync do.
 func Open(c Config) (*Audit, error) {
-	if err := c.Validate(); err != nil {
-		return nil, err
-	}
 	f, last, err := openFile(c)
 	if err != nil {
 		return nil, fmt.Errorf("open the audit log: %w", err)
@@ -106,9 +86,9 @@ func Open(c Config) (*Audit, error) {
 	return a, nil
 }
 
-// Append queues the events of one ledger entry. It must be called in the order of the entries. It is fast, because it delays the ledger.
-// Only when the queue is full, it waits: a dropped event would be missing for ever. After Run has ended it does nothing, because the events
-// come again at the next start.
+// Append queues the events of one ledger entry for the audit log. It must be called in the order of the entries. It blocks only if the
+// queue is full, because a dropped event would be lost for ever. After Run has returned it does nothing, because the next start replays the
+// events.
 func (a *Audit) Append(events []task.Event) {
 	if len(events) == 0 {
 		return
@@ -125,8 +105,8 @@ func (a *Audit) Append(events []task.Event) {
 	bell.Wake(a.wake)
 }
 
-// Jumped records that this member got the state up to an entry as a snapshot from the leader, so that it never applied the entries since
-// the last event itself. It must be called before the next Append, and not when the member loads its own snapshot at its start.
+// Jumped records a gap in the audit log, because this member received the entries up to index as a snapshot and never saw their events. It
+// must be called before the next Append.
 func (a *Audit) Jumped(index uint64) {
 	a.writing.Lock()
 	defer a.writing.Unlock()
@@ -136,7 +116,7 @@ func (a *Audit) Jumped(index uint64) {
 	}
 	a.accept(&task.Event{Index: index, Kind: EventGap, Wall: a.cfg.Clock.Wall().UnixMilli(),
 		Reason: fmt.Sprintf("this member got entries %d to %d as a snapshot; their events are in the audit logs of other members", a.last.Index+1, index)})
-	a.flush()
+	_ = a.flush()
 }
 
 // Run writes queued events until ctx ends, then writes the rest.
@@ -165,7 +145,7 @@ func (a *Audit) pump() (again bool) {
 		more := a.take()
 		ok := true
 		if !more || a.file.stale() {
-			ok = a.flush()
+			ok = a.flush() == nil
 		}
 		a.writing.Unlock()
 		if !more {
@@ -201,19 +181,19 @@ func (a *Audit) accept(e *task.Event) {
 	}
 	a.last = at
 	a.file.add(e)
-	say(a.cfg.Log, e)
+	logEvent(a.cfg.Log, e)
 	if a.cfg.Counted != nil {
 		a.cfg.Counted(e)
 	}
 }
 
-// flush writes the buffer and wakes readers. It reports whether the disk stored the lines.
-func (a *Audit) flush() bool {
+// flush writes the buffer and wakes readers.
+func (a *Audit) flush() error {
 	wrote, err := a.file.flush()
 	if wrote {
 		a.bell.Ring()
 	}
-	return err == nil
+	return err
 }
 
 // Sync writes all appended events and syncs the file. It must be called before a snapshot of the state is stored, because the entries in a
@@ -222,10 +202,7 @@ func (a *Audit) Sync() error {
 	a.writing.Lock()
 	defer a.writing.Unlock()
 	a.take()
-	wrote, err := a.file.flush()
-	if wrote {
-		a.bell.Ring()
-	}
+	err := a.flush()
 	if err == nil {
 		err = a.file.sync()
 	}

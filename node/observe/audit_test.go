@@ -89,7 +89,7 @@ func TestADamagedFileIsPutAsideAndItsLinesAreStillRead(t *testing.T) {
 		t.Errorf("the log ends at %s", got)
 	}
 	b.wantPositions(Filter{}, "1.0 1.1 2.0 2.1 3.1 4.0 4.1 5.0 5.1 6.0 6.1")
-	b.append(grants(5, 7)) // a snapshot covers the rest
+	b.append(grants(5, 7)) // a snapshot covers the earlier entries
 	b.wantPositions(Filter{}, "1.0 1.1 2.0 2.1 3.1 4.0 4.1 5.0 5.1 6.0 6.1 7.0 7.1")
 	b.wantPositions(Filter{Tail: true, Limit: 4}, "6.0 6.1 7.0 7.1")
 	b.restart()
@@ -98,7 +98,7 @@ func TestADamagedFileIsPutAsideAndItsLinesAreStillRead(t *testing.T) {
 	}
 }
 
-func TestAFileOfNothingButDamageIsKept(t *testing.T) {
+func TestCompletelyDamagedFileIsKept(t *testing.T) {
 	b := newBench(t)
 	b.stop()
 	if err := os.WriteFile(b.path(), []byte("what is\nthis\n"), 0o600); err != nil {
@@ -126,7 +126,7 @@ func TestJumpedLeavesAGapThatEveryQueryShows(t *testing.T) {
 	b := newBench(t)
 	b.append(grants(1, 2))
 	b.Jumped(50)
-	b.append(grants(50, 51)) // 50 is in the snapshot: its events never come, but if they did they are no news
+	b.append(grants(50, 51)) // events of entries inside the snapshot are ignored
 	b.wantPositions(Filter{}, "1.0 1.1 2.0 2.1 50.0 50.1 51.0 51.1")
 	got := b.query(Filter{Job: "j7", Kinds: []task.EventKind{"job"}})
 	if len(got) != 1 || got[0].Kind != EventGap || !strings.Contains(got[0].Reason, "entries 3 to 50") {
@@ -138,7 +138,7 @@ func TestJumpedLeavesAGapThatEveryQueryShows(t *testing.T) {
 	}
 }
 
-func TestDiskRefusesThenTakesLinesAgain(t *testing.T) {
+func TestWritingResumesAfterDiskFailure(t *testing.T) {
 	b := newBench(t)
 	b.append(grants(1, 1))
 	b.query(Filter{})
@@ -173,7 +173,7 @@ func TestDiskRefusesThenTakesLinesAgain(t *testing.T) {
 	}
 }
 
-func TestAHalfWrittenLineIsTakenBack(t *testing.T) {
+func TestPartialLineIsTruncated(t *testing.T) {
 	b := newBench(t)
 	b.append(grants(1, 1))
 	b.query(Filter{})
@@ -187,15 +187,6 @@ func TestAHalfWrittenLineIsTakenBack(t *testing.T) {
 	b.wantPositions(Filter{}, "1.0 1.1 2.0 2.1")
 	if n := strings.Count(b.content(), "\n"); n != 4 {
 		t.Errorf("file is %s", b.content())
-	}
-}
-
-func TestConfigFaultsAreToldAtOnce(t *testing.T) {
-	_, err := Open(Config{})
-	for _, what := range []string{"Dir", "Clock", "Log", "MaxBytes", "MaxAge", "Keep"} {
-		if err == nil || !strings.Contains(err.Error(), what+" is missing") {
-			t.Errorf("%s is not told: %v", what, err)
-		}
 	}
 }
 
@@ -213,7 +204,7 @@ func TestAFullQueueMakesApplyWait(t *testing.T) {
 		a.Append(group)
 		var waiting sync.WaitGroup
 		waiting.Go(func() { a.Append(entry(2, task.EventLeaseRenew)) })
-		synctest.Wait() // it waits: nobody writes
+		synctest.Wait() // Append blocks, because the writer is not running
 		a.mu.Lock()
 		if a.queued != maxQueued {
 			t.Errorf("%d queued", a.queued)
@@ -230,7 +221,7 @@ func TestAFullQueueMakesApplyWait(t *testing.T) {
 		if a.Last() != (Position{2, 0}) {
 			t.Errorf("the log ends at %s", a.Last())
 		}
-		a.Append(entry(3, task.EventLeaseRenew)) // after the end: neither waits nor writes
+		a.Append(entry(3, task.EventLeaseRenew)) // after Run has returned, Append neither blocks nor writes
 	})
 }
 

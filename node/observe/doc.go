@@ -1,4 +1,6 @@
-// Package observe writes the audit log. Each event of the ledger becomes a line on disk and a line in the node's own log.
+// Package observe writes the audit log, exports Prometheus metrics and keeps the activity of the last day.
+//
+// Each event of the ledger becomes a line on disk and a line in the node's own log.
 //
 // It owns the folder <datadir>/audit. It never changes an event, and knows nothing of Raft except the index of the entry that an event
 // belongs to. The folder belongs to one Raft log. When a node gets another log (join, restore), the folder is moved away, because the same
@@ -17,13 +19,10 @@
 //
 // # When something fails
 //
-//	writing is slower than Apply      the queue holds about 65,000 events; then Append waits. Apply gets slower, nothing is lost
-//	the disk is full                  up to 4 MiB of lines wait in memory; more are dropped and counted. When the disk works again, an
-//	                                  audit.gap line says which are missing. The cluster keeps working, and other members have the lines
-//	a crash in the middle of a line   Open removes the incomplete line; its event comes again
-//	a damaged line                    the file is kept as an old one. Later lines are written again if their entries are applied again, and
-//	                                  readers skip duplicates
-//	the state came as a snapshot      Jumped writes an audit.gap line, because this member never applied those entries
-//	a reader is slow                  nothing waits for it, because it reads files. If files are removed before it has read them, it gets
-//	                                  an audit.gap event
+//   - If writing is too slow, up to 65,536 events are queued. Then Append blocks, which slows the ledger down but loses nothing.
+//   - If the disk is full, up to 4 MiB of lines wait in memory, and further lines are dropped. An audit.gap line later says which ones.
+//   - If a crash leaves an incomplete line, the line is removed and its event is replayed.
+//   - If a line is damaged, the file is rotated. Replayed events go to the new file, and readers skip the duplicates.
+//   - If this member receives entries as a snapshot, Jumped writes an audit.gap line for them.
+//   - If files are deleted before a slow reader reaches them, the reader gets an audit.gap event. Readers never block the writer.
 package observe

@@ -12,18 +12,17 @@ import (
 	"lanjobs/task"
 )
 
-// file is the part of the log that is on disk or waits to be written: the current file, the old ones, and a buffer. The caller of its
-// methods holds Audit.writing, except for open.
+// file manages the current audit file, the rotated files and the write buffer. Callers that write must hold the mutex Audit.writing.
 type file struct {
 	lines lineEncoder
 	cfg   Config
 
-	names  sync.RWMutex // write-locked while files are renamed; protects first and old
-	first  uint64       // index of the first event in the current file; 0 = it is empty
-	old    []oldFile    // oldest first
+	names  sync.RWMutex // locked while files are renamed; protects the fields first and old
+	first  uint64       // ledger index of the current file's first event, or 0 if it is empty
+	old    []oldFile    // the rotated files, oldest first
 	f      *os.File     // the current file; nil if it is not open
 	size   int64        // bytes of complete lines in the current file
-	torn   bool         // an incomplete line follows them
+	torn   bool         // the current file ends with an incomplete line
 	named  bool         // files were created or renamed since the last sync
 	born   time.Time    // when the current file was started, by this machine's wall clock
 	buf    []byte       // complete lines that wait to be written
@@ -32,7 +31,7 @@ type file struct {
 
 	wrote   time.Duration // awake clock at the last attempt to write
 	refused error         // error of the last attempt to write
-	rotate  time.Duration // awake clock; no rotation before this
+	rotate  time.Duration // after a failed rotation, the awake time of the next try
 	lost    lost
 }
 
@@ -158,7 +157,7 @@ func (f *file) sync() error {
 // syncDir makes renamed and new files survive a power cut. Windows does this by itself.
 func syncDir(dir string) {
 	if d, err := os.Open(dir); err == nil {
-		_ = d.Sync() // some file systems do not support it
+		_ = d.Sync() // some file systems cannot sync a directory
 		_ = d.Close()
 	}
 }
@@ -219,7 +218,7 @@ func (f *file) turn(now time.Time) error {
 	f.first, f.size, f.born = 0, 0, now
 	for len(f.old) > f.cfg.Keep {
 		if err := os.Remove(filepath.Join(f.cfg.Dir, f.old[0].name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return err // it stays in f.old and is removed later
+			return err // the next rotation tries again to delete the file
 		}
 		f.old = f.old[1:]
 	}

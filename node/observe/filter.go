@@ -3,6 +3,7 @@ package observe
 import (
 	"bytes"
 	"encoding/json"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -12,34 +13,30 @@ import (
 
 // Filter selects events. A field with its zero value does not restrict them.
 type Filter struct {
-	From   uint64   // events of this entry and later
-	After  Position // events after this one
+	From   uint64   // selects events from this ledger index on
+	After  Position // selects events after this position
 	Oldest uint64   // the caller knows that no matching event belongs to an earlier entry
 	Job    task.JobID
 	Stage  string
 	Shards []task.Range
-	Node   string           // id or name
-	Kinds  []task.EventKind // "lease.grant"; a noun alone, "lease", means all of its events
-	Since  time.Time        // by the leader's wall clock
-	Until  time.Time        // likewise. Tail searches for it, and may miss events around a time when the clock was set back
+	Node   string           // the id or name of a node
+	Kinds  []task.EventKind // kinds such as "lease.grant", or prefixes such as "lease"
+	Since  time.Time        // earliest event time, by the leader's wall clock
+	Until  time.Time        // latest event time; with Tail, events may be missed where the clock was set back
 	Limit  int              // maximum number of events; 0 = no limit
 	Tail   bool             // with Limit: return the newest matching events instead of the oldest
 }
 
-// want is a Filter compiled for fast matching against the lines of the audit log.
-type want struct {
+// matcher is a Filter compiled for fast matching against the lines of the audit log.
+type matcher struct {
 	Filter
-	since   int64
 	needles [][][]byte // a matching line contains at least one text of each group, or is an EventGap
 }
 
-func (f Filter) prepare() *want {
-	w := &want{Filter: f}
-	if !f.Since.IsZero() {
-		w.since = f.Since.UnixMilli()
-	}
+func (f Filter) prepare() *matcher {
+	w := &matcher{Filter: f}
 	if from := max(f.From, f.Oldest); from > 0 {
-		w.After = later(w.After, Position{from - 1, maxN})
+		w.After = later(w.After, Position{from - 1, math.MaxInt})
 	}
 	if f.Job != "" {
 		w.need(field("job", string(f.Job)))
@@ -55,9 +52,6 @@ func (f Filter) prepare() *want {
 	return w
 }
 
-// maxN is greater than the N of every event.
-const maxN = int(^uint(0) >> 1)
-
 func later(a, b Position) Position {
 	if a.Less(b) {
 		return b
@@ -66,7 +60,7 @@ func later(a, b Position) Position {
 }
 
 // need requires a matching audit line to contain one of the given byte strings. Other lines are skipped without decoding their JSON.
-func (w *want) need(any ...[]byte) {
+func (w *matcher) need(any ...[]byte) {
 	if len(any) > 0 {
 		w.needles = append(w.needles, any)
 	}
@@ -77,12 +71,12 @@ var gapNeedle = field("event", string(EventGap))
 // field returns the bytes to search for to find a JSON field in an audit line. The pattern never starts with a quote or "e", because the
 // search is slow when its first byte is frequent.
 func field(name, value string) []byte {
-	text, _ := json.Marshal(value) // cannot fail for a string
+	text, _ := json.Marshal(value) // encoding a string cannot fail
 	return append([]byte(strings.TrimPrefix(name, "e")+`":`), text...)
 }
 
 // mayMatch reports whether some of the lines may match, without decoding them.
-func (w *want) mayMatch(lines []byte) bool {
+func (w *matcher) mayMatch(lines []byte) bool {
 	for _, group := range w.needles {
 		if !slices.ContainsFunc(group, func(n []byte) bool { return bytes.Contains(lines, n) }) {
 			return bytes.Contains(lines, gapNeedle)
@@ -91,8 +85,8 @@ func (w *want) mayMatch(lines []byte) bool {
 	return true
 }
 
-// matchLine decodes a line if it matches.
-func (w *want) matchLine(line []byte) (e task.Event, ok bool) {
+// matchLine decodes an audit line and reports whether its event matches the filter.
+func (w *matcher) matchLine(line []byte) (e task.Event, ok bool) {
 	if !w.mayMatch(line) || json.Unmarshal(line, &e) != nil {
 		return e, false
 	}
@@ -100,9 +94,9 @@ func (w *want) matchLine(line []byte) (e task.Event, ok bool) {
 }
 
 // match reports whether an event matches. An EventGap always does, because matching events may be missing there.
-func (w *want) match(e *task.Event) bool {
+func (w *matcher) match(e *task.Event) bool {
 	switch {
-	case w.since != 0 && e.Wall < w.since, !w.Until.IsZero() && e.Wall > w.Until.UnixMilli():
+	case !w.Since.IsZero() && e.Wall < w.Since.UnixMilli(), !w.Until.IsZero() && e.Wall > w.Until.UnixMilli():
 		return false
 	case e.Kind == EventGap:
 		return true
@@ -127,15 +121,7 @@ func overlap(wanted []task.Range, shards string) bool {
 		return false
 	}
 	rs, err := task.ParseRanges(shards)
-	if err != nil {
-		return false
-	}
-	for _, r := range rs {
-		for _, w := range wanted {
-			if r.First <= w.Last && w.First <= r.Last {
-				return true
-			}
-		}
-	}
-	return false
+	return err == nil && slices.ContainsFunc(rs, func(r task.Range) bool {
+		return slices.ContainsFunc(wanted, func(w task.Range) bool { return r.First <= w.Last && w.First <= r.Last })
+	})
 }

@@ -22,18 +22,18 @@ type History struct {
 	clock task.Clock
 
 	mu      sync.Mutex
-	now     sample          // of the present minute
-	active  map[Subject]int // running shards: as seen at the last sample, and changed by events since
-	samples map[int]sample  // by minute of the boot clock
+	now     sample          // the counts of the current minute
+	active  map[Subject]int // the current number of running shards
+	samples map[int]sample  // past samples, keyed by minutes since boot
 }
 
-// Subject is what a number of a sample is about: a queue, a machine, or the whole cluster.
+// Subject identifies the queue or machine whose activity is counted. The zero value means the whole cluster.
 type Subject struct {
 	Queue string
 	Node  task.NodeID
 }
 
-// Activity is how many shards waited and ran at most, and how many attempts ended.
+// Activity holds the peak numbers of waiting and running shards, and the numbers of successful and failed attempts.
 type Activity struct{ Waiting, Active, Done, Failed int }
 
 type sample map[Subject]Activity
@@ -52,7 +52,7 @@ func NewHistory(clock task.Clock) *History {
 	return &History{clock: clock, now: sample{}, active: map[Subject]int{}, samples: map[int]sample{}}
 }
 
-// Count counts an event of the ledger.
+// Count adds a ledger event to the activity of the current minute.
 func (h *History) Count(e *task.Event) {
 	n := shardsOf(e)
 	var ended Activity
@@ -150,7 +150,7 @@ func (h *History) Show(steps int) *task.History {
 	return out
 }
 
-// emptySeries returns 0 for each known step and -1 for each other one.
+// emptySeries returns a time series with 0 for the intervals that have samples, and -1 for those without data.
 func emptySeries(known []bool) task.HistorySeries {
 	line := func() []int {
 		out := make([]int, len(known))

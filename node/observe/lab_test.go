@@ -55,7 +55,7 @@ func (b *bench) stop() {
 	}
 }
 
-// crash drops what is not on disk.
+// crash simulates a crash by discarding the buffered lines.
 func (b *bench) crash() {
 	b.t.Helper()
 	b.writing.Lock()
@@ -64,7 +64,7 @@ func (b *bench) crash() {
 	b.stop()
 }
 
-// restart closes and opens.
+// restart closes the audit log and opens it again.
 func (b *bench) restart() { b.t.Helper(); b.stop(); b.open() }
 
 // entry makes the events of one entry.

@@ -10,15 +10,16 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
+	"github.com/prometheus/client_golang/prometheus/promauto"
 	"github.com/prometheus/common/expfmt"
 
 	"lanjobs/task"
 )
 
-// Metrics are the numbers that Prometheus reads. There are two parts: what this machine measures itself, and what the cluster does, which
-// only the leader shows, so that a sum over machines counts nothing twice. docs/METRICS.md explains them to users.
+// Metrics holds a node's Prometheus metrics (docs/METRICS.md). Every node exports the metrics of its own machine. Only the leader exports
+// those of the cluster, so that sums over machines count nothing twice.
 //
-// All methods do nothing on a nil *Metrics.
+// The methods that record values do nothing on a nil *Metrics.
 type Metrics struct {
 	machine  *prometheus.Registry
 	writes   prometheus.Observer
@@ -29,20 +30,20 @@ type Metrics struct {
 // Machine is the current state of this machine, as exported to Prometheus.
 type Machine struct {
 	Version     string
-	Level       int // highest level of the ledger that it can apply
+	Level       int // the highest ledger format that this binary can apply
 	Leads       bool
-	Applied     uint64 // index of the last entry that it has applied
+	Applied     uint64 // index of the last ledger entry that this machine has applied
 	ClockOffset time.Duration
 }
 
-// syncBuckets are for writes to a disk, and for commits, which wait for them.
+// syncBuckets are the histogram buckets, in seconds, for disk writes and commits.
 var syncBuckets = []float64{.001, .0025, .005, .01, .025, .05, .1, .25, 1, 2.5}
 
 // NewMetrics returns a node's Prometheus metrics. Each scrape calls the function now to get the machine's current state.
 func NewMetrics(now func() Machine) *Metrics {
 	r := prometheus.NewRegistry()
 	m := &Metrics{machine: r,
-		writes:   histogram(r, "lanjobs_disk_sync_duration_seconds", "Time that a write to the log of the ledger takes, until the disk has it.", syncBuckets).WithLabelValues(),
+		writes:   histogram(r, "lanjobs_disk_sync_duration_seconds", "Time to write and sync an entry of the Raft log.", syncBuckets).WithLabelValues(),
 		requests: counter(r, "lanjobs_api_requests_total", "Answered API requests.", "class", "code")}
 	r.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), gauges(func(show show) {
 		s := now()
@@ -62,7 +63,7 @@ func (m *Metrics) Committed(took time.Duration) {
 	}
 }
 
-// Wrote counts a write to the log of the ledger.
+// Wrote records the duration of a write to Raft's log.
 func (m *Metrics) Wrote(took time.Duration) {
 	if m != nil {
 		m.writes.Observe(took.Seconds())
@@ -70,7 +71,7 @@ func (m *Metrics) Wrote(took time.Duration) {
 	}
 }
 
-// Renewed counts a renewal, with the time that its machine has measured.
+// Renewed records the duration of a lease renewal, as measured by the worker.
 func (m *Metrics) Renewed(node string, took time.Duration) {
 	if m != nil {
 		t := m.term.Load()
@@ -85,8 +86,8 @@ func (m *Metrics) Answered(class string, status int) {
 	}
 }
 
-// Count counts an event of the ledger. The counts begin anew with each leader. Prometheus expects that of a counter, but counts that a new
-// leader took over would look like sudden work.
+// Count updates the cluster's metrics for a ledger event. They are reset at each election. If a new leader exported older counts,
+// Prometheus would see a sudden burst of work.
 func (m *Metrics) Count(e *task.Event) {
 	if m == nil {
 		return
@@ -122,7 +123,7 @@ func text(from ...prometheus.Gatherer) ([]byte, error) {
 	return out.Bytes(), nil
 }
 
-// show writes one value: name, help, value, and pairs of a label and its value. A name that ends in _total is a counter.
+// show exports one metric value. labels holds pairs of label name and value. A metric whose name ends in _total is a counter.
 type show func(name, help string, value float64, labels ...string)
 
 // gauges is a Prometheus collector that computes its values at each scrape.
@@ -147,15 +148,11 @@ func (g gauges) Collect(to chan<- prometheus.Metric) {
 }
 
 func counter(r *prometheus.Registry, name, help string, labels ...string) *prometheus.CounterVec {
-	c := prometheus.NewCounterVec(prometheus.CounterOpts{Name: name, Help: help}, labels)
-	r.MustRegister(c)
-	return c
+	return promauto.With(r).NewCounterVec(prometheus.CounterOpts{Name: name, Help: help}, labels)
 }
 
 func histogram(r *prometheus.Registry, name, help string, buckets []float64, labels ...string) *prometheus.HistogramVec {
-	h := prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: name, Help: help, Buckets: buckets}, labels)
-	r.MustRegister(h)
-	return h
+	return promauto.With(r).NewHistogramVec(prometheus.HistogramOpts{Name: name, Help: help, Buckets: buckets}, labels)
 }
 
 func oneIf(yes bool) float64 {
@@ -165,7 +162,7 @@ func oneIf(yes bool) float64 {
 	return 0
 }
 
-// The most machines, queues, schedules and channels that have series of their own. A test keeps all series together below 1000.
+// Limits on how many machines, queues, schedules and channels get their own Prometheus series. They keep the total below 1000 series.
 const (
 	maxNodes     = 10
 	maxQueues    = 6

@@ -18,12 +18,12 @@ func newMetrics() *Metrics {
 	return NewMetrics(func() Machine { return Machine{Version: "1.4.0", Level: 1} })
 }
 
-// everything returns the text of metrics in which every series exists that a cluster with so many names can have.
+// everything returns the metrics of a cluster in which every possible series exists.
 func everything(t *testing.T, n int) string {
 	t.Helper()
 	m, now, good := newMetrics(), time.Unix(1_700_000_000, 0), true
 	c := &Cluster{}
-	for i := range 30 { // rules
+	for i := range 30 { // one alert for each rule
 		c.Alerts = append(c.Alerts, task.Alert{Rule: fmt.Sprint(i), Severity: task.SeverityLow})
 	}
 	for i := range n {
@@ -105,7 +105,7 @@ func TestPromtoolAcceptsTheMetrics(t *testing.T) {
 	}
 }
 
-func TestCountsBeginAnewWithEachLeader(t *testing.T) {
+func TestCountersResetAtEachElection(t *testing.T) {
 	m := newMetrics()
 	m.Count(&task.Event{Kind: task.EventJobSubmit})
 	submitted := func() bool {
@@ -135,7 +135,7 @@ func TestEndsOfAttempts(t *testing.T) {
 		{task.Event{End: task.EndUnmet, To: "pending"}, `attempts_total{queue="default",outcome="other"} 3`},
 	} {
 		m := newMetrics()
-		test.event.Kind, test.event.Token, test.event.LastToken = task.EventLeaseRelease, 5, 7 // a group of three
+		test.event.Kind, test.event.Token, test.event.LastToken = task.EventLeaseRelease, 5, 7 // the event covers three shards
 		m.Count(&test.event)
 		text, err := m.ClusterText(&Cluster{})
 		if err != nil {

@@ -7,15 +7,15 @@ import (
 	"lanjobs/task"
 )
 
-// Cluster is the state of the cluster that the leader shows at a scrape.
+// Cluster is the state of the cluster that the leader exports when Prometheus scrapes it.
 type Cluster struct {
 	task.ClusterView
 	Queues     []task.QueueView
-	Schedules  []ScheduleState       // at most MaxSchedules
-	Unfinished map[task.JobState]int // jobs by state
+	Schedules  []ScheduleState       // limited to MaxSchedules entries
+	Unfinished map[task.JobState]int // number of unfinished jobs in each state
 	Dead       map[string]int        // shards that failed for good, by queue
-	Alerts     []task.Alert          // open ones
-	Channels   []*task.Channel       // at most MaxChannels
+	Alerts     []task.Alert          // the open alerts
+	Channels   []*task.Channel       // limited to MaxChannels entries
 }
 
 // ScheduleState holds the metric values of one schedule. Nil values are not exported.
@@ -26,7 +26,7 @@ type ScheduleState struct {
 	Missed            uint64
 }
 
-// nodeStates are the values of the label state of lanjobs_nodes.
+// nodeStates lists the values of the label "state" of the metric lanjobs_nodes.
 var nodeStates = []string{"ready", "silent", "asleep", "unstable", "unable", "draining"}
 
 func (c *Cluster) show(show show, t *term) {
@@ -78,7 +78,7 @@ func (c *Cluster) showNodes(show show, t *term) {
 
 func (c *Cluster) showQueues(show show, t *term) {
 	type sum struct {
-		shards [4]int // in the order of states
+		shards [4]int // numbers of waiting, backoff, active and dead shards
 		oldest float64
 	}
 	states := []string{"waiting", "backoff", "active", "dead"}

@@ -3,12 +3,14 @@ package observe
 import (
 	"cmp"
 
+	dto "github.com/prometheus/client_model/go"
+
 	"github.com/prometheus/client_golang/prometheus"
 
 	"lanjobs/task"
 )
 
-// term counts what the cluster has done since its leader was elected.
+// term holds the cluster's metrics since the last leader election.
 type term struct {
 	registry      *prometheus.Registry
 	nodes, queues names
@@ -39,11 +41,12 @@ func newTerm() *term {
 		changes:     counter(r, "lanjobs_node_state_changes_total", "How often the machine went away or came back.", "node"),
 		submitted:   counter(r, "lanjobs_jobs_submitted_total", "Submitted jobs, runs of schedules included.", "queue"),
 		finished:    counter(r, "lanjobs_jobs_finished_total", "Finished jobs by their final state.", "queue", "state"),
-		attempts:    counter(r, "lanjobs_attempts_total", "Ended attempts.", "queue", "outcome"),
+		attempts:    counter(r, "lanjobs_attempts_total", "Attempts that have ended, by queue and outcome.", "queue", "outcome"),
 		reassigned:  counter(r, "lanjobs_reassignments_total", "Attempts that ended so that their shard has to run again.", "reason")}
 }
 
-// begin gives each machine and queue its counters at 0. Prometheus sees no increase when a counter appears with a higher value.
+// begin creates the counters of each machine and queue with the value 0. Prometheus misses the first increase of a counter that starts
+// higher.
 func (t *term) begin(c *Cluster) {
 	for i := range c.Nodes {
 		for _, counter := range []*prometheus.CounterVec{t.grants, t.renewals, t.expirations, t.refusals, t.changes} {
@@ -106,14 +109,14 @@ func (t *term) count(e *task.Event) {
 	}
 }
 
-// observe counts the same length of time for each shard of a group.
+// observe records a duration in a histogram once for each shard.
 func observe(o prometheus.Observer, took task.Millis, shards int) {
 	for range shards {
 		o.Observe(took.Duration().Seconds())
 	}
 }
 
-// shardsOf returns how many shards an event about leases is about.
+// shardsOf returns the number of shards that a lease event covers.
 func shardsOf(e *task.Event) int { return int(max(e.LastToken, e.Token)-e.Token) + 1 }
 
 // Values of the metric label "outcome" that the code also refers to.
@@ -122,7 +125,7 @@ const (
 	cancelled = "cancelled"
 )
 
-// outcomeOf returns how the attempt of an ended lease ended, in the few words that the label outcome has.
+// outcomeOf returns the value of the metric label "outcome" for an attempt that has ended.
 func outcomeOf(e *task.Event) string {
 	if e.To == task.ShardSucceeded.String() {
 		return succeeded
@@ -142,4 +145,36 @@ var reasons = map[task.End]string{
 	task.EndLeaseLost: "expired", task.EndLeaseExpired: "expired", task.EndNotConfirmed: "expired",
 	task.EndNodeRestarted: "restarted", task.EndNodeCrashed: "restarted", task.EndGuardDied: "restarted", task.EndShutdown: "restarted",
 	task.EndDrained: "drained",
+}
+
+// StartDelay returns how long shards of a queue waited for a machine, since the leader was elected.
+func (m *Metrics) StartDelay(queue string) *task.Spread {
+	t := m.term.Load()
+	return spread(t.delay.WithLabelValues(t.queues.of(cmp.Or(queue, task.DefaultQueue))))
+}
+
+// Renewals returns how long renewals of a machine took, since the leader was elected.
+func (m *Metrics) Renewals(node string) *task.Spread {
+	t := m.term.Load()
+	return spread(t.renewal.WithLabelValues(t.nodes.of(node)))
+}
+
+// spread estimates quantiles as Prometheus does: values are spread evenly in their bucket. It returns nil if there are no values.
+func spread(o prometheus.Observer) *task.Spread {
+	var m dto.Metric
+	if h, ok := o.(prometheus.Metric); !ok || h.Write(&m) != nil || m.Histogram.GetSampleCount() == 0 {
+		return nil
+	}
+	quantile := func(q float64) float64 {
+		rank, below, count := q*float64(m.Histogram.GetSampleCount()), 0.0, 0.0
+		for _, b := range m.Histogram.Bucket {
+			if upTo := float64(b.GetCumulativeCount()); upTo >= rank {
+				return below + (b.GetUpperBound()-below)*(rank-count)/(upTo-count)
+			} else {
+				below, count = b.GetUpperBound(), upTo
+			}
+		}
+		return below // the quantile lies above the highest bucket
+	}
+	return &task.Spread{P50Seconds: quantile(.5), P99Seconds: quantile(.99)}
 }

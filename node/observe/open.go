@@ -5,20 +5,18 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
 )
 
-// oldFile is a file that is no longer written to. It has the events from its first index up to the first index of the next file.
+// oldFile is a rotated audit file. It holds the events from its first ledger index up to the first index of the next file.
 type oldFile struct {
 	name  string
 	first uint64
-	since time.Time // when it became an old file; part of its name
+	since time.Time // when the file was rotated
 }
 
 const nameTime = "20060102T150405Z"
@@ -27,7 +25,7 @@ func oldName(first uint64, now time.Time) string {
 	return fmt.Sprintf("audit-%020d-%s.jsonl", first, now.UTC().Format(nameTime))
 }
 
-// parseOldName parses a name that oldName created. It returns false for other files.
+// parseOldName parses the name of a rotated audit file. It returns false for other names.
 func parseOldName(name string) (oldFile, bool) {
 	rest, ok1 := strings.CutPrefix(name, "audit-")
 	rest, ok2 := strings.CutSuffix(rest, ".jsonl")
@@ -43,7 +41,7 @@ func openFile(c Config) (*file, Position, error) {
 	if err := os.MkdirAll(c.Dir, 0o700); err != nil {
 		return nil, Position{}, err
 	}
-	entries, err := os.ReadDir(c.Dir)
+	entries, err := os.ReadDir(c.Dir) // sorted by name, which puts the oldest file first
 	if err != nil {
 		return nil, Position{}, err
 	}
@@ -52,7 +50,6 @@ func openFile(c Config) (*file, Position, error) {
 			f.old = append(f.old, o)
 		}
 	}
-	slices.SortFunc(f.old, func(a, b oldFile) int { return strings.Compare(a.name, b.name) })
 	if n := len(f.old); n > 0 {
 		f.born = f.old[n-1].since
 	}
@@ -106,7 +103,7 @@ func (f *file) lastOld() (Position, error) {
 		}
 		var last Position
 		found := false
-		err = eachLineBackward(file, &want{}, func(line []byte) bool {
+		err = eachLineBackward(file, &matcher{}, func(line []byte) bool {
 			last, found = parsePosition(line)
 			return !found
 		})
@@ -120,10 +117,10 @@ func (f *file) lastOld() (Position, error) {
 
 // survey is the result of scanning an audit log file for valid events and damaged lines.
 type survey struct {
-	first    uint64   // index of its first event
+	first    uint64   // ledger index of the file's first event
 	last     Position // position of the last event before the first damaged line
-	good     int64    // bytes up to and including that event
-	damaged  bool     // complete lines follow the damaged one; otherwise only the end is incomplete
+	good     int64    // length of the undamaged part of the file, in bytes
+	damaged  bool     // valid lines follow a damaged line, so the file is not merely truncated
 	modified time.Time
 }
 
@@ -140,33 +137,28 @@ func inspect(path string) (s survey, err error) {
 		return s, err
 	}
 	s.modified = info.ModTime()
-	r := newLineReader(file, 0)
-	broken := false
-	for {
-		line, err := r.next()
-		if errors.Is(err, io.EOF) {
-			return s, nil
-		}
-		if err != nil {
-			return s, err
-		}
-		at, ok := parsePosition(line)
-		ok = ok && json.Valid(line)
-		if ok && s.first == 0 {
-			s.first = at.Index
-		}
-		switch {
-		case broken:
-			s.damaged = s.damaged || ok
-		case ok && s.last.Less(at):
-			s.last, s.good = at, r.offset
-		default:
-			broken = true
+	blocks, broken := scanBlocks(file, 0), false
+	for blocks.Scan() {
+		for line := range bytes.Lines(blocks.Bytes()) {
+			at, ok := parsePosition(line[:len(line)-1])
+			ok = ok && json.Valid(line)
+			if ok && s.first == 0 {
+				s.first = at.Index
+			}
+			switch {
+			case broken:
+				s.damaged = s.damaged || ok
+			case ok && s.last.Less(at):
+				s.last, s.good = at, s.good+int64(len(line))
+			default:
+				broken = true
+			}
 		}
 	}
+	return s, blocks.Err()
 }
 
-// parsePosition parses the beginning of a line that appendLine wrote.
+// parsePosition reads an event's position from the start of its audit line, without decoding the JSON.
 func parsePosition(line []byte) (Position, bool) {
 	rest, ok := bytes.CutPrefix(line, []byte(`{"index":`))
 	if !ok || !bytes.HasSuffix(line, []byte("}")) {

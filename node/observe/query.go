@@ -2,10 +2,10 @@ package observe
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -18,7 +18,7 @@ import (
 func (a *Audit) Query(ctx context.Context, f Filter) (events []task.Event, more bool, err error) {
 	a.writing.Lock()
 	a.take()
-	a.flush() // lines that the disk cannot store cannot be read yet
+	_ = a.flush() // if the disk fails, the query returns only the lines written so far
 	a.writing.Unlock()
 	w := f.prepare()
 	if f.Tail && f.Limit > 0 {
@@ -39,7 +39,7 @@ func (a *Audit) Follow(ctx context.Context, f Filter, use func([]task.Event) err
 	w := f.prepare()
 	c := a.begin(w)
 	for {
-		changed := a.bell.Changed() // before reading, so that lines written during the scan wake it again
+		changed := a.bell.Changed() // subscribe before reading, so that no new line is missed
 		for more := true; more; {
 			var group []task.Event
 			more = false
@@ -65,22 +65,22 @@ func (a *Audit) Follow(ctx context.Context, f Filter, use func([]task.Event) err
 
 const followGroup = 256
 
-// cursor is the position of a reader.
+// cursor is a reader's position in the audit log.
 type cursor struct {
-	file   uint64 // first index of the file that it reads; 0 = the oldest file
-	offset int64  // behind the last line that was read
+	file   uint64 // first ledger index of the file being read, or 0 for the oldest file
+	offset int64  // byte offset of the next line to read
 	at     Position
 }
 
-// begin returns a cursor at the file in which the first event of a filter may be.
-func (a *Audit) begin(w *want) *cursor {
+// begin returns a cursor at the first audit file that can contain matching events.
+func (a *Audit) begin(w *matcher) *cursor {
 	return &cursor{at: w.After, file: a.file.holding(w.After.Index)}
 }
 
 // scan calls use with matching events from a cursor on, until use returns false or there are no more.
-func (a *Audit) scan(ctx context.Context, c *cursor, w *want, use func(task.Event) bool) error {
+func (a *Audit) scan(ctx context.Context, c *cursor, w *matcher, use func(task.Event) bool) error {
 	for {
-		file, s, err := a.file.open(c.file)
+		file, s, err := a.file.open(c.file, 0)
 		if file == nil || err != nil {
 			return err
 		}
@@ -107,64 +107,43 @@ func gapBefore(at Position, first uint64) task.Event {
 	return task.Event{Index: first, N: -1, Kind: EventGap, Reason: fmt.Sprintf("events after %s up to entry %d are no longer stored on this member", at, first-1)}
 }
 
-// read reads the lines of one file. done reports whether use returned false.
-func (c *cursor) read(ctx context.Context, file *os.File, s span, w *want, use func(task.Event) bool) (done bool, err error) {
-	r := newLineReader(file, c.offset)
-	for n := 0; ; n++ {
-		if n%1024 == 0 && ctx.Err() != nil {
-			return true, context.Cause(ctx)
-		}
-		if c.skip(r, s, w) {
+// read calls use for the matching events in one audit file. done reports whether use returned false.
+func (c *cursor) read(ctx context.Context, file *os.File, s span, w *matcher, use func(task.Event) bool) (done bool, err error) {
+	blocks := scanBlocks(file, c.offset)
+	for ctx.Err() == nil && blocks.Scan() {
+		lines := blocks.Bytes()
+		// Most lines are about other jobs, so skip a whole block if it cannot match or lies before the cursor.
+		last, ok := s.position(lines[bytes.LastIndexByte(lines[:len(lines)-1], '\n')+1 : len(lines)-1])
+		if ok && (!c.at.Less(last) || !w.mayMatch(lines)) {
+			c.at, c.offset = later(c.at, last), c.offset+int64(len(lines))
 			continue
 		}
-		line, err := r.next()
-		if errors.Is(err, io.EOF) {
-			return false, nil
-		}
-		if err != nil {
-			return true, err
-		}
-		c.offset = r.offset
-		at, ok := parsePosition(line)
-		if !ok || !c.at.Less(at) || s.next != 0 && at.Index >= s.next {
-			continue // damaged, read before, or repeated in the next file
-		}
-		c.at = at
-		if e, ok := w.matchLine(line); ok && !use(e) {
-			return true, nil
+		for line := range bytes.Lines(lines) {
+			c.offset += int64(len(line))
+			if at, ok := s.position(line[:len(line)-1]); ok && c.at.Less(at) {
+				c.at = at
+				if e, ok := w.matchLine(line); ok && !use(e) {
+					return true, nil
+				}
+			}
 		}
 	}
-}
-
-// skip skips many lines at once if none of them matches, because most lines are about other jobs.
-func (c *cursor) skip(r *lineReader, s span, w *want) bool {
-	lines := r.ahead()
-	if len(lines) == 0 {
-		return false
-	}
-	last, ok := parsePosition(lines[bytes.LastIndexByte(lines[:len(lines)-1], '\n')+1 : len(lines)-1])
-	before := !c.at.Less(last) // the reader has read these lines, or wants only later events
-	if !ok || s.next != 0 && last.Index >= s.next || !before && w.mayMatch(lines) {
-		return false
-	}
-	r.skip(lines)
-	c.at, c.offset = later(c.at, last), r.offset
-	return true
+	return false, cmp.Or(context.Cause(ctx), blocks.Err())
 }
 
 // tail returns the newest events that match.
-func (a *Audit) tail(ctx context.Context, w *want) (events []task.Event, more bool, err error) {
+func (a *Audit) tail(ctx context.Context, w *matcher) (events []task.Event, more bool, err error) {
 	done := false
 	for key := ^uint64(0); err == nil && !done; {
-		file, s, openErr := a.file.openBefore(key)
+		file, s, openErr := a.file.open(key, -1)
 		if file == nil || openErr != nil {
 			err = openErr
 			break
 		}
 		key = s.first
 		err = eachLineBackward(file, w, func(line []byte) bool {
-			at, ok := parsePosition(line)
-			if !ok || s.next != 0 && at.Index >= s.next {
+			at, ok := s.position(line)
+			if !ok {
 				return true
 			}
 			if !w.After.Less(at) || ctx.Err() != nil {
@@ -185,11 +164,17 @@ func (a *Audit) tail(ctx context.Context, w *want) (events []task.Event, more bo
 	return events, more, err
 }
 
-// span says which events a file has: those from index first up to, but not including, next; 0 = no limit.
+// span is the range of ledger indexes in one audit file. next is exclusive, and 0 for the newest file.
 type span struct {
 	name        string
 	first, next uint64
 	pruned      bool // older files may have been removed
+}
+
+// position returns the position of the event in an audit line. It returns false if the line is damaged, or is repeated in the next file.
+func (s span) position(line []byte) (Position, bool) {
+	at, ok := parsePosition(line)
+	return at, ok && (s.next == 0 || at.Index < s.next)
 }
 
 // spans returns the range of ledger indexes in each non-empty audit file. The caller holds the mutex f.names.
@@ -207,7 +192,7 @@ func (f *file) spans() []span {
 	return out
 }
 
-// holding returns the first index of the file with an entry's events, or 0 if they would be before the oldest file.
+// holding finds the audit file that covers a ledger index, and returns that file's first index. It returns 0 if all files are newer.
 func (f *file) holding(index uint64) uint64 {
 	f.names.RLock()
 	defer f.names.RUnlock()
@@ -220,26 +205,13 @@ func (f *file) holding(index uint64) uint64 {
 	return key
 }
 
-// open opens the file whose first index is key, or the next one after it; nil if there is none. It holds names, so that the file is not
-// renamed at the same time.
-func (f *file) open(key uint64) (*os.File, span, error) {
+// open opens the oldest audit file that begins at or after a ledger index, or with step -1 the file before that one. It returns nil if there
+// is no such file.
+func (f *file) open(index uint64, step int) (*os.File, span, error) {
 	f.names.RLock()
 	defer f.names.RUnlock()
 	spans := f.spans()
-	i := sort.Search(len(spans), func(i int) bool { return spans[i].first >= key })
-	return f.openSpan(spans, i)
-}
-
-// openBefore opens the last file whose first index is less than key.
-func (f *file) openBefore(key uint64) (*os.File, span, error) {
-	f.names.RLock()
-	defer f.names.RUnlock()
-	spans := f.spans()
-	i := sort.Search(len(spans), func(i int) bool { return spans[i].first >= key })
-	return f.openSpan(spans, i-1)
-}
-
-func (f *file) openSpan(spans []span, i int) (*os.File, span, error) {
+	i := step + sort.Search(len(spans), func(i int) bool { return spans[i].first >= index })
 	if i < 0 || i >= len(spans) {
 		return nil, span{}, nil
 	}

@@ -209,7 +209,7 @@ func TestFollowGoesOnThroughRotations(t *testing.T) {
 	})
 }
 
-func TestASlowFollowerIsToldOfWhatItMissed(t *testing.T) {
+func TestSlowReaderGetsGapEvent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBench(t, small)
 		b.append(grants(1, 1))
@@ -268,8 +268,8 @@ func TestFollowEndsWhenItsReaderFails(t *testing.T) {
 	}
 }
 
-// TestManyAtOnce runs a writer, syncs, queries and followers together over rotations; run it with -race.
-func TestManyAtOnce(t *testing.T) {
+// TestConcurrentWritersAndReaders runs a writer, syncs, queries and followers together over rotations; run it with -race.
+func TestConcurrentWritersAndReaders(t *testing.T) {
 	b := newBench(t, func(c *Config) {
 		c.MaxBytes, c.Keep, c.Log = 20_000, 1000, slog.New(slog.DiscardHandler)
 	})
@@ -326,7 +326,7 @@ func TestManyAtOnce(t *testing.T) {
 	}
 }
 
-func TestOldNames(t *testing.T) {
+func TestNamesOfRotatedFiles(t *testing.T) {
 	now := time.Date(2026, 11, 29, 16, 0, 0, 0, time.UTC)
 	o, ok := parseOldName(oldName(18231, now))
 	if !ok || o.first != 18231 || !o.since.Equal(now) {
@@ -354,8 +354,8 @@ func TestOthersFilesInTheFolderAreLeftAlone(t *testing.T) {
 	}
 }
 
-// TestManyLinesArePassedAtOnce finds the few events of a job among thousands, wherever it begins to look.
-func TestManyLinesArePassedAtOnce(t *testing.T) {
+// A query finds the few events of a job among thousands, wherever it starts.
+func TestQuerySkipsBlocksWithoutMatches(t *testing.T) {
 	b := newBench(t)
 	b.append(grants(1, 3000))
 	for i := uint64(3001); i <= 3002; i++ {

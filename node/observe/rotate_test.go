@@ -66,7 +66,7 @@ func TestRotationByAgeUsesThisMachinesWallClock(t *testing.T) {
 		t.Fatalf("%d old files after a week", n)
 	}
 	b.restart()
-	b.clock.Shift(-30 * 24 * time.Hour) // set back: no harm, and no rotation before a week from then
+	b.clock.Shift(-30 * 24 * time.Hour) // after the clock is set back, the file's age counts from the new time
 	b.append(grants(3, 3))
 	b.query(Filter{})
 	b.clock.Shift(6 * 24 * time.Hour)

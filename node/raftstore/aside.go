@@ -13,10 +13,11 @@ import (
 	"lanjobs/transport/identity"
 )
 
-// asideKept is how many lost stores are kept for a person to look at.
+// asideKept is how many damaged or outdated Raft stores are kept for inspection.
 const asideKept = 2
 
-// SetAside moves the store and its mark to raft.lost-N and keeps the last two such folders. The node must take a new id before it joins again.
+// SetAside moves the Raft store and raft.mark to raft.lost-N, and keeps the last two such folders. After losing its log, a node must rejoin
+// under a new id.
 func SetAside(dataDir string) (string, error) {
 	c, numbers, next := Config{DataDir: dataDir}, asideNumbers(dataDir), 1
 	if len(numbers) > 0 {
@@ -27,7 +28,7 @@ func SetAside(dataDir string) (string, error) {
 	if errors.Is(err, os.ErrNotExist) {
 		err = os.MkdirAll(to, 0o700)
 	}
-	if err == nil { // a crash leaves a store without its mark, which Open refuses, too
+	if err == nil { // if a crash separates the store from raft.mark, Open detects it
 		err = os.Rename(c.markFile(), filepath.Join(to, "raft.mark"))
 	}
 	if errors.Is(err, os.ErrNotExist) {
@@ -46,9 +47,9 @@ func asideDir(dataDir string, n int) string {
 	return filepath.Join(dataDir, fmt.Sprintf("raft.lost-%d", n))
 }
 
-// asideNumbers lists the folders set aside so far, oldest first.
+// asideNumbers returns the numbers of the existing raft.lost-N folders in ascending order.
 func asideNumbers(dataDir string) (numbers []int) {
-	names, _ := fs.Glob(os.DirFS(dataDir), "raft.lost-*") // it fails for a bad pattern only
+	names, _ := fs.Glob(os.DirFS(dataDir), "raft.lost-*") // Glob fails only for an invalid pattern
 	for _, name := range names {
 		if n, err := strconv.Atoi(strings.TrimPrefix(name, "raft.lost-")); err == nil {
 			numbers = append(numbers, n)

@@ -1,6 +1,7 @@
 package raftstore
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -18,52 +19,52 @@ import (
 const (
 	compactMinBytes = 64 << 20
 	compactMinFree  = 0.5
-	tailEntries     = 64 // decoded at opening
+	tailEntries     = 64 // this many of the newest log entries are decoded as a check at start
 )
 
-// fileShape is the result of scanning the whole store file.
-type fileShape struct {
-	unbroken uint64 // where the last unbroken run of entries starts; 0 = no entries
-	used     int64  // bytes
-	size     int64
+// fileScan is the result of scanning the whole store file.
+type fileScan struct {
+	contiguousFrom uint64 // the index from which the log has no gaps, or 0 if it is empty
+	used           int64  // bytes of the file that hold data
+	size           int64
 }
 
-// bloated reports whether the file is worth compacting: it never shrinks by itself.
-func (s fileShape) bloated() bool {
+// bloated reports whether raft.db has enough free pages to be worth compacting. bbolt never shrinks a file.
+func (s fileScan) bloated() bool {
 	return s.size > compactMinBytes && float64(s.used) < (1-compactMinFree)*float64(s.size)
 }
 
-// inspect reads the file through before it is opened for writing.
-func inspect(cfg Config) (shape fileShape, err error) {
+// inspect checks all of raft.db for damage before it is opened for writing.
+func inspect(cfg Config) (scan fileScan, err error) {
 	info, err := os.Stat(cfg.file())
 	if err != nil {
-		return shape, fmt.Errorf("raft store: %w", err)
+		return scan, fmt.Errorf("raft store: %w", err)
 	}
-	shape.size = info.Size()
-	err = boltfile.View(cfg.file(), shape.walk)
+	scan.size = info.Size()
+	err = boltfile.View(cfg.file(), scan.walk)
 	switch {
 	case err == nil:
-		return shape, nil
+		return scan, nil
 	case errors.Is(err, berrors.ErrTimeout), errors.Is(err, os.ErrPermission):
-		return shape, explainOpen(err)
+		return scan, explainOpen(err)
 	}
-	return shape, cfg.lost(Damaged, err.Error())
+	return scan, cfg.lost(Damaged, err.Error())
 }
 
-// walk reads all keys.
-func (s *fileShape) walk(tx *bbolt.Tx) error {
+// walk reads every key in raft.db, to find damage and gaps in the log.
+func (s *fileScan) walk(tx *bbolt.Tx) error {
 	logs, conf := tx.Bucket([]byte("logs")), tx.Bucket([]byte("conf"))
 	if logs == nil || conf == nil {
-		return fmt.Errorf("%w: it is no Raft store", boltfile.ErrDamaged)
+		return fmt.Errorf("%w: the file is not a Raft store", boltfile.ErrDamaged)
 	}
 	var prev uint64
 	if err := logs.ForEach(func(k, v []byte) error {
 		if len(k) != 8 || v == nil {
-			return fmt.Errorf("%w: an entry without a number", boltfile.ErrDamaged)
+			return fmt.Errorf("%w: a log entry has no valid index", boltfile.ErrDamaged)
 		}
 		index := binary.BigEndian.Uint64(k)
 		if prev == 0 || index != prev+1 {
-			s.unbroken = index
+			s.contiguousFrom = index
 		}
 		prev = index
 		return nil
@@ -80,71 +81,39 @@ func (s *fileShape) walk(tx *bbolt.Tx) error {
 	return nil
 }
 
-// progress is how far a store has come.
+// progress holds the term, the last indexes and the ids that were found in a Raft store.
 type progress struct {
-	term     uint64 // current term
+	term     uint64
 	last     uint64 // last index, of the log or the newest snapshot
 	snapshot uint64 // index of the newest snapshot
-	node, id string // the ids stored in the file; "" = none yet
+	node, id string // the ids of the node and of the store; empty in a new store
 }
 
-// readProgress also decodes the last entries, and fails if entries are missing between the newest snapshot and the log.
-func readProgress(store Backend, snaps raft.SnapshotStore, unbroken uint64) (s progress, err error) {
+// readProgress reads the term, indexes and ids of a store. It fails if the last entries cannot be decoded, or if entries are missing between
+// the newest snapshot and the log.
+func readProgress(store Backend, snaps raft.SnapshotStore, contiguousFrom uint64) (s progress, err error) {
 	err = boltfile.Guard(func() error {
-		if s.term, err = optional(store.GetUint64(keyTerm)); err != nil {
+		term, termErr := optional(store.GetUint64(keyTerm))
+		node, nodeErr := optional(store.Get(keyNode))
+		id, idErr := optional(store.Get(keyStore))
+		last, lastErr := store.LastIndex()
+		list, listErr := snaps.List()
+		if err := cmp.Or(termErr, nodeErr, idErr, lastErr, listErr); err != nil {
 			return err
 		}
-		node, err := optional(store.Get(keyNode))
-		if err != nil {
-			return err
-		}
-		id, err := optional(store.Get(keyStore))
-		if err != nil {
-			return err
-		}
-		s.node, s.id = string(node), string(id)
-		list, err := snaps.List()
-		if err != nil {
-			return err
-		}
+		s = progress{term: term, last: last, node: string(node), id: string(id)}
 		if len(list) > 0 {
-			s.snapshot = list[0].Index
+			s.snapshot, s.last = list[0].Index, max(last, list[0].Index)
 		}
-		last, err := readTail(store, unbroken)
-		if err != nil {
-			return err
+		if contiguousFrom > s.snapshot+1 {
+			return fmt.Errorf("%w: the log starts at entry %d, but the newest snapshot ends at entry %d", boltfile.ErrDamaged, contiguousFrom, s.snapshot)
 		}
-		if unbroken > s.snapshot+1 {
-			return fmt.Errorf("%w: the log starts at %d, the newest snapshot is of %d", boltfile.ErrDamaged, unbroken, s.snapshot)
-		}
-		s.last = max(last, s.snapshot)
-		return nil
+		return eachEntry(store, max(contiguousFrom, last-min(last, tailEntries)), func(*raft.Log) error { return nil })
 	})
 	return s, err
 }
 
-// readTail decodes the last entries and returns the last index.
-func readTail(store Backend, unbroken uint64) (last uint64, err error) {
-	if last, err = store.LastIndex(); err != nil {
-		return 0, err
-	}
-	from := unbroken
-	if last > unbroken+tailEntries {
-		from = last - tailEntries
-	}
-	for i := max(from, 1); i <= last; i++ {
-		var entry raft.Log
-		if err := store.GetLog(i, &entry); err != nil {
-			return 0, fmt.Errorf("%w: entry %d: %w", boltfile.ErrDamaged, i, err)
-		}
-		if entry.Index != i {
-			return 0, fmt.Errorf("%w: entry %d has the number %d", boltfile.ErrDamaged, i, entry.Index)
-		}
-	}
-	return last, nil
-}
-
-// optional returns a zero value instead of an error if there is no value.
+// optional turns the Raft store's "not found" error into a zero value.
 func optional[T any](v T, err error) (T, error) {
 	if err != nil && err.Error() == "not found" {
 		err = nil
@@ -153,16 +122,12 @@ func optional[T any](v T, err error) (T, error) {
 }
 
 // compactFile replaces the file of a closed store by a copy without free pages.
-func compactFile(path string) (err error) {
+func compactFile(path string) error {
 	temp := path + ".compact"
-	if err := os.Remove(temp); err != nil && !os.IsNotExist(err) {
+	if err := os.RemoveAll(temp); err != nil {
 		return err
 	}
-	defer func() {
-		if err != nil {
-			_ = os.Remove(temp)
-		}
-	}()
+	defer os.Remove(temp)
 	if err := boltfile.Guard(func() error { return copyStore(temp, path) }); err != nil {
 		return err
 	}
@@ -179,7 +144,7 @@ func copyStore(to, from string) error {
 	}
 	defer src.Close()
 	opts := boltfile.Options()
-	opts.NoSync = true // one sync at the end
+	opts.NoSync = true // the copy is synced once, at the end
 	dst, err := bbolt.Open(to, 0o600, opts)
 	if err != nil {
 		return err

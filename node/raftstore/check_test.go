@@ -14,7 +14,7 @@ import (
 	"lanjobs/node/boltfile"
 )
 
-func TestLostMemoryIsNoticed(t *testing.T) {
+func TestLostLogIsDetected(t *testing.T) {
 	write := func(path string, b []byte) error { return os.WriteFile(path, b, 0o600) }
 	for _, c := range []struct {
 		name string
@@ -57,7 +57,7 @@ func TestLostMemoryIsNoticed(t *testing.T) {
 	}
 }
 
-func TestStoreOfAnotherTimeOrNode(t *testing.T) {
+func TestOutdatedOrForeignStoreIsRefused(t *testing.T) {
 	cfg := storeAt(t.TempDir())
 	s := mustOpen(t, cfg)
 	fill(t, s.Store, 1, 50)
@@ -69,7 +69,7 @@ func TestStoreOfAnotherTimeOrNode(t *testing.T) {
 	s = mustOpen(t, cfg)
 	fill(t, s.Store, 51, 100)
 	_ = errors.Join(s.Mark(3, 90), s.Close())
-	if err := os.WriteFile(cfg.file(), old, 0o600); err != nil { // a copy is put back
+	if err := os.WriteFile(cfg.file(), old, 0o600); err != nil { // restore an old copy of the store
 		t.Fatal(err)
 	}
 	_, err = Open(cfg)
@@ -86,7 +86,7 @@ func TestStoreOfAnotherTimeOrNode(t *testing.T) {
 }
 
 // Entries that a new leader rolls back were never committed, so that is not a lost log.
-func TestRolledBackLogIsNoAmnesia(t *testing.T) {
+func TestRolledBackLogIsNotLost(t *testing.T) {
 	cfg := usedStore(t)
 	s := mustOpen(t, cfg)
 	_ = errors.Join(s.Store.DeleteRange(91, 100), s.Store.SetUint64(keyTerm, 4), s.Close())
@@ -105,7 +105,7 @@ func zero(path string, page int64) error {
 
 // Whichever page of the file is zeroed: either the damage is noticed at opening, or it was in a page without use and everything
 // can be read. Nothing panics.
-func TestAnyZeroedPage(t *testing.T) {
+func TestZeroedPageIsDetectedOrHarmless(t *testing.T) {
 	cfg := usedStore(t)
 	whole, err := os.ReadFile(cfg.file())
 	if err != nil {
@@ -134,7 +134,7 @@ func TestAnyZeroedPage(t *testing.T) {
 	}
 }
 
-func TestFileCutAnywhere(t *testing.T) {
+func TestTruncatedFileIsDetected(t *testing.T) {
 	cfg := usedStore(t)
 	whole, err := os.ReadFile(cfg.file())
 	if err != nil {
@@ -175,7 +175,7 @@ func readAll(s *Stores) error {
 }
 
 // Control runs: without our checks, raft-boltdb opens the same damaged files without an error.
-func TestPlainStoreForgetsSilently(t *testing.T) {
+func TestUncheckedStoreLosesEntriesSilently(t *testing.T) {
 	lastOf := func(path string) uint64 {
 		s, err := raftboltdb.NewBoltStore(path)
 		if err != nil {
@@ -196,7 +196,7 @@ func TestPlainStoreForgetsSilently(t *testing.T) {
 		t.Errorf("control: an empty file has entries up to %d", last)
 	}
 
-	// The newest transaction, which wrote entry 101, was acknowledged; then its head is lost.
+	// The transaction that wrote entry 101 was acknowledged, and then its meta page is lost.
 	stale := usedStore(t)
 	s := mustOpen(t, stale)
 	if err := errors.Join(s.Store.StoreLog(&raft.Log{Index: 101, Term: 3}), s.Close()); err != nil {
@@ -222,7 +222,7 @@ func headOf(t *testing.T, path string, at int64) uint64 {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	tx, _, err := boltfile.ReadHead(f, at)
+	tx, _, err := boltfile.ReadMeta(f, at)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -245,7 +245,7 @@ func snapshotOf(t *testing.T, s *Stores, index uint64) {
 	}
 }
 
-func TestLogAndSnapshotsMustMeet(t *testing.T) {
+func TestGapBetweenSnapshotAndLogIsDetected(t *testing.T) {
 	cfg := usedStore(t)
 	s := mustOpen(t, cfg)
 	snapshotOf(t, s, 120) // installed on a follower whose log ended at 100: a gap below it is fine
@@ -255,7 +255,7 @@ func TestLogAndSnapshotsMustMeet(t *testing.T) {
 	fill(t, s.Store, 121, 130)
 	_ = s.Close()
 	s = mustOpen(t, cfg)
-	if err := s.Store.DeleteRange(1, 125); err != nil { // above it there must be none
+	if err := s.Store.DeleteRange(1, 125); err != nil { // the log must have no gap after the snapshot
 		t.Fatal(err)
 	}
 	_ = s.Close()

@@ -1,11 +1,12 @@
-// Package raftstore keeps Raft's log, vote and snapshots in the data folder of a node, and notices when they are lost, outdated or damaged.
+// Package raftstore stores Raft's log, vote and snapshots in a node's data folder. It uses no network and does not start Raft.
 //
-// A node whose log is lost or damaged must not vote again under its id: it could vote against what it once confirmed. So Open compares the
-// store with a mark beside it (raft.mark), and refuses with a *LostError what is older, damaged or another node's. The caller then sets the
-// store aside and joins again under a new id. The package knows no network and starts no Raft.
+// A node that has lost log entries must not vote again under its id, because it could contradict what it has acknowledged. To detect such a
+// loss, Open compares the store with the ids and progress recorded in a separate file, raft.mark.
 //
-//	the log is missing, older or damaged   Open fails with a *LostError
-//	a snapshot is damaged                  it is set aside; an older one and the log may still have everything
-//	the store is of an earlier history     it is set aside, and an empty one begins (next.go)
-//	the disk fails while Raft runs         calls that Raft would panic at wait until the disk works again (watched.go)
+// On failures:
+//
+//   - If the log is missing, outdated, damaged or another node's, Open returns a *LostError. The caller rejoins under a new id.
+//   - If a snapshot is damaged, it is set aside. An older snapshot and the log may replace it.
+//   - If the store belongs to an older generation of the cluster, it is replaced by an empty one (next.go).
+//   - If the disk fails while Raft runs, calls whose errors would make Raft panic block until the disk works again (watched.go).
 package raftstore

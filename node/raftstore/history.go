@@ -17,14 +17,14 @@ import (
 	"lanjobs/task"
 )
 
-// History is all that a store has: the newest snapshot with every entry after it applied.
+// History is the content of a Raft store, which is its newest snapshot with all later entries applied.
 type History struct {
 	State       *fsm.State
-	Events      [][]task.Event // of the entries after the snapshot
+	Events      [][]task.Event // the events of the entries after the snapshot
 	Index, Term uint64
 }
 
-// ReadHistory reads the history from a store that is not in use. Index is 0 if there is none.
+// ReadHistory rebuilds the ledger from the Raft store of a stopped node. The result has Index 0 if the store is empty.
 func ReadHistory(c Config) (h *History, err error) {
 	s, err := Open(c)
 	if err != nil {
@@ -34,28 +34,40 @@ func ReadHistory(c Config) (h *History, err error) {
 	if h, err = s.newestSnapshot(); err != nil {
 		return nil, err
 	}
-	last, err := s.Store.LastIndex()
-	if err != nil {
-		return nil, err
-	}
-	for i := h.Index + 1; i <= last; i++ {
-		var e raft.Log
-		if err := s.Store.GetLog(i, &e); err != nil {
-			return nil, fmt.Errorf("entry %d: %w", i, err)
-		}
-		if e.Type == raft.LogCommand {
-			_, events, err := h.State.Apply(e.Index, e.Data)
-			if err != nil {
-				return nil, fmt.Errorf("entry %d: %w", i, err)
-			}
-			h.Events = append(h.Events, events)
-		}
+	err = eachEntry(s.Store, h.Index+1, func(e *raft.Log) error {
 		h.Index, h.Term = e.Index, e.Term
-	}
-	return h, nil
+		if e.Type != raft.LogCommand {
+			return nil
+		}
+		_, events, err := h.State.Apply(e.Index, e.Data)
+		h.Events = append(h.Events, events)
+		return err
+	})
+	return h, err
 }
 
-// newestSnapshot reads the newest snapshot that is whole; without any it returns an empty state.
+// eachEntry calls f for each entry of a Raft log, from an index to the end. It stops at the first error.
+func eachEntry(log raft.LogStore, from uint64, f func(*raft.Log) error) error {
+	last, err := log.LastIndex()
+	if err != nil {
+		return err
+	}
+	for i := max(from, 1); i <= last; i++ {
+		var e raft.Log
+		if err = log.GetLog(i, &e); err == nil && e.Index != i {
+			err = fmt.Errorf("the stored entry has the wrong index %d", e.Index)
+		}
+		if err == nil {
+			err = f(&e)
+		}
+		if err != nil {
+			return fmt.Errorf("entry %d: %w", i, err)
+		}
+	}
+	return nil
+}
+
+// newestSnapshot reads the newest intact snapshot. It returns an empty state if there are no snapshots.
 func (s *Stores) newestSnapshot() (*History, error) {
 	list, err := s.Snapshots.List()
 	if err != nil {
@@ -78,7 +90,7 @@ func (s *Stores) newestSnapshot() (*History, error) {
 		return &History{State: state, Index: meta.Index, Term: meta.Term}, nil
 	}
 	if broken != nil {
-		return nil, fmt.Errorf("no snapshot is whole: %w", broken)
+		return nil, fmt.Errorf("no usable snapshot was found: %w", broken)
 	}
 	return &History{State: fsm.New()}, nil
 }
@@ -92,22 +104,22 @@ func (s *Stores) readSnapshot(id string) (*fsm.State, error) {
 	return fsm.Read(r)
 }
 
-// CheckForms reports whether this binary can read all that a start would read: the newest snapshot and the entries after it. It changes
-// nothing. The error wraps fsm.ErrUnknownCommand if a newer version wrote them.
-func CheckForms(c Config) error {
-	index, err := checkSnapshotForm(os.DirFS(c.dir()))
+// CheckFormat checks that this binary can decode the newest snapshot and the log entries after it. It changes nothing. The error wraps
+// fsm.ErrUnknownCommand if a newer version wrote them.
+func CheckFormat(c Config) error {
+	index, err := checkSnapshotFormat(os.DirFS(c.dir()))
 	if err != nil {
 		return err
 	}
 	if info, err := os.Stat(c.file()); err != nil || info.Size() == 0 {
 		return nil
 	}
-	return boltfile.Guard(func() error { return checkLogForm(c.file(), index) })
+	return boltfile.Guard(func() error { return checkLogFormat(c.file(), index) })
 }
 
-// checkSnapshotForm returns the index of the newest snapshot, 0 without any.
-func checkSnapshotForm(dir fs.FS) (newest uint64, err error) {
-	metas, _ := fs.Glob(dir, "snapshots/*/meta.json") // it fails for a bad pattern only
+// checkSnapshotFormat checks the header of the newest snapshot and returns its log index, or 0 if there is no snapshot.
+func checkSnapshotFormat(dir fs.FS) (newest uint64, err error) {
+	metas, _ := fs.Glob(dir, "snapshots/*/meta.json") // Glob fails only for an invalid pattern
 	folder := ""
 	for _, name := range metas {
 		var meta struct{ Index uint64 }
@@ -131,8 +143,8 @@ func checkSnapshotForm(dir fs.FS) (newest uint64, err error) {
 	return newest, fsm.SnapshotReadable(head[:n])
 }
 
-// checkLogForm decodes the entries after a snapshot.
-func checkLogForm(file string, after uint64) error {
+// checkLogFormat checks that all log entries after an index can be decoded.
+func checkLogFormat(file string, after uint64) error {
 	opts := boltfile.Options()
 	opts.ReadOnly = true
 	log, err := raftboltdb.New(raftboltdb.Options{Path: file, BoltOptions: opts, MsgpackUseNewTimeFormat: true})
@@ -144,21 +156,10 @@ func checkLogForm(file string, after uint64) error {
 	if err != nil {
 		return err
 	}
-	last, err := log.LastIndex()
-	if err != nil {
+	return eachEntry(log, max(first, after+1), func(e *raft.Log) (err error) {
+		if e.Type == raft.LogCommand {
+			_, err = fsm.DecodeBatch(e.Data)
+		}
 		return err
-	}
-	for i := max(first, after+1, 1); i <= last; i++ {
-		var e raft.Log
-		if err := log.GetLog(i, &e); err != nil {
-			return err
-		}
-		if e.Type != raft.LogCommand {
-			continue
-		}
-		if _, err := fsm.DecodeBatch(e.Data); err != nil {
-			return fmt.Errorf("entry %d: %w", i, err)
-		}
-	}
-	return nil
+	})
 }

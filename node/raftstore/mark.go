@@ -2,6 +2,7 @@ package raftstore
 
 import (
 	"crypto/rand"
+	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -15,23 +16,23 @@ import (
 	"lanjobs/transport/identity"
 )
 
-// ErrLost means that the store does not hold what this node once confirmed. If it voted with such a store, a committed lease could disappear,
-// so it must come back as a new node.
+// ErrLost means that the Raft store lacks entries that this node has acknowledged. Voting with such a store could undo a committed lease,
+// so the node must rejoin under a new id.
 var ErrLost = errors.New("this node has lost its copy of the cluster's log")
 
-// Reason is what is wrong with the store.
+// Reason says why a Raft store cannot be used.
 type Reason string
 
-// The values of Reason.
+// The reasons why a Raft store cannot be used.
 const (
-	Missing Reason = "missing"          // there is none, or an empty file
-	Other   Reason = "another store"    // it belongs to another node, or was recreated
-	Behind  Reason = "behind"           // older than what this node once had: a copy or a backup
-	Damaged Reason = "damaged"          // it cannot be read
-	NoMark  Reason = "without its mark" // without the mark file, its completeness cannot be checked
+	Missing Reason = "missing"          // raft.db is missing or empty
+	Other   Reason = "another store"    // the store belongs to another node, or was recreated
+	Behind  Reason = "behind"           // the store was replaced by an older copy
+	Damaged Reason = "damaged"          // the store is corrupt
+	NoMark  Reason = "without its mark" // raft.mark is missing, so the store cannot be verified
 )
 
-// LostError is an ErrLost with its details.
+// LostError says which Raft store is unusable and why. It wraps ErrLost.
 type LostError struct {
 	Reason Reason
 	Detail string
@@ -49,15 +50,15 @@ func (c Config) lost(r Reason, detail string) error {
 	return &LostError{Reason: r, Detail: detail, Dir: c.dir()}
 }
 
-// Keys in the stable store: Raft's own, this node's id, and an id that each store gets when it is created.
+// The keys under which Raft's stable store holds the current term, the node's id and the store's own random id.
 var (
 	keyTerm  = []byte("CurrentTerm")
 	keyNode  = []byte("lanjobs.node")
 	keyStore = []byte("lanjobs.store")
 )
 
-// storeMark is the content of a file beside the Raft folder: whose store it is, and how far it had come at the last start, snapshot or stop.
-// The index was committed: a new leader may roll the end of the log back, but never what is committed.
+// storeMark is the content of raft.mark, which is used to detect a replaced or outdated Raft store. It records the store's ids and its
+// progress at the last start, snapshot or stop. Index is a committed index, because a new leader may truncate uncommitted entries.
 type storeMark struct {
 	Node  task.NodeID `json:"node"`
 	Store string      `json:"store"`
@@ -67,7 +68,7 @@ type storeMark struct {
 
 func (c Config) markFile() string { return filepath.Join(c.DataDir, "raft.mark") }
 
-// readMark returns nil if there is no mark.
+// readMark reads raft.mark. It returns nil if the file does not exist.
 func readMark(c Config) (*storeMark, error) {
 	b, err := os.ReadFile(c.markFile())
 	if errors.Is(err, os.ErrNotExist) {
@@ -83,7 +84,7 @@ func readMark(c Config) (*storeMark, error) {
 	return &m, nil
 }
 
-// checkPresence looks for the file before bbolt does: bbolt silently takes an empty one for a new store.
+// checkPresence detects a missing or empty raft.db, which bbolt would silently treat as a new store.
 func checkPresence(c Config, mark *storeMark) (fresh bool, err error) {
 	info, err := os.Stat(c.file())
 	switch {
@@ -96,14 +97,14 @@ func checkPresence(c Config, mark *storeMark) (fresh bool, err error) {
 	case mark != nil:
 		return false, c.lost(Missing, "raft.db is empty")
 	}
-	// Snapshots without a log have lost the term and the vote (raft#395).
+	// If there are snapshots but no raft.db, the term and the vote are lost (hashicorp/raft#395).
 	if left, _ := fs.Glob(os.DirFS(c.dir()), "snapshots/*/meta.json"); len(left) > 0 {
 		return false, c.lost(Missing, "there are snapshots but no raft.db")
 	}
 	return true, nil
 }
 
-// checkMark compares a store with its mark. A new store gets its ids and a mark.
+// checkMark verifies a Raft store against the ids and progress in raft.mark. For a new store it creates them.
 func (s *Stores) checkMark(mark *storeMark, have progress) error {
 	switch {
 	case mark == nil && (have.last > 0 || have.term > 0):
@@ -111,27 +112,28 @@ func (s *Stores) checkMark(mark *storeMark, have progress) error {
 	case mark == nil:
 		return s.tag()
 	case have.id != mark.Store:
-		return s.lost(Other, fmt.Sprintf("store %q, not %q", have.id, mark.Store))
+		return s.lost(Other, fmt.Sprintf("the store has the id %q instead of %q", have.id, mark.Store))
 	case have.node != string(s.Self) || mark.Node != s.Self:
-		return s.lost(Other, fmt.Sprintf("of node %q, this is %q", have.node, s.Self))
+		return s.lost(Other, fmt.Sprintf("the store belongs to node %q, but this is node %q", have.node, s.Self))
 	case have.term < mark.Term || have.last < mark.Index:
-		return s.lost(Behind, fmt.Sprintf("term %d, index %d; it once had term %d, index %d", have.term, have.last, mark.Term, mark.Index))
+		return s.lost(Behind, fmt.Sprintf("the store ends at term %d, index %d, but once reached term %d, index %d", have.term, have.last, mark.Term, mark.Index))
 	}
 	s.mark = *mark
 	return s.Mark(have.term, have.snapshot)
 }
 
-// tag writes the ids of a new store. The mark comes last: until then an empty store counts as new.
+// tag writes the ids and generation of a new Raft store. It writes raft.mark last, so that the store still counts as new after a crash.
 func (s *Stores) tag() error {
-	id := rand.Text()
+	id, generation := rand.Text(), binary.BigEndian.AppendUint64(nil, s.Generation)
 	// bbolt syncs its file, but not the directory entry.
-	if err := errors.Join(s.Store.Set(keyNode, []byte(s.Self)), s.Store.Set(keyStore, []byte(id)), s.tagGeneration(), identity.SyncDir(s.dir())); err != nil {
-		return fmt.Errorf("name the new raft store: %w", err)
+	if err := errors.Join(s.Store.Set(keyNode, []byte(s.Self)), s.Store.Set(keyStore, []byte(id)), s.Store.Set(keyGeneration, generation),
+		identity.SyncDir(s.dir())); err != nil {
+		return fmt.Errorf("write the ids of the new raft store: %w", err)
 	}
 	return s.writeMark(storeMark{Node: s.Self, Store: id})
 }
 
-// Mark stores how far the log has come: its term and an index that is committed. It is called at start, at each snapshot and at a clean stop.
+// Mark records the current term and a committed index in raft.mark. It is called at start, at each snapshot and at a clean stop.
 func (s *Stores) Mark(term, committed uint64) error {
 	s.marking.Lock()
 	defer s.marking.Unlock()
@@ -143,20 +145,20 @@ func (s *Stores) Mark(term, committed uint64) error {
 	return s.writeMark(m)
 }
 
-// writeMark is called with marking held, or before Open returns.
+// writeMark saves raft.mark. Once Open has returned, the caller must hold the mutex s.marking.
 func (s *Stores) writeMark(m storeMark) error {
 	b, err := json.Marshal(m)
 	if err != nil {
 		return err
 	}
 	if err := identity.WriteFile(s.markFile(), b); err != nil {
-		return fmt.Errorf("mark the raft store: %w", err)
+		return fmt.Errorf("write raft.mark: %w", err)
 	}
 	s.mark = m
 	return nil
 }
 
-// markingSnapshots marks the store at each snapshot, taken here or sent by the leader.
+// markingSnapshots is a snapshot store that updates raft.mark whenever a snapshot is saved.
 type markingSnapshots struct {
 	raft.SnapshotStore
 	stores *Stores

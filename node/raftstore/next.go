@@ -15,22 +15,22 @@ import (
 	"lanjobs/transport/identity"
 )
 
-// A store belongs to one history of its cluster (identity.GenerationNumber). identity.json decides which history counts for this machine;
-// Open brings the store in line with it:
+// A Raft store belongs to one generation of its cluster, and identity.json says which generation this node is in. Open sets a store of an
+// older generation aside, and the leader then sends the new log.
 //
-//	the store is of an earlier history, and raft.next does not exist    the store is set aside; the others send the log
-//	the store is of an earlier history, and raft.next is of this one    raft.next takes its place: a recovery
-//	raft.next is of any other history                                   it is deleted: a recovery that was never begun
+// A recovery prepares its new store in raft.next. Open moves that store into place if it has the node's generation. Otherwise the recovery
+// was aborted, and Open deletes it.
 
-// keyGeneration is the key of the store's generation; a store without it is of the first.
+// keyGeneration is the key under which a Raft store records its cluster generation.
 var keyGeneration = []byte("lanjobs.generation")
 
 func (c Config) nextDir() string { return filepath.Join(c.DataDir, "raft.next") }
 
-// readyFile holds the generation of a prepared history. It is written last, so the history is complete if it exists.
+// readyFile holds the generation of the store in raft.next. It is written last, so it proves that the store is complete.
 const readyFile = "ready"
 
-// adoptNext replaces the store by a prepared history, if this machine belongs to it. If a crash interrupts it, the next Open finishes it.
+// adoptNext moves the store that a recovery has prepared into place, if it has this node's generation. After a crash, the next Open
+// finishes the move.
 func (c Config) adoptNext() error {
 	text, err := os.ReadFile(filepath.Join(c.nextDir(), readyFile))
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -38,13 +38,13 @@ func (c Config) adoptNext() error {
 	}
 	if generation, err := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 64); err == nil && generation == c.Generation {
 		if err := c.replace(Config{DataDir: c.nextDir()}); err != nil {
-			return fmt.Errorf("begin the new history: %w", err)
+			return fmt.Errorf("install the raft store of the new generation: %w", err)
 		}
 	}
 	return os.RemoveAll(c.nextDir())
 }
 
-// replace moves another store with its mark to the place of this one, which is set aside.
+// replace sets the current Raft store aside, and moves another store and its raft.mark into its place.
 func (c Config) replace(next Config) error {
 	if _, err := os.Stat(next.dir()); err == nil {
 		if _, err := os.Stat(c.dir()); err == nil {
@@ -64,7 +64,7 @@ func (c Config) replace(next Config) error {
 
 var errEarlier = errors.New("the raft store is of an earlier generation of the cluster")
 
-// checkGeneration compares the generation of the store with that of this machine.
+// checkGeneration returns an error if the Raft store and this node belong to different cluster generations.
 func (s *Stores) checkGeneration() error {
 	tag, err := optional(s.Store.Get(keyGeneration))
 	if err != nil {
@@ -78,21 +78,13 @@ func (s *Stores) checkGeneration() error {
 	case has < want:
 		return errEarlier
 	case has > want:
-		return s.lost(Other, fmt.Sprintf("of generation %d, this node is of %d", identity.GenerationNumber(has), identity.GenerationNumber(want)))
+		return s.lost(Other, fmt.Sprintf("the store belongs to generation %d, but this node is in generation %d", identity.GenerationNumber(has), identity.GenerationNumber(want)))
 	}
 	return nil
 }
 
-// tagGeneration writes the generation into a new store.
-func (s *Stores) tagGeneration() error {
-	if s.Generation <= 1 {
-		return nil
-	}
-	return s.Store.Set(keyGeneration, binary.BigEndian.AppendUint64(nil, s.Generation))
-}
-
-// WriteNext prepares a new history, of c.Generation, for a node that is not running. Its log begins with h, in the next term, and this node
-// is the only voter. It takes effect once identity.json has the new generation.
+// WriteNext prepares the Raft store of a new cluster generation for a stopped node. The store holds the state h, with this node as the only
+// voter. It takes effect once identity.json has the new generation.
 func WriteNext(c Config, h *History) error {
 	next := c
 	next.DataDir = c.nextDir()
@@ -104,22 +96,18 @@ func WriteNext(c Config, h *History) error {
 		err = errors.Join(identity.WriteFile(filepath.Join(next.DataDir, readyFile), strconv.AppendUint(nil, c.Generation, 10)), identity.SyncDir(c.DataDir))
 	}
 	if err != nil {
-		return fmt.Errorf("prepare a new history: %w", errors.Join(err, os.RemoveAll(next.DataDir)))
+		return fmt.Errorf("prepare the raft store of a new generation: %w", errors.Join(err, os.RemoveAll(next.DataDir)))
 	}
 	return nil
 }
 
-// write creates a store that begins with h.
-func (c Config) write(h *History) error {
+// write creates a Raft store that contains only a snapshot of the given state.
+func (c Config) write(h *History) (err error) {
 	s, err := Open(c)
 	if err != nil {
 		return err
 	}
-	return errors.Join(s.begin(h), s.Close())
-}
-
-// begin writes the snapshot with which an empty store starts.
-func (s *Stores) begin(h *History) error {
+	defer func() { err = errors.Join(err, s.Close()) }()
 	self := raft.Configuration{Servers: []raft.Server{{Suffrage: raft.Voter, ID: raft.ServerID(s.Self), Address: raft.ServerAddress(s.Self)}}}
 	_, trans := raft.NewInmemTransport(raft.ServerAddress(s.Self)) // Create needs a transport to encode the legacy peer list
 	term := h.Term + 1
@@ -136,10 +124,10 @@ func (s *Stores) begin(h *History) error {
 // Snapshot implements raft.FSMSnapshot.
 type Snapshot struct{ *fsm.Snapshot }
 
-// Persist writes the state. It cancels the sink if that fails.
+// Persist writes a snapshot of the ledger to Raft's sink. It cancels the sink if that fails.
 func (s Snapshot) Persist(sink raft.SnapshotSink) error {
 	if err := s.Write(sink); err != nil {
-		_ = sink.Cancel() // the write error is the one to return
+		_ = sink.Cancel() // the write error matters more than an error from Cancel
 		return err
 	}
 	return sink.Close()

@@ -12,7 +12,7 @@ import (
 	"lanjobs/transport/identity"
 )
 
-// historyOf is one that has a cluster and ends at entry 40 of term 4.
+// historyOf returns a ledger with a cluster that ends at entry 40 of term 4.
 func historyOf(t *testing.T) *History {
 	t.Helper()
 	s := fsm.New()
@@ -24,7 +24,7 @@ func historyOf(t *testing.T) *History {
 
 // A prepared store is discarded while the identity has the old generation. With the new generation it replaces the old store, wherever a
 // crash interrupted the switch.
-func TestANewHistoryCountsOnceTheIdentitySaysSo(t *testing.T) {
+func TestPreparedStoreNeedsMatchingIdentity(t *testing.T) {
 	later := identity.NextGeneration(1)
 	prepared := func(t *testing.T) (was, now Config) {
 		was = usedStore(t)
@@ -78,7 +78,7 @@ func TestANewHistoryCountsOnceTheIdentitySaysSo(t *testing.T) {
 		if err := os.Remove(filepath.Join(now.nextDir(), readyFile)); err != nil {
 			t.Fatal(err)
 		}
-		// The identity is never written then; if it were, nothing of the old log may be taken for the new history.
+		// This cannot happen in a real recovery. If it did, the old log must not be used for the new generation.
 		s := mustOpen(t, now)
 		defer s.Close()
 		if s.HasLog() {

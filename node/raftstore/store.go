@@ -29,14 +29,14 @@ type Backend interface {
 // ErrLocked means that another process has the store open.
 var ErrLocked = errors.New("the Raft store is in use by another process")
 
-// snapshotsKept is 2: if the newest is damaged, the older one and the log have everything.
+// snapshotsKept is the number of snapshots on disk. If the newest is damaged, the state can be rebuilt from the older one and the log.
 const snapshotsKept = 2
 
-// Config says where the Raft store of which node is.
+// Config identifies a node's Raft store.
 type Config struct {
 	DataDir string
 	Self    task.NodeID
-	// Generation of the cluster that this node is of; 0 and 1 = the first.
+	// Generation is the node's cluster generation. Both 0 and 1 mean the first generation.
 	Generation uint64
 	Log        *slog.Logger
 }
@@ -54,8 +54,8 @@ type Stores struct {
 	mark    storeMark
 }
 
-// Open opens the stores, or creates them if this node never had any. It returns a *LostError if a store is damaged or does not hold what this
-// node once had. The caller then calls SetAside and joins again as a new node.
+// Open opens or creates a node's Raft stores. It returns a *LostError if they are damaged or outdated. The caller must then call SetAside
+// and rejoin as a new node.
 func Open(cfg Config) (*Stores, error) {
 	if err := cfg.adoptNext(); err != nil {
 		return nil, err
@@ -84,12 +84,12 @@ func open(cfg Config) (*Stores, error) {
 	if err != nil {
 		return nil, err
 	}
-	var shape fileShape
+	var scan fileScan
 	if !fresh {
-		if shape, err = inspect(cfg); err != nil {
+		if scan, err = inspect(cfg); err != nil {
 			return nil, err
 		}
-		if shape.bloated() {
+		if scan.bloated() {
 			if err := compactFile(cfg.file()); err != nil {
 				return nil, fmt.Errorf("compact the raft store: %w", err)
 			}
@@ -104,7 +104,7 @@ func open(cfg Config) (*Stores, error) {
 		err = s.checkGeneration()
 	}
 	if err == nil {
-		err = s.settle(mark, shape.unbroken)
+		err = s.openSnapshots(mark, scan.contiguousFrom)
 	}
 	if err != nil {
 		_ = store.Close()
@@ -113,9 +113,9 @@ func open(cfg Config) (*Stores, error) {
 	return s, nil
 }
 
-// settle opens the snapshots and compares log and snapshots with the mark.
-func (s *Stores) settle(mark *storeMark, unbroken uint64) error {
-	if err := dropPartSnapshots(filepath.Join(s.dir(), "snapshots")); err != nil {
+// openSnapshots opens the snapshot store, and then verifies the log and the snapshots against raft.mark.
+func (s *Stores) openSnapshots(mark *storeMark, contiguousFrom uint64) error {
+	if err := removeUnfinishedSnapshots(filepath.Join(s.dir(), "snapshots")); err != nil {
 		return fmt.Errorf("delete an unfinished snapshot: %w", err)
 	}
 	snaps, err := raft.NewFileSnapshotStoreWithLogger(s.dir(), snapshotsKept, raftnet.Logger(s.Log))
@@ -126,14 +126,14 @@ func (s *Stores) settle(mark *storeMark, unbroken uint64) error {
 		return err
 	}
 	s.Snapshots = markingSnapshots{snaps, s}
-	have, err := readProgress(s.Store, snaps, unbroken)
+	have, err := readProgress(s.Store, snaps, contiguousFrom)
 	if err != nil {
 		return s.lost(Damaged, err.Error())
 	}
 	return s.checkMark(mark, have)
 }
 
-// HasLog reports whether the log or a snapshot holds anything.
+// HasLog reports whether the store has any log entry or snapshot.
 func (s *Stores) HasLog() bool {
 	if last, err := s.Store.LastIndex(); err == nil && last > 0 {
 		return true
@@ -145,18 +145,18 @@ func (s *Stores) HasLog() bool {
 // Damaged returns a *LostError for stores with which Raft cannot start.
 func (s *Stores) Damaged(err error) error { return s.lost(Damaged, err.Error()) }
 
-// Close closes the log. Raft must have ended.
+// Close closes the log. Raft must be stopped first.
 func (s *Stores) Close() error { return s.Store.Close() }
 
-// setDamagedAside moves snapshots away that cannot be read. Raft would not start if none could be read, although the log may have everything;
-// readProgress checks that afterwards.
+// setDamagedAside moves unreadable snapshots out of the snapshot folder. Raft refuses to start if all snapshots are unreadable, even when
+// the log is complete.
 func (s *Stores) setDamagedAside(snaps raft.SnapshotStore) error {
 	list, err := snaps.List()
 	if err != nil {
 		return fmt.Errorf("open the raft snapshots: %w", err)
 	}
 	for _, meta := range list {
-		_, r, err := snaps.Open(meta.ID) // compares its checksum
+		_, r, err := snaps.Open(meta.ID) // Open verifies the snapshot's checksum
 		if err == nil {
 			_ = r.Close()
 			continue
@@ -170,16 +170,16 @@ func (s *Stores) setDamagedAside(snaps raft.SnapshotStore) error {
 	return nil
 }
 
-// dropPartSnapshots deletes snapshots that a crash left unfinished; Raft only warns of them.
-func dropPartSnapshots(dir string) (err error) {
-	left, _ := fs.Glob(os.DirFS(dir), "*.tmp") // it fails for a bad pattern only
+// removeUnfinishedSnapshots deletes snapshots that a crash left unfinished; Raft only warns of them.
+func removeUnfinishedSnapshots(dir string) (err error) {
+	left, _ := fs.Glob(os.DirFS(dir), "*.tmp") // Glob fails only for an invalid pattern
 	for _, name := range left {
 		err = errors.Join(err, os.RemoveAll(filepath.Join(dir, name)))
 	}
 	return err
 }
 
-// openBolt opens the file of the log.
+// openBolt opens raft.db for writing.
 func openBolt(path string) (store *raftboltdb.BoltStore, err error) {
 	err = boltfile.Guard(func() (err error) {
 		store, err = raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: boltfile.Options(), MsgpackUseNewTimeFormat: true})

@@ -56,7 +56,7 @@ func usedStore(t *testing.T) Config {
 	return cfg
 }
 
-func TestStoreKeepsWhatItHas(t *testing.T) {
+func TestStorePersistsEntries(t *testing.T) {
 	cfg := usedStore(t)
 	s := mustOpen(t, cfg)
 	defer s.Close()
@@ -67,7 +67,7 @@ func TestStoreKeepsWhatItHas(t *testing.T) {
 	if !s.HasLog() {
 		t.Error("a store with entries has no log")
 	}
-	// Of a range nothing may stay behind: bbolt's cursor once skipped every other entry here.
+	// DeleteRange must delete every entry. bbolt's cursor once skipped every second one.
 	if err := s.Store.DeleteRange(1, 70); err != nil {
 		t.Fatal(err)
 	}
@@ -150,15 +150,15 @@ func TestCompactGivesSpaceBack(t *testing.T) {
 	if after.Size()*4 > before.Size() {
 		t.Errorf("%d bytes became %d", before.Size(), after.Size())
 	}
-	shape, err := inspect(cfg)
-	if err != nil || shape.unbroken != 1991 {
-		t.Errorf("%+v, %v", shape, err)
+	scan, err := inspect(cfg)
+	if err != nil || scan.contiguousFrom != 1991 {
+		t.Errorf("%+v, %v", scan, err)
 	}
 	for _, c := range []struct {
 		used, size int64
 		want       bool
 	}{{10 << 20, 60 << 20, false}, {40 << 20, 70 << 20, false}, {10 << 20, 70 << 20, true}} {
-		if got := (fileShape{used: c.used, size: c.size}).bloated(); got != c.want {
+		if got := (fileScan{used: c.used, size: c.size}).bloated(); got != c.want {
 			t.Errorf("%+v: %v", c, got)
 		}
 	}
@@ -182,7 +182,7 @@ func TestSetAsideKeepsTheLastTwo(t *testing.T) {
 	if left := asideNumbers(dir); fmt.Sprint(left) != "[3 4]" {
 		t.Errorf("kept %v", left)
 	}
-	if _, err := SetAside(dir); err != nil { // nothing there but the mark, or not even that
+	if _, err := SetAside(dir); err != nil { // the folder holds at most raft.mark
 		t.Errorf("%v", err)
 	}
 }

@@ -19,9 +19,8 @@ type Recorder interface {
 	Record(write func() error) error
 }
 
-// Watch returns a store that reports each write to r. Raft panics when it cannot read an entry, or cannot write its term and vote, since
-// going on without them could vote twice. Such calls wait here until they succeed: meanwhile this node neither leads nor votes. ending is
-// closed when Raft is to end.
+// Watch returns a store that reports each write to r. Raft panics if it cannot read an entry or save its term and vote, so the store
+// retries these calls until they succeed. Meanwhile this node neither leads nor votes. Closing ending aborts the retries.
 func Watch(store Backend, r Recorder, clock task.Clock, ending <-chan struct{}) Backend {
 	return &watched{store, r, clock, ending}
 }
@@ -37,7 +36,7 @@ func (w *watched) record(call func() error) error {
 	return w.recorder.Record(func() error { return boltfile.Guard(call) })
 }
 
-// retry repeats a call until it succeeds. When Raft is to end meanwhile, its goroutine ends here instead of panicking.
+// retry repeats a store call until it succeeds. On shutdown it exits the calling goroutine, because an error would make Raft panic.
 func (w *watched) retry(call func() error) error {
 	for w.record(call) != nil {
 		select {

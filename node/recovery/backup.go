@@ -14,7 +14,7 @@ import (
 	"lanjobs/transport/identity"
 )
 
-// Pack returns a backup: a line with head, then the state.
+// Pack encodes a backup as one line of JSON metadata, followed by a snapshot of the ledger.
 func Pack(head transport.BackupHead, snapshot *fsm.Snapshot, generation uint64) ([]byte, error) {
 	var state bytes.Buffer
 	if err := snapshot.Write(&state); err != nil {
@@ -22,7 +22,7 @@ func Pack(head transport.BackupHead, snapshot *fsm.Snapshot, generation uint64) 
 	}
 	s, err := fsm.Decode(state.Bytes()) // verify the backup now, not when it is needed
 	if err != nil {
-		return nil, fmt.Errorf("the state of this machine, once written, cannot be read again: %w", err)
+		return nil, fmt.Errorf("the new backup cannot be read back: %w", err)
 	}
 	head.Index, head.Generation, head.Level = s.Index, max(s.Cluster.Generation, identity.GenerationNumber(generation)), s.Nodes.Level()
 	sum := sha256.Sum256(state.Bytes())
@@ -34,14 +34,14 @@ func Pack(head transport.BackupHead, snapshot *fsm.Snapshot, generation uint64) 
 	return append(append(line, '\n'), state.Bytes()...), nil
 }
 
-// read reads and checks what Pack returned.
+// read decodes a backup and verifies its checksum.
 func read(plain []byte) (*transport.BackupHead, *fsm.State, error) {
 	head, data, err := transport.SplitBackup(plain)
 	if err != nil {
 		return nil, nil, err
 	}
 	if sum := sha256.Sum256(data); hex.EncodeToString(sum[:]) != head.Digest {
-		return nil, nil, task.NewProblem(task.ErrInvalid, "the state in the backup does not match its checksum.", "Take another backup file.")
+		return nil, nil, task.NewProblem(task.ErrInvalid, "the state in the backup does not match its checksum.", "Use another backup file.")
 	}
 	state, err := fsm.Decode(data)
 	if errors.Is(err, fsm.ErrUnknownCommand) {
@@ -49,10 +49,10 @@ func read(plain []byte) (*transport.BackupHead, *fsm.State, error) {
 			"Use that version or a newer one: lanjobs help upgrade")
 	}
 	if err != nil {
-		return nil, nil, task.NewProblem(task.ErrInvalid, "the state in the backup cannot be read: "+err.Error(), "Take another backup file.")
+		return nil, nil, task.NewProblem(task.ErrInvalid, "the state in the backup cannot be read: "+err.Error(), "Use another backup file.")
 	}
 	if state.Cluster.ID == "" || state.Cluster.ID != head.ClusterID {
-		return nil, nil, task.NewProblem(task.ErrInvalid, "the backup holds no cluster.", "Take another backup file.")
+		return nil, nil, task.NewProblem(task.ErrInvalid, "the backup holds no cluster.", "Use another backup file.")
 	}
 	return head, state, nil
 }
@@ -66,7 +66,7 @@ func Check(plain []byte) (*transport.RestoreView, error) {
 	return restoreView(head, state), nil
 }
 
-// restoreView lists the machines and clients that have access in a state.
+// restoreView summarises a backup, including the machines and clients to which it gives access.
 func restoreView(head *transport.BackupHead, state *fsm.State) *transport.RestoreView {
 	return &transport.RestoreView{BackupHead: *head, Jobs: state.Jobs.Live(), Machines: machinesIn(state), Clients: clientsIn(state), Tokens: len(state.Tokens)}
 }

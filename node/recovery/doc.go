@@ -1,12 +1,12 @@
-// Package recovery brings a cluster back after too many of its machines were lost: from what one survivor has (Survey, Begin), or from a
+// Package recovery revives a cluster that has lost a majority of its voters, either from a surviving machine (Survey, Begin) or from a
 // backup (Restore).
 //
-// Both work on the data folder of a node that does not run, and begin a new generation of the cluster, with this machine as the only voter. A
-// person decides; nothing here happens by itself.
+// Both ways change the data folder of a stopped node, and start a new generation of the cluster with that node as the only voter. They run
+// only at a user's request.
 //
-// What happens on failures:
+// On failures:
 //
-//	anything fails before the identity is saved  nothing has changed: the new generation counts from then on
-//	the old machines come back                   they join the new generation, or stop (see package node)
-//	the backup has revoked access                tokens, clients and named machines are removed before the first start
+//   - If a step fails before the identity file is saved, the new generation does not take effect.
+//   - If the old machines come back, they join the new generation or stop (see package node).
+//   - A backup may contain access that was revoked later, so Restore removes tokens, clients and named machines.
 package recovery

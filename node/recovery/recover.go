@@ -11,37 +11,28 @@ import (
 	"lanjobs/transport/identity"
 )
 
-// Decision is what a person decided after a majority of the voters was lost: this machine continues with what it has, alone.
+// Decision records a user's choice to continue the cluster from this machine alone, after a majority of the voters was lost.
 type Decision struct {
 	By     string
 	Reason string
-	Above  []uint64 // generation numbers that any member knows
+	Above  []uint64 // the new generation number must exceed all of these
 }
 
-// Begin makes this machine, which is not running, the only voter of a new generation of its cluster. Every entry in its log counts, also those
-// that it did not know to be committed, since confirmed changes may be among them. If it returns an error, nothing has changed: the identity,
-// written last, makes the new generation count.
+// Begin makes a stopped node the only voter of a new generation of its cluster. It keeps every log entry, because even those not known to
+// be committed may have been confirmed to a client. The identity file is written last, so an error leaves the node in its old generation.
 func Begin(cfg local.Config, d *Decision) error {
-	store, err := local.Open(cfg.DataDir)
+	store, self, settings, err := local.OpenStopped(cfg.DataDir)
 	if err != nil {
 		return err
 	}
 	defer store.Close()
-	self, err := identity.Load(cfg.DataDir)
-	if err != nil {
-		return err
-	}
-	settings, err := store.Settings()
-	if err != nil {
-		return err
-	}
 	raft := raftstore.Config{DataDir: cfg.DataDir, Self: self.NodeID, Generation: self.Cluster.Generation, Log: cfg.Log}
 	h, err := raftstore.ReadHistory(raft)
 	if err != nil {
 		return fmt.Errorf("recover: %w", err)
 	}
 	if h.Index == 0 {
-		return task.NewProblem(task.ErrConflict, "this machine keeps no copy of the cluster's state", "Recover on one that does, or: lanjobs backup restore FILE")
+		return task.NewProblem(task.ErrConflict, "this machine keeps no copy of the cluster's state", "Recover on a machine that has a copy, or: lanjobs backup restore FILE")
 	}
 	if err := writeAudit(cfg, h.Events); err != nil { // the audit log lacks entries that were not known to be committed
 		return fmt.Errorf("recover: %w", err)
@@ -56,7 +47,7 @@ func Begin(cfg local.Config, d *Decision) error {
 		return err
 	}
 	self.Cluster.Generation = raft.Generation
-	cfg.Log.Warn("a lost majority is recovered: this machine continues alone with what it has", "cluster", self.Cluster.Name, "entry", h.Index,
+	cfg.Log.Warn("recovering from a lost majority: this machine becomes the only voter", "cluster", self.Cluster.Name, "entry", h.Index,
 		"generation", identity.GenerationNumber(raft.Generation), "by", d.By)
 	return self.Save(cfg.DataDir)
 }
@@ -80,5 +71,5 @@ func writeAudit(cfg local.Config, entries [][]task.Event) error {
 	}
 	ended, cancel := context.WithCancel(context.Background())
 	cancel()
-	return a.Run(ended) // writes what is left
+	return a.Run(ended) // with a cancelled context, Run writes the remaining events and returns
 }

@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"net"
-	"slices"
-	"sync"
 	"time"
 
 	"lanjobs/fsm"
@@ -20,16 +18,16 @@ import (
 
 // How holds the user's options for a restore.
 type How struct {
-	Replace     bool     // what the data folder holds is set aside; else it is refused
+	Replace     bool     // set existing data in the folder aside instead of failing
 	KeepClients bool     // clients of the backup need not log in again
-	Without     []string // machines by name, clients by name or id, that are not let in any more
+	Without     []string // names of machines, and names or ids of clients, that lose their access
 }
 
-// Restore makes a stopped node the only voter of the cluster in a backup, with a new id and a new generation. It withdraws some of the
-// access that the backup contains; see withdraw.
+// Restore makes a stopped node the only voter of the cluster in a backup, with a new id and a new generation. It revokes the backup's join
+// tokens and, by default, its client logins.
 func Restore(ctx context.Context, cfg local.Config, plain []byte, how How) (*transport.RestoreView, error) {
 	if err := cfg.Validate(); err != nil {
-		return nil, task.NewProblem(task.ErrInvalid, err.Error(), "")
+		return nil, err
 	}
 	head, state, err := read(plain)
 	if err != nil {
@@ -66,9 +64,6 @@ func Restore(ctx context.Context, cfg local.Config, plain []byte, how How) (*tra
 	if err != nil {
 		return nil, err
 	}
-	if err := local.SetAside(cfg.DataDir); err != nil {
-		return nil, err
-	}
 	begin := local.Begin{By: local.Owner(), Admit: true, Reason: fmt.Sprintf("restored on %s from a backup of %s (entry %d)", cfg.Name, head.Created.Format(time.RFC3339), head.Index)}
 	for _, n := range state.Nodes.All() {
 		if n.Gone == "" && n.Info.Name == cfg.Name {
@@ -76,7 +71,14 @@ func Restore(ctx context.Context, cfg local.Config, plain []byte, how How) (*tra
 		}
 	}
 	h := &raftstore.History{State: state, Events: [][]task.Event{events}, Index: max(state.Index, 1), Term: state.Cluster.Term + 1}
-	if err := writeFolder(cfg, self, h, local.Settings{Listen: cfg.Listen, Seeds: slices.Clone(head.Seeds), Begin: begin, Rules: cfg.Rules.Over(rules)}); err != nil {
+	settings := local.Settings{Listen: cfg.Listen, Seeds: head.Seeds, Begin: begin, Rules: cfg.Rules.Over(rules)}
+	err = local.ReplaceNode(cfg.DataDir, self, settings, func(*local.Store) error {
+		if err := raftstore.WriteNext(raftstore.Config{DataDir: cfg.DataDir, Self: self.NodeID, Generation: self.Cluster.Generation, Log: cfg.Log}, h); err != nil {
+			return err
+		}
+		return writeAudit(cfg, h.Events)
+	})
+	if err != nil {
 		return nil, err
 	}
 	v := restoreView(head, state)
@@ -85,7 +87,7 @@ func Restore(ctx context.Context, cfg local.Config, plain []byte, how How) (*tra
 	return v, nil
 }
 
-// newMember makes an identity with a certificate by the authority that is in the backup.
+// newMember creates a node identity and signs its certificate with the CA key from the backup.
 func newMember(name string, c *fsm.Cluster) (*identity.Identity, *identity.CA, error) {
 	self, err := identity.New(name)
 	if err != nil {
@@ -98,28 +100,6 @@ func newMember(name string, c *fsm.Cluster) (*identity.Identity, *identity.CA, e
 	return self, ca, ca.Admit(self, identity.ClusterInfo{ID: c.ID, Name: c.Name, Generation: 1, CACert: string(c.CACert), GossipKey: c.GossipKey, SearchKey: c.SearchKey})
 }
 
-// writeFolder writes the data folder; the identity last.
-func writeFolder(cfg local.Config, self *identity.Identity, h *raftstore.History, s local.Settings) error {
-	if err := identity.MakeFolder(cfg.DataDir); err != nil {
-		return err
-	}
-	store, err := local.Open(cfg.DataDir)
-	if err != nil {
-		return err
-	}
-	defer store.Close()
-	if err := store.SetSettings(s); err != nil {
-		return err
-	}
-	if err := raftstore.WriteNext(raftstore.Config{DataDir: cfg.DataDir, Self: self.NodeID, Generation: self.Cluster.Generation, Log: cfg.Log}, h); err != nil {
-		return err
-	}
-	if err := writeAudit(cfg, h.Events); err != nil {
-		return err
-	}
-	return self.Save(cfg.DataDir)
-}
-
 func occupied(old *identity.Identity) error {
 	if old.Member() {
 		return task.NewProblem(task.ErrConflict, fmt.Sprintf("this machine belongs to %q: nothing was changed.", old.Cluster.Name), "To put its data aside and restore here: lanjobs backup restore FILE --replace")
@@ -129,45 +109,35 @@ func occupied(old *identity.Identity) error {
 
 // survivors holds what the remaining machines know about changes made after a backup.
 type survivors struct {
-	generations []uint64 // generation numbers that they have seen
+	generations []uint64 // the generation numbers of the remaining machines
 	removed     []task.NodeID
 }
 
 const askTimeout = 2 * time.Second
 
-// askSurvivors asks machines at the addresses that the backup has. If one of them knows a leader, the cluster lives and is not restored.
+// askSurvivors contacts the machines at the addresses in a backup. It fails if one of them knows a leader, because a working cluster must
+// not be restored.
 func askSurvivors(ctx context.Context, clock task.Clock, self *identity.Identity, addrs []string) (left survivors, err error) {
-	ctx, cancel := transport.WithTimeout(ctx, clock, askTimeout)
-	defer cancel()
 	trust, err := transport.NewTrust(self, clock, nil)
 	if err != nil {
 		return left, err
 	}
 	dialer := transport.NewDialer(transport.DialerConfig{Trust: trust, Net: transport.DialTCP, Clock: clock})
-	var (
-		asked sync.WaitGroup
-		mu    sync.Mutex
-	)
+	client := transport.NewClient(transport.ClientConfig{Self: self.NodeID, Dial: func(ctx context.Context, addr task.NodeID) (net.Conn, error) {
+		return dialer.DialAddr(ctx, string(addr), transport.ALPNRPC)
+	}})
+	defer client.Close()
+	var ids []task.NodeID // the backup does not say which node has which address, so addresses serve as ids
 	for _, addr := range addrs {
-		asked.Go(func() {
-			client := transport.NewClient(transport.ClientConfig{Self: self.NodeID, Dial: func(ctx context.Context, _ task.NodeID) (net.Conn, error) {
-				return dialer.DialAddr(ctx, addr, transport.ALPNRPC)
-			}})
-			defer client.Close()
-			var r transport.HistoryReply
-			if client.Call(ctx, task.NodeID(addr), transport.MethodHistory, &transport.HistoryRequest{}, &r) != nil {
-				return
-			}
-			mu.Lock()
-			defer mu.Unlock()
-			left.generations = append(left.generations, identity.GenerationNumber(r.Cluster.Generation))
-			left.removed = append(left.removed, r.Gone...)
-			if r.Leader != "" {
-				err = task.NewProblem(task.ErrConflict, fmt.Sprintf("%q lives and has a leader: %s says so. Nothing was changed.", self.Cluster.Name, addr),
-					"To be part of it: lanjobs join MACHINE. To go back to the backup all the same, stop its machines first.")
-			}
-		})
+		ids = append(ids, task.NodeID(addr))
 	}
-	asked.Wait()
-	return left, err
+	for addr, r := range transport.CallAll[transport.HistoryReply](ctx, client, clock, askTimeout, ids, transport.MethodHistory, &transport.HistoryRequest{}) {
+		if r.Leader != "" {
+			return left, task.NewProblem(task.ErrConflict, fmt.Sprintf("%q is still running and has a leader, according to %s. Nothing was changed.", self.Cluster.Name, addr),
+				"To join the cluster: lanjobs join MACHINE. To restore the backup anyway, stop the cluster's machines first.")
+		}
+		left.generations = append(left.generations, identity.GenerationNumber(r.Cluster.Generation))
+		left.removed = append(left.removed, r.Gone...)
+	}
+	return left, nil
 }

@@ -39,7 +39,7 @@ func Survey(ctx context.Context, cluster identity.ClusterInfo, members []transpo
 	return v, nil
 }
 
-// votes reports whether a machine votes. Roles are those of task.NodeView.
+// votes reports whether a machine is a voter or the leader.
 func votes(s transport.Survivor) bool { return s.Role == "voter" || s.Role == "leader" }
 
 func askAll(ctx context.Context, generation uint64, members []transport.Survivor, caller transport.Caller, clock task.Clock) {
@@ -57,10 +57,7 @@ func askAll(ctx context.Context, generation uint64, members []transport.Survivor
 			if caller.Call(ctx, s.ID, transport.MethodHistory, &transport.HistoryRequest{}, &h) == nil {
 				s.Answers = max(h.Cluster.Generation, 1) == max(generation, 1)
 				s.Generation, s.LastTerm, s.LastIndex, s.Leader = identity.GenerationNumber(h.Cluster.Generation), h.LastTerm, h.LastIndex, h.Leader
-				return
-			}
-			var p transport.PingReply // a machine without a ledger cannot answer MethodHistory
-			if caller.Call(ctx, s.ID, transport.MethodPing, &transport.PingRequest{}, &p) == nil {
+			} else if p, err := transport.Ping(ctx, caller, s.ID); err == nil { // a machine without a ledger answers only pings
 				s.Answers, s.LastTerm, s.LastIndex = true, p.Term, p.LastIndex
 			}
 		})
@@ -76,8 +73,8 @@ func judge(v *transport.RecoverView, own *transport.Survivor) {
 		s := &v.Machines[i]
 		v.Above = append(v.Above, s.Generation)
 		if s.Generation > v.Generation {
-			v.Refusal = fmt.Sprintf("%q was recovered already: %s is of generation %d, this machine of %d. This machine joins the new generation by itself.", v.Cluster, s.Name, s.Generation, v.Generation)
-			v.Hint = "See it: lanjobs status"
+			v.Refusal = fmt.Sprintf("%q was recovered already: %s is in generation %d, and this machine is in generation %d. This machine joins the new generation by itself.", v.Cluster, s.Name, s.Generation, v.Generation)
+			v.Hint = "For details: lanjobs status"
 			return
 		}
 		// Members keep naming a leader for a moment after it has died.
@@ -102,12 +99,12 @@ func judge(v *transport.RecoverView, own *transport.Survivor) {
 	case v.Answering >= v.Needed:
 		up := slices.Sorted(slices.Values(append(answering, own.Name+", this machine")))
 		v.Refusal = fmt.Sprintf("nothing is lost: %d of %d voters are up (%s), and %d can elect a leader.", v.Answering, v.Voters, strings.Join(up, "; "), v.Needed)
-		v.Hint = "Wait a little, then look: lanjobs status"
+		v.Hint = "Wait for the election, then check: lanjobs status"
 	case own.LastIndex == 0:
 		v.Refusal, v.Hint = "this machine keeps no copy of the cluster's state.", "Recover on "+best.Name+". If no machine with a copy is left: lanjobs backup restore FILE"
 	case best != own:
 		v.Older = true
-		v.Refusal = fmt.Sprintf("%s knows more: its log is at entry %d (term %d), this machine's at %d (term %d).", best.Name, best.LastIndex, best.LastTerm, own.LastIndex, own.LastTerm)
-		v.Hint = "Run it there. To give up what only " + best.Name + " has: lanjobs recover --older"
+		v.Refusal = fmt.Sprintf("%s has newer data: its log is at entry %d (term %d), this machine's at %d (term %d).", best.Name, best.LastIndex, best.LastTerm, own.LastIndex, own.LastTerm)
+		v.Hint = "Recover on that machine. To discard the changes that only " + best.Name + " has: lanjobs recover --older"
 	}
 }

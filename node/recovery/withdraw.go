@@ -10,15 +10,11 @@ import (
 	"lanjobs/task"
 )
 
-// withdraw removes tokens, clients and named machines from a backup's state. Otherwise a restore would revive access that was revoked after
-// the backup, such as the login on a stolen laptop.
+// withdraw revokes access in a restored ledger. Otherwise a restore would revive access that was revoked after the backup, such as the
+// login on a stolen laptop. It removes all tokens, and all clients unless the user keeps them. It also removes the machines that the user
+// names, or that surviving members know to be removed.
 //
-//	tokens    all are removed; a new one is easy to create
-//	clients   end, unless the person who restores keeps them: each logs in again
-//	machines  may come back, except those that the person names or that survivors know to be removed
-//
-// It applies the ordinary commands as one extra entry before the state is first used, so each removal is in the audit log. names lists the
-// removed clients and machines.
+// The removals are ordinary commands, so they appear in the audit log. names lists the removed clients and machines.
 func withdraw(state *fsm.State, how How, removed []task.NodeID, wall int64) (names []string, events []task.Event, err error) {
 	if err := checkNames(state, how.Without); err != nil {
 		return nil, nil, err
@@ -52,14 +48,15 @@ func withdraw(state *fsm.State, how How, removed []task.NodeID, wall int64) (nam
 	return slices.Compact(names), events, err
 }
 
-// checkNames refuses a name that the backup does not have: after a typing error, the intended machine would keep its access.
+// checkNames returns an error if a name to be revoked is not in the backup. Otherwise a typo would leave the intended machine with its
+// access.
 func checkNames(state *fsm.State, names []string) error {
 	known := append(machinesIn(state), clientsIn(state)...)
 	for _, name := range names {
 		if slices.Contains(known, name) || state.Clients.Get(name) != nil {
 			continue
 		}
-		hint := "It has: " + strings.Join(known, ", ")
+		hint := "The backup has: " + strings.Join(known, ", ")
 		if near := task.Nearest(known, name); near != "" {
 			hint = fmt.Sprintf("Did you mean %q? %s", near, hint)
 		}

@@ -49,7 +49,7 @@ func backedUp(t *testing.T) *fsm.State {
 }
 
 // A restore removes all tokens, the clients unless they are kept, and the machines that are named or known to be removed.
-func TestARestoreLetsNobodyInUnseen(t *testing.T) {
+func TestRestoreRevokesAccess(t *testing.T) {
 	all := []string{"one", "sold", "two"}
 	for name, c := range map[string]struct {
 		how               How
@@ -93,9 +93,8 @@ func TestARestoreLetsNobodyInUnseen(t *testing.T) {
 	}
 }
 
-// TestARestoredFolderHasTheWithdrawals: in the snapshot that begins the history, so that no member ever sees the state before, and
-// in the audit log.
-func TestARestoredFolderHasTheWithdrawals(t *testing.T) {
+// The revocations of a restore are in the first snapshot, so that no member ever sees the old access. They are also in the audit log.
+func TestRestoreRecordsRevocations(t *testing.T) {
 	s := backedUp(t)
 	plain, err := Pack(transport.BackupHead{Format: transport.BackupFormat, Cluster: "home", ClusterID: s.Cluster.ID}, s.Snapshot(), 1)
 	if err != nil {

@@ -10,24 +10,24 @@ import (
 
 // seat has the facts about one machine that are used to choose voters.
 type seat struct {
-	ID       task.NodeID
-	Self     bool // the leader, who decides
-	Member   bool // in Raft's configuration
-	Voter    bool
-	May      bool        // may have a Raft log at all: not joined with --worker, a member of the cluster, not leaving
-	Reached  bool        // answered in the last seconds, on its own address
-	CaughtUp bool        // its log ends where the leader's does, but for a few entries
-	AwayMs   task.Millis // time since the machine last answered
-	Asleep   bool        // it said that it goes to sleep
-	Back     bool        // it answers again, and was silent within the last minute: it gets no vote yet
+	ID           task.NodeID
+	Self         bool // this machine is the leader
+	Member       bool // the machine is in Raft's configuration
+	Voter        bool
+	Eligible     bool        // the machine is a member that may keep a Raft log (no --worker)
+	Reached      bool        // the machine responded to the last ping
+	CaughtUp     bool        // the machine's log is at most a few entries behind the leader's
+	AwayMs       task.Millis // time since the machine last answered
+	Asleep       bool        // the machine has announced that it sleeps
+	JustReturned bool        // the machine was unreachable within the last minute, so it gets no vote yet
 
-	Seat     fsm.NodeAction // fsm.NodePromote or fsm.NodeDemote if a person set it, else ""
-	Presence float64        // share of the last weeks in which it was there, see fsm.Node.Presence
+	Seat     fsm.NodeAction // set if a user has promoted or demoted the machine
+	Presence float64        // the fraction of the last weeks in which the machine was online
 	Laptop   bool
-	Draining bool // being drained: it leads or votes only if no other machine can
+	Draining bool // a drained machine leads or votes only if no other machine can
 }
 
-// seatChange is one step on Raft's configuration.
+// seatChange is a single change to Raft's configuration, such as promoting one machine.
 type seatChange struct {
 	Act seatAct
 	ID  task.NodeID
@@ -35,25 +35,25 @@ type seatChange struct {
 
 type seatAct string
 
-// The values of seatAct.
+// The possible changes to Raft's configuration, as they appear in the log.
 const (
 	seatNone    seatAct = ""
-	seatAdd     seatAct = "add as stand-by" // AddNonvoter
+	seatAdd     seatAct = "add as stand-by"
 	seatPromote seatAct = "promote"
 	seatDemote  seatAct = "demote"
 	seatRemove  seatAct = "remove"
-	seatYield   seatAct = "give the lead to" // so that the leader itself can lose its seat, or is drained
+	seatYield   seatAct = "give the lead to" // needed if the leader must lose its vote or is drained
 )
 
 const (
-	maxLogs = 9 // voters and stand-bys; further machines are plain workers
-	// silentVote is how long a silent voter keeps its vote, and how long a machine must answer until it gets one back. This keeps a bad
+	maxLogs = 9 // at most this many machines keep a Raft log; the rest are plain workers
+	// voteGrace is how long a silent voter keeps its vote, and how long a machine must answer until it gets one back. This keeps a bad
 	// link from changing the voters often.
-	silentVote = task.Minute
+	voteGrace = task.Minute
 )
 
-// wantVoters returns 1 for one or two machines that are awake, 3 from three, 5 from seven. Two voters would be worse than one: the cluster
-// stops when either is away.
+// wantVoters returns how many voters a cluster should have: 1 for up to two machines, 3 for up to six, and otherwise 5. Two voters would be
+// worse than one, because the cluster would stop if either failed.
 func wantVoters(machines int) int {
 	switch {
 	case machines >= 7:
@@ -64,106 +64,80 @@ func wantVoters(machines int) int {
 	return 1
 }
 
-// nextSeat returns the next single step towards the right voters, seatNone if there is none or if it would be unsafe now. A machine gets its
-// vote before another loses one, and only if it answers.
+// nextSeat returns the next change towards the best set of voters, or the zero value if no change is needed or safe. It promotes a new
+// voter before it demotes an old one.
 func nextSeat(seats []seat) seatChange {
 	seats = sortedSeats(seats)
-	for _, s := range seats {
-		if s.Member && !s.May && !s.Self && !s.Voter {
-			return seatChange{seatRemove, s.ID}
-		}
-	}
-	if c := addSeat(seats); c.Act != seatNone {
-		return c
-	}
 	chosen := chooseVoters(seats)
-	if c := promoteSeat(chosen); c.Act != seatNone {
-		return c
+	unwanted := func(s seat) bool { return s.Member && !s.Eligible && !s.Self }
+	next := cmp.Or(
+		first(seatRemove, seats, func(s seat) bool { return unwanted(s) && !s.Voter }),
+		addSeat(seats),
+		promoteSeat(chosen),
+		first(seatRemove, seats, func(s seat) bool { return unwanted(s) && keepsQuorum(seats, s.ID) }),
+		demoteSeat(seats, chosen),
+	)
+	if slices.ContainsFunc(seats, func(s seat) bool { return s.Self && s.Draining }) { // a drained leader may be switched off at any moment
+		return cmp.Or(next, giveLead(where(seats, func(s seat) bool { return !s.Draining })))
 	}
-	for _, s := range seats {
-		if s.Member && !s.May && !s.Self && keepsQuorum(seats, s.ID) {
-			return seatChange{seatRemove, s.ID}
-		}
-	}
-	if c := demoteSeat(seats, chosen); c.Act != seatNone {
-		return c
-	}
-	if slices.ContainsFunc(seats, func(s seat) bool { return s.Self && s.Draining }) { // it may be switched off at any moment
-		return giveLead(slices.DeleteFunc(seats, func(s seat) bool { return s.Draining }))
+	return next
+}
+
+// first returns the step that applies act to the first matching machine, or the zero value if none matches.
+func first(act seatAct, seats []seat, match func(seat) bool) seatChange {
+	if i := slices.IndexFunc(seats, match); i >= 0 {
+		return seatChange{act, seats[i].ID}
 	}
 	return seatChange{}
+}
+
+// where returns a new slice with the matching machines.
+func where(seats []seat, match func(seat) bool) []seat {
+	return slices.DeleteFunc(slices.Clone(seats), func(s seat) bool { return !match(s) })
+}
+
+// otherVoters returns the voters except a given one, and those of them that do not answer.
+func otherVoters(seats []seat, without task.NodeID) (all, silent []seat) {
+	all = where(seats, func(s seat) bool { return s.Member && s.Voter && s.ID != without })
+	return all, where(all, func(s seat) bool { return !s.answers() })
 }
 
 func sortedSeats(seats []seat) []seat {
 	return slices.SortedFunc(slices.Values(seats), func(a, b seat) int { return cmp.Compare(a.ID, b.ID) })
 }
 
-// countVoters counts the voters except a given one, and how many of them answer.
-func countVoters(seats []seat, without task.NodeID) (answering, voters int) {
-	for _, s := range seats {
-		if s.Member && s.Voter && s.ID != without {
-			voters++
-			if s.answers() {
-				answering++
-			}
-		}
-	}
-	return answering, voters
-}
-
 // keepsQuorum reports whether a majority of the remaining voters answers if one loses its vote.
 func keepsQuorum(seats []seat, without task.NodeID) bool {
-	answering, voters := countVoters(seats, without)
-	return answering*2 > voters
+	all, silent := otherVoters(seats, without)
+	return len(silent)*2 < len(all)
 }
 
-// promoteSeat gives a vote to the first chosen machine without one.
+// promoteSeat returns the step that promotes the first machine that should vote but does not yet.
 func promoteSeat(chosen []seat) seatChange {
-	for _, s := range chosen {
-		if !s.Voter {
-			return seatChange{seatPromote, s.ID}
-		}
-	}
-	return seatChange{}
+	return first(seatPromote, chosen, func(s seat) bool { return !s.Voter })
 }
 
-// giveLead gives the lead to the first other voter that is up to date.
+// giveLead returns the step that transfers leadership to the first reachable voter with an up-to-date log.
 func giveLead(seats []seat) seatChange {
-	for _, s := range seats {
-		if s.Member && s.Voter && s.Reached && s.CaughtUp && !s.Self {
-			return seatChange{seatYield, s.ID}
-		}
-	}
-	return seatChange{}
+	return first(seatYield, seats, func(s seat) bool { return s.Member && s.Voter && s.Reached && s.CaughtUp && !s.Self })
 }
 
-// chooseVoters returns the machines that should vote, the best first: as many as wantVoters says, or the largest odd number that there is.
-// Only machines that are awake count.
+// chooseVoters returns the machines that should vote, best first. It chooses an odd number, and only machines that are awake.
 func chooseVoters(seats []seat) []seat {
-	machines := 0
-	var fit []seat
-	for _, s := range seats {
-		if !s.May || s.Seat == fsm.NodeDemote || !s.awake() {
-			continue
-		}
-		if s.Member || s.Reached {
-			machines++
-		}
-		if s.Member && (s.Voter || s.promotable()) {
-			fit = append(fit, s)
-		}
-	}
+	eligible := where(seats, func(s seat) bool { return s.Eligible && s.Seat != fsm.NodeDemote && s.awake() })
+	machines := len(where(eligible, func(s seat) bool { return s.Member || s.Reached }))
+	fit := where(eligible, func(s seat) bool { return s.Member && (s.Voter || s.promotable()) })
 	alone := wantVoters(machines) == 1
-	slices.SortStableFunc(fit, func(a, b seat) int { return cmp.Compare(b.worth(alone), a.worth(alone)) })
+	slices.SortStableFunc(fit, func(a, b seat) int { return cmp.Compare(b.score(alone), a.score(alone)) })
 	n := min(len(fit), wantVoters(machines))
 	if n > 0 && n%2 == 0 {
-		n-- // with two of them, either's absence would stop the cluster
+		n-- // an even number of voters tolerates no more failures than one voter fewer
 	}
 	chosen := fit[:n]
-	// Drained machines may be switched off all at once.
-	staying := slices.DeleteFunc(slices.Clone(chosen), func(s seat) bool { return s.Draining })
+	// Drained machines must not form a majority of the voters, because they may all be switched off at once.
+	staying := where(chosen, func(s seat) bool { return !s.Draining })
 	if k := len(staying); k > 0 && k*2 <= n {
-		return staying[:k-(k+1)%2] // odd again
+		return staying[:k-(k+1)%2] // round down to an odd number of voters
 	}
 	return chosen
 }
@@ -171,75 +145,61 @@ func chooseVoters(seats []seat) []seat {
 // Bonuses and penalties for choosing voters. They are added to the fraction of time that a machine is online. A voter keeps its vote unless
 // another machine is clearly better.
 const (
-	worthWanted   = 10.0 // promoted by a person
-	worthGone     = -5.0 // it sleeps or is silent: whoever answers is better
-	worthDraining = -3.0 // it may be switched off any moment
-	worthLaptop   = -0.3 // a laptop may run out of battery or be closed
-	worthVoter    = 0.25
-	worthLeading  = 1.0 // the leader stays unless a person decides otherwise
-	// worthAlone cancels most of the leader's bonus if there is only one voter, which should be the machine that is online most.
-	worthAlone = -0.9
+	scorePromoted = 10.0 // a user has promoted the machine
+	scoreAbsent   = -5.0 // any reachable machine is a better voter than an absent one
+	scoreDraining = -3.0 // a drained machine may be switched off at any moment
+	scoreLaptop   = -0.3 // a laptop may run out of battery or be closed
+	scoreVoter    = 0.25
+	scoreLeader   = 1.0 // the leader keeps its vote unless a user decides otherwise
+	// scoreOnlyVoter cancels most of the leader's bonus if there is only one voter, which should be the machine that is online most.
+	scoreOnlyVoter = -0.9
 )
 
-// worth returns a machine's score as a voter. alone means that the cluster will have only one voter.
-func (s seat) worth(alone bool) float64 {
+// score returns a machine's score as a voter. alone means that the cluster will have only one voter.
+func (s seat) score(alone bool) float64 {
 	w := s.Presence
 	for _, p := range []struct {
 		holds bool
-		worth float64
-	}{{s.Seat == fsm.NodePromote, worthWanted}, {!s.awake(), worthGone}, {s.Draining, worthDraining}, {s.Laptop, worthLaptop},
-		{s.Voter, worthVoter}, {s.Self, worthLeading}, {s.Self && alone, worthAlone}} {
+		score float64
+	}{{s.Seat == fsm.NodePromote, scorePromoted}, {!s.awake(), scoreAbsent}, {s.Draining, scoreDraining}, {s.Laptop, scoreLaptop},
+		{s.Voter, scoreVoter}, {s.Self, scoreLeader}, {s.Self && alone, scoreOnlyVoter}} {
 		if p.holds {
-			w += p.worth
+			w += p.score
 		}
 	}
 	return w
 }
 
-// answers reports whether a machine would confirm an entry now.
+// answers reports whether a machine is reachable and could acknowledge a log entry now.
 func (s seat) answers() bool { return s.Self || s.Reached }
 
-// awake reports whether a machine is there, or has been silent for so short a time that it may be back at any moment.
-func (s seat) awake() bool { return s.Self || !s.Asleep && (s.Reached || s.AwayMs < silentVote) }
+// awake reports whether a machine is online. A machine that has been unreachable for less than a minute still counts.
+func (s seat) awake() bool { return s.Self || !s.Asleep && (s.Reached || s.AwayMs < voteGrace) }
 
 // promotable reports whether a stand-by could become a voter now.
 func (s seat) promotable() bool {
-	return s.Member && !s.Voter && s.May && s.Reached && s.CaughtUp && !s.Back
+	return s.Member && !s.Voter && s.Eligible && s.Reached && s.CaughtUp && !s.JustReturned
 }
 
 // addSeat returns the step that adds a reachable machine without a log as a stand-by.
 func addSeat(seats []seat) seatChange {
-	n := 0
-	for _, s := range seats {
-		if s.Member {
-			n++
-		}
-	}
-	for _, s := range seats {
-		if s.May && !s.Member && s.Reached && n < maxLogs {
-			return seatChange{seatAdd, s.ID}
-		}
-	}
-	return seatChange{}
+	logs := len(where(seats, func(s seat) bool { return s.Member }))
+	return first(seatAdd, seats, func(s seat) bool { return s.Eligible && !s.Member && s.Reached && logs < maxLogs })
 }
 
-// demoteSeat takes the vote from a voter that was not chosen, from a silent one first, and only if a majority of the others answers. A
-// leader that was not chosen first gives its lead to a chosen voter.
+// demoteSeat returns the step that demotes the worst surplus voter, provided that a majority of the other voters is reachable. If the
+// leader itself is surplus, it transfers leadership first.
 func demoteSeat(seats, chosen []seat) seatChange {
 	if len(chosen) == 0 {
 		return seatChange{}
 	}
-	over := slices.DeleteFunc(slices.Clone(seats), func(s seat) bool {
-		return !s.Member || !s.Voter || slices.ContainsFunc(chosen, func(c seat) bool { return c.ID == s.ID })
+	extra := where(seats, func(s seat) bool {
+		return s.Member && s.Voter && !slices.ContainsFunc(chosen, func(c seat) bool { return c.ID == s.ID })
 	})
-	slices.SortStableFunc(over, func(a, b seat) int { return cmp.Compare(a.worth(false), b.worth(false)) })
-	for _, s := range over {
-		if !s.Self && keepsQuorum(seats, s.ID) {
-			return seatChange{seatDemote, s.ID}
-		}
+	slices.SortStableFunc(extra, func(a, b seat) int { return cmp.Compare(a.score(false), b.score(false)) })
+	next := first(seatDemote, extra, func(s seat) bool { return !s.Self && keepsQuorum(seats, s.ID) })
+	if slices.ContainsFunc(extra, func(s seat) bool { return s.Self }) {
+		return cmp.Or(next, giveLead(chosen))
 	}
-	if slices.ContainsFunc(over, func(s seat) bool { return s.Self }) {
-		return giveLead(chosen)
-	}
-	return seatChange{}
+	return next
 }

@@ -13,7 +13,7 @@ import (
 func seats(n int, f func(i int, s *seat)) []seat {
 	out := make([]seat, n)
 	for i := range out {
-		out[i] = seat{ID: task.NodeID(rune('a' + i)), Self: i == 0, Member: true, Voter: i == 0, May: true, Reached: true, CaughtUp: true}
+		out[i] = seat{ID: task.NodeID(rune('a' + i)), Self: i == 0, Member: true, Voter: i == 0, Eligible: true, Reached: true, CaughtUp: true}
 		if f != nil {
 			f(i, &out[i])
 		}
@@ -21,7 +21,7 @@ func seats(n int, f func(i int, s *seat)) []seat {
 	return out
 }
 
-// take does what a step says. The lead goes to the first voter that answers.
+// take applies a configuration change to the test's machines. Leadership goes to the first reachable voter.
 func take(t *testing.T, ss []seat, c seatChange) {
 	t.Helper()
 	for i := range ss {
@@ -88,20 +88,20 @@ func TestTheSecondMachineOfTwoIsNoVoter(t *testing.T) {
 	}
 }
 
-func TestPromotionWaitsForBoth(t *testing.T) {
+func TestPromotionWaitsForTwoReadyStandbys(t *testing.T) {
 	ss := seats(3, func(i int, s *seat) { s.CaughtUp = i != 2 })
 	if c := nextSeat(ss); c.Act != seatNone {
 		t.Fatalf("one of two was promoted alone: %+v", c)
 	}
 }
 
-// A short silence changes nothing; after a minute the vote is gone, and with two machines left the one that is there most votes alone.
+// A voter loses its vote after a minute of silence. If two machines remain, the one that is online most becomes the only voter.
 func TestANightOfSleepMovesTheVotes(t *testing.T) {
 	for _, c := range []struct {
 		away   task.Millis
 		asleep bool
 		want   string
-	}{{silentVote - 1, false, "abc"}, {silentVote, false, "b"}, {9 * task.Hour, false, "b"}, {0, true, "b"}} {
+	}{{voteGrace - 1, false, "abc"}, {voteGrace, false, "b"}, {9 * task.Hour, false, "b"}, {0, true, "b"}} {
 		ss := seats(3, func(i int, s *seat) {
 			s.Voter, s.Presence = true, []float64{0.3, 0.9, 1}[i]
 			if i == 2 {
@@ -114,21 +114,21 @@ func TestANightOfSleepMovesTheVotes(t *testing.T) {
 	}
 }
 
-// In the morning votes come back, to machines that have stayed for a minute.
+// Machines get their votes back after they have been online for a minute.
 func TestVotesComeBack(t *testing.T) {
 	for back, want := range map[bool]string{true: "a", false: "abc"} {
-		ss := seats(3, func(i int, s *seat) { s.Back = back && i > 0 })
+		ss := seats(3, func(i int, s *seat) { s.JustReturned = back && i > 0 })
 		if play(t, ss); voting(ss) != want {
 			t.Errorf("back only now: %v: %s vote, not %s", back, voting(ss), want)
 		}
 	}
 }
 
-func TestASpareTakesTheSeatOfOneLongAway(t *testing.T) {
+func TestStandbyReplacesAbsentVoter(t *testing.T) {
 	ss := seats(4, func(i int, s *seat) {
 		s.Voter = i < 3
 		if i == 2 {
-			s.Reached, s.AwayMs = false, silentVote
+			s.Reached, s.AwayMs = false, voteGrace
 		}
 	})
 	if got := play(t, ss); got != 3 || ss[2].Voter || !ss[3].Voter {
@@ -140,7 +140,7 @@ func TestAWorkerOnlyMachineGetsNoLogAndALeaverLosesIt(t *testing.T) {
 	ss := seats(3, func(i int, s *seat) {
 		s.Voter = true
 		if i == 2 {
-			s.May = false
+			s.Eligible = false
 		}
 	})
 	if got := play(t, ss); got != 1 || ss[2].Member {
@@ -158,7 +158,7 @@ func voting(ss []seat) (out string) {
 }
 
 // The machines are a, b, c and so on, and a leads. Each case's f changes their facts.
-func TestWhoVotes(t *testing.T) {
+func TestChoiceOfVoters(t *testing.T) {
 	for _, c := range []struct {
 		name     string
 		machines int
@@ -221,7 +221,7 @@ func TestDrainedMachinesMayBeSwitchedOff(t *testing.T) {
 	for _, c := range []struct{ drained, behind, leads, vote string }{
 		{"a", "c", "b", "abc"},
 		{"ab", "", "c", "c"},
-		{"abc", "", "a", "abc"}, // somebody must
+		{"abc", "", "a", "abc"}, // all are drained, but the cluster still needs voters
 		{"c", "", "a", "abc"},
 	} {
 		ss := seats(3, func(_ int, s *seat) {
@@ -235,7 +235,7 @@ func TestDrainedMachinesMayBeSwitchedOff(t *testing.T) {
 	}
 }
 
-// With a spare machine, the vote of one that is drained goes there.
+// A spare machine takes over the vote of a drained one.
 func TestASpareVotesForADrainedMachine(t *testing.T) {
 	ss := seats(4, func(i int, s *seat) { s.Voter, s.Draining = i < 3, i == 1 })
 	if play(t, ss); voting(ss) != "acd" {
@@ -243,11 +243,11 @@ func TestASpareVotesForADrainedMachine(t *testing.T) {
 	}
 }
 
-func TestAMachineGetsItsSeatBeforeAnotherLosesOne(t *testing.T) {
+func TestPromotionComesBeforeDemotion(t *testing.T) {
 	ss := seats(4, func(i int, s *seat) {
 		s.Voter = i < 3
 		if i == 2 {
-			s.Reached, s.AwayMs = false, silentVote
+			s.Reached, s.AwayMs = false, voteGrace
 		}
 	})
 	if c := nextSeat(ss); c != (seatChange{seatPromote, "d"}) {
@@ -276,12 +276,12 @@ func TestNoStepLosesTheQuorum(t *testing.T) {
 			s.Voter = i == 0 || s.Member && r.Intn(2) == 0
 			s.Reached = i == 0 || r.Intn(3) > 0
 			s.CaughtUp = s.Reached && r.Intn(4) > 0
-			s.May = i == 0 || r.Intn(6) > 0
+			s.Eligible = i == 0 || r.Intn(6) > 0
 			s.Seat = []fsm.NodeAction{"", "", "", fsm.NodePromote, fsm.NodeDemote}[r.Intn(5)]
 			s.Presence, s.Laptop = r.Float64(), r.Intn(3) == 0
-			s.Back, s.Asleep = i > 0 && r.Intn(5) == 0, i > 0 && !s.Reached && r.Intn(3) == 0
+			s.JustReturned, s.Asleep = i > 0 && r.Intn(5) == 0, i > 0 && !s.Reached && r.Intn(3) == 0
 			if !s.Reached {
-				s.AwayMs = task.Millis(r.Intn(int(2 * silentVote)))
+				s.AwayMs = task.Millis(r.Intn(int(2 * voteGrace)))
 			}
 		})
 		for step := 0; step < 30; step++ {

@@ -1,13 +1,13 @@
-// Package voters decides which machines keep a copy of the ledger and which of them vote, and changes Raft's configuration accordingly while
-// this node leads. It also names the voters that are missing while nobody leads.
+// Package voters chooses which machines keep a copy of the ledger and which of them vote. On the leader it changes Raft's configuration
+// accordingly. While there is no leader, it reports the missing voters. It knows nothing of jobs.
 //
-// The decision is a pure function of what the leader sees: 1, 3 or 5 voters, the machines that are online most, never those that a person
-// demoted. Each step keeps a majority of the voters answering. All changes go through one loop, so no two are ever half done together.
+// A pure function chooses 1, 3 or 5 voters. It prefers the machines that are online most, and skips those that a user has demoted. One
+// goroutine makes the changes one at a time, and each change leaves a majority of the voters reachable.
 //
-// The package does not know what machines work on, nor how Raft is run (node/consensus).
+// On failures:
 //
-//	a voter falls silent                   after a minute another machine gets its vote
-//	a voter goes to sleep                  it gives its vote away before
-//	too few voters would answer            nothing is changed, and the error says which machines to wake
-//	the leader is removed                  it gives its lead away; the next leader removes it when it is asked again
+//   - If a voter is unreachable for a minute, another machine gets its vote.
+//   - If a voter announces a sleep, it gives up its vote first.
+//   - If a removal would leave too few reachable voters, it fails, and the error names the machines to wake.
+//   - If the leader is to be removed, it transfers leadership. The next leader removes it when the request is retried.
 package voters

@@ -15,7 +15,6 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/node/consensus"
-	"lanjobs/node/leader"
 	"lanjobs/task"
 	"lanjobs/task/bell"
 	"lanjobs/transport"
@@ -23,16 +22,16 @@ import (
 
 const (
 	lookEvery = 2 * time.Second
-	// turnPatience is how long a change of members waits for others before its caller is told to try again.
-	turnPatience = 10 * time.Second
-	// removalSteps limits the steps of one removal. It is more than twice what any removal needs.
+	// turnTimeout is how long a membership change waits for earlier changes before it fails.
+	turnTimeout = 10 * time.Second
+	// removalSteps limits the Raft configuration changes made to remove one machine. It is more than twice what any removal needs.
 	removalSteps = 20
-	// keepsLead is how long a new leader stays even if another machine would be better. The previous leader may have stepped down to be
+	// minLeadTime is how long a new leader stays even if another machine would be better. The previous leader may have stepped down to be
 	// removed, and must not get leadership back.
-	keepsLead = 3 * time.Second
+	minLeadTime = 3 * time.Second
 )
 
-// Raft is this node's Raft; consensus.Replica implements it.
+// Raft reads and changes Raft's configuration. consensus.Replica implements it.
 type Raft interface {
 	Servers() []raft.Server
 	Part(task.NodeID) (member, votes bool)
@@ -40,10 +39,10 @@ type Raft interface {
 	Progress() (last, applied, term uint64)
 }
 
-// Ledger gives the applied state to f for reading.
+// Ledger gives read access to the cluster's applied state.
 type Ledger interface{ Read(f func(*fsm.State)) }
 
-// Config is what a Keeper is built from.
+// Config holds the dependencies of a Keeper.
 type Config struct {
 	Self   task.NodeID
 	Clock  task.Clock
@@ -51,27 +50,25 @@ type Config struct {
 	Raft   Raft
 	Ledger Ledger
 	Caller transport.Caller
-	// HandOver gives the lead to a voter.
+	// HandOver transfers leadership to a voter.
 	HandOver func(ctx context.Context, to task.NodeID) error
 }
 
-// Keeper changes who has a log and who votes. It can do so only while this node leads.
+// Keeper adds, promotes, demotes and removes Raft members. It works only while this node is the leader.
 type Keeper struct {
 	Config
 	kick chan struct{}
 	now  atomic.Pointer[term]
 }
 
-var _ leader.Seats = (*Keeper)(nil)
-
-// New returns a Keeper.
+// New returns a Keeper, which is idle until Begin is called.
 func New(cfg Config) *Keeper { return &Keeper{Config: cfg, kick: make(chan struct{}, 1)} }
 
-// LookSoon makes the loop check the machines at once, for example because one has come online.
+// LookSoon makes the leader review its choice of voters at once, for example because a machine has come online.
 func (k *Keeper) LookSoon() { bell.Wake(k.kick) }
 
-// Begin begins a term that this node leads. From then on members can be changed; run keeps the right machines voting until ctx, that of the
-// term, ends.
+// Begin enables membership changes for a term in which this node is the leader. The returned function maintains the set of voters until the
+// term's context ends.
 func (k *Keeper) Begin() (run func(ctx context.Context)) {
 	started, answered := k.Clock.Awake(), map[task.NodeID]time.Duration{}
 	t := newTerm(k.Self, k.Clock, k.Log)
@@ -95,7 +92,7 @@ func (k *Keeper) take(ctx context.Context, step seatChange) error {
 	return k.Raft.SetPart(ctx, step.ID, true, step.Act == seatPromote)
 }
 
-// nameOf returns a node's name, or its id if it never gave one.
+// nameOf returns a node's name, or its id if it has no name.
 func (k *Keeper) nameOf(id task.NodeID) (name string) {
 	k.Ledger.Read(func(s *fsm.State) {
 		if n := s.Nodes.Get(id); n != nil {
@@ -111,15 +108,28 @@ func (k *Keeper) inTurn(ctx context.Context, do func(ctx context.Context, t *ter
 	if t == nil {
 		return errLeadLost()
 	}
-	return t.inTurn(ctx, func(ctx context.Context) error { return do(ctx, t) })
+	turn := &turn{do, make(chan error, 1)}
+	select {
+	case t.turns <- turn:
+	case <-t.over:
+		return errLeadLost()
+	case <-ctx.Done():
+		return errLeadLost()
+	case <-t.clock.After(turnTimeout):
+		return task.NewProblem(task.ErrConflict, "another change of the members is not finished yet; nothing was changed", "Try again in a few seconds.")
+	}
+	select {
+	case err := <-turn.done:
+		return err
+	case <-ctx.Done():
+		return errLeadLost()
+	}
 }
 
 // Remove implements leader.Seats.
 func (k *Keeper) Remove(ctx context.Context, id task.NodeID, force bool, commit func(context.Context) (fsm.Result, error)) (fsm.Result, error) {
-	if t := k.now.Load(); t != nil {
-		t.stay(ctx, id)
-	}
-	var committed fsm.Result // read only on success: the turn may outlive ctx
+	k.awaitMinLeadTime(ctx, id)
+	var committed fsm.Result // do not read this after an error, because the removal may still be running
 	err := k.inTurn(ctx, func(ctx context.Context, t *term) (err error) {
 		if err = t.vacate(ctx, id, removal{Force: force}); err == nil {
 			committed, err = commit(ctx)
@@ -142,7 +152,7 @@ func (k *Keeper) Sleep(ctx context.Context, id task.NodeID) error {
 
 // Settle implements leader.Seats.
 func (k *Keeper) Settle(ctx context.Context) {
-	_ = k.inTurn(ctx, func(ctx context.Context, t *term) error { // if it fails, the loop tries again
+	_ = k.inTurn(ctx, func(ctx context.Context, t *term) error { // after an error, the background loop retries
 		for range removalSteps {
 			if !t.improve(ctx) {
 				break
@@ -152,12 +162,10 @@ func (k *Keeper) Settle(ctx context.Context) {
 	})
 }
 
-// Yield gives the lead away before this node leaves. If no other machine votes, a stand-by that is up to date gets a vote first. It fails if
-// nobody can take the lead.
+// Yield transfers leadership before this node leaves the cluster. If there is no other voter, it first promotes an up-to-date stand-by. It
+// fails if no machine can take over.
 func (k *Keeper) Yield(ctx context.Context) error {
-	if t := k.now.Load(); t != nil {
-		t.stay(ctx, k.Self)
-	}
+	k.awaitMinLeadTime(ctx, k.Self)
 	err := k.inTurn(ctx, func(ctx context.Context, t *term) error { return t.vacate(ctx, k.Self, removal{}) })
 	if errors.Is(err, task.ErrNoLeader) {
 		return nil
@@ -165,22 +173,22 @@ func (k *Keeper) Yield(ctx context.Context) error {
 	return err
 }
 
-// term changes Raft's configuration during one term of this node. Only its loop does so.
+// term holds the state of the goroutine that changes Raft's configuration during one leadership term.
 type term struct {
-	self  task.NodeID // the leader
+	self  task.NodeID // this node, which is the leader
 	clock task.Clock
 	log   *slog.Logger
 	look  func(ctx context.Context) []seat
 	take  func(ctx context.Context, step seatChange) error
 	part  func(task.NodeID) (member, votes bool)
 	name  func(task.NodeID) string
-	kick  <-chan struct{} // look again now
+	kick  <-chan struct{} // wakes the loop to review the voters
 
-	since  time.Duration                 // Awake() at the beginning
+	since  time.Duration                 // awake time at which the term began
 	asleep map[task.NodeID]time.Duration // awake time at which a machine announced its sleep; only the loop uses it
 	silent map[task.NodeID]time.Duration // awake time of a machine's last failure to answer; only the loop uses it
 	turns  chan *turn
-	over   chan struct{} // closed at the end
+	over   chan struct{} // closed when the term ends
 }
 
 func newTerm(self task.NodeID, clock task.Clock, log *slog.Logger) *term {
@@ -188,10 +196,10 @@ func newTerm(self task.NodeID, clock task.Clock, log *slog.Logger) *term {
 		turns: make(chan *turn), over: make(chan struct{})}
 }
 
-// turn is a function that the loop calls while nothing else changes the members.
+// turn is a queued membership change. Such changes run one at a time.
 type turn struct {
-	do   func(ctx context.Context) error // ctx is that of the term: a change that has begun is finished, even if its caller has gone
-	done chan error                      // buffered: the loop waits for no caller
+	do   func(ctx context.Context, t *term) error // gets the term's context, so the change finishes even if its caller gives up
+	done chan error                               // buffered, so that sending the result never blocks
 }
 
 func (t *term) run(ctx context.Context) {
@@ -199,7 +207,7 @@ func (t *term) run(ctx context.Context) {
 	for ctx.Err() == nil {
 		select {
 		case turn := <-t.turns:
-			turn.done <- turn.do(ctx)
+			turn.done <- turn.do(ctx, t)
 			continue
 		default:
 		}
@@ -209,43 +217,43 @@ func (t *term) run(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 		case turn := <-t.turns:
-			turn.done <- turn.do(ctx)
+			turn.done <- turn.do(ctx, t)
 		case <-t.kick:
 		case <-t.clock.After(lookEvery):
 		}
 	}
 }
 
-// watch looks at the machines, and remembers which were silent or said that they sleep.
+// watch returns the current state of all machines, and remembers which ones were recently unreachable or asleep.
 func (t *term) watch(ctx context.Context) []seat {
 	seats := t.look(ctx)
 	now := t.clock.Awake()
 	lately := func(at map[task.NodeID]time.Duration, id task.NodeID) bool {
 		since, is := at[id]
-		return is && now-since < silentVote.Duration()
+		return is && now-since < voteGrace.Duration()
 	}
 	for i := range seats {
 		s := &seats[i]
-		if !s.answers() && s.Member { // a new machine that still starts has not been silent
+		if !s.answers() && s.Member { // a machine that is still joining does not count as unreachable
 			t.silent[s.ID] = now
 		}
-		s.Back = lately(t.silent, s.ID)
+		s.JustReturned = lately(t.silent, s.ID)
 		s.Asleep = s.Asleep || lately(t.asleep, s.ID)
 	}
 	return seats
 }
 
-// improve takes one step towards the right voters. It reports false if there is none, or if it failed.
+// improve makes one change towards the best set of voters. It returns false if no change is needed or the change failed.
 func (t *term) improve(ctx context.Context) bool {
 	seats := t.watch(ctx)
 	step := nextSeat(seats)
-	if step.Act == seatYield && t.clock.Awake()-t.since < keepsLead {
+	if step.Act == seatYield && t.clock.Awake()-t.since < minLeadTime {
 		return false
 	}
 	if step.Act == seatNone || ctx.Err() != nil || t.step(ctx, seats, step) != nil {
 		return false
 	}
-	return step.Act != seatYield // the term ends
+	return step.Act != seatYield // a leadership transfer ends this term
 }
 
 // step executes one change. Raft may transfer leadership only once per term. If that has failed, the leader demotes itself instead,
@@ -266,29 +274,7 @@ func (t *term) step(ctx context.Context, seats []seat, step seatChange) error {
 	return nil
 }
 
-// inTurn has the loop call do, and returns its error.
-func (t *term) inTurn(ctx context.Context, do func(context.Context) error) error {
-	turn := &turn{do, make(chan error, 1)}
-	patience := t.clock.NewTimer(turnPatience)
-	defer patience.Stop()
-	select {
-	case t.turns <- turn:
-	case <-t.over:
-		return errLeadLost()
-	case <-ctx.Done():
-		return errLeadLost()
-	case <-patience.C():
-		return task.NewProblem(task.ErrConflict, "another change of the members is not finished yet; nothing was changed", "Try again in a few seconds.")
-	}
-	select {
-	case err := <-turn.done:
-		return err
-	case <-ctx.Done():
-		return errLeadLost()
-	}
-}
-
-// vacate takes a machine out of Raft's configuration. It is called in a turn.
+// vacate takes a machine out of Raft's configuration step by step. It must run inside inTurn.
 func (t *term) vacate(ctx context.Context, id task.NodeID, how removal) error {
 	for range removalSteps {
 		member, votes := t.part(id)
@@ -303,45 +289,40 @@ func (t *term) vacate(ctx context.Context, id task.NodeID, how removal) error {
 		case step.Act == seatNone:
 			return nil
 		}
-		if err := t.step(ctx, seats, step); err != nil {
-			return errLeadLost()
-		}
-		if step.Act == seatYield {
-			return errLeadLost() // the next leader does the rest when it is asked again
+		if t.step(ctx, seats, step) != nil || step.Act == seatYield {
+			return errLeadLost() // the next leader finishes the removal when the caller retries
 		}
 	}
 	return errLeadLost()
 }
 
-// refusal says why a machine cannot go, and what to type.
+// refusal returns the error, with advice, for a machine that cannot be removed now.
 func (t *term) refusal(seats []seat, id task.NodeID, why stayReason) error {
 	name := t.name(id)
 	if why == stayOnlyVote {
-		return task.NewProblem(task.ErrConflict, fmt.Sprintf("%s cannot go: %s", name, why),
-			"Wake another machine and wait until lanjobs status shows it ready. To end the cluster with this machine, there: lanjobs leave --force")
+		return task.NewProblem(task.ErrConflict, fmt.Sprintf("%s cannot be removed: %s", name, why),
+			"Wake another machine and wait until lanjobs status shows it ready. To dissolve the cluster instead, run on its last voter: lanjobs leave --force")
 	}
+	voters, missing := otherVoters(seats, id)
 	var silent []string
-	for _, s := range seats {
-		if s.Member && s.Voter && s.ID != id && !s.answers() {
-			silent = append(silent, t.name(s.ID))
-		}
+	for _, s := range missing {
+		silent = append(silent, t.name(s.ID))
 	}
-	answering, voters := countVoters(seats, id)
-	return task.NewProblem(task.ErrConflict, fmt.Sprintf("without %s only %d of %d voters would answer, and nothing could be changed any more (silent: %s)", name, answering, voters, strings.Join(silent, ", ")),
+	return task.NewProblem(task.ErrConflict, fmt.Sprintf("without %s only %d of %d voters would answer, and nothing could be changed any more (silent: %s)", name, len(voters)-len(silent), len(voters), strings.Join(silent, ", ")),
 		"Wake "+strings.Join(silent, " or ")+", or remove the silent ones first. To go on without their votes: --force")
 }
 
-// stay delays the removal of a leader that has only just been elected. Otherwise two nodes that are removed at the same time would pass
+// awaitMinLeadTime delays the removal of a leader that has only just been elected. Otherwise two nodes that are removed at the same time would pass
 // leadership back and forth for ever.
-func (t *term) stay(ctx context.Context, id task.NodeID) {
-	left := keepsLead - (t.clock.Awake() - t.since)
-	if id != t.self || left <= 0 {
+func (k *Keeper) awaitMinLeadTime(ctx context.Context, id task.NodeID) {
+	t := k.now.Load()
+	if t == nil || id != t.self {
 		return
 	}
 	select {
 	case <-ctx.Done():
 	case <-t.over:
-	case <-t.clock.After(left):
+	case <-t.clock.After(max(minLeadTime-(t.clock.Awake()-t.since), 0)):
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 	"lanjobs/transport/memnet"
 )
 
-// keep runs a term over seats that change as its steps say. fail gives the error of a step, nil = it is done.
+// keep runs the membership loop on simulated machines. fail returns the error for a step, or nil to let it succeed.
 func keep(t *testing.T, ss []seat, fail func(seatChange) error, f func(s *Keeper, steps func() []seatChange)) {
 	synctest.Test(t, func(t *testing.T) {
 		var steps []seatChange // read when the loop is idle
@@ -45,7 +45,7 @@ func keep(t *testing.T, ss []seat, fail func(seatChange) error, f func(s *Keeper
 		ctx, stop := context.WithCancel(t.Context())
 		done := make(chan struct{})
 		go func() { defer close(done); k.run(ctx) }()
-		time.Sleep(keepsLead)
+		time.Sleep(minLeadTime)
 		f(s, func() []seatChange { synctest.Wait(); return steps })
 		stop()
 		<-done
@@ -57,7 +57,7 @@ func keep(t *testing.T, ss []seat, fail func(seatChange) error, f func(s *Keeper
 
 func works(seatChange) error { return nil }
 
-// Two removals at once are done one after the other: each has its seat taken away and is committed before the next begins.
+// Concurrent removals run one after the other. Each machine leaves Raft and the ledger before the next removal begins.
 func TestRemovalsTakeTurns(t *testing.T) {
 	ss := seats(5, away(""))
 	keep(t, ss, works, func(s *Keeper, _ func() []seatChange) {
@@ -74,7 +74,7 @@ func TestRemovalsTakeTurns(t *testing.T) {
 						t.Errorf("%s is committed as gone and still has its seat", id)
 					}
 					busy--
-					ss[slices.IndexFunc(ss, func(s seat) bool { return s.ID == id })].May = false
+					ss[slices.IndexFunc(ss, func(s seat) bool { return s.ID == id })].Eligible = false
 					return fsm.Result{}, nil
 				})
 				if err != nil {
@@ -92,7 +92,7 @@ func TestRemovalsTakeTurns(t *testing.T) {
 	})
 }
 
-// A caller that goes away leaves nothing half done.
+// A removal is completed even if its caller gives up.
 func TestARemovalIsFinishedWithoutItsCaller(t *testing.T) {
 	keep(t, seats(4, away("")), works, func(s *Keeper, _ func() []seatChange) {
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Millisecond)
@@ -107,7 +107,7 @@ func TestARemovalIsFinishedWithoutItsCaller(t *testing.T) {
 	})
 }
 
-// Raft hands over only once in a term. A leader that has tried in vain steps down by giving its vote away, if the others suffice.
+// After a failed leadership transfer, the leader demotes itself, provided that the other voters have a majority.
 func TestALeaderThatCannotHandOverStepsDown(t *testing.T) {
 	tried := func(c seatChange) error {
 		if c.Act == seatYield {
@@ -128,7 +128,7 @@ func TestALeaderThatCannotHandOverStepsDown(t *testing.T) {
 	}
 }
 
-// A machine that has just joined does not answer at once. That is no reason to let it wait for its vote, as one that was silent must.
+// A machine that is unreachable only while it joins gets its vote without the usual delay.
 func TestANewMachineVotesAtOnce(t *testing.T) {
 	now := seat{ID: "b"}
 	k := newTerm("", memnet.NewClock(), nil)
@@ -137,7 +137,7 @@ func TestANewMachineVotesAtOnce(t *testing.T) {
 		{false, false, false}, {false, true, false}, {true, true, false}, {true, false, true}, {true, true, true},
 	} {
 		now.Member, now.Reached = c.member, c.reached
-		if got := k.watch(t.Context())[0].Back; got != c.back {
+		if got := k.watch(t.Context())[0].JustReturned; got != c.back {
 			t.Errorf("look %d, %+v: back is %v", i+1, c, got)
 		}
 	}

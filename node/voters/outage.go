@@ -14,24 +14,24 @@ import (
 )
 
 const (
-	// outageAfter is how long an election may take before the voters are asked one by one.
+	// outageAfter is how long the cluster may be without a leader before this node checks which voters are missing.
 	outageAfter = 10 * time.Second
 	outageEvery = 5 * time.Second
 )
 
-// Outage finds out, while nobody leads, which voters are missing and since when. Gossip does not know it: it also hears machines whose Raft
-// has ended.
+// Outage tracks which voters are unreachable while the cluster has no leader. It pings them, because gossip also reports machines as alive
+// whose Raft has stopped.
 type Outage struct {
 	Clock task.Clock
 	Log   *slog.Logger
-	// Leaderless returns for how long no leader has been known, 0 while there is one.
+	// Leaderless returns how long the cluster has had no leader, or 0 if it has one.
 	Leaderless func() time.Duration
-	Others     func() []task.NodeID // the other voters
-	Ask        func(context.Context, task.NodeID) error
+	Others     func() []task.NodeID // returns all voters except this node
+	Caller     transport.Caller
 	Name       func(task.NodeID) string
 
 	mu     sync.Mutex
-	silent map[task.NodeID]time.Duration // Awake() since which a voter does not answer
+	silent map[task.NodeID]time.Duration // awake time since which each voter has been unreachable
 	told   string
 }
 
@@ -47,7 +47,7 @@ func (o *Outage) Run(ctx context.Context) error {
 	return nil
 }
 
-// Away returns for how long a voter has not answered; 0 if it does, or if somebody leads.
+// Away returns how long a voter has been unreachable. It returns 0 if the voter responds or the cluster has a leader.
 func (o *Outage) Away(id task.NodeID) time.Duration {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -68,22 +68,15 @@ func (o *Outage) over() {
 }
 
 func (o *Outage) look(ctx context.Context) {
-	ctx, cancel := transport.WithTimeout(ctx, o.Clock, pingTimeout)
-	defer cancel()
 	voters := o.Others()
-	answers := make([]error, len(voters))
-	var asked sync.WaitGroup
-	for i, id := range voters {
-		asked.Go(func() { answers[i] = o.Ask(ctx, id) })
-	}
-	asked.Wait()
+	replies := transport.PingAll(ctx, o.Caller, o.Clock, pingTimeout, voters)
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	before := o.silent
 	o.silent = map[task.NodeID]time.Duration{}
 	var names []string
-	for i, id := range voters {
-		if answers[i] == nil {
+	for _, id := range voters {
+		if replies[id] != nil {
 			continue
 		}
 		since, known := before[id]

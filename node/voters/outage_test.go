@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/transport"
 	"lanjobs/transport/memnet"
 )
 
@@ -22,7 +23,7 @@ func TestAnOutageNamesWhoIsMissing(t *testing.T) {
 		var log bytes.Buffer
 		clock := memnet.NewClock()
 		const led = -1
-		var lost atomic.Int64 // Awake() since which nobody leads
+		var lost atomic.Int64 // awake time at which the leader was lost
 		lost.Store(led)
 		o := &Outage{Clock: clock, Log: slog.New(slog.NewTextHandler(&log, nil)), Name: func(id task.NodeID) string { return string(id) },
 			Others: func() []task.NodeID { return []task.NodeID{"b", "c"} },
@@ -33,12 +34,7 @@ func TestAnOutageNamesWhoIsMissing(t *testing.T) {
 				}
 				return clock.Awake() - time.Duration(since)
 			},
-			Ask: func(_ context.Context, id task.NodeID) error {
-				if id == "c" {
-					return errors.New("its Raft has ended")
-				}
-				return nil
-			}}
+			Caller: stoppedNode("c")}
 		ctx, stop := context.WithCancel(t.Context())
 		done := make(chan error, 1)
 		go func() { done <- o.Run(ctx) }()
@@ -64,4 +60,14 @@ func TestAnOutageNamesWhoIsMissing(t *testing.T) {
 		stop()
 		<-done
 	})
+}
+
+// stoppedNode is a transport.Caller that reaches every node but one.
+type stoppedNode task.NodeID
+
+func (s stoppedNode) Call(_ context.Context, to task.NodeID, _ transport.Method, _, _ any) error {
+	if to == task.NodeID(s) {
+		return errors.New("its Raft has ended")
+	}
+	return nil
 }

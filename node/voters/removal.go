@@ -19,33 +19,30 @@ const (
 // removal has the options for taking a machine out of Raft.
 type removal struct {
 	Force bool // demote silent voters if the majority would otherwise be lost
-	Sleep bool // it loses its vote only, and keeps the log
+	Sleep bool // the machine only loses its vote, and keeps its log
 }
 
-// nextRemoval returns the next single step that takes a machine out of Raft's configuration, seatNone once it is out. A stand-by gets its vote
-// first, a leader hands over first, and a majority of the voters answers after each step.
+// nextRemoval returns the next step that takes a machine out of Raft's configuration, or the zero value when it is out. It first promotes a
+// replacement and transfers leadership if necessary. After each step a majority of the voters is reachable.
 func nextRemoval(seats []seat, id task.NodeID, how removal) (seatChange, stayReason) {
 	seats = sortedSeats(seats)
 	at := slices.IndexFunc(seats, func(s seat) bool { return s.ID == id && s.Member })
-	if at < 0 {
+	if at < 0 || how.Sleep && !seats[at].Voter {
 		return seatChange{}, stayNot
 	}
-	seats[at].May = false // so that it is not chosen
+	seats[at].Eligible = false // the leaving machine must not be chosen as a voter
 	for i := range seats {
-		seats[i].Back = false // there is no time to wait for a minute
+		seats[i].JustReturned = false // a replacement is needed now, even one that has only just come back
 	}
 	out, last := seats[at], seatRemove
 	if how.Sleep {
 		last = seatDemote
 	}
-	if !out.Voter && how.Sleep {
-		return seatChange{}, stayNot
-	}
 	if !out.Voter {
 		return seatChange{seatRemove, id}, stayNot
 	}
 	chosen := chooseVoters(seats)
-	if len(chosen) == 0 { // all others were told not to vote; somebody must
+	if len(chosen) == 0 { // users have demoted all other machines, but one of them must vote
 		for i := range seats {
 			seats[i].Seat = ""
 		}
@@ -63,11 +60,8 @@ func nextRemoval(seats []seat, id task.NodeID, how removal) (seatChange, stayRea
 	if keepsQuorum(seats, id) {
 		return seatChange{last, id}, stayNot
 	}
-	if how.Force {
-		silent := slices.DeleteFunc(seats, func(s seat) bool { return !s.Member || !s.Voter || s.answers() || s.ID == id })
-		if len(silent) > 0 {
-			return seatChange{seatDemote, slices.MinFunc(silent, func(a, b seat) int { return cmp.Compare(a.worth(false), b.worth(false)) }).ID}, stayNot
-		}
+	if _, silent := otherVoters(seats, id); how.Force && len(silent) > 0 {
+		return seatChange{seatDemote, slices.MinFunc(silent, func(a, b seat) int { return cmp.Compare(a.score(false), b.score(false)) }).ID}, stayNot
 	}
 	return seatChange{}, stayQuorum
 }

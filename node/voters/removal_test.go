@@ -8,7 +8,7 @@ import (
 	"lanjobs/task"
 )
 
-// leave plays the steps of one removal and gives why it stopped, "" if the machine is out.
+// leave applies the steps of one removal. It returns why the removal failed, or "" if it succeeded.
 func leave(t *testing.T, ss []seat, id task.NodeID, how removal) stayReason {
 	t.Helper()
 	for range removalSteps {
@@ -62,7 +62,7 @@ func TestRemoval(t *testing.T) {
 	}
 }
 
-// A machine that a person has told not to vote does so all the same when the last voter goes.
+// A demoted machine becomes a voter anyway when the last voter leaves.
 func TestADemotedMachineVotesWhenNobodyElseCan(t *testing.T) {
 	ss := seats(2, func(i int, s *seat) {
 		if i == 1 {

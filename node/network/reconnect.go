@@ -14,15 +14,16 @@ import (
 
 // A sleep is detected by comparing clocks: the boot clock has advanced further than the awake clock.
 const (
-	placeEvery = 2 * time.Second
+	checkEvery = 2 * time.Second
 	sleepGap   = 2 * time.Second
 )
 
-// watchPlace makes connections anew after this machine slept or lost its address. Waiting until each of them times out could cost a lease.
-func (n *Network) watchPlace(ctx context.Context) error {
+// watchConnections reconnects to all members after this machine has slept or lost its address. Waiting for the old connections to time out
+// could cost a lease.
+func (n *Network) watchConnections(ctx context.Context) error {
 	slept := func() time.Duration { return time.Duration(n.cfg.Clock.Boot()) - n.cfg.Clock.Awake() }
 	before, missed := slept(), ""
-	for bell.Sleep(ctx, n.cfg.Clock, placeEvery) {
+	for bell.Sleep(ctx, n.cfg.Clock, checkEvery) {
 		now, gone := slept(), n.lostAddress()
 		gap := now - before
 		if gap >= sleepGap {
@@ -47,16 +48,16 @@ func (n *Network) Renew() {
 	}
 }
 
-// reconnect closes what is open to a node, so that the next use dials anew.
+// reconnect closes the connections to a node, so that the next call dials again.
 func (n *Network) reconnect(id task.NodeID) {
 	n.Layer.DropPeer(id)
 	n.Caller.DropPeer(id)
 	if n.Removed(id) {
-		n.Trust.CloseNode(id) // also covers a removal that arrived in a snapshot
+		n.Trust.CloseNode(id) // a removal that arrived in a snapshot has not closed the connections yet
 	}
 }
 
-// lostAddress returns the address that this machine announces first, if no interface has it any more; else "".
+// lostAddress returns this machine's main announced address if no network interface has it any more, and otherwise "".
 func (n *Network) lostAddress() string {
 	own := n.Gossip.Addrs()
 	if len(own) == 0 {
@@ -72,7 +73,7 @@ func (n *Network) lostAddress() string {
 	}
 	for _, i := range table {
 		if i.Loopback && first.Addr().IsLoopback() || i.Has(first.Addr()) {
-			return "" // all of 127.0.0.0/8 is here
+			return "" // the loopback interface covers all of 127.0.0.0/8
 		}
 	}
 	return own[0]
@@ -81,10 +82,10 @@ func (n *Network) lostAddress() string {
 // Port returns the cluster port.
 func (n *Network) Port() uint16 { return n.cfg.Listen.Port() }
 
-// OwnAddresses returns where this machine can be reached, before gossip has chosen.
+// OwnAddresses returns the addresses at which this machine can be reached. It works before gossip has started.
 func (n *Network) OwnAddresses() []string { return local.Addresses(n.cfg.Listen) }
 
-// IsOwn reports whether an address is one of this machine's with this node's cluster port.
+// IsOwn reports whether an address refers to this node's own cluster port.
 func (n *Network) IsOwn(text string) bool {
 	addr, err := netip.ParseAddrPort(text)
 	if err != nil || addr.Port() != n.cfg.Listen.Port() {

@@ -2,7 +2,6 @@ package voters
 
 import (
 	"context"
-	"sync"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -14,7 +13,7 @@ import (
 
 const (
 	pingTimeout    = time.Second
-	caughtUpWithin = 64 // entries behind the leader's last
+	caughtUpWithin = 64 // a log counts as up to date if it lacks at most this many entries
 )
 
 // look asks every machine that has or may get a Raft log for its last index. answered holds the time of each machine's last answer.
@@ -32,13 +31,13 @@ func (k *Keeper) look(ctx context.Context, started time.Duration, answered map[t
 				seats[id] = &seat{ID: id}
 			}
 			if seat := seats[id]; seat != nil {
-				seat.May, seat.Seat, seat.Laptop, seat.Presence, seat.Draining = may, n.Care.Seat, n.Info.Laptop, n.Presence(s.Led), n.Draining
+				seat.Eligible, seat.Seat, seat.Laptop, seat.Presence, seat.Draining = may, n.Care.Seat, n.Info.Laptop, n.Presence(s.Led), n.Draining
 				seat.Asleep = !n.Online && n.Reason == task.ReasonAsleep
 			}
 		}
 	})
 	if s := seats[k.Self]; s != nil {
-		s.May, s.Reached, s.CaughtUp = true, true, true
+		s.Eligible, s.Reached, s.CaughtUp = true, true, true
 	}
 	k.ping(ctx, seats)
 	now := k.Clock.Awake()
@@ -55,20 +54,16 @@ func (k *Keeper) look(ctx context.Context, started time.Duration, answered map[t
 
 func (k *Keeper) ping(ctx context.Context, seats map[task.NodeID]*seat) {
 	own, _, _ := k.Raft.Progress()
-	var pings sync.WaitGroup
-	for _, s := range seats {
-		if s.Self || s.Asleep {
-			continue
+	var ids []task.NodeID
+	for id, s := range seats {
+		if !s.Self && !s.Asleep {
+			ids = append(ids, id)
 		}
-		pings.Go(func() {
-			ask, cancel := transport.WithTimeout(ctx, k.Clock, pingTimeout)
-			defer cancel()
-			var r transport.PingReply
-			if k.Caller.Call(ask, s.ID, transport.MethodPing, &transport.PingRequest{}, &r) == nil && r.Disk == "" { // a voter whose disk hangs is as good as away
-				s.Reached = true
-				s.CaughtUp = r.LastIndex > 0 && r.LastIndex+caughtUpWithin >= own
-			}
-		})
 	}
-	pings.Wait()
+	for id, r := range transport.PingAll(ctx, k.Caller, k.Clock, pingTimeout, ids) {
+		if r.Disk == "" { // a machine whose disk hangs cannot vote, so it counts as unreachable
+			seats[id].Reached = true
+			seats[id].CaughtUp = r.LastIndex > 0 && r.LastIndex+caughtUpWithin >= own
+		}
+	}
 }

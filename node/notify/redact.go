@@ -10,17 +10,17 @@ import (
 
 const hidden = "••••"
 
-// Shorter texts are too common to be secrets: "no" in a query must not hide the "no" of "no such host".
+// Shorter strings are not redacted, because they are too common. For example, "no" in a URL must not hide part of "no such host".
 const shortestSecret, shortestWord = 3, 4
 
-// hide removes from a text whatever is secret in some URLs: user, password, path and query. Services and libraries write these in forms of their
-// own, so each word of a secret is also looked for alone, within the words of the text.
-func hide(text string, urls ...string) string {
+// redact removes the secret parts of URLs (user, password, path and query) from a text. Services and libraries may reformat a secret, so it
+// also removes every word that contains a word of a secret.
+func redact(text string, urls ...string) string {
 	var secrets, words []string
 	for _, raw := range urls {
 		secrets = append(secrets, secretsOf(raw)...)
 	}
-	slices.SortFunc(secrets, func(a, b string) int { return len(b) - len(a) }) // whole ones before their parts
+	slices.SortFunc(secrets, func(a, b string) int { return len(b) - len(a) }) // replace long secrets before their substrings
 	for _, s := range secrets {
 		if len(s) >= shortestSecret {
 			text = strings.ReplaceAll(text, s, hidden)
@@ -53,8 +53,8 @@ func hide(text string, urls ...string) string {
 
 func notInWord(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }
 
-// secretsOf returns the secret parts of a URL, both escaped and unescaped. Only web and mail URLs have a host that is no secret: others
-// have a key in its place.
+// secretsOf returns the secret parts of a URL, both escaped and unescaped. Except in web and mail URLs the host is secret too, because many
+// services put an API key there.
 func secretsOf(raw string) []string {
 	scheme, rest, _ := strings.Cut(raw, ":")
 	u, err := url.Parse(raw)
@@ -68,7 +68,7 @@ func secretsOf(raw string) []string {
 	if u.User != nil {
 		password, _ := u.User.Password()
 		out = append(out, u.User.String(), u.User.Username(), password)
-		for _, login := range []string{u.User.Username() + ":" + password, "\x00" + u.User.Username() + "\x00" + password} { // as sent by HTTP and by SMTP authentication
+		for _, login := range []string{u.User.Username() + ":" + password, "\x00" + u.User.Username() + "\x00" + password} { // the formats of HTTP and SMTP authentication
 			out = append(out, base64.StdEncoding.EncodeToString([]byte(login)))
 		}
 	}

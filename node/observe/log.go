@@ -7,8 +7,8 @@ import (
 	"lanjobs/task"
 )
 
-// news are the kinds of events that are logged at level info.
-var news = map[task.EventKind]bool{
+// infoKinds are the kinds of events that are logged at level info.
+var infoKinds = map[task.EventKind]bool{
 	task.EventClusterInit: true, task.EventLeaderElected: true,
 	task.EventNodeJoin: true, task.EventNodeOffline: true, task.EventNodeOnline: true, task.EventNodeDrain: true,
 	task.EventNodeResume: true, task.EventNodeLeave: true, task.EventNodeRemove: true,
@@ -24,10 +24,10 @@ func routine(e *task.Event) bool {
 	return e.Kind == task.EventJobSubmit || e.Kind == task.EventJobState && (e.To == string(task.JobRunning) || e.To == string(task.JobSucceeded))
 }
 
-// say writes an event to the node's log. The message is the kind of the event; empty fields are omitted.
-func say(log *slog.Logger, e *task.Event) {
+// logEvent writes an event to the node's log. The message is the kind of the event; empty fields are omitted.
+func logEvent(log *slog.Logger, e *task.Event) {
 	level := slog.LevelDebug
-	if news[e.Kind] && !routine(e) {
+	if infoKinds[e.Kind] && !routine(e) {
 		level = slog.LevelInfo
 	}
 	ctx := context.Background()

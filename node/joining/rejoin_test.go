@@ -12,8 +12,8 @@ import (
 	"lanjobs/transport/identity"
 )
 
-// A node that has nobody to come back to is told what to do, and nothing of it is touched.
-func TestALostLogOfALoneMachine(t *testing.T) {
+// If the only machine of a cluster loses its log, the error gives advice and the data stays untouched.
+func TestOnlyMemberCannotRejoin(t *testing.T) {
 	cfg := local.DefaultConfig()
 	cfg.DataDir, cfg.Name, cfg.Listen = filepath.Join(t.TempDir(), "data"), "here", "127.0.0.1:0"
 	if _, err := CreateCluster(cfg, "home"); err != nil {
@@ -24,7 +24,7 @@ func TestALostLogOfALoneMachine(t *testing.T) {
 		t.Fatal(err)
 	}
 	lost := &raftstore.LostError{Reason: raftstore.Damaged, Detail: "torn", Dir: "raft"}
-	_, told := Again(t.Context(), cfg, lost)
+	_, told := Rejoin(t.Context(), cfg, lost)
 	if p, ok := errors.AsType[*task.Problem](told); !ok || !strings.Contains(p.Hint, "lanjobs leave --force") || !strings.Contains(p.Hint, "lanjobs backup restore") || !strings.Contains(p.Detail, "torn") {
 		t.Errorf("told %+v", told)
 	}

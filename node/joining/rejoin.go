@@ -17,49 +17,41 @@ import (
 	"lanjobs/transport/join"
 )
 
-// How long a node that lost its log looks for a leader that takes it as a new member.
+// How long and how often a node that lost its Raft log tries to rejoin its cluster.
 const (
-	againTimeout = 20 * time.Second
-	againRetry   = time.Second
+	rejoinTimeout = 20 * time.Second
+	rejoinRetry   = time.Second
 )
 
-var errNobodyElse = errors.New("it is the only machine of its cluster")
+var errNobodyElse = errors.New("this node is the only machine of its cluster")
 
-// Again rejoins a node that lost its Raft log, under a new id. Under the old id, its votes could contradict entries that it had
+// Rejoin rejoins a node that lost its Raft log, under a new id. Under the old id, its votes could contradict entries that it had
 // acknowledged. The node authenticates with its old certificate, and the leader replaces the old id. The damaged log is set aside.
 // Settings, address book and running tasks stay; the old leases expire.
-func Again(ctx context.Context, cfg local.Config, lost *raftstore.LostError) (aside string, err error) {
-	if aside, err = again(ctx, cfg, lost); err != nil {
+func Rejoin(ctx context.Context, cfg local.Config, lost *raftstore.LostError) (aside string, err error) {
+	if aside, err = rejoin(ctx, cfg, lost); err != nil {
 		return "", explain(lost, err)
 	}
 	return aside, nil
 }
 
-// explain tells a person what to do about a log that this node must not continue.
+// explain returns the error, with advice, for a node that lost its Raft log and could not rejoin.
 func explain(lost *raftstore.LostError, err error) error {
-	hint := "If there is a backup: lanjobs backup restore FILE --replace. Without one, lanjobs leave --force puts the data aside, to begin anew."
+	hint := "If there is a backup: lanjobs backup restore FILE --replace. Without one, lanjobs leave --force moves the data aside so that you can start again."
 	if !errors.Is(err, errNobodyElse) {
-		hint = fmt.Sprintf("The other members have everything, but it could not rejoin by itself (%v). Start it again when they are up, or: lanjobs join MACHINE --replace", err)
+		hint = fmt.Sprintf("The other members still have all data, but this node could not rejoin (%v). Start it again when they are online, or: lanjobs join MACHINE --replace", err)
 	}
 	return task.NewProblem(task.ErrConflict, lost.Error(), hint)
 }
 
-func again(ctx context.Context, cfg local.Config, lost *raftstore.LostError) (aside string, err error) {
-	ctx, cancel := transport.WithTimeout(ctx, cfg.Clock, againTimeout)
+func rejoin(ctx context.Context, cfg local.Config, lost *raftstore.LostError) (aside string, err error) {
+	ctx, cancel := transport.WithTimeout(ctx, cfg.Clock, rejoinTimeout)
 	defer cancel()
-	store, err := local.Open(cfg.DataDir)
+	store, old, settings, err := local.OpenStopped(cfg.DataDir)
 	if err != nil {
 		return "", err
 	}
 	defer store.Close()
-	old, err := identity.Load(cfg.DataDir)
-	if err != nil {
-		return "", err
-	}
-	settings, err := store.Settings()
-	if err != nil {
-		return "", err
-	}
 	book, err := discovery.OpenBook(store.Book(), cfg.Clock, cfg.Log)
 	if err != nil {
 		return "", err
@@ -94,7 +86,7 @@ func again(ctx context.Context, cfg local.Config, lost *raftstore.LostError) (as
 	return raftstore.SetAside(cfg.DataDir)
 }
 
-// askLeader calls the leader, as the old node, until it answers or ctx ends.
+// askLeader sends the rejoin request under the node's old identity. It retries until a leader responds or ctx ends.
 func askLeader(ctx context.Context, old *identity.Identity, book *discovery.Book, clock task.Clock, q *transport.RejoinRequest) (*join.Reply, error) {
 	trust, err := transport.NewTrust(old, clock, nil)
 	if err != nil {
@@ -109,11 +101,8 @@ func askLeader(ctx context.Context, old *identity.Identity, book *discovery.Book
 	c := control.New(control.Config{Self: old.NodeID, Caller: caller, Clock: clock, Known: func() task.NodeID { return "" }, Members: book.IDs})
 	for {
 		reply, err := control.Ask[join.Reply](ctx, c, transport.MethodRejoin, q)
-		if err == nil || !errors.Is(err, task.ErrNoLeader) {
+		if !errors.Is(err, task.ErrNoLeader) || !bell.Sleep(ctx, clock, rejoinRetry) {
 			return reply, err
-		}
-		if !bell.Sleep(ctx, clock, againRetry) {
-			return nil, err
 		}
 	}
 }

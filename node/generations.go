@@ -1,0 +1,241 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"sync"
+	"time"
+
+	"lanjobs/node/local"
+	"lanjobs/node/network"
+	"lanjobs/task"
+	"lanjobs/transport"
+	"lanjobs/transport/identity"
+)
+
+// A recovery or a restored backup starts a new generation of the cluster. Members of different generations reject each other's messages.
+// When a node finds a newer generation that has a leader, it reacts as follows:
+//
+//   - If its own generation has no leader, it joins the newer one. It keeps its id and sets its log aside.
+//   - If it has just started, it also joins. Machines that start together may elect a leader before they find the newer generation.
+//   - If its own generation has a leader or the same number, it stops its tasks and Raft but keeps its log. Only a user can choose between
+//     the two generations, and no job may run in both meanwhile.
+//   - If it joined after the restored backup was made, its status tells the user how to join again.
+
+const (
+	generationTimeout  = 2 * time.Second
+	checksBeforeSwitch = 3 // a running node switches generations after this many checks without a leader
+	// switchAfterStart is the time after its start in which a node joins a newer generation even if its own generation has a leader.
+	switchAfterStart = time.Minute
+)
+
+// generationStep is how a node reacts to a newer generation of its cluster.
+type generationStep int
+
+const (
+	stepWait      generationStep = iota // the newer generation has no leader yet
+	stepSwitch                          // switch to the newer generation
+	stepNotMember                       // the newer generation does not know this node
+	stepStop                            // stop; a person must choose a generation
+)
+
+// stepOf decides how a node reacts to a reply from the newest generation of its cluster. own is the node's generation, and hasLeader says
+// whether that generation has a leader.
+func stepOf(own uint64, r *transport.HistoryReply, hasLeader, justStarted bool) generationStep {
+	switch {
+	case r.Leader == "":
+		return stepWait
+	case !maySwitch(own, r), hasLeader && !(justStarted && r.Member):
+		return stepStop
+	case !r.Member:
+		return stepNotMember
+	}
+	return stepSwitch
+}
+
+// generations tracks which cluster generation each member is in, and moves this node to the newest one.
+type generations struct {
+	self             *identity.Identity
+	net              *network.Network
+	status           *status
+	clock            task.Clock
+	started          task.Boot
+	leader           func() task.NodeID        // returns the leader of this node's generation, or "" if none is known
+	switchGeneration func(*newGenerationError) // restarts the node in a newer generation
+
+	mu         sync.Mutex
+	seen       map[task.NodeID]uint64 // the generation that each member last reported
+	leaderless int                    // counts consecutive checks that found no leader
+}
+
+// record records the cluster generation that another member has reported.
+func (h *generations) record(id task.NodeID, generation uint64) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.seen[id] = generation
+}
+
+// others returns the members whose cluster generation differs from this node's.
+func (h *generations) others() (ids []task.NodeID) {
+	h.mu.Lock()
+	of := maps.Clone(h.seen)
+	h.mu.Unlock()
+	for _, id := range h.net.Book.IDs() {
+		if p, ok := h.net.Book.Peer(id); ok && h.net.Gossip.Alive(id) {
+			of[id] = max(of[id], p.Generation)
+		}
+	}
+	own := max(h.self.Cluster.Generation, 1)
+	for id, g := range of {
+		if g = max(g, 1); id != h.self.NodeID && (g > own || g < own && h.net.Gossip.Alive(id)) {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
+
+// ask returns a *newGenerationError if a member reports a newer generation that this node can join. It is called before Raft starts.
+func (h *generations) ask(ctx context.Context) error {
+	id, r := h.latest(h.net.AskHistories(ctx, startCheckTimeout, h.net.Others()))
+	if r == nil || !maySwitch(h.self.Cluster.Generation, r) || !r.Member {
+		return nil // the running node checks again every few seconds
+	}
+	return &newGenerationError{r.Cluster, h.net.Name(id)}
+}
+
+// latest returns the reply with the newest cluster generation, or nil if none is newer than this machine's.
+func (h *generations) latest(replies map[task.NodeID]*transport.HistoryReply) (from task.NodeID, latest *transport.HistoryReply) {
+	c := h.self.Cluster
+	for _, id := range slices.Sorted(maps.Keys(replies)) {
+		r := replies[id]
+		if r.Cluster.ID == c.ID && r.Cluster.Generation > max(c.Generation, 1) && (latest == nil || r.Cluster.Generation > latest.Cluster.Generation) {
+			from, latest = id, r
+		}
+	}
+	return from, latest
+}
+
+// follow checks once for a newer generation of the cluster. If there is one, the node joins it, stops or shows a warning.
+func (h *generations) follow(ctx context.Context) {
+	if h.status.excluded() {
+		return
+	}
+	replies := h.net.AskHistories(ctx, generationTimeout, h.others())
+	id, r := h.latest(replies)
+	if r == nil {
+		h.checkOlder(replies)
+		return
+	}
+	hasLeader := h.leader() != ""
+	if hasLeader {
+		h.leaderless = 0
+	}
+	justStarted := time.Duration(h.clock.Boot()-h.started) < switchAfterStart
+	switch stepOf(h.self.Cluster.Generation, r, hasLeader, justStarted) {
+	case stepStop:
+		h.status.exclude(h.duplicateProblem(id, r))
+	case stepNotMember:
+		h.warnNotMember(id)
+	case stepSwitch:
+		if h.leaderless++; !hasLeader && h.leaderless < checksBeforeSwitch {
+			return
+		}
+		h.switchGeneration(&newGenerationError{r.Cluster, h.net.Name(id)})
+	}
+}
+
+// checkOlder warns if a second copy of the cluster may be accepting jobs. That copy is an older generation with a leader, or an independent
+// recovery with the same generation number.
+func (h *generations) checkOlder(replies map[task.NodeID]*transport.HistoryReply) {
+	own := h.self.Cluster.Generation
+	for _, id := range slices.Sorted(maps.Keys(replies)) {
+		r := replies[id]
+		twin := identity.GenerationNumber(r.Cluster.Generation) == identity.GenerationNumber(own)
+		if (r.Leader != "" || twin) && max(r.Cluster.Generation, 1) < own {
+			h.warnDuplicate(id, r)
+			return
+		}
+	}
+	h.status.note(aboutGeneration, "")
+}
+
+// warnDuplicate warns that two generations of the cluster are running. The older generation stops as soon as its members find the newer
+// one.
+func (h *generations) warnDuplicate(id task.NodeID, r *transport.HistoryReply) {
+	own, other := identity.GenerationNumber(h.self.Cluster.Generation), identity.GenerationNumber(r.Cluster.Generation)
+	text := fmt.Sprintf("%q exists twice: this machine is in generation %d after a recovery or restore, but %s still runs generation %d with its own leader. The two do not share changes. The older generation's machines stop when they reach this one; restart each of them to join it.", h.self.Cluster.Name, own, h.net.Name(id), other)
+	if own == other {
+		text = fmt.Sprintf("%q exists twice: %s and this machine were recovered independently of each other (generation %d). The two do not share changes. %s stops when it finds this machine. To add it to this cluster, run lanjobs token create here, and there: lanjobs join MACHINE --replace", h.self.Cluster.Name, h.net.Name(id), own, h.net.Name(id))
+	}
+	h.status.note(aboutGeneration, text)
+}
+
+// duplicateProblem returns the error that explains that this machine stopped because two generations of its cluster are running, and how to
+// fix it.
+func (h *generations) duplicateProblem(id task.NodeID, r *transport.HistoryReply) *task.Problem {
+	cluster, name := h.self.Cluster.Name, h.net.Name(id)
+	own, other := identity.GenerationNumber(h.self.Cluster.Generation), identity.GenerationNumber(r.Cluster.Generation)
+	what := fmt.Sprintf("%q exists twice: %s is in generation %d after a recovery or restore, but this machine still ran generation %d with its own leader.", cluster, name, other, own)
+	help := fmt.Sprintf("To keep the cluster of %s, start the node here again: it joins that cluster, and its log is set aside. To keep this one, stop %s first, then start the node here again; there: lanjobs join MACHINE --replace", name, name)
+	again := fmt.Sprintf("To keep the cluster of %s, run here: lanjobs join %s --replace, with a token from lanjobs token create there. To keep this machine's cluster, join the other way round, then start the node here again.", name, name)
+	switch {
+	case other == own:
+		what, help = fmt.Sprintf("%q exists twice: %s and this machine were recovered independently of each other (generation %d).", cluster, name, own), again
+	case !r.Member:
+		help = again // a restart would not make this node a member of the newer generation
+	}
+	return task.NewProblem(task.ErrConflict, what+" This machine has stopped its tasks, so that no job runs twice. No data is lost.", help)
+}
+
+// warnNotMember warns that this machine is not a member of the recovered or restored cluster.
+func (h *generations) warnNotMember(id task.NodeID) {
+	text := fmt.Sprintf("%q was restored from a backup made before this machine joined, so %s does not know it. The data here is unchanged. To become a member again: lanjobs join MACHINE --replace, with a token from lanjobs token create on %s", h.self.Cluster.Name, h.self.Name, h.net.Name(id))
+	h.status.note(aboutGeneration, text)
+}
+
+// newGenerationError means that the node must restart to switch to a newer generation.
+type newGenerationError struct {
+	to   identity.ClusterInfo
+	from string // the member that reported the generation
+}
+
+func (e *newGenerationError) Error() string {
+	return fmt.Sprintf("the cluster is now at generation %d, according to %s", identity.GenerationNumber(e.to.Generation), e.from)
+}
+
+// maySwitch reports whether a node may switch to another generation automatically. That generation must have a leader and a higher number.
+func maySwitch(own uint64, r *transport.HistoryReply) bool {
+	return r.Leader != "" && identity.GenerationNumber(r.Cluster.Generation) > identity.GenerationNumber(own)
+}
+
+// switchGeneration switches a stopped node to a newer cluster generation by updating its identity file. The next start archives the old Raft log.
+// The node keeps its id, its work and its settings.
+func switchGeneration(cfg local.Config, over *newGenerationError) error {
+	store, self, _, err := local.OpenStopped(cfg.DataDir)
+	if err != nil {
+		return err
+	}
+	defer store.Close()
+	from := self.Cluster.Generation
+	if err := self.Adopt(over.to, self.Cert); err != nil {
+		return fmt.Errorf("switch to the new generation of the cluster: %w", err)
+	}
+	// Move the audit log aside. It is indexed by log position, so it would skip the new generation's events as replays.
+	name := fmt.Sprintf("%s.generation-%d", cfg.AuditDir(), identity.GenerationNumber(from))
+	aside := local.FreePath(func(n int) string { // the name may be taken if an earlier switch crashed
+		if n == 1 {
+			return name
+		}
+		return fmt.Sprintf("%s.%d", name, n)
+	})
+	if err := os.Rename(cfg.AuditDir(), aside); err != nil && !errors.Is(err, os.ErrNotExist) {
+		return fmt.Errorf("switch to the new generation of the cluster: %w", err)
+	}
+	cfg.Log.Warn("the cluster was recovered or restored while this machine was away; joining the new generation",
+		"from", identity.GenerationNumber(from), "to", identity.GenerationNumber(over.to.Generation), "told_by", over.from)
+	return self.Save(cfg.DataDir)
+}

@@ -1,0 +1,78 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"testing"
+
+	"lanjobs/node/joining"
+	"lanjobs/task"
+	"lanjobs/task/power"
+	"lanjobs/transport"
+	"lanjobs/transport/identity"
+)
+
+// A node never keeps working in an old generation once it knows of a newer one with a leader. It switches automatically only if it has just
+// started or has no leader.
+func TestReactionToNewerGeneration(t *testing.T) {
+	const own, later = 2<<32 | 7, 3<<32 | 1
+	for _, c := range []struct {
+		generation         uint64
+		leader             bool
+		member, led, young bool
+		want               generationStep
+	}{
+		{later, false, true, true, true, stepWait},
+		{later, false, true, false, false, stepWait},
+		{later, true, true, false, false, stepSwitch},
+		{later, true, true, false, true, stepSwitch},
+		{later, true, true, true, true, stepSwitch},
+		{later, true, true, true, false, stepStop},
+		{later, true, false, true, false, stepStop},
+		{later, true, false, true, true, stepStop},
+		{later, true, false, false, true, stepNotMember},
+		{2<<32 | 9, true, true, false, true, stepStop}, // two independent recoveries have the same generation number
+		{2<<32 | 9, true, true, true, false, stepStop},
+	} {
+		r := &transport.HistoryReply{Cluster: identity.ClusterInfo{Generation: c.generation}, Member: c.member}
+		if c.leader {
+			r.Leader = "d"
+		}
+		if got := stepOf(own, r, c.led, c.young); got != c.want {
+			t.Errorf("%+v: %d", c, got)
+		}
+	}
+}
+
+// The regular check for other generations must not clear the notice that a recovery has failed.
+func TestNoticeOfFailedRecoveryStays(t *testing.T) {
+	cfg := founderConfig(t, t.TempDir(), loopbackPort(t))
+	if _, err := joining.CreateCluster(cfg, "home"); err != nil {
+		t.Fatal(err)
+	}
+	started := make(chan struct{}, 2) // each run of the node watches for sleeps once
+	cfg.Sleeps = func(context.Context, task.Clock, power.Sleeper) error { started <- struct{}{}; return nil }
+	n, err := Open(t.Context(), cfg)
+	if err != nil {
+		t.Fatal(err)
+	}
+	done := make(chan error, 1)
+	go func() { done <- n.Run(t.Context()) }()
+	<-started
+	n.live.Load().life.end(0, outcome{restart: true, before: func() (string, error) { return "The recovery failed.", nil }})
+	select {
+	case <-started:
+	case err := <-done:
+		t.Fatalf("the node did not restart: %v", err)
+	}
+	m := n.live.Load()
+	m.generations.follow(t.Context())
+	if !slices.Contains(m.notices(), "The recovery failed.") {
+		t.Errorf("status shows %q", m.notices())
+	}
+	<-m.life.ready
+	if err := errors.Join(n.Stop(t.Context()), <-done); err != nil {
+		t.Error(err)
+	}
+}

@@ -1,0 +1,208 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"os"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"lanjobs/fsm"
+	"lanjobs/node/host"
+	"lanjobs/task"
+	"lanjobs/transport"
+)
+
+// lifecycle tracks whether a node is ready for requests, and whether it was asked to stop.
+type lifecycle struct {
+	clock task.Clock
+	serve func(context.Context) error // serves the local unix socket; nil in an embedded node
+	ready chan struct{}               // closed when the node accepts API requests
+	over  chan struct{}               // closed when the node must stop
+	how   atomic.Pointer[outcome]
+}
+
+// outcome says what to do when a node stops. The zero value means just stop.
+type outcome struct {
+	giveBack bool // hand over leadership and running tasks before stopping
+	staysOff bool // the node will not restart soon, so it gives up its vote too
+	leave    bool // archive the node's data, because it has left the cluster
+	restart  bool // restart the node on the same data folder
+	// before runs between the stop and the restart, while the data folder is unused. notice is shown by lanjobs status.
+	before func() (notice string, err error)
+}
+
+func newLifecycle(clock task.Clock) lifecycle {
+	return lifecycle{clock: clock, ready: make(chan struct{}), over: make(chan struct{})}
+}
+
+// responseDelay delays the stop after init or leave, so that the client gets its answer before the socket closes.
+const responseDelay = 200 * time.Millisecond
+
+// end stops the node after a short delay. Only the first call has an effect.
+func (l *lifecycle) end(after time.Duration, how outcome) {
+	if l.how.CompareAndSwap(nil, &how) {
+		go func() {
+			<-l.clock.After(after)
+			close(l.over)
+		}()
+	}
+}
+
+// outcome returns the outcome passed to end, or the zero value if end was not called.
+func (l *lifecycle) outcome() outcome { return *cmp.Or(l.how.Load(), &outcome{}) }
+
+// run starts all parts and shuts them down when ctx ends, a part fails or life.end is called. It returns errRestart if the node must be
+// rebuilt.
+func (m *machine) run(ctx context.Context) error {
+	running, end := context.WithCancelCause(context.WithoutCancel(ctx))
+	parts := []func(context.Context) error{m.core.Run, m.awake.Run, m.files.Run, m.watchSleep,
+		func(ctx context.Context) error { return m.history.Run(ctx, m.api.Watch) },
+		func(ctx context.Context) error {
+			return m.folder.WatchSpace(ctx, m.disk, func(text string) { m.status.note(aboutDisk, text) })
+		}}
+	if m.net.Joined() {
+		parts = append(parts, m.net.Parts(m.services())...)
+		parts = append(parts, m.watch, m.logs.run, m.leaveCluster, m.outage.Run)
+	}
+	parts = append(parts, func(ctx context.Context) error {
+		m.awaitOwnLead(ctx)
+		close(m.life.ready)
+		if m.life.serve == nil {
+			return nil
+		}
+		return m.life.serve(ctx)
+	})
+	wait := startParts(running, end, parts...)
+	m.cfg.Log.Info("node runs", "node", m.identity.Name, "id", m.identity.NodeID, "cluster", m.identity.Cluster.Name, "version", m.cfg.Version)
+
+	var result error
+	select {
+	case <-ctx.Done():
+		m.recordStop()
+		if !errors.Is(context.Cause(ctx), errKill) {
+			m.giveBack(running)
+		}
+	case <-running.Done():
+		result = context.Cause(running)
+	case <-m.life.over:
+		m.recordStop()
+		how := m.life.outcome()
+		if how.giveBack {
+			m.giveBack(running)
+		}
+		if how.restart {
+			result = errRestart // running tasks continue under the guard process
+		}
+	}
+	end(context.Canceled)
+	wait()
+	return result
+}
+
+// startParts runs each part of a node in its own goroutine, and calls fail if one returns an error. wait blocks until all have returned.
+func startParts(ctx context.Context, fail context.CancelCauseFunc, parts ...func(context.Context) error) (wait func()) {
+	var running sync.WaitGroup
+	for _, run := range parts {
+		running.Go(func() {
+			if err := run(ctx); err != nil {
+				fail(err)
+			}
+		})
+	}
+	return running.Wait
+}
+
+// ownLeadTimeout is how long the only voter of a cluster waits to become leader before it answers clients.
+const ownLeadTimeout = 3 * time.Second
+
+// awaitOwnLead waits until a cluster's only voter has been elected and has registered. Otherwise the first command after `lanjobs init`
+// could fail with "no leader". In larger clusters it returns at once.
+func (m *machine) awaitOwnLead(ctx context.Context) {
+	if len(m.core.Raft.Servers()) != 1 || !m.core.Raft.HasCopy() {
+		return
+	}
+	ctx, cancel := transport.WithTimeout(ctx, m.cfg.Clock, ownLeadTimeout)
+	defer cancel()
+	m.core.Ledger.Await(ctx, func(s *fsm.State) bool {
+		n := s.Nodes.Get(m.identity.NodeID)
+		return n != nil && n.Incarnation == m.core.parts.Incarnation && s.Cluster.ID == m.identity.Cluster.ID
+	})
+}
+
+const (
+	// orderlyTimeout limits each step of a graceful shutdown, apart from waiting for tasks to stop.
+	orderlyTimeout = 5 * time.Second
+	// longestGrace caps a task's stop_grace when the node shuts down, because service managers kill the node after 90 s.
+	longestGrace = task.Minute
+)
+
+// giveBack transfers leadership and passes running tasks to other machines or to this node's next start (worker.Leave). It stops all tasks
+// if they cannot outlive this process: inside lanjobs run, as the first process of a container, or when the machine shuts down.
+func (m *machine) giveBack(ctx context.Context) {
+	hand, cancel := transport.WithTimeout(ctx, m.cfg.Clock, orderlyTimeout)
+	if err := m.core.HandOver(hand); err != nil {
+		m.cfg.Log.Debug("cannot transfer leadership before stopping", "error", err)
+	}
+	cancel()
+	stop, cancel := transport.WithTimeout(ctx, m.cfg.Clock, longestGrace.Duration()+3*orderlyTimeout)
+	defer cancel()
+	shutsDown := !m.cfg.Embedded && host.ShutsDown(stop)
+	// Give up the vote. Otherwise, switching off two of three machines within a minute would leave the third without a majority.
+	if shutsDown || m.life.outcome().staysOff {
+		vote, cancel := transport.WithTimeout(stop, m.cfg.Clock, orderlyTimeout)
+		m.core.giveVote(vote)
+		cancel()
+	}
+	follows := !m.cfg.Embedded && os.Getpid() != 1 && !shutsDown
+	if err := m.core.Worker().Leave(stop, longestGrace, follows); err != nil {
+		m.cfg.Log.Warn("cannot hand over all running tasks before stopping", "error", err)
+	}
+	if err := m.core.Raft.PrepareRestart(ctx, orderlyTimeout); err != nil {
+		m.cfg.Log.Info("cannot take a snapshot; the next start will replay the log", "error", err)
+	}
+}
+
+// leaveCluster waits until this node is excluded from its cluster, and then stops Raft and all tasks. Their leases expire later.
+func (m *machine) leaveCluster(ctx context.Context) error {
+	select {
+	case <-m.status.left:
+	case <-ctx.Done():
+		return nil
+	}
+	if err := m.core.Raft.Close(); err != nil {
+		m.cfg.Log.Warn("Raft did not shut down cleanly", "error", err)
+	}
+	stop, cancel := transport.WithTimeout(ctx, m.cfg.Clock, task.DefaultStopGrace.Duration()+orderlyTimeout)
+	defer cancel()
+	if err := m.core.Worker().Shutdown(stop, task.DefaultStopGrace); err != nil && ctx.Err() == nil {
+		m.cfg.Log.Warn("cannot report the stopped tasks to the leader", "error", err)
+	}
+	return nil
+}
+
+// recordStart marks the node as running, so that the next start can detect a crash. It skips nodes inside `lanjobs run`, because killing
+// that command is a normal way to end it.
+func (m *machine) recordStart(again bool) error {
+	if m.cfg.Embedded {
+		return nil
+	}
+	if again { // an in-process restart is no crash, even if the disk failed to record the stop
+		if err := m.store.RecordStop(); err != nil {
+			return err
+		}
+	}
+	return m.store.RecordStart()
+}
+
+// recordStop records an orderly stop. It is called as soon as the node is told to stop.
+func (m *machine) recordStop() {
+	if m.store == nil || m.cfg.Embedded {
+		return
+	}
+	if err := m.store.RecordStop(); err != nil {
+		m.cfg.Log.Warn("cannot record the shutdown; the next start will count it as a crash", "error", err)
+	}
+}
