@@ -71,7 +71,7 @@ func (n *Node) Run(ctx context.Context) error {
 		if m, err = openMachine(ctx, n.cfg, true); err != nil {
 			return err
 		}
-		m.status.note(aboutGeneration, notice)
+		m.status.note(aboutRecovery, notice)
 		n.live.Store(m)
 	}
 }

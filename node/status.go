@@ -68,6 +68,7 @@ type topic int
 
 const (
 	aboutGeneration topic = iota
+	aboutRecovery
 	aboutClone
 	aboutDisk
 	aboutState

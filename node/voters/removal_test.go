@@ -136,3 +136,9 @@ func TestNoRemovalLosesTheQuorum(t *testing.T) {
 		}
 	}
 }
+
+// countVoters counts the voters except a given one, and how many of them answer.
+func countVoters(seats []seat, without task.NodeID) (answering, voters int) {
+	all, silent := otherVoters(seats, without)
+	return len(all) - len(silent), len(all)
+}
