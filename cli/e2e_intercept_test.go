@@ -114,7 +114,7 @@ func TestProcIntercepted(t *testing.T) {
 	l.want(a, 0, "b  ", "approve")
 	l.want(a, 4, "If the code is right and fresh, someone may be altering the traffic.", "approve", "-y", code)
 	l.waitFor(10*time.Second, "b says so too", func() bool {
-		return b.logged("This one's is " + code + "; if that is what was typed, somebody may be altering the traffic.")
+		return b.logged("This machine's code is " + code + "; if that is what was typed, somebody may be altering the traffic.")
 	})
 	if out := l.must(a, "token", "ls", "-o", "name"); out != "" {
 		t.Errorf("a token was made: %s", out)

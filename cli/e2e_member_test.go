@@ -169,7 +169,7 @@ func TestProcCopyOfTheOnlyMachine(t *testing.T) {
 	c := l.copyOf(n, "copy", fmt.Sprintf("127.0.0.9:%d", l.port), false)
 	c.restart()
 	<-c.gone
-	if !c.logged("this data folder is a copy: "+c.dir) || !c.logged("If "+n.dir+" is given up") {
+	if !c.logged("this data folder is a copy: "+c.dir) || !c.logged("If "+n.dir+" is no longer used") {
 		t.Error("the copy does not say why it ended")
 	}
 	if v := l.status(n); v.Health != "healthy" {

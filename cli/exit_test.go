@@ -28,7 +28,7 @@ func TestLikelyMistakes(t *testing.T) {
 			b.api.add(task.Spec{Name: "b"})
 		}, "join mini-1 --token LJ1-x", 7},
 		"other CA": {func(b *bench) {
-			b.up, b.joinErr = false, task.NewProblem(task.ErrNotAllowed, "mini-1 is not the cluster this token was made for (token: CA 3F9A-7C21…, mini-1: CA 81C0-44D2…).", "Nothing was sent. Make a new one on a member: lanjobs token create")
+			b.up, b.joinErr = false, task.NewProblem(task.ErrNotAllowed, "mini-1 is not the cluster this token was made for (token: CA 3F9A-7C21…, mini-1: CA 81C0-44D2…).", "Nothing was sent. Create a new token on a member: lanjobs token create")
 		}, "join mini-1 --token LJ1-x", 4},
 		"old token": {func(b *bench) {
 			b.up, b.joinErr = false, task.NewProblem(task.ErrNotAllowed, "this token ended at 14:02 (tokens last 1h, 1 use). On a member: lanjobs token create", "")

@@ -110,10 +110,7 @@ func (m *machine) founding() (*fsm.InitCluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	key, err := ca.Marshal()
-	if err != nil {
-		return nil, err
-	}
+	key := ca.Marshal()
 	c := m.identity.Cluster
 	return &fsm.InitCluster{ID: c.ID, Name: c.Name, CACert: []byte(c.CACert), CAKey: key, GossipKey: c.GossipKey, SearchKey: c.SearchKey, By: local.Owner()}, nil
 }

@@ -8,36 +8,29 @@ import (
 	"lanjobs/task"
 )
 
-// Limits of one connection whose other end has shown no certificate. With MuxLimits.Anonymous they bound the memory that all anonymous
-// callers can use. A request beyond anonymousStreams waits at its sender.
+// Limits for each connection without a client certificate. Together with the limit on the number of connections, they bound the memory that
+// anonymous callers can use. Requests beyond the stream limit wait on the caller's side.
 const (
 	anonymousStreams = 4
-	MaxRequestBytes  = 16 << 10 // of a request's head, and of its body
+	MaxRequestBytes  = 16 << 10 // applies separately to the header and the body of a request
 	// requestTimeout is how long somebody without a certificate may take to send a request.
 	requestTimeout = 10 * time.Second
-	// AnswerTimeout is how long the answer to a request may take that comes without a certificate. A join waits for a commit.
+	// AnswerTimeout is how long a node may take to respond to an anonymous request. It is long because a join waits for a Raft commit.
 	AnswerTimeout = 30 * time.Second
-	// exchangeTimeout is how long the whole exchange may take.
-	exchangeTimeout = AnswerTimeout + requestTimeout
 )
 
 // anonymousServer serves callers without a certificate. It is separate, so that they cannot use up the resources of members and clients.
 func anonymousServer(s Services) *http.Server {
 	log := RateLimitedLog(s.Log, s.Clock)
-	conf := http2Config()
+	srv := newServer(anonymousHandler(s, log), log)
+	srv.ReadTimeout, srv.IdleTimeout = requestTimeout, requestTimeout
+	srv.WriteTimeout = requestTimeout + AnswerTimeout
+	srv.MaxHeaderBytes = MaxRequestBytes
+	conf := srv.HTTP2
 	conf.MaxConcurrentStreams = anonymousStreams
 	conf.MaxReadFrameSize = MaxRequestBytes
-	conf.MaxReceiveBufferPerStream, conf.MaxReceiveBufferPerConnection = MaxRequestBytes, 64<<10 // the smallest that net/http takes
-	return &http.Server{
-		Handler:           anonymousHandler(s, log),
-		HTTP2:             conf,
-		ReadHeaderTimeout: HandshakeTimeout,
-		ReadTimeout:       requestTimeout,
-		WriteTimeout:      exchangeTimeout,
-		IdleTimeout:       requestTimeout,
-		MaxHeaderBytes:    MaxRequestBytes,
-		ErrorLog:          slog.NewLogLogger(log.Handler(), slog.LevelDebug),
-	}
+	conf.MaxReceiveBufferPerStream, conf.MaxReceiveBufferPerConnection = MaxRequestBytes, 64<<10 // net/http allows no smaller buffer
+	return srv
 }
 
 // anonymousHandler serves join, login, pairing and the dashboard.
@@ -49,7 +42,7 @@ func anonymousHandler(s Services, log *slog.Logger) http.Handler {
 		}
 	}
 	refuse := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		WriteProblem(w, task.NewProblem(task.ErrNotAllowed, "this needs a certificate of the cluster.", loginHint))
+		WriteProblem(w, task.NewProblem(task.ErrNotAllowed, "this request needs a certificate of the cluster.", loginHint))
 	})
 	mux.Handle("/v1/", refuse)
 	if s.Web == nil {

@@ -8,13 +8,13 @@ import (
 
 // DrainBody asks a node to accept no new work and give back its running attempts.
 type DrainBody struct {
-	DeadlineSeconds float64 `json:"deadline_seconds"` // running attempts may finish until then
+	DeadlineSeconds float64 `json:"deadline_seconds"` // how long running attempts may take to finish
 	Reason          string  `json:"reason,omitempty"`
 }
 
-// WakeView says who sent packets to wake a machine. Whether it wakes shows in its state.
+// WakeView lists the machines that sent Wake-on-LAN packets. It does not say whether the target woke up.
 type WakeView struct {
-	Node task.NodeView `json:"node"` // before the wake-up
+	Node task.NodeView `json:"node"` // the target's state before the packets were sent
 	Sent int           `json:"sent"` // number of machines that sent packets
 	From []WakeSender  `json:"from"`
 }
@@ -23,8 +23,8 @@ type WakeView struct {
 type WakeSender struct {
 	ID       task.NodeID `json:"id"`
 	Name     string      `json:"name"`
-	Networks []string    `json:"networks,omitempty"` // broadcast addresses that it sent to
-	Problem  string      `json:"problem,omitempty"`  // why it sent nothing
+	Networks []string    `json:"networks,omitempty"` // the broadcast addresses to which the machine sent packets
+	Problem  string      `json:"problem,omitempty"`  // why the machine could not send packets
 }
 
 // LabelBody sets labels of a node through the API; an empty value removes one.
@@ -42,42 +42,42 @@ type ClientView struct {
 	ID      string     `json:"id"`
 	Name    string     `json:"name"`
 	Role    string     `json:"role"`
-	By      string     `json:"created_by,omitempty"` // who created its login token
+	By      string     `json:"created_by,omitempty"` // who created the client's login token
 	Created *time.Time `json:"created,omitempty"`
 }
 
 // WhoView tells callers their own name and role.
 type WhoView struct {
-	By      string `json:"by"` // as the audit log names it
+	By      string `json:"by"` // the caller's name in the audit log
 	Role    string `json:"role"`
-	Client  string `json:"client,omitempty"` // id of the client; "" = the owner of the member that was asked
+	Client  string `json:"client,omitempty"` // the caller's client id; empty for the owner of the responding node
 	Cluster string `json:"cluster,omitempty"`
 }
 
 // TokenBody makes a join token, or with Role a login token.
 type TokenBody struct {
-	Role       string  `json:"role,omitempty"` // viewer, operator or admin: it lets a client in, and no machine
+	Role       string  `json:"role,omitempty"` // the role that a login token grants: viewer, operator or admin
 	TTLSeconds float64 `json:"ttl_seconds"`
 	Uses       int     `json:"uses"`
-	Worker     bool    `json:"worker"` // whoever joins with it never becomes a voter
+	Worker     bool    `json:"worker"` // a machine that joins with this token never becomes a voter
 }
 
-// TokenView is a join or login token; Token is given only when it is made, since only its hash is stored.
+// TokenView describes a join or login token. The token itself is returned only when it is created, because the cluster stores only its hash.
 type TokenView struct {
 	ID          string   `json:"id"`
 	Token       string   `json:"token,omitempty"`
-	Join        []string `json:"join,omitempty"` // complete join lines, one per address of this member
+	Join        []string `json:"join,omitempty"` // join commands ready to paste, one for each address of this member
 	LeftSeconds float64  `json:"left_seconds"`
 	UsesLeft    int      `json:"uses_left"`
 	Worker      bool     `json:"worker"`
-	Role        string   `json:"role,omitempty"` // of a login token
+	Role        string   `json:"role,omitempty"` // the role that a login token grants
 	By          string   `json:"created_by,omitempty"`
 }
 
-// InitBody turns a this-machine-only node into the first member of a cluster.
+// InitBody asks a standalone node to become the first member of a new cluster.
 type InitBody struct {
 	Cluster string `json:"cluster"`
-	Listen  string `json:"listen"` // ADDR:PORT
+	Listen  string `json:"listen"` // the address to listen on, as ADDR:PORT
 }
 
 // InitView describes a cluster that was just created.
@@ -85,7 +85,7 @@ type InitView struct {
 	Cluster     string   `json:"cluster"`
 	ClusterID   string   `json:"cluster_id"`
 	Node        string   `json:"node"`
-	Fingerprint string   `json:"ca_fingerprint"` // as a person compares it: 3F9A-7C21-…
+	Fingerprint string   `json:"ca_fingerprint"` // the fingerprint of the certificate authority, formatted as 3F9A-7C21-…
 	Addresses   []string `json:"addresses"`
 }
 
@@ -96,17 +96,17 @@ type LeaveBody struct {
 
 // DoctorBody requests checks of the named machines, or by default of the machine that receives it.
 type DoctorBody struct {
-	Nodes []task.NodeID `json:"nodes,omitempty"` // 64 at most
+	Nodes []task.NodeID `json:"nodes,omitempty"` // at most 64 machines
 }
 
-// PairCodeBody brings a code that a person has typed.
+// PairCodeBody carries the pairing code that a user has typed.
 type PairCodeBody struct {
-	Code string `json:"code"` // see ParsePairCode
+	Code string `json:"code"`
 }
 
 // PairDecision approves a waiting machine or person. A decision for a machine is refused if a person is waiting, and the reverse.
 type PairDecision struct {
-	Worker bool `json:"worker"` // a machine never becomes a voter, whatever it asked for
+	Worker bool `json:"worker"` // the machine never becomes a voter, even if it asked to
 	// Role is the role that a person gets; "" for a machine. It is required for a person, so that a program that expects only machines
 	// cannot admit a person by mistake.
 	Role string `json:"role,omitempty"`
@@ -114,31 +114,31 @@ type PairDecision struct {
 
 // PairingView is a machine or person that waits for approval. It has no code, because only the waiting machine knows that.
 type PairingView struct {
-	ID           string      `json:"id,omitempty"` // once its code was typed: for approve
-	Node         task.NodeID `json:"node_id"`      // "" for a person
+	ID           string      `json:"id,omitempty"` // needed to approve the request; set once the pairing code was typed
+	Node         task.NodeID `json:"node_id"`      // empty if a person is logging in
 	Name         string      `json:"name"`
 	OS           string      `json:"os"`
 	Arch         string      `json:"arch"`
 	Version      string      `json:"version"`
 	Address      string      `json:"address"`
-	AskedSeconds float64     `json:"asked_seconds"` // time since its first request
-	Worker       bool        `json:"worker"`        // it wants to run jobs only
-	// Role is the role that a person asks for or, once let in, was given; "" = it is a machine.
+	AskedSeconds float64     `json:"asked_seconds"` // how long the applicant has been waiting
+	Worker       bool        `json:"worker"`        // the machine wants to run jobs but never vote
+	// Role is the role that a person requests or was granted. It is empty for a machine.
 	Role string `json:"role,omitempty"`
 }
 
-// Survivor is one machine as POST /v1/recover sees it.
+// Survivor describes one machine of a cluster that may need recovery.
 type Survivor struct {
 	ID          task.NodeID `json:"id"`
 	Name        string      `json:"name"`
-	Role        string      `json:"role"` // leader, voter, standby, worker
+	Role        string      `json:"role"` // one of leader, voter, standby or worker
 	Self        bool        `json:"self,omitempty"`
-	Answers     bool        `json:"answers"` // it is reachable and has this machine's generation
+	Answers     bool        `json:"answers"` // the machine is reachable and belongs to the same cluster generation
 	AwaySeconds float64     `json:"away_seconds,omitempty"`
 	Refusal     string      `json:"refusal,omitempty"`
-	Generation  uint64      `json:"generation,omitempty"` // number; 0 = it did not say
+	Generation  uint64      `json:"generation,omitempty"` // the machine's generation number, or 0 if unknown
 	LastTerm    uint64      `json:"last_term"`
-	LastIndex   uint64      `json:"last_index"` // of its log; 0 = it keeps none, or did not answer
+	LastIndex   uint64      `json:"last_index"` // the last index of the machine's Raft log; 0 if it has no log or did not respond
 	Behind      int64       `json:"behind"`     // entries missing compared with the longest log
 	Leader      task.NodeID `json:"leader,omitempty"`
 }
@@ -150,19 +150,19 @@ type RecoverView struct {
 	Voters     int        `json:"voters"`
 	Answering  int        `json:"answering"`
 	Needed     int        `json:"needed"`
-	Best       string     `json:"best"` // the machine whose log is furthest
+	Best       string     `json:"best"` // the machine with the newest Raft log
 	Machines   []Survivor `json:"machines"`
 	// Refusal says why this machine may not recover the cluster; "" if it may. Older means that the only reason is another machine with a
 	// newer log.
 	Refusal string   `json:"refusal,omitempty"`
 	Hint    string   `json:"hint,omitempty"`
 	Older   bool     `json:"older,omitempty"`
-	Above   []uint64 `json:"-"` // generation numbers seen
+	Above   []uint64 `json:"-"` // the generation numbers that the recovered cluster must exceed
 }
 
 // RecoverBody asks this machine to recover the cluster as its only voter.
 type RecoverBody struct {
-	Cluster string `json:"cluster"` // its name, as a person has typed it
+	Cluster string `json:"cluster"` // the cluster's name, which the user types as confirmation
 	Older   bool   `json:"older,omitempty"`
 }
 
@@ -171,7 +171,7 @@ type ProcessView struct {
 	PID     int      `json:"pid"`
 	Exe     string   `json:"program"`
 	Version string   `json:"version"`
-	DataDir string   `json:"data_dir"` // absolute
-	Service bool     `json:"service"`  // a service manager runs it, and starts it again with the machine
-	Flags   []string `json:"flags"`    // its serve flags, without addresses
+	DataDir string   `json:"data_dir"` // an absolute path
+	Service bool     `json:"service"`  // a service manager runs the node and starts it at boot
+	Flags   []string `json:"flags"`    // the flags of the serve command, except addresses
 }

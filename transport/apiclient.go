@@ -13,10 +13,10 @@ import (
 	"lanjobs/task"
 )
 
-// maxAPIBytes bounds an answer that is read as a whole.
+// maxAPIBytes limits the size of a JSON response that the client decodes.
 const maxAPIBytes = 256 << 20
 
-// APIClient asks the API of one node (api.go). Errors of the API are *task.Problem; see Open for the others.
+// APIClient sends requests to a node's HTTP API. It returns error responses as *task.Problem.
 type APIClient struct{ to http.RoundTripper }
 
 // NewAPIClient returns a client that sends its requests through a RoundTripper; see SocketTransport and ClusterTransport.
@@ -30,12 +30,12 @@ func SocketTransport(path string) http.RoundTripper {
 	}
 }
 
-// Get reads path, which begins with /v1/ and may have a query, into reply.
+// Get sends a GET request and decodes the JSON response into reply. path begins with /v1/ and may include a query.
 func (c *APIClient) Get(ctx context.Context, path string, reply any) error {
 	return c.Do(ctx, http.MethodGet, path, "", nil, reply)
 }
 
-// Post sends body as JSON; a []byte and a Typed are sent unchanged. id makes repeating it harmless. reply may be nil.
+// Post sends a POST request and decodes the JSON response into reply, which may be nil. The request id makes a retry safe.
 func (c *APIClient) Post(ctx context.Context, path string, id task.RequestID, body, reply any) error {
 	return c.Do(ctx, http.MethodPost, path, id, body, reply)
 }
@@ -53,42 +53,31 @@ func (c *APIClient) Do(ctx context.Context, method, path string, id task.Request
 		err = json.NewDecoder(io.LimitReader(resp.Body, maxAPIBytes)).Decode(reply)
 	}
 	if err != nil {
-		return fmt.Errorf("%s %s: the answer ended early: %w", method, path, err)
+		return fmt.Errorf("%s %s: the response is incomplete: %w", method, path, err)
 	}
 	return nil
 }
 
-// Typed is a body of another type than JSON.
+// Typed is a request body with an explicit content type.
 type Typed struct {
-	Type string // the Content-Type
+	Type string
 	Text []byte
 }
 
 // Raw is given as the body of a request that uploads or downloads a file.
 type Raw struct {
-	Body  io.Reader // of an upload
-	Range string    // the header of a download
+	Body  io.Reader // the content to upload
+	Range string    // the HTTP Range header of a download
 }
 
-// Open sends a request and leaves the answer's body to the caller, who must close it: logs and events come while they happen.
-// The error is the cause of ctx, ErrNoNode, ErrSocketPermission, a *task.Problem, or that of a broken connection.
+// Open sends a request and returns the response without reading its body, so that logs and events can be streamed. The caller must close the
+// body. The error is the cause of ctx, ErrNoNode, ErrSocketPermission, a *task.Problem or a network error.
 func (c *APIClient) Open(ctx context.Context, method, path string, id task.RequestID, body any) (*http.Response, error) {
-	kind, text, err := content(body)
+	req, err := NewRequest(ctx, method, "http://lanjobs"+path, body)
 	if err != nil {
 		return nil, fmt.Errorf("%s %s: %w", method, path, err)
 	}
-	req, err := http.NewRequestWithContext(ctx, method, "http://lanjobs"+path, bytes.NewReader(text))
-	if err != nil {
-		return nil, err
-	}
 	req.Header.Set("Accept", "application/json")
-	if raw, is := body.(*Raw); is && raw.Body != nil {
-		req.Body, req.GetBody, req.ContentLength = io.NopCloser(raw.Body), nil, -1
-	} else if is {
-		req.Header.Set("Range", raw.Range)
-	} else if body != nil {
-		req.Header.Set("Content-Type", kind)
-	}
 	if id != "" {
 		req.Header.Set(HeaderRequestID, string(id))
 	}
@@ -110,17 +99,29 @@ func (c *APIClient) Open(ctx context.Context, method, path string, id task.Reque
 	return resp, nil
 }
 
-// content is the type and text of a body.
-func content(body any) (kind string, text []byte, err error) {
-	kind = "application/json"
+// NewRequest returns an HTTP request. It encodes body as JSON, unless body is nil, a []byte, a Typed or a *Raw.
+func NewRequest(ctx context.Context, method, url string, body any) (req *http.Request, err error) {
+	content := Typed{Type: "application/json"}
 	switch b := body.(type) {
 	case nil, *Raw:
 	case []byte:
-		text = b
+		content.Text = b
 	case Typed:
-		kind, text = b.Type, b.Text
+		content = b
 	default:
-		text, err = json.Marshal(body)
+		if content.Text, err = json.Marshal(body); err != nil {
+			return nil, err
+		}
 	}
-	return kind, text, err
+	if req, err = http.NewRequestWithContext(ctx, method, url, bytes.NewReader(content.Text)); err != nil {
+		return nil, err
+	}
+	if raw, is := body.(*Raw); is && raw.Body != nil {
+		req.Body, req.GetBody, req.ContentLength = io.NopCloser(raw.Body), nil, -1
+	} else if is {
+		req.Header.Set("Range", raw.Range)
+	} else if body != nil {
+		req.Header.Set("Content-Type", content.Type)
+	}
+	return req, nil
 }

@@ -77,7 +77,7 @@ func TestAPIOverTheSocket(t *testing.T) {
 	}
 }
 
-// Logs and events arrive while they happen, and end when nobody wants more.
+// A streamed response arrives while it is written, and its handler ends when the client closes it.
 func TestAPIStreams(t *testing.T) {
 	more, over := make(chan string), make(chan struct{})
 	c := apiNode(t, t.TempDir(), http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -111,7 +111,7 @@ func TestAPIStreams(t *testing.T) {
 	<-over
 }
 
-func TestNobodyAtTheSocket(t *testing.T) {
+func TestSocketWithoutANode(t *testing.T) {
 	dir := t.TempDir()
 	ask := func(dir string) error {
 		return transport.NewAPIClient(transport.SocketTransport(transport.SocketPath(dir))).Get(t.Context(), "/v1/status", nil)
@@ -129,7 +129,7 @@ func TestNobodyAtTheSocket(t *testing.T) {
 	ctx, cancel := context.WithCancelCause(t.Context())
 	gone := errors.New("gone")
 	cancel(gone)
-	apiNode(t, dir, answers200) // the dead one's is replaced
+	apiNode(t, dir, answers200) // the new node replaces the stale socket file
 	c := transport.NewAPIClient(transport.SocketTransport(transport.SocketPath(dir)))
 	if err := c.Get(ctx, "/v1/status", nil); !errors.Is(err, gone) {
 		t.Errorf("ended context: %v", err)
@@ -139,7 +139,7 @@ func TestNobodyAtTheSocket(t *testing.T) {
 	}
 }
 
-// leaveSocket is what a killed node leaves behind.
+// leaveSocket creates a stale socket file, as a killed node would.
 func leaveSocket(t *testing.T, path string) {
 	t.Helper()
 	ln, err := net.Listen("unix", path)

@@ -30,7 +30,7 @@ const (
 	MinPassphrase = 8
 )
 
-// scrypt's cost: 128 MB and about half a second.
+// With these parameters, scrypt needs 128 MB of memory and about half a second.
 const (
 	scryptN, scryptR, scryptP = 1 << 17, 8, 1
 	maxScryptN                = 1 << 22
@@ -41,14 +41,14 @@ type BackupHead struct {
 	Format     int       `json:"format"`
 	Cluster    string    `json:"cluster"`
 	ClusterID  string    `json:"cluster_id"`
-	Index      uint64    `json:"index"`      // the last entry that is in it
-	Generation uint64    `json:"generation"` // number, see GenerationNumber
+	Index      uint64    `json:"index"`      // the index of the last Raft entry in the backup
+	Generation uint64    `json:"generation"` // the cluster's generation number
 	Created    time.Time `json:"created"`
-	Level      int       `json:"level"`   // cluster level
-	Version    string    `json:"version"` // of the lanjobs that made it
+	Level      int       `json:"level"`   // the cluster's compatibility level
+	Version    string    `json:"version"` // the lanjobs version that made the backup
 	Node       string    `json:"made_on"`
-	Digest     string    `json:"digest"` // sha256 of the state, hex
-	// Seeds are addresses of the members; only in the sealed part.
+	Digest     string    `json:"digest"` // the SHA-256 of the ledger, in hexadecimal
+	// Seeds are the addresses of the members. They are stored only in the encrypted part of the backup.
 	Seeds []string `json:"seeds,omitempty"`
 }
 
@@ -74,7 +74,7 @@ func SplitBackup(plain []byte) (*BackupHead, []byte, error) {
 }
 
 func badBackup(why string) error {
-	return task.NewProblem(task.ErrInvalid, "this is not a lanjobs backup, or it is damaged: "+why+".", "Take another backup file.")
+	return task.NewProblem(task.ErrInvalid, "this is not a lanjobs backup, or it is damaged: "+why+".", "Use another backup file.")
 }
 
 func newerBackup(h *BackupHead) error {
@@ -85,7 +85,7 @@ func newerBackup(h *BackupHead) error {
 // CheckPassphrase refuses a passphrase that is too short.
 func CheckPassphrase(passphrase []byte) error {
 	if len(passphrase) < MinPassphrase {
-		return task.NewProblem(task.ErrInvalid, fmt.Sprintf("the passphrase has %d characters: take %d or more, for instance four words.", len(passphrase), MinPassphrase), "")
+		return task.NewProblem(task.ErrInvalid, fmt.Sprintf("the passphrase has %d characters: use at least %d, for example four words.", len(passphrase), MinPassphrase), "")
 	}
 	return nil
 }
@@ -99,15 +99,14 @@ func SealBackup(plain, passphrase []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	head := sealedHead{BackupHead: *inner, Salt: make([]byte, 16), ScryptN: scryptN}
+	head := sealedHead{BackupHead: *inner, Salt: make([]byte, 16), ScryptN: scryptN, Nonce: make([]byte, 12)}
 	head.Seeds = nil
-	_, _ = rand.Read(head.Salt) // never fails
+	_, _ = rand.Read(head.Salt) // crypto/rand never returns an error
+	_, _ = rand.Read(head.Nonce)
 	seal, err := backupSeal(passphrase, &head)
 	if err != nil {
 		return nil, err
 	}
-	head.Nonce = make([]byte, seal.NonceSize())
-	_, _ = rand.Read(head.Nonce)
 	text, err := json.Marshal(head)
 	if err != nil {
 		return nil, err
@@ -141,7 +140,7 @@ func ReadBackupHead(file []byte) (*BackupHead, error) {
 func splitFile(file []byte) (h *sealedHead, begin int, err error) {
 	n := len(backupMagic)
 	if len(file) < n+4 || string(file[:n-1]) != backupMagic[:n-1] {
-		return nil, 0, badBackup("it does not begin like one")
+		return nil, 0, badBackup("the file signature is missing")
 	}
 	size := int(binary.BigEndian.Uint32(file[n:]))
 	begin = n + 4 + size
@@ -158,7 +157,7 @@ func splitFile(file []byte) (h *sealedHead, begin int, err error) {
 	return h, begin, nil
 }
 
-// ErrPassphrase means that the passphrase does not open the file, or the file was altered or cut: the two cannot be told apart.
+// ErrPassphrase means that a backup cannot be decrypted. Either the passphrase is wrong or the file is damaged.
 var ErrPassphrase = errors.New("the passphrase does not open this backup")
 
 // OpenBackup decrypts a backup file with its passphrase.
@@ -167,14 +166,11 @@ func OpenBackup(file, passphrase []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if h.ScryptN > maxScryptN || h.ScryptN < 2 || h.ScryptN&(h.ScryptN-1) != 0 {
+	if h.ScryptN > maxScryptN {
 		return nil, badBackup("its header is invalid")
 	}
 	seal, err := backupSeal(passphrase, h)
-	if err != nil {
-		return nil, badBackup(err.Error())
-	}
-	if len(h.Nonce) != seal.NonceSize() {
+	if err != nil || len(h.Nonce) != seal.NonceSize() {
 		return nil, badBackup("its header is invalid")
 	}
 	plain, err := seal.Open(nil, h.Nonce, file[begin:], file[:begin])
@@ -194,7 +190,7 @@ type RestoreView struct {
 	Jobs          int      `json:"unfinished_jobs"`
 	Machines      []string `json:"machines"` // members at the time of the backup; once restored, those that may come back
 	Clients       []string `json:"clients"`  // clients at the time of the backup; once restored, those that keep access
-	Tokens        int      `json:"tokens"`   // of machines and logins; a restore ends them all
-	// Withdrawn are machines and clients of the backup that the restored cluster does not let in.
+	Tokens        int      `json:"tokens"`   // the number of join and login tokens, all of which a restore revokes
+	// Withdrawn lists the machines and clients in the backup whose access the restore revoked.
 	Withdrawn []string `json:"withdrawn,omitempty"`
 }

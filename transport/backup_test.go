@@ -48,7 +48,7 @@ func TestABackupFileOpensWithItsPassphraseOnly(t *testing.T) {
 	}
 }
 
-func TestABackupOfALaterFormatIsRefusedPlainly(t *testing.T) {
+func TestNewerBackupFormatIsRefused(t *testing.T) {
 	plain := []byte(`{"format":1,"cluster":"home","cluster_id":"c1","version":"9.9.9"}` + "\nstate")
 	file, err := SealBackup(plain, []byte("four words make one"))
 	if err != nil {

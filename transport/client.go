@@ -2,6 +2,7 @@ package transport
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,51 +18,34 @@ import (
 // ClientConfig configures a Client.
 type ClientConfig struct {
 	Self  task.NodeID
-	Local Handler // answers calls of this node to itself
-	// Dial opens an authenticated connection for calls to a node: Dialer.To(ALPNRPC).
+	Local Handler // handles the calls that this node sends to itself
+	// Dial opens an authenticated RPC connection to a node.
 	Dial func(ctx context.Context, id task.NodeID) (net.Conn, error)
 	// Generation is the generation of this node's cluster, 0 if unknown. Answers from another generation are refused (see
 	// GenerationKeeper).
 	Generation uint64
-	// OtherGeneration is called with a member of another generation; it must return soon. May be nil.
+	// OtherGeneration, if not nil, is called when a response comes from another generation of the cluster. It must not block.
 	OtherGeneration func(to task.NodeID, generation uint64)
 	// Name returns a node's name for messages, "" if it is not known. May be nil.
 	Name func(id task.NodeID) string
 }
 
-// Client sends calls to nodes, over two HTTP/2 connections to each: one is for the calls that keep leases. A call takes as long as its
-// context allows, since the leader holds a worker's question for work until there is some. Pings of the connection find out whether the peer is
-// still there.
+// Client sends calls to other nodes over HTTP/2. Calls have no timeout other than their context, because a worker's poll waits until the
+// leader has work. HTTP/2 pings detect dead peers.
 type Client struct {
 	ClientConfig
 
-	mu     sync.Mutex
-	peers  map[lane]*clientPeer
-	closed bool
+	mu    sync.Mutex
+	peers map[task.NodeID]*clientPeer // nil after Close
 }
 
-// lane names a connection to a node.
-type lane struct {
-	to     task.NodeID
-	leases bool
-}
-
-// laneOf returns the connection for a call. Renewals, and the calls that must precede them, have their own connection, so that job files,
-// output and forwarded requests cannot delay them.
-func laneOf(to task.NodeID, m Method) lane {
-	return lane{to, m == MethodRenew || m == MethodRegister || m == MethodWho}
-}
-
-var _ Caller = (*Client)(nil)
-
-// NewClient makes a client without connections.
+// NewClient returns a client that connects to each node on first use.
 func NewClient(cfg ClientConfig) *Client {
-	return &Client{ClientConfig: cfg, peers: map[lane]*clientPeer{}}
+	return &Client{ClientConfig: cfg, peers: map[task.NodeID]*clientPeer{}}
 }
 
-// Call implements Caller. Errors of the other node are *task.Problem. If the node cannot be reached, the connection breaks or ctx ends
-// before the answer, it is an *Unreachable, which is task.ErrNoLeader and also what was behind it (the cause of ctx, ErrRemoved,
-// syscall.ECONNREFUSED, …): whether the call was served is then not known. reply may be nil.
+// Call sends a request to a node and decodes the response into reply, which may be nil. An error from that node is a *task.Problem. If no
+// response arrives, the error is an *Unreachable, and the node may or may not have executed the request.
 func (c *Client) Call(ctx context.Context, to task.NodeID, method Method, request, reply any) error {
 	body, err := Encode(request)
 	if err != nil {
@@ -72,7 +56,7 @@ func (c *Client) Call(ctx context.Context, to task.NodeID, method Method, reques
 		answer, err = answerCall(ctx, c.Local, c.Self, method, body)
 		switch {
 		case err != nil && ctx.Err() != nil:
-			return c.unreachable(ctx, to, err) // the same error as for a call over the network
+			return c.unreachable(ctx, to, err) // a cancelled local call fails like a cancelled remote call
 		case err != nil:
 			return task.Explain(err)
 		}
@@ -94,21 +78,21 @@ func (c *Client) send(ctx context.Context, to task.NodeID, method Method, body [
 		Header:        http.Header{"Content-Type": {contentTypeMessage}, "User-Agent": {""}},
 		ContentLength: int64(len(body)),
 	}).WithContext(ctx)
-	sayGeneration(req.Header, c.Generation)
+	setGeneration(req.Header, c.Generation)
 	if len(body) > 0 {
 		req.GetBody = func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(body)), nil }
 		req.Body, _ = req.GetBody()
 	}
-	peer, err := c.peer(laneOf(to, method))
+	web, err := c.pool(to, method)
 	if err != nil {
 		return nil, c.unreachable(ctx, to, err)
 	}
-	resp, err := peer.web.RoundTrip(req)
+	resp, err := web.RoundTrip(req)
 	if err != nil {
 		return nil, c.unreachable(ctx, to, err)
 	}
 	defer resp.Body.Close()
-	if err := c.checkAnswer(to, method, resp.Header); err != nil {
+	if err := c.checkResponse(to, method, resp.Header); err != nil {
 		return nil, c.unreachable(ctx, to, err)
 	}
 	if resp.StatusCode != http.StatusOK {
@@ -125,52 +109,42 @@ func (c *Client) send(ctx context.Context, to task.NodeID, method Method, body [
 }
 
 func (c *Client) unreachable(ctx context.Context, to task.NodeID, err error) error {
-	if ctx.Err() != nil {
-		err = context.Cause(ctx)
-	}
-	u := &Unreachable{Node: to, Err: err}
+	u := &Unreachable{Node: to, Err: cmp.Or(context.Cause(ctx), err)}
 	if c.Name != nil {
 		u.Name = c.Name(to)
 	}
 	return u
 }
 
-// Unreachable is a call that got no answer.
+// Unreachable is the error for a call that got no response.
 type Unreachable struct {
 	Node task.NodeID
-	Name string // "" = not known
+	Name string // the node's display name, if known
 	Err  error
 }
 
 func (u *Unreachable) Error() string {
-	name := u.Name
-	if name == "" {
-		name = string(u.Node)
-	}
-	return fmt.Sprintf("cannot reach %s (%s)", name, ShortReason(u.Err))
+	return fmt.Sprintf("cannot reach %s (%s)", cmp.Or(u.Name, string(u.Node)), ShortReason(u.Err))
 }
 
 // Unwrap makes the error match task.ErrNoLeader, which tells callers that they may retry.
 func (u *Unreachable) Unwrap() []error { return []error{task.ErrNoLeader, u.Err} }
 
-// DropPeer closes the connections to a node that has another address or session now: calls on the old ones would only wait until their pings
-// fail. Later calls go to the new address.
+// DropPeer closes the connections to a node that has restarted or changed its address. Calls on them would otherwise hang until a ping times
+// out. Later calls open new connections.
 func (c *Client) DropPeer(id task.NodeID) {
-	for _, l := range []lane{{id, false}, {id, true}} {
-		c.mu.Lock()
-		p := c.peers[l]
-		delete(c.peers, l)
-		c.mu.Unlock()
-		if p != nil {
-			p.drop()
-		}
+	c.mu.Lock()
+	p := c.peers[id]
+	delete(c.peers, id)
+	c.mu.Unlock()
+	if p != nil {
+		p.drop()
 	}
 }
 
-// Close closes all connections; calls under way and later ones fail.
+// Close closes all connections. Pending and future calls fail.
 func (c *Client) Close() {
 	c.mu.Lock()
-	c.closed = true
 	peers := c.peers
 	c.peers = nil
 	c.mu.Unlock()
@@ -179,37 +153,49 @@ func (c *Client) Close() {
 	}
 }
 
-func (c *Client) peer(l lane) (*clientPeer, error) {
+// pool returns the connection pool for a call. Lease renewals, and the calls that must precede them, have their own connection, so that job
+// files, task output and forwarded requests cannot delay them.
+func (c *Client) pool(to task.NodeID, m Method) (*http.Transport, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.closed {
+	if c.peers == nil {
 		return nil, net.ErrClosed
 	}
-	p := c.peers[l]
+	p := c.peers[to]
 	if p == nil {
-		p = newClientPeer(func(ctx context.Context) (net.Conn, error) { return c.Dial(ctx, l.to) })
-		c.peers[l] = p
+		dropped, cancel := context.WithCancel(context.Background())
+		p = &clientPeer{leases: c.newPool(dropped, to), others: c.newPool(dropped, to), cancel: cancel}
+		c.peers[to] = p
 	}
-	return p, nil
+	if m == MethodRenew || m == MethodRegister || m == MethodWho {
+		return p.leases, nil
+	}
+	return p.others, nil
 }
 
-// clientPeer is the connection to one node, in a net/http pool that redials when it breaks. Each node has its own pool, because a shared
-// pool would briefly keep using a dropped connection.
+// clientPeer holds the connection pools for one node. Nodes do not share a pool, because it would briefly keep using a dropped connection.
 type clientPeer struct {
-	web  *http.Transport
-	drop func() // closes the connection, and keeps a dial that is under way from making another one
+	leases, others *http.Transport
+	cancel         context.CancelFunc
 }
 
-func newClientPeer(dial func(context.Context) (net.Conn, error)) *clientPeer {
-	dropped, drop := context.WithCancel(context.Background())
+func (p *clientPeer) drop() {
+	p.cancel()
+	p.leases.CloseIdleConnections()
+	p.others.CloseIdleConnections()
+}
+
+// newPool returns a pool of one HTTP/2 connection to a node, which redials when the connection breaks. When the context ends, the
+// connection is closed, even if it is still being dialled.
+func (c *Client) newPool(dropped context.Context, to task.NodeID) *http.Transport {
 	web := &http.Transport{
 		// This context belongs to the pool's dial, which can outlive the call that started it.
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-			conn, err := dial(ctx)
+			conn, err := c.Dial(ctx, to)
 			if err != nil {
 				return nil, err
 			}
-			return &pooledConn{conn, context.AfterFunc(dropped, func() { _ = conn.Close() })}, nil
+			return CloseWith(dropped, conn), nil
 		},
 		Protocols:          &http.Protocols{},
 		HTTP2:              http2Config(),
@@ -218,20 +204,5 @@ func newClientPeer(dial func(context.Context) (net.Conn, error)) *clientPeer {
 		DisableCompression: true,
 	}
 	web.Protocols.SetUnencryptedHTTP2(true) // the connection is encrypted and authenticated already
-	return &clientPeer{web: web, drop: func() {
-		drop()
-		web.CloseIdleConnections()
-	}}
-}
-
-// pooledConn is an open connection of a clientPeer.
-type pooledConn struct {
-	net.Conn
-	forget func() bool
-}
-
-// Close implements net.Conn.
-func (c *pooledConn) Close() error {
-	c.forget()
-	return c.Conn.Close()
+	return web
 }

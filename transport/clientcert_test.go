@@ -39,9 +39,9 @@ func clientOf(t testing.TB, info identity.ClusterInfo, ca *identity.CA, name str
 	return a
 }
 
-// TestEveryDoorWantsItsOwnCertificate tries each kind of certificate at each door of the port: those of nodes let nodes of the
-// cluster in and nobody else, above all no client; the API answers clients of the cluster and nobody else, above all no node.
-func TestEveryDoorWantsItsOwnCertificate(t *testing.T) {
+// TestEachProtocolRequiresItsKindOfCertificate tries each kind of certificate with each protocol. The protocols between nodes must accept
+// only this cluster's nodes, and the API only its clients.
+func TestEachProtocolRequiresItsKindOfCertificate(t *testing.T) {
 	l, other := newLAN(t, "home"), newLAN(t, "garage")
 	forged := forgedCA(t, l.info.ID)
 	forgedInfo := l.info
@@ -52,7 +52,7 @@ func TestEveryDoorWantsItsOwnCertificate(t *testing.T) {
 	kinds := []struct {
 		name  string
 		certs []tls.Certificate
-		doors string // that open: "nodes", "api" or ""
+		doors string // the protocols that accept the certificate: "nodes", "api" or none
 	}{
 		{"a node", []tls.Certificate{tlsPair(t, node)}, "nodes"},
 		{"a client", []tls.Certificate{tlsPair(t, client)}, "api"},
@@ -105,7 +105,7 @@ func TestEveryDoorWantsItsOwnCertificate(t *testing.T) {
 	}
 }
 
-// TestClientIsKnownByItsCertificate: the API hears which client asks, and by which key.
+// The API handler learns the id and the key of the calling client.
 func TestClientIsKnownByItsCertificate(t *testing.T) {
 	l := newLAN(t, "home")
 	b := l.station(t, "b")
@@ -152,7 +152,7 @@ func ask(t *testing.T, door http.RoundTripper, path string) error {
 	return transport.NewAPIClient(door).Get(t.Context(), path, nil)
 }
 
-// TestRemovedClientIsCutOff: its open connections are closed, a stream in the middle included; those of others stay.
+// Removing a client closes its connections, even during a streamed response. Other clients stay connected.
 func TestRemovedClientIsCutOff(t *testing.T) {
 	l := newLAN(t, "home")
 	b := l.station(t, "b")
@@ -200,9 +200,8 @@ func TestRemovedClientIsCutOff(t *testing.T) {
 	eventually(t, func() bool { return b.trust.Clients() == 0 }, "a closed connection is still listed")
 }
 
-// TestClientFollowsTheCluster: the members it knows are tried in order; what does not answer, answers for another cluster or knows no
-// leader is passed over.
-func TestClientFollowsTheCluster(t *testing.T) {
+// A client tries the members in order. It skips those that are unreachable, belong to another cluster or know no leader.
+func TestClientFailsOverToAnotherMember(t *testing.T) {
 	l := newLAN(t, "home")
 	serve := func(s *station, h http.HandlerFunc) {
 		background(t, func(ctx context.Context) error {

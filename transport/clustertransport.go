@@ -15,8 +15,8 @@ import (
 	"lanjobs/transport/identity"
 )
 
-// clusterTransport sends the HTTP requests of a client to a member of the cluster. Every member answers for all of them, so it stays with one
-// until that is gone or knows no leader, and then tries the next one.
+// clusterTransport sends a client's HTTP requests to any member of the cluster. It keeps using one member until that member is unreachable or
+// knows no leader, and then switches to the next.
 type clusterTransport struct {
 	access *identity.Access
 	creds  *identity.Credentials
@@ -25,12 +25,11 @@ type clusterTransport struct {
 	web    *http.Transport
 
 	mu    sync.Mutex
-	addrs []string // best first
-	at    string   // where the last connection went
+	addrs []string // the members' addresses, in the order in which they are tried
+	at    string   // the address of the most recent connection
 }
 
-// ClusterTransport returns a RoundTripper for a client that has logged in. An error of its RoundTrip is a *task.Problem, no_leader if no
-// member could be reached, or that of a broken connection.
+// ClusterTransport returns a RoundTripper for a client that has logged in. If no member is reachable, requests fail with a *task.Problem.
 func ClusterTransport(a *identity.Access, net NetDial, clock task.Clock) (http.RoundTripper, error) {
 	creds, err := a.Credentials()
 	if err != nil {
@@ -43,7 +42,7 @@ func ClusterTransport(a *identity.Access, net NetDial, clock task.Clock) (http.R
 
 // RoundTrip implements http.RoundTripper.
 func (d *clusterTransport) RoundTrip(r *http.Request) (*http.Response, error) {
-	resp, err := d.web.RoundTrip(r) // plain http for net/http, because dial already adds TLS
+	resp, err := d.web.RoundTrip(r) // the URL scheme is http, because the dial function already adds TLS
 	if err != nil || resp.StatusCode == http.StatusServiceUnavailable {
 		d.tryNext()
 	}
@@ -64,17 +63,16 @@ func (d *clusterTransport) tryNext() {
 	d.web.CloseIdleConnections()
 }
 
-// dial connects to the first member that answers, each address a little after the one before.
+// dial tries the members' addresses with staggered starts and returns the first connection that opens.
 func (d *clusterTransport) dial(ctx context.Context, _, _ string) (net.Conn, error) {
 	d.mu.Lock()
 	addrs := slices.Clone(d.addrs)
 	d.mu.Unlock()
-	conn, addr, tried, err := race(ctx, d.clock, addrs, d.one)
-	if err != nil {
+	conn, addr, err := dialFirst(ctx, d.clock, addrs, d.dialOne)
+	if failed, ok := errors.AsType[*DialError](err); ok {
+		return nil, d.unreachableError(failed.Tried)
+	} else if err != nil {
 		return nil, err
-	}
-	if conn == nil {
-		return nil, d.unreached(tried)
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -85,8 +83,8 @@ func (d *clusterTransport) dial(ctx context.Context, _, _ string) (net.Conn, err
 	return conn, nil
 }
 
-// one connects to one address and verifies that the server is a member of this cluster.
-func (d *clusterTransport) one(ctx context.Context, addr string) (net.Conn, error) {
+// dialOne connects to one address and verifies that the server is a member of this cluster.
+func (d *clusterTransport) dialOne(ctx context.Context, addr string) (net.Conn, error) {
 	ctx, cancel := WithTimeout(ctx, d.clock, DialTimeout)
 	defer cancel()
 	return DialHTTP(ctx, d.clock, d.net, addr, func(chain []*x509.Certificate) error {
@@ -95,8 +93,8 @@ func (d *clusterTransport) one(ctx context.Context, addr string) (net.Conn, erro
 	}, d.creds.Pair)
 }
 
-// unreached says why each address failed.
-func (d *clusterTransport) unreached(tried []AddrError) error {
+// unreachableError returns the error for an unreachable cluster, with the reason for each address.
+func (d *clusterTransport) unreachableError(tried []AddrError) error {
 	var parts []string
 	foreign := len(tried) > 0
 	for _, t := range tried {
@@ -105,8 +103,8 @@ func (d *clusterTransport) unreached(tried []AddrError) error {
 	}
 	if foreign {
 		return task.NewProblem(task.ErrNotAllowed, fmt.Sprintf("no machine of %q answers: %s.", d.access.ClusterName, strings.Join(parts, ", ")),
-			fmt.Sprintf("If that cluster was made anew: lanjobs logout --cluster %s, then log in again.", d.access.ClusterName))
+			fmt.Sprintf("If that cluster was created again: lanjobs logout --cluster %s, then log in again.", d.access.ClusterName))
 	}
 	return task.NewProblem(task.ErrNoLeader, fmt.Sprintf("cannot reach %q: %s.", d.access.ClusterName, strings.Join(parts, ", ")),
-		"Is this machine on the network of the cluster? After all its addresses have changed: lanjobs login MACHINE again")
+		"Check that this machine is on the cluster's network. If all members have new addresses, log in again: lanjobs login MACHINE")
 }

@@ -9,19 +9,19 @@ import (
 	"lanjobs/task"
 )
 
-// MaxMessageBytes bounds a message between nodes, either way. The largest are answers to a poll: each assignment may bring a checkpoint of
-// task.MaxCheckpointBytes, and 256 such assignments must fit.
+// MaxMessageBytes limits the size of a request or response between nodes. The largest message is a poll response with 256 assignments that
+// each carry a full checkpoint.
 const MaxMessageBytes = 64 << 20
 
 // messageDepth bounds how deep lists and maps may be nested in a message; ours have about five levels.
 const messageDepth = 32
 
-// messageHandle writes structs as maps with the names of their Go fields. Tags for JSON are left alone, so that the API can
-// be changed without changing the wire between nodes.
+// messageHandle configures MessagePack to encode structs as maps keyed by Go field name. It ignores JSON tags, so that a change of the HTTP
+// API does not change the protocol between nodes.
 var messageHandle = sync.OnceValue(func() *codec.MsgpackHandle {
 	h := &codec.MsgpackHandle{}
 	h.TypeInfos = codec.NewTypeInfos([]string{"codec"})
-	h.WriteExt = true // strings and byte strings are told apart
+	h.WriteExt = true // encode strings and byte slices as different types
 	h.MaxDepth = messageDepth
 	return h
 })
@@ -38,8 +38,8 @@ func Encode(v any) ([]byte, error) {
 	return b, nil
 }
 
-// Decode reads one message into v, a pointer to a zero value. Fields that v does not have are skipped. A message with
-// anything behind it, or one that is cut short, is task.ErrInvalid.
+// Decode decodes a MessagePack message into v, which must point to a zero value. It skips unknown fields. It returns task.ErrInvalid if the
+// message is truncated or has trailing bytes.
 func Decode(b []byte, v any) error {
 	if len(b) > MaxMessageBytes {
 		return tooLarge(fmt.Sprintf("a message of %d bytes (%T)", len(b), v))
@@ -49,7 +49,7 @@ func Decode(b []byte, v any) error {
 		return fmt.Errorf("%w: decode %T: %w", task.ErrInvalid, v, err)
 	}
 	if n := len(b) - d.NumBytesRead(); n > 0 {
-		return fmt.Errorf("%w: decode %T: %d bytes too many", task.ErrInvalid, v, n)
+		return fmt.Errorf("%w: decode %T: %d extra bytes after the message", task.ErrInvalid, v, n)
 	}
 	return nil
 }

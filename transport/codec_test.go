@@ -11,7 +11,7 @@ import (
 	"lanjobs/transport"
 )
 
-// messages are one of each kind that crosses the wire, with something in every field that is odd to carry.
+// messages has one example of each message type, with values that are hard to encode.
 func messages() []any {
 	version := uint64(3)
 	token := task.Token(5<<task.GenerationBits | 7)
@@ -51,7 +51,7 @@ func TestMessagesSurviveTheWire(t *testing.T) {
 	}
 }
 
-// The neighbouring version knows other fields. Names on the wire are those of Go's fields, whatever JSON calls them.
+// Another version may have other fields. Fields are encoded by their Go names, regardless of JSON tags.
 func TestUnknownFieldsAreSkipped(t *testing.T) {
 	type later struct {
 		Seq   uint64
@@ -66,7 +66,7 @@ func TestUnknownFieldsAreSkipped(t *testing.T) {
 	if err := transport.Decode(b, &ack); err != nil || ack.Seq != 9 {
 		t.Errorf("%+v, %v", ack, err)
 	}
-	var old transport.StateValue // none of its fields are there
+	var old transport.StateValue // this type shares no field with the message
 	if err := transport.Decode(b, &old); err != nil || old.Version != 0 || old.Value != nil {
 		t.Errorf("%+v, %v", old, err)
 	}

@@ -1,11 +1,11 @@
 package transport
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
-	"fmt"
 	"net"
 	"strings"
 	"sync"
@@ -15,14 +15,13 @@ import (
 )
 
 const (
-	// DialTimeout bounds one attempt at one address, handshake and all.
+	// DialTimeout is the timeout for connecting to one address, including the TLS handshake.
 	DialTimeout = 2 * time.Second
 	// dialStagger is the delay before the next address is tried in parallel.
 	dialStagger = 250 * time.Millisecond
 )
 
-// Resolver tells where a node may be now, best address first. A wrong answer is harmless: whoever answers there must prove to
-// be the node that was called.
+// Resolver returns the known addresses of a node, best first. An outdated address is harmless, because TLS verifies which node responds.
 type Resolver interface {
 	Lookup(id task.NodeID) []string
 }
@@ -30,7 +29,7 @@ type Resolver interface {
 // NetDial opens a TCP connection to ip:port or host:port.
 type NetDial func(ctx context.Context, addr string) (net.Conn, error)
 
-// DialTCP is NetDial of the system.
+// DialTCP opens a real TCP connection. Tests replace it with an in-memory network.
 func DialTCP(ctx context.Context, addr string) (net.Conn, error) {
 	return (&net.Dialer{}).DialContext(ctx, "tcp", addr)
 }
@@ -40,23 +39,14 @@ func DialTCP(ctx context.Context, addr string) (net.Conn, error) {
 func DialHTTP(ctx context.Context, clock task.Clock, dial NetDial, addr string, verify func([]*x509.Certificate) error, certs ...tls.Certificate) (net.Conn, error) {
 	raw, err := dial(ctx, addr)
 	if err != nil {
-		if ctx.Err() != nil {
-			err = context.Cause(ctx)
-		}
-		return nil, err
+		return nil, cmp.Or(context.Cause(ctx), err)
 	}
-	free := FailWhenDone(ctx, raw)
 	conn := tls.Client(paced(raw, clock), &tls.Config{
 		MinVersion: tls.VersionTLS13, NextProtos: []string{alpnHTTP1}, Certificates: certs, Time: clock.Wall,
-		InsecureSkipVerify: true, // skips names and dates; verify checks the rest
+		InsecureSkipVerify: true, // host names and dates are ignored; the callback below verifies the certificate
 		VerifyConnection:   func(s tls.ConnectionState) error { return verify(s.PeerCertificates) },
 	})
-	err = conn.Handshake()
-	if !free() {
-		err = context.Cause(ctx)
-	}
-	if err != nil {
-		_ = raw.Close()
+	if err := Handshake(ctx, raw, conn.Handshake); err != nil {
 		return nil, err
 	}
 	return conn, nil
@@ -73,10 +63,10 @@ type DialerConfig struct {
 	Clock   task.Clock
 }
 
-// Dialer opens connections to nodes, wherever they are at the moment.
+// Dialer opens authenticated connections to nodes by id. It looks up their current addresses for each connection.
 type Dialer struct{ DialerConfig }
 
-// NewDialer makes a dialer.
+// NewDialer returns a Dialer with the given configuration.
 func NewDialer(cfg DialerConfig) *Dialer { return &Dialer{cfg} }
 
 // To returns a dial function for one ALPN protocol, for raftnet.Layer and Client.
@@ -84,19 +74,15 @@ func (d *Dialer) To(alpn string) func(ctx context.Context, id task.NodeID) (net.
 	return func(ctx context.Context, id task.NodeID) (net.Conn, error) { return d.Dial(ctx, id, alpn) }
 }
 
-// Dial opens a connection to a node. All addresses of the book are tried, each a little after the one before; the first successful
-// handshake with that node wins. The error is a *DialError; errors.Is finds ErrWrongNode, ErrWrongCluster, ErrRemoved, ErrNotRunning and
-// network errors.
+// Dial opens a connection to a node. It tries all known addresses with staggered starts and uses the first at which that node authenticates.
+// If all fail, it returns a *DialError that wraps the error of each address.
 func (d *Dialer) Dial(ctx context.Context, id task.NodeID, alpn string) (net.Conn, error) {
 	if d.Trust.removed(id) {
-		return nil, &DialError{Node: id, Tried: []AddrError{{Err: d.refused(id, ErrRemoved)}}}
+		return nil, &DialError{Tried: []AddrError{{Err: &Refusal{By: d.Trust.Self(), To: id, Reason: ErrRemoved}}}}
 	}
-	conn, _, tried, err := race(ctx, d.Clock, d.Book.Lookup(id), func(ctx context.Context, addr string) (net.Conn, error) {
+	conn, _, err := dialFirst(ctx, d.Clock, d.Book.Lookup(id), func(ctx context.Context, addr string) (net.Conn, error) {
 		return d.dialOne(ctx, addr, id, alpn)
 	})
-	if err == nil && conn == nil {
-		err = &DialError{Node: id, Tried: tried}
-	}
 	return conn, err
 }
 
@@ -109,23 +95,28 @@ func (d *Dialer) DialAddr(ctx context.Context, addr, alpn string) (net.Conn, err
 func (d *Dialer) dialOne(ctx context.Context, addr string, want task.NodeID, alpn string) (net.Conn, error) {
 	ctx, cancel := WithTimeout(ctx, d.Clock, DialTimeout)
 	defer cancel()
-	conn, err := d.Net(ctx, addr)
+	raw, err := d.Net(ctx, addr)
 	if err != nil {
-		if ctx.Err() != nil {
-			err = context.Cause(ctx)
+		return nil, cmp.Or(context.Cause(ctx), err)
+	}
+	var found task.NodeID
+	l := newLink(raw, "")
+	conn := tls.Client(l, d.Trust.clientConfig(alpn, want, &found))
+	err = Handshake(ctx, l, func() error {
+		if err := conn.Handshake(); err != nil {
+			if code := refusalCode(err); code != unknownReason {
+				return &Refusal{By: d.Trust.Self(), To: found, Reason: refusals[code], Detail: err.Error()}
+			}
+			return err
 		}
-		return nil, err
+		if err := d.Trust.admit(l, found); err != nil {
+			return &Refusal{By: d.Trust.Self(), To: found, Reason: err}
+		}
+		return ReadVerdict(conn, found, d.Trust.Self())
+	})
+	if err == nil {
+		return newLink(conn, found), nil
 	}
-	l := d.Trust.newLink(conn)
-	free := context.AfterFunc(ctx, func() { _ = l.Close() })
-	out, err := d.introduce(l, want, alpn)
-	switch {
-	case !free():
-		err = context.Cause(ctx)
-	case err == nil:
-		return out, nil
-	}
-	_ = l.Close()
 	if r, ok := errors.AsType[*Refusal](err); ok && d.Refused != nil {
 		d.Refused(r)
 	}
@@ -150,38 +141,12 @@ func (d *Dialer) Probe(ctx context.Context, id task.NodeID) []AddrError {
 	return out
 }
 
-// introduce performs the mutual TLS handshake and then reads whether the peer accepts or refuses this node.
-func (d *Dialer) introduce(l *link, want task.NodeID, alpn string) (net.Conn, error) {
-	var found task.NodeID
-	conn := tls.Client(l, d.Trust.clientConfig(alpn, want, &found))
-	if err := conn.Handshake(); err != nil {
-		for _, known := range refusals {
-			if errors.Is(err, known.err) {
-				return nil, &Refusal{By: d.Trust.Self(), To: found, Reason: known.err, Detail: err.Error()}
-			}
-		}
-		return nil, err
-	}
-	if err := d.Trust.admit(l, found); err != nil {
-		return nil, d.refused(found, err)
-	}
-	if err := ReadVerdict(conn, found, d.Trust.Self()); err != nil {
-		return nil, err
-	}
-	return nodeConn{conn, found}, nil
-}
-
-func (d *Dialer) refused(id task.NodeID, reason error) *Refusal {
-	return &Refusal{By: d.Trust.Self(), To: id, Reason: reason}
-}
-
 // DialError says for each address why a node could not be reached.
 type DialError struct {
-	Node  task.NodeID
-	Tried []AddrError // empty: no address is known
+	Tried []AddrError // empty if no address of the node is known
 }
 
-// AddrError is one failed attempt. Addr is "" if it was not the address that failed.
+// AddrError is the result of dialling one address. Addr is empty if the dial failed before any address was tried.
 type AddrError struct {
 	Addr string
 	Err  error
@@ -189,7 +154,7 @@ type AddrError struct {
 
 func (e *DialError) Error() string {
 	if len(e.Tried) == 0 {
-		return "no address of it is known"
+		return "no address of the node is known"
 	}
 	var parts []string
 	for _, t := range e.Tried {
@@ -202,7 +167,7 @@ func (e *DialError) Error() string {
 	return strings.Join(parts, "; ")
 }
 
-// Unwrap returns all reasons.
+// Unwrap returns the errors of all addresses.
 func (e *DialError) Unwrap() []error {
 	var errs []error
 	for _, t := range e.Tried {
@@ -211,87 +176,57 @@ func (e *DialError) Unwrap() []error {
 	return errs
 }
 
-// GossipStreams is the TCP side of gossip over the cluster port.
+// GossipStreams accepts and opens the TCP streams that gossip uses on the cluster port.
 type GossipStreams struct {
 	net.Listener
 	dialer *Dialer
 }
 
-// NewGossipStreams serves gossip on the port until Close.
+// NewGossipStreams starts accepting gossip streams on the cluster port.
 func NewGossipStreams(m *Mux, d *Dialer) GossipStreams { return GossipStreams{m.Open(ALPNGossip), d} }
 
-// DialAddr opens a stream to whichever member answers there.
+// DialAddr opens a gossip stream to whichever member listens at an address.
 func (s GossipStreams) DialAddr(ctx context.Context, addr string) (net.Conn, error) {
-	conn, err := s.dialer.DialAddr(ctx, addr, ALPNGossip)
-	if err != nil {
-		return nil, fmt.Errorf("gossip with %s: %w", addr, err)
-	}
-	return conn, nil
+	return s.dialer.DialAddr(ctx, addr, ALPNGossip)
 }
 
-// race dials the addresses and returns the first connection with its address. It starts each dial dialStagger after the previous one, or as
-// soon as that fails. If all fail, connection and error are nil, and tried has the reasons. An error is the cause of ctx.
-func race(ctx context.Context, clock task.Clock, addrs []string, dial func(context.Context, string) (net.Conn, error)) (conn net.Conn, addr string, tried []AddrError, err error) {
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	answers := make(chan dialAnswer, len(addrs))
-	next, running := 0, 0
-	start := func() {
-		addr := addrs[next]
-		next++
-		running++
-		go func() {
-			conn, err := dial(ctx, addr)
-			a := dialAnswer{addr: addr, conn: conn, err: err}
+// dialFirst dials several addresses and returns the first connection that opens, with its address. Each dial starts dialStagger after the
+// previous one, or as soon as one fails. The error is a *DialError or the cause of ctx.
+func dialFirst(ctx context.Context, clock task.Clock, addrs []string, dial NetDial) (net.Conn, string, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	type result struct {
+		AddrError
+		conn net.Conn
+	}
+	results, failed := make(chan result), &DialError{}
+	try := func(addr string) {
+		conn, err := dial(ctx, addr)
+		select {
+		case results <- result{AddrError{addr, err}, conn}:
+		case <-ctx.Done():
 			if err == nil {
-				a.keep = context.AfterFunc(ctx, func() { _ = conn.Close() }) // another one was faster
+				_ = conn.Close() // another address was faster
 			}
-			answers <- a
-		}()
+		}
 	}
-	for next < len(addrs) || running > 0 {
+	for next := 0; len(failed.Tried) < len(addrs) && ctx.Err() == nil; next++ {
 		if next < len(addrs) {
-			start()
+			go try(addrs[next])
 		}
-		a, ok := awaitAnswer(ctx, clock, answers, next < len(addrs))
-		if !ok {
-			continue
+		var stagger <-chan time.Time
+		if next+1 < len(addrs) {
+			stagger = clock.After(dialStagger)
 		}
-		running--
-		if a.err == nil && a.keep() {
-			return a.conn, a.addr, nil, nil
-		}
-		if a.err != nil {
-			tried = append(tried, AddrError{a.addr, a.err})
-		}
-		if ctx.Err() != nil {
-			return nil, "", nil, context.Cause(ctx)
+		select {
+		case r := <-results:
+			if r.Err == nil {
+				return r.conn, r.Addr, nil
+			}
+			failed.Tried = append(failed.Tried, r.AddrError)
+		case <-stagger:
+		case <-ctx.Done():
 		}
 	}
-	return nil, "", tried, nil
-}
-
-type dialAnswer struct {
-	addr string
-	conn net.Conn
-	err  error
-	keep func() bool // false if the connection was given up meanwhile
-}
-
-// awaitAnswer waits for a dial to end. If another address is left to try, it waits for at most dialStagger.
-func awaitAnswer(ctx context.Context, clock task.Clock, answers <-chan dialAnswer, more bool) (dialAnswer, bool) {
-	var lead <-chan time.Time
-	if more {
-		timer := clock.NewTimer(dialStagger)
-		defer timer.Stop()
-		lead = timer.C()
-	}
-	select {
-	case a := <-answers:
-		return a, true
-	case <-lead:
-		return dialAnswer{}, false
-	case <-ctx.Done():
-		return dialAnswer{err: context.Cause(ctx)}, true
-	}
+	return nil, "", cmp.Or[error](context.Cause(ctx), failed)
 }

@@ -1,11 +1,11 @@
-// Package transport is how the nodes and clients of a cluster talk to each other.
+// Package transport implements the communication between the nodes and clients of a cluster.
 //
-// It owns the one port of a node with its TLS and protocols, the calls between nodes, and the client of the HTTP API. It knows neither jobs
-// nor Raft's state beyond the messages that it carries. Whoever answers at an address must prove to be the node that was meant.
+// It provides a node's single TLS port, the calls between nodes, and the client of the HTTP API. It carries messages about jobs and Raft
+// without interpreting them. Nodes are identified by their certificates, never by their addresses.
 //
-//   - A node that cannot be reached gives task.ErrNoLeader: the call may be repeated, and whether it was served is not known.
-//   - Strangers, clients and members have limits of their own, so none of them can take the place of the others.
-//   - A panic in the service of one connection or request ends only that one.
+//   - A node that cannot be reached causes task.ErrNoLeader. The call may or may not have been executed, and may be retried.
+//   - Anonymous callers, clients and members have separate limits, so one group cannot crowd out another.
+//   - A panic while serving a connection or request ends only that connection or request.
 //
 // Its sub-packages handle keys and certificates (identity), addresses (discovery), admission (join) and Raft's streams (raftnet).
 package transport

@@ -1,52 +1,46 @@
 package transport
 
 import (
+	"context"
+	"log/slog"
+	"net"
 	"net/http"
 
 	"lanjobs/task"
 )
 
-// Handshakes counts connections that have proven nothing yet, Anonymous those of HTTP without a certificate.
-func (m *Mux) Handshakes() int { return m.handshakes.len() }
-func (m *Mux) Anonymous() int  { return m.anonymous.len() }
+// Handshakes counts the unauthenticated connections. Anonymous counts the HTTP connections without a certificate.
+func (m *Mux) Handshakes() int { return m.handshakes.count("") }
+func (m *Mux) Anonymous() int  { return m.anonymous.count("") }
 
-func (c *connLimit) len() int {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return len(c.open)
+// count returns the number of open connections of a peer, or of all peers for "".
+func (s *ConnSet) count(peer string) (n int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, l := range s.open {
+		if !l.closed.Load() && (peer == "" || l.peer == peer) {
+			n++
+		}
+	}
+	return n
 }
 
 // Links counts the open connections of a node.
-func (t *Trust) Links(id task.NodeID) int {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	n := 0
-	for l := range t.open {
-		if l.peer == id {
-			n++
-		}
-	}
-	return n
-}
+func (t *Trust) Links(id task.NodeID) int { return t.nodes.count(string(id)) }
 
-// CloseIdle ends what a test left open.
+// CloseIdle closes the client's idle connections.
 func (c *APIClient) CloseIdle() { c.to.(*http.Transport).CloseIdleConnections() }
 
-// DialStagger is the lead of an address over the next.
+// DialStagger is the delay before the next address is dialled.
 const DialStagger = dialStagger
 
 // Clients counts the open connections of clients.
-func (t *Trust) Clients() int {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	n := 0
-	for l := range t.open {
-		if l.client.ID != "" {
-			n++
-		}
-	}
-	return n
-}
+func (t *Trust) Clients() int { return t.clients.count("") }
 
 // AnonymousStreams is how many requests of a stranger are worked on at once.
 const AnonymousStreams = anonymousStreams
+
+// ServeCalls answers the calls of nodes on a listener until ctx ends.
+func ServeCalls(ctx context.Context, ln net.Listener, h Handler, clock task.Clock, log *slog.Logger) error {
+	return serveHTTP(ctx, ln, rpcServer(h, log), clock)
+}

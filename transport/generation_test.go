@@ -24,8 +24,8 @@ func TestCallsDoNotCrossGenerations(t *testing.T) {
 	second := identity.NextGeneration(1)
 	for _, c := range []struct {
 		name         string
-		client, here uint64 // 0: a client of the version before
-		old          bool   // a server of the version before
+		client, here uint64 // 0 means that the client does not know its generation
+		old          bool   // the server sends no generation header
 		crosses      bool
 	}{
 		{"both of the first", 1, 1, false, true},

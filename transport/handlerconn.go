@@ -8,7 +8,7 @@ import (
 	"sync"
 )
 
-// HandlerConn sends requests to a handler in this process. The body of an answer can be read while it is written, as over a socket.
+// HandlerConn is an http.RoundTripper that calls a handler in this process. It streams the response body, as a socket would.
 type HandlerConn struct{ Handler http.Handler }
 
 // RoundTrip runs the handler until it has sent its header; the body follows through a pipe.
@@ -30,7 +30,7 @@ func (d HandlerConn) RoundTrip(req *http.Request) (*http.Response, error) {
 	select {
 	case <-rw.began:
 	case <-req.Context().Done():
-		r.CloseWithError(req.Context().Err()) // ends the writes of the handler
+		r.CloseWithError(req.Context().Err()) // make the handler's writes fail instead of block
 		return nil, req.Context().Err()
 	}
 	return &http.Response{
@@ -73,5 +73,5 @@ func (r *pipedResponse) Write(b []byte) (int, error) {
 	return r.body.Write(b)
 }
 
-// Flush sends the header; the body is never held back.
+// Flush sends the response header. The body is not buffered, so it needs no flushing.
 func (r *pipedResponse) Flush() { r.WriteHeader(http.StatusOK) }

@@ -17,7 +17,7 @@ import (
 	"lanjobs/transport/join"
 )
 
-// openBody is a request's body of which nothing comes until it is closed.
+// openBody is a request body whose reads block until it is closed.
 type openBody struct{ ctx context.Context }
 
 func (b openBody) Read([]byte) (int, error) { <-b.ctx.Done(); return 0, b.ctx.Err() }
@@ -29,7 +29,7 @@ func attacker(t *testing.T) *http.Transport {
 	return h
 }
 
-// begin sends a request with a body of size bytes that does not come, until ctx ends.
+// begin starts a request that announces a body of size bytes but never sends it.
 func begin(ctx context.Context, h *http.Transport, url string, size int64) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, url, openBody{ctx})
 	if err != nil {
@@ -41,12 +41,12 @@ func begin(ctx context.Context, h *http.Transport, url string, size int64) {
 	}
 }
 
-// hostile is a member whose port strangers attack: what it answers them, and a second member and a client that go on using it.
+// hostile is a member under attack by anonymous callers, with a second member and a client that keep using it.
 type hostile struct {
 	*station
 	lan     *lan
 	url     string
-	parked  atomic.Int32 // questions of waiting machines that are held
+	parked  atomic.Int32 // the number of pairing polls that the server is holding
 	caller  *transport.Client
 	clients http.RoundTripper
 }
@@ -96,8 +96,8 @@ func (h *hostile) serves(t *testing.T) {
 	}
 }
 
-// TestResetRequestsEndNothing: requests that are reset while their body is open end themselves, and not the process.
-func TestResetRequestsEndNothing(t *testing.T) {
+// Resetting a request while its body is being read must not crash the process.
+func TestResetRequestsDoNotCrashTheServer(t *testing.T) {
 	h := underAttack(t)
 	for _, path := range []string{"/healthz", "/v1/join", "/v1/pair"} {
 		var all sync.WaitGroup
@@ -116,8 +116,8 @@ func TestResetRequestsEndNothing(t *testing.T) {
 	h.serves(t)
 }
 
-// TestStrangersAreFew: however many requests strangers hold, only a few are worked on at once, and nobody else waits for them.
-func TestStrangersAreFew(t *testing.T) {
+// The server handles only a few anonymous requests at a time, and they do not delay other callers.
+func TestAnonymousConnectionsAreLimited(t *testing.T) {
 	h := underAttack(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	var all sync.WaitGroup
@@ -143,11 +143,11 @@ func TestStrangersAreFew(t *testing.T) {
 	eventually(t, func() bool { return h.parked.Load() > 0 }, "control: no question is held")
 	h.serves(t)
 	most := transport.DefaultMuxLimits().AnonymousPerAddr * transport.AnonymousStreams
-	eventually(t, func() bool { return int(h.parked.Load()) <= most }, "too many questions of strangers are held") // those of closed connections end
+	eventually(t, func() bool { return int(h.parked.Load()) <= most }, "too many questions of strangers are held") // requests on closed connections are cancelled
 }
 
-// TestStrangersAreBrief: a stranger's request has a small body.
-func TestStrangersAreBrief(t *testing.T) {
+// The body of an anonymous request has a small size limit.
+func TestAnonymousRequestsAreLimited(t *testing.T) {
 	h := underAttack(t)
 	evil := attacker(t)
 	for _, size := range []int{100, 20_000} {
@@ -167,8 +167,8 @@ func TestStrangersAreBrief(t *testing.T) {
 	}
 }
 
-// TestAClientClosesItsOwnConnections: a client with too many connections loses its oldest one, and nobody else loses any.
-func TestAClientClosesItsOwnConnections(t *testing.T) {
+// TestClientOverItsLimitLosesOnlyItsOwnConnections: a client with too many connections loses its oldest one, and nobody else loses any.
+func TestClientOverItsLimitLosesOnlyItsOwnConnections(t *testing.T) {
 	h := underAttack(t)
 	greedy := tlsPair(t, h.lan.client(t, "greedy@pc"))
 	var open []net.Conn
@@ -188,7 +188,7 @@ func TestAClientClosesItsOwnConnections(t *testing.T) {
 	h.serves(t)
 }
 
-// jammed is a connection on which nothing leaves any more once it is full.
+// jammed is a connection whose writes can be made to block.
 type jammed struct {
 	net.Conn
 	full   atomic.Bool
@@ -243,7 +243,7 @@ func TestRenewalsWaitForNoOtherCall(t *testing.T) {
 	}
 }
 
-// TestAPanicEndsOneRequest: a fault in what answers a stranger costs one answer.
+// A panic in the handler of an anonymous request fails only that request.
 func TestAPanicEndsOneRequest(t *testing.T) {
 	l := newLAN(t, "home")
 	b := l.station(t, "b")

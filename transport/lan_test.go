@@ -20,7 +20,7 @@ import (
 
 var discard = slog.New(slog.DiscardHandler)
 
-// lan is a cluster on the loopback: an authority, and what the address books of its stations say.
+// lan is a test cluster on loopback, with a certificate authority and a shared address book.
 type lan struct {
 	info identity.ClusterInfo
 	ca   *identity.CA
@@ -39,7 +39,7 @@ func newLAN(t testing.TB, name string) *lan {
 	return &lan{info: info, ca: ca, addrs: map[task.NodeID][]string{}, removed: map[task.NodeID]bool{}}
 }
 
-// Lookup is transport.Resolver.
+// Lookup implements transport.Resolver.
 func (l *lan) Lookup(id task.NodeID) []string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -138,8 +138,7 @@ func (l *lan) station(t testing.TB, name string) *station {
 	return l.stationOf(t, l.member(t, name), nil)
 }
 
-// stationOf starts a node with an identity of choice. Without a clock of choice its time stands still: no time-out fires, however
-// slow the machine that runs the test is.
+// stationOf starts a node with the given identity. With a nil clock its time stands still, so no timeout fires even on a slow machine.
 func (l *lan) stationOf(t testing.TB, i *identity.Identity, clock task.Clock) *station {
 	t.Helper()
 	if clock == nil {
@@ -171,7 +170,7 @@ func (l *lan) stationOf(t testing.TB, i *identity.Identity, clock task.Clock) *s
 	return s
 }
 
-// refusals are what the dialler was told so far.
+// refusals returns the refusals that the dialer has reported so far.
 func (s *station) refusals() []*transport.Refusal {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -191,7 +190,7 @@ func background(t testing.TB, f func(context.Context) error) {
 	})
 }
 
-// accept takes the next connection of a door, or fails.
+// accept returns the next connection of a listener, or fails the test.
 func accept(t *testing.T, ln net.Listener) net.Conn {
 	t.Helper()
 	type accepted struct {
@@ -216,7 +215,7 @@ func accept(t *testing.T, ln net.Listener) net.Conn {
 	}
 }
 
-// counter accepts everything at a door and tells how much that was.
+// counter accepts and counts all connections of a listener.
 type counter struct {
 	mu    sync.Mutex
 	conns []net.Conn
@@ -253,7 +252,7 @@ func (c *counter) count() int {
 	return len(c.conns)
 }
 
-// untilHung ends a test that hangs; nothing takes so long.
+// untilHung is the timeout after which a test is considered to hang.
 const untilHung = time.Minute
 
 // ended waits until the other side has closed a connection.
@@ -271,7 +270,7 @@ func ended(t *testing.T, c net.Conn) {
 	}
 }
 
-// eventually waits for what another goroutine is about to do.
+// eventually waits until a condition is true, or fails the test.
 func eventually(t *testing.T, done func() bool, otherwise string) {
 	t.Helper()
 	for deadline := time.Now().Add(untilHung); !done(); runtime.Gosched() {
@@ -291,14 +290,14 @@ func dial(t *testing.T, s *station, to task.NodeID, alpn string) net.Conn {
 	return conn
 }
 
-// answers200 is an http.Handler that has nothing to say.
+// answers200 responds to every request with an empty 200.
 var answers200 = http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})
 
 // handClock is a task.Clock that stands still until it is moved by hand.
 type handClock struct {
 	mu     sync.Mutex
 	now    time.Duration
-	wrong  time.Duration // of the wall clock
+	wrong  time.Duration // the offset of the wall clock
 	timers map[*handTimer]struct{}
 	more   chan struct{} // closed and replaced with each new timer
 }

@@ -5,36 +5,36 @@ import (
 	"lanjobs/task/wire"
 )
 
-// The messages between worker and leader. MessagePack with field names: a field that the other side does not know is
-// skipped, one that is missing is zero, so that neighbouring versions understand each other.
+// This file defines the messages between workers and the leader. They are encoded as MessagePack with field names. Unknown fields are skipped
+// and missing fields are zero, so that neighbouring versions can work together.
 
-// RegisterRequest announces a node that has started or was away. Held are the leases whose attempts still run on it or whose reports wait;
-// all others of this node are freed.
+// RegisterRequest tells the leader that a node has started or reconnected. Held lists the leases of attempts that are still running or not
+// yet reported. The leader frees the node's other leases.
 type RegisterRequest struct {
 	Info        task.NodeInfo
-	Incarnation uint64 // grows with every start of the agent on this node
+	Incarnation uint64 // increases each time the node starts
 	Held        wire.Tokens
 	Load        task.Load
 	Crashes     int // crashes since the last registration
-	// Slept is for how long the machine has slept since it was last heard, 0 = it did not.
+	// Slept is how long the machine has slept since its last contact with the leader.
 	Slept task.Millis
 }
 
 // RegisterReply answers a RegisterRequest.
 type RegisterReply struct {
-	Keep []task.Token // of Held, those still valid; the rest must stop at once, without grace
+	Keep []task.Token // the leases that are still valid; the node must kill its other attempts immediately
 }
 
-// PollRequest is a worker's request for work (long poll). The leader answers when it has an assignment or an order for the node, or after
-// Hold with an empty reply. It doubles as the heartbeat of a node without leases.
+// PollRequest is a worker's long poll for work. The leader responds when it has assignments or stop orders for the node, or when the poll
+// times out. For a node without leases, the poll also serves as a heartbeat.
 type PollRequest struct {
 	Incarnation uint64
-	Want        int         // free slots; 0 = orders only
-	Hold        task.Millis // how long to park at most
-	Holding     wire.Tokens // leases the node knows: granted ones not in this list are sent again with MustRenew
+	Want        int         // the number of free slots; with 0 the worker waits only for stop orders
+	Hold        task.Millis // how long the leader may delay an empty response
+	Holding     wire.Tokens // the leases that the node has received; the leader sends missing assignments again
 	Load        task.Load
-	LogBackup   task.NodeID // that gets copies of the node's output now
-	LogsRefused bool        // LogBackup refuses the copies
+	LogBackup   task.NodeID // the node that currently keeps a copy of this node's task output
+	LogsRefused bool        // the backup node refuses to store more task output
 }
 
 // PollReply is the leader's answer to a worker's poll: new assignments, and orders to stop running attempts.
@@ -42,34 +42,34 @@ type PollReply struct {
 	Assignments wire.Assignments
 	Orders      []StopOrder
 	Specs       []DigestedSpec // specs of the assignments not yet sent to this node in this term
-	LogBackup   task.NodeID    // the node that is to get copies of the asking node's output; "" = none
-	// Unregistered: the leader does not know this incarnation; register first.
+	LogBackup   task.NodeID    // the node to which the worker should copy its task output, if any
+	// Unregistered means that the leader does not know this start of the node, so the worker must register first.
 	Unregistered bool
 }
 
-// DigestedSpec is a job's spec with the digest that assignments name it by.
+// DigestedSpec is a job's spec together with its hash. Assignments refer to the spec by that hash.
 type DigestedSpec struct{ Digest, JSON string }
 
-// StopOrder tells the holder to stop an attempt.
+// StopOrder tells a worker to stop an attempt.
 type StopOrder struct {
 	Token  task.Token
 	Reason task.StopReason
 	Grace  task.Millis
 }
 
-// RenewRequest renews leases. The sender has read its boot clock before writing it.
+// RenewRequest asks the leader to extend leases. The worker counts the new lease time from before it sent the request.
 type RenewRequest struct {
 	Incarnation uint64
 	Tokens      wire.Tokens
 	Load        task.Load
-	Most        task.Millis // if > 0, the node is stopping, and the leases are shortened to this
-	Took        task.Millis // how long the previous renewal took, from before it was written until its answer; 0 = there was none since the last request
+	Most        task.Millis // a node that is stopping sets this to shorten its leases to at most this duration
+	Took        task.Millis // the round-trip time of the previous renewal; 0 if none has completed since the last request
 }
 
 // RenewReply answers a RenewRequest after the renewal is committed.
 type RenewReply struct {
 	Renewed      []Renewal
-	Lost         []task.Token // no longer valid: stop without grace
+	Lost         []task.Token // leases that are no longer valid; the worker must kill their attempts immediately
 	Orders       []StopOrder
 	Unregistered bool
 }
@@ -86,61 +86,61 @@ type ReportRequest struct {
 	Reports     wire.Reports
 }
 
-// ReportReply answers each report after commit: "" accepted (also when repeated), else the code of a task.Problem.
+// ReportReply has one error code for each report, and is sent after the commit. The code is empty if the report was accepted, now or earlier.
 type ReportReply struct {
 	Codes []string
 }
 
-// CheckpointRequest saves a checkpoint under the lease.
+// CheckpointRequest saves a shard's checkpoint, if the sender still holds the lease.
 type CheckpointRequest struct {
 	Ref   task.ShardRef
 	Token task.Token
-	Seq   uint64 // grows with each checkpoint, so that a repeat is recognised
+	Seq   uint64 // increases with each checkpoint, so that the leader recognises a retried request
 	Data  []byte
 }
 
-// OutputRequest registers an output under the lease.
+// OutputRequest stores a named output value of a shard, if the sender still holds the lease.
 type OutputRequest struct {
 	Ref       task.ShardRef
 	Token     task.Token
-	RequestID task.RequestID // so that a late repeat does not bring an older value back
+	RequestID task.RequestID // prevents a delayed duplicate request from overwriting a newer value
 	Output    task.KV
 }
 
-// InputsRequest asks for the outputs of another stage of the same job. The answering node must know the token, which proves that its ledger
-// is at least as new as the grant.
+// InputsRequest asks for the outputs of another stage of the same job. The responding node must know the caller's lease, which proves that
+// its ledger is recent enough.
 type InputsRequest struct {
 	Job     task.JobID
 	Token   task.Token
 	Stage   string
-	Name    string // "" = all
-	Missing bool   // the shards that did not succeed instead
+	Name    string // the output to return; empty means all outputs
+	Missing bool   // list the shards that did not succeed, instead of outputs
 }
 
 // InputsReply answers an InputsRequest, in shard order.
 type InputsReply struct{ Inputs []task.Input }
 
-// StateGetRequest reads a job's shared key. Token as in InputsRequest.
+// StateGetRequest reads a key from the state that a job's shards share. The responding node must know the caller's lease.
 type StateGetRequest struct {
 	Job   task.JobID
 	Token task.Token
 	Key   string
 }
 
-// StateValue is a key with its version; version 0 = absent.
+// StateValue is the value and version of a key in a job's shared state. Version 0 means that the key does not exist.
 type StateValue struct {
 	Version uint64
 	Value   []byte
 }
 
-// StatePutRequest writes a key under the lease, if the version still is IfVersion.
+// StatePutRequest writes a key in a job's shared state, if the sender still holds its lease.
 type StatePutRequest struct {
 	Ref       task.ShardRef
 	Token     task.Token
 	RequestID task.RequestID
 	Key       string
 	Value     []byte
-	IfVersion *uint64 // nil = any version
+	IfVersion *uint64 // if set, the write succeeds only while the key has this version
 }
 
 // ProgressRequest carries a task's progress text, which the leader keeps in memory only.
@@ -150,17 +150,17 @@ type ProgressRequest struct {
 	Text  string
 }
 
-// RangeRequest asks for a running shard's range. With HasCursor it also reports that the task has not begun anything from Cursor on. The
-// leader may then split that part, and the reply has the remaining range.
+// RangeRequest asks which range of items a running shard should process. It can also report a cursor, from which on the task has started no
+// item. The leader may then move those items to a new shard.
 type RangeRequest struct {
 	Ref       task.ShardRef
 	Token     task.Token
 	Cursor    int64
 	HasCursor bool
-	RequestID task.RequestID // of a cursor
+	RequestID task.RequestID // makes it safe to retry a request that reports a cursor
 }
 
-// RangeReply answers a RangeRequest with the shard's range from now on.
+// RangeReply has the range of items that the shard should process from now on.
 type RangeReply struct{ Range task.ShardRange }
 
 // SpecRequest fetches a job's spec; workers cache it by job.
@@ -172,13 +172,13 @@ type SpecReply struct {
 	JSON []byte
 }
 
-// APIRequest is a client's request that a member passes on to the leader, already authenticated there.
+// APIRequest is an HTTP request that a member has authenticated and forwards to the leader.
 type APIRequest struct {
 	HTTPMethod string
-	Path       string // with query
+	Path       string // the URL path, including the query
 	Header     map[string]string
 	Body       []byte
-	By         string // who asked, for the audit log
+	By         string // the caller's name, for the audit log
 	Hops       int
 	// Role is the caller's role according to the forwarding member; "" = unrestricted. Client is the client's id, or "" for that member's
 	// owner. ClientKey is the hash of the client's key. The leader checks both against its own ledger.
@@ -186,7 +186,7 @@ type APIRequest struct {
 	ClientKey    []byte
 }
 
-// APIReply is the leader's answer.
+// APIReply is the leader's HTTP response to a forwarded request.
 type APIReply struct {
 	Status int
 	Header map[string]string
@@ -197,13 +197,13 @@ type APIReply struct {
 type LogRequest struct {
 	Node      task.NodeID // the node that ran the attempt
 	Execution task.ExecutionID
-	Stream    string // stdout, stderr, or "" = both as written
-	From      int64  // byte offset
+	Stream    string // "stdout" or "stderr"; empty means both, interleaved
+	From      int64  // the byte offset at which to start reading
 	Limit     int
-	Tail      int         // last lines instead of From
-	To        int64       // with Tail: the last lines before this byte offset; 0 = of all
-	Times     string      // put the time before each line, in this zone: "Z", "+01:00"; "" = no times
-	Hold      task.Millis // wait that long for more if the attempt still runs
+	Tail      int         // if positive, return this many lines from the end instead
+	To        int64       // the byte offset at which the tail ends; 0 means the end of the log
+	Times     string      // if set, prefix each line with its time in this zone, such as "Z" or "+01:00"
+	Hold      task.Millis // how long to wait for new output if the attempt is still running
 }
 
 // LogReply is a piece of an attempt's output. Done means that the attempt has ended and no more output follows.
@@ -212,8 +212,8 @@ type LogReply struct {
 	From  int64
 	Next  int64
 	Done  bool
-	Ended bool  // the log says that it is complete
-	Until int64 // when the end of Data was printed: cluster time in Unix milliseconds
+	Ended bool  // the log file is marked as complete
+	Until int64 // when the last returned byte was printed, as cluster time in Unix milliseconds
 }
 
 // CopyLogRequest carries new task output from the calling node to the node that keeps its copies. Repeating it is harmless.
@@ -227,16 +227,17 @@ type SearchLogsRequest struct {
 	Node       task.NodeID // the node that ran the attempts
 	Executions []task.ExecutionID
 	Text       string
-	Limit      int // lines
+	Limit      int // the maximum number of lines to return
 }
 
-// SearchLogsReply has the lines in the order of the executions. Missing are those of which the node has no output.
+// SearchLogsReply has the matching lines, in the order of the requested attempts. Missing lists the attempts whose output the node does not
+// have.
 type SearchLogsReply struct {
 	Found   []FoundLine
 	Missing []task.ExecutionID
 }
 
-// FoundLine is a line of output that has a searched text.
+// FoundLine is a line of task output that matches a search.
 type FoundLine struct {
 	Execution task.ExecutionID
 	Offset    int64
@@ -244,7 +245,7 @@ type FoundLine struct {
 	Text      string
 }
 
-// Ack answers calls that return nothing.
+// Ack is the response to calls that only need an acknowledgement.
 type Ack struct {
 	Seq uint64 // number of the saved checkpoint
 }
@@ -252,13 +253,13 @@ type Ack struct {
 // LeaveRequest takes the calling node out of the cluster.
 type LeaveRequest struct {
 	By    string
-	Force bool // also if too few of the other voters answer: those that are silent lose their votes
+	Force bool // leave even if too few other voters respond; unreachable voters then lose their vote
 }
 
-// WhoRequest asks a member who leads.
+// WhoRequest asks a member which node is the leader.
 type WhoRequest struct{}
 
-// WhoReply names the leader as far as the member knows; "" = none.
+// WhoReply names the leader that the member knows. The id is empty if it knows none.
 type WhoReply struct {
 	Leader task.NodeID
 }
@@ -271,6 +272,6 @@ type PingReply struct {
 	LastIndex, Applied, Term uint64
 	Level                    int
 	Disk                     task.DiskTrouble
-	Wall                     int64       // what its wall clock shows, Unix milliseconds
-	NoLeader                 task.Millis // length of the current or just ended time without a leader, if an alert was sent for it
+	Wall                     int64       // the member's wall clock in Unix milliseconds
+	NoLeader                 task.Millis // how long the current or latest period without a leader lasted, if it caused an alert
 }

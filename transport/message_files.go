@@ -2,15 +2,15 @@ package transport
 
 import "lanjobs/task"
 
-// The calls about files. Their contents travel on connections of their own (ALPNFiles).
+// These calls exchange information about files. File contents are sent over separate connections.
 const (
-	MethodFileInputs Method = "files.inputs"   // to the leader: which files does this attempt get?
-	MethodResults    Method = "files.results"  // to the leader: record these results
-	MethodKeepers    Method = "files.keepers"  // to the leader: which machines could keep a second copy?
-	MethodNeeded     Method = "files.needed"   // to the leader: which of these files does the cluster still need?
-	MethodHave       Method = "files.have"     // to any member: which of these files do you have?
-	MethodKeep       Method = "files.keep"     // to any member: fetch these files, and answer when they are on your disk
-	MethodOriginal   Method = "files.original" // to the home of a job: size and time of an original file
+	MethodFileInputs Method = "files.inputs"   // asks the leader for an attempt's input files
+	MethodResults    Method = "files.results"  // asks the leader to record a shard's result files
+	MethodKeepers    Method = "files.keepers"  // asks the leader which machines could store a second copy
+	MethodNeeded     Method = "files.needed"   // asks the leader which files the cluster still needs
+	MethodHave       Method = "files.have"     // asks a member which files it stores
+	MethodKeep       Method = "files.keep"     // asks a member to download files and respond when they are on its disk
+	MethodOriginal   Method = "files.original" // asks the submitting machine for an input file's size and modification time
 )
 
 // FileInputsRequest asks for the files of an attempt.
@@ -19,21 +19,21 @@ type FileInputsRequest struct {
 	Token task.Token
 }
 
-// FileInputsReply answers it. No name appears twice.
+// FileInputsReply lists an attempt's input files. Their names are unique.
 type FileInputsReply struct {
 	Home   task.Home
 	Inputs []FileInput
 }
 
-// FileInput is a file that an attempt gets. Without a sum it is an original, which is read at the home of the job.
+// FileInput is an input file of an attempt. A file without a checksum is read directly from the machine on which the job was submitted.
 type FileInput struct {
 	task.File
-	Keepers []task.NodeID // that had it when it was recorded
-	Shard   string        // that left it, as JOB/STAGE/N; "" = it came with the job
-	Saved   bool          // an earlier attempt of the same shard saved it, so the task may change it
+	Keepers []task.NodeID // the machines that stored the file when it was recorded
+	Shard   string        // the shard that produced the file, as JOB/STAGE/N; empty for a submitted file
+	Saved   bool          // an earlier attempt of the same shard saved the file, so the task may modify it
 }
 
-// ResultsRequest records results under the lease; see fsm.PutResults.
+// ResultsRequest records a shard's result files in the ledger, if the sender still holds the lease.
 type ResultsRequest struct {
 	Ref     task.ShardRef
 	Token   task.Token
@@ -42,17 +42,17 @@ type ResultsRequest struct {
 	Final   bool
 }
 
-// KeepersRequest asks where the second copy of files should go. The home of Job comes first; Job may be "".
+// KeepersRequest asks which machines could store a second copy of files. If Job is set, the machine on which it was submitted is preferred.
 type KeepersRequest struct{ Job task.JobID }
 
-// KeepersReply has all other machines, the best one first.
+// KeepersReply lists all other machines, starting with the best choice for a second copy.
 type KeepersReply struct{ Keepers []Keeper }
 
-// Keeper is a machine that keeps files.
+// Keeper is a machine that could store a copy of files.
 type Keeper struct {
 	ID      task.NodeID
 	Name    string
-	Away    string // "asleep" or "silent"; "" = it is there
+	Away    string // "asleep" or "silent" if the machine is unreachable, otherwise empty
 	Removed bool
 }
 
@@ -65,41 +65,41 @@ type NeededRequest struct {
 // HaveRequest asks which files a machine has.
 type HaveRequest struct {
 	Sums    []task.Sum
-	Check   bool // read them, and delete those whose sum is wrong
-	Promise bool // keep them for some minutes: they are about to be needed
+	Check   bool // verify the files' checksums and delete corrupt files
+	Promise bool // protect the files from deletion for some minutes, because a job will need them
 }
 
-// SumsReply answers NeededRequest and HaveRequest.
+// SumsReply lists the checksums of the files that are needed or stored, depending on the request.
 type SumsReply struct{ Sums []task.Sum }
 
-// OriginalRequest names an original file at the home of a job.
+// OriginalRequest identifies an input file on the machine on which its job was submitted.
 type OriginalRequest struct {
 	Offer task.Sum
 	Name  string
 }
 
-// OriginalReply tells one version of an original file from another.
+// OriginalReply has the size and modification time of an input file, which reveal whether the file has changed.
 type OriginalReply struct{ Size, Modified int64 }
 
-// FilesBody is a list of files: the request of MethodKeep, and the body of API requests about files.
+// FilesBody is a request body that lists files. Both the HTTP API and the calls between nodes use it.
 type FilesBody struct {
 	Files []task.File `json:"files"`
 }
 
-// OfferBody is the body of POST /v1/files/offers: original files that other machines may read on this one.
+// OfferBody is the body of POST /v1/files/offers. It lists local files that other machines may read as job inputs.
 type OfferBody struct {
 	Dir   string   `json:"dir"`
 	Names []string `json:"names"`
 }
 
-// MissingView answers POST /v1/files/missing.
+// MissingView tells a client which files it must upload before it submits a job.
 type MissingView struct {
-	Node    task.NodeID        `json:"node"`    // that has answered
-	Arrived map[task.Sum]int64 `json:"arrived"` // for each file that it lacks, how many bytes it has
+	Node    task.NodeID        `json:"node"`    // the node that responded
+	Arrived map[task.Sum]int64 `json:"arrived"` // the number of bytes already received of each missing file
 }
 
-// CopyView answers POST /v1/files/copies.
+// CopyView says whether uploaded files were copied to a second machine.
 type CopyView struct {
 	Keeper  string `json:"keeper,omitempty"`  // the name of the machine that has the second copy
-	Problem string `json:"problem,omitempty"` // why there is none; both are "" if the cluster has no other machine
+	Problem string `json:"problem,omitempty"` // why no copy was made; empty if the cluster has only one machine
 }

@@ -6,17 +6,17 @@ import (
 	"lanjobs/transport/identity"
 )
 
-// Calls that are about a machine and its place in the cluster.
+// These calls concern the membership and health of machines.
 const (
-	MethodTwin   Method = "twin"   // to any member: does another machine use the caller's id?
-	MethodRejoin Method = "rejoin" // to the leader: a member that lost its log asks to go on as a new one
-	MethodProbe  Method = "probe"  // to any member: can it reach the caller?
-	MethodDoctor Method = "doctor" // to any member: check yourself
+	MethodTwin   Method = "twin"   // asks a member whether another machine uses the caller's id
+	MethodRejoin Method = "rejoin" // asks the leader for a new identity after the caller has lost its Raft log
+	MethodProbe  Method = "probe"  // asks a member whether it can connect to the caller
+	MethodDoctor Method = "doctor" // asks a member to run its health checks
 	// MethodHistory asks a member for its generation and the end of its log. Members of any generation may call it.
 	MethodHistory Method = "history"
-	// MethodDigest is from the leader to members that keep a copy: what is the digest of the state after an entry?
+	// MethodDigest lets the leader compare the hash of its ledger with that of another member.
 	MethodDigest Method = "digest"
-	// MethodNotify is from the leader to members that keep a copy: send a message whose service the leader cannot reach.
+	// MethodNotify asks a member to send a notification to a service that the leader cannot reach.
 	MethodNotify Method = "notify"
 )
 
@@ -42,36 +42,37 @@ type HistoryRequest struct{}
 // HistoryReply answers a HistoryRequest.
 type HistoryReply struct {
 	Cluster identity.ClusterInfo
-	Member  bool // the caller is a member in this history
+	Member  bool // the responding node knows the caller as a member
 	Leader  task.NodeID
-	// The newest entry of the answering node's log or snapshot, committed or not; both 0 = it keeps no log.
+	// The term and index of the responding node's last Raft entry, which may be uncommitted. Both are 0 if the node has no log.
 	LastTerm, LastIndex uint64
-	Gone                []task.NodeID // machines that were removed, or have left, by the answering node's state
+	Gone                []task.NodeID // the machines that have left or were removed, according to the responding node
 }
 
 // TwinRequest asks a member at which addresses it knows the calling node. If another machine is there, somebody has copied the data folder.
 type TwinRequest struct {
-	Addrs []string // of the caller
+	Addrs []string // the caller's own addresses
 }
 
 // TwinReply answers a TwinRequest.
 type TwinReply struct {
-	Addrs []string // of the caller's id, as gossip has them now; empty: it is not heard
+	Addrs []string // the addresses that gossip has for the caller's id; empty if that id is not alive
 	Same  bool     // the answering node has the caller's id
-	Out   bool     // with Same: it takes no part in the cluster any more
+	Out   bool     // the responding duplicate has already stopped taking part in the cluster
 }
 
-// ProbeRequest asks a member to connect to the caller, at the addresses that it knows. The caller cannot name others.
+// ProbeRequest asks a member to test its connection to the caller. The member uses its own address book, so a caller cannot make it dial
+// arbitrary addresses.
 type ProbeRequest struct{}
 
 // ProbeReply answers a ProbeRequest.
 type ProbeReply struct {
 	TCP       []ProbedAddr
-	Disk      task.DiskTrouble // tried just now
-	Sent, Got int              // test datagrams sent to the caller, and answers; Sent is 0 if gossip does not know the caller
+	Disk      task.DiskTrouble // the result of a disk check made for this request
+	Sent, Got int              // the number of UDP pings sent to the caller and answered; 0 if gossip does not know the caller
 }
 
-// ProbedAddr is one address of the caller. Err is empty where it answered.
+// ProbedAddr is the result of dialling one of the caller's addresses. Err is empty on success.
 type ProbedAddr struct{ Addr, Err string }
 
 // DoctorRequest asks a member to check its machine and its connections to the others.
@@ -83,20 +84,19 @@ type DoctorReply struct{ View task.DoctorView }
 // RejoinRequest asks to replace the caller's id because it has lost its Raft log. Under the old id, its votes could contradict entries that
 // it had acknowledged.
 type RejoinRequest struct {
-	CSR   string        // PEM, of the new identity
-	Info  task.NodeInfo // with the new id
+	CSR   string        // the certificate request for the new identity, in PEM format
+	Info  task.NodeInfo // the node's description, with its new id
 	Addrs []string      // where the caller listens
-	Why   string        // what is wrong with its store, for the audit log
+	Why   string        // what is wrong with the caller's Raft store, for the audit log
 }
 
-// SleepRequest tells the leader that the calling node's machine goes to sleep. Nothing is placed there until it registers
-// again.
+// SleepRequest tells the leader that the caller's machine is going to sleep. The node gets no work until it registers again.
 type SleepRequest struct {
 	Incarnation uint64
 	// Vote means that the node only gives up its vote for now, because it is still stopping tasks.
 	Vote bool
-	// Holding are all leases whose attempts run on the node or whose reports wait. Others that were granted to it have not reached it, and
-	// are freed.
+	// Holding lists the leases of attempts that are still running or not yet reported. The leader frees the node's other leases, whose
+	// assignments never arrived.
 	Holding wire.Tokens
 }
 

@@ -18,7 +18,7 @@ import (
 	"lanjobs/transport/join"
 )
 
-// serveWeb answers HTTP at a station; calls are refused.
+// serveWeb serves HTTP on a test node and refuses calls between nodes.
 func serveWeb(t *testing.T, s *station, joining http.Handler) {
 	background(t, func(ctx context.Context) error {
 		return transport.Serve(ctx, s.mux, transport.Services{
@@ -37,7 +37,7 @@ func serveWeb(t *testing.T, s *station, joining http.Handler) {
 	t.Fatal("nothing is served")
 }
 
-// get asks a station's web, with a certificate or without.
+// get sends an HTTPS request to a test node, optionally with a client certificate.
 func get(t *testing.T, s *station, path string, certs ...tls.Certificate) (int, error) {
 	t.Helper()
 	client := http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{
@@ -53,7 +53,7 @@ func get(t *testing.T, s *station, path string, certs ...tls.Certificate) (int, 
 	return resp.StatusCode, err
 }
 
-func TestStrangersReachJoinAndHealthOnly(t *testing.T) {
+func TestAnonymousCallersReachOnlyJoinAndHealth(t *testing.T) {
 	l := newLAN(t, "home")
 	a, b := l.station(t, "a"), l.station(t, "b")
 	var asked []task.NodeID
@@ -110,7 +110,7 @@ func TestGarbageIsClosedQuietly(t *testing.T) {
 		}
 		_, _ = conn.Write(bytes)
 		if tcp := conn.(*net.TCPConn); name == "SSL 2" || name == "a record that is none" {
-			_ = tcp.CloseWrite() // these wait for more
+			_ = tcp.CloseWrite() // otherwise the server would wait for the rest of this input
 		}
 		ended(t, conn)
 		_ = conn.Close()
@@ -147,7 +147,7 @@ func TestHandshakeHasADeadline(t *testing.T) {
 	ended(t, half)
 }
 
-// 200 idle connections in every state a stranger can reach, from one address, and a node from that same address.
+// A node can still connect while an attacker at the same address holds 200 idle connections.
 func TestIdleConnectionsStarveNobody(t *testing.T) {
 	l := newLAN(t, "home")
 	a, b := l.station(t, "a"), l.station(t, "b")
@@ -178,7 +178,7 @@ func TestIdleConnectionsStarveNobody(t *testing.T) {
 	if b.mux.Anonymous() == 0 {
 		t.Error("guests are counted as strangers")
 	}
-	ended(t, idle[0]) // the oldest went
+	ended(t, idle[0]) // the oldest connection was closed
 	dial(t, a, b.id, transport.ALPNRaft)
 	if got, err := get(t, b, "/healthz"); err != nil || got != 200 {
 		t.Errorf("GET /healthz beside 400 idle connections: %d, %v", got, err)
@@ -203,8 +203,8 @@ func TestClosedConnectionsAreNotCounted(t *testing.T) {
 	eventually(t, func() bool { return b.mux.Anonymous()+b.mux.Handshakes() == 0 }, "closed connections are still counted")
 }
 
-// A recorded session played again. TLS makes it worthless; the test holds that nothing undoes that, as 0-RTT would.
-func TestReplayedSessionIsWorthless(t *testing.T) {
+// Replaying a recorded TLS session must have no effect. Enabling 0-RTT would break this.
+func TestReplayedTLSSessionIsRefused(t *testing.T) {
 	l := newLAN(t, "home")
 	a, b := l.station(t, "a"), l.station(t, "b")
 	ln := b.mux.Open(transport.ALPNRaft)
@@ -236,14 +236,14 @@ func TestReplayedSessionIsWorthless(t *testing.T) {
 	}
 }
 
-// tap is a proxy that records what clients say.
+// tap is a proxy that records the bytes that clients send.
 type tap struct {
 	addr, target string
 
 	mu    sync.Mutex
 	bytes bytes.Buffer
 	conns []net.Conn
-	cut   bool // what comes is swallowed, both ways
+	cut   bool // drop all data in both directions
 }
 
 func newTap(t *testing.T, target string) *tap {
@@ -314,7 +314,7 @@ func (p *tap) sent() []byte {
 	return bytes.Clone(p.bytes.Bytes())
 }
 
-func TestMuxEndsEverythingItLetIn(t *testing.T) {
+func TestMuxShutdownClosesAllConnections(t *testing.T) {
 	l := newLAN(t, "home")
 	a := l.station(t, "a")
 	i := l.member(t, "b")

@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// inFlightTime is for how long the bytes in flight may keep a link busy. Linux doubles it.
+	// inFlightTime sizes the TCP send buffer, which holds as much data as the connection sends in this time. Linux doubles the size.
 	inFlightTime = 25 * time.Millisecond
 	minInFlight  = 16 << 10
 	maxInFlight  = 256 << 10
@@ -25,7 +25,7 @@ type pacedConn struct {
 	sent  int64
 }
 
-// paced returns a connection that keeps few bytes in flight, unless it stays inside this machine.
+// paced wraps a TCP connection so that its send buffer stays small. Connections within this machine are returned unchanged.
 func paced(conn net.Conn, clock task.Clock) net.Conn {
 	tcp, ok := conn.(*net.TCPConn)
 	if !ok {
@@ -34,7 +34,7 @@ func paced(conn net.Conn, clock task.Clock) net.Conn {
 	if to, from := tcp.RemoteAddr().(*net.TCPAddr).IP, tcp.LocalAddr().(*net.TCPAddr).IP; to.IsLoopback() || to.Equal(from) {
 		return conn
 	}
-	_ = tcp.SetWriteBuffer(2 * minInFlight) // without it the connection works all the same
+	_ = tcp.SetWriteBuffer(2 * minInFlight) // if this fails, the connection still works, only without pacing
 	return &pacedConn{TCPConn: tcp, clock: clock, since: clock.Awake()}
 }
 

@@ -27,29 +27,27 @@ const (
 	MethodProgress   Method = "progress"
 	MethodRange      Method = "range"
 	MethodSpec       Method = "spec"
-	MethodLeave      Method = "leave"      // the calling node leaves the cluster for good
-	MethodSleep      Method = "sleep"      // to the leader: the calling node's machine goes to sleep
-	MethodWake       Method = "wake"       // to any member: send the packets that wake a machine, on its networks
+	MethodLeave      Method = "leave"      // removes the calling node from the cluster permanently
+	MethodSleep      Method = "sleep"      // tells the leader that the caller's machine is going to sleep
+	MethodWake       Method = "wake"       // asks any member to send Wake-on-LAN packets
 	MethodAPI        Method = "api"        // a client's API request forwarded to the leader
-	MethodReadLog    Method = "log.read"   // to the node that ran an attempt, or has a copy: its output
-	MethodCopyLog    Method = "log.copy"   // to the node that keeps copies of the calling node's output
-	MethodSearchLogs Method = "log.search" // to any member: which lines of output have a text
-	MethodWho        Method = "who"        // to any member: who leads, by what it knows
-	MethodPing       Method = "ping"       // to a member with a log: returns its last index
-	MethodJoin       Method = "join"       // to the leader: a joiner's request that came to another member
-	MethodPair       Method = "pair"       // to the leader: a request to pair that came to another member
-	MethodLogin      Method = "login"      // to the leader: a login request that came to another member
+	MethodReadLog    Method = "log.read"   // reads an attempt's output from the node that ran it or has a copy
+	MethodCopyLog    Method = "log.copy"   // sends task output to the node that keeps its backup copy
+	MethodSearchLogs Method = "log.search" // asks any member to search the task output that it stores
+	MethodWho        Method = "who"        // asks any member which node is the leader
+	MethodPing       Method = "ping"       // asks a member for the last index of its Raft log
+	MethodJoin       Method = "join"       // forwards a join request to the leader
+	MethodPair       Method = "pair"       // forwards a pairing request to the leader
+	MethodLogin      Method = "login"      // forwards a login request to the leader
 )
 
-// Caller sends one call to a node and decodes the answer into reply (both MessagePack by Encode and Decode). A call to the
-// node itself goes through the same code without a network. Errors from the far side are *task.Problem; a node that cannot be
-// reached or does not lead gives task.ErrNoLeader.
+// Caller sends a request to a node, which may be the local one, and decodes the response into reply. An error from that node is a
+// *task.Problem. The error matches task.ErrNoLeader if the node is unreachable, or is not the leader although the call needs one.
 type Caller interface {
 	Call(ctx context.Context, to task.NodeID, method Method, request, reply any) error
 }
 
-// Handler answers calls. from is proven by the peer's certificate. body is MessagePack; the answer is encoded by the caller
-// of ServeCall.
+// Handler serves calls from nodes. from is the authenticated sender, and body is the request in MessagePack. The transport encodes the reply.
 type Handler interface {
 	ServeCall(ctx context.Context, from task.NodeID, method Method, body []byte) (reply any, err error)
 }
@@ -58,7 +56,7 @@ type Handler interface {
 func Answer[S, Q, R any](ctx context.Context, s S, from task.NodeID, body []byte, f func(S, context.Context, task.NodeID, *Q) (*R, error)) (any, error) {
 	q := new(Q)
 	if err := Decode(body, q); err != nil {
-		return nil, task.NewProblem(task.ErrInvalid, "call cannot be read: "+err.Error(), "")
+		return nil, task.NewProblem(task.ErrInvalid, "cannot decode the request: "+err.Error(), "")
 	}
 	r, err := f(s, ctx, from, q)
 	if err != nil {
@@ -67,25 +65,25 @@ func Answer[S, Q, R any](ctx context.Context, s S, from task.NodeID, body []byte
 	return r, nil
 }
 
-// HandlerFunc is a Handler of one function.
+// HandlerFunc adapts an ordinary function to the Handler interface.
 type HandlerFunc func(ctx context.Context, from task.NodeID, method Method, body []byte) (any, error)
 
-// ServeCall calls f.
+// ServeCall implements Handler.
 func (f HandlerFunc) ServeCall(ctx context.Context, from task.NodeID, method Method, body []byte) (any, error) {
 	return f(ctx, from, method, body)
 }
 
-// GenerationKeeper is a Handler of a node that belongs to one generation of its cluster. Calls of members of another one are
-// refused, so that nobody registers, reports or forwards across histories; MethodHistory and MethodTwin are answered to all.
+// GenerationKeeper is an optional interface of a Handler. The server uses it to refuse calls from other generations of the cluster, so that
+// nodes from before and after a recovery never work together.
 type GenerationKeeper interface {
 	Generation() uint64
-	// OtherGeneration is called for each call of a member of another generation; it must return soon.
+	// OtherGeneration is called for each request from another generation of the cluster. It must not block.
 	OtherGeneration(from task.NodeID, generation uint64)
 }
 
 const headerGeneration = "Lanjobs-Generation"
 
-// acrossGenerations reports whether a call is answered to members of every generation.
+// acrossGenerations reports whether a method may be called by nodes of any cluster generation.
 func acrossGenerations(m Method) bool { return m == MethodHistory || m == MethodTwin }
 
 // generationOf reads the sender's generation from a header. A missing header means the first generation.
@@ -94,14 +92,14 @@ func generationOf(h http.Header) uint64 {
 	return n
 }
 
-// checkGeneration refuses a call of a member of another generation.
+// checkGeneration refuses a request from a node of another cluster generation.
 func (s callServer) checkGeneration(w http.ResponseWriter, from task.NodeID, r *http.Request, method Method) error {
 	k, ok := s.handler.(GenerationKeeper)
 	if !ok {
 		return nil
 	}
 	here, theirs := k.Generation(), generationOf(r.Header)
-	sayGeneration(w.Header(), here)
+	setGeneration(w.Header(), here)
 	wrong := identity.CheckGeneration(theirs, here)
 	if wrong == nil {
 		return nil
@@ -110,16 +108,16 @@ func (s callServer) checkGeneration(w http.ResponseWriter, from task.NodeID, r *
 	if acrossGenerations(method) {
 		return nil
 	}
-	return task.NewProblem(task.ErrConflict, fmt.Sprintf("the cluster was recovered or restored, and the two machines are not of the same history (%v)", wrong), "lanjobs help lost-quorum")
+	return task.NewProblem(task.ErrConflict, fmt.Sprintf("the cluster was recovered or restored, and the two machines no longer share the same state (%v)", wrong), "lanjobs help lost-quorum")
 }
 
-// sayGeneration puts this node's generation into the header of a request or an answer.
-func sayGeneration(h http.Header, generation uint64) {
+// setGeneration writes this node's cluster generation into an HTTP header.
+func setGeneration(h http.Header, generation uint64) {
 	h.Set(headerGeneration, strconv.FormatUint(generation, 10))
 }
 
-// checkAnswer refuses an answer, good or bad, of a node of another generation.
-func (c *Client) checkAnswer(to task.NodeID, method Method, h http.Header) error {
+// checkResponse rejects any response from a node of another cluster generation.
+func (c *Client) checkResponse(to task.NodeID, method Method, h http.Header) error {
 	there := generationOf(h)
 	wrong := identity.CheckGeneration(c.Generation, there)
 	if c.Generation == 0 || wrong == nil || acrossGenerations(method) {

@@ -49,7 +49,7 @@ func echo(_ context.Context, from task.NodeID, method transport.Method, body []b
 	return &transport.LogReply{Data: []byte(string(from) + " " + string(method) + " " + q.Stream), Next: q.From + 1, Done: true}, nil
 }
 
-func TestCallsOverTheNetworkAndAtHomeAreAlike(t *testing.T) {
+func TestLocalAndRemoteCallsBehaveAlike(t *testing.T) {
 	l := newLAN(t, "home")
 	a, b := l.station(t, "a"), l.station(t, "b")
 	problem := task.NewProblem(task.ErrStaleToken, "too late.", "let go")
@@ -150,7 +150,7 @@ func (z *endless) Read(b []byte) (int, error) {
 }
 func (z *endless) Close() error { return nil }
 
-func TestUnreachableSaysWhoAndWhy(t *testing.T) {
+func TestUnreachableNamesNodeAndReason(t *testing.T) {
 	l := newLAN(t, "home")
 	a, b := l.station(t, "a"), l.station(t, "b")
 	c := transport.NewClient(transport.ClientConfig{
@@ -176,7 +176,7 @@ func TestUnreachableSaysWhoAndWhy(t *testing.T) {
 	}
 }
 
-// parked is a handler that holds every call until its context ends, and tells why it did.
+// parked is a handler that blocks each call until its context ends, and reports the cause.
 type parked struct{ begun, ended chan error }
 
 func (p parked) ServeCall(ctx context.Context, _ task.NodeID, _ transport.Method, _ []byte) (any, error) {
@@ -186,7 +186,7 @@ func (p parked) ServeCall(ctx context.Context, _ task.NodeID, _ transport.Method
 	return nil, ctx.Err()
 }
 
-func TestParkedCallEndsWithItsCaller(t *testing.T) {
+func TestCancellingACallCancelsItsHandler(t *testing.T) {
 	l := newLAN(t, "home")
 	a, b := l.station(t, "a"), l.station(t, "b")
 	h := parked{make(chan error, 1), make(chan error, 1)}
@@ -231,7 +231,7 @@ func TestCallsShareOneConnection(t *testing.T) {
 	}
 }
 
-// The book has learned a new address: calls under way on the old connection fail, the next one goes to the new place.
+// After a node's address changes, pending calls on the old connection fail, and the next call uses the new address.
 func TestDroppedPeerIsDialledAnew(t *testing.T) {
 	l := newLAN(t, "home")
 	a, b := l.station(t, "a"), l.station(t, "b")
@@ -256,7 +256,7 @@ func TestDroppedPeerIsDialledAnew(t *testing.T) {
 		if round%2 == 0 {
 			l.move(b.id, b.addr)
 			way.mu.Lock()
-			way.cut = true // the old way is dead, but nobody says so
+			way.cut = true // the old connection now hangs without an error
 			way.mu.Unlock()
 		}
 		c.DropPeer(b.id)
@@ -322,7 +322,7 @@ func TestSleepingPeerIsNoticed(t *testing.T) {
 	}
 }
 
-func TestServingEndsParkedCalls(t *testing.T) {
+func TestShutdownCancelsPendingCalls(t *testing.T) {
 	l := newLAN(t, "home")
 	a, b := l.station(t, "a"), l.station(t, "b")
 	h := parked{make(chan error, 1), make(chan error, 1)}
@@ -348,7 +348,7 @@ func TestServingEndsParkedCalls(t *testing.T) {
 }
 
 func TestCallsNeedAnIdentity(t *testing.T) {
-	ln, err := net.Listen("tcp", "127.0.0.1:0") // its connections prove nothing
+	ln, err := net.Listen("tcp", "127.0.0.1:0") // this listener does not authenticate its peers
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -34,8 +34,7 @@ func TestDialledNodesKnowEachOther(t *testing.T) {
 	}
 }
 
-// Addresses are exchanged by DHCP. The control is DialAddr, which wants nobody in particular: it is let
-// in by the very same node at the very same address.
+// DHCP has given a node's address to another node. As a control, DialAddr accepts any node and succeeds at that address.
 func TestAnotherNodeAtTheAddressIsRefused(t *testing.T) {
 	l := newLAN(t, "home")
 	a, b, c := l.station(t, "a"), l.station(t, "b"), l.station(t, "c")
@@ -67,7 +66,7 @@ func TestDialTriesAllAddresses(t *testing.T) {
 	l := newLAN(t, "home")
 	a, b := l.stationOf(t, l.member(t, "a"), memnet.NewClock()), l.station(t, "b")
 	countAt(t, b.mux.Open(transport.ALPNRaft))
-	silent, err := net.Listen("tcp", "127.0.0.1:0") // takes connections and says nothing
+	silent, err := net.Listen("tcp", "127.0.0.1:0") // accepts connections but never responds
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -83,7 +82,7 @@ func TestDialTriesAllAddresses(t *testing.T) {
 		t.Errorf("dial of a closed port: %v", err)
 	}
 	l.move(b.id)
-	if _, err = a.dialer.Dial(t.Context(), b.id, transport.ALPNRaft); err == nil || err.Error() != "no address of it is known" {
+	if _, err = a.dialer.Dial(t.Context(), b.id, transport.ALPNRaft); err == nil || err.Error() != "no address of the node is known" {
 		t.Errorf("dial of an unknown node: %v", err)
 	}
 	l.move(b.id, silent.Addr().String())
@@ -107,7 +106,7 @@ func refusingAddr(t *testing.T) string {
 }
 
 // The second address does not wait for the first to be given up.
-func TestAddressesRace(t *testing.T) {
+func TestAddressesAreDialledInParallel(t *testing.T) {
 	l := newLAN(t, "home")
 	clock := newHandClock()
 	a, b := l.stationOf(t, l.member(t, "a"), clock), l.station(t, "b")
@@ -126,13 +125,13 @@ func TestAddressesRace(t *testing.T) {
 		}
 		done <- err
 	}()
-	clock.advance(t, 2, transport.DialStagger) // one timer bounds the first attempt, the other one its lead
+	clock.advance(t, 2, transport.DialStagger) // one timer is the first dial's timeout, the other delays the second dial
 	if err := <-done; err != nil {
 		t.Error(err)
 	}
 }
 
-func TestVerdictsCrossTheWire(t *testing.T) {
+func TestRefusalReasonsRoundTrip(t *testing.T) {
 	odd := errors.New("the moon is full")
 	for _, reason := range []error{nil, transport.ErrRemoved, transport.ErrNotRunning, identity.ErrWrongCluster, odd} {
 		var wire bytes.Buffer
@@ -156,7 +155,7 @@ func TestVerdictsCrossTheWire(t *testing.T) {
 	}
 }
 
-func TestSilentAddressIsGivenUp(t *testing.T) {
+func TestSilentAddressTimesOut(t *testing.T) {
 	l := newLAN(t, "home")
 	clock := newHandClock()
 	a, b := l.stationOf(t, l.member(t, "a"), clock), l.station(t, "b")
@@ -192,7 +191,7 @@ func TestWrongClocksDoNotMatter(t *testing.T) {
 		if _, err := a.dialer.Dial(t.Context(), b.id, transport.ALPNRaft); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
-		// Control: what a certificate of a year, checked the usual way, would have said.
+		// Control: a certificate valid for one year would fail the standard verification.
 		usual := &x509.Certificate{NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(365 * 24 * time.Hour)}
 		valid := func(now time.Time) bool { return now.After(usual.NotBefore) && now.Before(usual.NotAfter) }
 		if valid(a.clock.Wall()) && valid(b.clock.Wall()) {
@@ -206,8 +205,8 @@ func TestWrongClocksDoNotMatter(t *testing.T) {
 	}
 }
 
-// Certificates of a new authority are brought in under running connections.
-func TestAuthorityIsExchanged(t *testing.T) {
+// The certificate authority is replaced while connections stay open.
+func TestCACanBeReplaced(t *testing.T) {
 	l := newLAN(t, "home")
 	a, b := l.station(t, "a"), l.station(t, "b")
 	ln := b.mux.Open(transport.ALPNRaft)
@@ -248,7 +247,7 @@ func TestAuthorityIsExchanged(t *testing.T) {
 	dial(t, a, b.id, transport.ALPNRaft)
 	accept(t, ln)
 
-	late := l.station(t, "late") // was away all the time
+	late := l.station(t, "late") // this node missed the change of authority
 	if _, err := late.dialer.Dial(t.Context(), b.id, transport.ALPNRaft); !errors.Is(err, identity.ErrWrongCluster) {
 		t.Errorf("a certificate of the dropped authority: %v, want ErrWrongCluster", err)
 	}

@@ -13,7 +13,7 @@ import (
 	"lanjobs/transport/identity"
 )
 
-// clusters that are not ours: another one, and one whose authority only claims our id.
+// Foreign clusters: an unrelated one, and one whose authority falsely claims this cluster's id.
 func foreigners(t *testing.T, l *lan) map[string]*identity.Identity {
 	other := newLAN(t, "garage")
 	forged := forgedCA(t, l.info.ID)
@@ -40,7 +40,7 @@ func TestForeignNodeBehindAddressIsRefused(t *testing.T) {
 	}
 }
 
-// knock dials without looking at who answers, as an attacker would, and gives the verdict: code and text.
+// knock dials without verifying the server, as an attacker would, and returns the server's refusal code and text.
 func knock(t *testing.T, addr, alpn string, certs ...tls.Certificate) (code byte, text string, err error) {
 	t.Helper()
 	conn, err := tls.Dial("tcp", addr, &tls.Config{
@@ -106,7 +106,7 @@ func TestNodeProtocolsWantACertificate(t *testing.T) {
 	}
 }
 
-func TestProtocolThatNobodyServes(t *testing.T) {
+func TestUnservedProtocolIsRefused(t *testing.T) {
 	l := newLAN(t, "home")
 	a, b := l.station(t, "a"), l.station(t, "b")
 	if _, err := a.dialer.Dial(t.Context(), b.id, transport.ALPNRaft); !errors.Is(err, transport.ErrNotRunning) {
@@ -125,8 +125,8 @@ func TestProtocolThatNobodyServes(t *testing.T) {
 	}
 }
 
-// TestRemovedNodeIsPutOutAtOnce: at every protocol of nodes, whoever dialled whom.
-func TestRemovedNodeIsPutOutAtOnce(t *testing.T) {
+// Removing a node closes its connections of every protocol, in both directions.
+func TestRemovedNodeIsDisconnectedImmediately(t *testing.T) {
 	for _, alpn := range []string{transport.ALPNRaft, transport.ALPNGossip, transport.ALPNRPC} {
 		t.Run(alpn, func(t *testing.T) { removedIsPutOut(t, alpn) })
 	}
@@ -141,7 +141,7 @@ func removedIsPutOut(t *testing.T, alpn string) {
 	atB := accept(t, ln)
 	toA := dial(t, b, a.id, alpn)
 	accept(t, atA)
-	out := dial(t, c, b.id, alpn) // another node's stays open
+	out := dial(t, c, b.id, alpn) // another node's connection must stay open
 	atC := accept(t, ln)
 
 	l.remove(a.id)
@@ -171,7 +171,7 @@ func removedIsPutOut(t *testing.T, alpn string) {
 	if _, err := b.dialer.Dial(t.Context(), a.id, alpn); !errors.Is(err, transport.ErrRemoved) {
 		t.Errorf("dial of the removed node: %v, want ErrRemoved", err)
 	}
-	// The refused one is closed just after its verdict.
+	// The server closes a refused connection just after sending the refusal.
 	eventually(t, func() bool { return b.trust.Links(a.id) == 0 }, "connections of the removed node are left")
 }
 

@@ -17,7 +17,7 @@ import (
 	"lanjobs/transport/identity"
 )
 
-// Errors of the socket of the node on this machine.
+// Errors from connecting to the local node's Unix socket.
 var (
 	// ErrNoNode means that no node listens on the socket.
 	ErrNoNode = errors.New("no node is running on this machine")
@@ -27,13 +27,12 @@ var (
 
 const (
 	socketName = "lanjobs.sock"
-	// maxSocketPath is what macOS takes (104 bytes with the zero at the end); Linux takes a little more.
+	// maxSocketPath is the longest Unix socket path that macOS accepts. Linux allows a few bytes more.
 	maxSocketPath = 103
 )
 
-// SocketPath is where the node of a data folder listens for this machine's owner: lanjobs.sock in it. Unix limits such paths to
-// some hundred bytes; for a longer one it is a short path in a folder of this user. All systems have these sockets, Windows
-// since version 10.
+// SocketPath returns the path of a node's Unix socket, normally lanjobs.sock in the data folder. If that path is too long for a socket, it
+// returns a short path in a per-user temporary folder. Windows has supported Unix sockets since version 10.
 func SocketPath(dataDir string) string {
 	if abs, err := filepath.Abs(dataDir); err == nil {
 		dataDir = abs
@@ -50,18 +49,14 @@ func SocketPath(dataDir string) string {
 	return filepath.Join(base, "lanjobs-"+strconv.Itoa(os.Getuid()), hex.EncodeToString(sum[:8])+".sock")
 }
 
-// ListenSocket opens the socket of a data folder for its owner only. The socket file of a dead node is removed; a node that
-// still answers gives task.ErrConflict. The lock on the data folder must be held, or two starting nodes could remove each
-// other's.
+// ListenSocket opens a node's Unix socket, accessible only to its owner. It replaces a stale socket file, and returns task.ErrConflict if
+// another node still listens. The caller must hold the data folder's lock, or two starting nodes could delete each other's socket.
 func ListenSocket(ctx context.Context, dataDir string) (net.Listener, error) {
 	path := SocketPath(dataDir)
 	if err := identity.MakeFolder(filepath.Dir(path)); err != nil {
 		return nil, fmt.Errorf("open the node's socket: %w", err)
 	}
-	if err := ownFolder(filepath.Dir(path)); err != nil {
-		return nil, fmt.Errorf("open the node's socket: %w", err)
-	}
-	if conn, err := DialSocket(ctx, path); err == nil {
+	if conn, err := DialSocket(ctx, path); err == nil { // dialling also checks who owns the folder
 		_ = conn.Close()
 		return nil, task.NewProblem(task.ErrConflict, "a node is running with this data folder already: "+dataDir, "")
 	} else if !errors.Is(err, ErrNoNode) {
@@ -81,20 +76,21 @@ func ListenSocket(ctx context.Context, dataDir string) (net.Listener, error) {
 	return ln, nil
 }
 
-// DialSocket connects to the node on this machine: ErrNoNode, ErrSocketPermission, or what the system said.
+// DialSocket connects to the local node's Unix socket. It returns ErrNoNode if no node listens, and ErrSocketPermission if the node belongs
+// to another user.
 func DialSocket(ctx context.Context, path string) (net.Conn, error) {
-	if err := ownFolder(filepath.Dir(path)); err != nil {
+	if err := checkSocketFolder(filepath.Dir(path)); err != nil {
 		return nil, err
 	}
 	conn, err := (&net.Dialer{}).DialContext(ctx, "unix", path)
 	if err != nil {
-		return nil, socketFault(err)
+		return nil, socketError(err)
 	}
 	return conn, nil
 }
 
-// socketFault turns a failed dial of the socket into an error that names the cause.
-func socketFault(err error) error {
+// socketError turns a failed dial of the socket into an error that names the cause.
+func socketError(err error) error {
 	errno, _ := errors.AsType[syscall.Errno](err)
 	switch {
 	case errors.Is(err, fs.ErrPermission):

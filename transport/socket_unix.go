@@ -10,9 +10,9 @@ import (
 	"syscall"
 )
 
-// ownFolder refuses a socket folder that another user can write to. Short socket paths are in shared folders, where an attacker could
+// checkSocketFolder refuses a socket folder that another user owns. Short socket paths are in shared folders, where an attacker could
 // create the folder first. Root may use a user's folder.
-func ownFolder(dir string) error {
+func checkSocketFolder(dir string) error {
 	info, err := os.Stat(dir)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -22,11 +22,7 @@ func ownFolder(dir string) error {
 	case err != nil:
 		return err
 	}
-	st, ok := info.Sys().(*syscall.Stat_t)
-	if !ok {
-		return nil
-	}
-	if uid := os.Getuid(); uid != 0 && int(st.Uid) != uid {
+	if uid := os.Getuid(); uid != 0 && int(info.Sys().(*syscall.Stat_t).Uid) != uid {
 		return fmt.Errorf("%w: %s", ErrSocketPermission, dir)
 	}
 	return nil

@@ -14,8 +14,8 @@ import (
 	"lanjobs/transport"
 )
 
-// Somebody else's node, seen by an ordinary user; and a folder in a public place that somebody else made first, in which an
-// answering socket could be theirs. Both need a second user: the test runs itself as nobody.
+// A user must not connect to another user's node, or to a socket in a folder that another user created. The test needs a second user, so it
+// runs itself as nobody.
 func TestSocketOfAnotherUser(t *testing.T) {
 	if path := os.Getenv("LANJOBS_TEST_SOCKET"); path != "" {
 		_, err := transport.DialSocket(t.Context(), path)

@@ -10,8 +10,8 @@ import (
 	"lanjobs/transport/identity"
 )
 
-// ownFolder refuses a folder for the socket in which somebody else could put a socket of theirs.
-func ownFolder(dir string) error {
+// checkSocketFolder refuses a socket folder that other users can access, because they could replace the socket.
+func checkSocketFolder(dir string) error {
 	if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
 		return ErrNoNode
 	}

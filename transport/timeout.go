@@ -11,10 +11,11 @@ import (
 	"lanjobs/task"
 )
 
-// HandshakeTimeout limits the handshake of a new stream.
+// HandshakeTimeout is the timeout for the handshake of a new connection.
 const HandshakeTimeout = 5 * time.Second
 
-// WithTimeout is context.WithTimeout on an injected clock; the cause is context.DeadlineExceeded. cancel must be called.
+// WithTimeout is like context.WithTimeout, but uses the given clock. After the timeout, context.Cause returns context.DeadlineExceeded. The
+// caller must call the cancel function.
 func WithTimeout(parent context.Context, clock task.Clock, d time.Duration) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(parent)
 	timer := clock.NewTimer(d)
@@ -29,22 +30,27 @@ func WithTimeout(parent context.Context, clock task.Clock, d time.Duration) (con
 	return ctx, func() { cancel(context.Canceled) }
 }
 
-// longAgo as a deadline makes blocked reads and writes of a connection return at once.
-var longAgo = time.Unix(1, 0)
-
-// FailWhenDone makes reads and writes of conn fail when ctx ends, so that a handshake needs no clock of its own. free must be
-// called before the connection is used further; it reports false if ctx has ended before, and the connection cannot be used any more.
-func FailWhenDone(ctx context.Context, conn net.Conn) (free func() bool) {
-	return context.AfterFunc(ctx, func() { _ = conn.SetDeadline(longAgo) })
+// Handshake calls exchange, which sends and receives the first messages on a new connection. If exchange fails or ctx ends first,
+// Handshake closes the connection and returns the reason.
+func Handshake(ctx context.Context, conn net.Conn, exchange func() error) error {
+	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
+	err := exchange()
+	if !stop() {
+		err = context.Cause(ctx)
+	}
+	if err != nil {
+		_ = conn.Close()
+	}
+	return err
 }
 
-// StopReading makes the reading of a request's body fail once ctx ends. The handler must call done before it returns: nothing may touch w
-// afterwards, so done waits for a cancellation that is in progress.
+// StopReading makes reads of a request body fail once ctx ends. The handler must call done before it returns, because the ResponseWriter must
+// not be used afterwards.
 func StopReading(ctx context.Context, w http.ResponseWriter) (done func()) {
 	return expireWith(ctx, http.NewResponseController(w).SetReadDeadline)
 }
 
-// StopWriting is StopReading for the answer.
+// StopWriting makes writes of a response fail once ctx ends. The handler must call done before it returns.
 func StopWriting(ctx context.Context, w http.ResponseWriter) (done func()) {
 	return expireWith(ctx, http.NewResponseController(w).SetWriteDeadline)
 }
@@ -53,7 +59,7 @@ func expireWith(ctx context.Context, setDeadline func(time.Time) error) (done fu
 	acted := make(chan struct{})
 	stop := context.AfterFunc(ctx, func() {
 		defer close(acted)
-		_ = setDeadline(longAgo) // a request that was passed on has no connection
+		_ = setDeadline(time.Unix(1, 0)) // this fails harmlessly for a forwarded request, which has no connection
 	})
 	return func() {
 		if !stop() {
@@ -62,8 +68,8 @@ func expireWith(ctx context.Context, setDeadline func(time.Time) error) (done fu
 	}
 }
 
-// RecoverPanic must be deferred by the goroutine that serves a connection or request. After a panic it logs the error and calls the
-// function then, so that one peer cannot crash the node.
+// RecoverPanic logs a panic and calls a clean-up function, so that one peer cannot crash the node. The goroutine that serves a connection or
+// request must defer it.
 func RecoverPanic(log *slog.Logger, then func()) {
 	if p := recover(); p != nil {
 		log.Error("internal error in a connection or request", "panic", p, "stack", string(debug.Stack()))

@@ -3,43 +3,41 @@ package transport
 import (
 	"crypto/tls"
 	"fmt"
-	"maps"
 	"slices"
-	"sync"
 	"sync/atomic"
 
 	"lanjobs/task"
 	"lanjobs/transport/identity"
 )
 
-// The protocols on the one port, chosen by ALPN. A browser never reaches a call between nodes.
+// The ALPN names of the protocols that share the cluster port. Browsers cannot select the protocols between nodes.
 const (
 	ALPNRaft   = "lanjobs-raft/1"
 	ALPNGossip = "lanjobs-gossip/1"
-	ALPNRPC    = "lanjobs-rpc/1"   // HTTP/2 between nodes, see Client and ServeCalls
-	ALPNFiles  = "lanjobs-files/1" // HTTP/1.1 between nodes, with the contents of files
-	alpnHTTP2  = "h2"              // API, join
+	ALPNRPC    = "lanjobs-rpc/1"   // calls between nodes, over HTTP/2
+	ALPNFiles  = "lanjobs-files/1" // file transfers between nodes, over HTTP/1.1
+	alpnHTTP2  = "h2"              // the HTTP API, the dashboard and join requests
 	alpnHTTP1  = "http/1.1"
 )
 
-// Trust decides whose connections this node accepts. It verifies that a certificate was signed by the cluster's authority and names a
-// node or client of this cluster. Every handshake asks whether the node was removed, and Trust knows all open connections of a node, so
-// that a removal works at once.
+// Trust decides which peers this node accepts. A peer's certificate must be signed by the cluster's authority, and must not belong to a
+// removed node. Trust also tracks the open connections, so that a removal takes effect immediately.
 type Trust struct {
 	removed func(task.NodeID) bool
 	clock   task.Clock
-	now     atomic.Pointer[identity.Credentials] // read at each handshake, so that they can be replaced while connections are open
+	now     atomic.Pointer[identity.Credentials] // loaded for each handshake, so that the certificates can be replaced at run time
 
-	mu   sync.Mutex
-	open map[*link]struct{} // the connections of nodes and clients
+	// These sets hold the TCP connections below TLS. Closing a TLS connection sends a last message, which blocks if the peer is away.
+	nodes, clients ConnSet
 }
 
-// NewTrust makes the trust of a member. removed is asked at every handshake and must return soon; nil = nobody was removed.
+// NewTrust returns the Trust for a member. The optional callback removed reports whether a node was removed from the cluster. It is called in
+// every handshake and must not block.
 func NewTrust(i *identity.Identity, clock task.Clock, removed func(task.NodeID) bool) (*Trust, error) {
 	if removed == nil {
 		removed = func(task.NodeID) bool { return false }
 	}
-	t := &Trust{removed: removed, clock: clock, open: map[*link]struct{}{}}
+	t := &Trust{removed: removed, clock: clock}
 	return t, t.Use(i)
 }
 
@@ -58,60 +56,32 @@ func (t *Trust) Self() task.NodeID { return t.now.Load().Self }
 
 // CloseNode closes all connections from and to a node at once. To remove a node, first make the removed callback return true for it, and
 // then call CloseNode. In this order no connection is missed.
-func (t *Trust) CloseNode(id task.NodeID) {
-	t.closeIf(func(l *link) bool { return l.peer == id })
-}
+func (t *Trust) CloseNode(id task.NodeID) { t.nodes.CloseNode(id) }
 
 // CloseClients closes all connections of removed clients. The removal must already be in the ledger, so that requests on new connections
 // are refused.
-func (t *Trust) CloseClients(gone func(id string) bool) {
-	t.closeIf(func(l *link) bool { return l.client.ID != "" && gone(l.client.ID) })
-}
-
-func (t *Trust) closeIf(match func(*link) bool) {
-	t.mu.Lock()
-	open := slices.Collect(maps.Keys(t.open))
-	t.mu.Unlock()
-	for _, l := range open {
-		if match(l) { // its peer does not change once it is listed
-			_ = l.Close()
-		}
-	}
-}
+func (t *Trust) CloseClients(gone func(id string) bool) { t.clients.closeIf(gone) }
 
 // admit tracks a node's connection and then checks whether the node was removed. CloseNode relies on this order.
 func (t *Trust) admit(l *link, id task.NodeID) error {
-	if err := t.enter(l, id, identity.ClientProof{}); err != nil {
-		return err
-	}
+	l.node = id
+	t.nodes.add(l, string(id))
 	if t.removed(id) {
 		return ErrRemoved
 	}
 	return nil
 }
 
-// enter lists a connection that belongs to a node or a client.
-func (t *Trust) enter(l *link, node task.NodeID, client identity.ClientProof) error {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if l.closed {
-		return ErrNotRunning
-	}
-	l.peer, l.client = node, client
-	t.open[l] = struct{}{}
-	return nil
-}
-
-// baseConfig is what both sides have in common. Sessions are never resumed, so each handshake proves who is there and asks whether the node was
-// removed.
+// baseConfig returns the TLS settings that client and server share. Session resumption is off, so that every connection verifies the peer's
+// certificate again.
 func (t *Trust) baseConfig(c *identity.Credentials) *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{c.Pair}, SessionTicketsDisabled: true, Time: t.clock.Wall,
 	}
 }
 
-// serverConfig selects the TLS settings by the ALPN protocol. Nodes must come with a certificate; it is verified after the handshake, so
-// that the answer can say why it is refused (see WriteVerdict). HTTP may come without.
+// serverConfig selects the TLS settings by ALPN protocol. Nodes must present a certificate, while HTTP callers may omit it. The certificate
+// is verified after the handshake, so that a refused node can be told the reason.
 func (t *Trust) serverConfig() *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13,
@@ -131,12 +101,13 @@ func (t *Trust) serverConfig() *tls.Config {
 	}
 }
 
-// clientConfig accepts the node want, or any node of the cluster for "". found is set to who answered.
+// clientConfig returns TLS settings that accept only the node with the id want, or any node of the cluster if want is empty. The handshake
+// stores the peer's id in found.
 func (t *Trust) clientConfig(alpn string, want task.NodeID, found *task.NodeID) *tls.Config {
 	now := t.now.Load()
 	c := t.baseConfig(now)
 	c.NextProtos = []string{alpn}
-	// The name of the host is not verified; VerifyConnection verifies everything else. See Trust.
+	// Nodes have no fixed host names, so replace the standard verification with a check of the cluster and the node id.
 	c.InsecureSkipVerify = true
 	c.VerifyConnection = func(s tls.ConnectionState) error {
 		id, err := now.Node(s.PeerCertificates)

@@ -98,10 +98,7 @@ func (b *Logins) Keep(a *identity.Access, name string) (string, error) {
 	for n, base := 2, name; cmp.Or(b.clusterOf(root, name), a.ClusterID) != a.ClusterID; n++ {
 		name = fmt.Sprintf("%s-%d", base, n)
 	}
-	names, texts, err := a.Text()
-	if err != nil {
-		return name, err
-	}
+	names, texts := a.Text()
 	dir := path.Join(b.dir, name)
 	err = b.mkdir(root, dir)
 	for i := 0; i < len(names) && err == nil; i++ {

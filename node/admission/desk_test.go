@@ -91,7 +91,7 @@ func TestPairingWrongCode(t *testing.T) {
 		refused(t, err, task.ErrNotAllowed, "Waiting now: pc-win (pc-win), ")
 		refused(t, err, task.ErrNotAllowed, "If the code is right and fresh, someone may be altering the traffic.")
 		time.Sleep(time.Second)
-		if !s.heard("A code was typed that no waiting machine has. This one's is " + code.String()) {
+		if !s.heard("A code was typed that no waiting machine has. This machine's code is " + code.String()) {
 			t.Errorf("the machine says %q", s.said)
 		}
 		if _, err := l.check(code); err != nil {
@@ -331,7 +331,7 @@ func TestPairingManyCodes(t *testing.T) {
 			l.desk.mu.Unlock()
 			time.Sleep(time.Second)
 		}
-		if s.code(t) == first || !s.heard("has a new one") {
+		if s.code(t) == first || !s.heard("shows a new code") {
 			t.Errorf("after %d wrong codes it still shows %s; it said %q", join.MaxPairTries, first, s.said)
 		}
 		if _, err := l.check(first); err == nil {

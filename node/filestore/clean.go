@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// DefaultCache is Config.Cache unless the owner of the machine says otherwise.
+	// DefaultCache is the default limit, in bytes, for cached files that no job needs.
 	DefaultCache = 10e9
 	// cacheFor is how long a file stays after its last use, unless its space is needed.
 	cacheFor = 24 * time.Hour
@@ -27,10 +27,10 @@ func (e *NoRoomError) Error() string {
 	return fmt.Sprintf("no room: %s needed, %s free, of which %s must stay free", task.Bytes(e.Needed), task.Bytes(e.Free), task.Bytes(e.Reserved))
 }
 
-// Unwrap makes it a task.ErrTooLarge.
+// Unwrap makes errors.Is match task.ErrTooLarge.
 func (e *NoRoomError) Unwrap() error { return task.ErrTooLarge }
 
-// reserve returns the space that files never take: 5 % of a disk, at most 5 GB. Raft's log and the owner of the machine need it.
+// reserve returns the disk space that the store leaves free for the Raft log and for other programs: 5 % of the disk, at most 5 GB.
 func reserve(total int64) int64 { return min(total/20, 5e9) }
 
 func space(dir string) (free, total int64, err error) {
@@ -41,7 +41,7 @@ func space(dir string) (free, total int64, err error) {
 	return int64(u.Free), int64(u.Total), nil
 }
 
-// MakeRoom returns nil if the disk has room for so many more bytes. If necessary, it deletes files that nobody needs.
+// MakeRoom returns nil if the disk has room for size more bytes. If necessary, it first deletes files that no job needs.
 func (s *Store) MakeRoom(ctx context.Context, size int64) error {
 	for cleaned := false; ; cleaned = true {
 		free, total, err := s.cfg.Space()
@@ -64,9 +64,9 @@ func (s *Store) Clean(ctx context.Context) error {
 	return s.clean(ctx, reserve(total)-free)
 }
 
-// clean deletes at least short bytes if it can, those first that were not used for the longest time.
+// clean deletes unneeded files, least recently used first. The argument short is the number of bytes that it should free at least.
 func (s *Store) clean(ctx context.Context, short int64) error {
-	// A file that is promised after this moment stays: the leader may have answered before the file became needed.
+	// Keep files that are reserved after this moment. A job may start to need such a file after the leader has reported it as unneeded.
 	asked := s.cfg.Clock.Awake()
 	idle := func(e *entry) bool { return e.pins == 0 && !e.writing && e.promised <= asked }
 	cache := map[task.Sum]entry{}
@@ -91,7 +91,8 @@ func (s *Store) clean(ctx context.Context, short int64) error {
 			delete(cache, sum)
 		}
 	}
-	// The first answer may come from a leader that was replaced. A sure one costs a log entry, so it is only asked for before deleting.
+	// The first answer may have come from a deposed leader, so ask again with a leadership check. The check costs a Raft log entry, so it is
+	// done only just before files are deleted.
 	if err := s.dropNeeded(ctx, cache, true); err != nil {
 		return err
 	}

@@ -13,8 +13,8 @@ import (
 	"lanjobs/task"
 )
 
-// TestCleanUpKeepsWhatIsNeeded plays random operations against a model. The leader may be absent or replaced, and the world goes on while
-// its answer travels.
+// TestCleanUpKeepsWhatIsNeeded checks random operations against a model. The leader may be absent or deposed, and other operations run while
+// its response is in transit.
 func TestCleanUpKeepsWhatIsNeeded(t *testing.T) {
 	deleted := 0
 	for seed := range uint64(30) {
@@ -74,7 +74,7 @@ func TestCleanUpKeepsWhatIsNeeded(t *testing.T) {
 	}
 }
 
-func TestCacheGoesOldestFirst(t *testing.T) {
+func TestCacheEvictsOldestFirst(t *testing.T) {
 	var s *Store
 	clock, commits := &handClock{}, 0
 	s = open(t, Config{Clock: clock, Cache: 2, Space: func() (int64, int64, error) { return 20 - task.TotalSize(s.List()), 20, nil },

@@ -11,10 +11,10 @@ import (
 	"lanjobs/task"
 )
 
-// ErrTaken means that somebody else is writing the file just now, or has completed it.
-var ErrTaken = task.NewProblem(task.ErrConflict, "the file is arriving on another connection", "")
+// ErrTaken means that another transfer is writing the same file or has already completed it.
+var ErrTaken = task.NewProblem(task.ErrConflict, "another transfer is already writing this file", "")
 
-// Incoming is the part of a file that arrives in the store. Only one exists for a key at a time.
+// Incoming is a file that is being written into the store. Each file has at most one writer at a time.
 type Incoming struct {
 	*Part
 	store *Store
@@ -22,8 +22,8 @@ type Incoming struct {
 	ended bool
 }
 
-// Begin starts a file, or continues it. key is its sum, or anything that identifies the content if the sum is not known yet. The caller must
-// call Close.
+// Begin starts or resumes writing a file into the store. key is the file's SHA-256, or another hash that identifies the content if the
+// SHA-256 is not known yet. The caller must call Close.
 func (s *Store) Begin(key task.Sum) (*Incoming, error) {
 	if !key.Valid() {
 		return nil, task.NewProblem(task.ErrInvalid, "a SHA-256 has 64 hexadecimal digits in lower case", "")
@@ -39,7 +39,7 @@ func (s *Store) Begin(key task.Sum) (*Incoming, error) {
 	}
 	in := &Incoming{store: s, key: key}
 	if begun {
-		_ = os.Chmod(in.path(), 0o600) // the process may have died between sealing and renaming it
+		_ = os.Chmod(in.path(), 0o600) // a crash just before the final rename leaves the partial file read-only
 	} else {
 		_ = os.Remove(in.path())
 	}
@@ -56,7 +56,7 @@ func (s *Store) Begin(key task.Sum) (*Incoming, error) {
 
 func (in *Incoming) path() string { return in.store.path(in.key) + partSuffix }
 
-// Append adds n bytes. If the disk fills up meanwhile, it deletes what has arrived.
+// Append copies n bytes to the end of the partial file. If the disk fills up, it deletes the partial file.
 func (in *Incoming) Append(ctx context.Context, from io.Reader, n int64) error {
 	end := in.size + n
 	in.hasRoom = func() error { return in.store.MakeRoom(ctx, end-in.size) }
@@ -67,12 +67,12 @@ func (in *Incoming) Append(ctx context.Context, from io.Reader, n int64) error {
 	return err
 }
 
-// Commit adds the file to the store if it has this sum, and deletes it otherwise.
+// Commit adds the received file to the store if its checksum matches, and deletes the file otherwise.
 func (in *Incoming) Commit(ctx context.Context, sum task.Sum) error {
 	defer in.Discard()
 	err := in.MoveTo(ctx, sum, in.store.path(sum))
 	if _, renaming := errors.AsType[*os.LinkError](err); renaming && sealed(in.store.path(sum), in.size) {
-		err = nil // an equal file came first, and Windows does not replace a read-only one
+		err = nil // the store already has an identical file, and Windows cannot replace a read-only file
 	}
 	if err == nil {
 		in.store.added(sum, in.size)
@@ -80,7 +80,7 @@ func (in *Incoming) Commit(ctx context.Context, sum task.Sum) error {
 	return err
 }
 
-// MoveTo moves the file out of the store if it has this sum. The caller must call Discard afterwards.
+// MoveTo verifies the checksum of the received file and renames the file to path. The caller must call Discard afterwards.
 func (in *Incoming) MoveTo(ctx context.Context, sum task.Sum, path string) error {
 	if err := errors.Join(in.Finish(ctx, sum), seal(in.path())); err != nil {
 		return err
@@ -88,7 +88,7 @@ func (in *Incoming) MoveTo(ctx context.Context, sum task.Sum, path string) error
 	return os.Rename(in.path(), path)
 }
 
-// Discard deletes what has arrived.
+// Discard deletes the partial file.
 func (in *Incoming) Discard() {
 	if !in.ended {
 		in.Part.Close()
@@ -98,7 +98,7 @@ func (in *Incoming) Discard() {
 	}
 }
 
-// Close keeps what has arrived, for the next Begin. It does nothing after Commit or Discard.
+// Close keeps the partial file, so that a later transfer can resume it. After Commit or Discard, Close does nothing.
 func (in *Incoming) Close() {
 	if in.ended {
 		return
@@ -118,14 +118,15 @@ func (s *Store) added(sum task.Sum, size int64) {
 	s.update(sum, func(e *entry) { e.size, e.whole, e.used = size, true, s.cfg.Clock.Awake() })
 }
 
-// Add stores an open file of this machine, whose sum the caller has measured and pinned. If nobody will write to the file again, path may be
-// its name: then it is linked instead of copied.
+// Add stores a local file. The caller must have computed its checksum and pinned it. If the file will never be written again, the caller may
+// pass its path, so that Add can create a hard link instead of a copy.
 func (s *Store) Add(ctx context.Context, f task.File, file *os.File, path string) error {
 	if s.Has(ctx, f.Sum) {
 		return nil
 	}
-	// Sealing changes the mode for all names of a file. So a program is copied, and so is a file that has another name elsewhere.
-	if path != "" && !f.Executable() && onlyName(file, path) && errors.Join(file.Sync(), seal(path)) == nil && os.Link(path, s.path(f.Sum)) == nil {
+	// Stored files become read-only and not executable, which affects all of their hard links. So executables and files that already have
+	// other hard links are copied.
+	if path != "" && !f.Executable() && isOnlyLink(file, path) && errors.Join(file.Sync(), seal(path)) == nil && os.Link(path, s.path(f.Sum)) == nil {
 		s.added(f.Sum, f.Size)
 		return nil
 	}

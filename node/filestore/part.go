@@ -14,14 +14,14 @@ import (
 	"lanjobs/task"
 )
 
-// ErrWrongSum means that the content of a file is not what its sum says.
-var ErrWrongSum = task.NewProblem(task.ErrInvalid, "its SHA-256 is wrong", "")
+// ErrWrongSum means that a file's content does not match its SHA-256 checksum.
+var ErrWrongSum = task.NewProblem(task.ErrInvalid, "the file's SHA-256 is wrong", "")
 
 const (
-	// blockSize is how much is read and written at once.
+	// blockSize is the size of the buffer for copying files.
 	blockSize = 256 << 10
-	// syncEvery bounds the data that waits for the disk. One sync of gigabytes would hold up Raft's log for so long that the machine
-	// loses its lead.
+	// syncEvery is the number of bytes written between two fsyncs. One fsync of gigabytes would block writes to the Raft log for so long that
+	// the machine would lose leadership.
 	syncEvery = 16 << 20
 )
 
@@ -33,16 +33,16 @@ var (
 // Part is a file that is still being written, under a temporary name.
 type Part struct {
 	file       *os.File
-	hash       hash.Hash // nil if the part was continued
+	hash       hash.Hash // nil for a resumed file, which is hashed when it is complete
 	size       int64
-	endsInHole bool // so the file is still shorter than size
+	endsInHole bool // the last block was all zeros and was not written, so the file on disk is too short
 	unsynced   int64
 	syncing    sync.WaitGroup
 	syncErr    error
-	hasRoom    func() error // asked after each syncEvery bytes; may be nil
+	hasRoom    func() error // optional check for free disk space, called at each fsync
 }
 
-// Continue makes a Part of an open file, which may have a beginning already.
+// Continue returns a Part that appends to an open file. The file may already contain data from an interrupted transfer.
 func Continue(file *os.File) (*Part, error) {
 	info, err := file.Stat()
 	if err != nil {
@@ -55,10 +55,10 @@ func Continue(file *os.File) (*Part, error) {
 	return p, nil
 }
 
-// Size returns how many bytes the part has.
+// Size returns the number of bytes received so far.
 func (p *Part) Size() int64 { return p.size }
 
-// Write appends to the part. A block of zeros becomes a hole, which takes no space.
+// Write appends to the file. It skips blocks of zeros, so that the file is sparse.
 func (p *Part) Write(b []byte) (int, error) {
 	if p.endsInHole = bytes.Equal(b, zeros[:]); !p.endsInHole {
 		if _, err := p.file.WriteAt(b, p.size); err != nil {
@@ -82,10 +82,10 @@ func (p *Part) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// Finish closes the part. If it returns nil, the content has this sum and is on the disk, so that the file may get its name.
+// Finish verifies the checksum, syncs the file and closes it. If it returns nil, the caller may give the file its final name.
 //
-// A part that was continued is read again. A saved state of the hash would be faster, but after a power cut the disk may not have the bytes
-// that the state stands for.
+// A resumed file is read again from the start. Saving the state of the hash would be faster, but a power cut can lose bytes that were already
+// hashed.
 func (p *Part) Finish(ctx context.Context, sum task.Sum) error {
 	defer p.Close()
 	if err := p.grow(); err != nil {
@@ -104,13 +104,13 @@ func (p *Part) Finish(ctx context.Context, sum task.Sum) error {
 	return errors.Join(p.syncErr, p.file.Sync())
 }
 
-// Close leaves the part as it is, to be continued.
+// Close closes the partial file and keeps it, so that the transfer can be resumed.
 func (p *Part) Close() {
 	p.syncing.Wait()
 	_, _ = p.grow(), p.file.Close()
 }
 
-// grow gives a file that ends in a hole its full size.
+// grow extends a sparse file to its full size if the zeros at its end were skipped.
 func (p *Part) grow() (err error) {
 	if p.endsInHole {
 		_, err = p.file.WriteAt(zeros[:1], p.size-1)
@@ -119,7 +119,7 @@ func (p *Part) grow() (err error) {
 	return err
 }
 
-// Copy is io.Copy in whole blocks, until ctx ends. It also writes what it has read before an error.
+// Copy is like io.Copy, but fills its buffer before each write and stops when ctx ends. Data read before an error is still written.
 func Copy(ctx context.Context, to io.Writer, from io.Reader) (total int64, err error) {
 	block := blocks.Get().(*[blockSize]byte)
 	defer blocks.Put(block)
@@ -145,7 +145,7 @@ func Copy(ctx context.Context, to io.Writer, from io.Reader) (total int64, err e
 	return total, err
 }
 
-// CopyN is Copy for exactly n bytes.
+// CopyN copies exactly n bytes. It returns io.ErrUnexpectedEOF if the reader has fewer.
 func CopyN(ctx context.Context, to io.Writer, from io.Reader, n int64) error {
 	copied, err := Copy(ctx, to, io.LimitReader(from, n))
 	if err == nil && copied < n {
@@ -154,17 +154,17 @@ func CopyN(ctx context.Context, to io.Writer, from io.Reader, n int64) error {
 	return err
 }
 
-// Measure reads to the end, and returns the sum and the size.
+// Measure reads until EOF and returns the SHA-256 and the size of the data.
 func Measure(ctx context.Context, from io.Reader) (task.Sum, int64, error) {
 	h := sha256.New()
 	size, err := Copy(ctx, h, from)
 	return SumOf(h), size, err
 }
 
-// SumOf returns the sum of what was written to a SHA-256 hash.
+// SumOf returns the current value of a SHA-256 hash in hexadecimal.
 func SumOf(h hash.Hash) task.Sum { return task.Sum(hex.EncodeToString(h.Sum(nil))) }
 
-// SumOfText returns the sum of a text.
+// SumOfText returns the SHA-256 of a string in hexadecimal.
 func SumOfText(text string) task.Sum {
 	sum := sha256.Sum256([]byte(text))
 	return task.Sum(hex.EncodeToString(sum[:]))

@@ -15,18 +15,19 @@ import (
 	"lanjobs/transport/identity"
 )
 
-// Config is what a Store needs.
+// Config configures a Store.
 type Config struct {
 	Dir   string
-	Cache int64 // how many bytes of files may stay although nobody needs them
+	Cache int64 // limit, in bytes, for cached files that no job needs
 	Clock task.Clock
-	// Needed returns those of some files that the cluster needs. With sure, the answer covers everything that was committed before the call.
+	// Needed asks the leader which of the given files the cluster still needs. If sure is set, the answer reflects every change that was
+	// committed before the call.
 	Needed func(ctx context.Context, sums []task.Sum, sure bool) ([]task.Sum, error)
-	// Space returns the free bytes and the size of the disk; nil = ask the system.
+	// Space returns the free and total bytes of the disk. If it is nil, the store asks the operating system.
 	Space func() (free, total int64, err error)
 }
 
-// Store is the folder of files. It keeps their list in memory, so that an idle disk may sleep.
+// Store is a folder of files named by their checksums. It keeps its index in memory, so that an idle disk can spin down.
 type Store struct {
 	cfg Config
 
@@ -34,23 +35,23 @@ type Store struct {
 	entries map[task.Sum]*entry
 }
 
-// entry is a file that is here, in whole or in part, or that somebody waits for.
+// entry is the index record of a file that is stored, partly received, or expected to arrive.
 type entry struct {
 	size     int64
 	whole    bool
-	writing  bool          // an Incoming has its part
-	pins     int           // see Pin
-	used     time.Duration // on the awake clock
-	promised time.Duration // until then it is not deleted, see Promise
+	writing  bool          // the file is being written or deleted
+	pins     int           // the number of users that protect the file from deletion
+	used     time.Duration // when the file was last used, on the awake clock
+	promised time.Duration // the file is not deleted before this time
 }
 
 const partSuffix = ".part"
 
-// untouched is the modification time of all stored files. A task may get a hard link to one, make it writable and change it. Another time
-// shows that this may have happened.
-var untouched = time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
+// sealedTime is the fixed modification time that all stored files get. A task with a hard link to a stored file could change its content. A
+// different modification time reveals that.
+var sealedTime = time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// Open opens the folder, and creates it if needed.
+// Open opens the file store, and creates its folder if needed.
 func Open(cfg Config) (*Store, error) {
 	if cfg.Space == nil {
 		cfg.Space = func() (int64, int64, error) { return space(cfg.Dir) }
@@ -63,7 +64,8 @@ func Open(cfg Config) (*Store, error) {
 	for _, file := range list {
 		name, part := strings.CutSuffix(file.Name(), partSuffix)
 		if info, err := file.Info(); err == nil && task.Sum(name).Valid() && s.entries[task.Sum(name)] == nil {
-			// The previous process may have promised it. It counts as old, or a machine that starts every day would never clean up.
+			// Protect the file for a while, because it may have been reserved before the restart. Also treat it as long unused, or a machine
+			// that restarts every day would never clean up.
 			s.entries[task.Sum(name)] = &entry{size: info.Size(), whole: !part, used: now - cacheFor, promised: now + PromiseFor}
 		}
 	}
@@ -72,7 +74,7 @@ func Open(cfg Config) (*Store, error) {
 
 func (s *Store) path(sum task.Sum) string { return filepath.Join(s.cfg.Dir, string(sum)) }
 
-// update changes the entry of a file, and drops it if nothing is left to remember.
+// update changes a file's index record under the mutex, and deletes the record if it is then empty.
 func (s *Store) update(sum task.Sum, change func(*entry)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -86,19 +88,19 @@ func (s *Store) update(sum task.Sum, change func(*entry)) {
 	}
 }
 
-// Arrived returns how many bytes of a file are here, and whether these are all. It does not ask the disk.
+// Arrived returns how many bytes of a file the store has, and whether the file is complete. It does not access the disk.
 func (s *Store) Arrived(sum task.Sum) (size int64, whole bool) {
 	s.update(sum, func(e *entry) { size, whole = e.size, e.whole })
 	return size, whole
 }
 
-// Has reports whether a file is here, complete and unchanged.
+// Has reports whether the store has a complete and unmodified copy of a file.
 func (s *Store) Has(ctx context.Context, sum task.Sum) bool {
 	size, whole := s.Arrived(sum)
 	return whole && (sealed(s.path(sum), size) || s.Check(ctx, sum))
 }
 
-// Check reads a file and reports whether its sum is right. It deletes a file that differs.
+// Check reads a stored file and reports whether its checksum matches. It deletes a corrupt file.
 func (s *Store) Check(ctx context.Context, sum task.Sum) bool {
 	var found task.Sum
 	file, err := s.Open(sum)
@@ -108,11 +110,11 @@ func (s *Store) Check(ctx context.Context, sum task.Sum) bool {
 	}
 	switch {
 	case err == nil && found == sum:
-		_ = seal(s.path(sum)) // otherwise it is read again next time
+		_ = seal(s.path(sum)) // if this fails, the file is just verified again at its next use
 		return true
 	case err == nil || errors.Is(err, fs.ErrNotExist):
 		s.remove(sum, func(e *entry) bool { return e.whole })
-	case ctx.Err() == nil: // it cannot be read: let a download replace it
+	case ctx.Err() == nil: // the file is unreadable, so let a download replace it
 		s.update(sum, func(e *entry) {
 			if e.whole {
 				e.size, e.whole = 0, false
@@ -122,17 +124,17 @@ func (s *Store) Check(ctx context.Context, sum task.Sum) bool {
 	return false
 }
 
-// seal makes a file read-only and gives it the time of stored files.
+// seal makes a file read-only and sets the fixed modification time that marks it as unmodified.
 func seal(path string) error {
-	return errors.Join(os.Chtimes(path, time.Time{}, untouched), os.Chmod(path, 0o444))
+	return errors.Join(os.Chtimes(path, time.Time{}, sealedTime), os.Chmod(path, 0o444))
 }
 
 func sealed(path string, size int64) bool {
 	info, err := os.Stat(path)
-	return err == nil && info.Size() == size && info.ModTime().Equal(untouched)
+	return err == nil && info.Size() == size && info.ModTime().Equal(sealedTime)
 }
 
-// remove deletes a file and its part if a condition holds. No lock is held while the disk works.
+// remove deletes a complete or partial file if allowed returns true. It does not hold the mutex during disk access.
 func (s *Store) remove(sum task.Sum, allowed func(*entry) bool) {
 	taken := false
 	s.update(sum, func(e *entry) {
@@ -141,7 +143,7 @@ func (s *Store) remove(sum task.Sum, allowed func(*entry) bool) {
 		}
 	})
 	if taken {
-		_, _ = os.Remove(s.path(sum)), os.Remove(s.path(sum)+partSuffix) // what stays is found again at the next start
+		_, _ = os.Remove(s.path(sum)), os.Remove(s.path(sum)+partSuffix) // a file that cannot be deleted is indexed again after a restart
 		s.update(sum, func(e *entry) { e.writing = false })
 	}
 }
@@ -154,7 +156,7 @@ func (s *Store) Open(sum task.Sum) (*os.File, error) {
 	return os.Open(s.path(sum))
 }
 
-// Link gives a stored file a second name on the same file system.
+// Link creates a hard link to a stored file.
 func (s *Store) Link(sum task.Sum, path string) error { return os.Link(s.path(sum), path) }
 
 // CopyTo writes a stored file to a new path on the same file system.
@@ -172,7 +174,7 @@ func (s *Store) CopyTo(ctx context.Context, f task.File, path string) error {
 		return err
 	}
 	for err == nil && ctx.Err() == nil {
-		_, err = io.CopyN(to, from, syncEvery) // the kernel shares the blocks where the file system can
+		_, err = io.CopyN(to, from, syncEvery) // the kernel uses copy-on-write if the file system supports it
 	}
 	if err == io.EOF {
 		err = nil
@@ -180,7 +182,7 @@ func (s *Store) CopyTo(ctx context.Context, f task.File, path string) error {
 	return errors.Join(err, context.Cause(ctx), to.Close())
 }
 
-// Pin keeps files from being deleted until unpin is called. They need not be here yet.
+// Pin protects files from deletion until unpin is called. It also works for files that have not arrived yet.
 func (s *Store) Pin(sums ...task.Sum) (unpin func()) {
 	count := func(by int) {
 		for _, sum := range sums {
@@ -191,10 +193,11 @@ func (s *Store) Pin(sums ...task.Sum) (unpin func()) {
 	return func() { count(-1) }
 }
 
-// PromiseFor is how long a promised file is kept, even if the ledger does not know it. Commands that name files are committed within seconds.
+// PromiseFor is how long a reserved file is kept even though the ledger does not refer to it. The reference is normally committed within
+// seconds.
 const PromiseFor = 10 * time.Minute
 
-// Promise keeps files that are here for PromiseFor. Whoever is about to name a file in the ledger must get a promise first.
+// Promise reserves stored files, so that they are not deleted for some minutes. Call it before recording the files in the ledger.
 func (s *Store) Promise(sums ...task.Sum) {
 	now := s.cfg.Clock.Awake()
 	for _, sum := range sums {
@@ -202,7 +205,7 @@ func (s *Store) Promise(sums ...task.Sum) {
 	}
 }
 
-// List returns the complete files, each with its sum as its name.
+// List returns all complete files in the store. Each file is named by its checksum.
 func (s *Store) List() (files []task.File) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -214,5 +217,5 @@ func (s *Store) List() (files []task.File) {
 	return files
 }
 
-// Sync returns when the names of all files survive a power cut.
+// Sync syncs the store's directory, so that newly added files survive a power cut.
 func (s *Store) Sync() error { return identity.SyncDir(s.cfg.Dir) }

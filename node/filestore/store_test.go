@@ -41,7 +41,7 @@ func open(t *testing.T, cfg Config) *Store {
 	return s
 }
 
-// put writes what the store lacks of a content, up to a length. It commits the file if that is all of it.
+// put writes the missing bytes of a file up to a given length, and commits the file if it is then complete.
 func put(s *Store, content string, upTo int) error {
 	in, err := s.Begin(SumOfText(content))
 	if err != nil {
@@ -95,7 +95,7 @@ func TestChangeThroughALinkIsNoticed(t *testing.T) {
 	check(t, put(s, "film", 4))
 }
 
-func TestAddLeavesFilesWithOtherNamesAlone(t *testing.T) {
+func TestAddDoesNotModifyLinkedFiles(t *testing.T) {
 	s, original, result := open(t, Config{}), filepath.Join(t.TempDir(), "original"), filepath.Join(t.TempDir(), "result")
 	check(t, errors.Join(os.WriteFile(original, []byte("film"), 0o600), os.Link(original, result)))
 	file, err := os.Open(result)

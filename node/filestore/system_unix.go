@@ -7,8 +7,8 @@ import (
 	"syscall"
 )
 
-// onlyName reports whether path is the one name of an open file, and no symbolic link to it.
-func onlyName(file *os.File, path string) bool {
+// isOnlyLink reports whether path is the only hard link to an open file. It returns false for a symbolic link.
+func isOnlyLink(file *os.File, path string) bool {
 	opened, err1 := file.Stat()
 	named, err2 := os.Lstat(path)
 	return err1 == nil && err2 == nil && os.SameFile(opened, named) && named.Sys().(*syscall.Stat_t).Nlink == 1

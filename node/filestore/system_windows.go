@@ -2,5 +2,5 @@ package filestore
 
 import "os"
 
-// onlyName returns false, so that results are copied: Windows cannot sync a file that is open for reading.
-func onlyName(*os.File, string) bool { return false }
+// isOnlyLink returns false, so that results are copied: Windows cannot sync a file that is open for reading.
+func isOnlyLink(*os.File, string) bool { return false }

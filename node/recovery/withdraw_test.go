@@ -25,10 +25,7 @@ func backedUp(t *testing.T) *fsm.State {
 	if err != nil {
 		t.Fatal(err)
 	}
-	key, err := ca.Marshal()
-	if err != nil {
-		t.Fatal(err)
-	}
+	key := ca.Marshal()
 	s := fsm.New()
 	commands := []fsm.Command{&fsm.InitCluster{ID: info.ID, Name: "home", CACert: []byte(info.CACert), CAKey: key, GossipKey: info.GossipKey}}
 	for _, id := range []task.NodeID{"one", "two", "sold"} {

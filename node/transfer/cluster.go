@@ -14,13 +14,13 @@ import (
 )
 
 const (
-	// askTimeout bounds a call that moves no file.
+	// askTimeout is the timeout for calls that transfer no file content.
 	askTimeout = 20 * time.Second
-	// maxAsked is how many files one call names.
+	// maxAsked is the maximum number of files listed in one request.
 	maxAsked = task.MaxFiles
 )
 
-// cluster asks the leader and the other machines.
+// cluster sends queries about files to the leader and to the other machines.
 type cluster struct{ Config }
 
 func (c *cluster) askLeader(ctx context.Context, method transport.Method, request, reply any) error {
@@ -33,8 +33,8 @@ func (c *cluster) askLeader(ctx context.Context, method transport.Method, reques
 	return err
 }
 
-// persist repeats something while no leader answers.
-func (c *cluster) persist(ctx context.Context, try func() error) error {
+// retryWithoutLeader retries a call every second while no leader is reachable.
+func (c *cluster) retryWithoutLeader(ctx context.Context, try func() error) error {
 	for {
 		if err := try(); !errors.Is(err, task.ErrNoLeader) || !c.pause(ctx, time.Second) {
 			return err
@@ -42,12 +42,12 @@ func (c *cluster) persist(ctx context.Context, try func() error) error {
 	}
 }
 
-// pause waits, and reports whether ctx still lasts.
+// pause waits for d. It returns false if ctx has ended.
 func (c *cluster) pause(ctx context.Context, d time.Duration) bool {
 	return bell.Sleep(ctx, c.Clock, d)
 }
 
-// needed implements filestore.Config.Needed.
+// needed asks the leader which of the given files the cluster still needs.
 func (c *cluster) needed(ctx context.Context, sums []task.Sum, sure bool) (needed []task.Sum, err error) {
 	for some := range slices.Chunk(sums, maxAsked) {
 		var reply transport.SumsReply
@@ -69,7 +69,7 @@ func isAway(keepers []transport.Keeper, id task.NodeID) bool {
 	return slices.ContainsFunc(keepers, func(k transport.Keeper) bool { return k.ID == id && k.Away != "" })
 }
 
-// holdings says for each machine that has answered which files it has.
+// holdings maps each machine that responded to the set of files that it stores.
 type holdings map[task.NodeID]map[task.Sum]bool
 
 // of returns the machines that have a file.
@@ -77,7 +77,8 @@ func (h holdings) of(sum task.Sum) []task.NodeID {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(h)), func(id task.NodeID) bool { return !h[id][sum] })
 }
 
-// survey asks machines which of some files they have. If enough is not nil, it stops waiting once enough returns true.
+// survey asks several machines in parallel which of the given files they store. It returns early once the optional callback enough returns
+// true.
 func (c *cluster) survey(ctx context.Context, machines []task.NodeID, q transport.HaveRequest, enough func(holdings) bool) holdings {
 	limit := askTimeout
 	if q.Check {

@@ -25,11 +25,11 @@ import (
 )
 
 // rate is how fast machines send in these tests, so that a film takes four seconds of virtual time.
-const rate = large / 4
+const rate = largeTransfer / 4
 
-var film = strings.Repeat("0123456789abcde\n", large/16)
+var film = strings.Repeat("0123456789abcde\n", largeTransfer/16)
 
-// lan has machines with real stores on a network in virtual time, and plays their leader.
+// lan is a simulated network of machines with real file stores. It also acts as their leader.
 type lan struct {
 	t        *testing.T
 	net      *memnet.Network
@@ -164,7 +164,7 @@ func (l *lan) offer() string {
 	return filepath.Join(dir, "film")
 }
 
-// gets checks that an attempt on a machine gets the film.
+// gets checks that an attempt on a machine receives the test file.
 func (l *lan) gets(id task.NodeID) {
 	l.t.Helper()
 	w := &workspace.Workspace{Dir: l.t.TempDir()}
@@ -174,7 +174,7 @@ func (l *lan) gets(id task.NodeID) {
 	}
 }
 
-// ends checks that an attempt on a machine ends without the film.
+// ends checks that an attempt on a machine fails to fetch the test file.
 func (l *lan) ends(id task.NodeID, end task.End, wait task.Millis, words string) {
 	l.t.Helper()
 	w := &workspace.Workspace{Dir: l.t.TempDir()}

@@ -14,19 +14,20 @@ import (
 	"lanjobs/transport"
 )
 
-// copyPatience is how long a second copy is tried again on machines that fail, although the leader says that they are there. The leader
-// needs a minute to notice that a machine is off.
-const copyPatience = 90 * time.Second
+// retryCopyFor is how long a failing backup copy is retried while the leader still considers the target machine online. The leader needs a
+// minute to notice that a machine is off.
+const retryCopyFor = 90 * time.Second
 
-// copier sees to it that needed files are on two machines.
+// copier makes sure that every file that a job needs is stored on two machines.
 type copier struct {
 	*cluster
 	store   *filestore.Store
 	fetcher *fetcher
-	single  atomic.Bool // some file may have only one copy
+	single  atomic.Bool // set when a file may lack its second copy
 }
 
-// copy has another machine store files, and returns that machine. If none does, problem says why; it is "" if the cluster has no other.
+// copy asks another machine to store a second copy of files, and returns that machine. If no machine can, problem gives the reason. Both are
+// empty in a cluster of one machine.
 func (c *copier) copy(ctx context.Context, job task.JobID, files []task.File) (keeper task.NodeID, problem string, err error) {
 	defer func() {
 		if keeper == "" {
@@ -38,7 +39,7 @@ func (c *copier) copy(ctx context.Context, job task.JobID, files []task.File) (k
 		if err != nil {
 			return "", "", err
 		}
-		hope := false
+		retryable := false
 		for _, k := range keepers {
 			if k.Removed {
 				continue
@@ -51,25 +52,25 @@ func (c *copier) copy(ctx context.Context, job task.JobID, files []task.File) (k
 			if err == nil {
 				return k.ID, "", nil
 			}
-			problem, hope = k.Name+" cannot take a copy: "+err.Error(), hope || !errors.Is(err, task.ErrTooLarge)
+			problem, retryable = k.Name+" cannot take a copy: "+err.Error(), retryable || !errors.Is(err, task.ErrTooLarge)
 		}
-		giveUp = cmp.Or(giveUp, c.Clock.Awake()+copyPatience)
-		if !hope || c.Clock.Awake() >= giveUp || !c.pause(ctx, time.Second) {
+		giveUp = cmp.Or(giveUp, c.Clock.Awake()+retryCopyFor)
+		if !retryable || c.Clock.Awake() >= giveUp || !c.pause(ctx, time.Second) {
 			return "", problem, context.Cause(ctx)
 		}
 	}
 }
 
-// askToKeep waits until a machine has files, however long that takes. It gives up when the leader says that the machine is away: one whose
-// disk hangs would never answer.
+// askToKeep asks a machine to download files and waits without a timeout. It gives up when the leader reports the machine as away, because a
+// machine whose disk hangs would never respond.
 func (c *copier) askToKeep(ctx context.Context, id task.NodeID, files []task.File) error {
 	var watching sync.WaitGroup
 	defer watching.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	watching.Go(func() {
-		for c.pause(ctx, patience) {
-			keepers, _ := c.keepers(ctx, "") // without a leader the copy goes on
+		for c.pause(ctx, retryFor) {
+			keepers, _ := c.keepers(ctx, "") // if no leader responds, keep waiting for the copy
 			if isAway(keepers, id) {
 				cancel()
 			}
@@ -78,7 +79,7 @@ func (c *copier) askToKeep(ctx context.Context, id task.NodeID, files []task.Fil
 	return c.Caller.Call(ctx, id, transport.MethodKeep, &transport.FilesBody{Files: files}, &transport.Ack{})
 }
 
-// keep answers MethodKeep.
+// keep downloads and stores the files of which another machine wants a second copy.
 func (c *copier) keep(ctx context.Context, _ task.NodeID, q *transport.FilesBody) (*transport.Ack, error) {
 	sums := task.Sums(q.Files)
 	defer c.store.Pin(sums...)()
@@ -89,8 +90,8 @@ func (c *copier) keep(ctx context.Context, _ task.NodeID, q *transport.FilesBody
 	return &transport.Ack{}, c.store.Sync()
 }
 
-// onlyHere returns the needed files that no other machine says it has. A machine that sleeps may have one too, but nobody knows whether that
-// machine comes back.
+// onlyHere returns the needed files that no other reachable machine stores. Copies on sleeping machines do not count, because those machines
+// may never return.
 func (c *copier) onlyHere(ctx context.Context) (single []task.File, err error) {
 	if len(c.Others()) == 0 {
 		return nil, nil
@@ -108,10 +109,10 @@ func (c *copier) onlyHere(ctx context.Context) (single []task.File, err error) {
 	return single, nil
 }
 
-// repair has a second copy made of each file that is only here.
+// repair creates a second copy of each needed file that only this machine stores.
 func (c *copier) repair(ctx context.Context) error {
 	files, err := c.onlyHere(ctx)
-	for some := range batches(files) { // one film for which nobody has room must not hold up the others
+	for some := range batches(files) { // use batches, so that one file too large for every disk does not block the rest
 		if _, _, err := c.copy(ctx, "", some); err != nil {
 			return err
 		}

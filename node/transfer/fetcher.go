@@ -21,18 +21,18 @@ import (
 )
 
 const (
-	// patience is how long a download is tried again without getting a byte. It covers a restart of the sender.
-	patience = 5 * time.Second
-	// maxPieces is how many small files one order asks for.
+	// retryFor is how long a download is retried while no data arrives. It is long enough for the sender to restart.
+	retryFor = 5 * time.Second
+	// maxPieces is the maximum number of small files in one download request.
 	maxPieces = 256
-	// maxWrongSums is how often a download may end with a wrong sum before it is given up.
+	// maxWrongSums is the number of checksum mismatches after which a download fails.
 	maxWrongSums = 3
-	// maxSyncs is how many small files wait for the disk together, which then writes them in one go.
+	// maxSyncs is how many small files are synced concurrently, so that the disk can combine their writes.
 	maxSyncs = 32
 )
 
-// errNowhere means that no machine that answers has a file.
-var errNowhere = errors.New("no machine that answers has it")
+// errUnavailable means that no reachable machine has the requested file.
+var errUnavailable = errors.New("no reachable machine has the file")
 
 // fileError says which file could not be fetched.
 type fileError struct {
@@ -43,8 +43,8 @@ type fileError struct {
 func (e *fileError) Error() string { return task.ShowFile(e.file.Name) + ": " + e.err.Error() }
 func (e *fileError) Unwrap() error { return e.err }
 
-// ownDisk reports whether an error comes from the disk of this machine, so that asking another sender would not help.
-func ownDisk(err error) bool {
+// isLocalDiskError reports whether an error comes from the disk of this machine, so that asking another sender would not help.
+func isLocalDiskError(err error) bool {
 	_, is := errors.AsType[*fs.PathError](err)
 	return is || errors.Is(err, task.ErrTooLarge)
 }
@@ -55,10 +55,10 @@ type fetcher struct {
 	store  *filestore.Store
 	sender *sender
 	web    *http.Transport
-	turns  chan struct{} // one element for each large download; more of them wait
+	slots  chan struct{} // semaphore that limits concurrent large downloads; further downloads wait
 }
 
-// fetch returns when all files are in the store. The caller has pinned them. The error is a *fileError.
+// fetch downloads the files that the store lacks. The caller must have pinned them against deletion. The error is a *fileError.
 func (f *fetcher) fetch(ctx context.Context, files []task.File, m *meter) error {
 	lacking := func(list []task.File) []task.File {
 		seen := map[task.Sum]bool{}
@@ -83,14 +83,14 @@ func (f *fetcher) fetch(ctx context.Context, files []task.File, m *meter) error 
 		found := f.survey(ctx, f.Others(), transport.HaveRequest{Sums: task.Sums(files)}, func(h holdings) bool {
 			return slices.ContainsFunc(h.of(first), func(id task.NodeID) bool { return !busy[id] })
 		})
-		senders, err := found.of(first), errNowhere
+		senders, err := found.of(first), errUnavailable
 		for _, i := range rand.Perm(len(senders)) {
 			id := senders[i]
 			failed := f.fetchFrom(ctx, id, only(files, func(file task.File) bool { return found[id][file.Sum] }), m)
-			if failed == nil || ownDisk(failed) || errors.Is(failed, filestore.ErrWrongSum) {
+			if failed == nil || isLocalDiskError(failed) || errors.Is(failed, filestore.ErrWrongSum) {
 				return cmp.Or(failed, errMore)
 			}
-			if busy[id] = true; !errors.Is(err, task.ErrConflict) { // a busy sender is worth waiting for, whatever the others said
+			if busy[id] = true; !errors.Is(err, task.ErrConflict) { // prefer a "busy" error, because it makes the caller keep retrying
 				err = failed
 			}
 		}
@@ -102,7 +102,7 @@ func (f *fetcher) fetch(ctx context.Context, files []task.File, m *meter) error 
 	return nil
 }
 
-// prepare makes room for what is missing of some files, and starts to measure their download.
+// prepare frees disk space for the bytes that remain to be downloaded, and starts the progress meter.
 func (f *fetcher) prepare(ctx context.Context, files []task.File, m *meter) error {
 	missing := task.TotalSize(files)
 	for _, file := range files {
@@ -113,25 +113,26 @@ func (f *fetcher) prepare(ctx context.Context, files []task.File, m *meter) erro
 	return f.store.MakeRoom(ctx, missing)
 }
 
-// errMore makes retry go on at once.
+// errMore tells the retry loop to continue with the remaining files without a pause.
 var errMore = errors.New("more files are to be fetched")
 
-// retry calls try until it succeeds, for as long as bytes arrive or a sender is busy. check says that the last try ended with a wrong sum.
+// retry repeats a download until it succeeds, as long as data keeps arriving or a sender is only busy. The argument check tells try that the
+// previous download had a checksum mismatch.
 func (f *fetcher) retry(ctx context.Context, m *meter, try func(check bool) error) error {
 	var err error
-	lastHope, wrong, wait := f.Clock.Awake(), 0, 20*time.Millisecond
+	lastProgress, wrong, wait := f.Clock.Awake(), 0, 20*time.Millisecond
 	for {
 		before := m.moved.Load()
 		if err = try(errors.Is(err, filestore.ErrWrongSum)); errors.Is(err, filestore.ErrWrongSum) {
 			wrong++
 		}
 		if m.moved.Load() > before || errors.Is(err, task.ErrConflict) {
-			lastHope = f.Clock.Awake()
+			lastProgress = f.Clock.Awake()
 		}
 		switch {
 		case err == errMore:
 			continue
-		case err == nil || ownDisk(err) || errors.Is(err, errChanged) || wrong == maxWrongSums || f.Clock.Awake()-lastHope >= patience || !f.pause(ctx, wait):
+		case err == nil || isLocalDiskError(err) || errors.Is(err, errChanged) || wrong == maxWrongSums || f.Clock.Awake()-lastProgress >= retryFor || !f.pause(ctx, wait):
 			return err
 		}
 		wait = min(2*wait, 250*time.Millisecond)
@@ -148,11 +149,11 @@ func (f *fetcher) fetchFrom(ctx context.Context, id task.NodeID, files []task.Fi
 	return nil
 }
 
-// batches yields small files together, and each large one alone.
+// batches groups small files into batches, and yields each large file as a batch of its own.
 func batches(files []task.File) iter.Seq[[]task.File] {
 	return func(yield func([]task.File) bool) {
 		for n := 1; len(files) > 0; files, n = files[n:], 1 {
-			for size := files[0].Size; n < min(len(files), maxPieces) && size+files[n].Size < large; n++ {
+			for size := files[0].Size; n < min(len(files), maxPieces) && size+files[n].Size < largeTransfer; n++ {
 				size += files[n].Size
 			}
 			if !yield(files[:n]) {
@@ -162,9 +163,9 @@ func batches(files []task.File) iter.Seq[[]task.File] {
 	}
 }
 
-// download sends one order.
+// download fetches a batch of files from one machine in a single request.
 func (f *fetcher) download(ctx context.Context, id task.NodeID, files []task.File, m *meter) error {
-	o := &order{}
+	o := &fileRequest{}
 	var parts []*filestore.Incoming
 	for _, file := range files {
 		in, err := f.store.Begin(file.Sum)
@@ -195,9 +196,10 @@ func (f *fetcher) download(ctx context.Context, id task.NodeID, files []task.Fil
 	return cmp.Or(commits.Wait(), err)
 }
 
-// fetchOriginal reads a file at the home of its job, and gives it a path outside of the store: only one shard needs it.
+// fetchOriginal downloads an input file from the machine on which the job was submitted. The file goes to path instead of the store, because
+// only one shard needs it.
 func (f *fetcher) fetchOriginal(ctx context.Context, home task.Home, file task.File, path string, m *meter) error {
-	o := &order{Original: &transport.OriginalRequest{Offer: home.Offer, Name: file.Name}}
+	o := &fileRequest{Original: &transport.OriginalRequest{Offer: home.Offer, Name: file.Name}}
 	return f.retry(ctx, m, func(bool) error {
 		now, err := f.versionAt(ctx, home.Node, o.Original)
 		if err != nil {
@@ -235,7 +237,7 @@ func (f *fetcher) fetchOriginal(ctx context.Context, home task.Home, file task.F
 	})
 }
 
-// errUnreadable means that the home of a job answers, but cannot read an original.
+// errUnreadable means that the machine on which a job was submitted is reachable, but cannot read one of the job's input files.
 var errUnreadable = errors.New("cannot be read")
 
 func (f *fetcher) versionAt(ctx context.Context, home task.NodeID, q *transport.OriginalRequest) (version transport.OriginalReply, err error) {
@@ -243,9 +245,108 @@ func (f *fetcher) versionAt(ctx context.Context, home task.NodeID, q *transport.
 	defer cancel()
 	switch err := f.Caller.Call(ctx, home, transport.MethodOriginal, q, &version); {
 	case errors.Is(err, task.ErrNoLeader):
-		return version, errNowhere
+		return version, errUnavailable
 	case err != nil:
 		return version, fmt.Errorf("%w on %s: %v", errUnreadable, f.Name(home), err)
 	}
 	return version, nil
+}
+
+// stream is the response body of a download. Each read updates the progress meter and resets the stall timer.
+type stream struct {
+	io.ReadCloser
+	meter      *meter
+	alive, end func()
+}
+
+func (s *stream) Read(b []byte) (int, error) {
+	n, err := s.ReadCloser.Read(b)
+	s.alive()
+	s.meter.moved.Add(int64(n))
+	return n, err
+}
+
+func (s *stream) Close() error {
+	defer s.end()
+	return s.ReadCloser.Close()
+}
+
+// open starts a download and returns the response body. A large download first waits for a free transfer slot.
+func (f *fetcher) open(ctx context.Context, id task.NodeID, o *fileRequest, m *meter) (io.ReadCloser, error) {
+	leave := func() {}
+	if o.size() >= largeTransfer && !o.Now {
+		select {
+		case f.slots <- struct{}{}:
+			leave = func() { <-f.slots }
+		case <-ctx.Done():
+			return nil, context.Cause(ctx)
+		}
+	}
+	ctx, alive, cancel := f.untilStalled(ctx, o)
+	s := &stream{meter: m, alive: alive, end: func() { cancel(); leave() }}
+	var err error
+	if s.ReadCloser, err = f.post(ctx, id, o); err != nil {
+		s.end()
+		return nil, err
+	}
+	return s, nil
+}
+
+func (f *fetcher) post(ctx context.Context, id task.NodeID, o *fileRequest) (io.ReadCloser, error) {
+	if id == f.Self {
+		r, w := io.Pipe()
+		context.AfterFunc(ctx, func() { w.CloseWithError(context.Cause(ctx)) }) // unblock the reader if the file is on a hanging network share
+		go func(o fileRequest) {
+			_ = f.sender.send(ctx, &o, w) // the reader sees a failure as a truncated response
+			w.Close()
+		}(*o)
+		return r, nil
+	}
+	req, err := transport.NewRequest(ctx, http.MethodPost, "http://"+string(id)+"/", o)
+	if err != nil {
+		return nil, err
+	}
+	resp, err := f.web.RoundTrip(req)
+	if err != nil {
+		return nil, err
+	}
+	if resp.StatusCode != http.StatusOK {
+		defer resp.Body.Close()
+		return nil, transport.ReadProblem(resp)
+	}
+	return resp.Body, nil
+}
+
+// remoteFile reads a file from another machine without storing it.
+type remoteFile struct {
+	rest piece
+	open func(piece) (io.ReadCloser, error)
+	body io.ReadCloser // nil until the first Read after a Seek
+}
+
+func (r *remoteFile) Read(b []byte) (n int, err error) {
+	if r.body == nil {
+		if r.body, err = r.open(r.rest); err != nil {
+			return 0, err
+		}
+	}
+	n, err = r.body.Read(b)
+	r.rest.From += int64(n)
+	return n, err
+}
+
+func (r *remoteFile) Seek(offset int64, whence int) (int64, error) {
+	offset += [...]int64{io.SeekStart: 0, io.SeekCurrent: r.rest.From, io.SeekEnd: r.rest.Size}[whence]
+	if offset < 0 {
+		return 0, errors.New("seek before the start of the file")
+	}
+	r.rest.From = offset
+	return offset, r.Close()
+}
+
+func (r *remoteFile) Close() (err error) {
+	if r.body != nil {
+		err, r.body = r.body.Close(), nil
+	}
+	return err
 }

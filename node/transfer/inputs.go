@@ -18,13 +18,13 @@ import (
 	"lanjobs/transport"
 )
 
-// How long a shard waits if a file cannot be had, and if its original is still being written.
+// The delays before a shard is retried when an input file is unavailable, and when the file is still being written.
 const (
 	awayWait    = 30 * task.Second
 	changedWait = task.Minute
 )
 
-// Attempts brings attempts their files and saves their results. It implements workspace.Carrier.
+// Attempts downloads the input files of attempts and saves their results. It implements workspace.Carrier.
 type Attempts struct {
 	cluster *cluster
 	store   *filestore.Store
@@ -32,12 +32,12 @@ type Attempts struct {
 	copier  *copier
 }
 
-// Fetch implements workspace.Carrier.
+// Fetch downloads an attempt's input files into its working directory.
 func (a *Attempts) Fetch(ctx context.Context, w *workspace.Workspace) error {
 	ctx, m, done := a.watch(ctx, w)
 	defer done()
 	var plan transport.FileInputsReply
-	err := a.cluster.persist(ctx, func() error {
+	err := a.cluster.retryWithoutLeader(ctx, func() error {
 		return a.cluster.askLeader(ctx, transport.MethodFileInputs, &transport.FileInputsRequest{Ref: w.Ref, Token: w.Token}, &plan)
 	})
 	if err != nil {
@@ -54,7 +54,7 @@ func (a *Attempts) Fetch(ctx context.Context, w *workspace.Workspace) error {
 func (a *Attempts) fill(ctx context.Context, w *workspace.Workspace, plan *transport.FileInputsReply, m *meter) error {
 	var stored []task.File
 	for _, in := range plan.Inputs {
-		if _, err := w.Place(in.Name); err != nil { // before gigabytes are fetched for nothing
+		if _, err := w.Place(in.Name); err != nil { // reject a bad file name before downloading gigabytes
 			return &fileError{in.File, err}
 		}
 		if in.Sum != "" {
@@ -66,19 +66,20 @@ func (a *Attempts) fill(ctx context.Context, w *workspace.Workspace, plan *trans
 		return err
 	}
 	for _, in := range plan.Inputs {
-		if err := a.give(ctx, w, plan.Home, in, m); err != nil {
+		if err := a.placeInput(ctx, w, plan.Home, in, m); err != nil {
 			return &fileError{in.File, err}
 		}
 	}
 	return nil
 }
 
-// linkFrom is the size from which a task gets a hard link instead of a copy. A link shares its content and mode with the store and with other
-// tasks, and programs such as gunzip refuse it. Root never gets one, because root can write to a read-only file.
+// linkFrom is the file size from which a task gets a hard link to an input instead of a copy. Smaller files are copied, because a link shares
+// its content and mode with the store, and programs such as gunzip refuse links. Tasks that run as root always get a copy, because root can
+// write to a read-only file.
 const linkFrom = 256 << 20
 
-// give puts a file into the directory of an attempt.
-func (a *Attempts) give(ctx context.Context, w *workspace.Workspace, home task.Home, in transport.FileInput, m *meter) error {
+// placeInput puts a file into the directory of an attempt.
+func (a *Attempts) placeInput(ctx context.Context, w *workspace.Workspace, home task.Home, in transport.FileInput, m *meter) error {
 	path, err := w.Place(in.Name)
 	if err != nil {
 		return err
@@ -104,25 +105,25 @@ func (a *Attempts) give(ctx context.Context, w *workspace.Workspace, home task.H
 	return errors.Join(os.Chmod(path, mode), w.Owner.Give(path))
 }
 
-// explain turns the error of one input into the end of the attempt.
+// explain converts the failed download of an input file into the attempt's end reason and a message for the user.
 func (a *Attempts) explain(ctx context.Context, in transport.FileInput, err error) error {
 	name := task.ShowFile(in.Name)
 	switch {
-	case ownDisk(err):
+	case isLocalDiskError(err):
 		return workspace.End(task.EndNoRoom, 0, "%s cannot store %s: %v", a.cluster.Name(a.cluster.Self), name, files.Reason(err))
 	case errors.Is(err, errChanged):
 		return workspace.End(task.EndNoFile, changedWait, "%s %v. Is it still being written?", name, err)
 	case errors.Is(err, errUnreadable):
 		return workspace.End(task.EndStartFailed, 0, "%s %v", name, err)
-	case errors.Is(err, errNowhere):
-		return workspace.End(task.EndNoFile, awayWait, "%s %s", name, a.whereabouts(ctx, in))
+	case errors.Is(err, errUnavailable):
+		return workspace.End(task.EndNoFile, awayWait, "%s %s", name, a.describeMissing(ctx, in))
 	}
 	return workspace.End(task.EndNoFile, awayWait, "%s could not be fetched: %v", name, err)
 }
 
-// whereabouts says where a file was last, and what a person can do.
-func (a *Attempts) whereabouts(ctx context.Context, in transport.FileInput) string {
-	keepers, _ := a.cluster.keepers(ctx, "") // without them the text is less exact
+// describeMissing returns a message that says which machines last had a missing file and how to get it back.
+func (a *Attempts) describeMissing(ctx context.Context, in transport.FileInput) string {
+	keepers, _ := a.cluster.keepers(ctx, "") // an error only makes the message less precise
 	answers := a.cluster.survey(ctx, a.cluster.Others(), transport.HaveRequest{}, nil)
 	var had []string
 	for _, id := range in.Keepers {
@@ -138,16 +139,17 @@ func (a *Attempts) whereabouts(ctx context.Context, in transport.FileInput) stri
 		}
 		had = append(had, k.Name)
 	}
-	cure := "Submit the job file again"
+	hint := "Submit the job file again"
 	if in.Saved {
-		cure = "To go on without it: lanjobs retry " + in.Shard + " --from-start"
+		hint = "To go on without it: lanjobs retry " + in.Shard + " --from-start"
 	} else if in.Shard != "" {
-		cure = "To make it again: lanjobs retry " + in.Shard
+		hint = "To make it again: lanjobs retry " + in.Shard
 	}
-	return fmt.Sprintf("is no longer on %s, nor on any other machine that answers. %s", strings.Join(had, " or "), cure)
+	return fmt.Sprintf("is no longer on %s, nor on any other machine that answers. %s", strings.Join(had, " or "), hint)
 }
 
-// watch tells the leader every second how far the transfer of an attempt is. It ends the context if the lease has ended.
+// watch reports the progress of an attempt's file transfer to the leader every second. It cancels the returned context if the attempt loses
+// its lease.
 func (a *Attempts) watch(parent context.Context, w *workspace.Workspace) (ctx context.Context, m *meter, done func()) {
 	ctx, end := context.WithCancelCause(parent)
 	m = &meter{}
@@ -159,7 +161,8 @@ func (a *Attempts) watch(parent context.Context, w *workspace.Workspace) (ctx co
 	telling.Go(func() {
 		for a.cluster.pause(ctx, time.Second) {
 			told = true
-			// A leader that was replaced may not know the lease. Only a write that is refused proves its end.
+			// A deposed leader may wrongly report the lease as lost. Confirm the loss with an empty write, which only the current leader can
+			// decide.
 			if errors.Is(tell(ctx, m.text()), task.ErrStaleToken) && errors.Is(a.record(ctx, w, &transport.ResultsRequest{}), task.ErrStaleToken) {
 				end(task.ErrStaleToken)
 			}
@@ -168,7 +171,7 @@ func (a *Attempts) watch(parent context.Context, w *workspace.Workspace) (ctx co
 	return ctx, m, func() {
 		end(nil)
 		if telling.Wait(); told {
-			_ = tell(parent, "") // an old text does no harm
+			_ = tell(parent, "") // clear the progress text; a failure is harmless
 		}
 	}
 }

@@ -18,8 +18,8 @@ import (
 
 func (l *lan) sentOnce() {
 	l.t.Helper()
-	if n := l.received.Load(); n > large*11/10 {
-		l.t.Errorf("%d bytes have travelled for a file of %d", n, large)
+	if n := l.received.Load(); n > largeTransfer*11/10 {
+		l.t.Errorf("%d bytes have travelled for a file of %d", n, largeTransfer)
 	}
 }
 

@@ -8,25 +8,25 @@ import (
 	"lanjobs/task"
 )
 
-// meter says how far the transfer of an attempt's files is.
+// meter tracks the progress of an attempt's file transfer.
 type meter struct {
-	moved atomic.Int64 // bytes so far
+	moved atomic.Int64 // bytes transferred so far
 
 	mu    sync.Mutex
 	what  string
 	size  int64
-	end   int64 // moved, once all has arrived
-	shown int64 // moved, at the last call of text
+	end   int64 // the byte count at which the transfer is complete
+	shown int64 // the byte count at the previous progress report
 }
 
-// begin starts to measure a transfer of files, of which so many bytes are missing.
+// begin starts measuring a transfer of files. missing is the number of bytes that remain to be transferred.
 func (m *meter) begin(verb string, files []task.File, missing int64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.what, m.size, m.end = verb+task.ShowFiles(files), task.TotalSize(files), m.moved.Load()+missing
 }
 
-// text returns the progress for people. It must be called once a second.
+// text returns a progress message for the user. It must be called once a second, or the reported speed is wrong.
 func (m *meter) text() string {
 	m.mu.Lock()
 	defer m.mu.Unlock()

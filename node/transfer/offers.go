@@ -18,22 +18,22 @@ import (
 	"lanjobs/transport/identity"
 )
 
-// offers are lists of original files that the owner of this machine has submitted as shards. Other machines may read these files and no
-// others. The lists are not in the ledger: whoever may submit a job could then name any file of this machine.
+// offers stores the lists of local files that this machine's owner has submitted as job inputs. Other machines may read only the listed
+// files. The lists are kept outside the ledger, because otherwise anyone who may submit a job could read any file on this machine.
 type offers struct {
 	*cluster
 	dir     string
-	looking chan struct{} // bounds the threads that a share can block; further calls wait
+	opening chan struct{} // semaphore that limits how many threads a hanging network share can block; further calls wait
 
 	mu   sync.Mutex
-	made map[task.Sum]time.Duration // on the awake clock
+	made map[task.Sum]time.Duration // when each list was stored, on the awake clock
 }
 
 func openOffers(c *cluster, dir string) (*offers, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
-	o := &offers{cluster: c, dir: dir, looking: make(chan struct{}, 16), made: map[task.Sum]time.Duration{}}
+	o := &offers{cluster: c, dir: dir, opening: make(chan struct{}, 16), made: map[task.Sum]time.Duration{}}
 	list, err := os.ReadDir(dir)
 	for _, file := range list {
 		o.made[task.Sum(file.Name())] = c.Clock.Awake()
@@ -41,7 +41,7 @@ func openOffers(c *cluster, dir string) (*offers, error) {
 	return o, err
 }
 
-// add stores a list if this process can read all of its files.
+// add stores a list of files that other machines may read. It fails if this process cannot read one of them.
 func (o *offers) add(list transport.OfferBody) (task.Sum, error) {
 	for _, name := range list.Names {
 		file, _, err := openOriginal(list.Dir, name)
@@ -58,7 +58,7 @@ func (o *offers) add(list transport.OfferBody) (task.Sum, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.made[id] = o.Clock.Awake()
-	// The name stands for the text, so writing over an earlier offer changes no byte of it.
+	// The file is named by the hash of its content, so overwriting an existing file changes nothing.
 	file, err := os.OpenFile(filepath.Join(o.dir, string(id)), os.O_WRONLY|os.O_CREATE, 0o600)
 	if err != nil {
 		return "", err
@@ -67,15 +67,15 @@ func (o *offers) add(list transport.OfferBody) (task.Sum, error) {
 	return id, errors.Join(err, file.Sync(), file.Close(), identity.SyncDir(o.dir))
 }
 
-// open opens an original that was offered.
+// open opens a local input file for another machine, after checking that the owner has submitted that file.
 func (o *offers) open(q *transport.OriginalRequest) (*os.File, transport.OriginalReply, error) {
 	var list transport.OfferBody
 	if q.Offer.Valid() {
-		text, _ := os.ReadFile(filepath.Join(o.dir, string(q.Offer))) // a list that cannot be read offers nothing
+		text, _ := os.ReadFile(filepath.Join(o.dir, string(q.Offer))) // if the list is unreadable, access is denied below
 		_ = json.Unmarshal(text, &list)
 	}
 	if !slices.Contains(list.Names, q.Name) {
-		return nil, transport.OriginalReply{}, task.NewProblem(task.ErrNotAllowed, "it was not submitted there; submit the job file again", "")
+		return nil, transport.OriginalReply{}, task.NewProblem(task.ErrNotAllowed, "the file was not submitted on that machine; submit the job file again", "")
 	}
 	return openOriginal(list.Dir, q.Name)
 }
@@ -102,10 +102,11 @@ func versionOf(file *os.File) (version transport.OriginalReply, err error) {
 	return transport.OriginalReply{Size: info.Size(), Modified: info.ModTime().UnixNano()}, nil
 }
 
-// answer answers MethodOriginal. The file may be on a share that hangs, so the caller does not wait for the disk itself.
+// answer returns the size and modification time of a submitted input file. It opens the file in a separate goroutine, because the file may be
+// on a hanging network share.
 func (o *offers) answer(ctx context.Context, _ task.NodeID, q *transport.OriginalRequest) (*transport.OriginalReply, error) {
 	select {
-	case o.looking <- struct{}{}:
+	case o.opening <- struct{}{}:
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}
@@ -116,7 +117,7 @@ func (o *offers) answer(ctx context.Context, _ task.NodeID, q *transport.Origina
 		if err == nil {
 			version, err = found, file.Close()
 		}
-		<-o.looking
+		<-o.opening
 		done <- err
 	}()
 	select {
@@ -127,7 +128,7 @@ func (o *offers) answer(ctx context.Context, _ task.NodeID, q *transport.Origina
 	}
 }
 
-// clean deletes the lists of jobs that the ledger no longer has.
+// clean deletes the lists of offered files whose jobs are no longer in the ledger.
 func (o *offers) clean(ctx context.Context) error {
 	before := o.Clock.Awake() - filestore.PromiseFor
 	var old []task.Sum

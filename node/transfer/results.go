@@ -14,8 +14,8 @@ import (
 	"lanjobs/transport"
 )
 
-// Save implements workspace.Carrier. The ledger hears of results only after the second machine has them (two copies of a result,
-// docs/RULES.md).
+// Save stores an attempt's result files. It records them in the ledger only after trying to copy them to a second machine (two copies of a
+// result, docs/RULES.md).
 func (a *Attempts) Save(ctx context.Context, w *workspace.Workspace, results []task.File, final bool) error {
 	ctx, m, done := a.watch(ctx, w)
 	defer done()
@@ -42,8 +42,8 @@ func (a *Attempts) Save(ctx context.Context, w *workspace.Workspace, results []t
 	if err := errors.Join(adding.Wait(), a.store.Sync()); err != nil {
 		return err
 	}
-	err := a.cluster.persist(ctx, func() error {
-		// Each try asks the second machine again, which renews its promise to keep the files.
+	err := a.cluster.retryWithoutLeader(ctx, func() error {
+		// Request the second copy again on each retry, so that the other machine extends its reservation of the files.
 		keeper, problem, err := a.copier.copy(ctx, w.Ref.Job, results)
 		if err != nil {
 			return err
@@ -52,7 +52,7 @@ func (a *Attempts) Save(ctx context.Context, w *workspace.Workspace, results []t
 		if keeper != "" {
 			q.Keepers = append(q.Keepers, keeper)
 		} else if problem != "" {
-			a.cluster.Log.Warn("results have one copy for now", "job", w.Ref.Job, "shard", w.Ref.Shard, "reason", problem)
+			a.cluster.Log.Warn("cannot make a second copy of the results; will retry", "job", w.Ref.Job, "shard", w.Ref.Shard, "reason", problem)
 		}
 		return a.record(ctx, w, q)
 	})
@@ -62,7 +62,7 @@ func (a *Attempts) Save(ctx context.Context, w *workspace.Workspace, results []t
 	return err
 }
 
-// add puts a result into the store, and sets its sum.
+// add puts a result file into the store, and sets the checksum and size in f.
 func (a *Attempts) add(ctx context.Context, w *workspace.Workspace, f *task.File, final bool) (unpin func(), err error) {
 	file, err := w.OpenFile(f.Name)
 	if err != nil {
@@ -73,7 +73,7 @@ func (a *Attempts) add(ctx context.Context, w *workspace.Workspace, f *task.File
 		return nil, err
 	}
 	path := ""
-	if final && w.Own() { // otherwise the task, or its user, could still write to the stored file
+	if final && w.Own() { // allow a hard link only if neither the task nor another user can still write to the file
 		path = file.Name()
 	}
 	unpin = a.store.Pin(f.Sum)

@@ -44,7 +44,7 @@ func TestAcceptedResultIsOnTwoMachines(t *testing.T) {
 func TestMissingCopyIsMadeLater(t *testing.T) {
 	onLAN(t, "abc", func(t *testing.T, l *lan) {
 		go l.machines["a"].Run(t.Context())
-		time.Sleep(90 * time.Second) // past its first round
+		time.Sleep(90 * time.Second) // wait until the first periodic check has run
 		l.machines["b"].full.Store(true)
 		l.machines["c"].full.Store(true)
 		if copies, err := l.save(); err != nil || len(copies) != 1 {

@@ -16,32 +16,33 @@ import (
 )
 
 const (
-	// atOnce is how many large transfers a machine sends at a time, and how many it receives.
-	atOnce = 2
-	// large is the size from which a transfer waits for its turn. Smaller ones do not wait behind films.
-	large = 4 << 20
-	// A transfer is slow if it has sent less than slowRate bytes a second after slowAfter.
+	// maxLargeTransfers is how many large transfers a machine sends at a time, and how many it receives.
+	maxLargeTransfers = 2
+	// largeTransfer is the size from which a transfer must wait for a free transfer slot. Smaller transfers start immediately.
+	largeTransfer = 4 << 20
+	// A transfer counts as slow if it has run for at least slowAfter and averaged fewer than slowRate bytes per second.
 	slowRate  = 5 << 20
 	slowAfter = 5 * time.Second
-	// stallAfter is how long a transfer may go without a byte.
+	// stallAfter is how long a transfer may make no progress before it is aborted.
 	stallAfter = time.Minute
 )
 
-// order is the body of a request for files. The answer is their bytes, one file after the other. The sum of an original follows its bytes.
-type order struct {
+// fileRequest is the body of a download request. The response contains the files' bytes, one file after the other. A file that is read from
+// its original location is followed by its checksum.
+type fileRequest struct {
 	Pieces   []piece
-	Original *transport.OriginalRequest // instead of a stored file; then there is one piece
-	Version  transport.OriginalReply    // that the original must have from the first byte to the last
-	Now      bool                       // a person waits for it, so it does not wait for its turn
+	Original *transport.OriginalRequest // if set, one file is read from its original location instead of the store
+	Version  transport.OriginalReply    // the size and modification time that the original file must keep during the transfer
+	Now      bool                       // skip the queue of large transfers, because a user is waiting
 }
 
-// piece is the rest of a file.
+// piece is the part of a file from an offset to its end.
 type piece struct {
 	Sum        task.Sum
 	From, Size int64
 }
 
-func (o *order) size() (n int64) {
+func (o *fileRequest) size() (n int64) {
 	for _, p := range o.Pieces {
 		n += p.Size - p.From
 	}
@@ -59,21 +60,21 @@ type sender struct {
 	store  *filestore.Store
 	offers *offers
 
-	mu      sync.Mutex
-	sending map[*outgoing]bool // the large transfers
-	paidTo  time.Duration      // when the bytes sent so far are due at Config.Rate
+	mu       sync.Mutex
+	sending  map[*outgoing]bool // the large transfers in progress
+	nextSend time.Duration      // the earliest time at which the rate limit allows more bytes to be sent
 }
 
-// outgoing is a transfer. sender.mu guards sent.
+// outgoing is the progress of one transfer to another machine. The sender's mutex guards it.
 type outgoing struct {
 	first task.Sum
 	began time.Duration
 	sent  int64
 }
 
-// ServeHTTP answers an order.
+// ServeHTTP sends the requested files to another machine.
 func (s *sender) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	var o order
+	var o fileRequest
 	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, 1<<20)).Decode(&o); err != nil || len(o.Pieces) == 0 {
 		transport.WriteProblem(w, task.NewProblem(task.ErrInvalid, "this is not a request for files", ""))
 		return
@@ -81,12 +82,12 @@ func (s *sender) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	ctx, alive, cancel := s.untilStalled(r.Context(), &o)
 	defer cancel()
 	out := &outgoing{first: o.Pieces[0].Sum, began: s.Clock.Awake()}
-	if o.size() >= large && !o.Now {
+	if o.size() >= largeTransfer && !o.Now {
 		if !s.enter(out) {
 			transport.WriteProblem(w, errBusy)
 			return
 		}
-		context.AfterFunc(ctx, func() { s.leave(out) }) // also if reading the file hangs
+		context.AfterFunc(ctx, func() { s.leave(out) }) // free the transfer slot even if reading the file hangs
 	}
 	defer transport.StopWriting(ctx, w)()
 	err := s.send(ctx, &o, writerFunc(func(b []byte) (int, error) {
@@ -97,19 +98,19 @@ func (s *sender) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return w.Write(b)
 	}))
 	if err != nil {
-		s.Log.Debug("files not sent", "node", transport.PeerFrom(ctx), "error", err)
+		s.Log.Debug("cannot send files", "node", transport.PeerFrom(ctx), "error", err)
 		panic(http.ErrAbortHandler)
 	}
 }
 
-// enter admits a large transfer. The same file goes to one machine at a time, unless that one is slow. The others ask again, and then find
-// two machines that have it: so nine machines are served in four rounds.
+// enter reports whether a large transfer may start, and if so registers it. A file is sent to one machine at a time, unless that transfer is
+// slow. Refused machines retry and can then also download from the first receiver, so the number of sources doubles in each round.
 func (s *sender) enter(out *outgoing) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for other := range s.sending {
 		took := out.began - other.began
-		if slow := took >= slowAfter && float64(other.sent) < slowRate*took.Seconds(); len(s.sending) >= atOnce || other.first == out.first && !slow {
+		if slow := took >= slowAfter && float64(other.sent) < slowRate*took.Seconds(); len(s.sending) >= maxLargeTransfers || other.first == out.first && !slow {
 			return false
 		}
 	}
@@ -123,7 +124,7 @@ func (s *sender) leave(out *outgoing) {
 	delete(s.sending, out)
 }
 
-// count notes bytes that are about to be sent, and returns how long they must wait for Config.Rate.
+// count records bytes that are about to be sent, and returns how long to wait to stay within the rate limit.
 func (s *sender) count(out *outgoing, n int) time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -132,13 +133,13 @@ func (s *sender) count(out *outgoing, n int) time.Duration {
 		return 0
 	}
 	now := s.Clock.Awake()
-	wait := max(s.paidTo-now, 0)
-	s.paidTo = now + wait + time.Duration(n)*time.Second/time.Duration(s.Rate)
+	wait := max(s.nextSend-now, 0)
+	s.nextSend = now + wait + time.Duration(n)*time.Second/time.Duration(s.Rate)
 	return wait
 }
 
-// send writes the answer to an order.
-func (s *sender) send(ctx context.Context, o *order, w io.Writer) error {
+// send writes the contents of the requested files to w.
+func (s *sender) send(ctx context.Context, o *fileRequest, w io.Writer) error {
 	if o.Original != nil {
 		return s.sendOriginal(ctx, o, w)
 	}
@@ -155,7 +156,7 @@ func (s *sender) send(ctx context.Context, o *order, w io.Writer) error {
 	return nil
 }
 
-func (s *sender) sendOriginal(ctx context.Context, o *order, w io.Writer) error {
+func (s *sender) sendOriginal(ctx context.Context, o *fileRequest, w io.Writer) error {
 	file, _, err := s.offers.open(o.Original)
 	if err != nil {
 		return err
@@ -175,11 +176,11 @@ func (s *sender) sendOriginal(ctx context.Context, o *order, w io.Writer) error 
 	return err
 }
 
-var errStalled = errors.New("no byte arrived for a minute")
+var errStalled = errors.New("the file transfer made no progress for a minute")
 
-// untilStalled returns a context that ends if alive is not called for stallAfter. The first byte of an original may take longer, since the
-// sender reads the bytes before it for the sum.
-func (c *cluster) untilStalled(parent context.Context, o *order) (ctx context.Context, alive, cancel func()) {
+// untilStalled returns a context that is cancelled when a transfer makes no progress for a minute. The caller reports progress by calling
+// alive. A resumed transfer of an original file gets extra time at the start, because the sender must first hash the skipped bytes.
+func (c *cluster) untilStalled(parent context.Context, o *fileRequest) (ctx context.Context, alive, cancel func()) {
 	first := stallAfter
 	if o.Original != nil {
 		first += time.Duration(o.Pieces[0].From/slowRate) * time.Second

@@ -18,23 +18,23 @@ import (
 	"lanjobs/transport"
 )
 
-// Config is what a Service needs.
+// Config configures a Service.
 type Config struct {
 	Self  task.NodeID
-	Store filestore.Config // without Clock and Needed
-	Rate  int64            // how many bytes a second this machine sends at most; 0 = no limit
+	Store filestore.Config // Open sets the store's Clock and Needed fields
+	Rate  int64            // upload limit in bytes per second; 0 means unlimited
 	Clock task.Clock
 	Log   *slog.Logger
 
 	Leader    func(ctx context.Context, method transport.Method, request, reply any) error
 	Caller    transport.Caller
-	Dial      func(context.Context, task.NodeID) (net.Conn, error) // reaches the Handler of another machine
-	Others    func() []task.NodeID                                 // all other members
-	Answering func() []task.NodeID                                 // the members that gossip hears now
+	Dial      func(context.Context, task.NodeID) (net.Conn, error) // connects to another machine's file server
+	Others    func() []task.NodeID                                 // returns all members except this node
+	Answering func() []task.NodeID                                 // returns the members that are alive in gossip
 	Name      func(task.NodeID) string
 }
 
-// Service moves the files of one machine.
+// Service handles all file transfers from and to this machine.
 type Service struct {
 	Attempts *Attempts
 	Handler  http.Handler // serves files to other machines
@@ -58,17 +58,18 @@ func Open(cfg Config) (*Service, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Each order has a connection of its own: one that was kept might lead to a machine that has slept or moved since.
+	// Use a new connection for each download. A pooled connection might lead to a machine that has since slept or changed its address.
 	web := &http.Transport{DisableKeepAlives: true, DisableCompression: true, DialContext: func(ctx context.Context, _, addr string) (net.Conn, error) {
 		return cfg.Dial(ctx, task.NodeID(strings.TrimSuffix(addr, ":80")))
 	}}
 	sender := &sender{cluster: c, store: store, offers: offers, sending: map[*outgoing]bool{}}
-	fetcher := &fetcher{cluster: c, store: store, sender: sender, web: web, turns: make(chan struct{}, atOnce)}
+	fetcher := &fetcher{cluster: c, store: store, sender: sender, web: web, slots: make(chan struct{}, maxLargeTransfers)}
 	copier := &copier{cluster: c, store: store, fetcher: fetcher}
 	return &Service{Attempts: &Attempts{c, store, fetcher, copier}, Handler: sender, cluster: c, store: store, offers: offers, fetcher: fetcher, copier: copier}, nil
 }
 
-// Run replaces lost copies and cleans up until ctx ends: every hour, and within a minute if a file has one copy or a machine comes or goes.
+// Run replaces lost copies of files and deletes unneeded files until ctx ends. It does so every hour, and within a minute if a file lacks its
+// second copy or a machine appears or disappears.
 func (s *Service) Run(ctx context.Context) error {
 	var next time.Duration
 	var before []task.NodeID
@@ -79,14 +80,14 @@ func (s *Service) Run(ctx context.Context) error {
 		}
 		next, before = c.Clock.Awake()+time.Hour, others
 		if err := errors.Join(s.store.Clean(ctx), s.offers.clean(ctx), s.copier.repair(ctx)); err != nil {
-			c.Log.Debug("files not checked", "error", err)
+			c.Log.Debug("cannot clean up or copy stored files", "error", err)
 			next = 0
 		}
 	}
 	return nil
 }
 
-// ServeCall answers MethodHave, MethodKeep and MethodOriginal.
+// ServeCall handles the calls that other machines make about files.
 func (s *Service) ServeCall(ctx context.Context, from task.NodeID, method transport.Method, body []byte) (any, error) {
 	switch method {
 	case transport.MethodKeep:
@@ -105,12 +106,13 @@ func (s *Service) have(ctx context.Context, _ task.NodeID, q *transport.HaveRequ
 	if q.Promise {
 		s.store.Promise(q.Sums...)
 	}
-	// Reading a large file may take longer than the caller waits. It goes on, so that a later call gets an answer.
+	// Verifying a large file may outlast the caller's timeout. Finish anyway, so that the caller's retry gets a quick response.
 	ctx = context.WithoutCancel(ctx)
 	return &transport.SumsReply{Sums: slices.DeleteFunc(slices.Clone(q.Sums), func(sum task.Sum) bool { return !has(ctx, sum) })}, nil
 }
 
-// Missing says which of the files of a new job this machine lacks, and makes room for them. It keeps the others until the job is submitted.
+// Missing returns the files of a new job that must be uploaded to this machine, and frees disk space for them. Files that are already stored
+// are protected from deletion until the job is submitted.
 func (s *Service) Missing(ctx context.Context, files []task.File) (*transport.MissingView, error) {
 	s.store.Promise(task.Sums(files)...)
 	v, size := &transport.MissingView{Node: s.cluster.Self, Arrived: map[task.Sum]int64{}}, int64(0)
@@ -130,7 +132,7 @@ func (s *Service) Missing(ctx context.Context, files []task.File) (*transport.Mi
 	return v, nil
 }
 
-// Upload stores a file of a new job. rest has its bytes from an offset on, which Missing has told.
+// Upload stores an uploaded file of a new job. To resume an upload, from must be the number of bytes that have already arrived.
 func (s *Service) Upload(ctx context.Context, f task.File, from int64, rest io.Reader) error {
 	defer s.store.Pin(f.Sum)()
 	defer s.store.Promise(f.Sum)
@@ -140,7 +142,7 @@ func (s *Service) Upload(ctx context.Context, f task.File, from int64, rest io.R
 	}
 	defer in.Close()
 	if in.Size() != from {
-		return task.NewProblem(task.ErrConflict, fmt.Sprintf("%d bytes of the file have arrived, not %d", in.Size(), from), "")
+		return task.NewProblem(task.ErrConflict, fmt.Sprintf("cannot resume the upload: %d bytes of the file have arrived, not %d", in.Size(), from), "")
 	}
 	if err := in.Append(ctx, rest, f.Size-from); err != nil {
 		return err
@@ -148,13 +150,13 @@ func (s *Service) Upload(ctx context.Context, f task.File, from int64, rest io.R
 	return in.Commit(ctx, f.Sum)
 }
 
-// Offer lets other machines read original files on this one.
+// Offer allows other machines to read the listed local files.
 func (s *Service) Offer(list transport.OfferBody) (task.Home, error) {
 	id, err := s.offers.add(list)
 	return task.Home{Node: s.cluster.Self, Offer: id}, err
 }
 
-// Copy returns when a second machine has the files, or when none can take them.
+// Copy copies files to a second machine. It returns when the copy is complete or no machine can store it.
 func (s *Service) Copy(ctx context.Context, files []task.File) (*transport.CopyView, error) {
 	keeper, problem, err := s.copier.copy(ctx, "", files)
 	if keeper == "" {
@@ -176,7 +178,7 @@ func (s *Service) MayLeave(ctx context.Context) error {
 
 // Locate returns for each file the names of the machines that have it, and how many machines have answered.
 func (s *Service) Locate(ctx context.Context, q transport.HaveRequest) (names map[task.Sum][]string, answers int) {
-	keepers, _ := s.cluster.keepers(ctx, "") // so that nobody waits for machines that sleep
+	keepers, _ := s.cluster.keepers(ctx, "") // used to skip sleeping machines, which would delay the response
 	found := s.cluster.survey(ctx, slices.DeleteFunc(s.cluster.Others(), func(id task.NodeID) bool { return isAway(keepers, id) }), q, nil)
 	own, _ := s.have(ctx, "", &q)
 	found[s.cluster.Self] = setOf(own.Sums)
@@ -191,7 +193,7 @@ func (s *Service) Locate(ctx context.Context, q transport.HaveRequest) (names ma
 	return names, len(found)
 }
 
-// Read opens a file, on this machine or on another. The error is task.ErrNotFound if no machine that answers has it.
+// Read opens a stored file on this or another machine. It returns task.ErrNotFound if no reachable machine has the file.
 func (s *Service) Read(ctx context.Context, f task.File) (io.ReadSeekCloser, error) {
 	if s.store.Has(ctx, f.Sum) {
 		return s.store.Open(f.Sum)
@@ -201,6 +203,6 @@ func (s *Service) Read(ctx context.Context, f task.File) (io.ReadSeekCloser, err
 		return nil, task.ErrNotFound
 	}
 	return &remoteFile{rest: piece{Sum: f.Sum, Size: f.Size}, open: func(p piece) (io.ReadCloser, error) {
-		return s.fetcher.open(ctx, senders[0], &order{Pieces: []piece{p}, Now: true}, &meter{})
+		return s.fetcher.open(ctx, senders[0], &fileRequest{Pieces: []piece{p}, Now: true}, &meter{})
 	}}, nil
 }

@@ -2,10 +2,17 @@ package discovery
 
 import (
 	"cmp"
+	"context"
+	"fmt"
 	"net"
 	"net/netip"
+	"os"
+	"runtime"
 	"slices"
+	"strconv"
 	"strings"
+
+	"lanjobs/task"
 )
 
 // Interface is one network interface of this machine.
@@ -14,12 +21,12 @@ type Interface struct {
 	Up           bool
 	Loopback     bool
 	PointToPoint bool
-	Addrs        []netip.Prefix // each address with the length of its network
+	Addrs        []netip.Prefix // the IP addresses with their prefix lengths
 	MAC          net.HardwareAddr
-	Card         bool // it is hardware, as far as the system tells
+	Card         bool // the interface is known to be a physical network card
 }
 
-// Has reports whether an address is one of the interface's.
+// Has reports whether an IP address is assigned to the interface.
 func (i Interface) Has(a netip.Addr) bool {
 	return slices.ContainsFunc(i.Addrs, func(p netip.Prefix) bool { return p.Addr() == a })
 }
@@ -38,7 +45,7 @@ func SystemInterfaces() ([]Interface, error) {
 		}
 		addrs, err := i.Addrs()
 		if err != nil {
-			continue // it went away meanwhile
+			continue // the interface has just been removed
 		}
 		for _, a := range addrs {
 			if p, err := netip.ParsePrefix(a.String()); err == nil {
@@ -74,21 +81,20 @@ func named(name string, prefixes []string) bool {
 	return slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(name, p) })
 }
 
-// The order in which addresses are announced; never is not announced at all.
+// A node announces its addresses in the order of these ranks. Addresses of the last rank are not announced.
 const (
-	rankPeers    = iota // in use towards known peers
-	rankPrivate         // 10/8, 172.16/12, 192.168/16
-	rankPublic4         // other IPv4
-	rankUnique6         // fc00::/7
-	rankGlobal6         // other IPv6
-	rankTunnel          // a tunnel, only if it is in use towards known peers
-	rankLinkOnly        // 169.254/16: two machines on one cable
+	rankPeers    = iota // the routing table uses this address to reach known peers
+	rankPrivate         // private IPv4 addresses, such as 192.168.0.0/16
+	rankPublic4         // public IPv4 addresses
+	rankUnique6         // unique local IPv6 addresses (fc00::/7)
+	rankGlobal6         // global IPv6 addresses
+	rankTunnel          // VPN addresses through which known peers are reached
+	rankLinkOnly        // link-local IPv4 addresses, as used by two directly connected machines
 	rankNever
 )
 
-// RankAddrs chooses the addresses to announce, best first, at most MaxAddrs, from a table of interfaces and the local addresses
-// in use towards known peers. It never returns loopback, a container bridge or an IPv6 address that needs a
-// zone. No address means that there is no network yet.
+// RankAddrs returns the addresses that this machine should announce, best first. toward lists the local addresses through which known peers
+// are reached. Loopback, container bridges and link-local IPv6 are excluded. An empty result means that the machine has no network yet.
 func RankAddrs(table []Interface, toward []netip.Addr) []netip.Addr {
 	type ranked struct {
 		addr netip.Addr
@@ -146,4 +152,58 @@ func broadcastOf(p netip.Prefix) netip.Addr {
 		b[i/8] |= 0x80 >> (i % 8)
 	}
 	return netip.AddrFrom4(b)
+}
+
+// ListenPort opens a TCP listener and a broadcast-capable UDP socket on the same port. The address [::] means IPv4 and, if available, IPv6.
+// The address 0.0.0.0 means IPv4 only. The error is a *task.Problem.
+func ListenPort(ctx context.Context, addr netip.AddrPort) (net.Listener, net.PacketConn, error) {
+	tcp, udp, err := listenPort(ctx, addr)
+	if err != nil {
+		return nil, nil, task.NewProblem(task.ErrConflict, fmt.Sprintf("the cluster port cannot be opened: %v", err), "If another program uses it, choose another: --listen ADDR:PORT")
+	}
+	return tcp, udp, nil
+}
+
+func listenPort(ctx context.Context, addr netip.AddrPort) (net.Listener, net.PacketConn, error) {
+	tcpNet, udpNet, text := "tcp", "udp", addr.String()
+	switch {
+	case addr.Addr().Is4():
+		tcpNet, udpNet = "tcp4", "udp4" // plain "tcp" would also listen on IPv6
+	case addr.Addr() == netip.IPv6Unspecified():
+		text = net.JoinHostPort("", strconv.Itoa(int(addr.Port()))) // an empty host also works on a system without IPv6
+	}
+	conf := net.ListenConfig{Control: allowBroadcast}
+	tcp, err := conf.Listen(ctx, tcpNet, text)
+	if err != nil {
+		return nil, nil, err
+	}
+	udp, err := conf.ListenPacket(ctx, udpNet, text)
+	if err != nil {
+		_ = tcp.Close()
+		return nil, nil, err
+	}
+	return tcp, udp, nil
+}
+
+// ListenAddrs chooses the addresses to announce for a port, best first: the listen address if it is specific, and otherwise the result of
+// RankAddrs.
+func ListenAddrs(listen netip.AddrPort, table []Interface, toward []netip.Addr) (out []netip.AddrPort) {
+	if !listen.Addr().IsUnspecified() {
+		return []netip.AddrPort{listen}
+	}
+	for _, a := range RankAddrs(table, toward) {
+		if a.Is4() || listen.Addr().Is6() {
+			out = append(out, netip.AddrPortFrom(a, listen.Port()))
+		}
+	}
+	return out
+}
+
+// isCard reports whether a network interface is known to be hardware. Only Linux and macOS reveal this.
+func isCard(name string) bool {
+	if runtime.GOOS == "linux" {
+		_, err := os.Stat("/sys/class/net/" + name + "/device")
+		return err == nil
+	}
+	return runtime.GOOS == "darwin" && strings.HasPrefix(name, "en")
 }

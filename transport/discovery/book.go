@@ -12,66 +12,64 @@ import (
 	"lanjobs/transport/identity"
 )
 
-// MaxAddrs is how many addresses a node announces and the book keeps of it.
+// MaxAddrs is the maximum number of addresses that are announced and stored for one node.
 const MaxAddrs = 4
 
-// MaxPeers is how many nodes the book has room for. When it is full, a new one takes the place of the one that has not been seen for the
-// longest time.
+// MaxPeers is the capacity of the address book. When it is full, a new node replaces the least recently seen one.
 const MaxPeers = 256
 
 // About is the information about itself that a node announces in gossip.
 type About struct {
-	Name    string `json:"name"` // display name
+	Name    string `json:"name"`
 	Version string `json:"version"`
 	Level   int    `json:"level"`
-	Voter   bool   `json:"voter"` // willing to be a voter
-	// Generation is the generation of the node's cluster, so that members of an older one notice it. 0 and 1 both mean the first.
+	Voter   bool   `json:"voter"` // the node is willing to be a Raft voter
+	// Generation is the node's cluster generation. It lets outdated members notice that the cluster was recovered. 0 and 1 both mean the
+	// first generation.
 	Generation uint64 `json:"generation,omitempty"`
 }
 
-// Peer is what the book knows of a node: how to reach it, and what it said of itself.
+// Peer is a node's entry in the address book, with its addresses and announced metadata.
 type Peer struct {
 	About
 	Session identity.Session `json:"session"`
-	Addrs   []string         `json:"addrs"` // ip:port, best first, at most MaxAddrs
-	Seen    time.Time        `json:"seen"`  // this machine's wall clock, for display only
+	Addrs   []string         `json:"addrs"` // the node's addresses as ip:port, best first
+	Seen    time.Time        `json:"seen"`  // when the entry was last updated, by this machine's wall clock
 }
 
-// same reports whether two entries differ in nothing but the time.
+// same reports whether two address book entries are equal apart from their timestamps.
 func (p Peer) same(o Peer) bool {
 	return p.About == o.About && p.Session == o.Session && slices.Equal(p.Addrs, o.Addrs)
 }
 
-// BookStore keeps the book over restarts. Save is called for changes only, so that an idle cluster lets disks sleep.
+// BookStore persists the address book. Save is called only for changes, so that the disks of an idle cluster can spin down.
 type BookStore interface {
-	Load(most int) (map[task.NodeID]Peer, error) // at most so many entries
+	Load(most int) (map[task.NodeID]Peer, error) // the argument limits the number of entries
 	Save(id task.NodeID, p Peer) error
 	Delete(id task.NodeID) error
 }
 
-// Book is the address book: where each node was last. It proves nothing: whoever answers at an address must prove to be the node that was
-// called. Entries stay until the node is removed from the cluster, since the last known addresses are all there is after a night in which
-// all machines slept.
+// Book stores the last known addresses of each node. The addresses are only hints, because every connection is authenticated. Entries do not
+// expire, so that the nodes still find each other after all of them have slept.
 type Book struct {
 	clock task.Clock
 	log   *slog.Logger
 	store BookStore
 
-	saving sync.Mutex // keeps saves in the order of the updates; taken before mu
+	saving   sync.Mutex // keeps saves in the order of the updates; lock it before mu
+	watchers sync.Map   // the callbacks of Watch
 
-	mu       sync.Mutex
-	peers    map[task.NodeID]Peer
-	watchers map[int]func(task.NodeID)
-	nextID   int
+	mu    sync.Mutex
+	peers map[task.NodeID]Peer
 }
 
-// OpenBook reads the stored book.
+// OpenBook loads the address book from its store.
 func OpenBook(store BookStore, clock task.Clock, log *slog.Logger) (*Book, error) {
 	peers, err := store.Load(MaxPeers)
 	if err != nil {
 		return nil, fmt.Errorf("read the address book: %w", err)
 	}
-	b := &Book{clock: clock, log: log, store: store, peers: map[task.NodeID]Peer{}, watchers: map[int]func(task.NodeID){}}
+	b := &Book{clock: clock, log: log, store: store, peers: map[task.NodeID]Peer{}}
 	maps.Copy(b.peers, peers)
 	return b, nil
 }
@@ -83,7 +81,7 @@ func (b *Book) Lookup(id task.NodeID) []string {
 	return slices.Clone(b.peers[id].Addrs)
 }
 
-// Peer returns a node's entry.
+// Peer returns a node's entry in the address book, and whether there is one.
 func (b *Book) Peer(id task.NodeID) (Peer, bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -92,15 +90,15 @@ func (b *Book) Peer(id task.NodeID) (Peer, bool) {
 	return p, ok
 }
 
-// IDs returns all nodes of the book, sorted.
+// IDs returns the sorted ids of all nodes in the address book.
 func (b *Book) IDs() []task.NodeID {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return slices.Sorted(maps.Keys(b.peers))
 }
 
-// Update stores a node's entry, unless the book has a later session of it, and reports whether it did. An entry without addresses keeps the
-// old ones.
+// Update stores a node's entry and returns true, unless the address book already has a newer session of that node. If the entry has no
+// addresses, the old addresses are kept.
 func (b *Book) Update(id task.NodeID, p Peer) bool { return b.enter(id, p, false) }
 
 // adopt is like Update but also accepts an earlier session, for a node whose session counter was reset.
@@ -121,34 +119,33 @@ func (b *Book) enter(id task.NodeID, p Peer, earlier bool) bool {
 	if len(p.Addrs) == 0 {
 		p.Addrs = old.Addrs
 	}
-	longest := b.longestUnseen(id)
+	longest := b.leastRecentlySeen(id)
 	delete(b.peers, longest)
 	b.peers[id] = p
 	moved := !known || old.Session != p.Session || !slices.Equal(old.Addrs, p.Addrs)
-	watchers := slices.Collect(maps.Values(b.watchers))
 	b.mu.Unlock()
 
 	if longest != "" {
-		if err := b.store.Delete(longest); err != nil {
-			b.log.Warn("address book not saved", "node", longest, "error", err)
-		}
+		b.warnIfUnsaved(longest, b.store.Delete(longest))
 	}
 	if !known || !old.same(p) {
-		if err := b.store.Save(id, p); err != nil {
-			// A failed save only matters after a restart, which would load the old address.
-			b.log.Warn("address book not saved", "node", id, "error", err)
-		}
+		b.warnIfUnsaved(id, b.store.Save(id, p))
 	}
 	if moved {
-		for _, w := range watchers {
-			w(id)
-		}
+		b.notify(id)
 	}
 	return true
 }
 
-// longestUnseen returns the node to evict from a full book, or "" if there is room. The caller holds the lock.
-func (b *Book) longestUnseen(id task.NodeID) (longest task.NodeID) {
+// warnIfUnsaved logs a failed write of the address book. The failure only matters after a restart, which would load an old address.
+func (b *Book) warnIfUnsaved(id task.NodeID, err error) {
+	if err != nil {
+		b.log.Warn("cannot save the address book", "node", id, "error", err)
+	}
+}
+
+// leastRecentlySeen returns the node to evict from a full book, or "" if there is room. The caller holds the lock.
+func (b *Book) leastRecentlySeen(id task.NodeID) (longest task.NodeID) {
 	if _, known := b.peers[id]; known || len(b.peers) < MaxPeers {
 		return ""
 	}
@@ -166,27 +163,19 @@ func (b *Book) Forget(id task.NodeID) {
 	defer b.saving.Unlock()
 	b.mu.Lock()
 	delete(b.peers, id)
-	watchers := slices.Collect(maps.Values(b.watchers))
 	b.mu.Unlock()
-	if err := b.store.Delete(id); err != nil {
-		b.log.Warn("address book not saved", "node", id, "error", err)
-	}
-	for _, w := range watchers {
-		w(id)
-	}
+	b.warnIfUnsaved(id, b.store.Delete(id))
+	b.notify(id)
 }
 
-// Watch calls f after each change of a node's session or addresses, until stop. f must return soon and not call the book's
-// Update or Forget.
+// Watch calls f whenever a node's session or addresses change, until stop is called. f must not block or modify the address book.
 func (b *Book) Watch(f func(task.NodeID)) (stop func()) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	id := b.nextID
-	b.nextID++
-	b.watchers[id] = f
-	return func() {
-		b.mu.Lock()
-		defer b.mu.Unlock()
-		delete(b.watchers, id)
+	b.watchers.Store(&f, f)
+	return func() { b.watchers.Delete(&f) }
+}
+
+func (b *Book) notify(id task.NodeID) {
+	for _, f := range b.watchers.Range {
+		f.(func(task.NodeID))(id)
 	}
 }

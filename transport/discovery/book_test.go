@@ -62,7 +62,7 @@ func TestBookOutlivesARestartAndSavesChangesOnly(t *testing.T) {
 		if store.saves != 1 {
 			t.Errorf("%d saves for one change", store.saves)
 		}
-		b.Update("n", discovery.Peer{About: discovery.About{Name: "n"}, Session: session(2)}) // says nothing of where it is
+		b.Update("n", discovery.Peer{About: discovery.About{Name: "n"}, Session: session(2)}) // this update has no addresses
 		again := openBook(t, store)
 		if got := again.Lookup("n"); !slices.Equal(got, []string{"a:1"}) {
 			t.Errorf("after a restart: %v", got)
@@ -77,7 +77,7 @@ func TestBookOutlivesARestartAndSavesChangesOnly(t *testing.T) {
 	})
 }
 
-func TestBookOfABrokenStore(t *testing.T) {
+func TestBookWorksWhenSavingFails(t *testing.T) {
 	store := &memBook{}
 	b := openBook(t, store)
 	store.err = errors.New("disk full")

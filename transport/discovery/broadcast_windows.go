@@ -11,7 +11,7 @@ func allowBroadcast(network, _ string, c syscall.RawConn) error {
 	if !strings.HasPrefix(network, "udp") {
 		return nil
 	}
-	// If the system refuses, only discovery by broadcast fails.
+	// Ignore a failure to set the option. It only disables discovery by broadcast.
 	return c.Control(func(fd uintptr) {
 		_ = syscall.SetsockoptInt(syscall.Handle(fd), syscall.SOL_SOCKET, syscall.SO_BROADCAST, 1)
 	})

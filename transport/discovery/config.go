@@ -19,36 +19,37 @@ const (
 	suspicionMult    = 3
 	pushPullInterval = 15 * time.Second
 	leaveTimeout     = 1 * time.Second
-	checkInterval    = 5 * time.Second  // between checks of this machine's interfaces
-	rejoinInterval   = 10 * time.Second // memberlist never reconnects by itself
+	checkInterval    = 5 * time.Second  // how often this machine's network interfaces are checked
+	rejoinInterval   = 10 * time.Second // how often lost peers are dialled; memberlist never reconnects by itself
 )
 
-// gone calls Gone, or returns false if it is nil.
+// gone reports whether a node was removed from the cluster.
 func (c *Config) gone(id task.NodeID) bool { return c.Gone != nil && c.Gone(id) }
 
 // Config configures Gossip.
 type Config struct {
 	Self    task.NodeID
 	Cluster string // labels all packets and streams, to separate clusters on one network
-	Key     []byte // of its datagrams, 32 bytes; see Gossip.ChangeKey
-	// SearchKey encrypts the search queries on the local network. It never changes: a machine that was away while the gossip key and all
-	// addresses changed is found again by it.
+	Key     []byte // the 32-byte key that encrypts gossip datagrams
+	// SearchKey encrypts the search queries on the local network. It never changes, so a machine can still find the cluster if the gossip key
+	// and all addresses changed while it was away.
 	SearchKey []byte
-	// NextSession makes a session greater than all before it on this machine, also over restarts.
+	// NextSession returns a session that is newer than all earlier sessions of this node, including those before a restart.
 	NextSession func() (identity.Session, error)
 	About       func() About
-	Listen      netip.AddrPort // a specified address is announced as the only one; else see RankAddrs
-	UDP         net.PacketConn // closed by Run
-	Streams     StreamSource   // closed by Run if it has a Close method
+	Listen      netip.AddrPort // if the IP address is not a wildcard, it is the only one announced
+	UDP         net.PacketConn // Run closes the socket when it returns
+	Streams     StreamSource   // Run closes the listener when it returns
 	Book        *Book
-	// Seeds are addresses to try while nobody known answers.
+	// Seeds returns the addresses to try while no node in the address book responds.
 	Seeds func() []string
-	// Gone reports whether a node was removed from the cluster: it is forgotten, and neither called nor heard. nil = none was.
+	// Gone, if not nil, reports whether a node was removed from the cluster. Gossip does not dial such a node and deletes its addresses.
 	Gone func(id task.NodeID) bool
 	// Announce returns the answer for machines that search for a cluster; Gossip adds the port. If it is nil or has no CA, no answer is
 	// sent.
 	Announce func() Announcement
-	// Interfaces and Toward look at this machine: SystemInterfaces, LocalToward.
+	// Interfaces and Toward read this machine's network interfaces and routing table. Outside tests they are SystemInterfaces and
+	// LocalToward.
 	Interfaces func() ([]Interface, error)
 	Toward     func(peer netip.AddrPort) (netip.Addr, bool)
 	// Changed is called from Run when a node appears or disappears; it may be nil. This is only a hint: Raft decides membership, and leases

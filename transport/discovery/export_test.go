@@ -16,20 +16,17 @@ func (g *Gossip) SetProbe(interval time.Duration, suspicion int) {
 	g.timing.probe, g.timing.suspicion = interval, suspicion
 }
 
-// Replace takes over a socket that was exchanged in the configuration after NewGossip.
-func (g *Gossip) Replace() { g.sockets.udp = g.UDP }
-
-// SealQuestion and OpenQuestion write and read the questions of a cluster's members.
-func SealQuestion(key []byte, cluster string, id task.NodeID, s identity.Session, addrs []netip.AddrPort) []byte {
-	seal, err := newQuestionSeal(key, cluster)
+// SealQuery and OpenQuery write and read the queries of a cluster's members.
+func SealQuery(key []byte, cluster string, id task.NodeID, s identity.Session, addrs []netip.AddrPort) []byte {
+	seal, err := newQuerySeal(key, cluster)
 	if err != nil {
 		panic(err)
 	}
-	return seal.question(missingMember{id, s, addrs})
+	return seal.query(missingMember{id, s, addrs})
 }
 
-func OpenQuestion(key []byte, cluster string, packet []byte) (task.NodeID, identity.Session, []netip.AddrPort, bool) {
-	seal, err := newQuestionSeal(key, cluster)
+func OpenQuery(key []byte, cluster string, packet []byte) (task.NodeID, identity.Session, []netip.AddrPort, bool) {
+	seal, err := newQuerySeal(key, cluster)
 	if err != nil {
 		panic(err)
 	}
@@ -37,17 +34,17 @@ func OpenQuestion(key []byte, cluster string, packet []byte) (task.NodeID, ident
 	return m.Node, m.Session, m.Addrs, ok
 }
 
-// QuestionTargets tells where a question goes, as "to from".
-func QuestionTargets(table []Interface, listen netip.Addr, ports []uint16) (out []string) {
-	for _, t := range questionTargets(table, listen, ports) {
+// QueryTargets tells where a query goes, as "to from".
+func QueryTargets(table []Interface, listen netip.Addr, ports []uint16) (out []string) {
+	for _, t := range queryTargets(table, listen, ports) {
 		out = append(out, t.To.String()+" "+t.From.String())
 	}
 	return out
 }
 
-// SearchWaits returns the waits before n questions that did not help.
+// SearchWaits returns the backoff before each of n unsuccessful queries.
 func SearchWaits(alone bool, n int) []time.Duration {
-	var w searchWait
+	var w searchBackoff
 	out := []time.Duration{w.restart()}
 	for range n - 1 {
 		out = append(out, w.next(alone))
@@ -57,43 +54,39 @@ func SearchWaits(alone bool, n int) []time.Duration {
 
 // The limits for members' search queries.
 const (
-	FirstWait     = firstWait
-	MostWaitAlone = mostWaitAlone
-	MostWait      = mostWait
+	FirstWait    = firstWait
+	MaxWaitAlone = maxWaitAlone
+	MaxWait      = maxWait
 )
 
 // Search queries and answers, exported for tests.
 var (
-	IsQuestion  = isQuestion
-	NewQuestion = newQuestion
-	ReadAnswer  = readAnswer
+	IsQuery    = isQuery
+	NewQuery   = newQuery
+	ReadAnswer = readAnswer
 )
 
-// AnswerTo answers a question, if it is an open one.
-func AnswerTo(question []byte, a Announcement) []byte {
-	n, ok := readQuestion(question)
+// AnswerTo returns the response to an unencrypted search query, or nil for any other packet.
+func AnswerTo(query []byte, a Announcement) []byte {
+	n, ok := readQuery(query)
 	if !ok {
 		return nil
 	}
 	return newAnswer(n, a)
 }
 
-// AnswerPace is answerPace.
-type AnswerPace struct{ p answerPace }
+// ResponseLimit exposes the rate limit for search responses to tests.
+type ResponseLimit struct{ p responseLimit }
 
-// Allow is answerPace.allow.
-func (p *AnswerPace) Allow(from netip.Addr, now time.Duration) bool { return p.p.allow(from, now) }
+func (p *ResponseLimit) Allow(from netip.Addr, now time.Duration) bool { return p.p.allow(from, now) }
 
-// ReplaceStreams exchanges the streams after NewGossip.
-func (g *Gossip) ReplaceStreams(s StreamSource) { g.Streams, g.sockets.streams = s, s }
-
-// SealGossip makes a datagram of a packet of memberlist, as whoever has the key can.
+// SealGossip encrypts a memberlist packet, as any holder of the gossip key can.
 func SealGossip(key []byte, cluster string, packet []byte) []byte {
-	seals, err := newGossipSeals(key, cluster, stoppedClock{})
+	keyring, err := newKeyring(key, cluster, stoppedClock{})
 	if err != nil {
 		panic(err)
 	}
-	return seals.seal(packet)
+	return keyring.seal(packet)
 }
 
 type stoppedClock struct{ task.Clock }
@@ -101,11 +94,7 @@ type stoppedClock struct{ task.Clock }
 func (stoppedClock) Awake() time.Duration { return 0 }
 
 // Kept is how many sessions memberlist keeps.
-func (g *Gossip) Kept() int {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	return g.echoes.NumMembers()
-}
+func (g *Gossip) Kept() int { return g.running.Load().list.NumMembers() }
 
 // AllowedPacket reports whether a packet is given to memberlist.
 var AllowedPacket = allowedPacket

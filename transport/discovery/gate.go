@@ -1,13 +1,16 @@
 package discovery
 
 import (
+	"context"
 	"errors"
+	"maps"
 	"sync"
 	"time"
 
 	"github.com/hashicorp/memberlist"
 
 	"lanjobs/task"
+	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )
 
@@ -23,7 +26,7 @@ const (
 
 var (
 	errUnproven     = errors.New("not an authenticated machine of this cluster")
-	errManySessions = errors.New("too many sessions of one machine")
+	errManySessions = errors.New("one node has too many gossip sessions")
 )
 
 // gossipGate decides which machines memberlist keeps. Anybody with the gossip key, such as a recently removed machine, could announce any
@@ -32,30 +35,21 @@ var (
 type gossipGate struct {
 	book     *Book
 	clock    task.Clock
-	unproven chan unprovenNode
+	unproven chan nodeAddr
 
 	mu       sync.Mutex
 	self     task.NodeID
 	proven   map[task.NodeID]bool
-	sessions map[task.NodeID]map[identity.Session]time.Duration // awake time of its end; 0 = alive
-}
-
-// unprovenNode is a machine that gossip names and that has not proven who it is.
-type unprovenNode struct {
-	node task.NodeID
-	addr string
+	sessions map[task.NodeID]map[identity.Session]time.Duration // when each session ended, on the awake clock; 0 while it is alive
 }
 
 func newGossipGate(book *Book, clock task.Clock) *gossipGate {
-	return &gossipGate{book: book, clock: clock, unproven: make(chan unprovenNode, unprovenQueue),
+	return &gossipGate{book: book, clock: clock, unproven: make(chan nodeAddr, unprovenQueue),
 		proven: map[task.NodeID]bool{}, sessions: map[task.NodeID]map[identity.Session]time.Duration{}}
 }
 
 // prove records that a node has authenticated over TLS.
 func (g *gossipGate) prove(id task.NodeID) {
-	if id == "" {
-		return
-	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if len(g.proven) >= 2*MaxPeers { // safe to clear: real peers are also in the address book
@@ -74,17 +68,15 @@ func (g *gossipGate) knows(id task.NodeID) bool {
 	return id == g.self || g.proven[id]
 }
 
-// admit refuses a node that memberlist must not keep. It is called under memberlist's lock and waits for nothing.
+// admit refuses a gossip member that is malformed, is not authenticated, or has too many sessions. It runs under memberlist's mutex and must
+// not block.
 func (g *gossipGate) admit(n *memberlist.Node) error {
 	id, session, ok := parseGossipName(n.Name)
 	if !ok || len(id) > task.MaxNameLength || len(n.Meta) > maxMeta || len(n.Addr) != 4 && len(n.Addr) != 16 {
 		return errBadMeta
 	}
 	if !g.knows(id) {
-		select {
-		case g.unproven <- unprovenNode{id, n.Address()}:
-		default:
-		}
+		trySend(g.unproven, nodeAddr{id, n.Address()})
 		return errUnproven
 	}
 	g.mu.Lock()
@@ -95,7 +87,8 @@ func (g *gossipGate) admit(n *memberlist.Node) error {
 		g.sessions[id] = all
 	}
 	if _, known := all[session]; !known && len(all) >= maxSessions {
-		g.forgetEnded(all)
+		now := g.clock.Awake()
+		maps.DeleteFunc(all, func(_ identity.Session, ended time.Duration) bool { return ended > 0 && now-ended >= sessionKept })
 		if len(all) >= maxSessions {
 			return errManySessions
 		}
@@ -104,21 +97,9 @@ func (g *gossipGate) admit(n *memberlist.Node) error {
 	return nil
 }
 
-func (g *gossipGate) forgetEnded(all map[identity.Session]time.Duration) {
-	now := g.clock.Awake()
-	for s, ended := range all {
-		if ended > 0 && now-ended >= sessionKept {
-			delete(all, s)
-		}
-	}
-}
-
-// ended notes that a session is over.
+// ended records when a peer's gossip session ended.
 func (g *gossipGate) ended(name string) {
-	id, session, ok := parseGossipName(name)
-	if !ok {
-		return
-	}
+	id, session, _ := parseGossipName(name)
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if _, known := g.sessions[id][session]; known {
@@ -126,7 +107,7 @@ func (g *gossipGate) ended(name string) {
 	}
 }
 
-// begin forgets all sessions, for a new memberlist of this node.
+// begin forgets the sessions of all peers when this node restarts gossip.
 func (g *gossipGate) begin(self task.NodeID) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -140,4 +121,73 @@ func (g *gossipGate) forget(id task.NodeID) {
 	defer g.mu.Unlock()
 	delete(g.proven, id)
 	delete(g.sessions, id)
+}
+
+const (
+	// maxVerifications is how many addresses are verified at a time. Others are retried later.
+	maxVerifications = 16
+	// verifiedFor is how long a verified address is trusted without a new check.
+	verifiedFor = 15 * time.Second
+)
+
+// nodeAddr pairs a node id with an address that gossip has announced for it.
+type nodeAddr struct {
+	node task.NodeID
+	addr string
+}
+
+// addrVerifier uses TLS to verify that a node really listens at a newly announced address. Without this check, anyone with the gossip key
+// could redirect the members to a wrong address. Only the goroutine of Gossip.Run uses it.
+type addrVerifier struct {
+	streams StreamSource
+	clock   task.Clock
+	calls   sync.WaitGroup
+	answers chan verification
+
+	asking map[nodeAddr]bool
+	found  map[nodeAddr]time.Duration // when each address was last verified, on the awake clock
+}
+
+type verification struct {
+	nodeAddr
+	proven bool
+}
+
+func newAddrVerifier(streams StreamSource, clock task.Clock) *addrVerifier {
+	return &addrVerifier{streams: streams, clock: clock, answers: make(chan verification, maxVerifications),
+		asking: map[nodeAddr]bool{}, found: map[nodeAddr]time.Duration{}}
+}
+
+// has reports whether a node recently authenticated at an address. If the last check is missing or getting old, it starts another in the
+// background.
+func (p *addrVerifier) has(ctx context.Context, place nodeAddr) bool {
+	at, known := p.found[place]
+	age := p.clock.Awake() - at
+	there := known && age < verifiedFor
+	if there && age < verifiedFor/4 || p.asking[place] || len(p.asking) >= maxVerifications {
+		return there
+	}
+	p.asking[place] = true
+	p.calls.Go(func() {
+		ctx, cancel := transport.WithTimeout(ctx, p.clock, gossipDialTimeout)
+		defer cancel()
+		conn, err := p.streams.DialAddr(ctx, place.addr)
+		proven := false
+		if err == nil {
+			proven = transport.PeerID(conn) == place.node
+			_ = conn.Close()
+		}
+		p.answers <- verification{place, proven} // never blocks: the buffer has room for every pending check
+	})
+	return there
+}
+
+// take records the result of verifying an address.
+func (p *addrVerifier) take(a verification) {
+	delete(p.asking, a.nodeAddr)
+	now := p.clock.Awake()
+	maps.DeleteFunc(p.found, func(_ nodeAddr, at time.Duration) bool { return now-at >= verifiedFor })
+	if a.proven {
+		p.found[a.nodeAddr] = now
+	}
 }

@@ -35,7 +35,7 @@ func gossipMessage(kind byte, v any) []byte {
 	return b.Bytes()
 }
 
-// alive says that a session of a node is at 10.9.x.y.
+// alive builds a gossip message that announces a node at 10.9.x.y.
 func alive(name string, x, y byte) []byte {
 	meta := []byte{1, 0, 0, 1, 1, 'z', 1, '1', 1, 4, 10, 9, x, y, 0x1c, 0xfc, 0, 0, 0, 0, 0, 0, 0, 1}
 	return gossipMessage(kindAlive, map[string]any{"Incarnation": 1, "Node": name, "Addr": []byte{10, 9, x, y}, "Port": 7420, "Meta": meta, "Vsn": []byte{1, 5, 2, 0, 0, 0}})
@@ -56,8 +56,8 @@ func (m removedMachine) raw(datagram []byte) {
 	_, _ = m.WriteTo(datagram, &net.UDPAddr{IP: net.IPv4(10, 0, 0, 1), Port: 7420})
 }
 
-// Whoever has the gossip key can name machines, and say of real ones that they have moved. Neither may change the book.
-func TestGossipBelievesNobodyWhoHasNotProvenItself(t *testing.T) {
+// A holder of the gossip key can announce fake nodes, and false addresses for real nodes. Neither may change the address book.
+func TestGossipIgnoresUnauthenticatedNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()
 		defer n.Close()
@@ -90,8 +90,8 @@ func TestGossipBelievesNobodyWhoHasNotProvenItself(t *testing.T) {
 	})
 }
 
-// No datagram may end gossip or make it deaf, whatever is in it.
-func TestGossipOutlivesEveryDatagram(t *testing.T) {
+// No datagram may crash gossip or stop it from receiving.
+func TestGossipSurvivesMalformedDatagrams(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()
 		defer n.Close()
@@ -142,7 +142,7 @@ func TestGossipOutlivesEveryDatagram(t *testing.T) {
 	})
 }
 
-func TestMemberlistIsGivenNothingThatGrows(t *testing.T) {
+func TestCompressedAndNestedPacketsAreDropped(t *testing.T) {
 	ping := gossipMessage(0, map[string]any{"SeqNo": 1})
 	squeezed := gossipMessage(kindCompress, map[string]any{"Algo": 0, "Buf": []byte("x")})
 	pack := func(parts ...[]byte) []byte {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/memberlist"
@@ -16,30 +17,29 @@ import (
 	"lanjobs/transport/identity"
 )
 
-// Gossip keeps the book up to date: each node tells all others where it is. Run does everything; the rest may be called from
-// anywhere.
+// Gossip keeps the address book current by exchanging addresses with the other nodes. Run does the work, and the other methods are safe for
+// concurrent use.
 type Gossip struct {
 	Config
-	sockets *gossipSockets
-	gate    *gossipGate
-	inbox   *gossipInbox
-	wake    chan struct{}
-	joins   sync.WaitGroup
-	timing  gossipTiming
+	keyring   *keyring
+	gate      *gossipGate
+	running   atomic.Pointer[gossipSession] // nil until the machine has a network
+	hasEvents chan struct{}
+	wake      chan struct{}
+	known     dialGroup // connects to nodes of the address book
+	unproven  dialGroup // connects to machines that are known only from a datagram
+	timing    gossipTiming
 
-	// Owned by Run.
-	list   *memberlist.Memberlist // nil = no network yet
-	proofs *gossipProofs
-	heard  aliveSessions
-	search lanSearch
+	// Only the goroutine of Run uses these fields.
+	verifier *addrVerifier
+	heard    aliveSessions
+	search   lanSearch
 
 	mu         sync.Mutex
-	echoes     *memberlist.Memberlist // same as list, for use by Echo
 	session    identity.Session
 	addrs      []netip.AddrPort
 	meta       []byte
-	joining    map[task.NodeID]bool
-	udpBlocked struct{ first, last time.Duration } // awake times at which UDP looked blocked; 0 = never
+	udpBlocked struct{ first, last time.Duration } // when UDP probes first and last failed, on the awake clock
 	up         map[task.NodeID]bool
 	copies     map[task.NodeID][]Copy
 }
@@ -50,27 +50,25 @@ type gossipTiming struct {
 	suspicion     int
 }
 
-// NewGossip makes a Gossip that does nothing yet.
+// NewGossip returns a Gossip that is inactive until Run is called.
 func NewGossip(cfg Config) (*Gossip, error) {
-	seals, err := newGossipSeals(cfg.Key, cfg.Cluster, cfg.Clock)
+	keyring, err := newKeyring(cfg.Key, cfg.Cluster, cfg.Clock)
 	if err != nil {
 		return nil, err
 	}
-	gate := newGossipGate(cfg.Book, cfg.Clock)
 	return &Gossip{
-		Config:  cfg,
-		sockets: &gossipSockets{udp: cfg.UDP, streams: cfg.Streams, clock: cfg.Clock, seals: seals, proven: gate.prove},
-		gate:    gate,
-		inbox:   newGossipInbox(),
-		wake:    make(chan struct{}, 1),
-		timing:  gossipTiming{rejoin: rejoinInterval, probe: probeInterval, suspicion: suspicionMult},
-		joining: map[task.NodeID]bool{},
-		up:      map[task.NodeID]bool{},
+		Config:    cfg,
+		keyring:   keyring,
+		gate:      newGossipGate(cfg.Book, cfg.Clock),
+		hasEvents: make(chan struct{}, 1),
+		wake:      make(chan struct{}, 1),
+		timing:    gossipTiming{rejoin: rejoinInterval, probe: probeInterval, suspicion: suspicionMult},
+		up:        map[task.NodeID]bool{},
 	}, nil
 }
 
 // ChangeKey switches gossip datagrams to a new key. Older keys are accepted for two more minutes.
-func (g *Gossip) ChangeKey(key []byte) error { return g.sockets.seals.change(key) }
+func (g *Gossip) ChangeKey(key []byte) error { return g.keyring.change(key) }
 
 // Run takes part in gossip until ctx ends, then tells the others that it leaves. Without a usable network it waits for one.
 func (g *Gossip) Run(ctx context.Context) error {
@@ -79,47 +77,50 @@ func (g *Gossip) Run(ctx context.Context) error {
 		return err
 	}
 	g.search = search
-	g.proofs = newGossipProofs(g.sockets.streams, g.Clock)
-	g.sockets.question = g.search.take
-	g.sockets.start()
+	g.verifier = newAddrVerifier(g.Streams, g.Clock)
+	g.unproven.SetLimit(maxUnproven)
+	var readers sync.WaitGroup
+	readers.Go(func() { g.readPackets(ctx) })
+	readers.Go(func() { g.acceptStreams(ctx) })
 	check := g.Clock.NewTimer(checkInterval)
-	rejoin := g.Clock.NewTimer(spread(g.timing.rejoin))
+	rejoin := g.Clock.NewTimer(jitter(g.timing.rejoin))
 	defer func() {
 		check.Stop()
 		rejoin.Stop()
 		g.search.timer.Stop()
 		g.leave()
-		g.sockets.stop()
-		g.joins.Wait()
-		g.proofs.calls.Wait()
+		_, _ = g.UDP.Close(), g.Streams.Close()
+		readers.Wait()
+		_, _ = g.known.Wait(), g.unproven.Wait()
+		g.verifier.calls.Wait()
 	}()
 	g.refresh()
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-g.inbox.ready:
-			for _, e := range g.inbox.take() {
-				g.note(ctx, e)
+		case <-g.hasEvents:
+			for _, e := range g.running.Load().takeEvents() {
+				g.applyEvent(ctx, e)
 			}
 		case s := <-g.gate.unproven:
-			g.callUnproven(s.node, []string{s.addr})
-		case a := <-g.proofs.answers:
-			g.proofs.take(a)
+			g.dialPeer(&g.unproven, s.node, []string{s.addr})
+		case a := <-g.verifier.answers:
+			g.verifier.take(a)
 			if a.proven {
 				g.enterAll(ctx, a.node)
 			}
 		case <-check.C():
 			g.refresh()
-			g.settle(ctx)
+			g.checkPeers(ctx)
 			check.Reset(checkInterval)
 		case <-rejoin.C():
 			g.join(false)
-			rejoin.Reset(spread(g.timing.rejoin))
+			rejoin.Reset(jitter(g.timing.rejoin))
 		case <-g.search.timer.C():
-			g.askForMissing()
+			g.searchForMissing()
 		case m := <-g.search.members:
-			g.callMissing(m)
+			g.dialSearcher(m)
 		case q := <-g.search.open:
 			g.answer(q)
 		case <-g.wake:
@@ -130,17 +131,18 @@ func (g *Gossip) Run(ctx context.Context) error {
 	}
 }
 
-// Wake makes Run look at the interfaces and call all peers at once: the machine has slept, or the network has changed.
+// Wake makes gossip recheck the network interfaces and reconnect to all peers immediately. Call it after the machine has slept or the network
+// has changed.
 func (g *Gossip) Wake() { bell.Wake(g.wake) }
 
-// Session is this node's session now; zero before there was a network.
+// Session returns this node's current gossip session. It is zero until the machine has a network.
 func (g *Gossip) Session() identity.Session {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.session
 }
 
-// Alive reports whether gossip hears of a node. It is a hint.
+// Alive reports whether gossip considers a node reachable. The answer may be outdated.
 func (g *Gossip) Alive(id task.NodeID) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -150,11 +152,11 @@ func (g *Gossip) Alive(id task.NodeID) bool {
 // Copy is one of several machines that run under one node's id.
 type Copy struct {
 	Session identity.Session
-	Addr    string // ip:port
+	Addr    string
 }
 
-// Copies returns the sessions of a node, the earliest first, if more than one has been alive for more than 20 s: somebody copied
-// a data folder. Otherwise it is empty.
+// Copies detects a copied data folder. If several machines have used the same node id for more than 20 s, it returns them, oldest session
+// first.
 func (g *Gossip) Copies(id task.NodeID) []Copy {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -165,17 +167,18 @@ func (g *Gossip) Copies(id task.NodeID) []Copy {
 // change to a new gossip key.
 const blockedFor = 20 * time.Second
 
-// UDPBlocked reports that peers have answered over TCP but not over UDP for a while, and within the last minute: a firewall, most likely.
+// UDPBlocked reports whether peers have recently responded over TCP but not over UDP, which usually indicates a firewall.
 func (g *Gossip) UDPBlocked() bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.udpBlocked.last-g.udpBlocked.first >= blockedFor && g.Clock.Awake()-g.udpBlocked.last < time.Minute
 }
 
-// Addrs are the addresses announced now, best first.
-func (g *Gossip) Addrs() []string {
-	var out []string
-	for _, a := range g.current() {
+// Addrs returns the addresses that this node currently announces, best first.
+func (g *Gossip) Addrs() []string { return addrStrings(g.current()) }
+
+func addrStrings(addrs []netip.AddrPort) (out []string) {
+	for _, a := range addrs {
 		out = append(out, a.String())
 	}
 	return out
@@ -187,42 +190,44 @@ func (g *Gossip) current() []netip.AddrPort {
 	return slices.Clone(g.addrs)
 }
 
-// readLog scans memberlist's log lines for events that have no callback.
-func (g *Gossip) readLog(line string) {
-	if strings.Contains(line, "UDP probes failed") {
-		g.mu.Lock()
-		defer g.mu.Unlock()
-		now := g.Clock.Awake()
-		if g.udpBlocked.last == 0 || now-g.udpBlocked.last >= time.Minute {
-			g.udpBlocked.first = now
-		}
-		g.udpBlocked.last = now
+// gossipLog passes memberlist's log to slog at debug level. It also detects blocked UDP, which memberlist reports only in its log.
+type gossipLog struct{ *Gossip }
+
+func (g gossipLog) Write(b []byte) (int, error) {
+	line := strings.TrimRight(string(b), "\n")
+	if !strings.HasPrefix(line, "[WARN]") || !strings.Contains(line, "UDP probes failed") {
+		g.Log.Debug("gossip", "line", line)
+		return len(b), nil
 	}
+	g.Log.Warn("gossip", "line", line)
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	now := g.Clock.Awake()
+	if g.udpBlocked.last == 0 || now-g.udpBlocked.last >= time.Minute {
+		g.udpBlocked.first = now
+	}
+	g.udpBlocked.last = now
+	return len(b), nil
 }
 
-// echoTries is how many datagrams are sent to a node that has answered none. More would take longer than a check may.
+// echoTries is how many UDP pings are sent to a node that never responds. More would exceed the timeout of the network check.
 const echoTries = 3
 
-// Echo sends n datagrams to a node, one after the other, and counts those that it answers within a second. sent is 0 while gossip
-// does not hear of the node.
+// Echo sends up to n UDP pings to a node, one at a time, and counts the responses that arrive within a second. It sends nothing to a node
+// that is not alive in gossip.
 func (g *Gossip) Echo(ctx context.Context, id task.NodeID, n int) (sent, got int) {
-	g.mu.Lock()
-	list := g.echoes
-	g.mu.Unlock()
-	if list == nil {
+	s := g.running.Load()
+	if s == nil {
 		return 0, 0
 	}
 	var to *memberlist.Node
-	for _, m := range list.Members() {
+	for _, m := range s.list.Members() {
 		if peer, _, ok := parseGossipName(m.Name); ok && peer == id {
 			to = m
 		}
 	}
-	if to == nil {
-		return 0, 0
-	}
-	for ; sent < n && (got > 0 || sent < echoTries) && ctx.Err() == nil; sent++ {
-		if _, err := list.Ping(to.Name, &net.UDPAddr{IP: to.Addr, Port: int(to.Port)}); err == nil {
+	for ; to != nil && sent < n && (got > 0 || sent < echoTries) && ctx.Err() == nil; sent++ {
+		if _, err := s.list.Ping(to.Name, &net.UDPAddr{IP: to.Addr, Port: int(to.Port)}); err == nil {
 			got++
 		}
 	}

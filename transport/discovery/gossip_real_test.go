@@ -14,7 +14,7 @@ import (
 	"lanjobs/transport/memnet"
 )
 
-// tcpStreams is the TCP side of gossip without TLS; names has who is at an address.
+// tcpStreams provides gossip streams without TLS. A table of addresses replaces the certificates.
 type tcpStreams struct {
 	net.Listener
 	names *sync.Map
@@ -36,7 +36,7 @@ type namedConn struct {
 
 func (c namedConn) PeerID() task.NodeID { return c.id }
 
-// The same over real sockets, once: both find each other, and a good-bye is heard.
+// Over real sockets, two nodes find each other and notice when one leaves.
 func TestGossipOverRealSockets(t *testing.T) {
 	type machine struct {
 		id    task.NodeID
@@ -63,7 +63,7 @@ func TestGossipOverRealSockets(t *testing.T) {
 			NextSession: func() (identity.Session, error) { return session(1), nil },
 			About:       func() discovery.About { return discovery.About{Name: string(id)} },
 			Seeds:       func() []string { return []string{seed} },
-			Interfaces:  func() ([]discovery.Interface, error) { return nil, nil }, // slow machines come to announce themselves
+			Interfaces:  func() ([]discovery.Interface, error) { return nil, nil }, // on a slow machine the test lasts until a search reads the interfaces
 			Changed:     func(_ task.NodeID, alive bool) { m.news <- alive },
 			Clock:       memnet.NewClock(), Log: discard,
 		})

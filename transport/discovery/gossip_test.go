@@ -31,7 +31,7 @@ func TestGossipFillsTheBooks(t *testing.T) {
 			t.Errorf("book says %+v, not %+v", p, want)
 		}
 
-		time.Sleep(10 * time.Second) // so long after its start nobody reports anybody gone
+		time.Sleep(10 * time.Second) // gossip reports no lost peers during its first seconds
 		all[1].stop()
 		all[1].stop = func() {}
 		if d := timeUntil(time.Minute, func() bool { return !all[0].Alive("node-2") && !all[3].Alive("node-2") }); d > 3*time.Second {
@@ -43,7 +43,7 @@ func TestGossipFillsTheBooks(t *testing.T) {
 	})
 }
 
-func TestGossipSeesADeath(t *testing.T) {
+func TestGossipDetectsADeadNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()
 		defer n.Close()
@@ -71,7 +71,7 @@ func TestGossipFollowsAMove(t *testing.T) {
 			defer stopAll(all)
 			timeUntil(time.Minute, complete(all))
 
-			// The machine dies without a word and starts again at another address at once.
+			// The machine crashes and immediately restarts at another address.
 			n.BlackHole("node-3")
 			all[2].stop()
 			n.Restore("node-3")
@@ -201,13 +201,13 @@ func (c cutUDP) WriteTo(b []byte, to net.Addr) (int, error) {
 	return c.PacketConn.WriteTo(b, to)
 }
 
-// TestShortLossIsNoFirewall: datagrams are lost for some seconds while a new gossip key spreads. Nobody must look for a firewall then.
-func TestShortLossIsNoFirewall(t *testing.T) {
+// Datagrams are lost for some seconds while the gossip key changes. This must not be reported as a firewall.
+func TestBriefUDPLossIsNotReportedAsBlocked(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()
 		defer n.Close()
 		var cut atomic.Bool
-		all := gossipers(t, n, 3, func(g *gossiper) { g.UDP = cutUDP{g.UDP, &cut}; g.Replace() })
+		all := gossipers(t, n, 3, func(g *gossiper) { g.UDP = cutUDP{g.UDP, &cut} })
 		defer stopAll(all)
 		timeUntil(time.Minute, complete(all))
 		for _, c := range []struct{ lost, wait time.Duration }{{12 * time.Second, time.Minute}, {time.Minute, 0}} {
@@ -236,7 +236,6 @@ func TestGossipIsStableWithoutUDP(t *testing.T) {
 			defer n.Close()
 			all := gossipers(t, n, 3, func(g *gossiper) {
 				g.UDP = udpLess{g.UDP}
-				g.Replace()
 				g.SetProbe(interval, suspicion)
 				g.Changed = func(_ task.NodeID, alive bool) {
 					if !alive {
@@ -271,7 +270,7 @@ func TestGossipFindsAClone(t *testing.T) {
 		n := memnet.New()
 		defer n.Close()
 		all := gossipers(t, n, 2, nil)
-		clone := newGossiper(t, n, 9, "cluster-x", "10.0.0.1:7420") // see clones
+		clone := newGossiper(t, n, 9, "cluster-x", "10.0.0.1:7420") // this host authenticates as node-2
 		clone.Self = "node-2"
 		clone.start()
 		defer stopAll(append(all, clone))
@@ -288,7 +287,7 @@ func TestGossipFindsAClone(t *testing.T) {
 }
 
 // A machine whose count of sessions was lost is found again, a little later.
-func TestGossipTakesAnEarlierSessionInTheEnd(t *testing.T) {
+func TestGossipAcceptsAResetSessionCounter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()
 		defer n.Close()
@@ -332,7 +331,7 @@ func TestGossipStartFailsWithoutASession(t *testing.T) {
 }
 
 // A node that was removed from the cluster is forgotten, and does not come back by gossip, whose key it still has.
-func TestGossipForgetsWhoWasRemoved(t *testing.T) {
+func TestGossipForgetsRemovedNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()
 		defer n.Close()
@@ -352,7 +351,7 @@ func TestGossipForgetsWhoWasRemoved(t *testing.T) {
 				}
 			})()
 		}
-		all[2].setAddr("10.0.0.33") // it has something to say
+		all[2].setAddr("10.0.0.33") // the new address makes the removed node announce itself again
 		time.Sleep(30 * time.Second)
 		for _, g := range all[:2] {
 			if p, ok := g.book.Peer(id); ok {

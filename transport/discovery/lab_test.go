@@ -88,11 +88,11 @@ type gossiper struct {
 	clock   *memnet.Clock
 	table   atomic.Pointer[[]discovery.Interface] // what the machine's interfaces are now
 	started atomic.Uint64                         // sessions so far
-	sticky  bool                                  // control: the name carries no session
+	sticky  bool                                  // for the control run: reuse the same session after an address change
 	stop    func()
 }
 
-// setAddr plugs the machine in elsewhere.
+// setAddr gives the machine another IP address.
 func (g *gossiper) setAddr(ip string) {
 	var table []discovery.Interface
 	addr := ""
@@ -104,7 +104,7 @@ func (g *gossiper) setAddr(ip string) {
 	g.host.Move(addr)
 }
 
-// withoutBroadcast makes the machine's network one of a single address, in which questions go nowhere.
+// withoutBroadcast makes the machine's network one of a single address, in which queries go nowhere.
 func (g *gossiper) withoutBroadcast() {
 	table := *g.table.Load()
 	ip := table[0].Addrs[0].Addr()
@@ -113,7 +113,7 @@ func (g *gossiper) withoutBroadcast() {
 
 var gossipKey = []byte("0123456789abcdef0123456789abcdef")
 
-// newGossiper makes a machine at 10.0.0.<k>; start sets it going.
+// newGossiper creates a machine at 10.0.0.<k> without starting it.
 func newGossiper(t *testing.T, n *memnet.Network, k int, cluster string, seeds ...string) *gossiper {
 	t.Helper()
 	id := task.NodeID(fmt.Sprintf("node-%d", k))
@@ -184,7 +184,7 @@ func stopAll(all []*gossiper) {
 	time.Sleep(30 * time.Second) // memberlist's probes under way end by their own timers
 }
 
-// timeUntil lets virtual time run until ok, and gives how long that took; limit if it never was.
+// timeUntil advances virtual time until ok returns true or the limit is reached, and returns the elapsed time.
 func timeUntil(limit time.Duration, ok func() bool) time.Duration {
 	start := time.Now()
 	for time.Since(start) < limit && !ok() {

@@ -11,7 +11,7 @@ import (
 	"lanjobs/transport/discovery"
 )
 
-func TestWhatAPortTakes(t *testing.T) {
+func TestListenPortAddressFamilies(t *testing.T) {
 	six, err := net.Listen("tcp6", "[::1]:0")
 	if err != nil {
 		t.Skipf("no IPv6 here: %v", err)
@@ -53,7 +53,7 @@ func TestWhatAPortTakes(t *testing.T) {
 	}
 }
 
-func TestAPortThatIsTakenIsRefusedWhole(t *testing.T) {
+func TestListenPortFailsIfTCPOrUDPIsInUse(t *testing.T) {
 	udp, err := net.ListenPacket("udp4", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

@@ -13,60 +13,49 @@ import (
 // The intervals at which a node searches the local network while members are missing. The interval doubles up to a limit and varies by a
 // fifth, so that machines do not all search at the same moment.
 const (
-	firstWait     = 500 * time.Millisecond
-	mostWaitAlone = 30 * time.Second // while it hears of nobody
-	mostWait      = 5 * time.Minute  // while only some are missing: machines that sleep for hours are normal
-	callWait      = 3 * time.Second  // minimum time between connections to one searching node
-	maxPorts      = 3                // how many ports one search query is sent to
-	maxCalled     = 256              // nodes that are remembered for callWait; only holders of the cluster's key can fill it
-	questionQueue = 16               // questions that wait for Run; more are dropped, their senders repeat them
+	firstWait    = 500 * time.Millisecond
+	maxWaitAlone = 30 * time.Second // the longest interval while no other member is reachable
+	maxWait      = 5 * time.Minute  // the longest interval while only some members are missing, as is normal when machines sleep
+	callWait     = 3 * time.Second  // minimum time between connections to one searching node
+	maxPorts     = 3                // how many ports one search query is sent to
+	queryQueue   = 16               // capacity of the queues of received queries; excess queries are dropped, and their senders retry
 )
 
-// lanSearch searches the local network for missing members and handles the searches of others. seal, members and open are safe for
-// concurrent use; only Run uses the rest. Members and non-members have separate queues and limits.
+// lanSearch searches the local network for missing members and handles the searches of other machines. Queries from members and non-members
+// have separate queues and limits. Only the cipher and the queues are safe for concurrent use.
 type lanSearch struct {
-	seal    *questionSeal
+	seal    *querySeal
 	members chan missingMember
-	open    chan openQuestion
-	answers answerPace
+	open    chan openQuery
+	answers responseLimit
 
-	wait   searchWait
+	wait   searchBackoff
 	timer  task.Timer // fires when the next search is due
 	armed  bool
-	called map[task.NodeID]time.Duration // awake time of the last call for a question of a node
+	called cooldown[task.NodeID]
 }
 
-// openQuestion is an unencrypted search query from a machine without a cluster.
-type openQuestion struct {
+// openQuery is an unencrypted search query from a machine without a cluster.
+type openQuery struct {
 	nonce nonce
 	from  netip.AddrPort
 }
 
 func newLANSearch(cfg Config) (lanSearch, error) {
-	seal, err := newQuestionSeal(cfg.SearchKey, cfg.Cluster)
-	s := lanSearch{seal: seal, members: make(chan missingMember, questionQueue), open: make(chan openQuestion, questionQueue),
-		timer: cfg.Clock.NewTimer(mostWait), called: map[task.NodeID]time.Duration{}}
-	s.timer.Stop() // started by arm
+	seal, err := newQuerySeal(cfg.SearchKey, cfg.Cluster)
+	s := lanSearch{seal: seal, members: make(chan missingMember, queryQueue), open: make(chan openQuery, queryQueue),
+		timer: cfg.Clock.NewTimer(maxWait)}
+	s.timer.Stop() // the timer runs only while a search is scheduled
 	return s, err
 }
 
-// take queues a search query for Run. The socket's reader calls it.
+// take parses a received search query and queues it for the main gossip loop.
 func (s *lanSearch) take(packet []byte, from net.Addr) {
-	if m, ok := s.seal.open(packet); ok {
-		select {
-		case s.members <- m:
-		default:
-		}
-		return
-	}
-	n, ok := readQuestion(packet)
 	at, err := netip.ParseAddrPort(from.String())
-	if !ok || err != nil {
-		return
-	}
-	select {
-	case s.open <- openQuestion{n, netip.AddrPortFrom(at.Addr().Unmap(), at.Port())}:
-	default:
+	if m, ok := s.seal.open(packet); ok {
+		trySend(s.members, m)
+	} else if n, ok := readQuery(packet); ok && err == nil {
+		trySend(s.open, openQuery{n, netip.AddrPortFrom(at.Addr().Unmap(), at.Port())})
 	}
 }
 
@@ -91,8 +80,8 @@ func (g *Gossip) missing() (n int, alone bool) {
 	return n, alone
 }
 
-// askForMissing searches the local network if members are missing, and schedules the next search.
-func (g *Gossip) askForMissing() {
+// searchForMissing searches the local network if members are missing, and schedules the next search.
+func (g *Gossip) searchForMissing() {
 	s := &g.search
 	n, alone := g.missing()
 	if s.armed = n > 0; !s.armed {
@@ -100,25 +89,20 @@ func (g *Gossip) askForMissing() {
 	}
 	s.timer.Reset(s.wait.next(alone))
 	own := g.current()
-	if g.list == nil || len(own) == 0 {
-		return // a new session will arm it
+	if g.running.Load() == nil {
+		return // the search is scheduled again when gossip starts
 	}
-	table, err := g.Interfaces()
-	if err != nil {
-		g.Log.Warn("network interfaces not readable", "error", err)
-		return
-	}
-	targets := questionTargets(table, g.Listen.Addr(), g.peerPorts())
+	targets := queryTargets(g.interfaces(), g.Listen.Addr(), g.peerPorts())
 	for _, t := range targets {
 		// List this node's address on that network first, because the receivers can certainly reach it.
 		first := netip.AddrPortFrom(t.From, g.Listen.Port())
 		addrs := append([]netip.AddrPort{first}, slices.DeleteFunc(slices.Clone(own), func(a netip.AddrPort) bool { return a == first })...)
-		question := s.seal.question(missingMember{g.Self, g.Session(), addrs})
-		if _, err := g.sockets.udp.WriteTo(question, net.UDPAddrFromAddrPort(t.To)); err != nil {
+		query := s.seal.query(missingMember{g.Self, g.Session(), addrs})
+		if _, err := g.UDP.WriteTo(query, net.UDPAddrFromAddrPort(t.To)); err != nil {
 			g.Log.Debug("cannot send a search query to the local network", "to", t.To, "error", err)
 		}
 	}
-	g.Log.Debug("asked on the local network for missing members", "missing", n, "networks", len(targets), "again", s.wait)
+	g.Log.Debug("searched the local network for missing members", "missing", n, "networks", len(targets), "again", s.wait)
 }
 
 // peerPorts returns the ports to search: this node's own, then the last known ports of its peers.
@@ -134,50 +118,34 @@ func (g *Gossip) peerPorts() []uint16 {
 	return ports
 }
 
-// callMissing connects to a member whose search query arrived, unless that session is already alive or outdated.
-func (g *Gossip) callMissing(m missingMember) {
-	s, now := &g.search, g.Clock.Awake()
+// dialSearcher connects to a member whose search query arrived, unless that session is already alive or outdated.
+func (g *Gossip) dialSearcher(m missingMember) {
 	p, _ := g.Book.Peer(m.Node)
-	last, called := s.called[m.Node]
 	switch {
-	case g.list == nil || m.Node == g.Self || g.gone(m.Node):
-		return
+	case g.running.Load() == nil || m.Node == g.Self || g.gone(m.Node):
 	case m.Session.Less(p.Session), m.Session == p.Session && g.Alive(m.Node):
-		return
-	case called && now-last < callWait:
-		return
+	case g.search.called.allow(m.Node, g.Clock.Awake(), callWait):
+		g.Log.Debug("a member is searching the local network", "node", m.Node, "session", m.Session, "addrs", m.Addrs)
+		g.dialPeer(&g.unproven, m.Node, addrStrings(m.Addrs))
 	}
-	if len(s.called) >= maxCalled {
-		clear(s.called)
-	}
-	s.called[m.Node] = now
-	var addrs []string
-	for _, a := range m.Addrs {
-		addrs = append(addrs, a.String())
-	}
-	g.Log.Debug("a member asked on the local network", "node", m.Node, "session", m.Session, "addrs", addrs)
-	g.callUnproven(m.Node, without(addrs, g.Addrs()))
 }
 
-// answer tells a machine of the local network that looks for a cluster about this one.
-func (g *Gossip) answer(q openQuestion) {
+// answer responds to a machine on the local network that is searching for a cluster to join.
+func (g *Gossip) answer(q openQuery) {
 	if g.Announce == nil || !g.search.answers.allow(q.from.Addr(), g.Clock.Awake()) {
 		return
 	}
 	table, err := g.Interfaces()
-	if err != nil || !isNear(table, q.from.Addr()) {
+	if err != nil || !isLocalNetwork(table, q.from.Addr()) {
 		return
 	}
 	a := g.Announce()
-	if a.CA == "" {
-		return
-	}
 	a.Port = g.Listen.Port()
 	packet := newAnswer(q.nonce, a)
-	if packet == nil {
+	if a.CA == "" || packet == nil {
 		return
 	}
-	if _, err := g.sockets.udp.WriteTo(packet, net.UDPAddrFromAddrPort(q.from)); err != nil {
+	if _, err := g.UDP.WriteTo(packet, net.UDPAddrFromAddrPort(q.from)); err != nil {
 		g.Log.Debug("cannot answer a search for clusters", "from", q.from, "error", err)
 		return
 	}
@@ -189,59 +157,70 @@ const (
 	answerBurst  = 32
 	answerEvery  = time.Second / 16
 	answerSource = 200 * time.Millisecond
-	maxSources   = 256
 )
 
-// answerPace bounds the answers to machines without a cluster.
-type answerPace struct {
-	debt time.Duration // how much of the burst is used up, as time
+// responseLimit limits the rate of responses to cluster searches, in total and per sender.
+type responseLimit struct {
+	debt time.Duration // the time until the token bucket is full again
 	last time.Duration
-	from map[netip.Addr]time.Duration
+	from cooldown[netip.Addr]
 }
 
-// allow reports whether a machine is answered now, and counts it.
-func (p *answerPace) allow(from netip.Addr, now time.Duration) bool {
+// allow reports whether the rate limits permit a response to a sender, and if so counts the response.
+func (p *responseLimit) allow(from netip.Addr, now time.Duration) bool {
 	p.debt = max(0, p.debt-(now-p.last))
 	p.last = now
-	last, known := p.from[from]
-	if known && now-last < answerSource || p.debt > (answerBurst-1)*answerEvery {
+	if p.debt > (answerBurst-1)*answerEvery || !p.from.allow(from, now, answerSource) {
 		return false
 	}
-	if p.from == nil || len(p.from) >= maxSources {
-		p.from = map[netip.Addr]time.Duration{}
-	}
-	p.from[from] = now
 	p.debt += answerEvery
 	return true
 }
 
-// isNear reports whether an address is in one of this machine's own networks.
-func isNear(table []Interface, from netip.Addr) bool {
+// cooldown remembers when each sender was last served. It forgets all senders when it has maxSenders of them.
+type cooldown[K comparable] map[K]time.Duration
+
+const maxSenders = 256
+
+// allow reports whether a sender has waited long enough since it was last served. If so, it records the new time.
+func (c *cooldown[K]) allow(sender K, now, wait time.Duration) bool {
+	if last, known := (*c)[sender]; known && now-last < wait {
+		return false
+	}
+	if *c == nil || len(*c) >= maxSenders {
+		*c = cooldown[K]{}
+	}
+	(*c)[sender] = now
+	return true
+}
+
+// isLocalNetwork reports whether an address is in one of this machine's own networks.
+func isLocalNetwork(table []Interface, from netip.Addr) bool {
 	from = from.WithZone("")
 	return slices.ContainsFunc(table, func(i Interface) bool {
 		return slices.ContainsFunc(i.Addrs, func(p netip.Prefix) bool { return p.Masked().Contains(from) })
 	})
 }
 
-// searchWait is the backoff between a node's searches for missing members.
-type searchWait time.Duration
+// searchBackoff is the backoff between a node's searches for missing members.
+type searchBackoff time.Duration
 
-// restart begins with the shortest wait, after something has changed.
-func (w *searchWait) restart() time.Duration {
-	*w = searchWait(firstWait)
-	return spread(firstWait)
+// restart resets the backoff and returns the first wait.
+func (w *searchBackoff) restart() time.Duration {
+	*w = searchBackoff(firstWait)
+	return jitter(firstWait)
 }
 
 // next returns the wait after an unsuccessful search.
-func (w *searchWait) next(alone bool) time.Duration {
-	most := mostWait
+func (w *searchBackoff) next(alone bool) time.Duration {
+	most := maxWait
 	if alone {
-		most = mostWaitAlone
+		most = maxWaitAlone
 	}
 	d := min(2*max(time.Duration(*w), firstWait), most)
-	*w = searchWait(d)
-	return spread(d)
+	*w = searchBackoff(d)
+	return jitter(d)
 }
 
-// spread varies a wait by a fifth up or down.
-func spread(d time.Duration) time.Duration { return d - d/5 + rand.N(d*2/5+1) }
+// jitter adds random jitter of up to 20 % in either direction to a duration.
+func jitter(d time.Duration) time.Duration { return d - d/5 + rand.N(d*2/5+1) }

@@ -17,7 +17,7 @@ import (
 	"lanjobs/transport/memnet"
 )
 
-// eavesdropper keeps the questions that a machine sends.
+// eavesdropper keeps the queries that a machine sends.
 type eavesdropper struct {
 	net.PacketConn
 	mu   sync.Mutex
@@ -39,11 +39,10 @@ func (e *eavesdropper) count() int {
 	return len(e.sent)
 }
 
-// listenIn lets a machine's questions be counted.
+// listenIn lets a machine's queries be counted.
 func listenIn(g *gossiper) *eavesdropper {
 	e := &eavesdropper{PacketConn: g.UDP}
 	g.UDP = e
-	g.Replace()
 	return e
 }
 
@@ -64,7 +63,7 @@ func TestGossipFindsMachinesThatAllMoved(t *testing.T) {
 					g.withoutBroadcast()
 				}
 			}
-			time.Sleep(30 * time.Second) // those of before are dead by then
+			time.Sleep(30 * time.Second) // wait until the old sessions are declared dead
 			took = timeUntil(2*time.Minute, complete(all))
 		})
 		return took
@@ -73,11 +72,11 @@ func TestGossipFindsMachinesThatAllMoved(t *testing.T) {
 		t.Errorf("found each other 30 s and %s after the move", d)
 	}
 	if d := move(t, false); d < 2*time.Minute {
-		t.Errorf("control: found each other %s after the move without questions", d)
+		t.Errorf("control: found each other %s after the move without queries", d)
 	}
 }
 
-func TestACompleteClusterAsksNobody(t *testing.T) {
+func TestCompleteClusterSendsNoQueries(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()
 		defer n.Close()
@@ -94,20 +93,20 @@ func TestACompleteClusterAsksNobody(t *testing.T) {
 		before := sum()
 		time.Sleep(30 * time.Minute)
 		if got := sum() - before; got != 0 {
-			t.Errorf("%d questions of a complete cluster", got)
+			t.Errorf("%d queries of a complete cluster", got)
 		}
-		// One is away for a night: the others ask rarely.
+		// While one machine is away for a night, the others search only rarely.
 		n.BlackHole("node-3")
 		before = taps[0].count()
 		time.Sleep(time.Hour)
 		if got := taps[0].count() - before; got < 10 || got > 25 {
-			t.Errorf("%d questions in an hour with one machine away", got)
+			t.Errorf("%d queries in an hour with one machine away", got)
 		}
 		// A machine that finds no peer searches more often, but at most twice a minute.
 		before = taps[2].count()
 		time.Sleep(time.Hour)
 		if got := taps[2].count() - before; got < 90 || got > 160 {
-			t.Errorf("%d questions in an hour alone", got)
+			t.Errorf("%d queries in an hour alone", got)
 		}
 		n.Restore("node-3")
 	})
@@ -125,7 +124,7 @@ func (s countingStreams) DialAddr(ctx context.Context, addr string) (net.Conn, e
 }
 
 // A replayed search query has no effect while its sender is alive, and otherwise causes only occasional connections.
-func TestAQuestionSentAgainIsHarmless(t *testing.T) {
+func TestReplayedQueryIsHarmless(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()
 		defer n.Close()
@@ -139,7 +138,7 @@ func TestAQuestionSentAgainIsHarmless(t *testing.T) {
 			}
 			g.Gone = func(id task.NodeID) bool { return id == "node-2" && gone.Load() }
 			g.SetRejoin(24 * time.Hour)
-			g.ReplaceStreams(countingStreams{g.Streams.(hostStreams), &dials})
+			g.Streams = countingStreams{g.Streams.(hostStreams), &dials}
 		})
 		defer stopAll(all)
 		timeUntil(time.Minute, complete(all))
@@ -162,28 +161,28 @@ func TestAQuestionSentAgainIsHarmless(t *testing.T) {
 		}
 		time.Sleep(15 * time.Second)
 		if d := replay(500); d > 1 { // one exchange of state with the other node may fall into this time
-			t.Errorf("%d calls for the question of a node that is there", d)
+			t.Errorf("%d calls for the query of a node that is there", d)
 		}
 		all[1].stop()
 		all[1].stop = func() {}
 		timeUntil(2*time.Minute, func() bool { return !all[0].Alive("node-2") })
 		time.Sleep(5 * time.Second)
 		if d := replay(500); d < 1 || d > 4 {
-			t.Errorf("%d calls for the same question in 8 s", d)
+			t.Errorf("%d calls for the same query in 8 s", d)
 		}
 		gone.Store(true)
 		if d := replay(500); d != 0 {
-			t.Errorf("%d calls for the question of a node that was removed", d)
+			t.Errorf("%d calls for the query of a node that was removed", d)
 		}
 		_ = conn.Close()
 	})
 }
 
-func TestAnswersAreBounded(t *testing.T) {
+func TestSearchResponsesAreRateLimited(t *testing.T) {
 	one := netip.MustParseAddr("10.0.0.9")
-	var p discovery.AnswerPace
+	var p discovery.ResponseLimit
 	given := 0
-	for ms := range 2000 { // a question each millisecond from one machine
+	for ms := range 2000 { // a query each millisecond from one machine
 		if p.Allow(one, time.Duration(ms)*time.Millisecond) {
 			given++
 		}
@@ -191,9 +190,9 @@ func TestAnswersAreBounded(t *testing.T) {
 	if given != 10 {
 		t.Errorf("one machine got %d answers in 2 s", given)
 	}
-	var all discovery.AnswerPace
+	var all discovery.ResponseLimit
 	given = 0
-	for ms := range 10_000 { // from another machine each time
+	for ms := range 10_000 { // each query comes from a different machine
 		if all.Allow(netip.AddrFrom4([4]byte{10, 0, byte(ms >> 8), byte(ms)}), time.Duration(ms)*time.Millisecond) {
 			given++
 		}

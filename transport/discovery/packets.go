@@ -2,18 +2,19 @@ package discovery
 
 import (
 	"encoding/binary"
-	"time"
+	"errors"
+	"net"
 )
 
-// The kinds of memberlist's messages that matter to allowedPacket.
+// The memberlist message types that the packet filter needs to recognise.
 const (
 	gossipPing         = 0
-	gossipDead         = 5 // the kinds in between are normal too
-	gossipState        = 6 // on streams only
+	gossipDead         = 5 // all types up to this one are ordinary gossip messages
+	gossipState        = 6 // this type is sent only over TCP
 	gossipCompound     = 7
 	gossipNack         = 11
 	gossipChecksum     = 12
-	gossipError        = 13 // on streams only
+	gossipError        = 13 // this type is sent only over TCP
 	gossipLabel        = 244
 	gossipChecksumSize = 5
 )
@@ -27,33 +28,24 @@ func allowedPacket(packet []byte) bool {
 	if len(packet) > gossipChecksumSize && packet[0] == gossipChecksum {
 		packet = packet[gossipChecksumSize:]
 	}
-	return allowedMessage(packet, 0)
+	if len(packet) > 1 && packet[0] == gossipCompound {
+		return allowedParts(int(packet[1]), packet[2:])
+	}
+	return allowedMessage(packet)
 }
 
-func allowedMessage(m []byte, depth int) bool {
-	switch {
-	case len(m) == 0 || depth > 1: // memberlist never nests compound messages
-		return false
-	case m[0] == gossipCompound:
-		return allowedParts(m[1:], depth+1)
-	}
-	return m[0] <= gossipDead || m[0] == gossipNack
-}
+// allowedMessage checks the type of a single gossip message. It refuses a compound message, because memberlist never nests them.
+func allowedMessage(m []byte) bool { return len(m) > 0 && (m[0] <= gossipDead || m[0] == gossipNack) }
 
-// allowedParts checks a compound message: count uint8 | length uint16 of each part | the parts.
-func allowedParts(m []byte, depth int) bool {
-	if len(m) == 0 {
-		return false
-	}
-	count := int(m[0])
-	lengths := m[1:]
+// allowedParts checks the parts of a compound gossip message, which has a uint16 length for each part and then the parts themselves.
+func allowedParts(count int, lengths []byte) bool {
 	if len(lengths) < 2*count {
 		return false
 	}
 	parts := lengths[2*count:]
 	for i := range count {
 		n := int(binary.BigEndian.Uint16(lengths[2*i:]))
-		if n > len(parts) || !allowedMessage(parts[:n], depth) {
+		if n > len(parts) || !allowedMessage(parts[:n]) {
 			return false
 		}
 		parts = parts[n:]
@@ -61,15 +53,21 @@ func allowedParts(m []byte, depth int) bool {
 	return true
 }
 
-// streamCheck checks what arrives on a stream.
-type streamCheck struct {
+// maxGossipStream limits the bytes read from one gossip stream. It is enough for the state of a few hundred machines.
+const maxGossipStream = 1 << 20
+
+var errBadStream = errors.New("the gossip stream is too long or contains a message type that lanjobs never sends")
+
+// checkedStream is a gossip stream whose reads fail if the stream is too long or begins with a forbidden message type.
+type checkedStream struct {
+	net.Conn
 	read  int
-	begin int // where the first message begins: behind a label, if there is one
+	begin int // the offset of the first message, which follows the optional cluster label
 }
 
-// allow reports whether the stream may continue.
-func (k *streamCheck) allow(b []byte) bool {
-	for i := range b[:min(len(b), 1+1+255+1)] {
+func (k *checkedStream) Read(b []byte) (int, error) {
+	n, err := k.Conn.Read(b)
+	for i := range min(n, 1+1+255+1) {
 		switch at := k.read + i; {
 		case at == 0 && b[i] == gossipLabel:
 			k.begin = 2
@@ -77,27 +75,12 @@ func (k *streamCheck) allow(b []byte) bool {
 			k.begin += int(b[i])
 		case at == k.begin:
 			if b[i] > gossipDead && b[i] != gossipState && b[i] != gossipError {
-				return false
+				return 0, errBadStream
 			}
 		}
 	}
-	k.read += len(b)
-	return k.read <= maxGossipStream
-}
-
-// packetLimit limits the packets per second passed to memberlist, because each indirect probe costs it a timer and a goroutine. Dozens of
-// machines send only a tenth of the limit. Only the socket's reader uses it.
-type packetLimit struct {
-	second time.Duration // awake clock
-	count  int
-}
-
-const maxPacketRate = 1000
-
-func (p *packetLimit) allow(now time.Duration) bool {
-	if now-p.second >= time.Second {
-		p.second, p.count = now, 0
+	if k.read += n; k.read > maxGossipStream {
+		return 0, errBadStream
 	}
-	p.count++
-	return p.count <= maxPacketRate
+	return n, err
 }

@@ -2,37 +2,35 @@ package discovery
 
 import (
 	"context"
-	"maps"
 	"slices"
-	"strings"
+	"sync"
 	"time"
 
-	"github.com/hashicorp/memberlist"
+	"golang.org/x/sync/errgroup"
 
 	"lanjobs/task"
 	"lanjobs/transport/identity"
 )
 
 const (
-	// settleTime is how long after the start of a session no peer is reported as gone. The new memberlist needs that time to find them all.
+	// settleTime is how long after gossip restarts no peer is reported as lost. The new memberlist needs that time to find the peers again.
 	settleTime = 10 * time.Second
 	// copyTime is how long two sessions of one node must both be alive to indicate a clone. The session of a crashed node is declared dead
 	// sooner.
 	copyTime = 20 * time.Second
 )
 
-// aliveSessions are the sessions that the present memberlist has. They belong to Run.
+// aliveSessions tracks the gossip sessions that are currently alive for each node. Only the goroutine of Gossip.Run uses it.
 type aliveSessions struct {
-	list     uint64 // number of the current memberlist; events of earlier ones are ignored
 	began    time.Duration
 	sessions map[task.NodeID]map[identity.Session]heardSession
-	double   map[task.NodeID]time.Duration // since when (awake) a node has had more than one
-	refused  map[task.NodeID]refusedPeer   // entries that the book refused because it knows a later session
+	double   map[task.NodeID]time.Duration // since when a node has had several live sessions, on the awake clock
+	refused  map[task.NodeID]refusedPeer   // announcements that were ignored because the address book has a newer session
 }
 
 // heardSession is the metadata that one session has announced in gossip.
 type heardSession struct {
-	addr string // the first one
+	addr string // the session's primary address
 	peer Peer
 }
 
@@ -41,19 +39,15 @@ type refusedPeer struct {
 	since time.Duration
 }
 
-// begin forgets everything for a new memberlist, and returns the number of it.
-func (h *aliveSessions) begin(now time.Duration) uint64 {
-	h.list++
-	h.began = now
-	h.sessions = map[task.NodeID]map[identity.Session]heardSession{}
-	h.double, h.refused = map[task.NodeID]time.Duration{}, map[task.NodeID]refusedPeer{}
-	return h.list
+func newAliveSessions(now time.Duration) aliveSessions {
+	return aliveSessions{began: now, sessions: map[task.NodeID]map[identity.Session]heardSession{},
+		double: map[task.NodeID]time.Duration{}, refused: map[task.NodeID]refusedPeer{}}
 }
 
-// note applies a memberlist event (a node joined, changed or left) to the address book.
-func (g *Gossip) note(ctx context.Context, e gossipEvent) {
+// applyEvent applies a memberlist event (a node joined, changed or left) to the address book.
+func (g *Gossip) applyEvent(ctx context.Context, e gossipEvent) {
 	id, session, ok := parseGossipName(e.name)
-	if !ok || e.list != g.heard.list {
+	if !ok {
 		return
 	}
 	all := g.heard.sessions[id]
@@ -74,19 +68,17 @@ func (g *Gossip) note(ctx context.Context, e gossipEvent) {
 func (g *Gossip) peerOf(session identity.Session, e gossipEvent) Peer {
 	m, err := decodeMeta(e.meta)
 	if err != nil {
-		g.Log.Debug("gossip metadata", "node", e.name, "error", err)
+		g.Log.Debug("cannot decode the gossip metadata of a node", "node", e.name, "error", err)
 	}
-	p := Peer{About: m.About, Session: session}
-	for _, a := range m.Addrs {
-		p.Addrs = append(p.Addrs, a.String())
-	}
+	p := Peer{About: m.About, Session: session, Addrs: addrStrings(m.Addrs)}
 	if len(p.Addrs) == 0 {
 		p.Addrs = []string{e.addr}
 	}
 	return p
 }
 
-// enter writes a node's addresses into the book. New ones count once the node has answered there; until then the old ones stay.
+// enter stores a node's announced addresses in the address book. Changed addresses replace the old ones only after the node has authenticated
+// at one of them.
 func (g *Gossip) enter(ctx context.Context, id task.NodeID, p Peer) {
 	if id == g.Self || g.gone(id) {
 		return
@@ -102,15 +94,15 @@ func (g *Gossip) enter(ctx context.Context, id task.NodeID, p Peer) {
 	}
 }
 
-// answersAt reports whether a node has answered at one of these addresses a moment ago. If not, it starts checking them.
+// answersAt reports whether a node recently authenticated at one of these addresses. It starts verifying the others in the background.
 func (g *Gossip) answersAt(ctx context.Context, id task.NodeID, addrs []string) (there bool) {
 	for _, addr := range addrs {
-		there = g.proofs.has(ctx, gossipPlace{id, addr}) || there
+		there = g.verifier.has(ctx, nodeAddr{id, addr}) || there
 	}
 	return there
 }
 
-// enterAll retries entering those sessions of a node that differ from its address book entry.
+// enterAll tries again to store those announcements of a node that differ from its address book entry.
 func (g *Gossip) enterAll(ctx context.Context, id task.NodeID) {
 	for _, s := range g.heard.sessions[id] {
 		if old, _ := g.Book.Peer(id); !old.same(s.peer) {
@@ -142,7 +134,7 @@ func (g *Gossip) report(id task.NodeID) {
 	}
 	up := len(g.heard.sessions[id]) > 0
 	if !up && g.Clock.Awake()-g.heard.began < settleTime {
-		return // settle will look again
+		return // gossip has only just started; the periodic check reports the node if it stays missing
 	}
 	g.mu.Lock()
 	changed := g.up[id] != up
@@ -156,12 +148,9 @@ func (g *Gossip) report(id task.NodeID) {
 	}
 }
 
-// settle reports the changes that were delayed by settleTime, forgets removed nodes, and looks for copies of data folders.
-func (g *Gossip) settle(ctx context.Context) {
-	g.mu.Lock()
-	ids := slices.Collect(maps.Keys(g.up))
-	g.mu.Unlock()
-	for _, id := range ids {
+// checkPeers is the periodic check of the peers. It reports nodes that are still missing, forgets removed nodes, and detects copied data folders.
+func (g *Gossip) checkPeers(ctx context.Context) {
+	for id := range g.up { // only this goroutine writes the map, so it may read without the mutex
 		g.report(id)
 	}
 	for _, id := range g.Book.IDs() {
@@ -185,7 +174,7 @@ func (g *Gossip) settle(ctx context.Context) {
 			g.heard.double[id] = now
 		case now-since > copyTime:
 			for session, s := range all {
-				if id == g.Self && session == g.Session() || g.proofs.has(ctx, gossipPlace{id, s.addr}) {
+				if id == g.Self && session == g.Session() || g.verifier.has(ctx, nodeAddr{id, s.addr}) {
 					copies[id] = append(copies[id], Copy{session, s.addr})
 				}
 			}
@@ -201,71 +190,53 @@ func (g *Gossip) settle(ctx context.Context) {
 	g.mu.Unlock()
 }
 
-// join calls the known peers that are not alive, or all of them: memberlist by itself never finds a peer again that it has
-// declared dead. Each peer is called by one goroutine at a time.
+// join dials the known peers that are not alive in gossip, or all known peers if all is set. memberlist itself never reconnects to a peer
+// that it has declared dead.
 func (g *Gossip) join(all bool) {
-	if g.list == nil {
-		return
-	}
-	list, own := g.list, g.Addrs()
 	alone := true
 	for _, id := range g.Book.IDs() {
 		up := g.Alive(id)
 		alone = alone && !up
-		if id != g.Self && !g.gone(id) && (all || !up) {
-			g.call(list, id, without(g.Book.Lookup(id), own))
+		if id != g.Self && (all || !up) {
+			g.dialPeer(&g.known, id, g.Book.Lookup(id))
 		}
 	}
 	if alone && g.Seeds != nil {
-		g.call(list, "", without(g.Seeds(), own))
+		g.dialPeer(&g.known, "", g.Seeds())
 	}
 }
 
-// call tries a peer's addresses until one answers.
-func (g *Gossip) call(list *memberlist.Memberlist, id task.NodeID, addrs []string) {
-	g.mu.Lock()
-	if g.joining[id] || len(addrs) == 0 {
-		g.mu.Unlock()
+// maxUnproven limits the concurrent connection attempts to unauthenticated machines. Further ones are skipped until they are announced again.
+const maxUnproven = 16
+
+// dialGroup runs connection attempts in the background, at most one for each node.
+type dialGroup struct {
+	errgroup.Group
+	busy sync.Map // the ids of the nodes that are being dialled
+}
+
+// dialPeer starts a goroutine that tries a peer's addresses until it can join gossip through one of them.
+func (g *Gossip) dialPeer(group *dialGroup, id task.NodeID, addrs []string) {
+	s, own := g.running.Load(), g.Addrs()
+	if s == nil || id != "" && g.gone(id) {
 		return
 	}
-	g.joining[id] = true
-	g.mu.Unlock()
-	g.joins.Go(func() {
-		defer func() {
-			g.mu.Lock()
-			defer g.mu.Unlock()
-			delete(g.joining, id)
-		}()
+	if _, busy := group.busy.LoadOrStore(id, true); busy {
+		return
+	}
+	started := group.TryGo(func() error {
+		defer group.busy.Delete(id)
 		for _, addr := range addrs {
-			if n, err := list.Join([]string{addr}); n > 0 && err == nil {
-				return
+			if slices.Contains(own, addr) {
+				continue // this machine now has the peer's old address
+			}
+			if n, err := s.list.Join([]string{addr}); n > 0 && err == nil {
+				break
 			}
 		}
+		return nil
 	})
-}
-
-const (
-	// unproven is a prefix that keeps the connections of callUnproven apart from those to the same node's old address.
-	unproven    = "unproven "
-	maxUnproven = 16
-)
-
-// callUnproven connects to a machine that is known only from a datagram, to authenticate it. Only a few such connections run at a time.
-func (g *Gossip) callUnproven(id task.NodeID, addrs []string) {
-	g.mu.Lock()
-	calls := 0
-	for who := range g.joining {
-		if strings.HasPrefix(string(who), unproven) {
-			calls++
-		}
+	if !started {
+		group.busy.Delete(id)
 	}
-	g.mu.Unlock()
-	if g.list != nil && !g.gone(id) && calls < maxUnproven {
-		g.call(g.list, unproven+id, addrs)
-	}
-}
-
-// without leaves out this machine's own addresses, which may once have been a peer's.
-func without(addrs, own []string) []string {
-	return slices.DeleteFunc(slices.Clone(addrs), func(a string) bool { return slices.Contains(own, a) })
 }

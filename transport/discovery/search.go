@@ -9,40 +9,40 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/bell"
 	"lanjobs/transport"
 )
 
-// searchTime is how long Search listens.
+// searchTime is how long a search for clusters waits for responses.
 const searchTime = 1500 * time.Millisecond
 
 // searchPauses are the waits before each query. The query is repeated because packets get lost, especially on Wi-Fi.
-func searchPauses() []time.Duration {
-	return []time.Duration{0, 300 * time.Millisecond, 500 * time.Millisecond}
-}
+var searchPauses = []time.Duration{0, 300 * time.Millisecond, 500 * time.Millisecond}
 
 // maxFound limits the number of results of a search.
 const maxFound = 256
 
 // SearchConfig configures Search.
 type SearchConfig struct {
-	Interfaces func() ([]Interface, error) // SystemInterfaces
-	Ports      []uint16                    // where members may listen
-	// Listen opens the socket to ask from; nil = the system's.
+	Interfaces func() ([]Interface, error) // lists this machine's network interfaces
+	Ports      []uint16                    // the UDP ports to which the query is sent
+	// Listen opens the socket that sends the query. If it is nil, a real UDP socket is used.
 	Listen func(context.Context) (net.PacketConn, error)
 	Clock  task.Clock
 }
 
-// Found is a member that answered. What it says of itself is not proven.
+// Found is a cluster member that responded to a search. Its data is not authenticated.
 type Found struct {
 	Announcement
-	Addr string // ip:port
+	Addr string // the member's address as ip:port
 }
 
-// Search asks on the local networks which clusters there are. The answers are sorted by cluster and node, one of each node. It takes a
-// second and a half, and finds only members that listen on all addresses of their machine.
+// Search looks for clusters on the local networks and returns one result per node, sorted by cluster and node. It takes 1.5 seconds, and
+// finds only members that listen on all addresses of their machine.
 func Search(ctx context.Context, cfg SearchConfig) ([]Found, error) {
 	table, err := cfg.Interfaces()
 	if err != nil {
@@ -62,15 +62,14 @@ func Search(ctx context.Context, cfg SearchConfig) ([]Found, error) {
 	}
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 	var n nonce
-	_, _ = rand.Read(n[:]) // never fails
-	asked := make(chan struct{})
-	go func() {
-		defer close(asked)
-		ask(ctx, cfg.Clock, conn, newQuestion(n), questionTargets(table, netip.IPv6Unspecified(), cfg.Ports))
-	}()
+	_, _ = rand.Read(n[:]) // crypto/rand never returns an error
+	var sending sync.WaitGroup
+	sending.Go(func() {
+		ask(ctx, cfg.Clock, conn, newQuery(n), queryTargets(table, netip.IPv6Unspecified(), cfg.Ports))
+	})
 	found := readFound(conn, n)
 	cancel()
-	<-asked
+	sending.Wait()
 	if whole.Err() != nil {
 		return nil, context.Cause(whole)
 	}
@@ -78,24 +77,20 @@ func Search(ctx context.Context, cfg SearchConfig) ([]Found, error) {
 }
 
 // ask broadcasts the search query several times.
-func ask(ctx context.Context, clock task.Clock, conn net.PacketConn, question []byte, targets []target) {
-	for _, pause := range searchPauses() {
-		timer := clock.NewTimer(pause)
-		select {
-		case <-timer.C():
-		case <-ctx.Done():
-			timer.Stop()
+func ask(ctx context.Context, clock task.Clock, conn net.PacketConn, query []byte, targets []target) {
+	for _, pause := range searchPauses {
+		if !bell.Sleep(ctx, clock, pause) {
 			return
 		}
 		for _, t := range targets {
-			_, _ = conn.WriteTo(question, net.UDPAddrFromAddrPort(t.To)) // ignore networks that are down
+			_, _ = conn.WriteTo(query, net.UDPAddrFromAddrPort(t.To)) // ignore networks that are down
 		}
 	}
 }
 
-// readFound takes answers until the socket is closed.
+// readFound collects the responses to a search until the socket is closed.
 func readFound(conn net.PacketConn, n nonce) []Found {
-	found := map[string]Found{} // by authority and node
+	found := map[string]Found{} // keyed by CA fingerprint and node name
 	for buf := make([]byte, 2048); ; {
 		size, from, err := conn.ReadFrom(buf)
 		if err != nil {

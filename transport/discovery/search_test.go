@@ -14,7 +14,7 @@ import (
 	"lanjobs/transport/memnet"
 )
 
-// TestSearch: a machine without any key hears of the clusters in its network, and of no others.
+// A machine without any key finds the clusters on its own network, and no others.
 func TestSearch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()
@@ -59,7 +59,7 @@ func TestSearch(t *testing.T) {
 		}
 		// A direct query from a foreign network gets no answer.
 		conn := far.ListenPacket()
-		if _, err := conn.WriteTo(discovery.NewQuestion([16]byte{1}), net.UDPAddrFromAddrPort(netip.MustParseAddrPort("10.0.0.1:7420"))); err != nil {
+		if _, err := conn.WriteTo(discovery.NewQuery([16]byte{1}), net.UDPAddrFromAddrPort(netip.MustParseAddrPort("10.0.0.1:7420"))); err != nil {
 			t.Fatal(err)
 		}
 		heard := make(chan int, 1)

@@ -1,55 +1,75 @@
 package discovery
 
 import (
+	"bytes"
+	"context"
+	"errors"
 	"fmt"
+	"log"
+	"net"
 	"net/netip"
 	"slices"
+	"strings"
+	"sync"
 
 	"github.com/hashicorp/memberlist"
 
+	"lanjobs/task"
+	"lanjobs/task/bell"
 	"lanjobs/transport"
+	"lanjobs/transport/identity"
 )
+
+// gossipSession is one memberlist instance. It implements memberlist's transport and callbacks. A change of address starts a new session,
+// while the sockets stay open.
+type gossipSession struct {
+	gossip    *Gossip
+	list      *memberlist.Memberlist
+	advertise netip.AddrPort
+	packets   chan *memberlist.Packet // when the queue is full, further packets are dropped
+	conns     chan net.Conn
+	ended     context.Context
+	end       context.CancelFunc
+
+	mu     sync.Mutex
+	events map[string]gossipEvent // only the latest event of each member, so that the map stays small even if Run is slow
+}
+
+// gossipEvent reports that a node has joined gossip, changed its metadata, or left.
+type gossipEvent struct {
+	name string
+	meta []byte
+	addr string
+	gone bool
+}
 
 // refresh checks the interfaces for new addresses. If the first address has changed, it starts a new session, because a memberlist cannot
 // change its address.
 func (g *Gossip) refresh() {
-	addrs, now := g.choose(), g.current()
+	s, addrs, now := g.running.Load(), g.chooseAddrs(), g.current()
 	switch {
 	case len(addrs) == 0:
 		// There is no network. Keep the current session; it rejoins its peers later.
-	case g.list == nil || addrs[0] != now[0]:
+	case s == nil || addrs[0] != now[0]:
 		g.leave()
-		if err := g.create(addrs); err != nil {
-			g.Log.Warn("gossip not started", "error", err)
+		if err := g.startSession(addrs); err != nil {
+			g.Log.Warn("cannot start gossip", "error", err)
 			return
 		}
 		g.join(true)
 		g.search.arm()
 	case !slices.Equal(addrs, now):
-		g.update(addrs)
+		g.announce(addrs)
+		if err := s.list.UpdateNode(leaveTimeout); err != nil {
+			g.Log.Debug("cannot announce new addresses in gossip", "error", err)
+		}
 	}
 }
 
-// update announces changed secondary addresses or a changed About without starting a new session.
-func (g *Gossip) update(addrs []netip.AddrPort) {
-	if g.list == nil {
-		return
-	}
-	g.describe(addrs)
-	if err := g.list.UpdateNode(leaveTimeout); err != nil {
-		g.Log.Debug("gossip update", "error", err)
-	}
-}
-
-// choose returns the addresses to announce.
-func (g *Gossip) choose() []netip.AddrPort {
+// chooseAddrs returns the addresses to announce.
+func (g *Gossip) chooseAddrs() []netip.AddrPort {
 	if !g.Listen.Addr().IsUnspecified() {
 		return ListenAddrs(g.Listen, nil, nil)
-	}
-	table, err := g.Interfaces()
-	if err != nil {
-		g.Log.Warn("network interfaces not readable", "error", err)
-		return nil
 	}
 	var toward []netip.Addr
 	for _, id := range g.Book.IDs() {
@@ -64,50 +84,56 @@ func (g *Gossip) choose() []netip.AddrPort {
 			break
 		}
 	}
-	return ListenAddrs(g.Listen, table, toward)
+	return ListenAddrs(g.Listen, g.interfaces(), toward)
 }
 
-// create starts a session.
-func (g *Gossip) create(addrs []netip.AddrPort) error {
+// interfaces returns this machine's network interfaces. If they cannot be read, it logs a warning and returns none.
+func (g *Gossip) interfaces() []Interface {
+	table, err := g.Interfaces()
+	if err != nil {
+		g.Log.Warn("cannot read the network interfaces", "error", err)
+	}
+	return table
+}
+
+// startSession starts a new memberlist instance that announces the given addresses.
+func (g *Gossip) startSession(addrs []netip.AddrPort) error {
 	session, err := g.NextSession()
 	if err != nil {
 		return fmt.Errorf("next gossip session: %w", err)
 	}
-	g.describe(addrs)
+	g.announce(addrs)
 	g.mu.Lock()
 	g.session = session
 	g.mu.Unlock()
-	wire := newGossipWire(g.sockets, addrs[0])
-	handler := &gossipDelegate{gossip: g, list: g.heard.begin(g.Clock.Awake())}
+	s := &gossipSession{gossip: g, advertise: addrs[0],
+		packets: make(chan *memberlist.Packet, 64), conns: make(chan net.Conn), events: map[string]gossipEvent{}}
+	s.ended, s.end = context.WithCancel(context.Background())
+	g.heard = newAliveSessions(g.Clock.Awake())
 	g.gate.begin(g.Self)
 
 	conf := memberlist.DefaultLANConfig()
 	conf.Name = gossipName(g.Self, session)
 	conf.Label = g.Cluster
-	conf.Transport = wire // it seals the datagrams; streams go over TLS
+	conf.Transport = s // memberlist's own encryption is off: the session encrypts datagrams, and streams use TLS
 	conf.UDPBufferSize, conf.EnableCompression = maxGossipPacket, false
 	conf.BindPort, conf.AdvertisePort = int(addrs[0].Port()), int(addrs[0].Port())
 	conf.ProbeTimeout, conf.ProbeInterval, conf.SuspicionMult = probeTimeout, g.timing.probe, g.timing.suspicion
 	conf.PushPullInterval, conf.TCPTimeout = pushPullInterval, transport.HandshakeTimeout
-	conf.Delegate, conf.Events, conf.Alive = handler, handler, handler
-	conf.Logger = gossipLogger(g.Log, g.readLog)
+	conf.Delegate, conf.Events, conf.Alive = s, s, s
+	conf.Logger = log.New(gossipLog{g}, "", 0)
 
-	list, err := memberlist.Create(conf)
-	if err != nil {
-		_ = wire.Shutdown()
+	if s.list, err = memberlist.Create(conf); err != nil {
+		s.end()
 		return fmt.Errorf("start gossip at %s: %w", addrs[0], err)
 	}
-	g.list = list
-	g.mu.Lock()
-	g.echoes = list
-	g.mu.Unlock()
-	g.sockets.use(wire)
-	g.Log.Debug("gossip session", "session", session, "addrs", addrs)
+	g.running.Store(s)
+	g.Log.Debug("started a gossip session", "session", session, "addrs", addrs)
 	return nil
 }
 
-// describe sets what memberlist announces.
-func (g *Gossip) describe(addrs []netip.AddrPort) {
+// announce updates the addresses and metadata that this node announces in gossip.
+func (g *Gossip) announce(addrs []netip.AddrPort) {
 	m := nodeMeta{g.About(), addrs}
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -116,16 +142,107 @@ func (g *Gossip) describe(addrs []netip.AddrPort) {
 
 // leave ends the session. It waits up to leaveTimeout to tell the other members.
 func (g *Gossip) leave() {
-	if g.list == nil {
+	s := g.running.Load()
+	if s == nil {
 		return
 	}
-	if err := g.list.Leave(leaveTimeout); err != nil {
-		g.Log.Debug("gossip leave", "error", err)
+	if err := s.list.Leave(leaveTimeout); err != nil {
+		g.Log.Debug("cannot tell the other members that this node leaves gossip", "error", err)
 	}
-	g.mu.Lock()
-	g.echoes = nil
-	g.mu.Unlock()
-	g.sockets.use(nil)
-	_ = g.list.Shutdown()
-	g.list = nil
+	g.running.Store(nil)
+	_ = s.list.Shutdown()
+}
+
+// NodeMeta returns this node's encoded name, version and addresses, which memberlist sends to the other nodes.
+func (s *gossipSession) NodeMeta(int) []byte {
+	s.gossip.mu.Lock()
+	defer s.gossip.mu.Unlock()
+	return s.gossip.meta
+}
+
+// lanjobs sends no messages of its own through gossip, so these methods of memberlist.Delegate do nothing.
+
+func (*gossipSession) NotifyMsg([]byte)                {}
+func (*gossipSession) GetBroadcasts(int, int) [][]byte { return nil }
+func (*gossipSession) LocalState(bool) []byte          { return nil }
+func (*gossipSession) MergeRemoteState([]byte, bool)   {}
+
+// memberlist calls the following methods with its mutex locked, so they must not block.
+
+func (s *gossipSession) NotifyAlive(n *memberlist.Node) error { return s.gossip.gate.admit(n) }
+func (s *gossipSession) NotifyJoin(n *memberlist.Node)        { s.queueEvent(n, false) }
+func (s *gossipSession) NotifyUpdate(n *memberlist.Node)      { s.queueEvent(n, false) }
+func (s *gossipSession) NotifyLeave(n *memberlist.Node)       { s.queueEvent(n, true) }
+
+func (s *gossipSession) queueEvent(n *memberlist.Node, gone bool) {
+	if gone {
+		s.gossip.gate.ended(n.Name)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.events[n.Name] = gossipEvent{name: n.Name, meta: bytes.Clone(n.Meta), addr: n.Address(), gone: gone}
+	bell.Wake(s.gossip.hasEvents)
+}
+
+// takeEvents removes and returns the queued gossip events. A nil session has none.
+func (s *gossipSession) takeEvents() (events map[string]gossipEvent) {
+	if s == nil {
+		return nil
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	events, s.events = s.events, map[string]gossipEvent{}
+	return events
+}
+
+// Size limits for a node's gossip metadata. Every round of gossip carries the metadata, and memberlist panics if it exceeds 512 bytes.
+const (
+	maxMeta        = 300
+	maxMetaName    = 63
+	maxMetaVersion = 32
+)
+
+// nodeMeta is a node's gossip metadata. Its id and session are not included, because they form its memberlist name.
+type nodeMeta struct {
+	About
+	Addrs []netip.AddrPort
+}
+
+// encode serialises the gossip metadata. It truncates long fields, so that the result always fits the size limit.
+func (m nodeMeta) encode() []byte {
+	m.Name, m.Version = cutText(m.Name, maxMetaName), cutText(m.Version, maxMetaVersion)
+	addrs := m.Addrs[:min(len(m.Addrs), MaxAddrs)]
+	m.Addrs = nil
+	for _, a := range addrs {
+		m.Addrs = append(m.Addrs, netip.AddrPortFrom(a.Addr().WithZone(""), a.Port()))
+	}
+	b, _ := transport.Encode(m) // encoding these field types cannot fail
+	return b
+}
+
+func cutText(s string, n int) string { return strings.ToValidUTF8(s[:min(len(s), n)], "") }
+
+var errBadMeta = errors.New("the node's gossip metadata is invalid")
+
+func decodeMeta(b []byte) (m nodeMeta, err error) {
+	if len(b) > maxMeta {
+		return m, errBadMeta
+	}
+	err = transport.Decode(b, &m)
+	m.Addrs = m.Addrs[:min(len(m.Addrs), MaxAddrs)]
+	return m, err
+}
+
+// gossipName is the name under which a session is known to memberlist. It includes the session, because memberlist refuses a known name at
+// a new address for at least 40 s.
+func gossipName(id task.NodeID, s identity.Session) string { return string(id) + "/" + s.String() }
+
+// parseGossipName splits a gossipName into node id and session. It returns false for an invalid name.
+func parseGossipName(name string) (task.NodeID, identity.Session, bool) {
+	id, text, ok := strings.Cut(name, "/")
+	if !ok || id == "" {
+		return "", identity.Session{}, false
+	}
+	s, err := identity.ParseSession(text)
+	return task.NodeID(id), s, err == nil
 }

@@ -2,6 +2,7 @@ package discovery
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,10 +14,10 @@ import (
 // A Wake-on-LAN packet is a broadcast with six 0xff bytes followed by the card's MAC address sixteen times. There is no answer and no
 // authentication.
 const (
-	wakePort = 9 // discard: nobody listens there
+	wakePort = 9 // the port of the discard protocol, on which normally no program listens
 	// wakeRepeats is how often a wake packet is sent, because sleeping cards sometimes miss one.
 	wakeRepeats = 3
-	// MaxMACs is how many cards of a machine are kept.
+	// MaxMACs is the maximum number of MAC addresses stored for one machine.
 	MaxMACs = 8
 )
 
@@ -25,11 +26,11 @@ func WakePacket(mac net.HardwareAddr) []byte {
 	return append(bytes.Repeat([]byte{0xff}, 6), bytes.Repeat(mac, 16)...)
 }
 
-// virtualCards have addresses that no hardware listens to while the machine sleeps.
+// virtualCards lists the name prefixes of virtual network interfaces, which cannot receive Wake-on-LAN packets.
 var virtualCards = []string{"bridge", "br", "bond", "dummy", "anpi", "ap", "p2p", "macvtap", "ifb", "sit", "gre"}
 
-// WakeMACs chooses the cards by which this machine can be woken, sorted, at most MaxMACs. Where the system tells which interfaces
-// are hardware only those count; in a virtual machine or container none may be. It is a pure function.
+// WakeMACs returns the sorted MAC addresses through which Wake-on-LAN can wake this machine. It prefers interfaces that are known to be
+// hardware. If there are none, as in a virtual machine, it chooses interfaces by name.
 func WakeMACs(table []Interface) []string {
 	var cards, others []string
 	for _, i := range table {
@@ -50,8 +51,8 @@ func WakeMACs(table []Interface) []string {
 	return cards[:min(len(cards), MaxMACs)]
 }
 
-// SendWake sends the packets that wake a machine to every network that this one is in, and returns the broadcast addresses. It fails if it
-// could send none.
+// SendWake broadcasts Wake-on-LAN packets on all of this machine's IPv4 networks and returns the broadcast addresses used. It fails if no
+// network could be used.
 func SendWake(table []Interface, macs []string) (sent []string, err error) {
 	var packets [][]byte
 	for _, text := range macs {
@@ -67,14 +68,11 @@ func SendWake(table []Interface, macs []string) (sent []string, err error) {
 	}
 	defer conn.Close()
 	var faults []error
-	for _, t := range questionTargets(table, netip.IPv4Unspecified(), []uint16{wakePort}) {
-		fault := error(nil)
-		for range wakeRepeats {
-			for _, p := range packets {
-				if _, err := conn.WriteTo(p, net.UDPAddrFromAddrPort(t.To)); err != nil {
-					fault = err
-				}
-			}
+	for _, t := range queryTargets(table, netip.IPv4Unspecified(), []uint16{wakePort}) {
+		var fault error
+		for _, p := range slices.Repeat(packets, wakeRepeats) {
+			_, err := conn.WriteTo(p, net.UDPAddrFromAddrPort(t.To))
+			fault = cmp.Or(err, fault)
 		}
 		if fault != nil {
 			faults = append(faults, fault)
@@ -82,11 +80,8 @@ func SendWake(table []Interface, macs []string) (sent []string, err error) {
 		}
 		sent = append(sent, t.To.Addr().String())
 	}
-	switch {
-	case len(sent) > 0:
-		return sent, nil
-	case len(faults) > 0:
-		return nil, errors.Join(faults...)
+	if len(sent) == 0 {
+		return nil, cmp.Or(errors.Join(faults...), errors.New("this machine is in no IPv4 network with a broadcast address"))
 	}
-	return nil, errors.New("this machine is in no IPv4 network with a broadcast address")
+	return sent, nil
 }

@@ -70,7 +70,7 @@ func TestWakeTargets(t *testing.T) {
 	}
 	want := []netip.AddrPort{netip.MustParseAddrPort("192.168.1.255:9"), netip.MustParseAddrPort("10.1.255.255:9")}
 	var got []netip.AddrPort
-	for _, to := range questionTargets(table, netip.IPv4Unspecified(), []uint16{wakePort}) {
+	for _, to := range queryTargets(table, netip.IPv4Unspecified(), []uint16{wakePort}) {
 		got = append(got, to.To)
 	}
 	if !slices.Equal(got, want) {

@@ -1,9 +1,6 @@
 package identity
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/x509"
 	"encoding/json"
 	"fmt"
@@ -14,47 +11,40 @@ import (
 	"lanjobs/task"
 )
 
-// The files of a login, in a folder of its own. Only the second one is written often, and it is no secret.
+// Each login has a folder with two files: the secret credentials, and a frequently updated list of member addresses.
 const (
 	AccessFile  = "login.json"
 	MembersFile = "members.json"
 )
 
-// Access is how a person or a program uses a cluster without a node on this machine: a key that was made here, and the certificate by
-// which the cluster knows it. Its file is a secret.
+// Access holds the credentials of a person or program that has logged in to a cluster. It includes a private key, so its file must stay
+// secret.
 type Access struct {
 	ID          string `json:"id"`
 	Name        string `json:"name"`
-	Role        string `json:"role"` // at the time of login; the cluster decides by its own list
+	Role        string `json:"role"` // the role at the time of login; the ledger has the current role
 	ClusterID   string `json:"cluster_id"`
 	ClusterName string `json:"cluster"`
 	CACert      string `json:"ca_cert"`
 	Cert        string `json:"cert"`
-	Key         string `json:"key"`  // PEM
+	Key         string `json:"key"`  // the private key in PEM format
 	Peer        string `json:"peer"` // HOST:PORT used for the login; a host name may still work after addresses change
 
-	Members []Member `json:"-"` // last known members and addresses, see SaveMembers
+	Members []Member `json:"-"` // the last known members and their addresses, stored in a separate file
 }
 
-// Member is a node of the cluster and where to find it.
+// Member is a node of the cluster with its addresses.
 type Member struct {
 	ID    task.NodeID `json:"id"`
 	Name  string      `json:"name"`
-	Addrs []string    `json:"addrs"` // ip:port, best first
+	Addrs []string    `json:"addrs"` // the addresses as ip:port, best first
 }
 
-// NewAccess makes a key for a client, and the request by which a cluster certifies it.
+// NewAccess generates a client's private key and a certificate signing request for it.
 func NewAccess(name string) (a *Access, csr string, err error) {
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		return nil, "", fmt.Errorf("make a key: %w", err)
-	}
-	text, err := keyPEM(key)
-	if err != nil {
-		return nil, "", fmt.Errorf("make a key: %w", err)
-	}
+	key := newPrivateKey()
 	csr, err = csrFor(key, name)
-	return &Access{Name: name, Key: string(text)}, csr, err
+	return &Access{Name: name, Key: string(keyPEM(key))}, csr, err
 }
 
 // Credentials returns the client's TLS certificate and trusted authorities. It checks that the certificate matches the client's id and
@@ -75,7 +65,7 @@ func (a *Access) Credentials() (*Credentials, error) {
 	return c, err
 }
 
-// Addrs are where to look for the cluster, best first.
+// Addrs returns the addresses at which the client tries to reach the cluster, best first.
 func (a *Access) Addrs() []string {
 	var out []string
 	for _, m := range a.Members {
@@ -91,25 +81,16 @@ func (a *Access) Addrs() []string {
 }
 
 // Text returns the names and contents of the files to write. The login is valid once the last one is written.
-func (a *Access) Text() (names []string, texts [][]byte, err error) {
-	members, err := json.MarshalIndent(a.Members, "", "  ")
-	if err != nil {
-		return nil, nil, err
-	}
-	text, err := json.MarshalIndent(a, "", "  ")
-	return []string{MembersFile, AccessFile}, [][]byte{append(members, '\n'), append(text, '\n')}, err
+func (a *Access) Text() (names []string, texts [][]byte) {
+	return []string{MembersFile, AccessFile}, [][]byte{jsonText(a.Members), jsonText(a)}
 }
 
 // SaveMembers writes the current addresses of the cluster's members to the login folder.
 func (a *Access) SaveMembers(dir string) error {
-	text, err := json.MarshalIndent(a.Members, "", "  ")
-	if err != nil {
-		return err
-	}
-	return WriteFile(filepath.Join(dir, MembersFile), append(text, '\n'))
+	return WriteFile(filepath.Join(dir, MembersFile), jsonText(a.Members))
 }
 
-// LoadAccess reads the files of a login; fs.ErrNotExist where there is none.
+// LoadAccess reads a saved login from its folder. It returns fs.ErrNotExist if there is none.
 func LoadAccess(dir string) (*Access, error) {
 	text, err := os.ReadFile(filepath.Join(dir, AccessFile))
 	if err != nil {
@@ -122,7 +103,7 @@ func LoadAccess(dir string) (*Access, error) {
 	if _, err := a.Credentials(); err != nil {
 		return nil, fmt.Errorf("read login: %s in %s is damaged: %w", AccessFile, dir, err)
 	}
-	// This file is optional: without it, the client connects to Peer.
+	// The list of members is optional. Without it, the client connects to the address that it used to log in.
 	if text, err := os.ReadFile(filepath.Join(dir, MembersFile)); err == nil {
 		_ = json.Unmarshal(text, &a.Members)
 	}

@@ -10,15 +10,12 @@ import (
 	"lanjobs/transport/identity"
 )
 
-// TestAccessIsKept: what was written is read back, and what is damaged is refused.
-func TestAccessIsKept(t *testing.T) {
+// A saved login can be loaded again, and a damaged one is refused.
+func TestAccessSaveAndLoad(t *testing.T) {
 	c := newCluster(t, "home")
 	a, dir := c.client(t, "anna@laptop"), t.TempDir()
 	a.Members = []identity.Member{{ID: "m", Name: "mini-1", Addrs: []string{"10.0.0.7:7420"}}}
-	names, texts, err := a.Text()
-	if err != nil {
-		t.Fatal(err)
-	}
+	names, texts := a.Text()
 	for i, name := range names {
 		if err := os.WriteFile(filepath.Join(dir, name), texts[i], 0o600); err != nil {
 			t.Fatal(err)

@@ -7,11 +7,9 @@ import (
 	"crypto/sha256"
 	"crypto/x509"
 	"crypto/x509/pkix"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"io/fs"
-	"math/big"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -27,47 +25,41 @@ const caKeyFile = "ca.key"
 // KeyBytes is the length of the secrets that members share, for AES-256.
 const KeyBytes = 32
 
-// validFrom and validTo make every certificate valid at any time. A clock that is off by years, as on a machine whose battery is dead, must
-// neither shut a node out nor let one in. To shut a node out, it is removed: every handshake asks for that, and its connections are closed.
+// validFrom and validTo make every certificate valid at any time, so that a wrong clock cannot affect authentication. Access is revoked by
+// removing a node from the cluster, which every handshake checks.
 func validFrom() time.Time { return time.Unix(0, 0).UTC() }
 
-// validTo is RFC 5280's date for "no end".
+// validTo returns the date that RFC 5280 defines for certificates that never expire.
 func validTo() time.Time { return time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC) }
 
-// CA is a cluster's certificate authority with its key. Whoever holds the key can make members.
+// CA is a cluster's certificate authority with its private key. Anyone who has the key can add members to the cluster.
 type CA struct {
 	cert *x509.Certificate
 	key  *ecdsa.PrivateKey
 }
 
-// NewCluster makes a cluster: its id, the key of its gossip, and its authority.
+// NewCluster generates the id, the shared keys and the certificate authority of a new cluster.
 func NewCluster(name string) (ClusterInfo, *CA, error) {
-	id, err := uuid.NewRandom()
+	id := uuid.NewString()
+	ca, err := NewCA(id, name)
 	if err != nil {
 		return ClusterInfo{}, nil, fmt.Errorf("make cluster: %w", err)
 	}
-	ca, err := NewCA(id.String(), name)
-	if err != nil {
-		return ClusterInfo{}, nil, fmt.Errorf("make cluster: %w", err)
-	}
-	return ClusterInfo{ID: id.String(), Name: name, Generation: 1, CACert: ca.CertPEM(), GossipKey: NewKey(), SearchKey: NewKey()}, ca, nil
+	return ClusterInfo{ID: id, Name: name, Generation: 1, CACert: ca.CertPEM(), GossipKey: NewKey(), SearchKey: NewKey()}, ca, nil
 }
 
-// NewKey makes a secret that the members of a cluster share.
+// NewKey generates a random AES-256 key for the members of a cluster to share.
 func NewKey() []byte {
 	key := make([]byte, KeyBytes)
-	_, _ = rand.Read(key) // never fails
+	_, _ = rand.Read(key) // crypto/rand never returns an error
 	return key
 }
 
-// NewCA makes the authority of a cluster, by the cluster's id and name.
+// NewCA generates the certificate authority for the cluster with the given id and name.
 func NewCA(cluster, name string) (*CA, error) {
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		return nil, err
-	}
+	key := newPrivateKey()
 	template := &x509.Certificate{
-		SerialNumber: newSerial(), Subject: pkix.Name{CommonName: "lanjobs " + name},
+		Subject:   pkix.Name{CommonName: "lanjobs " + name},
 		NotBefore: validFrom(), NotAfter: validTo(),
 		URIs: []*url.URL{{Scheme: uriScheme, Host: cluster}},
 		IsCA: true, BasicConstraintsValid: true, MaxPathLenZero: true, KeyUsage: x509.KeyUsageCertSign,
@@ -80,13 +72,6 @@ func NewCA(cluster, name string) (*CA, error) {
 	return &CA{cert, key}, err
 }
 
-func newSerial() *big.Int {
-	b := make([]byte, 16)
-	_, _ = rand.Read(b)
-	b[0] &= 0x7f // positive
-	return new(big.Int).SetBytes(b)
-}
-
 // CertPEM returns the authority's certificate without its key.
 func (ca *CA) CertPEM() string { return certPEM(ca.cert.Raw) }
 
@@ -96,7 +81,7 @@ func (ca *CA) Fingerprint() Fingerprint { return fingerprint(ca.cert) }
 // Cluster returns the id of the cluster that this certificate authority belongs to.
 func (ca *CA) Cluster() string { return ca.cert.URIs[0].Host }
 
-// Admit makes a node a member of the authority's cluster. Save the identity afterwards.
+// Admit issues a member certificate for a node and stores it in the node's identity. The caller must save the identity.
 func (ca *CA) Admit(i *Identity, cluster ClusterInfo) error {
 	csr, err := i.CSR()
 	if err != nil {
@@ -118,8 +103,7 @@ func (ca *CA) Issue(csr string, id task.NodeID) (certificate string, err error) 
 	return ca.sign(csr, string(id), "/"+string(id), []string{ServerName}, x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth)
 }
 
-// IssueClient signs the certificate of a client, for the key that the request proves to hold. It is good for logging in to a node
-// and nothing else.
+// IssueClient signs a client certificate for the key in a certificate request. The certificate cannot be used to act as a node.
 func (ca *CA) IssueClient(csr, id string) (certificate string, err error) {
 	if !validClientID(id) {
 		return "", task.NewProblem(task.ErrInvalid, fmt.Sprintf("client id %q", id), "")
@@ -127,18 +111,17 @@ func (ca *CA) IssueClient(csr, id string) (certificate string, err error) {
 	return ca.sign(csr, "client "+id, clientPath+id, nil, x509.ExtKeyUsageClientAuth)
 }
 
-// ServerName is a name that the certificate of each node has, whatever the machine is called. Programs that know nothing of nodes, like
-// Prometheus, verify it.
+// ServerName is a fixed DNS name in every node's certificate. It lets ordinary TLS clients, such as Prometheus, verify a node.
 const ServerName = "lanjobs"
 
 // sign makes a certificate for the key of a request. path identifies the owner within the cluster, and name is a display name.
 func (ca *CA) sign(csr, name, path string, servers []string, usage ...x509.ExtKeyUsage) (certificate string, err error) {
 	key, err := csrKey(csr)
 	if err != nil {
-		return "", task.NewProblem(task.ErrInvalid, err.Error(), "")
+		return "", err
 	}
 	template := &x509.Certificate{
-		SerialNumber: newSerial(), Subject: pkix.Name{CommonName: name},
+		Subject:   pkix.Name{CommonName: name},
 		NotBefore: validFrom(), NotAfter: validTo(),
 		URIs:                  []*url.URL{{Scheme: uriScheme, Host: ca.Cluster(), Path: path}},
 		DNSNames:              servers,
@@ -153,12 +136,12 @@ func (ca *CA) sign(csr, name, path string, servers []string, usage ...x509.ExtKe
 	return certPEM(der), nil
 }
 
-// CSRKeyHash returns the hash of the key in a certificate request. A member that joins again must come with the key it had: an id alone
-// proves nothing, and a token would let anybody take over a voter.
+// CSRKeyHash returns the hash of the public key in a certificate request. A member that joins again must present its previous key. Otherwise
+// anyone with a join token could take over a voter's id.
 func CSRKeyHash(csr string) ([]byte, error) {
 	key, err := csrKey(csr)
 	if err != nil {
-		return nil, task.NewProblem(task.ErrInvalid, err.Error(), "")
+		return nil, err
 	}
 	return keyHash(key)
 }
@@ -173,76 +156,59 @@ func keyHash(key any) ([]byte, error) {
 	return sum[:], nil
 }
 
+// csrKey returns the public key of a certificate request after verifying the request's signature.
 func csrKey(csr string) (*ecdsa.PublicKey, error) {
-	block, _ := pem.Decode([]byte(csr))
-	if block == nil {
-		return nil, errors.New("certificate request: no PEM in it")
+	request, _, err := parsePEM([]byte(csr), x509.ParseCertificateRequest)
+	if err == nil {
+		err = request.CheckSignature()
 	}
-	request, err := x509.ParseCertificateRequest(block.Bytes)
 	if err != nil {
-		return nil, fmt.Errorf("certificate request: %w", err)
-	}
-	if err := request.CheckSignature(); err != nil {
-		return nil, fmt.Errorf("certificate request: %w", err)
+		return nil, task.NewProblem(task.ErrInvalid, "certificate request: "+err.Error(), "")
 	}
 	key, ok := request.PublicKey.(*ecdsa.PublicKey)
 	if !ok || key.Curve != elliptic.P256() {
-		return nil, errors.New("certificate request: not for a P-256 key")
+		return nil, task.NewProblem(task.ErrInvalid, "certificate request: not for a P-256 key", "")
 	}
 	return key, nil
 }
 
-// Marshal returns the authority with its key as one PEM text, a secret. ParseCA reads it.
-func (ca *CA) Marshal() ([]byte, error) {
-	key, err := keyPEM(ca.key)
-	if err != nil {
-		return nil, fmt.Errorf("write authority: %w", err)
-	}
-	return append([]byte(ca.CertPEM()), key...), nil
-}
+// Marshal returns the CA's certificate and private key in PEM format. The result must stay secret.
+func (ca *CA) Marshal() []byte { return append([]byte(ca.CertPEM()), keyPEM(ca.key)...) }
 
-// ParseCA reads what Marshal wrote.
+// ParseCA parses a certificate authority's certificate and private key from PEM.
 func ParseCA(text []byte) (*CA, error) {
-	block, rest := pem.Decode(text)
-	if block == nil {
-		return nil, errors.New("read authority: no PEM in it")
-	}
-	cert, err := x509.ParseCertificate(block.Bytes)
+	cert, rest, err := parsePEM(text, x509.ParseCertificate)
 	if err != nil {
-		return nil, fmt.Errorf("read authority: %w", err)
+		return nil, fmt.Errorf("read the certificate authority: %w", err)
 	}
 	if !cert.IsCA || len(cert.URIs) != 1 || cert.URIs[0].Scheme != uriScheme {
-		return nil, errors.New("read authority: not a lanjobs authority")
+		return nil, errors.New("read the certificate authority: the certificate is not a lanjobs CA certificate")
 	}
 	key, err := parseKey(rest)
 	if err != nil {
-		return nil, fmt.Errorf("read authority: %w", err)
+		return nil, fmt.Errorf("read the certificate authority: %w", err)
 	}
 	if !key.PublicKey.Equal(cert.PublicKey) {
-		return nil, errors.New("read authority: key and certificate do not belong together")
+		return nil, errors.New("read the certificate authority: key and certificate do not belong together")
 	}
 	return &CA{cert, key}, nil
 }
 
-// Save keeps the authority in a data folder.
+// Save writes the CA's certificate and private key to a data folder.
 func (ca *CA) Save(dataDir string) error {
-	text, err := ca.Marshal()
-	if err != nil {
-		return err
-	}
-	return WriteFile(filepath.Join(dataDir, caKeyFile), text)
+	return WriteFile(filepath.Join(dataDir, caKeyFile), ca.Marshal())
 }
 
-// LoadCA reads the authority from a data folder. It returns fs.ErrNotExist if there is none.
+// LoadCA reads the certificate authority from a data folder. It returns fs.ErrNotExist if there is none.
 func LoadCA(dataDir string) (*CA, error) {
 	text, err := os.ReadFile(filepath.Join(dataDir, caKeyFile))
 	if err != nil {
-		return nil, fmt.Errorf("read authority: %w", err)
+		return nil, fmt.Errorf("read the certificate authority: %w", err)
 	}
 	return ParseCA(text)
 }
 
-// ForgetCA deletes the authority from a data folder, if it is there.
+// ForgetCA deletes the certificate authority's file from a data folder, if it exists.
 func ForgetCA(dataDir string) error {
 	err := os.Remove(filepath.Join(dataDir, caKeyFile))
 	if errors.Is(err, fs.ErrNotExist) {

@@ -6,7 +6,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"net/url"
 	"strings"
 	"time"
 
@@ -15,15 +14,16 @@ import (
 	"lanjobs/task"
 )
 
-// Why a certificate is refused.
+// Errors for a refused certificate.
 var (
-	// ErrWrongCluster means that it belongs to another cluster.
+	// ErrWrongCluster means that the peer's certificate belongs to another cluster.
 	ErrWrongCluster = errors.New("the node belongs to another cluster")
 	// ErrWrongIdentity means that a certificate names another node or client, or is not a lanjobs certificate.
 	ErrWrongIdentity = errors.New("the certificate names another node")
 )
 
-// A node's certificate names lanjobs://CLUSTER/UUID, that of a client lanjobs://CLUSTER/client/ID. So neither can be taken for the other.
+// A node's certificate contains the URI lanjobs://CLUSTER/UUID, and a client's contains lanjobs://CLUSTER/client/ID. So a client cannot pose
+// as a node, or the reverse.
 const (
 	uriScheme  = "lanjobs"
 	clientPath = "/client/"
@@ -31,7 +31,7 @@ const (
 
 // Credentials are the certificate that one side of a TLS handshake presents, and the authorities that it trusts.
 type Credentials struct {
-	Self    task.NodeID // "" for a client
+	Self    task.NodeID // this node's id; empty for a client
 	Cluster string
 	Pair    tls.Certificate
 	Roots   *x509.CertPool
@@ -52,18 +52,11 @@ func newCredentials(cluster, cert string, key []byte, authorities []*x509.Certif
 // Node returns the node of this cluster that a certificate belongs to. TLS has checked that the other side holds its key. Host names,
 // addresses and dates in a certificate are ignored.
 func (c *Credentials) Node(chain []*x509.Certificate) (task.NodeID, error) {
-	if len(chain) == 0 {
-		return "", fmt.Errorf("%w: no certificate", ErrWrongIdentity)
+	cluster, id, ok := nodeIn(chain)
+	if !ok {
+		return "", fmt.Errorf("%w: it is not the certificate of a lanjobs node", ErrWrongIdentity)
 	}
-	u, err := nameIn(chain[0])
-	if err != nil {
-		return "", err
-	}
-	id, err := nodeIn(u)
-	if err != nil {
-		return "", err
-	}
-	return id, c.check(chain[0], u.Host)
+	return id, c.check(chain[0], cluster)
 }
 
 // ClientProof identifies a client that has authenticated with a TLS certificate of this cluster. It grants no permissions: those are
@@ -76,7 +69,7 @@ type ClientProof struct {
 // Client returns the client of this cluster that a certificate belongs to.
 func (c *Credentials) Client(chain []*x509.Certificate) (ClientProof, error) {
 	if !IsClient(chain) {
-		return ClientProof{}, fmt.Errorf("%w: no client", ErrWrongIdentity)
+		return ClientProof{}, fmt.Errorf("%w: it is not the certificate of a lanjobs client", ErrWrongIdentity)
 	}
 	u := chain[0].URIs[0]
 	if err := c.check(chain[0], u.Host); err != nil {
@@ -86,10 +79,10 @@ func (c *Credentials) Client(chain []*x509.Certificate) (ClientProof, error) {
 	return ClientProof{ID: strings.TrimPrefix(u.Path, clientPath), Key: key}, err
 }
 
-// check reports whether a certificate is of this cluster: by its name, and by who signed it.
+// check verifies that a certificate names this cluster and was signed by its certificate authority.
 func (c *Credentials) check(cert *x509.Certificate, cluster string) error {
 	if cluster != c.Cluster {
-		return fmt.Errorf("%w: %s, here it is %s", ErrWrongCluster, cluster, c.Cluster)
+		return fmt.Errorf("%w: its cluster id is %s, expected %s", ErrWrongCluster, cluster, c.Cluster)
 	}
 	if err := signedBy(cert, c.Roots); err != nil {
 		return fmt.Errorf("%w: %w", ErrWrongCluster, err)
@@ -97,35 +90,29 @@ func (c *Credentials) check(cert *x509.Certificate, cluster string) error {
 	return nil
 }
 
-// IsClient reports whether a certificate claims to be a client's. Nothing is proven yet.
+// IsClient reports whether a certificate claims to belong to a client. It does not verify the certificate.
 func IsClient(chain []*x509.Certificate) bool {
-	if len(chain) == 0 {
-		return false
-	}
-	u, err := nameIn(chain[0])
-	if err != nil {
-		return false
-	}
-	id, ok := strings.CutPrefix(u.Path, clientPath)
+	_, path := nameIn(chain)
+	id, ok := strings.CutPrefix(path, clientPath)
 	return ok && validClientID(id)
 }
 
-func nameIn(cert *x509.Certificate) (*url.URL, error) {
-	if len(cert.URIs) != 1 || cert.URIs[0].Scheme != uriScheme {
-		return nil, fmt.Errorf("%w: no lanjobs certificate", ErrWrongIdentity)
+// nameIn returns the cluster id and the path from the lanjobs URI of a chain's first certificate. Both are "" if there is no such URI.
+func nameIn(chain []*x509.Certificate) (cluster, path string) {
+	if len(chain) == 0 || len(chain[0].URIs) != 1 || chain[0].URIs[0].Scheme != uriScheme {
+		return "", ""
 	}
-	return cert.URIs[0], nil
+	return chain[0].URIs[0].Host, chain[0].URIs[0].Path
 }
 
-func nodeIn(u *url.URL) (task.NodeID, error) {
-	id := strings.TrimPrefix(u.Path, "/")
-	if _, err := uuid.Parse(id); err != nil {
-		return "", fmt.Errorf("%w: no node", ErrWrongIdentity)
-	}
-	return task.NodeID(id), nil
+// nodeIn returns the cluster and the node that a chain's first certificate names. It does not verify the certificate.
+func nodeIn(chain []*x509.Certificate) (cluster string, id task.NodeID, ok bool) {
+	cluster, path := nameIn(chain)
+	path = strings.TrimPrefix(path, "/")
+	return cluster, task.NodeID(path), cluster != "" && uuid.Validate(path) == nil
 }
 
-// signedBy checks an authority's signature. It uses a fixed date instead of the clock; see validFrom.
+// signedBy verifies that a trusted authority signed a certificate. It uses a fixed date, so that a wrong clock has no effect.
 func signedBy(cert *x509.Certificate, roots *x509.CertPool) error {
 	_, err := cert.Verify(x509.VerifyOptions{
 		Roots: roots, CurrentTime: validFrom().Add(time.Hour), KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny},
@@ -133,38 +120,32 @@ func signedBy(cert *x509.Certificate, roots *x509.CertPool) error {
 	return err
 }
 
-// ClientIDOf returns the id of the client that has a key, by its hash (CSRKeyHash). Whoever logs in again with the same key keeps the id.
+// ClientIDOf derives a client's id from the hash of its public key. A client that logs in again with the same key keeps its id.
 func ClientIDOf(keyHash []byte) string { return "c" + hex.EncodeToString(keyHash)[:11] }
 
 func validClientID(id string) bool {
 	return id != "" && len(id) <= 64 && !strings.ContainsFunc(id, func(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') })
 }
 
-// AuthorityOf returns the fingerprint of the cluster's authority that a node presents behind its own certificate, for machines and people
-// that are not in the cluster yet. That certificate is public, so AuthorityOf also checks that it signed the node's. host names the node in
-// errors, which are *task.Problem.
+// AuthorityOf returns the fingerprint of the CA certificate in a node's TLS chain, for callers that do not know the cluster yet. Anyone can
+// present that public certificate, so AuthorityOf also verifies that it signed the node's certificate. The error is a *task.Problem that
+// mentions host.
 func AuthorityOf(chain []*x509.Certificate, host string) (Fingerprint, error) {
-	if len(chain) < 2 {
-		return Fingerprint{}, NotAMember(host, "no certificate of a cluster")
-	}
-	u, err := nameIn(chain[0])
-	if err == nil {
-		_, err = nodeIn(u)
-	}
-	if err != nil {
+	cluster, _, ok := nodeIn(chain)
+	if !ok || len(chain) < 2 {
 		return Fingerprint{}, NotAMember(host, "no certificate of a cluster")
 	}
 	roots := x509.NewCertPool()
 	roots.AddCert(chain[1])
-	if named, err := nameIn(chain[1]); err != nil || named.Host != u.Host || signedBy(chain[0], roots) != nil {
+	if named, _ := nameIn(chain[1:]); named != cluster || signedBy(chain[0], roots) != nil {
 		return Fingerprint{}, task.NewProblem(task.ErrNotAllowed,
-			fmt.Sprintf("%s shows the authority of a cluster, but was not signed by it.", host),
+			fmt.Sprintf("%s presents a cluster's CA certificate, but its own certificate was not signed by it.", host),
 			"Nothing was sent. Somebody may be altering the traffic: try another member, or another network")
 	}
 	return fingerprint(chain[1]), nil
 }
 
-// Check refuses a node that is not of the cluster that the token was made for; see AuthorityOf.
+// Check verifies that a server's certificate chain belongs to the cluster for which the token was created.
 func (t JoinToken) Check(chain []*x509.Certificate, host string) error {
 	f, err := AuthorityOf(chain, host)
 	if err != nil || t.Matches(f) {
@@ -172,10 +153,10 @@ func (t JoinToken) Check(chain []*x509.Certificate, host string) error {
 	}
 	return task.NewProblem(task.ErrNotAllowed,
 		fmt.Sprintf("%s is not the cluster this token was made for (token: CA %s…, %s: CA %s…).", host, groups(t.Pin[:4]), host, groups(f[:4])),
-		"Nothing was sent. Make a new one on a member: lanjobs token create")
+		"Nothing was sent. Create a new token on a member: lanjobs token create")
 }
 
-// NotAMember is the error for a machine that answers, but not as a member of a cluster does.
+// NotAMember returns the error for a server that responds but is not a member of a lanjobs cluster.
 func NotAMember(addr, why string) *task.Problem {
 	return task.NewProblem(task.ErrInvalid, fmt.Sprintf("%s answers, but is not a member of a lanjobs cluster (%s).", addr, why),
 		"Name a machine on which \"lanjobs status\" shows a cluster")

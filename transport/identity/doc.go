@@ -1,9 +1,9 @@
-// Package identity says who a node, a client and a cluster are, and how they prove it.
+// Package identity defines the identities of nodes, clients and clusters, and verifies their certificates.
 //
-// It owns the keys and certificates, the cluster's authority, join tokens and pairing codes, and the files of a data folder that hold
-// them. It knows no network: a handshake asks Credentials whether a certificate is of this cluster, whoever opened the connection.
+// It manages keys, certificates, the cluster's certificate authority, join tokens, pairing codes, and the files that store them. It opens no
+// network connections.
 //
 //   - A power cut while an identity is saved leaves the old or the new one, never half of each.
 //   - A copied data folder is refused when it is loaded: two nodes under one id would both hold its leases.
-//   - Wrong clocks change nothing: certificates have no end. To shut a node out, the cluster removes it.
+//   - Certificates never expire, so a wrong clock does not affect them. Access is revoked by removing the node from the cluster.
 package identity

@@ -1,4 +1,4 @@
 package identity
 
-// ReadAccessList is sharedWith.
+// ReadAccessList exposes the parser of Windows access lists to tests.
 var ReadAccessList = sharedWith

@@ -10,7 +10,7 @@ import (
 	"lanjobs/transport/identity"
 )
 
-func TestOpenToReadsAccessLists(t *testing.T) {
+func TestSharedWithParsesAccessLists(t *testing.T) {
 	const owner = "S-1-5-21-1-2-3-1001"
 	for list, want := range map[string][]string{
 		"O:BAG:SYD:P(A;OICI;FA;;;" + owner + ")(A;OICI;FA;;;BA)(A;OICI;FA;;;SY)": nil,
@@ -26,7 +26,7 @@ func TestOpenToReadsAccessLists(t *testing.T) {
 	}
 }
 
-func TestANewFolderIsOpenToNobodyElse(t *testing.T) {
+func TestNewFolderIsPrivate(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "data")
 	if err := identity.MakeFolder(dir); err != nil {
 		t.Fatal(err)

@@ -6,27 +6,28 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// closeFolder gives a folder and all in it to its user, Administrators and SYSTEM, and takes it from everybody else.
-func closeFolder(dir string) error {
+// restrictFolder limits access to a folder and its contents to the current user, Administrators and SYSTEM.
+func restrictFolder(dir string) error {
 	user, err := windows.GetCurrentProcessToken().GetTokenUser()
 	if err != nil {
-		return fmt.Errorf("close %s to other users: %w", dir, err)
+		return fmt.Errorf("restrict access to %s: %w", dir, err)
 	}
 	descriptor, err := windows.SecurityDescriptorFromString("D:P(A;OICI;FA;;;" + user.User.Sid.String() + ")(A;OICI;FA;;;BA)(A;OICI;FA;;;SY)")
 	if err != nil {
-		return fmt.Errorf("close %s to other users: %w", dir, err)
+		return fmt.Errorf("restrict access to %s: %w", dir, err)
 	}
 	list, _, err := descriptor.DACL()
 	if err == nil {
 		err = windows.SetNamedSecurityInfo(dir, windows.SE_FILE_OBJECT, windows.DACL_SECURITY_INFORMATION|windows.PROTECTED_DACL_SECURITY_INFORMATION, nil, nil, list, nil)
 	}
 	if err != nil {
-		return fmt.Errorf("close %s to other users: %w", dir, err)
+		return fmt.Errorf("restrict access to %s: %w", dir, err)
 	}
 	return nil
 }
 
-// SharedWith returns who may use a folder beside its owner, Administrators and SYSTEM; nobody if that cannot be read.
+// SharedWith returns the accounts that can access a folder besides its owner, Administrators and SYSTEM. It returns nil if the access list is
+// unreadable.
 func SharedWith(dir string) []string {
 	descriptor, err := windows.GetNamedSecurityInfo(dir, windows.SE_FILE_OBJECT, windows.OWNER_SECURITY_INFORMATION|windows.DACL_SECURITY_INFORMATION)
 	if err != nil {

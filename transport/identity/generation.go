@@ -7,40 +7,40 @@ import (
 	"fmt"
 )
 
-// A cluster has one history of log entries. Recovering a lost majority and restoring a backup begin another one, and entries of the two
-// must never mix: equal index and term mean nothing across them. ClusterInfo.Generation names the history. It is 1 in a cluster that was
-// never recovered. Later ones have their number in the upper half and random bits in the lower, so that two recoveries that know nothing
-// of each other differ as well, and still have an order.
+// Recovering a cluster or restoring a backup starts a new Raft history, called a generation. Log entries of different generations must never
+// mix, even if index and term are equal. The first generation is 1. Later ones have a counter in the upper 32 bits and random lower bits, so
+// that two independent recoveries differ and can still be ordered.
 const generationBits = 32
 
-// ErrWrongGeneration means that the cluster was recovered or restored, and one side is from before that.
-var ErrWrongGeneration = errors.New("the node is of another generation of the cluster")
+// ErrWrongGeneration means that the cluster was recovered or restored, and one of the two nodes still has the earlier state.
+var ErrWrongGeneration = errors.New("the node belongs to another generation of the cluster")
 
-// GenerationNumber returns the part of a generation that people see and tokens carry.
+// GenerationNumber returns the counter of a cluster generation without its random bits. This number is shown to users and is part of each
+// lease's fence.
 func GenerationNumber(generation uint64) uint64 {
 	return max(generation>>generationBits, 1)
 }
 
-// NextGeneration returns a generation newer than all its arguments, which may be generations or generation numbers.
+// NextGeneration returns a new cluster generation whose number is higher than all the given generation numbers.
 func NextGeneration(numbers ...uint64) uint64 {
 	var highest uint64 = 1
 	for _, n := range numbers {
 		highest = max(highest, n)
 	}
 	var low [4]byte
-	_, _ = rand.Read(low[:]) // never fails
+	_, _ = rand.Read(low[:]) // crypto/rand never returns an error
 	return (highest+1)<<generationBits | uint64(binary.BigEndian.Uint32(low[:]))
 }
 
-// CheckGeneration returns an ErrWrongGeneration that says which generation is the later one, unless both are the same. A machine that was
-// alone has 0, and 1 once it has founded a cluster.
+// CheckGeneration returns ErrWrongGeneration if two nodes belong to different generations of a cluster. It treats 0 as 1, because a
+// standalone node changes from 0 to 1 when it creates a cluster.
 func CheckGeneration(theirs, here uint64) error {
 	a, b := GenerationNumber(theirs), GenerationNumber(here)
 	switch {
 	case max(theirs, 1) == max(here, 1):
 		return nil
 	case a == b:
-		return fmt.Errorf("%w: both are number %d, of two recoveries that know nothing of each other", ErrWrongGeneration, a)
+		return fmt.Errorf("%w: two independent recoveries both created generation %d", ErrWrongGeneration, a)
 	}
-	return fmt.Errorf("%w: %d, here it is %d", ErrWrongGeneration, a, b)
+	return fmt.Errorf("%w: the caller has generation %d, the receiver %d", ErrWrongGeneration, a, b)
 }

@@ -16,10 +16,10 @@ func TestGenerationsAreOrderedAndDistinct(t *testing.T) {
 	if identity.GenerationNumber(a) != 5 || identity.GenerationNumber(b) != 5 || a == b || a <= identity.NextGeneration(3) {
 		t.Errorf("%x %x", a, b)
 	}
-	if err := identity.CheckGeneration(a, b); !errors.Is(err, identity.ErrWrongGeneration) || !strings.Contains(err.Error(), "know nothing of each other") {
+	if err := identity.CheckGeneration(a, b); !errors.Is(err, identity.ErrWrongGeneration) || !strings.Contains(err.Error(), "independent recoveries") {
 		t.Errorf("%v", err)
 	}
-	if err := identity.CheckGeneration(1, a); !strings.Contains(err.Error(), "1, here it is 5") {
+	if err := identity.CheckGeneration(1, a); !strings.Contains(err.Error(), "generation 1, the receiver 5") {
 		t.Errorf("%v", err)
 	}
 }

@@ -3,7 +3,6 @@ package identity
 import (
 	"bytes"
 	"crypto/ecdsa"
-	"crypto/elliptic"
 	"crypto/rand"
 	"crypto/x509"
 	"crypto/x509/pkix"
@@ -28,53 +27,46 @@ const (
 	nextKeyFile = "node.key.next"
 )
 
-// ClusterInfo is what every member knows of its cluster. The zero value: this machine only.
+// ClusterInfo holds the id, certificate authority and shared keys of a cluster. It is the zero value on a node that belongs to no cluster.
 type ClusterInfo struct {
 	ID         string `json:"id"` // UUID, made by `lanjobs init`
 	Name       string `json:"name"`
-	Generation uint64 `json:"generation"` // rises when a lost quorum was recovered or a backup restored; see GenerationNumber
-	// CACert is PEM: the authority that signs new certificates first, then others that are still trusted.
+	Generation uint64 `json:"generation"` // increases when the cluster is recovered or a backup is restored
+	// CACert holds the trusted CA certificates in PEM format. The first one signs new certificates.
 	CACert string `json:"ca_cert"`
 	// GossipKey is 32 bytes, AES-256-GCM. The cluster changes it when a machine that has it is removed.
 	GossipKey []byte `json:"gossip_key"`
 	SearchKey []byte `json:"search_key"` // encrypts searches for missing members (package discovery); never changes
 }
 
-// Identity is who a node is: its UUID, which never changes, its key, and the certificate by which a cluster knows it. It belongs to one
-// folder on one machine: Load refuses a copy.
+// Identity holds a node's permanent id, private key and certificate. It is bound to one data folder on one machine, and a copy cannot be
+// loaded.
 type Identity struct {
-	Format  int         `json:"format"` // of this file
+	Format  int         `json:"format"` // the version of the file format
 	NodeID  task.NodeID `json:"node_id"`
-	Name    string      `json:"name"` // display name
+	Name    string      `json:"name"`
 	Cluster ClusterInfo `json:"cluster"`
-	Cert    string      `json:"cert,omitempty"`   // PEM, "" before the node is a member
-	Machine string      `json:"machine"`          // MachineFingerprint of where it was made; "" = unknown
-	Folder  string      `json:"folder,omitempty"` // the data folder that it was last used in; see identityfolder.go
+	Cert    string      `json:"cert,omitempty"`   // the certificate in PEM format; empty until the node joins a cluster
+	Machine string      `json:"machine"`          // the fingerprint of the node's machine; empty if unknown
+	Folder  string      `json:"folder,omitempty"` // the data folder in which the node last ran, used to detect copies
 
 	key *ecdsa.PrivateKey
 }
 
-// identityFormat is the form of identity.json that this binary writes, and the newest that it reads.
+// identityFormat is the format version of identity.json that this binary writes, and the newest that it can read.
 const identityFormat = 1
 
-// FormatError: identity.json was written by a newer version.
+// FormatError means that a newer version of lanjobs wrote identity.json.
 type FormatError struct{ Format int }
 
 func (e *FormatError) Error() string {
 	return fmt.Sprintf("%s has format %d, and this version knows %d", identityFile, e.Format, identityFormat)
 }
 
-// New makes a node that is no member of a cluster yet. The key is P-256 and not Ed25519, which browsers do not know.
+// New returns the identity of a new node that does not belong to a cluster yet.
 func New(name string) (*Identity, error) {
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		return nil, fmt.Errorf("make the node's key: %w", err)
-	}
 	id, err := uuid.NewRandom()
-	if err != nil {
-		return nil, fmt.Errorf("make the node's id: %w", err)
-	}
-	return &Identity{NodeID: task.NodeID(id.String()), Name: name, Machine: MachineFingerprint(), key: key}, nil
+	return &Identity{NodeID: task.NodeID(id.String()), Name: name, Machine: MachineFingerprint(), key: newPrivateKey()}, err
 }
 
 // Member reports whether the node belongs to a cluster.
@@ -94,8 +86,8 @@ func csrFor(key *ecdsa.PrivateKey, name string) (string, error) {
 	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: der})), nil
 }
 
-// Adopt makes the node a member, with the certificate from a join or from `init`. It checks that the certificate is for this node and its
-// key and signed by the cluster's authority. Save it afterwards.
+// Adopt stores a member certificate and the cluster's details in the identity. It first verifies that the certificate matches this node and
+// that the cluster's authority signed it. The caller must save the identity.
 func (i *Identity) Adopt(cluster ClusterInfo, cert string) error {
 	next := *i
 	next.Cluster, next.Cert = cluster, cert
@@ -106,13 +98,10 @@ func (i *Identity) Adopt(cluster ClusterInfo, cert string) error {
 	return nil
 }
 
-// Credentials returns what a handshake presents and trusts. It checks that the certificate is for this node and its key, and that the
-// cluster's authority signed it. The authority's certificate is presented too: a machine that joins by token knows only its hash.
+// Credentials verifies the node's certificate and returns it for TLS, with the trusted authorities. The chain includes the CA certificate,
+// because a machine that joins with a token knows only its hash.
 func (i *Identity) Credentials() (*Credentials, error) {
-	key, err := keyPEM(i.key)
-	if err != nil {
-		return nil, err
-	}
+	key := keyPEM(i.key)
 	cas, err := parseCerts(i.Cluster.CACert)
 	if err != nil {
 		return nil, err
@@ -134,29 +123,14 @@ func (i *Identity) Credentials() (*Credentials, error) {
 	return c, nil
 }
 
-func keyPEM(key *ecdsa.PrivateKey) ([]byte, error) {
-	der, err := x509.MarshalPKCS8PrivateKey(key)
-	if err != nil {
-		return nil, err
-	}
-	return pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), nil
-}
-
-// Save writes the identity into the data folder, and notes that it belongs there. The key is written first and counts once identity.json is
-// there too: after a power cut the folder holds either the old identity or the new one.
+// Save writes the identity to a data folder and records the folder's path in it. A new key takes effect only when identity.json has been
+// written, so a power cut leaves either the old or the new identity.
 func (i *Identity) Save(dataDir string) error {
 	if err := MakeFolder(dataDir); err != nil {
 		return fmt.Errorf("save identity: %w", err)
 	}
-	key, err := keyPEM(i.key)
-	if err != nil {
-		return fmt.Errorf("save identity: %w", err)
-	}
-	i.Format, i.Folder = identityFormat, wholePath(dataDir)
-	text, err := json.MarshalIndent(i, "", "  ")
-	if err != nil {
-		return fmt.Errorf("save identity: %w", err)
-	}
+	key := keyPEM(i.key)
+	i.Format, i.Folder = identityFormat, realPath(dataDir)
 	path := filepath.Join(dataDir, keyFile)
 	first := path
 	if old, err := os.ReadFile(path); err == nil && !bytes.Equal(old, key) {
@@ -165,7 +139,7 @@ func (i *Identity) Save(dataDir string) error {
 	if err := WriteFile(first, key); err != nil {
 		return fmt.Errorf("save identity: %w", err)
 	}
-	if err := WriteFile(filepath.Join(dataDir, identityFile), append(text, '\n')); err != nil {
+	if err := WriteFile(filepath.Join(dataDir, identityFile), jsonText(i)); err != nil {
 		return fmt.Errorf("save identity: %w", err)
 	}
 	if first == path {
@@ -177,8 +151,8 @@ func (i *Identity) Save(dataDir string) error {
 	return nil
 }
 
-// Load reads what Save wrote. The error is fs.ErrNotExist where no node has been, and a *task.Problem where the data
-// folder is a copy: made on another machine, or of a folder of this one that is still there.
+// Load reads a node's identity from its data folder. It returns fs.ErrNotExist if the folder has none, and a *task.Problem if the folder is a
+// copy of another data folder.
 func Load(dataDir string) (*Identity, error) {
 	i, err := readIdentity(dataDir)
 	if err != nil {
@@ -217,11 +191,11 @@ func readIdentity(dataDir string) (*Identity, error) {
 	return i, nil
 }
 
-// loadKey reads the key from a file. That of a member must fit its certificate.
+// loadKey reads the node's private key from a file. For a member, it also checks that the key matches the certificate.
 func (i *Identity) loadKey(dataDir, name string) error {
 	text, err := os.ReadFile(filepath.Join(dataDir, name))
 	if err != nil {
-		return fmt.Errorf("load identity: %v", err) // not fs.ErrNotExist: there is a node, it must not be made anew
+		return fmt.Errorf("load identity: %v", err) // do not wrap fs.ErrNotExist, or the caller would create a new node over this one
 	}
 	if i.key, err = parseKey(text); err != nil {
 		return fmt.Errorf("load identity: %s is damaged: %w", name, err)
@@ -232,20 +206,4 @@ func (i *Identity) loadKey(dataDir, name string) error {
 		}
 	}
 	return nil
-}
-
-func parseKey(text []byte) (*ecdsa.PrivateKey, error) {
-	block, _ := pem.Decode(text)
-	if block == nil {
-		return nil, errors.New("no PEM in it")
-	}
-	key, err := x509.ParsePKCS8PrivateKey(block.Bytes)
-	if err != nil {
-		return nil, err
-	}
-	ec, ok := key.(*ecdsa.PrivateKey)
-	if !ok || ec.Curve != elliptic.P256() {
-		return nil, errors.New("not a P-256 key")
-	}
-	return ec, nil
 }

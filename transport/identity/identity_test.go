@@ -17,7 +17,7 @@ import (
 	"lanjobs/transport/identity"
 )
 
-func TestIdentityIsKept(t *testing.T) {
+func TestIdentitySaveAndLoad(t *testing.T) {
 	t.Setenv("LANJOBS_MACHINE_ID", "here")
 	dir := filepath.Join(t.TempDir(), "data")
 	if _, err := identity.Load(dir); !errors.Is(err, fs.ErrNotExist) {
@@ -105,7 +105,7 @@ func TestCopiedFolderIsRefused(t *testing.T) {
 		t.Errorf("control: where it was made: %v", err)
 	}
 
-	// The system was installed anew, and a person says so.
+	// The user confirms that the operating system was reinstalled.
 	t.Setenv("LANJOBS_MACHINE_ID", "new system")
 	if err := identity.ConfirmMachine(dir); err != nil {
 		t.Fatal(err)
@@ -115,7 +115,7 @@ func TestCopiedFolderIsRefused(t *testing.T) {
 	}
 }
 
-// Where the cluster is one machine, nobody else could notice that it runs twice.
+// In a cluster of one machine, no other member could detect a copied data folder.
 func TestACopyBesideItsOriginalIsRefused(t *testing.T) {
 	place := t.TempDir()
 	data, other := filepath.Join(place, "data"), filepath.Join(place, "other")
@@ -140,7 +140,7 @@ func TestACopyBesideItsOriginalIsRefused(t *testing.T) {
 		t.Errorf("the original: %v, in its place: %v", err, in)
 	}
 	link := filepath.Join(place, "link")
-	if err := os.Symlink(data, link); err == nil { // not everybody may on Windows
+	if err := os.Symlink(data, link); err == nil { // creating symbolic links needs a privilege on Windows
 		if in, err := loads(link); err != nil || !in {
 			t.Errorf("through a link: %v, in its place: %v", err, in)
 		}
@@ -164,7 +164,7 @@ func TestACopyBesideItsOriginalIsRefused(t *testing.T) {
 	}
 }
 
-func TestMachineFingerprintIsSteady(t *testing.T) {
+func TestMachineFingerprintIsStable(t *testing.T) {
 	t.Setenv("LANJOBS_MACHINE_ID", "")
 	if a, b := identity.MachineFingerprint(), identity.MachineFingerprint(); a != b {
 		t.Errorf("%q, then %q", a, b)
@@ -186,7 +186,7 @@ func readFile(t *testing.T, dir, name string) string {
 	return string(b)
 }
 
-func TestDamagedIdentityIsNotTaken(t *testing.T) {
+func TestDamagedIdentityIsRefused(t *testing.T) {
 	l := newCluster(t, "home")
 	other := l.member(t, "other")
 	for name, damage := range map[string]func(t *testing.T, dir string){
@@ -227,7 +227,7 @@ func moveKey(t *testing.T, from *identity.Identity, dir string) {
 	put(t, dir, "node.key", readFile(t, there, "node.key"))
 }
 
-func TestWriteFileLeavesOldOrNew(t *testing.T) {
+func TestWriteFileIsAtomic(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "f")
 	for _, text := range []string{"old", "new"} {
@@ -247,7 +247,7 @@ func TestWriteFileLeavesOldOrNew(t *testing.T) {
 	}
 }
 
-func TestAuthorityIsKept(t *testing.T) {
+func TestCASaveAndLoad(t *testing.T) {
 	l := newCluster(t, "home")
 	dir := t.TempDir()
 	if _, err := identity.LoadCA(dir); !errors.Is(err, fs.ErrNotExist) {
@@ -262,15 +262,9 @@ func TestAuthorityIsKept(t *testing.T) {
 	}
 	(&cluster{l.info, ca}).member(t, "a")
 
-	text, err := l.ca.Marshal()
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := l.ca.Marshal()
 	cert, key := pem.Decode(text)
-	foreign, err := newCluster(t, "x").ca.Marshal()
-	if err != nil {
-		t.Fatal(err)
-	}
+	foreign := newCluster(t, "x").ca.Marshal()
 	_, foreignKey := pem.Decode(foreign)
 	node := l.member(t, "a")
 	for name, bad := range map[string]string{
@@ -298,8 +292,8 @@ func TestFingerprintIsReadable(t *testing.T) {
 	}
 }
 
-// A machine that lost its log takes a new identity in the place of its old one. Whatever moment the power goes, it is one of the two.
-func TestIdentityThatReplacesAnother(t *testing.T) {
+// A machine that lost its log replaces its identity. A power cut at any moment must leave either the old or the new identity.
+func TestSaveReplacesAnExistingIdentity(t *testing.T) {
 	t.Setenv("LANJOBS_MACHINE_ID", "here")
 	l := newCluster(t, "home")
 	member := func(dir string) *identity.Identity {

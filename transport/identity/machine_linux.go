@@ -5,13 +5,13 @@ import (
 	"strings"
 )
 
-// machineID is systemd's or D-Bus' id of this installation.
+// machineID returns the id that systemd or D-Bus has assigned to this installation.
 func machineID() string {
-	return machineIDIn("/run/machine-id", "/etc/machine-id", "/var/lib/dbus/machine-id") // a small system may have only the last
+	return machineIDIn("/run/machine-id", "/etc/machine-id", "/var/lib/dbus/machine-id") // systems without systemd may have only the D-Bus file
 }
 
-// machineIDIn reads the first id that one of the files has. A system that cannot keep its id makes a new one at each boot, and systemd
-// mounts it over the other files. Such an id is ignored.
+// machineIDIn returns the first permanent machine id found in the files. It ignores the temporary id that systemd generates at each boot when
+// it cannot store one.
 func machineIDIn(boot string, files ...string) string {
 	transient, _ := os.Stat(boot)
 	for _, name := range files {

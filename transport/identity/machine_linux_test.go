@@ -7,7 +7,7 @@ import (
 )
 
 // A system that makes its id anew at each boot would take its own data folder for a copy.
-func TestMachineIDOfOneBootIsNotUsed(t *testing.T) {
+func TestTransientMachineIDIsIgnored(t *testing.T) {
 	dir := t.TempDir()
 	boot, etc := filepath.Join(dir, "run"), filepath.Join(dir, "etc")
 	if err := os.WriteFile(etc, []byte("abc\n"), 0o600); err != nil {

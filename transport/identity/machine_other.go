@@ -2,5 +2,5 @@
 
 package identity
 
-// machineID is unknown here: a copied data folder is then noticed by gossip only.
+// machineID returns "" on this system, so only gossip can detect a data folder that was copied from another machine.
 func machineID() string { return "" }

@@ -29,7 +29,7 @@ func TestPairCodes(t *testing.T) {
 	}
 }
 
-func TestNoPairCodes(t *testing.T) {
+func TestInvalidPairCodesAreRefused(t *testing.T) {
 	for typed, why := range map[string]string{
 		"":                       "it has 0 characters, not 8",
 		"K7QF-2M9":               "it has 7 characters, not 8",

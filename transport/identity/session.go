@@ -7,38 +7,38 @@ import (
 	"strings"
 )
 
-// Session identifies one period of a node on the network, from a start or a change of address to the next. The counter only grows, and the
-// node keeps it; the random part tells a copied data folder from its original. The highest session of a node is the one that counts.
+// Session identifies one period of a node on the network. Each restart or change of address begins a session with a higher counter, which
+// supersedes the earlier ones. The random part distinguishes a copied data folder from its original.
 type Session struct {
 	Counter uint64
 	Random  uint32
 }
 
-// Less orders sessions of one node.
+// Less reports whether s is an older session than o.
 func (s Session) Less(o Session) bool {
 	return s.Compare(o) < 0
 }
 
-// Compare orders sessions of one node, for sorting.
+// Compare orders the sessions of a node from oldest to newest.
 func (s Session) Compare(o Session) int {
 	return cmp.Or(cmp.Compare(s.Counter, o.Counter), cmp.Compare(s.Random, o.Random))
 }
 
-// IsZero reports whether this is no session at all.
+// IsZero reports whether the session is unset.
 func (s Session) IsZero() bool { return s == Session{} }
 
 func (s Session) String() string { return fmt.Sprintf("%d-%08x", s.Counter, s.Random) }
 
-// MarshalText writes a session as String does.
+// MarshalText implements encoding.TextMarshaler.
 func (s Session) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
-// UnmarshalText parses what MarshalText wrote.
+// UnmarshalText implements encoding.TextUnmarshaler.
 func (s *Session) UnmarshalText(b []byte) (err error) {
 	*s, err = ParseSession(string(b))
 	return err
 }
 
-// ParseSession reads what String wrote.
+// ParseSession parses a session in the form COUNTER-RANDOM.
 func ParseSession(text string) (Session, error) {
 	counter, random, ok := strings.Cut(text, "-")
 	c, err1 := strconv.ParseUint(counter, 10, 64)

@@ -13,59 +13,61 @@ import (
 	"lanjobs/task"
 )
 
-// A join token is LJ1-<pin>-<secret><check>: 128 bits of the hash of the cluster's authority, by which the joining machine recognises the
-// cluster before it sends the secret; 128 random bits, by which the cluster recognises the token; and 20 bits to detect typing errors. The
-// cluster keeps only the secret's hash.
+// A join token has the form LJ1-<pin>-<secret><check>. The pin is 128 bits of the CA fingerprint, which lets the joining machine verify the
+// cluster before it sends the secret. The secret is 128 random bits, and the cluster stores only its hash. The 20 check bits detect typing
+// errors.
 const (
 	tokenPrefix = "LJ1-"
 	pinBytes    = 16
-	tokenChars  = 26 // of 16 bytes in base 32
+	tokenChars  = 26 // the length of 16 bytes encoded in base 32
 	checkChars  = 4
 	tokenLength = len(tokenPrefix) + tokenChars + 1 + tokenChars + checkChars
 )
 
-// tokenAlphabet is Crockford's: no I, L, O or U, and no difference between upper and lower case.
+// tokenAlphabet is Crockford's base 32 alphabet, which is case-insensitive and omits I, L, O and U.
 const tokenAlphabet = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
 
-func tokenEncoding() *base32.Encoding {
-	return base32.NewEncoding(tokenAlphabet).WithPadding(base32.NoPadding)
+var tokenEncoding = base32.NewEncoding(tokenAlphabet).WithPadding(base32.NoPadding)
+
+// randomText returns n random bytes, encoded in the alphabet of tokens.
+func randomText(n int) string {
+	b := make([]byte, n)
+	_, _ = rand.Read(b) // crypto/rand never returns an error
+	return tokenEncoding.EncodeToString(b)
 }
 
 // JoinToken has the parts of a join token.
 type JoinToken struct {
-	Pin    [pinBytes]byte // the beginning of the authority's Fingerprint
-	Secret string         // what is sent to the cluster, in the alphabet of tokens
+	Pin    [pinBytes]byte // the first bytes of the fingerprint of the cluster's certificate authority
+	Secret string         // the random secret that the joining machine sends to the cluster
 }
 
-// NewJoinToken makes a token for the cluster of an authority.
+// NewJoinToken generates a join token for the cluster with the given CA fingerprint.
 func NewJoinToken(ca Fingerprint) JoinToken {
-	secret := make([]byte, 16)
-	_, _ = rand.Read(secret) // never fails
-	return JoinToken{Pin: [pinBytes]byte(ca[:pinBytes]), Secret: tokenEncoding().EncodeToString(secret)}
+	return JoinToken{Pin: [pinBytes]byte(ca[:pinBytes]), Secret: randomText(16)}
 }
 
-// String is the token as a person passes it on. It is a secret: keep it out of logs.
+// String returns the token in the form that users copy. The result is secret and must not be logged.
 func (t JoinToken) String() string {
-	body := tokenPrefix + tokenEncoding().EncodeToString(t.Pin[:]) + "-" + t.Secret
-	return body + checkOf(body)
+	body := tokenPrefix + tokenEncoding.EncodeToString(t.Pin[:]) + "-" + t.Secret
+	return body + checkCharacters(body)
 }
 
-// Matches reports whether an authority is the one that the token was made for.
+// Matches reports whether the token was created for the cluster with the given CA fingerprint.
 func (t JoinToken) Matches(ca Fingerprint) bool {
 	return subtle.ConstantTimeCompare(t.Pin[:], ca[:pinBytes]) == 1
 }
 
-// Prefix returns the prefix of the fingerprint of the token's authority.
+// Prefix returns the first hexadecimal digits of the CA fingerprint in the token.
 func (t JoinToken) Prefix() string { return hex.EncodeToString(t.Pin[:prefixBytes]) }
 
-// checkOf returns the characters that find typing errors. They reveal nothing of the secret.
-func checkOf(body string) string {
+// checkCharacters returns the check characters that detect typing errors in a token.
+func checkCharacters(body string) string {
 	sum := sha256.Sum256([]byte(body))
-	return tokenEncoding().EncodeToString(sum[:])[:checkChars]
+	return tokenEncoding.EncodeToString(sum[:])[:checkChars]
 }
 
-// ParseJoinToken reads a token; white space around it does not matter, nor does case. The error is a *task.Problem that never
-// repeats more of the token than its prefix.
+// ParseJoinToken parses a join token, ignoring case and surrounding white space. The error is a *task.Problem that never contains the secret.
 func ParseJoinToken(text string) (JoinToken, error) {
 	text = strings.TrimSpace(text)
 	wrong := func(format string, args ...any) (JoinToken, error) {
@@ -77,9 +79,9 @@ func ParseJoinToken(text string) (JoinToken, error) {
 	if strings.ContainsFunc(text, unicode.IsSpace) {
 		return wrong("the join token contains a space or line break: pass it as one word.")
 	}
-	text = tokenText(text)
+	text = normalizeToken(text)
 	switch {
-	case !strings.HasPrefix(text, tokenText(tokenPrefix)):
+	case !strings.HasPrefix(text, normalizeToken(tokenPrefix)):
 		return wrong("this is not a join token: one begins with %s and has %d characters.", tokenPrefix, tokenLength)
 	case len(text) < tokenLength:
 		return wrong("the join token is cut off: %d characters of %d.", len(text), tokenLength)
@@ -88,20 +90,20 @@ func ParseJoinToken(text string) (JoinToken, error) {
 	}
 	body, check := text[len(tokenPrefix):tokenLength-checkChars], text[tokenLength-checkChars:]
 	pin, secret, ok := strings.Cut(body, "-")
-	raw, err := tokenEncoding().DecodeString(pin)
-	_, err2 := tokenEncoding().DecodeString(secret)
+	raw, err := tokenEncoding.DecodeString(pin)
+	_, err2 := tokenEncoding.DecodeString(secret)
 	t := JoinToken{Secret: secret}
 	if ok && err == nil && err2 == nil && len(pin) == tokenChars && len(secret) == tokenChars {
 		copy(t.Pin[:], raw)
-		if checkOf(tokenPrefix+body) == check {
+		if checkCharacters(tokenPrefix+body) == check {
 			return t, nil
 		}
 	}
 	return wrong("the join token has a typing error in it.")
 }
 
-// tokenText normalises a typed token: its case, and characters that look alike. Its prefix becomes 1J1- this way.
-func tokenText(s string) string {
+// normalizeToken converts a typed token to upper case, and replaces I and L with 1 and O with 0. This also turns the prefix LJ1- into 1J1-.
+func normalizeToken(s string) string {
 	return strings.NewReplacer("I", "1", "L", "1", "O", "0").Replace(strings.ToUpper(s))
 }
 
@@ -110,4 +112,46 @@ func tokenText(s string) string {
 func HashSecret(secret string) []byte {
 	sum := sha256.Sum256([]byte("lanjobs join token\x00" + secret))
 	return sum[:]
+}
+
+// PairCode is the short code that a joining machine displays and a user types on a member. It has 40 random bits and is stored without the
+// hyphen. The joining machine never sends it over the network (see package pake).
+type PairCode string
+
+const pairCodeChars = 8
+
+// NewPairCode generates a random pairing code.
+func NewPairCode() PairCode { return PairCode(randomText(5)) }
+
+// String formats the pairing code for display, as in K7QF-2M9X.
+func (c PairCode) String() string {
+	if len(c) != pairCodeChars {
+		return string(c)
+	}
+	return string(c[:4]) + "-" + string(c[4:])
+}
+
+// ParsePairCode parses a typed pairing code. It ignores case, hyphens and spaces, and reads I and L as 1 and O as 0. The error is a
+// *task.Problem.
+func ParsePairCode(text string) (PairCode, error) {
+	plain := strings.Map(func(r rune) rune {
+		if unicode.IsSpace(r) || unicode.Is(unicode.Pd, r) || r == '_' || r == '.' {
+			return -1
+		}
+		return r
+	}, text)
+	plain = normalizeToken(plain)
+	wrong := func(why string) (PairCode, error) {
+		return "", task.NewProblem(task.ErrInvalid, fmt.Sprintf("%.40q is not a pairing code: %s.", text, why),
+			"Type the 8 letters and digits that the joining machine shows, as in K7QF-2M9X. To list waiting machines: lanjobs approve")
+	}
+	if n := len([]rune(plain)); n != pairCodeChars {
+		return wrong(fmt.Sprintf("it has %d characters, not %d", n, pairCodeChars))
+	}
+	for _, r := range plain {
+		if !strings.ContainsRune(tokenAlphabet, r) {
+			return wrong(fmt.Sprintf("codes have no %c", r))
+		}
+	}
+	return PairCode(plain), nil
 }

@@ -10,7 +10,7 @@ import (
 	"lanjobs/transport/identity"
 )
 
-func TestJoinTokenGoesThroughHands(t *testing.T) {
+func TestJoinTokenSurvivesRetyping(t *testing.T) {
 	l := newCluster(t, "home")
 	token := identity.NewJoinToken(l.ca.Fingerprint())
 	text := token.String()
@@ -33,7 +33,7 @@ func TestJoinTokenGoesThroughHands(t *testing.T) {
 	}
 }
 
-func TestJoinTokenFaultsAreNamed(t *testing.T) {
+func TestInvalidJoinTokensAreExplained(t *testing.T) {
 	text := identity.NewJoinToken(newCluster(t, "home").ca.Fingerprint()).String()
 	other := "0"
 	if text[20] == '0' {

@@ -1,8 +1,8 @@
 // Package join lets machines into a cluster and people log in to one, before they have a certificate.
 //
-// It owns both ends of the three requests that anybody may send to a member: join and login by a token, and pairing by a code that a person
-// types. A member's end only reads the request; package node decides. The secret of a token is sent only to a node of the cluster that the
-// token names, and a code is never sent at all (package pake).
+// It implements the client and the HTTP handler of three unauthenticated requests: join with a token, login with a token, and pairing with a
+// typed code. The handlers only parse requests, and package admission decides them. A token's secret is sent only to the cluster that created
+// the token. The joining machine never sends its pairing code (see package pake).
 //
 //   - While the cluster has no leader, the request is repeated for half a minute.
 //   - A lost answer is harmless: the same key may join or log in again.

@@ -1,9 +1,12 @@
 package join
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"net/netip"
 
@@ -15,53 +18,49 @@ import (
 // maxJoinBytes limits the size of the response to a join or login request.
 const maxJoinBytes = 256 << 10
 
-// JoinRequest asks to become a member, by a token. It is JSON, like the rest of /v1, and sent only after the cluster has proven
-// that the token is its own.
+// Request asks a cluster to accept a new member. It contains the join token's secret, so it is sent only after TLS has verified the cluster.
 type Request struct {
-	TokenSecret string        `json:"token_secret"` // JoinToken.Secret; HashSecret of it is what the cluster knows
-	CSR         string        `json:"csr"`          // PEM; see CA.Issue and CSRKeyHash
+	TokenSecret string        `json:"token_secret"` // the secret part of the join token
+	CSR         string        `json:"csr"`          // the certificate signing request in PEM format
 	Info        task.NodeInfo `json:"info"`
-	// Addrs is where the machine will listen once it is a member, ip:port: it has no gossip yet to say so.
+	// Addrs lists the ip:port addresses at which the new member will listen. It cannot announce them in gossip before it has joined.
 	Addrs []string `json:"addrs"`
 }
 
-// JoinReply makes a member of the asking machine.
+// Reply gives a joining machine its certificate, the cluster's keys and the addresses of the members.
 type Reply struct {
-	Cert    string               `json:"cert"` // PEM
+	Cert    string               `json:"cert"` // the new member's certificate in PEM format
 	Cluster identity.ClusterInfo `json:"cluster"`
 	Members []identity.Member    `json:"members"`
 }
 
-// Handler answers POST /v1/join. admit decides and may take its time: it checks the token, commits the new member and issues its
-// certificate, or passes the request on to the leader. remoteAddr is where the request came from. Errors go to the joining machine, so they
-// must not reveal anything confidential.
+// Handler serves POST /v1/join. It calls admit, which may block, to check the token and add the member. Errors from admit are sent to the
+// unauthenticated caller, so they must not reveal anything confidential.
 func Handler(admit func(ctx context.Context, r Request, remoteAddr string) (Reply, error)) http.Handler {
-	return answering(openPost[Request]{"joining", "not a join request: ", (*Request).check}, admit)
+	return postHandler("not a join request: ", func(ctx context.Context, r Request, remoteAddr string) (Reply, error) {
+		if r.TokenSecret == "" {
+			return Reply{}, task.NewProblem(task.ErrNotAllowed, "a join token is needed.", "On a member: lanjobs token create")
+		}
+		return admit(ctx, r, remoteAddr)
+	})
 }
 
-func (r *Request) check() error {
-	if r.TokenSecret == "" {
-		return task.NewProblem(task.ErrNotAllowed, "a join token is needed.", "On a member: lanjobs token create")
-	}
-	return nil
-}
-
-// Config configures WithToken.
+// Config holds the settings for joining a cluster.
 type Config struct {
-	Peer     string // a member, as typed: HOST or HOST:PORT
+	Peer     string // the member to contact, as HOST or HOST:PORT
 	Token    string
-	Identity *identity.Identity // of this machine; not changed, see Identity.Adopt
+	Identity *identity.Identity // this machine's identity; the caller stores the new certificate in it
 	Info     task.NodeInfo
-	Addrs    []string // see Request
+	Addrs    []string // the addresses at which this machine will listen
 	Net      transport.NetDial
-	// HasRoute reports whether this machine has a route to an address, by its own routing table; see LocalToward. May be nil.
+	// HasRoute, if not nil, reports whether this machine's routing table has a route to an address. It only improves error messages.
 	HasRoute func(netip.AddrPort) bool
 	Clock    task.Clock
 }
 
-// WithToken asks a member to let this machine in. The secret of the token is sent only to a node whose certificate was signed by
-// the authority that the token names. The error is a *task.Problem for a person: not_allowed if that is another cluster or the
-// token is not valid, no_leader if nobody answers or nobody leads for a while, invalid if the token or PEER is mistyped or no lanjobs runs there.
+// WithToken joins a cluster with a join token. It sends the token's secret only after verifying that the server belongs to the token's
+// cluster. The error is a *task.Problem. Its code is not_allowed for a wrong cluster or a refused token, no_leader if the cluster is
+// unreachable or has no leader, and invalid for a mistyped token or address.
 func WithToken(ctx context.Context, cfg Config) (*Reply, error) {
 	token, err := identity.ParseJoinToken(cfg.Token)
 	if err != nil {
@@ -75,7 +74,7 @@ func WithToken(ctx context.Context, cfg Config) (*Reply, error) {
 	if err != nil {
 		return nil, err
 	}
-	info := cfg.Info // the machine sends the rest when it registers; this request must be small
+	info := cfg.Info // keep the join request small; the node sends its full description when it registers
 	info.Labels, info.Shells, info.MACs, info.Refuses = nil, nil, nil, nil
 	reply := &Reply{}
 	if err := v.askByToken(ctx, token, transport.PathJoin, Request{TokenSecret: token.Secret, CSR: csr, Info: info, Addrs: cfg.Addrs}, reply); err != nil {
@@ -88,10 +87,10 @@ func WithToken(ctx context.Context, cfg Config) (*Reply, error) {
 func (cfg Config) check(reply *Reply, token identity.JoinToken) error {
 	f, err := reply.Cluster.Fingerprint()
 	if err == nil && !token.Matches(f) {
-		err = errors.New("another authority")
+		err = errors.New("its certificate authority does not match the token")
 	}
 	if err == nil && (len(reply.Cluster.GossipKey) != identity.KeyBytes || len(reply.Cluster.SearchKey) != identity.KeyBytes) {
-		err = errors.New("no key for gossip")
+		err = errors.New("the gossip keys are missing")
 	}
 	if err == nil {
 		trial := *cfg.Identity
@@ -101,4 +100,27 @@ func (cfg Config) check(reply *Reply, token identity.JoinToken) error {
 		return &task.Problem{Code: "internal", Detail: fmt.Sprintf("%s let this machine in, but its answer is not usable: %v.", cfg.Peer, err)}
 	}
 	return nil
+}
+
+// postHandler returns the handler of a JSON POST route for callers without a certificate. Errors about malformed requests begin with prefix.
+func postHandler[Q, R any](prefix string, answer func(ctx context.Context, request Q, remoteAddr string) (R, error)) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method != http.MethodPost {
+			transport.WriteProblem(w, task.NewProblem(task.ErrInvalid, prefix+"the method must be POST", ""))
+			return
+		}
+		var request Q
+		body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, transport.MaxRequestBytes))
+		if err = cmp.Or(err, json.Unmarshal(body, &request)); err != nil {
+			transport.WriteProblem(w, task.NewProblem(task.ErrInvalid, prefix+err.Error(), ""))
+			return
+		}
+		reply, err := answer(r.Context(), request, r.RemoteAddr)
+		if err != nil {
+			transport.WriteProblem(w, err)
+			return
+		}
+		w.Header().Set("Content-Type", "application/json")
+		_ = json.NewEncoder(w).Encode(reply)
+	})
 }

@@ -24,7 +24,7 @@ import (
 type reception struct {
 	lan   *lan
 	token identity.JoinToken
-	bend  func(join.Request, *join.Reply) // spoils the answer
+	bend  func(join.Request, *join.Reply) // corrupts the response
 
 	mu    sync.Mutex
 	asked []join.Request
@@ -58,7 +58,7 @@ func (r *reception) heard() []join.Request {
 	return r.asked
 }
 
-// joiner is a machine that wants in.
+// joiner returns the configuration of a machine that wants to join.
 func joiner(t *testing.T, peer, token string) join.Config {
 	t.Helper()
 	i, err := identity.New("pc-win")
@@ -94,7 +94,7 @@ func TestJoinMakesAMember(t *testing.T) {
 	}
 }
 
-func TestTokenOfAnotherClusterStaysHere(t *testing.T) {
+func TestTokenIsNotSentToAnotherCluster(t *testing.T) {
 	l, other := newLAN(t, "home"), newLAN(t, "garage")
 	r := newReception(l)
 	addr := l.serve(t, transport.Services{Join: join.Handler(r.admit)})
@@ -105,7 +105,7 @@ func TestTokenOfAnotherClusterStaysHere(t *testing.T) {
 	here, there := other.ca.Fingerprint().String(), l.ca.Fingerprint().String()
 	want := "127.0.0.1 is not the cluster this token was made for (token: CA " + here[:9] + "…, 127.0.0.1: CA " + there[:9] + "…)."
 	p, ok := errors.AsType[*task.Problem](err)
-	if !ok || p.Code != "not_allowed" || p.Detail != want || p.Hint != "Nothing was sent. Make a new one on a member: lanjobs token create" {
+	if !ok || p.Code != "not_allowed" || p.Detail != want || p.Hint != "Nothing was sent. Create a new token on a member: lanjobs token create" {
 		t.Errorf("%+v, want %s", err, want)
 	}
 	if len(r.heard()) != 0 || way.has(token.Secret) {
@@ -113,8 +113,8 @@ func TestTokenOfAnotherClusterStaysHere(t *testing.T) {
 	}
 }
 
-// A man in the middle can show the authority's certificate, which everybody may see, but has no key that it signed for.
-func TestBorrowedAuthorityIsNoProof(t *testing.T) {
+// An attacker can present the public CA certificate, but has no certificate that the CA signed.
+func TestCopiedCACertificateIsRefused(t *testing.T) {
 	l := newLAN(t, "home")
 	r := newReception(l)
 	forged, err := identity.NewCA(l.info.ID, "home")
@@ -135,7 +135,7 @@ func TestBorrowedAuthorityIsNoProof(t *testing.T) {
 	}
 }
 
-// impostor is a TLS server with any certificate that counts what it is told.
+// impostor is a TLS server with an arbitrary certificate that counts the data it receives.
 type impostorServer struct {
 	addr string
 	got  chan int
@@ -168,13 +168,13 @@ func TestJoinFailuresSayWhatToDo(t *testing.T) {
 	r := newReception(l)
 	addr := l.serve(t, transport.Services{Join: join.Handler(r.admit)})
 	good := r.token.String()
-	plain := http.Server{Handler: answers200}
+	unwrapNoLeader := http.Server{Handler: answers200}
 	web, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	go func() { _ = plain.Serve(web) }()
-	defer plain.Close()
+	go func() { _ = unwrapNoLeader.Serve(web) }()
+	defer unwrapNoLeader.Close()
 	gone, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -188,7 +188,7 @@ func TestJoinFailuresSayWhatToDo(t *testing.T) {
 
 	for _, c := range []struct{ name, peer, token, code, want string }{
 		{"nobody listens", nobody, good, "no_leader", "cannot reach " + nobody + " (connection refused). A firewall must let in TCP and UDP " + port + "."},
-		{"no TLS", web.Addr().String(), good, "invalid", "no TLS is spoken there"},
+		{"no TLS", web.Addr().String(), good, "invalid", "the server does not use TLS"},
 		{"no cluster", bare.addr, good, "invalid", "not a member of a lanjobs cluster"},
 		{"token used up", addr, identity.NewJoinToken(l.ca.Fingerprint()).String(), "not_allowed", "this token ended at 14:02"},
 		{"token cut off", addr, good[:40], "invalid", "cut off"},
@@ -206,7 +206,7 @@ func TestJoinFailuresSayWhatToDo(t *testing.T) {
 	}
 }
 
-func TestUnusableJoinReplyIsNotTaken(t *testing.T) {
+func TestUnusableJoinReplyIsRefused(t *testing.T) {
 	l, other := newLAN(t, "home"), newLAN(t, "garage")
 	r := newReception(l)
 	addr := l.serve(t, transport.Services{Join: join.Handler(r.admit)})
@@ -263,7 +263,7 @@ func TestHandlerRefusesBadRequests(t *testing.T) {
 	}
 }
 
-func TestPeerIsReadAsTyped(t *testing.T) {
+func TestPeerAddr(t *testing.T) {
 	for peer, want := range map[string]string{
 		"mini-1": "mini-1:7420", "mini-1.local:99": "mini-1.local:99", "192.168.1.5": "192.168.1.5:7420", "192.168.1.5:7": "192.168.1.5:7",
 		"fd00::1": "[fd00::1]:7420", "[fd00::1]": "[fd00::1]:7420", "[fd00::1]:80": "[fd00::1]:80", "fe80::1%eth0": "[fe80::1%eth0]:7420",

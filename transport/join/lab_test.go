@@ -106,7 +106,7 @@ func (l *lan) serve(t testing.TB, s transport.Services) string {
 	}
 }
 
-// recorder is a way to the network that keeps what is sent.
+// recorder is a dialer that records all bytes sent.
 type recorder struct {
 	mu   sync.Mutex
 	sent bytes.Buffer

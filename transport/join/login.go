@@ -19,20 +19,21 @@ import (
 // MaxClientName is how long the name of a client may be.
 const MaxClientName = 64
 
-// LoginRequest asks for access by a token, as JSON. It is sent only to a node of the cluster that the token names.
+// LoginRequest asks a cluster for a client certificate. It contains the login token's secret, so it is sent only after TLS has verified the
+// cluster.
 type LoginRequest struct {
 	TokenSecret string `json:"token_secret"`
-	CSR         string `json:"csr"`            // PEM; see CA.IssueClient and ClientIDOf
-	Browser     []byte `json:"browser"`        // of a browser, instead of CSR: the hash of its secret cookie
-	Name        string `json:"name"`           // for people: who, and on which machine
-	Role        string `json:"role,omitempty"` // the required role; "" = whatever the token gives
+	CSR         string `json:"csr"`            // the certificate signing request in PEM format
+	Browser     []byte `json:"browser"`        // a browser sends the hash of its secret cookie instead of a certificate request
+	Name        string `json:"name"`           // the client's display name, such as anna@laptop
+	Role        string `json:"role,omitempty"` // the role that the token must grant; empty accepts any role
 }
 
-// LoginReply makes the asking machine a client. It has nothing that only members may know, such as the gossip key.
+// LoginReply gives a new client its certificate and the members' addresses. It omits the secrets of members, such as the gossip key.
 type LoginReply struct {
 	ID          string            `json:"id"`
 	Role        string            `json:"role"`
-	Cert        string            `json:"cert"` // PEM
+	Cert        string            `json:"cert"` // the client's certificate in PEM format
 	ClusterID   string            `json:"cluster_id"`
 	ClusterName string            `json:"cluster"`
 	CACert      string            `json:"ca_cert"`
@@ -41,46 +42,43 @@ type LoginReply struct {
 
 // LoginHandler serves POST /v1/login. It calls admit to accept or refuse each login request.
 func LoginHandler(admit func(ctx context.Context, r LoginRequest) (LoginReply, error)) http.Handler {
-	return answering(openPost[LoginRequest]{"logging in", "not a login request: ", (*LoginRequest).check},
-		func(ctx context.Context, r LoginRequest, _ string) (LoginReply, error) { return admit(ctx, r) })
-}
-
-func (r *LoginRequest) check() error {
-	switch {
-	case r.TokenSecret == "":
-		return task.NewProblem(task.ErrNotAllowed, "a login token is needed.", "On a member: lanjobs token create --role operator")
-	case r.Name == "" || len(r.Name) > MaxClientName || strings.ContainsFunc(r.Name, func(r rune) bool { return r <= ' ' || r == 0x7f }):
-		return task.NewProblem(task.ErrInvalid, fmt.Sprintf("a client's name has 1 to %d characters and no spaces", MaxClientName), "")
-	}
-	return nil
+	return postHandler("not a login request: ", func(ctx context.Context, r LoginRequest, _ string) (LoginReply, error) {
+		switch {
+		case r.TokenSecret == "":
+			return LoginReply{}, task.NewProblem(task.ErrNotAllowed, "a login token is needed.", "On a member: lanjobs token create --role operator")
+		case r.Name == "" || len(r.Name) > MaxClientName || strings.ContainsFunc(r.Name, func(r rune) bool { return r <= ' ' || r == 0x7f }):
+			return LoginReply{}, task.NewProblem(task.ErrInvalid, fmt.Sprintf("a client's name has 1 to %d characters and no spaces", MaxClientName), "")
+		}
+		return admit(ctx, r)
+	})
 }
 
 // LoginConfig configures Login.
 type LoginConfig struct {
-	Peer     string // a member, as typed: HOST or HOST:PORT
+	Peer     string // the member to contact, as HOST or HOST:PORT
 	Token    string
-	Name     string // see LoginRequest
+	Name     string // the client's display name, such as anna@laptop
 	Role     string
 	Net      transport.NetDial
-	HasRoute func(netip.AddrPort) bool // see Config
+	HasRoute func(netip.AddrPort) bool // optional lookup in the routing table, used to improve error messages
 	Clock    task.Clock
 }
 
-// Login makes a key on this machine and asks a member for access by a token. Its errors are those of WithToken.
+// Login generates a private key and uses a login token to get a client certificate for it. It returns the same errors as WithToken.
 func Login(ctx context.Context, cfg LoginConfig) (*identity.Access, error) {
-	token, err := identity.ParseJoinToken(cfg.Token)
-	if err != nil {
-		return nil, err
-	}
 	access, csr, err := identity.NewAccess(cfg.Name)
 	if err != nil {
 		return nil, err
 	}
-	return cfg.login(ctx, token, access, csr)
+	return cfg.login(ctx, access, csr)
 }
 
 // login asks a member to certify a key, and stores the answer in access.
-func (cfg LoginConfig) login(ctx context.Context, token identity.JoinToken, access *identity.Access, csr string) (*identity.Access, error) {
+func (cfg LoginConfig) login(ctx context.Context, access *identity.Access, csr string) (*identity.Access, error) {
+	token, err := identity.ParseJoinToken(cfg.Token)
+	if err != nil {
+		return nil, err
+	}
 	v, err := cfg.asJoin().member()
 	if err != nil {
 		return nil, err
@@ -91,13 +89,11 @@ func (cfg LoginConfig) login(ctx context.Context, token identity.JoinToken, acce
 	}
 	f, err := (identity.ClusterInfo{CACert: reply.CACert}).Fingerprint()
 	if err == nil && !token.Matches(f) {
-		err = errors.New("another authority")
+		err = errors.New("its certificate authority does not match the token")
 	}
 	if err == nil {
-		next := *access
-		next.ID, next.Role, next.Cert, next.CACert, next.Members = reply.ID, reply.Role, reply.Cert, reply.CACert, reply.Members
-		next.ClusterID, next.ClusterName, next.Peer = reply.ClusterID, reply.ClusterName, v.addr
-		access = &next
+		access.ID, access.Role, access.Cert, access.CACert, access.Members = reply.ID, reply.Role, reply.Cert, reply.CACert, reply.Members
+		access.ClusterID, access.ClusterName, access.Peer = reply.ClusterID, reply.ClusterName, v.addr
 		_, err = access.Credentials()
 	}
 	if err != nil {
@@ -111,11 +107,11 @@ func (cfg LoginConfig) asJoin() Config {
 	return Config{Peer: cfg.Peer, Net: cfg.Net, HasRoute: cfg.HasRoute, Clock: cfg.Clock}
 }
 
-// CodeLogin configures LoginByCode. The token of the LoginConfig is not used; its role is the one that is asked for.
+// CodeLogin holds the settings for logging in with a pairing code. Role is the requested role, and Token is ignored.
 type CodeLogin struct {
 	LoginConfig
-	Version  string                                           // of this binary
-	Show     func(code identity.PairCode, left time.Duration) // see PairConfig
+	Version  string                                           // this program's version
+	Show     func(code identity.PairCode, left time.Duration) // displays the pairing code and its remaining lifetime
 	Say      func(text string)
 	Approved func(PairGrant) // called after the approval, before the token is used
 }
@@ -129,7 +125,7 @@ func LoginByCode(ctx context.Context, cfg CodeLogin) (*identity.Access, error) {
 	}
 	claim := PairClaim{Name: cfg.Name, OS: runtime.GOOS, Arch: runtime.GOARCH, Version: cfg.Version, Role: cfg.Role}
 	if cfg.Role == "" {
-		return nil, task.NewProblem(task.ErrInvalid, "a login by a code asks for a role", "")
+		return nil, task.NewProblem(task.ErrInvalid, "a login with a pairing code must name a role", "")
 	}
 	if err := claim.Check(); err != nil {
 		return nil, err
@@ -139,15 +135,11 @@ func LoginByCode(ctx context.Context, cfg CodeLogin) (*identity.Access, error) {
 		return nil, err
 	}
 	cfg.Approved(*g)
-	token, err := identity.ParseJoinToken(g.Token)
-	if err != nil {
-		return nil, err
-	}
-	cfg.Role = g.Role
-	return cfg.login(ctx, token, access, csr)
+	cfg.Token, cfg.Role = g.Token, g.Role
+	return cfg.login(ctx, access, csr)
 }
 
-// checkLogin validates the claim of a login request, including that its texts are safe to display.
+// checkLogin validates the name and role that a person sends to log in with a code. Both must be safe to display.
 func (c PairClaim) checkLogin() error {
 	odd := func(r rune) bool { return !unicode.IsPrint(r) || r == ' ' }
 	switch {
@@ -156,7 +148,7 @@ func (c PairClaim) checkLogin() error {
 	case c.Name == "" || len(c.Name) > MaxClientName || strings.ContainsFunc(c.Name, odd) || strings.ContainsRune(c.Name, unicode.ReplacementChar):
 		return task.NewProblem(task.ErrInvalid, fmt.Sprintf("%sa client's name has 1 to %d characters and no spaces", noPairRequest, MaxClientName), "")
 	case len(c.Role) > maxPairText || strings.ContainsFunc(c.Role, odd):
-		return task.NewProblem(task.ErrInvalid, noPairRequest+"no role", "")
+		return task.NewProblem(task.ErrInvalid, noPairRequest+"the role is invalid", "")
 	}
 	return nil
 }

@@ -86,7 +86,7 @@ func TestLoginMakesAClient(t *testing.T) {
 		t.Errorf("with the new access: %v", err)
 	}
 	web.(interface{ CloseIdleConnections() }).CloseIdleConnections()
-	// What a client gets must not make it a machine.
+	// A client's credentials must not let it act as a node.
 	reply, err := d.admit(t.Context(), d.asked[0])
 	text, _ := json.Marshal(reply)
 	if err != nil || bytes.Contains(bytes.ToLower(text), []byte("gossip")) {

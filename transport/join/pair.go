@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"net"
 	"net/http"
 	"strings"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"github.com/google/uuid"
 
 	"lanjobs/task"
+	"lanjobs/transport"
 	"lanjobs/transport/identity"
 	"lanjobs/transport/pake"
 )
@@ -22,42 +22,42 @@ import (
 // typed, the leader runs one exchange of package pake with each waiting machine, and shows the matching one to the person. After approval,
 // that machine gets a join token encrypted with the exchange's key, and joins with it. A login works the same way and yields a login token.
 //
-// POST /v1/pair takes a PairRequest from anybody and gives a PairReply.
+// Pairing uses POST /v1/pair, which needs no certificate.
 const (
 	// The protocol name is an input of the exchange, so a login cannot be completed as a join, or the reverse.
 	pairProtocol  = "lanjobs pairing/1"
 	loginProtocol = "lanjobs login pairing/1"
 	sealGrant     = "join token"
 	sealLogin     = "login token"
-	noPairRequest = "not a request to pair: "
+	noPairRequest = "invalid pairing request: "
 )
 
 // Limits of pairing.
 const (
 	// PairLast is how long a joining machine waits for its pairing code to be approved.
 	PairLast = 10 * time.Minute
-	// PairHold is how long the leader holds a pairing request at most.
+	// PairHold is the longest time that the leader delays its response to a pairing poll.
 	PairHold = 5 * time.Second
 	// MaxPairTries is how many typed codes are compared with a machine's code before it shows a new one. Each comparison is a guess with a
 	// chance of 2^-40, even if the code was meant for another machine.
 	MaxPairTries = 12
 	maxPairCodes = 3
-	maxPairText  = 40 // length of each text in a PairClaim
+	maxPairText  = 40 // the maximum length of the OS, architecture, version and role in a pairing request
 )
 
 // PairClaim describes the machine or person that asks for access. The approver sees it, and the exchange proves that it comes from the
 // holder of the code.
 type PairClaim struct {
 	Node    task.NodeID `json:"node,omitempty"`
-	Name    string      `json:"name"` // of the node, or as that of a client: anna@laptop
+	Name    string      `json:"name"` // the node's name, or a client's name such as anna@laptop
 	OS      string      `json:"os"`
 	Arch    string      `json:"arch"`
 	Version string      `json:"version"`
-	Worker  bool        `json:"worker,omitempty"` // it wants to run jobs only
-	Role    string      `json:"role,omitempty"`   // not empty: a person asks for a login with this role, and there is no node
+	Worker  bool        `json:"worker,omitempty"` // the machine wants to run jobs but never vote
+	Role    string      `json:"role,omitempty"`   // the role that a person requests; empty for a joining machine
 }
 
-// Check refuses a claim that is invalid or unsafe to display; the error is a *task.Problem.
+// Check returns a *task.Problem if the applicant's description is invalid or unsafe to display.
 func (c PairClaim) Check() error {
 	for _, text := range []string{c.OS, c.Arch, c.Version} {
 		if text == "" || len(text) > maxPairText || strings.ContainsFunc(text, func(r rune) bool { return r > unicode.MaxASCII || !unicode.IsPrint(r) || r == ' ' }) {
@@ -68,21 +68,22 @@ func (c PairClaim) Check() error {
 		return c.checkLogin()
 	}
 	if _, err := uuid.Parse(string(c.Node)); err != nil {
-		return task.NewProblem(task.ErrInvalid, noPairRequest+"no node", "")
+		return task.NewProblem(task.ErrInvalid, noPairRequest+"the node id is invalid", "")
 	}
 	return nil
 }
 
 // PairRequest starts a pairing or polls for its state.
 type PairRequest struct {
-	ID    string `json:"id"`    // of this wait: random, made by the machine
+	ID    string `json:"id"`    // a random id that the applicant keeps for all polls of one pairing
 	Claim []byte `json:"claim"` // a PairClaim in JSON; the exchange authenticates these exact bytes
-	CSR   string `json:"csr"`   // PEM; its key is the one that is let in
-	// Round counts the exchanges under this ID, Share is the machine's message of the newest one, Proof its answer to the challenge.
+	CSR   string `json:"csr"`   // a certificate request in PEM format, with the public key that will get access
+	// Round numbers the key exchanges of this pairing. Share is the applicant's public key share for the current exchange. Proof shows the
+	// leader that the applicant knows the code.
 	Round  int    `json:"round"`
 	Share  []byte `json:"share"`
 	Proof  []byte `json:"proof,omitempty"`
-	GiveUp bool   `json:"give_up,omitempty"` // it waits no longer
+	GiveUp bool   `json:"give_up,omitempty"` // the applicant withdraws the request
 }
 
 // PairState is the state of a pairing request.
@@ -90,11 +91,11 @@ type PairState string
 
 // The values of PairState.
 const (
-	PairWaiting   PairState = "waiting"   // nobody has typed its code
-	PairChallenge PairState = "challenge" // a code was typed: Share and Proof are the leader's side of the round's exchange
-	PairAgain     PairState = "again"     // this round was used, or is not known here: begin another
-	PairConfirmed PairState = "confirmed" // its code was typed; a person is being asked
-	PairApproved  PairState = "approved"  // Sealed is a PairGrant
+	PairWaiting   PairState = "waiting"   // nobody has typed the applicant's code yet
+	PairChallenge PairState = "challenge" // a code was typed, and the reply carries the leader's half of the key exchange
+	PairAgain     PairState = "again"     // the key exchange is used up or unknown, so the applicant must start another
+	PairConfirmed PairState = "confirmed" // the right code was typed, and a user must now approve
+	PairApproved  PairState = "approved"  // the reply carries the encrypted token
 	PairRefused   PairState = "refused"
 )
 
@@ -105,20 +106,20 @@ type PairReply struct {
 	Share   []byte    `json:"share,omitempty"`
 	Proof   []byte    `json:"proof,omitempty"`
 	Sealed  []byte    `json:"sealed,omitempty"`
-	By      string    `json:"by,omitempty"`      // who decided
-	Cluster string    `json:"cluster,omitempty"` // its name
-	// Wrong counts the codes that were typed while this machine waited and that no waiting machine has.
+	By      string    `json:"by,omitempty"`      // the user who approved or refused the pairing
+	Cluster string    `json:"cluster,omitempty"` // the cluster's name
+	// Wrong counts the codes that were typed while this machine waited and that matched no waiting machine.
 	Wrong int `json:"wrong,omitempty"`
 }
 
 // PairRelay is a PairRequest that a member passes on to the leader.
 type PairRelay struct {
 	Request PairRequest
-	Remote  string // where the machine asks from
+	Remote  string // the applicant's IP address
 }
 
-// terms returns what both sides must agree on. The joiner takes the authority from its TLS connection, the leader from its ledger. The
-// version of the protocol is part of the claim, which the exchange proves as well.
+// terms returns the inputs of the key exchange that must be equal on both sides. The applicant takes the CA fingerprint from its TLS
+// connection, and the leader takes it from the ledger.
 func (r *PairRequest) terms(code identity.PairCode, authority identity.Fingerprint) (pake.Terms, error) {
 	key, err := identity.CSRKeyHash(r.CSR)
 	if err != nil {
@@ -135,8 +136,8 @@ func (r *PairRequest) terms(code identity.PairCode, authority identity.Fingerpri
 	return pake.Terms{Code: []byte(code), Channel: pake.Channel(protocol, key, authority[:]), Session: fmt.Appendf(nil, "%s/%d", r.ID, r.Round)}, nil
 }
 
-// Answer is the leader's side of an exchange under a code that somebody typed. Use the keys only after checking the machine's proof with
-// them.
+// Answer runs the leader's half of the key exchange with a typed pairing code. The caller must verify the applicant's proof before using the
+// keys.
 func (r *PairRequest) Answer(code identity.PairCode, authority identity.Fingerprint) (share []byte, keys *pake.Keys, err error) {
 	t, err := r.terms(code, authority)
 	if err != nil {
@@ -147,10 +148,10 @@ func (r *PairRequest) Answer(code identity.PairCode, authority identity.Fingerpr
 
 // PairGrant carries the join or login token that the leader sends, encrypted, after a pairing is approved.
 type PairGrant struct {
-	Token   string `json:"token"` // for Join or Login, good for a few minutes
-	By      string `json:"by"`    // who approved
+	Token   string `json:"token"` // a join or login token that is valid for a few minutes
+	By      string `json:"by"`    // the user who approved the pairing
 	Cluster string `json:"cluster"`
-	Role    string `json:"role,omitempty"` // what a person was given, perhaps not what was asked for; "" = it is for a machine
+	Role    string `json:"role,omitempty"` // the granted role, which may differ from the requested one; empty for a machine
 }
 
 // purpose returns the encryption label that keeps join grants and login grants apart.
@@ -161,7 +162,7 @@ func purpose(role string) string {
 	return sealGrant
 }
 
-// Seal encrypts the grant for the side that has proven to have the code.
+// Seal encrypts the granted token with the key from the pairing exchange.
 func (g PairGrant) Seal(keys *pake.Keys) ([]byte, error) {
 	text, err := json.Marshal(g)
 	if err != nil {
@@ -180,31 +181,21 @@ func openGrant(keys *pake.Keys, sealed []byte, role string) (*PairGrant, error) 
 	return g, json.Unmarshal(text, g)
 }
 
-// ReadClaim reads and checks a request's claim.
+// ReadClaim decodes and validates the applicant's description in a pairing request.
 func (r *PairRequest) ReadClaim() (PairClaim, error) {
 	var c PairClaim
 	if err := json.Unmarshal(r.Claim, &c); err != nil {
-		return c, task.NewProblem(task.ErrInvalid, noPairRequest+"no claim", "")
+		return c, task.NewProblem(task.ErrInvalid, noPairRequest+"the description of the sender is not valid JSON", "")
 	}
 	return c, c.Check()
 }
 
-// check refuses a malformed pairing request before any expensive work.
-func (r *PairRequest) check() error {
-	if len(r.ID) < 16 || len(r.ID) > 64 || len(r.Share) != pake.ShareBytes && !r.GiveUp || r.Round < 0 {
-		return task.NewProblem(task.ErrInvalid, noPairRequest+"no id or no share", "")
-	}
-	return nil
-}
-
 // PairHandler answers POST /v1/pair. ask passes a request on to the leader; remoteAddr is where it came from.
 func PairHandler(ask func(ctx context.Context, r PairRequest, remoteAddr string) (PairReply, error)) http.Handler {
-	return answering(openPost[PairRequest]{"pairing", noPairRequest, (*PairRequest).check},
-		func(ctx context.Context, r PairRequest, remoteAddr string) (PairReply, error) {
-			host, _, err := net.SplitHostPort(remoteAddr)
-			if err != nil {
-				host = remoteAddr
-			}
-			return ask(ctx, r, host)
-		})
+	return postHandler(noPairRequest, func(ctx context.Context, r PairRequest, remoteAddr string) (PairReply, error) {
+		if len(r.ID) < 16 || len(r.ID) > 64 || len(r.Share) != pake.ShareBytes && !r.GiveUp || r.Round < 0 {
+			return PairReply{}, task.NewProblem(task.ErrInvalid, noPairRequest+"its id, round or key share is invalid", "")
+		}
+		return ask(ctx, r, transport.Host(remoteAddr))
+	})
 }

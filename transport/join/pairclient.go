@@ -1,22 +1,23 @@
 package join
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/x509"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/bell"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 	"lanjobs/transport/pake"
 )
 
-// PairConfig configures Pair. The token of the Config is not used.
+// PairConfig holds the settings for joining with a pairing code. The Token field is ignored.
 type PairConfig struct {
 	Config
 	// Show is called with the code and its lifetime once the cluster is ready for it. It is called again if the code changes.
@@ -52,12 +53,12 @@ func pair(ctx context.Context, cfg PairConfig, csr string, claim PairClaim) (*Pa
 		return nil, err
 	}
 	p := &pairing{member: v, show: cfg.Show, say: cfg.Say, code: identity.NewPairCode(), codes: 1, role: claim.Role}
-	p.request.ID, p.request.CSR = randomID(), csr
+	p.request.ID, p.request.CSR = rand.Text(), csr
 	if p.request.Claim, err = json.Marshal(claim); err != nil {
 		return nil, err
 	}
-	// The first connection only fetches the cluster's authority, which is an input of the exchange.
-	conn, err := p.reach(ctx, p.prove)
+	// The first connection only fetches the fingerprint of the cluster's CA, which is an input of the key exchange.
+	conn, err := p.connect(ctx, p.verify)
 	if err != nil {
 		return nil, err
 	}
@@ -70,33 +71,27 @@ func pair(ctx context.Context, cfg PairConfig, csr string, claim PairClaim) (*Pa
 	return done, err
 }
 
-func randomID() string {
-	var b [16]byte
-	_, _ = rand.Read(b[:]) // never fails
-	return hex.EncodeToString(b[:])
-}
-
 // pairing is the client's state while it waits for its code to be approved.
 type pairing struct {
 	*member
 	show      func(code identity.PairCode, left time.Duration)
 	say       func(text string)
-	role      string                // that a person asks for, "" = this is a machine
-	authority *identity.Fingerprint // of the first connection; all others must show the same
+	role      string                // the role that a person requests; empty for a joining machine
+	authority *identity.Fingerprint // the CA seen on the first connection, which later connections must match
 	code      identity.PairCode
-	codes     int // shown so far
-	tries     int // typed codes that this code was compared with
+	codes     int // the number of pairing codes shown so far
+	tries     int // the number of wrong guesses against the current code
 	shown     bool
 	request   PairRequest
 	start     *pake.Start
-	keys      *pake.Keys // once the leader has proven to have the code
-	wrong     int        // PairReply.Wrong, as last told
+	keys      *pake.Keys // set once the leader has proved that it knows the code
+	wrong     int        // the number of wrong codes already reported to the user
 	confirmed bool       // the user was told that the code was typed
 	away      bool       // the user was told that the cluster does not answer
 }
 
-// prove pins the cluster's certificate authority on the first connection, and rejects any other authority on later ones.
-func (p *pairing) prove(chain []*x509.Certificate) error {
+// verify pins the cluster's certificate authority on the first connection, and rejects any other authority on later ones.
+func (p *pairing) verify(chain []*x509.Certificate) error {
 	f, err := identity.AuthorityOf(chain, p.host)
 	if err != nil {
 		return err
@@ -124,7 +119,7 @@ func (p *pairing) run(ctx context.Context) (*PairGrant, error) {
 		}
 		reply, err := p.ask(ctx)
 		pause := pairPause
-		_, answered := errors.AsType[noLeaderYet](err)
+		_, answered := errors.AsType[noLeaderError](err)
 		switch {
 		case errors.Is(err, task.ErrNoLeader) && ctx.Err() == nil && (p.shown || answered && PairLast-left < leaderWait):
 			if !p.away {
@@ -133,7 +128,7 @@ func (p *pairing) run(ctx context.Context) (*PairGrant, error) {
 			}
 			pause = pairRetry
 		case err != nil:
-			return nil, plain(err)
+			return nil, unwrapNoLeader(err)
 		default:
 			p.away = false
 			done, err := p.handle(reply, left)
@@ -141,8 +136,8 @@ func (p *pairing) run(ctx context.Context) (*PairGrant, error) {
 				return done, err
 			}
 		}
-		if err := p.pause(ctx, pause); err != nil {
-			return nil, err
+		if !bell.Sleep(ctx, p.Clock, pause) {
+			return nil, context.Cause(ctx)
 		}
 	}
 }
@@ -150,7 +145,7 @@ func (p *pairing) run(ctx context.Context) (*PairGrant, error) {
 // ask sends one pairing request over a new connection.
 func (p *pairing) ask(ctx context.Context) (*PairReply, error) {
 	reply := &PairReply{}
-	return reply, p.member.ask(ctx, p.prove, transport.PathPair, p.request, reply)
+	return reply, p.member.ask(ctx, p.verify, transport.PathPair, p.request, reply)
 }
 
 // giveUp withdraws the pairing request from the cluster, ignoring errors.
@@ -181,7 +176,7 @@ func (p *pairing) handle(reply *PairReply, left time.Duration) (*PairGrant, erro
 		p.show(p.code, left)
 	}
 	if reply.Wrong > p.wrong {
-		p.say(fmt.Sprintf("A code was typed that no waiting machine has. This one's is %s; if that is what was typed, somebody may be altering the traffic.", p.code))
+		p.say(fmt.Sprintf("A code was typed that no waiting machine has. This machine's code is %s; if that is what was typed, somebody may be altering the traffic.", p.code))
 	}
 	p.wrong = max(p.wrong, reply.Wrong)
 	current := reply.Round == p.request.Round
@@ -191,12 +186,12 @@ func (p *pairing) handle(reply *PairReply, left time.Duration) (*PairGrant, erro
 	case reply.State == PairConfirmed && current && p.keys != nil:
 		if !p.confirmed {
 			p.confirmed = true
-			p.say(fmt.Sprintf("The code was typed on a member of %q; a person there is asked whether to let %s in.", plainText(reply.Cluster), p.who()))
+			p.say(fmt.Sprintf("The code was typed on a member of %q; a person there is asked whether to let %s in.", printableName(reply.Cluster), p.who()))
 		}
 	case reply.State == PairApproved && current && p.keys != nil:
 		return p.open(reply)
 	case reply.State == PairRefused:
-		return nil, task.NewProblem(task.ErrNotAllowed, fmt.Sprintf("%s did not let %s in.", plainText(reply.By), p.who()), "Nothing has been changed here")
+		return nil, task.NewProblem(task.ErrNotAllowed, fmt.Sprintf("%s did not let %s in.", printableName(reply.By), p.who()), "Nothing has been changed here")
 	case reply.State == PairAgain:
 		p.confirmed = false
 		return nil, p.nextRound()
@@ -204,7 +199,8 @@ func (p *pairing) handle(reply *PairReply, left time.Duration) (*PairGrant, erro
 	return nil, nil
 }
 
-// answerChallenge answers the leader's part of the exchange if it was made with this code. If not, the typed code was another one.
+// answerChallenge completes the key exchange if the user typed this machine's code. Otherwise it counts a wrong guess and starts a new
+// exchange.
 func (p *pairing) answerChallenge(reply *PairReply, left time.Duration) error {
 	keys, err := p.start.Finish(reply.Share, reply.Proof)
 	if err == nil {
@@ -216,7 +212,7 @@ func (p *pairing) answerChallenge(reply *PairReply, left time.Duration) error {
 			return task.NewProblem(task.ErrNotAllowed, "too many codes were typed that are not this machine's.", "Nothing has been changed here. Somebody may be guessing: "+p.tokenHint())
 		}
 		p.code, p.tries = identity.NewPairCode(), 0
-		p.say("Many other codes were typed meanwhile, so this machine has a new one.")
+		p.say("Many other codes were typed meanwhile, so this machine now shows a new code.")
 		p.show(p.code, left)
 	}
 	return p.nextRound()
@@ -230,7 +226,7 @@ func (p *pairing) who() string {
 	return "this machine"
 }
 
-// tokenHint says how to get in without a code.
+// tokenHint tells the user how to join or log in with a token instead of a pairing code.
 func (p *pairing) tokenHint() string {
 	if p.role != "" {
 		return "log in by a token instead, lanjobs token create --role " + p.role + " on a member"
@@ -238,30 +234,25 @@ func (p *pairing) tokenHint() string {
 	return "join by a token instead, lanjobs token create on a member"
 }
 
-// open reads the token and checks that it is for the cluster whose authority this machine has seen.
+// open decrypts the granted token and checks that it belongs to the cluster to which this machine is connected.
 func (p *pairing) open(reply *PairReply) (*PairGrant, error) {
 	g, err := openGrant(p.keys, reply.Sealed, p.role)
 	if err == nil {
 		var t identity.JoinToken
 		if t, err = identity.ParseJoinToken(g.Token); err == nil && !t.Matches(*p.authority) {
-			err = errors.New("a token of another cluster")
+			err = errors.New("the token belongs to another cluster")
 		}
 	}
 	if err != nil {
 		return nil, task.NewProblem(task.ErrNotAllowed, fmt.Sprintf("%s let %s in, but what it sent was altered (%v).", p.host, p.who(), err),
 			"Nothing has been changed here. Somebody may be altering the traffic: try another member, or another network")
 	}
-	g.By, g.Role = plainText(g.By), transport.Printable(shorten(g.Role))
+	g.By, g.Role = printableName(g.By), transport.Printable(shorten(g.Role))
 	return g, nil
 }
 
-// plainText makes a name from another machine safe to print in a sentence.
-func plainText(s string) string {
-	if s = transport.Printable(shorten(s)); s != "" {
-		return s
-	}
-	return "somebody"
-}
+// printableName makes a name from another machine safe to print in a sentence.
+func printableName(s string) string { return cmp.Or(transport.Printable(shorten(s)), "somebody") }
 
 // shorten truncates untrusted input for use in a message.
 func shorten(s string) string {

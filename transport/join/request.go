@@ -1,7 +1,7 @@
 package join
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"crypto/x509"
 	"encoding/json"
@@ -18,52 +18,48 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/bell"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )
 
-// member is the node that is asked to let somebody in. Of the Config only Net, HasRoute and Clock are used.
+// member is a client for the cluster member that receives a join, login or pairing request.
 type member struct {
 	Config
-	host, addr string // of the peer
+	host, addr string // the member's host, without and with the port
 }
 
 // member parses the address of the member to contact.
 func (cfg Config) member() (*member, error) {
 	host, addr, err := PeerAddr(cfg.Peer)
-	if err != nil {
-		return nil, err
-	}
-	return &member{Config: cfg, host: host, addr: addr}, nil
+	return &member{Config: cfg, host: host, addr: addr}, err
 }
 
-// askByToken asks a node of the cluster that the token names, again and again while that has no leader.
+// askByToken sends a request to a member after verifying that it belongs to the token's cluster. It retries while the cluster has no leader.
 func (m *member) askByToken(ctx context.Context, token identity.JoinToken, path string, request, reply any) error {
-	return m.retryWhileLeaderless(ctx, func() error {
-		return m.ask(ctx, func(chain []*x509.Certificate) error { return token.Check(chain, m.host) }, path, request, reply)
-	})
+	for start := m.Clock.Awake(); ; {
+		err := m.ask(ctx, func(chain []*x509.Certificate) error { return token.Check(chain, m.host) }, path, request, reply)
+		if _, ok := errors.AsType[noLeaderError](err); !ok || m.Clock.Awake()-start >= leaderWait || !bell.Sleep(ctx, m.Clock, pairRetry) {
+			return unwrapNoLeader(err)
+		}
+	}
 }
 
-// ask sends a request over a connection of its own, after prove has accepted the other side, and reads the answer into reply. The error
-// is a noLeaderYet if the cluster has no leader.
-func (m *member) ask(ctx context.Context, prove func(chain []*x509.Certificate) error, path string, request, reply any) error {
-	conn, err := m.reach(ctx, prove)
+// ask sends one request over a new TLS connection and decodes the response into reply. The function prove verifies the server's certificates
+// first. If the cluster has no leader, the error is a noLeaderError.
+func (m *member) ask(ctx context.Context, verify func(chain []*x509.Certificate) error, path string, request, reply any) error {
+	conn, err := m.connect(ctx, verify)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
 	ctx, cancel := transport.WithTimeout(ctx, m.Clock, transport.AnswerTimeout)
 	defer cancel()
-	body, err := json.Marshal(request)
-	if err != nil {
-		return err
-	}
 	// The URL needs no real host, because the connection is already open. An IPv6 address with a zone would not be valid there.
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://member"+path, bytes.NewReader(body))
+	req, err := transport.NewRequest(ctx, http.MethodPost, "http://member"+path, request)
 	if err != nil {
 		return err
 	}
-	req.Header.Set("Content-Type", "application/json")
 	once := &http.Transport{
 		// net/http speaks plain HTTP on this one connection, which already has TLS.
 		DialContext:       func(context.Context, string, string) (net.Conn, error) { return conn, nil },
@@ -77,7 +73,7 @@ func (m *member) ask(ctx context.Context, prove func(chain []*x509.Certificate) 
 	if resp.StatusCode != http.StatusOK {
 		p := transport.ReadProblem(resp)
 		if errors.Is(p, task.ErrNoLeader) {
-			return noLeaderYet{p}
+			return noLeaderError{p}
 		}
 		return p
 	}
@@ -91,8 +87,8 @@ func (m *member) ask(ctx context.Context, prove func(chain []*x509.Certificate) 
 	return nil
 }
 
-// reach opens a TLS connection to the member and verifies its certificate chain with prove, before any request is sent.
-func (m *member) reach(ctx context.Context, prove func(chain []*x509.Certificate) error) (net.Conn, error) {
+// connect opens a TLS connection to the member and verifies its certificate chain with prove, before any request is sent.
+func (m *member) connect(ctx context.Context, verify func(chain []*x509.Certificate) error) (net.Conn, error) {
 	ctx, cancel := transport.WithTimeout(ctx, m.Clock, transport.HandshakeTimeout)
 	defer cancel()
 	reached := false
@@ -100,7 +96,7 @@ func (m *member) reach(ctx context.Context, prove func(chain []*x509.Certificate
 		conn, err := m.Net(ctx, addr)
 		reached = err == nil
 		return conn, err
-	}, m.addr, prove)
+	}, m.addr, verify)
 	if err == nil {
 		return conn, nil
 	}
@@ -115,9 +111,7 @@ func (m *member) reach(ctx context.Context, prove func(chain []*x509.Certificate
 
 // unanswered returns the error for a request that was sent but not answered. Joining again with the same identity is harmless.
 func (m *member) unanswered(ctx context.Context, err error) error {
-	if ctx.Err() != nil {
-		err = context.Cause(ctx)
-	}
+	err = cmp.Or(context.Cause(ctx), err)
 	return task.NewProblem(task.ErrNoLeader, fmt.Sprintf("no answer from %s (%s).", m.addr, transport.ShortReason(err)), "Run the same command again")
 }
 
@@ -131,7 +125,7 @@ func (m *member) unreached(err error) error {
 	return unreachedText(runtime.GOOS, m.host, port, err, routed)
 }
 
-// unreachedText says what to check when a machine does not answer.
+// unreachedText returns the error for an unreachable member, with a hint about what the user should check.
 func unreachedText(goos, host, port string, err error, routed bool) *task.Problem {
 	what := fmt.Sprintf("cannot reach %s (%s)", net.JoinHostPort(host, port), transport.ShortReason(err))
 	if goos == "darwin" && routed && errors.Is(err, syscall.EHOSTUNREACH) {
@@ -146,10 +140,10 @@ func unreachedText(goos, host, port string, err error, routed bool) *task.Proble
 // none is given. The error is a *task.Problem.
 func PeerAddr(peer string) (host, addr string, err error) {
 	host, port := peer, strconv.Itoa(transport.DefaultPort)
-	if h, p, err := net.SplitHostPort(peer); err == nil { // try this first, or an IPv6 zone would swallow the port
+	if h, p, err := net.SplitHostPort(peer); err == nil { // split first, because ParseAddr would read the port as part of an IPv6 zone
 		host, port = h, p
 	} else if ip, err := netip.ParseAddr(strings.Trim(peer, "[]")); err == nil {
-		host = ip.String() // also IPv6 without a port, with or without brackets
+		host = ip.String() // an IP address without a port; brackets around IPv6 are optional
 	}
 	n, err := strconv.ParseUint(port, 10, 16)
 	_, noIP := netip.ParseAddr(host)
@@ -163,37 +157,15 @@ func PeerAddr(peer string) (host, addr string, err error) {
 // member is reported at once instead.
 const leaderWait = 30 * time.Second
 
-// noLeaderYet is the answer that the cluster has no leader now. Repeating the request with the same key costs no second use of a token.
-type noLeaderYet struct{ *task.Problem }
+// noLeaderError is a member's response that the cluster currently has no leader. Retrying with the same key does not use up the token again.
+type noLeaderError struct{ *task.Problem }
 
-func (l noLeaderYet) Unwrap() error { return l.Problem }
+func (l noLeaderError) Unwrap() error { return l.Problem }
 
-// plain unwraps a noLeaderYet error, for callers that do not retry.
-func plain(err error) error {
-	if l, ok := errors.AsType[noLeaderYet](err); ok {
+// unwrapNoLeader unwraps a noLeaderError error, for callers that do not retry.
+func unwrapNoLeader(err error) error {
+	if l, ok := errors.AsType[noLeaderError](err); ok {
 		return l.Problem
 	}
 	return err
-}
-
-// retryWhileLeaderless asks again while the answer is that nobody leads.
-func (m *member) retryWhileLeaderless(ctx context.Context, ask func() error) error {
-	for start := m.Clock.Awake(); ; {
-		err := ask()
-		if _, ok := errors.AsType[noLeaderYet](err); !ok || m.Clock.Awake()-start >= leaderWait || m.pause(ctx, pairRetry) != nil {
-			return plain(err)
-		}
-	}
-}
-
-// pause waits; the error is the context's cause.
-func (m *member) pause(ctx context.Context, d time.Duration) error {
-	timer := m.Clock.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C():
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
 }

@@ -9,13 +9,13 @@ import (
 	"lanjobs/transport"
 )
 
-// Serve answers calls to a host with h, until Kill; nil refuses them.
+// Serve sets the handler for calls to a host. With a nil handler, calls are refused.
 func (n *Network) Serve(id task.NodeID, h transport.Handler) {
 	host := n.Host(id)
 	n.change(func() { host.handler = h })
 }
 
-// Caller sends calls from a host. A call to the host itself goes the same way, without a network.
+// Caller returns a client that sends calls from a host over the simulated network.
 func (n *Network) Caller(id task.NodeID) transport.Caller { return &caller{net: n, from: n.Host(id)} }
 
 type caller struct {
@@ -23,7 +23,7 @@ type caller struct {
 	from *Host
 }
 
-// answer is what a handler gave, encoded as on the wire.
+// answer is a handler's encoded response or its error.
 type answer struct {
 	body    []byte
 	problem *task.Problem
@@ -42,14 +42,12 @@ func (c *caller) Call(ctx context.Context, to task.NodeID, method transport.Meth
 		c.net.mu.Unlock()
 		return fmt.Errorf("call %s: %w", method, errors.Join(task.ErrNoLeader, errClosed))
 	}
-	c.net.wg.Add(1)
-	c.net.mu.Unlock()
-	go func() {
-		defer c.net.wg.Done()
+	c.net.wg.Go(func() {
 		if a, ok := c.carry(ctx, to, method, body); ok {
 			answered <- a
 		}
-	}()
+	})
+	c.net.mu.Unlock()
 	select {
 	case a := <-answered:
 		if a.problem != nil {
@@ -66,14 +64,14 @@ func (c *caller) Call(ctx context.Context, to task.NodeID, method transport.Meth
 	}
 }
 
-// carry takes a request to its handler and the answer back; false if either got lost.
+// carry delivers a request to its handler and returns the response. It returns false if the network lost either of them.
 func (c *caller) carry(ctx context.Context, to task.NodeID, method transport.Method, body []byte) (answer, bool) {
 	n, from := c.net, c.from.id
 	sent := func() bool { return n.open(from, to) && !n.frozen[from] }
 	if n.await(ctx, sent) != nil || n.pause(n.ctx, link{from, to}) != nil {
 		return answer{}, false
 	}
-	// From here on the request is with the other machine's kernel: it is served even if nobody waits for it any more.
+	// The request has now reached the other machine, so it is served even if the caller has given up.
 	if n.await(n.ctx, func() bool { return !n.frozen[to] }) != nil {
 		return answer{}, false
 	}

@@ -7,21 +7,22 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/bell"
 )
 
-// Clock is a machine's task.Clock in the virtual time of testing/synctest. It may run fast or slow, its wall clock may be wrong, and the
-// machine may be suspended or frozen: then no timer of it fires until it goes on.
+// Clock simulates a machine's clocks in the virtual time of testing/synctest. Tests can make it drift, set a wrong date, and suspend or
+// freeze the machine. No timer fires while the machine is stopped.
 type Clock struct {
-	mu     sync.Mutex // guards all below
-	origin time.Time
-	rate   float64       // of the boot and awake clocks, against true time
-	boot   time.Duration // what the boot clock showed at the origin, and jumps since
-	wrong  time.Duration // of the wall clock
-	state  state
-	since  time.Time     // when the current state began
-	slept  time.Duration // true time suspended before the current state
-	on     chan struct{} // closed while running
-	timers map[*timer]bool
+	mu      sync.Mutex
+	origin  time.Time
+	rate    float64       // the speed of the boot and awake clocks relative to true time
+	boot    time.Duration // the offset of the boot clock, including simulated jumps
+	wrong   time.Duration // the offset of the wall clock from true time
+	state   state
+	since   time.Time     // when the current state began
+	slept   time.Duration // the total length of all completed suspensions
+	resumed bell.Bell
+	timers  map[*timer]bool
 }
 
 type state int
@@ -34,17 +35,16 @@ const (
 
 var _ task.Clock = (*Clock)(nil)
 
-// NewClock starts a machine with right clocks.
+// NewClock returns a simulated clock that keeps exact time.
 func NewClock() *Clock { return NewDriftingClock(1) }
 
 // NewDriftingClock returns a clock that runs at a rate relative to true time: 1.1 is 10 % fast.
 func NewDriftingClock(rate float64) *Clock {
-	now, on := time.Now(), make(chan struct{})
-	close(on)
-	return &Clock{origin: now, rate: rate, since: now, on: on, timers: map[*timer]bool{}}
+	now := time.Now()
+	return &Clock{origin: now, rate: rate, since: now, timers: map[*timer]bool{}}
 }
 
-// Sleep makes the boot clock count d of sleep, all at once.
+// Sleep advances the boot clock by d immediately, as if the machine had slept that long.
 func (c *Clock) Sleep(d time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -58,28 +58,28 @@ func (c *Clock) Reboot(d time.Duration) {
 	c.boot = d - c.scale(time.Since(c.origin))
 }
 
-// Shift sets the wall clock off by d more.
+// Shift moves the wall clock by d without affecting the other clocks.
 func (c *Clock) Shift(d time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.wrong += d
 }
 
-// Suspend stops the machine as sleep does: its awake clock stands still, its boot clock goes on.
+// Suspend simulates system sleep. The awake clock stops, and the boot clock keeps running.
 func (c *Clock) Suspend() { c.stop(suspended) }
 
-// Freeze stops all processes of the machine, as SIGSTOP does: both clocks go on.
+// Freeze simulates SIGSTOP. Timers do not fire, but all clocks keep running.
 func (c *Clock) Freeze() { c.stop(frozen) }
 
 func (c *Clock) stop(s state) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.state == running {
-		c.state, c.since, c.on = s, time.Now(), make(chan struct{})
+		c.state, c.since = s, time.Now()
 	}
 }
 
-// Resume lets the machine go on; timers that are due by its awake clock fire now.
+// Resume ends a suspension or freeze. Timers that are overdue fire immediately.
 func (c *Clock) Resume() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -90,7 +90,7 @@ func (c *Clock) Resume() {
 		c.slept += time.Since(c.since)
 	}
 	c.state, c.since = running, time.Now()
-	close(c.on)
+	c.resumed.Ring()
 	for t := range c.timers {
 		t.arm()
 	}
@@ -115,19 +115,14 @@ func (c *Clock) RunsFor() time.Duration {
 
 // Await blocks until the machine runs. It returns false if ctx ends first.
 func (c *Clock) Await(ctx context.Context) bool {
-	for {
-		c.mu.Lock()
-		on := c.on
-		c.mu.Unlock()
+	for resumed := c.resumed.Changed(); !c.Runs(); resumed = c.resumed.Changed() {
 		select {
-		case <-on:
-			if c.Runs() {
-				return true
-			}
+		case <-resumed:
 		case <-ctx.Done():
 			return false
 		}
 	}
+	return ctx.Err() == nil
 }
 
 func (c *Clock) scale(d time.Duration) time.Duration { return time.Duration(float64(d) * c.rate) }
@@ -171,15 +166,13 @@ func (c *Clock) NewTimer(d time.Duration) task.Timer {
 	return t
 }
 
-// timer counts on the awake clock. What is below c is guarded by the clock's lock.
+// timer is a timer that does not count the time during which the machine sleeps. The clock's mutex guards its state.
 type timer struct {
 	clock *Clock
 	c     chan time.Time
 
-	due  time.Duration // awake clock
-	live bool
-	turn int // counts resets, so that stale firings are ignored
-	t    *time.Timer
+	due time.Duration // when the timer fires, on the awake clock
+	t   *time.Timer
 }
 
 func (t *timer) C() <-chan time.Time { return t.c }
@@ -192,9 +185,7 @@ func (t *timer) Stop() bool {
 
 // stop stops the timer and discards a tick that was not received, as Go's timers do.
 func (t *timer) stop() bool {
-	was := t.live
-	t.live = false
-	t.turn++
+	was := t.clock.timers[t]
 	delete(t.clock.timers, t)
 	if t.t != nil {
 		t.t.Stop()
@@ -210,32 +201,29 @@ func (t *timer) Reset(d time.Duration) bool {
 	t.clock.mu.Lock()
 	defer t.clock.mu.Unlock()
 	was := t.stop()
-	t.live, t.due = true, t.clock.awake()+d
+	t.due = t.clock.awake() + d
 	t.clock.timers[t] = true
 	t.arm()
 	return was
 }
 
-// arm is called under the clock's lock.
+// arm schedules the underlying Go timer. The caller holds the clock's mutex.
 func (t *timer) arm() {
-	t.turn++
-	turn := t.turn
 	if t.t != nil {
 		t.t.Stop()
 	}
 	wait := time.Duration(math.Ceil(float64(t.due-t.clock.awake()) / t.clock.rate))
-	t.t = time.AfterFunc(max(wait, 0), func() { t.fire(turn) })
+	t.t = time.AfterFunc(max(wait, 0), t.fire)
 }
 
-func (t *timer) fire(turn int) {
+func (t *timer) fire() {
 	t.clock.mu.Lock()
 	defer t.clock.mu.Unlock()
 	switch {
-	case !t.live || t.turn != turn || t.clock.state != running: // Resume arms it again
+	case !t.clock.timers[t] || t.clock.state != running: // the timer was stopped, or will be scheduled again when the machine resumes
 	case t.clock.awake() < t.due:
 		t.arm()
 	default:
-		t.live = false
 		delete(t.clock.timers, t)
 		t.c <- time.Now()
 	}

@@ -1,113 +1,104 @@
 package memnet
 
 import (
+	"bytes"
+	"cmp"
 	"io"
 	"net"
 	"os"
-	"sync"
 	"syscall"
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/bell"
 )
 
 // window is how many bytes one direction of a stream holds before the writer has to wait.
 const window = 256 << 10
 
-// conn is one end of a stream.
+// conn is one end of a simulated TCP connection.
 type conn struct {
 	net           *Network
 	local, remote task.NodeID
 	laddr, raddr  addr
-	in, out       *pipe // guarded by Network.mu
-	closed        bool  // guarded by Network.mu
-	readBy        deadline
-	writeBy       deadline
+	// Network.mu guards the following fields.
+	in, out         *pipe
+	closed          bool
+	readBy, writeBy time.Time
 }
 
-// pair makes the two ends of a stream; called under the lock.
+// pair creates both ends of a connection. The caller holds the network's mutex.
 func (n *Network) pair(a, b *Host) (near, far *conn) {
-	there := &pipe{net: n, from: a.id, to: b.id, wake: make(chan struct{})}
-	back := &pipe{net: n, from: b.id, to: a.id, wake: make(chan struct{})}
+	there := &pipe{net: n, from: a.id, to: b.id}
+	back := &pipe{net: n, from: b.id, to: a.id}
 	near = &conn{net: n, local: a.id, remote: b.id, laddr: a.netAddr(), raddr: b.netAddr(), in: back, out: there}
 	far = &conn{net: n, local: b.id, remote: a.id, laddr: b.netAddr(), raddr: a.netAddr(), in: there, out: back}
-	for _, c := range []*conn{near, far} {
-		c.readBy.init()
-		c.writeBy.init()
-		n.conns[c] = struct{}{}
-	}
+	n.conns[near], n.conns[far] = struct{}{}, struct{}{}
 	return near, far
 }
 
-func (h *Host) netAddr() addr {
-	if h.addr != "" {
-		return addr(h.addr)
-	}
-	return addr(h.id)
-}
+func (h *Host) netAddr() addr { return addr(cmp.Or(h.addr, string(h.id))) }
 
-// PeerID is the host at the other end, as a certificate would prove it.
+// PeerID returns the host at the other end. It stands in for the peer's TLS certificate.
 func (c *conn) PeerID() task.NodeID { return c.remote }
 
 func (c *conn) Read(b []byte) (int, error) {
-	for {
-		if c.readBy.passed() {
-			return 0, c.fail("read", os.ErrDeadlineExceeded)
-		}
-		c.net.mu.Lock()
-		n, err, wake := c.in.read(b, c.closed), c.in.readError(c.closed), c.in.wake
-		c.net.mu.Unlock()
+	c.net.mu.Lock()
+	defer c.net.mu.Unlock()
+	for p := c.in; ; p.wait(c.readBy) {
 		switch {
-		case n > 0 || len(b) == 0:
+		case c.closed:
+			return 0, c.fail("read", net.ErrClosed)
+		case passed(c.readBy):
+			return 0, c.fail("read", os.ErrDeadlineExceeded)
+		case len(p.arrived) > 0 || len(b) == 0:
+			n := copy(b, p.arrived)
+			p.arrived, p.size = p.arrived[n:], p.size-n
+			p.changed.Ring()
 			return n, nil
-		case err == io.EOF:
-			return 0, err
-		case err != nil:
-			return 0, c.fail("read", err)
-		}
-		select {
-		case <-wake:
-		case <-c.readBy.wait():
+		case p.wasReset || p.broken:
+			return 0, c.fail("read", syscall.ECONNRESET)
+		case p.eof:
+			return 0, io.EOF
 		}
 	}
 }
 
-func (c *conn) Write(b []byte) (int, error) {
-	written := 0
-	for {
-		if c.writeBy.passed() {
+func (c *conn) Write(b []byte) (written int, _ error) {
+	c.net.mu.Lock()
+	defer c.net.mu.Unlock()
+	for p := c.out; ; p.wait(c.writeBy) {
+		switch {
+		case c.closed:
+			return written, c.fail("write", net.ErrClosed)
+		case passed(c.writeBy):
 			return written, c.fail("write", os.ErrDeadlineExceeded)
-		}
-		c.net.mu.Lock()
-		err := c.out.writeError(c.closed)
-		if err == nil && c.out.lost && !c.out.silent && c.net.open(c.local, c.remote) {
+		case p.broken:
+			return written, c.fail("write", syscall.ECONNRESET)
+		case p.readerGone && !p.lost && c.net.flows(p.from, p.to) && c.net.flows(p.to, p.from):
+			return written, c.fail("write", syscall.EPIPE)
+		case p.lost && !p.silent && c.net.open(p.from, p.to):
 			c.abort() // the peer no longer knows this stream
-			err = syscall.ECONNRESET
+			return written, c.fail("write", syscall.ECONNRESET)
 		}
-		n := 0
-		if err == nil {
-			n = c.out.write(b[written:])
+		if n := min(len(b)-written, window-p.size); n > 0 {
+			p.size += n
+			p.send(chunk{data: bytes.Clone(b[written:][:n])})
+			written += n
 		}
-		wake := c.out.wake
-		c.net.mu.Unlock()
-		if err != nil {
-			return written, c.fail("write", err)
-		}
-		if written += n; written == len(b) {
+		if written == len(b) {
 			return written, nil
-		}
-		select {
-		case <-wake:
-		case <-c.writeBy.wait():
 		}
 	}
 }
+
+func passed(deadline time.Time) bool { return !deadline.IsZero() && time.Until(deadline) <= 0 }
 
 func (c *conn) fail(op string, err error) error {
 	return &net.OpError{Op: op, Net: "memnet", Source: c.laddr, Addr: c.raddr, Err: err}
 }
 
-// Close sends the end of the stream after what was written; the other side sees it when it gets there.
+// Close closes the connection. The peer reads EOF after all data written so far.
 func (c *conn) Close() error {
 	c.net.mu.Lock()
 	defer c.net.mu.Unlock()
@@ -118,14 +109,14 @@ func (c *conn) Close() error {
 	return nil
 }
 
-// reset ends the stream as the death of a process does; called under the lock.
+// reset sends a TCP reset, as when a process is killed. The caller holds the network's mutex.
 func (c *conn) reset() {
 	if !c.closed {
 		c.end(chunk{reset: true})
 	}
 }
 
-// abort ends this end at once, whatever the faults; called under the lock.
+// abort breaks the connection immediately, even across a cut link. The caller holds the network's mutex.
 func (c *conn) abort() {
 	if !c.closed {
 		c.in.broken, c.out.broken = true, true
@@ -139,76 +130,91 @@ func (c *conn) end(last chunk) {
 	c.out.send(last)
 	c.in.readerGone = true
 	c.in.arrived, c.in.size = nil, 0
-	c.in.notify()
-	c.out.notify()
-	c.readBy.stop()
-	c.writeBy.stop()
+	c.in.changed.Ring()
+	c.out.changed.Ring()
 }
 
 func (c *conn) LocalAddr() net.Addr  { return c.laddr }
 func (c *conn) RemoteAddr() net.Addr { return c.raddr }
 
 func (c *conn) SetDeadline(t time.Time) error {
-	c.readBy.set(t)
-	c.writeBy.set(t)
+	return cmp.Or(c.SetReadDeadline(t), c.SetWriteDeadline(t))
+}
+func (c *conn) SetReadDeadline(t time.Time) error  { return c.in.setDeadline(&c.readBy, t) }
+func (c *conn) SetWriteDeadline(t time.Time) error { return c.out.setDeadline(&c.writeBy, t) }
+
+// pipe is one direction of a stream, guarded by Network.mu.
+type pipe struct {
+	net      *Network
+	from, to task.NodeID
+	transit  []chunk // data that was written but not yet delivered, oldest first
+	arrived  []byte
+	size     int // the number of bytes written but not yet read
+	timer    *time.Timer
+	changed  bell.Bell // wakes a blocked reader or writer
+
+	eof, wasReset bool // the writer's close or reset has reached the reader
+	lost          bool // the pipe delivers nothing any more, without reporting an error
+	silent        bool // writing to the lost pipe never causes a reset
+	broken        bool // the connection was aborted
+	readerGone    bool
+}
+
+type chunk struct {
+	data       []byte
+	due        time.Time
+	fin, reset bool
+}
+
+func (p *pipe) setDeadline(deadline *time.Time, t time.Time) error {
+	p.net.mu.Lock()
+	defer p.net.mu.Unlock()
+	*deadline = t
+	p.changed.Ring()
 	return nil
 }
 
-func (c *conn) SetReadDeadline(t time.Time) error {
-	c.readBy.set(t)
-	return nil
-}
-
-func (c *conn) SetWriteDeadline(t time.Time) error {
-	c.writeBy.set(t)
-	return nil
-}
-
-// deadline closes a channel at a time, as the one of net.Pipe does.
-type deadline struct {
-	mu     sync.Mutex
-	timer  *time.Timer
-	cancel chan struct{}
-}
-
-func (d *deadline) init() { d.cancel = make(chan struct{}) }
-
-func (d *deadline) set(t time.Time) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if d.timer != nil && !d.timer.Stop() {
-		<-d.cancel // the timer's function has run or is about to
+// wait releases the network's mutex until the pipe changes or the deadline passes.
+func (p *pipe) wait(deadline time.Time) {
+	changed := p.changed.Changed()
+	if !deadline.IsZero() {
+		defer time.AfterFunc(time.Until(deadline), p.changed.Ring).Stop()
 	}
-	d.timer = nil
-	if isClosed(d.cancel) {
-		d.cancel = make(chan struct{})
-	}
-	if t.IsZero() {
-		return
-	}
-	cancel := d.cancel
-	if wait := time.Until(t); wait > 0 {
-		d.timer = time.AfterFunc(wait, func() { close(cancel) })
-		return
-	}
-	close(cancel)
+	p.net.mu.Unlock()
+	<-changed
+	p.net.mu.Lock()
 }
 
-func (d *deadline) stop() { d.set(time.Time{}) }
-
-func (d *deadline) wait() <-chan struct{} {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.cancel
+func (p *pipe) send(c chunk) {
+	c.due = time.Now().Add(p.net.delay[link{p.from, p.to}])
+	p.transit = append(p.transit, c)
+	p.pump()
 }
 
-func (d *deadline) passed() bool { return isClosed(d.wait()) }
-
-func isClosed(c <-chan struct{}) bool {
-	select {
-	case <-c:
-		return true
-	default:
-		return false
+// pump delivers the bytes whose delay is over, if the link works and both processes run.
+func (p *pipe) pump() {
+	if p.timer != nil {
+		p.timer.Stop()
+		p.timer = nil
+	}
+	for len(p.transit) > 0 && !p.lost && p.net.flows(p.from, p.to) {
+		c := p.transit[0]
+		if wait := time.Until(c.due); wait > 0 {
+			p.timer = time.AfterFunc(wait, func() {
+				p.net.mu.Lock()
+				defer p.net.mu.Unlock()
+				p.pump()
+			})
+			break
+		}
+		p.transit = p.transit[1:]
+		p.changed.Ring()
+		p.eof = p.eof || c.fin
+		p.wasReset = p.wasReset || c.reset
+		if p.readerGone {
+			p.size -= len(c.data)
+		} else {
+			p.arrived = append(p.arrived, c.data...)
+		}
 	}
 }

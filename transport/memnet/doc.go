@@ -1,21 +1,19 @@
-// Package memnet is a network inside one process, for tests in a testing/synctest bubble: hosts named by NodeID, streams,
-// datagrams and calls between them, and the faults that a LAN of sleeping machines has.
+// Package memnet simulates a network inside one process, for tests that use testing/synctest. It provides streams, datagrams and calls
+// between hosts, and injects the faults of a LAN whose machines sleep.
 //
-// Every wait in it blocks durably in a bubble, so that virtual time runs on. Nothing listens on a real socket. It uses the
-// clock of package time directly, because the deadlines of a net.Conn live on it; in a bubble that clock is virtual.
+// The package opens no real sockets and waits only on channels and timers, so synctest's virtual time can advance. It uses package time
+// directly, because the deadlines of a net.Conn refer to that clock.
 //
 // A datagram to an IPv4 address that ends in .255 is a broadcast in that /24.
 //
-// What a fault does:
+// Tests can inject these faults:
 //
-//	Cut, CutOneWay, Isolate   packets are lost. Streams keep what was written and deliver it after the heal, as TCP does by
-//	                          sending again; a new connection waits for the heal; datagrams are gone; a request is gone when
-//	                          its caller gives up, a reply likewise.
-//	Freeze                    a stopped process behind a running kernel: connections to it open, everything sent to it waits
-//	                          until Thaw, even if the sender has long given up; nothing leaves it. Its goroutines run on.
-//	BlackHole                 a machine that went away without a word: what is sent to it vanishes, and the connections it had
-//	                          never come back; they are reset at the first write after Restore.
-//	Delay                     everything takes d longer, each way, in order.
-//	Kill                      the process dies: its listeners and connections close, the other ends see a reset.
-//	Move                      the machine has another address now; connections made to the old one are dead without a word.
+//	Cut, CutOneWay, Isolate   Packets are dropped. Streams deliver their data after the link heals, as TCP does, and dials wait
+//	                          until then. Datagrams are lost. A call is lost if its caller gives up first.
+//	Freeze                    The process stops while its kernel runs. Dials to it succeed, and incoming data waits until Thaw.
+//	                          The host sends nothing, although its goroutines keep running.
+//	BlackHole                 The machine disappears. Its open connections hang, and are reset at the first write after Restore.
+//	Delay                     Data arrives later, but in order.
+//	Kill                      The process dies. Its listeners close, and its peers see their connections reset.
+//	Move                      The machine gets another address. Its open connections hang without an error.
 package memnet

@@ -13,7 +13,7 @@ import (
 
 var errClosed = errors.New("memnet: network closed")
 
-// backlog is how many connections wait for Accept before a dial has to.
+// backlog is how many connections can wait for Accept. Further dials are refused.
 const backlog = 128
 
 // Host is one machine of a Network.
@@ -21,15 +21,15 @@ type Host struct {
 	net *Network
 	id  task.NodeID
 
-	// Guarded by the network's lock.
-	addr      string // "" = none
+	// The network's mutex guards these fields.
+	addr      string // empty if the host has no IP address
 	listeners map[string]*listener
 	packets   *packetConn
 	held      []packet // datagrams that wait while the host is frozen
 	handler   transport.Handler
 }
 
-// Host gives the host of that name, made at its first mention.
+// Host returns the host with the given name, and creates it if needed.
 func (n *Network) Host(id task.NodeID) *Host {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -61,21 +61,21 @@ func (h *Host) Move(addr string) {
 	})
 }
 
-// Addr is the address now.
+// Addr returns the host's current address.
 func (h *Host) Addr() string {
 	h.net.mu.Lock()
 	defer h.net.mu.Unlock()
 	return h.addr
 }
 
-// Listen accepts streams of one protocol (any word).
+// Listen returns a listener for one protocol. The protocol name is an arbitrary string that takes the place of a port.
 func (h *Host) Listen(proto string) net.Listener {
 	h.net.mu.Lock()
 	defer h.net.mu.Unlock()
 	if h.listeners[proto] != nil {
 		panic(fmt.Sprintf("memnet: %s listens for %s twice", h.id, proto))
 	}
-	l := &listener{host: h, proto: proto, queue: make(chan *conn, backlog), done: make(chan struct{})}
+	l := &listener{host: h, proto: proto, queue: make(chan *conn, backlog)}
 	h.listeners[proto] = l
 	return l
 }
@@ -121,7 +121,7 @@ func (h *Host) dial(ctx context.Context, proto, target string, find func() (task
 	}
 }
 
-// connect makes the two ends if the way is still open after the round trip.
+// connect creates a connection after the simulated round trip. If the link has failed in the meantime, it tells the caller to try again.
 func (h *Host) connect(to task.NodeID, proto string, reachable func() bool) (_ net.Conn, again bool, _ error) {
 	h.net.mu.Lock()
 	defer h.net.mu.Unlock()
@@ -147,7 +147,7 @@ func (h *Host) connect(to task.NodeID, proto string, reachable func() bool) (_ n
 	}
 }
 
-// closeListeners is called under the lock.
+// closeListeners closes the host's listeners and its datagram socket. The caller holds the network's mutex.
 func (h *Host) closeListeners() {
 	for _, l := range h.listeners {
 		l.close()
@@ -161,21 +161,13 @@ type listener struct {
 	host  *Host
 	proto string
 	queue chan *conn
-	done  chan struct{}
 }
 
 func (l *listener) Accept() (net.Conn, error) {
-	select {
-	case <-l.done:
-		return nil, net.ErrClosed
-	default:
-	}
-	select {
-	case c := <-l.queue:
+	if c, ok := <-l.queue; ok {
 		return c, nil
-	case <-l.done:
-		return nil, net.ErrClosed
 	}
+	return nil, net.ErrClosed
 }
 
 func (l *listener) Close() error {
@@ -185,26 +177,21 @@ func (l *listener) Close() error {
 	return nil
 }
 
-// close is called under the lock. Connections that nobody accepted are reset.
+// close stops the listener and resets the connections that were not accepted yet. The caller holds the network's mutex.
 func (l *listener) close() {
 	if l.host.listeners[l.proto] != l {
 		return
 	}
 	delete(l.host.listeners, l.proto)
-	close(l.done)
-	for {
-		select {
-		case c := <-l.queue:
-			c.reset()
-		default:
-			return
-		}
+	close(l.queue)
+	for c := range l.queue {
+		c.reset()
 	}
 }
 
 func (l *listener) Addr() net.Addr { return addr(l.host.id) }
 
-// addr is a net.Addr of a name.
+// addr is a string that implements net.Addr.
 type addr string
 
 func (addr) Network() string  { return "memnet" }

@@ -44,7 +44,7 @@ func write(t *testing.T, c net.Conn, s string) {
 	}
 }
 
-// readWithin reads what has come after at most d.
+// readWithin returns the data that arrives within d.
 func readWithin(c net.Conn, d time.Duration) (string, error) {
 	buf := make([]byte, 100)
 	_ = c.SetReadDeadline(time.Now().Add(d))
@@ -52,7 +52,7 @@ func readWithin(c net.Conn, d time.Duration) (string, error) {
 	return string(buf[:n]), err
 }
 
-func TestStreamKeepsWhatACutHeldBack(t *testing.T) {
+func TestStreamDeliversAfterACutHeals(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()
 		defer n.Close()
@@ -190,7 +190,7 @@ func TestDialByAddressFollowsTheHost(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := conn.(transport.Identified).PeerID(); got != want {
+			if got := transport.PeerID(conn); got != want {
 				t.Errorf("%s leads to %s, not %s", addr, got, want)
 			}
 		}

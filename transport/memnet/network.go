@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/bell"
 )
 
 // link is one direction between two hosts.
@@ -14,19 +15,19 @@ type link struct{ from, to task.NodeID }
 // Network holds hosts and the faults between them.
 type Network struct {
 	done context.CancelFunc
-	ctx  context.Context // ends with Close; calls that are being served derive from it
-	wg   sync.WaitGroup  // calls being served
+	ctx  context.Context // the parent context of all call handlers, cancelled by Close
+	wg   sync.WaitGroup  // counts the calls in progress
 
-	mu       sync.Mutex // guards all below, and every pipe
+	mu       sync.Mutex // guards the following fields and all connections
 	hosts    map[task.NodeID]*Host
-	addrs    map[string]task.NodeID // which host an address leads to now
+	addrs    map[string]task.NodeID // the host that currently has each address
 	cut      map[link]bool
 	delay    map[link]time.Duration
 	isolated map[task.NodeID]bool
 	black    map[task.NodeID]bool
 	frozen   map[task.NodeID]bool
 	conns    map[*conn]struct{}
-	changed  chan struct{} // closed and replaced at every change of the above
+	changed  bell.Bell // signals that a fault has begun or ended
 	closed   bool
 }
 
@@ -38,11 +39,10 @@ func New() *Network {
 		hosts: map[task.NodeID]*Host{}, addrs: map[string]task.NodeID{},
 		cut: map[link]bool{}, delay: map[link]time.Duration{},
 		isolated: map[task.NodeID]bool{}, black: map[task.NodeID]bool{}, frozen: map[task.NodeID]bool{},
-		conns: map[*conn]struct{}{}, changed: make(chan struct{}),
-	}
+		conns: map[*conn]struct{}{}}
 }
 
-// Close ends everything: all listeners, both ends of all streams, calls being served. It waits for the calls.
+// Close closes all listeners and connections, cancels the calls in progress, and waits for them.
 func (n *Network) Close() {
 	n.change(func() {
 		n.closed = true
@@ -62,8 +62,7 @@ func (n *Network) change(alter func()) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	alter()
-	close(n.changed)
-	n.changed = make(chan struct{})
+	n.changed.Ring()
 	for c := range n.conns {
 		c.in.pump()
 		c.out.pump()
@@ -73,23 +72,23 @@ func (n *Network) change(alter func()) {
 	}
 }
 
-// Cut loses everything between a and b.
+// Cut drops all packets between two hosts, in both directions.
 func (n *Network) Cut(a, b task.NodeID) {
 	n.change(func() { n.cut[link{a, b}], n.cut[link{b, a}] = true, true })
 }
 
-// CutOneWay loses everything that from sends to to; the other direction stays.
+// CutOneWay drops all packets from one host to another. The opposite direction keeps working.
 func (n *Network) CutOneWay(from, to task.NodeID) {
 	n.change(func() { n.cut[link{from, to}] = true })
 }
 
-// Isolate cuts a host off from all others, also from those that come later.
+// Isolate disconnects a host from all other hosts, including those created later.
 func (n *Network) Isolate(id task.NodeID) { n.change(func() { n.isolated[id] = true }) }
 
-// Rejoin ends an Isolate.
+// Rejoin reconnects an isolated host.
 func (n *Network) Rejoin(id task.NodeID) { n.change(func() { delete(n.isolated, id) }) }
 
-// HealLink ends cuts between a and b, both ways.
+// HealLink restores the link between two hosts in both directions.
 func (n *Network) HealLink(a, b task.NodeID) {
 	n.change(func() {
 		delete(n.cut, link{a, b})
@@ -105,13 +104,13 @@ func (n *Network) Heal() {
 	})
 }
 
-// Delay makes everything between a and b take d longer, each way.
+// Delay sets the latency between two hosts to d in each direction.
 func (n *Network) Delay(a, b task.NodeID, d time.Duration) {
 	n.DelayOneWay(a, b, d)
 	n.DelayOneWay(b, a, d)
 }
 
-// DelayOneWay makes everything from a to b take d longer.
+// DelayOneWay sets the latency from one host to another.
 func (n *Network) DelayOneWay(from, to task.NodeID, d time.Duration) {
 	n.change(func() { n.delay[link{from, to}] = d })
 }
@@ -119,10 +118,10 @@ func (n *Network) DelayOneWay(from, to task.NodeID, d time.Duration) {
 // Freeze stops a host as SIGSTOP does: its kernel still receives data.
 func (n *Network) Freeze(id task.NodeID) { n.change(func() { n.frozen[id] = true }) }
 
-// Thaw ends a Freeze; what waited arrives.
+// Thaw resumes a frozen host and delivers the data that was sent to it in the meantime.
 func (n *Network) Thaw(id task.NodeID) { n.change(func() { delete(n.frozen, id) }) }
 
-// BlackHole makes a host swallow everything. Its connections are lost for good, but nobody is told.
+// BlackHole drops all packets from and to a host. Its open connections never recover, and their peers get no error.
 func (n *Network) BlackHole(id task.NodeID) {
 	n.change(func() {
 		n.black[id] = true
@@ -130,7 +129,7 @@ func (n *Network) BlackHole(id task.NodeID) {
 	})
 }
 
-// Restore ends a BlackHole.
+// Restore makes a black-holed host reachable again.
 func (n *Network) Restore(id task.NodeID) { n.change(func() { delete(n.black, id) }) }
 
 // Kill ends a host's process: listeners and connections close, calls are no longer served. The other ends see a reset if their link works.
@@ -148,7 +147,8 @@ func (n *Network) Kill(id task.NodeID) {
 	})
 }
 
-// lose breaks all connections of a host without notifying the peers. Silent ones get no reset even when the host is reachable again.
+// lose breaks all connections of a host without notifying the peers. If silent is set, the peers get no reset even when the host is reachable
+// again.
 func (n *Network) lose(id task.NodeID, silent bool) {
 	for c := range n.conns {
 		if c.local == id || c.remote == id {
@@ -167,16 +167,16 @@ func (n *Network) open(from, to task.NodeID) bool {
 	return from == to || !n.cut[link{from, to}] && !n.isolated[from] && !n.isolated[to]
 }
 
-// flows reports whether bytes move from one process to the other.
+// flows reports whether the link between two hosts works and neither host is frozen.
 func (n *Network) flows(from, to task.NodeID) bool {
 	return n.open(from, to) && !n.frozen[from] && !n.frozen[to]
 }
 
-// await blocks until ready is true, looked at under the lock after each change.
+// await blocks until ready returns true. It calls ready with the mutex held, after each change of the network.
 func (n *Network) await(ctx context.Context, ready func() bool) error {
 	for {
 		n.mu.Lock()
-		ok, changed := ready(), n.changed
+		ok, changed := ready(), n.changed.Changed()
 		n.mu.Unlock()
 		if ok {
 			return nil
@@ -191,7 +191,7 @@ func (n *Network) await(ctx context.Context, ready func() bool) error {
 	}
 }
 
-// pause waits as long as one or more trips take.
+// pause waits for the total latency of the given links.
 func (n *Network) pause(ctx context.Context, trips ...link) error {
 	var d time.Duration
 	n.mu.Lock()
@@ -202,10 +202,8 @@ func (n *Network) pause(ctx context.Context, trips ...link) error {
 	if d == 0 {
 		return nil
 	}
-	timer := time.NewTimer(d)
-	defer timer.Stop()
 	select {
-	case <-timer.C:
+	case <-time.After(d):
 		return nil
 	case <-ctx.Done():
 		return context.Cause(ctx)

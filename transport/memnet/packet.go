@@ -4,7 +4,6 @@ import (
 	"net"
 	"net/netip"
 	"os"
-	"sync"
 	"time"
 
 	"lanjobs/task"
@@ -18,11 +17,10 @@ type packet struct {
 	from net.Addr
 }
 
-// packetConn is a host's datagram socket. What is sent to its address while it is open arrives unless a fault says otherwise.
+// packetConn is a host's simulated UDP socket. It loses datagrams only through injected faults or a full buffer.
 type packetConn struct {
 	host  *Host
 	queue chan packet
-	once  sync.Once
 	done  chan struct{}
 }
 
@@ -47,16 +45,14 @@ func (p *packetConn) ReadFrom(b []byte) (int, net.Addr, error) {
 }
 
 func (p *packetConn) WriteTo(b []byte, to net.Addr) (int, error) {
-	select {
-	case <-p.done:
-		return 0, net.ErrClosed
-	default:
-	}
 	n := p.host.net
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	if p.host.packets != p {
+		return 0, net.ErrClosed
+	}
 	if p.host.addr == "" || n.frozen[p.host.id] {
-		return len(b), nil // lost, and UDP does not say so
+		return len(b), nil // as with real UDP, a lost datagram causes no error
 	}
 	from, err := net.ResolveUDPAddr("udp", p.host.addr)
 	if err != nil {
@@ -71,8 +67,8 @@ func (p *packetConn) WriteTo(b []byte, to net.Addr) (int, error) {
 	return len(b), nil
 }
 
-// receivers are the hosts that a datagram is for: of a broadcast address (x.x.x.255) all in its /24 with the same port, the
-// sender included; called under the lock.
+// receivers returns the hosts that get a datagram sent to an address. A broadcast to x.x.x.255 reaches all hosts in that /24 with the same
+// port, including the sender. The caller holds the network's mutex.
 func (n *Network) receivers(to string) (ids []task.NodeID) {
 	target, err := netip.ParseAddrPort(to)
 	if err != nil || !target.Addr().Is4() || target.Addr().As4()[3] != 255 {
@@ -90,7 +86,7 @@ func (n *Network) receivers(to string) (ids []task.NodeID) {
 	return ids
 }
 
-// send delivers a datagram after the delay of its way; called under the lock.
+// send delivers a datagram after the link's latency. The caller holds the network's mutex.
 func (n *Network) send(pk packet, way link) {
 	peer, d := n.hosts[way.to], n.delay[way]
 	if d == 0 {
@@ -121,7 +117,7 @@ func (h *Host) deliver(pk packet) {
 	}
 }
 
-// releasePackets delivers what a frozen host kept; called under the lock at every change.
+// releasePackets delivers the datagrams that arrived while the host was frozen. The caller holds the network's mutex.
 func (h *Host) releasePackets() {
 	if h.net.frozen[h.id] {
 		return
@@ -140,10 +136,10 @@ func (p *packetConn) Close() error {
 	return nil
 }
 
-// close is called under the lock.
+// close closes the datagram socket. The caller holds the network's mutex.
 func (p *packetConn) close() {
-	p.once.Do(func() { close(p.done) })
 	if p.host.packets == p {
+		close(p.done)
 		p.host.packets = nil
 	}
 }

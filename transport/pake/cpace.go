@@ -3,6 +3,7 @@ package pake
 import (
 	"crypto/rand"
 	"crypto/sha512"
+	"encoding/binary"
 	"errors"
 
 	"github.com/gtank/ristretto255"
@@ -12,7 +13,7 @@ import (
 const (
 	dsi      = "CPaceRistretto255"
 	dsiKey   = dsi + "_ISK"
-	hashSize = sha512.BlockSize // s_in_bytes
+	hashSize = sha512.BlockSize // the CPace specification calls this s_in_bytes
 )
 
 // ShareBytes is the length of a public Diffie-Hellman key share.
@@ -20,28 +21,18 @@ const ShareBytes = 32
 
 // ErrShare means that the peer's key share is not a valid group element, or is the identity element, which would make the key
 // predictable.
-var ErrShare = errors.New("pairing: not a share")
+var ErrShare = errors.New("pairing: the peer's key share is invalid")
 
-// prependLen writes a text with its length before it, as LEB128.
-func prependLen(out, text []byte) []byte {
-	n := len(text)
-	for n >= 0x80 {
-		out = append(out, byte(n)|0x80)
-		n >>= 7
-	}
-	return append(append(out, byte(n)), text...)
-}
-
-// lvCat joins texts so that no two lists of texts give the same bytes.
+// lvCat concatenates byte strings, each prefixed with its length in LEB128, so that the encoding is unambiguous.
 func lvCat(texts ...[]byte) (out []byte) {
 	for _, t := range texts {
-		out = prependLen(out, t)
+		out = append(binary.AppendUvarint(out, uint64(len(t))), t...)
 	}
 	return out
 }
 
-// generatorString is what the generator is hashed from. The padding fills the first block of the hash, so that hashing takes
-// the same time for codes of every length.
+// generatorString returns the input from which CPace derives its group generator. Padding fills the first hash block, so that the hashing
+// time does not reveal the length of the code.
 func generatorString(code, channel, session []byte) []byte {
 	pad := max(0, hashSize-1-len(lvCat(code))-len(lvCat([]byte(dsi))))
 	return lvCat([]byte(dsi), code, make([]byte, pad), channel, session)
@@ -52,11 +43,11 @@ func generator(code, channel, session []byte) *ristretto255.Element {
 	return ristretto255.NewElement().FromUniformBytes(sum[:])
 }
 
-// newScalar draws a secret scalar, evenly from all but zero.
+// newScalar returns a uniformly random, non-zero secret scalar.
 func newScalar() *ristretto255.Scalar {
 	for {
 		var seed [64]byte
-		_, _ = rand.Read(seed[:]) // never fails
+		_, _ = rand.Read(seed[:]) // crypto/rand never returns an error
 		s := ristretto255.NewScalar().FromUniformBytes(seed[:])
 		if s.Equal(ristretto255.NewScalar().Zero()) == 0 {
 			return s
@@ -68,7 +59,8 @@ func shareOf(secret *ristretto255.Scalar, g *ristretto255.Element) []byte {
 	return ristretto255.NewElement().ScalarMult(secret, g).Encode(nil)
 }
 
-// sharedPoint is the draft's scalar_mult_vfy. It returns ErrShare if the result is the identity element.
+// sharedPoint computes the Diffie-Hellman secret (scalar_mult_vfy in the CPace specification). It returns ErrShare if the peer's share is
+// invalid or the result is the identity element.
 func sharedPoint(secret *ristretto255.Scalar, share []byte) ([]byte, error) {
 	theirs := ristretto255.NewElement()
 	if len(share) != ShareBytes || theirs.Decode(share) != nil {
@@ -83,9 +75,6 @@ func sharedPoint(secret *ristretto255.Scalar, share []byte) ([]byte, error) {
 
 // sessionKey derives CPace's intermediate session key (ISK) from the shared point and the messages of both sides.
 func sessionKey(session, point, shareA, adA, shareB, adB []byte) []byte {
-	text := lvCat([]byte(dsiKey), session, point)
-	text = append(text, lvCat(shareA, adA)...)
-	text = append(text, lvCat(shareB, adB)...)
-	sum := sha512.Sum512(text)
+	sum := sha512.Sum512(lvCat([]byte(dsiKey), session, point, shareA, adA, shareB, adB))
 	return sum[:]
 }

@@ -1,9 +1,9 @@
-// Package pake lets two machines that share a short code find out whether they do, and agree on a key, over a network in which
-// everything may be read and altered. It is pure: messages in, messages out; it sends nothing and knows no clock.
+// Package pake implements a password-authenticated key exchange. Two machines use it to verify that they know the same short code and to
+// agree on a key, even if an attacker controls the network. The package only computes messages and does no I/O.
 //
-// The construction is CPace of draft-irtf-cfrg-cpace-21, suite CPACE-RISTR255-SHA512 in its initiator-responder form, with
-// explicit key confirmation. Both sides turn the code, the channel and the session into a generator of ristretto255, exchange
-// Diffie-Hellman shares of it, and hash the result with all that was said:
+// The construction is CPace of draft-irtf-cfrg-cpace-21, suite CPACE-RISTR255-SHA512 in its initiator-responder form, with explicit key
+// confirmation. Both sides derive a ristretto255 generator from the code, the channel and the session. They exchange Diffie-Hellman shares
+// and hash the shared secret together with both messages:
 //
 //	joiner                                         leader
 //	Start: share Ya, claim       --------------->
@@ -16,6 +16,6 @@
 // once. Both sides get the same keys only if code, channel, session, claim and both shares match, so any tampering makes the exchange fail.
 // Each direction has its own proof key, so a reflected message is rejected.
 //
-// The group is github.com/gtank/ristretto255: prime order, so no point of small order exists; encodings that are not canonical
-// are refused by it, the identity by this package.
+// The group, from github.com/gtank/ristretto255, has prime order and therefore no points of small order. That library rejects non-canonical
+// encodings, and this package rejects the identity element.
 package pake

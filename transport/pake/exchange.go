@@ -7,28 +7,28 @@ import (
 	"github.com/gtank/ristretto255"
 )
 
-// Terms are the inputs that must be equal on both sides. The generator is derived from them.
+// Terms are the inputs of a key exchange that must be equal on both sides.
 type Terms struct {
-	Code    []byte // the shared code, normalised
-	Channel []byte // who talks to whom, as each side sees it by itself: see Channel
-	Session []byte // different for every exchange; public
+	Code    []byte // the pairing code in its normalised form
+	Channel []byte // identifies the two parties; each side computes it independently
+	Session []byte // a public id that is unique to this key exchange
 }
 
-// Channel names the two ends of an exchange by the hashes of the joiner's public key and of the cluster's authority.
+// Channel returns the identifier of the two parties of a key exchange, built from the hashes of the joiner's public key and the cluster's CA
+// certificate.
 func Channel(protocol string, joinerKey, authority []byte) []byte {
 	return lvCat([]byte(protocol), joinerKey, authority)
 }
 
 // ErrSpent means that Finish was called twice for one key exchange. Each exchange allows only one guess of the pairing code.
-var ErrSpent = errors.New("pairing: this exchange was used before")
+var ErrSpent = errors.New("pairing: this key exchange has already been used")
 
-// ErrProof means that the other side does not have the same code, or not the same channel, session, claim or shares: it may have mistyped
-// the code, or somebody in between alters the traffic.
-var ErrProof = errors.New("pairing: the other side does not prove to have the code")
+// ErrProof means that the two sides derived different keys. Either the pairing code was mistyped or an attacker altered the messages.
+var ErrProof = errors.New("pairing: the peer failed to prove that it knows the code")
 
 // Start is the joining machine's state in a key exchange while it waits for the leader's answer. It can be finished only once.
 type Start struct {
-	Share []byte // to be sent, with the claim
+	Share []byte // the public key share to send to the leader
 
 	terms  Terms
 	claim  []byte
@@ -49,9 +49,9 @@ func (s *Start) Finish(share, proof []byte) (*Keys, error) {
 		return nil, ErrSpent
 	}
 	secret := s.secret
-	s.secret = nil // before anything can fail: a second answer would be a second guess
+	s.secret = nil // discard the secret even on failure, or an attacker could try a second code
 	if bytes.Equal(share, s.Share) {
-		return nil, ErrShare // our own, sent back
+		return nil, ErrShare // the peer reflected this side's own key share
 	}
 	point, err := sharedPoint(secret, share)
 	if err != nil {

@@ -23,7 +23,7 @@ func meet(t testing.TB, joiner, leader Terms, said, heard string) (j, l *Keys, a
 	return j, l, atJoiner, l.Check(j.Proof)
 }
 
-func TestSameCode(t *testing.T) {
+func TestSameCodeGivesSameKeys(t *testing.T) {
 	j, l, atJoiner, atLeader := meet(t, terms("K7QF2M9X"), terms("K7QF2M9X"), "pc-win", "pc-win")
 	if atJoiner != nil || atLeader != nil {
 		t.Fatalf("joiner: %v, leader: %v", atJoiner, atLeader)
@@ -44,8 +44,8 @@ func TestSameCode(t *testing.T) {
 	}
 }
 
-// TestAnyDifference: whatever the two sides do not agree on, both notice.
-func TestAnyDifference(t *testing.T) {
+// If any input of the key exchange differs, both sides detect it.
+func TestAnyDifferentInputFails(t *testing.T) {
 	change := map[string]func(*Terms){
 		"code":             func(x *Terms) { x.Code = []byte("K7QF2M9Y") },
 		"no code":          func(x *Terms) { x.Code = nil },
@@ -71,8 +71,8 @@ func TestAnyDifference(t *testing.T) {
 	}
 }
 
-// TestOneAnswer: a Start takes one answer, right or wrong, so that one exchange is one guess.
-func TestOneAnswer(t *testing.T) {
+// A key exchange accepts only one response, so it allows only one guess of the code.
+func TestExchangeCanFinishOnlyOnce(t *testing.T) {
 	start := NewStart(terms("K7QF2M9X"), nil)
 	wrong, lw, _ := Answer(terms("00000000"), start.Share, nil)
 	right, lr, _ := Answer(terms("K7QF2M9X"), start.Share, nil)
@@ -92,7 +92,7 @@ func TestOneAnswer(t *testing.T) {
 }
 
 // A message that is reflected to its sender is rejected.
-func TestReflected(t *testing.T) {
+func TestReflectedMessagesAreRefused(t *testing.T) {
 	start := NewStart(terms("K7QF2M9X"), []byte("pc-win"))
 	if _, err := start.Finish(start.Share, nil); !errors.Is(err, ErrShare) {
 		t.Errorf("its own share: %v", err)
@@ -109,8 +109,8 @@ func TestReflected(t *testing.T) {
 	}
 }
 
-// TestReplayed: messages of one exchange are of no use in another under the same code.
-func TestReplayed(t *testing.T) {
+// TestReplayedMessagesAreRefused: messages of one exchange are of no use in another under the same code.
+func TestReplayedMessagesAreRefused(t *testing.T) {
 	code := terms("K7QF2M9X")
 	first := NewStart(code, nil)
 	share, l, _ := Answer(code, first.Share, nil)
@@ -132,7 +132,7 @@ func TestReplayed(t *testing.T) {
 	}
 }
 
-// TestBadShares: what is no element, or the identity, ends the exchange on both sides.
+// An invalid group element or the identity element makes the exchange fail on both sides.
 func TestBadShares(t *testing.T) {
 	bad := map[string][]byte{
 		"nothing":      nil,
@@ -155,7 +155,7 @@ func TestBadShares(t *testing.T) {
 	}
 }
 
-// TestAgreement: for whatever code, channel and claim, the two agree if and only if they have the same.
+// Both sides derive the same keys if and only if their code, channel and claim are equal.
 func TestAgreement(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		text := rapid.SliceOfN(rapid.Byte(), 0, 200)
@@ -181,7 +181,7 @@ func TestAgreement(t *testing.T) {
 	})
 }
 
-// FuzzShares: no message of a stranger breaks anything.
+// No message from an attacker may cause a panic.
 func FuzzShares(f *testing.F) {
 	f.Add([]byte{}, []byte{})
 	f.Add(make([]byte, 32), make([]byte, 64))

@@ -1,6 +1,7 @@
 package pake
 
 import (
+	"cmp"
 	"crypto/aes"
 	"crypto/cipher"
 	"crypto/hkdf"
@@ -11,52 +12,38 @@ import (
 )
 
 // ErrSealed means that a message cannot be decrypted: it was altered, or encrypted with another key or purpose label.
-var ErrSealed = errors.New("pairing: the sealed answer was altered")
+var ErrSealed = errors.New("pairing: the encrypted response was altered")
 
-// Keys are the result of an exchange. A side may use Seal and Open once it has checked the other's proof.
+// Keys are the result of a key exchange. Verify the peer's proof with Check before using Seal or Open.
 type Keys struct {
-	// Proof shows the other side that this one has the code.
+	// Proof is sent to the peer to prove knowledge of the pairing code.
 	Proof []byte
 
-	theirs []byte // the proof that the other side must show
+	theirs []byte // the proof expected from the peer
 	aead   cipher.AEAD
 }
 
 // newKeys derives an encryption key and two proofs from the session key. Each proof authenticates one side's key exchange message.
 func newKeys(session, fromJoiner, fromLeader []byte, joiner bool) (*Keys, error) {
-	tag := func(label string, message []byte) ([]byte, error) {
-		key, err := hkdf.Key(sha512.New, session, nil, label, sha512.Size)
-		if err != nil {
-			return nil, err
-		}
-		mac := hmac.New(sha512.New, key)
-		mac.Write(message)
-		return mac.Sum(nil), nil
-	}
-	ours, err := tag("lanjobs pairing/1 joiner's proof", fromJoiner)
-	if err != nil {
+	joinerKey, err1 := hkdf.Key(sha512.New, session, nil, "lanjobs pairing/1 joiner's proof", sha512.Size)
+	leaderKey, err2 := hkdf.Key(sha512.New, session, nil, "lanjobs pairing/1 leader's proof", sha512.Size)
+	sealKey, err3 := hkdf.Key(sha512.New, session, nil, "lanjobs pairing/1 seal", 32)
+	block, err := aes.NewCipher(sealKey)
+	if err := cmp.Or(err1, err2, err3, err); err != nil {
 		return nil, fmt.Errorf("pairing: %w", err)
 	}
-	theirs, err := tag("lanjobs pairing/1 leader's proof", fromLeader)
-	if err != nil {
-		return nil, fmt.Errorf("pairing: %w", err)
-	}
+	k := &Keys{Proof: mac(joinerKey, fromJoiner), theirs: mac(leaderKey, fromLeader)}
 	if !joiner {
-		ours, theirs = theirs, ours
+		k.Proof, k.theirs = k.theirs, k.Proof
 	}
-	k := &Keys{Proof: ours, theirs: theirs}
-	key, err := hkdf.Key(sha512.New, session, nil, "lanjobs pairing/1 seal", 32)
-	if err != nil {
-		return nil, fmt.Errorf("pairing: %w", err)
-	}
-	block, err := aes.NewCipher(key)
-	if err != nil {
-		return nil, fmt.Errorf("pairing: %w", err)
-	}
-	if k.aead, err = cipher.NewGCMWithRandomNonce(block); err != nil {
-		return nil, fmt.Errorf("pairing: %w", err)
-	}
-	return k, nil
+	k.aead, err = cipher.NewGCMWithRandomNonce(block)
+	return k, err
+}
+
+func mac(key, message []byte) []byte {
+	h := hmac.New(sha512.New, key)
+	h.Write(message)
+	return h.Sum(nil)
 }
 
 // Check verifies the other side's proof in constant time. It returns ErrProof if the proof is wrong.
@@ -67,7 +54,7 @@ func (k *Keys) Check(proof []byte) error {
 	return nil
 }
 
-// Seal encrypts a secret for the other side. purpose is not sent; Open must be told the same.
+// Seal encrypts a secret for the peer. The purpose label is authenticated but not sent, so the peer must pass the same label to Open.
 func (k *Keys) Seal(secret []byte, purpose string) []byte {
 	return k.aead.Seal(nil, nil, secret, []byte(purpose))
 }

@@ -43,10 +43,10 @@ const (
 )
 
 func TestDraftStrings(t *testing.T) {
-	same(t, "prepend_len of nothing", prependLen(nil, nil), "00")
-	same(t, "prepend_len of 1234", prependLen(nil, []byte("1234")), "0431323334")
+	same(t, "prepend_len of nothing", lvCat(nil), "00")
+	same(t, "prepend_len of 1234", lvCat([]byte("1234")), "0431323334")
 	long := make([]byte, 128)
-	if got := prependLen(nil, long); len(got) != 130 || got[0] != 0x80 || got[1] != 0x01 {
+	if got := lvCat(long); len(got) != 130 || got[0] != 0x80 || got[1] != 0x01 {
 		t.Errorf("prepend_len of 128 bytes begins with %x", got[:2])
 	}
 	same(t, "lv_cat", lvCat([]byte("1234"), []byte("5"), nil, []byte("6789")), "04313233340135000436373839")
@@ -92,8 +92,7 @@ func TestDraftScalarMult(t *testing.T) {
 	same(t, "product", point, "7c13645fe790a468f62c39beb7388e541d8405d1ade69d1778c5fe3e7f6b600e")
 }
 
-// TestOwnVectors holds what the draft leaves to us: the keys that come out of the session key. Machines of two versions must
-// make the same.
+// TestOwnVectors fixes the keys that lanjobs derives from the session key, because different versions must derive the same ones.
 func TestOwnVectors(t *testing.T) {
 	terms := Terms{Code: []byte("K7QF2M9X"), Channel: Channel("lanjobs pairing/1", bytes.Repeat([]byte{1}, 32), bytes.Repeat([]byte{2}, 32)), Session: []byte("session")}
 	start := newStart(terms, []byte("claim"), scalar(t, "da3d23700a9e5699258aef94dc060dfda5ebb61f02a5ea77fad53f4ff0976d08"))

@@ -1,12 +1,11 @@
 // Package raftnet carries Raft's messages between nodes.
 //
-// A Layer opens and accepts streams. Each begins with a prologue that names both nodes, the cluster and its generation, since Raft's
-// own requests name no receiver: after an exchange of addresses a request would reach the wrong node, which would answer it. A Transport
-// is what one running Raft sends and receives through a Layer, with checks that hashicorp/raft lacks.
+// A Layer opens and accepts streams. Each stream begins with a message that names both nodes, the cluster and its generation. A Transport
+// connects one running Raft instance to a Layer, and adds checks that hashicorp/raft lacks.
 //
-// It knows nothing of addresses, certificates or the ledger: it is told how to dial a node, and whom to refuse.
+// The package does not handle addresses, certificates or the ledger. Callbacks dial the nodes and decide which of them to refuse.
 //
-//   - A stream to another node, cluster or generation is refused by name, in both directions.
-//   - A peer that is away fails its requests by time-out; Raft repeats them.
+//   - A stream that reaches the wrong node, cluster or generation is refused, and both sides learn the reason.
+//   - Requests to an unreachable peer time out, and Raft retries them.
 //   - A node whose disk hangs sends nothing as a leader or candidate, so that another one can lead.
 package raftnet

@@ -2,18 +2,21 @@ package raftnet
 
 import (
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"net"
 	"sync"
+	"sync/atomic"
 
 	"lanjobs/task"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )
 
-// Dialer opens an authenticated stream for Raft to a node, wherever that is now. It must verify that whoever answers is id.
+// Dialer opens a connection for Raft to a node's current address. It must authenticate the peer as that node.
 type Dialer func(ctx context.Context, id task.NodeID) (net.Conn, error)
 
 // LayerConfig configures a Layer.
@@ -23,63 +26,41 @@ type LayerConfig struct {
 	Generation uint64
 	Session    func() identity.Session // returns this node's current gossip session
 	Dial       Dialer
-	// Admit may refuse a node that proved who it is: it returns an error that wraps ErrRemoved or ErrCopied. nil admits all.
+	// Admit, if not nil, can refuse an authenticated node by returning an error that wraps ErrRemoved or ErrCopied.
 	Admit func(id task.NodeID, s identity.Session) error
-	// Refused is called for refusals in both directions: By is the node that refused. A node that hears ErrRemoved of itself must
-	// stop its Raft. May be nil; must return soon.
+	// Refused, if not nil, is called when either side refuses a stream. It must not block. A node that is refused with ErrRemoved must stop
+	// Raft.
 	Refused func(*transport.Refusal)
 	Clock   task.Clock
 	Log     *slog.Logger
 }
 
-// Layer opens and accepts the streams of Raft, each with a prologue that names both ends, the cluster and its generation.
-// It lives as long as the node; the Raft running on it may be stopped and started again (see Transport).
+// Layer opens and accepts Raft's streams and verifies that they connect the intended nodes. It lives as long as the node, while Raft may be
+// stopped and restarted on top of it.
 type Layer struct {
 	LayerConfig
-	wg sync.WaitGroup // handshakes
+	conns   transport.ConnSet
+	running atomic.Pointer[Transport] // receives the accepted streams; nil while Raft is stopped
 
-	mu     sync.Mutex
-	conns  map[*peerConn]struct{}
-	sink   func(*peerConn) bool // the running Transport; false = it has just ended
-	closed bool
+	mu         sync.Mutex // prevents a handshake from starting while Close waits for the others
+	closed     bool
+	handshakes sync.WaitGroup
 }
 
 // NewLayer makes a layer that has no streams yet.
-func NewLayer(cfg LayerConfig) *Layer {
-	return &Layer{LayerConfig: cfg, conns: map[*peerConn]struct{}{}}
-}
+func NewLayer(cfg LayerConfig) *Layer { return &Layer{LayerConfig: cfg} }
 
-// peerConn is an open stream.
-type peerConn struct {
-	net.Conn
-	layer *Layer
-	peer  task.NodeID // "" until the handshake is complete
-}
-
-// Close closes the stream and stops tracking it.
-func (c *peerConn) Close() error {
-	c.layer.mu.Lock()
-	delete(c.layer.conns, c)
-	c.layer.mu.Unlock()
-	return c.Conn.Close()
-}
-
-// Serve accepts streams until the listener fails; handshakes run beside each other.
+// Serve accepts Raft streams until the listener fails. Their handshakes run concurrently.
 func (l *Layer) Serve(ln net.Listener) error {
 	for {
 		conn, err := ln.Accept()
 		if err != nil {
 			return err
 		}
-		c, err := l.register(conn, "")
-		if err != nil {
-			_ = conn.Close()
+		if conn, err = l.beginHandshake(conn, transport.PeerID(conn)); err != nil {
 			return err
 		}
-		go func() {
-			defer l.wg.Done()
-			l.welcome(c)
-		}()
+		go l.accept(conn)
 	}
 }
 
@@ -88,143 +69,96 @@ func (l *Layer) Close() {
 	l.mu.Lock()
 	l.closed = true
 	l.mu.Unlock()
-	l.dropIf(func(*peerConn) bool { return true })
-	l.wg.Wait()
+	l.conns.CloseAll()
+	l.handshakes.Wait()
 }
 
 // DropPeer closes all streams from and to a node whose session or address has changed. They would otherwise block until they time out.
-func (l *Layer) DropPeer(id task.NodeID) {
-	l.dropIf(func(c *peerConn) bool { return c.peer == id })
-}
+func (l *Layer) DropPeer(id task.NodeID) { l.conns.CloseNode(id) }
 
-func (l *Layer) dropIf(match func(*peerConn) bool) {
-	l.mu.Lock()
-	var drop []*peerConn
-	for c := range l.conns {
-		if match(c) {
-			drop = append(drop, c)
-		}
-	}
-	l.mu.Unlock()
-	for _, c := range drop {
-		_ = c.Close()
-	}
-}
-
-// register tracks a stream. A stream without a peer is still in its handshake, and Close waits for it.
-func (l *Layer) register(conn net.Conn, peer task.NodeID) (*peerConn, error) {
+// beginHandshake tracks a new stream, or closes it if the layer is closed. On success the caller must call l.handshakes.Done.
+func (l *Layer) beginHandshake(conn net.Conn, peer task.NodeID) (net.Conn, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.closed {
+		_ = conn.Close()
 		return nil, net.ErrClosed
 	}
-	if peer == "" {
-		l.wg.Add(1)
-	}
-	c := &peerConn{Conn: conn, layer: l, peer: peer}
-	l.conns[c] = struct{}{}
-	return c, nil
+	l.handshakes.Add(1)
+	return l.conns.Track(conn, peer), nil
 }
 
-// attach makes sink the receiver of accepted streams; detach ends that.
-func (l *Layer) attach(sink func(*peerConn) bool) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.sink = sink
-}
-
-func (l *Layer) detach() { l.attach(nil) }
-
-// dial opens a stream to a node and introduces this one.
+// dial opens a Raft stream to a node, identifies this node, and waits until the peer accepts or refuses the stream.
 func (l *Layer) dial(ctx context.Context, id task.NodeID) (net.Conn, error) {
 	conn, err := l.Dial(ctx, id)
 	if err != nil {
 		return nil, fmt.Errorf("dial %s for raft: %w", id, err)
 	}
-	c, err := l.register(conn, id)
-	if err != nil {
-		_ = conn.Close()
+	if conn, err = l.beginHandshake(conn, id); err != nil {
 		return nil, err
 	}
-	if err := l.introduce(ctx, c); err != nil {
-		_ = c.Close()
-		var r *transport.Refusal
-		if errors.As(err, &r) {
-			l.refused(r)
+	defer l.handshakes.Done()
+	err = transport.Handshake(ctx, conn, func() error {
+		b, err := prologue{
+			Version: prologueVersion, Generation: l.Generation, Cluster: l.Cluster,
+			From: l.Self, Session: l.Session().String(), To: id,
+		}.encode()
+		if err != nil {
+			return err
 		}
+		if _, err := conn.Write(b); err != nil {
+			return fmt.Errorf("raft prologue: %w", err)
+		}
+		return transport.ReadVerdict(conn, id, l.Self)
+	})
+	if err != nil {
+		l.failed(err)
 		return nil, err
 	}
-	return c, nil
+	return conn, nil
 }
 
-func (l *Layer) introduce(ctx context.Context, c *peerConn) error {
-	free := transport.FailWhenDone(ctx, c)
-	b, err := prologue{
-		Version: prologueVersion, Generation: l.Generation, Cluster: l.Cluster,
-		From: l.Self, Session: l.Session().String(), To: c.peer,
-	}.encode()
-	if err != nil {
-		return err
-	}
-	if _, err := c.Write(b); err != nil {
-		return fmt.Errorf("raft prologue: %w", err)
-	}
-	if err := transport.ReadVerdict(c, c.peer, l.Self); err != nil {
-		return err
-	}
-	if !free() {
-		return context.Cause(ctx)
-	}
-	return nil
-}
-
-// welcome reads the prologue of an accepted stream and hands the stream to Raft, or refuses it.
-func (l *Layer) welcome(c *peerConn) {
-	defer transport.RecoverPanic(l.Log, func() { _ = c.Close() })
+// accept reads the first message of an incoming stream, and then hands the stream to Raft or refuses it.
+func (l *Layer) accept(conn net.Conn) {
+	defer l.handshakes.Done()
+	defer transport.RecoverPanic(l.Log, func() { _ = conn.Close() })
 	ctx, cancel := transport.WithTimeout(context.Background(), l.Clock, transport.HandshakeTimeout)
 	defer cancel()
-	free := transport.FailWhenDone(ctx, c)
-	p, err := readPrologue(c)
+	var t *Transport
+	err := transport.Handshake(ctx, conn, func() error {
+		p, err := readPrologue(conn)
+		if err != nil {
+			return err
+		}
+		reason := l.check(transport.PeerID(conn), p)
+		if t = l.running.Load(); reason == nil && t == nil {
+			reason = transport.ErrNotRunning
+		}
+		if err := transport.WriteVerdict(conn, reason); reason == nil {
+			return err
+		}
+		return &transport.Refusal{By: l.Self, To: p.From, Reason: reason, Detail: reason.Error()}
+	})
 	if err != nil {
-		_ = c.Close()
-		l.Log.Debug("raft stream ended in its prologue", "remote", c.RemoteAddr(), "error", err)
+		l.failed(err)
 		return
 	}
-	l.mu.Lock()
-	sink := l.sink
-	l.mu.Unlock()
-	reason := l.judge(c, p)
-	if reason == nil && sink == nil {
-		reason = transport.ErrNotRunning
-	}
-	if reason != nil {
-		r := &transport.Refusal{By: l.Self, To: p.From, Reason: reason, Detail: reason.Error()}
-		_ = transport.WriteVerdict(c, reason)
-		_ = c.Close()
-		l.refused(r)
-		return
-	}
-	l.mu.Lock()
-	c.peer = p.From
-	l.mu.Unlock()
-	if transport.WriteVerdict(c, nil) != nil || !free() || !sink(c) {
-		_ = c.Close()
-	}
+	t.inbox(transport.PeerID(conn)).Offer(ctx, conn)
 }
 
-// judge decides whether a prologue is acceptable. The order matters: a node of another cluster must be told exactly that.
-func (l *Layer) judge(c *peerConn, p prologue) error {
+// check validates the first message of a Raft stream from an authenticated peer. It compares the cluster before the node ids, so that a node
+// of another cluster gets that reason.
+func (l *Layer) check(peer task.NodeID, p prologue) error {
 	s, err := identity.ParseSession(p.Session)
-	proven, isProven := c.Conn.(transport.Identified)
 	switch {
 	case p.Version != prologueVersion:
-		return fmt.Errorf("%w: %d, this one speaks %d", transport.ErrWrongVersion, p.Version, prologueVersion)
+		return fmt.Errorf("%w: the peer uses version %d, this node %d", transport.ErrWrongVersion, p.Version, prologueVersion)
 	case err != nil:
 		return fmt.Errorf("%w: %w", transport.ErrWrongVersion, err)
 	case p.Cluster != l.Cluster:
 		return identity.ErrWrongCluster
-	case isProven && proven.PeerID() != p.From:
-		return fmt.Errorf("%w: %s, not %s", identity.ErrWrongIdentity, proven.PeerID(), p.From)
+	case peer != p.From:
+		return fmt.Errorf("%w: %s, not %s", identity.ErrWrongIdentity, peer, p.From)
 	}
 	if err := identity.CheckGeneration(p.Generation, l.Generation); err != nil {
 		return err
@@ -238,9 +172,61 @@ func (l *Layer) judge(c *peerConn, p prologue) error {
 	return nil
 }
 
-func (l *Layer) refused(r *transport.Refusal) {
-	l.Log.Debug("raft stream refused", "by", r.By, "to", r.To, "reason", r.Reason, "detail", r.Detail)
-	if l.Refused != nil {
+// failed logs a failed handshake. If either side refused the stream, it also calls the Refused callback.
+func (l *Layer) failed(err error) {
+	l.Log.Debug("cannot open a raft stream", "error", err)
+	if r, ok := errors.AsType[*transport.Refusal](err); ok && l.Refused != nil {
 		l.Refused(r)
 	}
+}
+
+// Every Raft stream starts with a prologue that names its sender and receiver, because Raft's own requests name no receiver. Without it, a
+// request could reach the wrong node after two machines swap addresses, and that node's vote could count twice. The receiver accepts the
+// stream or sends the reason for refusing it.
+//
+//	request   "LJR" version | length uint16 | a prologue as transport.Encode writes it
+//	answer    see transport.WriteVerdict
+const (
+	prologueMagic   = "LJR"
+	prologueVersion = 1
+	maxPrologue     = 1024
+)
+
+// prologue is the first message on a Raft connection. It identifies the caller, the intended receiver and their cluster.
+type prologue struct {
+	Version    byte `codec:"-"`
+	Generation uint64
+	Cluster    string
+	From       task.NodeID
+	Session    string
+	To         task.NodeID
+}
+
+func (p prologue) encode() ([]byte, error) {
+	body, err := transport.Encode(p)
+	if err != nil || len(body) > maxPrologue {
+		return nil, errors.Join(errors.New("raft prologue: the message is too long"), err)
+	}
+	b := append([]byte(prologueMagic), p.Version)
+	return append(binary.BigEndian.AppendUint16(b, uint16(len(body))), body...), nil
+}
+
+func readPrologue(r io.Reader) (p prologue, err error) {
+	var head [6]byte
+	if _, err := io.ReadFull(r, head[:]); err != nil {
+		return p, fmt.Errorf("raft prologue: %w", err)
+	}
+	n := int(binary.BigEndian.Uint16(head[4:]))
+	if string(head[:3]) != prologueMagic || n > maxPrologue {
+		return p, errors.New("raft prologue: the stream does not begin with a valid lanjobs header")
+	}
+	body := make([]byte, n)
+	if _, err := io.ReadFull(r, body); err != nil {
+		return p, fmt.Errorf("raft prologue: %w", err)
+	}
+	if err := transport.Decode(body, &p); err != nil {
+		return p, fmt.Errorf("raft prologue: %w", err)
+	}
+	p.Version = head[3]
+	return p, nil
 }

@@ -130,10 +130,10 @@ func (p *pairOf) close() {
 	p.b.Close()
 	p.a.serving.Wait()
 	p.b.serving.Wait()
-	time.Sleep(time.Minute) // raft's accept loops end at their next look
+	time.Sleep(time.Minute) // let Raft's accept loops notice the shutdown
 }
 
-func TestRaftStreamsAreRefusedByName(t *testing.T) {
+func TestRefusedRaftStreamsReportTheReason(t *testing.T) {
 	removed := func(c *raftnet.LayerConfig) {
 		c.Admit = func(id task.NodeID, _ identity.Session) error {
 			return fmt.Errorf("%w at index 17", transport.ErrRemoved)
@@ -176,7 +176,7 @@ func TestRaftStreamsAreRefusedByName(t *testing.T) {
 	}
 }
 
-func TestRaftRequestsMustBeTheirStreams(t *testing.T) {
+func TestRaftRequestSenderMustMatchStream(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(nil, nil)
 		defer p.close()
@@ -189,7 +189,7 @@ func TestRaftRequestsMustBeTheirStreams(t *testing.T) {
 				t.Errorf("a vote in a foreign name: %v", err)
 			}
 		}
-		// The same for a snapshot: what follows on its stream must not be taken for part of it.
+		// A snapshot with a false sender is refused too, and the next request must still be readable.
 		size := 100_000
 		req := &raft.InstallSnapshotRequest{RPCHeader: header("z"), Size: int64(size)}
 		err := p.ta.InstallSnapshot("b", "b", req, &raft.InstallSnapshotResponse{}, io.LimitReader(zeros{}, int64(size)))
@@ -206,7 +206,7 @@ type zeros struct{}
 
 func (zeros) Read(b []byte) (int, error) { return len(b), nil }
 
-func TestNoVoteWithAnEmptyLogAndNoTransferButByTheLeader(t *testing.T) {
+func TestVotingNeedsALogAndTransferNeedsTheLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(nil, nil)
 		defer p.close()
@@ -228,14 +228,14 @@ func TestNoVoteWithAnEmptyLogAndNoTransferButByTheLeader(t *testing.T) {
 	})
 }
 
-func TestDropPeerClosesStreamsToTheOldPlace(t *testing.T) {
+func TestDropPeerClosesStaleStreams(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(nil, nil)
 		defer p.close()
 		if err := vote(p.ta, "a", "b", nil); err != nil {
 			t.Fatal(err)
 		}
-		p.n.BlackHole("b") // the pooled stream is dead, and nobody said so
+		p.n.BlackHole("b") // the pooled stream breaks without an error
 		p.n.Restore("b")
 		p.a.DropPeer("b")
 		start := time.Now()
@@ -246,7 +246,7 @@ func TestDropPeerClosesStreamsToTheOldPlace(t *testing.T) {
 	})
 }
 
-func TestARaftThatIsNotRunningSaysSo(t *testing.T) {
+func TestStoppedRaftRefusesWithErrNotRunning(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(nil, nil)
 		defer p.close()
@@ -264,7 +264,7 @@ func TestARaftThatIsNotRunningSaysSo(t *testing.T) {
 	})
 }
 
-func TestASilentDiallerHoldsUpNobody(t *testing.T) {
+func TestStalledHandshakeBlocksNoOtherStream(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(nil, nil)
 		defer p.close()
@@ -279,7 +279,7 @@ func TestASilentDiallerHoldsUpNobody(t *testing.T) {
 		if _, err := mute.Read(make([]byte, 1)); err != io.EOF || time.Since(start) != transport.HandshakeTimeout {
 			t.Errorf("the silent stream ended with %v after %s", err, time.Since(start))
 		}
-		// And the other way round: whoever is dialled and says nothing is given up in time.
+		// A dial also times out if the dialled node does not respond.
 		p.n.Freeze("b")
 		p.a.DropPeer("b")
 		_ = vote(p.ta, "a", "b", nil)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"slices"
 	"strings"
 
 	"github.com/hashicorp/go-hclog"
@@ -20,8 +21,8 @@ func Logger(l *slog.Logger) hclog.Logger {
 
 type logSink struct{ log *slog.Logger }
 
-// aboutAbsence are the beginnings of raft's warnings and errors about machines that are away.
-var aboutAbsence = []string{
+// unreachablePrefixes lists the prefixes of the Raft log messages that unreachable machines cause.
+var unreachablePrefixes = []string{
 	"failed to heartbeat to", "failed to appendEntries to", "failed to make requestVote RPC", "failed to contact",
 	"failed to pipeline appendEntries", "failed to start pipeline", "failed to decode incoming command",
 	"failed to flush response", "failed to send snapshot to", "failed to install snapshot", "failed to accept connection",
@@ -29,26 +30,18 @@ var aboutAbsence = []string{
 	"failed to get previous log", "previous log term mis-match", "not part of stable configuration", "no known peers",
 }
 
-func levelOf(l hclog.Level, msg string) slog.Level {
-	for _, begin := range aboutAbsence {
-		if strings.HasPrefix(msg, begin) {
-			return slog.LevelDebug
-		}
-	}
-	switch l {
-	case hclog.Error:
-		return slog.LevelError
-	case hclog.Warn:
-		return slog.LevelWarn
-	}
-	return slog.LevelDebug
-}
-
 // Accept implements hclog.SinkAdapter.
 func (r logSink) Accept(_ string, l hclog.Level, msg string, args ...any) {
-	level := levelOf(l, msg)
+	level := slog.LevelDebug
+	switch {
+	case slices.ContainsFunc(unreachablePrefixes, func(prefix string) bool { return strings.HasPrefix(msg, prefix) }):
+	case l == hclog.Error:
+		level = slog.LevelError
+	case l == hclog.Warn:
+		level = slog.LevelWarn
+	}
 	if !r.log.Enabled(context.Background(), level) {
-		return // before anything is formatted
+		return // skip the cost of formatting the arguments
 	}
 	for i, a := range args {
 		if f, ok := a.(hclog.Format); ok && len(f) > 0 {

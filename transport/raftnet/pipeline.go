@@ -6,12 +6,11 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// pipeline is raft's pipeline with entries trimmed by bytes, and with a queue for the answers. Without the queue a leader
-// that learns of a newer term from an answer stops reading answers while its next request waits for room: that goroutine
-// then never ends, and neither does raft.Shutdown.
+// pipeline wraps Raft's replication pipeline to limit the size of requests and to queue the responses. The queue prevents a deadlock: a
+// leader that learns of a newer term stops reading responses, so its next request would block forever, and so would raft.Shutdown.
 type pipeline struct {
 	inner   raft.AppendPipeline
-	muted   func() error // see Transport.Mute
+	muted   func() error // returns an error while this node must not send as a leader
 	answers chan raft.AppendFuture
 	done    chan struct{}
 	once    sync.Once
@@ -24,8 +23,7 @@ func newPipeline(inner raft.AppendPipeline, muted func() error) *pipeline {
 	return p
 }
 
-// pass moves answers into the queue even if nobody reads them. The queue stays short, because Raft soon stops sending when it stops
-// reading.
+// pass queues the followers' responses until Raft reads them. The queue stays short, because Raft soon stops sending when it stops reading.
 func (p *pipeline) pass() {
 	var queue []raft.AppendFuture
 	for {
@@ -45,7 +43,7 @@ func (p *pipeline) pass() {
 	}
 }
 
-// AppendEntries sends a request.
+// AppendEntries sends log entries to a follower without waiting for the response.
 func (p *pipeline) AppendEntries(req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
 	if err := p.muted(); err != nil {
 		return nil, err
@@ -54,10 +52,10 @@ func (p *pipeline) AppendEntries(req *raft.AppendEntriesRequest, resp *raft.Appe
 	return p.inner.AppendEntries(req, resp)
 }
 
-// Consumer returns the answers in the order of the requests.
+// Consumer returns the channel of responses, which arrive in the order of the requests.
 func (p *pipeline) Consumer() <-chan raft.AppendFuture { return p.answers }
 
-// Close ends the pipeline.
+// Close closes the pipeline and waits for its goroutine.
 func (p *pipeline) Close() error {
 	err := p.inner.Close()
 	p.once.Do(func() { close(p.done) })

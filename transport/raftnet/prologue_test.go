@@ -49,7 +49,7 @@ func TestEntriesAreTrimmedByBytes(t *testing.T) {
 		{nil, 0},
 		{[]int{10, 10}, 2},
 		{[]int{maxAppendBytes / 2, maxAppendBytes / 2, 1}, 2},
-		{[]int{2 * maxAppendBytes, 1}, 1}, // one that is too large by itself still goes
+		{[]int{2 * maxAppendBytes, 1}, 1}, // a single oversized entry is still sent
 	} {
 		req := &raft.AppendEntriesRequest{}
 		for _, n := range c.sizes {

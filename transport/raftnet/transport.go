@@ -1,8 +1,10 @@
 package raftnet
 
 import (
+	"context"
 	"errors"
 	"io"
+	"net"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -10,47 +12,42 @@ import (
 	"github.com/hashicorp/raft"
 
 	"lanjobs/task"
+	"lanjobs/transport"
 )
 
-// Timeout bounds one read or write of Raft; a snapshot gets more by its size.
+// Timeout is the deadline for one network read or write of Raft. Large snapshots get proportionally more time.
 const Timeout = 5 * time.Second
 
-// maxAppendBytes bounds the entries of one AppendEntries request. Raft counts entries only (512), which for large ones is
-// more than Wi-Fi carries within Timeout: the follower would never catch up.
+// maxAppendBytes limits the size of one AppendEntries request. Raft limits only the number of entries. 512 large entries would time out on
+// Wi-Fi, and the follower would never catch up.
 const maxAppendBytes = 1 << 20
 
-// Transport is raft.Transport over a Layer with the guards that hashicorp/raft 1.8 needs:
+// Transport implements raft.Transport, and adds these safety checks to hashicorp/raft 1.8:
 //
-//   - No fast path for heartbeats (#695). Handled beside the main loop, a heartbeat can raise the term under a leader that has
-//     just woken, and the next request is logged as if the new leader had written it.
-//   - Each request names the node whose stream it came on, as id and as address: votes are remembered by address.
-//   - A node whose log is empty votes for nobody: it may have lost a log in which a lease was granted.
-//   - Only the known leader may ask for a transfer of leadership; Raft takes TimeoutNow from anybody.
-//   - A node may ask for votes that is no voter in this node's configuration: it became one by an entry that this node has not got yet.
-//     Raft refuses it, and if this vote is needed nobody can ever be elected. So while no leader is known, the request is judged by term
-//     and log alone, as in the Raft paper (4.1).
+//   - Heartbeats have no fast path (hashicorp/raft#695). A heartbeat handled outside the main loop can raise the term of a leader that
+//     has just woken up. That leader would then log its next entry as if the new leader had written it.
+//   - The sender's id and address in a request must both match the authenticated peer, because Raft records votes by address.
+//   - A node with an empty log does not vote, because it may have lost a log in which a lease was granted.
+//   - Only the known leader may transfer leadership. Raft itself accepts TimeoutNow from any node.
+//   - While no leader is known, vote requests are decided by term and log alone, as in the Raft paper (4.1). Raft itself refuses a
+//     candidate whose promotion to voter has not reached this node yet, which can block every election.
 //
-// To know whose stream a request came on, each peer has a raft.NetworkTransport of its own for what it sends.
+// Each peer's requests are received by a separate raft.NetworkTransport, so that the authenticated sender of every request is known.
 type Transport struct {
-	*raft.NetworkTransport // for what this node sends
+	*raft.NetworkTransport // sends this node's requests
 
 	layer   *Layer
 	consume chan raft.RPC
-	done    chan struct{}
-	wg      sync.WaitGroup // one forwarder per inbox
+	closed  context.Context // ends when Close is called
+	cancel  context.CancelFunc
+	wg      sync.WaitGroup // counts the goroutines that forward requests to Raft, one per peer
 	guard   atomic.Pointer[guards]
-	voting  atomic.Bool // the log was seen not to be empty
+	voting  atomic.Bool // set once this node's Raft log is known not to be empty
 	mute    atomic.Pointer[func() bool]
 
-	mu     sync.Mutex
-	in     map[task.NodeID]*inbox
-	closed bool
-}
-
-// inbox takes the requests of one peer.
-type inbox struct {
-	stream *streamLayer
-	trans  *raft.NetworkTransport
+	mu      sync.Mutex
+	inboxes map[task.NodeID]*transport.ConnQueue
+	all     []*raft.NetworkTransport // the sending transport and the receiving transport of each peer
 }
 
 var (
@@ -59,20 +56,22 @@ var (
 	_ raft.WithClose   = (*Transport)(nil)
 )
 
-// NewTransport starts a transport on the layer; one at a time. Until Guard is called it refuses vote requests and leadership transfers.
+// NewTransport starts a Raft transport. A layer supports only one transport at a time. The transport refuses vote requests and leadership
+// transfers until Guard is called.
 func NewTransport(l *Layer) *Transport {
-	t := &Transport{
-		layer: l, consume: make(chan raft.RPC), done: make(chan struct{}), in: map[task.NodeID]*inbox{},
-	}
-	t.NetworkTransport = newNetworkTransport(newStreamLayer(l))
-	l.attach(t.accept)
+	t := &Transport{layer: l, consume: make(chan raft.RPC), inboxes: map[task.NodeID]*transport.ConnQueue{}}
+	t.closed, t.cancel = context.WithCancel(context.Background())
+	t.NetworkTransport = t.listen(transport.NewConnQueue(t.closed, nodeAddr(l.Self)))
+	l.running.Store(t)
 	return t
 }
 
-func newNetworkTransport(s *streamLayer) *raft.NetworkTransport {
-	return raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Stream: s, MaxPool: 3, Timeout: Timeout, Logger: Logger(s.layer.Log),
+func (t *Transport) listen(q *transport.ConnQueue) *raft.NetworkTransport {
+	n := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
+		Stream: &streamLayer{q, t}, MaxPool: 3, Timeout: Timeout, Logger: Logger(t.layer.Log),
 	})
+	t.all = append(t.all, n)
+	return n
 }
 
 // Guard sets the callbacks used to validate incoming Raft requests: the current leader, whether this node has any log entries or
@@ -81,10 +80,10 @@ func (t *Transport) Guard(leader func() task.NodeID, hasLog func() bool, votes f
 	t.guard.Store(&guards{leader: leader, hasLog: hasLog, votes: votes})
 }
 
-// errMute is Raft's error while it must not send.
+// errMute is returned to Raft instead of sending a request while this node's disk hangs.
 var errMute = errors.New("this node cannot write its log, so another node must lead")
 
-// Mute blocks this node's leader and candidate messages while the function when returns true. Otherwise a leader with a hanging disk would
+// Mute sets a condition under which this node sends no heartbeats, entries or vote requests. Otherwise a leader with a hanging disk would
 // keep sending heartbeats, and no election would start.
 func (t *Transport) Mute(when func() bool) { t.mute.Store(&when) }
 
@@ -95,46 +94,42 @@ func (t *Transport) muted() error {
 	return nil
 }
 
-// accept hands a stream to the inbox of its peer.
-func (t *Transport) accept(c *peerConn) bool {
+// inbox returns the listener for the incoming Raft streams of one peer. After Close it returns a closed listener.
+func (t *Transport) inbox(peer task.NodeID) *transport.ConnQueue {
 	t.mu.Lock()
-	if t.closed {
-		t.mu.Unlock()
-		return false
+	defer t.mu.Unlock()
+	if t.inboxes[peer] == nil {
+		t.inboxes[peer] = transport.NewConnQueue(t.closed, nodeAddr(t.layer.Self))
+		if t.closed.Err() == nil {
+			requests := t.listen(t.inboxes[peer]).Consumer()
+			t.wg.Go(func() { t.forward(peer, requests) })
+		}
 	}
-	box := t.in[c.peer]
-	if box == nil {
-		stream := newStreamLayer(t.layer)
-		box = &inbox{stream: stream, trans: newNetworkTransport(stream)}
-		t.in[c.peer] = box
-		t.wg.Go(func() { t.forward(c.peer, box) })
-	}
-	t.mu.Unlock()
-	return box.stream.offer(c)
+	return t.inboxes[peer]
 }
 
 // forward passes the requests of one peer on to Raft.
-func (t *Transport) forward(from task.NodeID, box *inbox) {
+func (t *Transport) forward(from task.NodeID, requests <-chan raft.RPC) {
 	for {
 		select {
-		case rpc := <-box.trans.Consumer():
+		case rpc := <-requests:
 			if err := t.check(from, rpc.Command); err != nil {
 				refuse(rpc, err)
 				continue
 			}
 			select {
 			case t.consume <- rpc:
-			case <-t.done:
+			case <-t.closed.Done():
 				return
 			}
-		case <-t.done:
+		case <-t.closed.Done():
 			return
 		}
 	}
 }
 
-// refuse answers a request without asking Raft. A snapshot that comes with it is read to its end, or the next request on the
-// stream would be taken for part of it.
+// refuse responds to a request with an error without passing it to Raft. It discards an attached snapshot, so that the next request on the
+// stream can be read.
 func refuse(rpc raft.RPC, err error) {
 	if rpc.Reader != nil {
 		_, _ = io.Copy(io.Discard, rpc.Reader)
@@ -142,39 +137,34 @@ func refuse(rpc raft.RPC, err error) {
 	rpc.Respond(nil, err)
 }
 
-// Close ends all streams of this transport and waits for its goroutines. Call it before raft.Shutdown too: requests under way
-// then fail at once instead of holding the shutdown up until their time-out.
+// Close closes all streams of this transport and waits for its goroutines. Call it before raft.Shutdown, which would otherwise wait for
+// pending requests to time out.
 func (t *Transport) Close() error {
 	t.mu.Lock()
-	if t.closed {
+	if t.closed.Err() != nil {
 		t.mu.Unlock()
 		return nil
 	}
-	t.closed = true
-	t.layer.detach()
-	boxes := make([]*raft.NetworkTransport, 0, len(t.in)+1)
-	for _, box := range t.in {
-		boxes = append(boxes, box.trans)
+	t.cancel()
+	t.layer.running.Store(nil)
+	for _, n := range t.all {
+		n.CloseStreams()
+		_ = n.Close()
 	}
 	t.mu.Unlock()
-	close(t.done)
-	for _, trans := range append(boxes, t.NetworkTransport) {
-		trans.CloseStreams()
-		_ = trans.Close()
-	}
-	t.layer.dropIf(func(*peerConn) bool { return true })
+	t.layer.conns.CloseAll()
 	t.wg.Wait()
 	return nil
 }
 
-// Consumer returns the requests of peers to Raft.
+// Consumer returns the channel from which Raft reads incoming requests.
 func (t *Transport) Consumer() <-chan raft.RPC { return t.consume }
 
-// SetHeartbeatHandler does nothing, so that heartbeats wait their turn in the main loop (#695). The price: LeaderLeaseTimeout must exceed
-// twice the worst fsync (see consensus.RaftConfig).
+// SetHeartbeatHandler does nothing, so that Raft handles heartbeats in its main loop (hashicorp/raft#695). Heartbeats can then wait behind
+// disk writes, so LeaderLeaseTimeout must exceed twice the slowest fsync.
 func (t *Transport) SetHeartbeatHandler(func(raft.RPC)) {}
 
-// AppendEntries sends entries, as many as maxAppendBytes allows; Raft goes on after the last one that was sent.
+// AppendEntries sends as many log entries as fit into one request. Raft sends the rest in later requests.
 func (t *Transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	if err := t.muted(); err != nil {
 		return err
@@ -192,7 +182,8 @@ func (t *Transport) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAd
 	return newPipeline(p, t.muted), nil
 }
 
-// trimEntries shortens a request to maxAppendBytes, but keeps one entry. Raft reads from the request itself how far it got.
+// trimEntries drops entries from the end of a request until it fits the size limit, but always keeps one. Raft reads the modified request to
+// learn which entries were sent.
 func trimEntries(req *raft.AppendEntriesRequest) {
 	bytes := 0
 	for i, entry := range req.Entries {
@@ -204,7 +195,7 @@ func trimEntries(req *raft.AppendEntriesRequest) {
 	}
 }
 
-// RequestVote asks for a vote.
+// RequestVote implements raft.Transport.
 func (t *Transport) RequestVote(id raft.ServerID, target raft.ServerAddress, req *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
 	if err := t.muted(); err != nil {
 		return err
@@ -212,10 +203,28 @@ func (t *Transport) RequestVote(id raft.ServerID, target raft.ServerAddress, req
 	return t.NetworkTransport.RequestVote(id, target, req, resp)
 }
 
-// RequestPreVote asks whether a vote would be granted.
+// RequestPreVote implements raft.WithPreVote.
 func (t *Transport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, req *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
 	if err := t.muted(); err != nil {
 		return err
 	}
 	return t.NetworkTransport.RequestPreVote(id, target, req, resp)
 }
+
+// streamLayer implements raft.StreamLayer. It uses node ids as addresses, so that Raft never stores an IP address, which may change.
+type streamLayer struct {
+	*transport.ConnQueue
+	t *Transport
+}
+
+func (s *streamLayer) Dial(id raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
+	ctx, cancel := transport.WithTimeout(s.t.closed, s.t.layer.Clock, timeout)
+	defer cancel()
+	return s.t.layer.dial(ctx, task.NodeID(id))
+}
+
+// nodeAddr is a node id that implements net.Addr.
+type nodeAddr task.NodeID
+
+func (nodeAddr) Network() string  { return "lanjobs" }
+func (a nodeAddr) String() string { return string(a) }

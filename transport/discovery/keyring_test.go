@@ -13,9 +13,8 @@ import (
 
 func sealGossip(key, packet []byte) []byte { return discovery.SealGossip(key, "cluster-x", packet) }
 
-// A new gossip key reaches the machines one after the other. Nobody may be called gone meanwhile, and in the end the old key, which a
-// removed machine has, opens nothing and is heard by nobody.
-func TestGossipChangesItsKeyInSilence(t *testing.T) {
+// The machines learn a new gossip key at different times. No machine may be declared dead meanwhile.
+func TestGossipKeyChangeLosesNoPeer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()
 		defer n.Close()

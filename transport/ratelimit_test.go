@@ -19,8 +19,8 @@ type steppedClock struct {
 
 func (c *steppedClock) Awake() time.Duration { return c.awake }
 
-// TestRateLimitedLogIsSlow: a flood of lines costs a few a minute, and the next one says how many were left out.
-func TestRateLimitedLogIsSlow(t *testing.T) {
+// TestRateLimitedLogDropsExcessLines: a flood of lines costs a few a minute, and the next one says how many were left out.
+func TestRateLimitedLogDropsExcessLines(t *testing.T) {
 	var out bytes.Buffer
 	clock := &steppedClock{memnet.NewClock(), 0}
 	log := transport.RateLimitedLog(slog.New(slog.NewTextHandler(&out, nil)), clock)

@@ -11,62 +11,54 @@ import (
 	"lanjobs/task"
 )
 
-// gossipHead begins a datagram of gossip. Behind it come a nonce of 12 bytes and a packet of memberlist, sealed by AES-256-GCM under
-// the cluster's gossip key. Streams of gossip need no such key: TLS proves who is at the other end.
+// gossipHead is the prefix of every gossip datagram. A 12-byte nonce and a memberlist packet follow, encrypted with AES-256-GCM and the
+// cluster's gossip key. Gossip streams do not use this key, because TLS protects them.
 const gossipHead = "LJG\x01"
 
-// maxGossipPacket bounds a packet before it is sealed, so that the datagram fits into a network's frame. Longer ones are dropped.
+// maxGossipPacket limits a gossip packet before encryption, so that the datagram fits into one Ethernet frame. Longer packets are dropped.
 const maxGossipPacket = 1360
 
-// A new gossip key reaches the machines of a cluster one after the other. Until it has spread, they send under the old one, and both
-// are read for a while. Where two machines have no key in common, memberlist probes over TCP instead, and nobody is called dead.
+// The machines learn a new gossip key at different times. So they keep sending with the old key for a while, and accept both keys for longer.
+// If two machines share no key, memberlist probes over TCP and does not declare either of them dead.
 const (
 	keySpread = 20 * time.Second
 	keyKept   = 2 * time.Minute
 	maxKeys   = 4
 )
 
-// gossipSeals encrypts and decrypts gossip datagrams with the currently valid keys.
-type gossipSeals struct {
+// keyring encrypts and decrypts gossip datagrams with the currently valid keys.
+type keyring struct {
 	cluster []byte
 	clock   task.Clock
 
 	mu   sync.Mutex
-	keys []gossipKey // newest first, never empty
+	keys []gossipKey // the valid keys, newest first; there is always at least one
 }
 
 type gossipKey struct {
 	secret []byte
 	aead   cipher.AEAD
 	since  time.Duration
-	spread bool // others use it too
+	spread bool // other nodes are known to use this key
 }
 
-func newGossipSeals(secret []byte, cluster string, clock task.Clock) (*gossipSeals, error) {
-	key, err := newGossipKey(secret)
-	if err != nil {
-		return nil, err
-	}
-	key.spread = true
-	return &gossipSeals{cluster: []byte(gossipHead + cluster), clock: clock, keys: []gossipKey{key}}, nil
-}
-
-func newGossipKey(secret []byte) (gossipKey, error) {
+func newKeyring(secret []byte, cluster string, clock task.Clock) (*keyring, error) {
 	aead, err := newAEAD(secret)
-	return gossipKey{secret: bytes.Clone(secret), aead: aead}, err
+	key := gossipKey{secret: bytes.Clone(secret), aead: aead, spread: true}
+	return &keyring{cluster: []byte(gossipHead + cluster), clock: clock, keys: []gossipKey{key}}, err
 }
 
 func newAEAD(secret []byte) (cipher.AEAD, error) {
 	block, err := aes.NewCipher(secret)
 	if err != nil {
-		return nil, fmt.Errorf("key of the cluster: %w", err)
+		return nil, fmt.Errorf("invalid cluster key: %w", err)
 	}
 	return cipher.NewGCMWithRandomNonce(block)
 }
 
 // change adds a new key. It does nothing if the key is already the newest.
-func (s *gossipSeals) change(secret []byte) error {
-	key, err := newGossipKey(secret)
+func (s *keyring) change(secret []byte) error {
+	aead, err := newAEAD(secret)
 	if err != nil {
 		return err
 	}
@@ -75,13 +67,13 @@ func (s *gossipSeals) change(secret []byte) error {
 	if bytes.Equal(s.keys[0].secret, secret) {
 		return nil
 	}
-	key.since = s.clock.Awake()
+	key := gossipKey{secret: bytes.Clone(secret), aead: aead, since: s.clock.Awake()}
 	s.keys = append([]gossipKey{key}, s.keys[:min(len(s.keys), maxKeys-1)]...)
 	return nil
 }
 
-// forget drops the keys whose successor has been known for long enough; called under the lock.
-func (s *gossipSeals) forget(now time.Duration) {
+// forget drops the gossip keys that were replaced long enough ago. The caller holds the mutex.
+func (s *keyring) forget(now time.Duration) {
 	for i := range s.keys[1:] {
 		if now-s.keys[i].since >= keyKept {
 			s.keys = s.keys[:i+1]
@@ -91,7 +83,7 @@ func (s *gossipSeals) forget(now time.Duration) {
 }
 
 // seal encrypts a gossip packet.
-func (s *gossipSeals) seal(packet []byte) []byte {
+func (s *keyring) seal(packet []byte) []byte {
 	s.mu.Lock()
 	now := s.clock.Awake()
 	s.forget(now)
@@ -107,7 +99,7 @@ func (s *gossipSeals) seal(packet []byte) []byte {
 }
 
 // open decrypts a datagram. It returns false if no valid key fits.
-func (s *gossipSeals) open(datagram []byte) ([]byte, bool) {
+func (s *keyring) open(datagram []byte) ([]byte, bool) {
 	sealed, ok := bytes.CutPrefix(datagram, []byte(gossipHead))
 	if !ok || len(datagram) > maxGossipPacket+100 {
 		return nil, false

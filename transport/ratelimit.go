@@ -9,7 +9,7 @@ import (
 	"lanjobs/task"
 )
 
-// A RateLimitedLog writes maxLines within linePeriod, and counts the rest.
+// A rate-limited log writes at most this many lines per period, and counts the lines that it drops.
 const (
 	maxLines   = 10
 	linePeriod = time.Minute
@@ -18,17 +18,17 @@ const (
 // RateLimitedLog returns a logger for events that unauthenticated callers can cause. It writes only a few lines a minute, so that a
 // stranger can neither fill the disk nor hide other lines.
 func RateLimitedLog(l *slog.Logger, clock task.Clock) *slog.Logger {
-	return slog.New(rateLimitedHandler{l.Handler(), &lineLimit{clock: clock}})
+	return slog.New(rateLimitedHandler{l.Handler(), &RateLimit{Max: maxLines, Period: linePeriod, Clock: clock}})
 }
 
 type rateLimitedHandler struct {
 	slog.Handler
-	limit *lineLimit
+	limit *RateLimit
 }
 
 // Handle implements slog.Handler.
 func (h rateLimitedHandler) Handle(ctx context.Context, r slog.Record) error {
-	ok, dropped := h.limit.next()
+	ok, dropped := h.limit.Allow()
 	if !ok {
 		return nil
 	}
@@ -48,29 +48,31 @@ func (h rateLimitedHandler) WithGroup(name string) slog.Handler {
 	return rateLimitedHandler{h.Handler.WithGroup(name), h.limit}
 }
 
-// lineLimit counts the lines of a period.
-type lineLimit struct {
-	clock task.Clock
+// RateLimit allows at most Max events in each Period. It is safe for concurrent use.
+type RateLimit struct {
+	Max    int
+	Period time.Duration
+	Clock  task.Clock
 
 	mu      sync.Mutex
-	since   time.Duration // awake time of the period's first line
-	written int
+	since   time.Duration // when the current period began, on the awake clock
+	allowed int
 	dropped int
 }
 
-// next reports whether one more line may be written, and how many were dropped since the last one.
-func (p *lineLimit) next() (ok bool, dropped int) {
+// Allow reports whether one more event is allowed, and how many were refused since the last allowed one.
+func (p *RateLimit) Allow() (ok bool, dropped int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	now := p.clock.Awake()
-	if p.written == 0 || now-p.since >= linePeriod {
-		p.since, p.written = now, 0
+	now := p.Clock.Awake()
+	if p.allowed == 0 || now-p.since >= p.Period {
+		p.since, p.allowed = now, 0
 	}
-	if p.written >= maxLines {
+	if p.allowed >= p.Max {
 		p.dropped++
 		return false, 0
 	}
-	p.written++
+	p.allowed++
 	dropped, p.dropped = p.dropped, 0
 	return true, dropped
 }

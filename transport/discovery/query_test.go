@@ -15,22 +15,22 @@ import (
 
 const missingNode = task.NodeID("3f0c4d52-6f0e-4d0c-9d53-2b1a6f1f8a11")
 
-func TestAMembersQuestionIsReadByItsOwnClusterOnly(t *testing.T) {
+func TestOnlyOwnClusterDecryptsAMemberQuery(t *testing.T) {
 	at := []netip.AddrPort{netip.MustParseAddrPort("10.0.0.7:7420"), netip.MustParseAddrPort("[fd00::7]:7420")}
 	said := identity.Session{Counter: 1 << 40, Random: 7}
-	packet := discovery.SealQuestion(gossipKey, "x", missingNode, said, at)
-	id, s, addrs, ok := discovery.OpenQuestion(gossipKey, "x", packet)
+	packet := discovery.SealQuery(gossipKey, "x", missingNode, said, at)
+	id, s, addrs, ok := discovery.OpenQuery(gossipKey, "x", packet)
 	if !ok || id != missingNode || s != said || !slices.Equal(addrs, at) {
 		t.Fatalf("read as %s %s %v, %v", id, s, addrs, ok)
 	}
-	if !discovery.IsQuestion(packet) || discovery.IsQuestion([]byte{244, 'L', 'J', 'Q'}) || discovery.IsQuestion(nil) {
-		t.Error("questions are not told from packets of memberlist")
+	if !discovery.IsQuery(packet) || discovery.IsQuery([]byte{244, 'L', 'J', 'Q'}) || discovery.IsQuery(nil) {
+		t.Error("queries are not told from packets of memberlist")
 	}
 	if len(packet) != 512 || discovery.AnswerTo(packet, announced("home", "mini-1")) != nil {
 		t.Errorf("%d bytes; or it is answered in the open", len(packet))
 	}
-	if again := discovery.SealQuestion(gossipKey, "x", missingNode, said, at); slices.Equal(again, packet) {
-		t.Error("two questions are the same bytes: the nonce is")
+	if again := discovery.SealQuery(gossipKey, "x", missingNode, said, at); slices.Equal(again, packet) {
+		t.Error("two queries are the same bytes: the nonce is")
 	}
 	if strings.Contains(string(packet), string(missingNode)) {
 		t.Error("the node can be read by anybody")
@@ -48,25 +48,25 @@ func TestAMembersQuestionIsReadByItsOwnClusterOnly(t *testing.T) {
 		"something behind it":        {gossipKey, "x", append(slices.Clone(packet), 0)},
 		"too long":                   {gossipKey, "x", make([]byte, 5000)},
 		"nothing":                    {gossipKey, "x", nil},
-		"a sealed text that is none": {gossipKey, "x", discovery.SealQuestion(gossipKey, "x", "", said, at)},
+		"a sealed text that is none": {gossipKey, "x", discovery.SealQuery(gossipKey, "x", "", said, at)},
 	} {
-		if id, _, _, ok := discovery.OpenQuestion(open.key, open.cluster, open.packet); ok {
+		if id, _, _, ok := discovery.OpenQuery(open.key, open.cluster, open.packet); ok {
 			t.Errorf("%s was read, as one of %s", name, id)
 		}
 	}
 	for i := range packet {
-		if _, _, _, ok := discovery.OpenQuestion(gossipKey, "x", packet[:i]); ok {
+		if _, _, _, ok := discovery.OpenQuery(gossipKey, "x", packet[:i]); ok {
 			t.Errorf("cut at %d it was read", i)
 		}
 		bad := slices.Clone(packet)
 		bad[i] ^= 1
-		if _, _, _, ok := discovery.OpenQuestion(gossipKey, "x", bad); ok {
+		if _, _, _, ok := discovery.OpenQuery(gossipKey, "x", bad); ok {
 			t.Errorf("with another byte %d it was read", i)
 		}
 	}
 }
 
-func TestWhereQuestionsGo(t *testing.T) {
+func TestQueryTargets(t *testing.T) {
 	lo, any4, any6 := nic("lo", "lo", "127.0.0.1", "::1"), "0.0.0.0:7420", "[::]:7420"
 	wide := discovery.Interface{Name: "eth0", Up: true, Addrs: []netip.Prefix{netip.MustParsePrefix("10.1.2.3/20")}}
 	for _, c := range []struct {
@@ -96,7 +96,7 @@ func TestWhereQuestionsGo(t *testing.T) {
 		if c.ports == nil {
 			c.ports = []uint16{listen.Port()}
 		}
-		if got := strings.Join(discovery.QuestionTargets(c.table, listen.Addr(), c.ports), ", "); got != c.want {
+		if got := strings.Join(discovery.QueryTargets(c.table, listen.Addr(), c.ports), ", "); got != c.want {
 			t.Errorf("%s: %q, not %q", c.name, got, c.want)
 		}
 	}
@@ -104,16 +104,16 @@ func TestWhereQuestionsGo(t *testing.T) {
 	for i := range 100 {
 		many = append(many, nic(fmt.Sprintf("eth%d", i), "", fmt.Sprintf("10.0.%d.1", i)))
 	}
-	if got := discovery.QuestionTargets(many, netip.IPv4Unspecified(), []uint16{1, 2}); len(got) != 16 {
-		t.Errorf("%d packets for one question", len(got))
+	if got := discovery.QueryTargets(many, netip.IPv4Unspecified(), []uint16{1, 2}); len(got) != 16 {
+		t.Errorf("%d packets for one query", len(got))
 	}
 }
 
-func TestQuestionsBecomeRare(t *testing.T) {
+func TestSearchBacksOff(t *testing.T) {
 	for _, c := range []struct {
 		alone bool
 		most  time.Duration
-	}{{true, discovery.MostWaitAlone}, {false, discovery.MostWait}} {
+	}{{true, discovery.MaxWaitAlone}, {false, discovery.MaxWait}} {
 		waits := discovery.SearchWaits(c.alone, 20)
 		want := discovery.FirstWait
 		for i, w := range waits {
@@ -128,14 +128,14 @@ func TestQuestionsBecomeRare(t *testing.T) {
 	}
 }
 
-// announced is what a machine of a cluster says of itself.
+// announced is the search response used in these tests.
 func announced(cluster, node string) discovery.Announcement {
 	return discovery.Announcement{Cluster: cluster, Node: node, Version: "1.4.0", Port: 7420, CA: "3f9a7c2101020304"}
 }
 
-func TestAnAnswerIsNeverLongerThanItsQuestion(t *testing.T) {
+func TestAnAnswerIsNeverLongerThanItsQuery(t *testing.T) {
 	nonce := [16]byte{1, 2, 3}
-	q := discovery.NewQuestion(nonce)
+	q := discovery.NewQuery(nonce)
 	long := announced(strings.Repeat("c", task.MaxNameLength), strings.Repeat("n", task.MaxNameLength))
 	long.Version = strings.Repeat("9", 40)
 	packet := discovery.AnswerTo(q, long)
@@ -157,22 +157,22 @@ func TestAnAnswerIsNeverLongerThanItsQuestion(t *testing.T) {
 	}
 }
 
-func TestOnlyAnswersToTheQuestionAreRead(t *testing.T) {
+func TestOnlyAnswersToTheQueryAreRead(t *testing.T) {
 	nonce := [16]byte{1, 2, 3}
-	good := discovery.AnswerTo(discovery.NewQuestion(nonce), announced("home", "mini-1"))
+	good := discovery.AnswerTo(discovery.NewQuery(nonce), announced("home", "mini-1"))
 	for what, packet := range map[string][]byte{
 		"nothing":         nil,
-		"another nonce":   discovery.AnswerTo(discovery.NewQuestion([16]byte{9}), announced("home", "mini-1")),
-		"the question":    discovery.NewQuestion(nonce),
+		"another nonce":   discovery.AnswerTo(discovery.NewQuery([16]byte{9}), announced("home", "mini-1")),
+		"the query":       discovery.NewQuery(nonce),
 		"no JSON":         good[:len(good)-1],
-		"no port":         discovery.AnswerTo(discovery.NewQuestion(nonce), discovery.Announcement{Cluster: "home"}),
-		"a name too long": discovery.AnswerTo(discovery.NewQuestion(nonce), announced("home", strings.Repeat("n", 64))),
+		"no port":         discovery.AnswerTo(discovery.NewQuery(nonce), discovery.Announcement{Cluster: "home"}),
+		"a name too long": discovery.AnswerTo(discovery.NewQuery(nonce), announced("home", strings.Repeat("n", 64))),
 	} {
 		if a, err := discovery.ReadAnswer(packet, nonce); err == nil {
 			t.Errorf("%s is read as %+v", what, a)
 		}
 	}
-	evil := discovery.AnswerTo(discovery.NewQuestion(nonce), announced("home\x1b[2J", "mini\n1"))
+	evil := discovery.AnswerTo(discovery.NewQuery(nonce), announced("home\x1b[2J", "mini\n1"))
 	if a, err := discovery.ReadAnswer(evil, nonce); err != nil || a.Cluster != "home[2J" || a.Node != "mini1" {
 		t.Errorf("signs that steer a terminal: %+v, %v", a, err)
 	}
