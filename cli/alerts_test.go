@@ -22,7 +22,7 @@ type fakeAlerts struct {
 	refuses  bool // the service of the channel refuses messages
 }
 
-// watched is a cluster with two problems.
+// watched sets up a cluster with two open alerts.
 func watched(b *bench) *fakeAlerts {
 	now := b.w.Clock.Wall()
 	ago := func(d time.Duration) task.Moment { return task.MomentOf(now.Add(-d)) }

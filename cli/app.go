@@ -116,7 +116,7 @@ func write(w *command.World, text string) error { return w.Screen.Write(w.Screen
 func tree() *command.Command {
 	return &command.Command{
 		Name: "lanjobs", Short: "run jobs on the machines of a small network",
-		Commands: slices.Concat(jobs.Commands(), agent.Commands(), machines.Commands(), alerts.Commands(), access.Commands(),
+		Commands: slices.Concat(jobs.Commands(), agent.Commands(), machines.Commands(), []*command.Command{alerts.Group()}, access.Commands(),
 			[]*command.Command{intask.Group(), simulateCommand(), helpCommand(), completionCommand(), manCommand(), versionCommand(), completeCommand()}),
 	}
 }

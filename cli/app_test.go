@@ -180,8 +180,8 @@ func TestOperandsAndFlags(t *testing.T) {
 	}
 }
 
-// TestEveryCommandSaysWhatItIs: commands have a text and a function, and no name exists twice.
-func TestEveryCommandSaysWhatItIs(t *testing.T) {
+// TestCommandDefinitionsAreComplete: commands have a text and a function, and no name exists twice.
+func TestCommandDefinitionsAreComplete(t *testing.T) {
 	for path, cmd := range leaves(tree(), "") {
 		if cmd.Short == "" || cmd.Run == nil {
 			t.Errorf("%s: no text or no function", path)

@@ -56,29 +56,29 @@ type stillClock struct{ testClock }
 
 func (stillClock) Wall() time.Time { return time.Date(2026, 11, 29, 12, 4, 11, 0, time.Local) }
 
-// bench is a machine with a terminal, and perhaps a node.
+// bench simulates a machine on which tests run commands. It has a terminal, and optionally a fake node.
 type bench struct {
 	t        *testing.T
 	w        *command.World
 	api      *fakeAPI
 	out, err *safeBuffer
 	typed    []string // the last command line
-	code     int      // and its exit code
+	code     int      // the exit code of the last command
 	said     map[string]int
 	up       bool // a node answers at the socket
-	denied   bool // it belongs to someone else
+	denied   bool // the node belongs to another user
 	launched [][]string
 	created  *local.Config
 	joined   []string
 	joinErr  error
 	found    []discovery.Found
-	located  map[string]string             // addresses of members by what was typed
-	local    []local.Node                  // that run on the machine
+	located  map[string]string             // maps typed machine names to addresses
+	local    []local.Node                  // the nodes that run on the machine
 	paired   func(talk joining.Talk) error // what happens while this machine waits with its code
 	inside   *fakeNode
 	services *fakeServices // nil = no service manager
 	root     bool
-	findings []task.Finding // of this machine without a node
+	findings []task.Finding // what doctor finds if no node runs
 	env      map[string]string
 }
 
@@ -236,8 +236,8 @@ func (b *bench) wants(what, have, part string) {
 	}
 }
 
-// says compares all that the last command has printed with its section in testdata/golden/said.txt. Whole sentences stand only there. The
-// section is named after the test and the command line. If several benches of a test run the same command line, which tells them apart.
+// says compares the last command's output with its section in testdata/golden/said.txt. The section is named after the test and the command
+// line. The argument distinguishes several runs of the same command line in one test.
 func (b *bench) says(which ...string) {
 	b.t.Helper()
 	test, _, _ := strings.Cut(b.t.Name(), "/")
@@ -299,7 +299,7 @@ func (n *fakeNode) Stop(ctx context.Context) error {
 	return nil
 }
 
-// breakDown ends the node in this process by itself.
+// breakDown makes the embedded node fail.
 func (b *bench) breakDown() {
 	b.api.change(func() {
 		b.inside.fault = errors.New("disk full")

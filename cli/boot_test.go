@@ -12,7 +12,7 @@ import (
 // bootless are the packages that must not use a boot clock: their data is read on other machines or after a restart.
 var bootless = []string{"lanjobs/fsm", "lanjobs/task/wire", "lanjobs/transport", "lanjobs/node/plan", "lanjobs/node/leader", "lanjobs/node/api", "lanjobs/node/observe"}
 
-// bootFiles may use it all the same: what they hold is neither sent with that clock nor kept after a restart.
+// bootFiles are exceptions that may use the boot clock, because they neither send its readings nor keep them after a restart.
 var bootFiles = []string{"lanjobs/node/observe/history.go"}
 
 // bootTypes are all types that may hold a time of a boot clock. None of them is sent to another machine. record and deadlineNotes are

@@ -167,12 +167,12 @@ func TestJoin(t *testing.T) {
 	b.says()
 }
 
-// TestJoinSaysWhatTheMachineIs: a machine joins as a worker and gets its role a moment later. join prints that role.
-func TestJoinSaysWhatTheMachineIs(t *testing.T) {
+// TestJoinPrintsTheRole: a machine joins as a worker and gets its role a moment later. join prints that role.
+func TestJoinPrintsTheRole(t *testing.T) {
 	for _, c := range []struct {
-		then   string // its role after a second
+		then   string // the machine's role after one second
 		others int
-		voters int // after two
+		voters int // the number of voters after two seconds
 	}{
 		{"standby", 1, 1}, {"standby", 2, 1}, {"voter", 2, 3}, {"standby", 3, 3},
 	} {
@@ -200,8 +200,8 @@ func TestJoinSaysWhatTheMachineIs(t *testing.T) {
 	}
 }
 
-// TestJoinFromOwnNode: a machine whose own node has unfinished jobs does not join.
-func TestJoinFromOwnNode(t *testing.T) {
+// TestJoinReplacesAStandaloneNode: a machine whose own node has unfinished jobs does not join.
+func TestJoinReplacesAStandaloneNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBench(t)
 		b.api.view.Nodes = []task.NodeView{{ID: "n1", Name: "mini-1", Role: "voter", State: "ready"}}
@@ -396,7 +396,7 @@ func TestStuckNode(t *testing.T) {
 		if took := time.Since(start); took > time.Minute {
 			t.Errorf("waited %s", took)
 		}
-		b.wants("stderr", b.err.String(), "contacting the node here")
+		b.wants("stderr", b.err.String(), "contacting the local node")
 		b.says()
 	})
 }

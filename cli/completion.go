@@ -25,7 +25,7 @@ func completionCommand() *command.Command {
 		Name: "completion", Operands: "bash|zsh|fish|pwsh", Min: 1, Max: 1, Short: "print a completion script for your shell",
 		Long: `bash: source <(lanjobs completion bash)      zsh: source <(lanjobs completion zsh)
 fish: lanjobs completion fish | source       pwsh: lanjobs completion pwsh | Out-String | Invoke-Expression
-Put the line into the file that your shell reads at its start.`,
+Add the line for your shell to its startup file, such as ~/.bashrc.`,
 		Run: func(_ context.Context, c *command.Call) error {
 			if err := command.OneOf("shell", c.Args[0], shells); err != nil {
 				return c.Usage("%v", err)
@@ -39,7 +39,7 @@ Put the line into the file that your shell reads at its start.`,
 // completeCommand returns the hidden command that shell completion scripts call with the words typed so far.
 func completeCommand() *command.Command {
 	return &command.Command{
-		Name: "__complete", Operands: "-- WORD…", Max: 0, Line: true, Hidden: true, Takes: command.TakesNode, Short: "for the completion scripts",
+		Name: "__complete", Operands: "-- WORD…", Max: 0, Line: true, Hidden: true, Takes: command.TakesNode, Short: "print completions for the shell's completion script",
 		Run: func(ctx context.Context, c *command.Call) error {
 			return c.Screen.Print(completions(ctx, c, c.After)...)
 		},

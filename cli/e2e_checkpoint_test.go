@@ -50,7 +50,7 @@ func TestProcLastCheckpoint(t *testing.T) {
 	l.gotTwenty("leaderless")
 }
 
-// saved waits for the answer to a save. It polls often, since the test continues right after it.
+// saved waits until a checkpoint is acknowledged. It polls often, because the test must act right afterwards.
 func (l *lab) saved(job string, n int) {
 	l.t.Helper()
 	for end := time.Now().Add(patience); l.ledger.count(job, "saved") < n; time.Sleep(2 * time.Millisecond) {

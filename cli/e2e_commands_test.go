@@ -66,7 +66,7 @@ func TestProcCommands(t *testing.T) {
 	if code != 0 || len(id) != 7 || !strings.Contains(diag, "2/2 done") {
 		t.Errorf("submit --wait: exit %d, %q, %s", code, out, diag)
 	}
-	for _, n := range l.nodes { // each of them has heard of it by then
+	for _, n := range l.nodes { // wait until every node knows the change
 		l.becomes(n, id, task.JobSucceeded)
 	}
 	l.want(a, 0, "succeeded", "show", "good")
@@ -127,7 +127,7 @@ func TestProcLeave(t *testing.T) {
 	old := l.leader()
 	rest := l.others(on)
 	l.want(on, 0, "has left", "leave", "-y")
-	l.starts("handed", 2, 20*time.Second) // at once: its lease would have lasted longer than this waits
+	l.starts("handed", 2, 20*time.Second) // the task moves long before its lease would expire
 	l.resumed("handed", on.name)
 	l.ledger.noOverlap(t, "handed")
 	l.open("handed")

@@ -62,7 +62,7 @@ func TestProcDiskFull(t *testing.T) {
 	for i, name := range []string{"a", "b", "c"} {
 		l.add(name, fmt.Sprintf("127.0.0.%d:%d", i+1, l.port))
 	}
-	for _, n := range l.nodes { // any of them may be the one that leads
+	for _, n := range l.nodes { // any node may be the leader
 		n.smallDisk(64)
 	}
 	l.start()
@@ -216,7 +216,7 @@ func TestProcDiskHangs(t *testing.T) {
 	l.readies(door, 3, 60*time.Second)
 
 	mend = lead.hang()
-	l.submit(door, l.file("meanwhile", "", "say start")) // answered by another leader
+	l.submit(door, l.file("meanwhile", "", "say start")) // a new leader must accept this job
 	if now := l.status(door).LeaderName; now == lead.name {
 		t.Errorf("%s leads on with a disk that does not answer", now)
 	}

@@ -77,7 +77,7 @@ func TestProcTaskProtocol(t *testing.T) {
 			continue
 		}
 		id := strings.TrimSpace(l.want(l.nodes[1], 0, "", "submit", "-q", l.example("checkpoint-"+name+".yaml")))
-		l.ends(l.nodes[2], id, task.JobSucceeded, 5*time.Minute) // one of them is compiled
+		l.ends(l.nodes[2], id, task.JobSucceeded, 5*time.Minute) // one example has to be compiled first
 		for _, s := range l.shards(l.nodes[2], id) {
 			if s.CheckpointSeq != 5 {
 				t.Errorf("checkpoint-%s/%d: %d checkpoints, want 5", name, s.Shard, s.CheckpointSeq)
@@ -100,7 +100,7 @@ func TestProcSourcesMoves(t *testing.T) {
 	var off *member
 	l.waitFor(120*time.Second, "a worker has saved something", func() bool {
 		for _, s := range l.shards(l.nodes[0], id) {
-			if s.Stage == "count" && s.State == "running" && s.CheckpointSeq > 1 && s.CheckpointSeq < 6 { // of 10
+			if s.Stage == "count" && s.State == "running" && s.CheckpointSeq > 1 && s.CheckpointSeq < 6 { // the stage has 10 shards
 				off = l.node(s.NodeName)
 				return true
 			}

@@ -40,7 +40,7 @@ func (n *member) stored(content []byte) string {
 	return filepath.Join(n.dir, "files", string(filestore.SumOfText(string(content))))
 }
 
-// TestProcFilesTravel uses files as people do: with odd names, from a member and from a laptop that is none, and with a closed lid.
+// TestProcFilesTravel transfers files with unusual names, from a member and from a logged-in laptop, and while the submitting machine sleeps.
 func TestProcFilesTravel(t *testing.T) {
 	t.Parallel()
 	l := cluster(t)
@@ -173,7 +173,7 @@ func TestNetTransferKeepsTheLeader(t *testing.T) {
 	l, w := lan(t)
 	w.cluster()
 	leader := l.leader()
-	w.must("ip", "-n", leader.space, "route", "replace", "10.77.0.0/24", "dev", "eth0", "congctl", "cubic") // the usual one, which fills buffers
+	w.must("ip", "-n", leader.space, "route", "replace", "10.77.0.0/24", "dev", "eth0", "congctl", "cubic") // the usual congestion control, which fills buffers
 	for _, n := range l.others(leader) {
 		w.must("tc", "-n", w.space("lan"), "qdisc", "add", "dev", "v"+n.name, "root", "tbf", "rate", "5mbit", "burst", "16k", "latency", "5s")
 	}

@@ -146,11 +146,11 @@ type member struct {
 	dir    string
 	log    string
 	listen string
-	peer   string // where others reach it at first
+	peer   string // the node's initial address
 	space  string // its network namespace
 	wrap   []string
 	exe    string   // another binary than the lab's
-	flags  []string // of serve, from its second start on
+	flags  []string // flags for lanjobs serve, used from the second start on
 
 	mu   sync.Mutex
 	cmd  *exec.Cmd

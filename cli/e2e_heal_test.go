@@ -77,7 +77,7 @@ func TestProcUnstable(t *testing.T) {
 	}
 	again(syscall.SIGKILL)
 	again(syscall.SIGKILL)
-	again(syscall.SIGTERM) // told to: the two before count no more
+	again(syscall.SIGTERM) // a planned stop resets the count of crashes
 	again(syscall.SIGKILL)
 	again(syscall.SIGKILL)
 	l.waitFor(60*time.Second, "it is ready after two crashes in a row", func() bool { return l.state(door, "c").State == "ready" })
@@ -117,8 +117,8 @@ func TestProcUnstable(t *testing.T) {
 	l.waitFor(60*time.Second, "it is ready again", func() bool { return l.state(door, "c").State == "ready" })
 }
 
-// TestProcAloneUnstable: the restart of a node during an init does not count as a crash.
-func TestProcAloneUnstable(t *testing.T) {
+// TestProcSingleNodeUnstable: the restart of a node during an init does not count as a crash.
+func TestProcSingleNodeUnstable(t *testing.T) {
 	t.Parallel()
 	l := newLab(t)
 	n := l.add("solo", "127.0.0.1:0")

@@ -124,7 +124,7 @@ func TestProcIntercepted(t *testing.T) {
 	l.want(a, 0, "✓ b is in.", "approve", "-y", l.asksAgain(b, code, a.peer))
 }
 
-// asksAgain is asks for a machine that has shown another code before.
+// asksAgain starts another join by code on a machine that has tried before, and returns the new code.
 func (l *lab) asksAgain(n *member, before string, words ...string) string {
 	l.t.Helper()
 	l.asks(n, words...)

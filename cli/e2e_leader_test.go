@@ -168,11 +168,11 @@ func TestProcInstantJobs(t *testing.T) {
 	file := filepath.Join(l.dir, "instant.yaml")
 	l.write(file, l.file("instant", lease(5*time.Second), "say start"))
 	over := make(chan int, lots)
-	var unsure atomic.Int64 // jobs of commands that gave up: the last of them may be there without an answer
+	var unsure atomic.Int64 // counts submits that gave up; each may have created a job without a response
 	for range lots {
 		go func() {
 			args := append([]string{"submit", "-q"}, slices.Repeat([]string{file}, jobs/lots)...)
-			for { // a command gives up after a while without a leader; then the rest is handed in again
+			for { // submit gives up without a leader, so submit the remaining jobs again
 				out, diag, code := l.cli(door, "", args...)
 				args = append([]string{"submit", "-q"}, slices.Repeat([]string{file}, len(args)-2-len(strings.Fields(out)))...)
 				if len(args) == 2 || code != 6 {
@@ -197,11 +197,11 @@ func TestProcInstantJobs(t *testing.T) {
 			at.kill(syscall.SIGKILL)
 			at.restart()
 			killed++
-		default: // the door must live, as a submit whose answer is lost with it would be repeated here as another one
+		default: // never kill the node that takes the submits, or a lost response would cause a duplicate job
 			at.kill(syscall.SIGSTOP)
 			pause(300 * time.Millisecond)
 			if die {
-				pause(2 * time.Second) // until another one leads
+				pause(2 * time.Second) // give the others time to elect a leader
 			}
 			at.kill(syscall.SIGCONT)
 		}

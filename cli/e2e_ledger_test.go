@@ -26,7 +26,7 @@ type ledger struct {
 	marks int
 }
 
-// entry is a line. Its names are those of the variables that a task gets.
+// entry is one line that a task has written to the test's ledger. Its fields are named after the task's environment variables.
 type entry struct {
 	at      time.Time
 	event   string // start, tick, saved, end …
@@ -146,7 +146,7 @@ func (l *ledger) soonDead(t *testing.T, mark int, job, exec string) {
 			acts++
 		}
 	}
-	if acts > 40 { // 2 s of its ticks
+	if acts > 40 { // 40 ticks take 2 s
 		t.Errorf("%s: %s acted %d more times", job, exec, acts)
 	}
 }

@@ -56,7 +56,7 @@ func TestProcLoginByCode(t *testing.T) {
 	anna := l.person("anna")
 	waiting, code := anna.asks(rest[0].peer)
 	l.want(rest[1], 0, "login as viewer", "approve")
-	l.want(rest[1], 2, "viewer, operator or admin. The code is still good", "approve", "-y", code, "--role", "worker")
+	l.want(rest[1], 2, "viewer, operator or admin. The code is still valid", "approve", "-y", code, "--role", "worker")
 	l.want(rest[1], 0, "may use the cluster as viewer.", "approve", "-y", code)
 	waiting.waits("✓ approved by ")
 	waiting.ends(0, 30*time.Second)

@@ -109,7 +109,7 @@ func TestNetNewAddress(t *testing.T) {
 	id := l.submit(l.nodes[0], l.file("undisturbed", lease(longLease)+"\nshards: 2", untilGate))
 	l.starts("undisturbed", 2, 20*time.Second)
 	for i, n := range []*member{l.leader(), l.nodes[1], l.nodes[2]} {
-		l.renewed(id, longLease) // as after the hours between two such moves
+		l.renewed(id, longLease) // in real life, hours pass between two address changes
 		w.move(n, w.addr(11+i))
 		l.leads(30 * time.Second)
 		l.whole(60 * time.Second)
@@ -199,7 +199,7 @@ func TestNetSwappedAddresses(t *testing.T) {
 	id := l.submit(l.nodes[2], l.file("through", lease(longLease), untilGate))
 	l.starts("through", 1, 20*time.Second)
 	l.renewed(id, longLease)
-	w.move(a, w.addr(99)) // out of the way, so that no address is there twice
+	w.move(a, w.addr(99)) // use a temporary address, so that no address is in use twice
 	w.move(b, w.addr(1))
 	w.move(a, w.addr(2))
 	l.whole(90 * time.Second)

@@ -110,8 +110,7 @@ func TestProcRemovedWhileAway(t *testing.T) {
 	})
 }
 
-// copyOf copies a node's data folder and gives the copy another address of the same machine. whole: the copy looks
-// like that of a whole machine, since its identity has its own path.
+// copyOf copies a node's data folder and gives the copy another address. If whole is set, the copy looks like a clone of the whole machine.
 func (l *lab) copyOf(n *member, name, listen string, whole bool) *member {
 	l.t.Helper()
 	c := l.add(name, listen)
@@ -177,9 +176,9 @@ func TestProcCopyOfTheOnlyMachine(t *testing.T) {
 	}
 }
 
-// TestProcCopyMetLater: a copy starts while its original cannot be reached. When they meet, the one that started later stops, and both say
+// TestProcCopiedFolderDetectedLater: a copy starts while its original cannot be reached. When they meet, the one that started later stops, and both say
 // so.
-func TestProcCopyMetLater(t *testing.T) {
+func TestProcCopiedFolderDetectedLater(t *testing.T) {
 	t.Parallel()
 	l := cluster(t)
 	n := l.others(l.leader())[0]

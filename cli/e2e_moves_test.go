@@ -28,8 +28,8 @@ func TestNetAllMovedAwake(t *testing.T) {
 	l.ledger.oneStart(t, "undisturbed", 1)
 }
 
-// TestNetSix: a network without IPv4, in which all machines also get new addresses.
-func TestNetSix(t *testing.T) {
+// TestNetIPv6: a network without IPv4, in which all machines also get new addresses.
+func TestNetIPv6(t *testing.T) {
 	t.Parallel()
 	l, w := lan(t)
 	addr := func(i int) string { return fmt.Sprintf("fd77::%x", i) }

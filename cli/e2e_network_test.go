@@ -117,7 +117,7 @@ func (l *lab) whole(limit time.Duration) {
 		for _, n := range l.nodes {
 			v := l.status(n)
 			for _, m := range v.Nodes {
-				if m.State == "unstable" { // killed three times in a row by a test: a person would say so
+				if m.State == "unstable" { // the test has killed the node three times, so clear it as an admin would
 					l.cli(n, "", "node", "clear", m.Name)
 				}
 			}

@@ -22,7 +22,7 @@ func TestProcJobEndsItsNodes(t *testing.T) {
 		starts := l.starts("update", i+1, 60*time.Second)
 		n := l.node(starts[i].node)
 		n.kill(syscall.SIGTERM)
-		if err := os.WriteFile(l.gate("update")+"-"+n.name, nil, 0o600); err != nil { // it ends while its agent is away
+		if err := os.WriteFile(l.gate("update")+"-"+n.name, nil, 0o600); err != nil { // the task ends while its node is down
 			t.Fatal(err)
 		}
 		l.waitFor(30*time.Second, "its end", func() bool { return l.ledger.count("update", "end") == i+1 })

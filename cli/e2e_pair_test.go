@@ -48,7 +48,7 @@ func TestProcPair(t *testing.T) {
 	l := newLab(t)
 	l.found("a")
 	a := l.nodes[0]
-	l.want(a, 0, "No machine waits.", "approve")
+	l.want(a, 0, "No machine is waiting", "approve")
 	b := l.add("b", fmt.Sprintf("127.0.0.2:%d", l.port))
 	code := l.asks(b, a.peer)
 	l.want(a, 0, "b  ", "approve")
@@ -67,7 +67,7 @@ func TestProcPair(t *testing.T) {
 	l.want(a, 4, "no waiting machine has the code", "approve", "-y", code)
 
 	c := l.add("c", fmt.Sprintf("127.0.0.3:%d", l.port))
-	code = l.asks(c, b.peer, "--worker") // a member that does not lead passes it on
+	code = l.asks(c, b.peer, "--worker") // a follower forwards the request to the leader
 	l.want(b, 0, `"role": "worker"`, "approve", "-y", "-o", "json", code)
 	l.waitFor(30*time.Second, "c is a member", func() bool { return l.ready(l.status(a)) == 3 })
 	if v := l.status(a); v.Voters != 1 {
@@ -113,7 +113,7 @@ func (n *member) text() string {
 func TestNetDiscover(t *testing.T) {
 	t.Parallel()
 	l, w := lan(t)
-	l.port = transport.DefaultPort // where whoever knows nothing asks
+	l.port = transport.DefaultPort // discovery uses the default port
 	a, b, c := w.host("a"), w.host("b"), w.host("c")
 	if out, code := w.inside(b, "join"); code != 6 || !strings.Contains(out, "no cluster answers on the local network.") {
 		t.Errorf("nobody there: exit %d %s", code, out)
@@ -123,11 +123,11 @@ func TestNetDiscover(t *testing.T) {
 	l.nodes = []*member{a, b, c}
 	out, code := "", 0
 	l.waitFor(30*time.Second, "a is found", func() bool { out, code = w.inside(b, "join"); return code != 6 })
-	if code != 2 || !strings.Contains(out, "home     ") || !strings.Contains(out, "lanjobs join: say which one, for example: lanjobs join "+a.peer) {
+	if code != 2 || !strings.Contains(out, "home     ") || !strings.Contains(out, "for example: lanjobs join "+a.peer) {
 		t.Errorf("one there: exit %d %s", code, out)
 	}
 	l.want(a, 0, "✓ b is in.", "approve", "-y", l.asks(b, "-y"))
-	// By its name, without DNS.
+	// Join by the node's name, without DNS.
 	l.want(a, 0, "✓ c is in.", "approve", "-y", l.asks(c, "b.local"))
 	l.waitFor(60*time.Second, "three vote", func() bool { v := l.status(a); return v.Voters == 3 && l.ready(v) == 3 })
 }
@@ -137,8 +137,8 @@ func (w *network) inside(n *member, words ...string) (string, int) {
 	return w.lab.command(append(append(append([]string{}, n.wrap...), w.lab.exe), append(words, "--data-dir", n.dir)...)...)
 }
 
-// TestNetDiscoverSix: the same without IPv4. The question goes to all nodes of the link.
-func TestNetDiscoverSix(t *testing.T) {
+// TestNetDiscoverIPv6: discovery also works without IPv4, by link-local multicast.
+func TestNetDiscoverIPv6(t *testing.T) {
 	t.Parallel()
 	l, w := lan(t)
 	l.port = transport.DefaultPort

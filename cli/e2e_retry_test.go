@@ -36,10 +36,10 @@ func TestProcLongWork(t *testing.T) {
 	}
 }
 
-// TestProcEverybodyDies: whatever dies around an assignment, the shard does not stay running and is finished.
-func TestProcEverybodyDies(t *testing.T) {
+// TestProcAllNodesKilled: whatever dies around an assignment, the shard does not stay running and is finished.
+func TestProcAllNodesKilled(t *testing.T) {
 	t.Parallel()
-	const ttl = 6 * time.Second // losing it early harms nothing here
+	const ttl = 6 * time.Second // losing a lease early does not affect this test
 	l := cluster(t)
 	id := l.submit(l.nodes[0], l.file("blackout", lease(ttl), "say start \"$LANJOBS_ATTEMPT\"\n[ \"$LANJOBS_ATTEMPT\" -gt 1 ] || sleep 300\nsay end"))
 	l.starts("blackout", 1, 20*time.Second)

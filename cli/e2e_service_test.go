@@ -88,7 +88,7 @@ func TestProcService(t *testing.T) {
 	h.starts("carry", 1, 20*time.Second)
 
 	out, diag := h.do(0, "service", "install", "--user")
-	if !strings.Contains(out, "✓ the service is installed and is ready") && !strings.Contains(out, "ok the service is installed and is ready") || !strings.Contains(diag, "returns its work and stops") {
+	if !strings.Contains(out, "✓ the service is installed and is ready") && !strings.Contains(out, "ok the service is installed and is ready") || !strings.Contains(diag, "Stopping the local node") {
 		t.Errorf("%s%s", out, diag)
 	}
 	var p transport.ProcessView
@@ -105,7 +105,7 @@ func TestProcService(t *testing.T) {
 	h.ledger.oneStart(t, "carry", 1) // neither the change to the service nor the crash interrupted it
 
 	before := p.PID
-	h.do(0, "service", "install", "--user") // again: restarted in order
+	h.do(0, "service", "install", "--user") // a second install restarts the service gracefully
 	h.waitFor(30*time.Second, "it is started again", func() bool { return h.process(&p) && p.PID != before })
 	h.do(0, "service", "status")
 	if out, _ := h.do(0, "doctor", "-q"); !strings.Contains(out, "runs as a service") {
@@ -152,7 +152,7 @@ func TestProcDoctor(t *testing.T) {
 			t.Log(odd)
 		}
 	}()
-	// judge repeats the checks until all three are fine: a late answer is a finding, too.
+	// judge repeats doctor until all three machines pass, because a slow response also counts as a finding.
 	judge := func(what string, each func(*task.DoctorView) bool) {
 		t.Helper()
 		l.waitFor(60*time.Second, what, func() bool {

@@ -81,7 +81,7 @@ func TestProcLeftoverChild(t *testing.T) {
 		"timed":   {"timeout: 60s", "setsid sleep 300 & echo done; exit 0", task.JobSucceeded, 0},
 	} {
 		id := l.submit(n, l.file(name, lease(longLease)+"\n"+c.keys, c.script))
-		l.ends(n, id, c.want, 30*time.Second) // no wait is as long as what it leaves behind sleeps
+		l.ends(n, id, c.want, 30*time.Second) // the leftover child sleeps longer than this waits
 		if as := l.attempts(n, id); len(as) != 1 || as[0].ExitCode == nil || *as[0].ExitCode != c.code {
 			t.Errorf("%s: attempts %+v, want exit %d", name, as, c.code)
 		}
@@ -105,7 +105,7 @@ awk 'BEGIN { for (i = 1; i <= %d; i++) { print "out line " i " end"; print "err 
 exit 3`, lines)
 	id := l.submit(n, l.file("fast", lease(longLease)+"\nretry: {attempts: 1}", script))
 	l.starts("fast", 1, 20*time.Second)
-	l.cli(n, "", "logs", id) // a look while it runs does no harm
+	l.cli(n, "", "logs", id) // reading the log of a running task must not disturb it
 	l.ends(n, id, task.JobFailed, 60*time.Second)
 	if as := l.attempts(n, id); len(as) != 1 || as[0].ExitCode == nil || *as[0].ExitCode != 3 {
 		t.Errorf("attempts %+v, want exit 3", as)

@@ -32,7 +32,7 @@ func rollingUpgrade(t *testing.T, sig syscall.Signal) {
 	}
 	load := l.underLoad(nodes, sig)
 	for _, n := range nodes {
-		load.more(2) // in each phase
+		load.more(2) // submit jobs in each phase of the upgrade
 		l.saved("pinned-"+n.name, 2)
 		before := l.ledger.of("pinned-"+n.name, "start")
 		n.kill(sig)
@@ -56,12 +56,12 @@ func rollingUpgrade(t *testing.T, sig syscall.Signal) {
 type workload struct {
 	l      *lab
 	pinned map[string]string
-	halt   func() // no further small jobs
+	halt   func() // stops submitting small jobs
 	via    *member
 
 	mu     sync.Mutex
-	handed int      // small jobs that were handed in; they are called small-0, small-1 …
-	small  []string // those of them that were accepted
+	handed int      // the number of submitted small jobs, named small-0, small-1 …
+	small  []string // the small jobs that the cluster accepted
 }
 
 // underLoad starts a job with checkpoints on each machine, and submits small jobs all the time.
@@ -69,9 +69,9 @@ func (l *lab) underLoad(nodes []*member, sig syscall.Signal) *workload {
 	l.t.Helper()
 	stop, done := make(chan struct{}), make(chan struct{})
 	w := &workload{l: l, pinned: map[string]string{}, via: nodes[2], halt: sync.OnceFunc(func() { close(stop); <-done })}
-	ttl := longLease // what stays with its guard keeps its lease, however long the exchange takes
+	ttl := longLease // surviving tasks must keep their leases, however long the upgrade takes
 	if sig == syscall.SIGTERM {
-		ttl = time.Minute // what a slow machine does not give back in time goes on after it
+		ttl = time.Minute // a task that a slow node does not hand over continues when its lease expires
 	}
 	for _, n := range nodes {
 		name := "pinned-" + n.name
@@ -91,7 +91,7 @@ func (l *lab) underLoad(nodes []*member, sig syscall.Signal) *workload {
 			w.mu.Lock()
 			w.handed++
 			w.mu.Unlock()
-			out, _, code := l.cli(via, file, "submit", "-", "-q", "--timeout", "60s", "--no-start") // else it would start a node itself while one is exchanged
+			out, _, code := l.cli(via, file, "submit", "-", "-q", "--timeout", "60s", "--no-start") // submit must not start a node while the old one is being replaced
 			if code == 0 {                                                                          // acknowledged: from now on it must not be lost
 				w.mu.Lock()
 				w.small = append(w.small, strings.TrimSpace(out))

@@ -50,9 +50,9 @@ run: |
 	}
 }
 
-// TestProcSurroundings: the environment of a command does not depend on how the node was started. A command that cannot start fails with
+// TestProcTaskEnvironment: the environment of a command does not depend on how the node was started. A command that cannot start fails with
 // the real reason.
-func TestProcSurroundings(t *testing.T) {
+func TestProcTaskEnvironment(t *testing.T) {
 	t.Parallel()
 	l := newLab(t)
 	n := l.add("a", fmt.Sprintf("127.0.0.1:%d", l.port))

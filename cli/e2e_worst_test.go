@@ -167,7 +167,7 @@ func TestProcOldMembersAllAtOnce(t *testing.T) {
 	if starts := l.ledger.of("night", "start"); starts[len(starts)-1].fence>>task.GenerationBits != 2 {
 		t.Errorf("the last attempt has fence %d", starts[len(starts)-1].fence)
 	}
-	for _, n := range append(old, d) { // a machine looks every few seconds whether there are still two
+	for _, n := range append(old, d) { // nodes check for a duplicate cluster only every few seconds
 		l.waitFor(30*time.Second, n.name+" has nothing to complain about", func() bool { return l.notices(n) == "" })
 	}
 }

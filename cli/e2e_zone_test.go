@@ -25,9 +25,9 @@ func zoneFile(at time.Time, change int32) []byte {
 	}
 	var b bytes.Buffer
 	b.WriteString("TZif" + strings.Repeat("\x00", 16))
-	for _, v := range []any{[6]uint32{0, 0, 0, 1, 2, 8}, int32(at.Unix()), byte(1), // counts; one change, to the second kind of time
+	for _, v := range []any{[6]uint32{0, 0, 0, 1, 2, 8}, int32(at.Unix()), byte(1), // the header's counts, then one transition to the second time type
 		before, byte(0), byte(0), before + change, byte(1), byte(4)} {
-		_ = bits.Write(&b, bits.BigEndian, v) // a buffer takes everything
+		_ = bits.Write(&b, bits.BigEndian, v) // writing to a buffer cannot fail
 	}
 	b.WriteString("BEF\x00AFT\x00")
 	return b.Bytes()
@@ -45,7 +45,7 @@ func TestProcClocksChange(t *testing.T) {
 	n := l.add("a", fmt.Sprintf("127.0.0.1:%d", l.port))
 	n.wrap = []string{"env", "ZONEINFO=" + filepath.Dir(zones)}
 	l.start()
-	change := time.Now().Add(20 * time.Second).Truncate(time.Minute).Add(time.Minute) // the schedules are there by then
+	change := time.Now().Add(20 * time.Second).Truncate(time.Minute).Add(time.Minute) // leave enough time to create the schedules
 	for name, seconds := range map[string]int32{"Skipping": 3600, "Doubling": -3600} {
 		if err := os.WriteFile(filepath.Join(zones, name), zoneFile(change, seconds), 0o644); err != nil {
 			t.Fatal(err)

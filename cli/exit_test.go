@@ -108,7 +108,7 @@ func TestTimeoutWithoutLeader(t *testing.T) {
 	})
 }
 
-func TestUsageFaults(t *testing.T) {
+func TestUsageErrors(t *testing.T) {
 	b := newBench(t)
 	b.write("job.yaml", helloFile)
 	b.write("night.yaml", nightFile)

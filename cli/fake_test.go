@@ -21,34 +21,34 @@ import (
 
 // fakeAPI is the API of a cluster. Tests set its state. It schedules nothing.
 type fakeAPI struct {
-	process     transport.ProcessView
-	doctors     []*task.DoctorView
-	t           *testing.T
-	mu          sync.Mutex
-	view        task.ClusterView
-	jobs        []*fakeJob
-	events      []task.Event
-	tokens      []transport.TokenView
-	waiting     []transport.PairingView
-	approved    []transport.PairDecision
-	refused     int
-	knownValues bool // streams of events go on; each line means that a job has changed
-	why         []transport.WhyView
-	schedules   []task.ScheduleView
-	specs       map[string]task.Spec // of schedules
-	queues      []task.QueueView
-	dead        []task.DeadGroup
-	note        string          // of the next submits
-	leader      bool            // false: everything but a stale status answers no_leader
-	refuse      *task.Problem   // every write answers this
-	outages     int             // that many requests from now answer no_leader
-	requests    []fakeRequest   // all of them
-	onSubmit    func(*fakeJob)  // what the cluster does with a job, in its own time
-	writes      map[string]bool // request ids seen
-	afterInit   func()          // gives the cluster its name, later than the answer
-	leaving     time.Duration   // how long it takes to give work back
-	gone        bool            // after leave: nothing listens
-	mux         *http.ServeMux
+	process   transport.ProcessView
+	doctors   []*task.DoctorView
+	t         *testing.T
+	mu        sync.Mutex
+	view      task.ClusterView
+	jobs      []*fakeJob
+	events    []task.Event
+	tokens    []transport.TokenView
+	waiting   []transport.PairingView
+	approved  []transport.PairDecision
+	refused   int
+	live      bool // event streams stay open and report each change of a job
+	why       []transport.WhyView
+	schedules []task.ScheduleView
+	specs     map[string]task.Spec // the spec of each schedule
+	queues    []task.QueueView
+	dead      []task.DeadGroup
+	note      string          // the note in responses to submits
+	leader    bool            // if false, all requests except status fail with no_leader
+	refuse    *task.Problem   // if set, every write fails with this error
+	outages   int             // the number of further requests that fail with no_leader
+	requests  []fakeRequest   // all requests received so far
+	onSubmit  func(*fakeJob)  // runs a submitted job in a new goroutine
+	writes    map[string]bool // request ids seen
+	afterInit func()          // sets the cluster's name after the response to init
+	leaving   time.Duration   // how long a leave request takes
+	gone      bool            // the node has left, so connections fail
+	mux       *http.ServeMux
 }
 
 // The answer of a member without a leader.
@@ -68,8 +68,8 @@ type fakeJob struct {
 	spec    task.Spec
 	shards  []task.ShardView
 	logs    map[string]string // by stage/shard/attempt
-	running map[string]bool   // logs that grow
-	copied  string            // what readers of a copy are told
+	running map[string]bool   // the logs of attempts that still run
+	copied  string            // the notice that a log comes from a copy
 }
 
 func newFakeAPI(t *testing.T) *fakeAPI {
@@ -376,7 +376,7 @@ func (f *fakeAPI) act(n *task.NodeView, r *http.Request) any {
 }
 
 func (f *fakeAPI) listEvents(w http.ResponseWriter, r *http.Request) {
-	if f.knownValues && r.URL.Query().Has("follow") {
+	if f.live && r.URL.Query().Has("follow") {
 		f.streamJobs(w, r)
 		return
 	}
@@ -398,7 +398,7 @@ func (f *fakeAPI) listEvents(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if q.Get("follow") == "" {
-		l := screen.List("EventList", f.view.Index, out[:min(len(out), 2)]) // short pages, so that every command has to turn them
+		l := screen.List("EventList", f.view.Index, out[:min(len(out), 2)]) // short pages force every command to paginate
 		if len(out) > 2 {
 			l.Next = fmt.Sprintf("%d.%d", out[1].Index, out[1].N)
 		}

@@ -27,15 +27,15 @@ func TestInitWaitsForTheCluster(t *testing.T) {
 	})
 }
 
-// TestLeaveAlone: a node without a cluster can leave, too. The question says what happens to its data.
-func TestLeaveAlone(t *testing.T) {
+// TestLeaveWithoutACluster: a node without a cluster can leave, too. The question says what happens to its data.
+func TestLeaveWithoutACluster(t *testing.T) {
 	b := newBench(t)
 	b.expect(exit.BadUsage, "leave")
 	b.says()
 }
 
-// TestDrainSaysWhatBecomesOfWork: running shards move at once, or within a deadline.
-func TestDrainSaysWhatBecomesOfWork(t *testing.T) {
+// TestDrainExplainsWhatHappensToTasks: running shards move at once, or within a deadline.
+func TestDrainExplainsWhatHappensToTasks(t *testing.T) {
 	for _, c := range []struct {
 		running int
 		args    []string
@@ -49,8 +49,8 @@ func TestDrainSaysWhatBecomesOfWork(t *testing.T) {
 	}
 }
 
-// TestLogoutWhoseAnswerIsCut: members close the connections of a removed client, sometimes before the answer has arrived. That is no error.
-func TestLogoutWhoseAnswerIsCut(t *testing.T) {
+// TestLogoutSurvivesALostResponse: members close the connections of a removed client, sometimes before the answer has arrived. That is no error.
+func TestLogoutSurvivesALostResponse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		home := newAfar(t, "home")
 		b := away(t, home)

@@ -30,7 +30,7 @@ func TestSubmitWaitEndsWithTheJob(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBench(t)
 		b.write("score.yaml", scoreFile)
-		b.api.knownValues = true
+		b.api.live = true
 		var end time.Time
 		b.api.onSubmit = func(j *fakeJob) {
 			time.Sleep(30500 * time.Millisecond)
@@ -79,7 +79,7 @@ func TestSubmitWaitSilence(t *testing.T) {
 		if n := strings.Count(b.err.String(), "main 0/4 done"); n != 4 {
 			t.Errorf("%d lines in 95 s, want 4:\n%s", n, b.err)
 		}
-		b.wants("stderr", b.err.String(), "lanjobs: 1m35s passed (--timeout); job j000001 goes on.\n")
+		b.wants("stderr", b.err.String(), "lanjobs: 1m35s passed (--timeout); job j000001 keeps running.\n")
 	})
 }
 
@@ -92,7 +92,7 @@ func TestWaitInterrupted(t *testing.T) {
 		if code := b.runCtx(ctx, "submit", "score.yaml", "--wait"); code != exit.Interrupted {
 			t.Errorf("exit %d", code)
 		}
-		b.wants("stderr", b.err.String(), "lanjobs: job j000001 goes on.\n      follow: lanjobs logs j000001 -f")
+		b.wants("stderr", b.err.String(), "lanjobs: job j000001 keeps running.\n      follow: lanjobs logs j000001 -f")
 	})
 }
 

@@ -28,7 +28,7 @@ func helpCommand() *command.Command {
 				word, ok := rest[0], false
 				if text, ok = topic(word); !ok || len(c.Args) > 1 {
 					hint := command.DidYouMean(append(topicNames(), tree().Names()...), word)
-					return c.Usage("nothing on %q.%s Topics: %s; commands: lanjobs help", word, hint, strings.Join(topicNames(), ", "))
+					return c.Usage("there is no help on %q.%s Topics: %s; commands: lanjobs help", word, hint, strings.Join(topicNames(), ", "))
 				}
 			}
 			return c.Screen.Write(c.Screen.Out().Text(text))
@@ -55,7 +55,7 @@ func helpOn(cmd *command.Command, path string) string {
 			fmt.Fprintf(w, "  %s\t%s\n", strings.TrimSpace(path+" "+sub.Name+" "+operands), sub.Short)
 		}
 		w.Flush()
-		fmt.Fprintf(&b, "\nMore on one: %s COMMAND --help\n", path)
+		fmt.Fprintf(&b, "\nHelp on a command: %s COMMAND --help\n", path)
 	}
 	return b.String()
 }
@@ -92,7 +92,7 @@ func commandHelp(b *strings.Builder, cmd *command.Command, path string) {
 	if len(cmd.Flags) > 0 {
 		b.WriteString("\nFlags:\n" + flagList(cmd.Flags))
 	}
-	b.WriteString("\nCommon flags, also as variables:\n" + flagList(command.CommonFlags(cmd.Takes)))
+	b.WriteString("\nCommon flags and their environment variables:\n" + flagList(command.CommonFlags(cmd.Takes)))
 }
 
 func flagList(flags []command.Flag) string {
@@ -147,7 +147,7 @@ func topic(name string) (string, bool) {
 func manCommand() *command.Command {
 	return &command.Command{
 		Name: "man", Short: "show the manual page",
-		Long: "On a terminal it opens it with man(1). Elsewhere it writes its source, for a folder of manual pages: lanjobs man > lanjobs.1",
+		Long: "On a terminal, this opens the page with man(1). Otherwise it prints the page's source, which you can install: lanjobs man > lanjobs.1",
 		Run: func(_ context.Context, c *command.Call) error {
 			page := manPage()
 			if c.Screen.OutTTY {
@@ -161,7 +161,7 @@ func manCommand() *command.Command {
 func readWithMan(page string) error {
 	program, err := exec.LookPath("man")
 	if err != nil {
-		return &exit.Error{Code: exit.NotFound, Detail: "this system has no program man to show the manual page with.", Hint: "All commands: lanjobs help   One: lanjobs COMMAND --help", Cause: err}
+		return &exit.Error{Code: exit.NotFound, Detail: "cannot show the manual page, because man is not installed.", Hint: "All commands: lanjobs help   One command: lanjobs COMMAND --help", Cause: err}
 	}
 	dir, err := os.MkdirTemp("", "lanjobs-man-")
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 	"testing"
 )
 
-// pkg is what `go list` tells of a package.
+// pkg is the output of `go list` for one package.
 type pkg struct {
 	ImportPath, Dir, Doc string
 	Imports              []string
@@ -41,8 +41,8 @@ func packages(t *testing.T) []pkg {
 	}
 }
 
-// rooms says which packages a package may import, and why no others. A name stands for the package and all inside it, and for a package
-// the row with the longest name holds.
+// rooms lists which packages each package may import, and why. A name includes its subpackages. The row with the longest matching name
+// applies.
 var rooms = []struct{ pkg, imports, why string }{
 	{"", "cli", "main starts the command line and nothing else"},
 	{"task", "task", "everybody may use the words and rules of jobs, so they know nobody"},
@@ -73,7 +73,7 @@ func within(pkg, names string) bool {
 	return slices.ContainsFunc(strings.Fields(names), func(name string) bool { return pkg == name || strings.HasPrefix(pkg, name+"/") })
 }
 
-func TestImportsFollowTheHouse(t *testing.T) {
+func TestImportsFollowTheLayers(t *testing.T) {
 	short := func(path string) string { return strings.TrimPrefix(strings.TrimPrefix(path, "lanjobs"), "/") }
 	for _, p := range packages(t) {
 		room := rooms[0]
@@ -93,7 +93,7 @@ func TestImportsFollowTheHouse(t *testing.T) {
 	}
 }
 
-func TestEveryPackageSaysWhatItIs(t *testing.T) {
+func TestEveryPackageHasADocComment(t *testing.T) {
 	for _, p := range packages(t) {
 		if p.Doc == "" && p.ImportPath != "lanjobs/node/clustertest" {
 			t.Errorf("%s has no package comment", p.ImportPath)
@@ -101,7 +101,7 @@ func TestEveryPackageSaysWhatItIs(t *testing.T) {
 	}
 }
 
-// ownTime are the files that may ask Go for the time, with their reasons. Commands may, too: they belong to a person at a terminal.
+// ownTime lists the files that may use Go's clock directly, with the reasons. The packages under cli may also use it.
 var ownTime = map[string]string{
 	"task/sysclock/*":             "the clock itself",
 	"transport/memnet/*":          "a network for tests, which run in virtual time",

@@ -32,7 +32,7 @@ type afar struct {
 	api  *fakeAPI
 	info identity.ClusterInfo
 	ca   *identity.CA
-	cut  bool // it cannot be reached
+	cut  bool // the cluster cannot be reached
 }
 
 func newAfar(t *testing.T, name string) *afar {
@@ -175,7 +175,7 @@ func TestLoginIsUsedWhereNoNodeRuns(t *testing.T) {
 	}
 }
 
-func TestNodeHereComesFirst(t *testing.T) {
+func TestLocalNodeIsPreferredToALogin(t *testing.T) {
 	home := newAfar(t, "home")
 	b := away(t, home)
 	b.expect(exit.Done, "login", "mini-1", "--token", loginToken)
@@ -344,8 +344,8 @@ func TestRulesReachTheBackgroundNode(t *testing.T) {
 	b.wants("started", strings.Join(b.launched[0], "|"), "|--refuse-queue|heavy|--refuse-queue|night|--run-as|nobody|--allow-user|")
 }
 
-// TestNoNameOfAClusterIsAPath: the name of a cluster becomes the name of a folder, so it must not lead elsewhere.
-func TestNoNameOfAClusterIsAPath(t *testing.T) {
+// TestLoginRejectsPathsAsClusterNames: the name of a cluster becomes the name of a folder, so it must not lead elsewhere.
+func TestLoginRejectsPathsAsClusterNames(t *testing.T) {
 	for _, name := range []string{"../../autostart", "..", "", "a/b", "Home"} {
 		b := away(t, newAfar(t, name))
 		b.expect(exit.Bad, "login", "mini-1", "--token", loginToken)

@@ -104,8 +104,8 @@ func TestLogsFollowRetry(t *testing.T) {
 	})
 }
 
-// TestLogsNewestChanges: a new attempt is shown from its beginning.
-func TestLogsNewestChanges(t *testing.T) {
+// TestLogsSwitchToANewerAttempt: a new attempt is shown from its beginning.
+func TestLogsSwitchToANewerAttempt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBench(t)
 		j := b.api.add(task.Spec{Name: "hello", Stages: []task.StageSpec{{Name: "main", Shards: 1}}})
@@ -135,8 +135,8 @@ type brokenPipe struct{}
 
 func (brokenPipe) Write([]byte) (int, error) { return 0, errors.New("broken pipe") }
 
-// TestLogsReaderGone: the command ends if its output cannot be written, even if the job continues.
-func TestLogsReaderGone(t *testing.T) {
+// TestLogsStopOnABrokenPipe: the command ends if its output cannot be written, even if the job continues.
+func TestLogsStopOnABrokenPipe(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBench(t)
 		j := b.api.add(task.Spec{Name: "hello", Stages: []task.StageSpec{{Name: "main", Shards: 1}}})
@@ -187,7 +187,7 @@ func TestLogsFollowSaysHowTheJobEnded(t *testing.T) {
 }
 
 // A task's output must not clear the terminal, move its cursor or change its title. Files and pipes get it as it was written.
-func TestOutputDoesNotSteerTheTerminal(t *testing.T) {
+func TestLogsFilterControlSequences(t *testing.T) {
 	const written = "\x1b[31mred\x1b[0m\x1b[2J\x1b[H\x1b]0;title\x07end\n"
 	for _, line := range []string{"logs one", "logs one -f", "run hello.yaml"} {
 		for _, tty := range []bool{false, true} {

@@ -16,12 +16,12 @@ import (
 
 // TestMain registers the program, so that scripts run it as a process of its own.
 func TestMain(m *testing.M) {
-	if filepath.Base(os.Args[0]) != "lanjobs" { // in a script it is set on purpose
+	if filepath.Base(os.Args[0]) != "lanjobs" { // keep the variables that a test script has set
 		for _, f := range command.CommonFlags(^command.Takes(0)) {
 			os.Unsetenv(f.Env)
 		}
 	}
-	time.Local = time.UTC // what people see is local time; golden files need one place
+	time.Local = time.UTC // golden files need a fixed time zone
 	testscript.Main(m, map[string]func(){
 		"lanjobs": func() { os.Exit(Main(os.Args, "0.0.0-test")) },
 	})

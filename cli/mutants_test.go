@@ -13,7 +13,7 @@ import (
 	"testing"
 )
 
-// mutants break one law each: the statements run before the function's own. If no test of the law notices, the law has no test.
+// mutants each break one rule by inserting statements at the start of a function. A test of that rule must then fail.
 var mutants = []struct{ law, dir, function, statements string }{
 	{"one holder per shard", "task", "LeaseTerms.HolderDeadlines", "end := sent.Add(2 * ttl.Duration()); return Deadlines{Term: end, Kill: end, End: end}"},
 	{"one holder per shard", "fsm", "Leases.Get", "for _, l := range ls.byToken { return l }"},
@@ -65,7 +65,7 @@ func TestMutantsAreCaught(t *testing.T) {
 					t.Fatalf("the mutant does not compile:\n%s", text)
 				}
 				if err != nil {
-					return // caught
+					return // a test has caught the mutant
 				}
 			}
 			t.Errorf("%v pass although %s is broken", all[i].tests, m.function)

@@ -31,7 +31,7 @@ func TestTheNodeOfAnotherUser(t *testing.T) {
 	if len(b.launched) > 0 || b.created != nil || b.joined != nil {
 		t.Fatalf("started %q, made %v, joined %q", b.launched, b.created, b.joined)
 	}
-	b.expect(exit.Done, "submit", "job.yaml", "--data-dir", filepath.Join(b.w.Input.Dir, "second")) // asked for
+	b.expect(exit.Done, "submit", "job.yaml", "--data-dir", filepath.Join(b.w.Input.Dir, "second")) // --data-dir explicitly asks for a second node
 	if len(b.launched) != 1 {
 		t.Error("--data-dir did not start a node")
 	}
@@ -70,8 +70,8 @@ func TestServiceOfTheNodeThatRuns(t *testing.T) {
 	}
 }
 
-// TestJoinAsRootSaysWhatItMeans: a node of root runs the tasks of others as root. join and init warn about that.
-func TestJoinAsRootSaysWhatItMeans(t *testing.T) {
+// TestJoinAsRootWarns: a node of root runs the tasks of others as root. join and init warn about that.
+func TestJoinAsRootWarns(t *testing.T) {
 	for _, caller := range []string{"anna", ""} {
 		b := newBench(t)
 		b.up, b.root, b.env["SUDO_USER"] = false, true, caller

@@ -49,8 +49,8 @@ func testJoinByCode(t *testing.T) {
 	}
 }
 
-// TestJoinByCodeChangesNothingBefore: the old node keeps running until this machine is approved.
-func TestJoinByCodeChangesNothingBefore(t *testing.T) {
+// TestJoinChangesNothingBeforeApproval: the old node keeps running until this machine is approved.
+func TestJoinChangesNothingBeforeApproval(t *testing.T) {
 	b := newBench(t)
 	b.paired = func(joining.Talk) error {
 		for _, r := range b.api.requests {
@@ -70,7 +70,7 @@ func TestJoinByCodeChangesNothingBefore(t *testing.T) {
 	b.says()
 }
 
-func TestJoinLooksAround(t *testing.T) {
+func TestJoinDiscoversClusters(t *testing.T) {
 	b := newBench(t)
 	b.up = false
 	b.expect(exit.Unreachable, "join")
@@ -121,7 +121,7 @@ func TestJoinLooksForTheClusterOfItsToken(t *testing.T) {
 	}
 	b.up, b.found = false, b.found[:1]
 	b.expect(exit.Unreachable, "join", "--replace", "--token", token.String())
-	b.wants("stderr", b.err.String(), "1 member of others")
+	b.wants("stderr", b.err.String(), "1 member of other clusters")
 }
 
 func TestApprove(t *testing.T) {
@@ -159,6 +159,6 @@ func TestApprove(t *testing.T) {
 // TestApproveTakesACodeInTwoHalves: people may type a space in the middle of a code.
 func TestApproveTakesACodeInTwoHalves(t *testing.T) {
 	b := newBench(t)
-	b.expect(exit.BadUsage, "approve", "yngz", "emha") // nobody to ask: the code itself is fine
+	b.expect(exit.BadUsage, "approve", "yngz", "emha") // the code is valid, but there is no terminal for the confirmation
 	b.wants("stderr", b.err.String(), "--yes")
 }

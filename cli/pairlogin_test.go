@@ -58,8 +58,8 @@ func TestLoginByCode(t *testing.T) {
 	b.wants("stdout", b.out.String(), `"role": "viewer"`)
 }
 
-// TestLoginByCodeTellsOfAnotherRole: an admin may grant another role than the one that was asked for.
-func TestLoginByCodeTellsOfAnotherRole(t *testing.T) {
+// TestLoginByCodeReportsAChangedRole: an admin may grant another role than the one that was asked for.
+func TestLoginByCodeReportsAChangedRole(t *testing.T) {
 	home := newAfar(t, "home")
 	b := away(t, home)
 	b.byCode(home, func(join.CodeLogin) (*join.PairGrant, error) {
@@ -109,8 +109,8 @@ func TestApproveAPerson(t *testing.T) {
 	}
 }
 
-// TestApproveRoleOfTheOtherKind: a role for people does not fit a machine, and the other way round. The code stays valid.
-func TestApproveRoleOfTheOtherKind(t *testing.T) {
+// TestApproveRejectsAMismatchedRole: a role for people does not fit a machine, and the other way round. The code stays valid.
+func TestApproveRejectsAMismatchedRole(t *testing.T) {
 	b := newBench(t)
 	home(b)
 	anna := transport.PairingView{Name: "anna@laptop", OS: "darwin", Arch: "arm64", Version: "1.4.0", Role: "viewer"}

@@ -55,7 +55,7 @@ func (f *fakeAPI) end(j *fakeJob, bad int) {
 		st.State, st.Shards = "succeeded", task.Counts{Total: n, Succeeded: n}
 		for k := range n {
 			key := fmt.Sprintf("%s/%d/1", st.Name, k)
-			j.logs[key] += fmt.Sprintf("last of %d", k) // without a line's end
+			j.logs[key] += fmt.Sprintf("last of %d", k) // the last line has no newline
 			j.running[key] = false
 		}
 		if bad >= 0 && bad < n {

@@ -66,7 +66,7 @@ func (n *benchNode) start() {
 	}
 	door := transport.SocketTransport(transport.SocketPath(n.dir))
 	if d, ok := door.(*http.Transport); ok {
-		d.MaxIdleConnsPerHost = 512 // as many as there are clients
+		d.MaxIdleConnsPerHost = 512 // one connection per client
 	}
 	n.api, n.web = transport.NewAPIClient(door), &http.Client{Transport: door}
 	n.b.until("an answer", 30*time.Second, func() bool { v, err := n.status(); return err == nil && v.Leader != "" })
@@ -104,7 +104,7 @@ func (b *bench) until(what string, limit time.Duration, ok func() bool) {
 	b.t.Helper()
 	pause := min(2*time.Millisecond, limit)
 	if limit > time.Minute {
-		pause = 25 * time.Millisecond // a long load: asking must not be part of it
+		pause = 25 * time.Millisecond // poll less often during a long run, so that polling adds no load
 	}
 	for end := time.Now().Add(limit); !ok(); time.Sleep(pause) {
 		if time.Now().After(end) {

@@ -81,7 +81,7 @@ func (b *bench) firstLine(c *benchCluster, d *disk, rounds int) (line, commit ti
 // idle measures what a cluster without work costs.
 func (b *bench) idle(c *benchCluster, d time.Duration) (cpu float64, memMB, entries int) {
 	l := c.leader()
-	b.until("quiet", 2*time.Minute, func() bool { // the last renewals and presences
+	b.until("quiet", 2*time.Minute, func() bool { // wait for the last lease renewals and presence updates
 		v, err := l.status()
 		time.Sleep(3 * time.Second)
 		w, err2 := l.status()

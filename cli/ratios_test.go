@@ -89,7 +89,7 @@ func TestRatios(t *testing.T) {
 // figure is a row of the table. One of reached, rate and took is set. The last two are compared with bare commits of the same minutes.
 type figure struct {
 	what, reached, want, by string
-	rate                    float64 // a second
+	rate                    float64 // operations per second
 	took                    time.Duration
 }
 

@@ -30,7 +30,7 @@ func TestCtrlCEndsReading(t *testing.T) {
 }
 
 // A file with a secret is read only up to a limit, since a device has no end.
-func TestSecretsAreSmall(t *testing.T) {
+func TestSecretFilesHaveASizeLimit(t *testing.T) {
 	b := newBench(t)
 	b.write("large", strings.Repeat("x", command.MaxSecret+1))
 	b.expect(exit.BadUsage, "join", "m", "--token-file", "large")

@@ -15,9 +15,9 @@ import (
 	"lanjobs/transport"
 )
 
-// TestRestoreAsksWhoMayComeBack: a backup does not know who was removed after it was made. So restore shows the names and asks before it
+// TestRestoreConfirmsMachinesAndClients: a backup does not know who was removed after it was made. So restore shows the names and asks before it
 // changes anything. --without leaves names out.
-func TestRestoreAsksWhoMayComeBack(t *testing.T) {
+func TestRestoreConfirmsMachinesAndClients(t *testing.T) {
 	head := transport.BackupHead{Format: transport.BackupFormat, Cluster: "home", ClusterID: "c1", Created: time.Unix(1e9, 0)}
 	file, err := transport.SealBackup([]byte(`{"format":1,"cluster":"home","cluster_id":"c1"}`+"\nstate"), []byte("four words make one"))
 	if err != nil {
@@ -32,7 +32,7 @@ func TestRestoreAsksWhoMayComeBack(t *testing.T) {
 	}{
 		{"n\n", exit.Bad, nil, "Machines that may come back: one, sold.\nIf one of them was removed", false},
 		{"y\n", exit.Done, []string{"--without", "sold"}, "Machines that may come back: one.\n", true},
-		{"y\n", exit.Done, []string{"--keep-clients"}, "Clients that may go on: anna@laptop.\n", true},
+		{"y\n", exit.Done, []string{"--keep-clients"}, "Clients that keep their access: anna@laptop.\n", true},
 		{"", exit.Done, []string{"--yes"}, "", true},
 	} {
 		b := newBench(t)
@@ -59,7 +59,7 @@ func TestRestoreAsksWhoMayComeBack(t *testing.T) {
 			t.Errorf("%q, %q: restored %+v", c.args, c.typed, how)
 		}
 		if c.restored {
-			for _, words := range []string{"Machines then: one.", "lanjobs node rm NAME, at once", "No longer let in: sold."} {
+			for _, words := range []string{"Machines in the backup: one.", "lanjobs node rm NAME, at once", "Access revoked: sold."} {
 				b.wants("stdout", b.out.String(), words)
 			}
 		}

@@ -70,8 +70,8 @@ func TestRunInsideWaits(t *testing.T) {
 	})
 }
 
-// TestRunBesideAnother: two runs at the same time use two data folders.
-func TestRunBesideAnother(t *testing.T) {
+// TestConcurrentRunsUseSeparateFolders: two runs at the same time use two data folders.
+func TestConcurrentRunsUseSeparateFolders(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBench(t)
 		b.up = false
@@ -136,8 +136,8 @@ func TestRunInsideKilled(t *testing.T) {
 	})
 }
 
-// TestRunInsideBreaks: if the node in this process fails, the command ends with its error.
-func TestRunInsideBreaks(t *testing.T) {
+// TestRunInsideReportsNodeFailure: if the node in this process fails, the command ends with its error.
+func TestRunInsideReportsNodeFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBench(t)
 		b.up = false
@@ -148,8 +148,8 @@ func TestRunInsideBreaks(t *testing.T) {
 	})
 }
 
-// TestRunInsideClears: jobs of a killed run are cancelled by the next one.
-func TestRunInsideClears(t *testing.T) {
+// TestRunInsideCancelsLeftoverJobs: jobs of a killed run are cancelled by the next one.
+func TestRunInsideCancelsLeftoverJobs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBench(t)
 		b.up = false
@@ -164,7 +164,7 @@ func TestRunInsideClears(t *testing.T) {
 	})
 }
 
-func TestRunHere(t *testing.T) {
+func TestRunOnTheLocalNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBench(t)
 		b.write("score.yaml", scoreFile)
@@ -180,7 +180,7 @@ func TestRunHere(t *testing.T) {
 		if code := b.runCtx(ctx, "run", "score.yaml"); code != exit.Interrupted || b.api.jobs[1].view.State.Final() {
 			t.Errorf("exit %d, job %s", code, b.api.jobs[1].view.State)
 		}
-		b.wants("stderr", b.err.String(), "job j000002 goes on")
+		b.wants("stderr", b.err.String(), "job j000002 keeps running")
 		b.expect(exit.Done, "run", "--detach", "score.yaml")
 		if b.out.String() != "j000003\n" {
 			t.Errorf("output %q", b.out)
@@ -199,7 +199,7 @@ func quick(t *testing.T, b *bench, line ...string) *task.Spec {
 	return &spec
 }
 
-func TestRunQuick(t *testing.T) {
+func TestRunCommand(t *testing.T) {
 	b := newBench(t)
 	spec := quick(t, b, "--", "/usr/bin/Echo.sh", "hi", "--wait", "{}")
 	if st := spec.Stages[0]; spec.Name != "echo" || st.Workdir != b.w.Input.Dir || st.Shards != 1 || !slices.Equal(st.Command, []string{"/usr/bin/Echo.sh", "hi", "--wait", "{}"}) {

@@ -51,8 +51,8 @@ func TestTerminal(t *testing.T) {
 	}
 }
 
-// TestNothingSteersTheTerminal: texts of tasks and people are shown without control characters.
-func TestNothingSteersTheTerminal(t *testing.T) {
+// TestControlCharactersAreFiltered: texts of tasks and people are shown without control characters.
+func TestControlCharactersAreFiltered(t *testing.T) {
 	b := newBench(t)
 	j := b.api.add(task.Spec{Name: "x", Stages: []task.StageSpec{{Name: "main", Shards: 1}}})
 	j.view.Note, j.view.Reason, j.view.State = "a\x1b[2Jb\nc", "\x07", task.JobRunning

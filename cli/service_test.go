@@ -35,7 +35,7 @@ type fakeManager struct {
 	spec    service.Spec
 	check   error
 	install error
-	run     func(bool) // hears that the service runs, or no longer
+	run     func(bool) // is called when the service starts or stops
 	acts    []string
 }
 
@@ -181,8 +181,8 @@ func TestServiceTakesOver(t *testing.T) {
 	}
 }
 
-// TestServiceTakesBackItsSteps: a failed installation leaves the old program in place.
-func TestServiceTakesBackItsSteps(t *testing.T) {
+// TestFailedServiceInstallRollsBack: a failed installation leaves the old program in place.
+func TestFailedServiceInstallRollsBack(t *testing.T) {
 	b := withServices(t)
 	b.services.user.install = errors.New("Failed to connect to bus")
 	program := filepath.Join(b.w.Input.Dir, "bin", "lanjobs")
@@ -192,7 +192,7 @@ func TestServiceTakesBackItsSteps(t *testing.T) {
 	}
 }
 
-func TestServiceLeavesAlone(t *testing.T) {
+func TestServiceKeepsForeignFiles(t *testing.T) {
 	b := withServices(t)
 	b.root = true
 	m := &b.services.machine
@@ -239,7 +239,7 @@ func TestDoctorWithoutANode(t *testing.T) {
 	b.wants("stdout", b.out.String(), "All is well.")
 }
 
-func TestDoctorOfOthers(t *testing.T) {
+func TestDoctorChecksOtherMachines(t *testing.T) {
 	b := newBench(t)
 	home(b)
 	b.api.change(func() {

@@ -23,8 +23,8 @@ func TestInhibitReachesTheNode(t *testing.T) {
 	b.wants("stderr", b.err.String(), "lanjobs serve --inhibit never")
 }
 
-// TestWhatKeepsAMachineFromWork: a machine may be drained and unstable at once. After one is undone, the message names the other.
-func TestWhatKeepsAMachineFromWork(t *testing.T) {
+// TestResumeAndClearNameRemainingObstacles: a machine may be drained and unstable at once. After one is undone, the message names the other.
+func TestResumeAndClearNameRemainingObstacles(t *testing.T) {
 	for _, c := range []struct{ act, state string }{
 		{"clear", "unstable"}, {"clear", "draining"}, {"resume", "draining"}, {"resume", "unstable"},
 	} {

@@ -42,8 +42,8 @@ func TestRestartStartsAStoppedNode(t *testing.T) {
 	}
 }
 
-// TestRestartAfterANewSystem: --same-machine confirms that a data folder is not a copy.
-func TestRestartAfterANewSystem(t *testing.T) {
+// TestRestartAfterReinstallingTheOS: --same-machine confirms that a data folder is not a copy.
+func TestRestartAfterReinstallingTheOS(t *testing.T) {
 	b := newBench(t)
 	b.up = false
 	b.settle("home")

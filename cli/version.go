@@ -50,7 +50,7 @@ func clusterLevel(ctx context.Context, c *command.Call, v *versionView) (lines [
 	}
 	v.Node, v.Cluster, v.ClusterLevel, v.HeldBackBy = s.Version, s.Name, s.Level, s.HeldBackBy
 	if s.Version != c.Host.Version {
-		lines = append(lines, fmt.Sprintf("the node here runs %s: start it again to have it run %s", s.Version, c.Host.Version))
+		lines = append(lines, fmt.Sprintf("the local node runs version %s; restart it to run %s", s.Version, c.Host.Version))
 	}
 	if s.Name != "" && s.Level > 0 {
 		lines = append(lines, fmt.Sprintf("%s works at level %d of %d", s.Name, s.Level, v.Level))

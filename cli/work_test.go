@@ -97,11 +97,11 @@ func TestRunLeavesTheScheduleOut(t *testing.T) {
 // TestSimulate: the scenario in the help text works.
 func TestSimulate(t *testing.T) {
 	b := newBench(t)
-	b.up = false // it needs no node
+	b.up = false // simulate needs no node
 	b.expect(exit.Done, "simulate")
 	book := b.out.String()
 	_, text, _ := strings.Cut(simulateCommand().Long, "\n  ") // the example is indented
-	text, _, _ = strings.Cut(text, "All times")
+	text, _, _ = strings.Cut(text, "Times are counted")
 	b.write("book.yaml", text)
 	b.expect(exit.Done, "simulate", "book.yaml")
 	if b.out.String() != book || !strings.Contains(book, "B is lost") {

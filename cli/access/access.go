@@ -19,7 +19,7 @@ func Commands() []*command.Command {
 }
 
 func clientGroup() *command.Command {
-	return &command.Command{Name: "client", Short: "people and programs that have logged in", Commands: []*command.Command{
+	return &command.Command{Name: "client", Short: "manage the people and programs that have logged in", Commands: []*command.Command{
 		{Name: "ls", Short: "list clients", Takes: command.TakesNode | command.TakesOutput | command.TakesWatch, Run: clients.Ls},
 		{Name: "rm", Operands: "CLIENT…", Min: 1, Max: -1, Short: "remove clients at once, by id or name", Takes: command.TakesNode,
 			Run: clients.Rm(func(ref string, k *transport.ClientView) string {
@@ -29,19 +29,19 @@ func clientGroup() *command.Command {
 }
 
 var clients = command.Kind[transport.ClientView]{Path: "/v1/clients", List: "ClientList", Many: "clients", Name: func(k *transport.ClientView) string { return k.ID },
-	Head: []string{"ID", "NAME", "ROLE", "SINCE", "LET IN BY"}, Row: clientRow, None: "No clients. Let one in: lanjobs token create --role operator"}
+	Head: []string{"ID", "NAME", "ROLE", "SINCE", "LET IN BY"}, Row: clientRow, None: "No clients. To add one: lanjobs token create --role operator"}
 
 func clientRow(c *command.Call, k *transport.ClientView) []any {
 	return []any{k.ID, k.Name, k.Role, c.Screen.Stamp(k.Created), cmp.Or(k.By, "-")}
 }
 
 func tokenGroup() *command.Command {
-	return &command.Command{Name: "token", Short: "tokens that let machines join and people log in", Commands: []*command.Command{
+	return &command.Command{Name: "token", Short: "manage tokens that let machines join and people log in", Commands: []*command.Command{
 		{Name: "create", Short: "create a token and print the command that uses it; with -q only the token", Takes: command.TakesNode | command.TakesOutput, Run: runTokenCreate,
 			Flags: []command.Flag{
-				{Name: "ttl", Value: time.Hour, Usage: "valid for `TIME` (1h)"},
-				{Name: "uses", Value: 1, Usage: "valid for `N` machines (default 1)"},
-				{Name: "worker", Value: false, Usage: "machines that join with it never vote"},
+				{Name: "ttl", Value: time.Hour, Usage: "the token expires after `TIME` (default 1h)"},
+				{Name: "uses", Value: 1, Usage: "the token can be used `N` times (default 1)"},
+				{Name: "worker", Value: false, Usage: "machines that join with the token never vote"},
 				{Name: "role", Choices: roles, Usage: "create a token for a login as `ROLE`: viewer, operator, admin"},
 			}},
 		{Name: "ls", Short: "list valid tokens", Takes: command.TakesNode | command.TakesOutput | command.TakesWatch, Run: tokens.Ls},
@@ -58,7 +58,7 @@ func runTokenCreate(ctx context.Context, c *command.Call) error {
 	verb, whom := "join", "machine"
 	if body.Role != "" {
 		if body.Worker {
-			return c.Usage("--worker is for machines and --role for people: they exclude each other.")
+			return c.Usage("--worker and --role cannot be used together: --worker is for machines, and --role is for people.")
 		}
 		verb, whom = "login", "login"
 	}

@@ -56,7 +56,7 @@ func runApprove(ctx context.Context, c *command.Call) error {
 	path := "/v1/pairings/" + url.PathEscape(v.ID)
 	if err := c.Confirm(ctx, introduce(c, v, decision)); err != nil {
 		if told := c.API.Delete(context.WithoutCancel(ctx), path, nil, nil); told != nil {
-			c.Screen.Say("%s was not told: %v", v.Name, told)
+			c.Screen.Say("could not tell %s that it was refused: %v", v.Name, told)
 		}
 		return err
 	}
@@ -80,7 +80,7 @@ func runApprove(ctx context.Context, c *command.Call) error {
 // reverse.
 func decide(c *command.Call, v *transport.PairingView, code identity.PairCode, role string) (transport.PairDecision, error) {
 	forPerson := slices.Contains(roles, role)
-	again := fmt.Sprintf("The code is still good: lanjobs approve %s", code)
+	again := fmt.Sprintf("The code is still valid: lanjobs approve %s", code)
 	switch {
 	case v.Role == "" && forPerson:
 		return transport.PairDecision{}, c.Usage("%s is a machine that wants to join: --role %s is for people; use worker or voter. %s", v.Name, role, again)
@@ -124,9 +124,9 @@ func listWaiting(ctx context.Context, c *command.Call) error {
 	for _, v := range l.Items {
 		a.Add(v.Name, v.Name, wants(&v), v.OS+"/"+v.Arch, v.Version, v.Address, duration.Long(v.AskedSeconds)+" ago")
 	}
-	a.Foot = []string{"Each shows its code. To let one in: lanjobs approve CODE"}
+	a.Foot = []string{"Each of these machines shows a code. To approve one: lanjobs approve CODE"}
 	if len(l.Items) == 0 {
-		a.Foot = []string{"No machine waits. On the new one: lanjobs join MACHINE, or lanjobs login MACHINE"}
+		a.Foot = []string{"No machine is waiting for approval. On the new machine, run: lanjobs join MACHINE, or lanjobs login MACHINE"}
 	}
 	return c.Screen.Show(a)
 }

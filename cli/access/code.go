@@ -77,7 +77,7 @@ func ReadToken(ctx context.Context, c *command.Call) (string, error) {
 	token, file := c.Flags.String("token"), c.Flags.String("token-file")
 	switch {
 	case token != "" && file != "":
-		return "", c.Usage("--token and --token-file exclude each other.")
+		return "", c.Usage("--token and --token-file cannot be used together.")
 	case file == "-":
 		if c.Input.TTY {
 			c.Screen.Say("Token: ")

@@ -39,14 +39,14 @@ func loginCommand() *command.Command {
 		Long: `PEER is any member: a host name or an address, with :PORT if it is not the usual one. The command shows a code, which somebody types
 on a member: lanjobs approve CODE. With a token of "lanjobs token create --role operator" no code is needed. Viewers can read. Operators
 can also submit and change jobs, schedules and queues, and drain machines. Admins can do everything. If no node runs on this machine,
-commands then use that cluster. Without PEER it lists your logins. The owner of the node here, or root, can give another user of this
+commands then use that cluster. Without PEER it lists your logins. The owner of the local node, or root, can give another user of this
 machine a login with --grant.`,
 		Flags: []command.Flag{
-			{Name: "token-file", Usage: "read the token from `FILE`, - = standard input"},
-			{Name: "token", Usage: "the `TOKEN` itself; other users can see it in the list of processes"},
-			{Name: "role", Choices: roles, Usage: "ask for `ROLE`: viewer, operator, admin (viewer; with a token: its role)"},
-			{Name: "grant", Usage: "give local `USER` access to the node here, without a token"},
-			{Name: "pem", Usage: "keep the login in `DIR` only, as files for Prometheus, and print what its configuration needs"},
+			{Name: "token-file", Usage: "read the token from `FILE`, or from standard input if it is -"},
+			{Name: "token", Usage: "log in with `TOKEN`; other users can see it in the list of processes"},
+			{Name: "role", Choices: roles, Usage: "ask for `ROLE`: viewer, operator, admin (default: viewer, or the token's role)"},
+			{Name: "grant", Usage: "give local `USER` access to the local node, without a token"},
+			{Name: "pem", Usage: "save the login as PEM files in `DIR`, and print a Prometheus configuration that uses them"},
 		},
 		Run: runLogin,
 	}
@@ -55,7 +55,7 @@ machine a login with --grant.`,
 func logoutCommand() *command.Command {
 	return &command.Command{
 		Name: "logout", Short: "delete a login, here and in the cluster", Takes: command.TakesNode,
-		Long: `The cluster forgets this access and the key here is deleted. With several logins --cluster says which.`,
+		Long: `Revokes the login in the cluster and deletes its key from this machine. If you have several logins, choose one with --cluster.`,
 		Run:  runLogout,
 	}
 }
@@ -77,7 +77,7 @@ func runLogin(ctx context.Context, c *command.Call) error {
 	}
 	if user := c.Flags.String("grant"); user != "" {
 		if c.Flags.String("pem") != "" {
-			return c.Usage("--grant and --pem exclude each other.")
+			return c.Usage("--grant and --pem cannot be used together.")
 		}
 		return grantLogin(ctx, c, peer, user, cmp.Or(role, "operator"))
 	}
@@ -228,11 +228,11 @@ func grantLogin(ctx context.Context, c *command.Call, peer, name, role string) e
 		return c.Usage("--grant is not supported on Windows. As that user: lanjobs login localhost --token-file -")
 	}
 	if c.Flags.String("token") != "" || c.Flags.String("token-file") != "" {
-		return c.Usage("--grant makes its own token.")
+		return c.Usage("--grant needs no token: leave out --token and --token-file.")
 	}
 	host, _, _ := net.SplitHostPort(peer)
 	if ip := net.ParseIP(host); host != "localhost" && (ip == nil || !ip.IsLoopback()) {
-		return c.Usage("--grant is about the node of this machine: lanjobs login localhost --grant %s", name)
+		return c.Usage("--grant works only with the node on this machine: lanjobs login localhost --grant %s", name)
 	}
 	who, err := user.Lookup(name)
 	if err != nil {
@@ -251,7 +251,7 @@ func grantLogin(ctx context.Context, c *command.Call, peer, name, role string) e
 		return err
 	}
 	if v.Name == "" {
-		return &exit.Error{Code: exit.Conflict, Detail: "the node here is not in a cluster yet, and has no port that others could use.",
+		return &exit.Error{Code: exit.Conflict, Detail: "the local node is not in a cluster yet, and has no port that others could use.",
 			Hint: "Create a cluster: lanjobs init --listen 127.0.0.1    (then it is open to this machine only)"}
 	}
 	t := &transport.TokenView{}
@@ -286,7 +286,7 @@ func ownAddrs(v *task.ClusterView) []string {
 
 // loginSomewhere logs in at the first address that answers.
 func loginSomewhere(ctx context.Context, c *command.Call, addrs []string, token, user string) (*identity.Access, error) {
-	err := error(task.NewProblem(task.ErrNoLeader, "the node here does not say where it listens", ""))
+	err := error(task.NewProblem(task.ErrNoLeader, "the local node reports no network address", ""))
 	for _, addr := range addrs {
 		var a *identity.Access
 		if a, err = c.Machine.LogIn(ctx, loginConfig(c, addr, token, user, "")); err == nil || !errors.Is(err, task.ErrNoLeader) {

@@ -20,7 +20,8 @@ func Commands() []*command.Command {
 func leaveCommand() *command.Command {
 	return &command.Command{
 		Name: "leave", Short: "remove this machine from its cluster; its data is moved aside",
-		Long:  `The machine returns its work, hands over leadership and tells the other members. --force also works if the node here cannot start.`,
+		Long: `The machine stops its tasks so that they can continue elsewhere, hands over leadership and tells the other members.
+--force also works if the local node cannot start.`,
 		Takes: command.TakesNode | command.TakesYes,
 		Flags: []command.Flag{{Name: "force", Value: false, Usage: "leave even if other members do not answer or work is lost"}},
 		Run: func(ctx context.Context, c *command.Call) error {
@@ -33,8 +34,8 @@ func leaveCommand() *command.Command {
 			}
 			question, end := fmt.Sprintf("Take %s out of %q?", v.SelfName, v.Name), fmt.Sprintf("%s has left %q", v.SelfName, v.Name)
 			if v.Name == "" { // the node is in no cluster
-				question = "The node here is in no cluster (this machine only). Stop it and move its data, jobs and schedules aside?"
-				end = "The node here has stopped; its data was moved aside, in " + c.Reach.DataDir()
+				question = "The local node is in no cluster (this machine only). Stop it and move its data, jobs and schedules aside?"
+				end = "The local node has stopped; its data was moved aside, in " + c.Reach.DataDir()
 			}
 			if err := c.Confirm(ctx, question); err != nil {
 				return err
@@ -52,13 +53,13 @@ func leaveStopped(ctx context.Context, c *command.Call, noNode error) error {
 	if !exists {
 		return noNode
 	}
-	if err := c.Confirm(ctx, fmt.Sprintf("The node here does not run, so it cannot tell the other members. Move its data (%s, in %s) aside?", reach.ClusterName(cluster), c.Reach.DataDir())); err != nil {
+	if err := c.Confirm(ctx, fmt.Sprintf("The local node does not run, so it cannot tell the other members. Move its data (%s, in %s) aside?", reach.ClusterName(cluster), c.Reach.DataDir())); err != nil {
 		return err
 	}
 	if err := c.Host.Nodes.SetAside(c.Host.Config()); err != nil {
 		return err
 	}
-	return c.Screen.Done(nil, nil, "The data of the node here was moved aside, in %s", c.Reach.DataDir())
+	return c.Screen.Done(nil, nil, "The data of the local node was moved aside, in %s", c.Reach.DataDir())
 }
 
 // leaveTimeout is how long a leaving node may take to stop its tasks and exit.
@@ -72,7 +73,7 @@ func leaveCluster(ctx context.Context, c *command.Call, force bool) error {
 		return err
 	}
 	// The node closes its socket before it moves its data aside. Wait for both, because a new node needs the empty folder.
-	late := &exit.Error{Code: exit.Unreachable, Detail: fmt.Sprintf("the node here has not ended within %s.", leaveTimeout), Hint: "Its log says what it waits for: " + host.LogName}
+	late := &exit.Error{Code: exit.Unreachable, Detail: fmt.Sprintf("the local node has not ended within %s.", leaveTimeout), Hint: "Its log says what it waits for: " + host.LogName}
 	return poll(ctx, c, leaveTimeout, late, func(cl *reach.Client) (bool, error) {
 		err := cl.Probe(ctx, "/healthz", nil)
 		_, exists := reach.NodeIn(c.Reach.DataDir())

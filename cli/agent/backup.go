@@ -21,7 +21,7 @@ import (
 )
 
 func backupGroup() *command.Command {
-	passphrase := command.Flag{Name: "passphrase-file", Usage: "read the passphrase from `FILE`, - = standard input"}
+	passphrase := command.Flag{Name: "passphrase-file", Usage: "read the passphrase from `FILE`, or from standard input if it is -"}
 	return &command.Command{Name: "backup", Short: "save and restore the state of the cluster", Commands: []*command.Command{
 		{Name: "save", Short: "write a backup file, encrypted with a passphrase", Takes: command.TakesNode | command.TakesOutput | command.TakesYes, Run: runBackupSave,
 			Long: `A backup contains jobs, schedules, queues, checkpoints, members and the cluster's key. It contains no task output and no audit
@@ -42,7 +42,7 @@ A backup does not know who was removed after it was made. So its tokens become i
 give --keep-clients. Exclude removed machines with --without. On a terminal the command lists the machines and asks first.`,
 			Flags: []command.Flag{
 				passphrase,
-				{Name: "replace", Value: false, Usage: "move the data of the node here aside"},
+				{Name: "replace", Value: false, Usage: "replace this machine's existing node; its data is moved aside"},
 				{Name: "without", Value: []string(nil), Usage: "refuse machine or client `NAME` of the backup (repeatable)"},
 				{Name: "keep-clients", Value: false, Usage: "let clients of the backup continue without a new login"},
 				{Name: "node-name", Usage: "`NAME` of this machine (default: its host name); it replaces a machine of that name in the backup"},
@@ -97,7 +97,7 @@ func runBackupSave(ctx context.Context, c *command.Call) error {
 		return err
 	}
 	if v.Health == "no_leader" {
-		c.Screen.Say("The cluster has no leader: this is what %s knew.", head.Node)
+		c.Screen.Say("The cluster has no leader: the backup contains the last state known to %s.", head.Node)
 	}
 	c.Screen.Say("Keep the passphrase: without it the backup cannot be opened. Test it: lanjobs backup show %s --check", out)
 	return nil
@@ -111,7 +111,7 @@ type savedView struct {
 
 func mayWrite(c *command.Call, path string) error {
 	if _, err := os.Lstat(path); err == nil && !c.Opt.Yes {
-		return &exit.Error{Code: exit.Conflict, Detail: fmt.Sprintf("%s exists.", path), Hint: "Take another name, or --yes to write over it."}
+		return &exit.Error{Code: exit.Conflict, Detail: fmt.Sprintf("%s exists.", path), Hint: "Choose another name, or add --yes to overwrite the file."}
 	}
 	return nil
 }
@@ -209,8 +209,8 @@ func showContents(c *command.Call, plain []byte, foot ...string) error {
 		return err
 	}
 	v.Seeds = nil
-	lines := append(backupLines(&v.BackupHead), fmt.Sprintf("  %s; machines then: %s", task.Count(v.Jobs, "unfinished job"), strings.Join(v.Machines, ", ")),
-		fmt.Sprintf("  clients then: %s; %s", screen.OrNone(v.Clients), task.Count(v.Tokens, "token")), "  it opens, and all of it can be read")
+	lines := append(backupLines(&v.BackupHead), fmt.Sprintf("  %s; machines in the backup: %s", task.Count(v.Jobs, "unfinished job"), strings.Join(v.Machines, ", ")),
+		fmt.Sprintf("  clients in the backup: %s; %s", screen.OrNone(v.Clients), task.Count(v.Tokens, "token")), "  the passphrase is correct and the backup is intact")
 	return c.Screen.Show(screen.Answer{Value: v, Names: []string{v.Cluster}, Head: lines, Foot: foot})
 }
 
@@ -258,22 +258,22 @@ func confirmRestore(ctx context.Context, c *command.Call, plain []byte, how reco
 	out := func(name string) bool { return slices.Contains(how.Without, name) }
 	question := fmt.Sprintf("Machines that may come back: %s.\n", screen.OrNone(slices.DeleteFunc(v.Machines, out)))
 	if how.KeepClients && len(v.Clients) > 0 {
-		question += fmt.Sprintf("Clients that may go on: %s.\n", screen.OrNone(slices.DeleteFunc(v.Clients, out)))
+		question += fmt.Sprintf("Clients that keep their access: %s.\n", screen.OrNone(slices.DeleteFunc(v.Clients, out)))
 	}
-	return c.Confirm(ctx, question+"If one of them was removed after the backup, answer n and repeat with --without NAME. Go on?")
+	return c.Confirm(ctx, question+"If one of them was removed after the backup, answer n and repeat with --without NAME. Continue?")
 }
 
 func reportRestored(c *command.Call, v *transport.RestoreView) error {
 	var more strings.Builder
 	if len(v.Machines) > 0 {
-		fmt.Fprintf(&more, "\nMachines then: %s. They rejoin by themselves unless they still have a leader. To add a machine: lanjobs token create.", strings.Join(v.Machines, ", "))
+		fmt.Fprintf(&more, "\nMachines in the backup: %s. They rejoin by themselves unless they still have a leader. To add a machine: lanjobs token create.", strings.Join(v.Machines, ", "))
 		more.WriteString("\nIf a machine was removed after the backup: lanjobs node rm NAME, at once.")
 	}
 	if len(v.Clients) > 0 {
-		fmt.Fprintf(&more, "\nClients that may go on: %s. If a client was removed after the backup: lanjobs client rm NAME, at once.", strings.Join(v.Clients, ", "))
+		fmt.Fprintf(&more, "\nClients that keep their access: %s. If a client was removed after the backup: lanjobs client rm NAME, at once.", strings.Join(v.Clients, ", "))
 	}
 	if len(v.Withdrawn) > 0 {
-		fmt.Fprintf(&more, "\nNo longer let in: %s. A client comes in again by lanjobs login, a machine by lanjobs join MACHINE --replace.", strings.Join(v.Withdrawn, ", "))
+		fmt.Fprintf(&more, "\nAccess revoked: %s. A client can return with lanjobs login, a machine with lanjobs join MACHINE --replace.", strings.Join(v.Withdrawn, ", "))
 	}
 	return c.Screen.Done(v, []string{v.Cluster}, "✓ \"%s\" goes on with %s as of %s (generation %d, %s).  CA SHA256 %s%s", v.Cluster, v.Node,
 		v.Created.Local().Format("2006-01-02 15:04:05"), v.NewGeneration, task.Count(v.Jobs, "unfinished job"), v.Fingerprint, more.String())

@@ -11,8 +11,8 @@ import (
 	"lanjobs/cli/screen"
 )
 
-// TestAShortPassphraseIsTypedOnce: the length is checked before the passphrase is asked for again.
-func TestAShortPassphraseIsTypedOnce(t *testing.T) {
+// TestShortPassphraseIsRejectedBeforeConfirmation: the length is checked before the passphrase is asked for again.
+func TestShortPassphraseIsRejectedBeforeConfirmation(t *testing.T) {
 	asked := 0
 	w := &command.World{Screen: screen.Screen{Stderr: io.Discard, Getenv: os.Getenv}}
 	w.Input.TTY, w.Input.Secret = true, func(context.Context) ([]byte, error) { asked++; return []byte("short"), nil }

@@ -27,7 +27,7 @@ func initCommand() *command.Command {
 Makes the cluster's certificate authority and opens one port, TCP and UDP. A node that runs "this machine only" keeps
 its jobs. From now on machines may ask to join, and come in once somebody here has typed their code: lanjobs approve CODE`,
 		Flags: append([]command.Flag{
-			{Name: "name", Usage: "the same as the operand `NAME`"},
+			{Name: "name", Usage: "`NAME` of the cluster, instead of the operand"},
 			nameFlag,
 			listenFlag,
 			foregroundFlag,
@@ -56,7 +56,7 @@ func runInit(ctx context.Context, c *command.Call) error {
 	switch {
 	case err == nil && v.Name != "":
 		return &exit.Error{Code: exit.Conflict, Detail: fmt.Sprintf("this machine is a member of %q already.", v.Name),
-			Hint: "lanjobs status shows it; lanjobs leave ends it."}
+			Hint: "To see the cluster: lanjobs status   To leave it: lanjobs leave"}
 	case err == nil:
 		return initRunning(ctx, c, name, cfg.Listen)
 	case !errors.Is(err, transport.ErrNoNode):
@@ -76,13 +76,13 @@ func runInit(ctx context.Context, c *command.Call) error {
 // initRunning turns the running node into the first member of a cluster. Its jobs stay.
 func initRunning(ctx context.Context, c *command.Call, name, listen string) error {
 	if c.Flags.Bool("foreground") {
-		return c.Usage("a node runs here already, in the background: --foreground is for a fresh start.")
+		return c.Usage("--foreground cannot be used, because a node already runs in the background.")
 	}
 	if c.Flags.IsSet("node-name") {
-		return c.Usage("the node here has its name already: --node-name is for a fresh start.")
+		return c.Usage("--node-name cannot be used, because the running node already has a name.")
 	}
 	if args := forward(c, ruleFlags...); len(args) > 0 {
-		return c.Usage("the node here runs already: %s is for its start, as in lanjobs serve %s.", args[0], strings.Join(args, " "))
+		return c.Usage("the node is already running, and %s can only be set when it starts, as in lanjobs serve %s.", args[0], strings.Join(args, " "))
 	}
 	view := &transport.InitView{}
 	if err := c.API.Post(ctx, "/v1/init", transport.InitBody{Cluster: name, Listen: listen}, view); err != nil {

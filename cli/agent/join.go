@@ -32,14 +32,14 @@ This machine shows a code, which somebody types on a member: lanjobs approve COD
 approval. Other users can see --token in the list of processes, so prefer --token-file. With -o json, the code is printed first,
 as a separate PairingCode object.`,
 		Flags: append([]command.Flag{
-			{Name: "token-file", Usage: "read the token from `FILE`, - = standard input"},
-			{Name: "token", Usage: "the `TOKEN` itself"},
+			{Name: "token-file", Usage: "read the token from `FILE`, or from standard input if it is -"},
+			{Name: "token", Usage: "join with `TOKEN`; prefer --token-file"},
 			nameFlag,
 			listenFlag,
 			{Name: "worker", Value: false, Usage: "only run jobs, never vote"},
 			labelFlag,
 			foregroundFlag,
-			{Name: "replace", Value: false, Usage: "move the data of the node here aside, even of another cluster"},
+			{Name: "replace", Value: false, Usage: "replace this machine's existing node, even if it is in another cluster; its data is moved aside"},
 		}, ruleFlags...),
 		Run: runJoin,
 	}
@@ -128,7 +128,7 @@ func checkOldNode(ctx context.Context, c *command.Call, peer string) (leaveOld f
 		return nil, alreadyUsed(v.Name, todo, peer)
 	}
 	return func(ctx context.Context) error {
-		c.Screen.Say("The node here stops, and its data is moved aside.")
+		c.Screen.Say("The local node stops, and its data is moved aside.")
 		return leaveCluster(ctx, c, replace)
 	}, nil
 }
@@ -234,7 +234,7 @@ func findPeer(ctx context.Context, c *command.Call, cfg local.Config, token stri
 			}
 		}
 		return "", &exit.Error{Code: exit.Unreachable, Hint: noMemberHint,
-			Detail: fmt.Sprintf("no member of this token's cluster answers on the local network (%s of others).", task.Count(len(found), "member"))}
+			Detail: fmt.Sprintf("no member of this token's cluster answers on the local network (found %s of other clusters).", task.Count(len(found), "member"))}
 	}
 	return chooseCluster(ctx, c, found)
 }

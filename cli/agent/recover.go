@@ -71,7 +71,7 @@ func runRecover(ctx context.Context, c *command.Call) error {
 func confirmByName(ctx context.Context, c *command.Call, v *transport.RecoverView) error {
 	if c.Opt.Yes {
 		if c.Reach.Cluster == "" {
-			return c.Usage("--yes needs the name of the cluster beside it: --cluster %s", v.Cluster)
+			return c.Usage("with --yes, you must also name the cluster: --cluster %s", v.Cluster)
 		}
 		return nil
 	}
@@ -80,7 +80,7 @@ func confirmByName(ctx context.Context, c *command.Call, v *transport.RecoverVie
 	}
 	a := recoverAnswer(v)
 	fmt.Fprintln(c.Screen.Stderr, strings.Join(append(c.Screen.Err().Lines(a.Table), a.Foot...), "\n"))
-	fmt.Fprintf(c.Screen.Stderr, "This machine continues alone. Changes that only the lost machines know are lost, and these machines cannot bring them back.\nType the name of the cluster to go on: ")
+	fmt.Fprintf(c.Screen.Stderr, "This machine continues alone. Changes that only the lost machines know are lost, and these machines cannot bring them back.\nType the name of the cluster to continue: ")
 	if c.Input.Line(ctx) != v.Cluster {
 		return &exit.Error{Code: exit.Bad, Detail: "nothing was changed."}
 	}
@@ -112,7 +112,7 @@ func recoverAnswer(v *transport.RecoverView) screen.Answer {
 
 func awaitRecovered(ctx context.Context, c *command.Call, was *transport.RecoverView) error {
 	v, now := &task.ClusterView{}, &transport.RecoverView{}
-	late := &exit.Error{Code: exit.Unreachable, Detail: fmt.Sprintf("this machine does not lead within %s.", recoverTimeout), Hint: "lanjobs status shows its state; its log: " + host.LogName}
+	late := &exit.Error{Code: exit.Unreachable, Detail: fmt.Sprintf("this machine did not become the leader within %s.", recoverTimeout), Hint: "lanjobs status shows its state; its log: " + host.LogName}
 	err := poll(ctx, c, recoverTimeout, late, func(cl *reach.Client) (bool, error) {
 		if v = cl.Status(ctx); v == nil || cl.Probe(ctx, "/v1/recover", now) != nil {
 			return false, nil
@@ -130,6 +130,6 @@ func awaitRecovered(ctx context.Context, c *command.Call, was *transport.Recover
 	if err := c.Screen.Done(now, []string{now.Cluster}, "✓ %q goes on with %s (generation %d)", now.Cluster, v.SelfName, now.Generation); err != nil {
 		return err
 	}
-	c.Screen.Say("Survivors come back by themselves. Machines that are lost for good: lanjobs node rm NAME. New ones: lanjobs token create")
+	c.Screen.Say("Surviving machines rejoin automatically. Remove lost ones: lanjobs node rm NAME. Add new ones: lanjobs token create")
 	return nil
 }

@@ -34,8 +34,8 @@ minute, in which a new start takes them over. To move all tasks first: lanjobs n
 			slotsFlag,
 			tempoFlag,
 			{Name: "log-format", Choices: []string{"text", "json"}, Usage: "`FORMAT` of the log: text, json"},
-			{Name: "debug", Value: false, Usage: "log more"},
-			{Name: "service", Value: false, Usage: "a service manager runs it", Hidden: true},
+			{Name: "debug", Value: false, Usage: "also log debug messages"},
+			{Name: "service", Value: false, Usage: "run under a service manager", Hidden: true},
 			{Name: "noop-runner", Value: false, Usage: "for benchmarks: attempts succeed without a process", Hidden: true},
 		}, ruleFlags...),
 		Run: func(ctx context.Context, c *command.Call) error {

@@ -16,7 +16,7 @@ import (
 )
 
 func serviceGroup() *command.Command {
-	ofUser := command.Flag{Name: "user", Value: false, Usage: "the service of this user, without root"}
+	ofUser := command.Flag{Name: "user", Value: false, Usage: "use the current user's own service, which does not need root"}
 	return &command.Command{Name: "service", Short: "start the node with the machine", Commands: []*command.Command{
 		{Name: "install", Short: "install a service that starts the node with the machine and after a crash", Takes: command.TakesDataDir | command.TakesDryRun | command.TakesOutput, Run: runServiceInstall,
 			Long: `Copies this program to a permanent place and installs it as a systemd, launchd or Windows service. The service runs as the user
@@ -55,7 +55,7 @@ func installedService(ctx context.Context, c *command.Call) (service.Manager, se
 }
 
 func noManager(err error) error {
-	return &exit.Error{Code: exit.NotFound, Detail: err.Error() + ".", Hint: `Let whatever starts programs here run: lanjobs serve   In the background until the machine restarts: lanjobs submit, init and join do so by themselves`}
+	return &exit.Error{Code: exit.NotFound, Detail: err.Error() + ".", Hint: `Make your init system run: lanjobs serve   Until the next reboot, lanjobs submit, init and join also start a node in the background`}
 }
 
 func needRoot(c *command.Call, user bool) error {
@@ -109,7 +109,7 @@ func runServiceStop(ctx context.Context, c *command.Call) error {
 	if err != nil {
 		return err
 	}
-	c.Screen.Say("Stopping: work is given back …")
+	c.Screen.Say("Stopping the service; its work moves to other machines …")
 	if err := m.Stop(ctx); err != nil {
 		return err
 	}
@@ -135,12 +135,12 @@ func runServiceUninstall(ctx context.Context, c *command.Call) error {
 	if c.Machine.GOOS == "windows" {
 		closeFirewall(ctx)
 	}
-	return doneService(ctx, c, m, "the service is gone. The data stay in %s, the program in %s; start it by hand: lanjobs restart", st.DataDir, st.Exe)
+	return doneService(ctx, c, m, "the service is removed. The data stays in %s, the program in %s. To start the node by hand: lanjobs restart", st.DataDir, st.Exe)
 }
 
 func foreignUnit(st service.State) error {
 	return &exit.Error{Code: exit.Conflict, Detail: st.Unit + " was not written by lanjobs service install.",
-		Hint: "It is left alone. Rename or remove it first."}
+		Hint: "The file was not changed. Rename or remove it first."}
 }
 
 func runServiceStatus(ctx context.Context, c *command.Call) error {
@@ -203,7 +203,7 @@ func serviceAnswer(v *ServiceView) screen.Answer {
 	if v.Node != nil {
 		a.Fact("node", fmt.Sprintf("%s, lanjobs %s, process %d", v.Name, v.Node.Version, v.Node.PID))
 		if !v.Node.Service {
-			a.Foot = append(a.Foot, "The node on this folder was started by hand. Give it to the service: lanjobs service start")
+			a.Foot = append(a.Foot, "The node on this folder was started by hand. To run it as the service: lanjobs service start")
 		}
 	}
 	if !v.AtBoot {

@@ -89,7 +89,7 @@ func serviceOwner(c *command.Call, user bool) (*host.Account, error) {
 	as := c.Flags.String("as")
 	switch {
 	case as != "" && user:
-		return nil, c.Usage("--as and --user exclude each other: a service of yours runs as you.")
+		return nil, c.Usage("--as and --user cannot be used together: a --user service always runs as you.")
 	case as != "" || user || c.Machine.GOOS == "windows":
 	default:
 		as = cmp.Or(c.Machine.Getenv("SUDO_USER"), c.Machine.Getenv("DOAS_USER"))
@@ -205,7 +205,7 @@ func reportInstalled(ctx context.Context, c *command.Call, m service.Manager, us
 	if !user && c.Machine.GOOS != "windows" {
 		undo = "sudo " + undo
 	}
-	return doneService(ctx, c, m, `✓ the service is installed%s: %s runs %s as %s, with the machine and again after a crash.
+	return doneService(ctx, c, m, `✓ the service is installed%s: %s runs %s as %s, starting it at boot and after a crash.
 Data: %s   Undo: %s`, ready, st.Manager, spec.Exe, cmp.Or(spec.User, c.Machine.User, "this user"), spec.DataDir, undo)
 }
 
@@ -220,7 +220,7 @@ func placeProgram(from, to string) (did string, err error) {
 	case err == nil && bytes.Equal(old, text):
 		return "The program is in " + to + " already.", nil
 	case err == nil && !isLanjobs(to):
-		return "", &exit.Error{Code: exit.Conflict, Detail: to + " is there and is not lanjobs.", Hint: "It is left alone. Move it away, then try again."}
+		return "", &exit.Error{Code: exit.Conflict, Detail: to + " already exists and is another program.", Hint: "The file was not changed. Move it away, then try again."}
 	case err == nil:
 		did = "The program in " + to + " is replaced by this one."
 	case errors.Is(err, fs.ErrNotExist):
@@ -313,7 +313,7 @@ func openFirewall(ctx context.Context, c *command.Call, spec service.Spec) {
 			return
 		}
 	}
-	c.Screen.Say("The Windows firewall lets %s in for lanjobs, TCP and UDP.", port)
+	c.Screen.Say("Opened TCP and UDP port %s for lanjobs in the Windows firewall.", port)
 }
 
 func closeFirewall(ctx context.Context) {
@@ -323,10 +323,9 @@ func closeFirewall(ctx context.Context) {
 // takeOver stops the node that runs on a data folder, and returns its flags. It does nothing if no node runs, or if the service already
 // runs it.
 func takeOver(ctx context.Context, c *command.Call) (flags []string, err error) {
-	dataDir := c.Reach.DataDir()
-	cl := c.Reach.Prober(dataDir)
+	c.API = c.Reach.Prober(c.Reach.DataDir())
 	v := &transport.ProcessView{}
-	err = cl.Probe(ctx, "/v1/process", v)
+	err = c.API.Probe(ctx, "/v1/process", v)
 	switch {
 	case errors.Is(err, transport.ErrNoNode):
 		return nil, nil
@@ -335,11 +334,9 @@ func takeOver(ctx context.Context, c *command.Call) (flags []string, err error) 
 	case v.Service:
 		return v.Flags, nil
 	}
-	c.Screen.Say("A node runs on %s (process %d): it returns its work and stops, and the service continues with its data.", dataDir, v.PID)
-	if err := cl.Post(ctx, "/v1/process/stop", transport.StopBody{}, nil); err != nil && !errors.Is(err, reach.ErrBroken) {
-		return nil, err
-	}
-	return v.Flags, c.Host.AwaitFree(ctx, dataDir)
+	c.Screen.Say("A node runs on %s. The service will continue with its data.", c.Reach.DataDir())
+	v.DataDir = c.Reach.DataDir() // this command may run as root, so do not trust the path that a user's node reports
+	return v.Flags, stopProcess(ctx, c, v, transport.StopBody{})
 }
 
 // Timeouts after a service was started: until its node responds, and then until the node knows a leader.
@@ -350,7 +347,7 @@ const (
 
 // awaitServiceReady waits until the service's node responds, and then briefly for a leader. It returns the result as part of a sentence.
 func awaitServiceReady(ctx context.Context, c *command.Call) (text string, err error) {
-	err = poll(ctx, c, readyTimeout, fmt.Errorf("not within %s", readyTimeout), func(cl *reach.Client) (bool, error) {
+	err = poll(ctx, c, readyTimeout, fmt.Errorf("timed out after %s", readyTimeout), func(cl *reach.Client) (bool, error) {
 		v := &transport.ProcessView{}
 		err := cl.Probe(ctx, "/v1/process", v)
 		return err == nil && v.Service, nil

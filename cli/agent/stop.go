@@ -16,8 +16,8 @@ import (
 func stopCommand() *command.Command {
 	return &command.Command{
 		Name: "stop", Short: "stop the node on this machine; its data stays", Takes: command.TakesNode | command.TakesOutput,
-		Long: `The node gives its work back: running tasks are told to end, and go on from their last checkpoint, on another machine or here after
-the next start. Its lead and its vote go to a machine that stays on. Start it again: lanjobs restart
+		Long: `Running tasks are asked to stop. They continue from their last checkpoint, on another machine or here after
+the next start. The node hands its leadership and its vote to another machine. Start it again: lanjobs restart
 If the node runs as a service, use lanjobs service stop.`,
 		Run: runStop,
 	}
@@ -26,9 +26,9 @@ If the node runs as a service, use lanjobs service stop.`,
 func restartCommand() *command.Command {
 	return &command.Command{
 		Name: "restart", Short: "restart the node on this machine", Takes: command.TakesNode | command.TakesOutput,
-		Long: `Starts the lanjobs program that you type, with the settings that the node had, in the background: this is how a new version is put
-in place (lanjobs help upgrade). Work is given back first, as with lanjobs stop. A node that was stopped is started.
-If the node runs as a service, use sudo lanjobs service install, which puts this program in place and restarts the service.`,
+		Long: `Stops the node as lanjobs stop does, and starts this version of lanjobs in the background with the same settings. Use it to
+upgrade (lanjobs help upgrade), or to start a node that was stopped.
+If the node runs as a service, use sudo lanjobs service install, which installs this version and restarts the service.`,
 		Flags: []command.Flag{{Name: "same-machine", Value: false, Usage: "confirm that this is the same machine with a reinstalled system, not a copy"}},
 		Run:   runRestart,
 	}
@@ -128,11 +128,11 @@ func ownProcess(ctx context.Context, c *command.Call) (*transport.ProcessView, e
 			hint += " --user"
 		}
 	}
-	return nil, &exit.Error{Code: exit.Conflict, Detail: fmt.Sprintf("the node here runs as the service %s of %s.", service.Name, manager), Hint: hint}
+	return nil, &exit.Error{Code: exit.Conflict, Detail: fmt.Sprintf("the local node runs as the service %s of %s.", service.Name, manager), Hint: hint}
 }
 
 func stopProcess(ctx context.Context, c *command.Call, p *transport.ProcessView, how transport.StopBody) error {
-	c.Screen.Say("Stopping the node here (process %d): its work is given back …", p.PID)
+	c.Screen.Say("Stopping the local node (process %d) and handing over its work …", p.PID)
 	err := c.API.Post(ctx, "/v1/process/stop", how, nil)
 	if err != nil && !errors.Is(err, reach.ErrBroken) {
 		return err

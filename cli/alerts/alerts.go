@@ -16,30 +16,28 @@ import (
 	"lanjobs/transport"
 )
 
-// Commands returns the commands about alerts.
-func Commands() []*command.Command { return []*command.Command{alertGroup()} }
-
 // subjects is the help text on how to select alerts.
 const subjects = "node=nas, job=backup, queue=video or rule=backlog"
 
-func alertGroup() *command.Command {
-	return &command.Command{Name: "alerts", Short: "what is wrong or stuck, and who is told", Default: "ls", Commands: []*command.Command{
-		{Name: "ls", Short: "list what is wrong or stuck, and what helps", Takes: command.TakesNode | command.TakesOutput | command.TakesWatch, Run: runLs,
-			Flags: []command.Flag{{Name: "since", Usage: "also those that have ended in the last `TIME` (1h, 7d)"}},
-			Long:  `To hear of them on your phone: lanjobs alerts channel add phone https://ntfy.sh/TOPIC`},
+// Group returns the command lanjobs alerts with its subcommands.
+func Group() *command.Command {
+	return &command.Command{Name: "alerts", Short: "list problems and set up notifications", Default: "ls", Commands: []*command.Command{
+		{Name: "ls", Short: "list current problems and how to fix them", Takes: command.TakesNode | command.TakesOutput | command.TakesWatch, Run: runLs,
+			Flags: []command.Flag{{Name: "since", Usage: "also list alerts that ended in the last `TIME` (1h, 7d)"}},
+			Long:  `To get alerts on your phone: lanjobs alerts channel add phone https://ntfy.sh/TOPIC`},
 		{Name: "ack", Operands: "ALERT…", Min: 1, Max: -1, Short: "acknowledge alerts: no more reminders", Takes: command.TakesNode | command.TakesOutput, Run: runAck},
 		{Name: "silence", Operands: "SUBJECT", Min: 1, Max: 1, Short: "send no messages about a machine, job, queue or rule for a while",
 			Takes: command.TakesNode | command.TakesOutput, Run: runSilence,
-			Long: `SUBJECT is ` + subjects + `. The name alone is enough if nothing else has it. What is silenced is still listed.
+			Long: `SUBJECT is ` + subjects + `. A name alone is enough if it is unique. Silenced alerts are still listed.
   lanjobs alerts silence pc-win --for 2d --reason holiday
-  lanjobs alerts silence pc-win --for 0                        messages again`,
-			Flags: []command.Flag{{Name: "for", Value: 24 * time.Hour, Usage: "send none for `TIME` (1d); 0 ends a silence"}, {Name: "reason", Usage: "record the reason as `TEXT`"}}},
-		{Name: "rule", Operands: "[RULE]", Max: 1, Short: "list the rules, or change one", Takes: command.TakesNode | command.TakesOutput, Run: runRule,
+  lanjobs alerts silence pc-win --for 0                        end the silence`,
+			Flags: []command.Flag{{Name: "for", Value: 24 * time.Hour, Usage: "send no messages for `TIME` (default 1d); 0 ends a silence"}, {Name: "reason", Usage: "record the reason as `TEXT`"}}},
+		{Name: "rule", Operands: "[RULE]", Max: 1, Short: "list the alert rules, or change one", Takes: command.TakesNode | command.TakesOutput, Run: runRule,
 			Long: `  lanjobs alerts rule backlog --after 4h --severity high
-  lanjobs alerts rule backlog --severity default --after 0          the default`,
+  lanjobs alerts rule backlog --severity default --after 0          restore the defaults`,
 			Flags: []command.Flag{{Name: "severity", Choices: []string{"high", "low", "note", "off", "default"},
-				Usage: "set it to `SEVERITY`: high, low, note (listed, never sent), off, default"},
-				{Name: "after", Value: time.Duration(0), Usage: "only when the problem has lasted for `TIME`; 0 = the default"}}},
+				Usage: "set the rule's `SEVERITY`: high, low, note (listed, never sent), off, default"},
+				{Name: "after", Value: time.Duration(0), Usage: "raise the alert only after the problem has lasted for `TIME`; 0 restores the default"}}},
 		channelGroup(),
 	}}
 }
@@ -74,11 +72,11 @@ func alertAnswer(c *command.Call, list task.List[task.Alert], silences []task.Si
 		case slices.ContainsFunc(silences, func(s task.Silence) bool { return al.Matches(s.Only) }):
 			state = "silenced"
 		case al.AckedBy != "":
-			state = "known to " + al.AckedBy
+			state = "acknowledged by " + al.AckedBy
 		}
 		a.Add(al.ID, al.ID, al.Severity, duration.Short(end.Sub(al.Since.Time()).Seconds()), state, al.Text, al.Fix)
 	}
-	a.Empty = "Nothing needs you."
+	a.Empty = "There are no alerts."
 	for _, s := range silences {
 		text := fmt.Sprintf("No messages about %s for %s", s.Only, duration.Short(s.Until.Time().Sub(c.Clock.Wall()).Seconds()))
 		if s.By+s.Reason != "" {
@@ -95,7 +93,7 @@ func runAck(ctx context.Context, c *command.Call) error {
 		if err := c.API.Post(ctx, "/v1/alerts/"+url.PathEscape(id)+"/ack", struct{}{}, a); err != nil {
 			return err
 		}
-		if err := c.Screen.Done(a, []string{a.ID}, "%s is acknowledged: %s. You will hear when it ends.", a.ID, a.Text); err != nil {
+		if err := c.Screen.Done(a, []string{a.ID}, "%s is acknowledged: %s. You will be notified when it ends.", a.ID, a.Text); err != nil {
 			return err
 		}
 	}
@@ -147,11 +145,11 @@ func runRule(ctx context.Context, c *command.Call) error {
 	changes := body != transport.RuleBody{}
 	switch {
 	case len(c.Args) == 0 && changes:
-		return c.Usage("which rule? All rules: lanjobs alerts rule")
+		return c.Usage("name the rule to change. To list the rules: lanjobs alerts rule")
 	case len(c.Args) == 0:
 		return rules.Ls(ctx, c)
 	case !changes:
-		return c.Usage("say what to change: --severity, --after")
+		return c.Usage("give --severity or --after to change the rule.")
 	}
 	r, err := rules.Set(ctx, c, "PATCH", body)
 	if err != nil {

@@ -18,10 +18,10 @@ import (
 )
 
 func channelGroup() *command.Command {
-	return &command.Command{Name: "channel", Short: "where messages about alerts go: phones, chats, mail", Default: "ls", Commands: []*command.Command{
+	return &command.Command{Name: "channel", Short: "manage where alerts are sent: phones, chats, mail", Default: "ls", Commands: []*command.Command{
 		{Name: "ls", Short: "list channels", Takes: command.TakesNode | command.TakesOutput | command.TakesWatch, Run: channels.Ls},
 		{Name: "add", Operands: "CHANNEL URL", Min: 2, Max: 2, Short: "add or change a channel, and send a test", Takes: command.TakesNode | command.TakesOutput, Run: runAdd,
-			Long: `URL is what the service shows you, or - to read it from standard input, so that the shell does not keep it.
+			Long: `URL is the address that the messaging service gives you. Use - to read it from standard input and keep it out of the shell's history.
   lanjobs alerts channel add phone https://ntfy.sh/home-7f3k              any topic that nobody can guess; subscribe to it in the ntfy app
   lanjobs alerts channel add team https://hooks.slack.com/services/…      likewise Discord, Telegram, Google Chat
   lanjobs alerts channel add mail 'smtps://USER:PASSWORD@SERVER?to=ADDRESS'
@@ -29,8 +29,8 @@ func channelGroup() *command.Command {
   lanjobs alerts channel add script job:notify.yaml                       runs this job, with the message in LANJOBS_ALERT_TITLE and _TEXT
   lanjobs alerts channel add watchdog ping:https://hc-ping.com/…          raises an alarm there when lanjobs falls silent
 More services, such as pushover://, gotify:// and matrix://, take the URLs of shoutrrr: https://shoutrrr.nickfedor.com`,
-			Flags: []command.Flag{{Name: "min", Choices: []string{"low", "high"}, Usage: "only alerts of at least this `SEVERITY`: low, high"},
-				{Name: "only", Usage: "only alerts about `SUBJECT`: " + subjects}}},
+			Flags: []command.Flag{{Name: "min", Choices: []string{"low", "high"}, Usage: "send only alerts of at least this `SEVERITY`: low, high"},
+				{Name: "only", Usage: "send only alerts about `SUBJECT`: " + subjects}}},
 		{Name: "test", Operands: "CHANNEL", Min: 1, Max: 1, Short: "send a test message", Takes: command.TakesNode | command.TakesOutput,
 			Run: channels.Each("", testChannel)},
 		{Name: "rm", Operands: "CHANNEL…", Min: 1, Max: -1, Short: "remove channels", Takes: command.TakesNode | command.TakesOutput | command.TakesYes,
@@ -40,7 +40,7 @@ More services, such as pushover://, gotify:// and matrix://, take the URLs of sh
 
 var channels = command.Kind[task.Channel]{Path: "/v1/channels", List: "ChannelList", Many: "channels", Name: func(ch *task.Channel) string { return ch.Name },
 	Head: []string{"CHANNEL", "TO", "GETS", "ABOUT", "LAST", "BY", ""}, Row: channelRow,
-	None: "No channels: nobody hears of alerts. Add one: lanjobs alerts channel add phone https://ntfy.sh/TOPIC"}
+	None: "No channels: alerts are not sent anywhere. Add one: lanjobs alerts channel add phone https://ntfy.sh/TOPIC"}
 
 func channelRow(c *command.Call, ch *task.Channel) []any {
 	last, gets := "-", "high and low"
@@ -80,7 +80,7 @@ func runAdd(ctx context.Context, c *command.Call) error {
 func testChannel(ctx context.Context, c *command.Call, ch *task.Channel) (*task.Channel, string, error) {
 	now := &task.Channel{}
 	err := c.API.Write(ctx, reach.Request{Method: http.MethodPost, Path: channels.PathOf(ch.Name, "test"), Body: []byte("{}"), Limit: 2 * reach.TryTimeout}, now)
-	return now, fmt.Sprintf("%s has accepted a test message. Look whether it has arrived.", ch.URL), err
+	return now, fmt.Sprintf("%s has accepted a test message. Check that it has arrived.", ch.URL), err
 }
 
 // channelURL returns the URL to store for a channel. For a job channel it contains the text of the job file, because the leader cannot read

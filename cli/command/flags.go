@@ -112,15 +112,15 @@ func (f *Flag) check(text string) error {
 	}
 	want := err.Error()
 	if want == "parse error" {
-		want = "a whole number"
+		want = "use a whole number"
 		switch f.Value.(type) {
 		case bool:
-			want = "true or false, or nothing at all"
+			want = "use true or false, or omit the value"
 		case float64:
-			want = "a number"
+			want = "use a number"
 		}
 	}
-	return fmt.Errorf("%q is not a value for --%s: %s", text, f.Name, want)
+	return fmt.Errorf("%q is not a valid value for --%s: %s", text, f.Name, want)
 }
 
 // Sort moves the flags of a command line before the operands, because urfave/cli stops parsing flags at the first operand. If help is true,

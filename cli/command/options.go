@@ -33,22 +33,21 @@ var (
 // CommonFlags returns the flags that many commands share. --output reads LANJOBS_FORMAT, because running tasks use LANJOBS_OUTPUT for a file
 // name.
 func CommonFlags(t Takes) []Flag {
-	type row struct {
+	rows := []struct {
 		when Takes
 		flag Flag
-	}
-	rows := []row{
-		{TakesOutput, Flag{Name: "output", Short: "o", Env: "LANJOBS_FORMAT", Choices: outputs, Usage: "`FORMAT`: table, wide, json, yaml, name"}},
-		{TakesWatch, Flag{Name: "watch", Value: false, Short: "w", Env: "LANJOBS_WATCH", Usage: "keep showing changes"}},
-		{TakesWait, Flag{Name: "wait", Value: false, Env: "LANJOBS_WAIT", Usage: "wait for the end"}},
+	}{
+		{TakesOutput, Flag{Name: "output", Short: "o", Env: "LANJOBS_FORMAT", Choices: outputs, Usage: "output `FORMAT`: table, wide, json, yaml, name"}},
+		{TakesWatch, Flag{Name: "watch", Value: false, Short: "w", Env: "LANJOBS_WATCH", Usage: "keep running and show changes as they happen"}},
+		{TakesWait, Flag{Name: "wait", Value: false, Env: "LANJOBS_WAIT", Usage: "wait until the work has finished"}},
 		{TakesNode | TakesWait, Flag{Name: "timeout", Value: time.Duration(0), Env: "LANJOBS_TIMEOUT", Usage: "stop waiting after `TIME` (30s, 5m) with exit code 8"}},
-		{TakesSelector, Flag{Name: "selector", Short: "l", Env: "LANJOBS_SELECTOR", Usage: "only those with these `LABELS`: group=encoders,os!=windows"}},
-		{TakesYes, Flag{Name: "yes", Value: false, Short: "y", Env: "LANJOBS_YES", Usage: "do not ask"}},
+		{TakesSelector, Flag{Name: "selector", Short: "l", Env: "LANJOBS_SELECTOR", Usage: "show only items with these `LABELS`: group=encoders,os!=windows"}},
+		{TakesYes, Flag{Name: "yes", Value: false, Short: "y", Env: "LANJOBS_YES", Usage: "do not ask for confirmation"}},
 		{TakesDryRun, Flag{Name: "dry-run", Value: false, Short: "n", Env: "LANJOBS_DRY_RUN", Usage: "check only, change nothing"}},
-		{TakesNode, Flag{Name: "cluster", Env: "LANJOBS_CLUSTER", Usage: "use cluster `NAME`: that of the node here or of a login"}},
+		{TakesNode, Flag{Name: "cluster", Env: "LANJOBS_CLUSTER", Usage: "use cluster `NAME`, through the local node or a login"}},
 		{TakesNode | TakesDataDir, Flag{Name: "data-dir", Env: "LANJOBS_DATA_DIR", Usage: "use the node with data folder `DIR`"}},
-		{^Takes(0), Flag{Name: "color", Env: "LANJOBS_COLOR", Choices: colors, Usage: "`WHEN`: auto, always, never"}},
-		{^Takes(0), Flag{Name: "quiet", Value: false, Short: "q", Env: "LANJOBS_QUIET", Usage: "no hints, no progress"}},
+		{^Takes(0), Flag{Name: "color", Env: "LANJOBS_COLOR", Choices: colors, Usage: "`WHEN` to use colours: auto, always, never"}},
+		{^Takes(0), Flag{Name: "quiet", Value: false, Short: "q", Env: "LANJOBS_QUIET", Usage: "do not print hints or progress"}},
 		{^Takes(0), Flag{Name: "help", Short: "h", Value: false, Usage: "show this help"}},
 	}
 	var out []Flag

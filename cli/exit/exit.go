@@ -74,7 +74,7 @@ func Early(err, cause error) error {
 	case errors.Is(cause, ErrInterrupted), errors.Is(cause, context.Canceled):
 		return Silently(Interrupted)
 	case errors.Is(cause, ErrTimedOut) && !errors.Is(err, task.ErrNoLeader):
-		return &Error{Code: TimedOut, Detail: "time is up (--timeout)."}
+		return &Error{Code: TimedOut, Detail: "the command timed out (--timeout)."}
 	}
 	return err
 }
@@ -87,7 +87,7 @@ func Usage(path, format string, args ...any) error {
 // Causes for which a command's context ends.
 var (
 	ErrInterrupted = errors.New("interrupted")
-	ErrTimedOut    = errors.New("time is up")
+	ErrTimedOut    = errors.New("timed out")
 )
 
 // Indent is the indentation of the second and later lines of an error message.
@@ -111,7 +111,7 @@ func Explain(err error) string {
 	}
 	hint := p.Hint
 	if hint == "" && p.Code == "no_leader" {
-		hint = "Try again in a moment; lanjobs status shows who is there."
+		hint = "Try again in a moment; lanjobs status shows which machines respond."
 	}
 	return withHint("lanjobs: "+Sentence(p.Detail), hint)
 }

@@ -1,7 +1,6 @@
 package follow
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"net/url"
@@ -74,17 +73,14 @@ func Jobs(ctx context.Context, cl *reach.Client, ids []task.JobID, from reach.Cu
 // listen signals changed whenever the state of a job changes, until the event stream ends. Missed events do no harm, because the job is
 // also polled.
 func listen(ctx context.Context, cl *reach.Client, id task.JobID, changed chan<- struct{}) {
-	resp, err := cl.Open(ctx, "/v1/events", url.Values{"follow": {"1"}, "job": {string(id)}, "kind": {string(task.EventJobState)}})
-	if err != nil {
-		return
-	}
-	defer resp.Body.Close()
 	first := true // the job may have ended before the stream began
-	for lines := bufio.NewScanner(resp.Body); lines.Scan(); first = false {
-		if first || len(lines.Bytes()) > 0 { // an empty line is a keep-alive
+	_ = reach.StreamEvents(ctx, cl, url.Values{"job": {string(id)}, "kind": {string(task.EventJobState)}}, func(e task.Event) error {
+		if first || e.Kind != "" {
 			bell.Wake(changed)
 		}
-	}
+		first = false
+		return nil
+	})
 }
 
 // poll updates the view of a job and passes its new events to the display. It requests the view first, so that no event of a finished job

@@ -49,9 +49,7 @@ type saidLine struct {
 
 func (l *lines) update(jobs []task.JobView) {
 	l.stuck, l.many = false, len(jobs) > 1
-	for _, text := range l.take() {
-		l.line(text)
-	}
+	l.flush()
 	for i := range jobs {
 		j := &jobs[i]
 		if text := l.waits.update(j, l.screen.Clock.Awake()); text != "" {
@@ -65,10 +63,9 @@ func (l *lines) update(jobs []task.JobView) {
 			continue
 		}
 		for _, st := range j.Stages {
-			if st.State == "waiting" {
-				continue
+			if st.State != "waiting" {
+				l.stage(jobPrefix(jobs, j)+st.Name, st)
 			}
-			l.stage(jobPrefix(jobs, j)+st.Name, st)
 		}
 	}
 }
@@ -97,7 +94,9 @@ func (l *lines) trouble(text string) {
 	}
 }
 
-func (l *lines) close() {
+func (l *lines) close() { l.flush() }
+
+func (l *lines) flush() {
 	for _, text := range l.take() {
 		l.line(text)
 	}

@@ -8,7 +8,7 @@ import (
 )
 
 // A job without a running shard says why: after a moment, when the reason changes, and every 30 s.
-func TestWaitingIsNeverSilent(t *testing.T) {
+func TestIdleJobPrintsWhyItWaits(t *testing.T) {
 	var w waits
 	j := &task.JobView{ID: "a", State: task.JobRunning, Note: "retry in 9s: exit 4 on nas"}
 	for _, x := range []struct {

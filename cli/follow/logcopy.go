@@ -172,9 +172,6 @@ func (s *Source) Write(b []byte) (int, error) {
 	if end == 0 && len(s.partial) > maxPartialLine {
 		end = len(s.partial)
 	}
-	if end == 0 {
-		return size, nil
-	}
 	err := s.Sink.write(s.prefixed(s.partial[:end]))
 	s.partial = append(s.partial[:0], s.partial[end:]...)
 	return size, err

@@ -128,7 +128,7 @@ func (h *Host) Start(ctx context.Context, flags, previous []string) (*task.Clust
 		var failed error
 		select {
 		case err := <-exited:
-			failed = startFailed(log, before, cmp.Or(err, errors.New("it ended")))
+			failed = startFailed(log, before, cmp.Or(err, errors.New("its process exited")))
 		default:
 		}
 		// Ask even if the new process has exited: another command may have started a node at the same moment.

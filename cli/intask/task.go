@@ -27,12 +27,12 @@ import (
 func Group() *command.Command {
 	need := command.Flag{Name: "need", Value: time.Duration(0), Usage: "fail with exit code 7 if the lease is valid for less than `TIME`"}
 	return &command.Command{Name: "task", Short: "commands for use inside a task: lanjobs help tasks", Commands: []*command.Command{
-		{Name: "info", Short: "describe this task as JSON, and why it must stop", Run: inTask(taskInfo)},
+		{Name: "info", Short: "print this task's details as JSON, including any reason to stop", Run: inTask(taskInfo)},
 		{Name: "checkpoint", Operands: "[get]", Max: 1, Short: "save a checkpoint from standard input; get: print the last one", Run: inTask(taskCheckpoint)},
 		{Name: "progress", Operands: "DONE", Min: 1, Max: 1, Short: "report progress: 40% or 3/10", Run: inTask(taskProgress),
 			Flags: []command.Flag{{Name: "message", Short: "m", Usage: "describe the current step: `TEXT` (may be \"\")"}}},
-		{Name: "range", Short: "print the range of this shard, START END (without END), and report progress in it", Run: inTask(taskRange),
-			Flags: []command.Flag{{Name: "cursor", Value: int64(0), Usage: "numbers from `N` on are not started yet; another machine may take them"}}},
+		{Name: "range", Short: "print the range of this shard, as START END; END is not part of the range", Run: inTask(taskRange),
+			Flags: []command.Flag{{Name: "cursor", Value: int64(0), Usage: "report that the range from `N` on is not started, so that another machine may take it over"}}},
 		{Name: "lease", Short: "show as JSON whether the lease is still valid", Run: inTask(taskLease), Flags: []command.Flag{need}},
 		{Name: "output", Operands: "NAME VALUE", Min: 2, Max: 2, Short: "register an output for later stages", Run: inTask(taskOutput)},
 		{Name: "result", Operands: "FILE…", Min: 1, Max: -1, Short: "save results now; the next attempt finds them in its directory", Run: inTask(taskResult)},
@@ -42,11 +42,11 @@ func Group() *command.Command {
 		{Name: "files", Operands: "GLOB…", Min: 1, Max: -1, Short: "register the names of matching files as the output \"files\"", Run: inTask(taskFiles)},
 		{Name: "guard", Operands: "-- COMMAND…", Line: true, Short: "run a command only while the lease is valid",
 			Run: inTask(taskGuard), Flags: []command.Flag{need}},
-		{Name: "defer", Operands: "TIME", Min: 1, Max: 1, Short: "return the shard; it runs again after TIME (10m)", Run: inTask(taskDefer)},
-		{Name: "state", Short: "values shared by the job's tasks", Commands: []*command.Command{
+		{Name: "defer", Operands: "TIME", Min: 1, Max: 1, Short: "postpone this shard; it runs again after TIME, such as 10m", Run: inTask(taskDefer)},
+		{Name: "state", Short: "read and write values shared by the job's tasks", Commands: []*command.Command{
 			{Name: "get", Operands: "KEY", Min: 1, Max: 1, Takes: command.TakesOutput, Short: "print a value; -o json: with its version", Run: inTask(taskStateGet)},
 			{Name: "put", Operands: "KEY [VALUE]", Min: 1, Max: 2, Short: "write a value, from standard input if not given; prints its version", Run: inTask(taskStatePut),
-				Flags: []command.Flag{{Name: "if-version", Value: uint64(0), Usage: "only if it has still version `V` (0: absent), else exit 7"}}},
+				Flags: []command.Flag{{Name: "if-version", Value: uint64(0), Usage: "write only if the value still has version `V` (0: it does not exist); otherwise exit with code 7"}}},
 		}},
 	}}
 }
@@ -73,7 +73,7 @@ func taskInfo(ctx context.Context, c *command.Call, t *taskclient.Client) error 
 
 func taskCheckpoint(ctx context.Context, c *command.Call, t *taskclient.Client) error {
 	if len(c.Args) == 1 && c.Args[0] != "get" {
-		return c.Usage("%q: \"get\" prints the last one; to save, write to standard input.", c.Args[0])
+		return c.Usage("unknown operand %q. Use \"get\" to print the last checkpoint, or no operand to save standard input.", c.Args[0])
 	}
 	if len(c.Args) == 1 {
 		data, _, err := t.Checkpoint(ctx)
@@ -249,6 +249,6 @@ func taskFiles(ctx context.Context, c *command.Call, t *taskclient.Client) error
 // awaitFiles waits until the files that an earlier stage wrote to a network share are visible on this machine.
 func awaitFiles(ctx context.Context, c *command.Call, values []string) {
 	if missing := share.Await(ctx, c.Clock, strings.Split(strings.Join(values, "\n"), "\n")); len(missing) > 0 {
-		c.Screen.Say("lanjobs: not on the share after a minute: %s", task.FirstFew(missing, 3, ", "))
+		c.Screen.Say("lanjobs: these files are still not on the share after a minute: %s", task.FirstFew(missing, 3, ", "))
 	}
 }

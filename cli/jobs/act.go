@@ -30,7 +30,7 @@ func resumeCommand() *command.Command {
 		Name: "resume", Operands: "JOB…", Min: 1, Max: -1, Short: "resume paused jobs",
 		Takes: command.TakesNode | command.TakesOutput,
 		Run: wholeJobs("resumed", Jobs.Each("", Jobs.Act("resume", func(j *task.JobView) string {
-			return fmt.Sprintf("%s %s goes on: %s to do", j.Name, j.ID, todoText(j))
+			return fmt.Sprintf("%s %s is resumed: %s to do", j.Name, j.ID, todoText(j))
 		}))),
 	}
 }
@@ -49,7 +49,7 @@ func wholeJobs(done string, run func(context.Context, *command.Call) error) func
 	return func(ctx context.Context, c *command.Call) error {
 		for _, ref := range c.Args {
 			if strings.ContainsAny(ref, "/#") {
-				return c.Usage("%q: only whole jobs are %s.", ref, done)
+				return c.Usage("%q is part of a job, but only whole jobs can be %s.", ref, done)
 			}
 		}
 		return run(ctx, c)
@@ -82,8 +82,8 @@ func cancelCommand() *command.Command {
 		Name: "cancel", Operands: "JOB…", Min: 1, Max: -1, Short: "cancel jobs",
 		Takes: command.TakesNode | command.TakesOutput | command.TakesYes | command.TakesWait,
 		Flags: []command.Flag{
-			{Name: "grace", Value: time.Duration(0), Usage: "`TIME` between asking a task to stop and killing it (its stop_grace)"},
-			{Name: "reason", Usage: "`TEXT` for the audit log"},
+			{Name: "grace", Value: time.Duration(0), Usage: "`TIME` between asking a task to stop and killing it (default: the job's stop_grace)"},
+			{Name: "reason", Usage: "record `TEXT` as the reason in the audit log"},
 		},
 		Run: wholeJobs("cancelled", runCancel),
 	}
@@ -123,7 +123,7 @@ func eventsSoFar(ctx context.Context, c *command.Call) (reach.Cursor, error) {
 func cancelText(before, now *task.JobView) string {
 	switch {
 	case before.State.Final():
-		return fmt.Sprintf("%s %s had ended before: %s", now.Name, now.ID, before.State)
+		return fmt.Sprintf("%s %s had already ended: %s", now.Name, now.ID, before.State)
 	case !now.State.Final() && now.Shards.Running+now.Shards.Assigned == 0:
 		return fmt.Sprintf("%s %s is stopped; its final stages (when: always, failure) run now. To stop them too, cancel it again", now.Name, now.ID)
 	case !now.State.Final():
@@ -136,10 +136,10 @@ func retryCommand() *command.Command {
 	return &command.Command{
 		Name: "retry", Operands: "JOB[/STAGE/N]", Min: 1, Max: 1, Short: "retry failed shards",
 		Long: `Shards continue from their checkpoints, unless --from-start is given.
-A shard that waits for its next attempt starts at once. A single shard that has left results can be named to make them again.`,
+A shard that waits for its next attempt starts at once. To recreate the result files of a finished shard, name that shard.`,
 		Takes: command.TakesNode | command.TakesOutput | command.TakesWait | command.TakesYes,
 		Flags: []command.Flag{
-			{Name: "dead", Value: false, Usage: "dead shards only (the default)"},
+			{Name: "dead", Value: false, Usage: "retry only the shards that have failed for good (the default)"},
 			{Name: "all", Value: false, Usage: "retry the whole job, including finished shards"},
 			{Name: "from-start", Value: false, Usage: "start from the beginning, without checkpoints"},
 		},
@@ -153,16 +153,16 @@ func runRetry(ctx context.Context, c *command.Call) error {
 	case strings.Contains(c.Args[0], "#"):
 		return c.Usage("%q: you can retry a shard, but not a single attempt.", c.Args[0])
 	case body.Dead && body.All:
-		return c.Usage("--dead and --all exclude each other.")
+		return c.Usage("--dead and --all cannot be used together.")
 	case body.All && part != "":
-		return c.Usage("--all is about the whole job: leave out %q.", part)
+		return c.Usage("--all retries the whole job: leave out %q.", part)
 	}
 	j, ref, err := findJob(ctx, c, c.Args[0])
 	if err != nil {
 		return err
 	}
 	if body.All {
-		if err := c.Confirm(ctx, fmt.Sprintf("Run all %s of %s %s again, done ones too?", task.Count(j.Shards.Total, "shard"), j.Name, j.ID)); err != nil {
+		if err := c.Confirm(ctx, fmt.Sprintf("Run all %s of %s %s again, including the finished ones?", task.Count(j.Shards.Total, "shard"), j.Name, j.ID)); err != nil {
 			return err
 		}
 	}

@@ -1,12 +1,9 @@
 package jobs
 
 import (
-	"bufio"
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
-	"io"
 	"net/url"
 	"slices"
 	"strings"
@@ -28,12 +25,12 @@ func eventsCommand() *command.Command {
 --audit or --kind. -o json writes one event per line.`,
 		Flags: []command.Flag{
 			{Name: "follow", Value: false, Short: "f", Usage: "show new events as they happen"},
-			{Name: "job", Usage: "only of `JOB`"},
-			{Name: "node", Usage: "only of `NODE`"},
-			{Name: "kind", Usage: "only `KINDS`: lease.grant,lease.expire …"},
-			{Name: "since", Usage: "only of the last `TIME` (1h, 7d), or since a moment (2026-11-29T12:00:00Z)"},
-			{Name: "who-had", Usage: "say which machines had `JOB/STAGE/N`, and when"},
-			{Name: "audit", Value: false, Usage: "every event, with fences and deadlines"},
+			{Name: "job", Usage: "show only events of `JOB`"},
+			{Name: "node", Usage: "show only events of machine `NODE`"},
+			{Name: "kind", Usage: "show only these `KINDS` of events: lease.grant,lease.expire …"},
+			{Name: "since", Usage: "show events of the last `TIME` (1h, 7d), or since a timestamp (2026-11-29T12:00:00Z)"},
+			{Name: "who-had", Usage: "show which machines ran the shard `JOB/STAGE/N`, and when"},
+			{Name: "audit", Value: false, Usage: "show all events, including lease renewals, with their fences and deadlines"},
 		},
 		Run: runEvents,
 	}
@@ -41,7 +38,7 @@ func eventsCommand() *command.Command {
 
 func runEvents(ctx context.Context, c *command.Call) error {
 	if c.Screen.Format == "name" {
-		return c.Usage("events have no names: -o table, wide, json or yaml")
+		return c.Usage("-o name is not available for events; use -o table, wide, json or yaml")
 	}
 	if shards := c.Flags.String("who-had"); shards != "" {
 		return whoHad(ctx, c, shards)
@@ -95,9 +92,9 @@ func whoHad(ctx context.Context, c *command.Call, shards string) error {
 		}
 	}
 	if len(t.Rows) == 0 {
-		answer.Foot = []string{"No machine has had " + shards + "."}
+		answer.Foot = []string{"No machine has run " + shards + "."}
 	} else if t.LeftOut > 0 {
-		answer.Foot = []string{fmt.Sprintf("Left out: %s. Name them: --who-had %s/%s/3,7-9", task.Count(t.LeftOut, "shard"), job.ID, ref.Stage)}
+		answer.Foot = []string{fmt.Sprintf("Not shown: %s. To select shards: --who-had %s/%s/3,7-9", task.Count(t.LeftOut, "shard"), job.ID, ref.Stage)}
 	}
 	return c.Screen.Show(answer)
 }
@@ -107,10 +104,9 @@ const eventsSince = time.Hour
 
 // followEvents prints events as they happen. If the connection breaks, it continues after the last event.
 func followEvents(ctx context.Context, c *command.Call, q url.Values, p *eventPrinter) error {
-	q.Set("follow", "1")
 	told := false
 	for {
-		err := streamEvents(ctx, c, q, p)
+		err := reach.StreamEvents(ctx, c.API, q, p.print)
 		switch {
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
@@ -132,32 +128,6 @@ func followEvents(ctx context.Context, c *command.Call, q url.Values, p *eventPr
 	}
 }
 
-// streamEvents prints one stream of events until it ends.
-func streamEvents(ctx context.Context, c *command.Call, q url.Values, p *eventPrinter) error {
-	resp, err := c.API.Open(ctx, "/v1/events", q)
-	if err != nil {
-		return err
-	}
-	defer resp.Body.Close()
-	r := bufio.NewReader(resp.Body)
-	for {
-		line, err := r.ReadBytes('\n')
-		if err == io.EOF {
-			return nil // ignore an incomplete last line
-		}
-		if err != nil {
-			return fmt.Errorf("%w (%v)", reach.ErrBroken, err)
-		}
-		var e task.Event
-		if json.Unmarshal(line, &e) != nil || e.Kind == "" {
-			continue // an empty line is a keep-alive
-		}
-		if err := p.print(e); err != nil {
-			return err
-		}
-	}
-}
-
 type eventPrinter struct {
 	c       *command.Call
 	all     bool
@@ -166,7 +136,7 @@ type eventPrinter struct {
 }
 
 func (p *eventPrinter) print(e task.Event) error {
-	if !p.cursor.Pass(e) {
+	if e.Kind == "" || !p.cursor.Pass(e) {
 		return nil
 	}
 	if !p.all && (e.Kind == task.EventLeaseRenew || e.Kind == task.EventLeaseConfirm) {

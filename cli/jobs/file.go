@@ -58,7 +58,7 @@ func unreadable(name string, err error) string {
 	var path *fs.PathError
 	switch {
 	case name == "":
-		return "a file without a name\n        is a variable empty? write the name of a job file, or - for standard input"
+		return "the file name is empty\n        is a variable empty? write the name of a job file, or - for standard input"
 	case errors.Is(err, command.ErrDirectory):
 		hint = "\n        name a job file in it"
 	case errors.Is(err, fs.ErrNotExist) && errors.As(err, &path) && path.Path != name:
@@ -125,12 +125,12 @@ func notInFile(spec *task.Spec) (out []string) {
 	}
 	names := screen.Map(files, func(f task.File) string { return f.Name })
 	if len(names) > 0 {
-		out = append(out, "these files were sent with it and must lie beside it to submit it again: "+task.FirstFew(names, 20, ", "))
+		out = append(out, "to submit this job again, put these files next to the job file: "+task.FirstFew(names, 20, ", "))
 	}
 	plain, faults := jobfile.Load("job.yaml", []byte(spec.Source), jobfile.Options{})
 	if len(faults) > 0 {
 		if len(names) == 0 {
-			out = append(out, "it takes its shards from files, which must be there to submit it again.")
+			out = append(out, "this job makes its shards from files, which must exist when you submit it again.")
 		}
 		return out
 	}
@@ -144,7 +144,7 @@ func notInFile(spec *task.Spec) (out []string) {
 		}
 	}
 	if len(set) > 0 {
-		out = append(out, "it was submitted with: "+strings.Join(set, " "))
+		out = append(out, "the job was submitted with: "+strings.Join(set, " "))
 	}
 	return out
 }

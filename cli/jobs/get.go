@@ -15,12 +15,12 @@ import (
 	"lanjobs/task"
 )
 
-var forceFlag = command.Flag{Name: "force", Value: false, Usage: "let results replace files that differ"}
+var forceFlag = command.Flag{Name: "force", Value: false, Usage: "overwrite existing files that differ from the job's results"}
 
 func getCommand() *command.Command {
 	return &command.Command{
 		Name: "get", Operands: "JOB[/STAGE/N]", Min: 1, Max: 1, Short: "copy the results of a job into a folder",
-		Long: `Without a stage it copies the results that no later stage takes. If it is interrupted, run it again: it continues.
+		Long: `Without a stage it copies the final results, which no later stage uses. Run it again to resume an interrupted copy.
   lanjobs get render --into ~/Movies --wait     each file as soon as it is finished
   lanjobs get render -n                         only list them, with the machines that have them
 The cluster keeps results until they were fetched, or until the job's retain ends (30 days).`,
@@ -39,7 +39,7 @@ func runGet(ctx context.Context, c *command.Call) error {
 		return err
 	}
 	if !j.HasResults {
-		return &exit.Error{Code: exit.NotFound, Detail: j.Name + " keeps no files.", Hint: `In the job file: results: ["out/*"]`}
+		return &exit.Error{Code: exit.NotFound, Detail: j.Name + " has no result files, because its job file names none.", Hint: `In the job file: results: ["out/*"]`}
 	}
 	if c.Opt.DryRun {
 		return showResults(ctx, c, j, ref)
@@ -81,7 +81,7 @@ func reportFetched(c *command.Call, j *task.JobView, r *travel.Results) error {
 
 func noResults(j *task.JobView) error {
 	if j.State.Final() {
-		return &exit.Error{Code: exit.NotFound, Detail: fmt.Sprintf("%s has ended (%s) without such results.", j.Name, j.State), Hint: fmt.Sprintf("Results that a later stage has taken: lanjobs get %s/STAGE", j.ID)}
+		return &exit.Error{Code: exit.NotFound, Detail: fmt.Sprintf("%s has ended (%s) and has no matching result files.", j.Name, j.State), Hint: fmt.Sprintf("To get the results of an earlier stage: lanjobs get %s/STAGE", j.ID)}
 	}
 	return &exit.Error{Code: exit.NotFound, Detail: fmt.Sprintf("%s has no results yet: %d of %s are done.", j.Name, j.Shards.Succeeded, task.Count(j.Shards.Total, "shard")),
 		Hint: fmt.Sprintf("lanjobs get %s --wait", j.ID)}

@@ -27,17 +27,17 @@ func lsCommand() *command.Command {
 	return &command.Command{
 		Name: "ls", Short: "list jobs, newest first",
 		Long: `  lanjobs ls --state running,pending      lanjobs ls --queue video --since 24h      lanjobs ls --label team=media
-  lanjobs ls --dead                       dead shards of all jobs, those that ended alike in one row, and how to run them again`,
+  lanjobs ls --dead                       list the dead shards of all jobs, grouped by error, and how to retry them`,
 		Takes: command.TakesNode | command.TakesOutput | command.TakesWatch | command.TakesSelector,
 		Flags: []command.Flag{
-			{Name: "state", Usage: "only `STATE`: pending, running, succeeded, partial, failed, cancelled, expired; several with commas"},
-			{Name: "queue", Usage: "only of `QUEUE`"},
-			{Name: "name", Usage: "only jobs called `NAME`"},
-			{Name: "label", Value: []string(nil), Usage: "only jobs with `LABEL`: team=media (as -l)"},
-			{Name: "dead", Value: false, Usage: "dead shards instead of jobs, grouped by their error"},
-			{Name: "since", Usage: "only jobs submitted within the last `TIME` (90m, 7d), or from a moment on (2026-11-29T12:00:00Z)"},
-			{Name: "until", Usage: "only jobs submitted before `TIME`, written as for --since"},
-			{Name: "limit", Value: 0, Min: 1, Usage: "the newest `N`"},
+			{Name: "state", Usage: "list only jobs in `STATE`: pending, running, succeeded, partial, failed, cancelled, expired; several with commas"},
+			{Name: "queue", Usage: "list only jobs in `QUEUE`"},
+			{Name: "name", Usage: "list only jobs called `NAME`"},
+			{Name: "label", Value: []string(nil), Usage: "list only jobs with `LABEL`: team=media (the same as --selector)"},
+			{Name: "dead", Value: false, Usage: "list dead shards instead of jobs, grouped by their error"},
+			{Name: "since", Usage: "list only jobs submitted within the last `TIME` (90m, 7d), or since a timestamp (2026-11-29T12:00:00Z)"},
+			{Name: "until", Usage: "list only jobs submitted before `TIME`, written as for --since"},
+			{Name: "limit", Value: 0, Min: 1, Usage: "list only the newest `N` jobs"},
 		},
 		Run: runLs,
 	}
@@ -107,7 +107,7 @@ func lsQuery(c *command.Call) (url.Values, error) {
 		}
 	}
 	if c.Flags.Bool("dead") && q.Has("state") {
-		return nil, c.Usage("--dead lists shards and --state jobs: they exclude each other.")
+		return nil, c.Usage("--dead and --state cannot be used together: --dead lists shards, and --state filters jobs.")
 	}
 	for _, text := range c.Flags.StringSlice("label") {
 		more, err := command.ParseSelector(text)

@@ -21,14 +21,14 @@ func logsCommand() *command.Command {
 	return &command.Command{
 		Name: "logs", Operands: "JOB[/STAGE/N[#K]]", Min: 1, Max: 1,
 		Short: "show the output of a job, stage, shard or attempt",
-		Long: `JOB is an id, the beginning of one, or a name (the newest job of that name). Several shards: JOB/STAGE/3,7,10-19.
-The output of several shards has stage/shard in front of each line. #K picks an attempt, otherwise it is the newest one.`,
+		Long: `JOB is an id, a prefix of an id, or a name (the newest job of that name). Several shards: JOB/STAGE/3,7,10-19.
+The output of several shards has stage/shard in front of each line. #K selects an attempt; the default is the newest.`,
 		Takes: command.TakesNode,
 		Flags: []command.Flag{
 			{Name: "follow", Value: false, Short: "f", Usage: "follow the output until the job has ended"},
-			{Name: "tail", Value: 0, Usage: "only the last `N` lines of each attempt"},
-			{Name: "since", Value: time.Duration(0), Usage: "only attempts that began within the last `TIME`"},
-			{Name: "stderr", Value: false, Usage: "standard error only"},
+			{Name: "tail", Value: 0, Usage: "show only the last `N` lines of each attempt"},
+			{Name: "since", Value: time.Duration(0), Usage: "show only attempts that began within the last `TIME`"},
+			{Name: "stderr", Value: false, Usage: "show only standard error"},
 			{Name: "times", Value: false, Short: "t", Usage: "show the time before each line"},
 			{Name: "grep", Value: "", Usage: "search the output of all attempts for `TEXT`, ignoring case"},
 		},
@@ -98,7 +98,7 @@ func searchLogs(ctx context.Context, c *command.Call, job *task.JobView, ref tas
 		c.Screen.Say("lanjobs: there are more lines. Name a stage or shards: lanjobs logs %s/STAGE/3 --grep …", job.ID)
 	}
 	if shown == 0 {
-		return &exit.Error{Code: exit.NotFound, Detail: fmt.Sprintf("no line of %s has %q", c.Args[0], text)}
+		return &exit.Error{Code: exit.NotFound, Detail: fmt.Sprintf("no line in the output of %s contains %q", c.Args[0], text)}
 	}
 	return nil
 }
@@ -185,7 +185,7 @@ func reportEnd(ctx context.Context, c *command.Call, j *task.JobView) {
 		return
 	}
 	text := fmt.Sprintf("lanjobs: %s %s %s after %s", j.Name, j.ID, j.State, duration.Long(follow.RunSeconds(j)))
-	c.Screen.Say("%s. In full: lanjobs show %s", text+screen.Optional(": %s", how), j.ID)
+	c.Screen.Say("%s. Details: lanjobs show %s", text+screen.Optional(": %s", how), j.ID)
 }
 
 func inRanges(ranges []task.Range, n int) bool {

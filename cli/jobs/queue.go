@@ -19,7 +19,7 @@ var queues = command.Kind[task.QueueView]{Path: "/v1/queues", List: "QueueList",
 
 func queueGroup() *command.Command {
 	balances := screen.Map(task.Balances, func(b task.Balance) string { return string(b) })
-	return &command.Command{Name: "queue", Short: "limits and balance of queues", Commands: []*command.Command{
+	return &command.Command{Name: "queue", Short: "manage queues, which limit how much runs at once", Commands: []*command.Command{
 		{Name: "ls", Short: "list queues", Takes: command.TakesNode | command.TakesOutput | command.TakesWatch, Run: queues.Ls},
 		{Name: "show", Operands: "QUEUE", Min: 1, Max: 1, Short: "show a queue", Takes: command.TakesNode | command.TakesOutput | command.TakesWatch, Run: queues.Show(queueAnswer),
 			Long: `  lanjobs queue show video      its jobs: lanjobs ls --queue video`},
@@ -28,19 +28,19 @@ func queueGroup() *command.Command {
   lanjobs queue set video --max 2
   lanjobs queue set cache --balance consistent-hash
 --balance decides which of the suitable machines gets a shard:
-  least-loaded      the one with most room (the default)
-  round-robin       one after another
-  modulo            shard number modulo number of machines: the same shards to the same machines while none comes or goes
-  consistent-hash   the same shard to the same machine, also when others come and go`,
+  least-loaded      the machine with the most free capacity (the default)
+  round-robin       each machine in turn
+  modulo            shard number modulo number of machines; stable while no machine joins or leaves
+  consistent-hash   the same shard to the same machine, even when other machines join or leave`,
 			Flags: []command.Flag{
-				{Name: "max", Value: 0, Usage: "at most `N` shards of its jobs at once, in the whole cluster; 0 = no limit"},
-				{Name: "balance", Choices: balances, Usage: "`HOW`: " + strings.Join(balances, ", ")},
+				{Name: "max", Value: 0, Usage: "run at most `N` shards of the queue at once; 0 means no limit"},
+				{Name: "balance", Choices: balances, Usage: "`HOW` to choose a machine for a shard: " + strings.Join(balances, ", ")},
 			}},
 		{Name: "pause", Operands: "QUEUE…", Min: 1, Max: -1, Short: "pause queues; running tasks continue", Takes: command.TakesNode | command.TakesOutput, Run: queues.Each("", queues.Act("pause", func(q *task.QueueView) string {
 			return fmt.Sprintf("queue %s is paused (%d running). Undo: lanjobs queue resume %s", q.Name, q.Active, q.Name)
 		}))},
 		{Name: "resume", Operands: "QUEUE…", Min: 1, Max: -1, Short: "resume paused queues", Takes: command.TakesNode | command.TakesOutput,
-			Run: queues.Each("", queues.Act("resume", func(q *task.QueueView) string { return fmt.Sprintf("queue %s goes on", q.Name) }))},
+			Run: queues.Each("", queues.Act("resume", func(q *task.QueueView) string { return fmt.Sprintf("queue %s is resumed", q.Name) }))},
 		{Name: "rm", Operands: "QUEUE…", Min: 1, Max: -1, Short: "remove queues that no unfinished job and no schedule uses",
 			Takes: command.TakesNode | command.TakesOutput | command.TakesYes, Run: queues.Each("Remove", queues.Remove("queue %s is removed"))},
 	}}

@@ -31,7 +31,7 @@ func confirmReplace(ctx context.Context, c *command.Call, specs []*task.Spec) er
 		if !otherWork || !c.Input.TTY {
 			continue
 		}
-		if err := c.Confirm(ctx, fmt.Sprintf("It runs something else than before (see it: lanjobs schedule show %s --file). Replace it?", spec.Name)); err != nil {
+		if err := c.Confirm(ctx, fmt.Sprintf("The existing schedule runs other commands (see lanjobs schedule show %s --file). Replace it?", spec.Name)); err != nil {
 			return err
 		}
 	}

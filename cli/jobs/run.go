@@ -30,20 +30,20 @@ func runCommand() *command.Command {
 		Long: `If a node runs on this machine, the job is submitted to it, and Ctrl-C only stops showing its output. Otherwise the job runs inside this
 process: Ctrl-C stops it, a second Ctrl-C kills it. The exit code is 0 if the job succeeds.
 
-A command runs in the current directory (--workdir), which must be there on every machine that may run it.
+A command runs in the current directory (--workdir), which must exist on every machine that may run it.
 With --results or --files it runs in a private directory instead: its files are sent to it, and results arrive in the current directory.
-With --each, one shard per file; in the command's words, each of them one argument, no shell:
+--each runs one shard per file. These placeholders are replaced in the command's arguments, without a shell:
   {} the file   {.} without extension   {/} its name   {/.} its name without extension   {//} its directory   {#} the shard, from 0
   lanjobs run --each 'in/*.mov' --results 'out/*.mkv' -- ffmpeg -i {} out/{/.}.mkv`,
 		Flags: []command.Flag{
 			{Name: "shards", Value: 0, Min: 1, Max: task.MaxShards, Usage: "run the command `N` times, with LANJOBS_SHARD from 0"},
-			{Name: "each", Usage: "one shard per file that matches `GLOB`"},
+			{Name: "each", Usage: "run one shard per file that matches `GLOB`"},
 			{Name: "files", Value: []string(nil), Usage: "send the files that match `GLOB` to each shard"},
-			{Name: "results", Value: []string(nil), Usage: "bring back the files that match `GLOB`"},
+			{Name: "results", Value: []string(nil), Usage: "copy back the result files that match `GLOB`"},
 			forceFlag,
-			{Name: "require", Usage: "only on machines with these `LABELS`: gpu=true,os!=windows"},
-			{Name: "on", Usage: "only on `NODE`"},
-			{Name: "workdir", Usage: "run in `DIR` (the current one); \"\" = a private directory"},
+			{Name: "require", Usage: "run only on machines with these `LABELS`: gpu=true,os!=windows"},
+			{Name: "on", Usage: "run only on machine `NODE`"},
+			{Name: "workdir", Usage: "run in `DIR` (default: the current directory); \"\" means a private directory"},
 			{Name: "set", Value: []string(nil), Usage: "set `env.NAME=VALUE` in all stages; without =VALUE it is taken from your own environment"},
 			{Name: "detach", Value: false, Usage: "submit the job and do not wait"},
 			{Name: "local", Value: false, Usage: "run in this process even if a node runs here"},
@@ -59,7 +59,7 @@ func runRun(ctx context.Context, c *command.Call) error {
 	}
 	local, detach := c.Flags.Bool("local"), c.Flags.Bool("detach")
 	if local && detach {
-		return c.Usage("--local and --detach exclude each other: what runs in this process ends with it.")
+		return c.Usage("--local and --detach cannot be used together: a --local job stops when this command exits.")
 	}
 	if detach {
 		return submit(ctx, c, []*task.Spec{spec}, nil)
@@ -79,14 +79,14 @@ func runRun(ctx context.Context, c *command.Call) error {
 			c.Screen.Say("lanjobs: the node of this machine does not run (start it: lanjobs restart); this job runs in this process.")
 		}
 	}
-	return runInside(ctx, c, spec)
+	return runEmbedded(ctx, c, spec)
 }
 
 // runSpec returns the job that the command line describes.
 func runSpec(ctx context.Context, c *command.Call) (*task.Spec, error) {
 	switch {
 	case c.Dash && len(c.Args) > 0:
-		return nil, c.Usage("%q and a command after \"--\" exclude each other.", c.Args[0])
+		return nil, c.Usage("%q and a command after \"--\" cannot be used together.", c.Args[0])
 	case c.Dash && len(c.After) == 0:
 		return nil, c.Usage("no command after \"--\".")
 	case c.Dash:
@@ -96,7 +96,7 @@ func runSpec(ctx context.Context, c *command.Call) (*task.Spec, error) {
 	}
 	for _, name := range []string{"shards", "each", "files", "results", "require", "on", "workdir"} {
 		if c.Flags.IsSet(name) {
-			return nil, c.Usage("--%s is for a command after \"--\"; in a job file it is a key: lanjobs help job.yaml", name)
+			return nil, c.Usage("--%s only applies to a command after \"--\". For a job file, set it in the file: lanjobs help job.yaml", name)
 		}
 	}
 	specs, _, err := loadAll(ctx, c, c.Args)
@@ -107,7 +107,7 @@ func runSpec(ctx context.Context, c *command.Call) (*task.Spec, error) {
 		return nil, c.Usage("%s has %d jobs, and run takes one. For all of them: lanjobs submit %s --wait", c.Args[0], len(specs), c.Args[0])
 	}
 	if specs[0].Schedule != nil {
-		c.Screen.Say("lanjobs: the schedule of %s is left out: this is one run, now.", c.Args[0])
+		c.Screen.Say("lanjobs: ignoring the schedule in %s; the job runs once, now.", c.Args[0])
 		if strings.Contains(specs[0].Source, "LANJOBS_SCHEDULED_FOR") {
 			c.Screen.Say("      $LANJOBS_SCHEDULED_FOR is empty in this run. To have it set, submit the file and type: lanjobs schedule trigger %s", specs[0].Name)
 		}
@@ -127,8 +127,8 @@ func suggestCommand(c *command.Call, err error) error {
 	return e
 }
 
-// runJob submits a job and shows its output until it ends. inside is true if the node runs in this process; then Ctrl-C stops the job.
-func runJob(ctx context.Context, c *command.Call, spec *task.Spec, inside bool) error {
+// runJob submits a job and shows its output until it ends. embedded is true if the node runs in this process; then Ctrl-C stops the job.
+func runJob(ctx context.Context, c *command.Call, spec *task.Spec, embedded bool) error {
 	if err := travel.Send(ctx, c, spec); err != nil {
 		return err
 	}
@@ -137,14 +137,14 @@ func runJob(ctx context.Context, c *command.Call, spec *task.Spec, inside bool) 
 		return err
 	}
 	note := submittedNote(reply)
-	if inside {
+	if embedded {
 		note = screen.Optional("lanjobs: %s.", reply.Note)
 	}
 	if note != "" {
 		c.Screen.Say("%s", note)
 	}
-	jobs, err := followOutput(ctx, c, reply.ID, spec, inside)
-	if err != nil && inside && ctx.Err() != nil {
+	jobs, err := followOutput(ctx, c, reply.ID, spec, embedded)
+	if err != nil && embedded && ctx.Err() != nil {
 		stopJob(ctx, c, reply.ID)
 		return endedEarly(ctx, c, context.Cause(ctx), reply.Name+" was stopped", "")
 	}
@@ -154,18 +154,18 @@ func runJob(ctx context.Context, c *command.Call, spec *task.Spec, inside bool) 
 	if j := &jobs[0]; j.Shards.Total > 1 && succeeded(j) {
 		c.Screen.Say("%s %s: %d/%d in %s", j.Name, j.State, j.Shards.Succeeded, j.Shards.Total, duration.Long(follow.RunSeconds(j)))
 	}
-	return outcome(c, jobs, !inside)
+	return outcome(c, jobs, !embedded)
 }
 
 // followOutput copies the output of a job to standard output and shows its progress on standard error. It writes the results into the
-// current folder. inside says that the node ends with this command.
-func followOutput(ctx context.Context, c *command.Call, id task.JobID, spec *task.Spec, inside bool) ([]task.JobView, error) {
+// current folder. embedded says that the node ends with this command.
+func followOutput(ctx context.Context, c *command.Call, id task.JobID, spec *task.Spec, embedded bool) ([]task.JobView, error) {
 	logs := &follow.Logs{API: c.API, Screen: c.Screen, Sinks: follow.Sinks(c.Screen), Prefix: len(spec.Stages) > 1 || spec.Stages[0].Shards > 1}
 	if !spec.HasResults() {
 		return logs.Follow(ctx, id, follow.Lines(c.Screen, true), nil)
 	}
 	results := &travel.Results{Call: c, Job: id, Into: c.Input.Dir, Force: c.Flags.Bool("force"), Own: true}
-	if inside {
+	if embedded {
 		results.Rescue = filepath.Join(c.Reach.DataDir()+"-results", string(id))
 	}
 	stop := results.Follow(ctx)
@@ -210,7 +210,7 @@ func commandFile(c *command.Call) (map[string]any, error) {
 	file := map[string]any{"name": name, "retry": map[string]any{"attempts": 1}}
 	switch {
 	case each != "" && c.Flags.IsSet("shards"):
-		return nil, c.Usage("--each and --shards exclude each other: --each makes a shard per file.")
+		return nil, c.Usage("--each and --shards cannot be used together: --each makes a shard per file.")
 	case each != "":
 		file["shards"] = map[string]any{"files": []string{each}}
 		words = placeholders(words)

@@ -21,14 +21,14 @@ var schedules = command.Kind[task.ScheduleView]{Path: "/v1/schedules", List: "Sc
 	None: "No schedules. A job file with the key schedule makes one: lanjobs help job.yaml"}
 
 func scheduleGroup() *command.Command {
-	return &command.Command{Name: "schedule", Short: "jobs that run at set times", Commands: []*command.Command{
+	return &command.Command{Name: "schedule", Short: "manage jobs that run at set times", Commands: []*command.Command{
 		{Name: "ls", Short: "list schedules", Takes: command.TakesNode | command.TakesOutput | command.TakesWatch | command.TakesSelector, Run: schedules.Ls,
 			Long: `A schedule is made by a job file with the key schedule: lanjobs submit nightly.yaml. Submitting a file of the same name changes it.
   lanjobs schedule ls -l team=media`},
 		{Name: "show", Operands: "SCHEDULE", Min: 1, Max: 1, Short: "show a schedule with its next and last runs",
 			Takes: command.TakesNode | command.TakesOutput | command.TakesWatch, Run: runScheduleShow,
 			Flags: []command.Flag{{Name: "next", Value: 5, Max: 100, Usage: "show the next `N` runs, at most 100"},
-				{Name: "file", Value: false, Usage: "the job file that was submitted; with -o json the parsed job"}},
+				{Name: "file", Value: false, Usage: "print the submitted job file, or with -o json the parsed job"}},
 			Long: `  lanjobs schedule show nightly --next 20
   lanjobs schedule show nightly --file > nightly.yaml       to change it: edit the file, then lanjobs submit nightly.yaml
 FIRED counts the runs that started. MISSED counts those that were due while the cluster had no leader; the key missed says
@@ -37,16 +37,16 @@ whether they are made up. SKIPPED counts those left out because the previous run
 			Takes: command.TakesNode | command.TakesOutput, Run: schedules.Each("", schedules.Act("pause", func(s *task.ScheduleView) string {
 				return fmt.Sprintf("%s is paused. Undo: lanjobs schedule resume %s", s.Name, s.Name)
 			}))},
-		{Name: "resume", Operands: "SCHEDULE…", Min: 1, Max: -1, Short: "resume schedules; missed times are not made up",
+		{Name: "resume", Operands: "SCHEDULE…", Min: 1, Max: -1, Short: "resume schedules; runs that were due during the pause are skipped",
 			Takes: command.TakesNode | command.TakesOutput, Run: schedules.Each("", schedules.Act("resume", resumedText))},
 		{Name: "trigger", Operands: "SCHEDULE", Min: 1, Max: 1, Short: "run a schedule now and print the id of the job",
 			Takes: command.TakesNode | command.TakesOutput | command.TakesWait, Run: runScheduleTrigger,
 			Flags: []command.Flag{{Name: "scheduled-for", Usage: "planned `TIME` of the run, in the schedule's zone; a date alone picks the run of that day"}},
-			Long: `The schedule's rule for overlapping runs holds: with skip nothing starts while a run is not over (exit 7).
+			Long: `The schedule's overlap rule applies. With overlap: skip, the command fails with exit code 7 while an earlier run is active.
   id=$(lanjobs schedule trigger nightly)      lanjobs schedule trigger nightly --wait
   lanjobs schedule trigger nightly --scheduled-for 2026-01-03      the run of another day; scripts see it as $LANJOBS_SCHEDULED_FOR
-  lanjobs run nightly.yaml --set env.DAY=2026-01-03                other values, once; the schedule stays as it is`},
-		{Name: "ack", Operands: "SCHEDULE…", Min: 1, Max: -1, Short: "say that you have seen the missed runs; status then hides them",
+  lanjobs run nightly.yaml --set env.DAY=2026-01-03                run once with other values, without changing the schedule`},
+		{Name: "ack", Operands: "SCHEDULE…", Min: 1, Max: -1, Short: "acknowledge missed runs, so that status no longer shows them",
 			Takes: command.TakesNode | command.TakesOutput, Run: schedules.Each("", schedules.Act("ack", func(s *task.ScheduleView) string {
 				return fmt.Sprintf("status mentions %s again when it misses another run.", s.Name)
 			}))},
@@ -84,8 +84,8 @@ func runScheduleShow(ctx context.Context, c *command.Call) error {
 }
 
 var overlapWords = map[task.Overlap]string{
-	task.OverlapSkip: "no run while the one before is not over", task.OverlapQueue: "at most one run waits for the end of the one before",
-	task.OverlapReplace: "the run before is cancelled", task.OverlapAllow: "runs may overlap",
+	task.OverlapSkip: "a run is skipped while the previous run is active", task.OverlapQueue: "at most one run waits for the previous run to end",
+	task.OverlapReplace: "the previous run is cancelled", task.OverlapAllow: "runs may overlap",
 }
 
 func scheduleAnswer(c *command.Call, s *task.ScheduleView) screen.Answer {
@@ -155,7 +155,7 @@ func runScheduleTrigger(ctx context.Context, c *command.Call) error {
 	case r.Note != "":
 		c.Screen.Say("lanjobs: %s: %s.", r.ID, r.Note)
 	case !c.Opt.Wait && c.Screen.ErrTTY:
-		c.Screen.Say("%s is on its way. Follow it: lanjobs logs %s -f · its state: lanjobs show %s", r.Name, r.ID, r.ID)
+		c.Screen.Say("%s was submitted. Follow it: lanjobs logs %s -f · its state: lanjobs show %s", r.Name, r.ID, r.ID)
 	}
 	if !c.Opt.Wait {
 		return nil

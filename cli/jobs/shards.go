@@ -192,7 +192,7 @@ func deadOfJob(ctx context.Context, c *command.Call, job *task.JobView) (screen.
 		}
 	}
 	if len(l.Items) > 0 {
-		a.Foot = append(a.Foot, "", "all of them again, from their checkpoints: lanjobs retry "+string(job.ID)+" --dead")
+		a.Foot = append(a.Foot, "", "retry all of them from their checkpoints: lanjobs retry "+string(job.ID)+" --dead")
 	}
 	return a, nil
 }

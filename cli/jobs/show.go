@@ -25,12 +25,12 @@ func showCommand() *command.Command {
   lanjobs show score --file       its job file, to submit it again: lanjobs show score --file > score.yaml`,
 		Takes: command.TakesNode | command.TakesOutput | command.TakesWatch,
 		Flags: []command.Flag{
-			{Name: "shards", Value: false, Usage: "its shards, similar ones in one row"},
-			{Name: "attempts", Value: false, Usage: "each attempt, and how it ended"},
-			{Name: "dead", Value: false, Usage: "its dead shards, grouped by their error"},
-			{Name: "outputs", Value: false, Usage: "what its tasks registered with lanjobs task output"},
-			{Name: "file", Value: false, Usage: "the job file that was submitted; with -o json the parsed job"},
-			{Name: "why", Value: false, Usage: "why something does not run, machine by machine"},
+			{Name: "shards", Value: false, Usage: "list the job's shards, with similar ones in one row"},
+			{Name: "attempts", Value: false, Usage: "list each attempt and how it ended"},
+			{Name: "dead", Value: false, Usage: "list the job's dead shards, grouped by their error"},
+			{Name: "outputs", Value: false, Usage: "list the values that tasks registered with lanjobs task output"},
+			{Name: "file", Value: false, Usage: "print the submitted job file, or with -o json the parsed job"},
+			{Name: "why", Value: false, Usage: "explain for each machine why it does not run the waiting shards"},
 		},
 		Run: runShow,
 	}
@@ -39,7 +39,7 @@ func showCommand() *command.Command {
 func runShow(ctx context.Context, c *command.Call) error {
 	views := []string{"shards", "attempts", "dead", "outputs", "file", "why"}
 	if i := slices.IndexFunc(views, c.Flags.Bool); slices.ContainsFunc(views[i+1:], c.Flags.Bool) {
-		return c.Usage("--shards, --attempts, --dead, --outputs, --file and --why are views: choose one.")
+		return c.Usage("--shards, --attempts, --dead, --outputs, --file and --why cannot be used together: choose one.")
 	}
 	if c.Flags.Bool("file") {
 		ref, err := task.ParseRef(c.Args[0])
@@ -139,7 +139,7 @@ func timeoutText(seconds float64) string {
 func nextSteps(j *task.JobView) []string {
 	switch {
 	case j.State == task.JobFailed:
-		return []string{"", fmt.Sprintf("how it failed: lanjobs show %s --dead · again: lanjobs retry %s --dead", j.ID, j.ID)}
+		return []string{"", fmt.Sprintf("how it failed: lanjobs show %s --dead · retry: lanjobs retry %s --dead", j.ID, j.ID)}
 	case !j.State.Final() && j.Shards.Running+j.Shards.Assigned == 0:
 		return []string{"", fmt.Sprintf("why it waits: lanjobs show %s --why", j.ID)}
 	case !j.State.Final():
@@ -188,6 +188,6 @@ func whyAnswer(ctx context.Context, c *command.Call, job *task.JobView, ref task
 	for _, w := range l.Items {
 		a.Add(w.Why, w.Stage+screen.Optional("/%s", w.Shards), cmp.Or(w.Node, "-"), w.Why, w.Fix)
 	}
-	a.Empty = fmt.Sprintf("Nothing of %s is kept from running.", job.ID)
+	a.Empty = fmt.Sprintf("Nothing prevents %s from running.", job.ID)
 	return a, nil
 }

@@ -32,7 +32,7 @@ func submitCommand() *command.Command {
 		Long: `Only the ids go to standard output: id=$(lanjobs submit job.yaml). A file may contain several jobs, separated by lines of "---". A job
 with the key schedule creates a schedule, or replaces the one of that name, and its name is printed instead of an id. At a terminal
 lanjobs asks before it replaces a schedule by one that runs something else.
-All files are checked before the first job is submitted. If the cluster refuses one job, the others are submitted all the same. If no node
+All files are checked before the first job is submitted. If the cluster refuses one job, the others are still submitted. If no node
 runs on this machine, one is started in the background ("this machine only": no network), unless --no-start is given.`,
 		Takes: command.TakesNode | command.TakesOutput | command.TakesWait | command.TakesDryRun | command.TakesYes,
 		Flags: []command.Flag{
@@ -53,7 +53,7 @@ func runSubmit(ctx context.Context, c *command.Call) error {
 	}
 	if key := c.Flags.String("key"); key != "" {
 		if len(specs) > 1 {
-			return c.Usage("--key names one job, here are %d", len(specs))
+			return c.Usage("--key applies to a single job, but %d jobs were given", len(specs))
 		}
 		specs[0].IdempotencyKey = key
 		if faults := validate.Spec(specs[0], c.Clock.Wall()); len(faults) > 0 {
@@ -64,7 +64,7 @@ func runSubmit(ctx context.Context, c *command.Call) error {
 		spec.Notify = cmp.Or(c.Flags.String("notify"), spec.Notify)
 	}
 	if c.Opt.Wait && slices.ContainsFunc(specs, func(s *task.Spec) bool { return s.Schedule != nil }) {
-		return c.Usage("--wait waits for a job; a job file with the key schedule makes none yet. Run it now: lanjobs schedule trigger NAME --wait")
+		return c.Usage("--wait cannot be used with a schedule, because no job starts yet. To run it now: lanjobs schedule trigger NAME --wait")
 	}
 	if c.Opt.DryRun {
 		return dryRun(ctx, c, specs)
@@ -179,7 +179,7 @@ func dryRun(ctx context.Context, c *command.Call, specs []*task.Spec) error {
 		reply, err := submitSpec(ctx, c, spec)
 		switch {
 		case errors.Is(err, transport.ErrNoNode) || exit.Code(err) == exit.Unreachable:
-			c.Screen.Say("No node was asked whether a machine can run it.")
+			c.Screen.Say("No node could be reached to check whether a machine can run the job.")
 		case err != nil:
 			return err
 		case reply.Note != "":
@@ -308,7 +308,7 @@ func joinProblems(errs []error) error {
 func showSubmitted(c *command.Call, r *task.SubmitReply) error {
 	if !c.Screen.ForPrograms() {
 		if err := c.Screen.Print(cmp.Or(string(r.ID), r.Schedule)); err != nil {
-			c.Screen.Say("lanjobs: submitted %s, but that could not be written.", cmp.Or(string(r.ID), r.Schedule))
+			c.Screen.Say("lanjobs: submitted %s, but could not write its id to standard output.", cmp.Or(string(r.ID), r.Schedule))
 			return err
 		}
 	}
@@ -318,7 +318,7 @@ func showSubmitted(c *command.Call, r *task.SubmitReply) error {
 	case note != "":
 		c.Screen.Say("%s", note)
 	case !c.Opt.Wait && c.Screen.ErrTTY:
-		c.Screen.Say("%s is on its way. Follow it: lanjobs logs %s -f · its state: lanjobs show %s", r.Name, r.ID, r.ID)
+		c.Screen.Say("%s was submitted. Follow it: lanjobs logs %s -f · its state: lanjobs show %s", r.Name, r.ID, r.ID)
 	}
 	return nil
 }
@@ -327,7 +327,7 @@ func showSubmitted(c *command.Call, r *task.SubmitReply) error {
 func reportSchedule(c *command.Call, r *task.SubmitReply) {
 	verb := "is scheduled"
 	if r.Existed {
-		verb = "is now as in this file"
+		verb = "is updated"
 	}
 	next := "it has no further runs"
 	if r.Next != nil {
@@ -337,7 +337,7 @@ func reportSchedule(c *command.Call, r *task.SubmitReply) {
 		}
 		next = fmt.Sprintf("next %s (%s)", r.Next.Local, when)
 	}
-	c.Screen.Say("lanjobs: %s %s: %s. Its times: lanjobs schedule show %s", r.Schedule, verb, next, r.Schedule)
+	c.Screen.Say("lanjobs: %s %s: %s. Its next runs: lanjobs schedule show %s", r.Schedule, verb, next, r.Schedule)
 	if r.Note != "" {
 		c.Screen.Say("lanjobs: %s is scheduled, but %s.", r.Schedule, strings.TrimRight(r.Note, "."))
 	}

@@ -9,8 +9,8 @@ import (
 	"lanjobs/task"
 )
 
-// TestScheduledInOneZone: the local time is left out if the schedule has the time zone of this machine.
-func TestScheduledInOneZone(t *testing.T) {
+// TestNextRunOmitsAnEqualLocalTime: the local time is left out if the schedule has the time zone of this machine.
+func TestNextRunOmitsAnEqualLocalTime(t *testing.T) {
 	due := time.Now().Add(time.Hour)
 	for local, want := range map[string]string{localTime(due): "next " + localTime(due) + " (in ", "Tue 2026-12-01 03:00:00 XYZ": " here, in "} {
 		c, out := testCall()
@@ -34,8 +34,8 @@ func TestShardCount(t *testing.T) {
 	}
 }
 
-// TestManyLinesAreCut: no request is larger than allowed, and each job is in exactly one.
-func TestManyLinesAreCut(t *testing.T) {
+// TestLargeSubmitsAreSplitIntoBatches: no request is larger than allowed, and each job is in exactly one.
+func TestLargeSubmitsAreSplitIntoBatches(t *testing.T) {
 	var specs []*task.Spec
 	for range 2500 {
 		specs = append(specs, &task.Spec{Name: "x"})

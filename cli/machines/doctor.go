@@ -26,7 +26,7 @@ firewall (as administrator).`,
 		Flags: []command.Flag{
 			{Name: "node", Usage: "check machine `NODE`"},
 			{Name: "all", Value: false, Usage: "check every machine"},
-			{Name: "fix", Value: false, Usage: "fix what can be fixed here without risk"},
+			{Name: "fix", Value: false, Usage: "make safe repairs on this machine"},
 		},
 		Run: runDoctor,
 	}
@@ -39,9 +39,9 @@ func runDoctor(ctx context.Context, c *command.Call) error {
 	one, all, fix := c.Flags.String("node"), c.Flags.Bool("all"), c.Flags.Bool("fix")
 	switch {
 	case one != "" && all:
-		return c.Usage("--node and --all exclude each other.")
+		return c.Usage("--node and --all cannot be used together.")
 	case fix && (one != "" || all):
-		return c.Usage("--fix is for this machine: run it there.")
+		return c.Usage("--fix repairs only this machine. To repair another one, run lanjobs doctor --fix on it.")
 	}
 	l, err := examine(ctx, c, one, all)
 	if err != nil {
@@ -128,5 +128,8 @@ func doctorAnswer(l task.List[*task.DoctorView]) (a screen.Answer, code int) {
 		a.Table.Drop("NODE")
 		a.Table.Head = nil
 	}
-	return a, min(bads, exit.Bad)
+	if bads > 0 {
+		code = exit.Bad
+	}
+	return a, code
 }

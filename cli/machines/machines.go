@@ -22,7 +22,8 @@ func Commands() []*command.Command {
 func statusCommand() *command.Command {
 	return &command.Command{
 		Name: "status", Short: "show the cluster, its machines and jobs",
-		Long:  `Exit 0: healthy. 1: degraded. 3: no node here. 6: no leader; what is shown may be old.`,
+		Long: `The exit code is 0 if the cluster is healthy, 1 if it is degraded, and 3 if no node runs on this machine.
+It is 6 if the cluster has no leader; the output may then be out of date.`,
 		Takes: command.TakesNode | command.TakesOutput | command.TakesWatch | command.TakesSelector,
 		Run:   runStatus,
 	}

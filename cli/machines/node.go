@@ -23,7 +23,7 @@ var nodes = command.Kind[task.NodeView]{Path: "/v1/nodes", List: "NodeList", Man
 	Head: []string{"NODE", "ROLE", "STATE", "LOAD", "RUNNING", "SEEN", "SLOTS", "ARCH", "VERSION", "ID", "ADDRESSES", "LABELS", ""}}
 
 func nodeGroup() *command.Command {
-	return &command.Command{Name: "node", Short: "the machines of the cluster", Commands: []*command.Command{
+	return &command.Command{Name: "node", Short: "manage the machines of the cluster", Commands: []*command.Command{
 		{Name: "ls", Short: "list machines", Takes: command.TakesNode | command.TakesOutput | command.TakesWatch | command.TakesSelector, Run: nodes.Ls},
 		{Name: "show", Operands: "NODE", Min: 1, Max: 1, Short: "show a machine", Takes: command.TakesNode | command.TakesOutput | command.TakesWatch, Run: nodes.Show(nodeAnswer)},
 		{Name: "drain", Operands: "[NODE]", Max: 1, Short: "give a machine no new work and move its work away",
@@ -32,11 +32,11 @@ Example: lanjobs node drain nas --deadline 1h --wait --reason "new disk"`,
 			Takes: command.TakesNode | command.TakesOutput | command.TakesWait, Run: runNodeDrain,
 			Flags: []command.Flag{
 				{Name: "deadline", Value: time.Duration(0), Usage: "let tasks run for `TIME` (1h) before they move (0: they move at once)"},
-				{Name: "self", Value: false, Usage: "this machine"},
-				{Name: "reason", Usage: "`TEXT` for status and the audit log"},
+				{Name: "self", Value: false, Usage: "use this machine as NODE"},
+				{Name: "reason", Usage: "show `TEXT` as the reason in status and in the audit log"},
 			}},
 		{Name: "resume", Operands: "[NODE]", Max: 1, Short: "let a drained machine work again", Takes: command.TakesNode | command.TakesOutput, Run: runNodeResume,
-			Flags: []command.Flag{{Name: "self", Value: false, Usage: "this machine"}}},
+			Flags: []command.Flag{{Name: "self", Value: false, Usage: "use this machine as NODE"}}},
 		{Name: "wake", Operands: "NODE", Min: 1, Max: 1, Short: "wake a sleeping machine by the network (Wake-on-LAN)", Takes: command.TakesNode | command.TakesOutput, Run: runNodeWake,
 			Long: `The other machines send Wake-on-LAN packets on all their networks. Enable Wake-on-LAN on the sleeping machine, in its firmware
 and in its system ("Wake for network access", or the driver of the network card). It usually needs a cable. lanjobs status shows
@@ -44,11 +44,11 @@ whether the machine woke up.`},
 		{Name: "label", Operands: "NODE KEY=VALUE…|KEY-…", Min: 2, Max: -1, Short: "set labels of a machine; KEY- removes one",
 			Takes: command.TakesNode | command.TakesOutput, Run: runNodeLabel},
 		{Name: "rm", Operands: "NODE", Min: 1, Max: 1, Short: "remove a machine from the cluster for good", Takes: command.TakesNode | command.TakesYes, Run: runNodeRm,
-			Flags: []command.Flag{{Name: "force", Value: false, Usage: "even if too few other voters answer, which then lose their votes"}}},
+			Flags: []command.Flag{{Name: "force", Value: false, Usage: "remove it even if too few other voters respond; those that do not respond lose their votes"}}},
 		{Name: "promote", Operands: "NODE", Min: 1, Max: 1, Short: "prefer a machine as a voter", Takes: command.TakesNode | command.TakesOutput, Run: runNodePromote,
 			Long: `The cluster decides the number of voters: 1 with one or two machines, 3 with three to six, 5 with seven or more. A promoted
 machine replaces the voter that is online least. --auto undoes a promote or demote.`,
-			Flags: []command.Flag{{Name: "auto", Value: false, Usage: "let the leader decide again"}}},
+			Flags: []command.Flag{{Name: "auto", Value: false, Usage: "let the leader decide again whether the machine votes"}}},
 		{Name: "demote", Operands: "NODE", Min: 1, Max: 1, Short: "never let a machine vote; it still runs jobs", Takes: command.TakesNode | command.TakesOutput, Run: runNodeDemote,
 			Long: `Use this for machines that are often asleep or away. Undo: lanjobs node promote NODE --auto`},
 		{Name: "clear", Operands: "NODE", Min: 1, Max: 1, Short: `give an "unstable" machine work again`, Takes: command.TakesNode | command.TakesOutput, Run: runNodeClear},
@@ -206,11 +206,11 @@ func runNodePromote(ctx context.Context, c *command.Call) error {
 	if c.Flags.Bool("auto") {
 		return setRole(ctx, c, "auto", "%s: the leader chooses again whether it votes (now: %s)")
 	}
-	return setRole(ctx, c, "voter", "%s votes before all others, as soon as it has the whole log (now: %s)")
+	return setRole(ctx, c, "voter", "%s is preferred as a voter, as soon as it has caught up with the leader (now: %s)")
 }
 
 func runNodeDemote(ctx context.Context, c *command.Call) error {
-	return setRole(ctx, c, "worker", "%s loses its vote, if it has one and others can do without (now: %s). It still runs jobs.")
+	return setRole(ctx, c, "worker", "%s will not be a voter, as soon as the cluster can do without its vote (now: %s). It still runs jobs.")
 }
 
 // setRole sets whether a machine may vote. text is the format of the message, which receives the machine's name and current role.
@@ -227,14 +227,14 @@ func runNodeClear(ctx context.Context, c *command.Call) error {
 	if err != nil {
 		return err
 	}
-	return nodes.Done(c, n, "%s%s. Its crashes are forgotten; what it ran then: lanjobs events --node %s", n.Name, resumeText(n), n.Name)
+	return nodes.Done(c, n, "%s%s. Its crash count is reset. To see what it ran when it crashed: lanjobs events --node %s", n.Name, resumeText(n), n.Name)
 }
 
 // actOnNode requests an action on the named machine, or with --self on this machine.
 func actOnNode(ctx context.Context, c *command.Call, act string, body any) (*task.NodeView, error) {
 	switch self := c.Flags.Bool("self"); {
 	case self && len(c.Args) > 0:
-		return nil, c.Usage("--self and %q exclude each other.", c.Args[0])
+		return nil, c.Usage("--self and %q cannot be used together.", c.Args[0])
 	case !self && len(c.Args) == 0:
 		return nil, c.Usage("NODE is missing, or --self for this machine. Usage: %s", command.UsageLine(c.Command, c.Path))
 	case !self:
@@ -275,9 +275,9 @@ func runNodeRm(ctx context.Context, c *command.Call) error {
 	if err != nil {
 		return err
 	}
-	question := fmt.Sprintf("Remove %s (%s, %s) for good? It can come back only by joining anew.", n.Name, n.Role, n.State)
+	question := fmt.Sprintf("Remove %s (%s, %s) for good? It can come back only by joining again.", n.Name, n.Role, n.State)
 	if n.State == "ready" {
-		question = fmt.Sprintf("%s is up and well; \"lanjobs leave\" there is the gentle way. Remove it all the same?", n.Name)
+		question = fmt.Sprintf("%s is running. It is safer to run \"lanjobs leave\" on it. Remove it anyway?", n.Name)
 	}
 	if err := c.Confirm(ctx, question); err != nil {
 		return err
@@ -309,12 +309,12 @@ func runNodeWake(ctx context.Context, c *command.Call) error {
 		senders = append(senders, fmt.Sprintf("%s (%s)", s.Name, strings.Join(s.Networks, ", ")))
 	}
 	if len(silent) > 0 {
-		c.Screen.Say("Not from %s: no answer.", strings.Join(silent, ", "))
+		c.Screen.Say("No packets were sent from %s, which did not respond.", strings.Join(silent, ", "))
 	}
 	if answers(&v.Node) {
-		c.Screen.Say("%s answers already.", v.Node.Name)
+		c.Screen.Say("%s is already awake.", v.Node.Name)
 	}
-	return c.Screen.Done(v, []string{v.Node.Name}, "Packets for %s sent from %s. Whether it wakes: lanjobs status", v.Node.Name, strings.Join(senders, ", "))
+	return c.Screen.Done(v, []string{v.Node.Name}, "Packets for %s sent from %s. To see whether it woke up: lanjobs status", v.Node.Name, strings.Join(senders, ", "))
 }
 
 func answers(n *task.NodeView) bool {

@@ -31,14 +31,14 @@ import (
 func uiCommand() *command.Command {
 	return &command.Command{
 		Name: "ui", Short: "open the dashboard in the browser", Takes: command.TakesNode,
-		Long: `The dashboard shows what runs, what comes next and what needs you. It has the rights that you have here, and only your browser on this
+		Long: `The dashboard shows what runs, what comes next and what needs attention. It has your permissions, and only your browser on this
 machine can open it. It stays until you press Ctrl-C. Type the command again to get a new link.
 Over SSH: forward the port from your own machine, as the command says, and open the link there.
-With --phone it shows a picture instead. Scan it with a phone, or open its address on a wall display: that browser may use the dashboard of the
+With --phone it shows a QR code instead. Scan it with a phone, or open its address on a wall display: that browser may use the dashboard of the
 cluster from then on, without this command. "lanjobs client ls" lists it, and "lanjobs client rm" ends its access.`,
 		Flags: []command.Flag{
 			{Name: "print", Value: false, Usage: "print the link instead of opening the default browser"},
-			{Name: "phone", Value: false, Usage: "let a phone or wall display in, by a QR code"},
+			{Name: "phone", Value: false, Usage: "show a QR code that gives a phone or wall display access"},
 			{Name: "role", Choices: []string{"viewer", "operator"}, Usage: "`ROLE` of the phone: viewer, operator (default viewer)"},
 		},
 		Run: runUI,
@@ -103,7 +103,7 @@ func openDashboard(ctx context.Context, c *command.Call, name, link string, port
 	fmt.Fprintf(c.Screen.Stdout, "The dashboard of %s %s. Open this link within a minute:\n%s\n", name, how, link)
 	if remote {
 		host, _ := os.Hostname()
-		c.Screen.Say("From your own machine, first type there: ssh -L %d:127.0.0.1:%d %s", port, port, cmp.Or(host, "HOST"))
+		c.Screen.Say("First forward the port. On your own machine, run: ssh -L %d:127.0.0.1:%d %s", port, port, cmp.Or(host, "HOST"))
 	}
 }
 
@@ -115,7 +115,7 @@ func startBrowser(ctx context.Context, goos string, getenv func(string) string, 
 		return exec.CommandContext(ctx, "rundll32", "url.dll,FileProtocolHandler", link).Run()
 	}
 	if getenv("DISPLAY")+getenv("WAYLAND_DISPLAY") == "" {
-		return errors.New("there is no screen")
+		return errors.New("no graphical display is available")
 	}
 	return exec.CommandContext(ctx, "xdg-open", link).Run()
 }

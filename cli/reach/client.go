@@ -192,7 +192,7 @@ func (c *Client) Do(ctx context.Context, r Request) (*http.Response, error) {
 
 func (c *Client) name() string {
 	if c.Target == nil {
-		return "the node here"
+		return "the local node"
 	}
 	return c.Target()
 }

@@ -1,9 +1,12 @@
 package reach
 
 import (
+	"bufio"
 	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
+	"io"
 	"maps"
 	"net/url"
 	"strconv"
@@ -103,6 +106,30 @@ func (c *Cursor) Read(ctx context.Context, cl *Client, q url.Values, do func(tas
 		}
 		if !fresh || l.Next == "" {
 			return nil
+		}
+	}
+}
+
+// StreamEvents calls do for each line of an event stream, until the stream ends. A keep-alive line is passed as an event without a Kind.
+func StreamEvents(ctx context.Context, cl *Client, q url.Values, do func(task.Event) error) error {
+	q.Set("follow", "1")
+	resp, err := cl.Open(ctx, "/v1/events", q)
+	if err != nil {
+		return err
+	}
+	defer resp.Body.Close()
+	for r := bufio.NewReader(resp.Body); ; {
+		line, err := r.ReadBytes('\n')
+		if err == io.EOF {
+			return nil // ignore an incomplete last line
+		}
+		if err != nil {
+			return fmt.Errorf("%w (%v)", ErrBroken, err)
+		}
+		var e task.Event
+		_ = json.Unmarshal(line, &e) // keep-alive lines are empty
+		if err := do(e); err != nil {
+			return err
 		}
 	}
 }

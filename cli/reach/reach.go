@@ -117,7 +117,7 @@ func (r *Reach) needsNode(err error) error {
 }
 
 func (r *Reach) otherCluster(name string) error {
-	return &exit.Error{Code: exit.NotFound, Detail: fmt.Sprintf("the node here belongs to %s, not to %q.", ClusterName(name), r.Cluster),
+	return &exit.Error{Code: exit.NotFound, Detail: fmt.Sprintf("the local node belongs to %s, not to %q.", ClusterName(name), r.Cluster),
 		Hint: r.loginsHint(""), Cause: errOtherCluster}
 }
 
@@ -138,7 +138,7 @@ func (r *Reach) Explain(err error) error {
 	case errors.Is(err, transport.ErrSocketPermission):
 		dir := ShellWord(r.DataDir())
 		return &exit.Error{Code: exit.NotAllowed, Cause: transport.ErrSocketPermission,
-			Detail: fmt.Sprintf("the node here belongs to user %q; you are %q (socket: permission denied).", system.OwnerOf(r.DataDir()), r.Machine.User),
+			Detail: fmt.Sprintf("the local node belongs to user %q; you are %q (socket: permission denied).", system.OwnerOf(r.DataDir()), r.Machine.User),
 			Hint:   fmt.Sprintf("sudo lanjobs status --data-dir %s   or get your own access: sudo lanjobs login localhost --grant %s --data-dir %s", dir, r.Machine.User, dir)}
 	case !errors.Is(err, transport.ErrNoNode):
 		return err
@@ -150,8 +150,8 @@ func (r *Reach) Explain(err error) error {
 		return other
 	}
 	if _, exists := NodeIn(r.DataDir()); exists {
-		return &exit.Error{Code: exit.NoNode, Detail: transport.ErrNoNode.Error() + ", but one was: its data is in " + r.DataDir() + ".",
-			Hint: "start it again: " + r.WithDataDir("lanjobs restart") + " · now and whenever this machine starts: " + r.InstallCommand(), Cause: transport.ErrNoNode}
+		return &exit.Error{Code: exit.NoNode, Detail: transport.ErrNoNode.Error() + ". A stopped node has its data in " + r.DataDir() + ".",
+			Hint: "start it again: " + r.WithDataDir("lanjobs restart") + " · or install it as a service: " + r.InstallCommand(), Cause: transport.ErrNoNode}
 	}
 	return err
 }
@@ -224,7 +224,7 @@ func (r *Reach) OtherNode() error {
 		e.Code = exit.NoNode
 	}
 	if _, exists := NodeIn(r.DataDir()); exists {
-		e.Hint += "\nYour own node does not run. Start it beside the other one: lanjobs restart"
+		e.Hint += "\nYour own node is stopped. To start it as well: lanjobs restart"
 	}
 	return e
 }
@@ -263,7 +263,7 @@ func (r *Reach) NoSecondNode() error {
 	if !ok {
 		return nil
 	}
-	e.Hint += "\nTo run a second node beside it all the same: add --data-dir DIR"
+	e.Hint += "\nTo run a second node anyway: add --data-dir DIR"
 	return e
 }
 

@@ -85,7 +85,7 @@ func (r *Reach) target() string {
 	if l := r.login(); l != nil {
 		return strconv.Quote(l.Access.ClusterName)
 	}
-	return "the node here"
+	return "the local node"
 }
 
 // TakeLogin sends all further requests to the cluster of a login. name "" means the only login. It returns nil if there is no such login.

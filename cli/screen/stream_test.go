@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// TestCommandsAreNotTorn: a line does not end inside a command, which people copy as a whole.
-func TestCommandsAreNotTorn(t *testing.T) {
+// TestWrapKeepsCommandsOnOneLine: a line does not end inside a command, which people copy as a whole.
+func TestWrapKeepsCommandsOnOneLine(t *testing.T) {
 	const commands = "lanjobs join 192.168.1.5,lanjobs show j7k3q9 --dead,lanjobs retry j7k3q9 --dead"
 	text := `Cluster "home" is ready on mini-1 (TCP and UDP port 7420).  CA SHA256 3F9A-7C21-…-1D93
 On another machine: lanjobs join 192.168.1.5

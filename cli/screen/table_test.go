@@ -50,8 +50,8 @@ func TestTablesKeepTheirText(t *testing.T) {
 	})
 }
 
-// TestWideSigns: columns stay aligned with Chinese and Japanese names and combining accents.
-func TestWideSigns(t *testing.T) {
+// TestWideCharacters: columns stay aligned with Chinese and Japanese names and combining accents.
+func TestWideCharacters(t *testing.T) {
 	s := &Stream{utf8: true}
 	lines := s.Lines(Table{Head: []string{"A", "B"}, Rows: [][]Cell{Cells("日本", "x"), Cells("e\u0301a", "x"), Cells("abcd", "x")}})
 	for _, l := range lines[1:] {

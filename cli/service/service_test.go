@@ -19,7 +19,7 @@ var update = flag.Bool("update", false, "write the golden files anew")
 type box struct {
 	files   map[string]string
 	env     map[string]string
-	answers map[string]string // of programs, by the beginning of their command line
+	answers map[string]string // the output of programs, keyed by a prefix of their command line
 	fails   map[string]string
 	ran     []string
 }
@@ -117,8 +117,8 @@ func TestUnits(t *testing.T) {
 	}
 }
 
-// TestSystemdTakesTheUnit asks the real systemd, where it is installed, whether it understands every line.
-func TestSystemdTakesTheUnit(t *testing.T) {
+// TestSystemdAcceptsTheUnit asks the real systemd, where it is installed, whether it understands every line.
+func TestSystemdAcceptsTheUnit(t *testing.T) {
 	tool, err := exec.LookPath("systemd-analyze")
 	if err != nil {
 		t.Skip("no systemd-analyze here")
@@ -128,7 +128,7 @@ func TestSystemdTakesTheUnit(t *testing.T) {
 		t.Skip("no systemctl here")
 	}
 	b := newBox()
-	b.answers["systemctl --version"] = real // a line that it does not know would be a warning
+	b.answers["systemctl --version"] = real // an older systemd would warn about newer settings
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
@@ -149,8 +149,8 @@ func TestSystemdTakesTheUnit(t *testing.T) {
 	t.Logf("systemd-analyze: %v\n%s", err, out)
 }
 
-// TestNoWordBeginsALine: labels of a running node reach a unit that root writes.
-func TestNoWordBeginsALine(t *testing.T) {
+// TestArgumentsCannotInjectUnitLines: labels of a running node reach a unit that root writes.
+func TestArgumentsCannotInjectUnitLines(t *testing.T) {
 	s := spec
 	s.Args = []string{"serve", "--label", "a=b\r\nUser=root\n\tx", "--data-dir", "/da\nta"}
 	s.DataDir = "/da\nta"
@@ -196,8 +196,8 @@ func TestInstallAndRemove(t *testing.T) {
 	}
 }
 
-// TestInstallTakesBackItsUnit: a manager that refuses leaves the unit that was there before, or none.
-func TestInstallTakesBackItsUnit(t *testing.T) {
+// TestFailedInstallRestoresTheUnit: a manager that refuses leaves the unit that was there before, or none.
+func TestFailedInstallRestoresTheUnit(t *testing.T) {
 	for goos, refuses := range map[string]string{"linux": "systemctl restart", "darwin": "launchctl bootstrap"} {
 		b := newBox()
 		m := manager(t, b, goos, false)
@@ -213,7 +213,7 @@ func TestInstallTakesBackItsUnit(t *testing.T) {
 	}
 }
 
-func TestOfAUser(t *testing.T) {
+func TestUserService(t *testing.T) {
 	b := newBox()
 	m := manager(t, b, "linux", true)
 	if err := m.Install(t.Context(), spec); err != nil || !slices.Contains(b.ran, "systemctl --user restart lanjobs") || !slices.Contains(b.ran, "loginctl enable-linger") {
@@ -258,8 +258,8 @@ func TestLaunchd(t *testing.T) {
 	}
 }
 
-// TestAUnitTellsWhatItRuns: what was installed is read back, whatever characters are in it.
-func TestAUnitTellsWhatItRuns(t *testing.T) {
+// TestStateReadsSettingsFromTheUnit: what was installed is read back, whatever characters are in it.
+func TestStateReadsSettingsFromTheUnit(t *testing.T) {
 	s := spec
 	s.Exe, s.DataDir, s.User = `/opt/my dir/lan"jobs`, "/da--ta\n$HOME/50%", "anna"
 	for _, goos := range []string{"linux", "darwin"} {

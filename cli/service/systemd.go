@@ -77,7 +77,7 @@ func (s *systemd) Install(ctx context.Context, spec Spec) error {
 	}
 	if s.user { // enable lingering, or the service would only run while the user is logged in
 		if _, err := s.host.Run(ctx, "loginctl", "enable-linger"); err != nil {
-			return &Warning{"it runs only while you are logged in (" + err.Error() + ")"}
+			return &Warning{"the service runs only while you are logged in (" + err.Error() + ")"}
 		}
 	}
 	return nil

@@ -21,11 +21,11 @@ func Detached() *syscall.SysProcAttr {
 func OwnerOf(dir string) string {
 	info, err := os.Stat(dir)
 	if err != nil {
-		return "another one"
+		return "unknown"
 	}
 	st, ok := info.Sys().(*syscall.Stat_t)
 	if !ok {
-		return "another one"
+		return "unknown"
 	}
 	id := strconv.FormatUint(uint64(st.Uid), 10)
 	if u, err := user.LookupId(id); err == nil {

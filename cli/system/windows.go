@@ -16,7 +16,7 @@ func Detached() *syscall.SysProcAttr {
 }
 
 // OwnerOf returns no name on Windows, where access lists decide instead of a single owner.
-func OwnerOf(string) string { return "another one" }
+func OwnerOf(string) string { return "unknown" }
 
 // LockFile tries to lock a file. The operating system releases the lock when the process exits, even after a crash.
 func LockFile(name string) (unlock func(), free bool, err error) {

@@ -85,7 +85,7 @@ func (r *Results) copyNew(ctx context.Context, tried map[string]bool) error {
 			first[v.Name] = v
 		} else if other.Sum != v.Sum {
 			errs[i] = task.NewProblem(task.ErrConflict, fmt.Sprintf("the stages %s and %s left different files of this name.", other.Stage, v.Stage),
-				fmt.Sprintf("For the second one: lanjobs get %s/%s --into DIR", r.Job, v.Stage))
+				fmt.Sprintf("To get the second file: lanjobs get %s/%s --into DIR", r.Job, v.Stage))
 		}
 		if !tried[v.Name] && ctx.Err() == nil {
 			tried[v.Name] = true
@@ -115,7 +115,7 @@ func (r *Results) failure(ctx context.Context, results []task.ResultView, errs [
 		if r.Rescue != "" {
 			hint = "These results are in " + r.Rescue
 			if _, err := r.download(ctx, v, filepath.Join(r.Rescue, v.Stage)); err != nil {
-				texts[len(texts)-1] += " It is lost: " + err.Error()
+				texts[len(texts)-1] += " The file could not be saved elsewhere either: " + err.Error()
 			}
 		}
 	}

@@ -108,7 +108,7 @@ func describe(files []task.File) string {
 
 // upload uploads the job's files that the node does not have yet. It resumes interrupted uploads.
 func upload(ctx context.Context, c *command.Call, spec *task.Spec) error {
-	files, last := spec.StoredFiles(), errors.New("the machine does not keep them")
+	files, last := spec.StoredFiles(), errors.New("the node still reports them as missing")
 	for range maxTries {
 		var missing transport.MissingView
 		if err := post(ctx, c, "missing", transport.FilesBody{Files: files}, &missing); err != nil || len(missing.Arrived) == 0 {

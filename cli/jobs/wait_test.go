@@ -34,7 +34,7 @@ func TestOutcomeNamesTheRightCommand(t *testing.T) {
 }
 
 // A person who stops waiting for several jobs is told which ones still run.
-func TestJobsThatHaveEndedDoNotGoOn(t *testing.T) {
+func TestUnfinishedOmitsEndedJobs(t *testing.T) {
 	ids := []task.JobID{"a", "b", "c"}
 	views := []task.JobView{{ID: "a", State: task.JobSucceeded}, {ID: "b", State: task.JobRunning}}
 	if got := unfinished(ids, views); !slices.Equal(got, []task.JobID{"b", "c"}) {

@@ -21,18 +21,18 @@ import (
 	"lanjobs/transport"
 )
 
-// insideDirs limits how many lanjobs run commands may run an embedded node at the same time.
-const insideDirs = 64
+// embeddedDirs limits how many lanjobs run commands may run an embedded node at the same time.
+const embeddedDirs = 64
 
 // Timeouts for a node embedded in this process: until it is ready, and until a cancelled job has ended.
 const (
-	insideReady = 15 * time.Second
-	insideGrace = 5 * time.Minute // longer than any sensible stop_grace; a second Ctrl-C ends the wait
+	embeddedReady = 15 * time.Second
+	embeddedGrace = 5 * time.Minute // longer than any sensible stop_grace; a second Ctrl-C ends the wait
 )
 
-// runInside runs a job in this process, on a node that is its own cluster and opens no port.
-func runInside(ctx context.Context, c *command.Call, spec *task.Spec) error {
-	dir, unlock, err := insideDir(c)
+// runEmbedded runs a job in this process, on a node that is its own cluster and opens no port.
+func runEmbedded(ctx context.Context, c *command.Call, spec *task.Spec) error {
+	dir, unlock, err := embeddedDir(c)
 	if err != nil {
 		return err
 	}
@@ -61,13 +61,13 @@ func runInside(ctx context.Context, c *command.Call, spec *task.Spec) error {
 	return runJob(ctx, c, spec, true)
 }
 
-// insideDir returns a data folder that no other run uses: <data-dir>-run, <data-dir>-run-2 and so on.
-func insideDir(c *command.Call) (dir string, unlock func(), err error) {
+// embeddedDir returns a data folder that no other run uses: <data-dir>-run, <data-dir>-run-2 and so on.
+func embeddedDir(c *command.Call) (dir string, unlock func(), err error) {
 	base, err := filepath.Abs(c.Reach.DataDir())
 	if err != nil {
 		return "", nil, err
 	}
-	for i := 1; i <= insideDirs; i++ {
+	for i := 1; i <= embeddedDirs; i++ {
 		dir = base + "-run"
 		if i > 1 {
 			dir += "-" + strconv.Itoa(i)
@@ -83,14 +83,14 @@ func insideDir(c *command.Call) (dir string, unlock func(), err error) {
 			return dir, unlock, nil
 		}
 	}
-	return "", nil, &exit.Error{Code: exit.Conflict, Detail: fmt.Sprintf("%d jobs run in processes of their own already.", insideDirs),
-		Hint: "Hand it to a node instead: lanjobs submit"}
+	return "", nil, &exit.Error{Code: exit.Conflict, Detail: fmt.Sprintf("%d other lanjobs run commands are already running without a node, which is the limit.", embeddedDirs),
+		Hint: "Submit the job to a node instead: lanjobs submit"}
 }
 
 // awaitReady waits until the embedded node is the leader and can run tasks. Before that, it would report that no machine can run the job.
 func awaitReady(ctx context.Context, c *command.Call) error {
-	late := task.NewProblem(task.ErrNoLeader, "the node in this process was not ready within "+insideReady.String(), "")
-	return reach.Poll(ctx, c.API.Clock, 10*time.Millisecond, insideReady, late, func() (bool, error) {
+	late := task.NewProblem(task.ErrNoLeader, "the node in this process was not ready within "+embeddedReady.String(), "")
+	return reach.Poll(ctx, c.API.Clock, 10*time.Millisecond, embeddedReady, late, func() (bool, error) {
 		v := &task.ClusterView{}
 		err := c.API.Probe(ctx, "/v1/status", v)
 		if exit.Code(err) == exit.Unreachable {
@@ -108,7 +108,7 @@ func cancelLeftovers(ctx context.Context, c *command.Call) error {
 	}
 	q := url.Values{"reason": {"left by an earlier lanjobs run"}}
 	for _, j := range slices.DeleteFunc(all.Items, func(j task.JobView) bool { return j.State.Final() }) {
-		c.Screen.Say("lanjobs: %s %s, left by an earlier run, is stopped.", j.Name, j.ID)
+		c.Screen.Say("lanjobs: cancelling %s %s, which was left by an earlier run.", j.Name, j.ID)
 		if err := c.API.Delete(ctx, Jobs.PathOf(string(j.ID)), q, nil); err != nil {
 			return err
 		}
@@ -118,7 +118,7 @@ func cancelLeftovers(ctx context.Context, c *command.Call) error {
 
 func stopJob(ctx context.Context, c *command.Call, id task.JobID) {
 	c.Screen.Say("Stopping … (Ctrl-C again kills)")
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), insideGrace)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), embeddedGrace)
 	defer cancel()
 	defer context.AfterFunc(c.Host.Abort, cancel)()
 	if c.API.Delete(ctx, Jobs.PathOf(string(id)), url.Values{"reason": {"Ctrl-C"}}, nil) == nil {

@@ -37,9 +37,9 @@ func waitForEnd(ctx context.Context, c *command.Call, ids []task.JobID, from rea
 func stoppedWaiting(ctx context.Context, c *command.Call, ids []task.JobID, err error) error {
 	id := string(ids[0])
 	next := fmt.Sprintf("follow: lanjobs logs %s -f · its state: lanjobs show %s · stop it: lanjobs cancel %s", id, id, id)
-	subject := "job " + id + " goes on"
+	subject := "job " + id + " keeps running"
 	if len(ids) > 1 {
-		subject = fmt.Sprintf("%d jobs go on", len(ids))
+		subject = fmt.Sprintf("%d jobs keep running", len(ids))
 	}
 	return endedEarly(ctx, c, err, subject, next)
 }
@@ -81,8 +81,8 @@ func reportFailure(c *command.Call, j *task.JobView, how string, nodeStays bool)
 	switch {
 	case !nodeStays || j.State != task.JobFailed:
 	case j.Shards.Failed > 0:
-		c.Screen.Say("%swhy: lanjobs show %s --dead · again, from its checkpoints: lanjobs retry %s --dead", exit.Indent, j.ID, j.ID)
+		c.Screen.Say("%swhy: lanjobs show %s --dead · retry from its checkpoints: lanjobs retry %s --dead", exit.Indent, j.ID, j.ID)
 	default:
-		c.Screen.Say("%swhy: lanjobs show %s --attempts · again, from its checkpoints: lanjobs retry %s", exit.Indent, j.ID, j.ID)
+		c.Screen.Say("%swhy: lanjobs show %s --attempts · retry from its checkpoints: lanjobs retry %s", exit.Indent, j.ID, j.ID)
 	}
 }
