@@ -35,7 +35,7 @@ var mutants = []struct{ law, dir, function, statements string }{
 	{"unknown entries stop a node", "fsm", "DecodeBatch", "return &Batch{}, nil"},
 	{"done stays done", "fsm", "shardEdit.succeed", "e.move(task.ShardPending); return"},
 	{"lost machines are no failures", "fsm", "shardEdit.fail", "verdict = task.VerdictRetry"},
-	{"dangerous shards stop", "fsm", "shardEdit.endedNode", "return false"},
+	{"dangerous shards stop", "fsm", "shardEdit.countNodeDown", "return false"},
 	{"one run per planned time", "fsm", "Schedules.undecided", "i, _ := ss.find(name); return i, nil"},
 	{"queue limits always hold", "fsm", "Queue.Room", "return math.MaxInt"},
 	{"every number once", "fsm", "stageEdit.split", "r.End++"},

@@ -110,6 +110,6 @@ func TestSimulate(t *testing.T) {
 	b.w.Input.Stdin = strings.NewReader("workers: [A]\nshrads: 3\n")
 	b.expect(exit.BadUsage, "simulate", "-")
 	b.says()
-	b.wants("stderr", b.err.String(), "Its keys: name, workers")
+	b.wants("stderr", b.err.String(), "Valid keys: name, workers")
 	b.expect(exit.BadUsage, "simulate", "nothing.yaml")
 }

@@ -11,80 +11,77 @@ import (
 // Alerts holds the alerts, their channels and the pending messages. A change replaces a record instead of modifying it, because snapshots
 // and readers may share it.
 type Alerts struct {
-	List     []*Alert // oldest first
+	List     []*Alert // open and recently closed alerts, oldest first
 	Failing  []FailedJob
-	Channels []*task.Channel // by name
+	Channels []*task.Channel // notification channels, sorted by name
 	Silences []*task.Silence
 	Rules    []RuleSetting // sorted by name; rules not listed have their defaults
-	Sending  []*Message    // oldest first
+	Sending  []*Message    // undelivered notifications, oldest first
 
-	Opened, Silenced, Sent uint64 // counters from which the next ids are made
+	Opened, Silenced, Sent uint64 // counters for the ids of alerts, silences and messages
 }
 
-// Alert is a task.Alert together with the channels that were told about it.
+// Alert is a task.Alert together with the channels that were notified about it.
 type Alert struct {
 	task.Alert
-	Opened, Closed task.Millis // on the State.Led clock
-	Told           []Told      // channels that know of the problem, and not yet of its end
+	Opened, Closed task.Millis // when the alert was opened and closed, measured by State.Led
+	Told           []Told      // channels that were notified of the problem, but not yet of its end
 }
 
 // Told records when a notification channel was last notified about an alert.
 type Told struct {
 	Channel string
-	At      task.Millis // on the State.Led clock
+	At      task.Millis // time of the notification, measured by State.Led
 }
 
 // FailedJob records that the most recent job of a name has failed. Cancelled jobs are ignored.
 type FailedJob struct {
 	Name string
 	Job  task.JobID
-	At   task.Millis // on the State.Led clock
+	At   task.Millis // when the job failed, measured by State.Led
 }
 
 // RuleSetting holds a user's overrides for an alert rule.
 type RuleSetting struct {
 	Rule     string
-	Severity task.Severity // "" = the rule's default
-	After    task.Millis   // 0 = the rule's default
+	Severity task.Severity // overrides the rule's default severity unless empty
+	After    task.Millis   // overrides the rule's default delay unless 0
 }
 
-// Message is a notification that its service has not accepted yet.
+// Message is a notification that has not been delivered yet.
 type Message struct {
 	Number  uint64
 	Channel string
 	Kind    task.NotificationKind
 	Group   string
-	Alerts  []string // their ids
+	Alerts  []string // ids of the alerts that the message is about
 	Ended   task.JobEnd
-	Started task.Millis // on the State.Led clock
+	Started task.Millis // when the message was queued, measured by State.Led
 }
 
 // Limits on stored alerts, channels and messages.
 const (
 	maxAlerts      = 1000
 	MaxOpenAlerts  = 500
-	maxSending     = 200 // while so many messages wait, the end of a job gets none
+	maxSending     = 200 // while this many messages are queued, notifications about finished jobs are dropped
 	alertMemory    = 90 * task.Day
-	alertAgain     = task.Hour // a problem that returns within this time reopens its alert
+	reopenWithin   = task.Hour // a problem that returns within this time reopens its alert
 	maxFailing     = 1000
 	maxChannels    = 50
 	maxURL         = task.MaxJobFileBytes + 64 // a channel's URL may contain a whole job file
 	maxSilences    = 200
 	maxRules       = 100
-	maxMessageLife = task.Day // a message that no service has accepted by then is given up
-	// restoredGap is added to the number of messages when a new generation begins, so that no message gets the id of one sent after the backup.
+	maxMessageLife = task.Day // a message that is still undelivered after this time is dropped
+	// restoredGap is added to the message counter after a restore, so that new messages do not reuse the ids of those sent after the backup.
 	restoredGap = 1 << 20
 )
 
-// Get returns the alert of an id, nil if there is none.
+// Get returns the alert with the given id, or nil.
 func (a *Alerts) Get(id string) *Alert {
-	if i := slices.IndexFunc(a.List, func(al *Alert) bool { return al.ID == id }); i >= 0 {
-		return a.List[i]
-	}
-	return nil
+	return findFirst(a.List, func(al *Alert) bool { return al.ID == id })
 }
 
-// Find returns the open alert of a rule about a subject, nil if there is none.
+// Find returns the open alert with the given rule and subject, or nil.
 func (a *Alerts) Find(rule string, about task.Subject) *Alert {
 	if i := a.find(rule, about); i >= 0 && a.List[i].Open() {
 		return a.List[i]
@@ -92,7 +89,7 @@ func (a *Alerts) Find(rule string, about task.Subject) *Alert {
 	return nil
 }
 
-// find returns the place of the newest alert of a rule about a subject, -1 if there is none.
+// find returns the index of the newest alert with the given rule and subject, or -1.
 func (a *Alerts) find(rule string, about task.Subject) int {
 	for i := len(a.List) - 1; i >= 0; i-- {
 		if al := a.List[i]; al.Rule == rule && al.Subject == about {
@@ -102,7 +99,7 @@ func (a *Alerts) find(rule string, about task.Subject) int {
 	return -1
 }
 
-// Channel returns the channel of a name, nil if there is none.
+// Channel returns the channel with the given name, or nil.
 func (a *Alerts) Channel(name string) *task.Channel {
 	if i, found := a.channel(name); found {
 		return a.Channels[i]
@@ -114,7 +111,7 @@ func (a *Alerts) channel(name string) (int, bool) {
 	return slices.BinarySearchFunc(a.Channels, name, func(c *task.Channel, name string) int { return strings.Compare(c.Name, name) })
 }
 
-// PublicName returns the name of the cluster, or that of a machine that belongs to none.
+// PublicName returns the name of the cluster, or the machine's name if it runs standalone.
 func (s *State) PublicName() string {
 	if len(s.Nodes.list) == 0 {
 		return s.Cluster.Name
@@ -133,14 +130,14 @@ func (s *State) Notification(m *Message) task.Notification {
 	}
 	slices.SortStableFunc(n.Alerts, func(a, b task.Alert) int {
 		if a.Open() != b.Open() {
-			return cmp.Compare(a.Until, b.Until) // 0 is open
+			return cmp.Compare(a.Until, b.Until) // open alerts have no end time, so they sort first
 		}
 		return cmp.Compare(b.Severity.Rank(), a.Severity.Rank())
 	})
 	return n
 }
 
-// jobEnded notes whether the newest job of a name has failed. A cancelled job is ignored.
+// jobEnded updates the list of job names whose most recent run has failed. It ignores cancelled jobs.
 func (a *Alerts) jobEnded(j *Job, led task.Millis) {
 	failed := j.State == task.JobFailed || j.State == task.JobExpired
 	if j.State == task.JobCancelled || !failed && len(a.Failing) == 0 {
@@ -148,24 +145,22 @@ func (a *Alerts) jobEnded(j *Job, led task.Millis) {
 	}
 	i := slices.IndexFunc(a.Failing, func(f FailedJob) bool { return f.Name == j.Spec.Name })
 	switch {
-	case failed && i < 0 && len(a.Failing) >= maxFailing:
-		a.Failing = append(slices.Clone(a.Failing[1:]), FailedJob{j.Spec.Name, j.ID, led})
 	case failed && i < 0:
-		a.Failing = append(slices.Clip(a.Failing), FailedJob{j.Spec.Name, j.ID, led})
+		a.Failing = appendBounded(a.Failing, FailedJob{j.Spec.Name, j.ID, led}, maxFailing)
 	case failed:
 		a.Failing = slices.Clone(a.Failing)
 		a.Failing[i] = FailedJob{j.Spec.Name, j.ID, led}
 	case i >= 0:
-		a.Failing = slices.Delete(slices.Clone(a.Failing), i, i+1)
+		a.Failing = withoutIndex(a.Failing, i)
 	}
 }
 
-// CanNotify refuses a job that names a channel which cannot get its message.
+// CanNotify returns an error if a job's notify setting names a channel that does not exist or accepts only heartbeats.
 func (a *Alerts) CanNotify(spec *task.Spec) *task.Problem {
 	if ch := a.Channel(spec.Notify); spec.Notify == "" || ch != nil && !ch.Watchdog() {
 		return nil
 	}
-	name := clip(spec.Notify, maxIDLength)
+	name := clipID(spec.Notify)
 	return task.NewProblem(task.ErrNotFound, "notify: there is no channel "+name+" that takes messages", "Add it: lanjobs alerts channel add "+name+" URL")
 }
 
@@ -177,7 +172,7 @@ func (e jobEdit) notifyEnd() {
 		return
 	}
 	if a.CanNotify(&j.Spec.Spec) != nil || len(a.Sending) >= maxSending {
-		e.emit(task.EventNotifyEnd, task.Event{Reason: clip(j.Spec.Notify, maxIDLength) + ": not sent: the channel was removed, or too many messages wait"})
+		e.emit(task.EventNotifyEnd, task.Event{Reason: clipID(j.Spec.Notify) + ": not sent: the channel was removed, or too many messages are queued"})
 		return
 	}
 	a.Sent++
@@ -187,32 +182,23 @@ func (e jobEdit) notifyEnd() {
 	e.emit(task.EventNotifyStart, task.Event{Reason: m.Channel + ": " + e.s.Notification(m).ID, To: string(m.Kind)})
 }
 
-// replaced returns a list with a changed copy of one of its records.
-func replaced[T any](list []*T, i int, change func(*T)) []*T {
-	list = slices.Clone(list)
-	record := *list[i]
-	change(&record)
-	list[i] = &record
-	return list
-}
-
-// AlertAction is what SetAlert does.
+// AlertAction selects the operation of a SetAlert command.
 type AlertAction string
 
 // The values of AlertAction.
 const (
 	AlertOpen   AlertAction = "open"   // opens an alert, or changes the text of an open one
-	AlertClose  AlertAction = "close"  // the problem has ended
-	AlertForget AlertAction = "forget" // closes the alert without a message
-	AlertAck    AlertAction = "ack"    // a person knows of it
+	AlertClose  AlertAction = "close"  // isCleanup the alert because the problem has ended
+	AlertForget AlertAction = "forget" // isCleanup the alert without a message
+	AlertAck    AlertAction = "ack"    // records that a user has acknowledged the alert
 )
 
-// SetAlert opens, changes, closes or acknowledges an alert. An alert is known by its rule and subject, or by its id.
+// SetAlert opens, changes, closes or acknowledges an alert. The alert is identified by its id, or else by its rule and subject.
 type SetAlert struct {
 	Alert  task.Alert
 	Action AlertAction
 	By     string
-	Known  bool // with AlertOpen: every channel that wants the alert has been told already, while there was no leader
+	Known  bool // true if notifications for the new alert were already sent while the cluster had no leader
 }
 
 func (c *SetAlert) apply(s *State) Result {
@@ -228,33 +214,30 @@ func (c *SetAlert) apply(s *State) Result {
 	if !open {
 		return refuse(task.ErrNotFound, "Open alerts: lanjobs alerts", "there is no open alert %s", clip(cmp.Or(in.ID, in.Rule), maxIDLength))
 	}
-	event := task.Event{Kind: task.EventAlertClose, Job: a.List[i].Job, Reason: a.List[i].ID + ": " + a.List[i].Text, By: clip(c.By, task.MaxMessageLength)}
-	var change func(*Alert)
+	event := task.Event{Kind: task.EventAlertClose, Job: a.List[i].Job, Reason: a.List[i].ID + ": " + a.List[i].Text, By: clipText(c.By)}
+	al := *a.List[i]
 	switch c.Action {
 	case AlertOpen:
-		old := a.List[i]
-		if old.Text == in.Text && old.Fix == in.Fix && old.Severity == in.Severity && old.Job == in.Job {
+		if al.Text == in.Text && al.Fix == in.Fix && al.Severity == in.Severity && al.Job == in.Job {
 			return Result{Existed: true}
 		}
-		event.Kind, event.Job, event.Reason = task.EventAlertOpen, in.Job, old.ID+": "+in.Text
-		change = func(al *Alert) { al.describe(&in) }
+		event.Kind, event.Job, event.Reason = task.EventAlertOpen, in.Job, al.ID+": "+in.Text
+		al.describe(&in)
 	case AlertClose, AlertForget:
-		change = func(al *Alert) {
-			al.Until, al.Closed = task.Moment(s.Wall), s.Led
-			if c.Action == AlertForget {
-				al.Told = nil
-			}
+		al.Until, al.Closed = task.Moment(s.Wall), s.Led
+		if c.Action == AlertForget {
+			al.Told = nil
 		}
 	case AlertAck:
-		if a.List[i].AckedBy != "" {
+		if al.AckedBy != "" {
 			return Result{Existed: true}
 		}
 		event.Kind = task.EventAlertAck
-		change = func(al *Alert) { al.AckedBy = cmp.Or(event.By, "somebody") }
+		al.AckedBy = cmp.Or(event.By, "somebody")
 	default:
-		return refuse(task.ErrInvalid, "", "unknown act %q on an alert", clip(c.Action, maxIDLength))
+		return refuse(task.ErrInvalid, "", "unknown action %q for an alert", clipID(c.Action))
 	}
-	a.List = replaced(a.List, i, change)
+	a.List = replaced(a.List, i, func(old *Alert) { *old = al })
 	s.emit(event)
 	return Result{}
 }
@@ -266,40 +249,32 @@ func (c *SetAlert) open(s *State, i int) Result {
 		return refuse(task.ErrInvalid, "", "an alert needs a rule and a severity")
 	}
 	in.Since = cmp.Or(in.Since, task.Moment(s.Wall))
-	if i >= 0 && s.Led-a.List[i].Closed < alertAgain {
+	if i >= 0 && s.Led-a.List[i].Closed < reopenWithin {
 		a.List = replaced(a.List, i, func(al *Alert) {
 			al.describe(&in)
 			al.Times, al.Until, al.AckedBy, al.Opened, al.Closed = al.Times+1, 0, "", s.Led, 0
 		})
 	} else {
-		opened := 0
-		var list []*Alert = slices.DeleteFunc(slices.Clone(a.List), func(al *Alert) bool { return !al.Open() && s.Led-al.Closed > alertMemory })
-		for _, al := range list {
-			if al.Open() {
-				opened++
-			}
+		if open := without(a.List, func(al *Alert) bool { return !al.Open() }); len(open) >= MaxOpenAlerts {
+			return refuse(task.ErrTooLarge, "", "there are %d open alerts, which is the limit", len(open))
 		}
-		if opened >= MaxOpenAlerts {
-			return refuse(task.ErrTooLarge, "", "there are %d open alerts, which is the limit", opened)
-		}
+		list := without(a.List, func(al *Alert) bool { return !al.Open() && s.Led-al.Closed > alertMemory })
 		if len(list) >= maxAlerts {
 			oldest := slices.IndexFunc(list, func(al *Alert) bool { return !al.Open() })
 			list = slices.Delete(list, oldest, oldest+1)
 		}
 		a.Opened++
-		al := &Alert{Alert: task.Alert{ID: "a" + itoa(int(a.Opened)), Rule: strings.Clone(in.Rule), Subject: task.Subject(strings.Clone(string(in.Subject))), Since: in.Since}, Opened: s.Led}
+		al := &Alert{Alert: task.Alert{ID: "a" + itoa(int(a.Opened)), Rule: in.Rule, Subject: in.Subject, Since: in.Since}, Opened: s.Led}
 		al.describe(&in)
 		a.List, i = append(list, al), len(list)
 	}
-	if c.Known {
-		a.List = replaced(a.List, i, func(al *Alert) {
-			al.Told = nil
-			for _, ch := range a.Channels {
-				if al.Severity.AtLeast(ch.Min) && al.Matches(ch.Only) && !ch.Watchdog() {
-					al.Told = append(al.Told, Told{Channel: ch.Name})
-				}
+	if al := a.List[i]; c.Known { // the record was just copied or created, so it may be changed in place
+		al.Told = nil
+		for _, ch := range a.Channels {
+			if al.Severity.AtLeast(ch.Min) && al.Matches(ch.Only) && !ch.Watchdog() {
+				al.Told = append(al.Told, Told{Channel: ch.Name})
 			}
-		})
+		}
 	}
 	s.emit(task.Event{Kind: task.EventAlertOpen, Job: in.Job, Reason: a.List[i].ID + ": " + a.List[i].Text})
 	return Result{}
@@ -307,11 +282,11 @@ func (c *SetAlert) open(s *State, i int) Result {
 
 // describe updates the fields of an alert that may change while it is open.
 func (al *Alert) describe(in *task.Alert) {
-	al.Severity, al.Job = in.Severity, task.JobID(strings.Clone(string(in.Job)))
-	al.Text, al.Fix = strings.Clone(clip(in.Text, task.MaxMessageLength)), strings.Clone(clip(in.Fix, task.MaxMessageLength))
+	al.Severity, al.Job = in.Severity, in.Job
+	al.Text, al.Fix = clipText(in.Text), clipText(in.Fix)
 }
 
-// SetChannel makes, changes or removes a channel; nil fields stay as they are.
+// SetChannel creates, changes or removes a notification channel. Nil fields are left unchanged.
 type SetChannel struct {
 	Name   string
 	URL    *string
@@ -324,13 +299,13 @@ type SetChannel struct {
 func (c *SetChannel) apply(s *State) Result {
 	a := &s.Alerts
 	i, found := a.channel(c.Name)
-	event := task.Event{Kind: task.EventChannelSet, Reason: clip(c.Name, maxIDLength), By: clip(c.By, task.MaxMessageLength)}
+	event := task.Event{Kind: task.EventChannelSet, Reason: clipID(c.Name), By: clipText(c.By)}
 	switch {
 	case c.Remove && !found:
 		return refuse(task.ErrNotFound, "All channels: lanjobs alerts channel ls", "there is no channel %s", event.Reason)
 	case c.Remove:
-		a.Channels = slices.Delete(slices.Clone(a.Channels), i, i+1)
-		a.Sending = slices.DeleteFunc(slices.Clone(a.Sending), func(m *Message) bool { return m.Channel == c.Name })
+		a.Channels = withoutIndex(a.Channels, i)
+		a.Sending = without(a.Sending, func(m *Message) bool { return m.Channel == c.Name })
 		for k, al := range a.List {
 			if slices.ContainsFunc(al.Told, func(t Told) bool { return t.Channel == c.Name }) {
 				a.List = replaced(a.List, k, func(al *Alert) { al.forget(c.Name) })
@@ -344,22 +319,22 @@ func (c *SetChannel) apply(s *State) Result {
 	case c.Min != nil && *c.Min != task.SeverityHigh && *c.Min != task.SeverityLow:
 		return refuse(task.ErrInvalid, "", "the minimum severity of a channel must be high or low")
 	case c.Only != nil && *c.Only != "" && (len(*c.Only) > task.MaxMessageLength || c.Only.Check() != nil):
-		return refuse(task.ErrInvalid, "node=NAME, job=NAME, queue=NAME or rule=NAME", "%q chooses no alerts", clip(*c.Only, maxIDLength))
+		return refuse(task.ErrInvalid, "node=NAME, job=NAME, queue=NAME or rule=NAME", "%q is not a valid alert filter", clipID(*c.Only))
 	case !found && len(a.Channels) >= maxChannels:
 		return refuse(task.ErrTooLarge, "", "there are %d channels, which is the limit", maxChannels)
 	case !found:
-		a.Channels = slices.Insert(slices.Clone(a.Channels), i, &task.Channel{Name: strings.Clone(c.Name), Min: task.SeverityLow})
+		a.Channels = slices.Insert(slices.Clone(a.Channels), i, &task.Channel{Name: c.Name, Min: task.SeverityLow})
 	}
 	channels := replaced(a.Channels, i, func(ch *task.Channel) {
 		ch.By = event.By
 		if c.URL != nil && *c.URL != ch.URL.Reveal() {
-			ch.URL, ch.Problem = task.SecretURL(strings.Clone(*c.URL)), ""
+			ch.URL, ch.Problem = task.SecretURL(*c.URL), ""
 		}
 		if c.Min != nil {
 			ch.Min = *c.Min
 		}
 		if c.Only != nil {
-			ch.Only = task.Subject(strings.Clone(string(*c.Only)))
+			ch.Only = *c.Only
 		}
 	})
 	if found && *channels[i] == *a.Channels[i] {
@@ -370,9 +345,9 @@ func (c *SetChannel) apply(s *State) Result {
 	return Result{Existed: found}
 }
 
-// SetSilence keeps alerts from being sent until a wall time, or ends such a silence.
+// SetSilence mutes the notifications of matching alerts until a given time, or unmutes them.
 type SetSilence struct {
-	ID     string // the silence to end, if End is set
+	ID     string // id of the silence to remove; used only if End is true
 	Only   task.Subject
 	Until  task.Moment
 	Reason string
@@ -381,22 +356,22 @@ type SetSilence struct {
 }
 
 func (c *SetSilence) apply(s *State) Result {
-	a, by := &s.Alerts, clip(c.By, task.MaxMessageLength)
+	a, by := &s.Alerts, clipText(c.By)
 	if c.End {
 		i := slices.IndexFunc(a.Silences, func(si *task.Silence) bool { return si.ID == c.ID })
 		if i < 0 {
-			return refuse(task.ErrNotFound, "All silences: lanjobs alerts", "there is no silence %s", clip(c.ID, maxIDLength))
+			return refuse(task.ErrNotFound, "All silences: lanjobs alerts", "there is no silence %s", clipID(c.ID))
 		}
 		s.emit(task.Event{Kind: task.EventSilenceEnd, Reason: string(a.Silences[i].Only), By: by})
-		a.Silences = slices.Delete(slices.Clone(a.Silences), i, i+1)
+		a.Silences = withoutIndex(a.Silences, i)
 		return Result{}
 	}
-	list := slices.DeleteFunc(slices.Clone(a.Silences), func(si *task.Silence) bool { return int64(si.Until) <= s.Wall })
+	list := without(a.Silences, func(si *task.Silence) bool { return int64(si.Until) <= s.Wall })
 	switch {
 	case c.Only.Check() != nil || len(c.Only) > task.MaxMessageLength:
-		return refuse(task.ErrInvalid, "node=NAME, job=NAME, queue=NAME or rule=NAME", "%q chooses no alerts", clip(c.Only, maxIDLength))
+		return refuse(task.ErrInvalid, "node=NAME, job=NAME, queue=NAME or rule=NAME", "%q is not a valid alert filter", clipID(c.Only))
 	case int64(c.Until) <= s.Wall:
-		return refuse(task.ErrInvalid, "", "a silence must end later than now")
+		return refuse(task.ErrInvalid, "", "the end of a silence must be in the future")
 	case len(list) >= maxSilences:
 		return refuse(task.ErrTooLarge, "", "there are %d silences, which is the limit", maxSilences)
 	}
@@ -404,17 +379,17 @@ func (c *SetSilence) apply(s *State) Result {
 		return Result{Existed: true}
 	}
 	a.Silenced++
-	silence := &task.Silence{ID: "s" + itoa(int(a.Silenced)), Only: task.Subject(strings.Clone(string(c.Only))), Until: c.Until, Reason: strings.Clone(clip(c.Reason, task.MaxMessageLength)), By: by}
+	silence := &task.Silence{ID: "s" + itoa(int(a.Silenced)), Only: c.Only, Until: c.Until, Reason: clipText(c.Reason), By: by}
 	a.Silences = append(list, silence)
 	s.emit(task.Event{Kind: task.EventSilenceSet, Reason: string(c.Only) + ": " + silence.Reason, By: by})
 	return Result{}
 }
 
-// SetAlertRule changes a rule; nil fields stay as they are.
+// SetAlertRule changes the settings of an alert rule. Nil fields are left unchanged.
 type SetAlertRule struct {
 	Rule     string
-	Severity *task.Severity // "" = the rule's default
-	After    *task.Millis   // 0 = the rule's default
+	Severity *task.Severity // an empty value restores the rule's default severity
+	After    *task.Millis   // a value of 0 restores the rule's default delay
 	By       string
 }
 
@@ -427,17 +402,17 @@ func (c *SetAlertRule) apply(s *State) Result {
 	case !found && len(a.Rules) >= maxRules:
 		return refuse(task.ErrTooLarge, "", "there are %d changed rules, which is the limit", maxRules)
 	}
-	r := RuleSetting{Rule: strings.Clone(c.Rule)}
+	r := RuleSetting{Rule: c.Rule}
 	rules := slices.Clone(a.Rules)
 	if found {
 		r = rules[i]
 		rules = slices.Delete(rules, i, i+1)
 	}
 	if c.Severity != nil {
-		r.Severity = task.Severity(strings.Clone(string(*c.Severity)))
+		r.Severity = *c.Severity
 	}
 	if c.After != nil {
-		r.After = length(*c.After)
+		r.After = clampDuration(*c.After)
 	}
 	if r.Severity != "" || r.After != 0 {
 		rules = slices.Insert(rules, i, r)
@@ -446,7 +421,7 @@ func (c *SetAlertRule) apply(s *State) Result {
 		return Result{Existed: true}
 	}
 	a.Rules = rules
-	s.emit(task.Event{Kind: task.EventRuleSet, Reason: r.Rule, To: string(r.Severity), By: clip(c.By, task.MaxMessageLength)})
+	s.emit(task.Event{Kind: task.EventRuleSet, Reason: r.Rule, To: string(r.Severity), By: clipText(c.By)})
 	return Result{}
 }
 
@@ -466,9 +441,9 @@ func (c *StartNotification) apply(s *State) Result {
 		return refuse(task.ErrInvalid, "", "a message needs a channel, a kind and alerts")
 	}
 	if slices.ContainsFunc(a.Sending, func(m *Message) bool { return m.Channel == c.Channel && m.Group == c.Group }) {
-		return refuse(task.ErrConflict, "", "another message about %s is on its way to %s", c.Group, c.Channel)
+		return refuse(task.ErrConflict, "", "a notification about %s is already queued for channel %s", c.Group, c.Channel)
 	}
-	m := &Message{Channel: ch.Name, Kind: task.NotificationKind(strings.Clone(string(c.Kind))), Group: strings.Clone(c.Group), Started: s.Led}
+	m := &Message{Channel: ch.Name, Kind: c.Kind, Group: c.Group, Started: s.Led}
 	var list []*Alert = slices.Clone(a.List)
 	for i, old := range list {
 		if !slices.Contains(c.Alerts, old.ID) {
@@ -482,7 +457,7 @@ func (c *StartNotification) apply(s *State) Result {
 		m.Alerts = append(m.Alerts, al.ID)
 	}
 	if len(m.Alerts) == 0 {
-		return refuse(task.ErrNotFound, "", "there are no such alerts")
+		return refuse(task.ErrNotFound, "", "none of the notification's alerts exists")
 	}
 	a.Sent++
 	m.Number, a.List = a.Sent, list
@@ -493,14 +468,14 @@ func (c *StartNotification) apply(s *State) Result {
 
 // forget removes a channel from the list of channels that were told about the alert.
 func (al *Alert) forget(channel string) {
-	al.Told = slices.DeleteFunc(slices.Clone(al.Told), func(t Told) bool { return t.Channel == channel })
+	al.Told = without(al.Told, func(t Told) bool { return t.Channel == channel })
 }
 
-// FinishNotification records the result of a try to send a message. One that failed stays, to be tried again, for up to a day.
+// FinishNotification records the result of sending a notification. A failed notification stays queued for retries for up to a day.
 type FinishNotification struct {
 	Channel string
-	Number  uint64 // 0 = a test
-	Problem string // "" = the service has accepted it
+	Number  uint64 // number of the queued message, or 0 for a test message
+	Problem string // the delivery error, or "" on success
 }
 
 func (c *FinishNotification) apply(s *State) Result {
@@ -508,9 +483,9 @@ func (c *FinishNotification) apply(s *State) Result {
 	i, found := a.channel(c.Channel)
 	m := slices.IndexFunc(a.Sending, func(m *Message) bool { return m.Number == c.Number && m.Channel == c.Channel })
 	if !found || c.Number != 0 && m < 0 {
-		return refuse(task.ErrNotFound, "", "no such message is on its way")
+		return refuse(task.ErrNotFound, "", "the notification is not in the send queue")
 	}
-	problem := strings.Clone(clip(c.Problem, task.MaxMessageLength))
+	problem := clipText(c.Problem)
 	a.Channels = replaced(a.Channels, i, func(ch *task.Channel) {
 		ch.Last, ch.Problem = task.Moment(s.Wall), problem
 	})
@@ -518,7 +493,7 @@ func (c *FinishNotification) apply(s *State) Result {
 	if m >= 0 {
 		id = s.Notification(a.Sending[m]).ID
 		if problem == "" || s.Led-a.Sending[m].Started >= maxMessageLife {
-			a.Sending = slices.Delete(slices.Clone(a.Sending), m, m+1)
+			a.Sending = withoutIndex(a.Sending, m)
 		}
 	}
 	s.emit(task.Event{Kind: task.EventNotifyEnd, Reason: strings.TrimSuffix(c.Channel+": "+id+": "+problem, ": ")})

@@ -64,20 +64,20 @@ func closed(rule string) *SetAlert {
 
 func phone() *SetChannel { return &SetChannel{Name: "phone", URL: new("https://ntfy.sh/secret")} }
 
-func TestAnAlertThatComesBackSoonIsTheSame(t *testing.T) {
+func TestRecurringProblemReopensAlert(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, opened("silent"))
 	if r := l.ok(0, opened("silent"))[0]; !r.Existed {
 		t.Error("an open alert was opened again")
 	}
 	l.ok(0, closed("silent"))
-	l.lead(alertAgain - task.Minute)
+	l.lead(reopenWithin - task.Minute)
 	l.ok(0, opened("silent"))
 	if a := l.s.Alerts.List; len(a) != 1 || a[0].Times != 1 || !a[0].Open() {
 		t.Fatalf("%+v", a[0])
 	}
 	l.ok(0, closed("silent"))
-	l.lead(alertAgain)
+	l.lead(reopenWithin)
 	l.ok(0, opened("silent"))
 	if a := l.s.Alerts.List; len(a) != 2 || a[1].ID != "a2" || a[1].Times != 0 {
 		t.Fatalf("%d alerts, the last %+v", len(a), a[len(a)-1])
@@ -121,7 +121,7 @@ func TestAMessageStaysUntilItIsAccepted(t *testing.T) {
 	}
 }
 
-func TestTheNewestJobOfANameSaysWhetherItFails(t *testing.T) {
+func TestFailingListTracksNewestJobOfEachName(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, node("a", 1))
 	for i, c := range []struct {

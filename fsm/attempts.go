@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 
 	"lanjobs/task"
@@ -12,7 +13,7 @@ type Report struct {
 	Reports []task.Report
 }
 
-// apply records the ends of attempts. Repeating an accepted report is accepted again and changes nothing.
+// apply records the outcome of each attempt. A duplicate of an accepted report succeeds and changes nothing.
 func (c *Report) apply(s *State) Result {
 	codes := make([]string, len(c.Reports))
 	for i := range c.Reports {
@@ -27,11 +28,11 @@ func (c *Report) apply(s *State) Result {
 func (c *Report) accept(s *State, r *task.Report) *task.Problem {
 	ref, o := task.ShardRef{Job: r.Job, Stage: r.Stage, Shard: r.Shard}, cleanOutcome(r.Outcome)
 	if slices.Contains(clusterEnds, o.End) {
-		return task.NewProblem(task.ErrInvalid, "only the cluster ends an attempt as "+string(o.End), "")
+		return task.NewProblem(task.ErrInvalid, "a worker may not report the outcome "+string(o.End), "")
 	}
 	l := s.Leases.Get(r.Token)
 	if l == nil || l.Ref != ref || l.Node != c.Node {
-		if c.alreadyReported(s, ref, r.Token) || c.finishedAway(s, ref, r) {
+		if c.alreadyReported(s, ref, r.Token) || c.acceptLateSuccess(s, ref, r) {
 			return nil
 		}
 		return s.refuseStale(ref, r.Token, c.Node, "result ("+o.String()+")")
@@ -56,29 +57,26 @@ func (e shardEdit) finalOutputs(more []task.KV) ([]task.KV, *task.Problem) {
 			return nil, p
 		}
 	}
-	if p := checkOutputs(outputs); p != nil {
-		return nil, p
-	}
 	old := e.sh.extra()
 	heavier := kvWeight(outputs) - kvWeight(old.Outputs) - int64(len(old.Checkpoint.Data))
-	return outputs, e.s.full(heavier)
+	return outputs, cmp.Or(checkOutputs(outputs), e.s.full(heavier))
 }
 
-// clusterEnds are the ends of attempts that only the cluster may record. A report from a node must not contain them.
+// clusterEnds lists the outcomes that only the ledger itself may record. Reports from workers must not contain them.
 var clusterEnds = []task.End{task.EndLeaseExpired, task.EndNotConfirmed, task.EndNodeRestarted, task.EndNodeCrashed}
 
 // cleanOutcome truncates the fields of a reported outcome to the ledger's limits.
 func cleanOutcome(o task.Outcome) task.Outcome {
 	o.End = clip(o.End, maxEndLength)
-	o.Message = clip(o.Message, task.MaxMessageLength)
+	o.Message = clipText(o.Message)
 	o.Tail = clipTail(o.Tail, task.MaxTailBytes)
-	o.RunMillis, o.Wait = length(o.RunMillis), length(o.Wait)
+	o.RunMillis, o.Wait = clampDuration(o.RunMillis), clampDuration(o.Wait)
 	return o
 }
 
 const maxEndLength = 32
 
-// alreadyReported reports whether this token's attempt was ended by a report of the same node before.
+// alreadyReported reports whether the same node has already reported the end of the attempt with this lease token.
 func (c *Report) alreadyReported(s *State, ref task.ShardRef, t task.Token) bool {
 	j := s.Jobs.Get(ref.Job)
 	if j == nil {
@@ -99,10 +97,9 @@ func (c *Report) alreadyReported(s *State, ref task.ShardRef, t task.Token) bool
 	return false
 }
 
-// finishedAway accepts a success that a broadcast's machine reports after its lease has run out, and reports whether it did. Only that
-// machine may run the shard, and the shard was granted to nobody since, so that no other result could count. Otherwise a machine that
-// restarts itself for an update, and is away for longer than its lease, would do so again and again.
-func (c *Report) finishedAway(s *State, ref task.ShardRef, r *task.Report) bool {
+// acceptLateSuccess accepts the success of a broadcast shard after its lease has expired, and reports whether it did. This is safe because no other
+// machine may run the shard. Without it, a task that reboots its machine for longer than the lease would be repeated forever.
+func (c *Report) acceptLateSuccess(s *State, ref task.ShardRef, r *task.Report) bool {
 	j := s.Jobs.Get(ref.Job)
 	if j == nil || j.State.Final() || j.Shard(ref.Stage, ref.Shard) == nil || j.Stops(ref.Stage) || j.PinnedTo(ref.Stage, ref.Shard) != c.Node {
 		return false
@@ -112,22 +109,22 @@ func (c *Report) finishedAway(s *State, ref task.ShardRef, r *task.Report) bool 
 		return false
 	}
 	outputs, problem := e.finalOutputs(r.Outputs)
-	if problem != nil || len(e.spec.Results) > 0 { // results were dropped when the lease ended
+	if problem != nil || len(e.spec.Results) > 0 { // result files were discarded when the lease expired
 		return false
 	}
 	e.dequeue()
 	e.succeed(outputs)
 	e.emit(task.EventShardState, task.Event{From: "pending", To: "succeeded", Reason: "finished while its machine was away"})
-	e.progress()
+	e.endIfDone()
 	e.refreshReady()
 	return true
 }
 
-// endAttempt ends the current attempt of a leased shard: it records it, frees the lease, and decides what follows. If outputs is not empty,
-// it replaces the outputs of a successful shard.
+// endAttempt releases a shard's lease and decides whether the shard succeeds, fails or is retried. On success, non-empty outputs replace the
+// shard's outputs.
 func (e shardEdit) endAttempt(o task.Outcome, outputs []task.KV) {
 	expiry := e.sh.Due
-	e.letGo()
+	e.releaseLease()
 	e.sh.Ended = e.s.Clock
 	verdict := e.spec.Retry.Judge(o)
 	if verdict == task.VerdictSucceeded {
@@ -147,7 +144,7 @@ func (e shardEdit) endAttempt(o task.Outcome, outputs []task.KV) {
 		e.failFast()
 	}
 	if e.sh.State.Done() {
-		e.progress()
+		e.endIfDone()
 	}
 	if verdict == task.VerdictUnmet {
 		e.unstart()
@@ -162,9 +159,9 @@ func (e shardEdit) succeed(outputs []task.KV) {
 	if e.sh.Extra != nil || outputs != nil {
 		e.change(func(x *Extra) {
 			x.endAttempt()
-			x.Checkpoint.Data = nil // nobody resumes an ended shard; the number stays for display
+			x.Checkpoint.Data = nil // a finished shard never resumes, so keep only the checkpoint's number for display
 			if x.Saved != nil {
-				x.Results, x.Saved = MergeFiles(x.Saved, x.Results), nil
+				x.Results, x.Saved = mergeFiles(x.Saved, x.Results), nil
 			}
 			if outputs != nil {
 				x.Outputs = outputs
@@ -187,21 +184,21 @@ func (e shardEdit) fail(o task.Outcome, verdict task.Verdict) {
 			wait = e.afterNoRoom()
 		}
 	case task.VerdictReassign, task.VerdictCancelled:
-		// The machine cancelled the attempt and the cluster did not, so the shard runs again. This counts as a loss, so that a faulty
-		// machine cannot keep the shard for ever. A stop requested by a person or the system does not count, with one exception: a shutdown
-		// counts if the shard has no checkpoint, because the shard itself may be causing the shutdowns.
+		// The attempt was interrupted, so the shard runs again. This counts against retry.lease_losses, so that a faulty machine cannot keep
+		// the shard forever. A drain does not count. A shutdown counts only if the shard has no checkpoint, because the shard itself may be
+		// causing the shutdowns.
 		if o.End != task.EndDrained && (o.End != task.EndShutdown || o.RunMillis > 0 && e.sh.Checkpoint() == nil) {
-			e.sh.Losses = up(e.sh.Losses)
+			e.sh.Losses = increment(e.sh.Losses)
 			if int(e.sh.Losses) >= policy.LeaseLosses {
 				to = task.ShardFailed
 			}
 		}
-		if e.endedNode(o) {
-			to, o.Message = task.ShardFailed, endsNodes
+		if e.countNodeDown(o) {
+			to, o.Message = task.ShardFailed, crashLoopMessage
 		}
 	case task.VerdictDefer:
 		if e.sh.Defers < task.MaxDefers {
-			e.sh.Defers = up(e.sh.Defers)
+			e.sh.Defers = increment(e.sh.Defers)
 			wait = o.Wait
 			if wait <= 0 {
 				wait = policy.Wait(1, uint64(e.sh.Token))
@@ -212,7 +209,7 @@ func (e shardEdit) fail(o task.Outcome, verdict task.Verdict) {
 		fallthrough
 	default:
 		counted = true
-		e.sh.Fails = up(e.sh.Fails)
+		e.sh.Fails = increment(e.sh.Fails)
 		if verdict == task.VerdictPermanent || int(e.sh.Fails) >= policy.Attempts {
 			to = task.ShardFailed
 		} else {
@@ -246,12 +243,9 @@ func (e shardEdit) record(o task.Outcome, counted bool) {
 	e.change(func(x *Extra) {
 		h := x.History
 		if n := len(h); n > 0 && (o.End == task.EndUnmet || o.End == task.EndNoFile) && h[n-1].Outcome.End == o.End {
-			h = h[:n-1] // attempts that are given back again and again must not push out the real ones
+			h = h[:n-1] // keep only the latest failure to start, so that repeats do not evict real attempts from the history
 		}
-		if len(h) >= keep {
-			h = h[len(h)-keep+1:]
-		}
-		x.History = append(h[:len(h):len(h)], r)
+		x.History = appendBounded(h, r, keep)
 		x.endAttempt()
 	})
 }
@@ -259,7 +253,7 @@ func (e shardEdit) record(o task.Outcome, counted bool) {
 // endAttempt clears the fields that are valid only during an attempt.
 func (x *Extra) endAttempt() { x.Writes, x.HasCursor, x.Cursor, x.SplitWanted = nil, false, 0, false }
 
-// deadReason says why a shard has failed for good.
+// deadReason explains why a shard has failed permanently.
 func (e shardEdit) deadReason(o task.Outcome, v task.Verdict) string {
 	pin := e.j.PinnedTo(e.i, e.k)
 	switch {
@@ -267,45 +261,45 @@ func (e shardEdit) deadReason(o task.Outcome, v task.Verdict) string {
 		return e.s.Nodes.goneReason(pin)
 	case v == task.VerdictPermanent:
 		return o.String() + " is permanent (exit_codes)" + o.Detail()
-	case e.sh.Extra.Ends >= maxEnds:
-		return o.String() + ": " + endsNodes
+	case e.sh.Extra.Ends >= maxNodeDowns:
+		return o.String() + ": " + crashLoopMessage
 	case v == task.VerdictReassign || v == task.VerdictCancelled:
 		return itoa(int(e.sh.Losses)) + " machines were lost or stopped while it ran (retry.lease_losses)"
 	}
 	return o.String() + ", attempt " + itoa(int(e.sh.Fails)) + " of " + itoa(e.spec.Retry.Attempts) + o.Detail()
 }
 
-// unstart makes the job pending again if all its grants were given back before they started. Its start_within limit then still applies.
+// unstart resets a job to pending if none of its attempts could start, so that its start_within limit still applies.
 func (e jobEdit) unstart() {
 	if e.j.Spec.StartWithin == 0 || e.j.State != task.JobRunning || e.j.Started == 0 || e.j.Cancelling || !e.j.untouched() {
 		return
 	}
 	e.j.Started, e.j.StartedLed = 0, 0
-	e.setState(task.JobPending, "nothing of it could start")
+	e.setState(task.JobPending, "none of its shards could start")
 	e.s.Jobs.watch(e.j)
 }
 
-// maxEnds is how often a node may go down while running a shard before the shard is blamed and fails. Without this limit, the shard could
+// maxNodeDowns is how often a node may go down while running a shard before the shard is blamed and fails. Without this limit, the shard could
 // crash one machine after another.
-const maxEnds = 3
+const maxNodeDowns = 3
 
-// endsNodes is the message for the last attempt of a shard that has reached maxEnds.
-const endsNodes = "the 3rd time in a row, so this shard may be what ends its machines"
+// crashLoopMessage is the failure message for a shard whose machine has gone down too many times in a row.
+const crashLoopMessage = "the 3rd time in a row, so this shard may be what ends its machines"
 
-// endedNode counts an attempt whose node went down, and reports whether the shard must now fail. A checkpoint resets the count, because it
+// countNodeDown counts an attempt whose node went down, and reports whether the shard must now fail. A checkpoint resets the count, because it
 // shows progress.
 //
 // Two cases count. The first is a crash of the node or guard; running attempts survive a node crash, so it only affects attempts that were
 // starting. The second is a shutdown during a broadcast shard, which would otherwise shut down the same machine for ever. Sleep and network
 // failures do not count.
-func (e shardEdit) endedNode(o task.Outcome) bool {
+func (e shardEdit) countNodeDown(o task.Outcome) bool {
 	shutDown := o.End == task.EndShutdown && o.RunMillis > 0 && e.j.PinnedTo(e.i, e.k) != ""
 	if !o.End.Crashed() && !shutDown {
 		return false
 	}
-	e.change(func(x *Extra) { x.Ends = min(x.Ends+1, maxEnds) })
-	return e.sh.Extra.Ends >= maxEnds
+	e.change(func(x *Extra) { x.Ends = min(x.Ends+1, maxNodeDowns) })
+	return e.sh.Extra.Ends >= maxNodeDowns
 }
 
-// up increments a counter without overflowing.
-func up[T uint8 | uint16 | int32](n T) T { return max(n, n+1) }
+// increment increments a counter without overflowing.
+func increment[T uint8 | uint16 | int32](n T) T { return max(n, n+1) }

@@ -7,7 +7,7 @@ import (
 	"lanjobs/task"
 )
 
-// An update that restarts its machine is done, however long that took.
+// A broadcast task that reboots its machine succeeds even if the reboot outlasts the lease.
 func TestBroadcastFinishedWhileItsMachineWasAway(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, node("a", 1), submit("j1", everywhere()))
@@ -20,7 +20,7 @@ func TestBroadcastFinishedWhileItsMachineWasAway(t *testing.T) {
 	report := exit("j1", 0, 0, tok, 0)
 	report.Reports[0].Outputs = []task.KV{{Name: "version", Value: "2"}}
 	l.ok(0, node("a", 2, tok))
-	for range 2 { // and a repeat changes nothing
+	for range 2 { // a duplicate report changes nothing
 		if r := l.ok(0, report)[0]; r.Codes[0] != "" {
 			t.Fatal(r.Codes)
 		}
@@ -31,7 +31,7 @@ func TestBroadcastFinishedWhileItsMachineWasAway(t *testing.T) {
 	l.s = reread(t, l.s)
 }
 
-func TestLateSuccessOtherwiseCountsNothing(t *testing.T) {
+func TestOtherLateSuccessesAreRefused(t *testing.T) {
 	for name, c := range map[string]struct {
 		stage task.StageSpec
 		code  int
@@ -151,7 +151,7 @@ func TestLostMachinesAreNotTheShardsFault(t *testing.T) {
 	}
 }
 
-func TestCheckpointShowsThatAShardGetsOn(t *testing.T) {
+func TestCheckpointResetsCrashCount(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, node("a", 1), submit("j1", stage("main", 1)))
 	for n := uint64(1); n <= 6; n++ {
@@ -165,7 +165,7 @@ func TestCheckpointShowsThatAShardGetsOn(t *testing.T) {
 
 // A shard that shuts its machine down each time it runs must fail: soon if no other machine may run it, after retry.lease_losses if it goes
 // from one to the next. Shutdowns do not count for a shard that has a checkpoint or had not begun.
-func TestShutdownsThatUndoEverythingAreBounded(t *testing.T) {
+func TestRepeatedShutdownsFailShard(t *testing.T) {
 	ran := task.Outcome{End: task.EndShutdown, Signal: 15, RunMillis: 5}
 	for name, c := range map[string]struct {
 		stage task.StageSpec
@@ -198,7 +198,7 @@ func TestShutdownsThatUndoEverythingAreBounded(t *testing.T) {
 }
 
 // An attempt that is given back for a missing path or program has not started, so start_within still applies.
-func TestWhatNeverStartedPassesItsStartWithin(t *testing.T) {
+func TestStartWithinAppliesIfNoAttemptStarted(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, node("a", 1), timed("j1", 20*task.Second, 30*task.Second, stage("main", 2)))
 	unmet := func(shard int, tok task.Token) *Report {

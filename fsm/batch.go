@@ -13,35 +13,35 @@ import (
 // Batch is one log entry: the time since the leader's previous entry, and a list of commands. The clock advances first, then reports and
 // renewals are applied, then the leader's decisions.
 type Batch struct {
-	Elapsed  task.Millis // measured by the leader's Awake clock, 0 in its first entry, at most MaxElapsed
-	Idle     task.Millis // time beyond Elapsed: counts for retention and join tokens, never for leases
+	Elapsed  task.Millis // time since the leader's previous entry, capped at MaxElapsed
+	Idle     task.Millis // elapsed time above the cap; it counts towards job retention and token expiry, but not for leases
 	Wall     int64       // leader's wall clock, Unix milliseconds: for schedules, display and audit only
 	Leader   task.NodeID
 	Commands []Command
 }
 
-// MaxElapsed limits how far one batch moves the cluster clock: no lease ends because a leader was frozen for a while.
+// MaxElapsed limits how far one log entry advances the cluster clock, so that leases do not expire merely because the leader was frozen.
 const MaxElapsed = 10 * task.Second
 
 // Command is one change of the ledger. Each command type is declared next to its apply method.
 type Command interface{ apply(*State) Result }
 
-// Result is what a command did, for the leader to answer with. Err nil means accepted.
+// Result is the outcome of applying a command. Err is nil if the command was accepted.
 type Result struct {
 	Err     *task.Problem
-	Tokens  []task.Token  // Grant: one per shard, 0 = refused; RegisterNode: kept leases
-	TTLs    []task.Millis // Renew: one per token, 0 = lost
-	Codes   []string      // Report: one per report, "" = accepted
-	Version uint64        // Checkpoint: its number; PutState: the key's version; on a conflict, the current value
-	Job     task.JobID    // SubmitJob: the job, new or found; FireSchedule: the job made or to be made, "" = skipped
+	Tokens  []task.Token  // the lease token of each shard of a Grant (0 if refused), or the leases that a registering node keeps
+	TTLs    []task.Millis // the new duration of each renewed lease, or 0 if the lease is lost
+	Codes   []string      // the error code of each reported attempt, or "" if the report was accepted
+	Version uint64        // the current checkpoint number or key version; also set after a conflict
+	Job     task.JobID    // the id of the submitted or scheduled job; empty if a scheduled run was skipped
 	Existed bool
 	// Repeated means that the same request was applied before. The ledger no longer knows whether it created or changed something.
 	Repeated bool
 	// IDTaken means that the job was refused only because its id is in use. The leader may retry with another id.
 	IDTaken bool
-	// Schedule is set where a SubmitJob made or, with Existed, changed a schedule instead of a job.
+	// Schedule is the name of the schedule that the command created or changed.
 	Schedule string
-	Range    task.ShardRange // Cursor: what the shard works on from now on
+	Range    task.ShardRange // the shard's range of numbers after a Cursor command
 }
 
 // commands lists the command types by their number in the log. A number is never reused.
@@ -99,11 +99,11 @@ var numbers = func() map[reflect.Type]uint64 {
 // batchVersion is the first byte of every log entry.
 const batchVersion = 1
 
-// ErrUnknownCommand means that an entry has a command that this binary does not know. It must stop applying: if it skipped the command, its
-// state would differ from then on.
+// ErrUnknownCommand means that a log entry comes from a newer version. The node must stop applying entries, because skipping one would make
+// its state differ from that of the other members.
 var ErrUnknownCommand = errors.New("log entry from a newer version of lanjobs")
 
-// Encode returns the log entry of a batch.
+// Encode serializes a batch as a log entry.
 func (b *Batch) Encode() []byte {
 	c := wire.Codec{Data: append(make([]byte, 0, 256), batchVersion)}
 	c.Fields(b)
@@ -123,10 +123,10 @@ func (b *Batch) Encode() []byte {
 	return c.Data
 }
 
-// Code implements wire.Record. The commands follow behind.
+// Code implements wire.Record for the batch header. The commands are encoded separately.
 func (b *Batch) Code(c *wire.Codec) { c.Fields(&b.Elapsed, &b.Idle, &b.Wall, &b.Leader) }
 
-// EncodeCommand appends one command, so that a leader can measure a batch while it grows.
+// EncodeCommand appends an encoded command to buf. The leader uses it to calculate the size of a batch.
 func EncodeCommand(buf *[]byte, command Command) {
 	c := wire.Codec{Data: *buf}
 	n := numbers[reflect.TypeOf(command)]
@@ -135,7 +135,7 @@ func EncodeCommand(buf *[]byte, command Command) {
 	*buf = c.Data
 }
 
-// DecodeBatch reads all of a batch before anything of it is applied. Its byte strings share the memory of data.
+// DecodeBatch decodes a whole log entry. Byte slices in the result point into data.
 func DecodeBatch(data []byte) (*Batch, error) {
 	if len(data) == 0 {
 		return nil, wire.ErrDamaged
@@ -171,12 +171,12 @@ func DecodeBatch(data []byte) (*Batch, error) {
 		b.Commands = append(b.Commands, command)
 	}
 	if c.Err == nil && len(c.Data) > 0 {
-		c.Err = errors.New("bytes after the last command")
+		c.Err = errors.New("the log entry has extra bytes after its last command")
 	}
 	return b, c.Err
 }
 
-// sameSubmit is a SubmitJob in a log entry whose spec is that of the one before it.
+// sameSubmit is the compact encoding of a SubmitJob that has the same spec as the previous SubmitJob in the log entry.
 type sameSubmit struct {
 	RequestID task.RequestID
 	Job       task.JobID
@@ -190,11 +190,11 @@ func (c *SubmitJob) SameJob(o *SubmitJob) bool {
 	return o != nil && bytes.Equal(c.Spec, o.Spec) && bytes.Equal(c.Digest, o.Digest)
 }
 
-// Level is the highest cluster level that this package applies. A release that adds a command, or applies one in another way, raises it.
+// Level is the version of the ledger's rules in this binary. Raise it in a release that adds a command or changes the effect of one.
 const Level = 1
 
-// LevelOf returns the cluster level that every member must have before a command may be in the log: a member of a lower level would stop at
-// the command, or apply it in another way than the others. A command that came after level 1 has a method Level.
+// LevelOf returns the ledger version that all members must support before the leader may use a command. Commands that were added after version
+// 1 declare it with a Level method.
 func LevelOf(c Command) int {
 	if later, ok := c.(interface{ Level() int }); ok {
 		return later.Level()

@@ -16,7 +16,7 @@ import (
 // with a million shards in one job.
 const million = 1_000_000
 
-// bigJob is a state with a million shards in one job, done as said.
+// bigJob returns a state with one job of a million shards.
 func bigJob(b *testing.B, done int) *State {
 	s := New()
 	st := stage("main", million)

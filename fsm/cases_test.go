@@ -8,14 +8,14 @@ import (
 
 // These tests cover known bugs of other schedulers that could also occur in the ledger.
 
-// lead lets time pass as a leader does.
+// lead advances the cluster clock with empty log entries.
 func (l *ledger) lead(m task.Millis) {
 	for ; m > 0; m -= MaxElapsed {
 		l.do(min(m, MaxElapsed))
 	}
 }
 
-// expire ends what has lapsed.
+// expire ends the leases whose deadline has passed.
 func (l *ledger) expire() []task.Event {
 	l.t.Helper()
 	_, events := l.do(0, &Expire{Tokens: l.s.Leases.Lapsed(l.s.Clock)})
@@ -40,7 +40,7 @@ func TestLongWorkIsNotHandedOverWhileItIsRenewed(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, node("a", 1), submit("j1", stage("main", 1)))
 	tok := l.one("j1", 0, 0)
-	for range 6 * 10 { // six times the TTL, a heartbeat each tenth
+	for range 6 * 10 { // run for six TTLs, with ten renewals per TTL
 		l.lead(task.DefaultTTL / 10)
 		if r := l.ok(0, &Renew{Node: "a", Incarnation: 1, Tokens: []task.Token{tok}})[0]; r.TTLs[0] == 0 {
 			t.Fatal("the lease was lost")
@@ -55,7 +55,7 @@ func TestLongWorkIsNotHandedOverWhileItIsRenewed(t *testing.T) {
 	l.ok(0, exit("j1", 0, 0, tok, 0))
 }
 
-func TestWhatALostNodeRanIsPendingAgain(t *testing.T) {
+func TestShardsOfLostNodeBecomePending(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, node("a", 1), submit("j1", stage("main", 2)))
 	confirmed, silent := l.one("j1", 0, 0), l.one("j1", 0, 1)
@@ -96,7 +96,7 @@ func TestDoneShardsAreNotRunAgain(t *testing.T) {
 	l.ok(0, node("a", 1), submit("j1", stage("work", 4), stage("merge", 1, "work")))
 	toks := l.ok(0, grant("j1", 0, 0, 1, 2, 3))[0].Tokens
 	l.ok(0, exit("j1", 0, 0, toks[0], 0), exit("j1", 0, 1, toks[1], 0))
-	l.ok(0, node("a", 2)) // the node comes back empty
+	l.ok(0, node("a", 2)) // the node restarts without its leases
 	toks = l.ok(0, &Grant{Node: "a", Incarnation: 2, Job: "j1", Shards: []int{0, 1, 2, 3}})[0].Tokens
 	if toks[0] != 0 || toks[1] != 0 || toks[2] == 0 || toks[3] == 0 {
 		t.Fatalf("granted %v", toks)
@@ -177,7 +177,7 @@ func TestAttemptsAreCountedExactly(t *testing.T) {
 			k := l.s.Jobs.Get("j1").NextReady(0, 0)
 			tok := l.ok(0, &Grant{Node: "a", Incarnation: inc, Job: "j1", Shards: []int{k}})[0].Tokens[0]
 			starts[k]++
-			if starts[k] == 2 { // power off: no attempt of the task's
+			if starts[k] == 2 { // a power failure does not count as a failed attempt
 				inc++
 				lost++
 				l.ok(0, node("a", inc))
@@ -188,7 +188,7 @@ func TestAttemptsAreCountedExactly(t *testing.T) {
 		for k := range 3 {
 			want := attempts
 			if attempts > 1 {
-				want++ // the lost one
+				want++ // add the attempt that lost its lease
 			}
 			sh := l.shard("j1", 0, k)
 			if starts[k] != want || int(sh.Tries) != want || int(sh.Fails) != attempts || sh.State != task.ShardFailed {
@@ -209,7 +209,7 @@ func TestTheNextAttemptGetsTheLastCheckpoint(t *testing.T) {
 			t.Fatalf("%+v", r)
 		}
 	}
-	// Two saves of an attempt may overtake each other on the wire: the older one does not count, the same again does.
+	// The network may reorder checkpoints. An older one is refused, and a duplicate of the latest is accepted.
 	for _, c := range []struct {
 		seq  uint64
 		data string
@@ -226,7 +226,7 @@ func TestTheNextAttemptGetsTheLastCheckpoint(t *testing.T) {
 	}
 }
 
-func TestALateOwnerChangesNothing(t *testing.T) {
+func TestFormerLeaseHolderChangesNothing(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, node("a", 1), node("b", 1), submit("j1", stage("main", 1)))
 	ref := task.ShardRef{Job: "j1"}

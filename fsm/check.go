@@ -16,25 +16,27 @@ func (s *State) Check() error {
 	return cmp.Or(c.records(), c.index())
 }
 
-// checker looks for what is wrong in a state.
+// checker collects the inconsistencies that it finds in a State.
 type checker struct {
 	s      *State
 	faults []error
 }
 
 func (c *checker) add(format string, args ...any) {
-	c.faults = append(c.faults, fmt.Errorf(format, args...))
+	if len(c.faults) < 20 {
+		c.faults = append(c.faults, fmt.Errorf(format, args...))
+	}
 }
 
 // records checks the records themselves, which also detects damaged snapshots. The indexes must have been rebuilt first.
 func (c *checker) records() error {
 	s := c.s
 	if s.Clock < 0 || s.Led < task.Millis(s.Clock) || s.Led > maxLed || s.Cluster.Generation > maxGeneration || s.Cluster.Fence > maxToken {
-		c.add("clock %d, led %d, generation %d, fence %d", s.Clock, s.Led, s.Cluster.Generation, s.Cluster.Fence)
+		c.add("a counter is out of range: clock %d, led %d, generation %d, fence %d", s.Clock, s.Led, s.Cluster.Generation, s.Cluster.Fence)
 	}
 	for i, n := range s.Nodes.list {
 		if s.Nodes.at[n.Info.ID] != int32(i) {
-			c.add("node %s is there twice", n.Info.ID)
+			c.add("node %s is stored twice", n.Info.ID)
 		}
 		if p := n.Care; min(p.Present, p.Absent) < 0 || max(p.Present, p.Absent) > presenceMemory || p.Crashes < 0 || p.Crashes > maxRetries {
 			c.add("node %s has invalid crash or presence counts: %+v", n.Info.ID, p)
@@ -42,7 +44,7 @@ func (c *checker) records() error {
 	}
 	for _, k := range s.Clients {
 		if !validID(k.ID) || !k.Role.Valid() {
-			c.add("client %q is a %q", k.ID, k.Role)
+			c.add("client %q has an invalid id or role %q", k.ID, k.Role)
 		}
 	}
 	last := ""
@@ -58,7 +60,7 @@ func (c *checker) records() error {
 		case sc.Name <= last:
 			c.add("schedule %q is out of order after %q", sc.Name, last)
 		case sc.Spec.Schedule == nil || sc.Spec.Name != sc.Name || s.specs.byJSON[sc.Spec.JSON] != sc.Spec:
-			c.add("schedule %s has another spec", sc.Name)
+			c.add("schedule %s does not match its spec", sc.Name)
 		case sc.Waiting != nil && len(s.Schedules.runs[sc.Name]) == 0:
 			c.add("schedule %s: a run waits although no other is active", sc.Name)
 		case len(sc.Recent) > recentRuns:
@@ -67,20 +69,18 @@ func (c *checker) records() error {
 		last = sc.Name
 	}
 	if len(s.Queues) > task.MaxQueues+1 || len(s.Schedules.list) > task.MaxSchedules || len(s.acts) > maxActs || len(s.Schedules.ended) > 0 {
-		c.add("%d queues, %d schedules, %d acts, %d ended runs", len(s.Queues), len(s.Schedules.list), len(s.acts), len(s.Schedules.ended))
+		c.add("a list is too long: %d queues, %d schedules, %d request ids, %d ended runs", len(s.Queues), len(s.Schedules.list), len(s.acts), len(s.Schedules.ended))
 	}
-	s.Keys.table.Each(func(i int, p *KeyProof) bool {
-		if p.Key != "" && s.Keys.at[p.Key] != i {
-			c.add("key %q is there twice", p.Key)
+	for i, p := range s.Keys.table.Each {
+		if s.Keys.at[p.Key] != i {
+			c.add("key %q is stored twice", p.Key)
 		}
-		return len(c.faults) < 20
-	})
-	s.Jobs.Each(func(j *Job) bool {
+	}
+	for j := range s.Jobs.Each {
 		if p := c.job(j); p != "" {
 			c.add("job %s is %s: %s", j.ID, j.State, p)
 		}
-		return len(c.faults) < 20
-	})
+	}
 	return errors.Join(c.faults...)
 }
 
@@ -89,7 +89,7 @@ var jobStates = []task.JobState{task.JobPending, task.JobRunning, task.JobSuccee
 func (c *checker) job(j *Job) string {
 	s := c.s
 	if s.Jobs.at[j.ID] != j.Seq || j.Request != "" && s.Jobs.byRequest[j.Request] != j.Seq || s.Jobs.BySeq(j.Seq) != j {
-		return "it is there twice"
+		return "the job's id or request id is not unique"
 	}
 	if !slices.Contains(jobStates, j.State) {
 		return "its state is invalid"
@@ -116,7 +116,7 @@ func (c *checker) job(j *Job) string {
 		}
 	}
 	if !j.State.Final() && !open {
-		return "no stage is open: nothing can end it"
+		return "the job can never end, because no stage is open"
 	}
 	return ""
 }
@@ -134,16 +134,16 @@ func (c *checker) stage(j *Job, i int) string {
 	case st.State == task.StageOpen && (ended == n || needs):
 		return "all its shards have ended, or a stage that it needs has not"
 	case st.State == task.StageWaiting && (!needs || pending != n):
-		return "all that it needs has ended, or it has begun"
+		return "the stage is waiting, but its dependencies have ended or a shard has started"
 	case st.State.Done() && st.State != task.StageSkipped && ended < n:
-		return "a shard is lost"
+		return "the stage has ended with unfinished shards"
 	case st.State == task.StageSucceeded && succeeded != n:
 		return "not all its shards succeeded"
 	case st.Stopping && (st.State != task.StageOpen || pending > 0):
 		return "it is being stopped, and a shard still waits"
 	case spec.Parallelism > 0 && st.Active() > spec.Parallelism:
 		return "more shards run than parallelism allows"
-	case spec.Range == nil || n == spec.Shards: // no split
+	case spec.Range == nil || n == spec.Shards: // no shard was split, so there are no ranges to verify
 		return ""
 	}
 	parts := make([]task.ShardRange, n)
@@ -169,12 +169,12 @@ func (c *checker) shard(j *Job, i, k int, sh *Shard) string {
 	open := j.Stages[i].State == task.StageOpen
 	switch {
 	case sh.Token > s.Cluster.newestToken():
-		return "its token was never given"
+		return "the shard's lease token was never issued"
 	case sh.Token != 0 && (sh.Node < 0 || int(sh.Node) >= len(s.Nodes.list)):
 		return "its node does not exist"
 	case !sh.State.Leased():
 		if sh.Due != 0 && !(open && sh.State == task.ShardPending) {
-			return "nothing is due"
+			return "the shard has a deadline, but neither a lease nor a retry delay"
 		}
 		return ""
 	}
@@ -185,7 +185,7 @@ func (c *checker) shard(j *Job, i, k int, sh *Shard) string {
 	case pin != "" && pin != l.Node:
 		return "it runs on another node than it is pinned to"
 	case !open:
-		return "nothing may run there"
+		return "the shard is leased, but its stage is not open"
 	case sh.Due > s.Clock.Add(j.Spec.Stages[i].Lease.TTL):
 		return "its lease lasts longer than its TTL"
 	}
@@ -227,7 +227,7 @@ func (c *checker) index() error {
 		have := s.Queues[i]
 		same("queue "+q.Name, [3]int{have.Active, have.users, have.ready.Len()}, [3]int{q.Active, q.users, q.ready.Len()})
 	}
-	s.Jobs.Each(func(j *Job) bool {
+	for j := range s.Jobs.Each {
 		want := fresh.Jobs.BySeq(j.Seq)
 		if !j.State.Final() {
 			same("queue of "+string(j.ID), j.queue, s.Queues.Get(want.queue.Name))
@@ -242,7 +242,6 @@ func (c *checker) index() error {
 				same("ready in "+string(j.ID), st.ready.Has(k), other.ready.Has(k))
 			}
 		}
-		return len(c.faults) < 20
-	})
+	}
 	return errors.Join(c.faults...)
 }

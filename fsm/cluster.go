@@ -13,16 +13,16 @@ type Cluster struct {
 	CACert, CAKey []byte
 	GossipKey     []byte
 	KeyedAfter    int    // how many machines had been removed when GossipKey was made
-	SearchKey     []byte // never changes
+	SearchKey     []byte // key for finding members on the LAN; it never changes
 
 	Leader     task.NodeID // the node named in the last Elected command
 	Term       uint64
-	Generation uint64 // number of the cluster's history
-	Fence      uint64 // number of the newest lease of this generation
+	Generation uint64 // increases with every disaster recovery or restore from a backup
+	Fence      uint64 // counts the leases granted since the last recovery or restore
 }
 
-// newToken returns the token of a new lease, which is higher than all before. When a generation runs out of tokens, the next one begins.
-// After the last generation it returns 0, and nothing can be granted.
+// newToken returns a fencing token that is higher than all earlier ones. If the counter overflows, it increments the generation number in the
+// token's high bits. It returns 0 if that overflows too.
 func (c *Cluster) newToken() task.Token {
 	if c.Fence >= maxToken {
 		if c.Generation >= maxGeneration {
@@ -34,7 +34,7 @@ func (c *Cluster) newToken() task.Token {
 	return c.newestToken()
 }
 
-// newestToken returns the highest token that was given.
+// newestToken returns the highest fencing token issued so far.
 func (c *Cluster) newestToken() task.Token {
 	return task.Token(c.Generation<<task.GenerationBits | c.Fence)
 }
@@ -42,7 +42,7 @@ func (c *Cluster) newestToken() task.Token {
 // InitCluster sets the cluster's id, name and keys.
 type InitCluster struct {
 	ID, Name      string
-	CACert, CAKey []byte // PEM
+	CACert, CAKey []byte // the cluster's CA certificate and key, PEM-encoded
 	GossipKey     []byte
 	By            string
 	SearchKey     []byte
@@ -62,7 +62,7 @@ func (c *InitCluster) apply(s *State) Result {
 	own := &s.Cluster
 	own.ID, own.Name = c.ID, c.Name
 	own.CACert, own.CAKey, own.GossipKey, own.SearchKey = bytes.Clone(c.CACert), bytes.Clone(c.CAKey), bytes.Clone(c.GossipKey), bytes.Clone(c.SearchKey)
-	s.emit(task.Event{Kind: task.EventClusterInit, Reason: c.Name, By: clip(c.By, task.MaxMessageLength)})
+	s.emit(task.Event{Kind: task.EventClusterInit, Reason: c.Name, By: clipText(c.By)})
 	return Result{}
 }
 
@@ -75,7 +75,7 @@ type RenewGossipKey struct {
 
 func (c *RenewGossipKey) apply(s *State) Result {
 	if s.Cluster.ID == "" || len(c.Key) == 0 || len(c.Key) > maxIDLength {
-		return refuse(task.ErrInvalid, "", "a cluster's gossip key has 1 to %d bytes", maxIDLength)
+		return refuse(task.ErrInvalid, "", "the gossip key of a cluster must have 1 to %d bytes", maxIDLength)
 	}
 	if c.Removed <= s.Cluster.KeyedAfter {
 		return Result{Existed: true}
@@ -92,14 +92,14 @@ type Elected struct {
 
 func (c *Elected) apply(s *State) Result {
 	if len(c.Node) > maxIDLength {
-		return refuse(task.ErrInvalid, "", "a node id has at most %d bytes", maxIDLength)
+		return refuse(task.ErrInvalid, "", "a node id may have at most %d bytes", maxIDLength)
 	}
 	s.Cluster.Leader, s.Cluster.Term = c.Node, c.Term
 	s.emit(task.Event{Kind: task.EventLeaderElected, Node: c.Node, NodeName: s.Nodes.name(c.Node)})
 	return Result{}
 }
 
-// NewGeneration begins the next generation, after a cluster that lost its majority was recovered or a backup was restored.
+// NewGeneration increments the cluster's generation number after a disaster recovery or a restore from a backup.
 type NewGeneration struct {
 	By, Reason string
 	// AtLeast is one more than the highest generation that any machine has seen, or 0 if unknown. It is needed because a backup may be
@@ -107,14 +107,14 @@ type NewGeneration struct {
 	AtLeast uint64
 }
 
-// apply begins a generation: every token from now on is higher than any that was given before, also in a history that was lost.
+// apply raises the generation number, so that new fencing tokens are higher than any token in the log entries that were lost.
 func (c *NewGeneration) apply(s *State) Result {
 	next := max(s.Cluster.Generation+1, c.AtLeast)
 	if next > maxGeneration {
-		return refuse(task.ErrInvalid, "", "there is no generation %d", next)
+		return refuse(task.ErrInvalid, "", "the cluster's generation number %d is too large", next)
 	}
 	s.Cluster.Generation, s.Cluster.Fence = next, 0
 	s.Alerts.Sent += restoredGap
-	s.emit(task.Event{Kind: task.EventClusterInit, Reason: "generation " + strconv.FormatUint(next, 10) + ": " + clip(c.Reason, task.MaxMessageLength), By: clip(c.By, task.MaxMessageLength)})
+	s.emit(task.Event{Kind: task.EventClusterInit, Reason: "generation " + strconv.FormatUint(next, 10) + ": " + clipText(c.Reason), By: clipText(c.By)})
 	return Result{}
 }

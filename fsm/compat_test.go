@@ -22,8 +22,8 @@ var update = flag.Bool("update", false, "write the compatibility files of the pr
 const (
 	// compatDir has a folder with a log and a snapshot for each cluster level, see its README.
 	compatDir = "../testdata/compat"
-	// released is the highest level of any release. What these have written is in its folders, which -update leaves alone: otherwise the
-	// promise that old data opens would be tested against itself.
+	// released is the highest ledger version that was released. The -update flag never rewrites the files of released versions, because they
+	// prove that old data can still be read.
 	released = 0
 )
 
@@ -97,7 +97,7 @@ func readFile(t *testing.T, dir, name string) []byte {
 	return data
 }
 
-// readLog reads entries, each after its length.
+// readLog reads length-prefixed log entries.
 func readLog(t *testing.T, dir string) (out [][]byte) {
 	for data := readFile(t, dir, "ledger.log"); len(data) > 0; {
 		n, k := binary.Uvarint(data)
@@ -141,14 +141,13 @@ func writeCompat(t *testing.T, dir string) {
 	}
 }
 
-// inLog reports whether a command is one that a leader writes, and not a form that another one has in the log.
+// inLog reports whether c is a real command, rather than the compact encoding of another one.
 func inLog(c Command) bool {
 	_, same := c.(*sameSubmit)
 	return c != nil && !same
 }
 
-// showsAll returns after how many entries of a history every command has been accepted and the state has all that a snapshot can hold;
-// 0 = it takes too long.
+// showsAll returns how many entries a random history needs to cover every command and every part of a snapshot, or 0 if it needs too many.
 func showsAll(seed int64) int {
 	w := &world{chooser: seeded(seed), s: New()}
 	accepted, splits := map[uint64]bool{}, 0

@@ -1,9 +1,8 @@
 // Package fsm is the ledger: the state that all members of a cluster agree on, and the rules by which a committed Batch changes it.
 //
-// It owns the records of jobs, nodes, leases, queues, schedules, shard keys, tokens and clients. It must not know a clock, a file, a random
-// number, a goroutine or the order of a map: the next state follows from the state and the batch alone, on every member and in every replay.
-// Time comes with Batch.Elapsed, the milliseconds that a leader has led since its last batch; State.Clock is their sum. What needs a
-// choice (ids, which node, when a lease expires) is decided by the leader and checked again here: a command that no longer fits is refused.
+// It stores jobs, nodes, leases, queues, schedules, shard keys, tokens and clients. It is deterministic, so it must not use clocks, files,
+// random numbers, goroutines or map order. Each log entry carries the time since the previous one, and State.Clock is the sum of those times.
+// The leader makes all choices, such as job ids and placement. This package validates them, and refuses commands that have become outdated.
 //
 // # Where things are
 //
@@ -12,12 +11,11 @@
 //	jobs, nodes, leases, …    one file for each noun: its type, its queries, and the commands about it
 //	edit.go                   jobEdit, stageEdit and shardEdit: every change of a job goes through them, and they update what depends on it
 //	stages.go, attempts.go    how stages open and end, and what follows the end of an attempt
-//	snapshot.go, check.go     the whole state as bytes, and the laws that it must keep
+//	snapshot.go, check.go     encoding of the whole state, and its consistency checks
 //
 // # Rules
 //
-// docs/RULES.md has the rules for users. These are the ledger's own; tests hold them over random histories, and State.Check tests what a state
-// can show by itself:
+// docs/RULES.md lists the guarantees for users. The ledger also has these invariants, which randomized tests and State.Check verify:
 //
 //	a refused command changes nothing and adds no event but its refusal
 //	a repeated command is harmless, within requestMemory and requestWindow
@@ -26,15 +24,15 @@
 //	the shards of a range cover it, each number once, however they are split
 //	the same log gives the same bytes, on every member and every architecture
 //
-// # How a shard goes on
+// # States of a shard
 //
 //	pending -> assigned -> running -> succeeded
 //	   ^          |           |
 //	   |          +-----------+-> failed (out of attempts), cancelled
 //	   +----------------------+   at once, or after its retry time
 //
-// A stage waits for those that it needs, is open, and ends succeeded, partial, failed or cancelled; or it is skipped. When a person retries
-// shards, they become pending again, and every stage that reads from them runs anew.
+// A stage waits for its dependencies and is then either skipped or opened. An open stage runs its shards, and ends as succeeded, partial,
+// failed or cancelled. When a user retries shards, they become pending again, and all stages that depend on them run again.
 //
 // # When something fails
 //
@@ -45,7 +43,7 @@
 //
 // # Versions
 //
-// Members of neighbouring versions work together. A new field goes to the end of its struct (package wire), and must decide nothing before all
-// members know it. A new command, or a new way to apply one, gets a higher Level, which the leader awaits. testdata/compat holds a log and a
-// snapshot of each released level, which must go on giving the same state.
+// Members with consecutive versions work together. Add a new field at the end of its struct, and do not act on it until all members know it.
+// A new or changed command needs a higher Level, and the leader uses it only after all members are upgraded. testdata/compat holds a log and
+// a snapshot of each released level, which must always produce the same state.
 package fsm

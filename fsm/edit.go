@@ -28,7 +28,7 @@ type shardEdit struct {
 
 func (s *State) edit(seq int) jobEdit { return jobEdit{s, s.Jobs.write(seq)} }
 
-// editLeased opens the shard of a lease for writing.
+// editLeased returns an editor for the shard that a lease covers.
 func (s *State) editLeased(l *Lease) shardEdit {
 	return s.edit(l.Seq).stage(l.Ref.Stage).shard(l.Ref.Shard)
 }
@@ -39,22 +39,22 @@ func (e jobEdit) stage(i int) stageEdit {
 
 func (e stageEdit) shard(k int) shardEdit { return shardEdit{e, k, e.st.shards.Write(k)} }
 
-// emit adds an event about the job.
+// emit adds an audit event about the job.
 func (e jobEdit) emit(kind task.EventKind, ev task.Event) {
 	ev.Kind, ev.Job, ev.JobName, ev.Queue = kind, e.j.ID, e.j.Spec.Name, e.j.Spec.Queue
 	e.s.emit(ev)
 }
 
-// emit adds an event about the stage.
+// emit adds an audit event about the stage.
 func (e stageEdit) emit(kind task.EventKind, ev task.Event) {
 	ev.Stage = e.spec.Name
 	e.jobEdit.emit(kind, ev)
 }
 
-// emit adds an event about the shard.
+// emit adds an audit event about the shard.
 func (e shardEdit) emit(kind task.EventKind, ev task.Event) { e.s.emit(e.event(kind, ev)) }
 
-// event returns an event with all that identifies the shard and its attempt.
+// event fills in the fields of an audit event that identify the shard and its attempt.
 func (e shardEdit) event(kind task.EventKind, ev task.Event) task.Event {
 	ev.Kind, ev.Job, ev.JobName, ev.Stage, ev.Shards = kind, e.j.ID, e.j.Spec.Name, e.spec.Name, itoa(e.k)
 	if t := e.sh.Token; t != 0 {
@@ -64,11 +64,11 @@ func (e shardEdit) event(kind task.EventKind, ev task.Event) task.Event {
 	return ev
 }
 
-// node is the node of the shard's current or last attempt.
+// node returns the node of the shard's current or last attempt.
 func (e shardEdit) node() *Node { return e.s.Nodes.At(e.sh.Node) }
 
-// weigh records a change in the number of bytes that the job's records use.
-func (e jobEdit) weigh(by int64) {
+// addWeight records a change in the number of bytes that the job's records use.
+func (e jobEdit) addWeight(by int64) {
 	e.j.weight += by
 	e.s.Jobs.weight += by
 }
@@ -77,7 +77,7 @@ func (e jobEdit) weigh(by int64) {
 func (e shardEdit) change(f func(*Extra)) {
 	x := *e.sh.extra()
 	f(&x)
-	e.weigh(x.weight() - e.sh.Extra.weight())
+	e.addWeight(x.weight() - e.sh.Extra.weight())
 	e.sh.Extra = &x
 }
 
@@ -107,15 +107,15 @@ func (e shardEdit) dequeue() {
 	e.st.ready.Remove(e.k)
 }
 
-// hold adds the shard's lease to the index of active leases.
-func (e shardEdit) hold() {
+// indexLease adds the shard's lease to the index of active leases.
+func (e shardEdit) indexLease() {
 	ref := task.ShardRef{Job: e.j.ID, Stage: e.i, Shard: e.k}
 	e.s.Leases.add(&Lease{Ref: ref, Seq: e.j.Seq, Token: e.sh.Token, Node: e.node().Info.ID, Due: e.sh.Due}, e.spec.Resources)
 	e.j.queue.Active++
 }
 
-// letGo ends the shard's lease.
-func (e shardEdit) letGo() {
+// releaseLease ends the shard's lease.
+func (e shardEdit) releaseLease() {
 	e.s.Leases.remove(e.s.Leases.Get(e.sh.Token), e.spec.Resources)
 	e.j.queue.Active--
 }
@@ -159,6 +159,7 @@ func (e jobEdit) setState(to task.JobState, reason string) {
 func (e stageEdit) setState(to task.StageState, reason string) {
 	from := e.st.State
 	e.st.State = to
+	e.st.Broken = e.st.Broken || to == task.StageFailed || to == task.StageCancelled
 	e.emit(task.EventStageState, task.Event{From: from.String(), To: to.String(), Reason: reason})
 }
 
@@ -174,7 +175,7 @@ func (e jobEdit) index() {
 	}
 	e.j.weight = 0
 	for i := range e.j.KV {
-		e.weigh(e.j.KV[i].weight())
+		e.addWeight(e.j.KV[i].weight())
 	}
 	for i := range e.j.Stages {
 		e.stage(i).index()
@@ -184,7 +185,7 @@ func (e jobEdit) index() {
 
 func (e stageEdit) index() {
 	e.s.Jobs.shards += e.st.Len()
-	e.weigh(e.st.weight())
+	e.addWeight(e.st.weight())
 	e.st.Waits, e.st.Counts, e.st.ready = 0, [task.ShardStates]int32{}, nil
 	if e.st.State == task.StageOpen {
 		e.st.ready = ready.NewSet(e.st.Len(), e.j.Spec.orders[e.i])
@@ -192,10 +193,10 @@ func (e stageEdit) index() {
 	for k := range e.st.Len() {
 		sh := e.st.At(k)
 		e.st.Counts[sh.State]++
-		e.weigh(sh.Extra.weight())
+		e.addWeight(sh.Extra.weight())
 		switch {
 		case sh.State.Leased():
-			shardEdit{e, k, sh}.hold()
+			shardEdit{e, k, sh}.indexLease()
 		case sh.State == task.ShardPending && e.st.State == task.StageOpen:
 			shardEdit{e, k, sh}.enqueue()
 		}

@@ -11,10 +11,10 @@ import (
 type journal struct {
 	events   []task.Event
 	expected int          // estimated number of events
-	releases releaseGroup // not yet among events
+	releases releaseGroup // ended leases whose combined audit event has not been emitted yet
 }
 
-// emit adds an event.
+// emit adds an event to the audit log.
 func (s *State) emit(e task.Event) {
 	s.audit.releases.flush(s)
 	s.append(e)
@@ -35,14 +35,14 @@ func (b *Batch) likelyEvents() int {
 	for _, c := range b.Commands {
 		switch c := c.(type) {
 		case *SubmitJob:
-			n += 2 // submitted, its first stage open
+			n += 2 // one event for the submit, and one for the start of the first stage
 		case *Grant:
-			n += 2 + len(c.Shards)/8 // granted, and perhaps its job is running now
+			n += 2 + len(c.Shards)/8 // events for the grant and for the start of the job
 		case *Report:
 			n += len(c.Reports) / 8 // shards of one job that end together share an event
 			for i := range c.Reports {
 				if i == 0 || c.Reports[i].Job != c.Reports[i-1].Job {
-					n += 3 // the attempt, its stage and its job may end
+					n += 3 // events for the end of the attempt, its stage and its job
 				}
 			}
 		}
@@ -50,15 +50,14 @@ func (b *Batch) likelyEvents() int {
 	return min(n, 1<<13)
 }
 
-// releaseGroup gathers leases that end in one command with the same plain outcome, if their shards are of one stage and one node. The audit
-// log gets one line for the group, which still names every shard and token.
+// releaseGroup combines consecutive leases that end with the same stage, node and outcome into a single audit event.
 type releaseGroup struct {
 	event  task.Event
 	shards []int
 	next   task.Token
 }
 
-// add adds a lease that has ended. expiry is when it would have ended by itself.
+// add adds an ended lease to the group. expiry is the deadline that the lease had.
 func (g *releaseGroup) add(e shardEdit, o task.Outcome, expiry task.Instant) {
 	reason, to := o.String(), e.sh.State.String()
 	joins := len(g.shards) > 0 && g.event.Job == e.j.ID && g.event.Stage == e.spec.Name && g.event.Reason == reason && g.event.To == to &&
@@ -77,7 +76,7 @@ func (g *releaseGroup) add(e shardEdit, o task.Outcome, expiry task.Instant) {
 	}
 }
 
-// flush emits the group's event. emit calls it first, so that a release appears before its consequences.
+// flush emits the combined event for the ended leases. It runs before any other event is emitted, to keep the audit log in order.
 func (g *releaseGroup) flush(s *State) {
 	if len(g.shards) == 0 {
 		return

@@ -20,7 +20,7 @@ func holding(job task.JobID, stage string, shard int, node task.NodeID) string {
 	return fmt.Sprintf("%s/%s/%d on %s", job, stage, shard, node)
 }
 
-// read takes an event in.
+// read applies one audit event.
 func (a *audit) read(e task.Event) error {
 	switch e.Kind {
 	case task.EventJobSubmit, task.EventJobState, task.EventStageState:
@@ -111,7 +111,7 @@ func (a *audit) compare(s *State) error {
 	return nil
 }
 
-func TestTheAuditLogTellsHowLongThingsTook(t *testing.T) {
+func TestAuditLogRecordsDurations(t *testing.T) {
 	st := stage("main", 2)
 	st.Retry.Attempts = 2
 	l := newLedger(t)
@@ -129,7 +129,7 @@ func TestTheAuditLogTellsHowLongThingsTook(t *testing.T) {
 	if e := events[0]; e.Waited != 7000+task.Hour {
 		t.Errorf("the second grant is %+v", e)
 	}
-	// Both end alike, and only one of them has an attempt left.
+	// Both shards fail in the same way, but only one has a retry left.
 	_, events = l.do(0, &Report{Node: "a", Reports: []task.Report{
 		{Job: "j1", Shard: 0, Token: 2, Outcome: task.Outcome{End: task.EndExited, ExitCode: 1}},
 		{Job: "j1", Shard: 1, Token: 3, Outcome: task.Outcome{End: task.EndExited, ExitCode: 1}}}})
@@ -138,7 +138,7 @@ func TestTheAuditLogTellsHowLongThingsTook(t *testing.T) {
 	}
 }
 
-func TestTheAuditLogTellsALife(t *testing.T) {
+func TestAuditLogRecordsJobLifecycle(t *testing.T) {
 	st := stage("main", 4)
 	st.Retry.Attempts = 1
 	l := newLedger(t)
@@ -232,7 +232,7 @@ func TestReleasesAreGroupedWhereTheirTokensFollowEachOther(t *testing.T) {
 }
 
 // Each action of a user or leader appears in the audit log exactly once, with its author.
-func TestEveryActIsInTheAuditLog(t *testing.T) {
+func TestEveryActionIsAudited(t *testing.T) {
 	l := newLedger(t)
 	for _, c := range []struct {
 		c    Command

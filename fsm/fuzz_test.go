@@ -12,7 +12,7 @@ import (
 	"lanjobs/task/wire"
 )
 
-// compatLog gives the entries of released forms, as seeds.
+// compatLog returns the entries of the compatibility logs as fuzzing seeds.
 func compatLog(f *testing.F, form string) (out [][]byte) {
 	names, err := filepath.Glob(filepath.Join(compatDir, form, "ledger.log"))
 	if err != nil || len(names) == 0 {
@@ -87,7 +87,7 @@ func FuzzApply(f *testing.F) {
 	for i := len(log) / 2; i+6 < len(log); i += 3 {
 		f.Add(pack(log[i : i+6]...))
 	}
-	for k := range commands { // each command with nothing in it
+	for k := range commands { // add the zero value of each command
 		f.Add(pack(wire.Append([]byte{batchVersion, 4, 2, 0, 0, 0, 1, byte(k)}, new(make([]byte, 40)))))
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
@@ -121,7 +121,7 @@ func FuzzApply(f *testing.F) {
 	})
 }
 
-// fuzzed is a fuzzer's bytes as a chooser.
+// fuzzed takes its random choices from the fuzzer's input.
 type fuzzed struct{ data []byte }
 
 func (f *fuzzed) Intn(n int) int {

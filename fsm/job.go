@@ -9,78 +9,76 @@ import (
 	"lanjobs/task"
 )
 
-// Job is one job. Outside this package it is for reading only.
-//
-// It has many fields because it is one record of the snapshot, and copy-on-write copies it as a whole.
+// Job is the ledger's record of a submitted job. Other packages must not modify it. It has many fields because snapshots store and copy it as
+// one record.
 type Job struct {
-	epoch                     uint64 // the job table's epoch when this copy was made
+	epoch                     uint64 // differs from the job table's epoch while a snapshot shares this record
 	Seq                       int
 	ID                        task.JobID
 	Spec                      *Spec
-	queue                     *Queue // derived; nil if it was removed, which is possible once the job has ended
+	queue                     *Queue // may be nil if the job has ended and its queue was removed
 	Request                   task.RequestID
 	acts                      []task.RequestID // ids of recent cancels and retries, to recognise repeats
 	State                     task.JobState
 	By                        string
-	Submitted, Started, Ended int64 // leader's wall clock, Unix milliseconds; 0 = not yet
+	Submitted, Started, Ended int64 // Unix milliseconds, or 0 if the event has not happened
 	SubmittedLed, EndedLed    task.Millis
-	Index                     uint64 // log index of its submit; none of its events is older
+	Index                     uint64 // index of the log entry that submitted the job
 	Cancelling                bool
 	CancelGrace               task.Millis
 	CancelReason              string
-	Closing                   bool        // Cancelling, but the closing stages still run, see closes
-	Expired                   bool        // Cancelling since start_within or deadline has passed: it ends as expired
-	Paused                    bool        // no new shards are granted
-	Fetched                   bool        // it has ended, and somebody has fetched its results
-	Priority                  int         // 0 … 100, higher first; starts as Spec.Priority
-	Schedule                  string      // name of the schedule that started it, "" = none
-	ScheduledFor              int64       // planned time of that run, Unix milliseconds
-	Nominal                   string      // name of that planned time
-	StartedLed                task.Millis // its run time and deadline, or closingTime, count from here
+	Closing                   bool        // true while a cancelled job still runs its cleanup stages
+	Expired                   bool        // true if the job was stopped by its start_within or deadline limit
+	Paused                    bool        // a paused job starts no new shards
+	Fetched                   bool        // true once a user has downloaded the finished job's results
+	Priority                  int         // from 0 to 100; jobs with a higher priority run first
+	Schedule                  string      // name of the schedule that started the job, if any
+	ScheduledFor              int64       // planned time of a scheduled job, in Unix milliseconds
+	Nominal                   string      // unique name of this run within the job's schedule
+	StartedLed                task.Millis // start time from which the job's time limit is measured
 	Stages                    []Stage
-	KV                        []StateKey // sorted by key
+	KV                        []StateKey // the job's key-value store, sorted by key
 	kvVersion                 uint64
-	weight                    int64 // derived: bytes of its shards' extras, its items and its shared keys
+	weight                    int64 // approximate memory use of the job's variable-size data, in bytes
 }
 
-// StateKey is one shared key of a job.
+// StateKey is an entry in the key-value store that the tasks of a job share.
 type StateKey struct {
 	Key     string
 	Version uint64
 	Value   []byte
 }
 
-// Stage is one stage of a job.
+// Stage holds the state and the shards of one stage of a job.
 type Stage struct {
 	State  task.StageState
-	Broken bool // failed, cancelled, or skipped because it needs a broken stage
+	Broken bool // true if the stage failed, was cancelled, or was skipped because a dependency did not succeed
 	Counts [task.ShardStates]int32
-	Waits  int32 // of the pending ones, those that wait for their next attempt
-	// Stopping means that the stage can no longer succeed and its running attempts must stop (fail_fast). Reason explains that to people,
-	// or why the stage failed when it opened.
+	Waits  int32 // number of pending shards that wait for a retry delay to pass
+	// Stopping is true if a fail_fast stage can no longer succeed and must stop its running attempts. Reason tells users why a stage failed.
 	Stopping bool
 	Reason   string
-	Items    []string      // of a stage that got its shards from an output when it opened
-	Pins     []task.NodeID // of a broadcast stage: the node of each shard
-	Opened   task.Instant  // when its shards could run for the first time
+	Items    []string      // the input of each shard, if the shards were created from an earlier stage's output
+	Pins     []task.NodeID // the node that must run each shard of a broadcast stage
+	Opened   task.Instant  // when the stage's shards became ready to run
 	shards   cow.Array[Shard]
-	ready    *ready.Set // derived: shards that may be granted now
+	ready    *ready.Set // the shards that may be granted now; not stored in snapshots
 }
 
 // Shard is the record of one shard, kept small: there may be a million.
 type Shard struct {
 	State   task.ShardState
 	Defers  uint8
-	Fails   uint16     // attempts used up
-	Losses  uint16     // leases lost
-	Tries   int32      // all assignments so far = number of the current or last attempt
-	Node    int32      // place in Nodes of the current or last attempt
-	Token   task.Token // of the current or last attempt
+	Fails   uint16     // number of failed attempts that count against the retry limit
+	Losses  uint16     // number of attempts that lost their lease
+	Tries   int32      // total number of attempts so far
+	Node    int32      // index of the node that ran the latest attempt
+	Token   task.Token // lease token of the latest attempt
 	Granted task.Instant
 	Ended   task.Instant
-	Due     task.Instant // leased: the lease's deadline; pending: not before
-	Renewed task.Instant // last renewal, 0 = none
-	Extra   *Extra       // nil for most; replaced whole, never changed in place
+	Due     task.Instant // the lease deadline of a running shard, or the earliest retry time of a pending one
+	Renewed task.Instant // when the lease was last renewed, or 0 if it never was
+	Extra   *Extra       // rarely used fields, usually nil; replaced by a copy on every change
 }
 
 // Extra holds the fields that most shards do not need, to keep Shard small.
@@ -90,16 +88,16 @@ type Extra struct {
 	CheckpointBy task.Token
 	Outputs      []task.KV
 	History      []task.AttemptRecord // ended attempts except a successful one, oldest first
-	Range        *task.ShardRange     // its range after a split; nil = as in the spec
-	Cursor       int64                // with HasCursor: the current attempt has begun nothing from here on
+	Range        *task.ShardRange     // the shard's range of numbers after a split; nil if it was never split
+	Cursor       int64                // first number of the range that the task has not started; valid only if HasCursor is true
 	HasCursor    bool
-	SplitWanted  bool          // split the range when the cursor next moves
-	SkippedBy    task.JobID    // the job in which its key had already succeeded; "" = not skipped
-	Ends         int           // how often its node went down since its last checkpoint, see endedNode
-	Writes       []write       // the last accepted outputs and shared keys of the current attempt
-	Saved        []task.File   // results that attempts saved while they ran, sorted by name
-	Results      []task.File   // left by the current attempt at its end; after its success, Saved is part of them
-	Keepers      []task.NodeID // the machines that had the newest of these files
+	SplitWanted  bool          // true if the shard should be split when its task next reports progress
+	SkippedBy    task.JobID    // if the shard was skipped as a duplicate, the job that had already done its work
+	Ends         int           // how often the shard's machine has gone down since the last checkpoint
+	Writes       []write       // recent write requests of the current attempt, kept to detect duplicates
+	Saved        []task.File   // result files that attempts saved while running, sorted by name
+	Results      []task.File   // result files from the end of the attempt; includes Saved once the shard has succeeded
+	Keepers      []task.NodeID // the machines that stored the shard's latest result files
 }
 
 // write records an accepted write of an output or shared key. A repeated request gets the recorded version, even if the value has changed
@@ -109,7 +107,7 @@ type write struct {
 	Version uint64
 }
 
-// Shard returns a shard's record, nil if there is none.
+// Shard returns a shard's record, or nil if there is none.
 func (j *Job) Shard(stage, shard int) *Shard {
 	if stage < 0 || stage >= len(j.Stages) || shard < 0 || shard >= j.Stages[stage].Len() {
 		return nil
@@ -117,10 +115,10 @@ func (j *Job) Shard(stage, shard int) *Shard {
 	return j.Stages[stage].At(shard)
 }
 
-// Queue is the name of the job's queue.
+// Queue returns the name of the job's queue.
 func (j *Job) Queue() string { return j.Spec.queueName() }
 
-// Grantable is how many shards of a stage may be granted now: ready ones, within the stage's parallelism.
+// Grantable returns how many shards of a stage may start now without exceeding the stage's parallelism limit.
 func (j *Job) Grantable(stage int) int {
 	st := &j.Stages[stage]
 	if st.State != task.StageOpen || st.ready == nil || j.Paused {
@@ -146,7 +144,7 @@ func (j *Job) ready() bool {
 	return false
 }
 
-// NextReady returns the first ready shard of a stage from a number on, -1 if there is none.
+// NextReady returns the lowest ready shard number that is at least from, or -1.
 func (j *Job) NextReady(stage, from int) int {
 	if set := j.Stages[stage].ready; set != nil {
 		return set.Next(from)
@@ -154,8 +152,7 @@ func (j *Job) NextReady(stage, from int) int {
 	return -1
 }
 
-// EachReady calls f for the shards of a stage that may be granted now, in the order in which they are granted (the heavier first, else the
-// lower number), until f returns false.
+// EachReady calls f for the ready shards of a stage, by descending weight and then by number, until f returns false.
 func (j *Job) EachReady(stage int, f func(shard int) bool) {
 	if set := j.Stages[stage].ready; set != nil {
 		set.Each(f)
@@ -174,19 +171,18 @@ func (j *Job) Item(stage, shard int) string {
 	return items[shard]
 }
 
-// RangeOf is the part of its stage's range that a shard works on now. ok is false if the stage has no range.
+// RangeOf returns the range of numbers that a shard covers. ok is false if the shard does not exist or its stage has no range.
 func (j *Job) RangeOf(stage, shard int) (r task.ShardRange, ok bool) {
-	spec, sh := j.Spec.Stages[stage].Range, j.Shard(stage, shard)
-	switch {
-	case spec == nil || sh == nil:
+	switch sh := j.Shard(stage, shard); {
+	case sh == nil || j.Spec.Stages[stage].Range == nil:
 		return task.ShardRange{}, false
 	case sh.Extra != nil && sh.Extra.Range != nil:
 		return *sh.Extra.Range, true
 	}
-	return spec.Shard(shard), true
+	return j.Spec.Stages[stage].Range.Shard(shard), true
 }
 
-// PinnedTo is the only node that may run a shard, "" = any.
+// PinnedTo returns the only node that may run a shard, or "" if any node may.
 func (j *Job) PinnedTo(stage, shard int) task.NodeID {
 	if pins := j.Stages[stage].Pins; shard >= 0 && shard < len(pins) {
 		return pins[shard]
@@ -194,8 +190,8 @@ func (j *Job) PinnedTo(stage, shard int) task.NodeID {
 	return ""
 }
 
-// Splittable reports whether a running shard of a range may be split, and how much of it its task has not begun. Shards with keys are not
-// split, since a key stands for the whole shard.
+// Splittable reports whether a running shard's range may be split, and how many numbers its task has not started. A shard with a deduplication
+// key is never split, because the key covers its whole range.
 func (j *Job) Splittable(stage, shard int) (left int64, ok bool) {
 	sh := j.Shard(stage, shard)
 	r, ranged := j.RangeOf(stage, shard)
@@ -207,7 +203,7 @@ func (j *Job) Splittable(stage, shard int) (left int64, ok bool) {
 	return left, left >= 2
 }
 
-// ShardKey is a shard's key with its variables put in, "" if the stage has none.
+// ShardKey returns a shard's deduplication key with its variables expanded, or "" if the stage has no shard_key.
 func (j *Job) ShardKey(stage, shard int) string {
 	st := &j.Spec.Stages[stage]
 	if st.ShardKey == "" {
@@ -230,7 +226,7 @@ func (j *Job) ShardKey(stage, shard int) string {
 	})
 }
 
-// StateValue returns a shared key; version 0 = absent.
+// StateValue returns a value and its version from the job's key-value store. The version is 0 if the key does not exist.
 func (j *Job) StateValue(key string) ([]byte, uint64) {
 	i, found := j.stateAt(key)
 	if !found {
@@ -243,32 +239,27 @@ func (j *Job) stateAt(key string) (int, bool) {
 	return slices.BinarySearchFunc(j.KV, key, func(k StateKey, key string) int { return strings.Compare(k.Key, key) })
 }
 
-// Stops reports whether a stage is stopped together with its job.
-func (j *Job) Stops(stage int) bool { return j.Cancelling && !(j.Closing && j.closes(stage)) }
+// Stops reports whether a stage must stop because its job is being cancelled.
+func (j *Job) Stops(stage int) bool { return j.Cancelling && !(j.Closing && j.isCleanup(stage)) }
 
-// Stopping reports whether the running attempts of a stage are to be stopped although its job is not being cancelled, and why (fail_fast).
-func (j *Job) Stopping(stage int) (reason string, ok bool) {
-	return j.Stages[stage].Reason, j.Stages[stage].Stopping
-}
-
-// closes reports whether a stage is a closing stage: one with `when: always` or `when: failure` that follows others. It also runs when its
-// job was cancelled or is out of time, to clean up or to tell somebody.
-func (j *Job) closes(stage int) bool {
+// isCleanup reports whether a stage is a cleanup stage, which runs even after its job is cancelled or times out. Such a stage depends on other
+// stages and has `when: always` or `when: failure`.
+func (j *Job) isCleanup(stage int) bool {
 	return j.Spec.Stages[stage].When != task.WhenSuccess && len(j.Spec.needs[stage]) > 0
 }
 
-// unfinished reports whether the job has closing stages, or other ones, that have not ended.
+// unfinished reports whether the job has an unfinished cleanup stage (if closing is true) or an unfinished normal stage (if it is false).
 func (j *Job) unfinished(closing bool) bool {
 	for i := range j.Stages {
-		if !j.Stages[i].State.Done() && j.closes(i) == closing {
+		if !j.Stages[i].State.Done() && j.isCleanup(i) == closing {
 			return true
 		}
 	}
 	return false
 }
 
-// holds reports whether a stage's `when` condition is met by the stages that it needs, and whether one of those is broken.
-func (j *Job) holds(i int) (open, broken bool) {
+// whenMet reports whether a stage's `when` condition is met, and whether one of its dependencies has failed or was cancelled.
+func (j *Job) whenMet(i int) (open, broken bool) {
 	for _, need := range j.Spec.needs[i] {
 		broken = broken || j.Stages[need].Broken
 	}
@@ -276,14 +267,14 @@ func (j *Job) holds(i int) (open, broken bool) {
 	return when == task.WhenAlways || broken == (when == task.WhenFailure), broken
 }
 
-// closingTime is how long closing stages may take together, waiting for a machine included.
-const closingTime = task.Hour
+// cleanupTime limits how long the cleanup stages of a cancelled job may take, including the wait for a machine.
+const cleanupTime = task.Hour
 
-// expiry returns when a job's start_within or deadline passes, or the time of its closing stages, on the State.Led clock.
+// expiry returns when the job's current time limit ends, measured by State.Led. ok is false if the job has no limit.
 func (j *Job) expiry() (at task.Millis, ok bool) {
 	switch {
 	case j.Closing:
-		return j.StartedLed + closingTime, true
+		return j.StartedLed + cleanupTime, true
 	case j.Cancelling:
 	case j.State == task.JobPending && j.Spec.StartWithin > 0:
 		return j.SubmittedLed + j.Spec.StartWithin, true
@@ -293,13 +284,13 @@ func (j *Job) expiry() (at task.Millis, ok bool) {
 	return 0, false
 }
 
-// young reports whether the job's submit request may still be repeated. Such a job must be kept, or the repeat would run it again.
-func (j *Job) young(led task.Millis) bool { return led-j.SubmittedLed < requestWindow }
+// justSubmitted reports whether the job's submit request may still be repeated. Such a job must be kept, or the repeat would run it again.
+func (j *Job) justSubmitted(led task.Millis) bool { return led-j.SubmittedLed < requestWindow }
 
 // collectable reports whether an ended job may be deleted. Its idempotency key must have expired. Also, its retention must be over, or it
 // must be one of the oldest jobs above the limit.
 func (j *Job) collectable(led task.Millis, surplus int) bool {
-	return j.State.Final() && !j.young(led) && (led-j.EndedLed >= j.Spec.Retain || j.Seq <= surplus && !j.awaitsGet()) &&
+	return j.State.Final() && !j.justSubmitted(led) && (led-j.EndedLed >= j.Spec.Retain || j.Seq <= surplus && !j.hasUnfetchedResults()) &&
 		(j.Spec.IdempotencyKey == "" || j.Schedule != "" || led-j.SubmittedLed >= j.Spec.KeyWindow)
 }
 
@@ -319,7 +310,7 @@ func (j *Job) untouched() bool {
 	return true
 }
 
-// shardCount is the number of shards of all stages.
+// shardCount returns the number of shards of all stages.
 func (j *Job) shardCount() (n int) {
 	for i := range j.Stages {
 		n += j.Stages[i].Len()
@@ -327,7 +318,7 @@ func (j *Job) shardCount() (n int) {
 	return n
 }
 
-// fork returns a copy for writing.
+// fork returns a copy of the job that can be modified without affecting snapshots.
 func (j *Job) fork(epoch uint64) *Job {
 	f := *j
 	f.epoch = epoch
@@ -338,18 +329,18 @@ func (j *Job) fork(epoch uint64) *Job {
 	return &f
 }
 
-// Len is the number of shards.
+// Len returns the number of shards.
 func (st *Stage) Len() int { return st.shards.Len() }
 
 // At returns a shard's record.
 func (st *Stage) At(i int) *Shard { return st.shards.At(i) }
 
-// Active is the number of leased shards.
+// Active returns the number of leased shards.
 func (st *Stage) Active() int {
 	return int(st.Counts[task.ShardAssigned] + st.Counts[task.ShardRunning])
 }
 
-// touched reports whether an attempt of the shard has ended, except by being given back before its start.
+// touched reports whether an earlier attempt of the shard actually started.
 func (sh *Shard) touched() bool {
 	return sh.Fails > 0 || sh.Losses > 0 || sh.Defers > 0 ||
 		slices.ContainsFunc(sh.History(), func(r task.AttemptRecord) bool { return !r.Outcome.End.GivenBack() })
@@ -358,7 +349,7 @@ func (sh *Shard) touched() bool {
 // History returns the ended attempts that are in the shard's record.
 func (sh *Shard) History() []task.AttemptRecord { return sh.extra().History }
 
-// Checkpoint returns the last accepted checkpoint, nil if there is none.
+// Checkpoint returns the last accepted checkpoint, or nil if there is none.
 func (sh *Shard) Checkpoint() *task.Checkpoint {
 	if x := sh.extra(); x.Checkpoint.Seq > 0 {
 		return &x.Checkpoint
@@ -366,7 +357,7 @@ func (sh *Shard) Checkpoint() *task.Checkpoint {
 	return nil
 }
 
-// Outputs returns the registered outputs.
+// Outputs returns the named values that the shard's task has published for later stages.
 func (sh *Shard) Outputs() []task.KV { return sh.extra().Outputs }
 
 // Skipped returns the id of the job that already completed a shard with the same deduplication key, or "" if this shard was not skipped.

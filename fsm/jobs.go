@@ -6,16 +6,16 @@ import (
 	"lanjobs/task"
 )
 
-// Jobs are the jobs of the cluster, by age.
+// Jobs holds the jobs of the cluster in the order of their submission.
 type Jobs struct {
-	table     cow.Array[*Job] // by sequence number; nil = deleted
+	table     cow.Array[*Job] // indexed by sequence number; deleted jobs are nil
 	at        map[task.JobID]int
-	byKey     map[string]int // idempotency key -> the newest job
+	byKey     map[string]int // maps an idempotency key to the newest job that used it
 	byRequest map[task.RequestID]int
-	expiries  ready.Agenda // when start_within, deadlines and the time of closing stages end, on the State.Led clock
-	live      int          // jobs that have not ended
+	expiries  ready.Agenda // timers for the time limits of jobs
+	live      int          // number of unfinished jobs
 	shards    int          // number of shards of all jobs
-	weight    int64        // bytes of all jobs' records
+	weight    int64        // approximate memory use of all jobs, in bytes
 }
 
 // Sequence numbers stay well below the limit of a 32-bit int. The table only covers the span from the oldest to the newest stored job.
@@ -24,7 +24,7 @@ const (
 	maxJobSpan = 1 << 28 // at this span the job table takes 8 MiB
 )
 
-// Get returns the job of an id, nil if there is none.
+// Get returns the job with the given id, or nil.
 func (js *Jobs) Get(id task.JobID) *Job {
 	if i, ok := js.at[id]; ok {
 		return *js.table.At(i)
@@ -32,8 +32,7 @@ func (js *Jobs) Get(id task.JobID) *Job {
 	return nil
 }
 
-// BySeq returns the job of a sequence number, nil if it was collected. Apply may renumber jobs, so use the job's id to refer to it across
-// entries.
+// BySeq returns the job with a sequence number, or nil if it was deleted. Apply may renumber jobs, so use job ids across log entries.
 func (js *Jobs) BySeq(seq int) *Job {
 	if seq < 0 || seq >= js.table.Len() {
 		return nil
@@ -41,32 +40,30 @@ func (js *Jobs) BySeq(seq int) *Job {
 	return *js.table.At(seq)
 }
 
-// NextSeq is the sequence number of the next job. The newest jobs have the highest.
+// NextSeq returns the sequence number of the next job. The newest jobs have the highest.
 func (js *Jobs) NextSeq() int { return js.table.Len() }
 
 // Each calls f for each job, the oldest first, until f returns false.
 func (js *Jobs) Each(f func(*Job) bool) {
-	js.table.Each(func(_ int, j **Job) bool { return *j == nil || f(*j) })
+	js.table.Each(func(_ int, j *Job) bool { return f(j) })
 }
 
 // NewestFirst calls f for each job, the newest first, until f returns false.
 func (js *Jobs) NewestFirst(f func(*Job) bool) { js.Before(js.table.Len(), f) }
 
-// Before is NewestFirst for the jobs with lower sequence numbers than seq.
-func (js *Jobs) Before(seq int, f func(*Job) bool) {
-	js.table.EachBack(seq, func(_ int, j **Job) bool { return *j == nil || f(*j) })
-}
+// Before calls f for each job with a sequence number below seq, newest first, until f returns false.
+func (js *Jobs) Before(seq int, f func(*Job) bool) { js.table.EachBack(seq, f) }
 
-// Live is the number of jobs that have not ended.
+// Live returns the number of jobs that have not ended.
 func (js *Jobs) Live() int { return js.live }
 
-// NextExpiry returns when the next job runs out of time, on the State.Led clock. The leader sets a timer for it and needs no entries until then.
+// NextExpiry returns the earliest time at which a job exceeds its time limit, measured by State.Led.
 func (js *Jobs) NextExpiry() (at task.Millis, ok bool) {
 	next, ok := js.expiries.Next()
 	return task.Millis(next), ok
 }
 
-// Overdue returns the jobs that ExpireJob would end at a time on the State.Led clock, those first that have been overdue for longest.
+// Overdue returns the jobs that have exceeded their time limit at the given time, most overdue first.
 func (js *Jobs) Overdue(led task.Millis) (out []task.JobID) {
 	for _, e := range js.expiries.Due(int64(led), js.stillExpires) {
 		out = append(out, js.BySeq(e.Place).ID)
@@ -94,7 +91,7 @@ func (js *Jobs) stillExpires(e ready.Entry) bool {
 func (js *Jobs) Collectable(led task.Millis, n int) (ids []task.JobID) {
 	surplus := js.surplus(led)
 	js.Each(func(j *Job) bool {
-		if j.young(led) {
+		if j.justSubmitted(led) {
 			return false
 		}
 		if j.collectable(led, surplus) {
@@ -113,7 +110,7 @@ func (js *Jobs) surplus(led task.Millis) int {
 		return -1
 	}
 	js.Each(func(j *Job) bool {
-		if j.young(led) { // all later jobs are young too
+		if j.justSubmitted(led) { // this job and all later ones are too new to delete
 			return false
 		}
 		if j.State.Final() {
@@ -125,7 +122,7 @@ func (js *Jobs) surplus(led task.Millis) int {
 	return last
 }
 
-// write returns a job for writing: a copy, if a snapshot has the present one.
+// write returns a job that may be modified. It copies the job first if a snapshot shares it.
 func (js *Jobs) write(seq int) *Job {
 	slot := js.table.Write(seq)
 	if epoch := js.table.Epoch(); (*slot).epoch != epoch {
@@ -151,8 +148,7 @@ func (js *Jobs) remove(j *Job) {
 	}
 	js.weight -= j.weight
 	js.shards -= j.shardCount()
-	*js.table.Write(j.Seq) = nil
-	js.table.Drop(j.Seq, func(j **Job) bool { return *j == nil })
+	js.table.Delete(j.Seq)
 }
 
 func (js *Jobs) clearIndex() {
@@ -164,21 +160,16 @@ func (js *Jobs) index(j *Job) {
 	if j.Request != "" {
 		js.byRequest[j.Request] = j.Seq
 	}
-	if k := j.Spec.IdempotencyKey; k != "" && j.Schedule == "" { // scheduled runs are identified by their time instead
+	if k := j.Spec.IdempotencyKey; k != "" && j.Schedule == "" { // scheduled jobs are deduplicated by their planned time, not by an idempotency key
 		js.byKey[k] = j.Seq
 	}
 }
 
-// renumber gives all jobs numbers from 0 on, in the same order. It happens once in 2^30 jobs; the index must be rebuilt after it.
+// renumber restarts the jobs' sequence numbers at 0 before they overflow. The caller must then rebuild the indexes.
 func (js *Jobs) renumber() {
 	old := js.table
-	js.table = cow.Growing[*Job](0, 0)
-	old.Each(func(_ int, j **Job) bool {
-		if *j != nil {
-			moved := (*j).fork(js.table.Epoch())
-			moved.Seq = js.table.Len()
-			js.table.Push(moved)
-		}
-		return true
-	})
+	js.table = cow.New[*Job](0)
+	for _, j := range old.Each {
+		js.add(j.fork(0))
+	}
 }

@@ -2,43 +2,42 @@ package fsm
 
 import (
 	"cmp"
-	"slices"
 
 	"lanjobs/fsm/cow"
 	"lanjobs/fsm/ready"
 	"lanjobs/task"
 )
 
-// Keys are the shard keys that have succeeded. They outlive their jobs.
+// Keys holds the deduplication keys of shards that have succeeded. A key is kept even after its job is deleted.
 type Keys struct {
-	table  cow.Array[KeyProof] // in the order of their success; forgotten ones are empty
+	table  cow.Array[keyRecord] // the keys in the order in which their shards succeeded
 	at     map[string]int
-	ends   ready.Agenda // on the State.Led clock
+	ends   ready.Agenda // timers for the expiry of the keys
 	weight int64
 }
 
-// KeyProof records that a shard key has succeeded, in which job, and when the record expires.
-type KeyProof struct {
+// keyRecord records that a shard key has succeeded, in which job, and when the record expires.
+type keyRecord struct {
 	Key   string
 	Job   task.JobID
-	Until task.Millis // on the State.Led clock
+	Until task.Millis // when the key expires, measured by State.Led
 }
 
 const (
-	// defaultWindow is how long a shard key is remembered if its job does not say.
+	// defaultWindow is how long a shard's deduplication key is kept if the job does not set key_window.
 	defaultWindow = 7 * task.Day
-	// maxKeys bounds the keys that are remembered: a job that might bring more is refused.
+	// maxKeys limits the stored deduplication keys. A job that could exceed the limit is refused.
 	maxKeys = 4_000_000
-	// keyPurge bounds how many keys one batch forgets, so that no batch takes long after an idle time.
+	// keyPurge limits how many expired keys one log entry deletes, so that applying an entry stays fast.
 	keyPurge = 10_000
-	// maxKeyPlaces is the table length at which the keys are renumbered.
+	// maxKeyPlaces is the length at which the table of deduplication keys is compacted.
 	maxKeyPlaces = 1 << 28
 )
 
-// weight returns the bytes that a KeyProof uses, including its index entries.
-func (p *KeyProof) weight() int64 { return int64(len(p.Key)+len(p.Job)) + 160 }
+// weight returns the bytes that a keyRecord uses, including its index entries.
+func (p *keyRecord) weight() int64 { return int64(len(p.Key)+len(p.Job)) + 160 }
 
-// Len is the number of keys that are remembered.
+// Len returns the number of keys that are remembered.
 func (ks *Keys) Len() int { return len(ks.at) }
 
 // tooMany explains why no more keys are accepted.
@@ -46,40 +45,34 @@ func (ks *Keys) tooMany() string {
 	return "the cluster remembers " + itoa(ks.Len()) + " shard keys, at most " + itoa(maxKeys) + " are allowed"
 }
 
-// find returns the job in which a key has succeeded, "" if there is none or it no longer counts.
+// find returns the job in which a shard with this key succeeded, or "" if the key is unknown or has expired.
 func (ks *Keys) find(key string, led task.Millis) task.JobID {
-	if i, known := ks.at[key]; known {
-		if p := ks.table.At(i); p.Until > led {
-			return p.Job
-		}
+	if i, known := ks.at[key]; known && ks.table.At(i).Until > led {
+		return ks.table.At(i).Job
 	}
 	return ""
 }
 
-// add remembers that a key has succeeded. Without a window it counts for defaultWindow.
+// add records that a shard with this key has succeeded. The record expires after window, or after a default time if window is 0.
 func (ks *Keys) add(key string, job task.JobID, led, window task.Millis) {
 	ks.forget(key)
 	if ks.table.Len() >= maxKeyPlaces || ks.ends.Len() > 2*len(ks.at)+1000 {
 		ks.renumber()
 	}
-	p := KeyProof{Key: key, Job: job, Until: led + cmp.Or(max(window, 0), defaultWindow)}
+	p := keyRecord{Key: key, Job: job, Until: led + cmp.Or(max(window, 0), defaultWindow)}
 	ks.indexOne(ks.table.Len(), &p)
 	ks.table.Push(p)
 }
 
 func (ks *Keys) forget(key string) {
-	i, known := ks.at[key]
-	if !known {
-		return
+	if i, known := ks.at[key]; known {
+		ks.weight -= ks.table.At(i).weight()
+		delete(ks.at, key)
+		ks.table.Delete(i)
 	}
-	p := ks.table.Write(i)
-	ks.weight -= p.weight()
-	delete(ks.at, key)
-	*p = KeyProof{}
-	ks.table.Drop(i, func(p *KeyProof) bool { return p.Key == "" })
 }
 
-// forgetOwn forgets a key if it has succeeded in this job, so that its shard may run again.
+// forgetOwn deletes a deduplication key if the given job recorded it, so that a retry of that job runs the shard again.
 func (ks *Keys) forgetOwn(key string, job task.JobID) {
 	if i, known := ks.at[key]; known && ks.table.At(i).Job == job {
 		ks.forget(key)
@@ -93,7 +86,7 @@ func (ks *Keys) purge(led task.Millis) {
 		if !due {
 			return
 		}
-		if p := *ks.table.At(e.Place); p.Key != "" && int64(p.Until) == e.At { // else it was forgotten before
+		if p := *ks.table.At(e.Place); p.Key != "" && int64(p.Until) == e.At { // ignore the timers of keys that are already deleted
 			ks.forget(p.Key)
 			n++
 		}
@@ -103,35 +96,29 @@ func (ks *Keys) purge(led task.Millis) {
 // renumber compacts the table of keys and keeps their order.
 func (ks *Keys) renumber() {
 	old := ks.table
-	ks.table = cow.Growing[KeyProof](0, 0)
-	old.Each(func(_ int, p *KeyProof) bool {
-		if p.Key != "" {
-			ks.table.Push(*p)
-		}
-		return true
-	})
+	ks.table = cow.New[keyRecord](0)
+	for _, p := range old.Each {
+		ks.table.Push(p)
+	}
 	ks.index()
 }
 
 // index rebuilds the lookup indexes from the stored shard keys.
 func (ks *Keys) index() {
 	ks.at, ks.ends, ks.weight = map[string]int{}, ready.Agenda{}, 0
-	ks.table.Each(func(i int, p *KeyProof) bool {
-		if p.Key != "" {
-			ks.indexOne(i, p)
-		}
-		return true
-	})
+	for i, p := range ks.table.Each {
+		ks.indexOne(i, &p)
+	}
 }
 
-func (ks *Keys) indexOne(place int, p *KeyProof) {
+func (ks *Keys) indexOne(place int, p *keyRecord) {
 	ks.at[p.Key] = place
 	ks.weight += p.weight()
 	ks.ends.Add(ready.Entry{At: int64(p.Until), Place: place})
 }
 
-// knownKey ends a pending shard at once if its key has succeeded before, and returns the job in which it has.
-func (e stageEdit) knownKey(k int) task.JobID {
+// skipIfDone skips a pending shard if a shard with the same deduplication key has succeeded. It returns that shard's job, or "".
+func (e stageEdit) skipIfDone(k int) task.JobID {
 	if e.s.Keys.Len() == 0 || e.spec.ShardKey == "" {
 		return ""
 	}
@@ -146,21 +133,21 @@ func (e stageEdit) knownKey(k int) task.JobID {
 	return by
 }
 
-// skipKnown ends the ready shards of the stage whose keys have succeeded before.
-func (e stageEdit) skipKnown() {
+// skipDoneShards skips all ready shards of the stage whose deduplication keys show that their work is already done.
+func (e stageEdit) skipDoneShards() {
 	if e.s.Keys.Len() == 0 || e.spec.ShardKey == "" {
 		return
 	}
 	var g skipGroup
 	for k := e.j.NextReady(e.i, 0); k >= 0; k = e.j.NextReady(e.i, k+1) {
-		if by := e.knownKey(k); by != "" {
+		if by := e.skipIfDone(k); by != "" {
 			g.add(e, k, by)
 		}
 	}
 	g.flush(e)
 }
 
-// skipGroup gathers skipped shards of one stage whose keys succeeded in the same job, for one line in the audit log.
+// skipGroup combines shards that were skipped as duplicates of the same job into a single audit event.
 type skipGroup struct {
 	by     task.JobID
 	shards []int
@@ -175,7 +162,6 @@ func (g *skipGroup) add(e stageEdit, shard int, by task.JobID) {
 
 func (g *skipGroup) flush(e stageEdit) {
 	if len(g.shards) > 0 {
-		slices.Sort(g.shards)
 		e.emit(task.EventShardSkip, task.Event{Shards: task.FormatRanges(g.shards), Reason: "shard_key had succeeded in " + string(g.by)})
 	}
 	g.shards = nil

@@ -35,23 +35,23 @@ func TestAKeyThatHasSucceededIsSkipped(t *testing.T) {
 	}
 	l.s = reread(t, l.s)
 	l.finish("j1", 0, 1)
-	if granted2(l.ok(0, grant("j2", 0, 1))[0]) != 0 || l.shard("j2", 0, 1).Skipped() != "j1" { // it has succeeded since
+	if granted2(l.ok(0, grant("j2", 0, 1))[0]) != 0 || l.shard("j2", 0, 1).Skipped() != "j1" { // the shard's key has succeeded in the meantime
 		t.Fatalf("%+v", l.shard("j2", 0, 1))
 	}
 	l.finish("j2", 0, 3)
 	if j := l.s.Jobs.Get("j2"); j.State != task.JobSucceeded {
 		t.Fatal(j.State)
 	}
-	if r := l.ok(0, keyed("j3", "inv-${LANJOBS_SHARD}", 4))[0]; r.Job != "j3" || l.s.Jobs.Get("j3").State != task.JobSucceeded { // nothing to do
+	if r := l.ok(0, keyed("j3", "inv-${LANJOBS_SHARD}", 4))[0]; r.Job != "j3" || l.s.Jobs.Get("j3").State != task.JobSucceeded { // all shards are skipped as duplicates
 		t.Fatal(l.s.Jobs.Get("j3").State)
 	}
-	l.ok(0, &RetryJob{Job: "j1", All: true}) // by a person: all of it again
+	l.ok(0, &RetryJob{Job: "j1", All: true}) // a manual retry runs all shards again
 	if granted2(l.ok(0, grant("j1", 0, 0))[0]) != 1 {
 		t.Fatal("a person's retry was skipped by the job's own keys")
 	}
 }
 
-func TestProofOfAKeyOutlivesItsJobAndNotItsWindow(t *testing.T) {
+func TestShardKeyOutlivesJobUntilItExpires(t *testing.T) {
 	l := newLedger(t)
 	c := keyed("j1", "k", 1)
 	c.Spec = []byte(strings.Replace(string(c.Spec), `"retain":86400000`, `"retain":0`, 1))
@@ -82,12 +82,12 @@ func TestKeysAreBounded(t *testing.T) {
 	for i := range 3 * keyPurge {
 		s.Led = task.Millis(i)
 		s.Keys.add(itoa(i), "j1", s.Led, 1000)
-		s.Keys.add(itoa(i), "j1", s.Led, 1000) // again: one proof
+		s.Keys.add(itoa(i), "j1", s.Led, 1000) // adding a key again replaces its record
 	}
 	if len(s.Keys.at) != 3*keyPurge || s.Keys.ends.Len() > 2*len(s.Keys.at)+1001 {
 		t.Fatal(len(s.Keys.at), s.Keys.ends.Len())
 	}
-	for want := 2 * keyPurge; want >= 0; want -= keyPurge { // a part with each batch
+	for want := 2 * keyPurge; want >= 0; want -= keyPurge { // each log entry deletes a limited number of keys
 		if s.ApplyBatch(1, &Batch{Idle: task.Hour}); len(s.Keys.at) != want || s.Keys.find("0", s.Led) != "" {
 			t.Fatal(len(s.Keys.at), want)
 		}
@@ -111,7 +111,7 @@ func TestKeysAreBounded(t *testing.T) {
 	}
 }
 
-func TestDatesAreWrittenAsTheLibraryDoes(t *testing.T) {
+func TestDatesAreRFC3339(t *testing.T) {
 	c := seeded(1)
 	for range 20_000 {
 		ms := int64(c.Intn(1<<31))*2000 + int64(c.Intn(1000)) - 4_000_000_000_000/8

@@ -7,11 +7,11 @@ import (
 	"lanjobs/task"
 )
 
-// probes runs random histories and gives f a state with one more command, which f applies alone: same clock, same wall
-// clock, same index, so that whatever differs afterwards is the command's doing.
+// probes runs random histories and calls f with each state and a further command. f applies the command without advancing clocks or index, so
+// that every change is caused by the command.
 func probes(t *testing.T, f func(w *world, c Command, apply func() (Result, []task.Event))) {
 	for seed := range int64(10) {
-		w := &world{chooser: seeded(10 + seed), s: New()} // these histories hold what is rare, too: accepted splits and clients
+		w := &world{chooser: seeded(10 + seed), s: New()} // these seeds also produce the rare splits and logins
 		for i := range 300 {
 			b := w.batch()
 			results, _ := w.s.ApplyBatch(uint64(i), b)
@@ -30,7 +30,7 @@ func probes(t *testing.T, f func(w *world, c Command, apply func() (Result, []ta
 	}
 }
 
-func TestARefusedCommandChangesNothingAndSaysOnlySo(t *testing.T) {
+func TestRefusedCommandChangesNothing(t *testing.T) {
 	refused := map[string]int{}
 	probes(t, func(w *world, c Command, apply func() (Result, []task.Event)) {
 		before := w.s.Digest()
@@ -69,10 +69,10 @@ func TestARepeatedCommandIsHarmless(t *testing.T) {
 		first, _ := apply()
 		switch c := c.(type) {
 		case *Grant, *SetNode, *NewGeneration, *Elected, *RemoveToken, *RemoveClient, *Renew, *SkipSchedule, *StartNotification, *FinishNotification:
-			return // the leader writes it once, or its repeat is another act
+			return // these commands need not be idempotent
 		case *SetAlert, *SetChannel, *SetSilence:
 			if endsSomething(c) {
-				return // what is gone is not found again
+				return // repeating a removal fails with "not found"
 			}
 		case *PutState:
 			if c.RequestID == "" {
@@ -112,7 +112,7 @@ func TestARepeatedCommandIsHarmless(t *testing.T) {
 	}
 }
 
-func TestTwinsAgreeFromEverySnapshotOn(t *testing.T) {
+func TestReplicasAgreeAfterEverySnapshot(t *testing.T) {
 	for seed := range int64(4) {
 		w := &world{chooser: seeded(100 + seed), s: New()}
 		var twins []*State // twins[i] was read from a snapshot before entry i+1

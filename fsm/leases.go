@@ -11,10 +11,10 @@ import (
 type Leases struct {
 	byToken map[task.Token]*Lease
 	byNode  map[task.NodeID]*nodeLeases
-	due     task.Instant // no lease ends before it
+	due     task.Instant // lower bound of the deadlines of all leases
 }
 
-// Lease is the right of a node to work on a shard until Due. Outside this package it is for reading only.
+// Lease is the right of a node to work on a shard until Due. Other packages must not modify it.
 type Lease struct {
 	Ref   task.ShardRef
 	Seq   int // sequence number of the job
@@ -23,7 +23,7 @@ type Lease struct {
 	Due   task.Instant
 }
 
-// nodeLeases is what one node holds.
+// nodeLeases holds one node's leases and the resources that they reserve.
 type nodeLeases struct {
 	leases []*Lease // sorted by token
 	booked Booked
@@ -32,13 +32,13 @@ type nodeLeases struct {
 // Booked is the sum of the resources reserved by a node's leases.
 type Booked struct {
 	MilliCPU, MemoryMB, DiskMB int
-	Big                        int // leases that ask for more than an ordinary attempt
+	Big                        int // number of leases that reserve more than the default resources
 }
 
-// Get returns the lease of a token, nil if it has ended.
+// Get returns the lease with the given token, or nil if it has ended.
 func (ls *Leases) Get(t task.Token) *Lease { return ls.byToken[t] }
 
-// Len is the number of leases.
+// Len returns the number of leases.
 func (ls *Leases) Len() int { return len(ls.byToken) }
 
 // Each calls f for each lease, in no order.
@@ -64,7 +64,7 @@ func (ls *Leases) Booked(id task.NodeID) Booked {
 	return Booked{}
 }
 
-// Lapsed returns the tokens whose deadline has passed at an instant, the oldest first.
+// Lapsed returns the tokens of the leases that have expired by now, oldest first.
 func (ls *Leases) Lapsed(now task.Instant) (out []task.Token) {
 	if ls.due > now {
 		return nil
@@ -110,7 +110,7 @@ func (ls *Leases) renew(l *Lease, due task.Instant) {
 	ls.due = min(ls.due, due)
 }
 
-// tighten recomputes due, the earliest deadline, after renewals have made it too early.
+// tighten recomputes the cached earliest lease deadline once it has passed. Renewals leave the cached value too low.
 func (ls *Leases) tighten(now task.Instant) {
 	if len(ls.byToken) == 0 || ls.due > now {
 		return
@@ -142,26 +142,26 @@ type Grant struct {
 	Incarnation uint64
 	Job         task.JobID
 	Stage       int
-	Shards      []int // ascending, each once
+	Shards      []int // shard numbers in strictly ascending order
 }
 
-// apply grants each shard that still may be granted; for the others the answer has the token 0.
+// apply creates a lease for each shard that may still be granted. The result has token 0 for every other shard.
 func (c *Grant) apply(s *State) Result {
 	n, problem := s.Nodes.member(c.Node)
 	if problem != nil {
 		return Result{Err: problem}
 	}
 	if n.Incarnation != c.Incarnation || n.Draining || !n.Online {
-		return refuse(task.ErrConflict, "", "node %s takes nothing now", n.Info.Name)
+		return refuse(task.ErrConflict, "", "node %s cannot take work: it is offline, draining or has restarted", n.Info.Name)
 	}
 	for i := 1; i < len(c.Shards); i++ {
-		if c.Shards[i] <= c.Shards[i-1] { // the audit log names a grant's shards and tokens by their first and last
+		if c.Shards[i] <= c.Shards[i-1] { // the order matters because the audit log stores shards and tokens as ranges
 			return refuse(task.ErrInvalid, "", "the shards of a grant are not in ascending order")
 		}
 	}
 	j := s.Jobs.Get(c.Job)
 	if j == nil || j.State.Final() || c.Stage < 0 || c.Stage >= len(j.Stages) || j.Stops(c.Stage) {
-		return refuse(task.ErrConflict, "", "job %s has nothing to grant", c.Job)
+		return refuse(task.ErrConflict, "", "job %s has no shards that can start", c.Job)
 	}
 	e := s.edit(j.Seq).stage(c.Stage)
 	tokens := make([]task.Token, len(c.Shards))
@@ -173,18 +173,16 @@ func (c *Grant) apply(s *State) Result {
 		if k < 0 || k >= e.st.Len() || e.j.Grantable(c.Stage) == 0 || !e.st.ready.Has(k) || !c.fits(e, n, k) {
 			continue
 		}
-		if by := e.knownKey(k); by != "" { // its key has succeeded since the stage opened
+		if by := e.skipIfDone(k); by != "" { // a shard with the same deduplication key has succeeded in the meantime
 			skipped.add(e, k, by)
 			continue
 		}
 		if tokens[i] = s.Cluster.newToken(); tokens[i] != 0 {
 			if last = e.shard(k); len(granted) == 0 {
-				waited = s.Clock.Sub(max(e.st.Opened, last.sh.Ended, last.sh.Due))
+				first, waited = last, s.Clock.Sub(max(e.st.Opened, last.sh.Ended, last.sh.Due))
 			}
 			last.grant(s.Nodes.at[c.Node], tokens[i])
-			if granted = append(granted, k); len(granted) == 1 {
-				first = last
-			}
+			granted = append(granted, k)
 		}
 	}
 	skipped.flush(e)
@@ -197,7 +195,7 @@ func (c *Grant) apply(s *State) Result {
 		s.emit(ev)
 		e.start()
 	}
-	e.progress()
+	e.endIfDone()
 	e.refreshReady()
 	return Result{Tokens: tokens}
 }
@@ -212,13 +210,13 @@ func (e shardEdit) grant(place int32, token task.Token) {
 	sh := e.sh
 	sh.Token, sh.Node, sh.Granted, sh.Ended, sh.Renewed = token, place, e.s.Clock, 0, 0
 	sh.Due = e.s.Clock.Add(e.spec.Lease.FirstTTL())
-	sh.Tries = up(sh.Tries)
+	sh.Tries = increment(sh.Tries)
 	e.move(task.ShardAssigned)
 	e.st.ready.Remove(e.k)
-	e.hold()
+	e.indexLease()
 }
 
-// start records that something of the job has begun to run.
+// start marks a pending job as running.
 func (e jobEdit) start() {
 	if e.j.State == task.JobPending {
 		e.j.Started = e.s.Wall
@@ -244,7 +242,7 @@ type Renew struct {
 	Incarnation uint64
 	Tokens      []task.Token
 	Load        task.Load
-	// Most limits the length of the leases and may shorten them; 0 = no limit. A node sets it when it stops.
+	// Most caps the duration of the renewed leases unless it is 0. A node that shuts down sets it, so that its work moves sooner.
 	Most task.Millis
 }
 
@@ -255,12 +253,12 @@ func (c *Renew) apply(s *State) Result {
 		return Result{Err: problem}
 	}
 	if n.Incarnation != c.Incarnation {
-		return refuse(task.ErrStaleToken, "", "node %s has started again since", n.Info.Name)
+		return refuse(task.ErrStaleToken, "", "node %s has restarted since it sent this renewal", n.Info.Name)
 	}
 	ttls := make([]task.Millis, len(c.Tokens))
 	for i, t := range c.Tokens {
 		switch l := s.Leases.Get(t); {
-		case l == nil: // already ended, often by a report that overtook the renewal; not worth an audit event
+		case l == nil: // the lease has ended, usually because the task's report arrived before this renewal
 		case l.Node != c.Node:
 			s.refuseStale(l.Ref, t, c.Node, "renewal of another node's lease")
 		default:
@@ -289,7 +287,7 @@ func (e shardEdit) renew(l *Lease, c *Renew) task.Millis {
 // Expire ends the named leases if their deadline has passed.
 type Expire struct{ Tokens []task.Token }
 
-// apply ends the leases whose deadline has passed. One that was renewed in an earlier entry stays.
+// apply checks each deadline again, so that a lease survives if it was renewed after the leader decided to expire it.
 func (c *Expire) apply(s *State) Result {
 	for _, t := range c.Tokens {
 		l := s.Leases.Get(t)
@@ -306,8 +304,8 @@ func (c *Expire) apply(s *State) Result {
 	return Result{}
 }
 
-// holder opens a shard for writing if the token is that of its current lease. Otherwise it refuses, and notes that in the audit log: an old
-// fence changes nothing (docs/RULES.md).
+// holder returns an editor for a shard if the token belongs to the shard's current lease. Otherwise it logs an audit event and returns an
+// error. See "an old fence changes nothing" in docs/RULES.md.
 func (s *State) holder(ref task.ShardRef, token task.Token, what string) (shardEdit, *task.Problem) {
 	l := s.Leases.Get(token)
 	if l == nil || l.Ref != ref {
@@ -316,10 +314,10 @@ func (s *State) holder(ref task.ShardRef, token task.Token, what string) (shardE
 	return s.editLeased(l), nil
 }
 
-// refuseStale refuses a token and notes it in the audit log. from is the node that used it, "" if the command does not say.
+// refuseStale logs the use of an outdated lease token and returns the error for it. from is the node that sent the token, if known.
 func (s *State) refuseStale(ref task.ShardRef, token task.Token, from task.NodeID, what string) *task.Problem {
-	ev := task.Event{Kind: task.EventLeaseRefuse, Job: clip(ref.Job, maxIDLength), Shards: itoa(ref.Shard), Token: token, Execution: token.Execution(),
-		Node: clip(from, maxIDLength), NodeName: s.Nodes.name(from), Reason: what + " refused: the attempt no longer holds the shard"}
+	ev := task.Event{Kind: task.EventLeaseRefuse, Job: clipID(ref.Job), Shards: itoa(ref.Shard), Token: token, Execution: token.Execution(),
+		Node: clipID(from), NodeName: s.Nodes.name(from), Reason: what + " refused: the attempt no longer holds the shard"}
 	if j := s.Jobs.Get(ref.Job); j != nil && ref.Stage >= 0 && ref.Stage < len(j.Stages) {
 		ev.JobName, ev.Stage = j.Spec.Name, j.Spec.Stages[ref.Stage].Name
 	}

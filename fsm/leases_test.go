@@ -8,7 +8,7 @@ import (
 )
 
 // A late duplicate registration must not free leases granted since, or a second node would run the same shard.
-func TestALateRepeatOfARegistrationFreesNothing(t *testing.T) {
+func TestLateDuplicateRegistrationKeepsLeases(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, node("a", 1), submit("j1", stage("main", 1)))
 	l.ok(0, node("a", 2))
@@ -29,7 +29,7 @@ func TestALateRepeatOfARegistrationFreesNothing(t *testing.T) {
 	}
 }
 
-func TestReportsCountOnlyFromTheNodeThatHolds(t *testing.T) {
+func TestOnlyLeaseHolderMayReport(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, node("a", 1), node("b", 1), submit("j1", stage("main", 1)))
 	tok := l.one("j1", 0, 0)
@@ -47,7 +47,7 @@ func TestReportsCountOnlyFromTheNodeThatHolds(t *testing.T) {
 	}
 }
 
-func TestNobodyReportsWhatOnlyTheClusterDecides(t *testing.T) {
+func TestWorkerCannotReportLeaseExpiry(t *testing.T) {
 	for _, end := range clusterEnds {
 		l := newLedger(t)
 		l.ok(0, node("a", 1), submit("j1", stage("main", 1)))
@@ -110,7 +110,7 @@ func TestAnUnorderedGrantIsRefused(t *testing.T) {
 	}
 }
 
-func TestAGrantTakesOnlyWhatIsThere(t *testing.T) {
+func TestGrantSkipsUnavailableShards(t *testing.T) {
 	st := stage("main", 9)
 	st.Parallelism = 3
 	l := newLedger(t)
@@ -150,7 +150,7 @@ func TestARemovedNodeKeepsItsLeasesUntilTheyRunOut(t *testing.T) {
 	if r, _ := l.do(0, &Renew{Node: "a", Incarnation: 1, Tokens: toks}); r[0].Err == nil {
 		t.Fatal("a removed node renewed")
 	}
-	l.ok(0, exit("j1", 0, 0, toks[0], 0)) // what it has done is done
+	l.ok(0, exit("j1", 0, 0, toks[0], 0)) // the removed node's success still counts
 	l.lead(task.DefaultTTL)
 	l.expire()
 	if l.s.Leases.Len() != 0 || l.shard("j1", 0, 0).State != task.ShardSucceeded {
@@ -159,7 +159,7 @@ func TestARemovedNodeKeepsItsLeasesUntilTheyRunOut(t *testing.T) {
 }
 
 // A leader sleeps until Due. So no lease may expire before Due, and Due must not be far in the past.
-func TestTheBoundOfDeadlinesHolds(t *testing.T) {
+func TestNoLeaseExpiresBeforeDue(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, node("a", 1), submit("j1", stage("main", 3)))
 	toks := l.ok(0, grant("j1", 0, 0, 1, 2))[0].Tokens
@@ -184,7 +184,7 @@ func TestTheBoundOfDeadlinesHolds(t *testing.T) {
 }
 
 // The retry time of a cancelled shard must not wake the leader or keep the disks awake.
-func TestACancelledWaitIsNotDue(t *testing.T) {
+func TestCancelDropsRetryTimer(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, node("a", 1), submit("j1", stage("main", 1)))
 	c := exit("j1", 0, 0, l.one("j1", 0, 0), 0)
@@ -200,7 +200,7 @@ func TestACancelledWaitIsNotDue(t *testing.T) {
 }
 
 // A registration finds the leases to free in a map. The map's order must affect neither the state nor the events.
-func TestARestartFreesInOneOrder(t *testing.T) {
+func TestRestartReleasesLeasesDeterministically(t *testing.T) {
 	var want string
 	for range 20 {
 		l := newLedger(t)

@@ -3,33 +3,33 @@ package fsm
 import (
 	"fmt"
 	"strconv"
+	"strings"
 	"unicode/utf8"
 
 	"lanjobs/fsm/ready"
 	"lanjobs/task"
 )
 
-// Limits of the ledger itself, above those of task/limits.go. A log that needs more memory than a member has, or hours to apply, would stop
-// all members for good and again at each start, so Apply refuses before that; the API refuses earlier and explains it better. Raising a limit
-// changes Apply, so it needs a new Level.
+// Hard limits of the ledger. A log that exhausted memory would crash all members, and again after each restart, so Apply refuses such
+// commands. The API checks the lower limits of task/limits.go first. Changing a limit changes the result of Apply, so it requires a new Level.
 const (
-	maxIDLength   = 128 // ids of jobs, nodes, requests and join tokens
-	maxKeyLength  = 256 // names of outputs and shared keys, idempotency keys
+	maxIDLength   = 128 // maximum bytes in the id of a job, node, request or token
+	maxKeyLength  = 256 // maximum bytes in an output name, a state key or an idempotency key
 	maxStateKeys  = 10_000
-	maxLabels     = 256 // labels per node
+	maxLabels     = 256 // maximum number of labels on a node
 	maxLabelBytes = 16 << 10
-	maxRetries    = 10_000 // fits Shard.Fails and Shard.Losses
+	maxRetries    = 10_000 // small enough for a shard's 16-bit failure counters
 	maxPriority   = ready.Priorities - 1
 
-	maxTotalShards = 10_000_000 // of all jobs
-	maxWeight      = 1 << 30    // bytes of specs, checkpoints, outputs, shared keys and histories of all jobs
+	maxTotalShards = 10_000_000 // maximum number of shards in all stored jobs together
+	maxWeight      = 1 << 30    // maximum bytes of job data in the ledger
 	fullHistory    = 64 << 20   // a job that uses more bytes keeps only the newest attempt of each shard, without its last output
 
-	// maxLength bounds every length of time that enters the state, so that no sum overflows.
-	maxLength = 3650 * task.Day
-	maxLed    = task.Millis(1 << 53)
+	// maxDuration limits every stored duration, so that sums of durations cannot overflow.
+	maxDuration = 3650 * task.Day
+	maxLed      = task.Millis(1 << 53)
 
-	// These limits say how many request ids a job or attempt remembers, and for how long a repeated submit is recognised at least.
+	// To detect duplicates, each job and attempt keeps its last requestMemory request ids. A submit's id is kept for at least requestWindow.
 	requestMemory = 8
 	requestWindow = 10 * task.Minute
 
@@ -38,24 +38,28 @@ const (
 )
 
 func refuse(sentinel error, hint, format string, args ...any) Result {
-	return Result{Err: task.NewProblem(sentinel, fmt.Sprintf(format, args...), hint)}
+	return Result{Err: problemf(sentinel, hint, format, args...)}
+}
+
+func problemf(sentinel error, hint, format string, args ...any) *task.Problem {
+	return task.NewProblem(sentinel, fmt.Sprintf(format, args...), hint)
 }
 
 func checkRequest(r task.RequestID) *task.Problem {
 	if len(r) > maxIDLength {
-		return refuse(task.ErrInvalid, "", "a request id has at most %d bytes", maxIDLength).Err
+		return problemf(task.ErrInvalid, "", "a request id may have at most %d bytes", maxIDLength)
 	}
 	return nil
 }
 
 func validID[T ~string](id T) bool { return id != "" && len(id) <= maxIDLength }
 
-// length puts a length of time within its bounds.
-func length(m task.Millis) task.Millis { return min(max(m, 0), maxLength) }
+// clampDuration clamps a duration to the range that the ledger accepts.
+func clampDuration(m task.Millis) task.Millis { return min(max(m, 0), maxDuration) }
 
 func itoa(n int) string { return strconv.Itoa(n) }
 
-// clip cuts a text to n bytes, between characters.
+// clip truncates a string to at most n bytes without splitting a UTF-8 character.
 func clip[T ~string](s T, n int) T {
 	if len(s) <= n {
 		return s
@@ -63,10 +67,14 @@ func clip[T ~string](s T, n int) T {
 	for n > 0 && !utf8.RuneStart(s[n]) {
 		n--
 	}
-	return s[:n]
+	return T(strings.Clone(string(s[:n]))) // copy, so that the long string can be freed
 }
 
-// clipTail keeps the last n bytes, between characters.
+func clipID[T ~string](id T) T { return clip(id, maxIDLength) }
+
+func clipText(s string) string { return clip(s, task.MaxMessageLength) }
+
+// clipTail returns at most the last n bytes of a string without splitting a UTF-8 character.
 func clipTail(s string, n int) string {
 	if len(s) <= n {
 		return s
@@ -78,20 +86,10 @@ func clipTail(s string, n int) string {
 	return s[from:]
 }
 
-// fits reports whether names and values stay within a number and a sum of bytes.
+// fits reports whether a list of key-value pairs is within the given count and total size.
 func fits(kvs []task.KV, number, bytes int) bool {
 	return len(kvs) <= number && kvWeight(kvs) <= int64(bytes)
 }
-
-// remember returns a copy of a bounded list with one more element, dropping the oldest if it is full.
-func remember[T any](memory []T, v T) []T {
-	if len(memory) >= requestMemory {
-		memory = memory[len(memory)-requestMemory+1:]
-	}
-	return append(memory[:len(memory):len(memory)], v)
-}
-
-// The weight of a record is how many bytes it takes, roughly.
 
 // weight returns the approximate bytes that an Extra uses. It may be nil.
 func (x *Extra) weight() int64 {
@@ -108,7 +106,7 @@ func (x *Extra) weight() int64 {
 	return n
 }
 
-// recordWeight is what an attempt's record takes without its texts.
+// recordWeight is the size in bytes of an attempt's history record, excluding its strings.
 const recordWeight = 136
 
 func kvWeight(kvs []task.KV) (n int64) {

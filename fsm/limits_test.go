@@ -43,7 +43,7 @@ func TestCountersDoNotWrap(t *testing.T) {
 	}
 }
 
-func TestLengthsOfTimeDoNotOverflow(t *testing.T) {
+func TestDurationsDoNotOverflow(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, node("a", 1), submit("j1", stage("main", 1)))
 	c := exit("j1", 0, 0, l.one("j1", 0, 0), 0)
@@ -80,7 +80,7 @@ func TestReportedTextsAreCut(t *testing.T) {
 	if len(o.Tail) > task.MaxTailBytes || len(o.Message) > task.MaxMessageLength || !utf8.ValidString(o.Tail) || !utf8.ValidString(o.Message) || len(o.Tail) < task.MaxTailBytes-1 {
 		t.Fatalf("%d, %d bytes", len(o.Tail), len(o.Message))
 	}
-	if got := clipTail(strings.Repeat("\x80", 10), 5); got != "" { // the middle of a character that never began
+	if got := clipTail(strings.Repeat("\x80", 10), 5); got != "" { // the input is invalid UTF-8
 		t.Errorf("%q", got)
 	}
 	_, events := l.do(0, &CancelJob{Job: "j1", Reason: long, By: long}, &CancelJob{Job: task.JobID(long)}, &Checkpoint{Ref: task.ShardRef{Job: task.JobID(long)}, Seq: 1, Token: 9})
@@ -91,7 +91,7 @@ func TestReportedTextsAreCut(t *testing.T) {
 	}
 }
 
-func TestOutputsAreBoundedHoweverTheyCome(t *testing.T) {
+func TestOutputLimitsApplyToWritesAndReports(t *testing.T) {
 	big := strings.Repeat("v", task.MaxShardOutputBytes/2)
 	many := func(n int, value string) (kvs []task.KV) {
 		for i := range n {
@@ -142,11 +142,11 @@ func TestAFullHistoryKeepsTheNewestAttempts(t *testing.T) {
 		t.Fatalf("%d attempts are kept", len(h))
 	}
 	j := l.s.Jobs.write(0)
-	jobEdit{l.s, j}.weigh(fullHistory) // as after a hundred thousand failed shards
+	jobEdit{l.s, j}.addWeight(fullHistory) // as after a hundred thousand failed shards
 	c := exit("j1", 0, 0, l.s.mustGrant(t, 0), 1)
 	c.Reports[0].Outcome.Tail = "tail"
 	l.s.ApplyBatch(9, &Batch{Commands: []Command{c}})
-	jobEdit{l.s, l.s.Jobs.write(0)}.weigh(-fullHistory)
+	jobEdit{l.s, l.s.Jobs.write(0)}.addWeight(-fullHistory)
 	if h := l.shard("j1", 0, 0).History(); len(h) != 1 || h[0].Outcome.Tail != "" || h[0].Number != task.MaxHistory+6 {
 		t.Fatalf("%+v", h)
 	}
@@ -163,7 +163,7 @@ func (s *State) mustGrant(t *testing.T, shard int) task.Token {
 	return r[0].Tokens[0]
 }
 
-func TestWhatTheReplicasCannotHoldIsRefused(t *testing.T) {
+func TestMemoryLimitsAreEnforced(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, node("a", 1), submit("j1", stage("main", 1)))
 	tok := l.one("j1", 0, 0)
@@ -195,7 +195,7 @@ func TestWhatTheReplicasCannotHoldIsRefused(t *testing.T) {
 }
 
 // Outputs in reports count towards the memory limit. A million shards with a few KiB each would not fit.
-func TestReportedOutputsAreNoWayAround(t *testing.T) {
+func TestReportedOutputsCountTowardsMemoryLimit(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, node("a", 1), submit("j1", stage("main", 2)))
 	c := exit("j1", 0, 0, l.one("j1", 0, 0), 0)
@@ -299,7 +299,7 @@ func TestAForgedLengthTakesLittleMemory(t *testing.T) {
 	report := []byte{batchVersion, 4, 0, 0, 0, 0, 1, byte(numbers[reflect.TypeFor[*Report]()])}
 	list := &wire.Codec{Data: slices.Clone(report)}
 	list.Record(func() {
-		list.Fields(new("a"), new(uint64(1<<20))) // reports, of which not even the first is whole
+		list.Fields(new("a"), new(uint64(1<<20))) // a list of reports that is truncated in its first element
 		list.Data = append(list.Data, make([]byte, 1<<20)...)
 	})
 	endless := &wire.Codec{Data: slices.Clone(report)}
@@ -413,7 +413,7 @@ func TestRangesAreVisitedOnce(t *testing.T) {
 	}
 }
 
-func TestTheJobTableIsAsLongAsTheJobsInIt(t *testing.T) {
+func TestJobTableShrinksAfterDeletion(t *testing.T) {
 	l := newLedger(t)
 	last := task.JobID("")
 	for i := range 5000 {
@@ -450,7 +450,7 @@ func TestTheJobTableIsAsLongAsTheJobsInIt(t *testing.T) {
 	}
 }
 
-func TestJobsAreNumberedAnewBeforeTheNumbersEnd(t *testing.T) {
+func TestJobsAreRenumberedBeforeOverflow(t *testing.T) {
 	w := newMachine(t, seeded(3))
 	for range 60 {
 		w.step(w.batch())
@@ -459,7 +459,7 @@ func TestJobsAreNumberedAnewBeforeTheNumbersEnd(t *testing.T) {
 	shift := func(s *State) {
 		frozen, before := s.Snapshot(), s.Digest()
 		old := s.Jobs.table
-		s.Jobs.table = cow.Growing[*Job](far, far)
+		s.Jobs.table = cow.From[*Job](far, far)
 		for i := range old.Len() {
 			j := *old.At(i)
 			if j != nil {

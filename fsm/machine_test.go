@@ -24,7 +24,7 @@ type machine struct {
 	log   [][]byte
 	audit *audit
 
-	frozen     *Snapshot // an earlier moment, and what it looked like then
+	frozen     *Snapshot // an earlier snapshot, which must never change
 	frozenSeen [sha256.Size]byte
 }
 
@@ -45,13 +45,13 @@ func (m *machine) step(b *Batch) []Result {
 	if a, b := fmt.Sprintf("%+v %+v", texts(results), events), fmt.Sprintf("%+v %+v", texts(results2), events2); withoutPointers(a) != withoutPointers(b) {
 		m.t.Fatalf("entry %d: the twins answer differently:\n%s\n%s", m.index, a, b)
 	}
-	clear(entry) // a log buffer belongs to Raft: nothing of it may be kept
+	clear(entry) // Raft reuses its buffers, so the state must not point into them
 
 	m.model.advance(b)
 	given, audited := len(m.model.tokens), m.model.audited
 	for i, c := range b.Commands {
 		if aboutAlerts(c) {
-			continue // the model does not know them; they touch nothing that it knows
+			continue // these commands do not affect anything in the model
 		}
 		ok, answer := m.model.apply(c)
 		if have := answerOf(c, results[i]); ok != (results[i].Err == nil) || answer != have && !(have == "" && !ok) {
@@ -179,7 +179,7 @@ func answerOf(c Command, r Result) string {
 	return ""
 }
 
-// drawn is rapid as a chooser.
+// drawn takes its random choices from the rapid library.
 type drawn struct{ t *rapid.T }
 
 func (d drawn) Intn(n int) int { return rapid.IntRange(0, n-1).Draw(d.t, "choice") }
@@ -203,7 +203,7 @@ func TestEveryHistoryKeepsTheLaws(t *testing.T) {
 	})
 }
 
-// TestLongHistoriesKeepTheLaws goes deeper than rapid does: hundreds of entries each. FSM_SEED runs one history, FSM_RUNS so many.
+// These histories have hundreds of entries each. Set FSM_SEED to run a single history, or FSM_RUNS to choose how many run.
 func TestLongHistoriesKeepTheLaws(t *testing.T) {
 	first, runs := int64(1), 12
 	if testing.Short() {

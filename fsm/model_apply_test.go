@@ -8,12 +8,12 @@ import (
 	"lanjobs/task"
 )
 
-// apply does a command in the model and tells what its answer must be: whether it is accepted, and the answer's lists as text.
+// apply applies a command to the model, and returns the expected result.
 func (m *model) apply(c Command) (ok bool, answer string) {
 	defer m.fireWaiting()
 	switch c := c.(type) {
 	case *InitCluster:
-		m.cluster = true // every random history knows only one
+		m.cluster = true // random histories use only one cluster id
 		return true, ""
 	case *RenewGossipKey:
 		return m.cluster, ""
@@ -286,14 +286,14 @@ func (m *model) cancel(c *CancelJob) bool {
 	return true
 }
 
-// closes tells whether a stage still runs when the stages before it were stopped.
+// closes reports whether a stage is a cleanup stage.
 func (j *mJob) closes(i int) bool {
 	return j.spec.Stages[i].When != task.WhenSuccess && len(j.spec.Stages[i].Needs) > 0
 }
 
 func (j *mJob) stops(i int) bool { return j.cancelling && !(j.closing && j.closes(i)) }
 
-// left tells whether stages that close the job, or the others, have not ended.
+// left reports whether the job has unfinished cleanup stages, or unfinished normal stages.
 func (j *mJob) left(closing bool) bool {
 	for i := range j.stages {
 		if c, _ := j.class(i); (c == "open" || c == "waiting") && j.closes(i) == closing {
@@ -303,7 +303,7 @@ func (j *mJob) left(closing bool) bool {
 	return false
 }
 
-// stop stops the job, or only its work if more is to follow.
+// stop cancels a job, but may let its cleanup stages run.
 func (m *model) stop(j *mJob, more bool) {
 	j.cancelling, j.closing = true, more && j.left(true)
 	if j.closing {
@@ -325,7 +325,7 @@ func (m *model) stop(j *mJob, more bool) {
 	}
 	for id, other := range m.jobs {
 		if other == j {
-			m.progress(id) // what follows may have nothing to do
+			m.progress(id) // later stages may finish immediately
 		}
 	}
 }
@@ -390,7 +390,7 @@ func (m *model) retry(c *RetryJob) bool {
 	}
 	j.acts[c.RequestID], j.cancelling, j.closing, j.expired = true, false, false, false
 	if j.final {
-		j.begun, j.started, j.final = true, m.led, false // it may end anew at once
+		j.begun, j.started, j.final = true, m.led, false // the retried job may finish immediately
 	}
 	for i := range j.stages {
 		st, id := &j.stages[i], c.Job
@@ -459,7 +459,7 @@ func (m *model) grant(c *Grant) (bool, string) {
 			j.paused || !m.room(j.queue) || len(st.pins) > 0 && st.pins[k] != c.Node {
 			continue
 		}
-		if m.skipKnown(task.ShardRef{Job: c.Job, Stage: c.Stage, Shard: k}) {
+		if m.skipDoneShards(task.ShardRef{Job: c.Job, Stage: c.Stage, Shard: k}) {
 			continue
 		}
 		if !j.begun {
@@ -539,7 +539,7 @@ func (m *model) report(c *Report) (bool, string) {
 	return true, fmt.Sprint(codes)
 }
 
-// pinned is the only node that may run a shard of a job that goes on, "" if there are others.
+// pinned returns the only node that may run a shard of an unfinished job, or "".
 func (m *model) pinned(ref task.ShardRef) task.NodeID {
 	j := m.jobs[ref.Job]
 	if c, _ := j.class(ref.Stage); j.stops(ref.Stage) || c != "open" || len(j.stages[ref.Stage].pins) == 0 {

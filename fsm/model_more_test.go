@@ -19,7 +19,7 @@ func (m *model) pinGone(st *mStage, k int) bool {
 	return len(st.pins) > 0 && m.nodes[st.pins[k]].gone
 }
 
-// failGone fails what waits for a machine that is gone, in open stages.
+// failGone fails the pending shards that are pinned to a removed machine.
 func (m *model) failGone(id task.JobID) {
 	j := m.jobs[id]
 	for i := range j.stages {
@@ -40,7 +40,7 @@ func (m *model) failGone(id task.JobID) {
 	m.progress(id)
 }
 
-// progress opens the stages whose time has come.
+// progress opens the stages whose dependencies have ended.
 func (m *model) progress(id task.JobID) {
 	j := m.jobs[id]
 	for i := range j.stages {
@@ -86,7 +86,7 @@ func (m *model) open(id task.JobID, i int) {
 	}
 	for k, sh := range st.shards {
 		ref := task.ShardRef{Job: id, Stage: i, Shard: k}
-		if sh.state == "pending" && !m.skipKnown(ref) && m.pinGone(st, k) {
+		if sh.state == "pending" && !m.skipDoneShards(ref) && m.pinGone(st, k) {
 			sh.state, sh.due = "dead", 0
 			defer j.failFast(i)
 		}
@@ -155,7 +155,7 @@ func (m *model) forgetOwn(r task.ShardRef) {
 	}
 }
 
-func (m *model) skipKnown(r task.ShardRef) bool {
+func (m *model) skipDoneShards(r task.ShardRef) bool {
 	sh := m.shard(r)
 	p, known := m.keys[m.key(r)]
 	if m.jobs[r.Job].spec.Stages[r.Stage].ShardKey == "" || !known {
@@ -175,7 +175,7 @@ func (m *model) runs(name string) (out []*mJob) {
 	return out
 }
 
-// rangeOf is what a shard works on.
+// rangeOf returns a shard's range of numbers.
 func (m *model) rangeOf(r task.ShardRef) *task.ShardRange {
 	sh := m.shard(r)
 	spec := m.jobs[r.Job].spec.Stages[r.Stage].Range
@@ -208,7 +208,7 @@ func (m *model) cursor(c *Cursor) (bool, string) {
 	return true, fmt.Sprint(*m.rangeOf(c.Ref))
 }
 
-// splits tells whether what runs may be split at all.
+// splits reports whether a running shard may be split.
 func (m *model) splits(r task.ShardRef) bool {
 	j := m.jobs[r.Job]
 	return !j.stops(r.Stage) && !j.stages[r.Stage].stopping && j.spec.Stages[r.Stage].ShardKey == ""

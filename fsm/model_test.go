@@ -9,23 +9,23 @@ import (
 	"lanjobs/task"
 )
 
-// model is what the laws say in plain words: maps, no pages, no sets, no heaps, and the state of stages and jobs worked out
-// anew each time from what their shards are. It was written from the requirements, not from Apply, and must stay far simpler.
+// model is a naive implementation of the ledger, with plain maps and no indexes. It recomputes the state of stages and jobs from their shards.
+// It was written from the requirements, not from Apply, and must stay far simpler.
 type model struct {
 	clock     task.Instant
 	led       task.Millis
 	cluster   bool
-	tokens    []task.Token // all that were ever given
+	tokens    []task.Token // all lease tokens issued so far
 	gen, n    uint64
 	nodes     map[task.NodeID]*mNode
-	joins     map[string]*mJoin // by hash
+	joins     map[string]*mJoin // join tokens by hash
 	jobs      map[task.JobID]*mJob
 	byReq     map[task.RequestID]task.JobID
 	wall      int64
-	order     []task.NodeID // nodes by their places
+	order     []task.NodeID // nodes in order of first registration
 	queues    map[string]*mQueue
 	schedules map[string]*mSchedule
-	did       map[task.RequestID]mAct // acts on queues and schedules
+	did       map[task.RequestID]mAct // request ids of changes to queues and schedules
 	keys      map[string]mProof
 	clients   map[string]mClient
 	audited   int // refusals of stale tokens that the audit log must show
@@ -38,12 +38,12 @@ type mNode struct {
 	gone           bool
 	token, key     string
 	labels, extra  []task.KV
-	starts         []mStart // since the last clear, those that count
+	starts         []mStart // the node's starts that count towards its crash limit
 	unstable       bool
 	seat           NodeAction
 }
 
-// mStart is a start of a node after so many crashes.
+// mStart records a node's start and the number of crashes before it.
 type mStart struct {
 	at      task.Millis
 	crashes int
@@ -67,15 +67,15 @@ type mJob struct {
 	digest            string
 	request           task.RequestID
 	submitted, ended  task.Millis
-	started           task.Millis // what the deadline counts from
-	begun             bool        // something of it ran, or it was retried
-	granted           bool        // something of it was granted since it last waited for its start
+	started           task.Millis // start time for the job's deadline
+	begun             bool        // true once a shard has run or the job was retried
+	granted           bool        // true if a shard was granted since the job was last pending
 	expired, paused   bool
 	priority          int
 	queue, schedule   string
 	due               int64
 	cancelling, final bool
-	closing           bool // the stages that follow whatever happens still run
+	closing           bool // true while a cancelled job runs its cleanup stages
 	acts              map[task.RequestID]bool
 	kv                map[string]mValue
 	version           uint64
@@ -89,11 +89,11 @@ type mValue struct {
 
 type mStage struct {
 	shards    []*mShard
-	cancelled bool // a cancel met it before its end
+	cancelled bool // true if the stage was cancelled before it ended
 	opened    bool
 	none      string // "good" or "bad": it got no shards when it opened
 	stopping  bool
-	away      int // shards that a run was ended without, see endAbsent
+	away      int // number of shards left out because their machines were offline
 	items     []string
 	pins      []task.NodeID
 }
@@ -113,10 +113,10 @@ type mShard struct {
 	part                         *task.ShardRange
 	cursor                       *int64
 	wanted                       bool
-	ends                         int // with its node, since the last checkpoint
+	ends                         int // how often the shard's node went down since the last checkpoint
 	skipped                      task.JobID
-	ran                          bool       // an attempt has ended otherwise than by being given back
-	unmet                        task.Token // of the last recorded attempt, if that was given back
+	ran                          bool       // true if an earlier attempt actually started
+	unmet                        task.Token // token of the last attempt, if it could not start
 }
 
 func newModel() *model {
@@ -200,7 +200,7 @@ func (m *model) shard(r task.ShardRef) *mShard {
 	return j.stages[r.Stage].shards[r.Shard]
 }
 
-// holder gives the shard if the token is its current lease; anything else is to be audited.
+// holder returns the shard if the token is its current lease. Otherwise it expects an audit event.
 func (m *model) holder(r task.ShardRef, t task.Token) *mShard {
 	sh := m.shard(r)
 	if sh == nil || !sh.leased() || sh.token != t {
@@ -304,7 +304,7 @@ func (m *model) end(ref task.ShardRef, sh *mShard, o task.Outcome) {
 	}
 }
 
-// unstart makes a job wait for its start again if all that was granted of it was given back.
+// unstart resets a job to pending if none of its attempts could start.
 func (m *model) unstart(j *mJob) {
 	if j.spec.StartWithin == 0 || !j.begun || !j.granted || j.cancelling {
 		return

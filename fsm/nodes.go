@@ -11,28 +11,25 @@ import (
 // Node is one machine as the cluster knows it. Its addresses are not in the ledger.
 type Node struct {
 	Info        task.NodeInfo
-	Incarnation uint64 // 0 = admitted, never registered
+	Incarnation uint64 // increases with each start of the node; 0 until the node first registers
 	Online      bool
 	Draining    bool
-	DrainUntil  task.Instant // running attempts are stopped from then on
-	Gone        NodeAction   // NodeRemove or NodeLeave; "" = a member
+	DrainUntil  task.Instant // when attempts that still run on a draining node are stopped
+	Gone        NodeAction   // how the node left the cluster; empty while it is a member
 	Extra       []task.KV    // labels set through the API, which override the machine's own
 	WorkerOnly  bool
-	Since       int64 // wall clock of the last change of Online, for display
+	Since       int64 // when the node last went online or offline, in Unix milliseconds
 	Reason      string
-	Admitted    string // id of its join token; "" = approved by a person, or it made the cluster
-	Key         []byte // hash of the key that it was admitted with; empty = it made the cluster
+	Admitted    string // id of the token that the node joined with, if it used one
+	Key         []byte // hash of the node's public key; empty for the node that created the cluster
 	Care        Care
 }
 
 // Labelled returns the node's info with all labels merged.
 func (n *Node) Labelled() task.NodeInfo {
 	info := n.Info
-	if len(n.Extra) > 0 {
-		info.Labels = slices.Clone(info.Labels)
-		for _, kv := range n.Extra {
-			info.Labels = setKV(info.Labels, kv)
-		}
+	for _, kv := range n.Extra {
+		info.Labels = setKV(info.Labels, kv)
 	}
 	return info
 }
@@ -62,7 +59,7 @@ func (n *Node) label(kvs []task.KV) bool {
 	return fits(n.Extra, maxLabels, maxLabelBytes)
 }
 
-// setKV sets a name in a sorted list; an empty value removes it. The input is not changed.
+// setKV returns a copy of a sorted key-value list with one key set. An empty value deletes the key.
 func setKV(kvs []task.KV, kv task.KV) []task.KV {
 	i, found := slices.BinarySearchFunc(kvs, kv.Name, func(kv task.KV, name string) int { return strings.Compare(kv.Name, name) })
 	rest := kvs[i:]
@@ -76,13 +73,13 @@ func setKV(kvs []task.KV, kv task.KV) []task.KV {
 	return append(out, rest...)
 }
 
-// Nodes are the machines that the cluster knows, also those that are gone.
+// Nodes holds the current and former members of the cluster.
 type Nodes struct {
-	list []*Node // in order of first registration; a place is never reused
+	list []*Node // in order of first registration; a node's index never changes
 	at   map[task.NodeID]int32
 }
 
-// Get returns the node of an id, nil if there is none.
+// Get returns the node with the given id, or nil.
 func (ns *Nodes) Get(id task.NodeID) *Node {
 	if i, ok := ns.at[id]; ok {
 		return ns.list[i]
@@ -93,10 +90,10 @@ func (ns *Nodes) Get(id task.NodeID) *Node {
 // All returns all nodes in order of first registration.
 func (ns *Nodes) All() []*Node { return ns.list }
 
-// At returns the node of Shard.Node.
+// At returns the node at an index, as stored in Shard.Node.
 func (ns *Nodes) At(place int32) *Node { return ns.list[place] }
 
-// Level returns the lowest level that a member has announced, Level if there is no member.
+// Level returns the newest ledger version that all members support. Without members, it returns this binary's version.
 func (ns *Nodes) Level() int {
 	lowest := 0
 	for _, n := range ns.list {
@@ -114,12 +111,11 @@ func (ns *Nodes) index() {
 	}
 }
 
-// write returns a node for writing: a copy, since a snapshot may have the present one.
+// write replaces a node's record by a copy that may be modified, because a snapshot may share the original.
 func (ns *Nodes) write(id task.NodeID) *Node {
 	i := ns.at[id]
-	n := *ns.list[i]
-	ns.list[i] = &n
-	return &n
+	ns.list[i] = new(*ns.list[i])
+	return ns.list[i]
 }
 
 func (ns *Nodes) add(id task.NodeID, wall int64, n *Node) {
@@ -128,7 +124,7 @@ func (ns *Nodes) add(id task.NodeID, wall int64, n *Node) {
 	ns.list = append(ns.list, n)
 }
 
-// member returns the node of an id, or a problem if it is not a member.
+// member returns the node with the given id, or an error if it is not a member.
 func (ns *Nodes) member(id task.NodeID) (*Node, *task.Problem) {
 	n := ns.Get(id)
 	switch {
@@ -148,7 +144,7 @@ func (ns *Nodes) name(id task.NodeID) string {
 	return ""
 }
 
-// gone reports whether a shard is pinned to a node that is no longer a member. "" = it may run anywhere.
+// gone reports whether the node that a shard is pinned to has left the cluster. It returns false for an empty id.
 func (ns *Nodes) gone(pin task.NodeID) bool {
 	if pin == "" {
 		return false
@@ -184,16 +180,15 @@ type RegisterNode struct {
 	Crashes     int // crashes since the last registration
 }
 
-// apply records a node's start. The node says which leases it still has, so the others end at once. Only the first registration of an
-// incarnation does that: a repeat that comes late does not know what was granted since, and freeing that would let two nodes work on one
-// shard. A lower incarnation than the recorded one comes from a copy of the machine or from its past, and is refused.
+// apply records a node's start, and ends the leases that the node no longer holds. A duplicate registration ends no leases, because its list
+// may be outdated and two nodes could then run the same shard. A registration from an earlier start of the node is refused.
 func (c *RegisterNode) apply(s *State) Result {
 	id := c.Info.ID
 	if !validID(id) || c.Incarnation == 0 || c.Info.Slots < 1 || c.Info.Slots > task.MaxSlots {
-		return refuse(task.ErrInvalid, "", "registration without id, incarnation or slots")
+		return refuse(task.ErrInvalid, "", "a node's registration needs an id, an incarnation number and a valid number of slots")
 	}
 	if !infoFits(&c.Info) {
-		return refuse(task.ErrTooLarge, "", "a node has at most %d labels and shells with %d bytes together", maxLabels, maxLabelBytes)
+		return refuse(task.ErrTooLarge, "", "a node may have at most %d labels and shells with %d bytes together", maxLabels, maxLabelBytes)
 	}
 	if s.Nodes.Get(id) != nil {
 		old, problem := s.Nodes.member(id)
@@ -205,14 +200,15 @@ func (c *RegisterNode) apply(s *State) Result {
 		}
 	} else {
 		if s.Cluster.ID != "" {
-			return refuse(task.ErrNotAllowed, "", "node %s was never admitted to %q", clip(c.Info.Name, maxIDLength), s.Cluster.Name)
+			return refuse(task.ErrNotAllowed, "", "node %s was never admitted to %q", clipID(c.Info.Name), s.Cluster.Name)
 		}
 		s.Nodes.add(id, s.Wall, &Node{})
 	}
 	n := s.Nodes.write(id)
 	again := n.Incarnation == c.Incarnation
 	n.Care.count(n.Online, s.Led)
-	n.Info, n.Incarnation, n.Reason = ownInfo(c.Info), c.Incarnation, ""
+	n.Info, n.Incarnation, n.Reason = c.Info, c.Incarnation, ""
+	n.Info.Labels = slices.SortedStableFunc(slices.Values(c.Info.Labels), func(a, b task.KV) int { return strings.Compare(a.Name, b.Name) })
 	if n.WorkerOnly {
 		n.Info.Voter = false
 	}
@@ -260,14 +256,6 @@ func infoFits(n *task.NodeInfo) bool {
 	return size <= maxLabelBytes && fits(n.Labels, maxLabels, maxLabelBytes-size)
 }
 
-// ownInfo copies a node's info, with its labels sorted as readers expect them.
-func ownInfo(n task.NodeInfo) task.NodeInfo {
-	n.Labels, n.Shells = slices.Clone(n.Labels), slices.Clone(n.Shells)
-	n.MACs, n.Refuses = slices.Clone(n.MACs), slices.Clone(n.Refuses)
-	slices.SortStableFunc(n.Labels, func(a, b task.KV) int { return strings.Compare(a.Name, b.Name) })
-	return n
-}
-
 // SetOnline records that a node went offline or came back.
 type SetOnline struct {
 	Node   task.NodeID
@@ -285,7 +273,7 @@ func (c *SetOnline) apply(s *State) Result {
 	}
 	n = s.Nodes.write(c.Node)
 	n.Care.count(n.Online, s.Led)
-	n.Online, n.Since, n.Reason = c.Online, s.Wall, clip(c.Reason, task.MaxMessageLength)
+	n.Online, n.Since, n.Reason = c.Online, s.Wall, clipText(c.Reason)
 	kind := task.EventNodeOffline
 	switch {
 	case c.Online:
@@ -297,7 +285,7 @@ func (c *SetOnline) apply(s *State) Result {
 	return Result{}
 }
 
-// NodeAction is what SetNode does.
+// NodeAction selects the operation of a SetNode command.
 type NodeAction string
 
 // The values of NodeAction.
@@ -307,7 +295,7 @@ const (
 	NodeLabel  NodeAction = "label"
 	NodeRemove NodeAction = "remove"
 	NodeLeave  NodeAction = "leave"
-	NodeClear  NodeAction = "clear" // it may have work again after its crashes
+	NodeClear  NodeAction = "clear" // lets a node that has crashed repeatedly get work again
 	// NodePromote and NodeDemote override the leader's choice of whether a node votes. NodeAuto removes the override.
 	NodePromote NodeAction = "promote"
 	NodeDemote  NodeAction = "demote"
@@ -318,8 +306,8 @@ const (
 type SetNode struct {
 	Node   task.NodeID
 	Action NodeAction
-	After  task.Millis // drain: running attempts may go on that long
-	Labels []task.KV   // label: empty value removes
+	After  task.Millis // how long running attempts may continue after a drain begins
+	Labels []task.KV   // the labels to set; an empty value removes a label
 	Reason string
 	By     string
 }
@@ -331,15 +319,15 @@ func (c *SetNode) apply(s *State) Result {
 		return Result{Err: problem}
 	}
 	n := *old
-	ev := task.Event{Node: c.Node, NodeName: n.Info.Name, Reason: clip(c.Reason, task.MaxMessageLength), By: clip(c.By, task.MaxMessageLength)}
+	ev := task.Event{Node: c.Node, NodeName: n.Info.Name, Reason: clipText(c.Reason), By: clipText(c.By)}
 	switch c.Action {
 	case NodeDrain:
-		n.Draining, n.DrainUntil, ev.Kind = true, s.Clock.Add(length(c.After)), task.EventNodeDrain
+		n.Draining, n.DrainUntil, ev.Kind = true, s.Clock.Add(clampDuration(c.After)), task.EventNodeDrain
 	case NodeResume:
 		n.Draining, n.DrainUntil, ev.Kind = false, 0, task.EventNodeResume
 	case NodeLabel:
 		if !n.label(c.Labels) {
-			return refuse(task.ErrTooLarge, "", "a node has at most %d labels with %d bytes together", maxLabels, maxLabelBytes)
+			return refuse(task.ErrTooLarge, "", "a node may have at most %d labels with %d bytes together", maxLabels, maxLabelBytes)
 		}
 		ev.Kind, ev.Reason = task.EventNodeRegister, "labels"
 	case NodeRemove, NodeLeave:
@@ -355,7 +343,7 @@ func (c *SetNode) apply(s *State) Result {
 			n.Care.Seat = ""
 		}
 	default:
-		return refuse(task.ErrInvalid, "", "unknown act %q on a node", clip(c.Action, maxIDLength))
+		return refuse(task.ErrInvalid, "", "unknown action %q for a node", clipID(c.Action))
 	}
 	*s.Nodes.write(c.Node) = n
 	s.emit(ev)
@@ -365,29 +353,29 @@ func (c *SetNode) apply(s *State) Result {
 	return Result{}
 }
 
-// Care is what the cluster knows about how reliable a machine is.
+// Care holds a machine's crash and uptime statistics, which affect whether it gets work and a vote.
 type Care struct {
-	Seat       NodeAction  // NodePromote or NodeDemote if a person decided whether it votes; "" = the leader chooses
+	Seat       NodeAction  // a user's override of whether the node votes; if empty, the leader decides
 	Crashes    int         // consecutive crashes
-	Unstable   bool        // it crashed task.UnstableAfter times in a row: no new work until a person clears it
-	Registered task.Millis // on the State.Led clock
-	// Present and Absent are how long the node was online and offline up to Changed, on the State.Led clock. Both are halved when their sum exceeds
-	// presenceMemory.
+	Unstable   bool        // true after repeated crashes; the node gets no work until a user clears the flag
+	Registered task.Millis // when the node last started, measured by State.Led
+	// Present and Absent are the node's total online and offline time, last updated at Changed. Both are halved from time to time, so that
+	// recent weeks count most.
 	Present, Absent, Changed task.Millis
 }
 
 const (
-	// calmAfter is how long a node must have been registered to count as recovered from the crashes before.
-	calmAfter = 10 * task.Minute
+	// crashResetAfter is how long a node must run before its crash counter is reset.
+	crashResetAfter = 10 * task.Minute
 	// presenceMemory is roughly how much history is used to judge how often a node is online.
 	presenceMemory = 14 * task.Day
-	// presencePrior is an assumed history for every node, half of it online. It keeps a new node's Presence near one half.
+	// presencePrior is an assumed history with 50% uptime. It keeps a few hours of data from dominating the uptime estimate of a new node.
 	presencePrior = task.Day
 )
 
-// started counts the crashes before a new start, and reports whether the node has become unstable by them.
+// started updates the crash counter when a node starts, and reports whether the node has just become unstable.
 func (c *Care) started(crashes int, led task.Millis) (unstable bool) {
-	if crashes == 0 || led-c.Registered >= calmAfter {
+	if crashes == 0 || led-c.Registered >= crashResetAfter {
 		c.Crashes = 0
 	}
 	c.Crashes = min(c.Crashes+min(max(crashes, 0), maxRetries), maxRetries)
@@ -403,7 +391,7 @@ func (c *Care) started(crashes int, led task.Millis) (unstable bool) {
 func (c *Care) count(online bool, led task.Millis) {
 	span := led - c.Changed
 	if c.Changed == 0 {
-		span = 0 // nothing is known of the time before
+		span = 0 // this is the first update, so there is no earlier period to count
 	}
 	c.Changed = led
 	if online {
@@ -419,8 +407,6 @@ func (c *Care) count(online bool, led task.Millis) {
 // Presence returns the fraction of recent weeks in which a node was online, from 0 to 1. It is one half for a new node.
 func (n *Node) Presence(led task.Millis) float64 {
 	c := n.Care
-	if c.Changed > 0 {
-		c.count(n.Online, led)
-	}
+	c.count(n.Online, led)
 	return float64(c.Present+presencePrior/2) / float64(c.Present+c.Absent+presencePrior)
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // The cluster's level rises only when every member has announced the new one, including sleeping members. Former members do not count.
-func TestTheLowestMemberDecidesTheLevel(t *testing.T) {
+func TestOldestVersionSetsClusterLevel(t *testing.T) {
 	l := newLedger(t)
 	want := func(level int) {
 		t.Helper()
@@ -66,9 +66,9 @@ func TestThreeCrashesInARowMakeANodeUnstable(t *testing.T) {
 	l.ok(0, restart("a", 1, 0))
 	state := func() Care { return l.s.Nodes.Get("a").Care }
 	l.ok(0, restart("a", 2, 1))
-	l.ok(0, restart("a", 3, 0)) // ended as told: what was before does not count
+	l.ok(0, restart("a", 3, 0)) // a clean restart resets the crash counter
 	l.ok(0, restart("a", 4, 1))
-	l.ok(0, restart("a", 4, 1)) // a repeat
+	l.ok(0, restart("a", 4, 1)) // a duplicate registration
 	l.ok(0, restart("a", 5, 1))
 	if c := state(); c.Crashes != 2 || c.Unstable {
 		t.Fatalf("%+v", c)
@@ -85,7 +85,7 @@ func TestThreeCrashesInARowMakeANodeUnstable(t *testing.T) {
 	if c := state(); c.Unstable || c.Crashes != 0 {
 		t.Fatalf("%+v", c)
 	}
-	l.ok(0, restart("a", 8, 2)) // twice before it could register
+	l.ok(0, restart("a", 8, 2)) // the node crashed twice before it could register
 	for range 61 {
 		l.ok(MaxElapsed)
 	}
@@ -149,11 +149,11 @@ func (m *model) compareCare(s *State) error {
 	return nil
 }
 
-func TestPresenceIsTheShareOfTheLastWeeks(t *testing.T) {
+func TestPresenceMeasuresRecentUptime(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, restart("a", 1, 0), restart("b", 1, 0))
 	online := func(id task.NodeID, on bool) *SetOnline { return &SetOnline{Node: id, Online: on} }
-	for range 20 { // days: b is here 6 hours a day, a all the time but an hour
+	for range 20 { // for 20 days, b is online 6 hours a day and a is online 23 hours
 		l.idle(6 * task.Hour)
 		l.ok(0, online("b", false))
 		l.idle(17 * task.Hour)
@@ -165,7 +165,7 @@ func TestPresenceIsTheShareOfTheLastWeeks(t *testing.T) {
 	if a < 0.9 || a > 0.95 || b < 0.2 || b > 0.3 {
 		t.Errorf("a %.3f, b %.3f", a, b)
 	}
-	for range 14 { // what is old counts less: a is gone for two weeks
+	for range 14 { // a is offline for two weeks, which outweighs its older uptime
 		l.ok(0, online("a", false))
 		l.idle(task.Day)
 		l.ok(0, online("a", false))
@@ -178,7 +178,7 @@ func TestPresenceIsTheShareOfTheLastWeeks(t *testing.T) {
 	}
 }
 
-// idle lets the cluster lead for so long without a write.
+// idle advances the ledger's idle time.
 func (l *ledger) idle(d task.Millis) {
 	l.t.Helper()
 	l.i++

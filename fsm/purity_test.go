@@ -12,13 +12,12 @@ import (
 	"testing"
 )
 
-// allowedImports are all that the ledger may use, each for a reason. What is not here needs one: nothing that reads a clock, a
-// file, the network or chance, nothing that waits, and nothing that could differ from one replica to the next.
+// allowedImports lists the packages that the ledger may import, each with a reason. None may read a clock, do I/O, block, or behave
+// differently on another replica.
 var allowedImports = map[string]string{
 	"bufio":             "snapshots are streamed",
 	"bytes":             "copies and comparisons",
 	"cmp":               "comparisons that do not overflow",
-	"container/heap":    "shards that wait for their time",
 	"crypto/sha256":     "digests",
 	"encoding/binary":   "varints",
 	"encoding/json":     "specs, as the job file gave them",
@@ -66,8 +65,8 @@ func TestTheLedgerIsPure(t *testing.T) {
 	}
 }
 
-// TestWhatTheLedgerUsesIsPure looks at package task, whose rules decide as much as Apply does.
-func TestWhatTheLedgerUsesIsPure(t *testing.T) {
+// Apply depends on the rules in package task, so those must be deterministic too.
+func TestPackageTaskIsPure(t *testing.T) {
 	allowed := map[string]string{"time": "lengths for others, and the Clock interface; the ledger uses lengths in messages alone", "encoding/hex": "long shard keys end in a hash"}
 	for name, why := range allowedImports {
 		allowed[name] = why

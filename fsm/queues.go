@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"strings"
@@ -10,18 +11,18 @@ import (
 	"lanjobs/task/wire"
 )
 
-// Queue is a name under which jobs share a limit. Outside this package it is for reading only.
+// Queue is a named group of jobs that share a concurrency limit. Other packages must not modify it.
 type Queue struct {
 	Name    string
-	Max     int // most leases of its jobs at once; 0 = no limit
+	Max     int // maximum number of shards that run at once, or 0 for no limit
 	Paused  bool
-	Balance task.Balance // "" is the default, least-loaded
-	By      string       // who changed it last
+	Balance task.Balance // how shards are spread over machines; empty means least-loaded
+	By      string       // the user who last changed the queue
 
-	// Derived from the records, and not in snapshots:
-	Active int        // leases of its jobs
-	ready  ready.Jobs // its jobs that have shards to grant
-	users  int        // live jobs and schedules
+	// The following fields are not stored in snapshots. They are rebuilt from the jobs.
+	Active int        // number of leases that the queue's jobs hold
+	ready  ready.Jobs // the queue's jobs that have shards ready to run
+	users  int        // number of unfinished jobs and schedules that use the queue
 }
 
 // Code implements wire.Record.
@@ -30,12 +31,9 @@ func (q *Queue) Code(c *wire.Codec) { c.Fields(&q.Name, &q.Max, &q.Paused, &q.Ba
 // Queues are all queues, sorted by name. The default queue always exists.
 type Queues []*Queue
 
-// Get returns the queue of a name, nil if there is none. "" is the default queue.
+// Get returns the queue with the given name, or nil. An empty name means the default queue.
 func (qs Queues) Get(name string) *Queue {
-	if name == "" {
-		name = task.DefaultQueue
-	}
-	if i, found := qs.find(name); found {
+	if i, found := qs.find(cmp.Or(name, task.DefaultQueue)); found {
 		return qs[i]
 	}
 	return nil
@@ -45,7 +43,7 @@ func (qs Queues) find(name string) (int, bool) {
 	return slices.BinarySearchFunc(qs, name, func(q *Queue, name string) int { return strings.Compare(q.Name, name) })
 }
 
-// add returns the queue of a name, and makes it if there is none.
+// add returns the queue with the given name, and creates it if necessary.
 func (qs *Queues) add(name string) *Queue {
 	i, found := qs.find(name)
 	if !found {
@@ -77,17 +75,13 @@ func (qs Queues) forSpec(spec *Spec) (*Queue, *task.Problem) {
 	}
 	var names []string
 	for _, q := range qs {
-		if len(names) == 20 {
-			names = append(names, "…")
-			break
-		}
 		names = append(names, q.Name)
 	}
-	name := clip(spec.Queue, maxIDLength)
-	return nil, task.NewProblem(task.ErrNotFound, "there is no queue "+name+"; there are: "+strings.Join(names, ", "), "Make it: lanjobs queue set "+name)
+	name := clipID(spec.Queue)
+	return nil, task.NewProblem(task.ErrNotFound, "there is no queue "+name+"; there are: "+task.FirstFew(names, 20, ", "), "Make it: lanjobs queue set "+name)
 }
 
-// Room is how many more leases the jobs of the queue may have now: 0 if it is paused or full.
+// Room returns how many more shards the queue may start now. It is 0 if the queue is paused or full.
 func (q *Queue) Room() int {
 	switch {
 	case q.Paused:
@@ -100,11 +94,9 @@ func (q *Queue) Room() int {
 
 // String describes the queue in the audit log.
 func (q *Queue) String() string {
-	text := q.Name + ": "
-	if q.Max == 0 {
-		text += "no limit"
-	} else {
-		text += "at most " + itoa(q.Max)
+	text := q.Name + ": no limit"
+	if q.Max > 0 {
+		text = q.Name + ": at most " + itoa(q.Max)
 	}
 	if q.Balance != "" {
 		text += ", " + string(q.Balance)
@@ -115,8 +107,8 @@ func (q *Queue) String() string {
 	return text
 }
 
-// EachReady calls f for each job that has something to grant and whose queue has room, highest priority first, then the oldest, over all
-// queues. It begins with the job that has the given priority and sequence number, or would come after it.
+// EachReady calls f for each job that has ready shards and room in its queue, by descending priority and then oldest first. The iteration
+// starts at the given priority and sequence number.
 func (s *State) EachReady(priority, seq int, f func(*Job) ready.Next) {
 	var open []*ready.Jobs
 	for _, q := range s.Queues {
@@ -127,13 +119,13 @@ func (s *State) EachReady(priority, seq int, f func(*Job) ready.Next) {
 	ready.Each(open, priority, seq, func(seq int) ready.Next { return f(s.Jobs.BySeq(seq)) })
 }
 
-// SetQueue makes or changes a queue; nil fields stay as they are.
+// SetQueue creates, changes or removes a queue. Nil fields are left unchanged.
 type SetQueue struct {
 	Name      string
-	Max       *int // most leases of its jobs at once, 0 = no limit
+	Max       *int // maximum number of shards that run at once, or 0 for no limit
 	Paused    *bool
 	Balance   *task.Balance
-	Remove    bool // refused for the default queue, and while an unfinished job or a schedule uses it
+	Remove    bool // deletes the queue, unless it is the default queue or still in use
 	By        string
 	RequestID task.RequestID
 }
@@ -141,7 +133,7 @@ type SetQueue struct {
 // apply makes, changes or removes a queue. A lower limit stops no running attempt; it only delays new grants.
 func (c *SetQueue) apply(s *State) Result {
 	if !validID(c.Name) || len(c.RequestID) > maxIDLength {
-		return refuse(task.ErrInvalid, "", "a queue needs a name, and a name or id has at most %d bytes", maxIDLength)
+		return refuse(task.ErrInvalid, "", "a queue needs a name; names and request ids may have at most %d bytes", maxIDLength)
 	}
 	if _, done := s.acts.find(c.RequestID, s.Led); done {
 		return Result{Existed: true}
@@ -151,14 +143,14 @@ func (c *SetQueue) apply(s *State) Result {
 	case c.Remove:
 		return c.remove(s, i, found)
 	case c.Max != nil && (*c.Max < 0 || *c.Max > task.MaxShards):
-		return refuse(task.ErrInvalid, "", "the limit of a queue is from 0 (none) to %d", task.MaxShards)
+		return refuse(task.ErrInvalid, "", "the limit of a queue must be from 0 (unlimited) to %d", task.MaxShards)
 	case c.Balance != nil && !c.Balance.Known():
-		return refuse(task.ErrInvalid, "", "unknown balance %q", clip(*c.Balance, maxIDLength))
+		return refuse(task.ErrInvalid, "", "unknown balance strategy %q", clipID(*c.Balance))
 	case !found && len(s.Queues) >= task.MaxQueues:
-		return refuse(task.ErrTooLarge, "", "there are %d queues, as many as are allowed", task.MaxQueues)
+		return refuse(task.ErrTooLarge, "", "there are %d queues, which is the limit", task.MaxQueues)
 	}
 	s.acts.add(c.RequestID, "", s.Led)
-	q := s.Queues.add(strings.Clone(c.Name))
+	q := s.Queues.add(c.Name)
 	before := q.String()
 	if c.Max != nil {
 		q.Max = *c.Max
@@ -174,7 +166,7 @@ func (c *SetQueue) apply(s *State) Result {
 	if found && q.String() == before {
 		return Result{Existed: true}
 	}
-	q.By = clip(c.By, task.MaxMessageLength)
+	q.By = clipText(c.By)
 	s.emit(task.Event{Kind: task.EventQueueSet, Reason: q.String(), By: q.By})
 	return Result{Existed: found}
 }
@@ -184,16 +176,13 @@ func (c *SetQueue) remove(s *State, i int, found bool) Result {
 	case !found:
 		return refuse(task.ErrNotFound, "", "there is no queue %s", c.Name)
 	case c.Name == task.DefaultQueue:
-		return refuse(task.ErrConflict, "", "the queue %s is always there", c.Name)
+		return refuse(task.ErrConflict, "", "the queue %s is built in and cannot be removed", c.Name)
 	case s.Queues[i].users > 0:
-		what := "unfinished jobs and schedules use"
-		if s.Queues[i].users == 1 {
-			what = "unfinished job or schedule uses"
-		}
-		return refuse(task.ErrConflict, "Which: lanjobs ls --queue "+c.Name+" · lanjobs schedule ls   Cancel or remove them first.", "%d %s the queue %s", s.Queues[i].users, what, c.Name)
+		users := task.Plural(s.Queues[i].users, "unfinished job or schedule uses", "unfinished jobs and schedules use")
+		return refuse(task.ErrConflict, "List them: lanjobs ls --queue "+c.Name+" · lanjobs schedule ls   Cancel or remove them first.", "%s the queue %s", users, c.Name)
 	}
 	s.acts.add(c.RequestID, "", s.Led)
-	s.emit(task.Event{Kind: task.EventQueueRemove, Reason: s.Queues[i].Name, By: clip(c.By, task.MaxMessageLength)})
+	s.emit(task.Event{Kind: task.EventQueueRemove, Reason: s.Queues[i].Name, By: clipText(c.By)})
 	s.Queues = slices.Delete(s.Queues, i, i+1)
 	return Result{}
 }

@@ -47,16 +47,16 @@ func TestAQueueHasItsLimitWhateverHappens(t *testing.T) {
 	a := r[0].Tokens
 	l.s = reread(t, l.s) // a new replica counts the same
 	l.active("q", 3)
-	l.ok(0, exit("j1", 0, 0, a[0], 1)) // a failure frees its place, and its retry needs one
+	l.ok(0, exit("j1", 0, 0, a[0], 1)) // a failed shard frees its slot in the queue until it is retried
 	l.active("q", 2)
-	l.ok(0, exit("j1", 0, 0, a[0], 1)) // once
+	l.ok(0, exit("j1", 0, 0, a[0], 1)) // a duplicate report frees no second slot
 	l.active("q", 2)
 	if granted2(l.ok(0, grant("j1", 0, 0))[0]) != 1 {
 		t.Fatal("a freed place is not given again")
 	}
-	l.ok(0, &SetQueue{Name: "q", Max: new(1)}) // stops nothing
+	l.ok(0, &SetQueue{Name: "q", Max: new(1)}) // lowering the limit stops no running shard
 	l.active("q", 3)
-	l.ok(0, node("a", 2)) // crashed and came back with nothing
+	l.ok(0, node("a", 2)) // the node restarts without its leases
 	l.active("q", 1)
 	if granted2(l.ok(0, &Grant{Node: "a", Incarnation: 2, Job: "j1", Shards: []int{0}})[0]) != 0 {
 		t.Fatal("a full queue gave a place")
@@ -83,7 +83,7 @@ func TestQueuesAreBounded(t *testing.T) {
 	l := &ledger{t: t, s: New()}
 	for i := range task.MaxQueues {
 		r, _ := l.s.ApplyBatch(1, &Batch{Commands: []Command{&SetQueue{Name: fmt.Sprint("q", i)}}})
-		if (r[0].Err != nil) != (i == task.MaxQueues-1) { // the default one counts
+		if (r[0].Err != nil) != (i == task.MaxQueues-1) { // the default queue counts towards the limit
 			t.Fatalf("queue %d: %v", i, r[0].Err)
 		}
 	}

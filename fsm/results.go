@@ -1,19 +1,20 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
 	"lanjobs/task"
 )
 
-// PutResults records results under the lease. Repeating it changes nothing.
+// PutResults records the result files of a running attempt. It requires a valid lease and is idempotent.
 type PutResults struct {
 	Ref     task.ShardRef
 	Token   task.Token
 	Files   []task.File
 	Keepers []task.NodeID // the machines that have the files
-	// Final: the task has ended, and the files count only if this attempt succeeds. Otherwise the next attempt gets them too.
+	// Final: is true if the task has exited. Final files are kept only if the attempt succeeds; other files are passed on to the next attempt.
 	Final bool
 }
 
@@ -28,24 +29,21 @@ func (c *PutResults) apply(s *State) Result {
 	}
 	x := *e.sh.extra()
 	if x.Keepers = c.Keepers; c.Final {
-		x.Results = MergeFiles(c.Files)
+		x.Results = mergeFiles(c.Files)
 	} else {
-		x.Saved = MergeFiles(x.Saved, c.Files)
+		x.Saved = mergeFiles(x.Saved, c.Files)
 	}
-	if r := e.checkResults(MergeFiles(x.Saved, x.Results)); r.Err != nil {
-		return r
-	}
-	if problem := s.full(x.weight() - e.sh.Extra.weight()); problem != nil {
+	if problem := cmp.Or(e.checkResults(mergeFiles(x.Saved, x.Results)), s.full(x.weight()-e.sh.Extra.weight())); problem != nil {
 		return Result{Err: problem}
 	}
 	e.change(func(old *Extra) { *old = x })
 	return Result{}
 }
 
-// checkResults refuses too many results, and a name under which another shard of the stage has left other content.
-func (e shardEdit) checkResults(files []task.File) Result {
+// checkResults returns an error if there are too many result files, or if another shard has a different file with the same name.
+func (e shardEdit) checkResults(files []task.File) *task.Problem {
 	if len(e.spec.Results) == 0 {
-		return refuse(task.ErrInvalid, "", "stage %s has no key results", e.spec.Name)
+		return problemf(task.ErrInvalid, "", "stage %s cannot save result files: the job file does not set \"results\" for it", e.spec.Name)
 	}
 	total := len(files)
 	for k := range e.st.Len() {
@@ -57,40 +55,24 @@ func (e shardEdit) checkResults(files []task.File) Result {
 		for _, theirs := range [][]task.File{x.Saved, x.Results} {
 			for _, other := range theirs {
 				if own, found := FindFile(files, other.Name); found && own.Sum != other.Sum {
-					return refuse(task.ErrConflict, "", "%s/%d left %s, and so did %s/%d, with other content. Put $LANJOBS_SHARD or $LANJOBS_ITEM_STEM into the name",
+					return problemf(task.ErrConflict, "", "%s/%d left %s, and so did %s/%d, with other content. Put $LANJOBS_SHARD or $LANJOBS_ITEM_STEM into the name",
 						e.spec.Name, e.k, task.ShowFile(own.Name), e.spec.Name, k)
 				}
 			}
 		}
 	}
 	if len(files) > task.MaxResults || total > task.MaxFiles {
-		return refuse(task.ErrTooLarge, "", "a shard may have %d results, and a stage %d; put them into an archive", task.MaxResults, task.MaxFiles)
+		return problemf(task.ErrTooLarge, "", "a shard may have %d results, and a stage %d; put them into an archive", task.MaxResults, task.MaxFiles)
 	}
-	return Result{}
+	return nil
 }
 
 func validFile(f task.File) bool {
 	return task.BadFileName(f.Name) == "" && f.Size >= 0 && f.Size <= task.MaxFileSize && (f.Sum == "" || f.Sum.Valid())
 }
 
-// checkFiles is the part of checkStage about files.
-func checkFiles(sp *task.Spec, i int) string {
-	st := &sp.Stages[i]
-	unsent := func(f task.File) bool { return !validFile(f) || f.Size > 0 && f.Sum == "" }
-	unreachable := func(f task.File) bool { return !validFile(f) || f.Sum == "" && sp.Home.Offer == "" }
-	switch from := sp.Stage(st.FilesFrom); {
-	case slices.ContainsFunc(st.Files, unsent) || i == 0 && slices.ContainsFunc(sp.Files, unsent) || slices.ContainsFunc(st.ItemFiles, unreachable):
-		return "one of its files is invalid or was not uploaded"
-	case len(st.ItemFiles) > 0 && len(st.ItemFiles) != len(st.Items):
-		return "items and their files differ in number"
-	case st.FilesFrom != "" && (from < 0 || from >= i || !after(sp, i, from)):
-		return "files_from must name a stage that it needs"
-	}
-	return ""
-}
-
-// MergeFiles returns the files of all lists, sorted by name. Of files with the same name, the last one stays.
-func MergeFiles(lists ...[]task.File) []task.File {
+// mergeFiles returns the files of all lists, sorted by name. Of files with the same name, the last one stays.
+func mergeFiles(lists ...[]task.File) []task.File {
 	var all []task.File = slices.Concat(lists...)
 	slices.Reverse(all)
 	slices.SortStableFunc(all, func(a, b task.File) int { return strings.Compare(a.Name, b.Name) })
@@ -126,13 +108,14 @@ func (st *Stage) Results() []task.File {
 	for k := range st.Len() {
 		all = append(all, st.At(k).Results()...)
 	}
-	return MergeFiles(all)
+	return mergeFiles(all)
 }
 
-// awaitsGet reports whether the job may have results that nobody has fetched.
-func (j *Job) awaitsGet() bool { return !j.Fetched && j.Spec.HasResults() }
+// hasUnfetchedResults reports whether the job may have results that nobody has fetched.
+func (j *Job) hasUnfetchedResults() bool { return !j.Fetched && j.Spec.HasResults() }
 
-// EachNeeded calls f, perhaps several times, for each file and each offer that no machine may delete (needed files stay, docs/RULES.md).
+// EachNeeded calls f with the checksum of each file that machines must not delete. It may repeat a checksum. See "needed files stay" in
+// docs/RULES.md.
 func (s *State) EachNeeded(f func(task.Sum)) {
 	each := func(files []task.File) {
 		for i := range files {
@@ -142,12 +125,12 @@ func (s *State) EachNeeded(f func(task.Sum)) {
 	for _, sc := range s.Schedules.All() {
 		each(sc.Spec.StoredFiles())
 	}
-	s.Jobs.Each(func(j *Job) bool {
+	for j := range s.Jobs.Each {
 		f(j.Spec.Home.Offer)
 		if !j.State.Final() {
 			each(j.Spec.StoredFiles())
 		}
-		// The files of a job can be submitted again. What its stages have made would cost hours, so it stays for a retry.
+		// Keep the intermediate results of a failed job for a retry, because computing them again may take hours.
 		mayGoOn := j.State != task.JobSucceeded && j.State != task.JobCancelled
 		for i := range j.Stages {
 			if len(j.Spec.Stages[i].Results) == 0 {
@@ -167,20 +150,19 @@ func (s *State) EachNeeded(f func(task.Sum)) {
 				}
 			}
 		}
-		return true
-	})
+	}
 }
 
-// noRoomWait is how long a shard waits after all machines have had no room for its files.
+// noRoomWait is how long a shard waits after every machine has lacked the disk space for its files.
 const noRoomWait = 30 * task.Second
 
-// afterNoRoom returns how long a shard waits whose machine cannot store its files. The history keeps one such attempt for each machine, so
-// that the plan tries the others at once. If a machine comes up again, all were tried: then they are forgotten, and a new round begins.
+// afterNoRoom returns the retry delay for a shard whose files did not fit on a machine's disk. There is no delay while other machines are left
+// to try. When a machine fails a second time, the list of tried machines is cleared and the shard waits.
 func (e shardEdit) afterNoRoom() task.Millis {
 	noRoom := func(a task.AttemptRecord) bool { return a.Outcome.End == task.EndNoRoom }
 	if !slices.ContainsFunc(e.sh.History(), func(a task.AttemptRecord) bool { return noRoom(a) && a.Node == e.node().Info.ID }) {
 		return 0
 	}
-	e.change(func(x *Extra) { x.History = slices.DeleteFunc(slices.Clone(x.History), noRoom) })
+	e.change(func(x *Extra) { x.History = without(x.History, noRoom) })
 	return noRoomWait
 }

@@ -52,7 +52,7 @@ func TestFilesAreNeededUntilTheyAreFetched(t *testing.T) {
 		t.Fatalf("items %q", items)
 	}
 	l.leave(1, 0, file("new-a", "3"))
-	l.ok(0, fetched) // too early to count
+	l.ok(0, fetched) // fetching has no effect before the job has ended
 	l.needs("0123")
 	l.ok(0, exit("j1", 1, 1, l.one("j1", 1, 1), task.DataError))
 	l.needs("123")

@@ -11,17 +11,17 @@ import (
 type RetryJob struct {
 	RequestID task.RequestID
 	Job       task.JobID
-	Stage     string // "" = all
+	Stage     string // the stage to retry, or "" for all stages
 	Shards    []task.Range
-	All       bool // also those that succeeded; else failed and cancelled ones
-	FromStart bool // drop checkpoints
+	All       bool // also rerun successful shards, not only failed and cancelled ones
+	FromStart bool // discard checkpoints, so that the shards start from the beginning
 	By        string
-	Dead      bool // never a shard that has succeeded, see remakes
+	Dead      bool // never rerun a successful shard, even if it is selected by number
 }
 
-// apply gives the chosen shards new attempts. Stages that read from them run again as a whole, since what they read changes.
+// apply resets the selected shards. Stages that depend on them run again completely, because their input changes.
 func (c *RetryJob) apply(s *State) Result {
-	j, done := s.actedOn(c.Job, c.RequestID)
+	j, done := s.jobForRequest(c.Job, c.RequestID)
 	if done != nil {
 		return *done
 	}
@@ -37,32 +37,32 @@ func (c *RetryJob) apply(s *State) Result {
 		return refuse(task.ErrConflict, "Make it: lanjobs queue set "+j.Queue(), "the queue %s of job %s was removed", j.Queue(), j.ID)
 	}
 	if c.Stage != "" && j.Spec.Stage(c.Stage) < 0 {
-		return refuse(task.ErrNotFound, "", "job %s has no stage %q", j.ID, clip(c.Stage, maxIDLength))
+		return refuse(task.ErrNotFound, "", "job %s has no stage %q", j.ID, clipID(c.Stage))
 	}
 	if c.All && !j.State.Final() {
-		return refuse(task.ErrConflict, "Cancel it first, or retry its failed shards alone.", "job %s still runs", j.ID)
+		return refuse(task.ErrConflict, "Cancel the job first, or retry only its failed shards.", "job %s still runs", j.ID)
 	}
 	chosen, n := c.choose(j, s.Clock)
 	if n == 0 {
 		hint := ""
 		if j.State.Final() {
-			hint = "The whole job again, done shards too: lanjobs retry " + string(j.ID) + " --all"
+			hint = "To rerun the whole job, including finished shards: lanjobs retry " + string(j.ID) + " --all"
 		}
 		return refuse(task.ErrConflict, hint, "nothing to retry in job %s: no failed shard", j.ID)
 	}
-	plan, busy := planRetry(j, chosen, c.remakes(j))
+	plan, busy := planRetry(j, chosen, c.recreatesFiles(j))
 	if busy >= 0 {
-		return refuse(task.ErrConflict, "Wait for it, or cancel the job first.", "stage %s of job %s is still using the outputs of the shards to retry", j.Spec.Stages[busy].Name, j.ID)
+		return refuse(task.ErrConflict, "Wait for that stage to end, or cancel the job first.", "stage %s of job %s is still using the outputs of the shards to retry", j.Spec.Stages[busy].Name, j.ID)
 	}
 	for i := range j.Stages {
-		if open, _ := j.holds(i); plan[i] == retryShards && !open {
-			return refuse(task.ErrConflict, "Retry the stages that it needs as well.", "stage %s of job %s would be skipped, as the stages that it needs have ended", j.Spec.Stages[i].Name, j.ID)
+		if open, _ := j.whenMet(i); plan[i] == retryShards && !open {
+			return refuse(task.ErrConflict, "Also retry the stages that this stage depends on.", "stage %s of job %s would be skipped, because its \"when\" condition is not met", j.Spec.Stages[i].Name, j.ID)
 		}
 	}
 	e := s.editFor(j, c.RequestID)
 	j = e.j
 	j.Cancelling, j.Closing, j.CancelReason, j.CancelGrace, j.Expired = false, false, "", 0, false
-	e.emit(task.EventJobRetry, task.Event{Stage: c.Stage, By: clip(c.By, task.MaxMessageLength), Reason: itoa(n) + " shards"})
+	e.emit(task.EventJobRetry, task.Event{Stage: c.Stage, By: clipText(c.By), Reason: itoa(n) + " shards"})
 	if j.State.Final() {
 		j.Ended, j.EndedLed, j.Fetched = 0, 0, false
 		j.queue = s.Queues.Get(j.Spec.Queue)
@@ -74,17 +74,16 @@ func (c *RetryJob) apply(s *State) Result {
 	}
 	for i := range j.Stages {
 		if plan[i] != retryNothing {
-			e.stage(i).failGone() // for an open stage; others check this when they open
-			e.stage(i).progress()
+			e.stage(i).failGone() // shards that are pinned to a removed node fail again at once
+			e.stage(i).endIfDone()
 		}
 	}
 	e.openStages()
 	return Result{Job: j.ID}
 }
 
-// remakes reports whether the retry names one shard that has succeeded with results. It then runs again, for example because both copies
-// of a result are lost.
-func (c *RetryJob) remakes(j *Job) bool {
+// recreatesFiles reports whether the retry selects exactly one successful shard that has result files. Users do that to recreate lost files.
+func (c *RetryJob) recreatesFiles(j *Job) bool {
 	if c.Dead || len(c.Shards) != 1 || c.Shards[0].First != c.Shards[0].Last {
 		return false
 	}
@@ -100,13 +99,13 @@ func (c *RetryJob) choose(j *Job, now task.Instant) (chosen [][]int, n int) {
 			continue
 		}
 		st := &j.Stages[i]
-		if (st.State == task.StageFailed || st.State == task.StageCancelled) && st.Len() == 0 { // it got no shards when it opened, or never opened
+		if (st.State == task.StageFailed || st.State == task.StageCancelled) && st.Len() == 0 { // the stage ended before it had shards
 			chosen[i] = []int{noShard}
 		}
 		for _, r := range within(c.Shards, st.Len()) {
 			for k := r.First; k <= r.Last; k++ {
 				sh := st.At(k)
-				if sh.State == task.ShardFailed || sh.State == task.ShardCancelled || (c.All || c.remakes(j)) && sh.State == task.ShardSucceeded || st.waits(sh, now) {
+				if sh.State == task.ShardFailed || sh.State == task.ShardCancelled || (c.All || c.recreatesFiles(j)) && sh.State == task.ShardSucceeded || st.waits(sh, now) {
 					chosen[i] = append(chosen[i], k)
 				}
 			}
@@ -116,15 +115,15 @@ func (c *RetryJob) choose(j *Job, now task.Instant) (chosen [][]int, n int) {
 	return chosen, n
 }
 
-// waits reports whether a shard of a stage waits for the time of its next attempt. A retry starts that attempt at once.
+// waits reports whether a shard is waiting for its retry delay to pass.
 func (st *Stage) waits(sh *Shard, now task.Instant) bool {
 	return st.State == task.StageOpen && sh.State == task.ShardPending && sh.Due > now
 }
 
-// noShard stands for a stage that is to run again and has no shards.
+// noShard is a placeholder shard number that selects a stage without shards for a retry.
 const noShard = -1
 
-// within returns ranges sorted, without overlap and within 0 … n-1, so that each shard is visited once; no ranges = all.
+// within sorts ranges, removes overlaps and clips them to [0, n). An empty list selects all n numbers.
 func within(rs []task.Range, n int) (out []task.Range) {
 	if len(rs) == 0 {
 		return []task.Range{{First: 0, Last: n - 1}}
@@ -147,13 +146,13 @@ type retryExtent uint8
 
 const (
 	retryNothing retryExtent = iota
-	retryShards              // only the chosen shards
-	retryStage               // all of it, since a stage that it needs runs again
+	retryShards              // only the selected shards run again
+	retryStage               // the whole stage runs again, because one of its dependencies does
 )
 
 // planRetry returns how much of each stage runs again. busy is the index of an unfinished stage whose input the retry would change, or -1.
-// If results are made again, a stage that only waits for them is not busy.
-func planRetry(j *Job, chosen [][]int, remakes bool) (plan []retryExtent, busy int) {
+// When lost files are recreated, a stage counts as busy only if it has running shards.
+func planRetry(j *Job, chosen [][]int, recreatesFiles bool) (plan []retryExtent, busy int) {
 	plan = make([]retryExtent, len(j.Stages))
 	for i := range j.Stages {
 		if len(chosen[i]) > 0 {
@@ -164,7 +163,7 @@ func planRetry(j *Job, chosen [][]int, remakes bool) (plan []retryExtent, busy i
 				plan[i] = retryStage
 			}
 		}
-		if plan[i] == retryStage && j.Stages[i].State == task.StageOpen && (!remakes || j.Stages[i].Active() > 0) {
+		if plan[i] == retryStage && j.Stages[i].State == task.StageOpen && (!recreatesFiles || j.Stages[i].Active() > 0) {
 			return nil, i
 		}
 	}
@@ -201,8 +200,8 @@ func (c *RetryJob) reset(e stageEdit, extent retryExtent, chosen []int) {
 	e.setState(task.StageWaiting, "retry")
 }
 
-// resetShard makes an ended shard pending, and one that waits for its next attempt ready. A shard keeps its checkpoint unless it is to start
-// from the beginning; one that had succeeded always does.
+// resetShard makes a finished shard pending again, or ends the retry delay of a waiting shard. The checkpoint is discarded if fromStart is
+// true or the shard had succeeded.
 func (e stageEdit) resetShard(k int, fromStart bool) {
 	state, waits := e.st.At(k).State, e.st.waits(e.st.At(k), e.s.Clock)
 	if !state.Done() && !waits {
@@ -226,8 +225,8 @@ func (e stageEdit) resetShard(k int, fromStart bool) {
 			}
 		})
 	}
-	sh.Due, sh.Ended = 0, e.s.Clock // it may run from now on
-	if waits {                      // it keeps the count of its attempts
+	sh.Due, sh.Ended = 0, e.s.Clock // the shard may run immediately
+	if waits {                      // skipping a retry delay does not reset the failure counters
 		e.st.Waits--
 		return
 	}

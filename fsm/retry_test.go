@@ -31,7 +31,7 @@ func TestNothingOpensWhileAJobIsCancelled(t *testing.T) {
 	}
 }
 
-func TestARetryStartsAtOnceWhatWaitsForItsNextAttempt(t *testing.T) {
+func TestManualRetrySkipsBackoff(t *testing.T) {
 	slow := stage("main", 2)
 	slow.Retry.Attempts, slow.Retry.Initial = 3, task.Hour
 	l := newLedger(t)
@@ -52,7 +52,7 @@ func TestARetryStartsAtOnceWhatWaitsForItsNextAttempt(t *testing.T) {
 	}
 }
 
-func TestARetryRunsAgainWhatReadsFromIt(t *testing.T) {
+func TestRetryRerunsDependentStages(t *testing.T) {
 	half := stage("work", 2)
 	half.Retry.Attempts, half.Success = 1, task.Success{Percent: 50}
 	merge := stage("merge", 2, "work")
@@ -95,7 +95,7 @@ func TestARetryOfOneStageAloneIsRefusedWhereItWouldBeSkipped(t *testing.T) {
 	}
 }
 
-func TestOldRequestsOfAJobAreNotDoneAgain(t *testing.T) {
+func TestDuplicateJobRequestsAreIgnored(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, node("a", 1), submit("j1", stage("main", 1)))
 	cancel := &CancelJob{Job: "j1", RequestID: "c"}
@@ -119,8 +119,8 @@ func TestOldRequestsOfAJobAreNotDoneAgain(t *testing.T) {
 	}
 }
 
-// TestWhatWasOnceCancelledDoesNotSpoilALaterSuccess: the retry leaves one cancelled shard as it is, and enough others succeed.
-func TestWhatWasOnceCancelledDoesNotSpoilALaterSuccess(t *testing.T) {
+// The retry leaves one shard cancelled, and enough other shards succeed.
+func TestRetryCanSucceedDespiteCancelledShard(t *testing.T) {
 	work := stage("work", 3)
 	work.Success = task.Success{Count: 2}
 	l := newLedger(t)
@@ -160,7 +160,7 @@ func TestTheReadyQueueIsInOrder(t *testing.T) {
 	if got := order(); got != "j1 j4 j2 " {
 		t.Fatal(got)
 	}
-	for i := range 100 { // so many go that the list is made anew
+	for i := range 100 { // remove enough jobs to trigger a compaction of the list
 		id := fmt.Sprint("x", i)
 		l.ok(0, submit(id, stage("main", 1)), &CancelJob{Job: task.JobID(id)})
 	}
@@ -195,7 +195,7 @@ func TestARetriedSuccessKeepsItsPlaceInTheHistory(t *testing.T) {
 	}
 }
 
-func TestACancelThatNobodyOrderedUsesUpLosses(t *testing.T) {
+func TestUnrequestedCancelCountsAsLeaseLoss(t *testing.T) {
 	st := stage("main", 1)
 	st.Retry.LeaseLosses = 3
 	l := newLedger(t)
@@ -246,8 +246,8 @@ func TestALateRepeatOfAnOutputDoesNotBringItsValueBack(t *testing.T) {
 	}
 }
 
-// TestAnOldWaitDoesNotEndANewOne: the shard waited for a minute, was cancelled and retried, and now waits for three.
-func TestAnOldWaitDoesNotEndANewOne(t *testing.T) {
+// A shard has a retry delay of one minute. It is then cancelled, retried, and delayed by three minutes.
+func TestObsoleteRetryTimerDoesNotShortenNewDelay(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, node("a", 1), submit("j1", stage("main", 1)), submit("j2", stage("main", 1)))
 	postpone := func(job string, m task.Millis) {
@@ -255,7 +255,7 @@ func TestAnOldWaitDoesNotEndANewOne(t *testing.T) {
 		c.Reports[0].Outcome = task.Outcome{End: task.EndDeferred, Wait: m}
 		l.ok(0, c)
 	}
-	postpone("j2", 30*task.Second) // something else is due first
+	postpone("j2", 30*task.Second) // an earlier timer keeps the obsolete one in the heap
 	postpone("j1", task.Minute)
 	l.ok(0, &CancelJob{Job: "j1"}, &RetryJob{Job: "j1"})
 	postpone("j1", 3*task.Minute)
@@ -272,15 +272,35 @@ func TestAnOldWaitDoesNotEndANewOne(t *testing.T) {
 	}
 }
 
-func TestWhenTellsWhatFollows(t *testing.T) {
+// After a retry, a stage may have fewer shards than before. An old retry timer then names a shard that no longer exists.
+func TestRetryTimerOfDroppedShardIsIgnored(t *testing.T) {
+	l := newLedger(t)
+	l.ok(0, node("a", 1), submit("j1", stage("init", 1), from("work", "init.parts", "init")), submit("j2", stage("main", 1)))
+	postpone := func(job string, stage, shard int, wait task.Millis) {
+		c := exit(job, stage, shard, l.one(job, stage, shard), 0)
+		c.Reports[0].Outcome = task.Outcome{End: task.EndDeferred, Wait: wait}
+		l.ok(0, c)
+	}
+	postpone("j2", 0, 0, 30*task.Second) // an earlier timer keeps the obsolete one in the heap
+	l.finish("j1", 0, 0, task.KV{Name: "parts", Value: "a\nb"})
+	postpone("j1", 1, 1, task.Minute)
+	l.ok(0, &CancelJob{Job: "j1"}, &RetryJob{Job: "j1", All: true})
+	l.finish("j1", 0, 0, task.KV{Name: "parts", Value: "a"})
+	l.lead(2 * task.Minute)
+	if n := l.s.Jobs.Get("j1").Grantable(1); n != 1 {
+		t.Fatalf("%d shards are ready, want 1", n)
+	}
+}
+
+func TestWhenConditionSelectsStages(t *testing.T) {
 	for _, c := range []struct {
 		first     int // exit code of the first stage
 		when      task.When
-		last      task.When // of a stage after it
+		last      task.When // the `when` condition of the last stage
 		want, end string
 	}{
 		{0, task.WhenSuccess, task.WhenSuccess, "open", "open"},
-		{0, task.WhenFailure, task.WhenSuccess, "skipped", "open"}, // no failure to handle is no failure
+		{0, task.WhenFailure, task.WhenSuccess, "skipped", "open"}, // skipping a failure handler does not fail the job
 		{0, task.WhenAlways, task.WhenSuccess, "open", "open"},
 		{1, task.WhenSuccess, task.WhenSuccess, "skipped", "skipped"},
 		{1, task.WhenSuccess, task.WhenFailure, "skipped", "open"},
@@ -304,7 +324,7 @@ func TestWhenTellsWhatFollows(t *testing.T) {
 	}
 }
 
-// TestARetryDoesNotWaitForAMachineThatIsGone: also not while other shards of the stage still run.
+// The shard of a removed machine fails again at once, even while other shards of the stage are running.
 func TestARetryDoesNotWaitForAMachineThatIsGone(t *testing.T) {
 	st := stage("main", 0)
 	st.Broadcast = true
@@ -322,14 +342,14 @@ func TestARetryDoesNotWaitForAMachineThatIsGone(t *testing.T) {
 	}
 }
 
-// TestACancelledStageThatNeverOpenedRunsAgain: it has no shards yet that a person could choose.
+// The stage has no shards yet that a user could select for the retry.
 func TestACancelledStageThatNeverOpenedRunsAgain(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, node("a", 1), submit("j1", stage("init", 1), stage("slow", 1), from("work", "init.parts", "init", "slow")))
 	init, slow := l.one("j1", 0, 0), l.one("j1", 1, 0)
 	c := exit("j1", 0, 0, init, 0)
 	c.Reports[0].Outputs = []task.KV{{Name: "parts", Value: "x\ny"}}
-	l.ok(0, c, &CancelJob{Job: "j1"}, exit("j1", 1, 0, slow, 0)) // it ended well all the same
+	l.ok(0, c, &CancelJob{Job: "j1"}, exit("j1", 1, 0, slow, 0)) // the shard succeeds despite the cancel
 	if got := states(l.s.Jobs.Get("j1")); got != "succeeded succeeded cancelled cancelled" {
 		t.Fatal(got)
 	}

@@ -8,26 +8,24 @@ import (
 	"lanjobs/task"
 )
 
-// FireSchedule makes the job of one planned time of a schedule, or applies the schedule's overlap rule if an earlier run is not over. It is
-// refused as a conflict if Due does not lie after the schedule's LastDue, so that each time is decided once, whatever leaders propose. A Manual
-// run does not move LastDue and is known by its RequestID.
+// FireSchedule starts one run of a schedule, or applies the overlap rule if the previous run is still active. Due must be later than the
+// schedule's LastDue, so that no run starts twice. A manual run leaves LastDue unchanged and is deduplicated by its RequestID.
 type FireSchedule struct {
 	Name    string
-	Nominal string     // the occurrence's name, unique in its schedule
+	Nominal string     // unique name of this run within its schedule
 	Due     int64      // planned time in Unix milliseconds; strictly increasing, and passed to the task
 	Job     task.JobID // id for the new job, also if the run must wait first
-	// Missed counts the occurrences up to this one that were not fired when they were due; Dropped those of them that never
-	// will be. They are not counted for an occurrence that is refused.
+	// Missed is the number of runs since the last command that did not start on time. Dropped is how many of them will never start.
 	Missed, Dropped int
 	Manual          bool
 	By              string
 	RequestID       task.RequestID
 }
 
-// apply starts, queues or skips one planned run. It refuses a time that is not after the last decided one, so no run happens twice.
+// apply starts, queues or skips one scheduled run.
 func (c *FireSchedule) apply(s *State) Result {
 	if !validID(c.Job) || len(c.RequestID) > maxIDLength || len(c.Nominal) > maxIDLength {
-		return refuse(task.ErrInvalid, "", "an occurrence needs an id for its job, and an id has at most %d bytes", maxIDLength)
+		return refuse(task.ErrInvalid, "", "a scheduled run needs a job id; ids may have at most %d bytes", maxIDLength)
 	}
 	if a, done := s.acts.find(c.RequestID, s.Led); done {
 		return Result{Job: a.Job, Existed: true}
@@ -51,16 +49,16 @@ func (c *FireSchedule) apply(s *State) Result {
 	overlap := old.Spec.Spec.Schedule.Overlap
 	blocked := len(runs) > 0 && (overlap == task.OverlapSkip && !freed || old.Waiting != nil && (overlap == task.OverlapSkip || overlap == task.OverlapQueue))
 	if blocked && c.Manual {
-		return refuse(task.ErrConflict, "Wait for it, or cancel it.", "the run %s of %s is not over (overlap: %s)", s.Jobs.BySeq(runs[0]).ID, old.Name, overlap)
+		return refuse(task.ErrConflict, "Wait for the current run to end, or cancel it.", "the run %s of %s is not over (overlap: %s)", s.Jobs.BySeq(runs[0]).ID, old.Name, overlap)
 	}
 	sc := s.editSchedule(i)
 	if !c.Manual {
-		if !blocked && len(s.steps) > 0 { // Done is needed only if a clock jump may be undone
+		if !blocked && len(s.steps) > 0 { // record the run, so that it is not repeated if the clock is set back
 			sc.ran(sc.LastDue, c.Due, c.Dropped > 0)
 		}
 		sc.settle(c.Nominal, c.Due, c.Missed)
 	}
-	o := Occurrence{Nominal: strings.Clone(c.Nominal), Due: c.Due, Job: c.Job, By: clip(c.By, task.MaxMessageLength)}
+	o := Occurrence{Nominal: c.Nominal, Due: c.Due, Job: c.Job, By: clipText(c.By)}
 	r := Result{Schedule: sc.Name}
 	switch {
 	case blocked:
@@ -68,7 +66,7 @@ func (c *FireSchedule) apply(s *State) Result {
 	case len(runs) == 0 || overlap == task.OverlapAllow:
 		r.Job = sc.startRun(&o, c.Missed, c.Dropped)
 	default:
-		sc.dropWaiting("replaced by a later one")
+		sc.dropWaiting("replaced by a later run")
 		sc.Waiting, r.Job = &o, o.Job
 		s.emit(task.Event{Kind: task.EventScheduleQueue, Job: o.Job, JobName: sc.Name, Reason: o.Nominal, By: o.By})
 		if overlap == task.OverlapReplace {
@@ -79,7 +77,7 @@ func (c *FireSchedule) apply(s *State) Result {
 	return r
 }
 
-// SkipSchedule marks all planned times up to Due as decided without starting a job. It is refused like FireSchedule.
+// SkipSchedule skips all runs of a schedule up to the time Due.
 type SkipSchedule struct {
 	Name, Nominal string
 	Due           int64
@@ -87,10 +85,9 @@ type SkipSchedule struct {
 	Reason        string
 }
 
-// apply marks planned times as decided without starting a job.
 func (c *SkipSchedule) apply(s *State) Result {
 	if len(c.Nominal) > maxIDLength {
-		return refuse(task.ErrInvalid, "", "an occurrence's name has at most %d bytes", maxIDLength)
+		return refuse(task.ErrInvalid, "", "the name of a scheduled run may have at most %d bytes", maxIDLength)
 	}
 	i, problem := s.Schedules.undecided(c.Name, c.Nominal, c.Due, false)
 	if problem != nil {
@@ -98,15 +95,15 @@ func (c *SkipSchedule) apply(s *State) Result {
 	}
 	sc := s.Schedules.write(i)
 	sc.settle(c.Nominal, c.Due, c.Missed)
-	s.emit(task.Event{Kind: task.EventScheduleSkip, JobName: sc.Name, Reason: sc.LastNominal + ": " + clip(c.Reason, task.MaxMessageLength)})
+	s.emit(task.Event{Kind: task.EventScheduleSkip, JobName: sc.Name, Reason: sc.LastNominal + ": " + clipText(c.Reason)})
 	return Result{Schedule: sc.Name}
 }
 
-// undecided returns the schedule for a planned time, or a refusal if that time is already decided or may not fire now.
+// undecided returns the index of a schedule. It returns an error if the schedule is paused, or the given run was already started or skipped.
 func (ss *Schedules) undecided(name, nominal string, due int64, manual bool) (int, *task.Problem) {
 	i, found := ss.find(name)
 	if !found {
-		return 0, task.NewProblem(task.ErrNotFound, "there is no schedule "+clip(name, maxIDLength), "")
+		return 0, task.NewProblem(task.ErrNotFound, "there is no schedule "+clipID(name), "")
 	}
 	sc := ss.list[i]
 	switch {
@@ -120,12 +117,12 @@ func (ss *Schedules) undecided(name, nominal string, due int64, manual bool) (in
 }
 
 func decidedBefore(name string) *task.Problem {
-	return task.NewProblem(task.ErrConflict, "that occurrence of "+name+" was decided before", "")
+	return task.NewProblem(task.ErrConflict, "this run of schedule "+name+" was already started or skipped", "")
 }
 
-// settle marks all planned times up to due as decided, so that they no longer run.
+// settle marks all runs up to the time due as handled, so that they cannot start later.
 func (sc *Schedule) settle(nominal string, due int64, missed int) {
-	sc.LastDue, sc.LastNominal = due, strings.Clone(nominal)
+	sc.LastDue, sc.LastNominal = due, nominal
 	if missed > 0 {
 		sc.Missed += uint64(missed)
 		sc.MissedDue = due
@@ -170,7 +167,7 @@ func (sc scheduleEdit) startRun(o *Occurrence, missed, dropped int) task.JobID {
 	sc.Fired++
 	sc.SkipReason = ""
 	sc.LastJob = id
-	sc.Recent = append(slices.Clone(sc.Recent[max(len(sc.Recent)-recentRuns+1, 0):]), id)
+	sc.Recent = appendBounded(sc.Recent, id, recentRuns)
 	sc.s.addJob(&Job{ID: id, Spec: sc.Spec, queue: sc.s.Queues.Get(sc.Spec.Queue), By: cmp.Or(o.By, sc.By), Schedule: sc.Name, ScheduledFor: o.Due, Nominal: o.Nominal})
 	return id
 }
@@ -192,22 +189,22 @@ func (s *State) startWaitingRuns() {
 	s.Schedules.ended = nil
 }
 
-// dropWaiting skips the run that waits, if there is one.
+// dropWaiting discards the schedule's queued run, if there is one.
 func (sc scheduleEdit) dropWaiting(reason string) {
 	if sc.Waiting != nil {
 		sc.skipRun(sc.Waiting.Nominal, reason)
-		sc.Waiting, sc.SkipReason = nil, "" // an intended skip, so it raises no alert
+		sc.Waiting, sc.SkipReason = nil, "" // this skip is intended, so it must not raise an alert
 	}
 }
 
-// skipRun counts a planned time that makes no job.
+// skipRun records that a scheduled run was skipped, and why.
 func (sc scheduleEdit) skipRun(nominal, reason string) {
 	sc.Skipped++
-	sc.SkipReason = strings.Clone(clip(reason, task.MaxMessageLength))
+	sc.SkipReason = clipText(reason)
 	sc.s.emit(task.Event{Kind: task.EventScheduleSkip, JobName: sc.Name, Reason: nominal + ": " + reason})
 }
 
-// cancelRuns cancels runs of a schedule in favour of another one.
+// cancelRuns cancels the given jobs of a schedule, unless they are already being cancelled.
 func (s *State) cancelRuns(runs []int, reason string) {
 	for _, seq := range runs {
 		if !s.Jobs.BySeq(seq).Cancelling {
@@ -216,13 +213,13 @@ func (s *State) cancelRuns(runs []int, reason string) {
 	}
 }
 
-// Busy reports whether a run of a schedule is not over, and would not end if the next one were due.
+// Busy reports whether a schedule has an unfinished run. Runs that only wait for offline or draining machines do not count.
 func (s *State) Busy(schedule string) bool {
 	return slices.ContainsFunc(s.Schedules.runs[schedule], func(seq int) bool { return !s.Jobs.BySeq(seq).waitsForAbsent(&s.Nodes) })
 }
 
-// waitsForAbsent reports whether nothing is left of a run but broadcast shards whose machines are absent: offline or drained. A machine that
-// restarts itself still has its lease, so its run goes on.
+// waitsForAbsent reports whether a job's only remaining work is broadcast shards for offline or draining machines. A rebooting machine that
+// still holds its lease does not count as offline.
 func (j *Job) waitsForAbsent(nodes *Nodes) bool {
 	if j.Cancelling || j.Paused {
 		return false
@@ -249,10 +246,10 @@ func (j *Job) waitsForAbsent(nodes *Nodes) bool {
 	return waits
 }
 
-// endAbsent ends the runs of a schedule that only wait for absent machines, and reports whether there were any. Otherwise one sleeping laptop
-// would keep all machines from their next run. The laptop is included in that one, so it runs once when it is back, for the newest time.
+// endAbsent ends the runs of a schedule that only wait for offline or draining machines, and reports whether there were any. Otherwise one
+// sleeping laptop would block the next run on all machines.
 func (c *FireSchedule) endAbsent(s *State) (ended bool) {
-	var runs []int = slices.Clone(s.Schedules.runs[c.Name]) // a copy, because ending a run changes the list
+	var runs []int = slices.Clone(s.Schedules.runs[c.Name]) // iterate over a copy, because ending a run changes the list
 	for _, seq := range runs {
 		if s.Jobs.BySeq(seq).waitsForAbsent(&s.Nodes) {
 			s.edit(seq).endWithoutAbsent()
@@ -265,8 +262,8 @@ func (c *FireSchedule) endAbsent(s *State) (ended bool) {
 	return ended
 }
 
-// endWithoutAbsent ends the open stages of a run without its absent machines. The other machines' results decide each stage. If all
-// machines of a stage were absent, the run is cancelled.
+// endWithoutAbsent ends a job's broadcast stages without waiting for unavailable machines. The other machines' results decide whether a stage
+// fails. If no machine of a stage was available, the job is cancelled.
 func (e jobEdit) endWithoutAbsent() {
 	absent := make([][]string, len(e.j.Stages))
 	for i := range e.j.Stages {
@@ -294,10 +291,10 @@ func (e jobEdit) endWithoutAbsent() {
 		succeeded := int(st.Counts[task.ShardSucceeded])
 		state := task.StagePartial
 		if succeeded < stage.spec.Success.Needed(n-len(names)) {
-			state, st.Broken = task.StageFailed, true
+			state = task.StageFailed
 		}
 		st.ready, st.Stopping = nil, false
-		st.Reason = clip(itoa(succeeded)+" of "+itoa(n)+" succeeded; "+wereAway(names), task.MaxMessageLength)
+		st.Reason = clipText(itoa(succeeded) + " of " + itoa(n) + " succeeded; " + wereAway(names))
 		stage.setState(state, st.Reason)
 	}
 	e.openStages()

@@ -24,7 +24,7 @@ func (l *ledger) at(job, node string, shard int) task.Token {
 	return l.ok(0, &Grant{Node: task.NodeID(node), Incarnation: 1, Job: task.JobID(job), Shards: []int{shard}})[0].Tokens[0]
 }
 
-// others has a and b end a run.
+// others lets the machines a and b finish their shards of a run.
 func (l *ledger) others(job string, codes ...int) {
 	l.t.Helper()
 	for i, id := range []string{"a", "b"} {
@@ -94,7 +94,7 @@ func TestRunWithoutItsAbsentMachine(t *testing.T) {
 }
 
 // A run ends early only if all its remaining shards wait for absent machines.
-func TestRunThatStillDoesSomethingGoesOn(t *testing.T) {
+func TestActiveRunIsNotEndedForAbsentMachines(t *testing.T) {
 	one := func(st *task.StageSpec) { st.Parallelism = 1 }
 	for name, then := range map[string]func(*ledger){
 		"a machine has not begun": func(l *ledger) { l.ok(0, &SetOnline{Node: "laptop"}) },

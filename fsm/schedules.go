@@ -7,30 +7,30 @@ import (
 	"lanjobs/task"
 )
 
-// Schedule is a job that runs again and again, or once at a set time. Outside this package it is for reading only.
+// Schedule is a job that runs again and again, or once at a set time. Other packages must not modify it.
 type Schedule struct {
 	Name    string
-	Spec    *Spec // what each of its jobs runs; its own Schedule says when
+	Spec    *Spec // the job to run, including its schedule settings
 	By      string
 	Created int64 // leader's wall clock, Unix milliseconds
 	Paused  bool
-	// LastDue is the last planned time that was decided, Unix milliseconds: nothing up to it runs any more. It starts at Created.
-	// LastNominal is its name, "" before the first.
+	// LastDue is the planned time of the last run that was started or skipped, in Unix milliseconds. Only later runs can start. It is
+	// initially the creation time. LastNominal is the unique name of that run.
 	LastDue     int64
 	LastNominal string
-	Done        []Span       // periods whose runs have happened, oldest first; prevents repeats after LastDue is set back
-	LastJob     task.JobID   // the newest job that it made; it may have been collected
-	Recent      []task.JobID // the newest jobs that it made, oldest first, at most recentRuns
-	// Fired counts jobs made, Missed the times that were not run when they were due (also if they were made up later), Skipped those
-	// left out since the run before was not over or there was no room for another job.
+	Done        []Span       // periods whose runs have happened; prevents duplicate runs after the clock is set back
+	LastJob     task.JobID   // the schedule's most recent job, which may have been deleted
+	Recent      []task.JobID // the schedule's last few jobs, oldest first
+	// Fired counts started runs. Missed counts runs that did not start on time, even if they started later. Skipped counts runs that were left
+	// out because the previous run was still active or the ledger was full.
 	Fired, Missed, Skipped uint64
-	MissedSeen             uint64 // Missed when a person last acknowledged it
-	SkipReason             string // why the newest time was left out, "" if it was not
-	// MissedDue is the newest missed time, Unix milliseconds, until a run for that time or a later one has succeeded; 0 = none. An alert
-	// tells of it.
+	MissedSeen             uint64 // the number of missed runs that a user has acknowledged
+	SkipReason             string // why the most recent run was skipped, or "" if it started
+	// MissedDue is the planned time of the latest missed run, in Unix milliseconds. It raises an alert, and is reset to 0 when that run or a
+	// later one succeeds.
 	MissedDue int64
-	Succeeded int64       // when its newest successful run ended, Unix milliseconds; 0 = none
-	Waiting   *Occurrence // overlap queue, replace: runs when the running job has ended; nil = none
+	Succeeded int64       // when the last successful run ended, in Unix milliseconds, or 0
+	Waiting   *Occurrence // the queued run that starts when the current one ends, or nil
 }
 
 // Occurrence is one planned time of a schedule, with the id for its job.
@@ -38,26 +38,26 @@ type Occurrence struct {
 	Nominal string
 	Due     int64
 	Job     task.JobID
-	By      string // who asked for it by hand
+	By      string // the user who started the run manually, if any
 }
 
-// recentRuns bounds Schedule.Recent.
+// recentRuns is how many job ids a schedule keeps in its history.
 const recentRuns = 10
 
-// Schedules are all schedules, by name, and their runs.
+// Schedules holds all schedules, sorted by name, and tracks their unfinished jobs.
 type Schedules struct {
 	list []*Schedule
 
-	// Derived from the records, and not in snapshots:
-	runs    map[string][]int // sequence numbers of the live jobs of a schedule, ascending
-	ended   []string         // schedules of which a job ended in the command being applied
+	// The following fields are not stored in snapshots.
+	runs    map[string][]int // sorted sequence numbers of each schedule's unfinished jobs
+	ended   []string         // names of the schedules whose job was ended by the current command
 	changes uint64
 }
 
 // All returns all schedules, sorted by name.
 func (ss *Schedules) All() []*Schedule { return ss.list }
 
-// Get returns the schedule of a name, nil if there is none.
+// Get returns the schedule with the given name, or nil.
 func (ss *Schedules) Get(name string) *Schedule {
 	if i, found := ss.find(name); found {
 		return ss.list[i]
@@ -72,7 +72,7 @@ func (ss *Schedules) find(name string) (int, bool) {
 	return slices.BinarySearchFunc(ss.list, name, func(sc *Schedule, name string) int { return strings.Compare(sc.Name, name) })
 }
 
-// write returns a schedule for writing: a copy, since a snapshot may have the present one.
+// write replaces a schedule's record by a copy that may be modified, because a snapshot may share the original.
 func (ss *Schedules) write(i int) *Schedule {
 	clone := *ss.list[i]
 	ss.list[i] = &clone
@@ -80,14 +80,14 @@ func (ss *Schedules) write(i int) *Schedule {
 	return &clone
 }
 
-// begin notes that a schedule has one more live job.
+// begin adds a job to the unfinished runs of its schedule.
 func (ss *Schedules) begin(j *Job) {
 	runs := ss.runs[j.Schedule]
 	i, _ := slices.BinarySearch(runs, j.Seq)
 	ss.runs[j.Schedule] = slices.Insert(runs, i, j.Seq)
 }
 
-// finish notes that a job of a schedule has ended.
+// finish removes a job from the unfinished runs of its schedule.
 func (ss *Schedules) finish(j *Job) {
 	runs := ss.runs[j.Schedule]
 	if i, found := slices.BinarySearch(runs, j.Seq); found {
@@ -111,7 +111,7 @@ func (c *SubmitJob) applySchedule(s *State, spec *Spec) Result {
 	}
 	i, found := s.Schedules.find(spec.Name)
 	if !found && len(s.Schedules.list) >= task.MaxSchedules {
-		return refuse(task.ErrTooLarge, "", "there are %d schedules, as many as are allowed", task.MaxSchedules)
+		return refuse(task.ErrTooLarge, "", "there are %d schedules, which is the limit", task.MaxSchedules)
 	}
 	if spec.users == 0 {
 		if problem := s.full(spec.weight()); problem != nil {
@@ -124,9 +124,9 @@ func (c *SubmitJob) applySchedule(s *State, spec *Spec) Result {
 	}
 	s.specs.use(spec)
 	q.users++
-	by := clip(c.By, task.MaxMessageLength)
+	by := clipText(c.By)
 	if !found {
-		sc := &Schedule{Name: strings.Clone(spec.Name), Spec: spec, By: by, Created: s.Wall, LastDue: s.Wall, Paused: spec.Schedule.Paused}
+		sc := &Schedule{Name: spec.Name, Spec: spec, By: by, Created: s.Wall, LastDue: s.Wall, Paused: spec.Schedule.Paused}
 		s.Schedules.list = slices.Insert(s.Schedules.list, i, sc)
 		s.Schedules.changes++
 		s.emit(task.Event{Kind: task.EventScheduleSet, JobName: spec.Name, To: "created", By: by})
@@ -154,8 +154,8 @@ func (c *SubmitJob) applySchedule(s *State, spec *Spec) Result {
 	return Result{Schedule: spec.Name, Existed: true}
 }
 
-// replaceOldRuns lets a changed schedule run its new version in place of runs of the old one that have not begun. Such a run may wait for a
-// machine that does not exist, and would hold back the corrected version for as long, except with overlap: allow. id is that of the new run.
+// replaceOldRuns cancels the unstarted runs of a schedule that has just been changed, and queues a run of the new version under the given id.
+// Otherwise an old run that no machine can take would block the corrected schedule forever.
 func (sc scheduleEdit) replaceOldRuns(id task.JobID) {
 	if sc.Spec.Spec.Schedule.Overlap == task.OverlapAllow {
 		return
@@ -174,15 +174,15 @@ func (sc scheduleEdit) replaceOldRuns(id task.JobID) {
 	sc.s.cancelRuns(old, "its schedule was changed before it began")
 }
 
-// ScheduleAction is what SetSchedule does.
+// ScheduleAction selects the operation of a SetSchedule command.
 type ScheduleAction string
 
 // The values of ScheduleAction.
 const (
-	SchedulePause  ScheduleAction = "pause"  // nothing fires; an occurrence that waits is skipped
-	ScheduleAck    ScheduleAction = "ack"    // a person has seen its missed runs
-	ScheduleResume ScheduleAction = "resume" // times during the pause do not count as missed
-	ScheduleRemove ScheduleAction = "remove" // its jobs stay
+	SchedulePause  ScheduleAction = "pause"  // stops starting runs, and discards a queued run
+	ScheduleAck    ScheduleAction = "ack"    // records that a user has acknowledged the missed runs
+	ScheduleResume ScheduleAction = "resume" // starts runs again; those due during the pause do not count as missed
+	ScheduleRemove ScheduleAction = "remove" // deletes the schedule but keeps its jobs
 )
 
 // SetSchedule pauses, resumes or removes a schedule.
@@ -193,50 +193,41 @@ type SetSchedule struct {
 	RequestID task.RequestID
 }
 
-// apply pauses, resumes or removes the schedule.
 func (c *SetSchedule) apply(s *State) Result {
 	if problem := checkRequest(c.RequestID); problem != nil {
 		return Result{Err: problem}
 	}
 	if _, done := s.acts.find(c.RequestID, s.Led); done {
-		return Result{Schedule: clip(c.Name, maxIDLength), Existed: true}
+		return Result{Schedule: clipID(c.Name), Existed: true}
 	}
 	i, found := s.Schedules.find(c.Name)
 	if !found {
-		return refuse(task.ErrNotFound, "", "there is no schedule %s", clip(c.Name, maxIDLength))
+		return refuse(task.ErrNotFound, "", "there is no schedule %s", clipID(c.Name))
 	}
-	sc := scheduleEdit{s, s.Schedules.list[i]}
-	ev := task.Event{JobName: sc.Name, By: clip(c.By, task.MaxMessageLength)}
+	if !slices.Contains([]ScheduleAction{SchedulePause, ScheduleResume, ScheduleAck, ScheduleRemove}, c.Action) {
+		return refuse(task.ErrInvalid, "", "unknown action %q for a schedule", clipID(c.Action))
+	}
+	s.acts.add(c.RequestID, "", s.Led)
+	if paused := s.Schedules.list[i].Paused; c.Action == SchedulePause && paused || c.Action == ScheduleResume && !paused {
+		return Result{Schedule: c.Name, Existed: true}
+	}
+	sc := s.editSchedule(i)
+	emit := func(kind task.EventKind) { s.emit(task.Event{Kind: kind, JobName: sc.Name, By: clipText(c.By)}) }
 	switch c.Action {
-	case SchedulePause, ScheduleResume:
-		pause := c.Action == SchedulePause
-		s.acts.add(c.RequestID, "", s.Led)
-		if sc.Paused == pause {
-			return Result{Schedule: sc.Name, Existed: true}
-		}
-		sc = s.editSchedule(i)
-		sc.Paused = pause
-		if ev.Kind = task.EventSchedulePause; !pause {
-			ev.Kind, sc.LastDue = task.EventScheduleResume, max(sc.LastDue, s.Wall)
-		}
-		s.emit(ev)
-		if pause {
-			sc.dropWaiting("paused")
-		}
+	case SchedulePause:
+		emit(task.EventSchedulePause)
+		sc.Paused = true
+		sc.dropWaiting("paused")
+	case ScheduleResume:
+		emit(task.EventScheduleResume)
+		sc.Paused, sc.LastDue = false, max(sc.LastDue, s.Wall)
 	case ScheduleAck:
-		s.acts.add(c.RequestID, "", s.Led)
-		sc = s.editSchedule(i)
 		sc.MissedSeen = sc.Missed
 	case ScheduleRemove:
-		s.acts.add(c.RequestID, "", s.Led)
-		ev.Kind = task.EventScheduleRemove
-		s.emit(ev)
+		emit(task.EventScheduleRemove)
 		s.Queues.Get(sc.Spec.Queue).users--
 		s.specs.drop(sc.Spec)
 		s.Schedules.list = slices.Delete(s.Schedules.list, i, i+1)
-		s.Schedules.changes++
-	default:
-		return refuse(task.ErrInvalid, "", "unknown act %q on a schedule", clip(c.Action, maxIDLength))
 	}
 	return Result{Schedule: sc.Name}
 }

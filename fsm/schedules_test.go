@@ -10,7 +10,7 @@ import (
 	"lanjobs/task"
 )
 
-// scheduled is a submit of a schedule of a name.
+// scheduled returns a command that submits a schedule with the given name.
 func scheduled(name string, overlap task.Overlap, stages ...task.StageSpec) *SubmitJob {
 	spec := task.Spec{Name: name, Queue: "default", Retain: task.Hour, Stages: stages,
 		Schedule: &task.Schedule{Cron: "* * * * *", Timezone: "UTC", Overlap: overlap, Missed: task.MissedOnce}}
@@ -18,12 +18,12 @@ func scheduled(name string, overlap task.Overlap, stages ...task.StageSpec) *Sub
 	return &SubmitJob{RequestID: task.RequestID("r-" + name + string(overlap)), Job: task.JobID("unused-" + name), Spec: data, Digest: data}
 }
 
-// due is the occurrence of a schedule at a moment, its job named after it.
+// due returns the command that starts a schedule's run for the given time.
 func due(name string, at int64) *FireSchedule {
 	return &FireSchedule{Name: name, Nominal: fmt.Sprint("t", at), Due: at, Job: task.JobID(fmt.Sprint(name, "-", at))}
 }
 
-// refused applies commands each alone, at the same moment: nothing may change.
+// refused checks that each command is refused and leaves the state unchanged.
 func (l *ledger) refused(code string, cs ...Command) {
 	l.t.Helper()
 	for _, c := range cs {
@@ -41,7 +41,7 @@ func (l *ledger) run(job task.JobID) {
 	l.ok(0, exit(string(job), 0, 0, l.one(string(job), 0, 0), 0))
 }
 
-func TestAnOccurrenceIsDecidedOnce(t *testing.T) {
+func TestScheduledRunStartsOnce(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, node("a", 1))
 	r := l.ok(0, scheduled("s", task.OverlapAllow, stage("main", 1)))[0]
@@ -56,10 +56,10 @@ func TestAnOccurrenceIsDecidedOnce(t *testing.T) {
 	if r := l.ok(0, due("s", 100))[0]; r.Job != "s-100" {
 		t.Fatalf("%+v", r)
 	}
-	again := due("s", 100) // by another leader, which has another id for its job
+	again := due("s", 100) // another leader starts the same run with a different job id
 	again.Job = "other"
 	l.refused("conflict", again, due("s", 99), &SkipSchedule{Name: "s", Due: 100})
-	sameName := due("s", 150) // the same local time at another moment, by other zone data
+	sameName := due("s", 150) // different time zone data maps the same local time to another instant
 	sameName.Nominal = "t100"
 	l.refused("conflict", sameName)
 	l.s = reread(t, l.s)
@@ -67,7 +67,7 @@ func TestAnOccurrenceIsDecidedOnce(t *testing.T) {
 	l.ok(0, &SkipSchedule{Name: "s", Nominal: "t300", Due: 300, Missed: 3, Reason: "older than missed_within"})
 	l.refused("conflict", due("s", 300))
 	l.one("s-100", 0, 0)
-	l.ok(0, scheduled("s", task.OverlapSkip, stage("main", 1))) // another file: what was decided stays decided
+	l.ok(0, scheduled("s", task.OverlapSkip, stage("main", 1))) // changing the job file does not repeat past runs
 	l.refused("conflict", due("s", 300))
 	j, sc := l.s.Jobs.Get("s-100"), l.s.Schedules.Get("s")
 	if j.Schedule != "s" || j.ScheduledFor != 100 || sc.Fired != 1 || sc.Missed != 3 || sc.LastJob != "s-100" || sc.LastDue != 300 {
@@ -152,7 +152,7 @@ func TestRunNow(t *testing.T) {
 	}
 }
 
-// TestACorrectionReplacesARunThatHasNotBegun: it may wait for a machine that does not exist, and would hold the corrected version back.
+// An old run may wait for a machine that does not exist, and must not block the corrected schedule.
 func TestACorrectionReplacesARunThatHasNotBegun(t *testing.T) {
 	version := func(n string, overlap task.Overlap) *SubmitJob {
 		st := stage("main", 1)
@@ -169,7 +169,7 @@ func TestACorrectionReplacesARunThatHasNotBegun(t *testing.T) {
 		if old.State != task.JobCancelled || now == nil || now.Spec.Stages[0].Run != "version 2" || now.ScheduledFor != 100 {
 			t.Fatalf("%s: old %+v, new %+v", overlap, old, now)
 		}
-		l.one("new2", 0, 0) // it runs: a further correction leaves it alone
+		l.one("new2", 0, 0) // a run that has started is not replaced
 		if l.ok(0, version("3", overlap)); l.s.Jobs.Get("new2").Cancelling {
 			t.Errorf("%s: a run that has begun was replaced", overlap)
 		}
@@ -207,7 +207,7 @@ func TestARemovedScheduleLeavesItsJobs(t *testing.T) {
 	}
 }
 
-func TestWithoutRoomAnOccurrenceIsSkipped(t *testing.T) {
+func TestFullLedgerSkipsScheduledRun(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, scheduled("s", task.OverlapAllow, stage("main", 1)))
 	l.s.Jobs.shards = maxTotalShards

@@ -12,16 +12,16 @@ import (
 	"lanjobs/task/wire"
 )
 
-// Snapshot is a frozen state: Write may run while later entries are applied.
+// Snapshot is a read-only copy of the state. It can be written out while further log entries are applied.
 type Snapshot struct{ s State }
 
-// snapshotMagic and the version behind it open every snapshot.
+// Every snapshot starts with this magic string and format version.
 const (
 	snapshotMagic   = "LANJOBS\x01"
 	snapshotVersion = 1
 )
 
-// Snapshot freezes the state in time proportional to its page tables, not to its shards.
+// Snapshot returns a read-only copy of the state. It is cheap, because the records are shared copy-on-write.
 func (s *State) Snapshot() *Snapshot {
 	f := &Snapshot{s.records()}
 	s.Jobs.table, s.Keys.table = s.Jobs.table.Fork(), s.Keys.table.Fork()
@@ -38,7 +38,7 @@ func (s *State) records() State {
 // Write streams the snapshot.
 func (f *Snapshot) Write(to io.Writer) error { return f.s.write(to) }
 
-// Digest is the sha256 of the snapshot's bytes: equal on every member that applied the same entries. It only reads.
+// Digest returns the SHA-256 of the encoded state. Members that have applied the same entries have the same digest.
 func (s *State) Digest() [sha256.Size]byte {
 	h := sha256.New()
 	_ = s.write(h) // writing to a hash cannot fail
@@ -48,14 +48,13 @@ func (s *State) Digest() [sha256.Size]byte {
 func (s *State) write(to io.Writer) error {
 	c := &snapshotCodec{to: to, places: map[*Spec]int{}}
 	c.Data = append(make([]byte, 0, 2*flushSize), snapshotMagic...)
-	version := uint64(snapshotVersion)
-	c.Uint64(&version)
+	c.Uint64(new(uint64(snapshotVersion)))
 	c.state(s)
 	c.flush(0)
 	return c.Err
 }
 
-// Read returns the state of a snapshot. A damaged or newer one gives an error and no state.
+// Read decodes a snapshot from a reader. It returns an error if the snapshot is damaged or has a newer format.
 func Read(from io.Reader) (*State, error) {
 	data, err := io.ReadAll(from)
 	if err != nil {
@@ -64,14 +63,13 @@ func Read(from io.Reader) (*State, error) {
 	return Decode(data)
 }
 
-// Decode reads a snapshot from memory. The state keeps nothing of data.
+// Decode decodes a snapshot from memory. The returned state does not refer to data.
 func Decode(data []byte) (*State, error) {
 	s := New()
 	err := SnapshotReadable(data)
 	if err == nil {
 		c := &snapshotCodec{Codec: wire.Codec{Data: data[len(snapshotMagic):], Reading: true, Keep: true}}
-		var version uint64
-		c.Uint64(&version)
+		c.Uint64(new(uint64)) // skip the version number
 		c.state(s)
 		err = c.Err
 	}
@@ -85,8 +83,7 @@ func Decode(data []byte) (*State, error) {
 	return s, nil
 }
 
-// SnapshotReadable reports from the first sixteen bytes of a snapshot whether this binary can read it. An error that wraps ErrUnknownCommand
-// means that the snapshot has a later form.
+// SnapshotReadable checks the first 16 bytes of a snapshot. If the format is too new for this binary, the error wraps ErrUnknownCommand.
 func SnapshotReadable(head []byte) error {
 	if len(head) < len(snapshotMagic) || string(head[:len(snapshotMagic)]) != snapshotMagic {
 		return errors.New("not a lanjobs snapshot")
@@ -111,7 +108,7 @@ type snapshotCodec struct {
 // flushSize is how many bytes are written at once.
 const flushSize = 1 << 16
 
-// flush writes out the buffer if it holds more than a number of bytes.
+// flush writes out the buffer if it holds more than limit bytes.
 func (c *snapshotCodec) flush(limit int) {
 	if !c.Reading && c.Err == nil && len(c.Data) > limit {
 		_, c.Err = c.to.Write(c.Data)
@@ -196,8 +193,7 @@ func (c *snapshotCodec) spec(sp **Spec) {
 }
 
 func (c *snapshotCodec) jobs(js *Jobs) {
-	n, next := 0, js.NextSeq()
-	js.Each(func(*Job) bool { n++; return true })
+	n, next := js.table.Count(), js.NextSeq()
 	c.Fields(&n, &next)
 	if !c.Reading {
 		js.Each(func(j *Job) bool { c.job(j); return c.Err == nil })
@@ -207,7 +203,7 @@ func (c *snapshotCodec) jobs(js *Jobs) {
 		c.Fail()
 		return
 	}
-	js.table = cow.Growing[*Job](next, next)
+	js.table = cow.From[*Job](next, next)
 	last := -1
 	for range n {
 		j := &Job{}
@@ -219,7 +215,7 @@ func (c *snapshotCodec) jobs(js *Jobs) {
 			return
 		}
 		if last < 0 {
-			js.table = cow.Growing[*Job](next, j.Seq)
+			js.table = cow.From[*Job](next, j.Seq)
 		}
 		*js.table.Write(j.Seq) = j
 		last = j.Seq
@@ -243,7 +239,7 @@ func (c *snapshotCodec) job(j *Job) {
 	c.flush(flushSize)
 }
 
-// Code implements wire.Record. The shards follow behind the job.
+// Code implements wire.Record. The stage's shards are encoded separately.
 func (st *Stage) Code(c *wire.Codec) {
 	if c.Fields(&st.State, &st.Broken, &st.Stopping, &st.Reason, &st.Items, &st.Pins, &st.Opened); c.Reading && st.State > task.StageCancelled {
 		c.Fail()
@@ -266,7 +262,7 @@ func (c *snapshotCodec) shards(shards *cow.Array[Shard]) {
 			head = shards.At(k).head()
 		}
 		if c.Uint64(&head); head == 0 {
-			continue // a pending shard with no other data
+			continue // the shard has its zero value, so nothing else is stored
 		}
 		if c.Reading {
 			c.shard(shards.Write(k), head)
@@ -277,7 +273,7 @@ func (c *snapshotCodec) shards(shards *cow.Array[Shard]) {
 	}
 }
 
-// The fields of a shard are in groups, each written only if it has one that is not zero. New fields belong to Extra.
+// These flags say which groups of a shard's fields are encoded. A group is omitted if all its fields are zero. Add new fields to Extra.
 const (
 	hasCounts = 1 << iota
 	hasRun
@@ -285,7 +281,7 @@ const (
 	hasExtra
 )
 
-// head has the state of the shard, and a bit for each group that follows.
+// head returns the header of an encoded shard, which holds its state and a flag for each group of fields that follows.
 func (sh *Shard) head() uint64 {
 	has := func(group uint64, there bool) uint64 {
 		if there {
@@ -326,30 +322,23 @@ func (c *snapshotCodec) shard(sh *Shard, head uint64) {
 }
 
 func (c *snapshotCodec) keys(ks *Keys) {
-	n := 0
-	ks.table.Each(func(_ int, p *KeyProof) bool {
-		if p.Key != "" {
-			n++
-		}
-		return true
-	})
+	n := ks.table.Count()
 	c.Fields(&n)
-	if c.Reading {
-		for i := 0; i < n && c.Err == nil; i++ {
-			var p KeyProof
-			if c.Fields(&p); p.Key == "" {
-				c.Fail()
-				return
+	var p keyRecord
+	if !c.Reading {
+		for _, p = range ks.table.Each {
+			c.Fields(&p)
+			if c.flush(flushSize); c.Err != nil {
+				break
 			}
-			ks.table.Push(p)
 		}
 		return
 	}
-	ks.table.Each(func(_ int, p *KeyProof) bool {
-		if p.Key != "" {
-			c.Fields(p)
-			c.flush(flushSize)
+	for i := 0; i < n && c.Err == nil; i++ {
+		p = keyRecord{}
+		if c.Fields(&p); p.Key == "" {
+			c.Fail()
 		}
-		return c.Err == nil
-	})
+		ks.table.Push(p)
+	}
 }

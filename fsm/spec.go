@@ -11,7 +11,7 @@ import (
 	"lanjobs/task"
 )
 
-// specs are the specs of all jobs and schedules. Those with equal specs share one.
+// specs stores each distinct job spec once, for all jobs and schedules that use it.
 type specs struct {
 	byJSON map[string]*Spec
 	weight int64
@@ -21,10 +21,10 @@ type specs struct {
 type Spec struct {
 	task.Spec
 	JSON   string
-	Digest string         // of the spec without its source text
+	Digest string         // hash of the spec, excluding the job file's source text
 	needs  [][]int        // per stage, the indexes of the stages that it needs
-	orders []*ready.Order // per stage, the order of grants; nil = by number
-	users  int            // jobs and schedules
+	orders []*ready.Order // the order in which each stage's shards are granted; nil means by shard number
+	users  int            // number of jobs and schedules that use the spec
 }
 
 func (sp *Spec) queueName() string { return cmp.Or(sp.Queue, task.DefaultQueue) }
@@ -51,7 +51,7 @@ func (ss *specs) drop(sp *Spec) {
 	}
 }
 
-// intern decodes a spec, or finds the equal one that is already there.
+// intern returns the stored spec with the same JSON, or decodes a new one.
 func (ss *specs) intern(data, digest []byte) (*Spec, *task.Problem) {
 	if len(data) > task.MaxSpecBytes {
 		return nil, task.NewProblem(task.ErrTooLarge, "the job is larger than "+itoa(task.MaxSpecBytes)+" bytes", "")
@@ -108,8 +108,8 @@ func checkSpec(sp *task.Spec) string {
 		return "its name or idempotency key is too long"
 	case sp.Priority < 0 || sp.Priority > 100:
 		return "priority is not from 0 to 100"
-	case outside(sp.Retain) || outside(sp.KeyWindow) || outside(sp.Deadline) || outside(sp.StartWithin):
-		return "a length of time is out of bounds"
+	case badDuration(sp.Retain) || badDuration(sp.KeyWindow) || badDuration(sp.Deadline) || badDuration(sp.StartWithin):
+		return "a duration is negative or too long"
 	case len(sp.Stages) == 0 || len(sp.Stages) > task.MaxStages:
 		return "between 1 and " + itoa(task.MaxStages) + " stages are needed"
 	}
@@ -122,7 +122,7 @@ func checkSpec(sp *task.Spec) string {
 	for i := range sp.Stages {
 		st := &sp.Stages[i]
 		if st.Name == "" || len(st.Name) > maxIDLength || sp.Stage(st.Name) != i {
-			return "stage " + itoa(i+1) + " has no name of its own"
+			return "stage " + itoa(i+1) + " needs a unique name"
 		}
 		if st.Shards < 1 && !dynamic(st) || st.Shards > task.MaxShards-total {
 			return "stage " + st.Name + ": between 1 and " + itoa(task.MaxShards) + " shards are allowed in a job"
@@ -145,46 +145,44 @@ func checkStage(sp *task.Spec, i int) string {
 		return "parallelism out of bounds"
 	case st.Lease.TTL < task.MinTTL || st.Lease.TTL > task.MaxTTL:
 		return "lease.ttl out of bounds"
-	case outside(st.Lease.Heartbeat) || outside(st.Lease.StopGrace) || outside(st.Timeout) || outside(st.StallTimeout):
-		return "a length of time is out of bounds"
+	case badDuration(st.Lease.Heartbeat) || badDuration(st.Lease.StopGrace) || badDuration(st.Timeout) || badDuration(st.StallTimeout):
+		return "a duration is negative or too long"
 	case outsideOf(st.Resources.MilliCPU, task.MaxMilliCPU) || outsideOf(st.Resources.MemoryMB, task.MaxResourceMB) || outsideOf(st.Resources.DiskMB, task.MaxResourceMB):
 		return "resources out of bounds"
 	case st.Lease.MaxRenewFailures < 0 || st.Lease.MaxRenewFailures > maxRetries:
 		return "max_renew_failures out of bounds"
 	case retry.Attempts < 1 || retry.Attempts > maxRetries || retry.LeaseLosses < 1 || retry.LeaseLosses > maxRetries:
 		return "retry.attempts and retry.lease_losses must be from 1 to " + itoa(maxRetries)
-	case outside(retry.Initial) || outside(retry.Max) || retry.Factor < 0 || retry.Factor > 1000 || retry.JitterPct < 0 || retry.JitterPct > 100:
-		return "retry waits out of bounds"
+	case badDuration(retry.Initial) || badDuration(retry.Max) || retry.Factor < 0 || retry.Factor > 1000 || retry.JitterPct < 0 || retry.JitterPct > 100:
+		return "the retry delays are out of bounds"
 	case st.Success.Percent < 0 || st.Success.Percent > 100 || st.Success.Count < 0 || st.Success.Count > task.MaxShards:
 		return "success out of bounds"
 	case slices.ContainsFunc(retry.ExitCodes, func(r task.ExitRule) bool {
-		return wide(r.From) || wide(r.To) || !slices.Contains(task.ExitMeanings, r.Means)
+		return exceeds32Bits(r.From) || exceeds32Bits(r.To) || !slices.Contains(task.ExitMeanings, r.Means)
 	}):
 		return "exit_codes has an unknown meaning, or a code that does not fit 32 bits"
 	case st.When != task.WhenSuccess && st.When != task.WhenFailure && st.When != task.WhenAlways:
-		return "unknown when"
+		return "when must be success, failure or always"
 	case len(st.User) > maxIDLength || st.OnSleep != "" && st.OnSleep != task.OnSleepRelease && st.OnSleep != task.OnSleepKeep && st.OnSleep != task.OnSleepFinish:
-		return "unknown user or on_sleep"
+		return "user is too long, or on_sleep has an unknown value"
 	case len(st.Needs) > i:
-		return "it needs more stages than stand before it"
+		return "needs lists more stages than are defined before this one"
 	}
 	for _, need := range st.Needs {
 		if k := sp.Stage(need); k < 0 || k >= i {
-			return "it needs " + need + ", which must stand before it"
+			return "it needs " + need + ", which must be defined earlier"
 		}
 	}
 	return cmp.Or(checkShards(sp, i), checkFiles(sp, i))
 }
 
-func wide(n int) bool { return n < math.MinInt32 || n > math.MaxInt32 }
+func exceeds32Bits(n int) bool { return n < math.MinInt32 || n > math.MaxInt32 }
 
-func outside(m task.Millis) bool { return m < 0 || m > maxLength }
+func badDuration(m task.Millis) bool { return m < 0 || m > maxDuration }
 
 func outsideOf(n, most int) bool { return n < 0 || n > most }
 
-// The parts of a spec about how a stage gets its shards, and about schedules.
-
-// dynamic reports whether a stage gets its shards when it opens.
+// dynamic reports whether a stage's shards are created when the stage starts, rather than when the job is submitted.
 func dynamic(st *task.StageSpec) bool { return st.ShardsFrom != "" || st.Broadcast }
 
 // derive computes the dependencies and the grant order of a checked spec's stages.
@@ -201,13 +199,13 @@ func (sp *Spec) derive() {
 	}
 }
 
-// source is the stage and the name of the output that a stage gets its shards from.
+// source parses a stage's shards_from setting into a stage index and an output name.
 func source(sp *task.Spec, st *task.StageSpec) (stage int, output string) {
 	name, output, _ := strings.Cut(st.ShardsFrom, ".")
 	return sp.Stage(name), output
 }
 
-// checkShards is the part of checkStage about shards.
+// checkShards validates the settings that define a stage's shards.
 func checkShards(sp *task.Spec, i int) string {
 	st := &sp.Stages[i]
 	ways := 0
@@ -220,7 +218,7 @@ func checkShards(sp *task.Spec, i int) string {
 	case ways > 1:
 		return "items, shards_from, range and broadcast exclude each other"
 	case dynamic(st) && st.Shards != 0:
-		return "the number of its shards is fixed when it opens"
+		return "a stage with shards_from or broadcast cannot set a number of shards"
 	case st.Range != nil && (st.Range.Start < -task.MaxRange || st.Range.Start > task.MaxRange || st.Range.End > 2*task.MaxRange ||
 		st.Range.End <= st.Range.Start || st.Range.Shards() != int64(st.Shards)):
 		return "range and shards differ in number"
@@ -235,14 +233,14 @@ func checkShards(sp *task.Spec, i int) string {
 		return ""
 	}
 	from, output := source(sp, st)
-	if from < 0 || from >= i || output == "" && len(sp.Stages[from].Results) == 0 || len(output) > maxKeyLength || !after(sp, i, from) {
+	if from < 0 || from >= i || output == "" && len(sp.Stages[from].Results) == 0 || len(output) > maxKeyLength || !dependsOn(sp, i, from) {
 		return "shards_from must name an output or the results of a stage that it needs"
 	}
 	return ""
 }
 
-// after reports whether a stage depends on another one, directly or indirectly. A stage may only need stages listed before it.
-func after(sp *task.Spec, i, other int) bool {
+// dependsOn reports whether a stage depends on another one, directly or indirectly. A stage may only need stages listed before it.
+func dependsOn(sp *task.Spec, i, other int) bool {
 	reached := make([]bool, i+1)
 	reached[i] = true
 	for k := i; k > other; k-- {
@@ -255,9 +253,7 @@ func after(sp *task.Spec, i, other int) bool {
 	return reached[other]
 }
 
-const (
-	maxScheduleText = 512
-)
+const maxScheduleText = 512
 
 var overlaps = []task.Overlap{task.OverlapSkip, task.OverlapQueue, task.OverlapReplace, task.OverlapAllow}
 
@@ -266,13 +262,29 @@ func checkSchedule(sp *task.Spec) string {
 	c := sp.Schedule
 	switch {
 	case sp.Name == "":
-		return "it needs a name"
+		return "a scheduled job needs a name"
 	case max(len(c.Cron), len(c.At), len(c.Timezone), len(c.Missed)) > maxScheduleText:
-		return "a text is too long"
+		return "cron, at, timezone or missed is too long"
 	case !slices.Contains(overlaps, c.Overlap):
-		return "unknown overlap"
-	case outside(c.Every) || outside(c.MissedWithin) || outside(c.Jitter):
-		return "a length of time is out of bounds"
+		return "overlap must be skip, queue, replace or allow"
+	case badDuration(c.Every) || badDuration(c.MissedWithin) || badDuration(c.Jitter):
+		return "a duration is negative or too long"
+	}
+	return ""
+}
+
+// checkFiles validates the input files of a stage.
+func checkFiles(sp *task.Spec, i int) string {
+	st := &sp.Stages[i]
+	unsent := func(f task.File) bool { return !validFile(f) || f.Size > 0 && f.Sum == "" }
+	unreachable := func(f task.File) bool { return !validFile(f) || f.Sum == "" && sp.Home.Offer == "" }
+	switch from := sp.Stage(st.FilesFrom); {
+	case slices.ContainsFunc(st.Files, unsent) || i == 0 && slices.ContainsFunc(sp.Files, unsent) || slices.ContainsFunc(st.ItemFiles, unreachable):
+		return "one of its files is invalid or was not uploaded"
+	case len(st.ItemFiles) > 0 && len(st.ItemFiles) != len(st.Items):
+		return "items and their files differ in number"
+	case st.FilesFrom != "" && (from < 0 || from >= i || !dependsOn(sp, i, from)):
+		return "files_from must name a stage that it needs"
 	}
 	return ""
 }

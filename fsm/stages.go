@@ -9,8 +9,8 @@ import (
 	"lanjobs/task"
 )
 
-// openStages opens each waiting stage whose needs have ended, skips it if its `when` does not hold, and ends the job if nothing is left.
-// One pass is enough, because a stage only affects later stages.
+// openStages starts or skips each stage whose dependencies have ended, and ends the job if no stage is left. One pass is enough, because
+// stages depend only on earlier stages.
 func (e jobEdit) openStages() {
 	for i := range e.j.Stages {
 		if e.j.Stages[i].State == task.StageWaiting {
@@ -51,14 +51,14 @@ func (e jobEdit) end() {
 	}
 }
 
-// decide opens or skips a waiting stage if all that it needs has ended.
+// decide starts or skips a waiting stage once all its dependencies have ended.
 func (e stageEdit) decide() {
 	for _, need := range e.j.Spec.needs[e.i] {
 		if !e.j.Stages[need].State.Done() {
 			return
 		}
 	}
-	if open, broken := e.j.holds(e.i); !open {
+	if open, broken := e.j.whenMet(e.i); !open {
 		e.st.Broken = broken
 		e.setState(task.StageSkipped, "when: "+string(e.spec.When))
 		return
@@ -67,30 +67,39 @@ func (e stageEdit) decide() {
 		e.setState(task.StageSucceeded, reason)
 		return
 	} else if reason != "" {
-		e.st.Broken, e.st.Reason = true, reason
+		e.st.Reason = reason
 		e.setState(task.StageFailed, reason)
 		return
 	}
-	n := e.st.Len()
-	e.st.ready = ready.NewSet(n, e.j.Spec.orders[e.i])
-	if int(e.st.Counts[task.ShardPending]) == n {
-		e.st.ready.Fill(n)
-	} else { // the others ended before a retry
-		for k := range n {
-			if e.st.At(k).State == task.ShardPending {
-				e.st.ready.Add(k)
-			}
-		}
-	}
+	e.st.fillReady(e.j.Spec.orders[e.i])
 	e.st.Opened = e.s.Clock
 	e.setState(task.StageOpen, "")
-	e.skipKnown()
+	e.skipDoneShards()
 	e.failGone()
-	e.progress()
+	e.endIfDone()
 }
 
-// progress ends an open stage if all of its shards have ended.
-func (e stageEdit) progress() {
+// setShards gives a stage n pending shards.
+func (st *Stage) setShards(n int) {
+	st.shards, st.Counts[task.ShardPending] = cow.New[Shard](n), int32(n)
+}
+
+// fillReady marks all pending shards of a stage as ready to be granted.
+func (st *Stage) fillReady(order *ready.Order) {
+	st.ready = ready.NewSet(st.Len(), order)
+	if int(st.Counts[task.ShardPending]) == st.Len() {
+		st.ready.Fill(st.Len())
+		return
+	}
+	for k := range st.Len() {
+		if st.At(k).State == task.ShardPending {
+			st.ready.Add(k)
+		}
+	}
+}
+
+// endIfDone ends an open stage if all of its shards have ended.
+func (e stageEdit) endIfDone() {
 	st, n := e.st, e.st.Len()
 	succeeded := int(st.Counts[task.ShardSucceeded])
 	if st.State != task.StageOpen || succeeded+int(st.Counts[task.ShardFailed]+st.Counts[task.ShardCancelled]) < n {
@@ -102,7 +111,6 @@ func (e stageEdit) progress() {
 	case succeeded == n:
 		e.setState(task.StageSucceeded, "")
 	case e.j.Stops(e.i) && st.Counts[task.ShardCancelled] > 0:
-		st.Broken = true
 		e.setState(task.StageCancelled, e.j.CancelReason)
 	case succeeded >= e.spec.Success.Needed(n):
 		e.setState(task.StagePartial, reason)
@@ -110,7 +118,6 @@ func (e stageEdit) progress() {
 		if st.Stopping {
 			reason = st.Reason
 		}
-		st.Broken = true
 		e.setState(task.StageFailed, reason)
 	}
 	st.Stopping = false
@@ -131,7 +138,7 @@ func (e stageEdit) failFast() {
 	}
 }
 
-// cancelPending cancels the shards that no node has, or a stage that never opened.
+// cancelPending cancels a stage's pending shards. If the stage has not started, it cancels the stage too.
 func (e stageEdit) cancelPending() {
 	if e.st.State.Done() {
 		return
@@ -145,15 +152,14 @@ func (e stageEdit) cancelPending() {
 	}
 	e.st.Waits = 0
 	if e.st.State == task.StageWaiting {
-		e.st.Broken = true
 		e.setState(task.StageCancelled, e.j.CancelReason)
 	} else {
 		e.st.ready = ready.NewSet(e.st.Len(), e.j.Spec.orders[e.i])
 	}
 }
 
-// createShards creates the shards of a from or broadcast stage when it opens. If there are none, it returns the reason. empty then means
-// that there is no work, rather than an error.
+// createShards creates the shards of a shards_from or broadcast stage when the stage starts. If it creates none, reason says why, and empty
+// distinguishes an empty input from an error.
 func (e stageEdit) createShards() (empty bool, reason string) {
 	if !dynamic(e.spec) || e.st.Len() > 0 { // a retried stage may already have its shards
 		return false, ""
@@ -170,7 +176,7 @@ func (e stageEdit) createShards() (empty bool, reason string) {
 	}
 	n := max(len(st.Items), len(st.Pins))
 	if room := min(task.MaxShards-e.j.shardCount(), maxTotalShards-e.s.Jobs.shards); n > room {
-		return false, e.spec.ShardsFrom + " has more than " + itoa(room) + " lines, as many shards as there is room for"
+		return false, e.spec.ShardsFrom + " has more than " + itoa(room) + " lines, which exceeds the limit on shards"
 	}
 	if e.spec.ShardKey != "" && e.s.Keys.Len()+n > maxKeys {
 		return false, e.s.Keys.tooMany()
@@ -178,9 +184,9 @@ func (e stageEdit) createShards() (empty bool, reason string) {
 	if problem := e.s.full(st.weight()); problem != nil {
 		return false, problem.Detail
 	}
-	e.st.Items, e.st.Pins, e.st.shards = st.Items, st.Pins, cow.New[Shard](n)
-	e.st.Counts[task.ShardPending] = int32(n)
-	e.weigh(st.weight())
+	e.st.Items, e.st.Pins = st.Items, st.Pins
+	e.st.setShards(n)
+	e.addWeight(st.weight())
 	e.s.Jobs.shards += n
 	return false, ""
 }
@@ -189,18 +195,18 @@ func (e stageEdit) createShards() (empty bool, reason string) {
 func (e stageEdit) dropShards() {
 	for k := range e.st.Len() {
 		sh := e.st.At(k)
-		e.weigh(-sh.Extra.weight())
+		e.addWeight(-sh.Extra.weight())
 		if sh.State == task.ShardSucceeded {
 			e.s.Keys.forgetOwn(e.j.ShardKey(e.i, k), e.j.ID)
 		}
 	}
-	e.weigh(-e.st.weight())
+	e.addWeight(-e.st.weight())
 	e.s.Jobs.shards -= e.st.Len()
-	*e.st = Stage{State: e.st.State, Broken: e.st.Broken, Stopping: e.st.Stopping, Reason: e.st.Reason, ready: e.st.ready, shards: cow.New[Shard](0)}
+	*e.st = Stage{State: e.st.State, Broken: e.st.Broken, Stopping: e.st.Stopping, Reason: e.st.Reason, ready: e.st.ready}
 }
 
-// lines returns the lines of an output of an earlier stage, in the order of its shards, without empty ones. It stops once there are more
-// lines than a job may have shards. Without the name of an output, it returns the names of that stage's results.
+// lines returns the items for a shards_from stage. They are the non-empty lines of an earlier stage's output, or the names of its result files
+// if no output is named. Reading stops once the shard limit is exceeded.
 func (e stageEdit) lines() (items []string, reason string) {
 	from, name := source(&e.j.Spec.Spec, e.spec)
 	st, found := &e.j.Stages[from], false
@@ -237,7 +243,7 @@ func (e stageEdit) lines() (items []string, reason string) {
 	return items, ""
 }
 
-// failGone fails the pending shards of an open stage whose only node is no longer a member: no other node may run them.
+// failGone fails the stage's pending shards that are pinned to a node that has left the cluster.
 func (e stageEdit) failGone() {
 	failed := false
 	for k, pin := range e.st.Pins {
@@ -257,18 +263,14 @@ func (e stageEdit) failGone() {
 
 // failGone fails the pending shards that are pinned to a node that has just left.
 func (s *State) failGone(id task.NodeID) {
-	var seqs []int
-	s.Jobs.Each(func(j *Job) bool {
-		if slices.ContainsFunc(j.Stages, func(st Stage) bool { return st.State == task.StageOpen && slices.Contains(st.Pins, id) }) {
-			seqs = append(seqs, j.Seq)
+	for j := range s.Jobs.Each {
+		if !slices.ContainsFunc(j.Stages, func(st Stage) bool { return st.State == task.StageOpen && slices.Contains(st.Pins, id) }) {
+			continue
 		}
-		return true
-	})
-	for _, seq := range seqs {
-		e := s.edit(seq)
+		e := s.edit(j.Seq)
 		for i := range e.j.Stages {
 			e.stage(i).failGone()
-			e.stage(i).progress()
+			e.stage(i).endIfDone()
 		}
 		e.refreshReady()
 	}

@@ -16,7 +16,7 @@ func from(name, source string, needs ...string) task.StageSpec {
 	return st
 }
 
-// finish does a shard with outputs.
+// finish runs a shard to success with the given outputs.
 func (l *ledger) finish(job string, stage, shard int, outputs ...task.KV) {
 	l.t.Helper()
 	c := exit(job, stage, shard, l.one(job, stage, shard), 0)
@@ -45,14 +45,14 @@ func TestAStageGetsItsShardsFromAnOutput(t *testing.T) {
 		l.finish("j1", 1, k, task.KV{Name: "none", Value: "\n\n"})
 	}
 	j = l.s.Jobs.Get("j1")
-	if j.Stages[2].State != task.StageSucceeded || j.Stages[3].State != task.StageOpen { // nothing to do is done
+	if j.Stages[2].State != task.StageSucceeded || j.Stages[3].State != task.StageOpen { // a stage without shards succeeds
 		t.Fatalf("%+v", j.Stages[2:])
 	}
 	l.finish("j1", 3, 0)
 	if l.s.Jobs.Get("j1").State != task.JobSucceeded {
 		t.Fatal(l.s.Jobs.Get("j1").State)
 	}
-	l.ok(0, &RetryJob{Job: "j1", Stage: "init", All: true}) // the lines may be others now
+	l.ok(0, &RetryJob{Job: "j1", Stage: "init", All: true}) // the retry may produce different items
 	if j := l.s.Jobs.Get("j1"); j.Stages[1].Len() != 0 || j.Stages[1].State != task.StageWaiting {
 		t.Fatalf("%+v", j.Stages[1])
 	}
@@ -83,8 +83,8 @@ func TestTooManyLinesFailTheJobAndSayWhy(t *testing.T) {
 	}
 }
 
-// TestABroadcastLeavesOutWhoRefusesItsQueue: a shard for such a machine would wait for ever.
-func TestABroadcastLeavesOutWhoRefusesItsQueue(t *testing.T) {
+// A shard for a machine that refuses the queue would wait forever.
+func TestBroadcastSkipsNodesThatRefuseQueue(t *testing.T) {
 	st := stage("main", 0)
 	st.Broadcast = true
 	picky := node("b", 1)
@@ -103,7 +103,7 @@ func TestABroadcastRunsOnceOnEveryMemberThatFits(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, node("a", 1), node("b", 1), node("c", 1), node("d", 1), &SetOnline{Node: "d"}, submit("j1", st))
 	j := l.s.Jobs.Get("j1")
-	if got := fmt.Sprint(j.Stages[0].Pins); got != "[a b d]" { // d comes back some day
+	if got := fmt.Sprint(j.Stages[0].Pins); got != "[a b d]" { // the offline machine d gets a shard too
 		t.Fatal(got)
 	}
 	on := func(id string, shards ...int) int {
@@ -118,7 +118,7 @@ func TestABroadcastRunsOnceOnEveryMemberThatFits(t *testing.T) {
 	if sh := l.shard("j1", 0, 2); sh.State != task.ShardFailed || events[1].Reason != "its machine d is no longer a member" {
 		t.Fatalf("%+v, %+v", sh, events)
 	}
-	l.ok(0, &SetNode{Node: "b", Action: NodeLeave}) // it runs there still
+	l.ok(0, &SetNode{Node: "b", Action: NodeLeave}) // the shard is still running on that node
 	if sh := l.shard("j1", 0, 1); sh.State != task.ShardAssigned {
 		t.Fatalf("%+v", sh)
 	}
@@ -168,7 +168,7 @@ func ranged(start, end, size int64) task.StageSpec {
 	return st
 }
 
-func TestASplitGivesAwayWhatIsNotBegun(t *testing.T) {
+func TestSplitMovesOnlyUnstartedNumbers(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, node("a", 1), submit("j1", ranged(0, 100, 50)))
 	tok := l.one("j1", 0, 0)
@@ -178,7 +178,7 @@ func TestASplitGivesAwayWhatIsNotBegun(t *testing.T) {
 		return l.ok(0, &Cursor{Ref: ref, Token: tok, Cursor: at})[0].Range
 	}
 	want := &SplitShard{Ref: ref, Token: tok}
-	l.refused("conflict", want) // it has not said how far it is
+	l.refused("conflict", want) // the task has not reported its progress
 	if r := cursor(10); r != (task.ShardRange{Start: 0, End: 50}) {
 		t.Fatal(r)
 	}
@@ -224,8 +224,7 @@ func TestASplitGivesAwayWhatIsNotBegun(t *testing.T) {
 	}
 }
 
-// TestEveryNumberOfARangeIsDone: workers take numbers at their cursors, die, come back and are split at any time; each number is
-// begun within the shard that has it, and in the end each was done by a shard that succeeded, none by two.
+// Workers crash and restart, and their shards are split at random times. In the end, exactly one successful shard has done each number.
 func TestEveryNumberOfARangeIsDone(t *testing.T) {
 	const numbers = 300
 	for seed := range int64(40) {
@@ -259,7 +258,7 @@ func TestEveryNumberOfARangeIsDone(t *testing.T) {
 				continue
 			}
 			switch n := r.Intn(10); {
-			case n == 0: // it dies
+			case n == 0: // the worker crashes
 				l.ok(1, &Report{Node: "a", Reports: []task.Report{{Job: "j1", Shard: k, Token: w.token, Outcome: task.Outcome{End: task.EndSignal, Signal: 9}}}})
 				delete(running, k)
 			case n < 4:
@@ -270,7 +269,7 @@ func TestEveryNumberOfARangeIsDone(t *testing.T) {
 				before := j.Stages[0].Len()
 				cursor := &Cursor{Ref: ref, Token: w.token, Cursor: w.at}
 				w.part = l.ok(1, cursor)[0].Range
-				if r.Intn(4) == 0 { // a repeat of it comes late: it must not take what is being begun now
+				if r.Intn(4) == 0 { // a delayed duplicate must not split off numbers that are already started
 					w.at = min(w.at+1+int64(r.Intn(9)), w.part.End)
 					if again := l.ok(1, cursor)[0].Range; again != w.part {
 						t.Fatalf("seed %d: a repeat took %v of %v", seed, again, w.part)
@@ -298,7 +297,7 @@ func TestEveryNumberOfARangeIsDone(t *testing.T) {
 	}
 }
 
-func TestFailFastStopsWhatCannotSucceedAnyMore(t *testing.T) {
+func TestFailFastStopsStageThatCannotSucceed(t *testing.T) {
 	st := stage("main", 5)
 	st.Retry.Attempts = 1
 	st.Success = task.Success{Count: 3, FailFast: true}
@@ -308,13 +307,13 @@ func TestFailFastStopsWhatCannotSucceedAnyMore(t *testing.T) {
 	l.ok(0, node("a", 1), submit("j1", st, after))
 	toks := l.ok(0, grant("j1", 0, 0, 1, 2, 3))[0].Tokens
 	l.ok(0, exit("j1", 0, 0, toks[0], 1), exit("j1", 0, 1, toks[1], 1))
-	if _, stopping := l.s.Jobs.Get("j1").Stopping(0); stopping { // three may still succeed
+	if l.s.Jobs.Get("j1").Stages[0].Stopping { // three may still succeed
 		t.Fatal("it stops too early")
 	}
 	l.ok(0, exit("j1", 0, 2, toks[2], 1))
 	j := l.s.Jobs.Get("j1")
-	if reason, stopping := j.Stopping(0); !stopping || !strings.Contains(reason, "3 of 5 failed") || l.shard("j1", 0, 4).State != task.ShardCancelled {
-		t.Fatalf("%q %v", reason, l.shard("j1", 0, 4).State)
+	if st := j.Stages[0]; !st.Stopping || !strings.Contains(st.Reason, "3 of 5 failed") || l.shard("j1", 0, 4).State != task.ShardCancelled {
+		t.Fatalf("%q %v", st.Reason, l.shard("j1", 0, 4).State)
 	}
 	l.refused("conflict", &RetryJob{Job: "j1"})
 	l.s = reread(t, l.s)
@@ -352,7 +351,7 @@ func TestJobsExpire(t *testing.T) {
 	if due := l.s.Jobs.Overdue(l.s.Led); fmt.Sprint(due) != "[j1]" {
 		t.Fatal(due)
 	}
-	l.refused("conflict", &ExpireJob{Job: "j2"}) // it has started
+	l.refused("conflict", &ExpireJob{Job: "j2"}) // start_within no longer applies to a started job
 	l.ok(0, &ExpireJob{Job: "j1"}, &ExpireJob{Job: "j1"})
 	if j := l.s.Jobs.Get("j1"); j.State != task.JobExpired || j.CancelReason != "not started within 20s" {
 		t.Fatalf("%+v", j)
@@ -374,7 +373,7 @@ func TestJobsExpire(t *testing.T) {
 	if j := l.s.Jobs.Get("j2"); j.State != task.JobExpired || j.CancelReason != "deadline of 30s passed" {
 		t.Fatalf("%+v", j)
 	}
-	l.ok(0, &RetryJob{Job: "j2"}) // a new life, with a deadline of its own
+	l.ok(0, &RetryJob{Job: "j2"}) // a retry restarts the deadline
 	if due := l.s.Jobs.Overdue(l.s.Led + 29*task.Second); len(due) > 0 {
 		t.Fatal(due)
 	}
@@ -384,7 +383,7 @@ func TestJobsExpire(t *testing.T) {
 	}
 }
 
-func TestWhatWasGivenBackCountsNeitherAsAttemptNorAsLoss(t *testing.T) {
+func TestUnstartedAttemptIsNeitherFailureNorLoss(t *testing.T) {
 	st := stage("main", 1)
 	st.Retry.Attempts, st.Retry.LeaseLosses = 2, 1
 	st.Retry.Initial = 0

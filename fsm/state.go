@@ -3,19 +3,18 @@ package fsm
 import (
 	"fmt"
 
-	"lanjobs/fsm/cow"
 	"lanjobs/fsm/ready"
 	"lanjobs/task"
 )
 
-// State is everything that the members agree on. Apply and Snapshot are its only writers. Between them others may read it, and must not
-// keep pointers that they got from it. The caller keeps writers and readers apart.
+// State is the replicated state of the cluster. Only Apply and Snapshot modify it. The caller must lock out readers during those calls, and
+// readers must not keep pointers into the state.
 type State struct {
 	Clock task.Instant // milliseconds for which the cluster has had a leader; measures leases and retries
-	Led   task.Millis  // Clock and the idle time in between: for retention, idempotency keys and join tokens
+	Led   task.Millis  // total time with a leader, including the idle periods that Clock omits; measures retention and timeouts
 	Wall  int64        // wall clock of the last entry, Unix milliseconds; only schedules depend on it
-	steps []clockStep  // forward jumps of Wall, oldest first
-	Index uint64       // of the last entry
+	steps []clockStep  // recent forward jumps of the wall clock, oldest first
+	Index uint64       // Raft index of the last applied entry
 
 	Cluster   Cluster
 	Nodes     Nodes
@@ -29,20 +28,20 @@ type State struct {
 	Alerts    Alerts
 	acts      acts
 
-	// Derived from the above and in no snapshot: see index.
+	// The following fields are not stored in snapshots. They are rebuilt when a snapshot is read.
 	specs specs
-	waits ready.Agenda // shards that wait for their next attempt, on Clock
-	audit journal      // of the entry that is being applied
+	waits ready.Agenda // timers for the retry delays of shards
+	audit journal      // audit events of the log entry that is being applied
 }
 
 // New returns the state before the first entry.
 func New() *State {
-	s := &State{specs: specs{byJSON: map[string]*Spec{}}, Keys: Keys{table: cow.Growing[KeyProof](0, 0)}}
+	s := &State{specs: specs{byJSON: map[string]*Spec{}}}
 	s.index()
 	return s
 }
 
-// index rebuilds everything derived, after a snapshot was read.
+// index rebuilds all indexes, counters and timers from the stored records.
 func (s *State) index() {
 	s.waits = ready.Agenda{}
 	s.specs.index()
@@ -58,9 +57,8 @@ func (s *State) index() {
 	s.Jobs.Each(func(j *Job) bool { jobEdit{s, j}.index(); return true })
 }
 
-// Apply decodes and applies one log entry. If err is not nil, nothing has changed: the entry is damaged or from a newer version
-// (ErrUnknownCommand), and the caller must stop applying. There is one result per command, in order; a refused command has its Err and
-// changed nothing. Events say what the entry did, for the audit log.
+// Apply decodes and applies one log entry. It returns one result per command, and the events for the audit log. An error means that the entry
+// is damaged or from a newer version. The state is then unchanged, and the caller must not apply further entries.
 func (s *State) Apply(index uint64, data []byte) ([]Result, []task.Event, error) {
 	b, err := DecodeBatch(data)
 	if err != nil {
@@ -75,8 +73,8 @@ func (s *State) ApplyBatch(index uint64, b *Batch) ([]Result, []task.Event) {
 	s.Index = index
 	s.audit.events, s.audit.expected = nil, b.likelyEvents()
 	elapsed := min(max(b.Elapsed, 0), MaxElapsed)
-	s.setWall(b.Wall, elapsed+length(b.Idle))
-	s.Led = min(s.Led+elapsed+length(b.Idle), maxLed)
+	s.setWall(b.Wall, elapsed+clampDuration(b.Idle))
+	s.Led = min(s.Led+elapsed+clampDuration(b.Idle), maxLed)
 	s.Clock = s.Clock.Add(elapsed)
 	s.endWaits()
 	s.Keys.purge(s.Led)
@@ -94,8 +92,7 @@ func (s *State) ApplyBatch(index uint64, b *Batch) ([]Result, []task.Event) {
 	return results, events
 }
 
-// Due returns the next instant on Clock at which something happens by itself: a lease ends (or a little earlier), or a shard may be tried
-// again. ok is false if nothing is outstanding.
+// Due returns the earliest time at which a lease may expire or a retry delay ends. ok is false if there are no leases and no delayed retries.
 func (s *State) Due() (at task.Instant, ok bool) {
 	next, ok := s.waits.Next()
 	at = task.Instant(next)
@@ -122,14 +119,14 @@ func (s *State) endWaits() {
 	}
 }
 
-// stillWaits reports whether a retry timer is still valid. Its shard may have been cancelled or given another retry time.
+// stillWaits reports whether a retry timer is still valid. Its shard may have been cancelled, deleted by a retry, or given another retry time.
 func (s *State) stillWaits(w ready.Entry) bool {
 	j := s.Jobs.BySeq(w.Place)
 	if j == nil || j.Stages[w.Stage].State != task.StageOpen {
 		return false
 	}
 	sh := j.Shard(int(w.Stage), int(w.Shard))
-	return sh.State == task.ShardPending && int64(sh.Due) == w.At && !j.Stages[w.Stage].ready.Has(int(w.Shard))
+	return sh != nil && sh.State == task.ShardPending && int64(sh.Due) == w.At && !j.Stages[w.Stage].ready.Has(int(w.Shard))
 }
 
 // full returns a problem if adding more bytes would exceed the ledger's memory limit. Shrinking is always allowed.
@@ -140,5 +137,5 @@ func (s *State) full(more int64) *task.Problem {
 	return task.NewProblem(task.ErrTooLarge, "the records of this cluster's jobs have reached "+itoa(maxWeight>>20)+" MiB", "Remove finished jobs earlier (retain), or keep large data on a shared folder.")
 }
 
-// weight is the number of bytes of all specs, jobs' records and shard keys.
+// weight returns the approximate memory use of the stored job data, in bytes.
 func (s *State) weight() int64 { return s.specs.weight + s.Jobs.weight + s.Keys.weight }

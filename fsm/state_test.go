@@ -199,7 +199,7 @@ func TestRetriesAreCountedAndDelayed(t *testing.T) {
 	}
 }
 
-func TestRegistrationFreesWhatTheNodeDoesNotHold(t *testing.T) {
+func TestRegistrationReleasesLostLeases(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, node("a", 1), submit("j1", stage("main", 2)))
 	toks := l.ok(0, grant("j1", 0, 0, 1))[0].Tokens
@@ -218,7 +218,7 @@ func TestRegistrationFreesWhatTheNodeDoesNotHold(t *testing.T) {
 	}
 }
 
-func TestCancelWaitsForWhatRuns(t *testing.T) {
+func TestCancelWaitsForRunningShards(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, node("a", 1), submit("j1", stage("main", 3), stage("after", 1, "main")))
 	tok := l.ok(0, grant("j1", 0, 0))[0].Tokens[0]
@@ -293,7 +293,7 @@ func TestIdempotencyKeys(t *testing.T) {
 
 // Timers of ended jobs and cancelled shards must be dropped early. They may be a month away, and a busy cluster's memory would grow until
 // then.
-func TestWhatIsOverIsNotWaitedFor(t *testing.T) {
+func TestObsoleteTimersAreDropped(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, node("a", 1))
 	for i := range 3000 {

@@ -1,28 +1,27 @@
 package fsm
 
 import (
-	"lanjobs/fsm/cow"
-	"lanjobs/fsm/ready"
+	"cmp"
+
 	"lanjobs/task"
 )
 
-// SubmitJob stores a job and opens its first stages.
+// SubmitJob stores a job and starts the stages that have no dependencies.
 type SubmitJob struct {
 	RequestID task.RequestID
 	Job       task.JobID
-	Spec      []byte // canonical JSON
-	Digest    []byte // of the spec without its source text: "the same file"
+	Spec      []byte // the job spec as canonical JSON
+	Digest    []byte // hash of the spec, excluding the job file's source text
 	By        string
 }
 
-// apply stores a job and opens its first stages in the same step. A repeated request, or the same idempotency key with the same file,
-// returns the existing job.
+// apply stores the job. For a duplicate request, or the same idempotency key with the same spec, it returns the existing job.
 func (c *SubmitJob) apply(s *State) Result {
 	if seq, ok := s.Jobs.byRequest[c.RequestID]; ok && c.RequestID != "" {
 		return Result{Job: s.Jobs.BySeq(seq).ID, Existed: true}
 	}
 	if !validID(c.Job) || len(c.RequestID) > maxIDLength {
-		return refuse(task.ErrInvalid, "", "a job needs an id, and an id has at most %d bytes", maxIDLength)
+		return refuse(task.ErrInvalid, "", "a job needs an id; ids may have at most %d bytes", maxIDLength)
 	}
 	spec, problem := s.specs.intern(c.Spec, c.Digest)
 	if problem != nil {
@@ -35,21 +34,16 @@ func (c *SubmitJob) apply(s *State) Result {
 		return c.applySchedule(s, spec)
 	}
 	if s.Jobs.Get(c.Job) != nil {
-		r := refuse(task.ErrConflict, "", "job id %s is taken", c.Job)
-		r.IDTaken = true
-		return r
+		return Result{IDTaken: true, Err: problemf(task.ErrConflict, "", "job id %s is taken", c.Job)}
 	}
 	if r, done := s.sameKey(spec); done {
 		return r
 	}
 	queue, problem := s.Queues.forSpec(spec)
-	if problem != nil {
+	if problem := cmp.Or(problem, s.room(spec)); problem != nil {
 		return Result{Err: problem}
 	}
-	if problem := s.room(spec); problem != nil {
-		return Result{Err: problem}
-	}
-	j := &Job{ID: c.Job, Spec: spec, queue: queue, Request: c.RequestID, By: clip(c.By, task.MaxMessageLength)}
+	j := &Job{ID: c.Job, Spec: spec, queue: queue, Request: c.RequestID, By: clipText(c.By)}
 	s.addJob(j)
 	return Result{Job: j.ID}
 }
@@ -64,11 +58,9 @@ func (s *State) addJob(j *Job) {
 	j.State, j.Priority, j.Submitted, j.SubmittedLed, j.Index = task.JobPending, j.Spec.Priority, s.Wall, s.Led, s.Index
 	j.Stages = make([]Stage, len(j.Spec.Stages))
 	for i := range j.Stages {
-		n := j.Spec.Stages[i].Shards
-		j.Stages[i].shards = cow.New[Shard](n)
-		j.Stages[i].Counts[task.ShardPending] = int32(n)
-		s.Jobs.shards += n
+		j.Stages[i].setShards(j.Spec.Stages[i].Shards)
 	}
+	s.Jobs.shards += j.shardCount()
 	s.Jobs.add(j)
 	e := jobEdit{s, j}
 	e.begin()
@@ -77,7 +69,7 @@ func (s *State) addJob(j *Job) {
 	e.openStages()
 }
 
-// room refuses a job that the members' memory might not hold.
+// room returns an error if a new job would exceed the ledger's size limits.
 func (s *State) room(spec *Spec) *task.Problem {
 	shards, keys := 0, 0
 	for i := range spec.Stages {
@@ -92,21 +84,18 @@ func (s *State) room(spec *Spec) *task.Problem {
 	case s.Jobs.shards+shards > maxTotalShards:
 		return task.NewProblem(task.ErrTooLarge, "the jobs of this cluster have "+itoa(s.Jobs.shards)+" shards together, at most "+itoa(maxTotalShards)+" are allowed", "Remove finished jobs earlier (retain).")
 	case s.Jobs.table.Span() >= maxJobSpan:
-		return task.NewProblem(task.ErrTooLarge, "the oldest job is followed by too many newer ones", "Cancel or collect the oldest job.")
+		return task.NewProblem(task.ErrTooLarge, "the job table is full, because one very old job is still stored", "Cancel the oldest job, or wait until its retention ends.")
 	case spec.users > 0:
 		return nil
 	}
 	return s.full(spec.weight())
 }
 
-// sameKey answers a submit whose idempotency key was used within its window.
+// sameKey returns the result for a submit that reuses an unexpired idempotency key. It returns false if the key is not in use.
 func (s *State) sameKey(spec *Spec) (Result, bool) {
 	seq, used := s.Jobs.byKey[spec.IdempotencyKey]
-	if spec.IdempotencyKey == "" || !used {
-		return Result{}, false
-	}
 	old := s.Jobs.BySeq(seq)
-	if old == nil || s.Led-old.SubmittedLed >= old.Spec.KeyWindow {
+	if !used || old == nil || s.Led-old.SubmittedLed >= old.Spec.KeyWindow {
 		return Result{}, false
 	}
 	if old.Spec.Digest != spec.Digest {
@@ -120,7 +109,7 @@ func (s *State) sameKey(spec *Spec) (Result, bool) {
 // CollectJobs removes finished jobs whose retention is over.
 type CollectJobs struct{ Jobs []task.JobID }
 
-// apply deletes the named jobs if they are still collectable.
+// apply deletes the named jobs, after checking again that each may be deleted.
 func (c *CollectJobs) apply(s *State) Result {
 	surplus := s.Jobs.surplus(s.Led)
 	for _, id := range c.Jobs {
@@ -139,12 +128,11 @@ func (c *CollectJobs) apply(s *State) Result {
 	return Result{}
 }
 
-// maxPreview is the largest stage for which Preview works. For a larger job, saving one log entry makes no noticeable difference.
+// maxPreview is the most shards that a stage may have to be granted in the log entry that submits it. Larger jobs gain little from that.
 const maxPreview = 4096
 
-// Preview returns the job that c makes if it is applied next, with its first stages open, so that a leader can grant its shards in the same
-// entry that stores it. It is nil if c makes no job, or if what opens depends on more than the spec. Nothing changes; Grant checks everything
-// again.
+// Preview returns the job that a submit would create, without changing the state. The leader uses it to submit a job and grant its shards in
+// one log entry. It returns nil if the submit would create no job, or if the ready shards cannot be predicted from the spec.
 func (s *State) Preview(c *SubmitJob) *Job {
 	if _, repeated := s.Jobs.byRequest[c.RequestID]; repeated && c.RequestID != "" || s.Jobs.Get(c.Job) != nil {
 		return nil
@@ -163,14 +151,12 @@ func (s *State) Preview(c *SubmitJob) *Job {
 		if len(spec.needs[i]) > 0 {
 			continue
 		}
-		if open, _ := j.holds(i); !open || dynamic(plan) || plan.ShardKey != "" || plan.Shards > maxPreview {
+		if open, _ := j.whenMet(i); !open || dynamic(plan) || plan.ShardKey != "" || plan.Shards > maxPreview {
 			return nil
 		}
 		st.State = task.StageOpen
-		st.shards = cow.New[Shard](plan.Shards)
-		st.Counts[task.ShardPending] = int32(plan.Shards)
-		st.ready = ready.NewSet(plan.Shards, spec.orders[i])
-		st.ready.Fill(plan.Shards)
+		st.setShards(plan.Shards)
+		st.fillReady(spec.orders[i])
 	}
 	return j
 }

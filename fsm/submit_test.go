@@ -8,8 +8,8 @@ import (
 	"lanjobs/task"
 )
 
-// A preview shows what submitting makes grantable, or nothing at all, and changes nothing.
-func TestPreviewIsWhatSubmitMakes(t *testing.T) {
+// A preview either is nil or has the same ready shards as the submitted job. It never changes the state.
+func TestPreviewMatchesSubmittedJob(t *testing.T) {
 	stage := func(name string, shards int, needs ...string) task.StageSpec {
 		return task.StageSpec{Name: name, Needs: needs, Shards: shards, When: task.WhenSuccess, Run: "x", Lease: task.DefaultLease(task.Minute), Retry: task.DefaultRetry()}
 	}

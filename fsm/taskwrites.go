@@ -2,13 +2,14 @@ package fsm
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 	"strconv"
 
 	"lanjobs/task"
 )
 
-// Checkpoint saves a checkpoint under the lease.
+// Checkpoint saves the progress of a running attempt. It requires a valid lease.
 type Checkpoint struct {
 	Ref   task.ShardRef
 	Token task.Token
@@ -16,8 +17,7 @@ type Checkpoint struct {
 	Data  []byte
 }
 
-// apply saves a checkpoint under the lease. A repeat of the newest number is accepted, an older number is not: two saves of one attempt may
-// overtake each other on the network, and the value never goes back.
+// apply accepts a new checkpoint or a duplicate of the latest one. It refuses older ones, because the network may reorder requests.
 func (c *Checkpoint) apply(s *State) Result {
 	if len(c.Data) > task.MaxCheckpointBytes {
 		return refuse(task.ErrTooLarge, "Save the file elsewhere and checkpoint its name.", "a checkpoint holds at most %d bytes, this one has %d", task.MaxCheckpointBytes, len(c.Data))
@@ -31,9 +31,7 @@ func (c *Checkpoint) apply(s *State) Result {
 	}
 	old := e.sh.extra().Checkpoint
 	if c.Seq < old.Seq || c.Seq == old.Seq && !bytes.Equal(c.Data, old.Data) {
-		r := refuse(task.ErrConflict, "", "checkpoint %d was saved already", old.Seq)
-		r.Version = old.Seq
-		return r
+		return Result{Version: old.Seq, Err: problemf(task.ErrConflict, "", "checkpoint %d was saved already", old.Seq)}
 	}
 	if c.Seq == old.Seq {
 		return Result{Version: c.Seq}
@@ -49,20 +47,16 @@ func (c *Checkpoint) apply(s *State) Result {
 	return Result{Version: c.Seq}
 }
 
-// PutOutput registers an output under the lease.
+// PutOutput publishes a named value of a running attempt, and replaces an earlier value with that name. It requires a valid lease.
 type PutOutput struct {
 	Ref       task.ShardRef
 	Token     task.Token
 	Output    task.KV
-	RequestID task.RequestID // so that a late repeat does not bring an older value back
+	RequestID task.RequestID // prevents a delayed duplicate request from restoring an older value
 }
 
-// apply registers an output under the lease; the same name again replaces the value.
 func (c *PutOutput) apply(s *State) Result {
-	if problem := checkOutput(c.Output); problem != nil {
-		return Result{Err: problem}
-	}
-	if problem := checkRequest(c.RequestID); problem != nil {
+	if problem := cmp.Or(checkOutput(c.Output), checkRequest(c.RequestID)); problem != nil {
 		return Result{Err: problem}
 	}
 	e, problem := s.holder(c.Ref, c.Token, "output")
@@ -73,10 +67,7 @@ func (c *PutOutput) apply(s *State) Result {
 		return Result{Existed: true}
 	}
 	outputs := putKVs(e.sh.Outputs(), []task.KV{c.Output})
-	if problem := checkOutputs(outputs); problem != nil {
-		return Result{Err: problem}
-	}
-	if problem := s.full(kvWeight([]task.KV{c.Output})); problem != nil {
+	if problem := cmp.Or(checkOutputs(outputs), s.full(kvWeight([]task.KV{c.Output}))); problem != nil {
 		return Result{Err: problem}
 	}
 	e.change(func(x *Extra) { x.Outputs = outputs })
@@ -87,19 +78,19 @@ func (c *PutOutput) apply(s *State) Result {
 
 func checkOutput(kv task.KV) *task.Problem {
 	if kv.Name == "" || len(kv.Name) > maxKeyLength || len(kv.Value) > task.MaxOutputBytes {
-		return task.NewProblem(task.ErrTooLarge, "an output has a name of 1 to "+itoa(maxKeyLength)+" bytes and a value of at most "+itoa(task.MaxOutputBytes), "")
+		return task.NewProblem(task.ErrTooLarge, "an output needs a name of 1 to "+itoa(maxKeyLength)+" bytes and a value of at most "+itoa(task.MaxOutputBytes), "")
 	}
 	return nil
 }
 
 func checkOutputs(kvs []task.KV) *task.Problem {
 	if !fits(kvs, task.MaxOutputs, task.MaxShardOutputBytes) {
-		return task.NewProblem(task.ErrTooLarge, "a shard has at most "+itoa(task.MaxOutputs)+" outputs with "+itoa(task.MaxShardOutputBytes)+" bytes together", "")
+		return task.NewProblem(task.ErrTooLarge, "a shard may have at most "+itoa(task.MaxOutputs)+" outputs with "+itoa(task.MaxShardOutputBytes)+" bytes together", "")
 	}
 	return nil
 }
 
-// putKVs sets names in a list, each in its old place or at the end. The input is not changed.
+// putKVs returns a copy of a key-value list with more pairs set. Existing keys keep their position, and new keys are appended.
 func putKVs(kvs, more []task.KV) []task.KV {
 	at := make(map[string]int, len(kvs)+len(more))
 	out := make([]task.KV, len(kvs), len(kvs)+len(more))
@@ -117,7 +108,7 @@ func putKVs(kvs, more []task.KV) []task.KV {
 	return out
 }
 
-// PutState writes a shared key of a job under the lease, if its version matches.
+// PutState writes to a job's key-value store. It requires a valid lease. If IfVersion is set, the key must have that version.
 type PutState struct {
 	Ref       task.ShardRef
 	Token     task.Token
@@ -127,10 +118,9 @@ type PutState struct {
 	IfVersion *uint64
 }
 
-// apply writes a shared key of a job under the lease, if its version is the expected one.
 func (c *PutState) apply(s *State) Result {
 	if c.Key == "" || len(c.Key) > maxKeyLength || len(c.Value) > task.MaxStateValueBytes {
-		return refuse(task.ErrTooLarge, "", "a key has 1 to %d bytes, its value at most %d", maxKeyLength, task.MaxStateValueBytes)
+		return refuse(task.ErrTooLarge, "", "a key must have 1 to %d bytes, and its value at most %d bytes", maxKeyLength, task.MaxStateValueBytes)
 	}
 	if problem := checkRequest(c.RequestID); problem != nil {
 		return Result{Err: problem}
@@ -149,9 +139,7 @@ func (c *PutState) apply(s *State) Result {
 		old = j.KV[i]
 	}
 	if c.IfVersion != nil && *c.IfVersion != old.Version {
-		r := refuse(task.ErrConflict, "", "key %q has version %d, not %d", c.Key, old.Version, *c.IfVersion)
-		r.Version = old.Version
-		return r
+		return Result{Version: old.Version, Err: problemf(task.ErrConflict, "", "key %q has version %d, not %d", c.Key, old.Version, *c.IfVersion)}
 	}
 	entry := StateKey{Key: c.Key, Version: j.kvVersion + 1, Value: bytes.Clone(c.Value)}
 	var kv []StateKey = slices.Clone(j.KV)
@@ -165,14 +153,14 @@ func (c *PutState) apply(s *State) Result {
 		size += kv[k].weight()
 	}
 	if size > task.MaxJobStateBytes || len(kv) > maxStateKeys {
-		return refuse(task.ErrTooLarge, "", "a job has at most %d keys with %d bytes together", maxStateKeys, task.MaxJobStateBytes)
+		return refuse(task.ErrTooLarge, "", "a job may store at most %d keys with %d bytes together", maxStateKeys, task.MaxJobStateBytes)
 	}
 	heavier := entry.weight() - old.weight()
 	if problem := s.full(heavier); problem != nil {
 		return Result{Err: problem}
 	}
 	j.KV, j.kvVersion = kv, entry.Version
-	e.weigh(heavier)
+	e.addWeight(heavier)
 	e.remember(c.RequestID, entry.Version)
 	e.emit(task.EventState, task.Event{Reason: c.Key, Seq: entry.Version, Bytes: len(c.Value)})
 	return Result{Version: entry.Version}
@@ -190,7 +178,7 @@ func (sh *Shard) wrote(r task.RequestID) (version uint64, ok bool) {
 
 func (e shardEdit) remember(r task.RequestID, version uint64) {
 	if r != "" {
-		e.change(func(x *Extra) { x.Writes = remember(x.Writes, write{r, version}) })
+		e.change(func(x *Extra) { x.Writes = appendBounded(x.Writes, write{r, version}, requestMemory) })
 	}
 }
 
@@ -243,7 +231,7 @@ func (e stageEdit) split(k int, r task.ShardRange) task.ShardRange {
 	}
 	cursor, part := e.st.At(k).Extra.Cursor, e.st.Len()
 	middle := cursor + (r.End-cursor+1)/2
-	e.st.shards.Grow()
+	e.st.shards.Push(Shard{})
 	e.st.ready.Grow(e.st.Len())
 	e.st.Counts[task.ShardPending]++
 	e.s.Jobs.shards++
@@ -261,24 +249,24 @@ func (e stageEdit) split(k int, r task.ShardRange) task.ShardRange {
 // rangeWeight is the number of bytes counted for a split shard's range.
 const rangeWeight = 16
 
-// SplitShard asks for a running range shard to be split when its task next moves its cursor.
+// SplitShard requests that a running shard's range of numbers be split when its task next reports progress.
 type SplitShard struct {
 	Ref   task.ShardRef
 	Token task.Token
 }
 
-// apply notes that a shard is to be split. The task must have reported a cursor: that shows that it will notice a shorter range.
+// apply marks a shard for splitting. Its task must have reported progress before, because only such tasks notice that their range shrinks.
 func (c *SplitShard) apply(s *State) Result {
 	l := s.Leases.Get(c.Token)
 	if l == nil || l.Ref != c.Ref {
-		return refuse(task.ErrConflict, "", "the lease of the shard to split is over")
+		return refuse(task.ErrConflict, "", "the shard cannot be split because its lease has ended")
 	}
 	j := s.Jobs.BySeq(l.Seq)
 	if j.Shard(c.Ref.Stage, c.Ref.Shard).extra().SplitWanted {
 		return Result{Existed: true}
 	}
 	if _, ok := j.Splittable(c.Ref.Stage, c.Ref.Shard); !ok {
-		return refuse(task.ErrConflict, "", "shard %d of job %s cannot be split: its task has not said how far it is, or too little is left", c.Ref.Shard, j.ID)
+		return refuse(task.ErrConflict, "", "shard %d of job %s cannot be split: its task has not reported progress, or too little work is left", c.Ref.Shard, j.ID)
 	}
 	s.editLeased(l).change(func(x *Extra) { x.SplitWanted = true })
 	return Result{}

@@ -11,25 +11,15 @@ import (
 type JoinToken struct {
 	ID     string
 	Hash   []byte
-	Until  task.Millis // on the State.Led clock
+	Until  task.Millis // when the token expires, measured by State.Led
 	Uses   int
 	Worker bool
 	By     string
-	Role   Role // of a client; "" = the token is for a machine
+	Role   Role // the role that a login token grants; empty for a machine's join token
 }
 
-// Tokens are the join tokens. A used-up token stays until it expires, so that its last use can be repeated. Each change copies the list,
-// because readers may keep it.
+// Tokens holds the join and login tokens. A used-up token is kept until it expires, so that the request that used it can be retried.
 type Tokens []*JoinToken
-
-func (ts Tokens) alive(led task.Millis) (out Tokens) {
-	for _, t := range ts {
-		if t.Until > led {
-			out = append(out, t)
-		}
-	}
-	return out
-}
 
 // find returns the index of the token with a hash. It returns -1 if the token is unknown, expired, or of the wrong kind (join or login).
 func (ts Tokens) find(hash []byte, led task.Millis, client bool) int {
@@ -40,11 +30,8 @@ func (ts Tokens) find(hash []byte, led task.Millis, client bool) int {
 
 // use spends one use of a token.
 func (ts *Tokens) use(i int) *JoinToken {
-	t := *(*ts)[i]
-	t.Uses--
-	*ts = slices.Clone(*ts)
-	(*ts)[i] = &t
-	return &t
+	*ts = replaced(*ts, i, func(t *JoinToken) { t.Uses-- })
+	return (*ts)[i]
 }
 
 // CreateToken stores the hash of a join token.
@@ -55,7 +42,7 @@ type CreateToken struct {
 	Uses   int
 	Worker bool
 	By     string
-	Role   Role // not empty: it is for a client to log in with, not for a node
+	Role   Role // the role that a login token grants; empty for a machine's join token
 }
 
 func (c *CreateToken) apply(s *State) Result {
@@ -67,15 +54,15 @@ func (c *CreateToken) apply(s *State) Result {
 			return Result{Existed: true}
 		}
 		if t.ID == c.ID || bytes.Equal(t.Hash, c.Hash) {
-			return refuse(task.ErrConflict, "", "there is another join token %s", t.ID)
+			return refuse(task.ErrConflict, "", "the new token has the same id or secret as token %s", t.ID)
 		}
 	}
 	if c.Role != "" && !c.Role.Valid() {
-		return refuse(task.ErrInvalid, "", "no role %q: viewer, operator or admin", clip(c.Role, maxIDLength))
+		return refuse(task.ErrInvalid, "", "unknown role %q: use viewer, operator or admin", clipID(c.Role))
 	}
-	t := &JoinToken{Role: c.Role, ID: c.ID, Hash: bytes.Clone(c.Hash), Until: s.Led + length(c.TTL), Uses: c.Uses, Worker: c.Worker, By: clip(c.By, task.MaxMessageLength)}
-	s.Tokens = append(s.Tokens.alive(s.Led), t)
-	s.emit(task.Event{Kind: task.EventTokenCreate, Reason: t.ID, TTL: length(c.TTL), By: t.By})
+	t := &JoinToken{Role: c.Role, ID: c.ID, Hash: bytes.Clone(c.Hash), Until: s.Led + clampDuration(c.TTL), Uses: c.Uses, Worker: c.Worker, By: clipText(c.By)}
+	s.Tokens = append(without(s.Tokens, func(t *JoinToken) bool { return t.Until <= s.Led }), t)
+	s.emit(task.Event{Kind: task.EventTokenCreate, Reason: t.ID, TTL: clampDuration(c.TTL), By: t.By})
 	return Result{}
 }
 
@@ -85,32 +72,31 @@ type RemoveToken struct{ ID, By string }
 func (c *RemoveToken) apply(s *State) Result {
 	i := slices.IndexFunc(s.Tokens, func(t *JoinToken) bool { return t.ID == c.ID })
 	if i < 0 {
-		return refuse(task.ErrNotFound, "", "no join token %s", clip(c.ID, maxIDLength))
+		return refuse(task.ErrNotFound, "", "no join token %s", clipID(c.ID))
 	}
-	s.Tokens = slices.Delete(slices.Clone(s.Tokens), i, i+1)
-	s.emit(task.Event{Kind: task.EventTokenRemove, Reason: c.ID, By: clip(c.By, task.MaxMessageLength)})
+	s.Tokens = withoutIndex(s.Tokens, i)
+	s.emit(task.Event{Kind: task.EventTokenRemove, Reason: c.ID, By: clipText(c.By)})
 	return Result{}
 }
 
-// AdmitNode uses a join token for a new member; nothing is issued unless it is accepted.
+// AdmitNode adds a machine to the cluster. The machine gets its certificate only after this command is accepted.
 type AdmitNode struct {
 	TokenHash []byte
 	Node      task.NodeID
 	Name      string
-	Worker    bool   // asked for by the joiner
+	Worker    bool   // true if the machine asked to join as a worker that never votes
 	Key       []byte // hash of the node's public key; the id is bound to this key
 }
 
-// apply spends one use of a token for a new member. A repeat by the node that the token has admitted costs nothing. An existing member is
-// never admitted with another token or key; otherwise a token holder could get a certificate in its name.
+// apply adds the member and uses up its join token. A retry by the same node changes nothing. An existing member's id is refused with any
+// other token or key, so that a token holder cannot impersonate a member.
 func (c *AdmitNode) apply(s *State) Result {
-	i, existed, refusal := c.judge(s)
-	if refusal != nil || existed {
-		return Result{Err: refusal, Existed: existed}
+	if refusal := c.Refusal(s); refusal != nil || s.Nodes.Get(c.Node) != nil {
+		return Result{Err: refusal, Existed: refusal == nil}
 	}
 	n := &Node{Info: task.NodeInfo{Name: c.Name}, WorkerOnly: c.Worker, Key: bytes.Clone(c.Key)}
 	ev := task.Event{Kind: task.EventNodeJoin, Node: c.Node, NodeName: c.Name}
-	if i >= 0 {
+	if i := s.Tokens.find(c.TokenHash, s.Led, false); i >= 0 {
 		t := s.Tokens.use(i)
 		n.Admitted, n.WorkerOnly = t.ID, n.WorkerOnly || t.Worker
 		ev.By, ev.Reason = t.By, "token "+t.ID
@@ -121,47 +107,127 @@ func (c *AdmitNode) apply(s *State) Result {
 	return Result{}
 }
 
-// Refusal returns why the command would be refused now, nil if it would not. The leader calls it first, so that an invalid token causes no
+// Refusal returns why the command would be refused now, or nil if it would not. The leader calls it first, so that an invalid token causes no
 // log entry.
 func (c *AdmitNode) Refusal(s *State) *task.Problem {
-	_, _, refusal := c.judge(s)
-	return refusal
-}
-
-// judge finds the token, -1 if none is needed. existed reports whether the node was admitted by this very command before.
-func (c *AdmitNode) judge(s *State) (token int, existed bool, refusal *task.Problem) {
-	refused := func(sentinel error, hint, format string, args ...any) (int, bool, *task.Problem) {
-		return -1, false, refuse(sentinel, hint, format, args...).Err
-	}
 	if s.Cluster.ID == "" {
-		return refused(task.ErrConflict, "Run lanjobs init there first.", "this machine is not part of a cluster")
+		return problemf(task.ErrConflict, "Run lanjobs init there first.", "this machine is not part of a cluster")
 	}
 	if !validID(c.Node) || len(c.Name) > maxIDLength || len(c.Key) > maxIDLength {
-		return refused(task.ErrInvalid, "", "a node needs an id and a name of at most %d bytes", maxIDLength)
+		return problemf(task.ErrInvalid, "", "a node needs an id and a name of at most %d bytes", maxIDLength)
 	}
-	i := -1
-	if len(c.TokenHash) > 0 {
-		if i = s.Tokens.find(c.TokenHash, s.Led, false); i < 0 {
-			return refused(task.ErrNotAllowed, tokenHint, "this token is not known here: it has ended (tokens last 1h, 1 use, unless made otherwise), was withdrawn, or is of another cluster")
-		}
+	i := s.Tokens.find(c.TokenHash, s.Led, false)
+	if len(c.TokenHash) > 0 && i < 0 {
+		return problemf(task.ErrNotAllowed, tokenHint, "this token is not known here: it has expired (after 1h by default), was revoked, or belongs to another cluster")
 	}
 	n := s.Nodes.Get(c.Node)
 	switch {
 	case n == nil && i >= 0 && s.Tokens[i].Uses < 1:
-		return refused(task.ErrNotAllowed, tokenHint, "this token is used up (tokens have 1 use unless made otherwise)")
+		return problemf(task.ErrNotAllowed, tokenHint, "this token is used up (by default, a token works only once)")
 	case n == nil:
-		return i, false, nil
+		return nil
 	case n.Gone != "":
-		return refused(task.ErrNotAllowed, newIdentityHint, "node %s was removed from %q", n.Info.Name, s.Cluster.Name)
+		return problemf(task.ErrNotAllowed, newIdentityHint, "node %s was removed from %q", n.Info.Name, s.Cluster.Name)
 	case i >= 0 && n.Admitted != s.Tokens[i].ID:
-		return refused(task.ErrConflict, newIdentityHint, "node %s is a member of %q already", n.Info.Name, s.Cluster.Name)
+		return problemf(task.ErrConflict, newIdentityHint, "node %s is a member of %q already", n.Info.Name, s.Cluster.Name)
 	case len(n.Key) > 0 && !bytes.Equal(n.Key, c.Key):
-		return refused(task.ErrConflict, newIdentityHint, "node %s is a member of %q already, with another key", n.Info.Name, s.Cluster.Name)
+		return problemf(task.ErrConflict, newIdentityHint, "node %s is a member of %q already, with another key", n.Info.Name, s.Cluster.Name)
 	}
-	return i, true, nil
+	return nil
 }
 
 const (
 	tokenHint       = "On a member: lanjobs token create"
 	newIdentityHint = "Join under a new identity: lanjobs join PEER --replace"
 )
+
+// Role is what a client may do. Each role includes the ones before it.
+type Role string
+
+// The values of Role.
+const (
+	RoleViewer   Role = "viewer"   // has read-only access
+	RoleOperator Role = "operator" // may also manage jobs, schedules and queues, and drain machines
+	RoleAdmin    Role = "admin"    // may also manage members, tokens, clients and backups
+)
+
+// Valid reports whether r is a known role.
+func (r Role) Valid() bool { return r == RoleViewer || r == RoleOperator || r == RoleAdmin }
+
+// Client is a person or program that got API access through `lanjobs login`.
+type Client struct {
+	ID       string
+	Name     string // display name, such as "anna@laptop"
+	Role     Role
+	Key      []byte // hash of the public key in the client's certificate
+	By       string // the user who created the client's login token
+	Created  int64  // when the client logged in, in Unix milliseconds
+	Admitted string // id of the token that the client logged in with
+}
+
+// AdmitClient gives API access to a new client that presents a login token.
+type AdmitClient struct {
+	TokenHash []byte
+	ID, Name  string
+	Key       []byte
+}
+
+// RemoveClient is the command that revokes a client's API access immediately.
+type RemoveClient struct{ ID, By string }
+
+const maxClients = 1000
+
+// Clients are the clients in order of their admission.
+type Clients []*Client
+
+// Get returns the client with the given id, or nil.
+func (cs Clients) Get(id string) *Client {
+	return findFirst(cs, func(c *Client) bool { return c.ID == id })
+}
+
+// apply adds the client and counts one use of its login token. A retry by the same client changes nothing.
+func (c *AdmitClient) apply(s *State) Result {
+	if refusal := c.Refusal(s); refusal != nil || s.Clients.Get(c.ID) != nil {
+		return Result{Err: refusal, Existed: refusal == nil}
+	}
+	t := s.Tokens.use(s.Tokens.find(c.TokenHash, s.Led, true))
+	s.Clients = append(slices.Clip(s.Clients), &Client{ID: c.ID, Name: c.Name, Role: t.Role, Key: bytes.Clone(c.Key), By: t.By, Created: s.Wall, Admitted: t.ID})
+	s.emit(task.Event{Kind: task.EventTokenUse, Reason: t.ID})
+	s.emit(task.Event{Kind: task.EventClientAdmit, Reason: c.Name + " as " + string(t.Role), By: t.By})
+	return Result{}
+}
+
+// Refusal returns why the command would be refused now, or nil if it would not. The leader calls it first, so that an invalid token causes no
+// log entry.
+func (c *AdmitClient) Refusal(s *State) *task.Problem {
+	const hint = "On a member: lanjobs token create --role operator"
+	if !validID(c.ID) || len(c.Name) > maxIDLength || len(c.Key) == 0 || len(c.Key) > maxIDLength {
+		return problemf(task.ErrInvalid, "", "a client needs an id, a key and a name of at most %d bytes", maxIDLength)
+	}
+	i := s.Tokens.find(c.TokenHash, s.Led, true)
+	if i < 0 {
+		return problemf(task.ErrNotAllowed, hint, "this login token is not known here: it has expired, was revoked, or belongs to another cluster")
+	}
+	t, old := s.Tokens[i], s.Clients.Get(c.ID)
+	switch {
+	case old != nil && bytes.Equal(old.Key, c.Key) && old.Admitted == t.ID:
+		return nil
+	case old != nil:
+		return problemf(task.ErrConflict, "", "the client id %s is already in use", c.ID)
+	case t.Uses < 1:
+		return problemf(task.ErrNotAllowed, hint, "this login token is used up (by default, a token works only once)")
+	case len(s.Clients) >= maxClients:
+		return problemf(task.ErrTooLarge, "", "there are %d clients, which is the limit", maxClients)
+	}
+	return nil
+}
+
+func (c *RemoveClient) apply(s *State) Result {
+	client := s.Clients.Get(c.ID)
+	if client == nil {
+		return refuse(task.ErrNotFound, "", "no client %s", clipID(c.ID))
+	}
+	s.Clients = without(s.Clients, func(other *Client) bool { return other == client })
+	s.emit(task.Event{Kind: task.EventClientRemove, Reason: client.Name, By: clipText(c.By)})
+	return Result{}
+}

@@ -15,7 +15,7 @@ func cluster(t *testing.T) *ledger {
 }
 
 // A token must not admit a node under an existing id: ids are public, and the node would get a certificate for that id.
-func TestAJoinTokenAdmitsNobodyInAnothersName(t *testing.T) {
+func TestJoinTokenCannotImpersonateMember(t *testing.T) {
 	l := cluster(t)
 	join := &AdmitNode{TokenHash: []byte("h1"), Node: "b", Name: "b"}
 	l.ok(0, join)
@@ -56,7 +56,7 @@ func TestAJoinTokenAdmitsNobodyInAnothersName(t *testing.T) {
 }
 
 // An id is bound to one key, because several machines may know the same token.
-func TestAnIDIsThatOfOneKey(t *testing.T) {
+func TestNodeIDIsBoundToKey(t *testing.T) {
 	l := cluster(t)
 	join := &AdmitNode{TokenHash: []byte("h1"), Node: "b", Name: "b", Key: []byte("key of b")}
 	l.ok(0, join)
@@ -92,7 +92,7 @@ func TestOnlyMembersRegister(t *testing.T) {
 	} else if v, ok := b.Info.Label("gpu"); !ok || v != "true" {
 		t.Fatalf("labels that came unsorted are not found: %v", b.Info.Labels)
 	}
-	n.Info.Labels[0].Value = "changed" // the caller's own
+	n.Info.Labels[0].Value = "changed" // the ledger must not share the caller's slice
 	if v, _ := l.s.Nodes.Get("b").Info.Label("zone"); v != "1" {
 		t.Fatal("the state keeps what the command holds")
 	}
@@ -130,7 +130,7 @@ func TestMemberCommandsAreBounded(t *testing.T) {
 	}
 }
 
-func TestASubmitIsKnownForARepeatForAWhile(t *testing.T) {
+func TestJobIsKeptWhileSubmitMayBeRetried(t *testing.T) {
 	l := newLedger(t)
 	c := submit("j1", stage("main", 1))
 	c.Spec = []byte(`{"name":"x","stages":[{"name":"main","shards":1,"when":"success","lease":{"ttl":2000},"retry":{"attempts":1,"lease_losses":1}}]}`)
@@ -145,7 +145,7 @@ func TestASubmitIsKnownForARepeatForAWhile(t *testing.T) {
 	if l.s.Jobs.Get("j1") != nil {
 		t.Fatal("it is never collected")
 	}
-	c = submit("j3", stage("main", 1)) // the window of a key that it does not have
+	c = submit("j3", stage("main", 1)) // key_window has no effect without an idempotency key
 	c.Spec = []byte(strings.Replace(string(c.Spec), `"retain":86400000`, `"retain":0,"key_window":86400000`, 1))
 	l.ok(0, c, &CancelJob{Job: "j3"})
 	l.lead(requestWindow)
@@ -156,7 +156,7 @@ func TestASubmitIsKnownForARepeatForAWhile(t *testing.T) {
 }
 
 // A gossip key created before the latest removal does not cover that removal, and a delayed key does not replace a newer one.
-func TestAGossipKeyCountsForTheRemovalsBeforeIt(t *testing.T) {
+func TestGossipKeyCoversOnlyEarlierRemovals(t *testing.T) {
 	l := cluster(t)
 	l.ok(0, &RenewGossipKey{Key: []byte("second"), Removed: 2}, &RenewGossipKey{Key: []byte("first"), Removed: 1}, &RenewGossipKey{Key: []byte("again"), Removed: 2})
 	for _, s := range []*State{l.s, reread(t, l.s)} {

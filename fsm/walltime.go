@@ -1,9 +1,8 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
-	"strconv"
-	"strings"
 
 	"lanjobs/task"
 )
@@ -31,7 +30,7 @@ func (s *State) setWall(wall int64, led task.Millis) {
 	s.Wall = wall
 	switch {
 	case moved > ClockStep:
-		s.steps = append(slices.Clone(s.steps[max(len(s.steps)+1-maxSteps, 0):]), clockStep{From: before, To: wall, By: moved})
+		s.steps = appendBounded(s.steps, clockStep{From: before, To: wall, By: moved}, maxSteps)
 	case back && len(s.steps) > 0: // with no earlier jump the clock only drifted, and there is nothing to undo
 		s.stepBack(-moved)
 	}
@@ -45,7 +44,7 @@ func (s *State) WentBack(wall int64, led task.Millis) bool {
 // stepBack undoes the schedule decisions made while the clock was wrong. by is how far ahead it was.
 func (s *State) stepBack(by task.Millis) {
 	steps := slices.Clone(s.steps)
-	var wrong, right int64 // what the clock showed after the first wrong step, and up to where it was right
+	var wrong, right int64 // the first wrong reading of the wall clock, and the last correct one
 	for left := by; left > ClockStep && len(steps) > 0; {
 		last := steps[len(steps)-1]
 		steps = steps[:len(steps)-1]
@@ -54,7 +53,7 @@ func (s *State) stepBack(by task.Millis) {
 		wrong, right = last.To, last.From
 		if rest := last.By - undone; rest > ClockStep { // this part of the jump was real time without a leader
 			if rest > undone {
-				right += int64(rest) // keep the decisions about runs missed in that time
+				right += int64(rest) // do not reconsider runs that were missed while the cluster had no leader
 			}
 			steps = append(steps, clockStep{From: last.From, To: last.To - int64(undone), By: rest})
 			break
@@ -70,7 +69,7 @@ func (s *State) stepBack(by task.Millis) {
 		}
 		sc = s.Schedules.write(i)
 		if sc.Created > s.Wall {
-			sc.Created -= int64(wholeTurns(by, sc.Spec.Schedule.Every))
+			sc.Created -= int64(roundToInterval(by, sc.Spec.Schedule.Every))
 		}
 		sc.LastDue, sc.LastNominal = max(right, sc.Created), ""
 		if wrong < s.Wall { // runs due in this period were already decided, just too early
@@ -79,8 +78,9 @@ func (s *State) stepBack(by task.Millis) {
 	}
 }
 
-// wholeTurns rounds by up to a multiple of every, unless it is shorter than every. This keeps the rhythm of an interval schedule.
-func wholeTurns(by, every task.Millis) task.Millis {
+// roundToInterval rounds a clock correction up to a multiple of a schedule's interval, so that the runs keep their timing. A correction shorter
+// than the interval is unchanged.
+func roundToInterval(by, every task.Millis) task.Millis {
 	if every <= 0 || by < every {
 		return by
 	}
@@ -93,7 +93,8 @@ type Span struct{ From, To int64 }
 // maxSpans bounds Schedule.Done. Above the limit, the two oldest spans are merged.
 const maxSpans = 16
 
-// ran adds a planned time to Done. before is the previous LastDue. between says whether other planned times lie between the two.
+// ran records that the run planned for due has started. It extends the period that ends at the previous run, unless runs in between were
+// dropped.
 func (sc *Schedule) ran(before, due int64, between bool) {
 	from := due
 	if !between && slices.ContainsFunc(sc.Done, func(d Span) bool { return d.To == before }) {
@@ -112,11 +113,8 @@ func (sc *Schedule) addDone(add Span) {
 		}
 		add = Span{min(add.From, d.From), max(add.To, d.To)}
 	}
-	i := slices.IndexFunc(out, func(d Span) bool { return d.From > add.To })
-	if i < 0 {
-		i = len(out)
-	}
-	out = slices.Insert(out, i, add)
+	out = append(out, add)
+	slices.SortFunc(out, func(a, b Span) int { return cmp.Compare(a.From, b.From) })
 	if len(out) > maxSpans {
 		out[1].From = out[0].From
 		out = out[1:]
@@ -124,7 +122,7 @@ func (sc *Schedule) addDone(add Span) {
 	sc.Done = out
 }
 
-// DoneAt returns the period in Done that contains a planned time.
+// DoneAt reports whether a planned time lies in a period whose runs have already happened, and returns that period.
 func (sc *Schedule) DoneAt(due int64) (Span, bool) {
 	if i := slices.IndexFunc(sc.Done, func(d Span) bool { return d.From <= due && due <= d.To }); i >= 0 {
 		return sc.Done[i], true
@@ -132,39 +130,10 @@ func (sc *Schedule) DoneAt(due int64) (Span, bool) {
 	return Span{}, false
 }
 
-// rfc3339 writes Unix milliseconds like 2026-01-31T08:00:00Z. The ledger may not import package time. 0 = "".
+// rfc3339 formats Unix milliseconds like 2026-01-31T08:00:00Z. It returns "" for 0.
 func rfc3339(ms int64) string {
 	if ms == 0 {
 		return ""
 	}
-	days, rest := floorDiv(ms, 86_400_000)
-	// Days are counted from 1 March of the year 0 on, in eras of 400 years (H. Hinnant, chrono-compatible date algorithms).
-	era, dayOfEra := floorDiv(days+719_468, 146_097)
-	yearOfEra := (dayOfEra - dayOfEra/1460 + dayOfEra/36_524 - dayOfEra/146_096) / 365
-	dayOfYear := dayOfEra - (365*yearOfEra + yearOfEra/4 - yearOfEra/100)
-	m := (5*dayOfYear + 2) / 153
-	day, month, year := dayOfYear-(153*m+2)/5+1, m+3, yearOfEra+era*400
-	if month > 12 {
-		month, year = month-12, year+1
-	}
-	seconds := rest / 1000
-	var b strings.Builder
-	for _, part := range []struct {
-		n      int64
-		digits int
-		after  string
-	}{{year, 4, "-"}, {month, 2, "-"}, {day, 2, "T"}, {seconds / 3600, 2, ":"}, {seconds / 60 % 60, 2, ":"}, {seconds % 60, 2, "Z"}} {
-		text := strconv.FormatInt(part.n, 10)
-		b.WriteString(strings.Repeat("0", max(part.digits-len(text), 0)))
-		b.WriteString(text + part.after)
-	}
-	return b.String()
-}
-
-func floorDiv(a, b int64) (quotient, rest int64) {
-	quotient, rest = a/b, a%b
-	if rest < 0 {
-		quotient, rest = quotient-1, rest+b
-	}
-	return quotient, rest
+	return task.Moment(ms).Time().Format("2006-01-02T15:04:05Z")
 }

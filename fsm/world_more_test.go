@@ -6,7 +6,7 @@ import (
 	"lanjobs/task"
 )
 
-// shape gives a stage one of the ways to get its shards, now and then.
+// shape sometimes gives a stage a random source of shards.
 func (w *world) shape(spec *task.Spec, st *task.StageSpec) {
 	st.Success.FailFast = w.one(4)
 	switch w.Intn(15) {
@@ -50,7 +50,7 @@ func (w *world) times(spec *task.Spec) {
 	}
 }
 
-// fire is an occurrence: mostly the next one of a schedule, sometimes one that was decided before.
+// fire returns a command that starts a scheduled run. The run is usually the next one, and sometimes a duplicate.
 func (w *world) fire() Command {
 	name, due := "name1", int64(w.Intn(1000))
 	if ss := w.s.Schedules.All(); len(ss) > 0 && !w.one(10) {

@@ -13,8 +13,8 @@ type chooser interface{ Intn(n int) int }
 
 func seeded(seed int64) chooser { return rand.New(rand.NewSource(seed)) }
 
-// world makes random commands about a state: mostly valid ones, sometimes invalid ones. It looks at the state for what exists and remembers
-// what was, so that stale tokens and late repeats come up.
+// world generates random commands for a state, most of them valid. It remembers earlier commands, so that it also produces stale tokens and
+// late duplicates.
 type world struct {
 	chooser
 	s      *State
@@ -22,10 +22,10 @@ type world struct {
 	jobs   int
 	reqs   int
 	seqs   uint64
-	past   []Command // accepted ones whose repeat must be harmless
+	past   []Command // accepted commands that must be idempotent
 }
 
-// granted is what is known of an assignment from the answer to its grant.
+// granted records an assignment that a Grant command returned.
 type granted struct {
 	ref   task.ShardRef
 	token task.Token
@@ -69,7 +69,7 @@ func (w *world) request() task.RequestID {
 	return task.RequestID(fmt.Sprintf("r%d", w.reqs))
 }
 
-// held is an assignment: mostly one that is current, sometimes an old one or one that never was.
+// held returns a random assignment, which is usually current but may be stale or invented.
 func (w *world) held() granted {
 	if len(w.grants) == 0 || w.one(40) {
 		return granted{task.ShardRef{Job: w.job(), Stage: w.Intn(3) - 1, Shard: w.Intn(3) - 1}, task.Token(w.Intn(40)), w.node()}
@@ -97,7 +97,7 @@ func (w *world) tokens(node task.NodeID) []task.Token {
 	return out
 }
 
-// kinds are the ways to make a command, with how often each is wanted.
+// kinds lists the command generators with their relative frequencies.
 var kinds = []struct {
 	name   string
 	weight int
@@ -124,7 +124,7 @@ var kinds = []struct {
 	{"alert", 3, (*world).alert},
 }
 
-// command makes one of any kind.
+// command returns a random command.
 func (w *world) command() Command {
 	total := 0
 	for _, k := range kinds {
@@ -368,7 +368,7 @@ func (w *world) batch(cs ...Command) *Batch {
 	return b
 }
 
-// learn remembers what the answers to a batch told.
+// learn records the results of a batch for use in later commands.
 func (w *world) learn(b *Batch, results []Result) {
 	for i, c := range b.Commands {
 		if results[i].Err != nil {

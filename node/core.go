@@ -277,10 +277,10 @@ func (c *Core) Gone(id task.NodeID) (gone bool) {
 func (c *Core) HandOver(ctx context.Context) error { return c.handOverTo(ctx, "") }
 
 func (c *Core) handOverTo(ctx context.Context, to task.NodeID) error {
-	c.leader.Rest(ctx)
+	c.leader.Pause(ctx)
 	err := c.Raft.HandOver(ctx, to)
 	if err != nil {
-		c.leader.GoOn()
+		c.leader.Resume()
 	}
 	if errors.Is(err, consensus.ErrNotLeading) {
 		return nil
@@ -298,7 +298,7 @@ func (c *Core) PrepareLeave(ctx context.Context) error {
 
 // Stay makes the node accept work again after it failed to leave the cluster.
 func (c *Core) Stay() {
-	c.leader.GoOn()
+	c.leader.Resume()
 	c.worker.Reopen()
 }
 

@@ -1,34 +1,32 @@
-// Package cow has an array in copy-on-write pages: a copy of it costs as much as its page table, not as its records, and may be read
-// while the array is written. The ledger takes its snapshots that way. The package knows nothing of what the records are.
+// Package cow implements a paged copy-on-write array. Copying the array copies only its page table, and the original may be read while the
+// copy is modified. The ledger uses it to take cheap snapshots.
 package cow
 
-// PageSize is how many records share a page: small enough that a clone after a fork is cheap, large enough that the page table of a
-// million shards is a few thousand pointers.
+import "slices"
+
+// PageSize is the number of records in a page. It balances the cost of copying a page against the size of the page table.
 const PageSize = 256
 
 // page holds records and the epoch in which it was created. Each Fork starts a new epoch, which clones a page before writing to it.
-type page[T any] struct {
+type page[T comparable] struct {
 	epoch uint64
-	recs  []T // PageSize of them, or fewer in the last page of a fixed array: most jobs have a shard or two
+	recs  []T // holds PageSize records, except in the last page of the array
 }
 
 // Array is an array of records. Pages that were never written, or were dropped, take no memory: their records read as zero.
-type Array[T any] struct {
+type Array[T comparable] struct {
 	pages []*page[T]
-	first int // pages before this one were dropped and have no place in the table
+	first int // number of leading pages that were freed and removed from the page table
 	n     int
 	epoch uint64
-	fixed bool // the last page has no room to grow
 	zero  T
 }
 
-// New returns an array of n zero records that takes as little memory as possible.
-func New[T any](n int) Array[T] {
-	return Array[T]{n: n, fixed: true, pages: make([]*page[T], (n+PageSize-1)/PageSize)}
-}
+// New returns an array of n zero records.
+func New[T comparable](n int) Array[T] { return From[T](n, 0) }
 
-// Growing returns an array of n zero records that is meant to grow. Those before from are never written.
-func Growing[T any](n, from int) Array[T] {
+// From is like New, but saves the memory of the records below the index from. Those records must never be written.
+func From[T comparable](n, from int) Array[T] {
 	a := Array[T]{n: n, first: from / PageSize}
 	a.pages = make([]*page[T], (n+PageSize-1)/PageSize-a.first)
 	return a
@@ -38,17 +36,17 @@ func Growing[T any](n, from int) Array[T] {
 func (a *Array[T]) Fork() Array[T] {
 	f := *a
 	f.epoch++
-	f.pages = append([]*page[T](nil), a.pages...)
+	f.pages = slices.Clone(a.pages)
 	return f
 }
 
 // Epoch returns a number that changes with each Fork.
 func (a *Array[T]) Epoch() uint64 { return a.epoch }
 
-// Len is the number of records, dropped ones included.
+// Len returns the number of records, including deleted ones.
 func (a *Array[T]) Len() int { return a.n }
 
-// Span is the number of records that the page table has room for.
+// Span returns the number of records that the page table has room for.
 func (a *Array[T]) Span() int { return len(a.pages) * PageSize }
 
 // At returns a record for reading.
@@ -59,97 +57,75 @@ func (a *Array[T]) At(i int) *T {
 	return &a.zero
 }
 
-// Write returns a record for writing. It must not lie before the first page that is left, and is valid until the next Fork or Grow.
-func (a *Array[T]) Write(i int) *T {
+// Write returns a pointer for modifying a record that has not been deleted. The pointer is valid until the next Fork or Push.
+func (a *Array[T]) Write(i int) *T { return &a.writePage(i).recs[i%PageSize] }
+
+// writePage returns the page of a record, after allocating it or copying it if it is shared with a snapshot.
+func (a *Array[T]) writePage(i int) *page[T] {
 	slot := &a.pages[i/PageSize-a.first]
 	if *slot == nil {
-		size := PageSize
-		if a.fixed {
-			size = min(size, a.n-i/PageSize*PageSize)
-		}
-		*slot = &page[T]{a.epoch, make([]T, size)}
+		*slot = &page[T]{a.epoch, make([]T, min(PageSize, a.n-i/PageSize*PageSize))}
 	} else if (*slot).epoch != a.epoch {
-		*slot = &page[T]{a.epoch, append([]T(nil), (*slot).recs...)}
+		*slot = &page[T]{a.epoch, slices.Clone((*slot).recs)}
 	}
-	return &(*slot).recs[i%PageSize]
+	return *slot
 }
 
 // Push appends a record.
 func (a *Array[T]) Push(v T) {
-	if a.n == (a.first+len(a.pages))*PageSize {
+	i := a.n
+	if a.n++; i/PageSize-a.first == len(a.pages) {
 		a.pages = append(a.pages, nil)
 	}
-	*a.Write(a.n) = v
-	a.n++
+	p := a.writePage(i)
+	p.recs = append(p.recs[:i%PageSize], v)
 }
 
-// Grow appends a zero record, also to an array made by New.
-func (a *Array[T]) Grow() {
-	if a.n == (a.first+len(a.pages))*PageSize {
-		a.pages = append(a.pages, nil)
-	}
-	a.n++
-	slot := &a.pages[len(a.pages)-1]
-	if need := a.n - (a.first+len(a.pages)-1)*PageSize; *slot != nil && need > len((*slot).recs) {
-		recs := make([]T, min(max(2*len((*slot).recs), need), PageSize))
-		copy(recs, (*slot).recs)
-		*slot = &page[T]{a.epoch, recs}
-	}
-}
-
-// Each calls f for the records of all pages that are there, until f returns false.
-func (a *Array[T]) Each(f func(int, *T) bool) {
+// Each calls f for all nonzero records in order, until f returns false.
+func (a *Array[T]) Each(f func(int, T) bool) {
 	for k, p := range a.pages {
-		if p == nil {
-			continue
-		}
-		start := (a.first + k) * PageSize
-		for i := range min(PageSize, a.n-start) {
-			if !f(start+i, &p.recs[i]) {
+		for i := 0; p != nil && i < len(p.recs); i++ {
+			if p.recs[i] != a.zero && !f((a.first+k)*PageSize+i, p.recs[i]) {
 				return
 			}
 		}
 	}
 }
 
-// EachBack is Each from the record before end to the first.
-func (a *Array[T]) EachBack(end int, f func(int, *T) bool) {
+// EachBack calls f for the nonzero records below the index end, in reverse order, until f returns false.
+func (a *Array[T]) EachBack(end int, f func(T) bool) {
 	end = min(end, a.n)
-	for k := min(len(a.pages), (end+PageSize-1)/PageSize-a.first) - 1; k >= 0; k-- {
+	for k := (end+PageSize-1)/PageSize - a.first - 1; k >= 0; k-- {
 		p := a.pages[k]
-		if p == nil {
-			continue
-		}
-		start := (a.first + k) * PageSize
-		for i := min(PageSize, end-start) - 1; i >= 0; i-- {
-			if !f(start+i, &p.recs[i]) {
+		for i := min(PageSize, end-(a.first+k)*PageSize) - 1; p != nil && i >= 0; i-- {
+			if p.recs[i] != a.zero && !f(p.recs[i]) {
 				return
 			}
 		}
 	}
 }
 
-// Drop frees the page of a record if all records in it are empty, and shortens the page table if it was the first page. So the table of an
-// array that grows at one end and empties at the other stays short. The last page stays, since the next record goes there.
-func (a *Array[T]) Drop(i int, empty func(*T) bool) {
-	last := len(a.pages) - 1
-	if k := i/PageSize - a.first; k < last && a.pages[k].empty(empty) {
+// Count returns the number of nonzero records. It scans the whole array.
+func (a *Array[T]) Count() (n int) {
+	for range a.Each {
+		n++
+	}
+	return n
+}
+
+// Delete sets a record to zero and frees empty pages, except the last one. An array that grows at one end and is deleted from the other
+// therefore stays small.
+func (a *Array[T]) Delete(i int) {
+	*a.Write(i) = a.zero
+	if k := i/PageSize - a.first; k < len(a.pages)-1 && a.empty(k) {
 		a.pages[k] = nil
 	}
-	for len(a.pages) > 1 && a.pages[0].empty(empty) {
+	for len(a.pages) > 1 && a.empty(0) {
 		a.pages = a.pages[1:]
 		a.first++
 	}
 }
 
-func (p *page[T]) empty(empty func(*T) bool) bool {
-	if p == nil {
-		return true
-	}
-	for k := range p.recs {
-		if !empty(&p.recs[k]) {
-			return false
-		}
-	}
-	return true
+func (a *Array[T]) empty(page int) bool {
+	return a.pages[page] == nil || !slices.ContainsFunc(a.pages[page].recs, func(v T) bool { return v != a.zero })
 }

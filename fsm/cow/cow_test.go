@@ -20,7 +20,7 @@ func TestAForkLeavesTheOriginalAlone(t *testing.T) {
 	a := New[int](3)
 	*a.Write(0), *a.Write(1) = 1, 2
 	f := a.Fork()
-	f.Grow()
+	f.Push(0)
 	*f.Write(0), *f.Write(3) = 7, 8
 	if *a.At(0) != 1 || a.Len() != 3 || *f.At(0) != 7 || *f.At(1) != 2 || *f.At(3) != 8 {
 		t.Fatal(a, f)
@@ -28,20 +28,17 @@ func TestAForkLeavesTheOriginalAlone(t *testing.T) {
 }
 
 func TestAnArrayThatEmptiesFromTheFrontStaysShort(t *testing.T) {
-	a := Growing[int](0, 0)
+	a := New[int](0)
 	for i := range 100 * PageSize {
 		a.Push(i + 1)
 		if i >= 10 {
-			*a.Write(i - 10) = 0
-			a.Drop(i-10, func(v *int) bool { return *v == 0 })
+			a.Delete(i - 10)
 		}
 	}
 	n := 0
-	a.Each(func(i int, v *int) bool {
-		if *v != 0 {
-			n++
-		}
-		return *v == 0 || *v == i+1
+	a.Each(func(i, v int) bool {
+		n++
+		return v == i+1
 	})
 	if a.Len() != 100*PageSize || a.Span() > 2*PageSize || n != 10 || *a.At(5) != 0 {
 		t.Fatal(a.Len(), a.Span(), n)

@@ -2,15 +2,14 @@ package ready
 
 import (
 	"cmp"
-	"container/heap"
 	"slices"
 )
 
 // Agenda is a priority queue of timers, earliest first. Obsolete entries, such as those of cancelled shards, are removed lazily: when they
 // reach the top, or before they become the majority.
 type Agenda struct {
-	heap entries
-	most int // beyond this length the agenda is cleaned
+	heap Heap[Entry]
+	most int // heap size above which Clean removes all obsolete timers
 }
 
 // Entry is a timer in an Agenda. Place is an index whose meaning the caller defines.
@@ -20,10 +19,10 @@ type Entry struct {
 	Stage, Shard int32
 }
 
-// Add puts an entry into the agenda.
-func (a *Agenda) Add(e Entry) { heap.Push(&a.heap, e) }
+// Add adds a timer.
+func (a *Agenda) Add(e Entry) { a.heap.Push(e) }
 
-// Next returns when the first entry falls due.
+// Next returns the time of the earliest timer.
 func (a *Agenda) Next() (at int64, ok bool) {
 	if len(a.heap) == 0 {
 		return 0, false
@@ -31,12 +30,12 @@ func (a *Agenda) Next() (at int64, ok bool) {
 	return a.heap[0].At, true
 }
 
-// Take removes and returns the first entry if it is due.
+// Take removes and returns the earliest timer if it is due.
 func (a *Agenda) Take(now int64) (Entry, bool) {
 	if at, ok := a.Next(); !ok || at > now {
 		return Entry{}, false
 	}
-	return heap.Pop(&a.heap).(Entry), true
+	return a.heap.Pop(), true
 }
 
 // Len returns the number of entries, including obsolete ones.
@@ -57,19 +56,20 @@ func (a *Agenda) Due(now int64, holds func(Entry) bool) []Entry {
 	return slices.Compact(due)
 }
 
-// Clean removes obsolete entries from the top, where they would wake the leader needlessly. If there may be many, it removes all of them.
+// Clean removes obsolete timers from the top of the heap, where they would wake the leader needlessly. If the heap has grown large, it removes
+// all obsolete timers.
 func (a *Agenda) Clean(holds func(Entry) bool) {
 	for len(a.heap) > 0 && !holds(a.heap[0]) {
-		heap.Pop(&a.heap)
+		a.heap.Pop()
 	}
 	if len(a.heap) > max(a.most, 1000) {
 		a.heap = slices.DeleteFunc(a.heap, func(e Entry) bool { return !holds(e) })
-		heap.Init(&a.heap)
+		a.heap.Init()
 		a.most = 2*len(a.heap) + 1000
 	}
 }
 
-// Has reports whether all entries of another agenda are in this one.
+// Has reports whether a contains every timer of other.
 func (a *Agenda) Has(other *Agenda) bool {
 	known := make(map[Entry]bool, len(a.heap))
 	for _, e := range a.heap {
@@ -78,20 +78,10 @@ func (a *Agenda) Has(other *Agenda) bool {
 	return !slices.ContainsFunc(other.heap, func(e Entry) bool { return !known[e] })
 }
 
-type entries []Entry
+// Before reports whether e is due before o.
+func (e Entry) Before(o Entry) bool { return e.compare(o) < 0 }
 
-func (h entries) Len() int           { return len(h) }
-func (h entries) Less(i, j int) bool { return h[i].compare(h[j]) < 0 }
-func (h entries) Swap(i, j int)      { h[i], h[j] = h[j], h[i] }
-func (h *entries) Push(x any)        { *h = append(*h, x.(Entry)) }
-func (h *entries) Pop() any {
-	old := *h
-	e := old[len(old)-1]
-	*h = old[:len(old)-1]
-	return e
-}
-
-// compare orders by time, then by place, so that all replicas take entries in the same order.
+// compare orders timers by time and then by index, so that all replicas process them in the same order.
 func (e Entry) compare(o Entry) int {
 	return cmp.Or(cmp.Compare(e.At, o.At), cmp.Compare(e.Place, o.Place))
 }

@@ -2,20 +2,20 @@ package ready
 
 import (
 	"cmp"
-	"container/heap"
 	"slices"
 )
 
-// Priorities is the number of priorities that a job may have, from 0 on.
+// Priorities is the number of job priorities. The lowest priority is 0.
 const Priorities = 101
 
-// Jobs are the jobs of one queue that have something to grant, as their sequence numbers by priority.
+// Jobs is the set of a queue's jobs that have ready shards. It stores their sequence numbers, grouped by priority.
 type Jobs struct {
 	lists [Priorities]seqList
 	n     int
 }
 
-// seqList is an ascending list. A removed number is inverted in place (so that it still sorts by its value) until the list is compacted.
+// seqList is a sorted list of job numbers with lazy deletion. A deleted number is stored as its bitwise complement until the list is
+// compacted.
 type seqList struct {
 	seqs []int64
 	dead int
@@ -27,7 +27,7 @@ func (l *seqList) find(seq int) (int, bool) {
 
 func (q *Jobs) list(priority int) *seqList { return &q.lists[min(max(priority, 0), Priorities-1)] }
 
-// Len is the number of jobs.
+// Len returns the number of jobs.
 func (q *Jobs) Len() int { return q.n }
 
 // Has reports whether a job is in the set.
@@ -64,20 +64,20 @@ func (q *Jobs) Set(priority, seq int, ready bool) {
 	}
 }
 
-// Next is what Each does after a job.
+// Next is returned by the callback of Each to control the iteration.
 type Next uint8
 
 // The values of Next.
 const (
 	NextJob   Next = iota
-	NextQueue      // leave out the rest of the job's queue
-	NextNone       // stop
+	NextQueue      // skip the remaining jobs of the same queue
+	NextNone       // stop the iteration
 )
 
-// Each calls f for the jobs of several queues, highest priority first, then the oldest first. It begins with the job that has the given
-// priority and sequence number, or would come after it.
+// Each calls f for the jobs of several queues, by descending priority and then oldest first. The iteration starts at the given priority and
+// sequence number.
 func Each(queues []*Jobs, priority, seq int, f func(seq int) Next) {
-	var heads headHeap
+	var heads Heap[head]
 	for p := min(priority, Priorities-1); p >= 0 && len(queues) > 0; p-- {
 		heads = heads[:0]
 		for _, q := range queues {
@@ -87,38 +87,37 @@ func Each(queues []*Jobs, priority, seq int, f func(seq int) Next) {
 				rest = rest[at:]
 			}
 			if h, ok := (head{q, rest}).skip(); ok {
-				heads = append(heads, h)
+				heads.Push(h)
 			}
 		}
-		heap.Init(&heads)
 		for len(heads) > 0 {
 			h := heads[0]
-			next := f(int(h.rest[0]))
-			switch next {
+			switch f(int(h.rest[0])) {
 			case NextNone:
 				return
 			case NextQueue:
 				queues = slices.DeleteFunc(queues, func(q *Jobs) bool { return q == h.q })
+				h.rest = nil
+			default:
+				h.rest = h.rest[1:]
 			}
-			h.rest = h.rest[1:]
-			h, more := h.skip()
-			if !more || next == NextQueue {
-				heap.Pop(&heads)
-				continue
+			if h, more := h.skip(); more {
+				heads[0] = h
+				heads.FixFirst()
+			} else {
+				heads.Pop()
 			}
-			heads[0] = h
-			heap.Fix(&heads, 0)
 		}
 	}
 }
 
-// head is what is left to visit of one queue's jobs of one priority.
+// head holds the jobs of one queue and priority that the iteration has not visited yet.
 type head struct {
 	q    *Jobs
 	rest []int64
 }
 
-// skip steps over removed numbers.
+// skip advances past deleted jobs, and reports whether any job is left.
 func (h head) skip() (head, bool) {
 	for len(h.rest) > 0 && h.rest[0] < 0 {
 		h.rest = h.rest[1:]
@@ -126,15 +125,4 @@ func (h head) skip() (head, bool) {
 	return h, len(h.rest) > 0
 }
 
-type headHeap []head
-
-func (h headHeap) Len() int           { return len(h) }
-func (h headHeap) Less(i, j int) bool { return h[i].rest[0] < h[j].rest[0] }
-func (h headHeap) Swap(i, j int)      { h[i], h[j] = h[j], h[i] }
-func (h *headHeap) Push(x any)        { *h = append(*h, x.(head)) }
-func (h *headHeap) Pop() any {
-	old := *h
-	x := old[len(old)-1]
-	*h = old[:len(old)-1]
-	return x
-}
+func (h head) Before(o head) bool { return h.rest[0] < o.rest[0] }

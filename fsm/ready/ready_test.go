@@ -2,6 +2,7 @@ package ready
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"testing"
 )
@@ -49,7 +50,7 @@ func TestJobsOfAllQueuesComeByPriorityThenAge(t *testing.T) {
 	}
 }
 
-func TestAnAgendaForgetsWhatNoLongerHolds(t *testing.T) {
+func TestAgendaDropsObsoleteTimers(t *testing.T) {
 	var a Agenda
 	for i := range 3000 {
 		a.Add(Entry{At: int64(3000 - i), Place: i})
@@ -67,5 +68,23 @@ func TestAnAgendaForgetsWhatNoLongerHolds(t *testing.T) {
 	}
 	if e, ok := a.Take(100); !ok || e.Place != 2900 {
 		t.Fatal(e, ok)
+	}
+}
+
+func TestHeapPopsInOrder(t *testing.T) {
+	for n := range 40 {
+		var pushed, built Heap[Entry]
+		for _, at := range rand.New(rand.NewPCG(uint64(n), 0)).Perm(n) {
+			pushed.Push(Entry{At: int64(at)})
+			built = append(built, Entry{At: int64(at)})
+		}
+		built.Init()
+		for want := range int64(n) {
+			if a, b := pushed.Pop().At, built[0].At; a != want || b != want {
+				t.Fatalf("%d elements: got %d and %d, want %d", n, a, b, want)
+			}
+			built[0].At += int64(n)
+			built.FixFirst()
+		}
 	}
 }

@@ -1,5 +1,5 @@
-// Package ready indexes the shards and jobs that may be granted next, so that the ledger need not scan the others. They hold numbers and
-// know nothing of jobs; the ledger keeps them up to date and builds them anew from a snapshot.
+// Package ready provides the indexes and timers with which the ledger finds runnable shards and jobs without scanning all of them. They store
+// only numbers. The ledger keeps them up to date, and rebuilds them after reading a snapshot.
 package ready
 
 import (
@@ -9,9 +9,9 @@ import (
 
 // Set is the set of ready shards of a stage, in the order in which they are granted.
 type Set struct {
-	words []uint64 // bitmap, indexed by each shard's rank
+	words []uint64 // one bit per shard, in the order in which shards are granted
 	n     int
-	low   int // no bit is set in words below it
+	low   int // all bitmap words below this index are zero
 	order *Order
 }
 
@@ -36,7 +36,7 @@ func (s *Set) Grow(n int) {
 	}
 }
 
-// Len is the number of shards in the set.
+// Len returns the number of shards in the set.
 func (s *Set) Len() int { return s.n }
 
 // Has reports whether a shard is in the set.
@@ -80,7 +80,7 @@ func (s *Set) Each(f func(shard int) bool) {
 	}
 }
 
-// Next returns the lowest shard in the set from a number on, -1 if there is none.
+// Next returns the lowest shard number in the set that is at least from, or -1.
 func (s *Set) Next(from int) int {
 	if s.order == nil {
 		return s.bit(from)
@@ -111,20 +111,19 @@ func (s *Set) bit(from int) int {
 	return -1
 }
 
-// Order is the order in which a stage's shards are granted, if it is not that of their numbers. Shards that were split off later stand
-// behind all others.
+// Order is a custom order in which a stage's shards are granted. Shards that are created later by a split come last.
 type Order struct {
-	rank  []int32 // indexed by shard
-	shard []int32 // indexed by rank
+	rank  []int32 // maps a shard number to its position in the order
+	shard []int32 // maps a position in the order to its shard number
 }
 
-// ByWeight puts the heavier shards first, those of equal weight by number.
+// ByWeight orders shards by descending weight, and then by number.
 func ByWeight(weights []int) *Order {
 	o := &Order{make([]int32, len(weights)), make([]int32, len(weights))}
 	for k := range o.shard {
 		o.shard[k] = int32(k)
 	}
-	slices.SortStableFunc(o.shard, func(a, b int32) int { return weights[b] - weights[a] }) // within task.MaxWeight: no overflow
+	slices.SortStableFunc(o.shard, func(a, b int32) int { return weights[b] - weights[a] }) // weights are bounded, so this cannot overflow
 	for rank, shard := range o.shard {
 		o.rank[shard] = int32(rank)
 	}

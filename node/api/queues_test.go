@@ -30,7 +30,7 @@ func TestQueues(t *testing.T) {
 		t.Errorf("%+v", q)
 	}
 	c.ask("DELETE", "/v1/queues/video", "").problem(409, "conflict", "1 unfinished job or schedule uses")
-	c.ask("DELETE", "/v1/queues/default", "").problem(409, "conflict", "always there")
+	c.ask("DELETE", "/v1/queues/default", "").problem(409, "conflict", "cannot be removed")
 	c.ask("POST", "/v1/queues/video/pause", "").ok(&q)
 	if q.State != "paused" || q.Note != "lanjobs queue resume video" {
 		t.Errorf("%+v", q)

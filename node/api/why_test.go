@@ -198,7 +198,7 @@ func TestReasonsAgreeWithThePlan(t *testing.T) {
 	for seed := range int64(800) {
 		r := rand.New(rand.NewSource(seed))
 		c := randomCluster(t, r)
-		pv := &plan.View{State: c.state, Now: c.state.Clock, Self: "n0", Nodes: map[task.NodeID]plan.Presence{}, Flight: plan.NewFlight()}
+		pv := &plan.View{State: c.state, Now: c.state.Clock, Self: "n0", Nodes: map[task.NodeID]plan.Presence{}, Memory: plan.NewMemory()}
 		for _, n := range c.state.Nodes.All() {
 			if _, heard := c.seen[n.Info.ID]; heard {
 				pv.Nodes[n.Info.ID] = plan.Presence{Want: 8, Heard: true}

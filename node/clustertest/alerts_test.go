@@ -16,7 +16,7 @@ import (
 	"lanjobs/task"
 )
 
-// phone is a service that messages go to. It remembers their ids.
+// phone is a fake notification service that records the ids of its messages.
 type phone struct {
 	mu   sync.Mutex
 	got  map[string]int
@@ -132,7 +132,7 @@ func TestNoMessageIsLostAtARandomMoment(t *testing.T) {
 				c.propose(&fsm.SetChannel{Name: "phone", URL: new("https://example.com/x")})
 				c.fail("backup")
 				first := 45 * time.Second
-				if seed%2 == 0 { // chance alone seldom hits the sending
+				if seed%2 == 0 { // random timing alone rarely interrupts a send
 					c.until(5*time.Minute, "a message on its way", sending.Load)
 					first = 9 * time.Second
 				}
@@ -191,8 +191,8 @@ func TestAMessageWaitsForTheNetwork(t *testing.T) {
 	})
 }
 
-// Nobody can commit anything without a leader, and people hear of it all the same: once, though two machines find out.
-func TestPeopleHearThatThereIsNoLeader(t *testing.T) {
+// Users are notified once that there is no leader, although nothing can be committed and two machines notice the outage.
+func TestUsersAreNotifiedWithoutLeader(t *testing.T) {
 	p := &phone{got: map[string]int{}}
 	runWith(t, 5, func(c *cluster) { c.phone = p }, func(c *cluster) {
 		c.propose(&fsm.SetChannel{Name: "phone", URL: new("https://example.com/x")})
@@ -248,7 +248,7 @@ func TestLostLeadersRaiseAnAlert(t *testing.T) {
 	})
 }
 
-func TestAnotherMemberSendsWhatTheLeaderCannot(t *testing.T) {
+func TestNotificationIsRelayedByAnotherMember(t *testing.T) {
 	p := &phone{got: map[string]int{}, meet: func(_ context.Context, m *machine) (bool, error) {
 		if m.core.Raft.Leads() {
 			return false, errors.New("no route")

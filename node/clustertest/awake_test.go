@@ -26,7 +26,7 @@ func nights(t *testing.T, f func(e *evening)) {
 			r := rand.New(rand.NewSource(seed))
 			run(t, 2+r.Intn(6), func(c *cluster) {
 				c.until(time.Minute, "a copy on each machine", func() bool { return c.leader() != nil && len(c.leader().core.Raft.Servers()) == len(c.machines) })
-				time.Sleep(10 * time.Second) // for the rest of the log
+				time.Sleep(10 * time.Second) // let the remaining log entries replicate
 				s := schedule.Default()
 				s.Cron = "* * * * *"
 				c.schedule("minutely", s, stage("a", 1, task.Minute))
@@ -115,7 +115,7 @@ func TestSilentMachinesLoseTheirVotes(t *testing.T) {
 }
 
 // A network link that comes and goes for an hour changes no leader, and the voters only a few times.
-func TestAFlappingLinkIsNoStorm(t *testing.T) {
+func TestFlappingLinkCausesFewVoterChanges(t *testing.T) {
 	run(t, 4, func(c *cluster) {
 		r := rand.New(rand.NewSource(1))
 		before, term := c.leader().changes(), uint64(0)

@@ -38,7 +38,7 @@ type cluster struct {
 	rand     *rand.Rand
 	rough    bool                          // clocks are off by up to a tenth and boot clocks show anything
 	pace     int                           // steps of work take so many times longer
-	guardLag time.Duration                 // how late guards are after a thaw
+	guardLag time.Duration                 // how long a guard needs to react after its machine resumes
 	between  func(*process)                // what a process does between two steps
 	wrong    map[task.NodeID]time.Duration // how far wall clocks are off from the beginning
 	era      time.Time                     // see leader.Config
@@ -115,7 +115,7 @@ func logOutput() io.Writer {
 func (c *cluster) add(id task.NodeID) *machine {
 	rate := 1.0
 	if c.rough {
-		rate = []float64{0.9, 1.1, 0.9 + 0.2*c.rand.Float64()}[c.rand.Intn(3)] // often as wrong as lanjobs allows
+		rate = []float64{0.9, 1.1, 0.9 + 0.2*c.rand.Float64()}[c.rand.Intn(3)] // clock rates are often at the limit of the allowed drift
 	}
 	m := &machine{c: c, id: id, clock: memnet.NewDriftingClock(rate), host: c.net.Host(id), log: raft.NewInmemStore(), snaps: raft.NewInmemSnapshotStore(), disk: &faultyDisk{}}
 	m.reboot()

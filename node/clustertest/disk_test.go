@@ -17,7 +17,7 @@ import (
 // faultyDisk is the disk of a machine. Its writes can hang or fail.
 type faultyDisk struct {
 	mu     sync.Mutex
-	hangs  chan struct{} // closed when it answers again; nil = it answers
+	hangs  chan struct{} // closed when the disk responds again; nil while it works
 	refuse error
 }
 

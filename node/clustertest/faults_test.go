@@ -48,7 +48,7 @@ func TestAWorkerCutOffStopsBeforeItsLeaseAndAnotherResumes(t *testing.T) {
 	run(t, 3, func(c *cluster) {
 		id := c.submit("j1", stage("a", 4, 10*task.Second))
 		w := c.busyWorker()
-		time.Sleep(1500 * time.Millisecond) // some checkpoints are in
+		time.Sleep(1500 * time.Millisecond) // wait until some checkpoints are saved
 		c.net.Isolate(w.id)
 		c.untilDone(id, 5*time.Minute)
 		c.net.Rejoin(w.id)
@@ -108,7 +108,7 @@ func (m *machine) stand(stop func()) (undo func()) {
 	}
 	still := m.still
 	return func() {
-		if m.still != nil { // else it crashed meanwhile
+		if m.still != nil { // the machine may have crashed in the meantime
 			still()
 		}
 	}
@@ -139,7 +139,7 @@ func TestWallClocksDaysApartChangeNothing(t *testing.T) {
 }
 
 // Without faults no lease ends early. (node/plan simulates ten hours.)
-func TestAQuietHour(t *testing.T) {
+func TestNoLeaseExpiresWithoutFaults(t *testing.T) {
 	run(t, 3, func(c *cluster) {
 		long := stage("a", 4, task.Minute)
 		long.Timeout = 0
@@ -172,7 +172,7 @@ func TestFailoversExpireNothing(t *testing.T) {
 		for range 6 {
 			l := c.leader()
 			if l == w {
-				break // killing it is another test
+				break // another test covers killing this machine
 			}
 			l.crash()
 			c.until(20*time.Second, "another leader", func() bool { return c.leader() != nil })

@@ -39,7 +39,7 @@ type wish struct {
 	leaves bool // the node leaves the cluster
 	do     func(ctx context.Context, leader *node.Core) error
 	then   func()
-	answer chan error // of the current try; nil = none
+	answer chan error // result of the request in progress, or nil
 	next   time.Time
 	since  time.Time
 }

@@ -11,7 +11,7 @@ import (
 	"lanjobs/task"
 )
 
-// What the oracle allows.
+// Timing tolerances of the rule checks.
 const (
 	// thawGrace is how long after a thaw a process may run whose lease ended meanwhile: its guard was frozen too.
 	thawGrace = 250 * time.Millisecond
@@ -28,15 +28,15 @@ type oracle struct {
 
 	mu     sync.Mutex // guards all below
 	acting map[task.ShardRef]map[*process]bool
-	begun  map[task.ShardRef]task.Token // of the newest process
+	begun  map[task.ShardRef]task.Token // token of each shard's newest process
 	saved  map[task.ShardRef]uint64     // newest acknowledged checkpoint
 	starts map[task.ExecutionID]int
 	late   map[task.Token]bool // its process ended by itself after the node's deadline
 
-	events map[place]task.Event // the common history
+	events map[place]task.Event // the audit events on which all machines must agree
 	last   place
-	token  task.Token                  // the highest so far
-	due    map[task.Token]task.Instant // of the leases that are held
+	token  task.Token                  // the highest lease token so far
+	due    map[task.Token]task.Instant // deadlines of the current leases
 	holder map[shardKey]task.Token
 	done   map[shardKey]bool
 	saves  map[shardKey]uint64 // newest committed checkpoint

@@ -94,7 +94,7 @@ func TestAWrongClockOfOneMachineAlone(t *testing.T) {
 		time.Sleep(3 * time.Minute)
 		m := c.machines[0]
 		m.crash()
-		m.clock.Shift(time.Hour) // its other system keeps local time
+		m.clock.Shift(time.Hour) // a dual-boot system has set the clock to local time
 		time.Sleep(time.Minute)
 		m.start(false)
 		time.Sleep(30 * time.Second)
@@ -189,7 +189,7 @@ func TestAnIdleClusterWithASchedule(t *testing.T) {
 	})
 }
 
-// The leader of an idle cluster waits without looking, and starts the next scheduled run exactly in time.
+// The leader of an idle cluster wakes up exactly on time for the next scheduled run.
 func TestASleepingLeaderWakesForASchedule(t *testing.T) {
 	run(t, 1, func(c *cluster) {
 		s := schedule.Default()

@@ -44,7 +44,7 @@ func TestANightOfSleepCostsNoQuorum(t *testing.T) {
 }
 
 // A fourth machine gets the vote of one that is gone. That one comes back as a stand-by, until a person promotes it.
-func TestASpareMachineTakesTheSeatOfOneThatIsGone(t *testing.T) {
+func TestStandbyReplacesLostVoter(t *testing.T) {
 	run(t, 4, func(c *cluster) {
 		all := c.ids()
 		first := c.voting()

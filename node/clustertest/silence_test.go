@@ -6,7 +6,7 @@ import (
 )
 
 // Leaderless counts from the moment at which the leader was lost, not from the last time that somebody asked.
-func TestSilenceBeginsWhenTheLeaderIsLost(t *testing.T) {
+func TestLeaderlessTimeCountsFromLossOfLeader(t *testing.T) {
 	run(t, 3, func(c *cluster) {
 		l := c.leader()
 		time.Sleep(10 * time.Minute)

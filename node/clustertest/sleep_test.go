@@ -147,7 +147,7 @@ func TestALeaderHandsOverBeforeItSleeps(t *testing.T) {
 
 // With on_sleep: keep, a task goes on if its machine wakes up before the lease ends. If not, the shard moves, and the old task has no effect
 // any more.
-func TestWhatIsKeptOverASleep(t *testing.T) {
+func TestOnSleepKeepResumesWithinLease(t *testing.T) {
 	for _, away := range []time.Duration{30 * time.Second, 3 * time.Minute} {
 		run(t, 3, func(c *cluster) {
 			c.pace = 10
@@ -174,7 +174,7 @@ func TestWhatIsKeptOverASleep(t *testing.T) {
 }
 
 // A machine goes to sleep before it hears of a new lease. The shard moves at once.
-func TestAGrantThatMeetsASleep(t *testing.T) {
+func TestSleepReleasesUndeliveredGrant(t *testing.T) {
 	run(t, 3, func(c *cluster) {
 		l := c.leader()
 		var w *machine
@@ -197,7 +197,7 @@ func TestAGrantThatMeetsASleep(t *testing.T) {
 }
 
 // A machine announces its sleep and stays awake. It keeps its lease.
-func TestASleepThatDoesNotCome(t *testing.T) {
+func TestAbortedSleepKeepsLease(t *testing.T) {
 	run(t, 3, func(c *cluster) {
 		c.pace = 10
 		c.submit("j1", sleeping("a", 1, 5*task.Minute, task.OnSleepKeep))

@@ -44,7 +44,7 @@ func yearsOff(c *cluster) {
 			}
 		}
 		if c.leader() != m {
-			continue // it did not win an election; the others of the table have it
+			continue // this machine was not elected; other test cases cover it
 		}
 		before := len(c.runs("minutely"))
 		time.Sleep(3 * time.Minute)

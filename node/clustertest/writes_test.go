@@ -34,7 +34,7 @@ type putOutput struct {
 
 const (
 	putKeys  = 2
-	patience = 15 * time.Second // of a writer without an answer
+	patience = 15 * time.Second // how long a writer waits for a response
 )
 
 // putState is a job's keys in the model.
@@ -97,7 +97,7 @@ func (w *writers) write(p *process) {
 	in := putInput{key: w.rand.Intn(putKeys), bound: w.rand.Intn(4) > 0}
 	in.ifIs = w.known[in.key]
 	if w.rand.Intn(5) == 0 {
-		in.ifIs = max(in.ifIs, 2) - 2 // what it was a while ago
+		in.ifIs = max(in.ifIs, 2) - 2 // use an outdated version
 	}
 	w.mu.Unlock()
 	var ifVersion *uint64
@@ -146,7 +146,7 @@ func (p *process) read(key int) (uint64, error) {
 	return version, err
 }
 
-func TestConditionalWritesHaveOneOrder(t *testing.T) {
+func TestConditionalWritesAreLinearizable(t *testing.T) {
 	var repeats, unknown, conflicts, writes int
 	n := max(seeds(24)/4, 6)
 	for seed := range int64(n) {
@@ -165,11 +165,11 @@ func TestConditionalWritesHaveOneOrder(t *testing.T) {
 						continue
 					}
 					switch r.Intn(3) {
-					case 0: // it answers nobody, and does not know yet
+					case 0: // the leader is cut off and has not noticed yet
 						c.net.Isolate(l.id)
 						time.Sleep(3 * time.Second)
 						c.net.Rejoin(l.id)
-					case 1: // it hears a worker and commits, and its answers are lost
+					case 1: // the leader commits requests, but its responses are lost
 						m := c.machines[r.Intn(3)]
 						c.net.CutOneWay(l.id, m.id)
 						time.Sleep(5 * time.Second)

@@ -11,7 +11,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"lanjobs/fsm"
-	"lanjobs/node/leader"
 	"lanjobs/node/raftstore"
 	"lanjobs/task"
 	"lanjobs/task/bell"
@@ -145,21 +144,13 @@ const (
 	applyTimeout   = 10 * time.Second
 )
 
-// Propose submits a ledger entry to Raft and returns a future for its results.
-func (l *Ledger) Propose(entry []byte) leader.Future {
-	return &applyFuture{l.raft.Apply(entry, proposeTimeout), l.Clock}
-}
-
-type applyFuture struct {
-	raft  raft.ApplyFuture
-	clock task.Clock
-}
-
-func (f *applyFuture) Wait(ctx context.Context) ([]fsm.Result, error) {
-	if err := waitFuture(ctx, f.clock, f.raft, applyTimeout); err != nil {
+// Commit implements leader.Log.
+func (l *Ledger) Commit(ctx context.Context, entry []byte) ([]fsm.Result, error) {
+	f := l.raft.Apply(entry, proposeTimeout)
+	if err := waitFuture(ctx, l.Clock, f, applyTimeout); err != nil {
 		return nil, err
 	}
-	switch r := f.raft.Response().(type) {
+	switch r := f.Response().(type) {
 	case []fsm.Result:
 		return r, nil
 	case error:

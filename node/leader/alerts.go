@@ -3,6 +3,7 @@ package leader
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -11,111 +12,102 @@ import (
 	"lanjobs/node/alerts"
 	"lanjobs/node/plan"
 	"lanjobs/task"
+	"lanjobs/task/bell"
 	"lanjobs/transport"
 )
 
 // Notifier sends messages to people.
 type Notifier interface {
-	// Notify sends one message and returns once the service has accepted it. The error is shown to people, so it must not have any secret
-	// part of the channel's URL. Notify does not try again: the leader does, with the same id.
+	// Notify sends one notification, without retries, and returns once the receiving service has accepted it. Users see the error, so it must
+	// not contain secrets from the channel's URL.
 	Notify(ctx context.Context, channel task.Channel, n task.Notification) error
 }
 
 // Intervals and limits for sending alerts.
 const (
-	watchEvery  = 5 * time.Second  // between checks while entries are committed
-	watchIdle   = time.Minute      // between checks in an idle cluster
+	watchEvery  = 5 * time.Second  // how often alert rules are evaluated while the ledger changes
+	watchIdle   = time.Minute      // how often alert rules are evaluated in an idle cluster
 	notifyTime  = 10 * time.Second // timeout for sending one message
 	repeatAfter = 20 * time.Second // delay before a new leader resends unconfirmed messages
-	maxSending  = 8                // messages at once
-	pingEvery   = 5 * time.Minute  // to services that watch for silence
+	maxSending  = 8                // maximum number of notifications that are sent concurrently
+	pingEvery   = 5 * time.Minute  // how often external watchdog services get a heartbeat
 )
 
-// tryAgain lists the waits between retries of a message. The last wait repeats.
-var tryAgain = []time.Duration{5 * time.Second, 30 * time.Second, 5 * time.Minute, 15 * time.Minute}
+// retryDelays lists the waits between retries of a message. The last wait repeats.
+var retryDelays = []time.Duration{5 * time.Second, 30 * time.Second, 5 * time.Minute, 15 * time.Minute}
 
-// watch opens alerts and sends their messages during a term. It commits each message before sending it, so a replaced leader sends nothing.
-// The next leader resends unfinished messages under the same id.
+// watch evaluates alert rules and sends notifications while this node is the leader. It commits each notification before sending it, so a
+// deposed leader sends nothing. The next leader resends unconfirmed ones. All its times are readings of Clock.Awake.
 type watch struct {
 	*term
 	problems alerts.Watch
-	began    time.Duration // on the awake clock
-	looked   time.Duration
+	began    time.Duration // when this node became the leader
+	checked  time.Duration
 	index    uint64 // ledger index at the last check
 	clock    wallClock
-	led      task.Millis   // State.Led when it last changed
-	moved    time.Duration // Awake() at that time
-	pinged   time.Duration // on the awake clock
+	led      task.Millis   // the last observed value of State.Led
+	moved    time.Duration // when a change of State.Led was last observed
+	pinged   time.Duration // when the last watchdog heartbeat was sent
 	old      uint64        // messages up to this number were started by an earlier leader
 	failing  map[task.NodeID]plan.Failing
-	scanned  uint64        // index of the state from which failing comes
-	scanAt   time.Duration // Awake(): not again before
+	scanned  uint64        // ledger index at the last scan for failing machines
+	scanAt   time.Duration // earliest time of the next scan for failing machines
 	sends    sync.WaitGroup
 
-	mu    sync.Mutex
-	tries map[uint64]*try // by number of the message
+	mu         sync.Mutex
+	deliveries map[uint64]*delivery // retry state of the queued notifications, by message number
 }
 
-// try is what this leader knows about a message that has not been accepted.
-type try struct {
+// delivery is the retry state of an undelivered notification.
+type delivery struct {
 	busy   bool
 	failed int
-	next   time.Duration  // on the awake clock
-	url    task.SecretURL // of the last try; a changed URL is tried at once
+	next   time.Duration  // earliest time of the next retry
+	url    task.SecretURL // the URL used last; if the channel's URL changes, the message is retried at once
 }
 
 // watchAlerts checks for problems and sends messages until ctx ends.
 func (t *term) watchAlerts(ctx context.Context) {
-	w := &watch{term: t, tries: map[uint64]*try{}, began: t.cfg.Clock.Awake(), pinged: -pingEvery, clock: wallClock{clock: t.cfg.Clock, others: t.cfg.Clocks, era: t.cfg.Era}}
-	w.looked = w.began - watchIdle
+	w := &watch{term: t, deliveries: map[uint64]*delivery{}, began: t.cfg.Clock.Awake(), pinged: -pingEvery, clock: wallClock{cfg: &t.cfg}}
+	w.checked = w.began - watchIdle
 	t.cfg.Log.Read(func(s *fsm.State) { w.old = s.Alerts.Sent })
 	defer w.sends.Wait()
 	w.recordOutage(ctx)
-	timer := t.cfg.Clock.NewTimer(watchEvery)
-	defer timer.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-timer.C():
-		}
-		w.look(ctx)
-		timer.Reset(watchEvery)
+	for bell.Sleep(ctx, t.cfg.Clock, watchEvery) {
+		w.check(ctx)
 	}
 }
 
-// recordOutage records the time without a leader, so that people hear that it has ended.
+// recordOutage records an alert for the preceding period without a leader, so that users are notified that the outage is over.
 func (w *watch) recordOutage(ctx context.Context) {
-	if w.cfg.Outage == nil {
-		return
-	}
 	length := w.cfg.Outage(ctx)
 	if length == 0 {
 		return
 	}
 	var c fsm.Command
 	w.cfg.Log.Read(func(s *fsm.State) { c = alerts.Outage(s, length, w.clock.now(s)) })
-	_, _ = w.enter(ctx, c) // on failure, only the all-clear message is lost
+	_, _ = w.propose(ctx, c) // on failure, only the all-clear message is lost
 }
 
-// look commits changed alerts and due messages, and then sends the messages.
-func (w *watch) look(ctx context.Context) {
+// check commits changed alerts and due messages, and then sends the messages.
+func (w *watch) check(ctx context.Context) {
 	now := w.cfg.Clock.Awake()
 	var commands []fsm.Command
-	presence, _ := w.sessions.offers()
 	facts := w.facts(now)
 	w.cfg.Log.Read(func(s *fsm.State) {
 		wall, led := w.clock.now(s), w.ledNow(s, now)
-		if s.Index != w.index || now-w.looked >= watchIdle {
-			w.index, w.looked = s.Index, now
-			commands = w.problems.Alerts(&plan.View{State: s, Now: s.Clock, Led: led, Self: w.cfg.Self, Nodes: presence, Lacks: w.lacksNow()}, wall, facts)
+		if s.Index != w.index || now-w.checked >= watchIdle {
+			w.index, w.checked = s.Index, now
+			v := w.view(s)
+			v.Led = led
+			commands = w.problems.Alerts(v, wall, facts)
 		}
 		if w.cfg.Notifier != nil && len(commands) == 0 {
 			commands = alerts.Messages(s, led, wall)
 		}
 	})
 	for _, c := range commands {
-		if _, err := w.enter(ctx, c); err != nil {
+		if _, err := w.propose(ctx, c); err != nil {
 			return
 		}
 	}
@@ -126,11 +118,9 @@ func (w *watch) look(ctx context.Context) {
 	}
 }
 
-// facts gathers what rules need besides the ledger. Finding failing machines reads many shards, so it is done once a minute at most.
-func (w *watch) facts(now time.Duration) (f alerts.Facts) {
-	if w.cfg.Facts != nil {
-		f = w.cfg.Facts()
-	}
+// facts collects the inputs of alert rules. The scan for failing machines is expensive, so its result is cached for a minute.
+func (w *watch) facts(now time.Duration) alerts.Facts {
+	f := w.cfg.Facts()
 	if w.failing == nil || now >= w.scanAt && w.index != w.scanned {
 		w.failing, w.scanned, w.scanAt = plan.FindFailing(w.cfg.Log.Read), w.index, now+watchIdle
 	}
@@ -165,7 +155,7 @@ func (w *watch) ping(ctx context.Context) {
 	}
 }
 
-// ledNow returns the current value of the State.Led clock. The ledger only has its value at the last entry.
+// ledNow extrapolates the ledger's clock State.Led from the last log entry to the present.
 func (w *watch) ledNow(s *fsm.State, now time.Duration) task.Millis {
 	if s.Led != w.led {
 		w.led, w.moved = s.Led, now
@@ -173,31 +163,23 @@ func (w *watch) ledNow(s *fsm.State, now time.Duration) task.Millis {
 	return s.Led + task.MillisOf(now-w.moved)
 }
 
-// send sends the messages whose time has come.
+// send starts a goroutine for each queued notification that is due.
 func (w *watch) send(ctx context.Context, now time.Duration) {
-	type message struct {
-		number  uint64
-		channel task.Channel
-		task.Notification
-	}
-	var due []message
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.cfg.Log.Read(func(s *fsm.State) {
-		for number := range w.tries {
-			if !slices.ContainsFunc(s.Alerts.Sending, func(m *fsm.Message) bool { return m.Number == number }) && !w.tries[number].busy {
-				delete(w.tries, number)
-			}
-		}
+		maps.DeleteFunc(w.deliveries, func(number uint64, t *delivery) bool {
+			return !t.busy && !slices.ContainsFunc(s.Alerts.Sending, func(m *fsm.Message) bool { return m.Number == number })
+		})
 		busy := 0
 		for _, m := range s.Alerts.Sending {
-			t, ch := w.tries[m.Number], s.Alerts.Channel(m.Channel)
+			t, ch := w.deliveries[m.Number], s.Alerts.Channel(m.Channel)
 			if t == nil {
-				t = &try{url: ch.URL}
+				t = &delivery{url: ch.URL}
 				if m.Number <= w.old {
 					t.next = w.began + repeatAfter
 				}
-				w.tries[m.Number] = t
+				w.deliveries[m.Number] = t
 			}
 			if t.busy {
 				busy++
@@ -209,25 +191,19 @@ func (w *watch) send(ctx context.Context, now time.Duration) {
 			t.busy, t.url = true, ch.URL
 			n := s.Notification(m)
 			n.Repeat = m.Number <= w.old || t.failed > 0
-			due = append(due, message{m.Number, *ch, n})
+			number, channel, failed := m.Number, *ch, t.failed
+			w.sends.Go(func() { w.sendOne(ctx, number, channel, n, failed) })
 		}
 	})
-	for _, m := range due {
-		w.sends.Go(func() { w.sendOne(ctx, m.number, m.channel, m.Notification) })
-	}
 }
 
-// sendOne tries once to send a message, and records the result. It does not record every repeated failure.
-func (w *watch) sendOne(ctx context.Context, number uint64, ch task.Channel, n task.Notification) {
+// sendOne makes one attempt to deliver a notification. It commits a success at once, and failures from the third one on.
+func (w *watch) sendOne(ctx context.Context, number uint64, ch task.Channel, n task.Notification, failed int) {
 	err := w.cfg.notify(ctx, ch, n)
 	if ctx.Err() != nil {
-		return // the next leader sends it again
+		return // leadership has ended, and the next leader will resend the message
 	}
-	w.mu.Lock()
-	t := w.tries[number]
-	failed := t.failed
-	w.mu.Unlock()
-	if err != nil && failed >= 2 && w.cfg.Relay != nil { // perhaps only this machine has no internet
+	if err != nil && failed >= 2 { // send through another member, in case only this machine has no internet access
 		bound, cancel := transport.WithTimeout(ctx, w.cfg.Clock, notifyTime)
 		defer cancel()
 		if w.cfg.Relay(bound, number, failed) {
@@ -236,15 +212,16 @@ func (w *watch) sendOne(ctx context.Context, number uint64, ch task.Channel, n t
 	}
 	done := &fsm.FinishNotification{Channel: ch.Name, Number: number}
 	if err != nil {
-		w.cfg.Slog.Warn("a message was not accepted", "channel", ch.Name, "message", n.ID, "error", err)
+		w.cfg.Slog.Warn("cannot deliver a notification", "channel", ch.Name, "message", n.ID, "error", err)
 		done.Problem = err.Error()
 	}
 	if err == nil || failed >= 2 {
-		_, _ = w.enter(ctx, done) // if that is lost, the message is sent again
+		_, _ = w.propose(ctx, done) // if this commit fails, the message is sent again
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	t.busy, t.next = false, w.cfg.Clock.Awake()+tryAgain[min(failed, len(tryAgain)-1)]
+	t := w.deliveries[number]
+	t.busy, t.next = false, w.cfg.Clock.Awake()+retryDelays[min(failed, len(retryDelays)-1)]
 	t.failed++
 }
 
@@ -255,9 +232,9 @@ func (c *Config) notify(ctx context.Context, ch task.Channel, n task.Notificatio
 	return c.Notifier.Notify(ctx, ch, n)
 }
 
-// TestChannel sends a message without alerts to a channel, and records the result. The error says why it was not accepted.
+// TestChannel sends a test notification to a channel, records the result, and returns the delivery error.
 func (l *Leader) TestChannel(ctx context.Context, name string, id task.RequestID) error {
-	t, err := l.soon(ctx)
+	t, err := l.awaitTerm(ctx)
 	if err != nil {
 		return err
 	}
@@ -280,7 +257,7 @@ func (l *Leader) TestChannel(ctx context.Context, name string, id task.RequestID
 	if err := l.cfg.notify(ctx, *ch, n); err != nil {
 		done.Problem = err.Error()
 	}
-	if _, err := t.enter(ctx, done); err != nil {
+	if _, err := t.propose(ctx, done); err != nil {
 		return err
 	}
 	if done.Problem != "" {

@@ -10,114 +10,151 @@ import (
 	"lanjobs/task"
 )
 
-// batch is one entry on its way to be committed: the requests that it answers, and the grants that were decided with them.
+// batch is a log entry under construction. Its commands are the queued requests followed by the leader's own decisions.
 type batch struct {
-	requests []*request
-	commands []fsm.Command         // those of the requests, then the decisions
-	polls    map[task.NodeID]*poll // the polls that the batch's grants will answer
-	orders   bool                  // it may require running attempts to stop
+	fsm.Batch
+	polls  map[task.NodeID]*poll // the waiting polls that will receive the batch's grants
+	orders bool                  // true if running attempts may have to stop because of the batch
 }
 
-// step writes one batch if there is anything to write and none is on its way. It reports whether it did.
+// step commits one batch, answers its requests and delivers its grants. It returns false if there was nothing to commit.
 func (t *term) step(ctx context.Context) bool {
-	if ctx.Err() != nil {
-		return false
-	}
 	t.mu.Lock()
-	if t.inFlight >= maxInFlight || t.quiet != nil {
-		t.mu.Unlock()
-		return false
-	}
 	requests := t.queue.take()
+	t.lacks.Expire(t.cfg.Clock.Awake())
 	t.mu.Unlock()
 
-	b := &batch{requests: requests}
-	entry := &fsm.Batch{Leader: t.cfg.Self}
+	b := &batch{Batch: fsm.Batch{Leader: t.cfg.Self}, polls: map[task.NodeID]*poll{}}
 	for _, r := range requests {
-		entry.Commands = append(entry.Commands, r.cmd)
-		switch r.cmd.(type) {
-		case *fsm.CancelJob, *fsm.SetNode, *fsm.FireSchedule: // a run by hand may replace another
-			b.orders = true
-		}
+		b.Commands = append(b.Commands, r.cmd)
 	}
-	must := t.decide(b, entry)
-	if len(entry.Commands) == 0 && !must {
+	needed := false
+	t.cfg.Log.Read(func(s *fsm.State) {
+		now := t.now(s)
+		t.decide(s, b, now)
+		needed = len(b.Commands) > 0 || t.clockNeedsEntry(s, now, b.Wall)
+	})
+	if !needed {
 		return false
 	}
-	t.measure(entry)
-	b.commands = entry.Commands
-	t.mu.Lock()
-	t.inFlight++
-	t.mu.Unlock()
-	future := t.cfg.Log.Propose(entry.Encode())
-	t.batches.Go(func() { t.settle(ctx, b, future) })
+	results, err := t.write(ctx, &b.Batch)
+	if err != nil {
+		t.cfg.Slog.Debug("cannot commit a log entry", "commands", len(b.Commands), "error", err)
+		for _, r := range requests {
+			r.fail(errTermOver())
+		}
+		t.deliver(b, nil)
+		return true
+	}
+	for i, r := range requests {
+		r.result = results[i]
+		close(r.done)
+	}
+	t.deliver(b, results)
+	if b.orders {
+		t.sessions.sendOrders()
+	}
 	return true
 }
 
-// measure puts the time since the last batch into a batch: up to MaxElapsed for the cluster clock, the rest as idle time. What is under a
-// millisecond is kept for the next batch.
-func (t *term) measure(entry *fsm.Batch) {
-	led := task.MillisOf(t.cfg.Clock.Awake() - t.measured)
-	t.measured += led.Duration()
-	entry.Elapsed = min(led, fsm.MaxElapsed)
-	entry.Idle = led - entry.Elapsed
+// write commits a log entry together with the time since the previous one. Time above fsm.MaxElapsed counts as idle time, and a fraction
+// of a millisecond is carried over to the next entry.
+func (t *term) write(ctx context.Context, entry *fsm.Batch) ([]fsm.Result, error) {
+	start := t.cfg.Clock.Awake()
+	elapsed := task.MillisOf(start - t.measured)
+	t.measured += elapsed.Duration()
+	entry.Elapsed = min(elapsed, fsm.MaxElapsed)
+	entry.Idle = elapsed - entry.Elapsed
+	results, err := t.cfg.Log.Commit(ctx, entry.Encode())
+	if err != nil {
+		return nil, err
+	}
+	t.cfg.Committed(t.cfg.Clock.Awake() - start)
+	if len(results) != len(entry.Commands) {
+		return nil, fmt.Errorf("the ledger returned %d results for %d commands", len(results), len(entry.Commands))
+	}
+	return results, nil
 }
 
-// decide adds the decisions of package plan. must reports that a batch is needed even without any command, to move the clock.
-func (t *term) decide(b *batch, entry *fsm.Batch) (must bool) {
+// clockNeedsEntry reports whether an empty log entry is needed to advance the cluster clock, or to record that the wall clock was set back.
+func (t *term) clockNeedsEntry(s *fsm.State, now task.Instant, wall int64) bool {
+	since := t.cfg.Clock.Awake() - t.measured
+	if at, ok := t.due(s); ok && (at <= now || since >= keepAlive) {
+		return true
+	}
+	return len(s.Schedules.All()) > 0 && s.WentBack(wall, task.MillisOf(since))
+}
+
+// decide appends the decisions of package plan to a batch.
+func (t *term) decide(s *fsm.State, b *batch, now task.Instant) {
 	presence, polls := t.sessions.offers()
-	for _, c := range entry.Commands {
-		if r, ok := c.(*fsm.Report); ok {
-			p := presence[r.Node]
-			p.Ending += len(r.Reports)
-			presence[r.Node] = p
+	t.sessions.markSilent(s, presence)
+	for _, c := range b.Commands {
+		switch c := c.(type) {
+		case *fsm.CancelJob, *fsm.SetNode, *fsm.FireSchedule: // a manual run of a schedule may cancel the previous run
+			b.orders = true
+		case *fsm.Report:
+			p := presence[c.Node]
+			p.Ending += len(c.Reports)
+			presence[c.Node] = p
+			t.noteFailures(s, b, c)
 		}
 	}
+	v := &plan.View{State: s, Now: now, Led: t.led(s), Self: t.cfg.Self, Nodes: presence, Memory: t.memory, Lacks: t.lacks, Coming: coming(s, b.Commands, polls)}
+	wall := t.wall.now(s)
+	b.Wall = wall.UnixMilli()
+	timed := plan.ExpireJobs(v)
+	if t.wall.known() {
+		timed = append(timed, t.timetable.Schedules(v, wall)...)
+	}
+	if at, draining := plan.NextDrain(s, s.Clock); draining && at <= v.Now || len(timed) > 0 {
+		b.orders = true
+	}
+	grants := plan.Place(v)
+	for _, c := range grants {
+		node := c.(*fsm.Grant).Node
+		b.polls[node] = polls[node]
+	}
+	t.sessions.granting(b.polls)
+	b.Commands = slices.Concat(b.Commands, plan.Expire(v), plan.Presences(v), timed, grants)
+
 	awake := t.cfg.Clock.Awake()
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.cfg.Log.Read(func(s *fsm.State) {
-		wall := t.wall.now(s)
-		entry.Wall = wall.UnixMilli()
-		t.sessions.judge(s, presence)
-		t.note(s, b, entry.Commands, awake)
-		v := &plan.View{State: s, Now: t.now(s), Led: t.led(s), Self: t.cfg.Self, Nodes: presence, Flight: t.flight, Lacks: &t.lacks, Coming: coming(s, entry.Commands, polls)}
-		decisions := plan.Expire(v)
-		decisions = append(decisions, plan.Presences(v)...)
-		decisions = append(decisions, t.ending(b, plan.ExpireJobs(v))...)
-		if t.wall.known() {
-			decisions = append(decisions, t.ending(b, t.timetable.Schedules(v, wall))...)
+	if len(grants) == 0 && awake-t.lastSplit >= splitEvery {
+		t.lastSplit = awake
+		b.Commands = append(b.Commands, plan.Split(v)...)
+	}
+	if awake-t.lastCollect >= collectEvery {
+		t.lastCollect = awake
+		collected, more := plan.Collect(v)
+		if more {
+			t.lastCollect += collectAgain - collectEvery
 		}
-		grants := plan.Place(v)
-		decisions = append(decisions, grants...)
-		if len(grants) == 0 && awake-t.lastSplit >= splitEvery {
-			t.lastSplit = awake
-			decisions = append(decisions, plan.Split(v)...)
-		}
-		if awake-t.lastCollect >= collectEvery {
-			t.lastCollect = awake
-			collected, more := plan.Collect(v)
-			if more {
-				t.lastCollect += collectAgain - collectEvery
-			}
-			decisions = append(decisions, collected...)
-		}
-		entry.Commands = append(entry.Commands, decisions...)
-		b.polls = t.reserve(v, decisions, polls)
-		if at, ok := t.due(s); ok && t.inFlight == 0 {
-			must = at <= v.Now || awake-t.measured >= keepAlive
-		}
-		if len(s.Schedules.All()) > 0 && s.WentBack(entry.Wall, task.MillisOf(awake-t.measured)) {
-			must = true
-		}
-		if at, ok := plan.NextDrain(s, s.Clock); ok && at <= v.Now {
-			b.orders = true
-		}
-	})
-	return must
+		b.Commands = append(b.Commands, collected...)
+	}
 }
 
-// coming previews the jobs that this batch submits, up to the number that the parked polls could start.
+// noteFailures records which paths and programs a node has reported as missing, and whether a failure may stop a fail_fast stage.
+func (t *term) noteFailures(s *fsm.State, b *batch, r *fsm.Report) {
+	for i := range r.Reports {
+		o := &r.Reports[i].Outcome
+		if o.End == task.EndExited && o.ExitCode == 0 {
+			continue
+		}
+		l := s.Leases.Get(r.Reports[i].Token)
+		if l == nil {
+			continue
+		}
+		spec := &s.Jobs.BySeq(l.Seq).Spec.Stages[l.Ref.Stage]
+		if o.End == task.EndUnmet {
+			t.mu.Lock()
+			t.lacks.Note(r.Node, spec, o.Message, t.cfg.Clock.Awake())
+			t.mu.Unlock()
+		}
+		b.orders = b.orders || spec.Success.FailFast
+	}
+}
+
+// coming returns previews of the jobs that a batch submits, limited to the number of shards that workers are asking for.
 func coming(s *fsm.State, commands []fsm.Command, polls map[task.NodeID]*poll) (jobs []*fsm.Job) {
 	room := 0
 	for _, p := range polls {
@@ -138,74 +175,24 @@ func coming(s *fsm.State, commands []fsm.Command, polls map[task.NodeID]*poll) (
 	return jobs
 }
 
-// reserve notes which shards are being granted, and returns the polls that will be answered with them. Callers hold mu.
-func (t *term) reserve(v *plan.View, decisions []fsm.Command, polls map[task.NodeID]*poll) map[task.NodeID]*poll {
-	out := map[task.NodeID]*poll{}
-	for _, c := range decisions {
-		if g, ok := c.(*fsm.Grant); ok {
-			t.flight.Add(v.Job(g.Job), g)
-			out[g.Node] = polls[g.Node]
-		}
-	}
-	t.sessions.granting(out)
-	return out
-}
-
-// settle answers the requests of a batch and delivers its grants, once it was applied.
-func (t *term) settle(ctx context.Context, b *batch, f Future) {
-	proposed := t.cfg.Clock.Awake()
-	results, err := f.Wait(ctx)
-	if err == nil && t.cfg.Committed != nil {
-		t.cfg.Committed(t.cfg.Clock.Awake() - proposed)
-	}
-	if err == nil && len(results) != len(b.commands) {
-		err = fmt.Errorf("%d results for %d commands", len(results), len(b.commands))
-	}
-	t.mu.Lock()
-	t.inFlight--
-	t.settled()
-	for _, c := range b.commands {
-		if g, ok := c.(*fsm.Grant); ok {
-			t.flight.Remove(g)
-		}
-	}
-	t.mu.Unlock()
-	if err != nil {
-		t.cfg.Slog.Debug("batch not applied", "commands", len(b.commands), "error", err)
-		for _, r := range b.requests {
-			r.done <- outcome{err: errTermOver()}
-		}
-		t.sessions.release(b.polls)
-		t.nudge()
-		return
-	}
-	for i, r := range b.requests {
-		r.done <- outcome{result: results[i]}
-	}
-	t.deliver(b, results)
-	if b.orders {
-		t.sessions.sendOrders()
-	}
-	t.nudge()
-}
-
-// deliver answers the polls with what their nodes were granted.
+// deliver sends the shards that a batch has granted to the workers that are waiting for work.
 func (t *term) deliver(b *batch, results []fsm.Result) {
 	if len(b.polls) == 0 {
 		return
 	}
 	granted, specs := make(map[task.NodeID][]task.Assignment, len(b.polls)), map[string]string{}
 	t.cfg.Log.Read(func(s *fsm.State) {
-		for i, c := range b.commands {
-			g, ok := c.(*fsm.Grant)
+		for i := range results {
+			g, ok := b.Commands[i].(*fsm.Grant)
 			if !ok {
 				continue
 			}
 			granted[g.Node] = slices.Grow(granted[g.Node], len(g.Shards))
-			for n, tok := range results[i].Tokens {
-				if a, ok := assignment(s, g.Job, g.Stage, g.Shards[n], tok); ok {
-					granted[g.Node] = append(granted[g.Node], a)
-					specs[a.SpecDigest] = s.Jobs.Get(g.Job).Spec.JSON
+			for _, token := range results[i].Tokens {
+				if l := s.Leases.Get(token); l != nil {
+					spec := s.Jobs.BySeq(l.Seq).Spec
+					granted[g.Node] = append(granted[g.Node], assignment(s, l))
+					specs[spec.Digest] = spec.JSON
 				}
 			}
 		}
@@ -215,22 +202,16 @@ func (t *term) deliver(b *batch, results []fsm.Result) {
 	}
 }
 
-// assignment returns a granted shard as its worker gets it; ok is false if the grant was refused or has ended already.
-func assignment(s *fsm.State, job task.JobID, stage, shard int, tok task.Token) (task.Assignment, bool) {
-	j := s.Jobs.Get(job)
-	if tok == 0 || j == nil {
-		return task.Assignment{}, false
-	}
+// assignment returns the message that tells a worker to run the shard of a lease.
+func assignment(s *fsm.State, l *fsm.Lease) task.Assignment {
+	j, stage, shard := s.Jobs.BySeq(l.Seq), l.Ref.Stage, l.Ref.Shard
 	sh := j.Shard(stage, shard)
-	if sh == nil || sh.Token != tok || !sh.State.Leased() {
-		return task.Assignment{}, false
-	}
-	a := task.Assignment{Job: job, Stage: stage, Shard: shard, Attempt: int(sh.Tries), Token: tok, SpecDigest: j.Spec.Digest,
+	a := task.Assignment{Job: j.ID, Stage: stage, Shard: shard, Attempt: int(sh.Tries), Token: l.Token, SpecDigest: j.Spec.Digest,
 		FirstTTL: j.Spec.Stages[stage].Lease.FirstTTL(), Checkpoint: sh.Checkpoint(), ScheduledFor: j.ScheduledFor, Granted: s.Wall,
 		Item: j.Item(stage, shard), Of: j.Stages[stage].Len()}
 	_, a.Vars = task.SplitLabels(s.Nodes.At(sh.Node).Labelled().Labels)
 	if r, ok := j.RangeOf(stage, shard); ok {
 		a.Range = &r
 	}
-	return a, true
+	return a
 }

@@ -22,7 +22,7 @@ func jobOf(stages int) fsm.SubmitJob {
 	return fsm.SubmitJob{Spec: data, Digest: data}
 }
 
-// TestTwoJobsOfOneIDInOneEntry: only the first of them is stored under it, so that only of the first anything is granted.
+// If two submits in one entry have the same job id, only the first is stored and granted under that id.
 func TestTwoJobsOfOneIDInOneEntry(t *testing.T) {
 	lead(t, func(o *office) {
 		var mu sync.Mutex
@@ -35,7 +35,7 @@ func TestTwoJobsOfOneIDInOneEntry(t *testing.T) {
 			return id
 		}
 		answer := o.parked(4)
-		o.l.Rest(context.Background())
+		o.l.Pause(context.Background())
 		var both sync.WaitGroup
 		for stages := range 2 {
 			both.Go(func() {
@@ -45,7 +45,7 @@ func TestTwoJobsOfOneIDInOneEntry(t *testing.T) {
 			})
 			synctest.Wait()
 		}
-		o.l.GoOn()
+		o.l.Resume()
 		both.Wait()
 		if r := <-answer; r == nil || len(r.Assignments) != 1 || r.Assignments[0].Job != "same" {
 			t.Errorf("%+v", r)

@@ -1,19 +1,15 @@
-// Package leader grants leases and commits everything that the cluster decides. It runs on every voter and works only while its node leads.
+// Package leader grants leases and commits all changes of the cluster. It exists on every node, and is active while that node is the leader.
 //
-// One term has one writer. Whatever arrives (registrations, renewals, reports, checkpoints, commands of people) is queued. The writer
-// gathers the queue and the decisions of package plan into one Batch and hands it to Raft; while that is on its way, everything new gathers
-// for the next. Every answer comes from the result of a committed batch: a node that wrongly thinks it leads can therefore grant, renew or
-// refuse nothing (only an entry is proof, docs/RULES.md).
-//
-//	not leading --Lead(ctx, term)--> leading --ctx ends--> not leading
-//	   calls answer task.ErrNoLeader       queued and unanswered calls end with task.ErrNoLeader: outcome unknown, repeat them
+// Requests from workers and users are queued as commands. One writer goroutine combines the queued commands and the decisions of package
+// plan into a log entry, and waits until Raft has committed it. Commands that arrive meanwhile go into the next entry. Every response comes
+// from a committed entry, so a deposed leader cannot grant, renew or refuse anything. See "only an entry is proof" in docs/RULES.md.
 //
 // # When something fails
 //
-//	a batch is refused, or nobody knows       its callers get ErrNoLeader and repeat; every command is harmless when repeated
-//	whether it was committed
-//	a worker's poll is lost                   the grants that it would have carried are sent again with MustRenew at its next poll
-//	the leader's machine sleeps or freezes    the time that it counts stands still or is capped: no lease expires for it
+//	this node is not the leader               requests fail with task.ErrNoLeader
+//	a commit fails, or leadership ends        waiting requests fail with task.ErrNoLeader; commands are idempotent, so callers retry
+//	the response to a worker's poll is lost   the next poll gets the assignments again, and the worker renews them before it starts
+//	the leader's machine sleeps or freezes    the cluster clock advances by at most fsm.MaxElapsed
 //
-// It contains no rules. Package plan makes the decisions, and package fsm enforces the rules.
+// The package contains no scheduling rules. Package plan makes the decisions, and package fsm validates them.
 package leader

@@ -63,10 +63,10 @@ func TestASpecIsSentOnce(t *testing.T) {
 	})
 }
 
-// A leader that is about to hand over proposes nothing more; if nobody takes over, what came meanwhile goes on.
-func TestRestHoldsBackUntilGoOn(t *testing.T) {
+// A paused leader commits nothing. After Resume, it commits the commands that were queued in the meantime.
+func TestPauseDelaysCommandsUntilResume(t *testing.T) {
 	lead(t, func(o *office) {
-		o.l.Rest(context.Background())
+		o.l.Pause(context.Background())
 		before := o.log.writes
 		done := make(chan struct{})
 		go func() {
@@ -77,7 +77,7 @@ func TestRestHoldsBackUntilGoOn(t *testing.T) {
 		if o.log.writes != before {
 			t.Fatal("proposed while resting")
 		}
-		o.l.GoOn()
+		o.l.Resume()
 		<-done
 		if o.log.writes == before {
 			t.Fatal("nothing proposed afterwards")
@@ -85,8 +85,8 @@ func TestRestHoldsBackUntilGoOn(t *testing.T) {
 	})
 }
 
-// TestARecoveredHistoryBeginsWithItsGeneration: before anything else is granted or answered, and once.
-func TestARecoveredHistoryBeginsWithItsGeneration(t *testing.T) {
+// After a recovery, the leader raises the generation number once, before it commits anything else.
+func TestLeaderRaisesGenerationAfterRecovery(t *testing.T) {
 	lead(t, func(o *office) {
 		cfg := o.l.cfg
 		cfg.Begin = &fsm.NewGeneration{By: "anna", Reason: "recovered", AtLeast: 5}

@@ -3,179 +3,193 @@ package leader
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"lanjobs/fsm"
 	"lanjobs/node/alerts"
+	"lanjobs/node/plan"
 	"lanjobs/task"
+	"lanjobs/task/bell"
 )
 
-// Log is what the leader needs of Raft.
+// Log is the leader's interface to the Raft log and the replicated state.
 type Log interface {
-	// Propose hands an entry to Raft in order of the calls and returns at once.
-	Propose(entry []byte) Future
-	// Read gives the applied state to f for reading; f must be quick and keep nothing.
+	// Commit appends an entry to the log and returns its results once it is applied. After an error, the entry may or may not be committed.
+	Commit(ctx context.Context, entry []byte) ([]fsm.Result, error)
+	// Read calls f with the current state under a read lock. f must return quickly and must not keep pointers into the state.
 	Read(f func(*fsm.State))
 }
 
-// Future is the outcome of one entry.
-type Future interface {
-	// Wait gives the results once the entry was committed and applied here. Any error means that the entry may or may not be committed.
-	Wait(ctx context.Context) ([]fsm.Result, error)
-}
-
-// Config is everything that a leader needs.
+// Config holds the dependencies of a Leader. Only Begin, Era and Notifier are optional.
 type Config struct {
 	Self     task.NodeID
 	Log      Log
+	Seats    Seats
 	Clock    task.Clock
 	Slog     *slog.Logger
-	NewJobID func() task.JobID // random; taken ids are drawn again
-	// Elected tells that this node has been elected, though its term may not have begun: callers then wait for it. May be nil.
+	NewJobID func() task.JobID // returns a random job id; called again if the id is in use
+	// Elected reports whether Raft has elected this node. If so, requests wait briefly for Lead to be called.
 	Elected func() bool
-	// Seats is asked before a machine stops being a member; nil = there is one machine only.
-	Seats Seats
-	// Begin is committed first if the ledger's generation is older than the one it names; may be nil.
+	// Begin is set after a recovery or restore. The leader commits it first if the ledger still has an older generation number.
 	Begin *fsm.NewGeneration
-	// Clocks returns the wall clock times of the other members; see plan.WallClock. May be nil.
+	// Clocks returns the wall clock times of the other members.
 	Clocks func() []time.Time
 	// Era is a date known to be in the past. A wall clock that shows an earlier time is wrong. Zero disables the check.
 	Era time.Time
-	// Committed gets the time that an entry took from its proposal until it was applied here, and Renewed the time that a renewal took, as the
-	// node measured it. Both may be nil.
+	// Committed is called with the time that it took to commit and apply a log entry.
 	Committed func(time.Duration)
-	Renewed   func(task.NodeID, time.Duration)
-	// Facts returns what the node knows for the rules of alerts; nil = nothing.
+	// Renewed is called with the round-trip time of a lease renewal, as measured by the worker.
+	Renewed func(task.NodeID, time.Duration)
+	// Facts returns the inputs of alert rules that are not stored in the ledger.
 	Facts func() alerts.Facts
-	// Notifier sends messages about alerts; nil = nobody is told.
+	// Notifier sends alert notifications. If it is nil, none are sent.
 	Notifier Notifier
-	// Relay asks another member to send a message of the ledger, and reports whether the service accepted it. May be nil.
+	// Relay asks another member to send a queued notification, and reports whether the receiving service accepted it.
 	Relay func(ctx context.Context, number uint64, turn int) bool
-	// Outage returns how long the cluster had no leader before this term, or 0 if no alert was sent for that. May be nil.
+	// Outage returns how long the cluster had no leader before this term, or 0 if no alert was sent for that.
 	Outage func(context.Context) time.Duration
 }
 
-// electedWait is how long a caller waits for the term of a node that has just been elected: the term begins once everything that was
-// committed before is applied.
+// electedWait is how long a request waits for a newly elected leader to finish applying the earlier log entries.
 const electedWait = time.Second
 
 // Leader is the leader role of a node. It also exists while the node does not lead, and runs at most one term at a time.
 type Leader struct {
-	cfg Config
-
-	mu    sync.Mutex
-	term  *term         // nil = not leading
-	began chan struct{} // closed and renewed when a term begins
+	cfg   Config
+	term  atomic.Pointer[term] // nil while this node is not the leader
+	began bell.Bell            // wakes waiting requests when a term begins
 }
 
-// New returns a leader that does not lead yet.
-func New(cfg Config) *Leader { return &Leader{cfg: cfg, began: make(chan struct{})} }
+// New returns a Leader that refuses all requests until Lead is called.
+func New(cfg Config) *Leader { return &Leader{cfg: cfg} }
 
-// Lead works for one term until ctx ends. Everything committed in earlier terms must have been applied before.
+// Lead runs one term until ctx ends. All entries that were committed in earlier terms must already be applied.
 func (l *Leader) Lead(ctx context.Context, number uint64) error {
 	t := newTerm(l.cfg, number)
-	l.mu.Lock()
-	l.term = t
-	close(l.began)
-	l.began = make(chan struct{})
-	l.mu.Unlock()
-	watching, stop := context.WithCancel(ctx)
+	l.term.Store(t)
+	defer l.term.Store(nil)
+	l.began.Ring()
 	var watch sync.WaitGroup
-	watch.Go(func() { t.watchAlerts(watching) })
-	err := t.run(ctx)
-	stop()
-	watch.Wait()
-	l.mu.Lock()
-	l.term = nil
-	l.mu.Unlock()
-	return err
+	defer watch.Wait()
+	watch.Go(func() { t.watchAlerts(ctx) })
+	t.run(ctx)
+	return context.Cause(ctx)
 }
 
-// current returns the running term, or an error if there is none.
-func (l *Leader) current() (*term, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.term == nil {
-		return nil, task.NewProblem(task.ErrNoLeader, "this machine is not the leader", "")
+// awaitTerm returns the running term. If this node has just been elected, it waits briefly for the term to begin.
+func (l *Leader) awaitTerm(ctx context.Context) (*term, error) {
+	if began := l.began.Changed(); !l.Leading() && l.cfg.Elected() {
+		select {
+		case <-began:
+		case <-l.cfg.Clock.After(electedWait):
+		case <-ctx.Done():
+		}
 	}
-	return l.term, nil
+	if t := l.term.Load(); t != nil {
+		return t, nil
+	}
+	return nil, task.NewProblem(task.ErrNoLeader, "this machine is not the leader", "")
 }
 
-// soon returns the running term. If this node has been elected and its term is about to begin, it waits for that for a short time.
-func (l *Leader) soon(ctx context.Context) (*term, error) {
-	l.mu.Lock()
-	began := l.began
-	l.mu.Unlock()
-	t, err := l.current()
-	if err == nil || l.cfg.Elected == nil || !l.cfg.Elected() {
-		return t, err
-	}
-	timer := l.cfg.Clock.NewTimer(electedWait)
-	defer timer.Stop()
-	select {
-	case <-began:
-	case <-timer.C():
-	case <-ctx.Done():
-	}
-	return l.current()
-}
-
-// Propose commits one command and returns its result, which may be a refusal. An error means that the command was not sent, or that nobody
-// knows whether it was committed.
+// Propose commits one command and returns its result, which may be a refusal. After an error, the command may or may not be committed.
 func (l *Leader) Propose(ctx context.Context, c fsm.Command) (fsm.Result, error) {
-	t, err := l.soon(ctx)
+	t, err := l.awaitTerm(ctx)
 	if err != nil {
 		return fsm.Result{}, err
 	}
-	return t.proposer.propose(ctx, c)
+	if c, ok := c.(*fsm.SetNode); ok {
+		return t.setNode(ctx, c)
+	}
+	return t.propose(ctx, c)
 }
 
-// Remove commits that a machine is no longer a member, after it has lost its place in Raft: a machine that is gone and still counts as a
-// voter would stop the cluster. With force, silent machines lose their votes too if there would be too many of them.
+// SubmitAll commits jobs under new ids, in order and in as few log entries as possible. It returns one result and one error per job.
+func (l *Leader) SubmitAll(ctx context.Context, jobs []fsm.SubmitJob) ([]fsm.Result, []error) {
+	results, errs := make([]fsm.Result, len(jobs)), make([]error, len(jobs))
+	t, err := l.awaitTerm(ctx)
+	if err != nil {
+		return results, slices.Repeat([]error{err}, len(jobs))
+	}
+	for i, r := range t.enqueue(l.withIDs(jobs...)...) {
+		results[i], errs[i] = r.wait(ctx)
+		for results[i].IDTaken { // a concurrent submit got the same random id
+			results[i], errs[i] = t.propose(ctx, l.withIDs(jobs[i])[0])
+		}
+	}
+	return results, errs
+}
+
+// withIDs returns copies of submit commands, each with an unused job id.
+func (l *Leader) withIDs(jobs ...fsm.SubmitJob) []fsm.Command {
+	commands, used := make([]fsm.Command, len(jobs)), make(map[task.JobID]bool, len(jobs))
+	l.cfg.Log.Read(func(s *fsm.State) {
+		for i, c := range jobs {
+			c.Job = l.cfg.NewJobID()
+			for used[c.Job] || s.Jobs.Get(c.Job) != nil {
+				c.Job = l.cfg.NewJobID()
+			}
+			commands[i], used[c.Job] = &c, true
+		}
+	})
+	return commands
+}
+
+// Remove removes a machine from Raft's configuration and then from the ledger. In the opposite order, a removed machine could remain a
+// voter and cost the cluster its majority. With force, unreachable voters lose their votes too if that is needed for a majority.
 func (l *Leader) Remove(ctx context.Context, c *fsm.SetNode, force bool) (fsm.Result, error) {
-	t, err := l.soon(ctx)
+	t, err := l.awaitTerm(ctx)
 	if err != nil {
 		return fsm.Result{}, err
 	}
-	return t.proposer.remove(ctx, c, force)
+	return t.remove(ctx, c, force)
 }
 
-// Rest stops proposing before leadership is handed over, until GoOn or the end of the term. It returns when everything that was proposed is
-// settled, or with ctx. New commands wait.
-func (l *Leader) Rest(ctx context.Context) {
-	if t, err := l.current(); err == nil {
-		t.rest(ctx)
+// Pause stops writing log entries, so that leadership can be transferred. It returns when the current entry is finished or ctx ends. New
+// commands stay queued until Resume is called or the term ends.
+func (l *Leader) Pause(ctx context.Context) {
+	if t := l.term.Load(); t != nil {
+		t.paused.Store(true)
+		select {
+		case <-t.idle:
+		case <-ctx.Done():
+		}
 	}
 }
 
-// GoOn resumes proposing after Rest if the leadership transfer failed.
-func (l *Leader) GoOn() {
-	if t, err := l.current(); err == nil {
-		t.goOn()
+// Resume undoes Pause after a failed leadership transfer.
+func (l *Leader) Resume() {
+	if t := l.term.Load(); t != nil {
+		t.paused.Store(false)
+		bell.Wake(t.wake)
 	}
 }
 
-// Seen returns what the running term knows of a node; ok is false if this node does not lead.
+// View returns the data that explains why shards wait, or nil if this node is not the leader. Call it inside Log.Read.
+func (l *Leader) View(s *fsm.State) *plan.View {
+	if t := l.term.Load(); t != nil {
+		return t.view(s)
+	}
+	return nil
+}
+
+// Seen returns a node's last heartbeat. ok is false if there was none in this term, or this node is not the leader.
 func (l *Leader) Seen(id task.NodeID) (s Seen, ok bool) {
-	t, err := l.current()
-	if err != nil {
-		return Seen{}, false
+	if t := l.term.Load(); t != nil {
+		return t.sessions.seen(id)
 	}
-	return t.sessions.seen(id)
+	return Seen{}, false
 }
 
-// Progress is the last progress text of a running attempt, "" if none.
-func (l *Leader) Progress(tok task.Token) string {
-	t, err := l.current()
-	if err != nil {
-		return ""
+// Progress returns the last progress text of a running attempt, or "" if there is none.
+func (l *Leader) Progress(token task.Token) string {
+	if t := l.term.Load(); t != nil {
+		return t.sessions.progressOf(token)
 	}
-	return t.sessions.progressOf(tok)
+	return ""
 }
 
-// Leading reports whether a term runs here.
-func (l *Leader) Leading() bool {
-	_, err := l.current()
-	return err == nil
-}
+// Leading reports whether this node is the leader.
+func (l *Leader) Leading() bool { return l.term.Load() != nil }

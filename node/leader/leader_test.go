@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"lanjobs/fsm"
+	"lanjobs/node/alerts"
 	"lanjobs/task"
 	"lanjobs/task/wire"
 	"lanjobs/transport"
@@ -32,7 +33,7 @@ func (t bubbleTimer) C() <-chan time.Time        { return t.t.C }
 func (t bubbleTimer) Stop() bool                 { return t.t.Stop() }
 func (t bubbleTimer) Reset(d time.Duration) bool { return t.t.Reset(d) }
 
-// fakeLog is a log of one replica that commits after a moment, or not at all while it is held.
+// fakeLog is a single-replica log that commits after a short delay, or fails while broken is set.
 type fakeLog struct {
 	mu     sync.Mutex
 	s      *fsm.State
@@ -41,37 +42,39 @@ type fakeLog struct {
 	writes int
 }
 
-type fate struct {
-	log   *fakeLog
-	entry []byte
-}
-
-func (l *fakeLog) Propose(entry []byte) Future { return &fate{l, entry} }
-
 func (l *fakeLog) Read(f func(*fsm.State)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	f(l.s)
 }
 
-func (f *fate) Wait(ctx context.Context) ([]fsm.Result, error) {
+func (l *fakeLog) Commit(ctx context.Context, entry []byte) ([]fsm.Result, error) {
 	select {
 	case <-time.After(2 * time.Millisecond):
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	f.log.mu.Lock()
-	defer f.log.mu.Unlock()
-	if f.log.broken {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.broken {
 		return nil, errors.New("leadership lost")
 	}
-	f.log.index++
-	f.log.writes++
-	r, _, err := f.log.s.Apply(f.log.index, f.entry)
+	l.index++
+	l.writes++
+	r, _, err := l.s.Apply(l.index, entry)
 	return r, err
 }
 
-// office is a leading leader with a registered node "b".
+// noVoters implements Seats without Raft.
+type noVoters struct{}
+
+func (noVoters) Sleep(context.Context, task.NodeID) error { return nil }
+func (noVoters) Settle(context.Context)                   {}
+func (noVoters) Remove(ctx context.Context, _ task.NodeID, _ bool, commit func(context.Context) (fsm.Result, error)) (fsm.Result, error) {
+	return commit(ctx)
+}
+
+// office is a running leader with one registered node, "b".
 type office struct {
 	t   *testing.T
 	log *fakeLog
@@ -83,6 +86,9 @@ func lead(t *testing.T, f func(*office)) {
 		o := &office{t: t, log: &fakeLog{s: fsm.New()}}
 		n := 0
 		o.l = New(Config{Self: "a", Log: o.log, Clock: bubbleClock{time.Now()}, Slog: slog.New(slog.DiscardHandler),
+			Seats: noVoters{}, Elected: func() bool { return false }, Clocks: func() []time.Time { return nil },
+			Committed: func(time.Duration) {}, Renewed: func(task.NodeID, time.Duration) {},
+			Facts: func() alerts.Facts { return alerts.Facts{} }, Outage: func(context.Context) time.Duration { return 0 },
 			NewJobID: func() task.JobID { n++; return task.JobID("j" + string(rune('0'+n))) }})
 		ctx, cancel := context.WithCancel(context.Background())
 		done := make(chan struct{})
@@ -141,8 +147,8 @@ func (o *office) poll(want int, holding ...task.Token) *transport.PollReply {
 	return r
 }
 
-// Ids are drawn before the log, and short: two jobs may draw the same one while neither is stored.
-func TestTwoJobsThatDrawOneIDAreBothTaken(t *testing.T) {
+// Job ids are short and random, so two concurrent submits may get the same one.
+func TestJobIDCollisionIsRetried(t *testing.T) {
 	lead(t, func(o *office) {
 		draws := []task.JobID{"same", "same", "other"}
 		o.l.cfg.NewJobID = func() task.JobID {
@@ -154,7 +160,7 @@ func TestTwoJobsThatDrawOneIDAreBothTaken(t *testing.T) {
 		var ids [2]task.JobID
 		for i := range ids {
 			both.Go(func() { ids[i] = o.submit(1) })
-			synctest.Wait() // it is named
+			synctest.Wait() // wait until the job has an id
 		}
 		both.Wait()
 		if slices.Sort(ids[:]); ids != [2]task.JobID{"other", "same"} {
@@ -163,7 +169,7 @@ func TestTwoJobsThatDrawOneIDAreBothTaken(t *testing.T) {
 	})
 }
 
-func TestAPollBringsWorkAndAnEmptyOneComesBackAfterItsHold(t *testing.T) {
+func TestPollReturnsWorkOrTimesOut(t *testing.T) {
 	lead(t, func(o *office) {
 		start := time.Now()
 		if r := o.poll(4); len(r.Assignments) != 0 || time.Since(start) != 5*time.Second {
@@ -176,11 +182,11 @@ func TestAPollBringsWorkAndAnEmptyOneComesBackAfterItsHold(t *testing.T) {
 	})
 }
 
-func TestAGrantWhoseAnswerWasLostIsSentAgainToBeRenewedFirst(t *testing.T) {
+func TestLostAssignmentIsResentWithMustRenew(t *testing.T) {
 	lead(t, func(o *office) {
 		o.submit(1)
 		first := o.poll(4).Assignments
-		again := o.poll(4).Assignments // it holds nothing, by its own word
+		again := o.poll(4).Assignments // the worker reports that it holds no lease
 		if len(again) != 1 || again[0].Token != first[0].Token || !again[0].MustRenew {
 			t.Fatalf("%+v, then %+v", first, again)
 		}
@@ -190,7 +196,7 @@ func TestAGrantWhoseAnswerWasLostIsSentAgainToBeRenewedFirst(t *testing.T) {
 	})
 }
 
-func TestNobodySpeaksForAnother(t *testing.T) {
+func TestNodeCannotActForAnotherNode(t *testing.T) {
 	lead(t, func(o *office) {
 		err := o.try("b", transport.MethodRegister, &transport.RegisterRequest{Info: task.NodeInfo{ID: "c", Name: "c", Slots: 4}, Incarnation: 9}, &transport.RegisterReply{})
 		if !errors.Is(err, task.ErrNotAllowed) {
@@ -206,7 +212,7 @@ func TestNobodySpeaksForAnother(t *testing.T) {
 }
 
 // A write is acknowledged only after its commit, because the task relies on it.
-func TestWhatIsNotCommittedIsNotAcknowledged(t *testing.T) {
+func TestUncommittedWriteIsNotAcknowledged(t *testing.T) {
 	lead(t, func(o *office) {
 		id := o.submit(1)
 		tok, ref := o.poll(4).Assignments[0].Token, task.ShardRef{Job: id}
@@ -278,8 +284,8 @@ func TestASilentNodeIsRecordedOnce(t *testing.T) {
 	})
 }
 
-// A job that may only start within an hour keeps no disk awake until then, and ends when the hour is over.
-func TestAStartWithinIsWaitedForInSilence(t *testing.T) {
+// A job with start_within causes no log entries while it waits, and expires on time.
+func TestWaitingForStartWithinWritesNothing(t *testing.T) {
 	lead(t, func(o *office) {
 		st := task.StageSpec{Name: "main", Shards: 1, When: task.WhenSuccess, Run: "x", Lease: task.DefaultLease(task.Minute), Retry: task.DefaultRetry(),
 			Require: []task.Requirement{{Label: "gpu", Op: task.OpExists}}}

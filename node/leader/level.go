@@ -7,8 +7,8 @@ import (
 	"lanjobs/task"
 )
 
-// tooOld refuses a node that has gone back to an older binary after all members had the newer one: it would read the log and the state
-// differently from the others. While any member still has the old binary, an upgrade is under way and may be taken back.
+// tooOld refuses a node that was downgraded after all members had been upgraded, because it might misread the log. A downgrade is allowed as
+// long as some member still runs the old version.
 func (c *calls) tooOld(info *task.NodeInfo) (err error) {
 	c.cfg.Log.Read(func(s *fsm.State) {
 		n, level := s.Nodes.Get(info.ID), s.Nodes.Level()
@@ -29,4 +29,19 @@ func LevelProblem(s *fsm.State, info *task.NodeInfo, level int) *task.Problem {
 	}
 	return task.NewProblem(task.ErrConflict, fmt.Sprintf("this is lanjobs %s (level %d), %q runs %s (level %d) on every machine; only neighbouring versions work together, and only until an upgrade is complete. Nothing was changed.",
 		info.Version, max(info.Level, 1), name, runs, level), "Use "+runs+" here: lanjobs help upgrade")
+}
+
+// tooNew returns an error if some member runs a version that is too old to apply the command.
+func (t *term) tooNew(c fsm.Command) (err error) {
+	t.cfg.Log.Read(func(s *fsm.State) {
+		for _, n := range s.Nodes.All() {
+			if n.Gone != "" || n.Incarnation == 0 || max(n.Info.Level, 1) >= fsm.LevelOf(c) {
+				continue
+			}
+			err = task.NewProblem(task.ErrConflict, fmt.Sprintf("this command needs a newer lanjobs on every machine; %s runs %s", n.Info.Name, n.Info.Version),
+				"Copy the new binary to "+n.Info.Name+" and start it again.")
+			return
+		}
+	})
+	return err
 }

@@ -22,8 +22,8 @@ func (o *office) registerAt(id task.NodeID, incarnation uint64, level int, versi
 	return o.try(id, transport.MethodRegister, &transport.RegisterRequest{Info: info, Incarnation: incarnation}, &transport.RegisterReply{})
 }
 
-// What a member could not apply is not even proposed: its replica would stop there.
-func TestALaterCommandWaitsForTheLastMember(t *testing.T) {
+// The leader does not propose a command that some member is too old to apply.
+func TestNewCommandNeedsAllMembersUpgraded(t *testing.T) {
 	lead(t, func(o *office) {
 		if err := errors.Join(o.registerAt("b", 2, fsm.Level+1, "2.0.0"), o.registerAt("nas", 1, fsm.Level, "1.0.0")); err != nil {
 			t.Fatal(err)
@@ -32,18 +32,18 @@ func TestALaterCommandWaitsForTheLastMember(t *testing.T) {
 		if _, err := o.l.Propose(context.Background(), c); !errors.Is(err, task.ErrConflict) || !strings.Contains(err.Error(), "nas runs 1.0.0") {
 			t.Errorf("%v", err)
 		}
-		o.submit(1) // what all know goes on
+		o.submit(1) // older commands still work
 		if err := o.registerAt("nas", 2, fsm.Level+1, "2.0.0"); err != nil {
 			t.Fatal(err)
 		}
-		if t2, err := o.l.current(); err != nil || t2.tooNew(c) != nil {
+		if t2, err := o.l.awaitTerm(t.Context()); err != nil || t2.tooNew(c) != nil {
 			t.Error("refused although every member is new enough", err)
 		}
 	})
 }
 
 // A machine that goes back to an older version is refused once all members are of the newer one, and not while an upgrade is under way.
-func TestGoingBackIsRefusedOnceAnUpgradeIsComplete(t *testing.T) {
+func TestDowngradeIsRefusedAfterUpgrade(t *testing.T) {
 	lead(t, func(o *office) {
 		if err := o.registerAt("b", 2, fsm.Level+1, "2.0.0"); err != nil {
 			t.Fatal(err)

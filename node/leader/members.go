@@ -10,13 +10,12 @@ import (
 	"lanjobs/transport"
 )
 
-// Seats changes Raft's configuration: who has a log, and who votes.
+// Seats changes Raft's configuration of voting and non-voting members.
 type Seats interface {
-	// Remove takes a machine out of Raft's configuration and then calls commit. No other change of members comes between the two.
-	// task.ErrNoLeader means that this node no longer leads: ask the next leader.
+	// Remove removes a machine from Raft's configuration and then calls commit, with no other membership change in between. It returns
+	// task.ErrNoLeader if this node is no longer the leader.
 	Remove(ctx context.Context, id task.NodeID, force bool, commit func(context.Context) (fsm.Result, error)) (fsm.Result, error)
-	// Sleep takes the vote of a machine that is about to sleep. The machine keeps its log. task.ErrNoLeader has the same meaning as for
-	// Remove.
+	// Sleep demotes a machine that is about to sleep to a non-voter. It returns task.ErrNoLeader if this node is no longer the leader.
 	Sleep(ctx context.Context, id task.NodeID) error
 	// Settle adjusts Raft's voters to match the ledger, as far as it can without waiting.
 	Settle(ctx context.Context)
@@ -25,73 +24,44 @@ type Seats interface {
 // settleWait is how long the reply to a node change waits for Raft's voters to be adjusted.
 const settleWait = 2 * time.Second
 
-// proposer commits commands. Changes of members go through Raft's configuration first.
-type proposer struct {
-	cfg   Config
-	enter func(context.Context, fsm.Command) (fsm.Result, error) // queues a command and waits for its result
-}
-
-// propose commits a command and returns its result.
-func (p *proposer) propose(ctx context.Context, c fsm.Command) (fsm.Result, error) {
-	if n, is := c.(*fsm.SetNode); is && p.cfg.Seats != nil {
-		return p.setNode(ctx, n)
-	}
-	return p.enter(ctx, c)
-}
-
-// commit proposes a command and returns its refusal as the error.
-func (p *proposer) commit(ctx context.Context, c fsm.Command) (fsm.Result, error) {
-	r, err := p.propose(ctx, c)
-	if err == nil && r.Err != nil {
-		err = r.Err
-	}
-	return r, err
-}
-
-// setNode commits a change of a machine. It returns when Raft's voters are adjusted: a machine that was demoted or drained may then be
-// switched off.
-func (p *proposer) setNode(ctx context.Context, c *fsm.SetNode) (fsm.Result, error) {
+// setNode commits a user's change to a machine. It waits until Raft's voters are updated, so that the user can safely switch off a demoted or
+// drained machine.
+func (t *term) setNode(ctx context.Context, c *fsm.SetNode) (fsm.Result, error) {
 	switch c.Action {
 	case fsm.NodeRemove, fsm.NodeLeave:
-		return p.remove(ctx, c, false)
+		return t.remove(ctx, c, false)
 	case fsm.NodeDrain, fsm.NodePromote, fsm.NodeDemote:
-		r, err := p.enter(ctx, c)
+		r, err := t.propose(ctx, c)
 		if err == nil && r.Err == nil {
-			bound, cancel := transport.WithTimeout(ctx, p.cfg.Clock, settleWait)
+			bound, cancel := transport.WithTimeout(ctx, t.cfg.Clock, settleWait)
 			defer cancel()
-			p.cfg.Seats.Settle(bound)
+			t.cfg.Seats.Settle(bound)
 		}
 		return r, err
 	}
-	return p.enter(ctx, c)
+	return t.propose(ctx, c)
 }
 
-// remove takes away the place of a machine in Raft and then commits that it is no longer a member. Repeating it is harmless.
-func (p *proposer) remove(ctx context.Context, c *fsm.SetNode, force bool) (fsm.Result, error) {
-	if p.cfg.Seats == nil {
-		return p.enter(ctx, c)
-	}
-	return p.cfg.Seats.Remove(ctx, c.Node, force, func(ctx context.Context) (fsm.Result, error) {
+// remove removes a machine from Raft's configuration and then from the ledger. It is idempotent.
+func (t *term) remove(ctx context.Context, c *fsm.SetNode, force bool) (fsm.Result, error) {
+	return t.cfg.Seats.Remove(ctx, c.Node, force, func(ctx context.Context) (fsm.Result, error) {
 		gone := false
-		p.cfg.Log.Read(func(s *fsm.State) { n := s.Nodes.Get(c.Node); gone = n != nil && n.Gone != "" })
+		t.cfg.Log.Read(func(s *fsm.State) { n := s.Nodes.Get(c.Node); gone = n != nil && n.Gone != "" })
 		if gone {
-			return fsm.Result{}, nil // an earlier try removed it
+			return fsm.Result{}, nil // an earlier request has already removed the node
 		}
-		return p.enter(ctx, c)
+		return t.propose(ctx, c)
 	})
 }
 
 // takeVote moves the vote of a machine that is about to sleep to another one, if there is one.
-func (p *proposer) takeVote(ctx context.Context, from task.NodeID) error {
-	if p.cfg.Seats == nil {
-		return nil
-	}
-	err := p.cfg.Seats.Sleep(ctx, from)
+func (t *term) takeVote(ctx context.Context, from task.NodeID) error {
+	err := t.cfg.Seats.Sleep(ctx, from)
 	if errors.Is(err, task.ErrNoLeader) {
-		return err // this node has handed over, so that it can sleep
+		return err // the leader itself is going to sleep and has transferred leadership
 	}
 	if err != nil {
-		p.cfg.Slog.Warn("a machine that goes to sleep keeps its vote", "node", from, "error", err)
+		t.cfg.Slog.Warn("cannot demote a voter that is going to sleep", "node", from, "error", err)
 	}
 	return nil
 }

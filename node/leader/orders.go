@@ -9,10 +9,10 @@ import (
 	"lanjobs/transport"
 )
 
-// repeatOrder is after how long a stop order is sent again: the answer that carried it may have been lost.
+// repeatOrder is the interval at which an order to stop an attempt is resent, in case the response that carried it was lost.
 const repeatOrder = 5 * time.Second
 
-// ordersFor returns a node's stop orders. Unless all are asked for, it leaves out those that were sent within the last seconds.
+// ordersFor returns the orders to stop attempts on a node. Unless all is true, it omits orders that were sent recently.
 func (s *sessions) ordersFor(id task.NodeID, all bool) []transport.StopOrder {
 	var out []transport.StopOrder
 	s.cfg.Log.Read(func(st *fsm.State) {
@@ -24,14 +24,8 @@ func (s *sessions) ordersFor(id task.NodeID, all bool) []transport.StopOrder {
 	})
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(out) == 0 {
-		if n := s.nodes[id]; n != nil {
-			n.orders = nil
-		}
-		return nil
-	}
 	n, now := s.session(id), s.cfg.Clock.Awake()
-	fresh, orders := out[:0], make(map[task.Token]time.Duration, len(out)) // those of attempts that are over are left out
+	fresh, orders := out[:0], make(map[task.Token]time.Duration, len(out)) // a new map drops the orders of ended attempts
 	for _, o := range out {
 		at, sent := n.orders[o.Token]
 		if all || !sent || now-at >= repeatOrder {
@@ -44,7 +38,7 @@ func (s *sessions) ordersFor(id task.NodeID, all bool) []transport.StopOrder {
 	return fresh
 }
 
-// sendOrders answers the parked polls of nodes that must stop something.
+// sendOrders sends stop orders to the affected workers, by answering their waiting polls.
 func (s *sessions) sendOrders() {
 	s.mu.Lock()
 	var ids []task.NodeID
@@ -55,15 +49,10 @@ func (s *sessions) sendOrders() {
 	}
 	s.mu.Unlock()
 	for _, id := range ids {
-		orders := s.ordersFor(id, false)
-		if len(orders) == 0 {
-			continue
+		if orders := s.ordersFor(id, false); len(orders) > 0 {
+			s.mu.Lock()
+			s.nodes[id].reply(&transport.PollReply{Orders: orders}, s.cfg.Clock.Awake())
+			s.mu.Unlock()
 		}
-		s.mu.Lock()
-		if n := s.nodes[id]; n.poll != nil && !n.poll.granting {
-			n.poll.reply <- &transport.PollReply{Orders: orders}
-			n.endPoll(s.cfg.Clock.Awake())
-		}
-		s.mu.Unlock()
 	}
 }

@@ -1,9 +1,52 @@
 package leader
 
-import "lanjobs/fsm"
+import (
+	"context"
 
-// queue holds the commands that wait for the writer. Renewals of leases overtake all others, so that neither thousands of new jobs nor a
-// flood of requests costs a running task its lease. Each part has its own bound; a command that finds its part full is refused.
+	"lanjobs/fsm"
+	"lanjobs/task"
+)
+
+// Limits of the command queue and of a batch.
+const (
+	maxQueue      = 16384     // capacity for renewals, and separately for all other commands; when full, callers are told to retry
+	maxBatchBytes = 128 << 10 // size limit of a batch; a single larger command is still accepted
+	sameJobBytes  = 128       // estimated size of a submit that shares its spec with the previous submit
+)
+
+// request is a queued command and its outcome.
+type request struct {
+	cmd    fsm.Command
+	done   chan struct{} // closed after result or err is set
+	result fsm.Result
+	err    error
+}
+
+func newRequests(commands []fsm.Command) []*request {
+	requests := make([]*request, len(commands))
+	for i, c := range commands {
+		requests[i] = &request{cmd: c, done: make(chan struct{})}
+	}
+	return requests
+}
+
+func (r *request) fail(err error) {
+	r.err = err
+	close(r.done)
+}
+
+// wait returns the result of a queued command.
+func (r *request) wait(ctx context.Context) (fsm.Result, error) {
+	select {
+	case <-r.done:
+		return r.result, r.err
+	case <-ctx.Done():
+		return fsm.Result{}, task.NewProblem(task.ErrNoLeader, "timed out before the change was confirmed; try again (repeating is safe)", "")
+	}
+}
+
+// queue holds the commands that wait to be committed. Lease renewals have a separate list that goes first, so that a flood of other requests
+// cannot make leases expire. A command is refused if its list is full.
 type queue struct{ first, others []*request }
 
 // add appends a command to the renewals or to the other commands. It returns false if that list is full.
@@ -19,10 +62,10 @@ func (q *queue) add(r *request) bool {
 	return true
 }
 
-// begin puts the commands that open a term before all others.
+// begin puts a new leader's initial commands at the front of the queue.
 func (q *queue) begin(rs []*request) { q.first = append(rs, q.first...) }
 
-// take removes what fits into one batch: renewals first, then at least one other command, so that neither part waits for ever.
+// take removes the commands for one batch. It takes renewals first, but always at least one other command, to prevent starvation.
 func (q *queue) take() []*request {
 	size := 0
 	out := fill(&q.first, &size)
@@ -58,7 +101,7 @@ func fill(part *[]*request, size *int) []*request {
 	return out
 }
 
-// drain removes everything.
+// drain removes and returns all queued commands.
 func (q *queue) drain() []*request {
 	all := append(q.first, q.others...)
 	*q = queue{}

@@ -8,8 +8,7 @@ import (
 	"lanjobs/task"
 )
 
-// TestRenewalsOvertakeEverything: with the queue full of large commands a renewal is in the next batch, and the commands that open the
-// term are before it. Others go on, too.
+// Even when the queue is full, a renewal goes into the next batch, right after a new leader's initial commands. Other commands do not starve.
 func TestRenewalsOvertakeEverything(t *testing.T) {
 	q := &queue{}
 	large := strings.Repeat("x", maxBatchBytes/2)

@@ -11,7 +11,7 @@ import (
 	"lanjobs/transport"
 )
 
-// A cursor is committed under the lease, and its answer is what the shard has from then on.
+// Saving a cursor requires the lease, and returns the shard's current range.
 func TestCursorOfARange(t *testing.T) {
 	lead(t, func(o *office) {
 		st := task.StageSpec{Name: "main", Shards: 2, Range: &task.RangeSpec{End: 100, Size: 50}, When: task.WhenSuccess, Run: "x",

@@ -37,7 +37,7 @@ func (o *office) pollAs(incarnation uint64, want int, holding ...task.Token) *tr
 	return r
 }
 
-// bounded polls until nothing comes any more and gives the tokens; no answer may be larger than the bound and one more.
+// bounded polls until no assignment is left and returns the tokens. It checks the size limit of each response.
 func (o *office) bounded(incarnation uint64, want int, mustRenew bool) (tokens []task.Token) {
 	o.t.Helper()
 	for {
@@ -66,7 +66,7 @@ func TestAnAnswerIsBoundedByBytes(t *testing.T) {
 		if len(held) != shards {
 			t.Fatalf("%d assignments", len(held))
 		}
-		again := o.bounded(2, shards, true) // what was lost is sent again in parts, oldest first
+		again := o.bounded(2, shards, true) // lost assignments are resent in several responses, oldest first
 		if !slices.Equal(again, held) {
 			t.Errorf("of %d leases %d were sent again", len(held), len(again))
 		}
@@ -103,7 +103,7 @@ func TestInputsAreBoundedByBytes(t *testing.T) {
 	})
 }
 
-// A repeat of an output under its request id does not bring the older value back, nor does it of a conditional write.
+// A duplicate of an output or of a conditional write does not restore the older value.
 func TestRepeatsUnderARequestID(t *testing.T) {
 	lead(t, func(o *office) {
 		o.submit(1)

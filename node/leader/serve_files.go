@@ -24,7 +24,7 @@ func (c *calls) fileInputs(_ context.Context, from task.NodeID, q *transport.Fil
 	})
 }
 
-// inputsOf returns the files of a shard. Of files with the same name it takes the one that was made last.
+// inputsOf returns the input files of a shard. If several have the same name, the most recently produced file wins.
 func inputsOf(j *fsm.Job, stage, shard int) (inputs []transport.FileInput) {
 	spec, byName := &j.Spec.Stages[stage], map[string]transport.FileInput{}
 	submitted := func(f task.File) {
@@ -65,11 +65,11 @@ func inputsOf(j *fsm.Job, stage, shard int) (inputs []transport.FileInput) {
 }
 
 func (c *calls) results(ctx context.Context, _ task.NodeID, q *transport.ResultsRequest) (*transport.Ack, error) {
-	_, err := c.proposer.commit(ctx, (*fsm.PutResults)(q))
+	_, err := c.commit(ctx, (*fsm.PutResults)(q))
 	return &transport.Ack{}, err
 }
 
-// keepers lists the machines that could keep a second copy.
+// keepers lists the machines that could store a backup copy of the caller's result files.
 func (c *calls) keepers(_ context.Context, from task.NodeID, q *transport.KeepersRequest) (*transport.KeepersReply, error) {
 	reply := &transport.KeepersReply{}
 	c.cfg.Log.Read(func(s *fsm.State) {
@@ -87,10 +87,10 @@ func (c *calls) keepers(_ context.Context, from task.NodeID, q *transport.Keeper
 	return reply, nil
 }
 
-// needed says which of some files the cluster needs.
+// needed returns those of the caller's files that jobs still need, and that must therefore not be deleted.
 func (c *calls) needed(ctx context.Context, from task.NodeID, q *transport.NeededRequest) (*transport.SumsReply, error) {
-	if q.Sure { // an empty report changes nothing, but a leader that was replaced cannot commit it
-		if _, err := c.proposer.commit(ctx, &fsm.Report{Node: from}); err != nil {
+	if q.Sure { // commit a no-op to prove that this node is still the leader
+		if _, err := c.commit(ctx, &fsm.Report{Node: from}); err != nil {
 			return nil, err
 		}
 	}

@@ -13,22 +13,22 @@ import (
 // This file answers the requests of running tasks. Each request carries the token of the task's lease.
 
 func (c *calls) checkpoint(ctx context.Context, _ task.NodeID, q *transport.CheckpointRequest) (*transport.Ack, error) {
-	r, err := c.proposer.commit(ctx, &fsm.Checkpoint{Ref: q.Ref, Token: q.Token, Seq: q.Seq, Data: q.Data})
+	r, err := c.commit(ctx, (*fsm.Checkpoint)(q))
 	return &transport.Ack{Seq: r.Version}, err
 }
 
 func (c *calls) output(ctx context.Context, _ task.NodeID, q *transport.OutputRequest) (*transport.Ack, error) {
-	_, err := c.proposer.commit(ctx, &fsm.PutOutput{Ref: q.Ref, Token: q.Token, RequestID: q.RequestID, Output: q.Output})
+	_, err := c.commit(ctx, &fsm.PutOutput{Ref: q.Ref, Token: q.Token, RequestID: q.RequestID, Output: q.Output})
 	return &transport.Ack{}, err
 }
 
 func (c *calls) statePut(ctx context.Context, _ task.NodeID, q *transport.StatePutRequest) (*transport.StateValue, error) {
-	r, err := c.proposer.commit(ctx, &fsm.PutState{Ref: q.Ref, Token: q.Token, RequestID: q.RequestID, Key: q.Key, Value: q.Value, IfVersion: q.IfVersion})
+	r, err := c.commit(ctx, (*fsm.PutState)(q))
 	return &transport.StateValue{Version: r.Version}, err
 }
 
-// reader calls f with the job of a running attempt. The state that answers must have a lease with this token. Then it is at least as new as
-// the grant, even if another leader has been elected since.
+// reader calls f with the job of a running attempt, or returns an error if the caller does not hold the lease. Finding the lease also proves
+// that the local state is at least as new as the attempt.
 func (c *calls) reader(from task.NodeID, job task.JobID, tok task.Token, f func(*fsm.Job) error) error {
 	err := error(task.NewProblem(task.ErrStaleToken, task.ErrStaleToken.Error(), ""))
 	c.cfg.Log.Read(func(s *fsm.State) {
@@ -40,10 +40,10 @@ func (c *calls) reader(from task.NodeID, job task.JobID, tok task.Token, f func(
 	return err
 }
 
-// maxInputsBytes bounds the outputs that one answer to a task carries.
+// maxInputsBytes limits the total size of earlier stages' outputs in one response to a task.
 const maxInputsBytes = transport.MaxMessageBytes / 2
 
-// inputBytes is about how much an input needs in an answer besides its texts.
+// inputBytes is the estimated encoding overhead of each value in a response.
 const inputBytes = 32
 
 func (c *calls) inputs(_ context.Context, from task.NodeID, q *transport.InputsRequest) (*transport.InputsReply, error) {
@@ -55,14 +55,14 @@ func (c *calls) inputs(_ context.Context, from task.NodeID, q *transport.InputsR
 			for i := range j.Spec.Stages {
 				names[i] = j.Spec.Stages[i].Name
 			}
-			return task.NewProblem(task.ErrNotFound, fmt.Sprintf("this job has no stage %q", q.Stage), "Its stages: "+strings.Join(names, ", "))
+			return task.NewProblem(task.ErrNotFound, fmt.Sprintf("this job has no stage %q", q.Stage), "The job's stages: "+strings.Join(names, ", "))
 		}
 		st := &j.Stages[stage]
 		bytes := 0
 		for k := range st.Len() {
 			if bytes > maxInputsBytes {
 				return task.NewProblem(task.ErrTooLarge, fmt.Sprintf("the outputs of stage %q hold more than %d MiB together", q.Stage, maxInputsBytes>>20),
-					"Ask for one of them by its name, or register the names of files instead of their contents.")
+					"Ask for a single output by name, or register the names of files instead of their contents.")
 			}
 			sh := st.At(k)
 			if q.Missing {
@@ -107,15 +107,12 @@ func (c *calls) setProgress(_ context.Context, from task.NodeID, q *transport.Pr
 // cursor saves the position of a range task and returns the shard's current range. Without a position it only reads.
 func (c *calls) cursor(ctx context.Context, from task.NodeID, q *transport.RangeRequest) (*transport.RangeReply, error) {
 	if q.HasCursor {
-		r, err := c.proposer.commit(ctx, &fsm.Cursor{Ref: q.Ref, Token: q.Token, Cursor: q.Cursor, RequestID: q.RequestID})
+		r, err := c.commit(ctx, &fsm.Cursor{Ref: q.Ref, Token: q.Token, Cursor: q.Cursor, RequestID: q.RequestID})
 		return &transport.RangeReply{Range: r.Range}, err
 	}
 	reply := &transport.RangeReply{}
 	err := c.reader(from, q.Ref.Job, q.Token, func(j *fsm.Job) error {
-		now, ok := task.ShardRange{}, false
-		if j.Shard(q.Ref.Stage, q.Ref.Shard) != nil {
-			now, ok = j.RangeOf(q.Ref.Stage, q.Ref.Shard)
-		}
+		now, ok := j.RangeOf(q.Ref.Stage, q.Ref.Shard)
 		if !ok {
 			return task.NewProblem(task.ErrNotFound, fmt.Sprintf("shard %d has no range", q.Ref.Shard), "")
 		}

@@ -10,57 +10,61 @@ import (
 	"lanjobs/transport"
 )
 
-// poll is the parked request of a node for work. It is answered once.
+// poll is a worker's long-poll request for work. It gets exactly one reply.
 type poll struct {
 	node     task.NodeID
 	want     int
-	granting bool // grants for it are in flight
+	granting bool // true while grants for this poll are being committed
 	reply    chan *transport.PollReply
 }
 
-// session is what a term knows of one node. Nothing of it is replicated.
+// session is the leader's in-memory state for one worker. It is not replicated. Its times are readings of Clock.Awake.
 type session struct {
 	poll   *poll
-	heard  time.Duration // Awake() of its last call in this term
-	polled time.Duration // Awake() at which its last poll ended
-	ever   bool          // it was heard in this term
+	heard  time.Duration // when the node's last heartbeat arrived
+	polled time.Duration // when the node's last poll ended
+	ever   bool          // true once this leader has received a heartbeat from the node
 	load   task.Load
 	orders map[task.Token]time.Duration // active stop orders, and when they were sent
-	specs  map[string]bool              // digests of the specs sent
+	specs  map[string]bool              // digests of the job specs that were already sent to the node
 }
 
-// endPoll notes that the node has no parked poll any more.
-func (n *session) endPoll(now time.Duration) { n.poll, n.polled = nil, now }
+// reply answers the node's waiting poll, if there is one.
+func (n *session) reply(r *transport.PollReply, now time.Duration) {
+	if n.poll != nil {
+		n.poll.reply <- r
+		n.poll, n.polled = nil, now
+	}
+}
 
-// quietAt returns when a node without a parked poll counts as quiet.
+// quietAt returns when the leader stops expecting a node to ask for more work.
 func (n *session) quietAt() time.Duration { return max(n.heard, n.polled) + plan.QuietAfter }
 
-// Seen is what status pages show of a node.
+// Seen holds the age of a node's last heartbeat and the load that it reported.
 type Seen struct {
 	Ago  time.Duration
 	Load task.Load
 }
 
-// lateGrant is how long a poll whose time is over waits for grants that are already being committed for it.
+// lateGrant is how long a timed-out poll still waits for grants that are already being committed for it.
 const lateGrant = 2 * time.Second
 
-// sessions is what a term knows of all nodes.
+// sessions holds the leader's in-memory state for all workers.
 type sessions struct {
 	cfg     Config
-	nudge   func()
 	started time.Duration
 
-	mu       sync.Mutex // guards all below
+	mu       sync.Mutex // guards the following fields
 	closed   bool
 	nodes    map[task.NodeID]*session
 	progress map[task.Token]string
 }
 
-func newSessions(cfg Config, nudge func()) *sessions {
-	return &sessions{cfg: cfg, nudge: nudge, started: cfg.Clock.Awake(), nodes: map[task.NodeID]*session{}, progress: map[task.Token]string{}}
+func newSessions(cfg Config) *sessions {
+	return &sessions{cfg: cfg, started: cfg.Clock.Awake(), nodes: map[task.NodeID]*session{}, progress: map[task.Token]string{}}
 }
 
-// touch notes that a node has called.
+// touch records a heartbeat from a node.
 func (s *sessions) touch(id task.NodeID, load task.Load) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -68,7 +72,7 @@ func (s *sessions) touch(id task.NodeID, load task.Load) {
 	n.heard, n.load, n.ever = s.cfg.Clock.Awake(), load, true
 }
 
-// session returns the session of a node and makes it if it is new. Callers hold mu.
+// session returns a node's session, and creates it if necessary. The caller must hold s.mu.
 func (s *sessions) session(id task.NodeID) *session {
 	n := s.nodes[id]
 	if n == nil {
@@ -78,78 +82,66 @@ func (s *sessions) session(id task.NodeID) *session {
 	return n
 }
 
-// park stores a poll until there is work. It answers the node's previous poll with an empty reply, because the worker has abandoned it. It
-// returns nil if the term is over.
+// park stores a poll until there is work. It answers the node's previous poll with an empty reply, because the worker has abandoned it. If
+// the term is over, the reply channel of the returned poll is closed.
 func (s *sessions) park(id task.NodeID, want int) *poll {
 	p := &poll{node: id, want: want, reply: make(chan *transport.PollReply, 1)}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closed {
-		return nil
+		close(p.reply)
+		return p
 	}
 	n := s.session(id)
-	if n.poll != nil {
-		n.poll.reply <- &transport.PollReply{}
-	}
+	n.reply(&transport.PollReply{}, s.cfg.Clock.Awake())
 	n.poll = p
-	s.nudge()
 	return p
 }
 
-// dismiss sends an empty reply to the parked poll of a node that takes no more work.
+// dismiss sends an empty reply to the waiting poll of a node that takes no more work.
 func (s *sessions) dismiss(id task.NodeID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if n := s.session(id); n.poll != nil {
-		n.poll.reply <- &transport.PollReply{}
-		n.endPoll(s.cfg.Clock.Awake())
-	}
+	s.session(id).reply(&transport.PollReply{}, s.cfg.Clock.Awake())
 }
 
-// unpark removes a poll that has timed out, and reports whether it was still unanswered. A poll with grants in flight is removed only if
-// forced; the node's next poll then gets those grants.
-func (s *sessions) unpark(p *poll, force bool) bool {
+// unpark sends an empty reply to a poll that has timed out. If grants for the poll are being committed, it does so only with force, and
+// the node's next poll gets those grants.
+func (s *sessions) unpark(p *poll, force bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	n := s.nodes[p.node]
-	if n == nil || n.poll != p || p.granting && !force {
-		return false
+	if n := s.session(p.node); n.poll == p && (force || !p.granting) {
+		n.reply(&transport.PollReply{}, s.cfg.Clock.Awake())
 	}
-	n.endPoll(s.cfg.Clock.Awake())
-	return true
 }
 
-// answer sends assignments to a poll. Without any, all grants were refused and the poll stays parked. If the worker has asked again since,
-// the newer poll gets them with MustRenew, as it was sent after the grant. specs has the JSON of each digest.
+// answer sends assignments to a waiting poll. Without assignments, the poll keeps waiting. If a newer poll has replaced it, that poll gets
+// them and the worker must renew the leases first. specs maps digests to the JSON of job specs.
 func (s *sessions) answer(p *poll, as []task.Assignment, specs map[string]string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	p.granting = false
 	n := s.nodes[p.node]
-	if len(as) == 0 || n == nil || n.poll == nil {
-		return // the next poll gets the assignments from unknownTo
+	if len(as) == 0 || n.poll == nil {
+		return // undelivered assignments are resent with the node's next poll
 	}
 	if n.poll != p {
-		if n.poll.granting {
-			return // the next poll gets the assignments from unknownTo
-		}
 		for i := range as {
 			as[i].MustRenew = true
 		}
 	}
-	n.poll.reply <- &transport.PollReply{Assignments: as, Specs: n.unsent(as, specs)}
-	n.endPoll(s.cfg.Clock.Awake())
+	n.reply(&transport.PollReply{Assignments: as, Specs: n.unsent(as, specs)}, s.cfg.Clock.Awake())
 }
 
-// Bounds of the specs that go with assignments; the worker asks for any other.
+// Limits on the job specs that are sent along with assignments. The worker fetches other specs separately.
 const (
-	maxSentSpec  = 64 << 10 // bytes of one
-	maxSentSpecs = 1 << 20  // bytes in one answer
-	maxKnownSent = 1000     // digests remembered per node
+	maxSentSpec  = 64 << 10 // maximum bytes of a single job spec
+	maxSentSpecs = 1 << 20  // maximum bytes of all job specs in one response
+	maxKnownSent = 1000     // maximum number of sent specs that the leader remembers per node
 )
 
-// unsent picks the specs of assignments that were not sent to the node before, and notes them as sent. If the answer is lost, or the node
-// has dropped a spec, the node asks for it.
+// unsent returns the job specs of assignments that the node has not received yet, and marks them as sent. If the response is lost, the node
+// fetches them separately.
 func (n *session) unsent(as []task.Assignment, specs map[string]string) (out []transport.DigestedSpec) {
 	room := maxSentSpecs
 	for i := range as {
@@ -184,16 +176,7 @@ func (s *sessions) granting(polls map[task.NodeID]*poll) {
 	}
 }
 
-// release clears the granting mark of polls after their batch has failed.
-func (s *sessions) release(polls map[task.NodeID]*poll) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, p := range polls {
-		p.granting = false
-	}
-}
-
-// offers returns how much work each node asks for, and the parked polls.
+// offers returns the status of each worker, and the polls that are waiting for work.
 func (s *sessions) offers() (map[task.NodeID]plan.Presence, map[task.NodeID]*poll) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -209,8 +192,8 @@ func (s *sessions) offers() (map[task.NodeID]plan.Presence, map[task.NodeID]*pol
 	return out, polls
 }
 
-// judge notes which nodes are silent: not heard for the registration TTL, counted from the start of the term at the earliest.
-func (s *sessions) judge(st *fsm.State, presence map[task.NodeID]plan.Presence) {
+// markSilent flags the nodes whose heartbeats have timed out. The timeout starts again when a new leader is elected.
+func (s *sessions) markSilent(st *fsm.State, presence map[task.NodeID]plan.Presence) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := s.cfg.Clock.Awake()
@@ -229,7 +212,7 @@ func (s *sessions) lastHeard(id task.NodeID) time.Duration {
 	return s.started
 }
 
-// untilSilent returns how long it takes until the next node that the ledger has as online may count as silent or quiet.
+// untilSilent returns the time until the next node's heartbeat or poll is overdue.
 func (s *sessions) untilSilent(st *fsm.State) time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -240,14 +223,14 @@ func (s *sessions) untilSilent(st *fsm.State) time.Duration {
 		}
 	}
 	for _, n := range s.nodes {
-		if left := n.quietAt() - now; n.poll == nil && left > -time.Second { // it may have passed just after the last plan
+		if left := n.quietAt() - now; n.poll == nil && left > -time.Second { // include deadlines that passed just after the last placement
 			wait = min(wait, max(left, time.Second))
 		}
 	}
 	return wait
 }
 
-// close answers every parked poll, as the term is over.
+// close fails all waiting polls when leadership ends.
 func (s *sessions) close() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

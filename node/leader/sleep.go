@@ -10,78 +10,58 @@ import (
 	"lanjobs/transport"
 )
 
-// sleep records that a node goes to sleep. Nothing is placed there until it registers again, and grants that never reached it are free at
-// once.
+// sleep marks a node as offline before it suspends, and releases the shards whose assignments never reached it.
 func (c *calls) sleep(ctx context.Context, from task.NodeID, q *transport.SleepRequest) (*transport.Ack, error) {
-	if !c.registered(from, q.Incarnation) {
-		return &transport.Ack{}, nil // a delayed message from before the node restarted
+	if registered, _ := c.status(from, q.Incarnation); !registered {
+		return &transport.Ack{}, nil // ignore a delayed request from before the node restarted
 	}
-	if err := c.proposer.takeVote(ctx, from); err != nil || q.Vote {
+	if err := c.takeVote(ctx, from); err != nil || q.Vote {
 		return &transport.Ack{}, err
 	}
 	c.sessions.dismiss(from)
-	if _, err := c.proposer.commit(ctx, &fsm.SetOnline{Node: from, Reason: task.ReasonAsleep}); err != nil {
+	if _, err := c.commit(ctx, &fsm.SetOnline{Node: from, Reason: task.ReasonAsleep}); err != nil {
 		return nil, err
 	}
-	// Do this after the commit: all earlier grants are in the ledger by then, and no new ones follow.
+	// Look for undelivered assignments only after the node is marked offline, because no new ones can be granted from then on.
 	lost := &fsm.Report{Node: from}
-	for _, a := range c.unknownTo(from, q.Holding) {
+	for _, a := range c.undelivered(from, q.Holding) {
 		lost.Reports = append(lost.Reports, task.Report{Job: a.Job, Stage: a.Stage, Shard: a.Shard, Token: a.Token,
 			Outcome: task.Outcome{End: task.EndDrained, Message: task.WentToSleep}})
 	}
 	if len(lost.Reports) > 0 {
-		if _, err := c.proposer.commit(ctx, lost); err != nil {
+		if _, err := c.commit(ctx, lost); err != nil {
 			return nil, err
 		}
 	}
 	return &transport.Ack{}, nil
 }
 
-// online reports whether the ledger has a node as online.
-func (c *calls) online(id task.NodeID) (online bool) {
-	c.cfg.Log.Read(func(s *fsm.State) {
-		n := s.Nodes.Get(id)
-		online = n != nil && n.Online
-	})
-	return online
-}
-
-// comeBack records that a node is back that was asleep or silent, and how long it slept. handled reports that no registration is needed,
-// since the ledger already knows this start of the node and its info. keep is then what the node still holds.
-func (c *calls) comeBack(ctx context.Context, from task.NodeID, q *transport.RegisterRequest) (keep []task.Token, handled bool, err error) {
-	away, same := false, false
-	c.cfg.Log.Read(func(s *fsm.State) {
-		n := s.Nodes.Get(from)
-		if n == nil || n.Gone != "" || n.Incarnation != q.Incarnation {
-			return
-		}
-		away, same = !n.Online, sameInfo(n.Info, q.Info)
-	})
-	if !away {
+// reconnect marks a node as online again after a sleep or network outage. handled is true if the node has neither restarted nor changed, and so
+// needs no new registration. keep then lists its leases that are still valid.
+func (c *calls) reconnect(ctx context.Context, from task.NodeID, q *transport.RegisterRequest) (keep []task.Token, handled bool, err error) {
+	if registered, online := c.status(from, q.Incarnation); !registered || online {
 		return nil, false, nil
 	}
 	back := &fsm.SetOnline{Node: from, Online: true}
 	if q.Slept > 0 {
 		back.Reason = "slept " + duration.Long(q.Slept.Seconds())
 	}
-	if _, err := c.proposer.commit(ctx, back); err != nil || !same {
+	if _, err := c.commit(ctx, back); err != nil {
 		return nil, false, err
 	}
-	held := map[task.Token]bool{}
 	c.cfg.Log.Read(func(s *fsm.State) {
-		for _, l := range s.Leases.Of(from) {
-			held[l.Token] = true
+		n := s.Nodes.Get(from)
+		handled = n.Incarnation == q.Incarnation && sameInfo(n.Info, q.Info)
+		for _, token := range q.Held {
+			if l := s.Leases.Get(token); l != nil && l.Node == from {
+				keep = append(keep, token)
+			}
 		}
 	})
-	for _, tok := range q.Held {
-		if held[tok] {
-			keep = append(keep, tok)
-		}
-	}
-	return keep, true, nil
+	return keep, handled, nil
 }
 
-// sameInfo reports whether a node's info equals the info in the ledger. Whether it may vote is decided by the cluster and does not count.
+// sameInfo reports whether two descriptions of a node are equal. It ignores the Voter flag, which the cluster may override.
 func sameInfo(a, b task.NodeInfo) bool {
 	b.Voter = a.Voter
 	x, errX := json.Marshal(a)

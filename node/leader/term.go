@@ -2,7 +2,7 @@ package leader
 
 import (
 	"context"
-	"fmt"
+	"maps"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -13,145 +13,108 @@ import (
 	"lanjobs/task/bell"
 )
 
-// Sizes and times of a term.
+// Intervals of the writer's periodic work.
 const (
-	maxInFlight   = 1         // batches proposed and not yet applied
-	maxBatchBytes = 128 << 10 // soft: a batch holds at least one command
-	sameJobBytes  = 128       // about what a job takes whose spec is in the batch already
-	maxQueue      = 16384     // waiting commands of each part of the queue; beyond it callers are told to try again
-	keepAlive     = 5 * time.Second
-	collectEvery  = time.Minute
-	collectAgain  = 50 * time.Millisecond // pause if old jobs are left to delete; must keep up with ending jobs
-	splitEvery    = time.Second
-	moreEvery     = 20 * time.Millisecond // pause before an unfinished plan continues
+	keepAlive    = 5 * time.Second       // longest time between log entries while a lease or retry timer is running
+	collectEvery = time.Minute           // how often the leader looks for finished jobs to delete
+	collectAgain = 50 * time.Millisecond // pause between deletions of a backlog of old jobs
+	splitEvery   = time.Second           // how often the leader looks for running shards to split
+	moreEvery    = 20 * time.Millisecond // pause before placement continues with the jobs that it has not checked
 )
 
-// request is one queued command.
-type request struct {
-	cmd  fsm.Command
-	done chan outcome // buffered: the writer never waits for a caller
-}
-
-type outcome struct {
-	result fsm.Result
-	err    error
-}
-
-// term is one period of leadership: the queue of commands, and the writer that commits them.
+// term is one period of leadership. It has a queue of commands, and one writer goroutine that commits them, one batch at a time.
 type term struct {
 	cfg      Config
 	number   uint64
 	sessions *sessions
-	proposer *proposer
-	wake     chan struct{} // something may have to be written
+	wake     chan struct{} // wakes the writer goroutine
+	idle     chan struct{} // receiving blocks while the writer is committing a batch
+	paused   atomic.Bool   // true while leadership is being transferred; no new batch is started
 
-	mu       sync.Mutex // guards the queue, flight, lacks and inFlight
-	queue    queue
-	closed   bool
-	flight   *plan.Flight
-	lacks    plan.Lacks
-	shown    atomic.Pointer[plan.Lacks] // a copy of lacks, for explanations
-	inFlight int
-	quiet    chan struct{} // set while proposing is paused; closed when no batch is in flight
+	mu     sync.Mutex // guards queue, closed and lacks
+	queue  queue
+	closed bool
+	lacks  plan.Lacks // changed only by the writer goroutine, which may therefore read it without the mutex
 
-	// Owned by the writer.
-	measured    time.Duration // Awake() up to which time has been given to the cluster clock
+	// Only the writer goroutine uses the following fields.
+	measured    time.Duration // awake-clock time up to which elapsed time was added to the cluster clock
 	lastCollect time.Duration
 	lastSplit   time.Duration
+	memory      *plan.Memory
 	timetable   *plan.Timetable
 	wall        wallClock
-	batches     sync.WaitGroup
 }
 
 func newTerm(cfg Config, number uint64) *term {
 	now := cfg.Clock.Awake()
-	t := &term{cfg: cfg, number: number, wake: make(chan struct{}, 1), flight: plan.NewFlight(), measured: now, lastCollect: now,
-		timetable: plan.NewTimetable(cfg.NewJobID), wall: wallClock{clock: cfg.Clock, others: cfg.Clocks, era: cfg.Era}}
-	t.sessions = newSessions(cfg, t.nudge)
-	t.proposer = &proposer{cfg, t.enter}
+	t := &term{cfg: cfg, number: number, wake: make(chan struct{}, 1), idle: make(chan struct{}), measured: now, lastCollect: now,
+		lacks: plan.Lacks{}, memory: plan.NewMemory(), timetable: plan.NewTimetable(cfg.NewJobID), wall: wallClock{cfg: &cfg}, sessions: newSessions(cfg)}
+	t.queue.begin(newRequests(t.first()))
 	return t
 }
 
-// nudge wakes the writer and never blocks.
-func (t *term) nudge() {
-	bell.Wake(t.wake)
-}
-
-// enter queues a command and waits for its result.
-func (t *term) enter(ctx context.Context, c fsm.Command) (fsm.Result, error) {
-	if err := t.tooNew(c); err != nil {
-		return fsm.Result{}, err
+// enqueue queues commands in order and wakes the writer. A command that cannot be queued gets its error at once.
+func (t *term) enqueue(commands ...fsm.Command) []*request {
+	requests := newRequests(commands)
+	for _, r := range requests {
+		r.err = t.tooNew(r.cmd)
 	}
+	defer bell.Wake(t.wake)
 	t.mu.Lock()
-	r, err := t.push(c)
-	t.mu.Unlock()
-	if err != nil {
-		return fsm.Result{}, err
-	}
-	t.nudge()
-	return r.wait(ctx)
-}
-
-// push queues a command, if there is room. Callers hold mu.
-func (t *term) push(c fsm.Command) (*request, error) {
-	if t.closed {
-		return nil, errTermOver()
-	}
-	r := &request{cmd: c, done: make(chan outcome, 1)}
-	if !t.queue.add(r) {
-		return nil, errQueueFull()
-	}
-	return r, nil
-}
-
-// tooNew refuses a command that a member could not apply: its replica would stop there until it has a newer binary.
-func (t *term) tooNew(c fsm.Command) (err error) {
-	t.cfg.Log.Read(func(s *fsm.State) {
-		for _, n := range s.Nodes.All() {
-			if n.Gone != "" || n.Incarnation == 0 || max(n.Info.Level, 1) >= fsm.LevelOf(c) {
-				continue
-			}
-			err = task.NewProblem(task.ErrConflict, fmt.Sprintf("this needs a newer lanjobs on every machine; %s runs %s", n.Info.Name, n.Info.Version),
-				"Copy the new binary to "+n.Info.Name+" and start it again.")
-			return
+	defer t.mu.Unlock()
+	for _, r := range requests {
+		switch {
+		case r.err != nil:
+			r.fail(r.err)
+		case t.closed:
+			r.fail(errTermOver())
+		case !t.queue.add(r):
+			r.fail(task.NewProblem(task.ErrNoLeader, "the leader has too many changes waiting; try again in a second", ""))
 		}
-	})
-	return err
+	}
+	return requests
+}
+
+// propose queues a command and waits for its result, which may be a refusal.
+func (t *term) propose(ctx context.Context, c fsm.Command) (fsm.Result, error) {
+	return t.enqueue(c)[0].wait(ctx)
+}
+
+// commit is like propose, but returns a refusal as an error.
+func (t *term) commit(ctx context.Context, c fsm.Command) (fsm.Result, error) {
+	r, err := t.propose(ctx, c)
+	if err == nil && r.Err != nil {
+		err = r.Err
+	}
+	return r, err
 }
 
 func errTermOver() error {
 	return task.NewProblem(task.ErrNoLeader, "this machine lost leadership before the change was confirmed; try again (repeating is safe)", "")
 }
 
-// run is the writer. The first entry of a term says who leads.
-func (t *term) run(ctx context.Context) error {
+// run commits batches until ctx ends.
+func (t *term) run(ctx context.Context) {
 	defer t.close()
-	var opening []*request
-	for _, c := range t.first() {
-		opening = append(opening, &request{cmd: c, done: make(chan outcome, 1)})
-	}
-	t.mu.Lock()
-	t.queue.begin(opening)
-	t.mu.Unlock()
-	t.nudge()
 	timer := t.cfg.Clock.NewTimer(keepAlive)
 	defer timer.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		case <-t.wake:
-		case <-timer.C():
-		}
-		for t.step(ctx) {
+	for ctx.Err() == nil {
+		if !t.paused.Load() && t.step(ctx) {
+			continue
 		}
 		timer.Stop()
 		timer.Reset(t.delay())
+		select {
+		case <-ctx.Done():
+		case <-t.wake:
+		case <-timer.C():
+		case t.idle <- struct{}{}:
+		}
 	}
 }
 
-// first returns the commands that must open a term. If the state comes from a backup or a recovery, they raise the generation of fences, so
-// that no older fence is ever taken for current (fences only grow, docs/RULES.md).
+// first returns the commands that a new leader commits before all others. After a recovery or restore they raise the generation number, so
+// that old fencing tokens stay invalid. See "fences only grow" in docs/RULES.md.
 func (t *term) first() []fsm.Command {
 	out := []fsm.Command{&fsm.Elected{Node: t.cfg.Self, Term: t.number}}
 	if b := t.cfg.Begin; b != nil {
@@ -164,52 +127,24 @@ func (t *term) first() []fsm.Command {
 	return out
 }
 
-// rest stops proposing and waits until everything that was proposed is settled: the next leader then has the whole log.
-func (t *term) rest(ctx context.Context) {
-	t.mu.Lock()
-	if t.quiet == nil {
-		t.quiet = make(chan struct{})
-		t.settled()
-	}
-	quiet := t.quiet
-	t.mu.Unlock()
-	select {
-	case <-quiet:
-	case <-ctx.Done():
-	}
-}
-
-// settled wakes the callers of rest when no batch is on its way. Callers hold mu.
-func (t *term) settled() {
-	if t.quiet == nil || t.inFlight > 0 {
-		return
-	}
-	select {
-	case <-t.quiet:
-	default:
-		close(t.quiet)
-	}
-}
-
-// goOn resumes proposing after a call of rest.
-func (t *term) goOn() {
-	t.mu.Lock()
-	t.quiet = nil
-	t.mu.Unlock()
-	t.nudge()
-}
-
-// close ends the term: it answers everybody who waits, and returns when no goroutine of the term is left.
+// close ends the term and fails all queued commands and waiting polls.
 func (t *term) close() {
-	t.mu.Lock()
-	t.closed = true
-	queue := t.queue.drain()
-	t.mu.Unlock()
-	for _, r := range queue {
-		r.done <- outcome{err: errTermOver()}
-	}
+	close(t.idle)
 	t.sessions.close()
-	t.batches.Wait()
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.closed = true
+	for _, r := range t.queue.drain() {
+		r.fail(errTermOver())
+	}
+}
+
+// view returns a copy of the leader's scheduling inputs, which other goroutines use for explanations and alerts.
+func (t *term) view(s *fsm.State) *plan.View {
+	presence, _ := t.sessions.offers()
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return &plan.View{State: s, Now: s.Clock, Self: t.cfg.Self, Nodes: presence, Lacks: maps.Clone(t.lacks)}
 }
 
 // now returns the cluster clock that a batch built at this moment would have.
@@ -217,12 +152,12 @@ func (t *term) now(s *fsm.State) task.Instant {
 	return s.Clock.Add(min(task.MillisOf(t.cfg.Clock.Awake()-t.measured), fsm.MaxElapsed))
 }
 
-// led returns the State.Led that a batch built at this moment would have.
+// led returns the value that the ledger's clock State.Led would have if a batch were committed now.
 func (t *term) led(s *fsm.State) task.Millis {
 	return s.Led + task.MillisOf(t.cfg.Clock.Awake()-t.measured)
 }
 
-// delay returns how long the writer may sleep if nothing arrives.
+// delay returns how long the writer goroutine may sleep if no request arrives.
 func (t *term) delay() time.Duration {
 	wait := time.Hour
 	since := t.cfg.Clock.Awake() - t.measured
@@ -241,11 +176,11 @@ func (t *term) delay() time.Duration {
 			wait = min(wait, due)
 		}
 	})
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	wait = min(wait, t.untilMore())
-	if t.inFlight > 0 {
-		wait = max(wait, time.Second) // the batch in flight wakes the writer when it is done
+	if t.memory.More() {
+		wait = min(wait, moreEvery)
+	}
+	for _, lack := range t.lacks {
+		wait = min(wait, lack.Until-t.cfg.Clock.Awake())
 	}
 	return max(wait, time.Millisecond)
 }

@@ -5,39 +5,31 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/node/plan"
-	"lanjobs/task"
 )
 
-// clockWait is how long a leader starts no schedule while no machine has a clock that can be right. A clock that starts in 1970 is usually
-// set within a minute.
+// clockWait is how long a leader delays schedules while no machine has a plausible wall clock. A clock that boots in 1970 is usually corrected
+// within a minute.
 const clockWait = 5 * time.Minute
 
-// wallClock is the time of day by which a term stamps its entries and starts schedules; see plan.WallClock. No lease, retry or fence
-// depends on it.
+// wallClock provides the cluster's time of day for timestamps and schedules. Leases and retries never depend on it.
 type wallClock struct {
-	clock  task.Clock
-	others func() []time.Time // what the other members' wall clocks show now; nil = nobody knows
-	era    time.Time
-	last   time.Time     // what it showed when it was last read; zero = not read yet
-	began  time.Duration // Awake() at the first reading
-	read   time.Duration // Awake() at the last one
-	sure   bool
+	cfg   *Config
+	last  time.Time     // the time of day at the last reading, or zero before the first
+	began time.Duration // monotonic time of the first reading
+	read  time.Duration // monotonic time of the last reading
+	sure  bool
 }
 
-// now reads the clock. A new term goes on from the stamp of the last entry.
+// now returns the cluster's time of day. A new leader uses the timestamp of the last log entry as its initial estimate.
 func (w *wallClock) now(s *fsm.State) time.Time {
-	awake := w.clock.Awake()
+	awake := w.cfg.Clock.Awake()
 	if w.last.IsZero() {
 		w.began, w.read = awake, awake
-		if s.Wall > 0 { // else this is the first entry of all
+		if s.Wall > 0 { // a new cluster has no earlier timestamp
 			w.last = time.UnixMilli(s.Wall)
 		}
 	}
-	var others []time.Time
-	if w.others != nil {
-		others = w.others()
-	}
-	w.last, w.sure = plan.WallClock(w.clock.Wall(), others, w.last.Add(awake-w.read), w.era)
+	w.last, w.sure = plan.WallClock(w.cfg.Clock.Wall(), w.cfg.Clocks(), w.last.Add(awake-w.read), w.cfg.Era)
 	w.read = awake
 	return w.last
 }

@@ -1,52 +1,103 @@
 package plan
 
 import (
-	"lanjobs/fsm"
+	"slices"
+
 	"lanjobs/task"
 )
 
-// strategy chooses the machine for a shard among those that fit. To add one, write a type with this method, a task.Balance, and a line in
-// strategyOf.
-type strategy interface {
-	// choose returns the index of the seat that gets the shard now, or -1 if the shard waits for a certain seat. The seats have a fixed
-	// order. Some may have no room; the chosen one must have some.
-	choose(p *pick, f *fit) int
-}
-
-// owning is a strategy by which every shard belongs to one machine.
-type owning interface {
-	strategy
-	// owner returns the index of the machine to which a shard belongs. There must be at least one seat.
-	owner(p *pick, f *fit) int
-}
-
-var _, _ owning = modulo{}, consistentHash{}
-
-// ifRoom returns a seat if it has room, else -1.
-func ifRoom(f *fit, i int) int {
-	if !f.room(i) {
-		return -1
+// balance returns the machine that the queue's strategy chooses for the cursor's shard, or nil if the shard must wait. f must not be empty.
+func (p *placer) balance(c *cursor, f *fit) *member {
+	if owner := c.owner(f); owner != nil {
+		return f.ifRoom(owner)
 	}
-	return i
+	if c.queue.Balance == task.BalanceRoundRobin {
+		return f.roundRobin(p.Memory.turns[c.queue.Name])
+	}
+	return f.leastLoaded(c.job.Spec.Home.Node)
 }
 
-// pick is one shard for which a machine is searched.
-type pick struct {
-	job          *fsm.Job
-	stage, shard int
-	last         int    // member.at of the machine that got the queue's last shard; -1 = none yet
-	work         uint64 // cached hash of the names of job and stage; 0 = not computed yet
-}
-
-// strategyOf returns the strategy of a queue.
-func strategyOf(b task.Balance) strategy {
-	switch b {
-	case task.BalanceRoundRobin:
-		return roundRobin{}
+// owner returns the only machine that may run the cursor's shard, or nil if the queue's strategy allows any machine. A shard with an owner
+// ignores placement.prefer and waits while the owner is busy.
+func (c *cursor) owner(f *fit) *member {
+	switch c.queue.Balance {
 	case task.BalanceModulo:
-		return modulo{}
+		return f.candidates[c.shard%len(f.candidates)].member
 	case task.BalanceConsistentHash:
-		return consistentHash{}
+		return f.consistentHash(c.key())
 	}
-	return leastLoaded{}
+	return nil
+}
+
+// leastLoaded returns the machine with the smallest share of used slots, or nil if none has room. A machine that meets more of
+// placement.prefer always wins. Ties go to the machine on which the job was submitted, because it already has the job's files.
+func (f *fit) leastLoaded(home task.NodeID) (best *member) {
+	least := 0.0
+	for _, m := range f.candidates {
+		if m.free <= 0 || f.need.big+m.claimed.big > 0 && !m.enough(&f.need) { // skip machines without room (member.room, inlined for speed)
+			continue
+		}
+		if load := m.full - m.prefers; best == nil || load < least || load == least && m.id == home {
+			best, least = m.member, load
+		}
+	}
+	return best
+}
+
+// roundRobin returns the next machine with room, starting at the node index turn, or nil if none has room. A machine that meets more of
+// placement.prefer always wins.
+func (f *fit) roundRobin(turn int) *member {
+	first := max(slices.IndexFunc(f.candidates, func(m candidate) bool { return m.at >= turn }), 0)
+	var best candidate
+	for k := range f.candidates {
+		m := f.candidates[(first+k)%len(f.candidates)]
+		if m.room(&f.need) && (best.member == nil || m.prefers > best.prefers) {
+			best = m
+		}
+	}
+	return best.member
+}
+
+// consistentHash maps a key to a machine by rendezvous hashing, so that repeated work can reuse the files on that machine's disk. When a
+// machine leaves, only its own keys move.
+func (f *fit) consistentHash(key uint64) (owner *member) {
+	highest := uint64(0)
+	for _, m := range f.candidates {
+		if m.hash == 0 {
+			m.hash = hashText(fnvOffset, string(m.id))
+		}
+		if h := mix(key ^ m.hash); owner == nil || h > highest {
+			owner, highest = m.member, h
+		}
+	}
+	return owner
+}
+
+// key returns a shard's key for consistent hashing. It is derived from the shard's item, or else from job name, stage name and shard number.
+func (c *cursor) key() uint64 {
+	if item := c.job.Item(c.stage, c.shard); item != "" {
+		return mix(hashText(fnvOffset, item))
+	}
+	if c.work == 0 {
+		c.work = hashText(hashText(fnvOffset, c.job.Spec.Name+"\x00"), c.job.Spec.Stages[c.stage].Name)
+	}
+	return mix(c.work ^ mix(uint64(c.shard)+1))
+}
+
+// fnvOffset is the initial value of FNV-1a. The hash must be the same on every leader, so Go's own hashes, which have a random seed in each
+// process, do not work here.
+const fnvOffset = 14695981039346656037
+
+func hashText(h uint64, s string) uint64 {
+	for i := range len(s) {
+		h = (h ^ uint64(s[i])) * 1099511628211
+	}
+	return h
+}
+
+// mix spreads a value over 64 bits (the finalizer of SplitMix64), so that similar texts get very different values.
+func mix(h uint64) uint64 {
+	h = (h ^ h>>30) * 0xbf58476d1ce4e5b9
+	h = (h ^ h>>27) * 0x94d049bb133111eb
+	return h ^ h>>31
 }

@@ -75,8 +75,8 @@ func TestTheSearchForAShardOfAMachineIsBoundedAndComplete(t *testing.T) {
 		s.end(n0)
 		plans := 0
 		for len(s.turn()) == 0 {
-			if plans++; plans > 60 || !s.flight.More() {
-				t.Fatalf("turn %d: n0 has nothing after %d plans, more=%v", i, plans, s.flight.More())
+			if plans++; plans > 60 || !s.memory.More() {
+				t.Fatalf("turn %d: n0 has nothing after %d plans, more=%v", i, plans, s.memory.More())
 			}
 		}
 	}
@@ -159,7 +159,7 @@ func TestPreferredMachinesGoFirstAsLongAsTheyHaveRoom(t *testing.T) {
 		st := simStage("s", 6, 5000)
 		st.Prefer = []task.Requirement{{Label: "ssd", Op: task.OpExists}}
 		b.submit("j", st, 50)
-		if got := b.place(4, plan.NewFlight()); len(got["c"]) != 4 || len(got["b"]) != 2 {
+		if got := b.place(4, plan.NewMemory()); len(got["c"]) != 4 || len(got["b"]) != 2 {
 			t.Errorf("%s: %v", balance, got)
 		}
 	}
@@ -197,7 +197,7 @@ func TestRetriesGoElsewhereUnderEveryStrategy(t *testing.T) {
 	}
 }
 
-func TestAQueueLimitHoldsWithGrantsInFlight(t *testing.T) {
+func TestPlaceRespectsQueueLimit(t *testing.T) {
 	s := newShop(t, 4, 4)
 	s.queue("video", task.BalanceLeastLoaded, 3)
 	s.submitTo("video", "j", simStage("s", 10, 300_000))
@@ -208,16 +208,9 @@ func TestAQueueLimitHoldsWithGrantsInFlight(t *testing.T) {
 	for _, c := range first {
 		g := c.(*fsm.Grant)
 		count[string(g.Job)] += len(g.Shards)
-		s.flight.Add(s.s.Jobs.Get(g.Job), g)
 	}
 	if count["j"]+count["k"] != 3 || count["other"] != 1 {
 		t.Fatalf("%v", count)
-	}
-	if again := plan.Place(s.view()); len(again) != 0 {
-		t.Fatalf("over the limit: %v", again)
-	}
-	for _, c := range first {
-		s.flight.Remove(c.(*fsm.Grant))
 	}
 	s.apply(first...)
 	if again := plan.Place(s.view()); len(again) != 0 {

@@ -10,17 +10,17 @@ import (
 	"lanjobs/task"
 )
 
-// mill is a ledger with machines that end what they are granted at once: each turn is a plan, an entry, and the reports.
+// mill is a ledger whose machines finish every granted shard at once.
 type mill struct {
 	b      *testing.B
 	s      *fsm.State
 	index  uint64
 	slots  int
-	flight *plan.Flight
+	memory *plan.Memory
 }
 
 func newMill(b *testing.B, nodes, slots int) *mill {
-	m := &mill{b: b, s: fsm.New(), slots: slots, flight: plan.NewFlight()}
+	m := &mill{b: b, s: fsm.New(), slots: slots, memory: plan.NewMemory()}
 	for i := range nodes {
 		id := fmt.Sprintf("n%02d", i)
 		m.apply(&fsm.RegisterNode{Info: task.NodeInfo{ID: task.NodeID(id), Name: id, Slots: slots, CPUs: 8, MemoryMB: 16 << 10}, Incarnation: 1})
@@ -46,7 +46,7 @@ func (m *mill) submit(id string, shards int) {
 
 // view is a view in which every machine asks for want shards.
 func (m *mill) view(want int) *plan.View {
-	v := &plan.View{State: m.s, Self: "n00", Nodes: map[task.NodeID]plan.Presence{}, Flight: m.flight}
+	v := &plan.View{State: m.s, Self: "n00", Nodes: map[task.NodeID]plan.Presence{}, Memory: m.memory}
 	for _, n := range m.s.Nodes.All() {
 		v.Nodes[n.Info.ID] = plan.Presence{Want: want, Heard: true}
 	}

@@ -8,11 +8,11 @@ import (
 	"lanjobs/task"
 )
 
-// minCopySpace is how much free disk space a machine needs to get copies of other machines' output.
-const minCopySpace = 2 << 10 // MiB
+// minCopySpace is the free disk space in MiB that a machine needs to store backups of other machines' task logs.
+const minCopySpace = 2 << 10
 
-// LogBackup returns the machine that gets copies of what tasks print on a machine; "" if there is no other. now is the present one, which stays
-// unless it is silent or refuses them. load returns the last heartbeat of a machine.
+// LogBackup chooses the machine that backs up another machine's task logs, or returns "" if none can. It keeps the current choice, now, unless
+// that machine is unavailable or refuses the logs. load returns a machine's last reported load.
 func LogBackup(s *fsm.State, load func(task.NodeID) task.Load, of, now task.NodeID, refuses bool) task.NodeID {
 	usable := func(n *fsm.Node) bool {
 		l := load(n.Info.ID)
@@ -34,8 +34,8 @@ func LogBackup(s *fsm.State, load func(task.NodeID) task.Load, of, now task.Node
 	return best.Info.ID
 }
 
-// Keepers returns all other machines in the order in which they are asked to keep a second copy of a machine's files. The home of the job
-// comes first, because somebody there waits for the results.
+// Keepers ranks the other machines as places for a backup copy of a machine's result files. The machine on which the job was submitted comes
+// first, because the user will download the results there.
 func Keepers(s *fsm.State, load func(task.NodeID) task.Load, of task.NodeID, job task.JobID) []*fsm.Node {
 	source, j := s.Nodes.Get(of), s.Jobs.Get(job)
 	if source == nil {
@@ -52,8 +52,8 @@ func Keepers(s *fsm.State, load func(task.NodeID) task.Load, of task.NodeID, job
 	return others
 }
 
-// compareKeepers is negative if a is a better place than b for copies from a machine. A second node on the same hardware is the worst,
-// since it goes off together with the first. A laptop often leaves.
+// compareKeepers returns a negative number if a is a better backup location than b. A node on the same computer as the source is worst,
+// because both fail together. Laptops are next worst, because they are often offline.
 func compareKeepers(s *fsm.State, load func(task.NodeID) task.Load, source, a, b *fsm.Node) int {
 	rank := func(n *fsm.Node) (r int) {
 		if n.Info.Host != "" && n.Info.Host == source.Info.Host {
@@ -64,7 +64,7 @@ func compareKeepers(s *fsm.State, load func(task.NodeID) task.Load, source, a, b
 		}
 		return r
 	}
-	// Presence in steps of 5 %, so that a few minutes do not decide against the machine with the most space.
+	// Compare uptime in steps of 5%, so that free disk space decides between machines with similar uptime.
 	often := func(n *fsm.Node) int { return int(20 * n.Presence(s.Led)) }
 	return cmp.Or(rank(a)-rank(b), often(b)-often(a), load(b.Info.ID).DiskFreeMB-load(a.Info.ID).DiskFreeMB)
 }

@@ -39,7 +39,7 @@ func TestLogBackup(t *testing.T) {
 	expect("nobody is left", "twin", "")
 }
 
-func TestLogBackupIsMostlyPresent(t *testing.T) {
+func TestLogBackupPrefersHighUptime(t *testing.T) {
 	b := newBoard(t, info("a"), info("b"), info("c"))
 	away := func(on bool, hours int) {
 		b.apply(&fsm.SetOnline{Node: "b", Online: on})

@@ -5,10 +5,9 @@
 // A decision may be wrong, and the rules may change in any release: package fsm checks every command again when it is applied, and refuses
 // those that no longer fit. So nothing here is needed for correctness.
 //
-// A shard finds its machine in these steps. scan.go goes through the ready jobs. fair.go selects whose shard is next. member.go finds the
-// machines that fit its stage, resources.go those with room, and retry.go those to avoid. The strategy of the queue (balance.go, and a file
-// for each) chooses one of them. Explain uses the same functions to say why a shard does not run.
+// Placement has these steps. scan.go iterates over the ready jobs. fair.go selects the job that gets the next slot. member.go finds the
+// machines that meet the stage's requirements, resources.go those with capacity, and retry.go those to avoid. balance.go chooses one of
+// them by the queue's strategy. Explain uses the same functions to say why a shard does not run.
 //
-// Flight, Lacks and Timetable are what a leader remembers between plans. They are not replicated: a new leader starts without them and
-// rebuilds them.
+// Memory, Lacks and Timetable hold the state that the leader keeps between calls. They are not replicated, so a new leader rebuilds them.
 package plan

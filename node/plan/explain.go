@@ -1,22 +1,20 @@
 package plan
 
 import (
-	"slices"
-
 	"lanjobs/fsm"
 	"lanjobs/task"
 )
 
-// Explain returns why a shard does not run. It uses the functions that place shards. If something keeps the shard from every machine, it
-// returns that one reason, else one for each machine. It returns nil if the shard does not exist.
+// Explain returns why a shard is not running, using the same code as Place. The result is either one reason that applies to all machines, or
+// one reason per machine. It is nil if the shard does not exist.
 func Explain(v *View, job task.JobID, stage, shard int) []Reason {
 	j := v.State.Jobs.Get(job)
 	if j == nil || j.Shard(stage, shard) == nil {
 		return nil
 	}
-	if v.Flight == nil {
+	if v.Memory == nil {
 		known := *v
-		known.Flight = NewFlight()
+		known.Memory = NewMemory()
 		v = &known
 	}
 	p := newPlacer(v)
@@ -24,28 +22,26 @@ func Explain(v *View, job task.JobID, stage, shard int) []Reason {
 		return []Reason{{Kind: kind}}
 	}
 	c := p.begin(j)
-	c.pick.stage, c.pick.shard, c.fit = stage, shard, p.fitOf(j.Queue(), &j.Spec.Stages[stage])
-	chosen := p.chooseSeat(c)
-	return p.perMachine(c, func(m *member) Kind {
-		return p.judgeShard(c, slices.IndexFunc(c.fit.seats, func(s seat) bool { return s.member == m }), chosen)
-	})
+	c.stage, c.shard, c.fit = stage, shard, p.fitOf(j.Queue(), &j.Spec.Stages[stage])
+	chosen := p.chooseMachine(c)
+	return p.perMachine(c, func(m *member) Kind { return p.judgeShard(c, m, chosen) })
 }
 
-// Fits returns for each machine what prevents it from running shards of a stage in a queue. It is for jobs that are not submitted yet, and
-// for answers that are the same for many jobs. A machine without a Kind can take such a shard now.
+// Fits returns, for each machine, why it cannot run a shard of the given stage now. An empty Kind means that it can. Unlike Explain, it also
+// works for jobs that have not been submitted.
 func Fits(v *View, queue string, spec *task.StageSpec) []Reason {
 	p := newPlacer(v)
 	job := &fsm.Job{Spec: &fsm.Spec{Spec: task.Spec{Queue: queue, Stages: []task.StageSpec{*spec}}}}
-	c := &cursor{job: job, pick: pick{job: job}, fit: p.fitOf(job.Queue(), &job.Spec.Stages[0])}
+	c := &cursor{job: job, fit: p.fitOf(job.Queue(), &job.Spec.Stages[0])}
 	return p.perMachine(c, c.fit.judgeRoom)
 }
 
-// judgeRoom returns what prevents a machine that fits a stage from taking one of its shards now.
+// judgeRoom returns why a suitable machine has no capacity for a shard now, or "" if it has.
 func (f *fit) judgeRoom(m *member) Kind {
-	switch i := f.lead(); {
+	switch {
 	case m.held >= m.info.Slots:
 		return KindFull
-	case i >= 0 && f.seats[i].member == m && !(f.others.full() && f.spare()):
+	case m == f.lead() && !(f.others.full() && f.spare()):
 		return KindLeads
 	case m.free > 0 && !m.room(&f.need):
 		return KindResources
@@ -55,7 +51,7 @@ func (f *fit) judgeRoom(m *member) Kind {
 	return ""
 }
 
-// forAll returns what keeps a shard from every machine, or "".
+// forAll returns the reason that prevents a shard from starting on any machine, or "" if there is none.
 func (p *placer) forAll(j *fsm.Job, stage, shard int) Kind {
 	st, spec, sh := &j.Stages[stage], &j.Spec.Stages[stage], j.Shard(stage, shard)
 	q := p.State.Queues.Get(j.Queue())
@@ -74,13 +70,11 @@ func (p *placer) forAll(j *fsm.Job, stage, shard int) Kind {
 		return KindBackoff
 	case j.Paused:
 		return KindJobPaused
-	case q != nil && q.Paused:
+	case q.Paused:
 		return KindQueuePaused
-	case q != nil && q.Room() <= p.Flight.queues[q.Name] && q.Max > 0:
+	case q.Room() == 0:
 		return KindQueueFull
-	case p.Flight.has(task.ShardRef{Job: j.ID, Stage: stage, Shard: shard}):
-		return KindGranting
-	case spec.Parallelism > 0 && p.leftOf(j, stage) <= 0:
+	case spec.Parallelism > 0 && j.Grantable(stage) == 0:
 		return KindParallelism
 	case len(p.members) == 0:
 		return KindNoMachine
@@ -88,9 +82,9 @@ func (p *placer) forAll(j *fsm.Job, stage, shard int) Kind {
 	return ""
 }
 
-// perMachine returns a reason for each machine. judge returns the reason for those that can run the stage of the cursor.
+// perMachine returns why each machine does not take a shard. It calls judge for the machines that meet the stage's requirements.
 func (p *placer) perMachine(c *cursor, judge func(*member) Kind) []Reason {
-	queue, spec := c.job.Queue(), &c.job.Spec.Stages[c.pick.stage]
+	queue, spec := c.job.Queue(), c.spec()
 	out := make([]Reason, len(p.members))
 	for i, m := range p.members {
 		r := Reason{Node: m.id, Kind: p.judgeStage(queue, spec, c.fit.need, m), Held: m.held, Slots: m.info.Slots}
@@ -103,39 +97,35 @@ func (p *placer) perMachine(c *cursor, judge func(*member) Kind) []Reason {
 		case KindLeads:
 			r.KeepsSlot = c.fit.others.full()
 		case KindPinned:
-			r.Owner = c.job.PinnedTo(c.pick.stage, c.pick.shard)
+			r.Owner = c.job.PinnedTo(c.stage, c.shard)
 		case KindBelongs:
-			r.Owner = c.fit.seats[p.ownerOf(c)].id
+			r.Owner = ownerOf(c).id
 		case KindTooSmall:
-			r.Short = m.shortage(m.tooSmall(&c.fit.need), &c.fit.need)
+			r.Short = m.tooSmall(&c.fit.need)
 		case KindResources:
-			what, give, taken := m.lacking(&c.fit.need)
-			r.Short = m.shortage(what, &c.fit.need)
-			r.Short.Give, r.Short.Taken = give, taken
+			r.Short = m.lacking(&c.fit.need)
 		}
 		out[i] = r
 	}
 	return out
 }
 
-// judgeShard returns what prevents a machine that fits the stage from taking one of its shards.
-func (p *placer) judgeShard(c *cursor, i, chosen int) Kind {
-	m := c.fit.seats[i].member
-	history := c.job.Shard(c.pick.stage, c.pick.shard).History()
+// judgeShard returns why a suitable machine does not get a particular shard, or "" if it gets the shard.
+func (p *placer) judgeShard(c *cursor, m, chosen *member) Kind {
 	switch {
-	case i == chosen:
+	case m == chosen:
 		return ""
-	case c.job.Spec.Stages[c.pick.stage].Broadcast && c.job.PinnedTo(c.pick.stage, c.pick.shard) != m.id:
+	case c.spec().Broadcast && c.job.PinnedTo(c.stage, c.shard) != m.id:
 		return KindPinned
 	case m.held >= m.info.Slots:
 		return KindFull
 	case m.free > 0 && !m.enough(&c.fit.need):
 		return KindResources
-	case troubled(history, m.id):
+	case troubled(c.history(), m.id):
 		return KindFailed
-	case i == c.fit.lead():
+	case m == c.fit.lead():
 		return KindLeads
-	case p.ownerOf(c) >= 0 && p.ownerOf(c) != i:
+	case ownerOf(c) != nil && ownerOf(c) != m:
 		return KindBelongs
 	case m.free <= 0:
 		return KindAsked
@@ -143,16 +133,13 @@ func (p *placer) judgeShard(c *cursor, i, chosen int) Kind {
 	return KindOther
 }
 
-// ownerOf returns the seat of the only machine that the strategy allows for the shard, or -1 if it allows any.
-func (p *placer) ownerOf(c *cursor) int {
-	s, ok := c.queue.strategy.(owning)
-	history := c.job.Shard(c.pick.stage, c.pick.shard).History()
-	if !ok || c.job.Spec.Stages[c.pick.stage].Broadcast || len(c.fit.seats) == 0 {
-		return -1
+// ownerOf returns the only machine that the queue's strategy allows for the shard's next attempt, or nil if it allows any.
+func ownerOf(c *cursor) *member {
+	if c.spec().Broadcast {
+		return nil
 	}
-	clean, at := c.fit.ordinary().without(history)
-	if len(clean.seats) == 0 {
-		return s.owner(&c.pick, c.fit.ordinary())
+	if clean := c.fit.ordinary().without(c.history()); len(clean.candidates) > 0 {
+		return c.owner(clean)
 	}
-	return at[s.owner(&c.pick, clean)]
+	return c.owner(c.fit.ordinary())
 }

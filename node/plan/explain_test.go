@@ -85,7 +85,7 @@ func TestWhyAShardDoesNotRun(t *testing.T) {
 		if c.with != nil {
 			c.with(b, v)
 		}
-		shard := len(b.s.Jobs.Get("j").Spec.Stages[0].Name) // 1
+		shard := len(b.s.Jobs.Get("j").Spec.Stages[0].Name) // the shard number is 1
 		if b.s.Jobs.Get("j").Stages[0].Len() == 1 {
 			shard = 0
 		}
@@ -123,7 +123,7 @@ func TestWhyAShardWaitsForItsTimeOrItsStage(t *testing.T) {
 	}
 }
 
-func TestWhoDoesNotLeadExplainsByTheLedger(t *testing.T) {
+func TestFollowerExplainsFromLedger(t *testing.T) {
 	b := newBoard(t, info("leader"), info("a"))
 	b.submit("j", simStage("s", 1, 5000), 50)
 	v := &plan.View{State: b.s, Self: "leader", Stranger: true}
@@ -132,7 +132,7 @@ func TestWhoDoesNotLeadExplainsByTheLedger(t *testing.T) {
 	}
 }
 
-// What Explain says is what Place does: the machine that it says takes a shard gets it, and where it names none, none does.
+// Place grants a shard to exactly the machine that Explain predicts.
 func TestExplainAndPlaceAgree(t *testing.T) {
 	taken, kept := 0, 0
 	for seed := range int64(seeds(300)) {
@@ -184,7 +184,7 @@ func TestExplainAndPlaceAgree(t *testing.T) {
 				got[task.ShardRef{Job: g.Job, Shard: shard}] = g.Node
 			}
 		}
-		// Only the first that is granted is sure: it may take the room of the next.
+		// Compare only the first grant, because it may use up the capacity for the next.
 		for shard := range j.Stages[0].Len() {
 			ref := task.ShardRef{Job: "x1", Shard: shard}
 			if want[ref] != got[ref] && len(got) == 0 || len(want) == 0 && got[ref] != "" {

@@ -2,6 +2,8 @@ package plan
 
 import (
 	"fmt"
+	"slices"
+	"sort"
 
 	"lanjobs/fsm"
 	"lanjobs/task"
@@ -9,14 +11,14 @@ import (
 
 // Limits for finding machines on which attempts fail although they succeed elsewhere.
 const (
-	failingOf    = 20       // number of newest ended attempts that count for each machine
-	failingMin   = 5        // failures from which on a machine is reported
-	failingSpan  = task.Day // age up to which attempts count, by the cluster clock
-	failingLooks = 200_000  // jobs and shards to read at most, newest jobs first
-	failingSlice = 4_000    // jobs and shards to read in one call of Look; takes less than a millisecond
+	failingOf    = 20       // how many of a machine's most recent attempts are considered
+	failingMin   = 5        // minimum number of failures before a machine is reported
+	failingSpan  = task.Day // attempts older than this are ignored
+	failingLooks = 200_000  // maximum number of jobs and shards that one scan reads
+	failingSlice = 4_000    // jobs and shards read per step, so that the ledger is locked for less than a millisecond
 )
 
-// Failing counts the newest attempts on one machine: of Of attempts, Failed failed there and later succeeded elsewhere.
+// Failing counts a machine's recent attempts (Of), and how many of them failed and later succeeded on another machine (Failed).
 type Failing struct{ Failed, Of int }
 
 // Flagged reports whether the machine is probably the cause of the failures, and not the task.
@@ -26,15 +28,15 @@ func (f Failing) String() string {
 	return fmt.Sprintf("%d of its last %d attempts failed and then succeeded elsewhere", f.Failed, f.Of)
 }
 
-// Failures finds machines on which attempts fail that succeed elsewhere. There may be very many shards, so each call of Look reads only
-// some of them, and others can use the ledger in between. A Failures is for one result; a new one includes later changes.
+// Failures is an incremental scan for machines that fail shards which succeed elsewhere. Each call of Look reads a limited number of shards,
+// so that the ledger is never locked for long.
 type Failures struct {
-	newest            map[task.NodeID]*endings
-	seq, stage, shard int // where the next call of Look continues; it goes from new jobs to old ones
+	newest            map[task.NodeID][]ending
+	seq, stage, shard int // the position at which the scan continues, from newer to older jobs
 	looks             int
 }
 
-// FindFailing returns the result of a whole search. read lends the state for each of its steps.
+// FindFailing scans recent attempts and returns each machine's failure count. It calls read once per step to lock the state.
 func FindFailing(read func(func(*fsm.State))) map[task.NodeID]Failing {
 	var scan Failures
 	for more := true; more; {
@@ -46,13 +48,13 @@ func FindFailing(read func(func(*fsm.State))) map[task.NodeID]Failing {
 // Look reads the next shards and reports whether there are more.
 func (f *Failures) Look(s *fsm.State) (more bool) {
 	if f.newest == nil {
-		f.newest, f.seq = map[task.NodeID]*endings{}, s.Jobs.NextSeq()
+		f.newest, f.seq = map[task.NodeID][]ending{}, s.Jobs.NextSeq()
 	}
 	end := min(f.looks+failingSlice, failingLooks)
 	s.Jobs.Before(f.seq+1, func(j *fsm.Job) bool {
 		if j.Seq != f.seq {
 			f.seq, f.stage, f.shard = j.Seq, 0, 0
-			f.looks++ // jobs without shards count too
+			f.looks++ // count the job itself against the scan limit, because it may have no shards
 		}
 		more = !f.finish(s, j, end)
 		return !more
@@ -74,28 +76,36 @@ func (f *Failures) finish(s *fsm.State, j *fsm.Job, end int) bool {
 	return f.looks < end
 }
 
-// Judge returns the result of all calls of Look so far.
+// Judge returns each machine's failure count among the attempts scanned so far.
 func (f *Failures) Judge() map[task.NodeID]Failing {
 	out := make(map[task.NodeID]Failing, len(f.newest))
-	for id, e := range f.newest {
-		out[id] = e.judge()
+	for id, endings := range f.newest {
+		count := Failing{Of: len(endings)}
+		for _, e := range endings {
+			if e.failed {
+				count.Failed++
+			}
+		}
+		out[id] = count
 	}
 	return out
 }
 
-// noteShard adds the attempts of a shard to their machines.
-func noteShard(s *fsm.State, newest map[task.NodeID]*endings, sh *fsm.Shard) {
+// noteShard adds each attempt of a shard to the list of recent attempts of the machine that ran it.
+func noteShard(s *fsm.State, newest map[task.NodeID][]ending, sh *fsm.Shard) {
 	if sh.Tries == 0 || sh.Skipped() != "" {
 		return
 	}
 	note := func(node task.NodeID, at task.Instant, failed bool) {
-		if at.Add(failingSpan) <= s.Clock {
+		list := newest[node]
+		if at.Add(failingSpan) <= s.Clock || len(list) == failingOf && at < list[0].at {
 			return
 		}
-		if newest[node] == nil {
-			newest[node] = &endings{}
+		if len(list) == failingOf {
+			list = slices.Delete(list, 0, 1)
 		}
-		newest[node].note(at, failed)
+		i := sort.Search(len(list), func(i int) bool { return list[i].at > at })
+		newest[node] = slices.Insert(list, i, ending{at, failed})
 	}
 	var winner task.NodeID
 	if sh.State == task.ShardSucceeded {
@@ -109,38 +119,8 @@ func noteShard(s *fsm.State, newest map[task.NodeID]*endings, sh *fsm.Shard) {
 	}
 }
 
-// endings are the newest ended attempts on one machine, sorted by time.
-type endings struct {
-	n    int
-	last [failingOf]struct {
-		at     task.Instant
-		failed bool
-	}
-}
-
-func (e *endings) note(at task.Instant, failed bool) {
-	i := e.n
-	if i == len(e.last) {
-		if at < e.last[0].at {
-			return
-		}
-		copy(e.last[:], e.last[1:])
-		i--
-	} else {
-		e.n++
-	}
-	for ; i > 0 && e.last[i-1].at > at; i-- {
-		e.last[i] = e.last[i-1]
-	}
-	e.last[i].at, e.last[i].failed = at, failed
-}
-
-func (e *endings) judge() Failing {
-	f := Failing{Of: e.n}
-	for _, end := range e.last[:e.n] {
-		if end.failed {
-			f.Failed++
-		}
-	}
-	return f
+// ending records when an attempt ended, and whether it failed although its shard later succeeded on another machine.
+type ending struct {
+	at     task.Instant
+	failed bool
 }

@@ -16,7 +16,7 @@ func (b *board) attempt(node task.NodeID, shard int, o task.Outcome) {
 	b.apply(&fsm.Report{Node: node, Reports: []task.Report{{Job: "j", Shard: shard, Token: token, Outcome: o}}})
 }
 
-// failures judges in one go.
+// failures runs a complete scan for failing machines.
 func failures(s *fsm.State) map[task.NodeID]plan.Failing {
 	var f plan.Failures
 	for f.Look(s) {
@@ -37,25 +37,25 @@ func TestAMachineThatFailsWhereOthersSucceedIsFlagged(t *testing.T) {
 	for i := range 4 {
 		b.attempt("bad", i, fails)
 	}
-	want("bad", 0, 4, false) // perhaps they fail everywhere
+	want("bad", 0, 4, false) // no shard has succeeded on another machine yet
 	for i := range 4 {
 		b.attempt("good", i, works)
 	}
 	want("bad", 4, 4, false)
 	b.attempt("bad", 4, works)
 	b.attempt("bad", 5, fails)
-	b.attempt("bad", 5, works) // in the end it did: not elsewhere
+	b.attempt("bad", 5, works) // the shard finally succeeds on the same machine
 	want("bad", 4, 7, false)
 	b.attempt("bad", 6, fails)
 	b.attempt("good", 6, works)
 	want("bad", 5, 8, true)
 	want("good", 0, 5, false)
-	b.attempt("off", 7, task.Outcome{End: task.EndDrained}) // says nothing of the machine
+	b.attempt("off", 7, task.Outcome{End: task.EndDrained}) // this outcome is not blamed on the machine
 	want("off", 0, 0, false)
 	for i := 10; i < 30; i++ {
 		b.attempt("bad", i, works)
 	}
-	want("bad", 0, 20, false) // the newest count
+	want("bad", 0, 20, false) // only the most recent attempts count
 	for i := 30; i < 36; i++ {
 		b.attempt("bad", i, fails)
 		b.attempt("good", i, works)
@@ -86,11 +86,11 @@ func TestAnUnstableMachineGetsNothingNew(t *testing.T) {
 	b.submit("j", simStage("s", 8, 5000), 50)
 	b.apply(&fsm.RegisterNode{Info: info("b"), Incarnation: 2, Crashes: task.UnstableAfter})
 	b.s.Cluster.Leader = "leader"
-	if got := b.place(2, plan.NewFlight()); len(got["b"]) > 0 || len(got["leader"])+len(got["a"]) != 2 {
+	if got := b.place(2, plan.NewMemory()); len(got["b"]) > 0 || len(got["leader"])+len(got["a"]) != 2 {
 		t.Fatalf("placed %v", got)
 	}
 	b.apply(&fsm.SetNode{Node: "b", Action: fsm.NodeClear})
-	if got := b.place(2, plan.NewFlight()); len(got["b"]) != 2 {
+	if got := b.place(2, plan.NewMemory()); len(got["b"]) != 2 {
 		t.Fatalf("after clear: %v", got)
 	}
 }
@@ -119,10 +119,10 @@ func (b *board) aDay() {
 	}
 }
 
-// However many shards there are, no look takes long, and the newest jobs count.
-func TestFailuresAreLookedForInSlices(t *testing.T) {
+// Each step of the scan is bounded, and the newest jobs are scanned first.
+func TestFailureScanIsIncremental(t *testing.T) {
 	for _, c := range []struct {
-		jobs, shards int // newer ones
+		jobs, shards int // jobs and shards submitted after the failing job
 		slices       int
 		flagged      bool
 	}{{0, 0, 1, true}, {3, 3999, 4, true}, {2, 99_960, 50, true}, {2, 100_000, 50, false}} {
@@ -143,8 +143,8 @@ func TestFailuresAreLookedForInSlices(t *testing.T) {
 	}
 }
 
-// A job that is collected between two slices costs those before it nothing.
-func TestFailuresWhileJobsGo(t *testing.T) {
+// Deleting a job between two steps of the scan does not make it skip older jobs.
+func TestFailureScanSurvivesJobDeletion(t *testing.T) {
 	b := newBoard(t, info("good"), info("bad"))
 	b.submit("j", patient(), 50)
 	b.submit("k", simStage("s", 9000, 5000), 50)

@@ -9,10 +9,10 @@ import (
 	"lanjobs/task"
 )
 
-// shop is a board whose machines ask for all that they can hold at every turn.
+// shop is a test ledger whose machines always ask for as much work as they can hold.
 type shop struct {
 	*board
-	flight *plan.Flight
+	memory *plan.Memory
 }
 
 func newShop(t *testing.T, nodes, slots int) *shop {
@@ -20,11 +20,11 @@ func newShop(t *testing.T, nodes, slots int) *shop {
 	for i := range nodes {
 		infos = append(infos, task.NodeInfo{ID: task.NodeID(fmt.Sprintf("n%d", i)), Name: fmt.Sprintf("n%d", i), Slots: slots, CPUs: slots})
 	}
-	return &shop{newBoard(t, infos...), plan.NewFlight()}
+	return &shop{newBoard(t, infos...), plan.NewMemory()}
 }
 
 func (s *shop) view() *plan.View {
-	v := &plan.View{State: s.s, Now: s.s.Clock, Self: "leader", Nodes: map[task.NodeID]plan.Presence{}, Flight: s.flight}
+	v := &plan.View{State: s.s, Now: s.s.Clock, Self: "leader", Nodes: map[task.NodeID]plan.Presence{}, Memory: s.memory}
 	for _, n := range s.s.Nodes.All() {
 		v.Nodes[n.Info.ID] = plan.Presence{Want: n.Info.Slots, Heard: true}
 	}
@@ -126,7 +126,7 @@ func TestPriorityComesBeforeFairness(t *testing.T) {
 	}
 }
 
-// A plan looks at a bounded number of jobs, yet what stands behind many that no machine fits gets its turn.
+// Place examines a limited number of jobs per call, but eventually reaches a job behind many unplaceable ones.
 func TestBlockedJobsDoNotHideOthers(t *testing.T) {
 	s := newShop(t, 2, 2)
 	blocked := simStage("s", 1, 300_000)
@@ -142,19 +142,19 @@ func TestBlockedJobsDoNotHideOthers(t *testing.T) {
 			}
 			break
 		}
-		if !s.flight.More() {
+		if !s.memory.More() {
 			t.Fatalf("after %d plans it is neither placed nor to be looked at again", plans)
 		}
 	}
 	for range 20 {
-		if s.turn(); !s.flight.More() {
+		if s.turn(); !s.memory.More() {
 			return
 		}
 	}
 	t.Error("the plan never comes to rest")
 }
 
-func TestWeightsGoFirst(t *testing.T) {
+func TestHeavierShardsArePlacedFirst(t *testing.T) {
 	s := newShop(t, 1, 2)
 	st := simStage("s", 5, 300_000)
 	st.Weights = []int{1, 9, 1, 7, 1}

@@ -1,6 +1,8 @@
 package plan_test
 
 import (
+	"maps"
+	"slices"
 	"testing"
 	"time"
 
@@ -32,7 +34,7 @@ func (b *board) commit(cs []fsm.Command) {
 }
 
 func (b *board) viewOf(load task.Load) *plan.View {
-	v := &plan.View{State: b.s, Now: b.s.Clock, Led: b.s.Led, Self: "leader", Nodes: map[task.NodeID]plan.Presence{}, Flight: plan.NewFlight()}
+	v := &plan.View{State: b.s, Now: b.s.Clock, Led: b.s.Led, Self: "leader", Nodes: map[task.NodeID]plan.Presence{}, Memory: plan.NewMemory()}
 	for _, n := range b.s.Nodes.All() {
 		v.Nodes[n.Info.ID] = plan.Presence{Want: n.Info.Slots, Heard: true, Load: load}
 	}
@@ -102,22 +104,18 @@ func TestSmallAttemptsRunBesideBusyPrograms(t *testing.T) {
 	}
 }
 
-func TestWhatIsInFlightIsBooked(t *testing.T) {
+func TestGrantsReserveResources(t *testing.T) {
 	b := newBoard(t, big("n"))
 	b.submit("j", asking(task.Resources{MilliCPU: 1500}, 20), 50)
 	v := b.viewOf(task.Load{})
+	plan.Place(v)
 	cs := plan.Place(v)
-	for _, c := range cs {
-		v.Flight.Add(b.s.Jobs.Get(c.(*fsm.Grant).Job), c.(*fsm.Grant))
+	if n := granted(cs); n != 2 {
+		t.Fatalf("%d grants after the first ones were discarded", n)
 	}
+	b.apply(cs...)
 	if n := granted(plan.Place(v)); n != 0 {
 		t.Fatalf("%d more", n)
-	}
-	for _, c := range cs {
-		v.Flight.Remove(c.(*fsm.Grant))
-	}
-	if n := granted(plan.Place(v)); n != 2 {
-		t.Fatalf("%d once they are forgotten", n)
 	}
 }
 
@@ -144,7 +142,7 @@ func TestOrdinaryAttemptsKeepClearOfBigOnes(t *testing.T) {
 	}
 }
 
-func TestTheLeaderTakesWhatIsTooBigForAllOthers(t *testing.T) {
+func TestLeaderRunsShardTooBigForOthers(t *testing.T) {
 	small := big("a")
 	small.MemoryMB = 4 << 10
 	b := newBoard(t, big("leader"), small)
@@ -155,7 +153,7 @@ func TestTheLeaderTakesWhatIsTooBigForAllOthers(t *testing.T) {
 	}
 }
 
-func TestTheLeaderTakesWhatOnlyItsDiskHasRoomFor(t *testing.T) {
+func TestLeaderRunsShardThatFitsOnlyItsDisk(t *testing.T) {
 	b := newBoard(t, big("leader"), big("a"))
 	b.submit("j", asking(task.Resources{MilliCPU: 1000, DiskMB: 100 << 10}, 1), 50)
 	v := b.viewOf(task.Load{CPU: 0.1, MemFreeMB: 16 << 10, DiskFreeMB: 48 << 10})
@@ -173,14 +171,14 @@ func TestTheLeaderTakesWhatOnlyItsDiskHasRoomFor(t *testing.T) {
 	}
 }
 
-// A shell that a stage names is found missing like a program; what names none is not kept away.
+// A machine that lacks a shell is avoided only for the stages that ask for that shell.
 func TestAMachineWithoutTheShellIsLeftOutForAWhile(t *testing.T) {
 	b := newBoard(t, info("a"))
 	zsh := simStage("s", 1, 5000)
 	zsh.Run, zsh.Command, zsh.Shell = "echo", nil, "zsh"
 	b.submit("j", zsh, 50)
 	v := b.viewOf(task.Load{})
-	v.Lacks = &plan.Lacks{}
+	v.Lacks = plan.Lacks{}
 	v.Lacks.Note("a", &b.s.Jobs.Get("j").Spec.Stages[0], "shell zsh: no program \"zsh\" on PATH (/bin)", time.Second)
 	if n := granted(plan.Place(v)); n != 0 {
 		t.Errorf("%d granted", n)
@@ -188,7 +186,7 @@ func TestAMachineWithoutTheShellIsLeftOutForAWhile(t *testing.T) {
 	if rs := plan.Explain(v, "j", 0, 0); len(rs) != 1 || rs[0].Missing != `shell zsh: no program "zsh" on PATH (/bin)` {
 		t.Errorf("%+v", rs)
 	}
-	v.Lacks.Pass(time.Second + plan.LackFor)
+	v.Lacks.Expire(time.Second + plan.LackFor)
 	if n := granted(plan.Place(v)); n != 1 {
 		t.Errorf("%d granted afterwards", n)
 	}
@@ -208,7 +206,7 @@ func TestAMachineWithoutThePathIsLeftOutForAWhile(t *testing.T) {
 	b.submit("j", st, 50)
 	spec := &b.s.Jobs.Get("j").Spec.Stages[0]
 	v := b.viewOf(task.Load{})
-	v.Lacks = &plan.Lacks{}
+	v.Lacks = plan.Lacks{}
 	v.Lacks.Note("a", spec, "path /mnt/nas/video is not there", 10*time.Second)
 	on := func(stage task.StageSpec) map[task.NodeID]int {
 		out := map[task.NodeID]int{}
@@ -223,7 +221,7 @@ func TestAMachineWithoutThePathIsLeftOutForAWhile(t *testing.T) {
 		b.apply(&fsm.CancelJob{Job: task.JobID(id), RequestID: task.RequestID("cancel" + id)})
 		return out
 	}
-	v.Lacks.Pass(39 * time.Second)
+	v.Lacks.Expire(39 * time.Second)
 	if got := on(st); got["a"] != 0 || got["b"] != 4 {
 		t.Errorf("%v", got)
 	}
@@ -232,10 +230,10 @@ func TestAMachineWithoutThePathIsLeftOutForAWhile(t *testing.T) {
 	if got := on(other); got["a"] != 4 {
 		t.Errorf("what needs another path: %v", got)
 	}
-	if next, ok := v.Lacks.Pass(39 * time.Second); !ok || next != 40*time.Second {
-		t.Errorf("to be tried again at %s, %v", next, ok)
+	if left := slices.Collect(maps.Values(v.Lacks)); len(left) != 1 || left[0].Until != 40*time.Second {
+		t.Fatal(left)
 	}
-	if _, ok := v.Lacks.Pass(40 * time.Second); ok {
+	if v.Lacks.Expire(40 * time.Second); len(v.Lacks) > 0 {
 		t.Error("it is never forgotten")
 	}
 	if got := on(st); got["a"] != 4 {
@@ -263,8 +261,8 @@ func TestBroadcastShardsGoToTheirMachinesTheLeaderToo(t *testing.T) {
 	}
 }
 
-// A machine of one processor runs what asks for one, and what asks for memory only; for more it is too small.
-func TestOneProcessorIsEnoughForOne(t *testing.T) {
+// A single-core machine runs shards that ask for one core or only for memory, but is too small for more cores.
+func TestSingleCoreMachineRunsOneCoreShard(t *testing.T) {
 	small := task.NodeInfo{ID: "s", Name: "s", Slots: 1, CPUs: 1, MemoryMB: 1000}
 	for _, c := range []struct {
 		resources task.Resources
@@ -279,13 +277,13 @@ func TestOneProcessorIsEnoughForOne(t *testing.T) {
 		st := simStage("s", 1, 5000)
 		st.Resources = c.resources
 		b.submit("j", st, 50)
-		if got := b.place(1, plan.NewFlight()); len(got["s"]) == 1 != c.fits {
+		if got := b.place(1, plan.NewMemory()); len(got["s"]) == 1 != c.fits {
 			t.Errorf("%+v: granted %v, want %v", c.resources, got, c.fits)
 		}
 	}
 }
 
-func TestAMachineMayKeepMoreOrLessForItself(t *testing.T) {
+func TestMachineReserveIsConfigurable(t *testing.T) {
 	for reserve, want := range map[int]int{0: 3, -1: 4, 50: 2, 70: 1} { // of 4 processors and 16 GiB
 		n := big("n")
 		n.Reserve = reserve

@@ -10,33 +10,27 @@ import (
 	"lanjobs/task"
 )
 
-// LackFor is how long a node gets no more shards that need something which the node lacked.
+// LackFor is how long the leader avoids a node for shards that need a path or program that was missing there.
 const LackFor = 30 * time.Second
 
-// Lacks remembers which paths, programs, users and shells nodes lacked. An attempt that needs a missing one is given to another node. This
-// counts neither as a failure nor as a lost attempt. The first node gets nothing that needs the same for LackFor. A new leader starts
-// without this information.
-type Lacks struct {
-	now   time.Duration
-	noted map[lack]lackNote
-}
+// Lacks records which paths, programs, users and shells were recently missing on which nodes. Shards that need them go to other nodes until
+// the record expires. It is not replicated, so a new leader starts with an empty map.
+type Lacks map[lackKey]Lack
 
-type lack struct {
+type lackKey struct {
 	node task.NodeID
-	what string // the path or program
+	what string // the missing path, program, user or shell
 }
 
-type lackNote struct {
-	until   time.Duration
-	message string // the node's error text
+// Lack is a node's report that something is missing on it.
+type Lack struct {
+	Until   time.Duration // when the report expires, on the leader's awake clock
+	message string        // the node's error text
 }
 
-// Note records why an attempt could not start. message is the text of the node, which names the missing path or program. If it names none
-// of the stage, all of them count as missing.
-func (l *Lacks) Note(node task.NodeID, spec *task.StageSpec, message string, awake time.Duration) {
-	if l.noted == nil {
-		l.noted = map[lack]lackNote{}
-	}
+// Note records that an attempt could not start on a node. It searches the node's error message for the missing path or program. If it finds
+// none, everything that the stage requires counts as missing.
+func (l Lacks) Note(node task.NodeID, spec *task.StageSpec, message string, awake time.Duration) {
 	found := ""
 	for _, what := range needs(spec) {
 		if len(what) > len(found) && strings.Contains(message, what) {
@@ -45,56 +39,37 @@ func (l *Lacks) Note(node task.NodeID, spec *task.StageSpec, message string, awa
 	}
 	for _, what := range needs(spec) {
 		if found == "" || what == found {
-			l.noted[lack{node, what}] = lackNote{awake + LackFor, cmp.Or(message, what)}
+			l[lackKey{node, what}] = Lack{awake + LackFor, cmp.Or(message, what)}
 		}
 	}
 }
 
-// Pass removes entries that are over at a time of the awake clock. It returns when the next of the others is over; ok is false if there is
-// none.
-func (l *Lacks) Pass(awake time.Duration) (next time.Duration, ok bool) {
-	l.now = awake
-	for k, note := range l.noted {
-		switch until := note.until; {
-		case until <= awake:
-			delete(l.noted, k)
-		case !ok || until < next:
-			next, ok = until, true
-		}
-	}
-	return next, ok
+// Expire deletes the reports that have expired at the given time.
+func (l Lacks) Expire(awake time.Duration) {
+	maps.DeleteFunc(l, func(_ lackKey, lack Lack) bool { return lack.Until <= awake })
 }
 
-// of returns what a node said when it lacked something that a stage needs, or "".
-func (l *Lacks) of(spec *task.StageSpec, node task.NodeID) string {
-	if l == nil || len(l.noted) == 0 {
+// of returns a node's error text if the node lacks something that a stage needs, and "" otherwise.
+func (l Lacks) of(spec *task.StageSpec, node task.NodeID) string {
+	if len(l) == 0 {
 		return ""
 	}
 	for _, what := range needs(spec) {
-		if note, ok := l.noted[lack{node, what}]; ok && note.until > l.now {
-			return note.message
+		if lack, ok := l[lackKey{node, what}]; ok {
+			return lack.message
 		}
 	}
 	return ""
 }
 
-// needs returns all paths and programs of a stage, its user, and the shell that it names.
+// needs returns the paths, programs, user and shell that a stage requires on a machine.
 func needs(spec *task.StageSpec) []string {
-	if shell := spec.AsksShell(); spec.User != "" || shell != "" {
-		out := slices.Concat(spec.Paths, spec.Programs)
-		if spec.User != "" {
-			out = append(out, "user "+spec.User)
-		}
-		if shell != "" {
-			out = append(out, "shell "+shell)
-		}
-		return out
+	out := slices.Concat(spec.Paths, spec.Programs)
+	if spec.User != "" {
+		out = append(out, "user "+spec.User)
 	}
-	if len(spec.Programs) == 0 {
-		return spec.Paths
+	if shell := spec.AsksShell(); shell != "" {
+		out = append(out, "shell "+shell)
 	}
-	return append(spec.Paths[:len(spec.Paths):len(spec.Paths)], spec.Programs...)
+	return out
 }
-
-// Clone returns a copy that can be read while plans go on.
-func (l *Lacks) Clone() *Lacks { return &Lacks{now: l.now, noted: maps.Clone(l.noted)} }

@@ -32,7 +32,7 @@ func TestLeadersMachineIsTheLastChoice(t *testing.T) {
 			b := newBoard(t, c.nodes...)
 			b.apply(&fsm.SetQueue{Name: "default", Balance: &balance})
 			b.submit("j", simStage("s", c.ready, 5000), 50)
-			f := plan.NewFlight()
+			f := plan.NewMemory()
 			got := b.place(4, f)
 			if s := fmt.Sprint(len(got["a"]), " ", len(got["b"])); s != c.want {
 				t.Errorf("%s, by %s: %s, not %s", c.name, balance, s, c.want)
@@ -53,23 +53,23 @@ func TestLeadersMachineWaitsForTheOthersToAsk(t *testing.T) {
 }
 
 // A program that only the leader's machine has: the job asks for nothing, so both machines fit.
-func TestLeadersMachineTakesWhatOthersFailed(t *testing.T) {
+func TestLeaderRunsShardThatFailedElsewhere(t *testing.T) {
 	for _, code := range []int{1, 127} {
 		b := newBoard(t, info("a"), info("b"))
 		b.submit("j", simStage("s", 1, 60_000), 50)
 		b.fail("b", task.Outcome{End: task.EndExited, ExitCode: code})
-		if got := b.place(4, plan.NewFlight()); len(got["a"]) != 1 {
+		if got := b.place(4, plan.NewMemory()); len(got["a"]) != 1 {
 			t.Errorf("exit %d on b: %v", code, got)
 		}
 		b.fail("a", task.Outcome{End: task.EndExited, ExitCode: code})
-		if got := b.place(4, plan.NewFlight()); len(got["b"]) != 1 {
+		if got := b.place(4, plan.NewMemory()); len(got["b"]) != 1 {
 			t.Errorf("exit %d on both: %v", code, got)
 		}
 	}
 }
 
-// What keeps the leader's machine from a shard is said, and is what Place does.
-func TestWhyTheLeaderDoesNotTakeIt(t *testing.T) {
+// Explain says why the leader's machine does not take a shard, and Place agrees.
+func TestExplainWhyLeaderGetsNoShard(t *testing.T) {
 	b := newBoard(t, info("leader"), info("b"))
 	b.submit("x", simStage("s", 9, 5000), 90)
 	b.apply(&fsm.Grant{Node: "b", Incarnation: 1, Job: "x", Shards: []int{0, 1, 2, 3}})

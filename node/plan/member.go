@@ -1,142 +1,130 @@
 package plan
 
 import (
+	"cmp"
 	"slices"
 
 	"lanjobs/fsm"
 	"lanjobs/task"
 )
 
-// member is one machine in one plan: what it can take, and what it was given so far.
+// member tracks a machine's capacity and new grants during one call of Place.
 type member struct {
-	id      task.NodeID
-	node    *fsm.Node
-	info    *task.NodeInfo // includes labels that were set with lanjobs node label
-	load    task.Load
-	keeps   Kind    // why it gets no work at all; "" = it can get some
-	quiet   bool    // see Presence
-	free    int     // number of shards that it can still get in this plan, by its request and its slots
-	held    int     // leases, and grants in flight and in this plan
-	slot    float64 // 1 / number of its slots
-	full    float64 // share of its slots that are used
-	claimed claim
-	booked  claim // the part of claimed that is in the ledger
-	bytes   int   // size of the checkpoints that it gets in this plan
-	at      int   // its position in the order of first registration
-	hash    uint64
+	id          task.NodeID
+	node        *fsm.Node
+	info        *task.NodeInfo // includes labels that were set with lanjobs node label
+	load        task.Load
+	unavailable Kind    // why the machine gets no work at all, or "" if it is available
+	quiet       bool    // true if the machine has not asked for work recently
+	free        int     // number of shards that the machine can still accept
+	held        int     // number of slots used by leases and new grants
+	slot        float64 // the fraction of the machine that one slot represents
+	full        float64 // the fraction of the machine's slots that are in use
+	claimed     claim
+	booked      amounts // resources reserved by committed leases, without the new grants
+	bytes       int     // total size of the checkpoints that are sent with the machine's new grants
+	at          int     // the machine's index in the ledger's node list
+	hash        uint64
 }
 
 // members returns the machines in the order of their first registration, which is the same on every leader.
 func (v *View) members() []*member {
 	nodes := v.State.Nodes.All()
-	var store []member
-	if v.Flight != nil { // reuse the memory of the last plan
-		store = v.Flight.members
-	}
-	if cap(store) < len(nodes) {
-		store = make([]member, len(nodes))
-	}
-	store = store[:len(nodes)]
-	if v.Flight != nil {
-		v.Flight.members = store
-	}
+	store := make([]member, len(nodes))
 	out := make([]*member, 0, len(nodes))
 	for i, n := range nodes {
 		if n.Gone != "" {
 			continue
 		}
 		m := &store[i]
-		*m = member{at: i}
-		v.judgeNode(m, n)
+		m.at = i
+		v.initMember(m, n)
 		out = append(out, m)
 	}
 	return out
 }
 
-// judgeNode sets what a machine can take now, by the rules that do not depend on a job.
-func (v *View) judgeNode(m *member, n *fsm.Node) {
+// initMember computes a machine's availability and free capacity, independently of any job.
+func (v *View) initMember(m *member, n *fsm.Node) {
 	p := v.Nodes[n.Info.ID]
 	m.id, m.node, m.info, m.load = n.Info.ID, n, &n.Info, p.Load
 	if len(n.Extra) > 0 {
-		info := n.Labelled()
-		m.info = &info
+		m.info = new(n.Labelled())
 	}
 	if v.Stranger {
 		p = Presence{Want: n.Info.Slots, Heard: true}
 	}
 	switch {
 	case n.Incarnation == 0:
-		m.keeps = KindUnborn
+		m.unavailable = KindUnborn
 	case !n.Online && n.Reason == task.ReasonAsleep:
-		m.keeps = KindAsleep
+		m.unavailable = KindAsleep
 	case !n.Online:
-		m.keeps = KindSilent
+		m.unavailable = KindSilent
 	case n.Care.Unstable:
-		m.keeps = KindUnstable
+		m.unavailable = KindUnstable
 	case p.Load.Disk != "":
-		m.keeps = KindDisk
+		m.unavailable = KindDisk
 	case n.Draining:
-		m.keeps = KindDraining
+		m.unavailable = KindDraining
 	case !p.Heard:
-		m.keeps = KindUnheard
+		m.unavailable = KindUnheard
 	}
 	m.quiet = p.Quiet
-	m.booked = booked(v.State, m.id)
-	m.claimed = m.booked
-	if v.Flight != nil {
-		m.claimed = m.claimed.plus(v.Flight.nodes[m.id])
-	}
-	m.held = m.claimed.slots - p.Ending
+	b := v.State.Leases.Booked(m.id)
+	m.booked = amounts{b.MilliCPU, b.MemoryMB, b.DiskMB}
+	m.claimed = claim{amounts: m.booked, big: b.Big}
+	m.held = len(v.State.Leases.Of(m.id)) - p.Ending
 	m.slot = 1 / float64(max(m.info.Slots, 1))
 	m.full = float64(m.held) * m.slot
-	if m.keeps == "" {
+	if m.unavailable == "" {
 		m.free = max(min(p.Want, n.Info.Slots-m.held), 0)
 	}
 }
 
-// give adds one attempt of a stage. data is the size of its checkpoint.
+// give reserves a slot and resources for one attempt. data is the size of the attempt's checkpoint in bytes.
 func (m *member) give(need *claim, data int) {
 	m.free--
 	m.held++
 	m.full += m.slot
 	m.claimed.add(need)
 	if m.bytes += data; m.bytes >= MaxPollBytes {
-		m.free = 0 // it gets more with its next request
+		m.free = 0 // the response is full, so further shards wait for the machine's next poll
 	}
 }
 
-// seat is a machine that fits a stage.
-type seat struct {
+// candidate is a machine that meets the requirements of a stage.
+type candidate struct {
 	*member
-	prefers float64 // how many requirements of placement.prefer it meets
+	prefers float64 // how many conditions of placement.prefer the machine meets
 }
 
-// fit is the set of machines that can run a stage, busy or not, in the order of members.
+// fit is the set of machines that meet a stage's requirements, whether or not they are busy.
 type fit struct {
-	need  claim
-	seats []seat
-	// others are the seats without the last one, the leader's own machine. That one is used last, because it must answer all others. others
-	// is nil if the leader's machine gets no special treatment: no other machine fits, or each machine has a shard of its own.
+	need       claim
+	candidates []candidate
+	// others is the same set without the leader's machine, which gets work last so that it stays responsive. It is nil for a broadcast, and if
+	// the set lacks either the leader's machine or any other.
 	others *fit
 }
 
-// asksNothing reports whether every member may run a stage.
-func asksNothing(spec *task.StageSpec) bool {
+// runsAnywhere reports whether every member may run a stage.
+func runsAnywhere(spec *task.StageSpec) bool {
 	return len(spec.Require) == 0 && len(spec.Prefer) == 0 && len(spec.Paths) == 0 && len(spec.Programs) == 0 && !spec.Broadcast && spec.User == "" && spec.AsksShell() == "" &&
 		spec.Resources.Booked() == task.Resources{MilliCPU: task.DefaultMilliCPU}
 }
 
-// judgeStage returns what keeps a machine from all shards of a stage, or "".
+// judgeStage returns why a machine cannot run any shard of a stage, or "" if it can.
 func (v *View) judgeStage(queue string, spec *task.StageSpec, need claim, m *member) Kind {
 	switch {
 	case len(spec.Require) > 0 && len(task.Unmatched(spec.Require, m.info)) > 0:
 		return KindRequire
-	case len(m.info.Refuses) > 0 && slices.Contains(m.info.Refuses, queue):
+	case slices.Contains(m.info.Refuses, queue):
 		return KindRefuses
-	case m.tooSmall(&need) != "":
+	case need.big > 0 && m.tooSmall(&need).Resource != "":
 		return KindTooSmall
-	case m.keeps != "":
-		return m.keeps
+	case m.unavailable != "":
+		return m.unavailable
 	case v.Lacks.of(spec, m.id) != "":
 		return KindLacks
 	}
@@ -145,7 +133,7 @@ func (v *View) judgeStage(queue string, spec *task.StageSpec, need claim, m *mem
 
 // fitting returns the machines that can run a stage of a job in a queue.
 func (v *View) fitting(queue string, spec *task.StageSpec, members []*member) *fit {
-	f := &fit{need: claimOf(spec), seats: make([]seat, 0, len(members))}
+	f := &fit{need: claimOf(spec), candidates: make([]candidate, 0, len(members))}
 	var own *member
 	for _, m := range members {
 		switch {
@@ -153,14 +141,14 @@ func (v *View) fitting(queue string, spec *task.StageSpec, members []*member) *f
 		case m.id == v.Self && !spec.Broadcast:
 			own = m
 		default:
-			f.seats = append(f.seats, seat{m, f.prefers(spec, m)})
+			f.candidates = append(f.candidates, candidate{m, f.prefers(spec, m)})
 		}
 	}
 	if own != nil {
-		if n := len(f.seats); n > 0 {
-			f.others = &fit{need: f.need, seats: f.seats[:n:n]}
+		if n := len(f.candidates); n > 0 {
+			f.others = &fit{need: f.need, candidates: f.candidates[:n:n]}
 		}
-		f.seats = append(f.seats, seat{own, f.prefers(spec, own)})
+		f.candidates = append(f.candidates, candidate{own, f.prefers(spec, own)})
 	}
 	return f
 }
@@ -169,39 +157,45 @@ func (f *fit) prefers(spec *task.StageSpec, m *member) float64 {
 	return float64(len(spec.Prefer) - len(task.Unmatched(spec.Prefer, m.info)))
 }
 
-// lead returns the seat of the leader's own machine if that is used last; otherwise -1.
-func (f *fit) lead() int {
+// lead returns the leader's own machine if it is used last, and nil otherwise.
+func (f *fit) lead() *member {
 	if f.others == nil {
-		return -1
+		return nil
 	}
-	return len(f.seats) - 1
+	return f.candidates[len(f.candidates)-1].member
 }
 
-// spare reports whether the leader's own machine can take one more attempt now, if it is used last. It keeps one slot free for its work as
-// leader, unless it has only one.
+// spare reports whether the leader's own machine is used last and can take one more attempt now. The machine keeps one slot free for its
+// work as leader, unless it has only one.
 func (f *fit) spare() bool {
-	i := f.lead()
-	return i >= 0 && f.room(i) && (f.seats[i].held+1 < f.seats[i].info.Slots || f.seats[i].info.Slots == 1)
+	m := f.lead()
+	return m != nil && m.room(&f.need) && (m.held+1 < m.info.Slots || m.info.Slots == 1)
 }
 
-// room reports whether a seat can take one more attempt now.
-func (f *fit) room(i int) bool { return f.seats[i].room(&f.need) }
+// ordinary returns the machines that are tried before the leader's own.
+func (f *fit) ordinary() *fit { return cmp.Or(f.others, f) }
 
-// room reports whether a machine can take one more attempt now. If all attempts are ordinary, only the slots count.
+// excluding returns the machines for which excluded returns false.
+func (f *fit) excluding(excluded func(task.NodeID) bool) *fit {
+	return &fit{need: f.need, candidates: slices.DeleteFunc(slices.Clone(f.candidates), func(m candidate) bool { return excluded(m.id) })}
+}
+
+// ifRoom returns m if it can take one more attempt now, and nil otherwise.
+func (f *fit) ifRoom(m *member) *member {
+	if !m.room(&f.need) {
+		return nil
+	}
+	return m
+}
+
+// room reports whether a machine has a free slot and enough resources for one more attempt.
 func (m *member) room(need *claim) bool {
 	return m.free > 0 && (need.big+m.claimed.big == 0 || m.enough(need))
 }
 
-// full reports whether no machine has a free slot and enough resources for one more attempt. A machine that has room but has not asked for
-// work is not full, until it counts as quiet.
+// full reports whether no machine has the capacity for one more attempt. Machines that have stopped asking for work count as full.
 func (f *fit) full() bool {
-	for i := range f.seats {
-		m := f.seats[i].member
-		if !m.quiet && m.held < m.info.Slots && (f.need.big+m.claimed.big == 0 || m.enough(&f.need)) {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(f.candidates, func(m candidate) bool { return !m.quiet && m.held < m.info.Slots && m.enough(&f.need) })
 }
 
 // anyRoom reports whether some machine can take one more attempt now.
@@ -209,10 +203,5 @@ func (f *fit) anyRoom() bool {
 	if f.others != nil {
 		return f.others.anyRoom() || f.others.full() && f.spare()
 	}
-	for i := range f.seats {
-		if f.room(i) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(f.candidates, func(m candidate) bool { return m.room(&f.need) })
 }

@@ -12,17 +12,16 @@ import (
 	"lanjobs/task/schedule"
 )
 
-// office is a ledger with leaders who come and go, a wall clock, and machines that take some time for each run. Time goes by
-// whole seconds. A leader writes only what its plan gives, and at its Next.
+// office simulates a ledger with changing leaders, a wall clock, and machines that run scheduled jobs. Time advances in whole seconds.
 type office struct {
 	t         *testing.T
 	s         *fsm.State
 	index     uint64
 	wall      time.Time
-	shift     time.Duration // of the clock of the leader in office
+	shift     time.Duration // offset of the current leader's wall clock
 	timetable *plan.Timetable
-	wake      time.Time // when the leader looks again
-	measured  time.Time // up to which time was led
+	wake      time.Time // when the leader next checks the schedules
+	measured  time.Time // time up to which the cluster clock has been advanced
 	ids       int
 	runFor    time.Duration
 	ends      map[task.JobID]time.Time
@@ -49,13 +48,13 @@ func newOffice(t *testing.T, start string) *office {
 	return o
 }
 
-// elect puts a new leader in office.
+// elect starts a new leader.
 func (o *office) elect() {
 	o.timetable = plan.NewTimetable(func() task.JobID { o.ids++; return task.JobID(fmt.Sprintf("run%d", o.ids)) })
 	o.wake, o.measured = time.Time{}, o.wall
 }
 
-// depose leaves the office empty.
+// depose leaves the cluster without a leader.
 func (o *office) depose() { o.timetable = nil }
 
 func (o *office) leaderWall() time.Time { return o.wall.Add(o.shift) }
@@ -138,7 +137,7 @@ func (o *office) lead() {
 	}
 }
 
-// finish ends the runs whose time is over. Whoever leads hears of it.
+// finish reports the end of the runs whose duration has passed.
 func (o *office) finish() {
 	for id, at := range o.ends {
 		if at.After(o.wall) {

@@ -1,15 +1,15 @@
 package plan
 
 import (
-	"math"
 	"slices"
 
 	"lanjobs/fsm"
+	"lanjobs/fsm/ready"
 	"lanjobs/task"
 )
 
-// MaxPollBytes bounds the checkpoints in one answer to a worker, which can exceed it by one checkpoint. It is far below
-// transport.MaxMessageBytes, and small enough that even a slow network delivers the answer within a first lease.
+// MaxPollBytes is a soft limit on the checkpoint data in one response to a worker. It is small enough that a slow network delivers the
+// response before the new leases expire.
 const MaxPollBytes = 8 << 20
 
 // Place returns grants of ready shards for the nodes that ask for work. Jobs with a higher priority go first; jobs of the same priority
@@ -25,50 +25,34 @@ func Place(v *View) []fsm.Command {
 	}
 	out := make([]fsm.Command, len(p.out))
 	for i, g := range p.out {
-		if !slices.IsSorted(g.Shards) { // they were granted by weight
-			slices.Sort(g.Shards)
-		}
+		slices.Sort(g.Shards) // shards with weights are placed out of order
 		out[i] = g
-	}
-	for _, q := range p.queues {
-		if q.Balance == task.BalanceRoundRobin && q.last >= 0 {
-			v.Flight.turns[q.Name] = p.State.Nodes.At(int32(q.last)).Info.ID
-		}
 	}
 	return out
 }
 
-// placer is the state of Place.
+// placer holds the working state of one call of Place.
 type placer struct {
 	*View
 	members []*member
 	free    int // number of shards that all machines except the leader's own can still get
 	own     int // number of shards that the leader's own machine can still get
 	fits    map[fitKey]*fit
-	plain   *fit            // fit of all stages without requirements
-	refused map[string]bool // queues that at least one machine refuses
-	queues  []*queue
-	queue   *queue // result of the last call of queueOf
-	sharing sharing
+	queues  map[string]*queue
+	sharing ready.Heap[*cursor]
 	out     []*fsm.Grant
 }
 
 func newPlacer(v *View) *placer {
-	p := &placer{View: v, members: v.members()}
+	p := &placer{View: v, members: v.members(), fits: map[fitKey]*fit{}, queues: map[string]*queue{}}
 	others := false
 	for _, m := range p.members {
-		for _, q := range m.info.Refuses {
-			if p.refused == nil {
-				p.refused = map[string]bool{}
-			}
-			p.refused[q] = true
-		}
 		if m.id == v.Self {
 			p.own = m.free
 			continue
 		}
 		p.free += m.free
-		others = others || m.keeps == ""
+		others = others || m.unavailable == ""
 	}
 	if !others { // no other machine can work, so use the leader's own like any other
 		p.free, p.own = p.own, 0
@@ -76,40 +60,23 @@ func newPlacer(v *View) *placer {
 	return p
 }
 
-// fitKey identifies a fit: by the stage, or nil if it has no requirements, and by its queue, or "" if no machine refuses it.
+// fitKey identifies the cached machines of a stage in a queue. All stages without requirements share the key with a nil spec.
 type fitKey struct {
 	spec  *task.StageSpec
 	queue string
 }
 
 func (p *placer) fitOf(queue string, spec *task.StageSpec) *fit {
-	key := fitKey{spec: spec}
-	if p.refused[queue] {
-		key.queue = queue
-	}
-	if asksNothing(spec) {
+	key := fitKey{spec, queue}
+	if runsAnywhere(spec) {
 		key.spec = nil
-	}
-	if key == (fitKey{}) {
-		if p.plain == nil {
-			p.plain = p.fitting(queue, spec, p.members)
-		}
-		return p.plain
 	}
 	f := p.fits[key]
 	if f == nil {
 		f = p.fitting(queue, spec, p.members)
-		if p.fits == nil {
-			p.fits = map[fitKey]*fit{}
-		}
 		p.fits[key] = f
 	}
 	return f
-}
-
-// begin returns the cursor of a job.
-func (p *placer) begin(j *fsm.Job) *cursor {
-	return &cursor{job: j, queue: p.queueOf(j), active: p.activeOf(j), pick: pick{job: j}}
 }
 
 // grantOne grants the next shard of a job that can be placed. It returns false if there is none.
@@ -117,7 +84,7 @@ func (p *placer) grantOne(c *cursor) bool {
 	if c.queue.room <= 0 {
 		return false
 	}
-	for ; c.pick.stage < len(c.job.Stages); c.pick.stage++ {
+	for ; c.stage < len(c.job.Stages); c.stage++ {
 		if !c.begun {
 			p.beginStage(c)
 		}
@@ -131,25 +98,25 @@ func (p *placer) grantOne(c *cursor) bool {
 
 // beginStage checks whether a stage has shards to grant, and machines for them.
 func (p *placer) beginStage(c *cursor) {
-	c.begun, c.left, c.from, c.next, c.order, c.looks, c.grants = true, p.leftOf(c.job, c.pick.stage), 0, 0, nil, 0, nil
-	c.pick.work = 0
+	c.begun, c.left, c.from, c.next, c.order, c.looks, c.grants = true, c.job.Grantable(c.stage), 0, 0, nil, 0, nil
+	c.work = 0
 	if c.left <= 0 {
 		return
 	}
-	spec := &c.job.Spec.Stages[c.pick.stage]
+	spec := c.spec()
 	if c.fit = p.fitOf(c.job.Queue(), spec); !c.fit.anyRoom() {
 		c.left = 0
 		return
 	}
 	if len(spec.Weights) > 0 {
-		c.job.EachReady(c.pick.stage, func(shard int) bool { c.order = append(c.order, shard); return true })
-	} else if len(p.Flight.looked) > 0 {
-		c.from = p.Flight.looked[stageKey{c.job.ID, c.pick.stage}]
+		c.job.EachReady(c.stage, func(shard int) bool { c.order = append(c.order, shard); return true })
+	} else {
+		c.from = p.Memory.looked[stageKey{c.job.ID, c.stage}]
 		c.next = c.from
 	}
 }
 
-// maxLooks bounds how many shards of a stage are checked in one plan without success, because they wait for a certain machine.
+// maxLooks limits how many unplaceable shards of a stage one call of Place examines.
 const maxLooks = 4096
 
 // grantOf grants the next shard of the current stage that can be placed.
@@ -157,26 +124,23 @@ func (p *placer) grantOf(c *cursor) bool {
 	for {
 		shard, ok := c.nextShard()
 		if !ok {
-			if c.from > 0 { // the next plan starts at the first shard again
-				delete(p.Flight.looked, stageKey{c.job.ID, c.pick.stage})
-				p.Flight.scan.more = true
+			if c.from > 0 { // the search began in the middle, so the next one must start at the first shard
+				delete(p.Memory.looked, stageKey{c.job.ID, c.stage})
+				p.Memory.scan.more = true
 			}
 			return false
 		}
-		c.pick.shard = shard
-		if p.Flight.has(c.ref()) {
-			continue
-		}
-		if i := p.chooseSeat(c); i >= 0 {
-			p.grant(c, i)
+		c.shard = shard
+		if m := p.chooseMachine(c); m != nil {
+			p.grant(c, m)
 			return true
 		}
 		if !c.fit.anyRoom() {
 			return false
 		}
 		if c.looks++; c.looks >= maxLooks {
-			p.Flight.looked[stageKey{c.job.ID, c.pick.stage}] = shard + 1
-			p.Flight.scan.more = true
+			p.Memory.looked[stageKey{c.job.ID, c.stage}] = shard + 1
+			p.Memory.scan.more = true
 			return false
 		}
 	}
@@ -191,16 +155,15 @@ func (c *cursor) nextShard() (shard int, ok bool) {
 		shard, c.order = c.order[0], c.order[1:]
 		return shard, true
 	}
-	shard = c.job.NextReady(c.pick.stage, c.next)
+	shard = c.job.NextReady(c.stage, c.next)
 	c.next = shard + 1
 	return shard, shard >= 0
 }
 
-// grant grants the current shard to a seat.
-func (p *placer) grant(c *cursor, i int) {
-	m := c.fit.seats[i].member
+// grant assigns the current shard to a machine and updates the remaining capacity.
+func (p *placer) grant(c *cursor, m *member) {
 	data := 0
-	if cp := c.job.Shard(c.pick.stage, c.pick.shard).Checkpoint(); cp != nil {
+	if cp := c.job.Shard(c.stage, c.shard).Checkpoint(); cp != nil {
 		data = len(cp.Data)
 	}
 	before := m.free
@@ -212,17 +175,17 @@ func (p *placer) grant(c *cursor, i int) {
 	}
 	c.active++
 	c.left--
-	if c.queue.room != math.MaxInt {
-		c.queue.room--
+	c.queue.room--
+	if c.queue.Balance == task.BalanceRoundRobin {
+		p.Memory.turns[c.queue.Name] = m.at + 1
 	}
-	c.queue.last = m.at
 	for k := range c.grants {
 		if c.grants[k].at == m.at {
-			c.grants[k].grant.Shards = append(c.grants[k].grant.Shards, c.pick.shard)
+			c.grants[k].grant.Shards = append(c.grants[k].grant.Shards, c.shard)
 			return
 		}
 	}
-	g := &fsm.Grant{Node: m.id, Incarnation: m.node.Incarnation, Job: c.job.ID, Stage: c.pick.stage, Shards: []int{c.pick.shard}}
-	c.grants = append(c.grants, seated{m.at, g})
+	g := &fsm.Grant{Node: m.id, Incarnation: m.node.Incarnation, Job: c.job.ID, Stage: c.stage, Shards: []int{c.shard}}
+	c.grants = append(c.grants, nodeGrant{m.at, g})
 	p.out = append(p.out, g)
 }

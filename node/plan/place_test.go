@@ -52,8 +52,8 @@ func (b *board) submitSpec(id string, spec task.Spec) {
 }
 
 // place plans with every node asking for want shards.
-func (b *board) place(want int, flight *plan.Flight) map[task.NodeID][]int {
-	v := &plan.View{State: b.s, Self: "a", Nodes: map[task.NodeID]plan.Presence{}, Flight: flight}
+func (b *board) place(want int, memory *plan.Memory) map[task.NodeID][]int {
+	v := &plan.View{State: b.s, Self: "a", Nodes: map[task.NodeID]plan.Presence{}, Memory: memory}
 	for _, n := range b.s.Nodes.All() {
 		v.Nodes[n.Info.ID] = plan.Presence{Want: want, Heard: true}
 	}
@@ -69,16 +69,16 @@ func info(id string, labels ...task.KV) task.NodeInfo {
 	return task.NodeInfo{ID: task.NodeID(id), Name: id, Slots: 4, CPUs: 4, Labels: labels}
 }
 
-func TestWhatIsInFlightIsNotGrantedAgain(t *testing.T) {
+func TestGrantedShardIsNotGrantedAgain(t *testing.T) {
 	b := newBoard(t, info("a"), info("b"), info("c"))
 	b.submit("j", simStage("s", 3, 5000), 50)
-	f := plan.NewFlight()
+	f := plan.NewMemory()
 	first := b.place(4, f)
 	if len(first["b"])+len(first["c"]) != 3 {
 		t.Fatalf("%v", first)
 	}
 	for node, shards := range first {
-		f.Add(b.s.Jobs.Get("j"), &fsm.Grant{Node: node, Job: "j", Shards: shards})
+		b.apply(&fsm.Grant{Node: node, Incarnation: 1, Job: "j", Shards: shards})
 	}
 	if again := b.place(4, f); len(again) != 0 {
 		t.Fatalf("granted again: %v", again)
@@ -88,7 +88,7 @@ func TestWhatIsInFlightIsNotGrantedAgain(t *testing.T) {
 func TestShardsSpreadOverTheMachinesWithRoom(t *testing.T) {
 	b := newBoard(t, info("a"), info("b"), info("c"))
 	b.submit("j", simStage("s", 4, 5000), 50)
-	got := b.place(4, plan.NewFlight())
+	got := b.place(4, plan.NewMemory())
 	if len(got["b"]) != 2 || len(got["c"]) != 2 {
 		t.Fatalf("%v", got)
 	}
@@ -99,7 +99,7 @@ func TestTheLeaderWorksIfNobodyElseFits(t *testing.T) {
 	st := simStage("s", 2, 5000)
 	st.Require = []task.Requirement{{Label: "gpu", Op: task.OpEqual, Values: []string{"true"}}}
 	b.submit("j", st, 50)
-	if got := b.place(4, plan.NewFlight()); len(got["a"]) != 2 || len(got["b"]) != 0 {
+	if got := b.place(4, plan.NewMemory()); len(got["a"]) != 2 || len(got["b"]) != 0 {
 		t.Fatalf("%v", got)
 	}
 }
@@ -109,7 +109,7 @@ func TestHigherPriorityGoesFirstThenAge(t *testing.T) {
 	for id, p := range map[string]int{"low": 10, "high": 90} {
 		b.submit(id, simStage("s", 4, 5000), p)
 	}
-	v := &plan.View{State: b.s, Self: "a", Nodes: map[task.NodeID]plan.Presence{"a": {Want: 4, Heard: true}}, Flight: plan.NewFlight()}
+	v := &plan.View{State: b.s, Self: "a", Nodes: map[task.NodeID]plan.Presence{"a": {Want: 4, Heard: true}}, Memory: plan.NewMemory()}
 	cs := plan.Place(v)
 	if len(cs) != 1 || cs[0].(*fsm.Grant).Job != "high" {
 		t.Fatalf("%+v", cs)
@@ -129,7 +129,7 @@ func TestAFailedShardPrefersAnotherMachine(t *testing.T) {
 		b.submit("j", st, 50)
 		tok := b.apply(&fsm.Grant{Node: "b", Incarnation: 1, Job: "j", Shards: []int{0}})[0].Tokens[0]
 		b.apply(&fsm.Report{Node: "b", Reports: []task.Report{{Job: "j", Token: tok, Outcome: task.Outcome{End: task.EndExited, ExitCode: 1}}}})
-		got := b.place(4, plan.NewFlight())
+		got := b.place(4, plan.NewMemory())
 		want := task.NodeID("b")
 		if others {
 			want = "c"

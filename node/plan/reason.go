@@ -5,28 +5,27 @@ import "lanjobs/task"
 // Kind is a reason why a shard does not run.
 type Kind string
 
-// Reasons why one machine does not take a shard. Those that do not pass with time come first. "" means that there is none: the machine
-// takes the shard next.
+// Reasons why a particular machine does not take a shard, with the permanent ones first. An empty Kind means that it takes the shard.
 const (
-	KindRequire   Kind = "require"     // it does not meet placement.require
-	KindRefuses   Kind = "refuses"     // its owner refuses the queue of the job
-	KindTooSmall  Kind = "too_small"   // it has too few resources for the shard, even if nothing else runs on it
-	KindUnborn    Kind = "not_started" // it was admitted, but has never registered
+	KindRequire   Kind = "require"     // the machine does not meet placement.require
+	KindRefuses   Kind = "refuses"     // the machine is configured to refuse the job's queue
+	KindTooSmall  Kind = "too_small"   // the machine has too few resources for the shard even when it is idle
+	KindUnborn    Kind = "not_started" // the machine has joined the cluster, but has never started
 	KindSilent    Kind = "silent"
-	KindUnstable  Kind = "unstable" // it crashed several times in a row
-	KindAsleep    Kind = "asleep"   // it announced its sleep
-	KindDisk      Kind = "disk"     // its disk does not work, so it cannot start attempts
+	KindUnstable  Kind = "unstable" // the machine has crashed several times in a row
+	KindAsleep    Kind = "asleep"   // the machine has announced that it is going to sleep
+	KindDisk      Kind = "disk"     // the machine's disk is not working
 	KindDraining  Kind = "draining"
-	KindUnheard   Kind = "unheard"   // it has not called this leader yet
-	KindLacks     Kind = "lacks"     // it lacked a path or program a moment ago
-	KindLeads     Kind = "leads"     // it is the leader's own machine, which is used last and keeps a slot free
+	KindUnheard   Kind = "unheard"   // the machine has not contacted the current leader yet
+	KindLacks     Kind = "lacks"     // a required path or program was recently missing on the machine
+	KindLeads     Kind = "leads"     // the machine is the leader, which gets work last and keeps a slot free
 	KindPinned    Kind = "pinned"    // the shard of a broadcast belongs to another machine
-	KindFailed    Kind = "failed_on" // the shard failed there and waits for another machine
+	KindFailed    Kind = "failed_on" // the shard has failed on this machine and waits for another one
 	KindBelongs   Kind = "belongs"   // the strategy of the queue gives the shard to another machine
 	KindFull      Kind = "full"
-	KindResources Kind = "resources" // too little of a resource is left
-	KindAsked     Kind = "not_asked" // it has room, but is not asking for work at this moment
-	KindOther     Kind = "other"     // another machine is taken first
+	KindResources Kind = "resources" // the machine has too little free CPU, memory or disk space
+	KindAsked     Kind = "not_asked" // the machine has capacity, but is not asking for work at the moment
+	KindOther     Kind = "other"     // another machine is a better choice
 )
 
 // Reasons why no machine takes a shard.
@@ -35,34 +34,33 @@ const (
 	KindRuns        Kind = "runs"
 	KindCancelling  Kind = "cancelling"
 	KindStageDone   Kind = "stage_done"
-	KindNeeds       Kind = "needs"   // its stage waits for another one
-	KindBackoff     Kind = "backoff" // it waits for the time of its next attempt
+	KindNeeds       Kind = "needs"   // the shard's stage waits for another stage to finish
+	KindBackoff     Kind = "backoff" // the shard waits for its retry delay to pass
 	KindJobPaused   Kind = "job_paused"
 	KindQueuePaused Kind = "queue_paused"
 	KindQueueFull   Kind = "queue_full"
 	KindParallelism Kind = "parallelism"
-	KindGranting    Kind = "granting" // it is being granted
 	KindNoMachine   Kind = "no_machine"
 )
 
 // Reason says why a shard does not run. Package why turns it into a sentence.
 type Reason struct {
-	Node        task.NodeID // the machine that does not take the shard; "" = no machine does
+	Node        task.NodeID // the machine that the reason applies to, or "" if it applies to all
 	Kind        Kind
 	Held, Slots int         // how many slots of the machine are taken, and how many it has
-	Owner       task.NodeID // KindPinned, KindBelongs: the machine that gets the shard
-	Missing     string      // KindLacks: what the machine said about the path or program
-	KeepsSlot   bool        // KindLeads: the machine keeps its last free slot for leading
-	Short       Shortage    // KindTooSmall, KindResources
+	Owner       task.NodeID // the machine that the shard is reserved for, if any
+	Missing     string      // the machine's error message about a missing path or program
+	KeepsSlot   bool        // true if the machine keeps its last slot free because it is the leader
+	Short       Shortage    // the resource that the machine has too little of, if any
 }
 
 // Shortage describes a lack of a resource on a machine. Processors are in thousandths, memory and disk in MiB.
 type Shortage struct {
-	Resource string // cpu, memory, disk
-	Need     int    // what the shard needs
-	Give     int    // what shards can use on the machine
-	Whole    int    // what the machine has
-	Reserve  int    // percentage that stays free
-	Booked   int    // what is reserved for running shards
-	Taken    int    // Booked plus what other programs use
+	Resource string // the name of the resource: cpu, memory or disk
+	Need     int    // the amount that the shard needs
+	Give     int    // the amount that the machine makes available to shards
+	Whole    int    // the machine's total amount
+	Reserve  int    // the percentage of the machine that shards may not use
+	Booked   int    // the amount reserved for running shards
+	Taken    int    // the amount reserved for running shards or used by other programs
 }

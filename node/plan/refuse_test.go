@@ -8,8 +8,7 @@ import (
 	"lanjobs/task"
 )
 
-// TestRefusedQueueIsNotPlaced: a machine whose owner refuses a queue gets nothing of it, however free it is, and the rest of the work as
-// before; stages of one shape in two queues are told apart.
+// A machine that refuses a queue gets none of its shards, but still gets identical stages from other queues.
 func TestRefusedQueueIsNotPlaced(t *testing.T) {
 	gpu := task.KV{Name: "gpu", Value: "true"}
 	picky := info("picky", gpu)
@@ -26,7 +25,7 @@ func TestRefusedQueueIsNotPlaced(t *testing.T) {
 		b.submitTo("heavy", name+"-heavy", heavy)
 		b.submitTo("default", name+"-light", light)
 	}
-	v := &plan.View{State: b.s, Self: "a", Nodes: map[task.NodeID]plan.Presence{"picky": {Want: 100, Heard: true}, "c": {Want: 2, Heard: true}}, Flight: plan.NewFlight()}
+	v := &plan.View{State: b.s, Self: "a", Nodes: map[task.NodeID]plan.Presence{"picky": {Want: 100, Heard: true}, "c": {Want: 2, Heard: true}}, Memory: plan.NewMemory()}
 	got := map[task.NodeID]map[task.JobID]int{}
 	for _, c := range plan.Place(v) {
 		g := c.(*fsm.Grant)

@@ -7,106 +7,71 @@ import (
 	"lanjobs/task"
 )
 
-// chooseSeat returns the index of the seat for the cursor's shard, or -1 if the shard must wait. The shard of a broadcast goes to its own
-// node. For others the strategy chooses among the machines on which the shard has neither failed nor been lost. If none of these has room,
-// the shard waits for one of them if it has failed twice on the others or its exit code asks for another machine; if there is no other
-// machine, it returns to the same one. The leader's own machine is used last.
-func (p *placer) chooseSeat(c *cursor) int {
-	if !c.fit.anyRoom() {
-		return -1
-	}
-	c.pick.last = c.queue.last
-	if c.job.Spec.Stages[c.pick.stage].Broadcast {
-		pinned := c.job.PinnedTo(c.pick.stage, c.pick.shard)
-		i := slices.IndexFunc(c.fit.seats, func(s seat) bool { return s.id == pinned })
-		if i < 0 || !c.fit.room(i) {
-			return -1
+// chooseMachine returns the machine for the cursor's shard, or nil if the shard must wait. The leader's own machine is used last.
+func (p *placer) chooseMachine(c *cursor) *member {
+	switch history := c.history(); {
+	case !c.fit.anyRoom():
+		return nil
+	case c.spec().Broadcast:
+		pinned := c.job.PinnedTo(c.stage, c.shard)
+		if i := slices.IndexFunc(c.fit.candidates, func(m candidate) bool { return m.id == pinned }); i >= 0 {
+			return c.fit.ifRoom(c.fit.candidates[i].member)
 		}
-		return i
+		return nil
+	case len(history) > 0:
+		return p.chooseForRetry(c, history)
+	case c.fit.ordinary().anyRoom():
+		return p.balance(c, c.fit.ordinary())
 	}
-	history := c.job.Shard(c.pick.stage, c.pick.shard).History()
-	if len(history) > 0 {
-		return p.retrySeat(c, history)
-	}
-	if others := c.fit.ordinary(); others.anyRoom() {
-		return c.queue.strategy.choose(&c.pick, others)
-	}
-	return c.fit.lead() // anyRoom returned true, so this one has room
+	return c.fit.lead()
 }
 
-// ordinary returns the seats among which a strategy chooses.
-func (f *fit) ordinary() *fit {
-	if f.others != nil {
-		return f.others
-	}
-	return f
-}
-
-func (p *placer) retrySeat(c *cursor, history []task.AttemptRecord) int {
-	others := c.fit.ordinary()
-	clean, at := others.without(history)
+// chooseForRetry returns the machine for a shard that has run before, or nil if the shard must wait. It tries these machines in order:
+//
+//  1. machines on which the shard has neither failed nor lost its lease
+//  2. machines on which the shard only lost its lease
+//  3. the leader's own machine
+//  4. machines on which the shard has failed, unless mustAvoid forbids that and another machine fits
+func (p *placer) chooseForRetry(c *cursor, history []task.AttemptRecord) *member {
+	others, home := c.fit.ordinary(), c.job.Spec.Home.Node
+	clean := others.without(history)
 	if clean.anyRoom() {
-		if i := c.queue.strategy.choose(&c.pick, clean); i >= 0 {
-			return at[i]
-		}
-		return -1
+		return p.balance(c, clean)
 	}
-	if len(clean.seats) < len(others.seats) { // next, machines that lost the shard but on which it did not fail
-		lost, at := others.excluding(func(node task.NodeID) bool { return failures(history, node) > 0 })
-		if i := (leastLoaded{}).choose(&c.pick, lost); i >= 0 {
-			return at[i]
-		}
+	failed := func(node task.NodeID) bool { return failures(history, node) > 0 }
+	if m := others.excluding(failed).leastLoaded(home); m != nil {
+		return m
 	}
-	if clean.full() && c.fit.spare() && !troubled(history, p.Self) {
+	useLeader := clean.full() && c.fit.spare()
+	if useLeader && !troubled(history, p.Self) {
 		return c.fit.lead()
 	}
-	if len(clean.seats) == len(others.seats) {
-		return -1
+	if len(clean.candidates) == len(others.candidates) {
+		return nil
 	}
-	out := func(task.NodeID) bool { return false }
-	if elsewhere(c.fit, history) {
-		out = func(node task.NodeID) bool { return mustAvoid(c.job, c.pick.stage, history, node) }
+	fitsElsewhere := len(c.fit.excluding(failed).candidates) > 0
+	avoid := func(node task.NodeID) bool { return fitsElsewhere && mustAvoid(c.job, c.stage, history, node) }
+	if m := others.excluding(avoid).leastLoaded(home); m != nil {
+		return m
 	}
-	back, at := others.excluding(out)
-	if i := (leastLoaded{}).choose(&c.pick, back); i >= 0 {
-		return at[i]
-	}
-	if clean.full() && c.fit.spare() && !out(p.Self) {
+	if useLeader && !avoid(p.Self) {
 		return c.fit.lead()
 	}
-	return -1
+	return nil
 }
 
-// without returns the seats on which a shard has neither failed nor been lost, and their indexes among all seats.
-func (f *fit) without(history []task.AttemptRecord) (clean *fit, at []int) {
+// without returns the machines on which a shard has neither failed nor lost its lease.
+func (f *fit) without(history []task.AttemptRecord) *fit {
 	return f.excluding(func(node task.NodeID) bool { return troubled(history, node) })
 }
 
-// excluding returns the seats that are not excluded, and their indexes among all seats.
-func (f *fit) excluding(excluded func(task.NodeID) bool) (rest *fit, at []int) {
-	rest = &fit{need: f.need}
-	for i := range f.seats {
-		if !excluded(f.seats[i].id) {
-			rest.seats = append(rest.seats, f.seats[i])
-			at = append(at, i)
-		}
-	}
-	return rest, at
-}
-
-// mustAvoid reports whether a shard must wait instead of returning to a machine: it has failed there twice, or its exit code asks for
-// another machine. A machine that only lost the shard is not avoided.
+// mustAvoid reports whether a shard must not be retried on a machine, because it failed there twice or its exit code asks for another machine.
 func mustAvoid(j *fsm.Job, stage int, history []task.AttemptRecord, node task.NodeID) bool {
 	n := failures(history, node)
 	return n >= 2 || n > 0 && j.Spec.Stages[stage].Retry.Judge(history[len(history)-1].Outcome) == task.VerdictElsewhere
 }
 
-// elsewhere reports whether there is a machine, busy or not, that fits the shard and on which it has not failed.
-func elsewhere(f *fit, history []task.AttemptRecord) bool {
-	return slices.ContainsFunc(f.seats, func(s seat) bool { return failures(history, s.id) == 0 })
-}
-
-// troubled reports whether a shard failed on a node or was lost by it. Then other nodes are tried first.
+// troubled reports whether a shard has failed or lost its lease on a node. If so, other nodes are tried first.
 func troubled(history []task.AttemptRecord, node task.NodeID) bool {
 	return slices.ContainsFunc(history, func(a task.AttemptRecord) bool {
 		end := a.Outcome.End
@@ -114,8 +79,7 @@ func troubled(history []task.AttemptRecord, node task.NodeID) bool {
 	})
 }
 
-// failures counts the attempts on a node that used up one of retry.attempts.
-// One that found no room for its files counts twice, so that the shard waits for another machine.
+// failures counts a shard's failed attempts on a node. A lack of disk space counts twice, so that the shard waits for another machine.
 func failures(history []task.AttemptRecord, node task.NodeID) int {
 	n := 0
 	for _, a := range history {

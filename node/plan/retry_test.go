@@ -31,9 +31,8 @@ func (b *board) lead(elapsed task.Millis, cs ...fsm.Command) {
 	b.s.ApplyBatch(b.n, &fsm.Batch{Leader: "a", Elapsed: elapsed, Commands: cs})
 }
 
-// TestAShardThatWaitsForAnotherMachineTakesIt: one that has lost its lease there is another machine, too, and the least loaded of
-// all may be the very one that it is to keep away from. Else it waits for ever, beside a machine that is free.
-func TestAShardThatWaitsForAnotherMachineTakesIt(t *testing.T) {
+// A shard that must avoid the least loaded machine may go to one on which it only lost a lease. Otherwise it would wait forever.
+func TestRetryUsesMachineThatOnlyLostLease(t *testing.T) {
 	exit := func(code int) task.Outcome { return task.Outcome{End: task.EndExited, ExitCode: code} }
 	lost := task.Outcome{End: task.EndLeaseExpired}
 	for name, c := range map[string]struct {
@@ -54,7 +53,7 @@ func TestAShardThatWaitsForAnotherMachineTakesIt(t *testing.T) {
 			b.fail("b", c.second)
 		}
 		b.apply(&fsm.Grant{Node: "c", Incarnation: 1, Job: "other", Shards: []int{0}}) // so that b is the least loaded
-		if got := b.place(1, plan.NewFlight()); len(got["c"]) != 1 {
+		if got := b.place(1, plan.NewMemory()); len(got["c"]) != 1 {
 			t.Errorf("%s, and lost its lease on c: %v", name, got)
 		}
 	}

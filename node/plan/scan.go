@@ -7,23 +7,20 @@ import (
 	"lanjobs/fsm/ready"
 )
 
-// A plan runs for each batch, thousands of times a second, and there can be 100,000 ready jobs. It usually stops after a few jobs, when
-// there is no room left. If there is room that the first jobs cannot use, because they wait for certain machines, it continues, but not
-// through all jobs. It checks maxHead jobs without success, then maxRest further ones that begin where the last plan stopped. Then it asks
-// to be called again (Flight.More) until all jobs were checked.
+// Place runs for every log entry, so it must not scan all of up to 100,000 ready jobs. It examines at most maxHead unplaceable jobs from the
+// front, and then maxRest more from where the previous call stopped. If jobs are left, it asks the leader to call it again.
 const (
 	maxHead = 512
 	maxRest = 512
-	// maxOwn replaces both limits while only the leader's own machine has room, because that machine takes only the few shards that fit no
-	// other one.
+	// maxOwn is the lower scan limit that applies when only the leader's machine has free slots.
 	maxOwn = 64
 )
 
 // scan is the position of the search through the ready jobs.
 type scan struct {
 	more  bool
-	at    mark   // where the next plan continues
-	since uint64 // State.Index when the current round through all jobs began
+	at    mark   // the job at which the next search continues
+	since uint64 // the ledger index at which the current pass over all jobs began
 }
 
 // mark is a position in the order of ready jobs.
@@ -39,7 +36,7 @@ var first = mark{math.MaxInt, 0}
 
 // scan goes through the ready jobs and grants their shards.
 func (p *placer) scan() {
-	sc := &p.Flight.scan
+	sc := &p.Memory.scan
 	sc.more = false
 	head, all := p.walk(first, maxHead)
 	if all {
@@ -52,17 +49,17 @@ func (p *placer) scan() {
 	}
 	sc.at, all = p.walk(from, maxRest)
 	if all {
-		sc.more = sc.more || sc.since != p.State.Index // something has changed since the round began
+		sc.more = sc.more || sc.since != p.State.Index // search again if the ledger has changed during this pass
 		sc.at = mark{}
 		return
 	}
 	sc.more = true
 }
 
-// walk grants shards of the jobs after a position until there is no room left or limit jobs could not be placed. all reports whether it
-// reached the last job or ran out of room. end is the position where it stopped otherwise.
+// walk places the shards of jobs, starting at a position, until the machines are full or no job is left. If it meets more than limit
+// unplaceable jobs, it stops early and returns its position and false.
 func (p *placer) walk(from mark, limit int) (end mark, all bool) {
-	all, priority, vain := true, math.MaxInt, 0
+	all, priority, unplaced := true, math.MaxInt, 0
 	p.State.EachReady(from.priority, from.seq, func(j *fsm.Job) ready.Next {
 		if j.Priority != priority {
 			p.share()
@@ -74,25 +71,32 @@ func (p *placer) walk(from mark, limit int) (end mark, all bool) {
 			}
 			limit = min(limit, maxOwn)
 		}
-		if vain >= limit {
+		if unplaced >= limit {
 			all, end = false, mark{j.Priority, j.Seq}
 			return ready.NextNone
 		}
-		if p.queueOf(j).room <= 0 {
+		switch c := p.begin(j); {
+		case c.queue.room <= 0:
 			return ready.NextQueue
+		case c.active > 0 || p.grantOne(c): // a job without active shards gets one at once
+			p.sharing.Push(c)
+		default:
+			unplaced++
 		}
-		c := p.begin(j)
-		if c.active > 0 { // jobs with fewer active shards go first
-			p.sharing.push(c)
-			return ready.NextJob
-		}
-		if !p.grantOne(c) {
-			vain++
-			return ready.NextJob
-		}
-		p.sharing.push(c)
 		return ready.NextJob
 	})
 	p.share()
 	return end, all
+}
+
+// placeComing gives the remaining free slots to jobs that the same log entry submits. On an idle cluster, this saves a job one commit before
+// it starts.
+func (p *placer) placeComing(jobs []*fsm.Job) {
+	for _, j := range jobs {
+		if p.free <= 0 || p.Memory.scan.more {
+			return // all slots are taken, or older jobs must be checked first
+		}
+		for c := p.begin(j); p.free > 0 && p.grantOne(c); {
+		}
+	}
 }

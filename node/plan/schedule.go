@@ -1,18 +1,18 @@
 package plan
 
 import (
-	"container/heap"
 	"time"
 
 	"lanjobs/fsm"
+	"lanjobs/fsm/ready"
 	"lanjobs/task"
 	"lanjobs/task/schedule"
 )
 
-// Limits of the work on schedules in one plan. The next plan does the rest.
+// Limits on the work of one call of Timetable.Schedules. The next call continues with the rest.
 const (
-	maxDecided = 100  // schedules to check
-	maxMissed  = 2000 // missed runs to count
+	maxDecided = 100  // maximum number of schedules checked per call
+	maxMissed  = 2000 // maximum number of missed runs counted per call
 )
 
 // WatchWall is how often a leader with schedules reads its wall clock, because no timer fires when somebody sets the clock.
@@ -23,28 +23,29 @@ const WatchWall = 10 * time.Second
 type Timetable struct {
 	newID   func() task.JobID
 	state   *fsm.State
-	changes uint64          // Schedules.Changes() at the last refresh
-	known   []*fsm.Schedule // the schedules at the last refresh, sorted by name; a changed schedule has a new pointer
-	entries map[string]*entry
-	queue   entryHeap
-	held    []*entry  // schedules that wait for a run to end, see makeUp
-	at      time.Time // wall time of the last plan
+	changes uint64             // the ledger's schedule change counter at the last refresh
+	entries []*entry           // all schedules, sorted by name
+	queue   ready.Heap[*entry] // the schedules that may run again, by the time of their next check
+	held    []*entry           // schedules that wait for a run to end before they catch up on the next missed one
+	at      time.Time          // wall clock time of the last check
 }
 
 // entry is one schedule in a Timetable.
 type entry struct {
 	known    *fsm.Schedule
-	calendar *schedule.Calendar // nil until the first check
-	err      error              // why this machine cannot create its calendar
-	look     time.Time          // when to check it; zero = at once
-	noticed  time.Time          // when the outage was noticed whose runs are being made up; zero = none
-	held     bool               // it is in Timetable.held
-	place    int                // index in the queue; -1 = not in the queue, because it has no further run
+	calendar *schedule.Calendar // the compiled schedule; nil until it is first needed
+	checkAt  time.Time          // when to check the schedule next; zero means immediately
+	noticed  time.Time          // when the schedule began to catch up on missed runs; zero if it is not catching up
+	held     bool               // true while the schedule waits for its current run to end
+	idle     bool               // true if the schedule is paused or has no further run
 }
+
+// Before reports whether e must be checked before other.
+func (e *entry) Before(other *entry) bool { return e.checkAt.Before(other.checkAt) }
 
 // NewTimetable returns the timetable of a new leader. newID returns random ids for jobs.
 func NewTimetable(newID func() task.JobID) *Timetable {
-	return &Timetable{newID: newID, entries: map[string]*entry{}}
+	return &Timetable{newID: newID}
 }
 
 // Schedules returns the commands for all schedules that are due at a wall time: they start runs or record that runs are dropped.
@@ -52,129 +53,106 @@ func (t *Timetable) Schedules(v *View, wall time.Time) []fsm.Command {
 	t.refresh(v.State)
 	if t.at.Sub(wall) > time.Second { // the clock was set back, so check all schedules again
 		for _, e := range t.queue {
-			e.look = time.Time{}
+			e.checkAt = time.Time{}
 		}
 	}
 	t.at = wall
 	t.wakeHeld(v.State)
 	var out []fsm.Command
-	for n, missed := 0, 0; len(t.queue) > 0 && !t.queue[0].look.After(wall) && n < maxDecided && missed < maxMissed; n++ {
+	for n, missed := 0, 0; len(t.queue) > 0 && !t.queue[0].checkAt.After(wall) && n < maxDecided && missed < maxMissed; n++ {
 		e := t.queue[0]
 		commands, late := t.decide(v.State, e, wall)
 		out = append(out, commands...)
 		missed += late
-		if e.look.IsZero() {
-			heap.Pop(&t.queue)
+		if e.idle = e.checkAt.IsZero(); e.idle {
+			t.queue.Pop()
 		} else {
-			heap.Fix(&t.queue, 0)
+			t.queue.FixFirst()
 		}
 	}
 	return out
 }
 
-// Next returns how long after a wall time the next run is due; ok is false if none ever is.
+// Next returns how long the leader may wait before it checks the schedules again. ok is false if no schedule will run again.
 func (t *Timetable) Next(s *fsm.State, wall time.Time) (wait time.Duration, ok bool) {
 	t.refresh(s)
 	if len(t.queue) == 0 {
 		return 0, false
 	}
-	return min(max(t.queue[0].look.Sub(wall), 0), WatchWall), true
+	return min(max(t.queue[0].checkAt.Sub(wall), 0), WatchWall), true
 }
 
-// Fault returns why this machine cannot compute the runs of a schedule, for example because it does not know the time zone; nil if it can.
-func (t *Timetable) Fault(name string) error {
-	if e := t.entries[name]; e != nil {
-		return e.err
-	}
-	return nil
-}
-
-// refresh applies the changes of the ledger since its last call.
+// refresh rebuilds the timetable if a schedule in the ledger has changed.
 func (t *Timetable) refresh(s *fsm.State) {
 	if t.state == s && t.changes == s.Schedules.Changes() {
 		return
 	}
 	t.state, t.changes = s, s.Schedules.Changes()
-	now, i := s.Schedules.All(), 0
-	for _, sc := range now {
-		for i < len(t.known) && t.known[i].Name < sc.Name {
-			t.remove(t.known[i].Name)
-			i++
+	old := t.entries
+	t.entries, t.queue = make([]*entry, 0, len(s.Schedules.All())), t.queue[:0]
+	for _, sc := range s.Schedules.All() {
+		for len(old) > 0 && old[0].known.Name < sc.Name {
+			old = old[1:]
 		}
-		if i < len(t.known) && t.known[i].Name == sc.Name {
-			if t.known[i] != sc {
-				t.update(t.entries[sc.Name], sc)
-			}
-			i++
-			continue
+		var e *entry
+		if len(old) > 0 && old[0].known.Name == sc.Name {
+			e, old = old[0], old[1:]
+			e.update(sc)
+		} else {
+			e = &entry{known: sc, idle: sc.Paused}
 		}
-		e := &entry{known: sc, place: -1}
-		t.entries[sc.Name] = e
-		t.update(e, sc)
+		t.entries = append(t.entries, e)
+		if !e.idle {
+			t.queue = append(t.queue, e)
+		}
 	}
-	for ; i < len(t.known); i++ {
-		t.remove(t.known[i].Name)
-	}
-	t.known = append(t.known[:0], now...)
+	t.queue.Init()
 }
 
-// update makes the plan check a schedule at once, unless it is paused.
-func (t *Timetable) update(e *entry, sc *fsm.Schedule) {
+// update makes a changed schedule due for a check. The ledger allocates a new record for every change, so comparing pointers is enough.
+func (e *entry) update(sc *fsm.Schedule) {
+	if e.known == sc {
+		return
+	}
 	if e.known.Spec != sc.Spec || e.known.Created != sc.Created {
-		e.calendar, e.err = nil, nil
+		e.calendar = nil
 	}
 	if e.calendar == nil || sc.Paused {
 		e.noticed = time.Time{}
 	}
-	e.known, e.look = sc, time.Time{}
-	switch {
-	case sc.Paused && e.place >= 0:
-		heap.Remove(&t.queue, e.place)
-	case sc.Paused:
-	case e.place >= 0:
-		heap.Fix(&t.queue, e.place)
-	default:
-		heap.Push(&t.queue, e)
-	}
-}
-
-func (t *Timetable) remove(name string) {
-	if e := t.entries[name]; e.place >= 0 {
-		heap.Remove(&t.queue, e.place)
-	}
-	delete(t.entries, name)
+	e.known, e.checkAt, e.idle = sc, time.Time{}, sc.Paused
 }
 
 // decide returns the commands for one schedule, and sets when to check it again.
 func (t *Timetable) decide(s *fsm.State, e *entry, wall time.Time) (out []fsm.Command, missed int) {
-	e.look = time.Time{}
+	e.checkAt = time.Time{}
 	if e.calendar == nil {
 		spec := *e.known.Spec.Schedule
-		spec.Paused = false // Schedule.Paused counts instead
-		e.calendar, e.err = schedule.Compile(spec, e.known.Name, time.UnixMilli(e.known.Created))
-		if e.err != nil {
-			e.calendar = nil
-			return nil, 0
+		spec.Paused = false // the ledger's paused flag overrides the one in the job file
+		calendar, err := schedule.Compile(spec, e.known.Name, time.UnixMilli(e.known.Created))
+		if err != nil {
+			return nil, 0 // a schedule with an invalid calendar never runs
 		}
+		e.calendar = calendar
 	}
 	d := e.calendar.Decide(e.last(), wall, Done(e.known))
-	if inTurn(e.known.Spec.Schedule) {
-		if out, missed, making := t.makeUp(s, e, d, wall); making {
+	if catchesUpSerially(e.known.Spec.Schedule) {
+		if out, missed, catchingUp := t.catchUp(s, e, d, wall); catchingUp {
 			return out, missed
 		}
 	}
 	if !d.Settled() {
 		if d.Next.Nominal != "" {
-			e.look = d.Next.Due
+			e.checkAt = d.Next.Due
 		}
 		return nil, 0
 	}
-	e.look = wall.Add(time.Second) // unless update resets it earlier, when the command is applied
+	e.checkAt = wall.Add(time.Second) // check again in case the commands are not committed
 	n := len(d.Fire)
 	skips := n == 0 || d.Fire[n-1].Nominal != d.Last.Nominal
 	for i, o := range d.Fire {
 		f := t.fire(s, e, o)
-		if i == 0 && !skips { // the dropped runs are older than the first one that fires
+		if i == 0 && !skips { // report the missed runs only once, with the first run that starts
 			f.Missed, f.Dropped = d.Missed, d.Dropped
 		}
 		out = append(out, f)
@@ -187,15 +165,19 @@ func (t *Timetable) decide(s *fsm.State, e *entry, wall time.Time) (out []fsm.Co
 
 // fire returns the command that starts a run.
 func (t *Timetable) fire(s *fsm.State, e *entry, o schedule.Occurrence) *fsm.FireSchedule {
-	return &fsm.FireSchedule{Name: e.known.Name, Nominal: o.Nominal, Due: o.Planned.UnixMilli(), Job: t.freshID(s)}
+	id := t.newID()
+	for s.Jobs.Get(id) != nil {
+		id = t.newID()
+	}
+	return &fsm.FireSchedule{Name: e.known.Name, Nominal: o.Nominal, Due: o.Planned.UnixMilli(), Job: id}
 }
 
-// skip returns the command that records all runs up to one as done without a job.
+// skip returns the command that skips all runs up to and including upTo.
 func (e *entry) skip(upTo schedule.Occurrence, missed int, reason string) *fsm.SkipSchedule {
 	return &fsm.SkipSchedule{Name: e.known.Name, Nominal: upTo.Nominal, Due: upTo.Planned.UnixMilli(), Missed: missed, Reason: reason}
 }
 
-// last returns the last decided occurrence. For a schedule that is new, was changed or was set back, it has a time but no name.
+// last returns the latest run that was started or skipped. After a change of the schedule or the clock, only its time is set.
 func (e *entry) last() schedule.Occurrence {
 	if e.known.LastNominal == "" && e.known.LastDue <= e.known.Created {
 		return schedule.Occurrence{}
@@ -209,34 +191,4 @@ func Done(sc *fsm.Schedule) schedule.Done {
 		d, done := sc.DoneAt(planned.UnixMilli())
 		return time.UnixMilli(d.From), time.UnixMilli(d.To), done
 	}
-}
-
-func (t *Timetable) freshID(s *fsm.State) task.JobID {
-	for {
-		if id := t.newID(); s.Jobs.Get(id) == nil {
-			return id
-		}
-	}
-}
-
-// entryHeap sorts entries by when to check them.
-type entryHeap []*entry
-
-func (h entryHeap) Len() int           { return len(h) }
-func (h entryHeap) Less(i, j int) bool { return h[i].look.Before(h[j].look) }
-func (h entryHeap) Swap(i, j int) {
-	h[i], h[j] = h[j], h[i]
-	h[i].place, h[j].place = i, j
-}
-func (h *entryHeap) Push(x any) {
-	e := x.(*entry)
-	e.place = len(*h)
-	*h = append(*h, e)
-}
-func (h *entryHeap) Pop() any {
-	old := *h
-	e := old[len(old)-1]
-	e.place = -1
-	*h = old[:len(old)-1]
-	return e
 }

@@ -79,7 +79,7 @@ func (s *sim) tick(term int) {
 	})
 }
 
-// write proposes a batch as the leader's writer does: time led, what arrived, decisions.
+// write proposes a batch like the real leader, with the elapsed time, the queued commands and the plan's decisions.
 func (s *sim) write() {
 	if s.busy || !s.leads {
 		return
@@ -90,7 +90,7 @@ func (s *sim) write() {
 	for _, p := range queue {
 		b.Commands = append(b.Commands, p.cmd)
 	}
-	v := &plan.View{State: s.st, Now: s.st.Clock.Add(b.Elapsed), Nodes: map[task.NodeID]plan.Presence{}, Flight: plan.NewFlight()}
+	v := &plan.View{State: s.st, Now: s.st.Clock.Add(b.Elapsed), Nodes: map[task.NodeID]plan.Presence{}, Memory: plan.NewMemory()}
 	for id, p := range s.parked {
 		v.Nodes[id] = plan.Presence{Want: p.want, Heard: true}
 	}
@@ -120,7 +120,7 @@ func (s *sim) commit(b *fsm.Batch, queue []pending, polls map[task.NodeID]*simPo
 	s.busy = false
 	led := s.leads && s.term == term
 	if !led && s.r.Intn(2) == 0 {
-		return // proposed by a leader that fell: lost
+		return // the entry of a deposed leader is lost
 	}
 	s.index++
 	results, evs, err := s.st.Apply(s.index, b.Encode())

@@ -11,10 +11,10 @@ type machine struct {
 	rate    float64
 	inc     uint64
 	asleep  bool
-	late    []func() // what arrived while asleep
+	late    []func() // messages that arrived while the machine was asleep
 	running map[task.Token]*attempt
 	slots   int
-	life    int // of the agent: answers to an earlier one are dropped
+	life    int // counts the node's restarts, so that responses to an earlier process are dropped
 	polling bool
 }
 

@@ -22,9 +22,9 @@ import (
 type faults struct {
 	drift, loss, sleep, crash, leader float64
 	// Mutations of the holder, to show that the test can fail.
-	share     float64 // replaces φ when not 0
+	share     float64 // if not 0, overrides the fraction of a lease that its holder uses
 	fromReply bool    // counts the deadline from the answer
-	noKill    bool    // does not kill what lapsed while asleep
+	noKill    bool    // keeps running tasks whose leases expired during sleep
 }
 
 type event struct {
@@ -97,14 +97,12 @@ func newSim(seed int64, f faults, machines int, stages ...task.StageSpec) *sim {
 	return s
 }
 
-// fault is a broken law, thrown by fail and caught by run.
+// fault is the panic value for a violated invariant.
 type fault string
 
 func (s *sim) fail(format string, args ...any) {
 	panic(fault(fmt.Sprintf("at %d ms: %s", s.now, fmt.Sprintf(format, args...))))
 }
-
-// --- the machine ---
 
 // overlap fails if two processes of one shard act at this moment.
 func (s *sim) overlap(ref task.ShardRef) {
@@ -121,7 +119,7 @@ func (s *sim) overlap(ref task.ShardRef) {
 	}
 }
 
-// run goes on until the job is final or the time is over, and gives the law that broke, "" if none did.
+// run simulates until the job ends or time runs out. It returns the violated invariant, or "".
 func (s *sim) run(faultsUntil, until int64) (broken string) {
 	defer func() {
 		if p := recover(); p != nil {

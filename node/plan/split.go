@@ -2,6 +2,7 @@ package plan
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"lanjobs/fsm"
@@ -10,7 +11,7 @@ import (
 // split is a running shard with a range that can be divided.
 type split struct {
 	lease *fsm.Lease
-	left  int64 // how many numbers its task has not started
+	left  int64 // how many numbers of the range the task has not started
 }
 
 // Split returns commands that divide running shards with a range, so that idle machines can take a part. It divides the shards with the
@@ -36,7 +37,8 @@ func Split(v *View) []fsm.Command {
 	}
 	p := newPlacer(v)
 	var out []fsm.Command
-	for _, k := range sortedStages(stages) {
+	byID := func(a, b stageKey) int { return cmp.Or(cmp.Compare(a.job, b.job), cmp.Compare(a.stage, b.stage)) }
+	for _, k := range slices.SortedFunc(maps.Keys(stages), byID) {
 		room := p.idleFor(v.State.Jobs.Get(k.job), k.stage) - wanted[k]
 		shards := stages[k]
 		slices.SortFunc(shards, func(a, b split) int {
@@ -49,31 +51,21 @@ func Split(v *View) []fsm.Command {
 	return out
 }
 
-// idleFor returns how many further shards of a stage could start at once, or 0 if there are ready ones.
+// idleFor returns how many extra shards of a stage idle machines could start now. It returns 0 if the stage still has ready shards.
 func (p *placer) idleFor(j *fsm.Job, stage int) int {
 	st, spec := &j.Stages[stage], &j.Spec.Stages[stage]
-	q := p.queueOf(j)
-	if j.Paused || j.Stops(stage) || st.Stopping || q.room <= 0 || j.NextReady(stage, 0) >= 0 {
+	q := p.State.Queues.Get(j.Queue())
+	if j.Paused || j.Stops(stage) || st.Stopping || q.Room() <= 0 || j.NextReady(stage, 0) >= 0 {
 		return 0
 	}
-	room := 0
-	for f, i := p.fitOf(j.Queue(), spec), 0; i < len(f.seats); i++ {
-		if f.room(i) {
-			room += f.seats[i].free
+	f, room := p.fitOf(j.Queue(), spec), 0
+	for _, m := range f.candidates {
+		if m.room(&f.need) {
+			room += m.free
 		}
 	}
 	if spec.Parallelism > 0 {
 		room = min(room, spec.Parallelism-st.Active())
 	}
-	return min(room, q.room)
-}
-
-// sortedStages returns the keys of m in a fixed order.
-func sortedStages(m map[stageKey][]split) []stageKey {
-	out := make([]stageKey, 0, len(m))
-	for k := range m {
-		out = append(out, k)
-	}
-	slices.SortFunc(out, func(a, b stageKey) int { return cmp.Or(cmp.Compare(a.job, b.job), cmp.Compare(a.stage, b.stage)) })
-	return out
+	return min(room, q.Room())
 }

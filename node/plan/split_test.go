@@ -16,7 +16,7 @@ func skewed(t *testing.T, splits bool) (ticks int, shards int) {
 	st := simStage("s", 3, 300_000)
 	st.Range = &task.RangeSpec{Start: 0, End: 300, Size: 100}
 	s.submit("j", st, 50)
-	cost := func(n int64) int { // ticks
+	cost := func(n int64) int { // the cost is in ticks
 		if n < 100 {
 			return 10
 		}

@@ -1,40 +1,59 @@
 package plan
 
 import (
+	"time"
+
 	"lanjobs/fsm"
 	"lanjobs/task"
-	"time"
 )
 
-// View is what a leader knows when it makes a plan.
+// View is the input for the leader's scheduling decisions.
 type View struct {
 	State  *fsm.State
 	Now    task.Instant // the cluster clock that the next batch will have
-	Led    task.Millis  // the time with a leader that it will have, for start_within and deadline
+	Led    task.Millis  // the value of State.Led after the next batch; job time limits are compared with it
 	Self   task.NodeID  // the leader's own node
 	Nodes  map[task.NodeID]Presence
-	Flight *Flight
-	// Coming are the jobs that the entry being built will store, in its order (fsm.State.Preview).
+	Memory *Memory
+	// Coming lists previews of the jobs that the next log entry submits, so that the same entry can grant their shards.
 	Coming []*fsm.Job
-	// Lacks says what nodes lacked recently; nil = unknown.
-	Lacks *Lacks
-	// Stranger means that this member does not lead and has no sessions. Then every node that is online in the ledger counts as asking for
-	// as much as it can hold. This is only for explanations; a leader never places shards this way.
+	// Lacks lists the paths and programs that were recently missing on nodes. It may be nil.
+	Lacks Lacks
+	// Stranger is true if this node is not the leader and so receives no heartbeats. Every online node is then assumed to be asking for work.
+	// Such a View is used only for explanations.
 	Stranger bool
 }
 
-// Presence is what the leader knows about a node from its session.
+// Memory is the state that placement keeps between two calls of Place. The grants of one call must be applied or discarded before the next.
+type Memory struct {
+	scan   scan
+	turns  map[string]int   // for each round-robin queue, the index of the node whose turn is next
+	looked map[stageKey]int // for each stage, the shard at which an interrupted search continues
+}
+
+type stageKey struct {
+	job   task.JobID
+	stage int
+}
+
+// NewMemory returns the empty Memory of a new leader.
+func NewMemory() *Memory { return &Memory{turns: map[string]int{}, looked: map[stageKey]int{}} }
+
+// More reports whether Place stopped before it had checked all ready shards. If so, the leader should call Place again soon.
+func (m *Memory) More() bool { return m.scan.more }
+
+// Presence is a worker's current status, as known from its heartbeats and polls.
 type Presence struct {
-	Want   int  // number of shards that it asks for in its waiting request
-	Ending int  // number of its leases that reports in the batch being built will end
-	Silent bool // no message for RegistrationTTL; a new leader waits that long first
-	Quiet  bool // it has not asked for work for QuietAfter
-	Heard  bool // it has sent a message to this leader
+	Want   int  // number of shards that the node is asking for
+	Ending int  // number of the node's leases that the next log entry ends
+	Silent bool // true if the node's heartbeats have timed out
+	Quiet  bool // true if the node has not asked for work recently
+	Heard  bool // true if the node has contacted the current leader
 	Load   task.Load
 }
 
-// QuietAfter is how long the leader's machine leaves a shard to a machine that has room but does not ask for work. A healthy machine asks
-// again at once; one that was switched off would keep the leader's machine idle until it counts as silent.
+// QuietAfter is how long the leader waits for a machine with free slots to ask for work, before it runs the shards itself. Without this limit,
+// a machine that was switched off would delay work until its heartbeats time out.
 const QuietAfter = 5 * time.Second
 
 // RegistrationTTL is how long a node may be silent before the ledger records it as offline.

@@ -9,13 +9,12 @@ import (
 // with an empty battery or an overflow, which show 2099 or 2106.
 const farAhead = 20 * 365 * 24 * time.Hour
 
-// agree is the largest difference between two wall clocks that count as equal, because their answers take some time.
-const agree = 2 * time.Second
+// clockTolerance is the tolerance within which two machines' wall clocks count as equal. It allows for network delay.
+const clockTolerance = 2 * time.Second
 
-// WallClock returns the time of day that the leader uses: the median of the members' wall clocks. own is the leader's clock. last is the
-// expected time if no clock was set since the last entry. With an even number of clocks, last counts as one more. So if two machines
-// differ, the one whose clock was set counts as wrong until both agree. Clocks before era, or decades after last, are ignored. sure reports
-// whether any clock was left.
+// WallClock returns the median of the members' wall clocks, including the leader's own. last is the time extrapolated from the last log entry,
+// and breaks the tie if the number of clocks is even. Clocks before era or decades after last are ignored. sure is false if all clocks were
+// ignored.
 func WallClock(own time.Time, others []time.Time, last, era time.Time) (now time.Time, sure bool) {
 	if last.Before(era) {
 		last = era
@@ -29,7 +28,7 @@ func WallClock(own time.Time, others []time.Time, last, era time.Time) (now time
 	}
 	slices.SortFunc(clocks, time.Time.Compare)
 	median := clocks[len(clocks)/2]
-	if own.Sub(median).Abs() <= agree {
+	if own.Sub(median).Abs() <= clockTolerance {
 		return own, sure
 	}
 	return median, sure

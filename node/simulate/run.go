@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"lanjobs/fsm"
 	"lanjobs/node/plan"
@@ -18,15 +19,16 @@ func Run(scenario Scenario, w io.Writer) error {
 		return err
 	}
 	r := newRun(s)
-	out := &timeline{Scenario: s}
-	for t := 0; r.goesOn(t); t++ {
+	fmt.Fprintf(&r.text, "%s: %s on %s, %s, ttl %d, heartbeat %d, window from %d\n\n", s.Name, task.Count(s.Shards, "shard"), strings.Join(s.Workers, " "),
+		s.Balance, s.TTL, s.Heartbeat, s.Window)
+	for t := 0; r.continues(t); t++ {
 		if err := r.tick(t); err != nil {
 			return err
 		}
-		out.tick(t, r)
+		r.printTick(t)
 	}
-	out.end(r)
-	_, err := io.WriteString(w, out.String())
+	r.printSummary()
+	_, err := io.WriteString(w, r.text.String())
 	return err
 }
 
@@ -34,8 +36,8 @@ func Run(scenario Scenario, w io.Writer) error {
 type run struct {
 	Scenario
 	state   *fsm.State
-	index   uint64
-	flight  *plan.Flight
+	text    strings.Builder
+	memory  *plan.Memory
 	workers []*worker
 	jobs    []task.JobID
 	events  []task.Event // events of the current tick
@@ -46,19 +48,19 @@ type worker struct {
 	id          task.NodeID
 	up          bool
 	incarnation uint64
-	heard       int // last tick in which it was up
+	heard       int // the last tick in which the worker was running
 }
 
 func newRun(s Scenario) *run {
-	r := &run{Scenario: s, state: fsm.New(), flight: plan.NewFlight()}
+	r := &run{Scenario: s, state: fsm.New(), memory: plan.NewMemory()}
 	for _, name := range s.Workers {
 		r.workers = append(r.workers, &worker{id: task.NodeID(name)})
 	}
 	return r
 }
 
-// goesOn reports whether tick t is part of the scenario.
-func (r *run) goesOn(t int) bool {
+// continues reports whether tick t is part of the scenario.
+func (r *run) continues(t int) bool {
 	if r.Until > 0 {
 		return t <= r.Until
 	}
@@ -74,7 +76,7 @@ func (r *run) goesOn(t int) bool {
 // tick runs one tick: machines fail or return, then send their messages, then the leader decides.
 func (r *run) tick(t int) error {
 	r.events = nil
-	var said []fsm.Command
+	var commands []fsm.Command
 	for _, w := range r.workers {
 		if slices.Contains(r.Lost[string(w.id)], t) {
 			w.up = false
@@ -82,34 +84,34 @@ func (r *run) tick(t int) error {
 		if t == 0 && !slices.Contains(r.Lost[string(w.id)], 0) || slices.Contains(r.Back[string(w.id)], t) {
 			w.up = true
 			w.incarnation++
-			said = append(said, &fsm.RegisterNode{Info: task.NodeInfo{ID: w.id, Name: string(w.id), Slots: r.Slots}, Incarnation: w.incarnation})
+			commands = append(commands, &fsm.RegisterNode{Info: task.NodeInfo{ID: w.id, Name: string(w.id), Slots: r.Slots}, Incarnation: w.incarnation})
 		}
 	}
 	if t == 0 {
-		said = append(said, &fsm.SetQueue{Name: task.DefaultQueue, Balance: &r.Balance})
+		commands = append(commands, &fsm.SetQueue{Name: task.DefaultQueue, Balance: &r.Balance})
 	}
 	for _, w := range r.workers {
-		said = append(said, r.says(w, t)...)
+		commands = append(commands, r.messages(w, t)...)
 	}
 	if slices.Contains(r.Triggers, t) {
-		said = append(said, r.submit())
+		commands = append(commands, r.submit())
 	}
 	elapsed := task.Millis(0)
 	if t > 0 {
 		elapsed = tick
 	}
-	for first := true; first || len(said) > 0; first = false {
-		if err := r.apply(elapsed, said); err != nil {
+	for first := true; first || len(commands) > 0; first = false {
+		if err := r.apply(elapsed, commands); err != nil {
 			return err
 		}
 		elapsed = 0
-		said = r.decide(t)
+		commands = r.decide(t)
 	}
 	return nil
 }
 
-// says returns what a running machine sends to the leader: renewals, then reports of ended shards.
-func (r *run) says(w *worker, t int) (out []fsm.Command) {
+// messages returns what a running machine sends to the leader: renewals, then reports of ended shards.
+func (r *run) messages(w *worker, t int) (out []fsm.Command) {
 	if !w.up {
 		return nil
 	}
@@ -123,7 +125,6 @@ func (r *run) says(w *worker, t int) (out []fsm.Command) {
 			ends = append(ends, task.Report{Job: l.Ref.Job, Stage: l.Ref.Stage, Shard: l.Ref.Shard, Token: l.Token, Outcome: task.Outcome{End: task.EndExited}})
 		}
 	}
-	slices.Sort(held)
 	if len(held) > 0 && t%r.Heartbeat == 0 {
 		out = append(out, &fsm.Renew{Node: w.id, Incarnation: w.incarnation, Tokens: held})
 	}
@@ -141,7 +142,7 @@ func (r *run) submit() fsm.Command {
 	if r.Keyed {
 		spec.Stages[0].ShardKey = "${LANJOBS_JOB_NAME}-${LANJOBS_SHARD}"
 	}
-	data, _ := json.Marshal(spec) // cannot fail: it is plain data
+	data, _ := json.Marshal(spec) // marshalling plain data cannot fail
 	id := task.JobID(fmt.Sprintf("job%d", len(r.jobs)+1))
 	r.jobs = append(r.jobs, id)
 	return &fsm.SubmitJob{RequestID: task.RequestID(id), Job: id, Spec: data, Digest: data}
@@ -149,7 +150,7 @@ func (r *run) submit() fsm.Command {
 
 // decide returns the leader's commands: expired leases, silent machines and grants. The leader is not one of the workers.
 func (r *run) decide(t int) []fsm.Command {
-	v := &plan.View{State: r.state, Now: r.state.Clock, Self: "leader", Nodes: map[task.NodeID]plan.Presence{}, Flight: r.flight}
+	v := &plan.View{State: r.state, Now: r.state.Clock, Self: "leader", Nodes: map[task.NodeID]plan.Presence{}, Memory: r.memory}
 	for _, w := range r.workers {
 		p := plan.Presence{Heard: w.incarnation > 0, Silent: t-w.heard > r.TTL-1}
 		if w.up {
@@ -160,14 +161,13 @@ func (r *run) decide(t int) []fsm.Command {
 	out := plan.Expire(v)
 	out = append(out, plan.Presences(v)...)
 	if len(out) > 0 {
-		return out // apply these before placing shards
+		return out // apply expired leases and offline nodes before placing shards
 	}
 	return plan.Place(v)
 }
 
 func (r *run) apply(elapsed task.Millis, commands []fsm.Command) error {
-	r.index++
-	results, events := r.state.ApplyBatch(r.index, &fsm.Batch{Elapsed: elapsed, Leader: "leader", Commands: commands})
+	results, events := r.state.ApplyBatch(r.state.Index+1, &fsm.Batch{Elapsed: elapsed, Leader: "leader", Commands: commands})
 	for _, res := range results {
 		if res.Err != nil {
 			return res.Err

@@ -48,7 +48,7 @@ func TestTheTextbookTimeline(t *testing.T) {
 	}
 }
 
-func TestAScenarioFromAFileIsTheSame(t *testing.T) {
+func TestScenarioFileMatchesBuiltIn(t *testing.T) {
 	s, err := simulate.Parse([]byte(`
 name: textbook
 workers: [A, B, C]
@@ -70,7 +70,7 @@ until: 9
 	}
 }
 
-func TestWhatIsWrongWithAScenarioIsSaid(t *testing.T) {
+func TestInvalidScenarioErrors(t *testing.T) {
 	for text, want := range map[string]string{
 		"workers: [A]\nshards: 8\nlost: {B: [1]}":       `no worker "B"`,
 		"workers: [A]\nshards: 0":                       "shards is 0",

@@ -99,8 +99,6 @@ func (s *Stage) generalReason(kind plan.Kind, k int) (why, fix string) {
 		return "queue " + q.Name + " is paused", "lanjobs queue resume " + q.Name
 	case plan.KindQueueFull:
 		return fmt.Sprintf("queue %s is full: %d of %d", q.Name, q.Active, q.Max), "lanjobs queue set " + q.Name + " --max N"
-	case plan.KindGranting:
-		return "is being given to a machine just now", ""
 	case plan.KindParallelism:
 		return fmt.Sprintf("%d of %d shards of stage %s run at once (parallelism)", s.stage.Active(), s.spec.Parallelism, s.spec.Name) + s.absentHolderNote(), ""
 	case plan.KindNoMachine:
@@ -247,7 +245,7 @@ func (s *Stage) explainLeased(sh *fsm.Shard) string {
 	n := s.Nodes.At(sh.Node)
 	name, left := n.Name(), duration.Long(sh.Due.Sub(s.Clock).Seconds())
 	held := s.Clock.Sub(max(sh.Renewed, sh.Granted))
-	reason, stopping := s.job.Stopping(s.index)
+	reason, stopping := s.job.Stages[s.index].Reason, s.job.Stages[s.index].Stopping
 	if !stopping && s.job.Stops(s.index) {
 		stopping = true
 		if s.job.Expired {

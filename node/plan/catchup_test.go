@@ -7,13 +7,13 @@ import (
 	"lanjobs/task"
 )
 
-// What missed: all makes up runs one after another where runs may not overlap, however long that takes; what is due meanwhile is passed
-// over as overlap says, and then the schedule has its normal rhythm.
-func TestMissedTimesAreMadeUpInTurn(t *testing.T) {
+// With missed: all and no overlap, missed runs start one at a time. Runs that become due meanwhile are skipped, and then the schedule
+// continues normally.
+func TestMissedRunsStartOneAtATime(t *testing.T) {
 	for name, c := range map[string]struct {
 		overlap         task.Overlap
 		every, run, off time.Duration
-		made            int // the misses that are made up
+		made            int // number of missed runs that are started late
 		until           time.Duration
 		grace           task.Millis
 		missed, passed  int

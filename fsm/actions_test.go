@@ -7,7 +7,7 @@ import (
 	"lanjobs/task"
 )
 
-// closingJob has a work stage and then a closing stage.
+// closingJob has a work stage followed by a cleanup stage.
 func closingJob(when task.When, within, deadline task.Millis) *SubmitJob {
 	tell := stage("tell", 1, "work")
 	tell.When = when
@@ -23,8 +23,8 @@ func (l *ledger) stages() (out [3]task.StageState) {
 	return out
 }
 
-// A closing stage also runs after the work was stopped, and does not change the job's result.
-func TestClosingStagesRunAfterStoppedWork(t *testing.T) {
+// A cleanup stage runs even after the work was stopped, and does not change the job's result.
+func TestCleanupStagesRunAfterCancel(t *testing.T) {
 	stopped := func(l *ledger, tok task.Token) {
 		l.ok(0, &Report{Node: "a", Reports: []task.Report{{Job: "j", Token: tok, Outcome: task.Outcome{End: task.EndCancelled}}}})
 	}
@@ -41,7 +41,7 @@ func TestClosingStagesRunAfterStoppedWork(t *testing.T) {
 		"start_within": {task.Second, 0, func(l *ledger) { l.ok(task.Second, &ExpireJob{Job: "j"}) }, task.JobExpired},
 		"cancel": {0, 0, func(l *ledger) {
 			tok := l.one("j", 0, 0)
-			l.ok(0, &SetJob{Job: "j", Action: JobPause}, &CancelJob{Job: "j"}, &CancelJob{Job: "j"}) // pressed twice
+			l.ok(0, &SetJob{Job: "j", Action: JobPause}, &CancelJob{Job: "j"}, &CancelJob{Job: "j"}) // the user repeats the command
 			stopped(l, tok)
 		}, task.JobCancelled},
 	} {
@@ -62,16 +62,16 @@ func TestClosingStagesRunAfterStoppedWork(t *testing.T) {
 	}
 }
 
-func TestClosingStagesHaveABound(t *testing.T) {
+func TestCleanupStagesTimeOut(t *testing.T) {
 	for _, again := range []Command{&CancelJob{Job: "j"}, &ExpireJob{Job: "j"}} {
 		l := newLedger(t)
 		l.ok(0, node("a", 1), closingJob(task.WhenAlways, task.Second, 0))
 		l.ok(task.Second, &ExpireJob{Job: "j"})
-		if len(l.s.Jobs.Overdue(l.s.Led+closingTime-1)) != 0 || len(l.s.Jobs.Overdue(l.s.Led+closingTime)) != 1 {
+		if len(l.s.Jobs.Overdue(l.s.Led+cleanupTime-1)) != 0 || len(l.s.Jobs.Overdue(l.s.Led+cleanupTime)) != 1 {
 			t.Error("their time does not end after closingTime")
 		}
 		l.i++
-		l.s.ApplyBatch(l.i, &Batch{Idle: closingTime})
+		l.s.ApplyBatch(l.i, &Batch{Idle: cleanupTime})
 		l.ok(0, again)
 		if got := l.s.Jobs.Get("j").State; got != task.JobExpired {
 			t.Errorf("after %T the job is %s", again, got)
@@ -79,8 +79,8 @@ func TestClosingStagesHaveABound(t *testing.T) {
 	}
 }
 
-// Closing stages do not run for a job that was cancelled before it began.
-func TestCancelledBeforeItBegan(t *testing.T) {
+// Cleanup stages do not run for a job that was cancelled before it started.
+func TestCleanupIsSkippedIfJobNeverStarted(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, node("a", 1), closingJob(task.WhenAlways, 0, 0), &CancelJob{Job: "j"})
 	if got := l.s.Jobs.Get("j").State; got != task.JobCancelled {

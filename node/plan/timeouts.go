@@ -1,14 +1,13 @@
 package plan
 
 import (
-	"slices"
-	"strings"
+	"cmp"
 
 	"lanjobs/fsm"
 	"lanjobs/task"
 )
 
-// Expire returns the leases whose deadline has passed.
+// Expire returns a command that ends the leases whose deadline has passed.
 func Expire(v *View) []fsm.Command {
 	lapsed := v.State.Leases.Lapsed(v.Now)
 	if len(lapsed) == 0 {
@@ -17,29 +16,21 @@ func Expire(v *View) []fsm.Command {
 	return []fsm.Command{&fsm.Expire{Tokens: lapsed}}
 }
 
-// Presences records that nodes have gone silent. When a node is back, it registers, which records it as online.
-func Presences(v *View) []fsm.Command {
-	var out []fsm.Command
-	for id, p := range v.Nodes {
-		n := v.State.Nodes.Get(id)
-		if n == nil || n.Gone != "" || n.Incarnation == 0 {
-			continue
-		}
-		if n.Online && p.Silent {
-			out = append(out, &fsm.SetOnline{Node: id, Reason: "no answer for 1 minute"})
+// Presences returns commands that mark unresponsive nodes as offline. A node comes back online by registering again.
+func Presences(v *View) (out []fsm.Command) {
+	for _, n := range v.State.Nodes.All() {
+		if n.Online && n.Incarnation > 0 && v.Nodes[n.Info.ID].Silent {
+			out = append(out, &fsm.SetOnline{Node: n.Info.ID, Reason: "no answer for 1 minute"})
 		}
 	}
-	slices.SortFunc(out, func(a, b fsm.Command) int {
-		return strings.Compare(string(a.(*fsm.SetOnline).Node), string(b.(*fsm.SetOnline).Node))
-	})
 	return out
 }
 
-// maxCollect bounds the jobs that one plan removes or ends, so that a batch stays small.
+// maxCollect limits how many jobs one log entry deletes or times out, so that the entry stays small.
 const maxCollect = 200
 
-// Collect returns the finished jobs to remove: those whose retention is over, and the oldest ones if there are too many. It may read every
-// job, so call it rarely. more reports that there are more than it returned.
+// Collect returns a command that deletes finished jobs that are past their retention or above the job limit. It may scan all jobs, so call it
+// rarely. more is true if further jobs may be left to delete.
 func Collect(v *View) (out []fsm.Command, more bool) {
 	ids := v.State.Jobs.Collectable(v.State.Led, maxCollect)
 	if len(ids) > 0 {
@@ -48,12 +39,12 @@ func Collect(v *View) (out []fsm.Command, more bool) {
 	return out, len(ids) == maxCollect
 }
 
-// ExpireJobs returns the jobs whose start_within or deadline has passed.
+// ExpireJobs returns commands that stop the jobs whose start_within or deadline has passed.
 func ExpireJobs(v *View) []fsm.Command {
 	var out []fsm.Command
 	for _, id := range v.State.Jobs.Overdue(v.Led) {
 		if len(out) == maxCollect {
-			break // the others come with the next plan
+			break // the next call handles the remaining jobs
 		}
 		out = append(out, &fsm.ExpireJob{Job: id})
 	}
@@ -65,12 +56,9 @@ func Order(s *fsm.State, now task.Instant, l *fsm.Lease) (reason task.StopReason
 	j := s.Jobs.BySeq(l.Seq)
 	grace = j.Spec.Stages[l.Ref.Stage].Lease.StopGrace
 	if j.Stops(l.Ref.Stage) {
-		if j.CancelGrace > 0 {
-			grace = j.CancelGrace
-		}
-		return task.StopCancel, grace, true
+		return task.StopCancel, cmp.Or(j.CancelGrace, grace), true
 	}
-	if _, stopping := j.Stopping(l.Ref.Stage); stopping {
+	if j.Stages[l.Ref.Stage].Stopping {
 		return task.StopCancel, grace, true
 	}
 	if n := s.Nodes.Get(l.Node); n.Draining && n.DrainUntil <= now {

@@ -13,19 +13,15 @@ type acts []act
 type act struct {
 	Request task.RequestID
 	Job     task.JobID
-	Until   task.Millis // on the State.Led clock
+	Until   task.Millis // when the request id expires, measured by State.Led
 }
 
-// maxActs limits how many requests are remembered within requestWindow.
+// maxActs limits how many request ids are remembered to detect duplicates.
 const maxActs = 1000
 
 func (as acts) find(r task.RequestID, led task.Millis) (act, bool) {
-	if r != "" {
-		for _, a := range as {
-			if a.Request == r && a.Until > led {
-				return a, true
-			}
-		}
+	if i := slices.IndexFunc(as, func(a act) bool { return a.Request == r && a.Until > led }); i >= 0 {
+		return as[i], true
 	}
 	return act{}, false
 }
@@ -40,12 +36,11 @@ func (as *acts) add(r task.RequestID, job task.JobID, led task.Millis) {
 	}
 }
 
-// actedOn finds the job of a user's request. If the job does not exist or the request is a repeat, done is the result to return.
-func (s *State) actedOn(id task.JobID, request task.RequestID) (j *Job, done *Result) {
+// jobForRequest looks up the job that a user's request names. If the job does not exist or the request is a duplicate, done is the final result.
+func (s *State) jobForRequest(id task.JobID, request task.RequestID) (j *Job, done *Result) {
 	j = s.Jobs.Get(id)
 	if j == nil {
-		r := refuse(task.ErrNotFound, "", "no job %s", clip(id, maxIDLength))
-		return nil, &r
+		return nil, new(refuse(task.ErrNotFound, "", "no job %s", clipID(id)))
 	}
 	if problem := checkRequest(request); problem != nil {
 		return nil, &Result{Err: problem}
@@ -56,16 +51,16 @@ func (s *State) actedOn(id task.JobID, request task.RequestID) (j *Job, done *Re
 	return j, nil
 }
 
-// editFor opens a job for writing and remembers the id of the request that changes it.
+// editFor returns an editor for a job, and records the request id so that a duplicate of the request is ignored.
 func (s *State) editFor(j *Job, request task.RequestID) jobEdit {
 	e := s.edit(j.Seq)
 	if request != "" {
-		e.j.acts = remember(e.j.acts, request)
+		e.j.acts = appendBounded(e.j.acts, request, requestMemory)
 	}
 	return e
 }
 
-// JobAction is what SetJob does.
+// JobAction selects the operation of a SetJob command.
 type JobAction string
 
 // The values of JobAction.
@@ -73,21 +68,20 @@ const (
 	JobPause    JobAction = "pause"  // no new shards start; running ones continue
 	JobResume   JobAction = "resume" // ends a pause
 	JobPriority JobAction = "priority"
-	JobFetched  JobAction = "fetched" // its results may be cleaned up
+	JobFetched  JobAction = "fetched" // marks the job's result files as downloaded, so that they may be deleted
 )
 
-// SetJob pauses, resumes or reprioritises an unfinished job.
+// SetJob pauses, resumes or reprioritises an unfinished job. Running attempts continue.
 type SetJob struct {
 	Job       task.JobID
 	Action    JobAction
-	Priority  int // with JobPriority, 0 … 100
+	Priority  int // the new priority from 0 to 100; used only with JobPriority
 	By        string
 	RequestID task.RequestID
 }
 
-// apply pauses or resumes a job, or gives it another priority. Running attempts continue.
 func (c *SetJob) apply(s *State) Result {
-	j, done := s.actedOn(c.Job, c.RequestID)
+	j, done := s.jobForRequest(c.Job, c.RequestID)
 	switch {
 	case done != nil:
 		return *done
@@ -99,9 +93,9 @@ func (c *SetJob) apply(s *State) Result {
 	case j.Cancelling:
 		return refuse(task.ErrConflict, "", "job %s is being cancelled", j.ID)
 	case c.Action == JobPriority && (c.Priority < 0 || c.Priority > maxPriority):
-		return refuse(task.ErrInvalid, "", "a priority is from 0 to %d", maxPriority)
+		return refuse(task.ErrInvalid, "", "the priority must be from 0 to %d", maxPriority)
 	}
-	ev := task.Event{By: clip(c.By, task.MaxMessageLength)}
+	ev := task.Event{By: clipText(c.By)}
 	var kind task.EventKind
 	same := false
 	switch c.Action {
@@ -112,7 +106,7 @@ func (c *SetJob) apply(s *State) Result {
 	case JobPriority:
 		same, kind, ev.From, ev.To = j.Priority == c.Priority, task.EventJobPriority, itoa(j.Priority), itoa(c.Priority)
 	default:
-		return refuse(task.ErrInvalid, "", "unknown act %q on a job", clip(c.Action, maxIDLength))
+		return refuse(task.ErrInvalid, "", "unknown action %q for a job", clipID(c.Action))
 	}
 	e := s.editFor(j, c.RequestID)
 	if same {
@@ -132,54 +126,53 @@ func (c *SetJob) apply(s *State) Result {
 // CancelJob stops a job.
 type CancelJob struct {
 	Job       task.JobID
-	Grace     task.Millis // 0 = each stage's own
+	Grace     task.Millis // how long running tasks get to exit; 0 uses the stage's setting
 	Reason    string
 	By        string
 	RequestID task.RequestID
 }
 
-// apply cancels the pending shards and marks the running ones to be stopped. A second cancel also stops the closing stages.
+// apply cancels the pending shards and marks the running ones to be stopped. A second cancel also stops the job's cleanup stages.
 func (c *CancelJob) apply(s *State) Result {
-	j, done := s.actedOn(c.Job, c.RequestID)
+	j, done := s.jobForRequest(c.Job, c.RequestID)
 	if done != nil {
 		return *done
 	}
-	e := s.editFor(j, c.RequestID) // remember even a cancel without effect: repeated after a retry, it must not cancel the retry
+	e := s.editFor(j, c.RequestID) // record the id even if nothing changes, so that a duplicate cannot cancel a later retry
 	onlyClosing := e.j.Closing && !e.j.unfinished(false)
 	if e.j.State.Final() || e.j.Cancelling && !onlyClosing {
 		return Result{Job: j.ID, Existed: true}
 	}
-	reason, by := clip(c.Reason, task.MaxMessageLength), clip(c.By, task.MaxMessageLength)
+	reason, by := clipText(c.Reason), clipText(c.By)
 	if onlyClosing {
-		e.j.CancelGrace = length(c.Grace)
+		e.j.CancelGrace = clampDuration(c.Grace)
 		e.emit(task.EventJobCancel, task.Event{Reason: reason, By: by})
-		e.stopClosing()
+		e.stopCleanup()
 		return Result{Job: j.ID}
 	}
-	e.cancel(task.EventJobCancel, reason, by, length(c.Grace))
+	e.cancel(task.EventJobCancel, reason, by, clampDuration(c.Grace))
 	return Result{Job: j.ID}
 }
 
 // ExpireJob ends a job whose start_within or deadline has passed; other jobs are unchanged.
 type ExpireJob struct{ Job task.JobID }
 
-// apply ends a job whose start_within or deadline has passed, as a cancel does.
 func (c *ExpireJob) apply(s *State) Result {
 	j := s.Jobs.Get(c.Job)
 	if j == nil {
-		return refuse(task.ErrNotFound, "", "no job %s", clip(c.Job, maxIDLength))
+		return refuse(task.ErrNotFound, "", "no job %s", clipID(c.Job))
 	}
 	at, ok := j.expiry()
 	if j.Expired && (!j.Closing || at > s.Led) {
 		return Result{Job: j.ID, Existed: true}
 	}
 	if !ok || at > s.Led {
-		return refuse(task.ErrConflict, "", "the time of job %s is not over", j.ID)
+		return refuse(task.ErrConflict, "", "job %s has not reached its time limit", j.ID)
 	}
 	e := s.edit(j.Seq)
 	if e.j.Closing {
-		e.emit(task.EventJobExpire, task.Event{Reason: "its last stages had " + closingTime.Duration().String()})
-		e.stopClosing()
+		e.emit(task.EventJobExpire, task.Event{Reason: "its cleanup stages timed out after " + cleanupTime.Duration().String()})
+		e.stopCleanup()
 		return Result{Job: j.ID}
 	}
 	reason := "not started within " + j.Spec.StartWithin.Duration().String()
@@ -191,8 +184,8 @@ func (c *ExpireJob) apply(s *State) Result {
 	return Result{Job: j.ID}
 }
 
-// cancel stops the job's work but lets its closing stages run. They are skipped if the job was cancelled before it began, because there is
-// nothing to clean up. They do run if it expired before it began, so that they can report that.
+// cancel stops the job's work but lets its cleanup stages run. If a user cancels a job that never started, there is nothing to clean up and
+// they are skipped. If such a job times out, they run so that they can report the timeout.
 func (e jobEdit) cancel(kind task.EventKind, reason, by string, grace task.Millis) {
 	j := e.j
 	j.Cancelling, j.CancelGrace, j.CancelReason = true, grace, reason
@@ -205,21 +198,21 @@ func (e jobEdit) cancel(kind task.EventKind, reason, by string, grace task.Milli
 	e.stop()
 }
 
-// stopClosing also stops the closing stages.
-func (e jobEdit) stopClosing() {
+// stopCleanup stops the cleanup stages of a job that is already being cancelled.
+func (e jobEdit) stopCleanup() {
 	e.j.Closing = false
 	e.stop()
 }
 
-// stop cancels the pending shards of the stages that stop with their job. It ends the job if no stage is left.
+// stop cancels the pending shards of a cancelled job, except those of cleanup stages that may still run.
 func (e jobEdit) stop() {
-	for i := range e.j.Stages { // cancel all stages first, so that the end of one does not open another
+	for i := range e.j.Stages { // cancel all stages first, so that ending one stage does not start the next
 		if e.j.Stops(i) {
 			e.stage(i).cancelPending()
 		}
 	}
 	for i := range e.j.Stages {
-		e.stage(i).progress()
+		e.stage(i).endIfDone()
 	}
 	e.openStages()
 }

@@ -65,7 +65,7 @@ func TestFailFastStopsTheRest(t *testing.T) {
 	if reason, _, ok := plan.Order(b.s, b.s.Clock, b.s.Leases.Get(toks[1])); !ok || reason != task.StopCancel {
 		t.Errorf("%q %v", reason, ok)
 	}
-	if got := b.place(4, plan.NewFlight()); len(got) != 0 {
+	if got := b.place(4, plan.NewMemory()); len(got) != 0 {
 		t.Errorf("more is granted: %v", got)
 	}
 }
