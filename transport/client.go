@@ -36,7 +36,7 @@ type Client struct {
 	ClientConfig
 
 	mu    sync.Mutex
-	peers map[task.NodeID]*clientPeer // nil after Close
+	peers map[task.NodeID]*clientPeer // the map is nil once the client is closed
 }
 
 // NewClient returns a client that connects to each node on first use.

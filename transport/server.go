@@ -48,7 +48,7 @@ const (
 
 // Services holds the handlers that a node serves on its cluster port. All except Calls and API may be nil.
 type Services struct {
-	Calls Handler      // answers the calls of other nodes
+	Calls Handler      // serves the RPC requests of other nodes
 	Files http.Handler // serves files to other nodes
 	API   http.Handler // serves the HTTP API to clients with a certificate, and /healthz to anyone
 	Join  http.Handler // serves POST /v1/join, which needs no certificate

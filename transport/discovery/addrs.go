@@ -1,7 +1,6 @@
 package discovery
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -96,25 +95,18 @@ const (
 // RankAddrs returns the addresses that this machine should announce, best first. toward lists the local addresses through which known peers
 // are reached. Loopback, container bridges and link-local IPv6 are excluded. An empty result means that the machine has no network yet.
 func RankAddrs(table []Interface, toward []netip.Addr) []netip.Addr {
-	type ranked struct {
-		addr netip.Addr
-		rank int
-	}
-	var all []ranked
+	// Within a rank, keep the order of the interfaces, because a change of the first address forces a new gossip session.
+	var byRank [rankNever + 1][]netip.Addr
 	for _, i := range table {
 		for _, p := range i.Addrs {
-			a := p.Addr()
-			if r := rankAddr(i, a, slices.Contains(toward, a)); r != rankNever {
-				all = append(all, ranked{a, r})
-			}
+			rank := rankAddr(i, p.Addr(), slices.Contains(toward, p.Addr()))
+			byRank[rank] = append(byRank[rank], p.Addr())
 		}
 	}
-	// Sort stably, because a change of the first address forces a new gossip session.
-	slices.SortStableFunc(all, func(a, b ranked) int { return cmp.Compare(a.rank, b.rank) })
 	var out []netip.Addr
-	for _, r := range all {
-		if len(out) < MaxAddrs && !slices.Contains(out, r.addr) {
-			out = append(out, r.addr)
+	for _, a := range slices.Concat(byRank[:rankNever]...) {
+		if len(out) < MaxAddrs && !slices.Contains(out, a) {
+			out = append(out, a)
 		}
 	}
 	return out

@@ -172,9 +172,8 @@ func (p *addrVerifier) has(ctx context.Context, place nodeAddr) bool {
 		ctx, cancel := transport.WithTimeout(ctx, p.clock, gossipDialTimeout)
 		defer cancel()
 		conn, err := p.streams.DialAddr(ctx, place.addr)
-		proven := false
+		proven := err == nil && transport.PeerID(conn) == place.node
 		if err == nil {
-			proven = transport.PeerID(conn) == place.node
 			_ = conn.Close()
 		}
 		p.answers <- verification{place, proven} // never blocks: the buffer has room for every pending check

@@ -157,7 +157,7 @@ func TestGossipWaitsForANetwork(t *testing.T) {
 		})
 		defer stopAll(all)
 		time.Sleep(20 * time.Second)
-		if !all[1].Session().IsZero() {
+		if all[1].Session() != (identity.Session{}) {
 			t.Error("a session without an address")
 		}
 		all[1].setAddr("10.0.0.2")
@@ -324,7 +324,7 @@ func TestGossipStartFailsWithoutASession(t *testing.T) {
 		defer stopAll([]*gossiper{g})
 		time.Sleep(7 * time.Second)
 		full.Store(false)
-		if d := timeUntil(time.Minute, func() bool { return !g.Session().IsZero() }); d > 5*time.Second {
+		if d := timeUntil(time.Minute, func() bool { return g.Session() != identity.Session{} }); d > 5*time.Second {
 			t.Errorf("started %s after the disk had room", d)
 		}
 	})

@@ -24,9 +24,6 @@ func (s Session) Compare(o Session) int {
 	return cmp.Or(cmp.Compare(s.Counter, o.Counter), cmp.Compare(s.Random, o.Random))
 }
 
-// IsZero reports whether the session is unset.
-func (s Session) IsZero() bool { return s == Session{} }
-
 func (s Session) String() string { return fmt.Sprintf("%d-%08x", s.Counter, s.Random) }
 
 // MarshalText implements encoding.TextMarshaler.

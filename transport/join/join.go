@@ -85,10 +85,7 @@ func WithToken(ctx context.Context, cfg Config) (*Reply, error) {
 
 // check verifies that a join reply matches this machine and the token. Even an authenticated member may be faulty.
 func (cfg Config) check(reply *Reply, token identity.JoinToken) error {
-	f, err := reply.Cluster.Fingerprint()
-	if err == nil && !token.Matches(f) {
-		err = errors.New("its certificate authority does not match the token")
-	}
+	err := checkAuthority(reply.Cluster.CACert, token)
 	if err == nil && (len(reply.Cluster.GossipKey) != identity.KeyBytes || len(reply.Cluster.SearchKey) != identity.KeyBytes) {
 		err = errors.New("the gossip keys are missing")
 	}
@@ -100,6 +97,15 @@ func (cfg Config) check(reply *Reply, token identity.JoinToken) error {
 		return &task.Problem{Code: "internal", Detail: fmt.Sprintf("%s let this machine in, but its answer is not usable: %v.", cfg.Peer, err)}
 	}
 	return nil
+}
+
+// checkAuthority verifies that the CA certificate in a response is the one for which the token was created.
+func checkAuthority(caCert string, token identity.JoinToken) error {
+	f, err := identity.ClusterInfo{CACert: caCert}.Fingerprint()
+	if err == nil && !token.Matches(f) {
+		return errors.New("its certificate authority does not match the token")
+	}
+	return err
 }
 
 // postHandler returns the handler of a JSON POST route for callers without a certificate. Errors about malformed requests begin with prefix.

@@ -1,8 +1,8 @@
 package join
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/netip"
@@ -87,16 +87,10 @@ func (cfg LoginConfig) login(ctx context.Context, access *identity.Access, csr s
 	if err := v.askByToken(ctx, token, transport.PathLogin, LoginRequest{TokenSecret: token.Secret, CSR: csr, Name: cfg.Name, Role: cfg.Role}, reply); err != nil {
 		return nil, err
 	}
-	f, err := (identity.ClusterInfo{CACert: reply.CACert}).Fingerprint()
-	if err == nil && !token.Matches(f) {
-		err = errors.New("its certificate authority does not match the token")
-	}
-	if err == nil {
-		access.ID, access.Role, access.Cert, access.CACert, access.Members = reply.ID, reply.Role, reply.Cert, reply.CACert, reply.Members
-		access.ClusterID, access.ClusterName, access.Peer = reply.ClusterID, reply.ClusterName, v.addr
-		_, err = access.Credentials()
-	}
-	if err != nil {
+	access.ID, access.Role, access.Cert, access.CACert, access.Members = reply.ID, reply.Role, reply.Cert, reply.CACert, reply.Members
+	access.ClusterID, access.ClusterName, access.Peer = reply.ClusterID, reply.ClusterName, v.addr
+	_, err = access.Credentials()
+	if err := cmp.Or(checkAuthority(reply.CACert, token), err); err != nil {
 		return nil, &task.Problem{Code: "internal", Detail: fmt.Sprintf("%s gave access, but its answer is not usable: %v.", cfg.Peer, err)}
 	}
 	return access, nil
