@@ -15,6 +15,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/node/api"
+	"lanjobs/node/api/view"
 	"lanjobs/node/joining"
 	"lanjobs/node/observe"
 	"lanjobs/task"
@@ -57,12 +58,12 @@ func (m backend) Call(ctx context.Context, to task.NodeID, method transport.Meth
 }
 
 // Members implements api.Peers. It combines Raft's configuration, the ledger and the address book.
-func (m backend) Members() (out []api.Member) {
-	roles := map[task.NodeID]api.Role{}
+func (m backend) Members() (out []view.Member) {
+	roles := map[task.NodeID]view.Role{}
 	m.Read(func(s *fsm.State) {
 		for _, n := range s.Nodes.All() {
 			if n.Gone == "" {
-				roles[n.Info.ID] = api.RoleWorker
+				roles[n.Info.ID] = view.RoleWorker
 			}
 		}
 	})
@@ -70,15 +71,15 @@ func (m backend) Members() (out []api.Member) {
 	for _, s := range m.core.Raft.Servers() {
 		switch id := task.NodeID(s.ID); {
 		case id == leader:
-			roles[id] = api.RoleLeader
+			roles[id] = view.RoleLeader
 		case s.Suffrage == raft.Voter:
-			roles[id] = api.RoleVoter
+			roles[id] = view.RoleVoter
 		default:
-			roles[id] = api.RoleStandby
+			roles[id] = view.RoleStandby
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(roles)) {
-		e := api.Member{ID: id, Role: roles[id]}
+		e := view.Member{ID: id, Role: roles[id]}
 		switch {
 		case !m.net.Joined():
 		case id == m.identity.NodeID:
@@ -107,16 +108,16 @@ func (m backend) Init(_ context.Context, b transport.InitBody, _ string) (*trans
 	return view, nil
 }
 
-// Read implements api.Ledger.
+// Read implements view.Ledger.
 func (m backend) Read(f func(*fsm.State)) { m.core.Ledger.Read(f) }
 
-// Standing implements api.Ledger.
-func (m backend) Standing() api.Standing {
+// Standing implements view.Ledger.
+func (m backend) Standing() view.Standing {
 	c, out := m.core, m.status.excluded()
 	// A removed machine is no longer in Raft's configuration, but still shows its last state.
 	_, applied, _ := c.Raft.Progress()
 	known := c.Raft.HasCopy() || out && applied > 0
-	return api.Standing{Leads: c.leader.Leading(), Leader: c.Raft.LeaderID(), Silence: c.Raft.Leaderless(), Fresh: !c.Raft.KnewLeader(), Copy: known, Out: out}
+	return view.Standing{Leads: c.leader.Leading(), Leader: c.Raft.LeaderID(), Silence: c.Raft.Leaderless(), Fresh: !c.Raft.KnewLeader(), Copy: known, Out: out}
 }
 
 // Process implements api.Process. It includes the flags needed to restart this node with the same settings.

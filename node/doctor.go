@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"lanjobs/fsm"
-	"lanjobs/node/api"
+	"lanjobs/node/api/view"
 	"lanjobs/node/doctor"
 	"lanjobs/node/local"
 	"lanjobs/task"
@@ -65,7 +65,7 @@ func (m backend) Doctor(ctx context.Context) *task.DoctorView {
 
 // nodeFacts collects the facts for the doctor that need no network calls.
 func (m backend) nodeFacts() *doctor.Node {
-	n := &doctor.Node{Name: m.identity.Name, Member: m.identity.Member(), Voter: !m.settings.Worker, Leads: m.core.Raft.Leads(), Limits: m.info().Limits,
+	n := &doctor.Node{Name: m.identity.Name, Member: m.identity.Member(), Limits: m.info().Limits,
 		Laptop: m.info().Laptop, Awake: m.awake.State(), Service: m.cfg.Service, JobPath: setup.JobPath(), First: os.Getpid() == 1, Port: int(m.net.Port()), Leader: m.core.Raft.LeaderID() != ""}
 	hosts := map[task.NodeID]string{}
 	m.core.Ledger.Read(func(s *fsm.State) {
@@ -201,7 +201,7 @@ func (m backend) addMembers(n *doctor.Node, asked []task.NodeView) {
 	}
 	n.Members, n.Voters = len(asked), nil
 	for _, v := range asked {
-		if v.Role == string(api.RoleVoter) || v.Role == string(api.RoleLeader) {
+		if v.Role == string(view.RoleVoter) || v.Role == string(view.RoleLeader) {
 			n.Voters = append(n.Voters, doctor.Voter{Name: v.Name, Answers: m.net.Away(v.ID) == 0})
 		}
 	}

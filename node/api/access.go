@@ -103,7 +103,7 @@ func (h *tokenHandlers) create(ctx context.Context, q *request, b transport.Toke
 	if b.Role != "" {
 		command = "lanjobs login "
 	}
-	for _, m := range filtered(h.views.Members(), func(m Member) bool { return m.ID == q.via }) {
+	for _, m := range filtered(h.views.Members(), func(m view.Member) bool { return m.ID == q.via }) {
 		for _, addr := range m.Addresses {
 			out.Join = append(out.Join, command+addr+" --token "+out.Token)
 		}

@@ -12,6 +12,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/node/api/allowance"
+	"lanjobs/node/api/view"
 	"lanjobs/task"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
@@ -75,7 +76,7 @@ func TestCallersDoNotShareLimits(t *testing.T) {
 func TestUnknownCookiesDoNotBlockClients(t *testing.T) {
 	c := newCluster(t)
 	c.letIn()
-	c.standing = Standing{Leader: "n2", Copy: true}
+	c.standing = view.Standing{Leader: "n2", Copy: true}
 	const strangers = 200
 	settled, release := make(chan bool, 2*strangers), make(chan bool)
 	c.forward = func(_ context.Context, r *transport.APIRequest) (*transport.APIReply, error) {

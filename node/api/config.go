@@ -14,22 +14,6 @@ import (
 	"lanjobs/transport/identity"
 )
 
-// The interfaces through which the API uses the ledger and the other machines.
-type (
-	Ledger   = view.Ledger
-	Standing = view.Standing
-	Member   = view.Member
-	Role     = view.Role
-)
-
-// The roles that a machine can have in Raft.
-const (
-	RoleLeader  = view.RoleLeader
-	RoleVoter   = view.RoleVoter
-	RoleStandby = view.RoleStandby
-	RoleWorker  = view.RoleWorker
-)
-
 // Leader commits commands and knows the workers' sessions while this member leads. *leader.Leader implements it. Seen, Progress and View
 // are called within Ledger.Read, so they must not call it.
 type Leader interface {
@@ -51,7 +35,7 @@ type Peers interface {
 	// Call implements transport.Caller.
 	Call(ctx context.Context, to task.NodeID, method transport.Method, request, reply any) error
 	// Members lists all machines of the cluster, including this one. It must not be called within Ledger.Read.
-	Members() []Member
+	Members() []view.Member
 }
 
 // Audit reads this member's audit log. *observe.Audit implements it.
@@ -104,7 +88,7 @@ type Config struct {
 	Version string
 	Clock   task.Clock
 	Log     *slog.Logger
-	Ledger  Ledger
+	Ledger  view.Ledger
 	Leader  Leader
 	Peers   Peers
 	Machine Machine

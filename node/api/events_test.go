@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"lanjobs/fsm"
+	"lanjobs/node/api/view"
 	"lanjobs/node/observe"
 	"lanjobs/task"
 	"lanjobs/transport"
@@ -229,7 +230,7 @@ func TestAPlainWorkerStreamsFromTheLeader(t *testing.T) {
 		l := newCluster(t)
 		defer l.auditing(t)()
 		f := follower(t, l)
-		f.standing = Standing{}
+		f.standing = view.Standing{}
 		l.submit(hello)
 		synctest.Wait()
 		fresh, old := f.stream("follow=1"), f.stream("follow=1&job=hello&from=1")

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"lanjobs/fsm"
+	"lanjobs/node/api/view"
 	"lanjobs/node/leader"
 	"lanjobs/node/observe"
 	"lanjobs/node/plan"
@@ -52,8 +53,8 @@ type cluster struct {
 	wall      time.Time // the wall clock time of the next ledger entry
 	ids       []task.JobID
 	made      int // number of job ids generated after the list ids ran out
-	standing  Standing
-	members   []Member
+	standing  view.Standing
+	members   []view.Member
 	seen      map[task.NodeID]leader.Seen
 	progress  map[task.Token]string
 	commands  []fsm.Command // the commands that the API has proposed
@@ -79,17 +80,17 @@ func newCluster(t testing.TB) *cluster {
 	c.machine("n3", "nas", 2, "os=linux")
 	c.machine("n4", "pc-win", 4, "os=windows", "gpu=yes")
 	c.do(0, &fsm.Elected{Node: "n1", Term: 7})
-	c.members = []Member{{ID: "n1", Role: RoleLeader, Addresses: []string{"192.168.1.5:7420", "10.0.0.5:7420"}}, {ID: "n2", Role: RoleVoter, Addresses: []string{"192.168.1.6:7420"}},
-		{ID: "n3", Role: RoleVoter}, {ID: "n4", Role: RoleWorker, Refusal: "certificate of another cluster"}}
+	c.members = []view.Member{{ID: "n1", Role: view.RoleLeader, Addresses: []string{"192.168.1.5:7420", "10.0.0.5:7420"}}, {ID: "n2", Role: view.RoleVoter, Addresses: []string{"192.168.1.6:7420"}},
+		{ID: "n3", Role: view.RoleVoter}, {ID: "n4", Role: view.RoleWorker, Refusal: "certificate of another cluster"}}
 	return c
 }
 
 // bare returns a node with an empty ledger that is in no cluster.
 func bare(t testing.TB) *cluster {
 	c := &cluster{t: t, state: fsm.New(), wall: noon.Add(-time.Hour), seen: map[task.NodeID]leader.Seen{}, progress: map[task.Token]string{},
-		standing: Standing{Leads: true, Leader: "n1", Copy: true}, log: &bytes.Buffer{},
+		standing: view.Standing{Leads: true, Leader: "n1", Copy: true}, log: &bytes.Buffer{},
 		ids: []task.JobID{"j7k3q9", "j7k2xz", "j7jw01", "j7h2aa", "j7h2ab", "j7h2ac"}}
-	c.members = []Member{{ID: "n1", Role: RoleLeader}}
+	c.members = []view.Member{{ID: "n1", Role: view.RoleLeader}}
 	log := slog.New(slog.NewTextHandler(c.log, nil))
 	var err error
 	if c.audit, err = observe.Open(observe.DefaultConfig(t.TempDir(), newClock(), slog.New(slog.DiscardHandler))); err != nil {
@@ -255,8 +256,8 @@ func (c *cluster) fail(node task.NodeID, job task.JobID, stage, shard, code int)
 // The following methods implement the interfaces in Config.
 
 func (c *cluster) Read(f func(*fsm.State)) { c.mu.RLock(); defer c.mu.RUnlock(); f(c.state) }
-func (c *cluster) Standing() Standing      { c.mu.RLock(); defer c.mu.RUnlock(); return c.standing }
-func (c *cluster) Members() []Member       { c.mu.RLock(); defer c.mu.RUnlock(); return c.members }
+func (c *cluster) Standing() view.Standing { c.mu.RLock(); defer c.mu.RUnlock(); return c.standing }
+func (c *cluster) Members() []view.Member  { c.mu.RLock(); defer c.mu.RUnlock(); return c.members }
 func (c *cluster) Progress(t task.Token) string {
 	return c.progress[t] // the caller holds mu through Read
 }
@@ -302,7 +303,7 @@ func (c *cluster) Propose(_ context.Context, cmd fsm.Command) (fsm.Result, error
 func (c *cluster) Remove(ctx context.Context, cmd *fsm.SetNode, force bool) (fsm.Result, error) {
 	answering, others := 0, 0
 	for _, m := range c.Members() {
-		if m.ID != cmd.Node && (m.Role == RoleVoter || m.Role == RoleLeader) {
+		if m.ID != cmd.Node && (m.Role == view.RoleVoter || m.Role == view.RoleLeader) {
 			others++
 			if m.Away == 0 {
 				answering++

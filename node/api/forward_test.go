@@ -21,7 +21,7 @@ import (
 func follower(t *testing.T, leads *cluster) *cluster {
 	f := newCluster(t)
 	f.api.cfg.Self, f.api.cfg.Name = "n3", "nas"
-	f.standing = Standing{Leader: "n1", Silence: 20 * time.Millisecond, Copy: true}
+	f.standing = view.Standing{Leader: "n1", Silence: 20 * time.Millisecond, Copy: true}
 	f.forward = func(ctx context.Context, r *transport.APIRequest) (*transport.APIReply, error) {
 		return leads.api.ServeForwarded(ctx, r)
 	}
@@ -69,7 +69,7 @@ func TestFollowerForwardsReadsAndWrites(t *testing.T) {
 
 func TestRequestsAreForwardedOnlyOnce(t *testing.T) {
 	f := newCluster(t)
-	f.standing = Standing{Leader: "n2", Copy: true}
+	f.standing = view.Standing{Leader: "n2", Copy: true}
 	f.forward = func(context.Context, *transport.APIRequest) (*transport.APIReply, error) {
 		t.Error("passed on")
 		return nil, nil
@@ -82,7 +82,7 @@ func TestRequestsAreForwardedOnlyOnce(t *testing.T) {
 			t.Errorf("%s %s: %v", r.HTTPMethod, r.Path, err)
 		}
 	}
-	f.standing = Standing{Leads: true, Copy: true}
+	f.standing = view.Standing{Leads: true, Copy: true}
 	for _, r := range []*transport.APIRequest{
 		{HTTPMethod: "GET", Path: "/v1/jobs"}, {HTTPMethod: "GET", Path: "/healthz", By: "anna", Role: "admin"}, {HTTPMethod: "GET", Path: "http://x/v1/jobs", By: "anna", Role: "admin"},
 		{HTTPMethod: "GET", Path: "", By: "anna", Role: "admin"}, {HTTPMethod: "G T", Path: "/v1/jobs", By: "anna", Role: "admin"},
@@ -106,7 +106,7 @@ func TestRequestsAreForwardedOnlyOnce(t *testing.T) {
 func TestReadsWithoutALeaderSayHowOldTheyAre(t *testing.T) {
 	c := newCluster(t)
 	c.submit(hello)
-	c.standing = Standing{Silence: 12 * time.Second, Copy: true}
+	c.standing = view.Standing{Silence: 12 * time.Second, Copy: true}
 	c.members[1].Away, c.members[2].Away = 12*time.Minute, 3*time.Minute
 
 	a := c.get("/v1/jobs/hello").ok(nil)
@@ -121,7 +121,7 @@ func TestReadsWithoutALeaderSayHowOldTheyAre(t *testing.T) {
 	}
 	var v task.ClusterView
 	c.get("/v1/status").ok(&v)
-	if v.Health != view.NoLeader || v.StaleSeconds != 12 || v.Leader != "" || v.Nodes[1].State != view.NodeSilent || v.Nodes[0].Role != string(RoleVoter) {
+	if v.Health != view.NoLeader || v.StaleSeconds != 12 || v.Leader != "" || v.Nodes[1].State != view.NodeSilent || v.Nodes[0].Role != string(view.RoleVoter) {
 		t.Errorf("%+v", v)
 	}
 	// A member without a copy of the ledger cannot answer at all.
@@ -147,7 +147,7 @@ func TestWritesWaitForALeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		c.members[1].Away, c.members[2].Away = time.Minute, time.Minute
-		c.standing = Standing{Copy: true}
+		c.standing = view.Standing{Copy: true}
 		start := time.Now()
 		a := c.ask("POST", "/v1/jobs", hello)
 		a.problem(503, "no_leader", "cannot take changes: 1 of 3 voters answers")
@@ -168,7 +168,7 @@ func TestWritesWaitForALeader(t *testing.T) {
 		go func() {
 			time.Sleep(3 * time.Second)
 			c.mu.Lock()
-			c.standing = Standing{Leads: true, Copy: true}
+			c.standing = view.Standing{Leads: true, Copy: true}
 			c.mu.Unlock()
 		}()
 		var r task.SubmitReply
@@ -233,7 +233,7 @@ func TestWriteWithUnknownOutcomeIsRetried(t *testing.T) {
 func TestDisconnectCancelsAWrite(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
-		c.standing = Standing{Copy: true}
+		c.standing = view.Standing{Copy: true}
 		ctx, cancel := context.WithCancel(WithBy(t.Context(), "anna"))
 		go func() { time.Sleep(time.Second); cancel() }()
 		r, _ := http.NewRequestWithContext(ctx, "POST", "/v1/jobs", strings.NewReader(hello))
@@ -275,15 +275,15 @@ func TestNoLeaderSentences(t *testing.T) {
 	} {
 		t.Run(x.name, func(t *testing.T) {
 			c := newCluster(t)
-			c.standing = Standing{}
+			c.standing = view.Standing{}
 			if x.name == "stuck" {
 				c.standing.Silence = 2 * time.Minute
 			}
 			for i := range c.members {
-				c.members[i].Role = RoleWorker
+				c.members[i].Role = view.RoleWorker
 			}
 			for i, away := range x.away {
-				c.members[i].Role, c.members[i].Away = RoleVoter, away
+				c.members[i].Role, c.members[i].Away = view.RoleVoter, away
 			}
 			if x.lease {
 				c.submit(hello)
@@ -299,7 +299,7 @@ func TestNoLeaderSentences(t *testing.T) {
 // TestStatusOfAnIsolatedMachine checks that an isolated machine says how old its knowledge of the others is.
 func TestStatusOfAnIsolatedMachine(t *testing.T) {
 	c := newCluster(t)
-	c.standing = Standing{Silence: 12 * time.Second}
+	c.standing = view.Standing{Silence: 12 * time.Second}
 	a := c.get("/v1/jobs")
 	a.problem(503, "no_leader", "no leader for 12s")
 	a.problem(503, "no_leader", "network")

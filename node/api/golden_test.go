@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"lanjobs/fsm"
+	"lanjobs/node/api/view"
 	"lanjobs/node/leader"
 	"lanjobs/task"
 )
@@ -68,8 +69,8 @@ func TestViewsOfABusyCluster(t *testing.T) {
 
 func TestStatusWithoutALeader(t *testing.T) {
 	c := busy(t)
-	c.standing = Standing{Silence: 90 * time.Second, Copy: true}
-	c.members[0].Role = RoleVoter
+	c.standing = view.Standing{Silence: 90 * time.Second, Copy: true}
+	c.members[0].Role = view.RoleVoter
 	c.members[2].Away = 3 * time.Minute
 	a := c.get("/v1/status")
 	a.golden("status_no_leader.json")

@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"slices"
+	"sync"
 
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
@@ -123,3 +124,14 @@ func filtered[T any](items []T, keep func(T) bool) []T {
 
 // copyOf converts an item that has the same type in a response as in the ledger.
 func copyOf[T any](_ *view.View, item *T) T { return *item }
+
+// inParallel calls f for each item in a goroutine of its own, and returns the results in the order of the items.
+func inParallel[T, R any](items []T, f func(T) R) []R {
+	results := make([]R, len(items))
+	var calls sync.WaitGroup
+	for i, item := range items {
+		calls.Go(func() { results[i] = f(item) })
+	}
+	calls.Wait()
+	return results
+}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"lanjobs/fsm"
+	"lanjobs/node/api/view"
 	"lanjobs/node/observe"
 	"lanjobs/task"
 )
@@ -31,7 +32,7 @@ func TestMetricsOfABusyCluster(t *testing.T) {
 // Only the leader serves the cluster's metrics. Other members would report stale numbers and count the same work twice.
 func TestOnlyTheLeaderShowsTheCluster(t *testing.T) {
 	c := busy(t)
-	c.standing = Standing{Copy: true, Leader: "n2"}
+	c.standing = view.Standing{Copy: true, Leader: "n2"}
 	if own := c.get("/metrics"); own.status != 200 || strings.Contains(own.body, "lanjobs_nodes") || !strings.Contains(own.body, "lanjobs_is_leader 0") {
 		t.Errorf("/metrics is %d %s", own.status, own.body)
 	}

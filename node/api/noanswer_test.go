@@ -29,7 +29,7 @@ func TestStatusNotesAnUnresponsiveMachine(t *testing.T) {
 func TestStatusAfterRestartWithoutALeader(t *testing.T) {
 	c := newCluster(t)
 	c.submit(hello)
-	c.standing = Standing{Silence: time.Second, Fresh: true, Copy: true}
+	c.standing = view.Standing{Silence: time.Second, Fresh: true, Copy: true}
 	var v task.ClusterView
 	if c.get("/v1/status").ok(&v); v.StaleSeconds < 3500 {
 		t.Errorf("its last entry is of an hour ago, but the copy is said to be %v s old", v.StaleSeconds)
@@ -39,7 +39,7 @@ func TestStatusAfterRestartWithoutALeader(t *testing.T) {
 // The status on a removed machine does not mention an election.
 func TestStatusOfARemovedMachine(t *testing.T) {
 	c := newCluster(t)
-	c.standing = Standing{Silence: time.Minute, Copy: true, Out: true}
+	c.standing = view.Standing{Silence: time.Minute, Copy: true, Out: true}
 	var v task.ClusterView
 	if c.get("/v1/status").ok(&v); v.Sentence != "this machine is no longer part of the cluster" {
 		t.Errorf("%q", v.Sentence)
@@ -50,8 +50,8 @@ func TestStatusOfARemovedMachine(t *testing.T) {
 func TestTheOnlyVoterIsNamed(t *testing.T) {
 	c := newCluster(t)
 	c.api.views.Self = "n2"
-	c.members = []Member{{ID: "n1", Role: RoleVoter}, {ID: "n2", Role: RoleStandby}}
-	c.standing = Standing{Silence: 2 * time.Second, Copy: true}
+	c.members = []view.Member{{ID: "n1", Role: view.RoleVoter}, {ID: "n2", Role: view.RoleStandby}}
+	c.standing = view.Standing{Silence: 2 * time.Second, Copy: true}
 	var v task.ClusterView
 	if c.get("/v1/status").ok(&v); !strings.Contains(v.Sentence, "mini-1 silent 2s") {
 		t.Errorf("%q", v.Sentence)

@@ -139,7 +139,7 @@ func TestRemove(t *testing.T) {
 	}
 	var n task.NodeView
 	c.ask("DELETE", "/v1/nodes/mini-2", "").ok(&n) // a silent voter can be removed, because the others answer
-	if n.State != view.NodeLeft || n.Note != "was removed" || n.Role != string(RoleWorker) {
+	if n.State != view.NodeLeft || n.Note != "was removed" || n.Role != string(view.RoleWorker) {
 		t.Errorf("%+v", n)
 	}
 	c.ask("DELETE", "/v1/nodes/nas?force=1", "").ok(nil)
@@ -150,10 +150,10 @@ func TestRemove(t *testing.T) {
 
 func TestClusterSentences(t *testing.T) {
 	type m struct {
-		role Role
+		role view.Role
 		away time.Duration
 	}
-	v, w, off := m{role: RoleVoter}, m{role: RoleWorker}, m{RoleVoter, time.Minute}
+	v, w, off := m{role: view.RoleVoter}, m{role: view.RoleWorker}, m{view.RoleVoter, time.Minute}
 	for _, x := range []struct {
 		members  []m
 		health   string
@@ -176,7 +176,7 @@ func TestClusterSentences(t *testing.T) {
 			for i, mm := range x.members {
 				id := nodeID("n" + string(rune('1'+i)))
 				c.machine(id, "m"+string(rune('0'+i)), 1)
-				c.members = append(c.members, Member{ID: id, Role: mm.role, Away: mm.away})
+				c.members = append(c.members, view.Member{ID: id, Role: mm.role, Away: mm.away})
 			}
 			var got task.ClusterView
 			c.get("/v1/status").ok(&got)
@@ -186,7 +186,7 @@ func TestClusterSentences(t *testing.T) {
 		})
 	}
 	c := newCluster(t)
-	c.members = []Member{{ID: "n1", Role: RoleLeader}, {ID: "n2", Role: RoleStandby}, {ID: "n3", Role: RoleStandby}, {ID: "n4", Role: RoleStandby}}
+	c.members = []view.Member{{ID: "n1", Role: view.RoleLeader}, {ID: "n2", Role: view.RoleStandby}, {ID: "n3", Role: view.RoleStandby}, {ID: "n4", Role: view.RoleStandby}}
 	c.do(0, &fsm.SetNode{Node: "n2", Action: fsm.NodeDemote}, &fsm.SetNode{Node: "n4", Action: fsm.NodeDemote})
 	var got task.ClusterView
 	if c.get("/v1/status").ok(&got); got.Sentence != "4 machines: 1 voter, not yet fault tolerant: that needs 3 voters, and only 2 may vote (lanjobs node promote NODE)" {
@@ -284,7 +284,7 @@ func TestPromoteAndDemote(t *testing.T) {
 func TestStatusWhileMostMachinesSleep(t *testing.T) {
 	c := newCluster(t)
 	c.do(0, &fsm.SetOnline{Node: "n2", Reason: task.ReasonAsleep}, &fsm.SetOnline{Node: "n4", Reason: task.ReasonAsleep})
-	c.members[1].Role, c.members[2].Role = RoleStandby, RoleStandby
+	c.members[1].Role, c.members[2].Role = view.RoleStandby, view.RoleStandby
 	var v task.ClusterView
 	c.get("/v1/status").ok(&v)
 	if v.Health != view.Healthy || v.Copies != 3 || !strings.Contains(v.Sentence, "2 of 4 machines are awake") || !strings.Contains(v.Sentence, "3 copies") {

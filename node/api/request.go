@@ -201,3 +201,11 @@ const (
 	keepAliveEvery = 15 * time.Second // how often an event stream sends an empty line, so that a dead connection is noticed
 	followPoll     = time.Second      // how often a member without a copy of the ledger polls the leader for new events
 )
+
+// bodyLimit returns the size limit of a request's body.
+func (rt route) bodyLimit(r *http.Request) int64 {
+	if rt.body == maxJobBody && isBulk(r) {
+		return transport.MaxSubmitBytes
+	}
+	return rt.body
+}

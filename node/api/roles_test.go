@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"lanjobs/fsm"
+	"lanjobs/node/api/view"
 	"lanjobs/task"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
@@ -162,7 +163,7 @@ func TestLeaderChecksForwardedClientsItself(t *testing.T) {
 	follower, leader := newCluster(t), newCluster(t)
 	follower.letIn()
 	leader.letIn()
-	follower.standing = Standing{Leader: "n2", Copy: true}
+	follower.standing = view.Standing{Leader: "n2", Copy: true}
 	var passed []*transport.APIRequest
 	follower.forward = func(ctx context.Context, r *transport.APIRequest) (*transport.APIReply, error) {
 		passed = append(passed, r)
@@ -203,7 +204,7 @@ func TestLeaderChecksForwardedClientsItself(t *testing.T) {
 	follower.asClient("ghost", "ghost", "GET", "/v1/status", "").problem(503, "no_leader", "")
 	// A member without a ledger asks the leader about every client.
 	worker := bare(t)
-	worker.standing = Standing{Leader: "n2"}
+	worker.standing = view.Standing{Leader: "n2"}
 	worker.forward = func(ctx context.Context, r *transport.APIRequest) (*transport.APIReply, error) {
 		return leader.api.ServeForwarded(ctx, r)
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"lanjobs/fsm"
+	"lanjobs/node/api/view"
 	"lanjobs/task"
 	"lanjobs/transport"
 )
@@ -199,8 +200,8 @@ func TestStatusMentionsMissedRunsUntilTheyAreSeen(t *testing.T) {
 func TestSchedulesAreBlockedWhileTheOnlyVoterIsOff(t *testing.T) {
 	c := scheduled(t)
 	c.api.views.Self = "n2"
-	c.members = []Member{{ID: "n1", Role: RoleVoter}, {ID: "n2", Role: RoleStandby}}
-	c.standing = Standing{Silence: 5 * time.Minute, Copy: true}
+	c.members = []view.Member{{ID: "n1", Role: view.RoleVoter}, {ID: "n2", Role: view.RoleStandby}}
+	c.standing = view.Standing{Silence: 5 * time.Minute, Copy: true}
 	var s task.ScheduleView
 	if c.get("/v1/schedules/nightly").ok(&s); s.State != "blocked" || len(s.Next) > 0 || !strings.Contains(s.Note, "5m") {
 		t.Errorf("%+v", s)

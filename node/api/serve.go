@@ -7,15 +7,10 @@ import (
 	"net/http"
 	"path"
 	"runtime/debug"
-	"strconv"
 	"strings"
-	"time"
 
-	"lanjobs/fsm"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
-	"lanjobs/task/bell"
-	"lanjobs/transport"
 )
 
 // ServeHTTP handles a request from a client of this member.
@@ -144,14 +139,6 @@ func (a *API) serve(rt *route) http.HandlerFunc {
 	}
 }
 
-// bodyLimit returns the size limit of a request's body.
-func (rt route) bodyLimit(r *http.Request) int64 {
-	if rt.body == maxJobBody && isBulk(r) {
-		return transport.MaxSubmitBytes
-	}
-	return rt.body
-}
-
 // respond reads a request and returns its response. It returns nil, nil if the response was already streamed to w.
 func (a *API) respond(w http.ResponseWriter, r *http.Request, rt *route, c Caller) (*reply, error) {
 	ctx := r.Context()
@@ -180,113 +167,4 @@ func (a *API) respond(w http.ResponseWriter, r *http.Request, rt *route, c Calle
 	default:
 		return rt.handle.run(ctx, q)
 	}
-}
-
-// retryError tells the member that forwarded a request to retry it, because the leader has changed or the outcome is unknown.
-type retryError struct{ error }
-
-var errNotLeading = &retryError{task.NewProblem(task.ErrNoLeader, "this machine does not lead now", "")}
-
-func (e *retryError) Unwrap() error { return e.error }
-
-// read runs a read request on the leader. If there is no leader, it uses this member's copy of the ledger.
-func (a *API) read(ctx context.Context, q *request, h handler) (*reply, error) {
-	st := a.cfg.Ledger.Standing()
-	switch {
-	case st.Leads:
-		return a.runLocally(ctx, q, h)
-	case q.forwarded:
-		return nil, errNotLeading
-	case (q.stale || st.Out) && st.Copy:
-		q.view.Leaderless = st.Leader == ""
-		return a.readCopy(ctx, q, h, st)
-	}
-	rep, err := a.forward(ctx, q, forwardWait+q.hold)
-	if !errors.Is(err, task.ErrNoLeader) {
-		return rep, err
-	}
-	if !st.Copy {
-		return nil, a.views.NoLeader()
-	}
-	q.view.Leaderless = true
-	rep, err = a.readCopy(ctx, q, h, a.cfg.Ledger.Standing())
-	if errors.Is(err, task.ErrNotFound) {
-		return nil, a.views.NoLeader() // a stale copy cannot prove that something does not exist
-	}
-	return rep, err
-}
-
-// readCopy runs a read request on this member's copy of the ledger. It adds a header that says how stale the copy may be.
-func (a *API) readCopy(ctx context.Context, q *request, h handler, st Standing) (*reply, error) {
-	q.view.Silence = max(st.Silence, time.Millisecond)
-	if st.Fresh {
-		a.cfg.Ledger.Read(func(s *fsm.State) {
-			q.view.Silence = max(q.view.Silence, a.cfg.Clock.Wall().Sub(time.UnixMilli(s.Wall)))
-		})
-	}
-	rep, err := a.runLocally(ctx, q, h)
-	if err == nil {
-		rep.header[transport.HeaderStale] = strconv.FormatFloat(q.view.Silence.Seconds(), 'f', 3, 64)
-	}
-	return rep, err
-}
-
-// write sends a change to the leader, which may be this member. It retries while the outcome is unknown and the caller waits. The request
-// id makes retries safe.
-func (a *API) write(ctx context.Context, q *request, h handler) (*reply, error) {
-	if q.forwarded {
-		if !a.cfg.Ledger.Standing().Leads {
-			return nil, errNotLeading
-		}
-		rep, err := a.runLocally(ctx, q, h)
-		if errors.Is(err, task.ErrNoLeader) {
-			err = &retryError{err}
-		}
-		return rep, err
-	}
-	bound, cancel := transport.WithTimeout(ctx, a.cfg.Clock, q.wait)
-	defer cancel()
-	for wait := firstPause; ; wait = min(2*wait, maxPause) {
-		rep, err := a.writeOnce(bound, q, h)
-		if !errors.Is(err, task.ErrNoLeader) {
-			return rep, err
-		}
-		if q.http.Header.Get(transport.HeaderWait) == "" && a.views.OnlyVoterOff() {
-			p := a.views.NoLeader()
-			p.Retryable = false
-			return nil, p
-		}
-		if bell.Sleep(bound, a.cfg.Clock, wait) {
-			continue
-		}
-		if ctx.Err() != nil {
-			return nil, context.Cause(ctx)
-		}
-		return nil, a.views.NoLeader()
-	}
-}
-
-// writeOnce makes one attempt at a write request: locally if this member leads, and otherwise by forwarding it.
-func (a *API) writeOnce(ctx context.Context, q *request, h handler) (*reply, error) {
-	if a.cfg.Ledger.Standing().Leads {
-		return a.runLocally(ctx, q, h)
-	}
-	// Allow extra time for a large body on a slow network.
-	return a.forward(ctx, q, forwardWait+time.Duration(len(q.body)/(256<<10))*time.Second)
-}
-
-// runLocally runs a handler on this member, and adds the ledger's index and the leader's id to the response headers.
-func (a *API) runLocally(ctx context.Context, q *request, h handler) (*reply, error) {
-	st := a.cfg.Ledger.Standing()
-	var index uint64
-	a.cfg.Ledger.Read(func(s *fsm.State) { index = s.Index }) // read the index first, so that the response is at least as new
-	rep, err := h.run(ctx, q)
-	if err != nil {
-		return nil, err
-	}
-	rep.header[transport.HeaderIndex] = strconv.FormatUint(index, 10)
-	if id := st.LeaderFor(a.cfg.Self); id != "" {
-		rep.header[transport.HeaderLeader] = string(id)
-	}
-	return rep, nil
 }

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"lanjobs/fsm"
+	"lanjobs/node/api/view"
 	"lanjobs/task"
 	"lanjobs/transport"
 )
@@ -302,9 +303,9 @@ func TestHealth(t *testing.T) {
 	c := bare(t)
 	c.get("/healthz").ok(nil)
 	for _, x := range []struct {
-		st   Standing
+		st   view.Standing
 		want int
-	}{{Standing{Leads: true}, 200}, {Standing{Leader: "n2"}, 200}, {Standing{}, 503}} {
+	}{{view.Standing{Leads: true}, 200}, {view.Standing{Leader: "n2"}, 200}, {view.Standing{}, 503}} {
 		c.standing = x.st
 		if a := c.get("/readyz"); a.status != x.want || a.header.Get("Content-Type") != typeText {
 			t.Errorf("%+v: %d %s", x.st, a.status, a.body)
@@ -333,5 +334,17 @@ func TestEveryProblemHasAStatus(t *testing.T) {
 	}
 	if rep := problemReply(fmt.Errorf("odd")); rep.status != 500 {
 		t.Errorf("an unknown error gives %d", rep.status)
+	}
+}
+
+// Parsing a parameter only records its error, so each handler must notice the error before it commits.
+func TestInvalidParametersChangeNothing(t *testing.T) {
+	c := newCluster(t)
+	c.submit(hello)
+	c.ask("POST", "/v1/jobs?dry_run=maybe", hello).problem(400, "invalid", "dry_run")
+	c.ask("POST", "/v1/jobs/cancel?expect=1&dead=maybe", "").problem(400, "invalid", "dead")
+	c.ask("DELETE", "/v1/nodes/pc-win?force=maybe", "").problem(400, "invalid", "force")
+	if len(c.commands) > 0 {
+		t.Errorf("proposed %T", c.commands[0])
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"lanjobs/fsm"
+	"lanjobs/node/api/view"
 	"lanjobs/task"
 	"lanjobs/task/jobfile"
 	"lanjobs/transport"
@@ -88,7 +89,7 @@ func TestSubmitRefusesInvalidBodies(t *testing.T) {
 		t.Errorf("%T was proposed", c.commands[0])
 	}
 	// An invalid job file is refused at once, even without a leader.
-	c.standing = Standing{}
+	c.standing = view.Standing{}
 	c.ask("POST", "/v1/jobs", "name: hello\n").problem(400, "invalid", "nothing to run")
 }
 

@@ -42,7 +42,7 @@ func TestAllMembersSendWakePackets(t *testing.T) {
 	c.do(0, &fsm.SetOnline{Node: "n2", Reason: task.ReasonAsleep})
 	for _, leads := range []bool{true, false} { // waking a machine must also work without a leader
 		asked = nil
-		c.standing = Standing{Leads: leads, Copy: true}
+		c.standing = view.Standing{Leads: leads, Copy: true}
 		var v transport.WakeView
 		c.ask("POST", "/v1/nodes/mini-2/wake", "").ok(&v)
 		if len(asked) != 3 || v.Sent != 2 || len(v.From) != 3 || v.Node.Name != "mini-2" {
@@ -54,7 +54,7 @@ func TestAllMembersSendWakePackets(t *testing.T) {
 			}
 		}
 	}
-	c.standing = Standing{Leads: true, Leader: "n1", Copy: true}
+	c.standing = view.Standing{Leads: true, Leader: "n1", Copy: true}
 	c.call = nil
 	c.ask("POST", "/v1/nodes/mini-2/wake", "").problem(409, "conflict", "no machine could send a packet: mini-1: it does not answer")
 	c.do(0, &fsm.SetNode{Node: "n2", Action: fsm.NodeLeave})

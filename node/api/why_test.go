@@ -254,7 +254,7 @@ func randomCluster(t *testing.T, r *rand.Rand) *cluster {
 		c.machine(task.NodeID(fmt.Sprintf("n%d", i)), fmt.Sprintf("m%d", i), 1+r.Intn(2), labels...)
 	}
 	c.standing.Leader, c.api.cfg.Self = "n0", "n0"
-	c.members = []Member{{ID: "n0", Role: RoleLeader}}
+	c.members = []view.Member{{ID: "n0", Role: view.RoleLeader}}
 	spec := task.Spec{Name: "x", Queue: "default", Priority: 50, Retain: task.Day}
 	for i := range 2 {
 		st := task.StageSpec{Name: fmt.Sprintf("s%d", i), Shards: 1 + r.Intn(3), When: task.WhenSuccess, Run: "x", Lease: task.DefaultLease(task.DefaultTTL), Retry: task.DefaultRetry()}

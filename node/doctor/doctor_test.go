@@ -24,7 +24,7 @@ func well() *Facts {
 		Disk:   Disk{System: "ext4", FreeMB: 212_000, Syncs: slices.Repeat([]time.Duration{8 * time.Millisecond}, 50)},
 		Folder: Folder{Path: "/data", Mode: fs.ModeDir | 0o700, Socket: "/data/lanjobs.sock", MaxSocketLen: 103},
 		Sleep:  Sleep{Known: true, How: "logind IdleAction=ignore"},
-		Node: &Node{Name: "mini-1", Member: true, Voter: true, Seat: true, Limits: "cgroup", Service: true, JobPath: "/usr/bin:/bin", Port: 7420, Members: 3, Leader: true,
+		Node: &Node{Name: "mini-1", Member: true, Seat: true, Limits: "cgroup", Service: true, JobPath: "/usr/bin:/bin", Port: 7420, Members: 3, Leader: true,
 			Addrs: []Addr{{"192.168.1.5:7420", "eth0"}}, Peers: []Peer{peer("nas"), peer("pc-win")},
 			Voters: []Voter{{"mini-1", "h1", true}, {"nas", "h2", true}, {"pc-win", "h3", true}}}}
 }

@@ -3,9 +3,11 @@ package web
 import (
 	"cmp"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 
@@ -60,4 +62,56 @@ func downloadEvents(v *visit) {
 			return
 		}
 	}
+}
+
+// sentences has a text template for each kind of event. Upper-case words are placeholders. The event's reason is appended if the template
+// has no REASON.
+var sentences = map[task.EventKind]string{
+	task.EventClusterInit: "The cluster was started", task.EventLeaderElected: "NODE became the leader",
+	task.EventNodeJoin: "NODE was let in", task.EventNodeRegister: "NODE started", task.EventNodeOffline: "NODE stopped answering", task.EventNodeOnline: "NODE is back",
+	task.EventNodeDrain: "NODE gets no new work", task.EventNodeResume: "NODE gets work again", task.EventNodeLeave: "NODE left the cluster", task.EventNodeSleep: "NODE went to sleep",
+	task.EventNodeUnstable: "NODE crashed too often and gets no new work", task.EventNodeClear: "NODE gets work again after its crashes",
+	task.EventNodeRole: "NODE was made TO", task.EventNodeRemove: "NODE was removed",
+	task.EventTokenCreate: "The token REASON was made", task.EventTokenUse: "The token REASON was used", task.EventTokenRemove: "The token REASON was withdrawn",
+	task.EventClientAdmit: "Access was given to REASON", task.EventClientRemove: "The access of REASON was ended",
+	task.EventJobSubmit: "The job was submitted", task.EventJobState: "The job STATE", task.EventJobCancel: "The job is being cancelled", task.EventJobRetry: "Failed work runs again",
+	task.EventJobCollect: "The job was old and was removed from the list", task.EventJobPause: "The job was paused", task.EventJobResume: "The job was resumed",
+	task.EventJobPriority: "The priority was changed from FROM to TO", task.EventJobExpire: "The job ran out of time", task.EventStageState: "Stage STAGE STATE",
+	task.EventLeaseGrant: "NODE got SHARDS", task.EventLeaseConfirm: "NODE began SHARDS", task.EventLeaseRenew: "NODE still works on SHARDS", task.EventLeaseExpire: "NODE lost SHARDS",
+	task.EventLeaseRelease: "NODE ended SHARDS", task.EventLeaseRefuse: "A late message of NODE about SHARDS was refused", task.EventStop: "NODE was told to stop SHARDS",
+	task.EventCheckpoint: "SHARDS saved checkpoint SEQ", task.EventOutput: "SHARDS gave the output REASON", task.EventState: "SHARDS wrote the shared key REASON",
+	task.EventShardState: "SHARDS STATE", task.EventShardSkip: "SHARDS did not have to run", task.EventShardSplit: "A part of SHARDS became a shard of its own",
+	task.EventShardCursor: "SHARDS reached position REASON",
+	task.EventScheduleSet: "The schedule JOB was TO", task.EventScheduleFire: "The schedule JOB started a run", task.EventScheduleSkip: "A run of JOB was skipped",
+	task.EventScheduleQueue: "A run of JOB waits for the previous run", task.EventSchedulePause: "The schedule JOB was paused", task.EventScheduleResume: "The schedule JOB was resumed",
+	task.EventAlertOpen: "An alert began", task.EventAlertClose: "An alert ended", task.EventAlertAck: "The alert was acknowledged",
+	task.EventChannelSet: "The channel REASON was set", task.EventChannelRemove: "The channel REASON was removed", task.EventSilenceSet: "Alerts were silenced", task.EventSilenceEnd: "The silence was ended",
+	task.EventRuleSet: "The alert rule REASON was changed", task.EventNotifyStart: "An alert message is being sent", task.EventNotifyEnd: "Sending an alert message finished",
+	task.EventScheduleRemove: "The schedule JOB was removed", task.EventQueueSet: "A queue was set", task.EventQueueRemove: "The queue REASON was removed",
+}
+
+// stateVerbs maps a state to the verb that describes entering it, as in "The job waits".
+var stateVerbs = map[string]string{
+	"pending": "waits", "running": "runs", "open": "began", "partial": "partly succeeded", "cancelled": "was cancelled", "skipped": "was skipped", "waiting": "waits",
+}
+
+// say describes an event in one sentence.
+func say(e task.Event) string {
+	text := sentences[e.Kind]
+	if text == "" {
+		text = strings.NewReplacer(".", " ", "_", " ").Replace(string(e.Kind))
+	}
+	shards := e.Stage + "/" + e.Shards
+	if e.Attempt > 1 && e.Kind == task.EventLeaseGrant {
+		shards += fmt.Sprintf(" (attempt %d)", e.Attempt)
+	}
+	said := strings.NewReplacer("NODE", cmp.Or(e.NodeName, string(e.Node), "A machine"), "SHARDS", shards, "STAGE", e.Stage, "STATE", cmp.Or(stateVerbs[e.To], e.To), "FROM", e.From, "TO", e.To,
+		"REASON", e.Reason, "SEQ", strconv.FormatUint(e.Seq, 10), "JOB", e.JobName).Replace(text)
+	if e.Reason != "" && !strings.Contains(text, "REASON") && e.Kind != task.EventLeaseRefuse { // the reason of a refusal would only repeat the sentence
+		said += ": " + e.Reason
+	}
+	if e.By != "" {
+		said += " (" + e.By + ")"
+	}
+	return said
 }

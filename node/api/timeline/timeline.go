@@ -26,6 +26,9 @@ func choose(j *fsm.Job, selected view.Selection, rows int) (places []place, left
 	candidates := 0
 	for i, k := range selected.All(j) {
 		sh := j.Stages[i].At(k)
+		if sh.Tries == 0 && sh.Extra == nil { // the shard has never run
+			continue
+		}
 		p := place{stage: i, shard: k, length: sh.Ended.Sub(sh.Granted)}
 		switch {
 		case len(sh.History()) > 0:

@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"slices"
 
 	"lanjobs/fsm"
@@ -36,8 +37,7 @@ func spread(times []task.Millis) (p50, p99, timeout *float64) {
 		return nil, nil, nil
 	}
 	slices.Sort(times)
-	a, b, c := Seconds(percentile(times, 50)), Seconds(percentile(times, 99)), suggestTimeout(percentile(times, 99))
-	return &a, &b, &c
+	return new(Seconds(percentile(times, 50))), new(Seconds(percentile(times, 99))), new(suggestTimeout(percentile(times, 99)))
 }
 
 // roundTimeouts are the round timeouts, in seconds, that lanjobs may suggest. Each is at most 1.5 times the previous one, so rounding up to
@@ -49,10 +49,8 @@ var roundTimeouts = []float64{10, 12, 15, 20, 25, 30, 40, 50, 60, 75, 90, 120, 1
 // task beyond a smaller timeout.
 func suggestTimeout(p99 task.Millis) float64 {
 	want := 2 * Seconds(p99)
-	for _, t := range roundTimeouts {
-		if t >= want {
-			return t
-		}
+	if i, _ := slices.BinarySearch(roundTimeouts, want); i < len(roundTimeouts) {
+		return roundTimeouts[i]
 	}
 	const day = 86400
 	return float64((int64(want)/day + 1) * day)
@@ -138,10 +136,7 @@ func (e *estimator) estimate(out *task.JobView, j *fsm.Job) {
 		slices.Sort(times)
 		median := percentile(times, 50)
 		atOnce := max(out.Shards.Running+out.Shards.Assigned, 1)
-		if limit := j.Spec.Stages[i].Parallelism; limit > 0 {
-			atOnce = min(atOnce, limit)
-		}
-		atOnce = min(atOnce, max(pending+st.Active(), 1))
+		atOnce = min(atOnce, cmp.Or(j.Spec.Stages[i].Parallelism, atOnce), max(pending+st.Active(), 1))
 		left += Seconds(median*task.Millis(pending)+e.remaining(st, median)) / float64(atOnce)
 	}
 	if left > 0 {

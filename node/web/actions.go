@@ -17,11 +17,10 @@ import (
 
 // action maps a form of the dashboard to a request to the API.
 type action struct {
-	path   string // the form's pattern for http.ServeMux
-	method string
-	api    string               // the path in the API; {ref} is copied from the form's path
-	body   func(url.Values) any // builds the request body from the form; nil if the request has none
-	done   string               // the confirmation that the next page shows
+	path string               // the form's pattern for http.ServeMux
+	api  string               // the method and path in the API; {ref} is copied from the form's path
+	body func(url.Values) any // builds the request body from the form; nil if the request has none
+	done string               // the confirmation that the next page shows
 }
 
 // run sends the action's request to the API and redirects the browser back to the form's page.
@@ -30,36 +29,37 @@ func (a action) run(v *visit) {
 	if a.body != nil {
 		body = a.body(v.r.Form)
 	}
-	v.send(a.method, strings.Replace(a.api, "{ref}", v.segment("ref"), 1), "", body, nil)
+	method, path, _ := strings.Cut(a.api, " ")
+	v.send(method, strings.Replace(path, "{ref}", v.segment("ref"), 1), "", body, nil)
 	v.back(a.done)
 }
 
 var actions = []action{
-	{path: "/jobs/{ref}/cancel", method: http.MethodDelete, api: "/v1/jobs/{ref}", done: "The job is being cancelled."},
-	{path: "/jobs/{ref}/retry", method: http.MethodPost, api: "/v1/jobs/{ref}/retry", body: deadShards, done: "The failed shards run again."},
-	{path: "/jobs/{ref}/pause", method: http.MethodPost, api: "/v1/jobs/{ref}/pause", done: "No more shards of this job start until you resume it."},
-	{path: "/jobs/{ref}/resume", method: http.MethodPost, api: "/v1/jobs/{ref}/resume", done: "The job is resumed."},
-	{path: "/schedules/{ref}/trigger", method: http.MethodPost, api: "/v1/schedules/{ref}/trigger", done: "A run has started."},
-	{path: "/schedules/{ref}/pause", method: http.MethodPost, api: "/v1/schedules/{ref}/pause", done: "The schedule is paused."},
-	{path: "/schedules/{ref}/resume", method: http.MethodPost, api: "/v1/schedules/{ref}/resume", done: "The schedule is active again."},
-	{path: "/queues/{ref}/pause", method: http.MethodPost, api: "/v1/queues/{ref}/pause", done: "No more shards of this queue start until you resume it."},
-	{path: "/queues/{ref}/resume", method: http.MethodPost, api: "/v1/queues/{ref}/resume", done: "The queue is resumed."},
-	{path: "/machines/{ref}/drain", method: http.MethodPost, api: "/v1/nodes/{ref}/drain", body: drainBody, done: "The machine gets no new work. Running tasks have an hour to finish; then they move to other machines."},
-	{path: "/machines/{ref}/label", method: http.MethodPost, api: "/v1/nodes/{ref}/label", body: labelBody, done: "The label is changed."},
-	{path: "/queues/{ref}/limit", method: http.MethodPatch, api: "/v1/queues/{ref}", body: limitBody, done: "The limit is set."},
-	{path: "/rules/{ref}", method: http.MethodPatch, api: "/v1/rules/{ref}", body: ruleBody, done: "The rule is changed."},
-	{path: "/machines/{ref}/resume", method: http.MethodPost, api: "/v1/nodes/{ref}/resume", done: "The machine gets work again."},
-	{path: "/machines/{ref}/clear", method: http.MethodPost, api: "/v1/nodes/{ref}/clear", done: "The crash count is reset, and the machine gets work again."},
-	{path: "/pairings/{ref}/approve", method: http.MethodPost, api: "/v1/pairings/{ref}/approve", body: decision, done: "The pairing request was approved."},
-	{path: "/pairings/{ref}/refuse", method: http.MethodDelete, api: "/v1/pairings/{ref}", done: "The pairing request was refused."},
-	{path: "/tokens/{ref}/remove", method: http.MethodDelete, api: "/v1/tokens/{ref}", done: "The token can no longer be used."},
-	{path: "/clients/{ref}/remove", method: http.MethodDelete, api: "/v1/clients/{ref}", done: "The client no longer has access."},
-	{path: "/machines/{ref}/wake", method: http.MethodPost, api: "/v1/nodes/{ref}/wake", done: "Wake-on-LAN packets were sent."},
-	{path: "/alerts/{ref}/ack", method: http.MethodPost, api: "/v1/alerts/{ref}/ack", done: "The alert is acknowledged; no more reminders are sent."},
-	{path: "/silences", method: http.MethodPost, api: "/v1/silences", body: newSilence, done: "The alerts are silenced for a while."},
-	{path: "/silences/{ref}/end", method: http.MethodDelete, api: "/v1/silences/{ref}", done: "The silence has ended, so alert messages are sent again."},
-	{path: "/channels/{ref}/test", method: http.MethodPost, api: "/v1/channels/{ref}/test", done: channelWorks},
-	{path: "/channels/{ref}/remove", method: http.MethodDelete, api: "/v1/channels/{ref}", done: "The channel is removed."},
+	{path: "/jobs/{ref}/cancel", api: "DELETE /v1/jobs/{ref}", done: "The job is being cancelled."},
+	{path: "/jobs/{ref}/retry", api: "POST /v1/jobs/{ref}/retry", body: deadShards, done: "The failed shards run again."},
+	{path: "/jobs/{ref}/pause", api: "POST /v1/jobs/{ref}/pause", done: "No more shards of this job start until you resume it."},
+	{path: "/jobs/{ref}/resume", api: "POST /v1/jobs/{ref}/resume", done: "The job is resumed."},
+	{path: "/schedules/{ref}/trigger", api: "POST /v1/schedules/{ref}/trigger", done: "A run has started."},
+	{path: "/schedules/{ref}/pause", api: "POST /v1/schedules/{ref}/pause", done: "The schedule is paused."},
+	{path: "/schedules/{ref}/resume", api: "POST /v1/schedules/{ref}/resume", done: "The schedule is active again."},
+	{path: "/queues/{ref}/pause", api: "POST /v1/queues/{ref}/pause", done: "No more shards of this queue start until you resume it."},
+	{path: "/queues/{ref}/resume", api: "POST /v1/queues/{ref}/resume", done: "The queue is resumed."},
+	{path: "/machines/{ref}/drain", api: "POST /v1/nodes/{ref}/drain", body: drainBody, done: "The machine gets no new work. Running tasks have an hour to finish; then they move to other machines."},
+	{path: "/machines/{ref}/label", api: "POST /v1/nodes/{ref}/label", body: labelBody, done: "The label is changed."},
+	{path: "/queues/{ref}/limit", api: "PATCH /v1/queues/{ref}", body: limitBody, done: "The limit is set."},
+	{path: "/rules/{ref}", api: "PATCH /v1/rules/{ref}", body: ruleBody, done: "The rule is changed."},
+	{path: "/machines/{ref}/resume", api: "POST /v1/nodes/{ref}/resume", done: "The machine gets work again."},
+	{path: "/machines/{ref}/clear", api: "POST /v1/nodes/{ref}/clear", done: "The crash count is reset, and the machine gets work again."},
+	{path: "/pairings/{ref}/approve", api: "POST /v1/pairings/{ref}/approve", body: decision, done: "The pairing request was approved."},
+	{path: "/pairings/{ref}/refuse", api: "DELETE /v1/pairings/{ref}", done: "The pairing request was refused."},
+	{path: "/tokens/{ref}/remove", api: "DELETE /v1/tokens/{ref}", done: "The token can no longer be used."},
+	{path: "/clients/{ref}/remove", api: "DELETE /v1/clients/{ref}", done: "The client no longer has access."},
+	{path: "/machines/{ref}/wake", api: "POST /v1/nodes/{ref}/wake", done: "Wake-on-LAN packets were sent."},
+	{path: "/alerts/{ref}/ack", api: "POST /v1/alerts/{ref}/ack", done: "The alert is acknowledged; no more reminders are sent."},
+	{path: "/silences", api: "POST /v1/silences", body: newSilence, done: "The alerts are silenced for a while."},
+	{path: "/silences/{ref}/end", api: "DELETE /v1/silences/{ref}", done: "The silence has ended, so alert messages are sent again."},
+	{path: "/channels/{ref}/test", api: "POST /v1/channels/{ref}/test", done: channelWorks},
+	{path: "/channels/{ref}/remove", api: "DELETE /v1/channels/{ref}", done: "The channel is removed."},
 }
 
 func deadShards(url.Values) any { return transport.RetryBody{Dead: true} }

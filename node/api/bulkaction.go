@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
@@ -75,15 +74,4 @@ func (h *jobHandlers) actOnAll(act bulkAction) handler {
 		}
 		return out, nil
 	}
-}
-
-// inParallel calls f for each item in a goroutine of its own, and returns the results in the order of the items.
-func inParallel[T, R any](items []T, f func(T) R) []R {
-	results := make([]R, len(items))
-	var calls sync.WaitGroup
-	for i, item := range items {
-		calls.Go(func() { results[i] = f(item) })
-	}
-	calls.Wait()
-	return results
 }

@@ -1,0 +1,142 @@
+package doctor
+
+import (
+	"io/fs"
+	"time"
+
+	"lanjobs/task"
+)
+
+// Facts are the input of all checks.
+type Facts struct {
+	OS      string // runtime.GOOS
+	Version string
+	Program string
+
+	Disk   Disk
+	Folder Folder
+	Sleep  Sleep
+	// Quarantined is true if macOS blocks the program until the user allows it.
+	Quarantined bool
+
+	// Node is nil if no node runs on this machine.
+	Node *Node
+}
+
+// Disk describes the disk that holds the data folder.
+type Disk struct {
+	System  string // the file system: ext4, apfs
+	Network bool   // the folder is on a network share
+	FreeMB  int
+	Syncs   []time.Duration // durations of small synced writes, sorted
+	Err     error
+}
+
+// Folder describes the data folder.
+type Folder struct {
+	Path         string
+	Mode         fs.FileMode // 0 if the folder does not exist yet
+	OpenTo       []string    // the other users who may access the folder, on Windows
+	Socket       string
+	MaxSocketLen int // the longest socket path that the operating system allows, in bytes
+}
+
+// Sleep says whether this machine goes to sleep when it is idle.
+type Sleep struct {
+	Known  bool
+	Sleeps bool
+	After  time.Duration // idle time before the machine sleeps, or 0 if unknown
+	How    string        // the source of this information, such as "pmset"
+}
+
+// Node has the facts that only a running node knows.
+type Node struct {
+	Name    string
+	Member  bool
+	Seat    bool   // the node is a voter now
+	Limits  string // says whether resource limits are enforced; see task.NodeInfo
+	Laptop  bool   // the machine has a battery
+	Awake   string // says whether the machine is kept awake; see task.Load
+	Service bool
+	JobPath string // the PATH variable that jobs get
+	First   bool   // the node is process 1 of a container
+	Port    int
+	Addrs   []Addr // the addresses that the node announces, the best first
+	Peers   []Peer
+	Voters  []Voter
+	Members int // number of machines in the cluster
+	Leader  bool
+}
+
+// Addr is an address that this node announces, with its interface.
+type Addr struct{ Addr, Interface string }
+
+// Peer has the results of testing the connection to another member.
+type Peer struct {
+	Name    string
+	OS      string
+	Version string
+	Away    time.Duration // how long the peer has not answered; 0 while it answers
+	Err     error         // error of the call to this peer
+	Down    bool          // the peer's machine is on, but refuses connections to the cluster port
+	Disk    task.DiskTrouble
+	// Ahead is how far the peer's wall clock is ahead of ours. It is valid if HasClock is set.
+	HasClock bool
+	Ahead    time.Duration
+	// The results of the peer's calls back to this machine. They are valid if Probed is set.
+	Probed    bool
+	Failed    []Failed // the addresses of this machine that the peer could not reach
+	Reached   int
+	Sent, Got int // UDP probes sent from this machine to the peer, and how many were answered
+	BackSent  int // UDP probes sent from the peer to this machine
+	BackGot   int
+}
+
+// Failed is an address that did not answer.
+type Failed struct{ Addr, Why string }
+
+// Voter describes a voting member of the cluster.
+type Voter struct {
+	Name    string
+	Host    string // identifies the voter's physical machine; "" if unknown
+	Answers bool
+}
+
+// Judge runs all checks that apply to the facts, and returns their findings.
+func Judge(f *Facts) []task.Finding {
+	checks := []struct {
+		name  string
+		check func(*Facts) task.Finding
+		node  bool // the check needs a running node
+		of    string
+	}{
+		{name: "binary", check: binary}, {name: "disk", check: dataDisk}, {name: "folder", check: folder}, {name: "paths", check: paths},
+		{name: "sleep", check: sleep}, {name: "quarantine", check: quarantine, of: "darwin"},
+		{name: "programs", check: programs, node: true}, {name: "service", check: service, node: true}, {name: "limits", check: limits, node: true},
+		{name: "awake", check: keptAwake, node: true}, {name: "clock", check: clock, node: true},
+		{name: "ports", check: ports, node: true}, {name: "network", check: network, node: true}, {name: "address", check: address, node: true},
+		{name: "disks", check: disks, node: true}, {name: "quorum", check: quorum, node: true}, {name: "voters", check: voters, node: true},
+	}
+	var out []task.Finding
+	for _, c := range checks {
+		if c.node && f.Node == nil || c.of != "" && c.of != f.OS {
+			continue
+		}
+		finding := c.check(f)
+		finding.Check = c.name
+		out = append(out, finding)
+	}
+	if f.Node == nil {
+		out = append(out, task.Finding{Check: "node", Level: task.LevelWarn, Text: "no node runs here, so the checks that need a running node were skipped", Fix: "lanjobs init, or lanjobs join MACHINE"})
+	}
+	return out
+}
+
+func ok(text string) task.Finding { return task.Finding{Level: task.LevelOK, Text: text} }
+func warn(text, fix string) task.Finding {
+	return task.Finding{Level: task.LevelWarn, Text: text, Fix: fix}
+}
+func bad(text, fix string) task.Finding {
+	return task.Finding{Level: task.LevelBad, Text: text, Fix: fix}
+}
+func unknown(text string) task.Finding { return task.Finding{Level: task.LevelUnknown, Text: text} }
