@@ -161,7 +161,8 @@ func manCommand() *command.Command {
 func readWithMan(page string) error {
 	program, err := exec.LookPath("man")
 	if err != nil {
-		return &exit.Error{Code: exit.NotFound, Detail: "cannot show the manual page, because man is not installed.", Hint: "All commands: lanjobs help   One command: lanjobs COMMAND --help", Cause: err}
+		return &exit.Error{Code: exit.NotFound, Detail: "cannot show the manual page, because man is not installed.",
+			Hint: "All commands: lanjobs help   One command: lanjobs COMMAND --help", Cause: err}
 	}
 	dir, err := os.MkdirTemp("", "lanjobs-man-")
 	if err != nil {

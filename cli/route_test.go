@@ -32,3 +32,13 @@ func TestRequestsNeverGoToAnotherClusterThanTheNamedOne(t *testing.T) {
 		t.Errorf("requests: %v", b.api.requests)
 	}
 }
+
+func TestSubmitToANamedClusterRequestsTheStatusOnce(t *testing.T) {
+	b := newBench(t)
+	b.api.view.Name = "home"
+	b.write("job.yaml", helloFile)
+	b.expect(exit.Done, "submit", "job.yaml", "--cluster", "home")
+	if n := b.api.count("GET", "/v1/status"); n != 1 {
+		t.Errorf("%d status requests", n)
+	}
+}

@@ -73,7 +73,8 @@ func leaveCluster(ctx context.Context, c *command.Call, force bool) error {
 		return err
 	}
 	// The node closes its socket before it moves its data aside. Wait for both, because a new node needs the empty folder.
-	late := &exit.Error{Code: exit.Unreachable, Detail: fmt.Sprintf("the local node has not ended within %s.", leaveTimeout), Hint: "Its log says what it waits for: " + host.LogName}
+	late := &exit.Error{Code: exit.Unreachable, Detail: fmt.Sprintf("the local node has not ended within %s.", leaveTimeout),
+		Hint: "Its log says what it waits for: " + host.LogName}
 	return poll(ctx, c, leaveTimeout, late, func(cl *reach.Client) (bool, error) {
 		err := cl.Probe(ctx, "/healthz", nil)
 		_, exists := reach.NodeIn(c.Reach.DataDir())

@@ -112,7 +112,8 @@ func recoverAnswer(v *transport.RecoverView) screen.Answer {
 
 func awaitRecovered(ctx context.Context, c *command.Call, was *transport.RecoverView) error {
 	v, now := &task.ClusterView{}, &transport.RecoverView{}
-	late := &exit.Error{Code: exit.Unreachable, Detail: fmt.Sprintf("this machine did not become the leader within %s.", recoverTimeout), Hint: "lanjobs status shows its state; its log: " + host.LogName}
+	late := &exit.Error{Code: exit.Unreachable, Detail: fmt.Sprintf("this machine did not become the leader within %s.", recoverTimeout),
+		Hint: "lanjobs status shows its state; its log: " + host.LogName}
 	err := poll(ctx, c, recoverTimeout, late, func(cl *reach.Client) (bool, error) {
 		if v = cl.Status(ctx); v == nil || cl.Probe(ctx, "/v1/recover", now) != nil {
 			return false, nil

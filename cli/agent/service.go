@@ -55,7 +55,8 @@ func installedService(ctx context.Context, c *command.Call) (service.Manager, se
 }
 
 func noManager(err error) error {
-	return &exit.Error{Code: exit.NotFound, Detail: err.Error() + ".", Hint: `Make your init system run: lanjobs serve   Until the next reboot, lanjobs submit, init and join also start a node in the background`}
+	return &exit.Error{Code: exit.NotFound, Detail: err.Error() + ".",
+		Hint: `Make your init system run: lanjobs serve   Until the next reboot, lanjobs submit, init and join also start a node in the background`}
 }
 
 func needRoot(c *command.Call, user bool) error {
@@ -77,7 +78,8 @@ func changeableService(ctx context.Context, c *command.Call) (service.Manager, s
 		return m, st, err
 	}
 	if !st.Installed {
-		return m, st, &exit.Error{Code: exit.NoNode, Detail: "the service is not installed.", Hint: "sudo lanjobs service install   or for you alone: lanjobs service install --user"}
+		return m, st, &exit.Error{Code: exit.NoNode, Detail: "the service is not installed.",
+			Hint: "sudo lanjobs service install   or for you alone: lanjobs service install --user"}
 	}
 	return m, st, needRoot(c, st.OfUser)
 }

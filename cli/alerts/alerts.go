@@ -31,7 +31,8 @@ func Group() *command.Command {
 			Long: `SUBJECT is ` + subjects + `. A name alone is enough if it is unique. Silenced alerts are still listed.
   lanjobs alerts silence pc-win --for 2d --reason holiday
   lanjobs alerts silence pc-win --for 0                        end the silence`,
-			Flags: []command.Flag{{Name: "for", Value: 24 * time.Hour, Usage: "send no messages for `TIME` (default 1d); 0 ends a silence"}, {Name: "reason", Usage: "record the reason as `TEXT`"}}},
+			Flags: []command.Flag{{Name: "for", Value: 24 * time.Hour, Usage: "send no messages for `TIME` (default 1d); 0 ends a silence"},
+				{Name: "reason", Usage: "record the reason as `TEXT`"}}},
 		{Name: "rule", Operands: "[RULE]", Max: 1, Short: "list the alert rules, or change one", Takes: command.TakesNode | command.TakesOutput, Run: runRule,
 			Long: `  lanjobs alerts rule backlog --after 4h --severity high
   lanjobs alerts rule backlog --severity default --after 0          restore the defaults`,

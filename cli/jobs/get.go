@@ -81,7 +81,8 @@ func reportFetched(c *command.Call, j *task.JobView, r *travel.Results) error {
 
 func noResults(j *task.JobView) error {
 	if j.State.Final() {
-		return &exit.Error{Code: exit.NotFound, Detail: fmt.Sprintf("%s has ended (%s) and has no matching result files.", j.Name, j.State), Hint: fmt.Sprintf("To get the results of an earlier stage: lanjobs get %s/STAGE", j.ID)}
+		return &exit.Error{Code: exit.NotFound, Detail: fmt.Sprintf("%s has ended (%s) and has no matching result files.", j.Name, j.State),
+			Hint: fmt.Sprintf("To get the results of an earlier stage: lanjobs get %s/STAGE", j.ID)}
 	}
 	return &exit.Error{Code: exit.NotFound, Detail: fmt.Sprintf("%s has no results yet: %d of %s are done.", j.Name, j.Shards.Succeeded, task.Count(j.Shards.Total, "shard")),
 		Hint: fmt.Sprintf("lanjobs get %s --wait", j.ID)}

@@ -1,10 +1,13 @@
 package reach
 
 import (
+	"bytes"
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -56,18 +59,24 @@ func (r *Reach) RoundTrip(req *http.Request) (*http.Response, error) {
 var errOtherCluster = errors.New("the local node belongs to another cluster")
 
 // tryLocal sends the first request to the local node, unless --cluster names another cluster.
-func (r *Reach) tryLocal(req *http.Request) (*http.Response, error) {
+func (r *Reach) tryLocal(req *http.Request) (resp *http.Response, err error) {
 	here := r.Prober(r.localDir())
 	if r.Cluster != "" {
-		var v task.ClusterView
-		if err := here.Probe(req.Context(), "/v1/status", &v); err != nil {
+		var status json.RawMessage
+		if err := here.Probe(req.Context(), "/v1/status", &status); err != nil {
 			return nil, err
 		}
-		if v.Name != r.Cluster {
+		var v task.ClusterView
+		if json.Unmarshal(status, &v) != nil || v.Name != r.Cluster {
 			return nil, r.otherCluster(v.Name)
 		}
+		if req.URL.RequestURI() == "/v1/status" { // do not request the status twice
+			resp = &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(bytes.NewReader(status))}
+		}
 	}
-	resp, err := here.Conn.RoundTrip(req)
+	if resp == nil {
+		resp, err = here.Conn.RoundTrip(req)
+	}
 	if err == nil {
 		r.chosen.Store(&Login{conn: here.Conn})
 	}

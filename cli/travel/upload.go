@@ -142,7 +142,8 @@ func put(ctx context.Context, c *command.Call, dir string, f task.File, from int
 	}
 	defer file.Close()
 	query := url.Values{"size": {strconv.FormatInt(f.Size, 10)}, "from": {strconv.FormatInt(from, 10)}}
-	resp, err := c.API.Do(ctx, reach.Request{Method: http.MethodPut, Path: "/v1/files/" + string(f.Sum), Query: query, Body: &transport.Raw{Body: io.NewSectionReader(file, from, f.Size-from)}})
+	resp, err := c.API.Do(ctx, reach.Request{Method: http.MethodPut, Path: "/v1/files/" + string(f.Sum),
+		Query: query, Body: &transport.Raw{Body: io.NewSectionReader(file, from, f.Size-from)}})
 	if err == nil {
 		return resp.Body.Close()
 	}
