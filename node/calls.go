@@ -53,14 +53,13 @@ func (m backend) answerDoctor(ctx context.Context, _ task.NodeID, _ *transport.D
 	return &transport.DoctorReply{View: *m.Doctor(ctx)}, nil
 }
 
-// leadersLedger lets package admission read and change the ledger while this machine is the leader.
-type leadersLedger struct{ *Core }
-
 // Leading implements admission.Ledger.
-func (l leadersLedger) Leading() bool { return l.leader.Leading() }
+func (m backend) Leading() bool { return m.core.leader.Leading() }
 
-// Read implements admission.Ledger.
-func (l leadersLedger) Read(f func(*fsm.State)) { l.Ledger.Read(f) }
+// Propose implements admission.Ledger.
+func (m backend) Propose(ctx context.Context, cmd fsm.Command) (fsm.Result, error) {
+	return m.core.Propose(ctx, cmd)
+}
 
 // addresses returns the network addresses of all members except the given one.
 func (m *machine) addresses(except task.NodeID) (out []identity.Member) {

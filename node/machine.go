@@ -126,7 +126,7 @@ func buildMachine(ctx context.Context, cfg local.Config, again bool) (m *machine
 	if err := m.openCore(ctx, incarnation, audit); err != nil {
 		return m, err
 	}
-	m.admission = admission.New(admission.Config{Cluster: m.identity.Cluster, Ledger: leadersLedger{m.core}, Addresses: m.addresses, Clock: cfg.Clock, Log: cfg.Log,
+	m.admission = admission.New(admission.Config{Cluster: m.identity.Cluster, Ledger: backend{m}, Addresses: m.addresses, Clock: cfg.Clock, Log: cfg.Log,
 		Met: func(id task.NodeID, p discovery.Peer) { m.net.Book.Update(id, p) }})
 	if m.api, err = m.newAPI(audit); err != nil {
 		return m, err

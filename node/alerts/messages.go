@@ -137,12 +137,7 @@ func SubjectOf(s *fsm.State, typed task.Subject) task.Subject {
 }
 
 func silenced(a *fsm.Alerts, al *fsm.Alert, wall time.Time) bool {
-	for _, s := range a.Silences {
-		if al.Matches(s.Only) && wall.UnixMilli() < int64(s.Until) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(a.Silences, func(s *task.Silence) bool { return al.Matches(s.Only) && wall.UnixMilli() < int64(s.Until) })
 }
 
 // Leaderless returns the "no leader" message and the channels to send it to, or no channels if it is too early. The message names the

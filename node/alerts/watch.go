@@ -93,13 +93,12 @@ func (w *Watch) Alerts(v *plan.View, wall time.Time, facts Facts) (out []fsm.Com
 			if p.raise && !r.chosen {
 				alert.Severity = task.SeverityHigh
 			}
-			switch {
-			case open == nil:
+			if open == nil {
 				alert.Since = task.MomentOf(wall.Add(-max(v.Led-seen[k], p.lasted).Duration()))
-				alert.Text, alert.Fix = p.describe()
-			case p.job != "" && p.job == open.Job:
+			}
+			if open != nil && p.job != "" && p.job == open.Job {
 				alert.Text, alert.Fix = open.Text, open.Fix
-			default:
+			} else {
 				alert.Text, alert.Fix = p.describe()
 			}
 			if open == nil || open.Text != alert.Text || open.Fix != alert.Fix || open.Severity != alert.Severity || open.Job != alert.Job {

@@ -119,7 +119,7 @@ func (r *Replica) OtherVoters() []task.NodeID {
 // because no other node could take over.
 func (r *Replica) waitsForDisk() bool { return r.Late() && len(r.OtherVoters()) > 0 }
 
-// HasCopy reports whether this node keeps an up-to-date copy of the ledger.
+// HasCopy reports whether this node keeps a copy of the ledger and is not blocked by its disk.
 func (r *Replica) HasCopy() bool {
 	member, _ := r.Part(r.Self)
 	return member && !r.waitsForDisk()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -42,37 +43,41 @@ type Terms struct {
 	Stuck func(term uint64, err error)
 }
 
-// heldTerm is a term that this node leads.
-type heldTerm struct {
-	term   uint64
-	cancel context.CancelCauseFunc
-	done   chan struct{}
-}
-
 // Run follows leadership changes until ctx ends. It compares term numbers, because Raft's LeaderCh drops values and can hide that
 // leadership was lost and regained.
 func (t *Terms) Run(ctx context.Context) error {
-	var now *heldTerm
-	poll := t.Clock.NewTimer(termPoll)
-	defer poll.Stop()
-	defer func() { now.end(context.Cause(ctx)) }()
-	for {
-		term, leads := leadership(t.Raft)
-		if now != nil && (!leads || term != now.term) {
-			now.end(ErrLeadershipLost)
-			now = nil
-			continue // stopping the old term may have taken long, so check the leadership again
+	for ctx.Err() == nil {
+		if term, leads := leadership(t.Raft); leads {
+			t.hold(ctx, term)
+		} else {
+			t.wait(ctx)
 		}
-		if now == nil && leads {
-			now = t.begin(ctx, term)
+	}
+	return nil
+}
+
+// hold runs Lead for one leadership term. When the term or ctx ends, it cancels Lead and waits for it to return.
+func (t *Terms) hold(ctx context.Context, term uint64) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	var work sync.WaitGroup
+	work.Go(func() {
+		if t.confirm(ctx, term) {
+			t.Lead(ctx, term)
 		}
-		select {
-		case <-t.Raft.LeaderCh():
-		case <-poll.C():
-			poll.Reset(termPoll)
-		case <-ctx.Done():
-			return nil
-		}
+	})
+	for now, leads := term, true; leads && now == term && ctx.Err() == nil; now, leads = leadership(t.Raft) {
+		t.wait(ctx)
+	}
+	cancel(ErrLeadershipLost)
+	work.Wait()
+}
+
+// wait blocks until the leadership may have changed.
+func (t *Terms) wait(ctx context.Context) {
+	select {
+	case <-t.Raft.LeaderCh():
+	case <-t.Clock.After(termPoll):
+	case <-ctx.Done():
 	}
 }
 
@@ -86,27 +91,6 @@ func leadership(r termRaft) (term uint64, leads bool) {
 			return term, leads
 		}
 	}
-}
-
-func (t *Terms) begin(ctx context.Context, term uint64) *heldTerm {
-	ctx, cancel := context.WithCancelCause(ctx)
-	h := &heldTerm{term: term, cancel: cancel, done: make(chan struct{})}
-	go func() {
-		defer close(h.done)
-		if t.confirm(ctx, term) {
-			t.Lead(ctx, term)
-		}
-	}()
-	return h
-}
-
-// end cancels the term first, then waits for its work to return.
-func (h *heldTerm) end(cause error) {
-	if h == nil {
-		return
-	}
-	h.cancel(cause)
-	<-h.done
 }
 
 // confirm commits a Raft barrier to prove that this node is the leader. It retries until that succeeds or the term ends.

@@ -198,15 +198,12 @@ func (m *Monitor) Run(ctx context.Context, busy func() bool, changed func(task.D
 			reported = now
 			changed(now)
 		}
-		timer := m.Clock.NewTimer(wait)
 		select {
-		case <-timer.C():
+		case <-m.Clock.After(wait):
 		case <-m.wake:
 		case <-ctx.Done():
-			timer.Stop()
 			return
 		}
-		timer.Stop()
 	}
 }
 

@@ -57,14 +57,11 @@ func Open(dataDir string) (*Store, error) {
 func inspect(dataDir string) error {
 	path := filepath.Join(dataDir, StoreFile)
 	info, err := os.Stat(path)
-	switch {
-	case errors.Is(err, fs.ErrNotExist) || err == nil && info.Size() == 0:
+	if errors.Is(err, fs.ErrNotExist) || err == nil && info.Size() == 0 {
 		if _, err := os.Stat(filepath.Join(dataDir, "identity.json")); err != nil {
 			return nil
 		}
 		return fmt.Errorf("%w: the file is missing or empty", ErrDamaged)
-	case err != nil:
-		return nil // opening the file for writing will report this error
 	}
 	err = boltfile.View(path, func(tx *bbolt.Tx) error {
 		return tx.ForEach(func(_ []byte, b *bbolt.Bucket) error { return b.ForEach(func(_, _ []byte) error { return nil }) })

@@ -1,6 +1,7 @@
 package network
 
 import (
+	"cmp"
 	"slices"
 	"sync"
 	"time"
@@ -96,10 +97,9 @@ func (n *Network) Name(id task.NodeID) string {
 	if id == n.cfg.Self.NodeID {
 		return n.cfg.Self.Name
 	}
-	if n.Book != nil {
-		if p, ok := n.Book.Peer(id); ok && p.Name != "" {
-			return p.Name
-		}
+	if n.Book == nil {
+		return string(id)
 	}
-	return string(id)
+	p, _ := n.Book.Peer(id)
+	return cmp.Or(p.Name, string(id))
 }

@@ -3,9 +3,9 @@ package notify
 import (
 	"encoding/base64"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
-	"unicode"
 )
 
 const hidden = "••••"
@@ -13,45 +13,32 @@ const hidden = "••••"
 // Shorter strings are not redacted, because they are too common. For example, "no" in a URL must not hide part of "no such host".
 const shortestSecret, shortestWord = 3, 4
 
-// redact removes the secret parts of URLs (user, password, path and query) from a text. Services and libraries may reformat a secret, so it
+// redact removes the secret parts of a URL (user, password, path and query) from a text. Services and libraries may reformat a secret, so it
 // also removes every word that contains a word of a secret.
-func redact(text string, urls ...string) string {
-	var secrets, words []string
-	for _, raw := range urls {
-		secrets = append(secrets, secretsOf(raw)...)
-	}
+func redact(text, secretURL string) string {
+	var words []string
+	secrets := secretsOf(secretURL)
 	slices.SortFunc(secrets, func(a, b string) int { return len(b) - len(a) }) // replace long secrets before their substrings
 	for _, s := range secrets {
 		if len(s) >= shortestSecret {
 			text = strings.ReplaceAll(text, s, hidden)
 		}
-		for _, word := range strings.FieldsFunc(s, notInWord) {
+		for _, word := range wordPattern.FindAllString(s, -1) {
 			if len(word) >= shortestWord {
 				words = append(words, strings.ToLower(word))
 			}
 		}
 	}
-	var out strings.Builder
-	for text != "" {
-		end := strings.IndexFunc(text, notInWord)
-		if end == 0 {
-			end = strings.IndexFunc(text, func(r rune) bool { return !notInWord(r) })
+	return wordPattern.ReplaceAllStringFunc(text, func(word string) string {
+		lower := strings.ToLower(word)
+		if slices.ContainsFunc(words, func(secret string) bool { return strings.Contains(lower, secret) }) {
+			return hidden
 		}
-		if end < 0 {
-			end = len(text)
-		}
-		piece := text[:end]
-		lower := strings.ToLower(piece)
-		if slices.ContainsFunc(words, func(word string) bool { return strings.Contains(lower, word) }) {
-			piece = hidden
-		}
-		out.WriteString(piece)
-		text = text[end:]
-	}
-	return out.String()
+		return word
+	})
 }
 
-func notInWord(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }
+var wordPattern = regexp.MustCompile(`[\pL\p{Nd}]+`)
 
 // secretsOf returns the secret parts of a URL, both escaped and unescaped. Except in web and mail URLs the host is secret too, because many
 // services put an API key there.

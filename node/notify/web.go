@@ -123,12 +123,9 @@ func (s *Sender) webhook(ctx context.Context, to string, n *task.Notification, m
 
 // ping sends a heartbeat to a watchdog service, with any current problems.
 func (s *Sender) ping(ctx context.Context, to string, n *task.Notification, m message) (err error) {
-	for i := range n.Alerts {
-		if a := &n.Alerts[i]; a.Open() && a.Severity == task.SeverityHigh {
-			if to, err = url.JoinPath(to, "fail"); err != nil {
-				return errIncompleteURL
-			}
-			break
+	if m.urgent {
+		if to, err = url.JoinPath(to, "fail"); err != nil {
+			return errIncompleteURL
 		}
 	}
 	return s.post(ctx, to, "text/plain; charset=utf-8", []byte(m.whole()), n.ID)

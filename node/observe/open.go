@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -96,8 +97,8 @@ func (f *file) setAside(path string, s survey) error {
 
 // lastOld returns the position of the last event in the old files.
 func (f *file) lastOld() (Position, error) {
-	for i := len(f.old) - 1; i >= 0; i-- {
-		file, err := os.Open(filepath.Join(f.cfg.Dir, f.old[i].name))
+	for _, old := range slices.Backward(f.old) {
+		file, err := os.Open(filepath.Join(f.cfg.Dir, old.name))
 		if err != nil {
 			return Position{}, err
 		}

@@ -124,10 +124,13 @@ func (s *Stores) checkMark(mark *storeMark, have progress) error {
 
 // tag writes the ids and generation of a new Raft store. It writes raft.mark last, so that the store still counts as new after a crash.
 func (s *Stores) tag() error {
-	id, generation := rand.Text(), binary.BigEndian.AppendUint64(nil, s.Generation)
+	id := rand.Text()
+	err := errors.Join(s.Store.Set(keyNode, []byte(s.Self)), s.Store.Set(keyStore, []byte(id)))
+	if s.Generation > 1 { // a missing key means the first generation, which saves most new nodes a disk sync
+		err = errors.Join(err, s.Store.Set(keyGeneration, binary.BigEndian.AppendUint64(nil, s.Generation)))
+	}
 	// bbolt syncs its file, but not the directory entry.
-	if err := errors.Join(s.Store.Set(keyNode, []byte(s.Self)), s.Store.Set(keyStore, []byte(id)), s.Store.Set(keyGeneration, generation),
-		identity.SyncDir(s.dir())); err != nil {
+	if err := errors.Join(err, identity.SyncDir(s.dir())); err != nil {
 		return fmt.Errorf("write the ids of the new raft store: %w", err)
 	}
 	return s.writeMark(storeMark{Node: s.Self, Store: id})

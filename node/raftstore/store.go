@@ -97,7 +97,7 @@ func open(cfg Config) (*Stores, error) {
 	}
 	store, err := openBolt(cfg.file())
 	if err != nil {
-		return nil, err
+		return nil, explainOpen(err)
 	}
 	s := &Stores{Config: cfg, Store: store}
 	if !fresh {
@@ -179,22 +179,19 @@ func removeUnfinishedSnapshots(dir string) (err error) {
 	return err
 }
 
+// explainOpen returns ErrLocked for a file that another process has open.
+func explainOpen(err error) error {
+	if errors.Is(err, berrors.ErrTimeout) {
+		err = ErrLocked
+	}
+	return fmt.Errorf("open the raft store: %w", err)
+}
+
 // openBolt opens raft.db for writing.
 func openBolt(path string) (store *raftboltdb.BoltStore, err error) {
 	err = boltfile.Guard(func() (err error) {
 		store, err = raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: boltfile.Options(), MsgpackUseNewTimeFormat: true})
 		return err
 	})
-	return store, explainOpen(err)
-}
-
-// explainOpen returns ErrLocked for a file that another process has open.
-func explainOpen(err error) error {
-	switch {
-	case err == nil:
-		return nil
-	case errors.Is(err, berrors.ErrTimeout):
-		err = ErrLocked
-	}
-	return fmt.Errorf("open the raft store: %w", err)
+	return store, err
 }

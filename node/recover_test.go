@@ -1,0 +1,24 @@
+package node
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"lanjobs/node/recovery"
+	"lanjobs/task"
+	"lanjobs/transport"
+)
+
+func TestRestoreIsRefusedWhileTheClusterHasALeader(t *testing.T) {
+	m, addr, _ := portOfCluster(t)
+	plain, err := recovery.Pack(transport.BackupHead{Format: transport.BackupFormat, ClusterID: m.identity.Cluster.ID, Seeds: []string{loopbackPort(t), addr}},
+		m.core.Ledger.Freeze(), m.identity.Cluster.Generation)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, err = recovery.Restore(t.Context(), founderConfig(t, t.TempDir(), loopbackPort(t)), plain, recovery.How{})
+	if !errors.Is(err, task.ErrConflict) || !strings.Contains(err.Error(), addr) {
+		t.Errorf("got %v, want a conflict that names %s", err, addr)
+	}
+}
