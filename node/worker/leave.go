@@ -54,7 +54,8 @@ func (w *Worker) handOver(ctx context.Context) {
 	for _, s := range short {
 		w.cfg.Runner.Shorten(s.token.Execution(), s.deadlines)
 	}
-	w.cfg.Log.Info("tasks keep running while this node restarts", "attempts", len(short), "stopped_in", short[0].deadlines.Term.Sub(w.cfg.Clock.Boot()).Round(time.Second))
+	w.cfg.Log.Info("tasks keep running while this node restarts", "attempts", len(short),
+		"stopped_in", short[0].deadlines.Term.Sub(w.cfg.Clock.Boot()).Round(time.Second))
 	req := &transport.RenewRequest{Incarnation: w.cfg.Incarnation, Tokens: tokens, Load: w.cfg.Load(), Most: restartLease}
 	_ = within(ctx, w.cfg.Clock, lastReportsTimeout, func(ctx context.Context) error {
 		for wait := slowBackoff(); ; {

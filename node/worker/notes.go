@@ -1,10 +1,8 @@
 package worker
 
 import (
-	"errors"
 	"log/slog"
 	"strconv"
-	"strings"
 
 	"lanjobs/task"
 	"lanjobs/task/wire"
@@ -16,23 +14,18 @@ type notes struct {
 	log   *slog.Logger
 }
 
-// A key in the store is one of these prefixes followed by the lease token.
-const (
-	reportPrefix = "report/"
-	deferPrefix  = "defer/"
-)
+// reportPrefix begins every key in the store. The lease token follows it.
+const reportPrefix = "report/"
 
-func noteKey(prefix string, t task.Token) string { return prefix + strconv.FormatUint(uint64(t), 16) }
+func noteKey(t task.Token) string { return reportPrefix + strconv.FormatUint(uint64(t), 16) }
 
 // keep stores reports that must be retried, unless the runner already has them on disk. Most reports are acknowledged at once and are never
 // stored.
 func (n *notes) keep(group []*delivery) {
 	records := map[string][]byte{}
-	var put []*delivery
 	for _, d := range group {
 		if !d.recorded && !d.stored {
-			records[noteKey(reportPrefix, d.report.Token)] = wire.Append(nil, &d.report)
-			put = append(put, d)
+			records[noteKey(d.report.Token)] = wire.Append(nil, &d.report)
 		}
 	}
 	if len(records) == 0 {
@@ -42,8 +35,8 @@ func (n *notes) keep(group []*delivery) {
 		n.log.Error("cannot store unsent reports", "count", len(records), "error", err)
 		return // storing is retried before the next send
 	}
-	for _, d := range put {
-		d.stored = true
+	for _, d := range group {
+		d.stored = d.stored || !d.recorded
 	}
 }
 
@@ -52,7 +45,7 @@ func (n *notes) remove(done []*delivery) {
 	var keys []string
 	for _, d := range done {
 		if d.stored {
-			keys = append(keys, noteKey(reportPrefix, d.report.Token), noteKey(deferPrefix, d.report.Token))
+			keys = append(keys, noteKey(d.report.Token))
 		}
 	}
 	if len(keys) == 0 {
@@ -64,8 +57,9 @@ func (n *notes) remove(done []*delivery) {
 }
 
 // keepDeferral records on disk that a task asked to run later. The runner stores only how the process exited.
-func (n *notes) keepDeferral(t task.Token, wait task.Millis) error {
-	return n.store.Put(map[string][]byte{noteKey(deferPrefix, t): []byte(strconv.FormatInt(int64(wait), 10))})
+func (n *notes) keepDeferral(a *task.Assignment, wait task.Millis) error {
+	r := endReport(a, task.Outcome{End: task.EndDeferred, Wait: wait})
+	return n.store.Put(map[string][]byte{noteKey(a.Token): wire.Append(nil, &r)})
 }
 
 // load restores the stored reports and requests to run later after a restart of the node. It removes obsolete and unreadable records.
@@ -76,8 +70,14 @@ func (r *reporter) load() error {
 	}
 	var waste []string
 	for key, value := range records {
-		if err := r.loadRecord(key, value); err != nil {
-			r.cfg.Log.Info("removing an unusable record from the store of reports", "key", key, "error", err)
+		d := &delivery{stored: true, retry: slowBackoff()}
+		switch err := wire.Read(value, &d.report); {
+		case err != nil || key != noteKey(d.report.Token):
+			r.cfg.Log.Info("removing an unreadable record from the store of reports", "key", key, "error", err)
+			waste = append(waste, key)
+		case d.report.Outcome.End != task.EndDeferred:
+			r.outbox.insert(d)
+		case !r.leases.setDeferred(d.report.Token, d.report.Outcome.Wait): // the attempt no longer exists
 			waste = append(waste, key)
 		}
 	}
@@ -85,31 +85,4 @@ func (r *reporter) load() error {
 		return nil
 	}
 	return r.notes.store.Delete(waste)
-}
-
-func (r *reporter) loadRecord(key string, value []byte) error {
-	if strings.HasPrefix(key, reportPrefix) {
-		d := &delivery{stored: true, retry: slowBackoff()}
-		err := wire.Read(value, &d.report)
-		if err == nil {
-			r.outbox.insert(d)
-		}
-		return err
-	}
-	name, isDeferral := strings.CutPrefix(key, deferPrefix)
-	if !isDeferral {
-		return errors.New("unknown kind of record")
-	}
-	token, err := strconv.ParseUint(name, 16, 64)
-	if err != nil {
-		return err
-	}
-	wait, err := strconv.ParseInt(string(value), 10, 64)
-	if err != nil {
-		return err
-	}
-	if !r.leases.setDeferred(task.Token(token), task.Millis(wait)) {
-		return errors.New("the attempt of this record no longer exists")
-	}
-	return nil
 }

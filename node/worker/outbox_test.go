@@ -278,6 +278,7 @@ func TestUnknownNotesAreRemoved(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		n := l.bareNode(1, 1, endless)
 		n.store.data = map[string][]byte{"defer/1f": []byte("5"), "defer/x": nil, "what/1": nil, "report/2": []byte("{")}
+		n.store.data[noteKey(3)] = wire.Append(nil, &task.Report{Token: 3, Outcome: task.Outcome{End: task.EndDeferred}}) // of an unknown attempt
 		n.start()
 		l.until(time.Second, "removed", func() bool { n.store.mu.Lock(); defer n.store.mu.Unlock(); return len(n.store.data) == 0 })
 	})

@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"lanjobs/task"
+	"lanjobs/task/bell"
 	"lanjobs/task/runner"
 	"lanjobs/transport"
 )
@@ -112,10 +113,7 @@ func (r *reporter) nextGroup(ctx context.Context) []*delivery {
 				continue
 			}
 		}
-		select {
-		case <-r.signals.report:
-		case <-ctx.Done():
-		}
+		bell.Wait(ctx, r.signals.report)
 	}
 	return nil
 }

@@ -35,9 +35,7 @@ func (s *signals) await(ctx context.Context, ok func() bool) bool {
 		if ok() {
 			return true
 		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
+		if !bell.Wait(ctx, changed) {
 			return false
 		}
 	}

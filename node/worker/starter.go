@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"lanjobs/task"
+	"lanjobs/task/bell"
 	"lanjobs/transport"
 )
 
@@ -48,9 +49,7 @@ func (s *starter) run(ctx context.Context) {
 				}
 			})
 		}
-		select {
-		case <-s.signals.start:
-		case <-ctx.Done():
+		if !bell.Wait(ctx, s.signals.start) {
 			return
 		}
 	}
@@ -80,9 +79,7 @@ func (s *starter) fetchAndStart(ctx context.Context, a *attempt) {
 func (s *starter) confirmAndStart(ctx context.Context, a *attempt, spec *task.Spec, acked <-chan struct{}) {
 	for acked != nil {
 		s.signals.renew.send()
-		select {
-		case <-acked:
-		case <-ctx.Done():
+		if !bell.Wait(ctx, acked) {
 			return
 		}
 		acked = s.prepare(a, spec)

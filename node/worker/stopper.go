@@ -77,7 +77,8 @@ func (l *leases) enforce(now task.Boot) (stops []stopOrder, dropped int, ends []
 			l.link.again.Store(true) // register again as soon as the leader is reachable
 		case a.phase == phaseConfirming:
 			l.endUnstarted(a)
-			ends = append(ends, endReport(&a.Assignment, task.Outcome{End: task.EndLeaseLost, Message: "not started, because the leader did not confirm its lease in time"}))
+			o := task.Outcome{End: task.EndLeaseLost, Message: "not started, because the leader did not confirm its lease in time"}
+			ends = append(ends, endReport(&a.Assignment, o))
 		default:
 			l.remove(a)
 			dropped++

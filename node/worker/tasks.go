@@ -24,7 +24,8 @@ type tasks struct {
 
 // errLost returns the error for a task whose lease has expired by this machine's clock.
 func errLost() error {
-	return task.NewProblem(task.ErrStaleToken, "lease lost: another execution may own this shard", "Stop the task now. The cluster refuses all further writes of this attempt.")
+	return task.NewProblem(task.ErrStaleToken, "lease lost: another execution may own this shard",
+		"Stop the task now. The cluster refuses all further writes of this attempt.")
 }
 
 // Lease returns the deadlines of an attempt, and reports whether its lease is valid by this machine's clock.
@@ -137,7 +138,8 @@ func (t *tasks) Confirm(ctx context.Context, as *task.Assignment) (task.Deadline
 		return task.Deadlines{}, fmt.Errorf("%w: %w", task.ErrNoLeader, context.Cause(ctx))
 	}
 	if !done {
-		return task.Deadlines{}, task.NewProblem(task.ErrNoLeader, "no majority confirmed the lease in time", "The task can keep working. Retry the request later.")
+		return task.Deadlines{}, task.NewProblem(task.ErrNoLeader, "no majority confirmed the lease in time",
+			"The task can keep working. Retry the request later.")
 	}
 	d, ok := t.Lease(as.Execution())
 	if !ok {
@@ -153,7 +155,7 @@ func (t *tasks) Defer(_ context.Context, as *task.Assignment, wait task.Millis) 
 		return err
 	}
 	wait = max(wait, 0)
-	if err := t.reporter.notes.keepDeferral(as.Token, wait); err != nil {
+	if err := t.reporter.notes.keepDeferral(as, wait); err != nil {
 		return fmt.Errorf("store deferral: %w", err)
 	}
 	if !t.leases.setDeferred(as.Token, wait) {

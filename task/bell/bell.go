@@ -55,3 +55,13 @@ func Sleep(ctx context.Context, clock task.Clock, d time.Duration) bool {
 	}
 	return ctx.Err() == nil
 }
+
+// Wait waits until a channel is signaled or closed. It returns false if ctx ends first.
+func Wait(ctx context.Context, c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}

@@ -37,11 +37,8 @@ func (b *backstop) run() {
 		if running := b.killOverdue(r.clock.Boot()); len(running) > 0 {
 			b.notes.keep(running)
 			bell.Sleep(r.ctx, r.clock, pollInterval)
-			continue
-		}
-		select {
-		case <-r.ctx.Done():
-		case <-b.wake:
+		} else {
+			bell.Wait(r.ctx, b.wake)
 		}
 	}
 }

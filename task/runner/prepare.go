@@ -129,7 +129,8 @@ func (pr *preparer) prepare(ctx context.Context, rec *record, u *users.User, sta
 	}
 	rec.Info.Workdir, rec.Info.Item, rec.Path = found.Dir, found.Item, setup.PathIn(found.Env)
 	return &guard.Launch{User: u, Path: found.Path, Args: found.Args, Env: found.Env, Dir: found.Dir, Mark: files.MarkName + "=" + p.Dir, StopFile: p.Stop,
-		Timeout: stage.Timeout, StopGrace: stage.Lease.StopGrace, StallTimeout: stage.StallTimeout, Limits: cgroup.Limits{MilliCPU: stage.Resources.MilliCPU, MemoryMB: stage.Resources.MemoryMB}, Granted: rec.Assignment.Granted}, nil
+		Timeout: stage.Timeout, StopGrace: stage.Lease.StopGrace, StallTimeout: stage.StallTimeout,
+		Limits: cgroup.Limits{MilliCPU: stage.Resources.MilliCPU, MemoryMB: stage.Resources.MemoryMB}, Granted: rec.Assignment.Granted}, nil
 }
 
 // setUp finds the program, environment and working directory of a task, with the rights of the task's user.
@@ -137,8 +138,8 @@ func (pr *preparer) setUp(ctx context.Context, rec *record, u *users.User, s *se
 	if u != nil {
 		return pr.others.SetUp(ctx, u, rec.Assignment.Execution(), s)
 	}
-	s.Ask = func(what string, question func() ([]byte, error)) ([]byte, error) {
-		return pr.probes.Ask(ctx, pr.cfg.Clock, what, question)
+	s.Ask = func(what string, access func() ([]byte, error)) ([]byte, error) {
+		return pr.probes.Ask(ctx, pr.cfg.Clock, what, access)
 	}
 	return s.Run()
 }

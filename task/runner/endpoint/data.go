@@ -123,7 +123,7 @@ func parseIfMatch(h http.Header) (*uint64, error) {
 func requestID(h http.Header) (task.RequestID, error) {
 	id := task.RequestID(h.Get(task.HeaderRequestID))
 	if id != "" && !id.Valid() {
-		return "", task.NewProblem(task.ErrInvalid, fmt.Sprintf("%s must have at most %d letters, digits and punctuation marks", task.HeaderRequestID, task.MaxRequestID), "")
+		return "", task.NewProblem(task.ErrInvalid, fmt.Sprintf("%s must have at most %d letters, digits and punctuation", task.HeaderRequestID, task.MaxRequestID), "")
 	}
 	return id, nil
 }

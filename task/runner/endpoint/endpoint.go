@@ -67,7 +67,8 @@ func Open(cfg Config) (*Endpoint, error) {
 	e.ctx, e.cancel = context.WithCancel(context.Background())
 	routes := sync.OnceValue(e.routes) // build the routes at the first request, because most tasks send none
 	e.server = &http.Server{
-		Handler: http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) { routes().ServeHTTP(w, req) }), ReadHeaderTimeout: time.Minute, ErrorLog: slog.NewLogLogger(cfg.Log.Handler(), slog.LevelDebug),
+		Handler:           http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) { routes().ServeHTTP(w, req) }),
+		ReadHeaderTimeout: time.Minute, ErrorLog: slog.NewLogLogger(cfg.Log.Handler(), slog.LevelDebug),
 		BaseContext: func(net.Listener) context.Context { return e.ctx }, ConnState: e.limitConns,
 	}
 	e.wg.Go(func() { _ = e.server.Serve(l) }) // Serve returns when the endpoint is closed

@@ -92,12 +92,7 @@ func (g *guard) enforce(now task.Boot, awake time.Duration) (next task.Boot, run
 
 // flushLogs regularly writes incomplete lines to the logs. It is separate from watch, so that a disk that hangs delays no deadline.
 func (g *guard) flushLogs(ctx context.Context) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-g.stale:
-		}
+	for bell.Wait(ctx, g.stale) {
 		var open []*output.Writer
 		g.mu.Lock()
 		for _, a := range g.held {

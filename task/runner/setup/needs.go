@@ -102,7 +102,7 @@ var errNoAnswer = errors.New("the file system does not answer")
 
 // asker runs a file system operation and waits for up to accessTimeout. After a timeout the operation continues in the background.
 // Concurrent operations with the same description share one result.
-type asker func(what string, question func() ([]byte, error)) ([]byte, error)
+type asker func(what string, access func() ([]byte, error)) ([]byte, error)
 
 // Probes runs accesses to file systems that may hang. While one is running, a second one of the same kind waits for its result: otherwise
 // each attempt that uses an offline share would block another thread until the machine has none left.
@@ -119,8 +119,8 @@ type probe struct {
 	hung bool
 }
 
-func (ps *Probes) Ask(ctx context.Context, clock task.Clock, what string, question func() ([]byte, error)) ([]byte, error) {
-	p := ps.begin(what, question)
+func (ps *Probes) Ask(ctx context.Context, clock task.Clock, what string, access func() ([]byte, error)) ([]byte, error) {
+	p := ps.begin(what, access)
 	if p == nil {
 		return nil, fmt.Errorf("%w: %d other file accesses hang already", errNoAnswer, maxHung)
 	}
@@ -136,7 +136,7 @@ func (ps *Probes) Ask(ctx context.Context, clock task.Clock, what string, questi
 }
 
 // begin starts a file system operation, or returns the running one with the same name. It returns nil if too many operations hang.
-func (ps *Probes) begin(what string, question func() ([]byte, error)) *probe {
+func (ps *Probes) begin(what string, access func() ([]byte, error)) *probe {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
 	if p := ps.open[what]; p != nil {
@@ -151,7 +151,7 @@ func (ps *Probes) begin(what string, question func() ([]byte, error)) *probe {
 	p := &probe{done: make(chan struct{})}
 	ps.open[what] = p
 	go func() { // the node never waits for this goroutine, because it may hang forever
-		p.data, p.err = question()
+		p.data, p.err = access()
 		ps.mu.Lock()
 		delete(ps.open, what)
 		if p.hung {

@@ -39,45 +39,45 @@ type OtherUsers struct {
 	Clock task.Clock
 
 	mu     sync.Mutex
-	all    map[string]*otherUser // the helper processes, by user id and group ids
+	all    map[string]*helper // the helper processes, by user id and group ids
 	closed bool
 }
 
-type otherUser struct {
+type helper struct {
 	proc *os.Process
 	conn net.Conn
 
 	sending sync.Mutex
 	mu      sync.Mutex
-	waiting map[task.ExecutionID]chan *answer // pending requests; nil after the helper process has exited
+	waiting map[task.ExecutionID]chan *helperResponse // pending requests; nil after the helper process has exited
 }
 
-type question struct {
+type helperRequest struct {
 	X     task.ExecutionID `json:"x"`
 	Setup *Request         `json:"setup,omitempty"` // the command to prepare
 	Clear string           `json:"clear,omitempty"` // the directory to empty
 }
 
-type answer struct {
+type helperResponse struct {
 	X       task.ExecutionID `json:"x"`
 	Program *Program         `json:"program,omitempty"`
 	Error   *StartError      `json:"error,omitempty"`
 }
 
-// maxAnswer limits the size of a response from another user's helper process, because that user can forge it.
-const maxAnswer = 32 << 20
+// maxResponse limits the size of a response from another user's helper process, because that user can forge it.
+const maxResponse = 32 << 20
 
 // setUpTimeout is how long a setup may take in another user's process. Each file access in it has its own limit, accessTimeout.
 const setUpTimeout = 6 * accessTimeout
 
 var (
-	errOtherEnded  = errors.New("lanjobs' helper process for this user has ended")
-	errOtherSilent = errors.New("lanjobs' helper process for this user does not answer")
+	errHelperExited  = errors.New("lanjobs' helper process for this user has ended")
+	errHelperTimeout = errors.New("lanjobs' helper process for this user does not answer")
 )
 
 // SetUp prepares a command in a helper process with the rights of another user.
 func (s *OtherUsers) SetUp(ctx context.Context, u *users.User, x task.ExecutionID, what *Request) (*Program, error) {
-	a, err := s.ask(ctx, u, &question{X: x, Setup: what}, s.Clock.After(setUpTimeout))
+	a, err := s.ask(ctx, u, &helperRequest{X: x, Setup: what}, s.Clock.After(setUpTimeout))
 	switch {
 	case err != nil:
 		return nil, cannotStart(126, "user %s: %v", u.Name, err)
@@ -91,7 +91,7 @@ func (s *OtherUsers) SetUp(ctx context.Context, u *users.User, x task.ExecutionI
 
 // Clear empties the private directory of an attempt with the rights of its user.
 func (s *OtherUsers) Clear(ctx context.Context, u *users.User, x task.ExecutionID, dir string) error {
-	a, err := s.ask(ctx, u, &question{X: x, Clear: dir}, nil)
+	a, err := s.ask(ctx, u, &helperRequest{X: x, Clear: dir}, nil)
 	if err == nil && a.Error != nil {
 		return a.Error
 	}
@@ -100,15 +100,15 @@ func (s *OtherUsers) Clear(ctx context.Context, u *users.User, x task.ExecutionI
 
 // ask sends a request to a user's helper process and waits for the response. If the process exits first, for example because the user logs
 // out, ask starts a new one and retries once.
-func (s *OtherUsers) ask(ctx context.Context, u *users.User, q *question, late <-chan time.Time) (*answer, error) {
+func (s *OtherUsers) ask(ctx context.Context, u *users.User, q *helperRequest, late <-chan time.Time) (*helperResponse, error) {
 	var err error
 	for range 2 {
-		var p *otherUser
+		var p *helper
 		if p, err = s.of(u); err != nil {
 			return nil, err
 		}
-		var a *answer
-		if a, err = p.ask(ctx, q, late); !errors.Is(err, errOtherEnded) {
+		var a *helperResponse
+		if a, err = p.ask(ctx, q, late); !errors.Is(err, errHelperExited) {
 			return a, err
 		}
 	}
@@ -116,7 +116,7 @@ func (s *OtherUsers) ask(ctx context.Context, u *users.User, q *question, late <
 }
 
 // of returns the helper process of a user, and starts it if necessary.
-func (s *OtherUsers) of(u *users.User) (*otherUser, error) {
+func (s *OtherUsers) of(u *users.User) (*helper, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closed {
@@ -131,13 +131,13 @@ func (s *OtherUsers) of(u *users.User) (*otherUser, error) {
 		return nil, fmt.Errorf("cannot run %s as this user: %w", s.Exe, files.Reason(err))
 	}
 	if s.all == nil {
-		s.all = map[string]*otherUser{}
+		s.all = map[string]*helper{}
 	}
 	s.all[key] = p
 	return p, nil
 }
 
-func (s *OtherUsers) start(u *users.User) (*otherUser, error) {
+func (s *OtherUsers) start(u *users.User) (*helper, error) {
 	ours, theirs, err := socketPair()
 	if err != nil {
 		return nil, err
@@ -157,7 +157,7 @@ func (s *OtherUsers) start(u *users.User) (*otherUser, error) {
 	if err := cmd.Start(); err != nil {
 		return nil, errors.Join(err, conn.Close())
 	}
-	p := &otherUser{proc: cmd.Process, conn: conn, waiting: map[task.ExecutionID]chan *answer{}}
+	p := &helper{proc: cmd.Process, conn: conn, waiting: map[task.ExecutionID]chan *helperResponse{}}
 	go func() { _ = cmd.Wait() }() // reap the helper process in the background, because it may hang on a file system
 	go p.listen()
 	return p, nil
@@ -185,18 +185,18 @@ func (s *OtherUsers) Close() {
 	}
 }
 
-func (p *otherUser) alive() bool {
+func (p *helper) alive() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.waiting != nil
 }
 
-func (p *otherUser) ask(ctx context.Context, q *question, late <-chan time.Time) (*answer, error) {
-	reply := make(chan *answer, 1)
+func (p *helper) ask(ctx context.Context, q *helperRequest, late <-chan time.Time) (*helperResponse, error) {
+	reply := make(chan *helperResponse, 1)
 	p.mu.Lock()
 	if p.waiting == nil {
 		p.mu.Unlock()
-		return nil, errOtherEnded
+		return nil, errHelperExited
 	}
 	p.waiting[q.X] = reply
 	p.mu.Unlock()
@@ -208,24 +208,24 @@ func (p *otherUser) ask(ctx context.Context, q *question, late <-chan time.Time)
 	select {
 	case a, ok := <-reply:
 		if !ok {
-			return nil, errOtherEnded
+			return nil, errHelperExited
 		}
 		return a, nil
 	case <-late:
 		_ = p.proc.Kill()
-		return nil, errOtherSilent
+		return nil, errHelperTimeout
 	case <-ctx.Done():
 		return nil, errClosed
 	}
 }
 
 // listen delivers the responses of the helper process to the waiting callers until the process exits.
-func (p *otherUser) listen() {
+func (p *helper) listen() {
 	limited := &io.LimitedReader{R: p.conn}
 	in := json.NewDecoder(limited)
 	for {
-		limited.N = maxAnswer
-		a := &answer{}
+		limited.N = maxResponse
+		a := &helperResponse{}
 		if in.Decode(a) != nil {
 			break
 		}
@@ -262,12 +262,12 @@ func OtherUserMain() int {
 	in, out := json.NewDecoder(conn), json.NewEncoder(conn)
 	var answering sync.Mutex
 	for {
-		q := &question{}
+		q := &helperRequest{}
 		if in.Decode(q) != nil {
 			return 0
 		}
 		go func() {
-			a := answerTo(q, ask)
+			a := serve(q, ask)
 			answering.Lock()
 			defer answering.Unlock()
 			_ = out.Encode(a) // fails only if the node has ended
@@ -275,8 +275,8 @@ func OtherUserMain() int {
 	}
 }
 
-func answerTo(q *question, ask asker) *answer {
-	a := &answer{X: q.X}
+func serve(q *helperRequest, ask asker) *helperResponse {
+	a := &helperResponse{X: q.X}
 	var err error
 	if q.Setup != nil {
 		q.Setup.Ask = ask

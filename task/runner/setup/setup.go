@@ -126,8 +126,8 @@ func (s *Request) noAnswer(what string) error {
 }
 
 // check runs a file system operation with a timeout and returns its error.
-func (s *Request) check(what string, question func() error) error {
-	_, err := s.Ask(what, func() ([]byte, error) { return nil, question() })
+func (s *Request) check(what string, access func() error) error {
+	_, err := s.Ask(what, func() ([]byte, error) { return nil, access() })
 	return err
 }
 
