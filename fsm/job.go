@@ -152,11 +152,10 @@ func (j *Job) NextReady(stage, from int) int {
 	return -1
 }
 
-// EachReady calls f for the ready shards of a stage, by descending weight and then by number, until f returns false.
-func (j *Job) EachReady(stage int, f func(shard int) bool) {
-	if set := j.Stages[stage].ready; set != nil {
-		set.Each(f)
-	}
+// NextToGrant iterates over the ready shards of an open stage, by descending weight and then by number. It returns the first shard at or
+// after a position in that order, or -1, and the position for the next call.
+func (j *Job) NextToGrant(stage, position int) (shard, next int) {
+	return j.Stages[stage].ready.From(position)
 }
 
 // Item returns the input that a shard processes, such as a file name, or "" if the stage has no list of items.

@@ -146,7 +146,10 @@ func TestTheHeavierShardGoesFirst(t *testing.T) {
 	order := func(want string) {
 		t.Helper()
 		got := ""
-		l.s.Jobs.Get("j1").EachReady(0, func(k int) bool { got += fmt.Sprint(k); return true })
+		j := l.s.Jobs.Get("j1")
+		for k, next := j.NextToGrant(0, 0); k >= 0; k, next = j.NextToGrant(0, next) {
+			got += fmt.Sprint(k)
+		}
 		if got != want {
 			t.Fatalf("%q, want %q", got, want)
 		}

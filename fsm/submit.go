@@ -99,7 +99,7 @@ func (s *State) sameKey(spec *Spec) (Result, bool) {
 		return Result{}, false
 	}
 	if old.Spec.Digest != spec.Digest {
-		r := refuse(task.ErrConflict, "Other work needs another key.", "idempotency key %q was used by %s with a different file", spec.IdempotencyKey, old.ID)
+		r := refuse(task.ErrConflict, "Use a different idempotency key for a different job file.", "idempotency key %q was used by %s with a different file", spec.IdempotencyKey, old.ID)
 		r.Job = old.ID
 		return r, true
 	}

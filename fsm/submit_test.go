@@ -77,7 +77,12 @@ func TestPreviewMatchesSubmittedJob(t *testing.T) {
 
 func ready(j *fsm.Job, stage int) string {
 	var order []int
-	j.EachReady(stage, func(shard int) bool { order = append(order, shard); return true })
+	if j.Stages[stage].State != task.StageOpen {
+		return "null"
+	}
+	for k, next := j.NextToGrant(stage, 0); k >= 0; k, next = j.NextToGrant(stage, next) {
+		order = append(order, k)
+	}
 	text, _ := json.Marshal(order)
 	return string(text)
 }

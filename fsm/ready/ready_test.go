@@ -14,7 +14,9 @@ func TestShardsAreGrantedHeaviestFirst(t *testing.T) {
 	s.Add(69)
 	s.Remove(2)
 	var got []int
-	s.Each(func(k int) bool { got = append(got, k); return true })
+	for k, next := s.From(0); k >= 0; k, next = s.From(next) {
+		got = append(got, k)
+	}
 	if !slices.Equal(got, []int{1, 0, 69}) || s.Len() != 3 || s.Next(1) != 1 || s.Next(2) != 69 || s.Has(2) {
 		t.Fatal(got, s)
 	}

@@ -71,13 +71,12 @@ func (s *Set) Remove(shard int) {
 	}
 }
 
-// Each calls f for the shards in the order in which they are granted, until f returns false. f may remove them.
-func (s *Set) Each(f func(shard int) bool) {
-	for i := s.bit(0); i >= 0; i = s.bit(i + 1) {
-		if !f(s.order.shardAt(i)) {
-			return
-		}
+// From returns the first shard at or after a position in the grant order, or -1, and the position after that shard.
+func (s *Set) From(position int) (shard, next int) {
+	if i := s.bit(position); i >= 0 {
+		return s.order.shardAt(i), i + 1
 	}
+	return -1, position
 }
 
 // Next returns the lowest shard number in the set that is at least from, or -1.

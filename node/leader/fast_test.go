@@ -2,6 +2,7 @@ package leader
 
 import (
 	"context"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -82,6 +83,21 @@ func TestPauseDelaysCommandsUntilResume(t *testing.T) {
 		if o.log.writes == before {
 			t.Fatal("nothing proposed afterwards")
 		}
+	})
+}
+
+// The next leader must have the whole log, so Pause waits for the entry that is being committed.
+func TestPauseWaitsForCurrentCommit(t *testing.T) {
+	lead(t, func(o *office) {
+		before := o.log.writes
+		var submit sync.WaitGroup
+		submit.Go(func() { o.submit(1) })
+		synctest.Wait()
+		o.l.Pause(o.t.Context())
+		if o.log.writes != before+1 {
+			t.Error("Pause returned before the commit had finished")
+		}
+		submit.Wait()
 	})
 }
 

@@ -36,7 +36,7 @@ func TestNewCommandNeedsAllMembersUpgraded(t *testing.T) {
 		if err := o.registerAt("nas", 2, fsm.Level+1, "2.0.0"); err != nil {
 			t.Fatal(err)
 		}
-		if t2, err := o.l.awaitTerm(t.Context()); err != nil || t2.tooNew(c) != nil {
+		if t2, err := o.l.awaitTerm(o.t.Context()); err != nil || t2.tooNew(c) != nil {
 			t.Error("refused although every member is new enough", err)
 		}
 	})

@@ -13,7 +13,7 @@ import (
 func TestOrdersAreForgottenWithTheirAttempts(t *testing.T) {
 	lead(t, func(o *office) {
 		remembered := func() int {
-			n, err := o.l.awaitTerm(t.Context())
+			n, err := o.l.awaitTerm(o.t.Context())
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -2,6 +2,7 @@ package plan_test
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"lanjobs/fsm"
@@ -79,6 +80,20 @@ func TestTheSearchForAShardOfAMachineIsBoundedAndComplete(t *testing.T) {
 				t.Fatalf("turn %d: n0 has nothing after %d plans, more=%v", i, plans, s.memory.More())
 			}
 		}
+	}
+}
+
+// All heavy shards wait for n0, and they are more than one call of Place examines. n1 must still get its light shards.
+func TestSearchResumesInWeightedStage(t *testing.T) {
+	s := newShop(t, 2, 1)
+	s.queue("default", task.BalanceModulo, 0)
+	st := simStage("s", 10_000, 300_000)
+	st.Weights = slices.Repeat([]int{9, 1}, 5000)
+	s.submit("j", st, 50)
+	s.turn()
+	s.turn()
+	if len(s.s.Leases.Of("n1")) != 1 {
+		t.Fatal("n1 is idle although it has ready shards")
 	}
 }
 

@@ -21,9 +21,12 @@ func Explain(v *View, job task.JobID, stage, shard int) []Reason {
 	if kind := p.forAll(j, stage, shard); kind != "" {
 		return []Reason{{Kind: kind}}
 	}
-	c := p.begin(j)
+	c := new(p.begin(j))
 	c.stage, c.shard, c.fit = stage, shard, p.fitOf(j.Queue(), &j.Spec.Stages[stage])
-	chosen := p.chooseMachine(c)
+	var chosen *member
+	if c.fit.anyRoom() {
+		chosen = p.chooseMachine(c)
+	}
 	return p.perMachine(c, func(m *member) Kind { return p.judgeShard(c, m, chosen) })
 }
 

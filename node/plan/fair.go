@@ -13,15 +13,14 @@ type cursor struct {
 	active       int // number of the job's shards that are leased or were just placed
 	stage, shard int
 
-	begun  bool // true once the following fields are initialized for the current stage
-	fit    *fit
-	left   int    // number of shards of the stage that may still be granted
-	from   int    // the shard number at which this search started
-	next   int    // next shard to check
-	order  []int  // the shards left to check, if the stage orders its shards by weight
-	looks  int    // number of shards that could not be placed
-	work   uint64 // cached hash of the job and stage names, or 0
-	grants []nodeGrant
+	begun   bool // true once the following fields are initialized for the current stage
+	fit     *fit
+	left    int    // number of shards of the stage that may still be granted
+	resumed bool   // true if the search continues one that an earlier call of Place interrupted
+	next    int    // position of the next shard to check, in the order in which shards are granted
+	looks   int    // number of shards that could not be placed
+	work    uint64 // cached hash of the job and stage names, or 0
+	grants  []nodeGrant
 }
 
 // nodeGrant pairs a new grant with the index of the node that receives it.
@@ -58,8 +57,8 @@ type queue struct {
 }
 
 // begin returns a cursor at the start of an unfinished job.
-func (p *placer) begin(j *fsm.Job) *cursor {
-	c := &cursor{job: j, queue: p.queues[j.Queue()]}
+func (p *placer) begin(j *fsm.Job) cursor {
+	c := cursor{job: j, queue: p.queues[j.Queue()]}
 	if c.queue == nil {
 		q := p.State.Queues.Get(j.Queue())
 		c.queue = &queue{q, q.Room()}

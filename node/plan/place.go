@@ -96,23 +96,12 @@ func (p *placer) grantOne(c *cursor) bool {
 	return false
 }
 
-// beginStage checks whether a stage has shards to grant, and machines for them.
+// beginStage prepares the cursor for the shards of its current stage.
 func (p *placer) beginStage(c *cursor) {
-	c.begun, c.left, c.from, c.next, c.order, c.looks, c.grants = true, c.job.Grantable(c.stage), 0, 0, nil, 0, nil
-	c.work = 0
-	if c.left <= 0 {
-		return
-	}
-	spec := c.spec()
-	if c.fit = p.fitOf(c.job.Queue(), spec); !c.fit.anyRoom() {
-		c.left = 0
-		return
-	}
-	if len(spec.Weights) > 0 {
-		c.job.EachReady(c.stage, func(shard int) bool { c.order = append(c.order, shard); return true })
-	} else {
-		c.from = p.Memory.looked[stageKey{c.job.ID, c.stage}]
-		c.next = c.from
+	c.begun, c.left, c.looks, c.work, c.grants = true, c.job.Grantable(c.stage), 0, 0, nil
+	if c.left > 0 {
+		c.fit = p.fitOf(c.job.Queue(), c.spec())
+		c.next, c.resumed = p.Memory.looked[stageKey{c.job.ID, c.stage}]
 	}
 }
 
@@ -121,43 +110,27 @@ const maxLooks = 4096
 
 // grantOf grants the next shard of the current stage that can be placed.
 func (p *placer) grantOf(c *cursor) bool {
+	if !c.fit.anyRoom() {
+		return false
+	}
 	for {
-		shard, ok := c.nextShard()
-		if !ok {
-			if c.from > 0 { // the search began in the middle, so the next one must start at the first shard
+		if c.shard, c.next = c.job.NextToGrant(c.stage, c.next); c.shard < 0 {
+			if c.resumed { // the search began in the middle, so the next one must start at the first shard
 				delete(p.Memory.looked, stageKey{c.job.ID, c.stage})
 				p.Memory.scan.more = true
 			}
 			return false
 		}
-		c.shard = shard
 		if m := p.chooseMachine(c); m != nil {
 			p.grant(c, m)
 			return true
 		}
-		if !c.fit.anyRoom() {
-			return false
-		}
 		if c.looks++; c.looks >= maxLooks {
-			p.Memory.looked[stageKey{c.job.ID, c.stage}] = shard + 1
+			p.Memory.looked[stageKey{c.job.ID, c.stage}] = c.next
 			p.Memory.scan.more = true
 			return false
 		}
 	}
-}
-
-// nextShard returns the next ready shard of the stage.
-func (c *cursor) nextShard() (shard int, ok bool) {
-	if c.order != nil {
-		if len(c.order) == 0 {
-			return 0, false
-		}
-		shard, c.order = c.order[0], c.order[1:]
-		return shard, true
-	}
-	shard = c.job.NextReady(c.stage, c.next)
-	c.next = shard + 1
-	return shard, shard >= 0
 }
 
 // grant assigns the current shard to a machine and updates the remaining capacity.

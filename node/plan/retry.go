@@ -7,11 +7,9 @@ import (
 	"lanjobs/task"
 )
 
-// chooseMachine returns the machine for the cursor's shard, or nil if the shard must wait. The leader's own machine is used last.
+// chooseMachine returns the machine for the cursor's shard, or nil if the shard must wait. At least one machine must have room.
 func (p *placer) chooseMachine(c *cursor) *member {
 	switch history := c.history(); {
-	case !c.fit.anyRoom():
-		return nil
 	case c.spec().Broadcast:
 		pinned := c.job.PinnedTo(c.stage, c.shard)
 		if i := slices.IndexFunc(c.fit.candidates, func(m candidate) bool { return m.id == pinned }); i >= 0 {

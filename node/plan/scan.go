@@ -78,8 +78,8 @@ func (p *placer) walk(from mark, limit int) (end mark, all bool) {
 		switch c := p.begin(j); {
 		case c.queue.room <= 0:
 			return ready.NextQueue
-		case c.active > 0 || p.grantOne(c): // a job without active shards gets one at once
-			p.sharing.Push(c)
+		case c.active > 0 || p.grantOne(&c): // a job without active shards gets one at once
+			p.sharing.Push(new(c))
 		default:
 			unplaced++
 		}
@@ -96,7 +96,7 @@ func (p *placer) placeComing(jobs []*fsm.Job) {
 		if p.free <= 0 || p.Memory.scan.more {
 			return // all slots are taken, or older jobs must be checked first
 		}
-		for c := p.begin(j); p.free > 0 && p.grantOne(c); {
+		for c := p.begin(j); p.free > 0 && p.grantOne(&c); {
 		}
 	}
 }

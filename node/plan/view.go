@@ -28,7 +28,7 @@ type View struct {
 type Memory struct {
 	scan   scan
 	turns  map[string]int   // for each round-robin queue, the index of the node whose turn is next
-	looked map[stageKey]int // for each stage, the shard at which an interrupted search continues
+	looked map[stageKey]int // for each stage, the position at which an interrupted search continues
 }
 
 type stageKey struct {
