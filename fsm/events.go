@@ -2,13 +2,13 @@ package fsm
 
 import (
 	"slices"
-	"sync"
 
 	"lanjobs/task"
 )
 
 // journal collects the audit events of the entry that is being applied.
 type journal struct {
+	buffer   []task.Event // empty memory for the next events; may be nil
 	events   []task.Event
 	expected int          // estimated number of events
 	releases releaseGroup // ended leases whose combined audit event has not been emitted yet
@@ -23,7 +23,7 @@ func (s *State) emit(e task.Event) {
 func (s *State) append(e task.Event) {
 	a := &s.audit
 	if a.events == nil {
-		a.events = slices.Grow(*spareEvents.Get().(*[]task.Event), a.expected) // grow once: events are expensive to copy
+		a.events, a.buffer = slices.Grow(a.buffer, a.expected), nil // grow once: events are expensive to copy
 	}
 	e.Index, e.N, e.Clock, e.Wall = s.Index, len(a.events), s.Clock, s.Wall
 	a.events = append(a.events, e)
@@ -86,8 +86,5 @@ func (g *releaseGroup) flush(s *State) {
 	g.shards = g.shards[:0]
 }
 
-// spareEvents holds empty lists for the events of later entries. Under load, new lists would be most of the memory that Apply allocates.
-var spareEvents = sync.Pool{New: func() any { return new([]task.Event) }}
-
-// ReuseEvents lets Apply reuse the memory of events that it has returned. Nobody may use them afterwards.
-func ReuseEvents(events []task.Event) { spareEvents.Put(new(events[:0])) }
+// SetEventBuffer gives Apply memory for the next events that it returns. The caller must no longer use buffer.
+func (s *State) SetEventBuffer(buffer []task.Event) { s.audit.buffer = buffer[:0] }

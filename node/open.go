@@ -83,7 +83,7 @@ func (m *machine) openAudit(ctx context.Context) (*observe.Audit, error) {
 		m.metrics.Count(e)
 		m.history.Count(e)
 	}
-	c.Done = fsm.ReuseEvents
+	c.Done = consensus.ReuseEvents
 	a, err := observe.Open(c)
 	if err != nil {
 		return nil, err

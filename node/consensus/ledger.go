@@ -56,6 +56,9 @@ func (l *Ledger) Apply(e *raft.Log) any {
 		l.mu.Unlock()
 		return l.broken
 	}
+	if spare, ok := spareEvents.Get().(*[]task.Event); ok {
+		l.state.SetEventBuffer(*spare)
+	}
 	results, events, err := l.state.Apply(e.Index, e.Data)
 	if err != nil {
 		l.broken = err
@@ -159,3 +162,9 @@ func (l *Ledger) Commit(ctx context.Context, entry []byte) ([]fsm.Result, error)
 		return nil, fmt.Errorf("applying a log entry returned the unexpected type %T", r)
 	}
 }
+
+// spareEvents holds lists of events that are no longer needed. Under load, new lists would be most of the memory that the ledger allocates.
+var spareEvents sync.Pool
+
+// ReuseEvents lets a Ledger reuse the memory of events that it has passed to LedgerConfig.Events. Nobody may use them afterwards.
+func ReuseEvents(events []task.Event) { spareEvents.Put(&events) }
