@@ -107,7 +107,7 @@ type Config struct {
 // Validate returns an error that names all missing fields.
 func (c *Config) Validate() (err error) {
 	for field, missing := range map[string]bool{
-		"Self": c.Self == "", "Clock": c.Clock == nil, "Log": c.Log == nil, "Ledger": c.Ledger == nil, "Leader": c.Leader == nil,
+		"Self": c.Self == "", "Clock": c.Clock == nil, "Log": c.Log == nil, "Ledger": c.Ledger == nil, "Leader": c.Leader == nil, "Audit": c.Audit == nil,
 		"Peers": c.Peers == nil, "Machine": c.Machine == nil, "NewID": c.NewID == nil, "Metrics": c.Metrics == nil, "History": c.History == nil,
 	} {
 		if missing {

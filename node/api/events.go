@@ -63,13 +63,11 @@ func (h *eventHandlers) stream(w http.ResponseWriter, q *request) error {
 	}
 	ctx, cancel := context.WithCancel(q.http.Context())
 	s := &eventWriter{w: w, cancel: cancel}
-	last := h.audit.Last() // read this before the response starts, so that the stream includes the events of the client's next request
 	w.Header().Set("Content-Type", typeLines)
 	w.WriteHeader(http.StatusOK)
 	var keepAlives sync.WaitGroup
 	defer keepAlives.Wait()
 	defer cancel()
-	_ = s.write(nil) // sends the headers; an error cancels ctx
 	keepAlives.Go(func() {
 		for bell.Sleep(ctx, h.clock, keepAliveEvery) && s.write(nil) == nil {
 			// Check that the client still has access. A member that has installed a snapshot, or has no ledger, sees no removal event and
@@ -80,11 +78,20 @@ func (h *eventHandlers) stream(w http.ResponseWriter, q *request) error {
 		}
 	})
 	if !h.views.Ledger.Standing().Copy {
-		h.followLeader(ctx, q, s)
-	} else if err := h.follow(ctx, f, s, last); err != nil && ctx.Err() == nil {
+		h.followLeader(ctx, q, f, s)
+		return nil
+	}
+	last := h.audit.Last() // read this before the response starts, so that the stream includes the events of the client's next request
+	_ = s.write(nil)       // sends the headers; an error cancels ctx
+	if err := h.follow(ctx, f, s, last); err != nil && ctx.Err() == nil {
 		h.log.Warn("event stream ended", "error", err)
 	}
 	return nil
+}
+
+// onlyNewEvents reports whether the filter of an event stream asks for no past events.
+func onlyNewEvents(f observe.Filter) bool {
+	return !f.Tail && f.From == 0 && f.After == (observe.Position{}) && f.Since.IsZero()
 }
 
 // follow streams events from this member's own audit log. last is where the log ended when the request arrived. No later event is missed.
@@ -102,7 +109,7 @@ func (h *eventHandlers) follow(ctx context.Context, f observe.Filter, s *eventWr
 			last = observe.At(&events[n-1])
 		}
 		f.From, f.After = 0, last
-	case f.From == 0 && f.After == (observe.Position{}) && f.Since.IsZero():
+	case onlyNewEvents(f):
 		f.After = last
 	}
 	f.Tail, f.Limit = false, 0
@@ -111,27 +118,30 @@ func (h *eventHandlers) follow(ctx context.Context, f observe.Filter, s *eventWr
 
 // followLeader streams events on a member without a copy of the ledger, by polling the leader. It first sends the client's query, and then
 // asks for the events after the last one received. It retries failed requests.
-func (h *eventHandlers) followLeader(ctx context.Context, q *request, s *eventWriter) {
+func (h *eventHandlers) followLeader(ctx context.Context, q *request, f observe.Filter, s *eventWriter) {
 	ask := func(query url.Values) (list task.List[task.Event], ok bool) {
 		rep, err := h.api.forward(ctx, q.with("/v1/events", query), forwardWait)
 		ok = err == nil && rep.decode(&list) == nil
 		return list, ok
 	}
-	query := maps.Clone(q.query)
+	newest, ok := ask(url.Values{"tail": {"1"}}) // find the end of the leader's log before the response starts
+	for s.write(nil) == nil && !ok && bell.Sleep(ctx, h.clock, followPoll) {
+		newest, ok = ask(url.Values{"tail": {"1"}})
+	}
+	end, query := observe.Position{Index: newest.Index, N: math.MaxInt32}, maps.Clone(q.query)
 	query.Del("follow")
-	for query.Get("from")+query.Get("after")+query.Get("since")+query.Get("tail") == "" {
-		if last, ok := ask(url.Values{"tail": {"1"}}); ok {
-			query.Set("after", observe.Position{Index: last.Index, N: math.MaxInt32}.String())
-		} else if !bell.Sleep(ctx, h.clock, followPoll) {
-			return
-		}
+	if onlyNewEvents(f) {
+		query.Set("after", end.String())
 	}
 	for ctx.Err() == nil {
 		list, ok := ask(query)
-		if n := len(list.Items); ok && s.write(list.Items) == nil && n > 0 {
+		if n := len(list.Items); ok && s.write(list.Items) == nil && (n > 0 || f.Tail) {
+			if n > 0 {
+				end = observe.At(&list.Items[n-1])
+			}
 			query.Del("from")
 			query.Del("tail")
-			query.Set("after", observe.At(&list.Items[n-1]).String())
+			query.Set("after", end.String())
 		}
 		if !ok || list.Next == "" {
 			bell.Sleep(ctx, h.clock, followPoll)

@@ -264,6 +264,29 @@ func TestAPlainWorkerStreamsFromTheLeader(t *testing.T) {
 	})
 }
 
+func TestStreamsOfAPlainWorkerHaveExactlyTheNewEvents(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newCluster(t)
+		defer l.auditing(t)()
+		f := follower(t, l)
+		f.standing = view.Standing{}
+		l.submit(hello)
+		streams := map[string]*stream{}
+		for _, query := range []string{"tail=0&kind=lease,job.submit", "from=0&kind=lease,job.submit", "tail=1&kind=lease"} {
+			streams[query] = f.stream("follow=1&" + query)
+		}
+		synctest.Wait()
+		l.run("n3", "j7k3q9", 0, 0)
+		time.Sleep(2 * followPoll)
+		for query, s := range streams {
+			if events, _ := s.got(t); kinds(events) != "lease.grant lease.confirm lease.release" {
+				t.Errorf("%s: %s", query, kinds(events))
+			}
+			s.end()
+		}
+	})
+}
+
 func TestEventCursorRoundTrip(t *testing.T) {
 	p := observe.Position{Index: 18231, N: 3}
 	q, h := &request{query: url.Values{"after": {p.String()}}}, eventHandlers{ledgerAccess: ledgerAccess{views: bare(t).api.views}}

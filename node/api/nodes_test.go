@@ -357,9 +357,9 @@ func TestAMachineThatFailsIsMarkedWhereverItIsShown(t *testing.T) {
 	c.get("/v1/nodes").ok(&all)
 	var cluster task.ClusterView
 	c.get("/v1/status").ok(&cluster)
-	var matchLabels task.NodeView
-	c.ask("POST", "/v1/nodes/pc-win/label", `{"set":[{"name":"a","value":"b"}]}`).ok(&matchLabels)
-	for i, n := range append(append([]task.NodeView{one, matchLabels}, all.Items...), cluster.Nodes...) {
+	var labelled task.NodeView
+	c.ask("POST", "/v1/nodes/pc-win/label", `{"set":[{"name":"a","value":"b"}]}`).ok(&labelled)
+	for i, n := range append(append([]task.NodeView{one, labelled}, all.Items...), cluster.Nodes...) {
 		if want := map[bool]string{true: note}[n.Name == "pc-win"]; n.Note != want {
 			t.Errorf("%d: %s says %q, want %q", i, n.Name, n.Note, want)
 		}

@@ -70,7 +70,7 @@ func (q *request) page() int { return cmp.Or(q.count("limit", 0, maxPage), defau
 func (q *request) cursor(format string, parts ...any) bool {
 	text := q.query.Get("after")
 	_, err := fmt.Sscanf(text+"\n", format+"\n", parts...)
-	if err != nil && text != "" {
+	if text != "" && (err != nil || text[0] < '0') { // Sscanf alone would accept a leading sign or space
 		q.failParam("after", `is not the "next" value of a previous page`, "")
 	}
 	return err == nil

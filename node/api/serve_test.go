@@ -133,6 +133,8 @@ func TestParameters(t *testing.T) {
 		"/v1/jobs/hello/spec?format=xml":                            "format",
 		"/v1/jobs/hello/shards?shards=1-x":                          `shards "1-x"`,
 		"/v1/jobs/hello/shards?state=dead":                          `state "dead" is not known`,
+		"/v1/jobs/hello/shards?after=-1.0":                          "previous page",
+		"/v1/jobs?after=-5-j7k3q9":                                  "previous page",
 		"/v1/jobs/hello/shards?after=x":                             "previous page",
 		"/v1/jobs/hello/shards/main/x/attempts/0/log":               `shard "x" is not a number`,
 		"/v1/jobs/hello/shards/main/0/attempts/-1/log":              `attempt "-1" is not a number`,
@@ -316,7 +318,7 @@ func TestHealth(t *testing.T) {
 
 func TestConfigFaults(t *testing.T) {
 	_, err := New(Config{})
-	for _, what := range []string{"Self", "Clock", "Log", "Ledger", "Leader", "Peers", "Machine", "NewID"} {
+	for _, what := range []string{"Self", "Clock", "Log", "Ledger", "Leader", "Peers", "Machine", "NewID", "Audit"} {
 		if err == nil || !strings.Contains(err.Error(), what+" is missing") {
 			t.Errorf("%s is not told: %v", what, err)
 		}

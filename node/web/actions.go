@@ -121,7 +121,7 @@ func retryDead(v *visit) {
 		parts := append(strings.SplitN(of, "/", 3), "", "")
 		shards, err := task.ParseRanges(parts[2])
 		if parts[2] != "" && err != nil {
-			v.err = task.NewProblem(task.ErrInvalid, err.Error(), "")
+			v.err = cmp.Or[error](v.err, task.NewProblem(task.ErrInvalid, err.Error(), ""))
 		}
 		v.send(http.MethodPost, "/v1/jobs/"+url.PathEscape(parts[0])+"/retry", "", transport.RetryBody{Stage: parts[1], Shards: shards, Dead: true}, nil)
 	}

@@ -55,7 +55,7 @@ type outputPiece struct {
 func oneShard(v *visit) any {
 	job, shard := get[task.JobView](v, "/v1/jobs/"+v.segment("job"), nil), get[task.ShardView](v, shardPath(v.r), nil)
 	attempt, err := strconv.Atoi(cmp.Or(v.query.Get("attempt"), "0"))
-	if err != nil {
+	if err != nil && v.err == nil {
 		v.err = task.NewProblem(task.ErrInvalid, "There is no attempt "+v.query.Get("attempt")+".", "")
 	}
 	v.Title = job.Name + " / " + shard.Stage + " / " + strconv.Itoa(shard.Shard)
