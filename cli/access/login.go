@@ -15,7 +15,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode"
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
@@ -110,10 +109,10 @@ func loginConfig(c *command.Call, peer, token, user, role string) join.LoginConf
 func clientName(user string) string {
 	host, _ := os.Hostname()
 	user = strings.Map(func(r rune) rune { // user names on Windows may contain spaces
-		if unicode.IsPrint(r) && r != ' ' && r != unicode.ReplacementChar {
-			return r
+		if join.InvalidInName(r) {
+			return '-'
 		}
-		return '-'
+		return r
 	}, user)
 	name := cmp.Or(user, "somebody") + "@" + names.Clean(host)
 	return strings.ToValidUTF8(name[:min(len(name), join.MaxClientName)], "")

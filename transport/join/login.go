@@ -43,11 +43,11 @@ type LoginReply struct {
 // LoginHandler serves POST /v1/login. It calls admit to accept or refuse each login request.
 func LoginHandler(admit func(ctx context.Context, r LoginRequest) (LoginReply, error)) http.Handler {
 	return postHandler("not a login request: ", func(ctx context.Context, r LoginRequest, _ string) (LoginReply, error) {
-		switch {
-		case r.TokenSecret == "":
+		if r.TokenSecret == "" {
 			return LoginReply{}, task.NewProblem(task.ErrNotAllowed, "a login token is needed.", "On a member: lanjobs token create --role operator")
-		case r.Name == "" || len(r.Name) > MaxClientName || strings.ContainsFunc(r.Name, func(r rune) bool { return r <= ' ' || r == 0x7f }):
-			return LoginReply{}, task.NewProblem(task.ErrInvalid, fmt.Sprintf("a client's name has 1 to %d characters and no spaces", MaxClientName), "")
+		}
+		if err := checkClientName(r.Name); err != nil {
+			return LoginReply{}, err
 		}
 		return admit(ctx, r)
 	})
@@ -135,14 +135,23 @@ func LoginByCode(ctx context.Context, cfg CodeLogin) (*identity.Access, error) {
 
 // checkLogin validates the name and role that a person sends to log in with a code. Both must be safe to display.
 func (c PairClaim) checkLogin() error {
-	odd := func(r rune) bool { return !unicode.IsPrint(r) || r == ' ' }
 	switch {
 	case c.Node != "" || c.Worker:
 		return task.NewProblem(task.ErrInvalid, noPairRequest+"it mixes the fields of a join and a login", "")
-	case c.Name == "" || len(c.Name) > MaxClientName || strings.ContainsFunc(c.Name, odd) || strings.ContainsRune(c.Name, unicode.ReplacementChar):
-		return task.NewProblem(task.ErrInvalid, fmt.Sprintf("%sa client's name has 1 to %d characters and no spaces", noPairRequest, MaxClientName), "")
-	case len(c.Role) > maxPairText || strings.ContainsFunc(c.Role, odd):
+	case len(c.Role) > maxPairText || strings.ContainsFunc(c.Role, InvalidInName):
 		return task.NewProblem(task.ErrInvalid, noPairRequest+"the role is invalid", "")
 	}
+	return checkClientName(c.Name)
+}
+
+func checkClientName(name string) error {
+	if name == "" || len(name) > MaxClientName || strings.ContainsFunc(name, InvalidInName) {
+		return task.NewProblem(task.ErrInvalid, fmt.Sprintf("a client's name must have 1 to %d printable characters and no spaces", MaxClientName), "")
+	}
 	return nil
+}
+
+// InvalidInName reports whether a character is forbidden in a client's name, which is shown in terminals and in the audit log.
+func InvalidInName(r rune) bool {
+	return !unicode.IsPrint(r) || r == ' ' || r == unicode.ReplacementChar
 }

@@ -129,3 +129,13 @@ func TestLoginHandlerRefusesBadRequests(t *testing.T) {
 		t.Errorf("the desk was asked %d times", len(d.asked))
 	}
 }
+
+func TestLoginRefusesUnprintableNames(t *testing.T) {
+	d, addr := desk(t, newLAN(t, "home"))
+	for _, name := range []string{"anna\x1b[2J", "anna\u009b2J", "anna\u202e"} {
+		cfg := join.LoginConfig{Peer: addr, Token: d.token.String(), Name: name, Net: transport.DialTCP, Clock: memnet.NewClock()}
+		if _, err := join.Login(t.Context(), cfg); !errors.Is(err, task.ErrInvalid) {
+			t.Errorf("login as %q: got %v, want ErrInvalid", name, err)
+		}
+	}
+}
