@@ -96,7 +96,7 @@ func (m backend) Members() (out []view.Member) {
 	return out
 }
 
-// Init implements api.Peers. It writes the new cluster's identity. The node then restarts and keeps its jobs.
+// Init implements api.Machine. It writes the new cluster's identity. The node then restarts and keeps its jobs.
 func (m backend) Init(_ context.Context, b transport.InitBody, _ string) (*transport.InitView, error) {
 	cfg := m.cfg
 	cfg.Listen = cmp.Or(b.Listen, cfg.Listen)

@@ -43,12 +43,12 @@ func (m backend) ServeCall(ctx context.Context, from task.NodeID, method transpo
 	return nil, task.NewProblem(task.ErrInvalid, "unknown call "+string(method), "")
 }
 
-// answerAPI answers MethodAPI.
+// answerAPI handles an HTTP request that another member has forwarded.
 func (m backend) answerAPI(ctx context.Context, _ task.NodeID, q *transport.APIRequest) (*transport.APIReply, error) {
 	return m.api.ServeForwarded(ctx, q)
 }
 
-// answerDoctor answers MethodDoctor.
+// answerDoctor runs this machine's health checks for another member.
 func (m backend) answerDoctor(ctx context.Context, _ task.NodeID, _ *transport.DoctorRequest) (*transport.DoctorReply, error) {
 	return &transport.DoctorReply{View: *m.Doctor(ctx)}, nil
 }
@@ -71,7 +71,7 @@ func (m *machine) addresses(except task.NodeID) (out []identity.Member) {
 	return out
 }
 
-// answerWake answers MethodWake.
+// answerWake sends Wake-on-LAN packets for another member.
 func (m backend) answerWake(_ context.Context, _ task.NodeID, q *transport.WakeRequest) (*transport.WakeReply, error) {
 	table, err := discovery.SystemInterfaces()
 	if err != nil {
@@ -81,7 +81,7 @@ func (m backend) answerWake(_ context.Context, _ task.NodeID, q *transport.WakeR
 	return &transport.WakeReply{Sent: sent}, err
 }
 
-// answerHistory answers MethodHistory.
+// answerHistory tells another node this node's cluster generation, leader and last log entry.
 func (m backend) answerHistory(_ context.Context, from task.NodeID, _ *transport.HistoryRequest) (*transport.HistoryReply, error) {
 	core, begun := m.built.Load(), false
 	r := &transport.HistoryReply{Cluster: m.identity.Cluster, Leader: core.Raft.LeaderID()}

@@ -72,7 +72,7 @@ func (c *clones) runsAt(ctx context.Context, addr string) bool {
 	return err == nil && reply.Same && !reply.Out
 }
 
-// answer answers MethodTwin.
+// answer helps the calling node to find out whether another machine uses its id.
 func (c *clones) answer(_ context.Context, from task.NodeID, q *transport.TwinRequest) (*transport.TwinReply, error) {
 	if from != c.self.NodeID {
 		reply := &transport.TwinReply{}

@@ -214,7 +214,7 @@ func (c *Core) found(ctx context.Context) {
 		err := c.commit(ctx, f.Init)
 		for _, id := range f.Replaces {
 			if err == nil && !c.Gone(id) {
-				_, err = c.leader.Propose(ctx, &fsm.SetNode{Node: id, Action: fsm.NodeLeave, By: c.parts.Info().Name, Reason: "the cluster was restored from a backup; it goes on as " + string(c.parts.Self)})
+				_, err = c.leader.Propose(ctx, &fsm.SetNode{Node: id, Action: fsm.NodeLeave, By: c.parts.Info().Name, Reason: "the cluster was restored from a backup; this machine was replaced by " + string(c.parts.Self)})
 			}
 		}
 		if err == nil { // the founder needs no token to be a member

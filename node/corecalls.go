@@ -81,7 +81,7 @@ func (c *Core) ping() (*transport.PingReply, error) {
 	if c.Raft.Ended() {
 		return nil, task.NewProblem(task.ErrConflict, "this machine is no longer part of its cluster", "To see why, run on that machine: lanjobs status")
 	}
-	r := &transport.PingReply{Level: c.parts.Info().Level, Disk: c.parts.Disk.Trouble(), Wall: c.parts.Clock.Wall().UnixMilli(), NoLeader: c.noLeaderAlert.reported()}
+	r := &transport.PingReply{Disk: c.parts.Disk.Trouble(), Wall: c.parts.Clock.Wall().UnixMilli(), NoLeader: c.noLeaderAlert.reported()}
 	r.LastIndex, r.Applied, r.Term = c.Raft.Progress()
 	return r, nil
 }

@@ -186,7 +186,7 @@ func (m backend) membersFromLeader(ctx context.Context) []task.NodeView {
 	}
 	ctx, cancel := transport.WithTimeout(ctx, m.cfg.Clock, peerTimeout)
 	defer cancel()
-	r, err := m.Forward(ctx, &transport.APIRequest{HTTPMethod: http.MethodGet, Path: "/v1/nodes", Hops: 1, By: "doctor of " + m.identity.Name, Role: string(fsm.RoleViewer)})
+	r, err := m.Forward(ctx, &transport.APIRequest{HTTPMethod: http.MethodGet, Path: "/v1/nodes", By: "doctor of " + m.identity.Name, Role: string(fsm.RoleViewer)})
 	var l task.List[task.NodeView]
 	if err != nil || r.Status != http.StatusOK || json.Unmarshal(r.Body, &l) != nil {
 		return nil

@@ -193,7 +193,7 @@ func (h *generations) duplicateProblem(id task.NodeID, r *transport.HistoryReply
 
 // warnNotMember warns that this machine is not a member of the recovered or restored cluster.
 func (h *generations) warnNotMember(id task.NodeID) {
-	text := fmt.Sprintf("%q was restored from a backup made before this machine joined, so %s does not know it. The data here is unchanged. To become a member again: lanjobs join MACHINE --replace, with a token from lanjobs token create on %s", h.self.Cluster.Name, h.self.Name, h.net.Name(id))
+	text := fmt.Sprintf("%q was restored from a backup made before this machine joined, so this machine is not a member. The data here is unchanged. To become a member again: lanjobs join MACHINE --replace, with a token from lanjobs token create on %s", h.self.Cluster.Name, h.net.Name(id))
 	h.status.note(aboutGeneration, text)
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"net"
 	"os"
 	"sync"
 	"sync/atomic"
@@ -11,17 +12,18 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/node/host"
+	"lanjobs/node/local"
 	"lanjobs/task"
 	"lanjobs/transport"
 )
 
 // lifecycle tracks whether a node is ready for requests, and whether it was asked to stop.
 type lifecycle struct {
-	clock task.Clock
-	serve func(context.Context) error // serves the local unix socket; nil in an embedded node
-	ready chan struct{}               // closed when the node accepts API requests
-	over  chan struct{}               // closed when the node must stop
-	how   atomic.Pointer[outcome]
+	clock  task.Clock
+	socket net.Listener  // the local unix socket; nil in an embedded node
+	ready  chan struct{} // closed when the node accepts API requests
+	over   chan struct{} // closed when the node must stop
+	how    atomic.Pointer[outcome]
 }
 
 // outcome says what to do when a node stops. The zero value means just stop.
@@ -70,10 +72,10 @@ func (m *machine) run(ctx context.Context) error {
 	parts = append(parts, func(ctx context.Context) error {
 		m.awaitOwnLead(ctx)
 		close(m.life.ready)
-		if m.life.serve == nil {
+		if m.life.socket == nil {
 			return nil
 		}
-		return m.life.serve(ctx)
+		return transport.ServeSocket(ctx, m.life.socket, m.actingAs(local.Owner()), m.cfg.Clock)
 	})
 	wait := startParts(running, end, parts...)
 	m.cfg.Log.Info("node runs", "node", m.identity.Name, "id", m.identity.NodeID, "cluster", m.identity.Cluster.Name, "version", m.cfg.Version)

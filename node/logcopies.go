@@ -45,7 +45,7 @@ func (l *logs) copiesOf(id task.NodeID) (string, error) {
 	return filepath.Join(l.copies, string(id)), nil
 }
 
-// read answers MethodReadLog.
+// read returns a piece of an attempt's output to the calling node.
 func (l *logs) read(ctx context.Context, _ task.NodeID, q *transport.LogRequest) (*transport.LogReply, error) {
 	want := output.Query{Execution: q.Execution, Stream: q.Stream, From: q.From, Limit: q.Limit, Tail: q.Tail, To: q.To, Times: q.Times, Hold: q.Hold}
 	var p output.Piece
@@ -85,7 +85,7 @@ func (l *logs) store(_ context.Context, from task.NodeID, q *transport.CopyLogRe
 	return r, err
 }
 
-// search answers MethodSearchLogs.
+// search returns the lines of stored task output that contain a text.
 func (l *logs) search(ctx context.Context, _ task.NodeID, q *transport.SearchLogsRequest) (*transport.SearchLogsReply, error) {
 	dir, err := l.copiesOf(q.Node)
 	if err != nil {

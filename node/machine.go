@@ -180,12 +180,15 @@ func (m *machine) askOthers(ctx context.Context) error {
 
 // openSocket opens the unix socket for commands on this machine.
 func (m *machine) openSocket(ctx context.Context) error {
-	socket, err := local.Listen(ctx, m.cfg.DataDir, m.actingAs(local.Owner()), m.cfg.Clock)
+	socket, err := transport.ListenSocket(ctx, m.cfg.DataDir)
 	if err != nil {
 		return err
 	}
-	m.life.serve = socket.Serve
-	m.onClose(socket.Close)
+	m.life.socket = socket
+	m.onClose(func() error {
+		_ = socket.Close() // the socket is already closed if the node has run
+		return nil
+	})
 	n := local.Node{Name: m.identity.Name, Cluster: m.identity.Cluster.Name, DataDir: m.cfg.DataDir}
 	if addr, err := m.cfg.ListenAddr(m.settings); err == nil && m.net.Joined() {
 		n.Address = addr.String()

@@ -67,7 +67,7 @@ func clockNote(now time.Time, ahead map[string]time.Duration) string {
 			near++
 			continue
 		}
-		far = append(far, fmt.Sprintf("that of %s is %s %s", name, doctor.Apart(d), map[bool]string{true: "ahead", false: "behind"}[d > 0]))
+		far = append(far, fmt.Sprintf("the clock of %s is %s %s", name, doctor.Apart(d), map[bool]string{true: "ahead", false: "behind"}[d > 0]))
 	}
 	what := "This machine's clock shows " + now.UTC().Format("2006-01-02 15:04 UTC")
 	if now.Before(era) {

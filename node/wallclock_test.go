@@ -17,12 +17,12 @@ func TestClockNotice(t *testing.T) {
 	}{
 		{right, ahead{}, ""},
 		{right, ahead{"b": time.Minute, "c": -4 * time.Minute}, ""},
-		{right, ahead{"b": 0, "c": 73 * year}, "that of c is 73 years ahead: one of them is wrong"},
-		{right, ahead{"b": 0, "c": -time.Hour, "d": 0}, "that of c is 1h0m0s behind. Schedules"},
-		{right, ahead{"b": -3 * 24 * time.Hour}, "that of b is 3 days behind: one of them is wrong"},
-		{right, ahead{"b": -73 * year, "c": -73 * year}, "2026-11-30 12:00 UTC; that of b is 73 years behind, that of c is 73 years behind: this one is probably wrong"},
+		{right, ahead{"b": 0, "c": 73 * year}, "the clock of c is 73 years ahead: one of them is wrong"},
+		{right, ahead{"b": 0, "c": -time.Hour, "d": 0}, "the clock of c is 1h0m0s behind. Schedules"},
+		{right, ahead{"b": -3 * 24 * time.Hour}, "the clock of b is 3 days behind: one of them is wrong"},
+		{right, ahead{"b": -73 * year, "c": -73 * year}, "2026-11-30 12:00 UTC; the clock of b is 73 years behind, the clock of c is 73 years behind: this one is probably wrong"},
 		{time.Unix(60, 0), ahead{}, "shows 1970-01-01 00:01 UTC, before this version was made. Schedules"},
-		{time.Unix(60, 0), ahead{"b": 56 * year}, "before this version was made; that of b is 56 years ahead"},
+		{time.Unix(60, 0), ahead{"b": 56 * year}, "before this version was made; the clock of b is 56 years ahead"},
 		{time.Unix(60, 0), ahead{"b": 0}, "before this version was made"},
 	} {
 		got := clockNote(c.now, c.ahead)

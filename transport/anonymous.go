@@ -52,7 +52,7 @@ func anonymousHandler(s Services, log *slog.Logger) http.Handler {
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		defer RecoverPanic(log, func() {
-			WriteProblem(w, &task.Problem{Code: "internal", Detail: "internal error in lanjobs; the log of this machine describes it"})
+			WriteProblem(w, &task.Problem{Code: "internal", Detail: "internal error in lanjobs; see this machine's log for details"})
 		})
 		mux.ServeHTTP(w, r)
 	})

@@ -55,5 +55,5 @@ func Decode(b []byte, v any) error {
 }
 
 func tooLarge(what string) error {
-	return task.NewProblem(task.ErrTooLarge, fmt.Sprintf("%s is more than %d bytes.", what, MaxMessageBytes), "")
+	return task.NewProblem(task.ErrTooLarge, fmt.Sprintf("%s exceeds the limit of %d bytes.", what, MaxMessageBytes), "")
 }

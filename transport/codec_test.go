@@ -33,7 +33,7 @@ func messages() []any {
 		&transport.StatePutRequest{Key: "k", Value: []byte("v"), IfVersion: &version},
 		&transport.StatePutRequest{Key: "k"},
 		&transport.InputsReply{Inputs: []task.Input{{Shard: 1, Name: "n", Value: "v"}}},
-		&transport.APIRequest{HTTPMethod: "GET", Header: map[string]string{"A": "b"}, Body: []byte("{}"), Hops: 1},
+		&transport.APIRequest{HTTPMethod: "GET", Header: map[string]string{"A": "b"}, Body: []byte("{}")},
 		&transport.LogReply{Data: []byte("x"), Next: 1 << 50, Done: true},
 	}
 }

@@ -52,8 +52,8 @@ func DialHTTP(ctx context.Context, clock task.Clock, dial NetDial, addr string, 
 	return conn, nil
 }
 
-// DialerConfig configures a Dialer.
-type DialerConfig struct {
+// Dialer opens authenticated connections to nodes by id. It looks up their current addresses for each connection.
+type Dialer struct {
 	Trust *Trust
 	Book  Resolver
 	Net   NetDial
@@ -62,12 +62,6 @@ type DialerConfig struct {
 	Refused func(*Refusal)
 	Clock   task.Clock
 }
-
-// Dialer opens authenticated connections to nodes by id. It looks up their current addresses for each connection.
-type Dialer struct{ DialerConfig }
-
-// NewDialer returns a Dialer with the given configuration.
-func NewDialer(cfg DialerConfig) *Dialer { return &Dialer{cfg} }
 
 // To returns a dial function for one ALPN protocol, for raftnet.Layer and Client.
 func (d *Dialer) To(alpn string) func(ctx context.Context, id task.NodeID) (net.Conn, error) {

@@ -157,14 +157,14 @@ func (l *lan) stationOf(t testing.TB, i *identity.Identity, clock task.Clock) *s
 	s.mux = transport.NewMux(transport.MuxConfig{
 		Listener: ln, Trust: trust, Limits: transport.DefaultMuxLimits(), Clock: clock, Log: discard,
 	})
-	s.dialer = transport.NewDialer(transport.DialerConfig{
+	s.dialer = &transport.Dialer{
 		Trust: trust, Book: l, Net: transport.DialTCP, Clock: clock,
 		Refused: func(r *transport.Refusal) {
 			s.mu.Lock()
 			defer s.mu.Unlock()
 			s.refused = append(s.refused, r)
 		},
-	})
+	}
 	l.move(s.id, s.addr)
 	background(t, s.mux.Run)
 	return s

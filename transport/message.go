@@ -179,8 +179,7 @@ type APIRequest struct {
 	Header     map[string]string
 	Body       []byte
 	By         string // the caller's name, for the audit log
-	Hops       int
-	// Role is the caller's role according to the forwarding member; "" = unrestricted. Client is the client's id, or "" for that member's
+	// Role is the caller's role according to the forwarding member; "" means no limit. Client is the client's id, or "" for that member's
 	// owner. ClientKey is the hash of the client's key. The leader checks both against its own ledger.
 	Role, Client string
 	ClientKey    []byte
@@ -270,7 +269,6 @@ type PingRequest struct{}
 // PingReply has the last index of a member's Raft log, or 0 if the member keeps no log.
 type PingReply struct {
 	LastIndex, Applied, Term uint64
-	Level                    int
 	Disk                     task.DiskTrouble
 	Wall                     int64       // the member's wall clock in Unix milliseconds
 	NoLeader                 task.Millis // how long the current or latest period without a leader lasted, if it caused an alert

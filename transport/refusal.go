@@ -22,7 +22,7 @@ var (
 	// ErrCopied means that another machine was already running with the dialling node's id.
 	ErrCopied = errors.New("a copy of the node's data folder is in use")
 	// ErrNotRunning means that the node is reachable but does not currently serve the requested protocol.
-	ErrNotRunning = errors.New("the node is not taking part at the moment")
+	ErrNotRunning = errors.New("the node is not accepting connections at the moment")
 )
 
 // refusals maps the codes that a refusing node sends to their errors. Code 0 means that the connection is accepted.

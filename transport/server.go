@@ -112,12 +112,17 @@ func clientServer(h http.Handler, log *slog.Logger) *http.Server {
 	return srv
 }
 
-// serveHTTP runs a server until ctx ends.
+// serveHTTP runs a server until ctx ends, which also cancels its pending requests.
 func serveHTTP(ctx context.Context, ln net.Listener, srv *http.Server, clock task.Clock) error {
 	srv.BaseContext = func(net.Listener) context.Context { return ctx }
+	return runServer(ctx, ln, srv, clock, drainTimeout)
+}
+
+// runServer runs a server until ctx ends. It waits up to grace for pending requests, and then closes their connections.
+func runServer(ctx context.Context, ln net.Listener, srv *http.Server, clock task.Clock, grace time.Duration) error {
 	defer context.AfterFunc(ctx, func() { _ = ln.Close() })()
 	err := srv.Serve(ln)
-	drain, cancel := WithTimeout(context.WithoutCancel(ctx), clock, drainTimeout)
+	drain, cancel := WithTimeout(context.WithoutCancel(ctx), clock, grace)
 	defer cancel()
 	if srv.Shutdown(drain) != nil {
 		_ = srv.Close()

@@ -8,10 +8,12 @@ import (
 	"fmt"
 	"io/fs"
 	"net"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strconv"
 	"syscall"
+	"time"
 
 	"lanjobs/task"
 	"lanjobs/transport/identity"
@@ -56,7 +58,11 @@ func ListenSocket(ctx context.Context, dataDir string) (net.Listener, error) {
 	if err := identity.MakeFolder(filepath.Dir(path)); err != nil {
 		return nil, fmt.Errorf("open the node's socket: %w", err)
 	}
-	if conn, err := DialSocket(ctx, path); err == nil { // dialling also checks who owns the folder
+	// The check in DialSocket is not enough. It reports a missing folder as "no node", and an attacker could recreate the folder right after.
+	if err := checkSocketFolder(filepath.Dir(path)); err != nil {
+		return nil, fmt.Errorf("open the node's socket: %w", err)
+	}
+	if conn, err := DialSocket(ctx, path); err == nil {
 		_ = conn.Close()
 		return nil, task.NewProblem(task.ErrConflict, "a node is running with this data folder already: "+dataDir, "")
 	} else if !errors.Is(err, ErrNoNode) {
@@ -74,6 +80,11 @@ func ListenSocket(ctx context.Context, dataDir string) (net.Listener, error) {
 		return nil, fmt.Errorf("open the node's socket: %w", err)
 	}
 	return ln, nil
+}
+
+// ServeSocket answers requests on a node's Unix socket until ctx ends. Pending requests then get a second to finish.
+func ServeSocket(ctx context.Context, ln net.Listener, h http.Handler, clock task.Clock) error {
+	return runServer(ctx, ln, &http.Server{ReadHeaderTimeout: requestTimeout, Handler: h}, clock, time.Second)
 }
 
 // DialSocket connects to the local node's Unix socket. It returns ErrNoNode if no node listens, and ErrSocketPermission if the node belongs

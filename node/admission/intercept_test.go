@@ -95,7 +95,7 @@ func TestPairingAlteredGrant(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, err = s.outcome()
-		refused(t, err, task.ErrNotAllowed, "what it sent was altered")
+		refused(t, err, task.ErrNotAllowed, "the response was altered")
 	})
 }
 

@@ -26,7 +26,7 @@ var forwardedHeaders = []string{"Content-Type", "Idempotency-Key", transport.Hea
 
 // forward sends a request to the leader. It returns task.ErrNoLeader if no leader answered in time.
 func (a *API) forward(ctx context.Context, q *request, wait time.Duration) (*reply, error) {
-	r := &transport.APIRequest{HTTPMethod: q.http.Method, Path: q.http.URL.RequestURI(), Body: q.body, Hops: 1,
+	r := &transport.APIRequest{HTTPMethod: q.http.Method, Path: q.http.URL.RequestURI(), Body: q.body,
 		By: q.By, Role: string(q.Role), Client: q.Client, ClientKey: q.Key,
 		Header: map[string]string{headerVia: string(a.cfg.Self)}}
 	for _, name := range forwardedHeaders {

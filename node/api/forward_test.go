@@ -75,8 +75,8 @@ func TestRequestsAreForwardedOnlyOnce(t *testing.T) {
 		return nil, nil
 	}
 	for _, r := range []*transport.APIRequest{
-		{HTTPMethod: "GET", Path: "/v1/jobs", By: "anna", Role: "admin", Hops: 1},
-		{HTTPMethod: "POST", Path: "/v1/jobs", Body: []byte(hello), By: "anna", Role: "admin", Hops: 1},
+		{HTTPMethod: "GET", Path: "/v1/jobs", By: "anna", Role: "admin"},
+		{HTTPMethod: "POST", Path: "/v1/jobs", Body: []byte(hello), By: "anna", Role: "admin"},
 	} {
 		if _, err := f.api.ServeForwarded(t.Context(), r); !errors.Is(err, task.ErrNoLeader) {
 			t.Errorf("%s %s: %v", r.HTTPMethod, r.Path, err)
@@ -315,7 +315,7 @@ func TestOnlyListedHeadersAreForwarded(t *testing.T) {
 	}
 	f.ask("POST", "/v1/jobs?dry_run=1", hello, "Cookie", "secret", headerVia, "n9", "Idempotency-Key", "k", "Content-Type", "application/yaml").ok(nil)
 	if got.Header["Cookie"] != "" || got.Header[headerVia] != "n3" || got.Header["Idempotency-Key"] != "k" || got.Header["Content-Type"] != "application/yaml" ||
-		got.Header[transport.HeaderRequestID] == "" || got.Hops != 1 || got.By != "anna" || got.Path != "/v1/jobs?dry_run=1" || string(got.Body) != hello {
+		got.Header[transport.HeaderRequestID] == "" || got.By != "anna" || got.Path != "/v1/jobs?dry_run=1" || string(got.Body) != hello {
 		data, _ := json.Marshal(got)
 		t.Errorf("forwarded %s", data)
 	}

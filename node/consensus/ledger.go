@@ -109,7 +109,7 @@ func (l *Ledger) Broken() error {
 // Snapshot returns a copy of the state that can be written while more entries are applied.
 func (l *Ledger) Snapshot() (raft.FSMSnapshot, error) {
 	if err := l.SyncEvents(); err != nil {
-		return nil, fmt.Errorf("audit log before snapshot: %w", err)
+		return nil, fmt.Errorf("sync the audit log before a snapshot: %w", err)
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()

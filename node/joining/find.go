@@ -35,15 +35,11 @@ func FindPeer(ctx context.Context, cfg local.Config, peer string) string {
 	if !ok {
 		return peer
 	}
-	host := peer
-	if port != "" {
-		host, _, _ = net.SplitHostPort(peer)
-	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	resolved := make(chan bool, 1)
 	go func() {
-		_, err := net.DefaultResolver.LookupHost(ctx, host)
+		_, err := net.DefaultResolver.LookupHost(ctx, transport.Host(peer))
 		resolved <- err == nil
 	}()
 	select {
@@ -72,11 +68,7 @@ func memberAt(found []discovery.Found, label, port, typed string) string {
 	if port == "" || port == strconv.Itoa(transport.DefaultPort) {
 		return at // no port was typed, so use the member's own
 	}
-	host, _, err := net.SplitHostPort(at)
-	if err != nil {
-		return typed
-	}
-	return net.JoinHostPort(host, port)
+	return net.JoinHostPort(transport.Host(at), port)
 }
 
 // nodeLabel extracts the node name from NAME or NAME.local, with an optional :PORT. It returns false for IP addresses and other domain

@@ -92,7 +92,7 @@ func askLeader(ctx context.Context, old *identity.Identity, book *discovery.Book
 	if err != nil {
 		return nil, err
 	}
-	dialer := transport.NewDialer(transport.DialerConfig{Trust: trust, Book: book, Net: transport.DialTCP, Clock: clock})
+	dialer := &transport.Dialer{Trust: trust, Book: book, Net: transport.DialTCP, Clock: clock}
 	nobody := transport.HandlerFunc(func(context.Context, task.NodeID, transport.Method, []byte) (any, error) {
 		return nil, task.NewProblem(task.ErrNoLeader, "this node does not lead", "")
 	})

@@ -89,7 +89,7 @@ func DataDirIn(home string) string {
 func (c Config) Validate() error {
 	var errs []error
 	if c.DataDir == "" {
-		errs = append(errs, errors.New("data folder is empty: set --data-dir"))
+		errs = append(errs, errors.New("no data folder is given: set --data-dir"))
 	}
 	if hidden := names.Hidden(c.Name); hidden != "" {
 		errs = append(errs, fmt.Errorf("node name %q has %s: write %s", c.Name, hidden, names.Clean(names.Visible(c.Name))))

@@ -148,7 +148,7 @@ type FormatError struct {
 }
 
 func (e *FormatError) Error() string {
-	return fmt.Sprintf("node.db has format %d, and this version knows %d", e.Format, storeFormat)
+	return fmt.Sprintf("node.db has format %d, but this version supports only formats up to %d", e.Format, storeFormat)
 }
 
 // RecordVersion stores which version of lanjobs uses the data folder. An older version that cannot read the folder names it in its error.

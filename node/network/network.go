@@ -111,7 +111,7 @@ func (n *Network) listen() error {
 		return err
 	}
 	n.mux = transport.NewMux(transport.MuxConfig{Listener: tcp, Trust: n.Trust, Limits: transport.DefaultMuxLimits(), Clock: cfg.Clock, Log: cfg.Log})
-	n.Dialer = transport.NewDialer(transport.DialerConfig{Trust: n.Trust, Book: n.Book, Net: transport.DialTCP, Refused: n.refused, Clock: cfg.Clock})
+	n.Dialer = &transport.Dialer{Trust: n.Trust, Book: n.Book, Net: transport.DialTCP, Refused: n.refused, Clock: cfg.Clock}
 	n.raft = n.mux.Open(transport.ALPNRaft)
 	n.Gossip, err = discovery.NewGossip(discovery.Config{
 		Self: cfg.Self.NodeID, Cluster: c.ID, Key: c.GossipKey, SearchKey: c.SearchKey,

@@ -62,7 +62,7 @@ func (c Config) replace(next Config) error {
 	return identity.SyncDir(c.DataDir)
 }
 
-var errEarlier = errors.New("the raft store is of an earlier generation of the cluster")
+var errEarlier = errors.New("the raft store belongs to an earlier generation of the cluster")
 
 // checkGeneration returns an error if the Raft store and this node belong to different cluster generations.
 func (s *Stores) checkGeneration() error {

@@ -102,9 +102,9 @@ func newMember(name string, c *fsm.Cluster) (*identity.Identity, *identity.CA, e
 
 func occupied(old *identity.Identity) error {
 	if old.Member() {
-		return task.NewProblem(task.ErrConflict, fmt.Sprintf("this machine belongs to %q: nothing was changed.", old.Cluster.Name), "To put its data aside and restore here: lanjobs backup restore FILE --replace")
+		return task.NewProblem(task.ErrConflict, fmt.Sprintf("this machine belongs to %q: nothing was changed.", old.Cluster.Name), "To move the existing data aside and restore here: lanjobs backup restore FILE --replace")
 	}
-	return task.NewProblem(task.ErrConflict, "a node without a cluster has its data here: nothing was changed.", "To put its data aside and restore here: lanjobs backup restore FILE --replace")
+	return task.NewProblem(task.ErrConflict, "the data folder holds the data of a standalone node: nothing was changed.", "To move the existing data aside and restore here: lanjobs backup restore FILE --replace")
 }
 
 // survivors holds what the remaining machines know about changes made after a backup.
@@ -122,7 +122,7 @@ func askSurvivors(ctx context.Context, clock task.Clock, self *identity.Identity
 	if err != nil {
 		return left, err
 	}
-	dialer := transport.NewDialer(transport.DialerConfig{Trust: trust, Net: transport.DialTCP, Clock: clock})
+	dialer := &transport.Dialer{Trust: trust, Net: transport.DialTCP, Clock: clock}
 	client := transport.NewClient(transport.ClientConfig{Self: self.NodeID, Dial: func(ctx context.Context, addr task.NodeID) (net.Conn, error) {
 		return dialer.DialAddr(ctx, string(addr), transport.ALPNRPC)
 	}})

@@ -32,7 +32,7 @@ func withdraw(state *fsm.State, how How, removed []task.NodeID, wall int64) (nam
 	for _, n := range state.Nodes.All() {
 		if n.Gone == "" && (slices.Contains(how.Without, n.Info.Name) || slices.Contains(removed, n.Info.ID)) {
 			names = append(names, n.Info.Name)
-			entry.Commands = append(entry.Commands, &fsm.SetNode{Node: n.Info.ID, Action: fsm.NodeRemove, By: by, Reason: "the cluster was restored without it"})
+			entry.Commands = append(entry.Commands, &fsm.SetNode{Node: n.Info.ID, Action: fsm.NodeRemove, By: by, Reason: "access was revoked when the backup was restored"})
 		}
 	}
 	if len(entry.Commands) == 0 {

@@ -114,7 +114,7 @@ func (f *fetcher) prepare(ctx context.Context, files []task.File, m *meter) erro
 }
 
 // errMore tells the retry loop to continue with the remaining files without a pause.
-var errMore = errors.New("more files are to be fetched")
+var errMore = errors.New("the download is not finished: more files remain")
 
 // retry repeats a download until it succeeds, as long as data keeps arriving or a sender is only busy. The argument check tells try that the
 // previous download had a checksum mismatch.

@@ -12,7 +12,7 @@ type stayReason string
 
 const (
 	stayNot      stayReason = ""
-	stayOnlyVote stayReason = "it has the only vote, and no other machine is up to date to take it"
+	stayOnlyVote stayReason = "it has the only vote, and no other machine has an up-to-date log to replace it"
 	stayQuorum   stayReason = "too few of the other voters answer"
 )
 

@@ -151,7 +151,7 @@ func broadcastOf(p netip.Prefix) netip.Addr {
 func ListenPort(ctx context.Context, addr netip.AddrPort) (net.Listener, net.PacketConn, error) {
 	tcp, udp, err := listenPort(ctx, addr)
 	if err != nil {
-		return nil, nil, task.NewProblem(task.ErrConflict, fmt.Sprintf("the cluster port cannot be opened: %v", err), "If another program uses it, choose another: --listen ADDR:PORT")
+		return nil, nil, task.NewProblem(task.ErrConflict, fmt.Sprintf("the cluster port cannot be opened: %v", err), "If another program uses the port, choose a different port: --listen ADDR:PORT")
 	}
 	return tcp, udp, nil
 }

@@ -62,7 +62,7 @@ func ConfirmMachine(dataDir string) error {
 
 func copied(dataDir string, i *Identity) *task.Problem {
 	return task.NewProblem(task.ErrConflict,
-		fmt.Sprintf("this data folder was copied from another machine, or the system of this machine was installed anew: %s is node %q (%s), and a node runs on one machine only.", dataDir, i.Name, i.NodeID),
+		fmt.Sprintf("this data folder was copied from another machine, or this machine's operating system was reinstalled: %s is node %q (%s), and a node runs on one machine only.", dataDir, i.Name, i.NodeID),
 		"If it is the same machine, and no copy of the folder is in use: lanjobs restart --same-machine. To make a new node here: set this folder aside, or use another one with --data-dir, then lanjobs join MACHINE")
 }
 

@@ -60,7 +60,7 @@ const identityFormat = 1
 type FormatError struct{ Format int }
 
 func (e *FormatError) Error() string {
-	return fmt.Sprintf("%s has format %d, and this version knows %d", identityFile, e.Format, identityFormat)
+	return fmt.Sprintf("%s has format %d, but this version supports only formats up to %d", identityFile, e.Format, identityFormat)
 }
 
 // New returns the identity of a new node that does not belong to a cluster yet.

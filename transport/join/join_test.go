@@ -168,13 +168,13 @@ func TestJoinFailuresSayWhatToDo(t *testing.T) {
 	r := newReception(l)
 	addr := l.serve(t, transport.Services{Join: join.Handler(r.admit)})
 	good := r.token.String()
-	unwrapNoLeader := http.Server{Handler: answers200}
+	plain := http.Server{Handler: answers200}
 	web, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	go func() { _ = unwrapNoLeader.Serve(web) }()
-	defer unwrapNoLeader.Close()
+	go func() { _ = plain.Serve(web) }()
+	defer plain.Close()
 	gone, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

@@ -229,9 +229,9 @@ func (p *pairing) who() string {
 // tokenHint tells the user how to join or log in with a token instead of a pairing code.
 func (p *pairing) tokenHint() string {
 	if p.role != "" {
-		return "log in by a token instead, lanjobs token create --role " + p.role + " on a member"
+		return "log in with a token instead. To get one: lanjobs token create --role " + p.role + " on a member"
 	}
-	return "join by a token instead, lanjobs token create on a member"
+	return "join with a token instead. To get one, run lanjobs token create on a member"
 }
 
 // open decrypts the granted token and checks that it belongs to the cluster to which this machine is connected.
@@ -244,7 +244,7 @@ func (p *pairing) open(reply *PairReply) (*PairGrant, error) {
 		}
 	}
 	if err != nil {
-		return nil, task.NewProblem(task.ErrNotAllowed, fmt.Sprintf("%s let %s in, but what it sent was altered (%v).", p.host, p.who(), err),
+		return nil, task.NewProblem(task.ErrNotAllowed, fmt.Sprintf("%s let %s in, but the response was altered on the network (%v).", p.host, p.who(), err),
 			"Nothing has been changed here. Somebody may be altering the traffic: try another member, or another network")
 	}
 	g.By, g.Role = printableName(g.By), transport.Printable(shorten(g.Role))

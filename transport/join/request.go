@@ -45,7 +45,7 @@ func (m *member) askByToken(ctx context.Context, token identity.JoinToken, path 
 	}
 }
 
-// ask sends one request over a new TLS connection and decodes the response into reply. The function prove verifies the server's certificates
+// ask sends one request over a new TLS connection and decodes the response into reply. The function verify checks the server's certificates
 // first. If the cluster has no leader, the error is a noLeaderError.
 func (m *member) ask(ctx context.Context, verify func(chain []*x509.Certificate) error, path string, request, reply any) error {
 	conn, err := m.connect(ctx, verify)
@@ -87,7 +87,7 @@ func (m *member) ask(ctx context.Context, verify func(chain []*x509.Certificate)
 	return nil
 }
 
-// connect opens a TLS connection to the member and verifies its certificate chain with prove, before any request is sent.
+// connect opens a TLS connection to the member and calls verify with its certificate chain, before any request is sent.
 func (m *member) connect(ctx context.Context, verify func(chain []*x509.Certificate) error) (net.Conn, error) {
 	ctx, cancel := transport.WithTimeout(ctx, m.Clock, transport.HandshakeTimeout)
 	defer cancel()
@@ -162,7 +162,7 @@ type noLeaderError struct{ *task.Problem }
 
 func (l noLeaderError) Unwrap() error { return l.Problem }
 
-// unwrapNoLeader unwraps a noLeaderError error, for callers that do not retry.
+// unwrapNoLeader returns the problem inside a noLeaderError, for callers that do not retry.
 func unwrapNoLeader(err error) error {
 	if l, ok := errors.AsType[noLeaderError](err); ok {
 		return l.Problem
