@@ -10,8 +10,6 @@ import (
 	"time"
 
 	"lanjobs/cli/command"
-	"lanjobs/cli/jobs"
-	"lanjobs/cli/screen"
 	"lanjobs/task"
 )
 
@@ -74,7 +72,7 @@ func candidates(ctx context.Context, c *command.Call, before []string, typed str
 		}
 	}
 	if strings.HasPrefix(typed, "-") {
-		return screen.Map(cmd.AllFlags(), func(f command.Flag) string { return "--" + f.Name })
+		return task.Map(cmd.AllFlags(), func(f command.Flag) string { return "--" + f.Name })
 	}
 	return operandValues(ctx, c, cmd)
 }
@@ -100,7 +98,7 @@ func knownValues(ctx context.Context, c *command.Call, what string) []string {
 	path := completionPaths[what]
 	switch {
 	case what == "state":
-		return jobs.States
+		return task.Strings(task.JobStates)
 	case what == "cluster":
 		return c.Reach.Logins().Names()
 	case path == "":

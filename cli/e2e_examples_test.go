@@ -100,7 +100,7 @@ func TestProcSourcesMoves(t *testing.T) {
 	var off *member
 	l.waitFor(120*time.Second, "a worker has saved something", func() bool {
 		for _, s := range l.shards(l.nodes[0], id) {
-			if s.Stage == "count" && s.State == "running" && s.CheckpointSeq > 1 && s.CheckpointSeq < 6 { // the stage has 10 shards
+			if s.Stage == "count" && s.State == "running" && s.CheckpointSeq > 1 && s.CheckpointSeq < 6 { // a shard saves 10 checkpoints
 				off = l.node(s.NodeName)
 				return true
 			}

@@ -84,14 +84,12 @@ func (c *checker) records() error {
 	return errors.Join(c.faults...)
 }
 
-var jobStates = []task.JobState{task.JobPending, task.JobRunning, task.JobSucceeded, task.JobPartial, task.JobFailed, task.JobCancelled, task.JobExpired}
-
 func (c *checker) job(j *Job) string {
 	s := c.s
 	if s.Jobs.at[j.ID] != j.Seq || j.Request != "" && s.Jobs.byRequest[j.Request] != j.Seq || s.Jobs.BySeq(j.Seq) != j {
 		return "the job's id or request id is not unique"
 	}
-	if !slices.Contains(jobStates, j.State) {
+	if !slices.Contains(task.JobStates, j.State) {
 		return "its state is invalid"
 	}
 	if j.Priority < 0 || j.Priority > maxPriority {

@@ -136,6 +136,9 @@ func (ns *Nodes) member(id task.NodeID) (*Node, *task.Problem) {
 	return n, nil
 }
 
+// NameOf returns the name of a node, or its id if the name is not known.
+func (ns *Nodes) NameOf(id task.NodeID) string { return cmp.Or(ns.name(id), string(id)) }
+
 // name returns a node's name, "" if it is not known.
 func (ns *Nodes) name(id task.NodeID) string {
 	if n := ns.Get(id); n != nil {

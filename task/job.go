@@ -136,6 +136,9 @@ const (
 	JobExpired   JobState = "expired" // the job missed its start_within or deadline limit
 )
 
+// JobStates lists all states of a job.
+var JobStates = []JobState{JobPending, JobRunning, JobSucceeded, JobPartial, JobFailed, JobCancelled, JobExpired}
+
 // Final reports whether the state never changes again (except by a person's retry).
 func (s JobState) Final() bool { return s != JobPending && s != JobRunning }
 

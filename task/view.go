@@ -33,6 +33,20 @@ type NodeView struct {
 	Renewals    *Spread    `json:"renewals,omitempty"` // how long it took to renew leases, since the leader was elected
 }
 
+// Values of NodeView.State.
+const (
+	NodeReady    = "ready"
+	NodeSilent   = "silent"
+	NodeUnstable = "unstable"
+	NodeAsleep   = "asleep" // the machine announced that it is going to sleep
+	NodeUnable   = "unable" // the machine's disk cannot store anything
+	NodeDraining = "draining"
+	NodeLeft     = "left"
+)
+
+// Away reports whether the machine is silent or asleep.
+func (n *NodeView) Away() bool { return n.State == NodeSilent || n.State == NodeAsleep }
+
 // RulesView is what the owner of a machine lets the cluster do with it.
 type RulesView struct {
 	RefuseQueues   []string `json:"refuse_queues"`
@@ -70,6 +84,13 @@ type ClusterView struct {
 	LevelSentence string   `json:"level_sentence,omitempty"`
 }
 
+// Values of ClusterView.Health.
+const (
+	Healthy  = "healthy"
+	Degraded = "degraded"
+	NoLeader = "no_leader"
+)
+
 type ScheduleView struct {
 	Name     string           `json:"name"`
 	State    string           `json:"state"` // active, paused, over (no occurrence is left), invalid
@@ -97,6 +118,9 @@ type OccurrenceView struct {
 	Local string    `json:"local,omitempty"` // the planned time in the schedule's time zone, for display
 	Due   time.Time `json:"due"`             // the planned time plus jitter
 }
+
+// OccurrenceLayout is the time layout of OccurrenceView.Local.
+const OccurrenceLayout = "Mon 2006-01-02 15:04:05 MST"
 
 // RunView is one job that a schedule made.
 type RunView struct {

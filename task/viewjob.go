@@ -58,6 +58,9 @@ type Counts struct {
 	Cancelled int `json:"cancelled"`
 }
 
+// Active returns the number of shards that hold a lease: those that are assigned or running.
+func (c Counts) Active() int { return c.Assigned + c.Running }
+
 type StageView struct {
 	Name        string   `json:"name"`
 	State       string   `json:"state"`

@@ -96,7 +96,7 @@ func runBackupSave(ctx context.Context, c *command.Call) error {
 	if err := c.Screen.Done(savedView{*head, path, len(file)}, []string{path}, "✓ %q as of entry %d is in %s (%d KiB)", head.Cluster, head.Index, out, (len(file)+1023)/1024); err != nil {
 		return err
 	}
-	if v.Health == "no_leader" {
+	if v.Health == task.NoLeader {
 		c.Screen.Say("The cluster has no leader: the backup contains the last state known to %s.", head.Node)
 	}
 	c.Screen.Say("Keep the passphrase: without it the backup cannot be opened. Test it: lanjobs backup show %s --check", out)

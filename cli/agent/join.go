@@ -160,7 +160,7 @@ func awaitMember(ctx context.Context, c *command.Call) (v *task.ClusterView, err
 			}
 			return false, c.Reach.Explain(err)
 		}
-		return v.Health != "no_leader" && reach.Self(v).State == "ready", nil
+		return v.Health != task.NoLeader && reach.Self(v).State == task.NodeReady, nil
 	})
 	if err == nil && !c.Flags.Bool("worker") {
 		// A machine joins as a worker. The leader then makes it a stand-by, and a voter if the cluster needs more voters.

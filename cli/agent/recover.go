@@ -123,7 +123,7 @@ func awaitRecovered(ctx context.Context, c *command.Call, was *transport.Recover
 				return false, &exit.Error{Code: exit.Bad, Detail: n}
 			}
 		}
-		return now.Generation > was.Generation && v.Leader == v.Self && v.Health != "no_leader", nil
+		return now.Generation > was.Generation && v.Leader == v.Self && v.Health != task.NoLeader, nil
 	})
 	if err != nil {
 		return err

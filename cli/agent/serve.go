@@ -25,8 +25,9 @@ func serveCommand() *command.Command {
 	return &command.Command{
 		Name: "serve", Short: "run the lanjobs node in the foreground", Takes: command.TakesDataDir,
 		Long: `For service managers and containers. The commands submit, init and join start a node in the background by themselves. SIGTERM and Ctrl-C
-stop the node: it hands over leadership and returns tasks that handle SIGTERM or have a checkpoint. Other tasks keep running for half a
-minute, in which a new start takes them over. To move all tasks first: lanjobs node drain --self. The log goes to standard error.`,
+stop the node: it hands over leadership and stops the tasks that handle SIGTERM or have a checkpoint, so that they can move.
+Other tasks keep running for half a minute, in which a new start takes them over.
+To move all tasks first: lanjobs node drain --self. The log goes to standard error.`,
 		Flags: append([]command.Flag{
 			nameFlag,
 			listenFlag,

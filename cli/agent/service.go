@@ -111,7 +111,7 @@ func runServiceStop(ctx context.Context, c *command.Call) error {
 	if err != nil {
 		return err
 	}
-	c.Screen.Say("Stopping the service; its work moves to other machines …")
+	c.Screen.Say("Stopping the service and handing over its work …")
 	if err := m.Stop(ctx); err != nil {
 		return err
 	}

@@ -21,6 +21,7 @@ import (
 	"lanjobs/cli/screen"
 	"lanjobs/cli/service"
 	"lanjobs/cli/system"
+	"lanjobs/node/doctor"
 	"lanjobs/node/local"
 	"lanjobs/task/runner/setup"
 	"lanjobs/transport"
@@ -300,15 +301,11 @@ func readPassword(ctx context.Context, c *command.Call, user string) (string, er
 	return strings.TrimRight(line, "\r"), err
 }
 
-// The Windows firewall needs two rules with the same name, one for TCP and one for UDP.
-const firewallRule = "lanjobs"
-
 func openFirewall(ctx context.Context, c *command.Call, spec service.Spec) {
 	closeFirewall(ctx)
 	port := c.Host.Port(ctx, spec.DataDir)
 	for _, protocol := range []string{"TCP", "UDP"} {
-		if _, err := (service.System{}).Run(ctx, "netsh", "advfirewall", "firewall", "add", "rule", "name="+firewallRule, "dir=in", "action=allow",
-			"protocol="+protocol, "localport="+port, "program="+spec.Exe); err != nil {
+		if _, err := (service.System{}).Run(ctx, "netsh", doctor.AllowPort(protocol, port, spec.Exe)...); err != nil {
 			c.Screen.Say("lanjobs: the firewall was not opened for %s %s (%v).", protocol, port, err)
 			return
 		}
@@ -317,7 +314,7 @@ func openFirewall(ctx context.Context, c *command.Call, spec service.Spec) {
 }
 
 func closeFirewall(ctx context.Context) {
-	_, _ = service.System{}.Run(ctx, "netsh", "advfirewall", "firewall", "delete", "rule", "name="+firewallRule) // fails if there is no rule
+	_, _ = service.System{}.Run(ctx, "netsh", "advfirewall", "firewall", "delete", "rule", "name="+doctor.FirewallRule) // fails if there is no rule
 }
 
 // takeOver stops the node that runs on a data folder, and returns its flags. It does nothing if no node runs, or if the service already

@@ -197,7 +197,7 @@ func splitLetters(flags []Flag, word string) (out []string) {
 
 func noFlag(flags []Flag, word string) error {
 	name, _, _ := strings.Cut(strings.TrimLeft(word, "-"), "=")
-	near := Nearest(screen.Map(flags, func(f Flag) string { return f.Name }), name)
+	near := Nearest(task.Map(flags, func(f Flag) string { return f.Name }), name)
 	quoted := strconv.Quote(name) // escape control characters, which would move the cursor
 	return fmt.Errorf("no flag --%s.%s", quoted[1:len(quoted)-1], screen.Optional(" Did you mean --%s?", near))
 }
@@ -223,7 +223,7 @@ func Given[T any](c *Call, name string, value T) *T {
 	return &value
 }
 
-// Query returns the named flags as query parameters. It omits flags that were not given.
+// Query returns the named flags as query parameters. It omits flags whose value is empty.
 func (c *Call) Query(names ...string) url.Values {
 	q := url.Values{}
 	for _, name := range names {

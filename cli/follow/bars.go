@@ -48,7 +48,7 @@ func (b *bars) draw(trouble string) {
 	if trouble != "" {
 		out = append(out, "  "+s.Text(trouble))
 	}
-	out = screen.Map(out, s.ClipLine) // a wrapped line would break the line count that redrawing relies on
+	out = task.Map(out, s.ClipLine) // a wrapped line would break the line count that redrawing relies on
 	for _, r := range b.recent {
 		out = append(out, s.Wrap(s.Text(r), 2, 12)...)
 	}
@@ -94,7 +94,7 @@ func stageBar(s *screen.Stream, st task.StageView) string {
 		return s.Text(fmt.Sprintf("✕ %d/%d  %s, %d dead", n.Succeeded, n.Total, st.State, n.Failed))
 	}
 	return fmt.Sprintf("%s  %d/%d   %s", s.Bar(n.Succeeded, n.Total, barCells), n.Succeeded, n.Total,
-		s.Text(fmt.Sprintf("%d running · %d retrying · %d dead", n.Running+n.Assigned, n.Backoff, n.Failed)))
+		s.Text(fmt.Sprintf("%d running · %d retrying · %d dead", n.Active(), n.Backoff, n.Failed)))
 }
 
 // RunSeconds returns how long a job has run. It uses only times of the cluster, since the clock of this machine may be wrong.

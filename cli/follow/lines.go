@@ -105,7 +105,7 @@ func (l *lines) flush() {
 // stageWords returns a text such as "14/24 done, 6 running, 1 retrying, 0 dead".
 func stageWords(st task.StageView) string {
 	n := st.Shards
-	words := fmt.Sprintf("%d/%d done, %d running", n.Succeeded, n.Total, n.Running+n.Assigned)
+	words := fmt.Sprintf("%d/%d done, %d running", n.Succeeded, n.Total, n.Active())
 	words += screen.Optional(", %d retrying", n.Backoff)
 	words += screen.Optional(", %d dead", n.Failed)
 	words += screen.Optional(", %d cancelled", n.Cancelled)
@@ -139,7 +139,7 @@ func (w *waits) update(j *task.JobView, now time.Duration) string {
 	if w.idle == nil {
 		w.idle, w.said = map[task.JobID]time.Duration{}, map[task.JobID]saidLine{}
 	}
-	if j.State.Final() || j.Note == "" || j.Shards.Running+j.Shards.Assigned > 0 {
+	if j.State.Final() || j.Note == "" || j.Shards.Active() > 0 {
 		delete(w.idle, j.ID)
 		return ""
 	}

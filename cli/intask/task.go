@@ -140,8 +140,8 @@ func taskInputs(ctx context.Context, c *command.Call, t *taskclient.Client) erro
 	if err != nil {
 		return err
 	}
-	awaitFiles(ctx, c, screen.Map(inputs, func(in task.Input) string { return in.Value }))
-	return c.Screen.Print(screen.Map(inputs, func(in task.Input) string {
+	awaitFiles(ctx, c, task.Map(inputs, func(in task.Input) string { return in.Value }))
+	return c.Screen.Print(task.Map(inputs, func(in task.Input) string {
 		if missing {
 			return strconv.Itoa(in.Shard)
 		}

@@ -20,7 +20,7 @@ func pauseCommand() *command.Command {
 		Long: `  lanjobs pause score      then: lanjobs resume score
 All runs of a schedule: lanjobs schedule pause NAME. All jobs of a queue: lanjobs queue pause NAME.`,
 		Takes: command.TakesNode | command.TakesOutput, Run: wholeJobs("paused", Jobs.Each("", Jobs.Act("pause", func(j *task.JobView) string {
-			return fmt.Sprintf("%s %s is paused (%d running). Undo: lanjobs resume %s", j.Name, j.ID, j.Shards.Running+j.Shards.Assigned, j.ID)
+			return fmt.Sprintf("%s %s is paused (%d running). Undo: lanjobs resume %s", j.Name, j.ID, j.Shards.Active(), j.ID)
 		}))),
 	}
 }
@@ -124,10 +124,10 @@ func cancelText(before, now *task.JobView) string {
 	switch {
 	case before.State.Final():
 		return fmt.Sprintf("%s %s had already ended: %s", now.Name, now.ID, before.State)
-	case !now.State.Final() && now.Shards.Running+now.Shards.Assigned == 0:
+	case !now.State.Final() && now.Shards.Active() == 0:
 		return fmt.Sprintf("%s %s is stopped; its final stages (when: always, failure) run now. To stop them too, cancel it again", now.Name, now.ID)
 	case !now.State.Final():
-		return fmt.Sprintf("%s %s is stopping (%d running)", now.Name, now.ID, now.Shards.Running+now.Shards.Assigned)
+		return fmt.Sprintf("%s %s is stopping (%d running)", now.Name, now.ID, now.Shards.Active())
 	}
 	return fmt.Sprintf("%s %s %s", now.Name, now.ID, now.State)
 }

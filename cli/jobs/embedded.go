@@ -96,7 +96,7 @@ func awaitReady(ctx context.Context, c *command.Call) error {
 		if exit.Code(err) == exit.Unreachable {
 			return false, nil
 		}
-		return v.Leader != "" && reach.Self(v).State == "ready", err
+		return v.Leader != "" && reach.Self(v).State == task.NodeReady, err
 	})
 }
 

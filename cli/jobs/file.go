@@ -123,7 +123,7 @@ func notInFile(spec *task.Spec) (out []string) {
 	for _, st := range spec.Stages {
 		files = slices.Concat(files, st.Files)
 	}
-	names := screen.Map(files, func(f task.File) string { return f.Name })
+	names := task.Map(files, func(f task.File) string { return f.Name })
 	if len(names) > 0 {
 		out = append(out, "to submit this job again, put these files next to the job file: "+task.FirstFew(names, 20, ", "))
 	}

@@ -68,7 +68,7 @@ func reportFetched(c *command.Call, j *task.JobView, r *travel.Results) error {
 	if len(r.Done) == 0 {
 		return noResults(j)
 	}
-	names := screen.Map(r.Done, func(v task.ResultView) string { return v.Name })
+	names := task.Map(r.Done, func(v task.ResultView) string { return v.Name })
 	if err := c.Screen.Done(screen.List("ResultList", 0, r.Done), names, "%s of %s in %s", countResults(r.Done), j.Name, r.Into); err != nil {
 		return err
 	}

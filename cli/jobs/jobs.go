@@ -43,8 +43,6 @@ func lsCommand() *command.Command {
 	}
 }
 
-var States = []string{"pending", "running", "succeeded", "partial", "failed", "cancelled", "expired"}
-
 // Jobs describes the API's collection of jobs.
 var Jobs = command.Kind[task.JobView]{
 	Path: "/v1/jobs", List: "JobList", Many: "jobs", Name: func(j *task.JobView) string { return string(j.ID) },
@@ -59,7 +57,7 @@ func findJob(ctx context.Context, c *command.Call, text string) (*task.JobView, 
 		return nil, ref, c.Usage("%v", err)
 	}
 	job, err := Jobs.Get(ctx, c, ref.Job)
-	names := screen.Map(job.Stages, func(st task.StageView) string { return st.Name })
+	names := task.Map(job.Stages, func(st task.StageView) string { return st.Name })
 	if err != nil || ref.Stage == "" || slices.Contains(names, ref.Stage) {
 		return job, ref, err
 	}
@@ -102,7 +100,7 @@ func runLs(ctx context.Context, c *command.Call) error {
 func lsQuery(c *command.Call) (url.Values, error) {
 	q := c.Query("state", "queue", "name", "since", "until")
 	for _, word := range strings.Split(q.Get("state"), ",") {
-		if err := command.OneOf("--state", word, States); err != nil {
+		if err := command.OneOf("--state", word, task.Strings(task.JobStates)); err != nil {
 			return nil, c.Usage("%v", err)
 		}
 	}
@@ -116,7 +114,7 @@ func lsQuery(c *command.Call) (url.Values, error) {
 		}
 		c.Opt.Selector = append(c.Opt.Selector, more...)
 	}
-	if conditions := screen.Map(c.Opt.Selector, task.Requirement.String); len(conditions) > 0 {
+	if conditions := task.Map(c.Opt.Selector, task.Requirement.String); len(conditions) > 0 {
 		q.Set("label", strings.Join(conditions, ","))
 	}
 	return q, nil
@@ -128,7 +126,7 @@ func jobRow(_ *command.Call, j *task.JobView) []any {
 	if n.Failed > 0 {
 		dead.Style = screen.Red
 	}
-	return []any{j.Name, j.ID, screen.State(string(j.State)), fmt.Sprintf("%d/%d", n.Succeeded, n.Total), n.Running + n.Assigned, n.Pending + n.Waiting, dead,
+	return []any{j.Name, j.ID, screen.State(string(j.State)), fmt.Sprintf("%d/%d", n.Succeeded, n.Total), n.Active(), n.Pending + n.Waiting, dead,
 		duration.Short(j.AgeSeconds), j.Queue, j.Priority, cmp.Or(j.By, "-"), cmp.Or(screen.LabelText(j.Labels), "-"), jobNote(j)}
 }
 

@@ -18,7 +18,7 @@ var queues = command.Kind[task.QueueView]{Path: "/v1/queues", List: "QueueList",
 	Head: []string{"QUEUE", "STATE", "RUN", "MAX", "WAIT", "RETRY", "JOBS", "OLDEST", "BALANCE", "BY", ""}, Wide: []string{"BY"}, Row: queueRow}
 
 func queueGroup() *command.Command {
-	balances := screen.Map(task.Balances, func(b task.Balance) string { return string(b) })
+	balances := task.Strings(task.Balances)
 	return &command.Command{Name: "queue", Short: "manage queues, which limit how much runs at once", Commands: []*command.Command{
 		{Name: "ls", Short: "list queues", Takes: command.TakesNode | command.TakesOutput | command.TakesWatch, Run: queues.Ls},
 		{Name: "show", Operands: "QUEUE", Min: 1, Max: 1, Short: "show a queue", Takes: command.TakesNode | command.TakesOutput | command.TakesWatch, Run: queues.Show(queueAnswer),

@@ -196,7 +196,7 @@ func commandSpec(ctx context.Context, c *command.Call) (*task.Spec, error) {
 	spec, faults := jobfile.Load("run", text, jobfile.Options{Dir: c.Input.Dir, FS: os.DirFS, Set: set, MachineVar: machineVar(ctx, c), Now: c.Clock.Wall()})
 	if len(faults) > 0 {
 		// Leave out lines and columns: this job file was generated.
-		words := screen.Map(faults, func(f task.Fault) string { return exit.Sentence(f.Message) })
+		words := task.Map(faults, func(f task.Fault) string { return exit.Sentence(f.Message) })
 		return nil, c.Usage("%s", strings.Join(words, "\n"+exit.Indent))
 	}
 	spec.Dir = c.Input.Dir
@@ -230,7 +230,7 @@ func commandFile(c *command.Call) (map[string]any, error) {
 	}
 	dir := c.Input.Dir
 	if sent, results := c.Flags.StringSlice("files"), c.Flags.StringSlice("results"); len(sent)+len(results) > 0 {
-		patterns := screen.Map(results, placeholderStrings.Replace)
+		patterns := task.Map(results, placeholderStrings.Replace)
 		file["files"], file["results"], dir = append([]string{}, sent...), patterns, ""
 	}
 	if c.Flags.IsSet("workdir") {
@@ -246,7 +246,7 @@ func commandFile(c *command.Call) (map[string]any, error) {
 // placeholders replaces the placeholders of GNU parallel by variables of a task. The file name stays a single argument and never becomes
 // part of a script. Without a placeholder, it is added as the last argument.
 func placeholders(words []string) []string {
-	out := screen.Map(words, placeholderStrings.Replace)
+	out := task.Map(words, placeholderStrings.Replace)
 	if slices.Equal(out, words) {
 		out = append(out, placeholderStrings.Replace("{}"))
 	}

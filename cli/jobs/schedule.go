@@ -68,7 +68,7 @@ func scheduleRow(c *command.Call, s *task.ScheduleView) []any {
 		s.Queue, cmp.Or(s.By, "-"), cmp.Or(screen.LabelText(s.Labels), "-"), s.When, screen.InParens(s.Note)}
 }
 
-func localTime(t time.Time) string { return t.Local().Format("Mon 2006-01-02 15:04:05 MST") }
+func localTime(t time.Time) string { return t.Local().Format(task.OccurrenceLayout) }
 
 func runScheduleShow(ctx context.Context, c *command.Call) error {
 	if c.Flags.Bool("file") {

@@ -46,7 +46,7 @@ func shardQuery(ref task.Ref) url.Values {
 		q.Set("stage", ref.Stage)
 	}
 	if len(ref.Shards) > 0 {
-		ranges := screen.Map(ref.Shards, func(r task.Range) string {
+		ranges := task.Map(ref.Shards, func(r task.Range) string {
 			if r.First == r.Last {
 				return strconv.Itoa(r.First)
 			}

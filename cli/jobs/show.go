@@ -96,7 +96,7 @@ func jobAnswer(c *command.Call, j *task.JobView, results string) screen.Answer {
 	t := screen.NewTable("STAGE", "STATE", "DONE", "RUN", "WAIT", "RETRY", "DEAD", "P50", "P99", "TIMEOUT", "SUGGESTED", "NEEDS")
 	for _, st := range j.Stages {
 		n := st.Shards
-		t.Add(st.Name, screen.State(st.State), fmt.Sprintf("%d/%d", n.Succeeded, n.Total), n.Running+n.Assigned, n.Pending+n.Waiting-n.Backoff,
+		t.Add(st.Name, screen.State(st.State), fmt.Sprintf("%d/%d", n.Succeeded, n.Total), n.Active(), n.Pending+n.Waiting-n.Backoff,
 			n.Backoff, n.Failed, screen.OrDash(duration.Long, st.P50Seconds), screen.OrDash(duration.Long, st.P99Seconds),
 			timeoutText(st.TimeoutSeconds), screen.OrDash(duration.Long, st.SuggestedTimeout), strings.Join(st.Needs, ","))
 	}
@@ -140,7 +140,7 @@ func nextSteps(j *task.JobView) []string {
 	switch {
 	case j.State == task.JobFailed:
 		return []string{"", fmt.Sprintf("how it failed: lanjobs show %s --dead · retry: lanjobs retry %s --dead", j.ID, j.ID)}
-	case !j.State.Final() && j.Shards.Running+j.Shards.Assigned == 0:
+	case !j.State.Final() && j.Shards.Active() == 0:
 		return []string{"", fmt.Sprintf("why it waits: lanjobs show %s --why", j.ID)}
 	case !j.State.Final():
 		return []string{"", fmt.Sprintf("its shards: lanjobs show %s --shards · its output: lanjobs logs %s -f", j.ID, j.ID)}

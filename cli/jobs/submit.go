@@ -101,7 +101,7 @@ func submit(ctx context.Context, c *command.Call, specs []*task.Spec, files []st
 	if !c.Opt.Wait {
 		return nil
 	}
-	return waitForEnd(ctx, c, screen.Map(replies, func(r *task.SubmitReply) task.JobID { return r.ID }), reach.Cursor{})
+	return waitForEnd(ctx, c, task.Map(replies, func(r *task.SubmitReply) task.JobID { return r.ID }), reach.Cursor{})
 }
 
 // loadAll reads and checks all files, and reports the errors of all files at once. files has the name of the file of each job.
@@ -300,7 +300,7 @@ func joinProblems(errs []error) error {
 	if len(errs) < 2 {
 		return errors.Join(errs...)
 	}
-	texts := screen.Map(errs, exit.Explain)
+	texts := task.Map(errs, exit.Explain)
 	return &exit.Error{Code: exit.Code(errs[0]), Bare: true, Detail: strings.Join(texts, "\n"), Cause: errs[0]}
 }
 

@@ -36,7 +36,7 @@ func runStatus(ctx context.Context, c *command.Call) error {
 		if err != nil {
 			return screen.Answer{}, err
 		}
-		code = map[string]int{"degraded": exit.Bad, "no_leader": exit.Unreachable}[v.Health]
+		code = map[string]int{task.Degraded: exit.Bad, task.NoLeader: exit.Unreachable}[v.Health]
 		return statusAnswer(c, v), nil
 	})
 	return cmp.Or(err, exit.Silently(code))

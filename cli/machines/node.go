@@ -62,7 +62,7 @@ func matches(c *command.Call, n *task.NodeView) bool {
 
 func nodeRow(c *command.Call, n *task.NodeView) []any {
 	running := strconv.Itoa(n.Running)
-	if n.State == "left" {
+	if n.State == task.NodeLeft {
 		running = "-"
 	}
 	plain, _ := task.SplitLabels(n.Labels)
@@ -72,7 +72,7 @@ func nodeRow(c *command.Call, n *task.NodeView) []any {
 }
 
 func loadText(n task.NodeView) string {
-	if n.Load == nil || n.State == "silent" || n.State == "asleep" {
+	if n.Load == nil || n.Away() {
 		return "-"
 	}
 	return fmt.Sprintf("%.1f/%d", n.Load.CPU, n.CPUs)
@@ -89,9 +89,9 @@ func sleepNote(n task.NodeView, now time.Time) string {
 	}
 	at := screen.ShortStamp(*n.Since, now)
 	switch {
-	case n.State == "asleep":
+	case n.State == task.NodeAsleep:
 		return strings.TrimSuffix("since "+at+", "+n.Note, ", ")
-	case n.State == "silent":
+	case n.State == task.NodeSilent:
 		return strings.Replace(n.Note, "asleep?", "asleep since "+at+"?", 1)
 	case strings.HasPrefix(n.Note, "slept "):
 		return n.Note + ", back since " + at
@@ -192,11 +192,11 @@ func runNodeResume(ctx context.Context, c *command.Call) error {
 // resumeText says whether a machine takes work again, or what still prevents it.
 func resumeText(n *task.NodeView) string {
 	switch n.State {
-	case "draining":
+	case task.NodeDraining:
 		return " is still draining: lanjobs node resume " + n.Name
-	case "unstable":
+	case task.NodeUnstable:
 		return " no longer drains, but has crashed too often: lanjobs node clear " + n.Name
-	case "silent", "asleep":
+	case task.NodeSilent, task.NodeAsleep:
 		return " takes work again when it is back"
 	}
 	return " takes work again"
@@ -276,7 +276,7 @@ func runNodeRm(ctx context.Context, c *command.Call) error {
 		return err
 	}
 	question := fmt.Sprintf("Remove %s (%s, %s) for good? It can come back only by joining again.", n.Name, n.Role, n.State)
-	if n.State == "ready" {
+	if n.State == task.NodeReady {
 		question = fmt.Sprintf("%s is running. It is safer to run \"lanjobs leave\" on it. Remove it anyway?", n.Name)
 	}
 	if err := c.Confirm(ctx, question); err != nil {
@@ -317,6 +317,4 @@ func runNodeWake(ctx context.Context, c *command.Call) error {
 	return c.Screen.Done(v, []string{v.Node.Name}, "Packets for %s sent from %s. To see whether it woke up: lanjobs status", v.Node.Name, strings.Join(senders, ", "))
 }
 
-func answers(n *task.NodeView) bool {
-	return n.State == "ready" || n.State == "draining" || n.State == "unstable" || n.State == "unable"
-}
+func answers(n *task.NodeView) bool { return !n.Away() && n.State != task.NodeLeft }

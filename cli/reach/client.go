@@ -45,7 +45,7 @@ type Request struct {
 	Method string
 	Path   string
 	Query  url.Values
-	Body   any    // sent as JSON, unless it is a transport.Typed or a *transport.Raw
+	Body   any    // sent as JSON, unless it is a []byte, a transport.Typed or a *transport.Raw
 	id     string // the request id, which makes it safe to retry a write
 
 	Limit   time.Duration // timeout of one try; TryTimeout by default
@@ -217,7 +217,7 @@ func (c *Client) whySlow(ctx context.Context) string {
 	if quiet.Try(ctx, r, &v) == nil {
 		c.Known.Store(true)
 	}
-	if v.Health != "no_leader" {
+	if v.Health != task.NoLeader {
 		return "contacting " + c.name() + " …"
 	}
 	return v.Sentence + "; trying again …"

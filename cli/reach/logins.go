@@ -13,7 +13,7 @@ import (
 	"strconv"
 
 	"lanjobs/cli/exit"
-	"lanjobs/cli/screen"
+	"lanjobs/task"
 	"lanjobs/task/names"
 	"lanjobs/transport/identity"
 )
@@ -60,7 +60,7 @@ const loginsDir = "lanjobs/logins"
 // Names returns the sorted names of the logins, which are the values for --cluster.
 func (b *Logins) Names() []string {
 	files, _ := fs.Glob(os.DirFS(b.base), path.Join(b.dir, "*", identity.AccessFile))
-	return screen.Map(files, func(file string) string { return path.Base(path.Dir(file)) })
+	return task.Map(files, func(file string) string { return path.Base(path.Dir(file)) })
 }
 
 // Folder returns the path of a login.

@@ -150,7 +150,7 @@ func (r *Reach) saveMembers(v *task.ClusterView) {
 	}
 	var now []identity.Member
 	for _, n := range v.Nodes {
-		if len(n.Addresses) > 0 && n.State != "left" {
+		if len(n.Addresses) > 0 && n.State != task.NodeLeft {
 			now = append(now, identity.Member{ID: n.ID, Name: n.Name, Addrs: n.Addresses})
 		}
 	}

@@ -36,20 +36,11 @@ func (s *Screen) Stamp(t *time.Time) string {
 }
 
 func LabelText(labels []task.KV) string {
-	return strings.Join(Map(labels, func(l task.KV) string { return l.Name + "=" + l.Value }), " ")
-}
-
-// Map returns the result of f for each item.
-func Map[T, U any](items []T, f func(T) U) []U {
-	out := make([]U, len(items))
-	for i, item := range items {
-		out[i] = f(item)
-	}
-	return out
+	return strings.Join(task.Map(labels, func(l task.KV) string { return l.Name + "=" + l.Value }), " ")
 }
 
 // AndList quotes words and joins them with "and".
-func AndList(words []string) string { return strings.Join(Map(words, strconv.Quote), " and ") }
+func AndList(words []string) string { return strings.Join(task.Map(words, strconv.Quote), " and ") }
 
 // OrNone joins names with commas. It returns "none" if there are no names.
 func OrNone(names []string) string { return cmp.Or(strings.Join(names, ", "), "none") }

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"lanjobs/task"
+
 	"github.com/mattn/go-runewidth"
 )
 
@@ -15,7 +17,7 @@ type Cell struct {
 
 // Cells converts values to the cells of a table row. Values other than a Cell are formatted with fmt.Sprint.
 func Cells(values ...any) []Cell {
-	return Map(values, func(v any) Cell {
+	return task.Map(values, func(v any) Cell {
 		if c, ok := v.(Cell); ok {
 			return c
 		}
@@ -40,7 +42,7 @@ func (t *Table) Drop(headings ...string) {
 	for _, heading := range headings {
 		i := slices.Index(t.Head, heading)
 		t.Head = slices.Concat(t.Head[:i], t.Head[i+1:])
-		t.Rows = Map(t.Rows, func(row []Cell) []Cell { return slices.Delete(row, i, i+1) })
+		t.Rows = task.Map(t.Rows, func(row []Cell) []Cell { return slices.Delete(row, i, i+1) })
 	}
 }
 
@@ -61,7 +63,7 @@ func (s *Stream) Lines(t Table) []string {
 	l := s.layOut(t)
 	var out []string
 	if len(t.Head) > 0 {
-		out = s.row(out, Map(t.Head, func(h string) Cell { return Cell{Text: h} }), l)
+		out = s.row(out, task.Map(t.Head, func(h string) Cell { return Cell{Text: h} }), l)
 	}
 	for _, row := range t.Rows {
 		out = s.row(out, row, l)

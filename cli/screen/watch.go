@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"lanjobs/cli/exit"
+	"lanjobs/task"
 	"lanjobs/task/bell"
 )
 
@@ -110,7 +111,7 @@ var volatileColumns = []string{"AGE", "SEEN", "LOAD", "LEASE LEFT"}
 // rowKeys returns one key for each line of an answer. With --watch, a line is printed again if its key changes.
 func (w *watcher) rowKeys(a Answer) []string {
 	// One cell per row, so that a key does not depend on the widths of other rows.
-	a.More = Map(a.tables(), func(t Table) Table {
+	a.More = task.Map(a.tables(), func(t Table) Table {
 		keys := NewTable(strings.Join(t.Head, " "))
 		for _, row := range t.Rows {
 			var key []string
@@ -139,8 +140,8 @@ func (w *watcher) appendJSON(a Answer) error {
 	if json.Unmarshal(text.Bytes(), &l) != nil || l.Items == nil {
 		l.Items = []json.RawMessage{bytes.TrimSpace(text.Bytes())}
 	}
-	lines := Map(l.Items, func(item json.RawMessage) string { return string(item) })
-	return w.appendNew(Map(l.Items, jsonKey), lines)
+	lines := task.Map(l.Items, func(item json.RawMessage) string { return string(item) })
+	return w.appendNew(task.Map(l.Items, jsonKey), lines)
 }
 
 // jsonKey returns a JSON text without the fields that change all the time.

@@ -15,7 +15,7 @@ func Detached() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{CreationFlags: windows.DETACHED_PROCESS | windows.CREATE_NEW_PROCESS_GROUP, HideWindow: true}
 }
 
-// OwnerOf returns no name on Windows, where access lists decide instead of a single owner.
+// OwnerOf returns "unknown" on Windows, where access lists decide instead of a single owner.
 func OwnerOf(string) string { return "unknown" }
 
 // LockFile tries to lock a file. The operating system releases the lock when the process exits, even after a crash.

@@ -52,7 +52,7 @@ func TestFollowerForwardsReadsAndWrites(t *testing.T) {
 
 	var v task.ClusterView
 	f.get("/v1/status").ok(&v)
-	if v.Self != "n3" || v.SelfName != "nas" || v.LeaderName != "mini-1" || v.Health != view.Healthy {
+	if v.Self != "n3" || v.SelfName != "nas" || v.LeaderName != "mini-1" || v.Health != task.Healthy {
 		t.Errorf("status at a follower: self %s %s, leader %s, %s", v.Self, v.SelfName, v.LeaderName, v.Health)
 	}
 	var tok transport.TokenView
@@ -121,7 +121,7 @@ func TestReadsWithoutALeaderSayHowOldTheyAre(t *testing.T) {
 	}
 	var v task.ClusterView
 	c.get("/v1/status").ok(&v)
-	if v.Health != view.NoLeader || v.StaleSeconds != 12 || v.Leader != "" || v.Nodes[1].State != view.NodeSilent || v.Nodes[0].Role != string(view.RoleVoter) {
+	if v.Health != task.NoLeader || v.StaleSeconds != 12 || v.Leader != "" || v.Nodes[1].State != task.NodeSilent || v.Nodes[0].Role != string(view.RoleVoter) {
 		t.Errorf("%+v", v)
 	}
 	// A member without a copy of the ledger cannot answer at all.
@@ -135,7 +135,7 @@ func TestRequestedStaleReadStillShowsTheLeader(t *testing.T) {
 	f.forward = nil
 	var v task.ClusterView
 	a := f.get("/v1/status?consistency=stale").ok(&v)
-	if a.header.Get(transport.HeaderStale) != "0.020" || v.Health != view.Healthy || v.Leader != "n1" || v.StaleSeconds != 0 {
+	if a.header.Get(transport.HeaderStale) != "0.020" || v.Health != task.Healthy || v.Leader != "n1" || v.StaleSeconds != 0 {
 		t.Errorf("%v %+v", a.header, v)
 	}
 	if l.get("/v1/status?consistency=stale").ok(nil).header.Get(transport.HeaderStale) != "" {

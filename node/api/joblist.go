@@ -27,7 +27,7 @@ type jobFilter struct {
 
 func readJobFilter(q *request) jobFilter {
 	return jobFilter{
-		queue: q.query.Get("queue"), name: q.query.Get("name"), part: strings.ToLower(q.query.Get("q")), states: q.list("state", jobStates),
+		queue: q.query.Get("queue"), name: q.query.Get("name"), part: strings.ToLower(q.query.Get("q")), states: q.list("state", task.Strings(task.JobStates)),
 		labels: q.labels(), dead: q.flag("dead"), since: q.moment("since"), until: q.moment("until"),
 	}
 }
@@ -65,9 +65,6 @@ func (f *jobFilter) apply(jobs iter.Seq[*fsm.Job]) iter.Seq[*fsm.Job] {
 		jobs(func(j *fsm.Job) bool { return !f.match(j) || yield(j) })
 	}
 }
-
-var jobStates = []string{string(task.JobPending), string(task.JobRunning), string(task.JobSucceeded), string(task.JobPartial), string(task.JobFailed),
-	string(task.JobCancelled), string(task.JobExpired)}
 
 // matchLabels reports whether a job's own labels meet all conditions.
 func matchLabels(rs []task.Requirement, labels []task.KV) bool {

@@ -35,7 +35,7 @@ func TestNodeReferences(t *testing.T) {
 	}
 	c.do(0, &fsm.SetNode{Node: "5b0c9a62-bbbb", Action: fsm.NodeLeave})
 	// If no member has a name, it refers to the last machine of that name that left.
-	if c.get("/v1/nodes/twin").ok(&n); n.ID != "5b0c9a62-bbbb" || n.State != view.NodeLeft || n.Note != "has left" {
+	if c.get("/v1/nodes/twin").ok(&n); n.ID != "5b0c9a62-bbbb" || n.State != task.NodeLeft || n.Note != "has left" {
 		t.Errorf("%+v", n)
 	}
 }
@@ -57,7 +57,7 @@ func TestDrainAndResume(t *testing.T) {
 	c.confirm("n3", c.grant("n3", "j7k3q9", 0, 0, 1)...)
 	var n task.NodeView
 	c.ask("POST", "/v1/nodes/nas/drain", `{"deadline_seconds":90,"reason":"new disk"}`).ok(&n)
-	if n.State != view.NodeDraining || n.Running != 2 || n.Note != "stops its tasks in 1m30s" {
+	if n.State != task.NodeDraining || n.Running != 2 || n.Note != "stops its tasks in 1m30s" {
 		t.Errorf("%+v", n)
 	}
 	if got := c.commands[0].(*fsm.SetNode); got.By != "anna" || got.Reason != "new disk" || got.After != 90*task.Second {
@@ -70,7 +70,7 @@ func TestDrainAndResume(t *testing.T) {
 	}
 	n = task.NodeView{}
 	c.ask("POST", "/v1/nodes/nas/resume", "").ok(&n)
-	if n.State != view.NodeReady || n.Note != "" {
+	if n.State != task.NodeReady || n.Note != "" {
 		t.Errorf("%+v", n)
 	}
 	c.ask("POST", "/v1/nodes/nas/drain", "").ok(&n)
@@ -86,7 +86,7 @@ func TestUnstableAndClear(t *testing.T) {
 	info := c.state.Nodes.Get("n3").Info
 	c.do(0, &fsm.RegisterNode{Info: info, Incarnation: 9, Crashes: task.UnstableAfter})
 	var n task.NodeView
-	if c.get("/v1/nodes/nas").ok(&n); n.State != view.NodeUnstable || n.Note != "crashed 3 times in a row; gets no new work until you run: lanjobs node clear nas" {
+	if c.get("/v1/nodes/nas").ok(&n); n.State != task.NodeUnstable || n.Note != "crashed 3 times in a row; gets no new work until you run: lanjobs node clear nas" {
 		t.Errorf("%+v", n)
 	}
 	var j task.JobView
@@ -94,13 +94,13 @@ func TestUnstableAndClear(t *testing.T) {
 		t.Errorf("%s", j.Note)
 	}
 	c.ask("POST", "/v1/nodes/nas/drain", "").ok(&n)
-	if n.State != view.NodeUnstable || n.Note != "crashed 3 times in a row; draining, runs nothing: you can switch it off" {
+	if n.State != task.NodeUnstable || n.Note != "crashed 3 times in a row; draining, runs nothing: you can switch it off" {
 		t.Errorf("one hides the other: %+v", n)
 	}
 	asleep := task.NodeView{}
 	c.do(0, &fsm.SetOnline{Node: "n3", Reason: task.ReasonAsleep})
 	c.members[2].Away = time.Minute
-	if c.get("/v1/nodes/nas").ok(&asleep); asleep.State != view.NodeAsleep || asleep.Note != "crashed 3 times in a row, draining" {
+	if c.get("/v1/nodes/nas").ok(&asleep); asleep.State != task.NodeAsleep || asleep.Note != "crashed 3 times in a row, draining" {
 		t.Errorf("%+v", asleep)
 	}
 	c.members[2].Away = 0
@@ -108,7 +108,7 @@ func TestUnstableAndClear(t *testing.T) {
 	c.ask("POST", "/v1/nodes/nas/resume", "").ok(&n)
 	n = task.NodeView{}
 	c.ask("POST", "/v1/nodes/nas/clear", "").ok(&n)
-	if n.State != view.NodeReady || n.Note != "" {
+	if n.State != task.NodeReady || n.Note != "" {
 		t.Errorf("%+v", n)
 	}
 	if got := c.commands[len(c.commands)-1].(*fsm.SetNode); got.By != "anna" || got.Action != fsm.NodeClear {
@@ -139,7 +139,7 @@ func TestRemove(t *testing.T) {
 	}
 	var n task.NodeView
 	c.ask("DELETE", "/v1/nodes/mini-2", "").ok(&n) // a silent voter can be removed, because the others answer
-	if n.State != view.NodeLeft || n.Note != "was removed" || n.Role != string(view.RoleWorker) {
+	if n.State != task.NodeLeft || n.Note != "was removed" || n.Role != string(view.RoleWorker) {
 		t.Errorf("%+v", n)
 	}
 	c.ask("DELETE", "/v1/nodes/nas?force=1", "").ok(nil)
@@ -160,14 +160,14 @@ func TestClusterSentences(t *testing.T) {
 		survives int
 		sentence string
 	}{
-		{[]m{v}, view.Healthy, 0, "1 voter: this machine only"},
-		{[]m{v, w}, view.Healthy, 0, "2 machines, not yet fault tolerant: m0 decides alone until a third one joins"},
-		{[]m{v, w, w}, view.Healthy, 0, "3 machines: 1 voter, not yet fault tolerant: more become voters once they are up to date"},
-		{[]m{v, v}, view.Degraded, 0, "2 voters: survives no failure"},
-		{[]m{v, v, v}, view.Healthy, 1, "3 voters: survives 1 failure"},
-		{[]m{v, v, off}, view.Degraded, 0, "3 voters, m2 silent: survives no further failure"},
-		{[]m{v, v, v, v, v}, view.Healthy, 2, "5 voters: survives 2 failures"},
-		{[]m{v, v, v, v, off}, view.Degraded, 1, "5 voters, m4 silent: survives 1 further failure"},
+		{[]m{v}, task.Healthy, 0, "1 voter: this machine only"},
+		{[]m{v, w}, task.Healthy, 0, "2 machines, not yet fault tolerant: m0 decides alone until a third one joins"},
+		{[]m{v, w, w}, task.Healthy, 0, "3 machines: 1 voter, not yet fault tolerant: more become voters once they are up to date"},
+		{[]m{v, v}, task.Degraded, 0, "2 voters: survives no failure"},
+		{[]m{v, v, v}, task.Healthy, 1, "3 voters: survives 1 failure"},
+		{[]m{v, v, off}, task.Degraded, 0, "3 voters, m2 silent: survives no further failure"},
+		{[]m{v, v, v, v, v}, task.Healthy, 2, "5 voters: survives 2 failures"},
+		{[]m{v, v, v, v, off}, task.Degraded, 1, "5 voters, m4 silent: survives 1 further failure"},
 	} {
 		t.Run(x.sentence, func(t *testing.T) {
 			c := bare(t)
@@ -196,7 +196,7 @@ func TestClusterSentences(t *testing.T) {
 	c.machine("n1", "mini-1", 4)
 	got = task.ClusterView{}
 	c.get("/v1/status").ok(&got)
-	if got.Name != "" || got.Sentence != "1 voter: this machine only" || got.Health != view.Healthy || got.SelfName != "mini-1" || got.Version != "1.4.0" {
+	if got.Name != "" || got.Sentence != "1 voter: this machine only" || got.Health != task.Healthy || got.SelfName != "mini-1" || got.Version != "1.4.0" {
 		t.Errorf("%+v", got)
 	}
 }
@@ -287,7 +287,7 @@ func TestStatusWhileMostMachinesSleep(t *testing.T) {
 	c.members[1].Role, c.members[2].Role = view.RoleStandby, view.RoleStandby
 	var v task.ClusterView
 	c.get("/v1/status").ok(&v)
-	if v.Health != view.Healthy || v.Copies != 3 || !strings.Contains(v.Sentence, "2 of 4 machines are awake") || !strings.Contains(v.Sentence, "3 copies") {
+	if v.Health != task.Healthy || v.Copies != 3 || !strings.Contains(v.Sentence, "2 of 4 machines are awake") || !strings.Contains(v.Sentence, "3 copies") {
 		t.Errorf("%s, %d copies: %q", v.Health, v.Copies, v.Sentence)
 	}
 }
@@ -324,14 +324,14 @@ func TestAMachineWhoseDiskHangsIsNamed(t *testing.T) {
 	c.seen["n2"] = leader.Seen{Load: task.Load{Disk: task.DiskHangs}}
 	var v task.ClusterView
 	c.get("/v1/status").ok(&v)
-	if v.Health != view.Degraded || v.Survives != 0 || !strings.Contains(v.Sentence, "mini-2 without a working disk") {
+	if v.Health != task.Degraded || v.Survives != 0 || !strings.Contains(v.Sentence, "mini-2 without a working disk") {
 		t.Errorf("%s, survives %d: %s", v.Health, v.Survives, v.Sentence)
 	}
 	if got := strings.Join(v.Notices, "|"); !strings.Contains(got, "disk of mini-2 does not answer") || !strings.Contains(got, task.DiskHangs.Cure()) {
 		t.Errorf("notices %q", got)
 	}
 	var n task.NodeView
-	if c.get("/v1/nodes/mini-2").ok(&n); n.State != view.NodeUnable || !strings.Contains(n.Note, "does not answer") {
+	if c.get("/v1/nodes/mini-2").ok(&n); n.State != task.NodeUnable || !strings.Contains(n.Note, "does not answer") {
 		t.Errorf("%s: %s", n.State, n.Note)
 	}
 	id := c.submit("name: hello\nplacement: {require: [node=mini-2]}\nrun: echo\n")

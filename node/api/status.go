@@ -21,7 +21,7 @@ func (a *API) status(_ context.Context, q *request) (any, error) {
 			out.Jobs = v.RecentJobs()
 		}
 		out.Name = cmp.Or(out.Name, a.cfg.Cluster)
-		out.Self, out.SelfName, out.Version = q.via, view.NameOf(v.State, q.via), a.cfg.Version
+		out.Self, out.SelfName, out.Version = q.via, v.Nodes.NameOf(q.via), a.cfg.Version
 		out.Notices = append(v.DiskNotices(q.via), out.Notices...)
 		if q.via == a.cfg.Self {
 			out.SelfName = a.cfg.Name

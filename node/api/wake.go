@@ -27,7 +27,7 @@ func (h *nodeHandlers) wake(ctx context.Context, q *request) (any, error) {
 	switch {
 	case err != nil:
 		return nil, err
-	case out.Node.State == view.NodeLeft:
+	case out.Node.State == task.NodeLeft:
 		return nil, task.NewProblem(task.ErrConflict, out.Node.Name+" is no longer a member.", "")
 	case len(out.Node.MACs) == 0:
 		return nil, task.NewProblem(task.ErrConflict, fmt.Sprintf("no network card of %s is known, so no packet can wake it.", out.Node.Name),

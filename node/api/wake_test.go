@@ -71,17 +71,17 @@ func TestSleepInViews(t *testing.T) {
 			t.Errorf("%s %q since %v, want %s %q", n.State, n.Note, n.Since, state, note)
 		}
 	}
-	see(view.NodeReady, "")
+	see(task.NodeReady, "")
 	c.do(0, &fsm.SetOnline{Node: "n2", Reason: task.ReasonAsleep})
-	see(view.NodeAsleep, "")
+	see(task.NodeAsleep, "")
 	c.do(0, &fsm.SetOnline{Node: "n2", Online: true, Reason: "slept 7h12m"})
-	see(view.NodeReady, "slept 7h12m")
+	see(task.NodeReady, "slept 7h12m")
 	c.do(0, &fsm.SetOnline{Node: "n2", Reason: "no answer for 1 minute"})
-	see(view.NodeSilent, "asleep?") // a silent laptop is probably asleep
+	see(task.NodeSilent, "asleep?") // a silent laptop is probably asleep
 	c.do(0, &fsm.SetOnline{Node: "n2", Online: true})
-	see(view.NodeReady, "")
+	see(task.NodeReady, "")
 	c.do(0, &fsm.SetNode{Node: "n2", Action: fsm.NodeLeave})
-	see(view.NodeLeft, "has left")
+	see(task.NodeLeft, "has left")
 
 	c = newCluster(t)
 	c.do(0, &fsm.SetOnline{Node: "n2", Reason: task.ReasonAsleep})

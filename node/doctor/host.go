@@ -140,14 +140,22 @@ func Fix(ctx context.Context, h Host, goos string, w Where, port int, found []ta
 			note("took "+w.Program+" out of quarantine", err)
 		case f.Check == "ports" && goos == "windows":
 			for _, protocol := range []string{"TCP", "UDP"} {
-				out, err := h.Run(ctx, "netsh", "advfirewall", "firewall", "add", "rule", "name=lanjobs", "dir=in", "action=allow",
-					"protocol="+protocol, "localport="+strconv.Itoa(port), "program="+w.Program)
+				out, err := h.Run(ctx, "netsh", AllowPort(protocol, strconv.Itoa(port), w.Program)...)
 				if err != nil {
 					err = fmt.Errorf("%s", strings.TrimSpace(out))
 				}
-				note(fmt.Sprintf("let %s %d in through the Windows firewall", protocol, port), err)
+				note(fmt.Sprintf("opened %s port %d in the Windows firewall", protocol, port), err)
 			}
 		}
 	}
 	return did
+}
+
+// FirewallRule is the name of the TCP and UDP rules that lanjobs adds to the Windows firewall.
+const FirewallRule = "lanjobs"
+
+// AllowPort returns the arguments for netsh that open a port for a program in the Windows firewall.
+func AllowPort(protocol, port, program string) []string {
+	return []string{"advfirewall", "firewall", "add", "rule", "name=" + FirewallRule, "dir=in", "action=allow",
+		"protocol=" + protocol, "localport=" + port, "program=" + program}
 }

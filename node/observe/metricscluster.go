@@ -27,7 +27,7 @@ type ScheduleState struct {
 }
 
 // nodeStates lists the values of the label "state" of the metric lanjobs_nodes.
-var nodeStates = []string{"ready", "silent", "asleep", "unstable", "unable", "draining"}
+var nodeStates = []string{task.NodeReady, task.NodeSilent, task.NodeAsleep, task.NodeUnstable, task.NodeUnable, task.NodeDraining}
 
 func (c *Cluster) show(show show, t *term) {
 	show("lanjobs_voters", "Machines that vote on the ledger.", float64(c.Voters))
@@ -61,7 +61,7 @@ func (c *Cluster) showNodes(show show, t *term) {
 		if n.SeenSeconds != nil {
 			about("heartbeat_age_seconds", "Time since the leader last heard from the machine.", *n.SeenSeconds)
 		}
-		if n.Since != nil && n.State != "silent" && n.State != "asleep" {
+		if n.Since != nil && !n.Away() {
 			about("session_start_timestamp_seconds", "Time since which the machine has been online without a break.", unix(*n.Since))
 		}
 		if l := n.Load; l != nil {

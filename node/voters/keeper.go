@@ -1,7 +1,6 @@
 package voters
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -94,12 +93,8 @@ func (k *Keeper) take(ctx context.Context, step seatChange) error {
 
 // nameOf returns a node's name, or its id if it has no name.
 func (k *Keeper) nameOf(id task.NodeID) (name string) {
-	k.Ledger.Read(func(s *fsm.State) {
-		if n := s.Nodes.Get(id); n != nil {
-			name = n.Info.Name
-		}
-	})
-	return cmp.Or(name, string(id))
+	k.Ledger.Read(func(s *fsm.State) { name = s.Nodes.NameOf(id) })
+	return name
 }
 
 // inTurn runs do in the current term's loop, so that no other membership change overlaps it.

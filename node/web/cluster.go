@@ -40,12 +40,11 @@ func cluster(v *visit) any {
 
 // failures lists whether the cluster survives the loss of each single voter, and of several at once.
 func failures(s *task.ClusterView) (out []failure) {
-	away := func(n task.NodeView) bool { return n.State == "silent" || n.State == "asleep" }
 	voters, _ := partition(s.Nodes, func(n task.NodeView) bool { return n.Role == "leader" || n.Role == "voter" })
-	_, present := partition(voters, away)
+	_, present := partition(voters, func(n task.NodeView) bool { return n.Away() })
 	spare := len(present) - (len(voters)/2 + 1)
 	for _, n := range voters {
-		if away(n) {
+		if n.Away() {
 			out = append(out, failure{spare >= 0, "while " + n.Name + " does not answer"})
 		} else {
 			out = append(out, failure{spare >= 1, "if " + n.Name + " fails"})

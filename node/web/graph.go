@@ -30,7 +30,7 @@ func graphOf(j *task.JobView) (g graph) {
 	boxes, rows := map[string]stageBox{}, map[int]int{}
 	for _, s := range j.Stages { // a stage always comes after the stages that it needs
 		b := stageBox{StageView: s, Class: s.State, W: stageWidth, H: stageHeight}
-		if s.Shards.Running+s.Shards.Assigned > 0 {
+		if s.Shards.Active() > 0 {
 			b.Class = "running"
 		}
 		for _, need := range s.Needs {

@@ -191,7 +191,7 @@ func (d *jobData) listShards(v *visit, path string) {
 	for _, s := range d.Job.Stages {
 		if n := s.Shards; s.Name == d.Stage {
 			add("all", "", n.Total)
-			add("running", "assigned,running", n.Assigned+n.Running)
+			add("running", "assigned,running", n.Active())
 			add("waiting", "pending,backoff,waiting", n.Pending+n.Waiting)
 			add("failed", "failed", n.Failed)
 			add("succeeded", "succeeded", n.Succeeded)

@@ -121,11 +121,11 @@ func (e *Explainer) machine(r *plan.Reason, queue string, spec *task.StageSpec) 
 	case plan.KindLeads:
 		m.why = "is the leader and keeps its last slot free " + slots // describe replaces this text if the leader only yields to another machine
 	case plan.KindPinned:
-		m.why = "has its own shard of the broadcast; this shard is for " + e.name(r.Owner)
+		m.why = "has its own shard of the broadcast; this shard is for " + e.Nodes.NameOf(r.Owner)
 	case plan.KindFailed:
 		m.why = "has failed this shard before, so the shard waits for another machine"
 	case plan.KindBelongs:
-		m.why = fmt.Sprintf("is not chosen: the balance rule %s gives the shard to %s", e.Queues.Get(queue).Balance, e.name(r.Owner))
+		m.why = fmt.Sprintf("is not chosen: the balance rule %s gives the shard to %s", e.Queues.Get(queue).Balance, e.Nodes.NameOf(r.Owner))
 	case plan.KindFull:
 		m.why = "is full " + slots
 	}
@@ -213,11 +213,7 @@ func amount(s *plan.Shortage, n int) string {
 }
 
 func requirements(rs []task.Requirement) string {
-	texts := make([]string, len(rs))
-	for i, r := range rs {
-		texts[i] = r.String()
-	}
-	return strings.Join(texts, ", ")
+	return strings.Join(task.Map(rs, task.Requirement.String), ", ")
 }
 
 // wantedNode returns NAME if the requirements include node=NAME, and otherwise "".

@@ -107,7 +107,7 @@ func (e *Explainer) Last(sh *fsm.Shard) string {
 	if end := a.Outcome.End; end == task.EndNoFile || end == task.EndNoRoom || end == task.EndBadResults { // the messages of these outcomes are complete sentences
 		return a.Outcome.Message
 	}
-	on := " on " + e.name(a.Node)
+	on := " on " + e.Nodes.NameOf(a.Node)
 	return strings.TrimSuffix(a.Outcome.String(), on) + on // some outcome texts already end with the machine's name
 }
 
@@ -136,13 +136,6 @@ func (e *Explainer) Failure(j *fsm.Job) string {
 		}
 	}
 	return "failed"
-}
-
-func (e *Explainer) name(id task.NodeID) string {
-	if n := e.Nodes.Get(id); n != nil {
-		return n.Name()
-	}
-	return string(id)
 }
 
 // warning returns "succeeded (exit 1)" for a shard that has succeeded with an exit code other than 0, and "" for all others.

@@ -91,7 +91,7 @@ func Find(v *view.View, j *fsm.Job, stage string, shard, number int) (*Place, er
 
 func hostOfLog(v *view.View, id task.NodeID) logHost {
 	n := v.Nodes.Get(id)
-	h := logHost{name: view.NameOf(v.State, id), gone: n == nil || n.Gone != ""}
+	h := logHost{name: v.Nodes.NameOf(id), gone: n == nil || n.Gone != ""}
 	if h.gone {
 		h.away = " has left the cluster"
 	} else if v.Silent(n) {

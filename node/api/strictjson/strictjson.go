@@ -17,7 +17,6 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"lanjobs/node/api/view"
-	"lanjobs/task"
 )
 
 // Decode parses JSON into v. It refuses unknown names, names in the wrong case, duplicate names, invalid UTF-8, a null body and null in a
@@ -122,9 +121,6 @@ func unknownField(in reflect.Type, name string) error {
 			known = append(known, cmp.Or(tag, f.Name))
 		}
 	}
-	hint := "If a newer version of lanjobs has this field, upgrade the leader."
-	if near := task.Nearest(known, name); near != "" {
-		hint = fmt.Sprintf("Did you mean %q?", near)
-	}
+	hint := view.Suggest(known, name, "If a newer version of lanjobs has this field, upgrade the leader.")
 	return unreadable("unknown field "+view.Quote(name), hint)
 }

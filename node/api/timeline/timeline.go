@@ -60,7 +60,7 @@ func Of(v *view.View, j *fsm.Job, selected view.Selection, rows int) task.Timeli
 		for _, at := range row.Attempts {
 			t.From = min(t.From, at.From)
 			if !slices.ContainsFunc(t.Machines, func(m task.TimelineMachine) bool { return m.ID == at.Node }) {
-				t.Machines = append(t.Machines, task.TimelineMachine{ID: at.Node, Name: view.NameOf(v.State, at.Node)})
+				t.Machines = append(t.Machines, task.TimelineMachine{ID: at.Node, Name: v.Nodes.NameOf(at.Node)})
 			}
 		}
 		t.Rows = append(t.Rows, row)

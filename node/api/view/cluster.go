@@ -10,13 +10,6 @@ import (
 	"lanjobs/task/duration"
 )
 
-// Values of ClusterView.Health.
-const (
-	Healthy  = "healthy"
-	Degraded = "degraded"
-	NoLeader = "no_leader"
-)
-
 // ClusterView returns the status of the cluster. It leaves the list of jobs empty; RecentJobs provides that.
 func (v *View) ClusterView() task.ClusterView {
 	out := task.ClusterView{Name: v.Cluster.Name, ID: v.Cluster.ID, Term: v.Cluster.Term, Index: v.Index, Clock: v.Clock,
@@ -32,7 +25,7 @@ func (v *View) ClusterView() task.ClusterView {
 	}
 	out.Health, out.Sentence = v.health(len(out.Nodes), out.Copies)
 	if v.leader != "" {
-		out.Leader, out.LeaderName = v.leader, NameOf(v.State, v.leader)
+		out.Leader, out.LeaderName = v.leader, v.Nodes.NameOf(v.leader)
 	}
 	if v.Leaderless {
 		out.StaleSeconds = v.Silence.Seconds()
@@ -54,25 +47,25 @@ func (v *View) health(machines, copies int) (health, sentence string) {
 	mayVote := len(slices.DeleteFunc(v.Present(), func(n *fsm.Node) bool { return !n.Info.Voter || n.Care.Seat == fsm.NodeDemote }))
 	switch {
 	case v.leader == "" && v.out: // a removed machine is not told about elections
-		return NoLeader, "this machine is no longer part of the cluster"
+		return task.NoLeader, "this machine is no longer part of the cluster"
 	case v.leader == "":
-		return NoLeader, e.sentence(v.State)
+		return task.NoLeader, e.sentence(v.State)
 	case v.Cluster.ID == "" || machines <= 1 && e.voters <= 1:
-		return Healthy, "1 voter: this machine only"
+		return task.Healthy, "1 voter: this machine only"
 	case e.voters == 1 && machines == 2:
-		return Healthy, "2 machines, not yet fault tolerant: " + NameOf(v.State, v.leader) + " decides alone until a third one joins"
+		return task.Healthy, "2 machines, not yet fault tolerant: " + v.Nodes.NameOf(v.leader) + " decides alone until a third one joins"
 	case e.voters == 1 && mayVote < 3:
-		return Healthy, fmt.Sprintf("%d machines: 1 voter, not yet fault tolerant: that needs 3 voters, and only %d may vote (lanjobs node promote NODE)", machines, mayVote)
+		return task.Healthy, fmt.Sprintf("%d machines: 1 voter, not yet fault tolerant: that needs 3 voters, and only %d may vote (lanjobs node promote NODE)", machines, mayVote)
 	case e.voters == 1 && awake < 3:
-		return Healthy, fmt.Sprintf("%d of %d machines are awake: 1 of them votes; %s of the state", awake, machines, task.Plural(copies, "copy", "copies"))
+		return task.Healthy, fmt.Sprintf("%d of %d machines are awake: 1 of them votes; %s of the state", awake, machines, task.Plural(copies, "copy", "copies"))
 	case e.voters == 1:
-		return Healthy, fmt.Sprintf("%d machines: 1 voter, not yet fault tolerant: more become voters once they are up to date", machines)
+		return task.Healthy, fmt.Sprintf("%d machines: 1 voter, not yet fault tolerant: more become voters once they are up to date", machines)
 	case len(e.away) > 0:
-		return Degraded, fmt.Sprintf("%d voters, %s: %s", e.voters, v.awayVoters(), survives(e.answering-e.needed(), "further failure"))
+		return task.Degraded, fmt.Sprintf("%d voters, %s: %s", e.voters, v.awayVoters(), survives(e.answering-e.needed(), "further failure"))
 	case e.voters == 2:
-		return Degraded, "2 voters: survives no failure"
+		return task.Degraded, "2 voters: survives no failure"
 	}
-	return Healthy, fmt.Sprintf("%d voters: %s", e.voters, survives(e.answering-e.needed(), "failure"))
+	return task.Healthy, fmt.Sprintf("%d voters: %s", e.voters, survives(e.answering-e.needed(), "failure"))
 }
 
 // awayVoters says which voters are silent, and which have a disk that cannot store anything.
@@ -91,9 +84,9 @@ func (v *View) awayVoters() string {
 func (v *View) awayNames() (silent, unable []string) {
 	for _, m := range v.voters.away {
 		if m.Away == 0 {
-			unable = append(unable, NameOf(v.State, m.ID))
+			unable = append(unable, v.Nodes.NameOf(m.ID))
 		} else {
-			silent = append(silent, NameOf(v.State, m.ID))
+			silent = append(silent, v.Nodes.NameOf(m.ID))
 		}
 	}
 	return silent, unable

@@ -31,15 +31,8 @@ func FindJob(s *fsm.State, ref string) (*fsm.Job, error) {
 	case 1:
 		return begins[0], nil
 	}
-	texts := textsOf(begins, func(j *fsm.Job) string { return fmt.Sprintf("%s (%s)", j.ID, j.Spec.Name) })
+	texts := task.Map(begins, func(j *fsm.Job) string { return fmt.Sprintf("%s (%s)", j.ID, j.Spec.Name) })
 	return nil, Invalid(Quote(ref)+" is the beginning of more than one id: "+task.FirstFew(texts, MaxNamed, ", "), "write more characters of the id")
-}
-
-func textsOf[T any](items []T, text func(T) string) (out []string) {
-	for _, item := range items {
-		out = append(out, text(item))
-	}
-	return out
 }
 
 func noJob(s *fsm.State, ref string) error {
@@ -87,7 +80,7 @@ func FindNode(s *fsm.State, ref string) (*fsm.Node, error) {
 			return found[0], nil
 		}
 		if len(found) > 1 {
-			texts := textsOf(found, func(n *fsm.Node) string { return string(n.Info.ID) + " (" + n.Name() + ")" })
+			texts := task.Map(found, func(n *fsm.Node) string { return string(n.Info.ID) + " (" + n.Name() + ")" })
 			return nil, Invalid(Quote(ref)+" matches more than one machine: "+task.FirstFew(texts, MaxNamed, ", "), "use the id instead of the name")
 		}
 	}
@@ -99,7 +92,7 @@ func FindQueue(s *fsm.State, ref string) (*fsm.Queue, error) {
 	if q := s.Queues.Get(ref); q != nil {
 		return q, nil
 	}
-	names := textsOf(s.Queues, func(q *fsm.Queue) string { return q.Name })
+	names := task.Map(s.Queues, func(q *fsm.Queue) string { return q.Name })
 	fresh := "NAME"
 	if PlainName(ref) {
 		fresh = ref
@@ -112,7 +105,7 @@ func FindSchedule(s *fsm.State, ref string) (*fsm.Schedule, error) {
 	if x := s.Schedules.Get(ref); x != nil {
 		return x, nil
 	}
-	names := textsOf(s.Schedules.All(), func(x *fsm.Schedule) string { return x.Name })
+	names := task.Map(s.Schedules.All(), func(x *fsm.Schedule) string { return x.Name })
 	return nil, noSuch("schedule", ref, names, "All schedules: lanjobs schedule ls")
 }
 
@@ -153,7 +146,7 @@ func FindShard(j *fsm.Job, stage string, shard int) (int, error) {
 }
 
 func noStage(j *fsm.Job, name string) error {
-	names := textsOf(j.Spec.Stages, func(s task.StageSpec) string { return s.Name })
+	names := task.Map(j.Spec.Stages, func(s task.StageSpec) string { return s.Name })
 	return noSuch("stage", name, names, "The job's stages: "+strings.Join(names, ", "))
 }
 

@@ -63,33 +63,22 @@ func (v *View) role(n *fsm.Node) Role {
 	return m.Role
 }
 
-// Values of NodeView.State.
-const (
-	NodeReady    = "ready"
-	NodeSilent   = "silent"
-	NodeUnstable = "unstable"
-	NodeAsleep   = "asleep" // the machine announced that it is going to sleep
-	NodeUnable   = "unable" // the machine's disk cannot store anything
-	NodeDraining = "draining"
-	NodeLeft     = "left"
-)
-
 func (v *View) nodeState(n *fsm.Node) string {
 	switch {
 	case n.Gone != "":
-		return NodeLeft
+		return task.NodeLeft
 	case v.asleep(n):
-		return NodeAsleep
+		return task.NodeAsleep
 	case v.Silent(n):
-		return NodeSilent
+		return task.NodeSilent
 	case v.diskOf(n.Info.ID) != "":
-		return NodeUnable
+		return task.NodeUnable
 	case n.Care.Unstable:
-		return NodeUnstable
+		return task.NodeUnstable
 	case n.Draining:
-		return NodeDraining
+		return task.NodeDraining
 	}
-	return NodeReady
+	return task.NodeReady
 }
 
 func (v *View) nodeNote(n *fsm.Node) string {
@@ -158,7 +147,7 @@ func (v *View) awayNote(n *fsm.Node, held int) string {
 		parts = append(parts, fmt.Sprintf("crashed %d times in a row", n.CrashesInARow()))
 	}
 	if n.Draining {
-		parts = append(parts, NodeDraining)
+		parts = append(parts, task.NodeDraining)
 	}
 	if n.Laptop() && !v.asleep(n) {
 		parts = append(parts, "asleep?")

@@ -135,7 +135,7 @@ func (e *estimator) estimate(out *task.JobView, j *fsm.Job) {
 		}
 		slices.Sort(times)
 		median := percentile(times, 50)
-		atOnce := max(out.Shards.Running+out.Shards.Assigned, 1)
+		atOnce := max(out.Shards.Active(), 1)
 		atOnce = min(atOnce, cmp.Or(j.Spec.Stages[i].Parallelism, atOnce), max(pending+st.Active(), 1))
 		left += Seconds(median*task.Millis(pending)+e.remaining(st, median)) / float64(atOnce)
 	}

@@ -77,7 +77,7 @@ func nextRuns(s *fsm.Schedule, c *schedule.Calendar, from time.Time, n int) []ta
 }
 
 func occurrence(o schedule.Occurrence, zone *time.Location) task.OccurrenceView {
-	return task.OccurrenceView{Name: o.Nominal, Local: o.Planned.In(zone).Format("Mon 2006-01-02 15:04:05 MST"), Due: o.Due.UTC()}
+	return task.OccurrenceView{Name: o.Nominal, Local: o.Planned.In(zone).Format(task.OccurrenceLayout), Due: o.Due.UTC()}
 }
 
 // Running returns the newest run of a schedule that has not ended, or "".

@@ -101,7 +101,7 @@ func Attempts(s *fsm.State, j *fsm.Job, i, k int) []task.AttemptView {
 // endedAttempt describes an attempt from a shard's history for the API.
 func endedAttempt(s *fsm.State, j *fsm.Job, i, k int, a *task.AttemptRecord) task.AttemptView {
 	o := &a.Outcome
-	out := task.AttemptView{Stage: j.Spec.Stages[i].Name, Shard: k, Attempt: a.Number, Node: a.Node, NodeName: NameOf(s, a.Node), Token: a.Token,
+	out := task.AttemptView{Stage: j.Spec.Stages[i].Name, Shard: k, Attempt: a.Number, Node: a.Node, NodeName: s.Nodes.NameOf(a.Node), Token: a.Token,
 		Execution: a.Token.Execution(), State: string(o.End), Counted: a.Counted, Seconds: Seconds(a.Ended.Sub(a.Granted)), Reason: o.String() + o.Detail(), Tail: o.Tail}
 	if o.End == task.EndExited {
 		out.ExitCode = new(o.ExitCode)

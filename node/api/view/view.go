@@ -137,11 +137,3 @@ func (v *View) Silent(n *fsm.Node) bool {
 	}
 	return !n.Online
 }
-
-// NameOf returns the name of a machine, or its id if the ledger does not know the machine.
-func NameOf(s *fsm.State, id task.NodeID) string {
-	if n := s.Nodes.Get(id); n != nil {
-		return n.Name()
-	}
-	return string(id)
-}

@@ -18,7 +18,7 @@ func (s *Source) NoLeader() (p *task.Problem) {
 	e := voters(s.Members(), s.Self, st.Silence)
 	s.Ledger.Read(func(state *fsm.State) {
 		if st.Leads || st.Leader != "" && st.Leader != s.Self {
-			p = task.NewProblem(task.ErrNoLeader, NameOf(state, st.LeaderFor(s.Self))+" leads, but has not answered in time.", "Try again in a few seconds; repeating is safe.")
+			p = task.NewProblem(task.ErrNoLeader, state.Nodes.NameOf(st.LeaderFor(s.Self))+" leads, but has not answered in time.", "Try again in a few seconds; repeating is safe.")
 			return
 		}
 		var longest task.Millis
@@ -77,7 +77,7 @@ func (e *voterState) missing(s *fsm.State) string {
 		case m.Away == 0:
 			reason = ", whose disk " + m.Disk.String()
 		}
-		texts = append(texts, NameOf(s, m.ID)+reason)
+		texts = append(texts, s.Nodes.NameOf(m.ID)+reason)
 	}
 	return strings.Join(texts, "; ")
 }
