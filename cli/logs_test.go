@@ -149,6 +149,24 @@ func TestLogsStopOnABrokenPipe(t *testing.T) {
 	})
 }
 
+// slowFullDisk is a standard output that fails after a second.
+type slowFullDisk struct{}
+
+func (slowFullDisk) Write([]byte) (int, error) {
+	time.Sleep(time.Second)
+	return 0, errors.New("no space left on device")
+}
+
+func TestLogsFollowFailsIfAWriteFailsAfterTheJobHasEnded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newBench(t)
+		video(b)
+		b.w.Screen.Stdout = slowFullDisk{}
+		b.expect(exit.Bad, "logs", "video/a", "-f")
+		b.wants("stderr", b.err.String(), "no space left")
+	})
+}
+
 // TestLogsNoMachine: if the machine with the output does not answer, the command says so once and waits.
 func TestLogsNoMachine(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -88,7 +88,7 @@ func (m backend) Recover(ctx context.Context, b transport.RecoverBody, by string
 	d := &recovery.Decision{By: by, Above: v.Above, Reason: fmt.Sprintf("lost quorum, recovered on %s: %d of %d voters answered", m.identity.Name, v.Answering, v.Voters)}
 	m.life.end(responseDelay, outcome{restart: true, before: func() (string, error) {
 		if err := recovery.Begin(m.cfg, d); err != nil { // if the recovery fails, the node restarts unchanged
-			return fmt.Sprintf("The recovery failed, and nothing was changed: %v", err), nil
+			return transport.RecoveryFailed + err.Error(), nil
 		}
 		return "", nil
 	}})

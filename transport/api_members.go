@@ -160,6 +160,9 @@ type RecoverView struct {
 	Above   []uint64 `json:"-"` // the generation numbers that the recovered cluster must exceed
 }
 
+// RecoveryFailed begins the status notice by which a node reports a failed recovery. The reason follows.
+const RecoveryFailed = "The recovery failed, and nothing was changed: "
+
 // RecoverBody asks this machine to recover the cluster as its only voter.
 type RecoverBody struct {
 	Cluster string `json:"cluster"` // the cluster's name, which the user types as confirmation

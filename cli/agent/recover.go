@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -33,10 +34,10 @@ confirm, type the name of the cluster, or give --yes --cluster NAME. --dry-run o
 const recoverTimeout = 60 * time.Second
 
 func runRecover(ctx context.Context, c *command.Call) error {
-	_, err := c.UseLocalNode(ctx)
+	status, err := c.UseLocalNode(ctx)
 	cluster, _ := reach.NodeIn(c.Reach.DataDir())
 	if errors.Is(err, transport.ErrNoNode) && cluster != "" && cmp.Or(c.Reach.Cluster, cluster) == cluster {
-		_, err = c.Host.Start(ctx, nil, nil) // only a running node can ask the other members
+		status, err = c.Host.Start(ctx, nil, nil) // only a running node can ask the other members
 	}
 	if err != nil {
 		return err
@@ -64,7 +65,7 @@ func runRecover(ctx context.Context, c *command.Call) error {
 	if err := c.API.Post(ctx, "/v1/recover", transport.RecoverBody{Cluster: v.Cluster, Older: older}, v); err != nil {
 		return err
 	}
-	return awaitRecovered(ctx, c, v)
+	return awaitRecovered(ctx, c, v, status.Notices)
 }
 
 // confirmByName asks the user to type the name of the cluster. With --yes, the name must be given in --cluster instead.
@@ -110,7 +111,9 @@ func recoverAnswer(v *transport.RecoverView) screen.Answer {
 	return screen.Answer{Value: v, Names: []string{v.Best}, Table: t, Foot: []string{foot}}
 }
 
-func awaitRecovered(ctx context.Context, c *command.Call, was *transport.RecoverView) error {
+// awaitRecovered waits until this machine leads a new generation, or reports a failure. It ignores oldNotices, because the node shows the
+// failure of an earlier recovery until it restarts.
+func awaitRecovered(ctx context.Context, c *command.Call, was *transport.RecoverView, oldNotices []string) error {
 	v, now := &task.ClusterView{}, &transport.RecoverView{}
 	late := &exit.Error{Code: exit.Unreachable, Detail: fmt.Sprintf("this machine did not become the leader within %s.", recoverTimeout),
 		Hint: "lanjobs status shows its state; its log: " + host.LogName}
@@ -119,7 +122,7 @@ func awaitRecovered(ctx context.Context, c *command.Call, was *transport.Recover
 			return false, nil
 		}
 		for _, n := range v.Notices {
-			if strings.HasPrefix(n, "The recovery did not happen") {
+			if strings.HasPrefix(n, transport.RecoveryFailed) && !slices.Contains(oldNotices, n) {
 				return false, &exit.Error{Code: exit.Bad, Detail: n}
 			}
 		}

@@ -51,7 +51,11 @@ func (l *Logs) Follow(ctx context.Context, id task.JobID, progress Display, only
 			l.live.complain(a, err)
 		}
 	}
-	return Jobs(ctx, l.API, []task.JobID{id}, reach.Cursor{}, l.live)
+	jobs, err := Jobs(ctx, l.API, []task.JobID{id}, reach.Cursor{}, l.live)
+	if failed, ok := errors.AsType[*writeError](context.Cause(ctx)); ok { // the last output may be written after the job has ended
+		err = failed
+	}
+	return jobs, err
 }
 
 func (s *logStream) event(e task.Event) {
