@@ -139,7 +139,8 @@ func (b *bench) cluster(slots int, noop bool) *benchCluster {
 		n.start()
 	}
 	b.t.Cleanup(c.stop)
-	b.until("three voters", time.Minute, func() bool { return c.healthy() })
+	// If the leader noticed the restart above, that node gets a vote only after it has answered for a minute.
+	b.until("three voters", 2*time.Minute, func() bool { return c.healthy() })
 	return c
 }
 
