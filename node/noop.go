@@ -12,7 +12,7 @@ func newNoopRunner() *noopRunner { return &noopRunner{exits: make(chan runner.Ex
 
 // Start ends the attempt at once. It cannot block, because a worker has no more attempts than slots.
 func (r *noopRunner) Start(a *task.Assignment, _ *task.Spec, _ task.Deadlines) error {
-	r.exits <- runner.Exit{Assignment: *a, Outcome: task.Outcome{End: task.EndExited}}
+	r.exits <- runner.Exit{Assignment: *a, Silent: true, Outcome: task.Outcome{End: task.EndExited}}
 	return nil
 }
 

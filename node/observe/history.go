@@ -22,9 +22,8 @@ type History struct {
 	clock task.Clock
 
 	mu      sync.Mutex
-	now     sample          // the counts of the current minute
-	active  map[Subject]int // the current number of running shards
-	samples map[int]sample  // past samples, keyed by minutes since boot
+	now     map[Subject]*openMinute
+	samples map[int]sample // past samples, keyed by minutes since boot
 }
 
 // Subject identifies the queue or machine whose activity is counted. The zero value means the whole cluster.
@@ -47,9 +46,15 @@ func (s sample) add(about Subject, a Activity) {
 	s[about] = Activity{max(was.Waiting, a.Waiting), max(was.Active, a.Active), was.Done + a.Done, was.Failed + a.Failed}
 }
 
+// openMinute is the activity of a subject so far in the current minute.
+type openMinute struct {
+	Activity
+	running int // shards that are running now
+}
+
 // NewHistory returns a history without samples.
 func NewHistory(clock task.Clock) *History {
-	return &History{clock: clock, now: sample{}, active: map[Subject]int{}, samples: map[int]sample{}}
+	return &History{clock: clock, now: map[Subject]*openMinute{}, samples: map[int]sample{}}
 }
 
 // Count adds a ledger event to the activity of the current minute.
@@ -73,9 +78,13 @@ func (h *History) Count(e *task.Event) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, about := range []Subject{{}, {Queue: cmp.Or(e.Queue, task.DefaultQueue)}, {Node: e.Node}} {
-		h.active[about] = max(h.active[about]+n, 0)
-		ended.Active = h.active[about]
-		h.now.add(about, ended)
+		m := h.now[about]
+		if m == nil {
+			m = &openMinute{}
+			h.now[about] = m
+		}
+		m.running = max(m.running+n, 0)
+		m.Active, m.Done, m.Failed = max(m.Active, m.running), m.Done+ended.Done, m.Failed+ended.Failed
 	}
 }
 
@@ -94,11 +103,14 @@ func (h *History) take(seen sample) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	minute := h.minute()
-	h.samples[minute] = h.now
-	h.now, h.active = sample{}, map[Subject]int{}
+	h.samples[minute] = sample{}
+	for about, m := range h.now {
+		h.samples[minute].add(about, m.Activity)
+	}
+	clear(h.now)
 	for about, a := range seen {
 		h.samples[minute].add(about, a)
-		h.active[about] = a.Active
+		h.now[about] = &openMinute{running: a.Active}
 	}
 	for old := range h.samples {
 		if old <= minute-maxSamples {

@@ -48,7 +48,9 @@ func (r *reporter) ended(e *runner.Exit) {
 		r.cfg.Log.Debug("attempt ended", attrs(&e.Assignment, "end", report.Outcome.String())...)
 	}
 	r.finished(report.Token)
-	r.copier.attemptEnded(e.Assignment.Execution())
+	if !e.Silent {
+		r.copier.attemptEnded(e.Assignment.Execution())
+	}
 }
 
 // finish queues the reports of attempts that ended before their process was started.

@@ -47,7 +47,7 @@ func (r *Runner) exitOf(a *attempt) Exit {
 	if e != nil {
 		e.Close()
 	}
-	out := Exit{Assignment: a.assignment, Outcome: outcomeOf(&exit)}
+	out := Exit{Assignment: a.assignment, Silent: exit.Silent, Outcome: outcomeOf(&exit)}
 	if a.outcome != nil {
 		out.Outcome = *a.outcome
 	}

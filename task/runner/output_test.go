@@ -146,3 +146,14 @@ func TestReadLogWhileItRuns(t *testing.T) {
 		t.Error("stdin was taken for a stream")
 	}
 }
+
+// The worker does not copy the log of a silent task to a second machine.
+func TestOnlyATaskWithoutOutputIsSilent(t *testing.T) {
+	t.Parallel()
+	b := newBench(t)
+	for text, silent := range map[string]bool{"true": true, "echo line": false, "printf 'no line end' >&2": false} {
+		if _, e := b.run(script(text)); e.Silent != silent {
+			t.Errorf("%s: Silent is %v", text, e.Silent)
+		}
+	}
+}

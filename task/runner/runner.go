@@ -279,6 +279,7 @@ type Exit struct {
 	Assignment task.Assignment
 	Outcome    task.Outcome
 	Outputs    []task.KV // the values in the LANJOBS_OUTPUT file of a successful task
+	Silent     bool      // the task is known to have printed nothing
 }
 
 // Held is an attempt that the runner found after a restart of the node.

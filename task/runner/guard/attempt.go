@@ -242,11 +242,12 @@ func (g *guard) finish(a *attempt) {
 		}
 		a.output.Close()
 	}
+	silent := a.output == nil || a.output.Empty()
 	now := g.clock.Boot()
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	rec := a.status
-	rec.Reason, rec.Survivors = a.stop.reason, a.survivors
+	rec.Reason, rec.Survivors, rec.Silent = a.stop.reason, a.survivors, silent
 	if a.began != 0 {
 		rec.Began, rec.RunMillis = true, task.MillisOf(now.Sub(a.began))
 	}

@@ -89,6 +89,7 @@ type Exit struct {
 	RunMillis  task.Millis     `json:"run_millis,omitempty"`
 	Survivors  []int           `json:"survivors,omitempty"` // pids of processes that survived SIGKILL
 	GuardDied  bool            `json:"guard_died,omitempty"`
+	Silent     bool            `json:"silent,omitempty"`    // the task printed nothing
 	Limit      task.Millis     `json:"limit,omitempty"`     // the timeout or stall_timeout that the command exceeded
 	MemoryMB   int             `json:"memory_mb,omitempty"` // the memory limit that the command exceeded, if any
 }

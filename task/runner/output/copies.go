@@ -22,10 +22,6 @@ type Copied struct {
 // output. Copied bytes never change, because a reused log file gets a new sequence number.
 func Next(dir string, x task.ExecutionID, c Copied, limit int) (task.LogPart, error) {
 	part := task.LogPart{Execution: x}
-	// Many short tasks print nothing. One look at the first file saves opening all slots for them.
-	if first, err := os.Stat(logPath(filepath.Join(dir, string(x)), 0)); err != nil || first.Size() <= int64(logHeader) {
-		return part, err
-	}
 	segments, err := openSegments(dir, x)
 	if err != nil {
 		return part, err
@@ -40,7 +36,7 @@ func Next(dir string, x task.ExecutionID, c Copied, limit int) (task.LogPart, er
 		if seg.seq == c.Seq {
 			from = c.Offset
 		}
-		if seg.seq < c.Seq || info.Size() <= from {
+		if seg.seq < c.Seq || info.Size() <= from || seg.seq == 0 && info.Size() <= int64(logHeader) {
 			continue
 		}
 		data := make([]byte, min(info.Size()-from, int64(max(limit, logHeader))))

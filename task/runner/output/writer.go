@@ -112,6 +112,13 @@ func (w *Writer) FlushStale() {
 	}
 }
 
+// Empty reports whether no output has been stored.
+func (w *Writer) Empty() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.offsets[streamBoth] == 0
+}
+
 // Close stores the remaining output. It creates a log even if the command printed nothing, so that readers can tell "no output" from "no
 // log".
 func (w *Writer) Close() {
