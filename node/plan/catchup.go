@@ -65,14 +65,12 @@ func (e *entry) skipOverlapping(d schedule.Decision, wall time.Time) (out []fsm.
 
 // wakeHeld triggers an immediate check of the schedules that were waiting for a run that has now ended.
 func (t *Timetable) wakeHeld(s *fsm.State) {
-	before := len(t.held)
 	t.held = slices.DeleteFunc(t.held, func(e *entry) bool {
-		if e.held = s.Busy(e.known.Name); !e.held {
+		queued := e.index >= 0
+		if e.held = queued && s.Busy(e.known.Name); !e.held {
 			e.checkAt = time.Time{}
+			t.queue.set(e, queued)
 		}
 		return !e.held
 	})
-	if len(t.held) < before {
-		t.queue.Init()
-	}
 }

@@ -1,10 +1,10 @@
 package plan
 
 import (
+	"container/heap"
 	"time"
 
 	"lanjobs/fsm"
-	"lanjobs/fsm/ready"
 	"lanjobs/task"
 	"lanjobs/task/schedule"
 )
@@ -23,11 +23,12 @@ const WatchWall = 10 * time.Second
 type Timetable struct {
 	newID   func() task.JobID
 	state   *fsm.State
-	changes uint64             // the ledger's schedule change counter at the last refresh
-	entries []*entry           // all schedules, sorted by name
-	queue   ready.Heap[*entry] // the schedules that may run again, by the time of their next check
-	held    []*entry           // schedules that wait for a run to end before they catch up on the next missed one
-	at      time.Time          // wall clock time of the last check
+	changes uint64          // the ledger's schedule change counter at the last refresh
+	known   []*fsm.Schedule // the ledger's schedules at the last refresh, sorted by name
+	entries map[string]*entry
+	queue   entryHeap // the schedules that may run again
+	held    []*entry  // schedules that wait for a run to end before they catch up on the next missed one
+	at      time.Time // wall clock time of the last check
 }
 
 // entry is one schedule in a Timetable.
@@ -37,15 +38,12 @@ type entry struct {
 	checkAt  time.Time          // when to check the schedule next; zero means immediately
 	noticed  time.Time          // when the schedule began to catch up on missed runs; zero if it is not catching up
 	held     bool               // true while the schedule waits for its current run to end
-	idle     bool               // true if the schedule is paused or has no further run
+	index    int                // position in the timetable's queue; -1 if the schedule is paused or has no further run
 }
-
-// Before reports whether e must be checked before other.
-func (e *entry) Before(other *entry) bool { return e.checkAt.Before(other.checkAt) }
 
 // NewTimetable returns the timetable of a new leader. newID returns random ids for jobs.
 func NewTimetable(newID func() task.JobID) *Timetable {
-	return &Timetable{newID: newID}
+	return &Timetable{newID: newID, entries: map[string]*entry{}}
 }
 
 // Schedules returns the commands for all schedules that are due at a wall time: they start runs or record that runs are dropped.
@@ -64,11 +62,7 @@ func (t *Timetable) Schedules(v *View, wall time.Time) []fsm.Command {
 		commands, late := t.decide(v.State, e, wall)
 		out = append(out, commands...)
 		missed += late
-		if e.idle = e.checkAt.IsZero(); e.idle {
-			t.queue.Pop()
-		} else {
-			t.queue.FixFirst()
-		}
+		t.queue.set(e, !e.checkAt.IsZero())
 	}
 	return out
 }
@@ -82,45 +76,44 @@ func (t *Timetable) Next(s *fsm.State, wall time.Time) (wait time.Duration, ok b
 	return min(max(t.queue[0].checkAt.Sub(wall), 0), WatchWall), true
 }
 
-// refresh rebuilds the timetable if a schedule in the ledger has changed.
+// refresh applies the ledger's changes of schedules. Every run changes its schedule, so unchanged schedules must cost little. The ledger
+// allocates a new record for every change, so comparing pointers is enough.
 func (t *Timetable) refresh(s *fsm.State) {
 	if t.state == s && t.changes == s.Schedules.Changes() {
 		return
 	}
 	t.state, t.changes = s, s.Schedules.Changes()
-	old := t.entries
-	t.entries, t.queue = make([]*entry, 0, len(s.Schedules.All())), t.queue[:0]
-	for _, sc := range s.Schedules.All() {
-		for len(old) > 0 && old[0].known.Name < sc.Name {
+	for old, now := t.known, s.Schedules.All(); len(old)+len(now) > 0; {
+		switch both := len(old) > 0 && len(now) > 0; {
+		case both && old[0] == now[0]:
+			old, now = old[1:], now[1:]
+		case both && old[0].Name == now[0].Name:
+			t.update(now[0])
+			old, now = old[1:], now[1:]
+		case len(now) == 0 || both && old[0].Name < now[0].Name: // a schedule was removed
+			t.queue.set(t.entries[old[0].Name], false)
+			delete(t.entries, old[0].Name)
 			old = old[1:]
-		}
-		var e *entry
-		if len(old) > 0 && old[0].known.Name == sc.Name {
-			e, old = old[0], old[1:]
-			e.update(sc)
-		} else {
-			e = &entry{known: sc, idle: sc.Paused}
-		}
-		t.entries = append(t.entries, e)
-		if !e.idle {
-			t.queue = append(t.queue, e)
+		default: // a schedule was added
+			t.entries[now[0].Name] = &entry{known: now[0], index: -1}
+			t.update(now[0])
+			now = now[1:]
 		}
 	}
-	t.queue.Init()
+	t.known = append(t.known[:0], s.Schedules.All()...)
 }
 
-// update makes a changed schedule due for a check. The ledger allocates a new record for every change, so comparing pointers is enough.
-func (e *entry) update(sc *fsm.Schedule) {
-	if e.known == sc {
-		return
-	}
+// update makes a new or changed schedule due for a check, unless it is paused.
+func (t *Timetable) update(sc *fsm.Schedule) {
+	e := t.entries[sc.Name]
 	if e.known.Spec != sc.Spec || e.known.Created != sc.Created {
 		e.calendar = nil
 	}
 	if e.calendar == nil || sc.Paused {
 		e.noticed = time.Time{}
 	}
-	e.known, e.checkAt, e.idle = sc, time.Time{}, sc.Paused
+	e.known, e.checkAt = sc, time.Time{}
+	t.queue.set(e, !sc.Paused)
 }
 
 // decide returns the commands for one schedule, and sets when to check it again.
@@ -191,4 +184,36 @@ func Done(sc *fsm.Schedule) schedule.Done {
 		d, done := sc.DoneAt(planned.UnixMilli())
 		return time.UnixMilli(d.From), time.UnixMilli(d.To), done
 	}
+}
+
+// entryHeap orders schedules by the time of their next check. Unlike ready.Heap, it can move or remove any element.
+type entryHeap []*entry
+
+// set moves an entry to its place in the heap, and adds it if necessary. If queued is false, set removes the entry instead.
+func (h *entryHeap) set(e *entry, queued bool) {
+	if e.index >= 0 {
+		heap.Remove(h, e.index)
+	}
+	if queued {
+		heap.Push(h, e)
+	}
+}
+
+func (h entryHeap) Len() int           { return len(h) }
+func (h entryHeap) Less(i, j int) bool { return h[i].checkAt.Before(h[j].checkAt) }
+
+func (h entryHeap) Swap(i, j int) {
+	h[i], h[j] = h[j], h[i]
+	h[i].index, h[j].index = i, j
+}
+
+func (h *entryHeap) Push(x any) {
+	e := x.(*entry)
+	e.index, *h = len(*h), append(*h, e)
+}
+
+func (h *entryHeap) Pop() any {
+	e := (*h)[len(*h)-1]
+	e.index, *h = -1, (*h)[:len(*h)-1]
+	return e
 }

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/rand"
+	"slices"
 	"testing"
 	"time"
 
@@ -277,6 +278,33 @@ func TestSchedulesWriteNothingBetweenRuns(t *testing.T) {
 	}
 }
 
+func TestRemovedSchedulesLeaveTheTimetable(t *testing.T) {
+	s, now := fsm.New(), time.Date(2026, 11, 29, 0, 0, 1, 0, time.UTC)
+	v, timetable := &plan.View{State: s}, plan.NewTimetable(func() task.JobID { return "j" })
+	apply := func(c fsm.Command) {
+		if res, _ := s.ApplyBatch(s.Index+1, &fsm.Batch{Wall: now.UnixMilli(), Commands: []fsm.Command{c}}); res[0].Err != nil {
+			t.Fatal(res[0].Err)
+		}
+		timetable.Schedules(v, now)
+	}
+	hourly := schedule.Default()
+	hourly.Cron = "0 * * * *"
+	for _, name := range []string{"c", "a", "e", "b", "d"} {
+		data, _ := json.Marshal(task.Spec{Name: name, Schedule: &hourly, Stages: []task.StageSpec{simStage("s", 1, 300_000)}})
+		apply(&fsm.SubmitJob{Job: "j", Spec: data, Digest: data})
+	}
+	for _, name := range []string{"a", "c", "e"} {
+		apply(&fsm.SetSchedule{Name: name, Action: fsm.ScheduleRemove})
+	}
+	var fired []string
+	for _, c := range timetable.Schedules(v, now.Add(time.Hour)) {
+		fired = append(fired, c.(*fsm.FireSchedule).Name)
+	}
+	if slices.Sort(fired); !slices.Equal(fired, []string{"b", "d"}) {
+		t.Errorf("schedules %v fired, want b and d", fired)
+	}
+}
+
 func BenchmarkTenThousandSchedules(b *testing.B) {
 	s := fsm.New()
 	now := time.Date(2026, 11, 29, 0, 0, 1, 0, time.UTC)
@@ -307,6 +335,14 @@ func BenchmarkTenThousandSchedules(b *testing.B) {
 				b.Fatal("something is due")
 			}
 			t.Next(s, now)
+		}
+	})
+	b.Run("changed", func(b *testing.B) {
+		t := plan.NewTimetable(nil)
+		settle(t)
+		for b.Loop() {
+			s.ApplyBatch(s.Index+1, &fsm.Batch{Wall: now.UnixMilli(), Commands: []fsm.Command{&fsm.SetSchedule{Name: "s05000", Action: fsm.ScheduleAck}}})
+			settle(t)
 		}
 	})
 	b.Run("elected", func(b *testing.B) {
