@@ -4,13 +4,16 @@ package runner
 
 import (
 	"errors"
+	"fmt"
 	"net"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"syscall"
 	"testing"
 	"time"
 
+	"lanjobs/task"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/guard"
 	"lanjobs/task/sysclock"
@@ -77,4 +80,29 @@ func TestReusedPidIsNotKilled(t *testing.T) {
 		_ = cmd.Process.Kill()
 	}
 	_ = cmd.Wait()
+}
+
+// A machine that is swapping can stall a guard that has just started. That must not cost the task an attempt.
+func TestSlowNewGuardIsNotKilled(t *testing.T) {
+	t.Parallel()
+	exe := filepath.Join(t.TempDir(), "lanjobs")
+	mkfifo(t, exe+".out")
+	stall := fmt.Sprintf(`#!/bin/sh
+'%s' "$@" > "$0.out" &
+read ready < "$0.out"
+kill -STOP $!
+echo "$ready"
+sleep %d
+kill -CONT $!
+`, self(t), helloTimeout/time.Second+1)
+	syscall.ForkLock.RLock() // a child of a parallel test must not inherit the open file, or running it fails with "text file busy"
+	err := os.WriteFile(exe, []byte(stall), 0o700)
+	syscall.ForkLock.RUnlock()
+	if err != nil {
+		t.Fatal(err)
+	}
+	b := newBench(t, func(c *Config) { c.Exe = exe })
+	if _, e := b.run(script("true")); e.Outcome.End != task.EndExited || e.Outcome.ExitCode != 0 {
+		t.Errorf("outcome %+v", e.Outcome)
+	}
 }

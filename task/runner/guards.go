@@ -77,15 +77,16 @@ func (g *guards) start(build string) (string, error) {
 
 func (g *guards) socket(id string) string { return filepath.Join(g.cfg.sockets, "g-"+id) }
 
-// connect connects to a guard and returns the attempts that it has. It kills a guard that accepts the connection but does not answer.
-func (g *guards) connect(id string) (l *link, held []*guard.Message, err error) {
+// connect connects to a guard and returns the attempts that it has. It kills a guard that accepts the connection but does not answer
+// within the timeout.
+func (g *guards) connect(id string, timeout time.Duration) (l *link, held []*guard.Message, err error) {
 	conn, err := net.Dial("unix", g.socket(id))
 	if err != nil {
 		return nil, nil, err
 	}
 	l = &link{hello: guard.Hello{Pid: peerPid(conn)}, out: guard.NewOutbox(conn), in: bufio.NewReaderSize(conn, 64<<10)}
 	for err == nil {
-		_ = conn.SetReadDeadline(g.cfg.Clock.Wall().Add(helloTimeout)) // fails only on a closed connection
+		_ = conn.SetReadDeadline(g.cfg.Clock.Wall().Add(timeout)) // fails only on a closed connection
 		var m *guard.Message
 		switch m, err = guard.ReadFrame(l.in); { // an OpExit is skipped, because the list of attempts includes their exits
 		case err != nil:
@@ -118,7 +119,8 @@ type link struct {
 	in    *bufio.Reader
 }
 
-// helloTimeout is how long a guard may take for its first message, and for each attempt in its list.
+// helloTimeout is how long a guard may take for each message while the node reconnects. It is short, because a guard that hangs does
+// not enforce the deadlines of its tasks.
 const helloTimeout = 3 * time.Second
 
 // known returns the ids of all guards that an earlier run of the node started, running or dead.

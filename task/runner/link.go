@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"time"
 
 	"lanjobs/task"
 	"lanjobs/task/runner/files"
@@ -14,7 +15,7 @@ import (
 // takeOver connects to a guard after a restart of the node or a broken connection. If the guard is dead or hangs, takeOver kills its tasks,
 // because the cluster may run them elsewhere. An error means that the journal of such a guard cannot be read.
 func (r *Runner) takeOver(id string) error {
-	_, err := r.connect(id)
+	_, err := r.connect(id, helloTimeout)
 	if err == nil || errors.Is(err, errClosed) {
 		return nil
 	}
@@ -31,8 +32,8 @@ func (r *Runner) takeOver(id string) error {
 }
 
 // connect connects to a guard, registers its attempts and starts to handle its messages.
-func (r *Runner) connect(id string) (*link, error) {
-	l, held, err := r.guards.connect(id)
+func (r *Runner) connect(id string, timeout time.Duration) (*link, error) {
+	l, held, err := r.guards.connect(id, timeout)
 	if err != nil {
 		return nil, err
 	}
@@ -160,7 +161,7 @@ func (r *Runner) guard() (*link, error) {
 		}
 		return nil, err
 	}
-	return r.connect(id)
+	return r.connect(id, guard.StartTimeout) // a new guard has no tasks yet, so it is safe to wait longer
 }
 
 // linkOf returns the connection to a running guard of a binary, or of any binary if build is "".
