@@ -284,7 +284,7 @@ func (e jobEdit) unstart() {
 const maxNodeDowns = 3
 
 // crashLoopMessage is the failure message for a shard whose machine has gone down too many times in a row.
-const crashLoopMessage = "the 3rd time in a row, so this shard may be what ends its machines"
+const crashLoopMessage = "a machine went down while running this shard 3 times in a row, so the shard may be the cause"
 
 // countNodeDown counts an attempt whose node went down, and reports whether the shard must now fail. A checkpoint resets the count, because it
 // shows progress.

@@ -104,11 +104,11 @@ func TestShardThatCrashesAgentsFails(t *testing.T) {
 		tok := l.ok(0, &Grant{Node: "a", Incarnation: n, Job: "j1", Shards: []int{0}})[0].Tokens[0]
 		l.s = reread(t, l.s)
 		_, events := l.do(0, crash("a", n+1))
-		if n == 3 && !strings.Contains(reasonOf(events, task.EventShardState), "ends its machines") {
+		if n == 3 && !strings.Contains(reasonOf(events, task.EventShardState), "may be the cause") {
 			t.Errorf("token %d: %+v", tok, events)
 		}
 	}
-	if sh := l.shard("j1", 0, 0); sh.State != task.ShardFailed || !strings.Contains(sh.History()[2].Outcome.Message, "ends its machines") {
+	if sh := l.shard("j1", 0, 0); sh.State != task.ShardFailed || !strings.Contains(sh.History()[2].Outcome.Message, "may be the cause") {
 		t.Fatalf("%s after three crashes: %+v", sh.State, sh.History())
 	}
 	l.ok(0, &RetryJob{Job: "j1"})

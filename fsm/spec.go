@@ -107,7 +107,7 @@ func checkSpec(sp *task.Spec) string {
 	case len(sp.Name) > maxIDLength || len(sp.IdempotencyKey) > maxKeyLength:
 		return "its name or idempotency key is too long"
 	case sp.Priority < 0 || sp.Priority > 100:
-		return "priority is not from 0 to 100"
+		return "priority must be from 0 to 100"
 	case badDuration(sp.Retain) || badDuration(sp.KeyWindow) || badDuration(sp.Deadline) || badDuration(sp.StartWithin):
 		return "a duration is negative or too long"
 	case len(sp.Stages) == 0 || len(sp.Stages) > task.MaxStages:
@@ -225,7 +225,7 @@ func checkShards(sp *task.Spec, i int) string {
 	case len(st.Weights) > 0 && len(st.Weights) != st.Shards:
 		return "weights and shards differ in number"
 	case slices.ContainsFunc(st.Weights, func(w int) bool { return w < 0 || w > task.MaxWeight }):
-		return "a weight is not from 0 to " + itoa(task.MaxWeight)
+		return "each weight must be from 0 to " + itoa(task.MaxWeight)
 	case len(st.ShardKey) > maxKeyLength:
 		return "its shard_key is too long"
 	}

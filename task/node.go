@@ -77,6 +77,9 @@ const UnstableAfter = 3
 // ReasonAsleep is the reason recorded for a node that went offline after announcing a sleep.
 const ReasonAsleep = "asleep"
 
+// ReasonSlept begins the reason recorded for a node that is back online after a sleep. The length of the sleep follows.
+const ReasonSlept = "slept "
+
 // Load is the part of a heartbeat that says how busy a machine is.
 type Load struct {
 	CPU        float64 `json:"cpu"` // the number of busy processors

@@ -93,7 +93,7 @@ func sleepNote(n task.NodeView, now time.Time) string {
 		return strings.TrimSuffix("since "+at+", "+n.Note, ", ")
 	case n.State == task.NodeSilent:
 		return strings.Replace(n.Note, "asleep?", "asleep since "+at+"?", 1)
-	case strings.HasPrefix(n.Note, "slept "):
+	case strings.HasPrefix(n.Note, task.ReasonSlept):
 		return n.Note + ", back since " + at
 	}
 	return n.Note

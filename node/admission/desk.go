@@ -131,13 +131,7 @@ func (d *Desk) hold(ctx context.Context, a *applicant, q join.PairRequest) {
 func (d *Desk) await(ctx context.Context, c <-chan struct{}, timeout time.Duration) bool {
 	d.mu.Unlock()
 	defer d.mu.Lock()
-	select {
-	case <-c:
-	case <-d.Clock.After(timeout):
-	case <-ctx.Done():
-		return false
-	}
-	return true
+	return bell.WaitFor(ctx, d.Clock, timeout, c)
 }
 
 // enter finds or adds the applicant of a request. A new applicant (isNew) must be answered at once.

@@ -198,10 +198,7 @@ func (m *Monitor) Run(ctx context.Context, busy func() bool, changed func(task.D
 			reported = now
 			changed(now)
 		}
-		select {
-		case <-m.Clock.After(wait):
-		case <-m.wake:
-		case <-ctx.Done():
+		if !bell.WaitFor(ctx, m.Clock, wait, m.wake) {
 			return
 		}
 	}

@@ -1,8 +1,8 @@
 // Package leader grants leases and commits all changes of the cluster. It exists on every node, and is active while that node is the leader.
 //
 // Requests from workers and users are queued as commands. One writer goroutine combines the queued commands and the decisions of package
-// plan into a log entry, and waits until Raft has committed it. Commands that arrive meanwhile go into the next entry. Every response comes
-// from a committed entry, so a deposed leader cannot grant, renew or refuse anything. See "only an entry is proof" in docs/RULES.md.
+// plan into a log entry, and waits until Raft has committed it. Commands that arrive meanwhile go into the next entry. The result of a command
+// comes from a committed entry, so a deposed leader cannot grant, renew or end a lease. See "only an entry is proof" in docs/RULES.md.
 //
 // # When something fails
 //

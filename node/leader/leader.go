@@ -82,11 +82,7 @@ func (l *Leader) Lead(ctx context.Context, number uint64) error {
 // awaitTerm returns the running term. If this node has just been elected, it waits briefly for the term to begin.
 func (l *Leader) awaitTerm(ctx context.Context) (*term, error) {
 	if began := l.began.Changed(); !l.Leading() && l.cfg.Elected() {
-		select {
-		case <-began:
-		case <-l.cfg.Clock.After(electedWait):
-		case <-ctx.Done():
-		}
+		bell.WaitFor(ctx, l.cfg.Clock, electedWait, began)
 	}
 	if t := l.term.Load(); t != nil {
 		return t, nil

@@ -314,11 +314,7 @@ func (k *Keeper) awaitMinLeadTime(ctx context.Context, id task.NodeID) {
 	if t == nil || id != t.self {
 		return
 	}
-	select {
-	case <-ctx.Done():
-	case <-t.over:
-	case <-t.clock.After(max(minLeadTime-(t.clock.Awake()-t.since), 0)):
-	}
+	bell.WaitFor(ctx, t.clock, max(minLeadTime-(t.clock.Awake()-t.since), 0), t.over)
 }
 
 func errLeadLost() error {

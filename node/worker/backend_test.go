@@ -373,12 +373,16 @@ func TestStatus(t *testing.T) {
 		n.set(func(w *faultyLink) { w.cutOut = true })
 		l.sleep(40 * time.Second)
 		s := n.w.Status()
-		if !s.Registered || len(s.Attempts) != 1 {
-			t.Errorf("%+v", s)
+		if !s.Registered || len(s.Attempts) != 1 || s.Outbox != 0 {
+			t.Fatalf("%+v", s)
 		}
 		at := s.Attempts[0]
-		if at.Token != a.Token || at.State != "running" || at.Left <= 0 {
+		if at.Token != a.Token || at.State != "running" || at.Left <= 0 || at.Left > task.DefaultTTL.Duration()-40*time.Second {
 			t.Errorf("%+v", at)
+		}
+		l.sleep(at.Left)
+		if s := n.w.Status(); len(s.Attempts) != 0 || s.Outbox != 1 {
+			t.Errorf("after the lease has expired: %+v", s)
 		}
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/bell"
 	"lanjobs/transport"
 )
 
@@ -66,7 +67,7 @@ func (w *Worker) handOver(ctx context.Context) {
 				}
 				w.stopper.obey(reply.Orders)
 			}
-			if err == nil || !retryable(err) || !pause(ctx, w.cfg.Clock, wait.next(), nil) {
+			if err == nil || !retryable(err) || !bell.WaitFor(ctx, w.cfg.Clock, wait.next(), nil) {
 				return err
 			}
 		}

@@ -55,6 +55,6 @@ const (
 
 )
 
-// slowBackoff and fastBackoff return the delays between retries of calls to the leader.
+// fastBackoff and slowBackoff return the delays between retries of calls to the leader.
 func fastBackoff() backoff { return backoff{first: 50 * time.Millisecond, limit: time.Second} }
 func slowBackoff() backoff { return backoff{first: 100 * time.Millisecond, limit: 2 * time.Second} }

@@ -16,7 +16,7 @@ var errPollRestarted = errors.New("the poll was replaced by a newer one")
 
 // link tracks whether the leader knows this node and answers it.
 type link struct {
-	registered atomic.Bool  // the leader has accepted a registration since the node started
+	registered atomic.Bool  // the leader has accepted this node's registration and has not asked for a new one
 	again      atomic.Bool  // the session must register again before its next poll
 	asleep     atomic.Bool  // set from Worker.Sleep until Worker.Woke; the session does not poll meanwhile
 	failing    atomic.Bool  // the last call to the leader failed

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/bell"
 	"lanjobs/task/runner/output"
 	"lanjobs/transport"
 )
@@ -77,8 +78,8 @@ func (c *logCopier) run(ctx context.Context) {
 		if !c.copy(ctx, c.todo(c.cfg.Clock.Awake())) {
 			rest = copyEvery
 		}
-		if pause(ctx, c.cfg.Clock, rest, nil) {
-			pause(ctx, c.cfg.Clock, c.idle(), c.wake)
+		if bell.WaitFor(ctx, c.cfg.Clock, rest, nil) {
+			bell.WaitFor(ctx, c.cfg.Clock, c.idle(), c.wake)
 		}
 	}
 	last, cancel := transport.WithTimeout(context.WithoutCancel(ctx), c.cfg.Clock, lastCopyTimeout)
@@ -162,7 +163,7 @@ func (c *logCopier) copy(ctx context.Context, todo []task.ExecutionID) bool {
 			}
 		}
 		todo = rest
-		if !pause(ctx, c.cfg.Clock, time.Duration(size)*time.Second/copySpeed, nil) {
+		if !bell.WaitFor(ctx, c.cfg.Clock, time.Duration(size)*time.Second/copySpeed, nil) {
 			return false
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/bell"
 	"lanjobs/transport"
 )
 
@@ -41,7 +42,7 @@ func (r *renewer) run(ctx context.Context) {
 		}
 		wait := r.leases.untilNext(r.cfg.Clock.Boot())
 		gap.expect(wait)
-		pause(ctx, r.cfg.Clock, wait, r.signals.renew)
+		bell.WaitFor(ctx, r.cfg.Clock, wait, r.signals.renew)
 	}
 }
 
@@ -75,7 +76,7 @@ func (r *renewer) renew(ctx context.Context, f *renewal) {
 	answered, done := context.WithCancel(ctx)
 	var late sync.WaitGroup
 	late.Go(func() {
-		if pause(answered, clock, f.timeout, nil) {
+		if bell.WaitFor(answered, clock, f.timeout, nil) {
 			r.renewals.overdue(f, clock.Boot())
 			r.signals.renew.send()
 			r.signals.changed.Ring()

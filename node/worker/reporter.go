@@ -111,7 +111,7 @@ func (r *reporter) nextGroup(ctx context.Context) []*delivery {
 				return group
 			}
 			if wait >= 0 {
-				pause(ctx, r.cfg.Clock, wait, r.signals.report)
+				bell.WaitFor(ctx, r.cfg.Clock, wait, r.signals.report)
 				continue
 			}
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/bell"
 	"lanjobs/transport"
 )
 
@@ -31,7 +32,7 @@ func (s *session) run(ctx context.Context) {
 		found := s.signals.leader.Changed() // subscribe first, so that an election during the call is not missed
 		if s.link.mustRegister() || s.link.slept(totalSleep(s.cfg.Clock)) > 0 {
 			if err := s.register(ctx); err != nil {
-				pause(ctx, s.cfg.Clock, wait.next(), found)
+				bell.WaitFor(ctx, s.cfg.Clock, wait.next(), found)
 				continue
 			}
 			wait.reset()
@@ -40,11 +41,11 @@ func (s *session) run(ctx context.Context) {
 		switch {
 		case errors.Is(err, errPollRestarted):
 		case err != nil:
-			pause(ctx, s.cfg.Clock, wait.next(), found)
+			bell.WaitFor(ctx, s.cfg.Clock, wait.next(), found)
 		case !news:
 			// Back off if the leader answers a poll early with nothing new. Otherwise the worker would poll in a busy loop.
 			wait.reset()
-			pause(ctx, s.cfg.Clock, pace.next(), found)
+			bell.WaitFor(ctx, s.cfg.Clock, pace.next(), found)
 		default:
 			wait.reset()
 			pace.reset()
@@ -126,7 +127,7 @@ func (s *session) announceSleep(ctx context.Context) error {
 		if err == nil || !retryable(err) {
 			return err
 		}
-		if !pause(ctx, s.cfg.Clock, wait.next(), found) {
+		if !bell.WaitFor(ctx, s.cfg.Clock, wait.next(), found) {
 			return fmt.Errorf("tell the leader that this machine is going to sleep: %w", err)
 		}
 	}

@@ -74,19 +74,6 @@ func within(ctx context.Context, clock task.Clock, limit time.Duration, f func(c
 	return err
 }
 
-// pause waits for d, or until the channel early is signaled. It returns false if ctx ends first.
-func pause(ctx context.Context, clock task.Clock, d time.Duration, early <-chan struct{}) bool {
-	timer := clock.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C():
-	case <-early:
-	case <-ctx.Done():
-		return false
-	}
-	return true
-}
-
 // retryable reports whether the same call may succeed later.
 func retryable(err error) bool {
 	for _, final := range []error{task.ErrNotFound, task.ErrInvalid, task.ErrNotAllowed, task.ErrTooLarge, task.ErrStaleToken, task.ErrConflict, errBadSpec} {

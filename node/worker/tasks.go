@@ -24,7 +24,7 @@ type tasks struct {
 
 // errLost returns the error for a task whose lease has expired by this machine's clock.
 func errLost() error {
-	return task.NewProblem(task.ErrStaleToken, "lease lost: another execution may own this shard",
+	return task.NewProblem(task.ErrStaleToken, task.ErrStaleToken.Error(),
 		"Stop the task now. The cluster refuses all further writes of this attempt.")
 }
 

@@ -145,7 +145,7 @@ func (w *Worker) restore() error {
 
 // Status is a snapshot of a worker's state.
 type Status struct {
-	Registered bool // the leader has accepted a registration since the node started
+	Registered bool // the leader has accepted this node's registration and has not asked for a new one
 	Attempts   []AttemptStatus
 	Outbox     int // number of reports that the leader has not acknowledged
 }

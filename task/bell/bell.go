@@ -1,7 +1,7 @@
 // Package bell wakes goroutines that wait for a change. It knows neither what changed nor who waits.
 //
 // A Bell wakes all goroutines that are already waiting. Wake signals one goroutine, and the signal stays pending while that goroutine is
-// busy. Sleep waits for a duration.
+// busy. Sleep, Wait and WaitFor wait for a duration, a signal, or the first of the two. A Queue hands work to a background goroutine.
 package bell
 
 import (
@@ -64,4 +64,17 @@ func Wait(ctx context.Context, c <-chan struct{}) bool {
 	case <-ctx.Done():
 		return false
 	}
+}
+
+// WaitFor waits until a channel is signaled or closed, but at most for d. The channel may be nil. WaitFor returns false if ctx ends first.
+func WaitFor(ctx context.Context, clock task.Clock, d time.Duration, c <-chan struct{}) bool {
+	timer := clock.NewTimer(d)
+	defer timer.Stop()
+	select {
+	case <-timer.C():
+	case <-c:
+	case <-ctx.Done():
+		return false
+	}
+	return true
 }

@@ -1,9 +1,12 @@
 package bell_test
 
 import (
+	"context"
 	"testing"
+	"time"
 
 	"lanjobs/task/bell"
+	"lanjobs/task/sysclock"
 )
 
 func TestRingWakesAllWaiters(t *testing.T) {
@@ -34,5 +37,21 @@ func TestWakeStaysUntilItIsTaken(t *testing.T) {
 	case <-c:
 		t.Fatal("two wake-ups were kept")
 	default:
+	}
+}
+
+func TestWaitFor(t *testing.T) {
+	clock, signal := sysclock.New(), make(chan struct{}, 1)
+	if !bell.WaitFor(t.Context(), clock, 0, nil) {
+		t.Error("WaitFor returned false after its timeout")
+	}
+	bell.Wake(signal)
+	if !bell.WaitFor(t.Context(), clock, time.Hour, signal) {
+		t.Error("WaitFor returned false after a signal")
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if bell.WaitFor(ctx, clock, time.Hour, signal) {
+		t.Error("WaitFor returned true although its context had ended")
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/bell"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/output"
 	"lanjobs/task/runner/setup"
@@ -92,11 +93,8 @@ func (r *Runner) ReadLog(ctx context.Context, q output.Query) (output.Piece, err
 		if err != nil || len(p.Data) > 0 || p.Done || r.clock.Awake() >= until {
 			return p, err
 		}
-		select {
-		case <-ctx.Done():
+		if !bell.WaitFor(ctx, r.clock, logPoll, over) {
 			return p, ctx.Err()
-		case <-over:
-		case <-r.clock.After(logPoll):
 		}
 	}
 }

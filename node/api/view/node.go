@@ -103,7 +103,7 @@ func (v *View) nodeNote(n *fsm.Node) string {
 		return v.drainNote(n, held)
 	case v.members[n.Info.ID].Away > 0: // the machine has stopped answering, but the ledger does not count it as silent yet
 		return fmt.Sprintf("no answer for %s: silent after %s", duration.Long(v.members[n.Info.ID].Away.Seconds()), duration.Long(plan.RegistrationTTL.Seconds()))
-	case strings.HasPrefix(n.Reason, sleptPrefix) && v.Ago(n.Since) < sleptShown:
+	case strings.HasPrefix(n.Reason, task.ReasonSlept) && v.Ago(n.Since) < sleptShown:
 		return n.Reason
 	}
 	if f := v.failing[n.Info.ID]; f.Flagged() {
@@ -129,11 +129,8 @@ func (v *View) drainNote(n *fsm.Node, held int) string {
 	return "runs nothing: you can switch it off"
 }
 
-// When a machine wakes up, the leader records a reason that starts with sleptPrefix. The machine's note shows that reason for sleptShown.
-const (
-	sleptPrefix = "slept "
-	sleptShown  = 24 * time.Hour
-)
+// sleptShown is how long a machine's note mentions its last sleep.
+const sleptShown = 24 * time.Hour
 
 // asleep reports whether a machine announced its sleep and has not answered since.
 func (v *View) asleep(n *fsm.Node) bool {

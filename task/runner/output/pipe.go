@@ -1,6 +1,7 @@
 package output
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"sync/atomic"
@@ -43,10 +44,5 @@ func (p *Pipe) Write(line []byte) (int, error) {
 
 // Flush waits until all lines are written or the timeout has passed.
 func (p *Pipe) Flush(timeout time.Duration) {
-	timer := p.clock.NewTimer(timeout)
-	defer timer.Stop()
-	select {
-	case <-p.lines.Idle():
-	case <-timer.C():
-	}
+	bell.WaitFor(context.Background(), p.clock, timeout, p.lines.Idle())
 }
