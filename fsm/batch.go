@@ -26,6 +26,14 @@ const MaxElapsed = 10 * task.Second
 // Command is one change of the ledger. Each command type is declared next to its apply method.
 type Command interface{ apply(*State) Result }
 
+// ErrorOf takes the results of proposing a command. It returns err if the proposal failed, and otherwise the ledger's refusal, if any.
+func ErrorOf(r Result, err error) error {
+	if err == nil && r.Err != nil {
+		return r.Err
+	}
+	return err
+}
+
 // Result is the outcome of applying a command. Err is nil if the command was accepted.
 type Result struct {
 	Err     *task.Problem

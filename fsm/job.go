@@ -118,6 +118,22 @@ func (j *Job) Shard(stage, shard int) *Shard {
 // Queue returns the name of the job's queue.
 func (j *Job) Queue() string { return j.Spec.queueName() }
 
+// Active returns how many shards of the job are leased to a machine.
+func (j *Job) Active() (n int) {
+	for i := range j.Stages {
+		n += j.Stages[i].Active()
+	}
+	return n
+}
+
+// Dead returns how many shards of the job have failed for good.
+func (j *Job) Dead() (n int) {
+	for i := range j.Stages {
+		n += int(j.Stages[i].Counts[task.ShardFailed])
+	}
+	return n
+}
+
 // Grantable returns how many shards of a stage may start now without exceeding the stage's parallelism limit.
 func (j *Job) Grantable(stage int) int {
 	st := &j.Stages[stage]

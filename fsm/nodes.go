@@ -90,6 +90,11 @@ func (ns *Nodes) Get(id task.NodeID) *Node {
 // All returns all nodes in order of first registration.
 func (ns *Nodes) All() []*Node { return ns.list }
 
+// Members returns a new slice with the nodes that have neither left nor been removed, in order of first registration.
+func (ns *Nodes) Members() []*Node {
+	return slices.DeleteFunc(slices.Clone(ns.list), func(n *Node) bool { return n.Gone != "" })
+}
+
 // At returns the node at an index, as stored in Shard.Node.
 func (ns *Nodes) At(place int32) *Node { return ns.list[place] }
 
@@ -157,7 +162,7 @@ func (ns *Nodes) gone(pin task.NodeID) bool {
 }
 
 func (ns *Nodes) goneReason(pin task.NodeID) string {
-	return "its machine " + cmp.Or(ns.name(pin), string(pin)) + " is no longer a member"
+	return "its machine " + ns.NameOf(pin) + " is no longer a member"
 }
 
 // fitting returns the members that meet a stage's requirements and do not refuse its queue, online or not.

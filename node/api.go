@@ -61,10 +61,8 @@ func (m backend) Call(ctx context.Context, to task.NodeID, method transport.Meth
 func (m backend) Members() (out []view.Member) {
 	roles := map[task.NodeID]view.Role{}
 	m.Read(func(s *fsm.State) {
-		for _, n := range s.Nodes.All() {
-			if n.Gone == "" {
-				roles[n.Info.ID] = view.RoleWorker
-			}
+		for _, n := range s.Nodes.Members() {
+			roles[n.Info.ID] = view.RoleWorker
 		}
 	})
 	leader := m.core.Raft.LeaderID()

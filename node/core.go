@@ -254,11 +254,7 @@ func (c *Core) Propose(ctx context.Context, cmd fsm.Command) (fsm.Result, error)
 
 // commit proposes a command, and also returns an error if the ledger rejects it.
 func (c *Core) commit(ctx context.Context, cmd fsm.Command) error {
-	r, err := c.leader.Propose(ctx, cmd)
-	if err == nil && r.Err != nil {
-		err = r.Err
-	}
-	return err
+	return fsm.ErrorOf(c.leader.Propose(ctx, cmd))
 }
 
 // Worker returns this node's worker.

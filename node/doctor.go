@@ -69,11 +69,9 @@ func (m backend) nodeFacts() *doctor.Node {
 		Laptop: m.info().Laptop, Awake: m.awake.State(), Service: m.cfg.Service, JobPath: setup.JobPath(), First: os.Getpid() == 1, Port: int(m.net.Port()), Leader: m.core.Raft.LeaderID() != ""}
 	hosts := map[task.NodeID]string{}
 	m.core.Ledger.Read(func(s *fsm.State) {
-		for _, node := range s.Nodes.All() {
-			if node.Gone == "" {
-				n.Members++
-				hosts[node.Info.ID] = node.Info.Host
-			}
+		for _, node := range s.Nodes.Members() {
+			n.Members++
+			hosts[node.Info.ID] = node.Info.Host
 		}
 	})
 	for _, id := range m.core.Raft.Voters() {

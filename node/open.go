@@ -258,15 +258,12 @@ func (m *machine) openRunner(ctx context.Context, dir string, w *worker.Worker) 
 // aloneTimeout is Raft's election timeout on a node without a cluster.
 const aloneTimeout = 30 * time.Millisecond
 
-// jobIDChars is Crockford's base 32 alphabet in lower case. It omits i, l, o and u, which are easy to misread.
-const jobIDChars = "0123456789abcdefghjkmnpqrstvwxyz"
-
 // newJobID returns a random job id: "j" and six characters.
 func newJobID() task.JobID {
 	id := make([]byte, 7)
 	_, _ = rand.Read(id) // rand.Read never fails
 	for i, b := range id {
-		id[i] = jobIDChars[int(b)%len(jobIDChars)] // 32 divides 256, so all characters are equally likely
+		id[i] = task.JobIDChars[int(b)%len(task.JobIDChars)] // 32 divides 256, so all characters are equally likely
 	}
 	id[0] = 'j'
 	return task.JobID(id)

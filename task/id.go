@@ -14,6 +14,9 @@ type NodeID string
 // JobID names a job: "j" and six or more characters of Crockford's base 32 in lower case.
 type JobID string
 
+// JobIDChars is Crockford's base 32 alphabet in lower case. It omits i, l, o and u, which are easy to misread.
+const JobIDChars = "0123456789abcdefghjkmnpqrstvwxyz"
+
 // RequestID is made by a client for one write. Repeating the write with the same id is harmless.
 type RequestID string
 

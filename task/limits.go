@@ -11,6 +11,7 @@ const (
 	MaxFileName         = 1024
 	MaxFileSize         = 1 << 48 // small enough that the total size of a job's files cannot overflow
 	MaxStages           = 100
+	MaxPriority         = 100
 	MaxShards           = 1_000_000
 	MaxRange            = 1 << 53 // largest number in a range; every JSON reader represents it exactly
 	MaxWeight           = 1_000_000

@@ -117,6 +117,9 @@ func (n *NodeInfo) Label(name string) (string, bool) {
 	return "", false
 }
 
+// AutomaticLabel reports whether lanjobs sets a machine label itself, so that users cannot set it.
+func AutomaticLabel(name string) bool { return name == "node" || name == "os" || name == "arch" }
+
 // Op is a comparison of a Requirement.
 type Op string
 
@@ -136,8 +139,10 @@ type Requirement struct {
 }
 
 // Match reports whether a node meets the requirement.
-func (r Requirement) Match(n *NodeInfo) bool {
-	v, ok := n.Label(r.Label)
+func (r Requirement) Match(n *NodeInfo) bool { return r.Accepts(n.Label(r.Label)) }
+
+// Accepts reports whether a label with the value v meets the requirement. ok is false if the label is absent.
+func (r Requirement) Accepts(v string, ok bool) bool {
 	switch r.Op {
 	case OpEqual, OpIn:
 		return ok && slices.Contains(r.Values, v)

@@ -15,7 +15,7 @@ const (
 
 func (m Millis) Duration() time.Duration { return time.Duration(m) * time.Millisecond }
 
-func (m Millis) Seconds() float64 { return m.Duration().Seconds() }
+func (m Millis) Seconds() float64 { return float64(m) / 1000 }
 
 // MillisOf converts from a time.Duration, rounding down.
 func MillisOf(d time.Duration) Millis { return Millis(d / time.Millisecond) }

@@ -46,7 +46,7 @@ import (
 //	POST   /v1/schedules/{ref}/pause           task.ScheduleView
 //	POST   /v1/schedules/{ref}/ack             acknowledge the missed runs; task.ScheduleView
 //	POST   /v1/schedules/{ref}/resume          task.ScheduleView
-//	POST   /v1/schedules/{ref}/trigger         start a run now; task.SubmitReply, or 409 if the overlap rule forbids it
+//	POST   /v1/schedules/{ref}/trigger         TriggerBody: start a run now; task.SubmitReply, or 409 if the overlap rule forbids it
 //	GET    /v1/queues                          task.List[task.QueueView] by name
 //	GET    /v1/queues/{ref}                    task.QueueView; ref = its name
 //	PATCH  /v1/queues/{ref}                    QueueBody: create the queue, or change the given fields; task.QueueView
@@ -100,9 +100,9 @@ import (
 //	                                           only for the owner of this machine; SealBackup makes a file of it
 //	GET    /v1/recover                         RecoverView: which machines are reachable, and whether a quorum is lost
 //	POST   /v1/recover                         RecoverBody: continue the cluster with this machine as its only voter; RecoverView from before the recovery
-//	POST   /v1/join                            on the cluster port, without a client certificate: see join.go
-//	POST   /v1/pair                            likewise: see pair.go
-//	POST   /v1/login                           on the cluster port, without a client certificate: see login.go
+//	POST   /v1/join                            on the cluster port, without a client certificate: see package join
+//	POST   /v1/pair                            on the cluster port, without a client certificate: see package join
+//	POST   /v1/login                           on the cluster port, without a client certificate: see package join
 //	GET    /healthz                            succeeds while the process runs; needs no login
 //	GET    /readyz                             succeeds if this member knows a leader; needs no role
 //
@@ -124,7 +124,7 @@ import (
 // as a new one, and a different job is refused with 409.
 //
 // Errors are application/problem+json of a task.Problem: 400 invalid, 401 unknown or removed client, 403 not_allowed, 404 not_found, 405,
-// 409 conflict and stale_token, 412 If-Match (not built yet), 413 too_large, 429 and 503 no_leader (with Retry-After), 500 internal.
+// 409 conflict and stale_token, 412 If-Match (not supported), 413 too_large, 429 and 503 no_leader (with Retry-After), 500 internal.
 const (
 	ContentTypeSpec  = "application/vnd.lanjobs.spec+json"
 	ContentTypeSpecs = "application/vnd.lanjobs.specs+x-ndjson"
@@ -180,6 +180,11 @@ type ActReply struct {
 // PriorityBody changes a job's priority.
 type PriorityBody struct {
 	Priority *int `json:"priority"` // 0 to 100; jobs with a higher priority start first
+}
+
+// TriggerBody starts an extra run of a schedule.
+type TriggerBody struct {
+	ScheduledFor string `json:"scheduled_for,omitempty"` // the run's planned date or time; the default is now
 }
 
 // QueueBody makes or changes a queue; absent fields keep their values.

@@ -179,7 +179,7 @@ type APIRequest struct {
 	Header     map[string]string
 	Body       []byte
 	By         string // the caller's name, for the audit log
-	// Role is the caller's role according to the forwarding member; "" means no limit. Client is the client's id, or "" for that member's
+	// Role is the caller's role according to the forwarding member. Client is the client's id, or "" for that member's
 	// owner. ClientKey is the hash of the client's key. The leader checks both against its own ledger.
 	Role, Client string
 	ClientKey    []byte

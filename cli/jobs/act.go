@@ -63,8 +63,8 @@ func todoText(j *task.JobView) string {
 
 func runPriority(ctx context.Context, c *command.Call) error {
 	n, err := strconv.Atoi(c.Args[1])
-	if err != nil || n < 0 || n > 100 {
-		return c.Usage("%q is not a number from 0 to 100.", c.Args[1])
+	if err != nil || n < 0 || n > task.MaxPriority {
+		return c.Usage("%q is not a number from 0 to %d.", c.Args[1], task.MaxPriority)
 	}
 	j, err := Jobs.Get(ctx, c, c.Args[0])
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/bell"
 	"lanjobs/task/duration"
+	"lanjobs/transport"
 )
 
 var schedules = command.Kind[task.ScheduleView]{Path: "/v1/schedules", List: "ScheduleList", Many: "schedules", Name: func(s *task.ScheduleView) string { return s.Name },
@@ -141,10 +142,7 @@ func runScheduleTrigger(ctx context.Context, c *command.Call) error {
 		return err
 	}
 	r := &task.SubmitReply{}
-	body := map[string]string{}
-	if c.Flags.IsSet("scheduled-for") {
-		body["scheduled_for"] = c.Flags.String("scheduled-for")
-	}
+	body := transport.TriggerBody{ScheduledFor: c.Flags.String("scheduled-for")}
 	if err := c.API.Post(ctx, schedules.PathOf(c.Args[0], "trigger"), body, r); err != nil {
 		return err
 	}

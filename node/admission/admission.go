@@ -123,11 +123,7 @@ func (a *Admission) rejoin(ctx context.Context, from task.NodeID, q *transport.R
 
 // commit proposes a command and waits for the result. It returns an error if the ledger refuses the command.
 func (c *Config) commit(ctx context.Context, command fsm.Command) error {
-	r, err := c.Ledger.Propose(ctx, command)
-	if err == nil && r.Err != nil {
-		err = r.Err
-	}
-	return err
+	return fsm.ErrorOf(c.Ledger.Propose(ctx, command))
 }
 
 type admitCommand interface {
@@ -183,8 +179,8 @@ func checkVersion(s *fsm.State, info *task.NodeInfo) error {
 
 // checkNameFree returns an error if another member already has a machine's name. Names must be unique, because users identify machines by them.
 func checkNameFree(s *fsm.State, info task.NodeInfo) error {
-	for _, n := range s.Nodes.All() {
-		if n.Gone == "" && n.Info.Name == info.Name && n.Info.ID != info.ID {
+	for _, n := range s.Nodes.Members() {
+		if n.Info.Name == info.Name && n.Info.ID != info.ID {
 			return nameTaken(s.Cluster.Name, info.Name, n.Online)
 		}
 	}

@@ -180,7 +180,7 @@ func (d *Desk) Approve(ctx context.Context, pairing string, b transport.PairDeci
 		}
 	}
 	if a.state != join.PairApproved {
-		return nil, task.NewProblem(task.ErrConflict, a.claim.Name+" was refused meanwhile.", "")
+		return nil, task.NewProblem(task.ErrConflict, a.claim.Name+" cannot be approved, because the request was already refused.", "")
 	}
 	return new(a.view(d.Clock.Awake())), nil
 }
@@ -241,7 +241,7 @@ func (d *Desk) Refuse(pairing, by string) error {
 		if a.claim.Role != "" {
 			remove = "Remove the access: lanjobs client rm " + a.claim.Name
 		}
-		return task.NewProblem(task.ErrConflict, a.claim.Name+" was let in meanwhile.", remove)
+		return task.NewProblem(task.ErrConflict, a.claim.Name+" cannot be refused, because the request was already approved.", remove)
 	}
 	d.decide(a, join.PairRefused, by)
 	return nil

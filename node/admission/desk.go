@@ -70,7 +70,7 @@ func newDesk(c Config) *Desk {
 	return &Desk{Config: c, anonymousLog: transport.RateLimitedLog(c.Log, c.Clock), waiting: map[string]*applicant{}, comparing: make(chan struct{}, 1)}
 }
 
-var errNotLeading = task.NewProblem(task.ErrNoLeader, "this machine does not lead now", "")
+var errNotLeading = task.NewProblem(task.ErrNoLeader, "this machine is not the leader", "")
 
 // cluster returns the name of the cluster and the fingerprint of its certificate authority.
 func (d *Desk) cluster() (name string, ca identity.Fingerprint, err error) {

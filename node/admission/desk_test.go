@@ -152,7 +152,7 @@ func TestPairingRefused(t *testing.T) {
 		_, err = s.outcome()
 		refused(t, err, task.ErrNotAllowed, "anna@mini-1 did not let this machine in. Nothing has been changed here")
 		_, err = l.desk.Approve(t.Context(), v.ID, transport.PairDecision{}, "anna@mini-1")
-		refused(t, err, task.ErrConflict, "refused meanwhile")
+		refused(t, err, task.ErrConflict, "already refused")
 		if len(l.tokens) != 0 {
 			t.Errorf("tokens %+v", l.tokens)
 		}

@@ -39,7 +39,7 @@ func (l *pairLab) admit(_ context.Context, q join.LoginRequest) (r join.LoginRep
 	defer l.mu.Unlock()
 	if l.unled > 0 {
 		l.unled--
-		return r, task.NewProblem(task.ErrNoLeader, "this machine does not lead now", "")
+		return r, task.NewProblem(task.ErrNoLeader, "this machine is not the leader", "")
 	}
 	key, err := identity.CSRKeyHash(q.CSR)
 	if err != nil {

@@ -84,11 +84,7 @@ const maxWaiting = 100
 func jobWaiting(l *scan) {
 	looked := 0
 	l.State.EachReady(math.MaxInt, 0, func(j *fsm.Job) ready.Next {
-		active := 0
-		for i := range j.Stages {
-			active += j.Stages[i].Active()
-		}
-		if active == 0 {
+		if j.Active() == 0 {
 			l.add(problem{subject: aboutJob(j), job: j.ID, describe: func() (string, string) {
 				return j.Spec.Name + " waits: " + cmp.Or(l.why.Note(j), "no machine has taken it"), "lanjobs show " + string(j.ID) + " --why"
 			}})
@@ -112,7 +108,7 @@ func scheduleMissed(l *scan) {
 func scheduleSkipped(l *scan) {
 	for _, sc := range l.State.Schedules.All() {
 		if sc.SkipReason != "" && !sc.Paused {
-			l.report(task.SubjectJob+task.Subject(sc.Name), "runs of "+sc.Name+" are left out: "+sc.SkipReason,
+			l.report(task.SubjectJob+task.Subject(sc.Name), "runs of "+sc.Name+" are skipped: "+sc.SkipReason,
 				"Its runs: lanjobs schedule show "+sc.Name)
 		}
 	}

@@ -73,7 +73,7 @@ func (l *scan) machine(n *fsm.Node) task.Subject {
 
 func machineUnstable(l *scan, n *fsm.Node) {
 	if n.Care.Unstable {
-		l.report(l.machine(n), fmt.Sprintf("%s crashed %d times in a row and gets nothing new", n.Name(), n.CrashesInARow()),
+		l.report(l.machine(n), fmt.Sprintf("%s crashed %d times in a row and gets no new work", n.Name(), n.CrashesInARow()),
 			"lanjobs node clear "+n.Name())
 	}
 }

@@ -64,8 +64,8 @@ func stuckDrain(l *scan, n *fsm.Node) {
 }
 
 func stuckJoin(l *scan) {
-	for _, n := range l.State.Nodes.All() {
-		if n.Gone == "" && n.Incarnation == 0 {
+	for _, n := range l.State.Nodes.Members() {
+		if n.Incarnation == 0 {
 			l.report(l.machine(n), n.Name()+" joined the cluster but has never started", "Run on that machine: lanjobs serve   Or remove the machine: lanjobs node rm "+string(n.Info.ID))
 		}
 	}
@@ -74,11 +74,7 @@ func stuckJoin(l *scan) {
 func deadShards(l *scan) {
 	newer := map[string]bool{}
 	for _, j := range l.jobs {
-		dead := 0
-		for i := range j.Stages {
-			dead += int(j.Stages[i].Counts[task.ShardFailed])
-		}
-		if j.State == task.JobPartial && dead > 0 && !newer[j.Spec.Name] { // a job that failed has its own alert
+		if dead := j.Dead(); j.State == task.JobPartial && dead > 0 && !newer[j.Spec.Name] { // a job that failed has its own alert
 			l.add(problem{subject: aboutJob(j), job: j.ID, lasted: l.Led - j.EndedLed, describe: func() (string, string) {
 				return j.Spec.Name + " has " + task.Count(dead, "dead shard"), fmt.Sprintf("lanjobs retry %s --dead", j.ID)
 			}})

@@ -40,7 +40,7 @@ const (
 func newScan(v *plan.View, wall time.Time, facts Facts) *scan {
 	l := &scan{View: v, Facts: facts, wall: wall, lost: map[task.NodeID]bool{}, exists: map[key]bool{}}
 	l.why = why.New(v, l)
-	l.members = slices.DeleteFunc(slices.Clone(v.State.Nodes.All()), func(n *fsm.Node) bool { return n.Gone != "" || n.Incarnation == 0 })
+	l.members = slices.DeleteFunc(v.State.Nodes.Members(), func(n *fsm.Node) bool { return n.Incarnation == 0 })
 	looked := 0
 	v.State.Jobs.NewestFirst(func(j *fsm.Job) bool {
 		if looked++; looked <= sample {

@@ -98,7 +98,7 @@ func (h *tokenHandlers) create(ctx context.Context, q *request, b transport.Toke
 	if err := h.commit(ctx, c); err != nil {
 		return nil, err
 	}
-	out := transport.TokenView{ID: c.ID, Token: token.String(), LeftSeconds: view.Seconds(c.TTL), UsesLeft: c.Uses, Worker: b.Worker, Role: b.Role, By: q.By}
+	out := transport.TokenView{ID: c.ID, Token: token.String(), LeftSeconds: c.TTL.Seconds(), UsesLeft: c.Uses, Worker: b.Worker, Role: b.Role, By: q.By}
 	command := "lanjobs join "
 	if b.Role != "" {
 		command = "lanjobs login "
@@ -133,7 +133,7 @@ func (h *tokenHandlers) list(_ context.Context, q *request) (any, error) {
 		out := newList[transport.TokenView](v, "TokenList")
 		for _, t := range v.Tokens {
 			if left := t.Until - v.Led; left > 0 && t.Uses > 0 {
-				out.Items = append(out.Items, transport.TokenView{ID: t.ID, LeftSeconds: view.Seconds(left), UsesLeft: t.Uses, Worker: t.Worker, Role: string(t.Role), By: t.By})
+				out.Items = append(out.Items, transport.TokenView{ID: t.ID, LeftSeconds: left.Seconds(), UsesLeft: t.Uses, Worker: t.Worker, Role: string(t.Role), By: t.By})
 			}
 		}
 		return out, nil

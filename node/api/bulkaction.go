@@ -26,7 +26,7 @@ var (
 	cancelAll = bulkAction{unfinished, func(j task.JobID, by string, id task.RequestID) fsm.Command {
 		return &fsm.CancelJob{Job: j, By: by, RequestID: id}
 	}}
-	retryAll = bulkAction{func(j *fsm.Job) bool { return deadShards(j) > 0 && (j.State.Final() || !j.Cancelling) }, func(j task.JobID, by string, id task.RequestID) fsm.Command {
+	retryAll = bulkAction{func(j *fsm.Job) bool { return j.Dead() > 0 && (j.State.Final() || !j.Cancelling) }, func(j task.JobID, by string, id task.RequestID) fsm.Command {
 		return &fsm.RetryJob{Job: j, By: by, RequestID: id}
 	}}
 	pauseAll = bulkAction{func(j *fsm.Job) bool { return unfinished(j) && !j.Paused }, func(j task.JobID, by string, id task.RequestID) fsm.Command {

@@ -290,7 +290,7 @@ func (c *cluster) Propose(_ context.Context, cmd fsm.Command) (fsm.Result, error
 	c.commands = append(c.commands, cmd)
 	c.mu.Unlock()
 	if !lead || refuse {
-		return fsm.Result{}, task.NewProblem(task.ErrNoLeader, "this machine does not lead now", "")
+		return fsm.Result{}, task.NewProblem(task.ErrNoLeader, "this machine is not the leader", "")
 	}
 	r := c.apply(1, cmd)[0]
 	if lose {

@@ -186,7 +186,7 @@ func (h *fileHandlers) beforeRetry(retry handler) handler {
 			for i := range j.Stages {
 				made = append(made, j.Stages[i].Results()...)
 			}
-			members = len(v.Present())
+			members = len(v.Nodes.Members())
 			return nil
 		})
 		if len(sent)+len(made) > 0 {

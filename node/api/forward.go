@@ -96,7 +96,7 @@ type retryError struct{ error }
 
 func (e *retryError) Unwrap() error { return e.error }
 
-var errNotLeading = &retryError{task.NewProblem(task.ErrNoLeader, "this machine does not lead now", "")}
+var errNotLeading = &retryError{task.NewProblem(task.ErrNoLeader, "this machine is not the leader", "")}
 
 // read runs a read request on the leader. If there is no leader, it uses this member's copy of the ledger.
 func (a *API) read(ctx context.Context, q *request, h handler) (*reply, error) {

@@ -70,14 +70,11 @@ func (f *jobFilter) apply(jobs iter.Seq[*fsm.Job]) iter.Seq[*fsm.Job] {
 func matchLabels(rs []task.Requirement, labels []task.KV) bool {
 	for _, r := range rs {
 		i := slices.IndexFunc(labels, func(kv task.KV) bool { return kv.Name == r.Label })
-		ok := i >= 0
-		switch r.Op {
-		case task.OpEqual, task.OpIn:
-			ok = ok && slices.Contains(r.Values, labels[i].Value)
-		case task.OpNotEqual:
-			ok = !ok || !slices.Contains(r.Values, labels[i].Value)
+		value := ""
+		if i >= 0 {
+			value = labels[i].Value
 		}
-		if !ok {
+		if !r.Accepts(value, i >= 0) {
 			return false
 		}
 	}
@@ -94,14 +91,7 @@ func (f *jobFilter) match(j *fsm.Job) bool {
 	return (len(f.states) == 0 || slices.Contains(f.states, string(j.State))) &&
 		(f.queue == "" || f.queue == j.Spec.Queue) && (f.name == "" || f.name == j.Spec.Name) &&
 		(f.since.IsZero() || j.Submitted >= f.since.UnixMilli()) && (f.until.IsZero() || j.Submitted < f.until.UnixMilli()) && matchLabels(f.labels, j.Spec.Labels) &&
-		(!f.dead || deadShards(j) > 0) && f.found(j)
-}
-
-func deadShards(j *fsm.Job) (n int) {
-	for i := range j.Stages {
-		n += int(j.Stages[i].Counts[task.ShardFailed])
-	}
-	return n
+		(!f.dead || j.Dead() > 0) && f.found(j)
 }
 
 // list answers GET /v1/jobs, newest first. A page ends when it is full, when its jobs are large, or after maxScannedJobs jobs that do not match,
@@ -141,7 +131,7 @@ func (f jobFilter) count(s *fsm.State) (jobs map[task.JobState]int, dead int) {
 	f.states, jobs = nil, map[task.JobState]int{}
 	for j := range f.apply(view.NewestJobs(s, maxScannedJobs)) {
 		jobs[j.State]++
-		dead += deadShards(j)
+		dead += j.Dead()
 	}
 	return jobs, dead
 }

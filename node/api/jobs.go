@@ -107,13 +107,11 @@ func (h *jobHandlers) set(ctx context.Context, q *request, c fsm.SetJob) (any, e
 
 // prioritize answers POST /v1/jobs/{ref}/priority.
 func (h *jobHandlers) prioritize(ctx context.Context, q *request, b transport.PriorityBody) (any, error) {
-	if b.Priority == nil || *b.Priority < 0 || *b.Priority > maxPriority {
-		return nil, invalidf("the priority must be from 0 to %d; higher priorities run first", maxPriority)
+	if b.Priority == nil || *b.Priority < 0 || *b.Priority > task.MaxPriority {
+		return nil, invalidf("the priority must be from 0 to %d; higher priorities run first", task.MaxPriority)
 	}
 	return h.set(ctx, q, fsm.SetJob{Action: fsm.JobPriority, Priority: *b.Priority})
 }
-
-const maxPriority = 100
 
 // timelineRows is the number of shards in a timeline if the caller does not say how many.
 const timelineRows = 40

@@ -28,15 +28,7 @@ func (l ledgerAccess) look(q *request, f func(*view.View) (any, error)) (result 
 
 // commit proposes a command and waits for the result. It returns an error if the ledger refuses the command.
 func (l ledgerAccess) commit(ctx context.Context, c fsm.Command) error {
-	return refusal(l.leader.Propose(ctx, c))
-}
-
-// refusal returns err if a proposal failed, and otherwise the error with which the ledger refused the command, if any.
-func refusal(r fsm.Result, err error) error {
-	if err == nil && r.Err != nil {
-		return r.Err
-	}
-	return err
+	return fsm.ErrorOf(l.leader.Propose(ctx, c))
 }
 
 // resource implements the operations that jobs, queues, schedules, machines, clients and channels have in common. Each operation works on

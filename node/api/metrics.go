@@ -62,7 +62,7 @@ func (h *metricHandlers) state(q *request) *observe.Cluster {
 			if !j.State.Final() {
 				out.Unfinished[j.State]++
 			}
-			out.Dead[j.Queue()] += deadShards(j)
+			out.Dead[j.Queue()] += j.Dead()
 		}
 	})
 	return out
@@ -98,7 +98,7 @@ func (a *API) Watch(add func(observe.Subject, observe.Activity)) {
 			all.Waiting, all.Active = all.Waiting+shown.Pending, all.Active+shown.Active
 		}
 		add(observe.Subject{}, all)
-		for _, n := range v.Present() {
+		for _, n := range v.Nodes.Members() {
 			add(observe.Subject{Node: n.Info.ID}, observe.Activity{Active: len(v.Leases.Of(n.Info.ID))})
 		}
 	})

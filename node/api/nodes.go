@@ -87,12 +87,12 @@ func (h *nodeHandlers) label(ctx context.Context, q *request, b transport.LabelB
 		if slices.ContainsFunc(b.Set[:i], func(o task.KV) bool { return o.Name == kv.Name }) {
 			return nil, view.Invalid("label "+view.Quote(kv.Name)+" is given twice", "")
 		}
-		if kv.Name == "node" || kv.Name == "os" || kv.Name == "arch" {
+		if task.AutomaticLabel(kv.Name) {
 			return nil, view.Invalid("label "+view.Quote(kv.Name)+" is set by lanjobs itself", "")
 		}
 		if name, ok := strings.CutPrefix(kv.Name, task.VarLabel); ok {
 			if bad := validate.BadMachineVariable(name, kv.Value); bad != "" {
-				return nil, view.Invalid("machine variable "+bad, "as in env.MEDIA=/mnt/media")
+				return nil, view.Invalid("machine variable "+bad, "for example env.MEDIA=/mnt/media")
 			}
 			continue
 		}
@@ -129,7 +129,7 @@ func (h *nodeHandlers) remove(ctx context.Context, q *request) (any, error) {
 		return nil
 	})
 	if err == nil && !gone { // removing a machine twice is not an error, so that the request can be retried
-		err = refusal(h.leader.Remove(ctx, &fsm.SetNode{Node: task.NodeID(q.ref), Action: fsm.NodeRemove, By: q.By}, force))
+		err = fsm.ErrorOf(h.leader.Remove(ctx, &fsm.SetNode{Node: task.NodeID(q.ref), Action: fsm.NodeRemove, By: q.By}, force))
 	}
 	if err != nil {
 		return nil, err

@@ -41,7 +41,7 @@ func (q *request) flag(name string) bool {
 		return q.query.Has(name)
 	case "0", "false", "no":
 	default:
-		q.failParam(name, "is neither 1 nor 0", "")
+		q.failParam(name, "is neither 1 nor 0", "write "+name+"=1 to turn this option on")
 	}
 	return false
 }

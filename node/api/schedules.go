@@ -12,6 +12,7 @@ import (
 	"lanjobs/node/api/view"
 	"lanjobs/task"
 	"lanjobs/task/schedule"
+	"lanjobs/transport"
 )
 
 const (
@@ -75,7 +76,7 @@ func (h *scheduleHandlers) remove(ctx context.Context, q *request) (any, error) 
 
 // trigger answers POST /v1/schedules/{ref}/trigger. It starts an extra run, subject to the schedule's overlap rule. The job id is derived
 // from the request id, so that a retry does not start a second job.
-func (h *scheduleHandlers) trigger(ctx context.Context, q *request, b triggerBody) (any, error) {
+func (h *scheduleHandlers) trigger(ctx context.Context, q *request, b transport.TriggerBody) (any, error) {
 	c := &fsm.FireSchedule{Name: q.ref, Job: triggeredJobID(q.id), Due: q.arrived.UnixMilli(), Manual: true, By: q.By, RequestID: q.id}
 	c.Nominal = "manual " + time.UnixMilli(c.Due).UTC().Format(time.RFC3339)
 	err := h.inspect(q, func(_ *view.View, s *fsm.Schedule) error {
@@ -90,7 +91,7 @@ func (h *scheduleHandlers) trigger(ctx context.Context, q *request, b triggerBod
 		return nil, err
 	}
 	r, err := h.leader.Propose(ctx, c)
-	if err := refusal(r, err); err != nil {
+	if err := fsm.ErrorOf(r, err); err != nil {
 		return nil, err
 	}
 	return h.find(q, func(v *view.View, s *fsm.Schedule) (any, error) {
@@ -110,15 +111,7 @@ func (h *scheduleHandlers) trigger(ctx context.Context, q *request, b triggerBod
 // triggeredJobID derives the id of a triggered job from the request id.
 func triggeredJobID(id task.RequestID) task.JobID {
 	sum := sha256.Sum256([]byte("trigger " + id))
-	return task.JobID("j" + crockford.EncodeToString(sum[:5]))
-}
-
-// crockford is the alphabet of job ids.
-var crockford = base32.NewEncoding("0123456789abcdefghjkmnpqrstvwxyz").WithPadding(base32.NoPadding)
-
-// triggerBody is the body of a request to trigger a schedule. It can set the run's planned time, which defaults to now.
-type triggerBody struct {
-	ScheduledFor string `json:"scheduled_for,omitempty"`
+	return task.JobID("j" + base32.NewEncoding(task.JobIDChars).EncodeToString(sum[:5]))
 }
 
 // parsePlannedTime parses the planned time of a manually triggered run. A time without a zone is in the schedule's zone. A date alone means the

@@ -17,7 +17,7 @@ func (h *nodeHandlers) wake(ctx context.Context, q *request) (any, error) {
 	var out transport.WakeView
 	err := h.inspect(q, func(v *view.View, n *fsm.Node) error {
 		out.Node = v.NodeView(n)
-		for _, other := range v.Present() {
+		for _, other := range v.Nodes.Members() {
 			if other.Info.ID != n.Info.ID && other.Incarnation > 0 {
 				out.From = append(out.From, transport.WakeSender{ID: other.Info.ID, Name: other.Name()})
 			}

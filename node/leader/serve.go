@@ -214,9 +214,5 @@ func (c *calls) spec(_ context.Context, _ task.NodeID, q *transport.SpecRequest)
 }
 
 func (c *calls) leave(ctx context.Context, from task.NodeID, q *transport.LeaveRequest) (*transport.Ack, error) {
-	r, err := c.remove(ctx, &fsm.SetNode{Node: from, Action: fsm.NodeLeave, By: q.By}, q.Force)
-	if err == nil && r.Err != nil {
-		err = r.Err
-	}
-	return &transport.Ack{}, err
+	return &transport.Ack{}, fsm.ErrorOf(c.remove(ctx, &fsm.SetNode{Node: from, Action: fsm.NodeLeave, By: q.By}, q.Force))
 }

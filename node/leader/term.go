@@ -83,10 +83,7 @@ func (t *term) propose(ctx context.Context, c fsm.Command) (fsm.Result, error) {
 // commit is like propose, but returns a refusal as an error.
 func (t *term) commit(ctx context.Context, c fsm.Command) (fsm.Result, error) {
 	r, err := t.propose(ctx, c)
-	if err == nil && r.Err != nil {
-		err = r.Err
-	}
-	return r, err
+	return r, fsm.ErrorOf(r, err)
 }
 
 func errTermOver() error {

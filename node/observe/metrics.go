@@ -79,7 +79,7 @@ func (m *Metrics) Renewed(node string, took time.Duration) {
 	}
 }
 
-// Answered counts an API request. class is read, write or stream.
+// Answered counts a completed API request. class is read, write or stream.
 func (m *Metrics) Answered(class string, status int) {
 	if m != nil {
 		m.requests.WithLabelValues(class, strconv.Itoa(status/100)+"xx").Inc()

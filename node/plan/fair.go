@@ -64,8 +64,6 @@ func (p *placer) begin(j *fsm.Job) cursor {
 		c.queue = &queue{q, q.Room()}
 		p.queues[q.Name] = c.queue
 	}
-	for i := range j.Stages {
-		c.active += j.Stages[i].Active()
-	}
+	c.active += j.Active()
 	return c
 }

@@ -65,8 +65,8 @@ func Restore(ctx context.Context, cfg local.Config, plain []byte, how How) (*tra
 		return nil, err
 	}
 	begin := local.Begin{By: local.Owner(), Admit: true, Reason: fmt.Sprintf("restored on %s from a backup of %s (entry %d)", cfg.Name, head.Created.Format(time.RFC3339), head.Index)}
-	for _, n := range state.Nodes.All() {
-		if n.Gone == "" && n.Info.Name == cfg.Name {
+	for _, n := range state.Nodes.Members() {
+		if n.Info.Name == cfg.Name {
 			begin.Replaces = append(begin.Replaces, n.Info.ID)
 		}
 	}

@@ -29,8 +29,8 @@ func withdraw(state *fsm.State, how How, removed []task.NodeID, wall int64) (nam
 			entry.Commands = append(entry.Commands, &fsm.RemoveClient{ID: c.ID, By: by})
 		}
 	}
-	for _, n := range state.Nodes.All() {
-		if n.Gone == "" && (slices.Contains(how.Without, n.Info.Name) || slices.Contains(removed, n.Info.ID)) {
+	for _, n := range state.Nodes.Members() {
+		if slices.Contains(how.Without, n.Info.Name) || slices.Contains(removed, n.Info.ID) {
 			names = append(names, n.Info.Name)
 			entry.Commands = append(entry.Commands, &fsm.SetNode{Node: n.Info.ID, Action: fsm.NodeRemove, By: by, Reason: "access was revoked when the backup was restored"})
 		}
@@ -40,9 +40,7 @@ func withdraw(state *fsm.State, how How, removed []task.NodeID, wall int64) (nam
 	}
 	results, events, err := state.Apply(max(state.Index, 1)+1, entry.Encode())
 	for _, r := range results {
-		if err == nil && r.Err != nil {
-			err = r.Err
-		}
+		err = fsm.ErrorOf(r, err)
 	}
 	slices.Sort(names)
 	return slices.Compact(names), events, err
@@ -67,10 +65,8 @@ func checkNames(state *fsm.State, names []string) error {
 
 func machinesIn(state *fsm.State) []string {
 	names := []string{}
-	for _, n := range state.Nodes.All() {
-		if n.Gone == "" {
-			names = append(names, n.Info.Name)
-		}
+	for _, n := range state.Nodes.Members() {
+		names = append(names, n.Info.Name)
 	}
 	slices.Sort(names)
 	return names

@@ -13,7 +13,7 @@ import (
 	"lanjobs/transport"
 )
 
-// visit is one request from a browser. It remembers the first error: after that its API calls do nothing and return zero values, and the
+// visit is one request from a browser. It remembers the first error: after that, get and send do nothing, and the
 // browser gets an error page. Handlers therefore need not check each call.
 type visit struct {
 	*Site

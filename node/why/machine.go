@@ -232,8 +232,8 @@ const writeNode = "write require: [node="
 // nodeAsLabel detects the mistake of writing require: [NAME] instead of require: [node=NAME]. It returns the machine's name, or "".
 func (e *Explainer) nodeAsLabel(lacking []task.Requirement) string {
 	for _, r := range lacking {
-		has := func(n *fsm.Node) bool { info := n.Labelled(); _, ok := info.Label(r.Label); return n.Gone == "" && ok }
-		if r.Op == task.OpExists && e.isMember(r.Label) && !slices.ContainsFunc(e.Nodes.All(), has) {
+		has := func(n *fsm.Node) bool { info := n.Labelled(); _, ok := info.Label(r.Label); return ok }
+		if r.Op == task.OpExists && e.isMember(r.Label) && !slices.ContainsFunc(e.Nodes.Members(), has) {
 			return r.Label
 		}
 	}
@@ -241,7 +241,7 @@ func (e *Explainer) nodeAsLabel(lacking []task.Requirement) string {
 }
 
 func (e *Explainer) isMember(name string) bool {
-	return slices.ContainsFunc(e.Nodes.All(), func(n *fsm.Node) bool { return n.Gone == "" && n.Info.Name == name })
+	return slices.ContainsFunc(e.Nodes.Members(), func(n *fsm.Node) bool { return n.Info.Name == name })
 }
 
 // labelCommand returns the command that would make a machine meet the requirements, or "" if no command can.
@@ -251,7 +251,7 @@ func labelCommand(name string, lacking []task.Requirement) string {
 		switch {
 		case strings.HasPrefix(r.Label, task.UserLabel): // only the machine itself sets these labels
 			return "lanjobs serve --allow-user " + strings.TrimPrefix(r.Label, task.UserLabel) + " on " + name
-		case r.Label == "node" || r.Label == "os" || r.Label == "arch" || r.Op == task.OpNotEqual:
+		case task.AutomaticLabel(r.Label) || r.Op == task.OpNotEqual:
 			return ""
 		case isVariable(r):
 			words = append(words, r.Label+"=PATH")

@@ -126,8 +126,8 @@ func (s *Stage) absentHolderNote() string {
 	if !s.spec.Broadcast {
 		return ""
 	}
-	for _, n := range s.Nodes.All() {
-		if n.Online || n.Gone != "" {
+	for _, n := range s.Nodes.Members() {
+		if n.Online {
 			continue
 		}
 		for _, l := range s.Leases.Of(n.Info.ID) {

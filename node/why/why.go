@@ -41,11 +41,7 @@ const maxNotes = 500
 
 // Note returns the most important thing to know about a job: why it waits, or what to do next. "" means that all is well.
 func (e *Explainer) Note(j *fsm.Job) string {
-	active, failed := 0, 0
-	for i := range j.Stages {
-		active += j.Stages[i].Active()
-		failed += int(j.Stages[i].Counts[task.ShardFailed])
-	}
+	active, failed := j.Active(), j.Dead()
 	switch {
 	case j.State.Final() && failed > 0 && (j.State == task.JobFailed || j.State == task.JobPartial):
 		return fmt.Sprintf("lanjobs retry %s --dead", j.ID)

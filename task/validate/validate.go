@@ -140,7 +140,7 @@ func (c *checker) job(spec *task.Spec) {
 	if spec.Notify != "" && !names.Valid(spec.Notify) { // the error omits the value, which may be a secret URL
 		c.fault("notify must be the name of a channel", "give the URL a name: lanjobs alerts channel add phone URL; then write  notify: phone", "notify")
 	}
-	c.between("priority", spec.Priority, 0, 100)
+	c.between("priority", spec.Priority, 0, task.MaxPriority)
 	c.text("idempotency_key", spec.IdempotencyKey, MaxKey, false)
 	if strings.Contains(spec.IdempotencyKey, "${") {
 		c.fault(fmt.Sprintf("idempotency_key %s has a variable without a value", names.Quote(spec.IdempotencyKey)),

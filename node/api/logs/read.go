@@ -45,7 +45,7 @@ type Place struct {
 	names   map[task.NodeID]string // the names of all machines
 }
 
-// logHost is a machine that ran attempts.
+// logHost is a machine that ran attempts and so has their original logs.
 type logHost struct {
 	name string
 	gone bool   // the machine has left the cluster or deleted the log

@@ -14,7 +14,7 @@ import (
 func (v *View) ClusterView() task.ClusterView {
 	out := task.ClusterView{Name: v.Cluster.Name, ID: v.Cluster.ID, Term: v.Cluster.Term, Index: v.Index, Clock: v.Clock,
 		Nodes: []task.NodeView{}, Jobs: []task.JobView{}, Voters: v.voters.voters}
-	for _, n := range v.Present() {
+	for _, n := range v.Nodes.Members() {
 		out.Nodes = append(out.Nodes, v.NodeView(n))
 	}
 	out.Survives = max(v.voters.answering-v.voters.needed(), 0)
@@ -43,8 +43,8 @@ func (v *View) ClusterView() task.ClusterView {
 // health returns the health of the cluster, and a sentence that explains it.
 func (v *View) health(machines, copies int) (health, sentence string) {
 	e := v.voters
-	awake := len(slices.DeleteFunc(v.Present(), v.Silent))
-	mayVote := len(slices.DeleteFunc(v.Present(), func(n *fsm.Node) bool { return !n.Info.Voter || n.Care.Seat == fsm.NodeDemote }))
+	awake := len(slices.DeleteFunc(v.Nodes.Members(), v.Silent))
+	mayVote := len(slices.DeleteFunc(v.Nodes.Members(), func(n *fsm.Node) bool { return !n.Info.Voter || n.Care.Seat == fsm.NodeDemote }))
 	switch {
 	case v.leader == "" && v.out: // a removed machine is not told about elections
 		return task.NoLeader, "this machine is no longer part of the cluster"
@@ -129,13 +129,13 @@ func (v *View) RecentJobs() []task.JobView {
 func (v *View) levels(out *task.ClusterView) {
 	out.Level = v.Nodes.Level()
 	highest := out.Level
-	for _, n := range v.Present() {
+	for _, n := range v.Nodes.Members() {
 		highest = max(highest, n.Info.Level)
 	}
 	if highest == out.Level {
 		return
 	}
-	for _, n := range v.Present() {
+	for _, n := range v.Nodes.Members() {
 		if n.Incarnation > 0 && max(n.Info.Level, 1) == out.Level {
 			out.HeldBackBy = append(out.HeldBackBy, fmt.Sprintf("%s (lanjobs %s)", n.Info.Name, n.Info.Version))
 		}
@@ -146,7 +146,7 @@ func (v *View) levels(out *task.ClusterView) {
 
 // DiskNotices returns a notice for each machine whose disk cannot store anything. It skips the machine via, which adds its own notice.
 func (v *View) DiskNotices(via task.NodeID) (out []string) {
-	for _, n := range v.Present() {
+	for _, n := range v.Nodes.Members() {
 		if d := v.diskOf(n.Info.ID); d != "" && n.Info.ID != via && !v.Silent(n) {
 			out = append(out, fmt.Sprintf("The disk of %s %s: it does not vote or run tasks until this is fixed. What to do: %s.", n.Name(), d, d.Cure()))
 		}
@@ -177,7 +177,7 @@ func (v *View) warnings() []string {
 		return []string{fmt.Sprintf("If one more voter sleeps or fails, nothing can be changed until one is back: %s, or see: lanjobs help lost-quorum", cure)}
 	}
 	var battery []string
-	for _, n := range v.Present() {
+	for _, n := range v.Nodes.Members() {
 		role := v.role(n)
 		if seen, ok := v.seen(n.Info.ID); ok && seen.Load.Battery && (role == RoleVoter || role == RoleLeader) && !v.Silent(n) {
 			battery = append(battery, n.Name())

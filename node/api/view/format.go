@@ -24,9 +24,6 @@ func Quote(s string) string {
 	return strconv.Quote(s)
 }
 
-// Seconds converts milliseconds to seconds.
-func Seconds(m task.Millis) float64 { return float64(m) / 1000 }
-
 // WallTime converts Unix milliseconds to a time in UTC. It returns nil for 0.
 func WallTime(millis int64) *time.Time {
 	if millis == 0 {

@@ -40,7 +40,7 @@ func (v *View) JobDetails(j *fsm.Job) task.JobView {
 func stageView(j *fsm.Job, i int) task.StageView {
 	spec := &j.Spec.Stages[i]
 	return task.StageView{Name: spec.Name, State: j.Stages[i].State.String(), Needs: slices.Clone(spec.Needs), Shards: counts(&j.Stages[i]), Parallelism: spec.Parallelism,
-		TimeoutSeconds: Seconds(spec.Timeout)}
+		TimeoutSeconds: spec.Timeout.Seconds()}
 }
 
 // counts returns the numbers of shards of a stage by state. Pending shards of a stage that has not started count as waiting; those of a

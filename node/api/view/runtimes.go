@@ -37,7 +37,7 @@ func spread(times []task.Millis) (p50, p99, timeout *float64) {
 		return nil, nil, nil
 	}
 	slices.Sort(times)
-	return new(Seconds(percentile(times, 50))), new(Seconds(percentile(times, 99))), new(suggestTimeout(percentile(times, 99)))
+	return new(percentile(times, 50).Seconds()), new(percentile(times, 99).Seconds()), new(suggestTimeout(percentile(times, 99)))
 }
 
 // roundTimeouts are the round timeouts, in seconds, that lanjobs may suggest. Each is at most 1.5 times the previous one, so rounding up to
@@ -48,7 +48,7 @@ var roundTimeouts = []float64{10, 12, 15, 20, 25, 30, 40, 50, 60, 75, 90, 120, 1
 // suggestTimeout returns 2 to 3 times the 99th percentile of run times. It returns at least 10 s, because a slow disk could delay a short
 // task beyond a smaller timeout.
 func suggestTimeout(p99 task.Millis) float64 {
-	want := 2 * Seconds(p99)
+	want := 2 * p99.Seconds()
 	if i, _ := slices.BinarySearch(roundTimeouts, want); i < len(roundTimeouts) {
 		return roundTimeouts[i]
 	}
@@ -137,7 +137,7 @@ func (e *estimator) estimate(out *task.JobView, j *fsm.Job) {
 		median := percentile(times, 50)
 		atOnce := max(out.Shards.Active(), 1)
 		atOnce = min(atOnce, cmp.Or(j.Spec.Stages[i].Parallelism, atOnce), max(pending+st.Active(), 1))
-		left += Seconds(median*task.Millis(pending)+e.remaining(st, median)) / float64(atOnce)
+		left += (median*task.Millis(pending) + e.remaining(st, median)).Seconds() / float64(atOnce)
 	}
 	if left > 0 {
 		out.LeftSeconds = &left

@@ -9,7 +9,7 @@ import (
 // Suggested timeouts are 2 to 3 times the 99th percentile, and never below 10 s.
 func TestSuggestedTimeouts(t *testing.T) {
 	for ms := task.Millis(1); ms < 30*task.Day; ms += ms/50 + 1 {
-		got, p99 := suggestTimeout(ms), Seconds(ms)
+		got, p99 := suggestTimeout(ms), ms.Seconds()
 		if got < 2*p99 || got > 3*p99 && got > 10 {
 			t.Fatalf("P99 of %gs suggests %gs", p99, got)
 		}

@@ -26,14 +26,14 @@ func (v *View) ShardView(j *fsm.Job, i, k int, attempts bool) task.ShardView {
 		out.Execution = sh.Token.Execution()
 	}
 	if sh.State.Leased() {
-		out.LeaseSeconds = new(max(Seconds(sh.Due.Sub(v.Clock)), 0))
+		out.LeaseSeconds = new(max(sh.Due.Sub(v.Clock).Seconds(), 0))
 		out.Progress = v.progress(sh.Token)
 	}
 	if out.State == StateBackoff {
-		out.RetrySeconds = new(Seconds(sh.Due.Sub(v.Clock)))
+		out.RetrySeconds = new(sh.Due.Sub(v.Clock).Seconds())
 	}
 	if x := sh.Extra; x != nil && x.Checkpoint.Seq > 0 {
-		out.CheckpointSeq, out.CheckpointAge = x.Checkpoint.Seq, new(max(Seconds(v.Clock.Sub(x.CheckpointAt)), 0))
+		out.CheckpointSeq, out.CheckpointAge = x.Checkpoint.Seq, new(max(v.Clock.Sub(x.CheckpointAt).Seconds(), 0))
 	}
 	if attempts {
 		out.History = Attempts(v.State, j, i, k)
@@ -102,7 +102,7 @@ func Attempts(s *fsm.State, j *fsm.Job, i, k int) []task.AttemptView {
 func endedAttempt(s *fsm.State, j *fsm.Job, i, k int, a *task.AttemptRecord) task.AttemptView {
 	o := &a.Outcome
 	out := task.AttemptView{Stage: j.Spec.Stages[i].Name, Shard: k, Attempt: a.Number, Node: a.Node, NodeName: s.Nodes.NameOf(a.Node), Token: a.Token,
-		Execution: a.Token.Execution(), State: string(o.End), Counted: a.Counted, Seconds: Seconds(a.Ended.Sub(a.Granted)), Reason: o.String() + o.Detail(), Tail: o.Tail}
+		Execution: a.Token.Execution(), State: string(o.End), Counted: a.Counted, Seconds: a.Ended.Sub(a.Granted).Seconds(), Reason: o.String() + o.Detail(), Tail: o.Tail}
 	if o.End == task.EndExited {
 		out.ExitCode = new(o.ExitCode)
 		out.State = task.ShardFailed.String()
@@ -117,9 +117,9 @@ func endedAttempt(s *fsm.State, j *fsm.Job, i, k int, a *task.AttemptRecord) tas
 func currentAttempt(s *fsm.State, j *fsm.Job, i, k int, sh *fsm.Shard) task.AttemptView {
 	n := s.Nodes.At(sh.Node)
 	out := task.AttemptView{Stage: j.Spec.Stages[i].Name, Shard: k, Attempt: int(sh.Tries), Node: n.Info.ID, NodeName: n.Name(), Token: sh.Token,
-		Execution: sh.Token.Execution(), State: sh.State.String(), Seconds: Seconds(s.Clock.Sub(sh.Granted))}
+		Execution: sh.Token.Execution(), State: sh.State.String(), Seconds: s.Clock.Sub(sh.Granted).Seconds()}
 	if sh.State == task.ShardSucceeded {
-		out.ExitCode, out.Seconds, out.Reason = new(0), Seconds(sh.Ended.Sub(sh.Granted)), "exit 0"
+		out.ExitCode, out.Seconds, out.Reason = new(0), sh.Ended.Sub(sh.Granted).Seconds(), "exit 0"
 	}
 	return out
 }

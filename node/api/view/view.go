@@ -74,11 +74,6 @@ func (s *Source) Look(o Options, f func(*View)) {
 	})
 }
 
-// Present returns the machines that are members of the cluster, without those that have left.
-func (v *View) Present() []*fsm.Node {
-	return slices.DeleteFunc(slices.Clone(v.Nodes.All()), func(n *fsm.Node) bool { return n.Gone != "" })
-}
-
 // NewestJobs yields the newest n jobs, the newest first.
 func NewestJobs(s *fsm.State, n int) iter.Seq[*fsm.Job] {
 	return func(yield func(*fsm.Job) bool) {
