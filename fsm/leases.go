@@ -219,7 +219,7 @@ func (e shardEdit) grant(place int32, token task.Token) {
 // start marks a pending job as running.
 func (e jobEdit) start() {
 	if e.j.State == task.JobPending {
-		e.j.Started = e.s.Wall
+		e.j.Started = cmp.Or(e.s.Wall, 1) // 0 would mean that the job has never started
 		e.setState(task.JobRunning, "")
 		e.startDeadline()
 	}
