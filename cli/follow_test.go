@@ -34,8 +34,8 @@ func TestSubmitWaitEndsWithTheJob(t *testing.T) {
 		var end time.Time
 		b.api.onSubmit = func(j *fakeJob) {
 			time.Sleep(30500 * time.Millisecond)
-			b.api.change(func() { b.api.end(j, -1) })
 			end = time.Now()
+			b.api.change(func() { b.api.end(j, -1) })
 		}
 		b.expect(exit.Done, "submit", "--wait", "score.yaml")
 		if late := time.Since(end); late > 2*time.Millisecond {

@@ -80,6 +80,13 @@ const ReasonAsleep = "asleep"
 // ReasonSlept begins the reason recorded for a node that is back online after a sleep. The length of the sleep follows.
 const ReasonSlept = "slept "
 
+// Prefixes of NodeInfo.Limits and Load.Awake by which `lanjobs doctor` recognises a problem.
+const (
+	LimitsNotEnforced = "not enforced: "
+	AwakeRefused      = "cannot be held: "
+	AwakeNever        = "never held (--inhibit never)"
+)
+
 // Load is the part of a heartbeat that says how busy a machine is.
 type Load struct {
 	CPU        float64 `json:"cpu"` // the number of busy processors

@@ -119,9 +119,9 @@ func keptAwake(f *Facts) task.Finding {
 	}
 	fix := ""
 	switch {
-	case strings.HasPrefix(f.Node.Awake, "cannot be held"):
+	case strings.HasPrefix(f.Node.Awake, task.AwakeRefused):
 		fix = disableSleep(f.OS)
-	case strings.HasPrefix(f.Node.Awake, "never held"):
+	case strings.HasPrefix(f.Node.Awake, task.AwakeNever):
 		fix = "To let lanjobs keep the machine awake: lanjobs serve --inhibit mains"
 	case strings.HasPrefix(f.Node.Awake, "not held: on battery"):
 		fix = "Plug the machine in, or keep it awake on battery too: lanjobs serve --inhibit always"
@@ -160,7 +160,7 @@ func limits(f *Facts) task.Finding {
 	switch {
 	case l == "":
 		return unknown("it is not known yet whether the limits of job files are enforced")
-	case !strings.HasPrefix(l, "not enforced"):
+	case !strings.HasPrefix(l, task.LimitsNotEnforced):
 		return ok("limits of job files are enforced (" + l + ")")
 	case f.OS == "linux" && !f.Node.Service && !strings.Contains(l, "controllers") && !strings.Contains(l, "no control groups"):
 		fix = "sudo lanjobs service install gives the node control groups of its own"

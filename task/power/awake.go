@@ -96,10 +96,10 @@ func (a *Awake) State() string {
 // idle returns the text that State shows while no task runs.
 func (a *Awake) idle() string {
 	if a.cfg.Policy == InhibitNever {
-		return "never held (--inhibit never)"
+		return task.AwakeNever
 	}
 	if err := a.cfg.Inhibitor.Check(); err != nil {
-		return "cannot be held: " + err.Error()
+		return task.AwakeRefused + err.Error()
 	}
 	return ""
 }
@@ -174,7 +174,7 @@ func (a *Awake) update(h *holder) (wait time.Duration) {
 		}
 	}
 	if h.hold == nil {
-		a.setState("cannot be held: " + h.refused.Error())
+		a.setState(task.AwakeRefused + h.refused.Error())
 		return min(batteryTick, max(h.retry-now, time.Second))
 	}
 	a.setState("held: " + h.hold.What)
@@ -186,7 +186,7 @@ func (a *Awake) update(h *holder) (wait time.Duration) {
 func (a *Awake) forbidden(finish bool) string {
 	switch {
 	case a.cfg.Policy == InhibitNever:
-		return "never held (--inhibit never)"
+		return task.AwakeNever
 	case a.cfg.Policy == InhibitMains && !finish && a.cfg.OnBattery != nil && a.cfg.OnBattery():
 		return "not held: on battery (--inhibit mains)"
 	}

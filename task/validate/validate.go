@@ -64,7 +64,7 @@ func Each(spec *task.Spec, now time.Time, say func(Fault)) {
 	c.schedule(spec, now)
 	c.allFiles(spec)
 	if n := len(spec.Stages); n < 1 || n > task.MaxStages {
-		c.fault(fmt.Sprintf("%d stages are not from 1 to %d", n, task.MaxStages), "", "stages")
+		c.fault(fmt.Sprintf("the job has %d stages, but must have from 1 to %d", n, task.MaxStages), "", "stages")
 		return // checking too many stages could take long
 	}
 	c.graph(spec.Stages)

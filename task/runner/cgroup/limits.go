@@ -3,6 +3,8 @@ package cgroup
 import (
 	"fmt"
 	"strings"
+
+	"lanjobs/task"
 )
 
 // Limits are the resources of a stage that are enforced for all its processes together. The zero value limits nothing: if a job file states
@@ -15,11 +17,8 @@ type Limits struct {
 // maxProcesses is how many processes and threads an attempt with limits may have. Only a fork bomb needs more.
 const maxProcesses = 16384
 
-// These texts tell users whether a machine enforces resource limits (NodeInfo.Limits).
-const (
-	limitsEnforced    = "cgroup"
-	limitsNotEnforced = "not enforced: "
-)
+// limitsEnforced tells users that a machine enforces all resource limits (NodeInfo.Limits).
+const limitsEnforced = "cgroup"
 
 // Base describes the parent of the control groups that guards create, and the resources that it can limit.
 type Base struct {
@@ -34,7 +33,7 @@ var limitControllers = []string{"memory", "cpu", "pids"}
 func (b Base) String() string {
 	switch len(b.Controllers) {
 	case 0:
-		return limitsNotEnforced + b.Why
+		return task.LimitsNotEnforced + b.Why
 	case len(limitControllers):
 		return limitsEnforced
 	}
