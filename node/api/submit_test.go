@@ -74,7 +74,7 @@ func TestSubmitRefusesInvalidBodies(t *testing.T) {
 		{transport.ContentTypeSpec, strings.Replace(spec, `"attempts":3`, `"attempts":3,"attempts":9`, 1), "attempts is given twice"},
 		{transport.ContentTypeSpec, `{}`, "problem"},
 		{transport.ContentTypeSpec, strings.Replace(spec, `"name"`, `"nmae"`, 1), `unknown field "nmae"`},
-		{transport.ContentTypeSpec, strings.Replace(spec, `"shards":1`, `"shards":0`, 1), "shards 0 is not from 1"},
+		{transport.ContentTypeSpec, strings.Replace(spec, `"shards":1`, `"shards":0`, 1), "shards 0 is outside the range 1"},
 		{transport.ContentTypeSpec, strings.Replace(spec, `"shards":1`, `"shards":1e12`, 1), "cannot be read"},
 		{transport.ContentTypeSpec, strings.Replace(spec, `"priority":50`, `"priority":101`, 1), "priority 101"},
 		{transport.ContentTypeSpec, spec + spec, "something follows"},

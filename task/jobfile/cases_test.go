@@ -38,8 +38,8 @@ func TestCasesOfOtherSchedulers(t *testing.T) {
 		{"lengths of time", "schedule: {every: 1e9h}", "is not a length of time"},
 
 		{"cron", `schedule: {cron: "*/0 * * * *"}`, "schedule.cron: minute"},
-		{"cron", `schedule: {cron: "60 * * * *"}`, "minute 60 is not from 0 to 59"},
-		{"cron", `schedule: {cron: "* 24 * * *"}`, "hour 24 is not from 0 to 23"},
+		{"cron", `schedule: {cron: "60 * * * *"}`, "minute 60 is outside the range 0 to 59"},
+		{"cron", `schedule: {cron: "* 24 * * *"}`, "hour 24 is outside the range 0 to 23"},
 		{"cron", `schedule: {cron: "5-1 * * * *"}`, "minute"},
 		{"cron", `schedule: {cron: "*/100 * * * *"}`, "minute"},
 		{"cron", `schedule: {cron: "1-10/20 * * * *"}`, "minute"},

@@ -82,7 +82,7 @@ func (c *compiled) times(spec *Spec) {
 	if spec.Every != 0 {
 		given, c.kind = append(given, "every"), kindEvery
 		if spec.Every < MinEvery || spec.Every > MaxEvery {
-			c.fault("every", fmt.Sprintf("every %s is not from 1s to %s", inWords(spec.Every), inWords(MaxEvery)), "as in  every: 5m")
+			c.fault("every", fmt.Sprintf("every %s is outside the range 1s to %s", inWords(spec.Every), inWords(MaxEvery)), "as in  every: 5m")
 		}
 	}
 	if spec.At != "" {
@@ -117,11 +117,11 @@ func (c *compiled) bounds(spec *Spec) {
 		if spec.MissedWithin > MaxGrace {
 			suggestion = "as in  missed_within: 1d"
 		}
-		c.fault("missed_within", fmt.Sprintf("missed_within %s is not from %s to %s", inWords(spec.MissedWithin), inWords(MinGrace), inWords(MaxGrace)), suggestion)
+		c.fault("missed_within", fmt.Sprintf("missed_within %s is outside the range %s to %s", inWords(spec.MissedWithin), inWords(MinGrace), inWords(MaxGrace)), suggestion)
 	}
 	switch {
 	case spec.Jitter < 0 || spec.Jitter > MaxJitter:
-		c.fault("jitter", fmt.Sprintf("jitter %s is not from 0 to %s", inWords(spec.Jitter), inWords(MaxJitter)), "as in  jitter: 10m")
+		c.fault("jitter", fmt.Sprintf("jitter %s is outside the range 0 to %s", inWords(spec.Jitter), inWords(MaxJitter)), "as in  jitter: 10m")
 	case spec.Every >= MinEvery && spec.Jitter >= spec.Every:
 		c.fault("jitter", fmt.Sprintf("jitter %s is not shorter than every %s", inWords(spec.Jitter), inWords(spec.Every)),
 			"write a jitter of at most half of every")

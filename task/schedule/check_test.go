@@ -23,11 +23,11 @@ func told(faults []task.Fault) string {
 func TestExpressionsThatAreRefused(t *testing.T) {
 	for expr, want := range map[string][]string{
 		"*/0 * * * *":                           {`minute "*/0"`, "at least 1"},
-		"60 * * * *":                            {"minute 60 is not from 0 to 59", "write 0"},
-		"* 24 * * *":                            {"hour 24 is not from 0 to 23", "write 0"},
-		"0 0 0 * *":                             {"day of month 0 is not from 1 to 31"},
-		"0 0 * 13 *":                            {"month 13 is not from 1 to 12"},
-		"0 0 * * 8":                             {"weekday 8 is not from 0 to 7"},
+		"60 * * * *":                            {"minute 60 is outside the range 0 to 59", "write 0"},
+		"* 24 * * *":                            {"hour 24 is outside the range 0 to 23", "write 0"},
+		"0 0 0 * *":                             {"day of month 0 is outside the range 1 to 31"},
+		"0 0 * 13 *":                            {"month 13 is outside the range 1 to 12"},
+		"0 0 * * 8":                             {"weekday 8 is outside the range 0 to 7"},
 		"5-1 * * * *":                           {`minute "5-1" ends before it starts`, "write 5-59,0-1"},
 		"0 0 * * fri-mon":                       {`weekday "fri-mon" ends before it starts`, "write 5-6,0-1"},
 		"*/100 * * * *":                         {`minute "*/100"`, "only 0 would be left", "a step up to 59"},
@@ -121,8 +121,8 @@ func TestOtherFaults(t *testing.T) {
 		{func(s *Spec) { s.Cron = "" }, "schedule: the schedule has no time -> give one of"},
 		{func(s *Spec) { s.Every = task.Minute }, "schedule: the schedule has cron and every, but only one"},
 		{func(s *Spec) { s.Every, s.At = task.Minute, "2027-01-01T00:00" }, "cron and every and at"},
-		{func(s *Spec) { s.Cron, s.Every = "", 1 }, "schedule.every: every 1ms is not from 1s"},
-		{func(s *Spec) { s.Cron, s.Every = "", -5*task.Minute }, "schedule.every: every -5m is not from 1s"},
+		{func(s *Spec) { s.Cron, s.Every = "", 1 }, "schedule.every: every 1ms is outside the range 1s"},
+		{func(s *Spec) { s.Cron, s.Every = "", -5*task.Minute }, "schedule.every: every -5m is outside the range 1s"},
 		{func(s *Spec) { s.Cron, s.Every = "", 1<<62 }, "schedule.every: every"},
 		{func(s *Spec) { s.Cron, s.At = "", "2026-11-29T11:59:30" }, "is in the past: it was 30 seconds ago -> write a later time"},
 		{func(s *Spec) { s.Cron, s.At = "", "2026-12-24" }, `schedule.at: at: "2026-12-24" has no time of day -> write 2026-12-24T18:00`},
@@ -132,8 +132,8 @@ func TestOtherFaults(t *testing.T) {
 		{func(s *Spec) { s.Timezone = "Europe/Pariss" }, `schedule.timezone: there is no time zone "Europe/Pariss" -> did you mean "Europe/Paris"?`},
 		{func(s *Spec) { s.Overlap = "Forbid" }, "schedule.overlap: overlap \"Forbid\" is not known -> one of skip"},
 		{func(s *Spec) { s.Missed = "" }, "schedule.missed: missed \"\" is not known -> one of once"},
-		{func(s *Spec) { s.MissedWithin = 1 }, "schedule.missed_within: missed_within 1ms is not from 30 seconds to 366 days -> to never make up missed runs, write  missed: skip"},
-		{func(s *Spec) { s.Jitter = -1 }, "schedule.jitter: jitter -1ms is not from 0 to 1 day"},
+		{func(s *Spec) { s.MissedWithin = 1 }, "schedule.missed_within: missed_within 1ms is outside the range 30 seconds to 366 days -> to never make up missed runs, write  missed: skip"},
+		{func(s *Spec) { s.Jitter = -1 }, "schedule.jitter: jitter -1ms is outside the range 0 to 1 day"},
 		{func(s *Spec) { s.Cron, s.Every, s.Jitter = "", task.Minute, task.Minute }, "schedule.jitter: jitter 1 minute is not shorter than every 1 minute"},
 	} {
 		spec := Default()

@@ -285,7 +285,7 @@ func (f *field) value(text, item string, say func(message, suggestion string)) (
 		}
 	}
 	if ok {
-		say(fmt.Sprintf("%s %s is not from %d to %d", where, text, f.low, f.top), f.instead(n))
+		say(fmt.Sprintf("%s %s is outside the range %d to %d", where, text, f.low, f.top), f.instead(n))
 	} else {
 		say(fmt.Sprintf("%s %q is not valid", where, text), known)
 	}

@@ -40,7 +40,7 @@ func (c *checker) shards(s *task.StageSpec) {
 		if open {
 			most = task.MaxShards
 		}
-		c.fault(fmt.Sprintf("parallelism %d is not from 0 to the number of shards, %d", s.Parallelism, most), "0 = as many as fit", "parallelism", "shards")
+		c.fault(fmt.Sprintf("parallelism %d is outside the range 0 to the number of shards, %d", s.Parallelism, most), "0 = as many as fit", "parallelism", "shards")
 	}
 	switch ok := s.Success; {
 	case ok.Percent < 0 || ok.Percent > 100 || ok.Count < 0 || ok.Count > task.MaxShards || ok.Percent > 0 && ok.Count > 0:
@@ -80,7 +80,7 @@ func (c *checker) weights(s *task.StageSpec, open bool) {
 	}
 	for i, w := range s.Weights {
 		if w < 1 || w > task.MaxWeight {
-			c.fault(fmt.Sprintf("shards.weights %d is not from 1 to %d", w, task.MaxWeight), "", fmt.Sprintf("shards.weights[%d]", i))
+			c.fault(fmt.Sprintf("shards.weights %d is outside the range 1 to %d", w, task.MaxWeight), "", fmt.Sprintf("shards.weights[%d]", i))
 			return // report only the first bad weight, since there may be a million
 		}
 	}

@@ -186,7 +186,7 @@ func (c *checker) retry(p task.RetryPolicy) {
 			"write max: "+duration.Format(p.Initial)+" or more", "retry.max", "retry.initial")
 	}
 	if !(p.Factor >= 1 && p.Factor <= 100) { // in this form it also reports NaN
-		c.fault(fmt.Sprintf("retry.factor %v is not from 1 to 100", p.Factor), "", "retry.factor")
+		c.fault(fmt.Sprintf("retry.factor %v is outside the range 1 to 100", p.Factor), "", "retry.factor")
 	}
 	c.exitCodes(p.ExitCodes)
 }

@@ -95,13 +95,13 @@ func (c *checker) fault(message, suggestion string, fields ...string) {
 
 func (c *checker) between(field string, v, low, high int) {
 	if v < low || v > high {
-		c.fault(fmt.Sprintf("%s %d is not from %d to %d", field, v, low, high), "", field)
+		c.fault(fmt.Sprintf("%s %d is outside the range %d to %d", field, v, low, high), "", field)
 	}
 }
 
 func (c *checker) length(field string, v, low, high task.Millis) {
 	if v < low || v > high {
-		c.fault(fmt.Sprintf("%s %s is not from %s to %s", field, duration.Format(v), duration.Format(low), duration.Format(high)), "", field)
+		c.fault(fmt.Sprintf("%s %s is outside the range %s to %s", field, duration.Format(v), duration.Format(low), duration.Format(high)), "", field)
 	}
 }
 
