@@ -96,7 +96,7 @@ type Extra struct {
 	Ends         int           // how often the shard's machine has gone down since the last checkpoint
 	Writes       []write       // recent write requests of the current attempt, kept to detect duplicates
 	Saved        []task.File   // result files that attempts saved while running, sorted by name
-	Results      []task.File   // result files from the end of the attempt; includes Saved once the shard has succeeded
+	Results      []task.File   // result files from the end of the attempt; after a success, also those saved while it ran
 	Keepers      []task.NodeID // the machines that stored the shard's latest result files
 }
 

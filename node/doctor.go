@@ -55,7 +55,7 @@ func (m backend) Doctor(ctx context.Context) *task.DoctorView {
 		asked := m.membersFromLeader(ctx)
 		m.addMembers(f.Node, asked)
 		f.Node.Peers = m.checkPeers(ctx, asked)
-		for i := range f.Node.Voters { // the connection tests are more recent than gossip
+		for i := range f.Node.Voters { // a voter that doctor just failed to reach counts as silent, whatever gossip says
 			v := &f.Node.Voters[i]
 			v.Answers = v.Answers && !slices.ContainsFunc(f.Node.Peers, func(p doctor.Peer) bool { return p.Name == v.Name && (p.Err != nil || p.Disk != "") })
 		}

@@ -186,7 +186,7 @@ func (m *machine) openSocket(ctx context.Context) error {
 	}
 	m.life.socket = socket
 	m.onClose(func() error {
-		_ = socket.Close() // the socket is already closed if the node has run
+		_ = socket.Close() // closing fails harmlessly if the API server has already closed the socket
 		return nil
 	})
 	n := local.Node{Name: m.identity.Name, Cluster: m.identity.Cluster.Name, DataDir: m.cfg.DataDir}

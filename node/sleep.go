@@ -17,7 +17,7 @@ type sleepWatch struct {
 	m   *machine
 	ctx context.Context
 
-	woke   bell.Bell   // rung to cancel the wait for an announced sleep
+	woke   bell.Bell   // ends the wait for a sleep that the operating system has announced
 	warned atomic.Bool // the log already says that this system gives no warning before a sleep
 }
 

@@ -37,7 +37,7 @@ const (
 // GivenBack reports whether an attempt never started because something that it needs was missing.
 func (e End) GivenBack() bool { return e == EndUnmet || e == EndNoFile || e == EndNoRoom }
 
-// Crashed reports whether an attempt ended because its node or guard crashed. Either the machine or the task may be the cause.
+// Crashed reports whether an attempt ended because the node or the process that supervises tasks crashed.
 func (e End) Crashed() bool { return e == EndNodeCrashed || e == EndGuardDied }
 
 type Outcome struct {

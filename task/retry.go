@@ -125,7 +125,7 @@ type ExitCodes []ExitRule
 
 // Meaning returns what an exit code means.
 func (c ExitCodes) Meaning(code int) ExitMeaning {
-	if code == DataError { // no rule can turn invalid outputs into a success
+	if code == DataError { // lanjobs uses this code for malformed outputs, so a job file cannot redefine it
 		return ExitFail
 	}
 	for _, r := range c {

@@ -95,7 +95,7 @@ import (
 //	POST   /v1/leave                           LeaveBody
 //	POST   /v1/doctor                          DoctorBody: checks of machines and their network, of this one by default; task.List[task.DoctorView]
 //	GET    /v1/process                         ProcessView
-//	POST   /v1/process/stop                    StopBody; give back running work and stop this node; ProcessView
+//	POST   /v1/process/stop                    StopBody; release this node's shards to other machines and stop the node; ProcessView
 //	GET    /v1/backup                          the state as of one entry: a line of JSON, BackupHead, then a snapshot. It holds the cluster's key:
 //	                                           only for the owner of this machine; SealBackup makes a file of it
 //	GET    /v1/recover                         RecoverView: which machines are reachable, and whether a quorum is lost

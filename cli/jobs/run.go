@@ -92,7 +92,7 @@ func runSpec(ctx context.Context, c *command.Call) (*task.Spec, error) {
 	case c.Dash:
 		return commandSpec(ctx, c)
 	case len(c.Args) == 0:
-		return nil, c.Usage("FILE is missing, or -- and a command. Usage: %s", command.UsageLine(c.Command, c.Path))
+		return nil, c.Usage("nothing to run: give a job file, or a command after `--`. Usage: %s", command.UsageLine(c.Command, c.Path))
 	}
 	for _, name := range []string{"shards", "each", "files", "results", "require", "on", "workdir"} {
 		if c.Flags.IsSet(name) {

@@ -132,7 +132,7 @@ func (d *Desk) compare(ctx context.Context, code identity.PairCode) (found *appl
 	return found, silent, nil
 }
 
-// wrongCode counts a code that no waiting machine has, and returns the error for the person who typed it.
+// wrongCode records that a user typed an unknown pairing code, and returns the error to show.
 func (d *Desk) wrongCode(code identity.PairCode, silent []string) error {
 	now := d.Clock.Awake()
 	waiting := d.views()
@@ -189,7 +189,7 @@ func (d *Desk) Approve(ctx context.Context, pairing string, b transport.PairDeci
 func checkDecision(a *applicant, b transport.PairDecision) error {
 	switch {
 	case a.claim.Role == "" && b.Role != "":
-		return task.NewProblem(task.ErrInvalid, a.claim.Name+" is a machine that wants to join: it becomes a worker or a voter.", "lanjobs approve CODE --role worker")
+		return task.NewProblem(task.ErrInvalid, a.claim.Name+" is a machine that wants to join, so its role must be worker or voter.", "lanjobs approve CODE --role worker")
 	case a.claim.Role != "" && (b.Worker || !fsm.Role(b.Role).Valid()):
 		return task.NewProblem(task.ErrInvalid, a.claim.Name+" wants to log in, so a role is needed: viewer, operator or admin.",
 			"lanjobs approve CODE --role "+a.claim.Role)

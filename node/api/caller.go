@@ -77,7 +77,7 @@ func (a *API) authorize(ctx context.Context, rt *route) (Caller, error) {
 		return c, err
 	case !allows(c.Role, rt.role):
 		return c, task.NewProblem(task.ErrNotAllowed, fmt.Sprintf("you are %s, %s: this requires the role %s.", c.By, cmp.Or(roleWords[c.Role], "without a role"), rt.role),
-			fmt.Sprintf("lanjobs login MACHINE --role %s shows a code that an admin types on a member", rt.role))
+			fmt.Sprintf("Run `lanjobs login MACHINE --role %s`, and ask an admin to approve the code that it shows.", rt.role))
 	case rt.own && c.Client != "":
 		hint := "Run the command on that machine, as its owner."
 		if rt.pattern == "POST /v1/leave" {

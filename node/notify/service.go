@@ -16,7 +16,7 @@ import (
 // titled are the services that show a title apart from the text. The others get it as the first line.
 var titled = []string{"bark", "discord", "gotify", "join", "ntfy", "opsgenie", "pushbullet", "pushover", "slack", "smtp", "teams", "telegram"}
 
-// urgent is, for each service, the priority that makes a phone ring.
+// urgent is, for each notification service, the priority that makes a phone ring.
 var urgent = map[string]string{"gotify": "8", "ntfy": "max", "pushover": "1"}
 
 // service sends a message with the shoutrrr library. The library gets no logger, because it would log secret URLs.

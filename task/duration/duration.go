@@ -35,7 +35,7 @@ func Parse(s string) (task.Millis, error) {
 		return 0, errNoLength
 	}
 	var sum task.Millis
-	next := 0 // index of the largest unit that may still follow
+	next := 0 // units must go from days to milliseconds; this is the index of the first one still allowed
 	for rest := s; rest != ""; {
 		digits := Digits(rest)
 		letters := strings.IndexFunc(rest[digits:], func(r rune) bool { return r >= '0' && r <= '9' })

@@ -50,7 +50,7 @@ func TestCasesOfOtherSchedulers(t *testing.T) {
 		{"intervals", `schedule: {cron: "@every 1d"}`, "every: 1d"},
 		{"intervals", `schedule: {cron: "@every 5"}`, "@every"},
 		{"intervals", `schedule: {every: 0s}`, "every"},
-		{"intervals", `schedule: {every: 1ms}`, "from 1s"},
+		{"intervals", `schedule: {every: 1ms}`, "outside the range 1s"},
 		{"intervals", `schedule: {cron: "@Hourly"}`, ""},
 		{"intervals", `schedule: {cron: "@daily"}`, ""},
 		{"intervals", `schedule: {cron: @daily}`, "put the text in quotes"},

@@ -13,7 +13,7 @@ const (
 	kindLength              // 250ms, 5s, 1h30m, 1d, or 0
 	kindPercent             // 20%, or 0
 	kindShare               // a percentage such as 95%, or a count
-	kindWord                // one of key.words
+	kindWord                // one word from a fixed list
 	kindBool                // true or false
 	kindBig                 // plain decimal digits, up to 2^53
 	kindSpan                // 0-999999, both ends included

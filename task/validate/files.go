@@ -20,7 +20,7 @@ func (c *checker) allFiles(spec *task.Spec) {
 		inside += len(f.Data)
 	}
 	if inside > task.MaxFilesBytes {
-		c.fault(fmt.Sprintf("files have %d KiB inside the job, more than %d", inside>>10, task.MaxFilesBytes>>10), "lanjobs submit uploads larger ones", "files")
+		c.fault(fmt.Sprintf("the files embedded in the job have %d KiB, more than %d", inside>>10, task.MaxFilesBytes>>10), "use lanjobs submit, which uploads large files separately", "files")
 	}
 	if len(all) > task.MaxFiles {
 		c.fault(fmt.Sprintf("the job sends %d files, more than %d", len(all), task.MaxFiles), "put them into archives, or on a shared folder (workdir)", "files", "shards.files")

@@ -114,7 +114,7 @@ func (c *checker) earlier(stages []task.StageSpec, i int, field, value, stage st
 		}
 		c.fault(fmt.Sprintf("%s: the stage %s may still be running when this one starts", what, names.Quote(stage)), hint, field, "needs")
 	case value == stage && len(stages[index].Results) == 0:
-		c.fault(what+": that stage leaves no results", `add results: ["out/*"] to it; for the lines of an output write shards: {from: `+stage+".NAME}", field)
+		c.fault(what+": that stage leaves no results", `add results: ["out/*"] to that stage. To make a shard for each line of a named output instead, write shards: {from: `+stage+".NAME}", field)
 	}
 }
 

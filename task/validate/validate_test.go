@@ -44,13 +44,13 @@ func TestSpecRefusesWhatNoFileCouldSay(t *testing.T) {
 		{"description: ", func(s *task.Spec, _, _ *task.StageSpec) { s.Description = "a\xff" }},
 		{"labels.: ", func(s *task.Spec, _, _ *task.StageSpec) { s.Labels[0].Name = "" }},
 		{"labels.a: labels are not sorted", func(s *task.Spec, _, _ *task.StageSpec) { s.Labels = append(s.Labels, s.Labels[0]) }},
-		{"stages: 0 stages", func(s *task.Spec, _, _ *task.StageSpec) { s.Stages = nil }},
-		{"stages: 101 stages", func(s *task.Spec, _, _ *task.StageSpec) { s.Stages = make([]task.StageSpec, 101) }},
+		{"stages: the job has 0 stages", func(s *task.Spec, _, _ *task.StageSpec) { s.Stages = nil }},
+		{"stages: the job has 101 stages", func(s *task.Spec, _, _ *task.StageSpec) { s.Stages = make([]task.StageSpec, 101) }},
 		{"files: ", func(s *task.Spec, _, _ *task.StageSpec) { s.Files[0].Name = "../x" }},
 		{"files: ", func(s *task.Spec, _, _ *task.StageSpec) { s.Files[0].Name = "/x" }},
 		{"files: ", func(s *task.Spec, _, _ *task.StageSpec) { s.Files[0].Name = "a\x00b" }},
 		{"files: ", func(s *task.Spec, _, _ *task.StageSpec) { s.Files[0].Mode = 0o4755 }},
-		{"files: files have", func(s *task.Spec, _, _ *task.StageSpec) {
+		{"files: the files embedded in the job have", func(s *task.Spec, _, _ *task.StageSpec) {
 			s.Files[0].Data = make([]byte, task.MaxFilesBytes+1)
 		}},
 		{"files: files are not sorted", func(s *task.Spec, _, _ *task.StageSpec) { s.Files = append(s.Files, s.Files[0]) }},

@@ -31,7 +31,7 @@ func (ts Tokens) MarshalBinary() ([]byte, error) { return Append(nil, (*[]task.T
 
 func (ts *Tokens) UnmarshalBinary(data []byte) error { return unmarshal(data, (*[]task.Token)(ts)) }
 
-// maxList is how many elements a message may have: a node has task.MaxSlots attempts and some thousand reports at most.
+// maxList limits the length of a list in a message between nodes. Real lists have a few thousand elements at most.
 const maxList = 1 << 16
 
 func unmarshal[T any](data []byte, list *[]T) error {

@@ -30,7 +30,7 @@ type lanSearch struct {
 	answers responseLimit
 
 	wait   searchBackoff
-	timer  task.Timer // fires when the next search is due
+	timer  task.Timer // fires when it is time to search the LAN for missing members
 	armed  bool
 	called cooldown[task.NodeID]
 }

@@ -100,7 +100,7 @@ func (b *Bus) Locks() ([]Lock, <-chan struct{}) {
 	return out, b.changed.Changed()
 }
 
-// PrepareForSleep sends the signal to all clients: true before a sleep, false after it.
+// PrepareForSleep sends logind's sleep signal to all D-Bus clients: true before a sleep, false after it.
 func (b *Bus) PrepareForSleep(begins bool) error {
 	m := &dbus.Message{Type: dbus.TypeSignal, Headers: map[dbus.HeaderField]dbus.Variant{
 		dbus.FieldPath:      dbus.MakeVariant(dbus.ObjectPath("/org/freedesktop/login1")),
