@@ -13,7 +13,7 @@ type acts []act
 type act struct {
 	Request task.RequestID
 	Job     task.JobID
-	Until   task.Millis // when the request id expires, measured by State.Led
+	Until   task.Millis // when the request id expires, in cluster uptime (State.Led)
 }
 
 // maxActs limits how many request ids are remembered to detect duplicates.
@@ -26,7 +26,7 @@ func (as acts) find(r task.RequestID, led task.Millis) (act, bool) {
 	return act{}, false
 }
 
-// add remembers a request. A snapshot may share the list, so add only drops from the front and appends.
+// add remembers a request id. It never overwrites an element, because a snapshot may share the list.
 func (as *acts) add(r task.RequestID, job task.JobID, led task.Millis) {
 	for len(*as) > 0 && ((*as)[0].Until <= led || len(*as) >= maxActs) {
 		*as = (*as)[1:]
@@ -36,7 +36,8 @@ func (as *acts) add(r task.RequestID, job task.JobID, led task.Millis) {
 	}
 }
 
-// jobForRequest looks up the job that a user's request names. If the job does not exist or the request is a duplicate, done is the final result.
+// jobForRequest returns the job that a user's request names. For an unknown job, or an invalid or duplicate request, it returns a
+// Result instead.
 func (s *State) jobForRequest(id task.JobID, request task.RequestID) (j *Job, done *Result) {
 	j = s.Jobs.Get(id)
 	if j == nil {
@@ -138,7 +139,7 @@ func (c *CancelJob) apply(s *State) Result {
 	if done != nil {
 		return *done
 	}
-	e := s.editFor(j, c.RequestID) // record the id even if nothing changes, so that a duplicate cannot cancel a later retry
+	e := s.editFor(j, c.RequestID) // always record the request id, so that a delayed duplicate cannot cancel the job after a retry
 	onlyClosing := e.j.Closing && !e.j.unfinished(false)
 	if e.j.State.Final() || e.j.Cancelling && !onlyClosing {
 		return Result{Job: j.ID, Existed: true}

@@ -24,21 +24,21 @@ type Alerts struct {
 // Alert is a task.Alert together with the channels that were notified about it.
 type Alert struct {
 	task.Alert
-	Opened, Closed task.Millis // when the alert was opened and closed, measured by State.Led
+	Opened, Closed task.Millis // when the alert was opened and closed, in cluster uptime (State.Led)
 	Told           []Told      // channels that were notified of the problem, but not yet of its end
 }
 
 // Told records when a notification channel was last notified about an alert.
 type Told struct {
 	Channel string
-	At      task.Millis // time of the notification, measured by State.Led
+	At      task.Millis // time of the notification, in cluster uptime (State.Led)
 }
 
 // FailedJob records that the most recent job of a name has failed. Cancelled jobs are ignored.
 type FailedJob struct {
 	Name string
 	Job  task.JobID
-	At   task.Millis // when the job failed, measured by State.Led
+	At   task.Millis // when the job failed, in cluster uptime (State.Led)
 }
 
 // RuleSetting holds a user's overrides for an alert rule.
@@ -56,7 +56,7 @@ type Message struct {
 	Group   string
 	Alerts  []string // ids of the alerts that the message is about
 	Ended   task.JobEnd
-	Started task.Millis // when the message was queued, measured by State.Led
+	Started task.Millis // when the message was queued, in cluster uptime (State.Led)
 }
 
 // Limits on stored alerts, channels and messages.
@@ -68,7 +68,7 @@ const (
 	reopenWithin   = task.Hour // a problem that returns within this time reopens its alert
 	maxFailing     = 1000
 	maxChannels    = 50
-	maxURL         = task.MaxJobFileBytes + 64 // a channel's URL may contain a whole job file
+	maxURL         = task.MaxJobFileBytes + 64 // large, because a channel that runs a job stores the job file in its URL
 	maxSilences    = 200
 	maxRules       = 100
 	maxMessageLife = task.Day // a message that is still undelivered after this time is dropped
@@ -188,8 +188,8 @@ type AlertAction string
 // The values of AlertAction.
 const (
 	AlertOpen   AlertAction = "open"   // opens an alert, or changes the text of an open one
-	AlertClose  AlertAction = "close"  // isCleanup the alert because the problem has ended
-	AlertForget AlertAction = "forget" // isCleanup the alert without a message
+	AlertClose  AlertAction = "close"  // closes the alert because the problem has ended
+	AlertForget AlertAction = "forget" // closes the alert without notifying anyone
 	AlertAck    AlertAction = "ack"    // records that a user has acknowledged the alert
 )
 

@@ -24,7 +24,7 @@ func (c *Report) apply(s *State) Result {
 	return Result{Codes: codes}
 }
 
-// accept ends the attempt of one report, or returns why the report is refused.
+// accept ends the attempt that a worker has reported as finished. It returns an error if the report is refused.
 func (c *Report) accept(s *State, r *task.Report) *task.Problem {
 	ref, o := task.ShardRef{Job: r.Job, Stage: r.Stage, Shard: r.Shard}, cleanOutcome(r.Outcome)
 	if slices.Contains(clusterEnds, o.End) {
@@ -62,10 +62,11 @@ func (e shardEdit) finalOutputs(more []task.KV) ([]task.KV, *task.Problem) {
 	return outputs, cmp.Or(checkOutputs(outputs), e.s.full(heavier))
 }
 
-// clusterEnds lists the outcomes that only the ledger itself may record. Reports from workers must not contain them.
+// clusterEnds lists the outcomes of attempts that only the cluster may decide, such as an expired lease. Workers must not report
+// them.
 var clusterEnds = []task.End{task.EndLeaseExpired, task.EndNotConfirmed, task.EndNodeRestarted, task.EndNodeCrashed}
 
-// cleanOutcome truncates the fields of a reported outcome to the ledger's limits.
+// cleanOutcome truncates the fields of an attempt's reported outcome to the sizes that may be stored.
 func cleanOutcome(o task.Outcome) task.Outcome {
 	o.End = clip(o.End, maxEndLength)
 	o.Message = clipText(o.Message)
@@ -184,9 +185,9 @@ func (e shardEdit) fail(o task.Outcome, verdict task.Verdict) {
 			wait = e.afterNoRoom()
 		}
 	case task.VerdictReassign, task.VerdictCancelled:
-		// The attempt was interrupted, so the shard runs again. This counts against retry.lease_losses, so that a faulty machine cannot keep
-		// the shard forever. A drain does not count. A shutdown counts only if the shard has no checkpoint, because the shard itself may be
-		// causing the shutdowns.
+		// The attempt was interrupted, so the shard runs again. Count it against the limit retry.lease_losses, so that the shard
+		// is not restarted forever. Draining a machine does not count. Shutting one down counts only if the task had started and
+		// has no checkpoint, because the task itself may be causing the shutdowns.
 		if o.End != task.EndDrained && (o.End != task.EndShutdown || o.RunMillis > 0 && e.sh.Checkpoint() == nil) {
 			e.sh.Losses = increment(e.sh.Losses)
 			if int(e.sh.Losses) >= policy.LeaseLosses {
@@ -250,7 +251,7 @@ func (e shardEdit) record(o task.Outcome, counted bool) {
 	})
 }
 
-// endAttempt clears the fields that are valid only during an attempt.
+// endAttempt clears the shard's fields that are valid only while an attempt runs.
 func (x *Extra) endAttempt() { x.Writes, x.HasCursor, x.Cursor, x.SplitWanted = nil, false, 0, false }
 
 // deadReason explains why a shard has failed permanently.

@@ -10,11 +10,11 @@ import (
 	"lanjobs/task/wire"
 )
 
-// Batch is one log entry: the time since the leader's previous entry, and a list of commands. The clock advances first, then reports and
-// renewals are applied, then the leader's decisions.
+// Batch is one Raft log entry. It holds the time since the leader's previous entry, and a list of commands. Applying it first
+// advances the cluster's logical clock, and then runs the commands in order.
 type Batch struct {
 	Elapsed  task.Millis // time since the leader's previous entry, capped at MaxElapsed
-	Idle     task.Millis // elapsed time above the cap; it counts towards job retention and token expiry, but not for leases
+	Idle     task.Millis // elapsed time beyond MaxElapsed; counts for job retention and token expiry, but not for leases
 	Wall     int64       // leader's wall clock, Unix milliseconds: for schedules, display and audit only
 	Leader   task.NodeID
 	Commands []Command
@@ -23,7 +23,7 @@ type Batch struct {
 // MaxElapsed limits how far one log entry advances the cluster clock, so that leases do not expire merely because the leader was frozen.
 const MaxElapsed = 10 * task.Second
 
-// Command is one change of the ledger. Each command type is declared next to its apply method.
+// Command is one change of the replicated state. Each command type is declared next to its apply method.
 type Command interface{ apply(*State) Result }
 
 // ErrorOf takes the results of proposing a command. It returns err if the proposal failed, and otherwise the ledger's refusal, if any.
@@ -37,13 +37,13 @@ func ErrorOf(r Result, err error) error {
 // Result is the outcome of applying a command. Err is nil if the command was accepted.
 type Result struct {
 	Err     *task.Problem
-	Tokens  []task.Token  // the lease token of each shard of a Grant (0 if refused), or the leases that a registering node keeps
+	Tokens  []task.Token  // lease tokens: one per shard for Grant (0 if refused), or those that stay valid for RegisterNode
 	TTLs    []task.Millis // the new duration of each renewed lease, or 0 if the lease is lost
 	Codes   []string      // the error code of each reported attempt, or "" if the report was accepted
 	Version uint64        // the current checkpoint number or key version; also set after a conflict
 	Job     task.JobID    // the id of the submitted or scheduled job; empty if a scheduled run was skipped
 	Existed bool
-	// Repeated means that the same request was applied before. The ledger no longer knows whether it created or changed something.
+	// Repeated is true if the request is a duplicate. The result of the original request is no longer known.
 	Repeated bool
 	// IDTaken means that the job was refused only because its id is in use. The leader may retry with another id.
 	IDTaken bool
@@ -198,11 +198,12 @@ func (c *SubmitJob) SameJob(o *SubmitJob) bool {
 	return o != nil && bytes.Equal(c.Spec, o.Spec) && bytes.Equal(c.Digest, o.Digest)
 }
 
-// Level is the version of the ledger's rules in this binary. Raise it in a release that adds a command or changes the effect of one.
+// Level is the version of the state machine in this binary. Raise it in a release that adds a command or changes the effect of
+// one.
 const Level = 1
 
-// LevelOf returns the ledger version that all members must support before the leader may use a command. Commands that were added after version
-// 1 declare it with a Level method.
+// LevelOf returns the state machine version that all members must support before the leader may use a command. Commands that were
+// added after version 1 declare it with a Level method.
 func LevelOf(c Command) int {
 	if later, ok := c.(interface{ Level() int }); ok {
 		return later.Level()

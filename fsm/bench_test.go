@@ -159,7 +159,7 @@ func BenchmarkWrite(b *testing.B) {
 	}
 }
 
-// BenchmarkApply is an entry with one command, decoded and applied, in a state where shards of a large job run on one node.
+// BenchmarkApply measures decoding and applying a Raft entry with one command, while one node runs many shards of a large job.
 func BenchmarkApply(b *testing.B) {
 	const running = 1000
 	setup := func() (*State, []task.Token) {

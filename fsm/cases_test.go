@@ -152,7 +152,7 @@ func TestOneBadShardSpoilsNoOther(t *testing.T) {
 		if j := l.s.Jobs.Get("j1"); j.State != c.want {
 			t.Fatalf("%+v: the job is %s", c.success, j.State)
 		}
-		// The rerun starts the bad shard alone, then the stage after it.
+		// The retry runs only the failed shard, and then the next stage.
 		l.ok(0, &RetryJob{Job: "j1", RequestID: "again"})
 		if j := l.s.Jobs.Get("j1"); j.Grantable(0) != 1 || j.NextReady(0, 0) != 1 {
 			t.Fatalf("%+v: %d are ready after the retry", c.success, j.Grantable(0))

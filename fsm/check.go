@@ -9,8 +9,8 @@ import (
 	"lanjobs/task"
 )
 
-// Check verifies the rules of doc.go that can be checked on a single state, and that derived data matches the records. An error always
-// means a bug. Tests call it after each step.
+// Check verifies the state's invariants (see doc.go), and that its indexes match the stored records. An error always means a bug.
+// Tests call it after each step.
 func (s *State) Check() error {
 	c := checker{s: s}
 	return cmp.Or(c.records(), c.index())
@@ -28,7 +28,8 @@ func (c *checker) add(format string, args ...any) {
 	}
 }
 
-// records checks the records themselves, which also detects damaged snapshots. The indexes must have been rebuilt first.
+// records checks that the stored nodes, queues, schedules and jobs are consistent, which also detects damaged snapshots. It needs
+// valid indexes.
 func (c *checker) records() error {
 	s := c.s
 	if s.Clock < 0 || s.Led < task.Millis(s.Clock) || s.Led > maxLed || s.Cluster.Generation > maxGeneration || s.Cluster.Fence > maxToken {

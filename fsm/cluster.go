@@ -15,14 +15,14 @@ type Cluster struct {
 	KeyedAfter    int    // how many machines had been removed when GossipKey was made
 	SearchKey     []byte // key for finding members on the LAN; it never changes
 
-	Leader     task.NodeID // the node named in the last Elected command
+	Leader     task.NodeID // the most recently elected leader
 	Term       uint64
 	Generation uint64 // increases with every disaster recovery or restore from a backup
 	Fence      uint64 // counts the leases granted since the last recovery or restore
 }
 
-// newToken returns a fencing token that is higher than all earlier ones. If the counter overflows, it increments the generation number in the
-// token's high bits. It returns 0 if that overflows too.
+// newToken returns a fencing token that is higher than all earlier ones. A token has a generation number in its high bits and a
+// counter in its low bits. newToken returns 0 if both have reached their maximum.
 func (c *Cluster) newToken() task.Token {
 	if c.Fence >= maxToken {
 		if c.Generation >= maxGeneration {
@@ -66,8 +66,8 @@ func (c *InitCluster) apply(s *State) Result {
 	return Result{}
 }
 
-// RenewGossipKey replaces the gossip key after a machine was removed. Removed is the number of machines that were fully removed when the
-// key was created, and so cannot know it.
+// RenewGossipKey replaces the key that encrypts gossip messages, so that removed machines cannot read them. Removed is how many
+// machines had been removed from the cluster when the new key was created.
 type RenewGossipKey struct {
 	Key     []byte
 	Removed int
@@ -84,7 +84,7 @@ func (c *RenewGossipKey) apply(s *State) Result {
 	return Result{}
 }
 
-// Elected is the first command of a leader's term.
+// Elected is the first command that a newly elected leader commits.
 type Elected struct {
 	Node task.NodeID
 	Term uint64
@@ -102,12 +102,13 @@ func (c *Elected) apply(s *State) Result {
 // NewGeneration increments the cluster's generation number after a disaster recovery or a restore from a backup.
 type NewGeneration struct {
 	By, Reason string
-	// AtLeast is one more than the highest generation that any machine has seen, or 0 if unknown. It is needed because a backup may be
-	// older than the last recovery.
+	// AtLeast is a lower bound for the new generation number, or 0 if none is known. It is above every number that a machine has
+	// seen, so that restoring an old backup does not reuse a number.
 	AtLeast uint64
 }
 
-// apply raises the generation number, so that new fencing tokens are higher than any token in the log entries that were lost.
+// apply raises the generation number, the high bits of every fencing token. New tokens then exceed all tokens issued before the
+// recovery.
 func (c *NewGeneration) apply(s *State) Result {
 	next := max(s.Cluster.Generation+1, c.AtLeast)
 	if next > maxGeneration {

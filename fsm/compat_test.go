@@ -207,7 +207,7 @@ func TestFieldsOfALaterVersionAreSkipped(t *testing.T) {
 	}
 }
 
-// rest is a record in its binary form.
+// rest is a record that is already encoded.
 type rest []byte
 
 func (r rest) Code(c *wire.Codec) { c.Data = append(c.Data, r...) }
@@ -218,7 +218,7 @@ func TestAnEntryOfALaterVersionStopsTheReplica(t *testing.T) {
 	before := s.Digest()
 	known := (&Batch{Elapsed: 5, Commands: []Command{&Elected{Node: "a", Term: 2}}}).Encode()
 	unknown := &wire.Codec{Data: bytes.Clone(known)}
-	unknown.Data[len(unknown.Data)-6]++ // two commands now
+	unknown.Data[len(unknown.Data)-6]++ // raise the entry's command count to 2
 	if unknown.Data[len(unknown.Data)-6] != 2 {
 		t.Fatalf("%x", known)
 	}

@@ -88,7 +88,8 @@ func (e shardEdit) move(to task.ShardState) {
 	e.sh.State = to
 }
 
-// enqueue adds a pending shard of an open stage to the ready set, or to the shards that wait for their retry time.
+// enqueue marks a pending shard as ready to run, or starts a timer if its retry delay has not passed. Its stage must have
+// started.
 func (e shardEdit) enqueue() {
 	if e.sh.Due <= e.s.Clock {
 		e.st.ready.Add(e.k)
@@ -98,7 +99,7 @@ func (e shardEdit) enqueue() {
 	e.s.waits.Add(ready.Entry{At: int64(e.sh.Due), Place: e.j.Seq, Stage: int32(e.i), Shard: int32(e.k)})
 }
 
-// dequeue removes a pending shard of an open stage from the ready set, or from the shards that wait for a retry.
+// dequeue undoes enqueue: the pending shard no longer counts as ready to run or as waiting for a retry.
 func (e shardEdit) dequeue() {
 	if e.sh.Due > e.s.Clock {
 		e.st.Waits--
@@ -120,7 +121,7 @@ func (e shardEdit) releaseLease() {
 	e.j.queue.Active--
 }
 
-// refreshReady adds the job to its queue's ready jobs if it has a shard to grant, and otherwise removes it.
+// refreshReady adds the job to its queue's ready jobs if it has a shard that can start, and otherwise removes it.
 func (e jobEdit) refreshReady() {
 	if e.j.queue != nil {
 		e.j.queue.ready.Set(e.j.Priority, e.j.Seq, e.j.ready())

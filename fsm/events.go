@@ -6,9 +6,9 @@ import (
 	"lanjobs/task"
 )
 
-// journal collects the audit events of the entry that is being applied.
+// journal collects the audit events of the Raft entry that is being applied.
 type journal struct {
-	buffer   []task.Event // empty memory for the next events; may be nil
+	buffer   []task.Event // reusable storage for the next events; may be nil
 	events   []task.Event
 	expected int          // estimated number of events
 	releases releaseGroup // ended leases whose combined audit event has not been emitted yet
@@ -23,7 +23,7 @@ func (s *State) emit(e task.Event) {
 func (s *State) append(e task.Event) {
 	a := &s.audit
 	if a.events == nil {
-		a.events, a.buffer = slices.Grow(a.buffer, a.expected), nil // grow once: events are expensive to copy
+		a.events, a.buffer = slices.Grow(a.buffer, a.expected), nil // allocate the slice once, because events are expensive to copy
 	}
 	e.Index, e.N, e.Clock, e.Wall = s.Index, len(a.events), s.Clock, s.Wall
 	a.events = append(a.events, e)
@@ -39,7 +39,7 @@ func (b *Batch) likelyEvents() int {
 		case *Grant:
 			n += 2 + len(c.Shards)/8 // events for the grant and for the start of the job
 		case *Report:
-			n += len(c.Reports) / 8 // shards of one job that end together share an event
+			n += len(c.Reports) / 8 // shards of one job that end together share one audit event
 			for i := range c.Reports {
 				if i == 0 || c.Reports[i].Job != c.Reports[i-1].Job {
 					n += 3 // events for the end of the attempt, its stage and its job
@@ -86,5 +86,5 @@ func (g *releaseGroup) flush(s *State) {
 	g.shards = g.shards[:0]
 }
 
-// SetEventBuffer gives Apply memory for the next events that it returns. The caller must no longer use buffer.
+// SetEventBuffer makes Apply store its next audit events in buffer, to save an allocation. The caller must no longer use buffer.
 func (s *State) SetEventBuffer(buffer []task.Event) { s.audit.buffer = buffer[:0] }

@@ -79,7 +79,7 @@ func (a *audit) read(e task.Event) error {
 	return nil
 }
 
-// compare tells whether the log and the state agree.
+// compare returns an error if the audit log and the state disagree.
 func (a *audit) compare(s *State) error {
 	if len(a.holds) != s.Leases.Len() {
 		return fmt.Errorf("the audit log shows %d leases, there are %d", len(a.holds), s.Leases.Len())
@@ -167,7 +167,7 @@ func TestAuditLogRecordsJobLifecycle(t *testing.T) {
 	note(5, grant("j1", 0, 0, 1, 2, 3))
 	note(5, &Renew{Node: "a", Incarnation: 1, Tokens: []task.Token{1}})
 	done := &Report{Node: "a"}
-	for k := range 3 { // two of a kind in one line, what follows from the third after its own
+	for k := range 3 { // the two successes share one audit event, and the failure gets its own
 		code := k / 2
 		done.Reports = append(done.Reports, task.Report{Job: "j1", Shard: k, Token: task.Token(k + 1), Outcome: task.Outcome{End: task.EndExited, ExitCode: code}})
 	}

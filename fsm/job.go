@@ -12,7 +12,7 @@ import (
 // Job is the ledger's record of a submitted job. Other packages must not modify it. It has many fields because snapshots store and copy it as
 // one record.
 type Job struct {
-	epoch                     uint64 // differs from the job table's epoch while a snapshot shares this record
+	epoch                     uint64 // copy-on-write version; differs from the job table's if a snapshot may share this record
 	Seq                       int
 	ID                        task.JobID
 	Spec                      *Spec
@@ -21,7 +21,7 @@ type Job struct {
 	acts                      []task.RequestID // ids of recent cancels and retries, to recognise repeats
 	State                     task.JobState
 	By                        string
-	Submitted, Started, Ended int64 // Unix milliseconds, or 0 if the event has not happened
+	Submitted, Started, Ended int64 // times in Unix milliseconds; 0 means not yet
 	SubmittedLed, EndedLed    task.Millis
 	Index                     uint64 // index of the log entry that submitted the job
 	Cancelling                bool
@@ -87,7 +87,7 @@ type Extra struct {
 	CheckpointAt task.Instant
 	CheckpointBy task.Token
 	Outputs      []task.KV
-	History      []task.AttemptRecord // ended attempts except a successful one, oldest first
+	History      []task.AttemptRecord // the shard's earlier attempts, oldest first; a final exit with code 0 is omitted
 	Range        *task.ShardRange     // the shard's range of numbers after a split; nil if it was never split
 	Cursor       int64                // first number of the range that the task has not started; valid only if HasCursor is true
 	HasCursor    bool
@@ -100,8 +100,8 @@ type Extra struct {
 	Keepers      []task.NodeID // the machines that stored the shard's latest result files
 }
 
-// write records an accepted write of an output or shared key. A repeated request gets the recorded version, even if the value has changed
-// since.
+// write records a task's accepted request to set an output or a key. A duplicate of the request gets the same version number in
+// its reply, even if the value has changed since.
 type write struct {
 	Request task.RequestID
 	Version uint64
@@ -168,8 +168,8 @@ func (j *Job) NextReady(stage, from int) int {
 	return -1
 }
 
-// NextToGrant iterates over the ready shards of an open stage, by descending weight and then by number. It returns the first shard at or
-// after a position in that order, or -1, and the position for the next call.
+// NextToGrant iterates over the shards of a started stage that are ready to run, highest weight first. It returns the next shard,
+// or -1 at the end, and the position to pass to the next call.
 func (j *Job) NextToGrant(stage, position int) (shard, next int) {
 	return j.Stages[stage].ready.From(position)
 }
@@ -285,7 +285,7 @@ func (j *Job) whenMet(i int) (open, broken bool) {
 // cleanupTime limits how long the cleanup stages of a cancelled job may take, including the wait for a machine.
 const cleanupTime = task.Hour
 
-// expiry returns when the job's current time limit ends, measured by State.Led. ok is false if the job has no limit.
+// expiry returns when the job's current time limit ends, in cluster uptime (State.Led). ok is false if the job has no limit.
 func (j *Job) expiry() (at task.Millis, ok bool) {
 	switch {
 	case j.Closing:
@@ -299,11 +299,12 @@ func (j *Job) expiry() (at task.Millis, ok bool) {
 	return 0, false
 }
 
-// justSubmitted reports whether the job's submit request may still be repeated. Such a job must be kept, or the repeat would run it again.
+// justSubmitted reports whether a client may still resend the job's submit request. If the job were deleted by then, it would run
+// twice.
 func (j *Job) justSubmitted(led task.Millis) bool { return led-j.SubmittedLed < requestWindow }
 
-// collectable reports whether an ended job may be deleted. Its idempotency key must have expired. Also, its retention must be over, or it
-// must be one of the oldest jobs above the limit.
+// collectable reports whether a finished job may be deleted, because its retention is over or too many finished jobs are stored.
+// A job is always kept while it is needed to detect a duplicate submit.
 func (j *Job) collectable(led task.Millis, surplus int) bool {
 	return j.State.Final() && !j.justSubmitted(led) && (led-j.EndedLed >= j.Spec.Retain || j.Seq <= surplus && !j.hasUnfetchedResults()) &&
 		(j.Spec.IdempotencyKey == "" || j.Schedule != "" || led-j.SubmittedLed >= j.Spec.KeyWindow)

@@ -18,10 +18,10 @@ type Jobs struct {
 	weight    int64        // approximate memory use of all jobs, in bytes
 }
 
-// Sequence numbers stay well below the limit of a 32-bit int. The table only covers the span from the oldest to the newest stored job.
+// Limits on the sequence numbers of jobs, which must fit a 32-bit int.
 const (
 	maxJobSeq  = 1 << 30
-	maxJobSpan = 1 << 28 // at this span the job table takes 8 MiB
+	maxJobSpan = 1 << 28 // maximum distance from the oldest to the newest stored job; the job table then takes 8 MiB
 )
 
 // Get returns the job with the given id, or nil.
@@ -57,7 +57,7 @@ func (js *Jobs) Before(seq int, f func(*Job) bool) { js.table.EachBack(seq, f) }
 // Live returns the number of jobs that have not ended.
 func (js *Jobs) Live() int { return js.live }
 
-// NextExpiry returns the earliest time at which a job exceeds its time limit, measured by State.Led.
+// NextExpiry returns the earliest time at which a job exceeds its time limit, in cluster uptime (State.Led).
 func (js *Jobs) NextExpiry() (at task.Millis, ok bool) {
 	next, ok := js.expiries.Next()
 	return task.Millis(next), ok
@@ -102,8 +102,8 @@ func (js *Jobs) Collectable(led task.Millis, n int) (ids []task.JobID) {
 	return ids
 }
 
-// surplus returns the sequence number up to which ended jobs must be deleted to stay within the limit, or -1. Jobs whose submit may still
-// be repeated are always kept.
+// surplus returns the sequence number up to which finished jobs must be deleted so that at most task.MaxFinishedJobs remain, or
+// -1. Very recent jobs are kept, because they are needed to detect duplicate submits.
 func (js *Jobs) surplus(led task.Millis) int {
 	n, last := len(js.at)-js.live-task.MaxFinishedJobs, -1
 	if n <= 0 {

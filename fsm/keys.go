@@ -20,7 +20,7 @@ type Keys struct {
 type keyRecord struct {
 	Key   string
 	Job   task.JobID
-	Until task.Millis // when the key expires, measured by State.Led
+	Until task.Millis // when the key expires, in cluster uptime (State.Led)
 }
 
 const (
@@ -37,10 +37,10 @@ const (
 // weight returns the bytes that a keyRecord uses, including its index entries.
 func (p *keyRecord) weight() int64 { return int64(len(p.Key)+len(p.Job)) + 160 }
 
-// Len returns the number of keys that are remembered.
+// Len returns the number of stored deduplication keys.
 func (ks *Keys) Len() int { return len(ks.at) }
 
-// tooMany explains why no more keys are accepted.
+// tooMany returns the error text for exceeding the limit on deduplication keys.
 func (ks *Keys) tooMany() string {
 	return "the cluster remembers " + itoa(ks.Len()) + " shard keys, at most " + itoa(maxKeys) + " are allowed"
 }
@@ -147,7 +147,8 @@ func (e stageEdit) skipDoneShards() {
 	g.flush(e)
 }
 
-// skipGroup combines shards that were skipped as duplicates of the same job into a single audit event.
+// skipGroup collects skipped shards for a single audit event. They were skipped because the same earlier job had already done
+// their work.
 type skipGroup struct {
 	by     task.JobID
 	shards []int

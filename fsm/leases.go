@@ -98,7 +98,7 @@ func (ls *Leases) remove(l *Lease, r task.Resources) {
 	delete(ls.byToken, l.Token)
 	h := ls.byNode[l.Node]
 	if i, found := h.find(l.Token); found {
-		// Old leases usually end first, so closing the gap from the front moves the fewest elements.
+		// Remove the lease by shifting the older ones. That moves few elements, because old leases usually end first.
 		copy(h.leases[1:], h.leases[:i])
 		h.leases[0], h.leases = nil, h.leases[1:]
 	}
@@ -136,7 +136,7 @@ func (b *Booked) add(r task.Resources, sign int) {
 	b.DiskMB += sign * r.DiskMB
 }
 
-// Grant gives shards of one stage to a node.
+// Grant is the command that leases shards of one stage to a node.
 type Grant struct {
 	Node        task.NodeID
 	Incarnation uint64
@@ -155,7 +155,7 @@ func (c *Grant) apply(s *State) Result {
 		return refuse(task.ErrConflict, "", "node %s cannot take work: it is offline, draining or has restarted", n.Info.Name)
 	}
 	for i := 1; i < len(c.Shards); i++ {
-		if c.Shards[i] <= c.Shards[i-1] { // the order matters because the audit log stores shards and tokens as ranges
+		if c.Shards[i] <= c.Shards[i-1] { // shards must be sorted, because the audit log stores them and their tokens as ranges
 			return refuse(task.ErrInvalid, "", "the shards of a grant are not in ascending order")
 		}
 	}
@@ -200,7 +200,7 @@ func (c *Grant) apply(s *State) Result {
 	return Result{Tokens: tokens}
 }
 
-// fits reports whether the node and the job's queue have room for one lease more, and the node may run the shard.
+// fits reports whether the node may run the shard, and both the node and the job's queue have a free slot.
 func (c *Grant) fits(e stageEdit, n *Node, shard int) bool {
 	pin := e.j.PinnedTo(c.Stage, shard)
 	return len(e.s.Leases.Of(c.Node)) < n.Info.Slots && e.j.queue.Room() > 0 && (pin == "" || pin == c.Node)
@@ -219,7 +219,7 @@ func (e shardEdit) grant(place int32, token task.Token) {
 // start marks a pending job as running.
 func (e jobEdit) start() {
 	if e.j.State == task.JobPending {
-		e.j.Started = cmp.Or(e.s.Wall, 1) // 0 would mean that the job has never started
+		e.j.Started = cmp.Or(e.s.Wall, 1) // a start time of 0 would mean that the job has never started
 		e.setState(task.JobRunning, "")
 		e.startDeadline()
 	}
@@ -242,11 +242,12 @@ type Renew struct {
 	Incarnation uint64
 	Tokens      []task.Token
 	Load        task.Load
-	// Most caps the duration of the renewed leases unless it is 0. A node that shuts down sets it, so that its work moves sooner.
+	// Most, if not 0, limits the duration of the renewed leases. A node sets it when it shuts down, so that other nodes take over
+	// sooner.
 	Most task.Millis
 }
 
-// apply extends each lease that the node still has; the first renewal confirms an assignment.
+// apply extends each lease that the node still holds. The first renewal also confirms that the node has received the shard.
 func (c *Renew) apply(s *State) Result {
 	n, problem := s.Nodes.member(c.Node)
 	if problem != nil {

@@ -23,13 +23,14 @@ const (
 
 	maxTotalShards = 10_000_000 // maximum number of shards in all stored jobs together
 	maxWeight      = 1 << 30    // maximum bytes of job data in the ledger
-	fullHistory    = 64 << 20   // a job that uses more bytes keeps only the newest attempt of each shard, without its last output
+	fullHistory    = 64 << 20   // job size in bytes above which a shard's history keeps only one attempt, without its log tail
 
 	// maxDuration limits every stored duration, so that sums of durations cannot overflow.
 	maxDuration = 3650 * task.Day
 	maxLed      = task.Millis(1 << 53)
 
-	// To detect duplicates, each job and attempt keeps its last requestMemory request ids. A submit's id is kept for at least requestWindow.
+	// Limits for detecting duplicate requests: how many request ids each job and attempt keeps, and how long a client may resend
+	// a request.
 	requestMemory = 8
 	requestWindow = 10 * task.Minute
 
@@ -116,7 +117,7 @@ func kvWeight(kvs []task.KV) (n int64) {
 	return n
 }
 
-// weight returns the approximate bytes that a stage's items and pins use.
+// weight returns the approximate memory use, in bytes, of the inputs and node ids that a stage stores for its shards.
 func (st *Stage) weight() (n int64) {
 	for _, item := range st.Items {
 		n += int64(len(item)) + 16

@@ -142,7 +142,7 @@ func TestAFullHistoryKeepsTheNewestAttempts(t *testing.T) {
 		t.Fatalf("%d attempts are kept", len(h))
 	}
 	j := l.s.Jobs.write(0)
-	jobEdit{l.s, j}.addWeight(fullHistory) // as after a hundred thousand failed shards
+	jobEdit{l.s, j}.addWeight(fullHistory) // simulate the memory use of 100,000 failed shards
 	c := exit("j1", 0, 0, l.s.mustGrant(t, 0), 1)
 	c.Reports[0].Outcome.Tail = "tail"
 	l.s.ApplyBatch(9, &Batch{Commands: []Command{c}})
@@ -455,7 +455,7 @@ func TestJobsAreRenumberedBeforeOverflow(t *testing.T) {
 	for range 60 {
 		w.step(w.batch())
 	}
-	far := (maxJobSeq - w.s.Jobs.table.Len()) / cow.PageSize * cow.PageSize // as after 2^30 jobs
+	far := (maxJobSeq - w.s.Jobs.table.Len()) / cow.PageSize * cow.PageSize // simulate a cluster that has run 2^30 jobs
 	shift := func(s *State) {
 		frozen, before := s.Snapshot(), s.Digest()
 		old := s.Jobs.table
@@ -469,7 +469,7 @@ func TestJobsAreRenumberedBeforeOverflow(t *testing.T) {
 			s.Jobs.table.Push(j)
 		}
 		for s.Jobs.NextSeq() < maxJobSeq-10 {
-			s.Jobs.table.Push(nil) // submitted and collected since
+			s.Jobs.table.Push(nil) // stands for a job that was submitted and deleted
 		}
 		s.index()
 		if err := s.Check(); err != nil {

@@ -32,7 +32,7 @@ func newMachine(t interface{ Fatalf(string, ...any) }, c chooser) *machine {
 	return &machine{world: &world{chooser: c, s: New()}, t: t, twin: New(), model: newModel(), audit: newAudit()}
 }
 
-// step applies one entry everywhere.
+// step applies one Raft entry to the state, its second replica and the reference model.
 func (m *machine) step(b *Batch) []Result {
 	m.index++
 	entry := b.Encode()
@@ -63,7 +63,7 @@ func (m *machine) step(b *Batch) []Result {
 	return results
 }
 
-// laws are checked after each entry.
+// laws checks the invariants that must hold after each Raft entry.
 func (m *machine) laws(events []task.Event, given, audited int) {
 	if err := m.s.Check(); err != nil {
 		m.t.Fatalf("after entry %d: %v", m.index, err)

@@ -241,7 +241,7 @@ func (m *model) submit(c *SubmitJob) (bool, string) {
 	if m.jobs[c.Job] != nil || spec == nil {
 		return false, ""
 	}
-	for id, j := range m.jobs { // at most one is within its window
+	for id, j := range m.jobs { // at most one job has this idempotency key unexpired
 		if k := spec.IdempotencyKey; k != "" && j.schedule == "" && j.spec.IdempotencyKey == k && m.led-j.submitted < j.spec.KeyWindow {
 			return j.digest == string(c.Digest), string(id)
 		}
@@ -347,7 +347,7 @@ func (m *model) retry(c *RetryJob) bool {
 		return false
 	}
 	var some, whole = make([]map[int]bool, len(j.stages)), make([]bool, len(j.stages))
-	remake := false // it names one shard that has succeeded with results
+	remake := false // true if the retry selects exactly one successful shard with result files
 	if i := j.spec.Stage(c.Stage); i >= 0 && len(c.Shards) == 1 {
 		for k, sh := range j.stages[i].shards {
 			remake = remake || c.Shards[0] == task.Range{First: k, Last: k} && sh.state == "done" && sh.results
@@ -357,7 +357,7 @@ func (m *model) retry(c *RetryJob) bool {
 	for i := range j.stages {
 		some[i] = map[int]bool{}
 		st := &j.stages[i]
-		never := st.cancelled && len(st.shards) == 0 // it was cancelled before it opened
+		never := st.cancelled && len(st.shards) == 0 // the stage was cancelled before it got any shards
 		if (st.none == "bad" || never) && (c.Stage == "" || c.Stage == j.spec.Stages[i].Name) {
 			some[i][noShard], any = true, true
 		}
@@ -395,7 +395,7 @@ func (m *model) retry(c *RetryJob) bool {
 	for i := range j.stages {
 		st, id := &j.stages[i], c.Job
 		cl, _ := j.class(i)
-		if whole[i] && cl == "open" { // it waited for the results that are made again
+		if whole[i] && cl == "open" { // the stage was waiting for the result files that the retry recreates
 			cl = "cancelled"
 			for _, sh := range st.shards {
 				if sh.state == "pending" {

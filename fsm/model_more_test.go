@@ -8,7 +8,7 @@ import (
 	"lanjobs/task"
 )
 
-// The model of queues, schedules, shards that come when a stage opens, splits and shard keys.
+// This file holds the reference model of queues, schedules, dynamically created shards, shard splits and deduplication keys.
 
 type mProof struct {
 	job   task.JobID
@@ -52,7 +52,7 @@ func (m *model) progress(id task.JobID) {
 	}
 }
 
-// failFast stops a stage when a shard of it has died and it cannot succeed any more. A person may retry some of such a stage.
+// failFast stops a fail_fast stage once so many shards have failed or were cancelled that it cannot succeed.
 func (j *mJob) failFast(i int) {
 	st, success := &j.stages[i], j.spec.Stages[i].Success
 	lost := st.count(func(sh *mShard) bool { return sh.state == "dead" || sh.state == "cancelled" })
@@ -66,7 +66,7 @@ func (j *mJob) failFast(i int) {
 	}
 }
 
-// open gives a stage its shards if it has none, and ends those that need not or cannot run.
+// open starts a stage and creates its shards if necessary. It ends the shards that need not or cannot run.
 func (m *model) open(id task.JobID, i int) {
 	j := m.jobs[id]
 	st, spec := &j.stages[i], &j.spec.Stages[i]
@@ -93,7 +93,7 @@ func (m *model) open(id task.JobID, i int) {
 	}
 }
 
-// members are the machines that a broadcast goes to, by their places in the cluster.
+// members returns the machines that get a shard of a broadcast stage, in order of first registration.
 func (m *model) members(spec *task.StageSpec) (out []task.NodeID) {
 	for _, id := range m.order {
 		n := m.nodes[id]
@@ -288,7 +288,7 @@ func (m *model) compareMore(s *State) error {
 	return nil
 }
 
-// compareShard compares what a shard works on.
+// compareShard checks that a shard has the same input in the model and in the real state.
 func (m *mJob) compareShard(j *Job, i, k int) error {
 	st := &m.stages[i]
 	sh, item, pin := st.shards[k], "", task.NodeID("")

@@ -34,7 +34,7 @@ func queueOf(spec *task.Spec) string {
 	return spec.Queue
 }
 
-// room tells whether a queue has room for one lease more.
+// room reports whether a queue's limit allows one more lease.
 func (m *model) room(queue string) bool {
 	q, active := m.queues[queue], 0
 	m.each(func(r task.ShardRef, sh *mShard) {

@@ -91,7 +91,7 @@ type mStage struct {
 	shards    []*mShard
 	cancelled bool // true if the stage was cancelled before it ended
 	opened    bool
-	none      string // "good" or "bad": it got no shards when it opened
+	none      string // the stage's result, "good" or "bad", if it started without shards
 	stopping  bool
 	away      int // number of shards left out because their machines were offline
 	items     []string
@@ -333,7 +333,7 @@ func (m *model) settle() {
 	}
 }
 
-// compare tells where a state differs from the model.
+// compare returns an error that says where a state differs from the reference model.
 func (m *model) compare(s *State) error {
 	m.settle()
 	if s.Clock != m.clock || s.Led != m.led {

@@ -8,7 +8,7 @@ import (
 	"lanjobs/task"
 )
 
-// Node is one machine as the cluster knows it. Its addresses are not in the ledger.
+// Node is the replicated record of one machine. It does not include the machine's network addresses.
 type Node struct {
 	Info        task.NodeInfo
 	Incarnation uint64 // increases with each start of the node; 0 until the node first registers
@@ -44,8 +44,8 @@ func (n *Node) Laptop() bool {
 	return v == "true"
 }
 
-// CrashesInARow returns how often an unstable machine has crashed in a row. Time without a crash resets Crashes, but the machine stays
-// unstable until a person clears it.
+// CrashesInARow returns the number of consecutive crashes to show for a machine that is marked unstable. The crash counter may
+// have been reset since, so the result is at least task.UnstableAfter.
 func (n *Node) CrashesInARow() int { return max(n.Care.Crashes, task.UnstableAfter) }
 
 // label sets labels that override the machine's own. It returns false if there would be too many.
@@ -98,7 +98,8 @@ func (ns *Nodes) Members() []*Node {
 // At returns the node at an index, as stored in Shard.Node.
 func (ns *Nodes) At(place int32) *Node { return ns.list[place] }
 
-// Level returns the newest ledger version that all members support. Without members, it returns this binary's version.
+// Level returns the newest version of the state machine that all members support. Without members, it returns this binary's
+// version.
 func (ns *Nodes) Level() int {
 	lowest := 0
 	for _, n := range ns.list {
@@ -361,12 +362,12 @@ func (c *SetNode) apply(s *State) Result {
 	return Result{}
 }
 
-// Care holds a machine's crash and uptime statistics, which affect whether it gets work and a vote.
+// Care holds a machine's crash and uptime statistics. They affect whether it gets work and whether it becomes a Raft voter.
 type Care struct {
 	Seat       NodeAction  // a user's override of whether the node votes; if empty, the leader decides
 	Crashes    int         // consecutive crashes
 	Unstable   bool        // true after repeated crashes; the node gets no work until a user clears the flag
-	Registered task.Millis // when the node last started, measured by State.Led
+	Registered task.Millis // when the node last started, in cluster uptime (State.Led)
 	// Present and Absent are the node's total online and offline time, last updated at Changed. Both are halved from time to time, so that
 	// recent weeks count most.
 	Present, Absent, Changed task.Millis
@@ -395,7 +396,7 @@ func (c *Care) started(crashes int, led task.Millis) (unstable bool) {
 	return true
 }
 
-// count adds the time since the last change to Present or Absent. Call it before the node goes online or offline.
+// count updates the node's total online or offline time. Call it before the node goes online or offline.
 func (c *Care) count(online bool, led task.Millis) {
 	span := led - c.Changed
 	if c.Changed == 0 {

@@ -40,7 +40,7 @@ func restart(id string, incarnation uint64, crashes int) *RegisterNode {
 	return c
 }
 
-// care makes a command about members, their tokens and clients.
+// care returns a random command about members, tokens or clients.
 func (w *world) care() Command {
 	id := w.node()
 	switch w.Intn(7) {

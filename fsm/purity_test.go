@@ -164,7 +164,7 @@ func checkDecl(t *testing.T, fset *token.FileSet, d ast.Decl, info *types.Info, 
 				}
 			}
 		case *ast.CallExpr:
-			// maps.Keys and the like are not importable; %v of a pointer would print an address, which no event may hold.
+			// Forbid the %p verb, because memory addresses differ between replicas.
 			if lit, ok := firstString(n); ok && strings.Contains(lit, "%p") {
 				t.Errorf("%s: an address differs from replica to replica", fset.Position(n.Pos()))
 			}

@@ -25,7 +25,7 @@ type Queue struct {
 	users  int        // number of unfinished jobs and schedules that use the queue
 }
 
-// Code implements wire.Record.
+// Code encodes or decodes the value. It implements wire.Record.
 func (q *Queue) Code(c *wire.Codec) { c.Fields(&q.Name, &q.Max, &q.Paused, &q.Balance, &q.By) }
 
 // Queues are all queues, sorted by name. The default queue always exists.

@@ -45,7 +45,7 @@ func TestAQueueHasItsLimitWhateverHappens(t *testing.T) {
 	}
 	l.active("q", 3)
 	a := r[0].Tokens
-	l.s = reread(t, l.s) // a new replica counts the same
+	l.s = reread(t, l.s) // a replica restored from a snapshot has the same count
 	l.active("q", 3)
 	l.ok(0, exit("j1", 0, 0, a[0], 1)) // a failed shard frees its slot in the queue until it is retried
 	l.active("q", 2)
@@ -62,7 +62,7 @@ func TestAQueueHasItsLimitWhateverHappens(t *testing.T) {
 		t.Fatal("a full queue gave a place")
 	}
 	l.ok(0, &CancelJob{Job: "j2"})
-	l.active("q", 1) // its process may still run
+	l.active("q", 1) // the cancelled shard keeps its slot, because its process may still run
 	l.lead(task.AssignTTL)
 	l.expire()
 	l.active("q", 0)

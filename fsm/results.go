@@ -14,7 +14,8 @@ type PutResults struct {
 	Token   task.Token
 	Files   []task.File
 	Keepers []task.NodeID // the machines that have the files
-	// Final: is true if the task has exited. Final files are kept only if the attempt succeeds; other files are passed on to the next attempt.
+	// Final is true if the task has exited. The files are then kept only if the attempt succeeds. Files saved earlier go to the
+	// next attempt.
 	Final bool
 }
 

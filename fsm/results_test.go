@@ -18,7 +18,8 @@ func results(stage, shard int, tok task.Token, final bool, files ...task.File) *
 	return &PutResults{Ref: task.ShardRef{Job: "j1", Stage: stage, Shard: shard}, Token: tok, Files: files, Final: final}
 }
 
-// filmJob submits j1. Its stage split has two shards and the file 0, and encode has a shard for each result of split.
+// filmJob submits job j1. Its stage "split" has two shards and one input file. Its stage "encode" has one shard per result of
+// "split".
 func filmJob(t *testing.T) *ledger {
 	split, encode := stage("split", 2), from("encode", "split", "split")
 	split.Files, split.Results, encode.Results = []task.File{file("film", "0")}, []string{"*"}, []string{"*"}
@@ -34,7 +35,7 @@ func (l *ledger) leave(stage, shard int, files ...task.File) {
 	l.ok(0, results(stage, shard, tok, true, files...), exit("j1", stage, shard, tok, 0))
 }
 
-// needs checks the first digits of all needed files, also in a snapshot.
+// needs checks which files must be kept after a restore from a snapshot. Each file is named by the first digit of its checksum.
 func (l *ledger) needs(digits string) {
 	l.t.Helper()
 	found := map[string]bool{}

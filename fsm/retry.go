@@ -7,7 +7,7 @@ import (
 	"lanjobs/task"
 )
 
-// RetryJob gives shards new attempts.
+// RetryJob is the command that runs some or all shards of a job again.
 type RetryJob struct {
 	RequestID task.RequestID
 	Job       task.JobID
@@ -120,7 +120,7 @@ func (st *Stage) waits(sh *Shard, now task.Instant) bool {
 	return st.State == task.StageOpen && sh.State == task.ShardPending && sh.Due > now
 }
 
-// noShard is a placeholder shard number that selects a stage without shards for a retry.
+// noShard is used in place of a shard number to retry a stage that has no shards.
 const noShard = -1
 
 // within sorts ranges, removes overlaps and clips them to [0, n). An empty list selects all n numbers.
@@ -150,8 +150,8 @@ const (
 	retryStage               // the whole stage runs again, because one of its dependencies does
 )
 
-// planRetry returns how much of each stage runs again. busy is the index of an unfinished stage whose input the retry would change, or -1.
-// When lost files are recreated, a stage counts as busy only if it has running shards.
+// planRetry returns how much of each stage runs again. busy is the index of an unfinished stage that still uses the outputs of
+// the retried shards, or -1. If the retry only recreates lost result files, busy considers only stages with running shards.
 func planRetry(j *Job, chosen [][]int, recreatesFiles bool) (plan []retryExtent, busy int) {
 	plan = make([]retryExtent, len(j.Stages))
 	for i := range j.Stages {
@@ -212,7 +212,7 @@ func (e stageEdit) resetShard(k int, fromStart bool) {
 	if state == task.ShardSucceeded {
 		fromStart = true
 		if sh.Skipped() == "" {
-			shard.record(task.Outcome{End: task.EndExited}, false) // successful attempts are not in the history otherwise
+			shard.record(task.Outcome{End: task.EndExited}, false) // add the successful attempt, which the history normally omits
 		}
 		e.s.Keys.forgetOwn(e.j.ShardKey(e.i, k), e.j.ID)
 	}

@@ -8,14 +8,15 @@ import (
 	"lanjobs/task"
 )
 
-// FireSchedule starts one run of a schedule, or applies the overlap rule if the previous run is still active. Due must be later than the
-// schedule's LastDue, so that no run starts twice. A manual run leaves LastDue unchanged and is deduplicated by its RequestID.
+// FireSchedule starts one run of a schedule. If the previous run is still active, the schedule's overlap setting decides what
+// happens. No run starts twice: a planned run must be due later than the last one, and a manual run is deduplicated by its
+// RequestID.
 type FireSchedule struct {
 	Name    string
 	Nominal string     // unique name of this run within its schedule
 	Due     int64      // planned time in Unix milliseconds; strictly increasing, and passed to the task
-	Job     task.JobID // id for the new job, also if the run must wait first
-	// Missed is the number of runs since the last command that did not start on time. Dropped is how many of them will never start.
+	Job     task.JobID // id of the job that the run creates, now or after waiting
+	// Missed counts the schedule's newly found runs that did not start on time. Dropped is how many of them will never start.
 	Missed, Dropped int
 	Manual          bool
 	By              string
@@ -42,8 +43,8 @@ func (c *FireSchedule) apply(s *State) Result {
 	if s.Jobs.Get(c.Job) != nil {
 		return refuse(task.ErrConflict, "", "job id %s is taken", c.Job)
 	}
-	// End the runs that only wait for absent machines. Their later stages may continue, and the new run then waits for them. Skip this for
-	// a manual run that may still be refused, because a refused command must change nothing.
+	// Stop earlier runs from waiting for offline machines. If such a run has further stages, the new run waits for those. Do not
+	// do this for a manual run that may be refused below, because a refused command must change nothing.
 	freed := (!c.Manual || s.Schedules.list[i].Waiting == nil) && c.endAbsent(s)
 	old, runs := s.Schedules.list[i], s.Schedules.runs[c.Name]
 	overlap := old.Spec.Spec.Schedule.Overlap
@@ -156,7 +157,7 @@ func (sc scheduleEdit) startRun(o *Occurrence, missed, dropped int) task.JobID {
 		return ""
 	}
 	id := o.Job
-	for n := 2; sc.s.Jobs.Get(id) != nil; n++ { // another job took the id while this run waited
+	for n := 2; sc.s.Jobs.Get(id) != nil; n++ { // add a suffix if another job took the id while this scheduled run was queued
 		id = o.Job[:min(len(o.Job), maxIDLength-20)] + task.JobID(itoa(n))
 	}
 	ev := task.Event{Kind: task.EventScheduleFire, Job: id, JobName: sc.Name, Reason: o.Nominal, By: o.By}
@@ -193,7 +194,7 @@ func (s *State) startWaitingRuns() {
 func (sc scheduleEdit) dropWaiting(reason string) {
 	if sc.Waiting != nil {
 		sc.skipRun(sc.Waiting.Nominal, reason)
-		sc.Waiting, sc.SkipReason = nil, "" // this skip is intended, so it must not raise an alert
+		sc.Waiting, sc.SkipReason = nil, "" // the run is skipped on purpose, so it must not raise an alert
 	}
 }
 
@@ -257,13 +258,13 @@ func (c *FireSchedule) endAbsent(s *State) (ended bool) {
 		}
 	}
 	if ended {
-		s.startWaitingRuns() // a queued run goes before the one that is due now
+		s.startWaitingRuns() // the schedule's queued run starts before the run that is due now
 	}
 	return ended
 }
 
-// endWithoutAbsent ends a job's broadcast stages without waiting for unavailable machines. The other machines' results decide whether a stage
-// fails. If no machine of a stage was available, the job is cancelled.
+// endWithoutAbsent ends a job's broadcast stages (one shard per machine) without waiting for unavailable machines. The other
+// machines' results decide whether a stage fails. If no machine of a stage was available, the job is cancelled.
 func (e jobEdit) endWithoutAbsent() {
 	absent := make([][]string, len(e.j.Stages))
 	for i := range e.j.Stages {

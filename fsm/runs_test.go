@@ -129,7 +129,7 @@ func TestLaterStagesRunWithoutTheAbsentMachine(t *testing.T) {
 	if j := l.s.Jobs.Get("s-100"); j.Stages[1].State != task.StageOpen || l.s.Jobs.Get("s-200") != nil {
 		t.Fatalf("the report is %s", j.Stages[1].State)
 	}
-	l.ok(0, due("s", 300)) // at most one waits
+	l.ok(0, due("s", 300)) // this run is skipped, because only one run may be queued
 	tok := l.ok(0, &Grant{Node: "a", Incarnation: 1, Job: "s-100", Stage: 1, Shards: []int{0}})[0].Tokens[0]
 	l.ok(0, exit("s-100", 1, 0, tok, 0))
 	if l.s.Jobs.Get("s-100").State != task.JobPartial || l.s.Jobs.Get("s-200") == nil || l.s.Jobs.Get("s-300") != nil {

@@ -18,7 +18,7 @@ type Schedule struct {
 	// initially the creation time. LastNominal is the unique name of that run.
 	LastDue     int64
 	LastNominal string
-	Done        []Span       // periods whose runs have happened; prevents duplicate runs after the clock is set back
+	Done        []Span       // periods whose scheduled runs must not be repeated if the clock is set back
 	LastJob     task.JobID   // the schedule's most recent job, which may have been deleted
 	Recent      []task.JobID // the schedule's last few jobs, oldest first
 	// Fired counts started runs. Missed counts runs that did not start on time, even if they started later. Skipped counts runs that were left
@@ -99,8 +99,7 @@ func (ss *Schedules) finish(j *Job) {
 	ss.ended = append(ss.ended, j.Schedule)
 }
 
-// applySchedule creates a schedule, or updates the one with the same name. Past runs are not repeated. If the times change, times before
-// the change do not count as missed.
+// applySchedule creates a schedule, or updates the one with the same name. An update affects only future runs.
 func (c *SubmitJob) applySchedule(s *State, spec *Spec) Result {
 	if _, done := s.acts.find(c.RequestID, s.Led); done {
 		return Result{Schedule: spec.Name, Existed: true, Repeated: true}

@@ -78,7 +78,7 @@ func TestScheduledRunStartsOnce(t *testing.T) {
 func TestOverlap(t *testing.T) {
 	for _, c := range []struct {
 		overlap       task.Overlap
-		jobs, skipped int // after four occurrences, of which the first still runs
+		jobs, skipped int // expected counts after four runs were due, with the first still running
 		later         string
 	}{
 		{task.OverlapAllow, 4, 0, ""},
@@ -99,7 +99,7 @@ func TestOverlap(t *testing.T) {
 		if cancelling := l.s.Jobs.Get("s-100").Cancelling; cancelling != (c.overlap == task.OverlapReplace) {
 			t.Errorf("%s: cancelling %v", c.overlap, cancelling)
 		}
-		if c.overlap == task.OverlapReplace { // the old one is gone before the new one starts
+		if c.overlap == task.OverlapReplace { // the old run must stop before the new run starts
 			l.ok(0, &Report{Node: "a", Reports: []task.Report{{Job: "s-100", Token: tok, Outcome: task.Outcome{End: task.EndCancelled}}}})
 		} else {
 			l.ok(0, exit("s-100", 0, 0, tok, 0))

@@ -28,7 +28,8 @@ func (s *State) Snapshot() *Snapshot {
 	return f
 }
 
-// records returns a shallow copy of the state without derived data. The caller must not change the shared records.
+// records returns a shallow copy of the state without its indexes. The copy shares its records with s, so the caller must not
+// change them.
 func (s *State) records() State {
 	return State{Clock: s.Clock, Led: s.Led, Wall: s.Wall, steps: s.steps, Index: s.Index, Cluster: s.Cluster, Tokens: s.Tokens, Clients: s.Clients, Alerts: s.Alerts, acts: s.acts,
 		Nodes: Nodes{list: slices.Clone(s.Nodes.list)}, Schedules: Schedules{list: slices.Clone(s.Schedules.list)}, Queues: s.Queues.freeze(),
@@ -250,7 +251,7 @@ func (c *snapshotCodec) shards(shards *cow.Array[Shard]) {
 	n := uint64(shards.Len())
 	c.Uint64(&n)
 	if c.Reading {
-		if n > uint64(len(c.Data)) { // each element needs at least one byte
+		if n > uint64(len(c.Data)) { // each list element takes at least one byte when encoded
 			c.Fail()
 			return
 		}
@@ -262,7 +263,7 @@ func (c *snapshotCodec) shards(shards *cow.Array[Shard]) {
 			head = shards.At(k).head()
 		}
 		if c.Uint64(&head); head == 0 {
-			continue // the shard has its zero value, so nothing else is stored
+			continue // all fields of the shard are zero, so only its header is stored
 		}
 		if c.Reading {
 			c.shard(shards.Write(k), head)

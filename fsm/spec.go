@@ -32,7 +32,7 @@ func (sp *Spec) queueName() string { return cmp.Or(sp.Queue, task.DefaultQueue) 
 func (ss *specs) index() {
 	ss.weight = 0
 	for _, sp := range ss.byJSON {
-		ss.weight += sp.weight() // map order does not affect a sum
+		ss.weight += sp.weight() // the map's iteration order does not affect a sum
 	}
 }
 
@@ -51,7 +51,7 @@ func (ss *specs) drop(sp *Spec) {
 	}
 }
 
-// intern returns the stored spec with the same JSON, or decodes a new one.
+// intern decodes a job spec from JSON. If an identical spec is already stored, it returns that one.
 func (ss *specs) intern(data, digest []byte) (*Spec, *task.Problem) {
 	if len(data) > task.MaxSpecBytes {
 		return nil, task.NewProblem(task.ErrTooLarge, "the job is larger than "+itoa(task.MaxSpecBytes)+" bytes", "")
@@ -87,10 +87,11 @@ func newSpec(text, digest string) (*Spec, string) {
 	return sp, ""
 }
 
-// largeSpec is the JSON size above which stages are counted before decoding. An empty stage is two bytes of JSON but hundreds in memory.
+// largeSpec is the size above which a job spec's stages are counted before decoding. Decoding a huge list of stages could exhaust
+// memory.
 const largeSpec = 64 << 10
 
-// stageCount counts the stages in a spec's JSON. If the key is repeated, it takes the longest list.
+// stageCount counts the stages in a job spec without decoding them. If the JSON has several lists of stages, the longest counts.
 type stageCount int
 
 func (n *stageCount) UnmarshalJSON(data []byte) error {
@@ -100,8 +101,8 @@ func (n *stageCount) UnmarshalJSON(data []byte) error {
 	return err
 }
 
-// checkSpec checks only what Apply relies on; package validate checks the rest. Snapshots depend on it, so later versions must accept every
-// spec that it accepts now. Numbers must fit 32 bits, so that members on all architectures agree.
+// checkSpec validates the parts of a job spec that Apply relies on; package validate checks the rest. Never make it stricter, or
+// old snapshots become unreadable. Numbers must fit 32 bits, so that members on all architectures agree.
 func checkSpec(sp *task.Spec) string {
 	switch {
 	case len(sp.Name) > maxIDLength || len(sp.IdempotencyKey) > maxKeyLength:
@@ -185,7 +186,7 @@ func outsideOf(n, most int) bool { return n < 0 || n > most }
 // dynamic reports whether a stage's shards are created when the stage starts, rather than when the job is submitted.
 func dynamic(st *task.StageSpec) bool { return st.ShardsFrom != "" || st.Broadcast }
 
-// derive computes the dependencies and the grant order of a checked spec's stages.
+// derive computes each stage's dependencies and the order in which its shards start. The job spec must be valid.
 func (sp *Spec) derive() {
 	sp.needs, sp.orders = make([][]int, len(sp.Stages)), make([]*ready.Order, len(sp.Stages))
 	for i := range sp.Stages {
@@ -257,7 +258,8 @@ const maxScheduleText = 512
 
 var overlaps = []task.Overlap{task.OverlapSkip, task.OverlapQueue, task.OverlapReplace, task.OverlapAllow}
 
-// checkSchedule checks only what Apply relies on. Package task/schedule validates the calendar; a schedule with an invalid one never fires.
+// checkSchedule validates the schedule settings that Apply relies on. Package task/schedule checks the times; if they are
+// invalid, no run starts.
 func checkSchedule(sp *task.Spec) string {
 	c := sp.Schedule
 	switch {

@@ -84,7 +84,7 @@ func (st *Stage) setShards(n int) {
 	st.shards, st.Counts[task.ShardPending] = cow.New[Shard](n), int32(n)
 }
 
-// fillReady marks all pending shards of a stage as ready to be granted.
+// fillReady marks all pending shards of a stage as ready to run.
 func (st *Stage) fillReady(order *ready.Order) {
 	st.ready = ready.NewSet(st.Len(), order)
 	if int(st.Counts[task.ShardPending]) == st.Len() {
@@ -158,8 +158,8 @@ func (e stageEdit) cancelPending() {
 	}
 }
 
-// createShards creates the shards of a shards_from or broadcast stage when the stage starts. If it creates none, reason says why, and empty
-// distinguishes an empty input from an error.
+// createShards creates a stage's shards when it starts: one per machine (broadcast), or one per item from an earlier stage
+// (shards_from). If it cannot, reason says why. empty is true if there were simply no items, which is not an error.
 func (e stageEdit) createShards() (empty bool, reason string) {
 	if !dynamic(e.spec) || e.st.Len() > 0 { // a retried stage may already have its shards
 		return false, ""
@@ -191,7 +191,7 @@ func (e stageEdit) createShards() (empty bool, reason string) {
 	return false, ""
 }
 
-// dropShards removes a stage's shards. It gets new ones when it opens again.
+// dropShards removes a stage's shards. New ones are created when the stage starts again.
 func (e stageEdit) dropShards() {
 	for k := range e.st.Len() {
 		sh := e.st.At(k)

@@ -207,7 +207,7 @@ func TestSplitMovesOnlyUnstartedNumbers(t *testing.T) {
 	if r, ev := l.do(0, &Cursor{Ref: ref, Token: tok + 9, Cursor: 30}); r[0].Err == nil || ev[0].Kind != task.EventLeaseRefuse {
 		t.Fatalf("%+v", r)
 	}
-	l.ok(0, exit("j1", 0, 0, tok, 1)) // the next attempt begins its part anew
+	l.ok(0, exit("j1", 0, 0, tok, 1)) // the next attempt starts at the beginning of the shard's range
 	l.lead(task.Minute)
 	tok = l.one("j1", 0, 0)
 	if part, _ := l.s.Jobs.Get("j1").RangeOf(0, 0); part != r {
@@ -310,7 +310,7 @@ func TestFailFastStopsStageThatCannotSucceed(t *testing.T) {
 	l.ok(0, node("a", 1), submit("j1", st, after))
 	toks := l.ok(0, grant("j1", 0, 0, 1, 2, 3))[0].Tokens
 	l.ok(0, exit("j1", 0, 0, toks[0], 1), exit("j1", 0, 1, toks[1], 1))
-	if l.s.Jobs.Get("j1").Stages[0].Stopping { // three may still succeed
+	if l.s.Jobs.Get("j1").Stages[0].Stopping { // three of the five shards may still succeed
 		t.Fatal("it stops too early")
 	}
 	l.ok(0, exit("j1", 0, 2, toks[2], 1))
@@ -405,7 +405,7 @@ func TestUnstartedAttemptIsNeitherFailureNorLoss(t *testing.T) {
 func TestRetentionByNumber(t *testing.T) {
 	l := &ledger{t: t, s: New()}
 	one := submit("x", stage("main", 1))
-	l.s.ApplyBatch(1, &Batch{Commands: []Command{submit("old", stage("main", 1))}}) // unfinished, and older than all
+	l.s.ApplyBatch(1, &Batch{Commands: []Command{submit("old", stage("main", 1))}}) // the oldest job is unfinished, so it must be kept
 	for i := range task.MaxFinishedJobs + 3 {
 		id := task.JobID(fmt.Sprint("j", i))
 		l.s.ApplyBatch(1, &Batch{Commands: []Command{&SubmitJob{Job: id, Spec: one.Spec, Digest: one.Digest}, &CancelJob{Job: id}}})

@@ -11,8 +11,8 @@ import (
 // readers must not keep pointers into the state.
 type State struct {
 	Clock task.Instant // milliseconds for which the cluster has had a leader; measures leases and retries
-	Led   task.Millis  // total time with a leader, including the idle periods that Clock omits; measures retention and timeouts
-	Wall  int64        // wall clock of the last entry, Unix milliseconds; only schedules depend on it
+	Led   task.Millis  // cluster uptime: all time with a leader, even the idle periods that Clock omits; measures retention and timeouts
+	Wall  int64        // wall clock of the last Raft entry, Unix milliseconds; only schedules depend on it
 	steps []clockStep  // recent forward jumps of the wall clock, oldest first
 	Index uint64       // Raft index of the last applied entry
 
@@ -34,7 +34,7 @@ type State struct {
 	audit journal      // audit events of the log entry that is being applied
 }
 
-// New returns the state before the first entry.
+// New returns an empty state, to which no Raft entry has been applied.
 func New() *State {
 	s := &State{specs: specs{byJSON: map[string]*Spec{}}}
 	s.index()
@@ -129,7 +129,7 @@ func (s *State) stillWaits(w ready.Entry) bool {
 	return sh != nil && sh.State == task.ShardPending && int64(sh.Due) == w.At && !j.Stages[w.Stage].ready.Has(int(w.Shard))
 }
 
-// full returns a problem if adding more bytes would exceed the ledger's memory limit. Shrinking is always allowed.
+// full returns an error if the replicated state would exceed its memory limit after growing by the given number of bytes.
 func (s *State) full(more int64) *task.Problem {
 	if more <= 0 || s.weight()+more <= maxWeight {
 		return nil

@@ -28,7 +28,7 @@ func (l *ledger) ready(f func(*Job) bool) {
 	})
 }
 
-// do applies commands as one batch after elapsed and checks the laws.
+// do advances the clock by elapsed, applies the commands as one batch, and checks the invariants.
 func (l *ledger) do(elapsed task.Millis, cs ...Command) ([]Result, []task.Event) {
 	l.t.Helper()
 	l.i++

@@ -128,7 +128,8 @@ func (c *CollectJobs) apply(s *State) Result {
 	return Result{}
 }
 
-// maxPreview is the most shards that a stage may have to be granted in the log entry that submits it. Larger jobs gain little from that.
+// maxPreview is the maximum number of shards in a stage for which Preview predicts the job. Larger jobs gain little from starting
+// one commit sooner.
 const maxPreview = 4096
 
 // Preview returns the job that a submit would create, without changing the state. The leader uses it to submit a job and grant its shards in

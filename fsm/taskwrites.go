@@ -166,7 +166,7 @@ func (c *PutState) apply(s *State) Result {
 	return Result{Version: entry.Version}
 }
 
-// wrote reports whether a request of the current attempt was accepted before, and with which version.
+// wrote reports whether a task's write request is a duplicate. If so, it returns the version number that the original write got.
 func (sh *Shard) wrote(r task.RequestID) (version uint64, ok bool) {
 	for _, w := range sh.extra().Writes {
 		if r != "" && w.Request == r {

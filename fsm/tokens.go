@@ -11,7 +11,7 @@ import (
 type JoinToken struct {
 	ID     string
 	Hash   []byte
-	Until  task.Millis // when the token expires, measured by State.Led
+	Until  task.Millis // when the token expires, in cluster uptime (State.Led)
 	Uses   int
 	Worker bool
 	By     string
@@ -28,7 +28,7 @@ func (ts Tokens) find(hash []byte, led task.Millis, client bool) int {
 	})
 }
 
-// use spends one use of a token.
+// use decrements the remaining uses of a join or login token.
 func (ts *Tokens) use(i int) *JoinToken {
 	*ts = replaced(*ts, i, func(t *JoinToken) { t.Uses-- })
 	return (*ts)[i]
@@ -107,8 +107,8 @@ func (c *AdmitNode) apply(s *State) Result {
 	return Result{}
 }
 
-// Refusal returns why the command would be refused now, or nil if it would not. The leader calls it first, so that an invalid token causes no
-// log entry.
+// Refusal returns the error that applying the command now would give, or nil. The leader calls it to keep invalid tokens out of
+// the Raft log.
 func (c *AdmitNode) Refusal(s *State) *task.Problem {
 	if s.Cluster.ID == "" {
 		return problemf(task.ErrConflict, "Run lanjobs init there first.", "this machine is not part of a cluster")
@@ -197,8 +197,8 @@ func (c *AdmitClient) apply(s *State) Result {
 	return Result{}
 }
 
-// Refusal returns why the command would be refused now, or nil if it would not. The leader calls it first, so that an invalid token causes no
-// log entry.
+// Refusal returns the error that applying the command now would give, or nil. The leader calls it to keep invalid tokens out of
+// the Raft log.
 func (c *AdmitClient) Refusal(s *State) *task.Problem {
 	const hint = "On a member: lanjobs token create --role operator"
 	if !validID(c.ID) || len(c.Name) > maxIDLength || len(c.Key) == 0 || len(c.Key) > maxIDLength {

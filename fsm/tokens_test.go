@@ -26,7 +26,7 @@ func TestJoinTokenCannotImpersonateMember(t *testing.T) {
 	if r := l.ok(0, join)[0]; !r.Existed {
 		t.Fatal("a repeat was refused after another token was made")
 	}
-	l.ok(0, &CreateToken{ID: "t4", Hash: []byte("login"), TTL: task.Hour, Uses: 1, Role: RoleAdmin}) // for a person, not a machine
+	l.ok(0, &CreateToken{ID: "t4", Hash: []byte("login"), TTL: task.Hour, Uses: 1, Role: RoleAdmin}) // a login token, which must not admit a machine
 	for _, c := range []struct {
 		hash string
 		node task.NodeID

@@ -7,10 +7,10 @@ import (
 	"lanjobs/task"
 )
 
-// Every entry carries the leader's wall clock and the time elapsed under a leader since the previous entry. If the wall clock advanced
-// further than that, either it was set or the cluster had no leader. The ledger cannot tell which, so it records the jump. If the clock is
-// later set back, the ledger undoes the schedule decisions made since the jump, so that no run is lost. Runs that happened too early are
-// not repeated (Schedule.Done).
+// This file protects schedules from a wrong wall clock. Every Raft entry carries the leader's wall clock and the measured time
+// since the previous entry. If the wall clock advanced by more than the measured time, somebody set it or the cluster had no
+// leader. Both cases are recorded as a jump. If the clock is later set back, schedules return to the time before the jump, so
+// that no run is lost. Runs that started too early are not repeated (Schedule.Done).
 
 // ClockStep is the smallest unexplained change of the wall clock that counts as a jump. It is longer than an election.
 const ClockStep = 10 * task.Second
@@ -18,30 +18,33 @@ const ClockStep = 10 * task.Second
 // maxSteps limits how many clock jumps are remembered. The oldest is dropped first.
 const maxSteps = 32
 
-// clockStep is a forward jump of the wall clock between two entries. Times are Unix milliseconds.
+// clockStep is a forward jump of the wall clock between two Raft entries. Times are Unix milliseconds.
 type clockStep struct {
 	From, To int64       // wall clock before and after the jump
 	By       task.Millis // size of the jump, excluding normally elapsed time
 }
 
-// setWall records the wall clock of an entry and detects jumps. led is the time elapsed under a leader since the previous entry.
+// setWall records the wall clock time of a Raft entry and detects clock jumps. led is the time that the leader measured since the
+// previous entry.
 func (s *State) setWall(wall int64, led task.Millis) {
 	before, moved, back := s.Wall, task.Millis(wall-s.Wall)-led, s.WentBack(wall, led)
 	s.Wall = wall
 	switch {
 	case moved > ClockStep:
 		s.steps = appendBounded(s.steps, clockStep{From: before, To: wall, By: moved}, maxSteps)
-	case back && len(s.steps) > 0: // with no earlier jump the clock only drifted, and there is nothing to undo
+	case back && len(s.steps) > 0: // without an earlier forward jump, setting the clock back only corrects drift
 		s.stepBack(-moved)
 	}
 }
 
-// WentBack reports whether the wall clock has been set back since the last entry. Schedules then wait until an entry has recorded that.
+// WentBack reports whether the wall clock has been set back since the last Raft entry. If so, schedules wait until a new entry
+// records the change.
 func (s *State) WentBack(wall int64, led task.Millis) bool {
 	return task.Millis(s.Wall-wall)+led > ClockStep
 }
 
-// stepBack undoes the schedule decisions made while the clock was wrong. by is how far ahead it was.
+// stepBack rewinds the schedules after a wall clock that was ahead has been corrected. The argument is the size of the
+// correction.
 func (s *State) stepBack(by task.Millis) {
 	steps := slices.Clone(s.steps)
 	var wrong, right int64 // the first wrong reading of the wall clock, and the last correct one
@@ -51,7 +54,7 @@ func (s *State) stepBack(by task.Millis) {
 		undone := min(left, last.By)
 		left -= undone
 		wrong, right = last.To, last.From
-		if rest := last.By - undone; rest > ClockStep { // this part of the jump was real time without a leader
+		if rest := last.By - undone; rest > ClockStep { // the rest of the clock jump was no error: that time passed while there was no leader
 			if rest > undone {
 				right += int64(rest) // do not reconsider runs that were missed while the cluster had no leader
 			}
@@ -72,7 +75,7 @@ func (s *State) stepBack(by task.Millis) {
 			sc.Created -= int64(roundToInterval(by, sc.Spec.Schedule.Every))
 		}
 		sc.LastDue, sc.LastNominal = max(right, sc.Created), ""
-		if wrong < s.Wall { // runs due in this period were already decided, just too early
+		if wrong < s.Wall { // the runs of this period were already started or skipped while the clock was ahead
 			sc.addDone(Span{wrong + 1, s.Wall})
 		}
 	}
@@ -90,11 +93,11 @@ func roundToInterval(by, every task.Millis) task.Millis {
 // Span is a stretch of time, both ends included, in Unix milliseconds.
 type Span struct{ From, To int64 }
 
-// maxSpans bounds Schedule.Done. Above the limit, the two oldest spans are merged.
+// maxSpans limits how many periods of completed runs a schedule remembers. Above the limit, the two oldest periods are merged.
 const maxSpans = 16
 
-// ran records that the run planned for due has started. It extends the period that ends at the previous run, unless runs in between were
-// dropped.
+// ran records that the run planned for the time due has started, so that it is never repeated. before is the time of the previous
+// run, and between is true if runs between the two were dropped.
 func (sc *Schedule) ran(before, due int64, between bool) {
 	from := due
 	if !between && slices.ContainsFunc(sc.Done, func(d Span) bool { return d.To == before }) {
@@ -103,7 +106,7 @@ func (sc *Schedule) ran(before, due int64, between bool) {
 	sc.addDone(Span{from, due})
 }
 
-// addDone adds a period whose planned times must not run again.
+// addDone records a period whose scheduled runs must not be repeated.
 func (sc *Schedule) addDone(add Span) {
 	out := make([]Span, 0, len(sc.Done)+1)
 	for _, d := range sc.Done {

@@ -33,7 +33,7 @@ func (w *world) shape(spec *task.Spec, st *task.StageSpec) {
 	}
 }
 
-// times gives a job its queue, and limits of time or a schedule, now and then.
+// times gives a job a random queue, and sometimes time limits or a schedule.
 func (w *world) times(spec *task.Spec) {
 	spec.Queue = pick(w, "default", "", "q1", "q1", "q2")
 	if w.s.Queues.Get(spec.Queue) == nil && !w.one(4) {
@@ -95,7 +95,7 @@ func (w *world) set() Command {
 // split returns a random Cursor or SplitShard command.
 func (w *world) split() Command {
 	g := w.held()
-	for _, h := range w.grants[max(len(w.grants)-30, 0):] { // one with a range, if there is one
+	for _, h := range w.grants[max(len(w.grants)-30, 0):] { // prefer a leased shard that has a range of numbers
 		j := w.s.Jobs.Get(h.ref.Job)
 		if j == nil || w.s.Leases.Get(h.token) == nil || j.Spec.Stages[h.ref.Stage].Range == nil || w.one(3) {
 			continue

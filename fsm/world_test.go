@@ -53,7 +53,7 @@ func (w *world) job() task.JobID {
 	if w.jobs == 0 || w.one(25) {
 		return "none"
 	}
-	if w.one(3) { // of whatever kind it is
+	if w.one(3) { // pick one of the newest jobs, which may be a scheduled run
 		id, n := task.JobID("none"), w.Intn(5)
 		w.s.Jobs.NewestFirst(func(j *Job) bool { id = j.ID; n--; return n >= 0 })
 		return id
@@ -61,7 +61,7 @@ func (w *world) job() task.JobID {
 	return task.JobID(fmt.Sprintf("j%d", max(w.jobs-1-w.Intn(5), 0)))
 }
 
-// request makes an id, mostly a new one.
+// request returns a request id, which is usually new and sometimes a duplicate.
 func (w *world) request() task.RequestID {
 	if !w.one(6) {
 		w.reqs++
@@ -77,7 +77,7 @@ func (w *world) held() granted {
 	for range 6 {
 		g := w.grants[len(w.grants)-1-w.Intn(min(len(w.grants), 12))]
 		if w.s.Leases.Get(g.token) != nil || w.one(8) {
-			if w.one(15) { // a good token for another shard
+			if w.one(15) { // use a valid lease token with the wrong shard
 				g.ref = pick(w, w.grants[w.Intn(len(w.grants))].ref, task.ShardRef{Job: w.job(), Stage: g.ref.Stage, Shard: g.ref.Shard})
 			}
 			return g
@@ -312,7 +312,7 @@ func (w *world) retry() Command {
 
 func (w *world) collect() Command { return &CollectJobs{Jobs: []task.JobID{w.job(), w.job()}} }
 
-// repeat brings an accepted command again, much later.
+// repeat returns a recently accepted command, to simulate a delayed duplicate.
 func (w *world) repeat() Command {
 	if len(w.past) == 0 {
 		return &CollectJobs{}

@@ -7,7 +7,8 @@ import "slices"
 // PageSize is the number of records in a page. It balances the cost of copying a page against the size of the page table.
 const PageSize = 256
 
-// page holds records and the epoch in which it was created. Each Fork starts a new epoch, which clones a page before writing to it.
+// page is a block of records. If its epoch differs from the array's, the page is shared with an older copy and is cloned before a
+// write.
 type page[T comparable] struct {
 	epoch uint64
 	recs  []T // holds PageSize records, except in the last page of the array
@@ -40,7 +41,7 @@ func (a *Array[T]) Fork() Array[T] {
 	return f
 }
 
-// Epoch returns a number that changes with each Fork.
+// Epoch returns the array's copy-on-write version, which changes with each Fork.
 func (a *Array[T]) Epoch() uint64 { return a.epoch }
 
 // Len returns the number of records, including deleted ones.

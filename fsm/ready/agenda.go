@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// Agenda is a priority queue of timers, earliest first. Obsolete entries, such as those of cancelled shards, are removed lazily: when they
-// reach the top, or before they become the majority.
+// Agenda is a priority queue of timers, earliest first. Obsolete timers, such as those of cancelled shards, are removed lazily by
+// Clean.
 type Agenda struct {
 	heap Heap[Entry]
 	most int // heap size above which Clean removes all obsolete timers
@@ -41,7 +41,7 @@ func (a *Agenda) Take(now int64) (Entry, bool) {
 // Len returns the number of entries, including obsolete ones.
 func (a *Agenda) Len() int { return len(a.heap) }
 
-// Due returns the entries that are due and still valid, the earliest first and each once.
+// Due returns the timers that are due and still valid, earliest first and without duplicates.
 func (a *Agenda) Due(now int64, holds func(Entry) bool) []Entry {
 	if at, ok := a.Next(); !ok || at > now {
 		return nil
@@ -69,7 +69,7 @@ func (a *Agenda) Clean(holds func(Entry) bool) {
 	}
 }
 
-// Has reports whether a contains every timer of other.
+// Has reports whether this agenda contains every timer of the other agenda.
 func (a *Agenda) Has(other *Agenda) bool {
 	known := make(map[Entry]bool, len(a.heap))
 	for _, e := range a.heap {

@@ -53,7 +53,7 @@ func (q *Jobs) Set(priority, seq int, ready bool) {
 		l.seqs[i] = ^int64(seq)
 		l.dead++
 		q.n--
-		for len(l.seqs) > 0 && l.seqs[0] < 0 { // drop removed numbers from the front, so that scans need not skip them
+		for len(l.seqs) > 0 && l.seqs[0] < 0 { // drop deleted jobs from the front of the list, so that scans need not skip them
 			l.seqs = l.seqs[1:]
 			l.dead--
 		}

@@ -71,7 +71,8 @@ func (s *Set) Remove(shard int) {
 	}
 }
 
-// From returns the first shard at or after a position in the grant order, or -1, and the position after that shard.
+// From iterates over the set in scheduling order. It returns the first shard at or after position, or -1, and the position for
+// the next call.
 func (s *Set) From(position int) (shard, next int) {
 	if i := s.bit(position); i >= 0 {
 		return s.order.shardAt(i), i + 1
@@ -110,7 +111,8 @@ func (s *Set) bit(from int) int {
 	return -1
 }
 
-// Order is a custom order in which a stage's shards are granted. Shards that are created later by a split come last.
+// Order is a custom order in which a stage's shards are assigned to nodes. Shards that are added later, by splitting a shard,
+// come last.
 type Order struct {
 	rank  []int32 // maps a shard number to its position in the order
 	shard []int32 // maps a position in the order to its shard number

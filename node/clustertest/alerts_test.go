@@ -56,7 +56,7 @@ func (p *phone) messages() (distinct, all int) {
 	return distinct, all
 }
 
-// fail has a job fail that no machine can run.
+// fail causes a job failure by submitting a job that no machine can run.
 func (c *cluster) fail(name string) {
 	st := stage("a", 1, task.DefaultTTL)
 	st.Require = []task.Requirement{{Label: "gpu", Op: task.OpExists}}
@@ -97,7 +97,7 @@ func TestNoMessageIsLostWithItsLeader(t *testing.T) {
 						}
 						return m != nil
 					})
-					time.Sleep(5 * time.Second) // if it is cut off, the others go on without its last entry
+					time.Sleep(5 * time.Second) // if the leader is disconnected, the other machines continue without its last Raft entry
 					m.crash()
 					c.net.Rejoin(m.id)
 					m.start(false)
@@ -154,7 +154,8 @@ func TestNoMessageIsLostAtARandomMoment(t *testing.T) {
 	}
 }
 
-// wantOneMessage waits for a message, and then for repeats. Each of two lost leaders may cause one, under the same id.
+// wantOneMessage checks that exactly one distinct notification arrives. Each of the two failed leaders may cause a duplicate with
+// the same id.
 func (c *cluster) wantOneMessage(repeatsWithin time.Duration) {
 	c.until(5*time.Minute, "the message", func() bool {
 		done := false

@@ -43,7 +43,7 @@ func TestLeaderWorksWhenTheOtherMachineIsOff(t *testing.T) {
 				m.crash()
 			}
 		}
-		time.Sleep(time.Second) // until its connection has closed
+		time.Sleep(time.Second) // wait until the crashed machine's connection has closed
 		id := c.submit("after", stage("a", 1, task.DefaultTTL))
 		c.until(10*time.Second, "the leader's machine works", func() bool {
 			_, held := c.ledger(c.leader().id)

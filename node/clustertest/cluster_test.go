@@ -36,13 +36,13 @@ type cluster struct {
 	net      *memnet.Network
 	oracle   *oracle
 	rand     *rand.Rand
-	rough    bool                          // clocks are off by up to a tenth and boot clocks show anything
-	pace     int                           // steps of work take so many times longer
+	rough    bool                          // if true, clock rates are off by up to 10% and boot clocks start at random values
+	pace     int                           // factor by which the simulated tasks are slowed down
 	guardLag time.Duration                 // how long a guard needs to react after its machine resumes
 	between  func(*process)                // what a process does between two steps
 	wrong    map[task.NodeID]time.Duration // how far wall clocks are off from the beginning
 	era      time.Time                     // see leader.Config
-	phone    *phone                        // gets the messages about alerts; nil = nobody does
+	phone    *phone                        // receives the alert notifications; may be nil
 	logger   *slog.Logger
 
 	mu       sync.Mutex // guards machines, which nodes read while a test may replace one
@@ -70,7 +70,7 @@ type machine struct {
 	done   sync.WaitGroup
 }
 
-// run gives f a running cluster of n machines in a bubble of virtual time.
+// run calls f with a running cluster of n machines, in virtual time.
 func run(t *testing.T, n int, f func(c *cluster)) {
 	t.Helper()
 	runWith(t, n, func(*cluster) {}, f)
@@ -86,7 +86,7 @@ func runWith(t *testing.T, n int, prepare, f func(c *cluster)) {
 		for i := range n {
 			c.add(task.NodeID(fmt.Sprintf("n%d", i+1)))
 		}
-		defer c.close() // also after a failure: goroutines that are left in the bubble would hide it
+		defer c.close() // leftover goroutines would make synctest panic and hide a test failure
 		for i, m := range c.machines {
 			m.start(i == 0)
 		}
@@ -249,7 +249,7 @@ func (c *cluster) admitAll() {
 		c.admit(m)
 	}
 	c.untilVoters()
-	// The founder votes without having registered.
+	// The first machine is a voter even before it has registered, so wait for its registration too.
 	c.until(time.Minute, "a registered founder", func() bool { n, _ := c.ledger(c.machines[0].id); return n.Online })
 }
 
@@ -396,7 +396,7 @@ func (c *cluster) checkAll() {
 		var all []seen
 		for _, m := range c.machines {
 			removed := slices.ContainsFunc(c.machines, func(o *machine) bool { return o.core != nil && o.core.Gone(m.id) })
-			if m.core == nil || m.core.Raft.Servers() == nil || removed { // nobody sends the log to a removed machine, so it may not even know that
+			if m.core == nil || m.core.Raft.Servers() == nil || removed { // a removed machine gets no more Raft entries, so its state is outdated
 				continue
 			}
 			m.core.Ledger.Read(func(s *fsm.State) {

@@ -21,7 +21,7 @@ type faultyDisk struct {
 	refuse error
 }
 
-// write stands for any write: of the log, of votes, and of attempts.
+// write simulates any disk write. It blocks while the disk hangs, and returns an error while the disk fails.
 func (d *faultyDisk) write() error {
 	for {
 		d.mu.Lock()
@@ -57,7 +57,7 @@ func (d *faultyDisk) mend() {
 	}
 }
 
-// diskStore is Raft's store on such a disk.
+// diskStore is a Raft store whose writes can hang or fail.
 type diskStore struct {
 	*raft.InmemStore
 	disk *faultyDisk

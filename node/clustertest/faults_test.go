@@ -146,7 +146,7 @@ func TestNoLeaseExpiresWithoutFaults(t *testing.T) {
 		id := c.submit("j1", long)
 		for range 2 {
 			w := c.busyWorker()
-			w.runner.pause(true) // the tasks wait; their node does not
+			w.runner.pause(true) // pause the tasks while their node keeps renewing the leases
 			time.Sleep(20 * time.Minute)
 			w.runner.pause(false)
 		}

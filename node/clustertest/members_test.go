@@ -48,9 +48,9 @@ const (
 	tick = 100 * time.Millisecond
 	// longestFault is how long a machine is away at most. With two machines there may be no leader meanwhile.
 	longestFault = 10 * time.Second
-	// electedWithin bounds an election.
+	// electedWithin is the longest time that an election may take.
 	electedWithin = 15 * time.Second
-	// grantedWithin bounds a command: it may wait for a machine that is away, and for other commands.
+	// grantedWithin is the time limit for a membership change, which may wait for an offline machine and for other changes.
 	grantedWithin = 2 * time.Minute
 )
 
@@ -110,7 +110,7 @@ func (p *people) strike() {
 	}
 }
 
-// wish adds a random command.
+// wish starts a random membership change, as if a user had asked for it.
 func (p *people) wish() {
 	leaving := 0
 	for _, w := range p.wishes {
@@ -179,12 +179,12 @@ func (p *people) leave(ctx context.Context, m *machine) error {
 	return p.c.net.Caller(m.id).Call(ctx, leader, transport.MethodLeave, &transport.LeaveRequest{}, &transport.Ack{})
 }
 
-// join has a new machine come in, if all of them can keep a log.
+// join adds a new machine, unless the cluster would then have more than eight.
 func (p *people) join() {
 	all := len(p.c.machines)
 	for _, w := range p.wishes {
 		if w.then != nil {
-			all++ // it joins now
+			all++ // count a machine that is still joining
 		}
 	}
 	if all >= 8 {

@@ -13,9 +13,10 @@ import (
 
 // Timing tolerances of the rule checks.
 const (
-	// thawGrace is how long after a thaw a process may run whose lease ended meanwhile: its guard was frozen too.
+	// thawGrace is how long a task with an expired lease may run after its frozen machine resumes. The process that kills it was
+	// frozen too.
 	thawGrace = 250 * time.Millisecond
-	// guardTick is how late a guard that runs may be.
+	// guardTick is how long after its deadline a task may be killed on a running machine.
 	guardTick = 100 * time.Millisecond
 	// expiryLate is how late a lease may expire, by the cluster clock.
 	expiryLate = 10 * task.Second
@@ -31,7 +32,7 @@ type oracle struct {
 	begun  map[task.ShardRef]task.Token // token of each shard's newest process
 	saved  map[task.ShardRef]uint64     // newest acknowledged checkpoint
 	starts map[task.ExecutionID]int
-	late   map[task.Token]bool // its process ended by itself after the node's deadline
+	late   map[task.Token]bool // leases whose task exited by itself after its deadline
 
 	events map[place]task.Event // the audit events on which all machines must agree
 	last   place
@@ -67,8 +68,8 @@ func newOracle(t *testing.T) *oracle {
 		holder: map[shardKey]task.Token{}, done: map[shardKey]bool{}, saves: map[shardKey]uint64{}}
 }
 
-// begin checks the start of a process: it is the only one of its execution, has a higher fence than all before, and continues from the newest
-// confirmed checkpoint or a later one.
+// begin checks the start of a task. No attempt may start twice, and its fencing token must be the shard's highest so far. It must
+// resume from the newest confirmed checkpoint or a later one.
 func (o *oracle) begin(p *process) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -89,8 +90,8 @@ func (o *oracle) begin(p *process) {
 	o.acting[ref][p] = true
 }
 
-// act checks a step of a process: its deadline has not passed, or the machine has just been thawed, and no other process can work on the
-// shard now.
+// act checks that a task may do work now. No other task may be working on the same shard. The task's deadline must not have
+// passed, unless its frozen machine has only just resumed.
 func (o *oracle) act(p *process) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -102,7 +103,7 @@ func (o *oracle) act(p *process) {
 	}
 	if p.lapsed() {
 		o.seen.thawed++
-		return // its result is refused
+		return // harmless, because the result of a task past its deadline is refused
 	}
 	for q := range o.acting[p.a.Ref()] {
 		if q != p && q.r.m.clock.Runs() && !q.lapsed() {
@@ -117,15 +118,15 @@ func (o *oracle) end(p *process) {
 	delete(o.acting[p.a.Ref()], p)
 }
 
-// superseded reports whether a process with a higher fence has started.
+// superseded reports whether a process with a higher fencing token has started on the same shard.
 func (o *oracle) superseded(p *process) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return p.a.Token < o.begun[p.a.Ref()]
 }
 
-// acknowledged checks a confirmed checkpoint. superseded and late are as they were before the request: a node that slept past its deadline, or
-// whose shard is somewhere else by now, must be refused.
+// acknowledged records an accepted checkpoint. It fails the test if, before the request, the task had been replaced by a newer
+// attempt (superseded) or had passed its deadline (late).
 func (o *oracle) acknowledged(p *process, seq uint64, superseded, late bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -187,7 +188,7 @@ func (o *oracle) at(kind task.EventKind, nth int) <-chan struct{} {
 	return fired
 }
 
-// law checks the rules about leases that an event could break.
+// law checks an audit event against the invariants of leases.
 func (o *oracle) law(e *task.Event) {
 	switch e.Kind {
 	case task.EventLeaseGrant:
@@ -233,7 +234,8 @@ func (o *oracle) law(e *task.Event) {
 	}
 }
 
-// grant checks a new lease: its fence is the highest, nobody else holds the shard, and the shard has not succeeded before.
+// grant checks a new lease: its fencing token is the highest, no other node holds the shard, and the shard has not succeeded
+// before.
 func (o *oracle) grant(e *task.Event) {
 	o.seen.grants++
 	if e.Token <= o.token {
@@ -252,7 +254,7 @@ func (o *oracle) grant(e *task.Event) {
 	}
 }
 
-// holds checks that an event has the current fences of its shards.
+// holds checks that an audit event carries the current fencing tokens of its shards.
 func (o *oracle) holds(e *task.Event, what string) {
 	for i, key := range keys(e) {
 		if tok := e.Token + task.Token(i); o.holder[key] != tok {
@@ -268,7 +270,7 @@ func (o *oracle) free(e *task.Event) {
 	}
 }
 
-// keys returns the shards of an event. Their fences are consecutive.
+// keys returns the shards of an audit event. Their fencing tokens are consecutive.
 func keys(e *task.Event) (out []shardKey) {
 	ranges, err := task.ParseRanges(e.Shards)
 	if err != nil {

@@ -19,10 +19,10 @@ type fakeRunner struct {
 	m      *machine
 	worker *worker.Worker
 	exits  chan runner.Exit
-	lag    time.Duration // how long after a thaw the guard looks again
+	lag    time.Duration // delay before deadlines are checked after a frozen machine resumes
 
 	mu      sync.Mutex
-	paused  bool // the tasks wait; their node does not
+	paused  bool // true while the tasks are paused; their node keeps running
 	off     bool
 	procs   map[task.ExecutionID]*process
 	changed chan struct{}
@@ -44,13 +44,14 @@ type process struct {
 	over      bool // guarded by r.mu
 }
 
-// overdue returns for how long the process has run past its deadline, below 0 before it. After a thaw its guard gets a moment.
+// overdue returns how long the process has run past its deadline, or a negative value. A machine that was frozen gets a short
+// grace period.
 func (p *process) overdue() time.Duration {
 	late := p.r.m.clock.Boot().Sub(p.deadlines.Load().Kill)
 	return min(late, p.r.m.clock.RunsFor()-thawGrace)
 }
 
-// lapsed reports whether the process is past its deadline and still runs only because its machine has just been thawed.
+// lapsed reports whether the process is past its deadline and still runs only because its frozen machine has just resumed.
 func (p *process) lapsed() bool {
 	return p.r.m.clock.Boot() >= p.deadlines.Load().Kill && p.r.m.clock.RunsFor() <= thawGrace
 }
@@ -65,7 +66,7 @@ func newFakeRunner(m *machine) *fakeRunner {
 
 func (r *fakeRunner) begin() { r.wg.Go(r.guard) }
 
-// guard kills processes at their deadlines. After a thaw it needs a moment.
+// guard kills processes at their deadlines. It reacts with a short delay after a frozen machine resumes.
 func (r *fakeRunner) guard() {
 	for {
 		select {
@@ -101,7 +102,7 @@ func (r *fakeRunner) Start(a *task.Assignment, _ *task.Spec, d task.Deadlines) e
 		return err
 	}
 	if r.m.clock.Boot() >= d.Term {
-		return task.ErrStaleToken // the disk took so long that the guard starts nothing
+		return task.ErrStaleToken // the lease ran out during the slow disk write, so the task must not start
 	}
 	p := &process{r: r, a: *a, steps: 6, stop: make(chan task.Outcome, 1)}
 	p.deadlines.Store(&d)
@@ -167,7 +168,7 @@ func (p *process) save() {
 	defer cancel()
 	seq, err := r.worker.Backend().Checkpoint(ctx, &p.a, []byte{byte(p.step + 1)})
 	if err == nil {
-		// A renewal may have arrived meanwhile.
+		// Check the deadline again, because the lease may have been renewed during the request.
 		r.m.c.oracle.acknowledged(p, seq, superseded, late && p.late())
 		p.step = seq
 	} else if late {

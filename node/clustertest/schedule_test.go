@@ -71,7 +71,7 @@ func TestALeaderWithAWrongClockFiresInTime(t *testing.T) {
 		start := time.Now()
 		c.schedule("minutely", s, stage("a", 1, task.Minute))
 		for _, off := range []time.Duration{24 * time.Hour, -2 * time.Hour, time.Hour} {
-			time.Sleep(70 * time.Second) // the others' clocks are known
+			time.Sleep(70 * time.Second) // wait until the leader has learned the other machines' clocks
 			l := c.leader()
 			l.clock.Shift(off)
 			time.Sleep(100 * time.Second)

@@ -43,7 +43,7 @@ func TestANightOfSleepCostsNoQuorum(t *testing.T) {
 	})
 }
 
-// A fourth machine gets the vote of one that is gone. That one comes back as a stand-by, until a person promotes it.
+// A fourth machine replaces a lost Raft voter. When the lost machine returns, it is a non-voter until a user promotes it.
 func TestStandbyReplacesLostVoter(t *testing.T) {
 	run(t, 4, func(c *cluster) {
 		all := c.ids()
@@ -62,7 +62,7 @@ func TestStandbyReplacesLostVoter(t *testing.T) {
 	})
 }
 
-// A leader that a person demotes first gives its lead away. Jobs go on.
+// A leader that a user demotes first transfers its leadership. Jobs keep running.
 func TestADemotedLeaderGivesItsLeadAway(t *testing.T) {
 	run(t, 4, func(c *cluster) {
 		id := c.submit("through", stage("a", 6, 10*task.Second))

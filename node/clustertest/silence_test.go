@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Leaderless counts from the moment at which the leader was lost, not from the last time that somebody asked.
+// The time without a leader counts from the loss of the leader, not from the previous call of Leaderless.
 func TestLeaderlessTimeCountsFromLossOfLeader(t *testing.T) {
 	run(t, 3, func(c *cluster) {
 		l := c.leader()

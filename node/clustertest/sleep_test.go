@@ -99,7 +99,7 @@ func TestWorkMovesBeforeASleep(t *testing.T) {
 		if n, held := c.ledger(w.id); n.Online || n.Reason != task.ReasonAsleep || held != 0 {
 			t.Errorf("online %v (%s), %d leases", n.Online, n.Reason, held)
 		}
-		c.untilDone(id, 4*time.Minute) // less than the lease
+		c.untilDone(id, 4*time.Minute) // the job must finish before the sleeping machine's lease would expire
 		if n, _ := c.ledger(w.id); n.Online || n.Reason != task.ReasonAsleep {
 			t.Errorf("still asleep, and the ledger has online %v (%s)", n.Online, n.Reason)
 		}
@@ -183,7 +183,7 @@ func TestSleepReleasesUndeliveredGrant(t *testing.T) {
 				w = m
 			}
 		}
-		c.net.CutOneWay(l.id, w.id) // its calls arrive, but the answers are lost
+		c.net.CutOneWay(l.id, w.id) // the worker's requests reach the leader, but the responses are lost
 		id := c.submit("j1", stage("a", 4, 5*task.Minute))
 		c.until(10*time.Second, "a lost grant", func() bool { _, held := c.ledger(w.id); return held > 0 })
 		wake := w.fallAsleep()

@@ -172,7 +172,7 @@ func TestTheLeaderDiesAtEveryStep(t *testing.T) {
 	}
 }
 
-// most returns how many events of a kind there are at least.
+// most returns how many events of a kind the test can rely on to happen.
 func most(kind task.EventKind) int {
 	switch kind {
 	case task.EventJobSubmit, task.EventLeaderElected:
@@ -183,7 +183,8 @@ func most(kind task.EventKind) int {
 	return 3
 }
 
-// dieAt kills the leader when the nth event of a kind has happened, after a worker's death if leases are to expire.
+// dieAt kills the leader after the nth audit event of a kind. If that event needs a crash, such as a lease expiry, it first
+// crashes a machine.
 func dieAt(t *testing.T, kind task.EventKind, nth int) {
 	run(t, 3, func(c *cluster) {
 		c.pace = 3

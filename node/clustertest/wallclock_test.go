@@ -32,7 +32,7 @@ func yearsOff(c *cluster) {
 	c.schedule("minutely", s, stage("a", 1, task.Minute))
 	long := c.submit("long", stage("a", 4, 20*task.Second))
 	c.propose(&fsm.CreateToken{ID: "kept", Hash: []byte("kept"), TTL: task.Hour, Uses: 1})
-	for _, m := range c.machines { // each leads for three minutes
+	for _, m := range c.machines { // make each machine the leader for three minutes
 		for range 20 {
 			if l := c.leader(); l == m {
 				break

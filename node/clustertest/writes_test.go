@@ -22,14 +22,14 @@ import (
 type putInput struct {
 	key   int
 	ifIs  uint64
-	bound bool // only if the key has version ifIs
+	bound bool // if true, the write succeeds only if the key has the version ifIs
 }
 
-// putOutput is its answer.
+// putOutput is the response to a write.
 type putOutput struct {
 	version  uint64
 	conflict bool
-	unknown  bool // no answer: it may have happened at any time since, or not at all
+	unknown  bool // true if no response came, so the write may take effect at any time or never
 }
 
 const (
@@ -37,7 +37,7 @@ const (
 	patience = 15 * time.Second // how long a writer waits for a response
 )
 
-// putState is a job's keys in the model.
+// putState models the versions in a job's key-value store.
 type putState struct {
 	last uint64
 	key  [putKeys]uint64

@@ -36,21 +36,22 @@ const (
 // retryDelays lists the waits between retries of a message. The last wait repeats.
 var retryDelays = []time.Duration{5 * time.Second, 30 * time.Second, 5 * time.Minute, 15 * time.Minute}
 
-// watch evaluates alert rules and sends notifications while this node is the leader. It commits each notification before sending it, so a
-// deposed leader sends nothing. The next leader resends unconfirmed ones. All its times are readings of Clock.Awake.
+// watch evaluates alert rules and sends notifications while this node is the leader. It commits each notification to the Raft log
+// before sending it, so a replaced leader sends nothing. The next leader resends unconfirmed ones. Times are monotonic
+// (Clock.Awake).
 type watch struct {
 	*term
 	problems alerts.Watch
 	began    time.Duration // when this node became the leader
 	checked  time.Duration
-	index    uint64 // ledger index at the last check
+	index    uint64 // Raft index at the last check of the alert rules
 	clock    wallClock
-	led      task.Millis   // the last observed value of State.Led
-	moved    time.Duration // when a change of State.Led was last observed
+	led      task.Millis   // the cluster's uptime (State.Led) when it was last read
+	moved    time.Duration // when the cluster's recorded uptime was last seen to change
 	pinged   time.Duration // when the last watchdog heartbeat was sent
-	old      uint64        // messages up to this number were started by an earlier leader
+	old      uint64        // notifications up to this number were queued by an earlier leader
 	failing  map[task.NodeID]plan.Failing
-	scanned  uint64        // ledger index at the last scan for failing machines
+	scanned  uint64        // Raft index at the last scan for failing machines
 	scanAt   time.Duration // earliest time of the next scan for failing machines
 	sends    sync.WaitGroup
 
@@ -86,10 +87,10 @@ func (w *watch) recordOutage(ctx context.Context) {
 	}
 	var c fsm.Command
 	w.cfg.Log.Read(func(s *fsm.State) { c = alerts.Outage(s, length, w.clock.now(s)) })
-	_, _ = w.propose(ctx, c) // on failure, only the all-clear message is lost
+	_, _ = w.propose(ctx, c) // an error only loses the notification that the outage is over
 }
 
-// check commits changed alerts and due messages, and then sends the messages.
+// check evaluates the alert rules, commits the resulting changes, and sends the notifications that are due.
 func (w *watch) check(ctx context.Context) {
 	now := w.cfg.Clock.Awake()
 	var commands []fsm.Command
@@ -155,7 +156,7 @@ func (w *watch) ping(ctx context.Context) {
 	}
 }
 
-// ledNow extrapolates the ledger's clock State.Led from the last log entry to the present.
+// ledNow estimates the cluster's current uptime. The recorded uptime, State.Led, advances only with each Raft entry.
 func (w *watch) ledNow(s *fsm.State, now time.Duration) task.Millis {
 	if s.Led != w.led {
 		w.led, w.moved = s.Led, now
@@ -197,7 +198,7 @@ func (w *watch) send(ctx context.Context, now time.Duration) {
 	})
 }
 
-// sendOne makes one attempt to deliver a notification. It commits a success at once, and failures from the third one on.
+// sendOne tries once to deliver a notification, and records the result in the Raft log. The first two failures are not recorded.
 func (w *watch) sendOne(ctx context.Context, number uint64, ch task.Channel, n task.Notification, failed int) {
 	err := w.cfg.notify(ctx, ch, n)
 	if ctx.Err() != nil {

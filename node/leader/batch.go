@@ -13,11 +13,12 @@ import (
 // batch is a log entry under construction. Its commands are the queued requests followed by the leader's own decisions.
 type batch struct {
 	fsm.Batch
-	polls  map[task.NodeID]*poll // the waiting polls that will receive the batch's grants
+	polls  map[task.NodeID]*poll // the workers' waiting requests that get shards from this batch
 	orders bool                  // true if running attempts may have to stop because of the batch
 }
 
-// step commits one batch, answers its requests and delivers its grants. It returns false if there was nothing to commit.
+// step commits the queued commands as one Raft entry, then sends out the results and assigned shards. It returns false if it had
+// nothing to commit.
 func (t *term) step(ctx context.Context) bool {
 	t.mu.Lock()
 	requests := t.queue.take()
@@ -57,8 +58,8 @@ func (t *term) step(ctx context.Context) bool {
 	return true
 }
 
-// write commits a log entry together with the time since the previous one. Time above fsm.MaxElapsed counts as idle time, and a fraction
-// of a millisecond is carried over to the next entry.
+// write sets the time since the previous Raft entry in a batch, and commits the batch. Time above fsm.MaxElapsed goes into the
+// Idle field, so that it does not shorten leases.
 func (t *term) write(ctx context.Context, entry *fsm.Batch) ([]fsm.Result, error) {
 	start := t.cfg.Clock.Awake()
 	elapsed := task.MillisOf(start - t.measured)
@@ -85,7 +86,7 @@ func (t *term) clockNeedsEntry(s *fsm.State, now task.Instant, wall int64) bool 
 	return len(s.Schedules.All()) > 0 && s.WentBack(wall, task.MillisOf(since))
 }
 
-// decide appends the decisions of package plan to a batch.
+// decide asks the scheduler (package plan) for its commands and appends them to the next Raft entry.
 func (t *term) decide(s *fsm.State, b *batch, now task.Instant) {
 	presence, polls := t.sessions.offers()
 	t.sessions.markSilent(s, presence)
@@ -133,7 +134,8 @@ func (t *term) decide(s *fsm.State, b *batch, now task.Instant) {
 	}
 }
 
-// noteFailures records which paths and programs a node has reported as missing, and whether a failure may stop a fail_fast stage.
+// noteFailures records the paths and programs that a node reports as missing. It also flags the batch if a failure may stop other
+// shards (fail_fast).
 func (t *term) noteFailures(s *fsm.State, b *batch, r *fsm.Report) {
 	for i := range r.Reports {
 		o := &r.Reports[i].Outcome
@@ -154,7 +156,7 @@ func (t *term) noteFailures(s *fsm.State, b *batch, r *fsm.Report) {
 	}
 }
 
-// coming returns previews of the jobs that a batch submits, limited to the number of shards that workers are asking for.
+// coming predicts the jobs that the commands will create. It returns no more jobs than the waiting workers could start.
 func coming(s *fsm.State, commands []fsm.Command, polls map[task.NodeID]*poll) (jobs []*fsm.Job) {
 	room := 0
 	for _, p := range polls {

@@ -42,7 +42,7 @@ func TestAJobBeginsInTheEntryThatStoresIt(t *testing.T) {
 	})
 }
 
-// A spec goes with the first assignment that a node gets of it, and again after the node has started anew.
+// A node gets a job spec only with its first shard of that job, and again after the node restarts.
 func TestASpecIsSentOnce(t *testing.T) {
 	lead(t, func(o *office) {
 		o.submit(1)

@@ -33,7 +33,8 @@ type Config struct {
 	NewJobID func() task.JobID // returns a random job id; called again if the id is in use
 	// Elected reports whether Raft has elected this node. If so, requests wait briefly for Lead to be called.
 	Elected func() bool
-	// Begin is set after a recovery or restore. The leader commits it first if the ledger still has an older generation number.
+	// Begin is the command that records a disaster recovery or restore, or nil. A new leader commits it first, unless it is
+	// already applied.
 	Begin *fsm.NewGeneration
 	// Clocks returns the wall clock times of the other members.
 	Clocks func() []time.Time
@@ -43,7 +44,7 @@ type Config struct {
 	Committed func(time.Duration)
 	// Renewed is called with the round-trip time of a lease renewal, as measured by the worker.
 	Renewed func(task.NodeID, time.Duration)
-	// Facts returns the inputs of alert rules that are not stored in the ledger.
+	// Facts returns the inputs of alert rules that are not part of the replicated state.
 	Facts func() alerts.Facts
 	// Notifier sends alert notifications. If it is nil, none are sent.
 	Notifier Notifier
@@ -66,7 +67,8 @@ type Leader struct {
 // New returns a Leader that refuses all requests until Lead is called.
 func New(cfg Config) *Leader { return &Leader{cfg: cfg} }
 
-// Lead runs one term until ctx ends. All entries that were committed in earlier terms must already be applied.
+// Lead acts as the leader for one Raft term, until ctx ends. All entries that were committed in earlier terms must already be
+// applied.
 func (l *Leader) Lead(ctx context.Context, number uint64) error {
 	t := newTerm(l.cfg, number)
 	l.term.Store(t)
@@ -79,7 +81,8 @@ func (l *Leader) Lead(ctx context.Context, number uint64) error {
 	return context.Cause(ctx)
 }
 
-// awaitTerm returns the running term. If this node has just been elected, it waits briefly for the term to begin.
+// awaitTerm returns this node's current leadership term. If the node has just been elected, it waits briefly for the term to
+// begin.
 func (l *Leader) awaitTerm(ctx context.Context) (*term, error) {
 	if began := l.began.Changed(); !l.Leading() && l.cfg.Elected() {
 		bell.WaitFor(ctx, l.cfg.Clock, electedWait, began)

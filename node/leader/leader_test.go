@@ -318,7 +318,7 @@ func TestANodeThatSleeps(t *testing.T) {
 	lead(t, func(o *office) {
 		id := o.submit(3)
 		known := o.poll(1).Assignments[0].Token
-		o.poll(2, known) // its answer is lost
+		o.poll(2, known) // ignore the response, as if it were lost
 		o.sleep(known)
 		o.log.Read(func(s *fsm.State) {
 			if n := s.Nodes.Get("b"); n.Online || n.Reason != task.ReasonAsleep || len(s.Leases.Of("b")) != 1 || s.Leases.Get(known) == nil {

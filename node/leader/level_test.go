@@ -11,12 +11,12 @@ import (
 	"lanjobs/transport"
 )
 
-// later is a command that came with the next level.
+// later is a command that needs the next version of the state machine.
 type later struct{ fsm.Command }
 
 func (later) Level() int { return fsm.Level + 1 }
 
-// registerAt registers the next start of a node whose binary has a level.
+// registerAt registers a node that supports the given version (level) of the state machine.
 func (o *office) registerAt(id task.NodeID, incarnation uint64, level int, version string) error {
 	info := task.NodeInfo{ID: id, Name: string(id), Slots: 4, Level: level, Version: version}
 	return o.try(id, transport.MethodRegister, &transport.RegisterRequest{Info: info, Incarnation: incarnation}, &transport.RegisterReply{})

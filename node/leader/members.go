@@ -17,11 +17,11 @@ type Seats interface {
 	Remove(ctx context.Context, id task.NodeID, force bool, commit func(context.Context) (fsm.Result, error)) (fsm.Result, error)
 	// Sleep demotes a machine that is about to sleep to a non-voter. It returns task.ErrNoLeader if this node is no longer the leader.
 	Sleep(ctx context.Context, id task.NodeID) error
-	// Settle adjusts Raft's voters to match the ledger, as far as it can without waiting.
+	// Settle adjusts Raft's voters to match the recorded state of the members, as far as it can without waiting.
 	Settle(ctx context.Context)
 }
 
-// settleWait is how long the reply to a node change waits for Raft's voters to be adjusted.
+// settleWait is how long a user's request to change a node waits for Raft's voters to be adjusted.
 const settleWait = 2 * time.Second
 
 // setNode commits a user's change to a machine. It waits until Raft's voters are updated, so that the user can safely switch off a demoted or
@@ -54,7 +54,7 @@ func (t *term) remove(ctx context.Context, c *fsm.SetNode, force bool) (fsm.Resu
 	})
 }
 
-// takeVote moves the vote of a machine that is about to sleep to another one, if there is one.
+// takeVote makes another machine a Raft voter, if possible, in place of one that is about to sleep.
 func (t *term) takeVote(ctx context.Context, from task.NodeID) error {
 	err := t.cfg.Seats.Sleep(ctx, from)
 	if errors.Is(err, task.ErrNoLeader) {

@@ -25,7 +25,7 @@ func (s *sessions) ordersFor(id task.NodeID, all bool) []transport.StopOrder {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	n, now := s.session(id), s.cfg.Clock.Awake()
-	fresh, orders := out[:0], make(map[task.Token]time.Duration, len(out)) // a new map drops the orders of ended attempts
+	fresh, orders := out[:0], make(map[task.Token]time.Duration, len(out)) // rebuild the map, to forget stop orders for ended attempts
 	for _, o := range out {
 		at, sent := n.orders[o.Token]
 		if all || !sent || now-at >= repeatOrder {
@@ -38,7 +38,7 @@ func (s *sessions) ordersFor(id task.NodeID, all bool) []transport.StopOrder {
 	return fresh
 }
 
-// sendOrders sends stop orders to the affected workers, by answering their waiting polls.
+// sendOrders tells workers which attempts they must stop, in the replies to their waiting requests for work.
 func (s *sessions) sendOrders() {
 	s.mu.Lock()
 	var ids []task.NodeID

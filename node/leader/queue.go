@@ -11,7 +11,7 @@ import (
 const (
 	maxQueue      = 16384     // capacity for renewals, and separately for all other commands; when full, callers are told to retry
 	maxBatchBytes = 128 << 10 // size limit of a batch; a single larger command is still accepted
-	sameJobBytes  = 128       // estimated size of a submit that shares its spec with the previous submit
+	sameJobBytes  = 128       // estimated encoded size of a submit command that repeats the previous command's job spec
 )
 
 // request is a queued command and its outcome.
@@ -72,7 +72,7 @@ func (q *queue) take() []*request {
 	return append(out, fill(&q.others, &size)...)
 }
 
-// fill takes requests from a list while they fit into the batch, and at least one. size is the batch's size so far.
+// fill removes and returns as many requests as fit into the Raft entry, but at least one. It adds their encoded size to *size.
 func fill(part *[]*request, size *int) []*request {
 	var buf []byte
 	var last *fsm.SubmitJob

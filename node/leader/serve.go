@@ -12,7 +12,7 @@ import (
 	"lanjobs/transport"
 )
 
-// calls handles the requests of workers during one term.
+// calls handles the requests of workers during one leadership term.
 type calls struct{ *term }
 
 // handler decodes and handles one kind of request.
@@ -78,7 +78,7 @@ func (c *calls) register(ctx context.Context, from task.NodeID, q *transport.Reg
 	return &transport.RegisterReply{Keep: keep}, nil
 }
 
-// status reports whether the ledger has this incarnation of a node as a member, and whether that member is online.
+// status reports whether a node is a member that has registered its current start (incarnation), and whether it is online.
 func (c *calls) status(id task.NodeID, incarnation uint64) (registered, online bool) {
 	c.cfg.Log.Read(func(s *fsm.State) {
 		n := s.Nodes.Get(id)
@@ -136,8 +136,8 @@ func (c *calls) awaitWork(ctx context.Context, from task.NodeID, q *transport.Po
 	}
 }
 
-// undelivered returns the assignments that a node has not received, because a response was lost. Their leases are already running, so the node
-// must renew them before it starts the tasks.
+// undelivered returns the shards that were assigned to a node in a response that it never received. Their leases may be about to
+// expire, so the node must renew them before it starts the tasks.
 func (c *calls) undelivered(from task.NodeID, holding []task.Token) []task.Assignment {
 	if !slices.IsSorted(holding) { // workers normally send their lease tokens sorted
 		holding = slices.Sorted(slices.Values(holding))
@@ -156,7 +156,7 @@ func (c *calls) undelivered(from task.NodeID, holding []task.Token) []task.Assig
 				bytes += len(a.Checkpoint.Data)
 			}
 			if bytes >= plan.MaxPollBytes {
-				return // the node's next poll gets the remaining assignments
+				return // the node gets the remaining shards when it next asks for work
 			}
 		}
 	})

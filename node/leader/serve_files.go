@@ -87,7 +87,7 @@ func (c *calls) keepers(_ context.Context, from task.NodeID, q *transport.Keeper
 	return reply, nil
 }
 
-// needed returns those of the caller's files that jobs still need, and that must therefore not be deleted.
+// needed tells a node which of its stored files it must keep, because jobs still need them.
 func (c *calls) needed(ctx context.Context, from task.NodeID, q *transport.NeededRequest) (*transport.SumsReply, error) {
 	if q.Sure { // commit a no-op to prove that this node is still the leader
 		if _, err := c.commit(ctx, &fsm.Report{Node: from}); err != nil {

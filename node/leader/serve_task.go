@@ -27,8 +27,8 @@ func (c *calls) statePut(ctx context.Context, _ task.NodeID, q *transport.StateP
 	return &transport.StateValue{Version: r.Version}, err
 }
 
-// reader calls f with the job of a running attempt, or returns an error if the caller does not hold the lease. Finding the lease also proves
-// that the local state is at least as new as the attempt.
+// reader calls f with the job of a running attempt, or returns an error if the caller does not hold the lease. The job includes
+// all changes that were committed before the attempt began.
 func (c *calls) reader(from task.NodeID, job task.JobID, tok task.Token, f func(*fsm.Job) error) error {
 	err := error(task.NewProblem(task.ErrStaleToken, task.ErrStaleToken.Error(), ""))
 	c.cfg.Log.Read(func(s *fsm.State) {
@@ -104,7 +104,7 @@ func (c *calls) setProgress(_ context.Context, from task.NodeID, q *transport.Pr
 	return &transport.Ack{}, err
 }
 
-// cursor saves the position of a range task and returns the shard's current range. Without a position it only reads.
+// cursor saves how far a task has come in its range of numbers, if the request says so. It returns the shard's current range.
 func (c *calls) cursor(ctx context.Context, from task.NodeID, q *transport.RangeRequest) (*transport.RangeReply, error) {
 	if q.HasCursor {
 		r, err := c.commit(ctx, &fsm.Cursor{Ref: q.Ref, Token: q.Token, Cursor: q.Cursor, RequestID: q.RequestID})

@@ -14,22 +14,22 @@ import (
 type poll struct {
 	node     task.NodeID
 	want     int
-	granting bool // true while grants for this poll are being committed
+	granting bool // true while new leases for this worker are being committed
 	reply    chan *transport.PollReply
 }
 
-// session is the leader's in-memory state for one worker. It is not replicated. Its times are readings of Clock.Awake.
+// session is the leader's in-memory state for one worker. It is not replicated. Its times are monotonic (Clock.Awake).
 type session struct {
 	poll   *poll
 	heard  time.Duration // when the node's last heartbeat arrived
-	polled time.Duration // when the node's last poll ended
+	polled time.Duration // when the node's last request for work ended
 	ever   bool          // true once this leader has received a heartbeat from the node
 	load   task.Load
-	orders map[task.Token]time.Duration // active stop orders, and when they were sent
+	orders map[task.Token]time.Duration // when the node was last told to stop each attempt, by lease token
 	specs  map[string]bool              // digests of the job specs that were already sent to the node
 }
 
-// reply answers the node's waiting poll, if there is one.
+// reply answers the node's waiting request for work, if there is one.
 func (n *session) reply(r *transport.PollReply, now time.Duration) {
 	if n.poll != nil {
 		n.poll.reply <- r
@@ -46,7 +46,7 @@ type Seen struct {
 	Load task.Load
 }
 
-// lateGrant is how long a timed-out poll still waits for grants that are already being committed for it.
+// lateGrant is how much longer a worker's timed-out request for work waits if new leases for that worker are being committed.
 const lateGrant = 2 * time.Second
 
 // sessions holds the leader's in-memory state for all workers.
@@ -82,8 +82,8 @@ func (s *sessions) session(id task.NodeID) *session {
 	return n
 }
 
-// park stores a poll until there is work. It answers the node's previous poll with an empty reply, because the worker has abandoned it. If
-// the term is over, the reply channel of the returned poll is closed.
+// park keeps a worker's request for work open until there is work. The worker has abandoned its previous request, which gets an
+// empty reply. If leadership has ended, the reply channel of the returned poll is closed.
 func (s *sessions) park(id task.NodeID, want int) *poll {
 	p := &poll{node: id, want: want, reply: make(chan *transport.PollReply, 1)}
 	s.mu.Lock()
@@ -98,15 +98,15 @@ func (s *sessions) park(id task.NodeID, want int) *poll {
 	return p
 }
 
-// dismiss sends an empty reply to the waiting poll of a node that takes no more work.
+// dismiss answers a node's waiting request for work with an empty reply, because the node takes no more work.
 func (s *sessions) dismiss(id task.NodeID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.session(id).reply(&transport.PollReply{}, s.cfg.Clock.Awake())
 }
 
-// unpark sends an empty reply to a poll that has timed out. If grants for the poll are being committed, it does so only with force, and
-// the node's next poll gets those grants.
+// unpark sends an empty reply to a request for work that has timed out. While new leases for the worker are being committed, it
+// does nothing unless force is true. After a forced reply, the worker's next request gets those leases.
 func (s *sessions) unpark(p *poll, force bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -115,15 +115,15 @@ func (s *sessions) unpark(p *poll, force bool) {
 	}
 }
 
-// answer sends assignments to a waiting poll. Without assignments, the poll keeps waiting. If a newer poll has replaced it, that poll gets
-// them and the worker must renew the leases first. specs maps digests to the JSON of job specs.
+// answer sends newly assigned shards, if there are any, to a worker that waits for work. If the worker has sent a newer request
+// meanwhile, it is told to renew the leases before it starts the tasks. specs maps digests to the JSON of job specs.
 func (s *sessions) answer(p *poll, as []task.Assignment, specs map[string]string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	p.granting = false
 	n := s.nodes[p.node]
 	if len(as) == 0 || n.poll == nil {
-		return // undelivered assignments are resent with the node's next poll
+		return // shards that were not delivered are sent when the node next asks for work
 	}
 	if n.poll != p {
 		for i := range as {
@@ -160,14 +160,14 @@ func (n *session) unsent(as []task.Assignment, specs map[string]string) (out []t
 	return out
 }
 
-// restarted forgets which specs a node has: it has registered again and may have lost them.
+// restarted forgets which job specs were sent to a node, because the node may have lost them in its restart.
 func (s *sessions) restarted(id task.NodeID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	clear(s.session(id).specs)
 }
 
-// granting marks polls for which grants are being committed.
+// granting records that new leases are being committed for these waiting workers.
 func (s *sessions) granting(polls map[task.NodeID]*poll) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -176,7 +176,7 @@ func (s *sessions) granting(polls map[task.NodeID]*poll) {
 	}
 }
 
-// offers returns the status of each worker, and the polls that are waiting for work.
+// offers returns the status of each worker, and the workers' waiting requests for work.
 func (s *sessions) offers() (map[task.NodeID]plan.Presence, map[task.NodeID]*poll) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -223,7 +223,7 @@ func (s *sessions) untilSilent(st *fsm.State) time.Duration {
 		}
 	}
 	for _, n := range s.nodes {
-		if left := n.quietAt() - now; n.poll == nil && left > -time.Second { // include deadlines that passed just after the last placement
+		if left := n.quietAt() - now; n.poll == nil && left > -time.Second { // include a worker that has just become overdue, in case the scheduler has not noticed
 			wait = min(wait, max(left, time.Second))
 		}
 	}
@@ -256,7 +256,7 @@ func (s *sessions) seen(id task.NodeID) (Seen, bool) {
 func (s *sessions) setProgress(tok task.Token, text string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(s.progress) > 10_000 { // drop stale texts; running tasks send theirs again
+	if len(s.progress) > 10_000 { // bound the map; tasks that still run will send their progress again
 		clear(s.progress)
 	}
 	s.progress[tok] = text

@@ -10,7 +10,7 @@ import (
 	"lanjobs/transport"
 )
 
-// sleep marks a node as offline before it suspends, and releases the shards whose assignments never reached it.
+// sleep marks a node as offline before it suspends. It releases the shards that were assigned to the node but never reached it.
 func (c *calls) sleep(ctx context.Context, from task.NodeID, q *transport.SleepRequest) (*transport.Ack, error) {
 	if registered, _ := c.status(from, q.Incarnation); !registered {
 		return &transport.Ack{}, nil // ignore a delayed request from before the node restarted
@@ -22,7 +22,7 @@ func (c *calls) sleep(ctx context.Context, from task.NodeID, q *transport.SleepR
 	if _, err := c.commit(ctx, &fsm.SetOnline{Node: from, Reason: task.ReasonAsleep}); err != nil {
 		return nil, err
 	}
-	// Look for undelivered assignments only after the node is marked offline, because no new ones can be granted from then on.
+	// Release the shards that never reached the node. Mark it offline first, so that it cannot get new shards in between.
 	lost := &fsm.Report{Node: from}
 	for _, a := range c.undelivered(from, q.Holding) {
 		lost.Reports = append(lost.Reports, task.Report{Job: a.Job, Stage: a.Stage, Shard: a.Shard, Token: a.Token,
@@ -36,8 +36,8 @@ func (c *calls) sleep(ctx context.Context, from task.NodeID, q *transport.SleepR
 	return &transport.Ack{}, nil
 }
 
-// reconnect marks a node as online again after a sleep or network outage. handled is true if the node has neither restarted nor changed, and so
-// needs no new registration. keep then lists its leases that are still valid.
+// reconnect marks a node as online again after a sleep or network outage, and returns the node's leases that are still valid.
+// handled is false if the node needs a full registration, for example because it has restarted.
 func (c *calls) reconnect(ctx context.Context, from task.NodeID, q *transport.RegisterRequest) (keep []task.Token, handled bool, err error) {
 	if registered, online := c.status(from, q.Incarnation); !registered || online {
 		return nil, false, nil

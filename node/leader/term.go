@@ -13,7 +13,7 @@ import (
 	"lanjobs/task/bell"
 )
 
-// Intervals of the writer's periodic work.
+// Intervals of the leader's periodic work.
 const (
 	keepAlive    = 5 * time.Second       // longest time between log entries while a lease or retry timer is running
 	collectEvery = time.Minute           // how often the leader looks for finished jobs to delete
@@ -28,7 +28,7 @@ type term struct {
 	number   uint64
 	sessions *sessions
 	wake     chan struct{} // wakes the writer goroutine
-	idle     chan struct{} // receiving blocks while the writer is committing a batch
+	idle     chan struct{} // a receive from this channel waits until no Raft entry is being committed
 	paused   atomic.Bool   // true while leadership is being transferred; no new batch is started
 
 	mu     sync.Mutex // guards queue, closed and lacks
@@ -37,7 +37,7 @@ type term struct {
 	lacks  plan.Lacks // changed only by the writer goroutine, which may therefore read it without the mutex
 
 	// Only the writer goroutine uses the following fields.
-	measured    time.Duration // awake-clock time up to which elapsed time was added to the cluster clock
+	measured    time.Duration // monotonic time at which the cluster's logical clock was last advanced
 	lastCollect time.Duration
 	lastSplit   time.Duration
 	memory      *plan.Memory
@@ -110,8 +110,8 @@ func (t *term) run(ctx context.Context) {
 	}
 }
 
-// first returns the commands that a new leader commits before all others. After a recovery or restore they raise the generation number, so
-// that old fencing tokens stay invalid. See "fences only grow" in docs/RULES.md.
+// first returns the commands that a new leader commits before all others. After a disaster recovery or restore, one of them makes
+// new fencing tokens higher than all old ones. See "fences only grow" in docs/RULES.md.
 func (t *term) first() []fsm.Command {
 	out := []fsm.Command{&fsm.Elected{Node: t.cfg.Self, Term: t.number}}
 	if b := t.cfg.Begin; b != nil {
@@ -124,7 +124,7 @@ func (t *term) first() []fsm.Command {
 	return out
 }
 
-// close ends the term and fails all queued commands and waiting polls.
+// close ends the leadership term. All queued commands and waiting requests for work fail.
 func (t *term) close() {
 	close(t.idle)
 	t.sessions.close()
@@ -144,12 +144,12 @@ func (t *term) view(s *fsm.State) *plan.View {
 	return &plan.View{State: s, Now: s.Clock, Self: t.cfg.Self, Nodes: presence, Lacks: maps.Clone(t.lacks)}
 }
 
-// now returns the cluster clock that a batch built at this moment would have.
+// now returns the time that the cluster's logical clock would show if a Raft entry were committed now.
 func (t *term) now(s *fsm.State) task.Instant {
 	return s.Clock.Add(min(task.MillisOf(t.cfg.Clock.Awake()-t.measured), fsm.MaxElapsed))
 }
 
-// led returns the value that the ledger's clock State.Led would have if a batch were committed now.
+// led returns the cluster uptime (State.Led) that a Raft entry would record if it were committed now.
 func (t *term) led(s *fsm.State) task.Millis {
 	return s.Led + task.MillisOf(t.cfg.Clock.Awake()-t.measured)
 }

@@ -15,8 +15,8 @@ const clockWait = 5 * time.Minute
 type wallClock struct {
 	cfg   *Config
 	last  time.Time     // the time of day at the last reading, or zero before the first
-	began time.Duration // monotonic time of the first reading
-	read  time.Duration // monotonic time of the last reading
+	began time.Duration // monotonic time at which the wall clock was first read
+	read  time.Duration // monotonic time at which the wall clock was last read
 	sure  bool
 }
 
@@ -34,5 +34,5 @@ func (w *wallClock) now(s *fsm.State) time.Time {
 	return w.last
 }
 
-// known reports whether the last reading is reliable enough for schedules.
+// known reports whether the cluster's time of day is reliable enough to start scheduled runs.
 func (w *wallClock) known() bool { return w.sure || w.read-w.began >= clockWait }

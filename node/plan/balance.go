@@ -6,7 +6,8 @@ import (
 	"lanjobs/task"
 )
 
-// balance returns the machine that the queue's strategy chooses for the cursor's shard, or nil if the shard must wait. f must not be empty.
+// balance chooses a machine for the current shard by the queue's load-balancing strategy. It returns nil if the shard must wait.
+// f must not be empty.
 func (p *placer) balance(c *cursor, f *fit) *member {
 	if owner := c.owner(f); owner != nil {
 		return f.ifRoom(owner)
@@ -17,8 +18,8 @@ func (p *placer) balance(c *cursor, f *fit) *member {
 	return f.leastLoaded(c.job.Spec.Home.Node)
 }
 
-// owner returns the only machine that may run the cursor's shard, or nil if the queue's strategy allows any machine. A shard with an owner
-// ignores placement.prefer and waits while the owner is busy.
+// owner returns the machine to which modulo or consistent-hash balancing maps the current shard, or nil for other strategies. The
+// shard waits while that machine is busy, and ignores placement.prefer.
 func (c *cursor) owner(f *fit) *member {
 	switch c.queue.Balance {
 	case task.BalanceModulo:
@@ -34,7 +35,7 @@ func (c *cursor) owner(f *fit) *member {
 func (f *fit) leastLoaded(home task.NodeID) (best *member) {
 	least := 0.0
 	for _, m := range f.candidates {
-		if m.free <= 0 || f.need.big+m.claimed.big > 0 && !m.enough(&f.need) { // skip machines without room (member.room, inlined for speed)
+		if m.free <= 0 || f.need.big+m.claimed.big > 0 && !m.enough(&f.need) { // skip full machines (member.room, inlined for speed)
 			continue
 		}
 		if load := m.full - m.prefers; best == nil || load < least || load == least && m.id == home {

@@ -152,13 +152,13 @@ func TestRoundRobinGoesByTurns(t *testing.T) {
 	s.submit("j", simStage("s", 1, 300_000), 50)
 	s.submit("k", simStage("s", 1, 300_000), 50)
 	var order []task.NodeID
-	for i := range 7 { // each ends before the next is placed, so least-loaded would always take the same
+	for i := range 7 { // each job ends before the next starts, so least-loaded balancing would always pick the same machine
 		id := task.JobID(fmt.Sprintf("x%d", i))
 		s.submit(string(id), simStage("s", 1, 300_000), 90)
 		tok := s.turn()[id][0]
 		order = append(order, s.s.Leases.Get(tok).Node)
 		s.end(tok)
-		if i == 0 { // the two others took n1 and n2
+		if i == 0 { // jobs j and k went to n1 and n2
 			order = append(order, "n1", "n2")
 		}
 	}

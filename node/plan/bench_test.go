@@ -53,7 +53,7 @@ func (m *mill) view(want int) *plan.View {
 	return v
 }
 
-// BenchmarkPlace is one plan over 10 machines, nothing of which is applied: ns per decision.
+// BenchmarkPlace measures the time per decision of Place with 10 machines. The decisions are not applied.
 func BenchmarkPlace(b *testing.B) {
 	for _, c := range []struct{ jobs, shards, want int }{
 		{1, 100_000, 1}, {1, 100_000, 64}, {1, 1_000_000, 1}, {10, 10_000, 64}, {10_000, 1, 1}, {100_000, 1, 1}, {100_000, 1, 64},
@@ -76,7 +76,7 @@ func BenchmarkPlace(b *testing.B) {
 	}
 }
 
-// BenchmarkMill is a busy cluster: 10 machines with one slot in 64 free at each plan, decisions applied, ends reported.
+// BenchmarkMill measures assigning and finishing shards in a busy cluster of 10 machines, each with one of its 64 slots free.
 func BenchmarkMill(b *testing.B) {
 	for _, c := range []struct{ jobs, shards int }{{1, 100_000}, {1, 1_000_000}, {100_000, 1}} {
 		b.Run(fmt.Sprintf("jobs=%d/shards=%d", c.jobs, c.shards), func(b *testing.B) {

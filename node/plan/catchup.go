@@ -9,8 +9,8 @@ import (
 	"lanjobs/task/schedule"
 )
 
-// catchesUpSerially reports whether a schedule catches up on missed runs one at a time. The leader holds such runs back itself, because the ledger's
-// overlap rule would skip all but the first. The ledger records each started run, so a new leader can continue.
+// catchesUpSerially reports whether a schedule's missed runs must start one after another. If the leader proposed them all at
+// once, the later ones would be skipped as overlapping. Each started run is replicated, so a new leader can continue.
 func catchesUpSerially(s *task.Schedule) bool {
 	return s.Missed == task.MissedAll && (s.Overlap == task.OverlapSkip || s.Overlap == task.OverlapQueue)
 }
@@ -21,7 +21,7 @@ func (t *Timetable) catchUp(s *fsm.State, e *entry, now schedule.Decision, wall 
 	began, d := !e.noticed.IsZero(), now
 	if began && e.noticed.Before(wall) {
 		d = e.calendar.Decide(e.last(), e.noticed, Done(e.known))
-	} else { // the outage is noticed now, or the clock was set back
+	} else { // catching up begins now, or begins again because the clock was set back
 		e.noticed = wall
 	}
 	madeUp := d.Missed - d.Dropped // the number of missed runs that will still be started

@@ -11,8 +11,9 @@ import (
 // minCopySpace is the free disk space in MiB that a machine needs to store backups of other machines' task logs.
 const minCopySpace = 2 << 10
 
-// LogBackup chooses the machine that backs up another machine's task logs, or returns "" if none can. It keeps the current choice, now, unless
-// that machine is unavailable or refuses the logs. load returns a machine's last reported load.
+// LogBackup chooses the machine that backs up another machine's task logs, or returns "" if none can. The argument now is the
+// current backup machine, which is kept unless it is unavailable or refuses the logs. load returns a machine's last reported
+// load.
 func LogBackup(s *fsm.State, load func(task.NodeID) task.Load, of, now task.NodeID, refuses bool) task.NodeID {
 	usable := func(n *fsm.Node) bool {
 		l := load(n.Info.ID)

@@ -136,7 +136,8 @@ func (p *placer) judgeShard(c *cursor, m, chosen *member) Kind {
 	return KindOther
 }
 
-// ownerOf returns the only machine that the queue's strategy allows for the shard's next attempt, or nil if it allows any.
+// ownerOf returns the machine to which the queue's load-balancing strategy ties the shard's next attempt, or nil if any machine
+// may run it.
 func ownerOf(c *cursor) *member {
 	if c.spec().Broadcast {
 		return nil

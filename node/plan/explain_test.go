@@ -152,7 +152,7 @@ func TestExplainAndPlaceAgree(t *testing.T) {
 			}
 			b.submit(fmt.Sprintf("x%d", i), st, 90)
 		}
-		for range r.Intn(6) { // some run, some have failed
+		for range r.Intn(6) { // start some shards, and end some of them at random
 			for _, res := range b.apply(plan.Place(b.viewOf(task.Load{}))...) {
 				for _, tok := range res.Tokens {
 					if l := b.s.Leases.Get(tok); l != nil && r.Intn(2) == 0 {

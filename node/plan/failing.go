@@ -21,7 +21,7 @@ const (
 // Failing counts a machine's recent attempts (Of), and how many of them failed and later succeeded on another machine (Failed).
 type Failing struct{ Failed, Of int }
 
-// Flagged reports whether the machine is probably the cause of the failures, and not the task.
+// Flagged reports whether so many attempts failed only on this machine that the machine is probably faulty.
 func (f Failing) Flagged() bool { return f.Failed >= failingMin && 2*f.Failed >= f.Of }
 
 func (f Failing) String() string {
@@ -45,7 +45,7 @@ func FindFailing(read func(func(*fsm.State))) map[task.NodeID]Failing {
 	return scan.Judge()
 }
 
-// Look reads the next shards and reports whether there are more.
+// Look scans a limited number of shards for failed attempts, and reports whether it must be called again.
 func (f *Failures) Look(s *fsm.State) (more bool) {
 	if f.newest == nil {
 		f.newest, f.seq = map[task.NodeID][]ending{}, s.Jobs.NextSeq()
@@ -62,7 +62,7 @@ func (f *Failures) Look(s *fsm.State) (more bool) {
 	return more && f.looks < failingLooks
 }
 
-// finish reads the remaining shards of a job. It returns false if it had to stop before the end.
+// finish scans the remaining shards of a job for failed attempts. It returns false if it reaches the scan limit first.
 func (f *Failures) finish(s *fsm.State, j *fsm.Job, end int) bool {
 	for ; f.stage < len(j.Stages); f.stage, f.shard = f.stage+1, 0 {
 		for st := &j.Stages[f.stage]; f.shard < st.Len(); f.shard++ {

@@ -17,19 +17,19 @@ type cursor struct {
 	fit     *fit
 	left    int    // number of shards of the stage that may still be granted
 	resumed bool   // true if the search continues one that an earlier call of Place interrupted
-	next    int    // position of the next shard to check, in the order in which shards are granted
-	looks   int    // number of shards that could not be placed
+	next    int    // position of the next shard to check, in scheduling order
+	looks   int    // number of shards for which no machine was found
 	work    uint64 // cached hash of the job and stage names, or 0
 	grants  []nodeGrant
 }
 
-// nodeGrant pairs a new grant with the index of the node that receives it.
+// nodeGrant pairs a command that leases shards to a node with the index of that node.
 type nodeGrant struct {
 	at    int
 	grant *fsm.Grant
 }
 
-// Before reports whether the job of c gets a slot before the job of other.
+// Before reports whether c's job gets the next free slot first. The job with fewer active shards wins, and then the older job.
 func (c *cursor) Before(other *cursor) bool {
 	return c.active < other.active || c.active == other.active && c.job.Seq < other.job.Seq
 }
@@ -38,7 +38,7 @@ func (c *cursor) spec() *task.StageSpec { return &c.job.Spec.Stages[c.stage] }
 
 func (c *cursor) history() []task.AttemptRecord { return c.job.Shard(c.stage, c.shard).History() }
 
-// share divides the free slots among the jobs in p.sharing, until no slot is left or no shard can be placed.
+// share divides the free slots fairly among jobs of equal priority, until no slot is left or no shard can be assigned.
 func (p *placer) share() {
 	for len(p.sharing) > 0 && p.free+p.own > 0 {
 		if p.grantOne(p.sharing[0]) {
@@ -50,13 +50,13 @@ func (p *placer) share() {
 	p.sharing = p.sharing[:0]
 }
 
-// queue is the state of a queue during one call of Place.
+// queue tracks a job queue's remaining capacity while Place assigns shards.
 type queue struct {
 	*fsm.Queue
 	room int // number of leases that the queue's jobs may still get
 }
 
-// begin returns a cursor at the start of an unfinished job.
+// begin returns a cursor that iterates over the ready shards of an unfinished job.
 func (p *placer) begin(j *fsm.Job) cursor {
 	c := cursor{job: j, queue: p.queues[j.Queue()]}
 	if c.queue == nil {

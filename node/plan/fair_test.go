@@ -31,13 +31,13 @@ func (s *shop) view() *plan.View {
 	return v
 }
 
-// turn places and applies, and gives the tokens granted by job.
+// turn runs the scheduler once, applies its commands, and returns the new lease tokens by job.
 func (s *shop) turn() map[task.JobID][]task.Token {
 	s.t.Helper()
 	cs := plan.Place(s.view())
 	out := map[task.JobID][]task.Token{}
 	if len(cs) == 0 {
-		return out // a leader writes nothing
+		return out // like a real leader, commit nothing if there are no commands
 	}
 	for i, r := range s.apply(cs...) {
 		for _, tok := range r.Tokens {

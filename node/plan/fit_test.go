@@ -70,7 +70,7 @@ func TestAFifthOfAMachineStaysFree(t *testing.T) {
 			t.Errorf("%s: %d granted, not %d", c.name, n, c.want)
 		}
 		b.commit(cs)
-		if after := c.load; after != (task.Load{}) { // the next heartbeat measures them too
+		if after := c.load; after != (task.Load{}) { // the next heartbeat includes the load of the new attempts
 			after.MemFreeMB -= c.want * c.ask.MemoryMB
 			after.CPU += float64(c.want*c.ask.MilliCPU) / 1000
 			v = b.viewOf(after)
@@ -81,7 +81,7 @@ func TestAFifthOfAMachineStaysFree(t *testing.T) {
 	}
 }
 
-// The system shares processors among all programs, so a small job gets its part at any time. An owner who wants otherwise reserves a part.
+// A small attempt starts even if other programs use all processors, unless the machine's owner has reserved a share.
 func TestSmallAttemptsRunBesideBusyPrograms(t *testing.T) {
 	for _, c := range []struct {
 		reserve int
@@ -119,7 +119,8 @@ func TestGrantsReserveResources(t *testing.T) {
 	}
 }
 
-// Where a big attempt runs, ordinary ones take no more than is left beside it; when it has ended they fill the slots again.
+// While an attempt with large resource needs runs, other attempts get only the remaining resources. Afterwards they fill all
+// slots again.
 func TestOrdinaryAttemptsKeepClearOfBigOnes(t *testing.T) {
 	b := newBoard(t, big("n"))
 	b.submit("big", asking(task.Resources{MilliCPU: 2000}, 1), 90)
@@ -284,7 +285,7 @@ func TestSingleCoreMachineRunsOneCoreShard(t *testing.T) {
 }
 
 func TestMachineReserveIsConfigurable(t *testing.T) {
-	for reserve, want := range map[int]int{0: 3, -1: 4, 50: 2, 70: 1} { // of 4 processors and 16 GiB
+	for reserve, want := range map[int]int{0: 3, -1: 4, 50: 2, 70: 1} { // reserved percentage -> shards that fit into 4 processors and 16 GiB
 		n := big("n")
 		n.Reserve = reserve
 		b := newBoard(t, n)

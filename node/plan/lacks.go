@@ -22,9 +22,9 @@ type lackKey struct {
 	what string // the missing path, program, user or shell
 }
 
-// Lack is a node's report that something is missing on it.
+// Lack records that a path, program, user or shell is missing on a node.
 type Lack struct {
-	Until   time.Duration // when the report expires, on the leader's awake clock
+	Until   time.Duration // when this record expires, on the leader's monotonic clock
 	message string        // the node's error text
 }
 
@@ -44,7 +44,7 @@ func (l Lacks) Note(node task.NodeID, spec *task.StageSpec, message string, awak
 	}
 }
 
-// Expire deletes the reports that have expired at the given time.
+// Expire deletes the expired records of missing paths and programs.
 func (l Lacks) Expire(awake time.Duration) {
 	maps.DeleteFunc(l, func(_ lackKey, lack Lack) bool { return lack.Until <= awake })
 }

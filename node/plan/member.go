@@ -8,7 +8,7 @@ import (
 	"lanjobs/task"
 )
 
-// member tracks a machine's capacity and new grants during one call of Place.
+// member tracks a machine's remaining capacity while Place assigns shards.
 type member struct {
 	id          task.NodeID
 	node        *fsm.Node
@@ -17,12 +17,12 @@ type member struct {
 	unavailable Kind    // why the machine gets no work at all, or "" if it is available
 	quiet       bool    // true if the machine has not asked for work recently
 	free        int     // number of shards that the machine can still accept
-	held        int     // number of slots used by leases and new grants
+	held        int     // slots used by existing leases and by the shards being assigned now
 	slot        float64 // the fraction of the machine that one slot represents
 	full        float64 // the fraction of the machine's slots that are in use
 	claimed     claim
-	booked      amounts // resources reserved by committed leases, without the new grants
-	bytes       int     // total size of the checkpoints that are sent with the machine's new grants
+	booked      amounts // resources reserved by existing leases, excluding the shards being assigned now
+	bytes       int     // total size of the checkpoints that are sent with the machine's newly assigned shards
 	at          int     // the machine's index in the ledger's node list
 	hash        uint64
 }
@@ -103,8 +103,8 @@ type candidate struct {
 type fit struct {
 	need       claim
 	candidates []candidate
-	// others is the same set without the leader's machine, which gets work last so that it stays responsive. It is nil for a broadcast, and if
-	// the set lacks either the leader's machine or any other.
+	// others holds the candidates without the leader's machine, which gets work last so that it stays responsive. It is nil if
+	// the stage runs on every machine, if the leader is not a candidate, or if it is the only one.
 	others *fit
 }
 
@@ -157,7 +157,7 @@ func (f *fit) prefers(spec *task.StageSpec, m *member) float64 {
 	return float64(len(spec.Prefer) - len(task.Unmatched(spec.Prefer, m.info)))
 }
 
-// lead returns the leader's own machine if it is used last, and nil otherwise.
+// lead returns the leader's machine if it is the fallback for when the other machines are full. Otherwise it returns nil.
 func (f *fit) lead() *member {
 	if f.others == nil {
 		return nil
@@ -165,14 +165,14 @@ func (f *fit) lead() *member {
 	return f.candidates[len(f.candidates)-1].member
 }
 
-// spare reports whether the leader's own machine is used last and can take one more attempt now. The machine keeps one slot free for its
-// work as leader, unless it has only one.
+// spare reports whether the leader's machine can take one more attempt as a fallback for the other machines. It keeps one slot
+// free to stay responsive, unless it has only one.
 func (f *fit) spare() bool {
 	m := f.lead()
 	return m != nil && m.room(&f.need) && (m.held+1 < m.info.Slots || m.info.Slots == 1)
 }
 
-// ordinary returns the machines that are tried before the leader's own.
+// ordinary returns the machines to try first. It omits the leader's machine if that is only a fallback.
 func (f *fit) ordinary() *fit { return cmp.Or(f.others, f) }
 
 // excluding returns the machines for which excluded returns false.

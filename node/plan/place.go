@@ -25,13 +25,13 @@ func Place(v *View) []fsm.Command {
 	}
 	out := make([]fsm.Command, len(p.out))
 	for i, g := range p.out {
-		slices.Sort(g.Shards) // shards with weights are placed out of order
+		slices.Sort(g.Shards) // a Grant needs sorted shard numbers, but shards may have been chosen by weight
 		out[i] = g
 	}
 	return out
 }
 
-// placer holds the working state of one call of Place.
+// placer holds the working state while Place assigns shards to machines.
 type placer struct {
 	*View
 	members []*member
@@ -60,7 +60,7 @@ func newPlacer(v *View) *placer {
 	return p
 }
 
-// fitKey identifies the cached machines of a stage in a queue. All stages without requirements share the key with a nil spec.
+// fitKey is the key for caching which machines can run a stage. spec is nil for all stages without requirements.
 type fitKey struct {
 	spec  *task.StageSpec
 	queue string
@@ -79,7 +79,7 @@ func (p *placer) fitOf(queue string, spec *task.StageSpec) *fit {
 	return f
 }
 
-// grantOne grants the next shard of a job that can be placed. It returns false if there is none.
+// grantOne assigns one more shard of a job to a machine. It returns false if no machine can take any of the job's shards.
 func (p *placer) grantOne(c *cursor) bool {
 	if c.queue.room <= 0 {
 		return false
@@ -96,7 +96,7 @@ func (p *placer) grantOne(c *cursor) bool {
 	return false
 }
 
-// beginStage prepares the cursor for the shards of its current stage.
+// beginStage prepares c to iterate over the ready shards of the job's current stage.
 func (p *placer) beginStage(c *cursor) {
 	c.begun, c.left, c.looks, c.work, c.grants = true, c.job.Grantable(c.stage), 0, 0, nil
 	if c.left > 0 {
@@ -105,17 +105,17 @@ func (p *placer) beginStage(c *cursor) {
 	}
 }
 
-// maxLooks limits how many unplaceable shards of a stage one call of Place examines.
+// maxLooks is how many shards of a stage may find no machine before Place leaves the rest of the stage to its next call.
 const maxLooks = 4096
 
-// grantOf grants the next shard of the current stage that can be placed.
+// grantOf assigns one more shard of the job's current stage to a machine, and reports whether it could.
 func (p *placer) grantOf(c *cursor) bool {
 	if !c.fit.anyRoom() {
 		return false
 	}
 	for {
 		if c.shard, c.next = c.job.NextToGrant(c.stage, c.next); c.shard < 0 {
-			if c.resumed { // the search began in the middle, so the next one must start at the first shard
+			if c.resumed { // this search skipped the stage's first shards, so ask for another search from the start
 				delete(p.Memory.looked, stageKey{c.job.ID, c.stage})
 				p.Memory.scan.more = true
 			}

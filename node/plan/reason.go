@@ -19,7 +19,7 @@ const (
 	KindUnheard   Kind = "unheard"   // the machine has not contacted the current leader yet
 	KindLacks     Kind = "lacks"     // a required path or program was recently missing on the machine
 	KindLeads     Kind = "leads"     // the machine is the leader, which gets work last and keeps a slot free
-	KindPinned    Kind = "pinned"    // the shard of a broadcast belongs to another machine
+	KindPinned    Kind = "pinned"    // the stage has one shard per machine, and this shard is for another machine
 	KindFailed    Kind = "failed_on" // the shard has failed on this machine and waits for another one
 	KindBelongs   Kind = "belongs"   // the strategy of the queue gives the shard to another machine
 	KindFull      Kind = "full"

@@ -67,7 +67,8 @@ func (m *member) lacking(need *claim) Shortage {
 // tooSmall returns the resource of which a machine has too little for an attempt even when it is idle, or the zero Shortage.
 func (m *member) tooSmall(need *claim) Shortage { return m.shortage(need, amounts{}, m.size()) }
 
-// shortage returns the first resource for which need plus used exceeds the available amount less the machine's reserve.
+// shortage returns the first resource of which the machine has too little for an attempt. The share that the machine keeps free
+// is not usable.
 func (m *member) shortage(need *claim, used, available amounts) Shortage {
 	for r, amount := range need.amounts {
 		usable, needed := available[r]-available[r]*m.reserve()/100, amount > 0
@@ -92,7 +93,7 @@ func (m *member) size() amounts {
 	return size
 }
 
-// reserve returns the percentage of a machine that stays free of attempts.
+// reserve returns the percentage of a machine's CPU, memory and disk that jobs may not use.
 func (m *member) reserve() int {
 	switch r := m.info.Reserve; {
 	case r < 0:

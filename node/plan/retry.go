@@ -7,7 +7,8 @@ import (
 	"lanjobs/task"
 )
 
-// chooseMachine returns the machine for the cursor's shard, or nil if the shard must wait. At least one machine must have room.
+// chooseMachine returns the machine for the current shard, or nil if the shard must wait. At least one machine must have free
+// capacity.
 func (p *placer) chooseMachine(c *cursor) *member {
 	switch history := c.history(); {
 	case c.spec().Broadcast:

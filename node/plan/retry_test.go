@@ -36,7 +36,7 @@ func TestRetryUsesMachineThatOnlyLostLease(t *testing.T) {
 	exit := func(code int) task.Outcome { return task.Outcome{End: task.EndExited, ExitCode: code} }
 	lost := task.Outcome{End: task.EndLeaseExpired}
 	for name, c := range map[string]struct {
-		first, second, third task.Outcome // on b, b, c; the zero value is no attempt
+		first, second, third task.Outcome // outcomes of attempts on the machines b, b and c; zero means no attempt
 	}{
 		"its exit code asked for another one": {first: exit(69), third: lost},
 		"the first has no room for its files": {first: task.Outcome{End: task.EndNoRoom}, third: lost},

@@ -7,12 +7,13 @@ import (
 	"lanjobs/fsm/ready"
 )
 
-// Place runs for every log entry, so it must not scan all of up to 100,000 ready jobs. It examines at most maxHead unplaceable jobs from the
-// front, and then maxRest more from where the previous call stopped. If jobs are left, it asks the leader to call it again.
+// Place runs for every Raft entry, so it has no time to scan 100,000 waiting jobs. It scans from the first job until maxHead jobs
+// have found no machine. It then continues where its previous call stopped, for maxRest more. If jobs are left, it asks the
+// leader to call it again.
 const (
 	maxHead = 512
 	maxRest = 512
-	// maxOwn is the lower scan limit that applies when only the leader's machine has free slots.
+	// maxOwn limits the scan of waiting jobs further when only the leader's machine has free slots.
 	maxOwn = 64
 )
 
@@ -20,10 +21,10 @@ const (
 type scan struct {
 	more  bool
 	at    mark   // the job at which the next search continues
-	since uint64 // the ledger index at which the current pass over all jobs began
+	since uint64 // the Raft index at which the current pass over all jobs began
 }
 
-// mark is a position in the order of ready jobs.
+// mark is a position in the list of ready jobs, which is sorted by priority and then by age.
 type mark struct{ priority, seq int }
 
 // after reports whether m comes after o.
@@ -31,10 +32,10 @@ func (m mark) after(o mark) bool {
 	return m.priority < o.priority || m.priority == o.priority && m.seq > o.seq
 }
 
-// first is the position before all jobs.
+// first is the position at which a scan of all ready jobs starts.
 var first = mark{math.MaxInt, 0}
 
-// scan goes through the ready jobs and grants their shards.
+// scan goes through the jobs that are ready to run and assigns their shards to machines.
 func (p *placer) scan() {
 	sc := &p.Memory.scan
 	sc.more = false
@@ -49,15 +50,15 @@ func (p *placer) scan() {
 	}
 	sc.at, all = p.walk(from, maxRest)
 	if all {
-		sc.more = sc.more || sc.since != p.State.Index // search again if the ledger has changed during this pass
+		sc.more = sc.more || sc.since != p.State.Index // scan the jobs again if the cluster's state has changed during this pass
 		sc.at = mark{}
 		return
 	}
 	sc.more = true
 }
 
-// walk places the shards of jobs, starting at a position, until the machines are full or no job is left. If it meets more than limit
-// unplaceable jobs, it stops early and returns its position and false.
+// walk assigns the shards of ready jobs to machines, until the machines are full or no job is left. It gives up once limit jobs
+// have found no machine, and then returns the position at which to continue, and false.
 func (p *placer) walk(from mark, limit int) (end mark, all bool) {
 	all, priority, unplaced := true, math.MaxInt, 0
 	p.State.EachReady(from.priority, from.seq, func(j *fsm.Job) ready.Next {
@@ -78,7 +79,7 @@ func (p *placer) walk(from mark, limit int) (end mark, all bool) {
 		switch c := p.begin(j); {
 		case c.queue.room <= 0:
 			return ready.NextQueue
-		case c.active > 0 || p.grantOne(&c): // a job without active shards gets one at once
+		case c.active > 0 || p.grantOne(&c): // a job with no running shard gets one slot before the rest are shared
 			p.sharing.Push(new(c))
 		default:
 			unplaced++
@@ -89,8 +90,8 @@ func (p *placer) walk(from mark, limit int) (end mark, all bool) {
 	return end, all
 }
 
-// placeComing gives the remaining free slots to jobs that the same log entry submits. On an idle cluster, this saves a job one commit before
-// it starts.
+// placeComing gives the remaining free slots to new jobs that are not committed yet. One Raft entry then both stores a job and
+// assigns its shards, so the job starts sooner.
 func (p *placer) placeComing(jobs []*fsm.Job) {
 	for _, j := range jobs {
 		if p.free <= 0 || p.Memory.scan.more {

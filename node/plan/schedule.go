@@ -18,8 +18,8 @@ const (
 // WatchWall is how often a leader with schedules reads its wall clock, because no timer fires when somebody sets the clock.
 const WatchWall = 10 * time.Second
 
-// Timetable says when to check each schedule next. It is computed from the ledger and a wall clock, so a new leader builds its own, and
-// neither repeats nor forgets a run. While no schedule is due, it costs almost nothing.
+// Timetable tracks when the leader must next check each schedule. A new leader rebuilds it from the replicated state, so no run
+// is repeated or lost. While no schedule is due, it costs almost nothing.
 type Timetable struct {
 	newID   func() task.JobID
 	state   *fsm.State
@@ -76,8 +76,8 @@ func (t *Timetable) Next(s *fsm.State, wall time.Time) (wait time.Duration, ok b
 	return min(max(t.queue[0].checkAt.Sub(wall), 0), WatchWall), true
 }
 
-// refresh applies the ledger's changes of schedules. Every run changes its schedule, so unchanged schedules must cost little. The ledger
-// allocates a new record for every change, so comparing pointers is enough.
+// refresh updates the timetable for schedules that were added, changed or removed. It is needed after every scheduled run, so it
+// must be fast. A changed schedule always has a new record, so comparing pointers is enough.
 func (t *Timetable) refresh(s *fsm.State) {
 	if t.state == s && t.changes == s.Schedules.Changes() {
 		return
@@ -121,7 +121,7 @@ func (t *Timetable) decide(s *fsm.State, e *entry, wall time.Time) (out []fsm.Co
 	e.checkAt = time.Time{}
 	if e.calendar == nil {
 		spec := *e.known.Spec.Schedule
-		spec.Paused = false // the ledger's paused flag overrides the one in the job file
+		spec.Paused = false // the schedule's stored paused flag overrides the one in the job file
 		calendar, err := schedule.Compile(spec, e.known.Name, time.UnixMilli(e.known.Created))
 		if err != nil {
 			return nil, 0 // a schedule with an invalid calendar never runs
@@ -156,7 +156,7 @@ func (t *Timetable) decide(s *fsm.State, e *entry, wall time.Time) (out []fsm.Co
 	return out, d.Missed
 }
 
-// fire returns the command that starts a run.
+// fire returns the command that starts one run of a schedule.
 func (t *Timetable) fire(s *fsm.State, e *entry, o schedule.Occurrence) *fsm.FireSchedule {
 	id := t.newID()
 	for s.Jobs.Get(id) != nil {
@@ -170,7 +170,8 @@ func (e *entry) skip(upTo schedule.Occurrence, missed int, reason string) *fsm.S
 	return &fsm.SkipSchedule{Name: e.known.Name, Nominal: upTo.Nominal, Due: upTo.Planned.UnixMilli(), Missed: missed, Reason: reason}
 }
 
-// last returns the latest run that was started or skipped. After a change of the schedule or the clock, only its time is set.
+// last returns the schedule's latest run that was started or skipped. Its name is empty if the schedule or the clock has been
+// changed since.
 func (e *entry) last() schedule.Occurrence {
 	if e.known.LastNominal == "" && e.known.LastDue <= e.known.Created {
 		return schedule.Occurrence{}
@@ -178,7 +179,7 @@ func (e *entry) last() schedule.Occurrence {
 	return schedule.Occurrence{Nominal: e.known.LastNominal, Planned: time.UnixMilli(e.known.LastDue)}
 }
 
-// Done returns a function that reports which runs have fired according to the ledger, see schedule.Done.
+// Done returns a function that reports whether the schedule's run for a planned time has already happened.
 func Done(sc *fsm.Schedule) schedule.Done {
 	return func(planned time.Time) (from, to time.Time, done bool) {
 		d, done := sc.DoneAt(planned.UnixMilli())
@@ -189,7 +190,7 @@ func Done(sc *fsm.Schedule) schedule.Done {
 // entryHeap orders schedules by the time of their next check. Unlike ready.Heap, it can move or remove any element.
 type entryHeap []*entry
 
-// set moves an entry to its place in the heap, and adds it if necessary. If queued is false, set removes the entry instead.
+// set inserts or repositions a schedule in the heap. If queued is false, it removes the schedule instead.
 func (h *entryHeap) set(e *entry, queued bool) {
 	if e.index >= 0 {
 		heap.Remove(h, e.index)

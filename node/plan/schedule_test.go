@@ -96,10 +96,10 @@ func TestMissedRunPoliciesAfterOutage(t *testing.T) {
 		o.pass(12*time.Minute + 46*time.Second)
 		o.elect()
 		o.pass(time.Second)
-		if made := len(o.firings("b")) - before; made < want.b || made > want.b+1 { // one may be due at this moment
+		if made := len(o.firings("b")) - before; made < want.b || made > want.b+1 { // one more run may be due right now
 			t.Errorf("%s: %d runs of b after the break, not %d", missed, made, want.b)
 		}
-		if made := len(o.firings("a")); made != want.a { // the last one was due 58 s ago: that is missed
+		if made := len(o.firings("a")); made != want.a { // the last run was due 58 s ago, so it counts as missed
 			t.Errorf("%s: %d runs of a after the break, not %d", missed, made, want.a)
 		}
 		if a, b := o.s.Schedules.Get("a"), o.s.Schedules.Get("b"); a.Missed != 6 || b.Missed < 140 {
@@ -154,11 +154,11 @@ func TestSchedulesUnderRandomLeaders(t *testing.T) {
 				o.pass(time.Duration(1+r.Intn(40)) * time.Second)
 				o.elect()
 			case 1:
-				o.shift = time.Duration(r.Intn(600)-300) * time.Second // of the leader's clock
+				o.shift = time.Duration(r.Intn(600)-300) * time.Second // set the leader's clock wrong by up to 5 minutes
 			}
 		}
 		o.shift, o.lost = 0, nil
-		o.pass(6 * time.Minute) // past whatever fired ahead of time
+		o.pass(6 * time.Minute) // wait past the planned times of all runs that started early
 		names := map[string]bool{}
 		for _, f := range o.fired {
 			if names[f.schedule+f.nominal] {
@@ -187,7 +187,7 @@ func TestWrongClockLosesNoRun(t *testing.T) {
 					o := newOffice(t, "2026-10-24T23:40:00Z") // summer time ends at 01:00
 					o.set("minutely", task.Schedule{Cron: "* * * * *", Timezone: "Europe/Berlin", Overlap: task.OverlapAllow})
 					o.set("often", task.Schedule{Every: 7 * task.Second, Missed: task.MissedSkip})
-					o.set("nightly", task.Schedule{Cron: "30 2 * * *", Timezone: "Europe/Berlin"}) // 00:30, and not again at 01:30
+					o.set("nightly", task.Schedule{Cron: "30 2 * * *", Timezone: "Europe/Berlin"}) // must run at 00:30 UTC, and not again when 02:30 local time repeats
 					o.set("once", task.Schedule{At: "2026-10-25T00:45:00Z", Timezone: "UTC"})
 					o.pass(49*time.Minute + 57*time.Second)
 					if restart {
@@ -273,7 +273,7 @@ func TestSchedulesWriteNothingBetweenRuns(t *testing.T) {
 	o.runFor = time.Second
 	o.written = 0
 	o.pass(150 * time.Minute)
-	if runs := len(o.firings("hourly")); runs != 2 || o.written != 3*runs { // fire, grant, report
+	if runs := len(o.firings("hourly")); runs != 2 || o.written != 3*runs { // each run needs three Raft entries: start, lease and result
 		t.Errorf("%d runs, %d entries", runs, o.written)
 	}
 }

@@ -28,7 +28,7 @@ type attempt struct {
 
 func (m *machine) boot() task.Boot { return task.Boot(float64(m.s.now)*m.rate*1e6) + 1e12 }
 
-// truly is how long in true time until the machine's boot clock shows b.
+// truly returns the simulated milliseconds until the machine's drifting boot clock shows b.
 func (m *machine) truly(b task.Boot) int64 { return int64(float64(b-m.boot())/m.rate/1e6) + 1 }
 
 // awake runs f now, or first thing after waking.
@@ -88,7 +88,7 @@ func (m *machine) poll(life int) {
 	m.in(10_000, func() { next(nil, true) })
 }
 
-// park is the leader's side of a poll: leases that the node does not know are sent again, to be renewed before they start.
+// park simulates how the leader handles a request for work. It resends the leases that the node has not received.
 func (m *machine) park(want int, next func([]task.Assignment, bool)) {
 	s := m.s
 	if !s.leads {
@@ -127,7 +127,7 @@ func (m *machine) deadlines(l task.LeaseTerms, sent task.Boot, ttl task.Millis) 
 	return d
 }
 
-// take starts an assignment, at once if the request that fetched it is young, else after its first renewal.
+// take starts an assigned shard. If the response was delayed, it renews the lease first.
 func (m *machine) take(a task.Assignment, sent task.Boot, fresh bool) {
 	if m.running[a.Token] != nil {
 		return
@@ -158,7 +158,8 @@ func (m *machine) act(x *attempt) {
 	m.work(x)
 }
 
-// watch kills the attempt at its deadline; the guard does so up to a tenth of a second late, never past the end.
+// watch kills the attempt at its deadline. Like a real node, it may be up to 100 ms late, but never later than the end of the
+// lease.
 func (m *machine) watch(x *attempt) {
 	at := x.d.Kill
 	m.in(m.truly(at)+int64(m.s.r.Intn(int(min(100, task.Slack(m.terms(&x.a).TTL))))), func() {
@@ -173,7 +174,7 @@ func (m *machine) watch(x *attempt) {
 	})
 }
 
-// work goes on step by step; each step is a checkpoint.
+// work simulates a task that saves a checkpoint after each step.
 func (m *machine) work(x *attempt) {
 	m.in(200+int64(m.s.r.Intn(m.s.pace)), func() {
 		if !x.acting {
@@ -195,7 +196,7 @@ func (m *machine) work(x *attempt) {
 	})
 }
 
-// end stops the process and reports until acknowledged.
+// end stops the process and resends its outcome until the leader acknowledges it.
 func (m *machine) end(x *attempt, o task.Outcome) {
 	x.acting = false
 	if m.running[x.a.Token] != x || x.reported {
@@ -261,7 +262,7 @@ func (m *machine) mishap(life int) {
 	})
 }
 
-// wake deals with the deadlines first, then with everything else.
+// wake resumes a sleeping machine. Before anything else, it kills the tasks whose deadlines have passed.
 func (m *machine) wake() {
 	m.asleep = false
 	for _, x := range m.running {

@@ -21,9 +21,9 @@ import (
 // faults says which faults a run has, as chances per decision.
 type faults struct {
 	drift, loss, sleep, crash, leader float64
-	// Mutations of the holder, to show that the test can fail.
-	share     float64 // if not 0, overrides the fraction of a lease that its holder uses
-	fromReply bool    // counts the deadline from the answer
+	// Deliberate bugs in the simulated worker, which show that the test can fail.
+	share     float64 // if not 0, the fraction of a lease's duration for which the worker runs the task
+	fromReply bool    // measures the lease from the leader's response instead of from the request
 	noKill    bool    // keeps running tasks whose leases expired during sleep
 }
 
@@ -56,7 +56,7 @@ type sim struct {
 
 	term     int
 	leads    bool
-	measured int64 // true time up to which the leader has given time to the clock
+	measured int64 // simulated time at which the leader last advanced the cluster's logical clock
 	queue    []pending
 	busy     bool
 	parked   map[task.NodeID]*simPoll
@@ -176,7 +176,7 @@ func TestNoTwoProcessesActOnAShardWhateverHappens(t *testing.T) {
 }
 
 func TestWithoutFaultsNothingExpiresInTenHours(t *testing.T) {
-	for _, leader := range []float64{0, 0.01} { // with a failover now and then too
+	for _, leader := range []float64{0, 0.01} { // without and with occasional leader changes
 		s := newSim(7, faults{drift: 0.1, leader: leader}, 3, simStage("a", 60, 60000))
 		s.pace = 1_300_000
 		if broken := s.run(36_000_000, 36_000_000); broken != "" {
@@ -191,7 +191,7 @@ func TestWithoutFaultsNothingExpiresInTenHours(t *testing.T) {
 	}
 }
 
-// The mutants of the holder must be caught; otherwise the tests above prove nothing.
+// The simulation must detect workers with deliberate lease bugs. Otherwise the tests above prove nothing.
 func TestTheSimulationCatchesWrongHolders(t *testing.T) {
 	for name, f := range map[string]faults{
 		"counts from the answer": {drift: 0.1, loss: 0.15, sleep: 0.6, leader: 0.7, fromReply: true},

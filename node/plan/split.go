@@ -8,15 +8,15 @@ import (
 	"lanjobs/fsm"
 )
 
-// split is a running shard with a range that can be divided.
+// split is a running shard whose range of numbers can be divided between two machines.
 type split struct {
 	lease *fsm.Lease
-	left  int64 // how many numbers of the range the task has not started
+	left  int64 // how many numbers in the shard's range remain to be processed
 }
 
-// Split returns commands that divide running shards with a range, so that idle machines can take a part. It divides the shards with the
-// most remaining work, as many as there is room for, and only in stages without ready shards. It reads every lease, so call it rarely, and
-// only if Place found nothing.
+// Split returns commands that split the number ranges of running shards, so that idle machines can take over a part. Shards with
+// the most remaining work go first. Stages that still have shards ready to run are skipped. Split reads every lease, so call it
+// rarely, and only if Place assigned nothing.
 func Split(v *View) []fsm.Command {
 	stages := map[stageKey][]split{}
 	wanted := map[stageKey]int{}

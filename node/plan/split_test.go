@@ -24,11 +24,11 @@ func skewed(t *testing.T, splits bool) (ticks int, shards int) {
 	}
 	type work struct {
 		next int64
-		busy int // ticks until the number begun is done
+		busy int // ticks until the task finishes its current number
 	}
 	works := map[task.Token]*work{}
 	done := map[int64]int{}
-	asked := map[task.Token]int64{} // where its task was when it was asked to be split
+	asked := map[task.Token]int64{} // each task's position when a split was last requested
 	for ticks = 0; !s.s.Jobs.Get("j").State.Final(); ticks++ {
 		if ticks > 5000 {
 			t.Fatal("it does not end")
@@ -107,7 +107,7 @@ func TestNothingIsSplitWhileShardsOfTheStageAreReadyOrNoMachineIsIdle(t *testing
 		s.s.Leases.Each(func(l *fsm.Lease) {
 			defer s.apply(&fsm.Cursor{Ref: l.Ref, Token: l.Token, Cursor: int64(l.Ref.Shard)*100 + 1})
 		})
-		if c.name == "ready" { // there is room, and something to fill it
+		if c.name == "ready" { // add a free machine, which can take a ready shard without a split
 			s.apply(&fsm.RegisterNode{Info: task.NodeInfo{ID: "new", Name: "new", Slots: 2}, Incarnation: 1})
 		}
 		got := plan.Split(s.view())

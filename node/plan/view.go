@@ -10,12 +10,12 @@ import (
 // View is the input for the leader's scheduling decisions.
 type View struct {
 	State  *fsm.State
-	Now    task.Instant // the cluster clock that the next batch will have
-	Led    task.Millis  // the value of State.Led after the next batch; job time limits are compared with it
+	Now    task.Instant // the cluster's logical clock after the next Raft entry
+	Led    task.Millis  // the cluster's uptime after the next Raft entry; decides which jobs have timed out
 	Self   task.NodeID  // the leader's own node
 	Nodes  map[task.NodeID]Presence
 	Memory *Memory
-	// Coming lists previews of the jobs that the next log entry submits, so that the same entry can grant their shards.
+	// Coming lists the jobs that the next Raft entry will create, so that the same entry can assign their shards to nodes.
 	Coming []*fsm.Job
 	// Lacks lists the paths and programs that were recently missing on nodes. It may be nil.
 	Lacks Lacks
@@ -24,11 +24,12 @@ type View struct {
 	Stranger bool
 }
 
-// Memory is the state that placement keeps between two calls of Place. The grants of one call must be applied or discarded before the next.
+// Memory is the scheduler's state between two calls of Place. The commands from one call must be applied or discarded before the
+// next call.
 type Memory struct {
 	scan   scan
 	turns  map[string]int   // for each round-robin queue, the index of the node whose turn is next
-	looked map[stageKey]int // for each stage, the position at which an interrupted search continues
+	looked map[stageKey]int // for each stage, where the next call of Place continues its search for shards
 }
 
 type stageKey struct {

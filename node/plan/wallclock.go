@@ -5,16 +5,16 @@ import (
 	"time"
 )
 
-// farAhead is how far a wall clock may be after the last known time. It is years, because a cluster may be off for long. It excludes clocks
-// with an empty battery or an overflow, which show 2099 or 2106.
+// farAhead is how far a wall clock may be ahead of the last known time and still be trusted. It allows for a cluster that was off
+// for years, but rejects broken clocks, which typically show 2099 or 2106.
 const farAhead = 20 * 365 * 24 * time.Hour
 
 // clockTolerance is the tolerance within which two machines' wall clocks count as equal. It allows for network delay.
 const clockTolerance = 2 * time.Second
 
-// WallClock returns the median of the members' wall clocks, including the leader's own. last is the time extrapolated from the last log entry,
-// and breaks the tie if the number of clocks is even. Clocks before era or decades after last are ignored. sure is false if all clocks were
-// ignored.
+// WallClock returns the median of the members' wall clocks, including the leader's own. The argument last is the expected time,
+// estimated from the latest Raft entry; it breaks ties. A clock is ignored if it is earlier than the date era or decades ahead.
+// sure is false if all were ignored.
 func WallClock(own time.Time, others []time.Time, last, era time.Time) (now time.Time, sure bool) {
 	if last.Before(era) {
 		last = era

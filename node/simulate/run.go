@@ -32,7 +32,7 @@ func Run(scenario Scenario, w io.Writer) error {
 	return err
 }
 
-// run is a running scenario.
+// run holds the state of one simulation of a scenario.
 type run struct {
 	Scenario
 	state   *fsm.State
@@ -59,7 +59,7 @@ func newRun(s Scenario) *run {
 	return r
 }
 
-// continues reports whether tick t is part of the scenario.
+// continues reports whether the simulation goes on to time step t.
 func (r *run) continues(t int) bool {
 	if r.Until > 0 {
 		return t <= r.Until

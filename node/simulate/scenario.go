@@ -20,7 +20,7 @@ type Scenario struct {
 	TTL       int              `yaml:"ttl"`       // duration of a lease in ticks; defaults to 3
 	Heartbeat int              `yaml:"heartbeat"` // ticks between lease renewals; defaults to 1
 	RunFor    int              `yaml:"run_for"`   // minimum run time of a shard in ticks; defaults to 1
-	Window    int              `yaml:"window"`    // tick before which no shard ends
+	Window    int              `yaml:"window"`    // the earliest tick at which a shard may finish
 	Triggers  []int            `yaml:"triggers"`  // ticks at which the job is submitted; defaults to tick 0
 	Keyed     bool             `yaml:"keyed"`     // shards have keys, so work that has succeeded once is skipped
 	Lost      map[string][]int `yaml:"lost"`      // ticks at which a worker fails

@@ -81,13 +81,13 @@ func formatShards(shards []int) string {
 	return strings.Trim(fmt.Sprint(shards), "[]")
 }
 
-// shardsOf returns the sorted shard numbers of the current tick's matching events.
+// shardsOf returns the sorted numbers of the shards in those events of the current simulation step for which match returns true.
 func (r *run) shardsOf(match func(*task.Event) bool) (shards []int) {
 	for i := range r.events {
 		if !match(&r.events[i]) {
 			continue
 		}
-		ranges, _ := task.ParseRanges(r.events[i].Shards) // the ledger writes only valid ranges
+		ranges, _ := task.ParseRanges(r.events[i].Shards) // cannot fail: audit events contain only valid ranges
 		for _, part := range ranges {
 			for k := part.First; k <= part.Last; k++ {
 				shards = append(shards, k)

@@ -11,7 +11,7 @@ import (
 	"lanjobs/transport"
 )
 
-// Limits for explaining the shards of one job. They are needed because the ledger is locked meanwhile.
+// Limits on the work of explaining why a job's shards wait. The replicated state is locked during that work.
 const (
 	MaxReasons = 100    // the most distinct reasons in a list; the rest are grouped as "further reasons"
 	maxLooks   = 20_000 // the most shards that are explained individually
@@ -86,8 +86,8 @@ func (e *Explainer) Job(j *fsm.Job, chosen func(stage, shard int) bool) []transp
 	return out
 }
 
-// list adds the reasons why a stage's shards do not run. Shards without a reason of their own share one entry, because there may be a
-// million.
+// list adds to l the reasons why a stage's shards do not run. Shards that wait for the same reason are explained once, as there
+// may be a million.
 func (s *Stage) list(l *list, chosen func(stage, shard int) bool) {
 	if s.stage.Reason != "" && s.stage.State.Done() {
 		l.add(s.spec.Name, "", -1, fmt.Sprintf("the stage is %s: %s", s.stage.State, s.stage.Reason), "")
@@ -119,7 +119,8 @@ func (s *Stage) list(l *list, chosen func(stage, shard int) bool) {
 	}
 }
 
-// listOne explains one shard individually. It adds nothing and returns false if the stage's common explanation applies to the shard.
+// listOne adds to l the reason why shard k does not run. It returns false instead if the reason is the same as for the stage's
+// other shards.
 func (s *Stage) listOne(l *list, k int, sh *fsm.Shard) bool {
 	l.looks++
 	ready := s.ready(sh)

@@ -75,7 +75,7 @@ func (e *Explainer) describe(reasons []plan.Reason, queue string, spec *task.Sta
 func (e *Explainer) machine(r *plan.Reason, queue string, spec *task.StageSpec) machine {
 	n := e.Nodes.Get(r.Node)
 	m := machine{node: n, name: n.Name(), kind: r.Kind}
-	if m.able() && n.Online && e.members.Silent(n) { // without a leader, the ledger cannot record that a machine has stopped answering
+	if m.able() && n.Online && e.members.Silent(n) { // an unreachable machine stays recorded as online while the cluster has no leader
 		m.kind = plan.KindSilent
 	}
 	ago, heard := e.members.Heard(r.Node)
@@ -119,7 +119,7 @@ func (e *Explainer) machine(r *plan.Reason, queue string, spec *task.StageSpec) 
 	case plan.KindLacks:
 		m.why, m.fix = "cannot start it: "+r.Missing, "mount or install it there; the machine is checked again within "+duration.Long(plan.LackFor.Seconds())
 	case plan.KindLeads:
-		m.why = "is the leader and keeps its last slot free " + slots // describe replaces this text if the leader only yields to another machine
+		m.why = "is the leader and keeps its last slot free " + slots // describe replaces this text if the real reason is that other machines go first
 	case plan.KindPinned:
 		m.why = "has its own shard of the broadcast; this shard is for " + e.Nodes.NameOf(r.Owner)
 	case plan.KindFailed:

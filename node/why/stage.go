@@ -19,7 +19,7 @@ type Stage struct {
 	stage *fsm.Stage
 	spec  *task.StageSpec
 
-	shared *answer // caches the explanation for all shards that have no reason of their own
+	shared *answer // cached explanation that applies to most waiting shards of the stage
 }
 
 // Stage returns the explainer for the shards of one stage of a job.
@@ -29,14 +29,14 @@ func (e *Explainer) Stage(j *fsm.Job, i int) *Stage {
 
 // answer explains why a shard does not run, with either one general reason or one reason per machine.
 type answer struct {
-	why, fix string // the general reason and its fix, if the reason does not depend on a machine
+	why, fix string // why the shard waits and what the user can do; empty if the reason differs by machine
 	machines []machine
 }
 
-// next reports whether a machine takes the shard next.
+// next reports whether some machine is about to start the shard.
 func (a *answer) next() bool { return a.why == "" && slices.ContainsFunc(a.machines, machine.takes) }
 
-// ready reports whether a shard is ready to be granted.
+// ready reports whether a shard is ready to be assigned to a machine.
 func (s *Stage) ready(sh *fsm.Shard) bool {
 	return s.stage.State == task.StageOpen && sh.State == task.ShardPending && sh.Due <= s.Clock && !s.job.State.Final()
 }
@@ -46,8 +46,8 @@ func (s *Stage) waits(sh *fsm.Shard) bool {
 	return s.stage.State == task.StageOpen && sh.State == task.ShardPending && sh.Due > s.Clock
 }
 
-// ordinary reports whether a shard shares the stage's common explanation. In a waiting stage all shards do. A ready shard does unless it
-// has failed before or is pinned to a machine.
+// ordinary reports whether a shard waits for the same reason as the rest of its stage, so that one explanation serves them all.
+// That is not so if the shard has failed before or must run on a particular machine.
 func (s *Stage) ordinary(sh *fsm.Shard) bool {
 	if s.stage.State == task.StageWaiting {
 		return true
@@ -59,7 +59,7 @@ func (s *Stage) ordinary(sh *fsm.Shard) bool {
 	return q == nil || q.Balance != task.BalanceModulo && q.Balance != task.BalanceConsistentHash
 }
 
-// ask asks the planner why shard k does not run. It caches the result for shards that share the stage's common explanation.
+// ask asks the scheduler why shard k does not run. It caches the answer if it also applies to the stage's other shards.
 func (s *Stage) ask(k int) *answer {
 	ordinary := s.ordinary(s.stage.At(k))
 	if ordinary && s.shared != nil {
@@ -107,7 +107,7 @@ func (s *Stage) generalReason(kind plan.Kind, k int) (why, fix string) {
 	return "is " + s.stage.At(k).State.String(), ""
 }
 
-// needed names the stages that the stage still waits for.
+// needed describes the unfinished stages that this stage depends on.
 func (s *Stage) needed() string {
 	var texts []string
 	for _, name := range s.spec.Needs {
@@ -237,7 +237,7 @@ func (s *Stage) attemptsUsed(sh *fsm.Shard) string {
 	return fmt.Sprintf(" (%d of %d attempts used)", sh.Fails, s.spec.Retry.Attempts)
 }
 
-// assignedLong is how long a shard may stay assigned without starting before that is mentioned.
+// assignedLong is how long a machine may take to confirm an assigned shard before users are told about the delay.
 const assignedLong = 10 * task.Second
 
 // explainLeased explains why a leased shard makes no normal progress, for example because its machine is draining. It returns "" if all is well.

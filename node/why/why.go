@@ -11,7 +11,7 @@ import (
 	"lanjobs/task"
 )
 
-// Members provides facts about machines that are not in the ledger.
+// Members provides facts about machines that are not in the replicated state, such as the age of their last heartbeat.
 type Members interface {
 	// Silent reports whether a machine does not answer.
 	Silent(n *fsm.Node) bool
@@ -36,7 +36,7 @@ func New(v *plan.View, m Members) *Explainer {
 	return &Explainer{State: v.State, plan: v, members: m, fits: map[string][]machine{}}
 }
 
-// maxNotes limits the calls of plan.Explain for the notes of one API response.
+// maxNotes limits how many waiting jobs get an explanation from the scheduler in one API response.
 const maxNotes = 500
 
 // Note returns the most important thing to know about a job: why it waits, or what to do next. "" means that all is well.
