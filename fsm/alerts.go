@@ -256,7 +256,7 @@ func (c *SetAlert) open(s *State, i int) Result {
 		})
 	} else {
 		if open := without(a.List, func(al *Alert) bool { return !al.Open() }); len(open) >= MaxOpenAlerts {
-			return refuse(task.ErrTooLarge, "", "there are %d open alerts, which is the limit", len(open))
+			return refuse(task.ErrTooLarge, "", "the cluster has reached its limit of %d open alerts", len(open))
 		}
 		list := without(a.List, func(al *Alert) bool { return !al.Open() && s.Led-al.Closed > alertMemory })
 		if len(list) >= maxAlerts {
@@ -321,7 +321,7 @@ func (c *SetChannel) apply(s *State) Result {
 	case c.Only != nil && *c.Only != "" && (len(*c.Only) > task.MaxMessageLength || c.Only.Check() != nil):
 		return refuse(task.ErrInvalid, "node=NAME, job=NAME, queue=NAME or rule=NAME", "%q is not a valid alert filter", clipID(*c.Only))
 	case !found && len(a.Channels) >= maxChannels:
-		return refuse(task.ErrTooLarge, "", "there are %d channels, which is the limit", maxChannels)
+		return refuse(task.ErrTooLarge, "", "the cluster has reached its limit of %d notification channels", maxChannels)
 	case !found:
 		a.Channels = slices.Insert(slices.Clone(a.Channels), i, &task.Channel{Name: c.Name, Min: task.SeverityLow})
 	}
@@ -373,7 +373,7 @@ func (c *SetSilence) apply(s *State) Result {
 	case int64(c.Until) <= s.Wall:
 		return refuse(task.ErrInvalid, "", "the end of a silence must be in the future")
 	case len(list) >= maxSilences:
-		return refuse(task.ErrTooLarge, "", "there are %d silences, which is the limit", maxSilences)
+		return refuse(task.ErrTooLarge, "", "the cluster has reached its limit of %d alert silences", maxSilences)
 	}
 	if i := slices.IndexFunc(list, func(si *task.Silence) bool { return si.Only == c.Only && si.Until == c.Until }); i >= 0 {
 		return Result{Existed: true}
@@ -400,7 +400,7 @@ func (c *SetAlertRule) apply(s *State) Result {
 	case !validID(c.Rule) || c.Severity != nil && *c.Severity != "" && !c.Severity.Valid():
 		return refuse(task.ErrInvalid, "", "a rule needs a name, and a severity: high, low, note or off")
 	case !found && len(a.Rules) >= maxRules:
-		return refuse(task.ErrTooLarge, "", "there are %d changed rules, which is the limit", maxRules)
+		return refuse(task.ErrTooLarge, "", "the cluster has reached its limit of %d customized alert rules", maxRules)
 	}
 	r := RuleSetting{Rule: c.Rule}
 	rules := slices.Clone(a.Rules)
@@ -438,7 +438,7 @@ func (c *StartNotification) apply(s *State) Result {
 	a := &s.Alerts
 	ch := a.Channel(c.Channel)
 	if ch == nil || !validID(c.Kind) || len(c.Group) > 2*task.MaxMessageLength || len(c.Alerts) == 0 || len(c.Alerts) > maxAlerts {
-		return refuse(task.ErrInvalid, "", "a message needs a channel, a kind and alerts")
+		return refuse(task.ErrInvalid, "", "a notification needs an existing channel, a kind and at least one alert")
 	}
 	if slices.ContainsFunc(a.Sending, func(m *Message) bool { return m.Channel == c.Channel && m.Group == c.Group }) {
 		return refuse(task.ErrConflict, "", "a notification about %s is already queued for channel %s", c.Group, c.Channel)

@@ -290,9 +290,8 @@ const crashLoopMessage = "a machine went down while running this shard 3 times i
 // countNodeDown counts an attempt whose node went down, and reports whether the shard must now fail. A checkpoint resets the count, because it
 // shows progress.
 //
-// Two cases count. The first is a crash of the node or guard; running attempts survive a node crash, so it only affects attempts that were
-// starting. The second is a shutdown during a broadcast shard, which would otherwise shut down the same machine for ever. Sleep and network
-// failures do not count.
+// An attempt counts if a crash of the node, or of the process that supervises tasks, ended it. A shutdown counts only if the shard is pinned
+// to the machine, because its task could otherwise shut that machine down forever. Sleep and network failures do not count.
 func (e shardEdit) countNodeDown(o task.Outcome) bool {
 	shutDown := o.End == task.EndShutdown && o.RunMillis > 0 && e.j.PinnedTo(e.i, e.k) != ""
 	if !o.End.Crashed() && !shutDown {

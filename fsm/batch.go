@@ -26,7 +26,7 @@ const MaxElapsed = 10 * task.Second
 // Command is one change of the replicated state. Each command type is declared next to its apply method.
 type Command interface{ apply(*State) Result }
 
-// ErrorOf takes the results of proposing a command. It returns err if the proposal failed, and otherwise the ledger's refusal, if any.
+// ErrorOf returns err if a command could not be committed. Otherwise it returns the error from applying the command, if any.
 func ErrorOf(r Result, err error) error {
 	if err == nil && r.Err != nil {
 		return r.Err
@@ -191,9 +191,11 @@ type sameSubmit struct {
 	By        string
 }
 
-func (*sameSubmit) apply(*State) Result { panic("fsm: DecodeBatch replaces it") }
+func (*sameSubmit) apply(*State) Result {
+	panic("fsm: cannot apply a sameSubmit; DecodeBatch must convert it to a SubmitJob")
+}
 
-// SameJob reports whether two commands submit the same spec.
+// SameJob reports whether two commands submit the same job spec.
 func (c *SubmitJob) SameJob(o *SubmitJob) bool {
 	return o != nil && bytes.Equal(c.Spec, o.Spec) && bytes.Equal(c.Digest, o.Digest)
 }

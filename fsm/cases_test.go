@@ -78,7 +78,7 @@ func TestShardsOfLostNodeBecomePending(t *testing.T) {
 	}
 }
 
-func TestAReportOvertakesTheConfirmation(t *testing.T) {
+func TestReportMayArriveBeforeFirstRenewal(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, node("a", 1), submit("j1", stage("main", 1)))
 	tok := l.one("j1", 0, 0)
@@ -113,7 +113,7 @@ func TestDoneShardsAreNotRunAgain(t *testing.T) {
 	}
 }
 
-func TestOneBadShardSpoilsNoOther(t *testing.T) {
+func TestFailedShardDoesNotAffectOthers(t *testing.T) {
 	for _, c := range []struct {
 		success task.Success
 		want    task.JobState

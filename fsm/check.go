@@ -33,7 +33,7 @@ func (c *checker) add(format string, args ...any) {
 func (c *checker) records() error {
 	s := c.s
 	if s.Clock < 0 || s.Led < task.Millis(s.Clock) || s.Led > maxLed || s.Cluster.Generation > maxGeneration || s.Cluster.Fence > maxToken {
-		c.add("a counter is out of range: clock %d, led %d, generation %d, fence %d", s.Clock, s.Led, s.Cluster.Generation, s.Cluster.Fence)
+		c.add("a counter is out of range: clock %d, uptime %d, generation %d, lease counter %d", s.Clock, s.Led, s.Cluster.Generation, s.Cluster.Fence)
 	}
 	for i, n := range s.Nodes.list {
 		if s.Nodes.at[n.Info.ID] != int32(i) {
@@ -65,7 +65,7 @@ func (c *checker) records() error {
 		case sc.Waiting != nil && len(s.Schedules.runs[sc.Name]) == 0:
 			c.add("schedule %s: a run waits although no other is active", sc.Name)
 		case len(sc.Recent) > recentRuns:
-			c.add("schedule %s keeps %d runs", sc.Name, len(sc.Recent))
+			c.add("schedule %s has too many runs in its history: %d", sc.Name, len(sc.Recent))
 		}
 		last = sc.Name
 	}
@@ -91,10 +91,10 @@ func (c *checker) job(j *Job) string {
 		return "the job's id or request id is not unique"
 	}
 	if !slices.Contains(task.JobStates, j.State) {
-		return "its state is invalid"
+		return "the job's state is invalid"
 	}
 	if j.Priority < 0 || j.Priority > maxPriority {
-		return "it has priority " + itoa(j.Priority)
+		return "the job has the invalid priority " + itoa(j.Priority)
 	}
 	open := false
 	for i := range j.Stages {
@@ -102,7 +102,7 @@ func (c *checker) job(j *Job) string {
 		open = open || st.State == task.StageOpen
 		p := c.stage(j, i)
 		if j.State.Final() && !st.State.Done() {
-			p = "its job has ended"
+			p = "the stage is unfinished, but its job has ended"
 		}
 		for k := 0; p == "" && k < st.Len(); k++ {
 			sh := st.At(k)
@@ -111,7 +111,7 @@ func (c *checker) job(j *Job) string {
 			}
 		}
 		if p != "" {
-			return fmt.Sprintf("stage %d is %s and counts %v: %s", i, st.State, st.Counts, p)
+			return fmt.Sprintf("stage %d is %s, with shard counts %v: %s", i, st.State, st.Counts, p)
 		}
 	}
 	if !j.State.Final() && !open {
@@ -127,19 +127,19 @@ func (c *checker) stage(j *Job, i int) string {
 	needs := slices.ContainsFunc(j.Spec.needs[i], func(need int) bool { return !j.Stages[need].State.Done() })
 	switch {
 	case n < spec.Shards || n > spec.Shards && !dynamic(spec) && spec.Range == nil:
-		return "it has the wrong number of shards"
+		return "the stage has the wrong number of shards"
 	case dynamic(spec) && len(st.Items)+len(st.Pins) != n:
-		return "items and shards differ in number"
+		return "the number of items differs from the number of shards"
 	case st.State == task.StageOpen && (ended == n || needs):
-		return "all its shards have ended, or a stage that it needs has not"
+		return "the stage is open, but all its shards have ended or a dependency is unfinished"
 	case st.State == task.StageWaiting && (!needs || pending != n):
 		return "the stage is waiting, but its dependencies have ended or a shard has started"
 	case st.State.Done() && st.State != task.StageSkipped && ended < n:
 		return "the stage has ended with unfinished shards"
 	case st.State == task.StageSucceeded && succeeded != n:
-		return "not all its shards succeeded"
+		return "the stage has succeeded, but not all of its shards have"
 	case st.Stopping && (st.State != task.StageOpen || pending > 0):
-		return "it is being stopped, and a shard still waits"
+		return "the stage is being stopped, but it is not open or still has a pending shard"
 	case spec.Parallelism > 0 && st.Active() > spec.Parallelism:
 		return "more shards run than parallelism allows"
 	case spec.Range == nil || n == spec.Shards: // no shard was split, so there are no ranges to verify
@@ -153,12 +153,12 @@ func (c *checker) stage(j *Job, i int) string {
 	at := spec.Range.Start
 	for _, p := range parts {
 		if p.Start != at || p.End <= p.Start {
-			return "its shards do not cover its range, each number once"
+			return "the ranges of the stage's shards overlap or leave a gap"
 		}
 		at = p.End
 	}
 	if at != spec.Range.End {
-		return "its shards do not cover its range to the end"
+		return "the last shard does not end where the stage's range ends"
 	}
 	return ""
 }
@@ -170,7 +170,7 @@ func (c *checker) shard(j *Job, i, k int, sh *Shard) string {
 	case sh.Token > s.Cluster.newestToken():
 		return "the shard's lease token was never issued"
 	case sh.Token != 0 && (sh.Node < 0 || int(sh.Node) >= len(s.Nodes.list)):
-		return "its node does not exist"
+		return "the shard's node does not exist"
 	case !sh.State.Leased():
 		if sh.Due != 0 && !(open && sh.State == task.ShardPending) {
 			return "the shard has a deadline, but neither a lease nor a retry delay"
@@ -180,13 +180,13 @@ func (c *checker) shard(j *Job, i, k int, sh *Shard) string {
 	l, pin := s.Leases.Get(sh.Token), j.PinnedTo(i, k)
 	switch {
 	case l == nil || *l != Lease{task.ShardRef{Job: j.ID, Stage: i, Shard: k}, j.Seq, sh.Token, s.Nodes.At(sh.Node).Info.ID, sh.Due}:
-		return "its lease does not match its record"
+		return "the shard's record does not match the lease index"
 	case pin != "" && pin != l.Node:
-		return "it runs on another node than it is pinned to"
+		return "the shard is pinned to one node but runs on another"
 	case !open:
 		return "the shard is leased, but its stage is not open"
 	case sh.Due > s.Clock.Add(j.Spec.Stages[i].Lease.TTL):
-		return "its lease lasts longer than its TTL"
+		return "the shard's lease lasts longer than its TTL"
 	}
 	return ""
 }
@@ -196,7 +196,7 @@ func (c *checker) index() error {
 	s := c.s
 	same := func(what string, have, want any) {
 		if have != want {
-			c.add("%s: %v, must be %v", what, have, want)
+			c.add("inconsistent index: %s: got %v, want %v", what, have, want)
 		}
 	}
 	fresh := s.records()
@@ -216,11 +216,11 @@ func (c *checker) index() error {
 		same("no lease ends before Leases.due", s.Leases.due <= fresh.Leases.due, true)
 	}
 	for _, n := range s.Nodes.list {
-		same("booked on "+string(n.Info.ID), s.Leases.Booked(n.Info.ID), fresh.Leases.Booked(n.Info.ID))
-		same("held by "+string(n.Info.ID), len(s.Leases.Of(n.Info.ID)), len(fresh.Leases.Of(n.Info.ID)))
+		same("resources reserved on node "+string(n.Info.ID), s.Leases.Booked(n.Info.ID), fresh.Leases.Booked(n.Info.ID))
+		same("leases held by node "+string(n.Info.ID), len(s.Leases.Of(n.Info.ID)), len(fresh.Leases.Of(n.Info.ID)))
 	}
 	for _, sc := range s.Schedules.list {
-		same("runs of "+sc.Name, slices.Equal(s.Schedules.runs[sc.Name], fresh.Schedules.runs[sc.Name]), true)
+		same("unfinished runs of schedule "+sc.Name, slices.Equal(s.Schedules.runs[sc.Name], fresh.Schedules.runs[sc.Name]), true)
 	}
 	for i, q := range fresh.Queues {
 		have := s.Queues[i]
@@ -229,16 +229,16 @@ func (c *checker) index() error {
 	for j := range s.Jobs.Each {
 		want := fresh.Jobs.BySeq(j.Seq)
 		if !j.State.Final() {
-			same("queue of "+string(j.ID), j.queue, s.Queues.Get(want.queue.Name))
-			same("grants of "+string(j.ID), j.queue.ready.Has(j.Priority, j.Seq), want.queue.ready.Has(j.Priority, j.Seq))
+			same("queue of job "+string(j.ID), j.queue, s.Queues.Get(want.queue.Name))
+			same("readiness of job "+string(j.ID), j.queue.ready.Has(j.Priority, j.Seq), want.queue.ready.Has(j.Priority, j.Seq))
 		}
-		same("weight of "+string(j.ID), j.weight, want.weight)
+		same("memory use of job "+string(j.ID), j.weight, want.weight)
 		for i := range j.Stages {
 			st, other := &j.Stages[i], &want.Stages[i]
-			same("counts of "+string(j.ID), st.Counts, other.Counts)
-			same("waits of "+string(j.ID), st.Waits, other.Waits)
+			same("shard counts of job "+string(j.ID), st.Counts, other.Counts)
+			same("delayed retries of job "+string(j.ID), st.Waits, other.Waits)
 			for k := 0; st.State == task.StageOpen && k < st.Len(); k++ {
-				same("ready in "+string(j.ID), st.ready.Has(k), other.ready.Has(k))
+				same("ready shards of job "+string(j.ID), st.ready.Has(k), other.ready.Has(k))
 			}
 		}
 	}

@@ -29,7 +29,8 @@ func (s *State) append(e task.Event) {
 	a.events = append(a.events, e)
 }
 
-// likelyEvents estimates how many events a batch produces. It errs high, because growing the slice costs more.
+// likelyEvents estimates how many audit events a batch produces. It prefers to overestimate, because growing the slice of events is
+// expensive.
 func (b *Batch) likelyEvents() int {
 	n := 8
 	for _, c := range b.Commands {
@@ -37,7 +38,7 @@ func (b *Batch) likelyEvents() int {
 		case *SubmitJob:
 			n += 2 // one event for the submit, and one for the start of the first stage
 		case *Grant:
-			n += 2 + len(c.Shards)/8 // events for the grant and for the start of the job
+			n += 2 + len(c.Shards)/8 // audit events for the new leases and for the start of the job
 		case *Report:
 			n += len(c.Reports) / 8 // shards of one job that end together share one audit event
 			for i := range c.Reports {

@@ -198,7 +198,7 @@ func TestAuditLogRecordsJobLifecycle(t *testing.T) {
 	}
 }
 
-func TestReleasesAreGroupedWhereTheirTokensFollowEachOther(t *testing.T) {
+func TestConsecutiveLeaseReleasesShareAuditEvent(t *testing.T) {
 	for _, c := range []struct {
 		shards []int // in the order of their reports; shard k has token k+1
 		codes  []int

@@ -62,7 +62,7 @@ type Stage struct {
 	Pins     []task.NodeID // the node that must run each shard of a broadcast stage
 	Opened   task.Instant  // when the stage's shards became ready to run
 	shards   cow.Array[Shard]
-	ready    *ready.Set // the shards that may be granted now; not stored in snapshots
+	ready    *ready.Set // the shards that may start now; not stored in snapshots
 }
 
 // Shard is the record of one shard, kept small: there may be a million.
@@ -147,7 +147,7 @@ func (j *Job) Grantable(stage int) int {
 	return max(n, 0)
 }
 
-// ready reports whether the job has a shard that may be granted now, ignoring its queue's limit.
+// ready reports whether the job has a shard that may start now, ignoring its queue's limit.
 func (j *Job) ready() bool {
 	if j.State.Final() || j.Cancelling && !j.Closing {
 		return false

@@ -145,7 +145,7 @@ type Grant struct {
 	Shards      []int // shard numbers in strictly ascending order
 }
 
-// apply creates a lease for each shard that may still be granted. The result has token 0 for every other shard.
+// apply creates a lease for each listed shard that may still start on the node. The result has lease token 0 for every other shard.
 func (c *Grant) apply(s *State) Result {
 	n, problem := s.Nodes.member(c.Node)
 	if problem != nil {
@@ -156,7 +156,7 @@ func (c *Grant) apply(s *State) Result {
 	}
 	for i := 1; i < len(c.Shards); i++ {
 		if c.Shards[i] <= c.Shards[i-1] { // shards must be sorted, because the audit log stores them and their tokens as ranges
-			return refuse(task.ErrInvalid, "", "the shards of a grant are not in ascending order")
+			return refuse(task.ErrInvalid, "", "the shard numbers to lease are not in ascending order")
 		}
 	}
 	j := s.Jobs.Get(c.Job)

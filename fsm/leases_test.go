@@ -59,7 +59,7 @@ func TestWorkerCannotReportLeaseExpiry(t *testing.T) {
 	}
 }
 
-func TestTokensGrowOverGenerations(t *testing.T) {
+func TestFencingTokensGrowAcrossRecoveries(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, node("a", 1), submit("j1", stage("main", 4)))
 	last := l.one("j1", 0, 0)

@@ -22,7 +22,7 @@ const (
 	maxPriority   = ready.Priorities - 1
 
 	maxTotalShards = 10_000_000 // maximum number of shards in all stored jobs together
-	maxWeight      = 1 << 30    // maximum bytes of job data in the ledger
+	maxWeight      = 1 << 30    // maximum bytes of job data in the replicated state
 	fullHistory    = 64 << 20   // job size in bytes above which a shard's history keeps only one attempt, without its log tail
 
 	// maxDuration limits every stored duration, so that sums of durations cannot overflow.
@@ -55,7 +55,7 @@ func checkRequest(r task.RequestID) *task.Problem {
 
 func validID[T ~string](id T) bool { return id != "" && len(id) <= maxIDLength }
 
-// clampDuration clamps a duration to the range that the ledger accepts.
+// clampDuration limits a duration to the range from 0 to maxDuration.
 func clampDuration(m task.Millis) task.Millis { return min(max(m, 0), maxDuration) }
 
 func itoa(n int) string { return strconv.Itoa(n) }

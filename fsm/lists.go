@@ -2,7 +2,7 @@ package fsm
 
 import "slices"
 
-// Snapshots and readers share the ledger's slices. The functions in this file therefore never modify their input.
+// Snapshots and readers share the slices of the replicated state. The functions in this file therefore never modify their input.
 
 // appendBounded appends v to a list and drops the oldest elements above the limit.
 func appendBounded[T any](list []T, v T, limit int) []T {

@@ -184,7 +184,7 @@ type drawn struct{ t *rapid.T }
 
 func (d drawn) Intn(n int) int { return rapid.IntRange(0, n-1).Draw(d.t, "choice") }
 
-func TestEveryHistoryKeepsTheLaws(t *testing.T) {
+func TestRandomHistoriesKeepInvariants(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := newMachine(t, drawn{t})
 		actions := map[string]func(*rapid.T){"restore": func(*rapid.T) { m.restore() }}
@@ -204,7 +204,7 @@ func TestEveryHistoryKeepsTheLaws(t *testing.T) {
 }
 
 // These histories have hundreds of entries each. Set FSM_SEED to run a single history, or FSM_RUNS to choose how many run.
-func TestLongHistoriesKeepTheLaws(t *testing.T) {
+func TestLongHistoriesKeepInvariants(t *testing.T) {
 	first, runs := int64(1), 12
 	if testing.Short() {
 		runs = 4

@@ -205,11 +205,11 @@ func (c *RegisterNode) apply(s *State) Result {
 			return Result{Err: problem}
 		}
 		if c.Incarnation < old.Incarnation {
-			return refuse(task.ErrConflict, "", "node %s has started again since (incarnation %d, now %d): is its data folder in use twice?", old.Info.Name, c.Incarnation, old.Incarnation)
+			return refuse(task.ErrConflict, "", "node %s sent an outdated registration (from start %d, but the latest is %d): do two processes use its data folder?", old.Info.Name, c.Incarnation, old.Incarnation)
 		}
 	} else {
 		if s.Cluster.ID != "" {
-			return refuse(task.ErrNotAllowed, "", "node %s was never admitted to %q", clipID(c.Info.Name), s.Cluster.Name)
+			return refuse(task.ErrNotAllowed, "", "node %s was never admitted to cluster %q", clipID(c.Info.Name), s.Cluster.Name)
 		}
 		s.Nodes.add(id, s.Wall, &Node{})
 	}

@@ -78,7 +78,7 @@ func (qs Queues) forSpec(spec *Spec) (*Queue, *task.Problem) {
 		names = append(names, q.Name)
 	}
 	name := clipID(spec.Queue)
-	return nil, task.NewProblem(task.ErrNotFound, "there is no queue "+name+"; there are: "+task.FirstFew(names, 20, ", "), "Make it: lanjobs queue set "+name)
+	return nil, task.NewProblem(task.ErrNotFound, "there is no queue "+name+"; there are: "+task.FirstFew(names, 20, ", "), "Create the queue: lanjobs queue set "+name)
 }
 
 // Room returns how many more shards the queue may start now. It is 0 if the queue is paused or full.
@@ -130,7 +130,7 @@ type SetQueue struct {
 	RequestID task.RequestID
 }
 
-// apply makes, changes or removes a queue. A lower limit stops no running attempt; it only delays new grants.
+// apply creates, changes or removes a queue. A lower limit stops no running attempt; it only delays new ones.
 func (c *SetQueue) apply(s *State) Result {
 	if !validID(c.Name) || len(c.RequestID) > maxIDLength {
 		return refuse(task.ErrInvalid, "", "a queue needs a name; names and request ids may have at most %d bytes", maxIDLength)
@@ -147,7 +147,7 @@ func (c *SetQueue) apply(s *State) Result {
 	case c.Balance != nil && !c.Balance.Known():
 		return refuse(task.ErrInvalid, "", "unknown balance strategy %q", clipID(*c.Balance))
 	case !found && len(s.Queues) >= task.MaxQueues:
-		return refuse(task.ErrTooLarge, "", "there are %d queues, which is the limit", task.MaxQueues)
+		return refuse(task.ErrTooLarge, "", "the cluster has reached its limit of %d queues", task.MaxQueues)
 	}
 	s.acts.add(c.RequestID, "", s.Led)
 	q := s.Queues.add(c.Name)

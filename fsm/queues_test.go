@@ -32,7 +32,7 @@ func granted2(r Result) (n int) {
 	return n
 }
 
-func TestAQueueHasItsLimitWhateverHappens(t *testing.T) {
+func TestQueueLimitIsAlwaysEnforced(t *testing.T) {
 	l := newLedger(t)
 	l.refused("not_found", inQueue("q", "j1", stage("main", 4)))
 	l.ok(0, node("a", 1), node("b", 1), &SetQueue{Name: "q", Max: new(3)})

@@ -56,7 +56,7 @@ func (e shardEdit) checkResults(files []task.File) *task.Problem {
 		for _, theirs := range [][]task.File{x.Saved, x.Results} {
 			for _, other := range theirs {
 				if own, found := FindFile(files, other.Name); found && own.Sum != other.Sum {
-					return problemf(task.ErrConflict, "", "%s/%d left %s, and so did %s/%d, with other content. Put $LANJOBS_SHARD or $LANJOBS_ITEM_STEM into the name",
+					return problemf(task.ErrConflict, "", "shard %s/%d wrote the result file %s, and so did %s/%d, with different content. Put $LANJOBS_SHARD or $LANJOBS_ITEM_STEM into the name",
 						e.spec.Name, e.k, task.ShowFile(own.Name), e.spec.Name, k)
 				}
 			}

@@ -89,7 +89,7 @@ func TestOnlySavedResultsOutliveAnAttempt(t *testing.T) {
 	l.refused("invalid", results(0, 1, tok, true, file("../up", "6")), results(0, 1, tok, true, file("a", "/")))
 }
 
-func TestLostResultIsMadeAgain(t *testing.T) {
+func TestRetryRecreatesLostResult(t *testing.T) {
 	l, again := filmJob(t), &RetryJob{Job: "j1", Stage: "split", Shards: []task.Range{{First: 1, Last: 1}}}
 	l.leave(0, 0, file("a", "1"))
 	l.leave(0, 1, file("b", "2"))
@@ -108,7 +108,7 @@ func TestLostResultIsMadeAgain(t *testing.T) {
 	l.needs("45")
 }
 
-func TestShardWithoutRoomWaitsAfterEachRound(t *testing.T) {
+func TestShardWaitsAfterAllMachinesLackDiskSpace(t *testing.T) {
 	l := filmJob(t)
 	l.ok(0, node("b", 1))
 	for i, id := range []string{"a", "b", "a", "b", "a"} {

@@ -34,13 +34,13 @@ func (c *RetryJob) apply(s *State) Result {
 		}
 	}
 	if s.Queues.Get(j.Spec.Queue) == nil {
-		return refuse(task.ErrConflict, "Make it: lanjobs queue set "+j.Queue(), "the queue %s of job %s was removed", j.Queue(), j.ID)
+		return refuse(task.ErrConflict, "Create the queue: lanjobs queue set "+j.Queue(), "the queue %s of job %s was removed", j.Queue(), j.ID)
 	}
 	if c.Stage != "" && j.Spec.Stage(c.Stage) < 0 {
 		return refuse(task.ErrNotFound, "", "job %s has no stage %q", j.ID, clipID(c.Stage))
 	}
 	if c.All && !j.State.Final() {
-		return refuse(task.ErrConflict, "Cancel the job first, or retry only its failed shards.", "job %s still runs", j.ID)
+		return refuse(task.ErrConflict, "Cancel the job first, or retry only its failed shards.", "job %s is still running", j.ID)
 	}
 	chosen, n := c.choose(j, s.Clock)
 	if n == 0 {

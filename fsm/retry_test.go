@@ -15,7 +15,7 @@ func states(j *Job) (s string) {
 	return s + string(j.State)
 }
 
-func TestNothingOpensWhileAJobIsCancelled(t *testing.T) {
+func TestNoStageStartsWhileJobIsCancelled(t *testing.T) {
 	always := stage("after", 1, "main")
 	always.When = task.WhenAlways
 	l := newLedger(t)
@@ -233,7 +233,7 @@ func TestARepeatedWriteIsAnsweredWithItsVersion(t *testing.T) {
 	}
 }
 
-func TestALateRepeatOfAnOutputDoesNotBringItsValueBack(t *testing.T) {
+func TestLateDuplicateOutputDoesNotRestoreOldValue(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, node("a", 1), submit("j1", stage("main", 1)))
 	put := func(r task.RequestID, v string) Command {

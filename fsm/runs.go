@@ -50,7 +50,7 @@ func (c *FireSchedule) apply(s *State) Result {
 	overlap := old.Spec.Spec.Schedule.Overlap
 	blocked := len(runs) > 0 && (overlap == task.OverlapSkip && !freed || old.Waiting != nil && (overlap == task.OverlapSkip || overlap == task.OverlapQueue))
 	if blocked && c.Manual {
-		return refuse(task.ErrConflict, "Wait for the current run to end, or cancel it.", "the run %s of %s is not over (overlap: %s)", s.Jobs.BySeq(runs[0]).ID, old.Name, overlap)
+		return refuse(task.ErrConflict, "Wait for the current run to end, or cancel it.", "run %s of schedule %s has not finished (overlap: %s)", s.Jobs.BySeq(runs[0]).ID, old.Name, overlap)
 	}
 	sc := s.editSchedule(i)
 	if !c.Manual {
@@ -150,7 +150,7 @@ type scheduleEdit struct {
 
 func (s *State) editSchedule(i int) scheduleEdit { return scheduleEdit{s, s.Schedules.write(i)} }
 
-// startRun creates the job for a planned time. If the ledger is full, it skips the run instead of retrying.
+// startRun creates the job for one run of a schedule. If the replicated state is at its size limit, it skips the run.
 func (sc scheduleEdit) startRun(o *Occurrence, missed, dropped int) task.JobID {
 	if problem := sc.s.room(sc.Spec); problem != nil {
 		sc.skipRun(o.Nominal, problem.Detail)

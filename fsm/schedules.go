@@ -110,7 +110,7 @@ func (c *SubmitJob) applySchedule(s *State, spec *Spec) Result {
 	}
 	i, found := s.Schedules.find(spec.Name)
 	if !found && len(s.Schedules.list) >= task.MaxSchedules {
-		return refuse(task.ErrTooLarge, "", "there are %d schedules, which is the limit", task.MaxSchedules)
+		return refuse(task.ErrTooLarge, "", "the cluster has reached its limit of %d schedules", task.MaxSchedules)
 	}
 	if spec.users == 0 {
 		if problem := s.full(spec.weight()); problem != nil {

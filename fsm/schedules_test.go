@@ -153,7 +153,7 @@ func TestRunNow(t *testing.T) {
 }
 
 // An old run may wait for a machine that does not exist, and must not block the corrected schedule.
-func TestACorrectionReplacesARunThatHasNotBegun(t *testing.T) {
+func TestScheduleUpdateReplacesUnstartedRun(t *testing.T) {
 	version := func(n string, overlap task.Overlap) *SubmitJob {
 		st := stage("main", 1)
 		st.Run = "version " + n

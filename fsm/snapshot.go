@@ -101,7 +101,7 @@ func SnapshotReadable(head []byte) error {
 type snapshotCodec struct {
 	wire.Codec
 	to     io.Writer
-	specs  []*Spec // distinct specs; jobs and schedules refer to them by index
+	specs  []*Spec // distinct job specs; jobs and schedules refer to them by index
 	places map[*Spec]int
 	nodes  int
 }

@@ -21,7 +21,7 @@ type specs struct {
 type Spec struct {
 	task.Spec
 	JSON   string
-	Digest string         // hash of the spec, excluding the job file's source text
+	Digest string         // hash of the job spec, excluding the job file's source text
 	needs  [][]int        // per stage, the indexes of the stages that it needs
 	orders []*ready.Order // the order in which each stage's shards are granted; nil means by shard number
 	users  int            // number of jobs and schedules that use the spec
@@ -36,7 +36,7 @@ func (ss *specs) index() {
 	}
 }
 
-// use and drop count the references to a spec. Dropping the last one deletes the spec.
+// use and drop count the references to a job spec. Dropping the last one deletes the spec.
 func (ss *specs) use(sp *Spec) {
 	if sp.users++; sp.users == 1 {
 		ss.byJSON[sp.JSON] = sp
@@ -106,7 +106,7 @@ func (n *stageCount) UnmarshalJSON(data []byte) error {
 func checkSpec(sp *task.Spec) string {
 	switch {
 	case len(sp.Name) > maxIDLength || len(sp.IdempotencyKey) > maxKeyLength:
-		return "its name or idempotency key is too long"
+		return "the job's name or idempotency key is too long"
 	case sp.Priority < 0 || sp.Priority > 100:
 		return "priority must be from 0 to 100"
 	case badDuration(sp.Retain) || badDuration(sp.KeyWindow) || badDuration(sp.Deadline) || badDuration(sp.StartWithin):
@@ -141,37 +141,37 @@ func checkStage(sp *task.Spec, i int) string {
 	retry := &st.Retry
 	switch {
 	case len(st.Items) > 0 && len(st.Items) != st.Shards:
-		return "items and shards differ in number"
+		return "the number of items differs from the number of shards"
 	case st.Parallelism < 0 || st.Parallelism > task.MaxShards:
-		return "parallelism out of bounds"
+		return "parallelism is negative or too large"
 	case st.Lease.TTL < task.MinTTL || st.Lease.TTL > task.MaxTTL:
-		return "lease.ttl out of bounds"
+		return "lease.ttl is too short or too long"
 	case badDuration(st.Lease.Heartbeat) || badDuration(st.Lease.StopGrace) || badDuration(st.Timeout) || badDuration(st.StallTimeout):
 		return "a duration is negative or too long"
 	case outsideOf(st.Resources.MilliCPU, task.MaxMilliCPU) || outsideOf(st.Resources.MemoryMB, task.MaxResourceMB) || outsideOf(st.Resources.DiskMB, task.MaxResourceMB):
-		return "resources out of bounds"
+		return "a value in resources is negative or too large"
 	case st.Lease.MaxRenewFailures < 0 || st.Lease.MaxRenewFailures > maxRetries:
-		return "max_renew_failures out of bounds"
+		return "max_renew_failures is negative or too large"
 	case retry.Attempts < 1 || retry.Attempts > maxRetries || retry.LeaseLosses < 1 || retry.LeaseLosses > maxRetries:
 		return "retry.attempts and retry.lease_losses must be from 1 to " + itoa(maxRetries)
 	case badDuration(retry.Initial) || badDuration(retry.Max) || retry.Factor < 0 || retry.Factor > 1000 || retry.JitterPct < 0 || retry.JitterPct > 100:
 		return "the retry delays are out of bounds"
 	case st.Success.Percent < 0 || st.Success.Percent > 100 || st.Success.Count < 0 || st.Success.Count > task.MaxShards:
-		return "success out of bounds"
+		return "the number or percentage of shards that must succeed is out of range"
 	case slices.ContainsFunc(retry.ExitCodes, func(r task.ExitRule) bool {
 		return exceeds32Bits(r.From) || exceeds32Bits(r.To) || !slices.Contains(task.ExitMeanings, r.Means)
 	}):
 		return "exit_codes has an unknown meaning, or a code that does not fit 32 bits"
 	case st.When != task.WhenSuccess && st.When != task.WhenFailure && st.When != task.WhenAlways:
-		return "when must be success, failure or always"
+		return `the "when" setting must be success, failure or always`
 	case len(st.User) > maxIDLength || st.OnSleep != "" && st.OnSleep != task.OnSleepRelease && st.OnSleep != task.OnSleepKeep && st.OnSleep != task.OnSleepFinish:
-		return "user is too long, or on_sleep has an unknown value"
+		return "the user name is too long, or on_sleep has an unknown value"
 	case len(st.Needs) > i:
-		return "needs lists more stages than are defined before this one"
+		return `the "needs" setting lists more stages than are defined before this one`
 	}
 	for _, need := range st.Needs {
 		if k := sp.Stage(need); k < 0 || k >= i {
-			return "it needs " + need + ", which must be defined earlier"
+			return "the stage depends on " + need + ", which must be defined earlier"
 		}
 	}
 	return cmp.Or(checkShards(sp, i), checkFiles(sp, i))
@@ -217,25 +217,25 @@ func checkShards(sp *task.Spec, i int) string {
 	}
 	switch {
 	case ways > 1:
-		return "items, shards_from, range and broadcast exclude each other"
+		return "a stage may set only one of items, shards_from, range and broadcast"
 	case dynamic(st) && st.Shards != 0:
 		return "a stage with shards_from or broadcast cannot set a number of shards"
 	case st.Range != nil && (st.Range.Start < -task.MaxRange || st.Range.Start > task.MaxRange || st.Range.End > 2*task.MaxRange ||
 		st.Range.End <= st.Range.Start || st.Range.Shards() != int64(st.Shards)):
-		return "range and shards differ in number"
+		return "the range is invalid or does not match the number of shards"
 	case len(st.Weights) > 0 && len(st.Weights) != st.Shards:
-		return "weights and shards differ in number"
+		return "the number of weights differs from the number of shards"
 	case slices.ContainsFunc(st.Weights, func(w int) bool { return w < 0 || w > task.MaxWeight }):
 		return "each weight must be from 0 to " + itoa(task.MaxWeight)
 	case len(st.ShardKey) > maxKeyLength:
-		return "its shard_key is too long"
+		return "shard_key is too long"
 	}
 	if st.ShardsFrom == "" {
 		return ""
 	}
 	from, output := source(sp, st)
 	if from < 0 || from >= i || output == "" && len(sp.Stages[from].Results) == 0 || len(output) > maxKeyLength || !dependsOn(sp, i, from) {
-		return "shards_from must name an output or the results of a stage that it needs"
+		return "shards_from must name an output or the results of a stage that this stage depends on"
 	}
 	return ""
 }
@@ -266,7 +266,7 @@ func checkSchedule(sp *task.Spec) string {
 	case sp.Name == "":
 		return "a scheduled job needs a name"
 	case max(len(c.Cron), len(c.At), len(c.Timezone), len(c.Missed)) > maxScheduleText:
-		return "cron, at, timezone or missed is too long"
+		return "one of the settings cron, at, timezone and missed is too long"
 	case !slices.Contains(overlaps, c.Overlap):
 		return "overlap must be skip, queue, replace or allow"
 	case badDuration(c.Every) || badDuration(c.MissedWithin) || badDuration(c.Jitter):
@@ -282,11 +282,11 @@ func checkFiles(sp *task.Spec, i int) string {
 	unreachable := func(f task.File) bool { return !validFile(f) || f.Sum == "" && sp.Home.Offer == "" }
 	switch from := sp.Stage(st.FilesFrom); {
 	case slices.ContainsFunc(st.Files, unsent) || i == 0 && slices.ContainsFunc(sp.Files, unsent) || slices.ContainsFunc(st.ItemFiles, unreachable):
-		return "one of its files is invalid or was not uploaded"
+		return "an input file is invalid or was not uploaded"
 	case len(st.ItemFiles) > 0 && len(st.ItemFiles) != len(st.Items):
-		return "items and their files differ in number"
+		return "the number of item files differs from the number of items"
 	case st.FilesFrom != "" && (from < 0 || from >= i || !dependsOn(sp, i, from)):
-		return "files_from must name a stage that it needs"
+		return "files_from must name a stage that this stage depends on"
 	}
 	return ""
 }

@@ -98,7 +98,7 @@ func (st *Stage) fillReady(order *ready.Order) {
 	}
 }
 
-// endIfDone ends an open stage if all of its shards have ended.
+// endIfDone ends a running stage if all of its shards have ended.
 func (e stageEdit) endIfDone() {
 	st, n := e.st, e.st.Len()
 	succeeded := int(st.Counts[task.ShardSucceeded])

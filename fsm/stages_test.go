@@ -402,7 +402,7 @@ func TestUnstartedAttemptIsNeitherFailureNorLoss(t *testing.T) {
 	}
 }
 
-func TestRetentionByNumber(t *testing.T) {
+func TestOldestFinishedJobsAreDeletedAboveLimit(t *testing.T) {
 	l := &ledger{t: t, s: New()}
 	one := submit("x", stage("main", 1))
 	l.s.ApplyBatch(1, &Batch{Commands: []Command{submit("old", stage("main", 1))}}) // the oldest job is unfinished, so it must be kept

@@ -11,7 +11,7 @@ type SubmitJob struct {
 	RequestID task.RequestID
 	Job       task.JobID
 	Spec      []byte // the job spec as canonical JSON
-	Digest    []byte // hash of the spec, excluding the job file's source text
+	Digest    []byte // hash of the job spec, excluding the job file's source text
 	By        string
 }
 
@@ -69,7 +69,7 @@ func (s *State) addJob(j *Job) {
 	e.openStages()
 }
 
-// room returns an error if a new job would exceed the ledger's size limits.
+// room returns an error if a new job would exceed the size limits of the replicated state.
 func (s *State) room(spec *Spec) *task.Problem {
 	shards, keys := 0, 0
 	for i := range spec.Stages {

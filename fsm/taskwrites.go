@@ -191,11 +191,11 @@ type Cursor struct {
 	RequestID task.RequestID
 }
 
-// apply records a range task's position. If a split was requested, the second half of the remaining range becomes a new shard, and the
-// result tells the task its new end.
+// apply records how far a task has come in its range of numbers. If a split was requested, the second half of the remaining range becomes a
+// new shard, and the result tells the task its new end.
 //
-// Split only when the cursor advances. A repeated or delayed cursor may be stale, and the task may already have begun the part that would
-// be split off.
+// A shard is split only when its position advances. A duplicate or delayed position may be stale, and the task may already have begun the part
+// that would be split off.
 func (c *Cursor) apply(s *State) Result {
 	if problem := checkRequest(c.RequestID); problem != nil {
 		return Result{Err: problem}
@@ -209,7 +209,7 @@ func (c *Cursor) apply(s *State) Result {
 		return refuse(task.ErrInvalid, "", "stage %s has no range", e.spec.Name)
 	}
 	if c.Cursor < r.Start || c.Cursor > r.End {
-		return refuse(task.ErrInvalid, "", "the cursor %d lies outside the shard's range, %d up to %d", c.Cursor, r.Start, r.End)
+		return refuse(task.ErrInvalid, "", "the reported position %d is outside the shard's range, %d up to %d", c.Cursor, r.Start, r.End)
 	}
 	x := e.sh.extra()
 	if x.HasCursor && c.Cursor <= x.Cursor {

@@ -129,9 +129,9 @@ func (c *AdmitNode) Refusal(s *State) *task.Problem {
 	case n.Gone != "":
 		return problemf(task.ErrNotAllowed, newIdentityHint, "node %s was removed from %q", n.Info.Name, s.Cluster.Name)
 	case i >= 0 && n.Admitted != s.Tokens[i].ID:
-		return problemf(task.ErrConflict, newIdentityHint, "node %s is a member of %q already", n.Info.Name, s.Cluster.Name)
+		return problemf(task.ErrConflict, newIdentityHint, "node %s is already a member of cluster %q", n.Info.Name, s.Cluster.Name)
 	case len(n.Key) > 0 && !bytes.Equal(n.Key, c.Key):
-		return problemf(task.ErrConflict, newIdentityHint, "node %s is a member of %q already, with another key", n.Info.Name, s.Cluster.Name)
+		return problemf(task.ErrConflict, newIdentityHint, "node %s is already a member of cluster %q, with another key", n.Info.Name, s.Cluster.Name)
 	}
 	return nil
 }
@@ -217,7 +217,7 @@ func (c *AdmitClient) Refusal(s *State) *task.Problem {
 	case t.Uses < 1:
 		return problemf(task.ErrNotAllowed, hint, "this login token is used up (by default, a token works only once)")
 	case len(s.Clients) >= maxClients:
-		return problemf(task.ErrTooLarge, "", "there are %d clients, which is the limit", maxClients)
+		return problemf(task.ErrTooLarge, "", "the cluster has reached its limit of %d clients", maxClients)
 	}
 	return nil
 }

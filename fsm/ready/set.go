@@ -7,7 +7,7 @@ import (
 	"slices"
 )
 
-// Set is the set of ready shards of a stage, in the order in which they are granted.
+// Set holds the shards of a stage that are ready to run, in the order in which they are assigned to nodes.
 type Set struct {
 	words []uint64 // one bit per shard, in the order in which shards are granted
 	n     int

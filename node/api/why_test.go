@@ -66,7 +66,7 @@ main/0-2 pi: was admitted but has not started yet [start lanjobs on it]`)
 	if got := c.why("hello/why"); !strings.Contains(got, "nas: is draining [lanjobs node resume nas]") || !strings.Contains(got, "mini-1: has room (7/8): takes it next") {
 		t.Errorf("%s", got)
 	}
-	c.wantWhy("filler/why", "main/0-1: nas is draining: it is being stopped and runs again elsewhere")
+	c.wantWhy("filler/why", "main/0-1: nas is draining: the shard is being stopped and will run again elsewhere")
 	c.get("/v1/jobs/hello/why?stage=x").problem(404, "not_found", "The job's stages: main")
 	if got := c.why("hello/why?shards=1"); !strings.HasPrefix(got, "main/1 mini-1") {
 		t.Errorf("%s", got)
@@ -86,16 +86,16 @@ func TestWhyOfEachState(t *testing.T) {
 	c.wantWhy("transcode/why?stage=segments&shards=1", "segments/1: retry in 30s: exit 1 on pc-win (1 of 5 attempts used) [lanjobs retry j7k3q9]")
 	c.grant("n4", "j7k3q9", 1, 2)
 	c.lead(12 * time.Second)
-	c.wantWhy("transcode/why?stage=segments&shards=2", "segments/2: assigned to pc-win 12s ago and not confirmed: goes back in 18s")
+	c.wantWhy("transcode/why?stage=segments&shards=2", "segments/2: assigned to pc-win 12s ago and not confirmed: will be reassigned in 18s")
 	c.lead(20 * time.Second)
 	c.apply(0, &fsm.Expire{Tokens: c.state.Leases.Lapsed(c.state.Clock)})
 	again := c.grant("n3", "j7k3q9", 1, 0)
 	c.confirm("n3", again...)
 	c.wantWhy("transcode/why?stage=segments&shards=0", "segments/0: runs again after exit 1 on pc-win (1 of 5 attempts used)")
 	c.lead(100 * time.Second)
-	c.wantWhy("transcode/why?stage=segments&shards=0", "segments/0: nas has not renewed for 1m40s: another machine takes over in 3m20s")
+	c.wantWhy("transcode/why?stage=segments&shards=0", "segments/0: nas has not renewed its lease for 1m40s: another machine takes over in 3m20s")
 	c.do(0, &fsm.CancelJob{Job: "j7k3q9"})
-	c.wantWhy("transcode/why", "segments/0: nas is stopping it (cancelled)")
+	c.wantWhy("transcode/why", "segments/0: nas is stopping the shard (cancelled)")
 
 	c.submit("name: score\nretry: {attempts: 1}\nrun: echo\n")
 	c.fail("n4", "j7k2xz", 0, 0, 64)
@@ -132,9 +132,9 @@ func TestWhyAShardWaitsForAMachineThatIsQuiet(t *testing.T) {
 main/1 mini-1: does not meet node in (nas,pc-win)
 main/1 mini-2: does not meet node in (nas,pc-win)
 main/1 nas: is not chosen: the balance rule modulo gives the shard to pc-win
-main/1 pc-win: does not ask for work, last heard of 28s ago: after 1m it counts as silent, and others take its shards [start or wake it]`)
+main/1 pc-win: does not ask for work (last contact 28s ago): after 1m it counts as offline, and other machines take its shards [start or wake it]`)
 	var j task.JobView
-	if c.get("/v1/jobs/m").ok(&j); !strings.Contains(j.Note, "pc-win does not ask for work, last heard of 28s ago") {
+	if c.get("/v1/jobs/m").ok(&j); !strings.Contains(j.Note, "pc-win does not ask for work (last contact 28s ago)") {
 		t.Errorf("note is %q", j.Note)
 	}
 	c.seen["n4"] = leader.Seen{Ago: time.Second}

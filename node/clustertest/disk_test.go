@@ -107,7 +107,7 @@ func (c *cluster) heldBy(m *machine) (held int) {
 
 // A machine whose disk hangs still answers calls. Its tasks are killed before their leases end, the shards move to other machines, and it
 // gets no new work until the disk works again.
-func TestAHolderWhoseDiskHangsLosesItsLeases(t *testing.T) {
+func TestWorkerWithHungDiskLosesItsLeases(t *testing.T) {
 	run(t, 3, func(c *cluster) {
 		c.pace = 20
 		id := c.submit("j1", stage("a", 6, 20*task.Second))

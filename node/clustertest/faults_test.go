@@ -194,7 +194,7 @@ func TestFailoversExpireNothing(t *testing.T) {
 }
 
 // After its own deadline a node sends nothing for a lease, although the leader would still accept it.
-func TestAHolderPastItsDeadlineWritesNothing(t *testing.T) {
+func TestWorkerPastLeaseDeadlineWritesNothing(t *testing.T) {
 	run(t, 3, func(c *cluster) {
 		id := c.submit("j1", stage("a", 6, task.Minute))
 		w := c.busyWorker()

@@ -64,7 +64,7 @@ func TestLeadersDieAndEveryMinuteHasItsRun(t *testing.T) {
 }
 
 // The clock of each leader is wrong by hours. Scheduled runs start in time all the same.
-func TestALeaderWithAWrongClockFiresInTime(t *testing.T) {
+func TestLeaderWithWrongClockStartsRunsOnTime(t *testing.T) {
 	run(t, 3, func(c *cluster) {
 		s := schedule.Default()
 		s.Cron, s.Overlap = "* * * * *", task.OverlapAllow

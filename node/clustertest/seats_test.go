@@ -30,7 +30,7 @@ func (c *cluster) untilVoting(limit time.Duration, ids ...task.NodeID) {
 }
 
 // Each of three machines sleeps for a while, the leader too. The others go on with one voter, and when all are back, all vote again.
-func TestANightOfSleepCostsNoQuorum(t *testing.T) {
+func TestSleepingMachinesDoNotBreakQuorum(t *testing.T) {
 	run(t, 3, func(c *cluster) {
 		for _, m := range c.machines {
 			wake := m.suspend()
@@ -63,7 +63,7 @@ func TestStandbyReplacesLostVoter(t *testing.T) {
 }
 
 // A leader that a user demotes first transfers its leadership. Jobs keep running.
-func TestADemotedLeaderGivesItsLeadAway(t *testing.T) {
+func TestDemotedLeaderTransfersLeadership(t *testing.T) {
 	run(t, 4, func(c *cluster) {
 		id := c.submit("through", stage("a", 6, 10*task.Second))
 		leader := c.leader().id

@@ -25,7 +25,7 @@ type Notifier interface {
 
 // Intervals and limits for sending alerts.
 const (
-	watchEvery  = 5 * time.Second  // how often alert rules are evaluated while the ledger changes
+	watchEvery  = 5 * time.Second  // how often alert rules are evaluated while the cluster's state changes
 	watchIdle   = time.Minute      // how often alert rules are evaluated in an idle cluster
 	notifyTime  = 10 * time.Second // timeout for sending one message
 	repeatAfter = 20 * time.Second // delay before a new leader resends unconfirmed messages
@@ -262,7 +262,7 @@ func (l *Leader) TestChannel(ctx context.Context, name string, id task.RequestID
 		return err
 	}
 	if done.Problem != "" {
-		return task.NewProblem(task.ErrConflict, "the message was not accepted: "+done.Problem, "Set another URL: lanjobs alerts channel add "+name+" URL")
+		return task.NewProblem(task.ErrConflict, "the test notification was not delivered: "+done.Problem, "Set another URL: lanjobs alerts channel add "+name+" URL")
 	}
 	return nil
 }

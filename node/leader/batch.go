@@ -40,7 +40,7 @@ func (t *term) step(ctx context.Context) bool {
 	}
 	results, err := t.write(ctx, &b.Batch)
 	if err != nil {
-		t.cfg.Slog.Debug("cannot commit a log entry", "commands", len(b.Commands), "error", err)
+		t.cfg.Slog.Debug("cannot commit a Raft log entry", "commands", len(b.Commands), "error", err)
 		for _, r := range requests {
 			r.fail(errTermOver())
 		}
@@ -72,7 +72,7 @@ func (t *term) write(ctx context.Context, entry *fsm.Batch) ([]fsm.Result, error
 	}
 	t.cfg.Committed(t.cfg.Clock.Awake() - start)
 	if len(results) != len(entry.Commands) {
-		return nil, fmt.Errorf("the ledger returned %d results for %d commands", len(results), len(entry.Commands))
+		return nil, fmt.Errorf("applying a Raft entry returned %d results for %d commands", len(results), len(entry.Commands))
 	}
 	return results, nil
 }
@@ -177,7 +177,7 @@ func coming(s *fsm.State, commands []fsm.Command, polls map[task.NodeID]*poll) (
 	return jobs
 }
 
-// deliver sends the shards that a batch has granted to the workers that are waiting for work.
+// deliver sends newly leased shards to the workers that are waiting for work.
 func (t *term) deliver(b *batch, results []fsm.Result) {
 	if len(b.polls) == 0 {
 		return

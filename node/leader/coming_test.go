@@ -57,7 +57,7 @@ func TestTwoJobsOfOneIDInOneEntry(t *testing.T) {
 }
 
 // Old jobs must be deleted as fast as jobs end, or the ledger would grow without limit.
-func TestCollectingKeepsUpWithTheJobsThatEnd(t *testing.T) {
+func TestJobDeletionKeepsUpWithFinishingJobs(t *testing.T) {
 	lead(t, func(o *office) {
 		const jobs = 3000
 		o.log.mu.Lock()

@@ -27,7 +27,7 @@ func (o *office) parked(want int) <-chan *transport.PollReply {
 }
 
 // A job for which a worker waits is stored and granted in one entry.
-func TestAJobBeginsInTheEntryThatStoresIt(t *testing.T) {
+func TestJobIsStoredAndAssignedInOneRaftEntry(t *testing.T) {
 	lead(t, func(o *office) {
 		answer := o.parked(4)
 		before := o.log.writes

@@ -50,7 +50,7 @@ type Config struct {
 	Notifier Notifier
 	// Relay asks another member to send a queued notification, and reports whether the receiving service accepted it.
 	Relay func(ctx context.Context, number uint64, turn int) bool
-	// Outage returns how long the cluster had no leader before this term, or 0 if no alert was sent for that.
+	// Outage returns how long the cluster had no leader before this one was elected, or 0 if no alert was sent for that.
 	Outage func(context.Context) time.Duration
 }
 
@@ -61,7 +61,7 @@ const electedWait = time.Second
 type Leader struct {
 	cfg   Config
 	term  atomic.Pointer[term] // nil while this node is not the leader
-	began bell.Bell            // wakes waiting requests when a term begins
+	began bell.Bell            // wakes waiting requests when this node becomes the leader
 }
 
 // New returns a Leader that refuses all requests until Lead is called.

@@ -246,7 +246,7 @@ func TestAnIdleLeaderWritesNothing(t *testing.T) {
 	})
 }
 
-func TestACancelReachesTheHolderAtOnce(t *testing.T) {
+func TestCancelReachesWorkerImmediately(t *testing.T) {
 	lead(t, func(o *office) {
 		id := o.submit(1)
 		tok := o.poll(4).Assignments[0].Token
@@ -314,7 +314,7 @@ func TestWaitingForStartWithinWritesNothing(t *testing.T) {
 }
 
 // A node that says that it sleeps counts as asleep until it registers again, whatever late requests of it arrive.
-func TestANodeThatSleeps(t *testing.T) {
+func TestSleepingNodeStaysOfflineUntilItRegisters(t *testing.T) {
 	lead(t, func(o *office) {
 		id := o.submit(3)
 		known := o.poll(1).Assignments[0].Token

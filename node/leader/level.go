@@ -27,7 +27,7 @@ func LevelProblem(s *fsm.State, info *task.NodeInfo, level int) *task.Problem {
 			runs = n.Info.Version
 		}
 	}
-	return task.NewProblem(task.ErrConflict, fmt.Sprintf("this is lanjobs %s (level %d), %q runs %s (level %d) on every machine; only neighbouring versions work together, and only until an upgrade is complete. Nothing was changed.",
+	return task.NewProblem(task.ErrConflict, fmt.Sprintf("this is lanjobs %s (level %d), but cluster %q runs %s (level %d) on every machine; only consecutive versions work together, and only until an upgrade is complete. Nothing was changed.",
 		info.Version, max(info.Level, 1), name, runs, level), "Use "+runs+" here: lanjobs help upgrade")
 }
 

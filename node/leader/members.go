@@ -42,7 +42,7 @@ func (t *term) setNode(ctx context.Context, c *fsm.SetNode) (fsm.Result, error) 
 	return t.propose(ctx, c)
 }
 
-// remove removes a machine from Raft's configuration and then from the ledger. It is idempotent.
+// remove removes a machine from Raft's configuration and then from the replicated list of members. It is idempotent.
 func (t *term) remove(ctx context.Context, c *fsm.SetNode, force bool) (fsm.Result, error) {
 	return t.cfg.Seats.Remove(ctx, c.Node, force, func(ctx context.Context) (fsm.Result, error) {
 		gone := false

@@ -10,7 +10,7 @@ import (
 )
 
 // Stop orders are forgotten when their attempts end. A term can last for months, so they would pile up.
-func TestOrdersAreForgottenWithTheirAttempts(t *testing.T) {
+func TestStopOrdersAreDroppedWhenAttemptsEnd(t *testing.T) {
 	lead(t, func(o *office) {
 		remembered := func() int {
 			n, err := o.l.awaitTerm(o.t.Context())

@@ -7,7 +7,7 @@ import (
 	"lanjobs/task"
 )
 
-// Limits of the command queue and of a batch.
+// Size limits of the leader's command queue and of one Raft entry.
 const (
 	maxQueue      = 16384     // capacity for renewals, and separately for all other commands; when full, callers are told to retry
 	maxBatchBytes = 128 << 10 // size limit of a batch; a single larger command is still accepted
@@ -65,7 +65,8 @@ func (q *queue) add(r *request) bool {
 // begin puts a new leader's initial commands at the front of the queue.
 func (q *queue) begin(rs []*request) { q.first = append(rs, q.first...) }
 
-// take removes the commands for one batch. It takes renewals first, but always at least one other command, to prevent starvation.
+// take removes the commands for one Raft entry. It takes lease renewals first, but always at least one other command, to prevent
+// starvation.
 func (q *queue) take() []*request {
 	size := 0
 	out := fill(&q.first, &size)

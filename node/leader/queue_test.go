@@ -9,7 +9,7 @@ import (
 )
 
 // Even when the queue is full, a renewal goes into the next batch, right after a new leader's initial commands. Other commands do not starve.
-func TestRenewalsOvertakeEverything(t *testing.T) {
+func TestLeaseRenewalsAreCommittedFirst(t *testing.T) {
 	q := &queue{}
 	large := strings.Repeat("x", maxBatchBytes/2)
 	fill := func(r *request) {

@@ -59,7 +59,7 @@ func (o *office) bounded(incarnation uint64, want int, mustRenew bool) (tokens [
 	}
 }
 
-func TestAnAnswerIsBoundedByBytes(t *testing.T) {
+func TestPollResponseSizeIsLimited(t *testing.T) {
 	const shards = 3 * plan.MaxPollBytes / task.MaxCheckpointBytes
 	lead(t, func(o *office) {
 		held := o.heavy(shards)
@@ -104,7 +104,7 @@ func TestInputsAreBoundedByBytes(t *testing.T) {
 }
 
 // A duplicate of an output or of a conditional write does not restore the older value.
-func TestRepeatsUnderARequestID(t *testing.T) {
+func TestDuplicateWritesDoNotRestoreOldValues(t *testing.T) {
 	lead(t, func(o *office) {
 		o.submit(1)
 		a := o.poll(4).Assignments[0]

@@ -137,7 +137,7 @@ func (s *sessions) answer(p *poll, as []task.Assignment, specs map[string]string
 const (
 	maxSentSpec  = 64 << 10 // maximum bytes of a single job spec
 	maxSentSpecs = 1 << 20  // maximum bytes of all job specs in one response
-	maxKnownSent = 1000     // maximum number of sent specs that the leader remembers per node
+	maxKnownSent = 1000     // maximum number of job specs that the leader remembers having sent to a node
 )
 
 // unsent returns the job specs of assignments that the node has not received yet, and marks them as sent. If the response is lost, the node
@@ -230,7 +230,7 @@ func (s *sessions) untilSilent(st *fsm.State) time.Duration {
 	return wait
 }
 
-// close fails all waiting polls when leadership ends.
+// close fails the workers' waiting requests for work when leadership ends.
 func (s *sessions) close() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

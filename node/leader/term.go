@@ -90,7 +90,7 @@ func errTermOver() error {
 	return task.NewProblem(task.ErrNoLeader, "this machine lost leadership before the change was confirmed; try again (repeating is safe)", "")
 }
 
-// run commits batches until ctx ends.
+// run commits the queued commands to the Raft log until ctx ends.
 func (t *term) run(ctx context.Context) {
 	defer t.close()
 	timer := t.cfg.Clock.NewTimer(keepAlive)

@@ -43,7 +43,7 @@ func TestModuloIsShardModNodesInTheOrderOfRegistration(t *testing.T) {
 	}
 }
 
-func TestAShardOfModuloWaitsForItsMachine(t *testing.T) {
+func TestModuloBalancingWaitsForBusyMachine(t *testing.T) {
 	s := newShop(t, 2, 2)
 	s.queue("default", task.BalanceModulo, 0)
 	s.submit("j", simStage("s", 9, 300_000), 50)

@@ -15,7 +15,7 @@ type cursor struct {
 
 	begun   bool // true once the following fields are initialized for the current stage
 	fit     *fit
-	left    int    // number of shards of the stage that may still be granted
+	left    int    // how many more shards of the stage may start
 	resumed bool   // true if the search continues one that an earlier call of Place interrupted
 	next    int    // position of the next shard to check, in scheduling order
 	looks   int    // number of shards for which no machine was found

@@ -121,7 +121,7 @@ func TestGrantsReserveResources(t *testing.T) {
 
 // While an attempt with large resource needs runs, other attempts get only the remaining resources. Afterwards they fill all
 // slots again.
-func TestOrdinaryAttemptsKeepClearOfBigOnes(t *testing.T) {
+func TestSmallAttemptsRespectReservedResources(t *testing.T) {
 	b := newBoard(t, big("n"))
 	b.submit("big", asking(task.Resources{MilliCPU: 2000}, 1), 90)
 	b.submit("small", simStage("s", 20, 300_000), 10)

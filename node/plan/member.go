@@ -23,7 +23,7 @@ type member struct {
 	claimed     claim
 	booked      amounts // resources reserved by existing leases, excluding the shards being assigned now
 	bytes       int     // total size of the checkpoints that are sent with the machine's newly assigned shards
-	at          int     // the machine's index in the ledger's node list
+	at          int     // the machine's index in the cluster's list of nodes
 	hash        uint64
 }
 

@@ -48,10 +48,10 @@ func (m *member) enough(need *claim) bool {
 
 // lacking returns the resource of which a machine has too little left for one more attempt, or the zero Shortage.
 //
-// Load that the last heartbeat measured beyond the reservations comes from other programs, and counts as used. Processors are an exception,
-// because the system shares them fairly. An attempt that needs at most one runs beside busy programs, unless the owner has set a reserve.
+// CPU and memory that other programs use count as taken. Their CPU use is ignored if the attempt needs at most one processor, because the
+// operating system shares processors fairly. This exception does not apply if the machine's owner has reserved a share.
 //
-// Only the free disk space is known. Space that running attempts have reserved is therefore subtracted from it in full.
+// It is not known how much running attempts have written to disk, so their whole reservation is subtracted from the free space.
 func (m *member) lacking(need *claim) Shortage {
 	used, available := m.claimed.amounts, m.size()
 	if m.load != (task.Load{}) {

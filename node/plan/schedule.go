@@ -23,8 +23,8 @@ const WatchWall = 10 * time.Second
 type Timetable struct {
 	newID   func() task.JobID
 	state   *fsm.State
-	changes uint64          // the ledger's schedule change counter at the last refresh
-	known   []*fsm.Schedule // the ledger's schedules at the last refresh, sorted by name
+	changes uint64          // how many changes of schedules there had been at the last refresh
+	known   []*fsm.Schedule // the cluster's schedules at the last refresh, sorted by name
 	entries map[string]*entry
 	queue   entryHeap // the schedules that may run again
 	held    []*entry  // schedules that wait for a run to end before they catch up on the next missed one

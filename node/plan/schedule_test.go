@@ -15,7 +15,7 @@ import (
 )
 
 // Every planned time starts one run, also with another time zone than that of the machines and with elections in between.
-func TestElectionsFireNothingTwice(t *testing.T) {
+func TestElectionsStartNoScheduledRunTwice(t *testing.T) {
 	o := newOffice(t, "2026-11-29T17:00:30Z")
 	o.set("a", task.Schedule{Cron: "* * * * *", Timezone: "America/New_York"})
 	o.set("b", task.Schedule{Cron: "1 12 * * *", Timezone: "America/New_York"})
@@ -42,7 +42,7 @@ func TestElectionsFireNothingTwice(t *testing.T) {
 }
 
 // Leaders die around the full minute. Every minute still has one run, late by the election.
-func TestNoMinuteIsLostToElections(t *testing.T) {
+func TestElectionsLoseNoScheduledRun(t *testing.T) {
 	o := newOffice(t, "2026-11-29T00:00:00Z")
 	o.set("a", task.Schedule{Cron: "* * * * *"})
 	for range 20 {

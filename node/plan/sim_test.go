@@ -192,7 +192,7 @@ func TestWithoutFaultsNothingExpiresInTenHours(t *testing.T) {
 }
 
 // The simulation must detect workers with deliberate lease bugs. Otherwise the tests above prove nothing.
-func TestTheSimulationCatchesWrongHolders(t *testing.T) {
+func TestSimulationDetectsWorkerLeaseBugs(t *testing.T) {
 	for name, f := range map[string]faults{
 		"counts from the answer": {drift: 0.1, loss: 0.15, sleep: 0.6, leader: 0.7, fromReply: true},
 		"believes 1.3 TTL":       {drift: 0.1, loss: 0.3, sleep: 0.3, leader: 0.7, share: 1.3},

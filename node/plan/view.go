@@ -57,5 +57,5 @@ type Presence struct {
 // a machine that was switched off would delay work until its heartbeats time out.
 const QuietAfter = 5 * time.Second
 
-// RegistrationTTL is how long a node may be silent before the ledger records it as offline.
+// RegistrationTTL is how long a node may send no heartbeat before it is marked offline.
 const RegistrationTTL = task.Minute

@@ -148,7 +148,8 @@ func (r *run) submit() fsm.Command {
 	return &fsm.SubmitJob{RequestID: task.RequestID(id), Job: id, Spec: data, Digest: data}
 }
 
-// decide returns the leader's commands: expired leases, silent machines and grants. The leader is not one of the workers.
+// decide returns the simulated leader's commands, which expire leases, mark machines offline and assign shards. This leader runs no
+// shards.
 func (r *run) decide(t int) []fsm.Command {
 	v := &plan.View{State: r.state, Now: r.state.Clock, Self: "leader", Nodes: map[task.NodeID]plan.Presence{}, Memory: r.memory}
 	for _, w := range r.workers {

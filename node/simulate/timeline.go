@@ -43,7 +43,7 @@ func (r *run) printTick(t int) {
 			if skipped := r.shardsOf(func(s *task.Event) bool { return s.Kind == task.EventShardSkip && s.Job == e.Job }); len(skipped) > 0 {
 				line("%s of %s skipped by key", task.Count(len(skipped), "shard"), e.Job)
 			}
-		case e.Kind == task.EventLeaseGrant && !granted: // print all grants of a tick together
+		case e.Kind == task.EventLeaseGrant && !granted: // print all new leases of a tick together
 			perWorker(task.EventLeaseGrant, "%s gets %s")
 			granted = true
 		case e.Kind == task.EventJobState && task.JobState(e.To).Final():

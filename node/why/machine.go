@@ -66,7 +66,7 @@ func (e *Explainer) describe(reasons []plan.Reason, queue string, spec *task.Sta
 	}
 	for i, r := range reasons {
 		if out[i].kind == plan.KindLeads && !r.KeepsSlot {
-			out[i].why = "leads: " + first + " is taken first"
+			out[i].why = "is the leader, so " + first + " gets work first"
 		}
 	}
 	return out
@@ -89,9 +89,9 @@ func (e *Explainer) machine(r *plan.Reason, queue string, spec *task.StageSpec) 
 	case plan.KindAsked:
 		m.why = "has room " + slots + " and is about to ask for work"
 	case plan.KindOther:
-		m.why = "has room " + slots + ", another machine is taken first"
+		m.why = "has room " + slots + ", but another machine gets work first"
 	case kindQuiet:
-		m.why = fmt.Sprintf("does not ask for work, last heard of %s ago: after %s it counts as silent, and others take its shards", duration.Long(ago.Seconds()), duration.Long(plan.RegistrationTTL.Seconds()))
+		m.why = fmt.Sprintf("does not ask for work (last contact %s ago): after %s it counts as offline, and other machines take its shards", duration.Long(ago.Seconds()), duration.Long(plan.RegistrationTTL.Seconds()))
 		m.fix = "start or wake it"
 	case plan.KindRequire:
 		e.lacksLabel(&m, spec.Require)
@@ -115,7 +115,7 @@ func (e *Explainer) machine(r *plan.Reason, queue string, spec *task.StageSpec) 
 	case plan.KindDraining:
 		m.why, m.fix = "is draining", "lanjobs node resume "+m.name
 	case plan.KindUnheard:
-		m.why = "has not been heard of since the last election"
+		m.why = "has not contacted the new leader yet"
 	case plan.KindLacks:
 		m.why, m.fix = "cannot start it: "+r.Missing, "mount or install it there; the machine is checked again within "+duration.Long(plan.LackFor.Seconds())
 	case plan.KindLeads:
@@ -179,16 +179,16 @@ func onlyVariables(rs []task.Requirement) bool {
 func tooSmall(s *plan.Shortage) (why, fix string) {
 	free, fix := "", "ask for less in the job file's resources, or add a bigger machine"
 	if s.Resource == "disk" {
-		free, fix = " free", "make room on it, or ask for less in the job file's resources"
+		free, fix = " free", "free disk space on the machine, or ask for less in the job file's resources"
 	}
-	return fmt.Sprintf("is too small: the shard asks for %s %s, it has %s to give (of %s%s, %d %% stays free)",
+	return fmt.Sprintf("is too small: the shard asks for %s %s, and the machine offers %s (of %s%s, %d %% stays free)",
 		s.Resource, amount(s, s.Need), amount(s, s.Give), amount(s, s.Whole), free, s.Reserve), fix
 }
 
 func tooLittle(s *plan.Shortage) string {
-	text := fmt.Sprintf("has too little %s left: the shard asks for %s, it has %s to give", s.Resource, amount(s, s.Need), amount(s, s.Give))
+	text := fmt.Sprintf("has too little %s left: the shard asks for %s, and the machine offers %s", s.Resource, amount(s, s.Need), amount(s, s.Give))
 	if s.Booked > 0 {
-		text += "; jobs have booked " + amount(s, s.Booked)
+		text += "; jobs have reserved " + amount(s, s.Booked)
 	}
 	if s.Taken > s.Booked {
 		text += "; other programs use " + amount(s, s.Taken-s.Booked)

@@ -132,7 +132,7 @@ func (s *Stage) absentHolderNote() string {
 		}
 		for _, l := range s.Leases.Of(n.Info.ID) {
 			if l.Seq == s.job.Seq && l.Ref.Stage == s.index {
-				return fmt.Sprintf("; %s is away and keeps its turn for another %s (lease.ttl)", n.Name(), duration.Long(l.Due.Sub(s.Clock).Seconds()))
+				return fmt.Sprintf("; %s is offline, but its shard counts as running for another %s (lease.ttl)", n.Name(), duration.Long(l.Due.Sub(s.Clock).Seconds()))
 			}
 		}
 	}
@@ -254,17 +254,17 @@ func (s *Stage) explainLeased(sh *fsm.Shard) string {
 	}
 	switch {
 	case stopping && reason != "":
-		return name + " is stopping it: " + reason
+		return name + " is stopping the shard: " + reason
 	case stopping:
-		return name + " is stopping it (cancelled)"
+		return name + " is stopping the shard (cancelled)"
 	case n.Draining && n.DrainUntil > s.Clock:
-		return fmt.Sprintf("%s is draining: it is stopped in %s and runs again elsewhere", name, duration.Long(n.DrainUntil.Sub(s.Clock).Seconds()))
+		return fmt.Sprintf("%s is draining: the shard will be stopped in %s and run again elsewhere", name, duration.Long(n.DrainUntil.Sub(s.Clock).Seconds()))
 	case n.Draining:
-		return name + " is draining: it is being stopped and runs again elsewhere"
+		return name + " is draining: the shard is being stopped and will run again elsewhere"
 	case sh.State == task.ShardAssigned && held >= assignedLong:
-		return fmt.Sprintf("assigned to %s %s ago and not confirmed: goes back in %s", name, duration.Long(held.Seconds()), left)
+		return fmt.Sprintf("assigned to %s %s ago and not confirmed: will be reassigned in %s", name, duration.Long(held.Seconds()), left)
 	case s.members.Silent(n) || sh.State == task.ShardRunning && held > 3*s.spec.Lease.Heartbeat:
-		return fmt.Sprintf("%s has not renewed for %s: another machine takes over in %s", name, duration.Long(held.Seconds()), left)
+		return fmt.Sprintf("%s has not renewed its lease for %s: another machine takes over in %s", name, duration.Long(held.Seconds()), left)
 	case sh.Fails > 0:
 		return fmt.Sprintf("runs again after %s%s", s.Last(sh), s.attemptsUsed(sh))
 	}

@@ -21,7 +21,7 @@ type Members interface {
 	Ago(millis int64) time.Duration
 }
 
-// Explainer answers why something does not run. It keeps pointers into the state that it explains, so use it only while the ledger is
+// Explainer explains why jobs and shards do not run. It keeps pointers into the replicated state, so use it only while that state is
 // locked.
 type Explainer struct {
 	*fsm.State
@@ -48,7 +48,7 @@ func (e *Explainer) Note(j *fsm.Job) string {
 	case j.State.Final():
 		return firstWarning(j)
 	case j.Closing:
-		return "was stopped: " + cmp.Or(j.CancelReason, "cancelled") + "; its last stages still run"
+		return "was stopped: " + cmp.Or(j.CancelReason, "cancelled") + "; its cleanup stages are still running"
 	case j.Cancelling:
 		return fmt.Sprintf("is being cancelled: %s to stop", task.Count(active, "shard"))
 	case j.Paused:
