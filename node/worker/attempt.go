@@ -45,7 +45,7 @@ type attempt struct {
 	writes   *writes
 }
 
-// stopping is the most urgent stop order that an attempt has received.
+// stopping records the most urgent request to stop an attempt: the one that kills the task first.
 type stopping struct {
 	told   bool
 	reason task.StopReason
@@ -60,7 +60,7 @@ func newAttempt(a task.Assignment) *attempt {
 // the guard's deadlines. Its first renewal is due at once.
 func reattached(h runner.Held, now task.Boot) *attempt {
 	at := newAttempt(h.Assignment)
-	at.SpecDigest = "" // the stored spec may not match the digest byte for byte
+	at.SpecDigest = "" // the cluster's copy of the job spec may not match this digest byte for byte
 	at.phase, at.deadlines, at.due, at.acked = phaseRunning, h.Deadlines, now, true
 	at.terms.StopGrace = max(task.MillisOf(h.Deadlines.Kill.Sub(h.Deadlines.Term)), 0)
 	if !h.Running {
@@ -84,8 +84,8 @@ func (a *attempt) renewable() bool {
 	return !a.fenced && !a.final && (a.phase == phaseConfirming || a.live())
 }
 
-// stopsOnSleep reports whether the attempt is stopped when the machine goes to sleep. It returns false while the spec is unknown, because an
-// unwanted stop does more harm than a lease that expires.
+// stopsOnSleep reports whether the attempt is stopped when the machine goes to sleep. It returns false until the job spec with
+// the on_sleep setting has arrived, because an unwanted stop does more harm than an expired lease.
 func (a *attempt) stopsOnSleep() bool {
 	return !a.guessed && a.onSleep != task.OnSleepKeep && a.onSleep != task.OnSleepFinish
 }

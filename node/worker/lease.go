@@ -9,10 +9,10 @@ import (
 // lease is this node's view of one attempt's lease. leases.mu guards it.
 type lease struct {
 	terms     task.LeaseTerms // the lease settings of the attempt's stage
-	guessed   bool            // terms holds safe defaults, because the job's spec has not arrived yet
+	guessed   bool            // the lease settings are safe defaults, because the job spec has not arrived yet
 	ttl       task.Millis     // duration of the lease at its last grant or renewal
 	sent      task.Boot       // when the poll that fetched the assignment was sent
-	deadlines task.Deadlines  // when the task must stop; zero until the lease may be used
+	deadlines task.Deadlines  // when the task must stop; zero until its start is prepared
 
 	acked    bool      // the leader has acknowledged at least one renewal
 	ackSent  task.Boot // when the newest acknowledged renewal was sent
@@ -29,8 +29,8 @@ type lease struct {
 // valid reports whether the lease is still valid by this machine's clock, without asking the leader.
 func (l *lease) valid(now task.Boot) bool { return !l.fenced && now < l.deadlines.End }
 
-// fresh reports whether enough of a new lease is left to start the task without renewing first. At least half of the usable time must
-// remain, and SIGTERM must not be due yet.
+// fresh reports whether enough of a new lease is left to start the task without renewing first. At least half of the lease, as
+// this node counts it, must remain, and the deadline for SIGTERM must not have passed.
 func (l *lease) fresh(now task.Boot) bool {
 	share := l.deadlines.End.Sub(l.sent)
 	return l.deadlines.Remaining(now) >= share/2 && now < l.deadlines.Term

@@ -69,7 +69,7 @@ func (l *leases) renews() bool { return l.link.registered.Load() && !l.disk.Ends
 // put adds an attempt. Callers hold mu.
 func (l *leases) put(a *attempt) {
 	l.attempts[a.Token] = a
-	a.gone = true // the new attempt is not in the counts yet, so it must not be subtracted
+	a.gone = true // keeps l.change from subtracting the new attempt, which was never counted
 	l.change(a, func() { a.gone = false })
 }
 
@@ -168,8 +168,8 @@ func diskOutcome(d task.DiskTrouble) task.Outcome {
 	return task.Outcome{End: task.EndDrained, Message: "the machine's disk " + d.String()}
 }
 
-// offer returns how many slots the next long poll offers to the leader, and how long the poll may wait. Busy slots are included, because
-// the leader subtracts this node's leases itself. Slots of tasks that have lost their lease but still run are not.
+// offer returns how many task slots the next long poll offers to the leader, and how long the poll may wait. The number includes
+// busy slots, because the leader subtracts this node's leases itself. It excludes slots whose tasks still run without a lease.
 func (l *leases) offer(now task.Boot) (want int, hold task.Millis) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -179,9 +179,9 @@ func (l *leases) offer(now task.Boot) (want int, hold task.Millis) {
 	return max(want, 0), l.short.hold(now)
 }
 
-// admit queues the assignments from a poll. It skips known tokens, because the leader resends assignments that may have been lost. If the
-// node accepts no work, admit returns reports that free the shards at once. It ignores assignments that do not fit into the queue; their
-// leases expire unconfirmed.
+// admit queues the attempts that the leader has assigned to this node. It skips duplicates, because the leader resends
+// assignments that may have been lost. If the node accepts no work, admit returns reports that give the shards back at once. If
+// the queue is full, admit ignores the remaining assignments, and their leases expire.
 func (l *leases) admit(as []task.Assignment, sent, now task.Boot, known func(task.Token) bool) (taken, left int, declined []task.Report) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -261,7 +261,7 @@ func (l *leases) get(t task.Token) *attempt {
 	return l.attempts[t]
 }
 
-// holder returns the attempt of an execution and its deadlines, or nil if its lease has run out by the local clock.
+// holder returns a running attempt and its deadlines, or nil if the attempt's lease has expired by this machine's clock.
 func (l *leases) holder(x task.ExecutionID, now task.Boot) (*attempt, task.Deadlines) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -271,7 +271,7 @@ func (l *leases) holder(x task.ExecutionID, now task.Boot) (*attempt, task.Deadl
 	return nil, task.Deadlines{}
 }
 
-// tokens returns the tokens of all attempts, in no order.
+// tokens returns the lease tokens of all attempts, unsorted.
 func (l *leases) tokens() []task.Token {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -14,18 +14,19 @@ const (
 	// exitWait is how long a stopping node waits for tasks to exit by themselves. A script that restarts its machine usually exits right
 	// after that command.
 	exitWait = time.Second
-	// restartLease is how long a lease lasts after its node has stopped: long enough for a restart and an election. If the node does not
-	// renew it by then, the guard stops the task and another machine gets the shard.
+	// restartLease is how long a lease lasts after its node has stopped: long enough for a restart and a leader election. If the
+	// node does not renew the lease by then, the guard process stops the task and another machine gets the shard.
 	restartLease = task.Minute
-	// turnTime is how long the worker delays a report in a broadcast with limited parallelism. A task that reboots its machine exits before
-	// the machine goes down, and the next machine must not start yet. The delay is at most a quarter of the lease.
+	// turnTime delays reporting a task's end in a stage that runs on all machines, a few at a time. A task that reboots its
+	// machine exits before the machine goes down, and the next machine must not start yet. The delay is at most a quarter of the
+	// lease.
 	turnTime = 5 * time.Second
 )
 
-// Leave prepares for a stop of the node. It stops the tasks that handle SIGTERM or have saved a checkpoint, with a grace period of at most
-// longest. Other tasks would lose their work. If a restart follows, they keep running under the guard until their lease ends. So a task
-// that restarts its own node is neither killed nor run again. In a broadcast with limited parallelism, the next machine waits until this
-// node has restarted or the lease has ended.
+// Leave prepares for a stop of the node. It stops tasks with a grace period of at most longest. If a restart follows, tasks that
+// would lose their work (no SIGTERM handler, no checkpoint) and broadcast tasks keep running until their lease ends. So a task
+// that restarts its own node is neither killed nor run again. If a broadcast runs on a few machines at a time, the next machine
+// waits until this node has restarted or the lease has ended.
 func (w *Worker) Leave(ctx context.Context, longest task.Millis, follows bool) error {
 	w.close(turnsKept)
 	_ = w.signals.awaitFor(ctx, w.cfg.Clock, exitWait, w.left)
@@ -41,8 +42,8 @@ func (w *Worker) left() bool {
 	return w.leases.none(func(a *attempt) bool { return !a.left || a.fenced }) && w.reporter.outbox.empty()
 }
 
-// handOver leaves attempts running for the restarted node and shortens their leases. It tells the guard before the leader, so that a lost
-// message can only make the leader wait longer.
+// handOver leaves attempts running during a restart of the node, and shortens their leases. It shortens the local deadlines
+// before it tells the leader, so that no task can outlive its lease if a message is lost.
 func (w *Worker) handOver(ctx context.Context) {
 	handlesStop := map[task.Token]bool{}
 	for _, t := range w.leases.tokens() {

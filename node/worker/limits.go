@@ -20,10 +20,10 @@ const (
 	// announceAfter is how long a node must have been asleep or frozen before it registers with the leader again.
 	announceAfter = 5 * time.Second
 
-	// confirmDelay is how long a started attempt waits before its first renewal, so that several share one request. An attempt that ends
-	// sooner needs no renewal, which saves a log entry.
+	// confirmDelay is how long a started attempt waits before its first lease renewal, so that several attempts share one
+	// request. An attempt that ends sooner needs no renewal, which saves a Raft entry.
 	confirmDelay = 20 * time.Millisecond
-	// slowStart is how long a start may take before its lease is renewed anyway. For a short first lease the limit is a tenth of the lease.
+	// slowStart is how long the first lease renewal waits for the task to start. The wait is at most a tenth of the lease.
 	slowStart = time.Second
 	// maxStarters is how many attempts are started at once. More would only wait for the same disk and processors.
 	maxStarters = 16
@@ -31,10 +31,10 @@ const (
 	minHeartbeat = 20 * time.Millisecond
 	// maxFlights limits the number of unanswered renewal requests. A further request cancels the oldest one.
 	maxFlights = 4
-	// lateFactor is how long the worker still accepts the answer to an overdue renewal, in multiples of its timeout.
+	// The worker still accepts a late response to a lease renewal for lateFactor times the request's timeout.
 	lateFactor = 4
 
-	firstHold       = 5 * task.Second // how long a poll waits for work until the worker has seen a lease
+	firstHold       = 5 * task.Second // how long a long poll waits for work if no lease was granted recently
 	maxHold         = 10 * task.Second
 	minHold         = task.Second / 10
 	forgetShort     = 10 * time.Minute
@@ -42,7 +42,7 @@ const (
 	registerTimeout = 10 * time.Second
 	reportTimeout   = 5 * time.Second
 	specTimeout     = 5 * time.Second
-	// lastReportsTimeout is how long a shutdown waits for its reports after the last process is gone.
+	// lastReportsTimeout is the extra time that a stopping node has to tell the leader how its tasks ended.
 	lastReportsTimeout = 5 * time.Second
 
 	maxReports       = 1024    // maximum number of reports in one request

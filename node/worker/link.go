@@ -14,18 +14,18 @@ import (
 // errPollRestarted cancels a pending long poll for work, for example because the number of available slots has changed.
 var errPollRestarted = errors.New("the poll was replaced by a newer one")
 
-// link tracks whether the leader knows this node and answers it.
+// link tracks whether this node is registered with the leader and can reach it.
 type link struct {
 	registered atomic.Bool  // the leader has accepted this node's registration and has not asked for a new one
-	again      atomic.Bool  // the session must register again before its next poll
-	asleep     atomic.Bool  // set from Worker.Sleep until Worker.Woke; the session does not poll meanwhile
+	again      atomic.Bool  // the node must register with the leader again before it polls for work
+	asleep     atomic.Bool  // set from Worker.Sleep until Worker.Woke; the node does not poll for work meanwhile
 	failing    atomic.Bool  // the last call to the leader failed
 	totalSleep atomic.Int64 // total sleep time of the machine that the leader has been told of, as a time.Duration
 
 	cancelPoll atomic.Pointer[context.CancelCauseFunc] // cancels the latest long poll
 
 	mu      sync.Mutex
-	resting bool // the session has paused for a sleep and has no request in flight
+	resting bool // polling for work has paused because the machine is going to sleep
 }
 
 // restartPoll cancels the pending long poll for work, so that the worker polls again with its current number of slots.
@@ -42,13 +42,13 @@ func (l *link) setRegistered() {
 	l.registered.Store(true)
 }
 
-// unregister records that the leader does not know this run of the node, and makes the worker register again at once.
+// unregister records that the leader has no current registration of this node, and makes the worker register again at once.
 func (l *link) unregister() {
 	l.registered.Store(false)
 	l.restartPoll()
 }
 
-// rest reports whether the session must pause because the machine is going to sleep, and records the pause.
+// rest reports whether polling for work must pause because the machine is going to sleep, and records the pause.
 func (l *link) rest() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -86,8 +86,8 @@ func (l *link) slept(count time.Duration) time.Duration {
 	return 0
 }
 
-// answered records the machine's total sleep time after a response from the leader. It keeps a long sleep pending until the node has
-// registered again, because only a registration reports a sleep.
+// answered is called when the leader has responded, and marks the machine's total sleep time (count) as reported. A long sleep
+// stays unreported until the node registers again, because only a registration tells the leader about it.
 func (l *link) answered(count time.Duration, registered bool) {
 	if registered || l.slept(count) == 0 {
 		l.totalSleep.Store(int64(count))

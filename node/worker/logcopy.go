@@ -19,7 +19,7 @@ const (
 	lastCopyTimeout = 2 * time.Second  // timeout for the final copy of the logs when the node stops
 	copySpeed       = 2 << 20          // maximum bytes per second for copying logs
 	copyBytes       = 1 << 20          // maximum bytes of logs in one request
-	maxCopied       = 1000             // maximum number of ended attempts that wait for a copy; the oldest is skipped
+	maxCopied       = 1000             // maximum number of complete logs that wait to be copied; the oldest is dropped
 )
 
 // logCopier copies the logs of tasks to a backup machine, so that users can read them when this machine is off. The leader chooses the
@@ -97,7 +97,7 @@ func (c *logCopier) idle() time.Duration {
 	return max(c.look-c.cfg.Clock.Awake(), 0)
 }
 
-// todo returns the attempts whose output may have to be copied at this time.
+// todo returns the attempts whose logs are due to be copied to the backup machine.
 func (c *logCopier) todo(now time.Duration) []task.ExecutionID {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -107,7 +107,7 @@ func (c *logCopier) todo(now time.Duration) []task.ExecutionID {
 	if c.to == "" {
 		return nil
 	}
-	if len(c.copied) > 2*maxCopied { // forgetting the offsets is safe, because the backup machine returns them again
+	if len(c.copied) > 2*maxCopied { // safe, because the backup machine reports how much of each log it has
 		clear(c.copied)
 	}
 	list := slices.Clone(c.ended)
@@ -158,7 +158,7 @@ func (c *logCopier) copy(ctx context.Context, todo []task.ExecutionID) bool {
 			switch end := part.Offset + int64(len(part.Data)); {
 			case part.Last && has >= end:
 				c.complete(part.Execution)
-			case has > part.Offset: // the copy has grown, so continue; a removed copy starts again in the next round
+			case has > part.Offset: // send more of a log only if its copy grew; otherwise retry in the next round
 				rest = append(rest, part.Execution)
 			}
 		}

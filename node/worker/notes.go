@@ -8,19 +8,20 @@ import (
 	"lanjobs/task/wire"
 )
 
-// notes stores unsent reports and the requests of tasks to run later, so that they survive a restart of the node.
+// notes stores two things that must survive a restart of the node: unsent reports of ended attempts, and `lanjobs task defer`
+// requests.
 type notes struct {
 	store Store
 	log   *slog.Logger
 }
 
-// reportPrefix begins every key in the store. The lease token follows it.
+// reportPrefix is the prefix of all keys in the worker's Store. The rest of a key is the attempt's lease token.
 const reportPrefix = "report/"
 
 func noteKey(t task.Token) string { return reportPrefix + strconv.FormatUint(uint64(t), 16) }
 
-// keep stores reports that must be retried, unless the runner already has them on disk. Most reports are acknowledged at once and are never
-// stored.
+// keep writes reports to disk that must be sent to the leader again, unless the runner has already stored how the attempt ended.
+// Most reports are acknowledged at once and are never written.
 func (n *notes) keep(group []*delivery) {
 	records := map[string][]byte{}
 	for _, d := range group {
@@ -33,7 +34,7 @@ func (n *notes) keep(group []*delivery) {
 	}
 	if err := n.store.Put(records); err != nil {
 		n.log.Error("cannot store unsent reports", "count", len(records), "error", err)
-		return // storing is retried before the next send
+		return // the reports stay in memory, and the next call tries again
 	}
 	for _, d := range group {
 		d.stored = d.stored || !d.recorded
@@ -62,7 +63,8 @@ func (n *notes) keepDeferral(a *task.Assignment, wait task.Millis) error {
 	return n.store.Put(map[string][]byte{noteKey(a.Token): wire.Append(nil, &r)})
 }
 
-// load restores the stored reports and requests to run later after a restart of the node. It removes obsolete and unreadable records.
+// load reads unsent reports and `lanjobs task defer` requests from disk after a restart. It removes obsolete and unreadable
+// records.
 func (r *reporter) load() error {
 	records, err := r.notes.store.All()
 	if err != nil {

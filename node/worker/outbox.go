@@ -19,8 +19,8 @@ type outbox struct {
 	turns   turns
 }
 
-// turns says when to send the reports of a broadcast with limited parallelism. The leader starts the next machine when it receives such a
-// report.
+// turns says when to report a task's end in a stage that runs on all machines, a few at a time. The leader starts the stage on
+// the next machine when it receives the report.
 type turns uint8
 
 const (
@@ -29,26 +29,27 @@ const (
 	turnsPassed              // send the report at once, because the node will not be back soon
 )
 
-// delivery is one report in the outbox with its retry state. Only the goroutine that is sending the report may change the flags.
+// delivery is a report that waits for the leader's acknowledgement. Only the goroutine that is sending it may change its bool
+// fields.
 type delivery struct {
 	report   task.Report
-	recorded bool // the runner has the attempt's exit on disk
-	stored   bool // the Store has a record for the attempt
+	recorded bool // the runner has stored on disk how the attempt ended
+	stored   bool // the worker has written this report, or the task's defer request, to disk
 	alone    bool // the leader refused a batch with this report, so it is retried alone
 	retry    backoff
 	ready    time.Duration // earliest time for the next retry, on the awake clock
-	settled  time.Duration // earliest time for a report that lets the next machine of a broadcast start; otherwise 0
+	settled  time.Duration // the report is delayed until then, in case the task reboots the machine; 0 for no delay
 }
 
 func newOutbox() *outbox { return &outbox{all: map[task.Token]*delivery{}} }
 
-// add queues a report, unless the attempt already has one. recorded says whether the runner has the exit on disk. If settled is not 0, the
-// report is delayed until that time of the awake clock.
+// add queues a report for the leader, unless the attempt already has one. recorded says whether the runner has stored how the
+// attempt ended. If settled is not 0, the report is delayed until Clock.Awake reaches that time.
 func (o *outbox) add(r task.Report, recorded bool, settled time.Duration) {
 	o.insert(&delivery{report: r, recorded: recorded, stored: r.Outcome.End == task.EndDeferred, retry: slowBackoff(), settled: settled})
 }
 
-// setTurns sets when to send the reports that let the next machine of a broadcast start.
+// setTurns sets when to report the end of tasks whose stage runs on all machines, a few at a time.
 func (o *outbox) setTurns(t turns) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -101,8 +102,8 @@ func (o *outbox) tokens() []task.Token {
 	return slices.AppendSeq(make([]task.Token, 0, len(o.all)), maps.Keys(o.all))
 }
 
-// take returns as many ready reports as fit into one request. If none is ready, wait is the time until the first one is, or negative if
-// none is waiting.
+// take returns the reports that are due to be sent, as many as fit into one request. If no report is due, wait is the time until
+// the next one is. wait is negative if there is no report to wait for.
 func (o *outbox) take(now time.Duration) (group []*delivery, wait time.Duration) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

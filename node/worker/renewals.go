@@ -12,7 +12,7 @@ import (
 // renewal is one request to renew leases that the leader has not answered yet.
 type renewal struct {
 	tokens   []task.Token
-	due      []task.Token // the tokens whose renewal was due; a failure counts only for these
+	due      []task.Token // the leases that were due for renewal; a failed request counts only against these
 	cancel   context.CancelFunc
 	timeout  time.Duration
 	sent     task.Boot   // the time just before the request was sent
@@ -24,12 +24,12 @@ type renewal struct {
 type renewals struct {
 	leases  *leases
 	pending []*renewal  // unanswered renewal requests, oldest first
-	took    task.Millis // round-trip time of the last acknowledged renewal; 0 once the leader has been told
+	took    task.Millis // round-trip time of the last successful renewal; reset when it is sent to the leader
 }
 
-// next returns the next renewal request, or nil if no lease is due. If a regular renewal is due, the request includes the other leases too,
-// so that one ledger entry renews them all. The first renewal of a new lease does not include them, or every task start would renew all
-// leases.
+// next returns the next request to renew leases, or nil if none is due. When one lease is due, the request includes the other
+// leases too, so that one Raft entry renews them all. The first renewal of a new lease is an exception: otherwise every task
+// start would renew all leases.
 func (r *renewals) next(now task.Boot, cancel context.CancelFunc) *renewal {
 	r.leases.mu.Lock()
 	defer r.leases.mu.Unlock()
@@ -44,7 +44,7 @@ func (r *renewals) next(now task.Boot, cancel context.CancelFunc) *renewal {
 	f.tokens, f.timeout = tokensOf(due), due[0].timeout()
 	f.took, r.took = r.took, 0
 	if len(r.pending) >= maxFlights {
-		r.giveUp(r.pending[0]) // the answer to the oldest request is the least useful
+		r.giveUp(r.pending[0]) // cancel the oldest request, whose response would extend the leases the least
 	}
 	r.pending = append(r.pending, f)
 	for _, a := range due {
@@ -81,7 +81,8 @@ func (r *renewals) release(f *renewal) {
 	}
 }
 
-// overdue counts one missed renewal for each due lease in a request that has timed out. A late answer is still accepted.
+// overdue records that a renewal request has timed out, as a failure for each lease that was due. A late response is still
+// accepted.
 func (r *renewals) overdue(f *renewal, now task.Boot) {
 	r.leases.mu.Lock()
 	defer r.leases.mu.Unlock()
@@ -176,8 +177,8 @@ func (r *renewals) want(a *attempt, asked task.Boot) (misses int) {
 	return a.misses
 }
 
-// confirmed reports whether the renewal that a task requested is done or has failed. A lost lease counts as done. asked is the time of the
-// request, and misses is the number of failed renewals before it.
+// confirmed reports whether a lease renewal that a task requested is done or has failed. done is also true if the lease is lost.
+// asked is the time of the task's request, and misses is how many renewals had failed by then.
 func (r *renewals) confirmed(a *attempt, asked task.Boot, misses int) (done, failed bool) {
 	r.leases.mu.Lock()
 	defer r.leases.mu.Unlock()

@@ -18,8 +18,8 @@ type renewer struct {
 	stopper  *stopper
 }
 
-// run stops the tasks whose leases have run out before it sends any renewal. After a sleep the kill must not wait for the network: the
-// lease may have ended (deadlines before everything, docs/RULES.md).
+// run renews leases until ctx ends. Each round first stops the tasks whose leases have expired, because after the machine has
+// slept the kill must not wait for the network (see "deadlines before everything" in docs/RULES.md).
 func (r *renewer) run(ctx context.Context) {
 	var requests sync.WaitGroup
 	defer requests.Wait()
@@ -60,7 +60,7 @@ func (r *renewer) enforce() {
 func (r *renewer) woke(away, slept time.Duration) {
 	r.cfg.Log.Info("woke", "away", away.Round(time.Millisecond), "slept", slept.Round(time.Millisecond))
 	r.renewals.all(r.cfg.Clock.Boot())
-	told := slept >= announceAfter && r.link.slept(totalSleep(r.cfg.Clock)) == 0 // the session has already reported the sleep
+	told := slept >= announceAfter && r.link.slept(totalSleep(r.cfg.Clock)) == 0 // the leader already knows that the machine slept
 	if away >= announceAfter && !told {
 		r.link.again.Store(true)
 		r.link.restartPoll()
@@ -92,7 +92,7 @@ func (r *renewer) renew(ctx context.Context, f *renewal) {
 	if err != nil {
 		r.renewals.failed(f, clock.Boot())
 		if errors.Is(err, task.ErrStaleToken) {
-			r.link.unregister() // the leader has the registration of a different run of this node
+			r.link.unregister() // the leader has registered a different start of this node's process
 		}
 		return
 	}
@@ -108,8 +108,9 @@ func (r *renewer) renew(ctx context.Context, f *renewal) {
 	r.stopper.obey(reply.Orders)
 }
 
-// gapWatch notices that this process did not run for a while. While a machine sleeps, its boot clock goes on, and its awake clock and
-// timers stand still. While a process is frozen (stopped, swapped out, its container paused), both clocks go on and a timer comes late.
+// gapWatch detects that this process did not run for a while. If the machine slept, Clock.Boot has advanced but Clock.Awake has
+// not. If the process was frozen (stopped, swapped out, or in a paused container), both clocks have advanced and a timer fires
+// late.
 type gapWatch struct {
 	boot  task.Boot     // the boot clock at the last check
 	awake time.Duration // the awake clock at the last check

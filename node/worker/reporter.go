@@ -72,7 +72,8 @@ func (r *reporter) finished(t task.Token) {
 
 // known returns the sorted lease tokens of this node's attempts and unacknowledged reports.
 func (r *reporter) known() []task.Token {
-	// Read the leases first. An attempt that ends meanwhile enters the outbox before it leaves the leases, so it cannot be missed.
+	// Read the leases before the queued reports. An ending attempt queues its report before it drops its lease, so none is
+	// missed.
 	all := append(r.leases.tokens(), r.outbox.tokens()...)
 	slices.Sort(all)
 	return slices.Compact(all)
@@ -81,8 +82,8 @@ func (r *reporter) known() []task.Token {
 // idle reports whether no attempt runs and all reports are acknowledged.
 func (r *reporter) idle() bool { return r.leases.none(everyAttempt) && r.outbox.len() == 0 }
 
-// run sends reports in groups, with at most two requests in flight. New reports gather for the next group meanwhile, so groups grow with
-// the load and need no timer.
+// run sends the reports of ended attempts to the leader in batches, with at most two requests in flight. Reports that arrive
+// meanwhile form the next batch, so batches grow with the load and need no timer.
 func (r *reporter) run(ctx context.Context) {
 	var sends sync.WaitGroup
 	defer sends.Wait()
@@ -156,7 +157,7 @@ func (r *reporter) call(ctx context.Context, group []*delivery) (codes []string,
 	return reply.Codes, nil
 }
 
-// settle forgets the reports that were acknowledged or permanently refused, and returns those to send again.
+// settle removes the reports that the leader has acknowledged or permanently refused, and returns those to send again.
 func (r *reporter) settle(group []*delivery, codes []string) (again []*delivery) {
 	var done []*delivery
 	for i, d := range group {

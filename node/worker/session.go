@@ -81,10 +81,10 @@ func (s *session) poll(ctx context.Context) (news bool, err error) {
 	defer cancel(nil)
 	holding, load, clock := s.reporter.known(), s.cfg.Load(), s.cfg.Clock
 	backup, refused := s.copier.backup()
-	s.link.cancelPoll.Store(&cancel) // store this first, so that a later change of the slots cancels the poll
+	s.link.cancelPoll.Store(&cancel) // do this before counting the slots, so that any later change cancels the poll
 	want, hold := s.leases.offer(clock.Boot())
 	req := &transport.PollRequest{Incarnation: s.cfg.Incarnation, Want: want, Hold: hold, Holding: holding, Load: load, LogBackup: backup, LogsRefused: refused}
-	// New leases count from this moment. It precedes the request, so they expire here before they expire at the leader.
+	// Measure new leases from before the request is sent, so that they expire on this node before they expire at the leader.
 	sent, count := clock.Boot(), totalSleep(clock)
 	reply, err := send(ctx, clock, hold.Duration()+pollMargin, s.cfg.Control.Poll, req)
 	switch {
@@ -108,7 +108,7 @@ func (s *session) poll(ctx context.Context) (news bool, err error) {
 		s.specs.put(spec.Digest, spec.JSON)
 	}
 	taken, left, declined := s.leases.admit(reply.Assignments, sent, now, s.reporter.outbox.has)
-	obeyed := s.stopper.obey(reply.Orders) // a stop order may be for an assignment in the same response
+	obeyed := s.stopper.obey(reply.Orders) // must follow admit: one response may both assign an attempt and stop it
 	s.reporter.finish(declined...)
 	if left > 0 {
 		s.cfg.Log.Warn("the leader assigned more shards than this node has slots", "left", left)

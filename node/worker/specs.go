@@ -13,7 +13,7 @@ import (
 	"lanjobs/task"
 )
 
-// errBadSpec is the error of a spec from the leader that cannot be read.
+// errBadSpec means that a job spec from the leader cannot be decoded.
 var errBadSpec = errors.New("cannot decode the job's spec")
 
 // specs caches the specs of jobs, so that starting an attempt needs no request to the leader. A spec never changes. When the cache exceeds
@@ -26,7 +26,7 @@ type specs struct {
 	bytes int
 }
 
-// specKey returns the key of an assignment's spec: its digest, or the job if the leader did not send one.
+// specKey returns the cache key of an attempt's job spec: the spec's digest, or the job id if the leader sent no digest.
 func specKey(a *task.Assignment) string { return cmp.Or(a.SpecDigest, string(a.Job)) }
 
 // specEntry is a cached spec with the size of its JSON.
@@ -36,7 +36,7 @@ type specEntry struct {
 	size int
 }
 
-// cached returns the spec with a key, or nil if it is not in the cache.
+// cached returns the job spec with the given key, or nil if it is not in the cache.
 func (s *specs) cached(key string) *task.Spec {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -50,7 +50,8 @@ func (s *specs) cached(key string) *task.Spec {
 	return nil
 }
 
-// get returns the spec of an assignment and fetches it if necessary. Concurrent callers share one fetch. A failed fetch is not kept.
+// get returns an attempt's job spec, and fetches it if it is not cached. Concurrent callers share one fetch. Errors are not
+// cached.
 func (s *specs) get(ctx context.Context, a *task.Assignment, fetch func(context.Context, task.JobID) (*task.Spec, int, error)) (*task.Spec, error) {
 	key := specKey(a)
 	spec, err, _ := s.fetches.Do(key, func() (any, error) {
@@ -66,7 +67,7 @@ func (s *specs) get(ctx context.Context, a *task.Assignment, fetch func(context.
 	return spec.(*task.Spec), err
 }
 
-// put caches a spec that the leader sent with assignments. It ignores an unreadable spec, which get fetches again later.
+// put caches a job spec that the leader sent along with new work. It ignores invalid JSON; specs.get then fetches the spec later.
 func (s *specs) put(digest, text string) {
 	spec := new(task.Spec)
 	if digest != "" && s.cached(digest) == nil && json.Unmarshal([]byte(text), spec) == nil {
@@ -74,7 +75,7 @@ func (s *specs) put(digest, text string) {
 	}
 }
 
-// keep adds a spec to the cache and evicts the least recently used specs that no longer fit.
+// keep adds a job spec to the cache and evicts the least recently used specs that no longer fit.
 func (s *specs) keep(e specEntry) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

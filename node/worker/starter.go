@@ -30,7 +30,7 @@ func (s *starter) run(ctx context.Context) {
 	defer wg.Wait()
 	for _, a := range s.leases.find(func(a *attempt) bool { return a.phase == phaseRunning && a.guessed }) {
 		wg.Go(func() {
-			if spec, _ := s.spec(ctx, a); spec != nil { // without the spec the attempt keeps safe default lease settings
+			if spec, _ := s.spec(ctx, a); spec != nil { // without the job spec, the default lease settings stay in effect
 				s.starts.learn(a, &spec.Stages[a.Stage])
 				s.signals.renew.send()
 			}
@@ -136,7 +136,7 @@ func (s *starter) spec(ctx context.Context, a *attempt) (*task.Spec, error) {
 	}
 }
 
-// fetch asks the leader for a spec.
+// fetch requests a job spec from the leader and returns it with the size of its JSON.
 func (s *starter) fetch(ctx context.Context, job task.JobID) (*task.Spec, int, error) {
 	var reply transport.SpecReply
 	err := within(ctx, s.cfg.Clock, specTimeout, func(ctx context.Context) error {
@@ -201,7 +201,7 @@ func (s starts) begin(a *attempt, now task.Boot) (d task.Deadlines, acked <-chan
 		return d, nil, false
 	case a.phase == phaseConfirming:
 		ok = now < a.deadlines.Term
-	case !a.MustRenew: // with MustRenew the lease was granted before the poll was sent, so its age is unknown
+	case !a.MustRenew: // MustRenew marks a lease of unknown age, which must be renewed before the task starts
 		a.deadlines = a.terms.HolderDeadlines(a.sent, a.FirstTTL)
 		ok = a.fresh(now)
 	}
@@ -211,7 +211,7 @@ func (s starts) begin(a *attempt, now task.Boot) (d task.Deadlines, acked <-chan
 		return d, a.renewed, false
 	}
 	s.leases.setPhase(a, phaseStarting)
-	if !a.acked { // renew the lease during the start if the start is slow
+	if !a.acked { // schedule the first lease renewal now, in case the task is slow to start
 		a.due = now.Add(min(slowStart, a.ttl.Duration()/10))
 	}
 	s.leases.checkSooner(a)

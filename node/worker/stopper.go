@@ -53,9 +53,9 @@ func (s *stopper) lose(t task.Token) {
 // ownGrace returns the time between SIGTERM and SIGKILL that the attempt's stage asks for.
 func ownGrace(a *attempt) task.Millis { return a.terms.StopGrace }
 
-// enforce stops attempts whose leases are expiring, and abandons those that did not start in time. If no renewal was sent for an abandoned
-// attempt, the leader expires its lease. Otherwise enforce returns a report for it, because the leader may have received the renewal and
-// extended the lease.
+// enforce stops attempts whose leases are expiring, and abandons those that did not start in time. An abandoned attempt normally
+// needs no report, because its lease expires at the leader. If a renewal was requested, the leader may have extended the lease,
+// so enforce returns a report that gives the shard back.
 func (l *leases) enforce(now task.Boot) (stops []stopOrder, dropped int, ends []task.Report) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -71,7 +71,7 @@ func (l *leases) enforce(now task.Boot) (stops []stopOrder, dropped int, ends []
 				continue
 			}
 			if grace == 0 {
-				a.stop.told = false // at the kill deadline, repeat the order even if one was given
+				a.stop.told = false // kill the task now, even if it was already told to stop
 			}
 			stops = append(stops, a.orderStop(reason, grace, now)...)
 			l.link.again.Store(true) // register again as soon as the leader is reachable
@@ -106,8 +106,8 @@ func (l *leases) halt(match func(*attempt) bool, reason task.StopReason, grace f
 	return stops, ends
 }
 
-// endUnstarted ends an attempt that has no process yet. The attempt stays listed until its report is queued, or the leader would send the
-// assignment again. Callers hold mu.
+// endUnstarted ends an attempt that has no process yet. The attempt stays in l.attempts until its report is queued; otherwise the
+// leader would assign it to this node again. Callers hold mu.
 func (l *leases) endUnstarted(a *attempt) {
 	l.setPhase(a, phaseEnded)
 	a.wakeStarter()
@@ -129,8 +129,9 @@ func (l *leases) fence(a *attempt, now task.Boot) []stopOrder {
 	return nil
 }
 
-// handOver marks the attempts that keep running across a restart of the node. It shortens their deadlines and returns them, so that their
-// shards move soon if the node stays down. A broadcast shard cannot move, so it always stays and keeps its full lease.
+// handOver marks the attempts that keep running while the node restarts. It returns earlier deadlines for them, so that other
+// machines take over soon if the node stays down. A broadcast shard cannot move to another machine, so it keeps running with its
+// full lease.
 func (l *leases) handOver(handlesStop map[task.Token]bool, now task.Boot) (short []extension, tokens []task.Token) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -157,7 +158,7 @@ type nextCheck struct {
 	at   task.Boot
 }
 
-// checkSooner wakes the renewer if its next check would be too late for an attempt that is starting. Callers hold mu.
+// checkSooner wakes the goroutine that renews leases if it would sleep past a new attempt's renewal or deadline. Callers hold mu.
 func (l *leases) checkSooner(a *attempt) {
 	if at, _ := a.nextDeadline(); l.look.wait > tick || l.look.at > min(a.due, at) {
 		l.due.send()

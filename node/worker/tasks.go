@@ -34,7 +34,7 @@ func (t *tasks) Lease(x task.ExecutionID) (task.Deadlines, bool) {
 	return d, a != nil
 }
 
-// holder returns the attempt of an assignment as long as its lease is valid by the local clock.
+// holder returns the state of a running attempt, or an error if its lease has expired by this machine's clock.
 func (t *tasks) holder(as *task.Assignment) (*attempt, error) {
 	if a, _ := t.leases.holder(as.Execution(), t.cfg.Clock.Boot()); a != nil {
 		return a, nil
@@ -42,8 +42,8 @@ func (t *tasks) holder(as *task.Assignment) (*attempt, error) {
 	return nil, errLost()
 }
 
-// read sends a task's read request to the leader. If the leader rejects the lease, read renews it and tells the task to retry. It does not
-// kill the task, because a deposed leader may answer from outdated state.
+// read sends a task's read request to the leader. If the leader rejects the task's lease, read requests a renewal and tells the
+// task to retry. It does not kill the task, because the response may come from a former leader with outdated state.
 func (t *tasks) read(ctx context.Context, as *task.Assignment, method transport.Method, request, reply any) error {
 	a, err := t.holder(as)
 	if err != nil {
@@ -239,8 +239,8 @@ func newWrites(c *task.Checkpoint) *writes {
 	return w
 }
 
-// pendingPut is the last write of a shared key whose outcome is unknown, if the task gave no request id. An identical write reuses its id.
-// Otherwise the retry of a conditional write that succeeded would fail.
+// pendingPut is a task's last write of a shared key that had no request id and may or may not have succeeded. An identical retry
+// reuses the generated id. Otherwise the retry of a successful conditional write would fail with a version conflict.
 type pendingPut struct {
 	id        task.RequestID
 	key       string

@@ -54,7 +54,7 @@ func (c *Client) Info(ctx context.Context) (TaskInfo, error) {
 	return doJSON[TaskInfo](ctx, c, http.MethodGet, "task", nil, nil)
 }
 
-// SaveCheckpoint saves a checkpoint and returns its number when a majority has stored it.
+// SaveCheckpoint saves a checkpoint, waits until a majority of the cluster has stored it, and returns its sequence number.
 func (c *Client) SaveCheckpoint(ctx context.Context, data []byte) (uint64, error) {
 	if len(data) > task.MaxCheckpointBytes {
 		return 0, task.NewProblem(task.ErrTooLarge, fmt.Sprintf("the checkpoint has %d bytes, but at most %d are allowed", len(data), task.MaxCheckpointBytes),
@@ -84,7 +84,7 @@ func (c *Client) Lease(ctx context.Context, need time.Duration) (LeaseInfo, erro
 	return c.lease(ctx, http.MethodGet, need)
 }
 
-// Confirm renews the lease with a majority now. It returns an error if the lease is lost or ends in less than need.
+// Confirm has the cluster renew the task's lease now. It returns an error if the lease is lost or has less time left than need.
 func (c *Client) Confirm(ctx context.Context, need time.Duration) (LeaseInfo, error) {
 	return c.lease(ctx, http.MethodPost, need)
 }

@@ -11,9 +11,9 @@ import (
 	"lanjobs/task"
 )
 
-// Guard implements `lanjobs task guard`: it confirms the lease with a majority, runs a command with the standard streams of this process,
-// and kills it if the lease ends before the command does. It returns the command's exit code, or task.ErrStaleToken if the lease was too
-// short or has ended.
+// Guard implements `lanjobs task guard`. It renews the task's lease and then runs a command with the standard streams of this
+// process. It kills the command if the lease ends first. It returns the command's exit code, or task.ErrStaleToken if the lease
+// was too short or has ended.
 func (c *Client) Guard(ctx context.Context, need time.Duration, argv []string) (int, error) {
 	if len(argv) == 0 {
 		return 0, task.NewProblem(task.ErrInvalid, "no command given", "lanjobs task guard --need 30s -- mv tmp final")
@@ -48,7 +48,8 @@ func (c *Client) Guard(ctx context.Context, need time.Duration, argv []string) (
 	}
 }
 
-// guardInterval is how often Guard asks for the lease, and how long it waits for the answer.
+// guardInterval is how often `lanjobs task guard` asks the node whether the lease is valid. It is also the timeout of each
+// request.
 const guardInterval = 200 * time.Millisecond
 
 // stillHeld asks the node whether the lease is still valid. If the node does not answer, the last known deadline counts.

@@ -7,7 +7,7 @@ import (
 	"syscall"
 )
 
-// guardedAttr gives the command a process group of its own, so that it can be killed with its children, but without the task.
+// guardedAttr puts a command in its own process group, so that killing it and its children does not kill the calling task.
 func guardedAttr() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true} }
 
 func killGuarded(cmd *exec.Cmd) { _ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }

@@ -33,8 +33,8 @@ type taskReply struct {
 	body   []byte
 }
 
-// newRequest returns headers with a new request id, by which the cluster recognizes repeats of a write. Without it, a conditional write
-// whose answer was lost would fail because of its own change, and a late repeat could restore an old value.
+// newRequest returns headers with a new request id, by which the cluster recognizes retries of a write. Without the id, the retry
+// of a successful conditional write would fail with a version conflict, and a delayed retry could restore an old value.
 func newRequest() http.Header {
 	h := http.Header{}
 	h.Set(task.HeaderRequestID, rand.Text())
@@ -84,8 +84,8 @@ func (c *Client) once(ctx context.Context, method, path string, body []byte, h h
 	return &taskReply{resp.StatusCode, resp.Header, data}, errors.Join(err, resp.Body.Close())
 }
 
-// giveUpBefore is how long before the end of the lease requests are no longer repeated, so that the task has time to save its work. For a
-// short lease it is a quarter of the remaining time.
+// The client stops retrying requests giveUpBefore ahead of the lease's end, so that the task has time to save its work. For a
+// short lease this margin is a quarter of the remaining time.
 const giveUpBefore = 10 * time.Second
 
 // leaseOnce asks the node for the lease once. The node answers without the leader.

@@ -23,8 +23,8 @@ const (
 // InhibitPolicies are all policies, the default first.
 var InhibitPolicies = []string{string(InhibitMains), string(InhibitAlways), string(InhibitNever)}
 
-// Hold keeps the machine awake until Release is called or this process ends. Lost is closed if the system ends it earlier; it is nil if
-// that cannot happen.
+// A Hold keeps the machine awake until Release is called or this process exits. The channel Lost is closed if the operating
+// system cancels the Hold. Lost is nil on systems that never do so.
 type Hold struct {
 	What    string // what is prevented, for example "sleep and idle"
 	Release func()
@@ -34,7 +34,7 @@ type Hold struct {
 // Inhibitor keeps this machine awake. SystemInhibitor returns the implementation for this operating system.
 type Inhibitor interface {
 	Take() (*Hold, error)
-	// Check returns the reason why Take would fail, as far as it is known without calling Take.
+	// Check returns an error if the machine is known to be impossible to keep awake. Take may fail even if Check succeeds.
 	Check() error
 }
 
@@ -181,8 +181,8 @@ func (a *Awake) update(h *holder) (wait time.Duration) {
 	return batteryTick
 }
 
-// forbidden returns why the owner's policy does not allow keeping the machine awake now, or "". A task with on_sleep: finish keeps it awake
-// on battery too.
+// forbidden returns why the --inhibit setting forbids keeping the machine awake now, or "" if it does not. A task with on_sleep:
+// finish keeps the machine awake even on battery.
 func (a *Awake) forbidden(finish bool) string {
 	switch {
 	case a.cfg.Policy == InhibitNever:

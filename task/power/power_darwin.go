@@ -12,8 +12,8 @@ import (
 	"lanjobs/task"
 )
 
-// caffeinate is part of macOS. It only prevents that an idle machine falls asleep. macOS still sleeps when the lid is closed or a person
-// selects "Sleep".
+// caffeinate is the macOS program that prevents an idle machine from sleeping. macOS still sleeps when the lid is closed or a
+// person selects "Sleep".
 const caffeinate = "/usr/bin/caffeinate"
 
 func SystemInhibitor() Inhibitor { return caffeinated{} }

@@ -87,9 +87,9 @@ func (logindInhibitor) Check() error {
 	return l.present()
 }
 
-// Take prevents that the machine sleeps when it is idle, or when a person asks for it without force. A user who is not logged in at this
-// machine may not be allowed to prevent the latter (polkit's inhibit-block-sleep); then Take prevents only idle sleep. The machine still
-// sleeps when the lid is closed, unless logind.conf says otherwise (LidSwitchIgnoreInhibited).
+// Take blocks idle sleep, and also requested sleep unless it is forced. It blocks only idle sleep if polkit denies
+// inhibit-block-sleep, which can happen to a user who is not logged in locally. The machine still sleeps when the lid is closed,
+// unless logind.conf says otherwise (LidSwitchIgnoreInhibited).
 func (logindInhibitor) Take() (*Hold, error) {
 	l, err := openLogind(context.Background())
 	if err != nil {
@@ -109,8 +109,7 @@ func (logindInhibitor) Take() (*Hold, error) {
 	return &Hold{What: what, Release: sync.OnceFunc(func() { _ = lock.Close() })}, nil
 }
 
-// These are the default and the maximum of the time by which lanjobs delays a sleep. InhibitDelayMaxSec in logind.conf sets the actual
-// time.
+// The default and maximum time for which lanjobs delays a system sleep. InhibitDelayMaxSec in logind.conf sets the actual time.
 const (
 	defaultDelay = 5 * time.Second
 	maxDelay     = 30 * time.Second

@@ -25,7 +25,8 @@ const (
 
 func SystemInhibitor() Inhibitor { return executionState{} }
 
-// executionState keeps Windows awake by a request that belongs to a thread and ends with it. So each Hold has a thread of its own.
+// executionState keeps Windows awake with SetThreadExecutionState. That setting ends with its thread, so each Hold has its own
+// thread.
 type executionState struct{}
 
 func (executionState) Check() error { return setThreadExecutionState.Find() }
@@ -34,7 +35,7 @@ func (executionState) Take() (*Hold, error) {
 	taken, release, gone := make(chan error), make(chan struct{}), make(chan struct{})
 	go func() {
 		defer close(gone)
-		runtime.LockOSThread() // never unlocked: the thread ends with this goroutine, and its request with it
+		runtime.LockOSThread() // never unlocked, so the thread exits with this goroutine and stops keeping Windows awake
 		if was, _, err := setThreadExecutionState.Call(esContinuous | esSystemRequired); was == 0 {
 			taken <- errors.Join(errors.New("SetThreadExecutionState"), err)
 			return

@@ -4,13 +4,13 @@ import "time"
 
 // Sleeper is notified when this machine goes to sleep and wakes up.
 type Sleeper interface {
-	// Sleeps is called before a sleep. The machine sleeps when it returns, or after about budget.
+	// Sleeps is called before the machine sleeps. The system waits for the call to return, but only for about the given time.
 	Sleeps(budget time.Duration)
 	// Woke is called when the machine is awake again, or when the sleep was canceled.
 	Woke()
-	// Watching says whether the system announces sleeps from now on. If not, err is the reason.
+	// Watching is called with nil when sleep notifications start to work, or with the reason why they do not work.
 	Watching(err error)
 }
 
-// retryNotices is how long to wait before trying again to watch for sleeps.
+// retryNotices is the delay before subscribing to the system's sleep notifications again after a failure.
 const retryNotices = time.Minute

@@ -38,8 +38,9 @@ type attempt struct {
 	endpoint    *endpoint.Endpoint
 }
 
-// handOverTimeout is how long a guard may take to start an attempt. After that the deadlines of the attempt are no longer extended. A guard that
-// hangs could still start it, so no other machine may run the shard until these deadlines have passed.
+// handOverTimeout is how long the guard process may take to start an attempt. After that, the attempt's deadlines are no longer
+// extended. No other machine may run the shard until they have passed, because a hung guard could resume and still start the
+// attempt.
 const handOverTimeout = 10 * time.Second
 
 // Start starts an attempt. It returns when the attempt is sent to its guard, or earlier if preparing it may take long. Exits reports how
@@ -177,7 +178,7 @@ func (r *Runner) Extend(x task.ExecutionID, d task.Deadlines) {
 	a.send(guard.Message{Op: guard.OpExtend, Deadlines: &a.deadlines})
 }
 
-// Shorten makes an attempt's deadlines earlier, and later renewals no longer extend them. This ends with a restart of the node.
+// Shorten makes an attempt's deadlines earlier. Lease renewals cannot extend them again until the node restarts.
 func (r *Runner) Shorten(x task.ExecutionID, d task.Deadlines) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -196,8 +197,8 @@ func (a *attempt) send(m guard.Message) {
 	}
 }
 
-// late reports whether renewals must no longer extend an attempt that its guard has not started: it was stopped, or the guard took too
-// long.
+// late reports whether an attempt was stopped or timed out before the guard process started it. Lease renewals must not extend
+// the deadlines of such an attempt.
 func (a *attempt) late(now task.Boot) bool {
 	return a.link != nil && !a.started && (a.stop != "" || now.Sub(a.handed) > handOverTimeout)
 }

@@ -15,7 +15,7 @@ import (
 	"lanjobs/task/runner/guard"
 )
 
-// backstop enforces the deadlines of attempts whose guard hangs.
+// backstop kills tasks at their deadlines if the guard process, which normally does so, hangs.
 type backstop struct {
 	runner *Runner
 	notes  *deadlineNotes
@@ -24,7 +24,7 @@ type backstop struct {
 
 // The node enforces the same deadlines as the guard, but later by these delays. So it kills a task only if the guard hangs.
 const (
-	backstopLate = 20 * time.Millisecond  // delay after a lease's kill deadline; the lease ends at least 66 ms after that deadline
+	backstopLate = 20 * time.Millisecond  // delay after a task's SIGKILL deadline, which is at least 66 ms before its lease ends
 	stopLate     = 500 * time.Millisecond // delay after the end of a task's grace period
 	reportLate   = 2 * time.Second        // how long the node waits for the guard to report a task that the node has killed
 )
@@ -66,20 +66,21 @@ func (b *backstop) killOverdue(now task.Boot) map[task.ExecutionID]task.Boot {
 	return running
 }
 
-// overdue reports whether the guard should have killed the attempt by now. An attempt that the guard has not started is overdue only at its
-// deadline: until then the guard may still start it.
+// overdue reports whether the guard process should have killed the attempt by now. If the attempt has not started, only its lease
+// deadline counts, because the guard may still start it until then.
 func (a *attempt) overdue(now task.Boot) bool {
 	return now >= a.deadlines.Kill.Add(backstopLate) || a.started && a.stop != "" && now >= a.stopKill.Add(stopLate)
 }
 
-// killForGuard kills an attempt because its guard did not. If the guard does not report the end, the node does.
+// killForGuard kills a task that the guard process failed to kill. If the guard then reports no exit, the node ends the attempt
+// itself.
 func (b *backstop) killForGuard(a *attempt) {
 	r := b.runner
 	r.mu.Lock()
 	l := a.link
 	r.mu.Unlock()
 	if l == nil {
-		return // the guard has died, and takeOver ends the attempt
+		return // the guard process has died, so Runner.takeOver ends the attempt
 	}
 	r.killTrees([]*attempt{a}, l.hello.Pid, "")
 	if !bell.Sleep(r.ctx, r.clock, reportLate) {
@@ -103,7 +104,7 @@ func deadlineFile(dir string) string { return filepath.Join(dir, "deadlines") }
 //
 // The file is written in the background, so on a slow disk it may hold outdated deadlines.
 type deadlineNotes struct {
-	last   map[task.ExecutionID]task.Boot // the deadlines that were queued last
+	last   map[task.ExecutionID]task.Boot // the deadlines that were last queued for writing to disk
 	writes bell.Queue[map[task.ExecutionID]task.Boot]
 }
 
@@ -119,15 +120,15 @@ func newDeadlineNotes(dir string, log *slog.Logger) *deadlineNotes {
 	return n
 }
 
-// keep stores the deadlines of all running attempts. If the disk is slow, it leaves that to a later call. Only one goroutine may call it.
+// keep queues the deadlines of all running attempts for writing, unless the queue is full. Only one goroutine may call it.
 func (n *deadlineNotes) keep(kills map[task.ExecutionID]task.Boot) {
 	if !maps.Equal(kills, n.last) && n.writes.Add(kills) {
 		n.last = kills
 	}
 }
 
-// EndOverdue kills tasks that are past the deadlines stored in a runner's folder, until ctx ends. A node calls it while it starts, in case
-// a guard hangs. ctx must end before the node renews leases again.
+// EndOverdue kills tasks when they pass the deadlines that are stored in dir, until ctx ends. A starting node calls it in case
+// the guard process, which normally kills them, hangs. ctx must end before the node renews leases again.
 func EndOverdue(ctx context.Context, dir string, clock task.Clock, log *slog.Logger) {
 	kills := lastDeadlines(dir)
 	for len(kills) > 0 {
@@ -151,12 +152,12 @@ func EndOverdue(ctx context.Context, dir string, clock task.Clock, log *slog.Log
 	}
 }
 
-// lastDeadlines returns the deadlines on disk of all attempts that have not ended.
+// lastDeadlines reads from disk when each unfinished attempt must be killed.
 func lastDeadlines(dir string) map[task.ExecutionID]task.Boot {
 	kills := map[task.ExecutionID]task.Boot{}
 	journals, _ := filepath.Glob(filepath.Join(files.GuardDir(dir), "*.journal")) // fails only for an invalid pattern
 	for _, path := range journals {
-		j, _, _ := guard.ReadJournal(path) // j is empty if the guard has just exited and removed its journal
+		j, _, _ := guard.ReadJournal(path) // j is empty if the guard process has just exited and removed this file
 		for x, e := range j.Live {
 			rec := &record{}
 			if e.Exit == nil && json.Unmarshal(e.Record, rec) == nil && rec.Kill > 0 {

@@ -25,7 +25,7 @@ type cleaner struct {
 	running   func(task.ExecutionID) bool
 	others    *setup.OtherUsers
 	trash     bell.Queue[task.ExecutionID] // attempts whose files are to be removed
-	clearing  sync.WaitGroup               // removals that run with the rights of another user
+	clearing  sync.WaitGroup               // goroutines that remove task directories owned by other users
 	nextSweep atomic.Int64                 // earliest time for the next removal of old logs, on the awake clock
 }
 
@@ -56,8 +56,8 @@ func (c *cleaner) removeOldLogs() {
 	}
 }
 
-// remove removes all files of an attempt. If another user owns the private directory, its content is removed with the rights of that user,
-// who may have moved a folder with files of other users there.
+// remove deletes all files of an attempt. If the task ran as another user, its directory is emptied with that user's permissions.
+// Otherwise the user could move other people's files there and have root delete them.
 func (c *cleaner) remove(ctx context.Context, x task.ExecutionID) {
 	p := c.cfg.paths(x)
 	names := []string{p.Checkpoint, p.Seq, p.Range, p.Output, p.Stop}
@@ -80,7 +80,7 @@ func (c *cleaner) remove(ctx context.Context, x task.ExecutionID) {
 	case users.OwnerOf(p.Dir) == nil:
 		errs = append(errs, files.RemoveTree(p.Dir))
 	default:
-		c.clearing.Go(func() { // run in the background, because the other user can block the removal
+		c.clearing.Go(func() { // remove the directory in the background, because its owner can make the removal hang
 			complain(errors.Join(c.others.Clear(ctx, users.OwnerOf(p.Dir), x, p.Dir), os.Remove(p.Dir)))
 		})
 	}
@@ -110,13 +110,13 @@ func (c *cleaner) findOld(known func(task.ExecutionID) bool) error {
 		}
 	}
 	sockets, err := os.ReadDir(c.cfg.sockets)
-	for _, e := range sockets { // guards remove their own sockets
+	for _, e := range sockets { // skip the sockets of guard processes ("g-"), which remove their own
 		if !e.IsDir() && !known(task.ExecutionID(e.Name())) && !strings.HasPrefix(e.Name(), "g-") {
 			_ = os.Remove(filepath.Join(c.cfg.sockets, e.Name()))
 		}
 	}
 	guards, err2 := os.ReadDir(files.GuardDir(c.cfg.Dir))
-	for _, e := range guards { // remove the leftover files of guards that have no journal any more
+	for _, e := range guards { // a guard process without a journal file has exited, so remove its other files
 		id, _, _ := strings.Cut(e.Name(), ".")
 		if _, err := os.Stat(files.JournalPath(c.cfg.Dir, id)); errors.Is(err, fs.ErrNotExist) {
 			_ = os.Remove(filepath.Join(files.GuardDir(c.cfg.Dir), e.Name()))

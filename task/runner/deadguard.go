@@ -18,7 +18,7 @@ func (r *Runner) endAttemptsOf(id string, j *guard.Journal, cgroup string) {
 	left := r.attemptsOf(id, j)
 	r.killTrees(left, 0, cgroup)
 	_ = os.Remove(r.guards.socket(id))
-	var entries map[task.ExecutionID]*guard.JournalEntry // a copy, because the writer changes the journal in the background
+	var entries map[task.ExecutionID]*guard.JournalEntry // a copy, because a background goroutine changes j.Live
 	writer := guard.NewJournalWriter(j, r.log)
 	if j != nil {
 		if entries = maps.Clone(j.Live); len(entries) == 0 {
@@ -32,7 +32,7 @@ func (r *Runner) endAttemptsOf(id string, j *guard.Journal, cgroup string) {
 		a.link, a.deadJournal = nil, writer
 		exit := &guard.Exit{GuardDied: true}
 		switch e := entries[a.x]; {
-		case e == nil: // the guard died before it read the start message, or its journal is lost
+		case e == nil: // the guard process died before it received this attempt, or its journal file is lost
 			a.deadJournal = nil
 		case e.Exit != nil:
 			exit = e.Exit
@@ -42,13 +42,13 @@ func (r *Runner) endAttemptsOf(id string, j *guard.Journal, cgroup string) {
 		r.endLocked(a, exit)
 	}
 	for x := range entries {
-		if r.attempts[x] == nil { // a full disk or a power cut has damaged the record, so Forget will never be called for it
+		if r.attempts[x] == nil { // a full disk or a power cut damaged this journal entry, and nothing else would remove it
 			writer.Note(func(j *guard.Journal) error { return forgetDead(j, x) })
 		}
 	}
 }
 
-// attemptsOf returns the attempts of a dead guard: those that this node has sent to it, and those in its journal.
+// attemptsOf returns the attempts of a dead guard process: those that this node sent to it, and those in its journal file.
 func (r *Runner) attemptsOf(id string, j *guard.Journal) []*attempt {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -72,7 +72,7 @@ func (r *Runner) attemptsOf(id string, j *guard.Journal) []*attempt {
 	return out
 }
 
-// forgetDead removes an attempt from the journal of a dead guard. It removes the journal after the last one.
+// forgetDead removes an attempt from the journal file of a dead guard process. It deletes the file when no attempt is left.
 func forgetDead(j *guard.Journal, x task.ExecutionID) error {
 	err := j.Forget(x)
 	if len(j.Live) == 0 {

@@ -36,13 +36,13 @@ func (r *Runner) deliver(ended []*attempt) {
 	}
 }
 
-// exitOf builds the Exit of an ended attempt, with its outputs and the end of its log. It closes the endpoint first, so that the task's
-// remaining processes can save nothing after the result is fixed.
+// exitOf builds the Exit of an ended attempt, with its outputs and the end of its log. It first closes the task's HTTP endpoint,
+// so that leftover processes of the task cannot save more data afterwards.
 func (r *Runner) exitOf(a *attempt) Exit {
 	r.mu.Lock()
 	e, exit := a.endpoint, *a.exit
 	if exit.Reason == "" && exit.Signal != 0 && a.killing {
-		exit.Reason = a.stop // the guard was frozen and does not know that the node killed the task
+		exit.Reason = a.stop // the guard process was frozen and does not know that the node killed the task
 	}
 	r.mu.Unlock()
 	if e != nil {

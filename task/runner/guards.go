@@ -23,7 +23,7 @@ import (
 type guards struct {
 	cfg      *Config
 	groups   cgroup.Base // where guards create their control groups
-	starting sync.Mutex  // held while a guard starts, so that only one does; locked before Runner.mu
+	starting sync.Mutex  // lets only one guard process start at a time; locked before Runner.mu
 }
 
 // build returns an id of the lanjobs binary, made from its size and modification time. A new binary gets a new guard.
@@ -88,7 +88,7 @@ func (g *guards) connect(id string, timeout time.Duration) (l *link, held []*gua
 	for err == nil {
 		_ = conn.SetReadDeadline(g.cfg.Clock.Wall().Add(timeout)) // fails only on a closed connection
 		var m *guard.Message
-		switch m, err = guard.ReadFrame(l.in); { // an OpExit is skipped, because the list of attempts includes their exits
+		switch m, err = guard.ReadFrame(l.in); { // ignore OpExit messages: the list of attempts also says which have ended
 		case err != nil:
 		case m.Hello != nil:
 			l.hello = *m.Hello
@@ -106,13 +106,13 @@ func (g *guards) connect(id string, timeout time.Duration) (l *link, held []*gua
 	return nil, nil, err
 }
 
-// leave tells a guard that the node stops. The guard keeps running while it has tasks.
+// leave tells a guard process that the node is disconnecting on purpose. The guard keeps running while it has tasks.
 func (g *guards) leave(l *link) {
 	_ = l.out.Send(&guard.Message{Op: guard.OpBye})
 	l.out.Finish(g.cfg.Clock.Wall().Add(time.Second))
 }
 
-// link is the connection to one guard.
+// link is the node's connection to one guard process.
 type link struct {
 	hello guard.Hello
 	out   *guard.Outbox
@@ -123,7 +123,7 @@ type link struct {
 // not enforce the deadlines of its tasks.
 const helloTimeout = 3 * time.Second
 
-// known returns the ids of all guards that an earlier run of the node started, running or dead.
+// known returns the ids of all guard processes, running or dead, that have a journal file.
 func (g *guards) known() (ids []string, err error) {
 	entries, err := os.ReadDir(files.GuardDir(g.cfg.Dir))
 	for _, e := range entries {

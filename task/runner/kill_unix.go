@@ -79,7 +79,8 @@ func peerPid(conn net.Conn) (pid int) {
 	return pid
 }
 
-// kill ends a guard that does not answer, so that the kernel ends its commands and nobody writes its journal any more.
+// kill sends SIGKILL to a guard process that does not answer. The kernel then kills its tasks, and the node can take over its
+// journal.
 func (g *guards) kill(pid int) {
 	if pid <= 1 || pid == os.Getpid() {
 		return

@@ -10,8 +10,9 @@ import (
 	"lanjobs/task"
 )
 
-// killTargets kills the processes of attempts whose guard hangs. If the guard is dead, Windows has closed its job objects and so killed
-// their processes. A guard that hangs still holds its job objects, so only the first process of each command can be killed here.
+// killTargets kills tasks whose guard process hangs. It can kill only the first process of each task, because the guard holds the
+// Windows job objects. If the guard is dead, there is nothing to do: Windows has closed the job objects and killed their
+// processes.
 func killTargets(targets []target, guard int, _ map[int]bool) (int, error) {
 	if guard == 0 {
 		return 0, nil

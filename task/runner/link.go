@@ -21,7 +21,7 @@ func (r *Runner) takeOver(id string) error {
 	}
 	r.log.Warn("guard died or does not answer", "guard", id, "error", err)
 	switch j, hello, err := guard.OpenJournal(files.JournalPath(r.cfg.Dir, id)); {
-	case errors.Is(err, fs.ErrNotExist): // the guard exited normally and had no attempts
+	case errors.Is(err, fs.ErrNotExist): // no journal file means that the guard process exited normally and had no attempts
 		r.endAttemptsOf(id, nil, "")
 	case err != nil:
 		return fmt.Errorf("guard %s: %w", id, err)
@@ -47,7 +47,7 @@ func (r *Runner) connect(id string, timeout time.Duration) (*link, error) {
 		r.reattach(l, m)
 	}
 	for _, a := range r.attempts {
-		if a.link != nil && a.link == r.links[id] { // the start message was lost with the previous connection
+		if a.link != nil && a.link == r.links[id] { // the connection broke before the guard process received this attempt
 			a.link = nil
 			r.endLocked(a, &guard.Exit{GuardDied: true})
 		}
@@ -130,7 +130,8 @@ func (r *Runner) handle(l *link, m *guard.Message) {
 	}
 }
 
-// retire disconnects from the guard of an older binary once it has no attempts left, so that it can exit. The caller holds mu.
+// retire disconnects from a guard process of an older lanjobs binary once it has no attempts, so that it can exit. The caller
+// holds mu.
 func (r *Runner) retire(l *link) {
 	if l.hello.Build == r.guards.build() {
 		return
@@ -144,8 +145,8 @@ func (r *Runner) retire(l *link) {
 	r.guards.leave(l)
 }
 
-// guard returns the guard of this binary, and starts it if there is none. If that fails, for example because the binary is being replaced,
-// it returns an older guard.
+// guard returns the connection to the guard process of the current lanjobs binary, and starts that process if necessary. If the
+// start fails, for example during an update, it falls back to a running guard of an older binary.
 func (r *Runner) guard() (*link, error) {
 	r.guards.starting.Lock()
 	defer r.guards.starting.Unlock()
@@ -161,10 +162,10 @@ func (r *Runner) guard() (*link, error) {
 		}
 		return nil, err
 	}
-	return r.connect(id, guard.StartTimeout) // a new guard has no tasks yet, so it is safe to wait longer
+	return r.connect(id, guard.StartTimeout) // a long timeout is safe, because a new guard process has no tasks yet
 }
 
-// linkOf returns the connection to a running guard of a binary, or of any binary if build is "".
+// linkOf returns the connection to a running guard process with the given build id, or with any id if build is "".
 func (r *Runner) linkOf(build string) *link {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -17,8 +17,8 @@ import (
 	"lanjobs/task/runner/workspace"
 )
 
-// outcomeOf converts the guard's Exit into an Outcome. Windows has unsigned exit codes of 32 bits (0xC0000005 is an access violation). The
-// ledger stores them as signed numbers, as PowerShell shows them.
+// outcomeOf converts a command's exit status into an Outcome. Unsigned 32-bit exit codes of Windows, such as 0xC0000005, become
+// signed numbers, as PowerShell shows them.
 func outcomeOf(e *guard.Exit) task.Outcome {
 	o := task.Outcome{ExitCode: int(int32(e.Code)), Signal: e.Signal, RunMillis: e.RunMillis}
 	switch {
@@ -76,7 +76,7 @@ func wantsTail(o task.Outcome) bool {
 // readOutputs reads a LANJOBS_OUTPUT file, which has lines of name=value. If a name appears twice, the last value counts. Without a file
 // there are no outputs.
 func readOutputs(path string) ([]task.KV, error) {
-	const most = 4 * task.MaxShardOutputBytes // the file may exceed the limit, because later lines can replace earlier values
+	const most = 4 * task.MaxShardOutputBytes // the file may be larger than the outputs, because later lines can replace earlier values
 	data, err := files.ReadRegular(path, most)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):

@@ -23,13 +23,13 @@ import (
 	"lanjobs/task/sysclock"
 )
 
-// record is what the node must know about an attempt after a restart. The guard stores it. It contains no secret of the job, and no time of
-// the boot clock except Kill.
+// record is what a restarted node must know about an attempt. The guard process stores it on disk. It must not contain the job's
+// secrets. Kill is its only time that is measured since boot.
 type record struct {
 	Assignment task.Assignment // omits the checkpoint's data, which is stored in its own file
 	Info       client.TaskInfo
 	Path       string // PATH of the command
-	// If StallTimeout is 0, the endpoint need not tell the guard about progress and checkpoints.
+	// StallTimeout is the stage's stall_timeout. If it is set, the node tells the guard process about progress and checkpoints.
 	StallTimeout task.Millis `json:",omitempty"`
 	// ExitCodes says which exit codes mean success. The outputs of a task are read only after a success.
 	ExitCodes task.ExitCodes `json:",omitempty"`
@@ -114,7 +114,7 @@ func (pr *preparer) prepare(ctx context.Context, rec *record, u *users.User, sta
 	s := &setup.Request{Node: pr.cfg.NodeName, Commands: pr.commands, Dir: p.Dir, Script: script, Item: rec.Info.Item, Stage: *stage, Files: given,
 		Own: append(setup.TaskVars(&rec.Info, p, rec.URL, rec.Secret), askedNode), JustBooted: pr.cfg.Clock.Boot() < task.Boot(pr.cfg.DisksReady)}
 	s.Base = slices.Concat(pr.base, userVars(u), rec.Assignment.Vars)
-	s.Stage.Items, s.Stage.ItemFiles, s.Stage.Files = nil, nil, nil // these lists are long, and the setup does not use them
+	s.Stage.Items, s.Stage.ItemFiles, s.Stage.Files = nil, nil, nil // these lists can be long, and package setup does not use them
 	if rec.Workspace != nil {
 		if err := pr.fetch(ctx, rec, u, s); err != nil {
 			return nil, err
@@ -153,8 +153,8 @@ func userVars(u *users.User) []task.KV {
 		{Name: "SHELL", Value: "/bin/sh"}, {Name: "TMPDIR", Value: "/tmp"}}
 }
 
-// chownFiles makes the user the owner of an attempt's new files. It creates the output file first: its folder belongs to root, so the
-// user cannot replace the file.
+// chownFiles makes the task's user the owner of an attempt's new files. It also creates the LANJOBS_OUTPUT file, because the user
+// cannot create or replace files in that folder, which belongs to root.
 func chownFiles(u *users.User, p files.Paths, script string) error {
 	if u == nil {
 		return nil
@@ -185,7 +185,7 @@ func commandsDir(exe, dir string) (string, error) {
 	}
 	bin := filepath.Join(dir, "bin")
 	link := filepath.Join(bin, name)
-	if err := errors.Join(os.RemoveAll(bin), os.Mkdir(bin, 0o755), os.Chmod(bin, 0o755)); err != nil { // Chmod, because the umask may reduce the mode
+	if err := errors.Join(os.RemoveAll(bin), os.Mkdir(bin, 0o755), os.Chmod(bin, 0o755)); err != nil { // Chmod restores permissions that the umask removed
 		return "", err
 	}
 	if os.Symlink(exe, link) == nil {

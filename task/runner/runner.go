@@ -97,8 +97,9 @@ type Runner struct {
 	closed   bool
 }
 
-// Open continues the work of an earlier run of the node: it connects to the guards of running attempts, kills processes without a guard,
-// and prepares ended attempts for Exits. When it returns, no old process runs except those of attempts in Held.
+// Open returns a Runner that takes over the tasks from before the node restarted. It reconnects to their guard processes, kills
+// tasks whose guard is gone, and queues ended attempts for Runner.Exits. Afterwards only the attempts in Runner.Held have
+// processes.
 func Open(ctx context.Context, cfg Config) (*Runner, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
@@ -161,14 +162,14 @@ func (r *Runner) open() error {
 	if err != nil {
 		return err
 	}
-	var takeOvers errgroup.Group // in parallel, so that a guard that hangs does not delay the others
+	var takeOvers errgroup.Group // reconnect in parallel, so that one hung guard process does not delay the others
 	for _, id := range ids {
 		takeOvers.Go(func() error { return r.takeOver(id) })
 	}
 	if err := takeOvers.Wait(); err != nil {
 		return err
 	}
-	// Kill every process that was started from this folder and belongs to no attempt of a running guard.
+	// Kill this node's leftover task processes that no running guard process supervises.
 	killUntilNone(r.clock, r.log, func() (int, error) { return killStrays(files.MarkPrefix(r.cfg.Dir), r.cleaner.running) })
 	r.guards.groups.RemoveDead()
 	r.mu.Lock()
@@ -218,7 +219,7 @@ func (r *Runner) KillAll() {
 	}
 }
 
-// Close stops the runner. Tasks keep running, because their guard does.
+// Close stops the runner. Tasks keep running under the separate guard process.
 func (r *Runner) Close() error {
 	r.mu.Lock()
 	if r.closed {
@@ -241,7 +242,7 @@ func (r *Runner) Close() error {
 		e.Close()
 	}
 	r.preparer.others.Close()
-	<-r.ended.Idle() // wait for this queue first, because it adds goroutines to wg
+	<-r.ended.Idle() // must precede wg.Wait, because handling an ended attempt can start goroutines
 	r.wg.Wait()
 	<-r.backstop.notes.writes.Idle()
 	<-r.cleaner.trash.Idle()
@@ -265,8 +266,8 @@ func limitsHere(cfg Config) cgroup.Base {
 	return base
 }
 
-// GuardMain implements the hidden subcommand `lanjobs guard`: the guard of a node, or the process for another user that tasks run as. It
-// returns the exit code.
+// GuardMain implements the hidden subcommand `lanjobs guard` and returns its exit code. It runs either the process that
+// supervises tasks, or the helper process that accesses files as another user.
 func GuardMain(args []string) int {
 	if len(args) == 1 && args[0] == setup.OtherUserArg {
 		return setup.OtherUserMain()

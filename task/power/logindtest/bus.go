@@ -33,7 +33,7 @@ type Bus struct {
 	mu      sync.Mutex // protects the fields below, and writes to connections
 	conns   map[*net.UnixConn]bool
 	locks   map[*os.File]Lock
-	changed bell.Bell // rings when a lock is taken or released
+	changed bell.Bell // signals that an inhibitor lock was taken or released
 	denied  []string  // kinds of locks that are refused
 	delay   uint64    // logind's InhibitDelayMaxUSec property
 	serial  uint32
@@ -264,7 +264,7 @@ func (b *Bus) write(c *net.UnixConn, m *dbus.Message) error {
 		return fmt.Errorf("encode %s: %w", m.Type, err)
 	}
 	b.serial++
-	binary.LittleEndian.PutUint32(buf.Bytes()[8:], b.serial) // the D-Bus library has no way to set the serial number
+	binary.LittleEndian.PutUint32(buf.Bytes()[8:], b.serial) // the D-Bus library cannot set a message's serial number
 	var files []byte
 	if len(fds) > 0 {
 		files = syscall.UnixRights(fds...)

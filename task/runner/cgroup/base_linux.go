@@ -37,7 +37,7 @@ func OpenBase() Base {
 	return b
 }
 
-// enableControllers enables the controllers for the groups that guards will create.
+// enableControllers enables the memory, cpu and pids controllers for the control groups below b.Dir.
 func (b *Base) enableControllers(own string) {
 	usable := intersect(limitControllers, words(filepath.Join(b.Dir, "cgroup.controllers")))
 	if len(usable) == 0 {
@@ -73,7 +73,7 @@ func (b *Base) vacate(own string) (why string) {
 		return "" // the root control group may contain processes
 	}
 	if b.Dir != own {
-		return "" // lanjobs owns this group, and this process is in a group below it
+		return "" // this process already runs in a subgroup of the base control group
 	}
 	if systemdUnit(own) && !delegated(own) {
 		return fmt.Sprintf("systemd has not delegated the control group of %s (Delegate=yes in the unit of a service)", filepath.Base(own))
@@ -92,10 +92,10 @@ func (b *Base) vacate(own string) (why string) {
 	return why
 }
 
-// moveAll moves the processes of a group if all of them run lanjobs. It moves no other programs, such as the shell from which a person
-// started the node.
+// moveAll moves all processes from one control group to another. It fails at the first process that is not lanjobs, such as the
+// shell from which a person started the node.
 func moveAll(from, to string) (moved []string, why string) {
-	for range 10 { // repeat, because a process may fork while the others are moved
+	for range 10 { // repeat, because processes may fork while the control group is being emptied
 		pids := words(filepath.Join(from, "cgroup.procs"))
 		if len(pids) == 0 {
 			return moved, ""

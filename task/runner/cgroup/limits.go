@@ -7,8 +7,8 @@ import (
 	"lanjobs/task"
 )
 
-// Limits are the resources of a stage that are enforced for all its processes together. The zero value limits nothing: if a job file states
-// no resources, the scheduler counts defaults, but enforcing these could kill tasks that worked before.
+// Limits are the resource limits that all processes of an attempt share. The zero value, for a job that states no resources,
+// limits nothing. The scheduler assumes default amounts for such a job, but enforcing them could kill tasks that work.
 type Limits struct {
 	MilliCPU int `json:"milli_cpu,omitempty"` // thousandths of a processor
 	MemoryMB int `json:"memory_mb,omitempty"` // memory limit in MiB; the task may not use swap
@@ -27,7 +27,7 @@ type Base struct {
 	Why         string   // why some or all controllers cannot be used
 }
 
-// limitControllers are the controllers that limits need, the most important first.
+// limitControllers are the cgroup controllers that enforce resource limits, the most important first.
 var limitControllers = []string{"memory", "cpu", "pids"}
 
 func (b Base) String() string {

@@ -21,15 +21,15 @@ import (
 type Pool struct {
 	Dir     string
 	lock    int  // descriptor that locks Dir while the guard runs
-	limited bool // groups with limits can be created
+	limited bool // control groups with resource limits can be created
 	mu      sync.Mutex
 	free    []*Group
 	made    int
 	broken  bool
 }
 
-// The control group of a guard is named cgroupPrefix plus its id. Attempts with limits run below a second group with limitedSuffix, because
-// the kernel's accounting slows down all processes in a group a little.
+// The control group of a guard process is named cgroupPrefix plus the guard's id. Attempts with resource limits run below a
+// second group, whose name ends in limitedSuffix, so that the kernel's resource accounting does not slow down the other attempts.
 const (
 	cgroupPrefix  = "lanjobs-"
 	limitedSuffix = "-limited"
@@ -39,15 +39,15 @@ type Group struct {
 	dir   string
 	FD    int // descriptor of the group's directory, used to start a process in the group
 	procs int // descriptor of cgroup.procs, kept open because Empty reads it at the end of every attempt
-	// killed groups are not reused: on some kernels (6.18) everything that starts in a group after a write to its cgroup.kill is killed
-	// too.
+	// killed is set after a write to cgroup.kill. Such a control group is not reused, because some kernels (6.18) also kill every
+	// process that starts in it later.
 	killed atomic.Bool
 	// Limits are the group's resource limits. A group with limits is not reused, because its counters belong to one attempt.
 	Limits Limits
 }
 
-// Open creates the group of a guard in base, or in the current group of this process if base is "". It returns nil if the system has no
-// cgroup v2 or does not allow its use.
+// Open creates the control group of a guard process below base, or below this process's own group if base is "". It returns nil
+// if the system has no cgroup v2 or does not allow its use.
 func Open(base, id string) *Pool {
 	if base == "" {
 		own, ok := ownCgroup()
@@ -71,7 +71,7 @@ func Open(base, id string) *Pool {
 	return p
 }
 
-// make creates and locks the guard's own group. It tries again if another node that starts at the same time removes the group before it is
+// make creates and locks the pool's control group. It retries, because another starting node may remove the group before it is
 // locked.
 func (p *Pool) make() bool {
 	for range 3 {
@@ -90,8 +90,8 @@ func (p *Pool) make() bool {
 	return false
 }
 
-// works reports whether a process can be started in the group: the right to create a group does not include that. It waits for a child
-// itself, so it must run before the reaper starts.
+// works reports whether a process can be started in the control group; permission to create the group does not imply that. It
+// waits for a test process, so it must run before the goroutine that reaps all child processes starts.
 func (s *Group) works() bool {
 	if unix.Access(filepath.Join(s.dir, "cgroup.kill"), unix.W_OK) != nil { // cgroup.kill exists since Linux 5.14
 		return false
@@ -106,7 +106,7 @@ func (s *Group) works() bool {
 }
 
 func ownCgroup() (string, bool) {
-	// If either file cannot be read, no group is found.
+	// Ignore read errors: the function then reports that this process has no control group.
 	mounts, _ := os.ReadFile("/proc/self/mountinfo")
 	groups, _ := os.ReadFile("/proc/self/cgroup")
 	for line := range strings.SplitSeq(string(mounts), "\n") {
@@ -161,7 +161,7 @@ func makeGroup(dir string) (*Group, error) {
 	return &Group{dir: dir, FD: fd, procs: procs}, nil
 }
 
-// Put returns a group to the pool. It does not reuse a group that was killed or still contains a process.
+// Put returns a control group to the pool. The group is not reused if it was killed, has limits, or still contains a process.
 func (p *Pool) Put(s *Group) {
 	if s == nil {
 		return
@@ -213,8 +213,8 @@ func (s *Group) Kill() {
 	}
 }
 
-// Remove kills everything in a guard's groups and removes them. It tries for about a second, because killed processes need a moment to end.
-// An empty group that remains does no harm.
+// Remove kills all processes in the control groups of a guard process and removes the groups. It retries for about a second,
+// because killed processes need a moment to exit. An empty group that remains does no harm.
 func Remove(dir string, pause func()) {
 	if !strings.HasPrefix(filepath.Base(dir), cgroupPrefix) {
 		return

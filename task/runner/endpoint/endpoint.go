@@ -85,8 +85,8 @@ func (e *Endpoint) Close() {
 	e.wg.Wait()
 }
 
-// maxTaskConns is how many connections a task may have open. No task needs more, and it is far below the number of files that the node may
-// open: a task that never closes its connections must not block the others.
+// maxTaskConns limits the open connections from one task to the node. Without a limit, a task that leaks connections could use up
+// the node's file descriptors and block other tasks.
 const maxTaskConns = 128
 
 // limitConns limits the number of connections. If there are too many, it closes the one that was idle for the longest time, or the new one if
@@ -210,12 +210,12 @@ func (e *Endpoint) leased(write func(req *http.Request, body []byte) (any, error
 type Backend interface {
 	// Lease returns the deadlines of a lease, and whether it is still valid according to this machine's clock. It does not ask the leader.
 	Lease(x task.ExecutionID) (task.Deadlines, bool)
-	// Checkpoint saves a checkpoint and returns its sequence number when a majority has stored it.
+	// Checkpoint saves a checkpoint, waits until a majority of the cluster has stored it, and returns its sequence number.
 	Checkpoint(ctx context.Context, a *task.Assignment, data []byte) (uint64, error)
 	// LastCheckpoint returns the newest accepted checkpoint, or nil.
 	LastCheckpoint(a *task.Assignment) *task.Checkpoint
 	Progress(ctx context.Context, a *task.Assignment, text string) error
-	// Output and StatePut take the request id that the task sent, or "".
+	// In Output and StatePut, request is the id by which the leader recognizes retries, or "" if the task sent none.
 	Output(ctx context.Context, a *task.Assignment, kv task.KV, request task.RequestID) error
 	Inputs(ctx context.Context, a *task.Assignment, stage, name string, missing bool) ([]task.Input, error)
 	StateGet(ctx context.Context, a *task.Assignment, key string) (value []byte, version uint64, err error)
@@ -223,7 +223,8 @@ type Backend interface {
 	// Range returns the range of numbers that the shard must process. If cursor is not nil, it also tells the leader the first number that
 	// the task has not started.
 	Range(ctx context.Context, a *task.Assignment, cursor *int64, request task.RequestID) (task.ShardRange, error)
-	// Confirm renews the lease now and returns when a majority has stored the renewal. `lanjobs task guard` uses it.
+	// Confirm renews the lease now and waits until a majority of the cluster has stored the renewal. `lanjobs task guard` uses
+	// it.
 	Confirm(ctx context.Context, a *task.Assignment) (task.Deadlines, error)
 	// Defer ends the attempt so that it is run again after wait, on another machine if possible.
 	Defer(ctx context.Context, a *task.Assignment, wait task.Millis) error
@@ -262,7 +263,8 @@ func writeProblem(w http.ResponseWriter, err error) {
 	_ = json.NewEncoder(w).Encode(p) // fails only if the client has disconnected
 }
 
-// statuses maps error codes to HTTP statuses. Scripts stop on 409, so only a lost lease has that status, and a version conflict has 412.
+// statuses maps error codes to HTTP statuses. Task scripts treat 409 as a lost lease and stop, so a version conflict uses 412
+// instead.
 var statuses = map[string]int{
 	"stale_token": http.StatusConflict,
 	"conflict":    http.StatusPreconditionFailed,

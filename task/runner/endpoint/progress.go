@@ -150,7 +150,7 @@ func (e *Endpoint) keepRange(now task.ShardRange) {
 	text, _ := json.Marshal(now) // encoding two numbers cannot fail
 	if err := files.WriteWhole(e.Paths.Range, text, 0o600); err != nil {
 		e.Log.Warn("cannot store the range of a shard", "execution", e.Info.ExecutionID, "error", err)
-		return // the next request for the range asks the leader instead
+		return // the stored range stays marked as outdated, so the next read asks the leader
 	}
 	e.rangeUnsure = false
 }

@@ -54,7 +54,7 @@ func (e *Endpoint) getCheckpoint(_ *http.Request) (any, error) {
 	return versioned{cp.Seq, cp.Data}, nil
 }
 
-// putCheckpoint answers only when a majority has stored the checkpoint. Then it also writes the file for the task.
+// putCheckpoint waits until a majority of the cluster has stored a task's checkpoint. It then updates the local checkpoint file.
 func (e *Endpoint) putCheckpoint(req *http.Request, data []byte) (any, error) {
 	e.SignOfLife()
 	seq, err := e.Backend.Checkpoint(req.Context(), e.Assignment, data)

@@ -53,7 +53,7 @@ func SocketDir(dir string) (string, error) {
 	if len(own)+1+longestSocketName <= MaxSocketPath {
 		return own, os.MkdirAll(own, 0o700)
 	}
-	parent := "/tmp" // not TMPDIR, which differs between a service and a shell
+	parent := "/tmp" // TMPDIR is not used, because it depends on how the node was started
 	if runtime.GOOS == "windows" {
 		parent = os.TempDir()
 	}
@@ -80,10 +80,11 @@ func checkPrivate(dir string) error {
 	return nil
 }
 
-// NewSockets is a private folder in the folder of sockets, in which new sockets are created.
+// NewSockets is the name of the private subfolder in which ListenUnix creates a socket before moving it into place.
 const NewSockets = "n"
 
-// socket is a Unix listener whose file was renamed. It needs its own Close, because UnixListener would remove the old name.
+// socket is a Unix listener whose socket file was renamed. It overrides Close, because net.UnixListener would remove the old
+// path.
 type socket struct {
 	*net.UnixListener
 	path string
@@ -92,11 +93,11 @@ type socket struct {
 // Close closes the listener and removes its file.
 func (s socket) Close() error { return errors.Join(s.UnixListener.Close(), os.Remove(s.path)) }
 
-// ListenUnix creates a socket that only its owner can use, and replaces one that a dead process left behind. It creates the socket in a
-// private folder and moves it when its rights are set, because other users may enter the final folder.
+// ListenUnix creates a socket that only its owner can use, replacing any stale socket at path. It creates the socket in a private
+// folder and then moves it, so that other users cannot connect before its permissions are set.
 func ListenUnix(path string, o Owner) (net.Listener, error) {
 	made := filepath.Join(filepath.Dir(path), NewSockets, filepath.Base(path))
-	if runtime.GOOS == "windows" { // Windows cannot rename an open socket, and its folders are private
+	if runtime.GOOS == "windows" { // Windows cannot rename an open socket; the final folder is private there anyway
 		made = path
 	}
 	if err := os.Remove(made); err != nil && !os.IsNotExist(err) {
@@ -195,8 +196,8 @@ func (o Owner) Give(path string) error {
 	return os.Lchown(path, o.UID, o.GID)
 }
 
-// SaveCheckpoint writes a checkpoint to disk. It writes the number first: if the node dies between the two writes, the next checkpoint must
-// not get the same number again.
+// SaveCheckpoint writes a checkpoint to disk. It writes the sequence number before the data, so that the number is not reused if
+// the node crashes between the two writes.
 func SaveCheckpoint(p Paths, o Owner, cp *task.Checkpoint) error {
 	if err := WriteWhole(p.Seq, strconv.AppendUint(nil, cp.Seq, 10), 0o600); err != nil {
 		return err
@@ -206,7 +207,7 @@ func SaveCheckpoint(p Paths, o Owner, cp *task.Checkpoint) error {
 
 // LoadCheckpoint returns the last stored checkpoint, or nil if there is none.
 func LoadCheckpoint(p Paths) *task.Checkpoint {
-	text, _ := ReadRegular(p.Seq, 32) // an unreadable file fails to parse
+	text, _ := ReadRegular(p.Seq, 32) // after a read error, ParseUint fails below
 	seq, err := strconv.ParseUint(string(text), 10, 64)
 	if err != nil {
 		return nil
@@ -254,7 +255,7 @@ func removeIn(root *os.Root, name string) error {
 	}
 	_ = fs.WalkDir(root.FS(), name, func(path string, d fs.DirEntry, err error) error {
 		if err == nil && d.IsDir() {
-			_ = root.Chmod(path, 0o700) // fails for folders of other users; RemoveAll then returns an error again
+			_ = root.Chmod(path, 0o700) // fails for folders of other users, which RemoveAll reports below
 		}
 		return nil
 	})

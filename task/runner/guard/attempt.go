@@ -44,12 +44,13 @@ type stopping struct {
 	killing bool
 }
 
-// part is a bit set of an attempt's processes and output pipes. The attempt has ended when all of them have.
+// part is a bit set of an attempt's processes and output pipes. An attempt ends when its processes have exited and its pipes are
+// closed.
 type part uint8
 
 const (
 	partMain part = 1 << iota // the command's first process
-	partTree                  // all other processes of the attempt
+	partTree                  // all processes of the attempt except the first
 	partOut
 	partErr
 	partAll = partMain | partTree | partOut | partErr
@@ -64,8 +65,8 @@ const (
 	actKill
 )
 
-// due returns which signal the attempt's deadlines require now, and why. If the machine wakes up after the kill deadline, the task gets
-// SIGKILL without a grace period.
+// due returns whether the attempt's deadlines require SIGTERM or SIGKILL now, and why. If the machine wakes up after the kill
+// deadline, the task gets SIGKILL without a grace period.
 func (a *attempt) due(now task.Boot) (act, task.StopReason) {
 	switch {
 	case a.stop.killing:
@@ -126,7 +127,7 @@ const stopFileTimeout = 500 * time.Millisecond
 func (g *guard) term(a *attempt) {
 	mode := os.FileMode(0o600)
 	if a.launch.User != nil {
-		mode = 0o644 // readable by the task's user; the reason is not secret
+		mode = 0o644 // the task's user must be able to read why the task is stopped, which is not secret
 	}
 	written := make(chan struct{})
 	go func() {
@@ -226,7 +227,7 @@ func (g *guard) markEnded(a *attempt, p part) {
 	const processes = partMain | partTree
 	if after&processes == processes && before&processes != processes && after != partAll {
 		for _, f := range a.pipes {
-			_ = f.SetReadDeadline(g.clock.Wall().Add(pipeTimeout)) // Windows has no pipe deadlines, but closes the pipes with the job object
+			_ = f.SetReadDeadline(g.clock.Wall().Add(pipeTimeout)) // unsupported on Windows, where the pipes close when the task's processes are killed
 		}
 	}
 	if after == partAll && before != partAll {
@@ -271,7 +272,7 @@ func (g *guard) finish(a *attempt) {
 	g.cgroup.Put(a.group)
 	g.journal.Note(func(j *Journal) error { return j.Ended(a.x, &rec) })
 	g.notify(&Message{Op: OpExit, X: a.x, Exit: a.exit})
-	// Free memory: thousands of ended attempts may wait for OpForget. Keep launch.Mark, because the search for processes may still need it.
+	// Free memory, because thousands of ended attempts may be kept. launch.Mark stays, because it identifies leftover processes.
 	a.launch.Args, a.launch.Env, a.output = nil, nil, nil
 	g.running--
 	bell.Wake(g.changed)

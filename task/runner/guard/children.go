@@ -15,9 +15,9 @@ type children struct {
 
 	mains    map[int]*attempt         // running attempts, by the pid of their first process
 	forks    uint64                   // number of forks so far
-	inflight map[uint64]bool          // forks that have not returned
-	early    map[int]earlyEnd         // children that ended before their fork returned
-	orphans  map[int]task.ExecutionID // orphans that became children of the guard, and their attempts
+	inflight map[uint64]bool          // sequence numbers of the fork calls in progress
+	early    map[int]earlyEnd         // by pid, child processes that exited while a fork call was in progress
+	orphans  map[int]task.ExecutionID // by pid, the attempt of each orphaned process that this process has adopted
 }
 
 func newChildren() children {
@@ -28,11 +28,11 @@ func newChildren() children {
 // fork call returned.
 type earlyEnd struct {
 	status Exit
-	forks  uint64 // number of forks begun when the child exited
+	forks  uint64 // how many fork calls had begun when the child process exited
 }
 
-// of reports whether the exited process can be the child of the given fork. Pids are reused, so without this check the exit of an orphan
-// could be mistaken for that of a later command.
+// of reports whether the fork call with the given sequence number could have created the exited process. Pids are reused, so
+// without this check the exit of an orphaned process could be mistaken for that of a later command.
 func (e earlyEnd) of(fork uint64) bool { return e.forks >= fork }
 
 // takeEarly returns the exit status of a new command that exited before its fork call returned.

@@ -37,8 +37,8 @@ func prepareProcess(log *slog.Logger) error {
 	return nil
 }
 
-// usualLimits gives commands the stack and the number of open files that they have under the installed service, as far as the hard limits
-// allow. Otherwise a job would work or fail depending on the shell that started the node.
+// usualLimits sets the limits on stack size and open files to those of a node that runs as a system service, as far as the hard
+// limits allow. Tasks inherit them. Otherwise a job would work or fail depending on the shell that started the node.
 func usualLimits() error {
 	var stack, open syscall.Rlimit
 	if err := errors.Join(syscall.Getrlimit(syscall.RLIMIT_STACK, &stack), syscall.Getrlimit(syscall.RLIMIT_NOFILE, &open)); err != nil {
@@ -60,7 +60,7 @@ func (c child) terminate() { process.SignalGroup(c.pid, syscall.SIGTERM) }
 
 func (c child) release() {}
 
-// fork starts the process of an attempt. It registers the process before a search for processes can find it.
+// fork starts the process of an attempt and registers its pid, so that the process is not mistaken for an orphan and killed.
 func (g *guard) fork(a *attempt, files []*os.File) error {
 	fds := make([]uintptr, len(files))
 	for i, f := range files {
@@ -69,7 +69,7 @@ func (g *guard) fork(a *attempt, files []*os.File) error {
 	pause := func(d time.Duration) { <-g.clock.After(d) }
 	pid, err := startChild(&a.launch, fds, commandAttr(a.group, a.launch.User), pause)
 	if err != nil && a.group != nil && !isExecError(err) {
-		// Some systems allow to create a control group but not to start a process in it.
+		// Retry without a control group: some systems allow creating one but not starting a process in it.
 		g.cgroup.Put(a.group)
 		g.cgroup.Refuse()
 		a.group = nil
@@ -85,7 +85,7 @@ func (g *guard) fork(a *attempt, files []*os.File) error {
 	return nil
 }
 
-// taskNice is the nice value of commands. With this value macOS still runs them on its fast cores.
+// taskNice is the nice value (scheduling priority) of tasks. At this value macOS still runs them on its performance cores.
 const taskNice = 10
 
 // lowerPriority lowers the priority of a new command and of everything that it starts. The guard keeps its own priority, because it has to
@@ -100,7 +100,7 @@ func lowerPriority(group int) {
 	}
 }
 
-// isExecError reports whether the program itself causes the error, and not the attributes with which it is started.
+// isExecError reports whether a process failed to start because of its program or arguments, as opposed to its control group.
 func isExecError(err error) bool {
 	return errors.Is(err, syscall.ENOENT) || errors.Is(err, syscall.ENOEXEC) || errors.Is(err, syscall.E2BIG) || errors.Is(err, syscall.ENOTDIR)
 }
@@ -212,8 +212,8 @@ func (g *guard) killProcesses(a *attempt, main, wide bool) []int {
 	return left
 }
 
-// search returns the processes of an attempt, and the list of all processes. claim returns the other attempt that an orphan belongs to, or
-// "".
+// search returns the processes of an attempt, and all processes of the machine. The returned function claim tells which other
+// attempt owns an orphaned process, or "" if none does.
 func (g *guard) search(a *attempt, wide bool) (found, procs []process.Info, claim func(process.Info) task.ExecutionID, err error) {
 	g.children.searching.Lock()
 	procs, err = process.List()

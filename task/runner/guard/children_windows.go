@@ -23,7 +23,7 @@ type child struct {
 
 // terminate sends CTRL_BREAK to the command's process group.
 func (c child) terminate() {
-	_ = windows.GenerateConsoleCtrlEvent(windows.CTRL_BREAK_EVENT, uint32(c.pid)) // a program without a console ignores the event and is killed later
+	_ = windows.GenerateConsoleCtrlEvent(windows.CTRL_BREAK_EVENT, uint32(c.pid)) // a program without a console misses CTRL_BREAK and is killed later
 }
 
 func (c child) release() {
@@ -137,7 +137,7 @@ func startFailure(err error, l *Launch) Exit {
 	return Exit{Code: code, StartError: fmt.Sprintf("%s: %v", l.Path, err)}
 }
 
-// readNow reads nothing: the other ends of the pipes were closed with the job object.
+// readNow returns 0 on Windows, where killing a task's processes closes its output pipes.
 func readNow(uintptr, []byte) int { return 0 }
 
 // threadID returns 0, which is never the process id: on Windows the main thread has no special role.

@@ -20,8 +20,8 @@ func (g *guard) accept(l net.Listener, hello *Hello) {
 		if errors.Is(err, net.ErrClosed) {
 			return // the guard is ending
 		}
-		if err != nil { // for example too many open files, or the client has already closed
-			// Keep accepting: otherwise the restarted node could not connect and would take this guard for frozen.
+		if err != nil { // for example, too many files are open or the client has disconnected
+			// Keep accepting connections. A restarted node that cannot connect assumes that this process hangs.
 			g.log.Warn("cannot accept a connection", "error", err)
 			<-g.clock.After(acceptPause)
 			continue
@@ -102,7 +102,8 @@ func (g *guard) notify(m *Message) {
 	}
 }
 
-// take registers a new attempt and has it written to the journal before it starts. It ignores a repeated start.
+// take registers a new attempt and queues its journal record, which must be on disk before the task starts. It ignores
+// duplicates.
 func (g *guard) take(from *Outbox, m *Message) *attempt {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -76,7 +76,7 @@ func runGuard(c Config, log *slog.Logger) error {
 		changed: make(chan struct{}, 1), wake: make(chan struct{}, 1), stale: make(chan struct{}, 1),
 		held: map[task.ExecutionID]*attempt{}, children: newChildren(),
 	}
-	debug.SetGCPercent(400) // the heap is tiny, so rare collections save time and cost little memory
+	debug.SetGCPercent(400) // the heap is tiny, so less frequent garbage collection saves time and costs little memory
 	if err := prepareProcess(log); err != nil {
 		return err
 	}
@@ -103,7 +103,7 @@ func runGuard(c Config, log *slog.Logger) error {
 	if err != nil {
 		return err
 	}
-	// The process ends when this function returns, and its goroutines end with it. By then everything that they must keep is on disk.
+	// Nothing waits for the goroutines below: the process exits when this function returns, and their state is on disk by then.
 	ctx, stop := context.WithCancel(context.Background())
 	defer stop()
 	g.begin(ctx)
@@ -133,7 +133,7 @@ func (g *guard) waitIdle() {
 	for {
 		g.mu.Lock()
 		idle := g.running == 0 && g.killers == 0 && (g.node.out == nil || g.closing)
-		// Ended attempts need no running guard: a node that starts later reads them from the journal.
+		// This process may exit before the node has learned of ended attempts, because the journal file records them.
 		now := g.closing || g.node.bye
 		patience := g.cfg.Idle
 		if !g.node.met {

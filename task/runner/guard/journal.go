@@ -34,7 +34,7 @@ type JournalEntry struct {
 	Exit   *Exit
 }
 
-// journalSlack is the size up to which a journal may keep lines of forgotten attempts. A larger one is rewritten without them.
+// journalSlack is the file size above which the journal is compacted, which drops the attempts that the node no longer needs.
 const journalSlack = 1 << 20
 
 func CreateJournal(path string, h *Hello) (*Journal, error) {

@@ -65,12 +65,12 @@ type Launch struct {
 	// StallTimeout is how long the task may run without output, progress or checkpoint; 0 = no limit.
 	StallTimeout task.Millis   `json:"stall_timeout,omitempty"`
 	Limits       cgroup.Limits `json:"limits,omitzero"`
-	Granted      int64         `json:"granted"` // cluster time of the grant in Unix milliseconds
+	Granted      int64         `json:"granted"` // when the lease was granted, in Unix milliseconds of cluster time
 	// User is the user that the command runs as; nil = the user of the guard.
 	User *users.User `json:"user,omitempty"`
 }
 
-// Hello describes a guard to the node.
+// Hello is the first message from a guard process to the node. It identifies the guard.
 type Hello struct {
 	ID     string `json:"id"`
 	Build  string `json:"build"` // identifies the guard's binary
@@ -146,8 +146,8 @@ func NewOutbox(conn net.Conn) *Outbox {
 	return o
 }
 
-// maxOutbox bounds the bytes that wait for a peer that does not read. It is far more than all attempts of a node need. When it is full, the
-// connection is closed and a new one is made.
+// maxOutbox limits the unsent bytes on a connection between node and guard process. It is reached only if the receiver stops
+// reading. The connection is then closed, and the node reconnects.
 const maxOutbox = 64 << 20
 
 // Send queues a message and returns at once. Messages keep their order.

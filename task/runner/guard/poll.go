@@ -15,17 +15,18 @@ import (
 const (
 	pollInterval = 100 * time.Millisecond
 	pollShortest = time.Millisecond
-	// A gap of more than pollGap between two deadline checks means that the machine slept or the guard was frozen. The guard then waits for
-	// thawGrace, to read renewals that are queued in its socket. Tasks with an expired lease must still be dead within 250 ms.
+	// A gap of more than pollGap between two deadline checks means that the machine slept or this process was frozen. The next
+	// check then waits for thawGrace, so that queued lease renewals are read first. Tasks with an expired lease must still be
+	// dead within 250 ms.
 	pollGap   = time.Second
 	thawGrace = 50 * time.Millisecond
-	oomSample = 10 // the count of out-of-memory kills is read once in this many deadline checks
+	oomSample = 10 // number of deadline checks between two reads of the kernel's out-of-memory kill counter
 )
 
 // watch stops tasks at their deadlines until no task runs.
 func (g *guard) watch(ctx context.Context) {
 	g.oom.look()
-	g.oom.look() // fill both samples, so that an old out-of-memory kill is not blamed for a new failure
+	g.oom.look() // read the counter twice, so that an old out-of-memory kill is not blamed for a new failure
 	timer := g.clock.NewTimer(pollShortest)
 	defer timer.Stop()
 	last, seen := g.clock.Boot(), g.clock.Awake()
@@ -111,7 +112,7 @@ func (g *guard) flushLogs(ctx context.Context) {
 // likely one of them.
 type memoryKills struct {
 	mu     sync.Mutex
-	counts [2]uint64 // the last two samples of the kernel's count, oldest first
+	counts [2]uint64 // the last two readings of the kernel's out-of-memory kill counter, oldest first
 }
 
 func (m *memoryKills) look() {

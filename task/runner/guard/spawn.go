@@ -15,8 +15,8 @@ import (
 	"lanjobs/task/runner/output"
 )
 
-// begin starts the guard's long-lived goroutines. A fork blocks its thread until the new program is loaded, so there are twice as many
-// spawners as processors. More would not be faster.
+// begin starts the long-lived goroutines of the guard process. Two goroutines per processor start commands, because a fork blocks
+// its thread until the new program is loaded. More would not be faster.
 func (g *guard) begin(ctx context.Context) {
 	for range max(4, 2*runtime.NumCPU()) {
 		go g.spawner()

@@ -12,11 +12,11 @@ import (
 	"lanjobs/task/runner/users"
 )
 
-// becomeReaper makes the kernel give this process all orphans of commands as children.
+// becomeReaper makes this process a subreaper: it becomes the parent of every descendant whose own parent exits.
 func becomeReaper() error { return unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) }
 
-// normalOOMScore removes a protection against being killed for lack of memory, which a service file may have given the node, so that no
-// command inherits it. It keeps a raised score, which protects the machine and which only a privileged process could lower.
+// normalOOMScore resets a negative oom_score_adj to 0, so that tasks do not inherit the node's protection from the out-of-memory
+// killer. It keeps a positive value, which protects the rest of the machine and which only a privileged process could lower.
 func normalOOMScore() error {
 	const path = "/proc/self/oom_score_adj"
 	b, err := os.ReadFile(path)

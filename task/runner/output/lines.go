@@ -9,7 +9,8 @@ import (
 	"lanjobs/task"
 )
 
-// maxTimedBytes limits how much of a log is read at once with timestamps. They can multiply the size of a log with short lines.
+// maxTimedBytes limits one read of a log with timestamps, because a timestamp on each short line can multiply the response's
+// size.
 const maxTimedBytes = 256 << 10
 
 // lines returns the lines of Data, each with where it begins in the stream and when it was printed.

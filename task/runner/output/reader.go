@@ -227,11 +227,11 @@ func (c *logCopy) segment(seg *segment) (full bool, err error) {
 	return full, err
 }
 
-// markAt records the stream offset and the print time of the data that begins at index place of the piece.
+// markAt records, for the data from Piece.Data[place] on, its offset in the task's output and the time at which it was printed.
 func (c *logCopy) markAt(place int, offset, at int64) {
 	if n := len(c.piece.marks); n > 0 {
 		if last := c.piece.marks[n-1]; last.time == at && last.offset-int64(last.at) == offset-int64(place) {
-			return // the previous mark also covers this data
+			return // the data directly follows the previous data and has the same timestamp
 		}
 	}
 	c.piece.marks = append(c.piece.marks, mark{place, offset, at})

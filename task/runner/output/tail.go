@@ -16,7 +16,7 @@ func logEnd(segments []segment, s Stream, before int64) (int64, error) {
 	for i > 0 && segments[i].start[s] >= before {
 		i--
 	}
-	last := segments[i] // scan a copy, so that the segment's read state does not change
+	last := segments[i] // copy the struct, because eachRecord changes its fields
 	end := last.start[s]
 	err := eachRecord(&last, s, func(r *bufio.Reader, n int64) error {
 		_, err := r.Discard(int(n))
@@ -41,7 +41,8 @@ func Tail(dir string, x task.ExecutionID, n int) string {
 	return streamTail(dir, x, streamBoth, n-len(bad)) + bad
 }
 
-// maxRedrawn is how many bytes at the end of a log are searched for text that a progress bar has not overwritten.
+// maxRedrawn is how many bytes are read from the end of a log to find its last lines, which progress bar updates can make very
+// long.
 const maxRedrawn = 1 << 20
 
 // redrawn removes text that a terminal would no longer show, because a carriage return restarted its line. Otherwise thousands of states of

@@ -30,7 +30,7 @@ const (
 	logRing     = 5
 	logHeadSize = task.MaxLogBytes / 2
 	logRingSize = task.MaxLogBytes / 2 / logRing
-	// logMaxLine is the longest line that is stored in one piece even if the other stream prints in the meantime.
+	// Lines of up to logMaxLine bytes are buffered until they are complete, so that stdout and stderr do not mix within a line.
 	logMaxLine = 64 << 10
 )
 
@@ -72,10 +72,10 @@ type Writer struct {
 type partialLine struct {
 	held []byte
 	age  int  // number of FlushStale calls since the task last printed
-	open bool // the file already has a part of this line
+	open bool // the start of this line has already been written to the log file
 }
 
-// NewWriter returns a Writer that creates its first file when there is output. granted is the cluster's time now, in Unix milliseconds.
+// NewWriter returns a Writer that creates its first file on demand. granted is the current cluster time in Unix milliseconds.
 func NewWriter(dir string, x task.ExecutionID, clock task.Clock, granted int64) *Writer {
 	return &Writer{base: filepath.Join(dir, string(x)), clock: clock, began: clock.Boot(), granted: granted}
 }
@@ -132,12 +132,12 @@ func (w *Writer) Close() {
 	w.noteLoss()
 	w.closed = true
 	if w.file == nil && w.seq == 0 {
-		_ = w.open() // if this fails, there is no log
+		_ = w.open() // if the empty log file cannot be created, readers report a missing log
 	}
 	if w.file != nil {
 		if w.offsets[streamBoth] > 0 {
 			end := binary.AppendUvarint([]byte{byte(markEnd)}, w.time(w.clock.Boot()))
-			_, _ = w.file.WriteAt(end, w.size) // if the end mark is lost, readers of a copy are warned of missing output
+			_, _ = w.file.WriteAt(end, w.size) // without this end record, a copy of the log is shown as possibly incomplete
 		}
 		_ = w.file.Close() // writes are not buffered, so an error loses nothing
 	}
@@ -200,7 +200,7 @@ func (w *Writer) put(s Stream, rec []byte, n uint64) {
 func (w *Writer) lose(err error, n uint64) {
 	w.broken = err
 	w.lost += n
-	w.timed = 0 // write a new timestamp, because the last one may be lost too
+	w.timed = 0 // the failed write may have held a timestamp, so the next log record needs a new one
 }
 
 // noteLoss adds a line to the log that says how much output could not be stored. If the disk still fails, a later call tries again.
@@ -231,7 +231,7 @@ func (w *Writer) room(n int64) error {
 	if w.size+n <= limit || w.size == int64(logHeader) || inLine && w.size+n <= limit+2*logMaxLine {
 		return nil
 	}
-	_ = w.file.Close() // writes are not buffered; an error of a network disk concerns only this file
+	_ = w.file.Close() // writes are not buffered, and an error here does not affect the next log file
 	w.file = nil
 	w.seq++
 	return w.open()

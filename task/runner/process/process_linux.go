@@ -106,9 +106,9 @@ func Kill(p Info) {
 	_ = unix.Close(fd)
 }
 
-// Orphans lists the processes that became children of this one when their parent died, including ended ones. The kernel gives orphans to
-// the main thread, while other threads start the commands (see spawner). So it is enough to read the main thread's list of children. ok is
-// false if the kernel does not keep such lists.
+// Orphans lists the processes, including zombies, that this process adopted when their parents exited. It reads the children of
+// the main thread: the kernel gives orphans to that thread, and tasks are started only by other threads. ok is false if the
+// kernel does not list the children of threads.
 func Orphans() (pids []int, ok bool) {
 	self := strconv.Itoa(os.Getpid())
 	b, err := os.ReadFile("/proc/self/task/" + self + "/children")

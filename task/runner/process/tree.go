@@ -19,14 +19,14 @@ type Info struct {
 	Start                uint64 // start time of the process, used to detect a reused pid
 }
 
-// Query describes the processes of one attempt.
+// Query tells Find how to recognize the processes of one attempt.
 type Query struct {
 	Guard int          // process of the guard, which becomes the parent of all orphans; 0 if it is dead
 	Main  int          // the command's first process, whose pid is also the id of its session and group; 0 if unknown
 	Mains map[int]bool // the first processes of all running commands
-	// Adopt includes orphaned children of the guard that belong to no other attempt. Only the guard may set it.
+	// Adopt also matches orphans that the guard process has adopted, unless another attempt owns them. Only the guard may set it.
 	Adopt bool
-	// Wide also searches processes that do not descend from the guard. This reads the environment of each one.
+	// Wide extends the search to all processes of the machine, which requires reading the environment of each.
 	Wide    bool
 	Marked  func(pid int) bool // reports whether a process has this attempt's LANJOBS_DIR
 	Claimed func(p Info) bool  // reports whether a process has the LANJOBS_DIR of another attempt
@@ -67,8 +67,8 @@ func (q Query) owns(p Info, byPid map[int]Info) bool {
 	return q.Adopt && !q.Claimed(p) && !q.Claimed(root)
 }
 
-// ancestry follows the parents of p up to the first process of a running command (main) or to the guard. root is the last process before
-// the guard.
+// ancestry walks up from process p until it reaches the first process of a task or another child of the guard process, and
+// returns that as root. main is the pid of root in the first case, and 0 otherwise. under is false if neither is reached.
 func (q Query) ancestry(p Info, byPid map[int]Info) (root Info, main int, under bool) {
 	for range 1000 { // the process list is not an atomic snapshot, so the parents may form a cycle
 		if q.Mains[p.PID] {
@@ -95,7 +95,7 @@ func KillAll(procs []Info) (pids []int) {
 	return pids
 }
 
-// HasMark reports whether a process was started with the entry mark in its environment.
+// HasMark reports whether the initial environment of a process contains mark, which has the form NAME=value.
 func HasMark(pid int, mark string) bool { return containsEntry(readEnviron(pid), mark) }
 
 // ClaimOf returns the execution id that follows prefix in the environment of a process, or "" if there is no such entry.
@@ -105,7 +105,7 @@ func ClaimOf(pid int, prefix string) task.ExecutionID {
 	return task.ExecutionID(x)
 }
 
-// containsEntry reports whether an environment contains an entry. An empty mark matches nothing.
+// containsEntry reports whether a NUL-separated environment contains mark, a NAME=value pair. An empty mark matches nothing.
 func containsEntry(env, mark string) bool {
 	return mark != "" && strings.Contains("\x00"+env+"\x00", "\x00"+mark+"\x00")
 }

@@ -199,8 +199,9 @@ func utf8Locale(lang string) string {
 	return "C.UTF-8"
 }
 
-// DefaultPath returns the folders in which a system keeps its programs. It is "" on Windows, where PATH is always complete. Each service
-// manager sets a different part of these folders, so the installed service sets all of them, and a node adds those that its PATH lacks.
+// DefaultPath returns a PATH with all standard program folders of a system, or "" on Windows, where PATH is always complete.
+// Service managers put only some of these folders in PATH, so the lanjobs service file lists them all, and a node adds any that
+// are missing.
 func DefaultPath(goos string) string {
 	switch goos {
 	case "windows":
@@ -252,7 +253,7 @@ func (v *vars) addFile(path string, data []byte) error {
 		name, value, ok := strings.Cut(strings.TrimPrefix(line, "export "), "=")
 		name = strings.TrimSpace(name)
 		if !ok || !names.ValidVariable(name) {
-			return fmt.Errorf("env file %s line %d is not KEY=value", path, n) // does not quote the line: it may be a secret
+			return fmt.Errorf("env file %s line %d is not KEY=value", path, n) // the error omits the line, which may contain a secret
 		}
 		if strings.HasPrefix(varKey(name), "LANJOBS") {
 			return fmt.Errorf("env file %s line %d: names that begin with LANJOBS are reserved", path, n)
@@ -269,8 +270,8 @@ func unquote(s string) string {
 	return s
 }
 
-// TaskVars returns the variables that tell a task about itself; `lanjobs help tasks` describes them. All of them are always set, some to
-// "". Those of the item are added later, see ItemVars.
+// TaskVars returns the environment variables that tell a task about itself; `lanjobs help tasks` describes them. All of them are
+// always set, some to "". ItemVars returns the LANJOBS_ITEM variables separately.
 func TaskVars(i *client.TaskInfo, p files.Paths, url, secret string) []task.KV {
 	start, end := "", ""
 	if r := i.Range; r != nil {
@@ -312,7 +313,7 @@ func ItemVars(item string) []task.KV {
 		{Name: "LANJOBS_ITEM_STEM", Value: parts.stem}, {Name: "LANJOBS_ITEM_DIR", Value: parts.dir}}
 }
 
-// itemParts holds the directory, the file name and the name without extension of a shard's item.
+// itemParts is the path in LANJOBS_ITEM, split into directory, file name, and file name without extension.
 type itemParts struct{ dir, name, stem string }
 
 func splitItem(item string) itemParts {

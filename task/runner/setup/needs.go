@@ -42,7 +42,7 @@ func (s *Request) checkPaths(v *vars, complete bool) error {
 			}
 			return Unmet("path %s: %s is not set. To set it: lanjobs node label %s %s=PATH", written, unset[0], s.Node, task.VarLabel+unset[0])
 		}
-		what := "path " + written // the leader recognises a path by its text in the job
+		what := "path " + written // errors must name the path as written in the job file, because the leader matches that text
 		if p != written {
 			what += " (" + p + ")"
 		}
@@ -95,7 +95,7 @@ func readableDir(path string) error {
 // accessTimeout is how long a file system may take to answer. Without it, a network share that is offline would block an attempt for ever.
 const accessTimeout = 10 * time.Second
 
-// maxHung bounds the accesses that run for longer than accessTimeout. Each blocks a thread until its file system answers.
+// maxHung limits the number of file system operations that have timed out but not returned. Each of them blocks a thread.
 const maxHung = 32
 
 var errNoAnswer = errors.New("the file system does not answer")
@@ -104,8 +104,8 @@ var errNoAnswer = errors.New("the file system does not answer")
 // Concurrent operations with the same description share one result.
 type asker func(what string, access func() ([]byte, error)) ([]byte, error)
 
-// Probes runs accesses to file systems that may hang. While one is running, a second one of the same kind waits for its result: otherwise
-// each attempt that uses an offline share would block another thread until the machine has none left.
+// Probes runs file system operations that may hang. Concurrent identical operations share one call. Otherwise each attempt that
+// uses an offline network share would block another thread, until the machine has none left.
 type Probes struct {
 	mu   sync.Mutex
 	open map[string]*probe

@@ -67,7 +67,8 @@ type helperResponse struct {
 // maxResponse limits the size of a response from another user's helper process, because that user can forge it.
 const maxResponse = 32 << 20
 
-// setUpTimeout is how long a setup may take in another user's process. Each file access in it has its own limit, accessTimeout.
+// setUpTimeout is how long another user's helper process may take to prepare a command. accessTimeout also limits each file
+// access.
 const setUpTimeout = 6 * accessTimeout
 
 var (
@@ -152,7 +153,7 @@ func (s *OtherUsers) start(u *users.User) (*helper, error) {
 	attr := &syscall.SysProcAttr{Setsid: true, Credential: u.Credential()} // detach from root's terminal, or the user could inject input into it
 	cmd := &exec.Cmd{Path: s.Exe, Args: []string{s.Exe, "guard", OtherUserArg}, Env: []string{}, Dir: "/", Stdin: theirs, SysProcAttr: attr}
 	if runtime.GOOS == "linux" {
-		cmd.Path = "/proc/self/exe" // works even if the user may not enter the folder of the binary, or an update has replaced it
+		cmd.Path = "/proc/self/exe" // this path works even if the user cannot enter the binary's folder, or the binary was replaced
 	}
 	if err := cmd.Start(); err != nil {
 		return nil, errors.Join(err, conn.Close())
@@ -203,7 +204,7 @@ func (p *helper) ask(ctx context.Context, q *helperRequest, late <-chan time.Tim
 	go func() { // send in the background, because the write blocks if the user has suspended the helper process
 		p.sending.Lock()
 		defer p.sending.Unlock()
-		_ = json.NewEncoder(p.conn).Encode(q) // listen deals with a broken connection
+		_ = json.NewEncoder(p.conn).Encode(q) // helper.listen handles a broken connection
 	}()
 	select {
 	case a, ok := <-reply:

@@ -76,7 +76,7 @@ func (s *Request) find() (*Program, error) {
 	}
 	if item := s.spelledItem(dir); item != s.Item {
 		s.Item = item
-		if v, err = s.checkedEnvironment(); err != nil { // rebuild the environment, because variables may refer to the item
+		if v, err = s.checkedEnvironment(); err != nil { // rebuild the environment, because variables may refer to LANJOBS_ITEM
 			return nil, err
 		}
 	}
@@ -92,8 +92,9 @@ func (s *Request) find() (*Program, error) {
 	return p, noZeroBytes(p)
 }
 
-// checkedEnvironment builds the environment and checks the paths of the stage. Each needs the other: an env file may be on a path that is
-// not mounted yet, and a path may use a variable of an env file. So a stage with env files does both twice, first without the files.
+// checkedEnvironment builds a task's environment and checks the paths that its stage requires. With env files it does both twice,
+// first without the files: an env file may be on a required path that is not mounted yet, and a path may use a variable from an
+// env file.
 func (s *Request) checkedEnvironment() (*vars, error) {
 	v, err := s.environment(nil)
 	if err == nil && len(s.Stage.EnvFiles) > 0 {
@@ -108,7 +109,8 @@ func (s *Request) checkedEnvironment() (*vars, error) {
 	return v, s.checkPaths(v, true)
 }
 
-// spelledItem returns the item of the shard. If it names a file on a share, it has the spelling that the file has on this machine.
+// spelledItem returns the value of LANJOBS_ITEM. A file name on a network share gets the Unicode form that it has on this
+// machine.
 func (s *Request) spelledItem(dir string) string {
 	if !NeedsDisk(&s.Stage) || !share.HasSpellings(s.Item) {
 		return s.Item
@@ -226,7 +228,7 @@ func writeFile(root *os.Root, f task.File, suffix string) error {
 		return err
 	}
 	_, err = out.Write(f.Data)
-	if err := errors.Join(err, out.Chmod(mode), out.Close()); err != nil { // Chmod, because the umask reduced mode
+	if err := errors.Join(err, out.Chmod(mode), out.Close()); err != nil { // Chmod restores permissions that the umask removed
 		return err
 	}
 	if suffix == "" {

@@ -26,8 +26,8 @@ func (u *User) Credential() *syscall.Credential {
 	return &syscall.Credential{Uid: u.UID, Gid: u.GID, Groups: u.Groups}
 }
 
-// OwnerOf returns the user that owns a file. It returns nil if the file belongs to the user of this process, or if this process is not
-// root. Users must not be able to replace the file.
+// OwnerOf returns the user that owns a file. It returns nil if the file belongs to the user of this process, or if this process
+// is not root. The caller must ensure that other users cannot replace the file.
 func OwnerOf(path string) *User {
 	info, err := os.Lstat(path)
 	if err != nil || os.Getuid() != 0 || files.OwnedByUs(info) {
@@ -45,8 +45,8 @@ func OwnerOf(path string) *User {
 	return &User{Name: fmt.Sprint(st.Uid), UID: st.Uid, GID: st.Gid}
 }
 
-// may reports whether a file's mode gives the user a right: 2 = write, 1 = enter. It ignores access lists, so it is good enough for advice
-// about the setup of a node, but not for deciding what a task may do.
+// may reports whether a directory's mode bits give the user a permission: 2 = write, 1 = enter. It ignores access control lists,
+// so use it only to check a node's configuration, never to decide what a task may do.
 func (u *User) may(info fs.FileInfo, right fs.FileMode) bool {
 	st, ok := info.Sys().(*syscall.Stat_t)
 	mode := info.Mode().Perm()
@@ -61,8 +61,7 @@ func (u *User) may(info fs.FileInfo, right fs.FileMode) bool {
 	return mode&right != 0
 }
 
-// checkFolder returns an error if the runner's folder does not suit tasks of the user: they must be able to enter it, but not to replace
-// files of root there.
+// checkFolder returns an error if the user cannot enter the runner's folder, or could replace the node's files in it.
 func (u *User) checkFolder(dir string) error {
 	const hint = "Keep this node's data in a folder of root that others may pass through, for example: --data-dir /var/lib/lanjobs"
 	// Check only the folders above the data folder: the node itself sets the rights of the data folder and those below it.
