@@ -52,7 +52,7 @@ func TestCheckpointReturnsAfterTheAcknowledgement(t *testing.T) {
 	})
 }
 
-// Saves of one attempt go one after the other, and a number whose outcome is unknown is never used for other data.
+// An attempt saves one checkpoint at a time. It never reuses the sequence number of a save whose outcome is unknown.
 func TestCheckpointNumbers(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		n, a := l.held(task.DefaultTTL)
@@ -104,7 +104,7 @@ func TestCheckpointAfterARestart(t *testing.T) {
 	})
 }
 
-// Once the local deadline is past nothing is sent any more; a refusal by the leader fences the attempt.
+// A task's writes are not sent after its lease has expired locally. If the leader rejects the lease, the task is killed.
 func TestExpiredLeaseSendsNoWrites(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		n, a := l.held(20 * task.Second)
@@ -284,7 +284,7 @@ func TestConfirm(t *testing.T) {
 	})
 }
 
-// A task that defers ends, and runs again after its wait; a restart of the agent in between forgets nothing.
+// A task that asks to run later is stopped and runs again after the delay, even if the node restarts in between.
 func TestDefer(t *testing.T) {
 	for _, restart := range []bool{false, true} {
 		bubble(t, func(t *testing.T, l *lab) {
@@ -348,7 +348,7 @@ func TestSpecsAreFetchedOncePerJob(t *testing.T) {
 	}
 }
 
-// A spec that came with assignments serves all jobs of the same digest; one that cannot be read is fetched.
+// A job spec that the leader sent along with work is used for all jobs with the same digest. An invalid spec is fetched again.
 func TestSpecsThatComeWithAssignments(t *testing.T) {
 	s := &specs{}
 	fetch := func(_ context.Context, job task.JobID) (*task.Spec, int, error) {

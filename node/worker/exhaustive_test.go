@@ -32,7 +32,7 @@ func (w *smallWorld) machine(code byte) *smallMachine {
 	return w.machines[code/64-1]
 }
 
-// describe tells a history in words.
+// describe returns a sequence of moves as readable text.
 func describe(path []byte) string {
 	var b strings.Builder
 	for _, code := range path {
@@ -46,24 +46,25 @@ func describe(path []byte) string {
 	return b.String()
 }
 
-// afterwards is for how many ticks a history goes on after the shard was granted again.
+// afterwards is how many clock ticks the simulation continues after the shard was granted a second time.
 const afterwards = 1
 
-// bounds of an exploration.
+// bounds limits the ticks and faults of an exhaustive search, and sets the speeds of its clocks.
 type bounds struct {
 	ticks, faults          int
-	leaderRate, holderRate float64 // of the clocks
+	leaderRate, holderRate float64
 }
 
 // history is a sequence of moves, with the moves that may follow it.
 type history struct{ path, open []byte }
 
-// explore plays every history within bounds and gives how many different worlds there are and the first bad history.
+// explore simulates every sequence of moves within the bounds. It returns the number of distinct states and the first sequence that
+// violates an invariant.
 func explore(b bounds) (worlds int, bad []byte, faults []string) {
 	seed := maphash.MakeSeed()
 	start := b.world(nil)
 	seen := map[uint64]bool{maphash.Bytes(seed, start.shape()): true}
-	for todo := []history{{nil, b.open(start)}}; len(todo) > 0; { // depth first: few are kept
+	for todo := []history{{nil, b.open(start)}}; len(todo) > 0; { // depth-first search uses little memory
 		h := todo[len(todo)-1]
 		todo = todo[:len(todo)-1]
 		for _, code := range h.open {
@@ -196,10 +197,10 @@ func (w *smallWorld) shape() []byte {
 		for _, a := range m.leases.where(everyAttempt) {
 			inFlight := slices.IndexFunc(m.renewals, func(r *smallRenewal) bool { return r.renewal == a.flight })
 			num(int64(a.Token), int64(a.phase), int64(a.deadlines.End), int64(inFlight), int64(a.stop.kill))
-			if !a.live() { // else nothing asks for it any more
+			if !a.live() { // these times matter only before the attempt starts
 				num(int64(a.sent), int64(a.giveUp))
 			}
-			num(max((int64(a.due.Sub(now))+int64(smallStep)-1)/int64(smallStep), 0)) // retries vary by chance, and count from tick to tick
+			num(max((int64(a.due.Sub(now))+int64(smallStep)-1)/int64(smallStep), 0)) // round up to whole ticks, because retry delays are random
 			yes(a.MustRenew, a.acked, a.fenced, a.lapsed, a.killed, a.stop.told)
 		}
 		num(int64(len(m.processes)))
@@ -219,8 +220,8 @@ func (w *smallWorld) shape() []byte {
 	return b
 }
 
-// TestEveryHistoryOfASmallWorld plays all histories of one lease and its successor, in which messages take any time: without a
-// fault to the end of the lease, with faults for as long as there is time. No choice is left to chance.
+// This test simulates every order of events for one lease and its successor, with arbitrary message delays. Runs without faults last
+// until the lease ends; runs with faults are as long as the test's time allows. Nothing is random.
 func TestEveryHistoryOfASmallWorld(t *testing.T) {
 	all := []bounds{
 		{ticks: 4, faults: 0, leaderRate: 1.1, holderRate: 1},

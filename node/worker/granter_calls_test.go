@@ -11,7 +11,7 @@ import (
 	"lanjobs/transport"
 )
 
-// The granter's side of each call of Control.
+// These methods are the fake leader's side of Control.
 
 func (g *granter) register(id task.NodeID, r *transport.RegisterRequest) (*transport.RegisterReply, error) {
 	g.mu.Lock()
@@ -35,7 +35,7 @@ func (g *granter) register(id task.NodeID, r *transport.RegisterRequest) (*trans
 		switch {
 		case slices.Contains(r.Held, s.token):
 			reply.Keep = append(reply.Keep, s.token)
-		case again: // a repeat may be older than what was granted since
+		case again: // a duplicate registration may predate this lease, so keep the lease
 		default:
 			g.freed = append(g.freed, s.token)
 			g.end(s, task.EndNodeRestarted, task.ShardPending)
@@ -158,7 +158,7 @@ func (g *granter) takeReport(id task.NodeID, rep task.Report) string {
 	}
 	switch rep.Outcome.End {
 	case task.EndLeaseExpired, task.EndNotConfirmed, task.EndNodeRestarted:
-		return "invalid" // only the cluster ends an attempt so
+		return "invalid" // only the cluster sets these outcomes, never a worker
 	}
 	s := g.find(rep.Token)
 	if s == nil || s.node != id {
@@ -184,7 +184,7 @@ func (g *granter) takeReport(id task.NodeID, rep task.Report) string {
 	return ""
 }
 
-// do answers the other calls.
+// do is the fake leader's side of Control.Do.
 func (g *granter) do(id task.NodeID, method transport.Method, request, reply any) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -9,10 +9,10 @@ import (
 	"lanjobs/transport"
 )
 
-// granter is a leader and its ledger in a few lines: leases on a cluster clock, deadline = apply time + TTL, tokens from one
-// counter. It follows the contracts of package transport, and is not made from package fsm.
+// granter is a minimal fake leader. A lease ends one TTL after its grant or renewal, and lease tokens come from one counter. It follows
+// the contracts of package transport and shares no code with package fsm.
 type granter struct {
-	rate float64 // of the cluster clock
+	rate float64 // speed of the cluster clock
 	cut  float64 // factor on the lease duration; a value below 1 expires leases too early
 
 	mu      sync.Mutex
@@ -26,7 +26,7 @@ type granter struct {
 	asleep  []*transport.SleepRequest // the nodes that have announced a sleep
 	slept   task.Millis               // the sleep durations that registrations reported
 	last    task.Token
-	reports map[task.Token]int // accepted, with repeats
+	reports map[task.Token]int // number of accepted reports per lease, including duplicates
 	stale   int                // refused reports
 	orders  map[task.Token][]transport.StopOrder
 	expired []task.Token
@@ -36,8 +36,8 @@ type granter struct {
 	reportN int          // number of report requests
 	polls   int
 	regs    int
-	early   int                              // report requests of a start that has not registered
-	answer  func(task.Report) (string, bool) // overrides codes
+	early   int                              // report requests that a node sent before it had registered
+	answer  func(task.Report) (string, bool) // overrides the response code for a report
 	onGrant func(*gshard)
 	onWrite func(task.Token, string)
 	onRange func(transport.RangeRequest)
@@ -142,7 +142,7 @@ func (g *granter) held(id task.NodeID) (out []*gshard) {
 	return out
 }
 
-// serve grants to parked polls and wakes those with news. Callers hold mu.
+// serve grants shards to nodes with a waiting long poll, and answers the polls that have news. Callers hold mu.
 func (g *granter) serve() {
 	if g.down {
 		return
@@ -231,7 +231,7 @@ func (g *granter) see(n *int) int {
 	return *n
 }
 
-// look reads or changes under the lock.
+// look calls f with the mutex held.
 func (g *granter) look(f func()) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -26,12 +26,12 @@ type faultyLink struct {
 	seed   *rand.Rand // guarded by mu, like all below
 
 	mu                sync.Mutex
-	minDelay, delay   time.Duration // one way: minDelay plus up to delay
+	minDelay, delay   time.Duration // a message takes minDelay plus a random time up to delay
 	lossOut, lossBack float64
-	double            float64       // requests that arrive twice
+	double            float64       // probability that a request arrives twice
 	reset             time.Duration // time until the caller notices a lost message; 0 if it never does
 	cutOut, cutBack   bool
-	renewGate         func() bool // false: this renewal's reply is lost
+	renewGate         func() bool // returns false to drop the response to a lease renewal
 }
 
 func (l *faultyLink) set(f func(*faultyLink)) {
@@ -55,8 +55,8 @@ func (l *faultyLink) toss(out bool) (delay time.Duration, lost, twice bool) {
 	return delay, cut || l.seed.Float64() < loss, out && l.seed.Float64() < l.double
 }
 
-// call makes one call over a link. A request that was written arrives even if the caller gives up meanwhile; a lost leg
-// looks to the caller like no answer.
+// call makes one call over the simulated network. A sent request arrives even if the caller gives up meanwhile. If the request or the
+// response is lost, the caller gets no answer.
 func call[T any](ctx context.Context, l *faultyLink, apply func(context.Context) (T, error)) (T, error) {
 	type result struct {
 		reply T
@@ -184,15 +184,15 @@ func (s *memStore) All() (map[string][]byte, error) {
 	return out, s.err
 }
 
-// node is one machine with its runner, its link and the agent of the moment.
+// node is one simulated machine with its runner, its network connection and its current worker.
 type node struct {
 	*machine
 	*faultyLink
 	r           *fakeRunner
 	store       *memStore
 	slots       int
-	clock       task.Clock // what the agent is given: the machine's own
-	control     Control    // the link
+	clock       task.Clock // the worker's clock; by default the machine's
+	control     Control    // the worker's connection to the leader; by default faultyLink
 	awake       *fakeAwake
 	disk        atomic.Value // a task.DiskTrouble
 	incarnation uint64
@@ -203,7 +203,7 @@ type node struct {
 	ended       chan error
 }
 
-// lab is a granter with nodes, inside a bubble.
+// lab is a test cluster of a fake leader and some nodes, in virtual time.
 type lab struct {
 	t     *testing.T
 	g     *granter
@@ -218,7 +218,7 @@ func newLab(t *testing.T) *lab {
 	return l
 }
 
-// every runs f in true time until the lab closes.
+// every calls f periodically until the test ends.
 func (l *lab) every(d time.Duration, f func()) {
 	l.wg.Go(func() {
 		tick := time.NewTicker(d)
@@ -234,7 +234,7 @@ func (l *lab) every(d time.Duration, f func()) {
 	})
 }
 
-// node adds a machine whose agent runs.
+// node adds a machine and starts its worker.
 func (l *lab) node(slots int, rate float64, plan func(a *task.Assignment) work) *node {
 	n := l.bareNode(slots, rate, plan)
 	n.start()
@@ -256,7 +256,7 @@ func (n *node) diskTrouble() task.DiskTrouble {
 	return t
 }
 
-// start begins the node's next agent.
+// start starts a new worker on the node.
 func (n *node) start() {
 	n.incarnation++
 	log := slog.New(slog.DiscardHandler)
@@ -273,7 +273,7 @@ func (n *node) start() {
 	go func() { ended <- w.Run(ctx) }()
 }
 
-// kill ends the agent and leaves its tasks.
+// kill stops the worker and leaves its tasks running.
 func (n *node) kill() error {
 	if n.stop == nil {
 		return nil
@@ -300,7 +300,7 @@ func (l *leases) recount() error {
 	return nil
 }
 
-// prepare learns the terms of an attempt and prepares it.
+// prepare sets an attempt's lease settings and reports whether it may start.
 func prepare(l *leases, a *attempt, terms task.LeaseTerms, now task.Boot) (d task.Deadlines, acked <-chan struct{}, ok bool) {
 	(starts{l}).learn(a, &task.StageSpec{Lease: terms})
 	return (starts{l}).begin(a, now)
@@ -323,7 +323,7 @@ func (n *node) bounce() (up func()) {
 
 func (n *node) restart() { n.bounce()() }
 
-// close ends everything; a goroutine left behind fails the bubble.
+// close stops all nodes and waits for their goroutines, because synctest fails a test that leaks one.
 func (l *lab) close() {
 	close(l.stop)
 	l.wg.Wait()
@@ -340,7 +340,7 @@ func (l *lab) close() {
 	}
 }
 
-// until waits for a condition in true time.
+// until waits on the test's clock until a condition is true.
 func (l *lab) until(limit time.Duration, what string, ok func() bool) {
 	l.t.Helper()
 	for end := time.Now().Add(limit); !ok(); time.Sleep(10 * time.Millisecond) {

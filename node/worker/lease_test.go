@@ -9,7 +9,7 @@ import (
 	"lanjobs/task"
 )
 
-// stubborn never ends and ignores SIGTERM.
+// stubborn is a fake task that runs forever and ignores SIGTERM.
 func stubborn(*task.Assignment) work { return work{takes: -1, ignores: true} }
 
 // bubble runs a test in virtual time.
@@ -69,7 +69,7 @@ func TestHolderStopsFirst(t *testing.T) {
 	}
 }
 
-// Without faults nothing ever expires, and one failover changes nothing.
+// No lease expires on a healthy network, even if the leader changes.
 func TestNothingExpiresWithoutFaults(t *testing.T) {
 	for _, failover := range []bool{false, true} {
 		hours := map[bool]int{false: 10, true: 3}[failover]
@@ -78,7 +78,7 @@ func TestNothingExpiresWithoutFaults(t *testing.T) {
 			l.g.job("j2", 1, task.DefaultLease(10*task.Second))
 			a, b := l.node(2, 1.05, endless), l.node(1, 0.95, endless)
 			for _, n := range l.nodes {
-				n.r.set(func(r *fakeRunner) { r.nap = time.Minute }) // nobody sleeps
+				n.r.set(func(r *fakeRunner) { r.nap = time.Minute }) // no machine sleeps, so rare clock checks are enough
 			}
 			l.until(time.Minute, "all running", func() bool { return len(a.r.alive())+len(b.r.alive()) == 3 })
 			for range hours {
@@ -101,7 +101,7 @@ func TestNothingExpiresWithoutFaults(t *testing.T) {
 func TestHeartbeatFollowsTheShortestLease(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		n := l.node(4, 1, endless)
-		for i := range 3 { // they start at different times, and renew together none the less
+		for i := range 3 { // leases that start at different times must still be renewed together
 			l.g.job(task.JobID(fmt.Sprintf("j%d", i)), 1, task.DefaultLease(task.DefaultTTL))
 			l.runs(n, i+1)
 			l.sleep(7 * time.Second)
@@ -215,13 +215,14 @@ func TestAcknowledgementResetsTheFailureCount(t *testing.T) {
 	}
 }
 
-// Three failed renewals end a strict attempt long before its deadline. A failure does not count for a lease whose renewal was not due.
+// With a limit of three failed renewals, an attempt ends long before its lease does. A failed request counts only against leases that
+// were due for renewal.
 func TestTooManyFailedRenewalsStopTheTask(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		strict := task.DefaultLease(task.DefaultTTL)
 		strict.MaxRenewFailures = 3
 		l.g.job("j1", 1, strict)
-		l.g.job("j2", 1, task.DefaultLease(10*task.Second)) // renews, and fails, 30 times as often
+		l.g.job("j2", 1, task.DefaultLease(10*task.Second)) // this lease is renewed 30 times as often, so it has more failures
 		n := l.node(2, 1, endless)
 		l.runs(n, 2)
 		l.confirmed(2)
@@ -263,7 +264,7 @@ func TestRenewalRetriesBackOff(t *testing.T) {
 		for i := 1; i < len(at); i++ {
 			gaps = append(gaps, at[i].Sub(at[i-1]))
 		}
-		// The reply is lost, so the time-out (5 s, then as long as the wait before it) comes on top of the wait of 5, 10, 20 s.
+		// Responses are lost, so each gap between renewals is a timeout (5, 5, 10, 20 s) plus a backoff (5, 10, 20, 20 s).
 		for i, want := range []time.Duration{10 * time.Second, 15 * time.Second, 30 * time.Second, 40 * time.Second} {
 			if i >= len(gaps) || gaps[i] < want*3/4 || gaps[i] > want*5/4 {
 				t.Fatalf("gaps %v, want about 10, 15, 30, 40 s", gaps)
@@ -272,8 +273,8 @@ func TestRenewalRetriesBackOff(t *testing.T) {
 	})
 }
 
-// A lease that the granter has ended is fenced: killed without grace, never renewed again, its report refused, its
-// successor untouched.
+// If the leader has ended a lease, the task is killed at once, the lease is not renewed again, and its report is refused. The next
+// attempt is not affected.
 func TestLostLeaseIsFenced(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		l.g.job("j1", 1, task.DefaultLease(task.Minute))
@@ -311,7 +312,7 @@ func TestProcessWithALostLeaseKeepsItsSlot(t *testing.T) {
 		if _, ok := n.w.tasks.Lease(first.Execution()); ok {
 			t.Error("believes in a lost lease")
 		}
-		l.sleep(time.Minute) // the poll that was parked may bring one that cannot start
+		l.sleep(time.Minute) // the pending poll may still fetch an attempt, which finds no free slot
 		tries := l.g.shards[0].tries
 		renews := l.g.see(&l.g.renews)
 		l.sleep(10 * time.Minute)

@@ -8,7 +8,7 @@ import (
 	"lanjobs/task"
 )
 
-// leave ends the agent in order, as a service manager does, and leaves the tasks to the guard.
+// leave stops the node cleanly, as a service manager does, and leaves its tasks running.
 func (n *node) leave(t *testing.T, follows bool) {
 	t.Helper()
 	if err := n.w.Leave(context.Background(), 10*task.Second, follows); err != nil {
@@ -19,13 +19,13 @@ func (n *node) leave(t *testing.T, follows bool) {
 	}
 }
 
-// back starts the next agent.
+// back restarts the node.
 func (n *node) back() {
 	n.r.newAgent()
 	n.start()
 }
 
-// broadcast makes a job's stage one of which the machines take turns.
+// broadcast makes a job's stage run on all machines in turn.
 func (g *granter) broadcast(id task.JobID) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -58,7 +58,7 @@ func TestCleanRestartInterruptsNoTask(t *testing.T) {
 					if took := time.Since(began); took > 2*time.Second {
 						t.Errorf("the agent took %s to end", took)
 					}
-					other := l.node(1, 1, endless) // has a free slot all the time
+					other := l.node(1, 1, endless) // this idle node would take the shard if it were released
 					l.sleep(15 * time.Second)
 					n.back()
 					l.sleep(20 * time.Second)
@@ -75,7 +75,7 @@ func TestCleanRestartInterruptsNoTask(t *testing.T) {
 	}
 }
 
-// If no other agent follows, the task is dead and another machine has the shard after about a minute, however long its lease was.
+// If a stopped node does not restart, its task is killed and the shard moves after about a minute, however long the lease was.
 func TestShardMovesIfTheNodeDoesNotRestart(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		l.g.job("j1", 1, task.DefaultLease(10*task.Hour))
@@ -92,7 +92,7 @@ func TestShardMovesIfTheNodeDoesNotRestart(t *testing.T) {
 	})
 }
 
-// A task that can finish has the time that its job file gives it.
+// When the node stops, a task that handles SIGTERM gets the full grace period of its job.
 func TestLeaveGrantsTheStopGrace(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		terms := task.DefaultLease(task.DefaultTTL)

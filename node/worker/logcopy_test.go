@@ -132,7 +132,7 @@ func TestOutputIsCopiedWhileItIsWritten(t *testing.T) {
 	})
 }
 
-// The second machine is lost. The next one gets the whole output of what runs, and of what ended meanwhile.
+// If the machine with the log copies is lost, its replacement gets the full logs of running tasks and of those that ended meanwhile.
 func TestLostSecondMachineIsReplaced(t *testing.T) {
 	copies(t, func(l *copyLab) {
 		l.setBackup("nas")

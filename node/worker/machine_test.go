@@ -8,8 +8,8 @@ import (
 	"lanjobs/transport/memnet"
 )
 
-// machine is a computer with clocks of its own, which may run fast or slow, sleep and freeze. Inside a synctest bubble the
-// bubble's time is true time. A machine that sleeps or is frozen runs no timer and gets no message until it goes on.
+// machine simulates a computer whose clocks may run fast or slow, relative to the time of package synctest. While it sleeps or is frozen,
+// it fires no timers and receives no messages.
 type machine struct{ *memnet.Clock }
 
 type machineState int
@@ -19,12 +19,12 @@ const (
 	frozen
 )
 
-const bootOffset = 90 * time.Minute // boot clocks start anywhere
+const bootOffset = 90 * time.Minute // a boot clock need not start at 0
 
 func newMachine(rate float64) *machine {
 	m := &machine{memnet.NewDriftingClock(rate)}
 	m.Reboot(bootOffset)
-	m.Shift(time.Duration(rate*1e3) * time.Hour) // far off on purpose
+	m.Shift(time.Duration(rate*1e3) * time.Hour) // the wall clock is wrong on purpose
 	return m
 }
 
@@ -41,7 +41,7 @@ func (m *machine) resume() { m.Resume() }
 
 func (m *machine) runs() bool { return m.Runs() }
 
-// runsFor is how long it has been running without a break.
+// runsFor returns how long the machine has run since it last slept or froze.
 func (m *machine) runsFor() time.Duration { return m.RunsFor() }
 
 // gate blocks while the machine is asleep or frozen.

@@ -15,29 +15,29 @@ import (
 	"lanjobs/task"
 )
 
-// The model runs real workers against the reference granter while machines sleep, freeze, run too fast or too slow, and the
-// network loses, delays, doubles and cuts. What must hold: at most one believer per shard, no process after its
-// deadline, no acknowledged checkpoint lost, and once all is well again everything gets done.
+// The model runs real workers against a fake leader. Machines sleep, freeze and drift, and the network loses, delays and duplicates
+// messages. At most one node may consider a shard's lease valid, no process may outlive its deadline, and no acknowledged checkpoint may
+// be lost. When the faults end, all shards must finish.
 
 // modelOptions break the model on purpose, to prove that it detects violations (TestModelDetectsViolations…).
 type modelOptions struct {
-	granterCut float64 // the granter's leases are that much shorter than it says
+	granterCut float64 // factor by which the fake leader shortens leases without telling the workers
 	clock      func(*machine) task.Clock
 	guard      bool
 }
 
 type model struct {
 	*lab
-	rng     *rand.Rand // of the goroutine that sets up
+	rng     *rand.Rand // used only by the goroutine that sets up the model
 	ttl     time.Duration
 	opt     modelOptions
 	mu      sync.Mutex
-	faults  []string // violations
+	faults  []string // violated invariants
 	lastAck map[task.ShardRef]int
 	seen    *modelTally
 }
 
-// modelTally shows that a run was not empty.
+// modelTally counts events, to check that the simulation has exercised them.
 type modelTally struct{ starts, renewedFirst, expired, saves, stale int }
 
 func TestModelHasOneHolderPerShard(t *testing.T) {
@@ -62,7 +62,7 @@ func TestModelHasOneHolderPerShard(t *testing.T) {
 	}
 }
 
-// TestModelDetectsViolations breaks the premises one by one. If one of these finds nothing, the model above proves nothing.
+// This test breaks the assumptions of leases one at a time. The model must detect each, or its passing proves nothing.
 func TestModelDetectsViolations(t *testing.T) {
 	for name, opt := range map[string]modelOptions{
 		"a granter that expires early":     {granterCut: 0.7},
@@ -78,7 +78,7 @@ func TestModelDetectsViolations(t *testing.T) {
 	}
 }
 
-// sleepless does not count sleep, as Go's own monotonic clock.
+// sleepless is a faulty boot clock that stops while the machine sleeps, like Go's monotonic clock.
 type sleepless struct{ *machine }
 
 func (s sleepless) Boot() task.Boot { return task.Boot(bootOffset + s.Awake()) }
@@ -147,7 +147,7 @@ func (m *model) addNode(rate float64, seed uint64) {
 		n.clock = m.opt.clock(n.machine)
 	}
 	n.start()
-	// Two at once, so that faults come on top of each other.
+	// Inject faults from two goroutines, so that faults overlap.
 	m.wg.Go(func() { m.torment(n, rand.New(rand.NewPCG(seed, 3))) })
 	m.wg.Go(func() { m.torment(n, rand.New(rand.NewPCG(seed, 4))) })
 }
@@ -157,7 +157,7 @@ func (m *model) part(rng *rand.Rand, k float64) time.Duration {
 	return time.Duration(rng.Float64() * k * float64(m.ttl))
 }
 
-// nap waits in true time; false when the lab closes.
+// nap waits for d on the test's clock. It returns false if the test ends first.
 func (m *model) nap(d time.Duration) bool {
 	select {
 	case <-time.After(d):
@@ -220,7 +220,7 @@ func (m *model) strike(n *node, rng *rand.Rand) (undo func()) {
 // heal waits until the goroutines that inject faults have undone them and exited.
 func (m *model) heal() { time.Sleep(5 * m.ttl) }
 
-// live is the task: it saves a checkpoint now and then and goes on from the last one.
+// live is the simulated task. It resumes from the last checkpoint and saves new ones from time to time.
 func (m *model) live(ctx context.Context, n *node, a *task.Assignment) {
 	done := 0
 	if a.Checkpoint != nil {
@@ -303,7 +303,7 @@ func (m *model) atResume(n *node) {
 	})
 }
 
-// sample looks at all machines at one moment.
+// sample checks that no machine runs a task past its lease or its kill deadline.
 func (m *model) sample() {
 	m.g.look(func() {
 		for _, n := range m.nodes {

@@ -15,7 +15,7 @@ import (
 	"lanjobs/transport"
 )
 
-// Answers to reports are lost: they are repeated, accepted once, and forgotten by the runner only then.
+// If responses are lost, a report is retried and takes effect once. The runner keeps the attempt until the leader has acknowledged it.
 func TestReportsAreRepeatedUntilAcknowledged(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		l.g.job("j1", 20, task.DefaultLease(task.DefaultTTL))
@@ -136,7 +136,7 @@ func (c *groupControl) Poll(ctx context.Context, _ *transport.PollRequest) (*tra
 	return nil, ctx.Err()
 }
 
-// alone runs a worker over a Control of its own.
+// alone runs a worker that calls c instead of the fake leader.
 func (l *lab) alone(c Control, store Store) *Worker {
 	m := newMachine(1)
 	r := newFakeRunner(m, endless)
@@ -278,7 +278,7 @@ func TestUnknownNotesAreRemoved(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		n := l.bareNode(1, 1, endless)
 		n.store.data = map[string][]byte{"defer/1f": []byte("5"), "defer/x": nil, "what/1": nil, "report/2": []byte("{")}
-		n.store.data[noteKey(3)] = wire.Append(nil, &task.Report{Token: 3, Outcome: task.Outcome{End: task.EndDeferred}}) // of an unknown attempt
+		n.store.data[noteKey(3)] = wire.Append(nil, &task.Report{Token: 3, Outcome: task.Outcome{End: task.EndDeferred}}) // a record of an unknown attempt
 		n.start()
 		l.until(time.Second, "removed", func() bool { n.store.mu.Lock(); defer n.store.mu.Unlock(); return len(n.store.data) == 0 })
 	})

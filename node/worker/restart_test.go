@@ -9,7 +9,7 @@ import (
 	"lanjobs/task"
 )
 
-// An agent that ends leaves its tasks; the next one takes them over under the same leases, and nothing runs twice.
+// Tasks keep running when the node stops. The restarted node takes them over with the same leases, and nothing runs twice.
 func TestRestartReattaches(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		l.g.job("j1", 2, task.DefaultLease(20*task.Second))
@@ -43,7 +43,7 @@ func TestRestartReattaches(t *testing.T) {
 	})
 }
 
-// After a restart the terms of what runs are fetched again: the strict rule and the heartbeat apply as before.
+// A restarted node fetches the lease settings of its running tasks again, so the renewal interval and failure limit still apply.
 func TestRestartLearnsTheTerms(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		strict := task.DefaultLease(task.DefaultTTL)
@@ -72,7 +72,7 @@ func TestRestartKillsTasksWithExpiredLeases(t *testing.T) {
 		l.runs(n, 1)
 		l.confirmed(1)
 		_ = n.kill()
-		l.sleep(18 * time.Second) // past the holder's deadline, not the granter's
+		l.sleep(18 * time.Second) // the lease has expired on the node, but not yet at the leader
 		n.set(func(w *faultyLink) { w.cutOut = true })
 		n.r.newAgent()
 		n.start()
@@ -108,7 +108,7 @@ func TestLeaseRejectedAtRegistrationKillsTheTask(t *testing.T) {
 	})
 }
 
-// A task ends while neither leader nor agent is there: its report is brought by the next agent, and accepted once.
+// A task ends while both the leader and the node are down. The restarted node reports it, and the report is accepted once.
 func TestEndsAreReportedByTheNextAgent(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		l.g.job("j1", 2, task.DefaultLease(task.DefaultTTL))
@@ -117,9 +117,9 @@ func TestEndsAreReportedByTheNextAgent(t *testing.T) {
 		l.runs(n, 2)
 		l.confirmed(2)
 		l.g.setDown(true)
-		l.sleep(15 * time.Second) // one ends under the old agent
+		l.sleep(15 * time.Second) // the first task ends before the node is killed
 		_ = n.kill()
-		l.sleep(10 * time.Second) // one without any
+		l.sleep(10 * time.Second) // the second task ends while the node is down
 		n.r.newAgent()
 		n.start()
 		l.sleep(5 * time.Second)

@@ -88,7 +88,7 @@ func TestSlowStart(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		l.g.job("j1", 2, task.DefaultLease(task.DefaultTTL))
 		n := l.node(2, 1, func(*task.Assignment) work { return work{takes: -1, startTime: 5 * time.Second} })
-		l.confirmed(2) // while they are being started
+		l.confirmed(2) // the leases are renewed while the tasks are still starting
 		if n.r.began() != 0 {
 			t.Fatal("started already")
 		}
@@ -104,7 +104,7 @@ func TestSlowStart(t *testing.T) {
 	})
 }
 
-// oddControl answers some calls in its own way.
+// oddControl lets a test replace individual methods of Control.
 type oddControl struct {
 	*faultyLink
 	register func(*transport.RegisterRequest) (*transport.RegisterReply, error)
@@ -172,7 +172,7 @@ func TestUselessResponsesCauseNoBusyLoop(t *testing.T) {
 	}
 }
 
-// A read that a replaced leader answers from the past is no proof that the lease is lost: a renewal finds out.
+// A refused read does not prove that the lease is lost, because a former leader may have answered. A renewal decides.
 func TestRefusedReadKeepsTheLease(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		past := false
@@ -224,7 +224,7 @@ func TestSpecNotFoundIsAskedForAgain(t *testing.T) {
 	})
 }
 
-// A renewal refused as a whole means that the leader knows another start of this node: it registers at once.
+// If the leader refuses a whole renewal request, the node's registration is outdated, and it registers again at once.
 func TestRefusedRenewalRegisters(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		refuse := false
@@ -272,7 +272,7 @@ func TestUnregisteredRegistersAgain(t *testing.T) {
 			}
 		})
 	}
-	bubble(t, func(t *testing.T, l *lab) { // a renewal hears it first, the poll is parked for 5 s
+	bubble(t, func(t *testing.T, l *lab) { // a lease renewal reveals the lost registration before the next poll does
 		l.g.job("j1", 1, task.DefaultLease(2*task.Second))
 		n := l.node(1, 1, endless)
 		l.runs(n, 1)
@@ -285,7 +285,7 @@ func TestUnregisteredRegistersAgain(t *testing.T) {
 			t.Errorf("stops %v", n.r.stopped())
 		}
 	})
-	bubble(t, func(t *testing.T, l *lab) { // idle
+	bubble(t, func(t *testing.T, l *lab) { // an idle node also registers again
 		n := l.node(1, 1, endless)
 		l.sleep(10 * time.Second)
 		l.g.look(func() { delete(l.g.nodes, n.id) })

@@ -12,7 +12,7 @@ import (
 
 // work is what a fake task does.
 type work struct {
-	takes     time.Duration // until it ends by itself; 0 = at once, below 0 = never
+	takes     time.Duration // how long the task runs; negative means forever
 	exit      int
 	outputs   []task.KV
 	ignores   bool          // the task ignores SIGTERM
@@ -32,7 +32,7 @@ type fakeRunner struct {
 	plan  func(a *task.Assignment) work
 	onRun func(a *task.Assignment) // called as a process begins
 	asks  func(task.ExecutionID)   // the request that each task sends to a restarted node; may be nil
-	// life is what a task does while it runs, until its context ends with the process.
+	// life is the body of a fake task. Its context ends when the task's process does.
 	life func(ctx context.Context, a *task.Assignment)
 
 	mu        sync.Mutex
@@ -74,7 +74,7 @@ func newFakeRunner(m *machine, plan func(a *task.Assignment) work) *fakeRunner {
 	return r
 }
 
-// newAgent is what a restart of the agent means to the runner: ends not forgotten are delivered again.
+// newAgent simulates a restart of the node: the runner delivers all exits again for which Forget was not called.
 func (r *fakeRunner) newAgent() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -87,7 +87,7 @@ func (r *fakeRunner) newAgent() {
 	}
 }
 
-// close ends all processes without a trace, as the end of a test.
+// close ends all fake processes at the end of a test, without reporting their exits.
 func (r *fakeRunner) close() {
 	r.mu.Lock()
 	close(r.agentDone)
@@ -239,7 +239,7 @@ func (r *fakeRunner) Exits() <-chan runner.Exit {
 	return r.exits
 }
 
-// Resume lets each task that runs ask for its lease at once, as tasks do that saved a checkpoint while no agent was there.
+// Resume makes each running task ask for its lease at once, like a task that tried to save a checkpoint while the node was down.
 func (r *fakeRunner) Resume() {
 	for _, h := range r.alive() {
 		if r.asks != nil {
@@ -267,7 +267,7 @@ func (r *fakeRunner) Forget(x task.ExecutionID) {
 	r.forgotten = append(r.forgotten, x)
 }
 
-// alive lists what runs, with the deadlines that the runner was told.
+// alive returns the running attempts with their deadlines.
 func (r *fakeRunner) alive() (out []runner.Held) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -296,7 +296,7 @@ func (r *fakeRunner) began() int {
 	return n
 }
 
-// most is how many ran at once at the peak.
+// most returns the largest number of tasks that ran at the same time.
 func (r *fakeRunner) most() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -10,7 +10,7 @@ import (
 	"lanjobs/transport"
 )
 
-// A fresh first lease starts a task at once, counted from before the poll was written.
+// A task with a new lease starts without a renewal. The lease is measured from before the poll was sent.
 func TestStartsOnAFreshFirstLease(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		n := l.bareNode(1, 1, endless)
@@ -20,7 +20,7 @@ func TestStartsOnAFreshFirstLease(t *testing.T) {
 			l.g.look(func() { renews, at, granted = l.g.renews, time.Now(), l.g.shards[0].granted })
 		}
 		n.start()
-		l.sleep(3 * time.Second) // the poll is parked for that long
+		l.sleep(3 * time.Second) // the long poll waits at the leader meanwhile
 		parked := n.Boot().Add(-3 * time.Second)
 		l.g.job("j1", 1, task.DefaultLease(task.DefaultTTL))
 		l.runs(n, 1)
@@ -80,7 +80,7 @@ func TestMustRenewStartsAfterTheFirstRenewal(t *testing.T) {
 	})
 }
 
-// While renewals fail nothing that must renew is started, however long its first lease.
+// An assignment with MustRenew does not start while lease renewals fail, however long its lease is.
 func TestMustRenewNeverStartsUnrenewed(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		n := l.bareNode(1, 1, endless)
@@ -112,7 +112,7 @@ func TestUnconfirmedIsGivenBack(t *testing.T) {
 		}
 		first := l.g.shards[0].token
 		l.until(2*time.Second, "given back", func() bool { return l.g.see(&l.g.shards[0].tries) == 2 })
-		for _, p := range n.r.alive() { // the next grant is fresh and may start
+		for _, p := range n.r.alive() { // the shard may already run under a new lease
 			if p.Assignment.Token == first {
 				t.Error("started unconfirmed")
 			}
@@ -123,7 +123,7 @@ func TestUnconfirmedIsGivenBack(t *testing.T) {
 	})
 }
 
-// Attempts that end at once are reported and never renewed.
+// Attempts that end at once are reported without a lease renewal.
 func TestVeryShortAttemptsNeverRenew(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		l.g.job("j1", 500, task.DefaultLease(task.DefaultTTL))
@@ -135,7 +135,7 @@ func TestVeryShortAttemptsNeverRenew(t *testing.T) {
 	})
 }
 
-// Slots stay busy: the time for many short attempts is that of their round trips, and no slot is used twice.
+// Short attempts are delayed only by network round trips, and never outnumber the node's slots.
 func TestShortAttemptsKeepSlotsBusy(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		const shards, slots = 4000, 8
@@ -144,7 +144,7 @@ func TestShortAttemptsKeepSlotsBusy(t *testing.T) {
 		begin := time.Now()
 		l.g.job("j1", shards, task.DefaultLease(task.DefaultTTL))
 		l.until(time.Minute, "all done", func() bool { _, f := n.r.count(); return l.succeeded(shards)() && f == shards })
-		// Each attempt: run, report, reply of the poll; polls overlap only in part, as one is answered once.
+		// Each attempt needs about 6 ms: 2 ms each to run, to report, and to poll for the next one.
 		if took, ideal := time.Since(begin), shards/slots*6*time.Millisecond; took > ideal*3/2 {
 			t.Errorf("took %v, ideal %v", took, ideal)
 		}
@@ -201,7 +201,7 @@ func TestHold(t *testing.T) {
 	check(11*time.Minute, 5*task.Second) // the short lease has been forgotten
 	s.note(task.Hour, at(12*time.Minute))
 	check(12*time.Minute, 10*task.Second)
-	// At a quarter of the first lease a start needs no renewal, with 15 % of it to spare for the network.
+	// A task starts without a renewal even if the poll has used up 25 % of its lease and the network another 15 %.
 	for _, ttl := range []task.Millis{2 * task.Second, 10 * task.Second, 30 * task.Second} {
 		a := newAttempt(task.Assignment{FirstTTL: ttl})
 		a.deadlines = task.DefaultLease(ttl).HolderDeadlines(0, ttl)
@@ -255,7 +255,7 @@ func TestAdmit(t *testing.T) {
 }
 
 func TestOrders(t *testing.T) {
-	for _, deaf := range []bool{false, true} { // in the answer to a poll; to a renewal, while polls are not answered
+	for _, deaf := range []bool{false, true} { // if polls hang (deaf), the stop order arrives with a lease renewal
 		bubble(t, func(t *testing.T, l *lab) {
 			l.g.job("j1", 1, task.DefaultLease(10*task.Second))
 			hang := false
@@ -273,15 +273,15 @@ func TestOrders(t *testing.T) {
 			l.runs(n, 1)
 			l.confirmed(1)
 			l.g.look(func() { hang = deaf })
-			l.sleep(10 * time.Second) // the poll that was parked is over
+			l.sleep(10 * time.Second) // wait until the pending long poll has ended
 			l.g.order(0, task.StopCancel, 5*task.Second)
 			l.until(5*time.Second, "stopped", func() bool { return len(n.r.stopped()) == 1 })
-			l.g.order(0, task.StopCancel, 5*task.Second) // repeated, as its answer may be lost
+			l.g.order(0, task.StopCancel, 5*task.Second) // a duplicate stop order must have no effect
 			l.sleep(2 * time.Second)
 			if s := n.r.stopped(); len(s) != 1 || s[0].reason != task.StopCancel || s[0].grace != 5*task.Second {
 				t.Errorf("stops %+v", s)
 			}
-			l.g.order(0, task.StopCancel, 0) // stricter
+			l.g.order(0, task.StopCancel, 0) // an order with a shorter grace period must take effect
 			l.until(2*time.Second, "cancelled", func() bool { return l.g.tally()[task.ShardCancelled] == 1 })
 			if s := n.r.stopped(); len(s) != 2 || s[1].grace != 0 {
 				t.Errorf("stops %+v", s)
@@ -297,7 +297,7 @@ func TestOrderBeforeTheStart(t *testing.T) {
 		n := l.bareNode(1, 1, func(*task.Assignment) work { return work{takes: -1, ends: time.Second} })
 		n.start()
 		l.runs(n, 1)
-		// A second one waits for the slot.
+		// Make the leader assign a second attempt, which must wait for the only slot.
 		l.g.look(func() {
 			l.g.nodes[n.id].slots = 2
 			if p := l.g.nodes[n.id].park; p != nil {

@@ -9,14 +9,14 @@ import (
 	"lanjobs/task"
 )
 
-// Work that arrives when the node has just begun to end is given back at once, not left to run out.
+// A stopping node gives newly assigned shards back at once instead of letting their leases expire.
 func TestShutdownDeclinesAssignmentsInFlight(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		n := l.node(2, 1, endless)
 		n.set(func(w *faultyLink) { w.minDelay = 200 * time.Millisecond })
 		l.sleep(10 * time.Second)
 		l.g.job("j1", 2, task.DefaultLease(task.DefaultTTL))
-		l.sleep(100 * time.Millisecond) // granted, the answer is under way
+		l.sleep(100 * time.Millisecond) // the shards are granted, and the response is in flight
 		if s := l.g.tally(); s[task.ShardAssigned] != 2 {
 			t.Fatalf("shards %v", s)
 		}
@@ -56,7 +56,7 @@ func TestShutdownReleasesAtOnce(t *testing.T) {
 	})
 }
 
-// A machine that was to leave its cluster and could not takes work again.
+// A node accepts work again after it has failed to leave its cluster.
 func TestReopenAcceptsWorkAgain(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		l.g.job("j1", 2, task.DefaultLease(task.DefaultTTL))
@@ -74,7 +74,7 @@ func TestReopenAcceptsWorkAgain(t *testing.T) {
 	})
 }
 
-// Without a leader a shutdown does not wait for ever; the ends stay for the next start.
+// Without a leader, a shutdown times out. The unsent reports are kept for the next start.
 func TestShutdownWithoutLeader(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		l.g.job("j1", 1, task.DefaultLease(task.DefaultTTL))

@@ -41,7 +41,7 @@ func (g *granter) on(id task.JobID, s task.OnSleep) {
 // toldOf returns the length of the sleep that a registration reported, or 0.
 func (g *granter) toldOf() task.Millis { g.mu.Lock(); defer g.mu.Unlock(); return g.slept }
 
-// Awake is told before the first process starts and after the last one has ended, also after a restart of the agent.
+// The machine is kept awake from before the first task starts until the last one has ended, also across a restart of the node.
 func TestMachineIsKeptAwakeWhileTasksRun(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		n := l.node(2, 1, lasting(30*time.Second))
@@ -56,7 +56,7 @@ func TestMachineIsKeptAwakeWhileTasksRun(t *testing.T) {
 		if !started {
 			t.Error("told only after the start")
 		}
-		l.g.setDown(true) // nobody tells the next agent what the task's spec says
+		l.g.setDown(true) // the restarted node cannot fetch the job spec
 		n.awake = &fakeAwake{}
 		n.restart()
 		l.sleep(time.Second)

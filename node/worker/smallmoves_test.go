@@ -16,8 +16,8 @@ type move struct {
 	do    func(w *smallWorld, m *smallMachine)
 }
 
-// moves of the world come first, then those of a machine that runs, then what the network and the leader do with a machine's
-// messages, whether it runs or not.
+// moves lists all possible steps of the simulation: first global events, then the actions of a running machine, and then what the network
+// and the leader do with a machine's messages.
 var moves = []move{
 	{name: "time passes", can: of(func(w *smallWorld) bool { return true }), do: func(w *smallWorld, _ *smallMachine) { w.tick() }},
 	{name: "the leader expires", can: of(func(w *smallWorld) bool { return len(w.lapsed()) > 0 }), do: func(w *smallWorld, _ *smallMachine) {
@@ -108,8 +108,7 @@ func (w *smallWorld) lapsed() []task.Token {
 	return w.ledger.Leases.Lapsed(w.ledger.Clock.Add(min(task.MillisOf(w.led()-w.measured), fsm.MaxElapsed)))
 }
 
-// newLeader takes over: it measures from now on, so that the time since the last entry counts for nobody. Polls were parked
-// with the old one.
+// newLeader simulates a leader change. The time since the last Raft entry does not count against leases, and unanswered polls are lost.
 func (w *smallWorld) newLeader() {
 	w.measured = w.led()
 	w.commit(&fsm.Elected{Node: "l2", Term: w.index})
@@ -120,7 +119,7 @@ func (w *smallWorld) newLeader() {
 	}
 }
 
-// answers reports whether the leader has an answer to a parked poll.
+// answers reports whether the leader has a response for a waiting long poll.
 func (w *smallWorld) answers(m *smallMachine) bool {
 	return w.ledger.Nodes.Get(m.id).Incarnation != m.poll.incarnation || len(w.ledger.Leases.Of(m.id)) > 0 || w.shard().State == task.ShardPending
 }
@@ -201,13 +200,13 @@ func (w *smallWorld) takeRenewal(m *smallMachine, i int) {
 	w.confirm(m)
 }
 
-// loseRenewal loses request or answer; the machine finds out at its time-out.
+// loseRenewal drops a renewal request or its response, so that the request times out.
 func (w *smallWorld) loseRenewal(m *smallMachine) {
 	m.requests.failed(m.renewals[0].renewal, w.now(m))
 	m.renewals = m.renewals[1:]
 }
 
-// takeReport brings the oldest report. A success may be accepted under the lease only, and counts once.
+// takeReport delivers a machine's oldest report to the leader. It checks that a success is accepted only once and with a valid lease.
 func (w *smallWorld) takeReport(m *smallMachine, answered bool) {
 	r := m.ends[0]
 	held, before := w.ledger.Leases.Get(r.Token) != nil, w.shard().State

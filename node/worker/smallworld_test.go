@@ -13,12 +13,11 @@ import (
 	"lanjobs/transport"
 )
 
-// A small world is one shard, two machines and a leader, moved by hand: the real leases of each machine, the real ledger, and
-// between them messages that arrive when the explorer lets them (exhaustive_test.go), late, twice or never. A world is a
-// function of the moves made, so that it can be made again.
+// A small world is a step-by-step simulation of one shard, two machines and a leader. It uses the real lease code and the real replicated
+// state. The search in exhaustive_test.go delays, duplicates and drops their messages. The same moves always produce the same world.
 
-// smallTTL is the lease's length. A tick of real time is a little less than a quarter of it, so that the fourth lies where a leader's
-// clock that is 10 % fast has passed the lease's end, and a holder that counted to the full length has not.
+// smallTTL is the lease duration, and smallStep is one tick. After four ticks the lease has expired on a leader whose clock is 10 % fast,
+// but not on a worker that keeps no safety margin.
 const (
 	smallTTL  = 10 * task.Second
 	smallStep = 2350 * time.Millisecond
@@ -27,14 +26,14 @@ const (
 type smallWorld struct {
 	ledger     *fsm.State
 	index      uint64
-	real       int     // steps since the beginning
-	leaderRate float64 // of the leader's clock
+	real       int     // ticks since the simulation began
+	leaderRate float64 // speed of the leader's clock
 	measured   time.Duration
 	machines   [2]*smallMachine
 	spent      int // faults so far
 	lastToken  task.Token
 	grants     int
-	limit      int // of ticks
+	limit      int // maximum number of ticks
 	succeeded  task.Token
 	faults     []string
 }
@@ -47,16 +46,16 @@ type smallMachine struct {
 	frozen      bool
 	leases      *leases
 	requests    *renewals
-	waiting     map[task.Token]<-chan struct{} // confirming attempts
+	waiting     map[task.Token]<-chan struct{} // attempts that wait for their first lease renewal
 	poll        *smallPoll
 	renewals    []*smallRenewal
 	register    *smallRegister
-	ends        []task.Report // not acknowledged yet
-	strays      []fsm.Command // requests of which nobody waits for the answer any more; they may still arrive
+	ends        []task.Report // reports that the leader has not acknowledged
+	strays      []fsm.Command // abandoned requests that may still reach the leader
 	processes   map[task.Token]*smallProcess
 }
 
-// smallProcess is what the guard knows of a command.
+// smallProcess is a simulated task process with its deadlines.
 type smallProcess struct {
 	task.Assignment
 	deadlines task.Deadlines
@@ -134,7 +133,7 @@ func (w *smallWorld) led() time.Duration {
 	return time.Duration(float64(w.real) * w.leaderRate * float64(smallStep))
 }
 
-// commit writes one entry, as a leader does: the time led since the last one, then the commands.
+// commit applies one Raft entry with the given commands and the time that has passed since the previous entry.
 func (w *smallWorld) commit(commands ...fsm.Command) []fsm.Result {
 	elapsed := min(task.MillisOf(w.led()-w.measured), fsm.MaxElapsed)
 	w.measured = w.led()
@@ -143,7 +142,7 @@ func (w *smallWorld) commit(commands ...fsm.Command) []fsm.Result {
 	return results
 }
 
-// tick lets a step of time pass for everybody. What a deadline asks for on a machine that runs happens at once.
+// tick advances all clocks by one step. Machines that are not frozen enforce their deadlines at once.
 func (w *smallWorld) tick() {
 	w.real++
 	for _, m := range w.machines {
@@ -153,7 +152,7 @@ func (w *smallWorld) tick() {
 	}
 }
 
-// enforce is what the guard and the renewer do by themselves.
+// enforce stops a machine's tasks at their deadlines, as the guard process and the worker do.
 func (w *smallWorld) enforce(m *smallMachine) {
 	now := w.now(m)
 	m.guard(now)
@@ -163,7 +162,7 @@ func (w *smallWorld) enforce(m *smallMachine) {
 	m.guard(now)
 }
 
-// guard kills what has reached its deadline.
+// guard kills the simulated processes that have reached their deadline.
 func (m *smallMachine) guard(now task.Boot) {
 	for t, p := range m.processes {
 		if now >= min(p.kill, p.deadlines.Kill) {
@@ -196,7 +195,7 @@ func (m *smallMachine) resign(ends []task.Report) {
 	}
 }
 
-// launch gives queued attempts their slots and starts what may start.
+// launch assigns slots to queued attempts and starts those that may start.
 func (w *smallWorld) launch(m *smallMachine) {
 	now := w.now(m)
 	for _, a := range (starts{m.leases}).takeQueued() {
@@ -209,7 +208,7 @@ func (w *smallWorld) launch(m *smallMachine) {
 	}
 }
 
-// confirm starts what waited for its first renewal.
+// confirm starts the attempts whose first lease renewal was acknowledged.
 func (w *smallWorld) confirm(m *smallMachine) {
 	now := w.now(m)
 	for t, acked := range m.waiting {
@@ -242,7 +241,7 @@ func (m *smallMachine) start(a *attempt, d task.Deadlines, now task.Boot) {
 
 func (m *smallMachine) extend(t task.Token, d task.Deadlines) {
 	if p := m.processes[t]; p != nil {
-		if p.kill == p.deadlines.Kill { // no order shortens it
+		if p.kill == p.deadlines.Kill { // no stop order has set an earlier kill time
 			p.kill = d.Kill
 		}
 		p.deadlines = d
@@ -273,7 +272,7 @@ func (w *smallWorld) crash(m *smallMachine, guardToo bool) {
 	}
 }
 
-// known is what the machine runs or has a report of.
+// known returns the lease tokens of the machine's attempts and unacknowledged reports.
 func (m *smallMachine) known() []task.Token {
 	out := m.leases.tokens()
 	for _, r := range m.ends {

@@ -18,7 +18,7 @@ func TestAwayPastTheDeadline(t *testing.T) {
 			other := l.bareNode(1, 1, stubborn)
 			l.runs(n, 1)
 			l.confirmed(1)
-			l.sleep(3100 * time.Millisecond) // the next timer is not just now
+			l.sleep(3100 * time.Millisecond) // pause the machine between two timers
 			a := n.r.alive()[0].Assignment
 			other.start()
 			n.pause(state)
@@ -99,7 +99,7 @@ func TestWakesOverADeadConnection(t *testing.T) {
 	})
 }
 
-// A task that wakes between Term and Kill still gets the rest of its grace period.
+// If the machine wakes between a task's SIGTERM and SIGKILL deadlines, the task gets the rest of its grace period.
 func TestWakesBetweenTermAndKill(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		l.g.job("j1", 1, task.DefaultLease(task.DefaultTTL))
@@ -118,7 +118,7 @@ func TestWakesBetweenTermAndKill(t *testing.T) {
 	})
 }
 
-// After a long absence the node registers again and asks anew over a fresh request: the parked poll's connection is dead.
+// After a long sleep or freeze the node registers and polls again, because the connection of its pending poll is dead.
 func TestLongAbsenceRegistersAgain(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		n := l.node(1, 1, endless)
@@ -139,7 +139,7 @@ func TestGapWatch(t *testing.T) {
 	for _, c := range []struct {
 		name        string
 		expect      time.Duration
-		boot, awake time.Duration // how far the clocks go
+		boot, awake time.Duration // how far each clock advances
 		want        time.Duration
 	}{
 		{"in time", time.Second, time.Second, time.Second, 0},
@@ -159,7 +159,7 @@ func TestGapWatch(t *testing.T) {
 	}
 }
 
-// handClock is moved by hand.
+// handClock advances only when the test changes it.
 type handClock struct {
 	task.Clock
 	boot  task.Boot

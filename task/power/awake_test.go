@@ -53,7 +53,7 @@ func TestAwakeWhileSomethingRuns(t *testing.T) {
 			}
 			a.Want(false, false)
 			time.Sleep(500 * time.Millisecond)
-			a.Want(true, c.finish) // a queue of short ones asks once
+			a.Want(true, c.finish) // a task that follows at once reuses the sleep inhibitor
 			time.Sleep(time.Minute)
 			if held, takes := f.see(); held != c.held || takes != c.held {
 				t.Errorf("%+v: held %d, taken %d times", c, held, takes)

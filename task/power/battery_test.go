@@ -23,7 +23,7 @@ func TestPowerSupplies(t *testing.T) {
 		{[]supply{mains("0"), {kind: "USB", online: "1"}, battery("Charging")}, true, false},
 		{[]supply{battery("Discharging")}, true, true},
 		{[]supply{battery("Full")}, true, false},
-		{[]supply{{kind: "Battery", scope: "Device", status: "Discharging"}}, false, false}, // a mouse
+		{[]supply{{kind: "Battery", scope: "Device", status: "Discharging"}}, false, false}, // the battery of a mouse
 		{[]supply{{kind: "UPS", status: "Discharging"}}, false, false},
 	} {
 		if has, on := fedBy(c.all); has != c.has || on != c.on {

@@ -15,7 +15,7 @@ import (
 	"lanjobs/task/sysclock"
 )
 
-// login gives a bus of its own to the test. Tests with one do not run beside each other.
+// login starts a fake D-Bus system bus for the test, which must not be parallel.
 func login(t *testing.T) *logindtest.Bus {
 	t.Helper()
 	b, err := logindtest.New(t.TempDir())
@@ -27,7 +27,7 @@ func login(t *testing.T) *logindtest.Bus {
 	return b
 }
 
-// until waits for locks.
+// untilLocks waits until exactly the given inhibitor locks are held.
 func untilLocks(t *testing.T, b *logindtest.Bus, want ...string) {
 	t.Helper()
 	for {
@@ -61,7 +61,7 @@ func TestLogindFallsBackToAnIdleLock(t *testing.T) {
 		t.Error(h.What)
 	}
 	h.Release()
-	h.Release() // once is enough
+	h.Release() // a second call does nothing
 	untilLocks(t, b)
 	b.Deny("sleep")
 	if h, err = SystemInhibitor().Take(); err != nil || !strings.HasPrefix(h.What, "idle sleep only") {
@@ -124,7 +124,7 @@ func TestSleepIsDelayedUntilReady(t *testing.T) {
 	}
 	hear("watching")
 	untilLocks(t, b, "delay sleep")
-	for range 2 { // the lock is there for the next sleep too
+	for range 2 { // the delay lock must be taken again after each sleep
 		if err := b.PrepareForSleep(true); err != nil {
 			t.Fatal(err)
 		}

@@ -21,7 +21,7 @@ import (
 	"lanjobs/task/sysclock"
 )
 
-// order is what a test tells an agent in a process of its own, on its standard input.
+// order is a command that a test sends to the standard input of a node process.
 type order struct {
 	Do         string
 	Assignment *task.Assignment
@@ -39,7 +39,7 @@ type word struct {
 	Open bool   `json:",omitempty"`
 }
 
-// agentMain is an agent: a runner that obeys its input until that ends, or it is killed.
+// agentMain acts as a node process. It runs a Runner and follows the commands on its standard input.
 func agentMain(args []string) int {
 	exe, _ := os.Executable()
 	idle := time.Second
@@ -169,7 +169,7 @@ func (a *agent) start(as *task.Assignment, spec *task.Spec, d task.Deadlines) ta
 	return as.Execution()
 }
 
-// kill is SIGKILL, as a crash would be.
+// kill simulates a crash of the node with SIGKILL.
 func (a *agent) kill() {
 	if a.cmd.ProcessState == nil {
 		_ = a.cmd.Process.Kill()

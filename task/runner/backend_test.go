@@ -11,12 +11,12 @@ import (
 	"lanjobs/task/runner/endpoint"
 )
 
-// fakeBackend is a worker with a leader that can be taken away.
+// fakeBackend answers the requests of tasks and can simulate a missing leader.
 type fakeBackend struct {
 	mu         sync.Mutex
 	noLeader   int // number of writes that fail for lack of a leader; -1 for all
 	lost       bool
-	left       time.Duration // of the lease; an hour if 0
+	left       time.Duration // remaining time of the lease; 0 means an hour
 	seq        uint64
 	checkpoint *task.Checkpoint
 	progress   []string

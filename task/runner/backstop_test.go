@@ -15,7 +15,8 @@ import (
 	"lanjobs/task/sysclock"
 )
 
-// The agent dies while its guard is frozen, and the deadline passes. The next agent kills first, and only then waits for the guard.
+// A task's deadline passes while the node is dead and its guard process is frozen. The restarted node kills the task before it waits for
+// the guard.
 func TestOverdueAttemptsAreKilledBeforeTheGuardAnswers(t *testing.T) {
 	t.Parallel()
 	p := newPlace(t)
@@ -30,7 +31,7 @@ func TestOverdueAttemptsAreKilledBeforeTheGuardAnswers(t *testing.T) {
 	a = newAgent(t, p.dir)
 	soonDead(t, p.written(), restart)
 	p.nothing()
-	if e := a.exit(x); e.Outcome.End != task.EndGuardDied { // the agent killed the guard, too
+	if e := a.exit(x); e.Outcome.End != task.EndGuardDied { // the node has also killed the guard process
 		t.Errorf("%+v", e.Outcome)
 	}
 }
@@ -55,7 +56,7 @@ func TestTheLatestDeadlineOnDiskCounts(t *testing.T) {
 	}
 	f, err := os.OpenFile(files.JournalPath(dir, "g"), os.O_WRONLY|os.O_APPEND, 0)
 	if err == nil {
-		_, err = f.WriteString(`S torn {"Kill":1`) // the guard is writing
+		_, err = f.WriteString(`S torn {"Kill":1`) // a record that is still being written
 	}
 	if err = errors.Join(err, f.Close()); err != nil {
 		t.Fatal(err)

@@ -23,7 +23,7 @@ import (
 	"lanjobs/task/sysclock"
 )
 
-// place is a runner's folder whose agents are processes that may be killed, and a folder for what tasks write.
+// place holds the folders of a test that kills node processes: one for the runner, and one for files that tasks write.
 type place struct {
 	t        *testing.T
 	dir, out string
@@ -43,7 +43,7 @@ func newPlace(t *testing.T) *place {
 			_ = syscall.Kill(pid, syscall.SIGKILL)
 		}
 		until(t, "guards gone", func() bool { return len(guardPids(p.dir)) == 0 })
-		r, err := Open(context.Background(), Config{Dir: p.dir, Exe: self(t)}) // cleans up after them
+		r, err := Open(context.Background(), Config{Dir: p.dir, Exe: self(t)}) // Open cleans up after the killed guard processes
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -110,7 +110,7 @@ func stopped(t *testing.T, pid int) {
 	})
 }
 
-// nothing checks that no process of the folder's attempts is left.
+// nothing checks that no task process is left.
 func (p *place) nothing() {
 	p.t.Helper()
 	procs, err := process.List()
@@ -129,13 +129,13 @@ func (p *place) stamps(before string) *task.Spec {
 	return p.spec(before + `exec ` + self(p.t) + ` stamp "$OUT/stamps"`)
 }
 
-// written are the stamps so far.
+// written returns the timestamps that the task has written so far.
 func (p *place) written() []task.Boot {
 	p.t.Helper()
 	return stampsIn(p.t, filepath.Join(p.out, "stamps"))
 }
 
-// stampsIn reads when stampMain lived, on the boot clock.
+// stampsIn returns the timestamps that stampMain has written to a file.
 func stampsIn(t *testing.T, path string) (out []task.Boot) {
 	t.Helper()
 	text := content(path)
@@ -152,8 +152,8 @@ func stampsIn(t *testing.T, path string) (out []task.Boot) {
 	return out
 }
 
-// soonDead checks that a task which writes stamps was killed at once from a moment on. Its acts are counted, not timed: they are as
-// slow as the machine, and 500 of them take a second when nothing else runs.
+// soonDead checks that a task that writes timestamps was killed soon after from. It counts the later timestamps instead of measuring
+// time, so that a slow machine does not fail the test. An idle machine writes 500 per second.
 func soonDead(t *testing.T, stamps []task.Boot, from task.Boot) {
 	t.Helper()
 	late := 0
@@ -186,7 +186,7 @@ func (a *agent) soon() task.Deadlines {
 
 func first() *task.Assignment { return &task.Assignment{Job: "j000001", Attempt: 1, Token: 1<<40 | 1} }
 
-// A task survives when its agent is killed. The next agent finds the same process and receives its exit.
+// A task survives when its node is killed. The restarted node finds the same process and receives its exit.
 func TestAgentKilled(t *testing.T) {
 	t.Parallel()
 	p := newPlace(t)
@@ -232,7 +232,8 @@ echo n=1 >> "$LANJOBS_OUTPUT"; echo after`), far())
 	}
 }
 
-// An end while the agent was down is delivered later, and again to each agent until it is forgotten, also after the guard has left.
+// An exit that happens while the node is down is delivered after every restart until Forget is called, even if the guard process has
+// exited.
 func TestEndWhileAgentIsDown(t *testing.T) {
 	t.Parallel()
 	p := newPlace(t)
@@ -244,7 +245,7 @@ func TestEndWhileAgentIsDown(t *testing.T) {
 	p.gate()
 	for _, what := range []string{"guard lives", "guard left"} {
 		if what == "guard left" {
-			noGuards(t, p.dir) // its idle time is a second here
+			noGuards(t, p.dir) // in this test an idle guard process exits after a second
 		} else {
 			until(t, "process gone", func() bool { return len(marked(p.dir, x)) == 0 })
 		}
@@ -264,7 +265,7 @@ func TestEndWhileAgentIsDown(t *testing.T) {
 	until(t, "journal gone", func() bool { f, _ := filepath.Glob(files.GuardDir(p.dir) + "/*.journal"); return len(f) == 0 })
 }
 
-// A frozen agent cannot renew; the guard needs nobody to obey the deadline.
+// If the node is frozen and renews no leases, the guard process still stops tasks at their deadlines.
 func TestAgentFrozen(t *testing.T) {
 	t.Parallel()
 	p := newPlace(t)
@@ -284,7 +285,7 @@ func TestAgentFrozen(t *testing.T) {
 	}
 }
 
-// A task that kept running while agent and guard were frozen is killed as soon as the guard resumes.
+// A task that kept running while the node and its guard process were frozen is killed as soon as the guard resumes.
 func TestBothFrozen(t *testing.T) {
 	for _, who := range []string{"both", "guard"} {
 		t.Run(who, func(t *testing.T) {
@@ -316,7 +317,7 @@ func TestBothFrozen(t *testing.T) {
 	}
 }
 
-// A guard frozen alone: the agent kills at the deadline, reports the end itself, and only once.
+// If only the guard process is frozen, the node kills the task at its deadline and reports the exit exactly once.
 func TestGuardFrozen(t *testing.T) {
 	t.Parallel()
 	p := newPlace(t)
@@ -339,7 +340,7 @@ func TestGuardFrozen(t *testing.T) {
 	p.nothing()
 	p.signal(guard, syscall.SIGCONT)
 	third := a.start(&task.Assignment{Job: "j000001", Attempt: 1, Token: 3}, p.spec(`true`), far())
-	if w := a.hear(); w.Exit.Assignment.Execution() != third { // nothing of the first two any more
+	if w := a.hear(); w.Exit.Assignment.Execution() != third { // the first two attempts must not be reported again
 		t.Errorf("heard %+v", w)
 	}
 	if p.read("late") != "" {
@@ -347,7 +348,7 @@ func TestGuardFrozen(t *testing.T) {
 	}
 }
 
-// A frozen guard that thaws in time loses nothing: renewals that came meanwhile are read before deadlines are obeyed.
+// A briefly frozen guard process kills no task, because it reads queued lease renewals before it checks deadlines.
 func TestGuardFrozenForAMoment(t *testing.T) {
 	t.Parallel()
 	p := newPlace(t)
@@ -387,7 +388,7 @@ func TestGuardKilled(t *testing.T) {
 	until(t, "journal of the dead guard gone", func() bool { f, _ := filepath.Glob(files.GuardDir(p.dir) + "/*.journal"); return len(f) == 1 })
 }
 
-// Agent and guard are both killed. After the next agent has opened, none of the old processes runs.
+// The node and its guard process are both killed. After the node has restarted, none of the old processes runs.
 func TestBothKilled(t *testing.T) {
 	t.Parallel()
 	p := newPlace(t)
@@ -406,7 +407,7 @@ func TestBothKilled(t *testing.T) {
 	}
 }
 
-// Even without the journal, stray processes with the folder's mark are killed.
+// Even if the journal file is lost, leftover task processes are found by their environment and killed.
 func TestJournalLost(t *testing.T) {
 	t.Parallel()
 	p := newPlace(t)
@@ -425,7 +426,7 @@ func TestJournalLost(t *testing.T) {
 		if err := os.Remove(path); err != nil && !os.IsNotExist(err) {
 			t.Fatal(err)
 		}
-		t.Cleanup(func() { cgroup.Remove(card.Cgroup, func() { time.Sleep(time.Millisecond) }) }) // nobody else knows of it now
+		t.Cleanup(func() { cgroup.Remove(card.Cgroup, func() { time.Sleep(time.Millisecond) }) }) // only the removed journal named this control group
 	}
 	a = newAgent(t, p.dir)
 	p.nothing()
@@ -458,11 +459,11 @@ func TestIdleGuardLeaves(t *testing.T) {
 	x := a.start(first(), p.spec(`true`), far())
 	a.exit(x)
 	a.kill()
-	p.guard() // still there
+	p.guard() // the guard process must still be running
 	noGuards(t, p.dir)
 }
 
-// A new binary has a guard of its own; the old one finishes what it has, then leaves.
+// An updated binary starts a new guard process. The old guard finishes its tasks and then exits.
 func TestUpgrade(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -494,7 +495,7 @@ func TestUpgrade(t *testing.T) {
 	b.until("old guard left", func() bool { p := guardPids(b.cfg.Dir); return len(p) == 1 && p[0] != old[0] })
 }
 
-// copyOf is made by another process: a file that this one had open for writing might be inherited by a fork and be busy.
+// copyOf copies a binary with cp. If this process wrote the copy, a concurrent fork could inherit it and cause "text file busy".
 func copyOf(t *testing.T, path, dir string) string {
 	t.Helper()
 	to := filepath.Join(dir, "lanjobs")

@@ -44,7 +44,7 @@ func TestNoBootValueOnDisk(t *testing.T) {
 	}
 }
 
-// A task may put anything at the places that the runner reads.
+// A task may replace the files that the runner reads with special files.
 func TestSpecialFilesAreNotRead(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.Mkdir(filepath.Join(dir, "d"), 0o700); err != nil {

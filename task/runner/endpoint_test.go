@@ -226,7 +226,7 @@ func TestTaskInfo(t *testing.T) {
 	}
 }
 
-// The file follows each accepted checkpoint, so that the next life of the agent knows it.
+// Each accepted checkpoint is written to the local checkpoint file, where a restarted node finds it.
 func TestCheckpointFileFollows(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -264,7 +264,7 @@ func TestProgressIsThrottled(t *testing.T) {
 	}
 }
 
-// An open connection ends with its attempt. A task may remove its socket.
+// A task's connections to the node are closed when its attempt ends. A task may also remove its socket file.
 func TestConnectionsEndWithTheirAttempt(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -289,7 +289,7 @@ func TestConnectionsEndWithTheirAttempt(t *testing.T) {
 	}
 }
 
-// A data folder deep down has its sockets elsewhere, where paths are short enough for every system.
+// If the path of the data folder is too long for Unix sockets, the sockets are created in another folder.
 func TestLongDataFolder(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, func(c *Config) {

@@ -19,7 +19,7 @@ import (
 	"lanjobs/task/sysclock"
 )
 
-// A guard that is frozen between its hello and its list must not hold up the start of its node for ever.
+// A guard process that freezes during the handshake must not block the start of the node forever.
 func TestGuardThatStopsInTheMiddleOfAHandshake(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -71,7 +71,7 @@ func TestReusedPidIsNotKilled(t *testing.T) {
 		t.Fatal(err)
 	}
 	now, pid := sysclock.New().Boot(), cmd.Process.Pid
-	mark := files.MarkName + "=" + filepath.Join(t.TempDir(), "attempt", "x1") // which it does not carry
+	mark := files.MarkName + "=" + filepath.Join(t.TempDir(), "attempt", "x1") // the process does not have this variable
 	if n, err := killTargets([]target{{pid: pid, heard: now.Add(-time.Hour), mark: mark}}, 0, nil); n != 0 || err != nil {
 		t.Errorf("%d killed: %v", n, err)
 	}

@@ -26,7 +26,7 @@ import (
 	"lanjobs/task/sysclock"
 )
 
-// The test binary is also the guard, the agent and the programs that tasks run.
+// The test binary also acts as the guard process, as a node, and as the programs that tasks run.
 func TestMain(m *testing.M) {
 	if len(os.Args) > 1 {
 		switch os.Args[1] {
@@ -43,7 +43,7 @@ func TestMain(m *testing.M) {
 			os.Exit(taskMain(os.Args[2:]))
 		}
 	}
-	// Most tests wait for processes: more of them at once than processors do no harm.
+	// Most tests only wait for processes, so run more tests in parallel than there are processors.
 	flag.Parse()
 	_ = flag.Set("test.parallel", "8")
 	os.Exit(m.Run())
@@ -57,7 +57,7 @@ func jsonOf(v any) string {
 	return string(b)
 }
 
-// self is this binary.
+// self returns the path of the test binary.
 func self(tb testing.TB) string {
 	tb.Helper()
 	exe, err := os.Executable()
@@ -92,7 +92,7 @@ func newBench(tb testing.TB, change ...func(*Config)) *bench {
 	return b
 }
 
-// shortDir is a folder whose sockets have short paths, whatever the test is called.
+// shortDir returns a temporary folder whose path is short enough for Unix sockets.
 func shortDir(tb testing.TB) string {
 	tb.Helper()
 	dir, err := os.MkdirTemp("", "lj")
@@ -184,7 +184,7 @@ func valuesOf[K comparable, V any](m map[K]V) func(func(V) bool) {
 	}
 }
 
-// noGuards waits until no guard of a folder lives; all of them have nothing to do.
+// noGuards waits until all guard processes that use dir have exited.
 func noGuards(tb testing.TB, dir string) {
 	tb.Helper()
 	until(tb, "guards left", func() bool { return len(guardPids(dir)) == 0 })
@@ -275,7 +275,7 @@ func (b *bench) exit(x task.ExecutionID) Exit {
 	}
 }
 
-// run starts and waits.
+// run starts an attempt and waits for its exit.
 func (b *bench) run(spec *task.Spec) (task.ExecutionID, Exit) {
 	b.tb.Helper()
 	x := b.start(spec, far())
@@ -308,8 +308,8 @@ func (b *bench) file(name, text string) string {
 	return path
 }
 
-// pace starts the guard and measures how long an empty task takes. Times that a test gives its own commands are multiples of it, so that a
-// busy machine fails no test.
+// pace returns a time unit that grows with the time that an empty task takes. Tests use multiples of it for their timeouts, so that they
+// also pass on a busy machine.
 func (b *bench) pace(least time.Duration) time.Duration {
 	b.tb.Helper()
 	b.run(command("true"))
@@ -318,7 +318,7 @@ func (b *bench) pace(least time.Duration) time.Duration {
 	return max(least, 20*time.Since(begin))
 }
 
-// marked are living processes that carry an attempt's mark.
+// marked returns the running processes that have an attempt's LANJOBS_DIR in their environment.
 func marked(dir string, x task.ExecutionID) []int {
 	var out []int
 	procs, _ := process.List()

@@ -17,7 +17,7 @@ import (
 	"lanjobs/task/runner/process"
 )
 
-// attemptFiles are what the attempt folder holds, of one execution or of all ("").
+// attemptFiles lists the files of one attempt, or of all attempts if x is "".
 func (b *bench) attemptFiles(x task.ExecutionID) (out []string) {
 	b.tb.Helper()
 	entries, err := os.ReadDir(filepath.Join(b.cfg.Dir, "attempt"))
@@ -42,7 +42,7 @@ func TestAllFilesOfAnAttemptAreRemoved(t *testing.T) {
 	if e.Outcome.ExitCode != 0 {
 		t.Fatalf("%+v %q", e.Outcome, b.log(x, ""))
 	}
-	if names := b.attemptFiles(x); len(names) < 2 { // the directory and the script
+	if names := b.attemptFiles(x); len(names) < 2 { // expect at least the attempt's directory and its script
 		t.Fatalf("the script is not where this test looks: %q", names)
 	}
 	b.r.Forget(x)
@@ -67,7 +67,7 @@ func TestProcessWithAnotherMarkEndsWithItsTask(t *testing.T) {
 			if err != nil {
 				t.Fatalf("%+v %v", e.Outcome, err)
 			}
-			if !process.IsZombie(pid) { // or gone
+			if !process.IsZombie(pid) { // IsZombie is also true for a process that no longer exists
 				t.Errorf("%s: process %d lives", mark, pid)
 				_ = syscall.Kill(pid, syscall.SIGKILL)
 			}
@@ -75,7 +75,7 @@ func TestProcessWithAnotherMarkEndsWithItsTask(t *testing.T) {
 	})
 }
 
-// What an agent left half written when it was killed goes at the next start.
+// Files that a killed node left incomplete are removed at its next start.
 func TestUnfinishedFilesGoAtTheNextStart(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -141,7 +141,7 @@ func TestGuardDiesAndItsJournalCannotBeRead(t *testing.T) {
 	b.nothingLeft(x)
 }
 
-// A service that a task starts in the background ends with the task. The output says so, and only then.
+// A task's background processes are killed when it ends. Its log mentions this only if there were any.
 func TestProcessesLeftRunningAreNamed(t *testing.T) {
 	t.Parallel()
 	bothWays(t, func(t *testing.T, change func(*Config)) {

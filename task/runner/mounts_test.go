@@ -11,7 +11,7 @@ import (
 	"lanjobs/task"
 )
 
-// A share that is not mounted is waited for: its empty mount point is no share.
+// A shard waits for a network share that is not mounted, even though the empty mount point exists.
 func TestEmptyMountPointIsWaitedFor(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)

@@ -25,7 +25,7 @@ func TestUnmetPathsAndPrograms(t *testing.T) {
 		{paths: []string{b.cfg.Dir}, programs: []string{"sh", "/bin/sh"}},
 		{paths: []string{b.cfg.Dir, "/mnt/nowhere"}, want: "path /mnt/nowhere"},
 		{paths: []string{file}, want: "path " + file + ": not a directory"},
-		// The share that a stage works on is waited for, it does not fail the stage.
+		// A missing workdir below a required path makes the shard wait instead of failing.
 		{paths: []string{"/mnt/nowhere"}, workdir: "/mnt/nowhere/video", want: "path /mnt/nowhere"},
 		{programs: []string{"sh", "no-such-program"}, want: `program no-such-program: no program "no-such-program" on PATH`},
 		{programs: []string{"sh"}, env: []task.KV{{Name: "PATH", Value: "/nowhere"}}, want: "program sh: "},
@@ -94,7 +94,7 @@ func TestHungPath(t *testing.T) {
 	clock := quickBound{sysclock.New(), make(chan time.Time)}
 	b := newBench(t, func(c *Config) { c.Clock = clock })
 	share := filepath.Join(b.cfg.Dir, "share")
-	mkfifo(t, share) // like a dead share, opening it waits for somebody else
+	mkfifo(t, share) // opening a named pipe blocks, like an offline network share
 	spec := command("true")
 	spec.Stages[0].Paths = []string{share}
 	first, second := b.start(spec, far()), b.start(spec, far())
@@ -129,7 +129,7 @@ func TestHungEnvFileAndProgram(t *testing.T) {
 	gone := filepath.Join(b.cfg.Dir, "gone")
 	never := make(chan struct{})
 	defer close(never)
-	for _, what := range []string{"env file " + gone, "program " + gone + "\x00"} { // as a dead share: the question is asked and waits
+	for _, what := range []string{"env file " + gone, "program " + gone + "\x00"} { // make these file accesses hang, as on an offline share
 		begun := make(chan struct{})
 		go func() {
 			_, _ = b.r.preparer.probes.Ask(t.Context(), sysclock.New(), what, func() ([]byte, error) { close(begun); <-never; return nil, nil })

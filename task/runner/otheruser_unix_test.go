@@ -11,7 +11,7 @@ import (
 	"lanjobs/task/runner/process"
 )
 
-// TestProcessOfAnotherUserIsReplaced: its user may kill it at any time.
+// The helper process for another user is restarted if that user kills it.
 func TestProcessOfAnotherUserIsReplaced(t *testing.T) {
 	t.Parallel()
 	asRoot(t)

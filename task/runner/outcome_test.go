@@ -38,7 +38,7 @@ func TestOutcomeOf(t *testing.T) {
 		{guard.Exit{Began: true, Reason: task.StopLeaseLost}, task.EndExited, "finished after it was told to stop: lease_lost"},
 		{guard.Exit{Began: true, Reason: task.StopDrain, Code: task.TempFail}, task.EndDrained, "stopped: drain"},
 		{guard.Exit{Began: true, Reason: task.StopDrain, Signal: 15}, task.EndDrained, "stopped: drain"},
-		{guard.Exit{Reason: task.StopShutdown}, task.EndShutdown, "stopped: shutdown"}, // it never began
+		{guard.Exit{Reason: task.StopShutdown}, task.EndShutdown, "stopped: shutdown"}, // the process never started
 		{guard.Exit{GuardDied: true}, task.EndGuardDied, ""},
 		{guard.Exit{Survivors: []int{7}}, task.EndExited, "processes that survived SIGKILL: [7]"},
 	} {

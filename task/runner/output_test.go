@@ -14,7 +14,7 @@ import (
 	"lanjobs/task/runner/output"
 )
 
-// Fast output on both streams by turns; read while it runs and after.
+// A task prints quickly to stdout and stderr in turn. Its log is readable both while it runs and afterwards.
 func TestFastOutput(t *testing.T) {
 	b := newBench(t)
 	const lines = 200_000
@@ -70,7 +70,7 @@ sys.exit(3)`, lines)), far())
 	}
 }
 
-// checkLines: each line whole, numbers rise by two, one marker at most, the last line there.
+// checkLines checks that a log has whole lines, numbered from first to last in steps of two, with at most one marked gap.
 func checkLines(t *testing.T, name, text, key string, first, last int) {
 	t.Helper()
 	next, markers := first, 0

@@ -15,7 +15,7 @@ import (
 	"lanjobs/task/sysclock"
 )
 
-// The task sees the values of its assignment, not those of the spec.
+// A task's shard number, item and range come from the leader's assignment, not from the job spec.
 func TestEnvironmentOfAnAssignment(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -32,7 +32,7 @@ func TestEnvironmentOfAnAssignment(t *testing.T) {
 	}
 }
 
-// The task hears from its own requests alone that its range has become shorter, and a later agent still knows it.
+// A task learns that its range has shrunk only from the responses to its own requests. The new range survives a restart of the node.
 func TestRangeOfATask(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)

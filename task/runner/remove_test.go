@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// TestCleanupHasOnlyTheRightsOfTheTasksUser: folders that the user made read-only go, what others have in a folder that was moved there stays.
+// Cleanup removes the user's read-only folders, but not other users' files that were moved into the task's directory.
 func TestCleanupHasOnlyTheRightsOfTheTasksUser(t *testing.T) {
 	t.Parallel()
 	nobody, _ := asRoot(t)

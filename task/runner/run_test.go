@@ -105,7 +105,7 @@ func TestCommandsHaveALowPriority(t *testing.T) {
 }
 
 func TestCommandsHaveTheUmaskOfTheNode(t *testing.T) {
-	defer unix.Umask(unix.Umask(0o027)) // of the whole process: not beside other tests
+	defer unix.Umask(unix.Umask(0o027)) // the umask is process-wide, so this test cannot be parallel
 	b := newBench(t)
 	if x, _ := b.run(script("umask")); b.log(x, "stdout") != "0027\n" {
 		t.Errorf("umask %q", b.log(x, "stdout"))
@@ -126,7 +126,7 @@ func TestQuoting(t *testing.T) {
 	if err := json.Unmarshal([]byte(b.log(x, "stdout")), &got); err != nil {
 		t.Fatal(err)
 	}
-	args[len(args)-1] = "\ufffd\ufffd" // JSON's way to show them
+	args[len(args)-1] = "\ufffd\ufffd" // JSON replaces invalid UTF-8 with U+FFFD
 	if !slices.Equal(got, args) {
 		t.Errorf("got  %q\nwant %q", got, args)
 	}
@@ -141,7 +141,7 @@ func TestQuoting(t *testing.T) {
 	}
 }
 
-// Scripts that were written on Windows.
+// Scripts that were written on Windows also run on Unix.
 func TestScriptsWithForeignLineEnds(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -272,7 +272,7 @@ func TestEnvironmentOfATask(t *testing.T) {
 	}
 }
 
-// TestEnvironmentHasALimit: a few lines can stand for more text than any machine has memory.
+// The size of the environment is limited, because a few variables that refer to each other can expand to gigabytes.
 func TestEnvironmentHasALimit(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -304,7 +304,7 @@ func TestEnvironmentHasALimit(t *testing.T) {
 	}
 }
 
-// TestScriptIsNotAnArgument: every user of a machine can see the arguments of all processes.
+// A script is not passed as an argument, because every user of a machine can see the arguments of all processes.
 func TestScriptIsNotAnArgument(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -317,7 +317,7 @@ func TestScriptIsNotAnArgument(t *testing.T) {
 	}
 }
 
-// TestCommandsFindLanjobs: the test's own program has another name.
+// Tasks can run `lanjobs` even if the binary has another name, as the test binary does.
 func TestCommandsFindLanjobs(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -358,7 +358,7 @@ func TestFilesAndWorkdir(t *testing.T) {
 	spec.Stages[0].Workdir = "${ROOT}/shared"
 	spec.Stages[0].Env = []task.KV{{Name: "ROOT", Value: b.cfg.Dir}}
 	var xs []task.ExecutionID
-	for range 8 { // at once, into one directory
+	for range 8 { // concurrent attempts write their files into the same directory
 		xs = append(xs, b.start(spec, far()))
 	}
 	for _, x := range xs {
@@ -395,7 +395,7 @@ func TestSignalThatWeDidNotSend(t *testing.T) {
 	}
 }
 
-// The command's kill score is the normal one, the guard's too, whatever the service file gave the node.
+// Tasks and the guard process do not inherit the node's protection from the out-of-memory killer.
 func TestKillScoreIsNormal(t *testing.T) {
 	const own = "/proc/self/oom_score_adj"
 	before, err := os.ReadFile(own)
@@ -413,7 +413,7 @@ func TestKillScoreIsNormal(t *testing.T) {
 	}
 }
 
-// Where a memory control group can be made, a command that outgrows it is told apart from one that somebody killed.
+// A command that exceeds the memory of its control group is reported as out of memory, not just as killed.
 func TestOutOfMemory(t *testing.T) {
 	t.Parallel()
 	group := filepath.Join("/sys/fs/cgroup/memory", "lanjobs-test-"+itoa(os.Getpid()))
@@ -430,7 +430,7 @@ func TestOutOfMemory(t *testing.T) {
 	if o := e.Outcome; o.End != task.EndOutOfMemory || o.Message != "killed by signal 9 (out of memory)" {
 		t.Errorf("%+v", o)
 	}
-	_, e = b.run(script(grab + `python3 -c 'x = bytearray(300 << 20)'; exit $?`)) // a grandchild
+	_, e = b.run(script(grab + `python3 -c 'x = bytearray(300 << 20)'; exit $?`)) // here the killed process is a child of the shell
 	if o := e.Outcome; o.ExitCode != 137 || !strings.Contains(o.Message, "out of memory") {
 		t.Errorf("grandchild: %+v", o)
 	}
@@ -447,8 +447,8 @@ func TestNextAttemptStartsFresh(t *testing.T) {
 	x, _ := b.run(script(`touch junk; chmod 755 .`))
 	b.r.Forget(x)
 	x, _ = b.run(script(`ls -A; stat -c %a .; sh -c 'ls /proc/self/fd | wc -l'; grep -E 'SigIgn|SigBlk' /proc/self/status`))
-	want := "700\n4\nSigBlk:\t0000000000000000\nSigIgn:\t0000000000000000\n" // 0 1 2 and the directory that ls reads
-	// 32 is the C library's own (thread cancellation): a guard built with cgo, as for the race detector, may hand it on ignored.
+	want := "700\n4\nSigBlk:\t0000000000000000\nSigIgn:\t0000000000000000\n" // expect descriptors 0, 1 and 2, and one for the directory that ls reads
+	// The C library uses signal 32 to cancel threads. In a cgo build, such as with -race, tasks may inherit it as ignored.
 	if got := strings.Replace(b.log(x, ""), "SigIgn:\t0000000080000000", "SigIgn:\t0000000000000000", 1); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

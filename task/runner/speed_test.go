@@ -13,8 +13,8 @@ import (
 	"lanjobs/task"
 )
 
-// BenchmarkAttempts runs short commands with logs, guard and endpoint, some at a time; BenchmarkBareFork is what the machine does
-// without any of it. The first should reach half of the second.
+// BenchmarkAttempts runs short commands in parallel through the whole runner. It should reach half the rate of BenchmarkBareFork, which
+// only starts processes.
 func BenchmarkAttempts(b *testing.B) {
 	for _, spec := range []struct {
 		name string

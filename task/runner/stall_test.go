@@ -67,7 +67,7 @@ func TestSignsOfLife(t *testing.T) {
 	}
 }
 
-// The guard enforces stall_timeout without an agent, and the next agent gets the result.
+// The guard process enforces stall_timeout while the node is down, and the restarted node gets the result.
 func TestStallSurvivesTheAgent(t *testing.T) {
 	t.Parallel()
 	p := newPlace(t)
@@ -97,9 +97,9 @@ func TestFrozenTimeIsNoStall(t *testing.T) {
 	p.wait("pid")
 	pid := p.guard()
 	p.signal(pid, syscall.SIGSTOP)
-	time.Sleep(stall + pollGap) // the freeze itself
+	time.Sleep(stall + pollGap) // stay frozen for longer than the stall timeout
 	p.signal(pid, syscall.SIGCONT)
-	time.Sleep(4 * pollInterval) // the guard has looked again
+	time.Sleep(4 * pollInterval) // let the guard process check its deadlines again
 	if err := os.WriteFile(filepath.Join(p.out, "gate"), nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
@@ -108,5 +108,5 @@ func TestFrozenTimeIsNoStall(t *testing.T) {
 	}
 }
 
-// pollGap is so long that the guard knows that it was frozen.
+// pollGap is the shortest freeze that the guard process detects.
 const pollGap = time.Second

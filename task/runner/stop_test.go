@@ -17,8 +17,8 @@ import (
 	"lanjobs/task/runner/output"
 )
 
-// three children : one plain, one that ignores SIGTERM, one in a session of its own; with a shell that dies of SIGTERM, or
-// not. All tick into the file "ticks" of the working directory.
+// family is a script that starts three children: a plain one, one that ignores SIGTERM, and one in a new session. All of them keep
+// appending to $OUT/ticks.
 const family = `
 tick() { while :; do echo "$1" >> "$OUT/ticks"; sleep 0.02 || :; done; }
 tick plain &
@@ -43,7 +43,7 @@ func content(path string) string {
 	return string(b)
 }
 
-// silent checks that nobody writes to a file any more. The pause is the observation itself.
+// silent checks that no process writes to a file during a short wait.
 func silent(tb testing.TB, path string) {
 	tb.Helper()
 	before := content(path)
@@ -79,7 +79,7 @@ func TestTimeoutKillsTheWholeTree(t *testing.T) {
 	})
 }
 
-// A daemon that forks twice, leaves the session and cleans its environment carries no mark at all.
+// A daemon is killed with its attempt even if it forks twice, starts a new session and clears its environment.
 func TestHiddenDaemonDiesWithItsAttempt(t *testing.T) {
 	t.Parallel()
 	bothWays(t, func(t *testing.T, change func(*Config)) {
@@ -142,7 +142,7 @@ func TestAttemptEndsWithItsMainProcess(t *testing.T) {
 			{`(trap '' TERM HUP; sleep 300) & echo done`, 0},
 		} {
 			spec := script(c.text)
-			x, e := b.run(spec) // which waits for a shorter time than its children sleep
+			x, e := b.run(spec) // this times out if the attempt waits for the sleeping children
 			if e.Outcome.End != task.EndExited || e.Outcome.ExitCode != c.code || !strings.Contains(b.log(x, "stdout"), "done\n") {
 				t.Errorf("%s: %+v, log %q", c.text, e.Outcome, b.log(x, ""))
 			}
@@ -151,8 +151,7 @@ func TestAttemptEndsWithItsMainProcess(t *testing.T) {
 	})
 }
 
-// A stranger that holds the output pipe, which no search can connect with the attempt, delays its end by a moment only; what
-// was written before is kept.
+// An unrelated process that holds a task's output pipe open delays the attempt's end only briefly. Earlier output is kept.
 func TestUnrelatedProcessHoldsTheOutputPipe(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -200,7 +199,7 @@ func TestStopReasons(t *testing.T) {
 		x := b.start(spec, far())
 		b.until("ready", func() bool { return content(out+"/ready") != "" })
 		b.r.Stop(x, c.reason, c.grace)
-		b.r.Stop(x, task.StopDrain, 120_000) // a later, milder order changes nothing
+		b.r.Stop(x, task.StopDrain, 120_000) // a second stop with a longer grace period changes nothing
 		e := b.exit(x)
 		if e.Outcome.End != c.end || e.Outcome.ExitCode != c.code || b.log(x, "stdout") != c.said {
 			t.Errorf("%s: %+v, said %q", c.reason, e.Outcome, b.log(x, ""))
@@ -248,7 +247,7 @@ func TestStopBeforeItStarts(t *testing.T) {
 	}
 }
 
-// In quiet times SIGTERM comes at Term, SIGKILL at Kill, and a renewal moves both.
+// A task gets SIGTERM at Deadlines.Term and SIGKILL at Deadlines.Kill. A lease renewal postpones both.
 func TestDeadlines(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -257,12 +256,12 @@ func TestDeadlines(t *testing.T) {
 	d := deadlinesIn(5*time.Second, 5500*time.Millisecond)
 	x := b.start(spec, d)
 	b.until("stamps", func() bool { return content(out+"/stamps") != "" })
-	after := func(by time.Duration) task.Deadlines { // Kill is as far from Term as a busy machine needs for the trap
+	after := func(by time.Duration) task.Deadlines { // 3 s between SIGTERM and SIGKILL let the trap run on a busy machine
 		return task.Deadlines{Term: d.Kill.Add(by), Kill: d.Kill.Add(by + 3*time.Second), End: d.Kill.Add(by + 5*time.Second)}
 	}
 	later := after(500 * time.Millisecond)
 	b.r.Extend(x, later)
-	b.r.Extend(x, after(-2*time.Second)) // a late acknowledgement shortens nothing
+	b.r.Extend(x, after(-2*time.Second)) // a late renewal must not make the deadlines earlier
 	e := b.exit(x)
 	if e.Outcome.End != task.EndLeaseLost || e.Outcome.Signal != 9 || b.log(x, "stdout") != "lease_lost\n" {
 		t.Errorf("%+v %q", e.Outcome, b.log(x, ""))
@@ -306,7 +305,7 @@ func TestConcurrentAttemptsEndExactlyOnce(t *testing.T) {
 	}
 }
 
-// The guard itself told to end, as at a shutdown of the machine: everything is told to stop, with the job's own grace.
+// When the guard process gets SIGTERM, as at a system shutdown, it stops each task with the grace period of its job.
 func TestSIGTERMToTheGuardStopsAllTasks(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)

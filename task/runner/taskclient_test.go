@@ -111,7 +111,7 @@ func TestTaskClientRepeats(t *testing.T) {
 	if err := c.Output(ctx, "n", "v"); err != nil {
 		t.Error(err)
 	}
-	// Each write has an id of its own and keeps it in its repeats.
+	// Each write has its own request id, which its retries reuse.
 	if r := b.backend.requests; len(r) != 4 || r[0] == "" || r[0] != r[1] || r[1] != r[2] || r[3] == "" || r[3] == r[2] {
 		t.Errorf("request ids %q", r)
 	}
@@ -138,7 +138,7 @@ func TestTaskClientRepeats(t *testing.T) {
 	}
 }
 
-// What the save command reported is saved, with a restart of the agent in the middle too (TestAgentKilled).
+// A task can save checkpoints with `lanjobs task save`.
 func TestHelperCommandInsideATask(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)

@@ -76,7 +76,7 @@ func TestCancelStopsTransfers(t *testing.T) {
 		b := newBench(t, func(c *Config) { c.Carrier = slow })
 		x := b.start(leaving("out", "touch out"), far())
 		<-begun
-		b.run(script("true")) // other attempts do not wait for it
+		b.run(script("true")) // the hung file transfer must not delay other attempts
 		if b.r.HandlesSIGTERM(x) != (slow.fetch != nil) {
 			t.Error("an agent that ends must give back an attempt that fetches, and leave one that saves to the next agent")
 		}

@@ -34,7 +34,7 @@ func asRoot(t *testing.T) (one, other *users.User) {
 	return out[0], out[1]
 }
 
-// asking is a script that asks for a user.
+// asking returns a job that runs a script as the named user.
 func asking(name, text string) *task.Spec {
 	return job(func(s *task.StageSpec) { s.Run, s.User = text, name })
 }
@@ -78,14 +78,14 @@ printf saved | api checkpoint -T - >/dev/null && cat "$LANJOBS_CHECKPOINT"`
 		b.r.Forget(x)
 		b.until("its private directory is removed", func() bool { _, err := os.Stat(dir); return os.IsNotExist(err) })
 	}
-	// The places of one attempt are not handed to the next with the wrong owner.
+	// The next attempt's directory and socket belong to its own user, not to the previous one.
 	plain := asking("", "id -un; stat -c %U . $LANJOBS_SOCKET")
 	if x, _ := b.run(plain); b.log(x, "stdout") != "nobody\nnobody\nnobody\n" {
 		t.Errorf("%q", b.log(x, ""))
 	}
 }
 
-// TestUserThatIsNotAllowedIsUnmet: the attempt never begins and is given back, neither failed nor lost.
+// If the job's user is not allowed on this machine, the shard is given back. The attempt counts neither as failed nor as lost.
 func TestUserThatIsNotAllowedIsUnmet(t *testing.T) {
 	t.Parallel()
 	asRoot(t)
@@ -106,7 +106,7 @@ func TestUserThatIsNotAllowedIsUnmet(t *testing.T) {
 	}
 }
 
-// TestSetupHasOnlyTheRightsOfTheTasksUser: reading files of variables, and writing the job's files into a directory of choice.
+// Env files are read, and the job's files are written, with the permissions of the task's user.
 func TestSetupHasOnlyTheRightsOfTheTasksUser(t *testing.T) {
 	t.Parallel()
 	asRoot(t)
@@ -175,7 +175,7 @@ func TestTaskOfAnotherUserIsStopped(t *testing.T) {
 	b.nothingLeft(x)
 }
 
-// TestEndpointKeepsItsOwnerAfterARestart: the next agent opens the socket again for the same user.
+// A restarted node reopens a task's socket with the same owner.
 func TestEndpointKeepsItsOwnerAfterARestart(t *testing.T) {
 	t.Parallel()
 	nobody, _ := asRoot(t)
@@ -185,7 +185,7 @@ func TestEndpointKeepsItsOwnerAfterARestart(t *testing.T) {
 	if err := b.r.Close(); err != nil {
 		t.Fatal(err)
 	}
-	b.cfg.RunAs = "" // what runs keeps its user
+	b.cfg.RunAs = "" // a running task keeps its user even if the setting changes
 	b.open()
 	info, err := os.Stat(b.r.cfg.paths(x).Socket)
 	if err != nil || info.Sys().(*syscall.Stat_t).Uid != nobody.UID {
@@ -217,7 +217,7 @@ func TestUsersAreCheckedBeforeTheNodeStarts(t *testing.T) {
 		want    string
 	}{
 		{"", nil, closed + "/data/runner", ""},
-		{"root", nil, closed + "/data/runner", ""}, // that is who it runs as
+		{"root", nil, closed + "/data/runner", ""}, // root is the node's own user
 		{"nobody", []string{"daemon"}, open + "/data/runner", ""},
 		{"nobody", nil, closed + "/data/runner", "user nobody may not enter " + closed},
 		{"nobody", nil, theirs + "/data/runner", "user nobody can rename and replace what is in " + theirs},
@@ -237,7 +237,7 @@ func TestPrivateDirectoryIsNew(t *testing.T) {
 	t.Parallel()
 	asRoot(t)
 	b := newBench(t, func(c *Config) { c.AllowUsers = []string{"nobody"} })
-	x, _ := b.run(asking("nobody", ":")) // leaves its directory as it was
+	x, _ := b.run(asking("nobody", ":")) // this task leaves its directory empty
 	b.r.Forget(x)
 	b.until("its directory is gone", func() bool { return len(b.attemptFiles(x)) == 0 })
 	if x, _ = b.run(asking("", `chmod 666 "$LANJOBS_SOCKET"; stat -c %U:%a .`)); b.log(x, "") != "root:700\n" {
@@ -248,7 +248,7 @@ func TestPrivateDirectoryIsNew(t *testing.T) {
 	}
 }
 
-// TestEnvFileThroughAnotherProcess: a path through /proc has no name that could be checked before root reads it.
+// A user cannot read root's files through an env file path in /proc, whose real name is too long to be checked beforehand.
 func TestEnvFileThroughAnotherProcess(t *testing.T) {
 	t.Parallel()
 	asRoot(t)
@@ -298,7 +298,7 @@ func TestProgramsAreLookedUpAsTheirUser(t *testing.T) {
 	}
 }
 
-// TestFileOfAnotherUserIsNotRun: in a folder for all, a file that looks like the job's may belong to somebody who changes it later.
+// In a world-writable folder, another user's identical copy of a job file must not be run, because that user could change it later.
 func TestFileOfAnotherUserIsNotRun(t *testing.T) {
 	t.Parallel()
 	nobody, _ := asRoot(t)

@@ -25,7 +25,7 @@ func TestLimitsAsWritten(t *testing.T) {
 			"memory.oom.group": "1", "cpu.max": "50000 100000", "pids.max": strconv.Itoa(maxProcesses)}},
 		{"cpu pids", Limits{MilliCPU: 4000, MemoryMB: 64}, map[string]string{"cpu.max": "400000 100000", "pids.max": strconv.Itoa(maxProcesses)}},
 		{"memory", Limits{MilliCPU: 4000, MemoryMB: 1}, map[string]string{"memory.max": "1048576", "memory.swap.max": "0", "memory.oom.group": "1"}},
-		{"cpu", Limits{MilliCPU: 1}, map[string]string{"cpu.max": "1000 100000"}}, // the kernel takes no less than a millisecond
+		{"cpu", Limits{MilliCPU: 1}, map[string]string{"cpu.max": "1000 100000"}}, // the kernel's minimum CPU quota is 1 ms
 		{"hugetlb", Limits{MilliCPU: 500, MemoryMB: 64}, nil},
 	} {
 		dir := t.TempDir()
@@ -57,7 +57,7 @@ func TestCountOfMemoryKills(t *testing.T) {
 	}
 }
 
-// Groups of guards that are gone do not pile up; those of living ones and those in use stay.
+// The control groups of dead guard processes are removed. Groups that have a running guard or are in use stay.
 func TestGroupsOfDeadGuardsAreSwept(t *testing.T) {
 	t.Parallel()
 	own, ok := ownCgroup()
@@ -97,7 +97,7 @@ func TestGroupsOfDeadGuardsAreSwept(t *testing.T) {
 	}
 }
 
-// A guard that was killed leaves its group locked by nobody; the next agent removes it.
+// A killed guard process leaves its control group unlocked, so the restarted node removes the group.
 func TestKilledGuardsGroup(t *testing.T) {
 	t.Parallel()
 	probe := Open("", "probe-killed"+strconv.Itoa(os.Getpid()))
@@ -121,7 +121,7 @@ func TestKilledGuardsGroup(t *testing.T) {
 }
 
 func content(path string) string {
-	b, _ := os.ReadFile(path) // "" while it is not there
+	b, _ := os.ReadFile(path) // a missing file counts as empty
 	return strings.TrimSpace(string(b))
 }
 

@@ -25,7 +25,7 @@ func (leasedForever) Lease(task.ExecutionID) (task.Deadlines, bool) {
 	return task.Deadlines{Kill: 1 << 62, End: 1 << 62}, true
 }
 
-// A task that leaves all its connections open must not take the node's files.
+// A task that never closes its connections must not use up the node's file descriptors.
 func TestTaskThatLeavesItsConnectionsOpen(t *testing.T) {
 	dir, err := os.MkdirTemp("", "lj") // a socket's path must be short
 	if err != nil {

@@ -55,7 +55,7 @@ func TestDueAtDeadlines(t *testing.T) {
 
 func TestFirstReasonAndShortestGraceCount(t *testing.T) {
 	g := &guard{clock: sysclock.New(), wake: make(chan struct{}, 1)}
-	a := &attempt{} // not started: nothing to be signalled yet
+	a := &attempt{} // the attempt has no process, so no signal is sent
 	now := g.clock.Boot()
 	g.stop(a, task.StopDrain, time.Hour)
 	g.stop(a, task.StopCancel, time.Minute)

@@ -98,9 +98,9 @@ func TestGuardGoesOnAccepting(t *testing.T) {
 // The exit status of an orphan must not be attributed to a later command with the same pid.
 func TestOrphanExitIsNotAttributedToAReusedPid(t *testing.T) {
 	g := quietGuard(t)
-	const pid = 1 << 22 // above all that the kernel gives
+	const pid = 1 << 22 // higher than any real pid
 	g.children.forks, g.children.inflight[1] = 1, true
-	g.childEnded(pid, syscall.WaitStatus(0)) // an orphan: fork 1 gets another pid
+	g.childEnded(pid, syscall.WaitStatus(0)) // an orphaned process exits during the first fork call
 	g.children.forks, g.children.inflight[2] = 2, true
 	if _, ended := g.children.takeEarly(&attempt{x: "x2", fork: 2, pid: pid}); ended {
 		t.Error("a later command with the same pid is taken for ended")
@@ -136,19 +136,19 @@ func TestProcessStartedPastItsDeadlineIsKilled(t *testing.T) {
 	if !killing || reason != task.StopLeaseLost {
 		t.Errorf("killing %t, reason %q", killing, reason)
 	}
-	g.markEnded(a, partMain) // lets the killing end
+	g.markEnded(a, partMain) // lets the goroutine that kills the task return
 	until(t, "killing ended", func() bool { g.mu.Lock(); defer g.mu.Unlock(); return !killing || g.killers == 0 })
 }
 
 // A disk that hangs delays the log of a task, but not the deadlines.
 func TestDeadlinesDoNotWaitForLogs(t *testing.T) {
 	g := quietGuard(t)
-	const nobody = 1 << 22 // no pid
+	const nobody = 1 << 22 // higher than any real pid
 	talker := &attempt{x: "x1", pid: nobody, deadlines: far(), output: output.NewWriter(g.cfg.Dir, "x1", g.clock, 0)}
 	lapsing := &attempt{x: "x2", pid: nobody + 1, deadlines: deadlinesIn(3*pollInterval, time.Hour), output: output.NewWriter(g.cfg.Dir, "x2", g.clock, 0),
 		child: child{nobody + 1}, launch: Launch{StopFile: filepath.Join(g.cfg.Dir, "stop")}}
 	g.held["x1"], g.held["x2"], g.running = talker, lapsing, 2
-	if err := syscall.Mkfifo(filepath.Join(g.cfg.Dir, "x1.0"), 0o600); err != nil { // opening it waits for a reader
+	if err := syscall.Mkfifo(filepath.Join(g.cfg.Dir, "x1.0"), 0o600); err != nil { // opening a named pipe blocks, like a hung disk
 		t.Fatal(err)
 	}
 	talker.output.Append(output.StreamOut, []byte("a prompt"))

@@ -32,13 +32,13 @@ func deadlinesIn(term, kill time.Duration) task.Deadlines {
 }
 
 func content(path string) string {
-	b, _ := os.ReadFile(path) // "" while it is not there
+	b, _ := os.ReadFile(path) // a missing file counts as empty
 	return strings.TrimSuffix(string(b), "\x00")
 }
 
 func testLog(*testing.T) *slog.Logger { return slog.New(slog.DiscardHandler) }
 
-// shortDir is a folder whose sockets have short paths, whatever the test is called.
+// shortDir returns a temporary folder whose path is short enough for Unix sockets.
 func shortDir(t *testing.T) string {
 	t.Helper()
 	dir, err := os.MkdirTemp("", "lj")

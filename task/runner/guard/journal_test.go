@@ -27,10 +27,10 @@ func TestJournalSurvivesItsGuard(t *testing.T) {
 	if err := j.Forget("x3"); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := j.file.WriteString(`E x1 {"code":`); err != nil { // killed in the middle of a line
+	if _, err := j.file.WriteString(`E x1 {"code":`); err != nil { // as if the writer was killed in the middle of a line
 		t.Fatal(err)
 	}
-	for range 2 { // the second time as the agent left it
+	for range 2 { // the second round reads the compacted journal
 		k, hello, err := OpenJournal(path)
 		if err != nil {
 			t.Fatal(err)
@@ -123,7 +123,7 @@ func TestJournalThatCannotBeRewritten(t *testing.T) {
 		t.Fatal("it could be rewritten")
 	}
 	_ = j.file.Close()
-	j.file = nil // as after a rewrite that found no file to open
+	j.file = nil // as if reopening the file after a compaction had failed
 	if err := j.Ended("x2", &Exit{Code: 3}); err != nil {
 		t.Error(err)
 	}

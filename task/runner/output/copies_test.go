@@ -73,7 +73,7 @@ func TestCopyWithoutOutputIsNotSent(t *testing.T) {
 	}
 }
 
-// Half of a part arrived before the connection broke, and the sender has forgotten how far it was.
+// The connection broke in the middle of copying a log, and the sender has lost its offset.
 func TestCopyResumesAfterAPartialTransfer(t *testing.T) {
 	from, to := t.TempDir(), t.TempDir()
 	w := NewWriter(from, "x1", &handClock{}, granted)

@@ -34,7 +34,7 @@ func TestTimesBeforeLines(t *testing.T) {
 		{Query{Times: "Z"}, "2026-12-21T12:00:00.000Z one\n2026-12-21T12:00:01.500Z two\n2026-12-21T12:00:01.500Z three\n2026-12-21T12:00:01.500Z four\n"},
 		{Query{Times: "+01:00", Tail: 1}, "2026-12-21T13:00:01.500+01:00 four\n"},
 		{Query{Times: "Z", From: 4, Limit: 4, Stream: "stderr"}, "2026-12-21T12:00:01.500Z thre"},
-		{Query{Times: "Z", From: 5, Stream: "stderr"}, "hree\n"}, // the time stood before its beginning
+		{Query{Times: "Z", From: 5, Stream: "stderr"}, "hree\n"}, // a read that starts within a line gets no timestamp
 	} {
 		c.q.Execution = "x1"
 		p, err := Read(dir, c.q)

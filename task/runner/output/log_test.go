@@ -57,7 +57,7 @@ func TestPromptWithoutNewlineAppears(t *testing.T) {
 	}
 }
 
-// Head and tail are kept with a marker between; byte offsets mean the same all along.
+// A long log keeps its start and its end, with a notice between them. Byte offsets stay valid across the gap.
 func TestLogHeadAndTail(t *testing.T) {
 	dir := t.TempDir()
 	w := NewWriter(dir, "x1", sysclock.New(), 0)
@@ -181,7 +181,7 @@ func TestLogOfAnUnknownAttempt(t *testing.T) {
 	}
 }
 
-// The oldest logs make room for new ones. None goes for its age alone: its job may be kept for years.
+// The oldest logs are removed to make room. Age alone removes no log, because its job may be kept for years.
 func TestOldestLogsMakeRoom(t *testing.T) {
 	dir := t.TempDir()
 	for i, name := range []string{"x2.0", "x1.0", "x1.3", "x3.0", "x4.0"} {
@@ -194,7 +194,7 @@ func TestOldestLogsMakeRoom(t *testing.T) {
 	for _, c := range []struct {
 		keep int64
 		want []string
-	}{{1 << 30, []string{"x1.0", "x1.3", "x2.0", "x3.0", "x4.0"}}, {2 * smallestLog, []string{"x2.0", "x3.0", "x4.0"}}, {0, []string{"x2.0"}}} { // x2 runs
+	}{{1 << 30, []string{"x1.0", "x1.3", "x2.0", "x3.0", "x4.0"}}, {2 * smallestLog, []string{"x2.0", "x3.0", "x4.0"}}, {0, []string{"x2.0"}}} { // x2 is running, so its log stays
 		if err := RemoveOldest(dir, c.keep, time.Time{}, func(x task.ExecutionID) bool { return x == "x2" }); err != nil {
 			t.Fatal(err)
 		}
@@ -209,7 +209,7 @@ func TestOldestLogsMakeRoom(t *testing.T) {
 	}
 }
 
-// A full disk loses output, says so when it can, and disturbs nothing.
+// A full disk loses output but causes no failure. The log notes the loss once it can be written again.
 func TestLogOnAFullDisk(t *testing.T) {
 	full, err := os.OpenFile("/dev/full", os.O_WRONLY, 0)
 	if err != nil {

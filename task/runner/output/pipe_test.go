@@ -32,7 +32,7 @@ func TestHangingLogDoesNotBlockWriters(t *testing.T) {
 	close(g.open)
 	log.Flush(time.Minute)
 	text := g.text.String()
-	kept := strings.Count(text, "x") + strings.Count(text, "x\n") // without the line that says what is missing
+	kept := strings.Count(text, "x") + strings.Count(text, "x\n") // does not count the notice about dropped lines
 	if !strings.Contains(text, "lines of the log are missing") || kept > 2*logPipeBytes || !strings.HasSuffix(text, "\n") {
 		t.Errorf("%d bytes, ending %q", len(text), text[max(len(text)-200, 0):])
 	}

@@ -12,7 +12,7 @@ import (
 func TestLogIsReadableAfterAPartialWrite(t *testing.T) {
 	dir := t.TempDir()
 	w := NewWriter(dir, "x1", sysclock.New(), 0)
-	kept := strings.Repeat("kept\n", 200_000) // larger than the files that package testing writes meanwhile
+	kept := strings.Repeat("kept\n", 200_000) // keeps the file size limit below above the size of go test's own files
 	w.Append(StreamOut, []byte(kept))
 	var usual syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_FSIZE, &usual); err != nil {

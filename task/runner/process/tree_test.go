@@ -7,23 +7,23 @@ import (
 	"testing"
 )
 
-// The guard is 10, x runs as 20, its neighbour y as 30.
+// Pid 10 is the guard process. Attempt x runs as pid 20, and attempt y as pid 30.
 func TestFindProcessesOfAnAttempt(t *testing.T) {
 	procs := []Info{
 		{PID: 1}, {PID: 10, PPID: 1, SID: 10},
-		{PID: 20, PPID: 10, pgrp: 20, SID: 20}, // x
-		{PID: 21, PPID: 20, pgrp: 20, SID: 20}, // its child
-		{PID: 22, PPID: 21, pgrp: 22, SID: 22}, // in a session of its own
-		{PID: 23, PPID: 10, pgrp: 20, SID: 20}, // orphan, still of its session
-		{PID: 24, PPID: 10, pgrp: 24, SID: 24}, // orphan with the mark
-		{PID: 25, PPID: 24, pgrp: 24, SID: 24}, // child of that, environment cleaned
-		{PID: 26, PPID: 10, pgrp: 26, SID: 26}, // orphan without any sign
-		{PID: 27, PPID: 1, pgrp: 27, SID: 27},  // marked, but elsewhere
-		{PID: 30, PPID: 10, pgrp: 30, SID: 30}, // y
-		{PID: 31, PPID: 30, pgrp: 31, SID: 31}, // its child, with x's mark by mistake
-		{PID: 32, PPID: 10, pgrp: 32, SID: 32}, // y's orphan by its mark
-		{PID: 33, PPID: 10, pgrp: 30, SID: 30}, // y's orphan by its session
-		{PID: 40, PPID: 1, pgrp: 40, SID: 40},  // a stranger
+		{PID: 20, PPID: 10, pgrp: 20, SID: 20}, // first process of attempt x
+		{PID: 21, PPID: 20, pgrp: 20, SID: 20}, // child of x
+		{PID: 22, PPID: 21, pgrp: 22, SID: 22}, // grandchild of x in a new session
+		{PID: 23, PPID: 10, pgrp: 20, SID: 20}, // orphan in the session of x
+		{PID: 24, PPID: 10, pgrp: 24, SID: 24}, // orphan with the LANJOBS_DIR of x
+		{PID: 25, PPID: 24, pgrp: 24, SID: 24}, // child of pid 24 without LANJOBS_DIR
+		{PID: 26, PPID: 10, pgrp: 26, SID: 26}, // orphan that nothing links to an attempt
+		{PID: 27, PPID: 1, pgrp: 27, SID: 27},  // has the LANJOBS_DIR of x, but is no descendant of pid 10
+		{PID: 30, PPID: 10, pgrp: 30, SID: 30}, // first process of attempt y
+		{PID: 31, PPID: 30, pgrp: 31, SID: 31}, // child of y with the LANJOBS_DIR of x
+		{PID: 32, PPID: 10, pgrp: 32, SID: 32}, // orphan with the LANJOBS_DIR of y
+		{PID: 33, PPID: 10, pgrp: 30, SID: 30}, // orphan in the session of y
+		{PID: 40, PPID: 1, pgrp: 40, SID: 40},  // unrelated process
 	}
 	marks := map[int]string{24: "x", 27: "x", 31: "x", 32: "y"}
 	q := Query{Guard: 10, Main: 20, Mains: map[int]bool{20: true, 30: true},

@@ -17,7 +17,7 @@ func TestHangingFileOperationsAreLimited(t *testing.T) {
 		}
 	}
 	for i := range maxHung {
-		for range 2 { // two waited for the same
+		for range 2 { // two callers time out on the same operation, which counts once
 			ps.hang(strconv.Itoa(i), ps.open[strconv.Itoa(i)])
 		}
 	}
