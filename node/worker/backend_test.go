@@ -177,7 +177,7 @@ func TestProgressIsNeverDropped(t *testing.T) {
 }
 
 // An identical conditional write after a timeout reuses the request id. A different write gets a new id.
-func TestStatePutRepeats(t *testing.T) {
+func TestStatePutRetryReusesItsRequestID(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		n, a := l.held(task.DefaultTTL)
 		var ids []string

@@ -8,7 +8,7 @@ import (
 )
 
 // A machine whose disk fails kills its tasks before their leases end, and other machines take over.
-func TestAHolderWhoseDiskHangsRenewsNothing(t *testing.T) {
+func TestNodeWithAHungDiskRenewsNoLeases(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		l.g.job("j1", 1, task.DefaultLease(task.Minute))
 		n := l.node(1, 1, stubborn)
@@ -27,7 +27,7 @@ func TestAHolderWhoseDiskHangsRenewsNothing(t *testing.T) {
 	})
 }
 
-func TestAFullDiskTakesNothingNewAndLosesNothing(t *testing.T) {
+func TestNodeWithAFullDiskKeepsItsTasksButTakesNoMore(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		l.g.job("j1", 1, task.DefaultLease(task.Minute))
 		n := l.node(2, 1, endless)

@@ -34,7 +34,7 @@ func (l *lab) confirmed(n int) {
 	l.until(10*time.Second, "confirmed", func() bool { return l.g.tally()[task.ShardRunning] == n })
 }
 
-func TestHolderStopsFirst(t *testing.T) {
+func TestTaskStopsBeforeItsLeaseExpiresAtTheLeader(t *testing.T) {
 	for _, ttl := range []task.Millis{2 * task.Second, task.Minute, task.DefaultTTL} {
 		for _, r := range []struct{ holder, granter float64 }{{1, 1}, {0.9, 1.1}, {1.1, 0.9}, {0.9, 0.9}} {
 			t.Run(fmt.Sprintf("ttl %v holder %v granter %v", ttl.Duration(), r.holder, r.granter), func(t *testing.T) {

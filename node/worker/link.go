@@ -69,7 +69,7 @@ func (l *link) logResult(err error, log *slog.Logger) {
 	case !failed:
 		log.Info("leader reached")
 	case retryable(err):
-		log.Warn("leader not reached", "error", err)
+		log.Warn("cannot reach the leader", "error", err)
 	default:
 		log.Error("leader refuses this node", "error", err)
 	}

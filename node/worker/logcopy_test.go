@@ -179,7 +179,7 @@ func TestLogCopiesAreRateLimited(t *testing.T) {
 }
 
 // A machine that shuts down sends what its tasks have printed to the end.
-func TestLastOutputIsCopiedWhenTheAgentEnds(t *testing.T) {
+func TestLastOutputIsCopiedWhenTheNodeStops(t *testing.T) {
 	var stores *copyStores
 	copies(t, func(l *copyLab) {
 		stores = l.stores

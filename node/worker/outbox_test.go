@@ -151,7 +151,7 @@ func (l *lab) alone(c Control, store Store) *Worker {
 	return w
 }
 
-func TestReportsGoInGroups(t *testing.T) {
+func TestReportsAreBatched(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		c := &groupControl{delay: 10 * time.Millisecond, bad: 700}
 		w := l.alone(c, nil)
@@ -194,7 +194,7 @@ func TestFailingReportsDoNotDelayOthers(t *testing.T) {
 	})
 }
 
-func TestGroupsAreBoundedByBytes(t *testing.T) {
+func TestReportBatchesHaveASizeLimit(t *testing.T) {
 	o := newOutbox()
 	big := []task.KV{{Name: "n", Value: strings.Repeat("v", 60<<10)}}
 	for i := range 40 {
@@ -212,7 +212,7 @@ func TestGroupsAreBoundedByBytes(t *testing.T) {
 }
 
 // Reports of attempts that never started are stored when they need a retry. They survive a restart and are removed once acknowledged.
-func TestWaitingReportsSurviveTheAgent(t *testing.T) {
+func TestUnsentReportsSurviveARestart(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		l.g.job("j1", 3, task.DefaultLease(task.DefaultTTL))
 		n := l.bareNode(3, 1, func(*task.Assignment) work { return work{fail: "no shell"} })
@@ -268,13 +268,13 @@ func TestStoreThatCannotBeReadStopsTheStart(t *testing.T) {
 		n.store.fail(errors.New("disk gone"))
 		n.start()
 		err := n.kill()
-		if err == nil || !strings.Contains(err.Error(), "read outbox") {
+		if err == nil || !strings.Contains(err.Error(), "read the unsent reports") {
 			t.Errorf("Run: %v", err)
 		}
 	})
 }
 
-func TestUnknownNotesAreRemoved(t *testing.T) {
+func TestUnknownStoreRecordsAreRemoved(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		n := l.bareNode(1, 1, endless)
 		n.store.data = map[string][]byte{"defer/1f": []byte("5"), "defer/x": nil, "what/1": nil, "report/2": []byte("{")}

@@ -50,7 +50,7 @@ func (r *renewer) enforce() {
 	stops, dropped, ends := r.leases.enforce(r.cfg.Clock.Boot())
 	r.stopper.do(stops, ends)
 	if dropped+len(ends) > 0 {
-		r.cfg.Log.Warn("assignments not started in time", "dropped", dropped, "given_back", len(ends))
+		r.cfg.Log.Warn("gave up assigned tasks that did not start in time", "dropped", dropped, "given_back", len(ends))
 		r.signals.start.send()
 	}
 }

@@ -174,7 +174,7 @@ func (r *reporter) settle(group []*delivery, codes []string) (again []*delivery)
 			again = append(again, d)
 			continue
 		case (code == "too_large" || code == "invalid") && len(d.report.Outputs) > 0:
-			refused(slog.LevelWarn, "outputs refused: the attempt counts as failed")
+			refused(slog.LevelWarn, "the cluster refused a task's outputs: the attempt counts as failed")
 			refuseOutputs(&d.report)
 			again = append(again, d)
 			continue
@@ -194,7 +194,7 @@ func (r *reporter) settle(group []*delivery, codes []string) (again []*delivery)
 func refuseOutputs(r *task.Report) {
 	r.Outputs = nil
 	r.Outcome.ExitCode = task.DataError
-	r.Outcome.Message = fmt.Sprintf("exit 0, but the cluster cannot take its outputs: the shard has more than %d KiB or %d names of outputs in total, or the cluster's job records are full",
+	r.Outcome.Message = fmt.Sprintf("exit 0, but the cluster cannot store the task's outputs: they exceed %d KiB or %d names for this shard, or the cluster's job records are full",
 		task.MaxShardOutputBytes>>10, task.MaxOutputs)
 }
 

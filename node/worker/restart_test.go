@@ -44,7 +44,7 @@ func TestRestartReattaches(t *testing.T) {
 }
 
 // A restarted node fetches the lease settings of its running tasks again, so the renewal interval and failure limit still apply.
-func TestRestartLearnsTheTerms(t *testing.T) {
+func TestRestartFetchesTheLeaseSettings(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		strict := task.DefaultLease(task.DefaultTTL)
 		strict.MaxRenewFailures = 3
@@ -109,7 +109,7 @@ func TestLeaseRejectedAtRegistrationKillsTheTask(t *testing.T) {
 }
 
 // A task ends while both the leader and the node are down. The restarted node reports it, and the report is accepted once.
-func TestEndsAreReportedByTheNextAgent(t *testing.T) {
+func TestExitsAreReportedAfterARestart(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		l.g.job("j1", 2, task.DefaultLease(task.DefaultTTL))
 		plan := func(a *task.Assignment) work { return work{takes: time.Duration(a.Shard+1) * 10 * time.Second} }

@@ -100,7 +100,7 @@ func TestMustRenewNeverStartsUnrenewed(t *testing.T) {
 
 // Renewals reach the leader, but the responses are lost. The worker must give the assignment back, or it would renew forever a shard that
 // it cannot start.
-func TestUnconfirmedIsGivenBack(t *testing.T) {
+func TestShardWithAnUnconfirmedLeaseIsGivenBack(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		n := l.node(1, 1, endless)
 		n.set(func(w *faultyLink) { w.renewGate = func() bool { return false } })
@@ -155,7 +155,7 @@ func TestShortAttemptsKeepSlotsBusy(t *testing.T) {
 }
 
 // An idle node sends nothing but its polls, and rarely wakes up.
-func TestIdleIsQuiet(t *testing.T) {
+func TestIdleNodeOnlyPolls(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		n := l.bareNode(4, 1, endless)
 		counter := &countingClock{Clock: n.machine}
@@ -183,7 +183,7 @@ func (c *countingClock) NewTimer(d time.Duration) task.Timer {
 	return c.Clock.NewTimer(d)
 }
 
-func TestHold(t *testing.T) {
+func TestPollWaitFollowsTheShortestLease(t *testing.T) {
 	var s shortLease
 	at := func(d time.Duration) task.Boot { return task.Boot(d) }
 	check := func(now time.Duration, want task.Millis) {
@@ -254,7 +254,7 @@ func TestAdmit(t *testing.T) {
 	}
 }
 
-func TestOrders(t *testing.T) {
+func TestStopOrders(t *testing.T) {
 	for _, deaf := range []bool{false, true} { // if polls hang (deaf), the stop order arrives with a lease renewal
 		bubble(t, func(t *testing.T, l *lab) {
 			l.g.job("j1", 1, task.DefaultLease(10*task.Second))

@@ -141,7 +141,7 @@ func TestSleepReleasesOrKeeps(t *testing.T) {
 }
 
 // After a sleep the worker kills tasks with expired leases before it calls the leader. It then registers with the length of the sleep.
-func TestWokenAfterItsLease(t *testing.T) {
+func TestWakingKillsTasksWithExpiredLeases(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		l.g.job("j1", 1, task.DefaultLease(task.Minute))
 		l.g.on("j1", task.OnSleepKeep)

@@ -143,7 +143,7 @@ func (s *starter) fetch(ctx context.Context, job task.JobID) (*task.Spec, int, e
 		return s.cfg.Control.Do(ctx, transport.MethodSpec, &transport.SpecRequest{Job: job}, &reply)
 	})
 	if err != nil {
-		return nil, 0, fmt.Errorf("fetch spec: %w", err)
+		return nil, 0, fmt.Errorf("fetch job spec: %w", err)
 	}
 	spec := new(task.Spec)
 	if err := json.Unmarshal(reply.JSON, spec); err != nil {

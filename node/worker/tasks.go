@@ -54,7 +54,7 @@ func (t *tasks) read(ctx context.Context, as *task.Assignment, method transport.
 		return err
 	}
 	t.renewals.want(a, t.cfg.Clock.Boot())
-	return task.NewProblem(task.ErrNoLeader, "the leader that answered does not know this lease; it is being renewed", "Retry the request.")
+	return task.NewProblem(task.ErrNoLeader, "the leader does not know this task's lease, so the node is trying to renew the lease", "Retry the request.")
 }
 
 // write sends a task's write request to the leader, unless the task's lease has expired locally. If the leader rejects the lease, the
@@ -84,7 +84,7 @@ func (t *tasks) ask(ctx context.Context, method transport.Method, request, reply
 func (t *tasks) Checkpoint(ctx context.Context, as *task.Assignment, data []byte) (uint64, error) {
 	if len(data) > task.MaxCheckpointBytes {
 		return 0, task.NewProblem(task.ErrTooLarge, fmt.Sprintf("a checkpoint holds at most %d bytes, this one has %d", task.MaxCheckpointBytes, len(data)),
-			"Save the file elsewhere and checkpoint its name.")
+			"Save the data in a file and use the file's name as the checkpoint.")
 	}
 	a, err := t.holder(as)
 	if err != nil {
@@ -138,7 +138,7 @@ func (t *tasks) Confirm(ctx context.Context, as *task.Assignment) (task.Deadline
 		return task.Deadlines{}, fmt.Errorf("%w: %w", task.ErrNoLeader, context.Cause(ctx))
 	}
 	if !done {
-		return task.Deadlines{}, task.NewProblem(task.ErrNoLeader, "no majority confirmed the lease in time",
+		return task.Deadlines{}, task.NewProblem(task.ErrNoLeader, "the cluster did not confirm the task's lease in time",
 			"The task can keep working. Retry the request later.")
 	}
 	d, ok := t.Lease(as.Execution())
@@ -156,7 +156,7 @@ func (t *tasks) Defer(_ context.Context, as *task.Assignment, wait task.Millis) 
 	}
 	wait = max(wait, 0)
 	if err := t.reporter.notes.keepDeferral(as, wait); err != nil {
-		return fmt.Errorf("store deferral: %w", err)
+		return fmt.Errorf("store the request to run the task later: %w", err)
 	}
 	if !t.leases.setDeferred(as.Token, wait) {
 		return errLost()

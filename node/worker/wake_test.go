@@ -10,7 +10,7 @@ import (
 )
 
 // If a machine sleeps or freezes past a task's deadline, the task is killed within 250 ms of resuming and can write nothing.
-func TestAwayPastTheDeadline(t *testing.T) {
+func TestSleepOrFreezePastTheDeadlineKillsTheTask(t *testing.T) {
 	for _, state := range []machineState{asleep, frozen} {
 		bubble(t, func(t *testing.T, l *lab) {
 			l.g.job("j1", 1, task.DefaultLease(20*task.Second))

@@ -41,7 +41,7 @@ func (c *Config) Validate() error {
 		"NodeInfo": c.NodeInfo == nil, "Incarnation": c.Incarnation == 0, "Clock": c.Clock == nil, "Control": c.Control == nil, "Runner": c.Runner == nil,
 	} {
 		if missing {
-			faults = append(faults, fmt.Errorf("worker: %s is missing", what))
+			faults = append(faults, fmt.Errorf("worker: Config.%s is missing", what))
 		}
 	}
 	return errors.Join(faults...)
@@ -138,7 +138,7 @@ func (w *Worker) restore() error {
 	}
 	w.cfg.Runner.Resume()
 	if err := w.reporter.load(); err != nil {
-		return fmt.Errorf("read outbox: %w", err)
+		return fmt.Errorf("read the unsent reports of ended tasks: %w", err)
 	}
 	return nil
 }

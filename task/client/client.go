@@ -42,8 +42,8 @@ func New(getenv func(string) string, clock task.Clock) (*Client, error) {
 		return c, nil
 	}
 	if c.base == "" {
-		return nil, task.NewProblem(task.ErrInvalid, "this is not inside a task: neither LANJOBS_SOCKET nor LANJOBS_URL is set",
-			"lanjobs task … works in the commands of a job")
+		return nil, task.NewProblem(task.ErrInvalid, "this command is not running inside a task: neither LANJOBS_SOCKET nor LANJOBS_URL is set",
+			"use lanjobs task only in the script or command of a job")
 	}
 	c.http = &http.Client{Transport: &http.Transport{}}
 	return c, nil
@@ -58,7 +58,7 @@ func (c *Client) Info(ctx context.Context) (TaskInfo, error) {
 func (c *Client) SaveCheckpoint(ctx context.Context, data []byte) (uint64, error) {
 	if len(data) > task.MaxCheckpointBytes {
 		return 0, task.NewProblem(task.ErrTooLarge, fmt.Sprintf("the checkpoint has %d bytes, but at most %d are allowed", len(data), task.MaxCheckpointBytes),
-			"save the file elsewhere and checkpoint its name")
+			"save the data in a file and use the file's name as the checkpoint")
 	}
 	reply, err := doJSON[struct{ Seq uint64 }](ctx, c, http.MethodPut, "checkpoint", data, nil)
 	return reply.Seq, err
@@ -94,7 +94,7 @@ func (c *Client) lease(ctx context.Context, method string, need time.Duration) (
 	switch left := l.remaining(); {
 	case err != nil:
 	case !l.Valid:
-		err = task.NewProblem(task.ErrStaleToken, "the lease is lost", "stop now: another execution may own this shard")
+		err = task.NewProblem(task.ErrStaleToken, "the lease is lost", "stop the task now: its shard may already run on another machine")
 	case left < need:
 		err = task.NewProblem(task.ErrStaleToken, fmt.Sprintf("the lease ends in %s, but %s are needed", left.Round(time.Millisecond), need), "")
 	}
@@ -133,7 +133,7 @@ func (c *Client) SaveResults(ctx context.Context, paths []string) error {
 func (c *Client) Input(ctx context.Context, stageDotName string) ([]string, error) {
 	stage, name, ok := strings.Cut(stageDotName, ".")
 	if !ok || stage == "" || name == "" {
-		return nil, task.NewProblem(task.ErrInvalid, fmt.Sprintf("%q is not STAGE.NAME", stageDotName), "lanjobs task input init.step")
+		return nil, task.NewProblem(task.ErrInvalid, fmt.Sprintf("input name %q must have the form STAGE.NAME", stageDotName), "lanjobs task input init.step")
 	}
 	r, err := c.do(ctx, http.MethodGet, "inputs/"+url.PathEscape(stage)+"/"+url.PathEscape(name), nil, nil)
 	if err != nil || len(r.body) == 0 {
@@ -224,11 +224,11 @@ func ETag(version uint64) string { return strconv.Quote(strconv.FormatUint(versi
 func CheckOutput(kv task.KV) error {
 	switch {
 	case !names.ValidOutput(kv.Name):
-		return task.NewProblem(task.ErrInvalid, fmt.Sprintf("output name %.80q is not allowed", kv.Name), fmt.Sprintf("use letters, digits, _ - and ., at most %d", task.MaxNameLength))
+		return task.NewProblem(task.ErrInvalid, fmt.Sprintf("output name %.80q is not allowed", kv.Name), fmt.Sprintf("use at most %d letters, digits, underscores, hyphens and dots", task.MaxNameLength))
 	case len(kv.Value) > task.MaxOutputBytes:
-		return task.NewProblem(task.ErrTooLarge, fmt.Sprintf("output %s has %d bytes, but at most %d are allowed", kv.Name, len(kv.Value), task.MaxOutputBytes), "store the data elsewhere and register its name")
+		return task.NewProblem(task.ErrTooLarge, fmt.Sprintf("output %s has %d bytes, but at most %d are allowed", kv.Name, len(kv.Value), task.MaxOutputBytes), "save the data in a file and use the file's name as the output")
 	case !utf8.ValidString(kv.Value) || strings.ContainsAny(kv.Value, "\x00\r"):
-		return task.NewProblem(task.ErrInvalid, fmt.Sprintf("output %s is not UTF-8 text, or contains a NUL or CR character", kv.Name), "store the data elsewhere and register its name")
+		return task.NewProblem(task.ErrInvalid, fmt.Sprintf("output %s is not UTF-8 text, or contains a NUL or CR character", kv.Name), "save the data in a file and use the file's name as the output")
 	}
 	return nil
 }

@@ -20,7 +20,7 @@ func TestTaskClientOfAnAttemptThatHasEnded(t *testing.T) {
 		text string
 	}{
 		{dir + "/gone", task.ErrStaleToken, "this attempt has ended"},
-		{"", task.ErrNoLeader, "this is not inside a task"},
+		{"", task.ErrNoLeader, "this command is not running inside a task"},
 	} {
 		c, err := New(func(name string) string {
 			return map[string]string{"LANJOBS_SOCKET": dir + "/nobody", "LANJOBS_DIR": x.dir}[name]

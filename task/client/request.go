@@ -120,7 +120,7 @@ func (c *Client) giveUp() string {
 	}
 	if c.stopFile == "" {
 		if c.dir == "" && c.clock.Boot().Sub(c.began) >= giveUpBefore {
-			return "this is not inside a task"
+			return "this command is not running inside a task"
 		}
 		return ""
 	}

@@ -66,7 +66,7 @@ const (
 	pbtResumeSuspend      = 7
 	pbtResumeAutomatic    = 18
 	windowsSleepBudget    = 1500 * time.Millisecond // Windows allows two seconds to prepare for a sleep
-	notificationsOldError = "this version of Windows does not announce sleeps"
+	notificationsOldError = "this version of Windows does not tell lanjobs before it sleeps"
 )
 
 // suspendCallback is created only once, because callbacks can never be freed. It notifies sleeper.

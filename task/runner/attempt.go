@@ -257,7 +257,7 @@ func (r *Runner) openEndpoint(a *attempt, resumed bool) (*endpoint.Endpoint, err
 	rec := a.record
 	save := func(ctx context.Context, names []string) error {
 		if !a.hasResults() {
-			return task.NewProblem(task.ErrInvalid, "this stage keeps no files", `in the job file: results: ["out/*"]`)
+			return task.NewProblem(task.ErrInvalid, "this stage declares no result files", `in the job file: results: ["out/*"]`)
 		}
 		return rec.Workspace.SaveNow(ctx, r.cfg.Carrier, names)
 	}

@@ -142,7 +142,7 @@ func EndOverdue(ctx context.Context, dir string, clock task.Clock, log *slog.Log
 		}
 		if len(targets) > 0 {
 			if killed := killUntilNone(clock, log, func() (int, error) { return killTargets(targets, 0, nil) }); killed > 0 {
-				log.Warn("killed processes that their guard had left running past their deadline", "count", killed)
+				log.Warn("killed task processes that were still running after their deadline", "count", killed)
 			}
 			continue
 		}

@@ -187,7 +187,7 @@ func (a *agent) soon() task.Deadlines {
 func first() *task.Assignment { return &task.Assignment{Job: "j000001", Attempt: 1, Token: 1<<40 | 1} }
 
 // A task survives when its node is killed. The restarted node finds the same process and receives its exit.
-func TestAgentKilled(t *testing.T) {
+func TestTaskSurvivesAKilledNode(t *testing.T) {
 	t.Parallel()
 	p := newPlace(t)
 	mkfifo(t, p.out+"/gate")
@@ -234,7 +234,7 @@ echo n=1 >> "$LANJOBS_OUTPUT"; echo after`), far())
 
 // An exit that happens while the node is down is delivered after every restart until Forget is called, even if the guard process has
 // exited.
-func TestEndWhileAgentIsDown(t *testing.T) {
+func TestTaskExitsWhileTheNodeIsDown(t *testing.T) {
 	t.Parallel()
 	p := newPlace(t)
 	mkfifo(t, p.out+"/gate")
@@ -266,7 +266,7 @@ func TestEndWhileAgentIsDown(t *testing.T) {
 }
 
 // If the node is frozen and renews no leases, the guard process still stops tasks at their deadlines.
-func TestAgentFrozen(t *testing.T) {
+func TestDeadlinesApplyWhileTheNodeIsFrozen(t *testing.T) {
 	t.Parallel()
 	p := newPlace(t)
 	a := newAgent(t, p.dir)
@@ -286,7 +286,7 @@ func TestAgentFrozen(t *testing.T) {
 }
 
 // A task that kept running while the node and its guard process were frozen is killed as soon as the guard resumes.
-func TestBothFrozen(t *testing.T) {
+func TestNodeAndGuardFrozen(t *testing.T) {
 	for _, who := range []string{"both", "guard"} {
 		t.Run(who, func(t *testing.T) {
 			t.Parallel()
@@ -389,7 +389,7 @@ func TestGuardKilled(t *testing.T) {
 }
 
 // The node and its guard process are both killed. After the node has restarted, none of the old processes runs.
-func TestBothKilled(t *testing.T) {
+func TestNodeAndGuardKilled(t *testing.T) {
 	t.Parallel()
 	p := newPlace(t)
 	a := newAgent(t, p.dir)

@@ -121,7 +121,7 @@ func TestEndpointAnswers(t *testing.T) {
 		{"PUT", "outputs/part0", "two\r\nlines", nil, 400, "NUL"},
 		{"PUT", "outputs/list", "two\nlines\n", nil, 204, ""},
 		{"PUT", "outputs/part0", strings.Repeat("x", task.MaxOutputBytes+1), nil, 413, "at most 65536"},
-		{"PUT", "outputs/part0", strings.Repeat("x", task.MaxOutputBytes+5000), nil, 413, "larger than allowed"},
+		{"PUT", "outputs/part0", strings.Repeat("x", task.MaxOutputBytes+5000), nil, 413, "request body is too large"},
 		{"PUT", "outputs/a%20b", "x", nil, 400, "output name"},
 		{"GET", "inputs/segments", "", nil, 200, "0\tpart0\ta\n0\tpart1\tb\n2\tpart0\tc d\n"},
 		{"GET", "inputs/segments.part0", "", nil, 200, "a\nb\nc d\n"},
@@ -146,7 +146,7 @@ func TestEndpointAnswers(t *testing.T) {
 		{"GET", "state/k", "", nil, 200, "v3"},
 		{"POST", "defer", "10m", nil, 204, ""},
 		{"POST", "defer", "soon", nil, 400, "such as 10m"},
-		{"POST", "progress", "", nil, 400, "progress is empty"},
+		{"POST", "progress", "", nil, 400, "the progress text is empty"},
 		{"GET", "nonsense", "", nil, 404, "no GET /v1/nonsense"},
 		{"DELETE", "checkpoint", "", nil, 404, "no DELETE"},
 	} {
@@ -227,7 +227,7 @@ func TestTaskInfo(t *testing.T) {
 }
 
 // Each accepted checkpoint is written to the local checkpoint file, where a restarted node finds it.
-func TestCheckpointFileFollows(t *testing.T) {
+func TestCheckpointFileIsUpdated(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
 	x, e := b.run(script(`[ ! -e "$LANJOBS_CHECKPOINT" ]

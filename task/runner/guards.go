@@ -67,10 +67,10 @@ func (g *guards) start(build string) (string, error) {
 	}
 	if line, err := bufio.NewReader(ready).ReadString('\n'); err != nil || line != "ready\n" {
 		if errors.Is(err, io.EOF) {
-			return "", fmt.Errorf("the guard did not start; its log is %s", logFile.Name())
+			return "", fmt.Errorf("the guard process, which supervises tasks, did not start; its log is %s", logFile.Name())
 		}
 		_ = cmd.Process.Kill()
-		return "", fmt.Errorf("the guard was not ready after %s; its log is %s", guard.StartTimeout, logFile.Name())
+		return "", fmt.Errorf("the guard process, which supervises tasks, was not ready after %s; its log is %s", guard.StartTimeout, logFile.Name())
 	}
 	return id, nil
 }
@@ -94,7 +94,7 @@ func (g *guards) connect(id string, timeout time.Duration) (l *link, held []*gua
 			l.hello = *m.Hello
 			err = l.out.Send(&guard.Message{Op: guard.OpList})
 		case l.hello.ID == "":
-			err = errors.New("the socket does not belong to a guard")
+			err = errors.New("the socket does not belong to a lanjobs guard process")
 		case m.Op == guard.OpHeld:
 			held = append(held, m)
 		case m.Op == guard.OpListed:

@@ -76,7 +76,7 @@ func TestProcessWithAnotherMarkEndsWithItsTask(t *testing.T) {
 }
 
 // Files that a killed node left incomplete are removed at its next start.
-func TestUnfinishedFilesGoAtTheNextStart(t *testing.T) {
+func TestUnfinishedFilesAreRemovedAtTheNextStart(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
 	x, _ := b.run(command("true"))

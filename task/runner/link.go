@@ -19,7 +19,7 @@ func (r *Runner) takeOver(id string) error {
 	if err == nil || errors.Is(err, errClosed) {
 		return nil
 	}
-	r.log.Warn("guard died or does not answer", "guard", id, "error", err)
+	r.log.Warn("the guard process, which supervises tasks, died or does not answer", "guard", id, "error", err)
 	switch j, hello, err := guard.OpenJournal(files.JournalPath(r.cfg.Dir, id)); {
 	case errors.Is(err, fs.ErrNotExist): // no journal file means that the guard process exited normally and had no attempts
 		r.endAttemptsOf(id, nil, "")
@@ -108,7 +108,7 @@ func (r *Runner) listen(l *link) {
 	}
 	if err := r.takeOver(l.hello.ID); err != nil {
 		// How the attempts ended is unknown, but they have ended, so their leases must not be renewed any more.
-		r.log.Error("cannot read the journal of a dead guard", "error", err)
+		r.log.Error("cannot read the list of tasks of a dead guard process", "error", err)
 		r.endAttemptsOf(l.hello.ID, nil, l.hello.Cgroup)
 	}
 }
@@ -157,7 +157,7 @@ func (r *Runner) guard() (*link, error) {
 	id, err := r.guards.start(build)
 	if err != nil {
 		if l := r.linkOf(""); l != nil {
-			r.log.Warn("cannot start a guard of this binary; using an older one", "guard", l.hello.ID, "error", err)
+			r.log.Warn("cannot start a new guard process to supervise tasks; using that of an older lanjobs binary", "guard", l.hello.ID, "error", err)
 			return l, nil
 		}
 		return nil, err

@@ -82,7 +82,7 @@ func readOutputs(path string) ([]task.KV, error) {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil, nil
 	case errors.Is(err, task.ErrTooLarge):
-		return nil, fmt.Errorf("it has more than %d bytes, and outputs can have at most %d: store the data elsewhere and register its name", most, task.MaxShardOutputBytes)
+		return nil, fmt.Errorf("it has more than %d bytes, and outputs can have at most %d: save the data in a file and use the file's name as the output", most, task.MaxShardOutputBytes)
 	case err != nil:
 		return nil, err
 	}
@@ -119,7 +119,7 @@ func parseOutputs(data []byte) ([]task.KV, error) {
 		total += len(kv.Name) + len(kv.Value)
 	}
 	if total > task.MaxShardOutputBytes {
-		return nil, fmt.Errorf("the outputs have %d bytes, but at most %d are allowed: store the data elsewhere and register its name", total, task.MaxShardOutputBytes)
+		return nil, fmt.Errorf("the outputs have %d bytes, but at most %d are allowed: save the data in a file and use the file's name as the output", total, task.MaxShardOutputBytes)
 	}
 	return out, nil
 }

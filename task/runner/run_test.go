@@ -396,7 +396,7 @@ func TestSignalThatWeDidNotSend(t *testing.T) {
 }
 
 // Tasks and the guard process do not inherit the node's protection from the out-of-memory killer.
-func TestKillScoreIsNormal(t *testing.T) {
+func TestOOMScoreIsReset(t *testing.T) {
 	const own = "/proc/self/oom_score_adj"
 	before, err := os.ReadFile(own)
 	if err != nil {

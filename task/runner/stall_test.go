@@ -68,7 +68,7 @@ func TestSignsOfLife(t *testing.T) {
 }
 
 // The guard process enforces stall_timeout while the node is down, and the restarted node gets the result.
-func TestStallSurvivesTheAgent(t *testing.T) {
+func TestStallTimeoutAppliesWhileTheNodeIsDown(t *testing.T) {
 	t.Parallel()
 	p := newPlace(t)
 	pace := newBench(t).pace(300 * time.Millisecond)

@@ -94,7 +94,7 @@ func TestTaskClient(t *testing.T) {
 }
 
 // The client retries while the leader or the node is unavailable, but stops before the lease ends.
-func TestTaskClientRepeats(t *testing.T) {
+func TestTaskClientRetries(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
 	c, ctx := b.client(b.sleeper()), context.Background()

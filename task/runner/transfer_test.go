@@ -87,7 +87,7 @@ func TestCancelStopsTransfers(t *testing.T) {
 	}
 }
 
-func TestNextAgentSavesResultsUnlessTheMachineRestarted(t *testing.T) {
+func TestRestartedNodeSavesResultsUnlessTheMachineRebooted(t *testing.T) {
 	t.Parallel()
 	begun := make(chan bool)
 	b := newBench(t, func(c *Config) {

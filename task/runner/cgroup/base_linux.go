@@ -102,7 +102,7 @@ func moveAll(from, to string) (moved []string, why string) {
 		}
 		for _, pid := range pids {
 			if !ourProgram(pid) {
-				return moved, "other programs run in its control group " + from
+				return moved, "other programs run in the node's control group " + from
 			}
 			err := write(to, "cgroup.procs", pid)
 			if err != nil && !errors.Is(err, syscall.ESRCH) {
@@ -111,7 +111,7 @@ func moveAll(from, to string) (moved []string, why string) {
 			moved = append(moved, pid)
 		}
 	}
-	return moved, "new processes keep starting in its control group " + from
+	return moved, "new processes keep starting in the node's control group " + from
 }
 
 func ourProgram(pid string) bool {

@@ -98,7 +98,7 @@ func TestGroupsOfDeadGuardsAreSwept(t *testing.T) {
 }
 
 // A killed guard process leaves its control group unlocked, so the restarted node removes the group.
-func TestKilledGuardsGroup(t *testing.T) {
+func TestControlGroupOfAKilledGuardIsRemoved(t *testing.T) {
 	t.Parallel()
 	probe := Open("", "probe-killed"+strconv.Itoa(os.Getpid()))
 	if probe == nil {

@@ -53,7 +53,7 @@ func (e *Endpoint) getState(req *http.Request) (any, error) {
 		return nil, err
 	}
 	if version == 0 {
-		return nil, task.NewProblem(task.ErrNotFound, fmt.Sprintf("the job has no state %q", key), "")
+		return nil, task.NewProblem(task.ErrNotFound, fmt.Sprintf("the job's shared state has no key %q", key), "")
 	}
 	return versioned{version, value}, nil
 }
@@ -115,7 +115,7 @@ func parseIfMatch(h http.Header) (*uint64, error) {
 	}
 	v, err := strconv.ParseUint(strings.Trim(text, `"`), 10, 64)
 	if err != nil {
-		return nil, task.NewProblem(task.ErrInvalid, fmt.Sprintf("If-Match %q is not a version", text), `send the ETag of the last read, or "0" for a new key`)
+		return nil, task.NewProblem(task.ErrInvalid, fmt.Sprintf("the If-Match header %q is not a version number", text), `send the ETag of the last read, or "0" for a new key`)
 	}
 	return &v, nil
 }
@@ -123,7 +123,7 @@ func parseIfMatch(h http.Header) (*uint64, error) {
 func requestID(h http.Header) (task.RequestID, error) {
 	id := task.RequestID(h.Get(task.HeaderRequestID))
 	if id != "" && !id.Valid() {
-		return "", task.NewProblem(task.ErrInvalid, fmt.Sprintf("%s must have at most %d letters, digits and punctuation", task.HeaderRequestID, task.MaxRequestID), "")
+		return "", task.NewProblem(task.ErrInvalid, fmt.Sprintf("the %s header must have at most %d characters: letters, digits or punctuation", task.HeaderRequestID, task.MaxRequestID), "")
 	}
 	return id, nil
 }
@@ -132,7 +132,7 @@ func requestID(h http.Header) (task.RequestID, error) {
 func (e *Endpoint) postResults(req *http.Request, body []byte) (any, error) {
 	var names []string
 	if json.Unmarshal(body, &names) != nil {
-		return nil, task.NewProblem(task.ErrInvalid, "the body is not a JSON list of names", `for example ["out/a.png"]`)
+		return nil, task.NewProblem(task.ErrInvalid, "the request body is not a JSON list of file names", `for example ["out/a.png"]`)
 	}
 	saved := make(chan error, 1)
 	go func() { saved <- e.SaveResults(req.Context(), names) }()

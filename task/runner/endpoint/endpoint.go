@@ -179,7 +179,7 @@ func writeResponse(w http.ResponseWriter, response any) {
 func (e *Endpoint) answer(h handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		if e.Secret != "" && subtle.ConstantTimeCompare([]byte(req.Header.Get("Authorization")), []byte("Bearer "+e.Secret)) != 1 {
-			writeProblem(w, task.NewProblem(task.ErrNotAllowed, "no valid token", "send Authorization: Bearer with LANJOBS_TOKEN"))
+			writeProblem(w, task.NewProblem(task.ErrNotAllowed, "the request has no valid token", "send Authorization: Bearer with LANJOBS_TOKEN"))
 			return
 		}
 		if response, err := h(req); err != nil {
@@ -244,7 +244,7 @@ func refuseOddPaths(h http.Handler) http.Handler {
 
 func writeProblem(w http.ResponseWriter, err error) {
 	if _, tooLong := errors.AsType[*http.MaxBytesError](err); tooLong {
-		err = task.NewProblem(task.ErrTooLarge, "the body is larger than allowed", "store the data elsewhere and send its name")
+		err = task.NewProblem(task.ErrTooLarge, "the request body is too large", "save the data in a file and send the file's name instead")
 	}
 	if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) {
 		err = task.NewProblem(task.ErrNoLeader, "the leader did not answer in time", "repeat the request")
@@ -253,7 +253,7 @@ func writeProblem(w http.ResponseWriter, err error) {
 	status := cmp.Or(statuses[p.Code], http.StatusInternalServerError)
 	if p.Code == task.Explain(task.ErrStaleToken).Code {
 		p.Code = client.LeaseLost
-		p.Hint = "stop now: another execution may own this shard"
+		p.Hint = "stop the task now: its shard may already run on another machine"
 	}
 	if status == http.StatusServiceUnavailable {
 		w.Header().Set("Retry-After", "1")

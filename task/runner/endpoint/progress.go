@@ -78,7 +78,7 @@ func progressText(body string) (string, error) {
 		text = strings.Join(append(parts, form.Get("text")), " ")
 	}
 	if text = task.OneLine(text); text == "" {
-		return "", task.NewProblem(task.ErrInvalid, "progress is empty", "send 40%, 3/10 or done=3&total=10")
+		return "", task.NewProblem(task.ErrInvalid, "the progress text is empty", "send 40%, 3/10 or done=3&total=10")
 	}
 	return text, nil
 }
@@ -156,5 +156,5 @@ func (e *Endpoint) keepRange(now task.ShardRange) {
 }
 
 func noRange() error {
-	return task.NewProblem(task.ErrNotFound, "this shard has no range", "its stage needs shards: {range: 0-999999, size: 10000}")
+	return task.NewProblem(task.ErrNotFound, "this shard has no range", "give the stage a range in the job file, for example shards: {range: 0-999999, size: 10000}")
 }

@@ -84,7 +84,7 @@ func parseWait(body string) (task.Millis, error) {
 	text := strings.TrimPrefix(strings.TrimSpace(body), "wait=")
 	d, err := time.ParseDuration(text)
 	if err != nil || d < 0 || task.MillisOf(d) > 30*task.Day {
-		return 0, task.NewProblem(task.ErrInvalid, fmt.Sprintf("%.80q is not a length of time up to 30 days", text), "write a duration such as 10m")
+		return 0, task.NewProblem(task.ErrInvalid, fmt.Sprintf("the delay %.80q is not a duration between 0 and 30 days", text), "write a duration such as 10m")
 	}
 	return task.MillisOf(d), nil
 }

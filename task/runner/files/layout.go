@@ -60,7 +60,7 @@ func SocketDir(dir string) (string, error) {
 	sum := sha256.Sum256([]byte(dir))
 	short := filepath.Join(parent, fmt.Sprintf("lanjobs-%d-%x", os.Getuid(), sum[:4]))
 	if len(short)+1+longestSocketName > MaxSocketPath {
-		return "", fmt.Errorf("the path of the data folder is too long for sockets (%d bytes; paths of sockets can have %d), and so is %s", len(dir), MaxSocketPath, parent)
+		return "", fmt.Errorf("the path of the data folder is too long for sockets (%d bytes; a socket's whole path may have %d), and the fallback %s is also too long", len(dir), MaxSocketPath, parent)
 	}
 	if err := os.Mkdir(short, 0o700); err != nil && !os.IsExist(err) {
 		return "", err
@@ -137,7 +137,7 @@ func ReadRegular(path string, limit int64) ([]byte, error) {
 	}
 	data, err := io.ReadAll(io.LimitReader(f, limit+1))
 	if int64(len(data)) > limit {
-		return nil, fmt.Errorf("more than %d bytes: %w", limit, task.ErrTooLarge)
+		return nil, fmt.Errorf("the file has more than %d bytes: %w", limit, task.ErrTooLarge)
 	}
 	return data, err
 }

@@ -133,7 +133,7 @@ func (g *guard) term(a *attempt) {
 	go func() {
 		defer close(written)
 		if err := files.WriteWhole(a.launch.StopFile, []byte(string(a.stop.reason)+"\n"), mode); err != nil {
-			g.log.Warn("cannot write the stop file", "execution", a.x, "error", err)
+			g.log.Warn("cannot write the LANJOBS_STOP file of a task", "execution", a.x, "error", err)
 		}
 		g.mu.Lock()
 		defer g.mu.Unlock()

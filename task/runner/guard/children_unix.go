@@ -26,13 +26,13 @@ func prepareProcess(log *slog.Logger) error {
 		return err
 	}
 	if err := becomeReaper(); err != nil {
-		log.Warn("cannot adopt the orphans of tasks", "error", err)
+		log.Warn("cannot adopt the orphaned processes of tasks", "error", err)
 	}
 	if err := normalOOMScore(); err != nil {
 		log.Warn("cannot reset the out-of-memory score", "error", err)
 	}
 	if err := usualLimits(); err != nil {
-		log.Warn("tasks keep the limits with which the node was started", "error", err)
+		log.Warn("cannot set the stack and open-file limits of tasks; they inherit the node's limits", "error", err)
 	}
 	return nil
 }

@@ -70,7 +70,7 @@ func (l *flakyListener) Accept() (net.Conn, error) {
 }
 
 // A guard must keep accepting connections after running out of file descriptors. Otherwise a restarted node would kill it and its tasks.
-func TestGuardGoesOnAccepting(t *testing.T) {
+func TestGuardAcceptsConnectionsAfterAnError(t *testing.T) {
 	g := quietGuard(t)
 	path := filepath.Join(shortDir(t), "g")
 	l, err := net.Listen("unix", path)

@@ -31,7 +31,7 @@ func hungFile(t *testing.T) (f *os.File, drain func()) {
 }
 
 // A disk that does not answer must not keep the guard from obeying deadlines and orders.
-func TestAGuardObeysWhileItsJournalHangs(t *testing.T) {
+func TestGuardStopsTasksWhileItsJournalHangs(t *testing.T) {
 	g := quietGuard(t)
 	file, drain := hungFile(t)
 	_ = g.journal.journal.file.Close()

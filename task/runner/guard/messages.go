@@ -103,7 +103,7 @@ func appendFrame(buf []byte, m *Message) ([]byte, error) {
 		return buf, err
 	}
 	if len(head)+len(m.Blob) > maxFrame {
-		return buf, fmt.Errorf("%s for %s: %d bytes: %w", m.Op, m.X, len(head)+len(m.Blob), task.ErrTooLarge)
+		return buf, fmt.Errorf("message %s for attempt %s has %d bytes: %w", m.Op, m.X, len(head)+len(m.Blob), task.ErrTooLarge)
 	}
 	buf = binary.BigEndian.AppendUint32(buf, uint32(len(head)))
 	buf = binary.BigEndian.AppendUint32(buf, uint32(len(m.Blob)))
@@ -117,7 +117,7 @@ func ReadFrame(r *bufio.Reader) (*Message, error) {
 	}
 	head, blob := binary.BigEndian.Uint32(size[:4]), binary.BigEndian.Uint32(size[4:])
 	if uint64(head)+uint64(blob) > maxFrame {
-		return nil, errors.New("message too large: the other side is not a lanjobs guard")
+		return nil, errors.New("message too large: the sender is not a lanjobs process")
 	}
 	buf := make([]byte, head+blob)
 	if _, err := io.ReadFull(r, buf); err != nil {

@@ -63,7 +63,7 @@ const maxCopiedFile = logHeadSize + 1<<20
 func Store(dir string, p *task.LogPart) (size int64, err error) {
 	end := p.Offset + int64(len(p.Data))
 	if !plainName(string(p.Execution)) || p.Offset < 0 || end > maxCopiedFile || p.Offset == 0 && (len(p.Data) < logHeader || binary.BigEndian.Uint64(p.Data[len(logMagic):]) != p.Seq) {
-		return 0, fmt.Errorf("part of the log of %q: %w", p.Execution, task.ErrInvalid)
+		return 0, fmt.Errorf("store a part of the log of attempt %q: %w", p.Execution, task.ErrInvalid)
 	}
 	path := logPath(filepath.Join(dir, string(p.Execution)), slotOf(p.Seq))
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o600)

@@ -27,7 +27,7 @@ func NewPipe(to io.Writer, clock task.Clock) *Pipe {
 	p.lines.Limit = logPipeBytes
 	p.lines.Handle = func(lines []byte) {
 		if lost := p.lost.Swap(0); lost > 0 {
-			lines = fmt.Appendf(lines, "%d lines of the log are missing here: it could not be written in time\n", lost)
+			lines = fmt.Appendf(lines, "%d lines of the log are missing here, because writing the log was too slow\n", lost)
 		}
 		_, _ = to.Write(lines) // a failure to write the log cannot be logged
 	}

@@ -110,7 +110,7 @@ func (s *Request) command(v *vars, dir string) (path string, args []string, err 
 			return "", nil, cannotStart(126, "argument %d of the command %v", i, err)
 		}
 		if size += len(arg); size > maxTexts {
-			return "", nil, cannotStart(126, "the arguments of the command are too long: they have more than %d MiB, which no program can be given", maxTexts>>20)
+			return "", nil, cannotStart(126, "the arguments of the command are too long: they have more than %d MiB, which is too much to pass to a program", maxTexts>>20)
 		}
 		args = append(args, arg)
 	}

@@ -74,7 +74,7 @@ func (v *vars) define(name, text string) error {
 // checkSize returns an error if the environment is too large. last names the variable or file that was just added.
 func (v *vars) checkSize(last string) error {
 	if v.size > maxTexts {
-		return fmt.Errorf("%s makes the environment larger than %d MiB, which no program can be given", last, maxTexts>>20)
+		return fmt.Errorf("%s makes the environment larger than %d MiB, which is too much to pass to a program", last, maxTexts>>20)
 	}
 	return nil
 }
@@ -107,7 +107,7 @@ func varKey(name string) string {
 func (v *vars) expand(s string) (string, error) {
 	text, fits := task.ExpandVars(s, maxText, v.get)
 	if !fits {
-		return "", fmt.Errorf("is too long: it has more than %d KiB, which no program can be given", maxText>>10)
+		return "", fmt.Errorf("is too long: it has more than %d KiB, which is too much to pass to a program", maxText>>10)
 	}
 	return text, nil
 }

@@ -122,7 +122,7 @@ type probe struct {
 func (ps *Probes) Ask(ctx context.Context, clock task.Clock, what string, access func() ([]byte, error)) ([]byte, error) {
 	p := ps.begin(what, access)
 	if p == nil {
-		return nil, fmt.Errorf("%w: %d other file accesses hang already", errNoAnswer, maxHung)
+		return nil, fmt.Errorf("%w: %d other file operations are already blocked", errNoAnswer, maxHung)
 	}
 	select {
 	case <-p.done:

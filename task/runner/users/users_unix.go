@@ -63,7 +63,7 @@ func (u *User) may(info fs.FileInfo, right fs.FileMode) bool {
 
 // checkFolder returns an error if the user cannot enter the runner's folder, or could replace the node's files in it.
 func (u *User) checkFolder(dir string) error {
-	const hint = "Keep this node's data in a folder of root that others may pass through, for example: --data-dir /var/lib/lanjobs"
+	const hint = "Keep this node's data in a folder that root owns and other users may enter, for example: --data-dir /var/lib/lanjobs"
 	// Check only the folders above the data folder: the node itself sets the rights of the data folder and those below it.
 	if barred := firstParent(filepath.Dir(filepath.Dir(dir)), func(info fs.FileInfo) bool { return !u.may(info, 1) }); barred != "" {
 		return task.NewProblem(task.ErrInvalid, fmt.Sprintf("user %s may not enter %s, so its tasks could not reach their working directories in %s", u.Name, barred, dir), hint)

@@ -41,7 +41,7 @@ func (w *Workspace) MakeResultDirs() {
 	}
 }
 
-var errNotOwn = errors.New("the file belongs to another user than the one who runs the task")
+var errNotOwn = errors.New("the file belongs to another user, not to the user who runs the task")
 
 // OpenFile opens a file or folder in the task's directory, provided that the task's user owns it.
 func (w *Workspace) OpenFile(name string) (*os.File, error) {
@@ -106,7 +106,7 @@ func (w *Workspace) SaveNow(ctx context.Context, c Carrier, names []string) erro
 
 func (w *Workspace) save(ctx context.Context, c Carrier, names []string, final bool) error {
 	if names = slices.Compact(slices.Sorted(slices.Values(names))); len(names) > task.MaxResults {
-		return invalid("%d results are more than the %d that a shard may have; put them into an archive", len(names), task.MaxResults)
+		return invalid("the task has %d result files, but at most %d are allowed; put them into an archive", len(names), task.MaxResults)
 	}
 	var results []task.File
 	seen := map[string]fs.FileInfo{}
