@@ -220,8 +220,8 @@ func (w *smallWorld) shape() []byte {
 	return b
 }
 
-// This test simulates every order of events for one lease and its successor, with arbitrary message delays. Runs without faults last
-// until the lease ends; runs with faults are as long as the test's time allows. Nothing is random.
+// This test simulates every order of events for one lease and its successor, with arbitrary message delays. Runs with more faults cover
+// fewer clock ticks, to limit the test's time.
 func TestEveryHistoryOfASmallWorld(t *testing.T) {
 	all := []bounds{
 		{ticks: 4, faults: 0, leaderRate: 1.1, holderRate: 1},

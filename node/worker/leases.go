@@ -254,7 +254,6 @@ func (l *leases) setDeferred(t task.Token, wait task.Millis) bool {
 	return a != nil
 }
 
-// get returns the attempt with a lease token, or nil if there is none.
 func (l *leases) get(t task.Token) *attempt {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -37,7 +37,7 @@ type logCopier struct {
 	// The fields below need no mutex, because only one goroutine uses them.
 	sentTo task.NodeID
 	copied map[task.ExecutionID]output.Copied
-	look   time.Duration // when the logs of running attempts are copied next, on the awake clock
+	look   time.Duration // when the logs of running attempts are copied next, by Clock.Awake
 }
 
 func newLogCopier(c *Config, l *leases) *logCopier {

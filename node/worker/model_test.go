@@ -269,8 +269,8 @@ func (m *model) atGrant(s *gshard) {
 	}
 }
 
-// judge fails the test if an execution still acts after the granter has ended its lease. A machine that just woke has 250 ms to kill the
-// task, but must not treat the lease as valid meanwhile.
+// judge fails the test if a task still acts after the leader has ended its lease. A machine that just woke has 250 ms to kill the task,
+// but must not treat the lease as valid meanwhile.
 func (m *model) judge(n *node, a *task.Assignment, when string) {
 	if !n.runs() {
 		return

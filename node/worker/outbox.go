@@ -37,7 +37,7 @@ type delivery struct {
 	stored   bool // the worker has written this report, or the task's defer request, to disk
 	alone    bool // the leader refused a batch with this report, so it is retried alone
 	retry    backoff
-	ready    time.Duration // earliest time for the next retry, on the awake clock
+	ready    time.Duration // earliest time for the next retry, by Clock.Awake
 	settled  time.Duration // the report is delayed until then, in case the task reboots the machine; 0 for no delay
 }
 

@@ -112,9 +112,9 @@ func (r *renewer) renew(ctx context.Context, f *renewal) {
 // not. If the process was frozen (stopped, swapped out, or in a paused container), both clocks have advanced and a timer fires
 // late.
 type gapWatch struct {
-	boot  task.Boot     // the boot clock at the last check
-	awake time.Duration // the awake clock at the last check
-	until time.Duration // when the next check is expected, on the awake clock
+	boot  task.Boot     // time since boot at the last check, including sleep
+	awake time.Duration // time since boot at the last check, excluding sleep
+	until time.Duration // when the next check is expected, by Clock.Awake
 	slept time.Duration // how long the machine slept between the last two checks
 }
 

@@ -34,7 +34,7 @@ type Hold struct {
 // Inhibitor keeps this machine awake. SystemInhibitor returns the implementation for this operating system.
 type Inhibitor interface {
 	Take() (*Hold, error)
-	// Check returns an error if the machine is known to be impossible to keep awake. Take may fail even if Check succeeds.
+	// Check returns an error if the machine cannot be kept awake. It takes no lock, so Take may still fail.
 	Check() error
 }
 
@@ -132,9 +132,9 @@ func (a *Awake) Run(ctx context.Context) error {
 type holder struct {
 	hold    *Hold
 	idled   bool          // no task is running
-	idle    time.Duration // when the last task ended, on the awake clock
+	idle    time.Duration // when the last task ended, by Clock.Awake
 	refused error
-	retry   time.Duration // when to request the sleep inhibitor again after a refusal, on the awake clock
+	retry   time.Duration // when to request the sleep inhibitor again after a refusal, by Clock.Awake
 }
 
 func (h *holder) release() {

@@ -20,20 +20,20 @@ type attempt struct {
 	record      *record
 	assignment  task.Assignment // includes the checkpoint that was current when the attempt or the node started
 	deadlines   task.Deadlines
-	link        *link                // connection to the attempt's guard; nil before the start and after the guard died
-	deadJournal *guard.JournalWriter // the journal of the attempt's guard, if that guard has died
-	handed      task.Boot            // when the attempt was sent to the guard
-	started     bool                 // the guard has started the task's process
+	link        *link                // connection to the attempt's guard process; nil before the start and after the guard died
+	deadJournal *guard.JournalWriter // the journal file that lists this attempt, if its guard process has died
+	handed      task.Boot            // when the attempt was sent to the guard process
+	started     bool                 // the task's process was started
 	pid         int
 	pidHeard    task.Boot // when the node learned the pid; used to detect that the pid was reused
 	stop        task.StopReason
 	stopKill    task.Boot // when the grace period of a stop ends and the task must be killed
-	killing     bool      // the node is killing the task itself, because the guard did not
+	killing     bool      // the node is killing the task itself, because the guard process did not
 	shortened   bool      // Shorten was called, so renewals no longer extend the deadlines
 	ended       bool
 	over        bell.Bell // notifies readers of the log when the attempt ends
 	exit        *guard.Exit
-	outcome     *task.Outcome // set if the attempt ended before it was sent to the guard
+	outcome     *task.Outcome // set if the attempt ended before it was sent to the guard process
 	abort       func()        // cancels the transfer of the attempt's files; may be nil
 	endpoint    *endpoint.Endpoint
 }
@@ -190,7 +190,7 @@ func (r *Runner) Shorten(x task.ExecutionID, d task.Deadlines) {
 	a.send(guard.Message{Op: guard.OpShort, Deadlines: &d})
 }
 
-// send sends a message about the attempt to its guard, if it has one. The caller holds Runner.mu.
+// send sends a message about the attempt to its guard process, if it has one. The caller holds Runner.mu.
 func (a *attempt) send(m guard.Message) {
 	if m.X = a.x; a.link != nil {
 		_ = a.link.out.Send(&m) // Runner.listen handles a broken connection

@@ -26,7 +26,7 @@ type backstop struct {
 const (
 	backstopLate = 20 * time.Millisecond  // delay after a task's SIGKILL deadline, which is at least 66 ms before its lease ends
 	stopLate     = 500 * time.Millisecond // delay after the end of a task's grace period
-	reportLate   = 2 * time.Second        // how long the node waits for the guard to report a task that the node has killed
+	reportLate   = 2 * time.Second        // how long the node waits for the guard process to report a task that the node has killed
 )
 
 // run checks the deadlines periodically while a task runs. A timer for each deadline would be late, because timers stop while the machine
@@ -43,7 +43,7 @@ func (b *backstop) run() {
 	}
 }
 
-// killOverdue kills the attempts that their guard should have killed. It returns the deadline of each running attempt.
+// killOverdue kills the attempts that their guard process should have killed. It returns the deadline of each running attempt.
 func (b *backstop) killOverdue(now task.Boot) map[task.ExecutionID]task.Boot {
 	r := b.runner
 	running := map[task.ExecutionID]task.Boot{}
@@ -94,7 +94,7 @@ func (b *backstop) killForGuard(a *attempt) {
 	}
 }
 
-// pollInterval is how often the node reads the boot clock while a task runs, as the guard does.
+// pollInterval is how often the node reads the boot clock while a task runs, as the guard process does.
 const pollInterval = 100 * time.Millisecond
 
 func deadlineFile(dir string) string { return filepath.Join(dir, "deadlines") }

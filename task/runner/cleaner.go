@@ -26,7 +26,7 @@ type cleaner struct {
 	others    *setup.OtherUsers
 	trash     bell.Queue[task.ExecutionID] // attempts whose files are to be removed
 	clearing  sync.WaitGroup               // goroutines that remove task directories owned by other users
-	nextSweep atomic.Int64                 // earliest time for the next removal of old logs, on the awake clock
+	nextSweep atomic.Int64                 // earliest time for the next removal of old logs, by Clock.Awake
 }
 
 // keepLogBytes limits the total size of the logs of ended attempts.
@@ -87,7 +87,7 @@ func (c *cleaner) remove(ctx context.Context, x task.ExecutionID) {
 	complain(errors.Join(errs...))
 }
 
-// findOld removes the files of attempts and guards that the runner does not know.
+// findOld removes the files of attempts and guard processes that the runner does not know.
 func (c *cleaner) findOld(known func(task.ExecutionID) bool) error {
 	attempts := filepath.Join(c.cfg.Dir, "attempt")
 	entries, err := os.ReadDir(attempts)

@@ -22,11 +22,11 @@ import (
 // guards starts guard processes and connects to them. It does not know which attempts they run.
 type guards struct {
 	cfg      *Config
-	groups   cgroup.Base // where guards create their control groups
+	groups   cgroup.Base // where guard processes create their control groups
 	starting sync.Mutex  // lets only one guard process start at a time; locked before Runner.mu
 }
 
-// build returns an id of the lanjobs binary, made from its size and modification time. A new binary gets a new guard.
+// build returns an id of the lanjobs binary, made from its size and modification time. A new binary gets a new guard process.
 func (g *guards) build() string {
 	info, err := os.Stat(g.cfg.Exe)
 	if err != nil {
@@ -35,7 +35,7 @@ func (g *guards) build() string {
 	return fmt.Sprintf("%x-%x", info.Size(), info.ModTime().UnixNano())
 }
 
-// start starts a guard that outlives this process. It returns the guard's id when the guard accepts connections.
+// start starts a guard process that outlives the node. It returns the guard's id when the guard accepts connections.
 func (g *guards) start(build string) (string, error) {
 	var b [4]byte
 	_, _ = rand.Read(b[:]) // rand.Read never fails
@@ -57,10 +57,10 @@ func (g *guards) start(build string) (string, error) {
 	err = cmd.Start()
 	_ = stdout.Close()
 	if err != nil {
-		_ = os.Remove(logFile.Name()) // the guard has written nothing to its log
+		_ = os.Remove(logFile.Name()) // the guard process has written nothing to its log
 		return "", err
 	}
-	// Reap the guard when it exits. Close does not wait for this goroutine, because the guard outlives the node.
+	// Reap the guard process when it exits. Close does not wait for this goroutine, because the guard outlives the node.
 	go func() { _ = cmd.Wait() }()
 	if err := ready.SetReadDeadline(g.cfg.Clock.Wall().Add(guard.StartTimeout)); err != nil && !errors.Is(err, os.ErrNoDeadline) {
 		return "", err

@@ -68,7 +68,7 @@ func killStrays(prefix string, keep func(task.ExecutionID) bool) (int, error) {
 	return n, nil
 }
 
-// detached starts the guard in a session of its own, so that signals to the node's terminal or group do not reach it.
+// detached starts the guard process in a session of its own, so that signals to the node's terminal or group do not reach it.
 func detached() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setsid: true} }
 
 // peerPid returns the id of the process that listens at the other end of a unix socket, or 0 if it is unknown.

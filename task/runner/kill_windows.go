@@ -25,12 +25,12 @@ func killTargets(targets []target, guard int, _ map[int]bool) (int, error) {
 	return 0, nil
 }
 
-// killStrays does nothing: processes do not outlive their guard, see killTargets.
+// killStrays does nothing on Windows, which kills all tasks when their guard process exits.
 func killStrays(string, func(task.ExecutionID) bool) (int, error) { return 0, nil }
 
 func peerPid(net.Conn) int { return 0 }
 
-// detached starts the guard with an invisible console of its own. Commands share it, so that CTRL_BREAK reaches them.
+// detached starts the guard process with an invisible console of its own. Commands share it, so that CTRL_BREAK reaches them.
 func detached() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{CreationFlags: windows.CREATE_NO_WINDOW | windows.CREATE_NEW_PROCESS_GROUP}
 }

@@ -31,7 +31,7 @@ func (r *Runner) takeOver(id string) error {
 	return nil
 }
 
-// connect connects to a guard, registers its attempts and starts to handle its messages.
+// connect connects to a guard process, registers its attempts and starts to handle its messages.
 func (r *Runner) connect(id string, timeout time.Duration) (*link, error) {
 	l, held, err := r.guards.connect(id, timeout)
 	if err != nil {
@@ -57,7 +57,7 @@ func (r *Runner) connect(id string, timeout time.Duration) (*link, error) {
 	return l, nil
 }
 
-// reattach registers an attempt that a guard has reported. The caller holds mu.
+// reattach registers an attempt that a guard process has reported. The caller holds mu.
 func (r *Runner) reattach(l *link, m *guard.Message) {
 	a := r.attempts[m.X]
 	if a == nil {
@@ -90,7 +90,7 @@ func (r *Runner) restore(x task.ExecutionID, blob []byte) *attempt {
 	return a
 }
 
-// listen handles the messages of a guard until the connection ends. If it ends unexpectedly, listen reconnects.
+// listen handles the messages of a guard process until the connection ends. If it ends unexpectedly, listen reconnects.
 func (r *Runner) listen(l *link) {
 	for {
 		m, err := guard.ReadFrame(l.in)

@@ -65,7 +65,7 @@ func newRecord(a *task.Assignment, spec *task.Spec, node, dir string) (*record, 
 	return r, stage, nil
 }
 
-// preparer creates everything that an attempt needs before its guard can start it.
+// preparer creates everything that an attempt needs before its guard process can start it.
 type preparer struct {
 	cfg      *Config
 	base     []task.KV // environment of every command, see setup.BaseEnv

@@ -28,7 +28,7 @@ import (
 
 type Config struct {
 	Dir string // folder of the runner; the lock on the node's data folder ensures that only one runner uses it
-	Exe string // path of this binary, for the guard and for lanjobs commands in tasks
+	Exe string // path of this binary, for the guard process and for lanjobs commands in tasks
 	// NodeDir is the data folder of the node, with the socket for lanjobs commands in a task; "" if there is none.
 	NodeDir  string
 	NodeName string
@@ -36,7 +36,7 @@ type Config struct {
 	Log      *slog.Logger
 	Backend  endpoint.Backend  // answers the requests of tasks
 	Carrier  workspace.Carrier // transfers the input and result files of tasks
-	// GuardIdle is how long a guard without tasks waits for a node before it exits; 1 minute if 0.
+	// GuardIdle is how long a guard process without tasks waits for a node before it exits; 1 minute if 0.
 	GuardIdle time.Duration
 	// RunAs is the user of tasks whose job names none; "" = the node's own. Jobs may name the users in AllowUsers. users.Check says whether
 	// the node can run tasks as these users.
@@ -93,7 +93,7 @@ type Runner struct {
 
 	mu       sync.Mutex
 	attempts map[task.ExecutionID]*attempt
-	links    map[string]*link // connections to the running guards, by guard id
+	links    map[string]*link // connections to the running guard processes, by guard id
 	closed   bool
 }
 
@@ -254,7 +254,7 @@ func (r *Runner) Close() error {
 // the reason.
 func (r *Runner) Limits() string { return r.guards.groups.String() }
 
-// limitsHere returns where guards create control groups and which limits these support. It logs the unsupported ones.
+// limitsHere returns where guard processes create control groups and which limits these support. It logs the unsupported ones.
 func limitsHere(cfg Config) cgroup.Base {
 	if cfg.NoCgroups {
 		return cgroup.Base{Why: "control groups are switched off"}

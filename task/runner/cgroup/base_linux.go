@@ -15,7 +15,7 @@ import (
 	"lanjobs/task/runner/files"
 )
 
-// nodeGroup is the control group into which the node moves itself and its guards.
+// nodeGroup is the control group into which the node moves itself and its guard processes.
 const nodeGroup = "lanjobs-node"
 
 // OpenBase finds the parent of the control groups that guards create, and enables resource limits below it.
@@ -136,7 +136,7 @@ func delegated(dir string) bool {
 	return false
 }
 
-// RemoveDead removes the empty control groups of dead guards. It skips the groups of running guards, which are locked.
+// RemoveDead removes the empty control groups of dead guard processes. It skips the groups of running guards, which are locked.
 func (b Base) RemoveDead() {
 	if b.Dir == "" {
 		return

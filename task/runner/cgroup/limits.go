@@ -20,7 +20,7 @@ const maxProcesses = 16384
 // limitsEnforced tells users that a machine enforces all resource limits (NodeInfo.Limits).
 const limitsEnforced = "cgroup"
 
-// Base describes the parent of the control groups that guards create, and the resources that it can limit.
+// Base describes the parent of the control groups that guard processes create, and the resources that it can limit.
 type Base struct {
 	Dir         string   // path of the control group, or "" if the system has none
 	Controllers []string // the usable controllers among memory, cpu and pids

@@ -20,7 +20,7 @@ import (
 // A nil Pool and a nil Group are valid. The guard then finds a task's processes by searching the process list.
 type Pool struct {
 	Dir     string
-	lock    int  // descriptor that locks Dir while the guard runs
+	lock    int  // descriptor that locks Dir while the guard process runs
 	limited bool // control groups with resource limits can be created
 	mu      sync.Mutex
 	free    []*Group

@@ -32,7 +32,7 @@ type Config struct {
 	URL         string      // on Windows, the endpoint's address before the node restarted; "" for a new task
 	Secret      string      // Windows: the token that requests must have
 	Resumed     bool        // the node has restarted since the task started
-	SignOfLife  func()      // called when the task reports progress or saves a checkpoint, which its guard cannot see
+	SignOfLife  func()      // called when the task reports progress or saves a checkpoint, which its guard process cannot see
 	SaveResults func(ctx context.Context, names []string) error
 }
 
@@ -52,7 +52,7 @@ type Endpoint struct {
 
 	mu        sync.Mutex
 	closed    bool
-	conns     map[net.Conn]time.Duration // when each connection became idle, on the awake clock; 0 while it is busy
+	conns     map[net.Conn]time.Duration // when each connection became idle, by Clock.Awake; 0 while it is busy
 	throttled bool                       // progress was sent less than a second ago, so newer progress waits
 	progress  *string
 }

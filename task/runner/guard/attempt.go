@@ -18,13 +18,13 @@ type attempt struct {
 	x         task.ExecutionID
 	launch    Launch
 	record    []byte
-	noted     <-chan struct{} // closed when the attempt is in the journal; the command starts only after that
+	noted     <-chan struct{} // closed when the attempt is recorded on disk; the command starts only after that
 	deadlines task.Deadlines
 	fork      uint64 // sequence number of the fork that started the command
 	pid       int
 	began     task.Boot
 	timeoutAt task.Boot     // when the job's timeout stops the task; 0 if there is no timeout
-	heard     time.Duration // time of the task's last output, progress or checkpoint, on the awake clock
+	heard     time.Duration // time of the task's last output, progress or checkpoint, by Clock.Awake
 	stop      stopping
 	done      part
 	status    Exit  // exit status of the command's first process
@@ -37,7 +37,7 @@ type attempt struct {
 	group     *cgroup.Group
 }
 
-// stopping records the guard's progress in stopping an attempt.
+// stopping records why an attempt is being stopped and when it must be killed.
 type stopping struct {
 	reason  task.StopReason // why the task was told to stop, or "" if it was not
 	killAt  task.Boot       // when to kill the task, even if its lease is renewed
@@ -56,7 +56,7 @@ const (
 	partAll = partMain | partTree | partOut | partErr
 )
 
-// act says whether the guard must send SIGTERM or SIGKILL to a task.
+// act says whether the guard process must send SIGTERM or SIGKILL to a task.
 type act uint8
 
 const (
@@ -85,7 +85,7 @@ func (a *attempt) due(now task.Boot) (act, task.StopReason) {
 	return actNone, ""
 }
 
-// nextDue returns the next time at which the guard must send a signal to the task.
+// nextDue returns the next time at which the guard process must send a signal to the task.
 func (a *attempt) nextDue() task.Boot {
 	next := a.deadlines.Kill
 	if a.stop.reason != "" {
@@ -186,7 +186,7 @@ func (g *guard) killUntilGone(a *attempt) {
 			if wide {
 				break
 			}
-			wide = true // search once more, also outside the guard's descendants
+			wide = true // search once more, among all processes of the machine
 			continue
 		}
 		if !reported && g.clock.Awake()-begin > killTimeout {
@@ -259,7 +259,7 @@ func (g *guard) finish(a *attempt) {
 		rec.Limit = a.launch.Timeout
 	}
 	if rec.Reason == "" && rec.Signal == 9 && now >= a.deadlines.Kill {
-		rec.Reason = task.StopLeaseLost // the node killed the task at its deadline before the guard did
+		rec.Reason = task.StopLeaseLost // the node killed the task at its deadline before the guard process did
 	}
 	if rec.Reason == "" && (rec.Signal == 9 || rec.Code == 128+9) {
 		rec.OOM = g.oom.risen()
@@ -284,7 +284,7 @@ func leftoverNote(programs []string) string {
 		"without & at its end, or start it with the service manager of the machine]\n", strings.Join(programs[:min(len(programs), 5)], ", "))
 }
 
-// stopAll stops all attempts after a SIGTERM, because the machine shuts down or a person stops the guard.
+// stopAll stops all attempts after a SIGTERM, because the machine shuts down or a person stops the guard process.
 func (g *guard) stopAll() {
 	g.mu.Lock()
 	defer g.mu.Unlock()

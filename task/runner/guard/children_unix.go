@@ -19,7 +19,7 @@ import (
 	"lanjobs/task/runner/process"
 )
 
-// prepareProcess closes inherited files and resets the guard's directory and limits, because commands inherit them.
+// prepareProcess closes inherited files and resets the working directory and limits, because commands inherit them.
 func prepareProcess(log *slog.Logger) error {
 	process.EachInherited(func(fd int) { _ = unix.Close(fd) })
 	if err := os.Chdir("/"); err != nil {

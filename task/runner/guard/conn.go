@@ -18,7 +18,7 @@ func (g *guard) accept(l net.Listener, hello *Hello) {
 	for {
 		conn, err := l.Accept()
 		if errors.Is(err, net.ErrClosed) {
-			return // the guard is ending
+			return // this process is exiting
 		}
 		if err != nil { // for example, too many files are open or the client has disconnected
 			// Keep accepting connections. A restarted node that cannot connect assumes that this process hangs.
@@ -113,7 +113,7 @@ func (g *guard) take(from *Outbox, m *Message) *attempt {
 	a := &attempt{x: m.X, launch: *m.Launch, record: m.Blob, deadlines: *m.Deadlines}
 	g.held[a.x] = a
 	g.running++
-	if !g.watching { // start checking deadlines, unless the guard already does
+	if !g.watching { // start the loop that checks deadlines, unless it is running
 		g.watching = true
 		bell.Wake(g.wake)
 	}

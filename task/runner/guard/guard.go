@@ -31,7 +31,7 @@ type guard struct {
 	null   *os.File
 	cgroup *cgroup.Pool // nil if control groups are not available
 
-	changed chan struct{} // signals that the guard may have become idle
+	changed chan struct{} // signals that the guard process may have become idle
 	wake    chan struct{} // signals that the deadlines must be checked
 	stale   chan struct{} // signals that incomplete log lines may need flushing
 
@@ -43,7 +43,7 @@ type guard struct {
 	killers  int  // number of goroutines that are killing processes
 	journal  *JournalWriter
 	node     nodeConn
-	closing  bool // the guard has received SIGTERM and starts no more tasks
+	closing  bool // the guard process has received SIGTERM and starts no more tasks
 	oom      memoryKills
 }
 
@@ -54,7 +54,7 @@ type nodeConn struct {
 	bye bool    // the node has announced that it is stopping
 }
 
-// Config holds the command line arguments of the guard.
+// Config holds the command line arguments of the guard process.
 type Config struct {
 	Dir, Id, Build, Socket string
 	Idle                   time.Duration
@@ -137,7 +137,7 @@ func (g *guard) waitIdle() {
 		now := g.closing || g.node.bye
 		patience := g.cfg.Idle
 		if !g.node.met {
-			patience = max(patience, StartTimeout) // the node that started this guard is about to connect
+			patience = max(patience, StartTimeout) // the node that started this guard process is about to connect
 		}
 		g.mu.Unlock()
 		switch {
@@ -183,5 +183,5 @@ func Main(args []string) int {
 	return 0
 }
 
-// StartTimeout is how long the start of a guard may take. Most of that time loads the binary.
+// StartTimeout is how long a guard process may take to start. Loading the binary takes most of that time.
 const StartTimeout = 20 * time.Second

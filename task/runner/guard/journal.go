@@ -47,7 +47,7 @@ func CreateJournal(path string, h *Hello) (*Journal, error) {
 	return j, j.append(j.head)
 }
 
-// OpenJournal reads the journal of a dead guard and opens it for writing. It removes an incomplete last line.
+// OpenJournal reads the journal of a dead guard process and opens it for writing. It removes an incomplete last line.
 func OpenJournal(path string) (*Journal, *Hello, error) {
 	j, h, err := ReadJournal(path)
 	if err != nil {
@@ -59,7 +59,7 @@ func OpenJournal(path string) (*Journal, *Hello, error) {
 	return j, h, j.reopen()
 }
 
-// ReadJournal reads the complete lines of a journal. Its guard may still be writing to it.
+// ReadJournal reads the complete lines of a journal file, to which a guard process may still be writing.
 func ReadJournal(path string) (*Journal, *Hello, error) {
 	data, err := os.ReadFile(path)
 	data = data[:bytes.LastIndexByte(data, '\n')+1]
@@ -129,7 +129,6 @@ func (j *Journal) append(line []byte) error {
 	return err
 }
 
-// reopen opens the journal file for appending, unless it is already open.
 func (j *Journal) reopen() (err error) {
 	if j.file == nil {
 		j.file, err = os.OpenFile(j.path, os.O_WRONLY|os.O_APPEND, 0o600)

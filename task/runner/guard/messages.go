@@ -52,7 +52,7 @@ type Message struct {
 	Blob      []byte           `json:"-"`
 }
 
-// Launch holds all that the guard needs to run one command.
+// Launch holds all that the guard process needs to run one command.
 type Launch struct {
 	Path      string      `json:"path"` // absolute path of the program
 	Args      []string    `json:"args"` // the arguments, including the program name
@@ -66,19 +66,19 @@ type Launch struct {
 	StallTimeout task.Millis   `json:"stall_timeout,omitempty"`
 	Limits       cgroup.Limits `json:"limits,omitzero"`
 	Granted      int64         `json:"granted"` // when the lease was granted, in Unix milliseconds of cluster time
-	// User is the user that the command runs as; nil = the user of the guard.
+	// User is the user that the command runs as; nil = the user of the guard process.
 	User *users.User `json:"user,omitempty"`
 }
 
 // Hello is the first message from a guard process to the node. It identifies the guard.
 type Hello struct {
 	ID     string `json:"id"`
-	Build  string `json:"build"` // identifies the guard's binary
+	Build  string `json:"build"` // identifies the lanjobs binary that the guard process runs
 	Pid    int    `json:"pid"`
 	Cgroup string `json:"cgroup,omitempty"`
 }
 
-// Exit says how a command ended. The guard writes it to the journal.
+// Exit says how a command ended. The guard process stores it on disk.
 type Exit struct {
 	Code       int             `json:"code,omitempty"`
 	Signal     int             `json:"signal,omitempty"`

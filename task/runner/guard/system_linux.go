@@ -44,7 +44,7 @@ func oomKills() (uint64, bool) {
 	return n, err == nil
 }
 
-// commandAttr gives a command its own session and process group. The kernel kills the command if the guard dies.
+// commandAttr gives a command its own session and process group. The kernel kills the command if the guard process dies.
 func commandAttr(group *cgroup.Group, u *users.User) *syscall.SysProcAttr {
 	attr := &syscall.SysProcAttr{Setsid: true, Pdeathsig: syscall.SIGKILL, Credential: u.Credential()}
 	if group != nil {

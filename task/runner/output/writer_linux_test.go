@@ -12,7 +12,7 @@ import (
 func TestLogIsReadableAfterAPartialWrite(t *testing.T) {
 	dir := t.TempDir()
 	w := NewWriter(dir, "x1", sysclock.New(), 0)
-	kept := strings.Repeat("kept\n", 200_000) // keeps the file size limit below above the size of go test's own files
+	kept := strings.Repeat("kept\n", 200_000) // large, so that the file size limit does not affect go test's own files
 	w.Append(StreamOut, []byte(kept))
 	var usual syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_FSIZE, &usual); err != nil {

@@ -21,7 +21,7 @@ type Info struct {
 
 // Query tells Find how to recognize the processes of one attempt.
 type Query struct {
-	Guard int          // process of the guard, which becomes the parent of all orphans; 0 if it is dead
+	Guard int          // pid of the guard process, which adopts orphaned processes; 0 if it is dead
 	Main  int          // the command's first process, whose pid is also the id of its session and group; 0 if unknown
 	Mains map[int]bool // the first processes of all running commands
 	// Adopt also matches orphans that the guard process has adopted, unless another attempt owns them. Only the guard may set it.

@@ -11,7 +11,7 @@ import (
 	"lanjobs/task/runner/files"
 )
 
-// User is a user other than the node's own that tasks run as. It is sent to the guard as JSON.
+// User is a user other than the node's own that tasks run as. It is sent to the guard process as JSON.
 type User struct {
 	Name   string   `json:"name"`
 	Home   string   `json:"-"`
