@@ -17,9 +17,8 @@ const (
 	// restartLease is how long a lease lasts after its node has stopped: long enough for a restart and a leader election. If the
 	// node does not renew the lease by then, the guard process stops the task and another machine gets the shard.
 	restartLease = task.Minute
-	// turnTime delays reporting a task's end in a stage that runs on all machines, a few at a time. A task that reboots its
-	// machine exits before the machine goes down, and the next machine must not start yet. The delay is at most a quarter of the
-	// lease.
+	// turnTime delays reporting a task's end in a stage that runs on all machines, a few at a time. A task that reboots its machine exits
+	// before the machine goes down, and the next machine must not start yet. It is at most a quarter of the lease.
 	turnTime = 5 * time.Second
 )
 

@@ -8,8 +8,7 @@ import (
 	"lanjobs/task/wire"
 )
 
-// notes stores two things that must survive a restart of the node: unsent reports of ended attempts, and `lanjobs task defer`
-// requests.
+// notes stores unsent reports of ended attempts and `lanjobs task defer` requests, so that they survive a restart.
 type notes struct {
 	store Store
 	log   *slog.Logger
@@ -63,8 +62,7 @@ func (n *notes) keepDeferral(a *task.Assignment, wait task.Millis) error {
 	return n.store.Put(map[string][]byte{noteKey(a.Token): wire.Append(nil, &r)})
 }
 
-// load reads unsent reports and `lanjobs task defer` requests from disk after a restart. It removes obsolete and unreadable
-// records.
+// load reads unsent reports and `lanjobs task defer` requests from disk. It removes obsolete and unreadable records.
 func (r *reporter) load() error {
 	records, err := r.notes.store.All()
 	if err != nil {

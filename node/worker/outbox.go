@@ -29,8 +29,7 @@ const (
 	turnsPassed              // send the report at once, because the node will not be back soon
 )
 
-// delivery is a report that waits for the leader's acknowledgement. Only the goroutine that is sending it may change its bool
-// fields.
+// delivery is a report that waits for the leader's acknowledgement. Only the goroutine that sends it may change its flags.
 type delivery struct {
 	report   task.Report
 	recorded bool // the runner has stored on disk how the attempt ended

@@ -81,8 +81,7 @@ func (r *renewals) release(f *renewal) {
 	}
 }
 
-// overdue records that a renewal request has timed out, as a failure for each lease that was due. A late response is still
-// accepted.
+// overdue counts a timed-out renewal request as a failure for each lease that was due. A late response is still accepted.
 func (r *renewals) overdue(f *renewal, now task.Boot) {
 	r.leases.mu.Lock()
 	defer r.leases.mu.Unlock()

@@ -108,9 +108,8 @@ func (r *renewer) renew(ctx context.Context, f *renewal) {
 	r.stopper.obey(reply.Orders)
 }
 
-// gapWatch detects that this process did not run for a while. If the machine slept, Clock.Boot has advanced but Clock.Awake has
-// not. If the process was frozen (stopped, swapped out, or in a paused container), both clocks have advanced and a timer fires
-// late.
+// gapWatch detects that this process did not run for a while. If the machine slept, Clock.Boot has advanced but Clock.Awake has not. If
+// the process was frozen (stopped, swapped out, or in a paused container), both have advanced and timers fire late.
 type gapWatch struct {
 	boot  task.Boot     // time since boot at the last check, including sleep
 	awake time.Duration // time since boot at the last check, excluding sleep

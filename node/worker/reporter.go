@@ -72,8 +72,7 @@ func (r *reporter) finished(t task.Token) {
 
 // known returns the sorted lease tokens of this node's attempts and unacknowledged reports.
 func (r *reporter) known() []task.Token {
-	// Read the leases before the queued reports. An ending attempt queues its report before it drops its lease, so none is
-	// missed.
+	// Read the leases first. An ending attempt queues its report before it drops its lease, so none is missed.
 	all := append(r.leases.tokens(), r.outbox.tokens()...)
 	slices.Sort(all)
 	return slices.Compact(all)

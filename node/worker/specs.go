@@ -50,8 +50,7 @@ func (s *specs) cached(key string) *task.Spec {
 	return nil
 }
 
-// get returns an attempt's job spec, and fetches it if it is not cached. Concurrent callers share one fetch. Errors are not
-// cached.
+// get returns an attempt's job spec, and fetches it if necessary. Concurrent callers share one fetch. Errors are not cached.
 func (s *specs) get(ctx context.Context, a *task.Assignment, fetch func(context.Context, task.JobID) (*task.Spec, int, error)) (*task.Spec, error) {
 	key := specKey(a)
 	spec, err, _ := s.fetches.Do(key, func() (any, error) {

@@ -129,9 +129,8 @@ func (l *leases) fence(a *attempt, now task.Boot) []stopOrder {
 	return nil
 }
 
-// handOver marks the attempts that keep running while the node restarts. It returns earlier deadlines for them, so that other
-// machines take over soon if the node stays down. A broadcast shard cannot move to another machine, so it keeps running with its
-// full lease.
+// handOver marks the attempts that keep running while the node restarts. It returns earlier deadlines for them, so that other machines
+// take over soon if the node stays down. A broadcast shard cannot move, so it keeps running with its full lease.
 func (l *leases) handOver(handlesStop map[task.Token]bool, now task.Boot) (short []extension, tokens []task.Token) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

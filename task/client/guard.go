@@ -48,8 +48,7 @@ func (c *Client) Guard(ctx context.Context, need time.Duration, argv []string) (
 	}
 }
 
-// guardInterval is how often `lanjobs task guard` asks the node whether the lease is valid. It is also the timeout of each
-// request.
+// guardInterval is how often `lanjobs task guard` asks the node about the lease. It is also each request's timeout.
 const guardInterval = 200 * time.Millisecond
 
 // stillHeld asks the node whether the lease is still valid. If the node does not answer, the last known deadline counts.

@@ -25,8 +25,7 @@ const (
 
 func SystemInhibitor() Inhibitor { return executionState{} }
 
-// executionState keeps Windows awake with SetThreadExecutionState. That setting ends with its thread, so each Hold has its own
-// thread.
+// executionState keeps Windows awake with SetThreadExecutionState. The setting is per thread, so each Hold has a thread.
 type executionState struct{}
 
 func (executionState) Check() error { return setThreadExecutionState.Find() }

@@ -38,9 +38,8 @@ type attempt struct {
 	endpoint    *endpoint.Endpoint
 }
 
-// handOverTimeout is how long the guard process may take to start an attempt. After that, the attempt's deadlines are no longer
-// extended. No other machine may run the shard until they have passed, because a hung guard could resume and still start the
-// attempt.
+// handOverTimeout is how long the guard process may take to start an attempt. After that, the attempt's deadlines are no longer extended.
+// No other machine may run the shard until they have passed, because a hung guard could still start the attempt.
 const handOverTimeout = 10 * time.Second
 
 // Start starts an attempt. It returns when the attempt is sent to its guard, or earlier if preparing it may take long. Exits reports how

@@ -72,8 +72,7 @@ func (a *attempt) overdue(now task.Boot) bool {
 	return now >= a.deadlines.Kill.Add(backstopLate) || a.started && a.stop != "" && now >= a.stopKill.Add(stopLate)
 }
 
-// killForGuard kills a task that the guard process failed to kill. If the guard then reports no exit, the node ends the attempt
-// itself.
+// killForGuard kills a task that the guard process failed to kill. If the guard does not report the exit, the node does.
 func (b *backstop) killForGuard(a *attempt) {
 	r := b.runner
 	r.mu.Lock()

@@ -79,8 +79,7 @@ func peerPid(conn net.Conn) (pid int) {
 	return pid
 }
 
-// kill sends SIGKILL to a guard process that does not answer. The kernel then kills its tasks, and the node can take over its
-// journal.
+// kill sends SIGKILL to a hung guard process. The kernel then kills its tasks, and the node can take over its journal.
 func (g *guards) kill(pid int) {
 	if pid <= 1 || pid == os.Getpid() {
 		return

@@ -10,9 +10,8 @@ import (
 	"lanjobs/task"
 )
 
-// killTargets kills tasks whose guard process hangs. It can kill only the first process of each task, because the guard holds the
-// Windows job objects. If the guard is dead, there is nothing to do: Windows has closed the job objects and killed their
-// processes.
+// killTargets kills tasks whose guard process hangs. It can kill only the first process of each task, because the guard holds the Windows
+// job objects. If the guard is dead, Windows has already killed its tasks.
 func killTargets(targets []target, guard int, _ map[int]bool) (int, error) {
 	if guard == 0 {
 		return 0, nil

@@ -130,8 +130,7 @@ func (r *Runner) handle(l *link, m *guard.Message) {
 	}
 }
 
-// retire disconnects from a guard process of an older lanjobs binary once it has no attempts, so that it can exit. The caller
-// holds mu.
+// retire disconnects from an outdated guard process that has no attempts left, so that it can exit. The caller holds mu.
 func (r *Runner) retire(l *link) {
 	if l.hello.Build == r.guards.build() {
 		return

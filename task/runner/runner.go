@@ -97,9 +97,8 @@ type Runner struct {
 	closed   bool
 }
 
-// Open returns a Runner that takes over the tasks from before the node restarted. It reconnects to their guard processes, kills
-// tasks whose guard is gone, and queues ended attempts for Runner.Exits. Afterwards only the attempts in Runner.Held have
-// processes.
+// Open returns a Runner that takes over the tasks from before the node restarted. It reconnects to their guard processes, kills tasks
+// whose guard is gone, and queues ended attempts for Runner.Exits. Afterwards only tasks in Runner.Held run.
 func Open(ctx context.Context, cfg Config) (*Runner, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err

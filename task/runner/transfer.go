@@ -48,9 +48,8 @@ func (a *attempt) succeeded(o task.Outcome) bool {
 	return o.End == task.EndExited && a.record.ExitCodes.Meaning(o.ExitCode) == task.ExitOK
 }
 
-// saveResults saves the result files of a successful task and returns the attempt's outcome. The worker renews the lease
-// meanwhile. Saving needs no deadline, because the task has exited and the cluster refuses results that arrive after the lease
-// has ended.
+// saveResults saves the result files of a successful task and returns the attempt's outcome. The worker renews the lease meanwhile.
+// Saving needs no deadline, because the task has exited and the cluster refuses results without a valid lease.
 func (r *Runner) saveResults(a *attempt, o task.Outcome) task.Outcome {
 	ctx, cancel := context.WithCancel(r.ctx)
 	defer cancel()

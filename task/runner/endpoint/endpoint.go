@@ -223,8 +223,7 @@ type Backend interface {
 	// Range returns the range of numbers that the shard must process. If cursor is not nil, it also tells the leader the first number that
 	// the task has not started.
 	Range(ctx context.Context, a *task.Assignment, cursor *int64, request task.RequestID) (task.ShardRange, error)
-	// Confirm renews the lease now and waits until a majority of the cluster has stored the renewal. `lanjobs task guard` uses
-	// it.
+	// Confirm renews the lease now and waits until a majority of the cluster has stored the renewal.
 	Confirm(ctx context.Context, a *task.Assignment) (task.Deadlines, error)
 	// Defer ends the attempt so that it is run again after wait, on another machine if possible.
 	Defer(ctx context.Context, a *task.Assignment, wait task.Millis) error
@@ -263,8 +262,7 @@ func writeProblem(w http.ResponseWriter, err error) {
 	_ = json.NewEncoder(w).Encode(p) // fails only if the client has disconnected
 }
 
-// statuses maps error codes to HTTP statuses. Task scripts treat 409 as a lost lease and stop, so a version conflict uses 412
-// instead.
+// statuses maps error codes to HTTP statuses. Task scripts treat 409 as a lost lease, so a version conflict uses 412.
 var statuses = map[string]int{
 	"stale_token": http.StatusConflict,
 	"conflict":    http.StatusPreconditionFailed,

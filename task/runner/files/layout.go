@@ -83,8 +83,7 @@ func checkPrivate(dir string) error {
 // NewSockets is the name of the private subfolder in which ListenUnix creates a socket before moving it into place.
 const NewSockets = "n"
 
-// socket is a Unix listener whose socket file was renamed. It overrides Close, because net.UnixListener would remove the old
-// path.
+// socket is a Unix listener whose socket file was renamed. It overrides Close, which would remove the old path.
 type socket struct {
 	*net.UnixListener
 	path string

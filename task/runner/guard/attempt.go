@@ -44,8 +44,7 @@ type stopping struct {
 	killing bool
 }
 
-// part is a bit set of an attempt's processes and output pipes. An attempt ends when its processes have exited and its pipes are
-// closed.
+// part is a bit set of an attempt's processes and output pipes. The attempt ends when all of these have ended.
 type part uint8
 
 const (

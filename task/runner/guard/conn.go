@@ -102,8 +102,7 @@ func (g *guard) notify(m *Message) {
 	}
 }
 
-// take registers a new attempt and queues its journal record, which must be on disk before the task starts. It ignores
-// duplicates.
+// take registers a new attempt and starts to record it on disk; the task waits for that write. It ignores duplicates.
 func (g *guard) take(from *Outbox, m *Message) *attempt {
 	g.mu.Lock()
 	defer g.mu.Unlock()

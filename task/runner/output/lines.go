@@ -9,8 +9,7 @@ import (
 	"lanjobs/task"
 )
 
-// maxTimedBytes limits one read of a log with timestamps, because a timestamp on each short line can multiply the response's
-// size.
+// maxTimedBytes limits one read of a log with timestamps, because they can make a log of short lines many times larger.
 const maxTimedBytes = 256 << 10
 
 // lines returns the lines of Data, each with where it begins in the stream and when it was printed.

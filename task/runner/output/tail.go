@@ -41,8 +41,7 @@ func Tail(dir string, x task.ExecutionID, n int) string {
 	return streamTail(dir, x, streamBoth, n-len(bad)) + bad
 }
 
-// maxRedrawn is how many bytes are read from the end of a log to find its last lines, which progress bar updates can make very
-// long.
+// maxRedrawn is how many bytes are read to find the last lines of a log, which progress bar updates can make very long.
 const maxRedrawn = 1 << 20
 
 // redrawn removes text that a terminal would no longer show, because a carriage return restarted its line. Otherwise thousands of states of

@@ -199,9 +199,8 @@ func utf8Locale(lang string) string {
 	return "C.UTF-8"
 }
 
-// DefaultPath returns a PATH with all standard program folders of a system, or "" on Windows, where PATH is always complete.
-// Service managers put only some of these folders in PATH, so the lanjobs service file lists them all, and a node adds any that
-// are missing.
+// DefaultPath returns a PATH with all standard program folders of a system, or "" on Windows, where PATH is always complete. Service
+// managers put only some of these folders in PATH, so lanjobs adds the rest.
 func DefaultPath(goos string) string {
 	switch goos {
 	case "windows":

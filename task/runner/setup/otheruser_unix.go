@@ -67,8 +67,7 @@ type helperResponse struct {
 // maxResponse limits the size of a response from another user's helper process, because that user can forge it.
 const maxResponse = 32 << 20
 
-// setUpTimeout is how long another user's helper process may take to prepare a command. accessTimeout also limits each file
-// access.
+// setUpTimeout is how long another user's helper process may take to prepare a command.
 const setUpTimeout = 6 * accessTimeout
 
 var (

@@ -25,8 +25,7 @@ import (
 type Carrier interface {
 	// Fetch downloads the input files of an attempt into its directory. If a file cannot be fetched, the error is an *Ended.
 	Fetch(ctx context.Context, w *Workspace) error
-	// Save stores result files and registers them with the cluster, which requires a valid lease. final means that the task has
-	// ended.
+	// Save stores result files in the cluster, which requires a valid lease. final means that the task has ended.
 	Save(ctx context.Context, w *Workspace, results []task.File, final bool) error
 }
 
@@ -40,8 +39,7 @@ func End(end task.End, wait task.Millis, format string, args ...any) error {
 	return &Ended{task.Outcome{End: end, Wait: wait, Message: task.OneLine(fmt.Sprintf(format, args...))}}
 }
 
-// Workspace is the private directory of one attempt. Its exported fields are saved on disk, so they survive a restart of the
-// node.
+// Workspace is the private directory of one attempt. Its exported fields are saved on disk and survive a restart.
 type Workspace struct {
 	Ref     task.ShardRef
 	Token   task.Token
