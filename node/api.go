@@ -22,7 +22,7 @@ import (
 	"lanjobs/transport"
 )
 
-// backend gives the API and other members access to this machine. It is a type of its own, so that machine has only the
+// backend gives the API and other members access to this machine. It is a separate type, so that the type machine has only the
 // methods that start and stop a node.
 type backend struct{ *machine }
 
@@ -112,7 +112,7 @@ func (m backend) Read(f func(*fsm.State)) { m.core.Ledger.Read(f) }
 // Standing implements view.Ledger.
 func (m backend) Standing() view.Standing {
 	c, out := m.core, m.status.excluded()
-	// A removed machine is no longer in Raft's configuration, but still shows its last state.
+	// A removed machine is no longer in Raft's configuration, but users can still read its last copy of the ledger.
 	_, applied, _ := c.Raft.Progress()
 	known := c.Raft.HasCopy() || out && applied > 0
 	return view.Standing{Leads: c.leader.Leading(), Leader: c.Raft.LeaderID(), Silence: c.Raft.Leaderless(), Fresh: !c.Raft.KnewLeader(), Copy: known, Out: out}

@@ -18,8 +18,8 @@ import (
 	"lanjobs/transport/join"
 )
 
-// browsers lets phones and wall displays use the dashboard on the cluster port. A browser logs in by a token and is a client of the cluster
-// from then on. It has no certificate, so its key is the hash of a secret cookie, and the API looks up its role at each request.
+// browsers serves the dashboard on the cluster port. A browser logs in with a token and becomes a client of the cluster. It has
+// no certificate, so the hash of a secret cookie identifies it. The API looks up its role at each request.
 type browsers struct {
 	site  http.Handler
 	api   *transport.APIClient

@@ -31,7 +31,7 @@ func newPhone(t *testing.T, addr string) *phone {
 	if err != nil {
 		t.Fatal(err)
 	}
-	unverified := &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, ForceAttemptHTTP2: true} // the person clicked through the warning
+	unverified := &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, ForceAttemptHTTP2: true} // like a user who accepts the certificate warning
 	t.Cleanup(unverified.CloseIdleConnections)
 	return &phone{t, &http.Client{Jar: jar, Transport: unverified}, "https://" + addr}
 }

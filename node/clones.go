@@ -25,12 +25,13 @@ type clones struct {
 	clock   task.Clock
 }
 
-// startCheckTimeout limits how long a starting node looks for clones and newer generations, because sleeping machines never respond.
+// startCheckTimeout limits how long a starting node waits for answers from other members, because sleeping machines never
+// respond.
 const startCheckTimeout = time.Second
 
-// refuse returns an error if another machine already runs under this node's id. It must be called before Raft starts and the node
-// registers, because registering would free the original's leases. Gossip may still list this node's previous run, so the other machine
-// must prove that it has this node's key.
+// refuse returns an error if another machine already runs under this node's id. Call it before Raft starts and the node
+// registers, because registering would end that machine's leases. The other machine must prove that it has this node's key,
+// because gossip may merely list this node's previous run.
 func (c *clones) refuse(ctx context.Context) error {
 	ctx, cancel := transport.WithTimeout(ctx, c.clock, startCheckTimeout)
 	defer cancel()
@@ -52,7 +53,7 @@ func (c *clones) refuse(ctx context.Context) error {
 	return asked.Wait()
 }
 
-// problem returns the error for the clone that started later.
+// problem returns the error that stops this node because another machine already runs under the same node id.
 func (c *clones) problem(addr string) *task.Problem {
 	return task.NewProblem(task.ErrConflict,
 		fmt.Sprintf("Another machine runs as this node %q already, at %s: one of the two data folders is a copy of the other. The node in %s started later, so it stays out of the cluster.", c.self.Name, addr, c.dataDir),
@@ -88,7 +89,7 @@ func (c *clones) answer(_ context.Context, from task.NodeID, q *transport.TwinRe
 	return &transport.TwinReply{Same: true, Out: out}, nil
 }
 
-// noteRefused adds a status notice on the original machine that a clone was refused.
+// noteRefused makes `lanjobs status` say that a clone of this node tried to start and was refused.
 func (c *clones) noteRefused(addr string) {
 	c.status.note(aboutClone, fmt.Sprintf("A copy of this machine's data folder was started at %s and refused. To make it a separate node, run there: lanjobs join MACHINE --replace", addr))
 }

@@ -64,7 +64,7 @@ type EventSink struct {
 
 // Founding holds the commands that the first leader of a new cluster must commit.
 type Founding struct {
-	Init *fsm.InitCluster // nil if the cluster already exists
+	Init *fsm.InitCluster // the command that creates the cluster; nil if the cluster exists
 	Done func()
 	// Replaces lists the nodes in a restored backup that this node replaces.
 	Replaces []task.NodeID
@@ -73,9 +73,9 @@ type Founding struct {
 // History says which generation of the cluster this node belongs to. Each recovery or restore starts a new generation.
 type History struct {
 	Generation uint64
-	// Other is called when a member of a different generation calls this node.
+	// Other is called when a calling member is in a different cluster generation, because one side has missed a recovery.
 	Other func(from task.NodeID, generation uint64)
-	// Begin is the first command of a leader after a recovery or restore; otherwise nil.
+	// Begin is the command that records a recovery or restore in the ledger. It is nil if there was none.
 	Begin *fsm.NewGeneration
 }
 
@@ -136,8 +136,8 @@ func NewCore(p Parts) (_ *Core, err error) {
 	return c, nil
 }
 
-// Run runs the worker, and the leader whenever this node is elected. It returns when ctx ends or a part fails. Running tasks continue under
-// the guard process.
+// Run runs the worker, and the leader whenever this node is elected. It returns when ctx ends or a part fails. Tasks keep
+// running, because the separate guard process supervises them.
 func (c *Core) Run(ctx context.Context) error {
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
@@ -198,7 +198,7 @@ func (c *Core) leadTerm(ctx context.Context, number uint64) {
 
 const retryFounding = time.Second
 
-// found commits the name, keys and first member of a new cluster. It retries until it succeeds or the term ends.
+// found creates a new cluster by committing its name, keys and first member. It retries until it succeeds or leadership is lost.
 func (c *Core) found(ctx context.Context) {
 	f := c.parts.Founding
 	if f.Init == nil {
@@ -229,7 +229,7 @@ func (c *Core) found(ctx context.Context) {
 // renewed records the duration of a lease renewal, as measured by the worker, in the metrics.
 func (c *Core) renewed(id task.NodeID, took time.Duration) {
 	name := ""
-	c.Ledger.Read(func(s *fsm.State) { name = s.Nodes.Get(id).Name() }) // only registered nodes renew leases
+	c.Ledger.Read(func(s *fsm.State) { name = s.Nodes.Get(id).Name() }) // Get cannot return nil, because only registered nodes renew leases
 	c.parts.Metrics.Renewed(name, took)
 	c.tally.Renewed(id, took)
 }
@@ -237,7 +237,7 @@ func (c *Core) renewed(id task.NodeID, took time.Duration) {
 // applied passes the events of an applied ledger entry to the alert counters and the audit log.
 func (c *Core) applied(events []task.Event) {
 	c.tally.Add(events)
-	c.parts.Events.Append(events) // last, because the sink may reuse the memory of the events
+	c.parts.Events.Append(events) // must come last, because the events may be overwritten afterwards
 }
 
 // facts returns the data that alert rules need in addition to the ledger.
@@ -361,7 +361,7 @@ func (c *Core) load() task.Load {
 	return l
 }
 
-// diskRunner wraps a Runner and reports each start to the disk monitor.
+// diskRunner wraps a Runner, so that the disk is checked whenever a task fails to start.
 type diskRunner struct {
 	worker.Runner
 	disk *disk.Monitor

@@ -55,7 +55,7 @@ func (m backend) Doctor(ctx context.Context) *task.DoctorView {
 		asked := m.membersFromLeader(ctx)
 		m.addMembers(f.Node, asked)
 		f.Node.Peers = m.checkPeers(ctx, asked)
-		for i := range f.Node.Voters { // a voter that doctor just failed to reach counts as silent, whatever gossip says
+		for i := range f.Node.Voters { // a voter that failed the connection test counts as unreachable, even if gossip lists it as alive
 			v := &f.Node.Voters[i]
 			v.Answers = v.Answers && !slices.ContainsFunc(f.Node.Peers, func(p doctor.Peer) bool { return p.Name == v.Name && (p.Err != nil || p.Disk != "") })
 		}
@@ -165,7 +165,7 @@ func (m backend) answerProbe(ctx context.Context, from task.NodeID, _ *transport
 	for _, a := range m.net.Dialer.Probe(ctx, from) {
 		probed := transport.ProbedAddr{Addr: a.Addr}
 		if op, ok := errors.AsType[*net.OpError](a.Err); ok {
-			probed.Err = op.Err.Error() // the report shows the address beside the error, so do not repeat it
+			probed.Err = op.Err.Error() // omit the address, which the doctor's report already shows
 		} else if a.Err != nil {
 			probed.Err = a.Err.Error()
 		}

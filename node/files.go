@@ -13,13 +13,14 @@ import (
 	"lanjobs/transport"
 )
 
-// openFiles opens the file store. It must be called before the runner opens, because the runner may save results at once.
+// openFiles opens the store for the files and results of jobs. Call it before opening the task runner, which may save results at
+// once.
 func (m *machine) openFiles() (err error) {
 	store, rules := filestore.Config{Dir: filepath.Join(m.cfg.DataDir, "files"), Cache: filestore.DefaultCache}, m.settings.Rules
 	if rules.FilesCache != nil {
 		store.Cache = *rules.FilesCache
 	}
-	if m.cfg.Embedded { // no later command can fetch files from a node inside `lanjobs run`
+	if m.cfg.Embedded { // delete the stored files when `lanjobs run` exits, because nobody can fetch them later
 		m.onClose(func() error { return os.RemoveAll(store.Dir) })
 	}
 	cfg := transfer.Config{Self: m.identity.NodeID, Store: store, Clock: m.cfg.Clock, Log: m.cfg.Log,

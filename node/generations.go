@@ -28,23 +28,23 @@ import (
 
 const (
 	generationTimeout  = 2 * time.Second
-	checksBeforeSwitch = 3 // a running node switches generations after this many checks without a leader
-	// switchAfterStart is the time after its start in which a node joins a newer generation even if its own generation has a leader.
+	checksBeforeSwitch = 3 // a running node joins a recovered cluster after this many checks find no leader in its own
+	// For switchAfterStart after it starts, a node joins a recovered cluster even if the old cluster still has a leader.
 	switchAfterStart = time.Minute
 )
 
-// generationStep is how a node reacts to a newer generation of its cluster.
+// generationStep is what a node does when it learns that its cluster was recovered or restored without it.
 type generationStep int
 
 const (
-	stepWait      generationStep = iota // the newer generation has no leader yet
-	stepSwitch                          // switch to the newer generation
-	stepNotMember                       // the newer generation does not know this node
-	stepStop                            // stop; a person must choose a generation
+	stepWait      generationStep = iota // the recovered cluster has no leader yet
+	stepSwitch                          // join the recovered cluster
+	stepNotMember                       // this node is not a member of the restored cluster
+	stepStop                            // the cluster exists twice; stop until a user chooses one
 )
 
-// stepOf decides how a node reacts to a reply from the newest generation of its cluster. own is the node's generation, and hasLeader says
-// whether that generation has a leader.
+// stepOf decides what a node does when a member's reply shows that the cluster was recovered or restored. own is the node's
+// cluster generation, and hasLeader says whether that generation has a leader.
 func stepOf(own uint64, r *transport.HistoryReply, hasLeader, justStarted bool) generationStep {
 	switch {
 	case r.Leader == "":
@@ -64,11 +64,11 @@ type generations struct {
 	status           *status
 	clock            task.Clock
 	started          task.Boot
-	leader           func() task.NodeID        // returns the leader of this node's generation, or "" if none is known
-	switchGeneration func(*newGenerationError) // restarts the node in a newer generation
+	leader           func() task.NodeID        // returns the leader that this node follows, or "" if none is known
+	switchGeneration func(*newGenerationError) // restarts the node as a member of the recovered cluster
 
 	mu         sync.Mutex
-	seen       map[task.NodeID]uint64 // the generation that each member last reported
+	seen       map[task.NodeID]uint64 // the cluster generation that each member last reported
 	leaderless int                    // counts consecutive checks that found no leader
 }
 
@@ -98,11 +98,12 @@ func (h *generations) others() (ids []task.NodeID) {
 	return ids
 }
 
-// ask returns a *newGenerationError if a member reports a newer generation that this node can join. It is called before Raft starts.
+// ask returns a *newGenerationError if the cluster was recovered without this node and the node can join it. It is called before
+// Raft starts.
 func (h *generations) ask(ctx context.Context) error {
 	id, r := h.latest(h.net.AskHistories(ctx, startCheckTimeout, h.net.Others()))
 	if r == nil || !maySwitch(h.self.Cluster.Generation, r) || !r.Member {
-		return nil // the running node checks again every few seconds
+		return nil // start anyway; this check is repeated every few seconds
 	}
 	return &newGenerationError{r.Cluster, h.net.Name(id)}
 }
@@ -148,8 +149,8 @@ func (h *generations) follow(ctx context.Context) {
 	}
 }
 
-// checkOlder warns if a second copy of the cluster may be accepting jobs. That copy is an older generation with a leader, or an independent
-// recovery with the same generation number.
+// checkOlder warns if a second copy of the cluster may be accepting jobs. That happens if the machines from before a recovery
+// still have a leader, or if two machines were recovered independently.
 func (h *generations) checkOlder(replies map[task.NodeID]*transport.HistoryReply) {
 	own := h.self.Cluster.Generation
 	for _, id := range slices.Sorted(maps.Keys(replies)) {
@@ -186,7 +187,7 @@ func (h *generations) duplicateProblem(id task.NodeID, r *transport.HistoryReply
 	case other == own:
 		what, help = fmt.Sprintf("%q exists twice: %s and this machine were recovered independently of each other (generation %d).", cluster, name, own), again
 	case !r.Member:
-		help = again // a restart would not make this node a member of the newer generation
+		help = again // a restart would not make this node a member of the restored cluster
 	}
 	return task.NewProblem(task.ErrConflict, what+" This machine has stopped its tasks, so that no job runs twice. No data is lost.", help)
 }
@@ -197,17 +198,18 @@ func (h *generations) warnNotMember(id task.NodeID) {
 	h.status.note(aboutGeneration, text)
 }
 
-// newGenerationError means that the node must restart to switch to a newer generation.
+// newGenerationError means that the cluster was recovered or restored, and that this node must restart to join it.
 type newGenerationError struct {
 	to   identity.ClusterInfo
-	from string // the member that reported the generation
+	from string // name of the member that reported the recovery
 }
 
 func (e *newGenerationError) Error() string {
 	return fmt.Sprintf("the cluster is now at generation %d, according to %s", identity.GenerationNumber(e.to.Generation), e.from)
 }
 
-// maySwitch reports whether a node may switch to another generation automatically. That generation must have a leader and a higher number.
+// maySwitch reports whether a node may join a recovered cluster automatically. That cluster needs a leader and a higher
+// generation number.
 func maySwitch(own uint64, r *transport.HistoryReply) bool {
 	return r.Leader != "" && identity.GenerationNumber(r.Cluster.Generation) > identity.GenerationNumber(own)
 }
@@ -224,9 +226,9 @@ func switchGeneration(cfg local.Config, over *newGenerationError) error {
 	if err := self.Adopt(over.to, self.Cert); err != nil {
 		return fmt.Errorf("switch to the new generation of the cluster: %w", err)
 	}
-	// Move the audit log aside. It is indexed by log position, so it would skip the new generation's events as replays.
+	// Move the audit log aside. The recovered cluster may reuse log indexes, and its events would then be skipped as duplicates.
 	name := fmt.Sprintf("%s.generation-%d", cfg.AuditDir(), identity.GenerationNumber(from))
-	aside := local.FreePath(func(n int) string { // the name may be taken if an earlier switch crashed
+	aside := local.FreePath(func(n int) string { // the name may be taken if an earlier call crashed half-way
 		if n == 1 {
 			return name
 		}

@@ -19,7 +19,7 @@ func (m backend) Leave(ctx context.Context, b transport.LeaveBody, by string) (e
 			m.core.Stay()
 		}
 	}()
-	if !m.net.Joined() { // `lanjobs join` may replace a standalone node if no jobs are lost
+	if !m.net.Joined() { // `lanjobs join` makes a standalone node leave first, which would lose its unfinished jobs
 		live := 0
 		m.core.Ledger.Read(func(s *fsm.State) { live = s.Jobs.Live() })
 		if live > 0 && !b.Force {
@@ -73,6 +73,7 @@ func (m backend) announceLeave(ctx context.Context, q transport.LeaveRequest) er
 
 const (
 	leaveTries = 18
-	// firstLeavePause is the first delay between retries of a leave request. It is short, because the next leader may soon leave too.
+	// firstLeavePause is the first delay before a request to leave the cluster is retried. It is short, because the new leader
+	// may be about to leave too.
 	firstLeavePause = 100 * time.Millisecond
 )

@@ -32,7 +32,7 @@ type outcome struct {
 	staysOff bool // the node will not restart soon, so it gives up its vote too
 	leave    bool // archive the node's data, because it has left the cluster
 	restart  bool // restart the node on the same data folder
-	// before runs between the stop and the restart, while the data folder is unused. notice is shown by lanjobs status.
+	// before is called after the node has stopped and before it restarts. `lanjobs status` shows the notice that it returns.
 	before func() (notice string, err error)
 }
 
@@ -40,7 +40,8 @@ func newLifecycle(clock task.Clock) lifecycle {
 	return lifecycle{clock: clock, ready: make(chan struct{}), over: make(chan struct{})}
 }
 
-// responseDelay delays the stop after init or leave, so that the client gets its answer before the socket closes.
+// responseDelay delays the node's stop after `lanjobs init` or `leave`, so that the client gets its answer before the socket
+// closes.
 const responseDelay = 200 * time.Millisecond
 
 // end stops the node after a short delay. Only the first call has an effect.
@@ -53,10 +54,10 @@ func (l *lifecycle) end(after time.Duration, how outcome) {
 	}
 }
 
-// outcome returns the outcome passed to end, or the zero value if end was not called.
+// outcome returns what to do when the node stops. It is the zero value until the method end is called.
 func (l *lifecycle) outcome() outcome { return *cmp.Or(l.how.Load(), &outcome{}) }
 
-// run starts all parts and shuts them down when ctx ends, a part fails or life.end is called. It returns errRestart if the node must be
+// run runs all parts of the node until ctx ends, a part fails or a stop is requested. It returns errRestart if the node must be
 // rebuilt.
 func (m *machine) run(ctx context.Context) error {
 	running, end := context.WithCancelCause(context.WithoutCancel(ctx))
@@ -96,7 +97,7 @@ func (m *machine) run(ctx context.Context) error {
 			m.giveBack(running)
 		}
 		if how.restart {
-			result = errRestart // running tasks continue under the guard process
+			result = errRestart // tasks keep running, because a separate process supervises them
 		}
 	}
 	end(context.Canceled)
@@ -141,8 +142,9 @@ const (
 	longestGrace = task.Minute
 )
 
-// giveBack transfers leadership and passes running tasks to other machines or to this node's next start (worker.Leave). It stops all tasks
-// if they cannot outlive this process: inside lanjobs run, as the first process of a container, or when the machine shuts down.
+// giveBack transfers leadership before a stop. Running tasks move to other machines, or continue until this node is back
+// (worker.Leave). All tasks are stopped if they cannot outlive this process: in `lanjobs run`, as PID 1 of a container, or at
+// system shutdown.
 func (m *machine) giveBack(ctx context.Context) {
 	hand, cancel := transport.WithTimeout(ctx, m.cfg.Clock, orderlyTimeout)
 	if err := m.core.HandOver(hand); err != nil {
@@ -191,7 +193,7 @@ func (m *machine) recordStart(again bool) error {
 	if m.cfg.Embedded {
 		return nil
 	}
-	if again { // an in-process restart is no crash, even if the disk failed to record the stop
+	if again { // do not count a restart within the process as a crash, even if recording the stop failed
 		if err := m.store.RecordStop(); err != nil {
 			return err
 		}

@@ -50,7 +50,7 @@ type machine struct {
 
 	net         *network.Network
 	core        *Core
-	built       atomic.Pointer[Core] // holds core for goroutines that may run before the core is built
+	built       atomic.Pointer[Core] // the field core, for goroutines that may read it before it is set
 	admission   *admission.Admission
 	api         *api.API
 	outage      *voters.Outage
@@ -98,7 +98,8 @@ func buildMachine(ctx context.Context, cfg local.Config, again bool) (m *machine
 	if err := m.recordStart(again); err != nil {
 		return m, err
 	}
-	// The next steps may wait seconds for other machines. Meanwhile, kill leftover tasks whose leases expire.
+	// The next steps may wait seconds for other machines. Meanwhile, kill tasks from the node's previous run when their leases
+	// expire.
 	starting, started := context.WithCancel(ctx)
 	defer started()
 	if dir, err := cfg.RunnerDir(); err == nil {
@@ -153,7 +154,7 @@ func (m *machine) openNetwork() (err error) {
 			return m.core.ServeCall(ctx, from, method, body)
 		}),
 		Removed: func(id task.NodeID) bool { core := m.built.Load(); return core != nil && core.Gone(id) },
-		Changed: func() { m.core.Voters.LookSoon() }, // gossip starts only after the core is built
+		Changed: func() { m.core.Voters.LookSoon() }, // m.core is set before gossip starts
 	})
 	if err != nil {
 		return err
@@ -169,8 +170,8 @@ func (m *machine) leader() task.NodeID {
 	return cmp.Or(m.core.Raft.LeaderID(), m.core.control.Learned())
 }
 
-// askOthers checks for clones of this node and for a newer generation before Raft starts. Both checks wait for sleeping machines to time
-// out, so they run in parallel. If both fail, the clone error is returned.
+// askOthers asks the members whether a clone of this node is running, and whether the cluster was recovered. The two checks run
+// in parallel, because each may wait for a timeout. If both fail, the error about the clone is returned.
 func (m *machine) askOthers(ctx context.Context) error {
 	over := make(chan error, 1)
 	go func() { over <- m.generations.ask(ctx) }()
@@ -230,11 +231,11 @@ func (m *machine) measure() observe.Machine {
 // events writes the events of committed entries to the audit log, and disconnects removed machines and clients.
 func (m *machine) events(audit *observe.Audit) func([]task.Event) {
 	return func(es []task.Event) {
-		defer audit.Append(es) // last, because the audit log then releases the events for reuse
+		defer audit.Append(es) // must run last, because the events may be overwritten afterwards
 		for i := range es {
 			switch e := &es[i]; {
 			case !m.net.Joined():
-			case e.Kind == task.EventClientRemove: // the removal is already applied, so the client cannot reconnect
+			case e.Kind == task.EventClientRemove: // the client cannot reconnect, because the ledger no longer lists it
 				m.net.Trust.CloseClients(m.noClient)
 			case e.Kind != task.EventNodeRemove: // a machine that leaves by itself stays connected, because it waits for a response
 			case e.Node == m.identity.NodeID:
@@ -248,7 +249,7 @@ func (m *machine) events(audit *observe.Audit) func([]task.Event) {
 
 // noClient reports whether a client id is missing from this member's ledger.
 func (m *machine) noClient(id string) (gone bool) {
-	if core := m.built.Load(); core != nil { // the core is nil while Raft replays its log at start
+	if core := m.built.Load(); core != nil { // nil during start-up, while Raft replays its log
 		core.Ledger.Read(func(s *fsm.State) { gone = s.Clients.Get(id) == nil })
 	}
 	return gone

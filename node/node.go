@@ -13,13 +13,14 @@ import (
 	"lanjobs/node/raftstore"
 )
 
-// Level is the highest version of the ledger's entries that this binary can apply.
+// Level is the highest format version of Raft log entries that this binary can apply.
 const Level = fsm.Level
 
 // errRestart means that the node must restart within the process, for example after it has founded or recovered a cluster.
 var errRestart = errors.New("restart")
 
-// Node is a running node. It may restart within the process. That does not affect running tasks, because the guard process owns them.
+// Node is a running node. It may restart within the process. Tasks keep running, because the separate guard process supervises
+// them.
 type Node struct {
 	cfg  local.Config
 	live atomic.Pointer[machine]
@@ -76,8 +77,8 @@ func (n *Node) Run(ctx context.Context) error {
 	}
 }
 
-// openMachine builds a machine. If the node has lost its log, it first rejoins as a new member. If its cluster has a newer generation, it
-// switches to that.
+// openMachine builds all parts of a node. If the node has lost its Raft log, it first rejoins as a new member. If the cluster was
+// recovered in the meantime, the node joins the recovered cluster.
 func openMachine(ctx context.Context, cfg local.Config, again bool) (*machine, error) {
 	m, err := buildMachine(ctx, cfg, again)
 	if over, is := errors.AsType[*newGenerationError](err); is {

@@ -12,21 +12,22 @@ import (
 	"lanjobs/transport"
 )
 
-// noLeaderAlert sends the alert that there is no leader. Nothing can be committed then, so the machines with a ledger take turns, and each first
-// asks the others whether it was sent. All use the same message id, in case they cannot reach each other.
+// noLeaderAlert sends the alert that there is no leader. Without a leader the machines cannot agree on a sender, so they try one
+// after another, and each first asks whether the alert was already sent. All use the same message id, so that receivers can drop
+// duplicates.
 type noLeaderAlert struct {
 	core *Core
 
 	mu     sync.Mutex
 	sent   bool          // an alert about this outage has been sent
 	length time.Duration // how long the current or last outage has lasted
-	ended  time.Duration // awake time at which the outage ended, or 0 while it lasts
+	ended  time.Duration // when a leader was found again (Clock.Awake), or 0 while there is none
 }
 
 const (
 	leaderCheckEvery = 10 * time.Second
 	nextSenderDelay  = 30 * time.Second
-	rememberFor      = time.Minute // how long an outage is remembered for the new leader
+	rememberFor      = time.Minute // how long a new leader can still learn that a "no leader" alert was sent
 )
 
 // run checks for a missing leader until ctx ends.

@@ -10,7 +10,7 @@ type noopRunner struct{ exits chan runner.Exit }
 
 func newNoopRunner() *noopRunner { return &noopRunner{exits: make(chan runner.Exit, task.MaxSlots)} }
 
-// Start ends the attempt at once. It cannot block, because a worker has no more attempts than slots.
+// Start reports the attempt as successful at once. It cannot block, because the channel has room for all attempts of a worker.
 func (r *noopRunner) Start(a *task.Assignment, _ *task.Spec, _ task.Deadlines) error {
 	r.exits <- runner.Exit{Assignment: *a, Silent: true, Outcome: task.Outcome{End: task.EndExited}}
 	return nil

@@ -100,7 +100,7 @@ func (m *machine) openAudit(ctx context.Context) (*observe.Audit, error) {
 
 // founding returns the first command of a new cluster if init was run on this node, and otherwise nil.
 func (m *machine) founding() (*fsm.InitCluster, error) {
-	if m.settings.Begin.Admit { // a restored ledger has the keys, but does not know this machine yet
+	if m.settings.Begin.Admit { // after a restore, the ledger has the cluster's keys and lacks only this machine
 		return &fsm.InitCluster{ID: m.identity.Cluster.ID, Name: m.identity.Cluster.Name, By: local.Owner()}, nil
 	}
 	ca, err := identity.LoadCA(m.cfg.DataDir)
@@ -115,7 +115,8 @@ func (m *machine) founding() (*fsm.InitCluster, error) {
 	return &fsm.InitCluster{ID: c.ID, Name: c.Name, CACert: []byte(c.CACert), CAKey: key, GossipKey: c.GossipKey, SearchKey: c.SearchKey, By: local.Owner()}, nil
 }
 
-// founded deletes the CA key from the data folder once the ledger has it. Otherwise this folder could found the cluster a second time.
+// founded deletes the CA key from the data folder once the ledger has it. Otherwise this node could create the same cluster a
+// second time.
 func (m *machine) founded() {
 	if m.settings.Begin.Admit {
 		s := m.settings
@@ -129,7 +130,7 @@ func (m *machine) founded() {
 	}
 }
 
-// openCore starts ledger, Raft, leader and worker.
+// openCore builds the node's ledger, leader and worker, and starts Raft.
 func (m *machine) openCore(ctx context.Context, incarnation uint64, audit *observe.Audit) error {
 	founding, err := m.founding()
 	if err != nil {
@@ -169,7 +170,8 @@ func (m *machine) diverged(index uint64, differs bool) {
 	m.status.note(aboutState, text)
 }
 
-// newGeneration returns the command that the first leader commits after a recovery or restore. It returns nil in the first generation.
+// newGeneration returns the command that records a recovery or restore in the ledger. It returns nil if the cluster never had
+// one.
 func (m *machine) newGeneration() *fsm.NewGeneration {
 	n := identity.GenerationNumber(m.identity.Cluster.Generation)
 	if n <= 1 {
@@ -198,7 +200,7 @@ func (m *machine) openRaft(f raft.FSM) (*raft.Raft, func() error, error) {
 	stores.Store = raftstore.Watch(stores.Store, timedDisk{m.disk, m.metrics}, m.cfg.Clock, ending)
 	trans := raftnet.NewTransport(m.net.Layer)
 	trans.Mute(m.disk.Late)
-	_, founds := identity.LoadCA(m.cfg.DataDir) // the CA key exists only between `lanjobs init` and the first commit
+	_, founds := identity.LoadCA(m.cfg.DataDir) // the CA key file exists only on a node that is about to create a cluster
 	if !stores.HasLog() && (!m.identity.Member() || founds == nil) {
 		if err := consensus.Found(cfg, stores, trans); err != nil {
 			return nil, nil, errors.Join(err, trans.Close(), stores.Close())
@@ -210,7 +212,7 @@ func (m *machine) openRaft(f raft.FSM) (*raft.Raft, func() error, error) {
 	}
 	end := func() error {
 		close(ending)
-		// Use a separate context, so that the node's cancelled one does not interrupt the shutdown.
+		// The node's context is already cancelled, and would interrupt Raft's shutdown.
 		return errors.Join(consensus.Stop(context.Background(), r, stores, trans, m.cfg.Clock), stores.Close())
 	}
 	return r, end, nil
@@ -230,12 +232,11 @@ func (d timedDisk) Record(write func() error) error {
 	return err
 }
 
-// storeConfig returns the location and expected generation of this node's Raft store.
 func (m *machine) storeConfig() raftstore.Config {
 	return raftstore.Config{DataDir: m.cfg.DataDir, Self: m.identity.NodeID, Generation: m.identity.Cluster.Generation, Log: m.cfg.Log}
 }
 
-// openRunner opens the runner, which takes over running tasks from the guard.
+// openRunner opens the task runner, which adopts the tasks that are still running from before the node's restart.
 func (m *machine) openRunner(ctx context.Context, dir string, w *worker.Worker) (worker.Runner, error) {
 	nodeDir := m.cfg.DataDir
 	if m.cfg.Embedded { // an embedded node has no socket for tasks to connect to

@@ -43,7 +43,7 @@ func (m backend) catchUp(ctx context.Context) error {
 	defer cancel()
 	there, err := transport.Ping(ctx, m.net.Caller, leader)
 	if err != nil {
-		return nil // the leader has just failed, so back up the local copy
+		return nil // the leader is unreachable, so back up this machine's ledger as it is
 	}
 	for m.core.Raft.Library.AppliedIndex() < there.Applied {
 		if !bell.Sleep(ctx, m.cfg.Clock, backupPause) {
@@ -73,7 +73,8 @@ func (m backend) Survey(ctx context.Context) (*transport.RecoverView, error) {
 	return recovery.Survey(ctx, m.identity.Cluster, members, m.net.Caller, m.cfg.Clock)
 }
 
-// Recover implements api.Machine. It checks the survivors again, and then restarts the node as the only voter of a new generation.
+// Recover implements api.Machine. It checks again that the majority is lost, and then restarts the node as the cluster's only
+// voter.
 func (m backend) Recover(ctx context.Context, b transport.RecoverBody, by string) (*transport.RecoverView, error) {
 	v, err := m.Survey(ctx)
 	if err != nil {

@@ -35,7 +35,7 @@ type clockWatch struct {
 	clocks *memberClocks
 	status *status
 	name   func(task.NodeID) string
-	seen   time.Duration // awake time of the last comparison of the clocks
+	seen   time.Duration // when the members' clocks were last compared (Clock.Awake)
 }
 
 func (c *clockWatch) check() {
@@ -88,8 +88,8 @@ func clockNote(now time.Time, ahead map[string]time.Duration) string {
 	return what + ". Schedules use the median of all clocks, and leases are not affected. To compare the clocks: lanjobs doctor --all"
 }
 
-// eraSeconds returns the Unix time, or this version's earliest possible date if the clock is behind. It seeds counters that must not
-// decrease.
+// eraSeconds returns the Unix time, but no earlier than the fixed date era, in case the clock is wrong. It seeds counters that
+// must not decrease.
 func eraSeconds(clock task.Clock) uint64 { return uint64(max(clock.Wall().Unix(), era.Unix())) }
 
 const (
@@ -100,7 +100,8 @@ const (
 	clocksAsk   = 2 * time.Second
 )
 
-// memberClocks tracks the wall clocks of the other members. It stores them as offsets from this machine's boot clock, which cannot be set.
+// memberClocks tracks the wall clocks of the other members. It stores them relative to this machine's monotonic clock, which
+// nobody can set.
 type memberClocks struct {
 	clock   task.Clock
 	caller  transport.Caller

@@ -138,7 +138,7 @@ func (l *scan) leased(f func(*fsm.Job, *fsm.Lease, *fsm.Shard)) {
 	})
 }
 
-// attempts adds up the recent attempts. It leaves out jobs that have failed, because each of them has its own alert.
+// attempts adds up the recent attempt counts of all jobs. It leaves out failed jobs, because each of them has its own alert.
 func (l *scan) attempts() (sum attempts) {
 	for name, a := range l.Recent.attempts {
 		if !l.exists[key{"job_failed", task.SubjectJob + task.Subject(name)}] {

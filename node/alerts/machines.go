@@ -135,7 +135,7 @@ func leaderChanged(l *scan) {
 }
 
 func copiesDiffer(l *scan, n *fsm.Node) {
-	// A new leader has not compared the ledgers yet, so it keeps an existing alert open.
+	// A new leader has not yet compared this member's ledger with its own. Until it has, an open alert stays open.
 	if differs, compared := l.Differs[n.Info.ID]; differs || !compared && l.open("copies_differ", l.machine(n)) {
 		l.report(l.machine(n), "the copy of the ledger on "+n.Name()+" differs from the leader's: a disk is damaged, or lanjobs has a fault",
 			"On the leader: lanjobs backup save FILE   Then on "+n.Name()+": lanjobs join --replace")

@@ -18,8 +18,8 @@ const (
 	calmAfter  = task.Hour // how long a flapping alert must stay closed before its end is reported
 )
 
-// Messages returns the messages that are due, one for each channel and group. Everything is decided from the ledger, so a new leader neither
-// forgets nor repeats one.
+// Messages returns the alert messages that are due, one for each notification channel and group of related alerts. The ledger
+// records what was sent, so a new leader neither skips nor repeats a message.
 func Messages(s *fsm.State, led task.Millis, wall time.Time) (out []fsm.Command) {
 	for _, ch := range s.Alerts.Channels {
 		if ch.Watchdog() {
@@ -48,10 +48,10 @@ func Messages(s *fsm.State, led task.Millis, wall time.Time) (out []fsm.Command)
 	return out
 }
 
-// group tracks which alerts of one group a channel has and has not been told about.
+// group collects the related alerts that share one message to a notification channel.
 type group struct {
 	news                    []string // ids of the alerts for the next message
-	opened, closed, overdue int      // how many of those alerts are new, resolved, or due for a reminder
+	opened, closed, overdue int      // numbers of alerts that are new, resolved, or due for a reminder
 	known                   int      // number of open alerts that were already sent to the channel
 	gathered                bool     // a new alert has waited long enough for related alerts
 	last                    task.Millis
@@ -108,13 +108,14 @@ func (g *group) kind() task.NotificationKind {
 	return task.NotifyChanged
 }
 
-// toldByJob reports whether an alert is about a failed job that has sent its own message to the channel.
+// toldByJob reports whether an alert would be a duplicate, because the failed job already notifies the same channel when it ends.
 func toldByJob(s *fsm.State, al *fsm.Alert, ch *task.Channel) bool {
 	j := s.Jobs.Get(al.Job)
 	return al.Rule == "job_failed" && j != nil && j.Spec.Notify == ch.Name
 }
 
-// SubjectOf completes a name that only one machine, job, queue or rule has: "nas" becomes "node=nas". It returns anything else unchanged.
+// SubjectOf expands a name that a user typed into an alert subject, such as "nas" into "node=nas". It returns the name unchanged
+// unless exactly one machine, job, queue or alert rule has it.
 func SubjectOf(s *fsm.State, typed task.Subject) task.Subject {
 	name := string(typed)
 	job := s.Schedules.Get(name) != nil
@@ -140,9 +141,9 @@ func silenced(a *fsm.Alerts, al *fsm.Alert, wall time.Time) bool {
 	return slices.ContainsFunc(a.Silences, func(s *task.Silence) bool { return al.Matches(s.Only) && wall.UnixMilli() < int64(s.Until) })
 }
 
-// Leaderless returns the "no leader" message and the channels to send it to, or no channels if it is too early. The message names the
-// sending machine, which may merely be cut off. silence is the time without a leader, and waited is the part of it that counts towards the
-// alert's delay.
+// Leaderless returns the "no leader" message and the notification channels for it. It returns no channels until waited reaches
+// the alert's delay. silence is the total time without a leader. The message names its sender, because only that machine may be
+// disconnected.
 func Leaderless(s *fsm.State, self string, silence, waited time.Duration, wall time.Time) (n task.Notification, to []task.Channel) {
 	r := setting(NoLeader, &s.Alerts)
 	if waited < r.after.Duration() || !r.severity.AtLeast(task.SeverityLow) {
@@ -155,13 +156,14 @@ func Leaderless(s *fsm.State, self string, silence, waited time.Duration, wall t
 			to = append(to, *ch)
 		}
 	}
-	m := &fsm.Message{Kind: task.NotifyOpened, Group: NoLeader, Number: s.Cluster.Term} // the term gives all senders the same message id
+	m := &fsm.Message{Kind: task.NotifyOpened, Group: NoLeader, Number: s.Cluster.Term} // using the Raft term makes the message id equal on all machines
 	n = s.Notification(m)
 	n.Alerts = []task.Alert{a.Alert}
 	return n, to
 }
 
-// Outage returns the command with which a new leader records a past "no leader" alert. Closing that alert then sends a "resolved" message.
+// Outage returns the command with which a new leader records the "no leader" alert that was sent before its election. When that
+// alert closes, users get a "resolved" message.
 func Outage(s *fsm.State, length time.Duration, wall time.Time) fsm.Command {
 	return &fsm.SetAlert{Action: fsm.AlertOpen, Known: true, Alert: task.Alert{Rule: NoLeader, Severity: setting(NoLeader, &s.Alerts).severity, Since: task.MomentOf(wall.Add(-length)),
 		Text: "there was no leader: nothing could be started or changed", Fix: "lanjobs status"}}

@@ -10,7 +10,7 @@ import (
 
 func stuckJob(l *scan) {
 	for _, j := range l.live[:min(len(l.live), maxWaiting)] {
-		if j.State != task.JobPending || j.Spec.StartWithin > 0 || l.open("job_waiting", aboutJob(j)) { // a job with start_within expires by itself
+		if j.State != task.JobPending || j.Spec.StartWithin > 0 || l.open("job_waiting", aboutJob(j)) { // a job with start_within needs no alert, because it times out
 			continue
 		}
 		if why := l.why.CannotRun(&j.Spec.Spec); why != "" {

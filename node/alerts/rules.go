@@ -23,7 +23,8 @@ type rule struct {
 	chosen   bool // a user has overridden the default severity
 }
 
-// NoLeader is the rule about a cluster without a leader. The leader never detects this problem itself; see Leaderless.
+// NoLeader is the name of the alert rule for a cluster without a leader. Unlike other rules, followers evaluate it; see
+// Leaderless.
 const NoLeader = "no_leader"
 
 // rules lists all alert rules in the order of evaluation. A cause comes before its effects, so that it can suppress their alerts.
@@ -82,7 +83,7 @@ func (r rule) set(a *fsm.Alerts) (rule, bool) {
 // problem is a finding of an alert rule. It becomes an alert if it lasts long enough.
 type problem struct {
 	subject  task.Subject
-	job      task.JobID  // if set, the alert's text is written only once for this job
+	job      task.JobID  // optional; an open alert keeps its text while it is about the same job
 	lasted   task.Millis // how long the problem has lasted, or 0 if the ledger does not say
 	raise    bool        // use high severity, unless a user has set the rule's severity
 	known    bool        // another alert covers this problem, so it opens none of its own
@@ -96,7 +97,7 @@ type scan struct {
 	wall    time.Time
 	why     *why.Explainer
 	members []*fsm.Node  // the members that have started at least once
-	jobs    []*fsm.Job   // the newest jobs, as a sample of what is normal
+	jobs    []*fsm.Job   // the newest jobs, used to estimate usual run times
 	live    []*fsm.Job   // the unfinished jobs, newest first
 	exists  map[key]bool // the problems that earlier rules have found
 	found   []problem
@@ -112,12 +113,13 @@ func (l *scan) add(p problem) {
 	}
 }
 
-// report adds a problem with a ready-made description and advice.
+// report records a problem that an alert rule has found, with its description and advice.
 func (l *scan) report(about task.Subject, text, fix string) {
 	l.add(problem{subject: about, describe: func() (string, string) { return text, fix }})
 }
 
-// open reports whether an alert is already open. Rules then use a stricter threshold for closing it, so that it does not flap.
+// open reports whether an alert is already open. Alert rules use different thresholds for opening and closing, so that alerts do
+// not flap.
 func (l *scan) open(rule string, about task.Subject) bool {
 	return l.State.Alerts.Find(rule, about) != nil
 }
@@ -125,7 +127,8 @@ func (l *scan) open(rule string, about task.Subject) bool {
 // Silent implements why.Members.
 func (l *scan) Silent(n *fsm.Node) bool { return !n.Online }
 
-// Heard implements why.Members. It returns no time, because alert texts are stored and would become stale.
+// Heard implements why.Members. It never says when a machine was last heard from, because that would become stale in a stored
+// alert text.
 func (l *scan) Heard(task.NodeID) (time.Duration, bool) { return 0, false }
 
 // Ago implements why.Members.

@@ -24,7 +24,7 @@ const (
 	renewalMinutes = 5
 	maxNames       = 100 // job names counted separately per minute; further names share one count
 	maxLosses      = 10
-	// plannedWithin is how close to an election the old leader must sleep, restart or be drained for the election to count as planned.
+	// An election counts as planned if the old leader slept, restarted or was drained within plannedWithin of it.
 	plannedWithin = 2 * task.Minute
 )
 
@@ -132,7 +132,7 @@ func (t *Tally) Renewed(id task.NodeID, took time.Duration) {
 	t.now().renewals[id] = r
 }
 
-// Until adds up the counts of the last minutes before the given time.
+// Until returns the counts of attempts, lease renewals and lost leaders for the period that ends at the given time.
 func (t *Tally) Until(wall time.Time) Recent {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -14,7 +14,7 @@ import (
 // Watch remembers when the leader first saw each problem, and when the problem of each open alert ended. A new leader starts with an empty
 // Watch, so an alert may open or close a little later.
 type Watch struct {
-	seen, over map[key]task.Millis // times are measured on the cluster's State.Led clock
+	seen, over map[key]task.Millis // when each problem began and ended, as values of State.Led
 }
 
 // key identifies a problem by its alert rule and its subject.
@@ -31,7 +31,7 @@ type Facts struct {
 	Differs map[task.NodeID]bool      // result of the last comparison of each member's ledger with the leader's
 }
 
-// Limits for one evaluation of the alert rules, which blocks changes to the ledger.
+// These limits keep the evaluation of the alert rules short, because the ledger cannot change while it runs.
 const (
 	maxJobs = 20_000 // only this many of the newest jobs are searched for unfinished ones
 	sample  = 1000   // number of jobs or shards used to estimate the usual run time
@@ -85,7 +85,7 @@ func (w *Watch) Alerts(v *plan.View, wall time.Time, facts Facts) (out []fsm.Com
 					continue
 				}
 				if room <= 0 || r.severity == task.SeverityNote && room <= fsm.MaxOpenAlerts/2 {
-					continue // the ledger limits open alerts, and mere notes may use only half of that limit
+					continue // too many alerts are open; those of severity "note" may use only half of the limit
 				}
 				room--
 			}

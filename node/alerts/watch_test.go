@@ -37,7 +37,7 @@ func newOffice(t *testing.T, machines ...task.NodeID) *office {
 	return o
 }
 
-// do applies commands; those of the leader itself are always accepted.
+// do applies commands to the ledger, and fails the test if one is rejected.
 func (o *office) do(commands ...fsm.Command) []fsm.Result {
 	o.t.Helper()
 	results, events := o.s.ApplyBatch(o.s.Index+1, &fsm.Batch{Wall: o.wall.UnixMilli(), Commands: commands})
@@ -58,7 +58,7 @@ func (o *office) pass(d time.Duration) {
 		if o.s.Leases.Len() == 0 {
 			o.s.ApplyBatch(o.s.Index+1, &fsm.Batch{Wall: o.wall.UnixMilli(), Elapsed: task.Second, Idle: 59 * task.Second})
 		} else {
-			for range 6 { // the cluster clock runs all the time
+			for range 6 { // let the minute pass as busy time, which advances the cluster clock
 				o.s.ApplyBatch(o.s.Index+1, &fsm.Batch{Wall: o.wall.UnixMilli(), Elapsed: 10 * task.Second})
 			}
 		}
@@ -85,7 +85,7 @@ func (o *office) open() string {
 	return strings.Join(out, ", ")
 }
 
-// told returns what was sent since the last call, as "opened nas".
+// told summarises the messages sent since the last call, such as "opened job_failed".
 func (o *office) told() string {
 	var out []string
 	for _, n := range o.sent {
@@ -229,7 +229,7 @@ func TestSilencesRulesAndChannelsFilterMessages(t *testing.T) {
 	o.pass(time.Hour)
 	o.expect("job_failed job=backup, job_failed job=film", "")
 	o.pass(2 * time.Hour)
-	o.expect("job_failed job=backup, job_failed job=film", "opened job_failed") // the silence has ended, the problem has not
+	o.expect("job_failed job=backup, job_failed job=film", "opened job_failed") // the alert is no longer silenced, so its message is sent
 	o.do(&fsm.SetAlertRule{Rule: "job_failed", Severity: new(task.SeverityOff)})
 	o.pass(time.Hour)
 	o.expect("", "")

@@ -22,8 +22,8 @@ const (
 	digestTimeout = time.Minute
 )
 
-// digestAhead says how many entries in the future the leader requests a digest. A busy cluster needs more, or the members pass the entry
-// before the request arrives.
+// digestAhead lists how many log entries in advance the leader asks members to hash their ledgers. A busy cluster needs the
+// larger values, or members would apply the chosen entry before the request arrives.
 var digestAhead = []uint64{2, 64, 2048}
 
 // Digests detects members whose ledger differs from the leader's, for example because of a faulty disk or a bug. Every 5 minutes the leader
@@ -55,15 +55,16 @@ type frozenState struct {
 	index  uint64 // the log index of the snapshot
 }
 
-// want requests a snapshot after the first command at or after a log index, which is the same entry on every member. 0 cancels the request
-// and frees the snapshot.
+// want requests a snapshot of the ledger for hashing. Every member takes it at the same point, after the first command at or
+// after the log index. Index 0 cancels the request and frees the snapshot.
 func (f *frozenState) want(index uint64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.at, f.frozen = index, nil
 }
 
-// passed takes the requested snapshot once the ledger has reached its index. It runs under the ledger's lock, so hashing is left for later.
+// passed takes a snapshot if the ledger has reached the requested log index. It does not hash the snapshot, because the ledger is
+// locked.
 func (f *frozenState) passed(s *fsm.State) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -72,8 +73,8 @@ func (f *frozenState) passed(s *fsm.State) {
 	}
 }
 
-// await waits until the ledger has reached a log index, and returns the digest of the snapshot that was requested there. It returns "" if
-// ctx ends first.
+// await waits until the ledger has reached a log index, and returns the hash of the ledger at that point. It returns "" if ctx
+// ends first.
 func (d *Digests) await(ctx context.Context, wanted uint64) (digest string, index uint64) {
 	d.Ledger.Await(ctx, func(s *fsm.State) bool { return s.Index >= wanted })
 	f := &d.Ledger.digest
@@ -108,7 +109,7 @@ func (d *Digests) Answer(ctx context.Context, _ task.NodeID, q *transport.Digest
 	d.Ledger.digest.want(q.Index)
 	if d.applied() >= q.Index {
 		d.Ledger.digest.want(0)
-		return &transport.DigestReply{}, nil // too late: the requested entry is already applied
+		return &transport.DigestReply{}, nil // too late to hash: the ledger has passed the requested index
 	}
 	ctx, cancel := transport.WithTimeout(ctx, d.Clock, digestTimeout)
 	defer cancel()

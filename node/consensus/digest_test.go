@@ -79,7 +79,7 @@ func TestDivergedLedgerIsReported(t *testing.T) {
 		if d := all["a"].Differs(); d["b"] || !d["c"] {
 			t.Errorf("the leader remembers %v", d)
 		}
-		// Without more entries nothing is compared, and nobody waits for ever.
+		// If the requested log entry never comes, the comparison gives up instead of hanging.
 		done := make(chan bool)
 		go func() { done <- all["a"].compare(t.Context(), []task.NodeID{"b", "c"}, 2) }()
 		if <-done {

@@ -24,13 +24,13 @@ import (
 	"lanjobs/transport/raftnet"
 )
 
-// The tests of this package run the real hashicorp/raft in virtual time, most of them twice: guarded, as this product uses it, and as a
-// control with the library's own transport, where the fault must show. If a control no longer fails, the library was fixed, or the test is
-// wrong.
+// The tests of this package run the real hashicorp/raft in virtual time. Most run twice: once with our workarounds ("guarded"),
+// and once without them (the control run), where the library's bug must appear. If it does not, the library was fixed or the test
+// is wrong.
 
 var silent = slog.New(slog.DiscardHandler)
 
-// lab is a few machines with Raft on a memnet.
+// lab is a test cluster of Raft nodes on an in-memory network.
 type lab struct {
 	t       *testing.T
 	net     *memnet.Network
@@ -183,7 +183,7 @@ func (n *labNode) dial(ctx context.Context, id task.NodeID) (net.Conn, error) {
 	return n.host.Dial(ctx, id, "raft")
 }
 
-// plainTransport is the library's transport. Its pipelines may never end (see TestPipelineStuck), so the lab closes them.
+// plainTransport is hashicorp/raft's own transport. Its pipelines may hang (see TestPipelineStuck), so the test closes them.
 type plainTransport struct {
 	*raft.NetworkTransport
 	mu    sync.Mutex

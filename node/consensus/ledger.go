@@ -33,11 +33,11 @@ type Ledger struct {
 type LedgerConfig struct {
 	Clock task.Clock
 	Log   *slog.Logger
-	// Events receives the events of committed entries, in order. SyncEvents waits until they are on disk. It is called before a snapshot,
-	// because the entries cannot be replayed afterwards.
+	// Events receives the audit events of committed Raft entries, in order. SyncEvents waits until the events are on disk. It is
+	// called before a snapshot, because entries in a snapshot cannot be replayed.
 	Events     func([]task.Event)
 	SyncEvents func() error
-	// Restored is called when a snapshot takes the place of all entries up to index.
+	// Restored is called when the ledger was loaded from a snapshot that covers all Raft entries up to index.
 	Restored func(index uint64)
 }
 
@@ -163,8 +163,8 @@ func (l *Ledger) Commit(ctx context.Context, entry []byte) ([]fsm.Result, error)
 	}
 }
 
-// spareEvents holds lists of events that are no longer needed. Under load, new lists would be most of the memory that the ledger allocates.
+// spareEvents is a pool of event slices for reuse. Without it, these slices would be most of what a busy ledger allocates.
 var spareEvents sync.Pool
 
-// ReuseEvents lets a Ledger reuse the memory of events that it has passed to LedgerConfig.Events. Nobody may use them afterwards.
+// ReuseEvents puts a slice that LedgerConfig.Events has received back into the pool. The caller must not use it afterwards.
 func ReuseEvents(events []task.Event) { spareEvents.Put(&events) }

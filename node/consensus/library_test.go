@@ -33,8 +33,8 @@ func sleeper(c *raft.Config) {
 	c.HeartbeatTimeout, c.ElectionTimeout, c.LeaderLeaseTimeout = 20*time.Second, 20*time.Second, 20*time.Second
 }
 
-// hashicorp/raft#695: a heartbeat handled beside the main loop raises the term under a leader, and the next request is logged
-// as if the new leader had written it. Guard: no fast path for heartbeats.
+// hashicorp/raft#695: a heartbeat handled outside the main loop raises the term of a node that still acts as leader. Its next
+// entry then looks as if the new leader had written it. Workaround: heartbeats go through the main loop.
 func TestHeartbeatUnderADeposedLeader(t *testing.T) {
 	both(t, func(t *testing.T, guarded bool) {
 		l := newLab(t, guarded, "a", "b", "c", "forger")
@@ -92,12 +92,12 @@ func (l *lab) ready(from task.NodeID) func(context.Context, task.NodeID) (uint64
 }
 
 // hashicorp/raft#696: after repeated transfers to a peer that does not answer, a flag stays set, with which this node refuses everything
-// when it leads again. Guard: only to a voter that answers, and one try per term. Cure: restart Raft.
+// when it leads again. Workaround: only to a voter that answers, and one try per term. Cure: restart Raft.
 func TestTransferToUnreachableVoter(t *testing.T) {
 	both(t, func(t *testing.T, guarded bool) {
 		l := newLab(t, guarded, "a", "b", "c")
 		defer l.close()
-		l.inFlight = 1 // or the control run depends on which of two ready channels a select takes
+		l.inFlight = 1 // with pipelining, the run without workarounds would depend on a random select
 		l.bootstrap("a", "b", "c")
 		l.start("a", "b", "c")
 		a := l.leadBy("a")
@@ -151,8 +151,8 @@ func TestTransferToUnreachableVoter(t *testing.T) {
 	})
 }
 
-// stuckTransfers finds the channel on which the fault leaves a goroutine of the library waiting for ever. free ends it, so that the test can
-// end.
+// stuckTransfers finds the Raft goroutine that a failed leadership transfer leaves blocked. free unblocks it, so that the test
+// can end.
 func stuckTransfers(r *raft.Raft, to raft.ServerID) (free func()) {
 	synctest.Wait()
 	peers := reflect.ValueOf(r).Elem().FieldByName("leaderState").FieldByName("replState")
@@ -179,8 +179,8 @@ func runTerms(n *labNode, d time.Duration) (led int, stuck error) {
 	return led, stuck
 }
 
-// hashicorp/raft#697: a former leader with more uncommitted entries than the new leader's snapshot reaches gets that snapshot
-// again and again. Guard: a trailing log longer than that.
+// hashicorp/raft#697: if a former leader's uncommitted entries reach past the new leader's snapshot, it is sent that snapshot
+// endlessly. Workaround: keep enough log entries after a snapshot (TrailingLogs).
 func TestSnapshotInstalledForEver(t *testing.T) {
 	both(t, func(t *testing.T, guarded bool) {
 		l := newLab(t, true, "a", "b", "c") // the only protection here is the TrailingLogs setting
@@ -213,7 +213,7 @@ func TestSnapshotInstalledForEver(t *testing.T) {
 		if err := next.raft.Snapshot().Error(); err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(12 * time.Second) // until the request that was under way before the snapshot has timed out
+		time.Sleep(12 * time.Second) // let the request that was sent before the snapshot time out
 		l.net.Heal()
 		next.mustApply("later")
 		time.Sleep(10 * time.Second)
@@ -224,7 +224,7 @@ func TestSnapshotInstalledForEver(t *testing.T) {
 	})
 }
 
-// Raft's requests do not name their receiver. If the addresses of dead voters lead to one live node, it is counted several times. Guard:
+// Raft's requests do not name their receiver. If the addresses of dead voters lead to one live node, it is counted several times. Workaround:
 // the stream's prologue names the receiver.
 func TestRequestsThatReachTheWrongNode(t *testing.T) {
 	both(t, func(t *testing.T, guarded bool) {
@@ -252,7 +252,7 @@ func TestRequestsThatReachTheWrongNode(t *testing.T) {
 	})
 }
 
-// Votes are remembered by address: two candidates at one address get two votes of one voter. Guard: a request must name the node
+// Votes are remembered by address: two candidates at one address get two votes of one voter. Workaround: a request must name the node
 // of its stream, as id and as address.
 func TestTwoCandidatesAtOneAddress(t *testing.T) {
 	both(t, func(t *testing.T, guarded bool) {
@@ -287,7 +287,7 @@ func TestTwoCandidatesAtOneAddress(t *testing.T) {
 }
 
 // After a follower has refused entries once, say with a full disk, Raft's pipeline to it may stop for ever, although heartbeats go on
-// (grafana/pyroscope#5518 had the same). Guard: answers are always read.
+// (grafana/pyroscope#5518 had the same). Workaround: answers are always read.
 func TestPipelineStuck(t *testing.T) {
 	both(t, func(t *testing.T, guarded bool) {
 		l := newLab(t, guarded, "a", "b", "c")
@@ -298,7 +298,7 @@ func TestPipelineStuck(t *testing.T) {
 		l.start("a", "b", "c")
 		a := l.leadBy("a")
 		l.level(5 * time.Second)
-		for i := range 50 { // the control run depends on which of two ready channels a select takes
+		for i := range 50 { // repeat, because the library's bug depends on a random select
 			full.refuse.Store(1)
 			for k := range 10 {
 				a.raft.Apply(fmt.Appendf(nil, "%d.%d", i, k), time.Second)

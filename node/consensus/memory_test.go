@@ -15,7 +15,7 @@ import (
 	"lanjobs/transport/memnet"
 )
 
-// A node that lost its disk but kept its id votes for anybody, and a committed entry is lost. Guard: no vote with an empty log.
+// A node that lost its disk but kept its id votes for anybody, and a committed entry is lost. Workaround: no vote with an empty log.
 // (raftstore.Open also finds the loss at the start.)
 func TestAmnesiacVoter(t *testing.T) {
 	both(t, func(t *testing.T, guarded bool) {
@@ -27,7 +27,7 @@ func TestAmnesiacVoter(t *testing.T) {
 		a.mustApply("before")
 		l.level(5 * time.Second)
 		c.crash()
-		a.mustApply("grant") // on a and b, a majority
+		a.mustApply("grant") // nodes a and b store the entry, which commits it
 		until(5*time.Second, func() bool { return b.raft.LastIndex() == a.raft.LastIndex() })
 		a.crash()
 		b.crash()
@@ -49,8 +49,8 @@ func TestAmnesiacVoter(t *testing.T) {
 	})
 }
 
-// The leader of one cluster adds a node that leads another cluster. The library takes equal index and term for the same entry and mixes the
-// two. Guard: each stream begins with the name of the cluster.
+// The leader of one cluster adds a node that leads another cluster. Raft treats entries with equal index and term as identical,
+// and mixes the two logs. Workaround: each stream begins with the name of the cluster.
 func TestLogsOfTwoClustersDoNotMix(t *testing.T) {
 	both(t, func(t *testing.T, guarded bool) {
 		l := newLab(t, guarded, "x", "y")
@@ -100,7 +100,7 @@ func TestVerifyLeaderIsNoProof(t *testing.T) {
 		}
 		time.Sleep(time.Second)
 
-		// From here on answers to a take 4 s. a asks, and then everything it sends is lost.
+		// Delay responses to node a by 4 s. Let it send one request, and then drop everything that it sends.
 		l.net.DelayOneWay("b", "a", 4*time.Second)
 		l.net.DelayOneWay("c", "a", 4*time.Second)
 		first := a.raft.VerifyLeader()
@@ -127,7 +127,7 @@ func TestVerifyLeaderIsNoProof(t *testing.T) {
 }
 
 // A node that was removed while it was away asks for votes when it is back (raft#524). Pre-votes keep it from disturbing others, but it
-// never learns why nobody answers. Guard: the handshake tells it.
+// never learns why nobody answers. Workaround: the handshake tells it.
 func TestRemovedWhileAway(t *testing.T) {
 	for _, told := range []bool{true, false} {
 		t.Run(fmt.Sprint("told ", told), func(t *testing.T) {

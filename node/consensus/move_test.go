@@ -24,7 +24,7 @@ func (noStore) Load(int) (map[task.NodeID]discovery.Peer, error) { return nil, n
 func (noStore) Save(task.NodeID, discovery.Peer) error           { return nil }
 func (noStore) Delete(task.NodeID) error                         { return nil }
 
-// movers is a lab whose machines find each other by their address books.
+// movers is a test cluster whose machines can change their addresses, and find each other through address books.
 type movers struct {
 	*lab
 	books    map[task.NodeID]*discovery.Book
@@ -51,7 +51,7 @@ func newMovers(t *testing.T, ids ...task.NodeID) *movers {
 	return m
 }
 
-// gossip writes the current addresses of these machines into all books.
+// gossip writes the current addresses of the given machines into every address book.
 func (m *movers) gossip(ids ...task.NodeID) {
 	m.sessions++
 	for _, book := range m.books {
@@ -138,7 +138,7 @@ func TestAllAddressesChange(t *testing.T) {
 	})
 }
 
-// Two machines exchange their addresses, and the third does not know it for a while. It takes neither for the other.
+// Two machines swap their addresses. A third machine that still has the old addresses must not confuse the two.
 func TestAddressesAreExchanged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newMovers(t, "a", "b", "c")
@@ -155,7 +155,7 @@ func TestAddressesAreExchanged(t *testing.T) {
 		c.host.Move(atB)
 		m.start("b", "c")
 		led := until(15*time.Second, func() bool {
-			n := m.leads("a") // a reaches nobody, but can be reached
+			n := m.leads("a") // node a cannot dial the others, but they can dial it
 			return n != nil && n.apply("with a wrong book", time.Second) == nil
 		})
 		if !led {

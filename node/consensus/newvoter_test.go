@@ -11,7 +11,7 @@ import (
 	"lanjobs/transport/memnet"
 )
 
-// The leader dies before c knows that d was promoted. Without our guard, c would never vote for d, so two live voters of three could not
+// The leader dies before c knows that d was promoted. Without our workaround, c would never vote for d, so two live voters of three could not
 // elect a leader.
 func TestLeaderDiesBeforeAVoterKnowsTheNewOne(t *testing.T) {
 	for name, stranger := range map[string]bool{"promoted": false, "in place of another": true} {

@@ -25,13 +25,13 @@ const (
 
 	raftMaxAppend    = 512 // Raft's default of 64 entries per request is too slow under load
 	raftLogCache     = 512
-	raftTrailing     = 10_240 // if fewer entries are kept, snapshots may be installed in an endless loop (raft#697)
+	raftTrailing     = 10_240 // log entries kept after a snapshot; too few cause endless snapshot installs (raft#697)
 	raftSnapshotAt   = 8192
 	raftSnapshotEach = 2 * time.Minute
 )
 
-// RaftConfig returns Raft's settings for this machine: the default time-outs times tempo, or slower if the disk is slow. Heartbeats wait for
-// the follower's disk writes here (see raftnet.Transport), so a leader's lease must last twice as long as the slowest sync.
+// RaftConfig returns Raft's settings, with the default timeouts multiplied by tempo. On a slow disk it raises them until the
+// leader lease is twice worstSync, because heartbeats wait for the follower's disk writes (see raftnet.Transport).
 func RaftConfig(self task.NodeID, tempo float64, worstSync time.Duration, log *slog.Logger) *raft.Config {
 	if tempo <= 0 {
 		tempo = 1
@@ -50,8 +50,8 @@ func RaftConfig(self task.NodeID, tempo float64, worstSync time.Duration, log *s
 	return c
 }
 
-// Found writes the first entry of a new cluster, with this node as the only voter. It fails if the store holds anything. No other code
-// starts a cluster.
+// Found bootstraps a new Raft cluster with this node as the only voter. It fails if the store is not empty. No other code
+// bootstraps a cluster.
 func Found(cfg *raft.Config, stores *raftstore.Stores, trans raft.Transport) error {
 	first := raft.Configuration{Servers: []raft.Server{{Suffrage: raft.Voter, ID: cfg.LocalID, Address: raft.ServerAddress(cfg.LocalID)}}}
 	if err := raft.BootstrapCluster(cfg, stores.Store, stores.Store, stores.Snapshots, trans, first); err != nil {

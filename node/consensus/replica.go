@@ -27,13 +27,13 @@ type Config struct {
 	LastIndex func(ctx context.Context, voter task.NodeID) (uint64, error)
 }
 
-// Replica wraps this node's Raft instance. On a plain worker the log is empty, so the Replica knows no leader and no members.
+// Replica wraps this node's Raft instance. On a machine that keeps no Raft log, it knows no leader and no members.
 type Replica struct {
 	Config
 	Library  *raft.Raft
 	end      func() error
 	transfer *Transfer
-	// leaderless is the awake time at which the leader was lost. It holds the constant hasLeader while there is a leader.
+	// leaderless is when the leader was lost (Clock.Awake). It holds the constant hasLeader while there is a leader.
 	leaderless atomic.Int64
 	knewLeader atomic.Bool // a leader was known at some time since the start
 }
@@ -59,8 +59,8 @@ func (r *Replica) Close() error { return r.end() }
 // longReplay is the number of entries since the last snapshot above which a stopping node takes a new snapshot.
 const longReplay = 256
 
-// PrepareRestart takes a snapshot if the next start would have to replay many entries. Raft reads each entry after the newest snapshot twice:
-// to find the configuration, and to apply it.
+// PrepareRestart takes a snapshot if the next start would have to replay many log entries. Replaying is slow, because Raft reads
+// each entry twice.
 func (r *Replica) PrepareRestart(ctx context.Context, timeout time.Duration) error {
 	last, _ := strconv.ParseUint(r.Library.Stats()["last_snapshot_index"], 10, 64) // the index is 0 if there is no snapshot
 	if r.Ended() || r.Library.AppliedIndex() < last+longReplay {
@@ -69,7 +69,8 @@ func (r *Replica) PrepareRestart(ctx context.Context, timeout time.Duration) err
 	return waitFuture(ctx, r.Clock, lazySnapshot{r.Library}, timeout)
 }
 
-// lazySnapshot is a future that requests its snapshot inside Error. The request itself can block, so the caller's timeout must cover it.
+// lazySnapshot is a raft.Future that calls Raft.Snapshot only when it is awaited. That call can block, so the timeout must cover
+// it too.
 type lazySnapshot struct{ r *raft.Raft }
 
 func (s lazySnapshot) Error() error { return s.r.Snapshot().Error() }
@@ -142,7 +143,7 @@ func (r *Replica) Leads() bool {
 // Leaderless returns how long this node has known no leader, not counting sleep. It returns 0 if there is a leader.
 func (r *Replica) Leaderless() time.Duration {
 	since := r.leaderless.Load()
-	if r.LeaderID() != "" || since == hasLeader { // the leader may have been lost so recently that no time is recorded yet
+	if r.LeaderID() != "" || since == hasLeader { // WatchLeader may not have noticed the loss of the leader yet
 		return 0
 	}
 	return r.Clock.Awake() - time.Duration(since)
@@ -153,7 +154,7 @@ func (r *Replica) KnewLeader() bool { return r.knewLeader.Load() }
 
 // WatchLeader calls found with each new leader as soon as this node's Raft knows it, until ctx ends.
 func (r *Replica) WatchLeader(ctx context.Context, found func(task.NodeID)) error {
-	news := make(chan raft.Observation, 1) // one signal is enough, because the receiver reads the current leader
+	news := make(chan raft.Observation, 1) // dropped observations do no harm, because the loop reads the current leader
 	o := raft.NewObserver(news, false, func(o *raft.Observation) bool {
 		_, ok := o.Data.(raft.LeaderObservation)
 		return ok
@@ -184,7 +185,8 @@ func (r *Replica) RunTerms(ctx context.Context, lead func(ctx context.Context, t
 	return terms.Run(ctx)
 }
 
-// raftWithDisk wraps Raft to report "not leader" while the disk hangs, because Raft cannot notice a new leader then.
+// raftWithDisk wraps Raft to report "not leader" while the disk hangs. A blocked Raft would not notice that another leader was
+// elected.
 type raftWithDisk struct {
 	*raft.Raft
 	waits func() bool
@@ -204,7 +206,7 @@ func (r *Replica) HandOver(ctx context.Context, to task.NodeID) error { return r
 // changeTimeout limits how long one change of Raft's configuration may take.
 const changeTimeout = 5 * time.Second
 
-// settleTimeout is how long a change of the configuration may take before waitChange appends another entry to unblock it.
+// settleTimeout is how long waitChange waits for a Raft configuration change before it appends a log entry to force the commit.
 const settleTimeout = 500 * time.Millisecond
 
 // SetPart makes a node a voter or stand-by, or removes it from Raft. This node must lead. The node's id serves as its Raft address.
@@ -225,8 +227,8 @@ func (r *Replica) SetPart(ctx context.Context, id task.NodeID, member, votes boo
 	return waitChange(ctx, r.Clock, r.Library, f, changeTimeout)
 }
 
-// waitChange waits for a configuration change to commit. Raft may forget a new voter's acknowledgement if it arrives before that vote
-// counts. The change then commits only with the next entry, so waitChange appends one if the change is slow.
+// waitChange waits for a Raft configuration change to commit. Raft may ignore a new voter's acknowledgement that arrives too
+// early. The change then commits only with the next log entry, so waitChange appends one if the change is slow.
 func waitChange(ctx context.Context, clock task.Clock, r *raft.Raft, f raft.Future, timeout time.Duration) error {
 	done := make(chan error, 1)
 	go func() { done <- waitFuture(ctx, clock, f, timeout) }()

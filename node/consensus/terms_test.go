@@ -91,7 +91,8 @@ func (t *Terms) start() (stop func()) {
 	}
 }
 
-// The lead changes often, and Lead returns late (consul#3230, nomad PR 6977). Terms never overlap, and the last one counts.
+// Calls of Lead never overlap, even if leadership changes often and Lead returns late (consul#3230, nomad PR 6977). The last term
+// gets its call.
 func TestTermsNeverOverlap(t *testing.T) {
 	termsOf(t, func(f *fakeLead, terms *Terms) {
 		var mu sync.Mutex
@@ -193,7 +194,7 @@ func TestTermWithoutABarrier(t *testing.T) {
 	}
 }
 
-// The barrier was committed, but by then another term had begun.
+// Lead is not called for a term that ended while its Raft barrier was being committed.
 func TestTermThatEndedDuringItsBarrier(t *testing.T) {
 	termsOf(t, func(f *fakeLead, terms *Terms) {
 		f.barrier = func() raft.Future { return answer{after: time.Second} }

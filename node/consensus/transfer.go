@@ -42,8 +42,9 @@ type transferRaft interface {
 	LeadershipTransferToServer(raft.ServerID, raft.ServerAddress) raft.Future
 }
 
-// Transfer hands the lead over before a planned stop or sleep. Two transfers to an unreachable voter would leave Raft unable ever to lead
-// again (raft#696). So it tries once per term, and only with a voter that has just confirmed that it has the whole log.
+// Transfer transfers leadership before a planned stop or sleep. It tries once per term, and only to a voter that has just
+// confirmed that it has the whole log. After two transfers to an unreachable voter, this node could not lead again until it
+// restarts (raft#696).
 type Transfer struct {
 	Self  task.NodeID
 	Raft  transferRaft
@@ -105,7 +106,7 @@ func (t *Transfer) successor(ctx context.Context, voters []task.NodeID) (task.No
 	return "", false
 }
 
-// hand makes the only leadership transfer allowed in this term.
+// hand transfers leadership to a voter. It fails if a transfer was already tried in this Raft term.
 func (t *Transfer) hand(ctx context.Context, term uint64, to task.NodeID) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()

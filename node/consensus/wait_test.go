@@ -60,7 +60,8 @@ func (h *hangingStore) StoreLogs(logs []*raft.Log) error {
 	return h.Backend.StoreLogs(logs)
 }
 
-// raft#498: a future may never end, here because the leader's disk hangs (raft#503). The control run waits for the future alone.
+// raft#498: a Raft future may never complete, here because the leader's disk hangs (raft#503). For comparison, the test also
+// waits without a timeout.
 func TestFutureOfAHangingDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLab(t, true, "a", "b", "c")
@@ -109,7 +110,7 @@ func (s slowStore) StoreLogs(logs []*raft.Log) error {
 	return s.Backend.StoreLogs(logs)
 }
 
-// Heartbeats wait for disk writes here (raft#695), so the leader changes all the time if its lease is shorter than a write. Guard:
+// Heartbeats wait for disk writes here (raft#695), so the leader changes all the time if its lease is shorter than a write. Workaround:
 // RaftConfig makes the lease longer on a slow disk.
 func TestSlowDiskLengthensLeaderLease(t *testing.T) {
 	for _, known := range []bool{true, false} {

@@ -15,7 +15,7 @@ import (
 	"lanjobs/transport"
 )
 
-// Config holds the dependencies of a Control.
+// Config holds what a Control needs to find and call the leader.
 type Config struct {
 	Self    task.NodeID
 	Caller  transport.Caller
@@ -158,14 +158,14 @@ func (c *Control) ask(ctx context.Context) (leader task.NodeID, removed error) {
 	return "", removed
 }
 
-// RefusedAsRemoved reports whether another member refused this node because it was removed. It is false if this node refused a removed peer,
-// which gives the same error.
+// RefusedAsRemoved reports whether err says that this node was removed from the cluster. It returns false if the error is about a
+// removed peer.
 func (c *Control) RefusedAsRemoved(err error) bool {
 	refusal, ok := errors.AsType[*transport.Refusal](err)
 	return ok && refusal.To == c.Self && errors.Is(refusal, transport.ErrRemoved)
 }
 
-// Learned returns the cached leader that other members have named, or "" if there is none.
+// Learned returns the leader's id as other members last reported it, or "" if none is cached.
 func (c *Control) Learned() task.NodeID { return *cmp.Or(c.learned.Load(), new(task.NodeID)) }
 
 // Do calls the leader once. It returns task.ErrNoLeader if there is no leader or the leader does not respond.
@@ -222,7 +222,7 @@ func (c *Control) Register(ctx context.Context, r *transport.RegisterRequest) (*
 	}
 	reply, err := Ask[transport.RegisterReply](ctx, c, transport.MethodRegister, &told)
 	if err == nil && told.Crashes > 0 {
-		_ = c.Crashes.ResetCrashes() // at worst the crashes are reported again
+		_ = c.Crashes.ResetCrashes() // if the reset fails, the leader is only told of the same crashes again
 	}
 	return reply, err
 }

@@ -11,8 +11,8 @@ import (
 	"lanjobs/task/bell"
 )
 
-// Limits for judging a disk. Durations are measured by counting checks, so that a sleep or freeze of the machine does not look like a slow
-// disk.
+// Timeouts and intervals of the disk monitor. It times a write by counting its own periodic checks, so that a sleep or freeze of
+// the machine does not look like a slow disk.
 const (
 	lookEvery = 500 * time.Millisecond // how often pending writes are checked
 	// leaderTimeout is how long a write of Raft's log may take on the leader. It is short, because the whole cluster waits for that write.
@@ -22,7 +22,7 @@ const (
 	// tryBusy is the interval of test writes while the machine holds leases. tryBroken is the interval while the disk fails.
 	tryBusy   = 5 * time.Second
 	tryBroken = 2 * time.Second
-	// tryUntil is how long test writes continue on an idle disk. After that it may spin down.
+	// tryUntil is how long test writes continue on an idle disk. They then stop, so that the disk can spin down.
 	tryUntil = 10 * time.Minute
 )
 
@@ -44,7 +44,7 @@ type Monitor struct {
 	log     inFlight      // pending writes of Raft's log
 	try     inFlight      // pending test writes
 	asleep  bool          // the monitor is idle and must be woken when a write starts
-	looked  time.Duration // when pending writes were last checked; all times are on the awake clock
+	looked  time.Duration // when pending writes were last checked; all times come from Clock.Awake
 	wrote   time.Duration // when the last write of the log ended
 	tried   time.Duration // when the last test write ended
 	worked  time.Duration // when a test write last succeeded
@@ -54,7 +54,7 @@ type Monitor struct {
 	tries   int // number of finished test writes
 }
 
-// inFlight counts pending writes, and the checks since a write last completed.
+// inFlight counts the pending disk writes, and how often the monitor has checked them since one last completed.
 type inFlight struct{ writes, looks int }
 
 func (f *inFlight) look() {
@@ -125,8 +125,8 @@ func (m *Monitor) Late() bool {
 	return m.troubleLocked() != "" || m.log.late(timeout) || m.try.late(timeout)
 }
 
-// Start calls begin, which starts an attempt. If that fails because of the disk, Trouble reports it by the time Start returns. The worker
-// then gives the attempt back instead of failing it.
+// Start calls begin, which starts a task, and tests the disk if that fails. The worker can then see from Trouble that the disk
+// was the cause, and does not count the attempt as failed.
 func (m *Monitor) Start(begin func() error) error {
 	m.mu.Lock()
 	m.started = m.Clock.Awake()
@@ -209,7 +209,7 @@ func (m *Monitor) look(busy bool) (trouble task.DiskTrouble, wait time.Duration)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	now := m.Clock.Awake()
-	if now-m.looked >= lookEvery { // an early wake-up does not count as a check
+	if now-m.looked >= lookEvery { // count only full intervals, because the count measures time
 		m.looked = now
 		m.log.look()
 		m.try.look()

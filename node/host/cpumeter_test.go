@@ -35,7 +35,7 @@ func TestCPUMeterReadsThisSystem(t *testing.T) {
 		t.Fatal("no processor times on this system")
 	}
 	first := m.last
-	for range 1 << 24 { // until the counters, which count hundredths of a second, have moved
+	for range 1 << 24 { // spin until the CPU counters advance, which they do in steps of 10 ms
 		if m.busy(); m.last != first {
 			return
 		}

@@ -58,7 +58,8 @@ func FindPeer(ctx context.Context, cfg local.Config, peer string) string {
 	return memberAt(found, label, port, peer)
 }
 
-// memberAt returns the address of the member with a name. If there is none, or more than one, it returns what was typed.
+// memberAt returns the address of the discovered member whose name is label. Unless exactly one matches, it returns the user's
+// input.
 func memberAt(found []discovery.Found, label, port, typed string) string {
 	found = slices.DeleteFunc(slices.Clone(found), func(f discovery.Found) bool { return f.Node != label })
 	if len(found) != 1 {

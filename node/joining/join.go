@@ -104,7 +104,7 @@ func localAddrFor(ctx context.Context, peer string) []netip.Addr {
 // join redeems a token, sets the old data aside and writes the new identity. Local steps that can fail come first, because the token is
 // used up once the cluster answers.
 func (j *joiner) join(ctx context.Context, token string) (cluster string, err error) {
-	rules, err := local.StoredRules(j.cfg.DataDir) // the owner's rules carry over to the new cluster
+	rules, err := local.StoredRules(j.cfg.DataDir) // the restrictions set by the machine's owner also apply in the new cluster
 	if err != nil {
 		return "", err
 	}

@@ -31,7 +31,7 @@ type Config struct {
 	// Embedded is true for a node inside `lanjobs run`. Such a node opens no port and no unix socket.
 	Embedded bool
 	Version  string
-	Exe      string // path of the lanjobs binary, which the guard process and tasks run
+	Exe      string // path of the lanjobs binary, for tasks and the process that supervises them
 	Log      *slog.Logger
 	Clock    task.Clock
 	// Service is true if a service manager runs the node.
@@ -41,7 +41,7 @@ type Config struct {
 	// Inhibitor keeps the machine awake. Sleeps watches for the system's sleep announcements.
 	Inhibitor power.Inhibitor
 	Sleeps    func(context.Context, task.Clock, power.Sleeper) error
-	// Tempo multiplies Raft's time-outs for slow disks and Wi-Fi; 1 by default.
+	// Tempo is a factor for Raft's timeouts. The default is 1; slow disks and Wi-Fi may need more.
 	Tempo float64
 }
 
@@ -121,7 +121,7 @@ func (c Config) ListenAddr(s Settings) (netip.AddrPort, error) {
 // AuditDir returns the folder of the audit log.
 func (c Config) AuditDir() string { return filepath.Join(c.DataDir, "audit") }
 
-// RunnerDir returns the runner's folder. The path is absolute, because tasks run in other working directories.
+// RunnerDir returns the task runner's folder. The path is absolute, because tasks run in other working directories.
 func (c Config) RunnerDir() (string, error) { return filepath.Abs(filepath.Join(c.DataDir, "runner")) }
 
 // Addresses returns the addresses at which this machine can be reached. Those that are known to route to other members come first.

@@ -71,8 +71,8 @@ func allowTraversal(dataDir string) error {
 // nodeFiles lists the files in a data folder that belong to one node.
 var nodeFiles = []string{"identity.json", "node.key", "node.key.next", "ca.key", StoreFile, "raft", "raft.mark", "raft.next", "audit", "runner"}
 
-// SetAside moves the data of a stopped node into a numbered subfolder. It keeps the owner's rules in place for the next node in this
-// folder.
+// SetAside moves the data of a stopped node into a numbered subfolder. The restrictions that the machine's owner has set (Rules)
+// stay, and apply to the next node in this folder.
 func SetAside(dataDir string) error {
 	there := slices.ContainsFunc(nodeFiles, func(name string) bool {
 		_, err := os.Lstat(filepath.Join(dataDir, name))

@@ -20,7 +20,8 @@ type Node struct {
 	Cluster string `json:"cluster,omitempty"` // empty if the node belongs to no cluster
 	Address string `json:"address,omitempty"` // the address of the node's cluster port
 	DataDir string `json:"data_dir"`
-	// Owner is the user who runs the node. It is taken from the owner of the entry file, because the content could be forged.
+	// Owner is the user who runs the node. It is the owner of the file that announces the node, because the file's content could
+	// be forged.
 	Owner string `json:"-"`
 }
 
@@ -30,7 +31,7 @@ type Node struct {
 const (
 	entryPrefix = "lanjobs-node-"
 	maxEntry    = 8 << 10
-	// maxEntries limits how many entry files are read, because any user can create them.
+	// maxEntries limits how many of the files that announce nodes are read, because any user can create them.
 	maxEntries = 256
 )
 
@@ -46,7 +47,7 @@ func Announce(n Node) (leave func() error, err error) {
 }
 
 func announceIn(folder string, n Node) (leave func() error, err error) {
-	_ = nodesIn(folder, os.Remove) // delete the entry files of this user's crashed nodes
+	_ = nodesIn(folder, os.Remove) // delete the files that this user's crashed nodes left behind
 	text, err := json.Marshal(n)
 	if err != nil {
 		return nil, err
@@ -63,7 +64,7 @@ func announceIn(folder string, n Node) (leave func() error, err error) {
 			}
 			return err
 		}
-		if err := lockEntry(f); err != nil || !inPlace(f) { // another node is deleting the new file as stale
+		if err := lockEntry(f); err != nil || !inPlace(f) { // retry: another node saw the new file unlocked and is deleting it
 			_ = leave()
 			continue
 		}
@@ -88,7 +89,8 @@ func inPlace(f *os.File) bool {
 // Nodes returns the nodes that run on this machine, also those of other users.
 func Nodes() []Node { return nodesIn(entryFolder(), func(string) error { return nil }) }
 
-// nodesIn reads the entry files of running nodes in a folder. It calls left for each file whose node has exited.
+// nodesIn returns the running nodes that have announced themselves in a folder. It calls left for each file whose node has
+// exited.
 func nodesIn(folder string, left func(name string) error) (out []Node) {
 	files, _ := filepath.Glob(filepath.Join(folder, entryPrefix+"*"))
 	for _, name := range files[:min(len(files), maxEntries)] {
@@ -104,7 +106,7 @@ func nodesIn(folder string, left func(name string) error) (out []Node) {
 	return out
 }
 
-// readEntry reads a node's entry file. The content is untrusted, because any user of this machine may have written it.
+// readEntry reads the file that announces a node. The content is untrusted, because any user of this machine may have written it.
 func readEntry(name string) (n Node, held bool, err error) {
 	f, err := openEntry(name)
 	if err != nil {
@@ -128,8 +130,8 @@ func readEntry(name string) (n Node, held bool, err error) {
 	return n, true, nil
 }
 
-// valid reports whether a node's entry is safe to display. Users may paste its data folder into a shell, so special characters are
-// rejected.
+// valid reports whether an untrusted description of a node is safe to display. It rejects special characters in the data folder's
+// path, because users may paste the path into a shell.
 func (n Node) valid() bool {
 	_, err := netip.ParseAddrPort(n.Address)
 	plain := !strings.ContainsFunc(n.DataDir, func(r rune) bool {

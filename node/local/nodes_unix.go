@@ -22,19 +22,19 @@ func sharedFolder() string {
 	return "/tmp"
 }
 
-// openEntry opens a node's entry file for reading. It does not follow symbolic links or block on a named pipe.
+// openEntry opens the file that announces a node. It does not follow symbolic links or block on a named pipe.
 func openEntry(name string) (*os.File, error) {
 	return os.OpenFile(name, os.O_RDONLY|unix.O_NOFOLLOW|unix.O_NONBLOCK, 0)
 }
 
 func lockEntry(f *os.File) error { return unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB) }
 
-// entryHeld reports whether a running node has locked its entry file.
+// entryHeld reports whether the file that announces a node is locked, which means that the node is running.
 func entryHeld(f *os.File) bool {
 	return errors.Is(unix.Flock(int(f.Fd()), unix.LOCK_SH|unix.LOCK_NB), unix.EWOULDBLOCK)
 }
 
-// entryOwner returns the user who owns a node's entry file, or "" if the node's data folder belongs to a different user.
+// entryOwner returns the owner of the file that announces a node, or "" if the node's data folder belongs to a different user.
 func entryOwner(f *os.File, dataDir string) string {
 	info, err := f.Stat()
 	if err != nil {

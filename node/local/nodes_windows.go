@@ -12,19 +12,19 @@ func sharedFolder() string { return os.Getenv("ProgramData") }
 
 func openEntry(name string) (*os.File, error) { return os.Open(name) }
 
-// entryLock returns the offset at which an entry file is locked. It lies far past the end, because Windows blocks reads of locked bytes.
+// entryLock returns the file offset to lock. It lies far past the end of the file, because Windows blocks reads of locked bytes.
 func entryLock() *windows.Overlapped { return &windows.Overlapped{OffsetHigh: 1} }
 
 func lockEntry(f *os.File) error {
 	return windows.LockFileEx(windows.Handle(f.Fd()), windows.LOCKFILE_EXCLUSIVE_LOCK|windows.LOCKFILE_FAIL_IMMEDIATELY, 0, 1, 0, entryLock())
 }
 
-// entryHeld reports whether a running node has locked its entry file.
+// entryHeld reports whether the file that announces a node is locked, which means that the node is running.
 func entryHeld(f *os.File) bool {
 	return errors.Is(windows.LockFileEx(windows.Handle(f.Fd()), windows.LOCKFILE_FAIL_IMMEDIATELY, 0, 1, 0, entryLock()), windows.ERROR_LOCK_VIOLATION)
 }
 
-// entryOwner returns the user who owns a node's entry file, or "" if the owner is unknown.
+// entryOwner returns the owner of the file that announces a node, or "" if the owner is unknown.
 func entryOwner(f *os.File, _ string) string {
 	d, err := windows.GetSecurityInfo(windows.Handle(f.Fd()), windows.SE_FILE_OBJECT, windows.OWNER_SECURITY_INFORMATION)
 	if err != nil {

@@ -26,7 +26,7 @@ type Rules struct {
 	Labels []task.KV `json:"labels,omitempty"`
 }
 
-// Over returns the earlier rules, overridden by the fields that are set in r.
+// Over returns r with its unset fields taken from the argument before.
 func (r Rules) Over(before Rules) Rules {
 	if r.Refuses == nil {
 		r.Refuses = before.Refuses
@@ -47,11 +47,11 @@ func (r Rules) Over(before Rules) Rules {
 // KeepAwake returns the policy for keeping the machine awake. By default it is kept awake only on mains power.
 func (r Rules) KeepAwake() power.InhibitPolicy { return cmp.Or(r.Inhibit, power.InhibitMains) }
 
-// isSet reports whether any rule is set.
+// isSet reports whether any field of r is set.
 func (r Rules) isSet() bool { return !reflect.ValueOf(r).IsZero() }
 
 const (
-	// maxRules limits each list in Rules, so that the node's info stays small.
+	// maxRules limits the lists of refused queues and allowed users, because the node sends them to the leader.
 	maxRules = 32
 	// maxReserve is the highest value of --reserve, in percent. A machine that reserved more could run nothing.
 	maxReserve = 90
@@ -59,7 +59,7 @@ const (
 	minFilesRate = 100e3
 )
 
-// validate returns an error if a rule has an invalid value.
+// validate returns an error if a field of r has an invalid value.
 func (r Rules) validate() error {
 	for _, list := range [][]string{r.Refuses, r.users()} {
 		if len(list) > maxRules {
@@ -96,7 +96,8 @@ func (r Rules) users() (out []string) {
 	return out
 }
 
-// Describe adds the owner's rules to the description that a node sends to the leader. Allowed users become labels.
+// Describe adds the machine's restrictions to the description that its node sends to the leader. Each user that tasks may run as
+// becomes a label.
 func (r Rules) Describe(i *task.NodeInfo) {
 	i.Refuses = slices.Sorted(slices.Values(r.Refuses))
 	if r.Reserve != nil {

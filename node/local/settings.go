@@ -79,7 +79,7 @@ func (s *Store) Start(c Config) (Settings, error) {
 	return now, s.SetSettings(now)
 }
 
-// checkUsers returns an error if a user named in the rules does not exist, or if this node cannot run tasks as that user.
+// checkUsers returns an error if a user that tasks may run as does not exist, or if this node cannot switch to that user.
 func (c Config) checkUsers(r Rules) error {
 	dir, err := c.RunnerDir()
 	if err != nil {
@@ -94,7 +94,7 @@ func StartFlags(dataDir string) ([]string, error) {
 	return s.Flags, err
 }
 
-// StoredRules returns the owner's rules from the data folder of a stopped node.
+// StoredRules reads the restrictions that the machine's owner has set from the data folder of a stopped node.
 func StoredRules(dataDir string) (Rules, error) {
 	s, err := storedSettings(dataDir)
 	return s.Rules, err

@@ -110,8 +110,8 @@ func openProblem(path string, err error) error {
 		"Repair the disk, then start again. Another folder: --data-dir"))
 }
 
-// Replace sets a damaged node.db aside and begins a new one. The new counters must exceed the lost ones, so they start at the Unix time,
-// which grows faster than the number of starts.
+// Replace sets a damaged node.db aside and creates a new one. Counters such as the number of starts must never decrease, so they
+// restart at the Unix time in seconds, which is higher than any lost value.
 func Replace(dataDir string, seconds uint64) (*Store, error) {
 	path := filepath.Join(dataDir, StoreFile)
 	if err := os.Rename(path, path+".damaged"); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -151,7 +151,8 @@ func (e *FormatError) Error() string {
 	return fmt.Sprintf("node.db has format %d, but this version supports only formats up to %d", e.Format, storeFormat)
 }
 
-// RecordVersion stores which version of lanjobs uses the data folder. An older version that cannot read the folder names it in its error.
+// RecordVersion stores which version of lanjobs uses the data folder, so that an older binary can tell the user which version is
+// needed.
 func (s *Store) RecordVersion(version string) error {
 	if s.WrittenBy() == version {
 		return nil
@@ -170,7 +171,7 @@ func (s *Store) WrittenBy() (version string) {
 // NextIncarnation increments and returns the number of times that this node has started.
 func (s *Store) NextIncarnation() (uint64, error) { return s.count(keyIncarnation) }
 
-// NextSession increments and returns the number of this node's gossip sessions.
+// NextSession increments and returns the gossip session counter, which rises with each restart or change of address.
 func (s *Store) NextSession() (uint64, error) { return s.count(keySession) }
 
 // count increments a counter and stores it before returning it.

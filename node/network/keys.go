@@ -45,8 +45,8 @@ func (r KeyRenewal) Run(ctx context.Context) {
 	}
 }
 
-// due returns the number of removed machines if a new gossip key is needed. It returns 0 otherwise, or while a removed machine would still
-// receive the key through Raft.
+// due returns the number of removed machines if the gossip key must be replaced, and otherwise 0. It also returns 0 while a
+// removed machine is still in Raft's configuration, because that machine would receive the new key.
 func (r KeyRenewal) due() int {
 	var gone []task.NodeID
 	keyed := 0

@@ -61,7 +61,8 @@ type Network struct {
 	cleanups []func()
 }
 
-// Open sets up a node's networking, and binds the cluster port if the node is a member. Connections are accepted once the Parts run.
+// Open sets up a node's networking, and binds the cluster port if the node is a member. To accept connections, run the functions
+// from Parts.
 func Open(cfg Config) (*Network, error) {
 	n := &Network{cfg: cfg, presence: newPresence(cfg.Clock)}
 	layer := raftnet.LayerConfig{Self: cfg.Self.NodeID, Cluster: cfg.Self.Cluster.ID, Generation: cfg.Self.Cluster.Generation,
@@ -169,7 +170,7 @@ func (n *Network) Removed(id task.NodeID) bool {
 	return n.cfg.Removed(id) || n.keys != nil && n.keys.removed(id)
 }
 
-// admitStream refuses an authenticated Raft stream from a removed node, or from the later of two clones.
+// admitStream refuses a Raft stream from a removed node. If two machines share a node id, it refuses the one that started later.
 func (n *Network) admitStream(id task.NodeID, s identity.Session) error {
 	if n.Removed(id) {
 		return transport.ErrRemoved

@@ -16,7 +16,7 @@ type presence struct {
 	started time.Duration
 
 	mu      sync.Mutex
-	lost    map[task.NodeID]time.Duration // awake time at which gossip lost each node
+	lost    map[task.NodeID]time.Duration // when gossip lost contact with each node (Clock.Awake)
 	refused map[task.NodeID]string        // why each node's last connection was refused
 }
 
@@ -69,7 +69,7 @@ func (n *Network) Away(id task.NodeID) time.Duration {
 	defer n.presence.mu.Unlock()
 	at, ok := n.presence.lost[id]
 	if !ok {
-		at = n.presence.started // gossip has not seen that node since this node started
+		at = n.presence.started // a peer that was never seen counts as unreachable since this node's start
 	}
 	return max(n.presence.clock.Awake()-at, time.Millisecond)
 }

@@ -12,7 +12,7 @@ import (
 	"lanjobs/transport/discovery"
 )
 
-// A sleep is detected by comparing clocks: the boot clock has advanced further than the awake clock.
+// A system sleep is detected by comparing Clock.Boot, which includes sleep, with Clock.Awake, which does not.
 const (
 	checkEvery = 2 * time.Second
 	sleepGap   = 2 * time.Second
@@ -53,7 +53,7 @@ func (n *Network) reconnect(id task.NodeID) {
 	n.Layer.DropPeer(id)
 	n.Caller.DropPeer(id)
 	if n.Removed(id) {
-		n.Trust.CloseNode(id) // a removal that arrived in a snapshot has not closed the connections yet
+		n.Trust.CloseNode(id) // connections are still open if this node learned of the peer's removal from a snapshot
 	}
 }
 

@@ -25,7 +25,7 @@ func (s *Sender) submit(ctx context.Context, file string, n *task.Notification, 
 			task.KV{Name: "LANJOBS_ALERT_TITLE", Value: m.title}, task.KV{Name: "LANJOBS_ALERT_TEXT", Value: m.text})
 	}
 	spec.IdempotencyKey, spec.Source = n.ID, ""
-	spec.Notify = "" // a notification about this job's end could start the job again, endlessly
+	spec.Notify = "" // otherwise the end of this job could send a message that starts it again
 	text, err := json.Marshal(spec)
 	if err != nil {
 		return err

@@ -25,7 +25,7 @@ type trip func(*http.Request) (*http.Response, error)
 
 func (f trip) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }
 
-// answer returns a service that gives one answer.
+// answer returns a fake HTTP service that always gives the same response.
 func answer(code int, body string) trip {
 	return func(*http.Request) (*http.Response, error) {
 		w := httptest.NewRecorder()

@@ -13,7 +13,7 @@ import (
 	"lanjobs/task"
 )
 
-// titled are the services that show a title apart from the text. The others get it as the first line.
+// titled lists the notification services that have a title field. The others get the title as the first line of the text.
 var titled = []string{"bark", "discord", "gotify", "join", "ntfy", "opsgenie", "pushbullet", "pushover", "slack", "smtp", "teams", "telegram"}
 
 // urgent is, for each notification service, the priority that makes a phone ring.
@@ -31,7 +31,7 @@ func (s *Sender) service(ctx context.Context, pasted, to string, n *task.Notific
 	if m.urgent && urgent[kind] != "" {
 		params["priority"] = urgent[kind]
 	}
-	if kind == "ntfy" || kind == "smtp" { // these services send the title in a header
+	if kind == "ntfy" || kind == "smtp" { // ntfy and mail send the title in a header, which must be ASCII
 		params.SetTitle(mime.QEncoding.Encode("utf-8", m.title))
 	}
 	if kind == "ntfy" {

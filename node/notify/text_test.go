@@ -56,7 +56,7 @@ func TestMessages(t *testing.T) {
 	}
 }
 
-// A service cuts or refuses what is too long, and a header cannot have line ends.
+// Notification services cut or refuse long messages, and a title in a header must not contain line breaks.
 func TestMessagesAreBounded(t *testing.T) {
 	n := task.Notification{Kind: task.NotifyOpened, Cluster: "home"}
 	for range 100 {

@@ -25,7 +25,7 @@ const (
 	maxReason = 200
 )
 
-// exchange sends the HTTP requests for one message. If the service does not accept the message, the field problem holds the reason.
+// exchange sends the HTTP requests for one alert message, and records why the notification service did not accept it.
 type exchange struct {
 	ctx     context.Context //nolint:containedctx // the shoutrrr library does not pass a context to its requests
 	web     *http.Client
@@ -39,7 +39,7 @@ func (e *exchange) Do(r *http.Request) (*http.Response, error) {
 	r = r.WithContext(e.ctx)
 	r.Header.Set("Idempotency-Key", e.id)
 	sum := sha256.Sum256([]byte(e.id))
-	r.Header.Set("X-Sequence-ID", hex.EncodeToString(sum[:16])) // ntfy merges messages with the same id
+	r.Header.Set("X-Sequence-ID", hex.EncodeToString(sum[:16])) // the ntfy service merges messages with the same id
 	resp, err := e.web.Do(r)
 	if err != nil {
 		if inner, ok := errors.AsType[*url.Error](err); ok {

@@ -38,10 +38,10 @@ type Config struct {
 	Log      *slog.Logger
 	MaxBytes int64         // largest size of one file
 	MaxAge   time.Duration // longest time covered by one file, by this machine's wall clock
-	Keep     int           // number of old files to keep, without the current one
+	Keep     int           // number of rotated audit files to keep
 	// Counted is optional. It is called once for each event, in order, but not for events that are replayed after a restart.
 	Counted func(*task.Event)
-	// Done is called with each list that was passed to Append, once the log no longer needs it. May be nil.
+	// Done is optional. It is called with each slice of events from Append when the audit log no longer needs it.
 	Done func([]task.Event)
 }
 
@@ -105,8 +105,8 @@ func (a *Audit) Append(events []task.Event) {
 	bell.Wake(a.wake)
 }
 
-// Jumped records a gap in the audit log, because this member received the entries up to index as a snapshot and never saw their events. It
-// must be called before the next Append.
+// Jumped records a gap in the audit log. Call it, before the next Append, when this member has received the Raft entries up to
+// index as a snapshot and so never saw their events.
 func (a *Audit) Jumped(index uint64) {
 	a.writing.Lock()
 	defer a.writing.Unlock()
@@ -154,8 +154,8 @@ func (a *Audit) pump() (again bool) {
 	}
 }
 
-// take moves the queued events to the file's buffer. It reports whether there were any. The caller holds writing, so that events stay in
-// order.
+// take moves the queued events to the file's buffer, and reports whether there were any. The caller must hold the mutex
+// a.writing, so that events stay in order.
 func (a *Audit) take() bool {
 	a.mu.Lock()
 	groups := a.queue

@@ -12,8 +12,8 @@ import (
 // lineEncoder writes events as lines of JSON, exactly as encoding/json would. Every member writes several lines for each job, and with
 // encoding/json those lines cost more processor time than applying the job to the ledger.
 type lineEncoder struct {
-	wall int64  // Wall of the previous event; all events of a ledger entry have the same
-	time string // wall in readable form
+	wall int64  // timestamp of the previous event, which the next event often shares
+	time string // cached text of the previous event's timestamp
 }
 
 // appendLine appends the JSON of an event, with an extra field "time" that shows the leader's wall clock in readable form.
@@ -41,7 +41,7 @@ func (l *lineEncoder) appendLine(b []byte, e *task.Event) []byte {
 	b = appendInt(b, `,"took_ms":`, e.Took)
 	b = appendString(b, `,"end":`, e.End)
 	if e.Load != nil {
-		if load, err := json.Marshal(e.Load); err == nil { // JSON cannot hold NaN: keep the event without its load
+		if load, err := json.Marshal(e.Load); err == nil { // omit the machine's load if it contains NaN, which JSON cannot encode
 			b = append(append(b, `,"load":`...), load...)
 		}
 	}

@@ -29,9 +29,9 @@ type file struct {
 	bufTop uint64       // index of the first event in buf
 	index  uint64       // index of the last added event
 
-	wrote   time.Duration // awake clock at the last attempt to write
+	wrote   time.Duration // when a write was last tried (Clock.Awake)
 	refused error         // error of the last attempt to write
-	rotate  time.Duration // after a failed rotation, the awake time of the next try
+	rotate  time.Duration // when to retry a failed file rotation (Clock.Awake)
 	lost    lost
 }
 
@@ -47,14 +47,14 @@ const (
 	rotateRetry = time.Minute
 )
 
-// stale reports whether lines have waited so long that they must be written even if more events are queued.
+// stale reports whether buffered audit lines have waited so long that they must be written now, even if more events are queued.
 func (f *file) stale() bool {
 	return len(f.buf) > 0 && f.cfg.Clock.Awake()-f.wrote >= flushEvery
 }
 
 // add adds the line of an event to the buffer.
 func (f *file) add(e *task.Event) {
-	if e.Index != f.index { // all events of an entry must be in the same file
+	if e.Index != f.index { // all events of one Raft entry must be in the same file
 		f.rotateIfDue()
 	}
 	f.index = e.Index
@@ -109,7 +109,7 @@ func (f *file) flush() (wrote bool, err error) {
 	return true, err
 }
 
-// tellLost adds an EventGap in place of the lost events.
+// tellLost adds a line to the audit log that says which events could not be written.
 func (f *file) tellLost() {
 	l := f.lost
 	f.lost = lost{}

@@ -15,14 +15,14 @@ import (
 type Filter struct {
 	From   uint64   // selects events from this ledger index on
 	After  Position // selects events after this position
-	Oldest uint64   // the caller knows that no matching event belongs to an earlier entry
+	Oldest uint64   // search hint: no matching event has a lower ledger index
 	Job    task.JobID
 	Stage  string
 	Shards []task.Range
 	Node   string           // the id or name of a node
 	Kinds  []task.EventKind // kinds such as "lease.grant", or prefixes such as "lease"
 	Since  time.Time        // earliest event time, by the leader's wall clock
-	Until  time.Time        // latest event time; with Tail, events may be missed where the clock was set back
+	Until  time.Time        // latest event time; a Tail query may miss events if the clock was set back
 	Limit  int              // maximum number of events; 0 = no limit
 	Tail   bool             // with Limit: return the newest matching events instead of the oldest
 }
@@ -30,7 +30,7 @@ type Filter struct {
 // matcher is a Filter compiled for fast matching against the lines of the audit log.
 type matcher struct {
 	Filter
-	needles [][][]byte // a matching line contains at least one text of each group, or is an EventGap
+	needles [][][]byte // substring prefilter: a line needs one string of each group, unless it records a gap
 }
 
 func (f Filter) prepare() *matcher {
@@ -68,14 +68,14 @@ func (w *matcher) need(any ...[]byte) {
 
 var gapNeedle = field("event", string(EventGap))
 
-// field returns the bytes to search for to find a JSON field in an audit line. The pattern never starts with a quote or "e", because the
+// field returns the search pattern for a JSON field in an audit line. It drops the leading quote and a leading "e", because a
 // search is slow when its first byte is frequent.
 func field(name, value string) []byte {
 	text, _ := json.Marshal(value) // encoding a string cannot fail
 	return append([]byte(strings.TrimPrefix(name, "e")+`":`), text...)
 }
 
-// mayMatch reports whether some of the lines may match, without decoding them.
+// mayMatch reports whether any of the audit lines could match the filter. It searches for substrings and decodes no JSON.
 func (w *matcher) mayMatch(lines []byte) bool {
 	for _, group := range w.needles {
 		if !slices.ContainsFunc(group, func(n []byte) bool { return bytes.Contains(lines, n) }) {
@@ -93,7 +93,8 @@ func (w *matcher) matchLine(line []byte) (e task.Event, ok bool) {
 	return e, w.match(&e)
 }
 
-// match reports whether an event matches. An EventGap always does, because matching events may be missing there.
+// match reports whether an event matches the filter. A gap in the requested time range always matches, because it may hide
+// matching events.
 func (w *matcher) match(e *task.Event) bool {
 	switch {
 	case !w.Since.IsZero() && e.Wall < w.Since.UnixMilli(), !w.Until.IsZero() && e.Wall > w.Until.UnixMilli():
@@ -115,7 +116,7 @@ func ofKind(k, want task.EventKind) bool {
 	return ok && (rest == "" || rest[0] == '.')
 }
 
-// overlap reports whether an event's shards include a wanted one.
+// overlap reports whether an event's shard ranges overlap the wanted ranges.
 func overlap(wanted []task.Range, shards string) bool {
 	if shards == "" {
 		return false

@@ -46,7 +46,7 @@ func (s sample) add(about Subject, a Activity) {
 	s[about] = Activity{max(was.Waiting, a.Waiting), max(was.Active, a.Active), was.Done + a.Done, was.Failed + a.Failed}
 }
 
-// openMinute is the activity of a subject so far in the current minute.
+// openMinute is the activity of a queue, a machine or the cluster so far in the current minute.
 type openMinute struct {
 	Activity
 	running int // shards that are running now

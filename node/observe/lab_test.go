@@ -67,7 +67,7 @@ func (b *bench) crash() {
 // restart closes the audit log and opens it again.
 func (b *bench) restart() { b.t.Helper(); b.stop(); b.open() }
 
-// entry makes the events of one entry.
+// entry returns the audit events of one Raft entry.
 func entry(index uint64, kinds ...task.EventKind) []task.Event {
 	out := make([]task.Event, len(kinds))
 	for i, k := range kinds {

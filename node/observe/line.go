@@ -39,7 +39,7 @@ func endAt(f *os.File, size int64, until time.Time) int64 {
 	block := make([]byte, 16<<10)
 	step := int64(len(block))
 	later := sort.Search(int(size/step), func(i int) bool {
-		n, _ := f.ReadAt(block, int64(i)*step) // an unreadable block is treated as old, so that no events are skipped
+		n, _ := f.ReadAt(block, int64(i)*step) // an unreadable block counts as before the time limit, so that no events are skipped
 		lines := bytes.SplitN(block[:n], []byte("\n"), 3)
 		var e task.Event
 		return len(lines) == 3 && json.Unmarshal(lines[1], &e) == nil && e.Wall > until.UnixMilli()
@@ -47,15 +47,16 @@ func endAt(f *os.File, size int64, until time.Time) int64 {
 	return min(int64(later+1)*step, size)
 }
 
-// eachLineBackward calls use for each complete line of an audit file, newest first, until use returns false. It skips most lines that are
-// newer than the filter allows. If a whole block cannot match, use gets only its oldest line, so that it can tell when to stop.
+// eachLineBackward calls use for each complete line of an audit file, newest first, until use returns false. It skips most lines
+// that are too new for the filter. Of a block without matches it passes only the oldest line, so that the caller can tell how far
+// back it is.
 func eachLineBackward(f *os.File, w *matcher, use func(line []byte) bool) error {
 	info, err := f.Stat()
 	if err != nil {
 		return err
 	}
 	var buf []byte
-	var rest []byte // the tail of a line that begins in the block before
+	var rest []byte // the end of a line that begins in an earlier block of the file
 	first := true   // text after the last newline is not a complete line
 	for at := endAt(f, info.Size(), w.Until); at > 0; {
 		n := min(at, readBytes)

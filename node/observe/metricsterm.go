@@ -139,7 +139,8 @@ var outcomes = map[task.End]string{
 	task.EndLeaseLost: "lease_lost", task.EndLeaseExpired: "lease_lost", task.EndNotConfirmed: "lease_lost",
 }
 
-// reasons maps how an attempt ended to the metric label that says why its shard runs again. Reruns that the task requested are omitted.
+// reasons maps the ways in which an attempt can end to the metric label for why its shard is retried. It omits retries that a
+// task requests.
 var reasons = map[task.End]string{
 	task.EndExited: "failed", task.EndSignal: "failed", task.EndStartFailed: "failed", task.EndTimeout: "failed", task.EndStalled: "failed", task.EndOutOfMemory: "failed",
 	task.EndLeaseLost: "expired", task.EndLeaseExpired: "expired", task.EndNotConfirmed: "expired",
@@ -153,13 +154,14 @@ func (m *Metrics) StartDelay(queue string) *task.Spread {
 	return spread(t.delay.WithLabelValues(t.queues.of(cmp.Or(queue, task.DefaultQueue))))
 }
 
-// Renewals returns how long renewals of a machine took, since the leader was elected.
+// Renewals returns how long a machine's lease renewals have taken since the leader was elected.
 func (m *Metrics) Renewals(node string) *task.Spread {
 	t := m.term.Load()
 	return spread(t.renewal.WithLabelValues(t.nodes.of(node)))
 }
 
-// spread estimates quantiles as Prometheus does: values are spread evenly in their bucket. It returns nil if there are no values.
+// spread estimates the median and 99th percentile of a histogram by linear interpolation. It returns nil if the histogram is
+// empty.
 func spread(o prometheus.Observer) *task.Spread {
 	var m dto.Metric
 	if h, ok := o.(prometheus.Metric); !ok || h.Write(&m) != nil || m.Histogram.GetSampleCount() == 0 {

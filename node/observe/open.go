@@ -125,8 +125,8 @@ type survey struct {
 	modified time.Time
 }
 
-// inspect reads a whole file. It counts a line only if all lines before it are valid, because a power cut can remove any part that was not
-// synced.
+// inspect scans an audit file for damage. It trusts only the lines before the first invalid one, because a power cut can destroy
+// any part that was not synced.
 func inspect(path string) (s survey, err error) {
 	file, err := os.Open(path)
 	if err != nil {

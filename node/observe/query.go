@@ -102,7 +102,7 @@ func (a *Audit) scan(ctx context.Context, c *cursor, w *matcher, use func(task.E
 	}
 }
 
-// gapBefore returns an event that tells a reader that files were removed before it had read them.
+// gapBefore returns the event that tells a slow reader that audit files were deleted before it read them.
 func gapBefore(at Position, first uint64) task.Event {
 	return task.Event{Index: first, N: -1, Kind: EventGap, Reason: fmt.Sprintf("events after %s up to entry %d are no longer stored on this member", at, first-1)}
 }
@@ -205,8 +205,8 @@ func (f *file) holding(index uint64) uint64 {
 	return key
 }
 
-// open opens the oldest audit file that begins at or after a ledger index, or with step -1 the file before that one. It returns nil if there
-// is no such file.
+// open opens the oldest audit file that begins at or after a ledger index. If step is -1, it opens the preceding file instead. It
+// returns nil if there is no such file.
 func (f *file) open(index uint64, step int) (*os.File, span, error) {
 	f.names.RLock()
 	defer f.names.RUnlock()

@@ -145,7 +145,7 @@ func TestQueryEndsWithItsContext(t *testing.T) {
 	}
 }
 
-// follower collects what Follow gives.
+// follower collects the events that Audit.Follow delivers.
 type follower struct {
 	mu     sync.Mutex
 	events []task.Event
@@ -225,7 +225,7 @@ func TestSlowReaderGetsGapEvent(t *testing.T) {
 			})
 		}()
 		synctest.Wait()
-		for i := uint64(2); i <= 60; i++ { // far more than the files that are kept
+		for i := uint64(2); i <= 60; i++ { // write enough for rotation to delete unread files
 			b.append(grants(i, i))
 			synctest.Wait()
 		}

@@ -28,7 +28,7 @@ func SetAside(dataDir string) (string, error) {
 	if errors.Is(err, os.ErrNotExist) {
 		err = os.MkdirAll(to, 0o700)
 	}
-	if err == nil { // if a crash separates the store from raft.mark, Open detects it
+	if err == nil { // Open detects a crash between these two renames
 		err = os.Rename(c.markFile(), filepath.Join(to, "raft.mark"))
 	}
 	if errors.Is(err, os.ErrNotExist) {

@@ -144,7 +144,7 @@ func copyStore(to, from string) error {
 	}
 	defer src.Close()
 	opts := boltfile.Options()
-	opts.NoSync = true // the copy is synced once, at the end
+	opts.NoSync = true // the compacted file is synced once, at the end
 	dst, err := bbolt.Open(to, 0o600, opts)
 	if err != nil {
 		return err

@@ -248,7 +248,7 @@ func snapshotOf(t *testing.T, s *Stores, index uint64) {
 func TestGapBetweenSnapshotAndLogIsDetected(t *testing.T) {
 	cfg := usedStore(t)
 	s := mustOpen(t, cfg)
-	snapshotOf(t, s, 120) // installed on a follower whose log ended at 100: a gap below it is fine
+	snapshotOf(t, s, 120) // the log ends at entry 100, but the snapshot covers the missing entries
 	if m, err := readMark(cfg); err != nil || m.Index != 120 {
 		t.Errorf("marked %+v, %v", m, err)
 	}

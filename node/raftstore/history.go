@@ -17,10 +17,10 @@ import (
 	"lanjobs/task"
 )
 
-// History is the content of a Raft store, which is its newest snapshot with all later entries applied.
+// History is the ledger as rebuilt from a Raft store, by applying all later log entries to the newest snapshot.
 type History struct {
 	State       *fsm.State
-	Events      [][]task.Event // the events of the entries after the snapshot
+	Events      [][]task.Event // the audit events of each log entry after the snapshot
 	Index, Term uint64
 }
 
@@ -85,7 +85,7 @@ func (s *Stores) newestSnapshot() (*History, error) {
 			return nil, err
 		}
 		if broken != nil && (first == 0 || first > meta.Index+1) {
-			break // the log lacks entries that only the damaged snapshot covered
+			break // this older snapshot is useless, because the log entries after it were deleted
 		}
 		return &History{State: state, Index: meta.Index, Term: meta.Term}, nil
 	}

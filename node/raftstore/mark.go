@@ -57,8 +57,9 @@ var (
 	keyStore = []byte("lanjobs.store")
 )
 
-// storeMark is the content of raft.mark, which is used to detect a replaced or outdated Raft store. It records the store's ids and its
-// progress at the last start, snapshot or stop. Index is a committed index, because a new leader may truncate uncommitted entries.
+// storeMark is the content of the file raft.mark, which reveals a replaced or outdated Raft store. It holds the store's ids, term
+// and index as of the last start, snapshot or stop. The index is a committed one, because a new leader may truncate uncommitted
+// entries.
 type storeMark struct {
 	Node  task.NodeID `json:"node"`
 	Store string      `json:"store"`
@@ -122,11 +123,12 @@ func (s *Stores) checkMark(mark *storeMark, have progress) error {
 	return s.Mark(have.term, have.snapshot)
 }
 
-// tag writes the ids and generation of a new Raft store. It writes raft.mark last, so that the store still counts as new after a crash.
+// tag labels a new Raft store with its node, a random id and the cluster generation. It writes raft.mark last, so that the store
+// still counts as new after a crash.
 func (s *Stores) tag() error {
 	id := rand.Text()
 	err := errors.Join(s.Store.Set(keyNode, []byte(s.Self)), s.Store.Set(keyStore, []byte(id)))
-	if s.Generation > 1 { // a missing key means the first generation, which saves most new nodes a disk sync
+	if s.Generation > 1 { // generation 1 is the default; not storing it saves a disk sync
 		err = errors.Join(err, s.Store.Set(keyGeneration, binary.BigEndian.AppendUint64(nil, s.Generation)))
 	}
 	// bbolt syncs its file, but not the directory entry.

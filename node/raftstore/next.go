@@ -26,11 +26,12 @@ var keyGeneration = []byte("lanjobs.generation")
 
 func (c Config) nextDir() string { return filepath.Join(c.DataDir, "raft.next") }
 
-// readyFile holds the generation of the store in raft.next. It is written last, so it proves that the store is complete.
+// readyFile is written last when a recovery prepares a Raft store, and so proves that the store is complete. It holds the cluster
+// generation.
 const readyFile = "ready"
 
-// adoptNext moves the store that a recovery has prepared into place, if it has this node's generation. After a crash, the next Open
-// finishes the move.
+// adoptNext installs the Raft store that a recovery has prepared, if store and node have the same cluster generation. After a
+// crash, the next Open finishes the installation.
 func (c Config) adoptNext() error {
 	text, err := os.ReadFile(filepath.Join(c.nextDir(), readyFile))
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -83,8 +84,8 @@ func (s *Stores) checkGeneration() error {
 	return nil
 }
 
-// WriteNext prepares the Raft store of a new cluster generation for a stopped node. The store holds the state h, with this node as the only
-// voter. It takes effect once identity.json has the new generation.
+// WriteNext prepares the Raft store with which a stopped node continues after a recovery or restore. The store holds the state h,
+// with this node as the only voter. It takes effect once identity.json has the new cluster generation.
 func WriteNext(c Config, h *History) error {
 	next := c
 	next.DataDir = c.nextDir()
@@ -109,7 +110,7 @@ func (c Config) write(h *History) (err error) {
 	}
 	defer func() { err = errors.Join(err, s.Close()) }()
 	self := raft.Configuration{Servers: []raft.Server{{Suffrage: raft.Voter, ID: raft.ServerID(s.Self), Address: raft.ServerAddress(s.Self)}}}
-	_, trans := raft.NewInmemTransport(raft.ServerAddress(s.Self)) // Create needs a transport to encode the legacy peer list
+	_, trans := raft.NewInmemTransport(raft.ServerAddress(s.Self)) // Raft needs a transport only to encode the snapshot's peer list
 	term := h.Term + 1
 	sink, err := s.Snapshots.Create(raft.SnapshotVersionMax, h.Index, term, self, h.Index, trans)
 	if err != nil {

@@ -37,7 +37,7 @@ func TestPreparedStoreNeedsMatchingIdentity(t *testing.T) {
 	}
 	check := func(t *testing.T, now Config) {
 		t.Helper()
-		for range 2 { // again after a restart
+		for range 2 { // the second round checks the store after a restart
 			s := mustOpen(t, now)
 			h, err := s.newestSnapshot()
 			if err != nil || h.Index != 40 || h.Term != 5 || h.State.Cluster.Name != "home" {
@@ -78,7 +78,7 @@ func TestPreparedStoreNeedsMatchingIdentity(t *testing.T) {
 		if err := os.Remove(filepath.Join(now.nextDir(), readyFile)); err != nil {
 			t.Fatal(err)
 		}
-		// This cannot happen in a real recovery. If it did, the old log must not be used for the new generation.
+		// A real recovery never leaves this state. Even so, the recovered cluster must not use the old Raft log.
 		s := mustOpen(t, now)
 		defer s.Close()
 		if s.HasLog() {
@@ -122,7 +122,7 @@ func TestAnEarlierLogIsSetAside(t *testing.T) {
 	if got := reasonOf(t, err); got != Other {
 		t.Errorf("a later store under an earlier identity: %v", err)
 	}
-	cfg.Generation = identity.NextGeneration(1) // another recovery of the same number
+	cfg.Generation = identity.NextGeneration(1) // an independent recovery with the same generation number
 	s, err = Open(cfg)
 	if err == nil {
 		defer s.Close()

@@ -27,7 +27,7 @@ func mustOpen(t *testing.T, cfg Config) *Stores {
 	return s
 }
 
-// fill writes entries first … last of term 3 in batches, as a follower gets them, and a term.
+// fill writes the log entries from first to last in batches, as a follower would, and stores the current term.
 func fill(t *testing.T, s Backend, first, last uint64) {
 	t.Helper()
 	for i := first; i <= last; i += 10 {
@@ -80,14 +80,14 @@ func TestStorePersistsEntries(t *testing.T) {
 
 func TestEmptyStoreIsNew(t *testing.T) {
 	cfg := storeAt(t.TempDir())
-	for range 3 { // opened and closed without ever being used
+	for range 3 { // an unused store stays new when it is reopened
 		s := mustOpen(t, cfg)
 		if s.HasLog() {
 			t.Error("a new store has a log")
 		}
 		_ = s.Close()
 	}
-	// A crash between making the store and its mark.
+	// Simulate a crash after the store was created but before raft.mark was written.
 	if err := os.Remove(cfg.markFile()); err != nil {
 		t.Fatal(err)
 	}
@@ -125,7 +125,7 @@ func TestUnfinishedSnapshotsAreDeleted(t *testing.T) {
 }
 
 func TestStoreInUse(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) { // the wait for the lock is virtual
+	synctest.Test(t, func(t *testing.T) { // wait for the file lock in virtual time
 		cfg := usedStore(t)
 		s := mustOpen(t, cfg)
 		defer s.Close()

@@ -14,13 +14,13 @@ import (
 // retryEvery is the wait before retrying a store call whose failure would make Raft panic.
 const retryEvery = time.Second
 
-// Recorder observes each write. It calls write and returns its error.
+// Recorder observes the disk writes of a Raft store. Record must call write and return its error.
 type Recorder interface {
 	Record(write func() error) error
 }
 
-// Watch returns a store that reports each write to r. Raft panics if it cannot read an entry or save its term and vote, so the store
-// retries these calls until they succeed. Meanwhile this node neither leads nor votes. Closing ending aborts the retries.
+// Watch wraps a Raft store and reports each write to r. Raft panics if it cannot read an entry or save its term and vote, so the
+// wrapper retries these calls until they succeed or the channel ending is closed. Meanwhile this node neither leads nor votes.
 func Watch(store Backend, r Recorder, clock task.Clock, ending <-chan struct{}) Backend {
 	return &watched{store, r, clock, ending}
 }

@@ -17,7 +17,8 @@ type unplugged struct{ Backend }
 
 func (unplugged) SetUint64([]byte, uint64) error { return syscall.EIO }
 
-// Raft's file may stay broken although the disk works: it was unplugged and is back. Raft waits, and the store is opened again.
+// After a disk is unplugged and reconnected, Raft's open file stays broken. Raft must wait, and the monitor must ask to reopen
+// the store.
 func TestRaftWaitsForAStoreThatStaysBroken(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		opened, ending, ended := atomic.Int64{}, make(chan struct{}), make(chan struct{})
@@ -26,7 +27,7 @@ func TestRaftWaitsForAStoreThatStaysBroken(t *testing.T) {
 		go m.Run(t.Context(), func() bool { return true }, func(task.DiskTrouble) {})
 		store := Watch(unplugged{}, m, m.Clock, ending)
 		go func() {
-			defer close(ended) // no panic: the goroutine ends
+			defer close(ended) // the goroutine must exit without a panic
 			_ = store.SetUint64(keyTerm, 7)
 			t.Error("Raft went on without what it could not write")
 		}()

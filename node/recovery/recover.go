@@ -15,7 +15,7 @@ import (
 type Decision struct {
 	By     string
 	Reason string
-	Above  []uint64 // the new generation number must exceed all of these
+	Above  []uint64 // the cluster generations of the surviving machines; the new one must be higher
 }
 
 // Begin makes a stopped node the only voter of a new generation of its cluster. It keeps every log entry, because even those not known to
@@ -34,7 +34,7 @@ func Begin(cfg local.Config, d *Decision) error {
 	if h.Index == 0 {
 		return task.NewProblem(task.ErrConflict, "this machine keeps no copy of the cluster's state", "Recover on a machine that has a copy, or: lanjobs backup restore FILE")
 	}
-	if err := writeAudit(cfg, h.Events); err != nil { // the audit log lacks entries that were not known to be committed
+	if err := writeAudit(cfg, h.Events); err != nil { // the audit log lacks the events of uncommitted entries, which a recovery keeps
 		return fmt.Errorf("recover: %w", err)
 	}
 	raft.Generation = identity.NextGeneration(append(d.Above, h.State.Cluster.Generation, identity.GenerationNumber(raft.Generation))...)
@@ -52,10 +52,10 @@ func Begin(cfg local.Config, d *Decision) error {
 	return self.Save(cfg.DataDir)
 }
 
-// auditGroup is how many entries are written to the audit log at once.
+// auditGroup is the number of Raft entries whose events are written to the audit log in one batch.
 const auditGroup = 1000
 
-// writeAudit writes the events of entries into the audit log of a node that is not running.
+// writeAudit appends the events of Raft entries to the audit log of a stopped node.
 func writeAudit(cfg local.Config, entries [][]task.Event) error {
 	a, err := observe.Open(observe.DefaultConfig(cfg.AuditDir(), cfg.Clock, cfg.Log))
 	if err != nil {
@@ -63,7 +63,7 @@ func writeAudit(cfg local.Config, entries [][]task.Event) error {
 	}
 	for i, events := range entries {
 		a.Append(events)
-		if i%auditGroup == 0 { // flush here, because no goroutine drains the queue yet
+		if i%auditGroup == 0 { // flush here, because the audit log's writer is not running yet
 			if err := a.Sync(); err != nil {
 				return err
 			}

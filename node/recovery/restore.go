@@ -23,8 +23,8 @@ type How struct {
 	Without     []string // names of machines, and names or ids of clients, that lose their access
 }
 
-// Restore makes a stopped node the only voter of the cluster in a backup, with a new id and a new generation. It revokes the backup's join
-// tokens and, by default, its client logins.
+// Restore recreates a cluster from a backup, as a new generation. The stopped node gets a new id and becomes the only voter.
+// Restore revokes the backup's join tokens and, by default, its client logins.
 func Restore(ctx context.Context, cfg local.Config, plain []byte, how How) (*transport.RestoreView, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
@@ -109,7 +109,7 @@ func occupied(old *identity.Identity) error {
 
 // survivors holds what the remaining machines know about changes made after a backup.
 type survivors struct {
-	generations []uint64 // the generation numbers of the remaining machines
+	generations []uint64 // the cluster generation that each surviving machine reports
 	removed     []task.NodeID
 }
 

@@ -65,7 +65,7 @@ func askAll(ctx context.Context, generation uint64, members []transport.Survivor
 	asked.Wait()
 }
 
-// judge sets v.Refusal if no recovery is needed, or if another machine should do it.
+// judge sets v.Refusal if the cluster needs no recovery, or if another machine has newer data to recover from.
 func judge(v *transport.RecoverView, own *transport.Survivor) {
 	best := own
 	var answering []string

@@ -42,13 +42,13 @@ const (
 	seatPromote seatAct = "promote"
 	seatDemote  seatAct = "demote"
 	seatRemove  seatAct = "remove"
-	seatYield   seatAct = "give the lead to" // needed if the leader must lose its vote or is drained
+	seatYield   seatAct = "give the lead to" // used before the leader loses its vote, or when it is drained
 )
 
 const (
 	maxLogs = 9 // at most this many machines keep a Raft log; the rest are plain workers
-	// voteGrace is how long a silent voter keeps its vote, and how long a machine must answer until it gets one back. This keeps a bad
-	// link from changing the voters often.
+	// voteGrace is how long an unreachable voter keeps its vote, and how long it must be reachable again to regain it. The delay
+	// keeps an unreliable network from changing the voters often.
 	voteGrace = task.Minute
 )
 
@@ -83,7 +83,7 @@ func nextSeat(seats []seat) seatChange {
 	return next
 }
 
-// first returns the step that applies act to the first matching machine, or the zero value if none matches.
+// first returns the Raft configuration change that applies act to the first matching machine, or the zero value if none matches.
 func first(act seatAct, seats []seat, match func(seat) bool) seatChange {
 	if i := slices.IndexFunc(seats, match); i >= 0 {
 		return seatChange{act, seats[i].ID}
@@ -112,7 +112,7 @@ func keepsQuorum(seats []seat, without task.NodeID) bool {
 	return len(silent)*2 < len(all)
 }
 
-// promoteSeat returns the step that promotes the first machine that should vote but does not yet.
+// promoteSeat returns the change that promotes the first chosen machine that is not a voter yet.
 func promoteSeat(chosen []seat) seatChange {
 	return first(seatPromote, chosen, func(s seat) bool { return !s.Voter })
 }
@@ -131,7 +131,7 @@ func chooseVoters(seats []seat) []seat {
 	slices.SortStableFunc(fit, func(a, b seat) int { return cmp.Compare(b.score(alone), a.score(alone)) })
 	n := min(len(fit), wantVoters(machines))
 	if n > 0 && n%2 == 0 {
-		n-- // an even number of voters tolerates no more failures than one voter fewer
+		n-- // keep the number odd: 4 voters tolerate no more failures than 3
 	}
 	chosen := fit[:n]
 	// Drained machines must not form a majority of the voters, because they may all be switched off at once.
@@ -151,7 +151,8 @@ const (
 	scoreLaptop   = -0.3 // a laptop may run out of battery or be closed
 	scoreVoter    = 0.25
 	scoreLeader   = 1.0 // the leader keeps its vote unless a user decides otherwise
-	// scoreOnlyVoter cancels most of the leader's bonus if there is only one voter, which should be the machine that is online most.
+	// scoreOnlyVoter cancels most of scoreLeader in a cluster with one voter, so that the vote moves to the machine that is
+	// online most.
 	scoreOnlyVoter = -0.9
 )
 
@@ -176,12 +177,12 @@ func (s seat) answers() bool { return s.Self || s.Reached }
 // awake reports whether a machine is online. A machine that has been unreachable for less than a minute still counts.
 func (s seat) awake() bool { return s.Self || !s.Asleep && (s.Reached || s.AwayMs < voteGrace) }
 
-// promotable reports whether a stand-by could become a voter now.
+// promotable reports whether a non-voting Raft member could become a voter now.
 func (s seat) promotable() bool {
 	return s.Member && !s.Voter && s.Eligible && s.Reached && s.CaughtUp && !s.JustReturned
 }
 
-// addSeat returns the step that adds a reachable machine without a log as a stand-by.
+// addSeat returns the change that adds a reachable machine to Raft as a stand-by (a non-voter).
 func addSeat(seats []seat) seatChange {
 	logs := len(where(seats, func(s seat) bool { return s.Member }))
 	return first(seatAdd, seats, func(s seat) bool { return s.Eligible && !s.Member && s.Reached && logs < maxLogs })

@@ -52,7 +52,7 @@ func take(t *testing.T, ss []seat, c seatChange) {
 	}
 }
 
-// play applies steps until nothing changes and gives the number of voters.
+// play applies Raft configuration changes until none is needed, and returns the number of voters.
 func play(t *testing.T, ss []seat) int {
 	t.Helper()
 	for step := 0; ; step++ {
@@ -215,8 +215,8 @@ func TestChoiceOfVoters(t *testing.T) {
 	}
 }
 
-// A leader that is drained gives its lead to a voter that is up to date and not drained. Machines that are drained may be switched off
-// all at once, so they vote only while the others would be the majority without them.
+// A drained leader transfers leadership to an up-to-date voter that is not drained. Drained machines may all be switched off at
+// once, so they must be a minority of the voters.
 func TestDrainedMachinesMayBeSwitchedOff(t *testing.T) {
 	for _, c := range []struct{ drained, behind, leads, vote string }{
 		{"a", "c", "b", "abc"},

@@ -25,8 +25,8 @@ const (
 	turnTimeout = 10 * time.Second
 	// removalSteps limits the Raft configuration changes made to remove one machine. It is more than twice what any removal needs.
 	removalSteps = 20
-	// minLeadTime is how long a new leader stays even if another machine would be better. The previous leader may have stepped down to be
-	// removed, and must not get leadership back.
+	// minLeadTime is how long a new leader keeps leadership even if another machine would be better. Otherwise it could hand
+	// leadership back to a previous leader that is about to be removed.
 	minLeadTime = 3 * time.Second
 )
 
@@ -41,7 +41,7 @@ type Raft interface {
 // Ledger gives read access to the cluster's applied state.
 type Ledger interface{ Read(f func(*fsm.State)) }
 
-// Config holds the dependencies of a Keeper.
+// Config holds what a Keeper needs to manage the cluster's voters.
 type Config struct {
 	Self   task.NodeID
 	Clock  task.Clock
@@ -60,14 +60,14 @@ type Keeper struct {
 	now  atomic.Pointer[term]
 }
 
-// New returns a Keeper, which is idle until Begin is called.
+// New returns a Keeper. It changes no voters until Begin is called.
 func New(cfg Config) *Keeper { return &Keeper{Config: cfg, kick: make(chan struct{}, 1)} }
 
 // LookSoon makes the leader review its choice of voters at once, for example because a machine has come online.
 func (k *Keeper) LookSoon() { bell.Wake(k.kick) }
 
-// Begin enables membership changes for a term in which this node is the leader. The returned function maintains the set of voters until the
-// term's context ends.
+// Begin enables membership changes when this node becomes the leader. The returned function maintains the set of voters until its
+// context ends.
 func (k *Keeper) Begin() (run func(ctx context.Context)) {
 	started, answered := k.Clock.Awake(), map[task.NodeID]time.Duration{}
 	t := newTerm(k.Self, k.Clock, k.Log)
@@ -97,7 +97,7 @@ func (k *Keeper) nameOf(id task.NodeID) (name string) {
 	return name
 }
 
-// inTurn runs do in the current term's loop, so that no other membership change overlaps it.
+// inTurn runs the function do on the goroutine that makes all membership changes, so that no two changes overlap.
 func (k *Keeper) inTurn(ctx context.Context, do func(ctx context.Context, t *term) error) error {
 	t := k.now.Load()
 	if t == nil {
@@ -124,7 +124,7 @@ func (k *Keeper) inTurn(ctx context.Context, do func(ctx context.Context, t *ter
 // Remove implements leader.Seats.
 func (k *Keeper) Remove(ctx context.Context, id task.NodeID, force bool, commit func(context.Context) (fsm.Result, error)) (fsm.Result, error) {
 	k.awaitMinLeadTime(ctx, id)
-	var committed fsm.Result // do not read this after an error, because the removal may still be running
+	var committed fsm.Result // unsafe to read after an error, because the callback may still be running
 	err := k.inTurn(ctx, func(ctx context.Context, t *term) (err error) {
 		if err = t.vacate(ctx, id, removal{Force: force}); err == nil {
 			committed, err = commit(ctx)
@@ -179,9 +179,9 @@ type term struct {
 	name  func(task.NodeID) string
 	kick  <-chan struct{} // wakes the loop to review the voters
 
-	since  time.Duration                 // awake time at which the term began
-	asleep map[task.NodeID]time.Duration // awake time at which a machine announced its sleep; only the loop uses it
-	silent map[task.NodeID]time.Duration // awake time of a machine's last failure to answer; only the loop uses it
+	since  time.Duration                 // when this node became the leader (Clock.Awake)
+	asleep map[task.NodeID]time.Duration // when each machine announced a sleep; used only by run's goroutine
+	silent map[task.NodeID]time.Duration // when each machine last failed to answer; used only by run's goroutine
 	turns  chan *turn
 	over   chan struct{} // closed when the term ends
 }
@@ -193,7 +193,7 @@ func newTerm(self task.NodeID, clock task.Clock, log *slog.Logger) *term {
 
 // turn is a queued membership change. Such changes run one at a time.
 type turn struct {
-	do   func(ctx context.Context, t *term) error // gets the term's context, so the change finishes even if its caller gives up
+	do   func(ctx context.Context, t *term) error // makes the change; it continues even if the caller stops waiting
 	done chan error                               // buffered, so that sending the result never blocks
 }
 
@@ -248,11 +248,11 @@ func (t *term) improve(ctx context.Context) bool {
 	if step.Act == seatNone || ctx.Err() != nil || t.step(ctx, seats, step) != nil {
 		return false
 	}
-	return step.Act != seatYield // a leadership transfer ends this term
+	return step.Act != seatYield // after a leadership transfer, this node can make no more changes
 }
 
-// step executes one change. Raft may transfer leadership only once per term. If that has failed, the leader demotes itself instead,
-// provided the other voters can elect a leader.
+// step makes one change to Raft's configuration. A leadership transfer may be tried only once per term. If a second one is
+// needed, the leader demotes itself instead, provided that the other voters can elect a leader.
 func (t *term) step(ctx context.Context, seats []seat, step seatChange) error {
 	err := t.take(ctx, step)
 	if errors.Is(err, consensus.ErrTransferTried) {
@@ -269,7 +269,8 @@ func (t *term) step(ctx context.Context, seats []seat, step seatChange) error {
 	return nil
 }
 
-// vacate takes a machine out of Raft's configuration step by step. It must run inside inTurn.
+// vacate takes a machine out of Raft's configuration step by step. Call it through Keeper.inTurn, so that no other change
+// overlaps it.
 func (t *term) vacate(ctx context.Context, id task.NodeID, how removal) error {
 	for range removalSteps {
 		member, votes := t.part(id)

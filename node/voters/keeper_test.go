@@ -18,7 +18,7 @@ import (
 // keep runs the membership loop on simulated machines. fail returns the error for a step, or nil to let it succeed.
 func keep(t *testing.T, ss []seat, fail func(seatChange) error, f func(s *Keeper, steps func() []seatChange)) {
 	synctest.Test(t, func(t *testing.T) {
-		var steps []seatChange // read when the loop is idle
+		var steps []seatChange // read only while the membership loop is idle
 		clock := memnet.NewClock()
 		k := newTerm("", clock, slog.New(slog.DiscardHandler))
 		k.look = func(context.Context) []seat { return slices.Clone(ss) }

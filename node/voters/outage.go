@@ -31,7 +31,7 @@ type Outage struct {
 	Name       func(task.NodeID) string
 
 	mu     sync.Mutex
-	silent map[task.NodeID]time.Duration // awake time since which each voter has been unreachable
+	silent map[task.NodeID]time.Duration // when each voter became unreachable (Clock.Awake)
 	told   string
 }
 

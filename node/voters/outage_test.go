@@ -16,8 +16,7 @@ import (
 	"lanjobs/transport/memnet"
 )
 
-// While nobody leads, a machine knows which voters are missing and since when, says it once in its log, and forgets it with the next
-// leader.
+// Without a leader, a machine tracks which voters are unreachable and logs them once. It forgets them when a leader is elected.
 func TestAnOutageNamesWhoIsMissing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log bytes.Buffer

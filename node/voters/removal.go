@@ -19,7 +19,7 @@ const (
 // removal has the options for taking a machine out of Raft.
 type removal struct {
 	Force bool // demote silent voters if the majority would otherwise be lost
-	Sleep bool // the machine only loses its vote, and keeps its log
+	Sleep bool // the machine is going to sleep, so it is only demoted to a non-voter
 }
 
 // nextRemoval returns the next step that takes a machine out of Raft's configuration, or the zero value when it is out. It first promotes a
@@ -32,7 +32,7 @@ func nextRemoval(seats []seat, id task.NodeID, how removal) (seatChange, stayRea
 	}
 	seats[at].Eligible = false // the leaving machine must not be chosen as a voter
 	for i := range seats {
-		seats[i].JustReturned = false // a replacement is needed now, even one that has only just come back
+		seats[i].JustReturned = false // a new voter is needed now, so accept machines that have only just come back online
 	}
 	out, last := seats[at], seatRemove
 	if how.Sleep {

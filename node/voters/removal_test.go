@@ -80,7 +80,7 @@ func TestAStandbyVotesBeforeAVoterGoes(t *testing.T) {
 	}
 }
 
-// Machines say one after the other that they go to sleep: the last one votes, and all keep the log.
+// Machines go to sleep one after another. The last one awake is a voter, and all keep their Raft logs.
 func TestTheLastOneAwakeVotes(t *testing.T) {
 	r := rand.New(rand.NewSource(1))
 	for n := 2; n <= 9; n++ {
@@ -104,8 +104,8 @@ func TestTheLastOneAwakeVotes(t *testing.T) {
 	}
 }
 
-// Machines are removed one after the other in any order, with and without force, while some are silent: after each step the majority of
-// the voters answers, and a forced removal fails only if nobody is left who could lead.
+// Machines are removed in random order while some are unreachable. After each step a majority of the voters is reachable. A
+// forced removal fails only if no remaining machine could be the leader.
 func TestNoRemovalLosesTheQuorum(t *testing.T) {
 	r := rand.New(rand.NewSource(1))
 	for range 20000 {
@@ -116,7 +116,7 @@ func TestNoRemovalLosesTheQuorum(t *testing.T) {
 			s.Draining, s.Presence = r.Intn(4) == 0, r.Float64()
 		})
 		if answering, voters := countVoters(ss, ""); answering*2 <= voters {
-			continue // nobody could lead
+			continue // skip clusters that have no reachable majority
 		}
 		for range len(ss) {
 			out, force, sleep := ss[r.Intn(len(ss))].ID, r.Intn(2) == 0, r.Intn(2) == 0

@@ -16,7 +16,8 @@ const (
 	caughtUpWithin = 64 // a log counts as up to date if it lacks at most this many entries
 )
 
-// look asks every machine that has or may get a Raft log for its last index. answered holds the time of each machine's last answer.
+// look pings the current and possible Raft members, and returns the facts for choosing voters. answered records when each last
+// responded.
 func (k *Keeper) look(ctx context.Context, started time.Duration, answered map[task.NodeID]time.Duration) []seat {
 	seats := map[task.NodeID]*seat{}
 	for _, s := range k.Raft.Servers() {

@@ -11,7 +11,7 @@ import (
 
 func TestRingWakesAllWaiters(t *testing.T) {
 	var b bell.Bell
-	b.Ring() // nobody waits
+	b.Ring() // ringing without waiters has no effect
 	one, two := b.Changed(), b.Changed()
 	select {
 	case <-one:

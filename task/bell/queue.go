@@ -6,7 +6,7 @@ import "sync"
 // added while Handle runs form the next batch. An idle Queue has no goroutine and need not be closed.
 type Queue[T any] struct {
 	Handle func(batch []T) // never called concurrently
-	Limit  int             // maximum number of waiting items; 0 if the caller bounds them
+	Limit  int             // maximum number of waiting items; 0 means no limit
 
 	mu      sync.Mutex // not held while Handle runs
 	waiting []T

@@ -35,7 +35,7 @@ func Parse(s string) (task.Millis, error) {
 		return 0, errNoLength
 	}
 	var sum task.Millis
-	next := 0 // units must go from days to milliseconds; this is the index of the first one still allowed
+	next := 0 // index of the largest unit that may still follow
 	for rest := s; rest != ""; {
 		digits := Digits(rest)
 		letters := strings.IndexFunc(rest[digits:], func(r rune) bool { return r >= '0' && r <= '9' })
@@ -71,13 +71,13 @@ func unitIndex(name string) int {
 // Digits returns the number of decimal digits at the start of s.
 func Digits(s string) int { return len(s) - len(strings.TrimLeft(s, "0123456789")) }
 
-// Short writes a length of time in one unit: 18s, 4m, 3h, 2d.
+// Short formats a duration in one unit, such as 18s, 4m, 3h or 2d.
 func Short(seconds float64) string {
 	text := Long(seconds)
 	return text[:strings.IndexAny(text, "smhd")+1]
 }
 
-// Long writes a length of time in two units, or in one if the second would be 0: 4m12s, 2h05m, 3d4h, 4m.
+// Long formats a duration in up to two units, such as 4m12s, 2h05m, 3d4h or 4m.
 func Long(seconds float64) string {
 	s := int(max(seconds, 0))
 	switch {
@@ -114,7 +114,7 @@ func Format(m task.Millis) string {
 	return b.String()
 }
 
-// Spellings of the units that people write elsewhere.
+// spellings maps common names of time units to their short forms, for suggesting corrections.
 var spellings = map[string]string{
 	"ms": "ms", "msec": "ms", "msecs": "ms", "millis": "ms", "millisecond": "ms", "milliseconds": "ms",
 	"s": "s", "sec": "s", "secs": "s", "second": "s", "seconds": "s",

@@ -15,17 +15,17 @@ const maxVisited = 2_000_000
 
 var errVisited = fmt.Errorf("this pattern and those before it search more than %d files", maxVisited)
 
-// globber finds the files that match a pattern. * ? and [a-z] match within one name, and ** matches any number of directories, also none.
-// As in a shell, a name that begins with a dot matches only a pattern that does so: on shared folders such files are often leftovers of
-// file managers. ** does not follow links, which could form circles.
+// globber finds the files that match a pattern. *, ? and [a-z] match within one name, and ** matches zero or more directories. As
+// in a shell, wildcards do not match a leading dot, because file managers leave such files in shared folders. ** does not follow
+// symbolic links, which could form cycles.
 type globber struct {
 	fsys    fs.FS
 	visited *int
 	found   []string
 }
 
-// Files returns the matching regular files, also those behind links. They are not sorted, and some may appear twice.
-// visited counts the directory entries that were read.
+// Files returns the regular files that match a pattern, including symbolic links to such files. The result is unsorted and may
+// contain duplicates. visited counts the directory entries that were read.
 func Files(fsys fs.FS, pattern string, visited *int) ([]string, error) {
 	if err := Check(pattern); err != nil {
 		return nil, err
@@ -60,7 +60,7 @@ func (g *globber) match(dir string, parts []string) error {
 	return nil
 }
 
-// step handles a path that matches the pattern so far: it records a file or descends into a directory. A non-nil e saves a call of Stat.
+// step records a file, or descends into a directory, whose path matches the pattern so far. The optional e avoids a call of Stat.
 func (g *globber) step(name string, rest []string, e fs.DirEntry) error {
 	if e != nil && e.Type().IsRegular() {
 		if len(rest) == 0 {
@@ -71,7 +71,7 @@ func (g *globber) step(name string, rest []string, e fs.DirEntry) error {
 	info, err := fs.Stat(g.fsys, name)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return nil // also for a broken link
+		return nil // a missing file or broken link is not a match
 	case err != nil:
 		return err
 	case len(rest) == 0 && info.Mode().IsRegular():

@@ -12,7 +12,7 @@ import (
 	"lanjobs/task"
 )
 
-// hiddenNames are the invisible characters that a copied text brings most often.
+// hiddenNames names the invisible characters that are most common in pasted text.
 var hiddenNames = map[rune]string{
 	'\t': "tab", '\n': "line feed", '\r': "carriage return", 0x1b: "escape", 0x7f: "delete", 0xa0: "no-break space", 0xad: "soft hyphen",
 	0x200b: "zero width space", 0x200c: "zero width non-joiner", 0x200d: "zero width joiner", 0x200e: "left-to-right mark",
@@ -51,7 +51,7 @@ func Visible(name string) string {
 	}, name)
 }
 
-// Fault returns why a name is invalid, worded to follow the name. It identifies invisible characters.
+// Fault returns the end of an error message about an invalid name: "is not allowed", or "has an invisible character, …".
 func Fault(name string) string {
 	if hidden := Hidden(name); hidden != "" {
 		return "has " + hidden
@@ -59,7 +59,7 @@ func Fault(name string) string {
 	return "is not allowed"
 }
 
-// Clean makes a node name of a host name: its first label in lower case, with a-z, 0-9 and - only.
+// Clean converts a host name to a node name. It keeps the part before the first dot, in lower case and with only a-z, 0-9 and -.
 func Clean(host string) string {
 	host, _, _ = strings.Cut(strings.ToLower(host), ".")
 	name := strings.Trim(strings.Map(func(r rune) rune {
@@ -150,7 +150,8 @@ func ValidLabel(s string) bool {
 	return len(s) <= task.MaxNameLength && madeOf(s, letters+digits, "-_./")
 }
 
-// IsAbsolute reports whether a path is absolute on some system; the machine that runs it may be of another kind than this one.
+// IsAbsolute reports whether a path is absolute on Unix or on Windows. A job may run on a different operating system than this
+// one.
 func IsAbsolute(p string) bool {
 	if strings.HasPrefix(p, "/") || strings.HasPrefix(p, `\\`) {
 		return true

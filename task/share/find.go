@@ -17,8 +17,9 @@ import (
 	"lanjobs/task/bell"
 )
 
-// Spelling returns a file name as this machine spells it. A Mac may write é as two characters and a NAS as one, and each folder of a path
-// may come from another machine. A relative name is searched in dir. If there is no such file, Spelling returns name.
+// Spelling returns a file name in the Unicode form under which the file exists here. A Mac may store é as two characters and a
+// NAS as one, and each folder of a path may differ. A relative name is searched in dir. If there is no such file, Spelling
+// returns name.
 func Spelling(dir, name string) string {
 	exists := func(name string) bool {
 		if !filepath.IsAbs(name) {
@@ -41,13 +42,13 @@ func Spelling(dir, name string) string {
 	return name
 }
 
-// HasSpellings reports whether a name can be spelled in more than one way.
+// HasSpellings reports whether a file name has different Unicode normal forms, as a name with é does.
 func HasSpellings(name string) bool {
 	return !norm.NFC.IsNormalString(name) || !norm.NFD.IsNormalString(name)
 }
 
-// Composed returns a sorted list of file names with é as one character, so that the list is the same on every machine. If a file exists in
-// both spellings, both stay. names must be sorted.
+// Composed converts a sorted list of file names to Unicode NFC, so that it is the same on every machine. A name stays unchanged
+// if its NFC form is also in the list. The result is sorted.
 func Composed(names []string) []string {
 	out := slices.Clone(names)
 	for i, name := range names {
@@ -72,7 +73,7 @@ func Await(ctx context.Context, clock task.Clock, values []string) []string {
 func await(ctx context.Context, clock task.Clock, values []string, onShare func(dir string) bool) []string {
 	values = slices.Clone(values)
 	for end := clock.Awake() + Delay; ; {
-		shared := map[string]bool{} // the folders that were looked at in this round
+		shared := map[string]bool{} // caches whether each folder is on a network share
 		values = slices.DeleteFunc(values, func(name string) bool {
 			if !missing(name) {
 				return true
@@ -83,7 +84,7 @@ func await(ctx context.Context, clock task.Clock, values []string, onShare func(
 			}
 			if _, known := shared[dir]; !known {
 				if shared[dir] = onShare(dir); shared[dir] {
-					_, _ = os.ReadDir(dir) // makes this machine ask the server again
+					_, _ = os.ReadDir(dir) // listing the folder refreshes this machine's cache of the network share
 				}
 			}
 			return !shared[dir] || !filepath.IsAbs(name) || !missing(name)

@@ -6,15 +6,15 @@ import (
 	"strings"
 )
 
-// shares are the file systems of network shares. A database with memory maps and locks is not safe on them. All others count as disks of this
-// machine.
+// shares lists the types of network file systems. A database that uses memory maps and locks is not safe on them. All other types
+// count as local disks.
 var shares = []string{"nfs", "nfs4", "cifs", "smb", "smb2", "smb3", "smbfs", "afpfs", "webdav", "9p", "afs", "ceph", "glusterfs", "lustre", "beegfs", "ncpfs", "remote",
 	"fuse.sshfs", "fuse.rclone", "fuse.s3fs", "fuse.gcsfuse", "fuse.glusterfs", "fuse.davfs", "fuse.curlftpfs", "fuse.juicefs", "fuse.mfs", "fuse.ceph-fuse", "fuse.smbnetfs", "fuse.nfs"}
 
 // Mount is a mounted file system. A field is "" if the system does not tell.
 type Mount struct {
-	Point  string // the folder on which it is mounted; always "" on Windows, where shares are drives
-	System string // its kind, such as ext4 or fuse.sshfs; a share on Windows is "remote"
+	Point  string // the mount point; always "" on Windows, where shares are drives
+	System string // the file system type, such as ext4 or fuse.sshfs; "remote" for a share on Windows
 }
 
 // MountOf returns the file system that a folder is on.

@@ -6,7 +6,7 @@ import (
 )
 
 func mountOf(dir string) Mount {
-	text, _ := os.ReadFile("/proc/self/mountinfo") // if it cannot be read, the mount is unknown
+	text, _ := os.ReadFile("/proc/self/mountinfo") // a read error gives an empty Mount, which means unknown
 	return mountIn(string(text), dir)
 }
 

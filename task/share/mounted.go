@@ -22,7 +22,7 @@ func Mounted(dir string) error {
 	if err != nil {
 		return err
 	}
-	text, _ := os.ReadFile(fstab) // many systems have none
+	text, _ := os.ReadFile(fstab) // many systems have no fstab
 	return mounted(dir, mountOf(dir), plannedMounts(string(text)), errors.Is(peek(dir), io.EOF))
 }
 
@@ -43,7 +43,7 @@ func mounted(dir string, m Mount, planned []string, empty bool) error {
 
 // peek reads the first name in a folder. It returns io.EOF if there is none.
 func peek(dir string) error {
-	d, err := os.Open(dir + string(filepath.Separator)) // the separator refuses a named pipe, which would block
+	d, err := os.Open(dir + string(filepath.Separator)) // with a trailing separator, opening a named pipe fails instead of blocking
 	if err != nil {
 		return err
 	}

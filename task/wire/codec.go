@@ -18,17 +18,18 @@ var ErrDamaged = errors.New("data ends early or a length is wrong")
 type Codec struct {
 	Data    []byte
 	Reading bool
-	// Err is the first error of reading. From then on every field reads as zero.
+	// Err is the first decoding error. Once it is set, every field decodes as zero.
 	Err error
-	// Keep is for decoded values that live long: byte strings are copied, and equal texts mostly share one copy. Otherwise byte strings
-	// share the memory of Data.
+	// Keep makes decoding copy byte slices, which otherwise point into Data, and reuse equal strings where possible. Set it for
+	// long-lived values.
 	Keep bool
 
 	inRecord bool
 	texts    *[128]string // cache of recently read strings
 }
 
-// Record is implemented by a struct that chooses which of its fields are encoded. Code lists them once, for both writing and reading.
+// Record is implemented by a struct that chooses which of its fields are encoded. Its Code method does both encoding and
+// decoding.
 type Record interface{ Code(c *Codec) }
 
 // Fields writes or reads fields, each given by a pointer. If a record ends early because an older version wrote it, the remaining fields
@@ -38,7 +39,7 @@ func (c *Codec) Fields(fields ...any) {
 		if c.recordEnded() {
 			return
 		}
-		switch f := f.(type) { // a snapshot has millions of these numbers, so they skip reflection
+		switch f := f.(type) { // avoid reflection for the types that occur millions of times in a snapshot
 		case *task.Token:
 			c.Uint64((*uint64)(f))
 		case *task.Instant:
@@ -139,7 +140,7 @@ func (c *Codec) list(v reflect.Value) {
 		differences(c, list, n, func(n int64) task.Token { return task.Token(n) })
 	case *[]int:
 		differences(c, list, n, narrow)
-	case *[]task.KV: // a pair never gets more fields, so it needs no length
+	case *[]task.KV: // key-value pairs need no length prefix, because they will never gain fields
 		c.elements(v, n, func(e reflect.Value) {
 			c.value(e.Field(0))
 			c.value(e.Field(1))
@@ -173,7 +174,7 @@ func (c *Codec) structure(v reflect.Value) {
 		switch r := v.Addr().Interface().(type) {
 		case Record:
 			r.Code(c)
-		case *task.Load: // the ledger stores only these three fields
+		case *task.Load: // the ledger stores only the CPU, memory and disk values of a load
 			c.Fields(&r.CPU, &r.MemFreeMB, &r.DiskFreeMB)
 		case *task.Outcome:
 			// Windows exit codes are unsigned 32-bit numbers. They are written as signed ones, so that they fit the int of a 32-bit member.
@@ -274,7 +275,7 @@ func (c *Codec) varint() int64 {
 	return int64(u>>1) ^ -int64(u&1)
 }
 
-// flag writes v and returns it. When reading, it ignores v and returns the value that it read.
+// flag encodes a bool and returns it. When decoding, it ignores v and returns the decoded value.
 func (c *Codec) flag(v bool) bool {
 	switch {
 	case c.Reading:

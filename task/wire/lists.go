@@ -6,8 +6,8 @@ import (
 	"lanjobs/task"
 )
 
-// A busy worker and its leader exchange these lists thousands of times a second. They use this package's compact encoding even inside
-// MessagePack messages, which would otherwise repeat every field name.
+// A busy worker and its leader exchange the following list types thousands of times a second. The lists use this package's
+// compact encoding even inside MessagePack messages, which would otherwise repeat every field name.
 
 type Assignments []task.Assignment
 
