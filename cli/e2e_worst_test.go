@@ -36,7 +36,7 @@ func TestProcLostQuorum(t *testing.T) {
 	l := cluster(t)
 	stay := l.others(l.leader())[0]
 	lost := l.others(stay)
-	if out, diag, code := l.cli(stay, "", "recover", "--yes", "--cluster", "home"); code != 7 || !strings.Contains(diag, "has a leader") || !strings.Contains(diag, "nothing is lost") {
+	if out, diag, code := l.cli(stay, "", "recover", "--yes", "--cluster", "home"); code != 7 || !strings.Contains(diag, "has a leader") || !strings.Contains(diag, "no recovery is needed") {
 		t.Fatalf("recover on a healthy cluster: exit %d\n%s%s", code, out, diag)
 	}
 	here := l.submit(stay, l.file("here", lease(longLease)+"\nplacement: {require: [node="+stay.name+"]}", steps))

@@ -34,7 +34,7 @@ func (c *Core) lastIndexOf(ctx context.Context, voter task.NodeID) (uint64, erro
 func (c *Core) ServeCall(ctx context.Context, from task.NodeID, method transport.Method, body []byte) (reply any, err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			c.parts.Log.Error("internal error in a call", "call", string(method), "node", from, "panic", p, "stack", string(debug.Stack()))
+			c.parts.Log.Error("internal error while handling a request from a node", "call", string(method), "node", from, "panic", p, "stack", string(debug.Stack()))
 			reply, err = nil, &task.Problem{Code: "internal", Detail: "internal error in lanjobs; see the log of the machine that handled the request"}
 		}
 	}()

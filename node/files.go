@@ -46,7 +46,7 @@ func (m *machine) mayLeaveFiles(ctx context.Context) (err error) {
 	m.core.Ledger.Read(func(s *fsm.State) {
 		s.Jobs.Each(func(j *fsm.Job) bool {
 			if home := j.Spec.Home; !j.State.Final() && home.Offer != "" && home.Node == m.identity.NodeID {
-				err = task.NewProblem(task.ErrConflict, fmt.Sprintf("the job %s %s reads its files from this machine.", j.Spec.Name, j.ID),
+				err = task.NewProblem(task.ErrConflict, fmt.Sprintf("the job %s (%s) reads its files from this machine.", j.Spec.Name, j.ID),
 					"Wait for the job, or cancel it: lanjobs cancel "+string(j.ID))
 			}
 			return err == nil

@@ -168,9 +168,9 @@ func (h *generations) checkOlder(replies map[task.NodeID]*transport.HistoryReply
 // one.
 func (h *generations) warnDuplicate(id task.NodeID, r *transport.HistoryReply) {
 	own, other := identity.GenerationNumber(h.self.Cluster.Generation), identity.GenerationNumber(r.Cluster.Generation)
-	text := fmt.Sprintf("%q exists twice: this machine is in generation %d after a recovery or restore, but %s still runs generation %d with its own leader. The two do not share changes. The older generation's machines stop when they reach this one; restart each of them to join it.", h.self.Cluster.Name, own, h.net.Name(id), other)
+	text := fmt.Sprintf("Cluster %q exists twice: this machine is in generation %d after a recovery or restore, but %s still runs generation %d with its own leader. The two do not share changes. The older generation's machines stop when they reach this one; restart each of them to join it.", h.self.Cluster.Name, own, h.net.Name(id), other)
 	if own == other {
-		text = fmt.Sprintf("%q exists twice: %s and this machine were recovered independently of each other (generation %d). The two do not share changes. %s stops when it finds this machine. To add it to this cluster, run lanjobs token create here, and there: lanjobs join MACHINE --replace", h.self.Cluster.Name, h.net.Name(id), own, h.net.Name(id))
+		text = fmt.Sprintf("Cluster %q exists twice: %s and this machine were recovered independently of each other (generation %d). The two do not share changes. %s stops when it finds this machine. To add it to this cluster, run lanjobs token create here, and there: lanjobs join MACHINE --replace", h.self.Cluster.Name, h.net.Name(id), own, h.net.Name(id))
 	}
 	h.status.note(aboutGeneration, text)
 }
@@ -180,12 +180,12 @@ func (h *generations) warnDuplicate(id task.NodeID, r *transport.HistoryReply) {
 func (h *generations) duplicateProblem(id task.NodeID, r *transport.HistoryReply) *task.Problem {
 	cluster, name := h.self.Cluster.Name, h.net.Name(id)
 	own, other := identity.GenerationNumber(h.self.Cluster.Generation), identity.GenerationNumber(r.Cluster.Generation)
-	what := fmt.Sprintf("%q exists twice: %s is in generation %d after a recovery or restore, but this machine still ran generation %d with its own leader.", cluster, name, other, own)
-	help := fmt.Sprintf("To keep the cluster of %s, start the node here again: it joins that cluster, and its log is set aside. To keep this one, stop %s first, then start the node here again; there: lanjobs join MACHINE --replace", name, name)
-	again := fmt.Sprintf("To keep the cluster of %s, run here: lanjobs join %s --replace, with a token from lanjobs token create there. To keep this machine's cluster, join the other way round, then start the node here again.", name, name)
+	what := fmt.Sprintf("Cluster %q exists twice: %s is in generation %d after a recovery or restore, but this machine still ran generation %d with its own leader.", cluster, name, other, own)
+	help := fmt.Sprintf("To keep the cluster of %s, restart this node. It then joins that cluster and archives its own copy of the state. To keep this machine's cluster, stop %s, restart this node, and run on the stopped machine: lanjobs join MACHINE --replace", name, name)
+	again := fmt.Sprintf("To keep the cluster of %s, run here: lanjobs join %s --replace, with a token from lanjobs token create there. To keep this machine's cluster, make that machine join this one instead, then restart this node.", name, name)
 	switch {
 	case other == own:
-		what, help = fmt.Sprintf("%q exists twice: %s and this machine were recovered independently of each other (generation %d).", cluster, name, own), again
+		what, help = fmt.Sprintf("Cluster %q exists twice: %s and this machine were recovered independently of each other (generation %d).", cluster, name, own), again
 	case !r.Member:
 		help = again // a restart would not make this node a member of the restored cluster
 	}
@@ -194,7 +194,7 @@ func (h *generations) duplicateProblem(id task.NodeID, r *transport.HistoryReply
 
 // warnNotMember warns that this machine is not a member of the recovered or restored cluster.
 func (h *generations) warnNotMember(id task.NodeID) {
-	text := fmt.Sprintf("%q was restored from a backup made before this machine joined, so this machine is not a member. The data here is unchanged. To become a member again: lanjobs join MACHINE --replace, with a token from lanjobs token create on %s", h.self.Cluster.Name, h.net.Name(id))
+	text := fmt.Sprintf("Cluster %q was restored from a backup made before this machine joined, so this machine is not a member. The data here is unchanged. To become a member again: lanjobs join MACHINE --replace, with a token from lanjobs token create on %s", h.self.Cluster.Name, h.net.Name(id))
 	h.status.note(aboutGeneration, text)
 }
 

@@ -122,7 +122,7 @@ func (m *machine) founded() {
 		s := m.settings
 		s.Begin = local.Begin{}
 		if err := m.store.SetSettings(s); err != nil {
-			m.cfg.Log.Error("the settings could not be written", "error", err)
+			m.cfg.Log.Error("cannot save the node's settings", "error", err)
 		}
 	}
 	if err := identity.ForgetCA(m.cfg.DataDir); err != nil {
@@ -165,7 +165,7 @@ func (m *machine) openCore(ctx context.Context, incarnation uint64, audit *obser
 func (m *machine) diverged(index uint64, differs bool) {
 	text := ""
 	if differs {
-		text = fmt.Sprintf("This machine's state differs from the leader's at entry %d: a disk is damaged, or lanjobs has a fault. Back up on the leader (lanjobs backup save), then replace this machine's copy: lanjobs join MACHINE --replace. Please report it.", index)
+		text = fmt.Sprintf("This machine's state differs from the leader's at entry %d: a disk is damaged, or lanjobs has a bug. Back up on the leader (lanjobs backup save), then replace this machine's copy: lanjobs join MACHINE --replace. Please report it.", index)
 	}
 	m.status.note(aboutState, text)
 }

@@ -47,7 +47,7 @@ func (m backend) catchUp(ctx context.Context) error {
 	}
 	for m.core.Raft.Library.AppliedIndex() < there.Applied {
 		if !bell.Sleep(ctx, m.cfg.Clock, backupPause) {
-			return task.NewProblem(task.ErrNoLeader, "this machine's copy of the ledger is behind the leader's", "Make the backup on "+m.net.Name(leader)+".")
+			return task.NewProblem(task.ErrNoLeader, "this machine's copy of the cluster's state is behind the leader's", "Make the backup on "+m.net.Name(leader)+".")
 		}
 	}
 	return nil

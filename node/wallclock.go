@@ -71,7 +71,7 @@ func clockNote(now time.Time, ahead map[string]time.Duration) string {
 	}
 	what := "This machine's clock shows " + now.UTC().Format("2006-01-02 15:04 UTC")
 	if now.Before(era) {
-		what += ", before this version was made"
+		what += ", which is before this version of lanjobs was released"
 	}
 	if len(far) > 0 {
 		what += "; " + strings.Join(far, ", ")
@@ -81,7 +81,7 @@ func clockNote(now time.Time, ahead map[string]time.Duration) string {
 	case len(far) == 0:
 		return ""
 	case near < len(far) && len(far) > 1:
-		what += ": this one is probably wrong"
+		what += ": this machine's clock is probably wrong"
 	case near <= len(far):
 		what += ": one of them is wrong"
 	}

@@ -29,8 +29,8 @@ const NoLeader = "no_leader"
 
 // rules lists all alert rules in the order of evaluation. A cause comes before its effects, so that it can suppress their alerts.
 var rules = []rule{
-	{NoLeader, "there is no leader, so nothing can be decided; the other machines send this alert", task.SeverityHigh, 5 * task.Minute, 0, func(*scan) {}, false},
-	{"machines_lost", "several machines fell silent within 5 minutes", task.SeverityHigh, 0, 2 * task.Minute, machinesLost, false},
+	{NoLeader, "the cluster has no leader, so no job can start; a remaining machine sends this alert", task.SeverityHigh, 5 * task.Minute, 0, func(*scan) {}, false},
+	{"machines_lost", "several machines became unreachable within 5 minutes", task.SeverityHigh, 0, 2 * task.Minute, machinesLost, false},
 	{"machine_silent", "a machine that is usually online does not answer; laptops, sleep and drained machines do not count", task.SeverityLow, 10 * task.Minute, 2 * task.Minute, eachMember(machineSilent), false},
 	{"machine_unstable", "a machine crashed several times in a row", task.SeverityHigh, 0, 0, eachMember(machineUnstable), false},
 	{"disk_low", "a machine has less than 1 GiB of free disk, or its disk fails", task.SeverityHigh, 5 * task.Minute, 5 * task.Minute, eachMember(diskLow), false},
@@ -38,17 +38,17 @@ var rules = []rule{
 	{"machines_below", "fewer than half of all machines are online, for whatever reason", task.SeverityOff, 10 * task.Minute, 2 * task.Minute, machinesBelow, false},
 	{"renewals_slow", "over 1 % of a machine's lease renewals take more than 500 ms", task.SeverityLow, 5 * task.Minute, 5 * task.Minute, eachMember(renewalsSlow), false},
 	{"leader_changed", "the leader was lost 3 times within an hour", task.SeverityLow, plannedWithin, 0, leaderChanged, false},
-	{"copies_differ", "a machine's copy of the ledger differs from the leader's", task.SeverityHigh, 0, 0, eachMember(copiesDiffer), false},
+	{"copies_differ", "a machine's copy of the cluster's state differs from the leader's", task.SeverityHigh, 0, 0, eachMember(copiesDiffer), false},
 	{"job_failed", "the latest job with a given name failed", task.SeverityLow, 0, 0, jobFailed, false},
-	{"job_slow", "a job takes 3 times as long as any of its last runs, and 10 minutes more", task.SeverityLow, 0, 0, jobSlow, false},
-	{"job_waiting", "a job could run, and no machine takes it", task.SeverityLow, task.Hour, 0, jobWaiting, false},
+	{"job_slow", "a job takes 3 times as long as its slowest recent run, and at least 10 minutes longer", task.SeverityLow, 0, 0, jobSlow, false},
+	{"job_waiting", "a job is ready to run, but no machine starts it", task.SeverityLow, task.Hour, 0, jobWaiting, false},
 	{"backlog", "jobs wait in a full queue that has started nothing for 15 minutes", task.SeverityLow, 45 * task.Minute, 0, backlog, false},
 	{"failure_rate", "over 20 % of at least 20 attempts in 15 minutes failed", task.SeverityHigh, 5 * task.Minute, 0, failureRate, false},
 	{"retries", "over 50 attempts in 15 minutes had to be repeated", task.SeverityLow, 5 * task.Minute, 5 * task.Minute, retries, false},
 	{"schedule_missed", "a scheduled run was missed, and no later one has succeeded", task.SeverityHigh, task.Hour, 0, scheduleMissed, false},
 	{"schedule_skipped", "scheduled runs are skipped because an earlier run has not finished", task.SeverityHigh, task.Hour, 0, scheduleSkipped, false},
 	{"stuck_job", "no machine of the cluster can run a job", task.SeverityNote, task.Minute, 0, stuckJob, false},
-	{"stuck_shard", "a shard takes 5 times as long as the others, and 10 minutes more, without a checkpoint", task.SeverityNote, 0, 0, stuckShard, false},
+	{"stuck_shard", "a shard saves no checkpoint and takes 5 times as long as the others, and at least 10 minutes longer", task.SeverityNote, 0, 0, stuckShard, false},
 	{"stuck_cancel", "a cancelled job still runs", task.SeverityNote, 10 * task.Minute, 0, stuckCancel, false},
 	{"stuck_drain", "a drained machine still runs tasks after its deadline", task.SeverityNote, 10 * task.Minute, 0, eachMember(stuckDrain), false},
 	{"stuck_join", "a machine joined the cluster but never started", task.SeverityNote, task.Day, 0, stuckJoin, false},
@@ -57,7 +57,7 @@ var rules = []rule{
 	{"clock_wrong", "the clock of a machine is more than a minute off", task.SeverityNote, 10 * task.Minute, 5 * task.Minute, eachMember(clockWrong), false},
 	{"versions_differ", "machines run different versions of lanjobs", task.SeverityNote, 7 * task.Day, 0, versionsDiffer, false},
 	{"no_channel", "there are schedules, but no channel for messages about failures", task.SeverityNote, task.Day, 0, noChannel, false},
-	{"channel_failing", "a channel does not accept messages", task.SeverityNote, 0, 0, channelFailing, false},
+	{"channel_failing", "a notification channel does not accept messages", task.SeverityNote, 0, 0, channelFailing, false},
 }
 
 // Rules returns all alert rules with their current settings.
@@ -97,7 +97,7 @@ type scan struct {
 	wall    time.Time
 	why     *why.Explainer
 	members []*fsm.Node  // the members that have started at least once
-	jobs    []*fsm.Job   // the newest jobs, used to estimate usual run times
+	jobs    []*fsm.Job   // the newest jobs, finished or not
 	live    []*fsm.Job   // the unfinished jobs, newest first
 	exists  map[key]bool // the problems that earlier rules have found
 	found   []problem

@@ -258,7 +258,7 @@ func TestLaterSuccessClosesMissedRunAlert(t *testing.T) {
 	o.expect("", "closed schedule_missed")
 }
 
-func TestLowDiskClosesOnlyWithRoomToSpare(t *testing.T) {
+func TestLowDiskAlertClosesAtHigherThreshold(t *testing.T) {
 	o := newOffice(t, "nas")
 	for _, c := range []struct {
 		free int

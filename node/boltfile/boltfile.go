@@ -94,14 +94,14 @@ func ReadMeta(f *os.File, at int64) (tx uint64, pageSize uint32, err error) {
 	const header, sum = 16, 56
 	var page [header + sum + 8]byte
 	if _, err := f.ReadAt(page[:], at); err != nil {
-		return 0, 0, fmt.Errorf("%w: no meta page at %d: %w", ErrDamaged, at, err)
+		return 0, 0, fmt.Errorf("%w: no meta page at offset %d: %w", ErrDamaged, at, err)
 	}
 	meta := page[header:]
 	h := fnv.New64a()
 	_, _ = h.Write(meta[:sum])
 	order := binary.NativeEndian
 	if order.Uint32(meta) != 0xED0CDAED || order.Uint64(meta[sum:]) != h.Sum64() {
-		return 0, 0, fmt.Errorf("%w: the meta page at %d is broken", ErrDamaged, at)
+		return 0, 0, fmt.Errorf("%w: the meta page at offset %d is corrupt", ErrDamaged, at)
 	}
 	return order.Uint64(meta[48:]), order.Uint32(meta[8:]), nil
 }

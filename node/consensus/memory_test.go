@@ -17,7 +17,7 @@ import (
 
 // A node that lost its disk but kept its id votes for anybody, and a committed entry is lost. Workaround: no vote with an empty log.
 // (raftstore.Open also finds the loss at the start.)
-func TestAmnesiacVoter(t *testing.T) {
+func TestVoterWithLostLogDoesNotVote(t *testing.T) {
 	both(t, func(t *testing.T, guarded bool) {
 		l := newLab(t, guarded, "a", "b", "c")
 		defer l.close()

@@ -13,7 +13,7 @@ import (
 
 // The leader dies before c knows that d was promoted. Without our workaround, c would never vote for d, so two live voters of three could not
 // elect a leader.
-func TestLeaderDiesBeforeAVoterKnowsTheNewOne(t *testing.T) {
+func TestLeaderDiesBeforeVoterLearnsOfPromotion(t *testing.T) {
 	for name, stranger := range map[string]bool{"promoted": false, "in place of another": true} {
 		for _, guarded := range []bool{true, false} {
 			t.Run(fmt.Sprint(name, ", guarded ", guarded), func(t *testing.T) {

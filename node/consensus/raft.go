@@ -55,7 +55,7 @@ func RaftConfig(self task.NodeID, tempo float64, worstSync time.Duration, log *s
 func Found(cfg *raft.Config, stores *raftstore.Stores, trans raft.Transport) error {
 	first := raft.Configuration{Servers: []raft.Server{{Suffrage: raft.Voter, ID: cfg.LocalID, Address: raft.ServerAddress(cfg.LocalID)}}}
 	if err := raft.BootstrapCluster(cfg, stores.Store, stores.Store, stores.Snapshots, trans, first); err != nil {
-		return fmt.Errorf("found the cluster: %w", err)
+		return fmt.Errorf("create the cluster: %w", err)
 	}
 	return nil
 }

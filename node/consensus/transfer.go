@@ -18,12 +18,12 @@ import (
 // The errors of a leadership transfer.
 var (
 	// ErrNotLeading means that this node cannot transfer leadership because it is not the leader.
-	ErrNotLeading = errors.New("this node does not lead")
+	ErrNotLeading = errors.New("this node is not the leader")
 	// ErrNoSuccessor means that no other voter answered in time with all of the log. The caller may stop anyway; the others will hold an
 	// election.
-	ErrNoSuccessor = errors.New("no voter is ready to take over the lead")
+	ErrNoSuccessor = errors.New("no other voter is ready to become the leader")
 	// ErrTransferTried means that the leader has already used the one leadership transfer that is allowed per term.
-	ErrTransferTried = errors.New("leadership was already being handed over in this term")
+	ErrTransferTried = errors.New("a leadership transfer was already tried in this Raft term")
 )
 
 const (
@@ -117,7 +117,7 @@ func (t *Transfer) hand(ctx context.Context, term uint64, to task.NodeID) error 
 	f := t.Raft.LeadershipTransferToServer(raft.ServerID(to), raft.ServerAddress(to))
 	// Raft may report a successful transfer as ErrLeadershipLost.
 	if err := waitFuture(ctx, t.Clock, f, transferTimeout); err != nil && !errors.Is(err, raft.ErrLeadershipLost) {
-		return fmt.Errorf("hand the lead over to %s: %w", to, err)
+		return fmt.Errorf("transfer leadership to %s: %w", to, err)
 	}
 	return nil
 }

@@ -28,7 +28,7 @@ func (s sleepers) Call(ctx context.Context, to task.NodeID, _ transport.Method, 
 }
 
 // A worker without a log finds the leader at once, however many machines sleep. Asking them one by one would time out.
-func TestLeaderIsFoundAmongSleepers(t *testing.T) {
+func TestLeaderIsFoundWhileOtherMachinesSleep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		members := []task.NodeID{"a", "b", "c", "d", "e", "f", "g", "h"}
 		c := New(Config{Self: "a", Caller: sleepers{awake: "h"}, Clock: sysclock.New(), Known: func() task.NodeID { return "" },

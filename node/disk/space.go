@@ -103,7 +103,7 @@ func (f *Folder) Describe(t task.DiskTrouble) string {
 func MeasureSync(dir string, clock task.Clock, writes int) (took []time.Duration, err error) {
 	f, err := os.CreateTemp(dir, "sync-*.tmp")
 	if err != nil {
-		return nil, fmt.Errorf("measure the disk: %w", err)
+		return nil, fmt.Errorf("measure the disk's write speed: %w", err)
 	}
 	defer func() {
 		err = errors.Join(err, f.Close(), os.Remove(f.Name()))
@@ -113,7 +113,7 @@ func MeasureSync(dir string, clock task.Clock, writes int) (took []time.Duration
 		start := clock.Awake()
 		_, err := f.Write(page)
 		if err = cmp.Or(err, f.Sync()); err != nil {
-			return nil, fmt.Errorf("measure the disk in %s: %w", filepath.Clean(dir), err)
+			return nil, fmt.Errorf("measure the disk's write speed in %s: %w", filepath.Clean(dir), err)
 		}
 		took = append(took, clock.Awake()-start)
 	}

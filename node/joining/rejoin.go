@@ -94,7 +94,7 @@ func askLeader(ctx context.Context, old *identity.Identity, book *discovery.Book
 	}
 	dialer := &transport.Dialer{Trust: trust, Book: book, Net: transport.DialTCP, Clock: clock}
 	nobody := transport.HandlerFunc(func(context.Context, task.NodeID, transport.Method, []byte) (any, error) {
-		return nil, task.NewProblem(task.ErrNoLeader, "this node does not lead", "")
+		return nil, task.NewProblem(task.ErrNoLeader, "this node is not the leader", "")
 	})
 	caller := transport.NewClient(transport.ClientConfig{Self: old.NodeID, Local: nobody, Dial: dialer.To(transport.ALPNRPC)})
 	defer caller.Close()

@@ -97,7 +97,7 @@ func (c Config) Validate() error {
 		errs = append(errs, fmt.Errorf("node name %q: use a-z, 0-9 and -, at most %d characters (for example %q)", c.Name, task.MaxNameLength, names.Clean(c.Name)))
 	}
 	if c.Slots < 1 || c.Slots > task.MaxSlots {
-		errs = append(errs, fmt.Errorf("slots %d: use 1 to %d", c.Slots, task.MaxSlots))
+		errs = append(errs, fmt.Errorf("--slots %d: use 1 to %d", c.Slots, task.MaxSlots))
 	}
 	if err := errors.Join(append(errs, c.Rules.validate())...); err != nil {
 		return task.NewProblem(task.ErrInvalid, err.Error(), "")

@@ -16,10 +16,10 @@ import (
 // MakeFolder creates the data folder if necessary. It fails if the folder is unusable, open to other users or on a network share.
 func MakeFolder(dir string) error {
 	if err := identity.SecureFolder(dir); err != nil {
-		return Explain(dir, err, task.NewProblem(task.ErrNotAllowed, fmt.Sprintf("the data folder cannot be made: %v", err), "Choose another folder with --data-dir."))
+		return Explain(dir, err, task.NewProblem(task.ErrNotAllowed, fmt.Sprintf("cannot create the data folder: %v", err), "Choose another folder with --data-dir."))
 	}
 	if system := share.MountOf(dir).System; share.IsNetwork(system) {
-		return task.NewProblem(task.ErrConflict, fmt.Sprintf("%s is on a network share (%s): the log of the cluster needs memory maps and locks, which are not safe there.", dir, system),
+		return task.NewProblem(task.ErrConflict, fmt.Sprintf("%s is on a network share (%s): the node's database needs memory maps and locks, which are not safe there.", dir, system),
 			"Choose a folder on a disk of this machine: --data-dir DIR")
 	}
 	return nil

@@ -76,7 +76,7 @@ func announceIn(folder string, n Node) (leave func() error, err error) {
 		}
 		return leave, nil
 	}
-	return nil, errors.New("the node's entry file was removed each time it was created")
+	return nil, errors.New("the file that announces this node to other users was deleted each time it was created")
 }
 
 // inPlace reports whether an open file still exists under its name.

@@ -48,7 +48,7 @@ func TestRunningNodesAreFound(t *testing.T) {
 }
 
 // Entry files are validated, because any user can write them and people paste their content into a shell.
-func TestEntriesOfOthersAreNotTrusted(t *testing.T) {
+func TestNodeAnnouncementsAreValidated(t *testing.T) {
 	folder, dir := t.TempDir(), t.TempDir()
 	for _, n := range []Node{
 		{Name: "Mini 1", DataDir: dir}, {Name: "mini", DataDir: "data"}, {Name: "mini", DataDir: dir + "/$(reboot)"}, {Name: "mini", DataDir: dir + "\x1b[2J"},

@@ -22,15 +22,15 @@ func Explain(dir string, err, fallback error) error {
 	case disk.TroubleOf(err) == task.DiskFull:
 		return task.NewProblem(task.ErrConflict, "the disk that holds "+dir+" is full.", "Free about 100 MB on that disk and start again. No data is lost.")
 	case disk.TroubleOf(err) == task.DiskReadOnly:
-		return task.NewProblem(task.ErrConflict, "the disk that holds "+dir+" is read-only. The system may have remounted it after disk errors.", "Look at the system's log, repair or remount the disk, then start again. Another folder: --data-dir")
+		return task.NewProblem(task.ErrConflict, "the disk that holds "+dir+" is read-only. The system may have remounted it after disk errors.", "Look at the system's log, repair or remount the disk, then start again. Or choose another data folder with --data-dir.")
 	case errors.Is(err, syscall.ENOTDIR):
 		path := dir
 		if p, is := errors.AsType[*fs.PathError](err); is {
 			path = p.Path
 		}
-		return task.NewProblem(task.ErrConflict, path+" is a file, and lanjobs needs a folder there.", "Move the file away, then start again. Another data folder: --data-dir")
+		return task.NewProblem(task.ErrConflict, path+" is a file, and lanjobs needs a folder there.", "Move the file away, then start again. Or choose another data folder with --data-dir.")
 	case errors.Is(err, fs.ErrPermission):
-		return task.NewProblem(task.ErrNotAllowed, fmt.Sprintf("%s may not be written: %v.", dir, err), "Start as the user who owns the folder, or choose another folder: --data-dir")
+		return task.NewProblem(task.ErrNotAllowed, fmt.Sprintf("no permission to write to %s: %v.", dir, err), "Start as the user who owns the folder, or choose another folder: --data-dir")
 	}
 	return fallback
 }

@@ -104,7 +104,7 @@ func TestRulesAreChecked(t *testing.T) {
 }
 
 // The owner's rules still apply after the machine joins another cluster.
-func TestRulesOutliveTheMembership(t *testing.T) {
+func TestRulesSurviveJoiningAnotherCluster(t *testing.T) {
 	dir := t.TempDir()
 	if r, err := StoredRules(dir); err != nil || r.isSet() {
 		t.Errorf("of an empty folder: %+v, %v", r, err)

@@ -70,7 +70,7 @@ func (s *Store) Start(c Config) (Settings, error) {
 	}
 	if len(now.Rules.users()) > 0 && os.Getuid() == 0 {
 		if err := allowTraversal(c.DataDir); err != nil {
-			return now, fmt.Errorf("let the users of tasks reach their working directories: %w", err)
+			return now, fmt.Errorf("set the data folder's permissions for tasks that run as other users: %w", err)
 		}
 	}
 	if !c.Rules.isSet() && slices.Equal(now.Flags, before.Flags) {

@@ -107,7 +107,7 @@ func open(dataDir string) (*Store, error) {
 // openProblem returns the error, with advice, for a node.db that cannot be opened.
 func openProblem(path string, err error) error {
 	return Explain(filepath.Dir(path), err, task.NewProblem(task.ErrConflict, fmt.Sprintf("%s cannot be opened: %v", path, err),
-		"Repair the disk, then start again. Another folder: --data-dir"))
+		"Repair the disk, then start again. Or choose another data folder with --data-dir."))
 }
 
 // Replace sets a damaged node.db aside and creates a new one. Counters such as the number of starts must never decrease, so they

@@ -58,7 +58,7 @@ func (e *exchange) Do(r *http.Request) (*http.Response, error) {
 	case resp.StatusCode >= 400:
 		e.problem = fmt.Errorf("%s answered %s%s", r.URL.Hostname(), statusOf(resp), e.reason(body))
 	case resp.StatusCode >= 300:
-		e.problem = fmt.Errorf("%s answered that it has moved (%s): ask it for its new URL", r.URL.Hostname(), statusOf(resp))
+		e.problem = fmt.Errorf("%s answered with a redirect (%s): use the service's new URL for this channel", r.URL.Hostname(), statusOf(resp))
 	}
 	return resp, e.problem
 }

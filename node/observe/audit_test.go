@@ -122,7 +122,7 @@ func TestWhatWasSyncedSurvivesACrash(t *testing.T) {
 	}
 }
 
-func TestJumpedLeavesAGapThatEveryQueryShows(t *testing.T) {
+func TestSnapshotGapAppearsInEveryQuery(t *testing.T) {
 	b := newBench(t)
 	b.append(grants(1, 2))
 	b.Jumped(50)

@@ -47,7 +47,7 @@ func NewMetrics(now func() Machine) *Metrics {
 		requests: counter(r, "lanjobs_api_requests_total", "Answered API requests.", "class", "code")}
 	r.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), gauges(func(show show) {
 		s := now()
-		show("lanjobs_build_info", "The version of lanjobs, and the highest level of the ledger that it can apply.", 1, "version", s.Version, "level", strconv.Itoa(s.Level))
+		show("lanjobs_build_info", "The version of lanjobs, and the newest format of the cluster's state (level) that it supports.", 1, "version", s.Version, "level", strconv.Itoa(s.Level))
 		show("lanjobs_is_leader", "1 if this machine leads the cluster.", oneIf(s.Leads))
 		show("lanjobs_applied_index", "Index of the last ledger entry that this machine has applied.", float64(s.Applied))
 		show("lanjobs_clock_offset_seconds", "How far this machine's clock is ahead of most clocks in the cluster.", s.ClockOffset.Seconds())

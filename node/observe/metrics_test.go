@@ -120,7 +120,7 @@ func TestCountersResetAtEachElection(t *testing.T) {
 	}
 }
 
-func TestEndsOfAttempts(t *testing.T) {
+func TestAttemptOutcomeMetrics(t *testing.T) {
 	slept := task.Outcome{End: task.EndDrained, Message: task.WentToSleep}
 	for _, test := range []struct {
 		event task.Event
@@ -154,7 +154,7 @@ func TestEndsOfAttempts(t *testing.T) {
 	}
 }
 
-func TestSpreadOfAHistogram(t *testing.T) {
+func TestHistogramQuantiles(t *testing.T) {
 	m := newMetrics()
 	if got := m.Renewals("nas"); got != nil {
 		t.Errorf("without a renewal the spread is %+v", got)

@@ -30,9 +30,9 @@ type ScheduleState struct {
 var nodeStates = []string{task.NodeReady, task.NodeSilent, task.NodeAsleep, task.NodeUnstable, task.NodeUnable, task.NodeDraining}
 
 func (c *Cluster) show(show show, t *term) {
-	show("lanjobs_voters", "Machines that vote on the ledger.", float64(c.Voters))
+	show("lanjobs_voters", "Number of machines that are Raft voters.", float64(c.Voters))
 	show("lanjobs_failures_survivable", "How many voters may fail now without stopping the cluster.", float64(c.Survives))
-	show("lanjobs_elections_total", "Elections that the cluster has begun since it was made.", float64(c.Term))
+	show("lanjobs_elections_total", "Leader elections started since the cluster was created.", float64(c.Term))
 	for _, state := range []task.JobState{task.JobPending, task.JobRunning} {
 		show("lanjobs_jobs", "Unfinished jobs.", float64(c.Unfinished[state]), "state", string(state))
 	}
@@ -57,12 +57,12 @@ func (c *Cluster) showNodes(show show, t *term) {
 		about := func(metric, help string, value float64) { show("lanjobs_node_"+metric, help, value, "node", name) }
 		about("cpus", "Processors of the machine.", float64(n.CPUs))
 		about("slots", "How many shards the machine runs at once.", float64(n.Slots))
-		about("shards_active", "Shards that the machine has now.", float64(n.Running))
+		about("shards_active", "Shards that are running on the machine.", float64(n.Running))
 		if n.SeenSeconds != nil {
 			about("heartbeat_age_seconds", "Time since the leader last heard from the machine.", *n.SeenSeconds)
 		}
 		if n.Since != nil && !n.Away() {
-			about("session_start_timestamp_seconds", "Time since which the machine has been online without a break.", unix(*n.Since))
+			about("session_start_timestamp_seconds", "When the machine last came online.", unix(*n.Since))
 		}
 		if l := n.Load; l != nil {
 			about("cpus_busy", "Processors that are busy, with lanjobs or something else.", l.CPU)
@@ -98,13 +98,13 @@ func (c *Cluster) showQueues(show show, t *term) {
 			all.oldest = max(all.oldest, *q.OldestSeconds)
 		}
 		if q.Max > 0 && name != other {
-			show("lanjobs_queue_limit", "How many shards of the queue may run at once. A queue without a limit is missing.", float64(q.Max), "queue", name)
+			show("lanjobs_queue_limit", "How many shards of the queue may run at once. Queues without a limit are omitted.", float64(q.Max), "queue", name)
 		}
 	}
 	for name, all := range sums {
 		show("lanjobs_queue_oldest_wait_seconds", "Age of the oldest job with a waiting shard; 0 if nothing waits.", all.oldest, "queue", name)
 		for i, state := range states {
-			show("lanjobs_queue_shards", "Shards of the queue: waiting can run now, backoff waits for its next attempt, dead has failed for good.", float64(all.shards[i]), "queue", name, "state", state)
+			show("lanjobs_queue_shards", "Shards of the queue by state: waiting (ready to run), backoff (waiting for a retry) or dead (failed permanently).", float64(all.shards[i]), "queue", name, "state", state)
 		}
 	}
 }
@@ -116,7 +116,7 @@ func (c *Cluster) showAlerts(show show) {
 		open[kind{c.Alerts[i].Rule, string(c.Alerts[i].Severity)}]++
 	}
 	for k, n := range open {
-		show("lanjobs_alerts", "Open alerts of lanjobs itself. A rule without any is missing.", float64(n), "rule", k.rule, "severity", k.severity)
+		show("lanjobs_alerts", "Open lanjobs alerts by rule. Rules without open alerts are omitted.", float64(n), "rule", k.rule, "severity", k.severity)
 	}
 	for _, ch := range c.Channels {
 		if ch.Last > 0 {

@@ -29,7 +29,7 @@ const (
 	Other   Reason = "another store"    // the store belongs to another node, or was recreated
 	Behind  Reason = "behind"           // the store was replaced by an older copy
 	Damaged Reason = "damaged"          // the store is corrupt
-	NoMark  Reason = "without its mark" // raft.mark is missing, so the store cannot be verified
+	NoMark  Reason = "missing its raft.mark file" // raft.mark is missing, so the store cannot be verified
 )
 
 // LostError says which Raft store is unusable and why. It wraps ErrLost.

@@ -52,7 +52,7 @@ func read(plain []byte) (*transport.BackupHead, *fsm.State, error) {
 		return nil, nil, task.NewProblem(task.ErrInvalid, "the state in the backup cannot be read: "+err.Error(), "Use another backup file.")
 	}
 	if state.Cluster.ID == "" || state.Cluster.ID != head.ClusterID {
-		return nil, nil, task.NewProblem(task.ErrInvalid, "the backup holds no cluster.", "Use another backup file.")
+		return nil, nil, task.NewProblem(task.ErrInvalid, "the backup does not contain the state of the cluster that it names.", "Use another backup file.")
 	}
 	return head, state, nil
 }

@@ -102,7 +102,7 @@ func newMember(name string, c *fsm.Cluster) (*identity.Identity, *identity.CA, e
 
 func occupied(old *identity.Identity) error {
 	if old.Member() {
-		return task.NewProblem(task.ErrConflict, fmt.Sprintf("this machine belongs to %q: nothing was changed.", old.Cluster.Name), "To move the existing data aside and restore here: lanjobs backup restore FILE --replace")
+		return task.NewProblem(task.ErrConflict, fmt.Sprintf("this machine belongs to the cluster %q: nothing was changed.", old.Cluster.Name), "To move the existing data aside and restore here: lanjobs backup restore FILE --replace")
 	}
 	return task.NewProblem(task.ErrConflict, "the data folder holds the data of a standalone node: nothing was changed.", "To move the existing data aside and restore here: lanjobs backup restore FILE --replace")
 }
@@ -133,7 +133,7 @@ func askSurvivors(ctx context.Context, clock task.Clock, self *identity.Identity
 	}
 	for addr, r := range transport.CallAll[transport.HistoryReply](ctx, client, clock, askTimeout, ids, transport.MethodHistory, &transport.HistoryRequest{}) {
 		if r.Leader != "" {
-			return left, task.NewProblem(task.ErrConflict, fmt.Sprintf("%q is still running and has a leader, according to %s. Nothing was changed.", self.Cluster.Name, addr),
+			return left, task.NewProblem(task.ErrConflict, fmt.Sprintf("cluster %q is still running and has a leader, according to %s. Nothing was changed.", self.Cluster.Name, addr),
 				"To join the cluster: lanjobs join MACHINE. To restore the backup anyway, stop the cluster's machines first.")
 		}
 		left.generations = append(left.generations, identity.GenerationNumber(r.Cluster.Generation))

@@ -22,7 +22,7 @@ const surveyTimeout = 3 * time.Second
 func Survey(ctx context.Context, cluster identity.ClusterInfo, members []transport.Survivor, caller transport.Caller, clock task.Clock) (*transport.RecoverView, error) {
 	at := slices.IndexFunc(members, func(s transport.Survivor) bool { return s.Self })
 	if at < 0 {
-		return nil, task.NewProblem(task.ErrNoLeader, "this machine does not know its cluster yet.", "Try again in a few seconds.")
+		return nil, task.NewProblem(task.ErrNoLeader, "this machine has not loaded the list of cluster members yet.", "Try again in a few seconds.")
 	}
 	v := &transport.RecoverView{Cluster: cluster.Name, Generation: identity.GenerationNumber(cluster.Generation), Machines: members}
 	askAll(ctx, cluster.Generation, members, caller, clock)
@@ -73,14 +73,14 @@ func judge(v *transport.RecoverView, own *transport.Survivor) {
 		s := &v.Machines[i]
 		v.Above = append(v.Above, s.Generation)
 		if s.Generation > v.Generation {
-			v.Refusal = fmt.Sprintf("%q was recovered already: %s is in generation %d, and this machine is in generation %d. This machine joins the new generation by itself.", v.Cluster, s.Name, s.Generation, v.Generation)
+			v.Refusal = fmt.Sprintf("cluster %q was recovered already: %s is in generation %d, and this machine is in generation %d. This machine joins the new generation by itself.", v.Cluster, s.Name, s.Generation, v.Generation)
 			v.Hint = "For details: lanjobs status"
 			return
 		}
 		// Members keep naming a leader for a moment after it has died.
 		leader := slices.IndexFunc(v.Machines, func(o transport.Survivor) bool { return s.Leader != "" && o.ID == s.Leader && o.Answers })
 		if s.Answers && leader >= 0 {
-			v.Refusal, v.Hint = fmt.Sprintf("%q has a leader, %s: nothing is lost.", v.Cluster, v.Machines[leader].Name), "To list unreachable machines: lanjobs status"
+			v.Refusal, v.Hint = fmt.Sprintf("cluster %q has a leader, %s: no recovery is needed.", v.Cluster, v.Machines[leader].Name), "To list unreachable machines: lanjobs status"
 			return
 		}
 		if s.Answers && !s.Self && s.Role != "worker" {
@@ -98,7 +98,7 @@ func judge(v *transport.RecoverView, own *transport.Survivor) {
 	switch {
 	case v.Answering >= v.Needed:
 		up := slices.Sorted(slices.Values(append(answering, own.Name+", this machine")))
-		v.Refusal = fmt.Sprintf("nothing is lost: %d of %d voters are up (%s), and %d can elect a leader.", v.Answering, v.Voters, strings.Join(up, "; "), v.Needed)
+		v.Refusal = fmt.Sprintf("no recovery is needed: %d of %d voters are up (%s), and %d are enough to elect a leader.", v.Answering, v.Voters, strings.Join(up, "; "), v.Needed)
 		v.Hint = "Wait for the election, then check: lanjobs status"
 	case own.LastIndex == 0:
 		v.Refusal, v.Hint = "this machine keeps no copy of the cluster's state.", "Recover on "+best.Name+". If no machine with a copy is left: lanjobs backup restore FILE"

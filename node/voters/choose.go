@@ -42,7 +42,7 @@ const (
 	seatPromote seatAct = "promote"
 	seatDemote  seatAct = "demote"
 	seatRemove  seatAct = "remove"
-	seatYield   seatAct = "give the lead to" // used before the leader loses its vote, or when it is drained
+	seatYield   seatAct = "transfer leadership" // used before the leader loses its vote, or when it is drained
 )
 
 const (

@@ -96,7 +96,7 @@ func TestPromotionWaitsForTwoReadyStandbys(t *testing.T) {
 }
 
 // A voter loses its vote after a minute of silence. If two machines remain, the one that is online most becomes the only voter.
-func TestANightOfSleepMovesTheVotes(t *testing.T) {
+func TestSleepingVotersLoseTheirVotes(t *testing.T) {
 	for _, c := range []struct {
 		away   task.Millis
 		asleep bool
@@ -236,7 +236,7 @@ func TestDrainedMachinesMayBeSwitchedOff(t *testing.T) {
 }
 
 // A spare machine takes over the vote of a drained one.
-func TestASpareVotesForADrainedMachine(t *testing.T) {
+func TestStandbyReplacesDrainedVoter(t *testing.T) {
 	ss := seats(4, func(i int, s *seat) { s.Voter, s.Draining = i < 3, i == 1 })
 	if play(t, ss); voting(ss) != "acd" {
 		t.Errorf("%s vote", voting(ss))

@@ -111,7 +111,7 @@ func (k *Keeper) inTurn(ctx context.Context, do func(ctx context.Context, t *ter
 	case <-ctx.Done():
 		return errLeadLost()
 	case <-t.clock.After(turnTimeout):
-		return task.NewProblem(task.ErrConflict, "another change of the members is not finished yet; nothing was changed", "Try again in a few seconds.")
+		return task.NewProblem(task.ErrConflict, "another membership change is still in progress; nothing was changed", "Try again in a few seconds.")
 	}
 	select {
 	case err := <-turn.done:
@@ -262,7 +262,7 @@ func (t *term) step(ctx context.Context, seats []seat, step seatChange) error {
 		}
 	}
 	if err != nil {
-		t.log.Warn("voters could not be changed", "step", string(step.Act), "node", step.ID, "error", err)
+		t.log.Warn("cannot change the cluster's voters", "step", string(step.Act), "node", step.ID, "error", err)
 		return err
 	}
 	t.log.Info("voters changed", "step", string(step.Act), "node", step.ID)
@@ -304,8 +304,8 @@ func (t *term) refusal(seats []seat, id task.NodeID, why stayReason) error {
 	for _, s := range missing {
 		silent = append(silent, t.name(s.ID))
 	}
-	return task.NewProblem(task.ErrConflict, fmt.Sprintf("without %s only %d of %d voters would answer, and nothing could be changed any more (silent: %s)", name, len(voters)-len(silent), len(voters), strings.Join(silent, ", ")),
-		"Wake "+strings.Join(silent, " or ")+", or remove the silent ones first. To go on without their votes: --force")
+	return task.NewProblem(task.ErrConflict, fmt.Sprintf("without %s only %d of %d voters would answer, so the cluster would stop working (unreachable: %s)", name, len(voters)-len(silent), len(voters), strings.Join(silent, ", ")),
+		"Wake "+strings.Join(silent, " or ")+", or remove the unreachable machines first. To continue without their votes: --force")
 }
 
 // awaitMinLeadTime delays the removal of a leader that has only just been elected. Otherwise two nodes that are removed at the same time would pass
@@ -319,5 +319,5 @@ func (k *Keeper) awaitMinLeadTime(ctx context.Context, id task.NodeID) {
 }
 
 func errLeadLost() error {
-	return task.NewProblem(task.ErrNoLeader, "the leader changed, or did not answer in time, before the members were changed; try again (repeating is safe)", "")
+	return task.NewProblem(task.ErrNoLeader, "the membership change did not finish, because the leader changed or timed out; try again (repeating is safe)", "")
 }

@@ -58,7 +58,7 @@ func keep(t *testing.T, ss []seat, fail func(seatChange) error, f func(s *Keeper
 func works(seatChange) error { return nil }
 
 // Concurrent removals run one after the other. Each machine leaves Raft and the ledger before the next removal begins.
-func TestRemovalsTakeTurns(t *testing.T) {
+func TestRemovalsDoNotOverlap(t *testing.T) {
 	ss := seats(5, away(""))
 	keep(t, ss, works, func(s *Keeper, _ func() []seatChange) {
 		busy, committed := 0, make(chan task.NodeID, 2)

@@ -17,7 +17,7 @@ import (
 )
 
 // Without a leader, a machine tracks which voters are unreachable and logs them once. It forgets them when a leader is elected.
-func TestAnOutageNamesWhoIsMissing(t *testing.T) {
+func TestOutageListsUnreachableVoters(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log bytes.Buffer
 		clock := memnet.NewClock()
@@ -48,7 +48,7 @@ func TestAnOutageNamesWhoIsMissing(t *testing.T) {
 		if b, c := o.Away("b"), o.Away("c"); b != 0 || c != time.Minute {
 			t.Errorf("b is away for %s and c for %s", b, c)
 		}
-		if said := log.String(); strings.Count(said, "nobody leads") != 1 || !strings.Contains(said, "silent=c") || !strings.Contains(said, "lanjobs recover") {
+		if said := log.String(); strings.Count(said, "this cluster has no leader") != 1 || !strings.Contains(said, "silent=c") || !strings.Contains(said, "lanjobs recover") {
 			t.Errorf("the log says %q", said)
 		}
 		lost.Store(led)

@@ -74,14 +74,14 @@ func TestADemotedMachineVotesWhenNobodyElseCan(t *testing.T) {
 	}
 }
 
-func TestAStandbyVotesBeforeAVoterGoes(t *testing.T) {
+func TestStandbyIsPromotedBeforeVoterIsRemoved(t *testing.T) {
 	if c, _ := nextRemoval(seats(4, away("")), "b", removal{}); c != (seatChange{seatPromote, "d"}) {
 		t.Fatalf("%+v", c)
 	}
 }
 
 // Machines go to sleep one after another. The last one awake is a voter, and all keep their Raft logs.
-func TestTheLastOneAwakeVotes(t *testing.T) {
+func TestLastAwakeMachineIsVoter(t *testing.T) {
 	r := rand.New(rand.NewSource(1))
 	for n := 2; n <= 9; n++ {
 		for range 50 {

@@ -28,7 +28,7 @@ func TestRingWakesAllWaiters(t *testing.T) {
 	}
 }
 
-func TestWakeStaysUntilItIsTaken(t *testing.T) {
+func TestWakeSignalStaysPending(t *testing.T) {
 	c := make(chan struct{}, 1)
 	bell.Wake(c)
 	bell.Wake(c)

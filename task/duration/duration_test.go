@@ -6,7 +6,7 @@ import (
 	"lanjobs/task"
 )
 
-func TestLengthsForPeople(t *testing.T) {
+func TestHumanReadableDurations(t *testing.T) {
 	for s, want := range map[float64]string{-1: "0s 0s", 0: "0s 0s", 59.9: "59s 59s", 60: "1m 1m", 61: "1m 1m01s", 252: "4m 4m12s", 600: "10m 10m", 3599: "59m 59m59s", 3600: "1h 1h",
 		7500: "2h 2h05m", 90_000: "25h 25h", 172_800: "2d 2d", 200_000: "2d 2d7h", 208_800: "2d 2d10h"} {
 		if got := Short(s) + " " + Long(s); got != want {

@@ -21,7 +21,7 @@ func Storable(goos, name string) error {
 		case strings.TrimRight(part, ". ") != part:
 			return fmt.Errorf("names on Windows cannot end with %q", part[len(part)-1:])
 		case windowsDevice().MatchString(part):
-			return fmt.Errorf("%q is a device on Windows", part)
+			return fmt.Errorf("%q is a reserved device name on Windows", part)
 		}
 	}
 	return nil

@@ -15,8 +15,8 @@ const fstab = "/etc/fstab"
 
 // Mounted returns an error if the file system of a folder seems not to be mounted.
 //
-// When a share is not mounted, its mount point is still there: a folder on the system disk, which a job would fill. Such a folder is empty,
-// or fstab lists it.
+// The mount point of an unmounted share is an ordinary folder, so a job that wrote there would fill the system disk. Mounted suspects local
+// folders that are empty or listed in fstab.
 func Mounted(dir string) error {
 	dir, err := filepath.EvalSymlinks(dir)
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 )
 
 // ErrDamaged means that encoded data is truncated or contains a wrong length.
-var ErrDamaged = errors.New("data ends early or a length is wrong")
+var ErrDamaged = errors.New("the encoded data is truncated or contains a wrong length")
 
 // Codec writes fields to the end of Data or, if Reading is set, reads them from its beginning. The zero value is ready to write. Encoding
 // never modifies the values, so other goroutines may read them meanwhile.

@@ -85,7 +85,7 @@ func TestDamageIsNoticed(t *testing.T) {
 }
 
 // Decoded ints are limited to 32 bits, so that 32-bit and 64-bit machines store the same value.
-func TestNumbersFitMembersOf32Bits(t *testing.T) {
+func TestDecodedIntsFitIn32Bits(t *testing.T) {
 	for in, want := range map[int64]int{7: 7, -1: -1, 1 << 40: math.MaxInt32, -1 << 40: math.MinInt32} {
 		got := 0
 		if err := wire.Read(wire.Append(nil, &in), &got); err != nil || got != want {

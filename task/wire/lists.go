@@ -37,7 +37,7 @@ const maxList = 1 << 16
 func unmarshal[T any](data []byte, list *[]T) error {
 	*list = nil
 	if peek := (Codec{Data: data, Reading: true}); peek.count(0) > maxList {
-		return fmt.Errorf("%w: too long a list in a message", task.ErrInvalid)
+		return fmt.Errorf("%w: a list in the message is too long", task.ErrInvalid)
 	}
 	if err := Read(data, list); err != nil {
 		*list = nil
