@@ -36,7 +36,7 @@ const maxStreamTime = 30 * time.Second
 
 func (m *machine) browsers() http.Handler {
 	own := transport.HandlerConn{Handler: m.api}
-	site := sync.OnceValue(func() http.Handler { return web.New(web.Config{API: own, Clock: m.cfg.Clock, Log: m.cfg.Log}) }) // most machines never serve the dashboard
+	site := sync.OnceValue(func() http.Handler { return web.New(web.Config{API: own, Clock: m.cfg.Clock, Log: m.cfg.Log}) }) // built on first use; most machines never need it
 	b := &browsers{site: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { site().ServeHTTP(w, r) }), api: transport.NewAPIClient(own), clock: m.cfg.Clock,
 		admit: func(ctx context.Context, q join.LoginRequest) (join.LoginReply, error) {
 			return callLeader[join.LoginReply](ctx, m, transport.MethodLogin, &q)

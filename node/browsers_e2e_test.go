@@ -17,7 +17,7 @@ import (
 
 // A browser opens the address of the QR code, logs in by itself, and shows what happens without a reload. A link without a login asks for a
 // token. LANJOBS_SCREENSHOTS is a folder for pictures.
-func TestBrowserDashboardUpdatesLive(t *testing.T) {
+func TestPhoneDashboardUpdatesLive(t *testing.T) {
 	if _, err := exec.LookPath("chromium"); err != nil {
 		t.Skip("needs chromium")
 	}

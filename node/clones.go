@@ -25,8 +25,7 @@ type clones struct {
 	clock   task.Clock
 }
 
-// startCheckTimeout limits how long a starting node waits for answers from other members, because sleeping machines never
-// respond.
+// startCheckTimeout limits how long a starting node waits for answers from other members, because sleeping machines never respond.
 const startCheckTimeout = time.Second
 
 // refuse returns an error if another machine already runs under this node's id. Call it before Raft starts and the node

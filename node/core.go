@@ -86,7 +86,7 @@ type Work struct {
 	Crashes control.Crashes // if nil, crashes are not counted
 	Load    func() task.Load
 	Awake   worker.Awake // optional; keeps the machine awake while tasks run
-	LogDir  string       // the folder with the output of tasks
+	LogDir  string       // the folder that holds task output
 }
 
 // Core is the part of a node that is independent of real hardware: it connects ledger, Raft, leader and worker, and answers the calls of
@@ -183,9 +183,9 @@ func (c *Core) othersWithLog() (ids []task.NodeID) {
 
 func (c *Core) leadTerm(ctx context.Context, number uint64) {
 	c.parts.Log.Info("leading", "term", number)
-	keepVoters := c.Voters.Begin() // must happen before the leader accepts membership changes
+	keepVoters := c.Voters.Begin() // call this before Lead, which accepts membership changes
 	var parts sync.WaitGroup
-	parts.Go(func() { _ = c.leader.Lead(ctx, number) }) // Lead returns only when the term ends
+	parts.Go(func() { _ = c.leader.Lead(ctx, number) }) // Lead returns only when leadership ends
 	parts.Go(func() { c.found(ctx) })
 	parts.Go(func() { keepVoters(ctx) })
 	parts.Go(func() {
@@ -217,7 +217,7 @@ func (c *Core) found(ctx context.Context) {
 				_, err = c.leader.Propose(ctx, &fsm.SetNode{Node: id, Action: fsm.NodeLeave, By: c.parts.Info().Name, Reason: "the cluster was restored from a backup; this machine was replaced by " + string(c.parts.Self)})
 			}
 		}
-		if err == nil { // the founder needs no token to be a member
+		if err == nil { // the machine that creates the cluster needs no join token
 			err = c.commit(ctx, &fsm.AdmitNode{Node: c.parts.Self, Name: c.parts.Info().Name})
 		}
 		if err != nil {

@@ -13,8 +13,7 @@ import (
 	"lanjobs/transport"
 )
 
-// openFiles opens the store for the files and results of jobs. Call it before opening the task runner, which may save results at
-// once.
+// openFiles opens the store for the files and results of jobs. Call it before opening the task runner, which may save results at once.
 func (m *machine) openFiles() (err error) {
 	store, rules := filestore.Config{Dir: filepath.Join(m.cfg.DataDir, "files"), Cache: filestore.DefaultCache}, m.settings.Rules
 	if rules.FilesCache != nil {

@@ -103,7 +103,7 @@ func (h *generations) others() (ids []task.NodeID) {
 func (h *generations) ask(ctx context.Context) error {
 	id, r := h.latest(h.net.AskHistories(ctx, startCheckTimeout, h.net.Others()))
 	if r == nil || !maySwitch(h.self.Cluster.Generation, r) || !r.Member {
-		return nil // start anyway; this check is repeated every few seconds
+		return nil // start anyway; a running node checks for a recovery every few seconds
 	}
 	return &newGenerationError{r.Cluster, h.net.Name(id)}
 }
@@ -208,8 +208,7 @@ func (e *newGenerationError) Error() string {
 	return fmt.Sprintf("the cluster is now at generation %d, according to %s", identity.GenerationNumber(e.to.Generation), e.from)
 }
 
-// maySwitch reports whether a node may join a recovered cluster automatically. That cluster needs a leader and a higher
-// generation number.
+// maySwitch reports whether a node may join a recovered cluster automatically. That cluster needs a leader and a higher generation number.
 func maySwitch(own uint64, r *transport.HistoryReply) bool {
 	return r.Leader != "" && identity.GenerationNumber(r.Cluster.Generation) > identity.GenerationNumber(own)
 }

@@ -40,8 +40,7 @@ func newLifecycle(clock task.Clock) lifecycle {
 	return lifecycle{clock: clock, ready: make(chan struct{}), over: make(chan struct{})}
 }
 
-// responseDelay delays the node's stop after `lanjobs init` or `leave`, so that the client gets its answer before the socket
-// closes.
+// responseDelay delays the node's stop after `lanjobs init` or `leave`, so that the client gets its answer before the socket closes.
 const responseDelay = 200 * time.Millisecond
 
 // end stops the node after a short delay. Only the first call has an effect.
@@ -142,9 +141,8 @@ const (
 	longestGrace = task.Minute
 )
 
-// giveBack transfers leadership before a stop. Running tasks move to other machines, or continue until this node is back
-// (worker.Leave). All tasks are stopped if they cannot outlive this process: in `lanjobs run`, as PID 1 of a container, or at
-// system shutdown.
+// giveBack transfers leadership before a stop. Running tasks move to other machines, or continue until this node is back (worker.Leave).
+// All tasks are stopped if they cannot outlive this process: in `lanjobs run`, as PID 1 of a container, or at system shutdown.
 func (m *machine) giveBack(ctx context.Context) {
 	hand, cancel := transport.WithTimeout(ctx, m.cfg.Clock, orderlyTimeout)
 	if err := m.core.HandOver(hand); err != nil {

@@ -37,8 +37,7 @@ type logs struct {
 	stored atomic.Int64 // bytes stored since the last clean-up
 }
 
-// copiesOf returns the folder for the copies of another machine's task output. It rejects ids that would lead outside that
-// folder.
+// copiesOf returns the folder for the copies of another machine's task output. It rejects ids that would lead outside that folder.
 func (l *logs) copiesOf(id task.NodeID) (string, error) {
 	if name := string(id); name == "" || filepath.Base(name) != name || !filepath.IsLocal(name) {
 		return "", fmt.Errorf("node id %q: %w", id, task.ErrInvalid)

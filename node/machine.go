@@ -98,8 +98,7 @@ func buildMachine(ctx context.Context, cfg local.Config, again bool) (m *machine
 	if err := m.recordStart(again); err != nil {
 		return m, err
 	}
-	// The next steps may wait seconds for other machines. Meanwhile, kill tasks from the node's previous run when their leases
-	// expire.
+	// The next steps may wait seconds for other machines. Meanwhile, kill tasks from the node's previous run when their leases expire.
 	starting, started := context.WithCancel(ctx)
 	defer started()
 	if dir, err := cfg.RunnerDir(); err == nil {
@@ -228,7 +227,7 @@ func (m *machine) measure() observe.Machine {
 	return observe.Machine{Version: m.cfg.Version, Level: fsm.Level, Leads: m.core.leader.Leading(), Applied: applied, ClockOffset: m.cfg.Clock.Wall().Sub(common)}
 }
 
-// events writes the events of committed entries to the audit log, and disconnects removed machines and clients.
+// events writes the events of committed Raft entries to the audit log, and disconnects removed machines and clients.
 func (m *machine) events(audit *observe.Audit) func([]task.Event) {
 	return func(es []task.Event) {
 		defer audit.Append(es) // must run last, because the events may be overwritten afterwards

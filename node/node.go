@@ -19,8 +19,7 @@ const Level = fsm.Level
 // errRestart means that the node must restart within the process, for example after it has founded or recovered a cluster.
 var errRestart = errors.New("restart")
 
-// Node is a running node. It may restart within the process. Tasks keep running, because the separate guard process supervises
-// them.
+// Node is a running node. It may restart within the process. Tasks keep running, because the separate guard process supervises them.
 type Node struct {
 	cfg  local.Config
 	live atomic.Pointer[machine]

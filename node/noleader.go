@@ -12,9 +12,8 @@ import (
 	"lanjobs/transport"
 )
 
-// noLeaderAlert sends the alert that there is no leader. Without a leader the machines cannot agree on a sender, so they try one
-// after another, and each first asks whether the alert was already sent. All use the same message id, so that receivers can drop
-// duplicates.
+// noLeaderAlert sends the alert that there is no leader. Without a leader the machines cannot agree on a sender, so they try one after
+// another, and each first asks whether the alert was already sent. All use the same message id, so that receivers can drop duplicates.
 type noLeaderAlert struct {
 	core *Core
 

@@ -60,7 +60,7 @@ func (m *machine) openFolder() error {
 	if err != nil {
 		return local.Explain(dir, err, task.NewProblem(task.ErrConflict, fmt.Sprintf("cannot read this node's identity: %v, in %s.", err, dir), local.UseNewFolder))
 	}
-	if err := raftstore.CheckFormat(m.storeConfig()); errors.Is(err, fsm.ErrUnknownCommand) { // raftstore.Open reports all other errors
+	if err := raftstore.CheckFormat(m.storeConfig()); errors.Is(err, fsm.ErrUnknownCommand) { // other errors are ignored here, because raftstore.Open reports them
 		return local.NewerProblem(m.cfg.Version, dir, store.WrittenBy(), fmt.Sprintf("the log of the cluster has entries that %s does not know (%v)", m.cfg.Version, err))
 	}
 	if !m.identity.InPlace(dir) { // the data folder was moved
@@ -115,8 +115,7 @@ func (m *machine) founding() (*fsm.InitCluster, error) {
 	return &fsm.InitCluster{ID: c.ID, Name: c.Name, CACert: []byte(c.CACert), CAKey: key, GossipKey: c.GossipKey, SearchKey: c.SearchKey, By: local.Owner()}, nil
 }
 
-// founded deletes the CA key from the data folder once the ledger has it. Otherwise this node could create the same cluster a
-// second time.
+// founded deletes the CA key from the data folder once the ledger has it. Otherwise this node could create the same cluster a second time.
 func (m *machine) founded() {
 	if m.settings.Begin.Admit {
 		s := m.settings
@@ -170,8 +169,7 @@ func (m *machine) diverged(index uint64, differs bool) {
 	m.status.note(aboutState, text)
 }
 
-// newGeneration returns the command that records a recovery or restore in the ledger. It returns nil if the cluster never had
-// one.
+// newGeneration returns the command that records a recovery or restore in the ledger. It returns nil if the cluster never had one.
 func (m *machine) newGeneration() *fsm.NewGeneration {
 	n := identity.GenerationNumber(m.identity.Cluster.Generation)
 	if n <= 1 {
@@ -196,7 +194,7 @@ func (m *machine) openRaft(f raft.FSM) (*raft.Raft, func() error, error) {
 	if !m.net.Joined() { // a standalone node is the only voter, so elections can be fast
 		cfg.HeartbeatTimeout, cfg.ElectionTimeout, cfg.LeaderLeaseTimeout = aloneTimeout, aloneTimeout, aloneTimeout
 	}
-	ending := make(chan struct{}) // closed to abort writes that wait for the disk
+	ending := make(chan struct{}) // closed at shutdown, to abort Raft writes that wait for the disk
 	stores.Store = raftstore.Watch(stores.Store, timedDisk{m.disk, m.metrics}, m.cfg.Clock, ending)
 	trans := raftnet.NewTransport(m.net.Layer)
 	trans.Mute(m.disk.Late)
@@ -264,7 +262,7 @@ func newJobID() task.JobID {
 	id := make([]byte, 7)
 	_, _ = rand.Read(id) // rand.Read never fails
 	for i, b := range id {
-		id[i] = task.JobIDChars[int(b)%len(task.JobIDChars)] // 32 divides 256, so all characters are equally likely
+		id[i] = task.JobIDChars[int(b)%len(task.JobIDChars)] // all 32 id characters are equally likely, because 32 divides 256
 	}
 	id[0] = 'j'
 	return task.JobID(id)

@@ -73,8 +73,7 @@ func (m backend) Survey(ctx context.Context) (*transport.RecoverView, error) {
 	return recovery.Survey(ctx, m.identity.Cluster, members, m.net.Caller, m.cfg.Clock)
 }
 
-// Recover implements api.Machine. It checks again that the majority is lost, and then restarts the node as the cluster's only
-// voter.
+// Recover implements api.Machine. It checks again that the majority is lost, and then restarts the node as the cluster's only voter.
 func (m backend) Recover(ctx context.Context, b transport.RecoverBody, by string) (*transport.RecoverView, error) {
 	v, err := m.Survey(ctx)
 	if err != nil {

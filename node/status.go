@@ -56,7 +56,7 @@ func (s *status) note(about topic, text string) {
 	s.notices[about] = text
 }
 
-// noted reports whether a topic has a status notice.
+// noted reports whether `lanjobs status` currently shows a notice about a topic.
 func (s *status) noted(about topic) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -36,7 +36,7 @@ func Messages(s *fsm.State, led task.Millis, wall time.Time) (out []fsm.Command)
 		}
 		for _, m := range s.Alerts.Sending {
 			if m.Channel == ch.Name {
-				delete(groups, m.Group) // send one message per group at a time, to keep them in order
+				delete(groups, m.Group) // send one message at a time for each group of alerts, to keep them in order
 			}
 		}
 		for _, name := range order {
@@ -142,8 +142,7 @@ func silenced(a *fsm.Alerts, al *fsm.Alert, wall time.Time) bool {
 }
 
 // Leaderless returns the "no leader" message and the notification channels for it. It returns no channels until waited reaches
-// the alert's delay. silence is the total time without a leader. The message names its sender, because only that machine may be
-// disconnected.
+// the alert's delay. silence is the total time without a leader. The message names its sender, which may merely be disconnected.
 func Leaderless(s *fsm.State, self string, silence, waited time.Duration, wall time.Time) (n task.Notification, to []task.Channel) {
 	r := setting(NoLeader, &s.Alerts)
 	if waited < r.after.Duration() || !r.severity.AtLeast(task.SeverityLow) {

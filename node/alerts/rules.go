@@ -15,7 +15,7 @@ import (
 // rule detects one kind of problem and says when it becomes an alert.
 type rule struct {
 	name     string
-	about    string // describes the rule's condition to users
+	about    string // tells users when the alert is raised
 	severity task.Severity
 	after    task.Millis // how long the problem must last before there is an alert
 	calm     task.Millis // how long the problem must be gone before the alert closes
@@ -23,8 +23,7 @@ type rule struct {
 	chosen   bool // a user has overridden the default severity
 }
 
-// NoLeader is the name of the alert rule for a cluster without a leader. Unlike other rules, followers evaluate it; see
-// Leaderless.
+// NoLeader is the name of the alert rule for a cluster without a leader. Unlike other rules, followers evaluate it; see Leaderless.
 const NoLeader = "no_leader"
 
 // rules lists all alert rules in the order of evaluation. A cause comes before its effects, so that it can suppress their alerts.
@@ -85,7 +84,7 @@ type problem struct {
 	subject  task.Subject
 	job      task.JobID  // optional; an open alert keeps its text while it is about the same job
 	lasted   task.Millis // how long the problem has lasted, or 0 if the ledger does not say
-	raise    bool        // use high severity, unless a user has set the rule's severity
+	raise    bool        // use high severity, unless a user has set the alert rule's severity
 	known    bool        // another alert covers this problem, so it opens none of its own
 	describe func() (text, fix string)
 }
@@ -99,7 +98,7 @@ type scan struct {
 	members []*fsm.Node  // the members that have started at least once
 	jobs    []*fsm.Job   // the newest jobs, finished or not
 	live    []*fsm.Job   // the unfinished jobs, newest first
-	exists  map[key]bool // the problems that earlier rules have found
+	exists  map[key]bool // the problems that earlier alert rules have found
 	found   []problem
 	lost    map[task.NodeID]bool // the machines that the machines_lost alert already covers
 }
@@ -118,8 +117,7 @@ func (l *scan) report(about task.Subject, text, fix string) {
 	l.add(problem{subject: about, describe: func() (string, string) { return text, fix }})
 }
 
-// open reports whether an alert is already open. Alert rules use different thresholds for opening and closing, so that alerts do
-// not flap.
+// open reports whether an alert is already open. Alert rules use different thresholds for opening and closing, so that alerts do not flap.
 func (l *scan) open(rule string, about task.Subject) bool {
 	return l.State.Alerts.Find(rule, about) != nil
 }
@@ -127,14 +125,13 @@ func (l *scan) open(rule string, about task.Subject) bool {
 // Silent implements why.Members.
 func (l *scan) Silent(n *fsm.Node) bool { return !n.Online }
 
-// Heard implements why.Members. It never says when a machine was last heard from, because that would become stale in a stored
-// alert text.
+// Heard implements why.Members. It never says when a machine was last heard from, because that would become stale in a stored alert text.
 func (l *scan) Heard(task.NodeID) (time.Duration, bool) { return 0, false }
 
 // Ago implements why.Members.
 func (l *scan) Ago(millis int64) time.Duration { return max(l.wall.Sub(time.UnixMilli(millis)), 0) }
 
-// eachMember turns a check of one machine into a rule that checks all members.
+// eachMember turns a check of one machine into an alert rule that checks all members.
 func eachMember(check func(*scan, *fsm.Node)) func(*scan) {
 	return func(l *scan) {
 		for _, n := range l.members {

@@ -63,8 +63,7 @@ func (f *frozenState) want(index uint64) {
 	f.at, f.frozen = index, nil
 }
 
-// passed takes a snapshot if the ledger has reached the requested log index. It does not hash the snapshot, because the ledger is
-// locked.
+// passed takes a snapshot if the ledger has reached the requested log index. It does not hash the snapshot, because the ledger is locked.
 func (f *frozenState) passed(s *fsm.State) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -73,8 +72,7 @@ func (f *frozenState) passed(s *fsm.State) {
 	}
 }
 
-// await waits until the ledger has reached a log index, and returns the hash of the ledger at that point. It returns "" if ctx
-// ends first.
+// await waits until the ledger has reached a log index, and returns the hash of the ledger at that point. It returns "" if ctx ends first.
 func (d *Digests) await(ctx context.Context, wanted uint64) (digest string, index uint64) {
 	d.Ledger.Await(ctx, func(s *fsm.State) bool { return s.Index >= wanted })
 	f := &d.Ledger.digest
@@ -155,7 +153,7 @@ func (d *Digests) compare(ctx context.Context, others []task.NodeID, ahead uint6
 		if differs[id] {
 			d.Log.Error("the state of a member differs from this leader's", "node", id, "entry", at, "there", r.Digest, "here", digest)
 		}
-		_ = d.Caller.Call(ctx, id, transport.MethodDigest, &transport.DigestRequest{Index: at, Digest: digest}, nil) // if this call fails, the next comparison repeats it
+		_ = d.Caller.Call(ctx, id, transport.MethodDigest, &transport.DigestRequest{Index: at, Digest: digest}, nil) // if this call fails, the next comparison of ledgers repeats it
 	}
 	return compared
 }

@@ -24,9 +24,8 @@ import (
 	"lanjobs/transport/raftnet"
 )
 
-// The tests of this package run the real hashicorp/raft in virtual time. Most run twice: once with our workarounds ("guarded"),
-// and once without them (the control run), where the library's bug must appear. If it does not, the library was fixed or the test
-// is wrong.
+// The tests of this package run the real hashicorp/raft in virtual time. Most run twice: once with our workarounds ("guarded"), and once
+// without them (the control run), where the library's bug must appear. If it does not, the library was fixed or the test is wrong.
 
 var silent = slog.New(slog.DiscardHandler)
 

@@ -22,9 +22,9 @@ type Ledger struct {
 
 	mu     sync.RWMutex // protects the fields state and broken
 	state  *fsm.State
-	broken error // set when an entry cannot be applied; all later entries are skipped
+	broken error // set when a Raft entry cannot be applied; all later entries are skipped
 
-	changed bell.Bell // wakes waiting goroutines after each applied entry
+	changed bell.Bell // wakes waiting goroutines after each applied Raft entry
 	digest  frozenState
 	raft    *raft.Raft // set when Raft has started, before any entry is proposed
 }
@@ -82,7 +82,7 @@ func (l *Ledger) Read(f func(*fsm.State)) {
 	f(l.state)
 }
 
-// Changed returns a channel that is closed when the next entry is applied.
+// Changed returns a channel that is closed when the next Raft entry is applied.
 func (l *Ledger) Changed() <-chan struct{} { return l.changed.Changed() }
 
 // Await waits until the applied state satisfies a condition, or ctx ends.
@@ -99,14 +99,14 @@ func (l *Ledger) Await(ctx context.Context, condition func(*fsm.State) bool) {
 	}
 }
 
-// Broken returns why this member can no longer apply entries, nil if it can.
+// Broken returns why this member can no longer apply Raft entries, or nil if it can.
 func (l *Ledger) Broken() error {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
 	return l.broken
 }
 
-// Snapshot returns a copy of the state that can be written while more entries are applied.
+// Snapshot returns a copy of the ledger that can be saved while more Raft entries are applied.
 func (l *Ledger) Snapshot() (raft.FSMSnapshot, error) {
 	if err := l.SyncEvents(); err != nil {
 		return nil, fmt.Errorf("sync the audit log before a snapshot: %w", err)

@@ -151,8 +151,7 @@ func TestTransferToUnreachableVoter(t *testing.T) {
 	})
 }
 
-// stuckTransfers finds the Raft goroutine that a failed leadership transfer leaves blocked. free unblocks it, so that the test
-// can end.
+// stuckTransfers finds the Raft goroutine that a failed leadership transfer leaves blocked. free unblocks it, so that the test can end.
 func stuckTransfers(r *raft.Raft, to raft.ServerID) (free func()) {
 	synctest.Wait()
 	peers := reflect.ValueOf(r).Elem().FieldByName("leaderState").FieldByName("replState")

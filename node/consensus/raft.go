@@ -44,7 +44,7 @@ func RaftConfig(self task.NodeID, tempo float64, worstSync time.Duration, log *s
 	c.CommitTimeout = raftCommit
 	c.MaxAppendEntries = raftMaxAppend
 	c.TrailingLogs, c.SnapshotThreshold, c.SnapshotInterval = raftTrailing, raftSnapshotAt, raftSnapshotEach
-	c.ShutdownOnRemove = false // a removed node stops Raft itself
+	c.ShutdownOnRemove = false // lanjobs stops Raft itself when this node is removed
 	c.NoLegacyTelemetry = true
 	c.Logger = raftnet.Logger(log)
 	return c

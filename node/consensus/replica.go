@@ -56,7 +56,7 @@ func Open(cfg Config, ledger *Ledger) (*Replica, error) {
 // Close stops this node's Raft instance. It may be called more than once.
 func (r *Replica) Close() error { return r.end() }
 
-// longReplay is the number of entries since the last snapshot above which a stopping node takes a new snapshot.
+// A stopping node takes a snapshot if at least longReplay Raft entries were applied since the last one.
 const longReplay = 256
 
 // PrepareRestart takes a snapshot if the next start would have to replay many log entries. Replaying is slow, because Raft reads
@@ -69,8 +69,7 @@ func (r *Replica) PrepareRestart(ctx context.Context, timeout time.Duration) err
 	return waitFuture(ctx, r.Clock, lazySnapshot{r.Library}, timeout)
 }
 
-// lazySnapshot is a raft.Future that calls Raft.Snapshot only when it is awaited. That call can block, so the timeout must cover
-// it too.
+// lazySnapshot is a raft.Future that calls Raft.Snapshot only when it is awaited. That call can block, so the timeout must cover it too.
 type lazySnapshot struct{ r *raft.Raft }
 
 func (s lazySnapshot) Error() error { return s.r.Snapshot().Error() }
@@ -78,7 +77,7 @@ func (s lazySnapshot) Error() error { return s.r.Snapshot().Error() }
 // Ended reports whether this node's Raft instance has been shut down.
 func (r *Replica) Ended() bool { return r.Library.State() == raft.Shutdown }
 
-// Progress returns the last index of the log, the last applied one, and the term.
+// Progress returns Raft's last log index, last applied index and current term.
 func (r *Replica) Progress() (last, applied, term uint64) {
 	return r.Library.LastIndex(), r.Library.AppliedIndex(), r.Library.CurrentTerm()
 }
@@ -185,8 +184,7 @@ func (r *Replica) RunTerms(ctx context.Context, lead func(ctx context.Context, t
 	return terms.Run(ctx)
 }
 
-// raftWithDisk wraps Raft to report "not leader" while the disk hangs. A blocked Raft would not notice that another leader was
-// elected.
+// raftWithDisk wraps Raft to report "not leader" while the disk hangs. A blocked Raft would not notice that another leader was elected.
 type raftWithDisk struct {
 	*raft.Raft
 	waits func() bool

@@ -29,7 +29,7 @@ var (
 const (
 	readyTimeout     = time.Second // how long a voter may take to report its last log index
 	successorTimeout = 3 * readyTimeout
-	readyPause       = 20 * time.Millisecond // followers need a moment to get the last entry
+	readyPause       = 20 * time.Millisecond // followers need a moment to receive the last Raft entry
 	transferTimeout  = 5 * time.Second
 )
 
@@ -42,9 +42,8 @@ type transferRaft interface {
 	LeadershipTransferToServer(raft.ServerID, raft.ServerAddress) raft.Future
 }
 
-// Transfer transfers leadership before a planned stop or sleep. It tries once per term, and only to a voter that has just
-// confirmed that it has the whole log. After two transfers to an unreachable voter, this node could not lead again until it
-// restarts (raft#696).
+// Transfer transfers leadership before a planned stop or sleep. It tries once per term, and only to a voter that has just confirmed that it
+// has the whole log. After two transfers to an unreachable voter, this node could not lead again until it restarts (raft#696).
 type Transfer struct {
 	Self  task.NodeID
 	Raft  transferRaft

@@ -189,7 +189,7 @@ func (c *Control) Do(ctx context.Context, method transport.Method, request, repl
 	return err
 }
 
-// Ask is like Do, but allocates and returns the reply.
+// Ask calls the leader once, like Control.Do, and returns the reply.
 func Ask[R any](ctx context.Context, c *Control, method transport.Method, request any) (*R, error) {
 	reply := new(R)
 	if err := c.Do(ctx, method, request, reply); err != nil {
@@ -222,7 +222,7 @@ func (c *Control) Register(ctx context.Context, r *transport.RegisterRequest) (*
 	}
 	reply, err := Ask[transport.RegisterReply](ctx, c, transport.MethodRegister, &told)
 	if err == nil && told.Crashes > 0 {
-		_ = c.Crashes.ResetCrashes() // if the reset fails, the leader is only told of the same crashes again
+		_ = c.Crashes.ResetCrashes() // a failed reset only makes the node report the same crashes again
 	}
 	return reply, err
 }

@@ -209,7 +209,7 @@ func (m *Monitor) look(busy bool) (trouble task.DiskTrouble, wait time.Duration)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	now := m.Clock.Awake()
-	if now-m.looked >= lookEvery { // count only full intervals, because the count measures time
+	if now-m.looked >= lookEvery { // count a check only after a full interval, because the count times pending writes
 		m.looked = now
 		m.log.look()
 		m.try.look()

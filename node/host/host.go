@@ -85,7 +85,7 @@ func (h *Host) readAbout() task.NodeInfo {
 	}
 	for _, s := range shells {
 		_, err := exec.LookPath(s)
-		if err != nil && s == "pwsh" { // Windows PowerShell can replace pwsh
+		if err != nil && s == "pwsh" { // Windows PowerShell can be used if pwsh is not installed
 			_, err = exec.LookPath("powershell")
 		}
 		if err == nil {

@@ -58,8 +58,7 @@ func FindPeer(ctx context.Context, cfg local.Config, peer string) string {
 	return memberAt(found, label, port, peer)
 }
 
-// memberAt returns the address of the discovered member whose name is label. Unless exactly one matches, it returns the user's
-// input.
+// memberAt returns the address of the discovered member whose name is label. Unless exactly one matches, it returns the user's input.
 func memberAt(found []discovery.Found, label, port, typed string) string {
 	found = slices.DeleteFunc(slices.Clone(found), func(f discovery.Found) bool { return f.Node != label })
 	if len(found) != 1 {

@@ -20,8 +20,7 @@ type Node struct {
 	Cluster string `json:"cluster,omitempty"` // empty if the node belongs to no cluster
 	Address string `json:"address,omitempty"` // the address of the node's cluster port
 	DataDir string `json:"data_dir"`
-	// Owner is the user who runs the node. It is the owner of the file that announces the node, because the file's content could
-	// be forged.
+	// Owner is the user who runs the node. It is the owner of the file that announces the node, because the file's content could be forged.
 	Owner string `json:"-"`
 }
 
@@ -89,8 +88,7 @@ func inPlace(f *os.File) bool {
 // Nodes returns the nodes that run on this machine, also those of other users.
 func Nodes() []Node { return nodesIn(entryFolder(), func(string) error { return nil }) }
 
-// nodesIn returns the running nodes that have announced themselves in a folder. It calls left for each file whose node has
-// exited.
+// nodesIn returns the running nodes that have announced themselves in a folder. It calls left for each file whose node has exited.
 func nodesIn(folder string, left func(name string) error) (out []Node) {
 	files, _ := filepath.Glob(filepath.Join(folder, entryPrefix+"*"))
 	for _, name := range files[:min(len(files), maxEntries)] {

@@ -28,7 +28,7 @@ func (s Outbox) Put(records map[string][]byte) error {
 	})
 }
 
-// Delete removes keys in one transaction.
+// Delete removes the outbox records with the given keys in one transaction.
 func (s Outbox) Delete(keys []string) error {
 	return s.update(bucketOutbox, func(b *bbolt.Bucket) error {
 		for _, k := range keys {

@@ -151,8 +151,7 @@ func (e *FormatError) Error() string {
 	return fmt.Sprintf("node.db has format %d, but this version supports only formats up to %d", e.Format, storeFormat)
 }
 
-// RecordVersion stores which version of lanjobs uses the data folder, so that an older binary can tell the user which version is
-// needed.
+// RecordVersion stores which version of lanjobs uses the data folder, so that an older binary can tell the user which version is needed.
 func (s *Store) RecordVersion(version string) error {
 	if s.WrittenBy() == version {
 		return nil

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// sendTimeout is how long a service may take to accept a message.
+	// sendTimeout is how long a notification service may take to accept a message.
 	sendTimeout = 10 * time.Second
 	// maxSending limits how many messages are sent concurrently. A mail server can block a goroutine beyond the timeout.
 	maxSending = 32

@@ -21,7 +21,7 @@ import (
 const (
 	// maxAnswer limits how many bytes of a notification service's response are read.
 	maxAnswer = 64 << 10
-	// maxReason limits how much of a service's answer an error quotes.
+	// maxReason limits how much of a notification service's response an error quotes.
 	maxReason = 200
 )
 
@@ -30,7 +30,7 @@ type exchange struct {
 	ctx     context.Context //nolint:containedctx // the shoutrrr library does not pass a context to its requests
 	web     *http.Client
 	id      string // the message id, which lets receivers drop duplicates
-	secret  string // the channel's URL, which must not appear in errors
+	secret  string // the notification URL, which must not appear in errors
 	problem error
 }
 
@@ -63,7 +63,7 @@ func (e *exchange) Do(r *http.Request) (*http.Response, error) {
 	return resp, e.problem
 }
 
-// failed returns the error for a service that timed out or could not be reached.
+// failed returns the error for a notification service that timed out or could not be reached.
 func (e *exchange) failed(host string, err error) error {
 	if errors.Is(err, context.DeadlineExceeded) {
 		return fmt.Errorf("%s did not answer within %s", host, duration.Long(sendTimeout.Seconds()))
@@ -71,12 +71,12 @@ func (e *exchange) failed(host string, err error) error {
 	return fmt.Errorf("%s cannot be reached: %s", host, redact(err.Error(), e.secret))
 }
 
-// statusOf returns the standard text of an HTTP status, ignoring the service's own.
+// statusOf returns the standard text of an HTTP status, and ignores the text that the server sent.
 func statusOf(resp *http.Response) string {
 	return strings.TrimSpace(fmt.Sprintf("%d %s", resp.StatusCode, http.StatusText(resp.StatusCode)))
 }
 
-// reason extracts the error message from a service's response, such as ": chat not found". It returns "" if there is none.
+// reason extracts the error from a notification service's response, such as ": chat not found". It returns "" if there is none.
 func (e *exchange) reason(body []byte) string {
 	var fields map[string]any
 	text := string(body)
@@ -94,7 +94,7 @@ func (e *exchange) reason(body []byte) string {
 	return ": " + text
 }
 
-// post sends an HTTP POST request to a channel's URL.
+// post sends an HTTP POST request to a notification channel's URL.
 func (s *Sender) post(ctx context.Context, to, contentType string, body []byte, id string) error {
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, to, bytes.NewReader(body))
 	if err != nil || r.URL.Host == "" {

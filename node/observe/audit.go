@@ -54,8 +54,8 @@ func DefaultConfig(dir string, clock task.Clock, log *slog.Logger) Config {
 const (
 	maxQueued  = 1 << 16     // Append blocks when this many events are queued
 	flushBytes = 256 << 10   // the buffer is written at this size, even if more events are queued
-	flushEvery = time.Second // the longest time that a line waits to be written
-	maxPending = 4 << 20     // bytes of lines kept in memory while the disk cannot store them
+	flushEvery = time.Second // the longest time that an audit line waits to be written
+	maxPending = 4 << 20     // bytes of audit lines kept in memory while disk writes fail
 )
 
 // Audit is the audit log of one member.
@@ -132,7 +132,7 @@ func (a *Audit) Run(ctx context.Context) error {
 		}
 		if a.pump() {
 			timer.Stop()
-			timer.Reset(flushEvery) // the disk cannot store lines: try again later
+			timer.Reset(flushEvery) // the audit log cannot be written, so try again later
 		}
 	}
 }
@@ -196,8 +196,8 @@ func (a *Audit) flush() error {
 	return err
 }
 
-// Sync writes all appended events and syncs the file. It must be called before a snapshot of the state is stored, because the entries in a
-// snapshot are never applied again after a restart. After an error some lines are only in memory.
+// Sync writes all appended events to disk. Call it before storing a Raft snapshot, because the events that a snapshot covers
+// cannot be replayed after a restart. After an error, some events are only in memory.
 func (a *Audit) Sync() error {
 	a.writing.Lock()
 	defer a.writing.Unlock()

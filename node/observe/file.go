@@ -35,7 +35,7 @@ type file struct {
 	lost    lost
 }
 
-// lost counts events that neither the disk nor the buffer could store.
+// lost counts audit events that were dropped because disk writes failed and the buffer was full.
 type lost struct {
 	n           int
 	first, last Position
@@ -52,7 +52,7 @@ func (f *file) stale() bool {
 	return len(f.buf) > 0 && f.cfg.Clock.Awake()-f.wrote >= flushEvery
 }
 
-// add adds the line of an event to the buffer.
+// add appends an event to the write buffer as a line of JSON.
 func (f *file) add(e *task.Event) {
 	if e.Index != f.index { // all events of one Raft entry must be in the same file
 		f.rotateIfDue()
@@ -171,7 +171,7 @@ func (f *file) close() error {
 	return err
 }
 
-// reopen opens the current file for appending.
+// reopen opens the current audit file for appending.
 func (f *file) reopen() error {
 	file, err := os.OpenFile(filepath.Join(f.cfg.Dir, currentName), os.O_RDWR|os.O_APPEND|os.O_CREATE, 0o600)
 	if err != nil {

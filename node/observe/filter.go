@@ -93,8 +93,7 @@ func (w *matcher) matchLine(line []byte) (e task.Event, ok bool) {
 	return e, w.match(&e)
 }
 
-// match reports whether an event matches the filter. A gap in the requested time range always matches, because it may hide
-// matching events.
+// match reports whether an event matches the filter. A gap in the requested time range always matches, because it may hide matching events.
 func (w *matcher) match(e *task.Event) bool {
 	switch {
 	case !w.Since.IsZero() && e.Wall < w.Since.UnixMilli(), !w.Until.IsZero() && e.Wall > w.Until.UnixMilli():

@@ -47,9 +47,8 @@ func endAt(f *os.File, size int64, until time.Time) int64 {
 	return min(int64(later+1)*step, size)
 }
 
-// eachLineBackward calls use for each complete line of an audit file, newest first, until use returns false. It skips most lines
-// that are too new for the filter. Of a block without matches it passes only the oldest line, so that the caller can tell how far
-// back it is.
+// eachLineBackward calls use for each complete line of an audit file, newest first, until use returns false. It skips most lines that are
+// too new for the filter. Of a block without matches it passes only the oldest line, so that the caller can tell how far back it is.
 func eachLineBackward(f *os.File, w *matcher, use func(line []byte) bool) error {
 	info, err := f.Stat()
 	if err != nil {

@@ -14,7 +14,7 @@ type Cluster struct {
 	Schedules  []ScheduleState       // limited to MaxSchedules entries
 	Unfinished map[task.JobState]int // number of unfinished jobs in each state
 	Dead       map[string]int        // shards that failed for good, by queue
-	Alerts     []task.Alert          // the open alerts
+	Alerts     []task.Alert          // open alerts only
 	Channels   []*task.Channel       // limited to MaxChannels entries
 }
 
@@ -78,7 +78,7 @@ func (c *Cluster) showNodes(show show, t *term) {
 
 func (c *Cluster) showQueues(show show, t *term) {
 	type sum struct {
-		shards [4]int // numbers of waiting, backoff, active and dead shards
+		shards [4]int // shard counts for the states waiting, backoff, active and dead
 		oldest float64
 	}
 	states := []string{"waiting", "backoff", "active", "dead"}

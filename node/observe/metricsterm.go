@@ -119,7 +119,6 @@ func observe(o prometheus.Observer, took task.Millis, shards int) {
 // shardsOf returns the number of shards that a lease event covers.
 func shardsOf(e *task.Event) int { return int(max(e.LastToken, e.Token)-e.Token) + 1 }
 
-// Values of the metric label "outcome" that the code also refers to.
 const (
 	succeeded = "succeeded"
 	cancelled = "cancelled"
@@ -160,8 +159,7 @@ func (m *Metrics) Renewals(node string) *task.Spread {
 	return spread(t.renewal.WithLabelValues(t.nodes.of(node)))
 }
 
-// spread estimates the median and 99th percentile of a histogram by linear interpolation. It returns nil if the histogram is
-// empty.
+// spread estimates the median and 99th percentile of a histogram by linear interpolation. It returns nil if the histogram is empty.
 func spread(o prometheus.Observer) *task.Spread {
 	var m dto.Metric
 	if h, ok := o.(prometheus.Metric); !ok || h.Write(&m) != nil || m.Histogram.GetSampleCount() == 0 {

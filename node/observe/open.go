@@ -95,7 +95,7 @@ func (f *file) setAside(path string, s survey) error {
 	return f.aside(s.first, now)
 }
 
-// lastOld returns the position of the last event in the old files.
+// lastOld returns the position of the last event in the rotated audit files.
 func (f *file) lastOld() (Position, error) {
 	for _, old := range slices.Backward(f.old) {
 		file, err := os.Open(filepath.Join(f.cfg.Dir, old.name))

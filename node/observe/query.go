@@ -131,7 +131,7 @@ func (c *cursor) read(ctx context.Context, file *os.File, s span, w *matcher, us
 	return false, cmp.Or(context.Cause(ctx), blocks.Err())
 }
 
-// tail returns the newest events that match.
+// tail returns the newest audit events that match a filter.
 func (a *Audit) tail(ctx context.Context, w *matcher) (events []task.Event, more bool, err error) {
 	done := false
 	for key := ^uint64(0); err == nil && !done; {
@@ -168,7 +168,7 @@ func (a *Audit) tail(ctx context.Context, w *matcher) (events []task.Event, more
 type span struct {
 	name        string
 	first, next uint64
-	pruned      bool // older files may have been removed
+	pruned      bool // older audit files may have been deleted
 }
 
 // position returns the position of the event in an audit line. It returns false if the line is damaged, or is repeated in the next file.

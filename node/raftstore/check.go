@@ -22,7 +22,7 @@ const (
 	tailEntries     = 64 // this many of the newest log entries are decoded as a check at start
 )
 
-// fileScan is the result of scanning the whole store file.
+// fileScan is the result of scanning all of raft.db.
 type fileScan struct {
 	contiguousFrom uint64 // the index from which the log has no gaps, or 0 if it is empty
 	used           int64  // bytes of the file that hold data

@@ -25,10 +25,10 @@ type Reason string
 
 // The reasons why a Raft store cannot be used.
 const (
-	Missing Reason = "missing"          // raft.db is missing or empty
-	Other   Reason = "another store"    // the store belongs to another node, or was recreated
-	Behind  Reason = "behind"           // the store was replaced by an older copy
-	Damaged Reason = "damaged"          // the store is corrupt
+	Missing Reason = "missing"                    // raft.db is missing or empty
+	Other   Reason = "another store"              // the store belongs to another node, or was recreated
+	Behind  Reason = "behind"                     // the store was replaced by an older copy
+	Damaged Reason = "damaged"                    // the store is corrupt
 	NoMark  Reason = "missing its raft.mark file" // raft.mark is missing, so the store cannot be verified
 )
 
@@ -57,9 +57,8 @@ var (
 	keyStore = []byte("lanjobs.store")
 )
 
-// storeMark is the content of the file raft.mark, which reveals a replaced or outdated Raft store. It holds the store's ids, term
-// and index as of the last start, snapshot or stop. The index is a committed one, because a new leader may truncate uncommitted
-// entries.
+// storeMark is the content of the file raft.mark, which reveals a replaced or outdated Raft store. It holds the store's ids, term and index
+// as of the last start, snapshot or stop. The index is a committed one, because a new leader may truncate uncommitted entries.
 type storeMark struct {
 	Node  task.NodeID `json:"node"`
 	Store string      `json:"store"`
@@ -128,7 +127,7 @@ func (s *Stores) checkMark(mark *storeMark, have progress) error {
 func (s *Stores) tag() error {
 	id := rand.Text()
 	err := errors.Join(s.Store.Set(keyNode, []byte(s.Self)), s.Store.Set(keyStore, []byte(id)))
-	if s.Generation > 1 { // generation 1 is the default; not storing it saves a disk sync
+	if s.Generation > 1 { // cluster generation 1 is the default; not storing it saves a disk sync
 		err = errors.Join(err, s.Store.Set(keyGeneration, binary.BigEndian.AppendUint64(nil, s.Generation)))
 	}
 	// bbolt syncs its file, but not the directory entry.

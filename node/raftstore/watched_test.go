@@ -17,8 +17,7 @@ type unplugged struct{ Backend }
 
 func (unplugged) SetUint64([]byte, uint64) error { return syscall.EIO }
 
-// After a disk is unplugged and reconnected, Raft's open file stays broken. Raft must wait, and the monitor must ask to reopen
-// the store.
+// After a disk is unplugged and reconnected, Raft's open file stays broken. Raft must wait, and the monitor must ask to reopen the store.
 func TestRaftWaitsForAStoreThatStaysBroken(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		opened, ending, ended := atomic.Int64{}, make(chan struct{}), make(chan struct{})

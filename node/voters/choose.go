@@ -35,7 +35,7 @@ type seatChange struct {
 
 type seatAct string
 
-// The possible changes to Raft's configuration, as they appear in the log.
+// The possible changes to Raft's configuration. The values appear in log messages.
 const (
 	seatNone    seatAct = ""
 	seatAdd     seatAct = "add as stand-by"
@@ -117,7 +117,7 @@ func promoteSeat(chosen []seat) seatChange {
 	return first(seatPromote, chosen, func(s seat) bool { return !s.Voter })
 }
 
-// giveLead returns the step that transfers leadership to the first reachable voter with an up-to-date log.
+// giveLead returns the change that transfers leadership to the first reachable voter with an up-to-date Raft log.
 func giveLead(seats []seat) seatChange {
 	return first(seatYield, seats, func(s seat) bool { return s.Member && s.Voter && s.Reached && s.CaughtUp && !s.Self })
 }
@@ -151,8 +151,7 @@ const (
 	scoreLaptop   = -0.3 // a laptop may run out of battery or be closed
 	scoreVoter    = 0.25
 	scoreLeader   = 1.0 // the leader keeps its vote unless a user decides otherwise
-	// scoreOnlyVoter cancels most of scoreLeader in a cluster with one voter, so that the vote moves to the machine that is
-	// online most.
+	// scoreOnlyVoter cancels most of scoreLeader in a cluster with one voter, so that the vote moves to the machine that is online most.
 	scoreOnlyVoter = -0.9
 )
 
@@ -188,8 +187,8 @@ func addSeat(seats []seat) seatChange {
 	return first(seatAdd, seats, func(s seat) bool { return s.Eligible && !s.Member && s.Reached && logs < maxLogs })
 }
 
-// demoteSeat returns the step that demotes the worst surplus voter, provided that a majority of the other voters is reachable. If the
-// leader itself is surplus, it transfers leadership first.
+// demoteSeat returns the change that demotes the lowest-scoring voter that is not needed, provided that a majority of the other
+// voters is reachable. If the leader is not needed as a voter, it transfers leadership first.
 func demoteSeat(seats, chosen []seat) seatChange {
 	if len(chosen) == 0 {
 		return seatChange{}

@@ -147,7 +147,7 @@ func (k *Keeper) Sleep(ctx context.Context, id task.NodeID) error {
 
 // Settle implements leader.Seats.
 func (k *Keeper) Settle(ctx context.Context) {
-	_ = k.inTurn(ctx, func(ctx context.Context, t *term) error { // after an error, the background loop retries
+	_ = k.inTurn(ctx, func(ctx context.Context, t *term) error { // ignore errors, because the leader reviews the voters regularly
 		for range removalSteps {
 			if !t.improve(ctx) {
 				break
@@ -183,7 +183,7 @@ type term struct {
 	asleep map[task.NodeID]time.Duration // when each machine announced a sleep; used only by run's goroutine
 	silent map[task.NodeID]time.Duration // when each machine last failed to answer; used only by run's goroutine
 	turns  chan *turn
-	over   chan struct{} // closed when the term ends
+	over   chan struct{} // closed when this node stops being the leader
 }
 
 func newTerm(self task.NodeID, clock task.Clock, log *slog.Logger) *term {
@@ -269,8 +269,7 @@ func (t *term) step(ctx context.Context, seats []seat, step seatChange) error {
 	return nil
 }
 
-// vacate takes a machine out of Raft's configuration step by step. Call it through Keeper.inTurn, so that no other change
-// overlaps it.
+// vacate takes a machine out of Raft's configuration step by step. Call it through Keeper.inTurn, so that no other change overlaps it.
 func (t *term) vacate(ctx context.Context, id task.NodeID, how removal) error {
 	for range removalSteps {
 		member, votes := t.part(id)

@@ -18,7 +18,7 @@ const (
 
 // removal has the options for taking a machine out of Raft.
 type removal struct {
-	Force bool // demote silent voters if the majority would otherwise be lost
+	Force bool // demote unreachable voters if the majority would otherwise be lost
 	Sleep bool // the machine is going to sleep, so it is only demoted to a non-voter
 }
 

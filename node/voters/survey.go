@@ -16,8 +16,7 @@ const (
 	caughtUpWithin = 64 // a log counts as up to date if it lacks at most this many entries
 )
 
-// look pings the current and possible Raft members, and returns the facts for choosing voters. answered records when each last
-// responded.
+// look pings the current and possible Raft members, and returns the facts for choosing voters. answered records when each last responded.
 func (k *Keeper) look(ctx context.Context, started time.Duration, answered map[task.NodeID]time.Duration) []seat {
 	seats := map[task.NodeID]*seat{}
 	for _, s := range k.Raft.Servers() {

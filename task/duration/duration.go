@@ -11,7 +11,7 @@ import (
 	"lanjobs/task"
 )
 
-// Max bounds every length of time in a job file.
+// Max is the longest duration that a job file may specify.
 const Max = 3650 * task.Day
 
 var units = []struct {

@@ -41,7 +41,7 @@ func Hidden(name string) string {
 	return text
 }
 
-// Visible is a name without its invisible characters.
+// Visible returns a name without its invisible characters.
 func Visible(name string) string {
 	return strings.Map(func(r rune) rune {
 		if isHidden(r) {
@@ -150,8 +150,7 @@ func ValidLabel(s string) bool {
 	return len(s) <= task.MaxNameLength && madeOf(s, letters+digits, "-_./")
 }
 
-// IsAbsolute reports whether a path is absolute on Unix or on Windows. A job may run on a different operating system than this
-// one.
+// IsAbsolute reports whether a path is absolute on Unix or on Windows. A job may run on a different operating system than this one.
 func IsAbsolute(p string) bool {
 	if strings.HasPrefix(p, "/") || strings.HasPrefix(p, `\\`) {
 		return true

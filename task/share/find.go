@@ -17,9 +17,8 @@ import (
 	"lanjobs/task/bell"
 )
 
-// Spelling returns a file name in the Unicode form under which the file exists here. A Mac may store é as two characters and a
-// NAS as one, and each folder of a path may differ. A relative name is searched in dir. If there is no such file, Spelling
-// returns name.
+// Spelling returns a file name in the Unicode form under which the file exists here. A Mac may store é as two characters and a NAS as one,
+// and each folder of a path may differ. A relative name is searched in dir. If there is no such file, Spelling returns name.
 func Spelling(dir, name string) string {
 	exists := func(name string) bool {
 		if !filepath.IsAbs(name) {

@@ -28,8 +28,7 @@ type Codec struct {
 	texts    *[128]string // cache of recently read strings
 }
 
-// Record is implemented by a struct that chooses which of its fields are encoded. Its Code method does both encoding and
-// decoding.
+// Record is implemented by a struct that chooses which of its fields are encoded. Its Code method does both encoding and decoding.
 type Record interface{ Code(c *Codec) }
 
 // Fields writes or reads fields, each given by a pointer. If a record ends early because an older version wrote it, the remaining fields
@@ -57,7 +56,7 @@ func (c *Codec) recordEnded() bool { return c.Reading && c.inRecord && len(c.Dat
 // narrow limits a decoded number to 32 bits. Some members have 32-bit ints, and all members must keep the same value.
 func narrow(n int64) int { return int(min(max(n, math.MinInt32), math.MaxInt32)) }
 
-// value writes or reads an addressable value.
+// value encodes or decodes an addressable value.
 func (c *Codec) value(v reflect.Value) {
 	if c.Reading {
 		c.read(v)
@@ -127,7 +126,7 @@ func (c *Codec) read(v reflect.Value) {
 // growBy is how many elements of a list are allocated before they are read. It limits the memory that a forged length can claim.
 const growBy = 1024
 
-// list writes or reads a slice. A slice of pointers must not contain nil.
+// list encodes or decodes a slice. A slice of pointers must not contain nil.
 func (c *Codec) list(v reflect.Value) {
 	n := c.count(v.Len())
 	if n == 0 {
@@ -168,7 +167,7 @@ func (c *Codec) elements(list reflect.Value, n int, code func(reflect.Value)) {
 	}
 }
 
-// structure writes or reads a struct as one record.
+// structure encodes or decodes a struct as one length-prefixed record.
 func (c *Codec) structure(v reflect.Value) {
 	c.Record(func() {
 		switch r := v.Addr().Interface().(type) {
@@ -237,7 +236,7 @@ func (c *Codec) Fail() {
 	c.Data = nil
 }
 
-// Uint64 writes or reads an unsigned number.
+// Uint64 encodes or decodes an unsigned number.
 func (c *Codec) Uint64(v *uint64) {
 	if c.Reading {
 		*v = c.uvarint()
