@@ -42,7 +42,7 @@ func anonymousHandler(s Services, log *slog.Logger) http.Handler {
 		}
 	}
 	refuse := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		WriteProblem(w, task.NewProblem(task.ErrNotAllowed, "this request needs a certificate of the cluster.", loginHint))
+		WriteProblem(w, task.NewProblem(task.ErrNotAllowed, "this request needs a client certificate from this cluster.", loginHint))
 	})
 	mux.Handle("/v1/", refuse)
 	if s.Web == nil {

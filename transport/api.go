@@ -10,126 +10,149 @@ import (
 // The HTTP API. A node serves it on a Unix socket to the owner of the data folder, and on the cluster port to clients with a certificate. Any
 // member accepts requests. It forwards writes, and reads that must be current, to the leader.
 //
-//	GET    /v1/status?no_jobs                  task.ClusterView; no_jobs=1 leaves out its jobs, which is faster
-//	POST   /v1/jobs?dry_run=1                  body: ContentTypeSpec (canonical JSON of a task.Spec) or YAML; task.SubmitReply, 201 or 200 if it existed
-//	                                           body: ContentTypeSpecs, many jobs, a SubmitLine each: a SubmitAnswer a line, 200; without dry_run
-//	GET    /v1/jobs?q,state,queue,name,label,dead,since,until,counts,limit,after   task.JobList, newest first; q = part of name, id, label value or submitter
-//	POST   /v1/jobs/cancel?expect,q,state,queue,name,label,dead,since,until   cancel up to 200 matching jobs; ActReply
-//	POST   /v1/jobs/retry?expect,q,state,queue,name,label,dead,since,until    run the dead shards of up to 200 matching jobs again
-//	POST   /v1/jobs/pause?expect,q,state,queue,name,label,dead,since,until
-//	POST   /v1/jobs/resume?expect,q,state,queue,name,label,dead,since,until
-//	GET    /v1/jobs/{ref}                      task.JobView; ref = id, name (the newest of that name), or unique id prefix
-//	DELETE /v1/jobs/{ref}?reason,grace         cancel; task.JobView
-//	POST   /v1/jobs/{ref}/retry                RetryBody; task.JobView
-//	POST   /v1/jobs/{ref}/pause                start no more shards, but let running ones finish; task.JobView
-//	POST   /v1/jobs/{ref}/resume               task.JobView
-//	POST   /v1/jobs/{ref}/priority             PriorityBody; task.JobView
-//	GET    /v1/jobs/{ref}/spec?format=json     the job file as submitted, or the task.Spec; not for viewers: it has the values of env
-//	GET    /v1/jobs/{ref}/shards?stage,shards,state,attempts,why,limit,after   task.List[task.ShardView]
-//	GET    /v1/jobs/{ref}/shards/{stage}/{n}   task.ShardView, with its attempts and why it does not run
-//	GET    /v1/jobs/{ref}/shards/{stage}/{n}/attempts/{k}/log?stream,from,tail,to,times,hold,limit   raw output; k = 0 the newest; see HeaderLog…
-//	GET    /v1/jobs/{ref}/grep?q,stage,shards,limit   FoundOutput: the lines of the job's output that contain the text q
-//	GET    /v1/jobs/{ref}/why?stage,shards     task.List[WhyView]
-//	GET    /v1/jobs/{ref}/results?stage,shards,name,copies   task.List[task.ResultView]; without stage, the results that no later stage uses
-//	GET    /v1/jobs/{ref}/results/{stage}/{n}/{name...}?check   the file, with Range; check = all machines read their copies first
-//	POST   /v1/jobs/{ref}/results/fetched      the results of a job that has ended may be cleaned up; task.JobView
-//	POST   /v1/files/missing                   FilesBody; MissingView: which files must be uploaded to this machine
-//	PUT    /v1/files/{sum}?size,from           body: the bytes of the file, from an offset on
-//	POST   /v1/files/copies                    FilesBody; CopyView, once a second machine has them
-//	POST   /v1/files/offers                    OfferBody; task.Home. Only for the owner of this machine
-//	GET    /v1/jobs/{ref}/timeline?rows,stage,shards   task.Timeline: which machine had which shard, and when; at most rows shards, 40 by default
-//	GET    /v1/dead?q,queue,name,label,job,since,until,limit   task.List[task.DeadGroup]: dead shards, grouped by how they failed, newest jobs first
-//	GET    /v1/schedules?next,limit,after      task.List[task.ScheduleView] by name; next = how many coming times of each, 1 by default
-//	GET    /v1/schedules/{ref}?next            task.ScheduleView; next = 5 by default, 100 at most; ref = its name
-//	GET    /v1/schedules/{ref}/spec?format=json   the schedule's job file as submitted, or as JSON
-//	DELETE /v1/schedules/{ref}                 task.ScheduleView as it was before the deletion; its jobs stay
-//	POST   /v1/schedules/{ref}/pause           task.ScheduleView
-//	POST   /v1/schedules/{ref}/ack             acknowledge the missed runs; task.ScheduleView
-//	POST   /v1/schedules/{ref}/resume          task.ScheduleView
-//	POST   /v1/schedules/{ref}/trigger         TriggerBody: start a run now; task.SubmitReply, or 409 if the overlap rule forbids it
-//	GET    /v1/queues                          task.List[task.QueueView] by name
-//	GET    /v1/queues/{ref}                    task.QueueView; ref = its name
-//	PATCH  /v1/queues/{ref}                    QueueBody: create the queue, or change the given fields; task.QueueView
-//	DELETE /v1/queues/{ref}                    task.QueueView as it was before the deletion; 409 while unfinished jobs or schedules use it
-//	POST   /v1/queues/{ref}/pause              start no more shards of the queue's jobs, but let running ones finish; task.QueueView
-//	POST   /v1/queues/{ref}/resume             task.QueueView
-//	GET    /v1/alerts?state,since              task.List[task.Alert]: open ones first, then those that have ended since then; state = open, ended
-//	POST   /v1/alerts/{ref}/ack                stop the reminders for this alert; task.Alert
-//	GET    /v1/silences                        task.List[task.Silence]
-//	POST   /v1/silences                        SilenceBody: no messages about these alerts for a while; task.Silence
-//	DELETE /v1/silences/{ref}                  end the silence
-//	GET    /v1/rules                           task.List[task.AlertRule]: when an alert opens
-//	PATCH  /v1/rules/{ref}                     RuleBody; task.AlertRule
-//	GET    /v1/channels                        task.List[task.Channel] by name: where messages about alerts go; without the secrets of their URLs
-//	GET    /v1/channels/{ref}                  task.Channel
-//	PUT    /v1/channels/{ref}                  ChannelBody: create the channel, or change the given fields; task.Channel
-//	DELETE /v1/channels/{ref}                  task.Channel as it was before the deletion
-//	POST   /v1/channels/{ref}/test             sends a message now; task.Channel, or 409 if the service did not accept it
-//	GET    /v1/nodes?all=1                     task.List[task.NodeView]; all=1 includes machines that have left
-//	GET    /v1/nodes/{ref}                     task.NodeView; ref = name, UUID or unique prefix
-//	GET    /v1/nodes/{ref}/leases              task.List[task.LeaseView]: the attempts that run on the machine
-//	POST   /v1/nodes/{ref}/drain               DrainBody; task.NodeView
-//	POST   /v1/nodes/{ref}/resume              task.NodeView
-//	POST   /v1/nodes/{ref}/clear               forget the machine's crashes and clear its "unstable" state; task.NodeView
-//	POST   /v1/nodes/{ref}/wake                have the others send Wake-on-LAN packets, also without a leader; WakeView
-//	POST   /v1/nodes/{ref}/label               LabelBody; task.NodeView
-//	POST   /v1/nodes/{ref}/role                RoleBody: whether the machine should vote; task.NodeView
-//	DELETE /v1/nodes/{ref}?force               remove from the cluster; task.NodeView
-//	GET    /v1/events?from,after,job,stage,shards,node,kind,since,until,tail,limit,follow=1   task.List[task.Event], or with follow a stream of JSON lines
-//	GET    /v1/history?steps                   task.History: what waited, ran and ended during the last day; 48 steps by default
-//	GET    /v1/metrics                         the cluster in the text format of Prometheus; from the leader only, so there are no old numbers
-//	GET    /metrics                            this machine in the same format, and if it leads also the cluster
-//	POST   /v1/tokens                          TokenBody; TokenView including the secret token, which is never shown again
-//	GET    /v1/tokens                          task.List[TokenView]
-//	DELETE /v1/tokens/{id}                     revoke a token
-//	GET    /v1/pairings                        task.List[PairingView]: machines and people that wait for approval
-//	POST   /v1/pairings                        PairCodeBody: find the applicant that shows this code; PairingView with its id, or 403
-//	POST   /v1/pairings/{id}/approve           PairDecision: approve the applicant; PairingView
-//	DELETE /v1/pairings/{id}                   refuse the applicant
-//	GET    /v1/clients                         task.List[ClientView] in order of admission
-//	DELETE /v1/clients/{ref}                   revoke a client's access immediately; ref = its id or unique name; ClientView as it was before the deletion
-//	DELETE /v1/clients/self                    the asking client gives up its own access; ClientView
-//	GET    /v1/openapi.json                    this list and its types as OpenAPI 3.1
-//	GET    /v1/whoami                          WhoView: the caller's name and role
-//	POST   /v1/init                            InitBody; InitView: a standalone node becomes the first member of a new cluster
-//	POST   /v1/leave                           LeaveBody
-//	POST   /v1/doctor                          DoctorBody: checks of machines and their network, of this one by default; task.List[task.DoctorView]
-//	GET    /v1/process                         ProcessView
-//	POST   /v1/process/stop                    StopBody; release this node's shards to other machines and stop the node; ProcessView
-//	GET    /v1/backup                          the state as of one entry: a line of JSON, BackupHead, then a snapshot. It holds the cluster's key:
-//	                                           only for the owner of this machine; SealBackup makes a file of it
-//	GET    /v1/recover                         RecoverView: which machines are reachable, and whether a quorum is lost
-//	POST   /v1/recover                         RecoverBody: continue the cluster with this machine as its only voter; RecoverView from before the recovery
-//	POST   /v1/join                            on the cluster port, without a client certificate: see package join
-//	POST   /v1/pair                            on the cluster port, without a client certificate: see package join
-//	POST   /v1/login                           on the cluster port, without a client certificate: see package join
-//	GET    /healthz                            succeeds while the process runs; needs no login
-//	GET    /readyz                             succeeds if this member knows a leader; needs no role
+//	GET    /v1/status?no_jobs                  Returns a task.ClusterView. no_jobs=1 omits the jobs, which is faster.
+//	POST   /v1/jobs?dry_run=1                  Submits a job. Takes a task.Spec as ContentTypeSpec, or a YAML job file. Returns a task.SubmitReply with status
+//	                                           201, or 200 if the job already existed. dry_run=1 only checks the job. To submit many jobs, send ContentTypeSpecs
+//	                                           with one SubmitLine per job, without dry_run. The response then has status 200 and one SubmitAnswer per line.
+//	GET    /v1/jobs?q,state,queue,name,label,dead,since,until,counts,limit,after   Returns a task.JobList, newest first. q matches part of a job's name, id,
+//	                                           label values or submitter.
+//	POST   /v1/jobs/cancel?expect,q,state,queue,name,label,dead,since,until   Cancels up to 200 matching jobs. Returns an ActReply.
+//	POST   /v1/jobs/retry?expect,q,state,queue,name,label,dead,since,until   Retries the dead shards of up to 200 matching jobs. Returns an ActReply.
+//	POST   /v1/jobs/pause?expect,q,state,queue,name,label,dead,since,until   Pauses up to 200 matching jobs. Returns an ActReply.
+//	POST   /v1/jobs/resume?expect,q,state,queue,name,label,dead,since,until   Resumes up to 200 matching jobs. Returns an ActReply.
+//	GET    /v1/jobs/{ref}                      Returns a task.JobView. ref is an id, a unique id prefix, or a name, which selects the newest such job.
+//	DELETE /v1/jobs/{ref}?reason,grace         Cancels the job. Returns a task.JobView.
+//	POST   /v1/jobs/{ref}/retry                Runs shards of the job again. Takes a RetryBody. Returns a task.JobView.
+//	POST   /v1/jobs/{ref}/pause                Pauses the job: running shards finish, but no more start. Returns a task.JobView.
+//	POST   /v1/jobs/{ref}/resume               Resumes a paused job. Returns a task.JobView.
+//	POST   /v1/jobs/{ref}/priority             Changes the job's priority. Takes a PriorityBody. Returns a task.JobView.
+//	GET    /v1/jobs/{ref}/spec?format=json     Returns a task.Spec with format=json, and otherwise the job file as submitted. Viewers may not read it, because it
+//	                                           contains the values of environment variables.
+//	GET    /v1/jobs/{ref}/shards?stage,shards,state,attempts,why,limit,after   Lists the job's shards. Returns a task.List[task.ShardView].
+//	GET    /v1/jobs/{ref}/shards/{stage}/{n}   Returns a task.ShardView with the shard's attempts and the reason why it is not running.
+//	GET    /v1/jobs/{ref}/shards/{stage}/{n}/attempts/{k}/log?stream,from,tail,to,times,hold,limit   Returns the raw output of attempt k, or of the newest
+//	                                           attempt if k is 0. The Lanjobs-Log-* headers describe the returned part.
+//	GET    /v1/jobs/{ref}/grep?q,stage,shards,limit   Finds the lines of the job's output that contain the text q. Returns a FoundOutput.
+//	GET    /v1/jobs/{ref}/why?stage,shards     Explains why shards are not running. Returns a task.List[WhyView].
+//	GET    /v1/jobs/{ref}/results?stage,shards,name,copies   Lists result files, by default those that no later stage uses. Returns a task.List[task.ResultView].
+//	GET    /v1/jobs/{ref}/results/{stage}/{n}/{name...}?check   Downloads a result file, and supports the Range header. With check=1, all machines first verify
+//	                                           their copies.
+//	POST   /v1/jobs/{ref}/results/fetched      Allows the cluster to delete the results of a job that has ended. Returns a task.JobView.
+//	POST   /v1/files/missing                   Finds out which files must be uploaded to this machine. Takes a FilesBody. Returns a MissingView.
+//	PUT    /v1/files/{sum}?size,from           Uploads a file. The body is the file's content, starting at the byte offset given in from.
+//	POST   /v1/files/copies                    Copies uploaded files to a second machine and waits for the copy. Takes a FilesBody. Returns a CopyView.
+//	POST   /v1/files/offers                    Lets other machines read local files as job inputs. Only this machine's owner may call it. Takes an OfferBody.
+//	                                           Returns a task.Home.
+//	GET    /v1/jobs/{ref}/timeline?rows,stage,shards   Shows which machine ran which shard, and when. rows limits the number of shards (40 by default).
+//	                                           Returns a task.Timeline.
+//	GET    /v1/dead?q,queue,name,label,job,since,until,limit   Lists the permanently failed shards, grouped by how they failed, newest jobs first.
+//	                                           Returns a task.List[task.DeadGroup].
+//	GET    /v1/schedules?next,limit,after      Lists the schedules by name. next is the number of upcoming runs to show for each (1 by default).
+//	                                           Returns a task.List[task.ScheduleView].
+//	GET    /v1/schedules/{ref}?next            Returns a task.ScheduleView. ref is the schedule's name. next is the number of upcoming runs to show (5 by
+//	                                           default, at most 100).
+//	GET    /v1/schedules/{ref}/spec?format=json   Returns the schedule's job file as submitted, or as JSON.
+//	DELETE /v1/schedules/{ref}                 Deletes the schedule but keeps its jobs. Returns a task.ScheduleView from before the deletion.
+//	POST   /v1/schedules/{ref}/pause           Pauses the schedule. Returns a task.ScheduleView.
+//	POST   /v1/schedules/{ref}/ack             Acknowledges the schedule's missed runs. Returns a task.ScheduleView.
+//	POST   /v1/schedules/{ref}/resume          Resumes a paused schedule. Returns a task.ScheduleView.
+//	POST   /v1/schedules/{ref}/trigger         Starts a run now. Takes a TriggerBody. Returns a task.SubmitReply, or status 409 if the schedule's overlap setting
+//	                                           forbids another run.
+//	GET    /v1/queues                          Lists the queues by name. Returns a task.List[task.QueueView].
+//	GET    /v1/queues/{ref}                    Returns a task.QueueView. ref is the queue's name.
+//	PATCH  /v1/queues/{ref}                    Creates the queue, or changes the given fields. Takes a QueueBody. Returns a task.QueueView.
+//	DELETE /v1/queues/{ref}                    Deletes the queue. Returns a task.QueueView from before the deletion, or status 409 while unfinished jobs or
+//	                                           schedules use the queue.
+//	POST   /v1/queues/{ref}/pause              Pauses the queue: running shards finish, but no more start. Returns a task.QueueView.
+//	POST   /v1/queues/{ref}/resume             Resumes a paused queue. Returns a task.QueueView.
+//	GET    /v1/alerts?state,since              Lists the open alerts, then those that have ended since the given time. state may be open or ended.
+//	                                           Returns a task.List[task.Alert].
+//	POST   /v1/alerts/{ref}/ack                Stops the reminders for an alert. Returns a task.Alert.
+//	GET    /v1/silences                        Lists the silences, which suppress alert messages. Returns a task.List[task.Silence].
+//	POST   /v1/silences                        Suppresses the messages about some alerts for a while. Takes a SilenceBody. Returns a task.Silence.
+//	DELETE /v1/silences/{ref}                  Ends a silence, so that its alerts are sent again.
+//	GET    /v1/rules                           Lists the rules that open alerts. Returns a task.List[task.AlertRule].
+//	PATCH  /v1/rules/{ref}                     Changes an alert rule. Takes a RuleBody. Returns a task.AlertRule.
+//	GET    /v1/channels                        Lists the notification channels by name, with secrets hidden. Returns a task.List[task.Channel].
+//	GET    /v1/channels/{ref}                  Shows one notification channel. Returns a task.Channel.
+//	PUT    /v1/channels/{ref}                  Creates the channel, or changes the given fields. Takes a ChannelBody. Returns a task.Channel.
+//	DELETE /v1/channels/{ref}                  Deletes the channel. Returns a task.Channel from before the deletion.
+//	POST   /v1/channels/{ref}/test             Sends a test message. Returns a task.Channel, or status 409 if the receiver did not accept the message.
+//	GET    /v1/nodes?all=1                     Lists the machines. all=1 includes those that have left. Returns a task.List[task.NodeView].
+//	GET    /v1/nodes/{ref}                     Returns a task.NodeView. ref is the machine's name, its UUID or a unique prefix.
+//	GET    /v1/nodes/{ref}/leases              Lists the attempts that run on the machine. Returns a task.List[task.LeaseView].
+//	POST   /v1/nodes/{ref}/drain               Gives the machine no new work and moves its work away. Takes a DrainBody. Returns a task.NodeView.
+//	POST   /v1/nodes/{ref}/resume              Lets a drained machine take work again. Returns a task.NodeView.
+//	POST   /v1/nodes/{ref}/clear               Forgets the machine's crashes and clears its "unstable" state. Returns a task.NodeView.
+//	POST   /v1/nodes/{ref}/wake                Makes the other machines send Wake-on-LAN packets, even without a leader. Returns a WakeView.
+//	POST   /v1/nodes/{ref}/label               Sets or removes labels of the machine. Takes a LabelBody. Returns a task.NodeView.
+//	POST   /v1/nodes/{ref}/role                Sets whether the machine should be a Raft voter. Takes a RoleBody. Returns a task.NodeView.
+//	DELETE /v1/nodes/{ref}?force               Removes the machine from the cluster. Returns a task.NodeView.
+//	GET    /v1/events?from,after,job,stage,shards,node,kind,since,until,tail,limit,follow=1   Reads the audit log. Returns a task.List[task.Event], or with
+//	                                           follow=1 a stream of JSON lines.
+//	GET    /v1/history?steps                   Shows the cluster's activity during the last day, in 48 steps by default. Returns a task.History.
+//	GET    /v1/metrics                         Returns the cluster's metrics in the Prometheus text format. Only the leader supplies them, so they are current.
+//	GET    /metrics                            Returns this machine's metrics in the Prometheus text format. The leader adds the cluster's metrics.
+//	POST   /v1/tokens                          Creates a join or login token, which is shown only this once. Takes a TokenBody. Returns a TokenView.
+//	GET    /v1/tokens                          Lists the tokens without their secrets. Returns a task.List[TokenView].
+//	DELETE /v1/tokens/{id}                     Revokes a token.
+//	GET    /v1/pairings                        Lists the machines and people that wait for approval. Returns a task.List[PairingView].
+//	POST   /v1/pairings                        Finds the machine or person that shows a pairing code. Takes a PairCodeBody. Returns a PairingView with the id
+//	                                           needed for approval, or status 403.
+//	POST   /v1/pairings/{id}/approve           Admits the waiting machine or person. Takes a PairDecision. Returns a PairingView.
+//	DELETE /v1/pairings/{id}                   Refuses the waiting machine or person.
+//	GET    /v1/clients                         Lists the clients in the order of their admission. Returns a task.List[ClientView].
+//	DELETE /v1/clients/{ref}                   Revokes a client's access immediately. ref is the client's id or unique name. Returns a ClientView from before the
+//	                                           deletion.
+//	DELETE /v1/clients/self                    Revokes the caller's own access. Returns a ClientView.
+//	GET    /v1/openapi.json                    Returns the description of this API in OpenAPI 3.1.
+//	GET    /v1/whoami                          Returns a WhoView with the caller's name and role.
+//	POST   /v1/init                            Makes a standalone node the first member of a new cluster. Takes an InitBody. Returns an InitView.
+//	POST   /v1/leave                           Makes this machine leave the cluster. Takes a LeaveBody.
+//	POST   /v1/doctor                          Checks machines and their network, by default only this machine. Takes a DoctorBody.
+//	                                           Returns a task.List[task.DoctorView].
+//	GET    /v1/process                         Describes the node's process. Returns a ProcessView.
+//	POST   /v1/process/stop                    Releases this node's shards to other machines and stops the node. Takes a StopBody. Returns a ProcessView.
+//	GET    /v1/backup                          Returns one line of JSON (a BackupHead) and then a snapshot of the cluster's state. Only this machine's owner may
+//	                                           call it, because the snapshot contains the cluster's key. SealBackup encrypts the response into a file.
+//	GET    /v1/recover                         Shows which machines are reachable, and whether the quorum is lost. Returns a RecoverView.
+//	POST   /v1/recover                         Recovers the cluster with this machine as its only voter. Takes a RecoverBody. Returns a RecoverView from before
+//	                                           the recovery.
+//	POST   /v1/join                            Admits a machine that has a join token. It is served on the cluster port and needs no certificate (package join).
+//	POST   /v1/pair                            Requests access with a pairing code. It is served like /v1/join.
+//	POST   /v1/login                           Admits a client that has a login token. It is served like /v1/join.
+//	GET    /healthz                            Succeeds while the process runs. It needs no login.
+//	GET    /readyz                             Succeeds if this member knows a leader. It needs no role.
 //
-// Roles. A client is a viewer, an operator or an admin. The role is looked up in the ledger for every request, and the owner of the socket is
+// A client has the role viewer, operator or admin. The node looks up the role again for every request. The owner of the Unix socket is
 // always an admin. Viewers may read. Operators may also manage jobs, schedules and queues, and drain, resume and label machines. Only admins
 // may manage tokens and clients and remove machines. Only the machine's owner may call init and leave.
 //
 // Bodies are strict JSON: UTF-8, exact field names, no duplicate fields and no trailing data. A null field counts as absent. A request that
 // needs no body accepts none or {}.
 //
-// Parameters. Unknown, empty and repeated parameters are refused. Flags are written name=1. Durations are seconds, or as in job files (90s,
-// 1h30m). since and until take a duration before now, or RFC 3339. state, kind and label take comma-separated lists. kind=lease selects all
-// lease events, and label is a condition as in placement.require. For events, job may be JOB/STAGE/SHARDS. limit is 1000 by default and at
-// most 10,000. A page may be shorter; pass its next as ?after= to continue. Events come oldest first, and tail=N selects the newest N. A
-// stream without from, after or since has only new events. consistency=stale lets this member answer from its own copy.
+// Query parameters follow these rules:
+//   - Unknown, empty and repeated parameters are refused. A flag is written as name=1.
+//   - A duration is a number of seconds, or has units (90s, 1h30m). since and until take a duration before now, or an RFC 3339 time.
+//   - state, kind and label take comma-separated lists. A label is a condition, as in placement.require of a job file.
+//   - limit is 1000 by default and at most 10,000. A page may be shorter. To continue, pass the response's field next as after.
+//   - expect is the number of jobs that the caller expects to match. The request is refused if over 10 % more jobs match.
+//   - Events come oldest first, and tail=N selects the newest N. kind=lease selects all lease events, and job may be JOB/STAGE/SHARDS.
+//     A stream without from, after or since has only new events.
+//   - consistency=stale lets a member answer from its own copy of the cluster's state.
 //
-// Without a leader, reads are answered from this member's copy with HeaderStale, but never "not found", and writes wait as long as
-// HeaderWait says. If an answer is lost, repeat the request with the same HeaderRequestID. A different action under the same id is executed
-// as a new one, and a different job is refused with 409.
+// Without a leader, a member answers reads from its own copy and sets HeaderStale. It then never answers "not found". Writes wait for a
+// leader as long as HeaderWait allows. If a response is lost, repeat the request with the same HeaderRequestID. A different action with
+// that id is executed as a new request, but submitting a different job with it fails with status 409.
 //
-// Errors are application/problem+json of a task.Problem: 400 invalid, 401 unknown or removed client, 403 not_allowed, 404 not_found, 405,
-// 409 conflict and stale_token, 412 If-Match (not supported), 413 too_large, 429 and 503 no_leader (with Retry-After), 500 internal.
+// An error is a task.Problem, sent as application/problem+json. The statuses are 400 (invalid), 401 (unknown or removed client),
+// 403 (not_allowed), 404 (not_found), 405 (wrong method), 409 (conflict, stale_token), 412 (If-Match is not supported), 413 (too_large),
+// 429 and 503 (no_leader, with Retry-After) and 500 (internal).
 const (
 	ContentTypeSpec  = "application/vnd.lanjobs.spec+json"
 	ContentTypeSpecs = "application/vnd.lanjobs.specs+x-ndjson"
 	HeaderRequestID  = task.HeaderRequestID   // identifies a write request, so that retrying it is safe
-	HeaderWait       = "Lanjobs-Wait-Seconds" // how long a write may wait for a leader, 0 to 60; 8 by default
+	HeaderWait       = "Lanjobs-Wait-Seconds" // seconds that a write may wait for a leader: 0 to 60, 8 by default
 	HeaderIndex      = "Lanjobs-Index"        // the last Raft index that the responding node has applied
 	HeaderLeader     = "Lanjobs-Leader"       // the node id of the leader
 	HeaderStale      = "Lanjobs-Stale-Seconds"
@@ -146,12 +169,12 @@ const (
 	MaxSubmitBytes = 16 << 20
 )
 
-// SubmitLine is one line of a ContentTypeSpecs body: one job as JSON. Each job is accepted or refused independently. The answer has one
-// line per job, in the same order, and comes when all are decided. Repeating the request with its HeaderRequestID, or with RequestID in
-// every line, submits no job twice. Jobs are queued in line order, unless the request was repeated.
+// SubmitLine is one job in a bulk submission, encoded as a line of JSON. Each job is accepted or refused independently. The
+// response comes when all are decided, and has one line per job in the same order. A retry with the same request ids creates no
+// duplicate jobs. Jobs are queued in line order, unless the request was retried.
 type SubmitLine struct {
 	RequestID task.RequestID  `json:"request_id,omitempty"` // defaults to the id of the HTTP request plus the line number
-	Spec      json.RawMessage `json:"spec"`                 // the job's spec in canonical JSON
+	Spec      json.RawMessage `json:"spec"`                 // the parsed job file in canonical JSON
 }
 
 // SubmitAnswer is the result for one job of a bulk submission. It holds either a reply or an error.
@@ -169,11 +192,11 @@ type RetryBody struct {
 	FromStart bool         `json:"from_start,omitempty"` // discard the shards' checkpoints
 }
 
-// ActReply is the result of an action on all jobs that match a filter. The request says how many jobs the user saw (expect), and is refused
-// if clearly more match now. Repeat it while both Left and Changed are above 0.
+// ActReply is the result of an action on all jobs that match a filter. One request changes a limited number of jobs, so repeat
+// the request while both Left and Changed are above 0.
 type ActReply struct {
 	Changed int           `json:"changed"`
-	Left    int           `json:"left"`              // jobs that the action would still change
+	Left    int           `json:"left"`              // the number of matching jobs that remain to be changed
 	Problem *task.Problem `json:"problem,omitempty"` // why the action failed for one of the jobs
 }
 
@@ -240,8 +263,8 @@ type OutputLine struct {
 	Text    string    `json:"text"`
 }
 
-// LogProblem is the error for a log request if the machine with the log is unreachable. It includes the last lines of a failed attempt,
-// which the ledger stores.
+// LogProblem is the error for a log request if the machine with the log is unreachable. For a failed attempt it includes the last
+// lines of output, which the cluster stores separately.
 type LogProblem struct {
 	task.Problem
 	Tail string `json:"tail,omitempty"`

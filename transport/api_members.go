@@ -6,7 +6,7 @@ import (
 	"lanjobs/task"
 )
 
-// DrainBody asks a node to accept no new work and give back its running attempts.
+// DrainBody asks a node to accept no new work and to release its running shards to other machines.
 type DrainBody struct {
 	DeadlineSeconds float64 `json:"deadline_seconds"` // how long running attempts may take to finish
 	Reason          string  `json:"reason,omitempty"`
@@ -32,7 +32,7 @@ type LabelBody struct {
 	Set []task.KV `json:"set"`
 }
 
-// RoleBody says whether a machine should vote.
+// RoleBody sets whether a machine should be a Raft voter.
 type RoleBody struct {
 	Role string `json:"role"` // voter: preferred for voting; worker: never votes; auto: the leader chooses
 }
@@ -54,7 +54,7 @@ type WhoView struct {
 	Cluster string `json:"cluster,omitempty"`
 }
 
-// TokenBody makes a join token, or with Role a login token.
+// TokenBody requests a token with which a machine can join. If Role is set, it requests a login token instead.
 type TokenBody struct {
 	Role       string  `json:"role,omitempty"` // the role that a login token grants: viewer, operator or admin
 	TTLSeconds float64 `json:"ttl_seconds"`
@@ -104,7 +104,7 @@ type PairCodeBody struct {
 	Code string `json:"code"`
 }
 
-// PairDecision approves a waiting machine or person. A decision for a machine is refused if a person is waiting, and the reverse.
+// PairDecision approves a machine that wants to join or a person who wants to log in. It fails if it is meant for the other kind.
 type PairDecision struct {
 	Worker bool `json:"worker"` // the machine never becomes a voter, even if it asked to
 	// Role is the role that a person gets; "" for a machine. It is required for a person, so that a program that expects only machines
@@ -133,13 +133,13 @@ type Survivor struct {
 	Name        string      `json:"name"`
 	Role        string      `json:"role"` // one of leader, voter, standby or worker
 	Self        bool        `json:"self,omitempty"`
-	Answers     bool        `json:"answers"` // the machine is reachable and belongs to the same cluster generation
+	Answers     bool        `json:"answers"` // the machine is reachable, and no recovery has separated it from this one
 	AwaySeconds float64     `json:"away_seconds,omitempty"`
 	Refusal     string      `json:"refusal,omitempty"`
-	Generation  uint64      `json:"generation,omitempty"` // the machine's generation number, or 0 if unknown
+	Generation  uint64      `json:"generation,omitempty"` // rises with each recovery of the cluster; 0 if unknown
 	LastTerm    uint64      `json:"last_term"`
 	LastIndex   uint64      `json:"last_index"` // the last index of the machine's Raft log; 0 if it has no log or did not respond
-	Behind      int64       `json:"behind"`     // entries missing compared with the longest log
+	Behind      int64       `json:"behind"`     // how many entries this Raft log lacks compared with the longest one
 	Leader      task.NodeID `json:"leader,omitempty"`
 }
 
@@ -152,15 +152,15 @@ type RecoverView struct {
 	Needed     int        `json:"needed"`
 	Best       string     `json:"best"` // the machine with the newest Raft log
 	Machines   []Survivor `json:"machines"`
-	// Refusal says why this machine may not recover the cluster; "" if it may. Older means that the only reason is another machine with a
-	// newer log.
+	// Refusal says why this machine may not recover the cluster, and is empty if it may. Older is true if the only obstacle is
+	// that another machine has a newer Raft log.
 	Refusal string   `json:"refusal,omitempty"`
 	Hint    string   `json:"hint,omitempty"`
 	Older   bool     `json:"older,omitempty"`
-	Above   []uint64 `json:"-"` // the generation numbers that the recovered cluster must exceed
+	Above   []uint64 `json:"-"` // the cluster generation numbers in use; a recovery picks a higher one
 }
 
-// RecoveryFailed begins the status notice by which a node reports a failed recovery. The reason follows.
+// RecoveryFailed is the prefix of the status message that reports a failed cluster recovery. The reason follows it.
 const RecoveryFailed = "The recovery failed, and nothing was changed: "
 
 // RecoverBody asks this machine to recover the cluster as its only voter.

@@ -64,7 +64,7 @@ type Typed struct {
 	Text []byte
 }
 
-// Raw is given as the body of a request that uploads or downloads a file.
+// Raw describes a file upload or download. Pass it as the body of a request.
 type Raw struct {
 	Body  io.Reader // the content to upload
 	Range string    // the HTTP Range header of a download

@@ -18,9 +18,9 @@ import (
 
 // A backup file is encrypted: it holds the key that signs new members, and the environment of every job.
 //
-//	"LANJOBS BACKUP\x01" | length of the head uint32 | head, JSON, readable by anybody | AES-256-GCM of what was backed up
+//	"LANJOBS BACKUP\x01" | header length uint32 | header in plain JSON | content encrypted with AES-256-GCM
 //
-// scrypt derives the key from a passphrase. The key also authenticates the unencrypted header.
+// scrypt derives the encryption key from a passphrase. That key also authenticates the unencrypted header.
 const (
 	backupMagic   = "LANJOBS BACKUP\x01"
 	maxBackupHead = 64 << 10
@@ -42,12 +42,12 @@ type BackupHead struct {
 	Cluster    string    `json:"cluster"`
 	ClusterID  string    `json:"cluster_id"`
 	Index      uint64    `json:"index"`      // the index of the last Raft entry in the backup
-	Generation uint64    `json:"generation"` // the cluster's generation number
+	Generation uint64    `json:"generation"` // rises with each recovery or restore of the cluster
 	Created    time.Time `json:"created"`
-	Level      int       `json:"level"`   // the cluster's compatibility level
+	Level      int       `json:"level"`   // the newest version of the replicated state that all members support
 	Version    string    `json:"version"` // the lanjobs version that made the backup
 	Node       string    `json:"made_on"`
-	Digest     string    `json:"digest"` // the SHA-256 of the ledger, in hexadecimal
+	Digest     string    `json:"digest"` // the SHA-256 of the replicated state, in hexadecimal
 	// Seeds are the addresses of the members. They are stored only in the encrypted part of the backup.
 	Seeds []string `json:"seeds,omitempty"`
 }
@@ -188,8 +188,8 @@ type RestoreView struct {
 	Addresses     []string `json:"addresses,omitempty"`
 	NewGeneration uint64   `json:"new_generation,omitempty"`
 	Jobs          int      `json:"unfinished_jobs"`
-	Machines      []string `json:"machines"` // members at the time of the backup; once restored, those that may come back
-	Clients       []string `json:"clients"`  // clients at the time of the backup; once restored, those that keep access
+	Machines      []string `json:"machines"` // the members in the backup; after a restore, only those that may rejoin
+	Clients       []string `json:"clients"`  // the clients in the backup; after a restore, only those that keep access
 	Tokens        int      `json:"tokens"`   // the number of join and login tokens, all of which a restore revokes
 	// Withdrawn lists the machines and clients in the backup whose access the restore revoked.
 	Withdrawn []string `json:"withdrawn,omitempty"`

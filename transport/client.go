@@ -21,10 +21,11 @@ type ClientConfig struct {
 	Local Handler // handles the calls that this node sends to itself
 	// Dial opens an authenticated RPC connection to a node.
 	Dial func(ctx context.Context, id task.NodeID) (net.Conn, error)
-	// Generation is the generation of this node's cluster, 0 if unknown. Answers from another generation are refused (see
-	// GenerationKeeper).
+	// Generation is this node's cluster generation, which rises with each recovery, or 0 if it is unknown. The client refuses
+	// responses from nodes of another generation.
 	Generation uint64
-	// OtherGeneration, if not nil, is called when a response comes from another generation of the cluster. It must not block.
+	// OtherGeneration, if not nil, is called when a response shows that one of the two nodes missed a cluster recovery. It must
+	// not block.
 	OtherGeneration func(to task.NodeID, generation uint64)
 	// Name returns a node's name for messages, "" if it is not known. May be nil.
 	Name func(id task.NodeID) string
@@ -67,7 +68,7 @@ func (c *Client) Call(ctx context.Context, to task.NodeID, method Method, reques
 		return nil
 	}
 	if err := Decode(answer, reply); err != nil {
-		return fmt.Errorf("answer to %s: %w", method, err)
+		return fmt.Errorf("decode the response to call %s: %w", method, err)
 	}
 	return nil
 }
@@ -189,7 +190,7 @@ func (p *clientPeer) drop() {
 // connection is closed, even if it is still being dialled.
 func (c *Client) newPool(dropped context.Context, to task.NodeID) *http.Transport {
 	web := &http.Transport{
-		// This context belongs to the pool's dial, which can outlive the call that started it.
+		// net/http gives the dial its own context, which can outlive the call that needed the connection.
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 			conn, err := c.Dial(ctx, to)
 			if err != nil {

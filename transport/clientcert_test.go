@@ -77,7 +77,7 @@ func TestEachProtocolRequiresItsKindOfCertificate(t *testing.T) {
 				t.Errorf("%s at %s: verdict %d %q", k.name, alpn, code, text)
 			}
 		}
-		// Control run: the right certificate passes, and no other connection has.
+		// As a control, a node's certificate is accepted. Its connection must be the only one that reaches the listener.
 		conn, err := tls.Dial("tcp", b.addr, &tls.Config{InsecureSkipVerify: true, NextProtos: []string{alpn}, Certificates: kinds[0].certs})
 		if err != nil {
 			t.Fatal(err)
@@ -246,7 +246,7 @@ func TestClientFailsOverToAnotherMember(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := ask(t, door, "/v1/jobs"); !errors.Is(err, task.ErrNotAllowed) || !strings.Contains(err.Error(), `no machine of "home" answers`) {
+	if err := ask(t, door, "/v1/jobs"); !errors.Is(err, task.ErrNotAllowed) || !strings.Contains(err.Error(), `no machine of cluster "home" answers`) {
 		t.Errorf("only another cluster answers: %v", err)
 	}
 	alone.Members, alone.Peer = nil, refusingAddr(t)

@@ -102,7 +102,7 @@ func (d *clusterTransport) unreachableError(tried []AddrError) error {
 		parts = append(parts, t.Addr+" ("+ShortReason(t.Err)+")")
 	}
 	if foreign {
-		return task.NewProblem(task.ErrNotAllowed, fmt.Sprintf("no machine of %q answers: %s.", d.access.ClusterName, strings.Join(parts, ", ")),
+		return task.NewProblem(task.ErrNotAllowed, fmt.Sprintf("no machine of cluster %q answers: %s.", d.access.ClusterName, strings.Join(parts, ", ")),
 			fmt.Sprintf("If that cluster was created again: lanjobs logout --cluster %s, then log in again.", d.access.ClusterName))
 	}
 	return task.NewProblem(task.ErrNoLeader, fmt.Sprintf("cannot reach %q: %s.", d.access.ClusterName, strings.Join(parts, ", ")),

@@ -9,8 +9,8 @@ import (
 	"lanjobs/task"
 )
 
-// MaxMessageBytes limits the size of a request or response between nodes. The largest message is a poll response with 256 assignments that
-// each carry a full checkpoint.
+// MaxMessageBytes limits the size of a request or response between nodes. The largest message assigns 256 shards to a worker,
+// each with a checkpoint of the maximum size.
 const MaxMessageBytes = 64 << 20
 
 // messageDepth bounds how deep lists and maps may be nested in a message; ours have about five levels.

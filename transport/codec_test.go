@@ -38,7 +38,7 @@ func messages() []any {
 	}
 }
 
-func TestMessagesSurviveTheWire(t *testing.T) {
+func TestMessagesRoundTrip(t *testing.T) {
 	for _, sent := range messages() {
 		b, err := transport.Encode(sent)
 		if err != nil {
@@ -127,7 +127,7 @@ func FuzzDecodeMessage(f *testing.F) {
 			t.Fatalf("what was encoded is not decoded: %v", err)
 		}
 		twice, err := transport.Encode(again)
-		// Maps are written in any order.
+		// Do not compare the bytes of messages with maps, whose keys are encoded in random order.
 		if _, hasMap := v.(*transport.APIRequest); err != nil || !hasMap && !bytes.Equal(once, twice) {
 			t.Errorf("%+v became %+v, %v", v, again, err)
 		}

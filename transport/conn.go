@@ -16,7 +16,7 @@ import (
 // link wraps a connection with the identity of its peer and records whether it was closed.
 type link struct {
 	net.Conn
-	out    io.Writer // writes to the connection, with pacing if it may carry large files
+	out    io.Writer // writes to the connection, and limits the send buffer if it may carry large files
 	closed atomic.Bool
 
 	// The handshake sets at most one of these fields before it hands the connection to another goroutine.
@@ -82,7 +82,8 @@ func (s *ConnSet) add(l *link, peer string) {
 			oldest, same = i, same+1
 		}
 	}
-	// Only sets of TCP connections have limits. Unlike TLS, TCP closes without waiting for the peer, so the mutex can stay locked.
+	// Closing with the mutex held is safe. Sets with limits hold only plain TCP connections, whose Close does not wait for the
+	// peer.
 	if s.perPeer > 0 && same > s.perPeer {
 		_ = s.open[oldest].Close()
 	} else if s.max > 0 && len(s.open) > s.max {

@@ -37,7 +37,7 @@ const DialStagger = dialStagger
 // Clients counts the open connections of clients.
 func (t *Trust) Clients() int { return t.clients.count("") }
 
-// AnonymousStreams is how many requests of a stranger are worked on at once.
+// AnonymousStreams is the limit on concurrent requests of one anonymous connection.
 const AnonymousStreams = anonymousStreams
 
 // ServeCalls answers the calls of nodes on a listener until ctx ends.

@@ -9,7 +9,7 @@ import (
 	"lanjobs/transport/identity"
 )
 
-// keeper is a handler of one generation, as a node is.
+// keeper is a handler that has a cluster generation and records the differing generations of its callers.
 type keeper struct {
 	transport.HandlerFunc
 	generation uint64

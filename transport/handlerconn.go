@@ -39,7 +39,7 @@ func (d HandlerConn) RoundTrip(req *http.Request) (*http.Response, error) {
 	}, nil
 }
 
-// pipedBody ends the handler's context when it is closed.
+// pipedBody is a response body whose Close also cancels the handler's context.
 type pipedBody struct {
 	*io.PipeReader
 	cancel func()

@@ -81,7 +81,7 @@ func underAttack(t *testing.T) *hostile {
 	return h
 }
 
-// serves checks that renewals, clients and further strangers are still answered.
+// serves checks that the member still answers lease renewals, clients and new anonymous callers.
 func (h *hostile) serves(t *testing.T) {
 	t.Helper()
 	var reply transport.Ack
@@ -167,7 +167,7 @@ func TestAnonymousRequestsAreLimited(t *testing.T) {
 	}
 }
 
-// TestClientOverItsLimitLosesOnlyItsOwnConnections: a client with too many connections loses its oldest one, and nobody else loses any.
+// A client with too many connections loses its oldest one. Other callers lose none.
 func TestClientOverItsLimitLosesOnlyItsOwnConnections(t *testing.T) {
 	h := underAttack(t)
 	greedy := tlsPair(t, h.lan.client(t, "greedy@pc"))
@@ -209,7 +209,7 @@ func (c *jammed) Close() error {
 	return c.Conn.Close()
 }
 
-// TestRenewalsWaitForNoOtherCall: while nothing moves on the connection of all other calls, renewals still pass.
+// Lease renewals still succeed while the connection that carries the other calls is blocked.
 func TestRenewalsWaitForNoOtherCall(t *testing.T) {
 	l := newLAN(t, "home")
 	a, b := l.station(t, "a"), l.station(t, "b")

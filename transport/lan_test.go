@@ -118,7 +118,7 @@ func rawCert(ca *identity.CA) []byte {
 	return block.Bytes
 }
 
-// station is a node's port and dialler.
+// station is a test node that has only a cluster port and a dialer.
 type station struct {
 	id       task.NodeID
 	identity *identity.Identity
@@ -132,7 +132,7 @@ type station struct {
 	refused []*transport.Refusal
 }
 
-// station starts a node that is listed in the book of its LAN.
+// station starts a test node and adds it to the shared address book.
 func (l *lan) station(t testing.TB, name string) *station {
 	t.Helper()
 	return l.stationOf(t, l.member(t, name), nil)

@@ -20,34 +20,35 @@ type RegisterRequest struct {
 	Slept task.Millis
 }
 
-// RegisterReply answers a RegisterRequest.
+// RegisterReply tells a node that has registered with the leader which leases it keeps.
 type RegisterReply struct {
 	Keep []task.Token // the leases that are still valid; the node must kill its other attempts immediately
 }
 
-// PollRequest is a worker's long poll for work. The leader responds when it has assignments or stop orders for the node, or when the poll
+// PollRequest is a worker's long poll for work. The leader responds when the node should start or stop attempts, or when the poll
 // times out. For a node without leases, the poll also serves as a heartbeat.
 type PollRequest struct {
 	Incarnation uint64
-	Want        int         // the number of free slots; with 0 the worker waits only for stop orders
+	Want        int         // how many more attempts the worker can run; with 0 it waits only for orders to stop attempts
 	Hold        task.Millis // how long the leader may delay an empty response
-	Holding     wire.Tokens // the leases that the node has received; the leader sends missing assignments again
+	Holding     wire.Tokens // the leases that the node has received; the leader resends any others that it has granted
 	Load        task.Load
 	LogBackup   task.NodeID // the node that currently keeps a copy of this node's task output
 	LogsRefused bool        // the backup node refuses to store more task output
 }
 
-// PollReply is the leader's answer to a worker's poll: new assignments, and orders to stop running attempts.
+// PollReply is the leader's answer to a worker's poll. It says which attempts to start and which to stop.
 type PollReply struct {
 	Assignments wire.Assignments
 	Orders      []StopOrder
-	Specs       []DigestedSpec // specs of the assignments not yet sent to this node in this term
+	Specs       []DigestedSpec // the job specs that the new attempts need, unless this leader has already sent them
 	LogBackup   task.NodeID    // the node to which the worker should copy its task output, if any
-	// Unregistered means that the leader does not know this start of the node, so the worker must register first.
+	// Unregistered means that the leader has no registration for the node's current process, so the worker must register first.
 	Unregistered bool
 }
 
-// DigestedSpec is a job's spec together with its hash. Assignments refer to the spec by that hash.
+// DigestedSpec is a job spec (the parsed job file) with its hash. When the leader assigns a shard, it names the spec by that
+// hash.
 type DigestedSpec struct{ Digest, JSON string }
 
 // StopOrder tells a worker to stop an attempt.
@@ -62,11 +63,11 @@ type RenewRequest struct {
 	Incarnation uint64
 	Tokens      wire.Tokens
 	Load        task.Load
-	Most        task.Millis // a node that is stopping sets this to shorten its leases to at most this duration
-	Took        task.Millis // the round-trip time of the previous renewal; 0 if none has completed since the last request
+	Most        task.Millis // an upper limit for the renewed lease time, set by a node that is shutting down
+	Took        task.Millis // the round-trip time of the previous lease renewal; 0 if there is no new measurement
 }
 
-// RenewReply answers a RenewRequest after the renewal is committed.
+// RenewReply tells a worker which leases were renewed and which are lost. It is sent after Raft has committed the renewal.
 type RenewReply struct {
 	Renewed      []Renewal
 	Lost         []task.Token // leases that are no longer valid; the worker must kill their attempts immediately
@@ -74,7 +75,8 @@ type RenewReply struct {
 	Unregistered bool
 }
 
-// Renewal is one renewed lease. The leader counts TTL from the commit, and the worker from before it sent the request.
+// Renewal is one renewed lease. The worker counts TTL from before its request and the leader from the commit, so the worker's
+// ends first.
 type Renewal struct {
 	Token task.Token
 	TTL   task.Millis
@@ -86,7 +88,8 @@ type ReportRequest struct {
 	Reports     wire.Reports
 }
 
-// ReportReply has one error code for each report, and is sent after the commit. The code is empty if the report was accepted, now or earlier.
+// ReportReply has an error code for each reported attempt, empty if the report was accepted now or earlier. It is sent after the
+// commit.
 type ReportReply struct {
 	Codes []string
 }
@@ -107,8 +110,8 @@ type OutputRequest struct {
 	Output    task.KV
 }
 
-// InputsRequest asks for the outputs of another stage of the same job. The responding node must know the caller's lease, which proves that
-// its ledger is recent enough.
+// InputsRequest asks for the outputs of another stage of the same job. A node answers only if it knows the caller's lease, which
+// proves that its copy of the cluster's state is recent enough.
 type InputsRequest struct {
 	Job     task.JobID
 	Token   task.Token
@@ -117,10 +120,10 @@ type InputsRequest struct {
 	Missing bool   // list the shards that did not succeed, instead of outputs
 }
 
-// InputsReply answers an InputsRequest, in shard order.
+// InputsReply lists the requested outputs of a stage, in shard order.
 type InputsReply struct{ Inputs []task.Input }
 
-// StateGetRequest reads a key from the state that a job's shards share. The responding node must know the caller's lease.
+// StateGetRequest reads a key from the state that a job's shards share. A node answers only if it knows the caller's lease.
 type StateGetRequest struct {
 	Job   task.JobID
 	Token task.Token
@@ -150,8 +153,8 @@ type ProgressRequest struct {
 	Text  string
 }
 
-// RangeRequest asks which range of items a running shard should process. It can also report a cursor, from which on the task has started no
-// item. The leader may then move those items to a new shard.
+// RangeRequest asks which range of items a running shard should process. The optional Cursor says that the task has not started
+// that item or any later one. The leader may then move those items to a new shard.
 type RangeRequest struct {
 	Ref       task.ShardRef
 	Token     task.Token
@@ -163,10 +166,10 @@ type RangeRequest struct {
 // RangeReply has the range of items that the shard should process from now on.
 type RangeReply struct{ Range task.ShardRange }
 
-// SpecRequest fetches a job's spec; workers cache it by job.
+// SpecRequest fetches a job spec (the parsed job file). Workers cache the result for each job.
 type SpecRequest struct{ Job task.JobID }
 
-// SpecReply has the canonical JSON of a job's spec.
+// SpecReply has a parsed job file in canonical JSON.
 type SpecReply struct {
 	Name string
 	JSON []byte
@@ -179,8 +182,8 @@ type APIRequest struct {
 	Header     map[string]string
 	Body       []byte
 	By         string // the caller's name, for the audit log
-	// Role is the caller's role according to the forwarding member. Client is the client's id, or "" for that member's
-	// owner. ClientKey is the hash of the client's key. The leader checks both against its own ledger.
+	// These fields identify the caller as the forwarding member saw it, and the leader verifies them again. Client is the
+	// client's id, or "" for the owner of the forwarding machine. ClientKey is the hash of the client's public key.
 	Role, Client string
 	ClientKey    []byte
 }
@@ -199,8 +202,8 @@ type LogRequest struct {
 	Stream    string // "stdout" or "stderr"; empty means both, interleaved
 	From      int64  // the byte offset at which to start reading
 	Limit     int
-	Tail      int         // if positive, return this many lines from the end instead
-	To        int64       // the byte offset at which the tail ends; 0 means the end of the log
+	Tail      int         // if positive, return this many lines from the end of the log
+	To        int64       // with Tail, the byte offset to treat as the end of the log; 0 means the real end
 	Times     string      // if set, prefix each line with its time in this zone, such as "Z" or "+01:00"
 	Hold      task.Millis // how long to wait for new output if the attempt is still running
 }
@@ -221,7 +224,7 @@ type CopyLogRequest struct{ Parts []task.LogPart }
 // CopyLogReply has, for each part, the number of bytes that the receiver now stores. The sender continues from there.
 type CopyLogReply struct{ Sizes []int64 }
 
-// SearchLogsRequest searches the output of some attempts of one node for a text, ignoring case.
+// SearchLogsRequest searches for a text, ignoring case, in the output of attempts that ran on one node.
 type SearchLogsRequest struct {
 	Node       task.NodeID // the node that ran the attempts
 	Executions []task.ExecutionID

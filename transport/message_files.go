@@ -33,7 +33,7 @@ type FileInput struct {
 	Saved   bool          // an earlier attempt of the same shard saved the file, so the task may modify it
 }
 
-// ResultsRequest records a shard's result files in the ledger, if the sender still holds the lease.
+// ResultsRequest asks the leader to record a shard's result files, if the sender still holds the lease.
 type ResultsRequest struct {
 	Ref     task.ShardRef
 	Token   task.Token
@@ -48,7 +48,7 @@ type KeepersRequest struct{ Job task.JobID }
 // KeepersReply lists all other machines, starting with the best choice for a second copy.
 type KeepersReply struct{ Keepers []Keeper }
 
-// Keeper is a machine that could store a copy of files.
+// Keeper is a machine that could store the second copy of a job's files.
 type Keeper struct {
 	ID      task.NodeID
 	Name    string
@@ -56,7 +56,7 @@ type Keeper struct {
 	Removed bool
 }
 
-// NeededRequest asks which files the cluster needs. With Sure, the leader first proves that it still leads.
+// NeededRequest asks the leader which files the cluster still needs. If Sure is set, the leader first confirms its leadership.
 type NeededRequest struct {
 	Sums []task.Sum
 	Sure bool

@@ -12,25 +12,26 @@ const (
 	MethodRejoin Method = "rejoin" // asks the leader for a new identity after the caller has lost its Raft log
 	MethodProbe  Method = "probe"  // asks a member whether it can connect to the caller
 	MethodDoctor Method = "doctor" // asks a member to run its health checks
-	// MethodHistory asks a member for its generation and the end of its log. Members of any generation may call it.
+	// MethodHistory asks a member for its cluster generation and last Raft entry. Even a node that missed a recovery may call it.
 	MethodHistory Method = "history"
-	// MethodDigest lets the leader compare the hash of its ledger with that of another member.
+	// MethodDigest lets the leader compare a hash of its replicated state with that of another member.
 	MethodDigest Method = "digest"
 	// MethodNotify asks a member to send a notification to a service that the leader cannot reach.
 	MethodNotify Method = "notify"
 )
 
-// NotifyRequest asks a member to deliver a notification, identified by its number in the ledger.
+// NotifyRequest asks a member to deliver the notification with the given number.
 type NotifyRequest struct{ Number uint64 }
 
-// DigestRequest asks for the digest of the ledger after the first command at or after Index. If Digest is set, the request instead delivers
-// the leader's digest for exactly that entry.
+// DigestRequest asks a member to hash its replicated state once it has applied the first command at or after Raft index Index. If
+// Digest is set, the member instead compares it with its own hash for that index.
 type DigestRequest struct {
 	Index  uint64
 	Digest string
 }
 
-// DigestReply answers a DigestRequest. Digest is "" if the entry was already applied or did not arrive in time.
+// DigestReply has the hash of a member's state at a Raft index. Digest is "" if the member was past that index or did not reach
+// it in time.
 type DigestReply struct {
 	Index  uint64
 	Digest string
@@ -39,7 +40,7 @@ type DigestReply struct {
 // HistoryRequest asks a member for its cluster generation and the position of its last Raft log entry.
 type HistoryRequest struct{}
 
-// HistoryReply answers a HistoryRequest.
+// HistoryReply describes a member's cluster and the end of its Raft log.
 type HistoryReply struct {
 	Cluster identity.ClusterInfo
 	Member  bool // the responding node knows the caller as a member
@@ -49,27 +50,28 @@ type HistoryReply struct {
 	Gone                []task.NodeID // the machines that have left or were removed, according to the responding node
 }
 
-// TwinRequest asks a member at which addresses it knows the calling node. If another machine is there, somebody has copied the data folder.
+// TwinRequest asks a member which addresses it has for the caller's node id. Another machine with that id reveals a copied data
+// folder.
 type TwinRequest struct {
 	Addrs []string // the caller's own addresses
 }
 
-// TwinReply answers a TwinRequest.
+// TwinReply helps a node to find out whether another machine uses its id.
 type TwinReply struct {
 	Addrs []string // the addresses that gossip has for the caller's id; empty if that id is not alive
-	Same  bool     // the answering node has the caller's id
-	Out   bool     // the responding duplicate has already stopped taking part in the cluster
+	Same  bool     // the responding node itself uses the caller's node id
+	Out   bool     // the responding node shares the caller's id, but has stopped taking part in the cluster
 }
 
 // ProbeRequest asks a member to test its connection to the caller. The member uses its own address book, so a caller cannot make it dial
 // arbitrary addresses.
 type ProbeRequest struct{}
 
-// ProbeReply answers a ProbeRequest.
+// ProbeReply says whether a member can reach the caller over TCP and UDP.
 type ProbeReply struct {
 	TCP       []ProbedAddr
 	Disk      task.DiskTrouble // the result of a disk check made for this request
-	Sent, Got int              // the number of UDP pings sent to the caller and answered; 0 if gossip does not know the caller
+	Sent, Got int              // UDP pings sent to the caller, and responses received; both 0 if gossip does not know the caller
 }
 
 // ProbedAddr is the result of dialling one of the caller's addresses. Err is empty on success.
@@ -78,11 +80,11 @@ type ProbedAddr struct{ Addr, Err string }
 // DoctorRequest asks a member to check its machine and its connections to the others.
 type DoctorRequest struct{}
 
-// DoctorReply answers a DoctorRequest.
+// DoctorReply has the results of a member's health checks.
 type DoctorReply struct{ View task.DoctorView }
 
-// RejoinRequest asks to replace the caller's id because it has lost its Raft log. Under the old id, its votes could contradict entries that
-// it had acknowledged.
+// RejoinRequest asks for a new node id for a caller that has lost its Raft log. Under the old id, the node could help to elect a
+// leader that lacks entries which the node had acknowledged.
 type RejoinRequest struct {
 	CSR   string        // the certificate request for the new identity, in PEM format
 	Info  task.NodeInfo // the node's description, with its new id
@@ -93,10 +95,10 @@ type RejoinRequest struct {
 // SleepRequest tells the leader that the caller's machine is going to sleep. The node gets no work until it registers again.
 type SleepRequest struct {
 	Incarnation uint64
-	// Vote means that the node only gives up its vote for now, because it is still stopping tasks.
+	// Vote asks the leader only to take away the node's Raft vote. The node stays online, because it is still stopping tasks.
 	Vote bool
-	// Holding lists the leases of attempts that are still running or not yet reported. The leader frees the node's other leases, whose
-	// assignments never arrived.
+	// Holding lists the leases of attempts that are still running or not yet reported. The leader frees any other leases that it
+	// has granted to the node, because the node never received them.
 	Holding wire.Tokens
 }
 

@@ -32,7 +32,7 @@ type MuxLimits struct {
 	Members, PerMember            int
 }
 
-// DefaultMuxLimits stay far below the number of files that a process may have open.
+// DefaultMuxLimits returns connection limits that stay far below a process's limit on open files.
 func DefaultMuxLimits() MuxLimits {
 	return MuxLimits{Handshakes: 256, HandshakesPerAddr: 64, Anonymous: 128, AnonymousPerAddr: 32, Clients: 512, PerClient: 128, Members: 1024, PerMember: 128}
 }
@@ -120,7 +120,7 @@ func (m *Mux) Run(ctx context.Context) error {
 			m.Log.Warn("cannot accept a connection", "error", err)
 			bell.Sleep(ctx, m.Clock, acceptPause)
 		case ctx.Err() == nil:
-			return fmt.Errorf("cluster port: %w", err)
+			return fmt.Errorf("accept connections on the cluster port: %w", err)
 		}
 	}
 	return nil

@@ -121,7 +121,7 @@ func TestGarbageIsClosedQuietly(t *testing.T) {
 	dial(t, a, b.id, transport.ALPNRaft)
 }
 
-// Half a handshake, and none at all, end after HandshakeTimeout.
+// A connection is closed after HandshakeTimeout if its handshake is incomplete or has not begun.
 func TestHandshakeHasADeadline(t *testing.T) {
 	l := newLAN(t, "home")
 	clock := newHandClock()

@@ -8,16 +8,16 @@ import (
 )
 
 const (
-	// inFlightTime sizes the TCP send buffer, which holds as much data as the connection sends in this time. Linux doubles the size.
+	// The TCP send buffer is sized to hold the data that the connection sends in inFlightTime. Linux doubles the requested size.
 	inFlightTime = 25 * time.Millisecond
 	minInFlight  = 16 << 10
 	maxInFlight  = 256 << 10
 	paceEvery    = 50 * time.Millisecond
 )
 
-// pacedConn is a connection that may carry large files. TCP would fill the buffer of a slow router with a second of data, and Raft's
-// heartbeats would wait behind it until the cluster has lost its leader. So the send buffer follows the speed of the connection. Connections
-// that share a link each get less of its speed, so that together they delay a heartbeat no more than one does.
+// pacedConn is a TCP connection that sizes its send buffer in proportion to its measured speed. Otherwise a large file would fill
+// the queue of a slow router, and delay Raft's heartbeats until the cluster loses its leader. Several connections on one link
+// cause no more delay than one, because each is slower and so has a smaller buffer.
 type pacedConn struct {
 	*net.TCPConn
 	clock task.Clock

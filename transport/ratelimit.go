@@ -55,7 +55,7 @@ type RateLimit struct {
 	Clock  task.Clock
 
 	mu      sync.Mutex
-	since   time.Duration // when the current period began, on the awake clock
+	since   time.Duration // when the current rate limit period began, by Clock.Awake
 	allowed int
 	dropped int
 }

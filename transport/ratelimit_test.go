@@ -19,7 +19,7 @@ type steppedClock struct {
 
 func (c *steppedClock) Awake() time.Duration { return c.awake }
 
-// TestRateLimitedLogDropsExcessLines: a flood of lines costs a few a minute, and the next one says how many were left out.
+// Only a few lines a minute are logged during a flood. The next logged line says how many were dropped.
 func TestRateLimitedLogDropsExcessLines(t *testing.T) {
 	var out bytes.Buffer
 	clock := &steppedClock{memnet.NewClock(), 0}

@@ -52,7 +52,7 @@ type Handler interface {
 	ServeCall(ctx context.Context, from task.NodeID, method Method, body []byte) (reply any, err error)
 }
 
-// Answer decodes the request of one call and answers it with f, a method of s.
+// Answer decodes the body of an RPC request, passes it to the method f of s, and returns the method's reply.
 func Answer[S, Q, R any](ctx context.Context, s S, from task.NodeID, body []byte, f func(S, context.Context, task.NodeID, *Q) (*R, error)) (any, error) {
 	q := new(Q)
 	if err := Decode(body, q); err != nil {
@@ -77,22 +77,23 @@ func (f HandlerFunc) ServeCall(ctx context.Context, from task.NodeID, method Met
 // nodes from before and after a recovery never work together.
 type GenerationKeeper interface {
 	Generation() uint64
-	// OtherGeneration is called for each request from another generation of the cluster. It must not block.
+	// OtherGeneration is called when a request shows that one of the two nodes missed a cluster recovery. It must not block.
 	OtherGeneration(from task.NodeID, generation uint64)
 }
 
 const headerGeneration = "Lanjobs-Generation"
 
-// acrossGenerations reports whether a method may be called by nodes of any cluster generation.
+// acrossGenerations reports whether a call is allowed even if one of the two nodes has missed a cluster recovery.
 func acrossGenerations(m Method) bool { return m == MethodHistory || m == MethodTwin }
 
-// generationOf reads the sender's generation from a header. A missing header means the first generation.
+// generationOf reads the sender's cluster generation from an HTTP header. A missing header means that the cluster was never
+// recovered.
 func generationOf(h http.Header) uint64 {
 	n, _ := strconv.ParseUint(h.Get(headerGeneration), 10, 64)
 	return n
 }
 
-// checkGeneration refuses a request from a node of another cluster generation.
+// checkGeneration refuses a request if the caller or this node has missed a cluster recovery.
 func (s callServer) checkGeneration(w http.ResponseWriter, from task.NodeID, r *http.Request, method Method) error {
 	k, ok := s.handler.(GenerationKeeper)
 	if !ok {
@@ -116,7 +117,7 @@ func setGeneration(h http.Header, generation uint64) {
 	h.Set(headerGeneration, strconv.FormatUint(generation, 10))
 }
 
-// checkResponse rejects any response from a node of another cluster generation.
+// checkResponse rejects a response if its sender or this node has missed a cluster recovery.
 func (c *Client) checkResponse(to task.NodeID, method Method, h http.Header) error {
 	there := generationOf(h)
 	wrong := identity.CheckGeneration(c.Generation, there)

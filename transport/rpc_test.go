@@ -20,7 +20,7 @@ import (
 	"lanjobs/transport/memnet"
 )
 
-// serveCalls answers calls at a station.
+// serveCalls serves RPC calls on a test node.
 func serveCalls(t testing.TB, s *station, h transport.Handler) {
 	ln := s.mux.Open(transport.ALPNRPC)
 	ctx, cancel := context.WithCancel(context.Background())
@@ -40,7 +40,7 @@ func (s *station) client(t testing.TB, local transport.Handler) *transport.Clien
 	return c
 }
 
-// echo answers a report with what it was asked, and who asked.
+// echo answers a LogRequest with the caller's id, the method and the requested stream.
 func echo(_ context.Context, from task.NodeID, method transport.Method, body []byte) (any, error) {
 	var q transport.LogRequest
 	if err := transport.Decode(body, &q); err != nil {
@@ -271,7 +271,7 @@ func TestDroppedPeerIsDialledAnew(t *testing.T) {
 	}
 }
 
-// A peer that has gone to sleep answers no pings: its calls end without a deadline of their own.
+// Calls to a sleeping peer end even without a deadline, because the peer answers no pings.
 func TestSleepingPeerIsNoticed(t *testing.T) {
 	for _, asleep := range []bool{true, false} {
 		synctest.Test(t, func(t *testing.T) {
@@ -307,7 +307,7 @@ func TestSleepingPeerIsNoticed(t *testing.T) {
 				}
 			}
 			select {
-			case <-h.ended: // the serving side has noticed too
+			case <-h.ended: // the server has also noticed the dead connection
 			case <-time.After(time.Minute):
 				if asleep {
 					t.Error("a parked call is held for a sleeping peer for ever")

@@ -54,7 +54,7 @@ func TestAnotherNodeAtTheAddressIsRefused(t *testing.T) {
 	}
 	_ = conn.Close()
 
-	// The right address beside the wrong one is found.
+	// The dial succeeds if the address book has the right address after the wrong one.
 	countAt(t, b.mux.Open(transport.ALPNRaft))
 	l.move(b.id, c.addr, b.addr)
 	if conn := dial(t, a, b.id, transport.ALPNRaft); transport.PeerID(conn) != b.id {
@@ -105,7 +105,7 @@ func refusingAddr(t *testing.T) string {
 	return ln.Addr().String()
 }
 
-// The second address does not wait for the first to be given up.
+// The second address is dialled before the dial to the first one times out.
 func TestAddressesAreDialledInParallel(t *testing.T) {
 	l := newLAN(t, "home")
 	clock := newHandClock()
@@ -176,7 +176,7 @@ func TestSilentAddressTimesOut(t *testing.T) {
 	}
 }
 
-// Clocks that are off by more than a year, on one side or on both in opposite directions, and a dead battery.
+// Nodes can connect even if their clocks are wrong by more than a year, or were reset to 1970.
 func TestWrongClocksDoNotMatter(t *testing.T) {
 	const year = 400 * 24 * time.Hour
 	since1970 := time.Since(time.Unix(0, 0))
@@ -234,7 +234,7 @@ func TestCACanBeReplaced(t *testing.T) {
 		}
 	}
 	both := next.CertPEM() + l.ca.CertPEM()
-	reissue(b, both) // b is the first; a still has the old certificate and knows only the old authority
+	reissue(b, both) // node b switches first; node a still trusts only the old CA
 	conn, err := b.dialer.Dial(t.Context(), a.id, transport.ALPNRaft)
 	if !errors.Is(err, identity.ErrWrongCluster) && !errors.Is(err, transport.ErrNotRunning) {
 		t.Errorf("a knows the new authority before it was told: %v, %v", conn, err)

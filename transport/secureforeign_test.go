@@ -158,7 +158,7 @@ func removedIsPutOut(t *testing.T, alpn string) {
 		}
 	}
 
-	// The removed node learns why; whether it knows of its removal itself or not.
+	// A removed node that dials a member is told that it was removed.
 	_, err := a.dialer.Dial(t.Context(), b.id, alpn)
 	var refusal *transport.Refusal
 	if !errors.As(err, &refusal) || !errors.Is(err, transport.ErrRemoved) || refusal.By != b.id {
@@ -167,7 +167,7 @@ func removedIsPutOut(t *testing.T, alpn string) {
 	if _, err := b.dialer.DialAddr(t.Context(), a.addr, alpn); !errors.Is(err, transport.ErrRemoved) {
 		t.Errorf("dial of the removed node's address: %v, want ErrRemoved", err)
 	}
-	l.move(a.id, refusingAddr(t)) // nothing is dialled
+	l.move(a.id, refusingAddr(t)) // a real dial would now fail with a different error
 	if _, err := b.dialer.Dial(t.Context(), a.id, alpn); !errors.Is(err, transport.ErrRemoved) {
 		t.Errorf("dial of the removed node: %v, want ErrRemoved", err)
 	}
@@ -209,7 +209,7 @@ func TestIssueSignsOnlyForNodes(t *testing.T) {
 	if tlsPair(t, a).Leaf.IsCA {
 		t.Error("a node's certificate is an authority's")
 	}
-	// The key of a request is told apart from that of another, and is the same again for the same node.
+	// Certificate requests of one node have the same key hash, and those of different nodes do not.
 	h1, _ := identity.CSRKeyHash(csr)
 	again, _ := i.CSR()
 	h2, _ := identity.CSRKeyHash(again)

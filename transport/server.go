@@ -182,7 +182,7 @@ func (s callServer) serve(w http.ResponseWriter, r *http.Request) ([]byte, error
 	method, ok := strings.CutPrefix(r.URL.Path, pathCalls)
 	switch {
 	case from == "":
-		return nil, task.NewProblem(task.ErrNotAllowed, "a call needs a node's certificate.", "")
+		return nil, task.NewProblem(task.ErrNotAllowed, "calls between nodes need a node's certificate.", "")
 	case !ok || r.Method != http.MethodPost:
 		return nil, task.NewProblem(task.ErrInvalid, "not a valid request between nodes: "+r.Method+" "+r.URL.Path, "")
 	}
@@ -214,7 +214,7 @@ func readMessage(r io.Reader, size int64) ([]byte, error) {
 		return nil, tooLarge(fmt.Sprintf("a message of %d bytes", size))
 	}
 	var b bytes.Buffer
-	b.Grow(int(min(max(size, 0), maxPreallocated)) + bytes.MinRead) // the sender may announce more than it sends
+	b.Grow(int(min(max(size, 0), maxPreallocated)) + bytes.MinRead) // do not trust Content-Length with a large allocation
 	if _, err := b.ReadFrom(io.LimitReader(r, MaxMessageBytes+1)); err != nil {
 		return nil, err
 	}

@@ -23,8 +23,8 @@ import (
 var (
 	// ErrNoNode means that no node listens on the socket.
 	ErrNoNode = errors.New("no node is running on this machine")
-	// ErrSocketPermission means that the node here belongs to another user.
-	ErrSocketPermission = errors.New("the node here belongs to another user")
+	// ErrSocketPermission means that the node on this machine belongs to another user.
+	ErrSocketPermission = errors.New("the node on this machine belongs to another user")
 )
 
 const (
@@ -58,7 +58,8 @@ func ListenSocket(ctx context.Context, dataDir string) (net.Listener, error) {
 	if err := identity.MakeFolder(filepath.Dir(path)); err != nil {
 		return nil, fmt.Errorf("open the node's socket: %w", err)
 	}
-	// The check in DialSocket is not enough. It reports a missing folder as "no node", and an attacker could recreate the folder right after.
+	// DialSocket checks the folder too, but treats a missing one as "no node". An attacker could create the folder right after
+	// that check.
 	if err := checkSocketFolder(filepath.Dir(path)); err != nil {
 		return nil, fmt.Errorf("open the node's socket: %w", err)
 	}

@@ -51,7 +51,7 @@ func TestSocketOfAnotherUser(t *testing.T) {
 	}
 	for _, dir := range []string{closed, open} {
 		apiNode(t, dir, answers200)
-		if err := os.Chmod(transport.SocketPath(dir), 0o666); err != nil { // an impostor would leave it open
+		if err := os.Chmod(transport.SocketPath(dir), 0o666); err != nil { // an attacker would let everybody connect to the socket
 			t.Fatal(err)
 		}
 		cmd := exec.Command(binary, "-test.run=^TestSocketOfAnotherUser$", "-test.v")

@@ -16,7 +16,7 @@ func checkSocketFolder(dir string) error {
 		return ErrNoNode
 	}
 	if who := identity.SharedWith(dir); len(who) > 0 {
-		return fmt.Errorf("%w: %s is open to %s", ErrSocketPermission, dir, strings.Join(who, ", "))
+		return fmt.Errorf("%w: folder %s is accessible to %s", ErrSocketPermission, dir, strings.Join(who, ", "))
 	}
 	return nil
 }

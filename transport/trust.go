@@ -27,7 +27,8 @@ type Trust struct {
 	clock   task.Clock
 	now     atomic.Pointer[identity.Credentials] // loaded for each handshake, so that the certificates can be replaced at run time
 
-	// These sets hold the TCP connections below TLS. Closing a TLS connection sends a last message, which blocks if the peer is away.
+	// These sets hold the underlying TCP connections. Closing a TLS connection sends a message, which can block if the peer is
+	// unreachable.
 	nodes, clients ConnSet
 }
 
@@ -41,7 +42,8 @@ func NewTrust(i *identity.Identity, clock task.Clock, removed func(task.NodeID) 
 	return t, t.Use(i)
 }
 
-// Use replaces the certificate and the authorities for future handshakes. Open connections stay.
+// Use replaces this node's certificate and the trusted CA certificates for future handshakes. It does not affect open
+// connections.
 func (t *Trust) Use(i *identity.Identity) error {
 	c, err := i.Credentials()
 	if err != nil {
@@ -58,11 +60,12 @@ func (t *Trust) Self() task.NodeID { return t.now.Load().Self }
 // then call CloseNode. In this order no connection is missed.
 func (t *Trust) CloseNode(id task.NodeID) { t.nodes.CloseNode(id) }
 
-// CloseClients closes all connections of removed clients. The removal must already be in the ledger, so that requests on new connections
-// are refused.
+// CloseClients closes all connections of removed clients. Call it after the removal has been applied to the cluster's state, so
+// that a client that reconnects is refused.
 func (t *Trust) CloseClients(gone func(id string) bool) { t.clients.closeIf(gone) }
 
-// admit tracks a node's connection and then checks whether the node was removed. CloseNode relies on this order.
+// admit tracks a node's connection and then refuses it if the node was removed. In this order, a concurrent CloseNode cannot miss
+// it.
 func (t *Trust) admit(l *link, id task.NodeID) error {
 	l.node = id
 	t.nodes.add(l, string(id))
@@ -94,7 +97,7 @@ func (t *Trust) serverConfig() *tls.Config {
 					return c, nil
 				}
 			}
-			// The list of authorities keeps a browser from offering its owner's other certificates.
+			// Name the cluster's CA, so that a browser does not offer its user's unrelated client certificates.
 			c.NextProtos, c.ClientAuth, c.ClientCAs = []string{alpnHTTP2, alpnHTTP1}, tls.RequestClientCert, now.Roots
 			return c, nil
 		},

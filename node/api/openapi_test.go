@@ -105,8 +105,8 @@ func (s *schemas) named(name string) object {
 	return object{"$ref": "#/components/schemas/" + name}
 }
 
-// operation describes a route. Its text names the types of its body and its answer.
-func (s *schemas) operation(rt route, text string) object {
+// operation describes a route. In text, "Takes a T" names the type of the request body, and "Returns a T" that of the response.
+func (s *schemas) operation(t *testing.T, rt route, text string) object {
 	content := func(kind string, schema object) object { return object{kind: object{"schema": schema}} }
 	params, done := []object{}, object{"description": "done"}
 	for _, m := range regexp.MustCompile(`\{(\w+)`).FindAllStringSubmatch(rt.pattern, -1) {
@@ -117,16 +117,17 @@ func (s *schemas) operation(rt route, text string) object {
 	}
 	op := object{"description": text, "x-role": rt.role, "parameters": params,
 		"responses": object{"2XX": done, "default": object{"description": "refused", "content": content(typeProblem, s.named("Problem"))}}}
-	for _, m := range regexp.MustCompile(`\b([A-Z]\w+)(\[[\w.]+\])?`).FindAllStringSubmatch(text, -1) {
-		e, _ := parser.ParseExpr(m[0])
-		switch name := m[1]; {
-		case s.types[name] == nil || name == "BackupHead":
-		case name == "Spec" && rt.body > 0:
-			op["requestBody"] = object{"content": object{transport.ContentTypeSpec: object{"schema": s.of(e)}, "application/yaml": object{}}}
-		case strings.HasSuffix(name, "Body") || name == "PairDecision":
-			op["requestBody"] = object{"content": content(typeJSON, s.of(e))}
-		case done["content"] == nil:
+	for _, m := range regexp.MustCompile(`(Takes|Returns) an? (?:task\.)?(([A-Z]\w+)(?:\[[\w.]+\])?)`).FindAllStringSubmatch(text, -1) {
+		e, _ := parser.ParseExpr(m[2])
+		switch verb, name := m[1], m[3]; {
+		case s.types[name] == nil:
+			t.Errorf("the description of %s names the unknown type %s", rt.pattern, name)
+		case verb == "Returns":
 			done["content"] = content(typeJSON, s.of(e))
+		case name == "Spec":
+			op["requestBody"] = object{"content": object{transport.ContentTypeSpec: object{"schema": s.of(e)}, "application/yaml": object{}}}
+		default:
+			op["requestBody"] = object{"content": content(typeJSON, s.of(e))}
 		}
 	}
 	return op
@@ -140,14 +141,14 @@ func TestOpenAPIDescribesTheAnswers(t *testing.T) {
 	c, s, paths := busy(t), readTypes(t), map[string]object{}
 	for _, rt := range c.api.routes() {
 		method, path, _ := strings.Cut(rt.pattern, " ")
-		row := regexp.MustCompile(`(?m)^//\t` + method + ` +` + regexp.QuoteMeta(path) + `(?:\?\S+)?( .*)?$`).FindSubmatch(list)
+		row := regexp.MustCompile(`(?m)^//\t` + method + ` +` + regexp.QuoteMeta(path) + `(?:\?\S+)?( .*(?:\n//\t .*)*)`).FindSubmatch(list)
 		if row == nil {
 			t.Fatalf("transport/api.go does not list %s", rt.pattern)
 		}
 		if paths[path] == nil {
 			paths[path] = object{}
 		}
-		paths[path][strings.ToLower(method)] = s.operation(rt, strings.TrimSpace(string(row[1])))
+		paths[path][strings.ToLower(method)] = s.operation(t, rt, strings.Join(strings.Fields(strings.ReplaceAll(string(row[1]), "\n//", "")), " "))
 	}
 	text, _ := json.Marshal(object{"openapi": "3.1.0", "info": object{"title": "lanjobs", "version": "1"}, "paths": paths, "security": []object{{"login": []string{}}},
 		"components": object{"schemas": s.used, "securitySchemes": object{"login": object{"type": "mutualTLS", "description": "lanjobs login MACHINE --pem DIR"}}}})

@@ -64,9 +64,10 @@ func (s *Store) Clean(ctx context.Context) error {
 	return s.clean(ctx, reserve(total)-free)
 }
 
-// clean deletes unneeded files, least recently used first. The argument short is the number of bytes that it should free at least.
+// clean deletes unneeded files, least recently used first. It tries to free at least the given number of bytes.
 func (s *Store) clean(ctx context.Context, short int64) error {
-	// Keep files that are reserved after this moment. A job may start to need such a file after the leader has reported it as unneeded.
+	// Note the time, and keep every file whose reservation ends later. Otherwise a file could be deleted although a job began to
+	// need it just after the leader reported it as unneeded.
 	asked := s.cfg.Clock.Awake()
 	idle := func(e *entry) bool { return e.pins == 0 && !e.writing && e.promised <= asked }
 	cache := map[task.Sum]entry{}
@@ -91,8 +92,8 @@ func (s *Store) clean(ctx context.Context, short int64) error {
 			delete(cache, sum)
 		}
 	}
-	// The first answer may have come from a deposed leader, so ask again with a leadership check. The check costs a Raft log entry, so it is
-	// done only just before files are deleted.
+	// The list of needed files may have come from a deposed leader. Ask again, and make the leader confirm its leadership. This
+	// costs a Raft log entry, so it is done only just before files are deleted.
 	if err := s.dropNeeded(ctx, cache, true); err != nil {
 		return err
 	}

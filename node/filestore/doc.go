@@ -3,8 +3,8 @@
 //
 // # When something fails
 //
-//	process killed, power cut    SUM.part stays, and the next Begin continues it. A file gets its name only after it was checked and synced.
-//	a task writes to its input   the time of the file has changed, so the file is read again before its next use, and deleted if it differs
+//	process killed, power cut    the partial file stays and can be resumed; a file gets its final name only after it is verified and synced
+//	a task writes to its input   the modification time changes, so the file is verified before its next use, and deleted if it is corrupt
 //	disk nearly full             files that nobody needs are deleted; if that is not enough, the error is a *NoRoomError
 //	no leader                    nothing is deleted
 package filestore

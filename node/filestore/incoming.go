@@ -118,8 +118,8 @@ func (s *Store) added(sum task.Sum, size int64) {
 	s.update(sum, func(e *entry) { e.size, e.whole, e.used = size, true, s.cfg.Clock.Awake() })
 }
 
-// Add stores a local file. The caller must have computed its checksum and pinned it. If the file will never be written again, the caller may
-// pass its path, so that Add can create a hard link instead of a copy.
+// Add stores a local file. The caller must have computed the checksum and called Pin to prevent deletion. If the file will never
+// be written again, the caller may pass its path, so that Add can create a hard link instead of a copy.
 func (s *Store) Add(ctx context.Context, f task.File, file *os.File, path string) error {
 	if s.Has(ctx, f.Sum) {
 		return nil

@@ -40,8 +40,8 @@ type entry struct {
 	size     int64
 	whole    bool
 	writing  bool          // the file is being written or deleted
-	pins     int           // the number of users that protect the file from deletion
-	used     time.Duration // when the file was last used, on the awake clock
+	pins     int           // a reference count; the file is not cleaned up while it is above 0
+	used     time.Duration // when the file was last used, by Clock.Awake
 	promised time.Duration // the file is not deleted before this time
 }
 
@@ -64,8 +64,8 @@ func Open(cfg Config) (*Store, error) {
 	for _, file := range list {
 		name, part := strings.CutSuffix(file.Name(), partSuffix)
 		if info, err := file.Info(); err == nil && task.Sum(name).Valid() && s.entries[task.Sum(name)] == nil {
-			// Protect the file for a while, because it may have been reserved before the restart. Also treat it as long unused, or a machine
-			// that restarts every day would never clean up.
+			// Reservations are lost in a restart, so protect every file from deletion for a while. Also mark the file as long
+			// unused, or files would never expire on a machine that restarts every day.
 			s.entries[task.Sum(name)] = &entry{size: info.Size(), whole: !part, used: now - cacheFor, promised: now + PromiseFor}
 		}
 	}
@@ -193,11 +193,11 @@ func (s *Store) Pin(sums ...task.Sum) (unpin func()) {
 	return func() { count(-1) }
 }
 
-// PromiseFor is how long a reserved file is kept even though the ledger does not refer to it. The reference is normally committed within
-// seconds.
+// PromiseFor is how long a reserved file is protected from deletion. It covers the time until the replicated ledger records that
+// a job needs the file, which is normally seconds.
 const PromiseFor = 10 * time.Minute
 
-// Promise reserves stored files, so that they are not deleted for some minutes. Call it before recording the files in the ledger.
+// Promise protects files from deletion for some minutes. Call it before recording the files in the replicated ledger.
 func (s *Store) Promise(sums ...task.Sum) {
 	now := s.cfg.Clock.Awake()
 	for _, sum := range sums {

@@ -54,7 +54,7 @@ func put(s *Store, content string, upTo int) error {
 	return in.Commit(context.Background(), SumOfText(content))
 }
 
-func TestFileGetsItsNameOnlyWithTheRightSum(t *testing.T) {
+func TestFileIsStoredOnlyWithTheRightChecksum(t *testing.T) {
 	content := "begin" + string(zeros[:]) + string(zeros[5:]) + "middle" + string(zeros[6:]) + string(zeros[:])
 	sum := SumOfText(content)
 	for _, cut := range []int{3, 2 * blockSize, len(content) - 1} {

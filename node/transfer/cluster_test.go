@@ -24,7 +24,7 @@ import (
 	"lanjobs/transport/memnet"
 )
 
-// rate is how fast machines send in these tests, so that a film takes four seconds of virtual time.
+// rate is the upload speed in these tests. Sending the test file takes four seconds of virtual time.
 const rate = largeTransfer / 4
 
 var film = strings.Repeat("0123456789abcde\n", largeTransfer/16)
@@ -57,7 +57,7 @@ func check(t *testing.T, err error) {
 	}
 }
 
-// onLAN runs a test with a machine for each letter.
+// onLAN runs a test on a simulated network. Each of the letters names one machine.
 func onLAN(t *testing.T, letters string, test func(*testing.T, *lan)) {
 	synctest.Test(t, func(t *testing.T) {
 		l := &lan{t: t, net: memnet.New(), machines: map[task.NodeID]*machine{}, away: map[task.NodeID]string{}}
@@ -154,7 +154,7 @@ func (l *lan) store(name, content string, on ...task.NodeID) task.File {
 	return f
 }
 
-// offer makes an original film on machine a the input of all attempts, and returns its path.
+// offer shares the test file from a folder on machine a, makes it the input of all attempts, and returns its path.
 func (l *lan) offer() string {
 	dir := l.t.TempDir()
 	check(l.t, os.WriteFile(filepath.Join(dir, "film"), []byte(film), 0o600))
@@ -184,7 +184,7 @@ func (l *lan) ends(id task.NodeID, end task.End, wait task.Millis, words string)
 	}
 }
 
-// copies returns the machines whose disks have the film under its final name.
+// copies returns the machines that have a complete copy of the test file on disk.
 func (l *lan) copies() (on []task.NodeID) {
 	for _, id := range slices.Sorted(maps.Keys(l.machines)) {
 		if got, err := os.ReadFile(filepath.Join(l.machines[id].dir, string(filestore.SumOfText(film)))); string(got) == film {

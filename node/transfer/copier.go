@@ -14,8 +14,8 @@ import (
 	"lanjobs/transport"
 )
 
-// retryCopyFor is how long a failing backup copy is retried while the leader still considers the target machine online. The leader needs a
-// minute to notice that a machine is off.
+// retryCopyFor is how long to keep trying to copy a file to a machine that fails but is still listed as online. The leader needs
+// a minute to notice that a machine is off.
 const retryCopyFor = 90 * time.Second
 
 // copier makes sure that every file that a job needs is stored on two machines.
@@ -52,7 +52,7 @@ func (c *copier) copy(ctx context.Context, job task.JobID, files []task.File) (k
 			if err == nil {
 				return k.ID, "", nil
 			}
-			problem, retryable = k.Name+" cannot take a copy: "+err.Error(), retryable || !errors.Is(err, task.ErrTooLarge)
+			problem, retryable = k.Name+" cannot store a second copy: "+err.Error(), retryable || !errors.Is(err, task.ErrTooLarge)
 		}
 		giveUp = cmp.Or(giveUp, c.Clock.Awake()+retryCopyFor)
 		if !retryable || c.Clock.Awake() >= giveUp || !c.pause(ctx, time.Second) {
@@ -70,7 +70,7 @@ func (c *copier) askToKeep(ctx context.Context, id task.NodeID, files []task.Fil
 	defer cancel()
 	watching.Go(func() {
 		for c.pause(ctx, retryFor) {
-			keepers, _ := c.keepers(ctx, "") // if no leader responds, keep waiting for the copy
+			keepers, _ := c.keepers(ctx, "") // without a leader, assume that the target machine is still online
 			if isAway(keepers, id) {
 				cancel()
 			}

@@ -90,7 +90,7 @@ func (f *fetcher) fetch(ctx context.Context, files []task.File, m *meter) error 
 			if failed == nil || isLocalDiskError(failed) || errors.Is(failed, filestore.ErrWrongSum) {
 				return cmp.Or(failed, errMore)
 			}
-			if busy[id] = true; !errors.Is(err, task.ErrConflict) { // prefer a "busy" error, because it makes the caller keep retrying
+			if busy[id] = true; !errors.Is(err, task.ErrConflict) { // keep a "sender is busy" error, so that the download is retried
 				err = failed
 			}
 		}
@@ -116,8 +116,8 @@ func (f *fetcher) prepare(ctx context.Context, files []task.File, m *meter) erro
 // errMore tells the retry loop to continue with the remaining files without a pause.
 var errMore = errors.New("the download is not finished: more files remain")
 
-// retry repeats a download until it succeeds, as long as data keeps arriving or a sender is only busy. The argument check tells try that the
-// previous download had a checksum mismatch.
+// retry repeats a download until it succeeds, as long as data keeps arriving or a sender reports that it is busy. After a
+// checksum mismatch, it calls try with check set to true.
 func (f *fetcher) retry(ctx context.Context, m *meter, try func(check bool) error) error {
 	var err error
 	lastProgress, wrong, wait := f.Clock.Awake(), 0, 20*time.Millisecond

@@ -105,7 +105,7 @@ func (a *Attempts) placeInput(ctx context.Context, w *workspace.Workspace, home 
 	return errors.Join(os.Chmod(path, mode), w.Owner.Give(path))
 }
 
-// explain converts the failed download of an input file into the attempt's end reason and a message for the user.
+// explain turns a failed download of an input file into an error that ends the attempt and tells the user why.
 func (a *Attempts) explain(ctx context.Context, in transport.FileInput, err error) error {
 	name := task.ShowFile(in.Name)
 	switch {
@@ -123,7 +123,7 @@ func (a *Attempts) explain(ctx context.Context, in transport.FileInput, err erro
 
 // describeMissing returns a message that says which machines last had a missing file and how to get it back.
 func (a *Attempts) describeMissing(ctx context.Context, in transport.FileInput) string {
-	keepers, _ := a.cluster.keepers(ctx, "") // an error only makes the message less precise
+	keepers, _ := a.cluster.keepers(ctx, "") // if this fails, the message for the user is just less detailed
 	answers := a.cluster.survey(ctx, a.cluster.Others(), transport.HaveRequest{}, nil)
 	var had []string
 	for _, id := range in.Keepers {
@@ -141,9 +141,9 @@ func (a *Attempts) describeMissing(ctx context.Context, in transport.FileInput) 
 	}
 	hint := "Submit the job file again"
 	if in.Saved {
-		hint = "To go on without it: lanjobs retry " + in.Shard + " --from-start"
+		hint = "To restart the shard without the file: lanjobs retry " + in.Shard + " --from-start"
 	} else if in.Shard != "" {
-		hint = "To make it again: lanjobs retry " + in.Shard
+		hint = "To produce the file again: lanjobs retry " + in.Shard
 	}
 	return fmt.Sprintf("is no longer on %s, nor on any other machine that answers. %s", strings.Join(had, " or "), hint)
 }
@@ -161,8 +161,8 @@ func (a *Attempts) watch(parent context.Context, w *workspace.Workspace) (ctx co
 	telling.Go(func() {
 		for a.cluster.pause(ctx, time.Second) {
 			told = true
-			// A deposed leader may wrongly report the lease as lost. Confirm the loss with an empty write, which only the current leader can
-			// decide.
+			// A deposed leader may wrongly report the lease as lost. To be sure, try to record an empty list of results, because
+			// only the current leader can accept or reject a write.
 			if errors.Is(tell(ctx, m.text()), task.ErrStaleToken) && errors.Is(a.record(ctx, w, &transport.ResultsRequest{}), task.ErrStaleToken) {
 				end(task.ErrStaleToken)
 			}

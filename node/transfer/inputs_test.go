@@ -78,7 +78,7 @@ func TestDamagedCopyIsDeletedAndFetchedElsewhere(t *testing.T) {
 		path := filepath.Join(l.machines["a"].dir, string(l.store("film", film, "a", "b").Sum))
 		info, err := os.Stat(path)
 		check(t, errors.Join(err, os.Chmod(path, 0o600), os.WriteFile(path, []byte("X"+film[1:]), 0), os.Chtimes(path, info.ModTime(), info.ModTime())))
-		l.net.Delay("b", "c", 10*time.Millisecond) // so that a is asked first
+		l.net.Delay("b", "c", 10*time.Millisecond) // make c download from machine a first
 		if l.gets("c"); !slices.Equal(l.copies(), []task.NodeID{"b", "c"}) {
 			t.Errorf("copies on %v", l.copies())
 		}
@@ -99,7 +99,7 @@ func TestMissingFileIsExplained(t *testing.T) {
 	})
 }
 
-func TestOriginalContinuesAfterItsMachineSlept(t *testing.T) {
+func TestInputDownloadResumesAfterSubmitterSlept(t *testing.T) {
 	onLAN(t, "ab", func(t *testing.T, l *lan) {
 		l.offer()
 		l.gets("a")
@@ -111,7 +111,7 @@ func TestOriginalContinuesAfterItsMachineSlept(t *testing.T) {
 	})
 }
 
-func TestOriginalThatChangesIsThrownAway(t *testing.T) {
+func TestInputThatChangesDuringDownloadIsDiscarded(t *testing.T) {
 	for _, now := range []string{film + "more", "short", strings.ToUpper(film)} {
 		onLAN(t, "ab", func(t *testing.T, l *lan) {
 			path := l.offer()
@@ -125,7 +125,7 @@ func TestOriginalThatChangesIsThrownAway(t *testing.T) {
 	}
 }
 
-func TestOnlyOfferedOriginalsCanBeRead(t *testing.T) {
+func TestOnlySubmittedLocalFilesCanBeRead(t *testing.T) {
 	onLAN(t, "ab", func(t *testing.T, l *lan) {
 		check(t, os.WriteFile(l.offer()+".secret", nil, 0o600))
 		l.inputs.Inputs[0].Name = "film.secret"

@@ -18,15 +18,16 @@ import (
 	"lanjobs/transport/identity"
 )
 
-// offers stores the lists of local files that this machine's owner has submitted as job inputs. Other machines may read only the listed
-// files. The lists are kept outside the ledger, because otherwise anyone who may submit a job could read any file on this machine.
+// offers stores the lists of local files that this machine's owner has submitted as job inputs. Other machines may read only the
+// listed files. The lists stay on this machine. If they were part of the job, anyone who may submit jobs could read any file
+// here.
 type offers struct {
 	*cluster
 	dir     string
 	opening chan struct{} // semaphore that limits how many threads a hanging network share can block; further calls wait
 
 	mu   sync.Mutex
-	made map[task.Sum]time.Duration // when each list was stored, on the awake clock
+	made map[task.Sum]time.Duration // when each file list was stored, by Clock.Awake
 }
 
 func openOffers(c *cluster, dir string) (*offers, error) {
@@ -71,7 +72,7 @@ func (o *offers) add(list transport.OfferBody) (task.Sum, error) {
 func (o *offers) open(q *transport.OriginalRequest) (*os.File, transport.OriginalReply, error) {
 	var list transport.OfferBody
 	if q.Offer.Valid() {
-		text, _ := os.ReadFile(filepath.Join(o.dir, string(q.Offer))) // if the list is unreadable, access is denied below
+		text, _ := os.ReadFile(filepath.Join(o.dir, string(q.Offer))) // an unreadable file list allows no access
 		_ = json.Unmarshal(text, &list)
 	}
 	if !slices.Contains(list.Names, q.Name) {
@@ -128,7 +129,7 @@ func (o *offers) answer(ctx context.Context, _ task.NodeID, q *transport.Origina
 	}
 }
 
-// clean deletes the lists of offered files whose jobs are no longer in the ledger.
+// clean deletes the lists of shared input files whose jobs no longer exist.
 func (o *offers) clean(ctx context.Context) error {
 	before := o.Clock.Awake() - filestore.PromiseFor
 	var old []task.Sum

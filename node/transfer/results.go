@@ -14,8 +14,8 @@ import (
 	"lanjobs/transport"
 )
 
-// Save stores an attempt's result files. It records them in the ledger only after trying to copy them to a second machine (two copies of a
-// result, docs/RULES.md).
+// Save stores an attempt's result files. It tries to copy them to a second machine before it reports them to the leader, so that
+// they survive the loss of one machine (two copies of a result, docs/RULES.md).
 func (a *Attempts) Save(ctx context.Context, w *workspace.Workspace, results []task.File, final bool) error {
 	ctx, m, done := a.watch(ctx, w)
 	defer done()
@@ -43,7 +43,7 @@ func (a *Attempts) Save(ctx context.Context, w *workspace.Workspace, results []t
 		return err
 	}
 	err := a.cluster.retryWithoutLeader(ctx, func() error {
-		// Request the second copy again on each retry, so that the other machine extends its reservation of the files.
+		// Request the second copy again on each retry. The other machine protects the files from deletion only for some minutes.
 		keeper, problem, err := a.copier.copy(ctx, w.Ref.Job, results)
 		if err != nil {
 			return err

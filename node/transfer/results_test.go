@@ -13,7 +13,7 @@ import (
 	"lanjobs/transport"
 )
 
-// save has machine a save the film as a result. It returns the machines that had it when the leader recorded it.
+// save makes machine a save the test file as a result. It returns the machines that had the file when the leader recorded it.
 func (l *lan) save() (copies []task.NodeID, err error) {
 	l.recorded = func(q *transport.ResultsRequest) {
 		if copies = l.copies(); len(q.Keepers) != min(len(copies), 2) || slices.ContainsFunc(q.Keepers, func(id task.NodeID) bool { return !slices.Contains(copies, id) }) {
@@ -26,7 +26,7 @@ func (l *lan) save() (copies []task.NodeID, err error) {
 	return copies, err
 }
 
-// TestAcceptedResultIsOnTwoMachines loses the machine of the task, or the one for the second copy, at each step of saving.
+// At each step of saving a result, the test switches off the machine that ran the task or the one that gets the second copy.
 func TestAcceptedResultIsOnTwoMachines(t *testing.T) {
 	for _, lost := range []task.NodeID{"a", "b"} {
 		for _, ms := range []time.Duration{0, 15, 35, 55, 2000, 3800, 3820, 3840, 3860, 9000} {

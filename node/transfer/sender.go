@@ -31,8 +31,8 @@ const (
 // its original location is followed by its checksum.
 type fileRequest struct {
 	Pieces   []piece
-	Original *transport.OriginalRequest // if set, one file is read from its original location instead of the store
-	Version  transport.OriginalReply    // the size and modification time that the original file must keep during the transfer
+	Original *transport.OriginalRequest // if set, read one input file from the submitter's folder instead of the file store
+	Version  transport.OriginalReply    // the expected size and modification time of the submitter's file
 	Now      bool                       // skip the queue of large transfers, because a user is waiting
 }
 
@@ -76,7 +76,7 @@ type outgoing struct {
 func (s *sender) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	var o fileRequest
 	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, 1<<20)).Decode(&o); err != nil || len(o.Pieces) == 0 {
-		transport.WriteProblem(w, task.NewProblem(task.ErrInvalid, "this is not a request for files", ""))
+		transport.WriteProblem(w, task.NewProblem(task.ErrInvalid, "the download request is malformed or names no files", ""))
 		return
 	}
 	ctx, alive, cancel := s.untilStalled(r.Context(), &o)
@@ -178,8 +178,9 @@ func (s *sender) sendOriginal(ctx context.Context, o *fileRequest, w io.Writer) 
 
 var errStalled = errors.New("the file transfer made no progress for a minute")
 
-// untilStalled returns a context that is cancelled when a transfer makes no progress for a minute. The caller reports progress by calling
-// alive. A resumed transfer of an original file gets extra time at the start, because the sender must first hash the skipped bytes.
+// untilStalled returns a context that is cancelled when a transfer makes no progress for a minute. The caller reports progress by
+// calling alive. A resumed transfer from the submitter's folder gets extra time, because the sender must first hash the bytes
+// that it skips.
 func (c *cluster) untilStalled(parent context.Context, o *fileRequest) (ctx context.Context, alive, cancel func()) {
 	first := stallAfter
 	if o.Original != nil {

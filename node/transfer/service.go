@@ -165,7 +165,8 @@ func (s *Service) Copy(ctx context.Context, files []task.File) (*transport.CopyV
 	return &transport.CopyView{Keeper: s.cluster.Name(keeper)}, nil
 }
 
-// MayLeave returns an error while a needed file is only on this machine.
+// MayLeave checks whether this machine can leave the cluster. It fails if this machine has the only copy of a file that a job
+// needs.
 func (s *Service) MayLeave(ctx context.Context) error {
 	files, err := s.copier.onlyHere(ctx)
 	if len(files) == 0 {
@@ -178,7 +179,7 @@ func (s *Service) MayLeave(ctx context.Context) error {
 
 // Locate returns for each file the names of the machines that have it, and how many machines have answered.
 func (s *Service) Locate(ctx context.Context, q transport.HaveRequest) (names map[task.Sum][]string, answers int) {
-	keepers, _ := s.cluster.keepers(ctx, "") // used to skip sleeping machines, which would delay the response
+	keepers, _ := s.cluster.keepers(ctx, "") // find out which machines are unreachable, to avoid waiting for them
 	found := s.cluster.survey(ctx, slices.DeleteFunc(s.cluster.Others(), func(id task.NodeID) bool { return isAway(keepers, id) }), q, nil)
 	own, _ := s.have(ctx, "", &q)
 	found[s.cluster.Self] = setOf(own.Sums)

@@ -80,7 +80,7 @@ func named(name string, prefixes []string) bool {
 	return slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(name, p) })
 }
 
-// A node announces its addresses in the order of these ranks. Addresses of the last rank are not announced.
+// These ranks order a node's addresses from best to worst. An address with rankNever is not announced to other nodes.
 const (
 	rankPeers    = iota // the routing table uses this address to reach known peers
 	rankPrivate         // private IPv4 addresses, such as 192.168.0.0/16
@@ -95,7 +95,8 @@ const (
 // RankAddrs returns the addresses that this machine should announce, best first. toward lists the local addresses through which known peers
 // are reached. Loopback, container bridges and link-local IPv6 are excluded. An empty result means that the machine has no network yet.
 func RankAddrs(table []Interface, toward []netip.Addr) []netip.Addr {
-	// Within a rank, keep the order of the interfaces, because a change of the first address forces a new gossip session.
+	// Keep equally good addresses in the order of their interfaces, because gossip must restart whenever the first address
+	// changes.
 	var byRank [rankNever + 1][]netip.Addr
 	for _, i := range table {
 		for _, p := range i.Addrs {

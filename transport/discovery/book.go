@@ -24,8 +24,8 @@ type About struct {
 	Version string `json:"version"`
 	Level   int    `json:"level"`
 	Voter   bool   `json:"voter"` // the node is willing to be a Raft voter
-	// Generation is the node's cluster generation. It lets outdated members notice that the cluster was recovered. 0 and 1 both mean the
-	// first generation.
+	// Generation rises with each recovery of the cluster, so that members notice when they have missed one. 0 and 1 both mean
+	// that the cluster was never recovered.
 	Generation uint64 `json:"generation,omitempty"`
 }
 
@@ -44,7 +44,7 @@ func (p Peer) same(o Peer) bool {
 
 // BookStore persists the address book. Save is called only for changes, so that the disks of an idle cluster can spin down.
 type BookStore interface {
-	Load(most int) (map[task.NodeID]Peer, error) // the argument limits the number of entries
+	Load(most int) (map[task.NodeID]Peer, error) // returns at most the given number of peers
 	Save(id task.NodeID, p Peer) error
 	Delete(id task.NodeID) error
 }
@@ -97,11 +97,11 @@ func (b *Book) IDs() []task.NodeID {
 	return slices.Sorted(maps.Keys(b.peers))
 }
 
-// Update stores a node's entry and returns true, unless the address book already has a newer session of that node. If the entry has no
-// addresses, the old addresses are kept.
+// Update stores a node's entry in the address book. It returns false and does nothing if the entry is from an older gossip
+// session than the stored one. An entry without addresses keeps the old addresses.
 func (b *Book) Update(id task.NodeID, p Peer) bool { return b.enter(id, p, false) }
 
-// adopt is like Update but also accepts an earlier session, for a node whose session counter was reset.
+// adopt is like Update, but also accepts an entry that seems outdated. It is for a node whose gossip session counter was reset.
 func (b *Book) adopt(id task.NodeID, p Peer) { b.enter(id, p, true) }
 
 func (b *Book) enter(id task.NodeID, p Peer, earlier bool) bool {
@@ -168,7 +168,8 @@ func (b *Book) Forget(id task.NodeID) {
 	b.notify(id)
 }
 
-// Watch calls f whenever a node's session or addresses change, until stop is called. f must not block or modify the address book.
+// Watch calls f whenever a node restarts gossip or changes its addresses, until stop is called. f must not block or modify the
+// book.
 func (b *Book) Watch(f func(task.NodeID)) (stop func()) {
 	b.watchers.Store(&f, f)
 	return func() { b.watchers.Delete(&f) }

@@ -109,7 +109,7 @@ func TestSessionsAreOrderedAndWritten(t *testing.T) {
 	}
 }
 
-func TestBookHasABound(t *testing.T) {
+func TestAddressBookSizeIsLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		store := &memBook{}
 		b := openBook(t, store)

@@ -34,7 +34,8 @@ type Config struct {
 	// SearchKey encrypts the search queries on the local network. It never changes, so a machine can still find the cluster if the gossip key
 	// and all addresses changed while it was away.
 	SearchKey []byte
-	// NextSession returns a session that is newer than all earlier sessions of this node, including those before a restart.
+	// NextSession returns the id for a new run of gossip. It must be higher than all earlier ids of this node, even across
+	// restarts.
 	NextSession func() (identity.Session, error)
 	About       func() About
 	Listen      netip.AddrPort // if the IP address is not a wildcard, it is the only one announced

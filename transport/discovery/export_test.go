@@ -8,10 +8,10 @@ import (
 	"lanjobs/transport/identity"
 )
 
-// SetRejoin changes how often missing peers are called; a control run sets it to never.
+// SetRejoin changes how often missing peers are dialled.
 func (g *Gossip) SetRejoin(d time.Duration) { g.timing.rejoin = d }
 
-// SetProbe lets a control run have the interval of memberlist's LAN profile.
+// SetProbe overrides memberlist's probe interval and suspicion multiplier.
 func (g *Gossip) SetProbe(interval time.Duration, suspicion int) {
 	g.timing.probe, g.timing.suspicion = interval, suspicion
 }
@@ -34,7 +34,7 @@ func OpenQuery(key []byte, cluster string, packet []byte) (task.NodeID, identity
 	return m.Node, m.Session, m.Addrs, ok
 }
 
-// QueryTargets tells where a query goes, as "to from".
+// QueryTargets returns the destination and source address of each search query, separated by a space.
 func QueryTargets(table []Interface, listen netip.Addr, ports []uint16) (out []string) {
 	for _, t := range queryTargets(table, listen, ports) {
 		out = append(out, t.To.String()+" "+t.From.String())
@@ -93,7 +93,7 @@ type stoppedClock struct{ task.Clock }
 
 func (stoppedClock) Awake() time.Duration { return 0 }
 
-// Kept is how many sessions memberlist keeps.
+// Kept returns the number of gossip sessions that memberlist tracks.
 func (g *Gossip) Kept() int { return g.running.Load().list.NumMembers() }
 
 // AllowedPacket reports whether a packet is given to memberlist.

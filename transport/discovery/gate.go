@@ -15,23 +15,24 @@ import (
 )
 
 const (
-	// maxSessions is how many sessions of one node gossip keeps. One is normal, but a clone adds another, and an unstable network a few per
-	// minute.
+	// maxSessions limits the gossip sessions (runs of memberlist) that are tracked for one node. A node normally has one. A
+	// copied data folder adds another, and an unstable network adds a few per minute.
 	maxSessions = 16
-	// sessionKept is how long an ended session counts towards maxSessions. memberlist forgets it after half of that time.
+	// sessionKept is how long an ended gossip session counts towards its node's limit. It is twice as long as memberlist
+	// remembers it.
 	sessionKept = time.Minute
 	// unprovenQueue is how many unauthenticated machines may wait for a TLS check. More are dropped; gossip announces them again.
 	unprovenQueue = 16
 )
 
 var (
-	errUnproven     = errors.New("not an authenticated machine of this cluster")
+	errUnproven     = errors.New("the node has not authenticated as a member of this cluster")
 	errManySessions = errors.New("one node has too many gossip sessions")
 )
 
-// gossipGate decides which machines memberlist keeps. Anybody with the gossip key, such as a recently removed machine, could announce any
-// number of fake nodes. So the gate accepts only nodes that are in the address book or have authenticated over TLS. It connects to the
-// others first, a few at a time.
+// gossipGate decides which nodes memberlist accepts. Anybody with the gossip key, such as a recently removed machine, could
+// announce any number of fake nodes. So a node must be in the address book or have authenticated over TLS. Unknown nodes are
+// dialled, a few at a time, so that they can authenticate.
 type gossipGate struct {
 	book     *Book
 	clock    task.Clock
@@ -40,7 +41,7 @@ type gossipGate struct {
 	mu       sync.Mutex
 	self     task.NodeID
 	proven   map[task.NodeID]bool
-	sessions map[task.NodeID]map[identity.Session]time.Duration // when each session ended, on the awake clock; 0 while it is alive
+	sessions map[task.NodeID]map[identity.Session]time.Duration // when each gossip session ended, by Clock.Awake; 0 while it is alive
 }
 
 func newGossipGate(book *Book, clock task.Clock) *gossipGate {
@@ -52,7 +53,7 @@ func newGossipGate(book *Book, clock task.Clock) *gossipGate {
 func (g *gossipGate) prove(id task.NodeID) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if len(g.proven) >= 2*MaxPeers { // safe to clear: real peers are also in the address book
+	if len(g.proven) >= 2*MaxPeers { // bound the map; the address book still remembers the real peers
 		clear(g.proven)
 	}
 	g.proven[id] = true
@@ -68,8 +69,8 @@ func (g *gossipGate) knows(id task.NodeID) bool {
 	return id == g.self || g.proven[id]
 }
 
-// admit refuses a gossip member that is malformed, is not authenticated, or has too many sessions. It runs under memberlist's mutex and must
-// not block.
+// admit refuses a node that has malformed metadata, is not authenticated, or has too many gossip sessions. It runs under
+// memberlist's mutex and must not block.
 func (g *gossipGate) admit(n *memberlist.Node) error {
 	id, session, ok := parseGossipName(n.Name)
 	if !ok || len(id) > task.MaxNameLength || len(n.Meta) > maxMeta || len(n.Addr) != 4 && len(n.Addr) != 16 {
@@ -107,7 +108,7 @@ func (g *gossipGate) ended(name string) {
 	}
 }
 
-// begin forgets the sessions of all peers when this node restarts gossip.
+// begin forgets the gossip sessions of all peers. It is called when this node starts or restarts gossip.
 func (g *gossipGate) begin(self task.NodeID) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -145,7 +146,7 @@ type addrVerifier struct {
 	answers chan verification
 
 	asking map[nodeAddr]bool
-	found  map[nodeAddr]time.Duration // when each address was last verified, on the awake clock
+	found  map[nodeAddr]time.Duration // when each address was last verified, by Clock.Awake
 }
 
 type verification struct {

@@ -41,7 +41,7 @@ func alive(name string, x, y byte) []byte {
 	return gossipMessage(kindAlive, map[string]any{"Incarnation": 1, "Node": name, "Addr": []byte{10, 9, x, y}, "Port": 7420, "Meta": meta, "Vsn": []byte{1, 5, 2, 0, 0, 0}})
 }
 
-// removedMachine sends datagrams under the key that it still has.
+// removedMachine was removed from the cluster, but still has the gossip key and sends datagrams with it.
 type removedMachine struct {
 	net.PacketConn
 	key []byte
@@ -110,7 +110,7 @@ func TestGossipSurvivesMalformedDatagrams(t *testing.T) {
 			}
 			return b
 		}
-		// memberlist's own encryption panics at this one: version 0, with more padding than text.
+		// This packet makes memberlist's own decryption panic: it has encryption version 0 and more padding than content.
 		block, _ := aes.NewCipher(gossipKey)
 		aead, _ := cipher.NewGCM(block)
 		old := append([]byte("\xf4\x09cluster-x\x00"), make([]byte, 12)...)

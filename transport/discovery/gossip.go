@@ -39,7 +39,7 @@ type Gossip struct {
 	session    identity.Session
 	addrs      []netip.AddrPort
 	meta       []byte
-	udpBlocked struct{ first, last time.Duration } // when UDP probes first and last failed, on the awake clock
+	udpBlocked struct{ first, last time.Duration } // when UDP probes first and last failed, by Clock.Awake
 	up         map[task.NodeID]bool
 	copies     map[task.NodeID][]Copy
 }
@@ -155,8 +155,8 @@ type Copy struct {
 	Addr    string
 }
 
-// Copies detects a copied data folder. If several machines have used the same node id for more than 20 s, it returns them, oldest session
-// first.
+// Copies returns the machines that have used the same node id for more than 20 s, which means that a data folder was copied. The
+// machine with the oldest gossip session comes first.
 func (g *Gossip) Copies(id task.NodeID) []Copy {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -210,7 +210,7 @@ func (g gossipLog) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// echoTries is how many UDP pings are sent to a node that never responds. More would exceed the timeout of the network check.
+// echoTries is how many UDP pings Echo sends before it gives up on a silent node. With more, the network check would time out.
 const echoTries = 3
 
 // Echo sends up to n UDP pings to a node, one at a time, and counts the responses that arrive within a second. It sends nothing to a node

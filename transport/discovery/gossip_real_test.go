@@ -63,7 +63,7 @@ func TestGossipOverRealSockets(t *testing.T) {
 			NextSession: func() (identity.Session, error) { return session(1), nil },
 			About:       func() discovery.About { return discovery.About{Name: string(id)} },
 			Seeds:       func() []string { return []string{seed} },
-			Interfaces:  func() ([]discovery.Interface, error) { return nil, nil }, // on a slow machine the test lasts until a search reads the interfaces
+			Interfaces:  func() ([]discovery.Interface, error) { return nil, nil }, // needed if the test runs long enough for a LAN search to start
 			Changed:     func(_ task.NodeID, alive bool) { m.news <- alive },
 			Clock:       memnet.NewClock(), Log: discard,
 		})

@@ -16,7 +16,7 @@ import (
 	"lanjobs/transport/memnet"
 )
 
-func TestGossipFillsTheBooks(t *testing.T) {
+func TestGossipFillsTheAddressBooks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()
 		defer n.Close()
@@ -59,8 +59,8 @@ func TestGossipDetectsADeadNode(t *testing.T) {
 	})
 }
 
-// A known name at a new address is refused by memberlist for 40 s and more (memberlist#157, cortex#2130). The control run has
-// the same name at the new address.
+// memberlist refuses a known name at a new address for at least 40 s (memberlist#157, cortex#2130). As a control, the test also
+// runs with a node that keeps its name when it moves.
 func TestGossipFollowsAMove(t *testing.T) {
 	move := func(t *testing.T, sticky bool) time.Duration {
 		var took time.Duration
@@ -172,7 +172,7 @@ func TestGossipOfTwoClustersDoesNotMix(t *testing.T) {
 		n := memnet.New()
 		defer n.Close()
 		a := newGossiper(t, n, 1, "cluster-x")
-		b := newGossiper(t, n, 2, "cluster-y", "10.0.0.1:7420") // the same key, as a copied configuration would have
+		b := newGossiper(t, n, 2, "cluster-y", "10.0.0.1:7420") // another cluster with the same gossip key
 		a.start()
 		b.start()
 		defer stopAll([]*gossiper{a, b})
@@ -226,8 +226,8 @@ func TestBriefUDPLossIsNotReportedAsBlocked(t *testing.T) {
 	})
 }
 
-// With UDP blocked, liveness rests on the fallback over TCP, which needs time of its own (serf#216). The control run has the
-// probe interval equal to the probe time-out.
+// With UDP blocked, probes fall back to TCP, which needs extra time (serf#216). As a control, the test also runs with a probe
+// interval that leaves no time for the fallback.
 func TestGossipIsStableWithoutUDP(t *testing.T) {
 	flaps := func(t *testing.T, interval time.Duration, suspicion int) int {
 		var lost atomic.Int64
@@ -286,7 +286,7 @@ func TestGossipFindsAClone(t *testing.T) {
 	})
 }
 
-// A machine whose count of sessions was lost is found again, a little later.
+// A machine whose gossip session counter was reset is found again after a delay.
 func TestGossipAcceptsAResetSessionCounter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()
@@ -330,7 +330,7 @@ func TestGossipStartFailsWithoutASession(t *testing.T) {
 	})
 }
 
-// A node that was removed from the cluster is forgotten, and does not come back by gossip, whose key it still has.
+// A removed node is deleted from the address book. It cannot return through gossip, although it still has the gossip key.
 func TestGossipForgetsRemovedNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()

@@ -47,7 +47,7 @@ func TestGossipKeyChangeLosesNoPeer(t *testing.T) {
 				t.Errorf("%s does not hear the datagrams of the others", g.id)
 			}
 		}
-		// A machine that knows the old key only still takes part, over TLS, until it has been given the new one.
+		// A machine that has only the old gossip key still takes part over TLS, until it gets the new key.
 		late := newGossiper(t, n, 4, "cluster-x", "10.0.0.1:7420")
 		late.start()
 		all = append(all, late)

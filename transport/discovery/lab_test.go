@@ -69,7 +69,7 @@ func (s hostStreams) DialAddr(ctx context.Context, addr string) (net.Conn, error
 // clones are the hosts that have the key of another node.
 var clones = map[task.NodeID]task.NodeID{"node-9": "node-2"}
 
-// provenConn is a stream whose other end has proven which node it is.
+// provenConn is a stream whose peer counts as authenticated.
 type provenConn struct{ net.Conn }
 
 func (c provenConn) PeerID() task.NodeID {
@@ -87,7 +87,7 @@ type gossiper struct {
 	book    *discovery.Book
 	clock   *memnet.Clock
 	table   atomic.Pointer[[]discovery.Interface] // what the machine's interfaces are now
-	started atomic.Uint64                         // sessions so far
+	started atomic.Uint64                         // the number of gossip sessions started
 	sticky  bool                                  // for the control run: reuse the same session after an address change
 	stop    func()
 }
@@ -104,7 +104,7 @@ func (g *gossiper) setAddr(ip string) {
 	g.host.Move(addr)
 }
 
-// withoutBroadcast makes the machine's network one of a single address, in which queries go nowhere.
+// withoutBroadcast puts the machine in a network of one address, so that its search queries reach nobody.
 func (g *gossiper) withoutBroadcast() {
 	table := *g.table.Load()
 	ip := table[0].Addrs[0].Addr()
@@ -181,7 +181,7 @@ func stopAll(all []*gossiper) {
 		wg.Go(g.stop)
 	}
 	wg.Wait()
-	time.Sleep(30 * time.Second) // memberlist's probes under way end by their own timers
+	time.Sleep(30 * time.Second) // let memberlist's pending probes time out
 }
 
 // timeUntil advances virtual time until ok returns true or the limit is reached, and returns the elapsed time.
@@ -193,7 +193,7 @@ func timeUntil(limit time.Duration, ok func() bool) time.Duration {
 	return time.Since(start)
 }
 
-// complete reports whether everybody sees everybody.
+// complete returns a check that every machine sees all others in gossip.
 func complete(all []*gossiper) func() bool {
 	return func() bool {
 		for _, a := range all {

@@ -16,7 +16,7 @@ const (
 	firstWait    = 500 * time.Millisecond
 	maxWaitAlone = 30 * time.Second // the longest interval while no other member is reachable
 	maxWait      = 5 * time.Minute  // the longest interval while only some members are missing, as is normal when machines sleep
-	callWait     = 3 * time.Second  // minimum time between connections to one searching node
+	callWait     = 3 * time.Second  // minimum time between two dials to a member that sends search queries
 	maxPorts     = 3                // how many ports one search query is sent to
 	queryQueue   = 16               // capacity of the queues of received queries; excess queries are dropped, and their senders retry
 )
@@ -94,7 +94,7 @@ func (g *Gossip) searchForMissing() {
 	}
 	targets := queryTargets(g.interfaces(), g.Listen.Addr(), g.peerPorts())
 	for _, t := range targets {
-		// List this node's address on that network first, because the receivers can certainly reach it.
+		// Put this node's address on the target network first, because the receivers of the query can certainly reach it.
 		first := netip.AddrPortFrom(t.From, g.Listen.Port())
 		addrs := append([]netip.AddrPort{first}, slices.DeleteFunc(slices.Clone(own), func(a netip.AddrPort) bool { return a == first })...)
 		query := s.seal.query(missingMember{g.Self, g.Session(), addrs})
@@ -118,7 +118,8 @@ func (g *Gossip) peerPorts() []uint16 {
 	return ports
 }
 
-// dialSearcher connects to a member whose search query arrived, unless that session is already alive or outdated.
+// dialSearcher connects to a member that has sent a search query, unless the query is outdated or gossip already reaches the
+// member.
 func (g *Gossip) dialSearcher(m missingMember) {
 	p, _ := g.Book.Peer(m.Node)
 	switch {
@@ -177,7 +178,7 @@ func (p *responseLimit) allow(from netip.Addr, now time.Duration) bool {
 	return true
 }
 
-// cooldown remembers when each sender was last served. It forgets all senders when it has maxSenders of them.
+// cooldown records when each sender was last served, for rate limiting. It is cleared when it reaches maxSenders entries.
 type cooldown[K comparable] map[K]time.Duration
 
 const maxSenders = 256

@@ -39,15 +39,15 @@ func (e *eavesdropper) count() int {
 	return len(e.sent)
 }
 
-// listenIn lets a machine's queries be counted.
+// listenIn starts recording the search queries that a machine sends.
 func listenIn(g *gossiper) *eavesdropper {
 	e := &eavesdropper{PacketConn: g.UDP}
 	g.UDP = e
 	return e
 }
 
-// Machines that all get new addresses at once know only outdated addresses. The control run has networks of one address, in which there is
-// no broadcast.
+// If all machines get new addresses at once, they must find each other by broadcast. As a control, the test also runs without
+// broadcast.
 func TestGossipFindsMachinesThatAllMoved(t *testing.T) {
 	move := func(t *testing.T, broadcast bool) time.Duration {
 		var took time.Duration
@@ -112,7 +112,7 @@ func TestCompleteClusterSendsNoQueries(t *testing.T) {
 	})
 }
 
-// countingStreams counts the calls of gossip.
+// countingStreams counts the connections that gossip dials.
 type countingStreams struct {
 	hostStreams
 	dials *atomic.Int64
@@ -160,7 +160,7 @@ func TestReplayedQueryIsHarmless(t *testing.T) {
 			return dials.Load() - before
 		}
 		time.Sleep(15 * time.Second)
-		if d := replay(500); d > 1 { // one exchange of state with the other node may fall into this time
+		if d := replay(500); d > 1 { // allow one dial for memberlist's periodic state exchange
 			t.Errorf("%d calls for the query of a node that is there", d)
 		}
 		all[1].stop()

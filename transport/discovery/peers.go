@@ -15,8 +15,8 @@ import (
 const (
 	// settleTime is how long after gossip restarts no peer is reported as lost. The new memberlist needs that time to find the peers again.
 	settleTime = 10 * time.Second
-	// copyTime is how long two sessions of one node must both be alive to indicate a clone. The session of a crashed node is declared dead
-	// sooner.
+	// copyTime is how long a node id must appear twice in gossip before its data folder counts as copied. A node also appears
+	// twice after a crash and restart, but for a shorter time.
 	copyTime = 20 * time.Second
 )
 
@@ -24,13 +24,13 @@ const (
 type aliveSessions struct {
 	began    time.Duration
 	sessions map[task.NodeID]map[identity.Session]heardSession
-	double   map[task.NodeID]time.Duration // since when a node has had several live sessions, on the awake clock
-	refused  map[task.NodeID]refusedPeer   // announcements that were ignored because the address book has a newer session
+	double   map[task.NodeID]time.Duration // since when each node has appeared more than once in gossip, by Clock.Awake
+	refused  map[task.NodeID]refusedPeer   // gossip announcements that were ignored as older than the address book's entry
 }
 
-// heardSession is the metadata that one session has announced in gossip.
+// heardSession is the address and metadata that a peer has announced in one gossip session.
 type heardSession struct {
-	addr string // the session's primary address
+	addr string // the address that memberlist uses for the peer
 	peer Peer
 }
 
@@ -64,7 +64,7 @@ func (g *Gossip) applyEvent(ctx context.Context, e gossipEvent) {
 	g.report(id)
 }
 
-// peerOf decodes a session's gossip metadata.
+// peerOf builds an address book entry from a node's gossip metadata.
 func (g *Gossip) peerOf(session identity.Session, e gossipEvent) Peer {
 	m, err := decodeMeta(e.meta)
 	if err != nil {
@@ -102,7 +102,7 @@ func (g *Gossip) answersAt(ctx context.Context, id task.NodeID, addrs []string) 
 	return there
 }
 
-// enterAll tries again to store those announcements of a node that differ from its address book entry.
+// enterAll retries storing a node's gossip announcements in the address book. It skips those that are already stored.
 func (g *Gossip) enterAll(ctx context.Context, id task.NodeID) {
 	for _, s := range g.heard.sessions[id] {
 		if old, _ := g.Book.Peer(id); !old.same(s.peer) {
@@ -111,8 +111,9 @@ func (g *Gossip) enterAll(ctx context.Context, id task.NodeID) {
 	}
 }
 
-// adoptEarlier accepts an earlier session than the one in the book after a while, if no other is alive. That happens if the node's session
-// counter was reset, for example by a manual repair. Otherwise the node would never be found again.
+// adoptEarlier accepts a gossip session that seems outdated, if it stays alive for a while and is the node's only one. This
+// happens when the node's session counter was reset, for example by a manual repair. Otherwise the node would never be found
+// again.
 func (g *Gossip) adoptEarlier(now time.Duration) {
 	for id, r := range g.heard.refused {
 		live := g.heard.sessions[id]

@@ -20,8 +20,8 @@ import (
 	"lanjobs/transport/identity"
 )
 
-// gossipSession is one memberlist instance. It implements memberlist's transport and callbacks. A change of address starts a new session,
-// while the sockets stay open.
+// gossipSession is one run of the memberlist library, and implements its transport and callbacks. When this node's address
+// changes, a new gossipSession takes over the same sockets.
 type gossipSession struct {
 	gossip    *Gossip
 	list      *memberlist.Memberlist
@@ -43,13 +43,13 @@ type gossipEvent struct {
 	gone bool
 }
 
-// refresh checks the interfaces for new addresses. If the first address has changed, it starts a new session, because a memberlist cannot
-// change its address.
+// refresh checks the network interfaces for new addresses. If the preferred address has changed, it restarts gossip, because a
+// running memberlist cannot change its address.
 func (g *Gossip) refresh() {
 	s, addrs, now := g.running.Load(), g.chooseAddrs(), g.current()
 	switch {
 	case len(addrs) == 0:
-		// There is no network. Keep the current session; it rejoins its peers later.
+		// The machine has no network. Leave gossip as it is; it reconnects to the peers when the network returns.
 	case s == nil || addrs[0] != now[0]:
 		g.leave()
 		if err := g.startSession(addrs); err != nil {
@@ -100,7 +100,7 @@ func (g *Gossip) interfaces() []Interface {
 func (g *Gossip) startSession(addrs []netip.AddrPort) error {
 	session, err := g.NextSession()
 	if err != nil {
-		return fmt.Errorf("next gossip session: %w", err)
+		return fmt.Errorf("create a gossip session id: %w", err)
 	}
 	g.announce(addrs)
 	g.mu.Lock()
@@ -140,7 +140,7 @@ func (g *Gossip) announce(addrs []netip.AddrPort) {
 	g.addrs, g.meta = addrs, m.encode()
 }
 
-// leave ends the session. It waits up to leaveTimeout to tell the other members.
+// leave stops the running memberlist. It first tries for up to leaveTimeout to tell the other members.
 func (g *Gossip) leave() {
 	s := g.running.Load()
 	if s == nil {
@@ -202,7 +202,7 @@ const (
 	maxMetaVersion = 32
 )
 
-// nodeMeta is a node's gossip metadata. Its id and session are not included, because they form its memberlist name.
+// nodeMeta is a node's gossip metadata. It omits the node id and the session id, which are part of the node's name in memberlist.
 type nodeMeta struct {
 	About
 	Addrs []netip.AddrPort
@@ -233,8 +233,8 @@ func decodeMeta(b []byte) (m nodeMeta, err error) {
 	return m, err
 }
 
-// gossipName is the name under which a session is known to memberlist. It includes the session, because memberlist refuses a known name at
-// a new address for at least 40 s.
+// gossipName returns a node's name in memberlist. The name includes the session id, which changes with the address, because
+// memberlist refuses a known name at a new address for at least 40 s.
 func gossipName(id task.NodeID, s identity.Session) string { return string(id) + "/" + s.String() }
 
 // parseGossipName splits a gossipName into node id and session. It returns false for an invalid name.

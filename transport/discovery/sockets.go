@@ -109,7 +109,7 @@ func (s *gossipSession) FinalAdvertiseAddr(string, int) (net.IP, int, error) {
 func (s *gossipSession) WriteTo(b []byte, addr string) (time.Time, error) {
 	to, err := netip.ParseAddrPort(addr)
 	if err != nil {
-		return time.Time{}, fmt.Errorf("gossip to %q: %w", addr, err)
+		return time.Time{}, fmt.Errorf("send a gossip packet to %q: %w", addr, err)
 	}
 	_, err = s.gossip.UDP.WriteTo(s.gossip.keyring.seal(b), net.UDPAddrFromAddrPort(to))
 	return time.Now(), err

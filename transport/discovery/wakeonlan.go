@@ -58,7 +58,7 @@ func SendWake(table []Interface, macs []string) (sent []string, err error) {
 	for _, text := range macs {
 		mac, err := net.ParseMAC(text)
 		if err != nil || len(mac) != 6 {
-			return nil, fmt.Errorf("%q is not the address of a network card", text)
+			return nil, fmt.Errorf("%q is not a valid MAC address", text)
 		}
 		packets = append(packets, WakePacket(mac))
 	}

@@ -22,7 +22,7 @@ const (
 type Access struct {
 	ID          string `json:"id"`
 	Name        string `json:"name"`
-	Role        string `json:"role"` // the role at the time of login; the ledger has the current role
+	Role        string `json:"role"` // the client's role at login; the cluster may have a newer one
 	ClusterID   string `json:"cluster_id"`
 	ClusterName string `json:"cluster"`
 	CACert      string `json:"ca_cert"`
@@ -80,7 +80,7 @@ func (a *Access) Addrs() []string {
 	})
 }
 
-// Text returns the names and contents of the files to write. The login is valid once the last one is written.
+// Text returns the names and contents of the files that store a login. Write them in order: the last one makes the login valid.
 func (a *Access) Text() (names []string, texts [][]byte) {
 	return []string{MembersFile, AccessFile}, [][]byte{jsonText(a.Members), jsonText(a)}
 }

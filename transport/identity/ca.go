@@ -43,7 +43,7 @@ func NewCluster(name string) (ClusterInfo, *CA, error) {
 	id := uuid.NewString()
 	ca, err := NewCA(id, name)
 	if err != nil {
-		return ClusterInfo{}, nil, fmt.Errorf("make cluster: %w", err)
+		return ClusterInfo{}, nil, fmt.Errorf("create the cluster's certificate authority: %w", err)
 	}
 	return ClusterInfo{ID: id, Name: name, Generation: 1, CACert: ca.CertPEM(), GossipKey: NewKey(), SearchKey: NewKey()}, ca, nil
 }
@@ -94,11 +94,11 @@ func (ca *CA) Admit(i *Identity, cluster ClusterInfo) error {
 	return i.Adopt(cluster, cert)
 }
 
-// Issue signs a node's certificate for the key in the request and the given id. It ignores names in the request. The certificate contains
-// no generation, so it stays valid after a recovery.
+// Issue signs a certificate for the node with the given id. It takes only the public key from the certificate request. The
+// certificate stays valid after a recovery of the cluster.
 func (ca *CA) Issue(csr string, id task.NodeID) (certificate string, err error) {
 	if _, err := uuid.Parse(string(id)); err != nil {
-		return "", task.NewProblem(task.ErrInvalid, fmt.Sprintf("node id %q: %v", id, err), "")
+		return "", task.NewProblem(task.ErrInvalid, fmt.Sprintf("invalid node id %q: %v", id, err), "")
 	}
 	return ca.sign(csr, string(id), "/"+string(id), []string{ServerName}, x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth)
 }
@@ -106,7 +106,7 @@ func (ca *CA) Issue(csr string, id task.NodeID) (certificate string, err error) 
 // IssueClient signs a client certificate for the key in a certificate request. The certificate cannot be used to act as a node.
 func (ca *CA) IssueClient(csr, id string) (certificate string, err error) {
 	if !validClientID(id) {
-		return "", task.NewProblem(task.ErrInvalid, fmt.Sprintf("client id %q", id), "")
+		return "", task.NewProblem(task.ErrInvalid, fmt.Sprintf("invalid client id %q", id), "")
 	}
 	return ca.sign(csr, "client "+id, clientPath+id, nil, x509.ExtKeyUsageClientAuth)
 }
@@ -136,8 +136,8 @@ func (ca *CA) sign(csr, name, path string, servers []string, usage ...x509.ExtKe
 	return certPEM(der), nil
 }
 
-// CSRKeyHash returns the hash of the public key in a certificate request. A member that joins again must present its previous key. Otherwise
-// anyone with a join token could take over a voter's id.
+// CSRKeyHash returns the hash of the public key in a certificate request. The hash shows whether a member that joins again has
+// its previous key. Without that check, anyone with a join token could take over a voter's id.
 func CSRKeyHash(csr string) ([]byte, error) {
 	key, err := csrKey(csr)
 	if err != nil {
@@ -167,7 +167,7 @@ func csrKey(csr string) (*ecdsa.PublicKey, error) {
 	}
 	key, ok := request.PublicKey.(*ecdsa.PublicKey)
 	if !ok || key.Curve != elliptic.P256() {
-		return nil, task.NewProblem(task.ErrInvalid, "certificate request: not for a P-256 key", "")
+		return nil, task.NewProblem(task.ErrInvalid, "the certificate request must contain a P-256 key", "")
 	}
 	return key, nil
 }

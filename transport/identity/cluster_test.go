@@ -42,7 +42,7 @@ func (c *cluster) member(t testing.TB, name string) *identity.Identity {
 	return i
 }
 
-// client makes a login to the cluster.
+// client returns the credentials of a new client of the cluster.
 func (c *cluster) client(t testing.TB, name string) *identity.Access {
 	t.Helper()
 	a, csr, err := identity.NewAccess(name)

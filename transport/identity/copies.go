@@ -20,7 +20,7 @@ import (
 // identity again.
 func (i *Identity) InPlace(dataDir string) bool { return i.Folder == realPath(dataDir) }
 
-// copyOf returns the folder on this machine that dataDir is a copy of, "" if it is the only one.
+// copyOf returns the folder on this machine from which dataDir was copied, or "" if there is none.
 func (i *Identity) copyOf(dataDir string) string {
 	if i.Folder == "" || i.InPlace(dataDir) {
 		return ""

@@ -49,8 +49,8 @@ func newCredentials(cluster, cert string, key []byte, authorities []*x509.Certif
 	return c, nil
 }
 
-// Node returns the node of this cluster that a certificate belongs to. TLS has checked that the other side holds its key. Host names,
-// addresses and dates in a certificate are ignored.
+// Node verifies that a certificate belongs to a node of this cluster, and returns the node's id. It ignores host names, addresses
+// and dates. TLS has already checked that the peer holds the private key.
 func (c *Credentials) Node(chain []*x509.Certificate) (task.NodeID, error) {
 	cluster, id, ok := nodeIn(chain)
 	if !ok {
@@ -59,8 +59,8 @@ func (c *Credentials) Node(chain []*x509.Certificate) (task.NodeID, error) {
 	return id, c.check(chain[0], cluster)
 }
 
-// ClientProof identifies a client that has authenticated with a TLS certificate of this cluster. It grants no permissions: those are
-// looked up in the ledger for every request.
+// ClientProof identifies a client that has authenticated with a TLS certificate of this cluster. It grants no permissions,
+// because the client's role is looked up for every request.
 type ClientProof struct {
 	ID  string
 	Key []byte // hash of the public key, as CSRKeyHash returns it
@@ -133,7 +133,7 @@ func validClientID(id string) bool {
 func AuthorityOf(chain []*x509.Certificate, host string) (Fingerprint, error) {
 	cluster, _, ok := nodeIn(chain)
 	if !ok || len(chain) < 2 {
-		return Fingerprint{}, NotAMember(host, "no certificate of a cluster")
+		return Fingerprint{}, NotAMember(host, "it presented no lanjobs node certificate")
 	}
 	roots := x509.NewCertPool()
 	roots.AddCert(chain[1])
@@ -159,5 +159,5 @@ func (t JoinToken) Check(chain []*x509.Certificate, host string) error {
 // NotAMember returns the error for a server that responds but is not a member of a lanjobs cluster.
 func NotAMember(addr, why string) *task.Problem {
 	return task.NewProblem(task.ErrInvalid, fmt.Sprintf("%s answers, but is not a member of a lanjobs cluster (%s).", addr, why),
-		"Name a machine on which \"lanjobs status\" shows a cluster")
+		"Use the address of a machine on which \"lanjobs status\" shows a cluster")
 }

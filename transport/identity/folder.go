@@ -32,7 +32,7 @@ func SecureFolder(dir string) error {
 	}
 	err := restrictFolder(dir)
 	if who := SharedWith(dir); err != nil || len(who) > 0 {
-		return task.NewProblem(task.ErrNotAllowed, fmt.Sprintf("%s is open to %s: it holds the keys of this machine.", dir, strings.Join(who, ", ")),
+		return task.NewProblem(task.ErrNotAllowed, fmt.Sprintf("folder %s holds this machine's private keys, but is accessible to %s.", dir, strings.Join(who, ", ")),
 			fmt.Sprintf(`As an administrator: icacls "%s" /inheritance:r /grant:r "%%USERNAME%%:(OI)(CI)F" "*S-1-5-32-544:(OI)(CI)F" "*S-1-5-18:(OI)(CI)F"`, dir))
 	}
 	return nil

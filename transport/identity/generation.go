@@ -15,8 +15,8 @@ const generationBits = 32
 // ErrWrongGeneration means that the cluster was recovered or restored, and one of the two nodes still has the earlier state.
 var ErrWrongGeneration = errors.New("the node belongs to another generation of the cluster")
 
-// GenerationNumber returns the counter of a cluster generation without its random bits. This number is shown to users and is part of each
-// lease's fence.
+// GenerationNumber returns the counter in a cluster generation, which rises with each recovery. Users see this number, and it is
+// part of each lease's fencing token.
 func GenerationNumber(generation uint64) uint64 {
 	return max(generation>>generationBits, 1)
 }
@@ -32,8 +32,8 @@ func NextGeneration(numbers ...uint64) uint64 {
 	return (highest+1)<<generationBits | uint64(binary.BigEndian.Uint32(low[:]))
 }
 
-// CheckGeneration returns ErrWrongGeneration if two nodes belong to different generations of a cluster. It treats 0 as 1, because a
-// standalone node changes from 0 to 1 when it creates a cluster.
+// CheckGeneration returns ErrWrongGeneration if the cluster generations of two nodes differ, which means that one node missed a
+// recovery. It treats 0 as 1, because a standalone node changes from 0 to 1 when it creates a cluster.
 func CheckGeneration(theirs, here uint64) error {
 	a, b := GenerationNumber(theirs), GenerationNumber(here)
 	switch {

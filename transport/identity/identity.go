@@ -34,7 +34,7 @@ type ClusterInfo struct {
 	Generation uint64 `json:"generation"` // increases when the cluster is recovered or a backup is restored
 	// CACert holds the trusted CA certificates in PEM format. The first one signs new certificates.
 	CACert string `json:"ca_cert"`
-	// GossipKey is 32 bytes, AES-256-GCM. The cluster changes it when a machine that has it is removed.
+	// GossipKey is the AES-256-GCM key for gossip datagrams. The cluster replaces it when a machine that knows it is removed.
 	GossipKey []byte `json:"gossip_key"`
 	SearchKey []byte `json:"search_key"` // encrypts searches for missing members (package discovery); never changes
 }
@@ -158,7 +158,7 @@ func Load(dataDir string) (*Identity, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Check for a copied folder before reading the key.
+	// Refuse a copied data folder before reading the private key.
 	if here := MachineFingerprint(); i.Machine != "" && here != "" && i.Machine != here {
 		return nil, copied(dataDir, i)
 	}
@@ -195,7 +195,7 @@ func readIdentity(dataDir string) (*Identity, error) {
 func (i *Identity) loadKey(dataDir, name string) error {
 	text, err := os.ReadFile(filepath.Join(dataDir, name))
 	if err != nil {
-		return fmt.Errorf("load identity: %v", err) // do not wrap fs.ErrNotExist, or the caller would create a new node over this one
+		return fmt.Errorf("load identity: %v", err) // hide fs.ErrNotExist, or the caller would overwrite this identity with a new one
 	}
 	if i.key, err = parseKey(text); err != nil {
 		return fmt.Errorf("load identity: %s is damaged: %w", name, err)

@@ -146,7 +146,7 @@ func TestACopyBesideItsOriginalIsRefused(t *testing.T) {
 		}
 	}
 
-	// The original is gone: what was the copy is the node now. Until it is saved there it counts as moved.
+	// Once the original data folder is gone, its copy can be loaded. The copy counts as moved until the identity is saved there.
 	if err := os.Rename(data, filepath.Join(place, "old")); err != nil {
 		t.Fatal(err)
 	}

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// A system that makes its id anew at each boot would take its own data folder for a copy.
+// If a machine id that changes at each boot were used, the node would mistake its own data folder for a copy.
 func TestTransientMachineIDIsIgnored(t *testing.T) {
 	dir := t.TempDir()
 	boot, etc := filepath.Join(dir, "run"), filepath.Join(dir, "etc")

@@ -14,12 +14,12 @@ type Session struct {
 	Random  uint32
 }
 
-// Less reports whether s is an older session than o.
+// Less reports whether gossip session s is older than o.
 func (s Session) Less(o Session) bool {
 	return s.Compare(o) < 0
 }
 
-// Compare orders the sessions of a node from oldest to newest.
+// Compare orders the gossip sessions of a node from oldest to newest.
 func (s Session) Compare(o Session) int {
 	return cmp.Or(cmp.Compare(s.Counter, o.Counter), cmp.Compare(s.Random, o.Random))
 }
@@ -35,13 +35,13 @@ func (s *Session) UnmarshalText(b []byte) (err error) {
 	return err
 }
 
-// ParseSession parses a session in the form COUNTER-RANDOM.
+// ParseSession parses the id of a gossip session, which has the form COUNTER-RANDOM.
 func ParseSession(text string) (Session, error) {
 	counter, random, ok := strings.Cut(text, "-")
 	c, err1 := strconv.ParseUint(counter, 10, 64)
 	r, err2 := strconv.ParseUint(random, 16, 32)
 	if !ok || err1 != nil || err2 != nil {
-		return Session{}, fmt.Errorf("session %q is not COUNTER-RANDOM", text)
+		return Session{}, fmt.Errorf("gossip session id %q does not have the form COUNTER-RANDOM", text)
 	}
 	return Session{Counter: c, Random: uint32(r)}, nil
 }

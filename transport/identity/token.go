@@ -82,7 +82,7 @@ func ParseJoinToken(text string) (JoinToken, error) {
 	text = normalizeToken(text)
 	switch {
 	case !strings.HasPrefix(text, normalizeToken(tokenPrefix)):
-		return wrong("this is not a join token: one begins with %s and has %d characters.", tokenPrefix, tokenLength)
+		return wrong("this is not a join token: a token begins with %s and has %d characters.", tokenPrefix, tokenLength)
 	case len(text) < tokenLength:
 		return wrong("the join token is cut off: %d characters of %d.", len(text), tokenLength)
 	case len(text) > tokenLength:
@@ -150,7 +150,7 @@ func ParsePairCode(text string) (PairCode, error) {
 	}
 	for _, r := range plain {
 		if !strings.ContainsRune(tokenAlphabet, r) {
-			return wrong(fmt.Sprintf("codes have no %c", r))
+			return wrong(fmt.Sprintf("codes never contain %c", r))
 		}
 	}
 	return PairCode(plain), nil

@@ -121,9 +121,9 @@ func TestInvalidPairCodesAreRefused(t *testing.T) {
 		"":                       "it has 0 characters, not 8",
 		"K7QF-2M9":               "it has 7 characters, not 8",
 		"K7QF-2M9XX":             "it has 9 characters, not 8",
-		"K7QF-2M9U":              "codes have no U",
-		"K7QF-2M9é":              "codes have no É",
-		"K7QF/2M9":               "codes have no /",
+		"K7QF-2M9U":              "codes never contain U",
+		"K7QF-2M9é":              "codes never contain É",
+		"K7QF/2M9":               "codes never contain /",
 		"LJ1-K7QF":               "it has 7 characters",
 		strings.Repeat("x", 999): "it has 999 characters",
 	} {

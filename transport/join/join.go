@@ -37,7 +37,7 @@ type Reply struct {
 // Handler serves POST /v1/join. It calls admit, which may block, to check the token and add the member. Errors from admit are sent to the
 // unauthenticated caller, so they must not reveal anything confidential.
 func Handler(admit func(ctx context.Context, r Request, remoteAddr string) (Reply, error)) http.Handler {
-	return postHandler("not a join request: ", func(ctx context.Context, r Request, remoteAddr string) (Reply, error) {
+	return postHandler("invalid join request: ", func(ctx context.Context, r Request, remoteAddr string) (Reply, error) {
 		if r.TokenSecret == "" {
 			return Reply{}, task.NewProblem(task.ErrNotAllowed, "a join token is needed.", "On a member: lanjobs token create")
 		}
@@ -103,7 +103,7 @@ func (cfg Config) check(reply *Reply, token identity.JoinToken) error {
 func checkAuthority(caCert string, token identity.JoinToken) error {
 	f, err := identity.ClusterInfo{CACert: caCert}.Fingerprint()
 	if err == nil && !token.Matches(f) {
-		return errors.New("its certificate authority does not match the token")
+		return errors.New("the cluster's certificate authority does not match the token")
 	}
 	return err
 }

@@ -20,7 +20,7 @@ import (
 	"lanjobs/transport/memnet"
 )
 
-// reception admits machines that come with its token, as package node does.
+// reception is a fake join server that admits machines with the right token.
 type reception struct {
 	lan   *lan
 	token identity.JoinToken

@@ -42,7 +42,7 @@ type LoginReply struct {
 
 // LoginHandler serves POST /v1/login. It calls admit to accept or refuse each login request.
 func LoginHandler(admit func(ctx context.Context, r LoginRequest) (LoginReply, error)) http.Handler {
-	return postHandler("not a login request: ", func(ctx context.Context, r LoginRequest, _ string) (LoginReply, error) {
+	return postHandler("invalid login request: ", func(ctx context.Context, r LoginRequest, _ string) (LoginReply, error) {
 		if r.TokenSecret == "" {
 			return LoginReply{}, task.NewProblem(task.ErrNotAllowed, "a login token is needed.", "On a member: lanjobs token create --role operator")
 		}
@@ -91,7 +91,7 @@ func (cfg LoginConfig) login(ctx context.Context, access *identity.Access, csr s
 	access.ClusterID, access.ClusterName, access.Peer = reply.ClusterID, reply.ClusterName, v.addr
 	_, err = access.Credentials()
 	if err := cmp.Or(checkAuthority(reply.CACert, token), err); err != nil {
-		return nil, &task.Problem{Code: "internal", Detail: fmt.Sprintf("%s gave access, but its answer is not usable: %v.", cfg.Peer, err)}
+		return nil, &task.Problem{Code: "internal", Detail: fmt.Sprintf("%s accepted the login, but its answer is not usable: %v.", cfg.Peer, err)}
 	}
 	return access, nil
 }

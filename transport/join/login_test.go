@@ -18,7 +18,7 @@ import (
 	"lanjobs/transport/memnet"
 )
 
-// loginDesk admits clients that come with its token, as package node does.
+// loginDesk is a fake login server that admits clients with the right token.
 type loginDesk struct {
 	lan   *lan
 	token identity.JoinToken
@@ -49,7 +49,7 @@ func (d *loginDesk) admit(_ context.Context, q join.LoginRequest) (join.LoginRep
 	return r, err
 }
 
-// desk serves a loginDesk, and returns its address.
+// desk starts a fake login server and returns its address.
 func desk(t *testing.T, l *lan) (d *loginDesk, addr string) {
 	d = &loginDesk{lan: l, token: identity.NewJoinToken(l.ca.Fingerprint())}
 	return d, l.serve(t, transport.Services{Login: join.LoginHandler(d.admit)})

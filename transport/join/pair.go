@@ -32,21 +32,21 @@ const (
 	noPairRequest = "invalid pairing request: "
 )
 
-// Limits of pairing.
+// Time and size limits for joining or logging in with a pairing code.
 const (
 	// PairLast is how long a joining machine waits for its pairing code to be approved.
 	PairLast = 10 * time.Minute
 	// PairHold is the longest time that the leader delays its response to a pairing poll.
 	PairHold = 5 * time.Second
-	// MaxPairTries is how many typed codes are compared with a machine's code before it shows a new one. Each comparison is a guess with a
-	// chance of 2^-40, even if the code was meant for another machine.
+	// MaxPairTries is the number of wrong guesses after which a waiting machine shows a new pairing code. Every typed code counts
+	// as a guess, even one meant for another machine. A guess succeeds with a chance of 2^-40.
 	MaxPairTries = 12
 	maxPairCodes = 3
 	maxPairText  = 40 // the maximum length of the OS, architecture, version and role in a pairing request
 )
 
-// PairClaim describes the machine or person that asks for access. The approver sees it, and the exchange proves that it comes from the
-// holder of the code.
+// PairClaim describes the machine or person that asks for access, and is shown to the user who approves it. The key exchange
+// proves that its sender knows the pairing code.
 type PairClaim struct {
 	Node    task.NodeID `json:"node,omitempty"`
 	Name    string      `json:"name"` // the node's name, or a client's name such as anna@laptop
@@ -57,7 +57,7 @@ type PairClaim struct {
 	Role    string      `json:"role,omitempty"`   // the role that a person requests; empty for a joining machine
 }
 
-// Check returns a *task.Problem if the applicant's description is invalid or unsafe to display.
+// Check returns a *task.Problem if the description of the machine or person is invalid or unsafe to display.
 func (c PairClaim) Check() error {
 	for _, text := range []string{c.OS, c.Arch, c.Version} {
 		if text == "" || len(text) > maxPairText || strings.ContainsFunc(text, func(r rune) bool { return r > unicode.MaxASCII || !unicode.IsPrint(r) || r == ' ' }) {
@@ -76,7 +76,7 @@ func (c PairClaim) Check() error {
 // PairRequest starts a pairing or polls for its state.
 type PairRequest struct {
 	ID    string `json:"id"`    // a random id that the applicant keeps for all polls of one pairing
-	Claim []byte `json:"claim"` // a PairClaim in JSON; the exchange authenticates these exact bytes
+	Claim []byte `json:"claim"` // a PairClaim in JSON; the key exchange authenticates these exact bytes
 	CSR   string `json:"csr"`   // a certificate request in PEM format, with the public key that will get access
 	// Round numbers the key exchanges of this pairing. Share is the applicant's public key share for the current exchange. Proof shows the
 	// leader that the applicant knows the code.
@@ -99,7 +99,7 @@ const (
 	PairRefused   PairState = "refused"
 )
 
-// PairReply answers a PairRequest.
+// PairReply tells a waiting machine the state of its pairing request.
 type PairReply struct {
 	State   PairState `json:"state"`
 	Round   int       `json:"round"`
@@ -108,7 +108,7 @@ type PairReply struct {
 	Sealed  []byte    `json:"sealed,omitempty"`
 	By      string    `json:"by,omitempty"`      // the user who approved or refused the pairing
 	Cluster string    `json:"cluster,omitempty"` // the cluster's name
-	// Wrong counts the codes that were typed while this machine waited and that matched no waiting machine.
+	// Wrong is the number of unknown pairing codes that users have typed since this machine began to wait.
 	Wrong int `json:"wrong,omitempty"`
 }
 
@@ -118,8 +118,8 @@ type PairRelay struct {
 	Remote  string // the applicant's IP address
 }
 
-// terms returns the inputs of the key exchange that must be equal on both sides. The applicant takes the CA fingerprint from its TLS
-// connection, and the leader takes it from the ledger.
+// terms returns the inputs of the key exchange that must be equal on both sides. The joining machine takes the CA fingerprint
+// from its TLS connection, and the leader takes it from the cluster's state.
 func (r *PairRequest) terms(code identity.PairCode, authority identity.Fingerprint) (pake.Terms, error) {
 	key, err := identity.CSRKeyHash(r.CSR)
 	if err != nil {
@@ -154,7 +154,7 @@ type PairGrant struct {
 	Role    string `json:"role,omitempty"` // the granted role, which may differ from the requested one; empty for a machine
 }
 
-// purpose returns the encryption label that keeps join grants and login grants apart.
+// purpose returns the label under which a token is encrypted, so that a login token cannot pass as a join token, or the reverse.
 func purpose(role string) string {
 	if role != "" {
 		return sealLogin

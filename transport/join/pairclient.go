@@ -86,7 +86,7 @@ type pairing struct {
 	start     *pake.Start
 	keys      *pake.Keys // set once the leader has proved that it knows the code
 	wrong     int        // the number of wrong codes already reported to the user
-	confirmed bool       // the user was told that the code was typed
+	confirmed bool       // the user has been told that somebody typed the right pairing code
 	away      bool       // the user was told that the cluster does not answer
 }
 
@@ -169,7 +169,7 @@ func (p *pairing) nextRound() error {
 	return nil
 }
 
-// handle processes a reply. If both results are nil, the caller keeps polling.
+// handle processes the reply to a pairing request. It returns nil, nil if the caller should keep polling.
 func (p *pairing) handle(reply *PairReply, left time.Duration) (*PairGrant, error) {
 	if !p.shown {
 		p.shown = true
@@ -209,7 +209,7 @@ func (p *pairing) answerChallenge(reply *PairReply, left time.Duration) error {
 	}
 	if p.tries++; p.tries >= MaxPairTries {
 		if p.codes++; p.codes > maxPairCodes {
-			return task.NewProblem(task.ErrNotAllowed, "too many codes were typed that are not this machine's.", "Nothing has been changed here. Somebody may be guessing: "+p.tokenHint())
+			return task.NewProblem(task.ErrNotAllowed, "too many wrong pairing codes were typed while this machine waited.", "Nothing has been changed here. Somebody may be guessing codes: "+p.tokenHint())
 		}
 		p.code, p.tries = identity.NewPairCode(), 0
 		p.say("Many other codes were typed meanwhile, so this machine now shows a new code.")

@@ -26,7 +26,7 @@ import (
 // member is a client for the cluster member that receives a join, login or pairing request.
 type member struct {
 	Config
-	host, addr string // the member's host, without and with the port
+	host, addr string // the member's address as HOST and as HOST:PORT
 }
 
 // member parses the address of the member to contact.
@@ -157,7 +157,8 @@ func PeerAddr(peer string) (host, addr string, err error) {
 // member is reported at once instead.
 const leaderWait = 30 * time.Second
 
-// noLeaderError is a member's response that the cluster currently has no leader. Retrying with the same key does not use up the token again.
+// noLeaderError is a member's response that the cluster has no leader. A retry with the same key does not count as another use of
+// the token.
 type noLeaderError struct{ *task.Problem }
 
 func (l noLeaderError) Unwrap() error { return l.Problem }

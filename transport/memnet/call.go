@@ -58,9 +58,9 @@ func (c *caller) Call(ctx context.Context, to task.NodeID, method transport.Meth
 		}
 		return transport.Decode(a.body, reply)
 	case <-ctx.Done():
-		return fmt.Errorf("call %s of %s: %w", method, to, errors.Join(task.ErrNoLeader, context.Cause(ctx)))
+		return fmt.Errorf("call %s on node %s: %w", method, to, errors.Join(task.ErrNoLeader, context.Cause(ctx)))
 	case <-c.net.ctx.Done():
-		return fmt.Errorf("call %s of %s: %w", method, to, errors.Join(task.ErrNoLeader, errClosed))
+		return fmt.Errorf("call %s on node %s: %w", method, to, errors.Join(task.ErrNoLeader, errClosed))
 	}
 }
 

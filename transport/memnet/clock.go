@@ -15,11 +15,11 @@ import (
 type Clock struct {
 	mu      sync.Mutex
 	origin  time.Time
-	rate    float64       // the speed of the boot and awake clocks relative to true time
-	boot    time.Duration // the offset of the boot clock, including simulated jumps
+	rate    float64       // the speed of Boot and Awake; 1 means no drift
+	boot    time.Duration // the offset that Sleep and Reboot have added to the time since boot
 	wrong   time.Duration // the offset of the wall clock from true time
 	state   state
-	since   time.Time     // when the current state began
+	since   time.Time     // when the machine last started, stopped or resumed
 	slept   time.Duration // the total length of all completed suspensions
 	resumed bell.Bell
 	timers  map[*timer]bool
@@ -44,14 +44,14 @@ func NewDriftingClock(rate float64) *Clock {
 	return &Clock{origin: now, rate: rate, since: now, timers: map[*timer]bool{}}
 }
 
-// Sleep advances the boot clock by d immediately, as if the machine had slept that long.
+// Sleep adds d to the time since boot immediately, as if the machine had slept that long.
 func (c *Clock) Sleep(d time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.boot += d
 }
 
-// Reboot makes the boot clock show d, as after a start of the machine. Earlier deadlines become meaningless.
+// Reboot simulates a restart of the machine by setting the time since boot to d. Earlier deadlines become meaningless.
 func (c *Clock) Reboot(d time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -65,7 +65,7 @@ func (c *Clock) Shift(d time.Duration) {
 	c.wrong += d
 }
 
-// Suspend simulates system sleep. The awake clock stops, and the boot clock keeps running.
+// Suspend simulates system sleep. Awake stops advancing, while Boot keeps advancing.
 func (c *Clock) Suspend() { c.stop(suspended) }
 
 // Freeze simulates SIGSTOP. Timers do not fire, but all clocks keep running.
@@ -103,7 +103,8 @@ func (c *Clock) Runs() bool {
 	return c.state == running
 }
 
-// RunsFor returns the true time since the machine last started or resumed, or 0 if it is not running.
+// RunsFor returns the time since the simulated machine last started or resumed, without drift. It returns 0 while the machine is
+// stopped.
 func (c *Clock) RunsFor() time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -113,7 +114,7 @@ func (c *Clock) RunsFor() time.Duration {
 	return time.Since(c.since)
 }
 
-// Await blocks until the machine runs. It returns false if ctx ends first.
+// Await blocks while the simulated machine is suspended or frozen. It returns false if ctx ends first.
 func (c *Clock) Await(ctx context.Context) bool {
 	for resumed := c.resumed.Changed(); !c.Runs(); resumed = c.resumed.Changed() {
 		select {
@@ -156,7 +157,7 @@ func (c *Clock) Wall() time.Time {
 	return time.Now().Add(c.wrong)
 }
 
-// After fires after d of awake time.
+// After is like time.After, but does not count the time during which the machine sleeps.
 func (c *Clock) After(d time.Duration) <-chan time.Time { return c.NewTimer(d).C() }
 
 // NewTimer is like After, but the timer can be stopped.
@@ -171,7 +172,7 @@ type timer struct {
 	clock *Clock
 	c     chan time.Time
 
-	due time.Duration // when the timer fires, on the awake clock
+	due time.Duration // when the timer fires, by Clock.Awake
 	t   *time.Timer
 }
 

@@ -155,7 +155,7 @@ type pipe struct {
 
 	eof, wasReset bool // the writer's close or reset has reached the reader
 	lost          bool // the pipe delivers nothing any more, without reporting an error
-	silent        bool // writing to the lost pipe never causes a reset
+	silent        bool // once the pipe is lost, writes cause no connection reset
 	broken        bool // the connection was aborted
 	readerGone    bool
 }

@@ -93,7 +93,7 @@ func (h *Host) DialAddr(ctx context.Context, addr, proto string) (net.Conn, erro
 	})
 }
 
-// dial waits until the link works in both directions, like a retransmitted SYN. find is called under the lock.
+// dial connects to a host. Like TCP, it keeps waiting until the link works in both directions. It calls find with the mutex held.
 func (h *Host) dial(ctx context.Context, proto, target string, find func() (task.NodeID, bool)) (net.Conn, error) {
 	fail := func(err error) (net.Conn, error) {
 		return nil, &net.OpError{Op: "dial", Net: "memnet", Addr: addr(target), Err: err}

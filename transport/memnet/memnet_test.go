@@ -21,7 +21,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// stream opens a stream from a to b and gives both ends.
+// stream opens a stream from host a to host b and returns both ends.
 func stream(t *testing.T, n *memnet.Network, a, b task.NodeID) (near, far net.Conn) {
 	t.Helper()
 	ln := n.Host(b).Listen("test")
@@ -36,7 +36,7 @@ func stream(t *testing.T, n *memnet.Network, a, b task.NodeID) (near, far net.Co
 	return near, far
 }
 
-// write writes and must succeed.
+// write writes to a connection, and fails the test on an error.
 func write(t *testing.T, c net.Conn, s string) {
 	t.Helper()
 	if _, err := io.WriteString(c, s); err != nil {
@@ -249,7 +249,7 @@ func TestABroadcastReachesTheLANAndNoFurther(t *testing.T) {
 	})
 }
 
-// echo answers a call with its request, and counts.
+// echo counts calls and replies with the count. The method "fail" returns an error.
 type echo struct{ served int }
 
 func (e *echo) ServeCall(ctx context.Context, from task.NodeID, m transport.Method, body []byte) (any, error) {
@@ -260,7 +260,7 @@ func (e *echo) ServeCall(ctx context.Context, from task.NodeID, m transport.Meth
 	return transport.Ack{Seq: uint64(e.served)}, nil
 }
 
-// callWithin calls b from a.
+// callWithin sends a call from host a to host b, with a timeout.
 func callWithin(n *memnet.Network, m transport.Method, d time.Duration) (transport.Ack, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), d)
 	defer cancel()
@@ -269,7 +269,7 @@ func callWithin(n *memnet.Network, m transport.Method, d time.Duration) (transpo
 	return reply, err
 }
 
-func TestCallsObeyTheFaults(t *testing.T) {
+func TestNetworkFaultsAffectCalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()
 		defer n.Close()
@@ -285,12 +285,12 @@ func TestCallsObeyTheFaults(t *testing.T) {
 			t.Errorf("the far side's error: %v", err)
 		}
 
-		n.CutOneWay("b", "a") // the answer is lost, the request is not
+		n.CutOneWay("b", "a") // the request arrives, but the response is lost
 		if _, err := callWithin(n, "x", time.Second); !errors.Is(err, task.ErrNoLeader) || h.served != 3 {
 			t.Errorf("answer cut off: %v, served %d", err, h.served)
 		}
 		n.Heal()
-		n.CutOneWay("a", "b") // the request is lost, and its caller gave up before the heal
+		n.CutOneWay("a", "b") // the request is lost, because its caller gives up before the link is restored
 		if _, err := callWithin(n, "x", time.Second); !errors.Is(err, task.ErrNoLeader) {
 			t.Errorf("request cut off: %v", err)
 		}
@@ -300,7 +300,7 @@ func TestCallsObeyTheFaults(t *testing.T) {
 			t.Errorf("served %d: a request from before the heal arrived", h.served)
 		}
 
-		n.Freeze("b") // the kernel has the request
+		n.Freeze("b") // a frozen host still receives the request, and serves it later
 		if _, err := callWithin(n, "x", time.Second); err == nil {
 			t.Error("a frozen host answered")
 		}

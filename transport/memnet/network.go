@@ -57,7 +57,7 @@ func (n *Network) Close() {
 	n.wg.Wait()
 }
 
-// change alters the faults and wakes all waiting goroutines.
+// change applies a change to the simulated network faults, and wakes all waiting goroutines.
 func (n *Network) change(alter func()) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

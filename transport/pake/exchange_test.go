@@ -109,7 +109,7 @@ func TestReflectedMessagesAreRefused(t *testing.T) {
 	}
 }
 
-// TestReplayedMessagesAreRefused: messages of one exchange are of no use in another under the same code.
+// Messages from one key exchange are refused in another, even with the same pairing code.
 func TestReplayedMessagesAreRefused(t *testing.T) {
 	code := terms("K7QF2M9X")
 	first := NewStart(code, nil)
@@ -122,7 +122,7 @@ func TestReplayedMessagesAreRefused(t *testing.T) {
 	if _, err := again.Finish(share, l.Proof); !errors.Is(err, ErrProof) {
 		t.Errorf("an old answer: %v", err)
 	}
-	// The old first message and the old proof, played to the leader once more.
+	// Replay the first message and the proof of the old exchange to the leader.
 	_, l2, _ := Answer(code, first.Share, nil)
 	if err := l2.Check(j.Proof); !errors.Is(err, ErrProof) {
 		t.Errorf("an old proof: %v", err)
@@ -133,13 +133,13 @@ func TestReplayedMessagesAreRefused(t *testing.T) {
 }
 
 // An invalid group element or the identity element makes the exchange fail on both sides.
-func TestBadShares(t *testing.T) {
+func TestInvalidKeySharesAreRefused(t *testing.T) {
 	bad := map[string][]byte{
 		"nothing":      nil,
 		"identity":     make([]byte, ShareBytes),
 		"too short":    unhex(t, "2c3c6b8c4f3800e7aef6864025b4ed79bd599117e427c41bd47d93d654b4a5"),
 		"too long":     append(unhex(t, "2c3c6b8c4f3800e7aef6864025b4ed79bd599117e427c41bd47d93d654b4a51c"), 0),
-		"not on it":    unhex(t, "2b3c6b8c4f3800e7aef6864025b4ed79bd599117e427c41bd47d93d654b4a51c"), // Y_i1 of the draft
+		"not on it":    unhex(t, "2b3c6b8c4f3800e7aef6864025b4ed79bd599117e427c41bd47d93d654b4a51c"), // test vector Y_i1 of the CPace specification
 		"not reduced":  append(append([]byte{0xed}, bytes.Repeat([]byte{0xff}, 30)...), 0x7f),
 		"negative":     append([]byte{1}, make([]byte, 31)...),
 		"all ones":     bytes.Repeat([]byte{0xff}, 32),

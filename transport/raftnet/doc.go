@@ -3,7 +3,7 @@
 // A Layer opens and accepts streams. Each stream begins with a message that names both nodes, the cluster and its generation. A Transport
 // connects one running Raft instance to a Layer, and adds checks that hashicorp/raft lacks.
 //
-// The package does not handle addresses, certificates or the ledger. Callbacks dial the nodes and decide which of them to refuse.
+// The package does not handle addresses, certificates or replicated state. Callbacks dial the nodes and decide which of them to refuse.
 //
 //   - A stream that reaches the wrong node, cluster or generation is refused, and both sides learn the reason.
 //   - Requests to an unreachable peer time out, and Raft retries them.

@@ -15,11 +15,11 @@ type guards struct {
 	votes  func(task.NodeID) bool
 }
 
-// errPreVote imitates a Raft without pre-vote support. The candidate counts it as a granted pre-vote and starts the real election.
+// errPreVote imitates the error of a Raft node without pre-vote support. The candidate counts it as a granted pre-vote.
 var errPreVote = errors.New("unexpected command: this node does not know the candidate as a voter yet; skip the pre-vote")
 
-// check refuses requests that Raft would wrongly answer. Only errPreVote may contain "unexpected command", which Raft takes for a granted
-// pre-vote.
+// check refuses incoming requests that hashicorp/raft would handle wrongly. No error except errPreVote may contain the words
+// "unexpected command", because Raft treats such an error as a granted pre-vote.
 func (t *Transport) check(from task.NodeID, command any) error {
 	request, ok := command.(raft.WithRPCHeader)
 	if !ok {

@@ -47,7 +47,7 @@ type Layer struct {
 	handshakes sync.WaitGroup
 }
 
-// NewLayer makes a layer that has no streams yet.
+// NewLayer returns a Layer. Call Serve to accept Raft streams.
 func NewLayer(cfg LayerConfig) *Layer { return &Layer{LayerConfig: cfg} }
 
 // Serve accepts Raft streams until the listener fails. Their handshakes run concurrently.
@@ -73,7 +73,8 @@ func (l *Layer) Close() {
 	l.handshakes.Wait()
 }
 
-// DropPeer closes all streams from and to a node whose session or address has changed. They would otherwise block until they time out.
+// DropPeer closes all streams from and to a node that has restarted or changed its address. They would otherwise block until they
+// time out.
 func (l *Layer) DropPeer(id task.NodeID) { l.conns.CloseNode(id) }
 
 // beginHandshake tracks a new stream, or closes it if the layer is closed. On success the caller must call l.handshakes.Done.
@@ -107,7 +108,7 @@ func (l *Layer) dial(ctx context.Context, id task.NodeID) (net.Conn, error) {
 			return err
 		}
 		if _, err := conn.Write(b); err != nil {
-			return fmt.Errorf("raft prologue: %w", err)
+			return fmt.Errorf("raft handshake: %w", err)
 		}
 		return transport.ReadVerdict(conn, id, l.Self)
 	})
@@ -205,7 +206,7 @@ type prologue struct {
 func (p prologue) encode() ([]byte, error) {
 	body, err := transport.Encode(p)
 	if err != nil || len(body) > maxPrologue {
-		return nil, errors.Join(errors.New("raft prologue: the message is too long"), err)
+		return nil, errors.Join(errors.New("raft handshake: the message is too long"), err)
 	}
 	b := append([]byte(prologueMagic), p.Version)
 	return append(binary.BigEndian.AppendUint16(b, uint16(len(body))), body...), nil
@@ -214,18 +215,18 @@ func (p prologue) encode() ([]byte, error) {
 func readPrologue(r io.Reader) (p prologue, err error) {
 	var head [6]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {
-		return p, fmt.Errorf("raft prologue: %w", err)
+		return p, fmt.Errorf("raft handshake: %w", err)
 	}
 	n := int(binary.BigEndian.Uint16(head[4:]))
 	if string(head[:3]) != prologueMagic || n > maxPrologue {
-		return p, errors.New("raft prologue: the stream does not begin with a valid lanjobs header")
+		return p, errors.New("raft handshake: the stream does not begin with a valid lanjobs header")
 	}
 	body := make([]byte, n)
 	if _, err := io.ReadFull(r, body); err != nil {
-		return p, fmt.Errorf("raft prologue: %w", err)
+		return p, fmt.Errorf("raft handshake: %w", err)
 	}
 	if err := transport.Decode(body, &p); err != nil {
-		return p, fmt.Errorf("raft prologue: %w", err)
+		return p, fmt.Errorf("raft handshake: %w", err)
 	}
 	p.Version = head[3]
 	return p, nil

@@ -58,7 +58,7 @@ func newLayer(n *memnet.Network, id task.NodeID, prepare func(*raftnet.LayerConf
 	return h
 }
 
-// vote asks a node for its vote and gives the error.
+// vote sends a Raft vote request to a node and returns the error.
 func vote(t *raftnet.Transport, from, to task.NodeID, change func(*raft.RequestVoteRequest)) error {
 	req := &raft.RequestVoteRequest{RPCHeader: header(from), Term: 5}
 	if change != nil {
@@ -71,7 +71,7 @@ func header(id task.NodeID) raft.RPCHeader {
 	return raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(id), Addr: []byte(id)}
 }
 
-// answerAll answers the requests that pass the guards, until the transport is closed.
+// answerAll answers the Raft requests that the transport accepts, until it is closed.
 func answerAll(t *raftnet.Transport, done <-chan struct{}) (seen func() int) {
 	var mu sync.Mutex
 	count := 0
@@ -103,7 +103,7 @@ func answerAll(t *raftnet.Transport, done <-chan struct{}) (seen func() int) {
 	}
 }
 
-// pairOf is two machines with Raft transports on them; close ends all.
+// pairOf holds two simulated machines, each with a Raft transport.
 type pairOf struct {
 	n      *memnet.Network
 	a, b   *layerHost
@@ -239,7 +239,7 @@ func TestDropPeerClosesStaleStreams(t *testing.T) {
 		p.n.Restore("b")
 		p.a.DropPeer("b")
 		start := time.Now()
-		_ = vote(p.ta, "a", "b", nil) // finds the closed stream in the pool
+		_ = vote(p.ta, "a", "b", nil) // this request may fail, because it gets the closed stream from the pool
 		if err := vote(p.ta, "a", "b", nil); err != nil || time.Since(start) > 0 {
 			t.Errorf("after DropPeer: %v in %s", err, time.Since(start))
 		}

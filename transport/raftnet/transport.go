@@ -34,7 +34,7 @@ const maxAppendBytes = 1 << 20
 //
 // Each peer's requests are received by a separate raft.NetworkTransport, so that the authenticated sender of every request is known.
 type Transport struct {
-	*raft.NetworkTransport // sends this node's requests
+	*raft.NetworkTransport // sends this node's outgoing Raft requests
 
 	layer   *Layer
 	consume chan raft.RPC
@@ -74,8 +74,8 @@ func (t *Transport) listen(q *transport.ConnQueue) *raft.NetworkTransport {
 	return n
 }
 
-// Guard sets the callbacks used to validate incoming Raft requests: the current leader, whether this node has any log entries or
-// snapshot, and which nodes are voters.
+// Guard sets the callbacks that validate incoming Raft requests. They report who the leader is, whether this node has any log
+// entries or snapshot, and whether a node is a voter.
 func (t *Transport) Guard(leader func() task.NodeID, hasLog func() bool, votes func(task.NodeID) bool) {
 	t.guard.Store(&guards{leader: leader, hasLog: hasLog, votes: votes})
 }
@@ -173,7 +173,7 @@ func (t *Transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, r
 	return t.NetworkTransport.AppendEntries(id, target, req, resp)
 }
 
-// AppendEntriesPipeline is like AppendEntries with two requests in flight.
+// AppendEntriesPipeline opens a pipeline that sends log entries to a follower, with up to two requests in flight.
 func (t *Transport) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAddress) (raft.AppendPipeline, error) {
 	p, err := t.NetworkTransport.AppendEntriesPipeline(id, target)
 	if err != nil {
