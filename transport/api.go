@@ -132,7 +132,7 @@ import (
 // needs no body accepts none or {}.
 //
 // Query parameters follow these rules:
-//   - Unknown, empty and repeated parameters are refused. A flag is written as name=1.
+//   - Unknown and repeated parameters are refused, and so are most empty ones. A flag is written as name=1.
 //   - A duration is a number of seconds, or has units (90s, 1h30m). since and until take a duration before now, or an RFC 3339 time.
 //   - state, kind and label take comma-separated lists. A label is a condition, as in placement.require of a job file.
 //   - limit is 1000 by default and at most 10,000. A page may be shorter. To continue, pass the response's field next as after.

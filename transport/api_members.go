@@ -121,7 +121,7 @@ type PairingView struct {
 	Arch         string      `json:"arch"`
 	Version      string      `json:"version"`
 	Address      string      `json:"address"`
-	AskedSeconds float64     `json:"asked_seconds"` // how long the applicant has been waiting
+	AskedSeconds float64     `json:"asked_seconds"` // how long the machine or person has been waiting for approval
 	Worker       bool        `json:"worker"`        // the machine wants to run jobs but never vote
 	// Role is the role that a person requests or was granted. It is empty for a machine.
 	Role string `json:"role,omitempty"`

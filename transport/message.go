@@ -182,8 +182,8 @@ type APIRequest struct {
 	Header     map[string]string
 	Body       []byte
 	By         string // the caller's name, for the audit log
-	// These fields identify the caller as the forwarding member saw it, and the leader verifies them again. Client is the
-	// client's id, or "" for the owner of the forwarding machine. ClientKey is the hash of the client's public key.
+	// These fields identify the caller of a forwarded request. Client is the client's id, or "" for the owner of the forwarding machine.
+	// ClientKey is the hash of the client's public key. For a client, the leader checks the key and looks up the role again.
 	Role, Client string
 	ClientKey    []byte
 }

@@ -27,8 +27,8 @@ const (
 	stallAfter = time.Minute
 )
 
-// fileRequest is the body of a download request. The response contains the files' bytes, one file after the other. A file that is read from
-// its original location is followed by its checksum.
+// fileRequest is the body of a download request. The response contains the files' bytes, one file after the other. A file that is read
+// from the submitter's folder is followed by its checksum.
 type fileRequest struct {
 	Pieces   []piece
 	Original *transport.OriginalRequest // if set, read one input file from the submitter's folder instead of the file store

@@ -115,7 +115,7 @@ func (g *Gossip) startSession(addrs []netip.AddrPort) error {
 	conf := memberlist.DefaultLANConfig()
 	conf.Name = gossipName(g.Self, session)
 	conf.Label = g.Cluster
-	conf.Transport = s // memberlist's own encryption is off: the session encrypts datagrams, and streams use TLS
+	conf.Transport = s // memberlist's own encryption is off: lanjobs encrypts the datagrams, and streams use TLS
 	conf.UDPBufferSize, conf.EnableCompression = maxGossipPacket, false
 	conf.BindPort, conf.AdvertisePort = int(addrs[0].Port()), int(addrs[0].Port())
 	conf.ProbeTimeout, conf.ProbeInterval, conf.SuspicionMult = probeTimeout, g.timing.probe, g.timing.suspicion
@@ -184,7 +184,7 @@ func (s *gossipSession) queueEvent(n *memberlist.Node, gone bool) {
 	bell.Wake(s.gossip.hasEvents)
 }
 
-// takeEvents removes and returns the queued gossip events. A nil session has none.
+// takeEvents removes and returns the queued gossip events. It is safe to call on a nil receiver.
 func (s *gossipSession) takeEvents() (events map[string]gossipEvent) {
 	if s == nil {
 		return nil

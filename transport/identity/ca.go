@@ -72,7 +72,7 @@ func NewCA(cluster, name string) (*CA, error) {
 	return &CA{cert, key}, err
 }
 
-// CertPEM returns the authority's certificate without its key.
+// CertPEM returns the CA certificate in PEM format, without the private key.
 func (ca *CA) CertPEM() string { return certPEM(ca.cert.Raw) }
 
 // Fingerprint returns the hash of the CA certificate, by which users and join tokens identify the cluster.

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Session identifies one period of a node on the network. Each restart or change of address begins a session with a higher counter, which
+// Session identifies one run of gossip on a node. Each restart or change of address begins a session with a higher counter, which
 // supersedes the earlier ones. The random part distinguishes a copied data folder from its original.
 type Session struct {
 	Counter uint64

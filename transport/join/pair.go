@@ -24,7 +24,7 @@ import (
 //
 // Pairing uses POST /v1/pair, which needs no certificate.
 const (
-	// The protocol name is an input of the exchange, so a login cannot be completed as a join, or the reverse.
+	// The protocol name is an input of the key exchange, so a login cannot be completed as a join, or the reverse.
 	pairProtocol  = "lanjobs pairing/1"
 	loginProtocol = "lanjobs login pairing/1"
 	sealGrant     = "join token"
@@ -75,7 +75,7 @@ func (c PairClaim) Check() error {
 
 // PairRequest starts a pairing or polls for its state.
 type PairRequest struct {
-	ID    string `json:"id"`    // a random id that the applicant keeps for all polls of one pairing
+	ID    string `json:"id"`    // a random id that is the same in all requests of one pairing
 	Claim []byte `json:"claim"` // a PairClaim in JSON; the key exchange authenticates these exact bytes
 	CSR   string `json:"csr"`   // a certificate request in PEM format, with the public key that will get access
 	// Round numbers the key exchanges of this pairing. Share is the applicant's public key share for the current exchange. Proof shows the
@@ -83,7 +83,7 @@ type PairRequest struct {
 	Round  int    `json:"round"`
 	Share  []byte `json:"share"`
 	Proof  []byte `json:"proof,omitempty"`
-	GiveUp bool   `json:"give_up,omitempty"` // the applicant withdraws the request
+	GiveUp bool   `json:"give_up,omitempty"` // withdraws the pairing request
 }
 
 // PairState is the state of a pairing request.
@@ -91,9 +91,9 @@ type PairState string
 
 // The values of PairState.
 const (
-	PairWaiting   PairState = "waiting"   // nobody has typed the applicant's code yet
+	PairWaiting   PairState = "waiting"   // nobody has typed the pairing code yet
 	PairChallenge PairState = "challenge" // a code was typed, and the reply carries the leader's half of the key exchange
-	PairAgain     PairState = "again"     // the key exchange is used up or unknown, so the applicant must start another
+	PairAgain     PairState = "again"     // the key exchange is used up or unknown, so the waiting machine must start another
 	PairConfirmed PairState = "confirmed" // the right code was typed, and a user must now approve
 	PairApproved  PairState = "approved"  // the reply carries the encrypted token
 	PairRefused   PairState = "refused"
@@ -115,7 +115,7 @@ type PairReply struct {
 // PairRelay is a PairRequest that a member passes on to the leader.
 type PairRelay struct {
 	Request PairRequest
-	Remote  string // the applicant's IP address
+	Remote  string // the IP address of the machine that asks for access
 }
 
 // terms returns the inputs of the key exchange that must be equal on both sides. The joining machine takes the CA fingerprint

@@ -20,7 +20,7 @@ import (
 // PairConfig holds the settings for joining with a pairing code. The Token field is ignored.
 type PairConfig struct {
 	Config
-	// Show is called with the code and its lifetime once the cluster is ready for it. It is called again if the code changes.
+	// Show displays the pairing code and its lifetime once the cluster is ready for the code. It is called again if the code changes.
 	Show func(code identity.PairCode, left time.Duration)
 	// Say is called with progress messages for the user.
 	Say func(text string)
@@ -84,7 +84,7 @@ type pairing struct {
 	shown     bool
 	request   PairRequest
 	start     *pake.Start
-	keys      *pake.Keys // set once the leader has proved that it knows the code
+	keys      *pake.Keys // set once the leader has proved that it knows the pairing code
 	wrong     int        // the number of wrong codes already reported to the user
 	confirmed bool       // the user has been told that somebody typed the right pairing code
 	away      bool       // the user was told that the cluster does not answer
