@@ -29,7 +29,7 @@ type Config struct {
 	Ledger  Ledger
 	// Addresses returns the addresses of all members except the given one.
 	Addresses func(except task.NodeID) []identity.Member
-	// Met is called with the addresses of a new member.
+	// Met is a callback that receives the id and addresses of each newly admitted member.
 	Met   func(task.NodeID, discovery.Peer)
 	Clock task.Clock
 	Log   *slog.Logger
@@ -109,7 +109,7 @@ func (a *Admission) rejoin(ctx context.Context, from task.NodeID, q *transport.R
 	if err != nil {
 		return nil, err
 	}
-	// Admit the new id before removing the old one, so that the machine can ask again if the second entry fails.
+	// Admit the new node id before removing the old one. If the removal fails, the machine is still a member and can retry.
 	for _, c := range []fsm.Command{
 		&fsm.AdmitNode{Node: q.Info.ID, Name: name, Worker: worker, Key: key},
 		&fsm.SetNode{Node: from, Action: fsm.NodeLeave, By: "node " + name, Reason: "its log was lost (" + q.Why + "); it goes on as " + string(q.Info.ID)},
@@ -131,8 +131,8 @@ type admitCommand interface {
 	Refusal(*fsm.State) *task.Problem
 }
 
-// admit commits the command that admits an unauthenticated caller. It first verifies the caller's token and then calls check, so that an
-// invalid token causes no log entry and reveals nothing about the cluster.
+// admit commits the command that admits a new machine or client. It first verifies the caller's token, and only then calls check.
+// An invalid token therefore writes nothing to the Raft log and reveals nothing about the cluster.
 func (a *Admission) admit(ctx context.Context, c admitCommand, check func(*fsm.State) error) (err error) {
 	if !a.Ledger.Leading() { // only the leader knows all tokens
 		return errNotLeading

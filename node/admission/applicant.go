@@ -19,7 +19,7 @@ import (
 //	  ^                                                       │
 //	  └────────── wrong proof, none in time, or a share for another round (then waiting at once)
 type applicant struct {
-	request join.PairRequest // has the newest round and key share; each share is tested against only one code
+	request join.PairRequest // has the applicant's newest public value (share) for the key exchange
 	claim   join.PairClaim
 	remote  string
 	since   time.Duration // when the first request arrived, by Clock.Awake
@@ -27,7 +27,7 @@ type applicant struct {
 	held    int           // number of the applicant's requests that are blocked, waiting for a change
 
 	state   join.PairState
-	own     []byte            // the leader's share in the key exchange
+	own     []byte            // the leader's public value in the key exchange
 	keys    *pake.Keys        // the result of the key exchange; verified once the state is confirmed
 	code    identity.PairCode // the code that the user typed; correct once the state is confirmed
 	pairing string            // the id with which the user who typed the code approves or refuses the applicant
@@ -46,13 +46,15 @@ func (a *applicant) open() bool {
 	return a.state != join.PairApproved && a.state != join.PairRefused
 }
 
-// update reads a new key share, or the response to a challenge, from an applicant's request. It reports whether the state changed.
+// update advances the pairing with an applicant's request, which either starts a new key exchange or proves that the applicant
+// has the typed code. It reports whether the state changed.
 func (a *applicant) update(q join.PairRequest, now time.Duration) (news bool) {
 	switch {
 	case !a.open():
 		return false
 	case q.Round > a.request.Round && q.Proof == nil:
-		// The applicant's code did not match the challenge, or this is the first key share that it sends to this leader.
+		// The applicant starts a new key exchange: the typed code was not its code, or it contacts this leader for the first
+		// time.
 		a.request.Round, a.request.Share = q.Round, bytes.Clone(q.Share)
 		a.restart(join.PairWaiting)
 	case a.state == join.PairChallenge && q.Round == a.request.Round && q.Proof != nil:
@@ -68,13 +70,13 @@ func (a *applicant) update(q join.PairRequest, now time.Duration) (news bool) {
 	return true
 }
 
-// challenge asks the machine to prove that it has the code from which keys were made.
+// challenge asks the applicant to prove that it has the pairing code that a user typed. keys were derived from that code.
 func (a *applicant) challenge(code identity.PairCode, own []byte, keys *pake.Keys) {
 	a.state, a.code, a.own, a.keys = join.PairChallenge, code, own, keys
 	a.changed.Ring()
 }
 
-// endRound asks the applicant for a new key share. A share that was tested against a code is never used again.
+// endRound asks the applicant to start a new key exchange. Each exchange is tested against only one pairing code.
 func (a *applicant) endRound() {
 	a.restart(join.PairAgain)
 	a.changed.Ring()
@@ -85,7 +87,8 @@ func (a *applicant) restart(s join.PairState) {
 	a.state, a.code, a.own, a.keys, a.pairing, a.told = s, "", nil, nil, "", false
 }
 
-// quickDecision delays telling a machine that its code was typed, because with "approve --yes" the approval follows at once.
+// quickDecision is how long the leader waits before it tells a machine that its pairing code was typed. With "approve --yes" the
+// approval arrives within this time, so one reply is enough.
 const quickDecision = time.Second
 
 // mustWait reports whether a request must wait because the applicant's state has not changed.

@@ -64,8 +64,8 @@ func (d *Desk) Check(ctx context.Context, code identity.PairCode, id task.Reques
 	return d.outcome(t)
 }
 
-// undecided finds the applicant whose code was already confirmed and that waits for approval. The user may type the code again to choose
-// another role. Callers hold mu.
+// undecided finds the applicant that has already proved this pairing code and still waits for approval. The user may type the
+// code again to choose another role. Callers hold mu.
 func (d *Desk) undecided(code identity.PairCode) *applicant {
 	for _, a := range d.waiting {
 		if a.state == join.PairConfirmed && subtle.ConstantTimeCompare([]byte(a.code), []byte(code)) == 1 {
@@ -75,7 +75,7 @@ func (d *Desk) undecided(code identity.PairCode) *applicant {
 	return nil
 }
 
-// outcome returns the applicant that a typed code has matched, or the error that the code has caused. Callers hold mu.
+// outcome returns the result of checking a pairing code: the matching applicant, or an error. Callers hold mu.
 func (d *Desk) outcome(t typedCode) (*transport.PairingView, error) {
 	if t.err != nil {
 		return nil, t.err
@@ -185,7 +185,8 @@ func (d *Desk) Approve(ctx context.Context, pairing string, b transport.PairDeci
 	return new(a.view(d.Clock.Awake())), nil
 }
 
-// checkDecision refuses an approval with a role for a machine, or without one for a person. The approver expected the other kind of applicant.
+// checkDecision returns an error if a user approves a machine with a person's role, such as viewer, or a person without such a
+// role.
 func checkDecision(a *applicant, b transport.PairDecision) error {
 	switch {
 	case a.claim.Role == "" && b.Role != "":

@@ -28,11 +28,11 @@ const (
 	// challengeWait is how long waiting machines may take to prove that they have a typed code. It is shorter than the API's timeout for
 	// forwarded requests.
 	challengeWait = 2500 * time.Millisecond
-	// arrivalWait is how long a new leader waits for the previous leader's applicants to contact it.
+	// arrivalWait is how long a new leader waits to hear from machines that were waiting for approval at the previous leader.
 	arrivalWait = 2 * time.Second
 	// decideWithin is how long a user may take to approve an applicant after typing its code.
 	decideWithin = 2 * time.Minute
-	// decidedKeep is how long a decision is kept for a machine that does not fetch it.
+	// decidedKeep is how long the leader keeps an approval or refusal for the waiting machine to fetch.
 	decidedKeep = time.Minute
 	// pairTokenTTL is how long a machine that was let in may take to join.
 	pairTokenTTL = 5 * time.Minute
@@ -53,13 +53,13 @@ type Desk struct {
 
 	mu          sync.Mutex
 	waiting     map[string]*applicant // the applicants by PairRequest.ID
-	news        bell.Bell             // rings when a request changes the state of any applicant
+	news        bell.Bell             // signalled when a request changes the state of any applicant
 	wrong       int                   // number of wrong codes typed in a row
 	lockedUntil time.Duration         // pairing is locked until this time, by Clock.Awake
 	typed       []typedCode           // recent codes, so that a repeated request does not count as another guess
 }
 
-// typedCode is the remembered result of checking a typed code.
+// typedCode is the cached result of checking a pairing code that a user typed.
 type typedCode struct {
 	id      task.RequestID
 	pairing string
@@ -157,7 +157,7 @@ func (d *Desk) enter(q join.PairRequest, remote string) (a *applicant, isNew boo
 	}
 	now := d.Clock.Awake()
 	a = &applicant{claim: claim, remote: remote, since: now, seen: now, state: join.PairAgain}
-	// Ignore any proof in the first request: it responds to a challenge of the previous leader.
+	// Ignore a proof of the pairing code in the applicant's first request, because it was meant for the previous leader.
 	a.request = join.PairRequest{ID: q.ID, Claim: q.Claim, CSR: q.CSR, Round: -1}
 	d.waiting[q.ID] = a
 	d.anonymousLog.Debug("a machine asks to be let in", "name", claim.Name, "asks for", cmp.Or(claim.Role, "join"), "remote", remote, "version", claim.Version)
@@ -213,7 +213,8 @@ func (d *Desk) drop(a *applicant, why string) {
 	d.anonymousLog.Debug("a machine stopped waiting for approval", "name", a.claim.Name, "remote", a.remote, "reason", why)
 }
 
-// dropExpired drops applicants that have stopped polling, and decisions that were not fetched in time. Callers hold mu.
+// dropExpired removes applicants that have stopped polling or have not fetched their approval or refusal in time. Callers hold
+// mu.
 func (d *Desk) dropExpired() {
 	now := d.Clock.Awake()
 	for _, a := range d.waiting {

@@ -269,7 +269,7 @@ func (l *pairLab) interceptor(name string, reply func(*join.PairReply)) {
 	l.serve(name, info, ca, l.bent(nil, reply))
 }
 
-// bent is a relay to the Desk that alters messages.
+// bent returns a relay that alters pairing messages on their way to and from the leader.
 func (l *pairLab) bent(request func(*join.PairRequest), reply func(*join.PairReply)) func(context.Context, join.PairRequest, string) (join.PairReply, error) {
 	return func(ctx context.Context, q join.PairRequest, remote string) (join.PairReply, error) {
 		if request != nil {

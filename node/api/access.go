@@ -167,7 +167,7 @@ func (h *pairingHandlers) inCluster(*request) error {
 func (h *pairingHandlers) list(_ context.Context, q *request) (any, error) {
 	out := task.List[transport.PairingView]{Kind: "PairingList", Items: h.pairing.Waiting()}
 	for i := range out.Items {
-		out.Items[i].ID = "" // only a caller who typed the code gets the id
+		out.Items[i].ID = "" // the id allows approval, so only a caller who typed the pairing code gets it
 	}
 	h.views.Ledger.Read(func(s *fsm.State) { out.Index = s.Index })
 	return out, nil

@@ -36,7 +36,7 @@ func New(cfg Config) (*API, error) {
 	return a, nil
 }
 
-// where says which member handles the requests of a route.
+// where says which cluster member handles the requests of an API route.
 type where uint8
 
 const (
@@ -50,7 +50,7 @@ type route struct {
 	pattern string
 	where   where
 	role    fsm.Role // the lowest role that may call the route
-	own     bool     // only the owner of this machine may call the route, and no client
+	own     bool     // only this machine's owner may call the route; remote clients may not
 	params  string   // allowed query parameters; "consistency" is always allowed
 	body    int64    // size limit of the request body in bytes; 0 means that no body is allowed
 	long    bool     // requests may stay open for a long time, so they count as streams

@@ -11,8 +11,8 @@ import (
 
 func TestJobSearchByText(t *testing.T) {
 	c := newCluster(t)
-	c.submit("name: film\nlabels: {team: Media}\nrun: echo\n")                            // j7k3q9
-	c.submit("name: score\nretry: {attempts: 1}\nshards: 2\nlabels: {x: y}\nrun: echo\n") // j7k2xz
+	c.submit("name: film\nlabels: {team: Media}\nrun: echo\n")                            // job id j7k3q9
+	c.submit("name: score\nretry: {attempts: 1}\nshards: 2\nlabels: {x: y}\nrun: echo\n") // job id j7k2xz
 	c.fail("n3", "j7k2xz", 0, 0, 1)
 	c.fail("n3", "j7k2xz", 0, 1, 1)
 	for part, want := range map[string]string{"fil": "j7k3q9", "medi": "j7k3q9", "j7k2": "j7k2xz", "ANNA": "j7k2xz j7k3q9", "team": "", "SCORE": "j7k2xz"} {

@@ -94,8 +94,8 @@ func (r *lineReader) read(line []byte) *submission {
 	return &s
 }
 
-// readHead parses a line that ends with the same spec as the previous line, without parsing the spec again. That is valid if the text
-// before the spec, closed with a brace, is a non-empty object without a spec of its own.
+// readHead is a fast path for a line that ends with the same job spec as the previous line. It parses only the JSON before the
+// spec and returns the request id. It returns false if the line must be parsed in full.
 func (r *lineReader) readHead(line []byte) (task.RequestID, bool) {
 	head, ok := bytes.CutSuffix(line, r.tail)
 	if !ok || r.last == nil {
@@ -106,8 +106,8 @@ func (r *lineReader) readHead(line []byte) (task.RequestID, bool) {
 	return l.RequestID, err == nil && l.RequestID != "" && len(l.Spec) == 0
 }
 
-// submitLines answers a POST /v1/jobs of many jobs. All are proposed together, so that they share log entries. If an outcome is unknown,
-// the request is repeated without the jobs that are known to be committed.
+// submitLines answers a POST /v1/jobs with many jobs. It proposes them together, so that they share Raft entries. If it is
+// unknown whether a job was committed, the request is retried without the jobs that are known to be committed.
 func (h *submitHandlers) submitLines(ctx context.Context, q *request) (any, error) {
 	var open []*submission
 	var jobs []fsm.SubmitJob

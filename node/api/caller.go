@@ -19,7 +19,8 @@ import (
 type Caller struct {
 	By   string   // the caller's name in the audit log
 	Role fsm.Role // the owner of a machine has the role admin
-	// Client is the id of an authenticated client, or "". Key is the hash of its certificate's key. By and Role then come from the ledger.
+	// Client is the id of a remote client that has logged in, or "". Key is the hash of the key in its certificate. For such a
+	// client, the fields By and Role are looked up in the replicated ledger.
 	Client string
 	Key    []byte
 
@@ -57,7 +58,7 @@ func callerOf(ctx context.Context) Caller {
 	return c
 }
 
-// anyone is the role of routes that need no authentication. They only reveal that the node runs.
+// anyone is the role for API routes that need no authentication. These routes reveal only that the node is running.
 const anyone fsm.Role = "anyone"
 
 // ranks orders the roles. Each role includes the rights of the lower ones.

@@ -14,8 +14,8 @@ import (
 	"lanjobs/transport/identity"
 )
 
-// Leader commits commands and knows the workers' sessions while this member leads. *leader.Leader implements it. Seen, Progress and View
-// are called within Ledger.Read, so they must not call it.
+// Leader is what the API needs from this member while it is the leader. *leader.Leader implements it. The methods Seen, Progress
+// and View are called within Ledger.Read, so they must not call Ledger.Read themselves.
 type Leader interface {
 	Propose(ctx context.Context, c fsm.Command) (fsm.Result, error)
 	// Remove is like Propose for the removal of a machine. With force it proceeds even if too few other voters answer.
@@ -49,13 +49,14 @@ type Audit interface {
 type Machine interface {
 	// Init creates a cluster with this standalone node as its first member.
 	Init(ctx context.Context, b transport.InitBody, by string) (*transport.InitView, error)
-	// Leave takes this machine out of its cluster. It returns once that is decided, before the machine has stopped.
+	// Leave removes this machine from its cluster. It returns as soon as the request is accepted, before the node has stopped.
 	Leave(ctx context.Context, b transport.LeaveBody, by string) error
 	// Backup returns a consistent copy of the ledger, as the body for GET /v1/backup.
 	Backup(ctx context.Context) ([]byte, error)
 	// Survey reports which members can still be reached, to prepare a recovery.
 	Survey(ctx context.Context) (*transport.RecoverView, error)
-	// Recover makes this machine the only voter after a majority was lost. It returns once that is decided.
+	// Recover makes this machine the only voter after a majority of the voters was lost. It returns as soon as the request is
+	// accepted.
 	Recover(ctx context.Context, b transport.RecoverBody, by string) (*transport.RecoverView, error)
 }
 
@@ -71,7 +72,8 @@ type Pairing interface {
 // Process describes and stops the operating system process of this node.
 type Process interface {
 	Process() transport.ProcessView
-	// Stop begins an orderly shutdown of the node, shortly after it returns. A node that stays off gives its vote away first.
+	// Stop returns at once and then shuts the node down gracefully. If staysOff is true, the node first gives up its vote in
+	// Raft.
 	Stop(staysOff bool)
 }
 
@@ -94,7 +96,7 @@ type Config struct {
 	Machine Machine
 	Files   Files
 	Doctor  Doctor          // if nil, POST /v1/doctor is not available
-	Process Process         // nil if the node is embedded in a command
+	Process Process         // nil if the node runs inside another lanjobs command
 	Pairing Pairing         // nil if this machine is in no cluster
 	Notices func() []string // returns the warnings about this machine that "lanjobs status" shows; may be nil
 	Audit   Audit           // stays empty on a member without a copy of the ledger

@@ -70,8 +70,8 @@ func (h *eventHandlers) stream(w http.ResponseWriter, q *request) error {
 	defer cancel()
 	keepAlives.Go(func() {
 		for bell.Sleep(ctx, h.clock, keepAliveEvery) && s.write(nil) == nil {
-			// Check that the client still has access. A member that has installed a snapshot, or has no ledger, sees no removal event and
-			// would leave the stream open.
+			// Check that the client still has access. A member that has installed a Raft snapshot, or has no copy of the ledger,
+			// sees no event for the client's removal and would leave the stream open.
 			if _, err := h.api.identify(ctx, q.Caller); errors.Is(err, task.ErrNotAllowed) {
 				cancel()
 			}
@@ -81,8 +81,8 @@ func (h *eventHandlers) stream(w http.ResponseWriter, q *request) error {
 		h.followLeader(ctx, q, f, s)
 		return nil
 	}
-	last := h.audit.Last() // read this before the response starts, so that the stream includes the events of the client's next request
-	_ = s.write(nil)       // sends the headers; an error cancels ctx
+	last := h.audit.Last() // read before responding, or the stream could miss events that the client causes next
+	_ = s.write(nil)       // sends the HTTP headers; a failed write cancels ctx
 	if err := h.follow(ctx, f, s, last); err != nil && ctx.Err() == nil {
 		h.log.Warn("event stream ended", "error", err)
 	}

@@ -37,7 +37,8 @@ type Files interface {
 
 const (
 	maxFilesBody = 2 * task.MaxSpecBytes
-	// locateWait is how long machines may take to say which files they have. It is less than forwardWait.
+	// locateWait is how long machines may take to report which files they have. It is less than the timeout of a forwarded
+	// request.
 	locateWait = 2 * time.Second
 )
 

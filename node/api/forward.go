@@ -57,7 +57,7 @@ func (a *API) ServeForwarded(ctx context.Context, p *transport.APIRequest) (*tra
 	if err != nil || !strings.HasPrefix(p.Path, "/v1/") || p.By == "" {
 		return nil, invalidf("invalid forwarded request")
 	}
-	// For a client, authorize replaces By and Role with the values in this member's own ledger.
+	// The forwarded name and role of a remote client are not trusted: authorize looks them up again in this member's ledger.
 	ctx = withCaller(ctx, Caller{By: p.By, Role: fsm.Role(p.Role), Client: p.Client, Key: p.ClientKey, forwarded: true, via: task.NodeID(p.Header[headerVia])})
 	r, err := http.NewRequestWithContext(ctx, p.HTTPMethod, u.String(), bytes.NewReader(p.Body))
 	if err != nil {
@@ -120,7 +120,7 @@ func (a *API) read(ctx context.Context, q *request, h handler) (*reply, error) {
 	q.view.Leaderless = true
 	rep, err = a.readCopy(ctx, q, h, a.cfg.Ledger.Standing())
 	if errors.Is(err, task.ErrNotFound) {
-		return nil, a.views.NoLeader() // a stale copy cannot prove that something does not exist
+		return nil, a.views.NoLeader() // the item may exist although this member's stale ledger lacks it
 	}
 	return rep, err
 }
@@ -188,7 +188,7 @@ func (a *API) writeOnce(ctx context.Context, q *request, h handler) (*reply, err
 func (a *API) runLocally(ctx context.Context, q *request, h handler) (*reply, error) {
 	st := a.cfg.Ledger.Standing()
 	var index uint64
-	a.cfg.Ledger.Read(func(s *fsm.State) { index = s.Index }) // read the index first, so that the response is at least as new
+	a.cfg.Ledger.Read(func(s *fsm.State) { index = s.Index }) // read first, so that the response is not older than its index header
 	rep, err := h.run(ctx, q)
 	if err != nil {
 		return nil, err

@@ -34,9 +34,9 @@ func (c *cluster) jobs(query string) task.List[task.JobView] {
 
 func TestJobReferences(t *testing.T) {
 	c := newCluster(t)
-	c.submit(strings.Replace(hello, "hello", "transcode", 1)) // j7k3q9
-	c.submit(strings.Replace(hello, "hello", "score", 1))     // j7k2xz
-	c.submit(strings.Replace(hello, "hello", "score", 1))     // j7jw01
+	c.submit(strings.Replace(hello, "hello", "transcode", 1)) // job id j7k3q9
+	c.submit(strings.Replace(hello, "hello", "score", 1))     // job id j7k2xz
+	c.submit(strings.Replace(hello, "hello", "score", 1))     // job id j7jw01
 	for ref, want := range map[string]string{"j7k3q9": "j7k3q9", "j7k3": "j7k3q9", "transcode": "j7k3q9", "score": "j7jw01", "j7j": "j7jw01"} {
 		var j task.JobView
 		if c.get("/v1/jobs/" + ref).ok(&j); string(j.ID) != want {
@@ -54,11 +54,11 @@ func TestJobReferences(t *testing.T) {
 func TestJobLists(t *testing.T) {
 	c := newCluster(t)
 	c.wall = noon.Add(-2 * time.Hour)
-	c.submit("name: old\nlabels: {team: media, os: x}\nrun: echo\n") // j7k3q9
+	c.submit("name: old\nlabels: {team: media, os: x}\nrun: echo\n") // job id j7k3q9
 	c.wall = noon.Add(-10 * time.Minute)
-	c.submit("name: dead\nretry: {attempts: 1}\nlabels: {team: web}\nrun: echo\n") // j7k2xz
+	c.submit("name: dead\nretry: {attempts: 1}\nlabels: {team: web}\nrun: echo\n") // job id j7k2xz
 	c.fail("n3", "j7k2xz", 0, 0, 1)
-	c.submit(hello) // j7jw01
+	c.submit(hello) // job id j7jw01
 	c.run("n3", "j7jw01", 0, 0)
 	for query, want := range map[string]string{
 		"":                                  "j7jw01 j7k2xz j7k3q9",

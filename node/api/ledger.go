@@ -54,7 +54,7 @@ func (r resource[T, V]) find(q *request, f func(*view.View, T) (any, error)) (an
 	})
 }
 
-// inspect is like find for a function that returns only an error.
+// inspect looks up the item that a request names, calls f with it while the ledger is locked, and returns f's error.
 func (r resource[T, V]) inspect(q *request, f func(*view.View, T) error) error {
 	_, err := r.find(q, func(v *view.View, item T) (any, error) { return nil, f(v, item) })
 	return err

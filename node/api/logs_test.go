@@ -32,9 +32,9 @@ func TestLogOfAnAttempt(t *testing.T) {
 	c := newCluster(t)
 	c.submit("name: hello\nretry: {jitter: 0%, initial: 0}\nrun: echo\n")
 	c.get(logPath+"0/log").problem(404, "not_found", "j7k3q9/main/0 has not run yet. | Why: lanjobs show j7k3q9/main/0 --why")
-	c.fail("n4", "j7k3q9", 0, 0, 1) // attempt 1, x1
+	c.fail("n4", "j7k3q9", 0, 0, 1) // attempt 1, execution id x1
 	c.do(1)
-	c.confirm("n3", c.grant("n3", "j7k3q9", 0, 0)...) // attempt 2, x2, runs
+	c.confirm("n3", c.grant("n3", "j7k3q9", 0, 0)...) // attempt 2, execution id x2, still running
 	var asked *transport.LogRequest
 	var at nodeID
 	c.logNode(func(to nodeID, r *transport.LogRequest) (transport.LogReply, error) {

@@ -14,9 +14,9 @@ import (
 func TestSearchInAllOutput(t *testing.T) {
 	c := newCluster(t)
 	c.submit("name: hello\nretry: {jitter: 0%, initial: 0}\nshards: 3\nrun: echo\n")
-	c.fail("n3", "j7k3q9", 0, 0, 1) // x1
+	c.fail("n3", "j7k3q9", 0, 0, 1) // execution id x1
 	c.do(1)
-	c.run("n1", "j7k3q9", 0, 0, 1) // x2, x3
+	c.run("n1", "j7k3q9", 0, 0, 1) // execution ids x2 and x3
 	output := map[task.ExecutionID]string{"x1": "Out of memory", "x2": "memory is fine", "x3": "nothing"}
 	c.call = func(_ context.Context, to nodeID, method transport.Method, request, reply any) error {
 		q := request.(*transport.SearchLogsRequest)

@@ -14,7 +14,7 @@ import (
 // machineHandlers serve the API routes that act on this machine: init, leave, backup, recover and stop.
 type machineHandlers struct {
 	machine Machine
-	process Process // nil if the node is embedded in a command
+	process Process // nil if the node runs inside another lanjobs command
 }
 
 var errNoProcess = task.NewProblem(task.ErrNotFound, "this node runs inside another lanjobs command and has no process of its own", "")

@@ -108,7 +108,7 @@ func (h *nodeHandlers) label(ctx context.Context, q *request, b transport.LabelB
 	return h.set(ctx, q, fsm.SetNode{Action: fsm.NodeLabel, Labels: b.Set})
 }
 
-// roleActs maps the roles of a RoleBody to node actions.
+// roleActs maps the role that a user requests for a machine to the ledger action that sets it.
 var roleActs = map[string]fsm.NodeAction{"voter": fsm.NodePromote, "worker": fsm.NodeDemote, "auto": fsm.NodeAuto}
 
 // setRole answers POST /v1/nodes/{ref}/role. The leader still decides the number of voters, which must stay odd.

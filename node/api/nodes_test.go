@@ -280,7 +280,7 @@ func TestPromoteAndDemote(t *testing.T) {
 	c.ask("POST", "/v1/nodes/helper/role", `{"role":"worker"}`).ok(&n)
 }
 
-// At night, when few machines are awake, one of them votes alone; status says so, and how many copies there are.
+// When few machines are awake, only one of them votes. The status says so, and shows the number of copies of the ledger.
 func TestStatusWhileMostMachinesSleep(t *testing.T) {
 	c := newCluster(t)
 	c.do(0, &fsm.SetOnline{Node: "n2", Reason: task.ReasonAsleep}, &fsm.SetOnline{Node: "n4", Reason: task.ReasonAsleep})

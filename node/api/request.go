@@ -195,7 +195,8 @@ const (
 	forwardWait = 4 * time.Second
 	firstPause  = 100 * time.Millisecond
 	maxPause    = time.Second
-	// bodyWait is how long a client may take to send a body. A slow body occupies a place in Allowance.Submits.
+	// bodyWait is how long a client may take to send a request body. Only a few submits run at once, so slow ones could block the
+	// rest.
 	bodyWait       = 20 * time.Second
 	maxHold        = time.Minute      // how long a log request may wait for output
 	keepAliveEvery = 15 * time.Second // how often an event stream sends an empty line, so that a dead connection is noticed

@@ -36,8 +36,8 @@ func TestRoutesMatchTheirDocumentation(t *testing.T) {
 		slices.Sort(names)
 		described[m[1]+" "+m[2]] = names
 	}
-	delete(described, "POST /v1/join") // answered by the transport
-	delete(described, "POST /v1/pair") // answered by the transport
+	delete(described, "POST /v1/join") // package transport serves this route
+	delete(described, "POST /v1/pair") // package transport serves this route
 	delete(described, "POST /v1/login")
 	for _, rt := range newCluster(t).api.routes() {
 		want, ok := described[rt.pattern]

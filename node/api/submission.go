@@ -23,13 +23,13 @@ type submission struct {
 	id        task.RequestID
 	spec      *task.Spec
 	data, sum []byte        // canonical JSON and digest of spec
-	problem   *task.Problem // if set, the job is refused without a proposal
+	problem   *task.Problem // if set, the job is refused and not sent to Raft
 	result    fsm.Result
 	done      bool // the job is committed, and result is set
 }
 
-// readSpec parses and validates a submit's body, which is a spec or a job file. The server never relies on the client's validation, because
-// an entry that cannot be applied would stop every member.
+// readSpec parses and validates the body of a submit request: a job spec as JSON, or a job file. The server never relies on the
+// client's validation, because a Raft entry that cannot be applied would stop every member.
 func readSpec(q *request) error {
 	if len(q.body) == 0 {
 		return invalidf("there is no job in the request body")

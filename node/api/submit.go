@@ -21,7 +21,7 @@ func (h *submitHandlers) submit(ctx context.Context, q *request) (any, error) {
 		return h.submitLines(ctx, q)
 	}
 	s := q.lines[0]
-	if q.flag("dry_run") || q.err != nil { // if dry_run is invalid, look returns the error and nothing is submitted
+	if q.flag("dry_run") || q.err != nil { // an invalid dry_run value must not submit the job; h.look returns the error
 		return h.look(q, func(v *view.View) (any, error) { return dryRun(v, s) })
 	}
 	results, errs := h.leader.SubmitAll(ctx, []fsm.SubmitJob{{RequestID: s.id, Spec: s.data, Digest: s.sum, By: q.By}})

@@ -233,7 +233,7 @@ func TestARepeatedSubmitIsOneJob(t *testing.T) {
 
 func TestSubmitReportsLedgerRefusal(t *testing.T) {
 	c := newCluster(t)
-	// More shards than all jobs of a cluster may have together; each job by itself is allowed.
+	// Each job is valid, but together they reach the cluster's limit on shards.
 	for range 10 {
 		c.submit("name: big\nshards: 1000000\nrun: echo\n")
 	}

@@ -42,7 +42,7 @@ func TestTimeLeft(t *testing.T) {
 	tok := c.grant("n3", second, 0, 1)[0]
 	c.confirm("n3", tok)
 	c.lead(4 * time.Second)
-	if l, u := left(second); l < 55 || l > 57 || u < 69 || u > 71 { // four shards, 6 s of the running one, and merge
+	if l, u := left(second); l < 55 || l > 57 || u < 69 || u > 71 { // left: four shards, 6 s of the running shard, and the stage "merge"
 		t.Errorf("%v s are left, usually %v", l, u)
 	}
 }

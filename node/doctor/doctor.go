@@ -7,7 +7,7 @@ import (
 	"lanjobs/task"
 )
 
-// Facts are the input of all checks.
+// Facts describes a machine and its cluster. It is the input of all checks of "lanjobs doctor".
 type Facts struct {
 	OS      string // runtime.GOOS
 	Version string

@@ -40,7 +40,7 @@ type Where struct {
 // syncs is the number of synced writes with which the disk's speed is measured.
 const syncs = 50
 
-// Look gathers the facts that need no running node.
+// Look gathers the facts about this machine that are available without a running node.
 func Look(ctx context.Context, w Where) *Facts {
 	f := &Facts{OS: runtime.GOOS, Version: w.Version, Program: w.Program}
 	f.Folder = Folder{Path: w.DataDir, Socket: w.Socket, MaxSocketLen: 103}

@@ -128,7 +128,7 @@ func retryDead(v *visit) {
 	v.back(deadAgain)
 }
 
-// back redirects the browser to the page that had the form, unless the visit has failed. It never redirects to another site.
+// back redirects the browser to the page that had the form, unless the request has failed. It never redirects to another site.
 func (v *visit) back(confirmation string) {
 	if v.err != nil {
 		return

@@ -123,7 +123,7 @@ func (d *Door) admitted(r *http.Request) bool {
 	return ok && !d.spent[nonce]
 }
 
-// Running reports whether the same dashboard of the same user is already served on this door's port.
+// Running reports whether this user's dashboard for the same cluster is already running on d's port.
 func (d *Door) Running(ctx context.Context) bool {
 	nonce := rand.Text()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://127.0.0.1:"+d.port+"/hello?nonce="+nonce, nil)

@@ -107,7 +107,7 @@ func say(e task.Event) string {
 	}
 	said := strings.NewReplacer("NODE", cmp.Or(e.NodeName, string(e.Node), "A machine"), "SHARDS", shards, "STAGE", e.Stage, "STATE", cmp.Or(stateVerbs[e.To], e.To), "FROM", e.From, "TO", e.To,
 		"REASON", e.Reason, "SEQ", strconv.FormatUint(e.Seq, 10), "JOB", e.JobName).Replace(text)
-	if e.Reason != "" && !strings.Contains(text, "REASON") && e.Kind != task.EventLeaseRefuse { // the reason of a refusal would only repeat the sentence
+	if e.Reason != "" && !strings.Contains(text, "REASON") && e.Kind != task.EventLeaseRefuse { // for a refused message, the reason only repeats the text
 		said += ": " + e.Reason
 	}
 	if e.By != "" {

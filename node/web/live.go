@@ -84,7 +84,8 @@ func readEvents(r *http.Request, body io.Reader, changes chan<- task.Event) {
 	}
 }
 
-// addTopics adds the topics that an event makes stale. A lease renewal affects only its job's page.
+// addTopics adds the names (topics) of the page parts that must reload after an event. A lease renewal affects only its job's
+// page.
 func addTopics(topics map[string]bool, e *task.Event) {
 	if e.Job != "" {
 		topics[string(e.Job)] = true

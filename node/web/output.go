@@ -46,7 +46,7 @@ type outputPiece struct {
 	Lines template.HTML
 	From  int64  // the byte offset of this piece in the log
 	Next  int64  // the byte offset of the next piece
-	Go    string // the cursor for output.js: NEXT, or NEXT.START if the last line is unfinished and starts at byte START
+	Go    string // where output.js continues: the offset Next, plus ".OFFSET" of the last line if that is unfinished
 	Done  bool   // the log is complete
 	Old   bool   // the log has newer output after this piece
 	Copy  string // a note for the user if this piece comes from a copy of the log

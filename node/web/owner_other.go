@@ -4,5 +4,6 @@ package web
 
 import "net"
 
-// ownConnection cannot check the peer's user on this system, so only the ticket and the cookie protect the dashboard.
+// ownConnection always returns true, because the user behind a connection cannot be checked on this system. Only the login link
+// and the cookie protect the dashboard.
 func ownConnection(net.Conn) bool { return true }

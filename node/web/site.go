@@ -25,7 +25,7 @@ type Config struct {
 	Log   *slog.Logger
 }
 
-// Site holds what all requests to the dashboard share.
+// Site holds the state that all requests to the dashboard share.
 type Site struct {
 	api   *transport.APIClient
 	clock task.Clock

@@ -162,7 +162,7 @@ var (
 	parts = regexp.MustCompile(`<[a-z]+ [^>]*data-topics="[^>]*>`)
 )
 
-// Every page can be made from what the API answers, and leads only to pages and actions that exist.
+// Every page renders from the API's responses, and links only to pages and actions that exist.
 func TestPagesHaveNoBrokenLinks(t *testing.T) {
 	api := &fakeAPI{role: "admin"}
 	h := site(api)

@@ -8,7 +8,8 @@ import (
 	"lanjobs/task"
 )
 
-// A machine goes silent, its lease ends, another one goes on, and the late result of the first is refused.
+// A machine stops answering and its lease expires. Another machine continues the shard, and the first one's late result is
+// refused.
 func TestTimelineExplainsALostMachine(t *testing.T) {
 	p := draw(&task.Timeline{To: 100_000, Machines: []task.TimelineMachine{{ID: "a", Name: "pc-win", Away: []task.TimelineAway{{From: 40_000, To: 90_000, Why: "silent"}}}, {ID: "b", Name: "nas"}},
 		Rows: []task.TimelineRow{{Stage: "segments", Shard: 1, Attempts: []task.TimelineAttempt{

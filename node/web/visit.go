@@ -24,7 +24,7 @@ type visit struct {
 	err   error
 }
 
-// handler returns an HTTP handler that calls f, and shows an error page if the visit has failed.
+// handler returns an HTTP handler that calls f, and shows an error page if f has recorded an error.
 func (s *Site) handler(f func(*visit)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		v := &visit{Site: s, frame: frame{Now: s.clock.Wall(), Here: r.URL.RequestURI()}, w: w, r: r, query: r.URL.Query()}
@@ -113,7 +113,7 @@ func (v *visit) render(status int, file string) {
 	_, _ = v.w.Write(text)
 }
 
-// showError renders the visit's error and its hint as a page.
+// showError renders a page with the request's error and its hint.
 func (v *visit) showError() {
 	p := task.Explain(v.err)
 	status := transport.StatusOf(p)

@@ -67,7 +67,8 @@ func (l *loader) build(f *file) *task.Spec {
 	return spec
 }
 
-// workOnce checks that the top level has exactly one of run, command and stages, and no keys without effect.
+// workOnce checks that the top level of a job file has exactly one of the keys run, command and stages, and no key that has no
+// effect.
 func (l *loader) workOnce(f *file) {
 	first := ""
 	for _, k := range []string{"run", "command", "stages"} {
@@ -80,7 +81,7 @@ func (l *loader) workOnce(f *file) {
 		}
 	}
 	if first == "stages" && f.stages[0] == f.top {
-		l.bad["run"] = true // the errors in stages are reported already
+		l.bad["run"] = true // the invalid key "stages" was already reported
 	}
 	if first == "" {
 		l.whole("run", "nothing to run: the file has none of run, command, stages", "add  run: echo hello")
@@ -92,7 +93,7 @@ func (l *loader) workOnce(f *file) {
 	}
 }
 
-// asUser adds a requirement to a stage with a user: its machine must allow this user.
+// asUser adds the requirement that a machine allows tasks to run as user. It adds nothing if user is empty.
 func asUser(user string, require []task.Requirement) []task.Requirement {
 	if user == "" || !names.ValidLabel(task.UserLabel+user) { // package validate reports an invalid name
 		return require
@@ -226,8 +227,7 @@ func env(s *scope, set []task.KV) []task.KV {
 	return out
 }
 
-// known returns a function that looks up variables which have a value before the job is submitted: the name of the job, and those in its
-// file.
+// known returns a lookup function for the variables that already have a value at submit time: LANJOBS_JOB_NAME and those in list.
 func known(list []task.KV, job string) func(string) (string, bool) {
 	return func(name string) (string, bool) {
 		if name == "LANJOBS_JOB_NAME" {
@@ -257,7 +257,7 @@ func (l *loader) set() []task.KV {
 	return out
 }
 
-// schedule returns when the job runs, or nil for now. Package schedule checks the values later.
+// schedule returns the job's schedule, or nil if the job file has none. Package schedule checks the values later.
 func (l *loader) schedule(s *scope) *task.Schedule {
 	if l.places["schedule"] == nil {
 		return nil

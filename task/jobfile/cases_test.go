@@ -11,7 +11,8 @@ import (
 // noon is the wall time of these tests.
 var noon = Options{Dir: "/job", FS: disk, Now: time.Date(2026, 11, 29, 12, 0, 0, 0, time.UTC)}
 
-// Lines over which users of other schedulers tripped. want is part of the answer, "" if the line is right. Every fault must name its line.
+// These job file lines have caused trouble for users of other schedulers. want is part of the error, or "" for a valid line.
+// Every error must have a line number.
 func TestCasesOfOtherSchedulers(t *testing.T) {
 	for _, c := range []struct{ row, line, want string }{
 		{"numbers", "shards: 010", "write 10 (a leading 0 means octal"},
@@ -118,7 +119,7 @@ func TestCasesOfOtherSchedulers(t *testing.T) {
 	}
 }
 
-// A Spec that was checked once is stored; when its one-off time has passed, that is no fault of its text.
+// A stored job spec stays valid after the time of its one-off schedule has passed.
 func TestPastTimesAreRefusedOnlyIfNowIsGiven(t *testing.T) {
 	data := []byte(hello + "schedule: {at: 2026-12-24T18:00Z}\n")
 	spec, faults := Load("x", data, Options{})

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// The other tests have no real disk, and so no links, modes and pipes.
+// This test covers symbolic links and file modes, which the in-memory disk of the other tests does not exercise.
 func TestOnARealDisk(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("links and modes are another matter there")
@@ -32,7 +32,7 @@ func TestOnARealDisk(t *testing.T) {
 		}
 	}
 	for pattern, want := range map[string][]string{
-		"in/**/*.jpg":    {"in/a.jpg", "in/deep/b.jpg", "in/link.jpg"}, // round is not followed
+		"in/**/*.jpg":    {"in/a.jpg", "in/deep/b.jpg", "in/link.jpg"}, // the symbolic link "round" is not followed
 		"shortcut/*.jpg": {"shortcut/a.jpg", "shortcut/link.jpg"},
 		dir + "/in/a.*":  {dir + "/in/a.jpg"},
 	} {

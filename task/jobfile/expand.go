@@ -17,11 +17,12 @@ import (
 // source is the file system of the submitting machine. Files and lists of items are read once, when the job is submitted. So the cluster's
 // machines need not have them, and each attempt gets the same ones.
 type source struct {
-	open    func(dir string) fs.FS // nil on a node, which must not read its own files for a client
-	visited int                    // number of directory entries that patterns have read
+	open    func(dir string) fs.FS // nil in the API server, which must not read its own files for a client
+	visited int                    // number of directory entries read while matching globs
 }
 
-// root opens the directory of a name or pattern, and returns the rest of the name and the removed prefix. Relative names start in base.
+// root opens the directory in which a path or glob starts: base if it is relative, otherwise the file system's root. It also
+// returns the path within that directory, and the prefix that it removed, such as "/" or "C:/".
 func (s *source) root(base, name string) (fs.FS, string, string, error) {
 	slash := strings.TrimPrefix(name, "./")
 	prefix := ""
@@ -173,7 +174,7 @@ func readFile(fsys fs.FS, name string, limit int64) ([]byte, error) {
 	return data, nil
 }
 
-// reason returns an error of the file system as the end of a sentence that begins with a file name.
+// reason describes a file system error in words that follow a file name, such as "does not exist".
 func reason(err error) string {
 	var p *fs.PathError
 	switch {

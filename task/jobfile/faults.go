@@ -14,7 +14,7 @@ import (
 	"lanjobs/task"
 )
 
-// maxFaults bounds the errors in one answer. People fix the first ones and try again.
+// maxFaults limits how many errors are reported for one job file. Users fix the first ones and try again.
 const maxFaults = 100
 
 const andMore = "and more"
@@ -27,7 +27,7 @@ type place struct{ line, column, width int }
 type faults struct {
 	lines []string // lines of the file
 	all   []task.Fault
-	more  bool // there are more than maxFaults
+	more  bool // the file has more than maxFaults errors
 	seen  map[string]bool
 	bad   map[string]bool // paths with an error; errors that follow from them are not reported
 }
@@ -52,7 +52,7 @@ func (f *faults) fault(p place, path, message, suggestion string) {
 	f.all = append(f.all, n)
 }
 
-// full reports whether there are as many errors as one answer can have, so that the search can stop.
+// full reports whether maxFaults errors were recorded, so that checking can stop.
 func (f *faults) full() bool { return len(f.all) >= maxFaults }
 
 func (f *faults) faultAt(n *yaml.Node, path, message, suggestion string) {
@@ -129,8 +129,8 @@ func Render(name string, faults []task.Fault) string {
 	return b.String()
 }
 
-// visible replaces invisible characters, and those that would move the cursor or change the writing direction, by one box each. So the
-// underline stays at its place, even for a malicious file.
+// visible replaces each invisible or control character, except tab, by U+FFFD. Otherwise a malicious job file could move the
+// cursor or change the writing direction in an error message.
 func visible(s string) string {
 	return strings.Map(func(r rune) rune {
 		if r == '\t' || unicode.IsGraphic(r) {
@@ -140,10 +140,11 @@ func visible(s string) string {
 	}, s)
 }
 
-// terminal knows how many columns a character takes.
+// terminal measures the width of characters in terminal columns.
 var terminal = runewidth.Condition{StrictEmojiNeutral: true}
 
-// underline returns the line that marks the place below an excerpt. It has a tab below each tab and two characters below each wide one.
+// underline returns the "^~~~" line that points at an error in a quoted line of the job file. It allows for tabs and wide
+// characters.
 func underline(f task.Fault) string {
 	var before, under strings.Builder
 	column := 0
@@ -161,6 +162,6 @@ func underline(f task.Fault) string {
 			before.WriteString(strings.Repeat(" ", terminal.RuneWidth(r)))
 		}
 	}
-	before.WriteString(strings.Repeat(" ", max(f.Column-1-column, 0))) // the place may be behind the end of the line
+	before.WriteString(strings.Repeat(" ", max(f.Column-1-column, 0))) // the error's column may be past the end of the line
 	return before.String() + "^" + strings.TrimPrefix(under.String(), "~")
 }

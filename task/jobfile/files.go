@@ -10,8 +10,8 @@ import (
 	"lanjobs/task/names"
 )
 
-// addFiles adds the files that are sent with the job: those of the top level for all stages, and those of a stage for that stage. Short
-// lists of small files become part of the spec. The others have only their sizes yet; whoever submits the job uploads them.
+// addFiles adds the input files of the job and of each stage to the job spec. Up to a total size limit, it embeds their content.
+// For the other files it records only name, mode and size; the submitting client uploads them later.
 func addFiles(l *loader, spec *task.Spec, f *file) {
 	type list struct {
 		scope *scope

@@ -8,8 +8,8 @@ import (
 	"unicode/utf8"
 )
 
-// FuzzLoad: nothing crashes; what is accepted passes Check and stays the same through JSON; what is refused is told at
-// places that exist.
+// FuzzLoad checks that Load never panics, that an accepted job is valid and survives a JSON round trip, and that errors point at
+// positions that exist in the file.
 func FuzzLoad(f *testing.F) {
 	files, err := filepath.Glob("testdata/*/*.txt")
 	if err != nil {

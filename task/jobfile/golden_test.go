@@ -19,7 +19,7 @@ import (
 
 var update = flag.Bool("update", false, "write what comes out into the files of testdata")
 
-// disk is what the job files of the tests may refer to.
+// disk returns an in-memory file system with the files that the tests' job files refer to.
 func disk(dir string) fs.FS {
 	text := func(s string) *fstest.MapFile { return &fstest.MapFile{Data: []byte(s), Mode: 0o644} }
 	program := func(s string) *fstest.MapFile { return &fstest.MapFile{Data: []byte(s), Mode: 0o755} }
@@ -48,7 +48,7 @@ func disk(dir string) fs.FS {
 
 var beside = Options{Dir: "/job", FS: disk, Now: time.Date(2026, 11, 29, 19, 0, 0, 0, time.UTC)}
 
-// golden runs one function over the files of a folder: the input, a line "-- want --", what must come out.
+// golden tests a function with each file of a folder. A file has the input, a line "-- want --", and the expected output.
 func golden(t *testing.T, folder string, got func(t *testing.T, input string) string) {
 	const mark = "-- want --\n"
 	files, err := filepath.Glob(filepath.Join("testdata", folder, "*.txt"))
@@ -118,7 +118,7 @@ func TestHelpIsMadeOfTheTable(t *testing.T) {
 	golden(t, "help", func(*testing.T, string) string { return SchemaHelp() })
 }
 
-// usual is the stage of a file that says nothing about it.
+// usual is a stage with all default values.
 var usual = task.StageSpec{
 	When: task.WhenSuccess, Shell: "auto", Shards: 1,
 	Lease: task.LeaseTerms{TTL: 5 * task.Minute, Heartbeat: 30 * task.Second, StopGrace: 30 * task.Second},
@@ -128,7 +128,7 @@ var usual = task.StageSpec{
 	Resources: task.Resources{MilliCPU: 1000},
 }
 
-// show writes a Spec as JSON without what it shares with one of which nothing was said.
+// show returns a job spec as JSON, without the fields that have default values.
 func show(t *testing.T, spec *task.Spec) string {
 	t.Helper()
 	accepted(t, spec)
@@ -148,7 +148,7 @@ func show(t *testing.T, spec *task.Spec) string {
 	return b.String()
 }
 
-// differ gives the fields of a value that another one has not or has otherwise.
+// differ returns the JSON fields of v that are missing or different in from.
 func differ(t *testing.T, v, from any) map[string]any {
 	t.Helper()
 	a, b := map[string]any{}, map[string]any{}
@@ -172,7 +172,7 @@ func differ(t *testing.T, v, from any) map[string]any {
 	return a
 }
 
-// accepted checks what holds for every Spec that Load returns.
+// accepted checks the invariants of every job spec that Load returns.
 func accepted(t *testing.T, spec *task.Spec) {
 	t.Helper()
 	if faults := validate.Spec(spec, time.Time{}); len(faults) > 0 {

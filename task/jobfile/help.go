@@ -120,7 +120,7 @@ func (k key) typed() map[string]any {
 		return map[string]any{"type": []string{"string", "integer"}}
 	case kindWord:
 		if len(k.words) == 1 {
-			return map[string]any{"enum": []any{k.words[0], 1}} // version: 1
+			return map[string]any{"enum": []any{k.words[0], 1}} // the key "version" also accepts the number 1
 		}
 		return map[string]any{"enum": k.words}
 	case kindBool:

@@ -12,7 +12,7 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-// What the parser takes, an editor with the schema takes too; a misspelt key it marks.
+// The JSON Schema for editors accepts the files that the parser accepts, and rejects a misspelled key.
 func TestEditorsAgreeWithTheParser(t *testing.T) {
 	doc, err := jsonschema.UnmarshalJSON(bytes.NewReader(JSONSchema()))
 	if err != nil {
@@ -37,7 +37,7 @@ func TestEditorsAgreeWithTheParser(t *testing.T) {
 	files := append(caseFiles(t, "testdata/accepted/*.txt"), caseFiles(t, "../../testdata/jobs/*.yaml")...)
 	for _, f := range files {
 		if slices.Contains([]string{"merge-own-key-wins.txt", "free-keys.txt", "json.txt", "quoted-number.txt", "text-as-written.txt"}, filepath.Base(f)) {
-			continue // YAML's own types, which the parser leaves alone, get in the way of the reader of this test
+			continue // this test's YAML decoder converts values that the job file parser keeps as written
 		}
 		text, err := os.ReadFile(f)
 		if err != nil {

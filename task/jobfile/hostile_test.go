@@ -10,8 +10,8 @@ import (
 	"lanjobs/task"
 )
 
-// Each of these would take long or much memory if anything followed or multiplied it before looking at its size. A file with an alias
-// inside itself is among those in testdata/refused.
+// Each of these files would need much time or memory if the parser expanded it before checking its size. A recursive YAML alias
+// is tested in testdata/refused.
 func TestHostileFilesCostLittle(t *testing.T) {
 	lines := func(n int, format string) string {
 		var b strings.Builder
@@ -48,7 +48,7 @@ func TestHostileFilesCostLittle(t *testing.T) {
 			var spec *task.Spec
 			var faults []task.Fault
 			took := time.Hour
-			for try := 0; try < 5 && took > 3*time.Second; try++ { // others may keep the machine busy
+			for try := 0; try < 5 && took > 3*time.Second; try++ { // other processes may slow the machine down
 				runtime.ReadMemStats(&before)
 				start := time.Now()
 				spec, faults = Load("x", input, Options{})
@@ -64,7 +64,7 @@ func TestHostileFilesCostLittle(t *testing.T) {
 			if len(faults) > maxFaults+1 || len(Render("x", faults)) > 100<<10 {
 				t.Errorf("%d faults", len(faults))
 			}
-			// Ten times what it takes on a slow machine, and a tenth of what it took before there were bounds.
+			// The limit is ten times the duration on a slow machine, and a tenth of the duration without size checks.
 			if took > 3*time.Second {
 				t.Errorf("took %v", took)
 			}
@@ -72,7 +72,7 @@ func TestHostileFilesCostLittle(t *testing.T) {
 	}
 }
 
-// bomb is nine levels of nine.
+// bomb returns nested YAML aliases that grow ninefold at each level (a "billion laughs" attack).
 func bomb() string {
 	var b strings.Builder
 	for i := 1; i < 9; i++ {

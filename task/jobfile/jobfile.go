@@ -17,17 +17,17 @@ import (
 
 // Options say what a job file may refer to.
 type Options struct {
-	// Dir is the directory of the job file, in which relative names are searched. If it is empty, they are errors.
+	// Dir is the directory of the job file. Relative paths start there. If Dir is empty, a relative path is an error.
 	Dir string
-	// FS opens a directory, like os.DirFS. If it is nil, a job file that needs other files is an error. This is so on a node, which must
-	// not read its own files for a client.
+	// FS opens a directory, like os.DirFS. If it is nil, a job file that refers to other files is an error. The API server leaves
+	// it nil, because it must not read its own files for a client.
 	FS func(dir string) fs.FS
-	// Set replaces variables of all stages: "env.NAME" to a value.
+	// Set overrides environment variables in all stages, as --set does. Its keys have the form "env.NAME".
 	Set map[string]string
 	// MachineVar looks up a variable from this machine's env.* labels. It is needed to list shards.files in a workdir that uses one. May be
 	// nil.
 	MachineVar func(name string) (string, bool)
-	// Now is the wall time before which a one-off schedule is an error. The zero time allows any.
+	// Now is the current time, used to refuse a one-off schedule in the past. The zero time disables that check.
 	Now time.Time
 	// Zone is the time zone of the user, for warnings about times in UTC; nil = unknown.
 	Zone *time.Location
@@ -54,7 +54,7 @@ func Load(name string, data []byte, o Options) (*task.Spec, []task.Fault) {
 	return job.Spec, l.sorted()
 }
 
-// load parses and checks one job. The Spec is nil if the loader has errors.
+// load parses and checks one job. If there are errors, the returned loader has them and Job.Spec is nil.
 func load(name string, data []byte, o Options) (Job, *loader) {
 	l := &loader{name: name, o: o, places: map[string]*yaml.Node{}, disk: source{open: o.FS},
 		faults: faults{seen: map[string]bool{}, bad: map[string]bool{}}}
@@ -128,7 +128,7 @@ type Job struct {
 // LoadAll parses and checks a job file with one or more jobs, separated by lines that begin with "---". Either the faults or the jobs are nil.
 func LoadAll(name string, data []byte, o Options) ([]Job, []task.Fault) {
 	parts := []string{string(data)}
-	if len(data) <= task.MaxJobFileBytes { // a larger file is refused whole
+	if len(data) <= task.MaxJobFileBytes { // a larger file is not split, so that load refuses it for its size
 		parts = documents(parts[0])
 	}
 	var jobs []Job
@@ -156,9 +156,8 @@ func LoadAll(name string, data []byte, o Options) ([]Job, []task.Fault) {
 	return jobs, nil
 }
 
-// documents splits a file before each line "---". YAML allows such a line only between documents, not even in a block of text. Each part but
-// the first begins with as many empty lines as stand before it, so that its errors name the lines of the file. Parts without content are
-// left out, unless nothing else is there.
+// documents splits a file into YAML documents at each "---" line, which YAML allows nowhere else. It pads each document with
+// leading empty lines, so that errors have the line numbers of the whole file. It omits empty documents, unless all are empty.
 func documents(text string) []string {
 	var out []string
 	start, at := 0, 0

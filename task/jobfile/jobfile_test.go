@@ -17,7 +17,7 @@ func TestOneFileHoldsSeveralJobs(t *testing.T) {
 	if got := jobs[1].Spec.Source; got != "name: b\nrun: echo two\n" {
 		t.Errorf("the source of b is %q", got)
 	}
-	for _, job := range jobs { // each can be submitted again by itself
+	for _, job := range jobs { // each job's source text is a valid job file by itself
 		if _, faults := Load("job.yaml", []byte(job.Spec.Source), beside); len(faults) > 0 {
 			t.Error(Render("job.yaml", faults))
 		}

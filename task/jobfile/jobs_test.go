@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// The job files that the manual sends people to are taken as they lie there.
+// The example job files that the manual refers to are valid.
 func TestJobFilesOfTheManual(t *testing.T) {
 	dir := filepath.Join("..", "..", "testdata", "jobs")
 	files, err := filepath.Glob(filepath.Join(dir, "*.yaml"))

@@ -10,8 +10,8 @@ import (
 	"lanjobs/task/names"
 )
 
-// pairs returns the value of env and labels: any names, with texts as they are written. YAML would read NO as false, 1.10 as 1.1 and 22:22
-// as a number of minutes. Here they stay as they are, and so do null and ~. A missing value is the empty text.
+// pairs parses a map of names to strings, as in env and labels. It keeps each value exactly as written, including null and ~.
+// Normal YAML decoding would turn NO into false, 1.10 into 1.1 and 22:22 into a number. A missing value is the empty string.
 func (l *loader) pairs(s *scope, k *key, n *yaml.Node, field string) any {
 	v := deref(n)
 	path := join(s.path, field)
@@ -169,13 +169,13 @@ func (l *loader) shardsOf(s *scope, st *task.StageSpec) {
 	if items := l.items(s, st); len(items) > 0 {
 		st.Items, st.Shards = items, len(items)
 		if _, counted := s.values["shards.items"]; !counted {
-			st.Parallelism = min(st.Parallelism, st.Shards) // the user cannot know the number of files or lines in advance
+			st.Parallelism = min(st.Parallelism, st.Shards) // not an error: the user cannot know how many files or lines there are
 		}
 	}
 	l.rangeOf(s, st)
 	l.sourceOf(s, st)
 	if l.broadcastAlone(s, st); st.Broadcast || st.ShardsFrom != "" {
-		st.Shards = 0 // set when the stage starts
+		st.Shards = 0 // the number of shards is set when the stage starts
 	}
 }
 

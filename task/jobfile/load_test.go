@@ -14,11 +14,11 @@ import (
 
 const hello = "name: x\nrun: echo hi\n"
 
-// bytesCases are files that a text editor would not keep as they are.
+// These cases are not in testdata, because a text editor would change their bytes.
 func TestBytes(t *testing.T) {
 	for _, c := range []struct {
 		name, data string
-		want       string // part of what is said; "" = accepted
+		want       string // part of the error; "" if the file is valid
 		line, col  int
 	}{
 		{"byte-order mark", "\uFEFF" + hello, "", 0, 0},
@@ -76,7 +76,7 @@ func TestScriptsHaveUnixLineEnds(t *testing.T) {
 	}
 }
 
-// Linux takes 131,072 bytes, "A=" before and the end mark behind included.
+// Linux allows 131,072 bytes for an environment variable, including "A=" and the final NUL.
 func TestLargeValuesOfVariables(t *testing.T) {
 	for size, ok := range map[int]bool{100 << 10: true, 131_069: true, 131_070: false, 200 << 10: false} {
 		value := strings.Repeat("v", size)
@@ -90,7 +90,7 @@ func TestLargeValuesOfVariables(t *testing.T) {
 	}
 }
 
-// A server reads no files for a client: it would be its own ones.
+// The API server must not read its own files for a client's job file.
 func TestWithoutFileSystemNothingIsExpanded(t *testing.T) {
 	data := hello + "files: [a.sh, \"*.sh\"]\nshards: {lines: customers.txt}\n"
 	spec, faults := Load("x", []byte(data), Options{})

@@ -112,12 +112,12 @@ func brokenDrive(text string) bool {
 
 var secretName = lazy(`(?i)(^|_)([A-Z]*PASSWORD|PASS|PASSWD|PASSPHRASE|SECRET|TOKEN|API_?KEY|PRIVATE_?KEY)(_|$)`)
 
-// lazy compiles an expression when it is first used. Most commands need none of them, and compiling would slow down each start.
+// lazy compiles a regular expression on first use. Most commands need none, and compiling them all would slow down each start.
 func lazy(expr string) func() *regexp.Regexp {
 	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(expr) })
 }
 
-// headings are words that often stand above a column of a table.
+// headings are words that are common as column headings.
 var headings = []string{"address", "customer", "customers", "date", "email", "file", "filename", "files", "host", "hostname", "id", "ids", "invoice", "ip", "item", "items",
 	"key", "name", "names", "number", "path", "title", "url", "urls", "user", "username", "users"}
 
@@ -177,7 +177,7 @@ func (l *loader) joinedLines(n *yaml.Node) string {
 	return ""
 }
 
-// comment finds a # that begins a comment although there is no space behind it, as in a color or a number.
+// comment matches a YAML comment that was probably meant as part of a value, because no space follows the #, as in "color: #fff".
 var comment = lazy(`^\s*:(?:\s+[^\s"'#]+)?\s+(#[^\s#]\S*)`)
 
 // lostComments warns about variables that lose a part of their value because YAML reads it as a comment.

@@ -65,7 +65,8 @@ func TestNotesNameWhatIsProbablyNotMeant(t *testing.T) {
 	}
 }
 
-// A list often has a heading, comments or characters that nobody sees. Each becomes a shard that fails without a visible reason.
+// A list of items often has a heading, comments or invisible characters. Each would become a shard that fails for no visible
+// reason.
 func TestNotesAboutLinesThatAreNoItems(t *testing.T) {
 	for list, want := range map[string][]string{
 		"anna\nben\n":                  nil,

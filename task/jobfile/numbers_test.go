@@ -42,7 +42,7 @@ func TestRangesOfNumbers(t *testing.T) {
 	}
 }
 
-// --set gives variables, and a key may be made of them: one file for every month.
+// The idempotency key can use variables from --set, so that the same job file can be submitted once per month.
 func TestSetReachesTheIdempotencyKey(t *testing.T) {
 	data := []byte(hello + "env: {MONTH: none}\nidempotency_key: invoices-${MONTH}\n")
 	spec, faults := Load("x", data, Options{Set: map[string]string{"env.MONTH": "2026-12"}})

@@ -28,7 +28,7 @@ const (
 	kindStages              // list of stages
 )
 
-// where is the set of places in a job file, such as the top level or a stage, in which a key is allowed.
+// where is a set of the parts of a job file, such as the top level or a stage, in which a key is allowed.
 type where uint8
 
 const (
@@ -199,7 +199,7 @@ var schema = []key{
 		doc: "run on success or failure of the needed stages, or always; the last two also run after a cancel or deadline, for up to 1h", like: "when: always", also: []string{"if", "condition", "trigger_rule"}},
 }
 
-// elsewhere are keys of other tools that have no direct counterpart, with a suggestion for what to do instead.
+// elsewhere maps keys of other schedulers that lanjobs does not have to advice on what to write instead.
 var elsewhere = map[string]string{
 	"nice":           "jobs already run at low CPU priority; priority is the order in the queue",
 	"volumes":        "nothing is mounted; placement.paths picks the machines that have a directory",

@@ -58,10 +58,11 @@ func needMachineVars(st *task.StageSpec) {
 		st.Paths = append(st.Paths, dir)
 	}
 	texts := st.EnvFiles
-	if len(texts) == 0 { // with env files nothing more can be required, because the files may define the variables
+	if len(texts) == 0 { // env files may define any variable, so a stage with env files requires only those in their paths
 		texts = append(slices.Clone(st.Paths), st.Workdir)
 		for _, arg := range st.Command {
-			// Ignore ${…} after a space or in lower case. It usually belongs to a script or format, as in sh -c 'echo ${i}'.
+			// Ignore a ${…} that is in lower case or follows a space. It is usually a script's own variable, as in sh -c 'echo
+			// ${i}'.
 			word, _, _ := strings.Cut(arg, " ")
 			if used := strings.Join(task.VarsIn(word), ""); used == strings.ToUpper(used) {
 				texts = append(texts, word)
@@ -84,7 +85,7 @@ func needMachineVars(st *task.StageSpec) {
 
 func hasVars(text string) bool { return strings.Contains(text, "${") }
 
-// ListOutput is the output in which `lanjobs task files` registers the names of files.
+// ListOutput is the name of the task output in which `lanjobs task files` passes a list of file names to the next stage.
 const ListOutput = "files"
 
 // sharedFiles lists the files that match shards.files in the stage's workdir. If they cannot be listed now, because the job has a schedule
@@ -147,7 +148,8 @@ func addListings(spec *task.Spec, f *file) {
 		for _, pattern := range patterns {
 			list.Command = append(list.Command, strings.ReplaceAll(pattern, "${", "$${"))
 		}
-		// An empty workdir looks like an unmounted share, but input folders are often empty. So for ${MEDIA}/inbox, check only ${MEDIA}.
+		// An empty directory is taken for an unmounted network share, but input folders are often empty. So for ${MEDIA}/inbox,
+		// check only ${MEDIA}.
 		if end := strings.Index(st.Workdir, "}/"); end >= 0 && slices.Contains(list.Paths, st.Workdir) {
 			top := st.Workdir[:end+1]
 			list.Paths = append(slices.DeleteFunc(list.Paths, func(p string) bool { return p == st.Workdir || p == top }), top)

@@ -25,8 +25,8 @@ const emptyHint = "the smallest one is two lines:  name: hello  and  run: echo h
 // parser turns the text of a job file into a YAML tree, and reports syntax errors.
 type parser struct{ *faults }
 
-// tree parses the text and returns the node of its only document, or nil after an error. It checks the size first, so that no larger text
-// is parsed.
+// tree parses a job file and returns the root node of its only YAML document, or nil after an error. It refuses an oversized file
+// without parsing it.
 func (p parser) tree(data []byte) *yaml.Node {
 	if len(data) > task.MaxJobFileBytes {
 		p.whole("", fmt.Sprintf("the file is larger than a job file may be: %d KiB", len(data)>>10),
@@ -118,7 +118,7 @@ func joinSurrogates(data []byte) []byte {
 			i += 12
 			continue
 		}
-		out.Write(data[i : i+2]) // valid JSON: a backslash is never last
+		out.Write(data[i : i+2]) // in valid JSON, another byte always follows a backslash
 		i += 2
 	}
 	return out.Bytes()

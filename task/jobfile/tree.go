@@ -11,27 +11,27 @@ import (
 	"lanjobs/task/names"
 )
 
-// Limits for aliases. The largest file without aliases has less than half as many nodes.
+// Limits for a job file after its YAML aliases are expanded. A file without aliases cannot reach even half of maxNodes.
 const (
 	maxAliasDepth = 50
 	maxNodes      = 500_000
 	maxAliasText  = task.MaxSpecBytes
 )
 
-// survey is the size of a node after its aliases are followed.
+// survey is the size of a YAML node after its aliases are expanded.
 type survey struct {
-	nodes int // number of nodes, including itself
-	text  int // bytes of all texts
-	depth int // depth of aliases inside aliases
+	nodes int // number of YAML nodes, including this one
+	text  int // total size of all values, in bytes
+	depth int // nesting depth of YAML aliases
 	open  bool
 }
 
-// bounded checks that following all aliases ends and does not make the file too large. It must run before anything follows an alias. It
-// visits each node only once, so a malicious file costs no more than its text.
+// bounded checks that the YAML aliases have no cycle and do not expand to a huge size. It must run before any code follows an
+// alias. It visits each YAML node only once, so it is fast even for a malicious file.
 func (l *loader) bounded(root *yaml.Node) bool {
-	seen := map[*yaml.Node]*survey{} // the size of each node that has an anchor
+	seen := map[*yaml.Node]*survey{} // the expanded size of each YAML node that has an anchor
 	ok := true
-	var deep, big, long *yaml.Node // the first nodes beyond the limits
+	var deep, big, long *yaml.Node // the first YAML nodes that exceed the limits on depth, count and text size
 	var visit func(n *yaml.Node) survey
 	visit = func(n *yaml.Node) survey {
 		if n.Kind == yaml.AliasNode {
@@ -80,7 +80,7 @@ func (l *loader) bounded(root *yaml.Node) bool {
 	return ok && deep == nil && big == nil && long == nil
 }
 
-// deref follows aliases to the node that they refer to. Cycles of aliases were rejected earlier.
+// deref follows YAML aliases to the node that they refer to. Cycles of aliases were rejected earlier.
 func deref(n *yaml.Node) *yaml.Node {
 	for n.Kind == yaml.AliasNode {
 		n = n.Alias
@@ -90,13 +90,14 @@ func deref(n *yaml.Node) *yaml.Node {
 
 func isNull(n *yaml.Node) bool { return n.Kind == yaml.ScalarNode && n.Tag == "!!null" }
 
-// entry is a key of a map with its value. The value may be an alias; then errors point to where it is used.
+// entry is a key and its value in a YAML map. An alias stays unresolved, so that errors point at the alias and not at its anchor.
 type entry struct {
 	name       string
 	key, value *yaml.Node
 }
 
-// entries returns the keys of a map: first its own in the order of the file, then those that << adds. It reports keys that are given twice.
+// entries returns the keys of a YAML map: first its own in file order, then those merged in with <<. It reports duplicate keys as
+// errors.
 func (l *loader) entries(n *yaml.Node, path string) []entry {
 	var out []entry
 	first := map[string]*yaml.Node{}
@@ -155,7 +156,7 @@ func (l *loader) merged(v *yaml.Node, path string) []*yaml.Node {
 	return out
 }
 
-// placeOf returns the position of a node and how many characters of its line it has.
+// placeOf returns the line, column and width of a YAML node in the job file.
 func placeOf(n *yaml.Node, lines []string) place {
 	p := place{n.Line, n.Column, 1}
 	switch {
@@ -164,7 +165,7 @@ func placeOf(n *yaml.Node, lines []string) place {
 	case n.Kind != yaml.ScalarNode || n.Style&(yaml.LiteralStyle|yaml.FoldedStyle) != 0:
 	case n.Line > 0 && n.Line <= len(lines):
 		if len(lines[n.Line-1]) > longestExcerpt*utf8.UTFMax {
-			break // so long a line is not shown
+			break // error messages do not quote lines this long
 		}
 		line := []rune(lines[n.Line-1])
 		if n.Column > len(line) {

@@ -90,7 +90,7 @@ var scalarForms = map[kind]scalarForm{
 	kindShare:   formOf(partOrCount, "is neither a percentage nor a count", suggestShare),
 }
 
-// scalar returns the value of a key that is a number, length of time, share or word.
+// scalar parses a single YAML value, such as a number, duration, percentage or keyword. It returns nil after an error.
 func (l *loader) scalar(k *key, n *yaml.Node, s, path, field string) any {
 	say := func(what, suggestion string) any {
 		l.faultAt(n, path, fmt.Sprintf("%s %s %s", field, names.Quote(s), what), suggestion)
@@ -124,8 +124,8 @@ func (l *loader) scalar(k *key, n *yaml.Node, s, path, field string) any {
 	return nil
 }
 
-// text returns a text as it is written. It reports null without quotes, which would become a text by accident: all jobs with
-// "idempotency_key: null" would count as the same one.
+// text returns a YAML value as a string, exactly as written. An unquoted null is an error: it would become the string "null", and
+// all jobs with "idempotency_key: null" would share one key.
 func (l *loader) text(n, v *yaml.Node, path, field string) any {
 	if isNull(v) && v.Value != "" {
 		l.faultAt(n, path, fmt.Sprintf("%s is %s", field, v.Value), `leave the line out, or put the word in quotes if it is meant`)
@@ -174,7 +174,7 @@ func suggestKey(keys []key, word string) (suggestion, near string) {
 	return "all keys: lanjobs help job.yaml (a newer lanjobs may know more)", ""
 }
 
-// suggestElsewhere searches all maps of the format for a key.
+// suggestElsewhere returns a hint that says where in a job file a misplaced key belongs.
 func suggestElsewhere(word string) string {
 	if k := alike(schema, word); k != nil {
 		place := "a stage"

@@ -32,7 +32,7 @@ func (s *scope) inherits(field string) bool {
 	return s.outer != nil && !slices.ContainsFunc(notInherited, func(k string) bool { return within(field, k) })
 }
 
-// given reports whether a field, or a list or map that contains it, is in this scope.
+// given reports whether this part of the job file sets a field, or a list or map that contains the field.
 func (s *scope) given(field string) bool {
 	for f := field; f != ""; f = parent(f) {
 		if _, ok := s.values[f]; ok {
@@ -70,7 +70,7 @@ func get[T any](s *scope, field string, def T) T {
 	return def
 }
 
-// maxInherited bounds how many entries of lists all stages together inherit from the top level.
+// maxInherited limits the total number of list entries that stages inherit from the top level of a job file.
 const maxInherited = 100_000
 
 // inherited returns the number of list entries that stages inherit from the top level.
@@ -105,7 +105,7 @@ func (l *loader) file(root *yaml.Node) *file {
 	return f
 }
 
-// walk reads the keys of one map into a scope. field is the path of the map in the scope.
+// walk parses the keys of one YAML map and stores their values in s. field is the map's key path within s, such as "retry".
 func (l *loader) walk(s *scope, keys []key, n *yaml.Node, field string) {
 	for _, e := range l.entries(n, join(s.path, field)) {
 		k := find(keys, e.name)
@@ -165,7 +165,7 @@ func (l *loader) unknown(s *scope, keys []key, n *yaml.Node, e entry, field stri
 	}
 }
 
-// inside says in which map of the file a path is; "" for the top level.
+// inside returns "in PATH" for an error message, or "" for the top level of the job file.
 func inside(path string) string {
 	if path == "" {
 		return ""

@@ -8,8 +8,8 @@ import (
 	"lanjobs/task"
 )
 
-// What YAML does to a text on its way, in whole files; the letter Y is the row of the list of cases. got picks what is looked at
-// in a file that is taken. want of a refused file is what is said of it, with the place, one line for each fault.
+// These job files have values that YAML could change unexpectedly. For a valid file, got extracts the value to compare with want.
+// For an invalid file, want has one line per error, with its position.
 func TestCasesOfYAML(t *testing.T) {
 	envOf := func(s *task.Spec) string { return fmt.Sprintf("%q", s.Stages[0].Env) }
 	labels := func(s *task.Spec) string { return fmt.Sprintf("%q", s.Labels) }
@@ -17,7 +17,7 @@ func TestCasesOfYAML(t *testing.T) {
 	command := func(s *task.Spec) string { return fmt.Sprintf("%q", s.Stages[0].Command) }
 	for _, c := range []struct {
 		row, file string
-		got       func(*task.Spec) string // nil = refused
+		got       func(*task.Spec) string // nil if the file is invalid
 		want      string
 	}{
 		{"text stays text", hello + "env: {region: NO, DEBUG: off, V: 1.10, T: 22:22, Z: 010, D: 2024-01-02, Y: yes, E: 1e3, X: 0x1F, I: .inf}", envOf,

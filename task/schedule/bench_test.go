@@ -24,7 +24,7 @@ func BenchmarkNext(b *testing.B) {
 	}
 }
 
-// What 10,000 schedules cost a leader in each look at them while none is due, if it keeps no due times of its own.
+// BenchmarkIdle10000 measures one check of 10,000 schedules of which none is due, without cached due times.
 func BenchmarkIdle10000(b *testing.B) {
 	var all []*Calendar
 	var last []Occurrence
@@ -49,7 +49,7 @@ func BenchmarkIdle10000(b *testing.B) {
 	}
 }
 
-// What one schedule costs after a year's break.
+// BenchmarkBreak measures Decide for one schedule after an outage of a year.
 func BenchmarkBreak(b *testing.B) {
 	c := compiledSpec(b, day0, func(s *Spec) { s.Cron, s.Timezone, s.Missed = "* * * * *", "Europe/Berlin", task.MissedAll })
 	for b.Loop() {

@@ -9,10 +9,10 @@ import (
 
 // Occurrence is one time at which a schedule runs. The zero Occurrence means "none".
 type Occurrence struct {
-	// Nominal names the occurrence. It is unique in its schedule and the same on every machine. Together with the schedule's id it ensures
-	// that each occurrence fires only once.
+	// Nominal is the name of the scheduled run, such as 2026-10-25T02:30[Europe/Berlin]. It is unique within the schedule and the
+	// same on every machine, which ensures that each run starts only once.
 	Nominal string `json:"nominal"`
-	// Planned is its time by the calendar, without jitter. Tasks get it as LANJOBS_SCHEDULED_FOR. Later occurrences have later times.
+	// Planned is the time of the run without jitter. Tasks get it as LANJOBS_SCHEDULED_FOR. It increases from run to run.
 	Planned time.Time `json:"planned"`
 	// Due is when the run starts: Planned plus jitter. It is always before the next run's planned time.
 	Due time.Time `json:"due"`
@@ -27,10 +27,11 @@ type Calendar struct {
 	start time.Time
 }
 
-// The occurrences of a Calendar lie between these Unix seconds. Their years have four digits, so that names sort by time.
+// The earliest and latest possible times of a scheduled run, in Unix seconds. With four-digit years, the names of runs sort by
+// time.
 const (
-	minWall = 0            // 1970
-	maxWall = 253000000000 // 9987
+	minWall = 0            // the year 1970
+	maxWall = 253000000000 // the year 9987
 )
 
 // Compile returns the Calendar of a stored schedule with the given id and creation time. Runs of cron and every begin after start. The error
@@ -48,7 +49,7 @@ func Compile(spec Spec, id string, start time.Time) (*Calendar, error) {
 
 func (c *Calendar) Zone() *time.Location { return c.zone }
 
-// Next returns the first occurrence that is due after a time, or false if there is none.
+// Next returns the first scheduled run that is due after the given time, or false if there is none.
 func (c *Calendar) Next(after time.Time) (Occurrence, bool) {
 	if c.spec.Jitter > 0 {
 		if o, ok := c.back(after); ok {
@@ -60,7 +61,7 @@ func (c *Calendar) Next(after time.Time) (Occurrence, bool) {
 	return c.nextDelayed(after)
 }
 
-// Prev returns the last occurrence that is due at or before a time.
+// Prev returns the last scheduled run that is due at or before upTo.
 func (c *Calendar) Prev(upTo time.Time) (Occurrence, bool) {
 	o, ok := c.back(upTo)
 	if !ok {
@@ -72,7 +73,8 @@ func (c *Calendar) Prev(upTo time.Time) (Occurrence, bool) {
 	return o, true
 }
 
-// Between returns the occurrences that are due after one time and not after another, in order, at most limit and at most MaxCount.
+// Between returns the scheduled runs that are due in the interval (after, until], in order. It returns at most min(limit,
+// MaxCount).
 func (c *Calendar) Between(after, until time.Time, limit int) []Occurrence {
 	var out []Occurrence
 	o, ok := c.Next(after)
@@ -83,7 +85,7 @@ func (c *Calendar) Between(after, until time.Time, limit int) []Occurrence {
 	return out
 }
 
-// Before returns the occurrence before another one.
+// Before returns the scheduled run that precedes o.
 func (c *Calendar) Before(o Occurrence) (Occurrence, bool) {
 	o, ok := c.back(o.Planned.Add(-time.Millisecond)) // times are whole milliseconds
 	if !ok {
@@ -96,7 +98,7 @@ func (c *Calendar) Before(o Occurrence) (Occurrence, bool) {
 // inclusive period around that time in which all runs have fired.
 type Done func(planned time.Time) (from, to time.Time, done bool)
 
-// Upcoming returns the same as Follow, but skips the occurrences that are done.
+// Upcoming returns the first scheduled run after last that has not fired yet, according to done.
 func (c *Calendar) Upcoming(last Occurrence, done Done) (Occurrence, bool) {
 	o, ok := c.Follow(last)
 	for done != nil && ok {
@@ -109,8 +111,8 @@ func (c *Calendar) Upcoming(last Occurrence, done Done) (Occurrence, bool) {
 	return o, ok
 }
 
-// Follow returns the first occurrence after last, even if its time has passed, or false if there is none. If last is the zero Occurrence,
-// it returns the first one of the schedule. If last has no Nominal, only the times are compared. It ignores last.Due.
+// Follow returns the scheduled run that comes after last, even if it is in the past, or false if there is none. If last is zero,
+// it returns the schedule's first run. It uses last.Planned and, if set, last.Nominal; it ignores last.Due.
 func (c *Calendar) Follow(last Occurrence) (Occurrence, bool) {
 	o, ok := c.ahead(last.Planned)
 	// The loop is bounded: each round advances at least one minute, and no time zone shifts by more than maxShift.
@@ -140,7 +142,7 @@ func (c *Calendar) follows(o, last Occurrence) bool {
 	}
 	local, zone, _ := strings.Cut(o.Nominal, "[")
 	lastLocal, lastZone, _ := strings.Cut(last.Nominal, "[")
-	return zone != lastZone || len(local) != len(lastLocal) || local > lastLocal // names of different length mean that the schedule was changed
+	return zone != lastZone || len(local) != len(lastLocal) || local > lastLocal // run names differ in length only after the schedule was edited
 }
 
 func (c *Calendar) nextDelayed(after time.Time) (Occurrence, bool) {
@@ -151,7 +153,7 @@ func (c *Calendar) nextDelayed(after time.Time) (Occurrence, bool) {
 	return c.delayed(o), true
 }
 
-// ahead returns the first occurrence that is planned after a time, without jitter.
+// ahead returns the first run that is planned after the given time. It ignores jitter.
 func (c *Calendar) ahead(after time.Time) (Occurrence, bool) {
 	if c.kind == kindAt {
 		return c.oneOff(), c.at.After(after)
@@ -175,7 +177,7 @@ func (c *Calendar) ahead(after time.Time) (Occurrence, bool) {
 	return c.named(moment, l), true
 }
 
-// back returns the last occurrence that is planned at or before a time, without jitter.
+// back returns the last run that is planned at or before upTo. It ignores jitter.
 func (c *Calendar) back(upTo time.Time) (Occurrence, bool) {
 	if c.kind == kindAt {
 		return c.oneOff(), !c.at.After(upTo)
@@ -211,7 +213,7 @@ func (c *Calendar) turn(n int64) Occurrence {
 	return Occurrence{Nominal: t.Format("2006-01-02T15:04:05.999Z07:00"), Planned: t}
 }
 
-// named returns the occurrence at a time. l is its local time.
+// named builds the Occurrence, including its unique name, for a run at a Unix time. l is the run's local time.
 func (c *Calendar) named(moment int64, l label) Occurrence {
 	t := time.Unix(moment, 0).In(c.zone)
 	if c.cron.once() {

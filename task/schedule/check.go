@@ -9,8 +9,8 @@ import (
 	"lanjobs/task"
 )
 
-// Check returns all faults of a Spec: where (Path), what and why (Message), and what to write instead (Suggestion). A node calls it before
-// it accepts a schedule. A stored Spec is not checked again, because an `at` that was in the future then may have passed.
+// Check returns all errors in a schedule, each with a suggested fix. A node calls it before it accepts a schedule. A stored
+// schedule is not checked again, because its `at` time may have passed since.
 func Check(spec *Spec, now time.Time) []task.Fault {
 	c := compile(spec)
 	if len(c.faults) > 0 {
@@ -42,7 +42,7 @@ const (
 	kindAt
 )
 
-// compiled is a parsed Spec, or its faults.
+// compiled holds a parsed schedule, or the errors found in it.
 type compiled struct {
 	kind    kind
 	cron    cron
@@ -133,7 +133,7 @@ var (
 	localLayouts  = []string{"2006-01-02T15:04:05", "2006-01-02T15:04", "2006-01-02 15:04:05", "2006-01-02 15:04"}
 )
 
-// parseAt returns the time of a one-off schedule in whole seconds, and the Nominal name of its occurrence.
+// parseAt parses the time of a one-off schedule. It returns that time in whole seconds, and the unique name of the run.
 func parseAt(text string, zone *time.Location, say func(message, suggestion string)) (moment time.Time, nominal string) {
 	if len(text) > MaxExpression {
 		say("it is longer than a date and time", atExample)
@@ -164,27 +164,27 @@ func parseAt(text string, zone *time.Location, say func(message, suggestion stri
 
 const atExample = "as in 2026-12-24T18:00 (in timezone) or 2026-12-24T18:00:00+01:00"
 
-// nominalOf returns the Nominal name of a local time in a zone. It has no offset from UTC, so it stays the same when the rules of the zone
-// change.
+// nominalOf returns the unique name of a run at a local time. The name has no UTC offset, so it stays the same if the time zone's
+// rules change.
 func nominalOf(l label, zone *time.Location) string { return l.String() + "[" + zone.String() + "]" }
 
 // Spec says when a job runs; see task.Schedule.
 type Spec = task.Schedule
 
-// Limits of a Spec, and of the results of a Calendar.
+// Limits on the settings of a schedule, and on the number of runs that a Calendar returns.
 const (
 	MinEvery      = task.Second
 	MaxEvery      = 366 * task.Day
 	MinGrace      = OnTime
 	MaxGrace      = 366 * task.Day
 	MaxJitter     = task.Day
-	MaxMissed     = 100  // missed occurrences that run with missed: all
-	MaxExpression = 512  // bytes of Cron and At
-	MaxCount      = 1000 // missed occurrences that Decide counts, and occurrences that Between returns
+	MaxMissed     = 100  // the most missed runs that "missed: all" starts late
+	MaxExpression = 512  // the longest value of "cron" or "at", in bytes
+	MaxCount      = 1000 // the most runs that Decide counts as missed, or that Between returns
 	MustFireIn    = 5    // years within which a cron expression must fire at least once
 )
 
-// Default returns the Spec of a job file that has only cron, every or at.
+// Default returns a schedule with the default settings. The caller must still set Cron, Every or At.
 func Default() Spec {
 	return Spec{Timezone: "UTC", Overlap: task.OverlapSkip, Missed: task.MissedOnce}
 }

@@ -19,7 +19,7 @@ func told(faults []task.Fault) string {
 	return strings.Join(out, "\n")
 }
 
-// What is refused, and the words that a person needs to see.
+// Each invalid cron expression is listed with the words that its error must contain.
 func TestExpressionsThatAreRefused(t *testing.T) {
 	for expr, want := range map[string][]string{
 		"*/0 * * * *":                           {`minute "*/0"`, "at least 1"},

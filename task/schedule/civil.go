@@ -13,7 +13,7 @@ type label int64
 const (
 	daySeconds  = 86400
 	yearSeconds = 366 * daySeconds
-	// horizon bounds every search in a calendar: 29 February is at most eight years away.
+	// horizon limits how far to search for a scheduled run. It covers 29 February, which can be eight years away.
 	horizon = 9 * yearSeconds
 )
 

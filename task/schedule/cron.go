@@ -37,7 +37,7 @@ var macros = []struct{ name, fields string }{
 	{"@monthly", "0 0 1 * *"}, {"@yearly", "0 0 1 1 *"}, {"@annually", "0 0 1 1 *"},
 }
 
-// parseCron parses an expression and reports all its faults. The result is valid only if there are none.
+// parseCron parses a cron expression and reports all its errors. The result is valid only if there are none.
 func parseCron(text string, say func(message, suggestion string)) cron {
 	if len(text) > MaxExpression {
 		say(fmt.Sprintf("it is longer than %d bytes", MaxExpression), "ranges and steps are shorter than lists: 0-30/5")
@@ -113,7 +113,7 @@ func expandMacro(text string, say func(message, suggestion string)) (string, boo
 	return "", false
 }
 
-// countFields returns the fault of an expression that does not have five fields. It never ignores surplus fields.
+// countFields returns the error message for a cron expression that does not have five fields. Extra fields are never ignored.
 func countFields(parts []string) (message, suggestion string) {
 	const five = "minute, hour, day of month, month, weekday"
 	switch n := len(parts); {
@@ -133,7 +133,7 @@ func countFields(parts []string) (message, suggestion string) {
 	}
 }
 
-// String returns the expression in a standard form, which has the same occurrences.
+// String returns an equivalent cron expression in canonical form.
 func (c *cron) String() string {
 	text := fields[0].format(c.minute, c.rhythm) + " " + fields[1].format(c.hour, false) + " " + fields[2].format(c.dom, false) + " " +
 		fields[3].format(c.month, false) + " " + fields[4].format(c.weekday, false)
@@ -170,7 +170,7 @@ func span(low, high, step int) uint64 {
 	return set
 }
 
-// parse parses a field. rhythm reports whether it is written as * or */n, or has all values.
+// parse returns the values of a cron field as a bit set. rhythm is true if the field is written as * or */n, or has all values.
 func (f *field) parse(text string, say func(message, suggestion string)) (set uint64, rhythm bool) {
 	items := strings.Split(text, ",")
 	for _, item := range items {
@@ -295,7 +295,7 @@ func (f *field) value(text, item string, say func(message, suggestion string)) (
 // instead returns a suggestion for a number that is out of range, or "".
 func (f *field) instead(n int) string {
 	if n == f.top+1 && f.low == 0 && f.wrap == 0 {
-		return "write 0" // minute 60, hour 24
+		return "write 0" // the user wrote minute 60 or hour 24
 	}
 	return ""
 }
@@ -320,7 +320,7 @@ func (f *field) format(set uint64, rhythm bool) string {
 			values = append(values, v)
 		}
 	}
-	if rhythm { // written as */n, so there are at least two values
+	if rhythm { // the cron field was written as */n, so it has at least two values
 		return "*/" + strconv.Itoa(values[1]-values[0])
 	}
 	return task.FormatRanges(values)

@@ -7,7 +7,7 @@ import (
 	"lanjobs/task"
 )
 
-// An occurrence that fires late by no more than this does not count as missed.
+// Limits on how late a scheduled run may fire before it counts as missed.
 const (
 	// Prompt is how late any scheduled run may fire and still be on time. The leader checks its schedules about once a second.
 	Prompt = 2 * task.Second
@@ -15,19 +15,19 @@ const (
 	OnTime = 30 * task.Second
 )
 
-// Decision says which occurrences of a schedule to fire now.
+// Decision says which runs of a schedule to fire now.
 type Decision struct {
 	Fire []Occurrence // the earliest first
-	// Missed counts the occurrences that could not fire when they were due. Expired counts those of them that are older than MissedWithin.
-	// Dropped counts the missed ones that will never fire. The rest of Missed is in Fire.
+	// Missed counts the runs that could not fire on time. Dropped counts the missed runs that will never fire; the others are in
+	// Fire. Expired counts the missed runs that are older than the schedule's MissedWithin.
 	Missed, Expired, Dropped int
-	More                     bool // more than MaxCount occurrences were missed, so the counts are too low
+	More                     bool // more than MaxCount runs were missed, so the counts are too low
 	// Last is the latest run that was fired or dropped. The caller must store it atomically with the runs in Fire.
 	Last Occurrence
-	// Next is the first occurrence after Last; it is zero if there is none or the schedule is paused.
+	// Next is the first scheduled run after Last. It is zero if there is none or the schedule is paused.
 	Next Occurrence
-	// Ahead is how far Last lies in the future, because the clock of this or an earlier leader was wrong. Nothing fires until Last has
-	// passed.
+	// Ahead is how far the schedule's latest run (Last) lies in the future, which happens if a leader's clock was wrong. The
+	// schedule does not fire until that time has passed.
 	Ahead task.Millis
 }
 
@@ -65,8 +65,8 @@ func (c *Calendar) Decide(last Occurrence, now time.Time, done Done) Decision {
 		d.Next = next
 		return d
 	}
-	var due []Occurrence // occurrences that are due, the latest first
-	newer := false       // whether a run has already fired that is later than all runs in due
+	var due []Occurrence // runs that are due, the latest first
+	newer := false       // whether a later run than all the due ones has already fired
 	for o, ok := c.Prev(now); ok && c.follows(o, last); o, ok = c.Before(o) {
 		if done != nil {
 			if from, _, yes := done(o.Planned); yes {

@@ -22,16 +22,16 @@ func compiledSpec(t testing.TB, start time.Time, change func(*Spec)) *Calendar {
 
 var day0 = utc("2026-11-29 12:00")
 
-// A schedule runs every 5 s, everything off for 12 minutes. Then 0, 1 or 100 runs, and the normal rhythm again.
+// After an outage, the policy "missed" decides how many of the missed runs fire. Then the schedule continues normally.
 func TestMissedRunsAfterAnOutage(t *testing.T) {
 	for _, tt := range []struct {
 		policy                         task.Missed
 		every                          task.Millis
 		grace                          task.Millis
-		off                            time.Duration // after start
+		off                            time.Duration // length of the outage, from the schedule's start
 		fire, missed, expired, dropped int
 	}{
-		{task.MissedSkip, 5000, task.Hour, 720*time.Second + 3500*time.Millisecond, 1, 143, 0, 143}, // the one of this moment
+		{task.MissedSkip, 5000, task.Hour, 720*time.Second + 3500*time.Millisecond, 1, 143, 0, 143}, // only the run that is due now fires
 		{task.MissedOnce, 5000, task.Hour, 720*time.Second + 3500*time.Millisecond, 1, 143, 0, 143},
 		{task.MissedAll, 5000, task.Hour, 720*time.Second + 3500*time.Millisecond, 100, 143, 0, 44},
 		{task.MissedAll, 5000, task.Minute, 720*time.Second + 3500*time.Millisecond, 12, 143, 132, 132},
@@ -39,7 +39,7 @@ func TestMissedRunsAfterAnOutage(t *testing.T) {
 		{task.MissedSkip, task.Hour, task.Hour, 3*time.Hour + 30*time.Second, 1, 2, 2, 2},
 		{task.MissedOnce, task.Hour, task.Hour, 3*time.Hour + 31*time.Second, 1, 3, 2, 2},
 		{task.MissedOnce, task.Hour, 20 * task.Minute, 3*time.Hour + 21*time.Minute, 0, 3, 3, 3},
-		{task.MissedOnce, task.Hour, task.Day, 3*time.Hour + time.Second, 1, 2, 0, 2}, // the regular run is the made-up one too
+		{task.MissedOnce, task.Hour, task.Day, 3*time.Hour + time.Second, 1, 2, 0, 2}, // a run is on time, so no missed run fires
 		{task.MissedAll, task.Hour, 2 * task.Hour, 4*time.Hour + 30*time.Minute, 2, 4, 2, 2},
 		{task.MissedOnce, task.Second, task.Hour, 61*time.Second + 900*time.Millisecond, 2, 59, 0, 59},
 		{task.MissedSkip, task.Hour, task.Hour, 59 * time.Minute, 0, 0, 0, 0},
@@ -62,13 +62,14 @@ func TestMissedRunsAfterAnOutage(t *testing.T) {
 	}
 }
 
-// What counts is the last occurrence, not who leads since when.
+// Which runs fire depends on the schedule's last run, and not on when the leader was elected.
 func TestElections(t *testing.T) {
 	c := compiledSpec(t, day0, func(s *Spec) { s.Cron, s.Timezone = "* * * * *", "America/New_York" })
 	var last Occurrence
 	fired := map[string]bool{}
 	for round := range 20 {
-		// A leader dies at second 58; the next one decides at second 4, and a third one, which knows no more, does again.
+		// A leader dies just before a run is due. Its successor decides 4 s late. A third leader with the same state must decide
+		// the same.
 		now := day0.Add(time.Duration(round+1)*time.Minute + 4*time.Second)
 		d, twin := c.Decide(last, now, nil), c.Decide(last, now.Add(time.Second), nil)
 		if len(d.Fire) != 1 || d.Missed != 0 || len(twin.Fire) != 1 || twin.Fire[0] != d.Fire[0] || fired[d.Fire[0].Nominal] {
@@ -91,7 +92,7 @@ func TestClockJumps(t *testing.T) {
 			c := compiledSpec(t, day0, func(s *Spec) { s.Missed, s.MissedWithin = missed, MaxGrace; change(s) })
 			var d Decision
 			took := time.Hour
-			for try := 0; try < 5 && took > time.Second; try++ { // others may keep the machine busy
+			for try := 0; try < 5 && took > time.Second; try++ { // retry, because other processes may slow the machine down
 				begin := time.Now()
 				d = c.Decide(Occurrence{}, day0.AddDate(70, 0, 0), nil)
 				took = min(took, time.Since(begin))
@@ -106,7 +107,7 @@ func TestClockJumps(t *testing.T) {
 	}
 }
 
-// Whatever the clock does: each occurrence is settled once, in order, none before its time, none forgotten.
+// However the clock jumps, each scheduled run is fired or dropped exactly once, in order, and never early.
 func TestAnyClock(t *testing.T) {
 	for seed := range seeds(60) {
 		r := rand.New(rand.NewPCG(uint64(seed), 99))
@@ -161,16 +162,16 @@ func TestAnyClock(t *testing.T) {
 	}
 }
 
-// Two leaders with other rules for a zone: a local time that was fired is not fired again at its new moment.
+// If a new leader has different time zone data, a local time that has already fired does not fire again.
 func TestOtherZoneData(t *testing.T) {
 	old := homeMade(t, "Test/Zone", 2*time.Hour)
-	new := homeMade(t, "Test/Zone", 2*time.Hour, change{day0, time.Hour}) // decided last week to be an hour later
+	new := homeMade(t, "Test/Zone", 2*time.Hour, change{day0, time.Hour}) // newer zone data: the UTC offset has dropped by an hour
 	was, is := calendarOf(t, "0,30 14-15 * * *", old), calendarOf(t, "0,30 14-15 * * *", new)
-	d := was.Decide(Occurrence{}, utc("2026-11-30 12:31"), nil) // 14:30
+	d := was.Decide(Occurrence{}, utc("2026-11-30 12:31"), nil) // the run at 14:30 local time
 	if got := shown(d.Last); got != "2026-11-30T14:30[Test/Zone] 2026-11-30T12:30:00Z" {
 		t.Fatal(got)
 	}
-	d = is.Decide(d.Last, utc("2026-11-30 13:31"), nil) // 14:30 again, by the new rules
+	d = is.Decide(d.Last, utc("2026-11-30 13:31"), nil) // 14:30 again, with the new zone data
 	if d.Settled() || shown(d.Next) != "2026-11-30T15:00[Test/Zone] 2026-11-30T14:00:00Z" {
 		t.Errorf("%+v", d)
 	}
@@ -223,7 +224,7 @@ func TestJitter(t *testing.T) {
 	if Jitter("s1", "a", task.Hour) == Jitter("s2", "a", task.Hour) {
 		t.Error("the id does not count")
 	}
-	// Larger than what lies between two occurrences, one of them right after a gap.
+	// The jitter is longer than the interval between runs, and one run directly follows an hour that daylight saving time skips.
 	c := compiledSpec(t, utc("2026-03-28 00:00"), func(s *Spec) { s.Cron, s.Timezone, s.Jitter = "0,30 1-4 * * *", "Europe/Berlin", 3*task.Hour })
 	all := c.Between(c.start, utc("2026-03-31 00:00"), 100)
 	if len(all) != 23 {

@@ -96,7 +96,8 @@ func (c *cron) oftenInWords() (words string, all bool) {
 	return "", false
 }
 
-// stride returns n for the set {0, n, 2n, …} if size is a multiple of n, size for {0}, and 0 for other sets.
+// stride returns the interval between the values of a bit set, if they start at 0 and divide size evenly. Otherwise it returns 0.
+// For example, with size 60 it returns 15 for {0, 15, 30, 45}, and 60 for {0}.
 func stride(set uint64, size int) int {
 	if set == 1 {
 		return size

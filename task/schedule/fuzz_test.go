@@ -10,8 +10,8 @@ import (
 	"lanjobs/task"
 )
 
-// FuzzParse: nothing crashes; what is refused is told in words fit to be shown; what is taken means the same once it was
-// written out and read again, and fires only at times that fit.
+// FuzzParse checks that the cron parser never panics and that its errors are printable. A valid expression must keep its meaning
+// when it is formatted and parsed again, and must fire only at matching times.
 func FuzzParse(f *testing.F) {
 	for _, expr := range slices.Concat(sparse, dense, []string{"@daily", "TZ=", "TZ=\t", "@every 0s", "0 0 L * *", "0 0 ? * 5#3", "*/0 * * * *", "5-1 * * * *", ", * * * *",
 		"0 0 * * fri-sun", "1 2 3 4 5 6", "*-5 * * * *", "0 0 30 2 *", "\x00", "９ * * * *"}) {
@@ -64,11 +64,11 @@ func FuzzParse(f *testing.F) {
 	})
 }
 
-// FuzzSpec: no Spec crashes anything, and what Check takes can be compiled and has an answer for any clock.
+// FuzzSpec checks that no schedule causes a panic, and that a valid schedule compiles and works at any clock time.
 func FuzzSpec(f *testing.F) {
 	f.Add("0 3 * * *", int64(0), "", "UTC", int64(0), int64(1795953600))
 	f.Add("", int64(5000), "", "Europe/Berlin", int64(100), int64(1)<<60)
-	f.Add("", int64(5086), "", "Europe/Berlin", int64(100), int64(1)<<60) // the end of time
+	f.Add("", int64(5086), "", "Europe/Berlin", int64(100), int64(1)<<60) // a clock far in the future
 	f.Add("", int64(0), "2027-03-28T02:30", "Europe/Berlin", int64(0), int64(-1)<<60)
 	f.Add("", int64(0), "9999-12-31T23:59:59Z", "UTC+8", int64(1), int64(0))
 	f.Fuzz(func(t *testing.T, cron string, every int64, at, zone string, jitter, seconds int64) {

@@ -14,9 +14,10 @@ import (
 	"time"
 )
 
-// The oracle walks through time minute by minute, knows nothing of periods, and remembers each local minute that it saw.
+// The oracle is a simple reference implementation of cron. It steps through time minute by minute and remembers each local
+// minute.
 
-// walk is the local minutes (counted from 1970 on a calendar without zones) of all real minutes from a moment on.
+// walk lists the local time, in minutes since 1970, of each real minute from a start time on.
 type walk struct {
 	zone  *time.Location
 	from  time.Time
@@ -32,7 +33,7 @@ func walkThrough(zone *time.Location, from, to time.Time) walk {
 	return w
 }
 
-// changes are the indexes at which the offset changes.
+// changes returns the indexes of the minutes at which the UTC offset changes.
 func (w walk) changes() []int {
 	var out []int
 	for i := 1; i < len(w.local); i++ {
@@ -43,7 +44,7 @@ func (w walk) changes() []int {
 	return out
 }
 
-// sum is the same for zones that have the same local times all the way.
+// sum returns a hash that is equal for time zones with the same local times throughout w.
 func (w walk) sum() [sha256.Size]byte {
 	data := binary.BigEndian.AppendUint64(nil, uint64(w.from.Unix()))
 	for _, i := range append([]int{0}, w.changes()...) {
@@ -53,7 +54,8 @@ func (w walk) sum() [sha256.Size]byte {
 	return sha256.Sum256(data)
 }
 
-// fires gives the names and moments from index a on and before b; what lies before a is seen, but not given.
+// fires returns the names and times of the runs in the minutes [a, b). It also scans earlier minutes, to detect repeated local
+// times.
 func (w walk) fires(s slow, a, b int) []string {
 	var out []string
 	begin := max(a-3*1440, 0)
@@ -91,7 +93,7 @@ func (w walk) fires(s slow, a, b int) []string {
 	return out
 }
 
-// calendarOf makes a Calendar without a check, for zones that have no name.
+// calendarOf builds a Calendar without validation, so that tests can use invented time zones.
 func calendarOf(t testing.TB, expr string, zone *time.Location) *Calendar {
 	t.Helper()
 	c := &Calendar{spec: Default(), start: time.Unix(0, 0)}
@@ -141,10 +143,10 @@ func differ(t *testing.T, what string, got, want []string) {
 }
 
 var (
-	// Few enough occurrences for a whole year.
+	// These expressions fire rarely enough to be tested over a whole year.
 	sparse = []string{"30 2 * * *", "0 0 * * *", "30 1 * * *", "0 2,3 * * *", "15,45 0-3 * * *", "0 */6 * * *", "*/15 1-3 * * *", "*/30 0,23 * * *",
 		"* 2 * * sun", "59 23 31 * *", "0 3 29 2 *", "5 0 1,15 * fri", "0 12 * 1-6/2 mon-wed", "20 * * * 6,0"}
-	// For the days around a change.
+	// These expressions fire often, so they are tested only on the days around a clock change.
 	dense = []string{"* * * * *", "*/15 * * * *", "0 * * * *", "7-59/13 * * * *", "*/7 */2 * * *", "* 0-4 * * *", "50 0-23 * * *"}
 )
 
@@ -180,7 +182,8 @@ func load(t testing.TB, name string) *time.Location {
 	return zone
 }
 
-// Zones and years with something odd: date line, half an hour, two hours, midnight, new standard offset, Ramadan.
+// These time zones have unusual clock changes: across the date line, by half an hour or two hours, at midnight, to a new standard
+// offset, or for Ramadan.
 func TestOddZones(t *testing.T) {
 	for _, tt := range []struct {
 		zone string
@@ -197,7 +200,8 @@ func TestOddZones(t *testing.T) {
 	}
 }
 
-// seeds is how many zones are drawn: LANJOBS_SEEDS, or few. From 598 on it is all of them, each in all the years.
+// seeds returns the number of random cases to test: LANJOBS_SEEDS if set, otherwise few. 598 or more covers all zones in all
+// years.
 func seeds(few int) int {
 	if n, err := strconv.Atoi(os.Getenv("LANJOBS_SEEDS")); err == nil {
 		return n

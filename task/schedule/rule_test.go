@@ -9,8 +9,8 @@ import (
 	"lanjobs/task"
 )
 
-// The rule of the package comment, in examples that a person can check. Berlin: 2026-03-29 01:00Z 02:00 → 03:00, 2026-10-25
-// 01:00Z 03:00 → 02:00.
+// These examples show the package comment's rules for clock changes. In Berlin, clocks jump from 02:00 to 03:00 on 2026-03-29,
+// and from 03:00 to 02:00 on 2026-10-25, both at 01:00 UTC.
 func TestClockChanges(t *testing.T) {
 	for _, tt := range []struct{ what, expr, zone, from, to, want string }{
 		{"skipped, once, right after", "30 2 * * *", "America/Los_Angeles", "2026-03-07 12:00", "2026-03-09 12:00",
@@ -84,7 +84,7 @@ func TestEveryDoesNotDrift(t *testing.T) {
 		t.Error("before the first turn: ", o)
 	}
 	for n, at := 1, c.start; n < 2000; n++ {
-		// Asked late, by another amount each time.
+		// Call Next late, with a different delay each time.
 		o, _ := c.Next(at.Add(time.Duration(n*977%419000) * time.Millisecond))
 		want := c.start.Add(time.Duration(n) * 7 * time.Minute)
 		if !o.Due.Equal(want) || o.Nominal != want.UTC().Format(time.RFC3339) {
@@ -97,7 +97,7 @@ func TestEveryDoesNotDrift(t *testing.T) {
 	}
 }
 
-// Nothing is older than its schedule.
+// A schedule has no runs before the time at which it was created.
 func TestNothingBeforeTheStart(t *testing.T) {
 	spec := Default()
 	spec.Cron, spec.Timezone = "0 3 * * *", "America/New_York"

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// slow is a cron expression read the slow way, apart from the parser.
+// slow is a cron expression parsed by simple test code that is independent of the real parser.
 type slow struct {
 	minute, hour, dom, month, weekday []bool
 	rhythm                            bool

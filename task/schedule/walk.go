@@ -7,14 +7,14 @@ import (
 	"lanjobs/task"
 )
 
-// period is a time in which a zone has the same offset from UTC. start and end are Unix seconds; minTime and maxTime mean that there is no
-// limit.
+// period is an interval in which a time zone's UTC offset is constant. start and end are Unix seconds; minTime and maxTime mean
+// no limit.
 type period struct{ start, end, offset int64 }
 
 const (
-	minTime = math.MinInt64 / 4 // far from overflow
+	minTime = math.MinInt64 / 4 // divided by 4, so that adding offsets cannot overflow
 	maxTime = math.MaxInt64 / 4
-	// maxShift is longer than any change of an offset. All offsets are within about a day of UTC.
+	// maxShift is an upper bound, in seconds, on a jump of a time zone's clocks. All zones are within about a day of UTC.
 	maxShift = 56 * 3600
 )
 
@@ -27,7 +27,7 @@ func periodAt(zone *time.Location, moment int64) period {
 	p := period{minTime, maxTime, int64(offset)}
 	start, end := t.ZoneBounds()
 	if !start.IsZero() {
-		p.start = min(start.Unix(), moment) // even with broken zone data, so that a search always advances
+		p.start = min(start.Unix(), moment) // the period must contain moment even with broken zone data, or searches could loop
 	}
 	if !end.IsZero() {
 		p.end = max(end.Unix(), moment+1)
@@ -43,7 +43,8 @@ func (p period) hasStart() bool          { return p.start > minTime }
 func (p period) after(m int64) bool      { return p.start >= m }
 func (p period) startsNear(m int64) bool { return m-p.start < maxShift }
 
-// reached returns the earliest local time that the zone's clocks had not yet shown or skipped when period p began.
+// reached returns how far local time had advanced before period p began. If the clocks were set back, the local times in p that
+// are before the result occur for the second time.
 func reached(zone *time.Location, p period) label {
 	high := label(minTime)
 	for q := p; q.hasStart() && q.start > p.start-maxShift; {
@@ -53,7 +54,7 @@ func reached(zone *time.Location, p period) label {
 	return high
 }
 
-// nextCron returns the first occurrence at or after a Unix time: its Unix time and its label.
+// nextCron returns the Unix time and the local time of a cron expression's first run at or after from.
 func nextCron(c *cron, zone *time.Location, from int64) (int64, label, bool) {
 	p := periodAt(zone, from)
 	high := label(minTime)
@@ -81,7 +82,7 @@ func nextCron(c *cron, zone *time.Location, from int64) (int64, label, bool) {
 	}
 }
 
-// prevCron returns the last occurrence at or before a Unix time: its Unix time and its label.
+// prevCron returns the Unix time and the local time of a cron expression's last run at or before upTo.
 func prevCron(c *cron, zone *time.Location, upTo int64) (int64, label, bool) {
 	for at, limit := upTo, upTo-horizon; at > limit; {
 		p := periodAt(zone, at)
@@ -123,8 +124,8 @@ func momentOf(zone *time.Location, l label) int64 {
 	}
 }
 
-// Jitter returns the delay of an occurrence, from 0 to most. It depends only on the schedule's id and the occurrence's name, so every
-// leader gets the same delay, and schedules with the same time are spread.
+// Jitter returns a pseudo-random delay in [0, most] for a scheduled run. It depends only on the schedule's id and the run's name.
+// So every leader computes the same delay, while different schedules get different delays.
 func Jitter(id, nominal string, most task.Millis) task.Millis {
 	if most <= 0 {
 		return 0

@@ -16,7 +16,7 @@ import (
 //go:embed zones.txt
 var zoneList string
 
-// zonesOf maps abbreviations and cities, which people write instead of a zone, to zones.
+// zonesOf maps abbreviations and cities that users mistake for time zone names to the IANA names to suggest.
 var zonesOf = map[string]string{
 	"pst": "America/Los_Angeles", "pdt": "America/Los_Angeles", "pt": "America/Los_Angeles", "mdt": "America/Denver",
 	"cst": "America/Chicago, or Asia/Shanghai", "cdt": "America/Chicago", "edt": "America/New_York", "et": "America/New_York",

@@ -13,13 +13,13 @@ import (
 	"time"
 )
 
-// change is the moment of a home-made zone from which an offset holds.
+// change is the time at which an invented time zone gets a new UTC offset.
 type change struct {
 	at     time.Time
 	offset time.Duration
 }
 
-// homeMade makes a zone that begins with an offset; its file is of the first version of TZif.
+// homeMade builds an invented time zone from an initial UTC offset and its changes. It encodes them as TZif version 1.
 func homeMade(t testing.TB, name string, first time.Duration, changes ...change) *time.Location {
 	t.Helper()
 	be := binary.BigEndian
@@ -50,7 +50,7 @@ func utc(s string) time.Time {
 	return t
 }
 
-// Home-made zones that jump by an hour and by five minutes.
+// Invented time zones whose clocks jump by an hour and by five minutes.
 func TestHomeMadeZones(t *testing.T) {
 	change0 := utc("2026-11-29 13:11")
 	gap := homeMade(t, "Test/Gap", time.Hour, change{change0, 2 * time.Hour})
@@ -71,7 +71,7 @@ func TestHomeMadeZones(t *testing.T) {
 	}
 }
 
-// Zones that change in ways that no government has thought of yet.
+// Invented time zones with clock changes that no real zone has.
 func TestRandomZones(t *testing.T) {
 	from := utc("2026-03-01 00:00")
 	offset := func(r *rand.Rand) time.Duration { return time.Duration(r.IntN(52*60)-26*60) * time.Minute }
@@ -98,7 +98,7 @@ func TestRandomZones(t *testing.T) {
 	}
 }
 
-// A gap that ends within a minute, as before zones had whole minutes.
+// A clock change may end in the middle of a minute, because historical UTC offsets were not whole minutes.
 func TestOddSeconds(t *testing.T) {
 	zone := homeMade(t, "Test/Odd", -90*time.Second, change{utc("2026-03-01 12:00"), 3*time.Hour + 30*time.Second})
 	o, _ := calendarOf(t, "30 13 * * *", zone).Next(utc("2026-03-01 00:00"))

@@ -75,7 +75,7 @@ func (c *checker) travel(spec *task.Spec, i int) {
 // maxPatterns bounds the patterns of a stage's results.
 const maxPatterns = 100
 
-// resultVars are the variables that a pattern of results may use.
+// resultVars are the variables that may be used in the globs of a stage's "results".
 var resultVars = []string{"LANJOBS_SHARD", "LANJOBS_ITEM", "LANJOBS_ITEM_NAME", "LANJOBS_ITEM_STEM", "LANJOBS_ITEM_DIR", "LANJOBS_RANGE_START", "LANJOBS_RANGE_END",
 	"LANJOBS_NODE", "LANJOBS_JOB_ID"}
 

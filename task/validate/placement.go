@@ -75,7 +75,7 @@ func (c *checker) resources(r task.Resources) {
 	c.between("resources.disk (in MiB)", r.DiskMB, 0, task.MaxResourceMB)
 }
 
-// RequirementForms shows how to write a condition.
+// RequirementForms is the hint that shows how to write a condition on a machine's labels.
 const RequirementForms = `write gpu=true, arch!=arm, "os in (linux,darwin)" with quotes, or ssd (the label exists)`
 
 // ParseRequirement parses a condition on a machine: gpu=true, arch!=arm, os in (linux,darwin), ssd.

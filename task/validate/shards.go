@@ -98,8 +98,8 @@ func (c *checker) from(stages []task.StageSpec, i int) {
 	}
 }
 
-// earlier checks that the stage from which stage i takes files or items exists and ends first. If stage i takes its result files, it must
-// have some.
+// earlier checks the source stage from which stage i takes files or items. The source must exist and end before stage i starts.
+// If stage i takes result files, the source must declare results.
 func (c *checker) earlier(stages []task.StageSpec, i int, field, value, stage string) {
 	what := field + " " + names.Quote(value)
 	switch index := slices.IndexFunc(stages, func(s task.StageSpec) bool { return s.Name == stage }); {
@@ -139,8 +139,8 @@ func comesBefore(stages []task.StageSpec, a, b int) bool {
 	return visit(b)
 }
 
-// shardKey checks the template of a stage's shard keys: it has only known variables, and differs for each shard. Otherwise all but the
-// first shard would be skipped without having run.
+// shardKey checks that a stage's shard_key uses only known variables and differs for each shard. A shard is skipped if its key
+// has already succeeded, so with equal keys only the first shard would run.
 func (c *checker) shardKey(spec *task.Spec, i int) {
 	s := &spec.Stages[i]
 	key := s.ShardKey

@@ -83,7 +83,7 @@ func (c *checker) work(s *task.StageSpec) {
 	}
 }
 
-// argument checks one text in a list of arguments or items. There may be a million of them.
+// argument checks one command argument or shard item. It must be fast, because a job may have a million items.
 func (c *checker) argument(field string, i int, v string) {
 	at := func() string { return fmt.Sprintf("%s[%d]", field, i) }
 	if bad := names.Unfit(v); bad != "" {
@@ -155,7 +155,8 @@ func (c *checker) path(what, v, field string) {
 	}
 }
 
-// lease checks that an attempt can be stopped within the last third of its lease, and that two renewals may fail before that.
+// lease checks a stage's lease settings. The heartbeat and the time to stop a task may each be at most a third of the lease, so
+// that there is time to retry a failed renewal and then to stop the task before the lease expires.
 func (c *checker) lease(t task.LeaseTerms) {
 	c.length("lease.ttl", t.TTL, task.MinTTL, task.MaxTTL)
 	third := t.TTL / 3
@@ -185,7 +186,7 @@ func (c *checker) retry(p task.RetryPolicy) {
 		c.fault(fmt.Sprintf("retry.max %s is less than retry.initial %s", duration.Format(p.Max), duration.Format(p.Initial)),
 			"write max: "+duration.Format(p.Initial)+" or more", "retry.max", "retry.initial")
 	}
-	if !(p.Factor >= 1 && p.Factor <= 100) { // in this form it also reports NaN
+	if !(p.Factor >= 1 && p.Factor <= 100) { // negated, so that NaN is refused too
 		c.fault(fmt.Sprintf("retry.factor %v is outside the range 1 to 100", p.Factor), "", "retry.factor")
 	}
 	c.exitCodes(p.ExitCodes)
@@ -215,7 +216,7 @@ func (c *checker) exitCodes(rules task.ExitCodes) {
 	}
 }
 
-// graph checks the names and needs of stages: each needed stage exists, and there is no cycle.
+// graph checks the names of the stages and their dependencies: each needed stage must exist, and there must be no cycle.
 func (c *checker) graph(stages []task.StageSpec) {
 	index := map[string]int{}
 	for i, s := range stages {

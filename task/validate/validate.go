@@ -15,10 +15,10 @@ import (
 	"lanjobs/task/schedule"
 )
 
-// Limits that only these rules use.
+// Limits on the values in a job spec. Package task has further limits.
 const (
 	minRetain      = task.Minute
-	minPatience    = task.Second // minimum for deadline, start_within and stall_timeout; a shorter value probably has the wrong unit
+	minPatience    = task.Second // minimum for deadline, start_within and stall_timeout; less is probably a wrong unit
 	minWindow      = task.Minute
 	maxWindow      = 90 * task.Day
 	maxLabels      = 64
@@ -28,7 +28,7 @@ const (
 	maxFaults      = 100 // errors reported at once; users fix the first ones and try again
 )
 
-// Fault is a rule that a Spec breaks.
+// Fault is a validation error in a job spec.
 type Fault struct {
 	Stage      int      // -1 = the whole job
 	Fields     []string // the fields that the rule involves, the most likely cause first
@@ -36,7 +36,7 @@ type Fault struct {
 	Suggestion string
 }
 
-// Spec returns all errors in a Spec. It also reports a one-off schedule before now, a wall time; the zero time allows any.
+// Spec returns all errors in a job spec. A one-off schedule earlier than now is an error, unless now is the zero time.
 func Spec(spec *task.Spec, now time.Time) []task.Fault {
 	if spec == nil {
 		return []task.Fault{{Message: "there is no job"}}
@@ -57,7 +57,7 @@ func Spec(spec *task.Spec, now time.Time) []task.Fault {
 	return out
 }
 
-// Each checks all rules and calls say for each one that the Spec breaks.
+// Each validates a job spec and calls say for each error.
 func Each(spec *task.Spec, now time.Time, say func(Fault)) {
 	c := &checker{say: say, stage: -1}
 	c.job(spec)
@@ -105,7 +105,7 @@ func (c *checker) length(field string, v, low, high task.Millis) {
 	}
 }
 
-// patience checks a length of time that may be 0 for no limit.
+// patience checks a time limit, for which 0 means no limit.
 func (c *checker) patience(field string, v task.Millis) {
 	if v != 0 {
 		c.length(field, v, minPatience, duration.Max)

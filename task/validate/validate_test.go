@@ -12,7 +12,7 @@ import (
 	"lanjobs/task/validate"
 )
 
-// good is a Spec as it might come over the wire.
+// good returns a valid job spec, as a client might send it.
 func good(t *testing.T) *task.Spec {
 	t.Helper()
 	spec, faults := jobfile.Load("x", []byte("name: x\nlabels: {a: b}\nstages:\n  - {name: a, run: a, env: {A: b}, placement: {require: [ssd]}}\n  - {name: b, command: [b], shards: {items: [x, y]}}\n"), jobfile.Options{})
@@ -26,10 +26,10 @@ func good(t *testing.T) *task.Spec {
 	return spec
 }
 
-// What no job file can say may still come over the wire.
+// A client can send invalid job specs that no job file could produce.
 func TestSpecRefusesWhatNoFileCouldSay(t *testing.T) {
 	for _, c := range []struct {
-		want   string // part of path: message
+		want   string // part of the error, formatted as "path: message"
 		damage func(s *task.Spec, a, b *task.StageSpec)
 	}{
 		{"name: the job has no name", func(s *task.Spec, _, _ *task.StageSpec) { s.Name = "" }},
@@ -203,7 +203,7 @@ func TestRequirements(t *testing.T) {
 	}
 }
 
-// Two names that look alike must not be two: what cannot be seen is refused, and named.
+// Invisible characters could make different names look the same. They are refused, and the error names the character.
 func TestInvisibleCharactersInNamesAreNamed(t *testing.T) {
 	for _, text := range []string{
 		"name: \"back\u200bup\"\nrun: x", "name: x\nrun: x\nqueue: \"vi\u202edeo\"", "name: x\nrun: x\nlabels: {\"te\u00a0am\": a}", "name: x\nrun: x\nlabels: {team: \"a\u2060\"}",

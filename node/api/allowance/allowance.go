@@ -13,15 +13,16 @@ type Allowance struct {
 	Submits, Bulks    Gate  // limit the requests that hold job files in memory; further requests wait
 }
 
-// All has the allowances of all callers. Routes without authentication are not counted.
+// All holds the limits on concurrent requests for every kind of caller. Requests to routes without authentication are not
+// counted.
 type All struct {
 	Owner, Members, Clients Allowance
-	// These quotas count callers with an unknown certificate or cookie while this member asks the leader about them. They are separate,
-	// because anybody can invent a cookie.
+	// These quotas limit requests with an unknown certificate or cookie, which wait while this member asks the leader who sent
+	// them. Cookies have their own quota, because anybody can invent a cookie.
 	UnknownCerts, UnknownCookies Quota
 }
 
-// New returns the allowances with their fixed limits.
+// New returns the fixed request limits for all kinds of callers.
 func New() *All {
 	return &All{
 		Owner:   Allowance{Quota{all: 256, each: 256}, Quota{all: 1024, each: 1024}, make(Gate, 16), make(Gate, 6)},

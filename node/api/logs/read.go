@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	AnswerWait = 5 * time.Second        // how long to wait for the machine that ran an attempt, in addition to the request's hold time
+	AnswerWait = 5 * time.Second        // timeout for the machine that has a log, on top of any wait for new output
 	CopyWait   = 2 * time.Second        // how long to wait for machines that may have a copy of a log
 	awayWait   = 200 * time.Millisecond // how long to wait for a machine that has recently stopped answering
 )
@@ -114,7 +114,7 @@ func (h *Reader) Read(ctx context.Context, r *transport.LogRequest, p *Place) (_
 	case ctx.Err() != nil:
 		return nil, "", context.Cause(ctx)
 	case errors.Is(err, task.ErrNotFound) && p.live:
-		// The attempt was just granted and has no log yet. A request that may wait for output pauses briefly.
+		// The attempt was just assigned to a machine and has no log yet. If the client asked to wait for output, pause briefly.
 		bell.Sleep(ctx, h.Clock, min(r.Hold.Duration(), time.Second))
 		return &transport.LogReply{Next: r.From}, "", nil
 	case errors.Is(err, task.ErrNotFound):
@@ -127,7 +127,8 @@ func (h *Reader) Read(ctx context.Context, r *transport.LogRequest, p *Place) (_
 	return h.readCopy(ctx, *r, p)
 }
 
-// readCopy asks all machines for a piece of a log. It prefers the original, and otherwise returns the most complete copy.
+// readCopy asks all machines for a piece of a log. It prefers the machine that ran the attempt, and otherwise the most complete
+// copy.
 func (h *Reader) readCopy(ctx context.Context, r transport.LogRequest, p *Place) (best *transport.LogReply, note string, _ error) {
 	r.Hold = 0
 	var from task.NodeID

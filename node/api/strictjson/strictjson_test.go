@@ -9,12 +9,12 @@ import (
 	"lanjobs/transport"
 )
 
-// bodies are what the API reads.
+// bodies lists types of request bodies that the API decodes.
 var bodies = []any{task.Spec{}, transport.SubmitLine{}, transport.RetryBody{}, transport.PriorityBody{}, transport.QueueBody{}, transport.DrainBody{},
 	transport.LabelBody{}, transport.RoleBody{}, transport.TokenBody{}, transport.PairCodeBody{}, transport.PairDecision{}, transport.InitBody{},
 	transport.LeaveBody{}, transport.DoctorBody{}, transport.RecoverBody{}}
 
-// Whatever the text, the check of a body does not panic.
+// Decode does not panic on any input.
 func FuzzDecode(f *testing.F) {
 	for _, text := range []string{`{"shards":[{"first":1,"last":2}],"all":true}`, ` { "stage" : "\ud83d\ude00" } `, `{"stages":[{"env":[null]}]}`, `{"spec":{"a":[1,{}]}}`, `[1,2`, `"x"`, `7`} {
 		f.Add([]byte(text))

@@ -1,5 +1,5 @@
-// Package timeline finds out which machine had which shard of a job, and when. The attempts come from the ledger, which is complete.
-// Checkpoints, refused messages and absences come from the audit log, as far as this member has kept it.
+// Package timeline finds out which machine ran which shard of a job, and when. Attempts come from the replicated ledger.
+// Checkpoints, refused late messages and machine outages come from this member's audit log, which may no longer have all of them.
 package timeline
 
 import (
@@ -110,7 +110,7 @@ func AddEvents(ctx context.Context, t *task.Timeline, audit Audit, about observe
 	}
 	for _, row := range t.Rows {
 		if slices.ContainsFunc(row.Attempts, func(a task.TimelineAttempt) bool { return a.State == string(task.EndLeaseExpired) }) {
-			leases.Until = time.Time{} // the machine may report long after the end of the job
+			leases.Until = time.Time{} // a machine that lost its lease may send its result long after the job has ended
 		}
 	}
 	machines := observe.Filter{Kinds: []task.EventKind{"node", task.EventLeaderElected}, Oldest: about.Oldest, Until: about.Until, Tail: true, Limit: maxEvents}
@@ -127,8 +127,8 @@ func AddEvents(ctx context.Context, t *task.Timeline, audit Audit, about observe
 	return nil
 }
 
-// addToAttempt adds an event to the attempts that it belongs to. An event can belong to several shards that changed together; their tokens
-// are consecutive.
+// addToAttempt adds an event to the attempts that it belongs to. One event can cover several shards, whose leases then have
+// consecutive numbers (tokens).
 func addToAttempt(t *task.Timeline, e *task.Event) {
 	ranges, err := task.ParseRanges(e.Shards)
 	if err != nil {

@@ -124,8 +124,8 @@ func (v *View) RecentJobs() []task.JobView {
 	return out
 }
 
-// levels fills in the cluster's feature level, and the machines whose old version prevents a higher level. New kinds of ledger entries are
-// used only when every member can read them, including members that sleep.
+// levels fills in the cluster's feature level, and the machines whose old version prevents a higher level. The level says which
+// kinds of Raft entries may be used. It rises only when every member can read the new kinds, including members that sleep.
 func (v *View) levels(out *task.ClusterView) {
 	out.Level = v.Nodes.Level()
 	highest := out.Level
@@ -144,7 +144,8 @@ func (v *View) levels(out *task.ClusterView) {
 	out.LevelSentence = fmt.Sprintf("An upgrade is not complete: the cluster works at level %d. Features of level %d wait for %s. See: lanjobs help upgrade", out.Level, highest, strings.Join(out.HeldBackBy, ", "))
 }
 
-// DiskNotices returns a notice for each machine whose disk cannot store anything. It skips the machine via, which adds its own notice.
+// DiskNotices returns a notice for each machine whose disk cannot store anything. It skips the member that the client is
+// connected to (via), because that member adds its own notice.
 func (v *View) DiskNotices(via task.NodeID) (out []string) {
 	for _, n := range v.Nodes.Members() {
 		if d := v.diskOf(n.Info.ID); d != "" && n.Info.ID != via && !v.Silent(n) {
@@ -190,7 +191,7 @@ func (v *View) warnings() []string {
 		len(battery), e.voters, task.FirstFew(battery, MaxNamed, ", "), spare)}
 }
 
-// halted reports whether there is no leader, and no election that is about to find one.
+// halted reports whether the cluster has no leader and will not elect one soon: too few voters answer, or the election is stuck.
 func (v *View) halted() bool {
 	return v.leader == "" && !v.out && (v.voters.lost() || v.voters.stuck())
 }

@@ -16,12 +16,12 @@ type Ledger interface {
 	Standing() Standing
 }
 
-// Standing says what this member knows about the leader. It may be out of date; only a committed entry is certain.
+// Standing says what this member knows about the leader. It may be out of date: only a successful Raft commit proves who leads.
 type Standing struct {
-	Leads   bool          // this member leads and has applied all earlier entries, so the methods of Sessions work
+	Leads   bool          // this member is the leader and its ledger is up to date, so Sessions may be used
 	Leader  task.NodeID   // the current leader, or "" if it is unknown
 	Silence time.Duration // time since this member last knew a leader; 0 while it knows one
-	Fresh   bool          // this member has known no leader since it started, so its ledger may be older than Silence
+	Fresh   bool          // no leader was known since this member started, so Silence may understate the ledger's age
 	Out     bool          // this machine is no longer part of its cluster; Notices says why
 	Copy    bool          // this member has a copy of the ledger; false on a worker without one
 }

@@ -101,7 +101,7 @@ func (v *View) nodeNote(n *fsm.Node) string {
 		return fmt.Sprintf("crashed %d times in a row; gets no new work until you run: lanjobs node clear %s", n.CrashesInARow(), n.Name())
 	case n.Draining:
 		return v.drainNote(n, held)
-	case v.members[n.Info.ID].Away > 0: // the machine has stopped answering, but the ledger does not count it as silent yet
+	case v.members[n.Info.ID].Away > 0: // the machine has stopped answering, but is not yet marked offline in the ledger
 		return fmt.Sprintf("no answer for %s: silent after %s", duration.Long(v.members[n.Info.ID].Away.Seconds()), duration.Long(plan.RegistrationTTL.Seconds()))
 	case strings.HasPrefix(n.Reason, task.ReasonSlept) && v.Ago(n.Since) < sleptShown:
 		return n.Reason

@@ -27,7 +27,7 @@ func backlogs(s *fsm.State) map[string]backlog {
 	return out
 }
 
-// pendingOf counts the pending shards of open stages: those that can run now, and those that wait for a retry.
+// pendingOf counts the pending shards of a job's running stages: those that can start now, and those that wait for a retry.
 func pendingOf(j *fsm.Job) (pending, waits int) {
 	for i := range j.Stages {
 		if st := &j.Stages[i]; st.State == task.StageOpen {

@@ -75,11 +75,11 @@ func addRunTimes(out *task.JobView, j *fsm.Job) {
 }
 
 const (
-	// enoughDone is how many shards of a stage must have succeeded before the others are estimated from them.
+	// enoughDone is how many shards of a stage must have succeeded before their run times are used to estimate the rest.
 	enoughDone = 3
 	// leftSample limits how many shards of a stage are sampled to estimate the remaining time. It is small, because a list has many jobs.
 	leftSample = 500
-	// usualLooks bounds how many jobs are searched for earlier runs.
+	// usualLooks limits how many jobs are searched for an earlier run, from which a job's usual run time is taken.
 	usualLooks = 10_000
 )
 

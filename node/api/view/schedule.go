@@ -65,7 +65,7 @@ func (v *View) ScheduleView(s *fsm.Schedule, n int) task.ScheduleView {
 // nextRuns returns up to n future runs of a schedule.
 func nextRuns(s *fsm.Schedule, c *schedule.Calendar, from time.Time, n int) []task.OccurrenceView {
 	if last := time.UnixMilli(s.LastDue); last.After(from) {
-		from = last // runs before the last one never start, even if the clock was set back
+		from = last // a schedule never goes back before its latest run, even if the clock was set back
 	}
 	out, done := []task.OccurrenceView{}, plan.Done(s)
 	for o, more := c.Next(from); more && len(out) < n; o, more = c.Upcoming(o, done) {

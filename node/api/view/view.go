@@ -32,8 +32,8 @@ type Options struct {
 	Failing    bool          // also find the machines that fail tasks which succeed elsewhere; this is slow
 }
 
-// View is the data from which API responses are built: the ledger, and what this member currently knows about the others. It is valid only
-// within one call of Look.
+// View is the data from which API responses are built: the replicated ledger, and what this member currently knows about the
+// other members. It is valid only within one call of Source.Look.
 type View struct {
 	*fsm.State
 	Options
@@ -51,7 +51,7 @@ type View struct {
 	times    estimator
 }
 
-// Look calls f with a view. f must be fast and must not keep references to the state.
+// Look calls f with a View of the cluster while the ledger is locked. f must be fast and must not keep references into the View.
 func (s *Source) Look(o Options, f func(*View)) {
 	st := s.Ledger.Standing()
 	v := &View{Options: o, leads: st.Leads, leader: st.LeaderFor(s.Self), out: st.Out, now: s.Clock.Wall().UTC(), sessions: s.Sessions, metrics: s.Metrics,
@@ -93,7 +93,8 @@ func (v *View) seen(id task.NodeID) (leader.Seen, bool) {
 	return v.sessions.Seen(id)
 }
 
-// Why returns the Explainer that says why something does not run. It uses what the leader knows or, on other members, only the ledger.
+// Why returns an Explainer, which says why a job or shard does not run. Only on the leader does it know more than the replicated
+// ledger.
 func (v *View) Why() *why.Explainer {
 	if v.explains == nil {
 		var known *plan.View
