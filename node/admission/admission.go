@@ -97,7 +97,7 @@ func (a *Admission) rejoin(ctx context.Context, from task.NodeID, q *transport.R
 		case n == nil || n.Gone != "":
 			err = task.NewProblem(task.ErrNotAllowed, "only a current member can rejoin the cluster under a new id", "Join again: lanjobs join MACHINE --replace")
 		case s.Nodes.Get(q.Info.ID) != nil:
-			err = task.NewProblem(task.ErrConflict, fmt.Sprintf("node %s is known already", q.Info.ID), "")
+			err = task.NewProblem(task.ErrConflict, fmt.Sprintf("node id %s is already in use", q.Info.ID), "")
 		default:
 			name, worker = n.Info.Name, n.WorkerOnly
 		}
@@ -192,8 +192,8 @@ func checkNameFree(s *fsm.State, info task.NodeInfo) error {
 func nameTaken(cluster, name string, online bool) error {
 	detail, hint := fmt.Sprintf("%q already has a machine called %q", cluster, name), "Give the new machine another name: --node-name NAME. "
 	if online {
-		return task.NewProblem(task.ErrConflict, detail+", and it answers", hint+"If that is this machine, another user runs its node. See it: sudo lanjobs status")
+		return task.NewProblem(task.ErrConflict, detail+", which is online", hint+"If that is this machine, another user runs its node. See it: sudo lanjobs status")
 	}
 	return task.NewProblem(task.ErrConflict, detail+", which is silent",
-		hint+"If that is this machine, start its node: lanjobs restart. If its data is lost, remove the old entry: lanjobs node rm "+name)
+		hint+"If that is this machine, start its node: lanjobs restart. If its data is lost, remove the old node: lanjobs node rm "+name)
 }

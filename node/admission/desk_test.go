@@ -14,7 +14,7 @@ import (
 	"lanjobs/transport/join"
 )
 
-func TestPairingLetsIn(t *testing.T) {
+func TestPairingAdmitsAMachine(t *testing.T) {
 	pairing(t, func(t *testing.T, l *pairLab) {
 		s := l.join("pc-win", "mini-1")
 		if w := l.desk.Waiting(); len(w) != 1 || w[0].Name != "pc-win" || w[0].OS != "windows" || w[0].Version != "1.4.0" || w[0].Address != "pc-win" || w[0].ID != "" || w[0].AskedSeconds != 1 {

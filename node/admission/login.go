@@ -29,7 +29,7 @@ func (a *Admission) login(ctx context.Context, _ task.NodeID, q *join.LoginReque
 	case len(key) == 0:
 		key, err = identity.CSRKeyHash(q.CSR)
 	case role == fsm.RoleAdmin || len(key) != sha256.Size:
-		err = task.NewProblem(task.ErrNotAllowed, "a browser can be a viewer or an operator. It has not verified this machine, so it cannot be an admin.", "On a member: lanjobs ui --phone")
+		err = task.NewProblem(task.ErrNotAllowed, "a browser cannot be an admin, because it has not verified this machine's certificate. It can be a viewer or an operator.", "On a member: lanjobs ui --phone")
 	}
 	if err != nil {
 		return nil, err

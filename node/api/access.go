@@ -45,7 +45,7 @@ func (h *clientHandlers) removeSelf(ctx context.Context, q *request) (any, error
 		if k := s.Clients.Get(q.Client); k != nil {
 			return k, nil
 		}
-		return nil, task.NewProblem(task.ErrConflict, "you are the owner of a machine here, not a client that has logged in.", "All clients: lanjobs client ls")
+		return nil, task.NewProblem(task.ErrConflict, "there is no login to end: you are connected as the owner of a machine, not as a client.", "All clients: lanjobs client ls")
 	}
 	return self.remove(ctx, q)
 }
@@ -117,7 +117,7 @@ func tokenCommand(q *request, b transport.TokenBody) (*fsm.CreateToken, error) {
 	ttl, ok := secondsOf(cmp.Or(b.TTLSeconds, defaultTokenTTL.Seconds()))
 	switch {
 	case !ok || ttl < minTokenTTL || ttl > maxTokenTTL:
-		return nil, invalidf("a token lasts from 1m to 30d, not %s s (ttl_seconds)", strconv.FormatFloat(b.TTLSeconds, 'f', -1, 64))
+		return nil, invalidf("a token's lifetime must be from 1m to 30d, not %s s (ttl_seconds)", strconv.FormatFloat(b.TTLSeconds, 'f', -1, 64))
 	case b.Role != "" && (b.Worker || !fsm.Role(b.Role).Valid()):
 		return nil, invalidf(`the role of a login token must be viewer, operator or admin, and cannot be combined with "worker"`)
 	case b.Uses < 0 || b.Uses > maxTokenUses:

@@ -159,7 +159,7 @@ func (a *API) routes() []route {
 		{pattern: "DELETE /v1/clients/{ref}", where: commit, role: fsm.RoleAdmin, handle: clients.remove},
 		{pattern: "DELETE /v1/clients/self", where: commit, role: fsm.RoleViewer, handle: clients.removeSelf},
 		{pattern: "GET " + pathWho, where: fresh, role: fsm.RoleViewer, handle: clients.whoAmI},
-		{pattern: "GET /v1/pairings", where: commit, role: fsm.RoleAdmin, handle: pairings.list, check: pairings.inCluster}, // only the leader has this list
+		{pattern: "GET /v1/pairings", where: commit, role: fsm.RoleAdmin, handle: pairings.list, check: pairings.inCluster}, // only the leader knows who waits for approval
 		{pattern: "POST /v1/pairings", where: commit, role: fsm.RoleAdmin, body: maxBody, handle: withBody(pairings.check), check: pairings.inCluster},
 		{pattern: "POST /v1/pairings/{id}/approve", where: commit, role: fsm.RoleAdmin, body: maxBody, handle: withBody(pairings.approve), check: pairings.inCluster},
 		{pattern: "DELETE /v1/pairings/{id}", where: commit, role: fsm.RoleAdmin, handle: pairings.refuse, check: pairings.inCluster},

@@ -57,7 +57,7 @@ func (h *jobHandlers) actOnAll(act bulkAction) handler {
 			}
 		})
 		if matches > expect+expect/10 {
-			return nil, task.NewProblem(task.ErrConflict, fmt.Sprintf("you saw %s, and now %d match; nothing was changed", task.Count(expect, "job"), matches), "Look at the list again.")
+			return nil, task.NewProblem(task.ErrConflict, fmt.Sprintf("you expected %s, but %d match the filter now; nothing was changed", task.Count(expect, "job"), matches), "Look at the list again.")
 		}
 		out := transport.ActReply{Left: len(ids)}
 		// Commit in parallel, so that the leader can batch the commands into few Raft entries.

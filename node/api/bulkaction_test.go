@@ -40,7 +40,7 @@ func TestBulkActionsOnAFilter(t *testing.T) {
 		return r
 	}
 	c.ask("POST", "/v1/jobs/cancel?q=film", "").problem(400, "invalid", "expect is missing")
-	c.ask("POST", "/v1/jobs/cancel?q=film&expect=200", "").problem(409, "conflict", "you saw 200 jobs, and now 250 match")
+	c.ask("POST", "/v1/jobs/cancel?q=film&expect=200", "").problem(409, "conflict", "you expected 200 jobs, but 250 match")
 	if l := c.jobs("state=pending&q=film"); len(l.Items) != many {
 		t.Fatalf("refused acts changed something: %d jobs wait", len(l.Items))
 	}

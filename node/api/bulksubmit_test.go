@@ -93,7 +93,7 @@ func TestManyJobsInOneRequest(t *testing.T) {
 }
 
 // Reusing a request id for different work is refused. Treating it as a repeat would silently lose that work.
-func TestARequestIDIsForOneRequest(t *testing.T) {
+func TestReusedRequestIDIsRefused(t *testing.T) {
 	c := newCluster(t)
 	const words = `the request id "x" was used 1h ago by j7k3q9 (job-1) with a different file; nothing was submitted. | Use a new request id for a different job.`
 	got := c.bulk([]string{specLine(t, "x", jobNamed(1)), specLine(t, "x", jobNamed(2)), specLine(t, "x", jobNamed(1))})

@@ -110,7 +110,7 @@ func (a *API) identify(ctx context.Context, c Caller) (Caller, error) {
 		return c, nil
 	case a.cfg.Ledger.Standing().Leads:
 		return c, &statusError{http.StatusUnauthorized, task.NewProblem(task.ErrNotAllowed,
-			fmt.Sprintf("%q knows no client %s: it was removed, or the cluster was restored from an older backup.", cluster, c.Client),
+			fmt.Sprintf("cluster %q knows no client %s: it was removed, or the cluster was restored from an older backup.", cluster, c.Client),
 			"Log in again: lanjobs login MACHINE")}
 	case c.forwarded:
 		return c, errNotLeading

@@ -77,7 +77,7 @@ func TestEvents(t *testing.T) {
 	}
 }
 
-func TestEventsOfAJobThatWasCollected(t *testing.T) {
+func TestEventsOfADeletedJob(t *testing.T) {
 	c := newCluster(t)
 	c.submit("name: hello\nretain: 1m\nrun: echo\n")
 	c.run("n3", "j7k3q9", 0, 0)

@@ -311,7 +311,7 @@ func TestARareFilterEndsItsPageEarly(t *testing.T) {
 	}
 }
 
-func TestJobsOfASpanOfTime(t *testing.T) {
+func TestJobListFiltersByTime(t *testing.T) {
 	c := newCluster(t)
 	for _, name := range []string{"a", "b", "c"} {
 		c.submit("name: " + name + "\nrun: echo\n")

@@ -74,7 +74,7 @@ func TestLogOfAMachineThatIsOff(t *testing.T) {
 	c.do(0, &fsm.SetOnline{Node: "n3"})
 	delete(c.seen, "n3")
 	a := c.get(logPath + "0/log")
-	p := a.problem(503, "no_leader", "nas is silent for 1h, and no other machine has a copy of this output. | The last lines of the output are in the ledger: lanjobs show j7k3q9 --attempts")
+	p := a.problem(503, "no_leader", "nas is silent for 1h, and no other machine has a copy of this output. | The cluster has kept the last lines of the output: lanjobs show j7k3q9 --attempts")
 	var l transport.LogProblem
 	if err := json.Unmarshal([]byte(a.body), &l); err != nil || l.Tail != "Traceback\nKeyError: 'a'\n" || l.Detail != p.Detail || !l.Retryable {
 		t.Errorf("%+v %v", l, err)

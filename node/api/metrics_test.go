@@ -30,7 +30,7 @@ func TestMetricsOfABusyCluster(t *testing.T) {
 }
 
 // Only the leader serves the cluster's metrics. Other members would report stale numbers and count the same work twice.
-func TestOnlyTheLeaderShowsTheCluster(t *testing.T) {
+func TestOnlyTheLeaderServesClusterMetrics(t *testing.T) {
 	c := busy(t)
 	c.standing = view.Standing{Copy: true, Leader: "n2"}
 	if own := c.get("/metrics"); own.status != 200 || strings.Contains(own.body, "lanjobs_nodes") || !strings.Contains(own.body, "lanjobs_is_leader 0") {

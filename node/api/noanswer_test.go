@@ -15,7 +15,7 @@ func TestStatusNotesAnUnresponsiveMachine(t *testing.T) {
 	c := newCluster(t)
 	c.members[2].Away = 14 * time.Second
 	var n task.NodeView
-	if c.get("/v1/nodes/nas").ok(&n); n.State != task.NodeReady || n.Note != "no answer for 14s: silent after 1m" {
+	if c.get("/v1/nodes/nas").ok(&n); n.State != task.NodeReady || n.Note != "no answer for 14s; counts as silent after 1m" {
 		t.Errorf("%s, %q", n.State, n.Note)
 	}
 	c.members[2].Away = 0

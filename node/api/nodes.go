@@ -47,7 +47,7 @@ func (h *nodeHandlers) set(ctx context.Context, q *request, c fsm.SetNode) (any,
 		case n.Gone != "":
 			return nil, task.NewProblem(task.ErrConflict, n.Name()+" is no longer a member.", "")
 		case c.Action == fsm.NodePromote && (n.WorkerOnly || !n.Info.Voter):
-			return nil, task.NewProblem(task.ErrConflict, n.Name()+" joined with --worker: it has no copy of the ledger and cannot vote.",
+			return nil, task.NewProblem(task.ErrConflict, n.Name()+" joined with --worker: it has no copy of the cluster's state and cannot vote.",
 				"On "+n.Name()+": lanjobs leave, then join again without --worker")
 		}
 		c.Node, c.By, q.ref = n.Info.ID, q.By, string(n.Info.ID)

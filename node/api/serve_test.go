@@ -81,7 +81,7 @@ func TestRequestsWithoutCredentialsAreRefused(t *testing.T) {
 	}
 }
 
-func TestPagesOfOtherSitesChangeNothing(t *testing.T) {
+func TestCrossSiteWritesAreRefused(t *testing.T) {
 	c := newCluster(t)
 	c.ask("POST", "/v1/leave", "{}", "Sec-Fetch-Site", "cross-site").problem(403, "not_allowed", "other web sites")
 	c.ask("POST", "/v1/leave", "{}", "Origin", "https://evil.example").problem(403, "not_allowed", "other web sites")
@@ -255,8 +255,8 @@ func TestWriteHeaders(t *testing.T) {
 	}
 }
 
-// TestHostileTextStaysText puts markup everywhere that a text may come from outside.
-func TestHostileTextStaysText(t *testing.T) {
+// TestMarkupInResponsesIsEscaped puts markup everywhere that a text may come from outside.
+func TestMarkupInResponsesIsEscaped(t *testing.T) {
 	const evil = `<script>alert(1)</script><img src=x onerror=alert(2)>"></td>{{7*7}}` + "\x1b[31m"
 	c := newCluster(t)
 	c.submit("name: hello\ndescription: \"<b>x</b>\"\nlabels: {team: \"<i>\"}\nrun: \"echo '<script>alert(1)</script>'\"\n")

@@ -49,7 +49,7 @@ func clock(f *Facts) task.Finding {
 		fix := byOS(f.OS, "sudo timedatectl set-ntp true", "sudo sntp -sS time.apple.com", "w32tm /resync")
 		return warn(strings.Join(far, ", ")+". Schedules use the time that most machines agree on; leases are not affected.", fix+", on the machine whose clock is wrong")
 	case len(told) > 0:
-		return ok("within 30 s of " + strings.Join(told, ", "))
+		return ok("the clock is within 30 s of " + strings.Join(told, ", "))
 	case len(f.Node.Peers) == 0:
 		return ok("there is no other machine to compare with")
 	}
@@ -79,9 +79,9 @@ func ports(f *Facts) task.Finding {
 		switch {
 		case (p.Away > 0 || p.Down) && p.Err != nil: // the network check reports machines that are away
 		case p.Err != nil:
-			tcp = append(tcp, fmt.Sprintf("%s is not reached from here: %v", p.Name, p.Err))
+			tcp = append(tcp, fmt.Sprintf("%s cannot be reached from this machine: %v", p.Name, p.Err))
 		case p.Probed && p.Reached == 0 && len(p.Failed) > 0:
-			tcp = append(tcp, fmt.Sprintf("%s does not reach %s (%s)", p.Name, p.Failed[0].Addr, p.Failed[0].Why))
+			tcp = append(tcp, fmt.Sprintf("%s cannot reach %s (%s)", p.Name, p.Failed[0].Addr, p.Failed[0].Why))
 		case p.Got == 0 && p.BackGot > 0: // a firewall allows replies but blocks incoming requests
 			udp = append(udp, "into "+p.Name)
 			fixes = append(fixes, fmt.Sprintf("On %s: %s", p.Name, openPort(cmp.Or(p.OS, f.OS), n.Port)))
@@ -175,9 +175,9 @@ func address(f *Facts) task.Finding {
 	case virtual(first.Interface) && len(usual) > 0:
 		return warn(fmt.Sprintf("%s, which other machines try first, belongs to %s, a tunnel or container network", first.Addr, first.Interface), "Name the address of the local network: serve --listen ADDR:PORT")
 	case len(usual) > 1:
-		return ok(fmt.Sprintf("others try %s first (%s), then those of %s", first.Addr, first.Interface, strings.Join(usual[1:], ", ")))
+		return ok(fmt.Sprintf("other machines try the address %s first (%s), then the addresses of %s", first.Addr, first.Interface, strings.Join(usual[1:], ", ")))
 	}
-	return ok(fmt.Sprintf("others try %s first (%s)", first.Addr, cmp.Or(first.Interface, "unknown interface")))
+	return ok(fmt.Sprintf("other machines try the address %s first (%s)", first.Addr, cmp.Or(first.Interface, "unknown interface")))
 }
 
 func virtual(name string) bool {
@@ -224,17 +224,17 @@ func quorum(f *Facts) task.Finding {
 	text := fmt.Sprintf("%d of %d voters answer, %d are needed", answering, all, need)
 	switch {
 	case all == 0:
-		return unknown("this machine has no copy of the ledger and does not know the voters")
+		return unknown("this machine has no copy of the cluster's state and does not know the voters")
 	case answering < need:
-		return bad(text+": nothing can be changed", "Wake "+strings.Join(away, " or ")+"; lost for good: lanjobs help lost-quorum, then lanjobs recover")
+		return bad(text+": nothing can be changed", "Wake "+strings.Join(away, " or ")+"; if lost for good: lanjobs help lost-quorum, then lanjobs recover")
 	case !n.Leader:
-		return bad(text+", but nobody leads", "If this continues, run lanjobs doctor on each voter. See also: lanjobs help lost-quorum")
+		return bad(text+", but there is no leader", "If this continues, run lanjobs doctor on each voter. See also: lanjobs help lost-quorum")
 	case len(away) > 0:
 		return warn(fmt.Sprintf("%s: survives %s more", text, failures(answering-need)), "Wake "+strings.Join(away, " and "))
 	case all == 1 && n.Members > 2:
-		return warn("1 voter: the cluster stands still while it is away", "lanjobs status says why only one machine votes")
+		return warn("1 voter: the cluster stops while that machine is offline", "lanjobs status says why only one machine votes")
 	case all == 1 && n.Members == 2:
-		return warn("1 voter: the cluster stands still while it is away", "A third machine makes it 3 voters: lanjobs token create")
+		return warn("1 voter: the cluster stops while that machine is offline", "Add a third machine to get 3 voters: lanjobs token create")
 	case all == 1:
 		return ok("1 voter: this machine only")
 	}
@@ -278,7 +278,7 @@ func voters(f *Facts) task.Finding {
 	case len(shared) > 0:
 		return warn(strings.Join(shared, "; ")+" are voters on the same machine, so they fail together", "Take the vote from one of these nodes: lanjobs node demote NODE")
 	case f.Node.Member && len(f.Node.Voters) == 0:
-		return unknown("this machine has no copy of the ledger and does not know the voters")
+		return unknown("this machine has no copy of the cluster's state and does not know the voters")
 	case len(f.Node.Voters) < 2:
 		return ok("one voter")
 	case untold > 0:

@@ -54,8 +54,8 @@ func TestFindings(t *testing.T) {
 		{"disk", func(f *Facts) { f.Disk.Syncs[49] = 300 * time.Millisecond }, task.LevelWarn, "fsync p99 300ms", "--tempo 2"},
 		{"disk", func(f *Facts) { f.Disk.Syncs[49] = 2 * time.Second }, task.LevelBad, "fsync p99 2s", "--tempo 3"},
 		{"folder", func(f *Facts) { f.Folder.Mode = fs.ModeDir | 0o755 }, task.LevelBad, "open to other users (0755)", "chmod 700 /data"},
-		{"folder", func(f *Facts) { f.OS, f.Folder.OpenTo = "windows", []string{"all users"} }, task.LevelBad, "/data is open to all users", "Start the node again"},
-		{"paths", func(f *Facts) { f.Folder.Socket = strings.Repeat("x", 104) }, task.LevelBad, "socket path 104 of 103 bytes", "--data-dir"},
+		{"folder", func(f *Facts) { f.OS, f.Folder.OpenTo = "windows", []string{"all users"} }, task.LevelBad, "/data is open to all users", "Restart the node"},
+		{"paths", func(f *Facts) { f.Folder.Socket = strings.Repeat("x", 104) }, task.LevelBad, "socket path has 104 bytes (limit: 103)", "--data-dir"},
 		{"sleep", func(f *Facts) {
 			f.OS, f.Sleep = "darwin", Sleep{Known: true, Sleeps: true, After: 10 * time.Minute, How: "pmset"}
 		}, task.LevelBad, "this voter sleeps after 10m idle (pmset)", "sudo pmset -a sleep 0   or: lanjobs node demote mini-1"},
@@ -87,10 +87,10 @@ func TestFindings(t *testing.T) {
 		{"clock", func(f *Facts) { f.Node.Peers[0].Ahead = 31 * time.Second }, task.LevelWarn, "nas is 31s ahead of mini-1", ""},
 		{"clock", func(f *Facts) { f.Node.Peers[0].HasClock, f.Node.Peers[1].HasClock = false, false }, task.LevelUnknown, "reported its time", ""},
 		{"ports", nil, task.LevelOK, "7420/tcp and 7420/udp reachable both ways: nas, pc-win", ""},
-		{"ports", func(f *Facts) { f.Node.Peers[1].Err = errors.New("i/o timeout") }, task.LevelBad, "pc-win is not reached from here: i/o timeout", "ufw allow 7420"},
+		{"ports", func(f *Facts) { f.Node.Peers[1].Err = errors.New("i/o timeout") }, task.LevelBad, "pc-win cannot be reached from this machine: i/o timeout", "ufw allow 7420"},
 		{"ports", func(f *Facts) {
 			f.Node.Peers[1].Reached, f.Node.Peers[1].Failed = 0, []Failed{{"192.168.1.5:7420", "i/o timeout"}}
-		}, task.LevelBad, "pc-win does not reach 192.168.1.5:7420 (i/o timeout)", "ufw"},
+		}, task.LevelBad, "pc-win cannot reach 192.168.1.5:7420 (i/o timeout)", "ufw"},
 		{"ports", func(f *Facts) { f.OS, f.Node.Peers[1].BackGot = "windows", 0 }, task.LevelWarn, "7420/udp is blocked into mini-1 from pc-win", "On mini-1: As administrator: lanjobs doctor --fix"},
 		{"ports", func(f *Facts) { f.Node.Peers[0].OS, f.Node.Peers[0].Got = "windows", 0 }, task.LevelWarn, "7420/udp is blocked into nas", "On nas: As administrator"},
 		{"ports", func(f *Facts) { // the peer's reply timed out, because it was waiting for UDP packets
@@ -107,7 +107,7 @@ func TestFindings(t *testing.T) {
 		{"address", func(f *Facts) { f.Node.Addrs = []Addr{{"100.64.0.7:7420", "tailscale0"}} }, task.LevelOK, "tailscale0", ""}, // the machine has no other address
 		{"address", func(f *Facts) {
 			f.Node.Addrs = []Addr{{"192.168.1.5:7420", "eth0"}, {"192.168.2.5:7420", "wlan0"}}
-		}, task.LevelOK, "192.168.1.5:7420 first (eth0), then those of wlan0", ""},
+		}, task.LevelOK, "192.168.1.5:7420 first (eth0), then the addresses of wlan0", ""},
 		{"address", func(f *Facts) { f.Node.Addrs = nil }, task.LevelBad, "no usable network interface", ""},
 		{"quorum", func(f *Facts) { f.Node.Voters[1].Answers = false }, task.LevelWarn, "2 of 3 voters answer, 2 are needed: survives no failure more", "Wake nas"},
 		{"quorum", func(f *Facts) { f.Node.Voters[1].Answers, f.Node.Voters[2].Answers = false, false }, task.LevelBad, "nothing can be changed", "lost-quorum"},

@@ -21,7 +21,7 @@ func dataDisk(f *Facts) task.Finding {
 	d := f.Disk
 	where := "data folder on " + cmp.Or(d.System, "an unknown file system")
 	if d.Network {
-		return bad(where+", a network share: the log of the cluster needs memory maps and locks", "Move the folder to a disk of this machine: --data-dir DIR")
+		return bad(where+", a network share: lanjobs needs a local disk for memory-mapped files and file locks", "Move the folder to a disk of this machine: --data-dir DIR")
 	}
 	if d.Err != nil {
 		return bad(fmt.Sprintf("%s cannot be written: %v", f.Folder.Path, d.Err), "Make the data folder writable, then try again")
@@ -62,9 +62,9 @@ func megabytes(mb int) string {
 func folder(f *Facts) task.Finding {
 	switch {
 	case f.Folder.Mode == 0:
-		return ok(f.Folder.Path + " is not there yet")
+		return ok(f.Folder.Path + " does not exist yet")
 	case len(f.Folder.OpenTo) > 0:
-		return bad(fmt.Sprintf("%s is open to %s: it holds this machine's key", f.Folder.Path, strings.Join(f.Folder.OpenTo, ", ")), "Start the node again: it closes the folder to others")
+		return bad(fmt.Sprintf("%s is open to %s: it holds this machine's key", f.Folder.Path, strings.Join(f.Folder.OpenTo, ", ")), "Restart the node, which makes the folder private")
 	case f.OS != "windows" && f.Folder.Mode.Perm()&0o077 != 0:
 		return bad(fmt.Sprintf("%s is open to other users (%#o): it holds this machine's key", f.Folder.Path, f.Folder.Mode.Perm()), "chmod 700 "+f.Folder.Path+"   or: lanjobs doctor --fix")
 	}
@@ -73,7 +73,7 @@ func folder(f *Facts) task.Finding {
 
 func paths(f *Facts) task.Finding {
 	n := len(f.Folder.Socket)
-	text := fmt.Sprintf("socket path %d of %d bytes", n, f.Folder.MaxSocketLen)
+	text := fmt.Sprintf("the socket path has %d bytes (limit: %d)", n, f.Folder.MaxSocketLen)
 	if n > f.Folder.MaxSocketLen {
 		return bad(text, "Choose a shorter --data-dir")
 	}
@@ -159,11 +159,11 @@ func limits(f *Facts) task.Finding {
 	l, fix := f.Node.Limits, ""
 	switch {
 	case l == "":
-		return unknown("it is not known yet whether the limits of job files are enforced")
+		return unknown("it is not known yet whether the resource limits of jobs are enforced")
 	case !strings.HasPrefix(l, task.LimitsNotEnforced):
-		return ok("limits of job files are enforced (" + l + ")")
+		return ok("resource limits of jobs are enforced (" + l + ")")
 	case f.OS == "linux" && !f.Node.Service && !strings.Contains(l, "controllers") && !strings.Contains(l, "no control groups"):
 		fix = "sudo lanjobs service install gives the node control groups of its own"
 	}
-	return warn("limits of job files are "+l, fix)
+	return warn("resource limits of jobs are "+l, fix)
 }

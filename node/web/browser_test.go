@@ -104,7 +104,7 @@ func takePicture(ctx context.Context, t *testing.T, look, path string) {
 }
 
 // An open page updates itself, but not while the user is typing in it.
-func TestPagesFollowWhatHappens(t *testing.T) {
+func TestOpenPagesUpdateThemselves(t *testing.T) {
 	ctx := startBrowser(t)
 	api := &fakeAPI{role: "admin", stream: make(chan string)}
 	server := httptest.NewServer(site(api))

@@ -71,9 +71,9 @@ var sentences = map[task.EventKind]string{
 	task.EventNodeJoin: "NODE was let in", task.EventNodeRegister: "NODE started", task.EventNodeOffline: "NODE stopped answering", task.EventNodeOnline: "NODE is back",
 	task.EventNodeDrain: "NODE gets no new work", task.EventNodeResume: "NODE gets work again", task.EventNodeLeave: "NODE left the cluster", task.EventNodeSleep: "NODE went to sleep",
 	task.EventNodeUnstable: "NODE crashed too often and gets no new work", task.EventNodeClear: "NODE gets work again after its crashes",
-	task.EventNodeRole: "NODE was made TO", task.EventNodeRemove: "NODE was removed",
-	task.EventTokenCreate: "The token REASON was made", task.EventTokenUse: "The token REASON was used", task.EventTokenRemove: "The token REASON was withdrawn",
-	task.EventClientAdmit: "Access was given to REASON", task.EventClientRemove: "The access of REASON was ended",
+	task.EventNodeRole: "The role of NODE was set to TO", task.EventNodeRemove: "NODE was removed",
+	task.EventTokenCreate: "The token REASON was created", task.EventTokenUse: "The token REASON was used", task.EventTokenRemove: "The token REASON was revoked",
+	task.EventClientAdmit: "Access was given to REASON", task.EventClientRemove: "Access for REASON was revoked",
 	task.EventJobSubmit: "The job was submitted", task.EventJobState: "The job STATE", task.EventJobCancel: "The job is being cancelled", task.EventJobRetry: "Failed work runs again",
 	task.EventJobCollect: "The job was old and was removed from the list", task.EventJobPause: "The job was paused", task.EventJobResume: "The job was resumed",
 	task.EventJobPriority: "The priority was changed from FROM to TO", task.EventJobExpire: "The job ran out of time", task.EventStageState: "Stage STAGE STATE",
@@ -85,9 +85,9 @@ var sentences = map[task.EventKind]string{
 	task.EventScheduleSet: "The schedule JOB was TO", task.EventScheduleFire: "The schedule JOB started a run", task.EventScheduleSkip: "A run of JOB was skipped",
 	task.EventScheduleQueue: "A run of JOB waits for the previous run", task.EventSchedulePause: "The schedule JOB was paused", task.EventScheduleResume: "The schedule JOB was resumed",
 	task.EventAlertOpen: "An alert began", task.EventAlertClose: "An alert ended", task.EventAlertAck: "The alert was acknowledged",
-	task.EventChannelSet: "The channel REASON was set", task.EventChannelRemove: "The channel REASON was removed", task.EventSilenceSet: "Alerts were silenced", task.EventSilenceEnd: "The silence was ended",
+	task.EventChannelSet: "The channel REASON was created or changed", task.EventChannelRemove: "The channel REASON was removed", task.EventSilenceSet: "Alerts were silenced", task.EventSilenceEnd: "The silence was ended",
 	task.EventRuleSet: "The alert rule REASON was changed", task.EventNotifyStart: "An alert message is being sent", task.EventNotifyEnd: "Sending an alert message finished",
-	task.EventScheduleRemove: "The schedule JOB was removed", task.EventQueueSet: "A queue was set", task.EventQueueRemove: "The queue REASON was removed",
+	task.EventScheduleRemove: "The schedule JOB was removed", task.EventQueueSet: "A queue was created or changed", task.EventQueueRemove: "The queue REASON was removed",
 }
 
 // stateVerbs maps a state to the verb that describes entering it, as in "The job waits".

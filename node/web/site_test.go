@@ -253,7 +253,7 @@ func TestOtherSitesCannotAct(t *testing.T) {
 	}
 }
 
-func TestBackLeadsToThisSiteOnly(t *testing.T) {
+func TestFormsRedirectOnlyToThisSite(t *testing.T) {
 	for _, to := range []string{"https://example.com/", "//example.com/", "javascript:alert(1)", `/\example.com`, ""} {
 		r := httptest.NewRequest(http.MethodPost, "http://127.0.0.1:7421/jobs/j1/cancel", strings.NewReader(url.Values{"back": {to}}.Encode()))
 		r.Header.Set("Content-Type", "application/x-www-form-urlencoded")

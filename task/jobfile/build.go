@@ -247,7 +247,7 @@ func (l *loader) set() []task.KV {
 		name, ok := strings.CutPrefix(k, "env.")
 		value := l.o.Set[k]
 		if message := validate.BadVariable(name, value); !ok {
-			l.whole("--set "+k, "--set cannot set "+strconv.Quote(k), "only variables: --set env.NAME=VALUE")
+			l.whole("--set "+k, "--set cannot set "+strconv.Quote(k), "it can set only environment variables: --set env.NAME=VALUE")
 		} else if message != "" {
 			l.whole("--set "+k, "--set "+k+": "+message, "")
 		} else {

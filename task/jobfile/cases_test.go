@@ -82,7 +82,7 @@ func TestCasesOfOtherSchedulers(t *testing.T) {
 
 		{"misspelt keys", "retrys: 3", `did you mean "retry"?`},
 		{"misspelt keys", "time-out: 5m", `did you mean "timeout"?`},
-		{"misspelt keys", "Name: a", `"name" is given at line 1`},
+		{"misspelt keys", "Name: a", `"name" is already at line 1`},
 		{"misspelt keys", "schedule: {cron: '0 3 * * *', timezoen: UTC}", `did you mean "timezone"?`},
 		{"misspelt keys", "success: {failfast: true}", `did you mean "fail_fast"?`},
 		{"misspelt keys", "broadcasts: true", `did you mean "broadcast"?`},

@@ -95,7 +95,7 @@ func (l *loader) items(s *scope, st *task.StageSpec) []string {
 	for _, k := range []string{"shards.files", "shards.lines"} {
 		if s.values[k] != nil && l.places["schedule"] != nil {
 			l.refuse(join(s.path, k), k+" is read once, when you submit; a schedule would use the same list every time",
-				"shards.files with a workdir is listed for each run; make other lists in a first stage: lanjobs help schedules")
+				"for a new list in each run, use shards.files with a workdir, or make the list in a first stage: lanjobs help schedules")
 			return nil
 		}
 	}

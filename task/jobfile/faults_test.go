@@ -7,7 +7,7 @@ import (
 	"lanjobs/task"
 )
 
-func TestUnderlineStandsBelowItsPlace(t *testing.T) {
+func TestUnderlineIsAlignedWithTheError(t *testing.T) {
 	for _, c := range []struct {
 		name, line    string
 		column, width int

@@ -36,7 +36,7 @@ func addFiles(l *loader, spec *task.Spec, f *file) {
 		patterns, _ := x.scope.values["files"].([]string)
 		for i, name := range patterns {
 			if names.IsAbsolute(name) {
-				l.refuse(l.owner(x.scope, fmt.Sprintf("files[%d]", i)), fmt.Sprintf("files: %s is absolute", names.Quote(name)), "files sends files from the directory of the job file; for a file on a shared folder, write its path in the script")
+				l.refuse(l.owner(x.scope, fmt.Sprintf("files[%d]", i)), fmt.Sprintf("files: %s is an absolute path", names.Quote(name)), "only files in the job file's directory can be sent; for a file on a shared folder, write its path in the script")
 			}
 		}
 		*x.files = describe(l, join(x.scope.path, "files"), l.expand(x.scope, "files", l.o.Dir, patterns))

@@ -114,7 +114,7 @@ func TestExamplesOfTheManual(t *testing.T) {
 	})
 }
 
-func TestHelpIsMadeOfTheTable(t *testing.T) {
+func TestSchemaHelpText(t *testing.T) {
 	golden(t, "help", func(*testing.T, string) string { return SchemaHelp() })
 }
 

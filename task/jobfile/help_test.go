@@ -13,7 +13,7 @@ import (
 )
 
 // The JSON Schema for editors accepts the files that the parser accepts, and rejects a misspelled key.
-func TestEditorsAgreeWithTheParser(t *testing.T) {
+func TestJSONSchemaAgreesWithTheParser(t *testing.T) {
 	doc, err := jsonschema.UnmarshalJSON(bytes.NewReader(JSONSchema()))
 	if err != nil {
 		t.Fatal(err)

@@ -25,10 +25,10 @@ func (l *loader) pairs(s *scope, k *key, n *yaml.Node, field string) any {
 				hint = fmt.Sprintf("write %s: {%s: %s}", k.name, name, names.Quote(value))
 			}
 		}
-		l.faultAt(n, path, field+" takes names with values, not a list", hint)
+		l.faultAt(n, path, field+" takes a map of names to values, not a list", hint)
 		return nil
 	case v.Kind != yaml.MappingNode:
-		l.mistyped(n, path, field+" takes names with values", k)
+		l.mistyped(n, path, field+" takes a map of names to values", k)
 		return nil
 	}
 	out := []task.KV(nil)
@@ -42,7 +42,7 @@ func (l *loader) pairs(s *scope, k *key, n *yaml.Node, field string) any {
 		}
 		// A key of the job that is indented too far would silently become a variable.
 		if slipped := find(schema, e.name); slipped != nil && slipped.in == inWork && slipped.instead == "" && k.name == "env" && deref(e.key).Style == 0 {
-			l.faultAt(e.key, item, fmt.Sprintf("%q in env is a key of the job", e.name),
+			l.faultAt(e.key, item, fmt.Sprintf("%q is a job setting, but is indented as a variable in env", e.name),
 				fmt.Sprintf("indent it like env, or write %q with the quotes if a variable of that name is meant", e.name))
 			continue
 		}
@@ -188,9 +188,9 @@ func (l *loader) rangeOf(s *scope, st *task.StageSpec) {
 		r.Size = size
 		st.Range, st.Shards = &r, int(min(r.Shards(), task.MaxShards+1)) // package validate reports more than MaxShards
 	case ok && l.places[path] == nil && !l.blamed(join(s.path, "shards")):
-		l.refuse(join(s.path, "shards.range"), "shards.range without size", fmt.Sprintf("add the size of one piece: {range: %d-%d, size: %d}", r.Start, r.End-1, (r.End-r.Start+99)/100))
+		l.refuse(join(s.path, "shards.range"), "shards.range needs shards.size", fmt.Sprintf("add the size of one piece: {range: %d-%d, size: %d}", r.Start, r.End-1, (r.End-r.Start+99)/100))
 	case sized && s.values["shards.range"] == nil && !l.blamed(join(s.path, "shards")):
-		l.refuse(path, "shards.size without range", "as in shards: {range: 0-999999, size: 10000}")
+		l.refuse(path, "shards.size needs shards.range", "as in shards: {range: 0-999999, size: 10000}")
 	}
 }
 
@@ -206,6 +206,6 @@ func (l *loader) sourceOf(s *scope, st *task.StageSpec) {
 func (l *loader) broadcastAlone(s *scope, st *task.StageSpec) {
 	path := join(s.path, "shards")
 	if st.Broadcast && l.places[path] != nil && !l.blamed(path) {
-		l.refuse(path, "shards and broadcast cannot be used together", "with broadcast: true each machine that fits gets one shard")
+		l.refuse(path, "shards and broadcast cannot be used together", "remove shards: a broadcast runs one shard on each matching machine")
 	}
 }

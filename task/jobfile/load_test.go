@@ -33,10 +33,10 @@ func TestBytes(t *testing.T) {
 		{"CRLF with a fault", "name: x\r\nrun: a\r\nshrads: 2\r\n", `unknown key "shrads"`, 3, 1},
 		{"old Mac line ends with a fault", "name: x\rrun: a\rshrads: 2\r", `unknown key "shrads"`, 3, 1},
 		{"tab after colon", "name:\tx\nrun:\ta\n", "", 0, 0},
-		{"lone surrogate", `{"name": "x", "run": "\ud83d"}`, "not a character", 1, 25},
-		{"half a JSON", `{"name": "x", "run": "\ud83d\ude00`, "not a character", 1, 25},
+		{"lone surrogate", `{"name": "x", "run": "\ud83d"}`, "not a valid Unicode character", 1, 25},
+		{"half a JSON", `{"name": "x", "run": "\ud83d\ude00`, "not a valid Unicode character", 1, 25},
 		{"largest", hello + "# " + strings.Repeat("x", task.MaxJobFileBytes-len(hello)-2), "", 0, 0},
-		{"larger", hello + "# " + strings.Repeat("x", task.MaxJobFileBytes-len(hello)-1), "larger than a job file", 0, 0},
+		{"larger", hello + "# " + strings.Repeat("x", task.MaxJobFileBytes-len(hello)-1), "job file is too large", 0, 0},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			spec, faults := Load("x", []byte(c.data), Options{})
@@ -133,7 +133,7 @@ func TestSetOverridesAllStages(t *testing.T) {
 	}
 }
 
-func TestLoadIsTheSameEachTime(t *testing.T) {
+func TestLoadIsDeterministic(t *testing.T) {
 	data := []byte("name: x\nrun: a\nlabels: {b: 1, a: 2, c: 3}\nenv: {D: 1, A: 2}\nexit_codes: {a: ok, 1: good}\nzz: 1\n")
 	_, first := Load("x", data, Options{})
 	for range 20 {

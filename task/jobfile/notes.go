@@ -43,7 +43,7 @@ func (l *loader) notes(spec *task.Spec, f *file) []string {
 		}
 		run := l.places[l.owner(s, "run")]
 		if text := l.joinedLines(run); text != "" {
-			out = append(out, fmt.Sprintf("the lines of run are joined to one: %s. For a script of several lines write  run: |  and the script below it", names.Quote(text)))
+			out = append(out, fmt.Sprintf("YAML joins the lines of run into one: %s. For a script of several lines write  run: |  and the script below it", names.Quote(text)))
 		}
 		if line := unguardedPipe(st); line > 0 && run != nil {
 			if run.Style&yaml.LiteralStyle == 0 {
@@ -64,7 +64,7 @@ func (l *loader) notes(spec *task.Spec, f *file) []string {
 		out = append(out, l.lostComments(s)...)
 	}
 	if len(secrets) > 0 {
-		out = append(out, "stored with the job, where operators can read it and viewers cannot: "+strings.Join(secrets, ", "))
+		out = append(out, "possible secrets are stored with the job, where operators can read them and viewers cannot: "+strings.Join(secrets, ", "))
 	}
 	return out
 }
@@ -87,7 +87,7 @@ func textNotes(st *task.StageSpec) (out []string) {
 		}
 	}
 	if strings.Contains(st.Run+strings.Join(st.Command, " "), "docker run") && !strings.Contains(st.Run, "trap ") {
-		out = append(out, `a container is not part of its task and may go on after a cancel or a move: lanjobs help tasks, "Containers"`)
+		out = append(out, `a container may keep running after its task is cancelled or moved: lanjobs help tasks, "Containers"`)
 	}
 	return out
 }

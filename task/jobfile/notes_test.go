@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestNotesNameWhatIsProbablyNotMeant(t *testing.T) {
+func TestNotesWarnAboutLikelyMistakes(t *testing.T) {
 	zone, err := time.LoadLocation("America/New_York")
 	if err != nil {
 		t.Fatal(err)
@@ -67,7 +67,7 @@ func TestNotesNameWhatIsProbablyNotMeant(t *testing.T) {
 
 // A list of items often has a heading, comments or invisible characters. Each would become a shard that fails for no visible
 // reason.
-func TestNotesAboutLinesThatAreNoItems(t *testing.T) {
+func TestNotesWarnAboutSuspiciousItemLines(t *testing.T) {
 	for list, want := range map[string][]string{
 		"anna\nben\n":                  nil,
 		"name the file\nb c\n":         nil,

@@ -98,7 +98,7 @@ func (l *loader) sharedFiles(s *scope, st *task.StageSpec, patterns []string) []
 	path := join(s.path, "shards.files")
 	switch {
 	case strings.Contains(dir, "${LANJOBS"):
-		l.refuse(path, "shards.files searches in workdir, which depends on the task", "write a workdir without ${LANJOBS_…}, and cd in the script")
+		l.refuse(path, "shards.files cannot be listed, because workdir uses a variable that is set only when a task runs", "write a workdir without ${LANJOBS_…}, and cd in the script")
 		return nil
 	case l.places["schedule"] == nil && !hasVars(dir):
 		found := l.expand(s, "shards.files", dir, patterns)

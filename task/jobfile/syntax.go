@@ -20,7 +20,7 @@ import (
 // maxDepth bounds the nesting of lists and maps. A job file needs 5 levels.
 const maxDepth = 100
 
-const emptyHint = "the smallest one is two lines:  name: hello  and  run: echo hi"
+const emptyHint = "the smallest job file has two lines:  name: hello  and  run: echo hi"
 
 // parser turns the text of a job file into a YAML tree, and reports syntax errors.
 type parser struct{ *faults }
@@ -29,7 +29,7 @@ type parser struct{ *faults }
 // without parsing it.
 func (p parser) tree(data []byte) *yaml.Node {
 	if len(data) > task.MaxJobFileBytes {
-		p.whole("", fmt.Sprintf("the file is larger than a job file may be: %d KiB", len(data)>>10),
+		p.whole("", fmt.Sprintf("the job file is too large: it has %d KiB", len(data)>>10),
 			fmt.Sprintf("at most %d KiB; put long lists into a separate file: shards: {lines: FILE}", task.MaxJobFileBytes>>10))
 		return nil
 	}
@@ -158,14 +158,14 @@ func (p parser) syntax(err error) {
 		message, suggestion = `unexpected ":" here`, `a text with ": " in it needs quotes around it; a new key needs a line of its own, indented like its neighbours`
 	case has("could not find expected ':'"):
 		at = place{e.ContextMark.Line, e.ContextMark.Column, 1}
-		message, suggestion = `a key without ":" here`, `write "key: value"; further lines of a text must be indented more than its key`
+		message, suggestion = `this key has no ":" after it`, `write "key: value"; further lines of a text must be indented more than its key`
 		if key, value, ok := strings.Cut(strings.TrimSpace(p.line(at.line)), ":"); ok && value != "" && value[0] != ' ' && names.ValidLabel(key) {
 			message, suggestion = `no space after the ":" here`, fmt.Sprintf("write %s: %s", key, value)
 		}
 	case has("did not find expected key"):
-		message, suggestion = "this line does not fit the ones above", "indent the keys of one map alike"
+		message, suggestion = "this line does not fit the YAML structure of the lines above", "give all keys of a map the same indentation"
 		if before := []rune(line)[:min(max(at.column-1, 0), utf8.RuneCountInString(line))]; strings.HasSuffix(string(before), "'") || strings.HasSuffix(string(before), `"`) {
-			message, suggestion = "the text in quotes has ended before this", `inside '…' write '' for one ', inside "…" write \" for one "; or use a block: a | and the text below it, indented`
+			message, suggestion = "unexpected text after the closing quote", `inside '…' write '' for one ', inside "…" write \" for one "; or use a block: a | and the text below it, indented`
 		}
 	case has("unexpected end of stream"):
 		at = place{e.ContextMark.Line, e.ContextMark.Column, 1}
@@ -177,17 +177,17 @@ func (p parser) syntax(err error) {
 		message, suggestion = "something is missing here: a value, or the end of a list or map", "write the value, or close the list with ] and the map with }"
 	case has("did not find expected alphabetic or numeric character"):
 		at = place{e.ContextMark.Line, e.ContextMark.Column, 1}
-		message, suggestion = "a text cannot begin like this: * and & stand before the name of an anchor", `put the text in quotes, as in cron: "*/5 * * * *"`
+		message, suggestion = "an unquoted value cannot begin with * or &, which YAML uses for aliases and anchors", `put the text in quotes, as in cron: "*/5 * * * *"`
 	case has("cannot start any token"):
-		message, suggestion = "a text cannot begin like this", "put the text in quotes"
+		message, suggestion = "an unquoted value cannot begin with this character", "put the text in quotes"
 	case has("unknown anchor"):
-		message, suggestion = strings.ReplaceAll(e.Message, "'", `"`), "put the text in quotes if the * is meant; an anchor (&name) must stand before its use"
+		message, suggestion = strings.ReplaceAll(e.Message, "'", `"`), "put the text in quotes if the * is meant; an anchor (&name) must be defined before it is used"
 	case has("exceeded max depth"):
-		message = fmt.Sprintf("lists and maps more than %d deep inside each other", maxDepth)
+		message = fmt.Sprintf("lists and maps are nested more than %d deep", maxDepth)
 	case has("hexadecimal number"), has("unknown escape character"):
-		message, suggestion = `a \ in double quotes begins an escape, and this is none`, `write the text in single quotes: 'C:\Users\anna'`
+		message, suggestion = `a \ in double quotes begins an escape sequence, and this one is invalid`, `write the text in single quotes: 'C:\Users\anna'`
 	case has("invalid Unicode character escape"):
-		message = "this escape is not a character"
+		message = "this escape sequence is not a valid Unicode character"
 	case has("incompatible YAML document"):
 		message, suggestion = "this YAML version is not known", "remove the line %YAML"
 	}

@@ -37,7 +37,7 @@ func (l *loader) bounded(root *yaml.Node) bool {
 		if n.Kind == yaml.AliasNode {
 			s := seen[n.Alias]
 			if s == nil || s.open {
-				l.faultAt(n, "", fmt.Sprintf("%q is used inside itself", n.Value), "")
+				l.faultAt(n, "", fmt.Sprintf("the anchor %q is used inside itself", n.Value), "")
 				ok = false
 				return survey{nodes: 1}
 			}
@@ -69,10 +69,10 @@ func (l *loader) bounded(root *yaml.Node) bool {
 	}
 	visit(root)
 	if deep != nil {
-		l.faultAt(deep, "", fmt.Sprintf("aliases (*name) more than %d deep inside each other", maxAliasDepth), "write the values out")
+		l.faultAt(deep, "", fmt.Sprintf("aliases (*name) are nested more than %d deep", maxAliasDepth), "replace the aliases by their values")
 	}
 	if big != nil {
-		l.faultAt(big, "", fmt.Sprintf("aliases (*name) make this file grow to more than %d values", maxNodes), "write the values out")
+		l.faultAt(big, "", fmt.Sprintf("aliases (*name) make this file grow to more than %d values", maxNodes), "replace the aliases by their values")
 	}
 	if long != nil && big == nil {
 		l.faultAt(long, "", fmt.Sprintf("aliases (*name) make this file grow to more than %d MiB of text", maxAliasText>>20), "write shorter texts, or a list in a file of its own: shards: {lines: FILE}")

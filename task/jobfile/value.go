@@ -24,7 +24,7 @@ func (l *loader) value(s *scope, k *key, n *yaml.Node, field string) any {
 			return l.list(s, k, n, field)
 		}
 		if l.walk(s, k.sub, v, field); get(s, "files.from", "") == "" && !l.blamed(path) {
-			l.faultAt(n, path, "files names no stage", like(&k.sub[0]))
+			l.faultAt(n, path, "files.from must name a stage", like(&k.sub[0]))
 		}
 		return nil
 	case kindTexts, kindInts:
@@ -42,14 +42,14 @@ func (l *loader) value(s *scope, k *key, n *yaml.Node, field string) any {
 			l.shards(s, k, n, v)
 			return nil
 		case v.Kind == yaml.SequenceNode:
-			l.faultAt(n, path, "shards is a number, or a map that says which kind of list this is", "write shards: {items: […]}")
+			l.faultAt(n, path, "shards takes a number or a map, not a list", "write shards: {items: […]}")
 			return nil
 		}
 	}
 	if v.Kind != yaml.ScalarNode {
 		hint := like(k)
 		if k.name == "run" && v.Kind == yaml.SequenceNode {
-			hint = "a list of arguments is command: […]; a script is one text, after |"
+			hint = "for a list of arguments write command: […]; for a script write run: | and the lines below it"
 		} else if v.Style&yaml.FlowStyle != 0 && k.kind == kindText {
 			hint = "put the text in quotes if these characters are part of it"
 		}
@@ -114,7 +114,7 @@ func (l *loader) scalar(k *key, n *yaml.Node, s, path, field string) any {
 			return s
 		}
 		if k.name == "version" {
-			return say("is not known here", "this lanjobs reads version 1; a newer one needs a newer lanjobs")
+			return say("is not known here", "this lanjobs reads only version 1 of the format; upgrade lanjobs to read later versions")
 		}
 		if w := k.meant[task.Fold(s)]; w != "" {
 			return say("is not known", fmt.Sprintf("lanjobs calls it %q", w))

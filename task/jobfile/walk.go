@@ -156,7 +156,7 @@ func (l *loader) unknown(s *scope, keys []key, n *yaml.Node, e entry, field stri
 	}
 	for i := 0; near != "" && i+1 < len(n.Content); i += 2 {
 		if k := deref(n.Content[i]); k.Value == near {
-			suggestion = fmt.Sprintf("%q is given at line %d", near, k.Line)
+			suggestion = fmt.Sprintf("the similar key %q is already at line %d", near, k.Line)
 		}
 	}
 	l.faultAt(e.key, join(s.path, join(field, e.name)), message, suggestion)

@@ -30,12 +30,12 @@ func TestCasesOfYAML(t *testing.T) {
 		{"anchors", "x-base: &base {A: base, B: base}\n" + hello + "env:\n  <<: *base\n  A: own\n", envOf, `[{"A" "own"} {"B" "base"}]`},
 		{"anchors", "x-a: &a {A: a}\nx-b: &b {A: b, B: b}\n" + hello + "env: {<<: [*a, *b]}\n", envOf, `[{"A" "a"} {"B" "b"}]`},
 		{"anchors", hello + "base: &base {A: b}\nenv: *base\n", nil, `3:1 unknown key "base": a key that only holds an anchor begins with x-: write x-base`},
-		{"anchors", hello + "env: *base\n", nil, `3:6 unknown anchor "base" referenced: put the text in quotes if the * is meant; an anchor (&name) must stand before its use`},
+		{"anchors", hello + "env: *base\n", nil, `3:6 unknown anchor "base" referenced: put the text in quotes if the * is meant; an anchor (&name) must be defined before it is used`},
 
 		{"double keys", hello + "name: again\n", nil, `3:1 key "name" is given twice, first at line 1: remove one of them`},
 		{"double keys", hello + "env:\n  A: 1\n  A: 2\n", nil, `5:3 key "A" is given twice, first at line 4: remove one of them`},
 		{"double keys", "x-b: &b {A: 1}\n" + hello + "env:\n  <<: *b\n  <<: *b\n", nil, `6:3 key "<<" is given twice, first at line 5: remove one of them`},
-		{"double keys", hello + "Name: y\n", nil, `3:1 unknown key "Name": "name" is given at line 1`},
+		{"double keys", hello + "Name: y\n", nil, `3:1 unknown key "Name": the similar key "name" is already at line 1`},
 
 		{"tabs", hello + "env:\n\tA: 1\n", nil, "4:1 a tab in the indentation; YAML indents with spaces only: write spaces instead of the tab"},
 		{"tabs", "name: x\nrun: |\n\techo hi\n", nil, "3:1 a tab in the indentation; YAML indents with spaces only: write spaces instead of the tab"},
@@ -63,11 +63,11 @@ func TestCasesOfYAML(t *testing.T) {
 		{"variables", hello + "env: {\"A\\0B\": a}\n", nil, `3:7 env "A\x00B": the name of a variable cannot contain control characters`},
 		{"variables", hello + "env: {LANJOBS_SHARD: 1}\n", nil, `3:7 env "LANJOBS_SHARD": LANJOBS and LANJOBS_… are set by lanjobs itself`},
 		{"variables", hello + "env:\n  A: [a]\n", nil, `4:6 env "A" takes one text, not a list or map: put it in quotes if these characters are part of the text`},
-		{"variables", hello + "env: [\"A=b\"]\n", nil, `3:6 env takes names with values, not a list: write env: {A: "b"}`},
+		{"variables", hello + "env: [\"A=b\"]\n", nil, `3:6 env takes a map of names to values, not a list: write env: {A: "b"}`},
 
 		{"", "name: x\nrun:a\n", nil, `2:1 no space after the ":" here: write run: a`},
-		{"", "name: x\nrun a\n", nil, `2:1 a key without ":" here: write "key: value"; further lines of a text must be indented more than its key`},
-		{"", "name: x\nrun: 'it's'\n", nil, `2:10 the text in quotes has ended before this: inside '…' write '' for one ', inside "…" write \" for one "; or use a block: a | and the text below it, indented`},
+		{"", "name: x\nrun a\n", nil, `2:1 this key has no ":" after it: write "key: value"; further lines of a text must be indented more than its key`},
+		{"", "name: x\nrun: 'it's'\n", nil, `2:10 unexpected text after the closing quote: inside '…' write '' for one ', inside "…" write \" for one "; or use a block: a | and the text below it, indented`},
 		{"", "name: x\nrun: {{ item }}\n", nil, `2:6 run takes one value, not a list or map: put the text in quotes if these characters are part of it`},
 	} {
 		t.Run(strings.TrimSpace(c.row+" "+c.file), func(t *testing.T) {

@@ -113,7 +113,7 @@ func (c *compiled) words(spec *Spec) {
 
 func (c *compiled) bounds(spec *Spec) {
 	if spec.MissedWithin != 0 && spec.MissedWithin < MinGrace || spec.MissedWithin > MaxGrace {
-		suggestion := "to never make up missed runs, write  missed: skip"
+		suggestion := "to drop all missed runs, write  missed: skip"
 		if spec.MissedWithin > MaxGrace {
 			suggestion = "as in  missed_within: 1d"
 		}
@@ -136,7 +136,7 @@ var (
 // parseAt parses the time of a one-off schedule. It returns that time in whole seconds, and the unique name of the run.
 func parseAt(text string, zone *time.Location, say func(message, suggestion string)) (moment time.Time, nominal string) {
 	if len(text) > MaxExpression {
-		say("it is longer than a date and time", atExample)
+		say("the value is too long for a date and time", atExample)
 		return time.Time{}, ""
 	}
 	for _, layout := range momentLayouts {

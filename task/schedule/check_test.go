@@ -30,7 +30,7 @@ func TestExpressionsThatAreRefused(t *testing.T) {
 		"0 0 * * 8":                             {"weekday 8 is outside the range 0 to 7"},
 		"5-1 * * * *":                           {`minute "5-1" ends before it starts`, "write 5-59,0-1"},
 		"0 0 * * fri-mon":                       {`weekday "fri-mon" ends before it starts`, "write 5-6,0-1"},
-		"*/100 * * * *":                         {`minute "*/100"`, "only 0 would be left", "a step up to 59"},
+		"*/100 * * * *":                         {`minute "*/100"`, "only 0 would match", "a step up to 59"},
 		"0 */24 * * *":                          {`hour "*/24"`, "a step up to 23"},
 		"1-10/20 * * * *":                       {`minute "1-10/20"`, "write 1, or a step up to 9"},
 		"5/10 * * * *":                          {"a step but no range", "write 5-59/10"},
@@ -132,7 +132,7 @@ func TestOtherFaults(t *testing.T) {
 		{func(s *Spec) { s.Timezone = "Europe/Pariss" }, `schedule.timezone: there is no time zone "Europe/Pariss" -> did you mean "Europe/Paris"?`},
 		{func(s *Spec) { s.Overlap = "Forbid" }, "schedule.overlap: overlap \"Forbid\" is not known -> one of skip"},
 		{func(s *Spec) { s.Missed = "" }, "schedule.missed: missed \"\" is not known -> one of once"},
-		{func(s *Spec) { s.MissedWithin = 1 }, "schedule.missed_within: missed_within 1ms is outside the range 30 seconds to 366 days -> to never make up missed runs, write  missed: skip"},
+		{func(s *Spec) { s.MissedWithin = 1 }, "schedule.missed_within: missed_within 1ms is outside the range 30 seconds to 366 days -> to drop all missed runs, write  missed: skip"},
 		{func(s *Spec) { s.Jitter = -1 }, "schedule.jitter: jitter -1ms is outside the range 0 to 1 day"},
 		{func(s *Spec) { s.Cron, s.Every, s.Jitter = "", task.Minute, task.Minute }, "schedule.jitter: jitter 1 minute is not shorter than every 1 minute"},
 	} {

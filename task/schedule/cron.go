@@ -60,10 +60,10 @@ func parseCron(text string, say func(message, suggestion string)) cron {
 			say(fmt.Sprintf("weekday %q: there is no week %q in a month", parts[4], n), "as in mon#1 for the first Monday; 1 to 5")
 			return cron{}
 		case strings.ContainsAny(day, ",-/*"):
-			say(fmt.Sprintf("weekday %q: only one weekday can stand before #", parts[4]), "as in mon#1 for the first Monday")
+			say(fmt.Sprintf("weekday %q: only one weekday is allowed before #", parts[4]), "as in mon#1 for the first Monday")
 			return cron{}
 		case parts[2] != "*":
-			say(fmt.Sprintf("weekday %q already says which day of the month, and so does %q", parts[4], parts[2]), "write * for the day of the month")
+			say(fmt.Sprintf("weekday %q already selects a day of the month, so it cannot be combined with day %q", parts[4], parts[2]), "write * for the day of the month")
 			return cron{}
 		}
 		parts[4] = day
@@ -120,16 +120,16 @@ func countFields(parts []string) (message, suggestion string) {
 	case n == 0:
 		return "it is empty", `as in "0 3 * * *" for 03:00 on every day`
 	case n == 6:
-		return "it has 6 fields, not 5 (" + five + "); there are no seconds and no years",
+		return "the cron expression has 6 fields, not 5 (" + five + "); there are no seconds and no years",
 			fmt.Sprintf("if the last one is a year: %q; if the first one is seconds: %q", strings.Join(parts[:5], " "), strings.Join(parts[1:], " "))
 	case n == 7:
-		return "it has 7 fields, not 5 (" + five + "); there are no seconds and no years",
+		return "the cron expression has 7 fields, not 5 (" + five + "); there are no seconds and no years",
 			fmt.Sprintf("without seconds and year: %q", strings.Join(parts[1:6], " "))
 	case n < 5:
-		return fmt.Sprintf("it has %d of 5 fields (%s)", n, five),
+		return fmt.Sprintf("the cron expression has %d of 5 fields (%s)", n, five),
 			fmt.Sprintf("write * for any: %q", strings.Join(parts, " ")+strings.Repeat(" *", 5-n))
 	default:
-		return fmt.Sprintf("it has %d fields, not 5 (%s)", n, five), ""
+		return fmt.Sprintf("the cron expression has %d fields, not 5 (%s)", n, five), ""
 	}
 }
 
@@ -232,7 +232,7 @@ func (f *field) item(item string, say func(message, suggestion string)) uint64 {
 		if high > low {
 			suggestion += fmt.Sprintf(", or a step up to %d", high-low)
 		}
-		say(fmt.Sprintf("%s %q: the step is longer than its range, only %d would be left", f.name, item, low), suggestion)
+		say(fmt.Sprintf("%s %q: the step is longer than its range, so only %d would match", f.name, item, low), suggestion)
 		return 0
 	}
 	return span(low, high, step)

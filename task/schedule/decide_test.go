@@ -108,7 +108,7 @@ func TestClockJumps(t *testing.T) {
 }
 
 // However the clock jumps, each scheduled run is fired or dropped exactly once, in order, and never early.
-func TestAnyClock(t *testing.T) {
+func TestRunsFireOnceDespiteRandomClockJumps(t *testing.T) {
 	for seed := range seeds(60) {
 		r := rand.New(rand.NewPCG(uint64(seed), 99))
 		exprs := append(sparse[:len(sparse):len(sparse)], dense...)

@@ -46,7 +46,7 @@ func (c *compiled) zoneNote(spec *Spec, here *time.Location, now time.Time) stri
 // eitherNote warns that a schedule with a day of the month and a weekday runs on days that match either, and says how to write the n-th
 // weekday of a month.
 func (c *cron) eitherNote() string {
-	note := "this runs " + c.daysInWords() + ", not only on days that are both."
+	note := "this runs " + c.daysInWords() + ", not only on days that match both."
 	first := bits.TrailingZeros64(c.dom)
 	if c.dom == span(first, first+6, 1) && first%7 == 1 && bits.OnesCount64(c.weekday) == 1 {
 		only := *c

@@ -45,7 +45,7 @@ func loadZone(name string) (zone *time.Location, message, suggestion string) {
 	}
 	for _, prefix := range []string{"posix/", "right/"} {
 		if rest, ok := strings.CutPrefix(name, prefix); ok {
-			return nil, fmt.Sprintf("the time zone %q is not on every machine", name), "write " + rest
+			return nil, fmt.Sprintf("the time zone %q is not available on every machine", name), "write " + rest
 		}
 	}
 	for known := range strings.Lines(zoneList) {

@@ -51,7 +51,7 @@ func utc(s string) time.Time {
 }
 
 // Invented time zones whose clocks jump by an hour and by five minutes.
-func TestHomeMadeZones(t *testing.T) {
+func TestInventedTimeZones(t *testing.T) {
 	change0 := utc("2026-11-29 13:11")
 	gap := homeMade(t, "Test/Gap", time.Hour, change{change0, 2 * time.Hour})
 	back := homeMade(t, "Test/Back", 2*time.Hour, change{change0, 2*time.Hour - 5*time.Minute})

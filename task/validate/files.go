@@ -35,13 +35,13 @@ func (c *checker) files(field string, files []task.File) {
 		case bad != "":
 			say(bad)
 		case f.Mode > 0o777:
-			say(fmt.Sprintf("has mode 0%o", f.Mode))
+			say(fmt.Sprintf("has the invalid file mode 0%o", f.Mode))
 		case f.Size < 0 || f.Size > task.MaxFileSize || f.Size > 0 && len(f.Data) > 0 || f.Sum != "" && !f.Sum.Valid():
 			say("has an invalid size or SHA-256")
 		case i > 0 && files[i-1].Name >= f.Name:
 			c.fault(field+" are not sorted, or one appears twice", "", field)
 		case i > 0 && strings.HasPrefix(f.Name, files[i-1].Name+"/"):
-			say("makes " + names.Quote(files[i-1].Name) + " a file and a directory")
+			say("makes " + names.Quote(files[i-1].Name) + " both a file and a directory")
 		}
 	}
 }
@@ -61,14 +61,14 @@ func (c *checker) travel(spec *task.Spec, i int) {
 	if s.Workdir == "" {
 		return
 	}
-	const hint = `a stage with workdir works in that folder, and no file travels; for a private directory write workdir: ""`
+	const hint = `a stage with workdir works in that folder, and no files are transferred; for a private directory write workdir: ""`
 	switch {
 	case len(s.Results) > 0:
 		c.fault("results and workdir cannot be used together", hint, "results", "workdir")
 	case s.FilesFrom != "" || s.ItemsTravel():
 		c.fault("a stage with workdir cannot get the results of another stage", hint, "files.from", "shards.from", "workdir")
 	case spec.Travels(s):
-		c.fault(fmt.Sprintf("files can have %d KiB in all if they are written into a workdir", task.MaxFilesBytes>>10), "put larger ones into that folder, or remove workdir", "files", "workdir")
+		c.fault(fmt.Sprintf("files that are sent into a workdir can have at most %d KiB in total", task.MaxFilesBytes>>10), "copy larger files into the workdir yourself, or remove workdir", "files", "workdir")
 	}
 }
 
@@ -81,7 +81,7 @@ var resultVars = []string{"LANJOBS_SHARD", "LANJOBS_ITEM", "LANJOBS_ITEM_NAME", 
 
 func (c *checker) results(s *task.StageSpec) {
 	if len(s.Results) > maxPatterns || len(s.Results) > 0 && s.Shards > task.MaxFiles {
-		c.fault(fmt.Sprintf("a stage with results can have %d patterns and %d shards", maxPatterns, task.MaxFiles), "", "results")
+		c.fault(fmt.Sprintf("a stage with results can have at most %d patterns and %d shards", maxPatterns, task.MaxFiles), "", "results")
 		return
 	}
 	for i, pattern := range s.Results {
@@ -98,7 +98,7 @@ func (c *checker) results(s *task.StageSpec) {
 			say("has an unknown variable", "write *, or one of ${"+strings.Join(resultVars, "}, ${")+"}")
 		case (s.Shards > 1 || s.Broadcast) && len(vars) == 0 && !strings.ContainsAny(pattern, "*?["):
 			ext := path.Ext(pattern)
-			say("would be the name of a result of every shard", "write "+strings.TrimSuffix(pattern, ext)+"-${LANJOBS_SHARD}"+ext)
+			say("would give the results of all shards the same name", "write "+strings.TrimSuffix(pattern, ext)+"-${LANJOBS_SHARD}"+ext)
 		}
 	}
 }

@@ -28,7 +28,7 @@ func (c *checker) shards(s *task.StageSpec) {
 		c.between("shards", s.Shards, 1, task.MaxShards)
 	}
 	if n := len(s.Items); n > 0 && n != s.Shards {
-		c.fault(fmt.Sprintf("%d shards with %d items", s.Shards, n), "", "shards")
+		c.fault(fmt.Sprintf("the stage has %d shards but %d items", s.Shards, n), "", "shards")
 	}
 	for i, v := range s.Items {
 		c.argument("shards.items", i, v)
@@ -61,10 +61,10 @@ func (c *checker) span(s *task.StageSpec) {
 	case r.Size < 1 || r.Size > task.MaxRange:
 		c.fault(fmt.Sprintf("shards.size %d is not at least 1", r.Size), "", "shards.size")
 	case n > task.MaxShards:
-		c.fault(fmt.Sprintf("shards.size %d makes %d shards of the range, more than %d", r.Size, n, task.MaxShards),
+		c.fault(fmt.Sprintf("shards.size %d divides the range into %d shards, but the limit is %d", r.Size, n, task.MaxShards),
 			fmt.Sprintf("write size: %d or more", (r.End-r.Start-1)/task.MaxShards+1), "shards.size", "shards.range")
 	case n != int64(s.Shards):
-		c.fault(fmt.Sprintf("%d shards with a range of %d pieces", s.Shards, n), "", "shards")
+		c.fault(fmt.Sprintf("the stage has %d shards, but its range has %d pieces", s.Shards, n), "", "shards")
 	}
 }
 
@@ -73,10 +73,10 @@ func (c *checker) weights(s *task.StageSpec, open bool) {
 	case n == 0:
 		return
 	case open:
-		c.fault("shards.weights need shards whose number is known at submit", "let the earlier stage write the biggest first: shards are granted in order", "shards.weights")
+		c.fault("shards.weights can be used only if the number of shards is known at submit", "let the earlier stage list the largest items first, because shards start in order", "shards.weights")
 		return
 	case n != s.Shards:
-		c.fault(fmt.Sprintf("%d shards with %d weights", s.Shards, n), "one weight for each shard, in order", "shards.weights", "shards")
+		c.fault(fmt.Sprintf("the stage has %d shards but %d weights", s.Shards, n), "give one weight for each shard, in order", "shards.weights", "shards")
 	}
 	for i, w := range s.Weights {
 		if w < 1 || w > task.MaxWeight {
@@ -92,7 +92,7 @@ func (c *checker) from(stages []task.StageSpec, i int) {
 	switch stage, output, dot := strings.Cut(from, "."); {
 	case from == "":
 	case stage == "" || dot && !names.ValidOutput(output):
-		c.fault(fmt.Sprintf("shards.from %s is not stage.output", names.Quote(from)), "as in shards: {from: init.parts}, for the output parts of the stage init", "shards.from")
+		c.fault(fmt.Sprintf("shards.from %s does not have the form STAGE or STAGE.OUTPUT", names.Quote(from)), "as in shards: {from: init.parts}, for the output parts of the stage init", "shards.from")
 	default:
 		c.earlier(stages, i, "shards.from", from, stage)
 	}
@@ -104,17 +104,17 @@ func (c *checker) earlier(stages []task.StageSpec, i int, field, value, stage st
 	what := field + " " + names.Quote(value)
 	switch index := slices.IndexFunc(stages, func(s task.StageSpec) bool { return s.Name == stage }); {
 	case index == i:
-		c.fault(what+" names this stage itself", "name an earlier one", field)
+		c.fault(what+" names this stage itself", "name an earlier stage", field)
 	case index < 0:
 		c.fault(fmt.Sprintf("%s: there is no stage %s", what, names.Quote(stage)), names.DidYouMean(stageNames(stages), stage), field)
 	case !comesBefore(stages, index, i):
 		hint := fmt.Sprintf("add needs: [%s]", stage)
 		if comesBefore(stages, i, index) {
-			hint = "it comes after this one"
+			hint = "that stage runs after this one"
 		}
 		c.fault(fmt.Sprintf("%s: the stage %s may still be running when this one starts", what, names.Quote(stage)), hint, field, "needs")
 	case value == stage && len(stages[index].Results) == 0:
-		c.fault(what+": that stage leaves no results", `add results: ["out/*"] to that stage. To make a shard for each line of a named output instead, write shards: {from: `+stage+".NAME}", field)
+		c.fault(what+": that stage declares no results", `add results: ["out/*"] to that stage. To make a shard for each line of a named output instead, write shards: {from: `+stage+".NAME}", field)
 	}
 }
 

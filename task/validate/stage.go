@@ -142,7 +142,7 @@ func BadMachineVariable(name, value string) string {
 
 // path checks a path on the machine that runs the job. It must be absolute or begin with a variable.
 func (c *checker) path(what, v, field string) {
-	hint := "write the full path; ~ and relative ones mean something else on each machine"
+	hint := "write the full path; ~ and relative paths differ from machine to machine"
 	switch bad := names.Unfit(v); {
 	case bad != "":
 		c.fault(what+" "+bad, "", field)
@@ -205,7 +205,7 @@ func (c *checker) exitCodes(rules task.ExitCodes) {
 		at := "exit_codes." + name
 		switch {
 		case !slices.Contains(task.ExitMeanings, r.Means):
-			c.fault(fmt.Sprintf("exit_codes: %s is %s", name, names.Quote(string(r.Means))), "use ok, retry, elsewhere, later or fail", at)
+			c.fault(fmt.Sprintf("exit_codes: %s has the unknown meaning %s", name, names.Quote(string(r.Means))), "use ok, retry, elsewhere, later or fail", at)
 		case r.From < 0 || r.To < r.From || r.To > maxExitCode:
 			c.fault(fmt.Sprintf("exit_codes: %s is neither an exit code nor a range of them", name), "", at)
 		case i > 0 && r.From <= rules[i-1].To:
@@ -235,7 +235,7 @@ func (c *checker) graph(stages []task.StageSpec) {
 	visit = func(i int) {
 		if n := len(stages[i].Needs); n > task.MaxStages {
 			c.stage, state[i] = i, done
-			c.fault(fmt.Sprintf("%d needs, more than %d", n, task.MaxStages), "", "needs")
+			c.fault(fmt.Sprintf("needs lists %d stages, but the limit is %d", n, task.MaxStages), "", "needs")
 			return
 		}
 		state[i] = open
@@ -250,7 +250,7 @@ func (c *checker) graph(stages []task.StageSpec) {
 			case slices.Contains(stages[i].Needs[:n], need):
 				c.fault(fmt.Sprintf("needs %s twice", names.Quote(need)), "", field)
 			case state[j] == open:
-				c.fault("a cycle: "+cycle(stages, path[slices.Index(path, j):]), "one of them must not need the next", field)
+				c.fault("stages need each other in a cycle: "+cycle(stages, path[slices.Index(path, j):]), "remove one of these dependencies from needs", field)
 			case state[j] == fresh:
 				visit(j)
 			}

@@ -1,6 +1,6 @@
 // Package validate has the rules for every job, wherever it comes from: a job file, another member or a client.
 //
-// A member validates each job before proposing it to the ledger. An invalid entry could otherwise crash every member, also after a restart.
+// A member validates each job before proposing it to Raft. An invalid job in the Raft log could crash every member at every start.
 package validate
 
 import (
@@ -169,21 +169,21 @@ func (c *checker) job(spec *task.Spec) {
 
 func (c *checker) size(spec *task.Spec) {
 	if bad := names.Unfit(spec.Source); bad != "" {
-		c.fault("the source "+bad, "", "source")
+		c.fault("the job file "+bad, "", "source")
 	}
 	if len(spec.Source) > task.MaxJobFileBytes {
-		c.fault(fmt.Sprintf("the source is larger than %d KiB", task.MaxJobFileBytes>>10), "", "source")
+		c.fault(fmt.Sprintf("the job file is larger than %d KiB", task.MaxJobFileBytes>>10), "", "source")
 	}
 	if n := textOf(spec); n > task.MaxSpecBytes { // check before encoding, because inherited lists can make the JSON huge
-		c.fault(fmt.Sprintf("the job has %d KiB of text with its lists, more than %d", n>>10, task.MaxSpecBytes>>10), "fewer or shorter shard items, or less env at the top level", "source")
+		c.fault(fmt.Sprintf("the job has %d KiB of text with its lists, but the limit is %d KiB", n>>10, task.MaxSpecBytes>>10), "use fewer or shorter shard items, or less env at the top level", "source")
 		return
 	}
 	data, err := json.Marshal(spec)
 	if err != nil {
 		c.fault("the job cannot be written as JSON: "+err.Error(), "", "source")
 	} else if len(data) > task.MaxSpecBytes {
-		c.fault(fmt.Sprintf("the job has %d KiB with its lists and files, more than %d", len(data)>>10, task.MaxSpecBytes>>10),
-			"fewer or shorter shard items, or smaller files", "source")
+		c.fault(fmt.Sprintf("the job has %d KiB with its lists and files, but the limit is %d KiB", len(data)>>10, task.MaxSpecBytes>>10),
+			"use fewer or shorter shard items, or smaller files", "source")
 	}
 }
 

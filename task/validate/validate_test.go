@@ -27,7 +27,7 @@ func good(t *testing.T) *task.Spec {
 }
 
 // A client can send invalid job specs that no job file could produce.
-func TestSpecRefusesWhatNoFileCouldSay(t *testing.T) {
+func TestInvalidSpecsFromClientsAreRefused(t *testing.T) {
 	for _, c := range []struct {
 		want   string // part of the error, formatted as "path: message"
 		damage func(s *task.Spec, a, b *task.StageSpec)
@@ -77,7 +77,7 @@ func TestSpecRefusesWhatNoFileCouldSay(t *testing.T) {
 		{"stages[0].shards: ", func(_ *task.Spec, a, _ *task.StageSpec) { a.Shards = 0 }},
 		{"stages[0].shards: ", func(_ *task.Spec, a, _ *task.StageSpec) { a.Shards = math.MaxInt }},
 		{"stages: all stages together", func(_ *task.Spec, a, _ *task.StageSpec) { a.Shards = task.MaxShards }},
-		{`stages[1].shards: stage "b": 3 shards with 2 items`, func(_ *task.Spec, _, b *task.StageSpec) { b.Shards = 3 }},
+		{`stages[1].shards: stage "b": the stage has 3 shards but 2 items`, func(_ *task.Spec, _, b *task.StageSpec) { b.Shards = 3 }},
 		{"stages[1].shards.items[1]: ", func(_ *task.Spec, _, b *task.StageSpec) { b.Items[1] = "\x00" }},
 		{"stages[1].parallelism: ", func(_ *task.Spec, _, b *task.StageSpec) { b.Parallelism = 3 }},
 		{"stages[1].parallelism: ", func(_ *task.Spec, _, b *task.StageSpec) { b.Parallelism = -1 }},

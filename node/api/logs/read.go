@@ -77,7 +77,7 @@ func Find(v *view.View, j *fsm.Job, stage string, shard, number int) (*Place, er
 	case sh.Tries == 0:
 		return nil, task.NewProblem(task.ErrNotFound, name+" has not run yet.", fmt.Sprintf("Why: lanjobs show %s --why", name))
 	case number > int(sh.Tries):
-		return nil, task.NewProblem(task.ErrNotFound, fmt.Sprintf("%s has had %s so far.", name, task.Count(int(sh.Tries), "attempt")), "")
+		return nil, task.NewProblem(task.ErrNotFound, fmt.Sprintf("there is no such attempt: %s has had %s so far.", name, task.Count(int(sh.Tries), "attempt")), "")
 	case p.attempt.Token == 0:
 		return nil, task.NewProblem(task.ErrNotFound, fmt.Sprintf("the machine that ran attempt %d of %s is no longer recorded.", number, name),
 			fmt.Sprintf("The audit log names the machine: lanjobs events --job %s --kind lease.grant", j.ID))
@@ -190,7 +190,7 @@ func (p *Place) missing() error {
 		kind = task.ErrNotFound
 	}
 	if p.attempt.Tail != "" {
-		hint = "The last lines of the output are in the ledger: lanjobs show " + string(p.job) + " --attempts"
+		hint = "The cluster has kept the last lines of the output: lanjobs show " + string(p.job) + " --attempts"
 	}
 	return &Error{task.NewProblem(kind, p.host.name+p.host.away+", and no other machine has a copy of this output.", hint), p.attempt.Tail}
 }

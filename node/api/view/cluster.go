@@ -141,7 +141,7 @@ func (v *View) levels(out *task.ClusterView) {
 		}
 	}
 	slices.Sort(out.HeldBackBy)
-	out.LevelSentence = fmt.Sprintf("An upgrade is not complete: the cluster works at level %d. Features of level %d wait for %s. See: lanjobs help upgrade", out.Level, highest, strings.Join(out.HeldBackBy, ", "))
+	out.LevelSentence = fmt.Sprintf("An upgrade is not complete: the cluster works at level %d. Features of level %d need an upgrade of %s. See: lanjobs help upgrade", out.Level, highest, strings.Join(out.HeldBackBy, ", "))
 }
 
 // DiskNotices returns a notice for each machine whose disk cannot store anything. It skips the member that the client is

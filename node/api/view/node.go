@@ -102,7 +102,7 @@ func (v *View) nodeNote(n *fsm.Node) string {
 	case n.Draining:
 		return v.drainNote(n, held)
 	case v.members[n.Info.ID].Away > 0: // the machine has stopped answering, but is not yet marked offline in the ledger
-		return fmt.Sprintf("no answer for %s: silent after %s", duration.Long(v.members[n.Info.ID].Away.Seconds()), duration.Long(plan.RegistrationTTL.Seconds()))
+		return fmt.Sprintf("no answer for %s; counts as silent after %s", duration.Long(v.members[n.Info.ID].Away.Seconds()), duration.Long(plan.RegistrationTTL.Seconds()))
 	case strings.HasPrefix(n.Reason, task.ReasonSlept) && v.Ago(n.Since) < sleptShown:
 		return n.Reason
 	}

@@ -18,7 +18,7 @@ func (s *Source) NoLeader() (p *task.Problem) {
 	e := voters(s.Members(), s.Self, st.Silence)
 	s.Ledger.Read(func(state *fsm.State) {
 		if st.Leads || st.Leader != "" && st.Leader != s.Self {
-			p = task.NewProblem(task.ErrNoLeader, state.Nodes.NameOf(st.LeaderFor(s.Self))+" leads, but has not answered in time.", "Try again in a few seconds; repeating is safe.")
+			p = task.NewProblem(task.ErrNoLeader, state.Nodes.NameOf(st.LeaderFor(s.Self))+" is the leader, but has not answered in time.", "Try again in a few seconds; repeating is safe.")
 			return
 		}
 		var longest task.Millis
@@ -100,12 +100,12 @@ func (e *voterState) sentence(s *fsm.State) string {
 	case e.voters == 1 && e.lost():
 		return "the cluster cannot take changes: its only voter does not answer (" + e.missing(s) + ")"
 	case e.stuck():
-		return fmt.Sprintf("nobody has led for %s, although %d of %s answer", duration.Long(e.silence.Seconds()), e.answering, task.Count(e.voters, "voter"))
+		return fmt.Sprintf("there has been no leader for %s, although %d of %s answer", duration.Long(e.silence.Seconds()), e.answering, task.Count(e.voters, "voter"))
 	case !e.lost():
 		if e.silence < electionTime {
-			return fmt.Sprintf("nobody leads at the moment, although %d of %s answer: a leader is being chosen", e.answering, task.Count(e.voters, "voter"))
+			return fmt.Sprintf("there is no leader at the moment, although %d of %s answer: a leader is being chosen", e.answering, task.Count(e.voters, "voter"))
 		}
-		return fmt.Sprintf("this machine has heard of no leader for %s, when %d of %s answered: its own network may be cut, or a leader is being chosen",
+		return fmt.Sprintf("this machine has heard of no leader for %s (before that, %d of %s answered): its own network may be down, or a leader is being chosen",
 			duration.Long(e.silence.Seconds()), e.answering, task.Count(e.voters, "voter"))
 	}
 	verb := "answer"
@@ -129,15 +129,15 @@ func (e *voterState) advice(longest task.Millis) string {
 	}
 	switch missing := e.needed() - e.answering; {
 	case e.voters == 1:
-		text += "Wake it, then give the vote to the machine that is on most: lanjobs node promote NODE. Lost for good"
+		text += "Wake it, then give the vote to the machine that is switched on most of the time: lanjobs node promote NODE. If it is lost for good"
 	case len(e.away) == 1:
-		text += "Wake it. Lost for good"
+		text += "Wake it. If it is lost for good"
 	case missing == 1 && len(e.away) == 2:
-		text += "Wake one of the two. Both lost for good"
+		text += "Wake one of the two. If both are lost for good"
 	case missing == 1:
-		text += "Wake one of them. All lost for good"
+		text += "Wake one of them. If all are lost for good"
 	default:
-		text += fmt.Sprintf("Wake %d of them. Lost for good", missing)
+		text += fmt.Sprintf("Wake %d of them. If they are lost for good", missing)
 	}
 	return text + ": lanjobs help lost-quorum, then lanjobs recover"
 }
