@@ -41,7 +41,7 @@ type applicant struct {
 	changed bell.Bell // wakes the applicant's waiting requests
 }
 
-// open reports whether the applicant has been neither approved nor refused yet.
+// open reports whether a pairing request has been neither approved nor refused yet.
 func (a *applicant) open() bool {
 	return a.state != join.PairApproved && a.state != join.PairRefused
 }

@@ -23,7 +23,7 @@ import (
 const (
 	maxApplicants        = 8
 	maxApplicantsPerHost = 4
-	// applicantSilence is how long an applicant may send no request before it is dropped.
+	// applicantSilence is how long a machine that waits for approval may go without polling before it is dropped.
 	applicantSilence = 20 * time.Second
 	// challengeWait is how long waiting machines may take to prove that they have a typed code. It is shorter than the API's timeout for
 	// forwarded requests.
@@ -249,7 +249,7 @@ func (d *Desk) views() []transport.PairingView {
 	return out
 }
 
-// oldestFirst returns all applicants, the oldest first.
+// oldestFirst returns all machines and people that have asked for pairing, the oldest request first.
 func (d *Desk) oldestFirst() []*applicant {
 	return slices.SortedFunc(maps.Values(d.waiting), func(a, b *applicant) int {
 		return cmp.Or(cmp.Compare(a.since, b.since), cmp.Compare(a.request.ID, b.request.ID))

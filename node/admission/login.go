@@ -80,7 +80,7 @@ func (a *Admission) tokenRole(secret string) (role fsm.Role, known bool) {
 // so that any leader can check who uses it.
 const (
 	pairTokenPrefix = "p"
-	pairTokenChars  = 32 // characters of the hash in a token's id
+	pairTokenChars  = 32 // number of hash characters in the id of a pairing token
 )
 
 // pairTokenID returns the id of a token created by pairing. node is "" for a person.

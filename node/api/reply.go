@@ -88,7 +88,7 @@ func problemReply(err error) *reply {
 	if errors.Is(err, context.Canceled) {
 		status = 499 // the client has disconnected; only the metrics see this status
 	}
-	r, _ := jsonReply(status, content) // encoding a problem cannot fail
+	r, _ := jsonReply(status, content) // encoding a task.Problem cannot fail
 	r.header["Content-Type"] = typeProblem
 	if p.Retryable || status == http.StatusTooManyRequests {
 		r.header["Retry-After"] = "1"

@@ -59,7 +59,7 @@ func (d *Door) mac(parts ...string) string {
 	return base64.RawURLEncoding.EncodeToString(m.Sum(nil))
 }
 
-// open verifies the signature and expiry of a ticket or cookie, and returns its nonce.
+// open verifies the signature and expiry of a login ticket or cookie, and returns its nonce.
 func (d *Door) open(what, signed string) (nonce string, ok bool) {
 	nonce, rest, _ := strings.Cut(signed, ".")
 	end, mac, _ := strings.Cut(rest, ".")

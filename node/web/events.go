@@ -71,7 +71,7 @@ var sentences = map[task.EventKind]string{
 	task.EventNodeJoin: "NODE was let in", task.EventNodeRegister: "NODE started", task.EventNodeOffline: "NODE stopped answering", task.EventNodeOnline: "NODE is back",
 	task.EventNodeDrain: "NODE gets no new work", task.EventNodeResume: "NODE gets work again", task.EventNodeLeave: "NODE left the cluster", task.EventNodeSleep: "NODE went to sleep",
 	task.EventNodeUnstable: "NODE crashed too often and gets no new work", task.EventNodeClear: "NODE gets work again after its crashes",
-	task.EventNodeRole: "The role of NODE was set to TO", task.EventNodeRemove: "NODE was removed",
+	task.EventNodeRole: "A role change was requested for NODE: TO", task.EventNodeRemove: "NODE was removed",
 	task.EventTokenCreate: "The token REASON was created", task.EventTokenUse: "The token REASON was used", task.EventTokenRemove: "The token REASON was revoked",
 	task.EventClientAdmit: "Access was given to REASON", task.EventClientRemove: "Access for REASON was revoked",
 	task.EventJobSubmit: "The job was submitted", task.EventJobState: "The job STATE", task.EventJobCancel: "The job is being cancelled", task.EventJobRetry: "Failed work runs again",
@@ -107,7 +107,7 @@ func say(e task.Event) string {
 	}
 	said := strings.NewReplacer("NODE", cmp.Or(e.NodeName, string(e.Node), "A machine"), "SHARDS", shards, "STAGE", e.Stage, "STATE", cmp.Or(stateVerbs[e.To], e.To), "FROM", e.From, "TO", e.To,
 		"REASON", e.Reason, "SEQ", strconv.FormatUint(e.Seq, 10), "JOB", e.JobName).Replace(text)
-	if e.Reason != "" && !strings.Contains(text, "REASON") && e.Kind != task.EventLeaseRefuse { // for a refused message, the reason only repeats the text
+	if e.Reason != "" && !strings.Contains(text, "REASON") && e.Kind != task.EventLeaseRefuse { // the reason for a refused late message adds nothing to the sentence
 		said += ": " + e.Reason
 	}
 	if e.By != "" {

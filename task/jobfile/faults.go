@@ -33,7 +33,7 @@ type faults struct {
 }
 
 func (f *faults) fault(p place, path, message, suggestion string) {
-	// Report an error only once if two stages use the same text through an alias.
+	// Report an error only once if two stages use the same text through a YAML alias.
 	id := fmt.Sprint(p.line, p.column, message)
 	switch {
 	case f.seen[id]:

@@ -40,7 +40,7 @@ func (l *loader) pairs(s *scope, k *key, n *yaml.Node, field string) any {
 			l.faultAt(e.value, item, fmt.Sprintf("%s %s takes one text, not a list or map", field, names.Quote(e.name)), "put it in quotes if these characters are part of the text")
 			continue
 		}
-		// A key of the job that is indented too far would silently become a variable.
+		// A job setting that is indented too far would silently become an environment variable.
 		if slipped := find(schema, e.name); slipped != nil && slipped.in == inWork && slipped.instead == "" && k.name == "env" && deref(e.key).Style == 0 {
 			l.faultAt(e.key, item, fmt.Sprintf("%q is a job setting, but is indented as a variable in env", e.name),
 				fmt.Sprintf("indent it like env, or write %q with the quotes if a variable of that name is meant", e.name))
@@ -108,7 +108,7 @@ func (l *loader) shards(s *scope, k *key, n, v *yaml.Node) {
 		sub := find(k.sub, e.name)
 		switch {
 		case sub == nil || sub.instead != "":
-			found = true // walk has already reported the unknown key
+			found = true // the unknown key was already reported while parsing
 		case e.name == "size" || e.name == "weights":
 			beside = sub
 		case first != "":
@@ -186,7 +186,7 @@ func (l *loader) rangeOf(s *scope, st *task.StageSpec) {
 	switch {
 	case ok && sized:
 		r.Size = size
-		st.Range, st.Shards = &r, int(min(r.Shards(), task.MaxShards+1)) // package validate reports more than MaxShards
+		st.Range, st.Shards = &r, int(min(r.Shards(), task.MaxShards+1)) // package validate refuses a count above MaxShards
 	case ok && l.places[path] == nil && !l.blamed(join(s.path, "shards")):
 		l.refuse(join(s.path, "shards.range"), "shards.range needs shards.size", fmt.Sprintf("add the size of one piece: {range: %d-%d, size: %d}", r.Start, r.End-1, (r.End-r.Start+99)/100))
 	case sized && s.values["shards.range"] == nil && !l.blamed(join(s.path, "shards")):

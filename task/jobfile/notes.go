@@ -105,7 +105,7 @@ func unsentProgram(spec *task.Spec, st *task.StageSpec) string {
 
 var localProgram = lazy(`^\./([\w./-]+)([\s;]|$)`)
 
-// brokenDrive reports whether a text begins with a drive whose backslash YAML has read as an escape, as in "C:\temp".
+// brokenDrive reports whether a text is a Windows path whose first backslash YAML has read as an escape, as in "C:\temp".
 func brokenDrive(text string) bool {
 	return len(text) > 3 && unicode.IsLetter(rune(text[0])) && text[1] == ':' && text[2] < ' '
 }
@@ -117,7 +117,7 @@ func lazy(expr string) func() *regexp.Regexp {
 	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(expr) })
 }
 
-// headings are words that are common as column headings.
+// headings are words that often appear in the header line of a table.
 var headings = []string{"address", "customer", "customers", "date", "email", "file", "filename", "files", "host", "hostname", "id", "ids", "invoice", "ip", "item", "items",
 	"key", "name", "names", "number", "path", "title", "url", "urls", "user", "username", "users"}
 
@@ -221,10 +221,10 @@ func unguardedPipe(st *task.StageSpec) int {
 
 var (
 	quoted = lazy(`'[^']*'|"(?:[^"\\]|\\.)*"|\\.|(?:^|\s)#.*`)
-	// piped finds the program before each pipe. It must not match the | in || and between the patterns of case.
+	// piped matches the program before each pipe in a shell script. It must not match ||, or the | between the patterns of a case.
 	piped = lazy(`(?:^|[;&|({])\s*(?:(?:then|do|else|if|while|!)\s+)*(?:\w+=\S*\s+)*([\w./-]+)(?:\s[^;&|(){}]*)?\|(?:$|[^|&][^()|;&]*(?:$|[(|;&]))`)
-	// pipedGroup finds (…), {…} and loops before a pipe.
+	// pipedGroup matches (…), {…} and loops before a pipe in a shell script.
 	pipedGroup = lazy(`(?:(?:^|[;&])\s*\(.*\)|(?:^|;)\s*(?:[)}]|done))\s*\|(?:$|[^|])`)
-	// harmless are programs whose failure before a pipe hardly matters.
+	// harmless lists programs whose failure in a shell pipeline is not worth a warning.
 	harmless = []string{"lanjobs", "echo", "printf", "yes", "seq", "true", "cat", "ls", "find", "grep", "sed", "awk", "sort", "uniq", "head", "tail", "tr", "cut", "wc", "jq"}
 )

@@ -199,7 +199,7 @@ var schema = []key{
 		doc: "run on success or failure of the needed stages, or always; the last two also run after a cancel or deadline, for up to 1h", like: "when: always", also: []string{"if", "condition", "trigger_rule"}},
 }
 
-// elsewhere maps keys of other schedulers that lanjobs does not have to advice on what to write instead.
+// elsewhere has advice for each key that other schedulers have and lanjobs lacks.
 var elsewhere = map[string]string{
 	"nice":           "jobs already run at low CPU priority; priority is the order in the queue",
 	"volumes":        "lanjobs mounts nothing; placement.paths selects the machines that have a directory",

@@ -58,7 +58,7 @@ func needMachineVars(st *task.StageSpec) {
 		st.Paths = append(st.Paths, dir)
 	}
 	texts := st.EnvFiles
-	if len(texts) == 0 { // env files may define any variable, so a stage with env files requires only those in their paths
+	if len(texts) == 0 { // env files may define any variable, so if there are some, check only the variables in their paths
 		texts = append(slices.Clone(st.Paths), st.Workdir)
 		for _, arg := range st.Command {
 			// Ignore a ${…} that is in lower case or follows a space. It is usually a script's own variable, as in sh -c 'echo

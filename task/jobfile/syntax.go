@@ -69,7 +69,7 @@ func (p parser) tree(data []byte) *yaml.Node {
 	return doc.Content[0]
 }
 
-// readable reports characters that the YAML library would refuse without saying where they are.
+// readable records an error for characters that YAML forbids. The YAML library would refuse them without giving their position.
 func (p parser) readable(data []byte) bool {
 	line, column := 1, 1
 	for rest := data; len(rest) > 0; column++ {
@@ -94,7 +94,7 @@ func (p parser) readable(data []byte) bool {
 	return true
 }
 
-// splitLines splits at all line ends of YAML 1.1, as the library does.
+// splitLines splits text at every kind of line break in YAML 1.1, as the YAML library does.
 func splitLines(s string) []string {
 	s = strings.NewReplacer("\r\n", "\n", "\r", "\n", "\u0085", "\n", "\u2028", "\n", "\u2029", "\n").Replace(s)
 	return strings.Split(s, "\n")

@@ -176,7 +176,7 @@ func placeOf(n *yaml.Node, lines []string) place {
 		case yaml.DoubleQuotedStyle, yaml.SingleQuotedStyle:
 			p.width = quotedWidth(rest)
 		default:
-			// Underline from any anchor or tag to the end of the value, but not beyond the first line.
+			// Underline from the value's YAML anchor or tag, if any, to its end, but not beyond the first line.
 			value, _, _ := strings.Cut(n.Value, "\n")
 			end := max(strings.Index(rest, value), 0) + len(value)
 			p.width = max(utf8.RuneCountInString(strings.TrimRight(rest[:min(end, len(rest))], " ")), 1)

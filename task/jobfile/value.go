@@ -138,7 +138,7 @@ func (l *loader) text(n, v *yaml.Node, path, field string) any {
 	return v.Value
 }
 
-// empty reports whether a key has no value.
+// empty reports whether a YAML key has no value.
 func empty(v *yaml.Node) bool { return isNull(v) && v.Value == "" }
 
 func like(k *key) string {

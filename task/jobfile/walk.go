@@ -12,7 +12,7 @@ import (
 	"lanjobs/task/names"
 )
 
-// scope has the values of one part of the file: the top level or a stage.
+// scope has the values of one part of a job file: the top level or a stage.
 type scope struct {
 	path   string         // for example "stages[1]"; empty for the top level
 	name   string         // the name of the stage

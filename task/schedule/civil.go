@@ -94,7 +94,7 @@ func (c *cron) fitsDay(day int64, dom int) bool {
 	return inMonth && inWeek
 }
 
-// inDay returns the first matching minute of a day from m on, or -1.
+// inDay returns the first minute of the day, at or after m, that matches the cron expression, or -1.
 func (c *cron) inDay(m int) int {
 	hour := m / 60
 	if c.hour>>hour&1 != 0 {
@@ -108,7 +108,7 @@ func (c *cron) inDay(m int) int {
 	return -1
 }
 
-// inDayBack returns the last matching minute of a day up to m, or -1.
+// inDayBack returns the last minute of the day, at or before m, that matches the cron expression, or -1.
 func (c *cron) inDayBack(m int) int {
 	hour := m / 60
 	if c.hour>>hour&1 != 0 {

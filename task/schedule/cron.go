@@ -76,7 +76,7 @@ func parseCron(text string, say func(message, suggestion string)) cron {
 	return cron{minute: sets[0], hour: sets[1], dom: sets[2], month: sets[3], weekday: sets[4], nth: nth, rhythm: rhythms[0]}
 }
 
-// expandMacro replaces @daily and the like by their fields. It reports syntax of other schedulers, such as TZ= and @reboot, as a fault.
+// expandMacro replaces macros such as @daily by five cron fields. Syntax of other schedulers, such as TZ= and @reboot, is an error.
 func expandMacro(text string, say func(message, suggestion string)) (string, bool) {
 	upper := strings.ToUpper(text)
 	if strings.HasPrefix(upper, "TZ=") || strings.HasPrefix(upper, "CRON_TZ=") {
@@ -207,7 +207,7 @@ func (f *field) item(item string, say func(message, suggestion string)) uint64 {
 			if high == 0 && low > 0 && f.wrap != 0 {
 				high = f.wrap // a range that ends on Sunday, such as fri-sun
 			} else if low == f.wrap && high < low {
-				low = 0 // a range that starts with Sunday as 7, such as 7-2
+				low = 0 // a weekday range that starts with Sunday written as 7, such as 7-2
 			}
 		}
 	}

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// Notes returns warnings about a valid Spec that probably does not mean what its author thinks. here is the time zone of the author if the
-// job file has no timezone, else nil.
+// Notes returns warnings about a valid schedule that probably does not do what its author expects. here is the author's time zone if the
+// job file sets none, and nil otherwise.
 func Notes(spec *Spec, here *time.Location, now time.Time) []string {
 	c := compile(spec)
 	if len(c.faults) > 0 {

@@ -59,7 +59,7 @@ func nextCron(c *cron, zone *time.Location, from int64) (int64, label, bool) {
 	p := periodAt(zone, from)
 	high := label(minTime)
 	if p.hasStart() && p.startsNear(from) {
-		high = reached(zone, p) // local times can repeat only shortly after a change of offset
+		high = reached(zone, p) // local times can repeat only shortly after the UTC offset changes
 	}
 	for limit := from + horizon; ; {
 		if p.hasStart() && p.after(from) && p.first() > high && !c.everyHour() {

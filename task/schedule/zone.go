@@ -60,7 +60,7 @@ func loadZone(name string) (zone *time.Location, message, suggestion string) {
 	return zone, "", ""
 }
 
-// suggestZone guesses a zone from an invalid name in lower case.
+// suggestZone guesses which time zone the user meant by an invalid name, given in lower case.
 func suggestZone(name string) string {
 	if s := suggestOffset(name); s != "" {
 		return s
@@ -89,7 +89,7 @@ func suggestZone(name string) string {
 	return "continent and city, as in  timezone: Europe/Berlin"
 }
 
-// suggestOffset returns a suggestion for +08:00, UTC+8 and the like, or "" for other names.
+// suggestOffset returns a hint for a user who wrote an offset such as +08:00 or UTC+8 as the time zone, and "" for other names.
 func suggestOffset(name string) string {
 	rest := strings.TrimPrefix(strings.TrimPrefix(name, "utc"), "gmt")
 	if rest == "" || rest[0] != '+' && rest[0] != '-' {

@@ -30,7 +30,7 @@ const (
 
 // Fault is a validation error in a job spec.
 type Fault struct {
-	Stage      int      // -1 = the whole job
+	Stage      int      // index of the stage, or -1 for the whole job
 	Fields     []string // the fields that the rule involves, the most likely cause first
 	Message    string
 	Suggestion string

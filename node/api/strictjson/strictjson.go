@@ -40,7 +40,7 @@ func Decode(body []byte, v any) error {
 
 func unreadable(why, hint string) error { return view.Invalid("the body cannot be read: "+why, hint) }
 
-// fieldAt returns the dotted name of the field at a place in the body.
+// fieldAt converts a JSON pointer into a dotted field name for an error message.
 func fieldAt(p jsontext.Pointer) string {
 	return cmp.Or(strings.Join(slices.Collect(p.Tokens()), "."), "the body")
 }

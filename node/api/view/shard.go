@@ -86,7 +86,7 @@ func ShardSize(s *task.ShardView) int {
 func Attempts(s *fsm.State, j *fsm.Job, i, k int) []task.AttemptView {
 	sh := j.Shard(i, k)
 	var out []task.AttemptView
-	recorded := false // whether the history has the newest attempt; it omits a success with exit code 0
+	recorded := false // whether the shard's history has the newest attempt; a success with exit code 0 is not stored there
 	for n := range sh.History() {
 		a := &sh.History()[n]
 		out = append(out, endedAttempt(s, j, i, k, a))

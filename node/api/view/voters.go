@@ -52,7 +52,7 @@ func voters(members []Member, self task.NodeID, silence time.Duration) *voterSta
 	members = slices.DeleteFunc(slices.Clone(members), func(m Member) bool { return m.Role != RoleLeader && m.Role != RoleVoter })
 	e := &voterState{voters: len(members), silence: silence}
 	for _, m := range members {
-		if e.voters == 1 { // the only voter is leader whenever it runs, so time without a leader is time that it was away
+		if e.voters == 1 { // a sole voter leads whenever it runs, so it has been away since the leader was lost
 			m.Away = max(m.Away, silence)
 		}
 		if m.Away == 0 && m.Disk == "" || m.ID == self {
