@@ -162,7 +162,7 @@ func TestInvalidSpecsFromClientsAreRefused(t *testing.T) {
 		{"stages[1].shard_key: ", func(_ *task.Spec, a, b *task.StageSpec) {
 			a.ShardKey, b.ShardKey = "k${LANJOBS_SHARD}", "k${LANJOBS_SHARD}"
 		}},
-		{"more than 4096", func(_ *task.Spec, a, _ *task.StageSpec) {
+		{"the limit is 4096 KiB", func(_ *task.Spec, a, _ *task.StageSpec) {
 			a.Items, a.Shards = []string{}, 50
 			for range 50 {
 				a.Items = append(a.Items, strings.Repeat("i", 100<<10))
