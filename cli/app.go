@@ -44,7 +44,7 @@ func dispatch(ctx context.Context, w *command.World, words []string, do runFunc)
 	root := parser(w, tree(), "lanjobs", strings.Fields(path)[1:], do)
 	app := &urfave.App{
 		Name: root.Name, Flags: root.Flags, Commands: root.Subcommands, Action: root.Action, OnUsageError: root.OnUsageError, HideHelp: true,
-		DisableSliceFlagSeparator: true,                            // a value may have commas
+		DisableSliceFlagSeparator: true,                            // do not split flag values at commas
 		ExitErrHandler:            func(*urfave.Context, error) {}, // keep urfave/cli from exiting the process
 	}
 	return app.RunContext(ctx, append(strings.Fields(path), sorted...))
@@ -79,7 +79,8 @@ func find(words []string) (cmd *command.Command, path string, rest []string) {
 	return cmd, path, append(rest, words...)
 }
 
-// parser converts a command to a urfave/cli command. It converts only the subcommands on the path that names gives, and those below them.
+// parser converts a command to a urfave/cli command. names is the subcommand that the user typed, such as ["node", "drain"].
+// Other branches of the command tree are not converted.
 func parser(w *command.World, cmd *command.Command, path string, names []string, do runFunc) *urfave.Command {
 	p := &urfave.Command{Name: cmd.Name, HideHelp: true}
 	for _, f := range cmd.AllFlags() {

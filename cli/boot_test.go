@@ -15,12 +15,12 @@ var bootless = []string{"lanjobs/fsm", "lanjobs/task/wire", "lanjobs/transport",
 // bootFiles are exceptions that may use the boot clock, because they neither send its readings nor keep them after a restart.
 var bootFiles = []string{"lanjobs/node/observe/history.go"}
 
-// bootTypes are all types that may hold a time of a boot clock. None of them is sent to another machine. record and deadlineNotes are
-// written to disk, for the next agent under the same boot.
+// bootTypes lists all types that may hold a task.Boot time. None is sent to another machine. record and deadlineNotes are written
+// to disk, for a node that restarts without a reboot.
 var bootTypes = map[string][]string{
 	"lanjobs/task":              {"Deadlines"},
 	"lanjobs/task/runner":       {"attempt", "target", "Held", "record", "deadlineNotes"},
-	"lanjobs/task/runner/guard": {"attempt", "stopping", "Message"}, // Message: from the agent to its own guard
+	"lanjobs/task/runner/guard": {"attempt", "stopping", "Message"}, // a Message never leaves its machine
 	"lanjobs/node/worker":       {"attempt", "stopping", "lease", "shortLease", "renewal", "extension", "nextCheck", "gapWatch"},
 }
 
@@ -56,7 +56,7 @@ func mentionsBoot(n ast.Node) (found bool) {
 	return found
 }
 
-// holdsBoot returns the struct types of a file that have a field of such a type.
+// holdsBoot returns the struct types in a file that have a field with a boot clock time or deadline.
 func holdsBoot(f *ast.File) (names []string) {
 	ast.Inspect(f, func(n ast.Node) bool {
 		spec, ok := n.(*ast.TypeSpec)

@@ -71,7 +71,8 @@ func TestProcAgentFrozen(t *testing.T) {
 	}
 }
 
-// resumed checks that the second attempt of a job of steps runs on another node and begins at the last acknowledged checkpoint.
+// resumed checks that the second attempt of a job with the steps script runs on another node and begins at the last acknowledged
+// checkpoint.
 func (l *lab) resumed(job, first string) {
 	l.t.Helper()
 	starts := l.ledger.of(job, "start")

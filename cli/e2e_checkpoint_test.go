@@ -104,7 +104,7 @@ func TestProcStaleSaves(t *testing.T) {
 	l.open("stale")
 	l.ends(l.nodes[0], id, task.JobSucceeded, 40*time.Second)
 	for _, e := range l.ledger.since(thawed, "stale") {
-		// The last save may have been answered right before the freeze. Then the new owner has begun with it.
+		// The last checkpoint may have been accepted just before the freeze. In that case the next attempt started from it.
 		if n, _ := strconv.Atoi(e.note); e.event == "saved" && e.exec == first.exec && n > found {
 			t.Errorf("a save with the old fence was accepted: %+v, the new owner began at %d", e, found)
 		}

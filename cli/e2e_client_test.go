@@ -140,7 +140,7 @@ func TestProcClients(t *testing.T) {
 	viewer.want(0, "logged out", "", "logout")
 	viewer.want(3, "no node is running", "", "status")
 
-	// The member that it talked to dies. Another one answers.
+	// The member that the client used dies, and another member answers.
 	lead.kill(syscall.SIGKILL)
 	l.waitFor(60*time.Second, "the client reaches the others", func() bool {
 		var v task.ClusterView

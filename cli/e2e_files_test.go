@@ -116,8 +116,8 @@ run: |
 	l.ends(a, "inplace", task.JobSucceeded, time.Minute)
 }
 
-// TestProcKilledInATransfer kills sender and receiver at random bytes, while an original goes out and while the result comes home. The
-// task runs once.
+// TestProcKilledInATransfer kills the sender and the receiver at random points in the transfers of an input file and of a result
+// file. The task still runs only once.
 func TestProcKilledInATransfer(t *testing.T) {
 	t.Parallel()
 	const size = 8 << 20

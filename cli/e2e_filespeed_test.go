@@ -38,7 +38,7 @@ func TestFileSpeed(t *testing.T) {
 		compare("10,000 files of 4 KiB", ours, "rsync --fsync", s.at("b", "rsync -r --fsync rsync://10.77.0.1/all/small copy/"))
 	})
 	t.Run("many", func(t *testing.T) {
-		// There is no machine f: ip takes the name of its link, vf, for a keyword.
+		// Skip the name f: its interface would be called vf, which is a keyword of the ip command.
 		s := newSpeedLab(t, "abcdeghijk", "200mbit") // ten machines share the processors and the disk of this one
 		s.randomFile("scene", 128<<20)
 		ours, theirs := s.at("a", "lanjobs run "+s.jobFile("all", "name: all\nfiles: [scene]\nbroadcast: true\nrun: 'true'\n")), time.Duration(0)

@@ -25,7 +25,7 @@ import (
 
 // binary builds the program once for all tests.
 var binary = sync.OnceValues(func() (string, error) {
-	// Guards may still use the binary after the last test. The next run removes it.
+	// Guard processes may still use the binary after the last test, so the next test run deletes it.
 	const prefix = "/tmp/lanjobs-e2e-"
 	old, _ := filepath.Glob(prefix + "*")
 	for _, dir := range old {
@@ -109,7 +109,7 @@ func lastLines(text string, n int) string {
 	return strings.Join(lines[max(len(lines)-n, 0):], "\n")
 }
 
-// ports are below the range for outgoing connections. Each is used once.
+// ports hands out port numbers below the ephemeral range. Each is used once.
 var ports struct {
 	sync.Mutex
 	next int
@@ -293,7 +293,7 @@ func (l *lab) cli(n *member, stdin string, args ...string) (stdout, stderr strin
 	return out.String(), diag.String(), 0
 }
 
-// must is cli for commands that have to succeed.
+// must runs a lanjobs command and fails the test if the command fails.
 func (l *lab) must(n *member, args ...string) string {
 	l.t.Helper()
 	out, diag, code := l.cli(n, "", args...)
@@ -316,11 +316,11 @@ func (l *lab) status(n *member) *task.ClusterView {
 	return v
 }
 
-// patience is the least time that a test waits for a condition. No test may depend on the speed of its machine. If a test shows that
-// something happens soon, its alternative (the end of a lease, a sleeping child) takes longer than this.
+// patience is the minimum timeout of every wait, so that no test depends on the speed of its machine. To show that something
+// happens early, a test makes the slow path (such as the expiry of a lease) take longer than this.
 const patience = 2 * time.Minute
 
-// waitFor waits for a condition outside this process: for limit, but never less than patience.
+// waitFor polls until cond is true. Its timeout is limit or the constant patience, whichever is longer.
 func (l *lab) waitFor(limit time.Duration, what string, cond func() bool) {
 	l.t.Helper()
 	limit = max(limit, patience)

@@ -25,7 +25,7 @@ func (l *lab) state(door *member, name string) task.NodeView {
 	return task.NodeView{}
 }
 
-// counted waits until the cluster knows the current start of a machine, by the number of its registrations.
+// counted waits until a restarted machine has registered with the cluster, by counting its registrations.
 func (l *lab) counted(door *member, name string, starts int) {
 	l.t.Helper()
 	l.waitFor(60*time.Second, name+" has registered again", func() bool {
@@ -51,12 +51,13 @@ func (l *lab) nodeEvents(door *member, name, kind string) []task.Event {
 	}
 }
 
-// untilRegistered waits until a running node has the answer to its registration. A node that is killed earlier reports its crashes again.
+// untilRegistered waits until the leader has confirmed a node's registration. A node that is killed before that reports its
+// crashes twice.
 func (n *member) untilRegistered() {
 	n.lab.t.Helper()
 	n.lab.waitFor(30*time.Second, n.name+" has registered", func() bool {
 		text, _ := os.ReadFile(n.log)
-		return strings.LastIndex(string(text), "msg=registered") > strings.LastIndex(string(text), "resource limits of jobs") // the first line of a start
+		return strings.LastIndex(string(text), "msg=registered") > strings.LastIndex(string(text), "resource limits of jobs") // logged first at each start
 	})
 }
 

@@ -119,7 +119,7 @@ func TestProcIntercepted(t *testing.T) {
 	if out := l.must(a, "token", "ls", "-o", "name"); out != "" {
 		t.Errorf("a token was made: %s", out)
 	}
-	// Through the true member the same machine can join.
+	// Without the man in the middle, the same machine can join.
 	b.kill(15)
 	l.want(a, 0, "✓ b is in.", "approve", "-y", l.asksAgain(b, code, a.peer))
 }

@@ -27,7 +27,8 @@ func (l *lab) file(name, keys, script string) string {
 	return b.String()
 }
 
-// gate is a file that a job's script waits for, so that the test ends it and not a clock.
+// gate returns the path of a file that a job's script waits for. The test ends the job by creating the file, so no timing is
+// involved.
 func (l *lab) gate(name string) string { return filepath.Join(l.dir, "gate-"+name) }
 
 func (l *lab) open(name string) {
@@ -49,14 +50,14 @@ func lease(ttl time.Duration) string {
 	return fmt.Sprintf("lease: {ttl: %s, heartbeat: %dms}", ttl, (ttl / 10).Milliseconds())
 }
 
-// untilGate writes ticks until the gate opens, then succeeds.
+// untilGate is a script that logs "tick" until the test creates the file $GATE, and then succeeds.
 const untilGate = `say start
 while [ ! -e "$GATE" ]; do say tick; sleep 0.1; done
 say end
 `
 
-// steps saves checkpoints 1, 2, 3 … until the gate opens, beginning after the last one of an earlier attempt. A second process writes
-// ticks, since saving waits while the agent or the leader is away.
+// steps is a script that saves checkpoints 1, 2, 3 … until the file $GATE exists. It resumes after an earlier attempt's last
+// checkpoint. A second process logs "tick", because saving blocks while the node or the leader is down.
 const steps = `n=$(cat "$LANJOBS_CHECKPOINT" 2>/dev/null || echo 0)
 say start "$n"
 ( while :; do say tick; sleep 0.05; done ) &
@@ -186,7 +187,7 @@ outer:
 	return out
 }
 
-// starts waits until the ledger has n starts of a job, and returns them.
+// starts waits until the tasks of a job have reported n starts, and returns them.
 func (l *lab) starts(job string, n int, limit time.Duration) []entry {
 	l.t.Helper()
 	l.waitFor(limit, fmt.Sprintf("%d starts of %s", n, job), func() bool { return l.ledger.count(job, "start") >= n })

@@ -40,7 +40,7 @@ type entry struct {
 	note    string
 }
 
-// say is the shell function with which tasks write to the ledger.
+// say is the shell function with which tasks report events to the test.
 const say = `say() { e=$1; shift; echo "$e $LANJOBS_JOB_NAME $LANJOBS_EXECUTION_ID $LANJOBS_FENCE $LANJOBS_SHARD $LANJOBS_ATTEMPT $LANJOBS_NODE $$ $*" > "$LEDGER"; }
 `
 
@@ -100,7 +100,8 @@ func (l *ledger) of(job string, events ...string) []entry {
 
 func (l *ledger) count(job, event string) int { return len(l.of(job, event)) }
 
-// mark writes a line of the test and waits until it has passed the pipe. It separates earlier lines from later ones.
+// mark writes a marker line to the tasks' FIFO and waits until it is read. It returns a position that separates earlier lines
+// from later ones.
 func (l *ledger) mark(t *testing.T) (place int) {
 	t.Helper()
 	l.mu.Lock()
@@ -123,7 +124,7 @@ func (l *ledger) mark(t *testing.T) (place int) {
 	}
 }
 
-// since returns the lines of a job after a mark.
+// since returns the lines that a job's tasks wrote after a position returned by mark.
 func (l *ledger) since(mark int, job string) []entry {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -136,8 +137,8 @@ func (l *ledger) since(mark int, job string) []entry {
 	return out
 }
 
-// soonDead checks that an execution that has outlived its lease is killed soon: it may write only a few more lines after a mark. The test
-// counts lines and no time, since both depend on the speed of the machine.
+// soonDead checks that a task that has outlived its lease is killed soon: it may write only a few lines after position mark.
+// Counting lines instead of seconds makes the check independent of the machine's speed.
 func (l *ledger) soonDead(t *testing.T, mark int, job, exec string) {
 	t.Helper()
 	acts := 0
@@ -151,7 +152,7 @@ func (l *ledger) soonDead(t *testing.T, mark int, job, exec string) {
 	}
 }
 
-// text formats the ledger for a failed test. Of ticks and saves it shows those before a pause.
+// text formats the tasks' lines for the report of a failed test. It omits "tick" and "saved" lines unless a pause follows them.
 func (l *ledger) text() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -77,7 +77,7 @@ func TestProcLoginByCode(t *testing.T) {
 	waiting.ends(0, 30*time.Second)
 	ben.want(0, "", "", "ls")
 
-	// A machine can still join as a machine.
+	// A pairing code also still lets a machine join, but not with a person's role.
 	d := l.add("d", fmt.Sprintf("127.0.0.4:%d", l.port))
 	code = l.asks(d, rest[0].peer, "--worker")
 	l.want(lead, 2, "d is a machine that wants to join: --role admin is for people; use worker or voter.", "approve", "-y", code, "--role", "admin")

@@ -17,7 +17,7 @@ const chatter = `i=0
 while [ ! -e "$GATE" ]; do i=$((i + 1)); echo "line $i of $i" | tee -a "$GATE.printed"; sleep 0.05; done
 `
 
-// copied waits until a machine other than the one in dir has a copy of everything that a job has printed by now, and returns both.
+// copied waits until a second machine has a copy of all output of a job so far. It returns the output and that machine.
 func (l *lab) copied(name string, of *member) (printed string, keeper *member) {
 	l.t.Helper()
 	read := func(path string) string { text, _ := os.ReadFile(path); return string(text) }
@@ -38,7 +38,7 @@ func (l *lab) copied(name string, of *member) (printed string, keeper *member) {
 	return printed, keeper
 }
 
-// The plug of a machine is pulled while it works. What its tasks printed can be read elsewhere.
+// A machine loses power while it works. The output of its tasks can still be read on another machine.
 func TestProcOutputOfAMachineThatIsOff(t *testing.T) {
 	t.Parallel()
 	l := cluster(t)

@@ -75,7 +75,7 @@ func TestNetOneWay(t *testing.T) {
 		name string
 		cut  func(*member)
 	}{{"deaf", w.deafen}, {"mute", w.mute}} {
-		// First one direction of a worker.
+		// First drop a worker's packets in one direction.
 		id := l.submit(l.nodes[0], l.file(c.name, lease(shortLease), steps))
 		on := l.node(l.starts(c.name, 1, 20*time.Second)[0].node)
 		l.waitFor(20*time.Second, "a checkpoint", func() bool { return l.ledger.count(c.name, "saved") >= 3 })
@@ -87,7 +87,7 @@ func TestNetOneWay(t *testing.T) {
 		l.ends(l.nodes[0], id, task.JobSucceeded, 40*time.Second)
 		l.ledger.noOverlap(t, c.name)
 		l.whole(60 * time.Second)
-		// Then one direction of the leader. The others continue without it.
+		// Then drop the leader's packets in one direction. The other nodes continue without it.
 		old := l.leader()
 		other := l.others(old)[i%2]
 		c.cut(old)
@@ -210,7 +210,7 @@ func TestNetSwappedAddresses(t *testing.T) {
 			}
 		}
 	}
-	// Each runs the task that is meant for it.
+	// Each machine runs the task that requires its name.
 	for _, n := range l.nodes {
 		name := "on-" + n.name
 		job := l.submit(l.nodes[2], l.file(name, lease(longLease)+"\nplacement: {require: [node="+n.name+"]}", "say start"))

@@ -115,7 +115,7 @@ func (l *lab) copyOf(n *member, name, listen string, whole bool) *member {
 	l.t.Helper()
 	c := l.add(name, listen)
 	if out, err := exec.Command("cp", "-r", n.dir, c.dir).CombinedOutput(); err != nil {
-		l.t.Logf("cp: %s", out) // sockets do not copy
+		l.t.Logf("cp: %s", out) // cp may fail on sockets, which does not matter
 	}
 	if !whole {
 		return c
@@ -153,7 +153,7 @@ func TestProcCopiedFolder(t *testing.T) {
 	l.open("undisturbed")
 	l.ends(n, id, task.JobSucceeded, 30*time.Second)
 	l.ledger.oneStart(t, "undisturbed", 1)
-	// The original may stop and start at any time.
+	// The node whose folder was copied can still restart.
 	n.kill(syscall.SIGKILL)
 	n.restart()
 	l.readies(n, 3, 60*time.Second)

@@ -41,8 +41,8 @@ func (l *lab) waiting(n *member) (names string, ok bool) {
 	return strings.TrimSpace(out), code == 0
 }
 
-// TestProcPair: three machines join with codes that are typed on different members. On the way there are wrong codes, a refusal and a name
-// that is already taken.
+// TestProcPair: three machines join with pairing codes that are typed on different members. The test also covers wrong codes, a
+// refusal and a name that is already taken.
 func TestProcPair(t *testing.T) {
 	t.Parallel()
 	l := newLab(t)

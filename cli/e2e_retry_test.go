@@ -130,7 +130,7 @@ func TestProcShardsDoneStayDone(t *testing.T) {
 			t.Errorf("shard %d began again with attempt %d, it had succeeded", e.shard, e.attempt)
 		}
 	}
-	// The lost shards may or may not have started there.
+	// A lost attempt may or may not have started before its machine died.
 	if merges != 1 || len(succeeded) != 10 || starts < 10 || starts > 10+lost {
 		t.Errorf("%d starts of 10 shards, %d attempts lost; merge began %d times", starts, lost, merges)
 	}

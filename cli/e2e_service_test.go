@@ -51,7 +51,7 @@ func newHome(t *testing.T) *userHome {
 		}
 	}
 	h.env = append(h.env, "HOME="+filepath.Join(l.dir, "home"), "XDG_RUNTIME_DIR="+run, "PATH="+bin+":"+os.Getenv("PATH"), "LANJOBS_DATA_DIR="+h.n.dir, "NO_COLOR=1")
-	t.Cleanup(func() { // the script's loop would start the node again
+	t.Cleanup(func() { // keep the fake systemctl from restarting the node
 		_ = os.Remove(filepath.Join(run, "fake", "on"))
 	})
 	return h
@@ -102,7 +102,7 @@ func TestProcService(t *testing.T) {
 	h.waitFor(30*time.Second, "it is started again", func() bool { return h.process(&p) && p.PID != first })
 	h.open("carry")
 	h.ends(h.n, id, task.JobSucceeded, 30*time.Second)
-	h.ledger.oneStart(t, "carry", 1) // neither the change to the service nor the crash interrupted it
+	h.ledger.oneStart(t, "carry", 1) // the task survived the service installation and the crash
 
 	before := p.PID
 	h.do(0, "service", "install", "--user") // a second install restarts the service gracefully

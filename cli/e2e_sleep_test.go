@@ -20,7 +20,7 @@ import (
 	"lanjobs/transport/discovery"
 )
 
-// beds gives each node a system bus of its own, with a login manager that announces sleeps.
+// beds gives each node its own D-Bus with a fake logind, through which the test announces that the machine goes to sleep.
 func (l *lab) beds(names ...string) map[string]*logindtest.Bus {
 	l.t.Helper()
 	buses := map[string]*logindtest.Bus{}
@@ -40,7 +40,7 @@ func (l *lab) beds(names ...string) map[string]*logindtest.Bus {
 	return buses
 }
 
-// locks waits until a machine has the expected locks.
+// locks waits until a machine holds the expected sleep inhibitor locks.
 func (l *lab) locks(name string, b *logindtest.Bus, want ...string) {
 	l.t.Helper()
 	l.waitFor(20*time.Second, "locks of "+name+": "+strings.Join(want, ", "), func() bool {
@@ -105,7 +105,7 @@ func TestProcSleep(t *testing.T) {
 	if text, _, _ := l.cli(asked, "", "status"); !strings.Contains(text, "asleep") || !strings.Contains(text, "(since ") {
 		t.Errorf("status:\n%s", text)
 	}
-	l.starts("moves", 2, 20*time.Second) // long before the lease would have ended
+	l.starts("moves", 2, 20*time.Second) // the task moves long before its lease would expire
 	l.resumed("moves", on.name)
 	if err := buses[on.name].PrepareForSleep(false); err != nil {
 		t.Fatal(err)
@@ -148,8 +148,8 @@ func TestProcSleepOfTheLeader(t *testing.T) {
 	l.waitFor(20*time.Second, "it is back", func() bool { return l.nodeView(asked, old.name).State == "ready" })
 }
 
-// TestProcAwakeOverACrash: a killed agent has no lock. The next one takes the lock again for the task that the guard has kept, and releases
-// it with the end of the task.
+// TestProcAwakeOverACrash: a killed node loses its sleep inhibitor lock. After a restart it takes the lock again for the
+// surviving task, and releases it when the task ends.
 func TestProcAwakeOverACrash(t *testing.T) {
 	t.Parallel()
 	l, buses := bedded(t)

@@ -29,7 +29,7 @@ func TestProcTranscode(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// The machine that will be lost hangs in all parts but its first, and the others wait until it is off.
+	// The machine that will lose power encodes one part of the film and then blocks. The other machines wait until it is off.
 	const encode = `ffmpeg -nostdin -v error -i "$LANJOBS_ITEM"`
 	wait := fmt.Sprintf("{ [ $LANJOBS_NODE = %s ] && mkdir %s/first; } || until [ -e %s ]; do sleep 0.1; done; ", lost.name, l.dir, l.gate("off"))
 	id := l.submit(home, strings.NewReplacer(`LENGTH: "12"`, fmt.Sprintf(`LENGTH: "%d"`, seconds), "timeout: 1h", lease(shortLease), encode, wait+encode).Replace(string(source)))

@@ -55,7 +55,8 @@ func TestProcKillTree(t *testing.T) {
 	}
 }
 
-// dead checks that no process of a finished job is left. It returns the place in the ledger after which there may be no line of it.
+// dead checks that no process of a finished job is left. It returns a position in the tasks' log; the job must write no line
+// after it.
 func (l *lab) dead(n *member, job string) (end int) {
 	l.t.Helper()
 	if left := n.tasks(); len(left) > 0 {
@@ -81,7 +82,7 @@ func TestProcLeftoverChild(t *testing.T) {
 		"timed":   {"timeout: 60s", "setsid sleep 300 & echo done; exit 0", task.JobSucceeded, 0},
 	} {
 		id := l.submit(n, l.file(name, lease(longLease)+"\n"+c.keys, c.script))
-		l.ends(n, id, c.want, 30*time.Second) // the leftover child sleeps longer than this waits
+		l.ends(n, id, c.want, 30*time.Second) // times out if the job waits for its sleeping child process
 		if as := l.attempts(n, id); len(as) != 1 || as[0].ExitCode == nil || *as[0].ExitCode != c.code {
 			t.Errorf("%s: attempts %+v, want exit %d", name, as, c.code)
 		}

@@ -92,7 +92,7 @@ func (l *lab) underLoad(nodes []*member, sig syscall.Signal) *workload {
 			w.handed++
 			w.mu.Unlock()
 			out, _, code := l.cli(via, file, "submit", "-", "-q", "--timeout", "60s", "--no-start") // submit must not start a node while the old one is being replaced
-			if code == 0 {                                                                          // acknowledged: from now on it must not be lost
+			if code == 0 {                                                                          // an accepted job must never be lost
 				w.mu.Lock()
 				w.small = append(w.small, strings.TrimSpace(out))
 				w.mu.Unlock()

@@ -56,7 +56,7 @@ func TestProcTaskEnvironment(t *testing.T) {
 	t.Parallel()
 	l := newLab(t)
 	n := l.add("a", fmt.Sprintf("127.0.0.1:%d", l.port))
-	n.wrap = []string{"env", "-i"} // as service managers do
+	n.wrap = []string{"env", "-i"} // start with an empty environment, as under a service manager
 	l.start()
 	id := l.submit(n, "name: env\nrun: |\n  echo \"PATH=$PATH|HOME=$HOME|LANG=$LANG|UMASK=$(umask)|PWD=$(pwd)|DIR=$LANJOBS_DIR\"\n")
 	l.ends(n, id, task.JobSucceeded, 20*time.Second)
@@ -69,7 +69,7 @@ func TestProcTaskEnvironment(t *testing.T) {
 	if !strings.Contains(got["PATH"], "/usr/bin") || got["HOME"] != home || !strings.HasSuffix(got["LANG"], "UTF-8") || strings.TrimLeft(got["UMASK"], "0") != "22" || got["PWD"] != got["DIR"] {
 		t.Errorf("a command finds %q", got)
 	}
-	// Line ends of Windows belong to the file and not to the script.
+	// Windows line endings in a job file must not reach the script.
 	id = l.submit(n, "name: crlf\r\nrun: |\r\n  for i in 1 2; do\r\n    echo \"line $i\"\r\n  done\r\n")
 	l.ends(n, id, task.JobSucceeded, 20*time.Second)
 	if out := l.must(n, "logs", id); out != "line 1\nline 2" {

@@ -80,7 +80,7 @@ func TestProcLostQuorum(t *testing.T) {
 	}
 	l.open("here")
 	l.ends(stay, here, task.JobSucceeded, 30*time.Second)
-	l.starts("there", 2, 60*time.Second) // its machine had the power cut; its lease ran out
+	l.starts("there", 2, 60*time.Second) // restarts after the lease of the powered-off machine expires
 	l.open("there")
 	l.ends(stay, there, task.JobSucceeded, 60*time.Second)
 	l.ledger.noOverlap(t, "there")
@@ -163,7 +163,8 @@ func TestProcOldMembersAllAtOnce(t *testing.T) {
 	l.readies(d, 4, 60*time.Second)
 	l.open("night")
 	l.ends(d, id, task.JobSucceeded, 90*time.Second)
-	// Until a machine learns of the new generation, both may run an attempt. The fences tell them apart, and only the new one counts.
+	// The old and the restored cluster may each run an attempt until they meet. The last attempt must have a fencing token of the
+	// restored one.
 	if starts := l.ledger.of("night", "start"); starts[len(starts)-1].fence>>task.GenerationBits != 2 {
 		t.Errorf("the last attempt has fence %d", starts[len(starts)-1].fence)
 	}
@@ -242,12 +243,12 @@ func TestProcRestore(t *testing.T) {
 		t.Errorf("still let in: %s", out)
 	}
 	l.person("finder").want(4, "", early, "login", d.peer, "--token-file", "-")
-	// One after the other: two of three old voters would elect a leader of the old generation before they find d.
+	// Restart the old voters one at a time. Together they would elect their own leader before they find the restored node d.
 	b.restart()
 	l.waitFor(60*time.Second, "b goes over", func() bool { return b.logged("joining the new generation") })
 	c.restart()
 	l.waitFor(60*time.Second, "b and c are back and vote", func() bool { v := l.status(d); return v.Voters == 3 && v.Health == "healthy" })
-	anna.want(4, "", "", "status", "--timeout", "10s") // she knows the addresses of b and c
+	anna.want(4, "", "", "status", "--timeout", "10s") // anna's old login reaches b and c, and is refused
 	late.restart()
 	l.says(late, 60*time.Second, "before this machine joined")
 	l.starts("night", 2, 90*time.Second)

@@ -19,7 +19,7 @@ import (
 // 8536.
 func zoneFile(at time.Time, change int32) []byte {
 	day := int32(at.Unix() % 86_400)
-	before := 2*3600 - day // so that it is 02:00 there
+	before := 2*3600 - day // the UTC offset at which the local time is 02:00
 	if before < -12*3600 {
 		before += 86_400
 	}

@@ -69,7 +69,7 @@ type fakeJob struct {
 	shards  []task.ShardView
 	logs    map[string]string // by stage/shard/attempt
 	running map[string]bool   // the logs of attempts that still run
-	copied  string            // the notice that a log comes from a copy
+	copied  string            // the notice for a log that is read from another machine's copy
 }
 
 func newFakeAPI(t *testing.T) *fakeAPI {

@@ -135,7 +135,7 @@ func (f *fakeAPI) submitted(spec task.Spec) *task.SubmitReply {
 		Next: &task.OccurrenceView{Name: "x", Local: "Mon 2026-11-30 03:00:00 CET", Due: time.Date(2026, 11, 30, 2, 0, 0, 0, time.UTC)}}
 }
 
-// calendar adds schedules, queues and dead shards to the cluster of home.
+// calendar adds schedules, queues and dead shards to the fake cluster that the function home sets up.
 func calendar(b *bench) {
 	at := func(ago time.Duration) time.Time { return b.w.Clock.Wall().Add(-ago).UTC() }
 	night := time.Date(2026, 11, 30, 2, 0, 0, 0, time.UTC)

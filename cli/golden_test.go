@@ -52,7 +52,7 @@ const saidFile = "testdata/golden/said.txt"
 var saidNow = struct {
 	sync.Mutex
 	sections map[string]string // read from saidFile, or written in this process
-	fresh    map[string]bool   // written in this process
+	fresh    map[string]bool   // the sections that this test run has written
 }{}
 
 // said compares a text with its section of saidFile.

@@ -75,7 +75,7 @@ func rootHelp(b *strings.Builder, root *command.Command) {
 // descriptionColumn is the column at which command descriptions start in the main help. It lets nearly all lines fit into 80 columns.
 const descriptionColumn = 29
 
-// entry writes a command with its description, on two lines if the command is long.
+// entry writes a command and its description to the help text. A long command gets a line of its own.
 func entry(b *strings.Builder, name, text string) {
 	if len([]rune(name)) > descriptionColumn-4 {
 		fmt.Fprintf(b, "  %s\n", name)

@@ -41,7 +41,7 @@ func TestHelpNamesExistingMetrics(t *testing.T) {
 			t.Errorf("%s names %d metrics", name, len(used))
 		}
 		for _, metric := range used {
-			_, whole := exists[metric] // queries need a part of a histogram
+			_, whole := exists[metric] // only docs may name a histogram without a suffix such as _bucket
 			if !exists[metric] && !(whole && strings.HasPrefix(name, "docs/")) {
 				t.Errorf("%s names %s, which does not exist", name, metric)
 			}

@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// law is a row of docs/RULES.md.
+// law is one rule from the table in docs/RULES.md.
 type law struct {
 	name  string
 	tests []lawTest

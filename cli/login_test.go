@@ -27,7 +27,7 @@ import (
 	"lanjobs/transport/join"
 )
 
-// afar is a cluster that a bench can log in to.
+// afar is a fake remote cluster that tests can log in to.
 type afar struct {
 	api  *fakeAPI
 	info identity.ClusterInfo
@@ -82,7 +82,7 @@ func (a *afar) admit(t *testing.T, name string) *identity.Access {
 		Members: []identity.Member{{ID: "n1", Name: "mini-1", Addrs: []string{"10.0.0.1:7420"}}}}
 }
 
-// away returns a bench without a node that can log in to clusters.
+// away returns a simulated machine that has no node and can log in to clusters.
 func away(t *testing.T, clusters ...*afar) *bench {
 	b := newBench(t)
 	b.up = false
@@ -189,10 +189,10 @@ func TestLocalNodeIsPreferredToALogin(t *testing.T) {
 	b.expect(exit.Done, "ls", "--cluster", "home", "-o", "json")
 	b.expect(exit.NotFound, "ls", "--cluster", "attic")
 	b.says()
-	// A login never replaces a node that was named with --data-dir.
+	// With --data-dir, a command does not fall back to a login if that node is down.
 	b.up = false
 	b.expect(exit.NoNode, "status", "--data-dir", filepath.Join(b.w.Input.Dir, "data"))
-	// But it replaces a node that belongs to another user.
+	// The command does fall back to a login if the node belongs to another user.
 	b.denied = true
 	b.expect(exit.Done, "status", "--data-dir", filepath.Join(b.w.Input.Dir, "data"))
 	b.wants("stdout", b.out.String(), "home   healthy")

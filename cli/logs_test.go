@@ -94,7 +94,7 @@ func TestLogsFollowRetry(t *testing.T) {
 				b.api.emit(j, task.Event{Kind: task.EventLeaseGrant, Stage: "main", Shards: "0"})
 				b.api.emit(j, task.Event{Kind: task.EventLeaseGrant, Stage: "main", Shards: "0", Attempt: 2})
 			})
-			time.Sleep(time.Second) // the log comes after the grant
+			time.Sleep(time.Second) // the attempt's log appears some time after its lease
 			b.api.change(func() { j.logs["main/0/2"], j.view.State = "two\n", task.JobSucceeded })
 		}()
 		b.expect(exit.Done, "logs", "-f", "hello")

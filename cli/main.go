@@ -28,7 +28,7 @@ import (
 
 // Main runs one command line and returns its exit code. args[0] is the program.
 func Main(args []string, version string) int {
-	// The guard must outlive the node and handles signals itself, so it skips the setup below.
+	// The guard process, which supervises tasks, skips the setup below: it must outlive the node, so it handles signals itself.
 	if len(args) > 1 && args[1] == "guard" {
 		return runner.GuardMain(args[2:])
 	}

@@ -157,7 +157,7 @@ func (c *benchCluster) healthy() bool {
 	return len(v.Nodes) == 3
 }
 
-// clear gives work to machines again that were killed three times in a row.
+// clear lets machines work again that were marked unstable after three kills in a row.
 func (c *benchCluster) clear() {
 	v, err := c.nodes[0].status()
 	if err != nil {

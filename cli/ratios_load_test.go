@@ -55,7 +55,7 @@ func (b *bench) singleJobs(c *benchCluster, jobs int) float64 {
 	return b.load(n, jobs, 1, 256, func(from int) { b.submit(n, fmt.Sprintf("single-%d", from), spec) })
 }
 
-// manyJobs measures the same with many jobs in each request.
+// manyJobs measures finished one-shard jobs per second, with many jobs in each request.
 func (b *bench) manyJobs(c *benchCluster, jobs int) float64 {
 	const each = 500
 	n, spec := c.leader(), b.spec("name: single\ncommand: [x]\n")

@@ -116,8 +116,8 @@ func (c *benchCluster) cost(n int, f func() float64) (rate float64, perLife stri
 	return rate, fmt.Sprintf("%d µs", ((used() - before) / time.Duration(n)).Microseconds())
 }
 
-// skewed measures a range whose first part has nearly all the work: steps of half a second that need no processor. Only tasks that report a
-// cursor can share it.
+// skewed times a job over a range of numbers whose first part has nearly all the work (sleeps of half a second). The range can be
+// split among machines only if the tasks report their position.
 func (b *bench) skewed(c *benchCluster, split bool) time.Duration {
 	say := `r=$("$CLI" task range); at=${r% *}; end=${r#* }`
 	step := "at=$((at + 1))"

@@ -57,7 +57,8 @@ func (d *disk) rate() float64 {
 	return float64(n) / time.Since(start).Seconds()
 }
 
-// beside returns the rate around a measurement, half of it before and half after, since the speed of a disk may change within a minute.
+// beside runs part and returns the mean of the disk's commit rates before and after it, because a disk's speed may change within
+// a minute.
 func (d *disk) beside(part func()) float64 {
 	before := d.rate()
 	part()

@@ -86,7 +86,8 @@ func TestRatios(t *testing.T) {
 	}
 }
 
-// figure is a row of the table. One of reached, rate and took is set. The last two are compared with bare commits of the same minutes.
+// figure is a row of the benchmark table. One of reached, rate and took is set. rate and took are compared with plain bbolt
+// commits measured at about the same time.
 type figure struct {
 	what, reached, want, by string
 	rate                    float64 // operations per second

@@ -35,6 +35,6 @@ func TestSubmitSaysWhatItReplaces(t *testing.T) {
 	b.expect(exit.Done, "submit", "--yes", "other.yaml")
 	b.w.Input.TTY = false
 	b.api.specs["night"] = task.Spec{Name: "night", Stages: []task.StageSpec{{Name: "main", Run: "echo hello"}}}
-	b.expect(exit.Done, "submit", "other.yaml") // a script cannot answer
+	b.expect(exit.Done, "submit", "other.yaml") // without a terminal, submit asks for no confirmation
 	b.wants("stderr", b.err.String(), "run")
 }

@@ -80,7 +80,7 @@ func (b *bench) account(name string) (*host.Account, error) {
 	return nil, errors.New("unknown user")
 }
 
-// withServices returns a bench with service managers. Their service is its node.
+// withServices returns a simulated machine with fake service managers. Starting the service starts its fake node.
 func withServices(t *testing.T) *bench {
 	b := newBench(t)
 	b.services = &fakeServices{}

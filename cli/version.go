@@ -29,7 +29,7 @@ func versionCommand() *command.Command {
 
 type versionView struct {
 	Version string `json:"version"`
-	Level   int    `json:"level"` // the highest cluster level that this program supports
+	Level   int    `json:"level"` // the highest feature level (version of the cluster's data format) supported
 	OS      string `json:"os"`
 	Arch    string `json:"arch"`
 	Go      string `json:"go"`

@@ -52,7 +52,7 @@ func (s Severity) Rank() int {
 // cluster. Channels and silences choose alerts by it, or by "rule=backlog".
 type Subject string
 
-// Subjects begin with one of these.
+// The prefixes of a Subject.
 const (
 	SubjectNode  = "node="
 	SubjectJob   = "job="
@@ -70,7 +70,7 @@ func (s Subject) Check() error {
 	return fmt.Errorf("%q chooses no alerts: write node=NAME, job=NAME, queue=NAME or rule=NAME", string(s))
 }
 
-// Name returns the name without its kind: "nas" of "node=nas".
+// Name returns the part after "=", for example "nas" for "node=nas".
 func (s Subject) Name() string {
 	_, name, _ := strings.Cut(string(s), "=")
 	return name
@@ -94,7 +94,7 @@ type Alert struct {
 // Open reports whether the problem still exists.
 func (a *Alert) Open() bool { return a.Until == 0 }
 
-// Matches reports whether a selector chooses the alert; "" chooses every alert.
+// Matches reports whether selector names the alert's subject or its rule. An empty selector matches every alert.
 func (a *Alert) Matches(selector Subject) bool {
 	return selector == "" || selector == a.Subject || selector == SubjectRule+Subject(a.Rule)
 }
@@ -117,7 +117,7 @@ func (u SecretURL) Reveal() string { return string(u) }
 // scheme is shown: "pushover:••••".
 func (u SecretURL) String() string {
 	if strings.HasSuffix(string(u), "••••") {
-		return string(u) // already redacted by the API
+		return string(u) // the API has already hidden the secret part
 	}
 	scheme, rest, _ := strings.Cut(string(u), ":")
 	switch scheme {
@@ -149,11 +149,11 @@ type Channel struct {
 	Only    Subject   `json:"only,omitempty"`
 	By      string    `json:"by,omitempty"`      // the user who set up the channel
 	Last    Moment    `json:"last,omitempty"`    // when a message was last tried; 0 if never
-	Problem string    `json:"problem,omitempty"` // why the last message failed; empty if the service accepted it
+	Problem string    `json:"problem,omitempty"` // why the last message could not be sent; empty after a success
 }
 
-// Watchdog reports whether the channel is a service that raises an alarm when nothing is heard. It gets a heartbeat every few minutes and
-// no other messages.
+// Watchdog reports whether the channel is an external monitor that raises an alarm when lanjobs stops contacting it. Such a
+// channel gets a heartbeat every few minutes and no other messages.
 func (c *Channel) Watchdog() bool { return strings.HasPrefix(string(c.URL), "ping:") }
 
 // Silence suppresses messages about some alerts until a given time. The alerts are still listed.
@@ -179,12 +179,12 @@ type NotificationKind string
 
 // The values of NotificationKind.
 const (
-	NotifyOpened   NotificationKind = "opened"   // a group of alerts has its first open problems
+	NotifyOpened   NotificationKind = "opened"   // the first problems of a job, a queue or the machines began
 	NotifyChanged  NotificationKind = "changed"  // some problems began or ended, and others continue
 	NotifyClosed   NotificationKind = "closed"   // all reported problems have ended
 	NotifyReminder NotificationKind = "reminder" // problems continue and nobody has acknowledged them
-	NotifyEnded    NotificationKind = "ended"    // a job with the key notify has ended
-	NotifyAlive    NotificationKind = "alive"    // heartbeat for a watchdog; lists any serious problems
+	NotifyEnded    NotificationKind = "ended"    // a job has ended, and its job file sets "notify"
+	NotifyAlive    NotificationKind = "alive"    // heartbeat for an external monitor; lists any serious problems
 	NotifyTest     NotificationKind = "test"     // a user is testing the channel
 )
 

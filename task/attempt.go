@@ -9,7 +9,7 @@ import (
 // End says how an attempt ended.
 type End string
 
-// The ways in which an attempt can end. The node reports those in the first group; the cluster decides those in the second.
+// The ways in which an attempt can end. The node that ran it reports those up to EndGuardDied; the cluster decides the rest.
 const (
 	EndExited      End = "exited" // the process exited by itself, see ExitCode
 	EndSignal      End = "signal" // killed by a signal that lanjobs did not send
@@ -26,7 +26,7 @@ const (
 	EndDrained     End = "drained"
 	EndShutdown    End = "shutdown"
 	EndLeaseLost   End = "lease_lost" // the node stopped the task, usually because it could not renew the lease
-	EndGuardDied   End = "guard_died" // killed because its guard process died
+	EndGuardDied   End = "guard_died" // killed because the guard process, which supervises tasks, died
 
 	EndLeaseExpired  End = "lease_expired"  // the lease was not renewed within its TTL
 	EndNotConfirmed  End = "not_confirmed"  // the node never confirmed that it received the assignment
@@ -48,7 +48,7 @@ type Outcome struct {
 	Tail     string `json:"tail,omitempty"`    // last MaxTailBytes of the output of a failed attempt
 	// RunMillis is how long the process ran, on its node's clock.
 	RunMillis Millis `json:"run_millis,omitempty"`
-	// Wait is how long a deferred shard asked to wait; 0 = the retry policy's first wait.
+	// Wait is the delay that the task requested when it postponed its shard. 0 means the retry policy's initial delay.
 	Wait Millis `json:"wait,omitempty"`
 }
 
@@ -57,14 +57,14 @@ func (o Outcome) String() string {
 	switch o.End {
 	case EndExited:
 		if o.ExitCode == 0 {
-			return "exit 0" // a constant, so that successful shards cause no allocation
+			return "exit 0" // avoid the allocation of Sprintf in the most common case
 		}
 		return fmt.Sprintf("exit %d", o.ExitCode)
 	case EndSignal:
 		return fmt.Sprintf("killed by signal %d", o.Signal)
 	case EndOutOfMemory:
 		if o.Message != "" {
-			return o.Message // the message names the memory limit
+			return o.Message // for example "out of memory: limit 4 GiB"
 		}
 		return fmt.Sprintf("killed by signal %d (out of memory)", o.Signal)
 	case EndTimeout:
@@ -77,7 +77,7 @@ func (o Outcome) String() string {
 		return "given back: " + o.Message
 	case EndLeaseLost, EndLeaseExpired:
 		if o.Message != "" {
-			return o.Message // the message names a cause other than a missed renewal
+			return o.Message // says why the lease ended, if the cause was not a missed renewal
 		}
 		return "lease ended unrenewed"
 	case EndNotConfirmed:
@@ -111,7 +111,7 @@ type AttemptRecord struct {
 	Token   Token   `json:"token"`
 	Granted Instant `json:"granted"`
 	Ended   Instant `json:"ended"`
-	Counted bool    `json:"counted"` // the attempt counts toward the limit retry.attempts
+	Counted bool    `json:"counted"` // counts toward the job file's retry.attempts limit
 	Outcome Outcome `json:"outcome"`
 }
 
@@ -149,8 +149,8 @@ func (r StopReason) End() End {
 	return EndLeaseLost
 }
 
-// MayFinish reports whether exit code 0 counts as success after a stop for this reason. It does if the stop only freed the machine, because
-// running the task again would repeat finished work. It does not after a cancel, timeout or stall.
+// MayFinish reports whether a task that was told to stop for this reason still succeeds by exiting with 0. That is true if the
+// task only had to leave its machine, because a rerun would repeat finished work. It is false after a cancel, timeout or stall.
 func (r StopReason) MayFinish() bool {
 	switch r {
 	case StopDrain, StopShutdown, StopSleep, StopLeaseLost:
@@ -170,7 +170,7 @@ type KV struct {
 	Value string `json:"value"`
 }
 
-// Input is one registered output of one shard of an earlier stage.
+// Input is a named value that a shard of an earlier stage has stored for later stages.
 type Input struct {
 	Shard int    `json:"shard"`
 	Name  string `json:"name"`

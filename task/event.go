@@ -12,20 +12,21 @@ type Event struct {
 	Kind    EventKind `json:"event"`
 	Job     JobID     `json:"job,omitempty"`
 	JobName string    `json:"job_name,omitempty"`
-	Queue   string    `json:"queue,omitempty"` // only in events about jobs, stages, grants and ends of leases
+	Queue   string    `json:"queue,omitempty"` // set only in events about a job, a stage, or the start or end of a lease
 	Stage   string    `json:"stage,omitempty"`
 	// Shards lists the shard numbers that the event is about, such as "9" or "0-63".
 	Shards      string      `json:"shards,omitempty"`
 	Attempt     int         `json:"attempt,omitempty"`
 	Execution   ExecutionID `json:"execution,omitempty"`
 	Token       Token       `json:"token,omitempty"`      // the fencing token of the first shard; further shards have consecutive tokens
-	LastToken   Token       `json:"last_token,omitempty"` // the fencing token of the last shard, if the event is about several
+	LastToken   Token       `json:"last_token,omitempty"` // in an event about several shards, the fencing token of the last one
 	Node        NodeID      `json:"node,omitempty"`
 	NodeName    string      `json:"node_name,omitempty"`
 	TTL         Millis      `json:"ttl_ms,omitempty"`
 	Expiry      Instant     `json:"expiry,omitempty"` // lease end on the cluster clock
 	LastRenewal Instant     `json:"last_renewal,omitempty"`
-	// Waited is how long a shard waited for a machine. Took is how long its lease lasted. With several shards, both describe the first.
+	// Waited is how long a shard waited for a machine. Took is how long its lease lasted. If the event covers several shards,
+	// both values are those of the first shard.
 	Waited Millis `json:"waited_ms,omitempty"`
 	Took   Millis `json:"took_ms,omitempty"`
 	End    End    `json:"end,omitempty"` // how the attempt ended, in events about the end of a lease
@@ -54,7 +55,7 @@ const (
 	EventNodeLeave     EventKind = "node.leave"
 	EventNodeSleep     EventKind = "node.sleep"    // the node announced a sleep
 	EventNodeUnstable  EventKind = "node.unstable" // the node crashed repeatedly and gets no new work
-	EventNodeClear     EventKind = "node.clear"    // a person cleared the unstable state
+	EventNodeClear     EventKind = "node.clear"    // a user let a node that had crashed repeatedly work again
 	EventNodeRole      EventKind = "node.role"     // a user set whether the node is a Raft voter
 	EventNodeRemove    EventKind = "node.remove"
 	EventTokenCreate   EventKind = "token.create"
@@ -103,7 +104,7 @@ const (
 	EventChannelSet    EventKind = "channel.set" // a notification channel was created or changed
 	EventChannelRemove EventKind = "channel.remove"
 	EventSilenceSet    EventKind = "silence.set"
-	EventSilenceEnd    EventKind = "silence.end" // a user ended a silence early
+	EventSilenceEnd    EventKind = "silence.end" // a user unmuted silenced alerts early
 	EventRuleSet       EventKind = "rule.set"
 	EventNotifyStart   EventKind = "notify.start" // a message is about to be sent
 	EventNotifyEnd     EventKind = "notify.end"   // the notification service accepted or refused a message

@@ -8,8 +8,8 @@ import (
 	"unicode/utf8"
 )
 
-// File is an input file or a result file of a job. A small input is embedded in the spec as Data. Any other file has a Size, and its content
-// is in the machines' file stores.
+// File is an input file or a result file of a job. The content of a small input file is in Data, as part of the job spec. Any
+// other file has a Size, and its content is stored separately on the machines' disks.
 type File struct {
 	Name string `json:"name"` // relative, with slashes; see BadFileName
 	Mode uint32 `json:"mode"` // permission bits
@@ -27,10 +27,11 @@ type Sum string
 // Valid reports whether s is a well-formed SHA-256 sum, which makes it safe to use as a file name.
 func (s Sum) Valid() bool { return len(s) == 64 && strings.Trim(string(s), "0123456789abcdef") == "" }
 
-// Home is the machine on which a job with files or results was submitted. It gets the second copy of the results.
+// Home is the machine on which a job with input or result files was submitted. It stores a second copy of each result file.
 type Home struct {
 	Node NodeID `json:"node"`
-	// Offer is the hash of the list of input files that other machines may fetch from this machine. It is empty if there are none.
+	// Offer is a hash that identifies the list of input files which other machines may fetch from the submitting machine. It is
+	// empty if there are no such files.
 	Offer Sum `json:"offer,omitempty"`
 }
 
@@ -101,10 +102,10 @@ func (s *StageSpec) ItemsFrom() string {
 	return s.ShardsFrom
 }
 
-// ItemsTravel reports whether the item of each shard is a file that is brought to its machine.
+// ItemsTravel reports whether each shard has its own input file, which is sent to the machine that runs the shard.
 func (s *StageSpec) ItemsTravel() bool { return len(s.ItemFiles) > 0 || s.ItemsFrom() != "" }
 
-// Travels reports whether the attempts of a stage fetch files or leave results.
+// Travels reports whether a stage needs file transfers, for input files or for result files.
 func (s *Spec) Travels(st *StageSpec) bool {
 	return st.ItemsTravel() || st.FilesFrom != "" || len(st.Results) > 0 || TotalSize(st.Files) > 0 || TotalSize(s.Files) > 0
 }
@@ -129,7 +130,7 @@ func (s *Spec) HandsOn(stage int) bool {
 	return false
 }
 
-// StoredFiles returns the files of the job that were put into a file store when it was submitted.
+// StoredFiles returns the input files that were uploaded to the cluster when the job was submitted.
 func (s *Spec) StoredFiles() []File {
 	return slices.DeleteFunc(s.AllFiles(), func(f File) bool { return f.Sum == "" })
 }

@@ -27,13 +27,13 @@ const (
 	MaxRequestID    = 128
 )
 
-// Valid reports whether an id is of 1 to MaxRequestID printable ASCII characters without blanks.
+// Valid reports whether r consists of 1 to MaxRequestID printable ASCII characters and has no spaces.
 func (r RequestID) Valid() bool {
 	return r != "" && len(r) <= MaxRequestID && !strings.ContainsFunc(string(r), func(c rune) bool { return c <= ' ' || c > '~' })
 }
 
-// Of derives an id from this id and the request's content. So a different request that reuses an id is not mistaken for a repeat. An empty
-// id stays empty.
+// Of returns r combined with a hash of the request's content, so that a different request with the same id is not mistaken for a
+// retry. An empty id stays empty.
 func (r RequestID) Of(what ...[]byte) RequestID {
 	if r == "" {
 		return ""
@@ -54,7 +54,8 @@ func (r RequestID) Of(what ...[]byte) RequestID {
 // Token is the fencing token of a lease. Each new lease in the cluster gets a higher one. 0 means no token.
 type Token uint64
 
-// GenerationBits is the number of low bits of a Token that count leases. The bits above them hold the cluster's generation.
+// GenerationBits is the number of low bits of a Token that count leases. The bits above them hold the cluster's generation, which
+// rises with each recovery or restore.
 const GenerationBits = 40
 
 // Generation returns the high bits of the token, which increase when the cluster is recovered or restored from a backup.

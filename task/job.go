@@ -40,21 +40,21 @@ type StageSpec struct {
 	Shell    string   `json:"shell,omitempty"`   // auto, sh, bash, zsh, pwsh, cmd, python3
 	Env      []KV     `json:"env,omitempty"`
 	EnvFiles []string `json:"env_files,omitempty"` // paths of files with variables on the worker; their content is never stored in the cluster
-	Workdir  string   `json:"workdir,omitempty"`   // "" = a fresh private directory
+	Workdir  string   `json:"workdir,omitempty"`   // if empty, each attempt gets a new private directory
 
 	Files     []File   `json:"files,omitempty"`      // input files that only this stage gets
 	FilesFrom string   `json:"files_from,omitempty"` // an earlier stage whose result files each attempt gets
-	ItemFiles []File   `json:"item_files,omitempty"` // one input file per shard; files without a sum are fetched from the submitting machine
+	ItemFiles []File   `json:"item_files,omitempty"` // one input file per shard; fetched from the submitting machine if Sum is empty
 	Results   []string `json:"results,omitempty"`    // patterns of files that are kept after a success
 
 	// Shards is the number of shards. It is 0 with ShardsFrom or Broadcast, where the number is decided when the stage starts.
 	Shards      int           `json:"shards"`
 	Items       []string      `json:"items,omitempty"`       // the item that each shard works on; may be empty
-	ShardsFrom  string        `json:"shards_from,omitempty"` // "stage.output" makes a shard per line of that output; "stage" makes one per result file
+	ShardsFrom  string        `json:"shards_from,omitempty"` // "STAGE.OUTPUT": a shard per line of that output; "STAGE": one per result file
 	Range       *RangeSpec    `json:"range,omitempty"`       // a range of numbers to divide among the shards
 	Weights     []int         `json:"weights,omitempty"`     // an optional weight for each shard; heavier shards start first
 	Broadcast   bool          `json:"broadcast,omitempty"`   // run one shard on each matching machine
-	ShardKey    string        `json:"shard_key,omitempty"`   // template of the key by which shards that succeeded earlier are skipped
+	ShardKey    string        `json:"shard_key,omitempty"`   // template of a key; a shard is skipped if its key has already succeeded
 	Parallelism int           `json:"parallelism,omitempty"` // the maximum number of shards that run at once; 0 means no limit
 	Require     []Requirement `json:"require,omitempty"`
 	Prefer      []Requirement `json:"prefer,omitempty"`   // machines that match more of these are preferred
@@ -89,7 +89,7 @@ const (
 	OnSleepFinish  OnSleep = "finish"  // the machine is kept awake until the task ends, if the system allows that
 )
 
-// When is the condition for opening a stage, based on the results of the stages that it needs.
+// When is the condition for starting a stage, based on how the stages that it depends on have ended.
 type When string
 
 // The values of When.
@@ -130,7 +130,7 @@ const (
 	JobPending   JobState = "pending" // no shard has started yet
 	JobRunning   JobState = "running"
 	JobSucceeded JobState = "succeeded"
-	JobPartial   JobState = "partial" // enough shards succeeded, not all
+	JobPartial   JobState = "partial" // not all shards succeeded, but enough for success.at_least
 	JobFailed    JobState = "failed"
 	JobCancelled JobState = "cancelled"
 	JobExpired   JobState = "expired" // the job missed its start_within or deadline limit

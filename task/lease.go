@@ -19,7 +19,7 @@ const (
 	MaxTTL           = 24 * Hour
 	DefaultTTL       = 5 * Minute
 	DefaultStopGrace = 30 * Second
-	// AssignTTL bounds the first lease of an assignment, until its first renewal confirms it.
+	// AssignTTL is the maximum length of a new lease until the worker confirms it by renewing it.
 	AssignTTL = 30 * Second
 )
 
@@ -28,15 +28,15 @@ func DefaultLease(ttl Millis) LeaseTerms {
 	return LeaseTerms{TTL: ttl, Heartbeat: ttl / 10, StopGrace: min(DefaultStopGrace, ttl/10)}
 }
 
-// A worker uses only 8/10 of a lease's TTL. So it stops before the leader reassigns the shard, even if their clocks differ by 11 % in speed
-// (the holder stops first, docs/RULES.md).
+// A worker uses only 8/10 of a lease's TTL. So it stops the task before the leader reassigns the shard, even if their clocks
+// differ by 11 % in speed. See "the holder stops first" in docs/RULES.md.
 const holderShareNum, holderShareDen = 8, 10
 
 // Slack returns how long before Deadlines.End a task's processes are killed: 2 s, and less for a TTL under 60 s.
 func Slack(ttl Millis) Millis { return min(2*Second, ttl/30) }
 
-// RenewTimeout returns how long a renewal may stay unanswered: TTL/60 (5 s by default). For short leases it is long enough for a slow link:
-// a second, or a quarter of the TTL.
+// RenewTimeout returns the timeout of a request to renew a lease: TTL/60, which is 5 s by default. To allow for slow networks, it
+// is at least 1 s or TTL/4, whichever is less.
 func RenewTimeout(ttl Millis) Millis { return max(ttl/60, min(Second, ttl/4)) }
 
 // RenewRetry returns how long to wait after n failed renewals in a row. With the default TTL the waits are 5 s, 10 s, and then always 20 s.
@@ -51,18 +51,19 @@ func RenewRetry(ttl Millis, n int) Millis {
 	}
 }
 
-// FirstTTL returns the length of the first lease of an assignment, before its first renewal.
+// FirstTTL returns how long a new lease lasts until it is renewed for the first time.
 func (l LeaseTerms) FirstTTL() Millis { return min(l.TTL, AssignTTL) }
 
-// Deadlines are the moments at which the holder of a lease stops its attempt, on its machine's boot clock.
+// Deadlines are the times at which a worker stops a task whose lease was not renewed. They use the machine's monotonic clock (see
+// Boot).
 type Deadlines struct {
 	Term Boot // SIGTERM is sent at this moment
-	Kill Boot // SIGKILL is sent at this moment, always
-	End  Boot // the holder's lease ends; the task must be gone
+	Kill Boot // SIGKILL is sent at this moment if the task still runs
+	End  Boot // the worker treats the lease as ended; the task must have exited
 }
 
-// HolderDeadlines returns the deadlines of a lease that the leader has granted or renewed for ttl. sent is the boot clock from BEFORE the
-// request was written, since the leader counts from its receipt.
+// HolderDeadlines returns the worker's deadlines for a lease that the leader has granted or renewed for ttl. The time in sent
+// must be read BEFORE the request is sent, so that the worker starts counting earlier than the leader.
 func (l LeaseTerms) HolderDeadlines(sent Boot, ttl Millis) Deadlines {
 	end := sent.Add(ttl.Duration() / holderShareDen * holderShareNum)
 	kill := end.Add(-Slack(ttl).Duration())
@@ -70,7 +71,7 @@ func (l LeaseTerms) HolderDeadlines(sent Boot, ttl Millis) Deadlines {
 	return Deadlines{Term: kill.Add(-grace.Duration()), Kill: kill, End: end}
 }
 
-// Later returns the later of two deadlines: an acknowledgement never shortens a lease.
+// Later returns the later of two deadlines, so that the response to a renewal never shortens a lease.
 func (d Deadlines) Later(e Deadlines) Deadlines {
 	if e.End > d.End {
 		return e
@@ -90,19 +91,19 @@ type Assignment struct {
 	Token   Token
 	// SpecDigest is the hash under which the worker caches the job's spec. It is empty if unknown.
 	SpecDigest string
-	FirstTTL   Millis // length of the lease as granted; later renewals give the job's TTL
-	// MustRenew means that the worker must renew the lease before it starts the task. The lease was granted before the worker's request
-	// arrived, so the worker cannot know how much of it is left.
+	FirstTTL   Millis // initial length of the lease; renewals use the job's full TTL
+	// MustRenew means that the worker must renew the lease before it starts the task. It is set if the lease is older than the
+	// worker's request for work, because then the worker cannot know how much time is left.
 	MustRenew  bool
 	Checkpoint *Checkpoint // the shard's latest checkpoint, or nil
 	// ScheduledFor is the planned time of a scheduled job in Unix milliseconds, 0 if none.
 	ScheduledFor int64
-	// Granted is the cluster's time of the grant in Unix milliseconds. Timestamps of output count from it, because the worker's clock may be
-	// wrong.
+	// Granted is when the lease was granted, in Unix milliseconds of the cluster's time. Timestamps in the task's log are based
+	// on it, because the worker's clock may be wrong.
 	Granted int64
-	// Item is the shard's item, "" if the stage has none. Of is the number of shards of the stage when it was granted. Range is what the
-	// shard works on, nil in a stage without a range. Use these fields instead of the Spec, because a stage may get its shards when it
-	// opens, and a shard may have been split.
+	// Item is the shard's input, such as a file name, or "". Of is how many shards the stage had when the lease was granted.
+	// Range holds the numbers that the shard works on, or is nil. The job spec is no substitute for these fields, because shards
+	// may be created when the stage starts, or split later.
 	Item  string
 	Of    int
 	Range *ShardRange
@@ -117,7 +118,7 @@ func (a *Assignment) Ref() ShardRef { return ShardRef{a.Job, a.Stage, a.Shard} }
 // LogPart is a part of a file with an attempt's output, on its way to the machine that keeps a copy.
 type LogPart struct {
 	Execution ExecutionID
-	Seq       uint64 // sequence number of the file
+	Seq       uint64 // which of the attempt's log files Data belongs to
 	Offset    int64  // the position of Data in the file
 	Data      []byte
 	Last      bool // Data reaches the current end of the output
@@ -133,5 +134,5 @@ type Report struct {
 	Shard   int
 	Token   Token
 	Outcome Outcome
-	Outputs []KV // if the attempt succeeded, these are added to the outputs that it registered while running
+	Outputs []KV // values for later stages; on success, added to those that the task stored while running
 }

@@ -1,6 +1,6 @@
 package task
 
-// Limits on what the cluster stores. They are checked where input arrives, and again when the ledger applies a command.
+// Limits on what the cluster stores. They are checked when a request arrives, and again when its Raft entry is applied.
 const (
 	MaxNameLength       = 63
 	MaxJobFileBytes     = 256 << 10
@@ -27,7 +27,7 @@ const (
 	MaxOutputs          = 1000 // outputs per shard
 	MaxStateValueBytes  = 64 << 10
 	MaxJobStateBytes    = 1 << 20
-	MaxTailBytes        = 4 << 10  // how much of a failed attempt's output the ledger stores
+	MaxTailBytes        = 4 << 10  // how much of a failed attempt's output the replicated state keeps
 	MaxLogBytes         = 10 << 20 // how much output of one attempt a machine stores; the middle is dropped
 	MaxHistory          = 50       // ended attempts kept per shard; older ones are in the audit log
 	MaxDefers           = 100
@@ -35,5 +35,5 @@ const (
 	MaxSlots            = 1024
 )
 
-// DefaultMilliCPU is booked for an attempt of a stage that says nothing about resources: one processor.
+// DefaultMilliCPU, one processor, is reserved for each attempt of a stage that requests no CPU.
 const DefaultMilliCPU = 1000

@@ -14,7 +14,7 @@ type NodeInfo struct {
 	CPUs     int      `json:"cpus"`
 	MemoryMB int      `json:"memory_mb"`
 	Version  string   `json:"version"`
-	Level    int      `json:"level"`            // the highest ledger format level that this binary understands
+	Level    int      `json:"level"`            // the newest format of the replicated state that this binary understands
 	Slots    int      `json:"slots"`            // how many attempts may run at once; by default the number of processors
 	Voter    bool     `json:"voter"`            // may become a Raft voter (not joined with --worker)
 	Labels   []KV     `json:"labels,omitempty"` // the labels set on the machine itself, sorted by name
@@ -27,10 +27,10 @@ type NodeInfo struct {
 	Host    string   `json:"host,omitempty"`
 	MACs    []string `json:"macs,omitempty"`
 	Refuses []string `json:"refuses,omitempty"`
-	// Reserve is the percentage of the machine that jobs with stated resources leave free; 0 = DefaultReserve, -1 = none.
+	// Reserve is the percentage of the machine's resources that jobs cannot reserve. 0 means DefaultReserve, and -1 means none.
 	Reserve int `json:"reserve,omitempty"`
-	// RunAs is the default account for tasks, if it is not the node's. Inhibit says when tasks may keep the machine awake, if that is not
-	// DefaultInhibit. Both are for display only, because the node enforces them itself.
+	// RunAs is the default user for tasks; empty means the node's own user. Inhibit says when tasks may keep the machine awake;
+	// empty means DefaultInhibit. The cluster only displays both settings, and the node enforces them.
 	RunAs   string `json:"run_as,omitempty"`
 	Inhibit string `json:"inhibit,omitempty"`
 }
@@ -42,7 +42,8 @@ const UserLabel = "user."
 // VarLabel is the prefix of labels that set environment variables. The label env.MEDIA=/mnt/media sets MEDIA for every task on that machine.
 const VarLabel = "env."
 
-// SplitLabels separates machine variables from other labels. The variables lose their prefix.
+// SplitLabels separates the env.NAME labels, which set environment variables, from the other labels. It removes their "env."
+// prefix.
 func SplitLabels(all []KV) (labels, vars []KV) {
 	for _, kv := range all {
 		if name, ok := strings.CutPrefix(kv.Name, VarLabel); ok {
@@ -65,7 +66,7 @@ func PassedOn(goos string) []string {
 	return names
 }
 
-// DefaultReserve is the percentage of a machine that jobs with stated resources leave free.
+// DefaultReserve is the default percentage of a machine's resources that jobs cannot reserve.
 const DefaultReserve = 20
 
 // DefaultInhibit is when a machine is kept awake for its tasks unless its owner says otherwise: while it is on mains power.
@@ -92,11 +93,12 @@ type Load struct {
 	CPU        float64 `json:"cpu"` // the number of busy processors
 	MemFreeMB  int     `json:"mem_free_mb"`
 	DiskFreeMB int     `json:"disk_free_mb"`
-	// Battery means that the machine is running on its battery. It is not stored in the ledger.
+	// Battery means that the machine is running on its battery. The value is not replicated through Raft.
 	Battery bool `json:"battery,omitempty"`
-	// Awake describes whether tasks are keeping the machine awake. It is empty while no task runs, and is not stored in the ledger.
+	// Awake describes whether tasks are keeping the machine awake. It is empty while no task runs, and is not replicated through
+	// Raft.
 	Awake string `json:"awake,omitempty"`
-	// Disk is the problem of the machine's disk; "" = none. The ledger does not keep it.
+	// Disk says what is wrong with the machine's disk, if anything. The value is not replicated through Raft.
 	Disk DiskTrouble `json:"disk,omitempty"`
 }
 

@@ -11,7 +11,7 @@ type RetryPolicy struct {
 	Factor      float64 `json:"factor"`
 	Max         Millis  `json:"max"`
 	JitterPct   int     `json:"jitter_pct"`
-	LeaseLosses int     `json:"lease_losses"` // separate limit for attempts lost with their machine
+	LeaseLosses int     `json:"lease_losses"` // limit on a shard's lost leases, counted apart from its failures
 	// ExitCodes holds the rules from exit_codes in the job file.
 	ExitCodes ExitCodes `json:"exit_codes,omitempty"`
 }
@@ -33,7 +33,7 @@ func (p RetryPolicy) Wait(n int, seed uint64) Millis {
 	w := float64(p.Initial) * math.Pow(max(p.Factor, 1), float64(n-1))
 	w = min(w, float64(p.Max))
 	if p.JitterPct > 0 {
-		u := float64(splitmix(seed)>>11)/float64(1<<53)*2 - 1 // between -1 and 1
+		u := float64(splitmix(seed)>>11)/float64(1<<53)*2 - 1 // a pseudo-random number between -1 and 1
 		w += w * u * float64(p.JitterPct) / 100
 	}
 	return max(Millis(w), 0)
@@ -47,7 +47,7 @@ func splitmix(x uint64) uint64 {
 	return x ^ x>>31
 }
 
-// Verdict is what an ended attempt means for its shard.
+// Verdict says what happens to a shard after an attempt has ended, for example whether it is retried.
 type Verdict uint8
 
 // The values of Verdict.
@@ -59,10 +59,10 @@ const (
 	VerdictDefer             // wait and run the shard again, without counting a failure
 	VerdictReassign          // lanjobs interrupted the task; run it again at once, without counting a failure
 	VerdictCancelled
-	VerdictUnmet // the task could not start there; try elsewhere or later, without counting a failure
+	VerdictUnmet // the machine lacked something; try elsewhere or later, without counting a failure
 )
 
-// Judge turns the end of an attempt into a verdict.
+// Judge decides from the outcome of an attempt whether its shard has succeeded, has failed or runs again.
 func (p RetryPolicy) Judge(o Outcome) Verdict {
 	switch o.End {
 	case EndExited:
@@ -88,7 +88,7 @@ func (p RetryPolicy) Judge(o Outcome) Verdict {
 	case EndDrained, EndShutdown, EndLeaseLost, EndLeaseExpired, EndNotConfirmed, EndNodeRestarted, EndNodeCrashed, EndGuardDied:
 		return VerdictReassign
 	}
-	return VerdictRetry // signal, timeout, stalled, out of memory
+	return VerdictRetry // the task was killed by a signal, timed out, stalled or ran out of memory
 }
 
 // ExitMeaning says what an exit code of a task means for its shard.
@@ -96,11 +96,11 @@ type ExitMeaning string
 
 // The meanings of an exit code.
 const (
-	ExitOK        ExitMeaning = "ok"        // succeeded, so the outputs are stored
+	ExitOK        ExitMeaning = "ok"        // the shard has succeeded, and its outputs are stored
 	ExitRetry     ExitMeaning = "retry"     // failed, try again
 	ExitElsewhere ExitMeaning = "elsewhere" // failed, try another machine first
 	ExitLater     ExitMeaning = "later"     // try again later without counting a failure, at most MaxDefers times
-	ExitFail      ExitMeaning = "fail"      // failed, no further attempt
+	ExitFail      ExitMeaning = "fail"      // the shard has failed and is not retried
 )
 
 var ExitMeanings = []ExitMeaning{ExitOK, ExitRetry, ExitElsewhere, ExitLater, ExitFail}
@@ -113,7 +113,7 @@ const (
 	DataError = 65
 )
 
-// ExitRule gives the exit codes From to To, both included, a meaning.
+// ExitRule assigns a meaning to an inclusive range of exit codes.
 type ExitRule struct {
 	From  int         `json:"from"`
 	To    int         `json:"to"`
@@ -125,7 +125,7 @@ type ExitCodes []ExitRule
 
 // Meaning returns what an exit code means.
 func (c ExitCodes) Meaning(code int) ExitMeaning {
-	if code == DataError { // lanjobs uses this code for malformed outputs, so a job file cannot redefine it
+	if code == DataError { // lanjobs reports invalid outputs with this exit code, so a job file cannot redefine it
 		return ExitFail
 	}
 	for _, r := range c {

@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 )
 
-// RangeSpec divides the numbers from Start up to and without End into shards of Size numbers; the last one may be smaller.
+// RangeSpec divides the numbers in [Start, End) into shards of Size numbers each. The last shard may be smaller.
 type RangeSpec struct {
 	Start int64 `json:"start"`
 	End   int64 `json:"end"`
@@ -47,7 +47,7 @@ type Resources struct {
 	DiskMB   int `json:"disk_mb,omitempty"`
 }
 
-// Booked returns the resources to reserve for an attempt. A stage that states no processors gets one.
+// Booked returns the resources to reserve for an attempt. If r requests no CPU, one processor is reserved.
 func (r Resources) Booked() Resources {
 	if r.MilliCPU <= 0 {
 		r.MilliCPU = DefaultMilliCPU
@@ -73,10 +73,10 @@ func VarsIn(template string) []string {
 	return out
 }
 
-// ExpandShardKey returns the key of one shard: value replaces ${NAME} for each of ShardKeyVars. The result is not expanded again, so an
-// item is never taken for a variable. A key of more than MaxShardKey bytes keeps its beginning and ends with a hash of the whole.
+// ExpandShardKey fills in a shard_key template for one shard. It replaces each ${NAME} of ShardKeyVars with value(NAME), and does
+// not expand the inserted text again. A key longer than MaxShardKey bytes is cut and ends with a hash of the full key.
 func ExpandShardKey(template string, value func(name string) string) string {
-	// No length limit is needed here, because both the template and the items are already limited.
+	// The expansion needs no length limit, because the template and the inserted values already have one.
 	key, _ := ExpandVars(template, math.MaxInt, func(name string) (string, bool) {
 		if !slices.Contains(ShardKeyVars, name) {
 			return "", false
@@ -110,12 +110,12 @@ func ExpandVars(s string, limit int, value func(name string) (string, bool)) (ex
 		if !found {
 			return b.String(), true
 		}
-		if strings.HasSuffix(before, "$") { // $${NAME} stands for the text ${NAME}; one $ of it is written already
+		if strings.HasSuffix(before, "$") { // $${NAME} is the escape for a literal ${NAME}; the $ is already written
 			b.WriteString("{")
 			s = rest
 			continue
 		}
-		end := strings.IndexAny(rest, "}$") // stopping at $ keeps the scan linear for a text full of ${
+		end := strings.IndexAny(rest, "}$") // also stop at $, or many unclosed ${ would take quadratic time
 		if end >= 0 && rest[end] == '}' {
 			if v, ok := value(rest[:end]); ok {
 				if b.Len()+len(v) > limit {

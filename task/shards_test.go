@@ -51,7 +51,7 @@ func TestShardKeys(t *testing.T) {
 	}
 }
 
-// A text whose variables stand for more than the limit is given up before it is made.
+// ExpandVars stops before it builds a text that exceeds the limit.
 func TestExpandedTextHasALimit(t *testing.T) {
 	long := func(string) (string, bool) { return strings.Repeat("x", 1000), true }
 	if got, _ := ExpandVars("a$${A}b$$${A}c", 1001, long); got != "a${A}b$${A}c" {
@@ -87,7 +87,7 @@ func TestLongShardKeys(t *testing.T) {
 	}
 }
 
-// A Spec without resources books one processor.
+// A job that requests no resources reserves one processor.
 func TestBookedResources(t *testing.T) {
 	var old StageSpec
 	if err := json.Unmarshal([]byte(`{"name":"a","shards":1}`), &old); err != nil {

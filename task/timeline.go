@@ -29,7 +29,7 @@ type TimelineMachine struct {
 type TimelineAway struct {
 	From Instant `json:"from"`
 	To   Instant `json:"to,omitempty"`
-	Why  string  `json:"why"` // "silent" or "asleep"
+	Why  string  `json:"why"` // "silent" (it stopped responding) or "asleep"
 }
 
 // TimelineLeader marks when a machine became the leader.
@@ -46,7 +46,7 @@ type TimelineRow struct {
 	Attempts []TimelineAttempt `json:"attempts"`
 }
 
-// TimelineAttempt is the time in which a machine had a shard.
+// TimelineAttempt is the period during which one machine held the lease of a shard.
 type TimelineAttempt struct {
 	Attempt     int       `json:"attempt"`
 	Node        NodeID    `json:"node"`

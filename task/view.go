@@ -44,7 +44,7 @@ const (
 	NodeLeft     = "left"
 )
 
-// Away reports whether the machine is silent or asleep.
+// Away reports whether the machine has stopped responding or is asleep.
 func (n *NodeView) Away() bool { return n.State == NodeSilent || n.State == NodeAsleep }
 
 // RulesView is what the owner of a machine lets the cluster do with it.
@@ -80,7 +80,7 @@ type ClusterView struct {
 	Alerts       []Alert    `json:"alerts,omitempty"`        // open alerts that nobody has acknowledged
 	// Level is the lowest feature level among the members. Commands that need a higher level are refused until all members are upgraded.
 	Level         int      `json:"level,omitempty"`
-	HeldBackBy    []string `json:"held_back_by,omitempty"` // members whose old version keeps Level down
+	HeldBackBy    []string `json:"held_back_by,omitempty"` // the members that must be upgraded before Level can rise
 	LevelSentence string   `json:"level_sentence,omitempty"`
 }
 
@@ -142,7 +142,7 @@ type QueueView struct {
 	Jobs    int     `json:"jobs"`    // the number of unfinished jobs
 	// OldestSeconds is the age of the oldest job with a pending shard.
 	OldestSeconds *float64 `json:"oldest_wait_seconds,omitempty"`
-	StartDelay    *Spread  `json:"start_delay,omitempty"` // how long its shards waited for a machine, since the leader was elected
+	StartDelay    *Spread  `json:"start_delay,omitempty"` // how long shards waited for a machine; reset by a leader change
 	By            string   `json:"changed_by,omitempty"`
 	Note          string   `json:"note,omitempty"`
 }
@@ -194,7 +194,7 @@ func (v *DoctorView) Count(l Level) (n int) {
 // DiskTrouble is a disk problem that keeps a machine from storing data and starting tasks. It is empty if the disk works.
 type DiskTrouble string
 
-// The troubles of a disk.
+// The values of DiskTrouble.
 const (
 	DiskHangs    DiskTrouble = "hangs"     // a small write does not complete
 	DiskFailed   DiskTrouble = "failed"    // writes fail, or the data folder is gone

@@ -25,12 +25,13 @@ type JobView struct {
 	Transfer     string     `json:"transfer,omitempty"`      // the progress of a current file transfer of the job
 	Schedule     string     `json:"schedule,omitempty"`      // the schedule that started the job
 	ScheduledFor *time.Time `json:"scheduled_for,omitempty"` // the time for which the schedule planned this job
-	// Estimates for a job that has not ended. LeftSeconds is how long it still takes. UsualSeconds is how long its last successful run took.
+	// These estimates are set for unfinished jobs. LeftSeconds is the remaining time. UsualSeconds is how long the job's last
+	// successful run took.
 	LeftSeconds  *float64 `json:"left_seconds,omitempty"`
 	UsualSeconds *float64 `json:"usual_seconds,omitempty"`
-	// These fields are set only in the view of a single job. Ahead counts the waiting jobs of its queue with a higher priority, and Beside
-	// those with the same; both are nil if the job is not waiting. P50 and P99 are percentiles of the run times of its successful shards,
-	// nil until one succeeds.
+	// These fields are set only when a single job is requested. Ahead counts the waiting jobs in its queue that have a higher
+	// priority, and Beside those that have the same priority. Both are nil if the job is not waiting. P50 and P99 are percentiles
+	// of the run times of its successful shards, nil until one succeeds.
 	Ahead            *int     `json:"queue_ahead,omitempty"`
 	Beside           *int     `json:"queue_beside,omitempty"`
 	P50Seconds       *float64 `json:"p50_seconds,omitempty"`
@@ -38,14 +39,16 @@ type JobView struct {
 	SuggestedTimeout *float64 `json:"suggested_timeout_seconds,omitempty"` // 2 to 3 times the 99th percentile of the run times in the slowest stage
 }
 
-// JobList is a page of jobs. With counts=1 it also counts the matching jobs by state, ignoring the state filter, and their dead shards.
+// JobList is a page of jobs. If the query has counts=1, it also holds the number of jobs in each state and of their permanently
+// failed shards. These numbers ignore the query's state filter.
 type JobList struct {
 	List[JobView]
 	Counts     map[JobState]int `json:"counts,omitempty"`
 	DeadShards int              `json:"dead_shards,omitempty"`
 }
 
-// Counts is how many shards are in which state. Waiting shards belong to stages that are not open yet; Backoff is part of Pending.
+// Counts holds the number of shards in each state. Waiting counts the shards of stages that have not started. Backoff counts the
+// pending shards that wait for their retry time.
 type Counts struct {
 	Total     int `json:"total"`
 	Waiting   int `json:"waiting"`
@@ -82,8 +85,8 @@ type ShardView struct {
 	Node          NodeID        `json:"node,omitempty"`
 	NodeName      string        `json:"node_name,omitempty"`
 	Attempt       int           `json:"attempt,omitempty"` // number of the current or last attempt
-	Failures      int           `json:"failures"`          // attempts used up
-	Attempts      int           `json:"attempts"`          // attempts allowed
+	Failures      int           `json:"failures"`          // failed attempts that count toward the limit
+	Attempts      int           `json:"attempts"`          // the limit on failed attempts
 	Token         Token         `json:"fence,omitempty"`
 	Execution     ExecutionID   `json:"execution_id,omitempty"`
 	LeaseSeconds  *float64      `json:"lease_seconds,omitempty"` // time until the lease expires
@@ -124,7 +127,7 @@ type AttemptView struct {
 	Tail      string      `json:"tail,omitempty"`
 }
 
-// DeadGroup lists the dead shards of one stage that failed in the same way.
+// DeadGroup lists the shards of one stage that have failed permanently and in the same way.
 type DeadGroup struct {
 	Job     JobID    `json:"job"`
 	Name    string   `json:"name"`
@@ -134,7 +137,7 @@ type DeadGroup struct {
 	Shards  string   `json:"shards"`          // the shard numbers, such as 3,7,10-19; long lists are cut
 	Items   []string `json:"items,omitempty"` // the items of the first few shards
 	Example int      `json:"example"`
-	Node    string   `json:"node"` // the machine that ran the shard Example
+	Node    string   `json:"node"` // the machine that ran the example shard
 	Tail    string   `json:"tail,omitempty"`
 	Retry   string   `json:"retry"` // the command that retries these shards
 }
@@ -145,8 +148,8 @@ type SubmitReply struct {
 	Name    string `json:"name"`
 	Existed bool   `json:"existed"`        // an earlier job has the same idempotency key, so no new job was created
 	Note    string `json:"note,omitempty"` // a warning, for example that no machine can run the job now
-	// Schedule is set, and ID is empty, if the job file has a schedule. Existed then means that the schedule was updated instead of
-	// created. Next is its first run.
+	// If the job file has a schedule, Schedule is its name, Next is its first run, and ID is empty. Existed then means that the
+	// schedule was updated instead of created.
 	Schedule string          `json:"schedule,omitempty"`
 	Next     *OccurrenceView `json:"next,omitempty"`
 }

@@ -50,7 +50,7 @@ func (n *Numbers) Add(k int) {
 	}
 }
 
-// Complete reports whether String writes every number.
+// Complete reports whether the set holds all added numbers. It drops numbers once it has maxRanges ranges.
 func (n *Numbers) Complete() bool { return !n.cut }
 
 // String writes the numbers as ranges: 0-3,7.
@@ -86,7 +86,7 @@ func Nearest(words []string, word string) string {
 		if len(w) > MaxNameLength {
 			continue
 		}
-		if d := EditDistance(Fold(w), word); d <= limit && d < letters && d < utf8.RuneCountInString(w) { // the edits must not replace the whole word
+		if d := EditDistance(Fold(w), word); d <= limit && d < letters && d < utf8.RuneCountInString(w) { // some letter must stay unchanged
 			best, limit = w, d-1
 		}
 	}

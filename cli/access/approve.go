@@ -38,7 +38,7 @@ func runApprove(ctx context.Context, c *command.Call) error {
 	if len(c.Args) == 0 {
 		return listWaiting(ctx, c)
 	}
-	code, err := identity.ParsePairCode(strings.Join(c.Args, " ")) // the code may be typed as two words
+	code, err := identity.ParsePairCode(strings.Join(c.Args, " ")) // the user may type the pairing code as two words
 	if err != nil {
 		return err
 	}

@@ -210,7 +210,7 @@ func revokeLogin(ctx context.Context, c *command.Call, a *identity.Access) error
 	ctx, cancel := context.WithTimeout(ctx, 2*logoutTimeout) // a hanging connection must not block the logout
 	defer cancel()
 	cl := &reach.Client{Conn: conn, Clock: c.Clock, Target: func() string { return fmt.Sprintf("%q", a.ClusterName) }}
-	cl.Known.Store(true) // retry on a broken connection: removing the client may cut off this answer
+	cl.Known.Store(true) // retry if the connection breaks: the cluster disconnects a removed client, maybe before it responds
 	err = cl.Write(ctx, reach.Request{Method: http.MethodDelete, Path: "/v1/clients/self", Timeout: logoutTimeout}, nil)
 	if errors.Is(err, task.ErrNotAllowed) {
 		return nil
@@ -263,7 +263,7 @@ func grantLogin(ctx context.Context, c *command.Call, peer, name, role string) e
 	}
 	kept, err := book.Keep(a, a.ClusterName)
 	if err != nil {
-		_ = c.API.Delete(ctx, "/v1/clients/"+a.ID, nil, nil) // revoke the login, because its key was not saved
+		_ = c.API.Delete(ctx, "/v1/clients/"+a.ID, nil, nil) // revoke the new login, because its private key could not be saved
 		e := &exit.Error{Code: exit.Bad, Detail: fmt.Sprintf("the login cannot be saved in %s: %v.", who.HomeDir, err), Cause: err}
 		if errors.Is(err, fs.ErrPermission) {
 			e.Code, e.Hint = exit.NotAllowed, fmt.Sprintf("Only root may write for another user: sudo lanjobs login localhost --grant %s", name)
@@ -280,7 +280,7 @@ func ownAddrs(v *task.ClusterView) []string {
 	if len(addrs) == 0 {
 		return nil
 	}
-	return append(slices.Clone(addrs), net.JoinHostPort("localhost", host.PortOf(addrs[0]))) // a node does not announce loopback
+	return append(slices.Clone(addrs), net.JoinHostPort("localhost", host.PortOf(addrs[0]))) // the node's own list omits localhost
 }
 
 // loginSomewhere logs in at the first address that answers.
@@ -308,8 +308,8 @@ const scrape = `scrape_configs:
       cert_file: %q
       key_file: %q`
 
-// writePEM saves a login as PEM files for Prometheus. The login is not added to the user's own logins, because the user's next login to the
-// same cluster would revoke it.
+// writePEM saves the certificates and key of a login as PEM files for Prometheus. It does not store them with the user's other
+// logins, because logging in to the same cluster again revokes the stored login.
 func writePEM(c *command.Call, a *identity.Access, dir string) error {
 	dir, err := filepath.Abs(dir)
 	if err != nil {

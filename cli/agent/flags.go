@@ -43,7 +43,7 @@ func nodeConfig(c *command.Call) (local.Config, error) {
 		return cfg, err
 	}
 	if listen != "" {
-		_ = f.Set("listen", listen) // a background node gets the complete address
+		_ = f.Set("listen", listen) // a node started in the background gets this flag, now as ADDR:PORT
 	}
 	cfg.Listen, cfg.Name = cmp.Or(listen, cfg.Listen), cmp.Or(f.String("node-name"), cfg.Name)
 	cfg.Slots, cfg.Tempo = cmp.Or(f.Int("slots"), cfg.Slots), cmp.Or(f.Float64("tempo"), cfg.Tempo)

@@ -66,7 +66,7 @@ func runInit(ctx context.Context, c *command.Call) error {
 		return err
 	}
 	warnRoot(c, cfg.Rules)
-	view, err := c.Host.Nodes.Create(cfg, name) // a stopped node keeps its jobs
+	view, err := c.Host.Nodes.Create(cfg, name) // if a stopped node already exists, its jobs are kept
 	if err != nil {
 		return err
 	}

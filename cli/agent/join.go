@@ -163,7 +163,8 @@ func awaitMember(ctx context.Context, c *command.Call) (v *task.ClusterView, err
 		return v.Health != task.NoLeader && reach.Self(v).State == task.NodeReady, nil
 	})
 	if err == nil && !c.Flags.Bool("worker") {
-		// A machine joins as a worker. The leader then makes it a stand-by, and a voter if the cluster needs more voters.
+		// Wait for this machine's final role. It joins as a worker. The leader then makes it a stand-by (a Raft non-voter), and
+		// later a voter if the cluster needs one.
 		_ = poll(ctx, c, roleTimeout, nil, func(cl *reach.Client) (bool, error) {
 			v = cmp.Or(cl.Status(ctx), v)
 			return hasRole(v), nil
@@ -222,7 +223,7 @@ func findPeer(ctx context.Context, c *command.Call, cfg local.Config, token stri
 	if err != nil {
 		return "", err
 	}
-	if token != "" { // the token identifies the cluster
+	if token != "" { // the join token says which cluster to choose
 		t, err := identity.ParseJoinToken(token)
 		if err != nil {
 			return "", err
@@ -246,7 +247,7 @@ func chooseCluster(ctx context.Context, c *command.Call, found []discovery.Found
 	if len(found) == 0 {
 		return "", &exit.Error{Code: exit.Unreachable, Detail: "no cluster answers on the local network.", Hint: noMemberHint + " To start one here: lanjobs init"}
 	}
-	several := found[0].CA != found[len(found)-1].CA // the list is sorted by cluster
+	several := found[0].CA != found[len(found)-1].CA // found is sorted by cluster, so comparing its ends is enough
 	undecided := several || !c.Opt.Yes && !c.Input.TTY
 	if undecided || !c.Opt.Yes && !c.Screen.ForPrograms() {
 		if err := showFound(c, found); err != nil {

@@ -37,7 +37,7 @@ func runRecover(ctx context.Context, c *command.Call) error {
 	status, err := c.UseLocalNode(ctx)
 	cluster, _ := reach.NodeIn(c.Reach.DataDir())
 	if errors.Is(err, transport.ErrNoNode) && cluster != "" && cmp.Or(c.Reach.Cluster, cluster) == cluster {
-		status, err = c.Host.Start(ctx, nil, nil) // only a running node can ask the other members
+		status, err = c.Host.Start(ctx, nil, nil) // start the node, because recovery must query the other members
 	}
 	if err != nil {
 		return err
@@ -111,8 +111,8 @@ func recoverAnswer(v *transport.RecoverView) screen.Answer {
 	return screen.Answer{Value: v, Names: []string{v.Best}, Table: t, Foot: []string{foot}}
 }
 
-// awaitRecovered waits until this machine leads a new generation, or reports a failure. It ignores oldNotices, because the node shows the
-// failure of an earlier recovery until it restarts.
+// awaitRecovered waits until this machine is the leader of the recovered cluster, or until its status reports that the recovery
+// failed. It ignores the messages in oldNotices, which may be about an earlier recovery.
 func awaitRecovered(ctx context.Context, c *command.Call, was *transport.RecoverView, oldNotices []string) error {
 	v, now := &task.ClusterView{}, &transport.RecoverView{}
 	late := &exit.Error{Code: exit.Unreachable, Detail: fmt.Sprintf("this machine did not become the leader within %s.", recoverTimeout),

@@ -102,8 +102,8 @@ func serviceOwner(c *command.Call, user bool) (*host.Account, error) {
 	return who, nil
 }
 
-// serviceSpec describes the service. The flags of the running node are added later. Addresses are not needed: init and join have saved them
-// in the data folder.
+// serviceSpec returns the settings of the system service to install. The flags of the running node are added later. Network
+// addresses are left out, because init and join have saved them in the data folder.
 func serviceSpec(c *command.Call, user bool, who *host.Account) (service.Spec, error) {
 	name := "lanjobs"
 	if c.Machine.GOOS == "windows" {
@@ -172,7 +172,7 @@ func mayInstall(ctx context.Context, c *command.Call, m service.Manager, user bo
 			Hint: "Remove it first: lanjobs service uninstall   or install that one again: --data-dir " + st.DataDir}
 	}
 	if _, exists := reach.NodeIn(spec.DataDir); !exists && c.Reach.Folder == "" {
-		for _, n := range c.Machine.Nodes() { // avoid a second, empty node, for example after sudo lanjobs join
+		for _, n := range c.Machine.Nodes() { // another user may already run a node; do not add an empty one
 			return &exit.Error{Code: exit.Conflict, Detail: fmt.Sprintf("the node of this machine, %s, belongs to user %q, and %s has none.", reach.NodeName(n), n.Owner, cmp.Or(spec.User, c.Machine.User)),
 				Hint: fmt.Sprintf("Make that node the service: sudo lanjobs service install --as %s --data-dir %s", n.Owner, reach.ShellWord(n.DataDir))}
 		}
@@ -268,8 +268,8 @@ func isLanjobs(file string) bool {
 	return err == nil && (info.Main.Path == "lanjobs" || info.Path == "lanjobs")
 }
 
-// ownLog creates the log file of a service on macOS, which would otherwise belong to root. The data folder may already belong to the user,
-// so it follows no link and changes the owner only of files that it creates.
+// ownLog creates the log file of a macOS service for the service's user; otherwise root would own it. That user may control the
+// data folder, so ownLog follows no symbolic link and changes the owner only of files that it creates.
 func ownLog(goos string, spec service.Spec, who *host.Account) error {
 	if goos != "darwin" || spec.User == "" {
 		return nil
@@ -314,7 +314,7 @@ func openFirewall(ctx context.Context, c *command.Call, spec service.Spec) {
 }
 
 func closeFirewall(ctx context.Context) {
-	_, _ = service.System{}.Run(ctx, "netsh", "advfirewall", "firewall", "delete", "rule", "name="+doctor.FirewallRule) // fails if there is no rule
+	_, _ = service.System{}.Run(ctx, "netsh", "advfirewall", "firewall", "delete", "rule", "name="+doctor.FirewallRule) // the rule may not exist
 }
 
 // takeOver stops the node that runs on a data folder, and returns its flags. It does nothing if no node runs, or if the service already

@@ -138,7 +138,7 @@ func ruleRow(_ *command.Call, r *task.AlertRule) []any {
 }
 
 func runRule(ctx context.Context, c *command.Call) error {
-	severity := task.Severity(strings.TrimPrefix(c.Flags.String("severity"), "default")) // in the API, "" means the default
+	severity := task.Severity(strings.TrimPrefix(c.Flags.String("severity"), "default")) // the API expects "" for "default"
 	body := transport.RuleBody{
 		Severity:     command.Given(c, "severity", severity),
 		AfterSeconds: command.Given(c, "after", c.Flags.Duration("after").Seconds()),

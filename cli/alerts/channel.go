@@ -83,8 +83,8 @@ func testChannel(ctx context.Context, c *command.Call, ch *task.Channel) (*task.
 	return now, fmt.Sprintf("%s has accepted a test message. Check that it has arrived.", ch.URL), err
 }
 
-// channelURL returns the URL to store for a channel. For a job channel it contains the text of the job file, because the leader cannot read
-// the user's files.
+// channelURL returns the URL to store for a notification channel. For job:FILE, a channel that runs a job, the URL embeds the
+// file's text, because the leader cannot read the user's files.
 func channelURL(ctx context.Context, c *command.Call, typed string) (string, error) {
 	if typed == "-" {
 		text, err := c.Input.Read(ctx, "-", task.MaxMessageLength*8)

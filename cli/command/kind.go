@@ -48,7 +48,7 @@ func (k Kind[T]) Ls(ctx context.Context, c *Call) error {
 	})
 }
 
-// Answer returns the output for a list of items. index is the ledger index at which the list was read.
+// Answer returns the output for a list of items. index is the Raft log index at which the list was read.
 func (k Kind[T]) Answer(c *Call, index uint64, items []T) screen.Answer {
 	a := screen.Answer{Value: screen.List(k.List, index, items), Table: screen.NewTable(k.Head...), Empty: k.None}
 	for i := range items {

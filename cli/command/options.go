@@ -11,7 +11,7 @@ import (
 	"lanjobs/task/validate"
 )
 
-// Takes says which common flags a command has.
+// Takes is a bit set of the common flags, such as --output or --wait, that a command accepts.
 type Takes uint
 
 const (
@@ -64,7 +64,8 @@ func (cmd *Command) AllFlags() []Flag {
 	return slices.Concat(cmd.Flags, CommonFlags(cmd.Takes))
 }
 
-// options holds the values of the common flags that are not stored in Screen or Reach.
+// options holds the values of flags that many commands share. The flags for output and connection are in Screen and Reach
+// instead.
 type options struct {
 	Wait        bool
 	Timeout     time.Duration

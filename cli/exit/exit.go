@@ -37,7 +37,7 @@ func (e *Error) Error() string { return e.Detail }
 
 func (e *Error) Unwrap() error { return e.Cause }
 
-// Silently returns an error that sets the exit code and prints nothing. It returns nil for Done.
+// Silently returns an error that sets the exit code and prints nothing. It returns nil for exit code 0.
 func Silently(code int) error {
 	if code == Done {
 		return nil
@@ -66,8 +66,8 @@ func Code(err error) int {
 	return Bad
 }
 
-// Early returns the error for a command that Ctrl-C or --timeout has ended. It keeps err if that is more specific: an Error that the command
-// has built for this case, or a "no leader" error at a timeout.
+// Early returns the error for a command that Ctrl-C or --timeout has ended. It returns err unchanged if err says more: if the
+// command built its own Error, or if it timed out because the cluster has no leader.
 func Early(err, cause error) error {
 	switch e, explained := errors.AsType[*Error](err); {
 	case explained && e.Code != BadUsage:

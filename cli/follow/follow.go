@@ -36,7 +36,7 @@ func Jobs(ctx context.Context, cl *reach.Client, ids []task.JobID, from reach.Cu
 	jobs := slices.Repeat([]task.JobView{{State: task.JobPending}}, len(ids))
 	cursors := slices.Repeat([]reach.Cursor{from}, len(ids))
 	changed := make(chan struct{}, 1)
-	if len(ids) == 1 { // several jobs are only polled, because each event would cause a request for every job
+	if len(ids) == 1 { // stream events only for a single job: with more, each event would trigger a request per job
 		defer reach.Background(ctx, func(ctx context.Context) { listen(ctx, cl, ids[0], changed) })()
 	}
 	for start := cl.Clock.Awake(); ; {
@@ -73,7 +73,7 @@ func Jobs(ctx context.Context, cl *reach.Client, ids []task.JobID, from reach.Cu
 // listen signals changed whenever the state of a job changes, until the event stream ends. Missed events do no harm, because the job is
 // also polled.
 func listen(ctx context.Context, cl *reach.Client, id task.JobID, changed chan<- struct{}) {
-	first := true // the job may have ended before the stream began
+	first := true // also signal once at the start, in case the job has already ended
 	_ = reach.StreamEvents(ctx, cl, url.Values{"job": {string(id)}, "kind": {string(task.EventJobState)}}, func(e task.Event) error {
 		if first || e.Kind != "" {
 			bell.Wake(changed)

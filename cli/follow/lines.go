@@ -148,7 +148,7 @@ func (w *waits) update(j *task.JobView, now time.Duration) string {
 		w.idle[j.ID] = now
 		return ""
 	}
-	last, reason := w.said[j.ID], digits.ReplaceAllString(j.Note, "") // a countdown in the note is not a new reason
+	last, reason := w.said[j.ID], digits.ReplaceAllString(j.Note, "") // ignore digits, or a countdown would be printed at each step
 	if now-since < waitsAfter || reason == last.text && now-last.at < maxLineGap {
 		return ""
 	}

@@ -80,7 +80,8 @@ func (l *Logs) copy(ctx context.Context, a Attempt, stream string) (err error) {
 					return resp.Body.Close()
 				}
 				if execution = now; !first {
-					// A newer attempt has begun, so the requested offset belongs to the wrong log.
+					// The response is the log of a newer attempt, but the offset was for the old one. Request the new log from
+					// its start.
 					from = 0
 					resp.Body.Close()
 					continue

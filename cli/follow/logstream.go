@@ -26,7 +26,7 @@ type logStream struct {
 	logs    *Logs
 	only    func(task.Event, ShardKey) bool
 	copy    func(a Attempt, stream string)
-	cancel  func(error) // stops all copies
+	cancel  func(error) // stops all goroutines that copy logs
 
 	mu     sync.Mutex
 	queue  []Attempt // attempts that wait for a free goroutine; bounded by the size of the job
@@ -37,7 +37,8 @@ type logStream struct {
 	warned atomic.Bool
 }
 
-// Follow prints the output of a job until the job has ended, and returns its last state. If only is not nil, it selects the attempts.
+// Follow prints the output of a job until the job has ended, and returns its last state. The optional function only selects which
+// attempts to print.
 func (l *Logs) Follow(ctx context.Context, id task.JobID, progress Display, only func(task.Event, ShardKey) bool) ([]task.JobView, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)

@@ -12,7 +12,7 @@ import (
 // news turns events into sentences such as "segments/9 moved mini-2 → nas: lease ended unrenewed; resumes at checkpoint 3".
 type news struct {
 	many        bool                   // several jobs are shown, so each sentence includes the job's name
-	lost        map[ShardKey]lostLease // failed or lost attempts whose shard was not granted again yet
+	lost        map[ShardKey]lostLease // the last failed or lost attempt of each shard that has not restarted yet
 	checkpoints map[ShardKey]uint64    // the number of each shard's latest checkpoint
 	sentences   []string
 }
@@ -102,14 +102,14 @@ func (n *news) granted(e task.Event) {
 		text := fmt.Sprintf("%s again on %s", name, e.NodeName)
 		if l.node != e.NodeName {
 			text = fmt.Sprintf("%s moved %s → %s: %s", name, l.node, e.NodeName, screen.OneLine(l.reason))
-			// If a lease ended and its shard was granted again between two polls, report both in one sentence.
+			// The "moved" message replaces the "ended" message of the same shard, if that is not printed yet.
 			n.drop(n.endedOn(e, strconv.Itoa(k.Shard), l.node, l.reason))
 		}
 		n.sentences = append(n.sentences, text+screen.Optional("; resumes at checkpoint %d", n.checkpoints[k]))
 	}
 }
 
-// drop removes a sentence that a more complete one replaces.
+// drop removes a message from those that wait to be printed.
 func (n *news) drop(sentence string) {
 	if i := slices.Index(n.sentences, sentence); i >= 0 {
 		n.sentences = slices.Delete(n.sentences, i, i+1)

@@ -34,8 +34,8 @@ const (
 	StartPoll    = 50 * time.Millisecond
 )
 
-// launcher starts a program that outlives this one: in a session of its own, without a terminal, with its output appended to logFile.
-// exited gets the reason if it ends while this process lives.
+// launcher starts a program that outlives this process. The program has no terminal, and its output is appended to logFile. If it
+// ends first, the channel exited receives the reason.
 type launcher func(exe string, args []string, logFile string) (exited <-chan error, err error)
 
 // Host starts and stops the node of this machine.
@@ -60,7 +60,7 @@ func (h *Host) Config() local.Config {
 // ConnectOrStart checks that cl reaches a node. If no node runs, it starts one in the background, unless noStart is set.
 func (h *Host) ConnectOrStart(ctx context.Context, cl *reach.Client, noStart bool) error {
 	_, err := h.Reach.Connect(ctx, cl)
-	if !errors.Is(err, transport.ErrNoNode) || noStart || h.Reach.Cluster != "" { // a new node might not belong to the requested cluster
+	if !errors.Is(err, transport.ErrNoNode) || noStart || h.Reach.Cluster != "" { // with --cluster, start nothing: the node might not be in that cluster
 		return err
 	}
 	if err := h.Reach.NoSecondNode(); err != nil {
@@ -114,8 +114,8 @@ func (h *Host) Start(ctx context.Context, flags, previous []string) (*task.Clust
 	}
 	log := logFile(dir)
 	before := fileSize(log)
-	var exited <-chan error                                                     // stays nil for a service
-	byService := !slices.Contains(flags, "--label") && h.startService(ctx, dir) // a service would not get the new labels
+	var exited <-chan error                                                     // nil if the service manager starts the node
+	byService := !slices.Contains(flags, "--label") && h.startService(ctx, dir) // --label cannot be passed to an installed service
 	if !byService {
 		if exited, err = h.Launch(h.Exe, slices.Concat([]string{"serve", "--data-dir", dir}, flags, previous), log); err != nil {
 			return nil, fmt.Errorf("start a node: %w", err)
@@ -131,7 +131,7 @@ func (h *Host) Start(ctx context.Context, flags, previous []string) (*task.Clust
 			failed = startFailed(log, before, cmp.Or(err, errors.New("its process exited")))
 		default:
 		}
-		// Ask even if the new process has exited: another command may have started a node at the same moment.
+		// Request the status even if the new process has exited: another command may have started a node at the same moment.
 		if v = cl.Status(ctx); v == nil {
 			return false, failed
 		}
@@ -148,7 +148,7 @@ func (h *Host) Start(ctx context.Context, flags, previous []string) (*task.Clust
 func startFailed(logFile string, from int64, err error) error {
 	e := &exit.Error{Code: exit.Bad, Detail: fmt.Sprintf("the node in the background did not start (%v).", err), Cause: err}
 	text, _ := os.ReadFile(logFile)
-	if int64(len(text)) < from { // the node has begun a new log
+	if int64(len(text)) < from { // the log was rotated, so read it from the start
 		from = 0
 	}
 	if int64(len(text)) > from {
@@ -167,7 +167,8 @@ func fileSize(name string) int64 {
 	return info.Size()
 }
 
-// MayStart refuses to start the node of another user as root: its files and its tasks would belong to root from then on.
+// MayStart returns an error if root tries to start another user's node. The node's files and tasks would belong to root from then
+// on.
 func (h *Host) MayStart(dataDir string) error {
 	if h.Reach.Machine.GOOS == "windows" || !h.Reach.Machine.Root() {
 		return nil
@@ -203,7 +204,8 @@ func (h *Host) AwaitFree(ctx context.Context, dataDir string) error {
 	})
 }
 
-// StopAtOnce makes the second Ctrl-C stop an in-process node immediately. Calling release ends this.
+// StopAtOnce makes the second Ctrl-C immediately stop a node that runs in this process. The returned function removes this
+// handler.
 func (h *Host) StopAtOnce(n Node) (release func()) {
 	return reach.Background(h.Abort, func(ctx context.Context) {
 		<-ctx.Done()
@@ -227,7 +229,7 @@ func LaunchDetached(exe string, args []string, logFile string) (<-chan error, er
 		return nil, err
 	}
 	exited := make(chan error, 1)
-	go func() { exited <- cmd.Wait() }() // waiting also prevents a zombie process
+	go func() { exited <- cmd.Wait() }() // Wait also reaps the child, so it leaves no zombie process
 	return exited, nil
 }
 

@@ -106,9 +106,9 @@ func findAccount(name string) (*Account, error) {
 	}
 	a := &Account{Name: u.Username, Home: u.HomeDir}
 	if home, err := os.UserHomeDir(); err == nil && name == "" {
-		a.Home = home // use the same home folder as the rest of this program
+		a.Home = home // prefer $HOME to the user database, as the rest of lanjobs does
 	}
-	a.UID, _ = strconv.Atoi(u.Uid) // fails on Windows, where the UID is not used
+	a.UID, _ = strconv.Atoi(u.Uid) // ids are not numbers on Windows, but are unused there
 	a.GID, _ = strconv.Atoi(u.Gid)
 	return a, nil
 }

@@ -145,7 +145,7 @@ func taskInputs(ctx context.Context, c *command.Call, t *taskclient.Client) erro
 		if missing {
 			return strconv.Itoa(in.Shard)
 		}
-		head := fmt.Sprintf("%d\t%s\t", in.Shard, in.Name) // repeated before each line of the value
+		head := fmt.Sprintf("%d\t%s\t", in.Shard, in.Name) // the prefix for each line of a multi-line value
 		return head + strings.ReplaceAll(in.Value, "\n", "\n"+head)
 	})...)
 }
@@ -214,7 +214,8 @@ func taskStatePut(ctx context.Context, c *command.Call, t *taskclient.Client) er
 // settled is how long a file must be unchanged before a scheduled run takes it. Somebody may still be copying it.
 const settled = time.Minute
 
-// taskFiles registers the names of matching files as an output, so that a later stage can run one shard per file.
+// taskFiles implements `lanjobs task files`. It stores the names of matching files as an output value of the task, so that a
+// later stage can run one shard per file.
 func taskFiles(ctx context.Context, c *command.Call, t *taskclient.Client) error {
 	found, err := jobfile.List(os.DirFS, c.Input.Dir, c.Args)
 	if err != nil {

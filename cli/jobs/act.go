@@ -112,7 +112,7 @@ func runCancel(ctx context.Context, c *command.Call) error {
 	return stoppedWaiting(ctx, c, unfinished(ids, ended), err)
 }
 
-// eventsSoFar returns the current end of the audit log, from which --wait follows a job.
+// eventsSoFar returns a cursor at the current end of the audit log, so that --wait shows only later events.
 func eventsSoFar(ctx context.Context, c *command.Call) (reach.Cursor, error) {
 	if !c.Opt.Wait {
 		return reach.Cursor{}, nil

@@ -100,7 +100,7 @@ func awaitReady(ctx context.Context, c *command.Call) error {
 	})
 }
 
-// cancelLeftovers cancels jobs of an earlier run that was killed.
+// cancelLeftovers cancels the unfinished jobs that a killed `lanjobs run` process has left in the data folder.
 func cancelLeftovers(ctx context.Context, c *command.Call) error {
 	all, err := reach.Gather[task.JobView](ctx, c.API, Jobs.Path)
 	if err != nil {

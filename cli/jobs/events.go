@@ -44,7 +44,7 @@ func runEvents(ctx context.Context, c *command.Call) error {
 		return whoHad(ctx, c, shards)
 	}
 	q := c.Query("job", "node", "kind", "since")
-	filters := "" // repeated if nothing is found, so that the user notices a typing error
+	filters := "" // printed if no event matches, so that the user can spot a mistyped filter
 	for _, name := range []string{"job", "node", "kind"} {
 		filters += screen.Optional(" of "+name+" %q", q.Get(name))
 	}
@@ -84,7 +84,7 @@ func whoHad(ctx context.Context, c *command.Call, shards string) error {
 	for _, row := range t.Rows {
 		for _, a := range row.Attempts {
 			answer.Head = append(answer.Head, fmt.Sprintf("%s/%d#%d  %s", row.Stage, row.Shard, a.Attempt, a.Say(t.Name(a.Node), func(at task.Instant) string {
-				if a.Granted == 0 { // the audit log no longer has the grant
+				if a.Granted == 0 { // the start time is no longer in the audit log, so show a relative time
 					return "+" + duration.Long(at.Sub(t.From).Seconds())
 				}
 				return c.Screen.Stamp(new(a.Granted.Time().Add(at.Sub(a.From).Duration())))
@@ -177,7 +177,7 @@ func eventStyle(k task.EventKind) screen.Style {
 	return screen.Plain
 }
 
-// eventFacts formats the details of an event. If full is set, it includes fences, lease times and the ledger index.
+// eventFacts formats the details of an event. If full is set, it includes fencing tokens, lease times and the Raft log index.
 func eventFacts(e task.Event, full bool) []string {
 	var out []string
 	add := func(format string, args ...any) { out = append(out, fmt.Sprintf(format, args...)) }

@@ -39,8 +39,8 @@ func loadFile(ctx context.Context, c *command.Call, name string, set map[string]
 	return jobs, faults, nil
 }
 
-// machineVar returns a function that looks up the machine variables of the local node. It asks the node only when one is needed. Without a
-// node there are none.
+// machineVar returns a function that looks up a variable in the local node's env.NAME labels. The function queries the node on
+// first use. It finds nothing if no node runs.
 func machineVar(ctx context.Context, c *command.Call) func(string) (string, bool) {
 	self := sync.OnceValue(func() *task.NodeInfo {
 		v, err := c.Reach.ConnectHere(ctx, c.Reach.ClientHere())
@@ -107,7 +107,7 @@ func asYAML(source string) (string, error) {
 	if len(n.Content) == 1 {
 		pairs := n.Content[0].Content
 		for i := 0; i+1 < len(pairs); i += 2 {
-			if pairs[i].Value == "name" { // move the name to the top, where people write it
+			if pairs[i].Value == "name" { // put the "name" key first, as in a handwritten job file
 				n.Content[0].Content = slices.Concat(pairs[i:i+2], pairs[:i], pairs[i+2:])
 				break
 			}

@@ -104,7 +104,7 @@ func searchLogs(ctx context.Context, c *command.Call, job *task.JobView, ref tas
 }
 
 type starts struct {
-	from   uint64 // the ledger index of the earliest start
+	from   uint64 // the Raft log index at which the earliest attempt started
 	shards map[follow.ShardKey]bool
 }
 

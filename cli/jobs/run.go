@@ -195,7 +195,7 @@ func commandSpec(ctx context.Context, c *command.Call) (*task.Spec, error) {
 	}
 	spec, faults := jobfile.Load("run", text, jobfile.Options{Dir: c.Input.Dir, FS: os.DirFS, Set: set, MachineVar: machineVar(ctx, c), Now: c.Clock.Wall()})
 	if len(faults) > 0 {
-		// Leave out lines and columns: this job file was generated.
+		// Report the errors without lines and columns, because the user never saw this generated job file.
 		words := task.Map(faults, func(f task.Fault) string { return exit.Sentence(f.Message) })
 		return nil, c.Usage("%s", strings.Join(words, "\n"+exit.Indent))
 	}
@@ -243,8 +243,8 @@ func commandFile(c *command.Call) (map[string]any, error) {
 	return file, nil
 }
 
-// placeholders replaces the placeholders of GNU parallel by variables of a task. The file name stays a single argument and never becomes
-// part of a script. Without a placeholder, it is added as the last argument.
+// placeholders replaces GNU parallel's placeholders in a command, such as {}, with task variables, such as ${LANJOBS_ITEM}. If
+// there are none, it appends the file name. The name always stays one argument, and no shell interprets it.
 func placeholders(words []string) []string {
 	out := task.Map(words, placeholderStrings.Replace)
 	if slices.Equal(out, words) {

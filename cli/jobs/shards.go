@@ -172,7 +172,7 @@ func deadAnswer(ctx context.Context, c *command.Call, q url.Values) (screen.Answ
 	return a, nil
 }
 
-// deadOfJob lists the dead shards of one job, with the end of the output of one shard per group.
+// deadOfJob lists the permanently failed shards of a job, grouped by error. For each group it shows the last output of one shard.
 func deadOfJob(ctx context.Context, c *command.Call, job *task.JobView) (screen.Answer, error) {
 	a, err := deadAnswer(ctx, c, url.Values{"job": {string(job.ID)}})
 	if err != nil {

@@ -71,7 +71,7 @@ func endedEarly(ctx context.Context, c *command.Call, err error, fate, hint stri
 	return err
 }
 
-// reportFailure prints that a job has failed and what to do next. For a job with one shard, how may describe the end of that shard.
+// reportFailure prints that a job has failed and what to do next. The optional text in how says how the job's only shard ended.
 func reportFailure(c *command.Call, j *task.JobView, how string, nodeStays bool) {
 	text := fmt.Sprintf("lanjobs: %s %s %s", j.Name, j.ID, j.State)
 	if j.Shards.Failed > 0 && j.Shards.Total > 1 {

@@ -67,7 +67,8 @@ func runDoctor(ctx context.Context, c *command.Call) error {
 	return cmp.Or(c.Screen.Show(a), exit.Silently(code))
 }
 
-// examine checks the chosen machines. Without a node, this process checks its own machine.
+// examine runs the checks of `lanjobs doctor` on the chosen machines. If no node runs here, this process checks the local machine
+// itself.
 func examine(ctx context.Context, c *command.Call, one string, all bool) (l task.List[*task.DoctorView], err error) {
 	cl := c.API
 	var chosen task.List[task.NodeView]
@@ -78,7 +79,7 @@ func examine(ctx context.Context, c *command.Call, one string, all bool) (l task
 	case all:
 		err = cl.Get(ctx, nodes.Path, nil, &chosen)
 	default:
-		cl = c.Reach.ClientHere() // check this machine, not the member that a login would reach
+		cl = c.Reach.ClientHere() // check this machine, even if the user is logged in to a remote cluster
 	}
 	if err != nil {
 		return l, err

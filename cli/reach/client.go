@@ -171,7 +171,7 @@ var ErrBroken = errors.New("the connection broke")
 
 // Do sends a request once. The caller must close the response body.
 func (c *Client) Do(ctx context.Context, r Request) (*http.Response, error) {
-	path := r.Path // the path is already escaped
+	path := r.Path // already URL-escaped
 	if q := r.Query.Encode(); q != "" {
 		path += "?" + q
 	}
@@ -248,7 +248,8 @@ func decodeReply(body io.Reader, reply any) error {
 	return nil
 }
 
-// Poll calls ask at intervals until ask returns true or an error. It returns late after the timeout, and the context's cause if ctx ends.
+// Poll calls ask at intervals until ask returns true or an error. If timeout expires first, Poll returns the error given as late.
+// If ctx ends, it returns the context's cause.
 func Poll(ctx context.Context, clock task.Clock, every, timeout time.Duration, late error, ask func() (done bool, err error)) error {
 	for start := clock.Awake(); ; {
 		if done, err := ask(); done || err != nil {

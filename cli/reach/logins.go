@@ -48,7 +48,7 @@ type Logins struct {
 	uid, gid int    // the owner of new files; -1 means the calling user
 }
 
-// Logins returns the logins of the calling user.
+// Logins returns the store of the calling user's cluster credentials, which `lanjobs login` saves.
 func (r *Reach) Logins() *Logins {
 	base, _ := r.Machine.ConfigDir() // a user without a home folder has no logins
 	return &Logins{base: base, dir: loginsDir, uid: -1, gid: -1}
@@ -63,7 +63,7 @@ func (b *Logins) Names() []string {
 	return task.Map(files, func(file string) string { return path.Base(path.Dir(file)) })
 }
 
-// Folder returns the path of a login.
+// Folder returns the folder that holds the credentials of the named login.
 func (b *Logins) Folder(name string) string { return filepath.Join(b.base, b.dir, name) }
 
 // clusterOf returns the id of the cluster that a login is for, "" if there is no such login.

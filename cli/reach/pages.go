@@ -17,9 +17,10 @@ import (
 
 const pageSize = 1000
 
-// Pages calls do for each item of a paginated list, until do returns false. It returns the ledger index of the first page.
+// Pages calls do for each item of a paginated list, until do returns false. It returns the Raft log index at which the first page
+// was read.
 func Pages[T any](ctx context.Context, cl *Client, path string, q url.Values, do func(T) bool) (index uint64, err error) {
-	if q = maps.Clone(q); q == nil { // the caller may use q again
+	if q = maps.Clone(q); q == nil { // do not modify the caller's query
 		q = url.Values{}
 	}
 	q.Set("limit", strconv.Itoa(pageSize))

@@ -83,7 +83,8 @@ func (r *Reach) Connect(ctx context.Context, cl *Client) (*task.ClusterView, err
 	return v, nil
 }
 
-// ConnectHere requests the status from the local node, which cl must be a client of. It fails if --cluster names another cluster.
+// ConnectHere requests the cluster's status from the local node. cl must be a client for that node. It fails if --cluster names
+// another cluster.
 func (r *Reach) ConnectHere(ctx context.Context, cl *Client) (*task.ClusterView, error) {
 	v := &task.ClusterView{}
 	err := cl.Get(ctx, "/v1/status", nil, v)
@@ -236,10 +237,10 @@ func NodeName(n local.Node) string {
 	return fmt.Sprintf("%s of cluster %q", n.Name, n.Cluster)
 }
 
-// howToUse says what this user can type to use a node of another user.
+// howToUse returns a hint with the command by which the current user can reach node n, which has another owner or data folder.
 func (r *Reach) howToUse(n local.Node) string {
 	command := r.Command
-	if command == "lanjobs init" || command == "lanjobs join" { // an existing node needs neither init nor join
+	if command == "lanjobs init" || command == "lanjobs join" { // the node already exists, so suggest status instead
 		command = "lanjobs status"
 	}
 	there := command + " --data-dir " + ShellWord(n.DataDir)

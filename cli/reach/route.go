@@ -22,7 +22,7 @@ import (
 	"lanjobs/transport/identity"
 )
 
-// Login is the destination of a command's requests. Access is nil if the destination is the local node.
+// Login is where a command sends its requests: a cluster that the user has logged in to, or the local node if Access is nil.
 type Login struct {
 	Access *identity.Access
 	Folder string
@@ -97,7 +97,8 @@ func (r *Reach) target() string {
 	return "the local node"
 }
 
-// TakeLogin sends all further requests to the cluster of a login. name "" means the only login. It returns nil if there is no such login.
+// TakeLogin sends all further requests to a cluster that the user has logged in to. name may be empty if the user has only one
+// login. It returns nil if there is no such login.
 func (r *Reach) TakeLogin(name string) (_ *Login, err error) {
 	book := r.Logins()
 	names := book.Names()
@@ -127,7 +128,7 @@ const (
 	membersTimeout = 2 * time.Second
 )
 
-// RefreshMembers updates the cached member addresses of the login that was used, if they are old.
+// RefreshMembers updates the cached addresses of the cluster's members, if the command used a saved login and the cache is old.
 func (r *Reach) RefreshMembers(ctx context.Context) {
 	if r.login() == nil || ctx.Err() != nil {
 		return

@@ -4,7 +4,7 @@ package screen
 // tabs and line ends stay. A carriage return stays as well: it can only rewrite the task's own line, and progress bars need it.
 type Cleaner struct {
 	state    func(*Cleaner, byte) // handles the next byte of an escape sequence; nil in plain text
-	sequence []byte               // the beginning of a sequence that may set a colour
+	sequence []byte               // the escape sequence read so far; kept only if it sets a colour
 	out      []byte
 }
 
@@ -50,14 +50,14 @@ func (c *Cleaner) control(b byte) {
 	}
 }
 
-// escape reads what follows ESC.
+// escape handles the bytes that follow the ESC character.
 func (c *Cleaner) escape(b byte) {
 	switch {
 	case b == '[':
 		c.begin()
 	case b == ']', b == 'P', b == 'X', b == '^', b == '_':
 		c.state = (*Cleaner).string
-	case b >= ' ' && b < '0': // more of the sequence follows
+	case b >= ' ' && b < '0': // an intermediate byte: the escape sequence continues
 	case b >= '0' && b < 0x7f:
 		c.state = nil
 	default:

@@ -159,7 +159,7 @@ func (a *Answer) Add(name string, row ...any) {
 	a.Table.Add(row...)
 }
 
-// List returns a list in the form in which the API returns lists.
+// List wraps items in the JSON envelope that the API uses for lists.
 func List[T any](kind string, index uint64, items []T) task.List[T] {
 	if items == nil {
 		items = []T{}

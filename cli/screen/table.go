@@ -46,7 +46,7 @@ func (t *Table) Drop(headings ...string) {
 	}
 }
 
-// How a table that is wider than its terminal is laid out.
+// Layout limits for a table that is wider than the terminal.
 const (
 	minLastWidth = 24 // the minimum width of the last column; with less room, it moves below its row
 	minWidth     = 12 // the minimum width of the other columns; longer cells are wrapped
@@ -74,7 +74,7 @@ func (s *Stream) Lines(t Table) []string {
 func (s *Stream) layOut(t Table) layout {
 	columns := len(t.Head)
 	for _, row := range t.Rows {
-		columns = max(columns, len(row)) // a table may have no head
+		columns = max(columns, len(row)) // a table may have no column headings
 	}
 	natural, least := make([]int, columns), make([]int, columns)
 	for i, h := range t.Head {

@@ -55,7 +55,7 @@ type watcher struct {
 	screen *Screen
 	shown  bool
 	lines  int             // the number of lines last drawn on the terminal
-	seen   map[string]bool // the keys of the previous lines, if the output is not a terminal
+	seen   map[string]bool // identifies the lines of the previous output; unused on a terminal
 }
 
 func (w *watcher) next(a Answer) error {
@@ -108,9 +108,9 @@ func (w *watcher) appendNew(keys, lines []string) error {
 // volatileColumns lists the columns that change constantly. A change in them alone does not print the row again.
 var volatileColumns = []string{"AGE", "SEEN", "LOAD", "LEASE LEFT"}
 
-// rowKeys returns one key for each line of an answer. With --watch, a line is printed again if its key changes.
+// rowKeys returns a comparison key for each line of a command's output. With --watch, a line is printed again if its key changes.
 func (w *watcher) rowKeys(a Answer) []string {
-	// One cell per row, so that a key does not depend on the widths of other rows.
+	// Join each row into one cell. Otherwise column padding would make its key depend on the other rows.
 	a.More = task.Map(a.tables(), func(t Table) Table {
 		keys := NewTable(strings.Join(t.Head, " "))
 		for _, row := range t.Rows {
@@ -130,7 +130,7 @@ func (w *watcher) rowKeys(a Answer) []string {
 	return w.screen.frame(a)
 }
 
-// appendJSON writes the elements of a list that have changed, or a single view, as one line each.
+// appendJSON prints one line of JSON for each list item that has changed. A value that is not a list counts as one item.
 func (w *watcher) appendJSON(a Answer) error {
 	var text bytes.Buffer
 	if err := WriteJSON(&text, a.Value, ""); err != nil {

@@ -7,8 +7,9 @@ import (
 	"strconv"
 )
 
-// launchd is the manager of macOS. The service is a daemon and not an agent: it starts before anybody logs in, and it is exempt from
-// macOS's local network privacy. An agent gets "no route to host" until a person allows each new binary.
+// launchd implements Manager for macOS. By default it installs a launch daemon, which starts before anybody logs in and may
+// always use the local network. With --user it installs a launch agent, which gets "no route to host" until the user allows each
+// new binary.
 type launchd struct {
 	host Host
 	user bool

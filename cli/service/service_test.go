@@ -15,7 +15,7 @@ import (
 
 var update = flag.Bool("update", false, "write the golden files anew")
 
-// box is a machine in memory.
+// box is a fake machine that exists only in memory.
 type box struct {
 	files   map[string]string
 	env     map[string]string

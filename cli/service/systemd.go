@@ -16,8 +16,8 @@ type systemd struct {
 	user bool
 }
 
-// subgroupSince is the first systemd version with DelegateSubgroup. With older versions, using control groups would keep systemd from
-// restarting the node while the old guard runs. So resource limits are not enforced there, and tasks survive restarts.
+// subgroupSince is the first systemd version with DelegateSubgroup. Older versions cannot restart a node that uses cgroups while
+// its guard process still supervises tasks. There lanjobs enforces no resource limits, so that tasks can survive a restart.
 const subgroupSince = 254
 
 var systemdVersion = regexp.MustCompile(`systemd (\d+)`)

@@ -43,7 +43,7 @@ const notePrefix = "installed: "
 
 type note struct{ User, DataDir, Program string }
 
-// read parses the settings that render has stored in a comment of the unit file. Other unit files have no such comment.
+// read fills st from the text of a unit file. lanjobs stores the settings in a comment of each unit file that it writes.
 func (st *State) read(text string) {
 	st.Installed, st.Ours = true, strings.Contains(text, Mark)
 	if _, after, ok := strings.Cut(text, notePrefix); ok {

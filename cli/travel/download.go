@@ -94,8 +94,8 @@ func (r *Results) haveFile(ctx context.Context, root *os.Root, name string, f ta
 	return false, errDiffers
 }
 
-// resumePart downloads the rest of a partial file and verifies its checksum. If check is set, the sending machines first verify their own
-// copies.
+// resumePart downloads the rest of a partial file and verifies its checksum. If check is set, the machines that send the file
+// first verify the checksum of their stored copy.
 func (r *Results) resumePart(ctx context.Context, root *os.Root, name string, v task.ResultView, check bool) error {
 	mode := fs.FileMode(0o666)
 	if v.Executable() {

@@ -26,8 +26,9 @@ type Results struct {
 	Query url.Values // selects a stage and shards; if empty, the job's final results are copied
 	Into  string
 	Force bool // overwrite existing files that have other content
-	Own   bool // the user wrote this job, so its results may follow symbolic links out of the folder
-	// Rescue is a fallback folder for results that cannot be written to Into. It is set if the node ends with this command.
+	Own   bool // the user's own job is trusted: writes may follow symbolic links out of the folder
+	// Rescue is a fallback folder for results that cannot be written to the folder Into. It is set if the node stops when this
+	// command exits.
 	Rescue string
 
 	// Done lists the results that have been copied so far.
@@ -64,7 +65,8 @@ func (r *Results) Finish(ctx context.Context) error {
 	if err := r.copyNew(ctx, map[string]bool{}); err != nil || len(r.Query) > 0 || before.Ended == nil {
 		return err
 	}
-	// Check that the job was not retried meanwhile, which would create new results. On an error, the cluster just keeps the files longer.
+	// Mark the results as fetched, unless the job was retried meanwhile and may have new ones. If a request fails, the cluster
+	// just keeps the files longer.
 	if r.Call.API.Get(ctx, r.path(), nil, &after) == nil && after.Ended != nil && after.Ended.Equal(*before.Ended) {
 		_ = r.Call.API.Try(ctx, reach.Request{Method: "POST", Path: r.path() + "/results/fetched"}, nil)
 	}
@@ -99,7 +101,8 @@ func (r *Results) copyNew(ctx context.Context, tried map[string]bool) error {
 	return r.failure(ctx, list.Items, errs)
 }
 
-// failure combines the errors of failed downloads into one, or returns nil. If r.Rescue is set, it downloads those files into that folder.
+// failure combines the errors of failed downloads into one, or returns nil. If r.Rescue names a fallback folder, it downloads the
+// failed files there.
 func (r *Results) failure(ctx context.Context, results []task.ResultView, errs []error) error {
 	first := cmp.Or(errs...)
 	if first == nil {

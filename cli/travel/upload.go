@@ -35,8 +35,8 @@ const (
 	noLimit = 365 * 24 * time.Hour
 )
 
-// Send uploads the files of a job and records their checksums in the spec. The node reads the input files of single shards in place, unless
-// --upload is given or it lacks permission. With --dry-run, Send only computes the checksums.
+// Send uploads the files of a job and records their checksums in the job spec. Per-shard input files are uploaded only with
+// --upload, or if the node may not read them where they are. With --dry-run, Send only computes the checksums.
 func Send(ctx context.Context, c *command.Call, spec *task.Spec) error {
 	all := c.Flags.Bool("upload")
 	var files, items []*task.File
