@@ -74,7 +74,7 @@ func TestProcFilesTravel(t *testing.T) {
 	// The first attempt saves a frame and fails. The second one finds it.
 	scene := l.randomFile("scene", 5<<20)
 	l.must(a, "queue", "pause", "default")
-	l.want(c, 0, "you can close", "submit", l.jobFile("render", `name: render
+	l.want(c, 0, "may now sleep", "submit", l.jobFile("render", `name: render
 files: [scene]
 placement: {require: [node!=c]}
 retry: {initial: 1s}

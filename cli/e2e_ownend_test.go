@@ -11,9 +11,9 @@ import (
 	"lanjobs/task"
 )
 
-// TestProcJobEndsItsNodes: a job "update everywhere" restarts the node under each of its tasks, including the leader's. It runs once on
+// TestProcJobRestartsItsNodes: a job "update everywhere" restarts the node under each of its tasks, including the leader's. It runs once on
 // each machine, and on the next one only when the last one is back.
-func TestProcJobEndsItsNodes(t *testing.T) {
+func TestProcJobRestartsItsNodes(t *testing.T) {
 	t.Parallel()
 	l := cluster(t)
 	id := l.submit(l.nodes[0], l.file("update", lease(longLease)+"\nbroadcast: true\nparallelism: 1",

@@ -148,9 +148,9 @@ func TestProcSleepOfTheLeader(t *testing.T) {
 	l.waitFor(20*time.Second, "it is back", func() bool { return l.nodeView(asked, old.name).State == "ready" })
 }
 
-// TestProcAwakeOverACrash: a killed node loses its sleep inhibitor lock. After a restart it takes the lock again for the
+// TestProcMachineStaysAwakeAfterANodeCrash: a killed node loses its sleep inhibitor lock. After a restart it takes the lock again for the
 // surviving task, and releases it when the task ends.
-func TestProcAwakeOverACrash(t *testing.T) {
+func TestProcMachineStaysAwakeAfterANodeCrash(t *testing.T) {
 	t.Parallel()
 	l, buses := bedded(t)
 	id := l.submit(l.nodes[0], l.file("kept", lease(longLease)+"\non_sleep: keep", untilGate))

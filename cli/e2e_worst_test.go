@@ -212,7 +212,7 @@ func TestProcRestore(t *testing.T) {
 	if _, diag, code := l.cli(d, "", restore...); code != 7 || !strings.Contains(diag, "still running and has a leader") || d.holds("identity.json") {
 		t.Fatalf("a restore beside a living cluster: exit %d %s", code, diag)
 	}
-	if _, diag, code := l.cli(a, "", restore...); code != 7 || !strings.Contains(diag, "a node runs here") {
+	if _, diag, code := l.cli(a, "", restore...); code != 7 || !strings.Contains(diag, "a node is already running") {
 		t.Errorf("a restore over a node that runs: exit %d %s", code, diag)
 	}
 	for _, n := range []*member{a, b, c, late} {

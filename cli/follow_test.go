@@ -70,8 +70,8 @@ func TestSubmitWaitSeveral(t *testing.T) {
 	})
 }
 
-// TestSubmitWaitSilence: a job without progress prints a line every 30 s and no more.
-func TestSubmitWaitSilence(t *testing.T) {
+// TestSubmitWaitWithoutProgress: a job without progress prints a line every 30 s and no more.
+func TestSubmitWaitWithoutProgress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBench(t)
 		b.write("score.yaml", scoreFile)

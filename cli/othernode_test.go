@@ -57,9 +57,9 @@ func TestOwnNodeInAnotherFolder(t *testing.T) {
 	b.wants("stderr", b.err.String(), "lanjobs status --data-dir /srv/lanjobs")
 }
 
-// TestServiceOfTheNodeThatRuns: after "sudo lanjobs join" the node belongs to root. A service of the person who calls sudo would be a
+// TestServiceInstallCreatesNoSecondNode: after "sudo lanjobs join" the node belongs to root. A service of the person who calls sudo would be a
 // second, empty node.
-func TestServiceOfTheNodeThatRuns(t *testing.T) {
+func TestServiceInstallCreatesNoSecondNode(t *testing.T) {
 	b := withServices(t)
 	b.root, b.env["SUDO_USER"] = true, "anna"
 	b.local = []local.Node{{Name: "mini-1", DataDir: "/root/.local/share/lanjobs", Owner: "root"}}

@@ -59,7 +59,7 @@ func TestRestoreConfirmsMachinesAndClients(t *testing.T) {
 			t.Errorf("%q, %q: restored %+v", c.args, c.typed, how)
 		}
 		if c.restored {
-			for _, words := range []string{"Machines in the backup: one.", "lanjobs node rm NAME, at once", "Access revoked: sold."} {
+			for _, words := range []string{"Machines in the backup: one.", "remove it again now: lanjobs node rm NAME", "Access revoked: sold."} {
 				b.wants("stdout", b.out.String(), words)
 			}
 		}

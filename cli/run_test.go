@@ -15,8 +15,8 @@ import (
 	"lanjobs/task"
 )
 
-// TestRunInside: without a node the job runs in this process, and its result is the exit code.
-func TestRunInside(t *testing.T) {
+// TestRunEmbedded: without a node the job runs in this process, and its result is the exit code.
+func TestRunEmbedded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBench(t)
 		b.up = false
@@ -48,8 +48,8 @@ func TestRunInside(t *testing.T) {
 	})
 }
 
-// TestRunInsideWaits: the job is submitted only when the machine is ready. Before that, no machine could run it.
-func TestRunInsideWaits(t *testing.T) {
+// TestRunEmbeddedWaits: the job is submitted only when the machine is ready. Before that, no machine could run it.
+func TestRunEmbeddedWaits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBench(t)
 		b.up = false
@@ -97,8 +97,8 @@ func TestConcurrentRunsUseSeparateFolders(t *testing.T) {
 	})
 }
 
-// TestRunInsideInterrupted: Ctrl-C cancels the job, waits for its tasks and stops the node.
-func TestRunInsideInterrupted(t *testing.T) {
+// TestRunEmbeddedInterrupted: Ctrl-C cancels the job, waits for its tasks and stops the node.
+func TestRunEmbeddedInterrupted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBench(t)
 		b.up = false
@@ -115,8 +115,8 @@ func TestRunInsideInterrupted(t *testing.T) {
 	})
 }
 
-// TestRunInsideKilled: the second Ctrl-C kills the tasks at once.
-func TestRunInsideKilled(t *testing.T) {
+// TestRunEmbeddedKilled: the second Ctrl-C kills the tasks at once.
+func TestRunEmbeddedKilled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBench(t)
 		b.up = false
@@ -136,8 +136,8 @@ func TestRunInsideKilled(t *testing.T) {
 	})
 }
 
-// TestRunInsideReportsNodeFailure: if the node in this process fails, the command ends with its error.
-func TestRunInsideReportsNodeFailure(t *testing.T) {
+// TestRunEmbeddedReportsNodeFailure: if the node in this process fails, the command ends with its error.
+func TestRunEmbeddedReportsNodeFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBench(t)
 		b.up = false
@@ -148,8 +148,8 @@ func TestRunInsideReportsNodeFailure(t *testing.T) {
 	})
 }
 
-// TestRunInsideCancelsLeftoverJobs: jobs of a killed run are cancelled by the next one.
-func TestRunInsideCancelsLeftoverJobs(t *testing.T) {
+// TestRunEmbeddedCancelsLeftoverJobs: jobs of a killed run are cancelled by the next one.
+func TestRunEmbeddedCancelsLeftoverJobs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBench(t)
 		b.up = false
@@ -235,8 +235,8 @@ func TestSetTakesAValueFromTheEnvironment(t *testing.T) {
 	b.wants("stderr", b.err.String(), "NONE is not set")
 }
 
-// TestRunGuessesAProgram: a program in the place of a job file gives a hint about "run --".
-func TestRunGuessesAProgram(t *testing.T) {
+// TestRunSuggestsDashesForAProgram: a program in the place of a job file gives a hint about "run --".
+func TestRunSuggestsDashesForAProgram(t *testing.T) {
 	b := newBench(t)
 	b.expect(exit.BadUsage, "run", "hostname")
 	b.wants("stderr", b.err.String(), "lanjobs run -- hostname")

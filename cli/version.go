@@ -53,7 +53,7 @@ func clusterLevel(ctx context.Context, c *command.Call, v *versionView) (lines [
 		lines = append(lines, fmt.Sprintf("the local node runs version %s; restart it to run %s", s.Version, c.Host.Version))
 	}
 	if s.Name != "" && s.Level > 0 {
-		lines = append(lines, fmt.Sprintf("%s works at level %d of %d", s.Name, s.Level, v.Level))
+		lines = append(lines, fmt.Sprintf("cluster %s uses feature level %d; this program supports up to level %d", s.Name, s.Level, v.Level))
 	}
 	if s.LevelSentence != "" {
 		lines = append(lines, s.LevelSentence)

@@ -84,7 +84,7 @@ func TestNothingIsChangedByAWrongName(t *testing.T) {
 	}
 }
 
-func TestRunLeavesTheScheduleOut(t *testing.T) {
+func TestRunIgnoresTheSchedule(t *testing.T) {
 	b := newBench(t)
 	b.write("night.yaml", nightFile)
 	b.expect(exit.Done, "run", "night.yaml", "--detach")

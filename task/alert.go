@@ -67,7 +67,7 @@ func (s Subject) Check() error {
 			return nil
 		}
 	}
-	return fmt.Errorf("%q chooses no alerts: write node=NAME, job=NAME, queue=NAME or rule=NAME", string(s))
+	return fmt.Errorf("%q is not a valid alert filter: write node=NAME, job=NAME, queue=NAME or rule=NAME", string(s))
 }
 
 // Name returns the part after "=", for example "nas" for "node=nas".

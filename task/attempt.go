@@ -83,11 +83,11 @@ func (o Outcome) String() string {
 	case EndNotConfirmed:
 		return "assignment never confirmed"
 	case EndNodeRestarted:
-		return "node restarted without it"
+		return "lost when its node restarted"
 	case EndNodeCrashed:
-		return "the agent of its machine crashed"
+		return "lanjobs crashed on its machine"
 	case EndGuardDied:
-		return "killed with the guard process of its machine"
+		return "killed because the process that supervises tasks died"
 	case EndDrained:
 		if o.Message == WentToSleep {
 			return "released: " + WentToSleep

@@ -105,7 +105,7 @@ func ParseRef(s string) (Ref, error) {
 	if hasAttempt {
 		n, err := strconv.Atoi(attempt)
 		if err != nil || n < 1 {
-			return r, fmt.Errorf("attempt %q in %q is not a number from 1 on (write JOB/STAGE/SHARD#1)", attempt, s)
+			return r, fmt.Errorf("attempt %q in %q must be a number, 1 or higher (write JOB/STAGE/SHARD#1)", attempt, s)
 		}
 		r.Attempt = n
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 // The pieces of a range are adjacent, cover it, and none is empty.
-func TestPiecesOfARange(t *testing.T) {
+func TestShardsCoverTheirRange(t *testing.T) {
 	for _, r := range []RangeSpec{{0, 1, 1}, {0, 10, 3}, {5, 10, 5}, {5, 11, 5}, {0, 1_000_000, 10_000}, {7, 8, MaxRange}, {0, MaxRange, MaxRange - 1}} {
 		at := r.Start
 		n := r.Shards()

@@ -74,7 +74,7 @@ func (t *Timeline) Name(id NodeID) string {
 
 // Say describes the attempt in words. at formats a time.
 func (a *TimelineAttempt) Say(machine string, at func(Instant) string) string {
-	text := machine + " got it at " + at(a.From)
+	text := machine + " got the shard at " + at(a.From)
 	if a.ResumedAt > 0 {
 		text += fmt.Sprintf(" and continued from checkpoint %d", a.ResumedAt)
 	}
@@ -82,7 +82,7 @@ func (a *TimelineAttempt) Say(machine string, at func(Instant) string) string {
 	case a.To == 0:
 		text += ". It is still running."
 	case a.Heard > 0:
-		text += ". It was last heard at " + at(a.Heard) + ", and its lease ended at " + at(a.To) + "."
+		text += ". It last renewed its lease at " + at(a.Heard) + ", and the lease ended at " + at(a.To) + "."
 	case a.State == ShardSucceeded.String():
 		text += ". It succeeded at " + at(a.To) + "."
 	default:

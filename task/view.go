@@ -227,9 +227,9 @@ func (d DiskTrouble) Cure() string {
 	case "":
 		return ""
 	case DiskFull:
-		return "make room there; it goes on by itself"
+		return "free some disk space; the node then resumes automatically"
 	case DiskHangs:
-		return "look at its disk, cable and system log; it goes on by itself once the disk answers"
+		return "look at its disk, cable and system log; the node resumes automatically when the disk responds"
 	}
 	return "look at its system log, repair or replace the disk, then restart the machine"
 }

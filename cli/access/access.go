@@ -41,7 +41,7 @@ func tokenGroup() *command.Command {
 			Flags: []command.Flag{
 				{Name: "ttl", Value: time.Hour, Usage: "the token expires after `TIME` (default 1h)"},
 				{Name: "uses", Value: 1, Usage: "the token can be used `N` times (default 1)"},
-				{Name: "worker", Value: false, Usage: "machines that join with the token never vote"},
+				{Name: "worker", Value: false, Usage: "machines that join with the token run jobs, but never vote in leader elections"},
 				{Name: "role", Choices: roles, Usage: "create a token for a login as `ROLE`: viewer, operator, admin"},
 			}},
 		{Name: "ls", Short: "list valid tokens", Takes: command.TakesNode | command.TakesOutput | command.TakesWatch, Run: tokens.Ls},
@@ -86,7 +86,7 @@ func runTokenCreate(ctx context.Context, c *command.Call) error {
 	for _, l := range lines[1:] {
 		c.Screen.Say("or: %s", l)
 	}
-	c.Screen.Say("Good for %s, %s. It is shown only once. To revoke it: lanjobs token rm %s", duration.Long(t.LeftSeconds), task.Count(t.UsesLeft, whom), t.ID)
+	c.Screen.Say("The token is valid for %s and %s. It is shown only once. To revoke it: lanjobs token rm %s", duration.Long(t.LeftSeconds), task.Count(t.UsesLeft, whom), t.ID)
 	return nil
 }
 

@@ -21,7 +21,7 @@ import (
 
 func approveCommand() *command.Command {
 	return &command.Command{
-		Name: "approve", Operands: "[CODE]", Max: 2, Short: "approve a machine or person by its code",
+		Name: "approve", Operands: "[CODE]", Max: 2, Short: "approve a request to join or log in",
 		Takes: command.TakesNode | command.TakesOutput | command.TakesYes,
 		Long: `CODE is what "lanjobs join" or "lanjobs login" shows on the other machine: 8 letters and digits, in upper or lower case. Without CODE
 it lists who is waiting. The code is never sent over the network. The command works on any member and with an admin's login.`,

@@ -35,13 +35,13 @@ func ShowCode(c *command.Call, peer, todo string) func(code string, left time.Du
 		}
 		// Show the code even with -q, because the approval needs it.
 		fmt.Fprintf(c.Screen.Stderr, "    lanjobs approve %s\n", code)
-		c.Screen.Say("Works once, for %d minutes. Waiting… (Ctrl-C gives up; nothing has been changed here)", int(left.Round(time.Minute).Minutes()))
+		c.Screen.Say("The code works once, within %d minutes. Waiting for approval… (Ctrl-C cancels; nothing has changed yet)", int(left.Round(time.Minute).Minutes()))
 	}
 }
 
 // loginByCode shows a code, waits until a person on a member approves it, and saves the login.
 func loginByCode(ctx context.Context, c *command.Call, peer, role string) error {
-	show := ShowCode(c, peer, fmt.Sprintf("To let you in as %s, on any member type:", role))
+	show := ShowCode(c, peer, fmt.Sprintf("To approve your login as %s, run this on any machine of the cluster:", role))
 	a, err := c.Machine.LogInByCode(ctx, join.CodeLogin{
 		LoginConfig: loginConfig(c, peer, "", c.Machine.User, role), Version: c.Host.Version,
 		Show: func(code identity.PairCode, left time.Duration) { show(code.String(), left) },
@@ -67,7 +67,7 @@ func Person(by string) string { return strings.Replace(screen.OneLine(by), "@", 
 func PeerAddress(path, s string) (string, error) {
 	_, addr, err := join.PeerAddr(s)
 	if err != nil {
-		return "", exit.Usage(path, "%q: write a host name or an address, with :PORT if it is not %s.", s, host.DefaultPort)
+		return "", exit.Usage(path, "%q is not a valid address: write a host name or an IP address, and add :PORT if the port is not %s.", s, host.DefaultPort)
 	}
 	return addr, nil
 }

@@ -86,7 +86,7 @@ func runLogin(ctx context.Context, c *command.Call) error {
 	}
 	if dir := c.Flags.String("pem"); dir != "" {
 		if err := os.MkdirAll(dir, 0o700); err != nil {
-			return fmt.Errorf("make the folder of --pem: %w", err)
+			return fmt.Errorf("create the folder given in --pem: %w", err)
 		}
 	}
 	peer = c.Host.Nodes.Locate(ctx, c.Host.Config(), peer)
@@ -140,9 +140,9 @@ func saveLogin(ctx context.Context, c *command.Call, a *identity.Access) error {
 		c.Screen.Say("You have a login to another cluster called %q: this one is --cluster %s", want, name)
 	}
 	if cluster, exists := reach.NodeIn(c.Reach.DataDir()); exists {
-		c.Screen.Say("A node of %s is here, and commands use it while it runs. To use this login instead: --cluster %s", reach.ClusterName(cluster), name)
+		c.Screen.Say("This machine has its own node, in %s, and commands use that node while it runs. To use this login instead: --cluster %s", reach.ClusterName(cluster), name)
 	} else {
-		c.Screen.Say("See it: lanjobs status      End it: lanjobs logout")
+		c.Screen.Say("Show the cluster: lanjobs status      Log out: lanjobs logout")
 	}
 	return nil
 }
@@ -238,8 +238,8 @@ func grantLogin(ctx context.Context, c *command.Call, peer, name, role string) e
 		return &exit.Error{Code: exit.NotFound, Detail: fmt.Sprintf("this machine has no user %q.", name), Cause: err}
 	}
 	if _, err := os.Stat(who.HomeDir); errors.Is(err, fs.ErrNotExist) {
-		return &exit.Error{Code: exit.Conflict, Detail: fmt.Sprintf("%s has no home folder (%s), where a login is kept.", name, who.HomeDir),
-			Hint: "Create it, or grant access to a user who has one.", Cause: err}
+		return &exit.Error{Code: exit.Conflict, Detail: fmt.Sprintf("user %s has no home folder (%s) in which to save the login.", name, who.HomeDir),
+			Hint: "Create the home folder, or grant access to a user who has one.", Cause: err}
 	}
 	book, err := reach.LoginsOf(who, c.Machine.GOOS)
 	if err != nil {
@@ -266,7 +266,7 @@ func grantLogin(ctx context.Context, c *command.Call, peer, name, role string) e
 		_ = c.API.Delete(ctx, "/v1/clients/"+a.ID, nil, nil) // revoke the new login, because its private key could not be saved
 		e := &exit.Error{Code: exit.Bad, Detail: fmt.Sprintf("the login cannot be saved in %s: %v.", who.HomeDir, err), Cause: err}
 		if errors.Is(err, fs.ErrPermission) {
-			e.Code, e.Hint = exit.NotAllowed, fmt.Sprintf("Only root may write for another user: sudo lanjobs login localhost --grant %s", name)
+			e.Code, e.Hint = exit.NotAllowed, fmt.Sprintf("Only root may save a login for another user: sudo lanjobs login localhost --grant %s", name)
 		}
 		return e
 	}

@@ -32,7 +32,7 @@ func leaveCommand() *command.Command {
 			if err != nil {
 				return err
 			}
-			question, end := fmt.Sprintf("Take %s out of %q?", v.SelfName, v.Name), fmt.Sprintf("%s has left %q", v.SelfName, v.Name)
+			question, end := fmt.Sprintf("Remove machine %s from cluster %q?", v.SelfName, v.Name), fmt.Sprintf("%s has left %q", v.SelfName, v.Name)
 			if v.Name == "" { // the node is in no cluster
 				question = "The local node is in no cluster (this machine only). Stop it and move its data, jobs and schedules aside?"
 				end = "The local node has stopped; its data was moved aside, in " + c.Reach.DataDir()
@@ -74,7 +74,7 @@ func leaveCluster(ctx context.Context, c *command.Call, force bool) error {
 	}
 	// A leaving node first closes its socket and then moves its data out of the way. Wait for both steps, because a new node
 	// needs an empty data folder.
-	late := &exit.Error{Code: exit.Unreachable, Detail: fmt.Sprintf("the local node has not ended within %s.", leaveTimeout),
+	late := &exit.Error{Code: exit.Unreachable, Detail: fmt.Sprintf("the local node has not stopped within %s.", leaveTimeout),
 		Hint: "Its log says what it waits for: " + host.LogName}
 	return poll(ctx, c, leaveTimeout, late, func(cl *reach.Client) (bool, error) {
 		err := cl.Probe(ctx, "/healthz", nil)

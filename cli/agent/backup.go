@@ -43,8 +43,8 @@ give --keep-clients. Exclude removed machines with --without. On a terminal the 
 			Flags: []command.Flag{
 				passphrase,
 				{Name: "replace", Value: false, Usage: "replace this machine's existing node; its data is moved aside"},
-				{Name: "without", Value: []string(nil), Usage: "refuse machine or client `NAME` of the backup (repeatable)"},
-				{Name: "keep-clients", Value: false, Usage: "let clients of the backup continue without a new login"},
+				{Name: "without", Value: []string(nil), Usage: "do not restore the access of machine or client `NAME` (repeatable)"},
+				{Name: "keep-clients", Value: false, Usage: "keep the logins stored in the backup valid"},
 				{Name: "node-name", Usage: "`NAME` of this machine (default: its host name); it replaces a machine of that name in the backup"},
 				listenFlag,
 				foregroundFlag,
@@ -93,7 +93,7 @@ func runBackupSave(ctx context.Context, c *command.Call) error {
 		return &exit.Error{Code: exit.Bad, Detail: fmt.Sprintf("the backup could not be written: %v", err), Cause: err}
 	}
 	head.Seeds = nil
-	if err := c.Screen.Done(savedView{*head, path, len(file)}, []string{path}, "✓ %q as of entry %d is in %s (%d KiB)", head.Cluster, head.Index, out, (len(file)+1023)/1024); err != nil {
+	if err := c.Screen.Done(savedView{*head, path, len(file)}, []string{path}, "✓ the backup of cluster %q (up to Raft entry %d) is in %s (%d KiB)", head.Cluster, head.Index, out, (len(file)+1023)/1024); err != nil {
 		return err
 	}
 	if v.Health == task.NoLeader {
@@ -157,7 +157,7 @@ func runBackupShow(ctx context.Context, c *command.Call) error {
 
 func backupLines(h *transport.BackupHead) []string {
 	return []string{fmt.Sprintf("%s   made %s on %s by lanjobs %s", h.Cluster, h.Created.Local().Format("2006-01-02 15:04:05"), h.Node, h.Version),
-		fmt.Sprintf("  entry %d, generation %d, level %d, cluster %s", h.Index, h.Generation, h.Level, h.ClusterID)}
+		fmt.Sprintf("  Raft entry %d, cluster generation %d, feature level %d, cluster id %s", h.Index, h.Generation, h.Level, h.ClusterID)}
 }
 
 // newPassphrase reads a new passphrase. On a terminal it asks twice.
@@ -267,15 +267,15 @@ func reportRestored(c *command.Call, v *transport.RestoreView) error {
 	var more strings.Builder
 	if len(v.Machines) > 0 {
 		fmt.Fprintf(&more, "\nMachines in the backup: %s. They rejoin by themselves unless they still have a leader. To add a machine: lanjobs token create.", strings.Join(v.Machines, ", "))
-		more.WriteString("\nIf a machine was removed after the backup: lanjobs node rm NAME, at once.")
+		more.WriteString("\nIf you removed a machine after the backup was made, remove it again now: lanjobs node rm NAME")
 	}
 	if len(v.Clients) > 0 {
-		fmt.Fprintf(&more, "\nClients that keep their access: %s. If a client was removed after the backup: lanjobs client rm NAME, at once.", strings.Join(v.Clients, ", "))
+		fmt.Fprintf(&more, "\nClients that keep their access: %s. If you removed a client after the backup was made, remove it again now: lanjobs client rm NAME", strings.Join(v.Clients, ", "))
 	}
 	if len(v.Withdrawn) > 0 {
 		fmt.Fprintf(&more, "\nAccess revoked: %s. A client can return with lanjobs login, a machine with lanjobs join MACHINE --replace.", strings.Join(v.Withdrawn, ", "))
 	}
-	return c.Screen.Done(v, []string{v.Cluster}, "✓ \"%s\" goes on with %s as of %s (generation %d, %s).  CA SHA256 %s%s", v.Cluster, v.Node,
+	return c.Screen.Done(v, []string{v.Cluster}, "✓ \"%s\" is restored on %s from the backup of %s (generation %d, %s).  CA SHA256 %s%s", v.Cluster, v.Node,
 		v.Created.Local().Format("2006-01-02 15:04:05"), v.NewGeneration, task.Count(v.Jobs, "unfinished job"), v.Fingerprint, more.String())
 }
 
@@ -288,6 +288,6 @@ func checkStopped(ctx context.Context, c *command.Call) error {
 	if errors.Is(err, transport.ErrSocketPermission) {
 		return err
 	}
-	return &exit.Error{Code: exit.Conflict, Detail: "a node runs here, on " + c.Reach.DataDir() + ": nothing was changed.",
+	return &exit.Error{Code: exit.Conflict, Detail: "a node is already running with the data folder " + c.Reach.DataDir() + ": nothing was changed.",
 		Hint: "Remove it from its cluster (lanjobs leave --force), stop it (lanjobs stop), or use another folder (--data-dir)"}
 }

@@ -17,8 +17,8 @@ import (
 // Flags that several commands share.
 var (
 	nameFlag       = command.Flag{Name: "node-name", Usage: "`NAME` of this machine (default: its host name)"}
-	listenFlag     = command.Flag{Name: "listen", Usage: "`ADDR[:PORT]` of the cluster port (default: all addresses, port " + host.DefaultPort + ")"}
-	labelFlag      = command.Flag{Name: "label", Value: []string(nil), Usage: "label this machine `KEY=VALUE` (saved; \"\" removes all labels)"}
+	listenFlag     = command.Flag{Name: "listen", Usage: "listen for other machines on `ADDR[:PORT]` (default: all addresses, port " + host.DefaultPort + ")"}
+	labelFlag      = command.Flag{Name: "label", Value: []string(nil), Usage: "give this machine the label `KEY=VALUE` (kept across restarts; \"\" removes all labels)"}
 	slotsFlag      = command.Flag{Name: "slots", Value: 0, Usage: "run up to `N` tasks at once (default: the number of processors)"}
 	tempoFlag      = command.Flag{Name: "tempo", Value: 0.0, Usage: "multiply the election timeouts by `N`, for slow disks and Wi-Fi (default 1)"}
 	foregroundFlag = command.Flag{Name: "foreground", Value: false, Usage: "run the node in the foreground"}
@@ -26,13 +26,13 @@ var (
 
 // ruleFlags set the rules by which the owner of a machine limits what jobs may do on it.
 var ruleFlags = []command.Flag{
-	{Name: "refuse-queue", Value: []string(nil), Usage: "refuse jobs of queue `NAME` (saved; \"\" accepts all queues)"},
-	{Name: "run-as", Usage: "run tasks as `USER` if the node runs as root (saved; \"\" removes it)"},
-	{Name: "allow-user", Value: []string(nil), Usage: "allow `USER` in job files (user: …) if the node runs as root (saved; \"\" removes all)"},
-	{Name: "reserve", Value: 0, Usage: "keep `PERCENT` of the machine free of jobs (default 20; saved)"},
-	{Name: "files-rate", Value: command.Size(0), Usage: "send files no faster than `RATE`: 5MB/s (0 = no limit; saved)"},
-	{Name: "files-cache", Value: command.Size(0), Usage: "keep `SIZE` of files that no job needs any more (default 10GB; saved)"},
-	{Name: "inhibit", Env: "LANJOBS_INHIBIT", Usage: "keep the machine awake while tasks run, `WHEN`: mains (not on battery), always, never (saved)"},
+	{Name: "refuse-queue", Value: []string(nil), Usage: "refuse jobs of queue `NAME` (kept across restarts; \"\" accepts all queues)"},
+	{Name: "run-as", Usage: "run tasks as `USER` if the node runs as root (kept across restarts; \"\" resets it)"},
+	{Name: "allow-user", Value: []string(nil), Usage: "let jobs ask to run as `USER` if the node runs as root (kept across restarts; \"\" allows none)"},
+	{Name: "reserve", Value: 0, Usage: "leave `PERCENT` of the machine's resources free of jobs (default 20; kept across restarts)"},
+	{Name: "files-rate", Value: command.Size(0), Usage: "send files no faster than `RATE`, such as 5MB/s (0 = no limit; kept across restarts)"},
+	{Name: "files-cache", Value: command.Size(0), Usage: "cache up to `SIZE` of files that no job needs any more (default 10GB; kept across restarts)"},
+	{Name: "inhibit", Env: "LANJOBS_INHIBIT", Usage: "`WHEN` tasks keep the machine awake: mains (not on battery), always, never (kept across restarts)"},
 }
 
 // nodeConfig returns the configuration of the local node with the settings from the command line.

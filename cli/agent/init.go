@@ -25,9 +25,9 @@ func initCommand() *command.Command {
 		Name: "init", Operands: "[NAME]", Max: 1, Short: "create a cluster with this machine", Takes: command.TakesNode | command.TakesOutput,
 		Long: `NAME is the name of the cluster, "` + defaultCluster + `" if none is given.
 Makes the cluster's certificate authority and opens one port, TCP and UDP. A node that runs "this machine only" keeps
-its jobs. From now on machines may ask to join, and come in once somebody here has typed their code: lanjobs approve CODE`,
+its jobs. From now on machines may ask to join, and are admitted when you enter the code that they show: lanjobs approve CODE`,
 		Flags: append([]command.Flag{
-			{Name: "name", Usage: "`NAME` of the cluster, instead of the operand"},
+			{Name: "name", Usage: "`NAME` of the cluster (the same as lanjobs init NAME)"},
 			nameFlag,
 			listenFlag,
 			foregroundFlag,
@@ -46,11 +46,11 @@ func runInit(ctx context.Context, c *command.Call) error {
 	}
 	named := append(c.Args, c.Flags.String("name"))
 	if len(named) == 2 && named[1] != "" {
-		return c.Usage("the cluster has two names, %q and --name %q: choose one.", named[0], named[1])
+		return c.Usage("you gave two cluster names, %q and --name %q: choose one.", named[0], named[1])
 	}
 	name := cmp.Or(named[0], defaultCluster)
 	if name != names.Clean(name) {
-		return c.Usage("the name %q: use a-z, 0-9 and -, for example %q.", name, names.Clean(name))
+		return c.Usage("%q is not a valid cluster name: use a-z, 0-9 and -, for example %q.", name, names.Clean(name))
 	}
 	v, err := c.UseLocalNode(ctx)
 	switch {

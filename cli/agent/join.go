@@ -36,7 +36,7 @@ as a separate PairingCode object.`,
 			{Name: "token", Usage: "join with `TOKEN`; prefer --token-file"},
 			nameFlag,
 			listenFlag,
-			{Name: "worker", Value: false, Usage: "only run jobs, never vote"},
+			{Name: "worker", Value: false, Usage: "only run jobs; never vote in leader elections"},
 			labelFlag,
 			foregroundFlag,
 			{Name: "replace", Value: false, Usage: "replace this machine's existing node, even if it is in another cluster; its data is moved aside"},
@@ -117,7 +117,7 @@ func checkOldNode(ctx context.Context, c *command.Call, peer string) (leaveOld f
 		case cluster != "":
 			return nil, alreadyUsed(cluster, 0, peer)
 		}
-		return nil, &exit.Error{Code: exit.Conflict, Detail: fmt.Sprintf("a node that does not run has its data in %s.", c.Reach.DataDir()),
+		return nil, &exit.Error{Code: exit.Conflict, Detail: fmt.Sprintf("this machine already has a stopped node, with its data in %s.", c.Reach.DataDir()),
 			Hint: fmt.Sprintf("start it: lanjobs restart · or move its data aside: lanjobs join %s --replace", peer)}
 	}
 	if err != nil {
@@ -140,11 +140,11 @@ func alreadyUsed(cluster string, todo int, peer string) error {
 		jobs = " (" + task.Count(todo, "unfinished job") + ")"
 	}
 	if cluster == "" {
-		e.Detail = "this machine's own node has work to do" + jobs + "."
-		e.Hint = "wait for it: lanjobs ls · or move its data aside: lanjobs join " + peer + " --replace"
+		e.Detail = "the local node still has unfinished work" + jobs + "."
+		e.Hint = "wait until its jobs end (see lanjobs ls) · or move its data aside: lanjobs join " + peer + " --replace"
 		return e
 	}
-	e.Detail = fmt.Sprintf("this machine belongs to %q%s. lanjobs leave, or move its data aside: lanjobs join %s --replace", cluster, jobs, peer)
+	e.Detail = fmt.Sprintf("this machine belongs to %q%s. Run lanjobs leave first, or move its data aside: lanjobs join %s --replace", cluster, jobs, peer)
 	return e
 }
 
@@ -197,7 +197,7 @@ func joinedAs(v *task.ClusterView, worker bool) string {
 
 func joinByCode(ctx context.Context, c *command.Call, cfg local.Config, peer string) (joining.Admission, error) {
 	talk := joining.Talk{Say: func(text string) { c.Screen.Say("%s", text) }}
-	talk.Show = access.ShowCode(c, peer, "This machine is not a member. On any member type:")
+	talk.Show = access.ShowCode(c, peer, "This machine is not a member. To approve it, run this on any machine of the cluster:")
 	a, err := c.Host.Nodes.Pair(ctx, cfg, peer, c.Flags.Bool("worker"), talk)
 	if err == nil {
 		c.Screen.Say("✓ approved by %s", access.Person(a.By))
@@ -257,7 +257,7 @@ func chooseCluster(ctx context.Context, c *command.Call, found []discovery.Found
 	if undecided {
 		return "", c.Usage("name a member of the cluster to join, for example: lanjobs join %s", found[0].Addr)
 	}
-	return found[0].Addr, c.Confirm(ctx, fmt.Sprintf("Join %q by %s (%s)?", found[0].Cluster, found[0].Node, found[0].Addr))
+	return found[0].Addr, c.Confirm(ctx, fmt.Sprintf("Join cluster %q through its member %s (%s)?", found[0].Cluster, found[0].Node, found[0].Addr))
 }
 
 func showFound(c *command.Call, found []discovery.Found) error {

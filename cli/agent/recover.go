@@ -25,7 +25,7 @@ func recoverCommand() *command.Command {
 		Takes: command.TakesNode | command.TakesOutput | command.TakesYes | command.TakesDryRun,
 		Long: `Read "lanjobs help lost-quorum" first. The command refuses if a majority still answers, or if another machine has newer data. To
 confirm, type the name of the cluster, or give --yes --cluster NAME. --dry-run only shows which machines are left.`,
-		Flags: []command.Flag{{Name: "older", Value: false, Usage: "continue although another machine has newer data, which is lost"}},
+		Flags: []command.Flag{{Name: "older", Value: false, Usage: "recover even if another machine has newer data; that data is discarded"}},
 		Run:   runRecover,
 	}
 }
@@ -81,7 +81,7 @@ func confirmByName(ctx context.Context, c *command.Call, v *transport.RecoverVie
 	}
 	a := recoverAnswer(v)
 	fmt.Fprintln(c.Screen.Stderr, strings.Join(append(c.Screen.Err().Lines(a.Table), a.Foot...), "\n"))
-	fmt.Fprintf(c.Screen.Stderr, "This machine continues alone. Changes that only the lost machines know are lost, and these machines cannot bring them back.\nType the name of the cluster to continue: ")
+	fmt.Fprintf(c.Screen.Stderr, "This machine continues alone. Changes stored only on the lost machines are discarded, even if those machines return.\nType the name of the cluster to continue: ")
 	if c.Input.Line(ctx) != v.Cluster {
 		return &exit.Error{Code: exit.Bad, Detail: "nothing was changed."}
 	}
@@ -131,7 +131,7 @@ func awaitRecovered(ctx context.Context, c *command.Call, was *transport.Recover
 	if err != nil {
 		return err
 	}
-	if err := c.Screen.Done(now, []string{now.Cluster}, "✓ %q goes on with %s (generation %d)", now.Cluster, v.SelfName, now.Generation); err != nil {
+	if err := c.Screen.Done(now, []string{now.Cluster}, "✓ %q is recovered on %s (generation %d)", now.Cluster, v.SelfName, now.Generation); err != nil {
 		return err
 	}
 	c.Screen.Say("Surviving machines rejoin automatically. Remove lost ones: lanjobs node rm NAME. Add new ones: lanjobs token create")

@@ -26,7 +26,7 @@ func serveCommand() *command.Command {
 		Name: "serve", Short: "run the lanjobs node in the foreground", Takes: command.TakesDataDir,
 		Long: `For service managers and containers. The commands submit, init and join start a node in the background by themselves. SIGTERM and Ctrl-C
 stop the node: it hands over leadership and stops the tasks that handle SIGTERM or have a checkpoint, so that they can move.
-Other tasks keep running for half a minute, in which a new start takes them over.
+Other tasks keep running for half a minute, and survive if the node restarts in that time.
 To move all tasks first: lanjobs node drain --self. The log goes to standard error.`,
 		Flags: append([]command.Flag{
 			nameFlag,
@@ -116,10 +116,10 @@ func warnRoot(c *command.Call, r local.Rules) {
 	again := strings.Join(append([]string{c.Path}, c.Args...), " ")
 	c.Screen.Say("lanjobs: you are root, so this node runs as root, and so do the tasks that others in the cluster submit.")
 	if user := c.Machine.Getenv("SUDO_USER"); user != "" && user != "root" {
-		c.Screen.Say("%sTo run them as %s: press Ctrl-C now, or type sudo lanjobs leave later; then, without sudo: %s", exit.Indent, user, again)
+		c.Screen.Say("%sTo run tasks as %s, undo this (Ctrl-C now, or sudo lanjobs leave later). Then run without sudo: %s", exit.Indent, user, again)
 		return
 	}
-	c.Screen.Say("%sTo run them as another user: press Ctrl-C now, or type lanjobs leave later; then: %s --run-as USER --data-dir /var/lib/lanjobs", exit.Indent, again)
+	c.Screen.Say("%sTo run tasks as another user, undo this (Ctrl-C now, or lanjobs leave later). Then run: %s --run-as USER --data-dir /var/lib/lanjobs", exit.Indent, again)
 }
 
 func newLogger(c *command.Call, to io.Writer) *slog.Logger {

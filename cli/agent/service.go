@@ -17,14 +17,14 @@ import (
 
 func serviceGroup() *command.Command {
 	ofUser := command.Flag{Name: "user", Value: false, Usage: "use the current user's own service, which does not need root"}
-	return &command.Command{Name: "service", Short: "start the node with the machine", Commands: []*command.Command{
-		{Name: "install", Short: "install a service that starts the node with the machine and after a crash", Takes: command.TakesDataDir | command.TakesDryRun | command.TakesOutput, Run: runServiceInstall,
+	return &command.Command{Name: "service", Short: "run the node as a service, at boot", Commands: []*command.Command{
+		{Name: "install", Short: "install a service that starts the node at boot and after a crash", Takes: command.TakesDataDir | command.TakesDryRun | command.TakesOutput, Run: runServiceInstall,
 			Long: `Copies this program to a permanent place and installs it as a systemd, launchd or Windows service. The service runs as the user
 who called sudo, with the same data folder. A node that runs in the background is stopped first. Run the command again to
 install a new version. --dry-run prints what would be installed. Undo: lanjobs service uninstall`,
 			Flags: []command.Flag{ofUser,
 				{Name: "as", Usage: "run as `USER` (default: the user who called sudo)"},
-				{Name: "label", Value: []string(nil), Usage: "label this machine `KEY=VALUE` (default: the labels of the running node)"},
+				{Name: "label", Value: []string(nil), Usage: "give this machine the label `KEY=VALUE` (default: the labels of the running node)"},
 				slotsFlag,
 				tempoFlag,
 			}},
@@ -66,7 +66,7 @@ func needRoot(c *command.Call, user bool) error {
 	e := &exit.Error{Code: exit.NotAllowed, Detail: "only root may install a service for the whole machine."}
 	e.Hint = "sudo " + c.Path + "   or for you alone, without root: " + c.Path + " --user"
 	if c.Machine.GOOS == "windows" {
-		e.Detail, e.Hint = "services need an administrator.", "Open a terminal with “Run as administrator”, then: "+c.Path
+		e.Detail, e.Hint = "only an administrator may manage services.", "Open a terminal with “Run as administrator”, then: "+c.Path
 	}
 	return e
 }
@@ -115,7 +115,7 @@ func runServiceStop(ctx context.Context, c *command.Call) error {
 	if err := m.Stop(ctx); err != nil {
 		return err
 	}
-	return doneService(ctx, c, m, "the service is stopped. It starts with the machine, or: lanjobs service start")
+	return doneService(ctx, c, m, "the service is stopped. It starts again at the next boot, or with: lanjobs service start")
 }
 
 func runServiceUninstall(ctx context.Context, c *command.Call) error {
@@ -205,14 +205,14 @@ func serviceAnswer(v *ServiceView) screen.Answer {
 	if v.Node != nil {
 		a.Fact("node", fmt.Sprintf("%s, lanjobs %s, process %d", v.Name, v.Node.Version, v.Node.PID))
 		if !v.Node.Service {
-			a.Foot = append(a.Foot, "The node on this folder was started by hand. To run it as the service: lanjobs service start")
+			a.Foot = append(a.Foot, "The running node was started by hand. To run it as the service: lanjobs service start")
 		}
 	}
 	if !v.AtBoot {
-		a.Foot = append(a.Foot, "It does not start with the machine. To change that: lanjobs service install")
+		a.Foot = append(a.Foot, "The node does not start at boot. To change that: lanjobs service install")
 	}
 	if !v.Ours {
-		a.Foot = append(a.Foot, "Its unit was not written by lanjobs.")
+		a.Foot = append(a.Foot, "This service was not installed by lanjobs.")
 	}
 	return a
 }

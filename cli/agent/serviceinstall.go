@@ -173,7 +173,7 @@ func mayInstall(ctx context.Context, c *command.Call, m service.Manager, user bo
 	}
 	if _, exists := reach.NodeIn(spec.DataDir); !exists && c.Reach.Folder == "" {
 		for _, n := range c.Machine.Nodes() { // another user may already run a node; do not add an empty one
-			return &exit.Error{Code: exit.Conflict, Detail: fmt.Sprintf("the node of this machine, %s, belongs to user %q, and %s has none.", reach.NodeName(n), n.Owner, cmp.Or(spec.User, c.Machine.User)),
+			return &exit.Error{Code: exit.Conflict, Detail: fmt.Sprintf("the node of this machine, %s, belongs to user %q, but the service would run as %s, who has no node.", reach.NodeName(n), n.Owner, cmp.Or(spec.User, c.Machine.User)),
 				Hint: fmt.Sprintf("Make that node the service: sudo lanjobs service install --as %s --data-dir %s", n.Owner, reach.ShellWord(n.DataDir))}
 		}
 	}
@@ -182,7 +182,7 @@ func mayInstall(ctx context.Context, c *command.Call, m service.Manager, user bo
 	}
 	if _, err := os.Stat(spec.DataDir); err == nil && system.OwnerOf(spec.DataDir) != spec.User {
 		return &exit.Error{Code: exit.Conflict, Detail: fmt.Sprintf("%s belongs to %s, and the service would run as %s.", spec.DataDir, system.OwnerOf(spec.DataDir), spec.User),
-			Hint: "Run it as its owner: --as " + system.OwnerOf(spec.DataDir)}
+			Hint: "Run the service as the folder's owner: --as " + system.OwnerOf(spec.DataDir)}
 	}
 	return nil
 }
@@ -291,7 +291,7 @@ func ownLog(goos string, spec service.Spec, who *host.Account) error {
 
 // readPassword asks for the password of the account that a Windows service will run as.
 func readPassword(ctx context.Context, c *command.Call, user string) (string, error) {
-	c.Screen.Say("Password of %s (it is given to Windows only): ", user)
+	c.Screen.Say("Password of %s (passed to Windows; lanjobs does not store it): ", user)
 	read := c.Input.Secret
 	if !c.Input.TTY {
 		read = func(ctx context.Context) ([]byte, error) { return c.Input.Read(ctx, "-", command.MaxSecret) }

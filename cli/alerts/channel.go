@@ -27,7 +27,7 @@ func channelGroup() *command.Command {
   lanjobs alerts channel add mail 'smtps://USER:PASSWORD@SERVER?to=ADDRESS'
   lanjobs alerts channel add mine https://example.org/hook                any other URL gets the message as JSON
   lanjobs alerts channel add script job:notify.yaml                       runs this job, with the message in LANJOBS_ALERT_TITLE and _TEXT
-  lanjobs alerts channel add watchdog ping:https://hc-ping.com/…          raises an alarm there when lanjobs falls silent
+  lanjobs alerts channel add watchdog ping:https://hc-ping.com/…          that service raises an alarm if lanjobs stops pinging it
 More services, such as pushover://, gotify:// and matrix://, take the URLs of shoutrrr: https://shoutrrr.nickfedor.com`,
 			Flags: []command.Flag{{Name: "min", Choices: []string{"low", "high"}, Usage: "send only alerts of at least this `SEVERITY`: low, high"},
 				{Name: "only", Usage: "send only alerts about `SUBJECT`: " + subjects}}},

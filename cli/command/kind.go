@@ -42,7 +42,7 @@ func (k Kind[T]) Ls(ctx context.Context, c *Call) error {
 		}
 		a := k.Answer(c, l.Index, l.Items)
 		if len(c.Opt.Selector) > 0 {
-			a.Empty = fmt.Sprintf("No such %s. All: %s", k.Many, c.Path)
+			a.Empty = fmt.Sprintf("No %s match. To list all: %s", k.Many, c.Path)
 		}
 		return a, err
 	})

@@ -102,7 +102,7 @@ func ParseSelector(s string) ([]task.Requirement, error) {
 	for _, part := range SplitOutsideParens(s) {
 		r, ok := validate.ParseRequirement(part)
 		if !ok {
-			return nil, fmt.Errorf("%q is not a condition: write group=encoders, os!=windows, \"arch in (amd64,arm64)\" or ssd, with commas between", part)
+			return nil, fmt.Errorf("%q is not a label condition: write group=encoders, os!=windows, \"arch in (amd64,arm64)\" or ssd, with commas between", part)
 		}
 		out = append(out, r)
 	}

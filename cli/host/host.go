@@ -188,7 +188,7 @@ const stopTimeout = 2 * time.Minute
 // AwaitFree waits until no process uses a data folder.
 func (h *Host) AwaitFree(ctx context.Context, dataDir string) error {
 	cl, file := h.Reach.Prober(dataDir), filepath.Join(dataDir, "node.db")
-	late := &exit.Error{Code: exit.Unreachable, Detail: fmt.Sprintf("the node on %s has not ended within %s.", dataDir, stopTimeout)}
+	late := &exit.Error{Code: exit.Unreachable, Detail: fmt.Sprintf("the node with data folder %s has not stopped within %s.", dataDir, stopTimeout)}
 	return reach.Poll(ctx, h.Reach.Clock, 200*time.Millisecond, stopTimeout, late, func() (bool, error) {
 		if !errors.Is(cl.Probe(ctx, "/healthz", nil), transport.ErrNoNode) {
 			return false, nil

@@ -32,7 +32,7 @@ func Group() *command.Command {
 		{Name: "progress", Operands: "DONE", Min: 1, Max: 1, Short: "report progress: 40% or 3/10", Run: inTask(taskProgress),
 			Flags: []command.Flag{{Name: "message", Short: "m", Usage: "describe the current step: `TEXT` (may be \"\")"}}},
 		{Name: "range", Short: "print the range of this shard, as START END; END is not part of the range", Run: inTask(taskRange),
-			Flags: []command.Flag{{Name: "cursor", Value: int64(0), Usage: "report that the range from `N` on is not started, so that another machine may take it over"}}},
+			Flags: []command.Flag{{Name: "cursor", Value: int64(0), Usage: "report that work on the numbers from `N` up has not started, so another machine may take them"}}},
 		{Name: "lease", Short: "show as JSON whether the lease is still valid", Run: inTask(taskLease), Flags: []command.Flag{need}},
 		{Name: "output", Operands: "NAME VALUE", Min: 2, Max: 2, Short: "register an output for later stages", Run: inTask(taskOutput)},
 		{Name: "result", Operands: "FILE…", Min: 1, Max: -1, Short: "save results now; the next attempt finds them in its directory", Run: inTask(taskResult)},
@@ -178,7 +178,7 @@ func notStarted(err error) int {
 func taskDefer(ctx context.Context, c *command.Call, t *taskclient.Client) error {
 	wait, err := command.ParseDuration(c.Args[0])
 	if err != nil {
-		return c.Usage("%q is not a length of time: %v.", c.Args[0], err)
+		return c.Usage("%q is not a valid duration: %v.", c.Args[0], err)
 	}
 	return t.Defer(ctx, wait)
 }
@@ -250,6 +250,6 @@ func taskFiles(ctx context.Context, c *command.Call, t *taskclient.Client) error
 // awaitFiles waits until the files that an earlier stage wrote to a network share are visible on this machine.
 func awaitFiles(ctx context.Context, c *command.Call, values []string) {
 	if missing := share.Await(ctx, c.Clock, strings.Split(strings.Join(values, "\n"), "\n")); len(missing) > 0 {
-		c.Screen.Say("lanjobs: these files are still not on the share after a minute: %s", task.FirstFew(missing, 3, ", "))
+		c.Screen.Say("lanjobs: these files are still not visible on the network share after a minute: %s", task.FirstFew(missing, 3, ", "))
 	}
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // A guarded command that cannot be started ends with the exit code of a shell. Otherwise its own exit code counts.
-func TestExitCodeOfAGuardedCommandThatIsNotThere(t *testing.T) {
+func TestExitCodeOfAMissingGuardedCommand(t *testing.T) {
 	plain := filepath.Join(t.TempDir(), "plain")
 	if err := os.WriteFile(plain, []byte("x"), 0o600); err != nil {
 		t.Fatal(err)

@@ -117,7 +117,7 @@ func cancelLeftovers(ctx context.Context, c *command.Call) error {
 }
 
 func stopJob(ctx context.Context, c *command.Call, id task.JobID) {
-	c.Screen.Say("Stopping … (Ctrl-C again kills)")
+	c.Screen.Say("Stopping … (press Ctrl-C again to kill the tasks)")
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), embeddedGrace)
 	defer cancel()
 	defer context.AfterFunc(c.Host.Abort, cancel)()

@@ -58,9 +58,9 @@ func unreadable(name string, err error) string {
 	var path *fs.PathError
 	switch {
 	case name == "":
-		return "the file name is empty\n        is a variable empty? write the name of a job file, or - for standard input"
+		return "the file name is empty\n        is a shell variable unset? Write the name of a job file, or - for standard input"
 	case errors.Is(err, command.ErrDirectory):
-		hint = "\n        name a job file in it"
+		hint = "\n        name a job file in that directory"
 	case errors.Is(err, fs.ErrNotExist) && errors.As(err, &path) && path.Path != name:
 		hint = "\n        looked for " + path.Path
 	}
@@ -80,7 +80,7 @@ func showFile(ctx context.Context, c *command.Call, path string) error {
 	}
 	if spec.Source == "" {
 		return &exit.Error{Code: exit.NotFound, Detail: fmt.Sprintf("%s was submitted by a program, without a job file.", spec.Name),
-			Hint: "What it runs, as JSON: add -o json"}
+			Hint: "To see the job's definition, add -o json"}
 	}
 	text, err := asYAML(spec.Source)
 	if err != nil {

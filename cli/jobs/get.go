@@ -23,7 +23,7 @@ func getCommand() *command.Command {
 		Long: `Without a stage it copies the final results, which no later stage uses. Run it again to resume an interrupted copy.
   lanjobs get render --into ~/Movies --wait     each file as soon as it is finished
   lanjobs get render -n                         only list them, with the machines that have them
-The cluster keeps results until they were fetched, or until the job's retain ends (30 days).`,
+The cluster keeps results until they were fetched, or until the job's "retain" time ends (default 30 days).`,
 		Takes: command.TakesNode | command.TakesOutput | command.TakesWait | command.TakesDryRun,
 		Flags: []command.Flag{{Name: "into", Usage: "write into `DIR` (default: the current directory)"}, forceFlag},
 		Run:   runGet,
@@ -104,7 +104,7 @@ func showResults(ctx context.Context, c *command.Call, j *task.JobView, ref task
 	a := screen.Answer{Value: list, Table: screen.NewTable("FILE", "SIZE", "SHARD", "COPIES")}
 	for _, v := range list.Items {
 		a.Add(v.Name, task.ShowFile(v.Name), task.Bytes(v.Size), fmt.Sprintf("%s/%d", v.Stage, v.Shard),
-			cmp.Or(strings.Join(v.Copies, ", "), "on no machine that answers"))
+			cmp.Or(strings.Join(v.Copies, ", "), "not on any reachable machine"))
 	}
 	return c.Screen.Show(a)
 }
@@ -123,7 +123,7 @@ func resultsText(ctx context.Context, c *command.Call, j *task.JobView) string {
 		withCopies[min(len(v.Copies), 2)]++
 	}
 	text := countResults(list.Items)
-	text += screen.Optional(", %d on no machine that answers", withCopies[0])
+	text += screen.Optional(", %d not on any reachable machine", withCopies[0])
 	text += screen.Optional(", %d on one machine only", withCopies[1])
 	return text + ": lanjobs get " + string(j.ID)
 }

@@ -58,7 +58,7 @@ func queueAnswer(_ *command.Call, q *task.QueueView) screen.Answer {
 		running = fmt.Sprintf("%d of at most %d shards", q.Active, q.Max)
 	}
 	a.Fact("running", running)
-	a.Fact("waiting", task.Count(q.Pending, "shard")+screen.Optional(", %d more until their retry time", q.Backoff))
+	a.Fact("waiting", task.Count(q.Pending, "shard")+screen.Optional(", %d more waiting to be retried", q.Backoff))
 	a.Fact("jobs", fmt.Sprintf("%d not finished", q.Jobs))
 	if q.OldestSeconds != nil {
 		a.Fact("oldest", "waits for "+duration.Long(*q.OldestSeconds))

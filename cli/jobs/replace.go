@@ -58,7 +58,7 @@ func findReplaced(ctx context.Context, c *command.Call, spec *task.Spec) (text s
 	}
 	text = "the schedule " + spec.Name + screen.Optional(" of %s", view.By) + "; it changes " + strings.Join(changes, ", ")
 	if len(view.Runs) > 0 && view.Runs[0].State == task.JobPending && spec.Schedule.Overlap != task.OverlapAllow {
-		text += fmt.Sprintf(". Its run %s has not begun and is replaced by one of the new file", view.Runs[0].ID)
+		text += fmt.Sprintf(". Its run %s has not begun and is replaced by a run of the new job file", view.Runs[0].ID)
 	}
 	return text, !slices.EqualFunc(old.Stages, spec.Stages, sameWork), nil
 }

@@ -36,7 +36,7 @@ With --results or --files it runs in a private directory instead: its files are 
   {} the file   {.} without extension   {/} its name   {/.} its name without extension   {//} its directory   {#} the shard, from 0
   lanjobs run --each 'in/*.mov' --results 'out/*.mkv' -- ffmpeg -i {} out/{/.}.mkv`,
 		Flags: []command.Flag{
-			{Name: "shards", Value: 0, Min: 1, Max: task.MaxShards, Usage: "run the command `N` times, with LANJOBS_SHARD from 0"},
+			{Name: "shards", Value: 0, Min: 1, Max: task.MaxShards, Usage: "run the command `N` times, with $LANJOBS_SHARD set to 0 … N-1"},
 			{Name: "each", Usage: "run one shard per file that matches `GLOB`"},
 			{Name: "files", Value: []string(nil), Usage: "send the files that match `GLOB` to each shard"},
 			{Name: "results", Value: []string(nil), Usage: "copy back the result files that match `GLOB`"},
@@ -104,7 +104,7 @@ func runSpec(ctx context.Context, c *command.Call) (*task.Spec, error) {
 		return nil, suggestCommand(c, err)
 	}
 	if len(specs) > 1 {
-		return nil, c.Usage("%s has %d jobs, and run takes one. For all of them: lanjobs submit %s --wait", c.Args[0], len(specs), c.Args[0])
+		return nil, c.Usage("%s has %d jobs, but lanjobs run accepts only one. To run all of them: lanjobs submit %s --wait", c.Args[0], len(specs), c.Args[0])
 	}
 	if specs[0].Schedule != nil {
 		c.Screen.Say("lanjobs: ignoring the schedule in %s; the job runs once, now.", c.Args[0])
@@ -174,7 +174,7 @@ func followOutput(ctx context.Context, c *command.Call, id task.JobID, spec *tas
 		return jobs, err
 	}
 	if err = results.Finish(ctx); err == nil && len(results.Done) == 0 && jobs[0].State == task.JobSucceeded {
-		c.Screen.Say("lanjobs: no file was fetched. To get a file that a later stage takes, name it in the results of that stage too.")
+		c.Screen.Say("lanjobs: no file was fetched. Files that a later stage uses as input are fetched only if that stage also lists them under results.")
 	}
 	return jobs, err
 }

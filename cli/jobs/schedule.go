@@ -19,7 +19,7 @@ var schedules = command.Kind[task.ScheduleView]{Path: "/v1/schedules", List: "Sc
 	Paged: true, Keep: func(c *command.Call, s *task.ScheduleView) bool { return c.Selects(task.NodeInfo{Labels: s.Labels}) },
 	Head: []string{"SCHEDULE", "STATE", "NEXT", "HERE", "IN", "LAST RUN", "FIRED", "MISSED", "SKIPPED", "QUEUE", "BY", "LABELS", "WHEN", ""},
 	Wide: []string{"QUEUE", "BY", "LABELS"}, Row: scheduleRow,
-	None: "No schedules. A job file with the key schedule makes one: lanjobs help job.yaml"}
+	None: "No schedules. To create one, submit a job file that has a schedule: lanjobs help job.yaml"}
 
 func scheduleGroup() *command.Command {
 	return &command.Command{Name: "schedule", Short: "manage jobs that run at set times", Commands: []*command.Command{
@@ -32,8 +32,8 @@ func scheduleGroup() *command.Command {
 				{Name: "file", Value: false, Usage: "print the submitted job file, or with -o json the parsed job"}},
 			Long: `  lanjobs schedule show nightly --next 20
   lanjobs schedule show nightly --file > nightly.yaml       to change it: edit the file, then lanjobs submit nightly.yaml
-FIRED counts the runs that started. MISSED counts those that were due while the cluster had no leader; the key missed says
-whether they are made up. SKIPPED counts those left out because the previous run had not ended (key overlap).`},
+FIRED counts the runs that started. MISSED counts those that were due while the cluster had no leader; the job file's "missed"
+says whether they run later. SKIPPED counts those left out because the previous run had not ended (see "overlap").`},
 		{Name: "pause", Operands: "SCHEDULE…", Min: 1, Max: -1, Short: "pause schedules; running jobs continue",
 			Takes: command.TakesNode | command.TakesOutput, Run: schedules.Each("", schedules.Act("pause", func(s *task.ScheduleView) string {
 				return fmt.Sprintf("%s is paused. Undo: lanjobs schedule resume %s", s.Name, s.Name)
@@ -49,7 +49,7 @@ whether they are made up. SKIPPED counts those left out because the previous run
   lanjobs run nightly.yaml --set env.DAY=2026-01-03                run once with other values, without changing the schedule`},
 		{Name: "ack", Operands: "SCHEDULE…", Min: 1, Max: -1, Short: "acknowledge missed runs, so that status no longer shows them",
 			Takes: command.TakesNode | command.TakesOutput, Run: schedules.Each("", schedules.Act("ack", func(s *task.ScheduleView) string {
-				return fmt.Sprintf("status mentions %s again when it misses another run.", s.Name)
+				return fmt.Sprintf("the missed runs of %s are acknowledged; lanjobs status will show only new ones.", s.Name)
 			}))},
 		{Name: "rm", Operands: "SCHEDULE…", Min: 1, Max: -1, Short: "remove schedules; their jobs stay",
 			Takes: command.TakesNode | command.TakesOutput | command.TakesYes, Run: schedules.Each("Remove", schedules.Remove("%s is removed; its jobs stay"))},

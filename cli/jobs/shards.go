@@ -121,7 +121,7 @@ func shardRow(v task.ShardView) []any {
 	state, node, failures := screen.State(v.State), cmp.Or(v.NodeName, "-"), fmt.Sprintf("%d of %d", v.Failures, v.Attempts)
 	switch v.State {
 	case "succeeded", "cancelled", "waiting", "skipped":
-		return []any{state, "", "", "", "", cmp.Or(screen.Optional("not run again: its key had succeeded in %s", v.Skipped), v.Why)}
+		return []any{state, "", "", "", "", cmp.Or(screen.Optional("not run again: the same shard_key succeeded in job %s", v.Skipped), v.Why)}
 	case "pending":
 		return []any{state, "-", "-", "-", checkpointText(v), v.Why}
 	case "backoff":

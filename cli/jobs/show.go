@@ -27,7 +27,7 @@ func showCommand() *command.Command {
 		Flags: []command.Flag{
 			{Name: "shards", Value: false, Usage: "list the job's shards, with similar ones in one row"},
 			{Name: "attempts", Value: false, Usage: "list each attempt and how it ended"},
-			{Name: "dead", Value: false, Usage: "list the job's dead shards, grouped by their error"},
+			{Name: "dead", Value: false, Usage: "list the job's dead (permanently failed) shards, grouped by their error"},
 			{Name: "outputs", Value: false, Usage: "list the values that tasks registered with lanjobs task output"},
 			{Name: "file", Value: false, Usage: "print the submitted job file, or with -o json the parsed job"},
 			{Name: "why", Value: false, Usage: "explain for each machine why it does not run the waiting shards"},
@@ -112,7 +112,7 @@ func placeText(ahead, beside int) (text string) {
 		text += "; " + task.Plural(ahead, "job of higher priority goes first", "jobs of higher priority go first")
 	}
 	if beside > 0 {
-		text += "; shares with " + task.Count(beside, "other job")
+		text += "; same priority as " + task.Count(beside, "other job")
 	}
 	return cmp.Or(text, "; no other job goes first")
 }

@@ -36,7 +36,7 @@ All files are checked before the first job is submitted. If the cluster refuses 
 runs on this machine, one is started in the background ("this machine only": no network), unless --no-start is given.`,
 		Takes: command.TakesNode | command.TakesOutput | command.TakesWait | command.TakesDryRun | command.TakesYes,
 		Flags: []command.Flag{
-			{Name: "key", Usage: "idempotency `KEY`: a second submit with it returns the first job"},
+			{Name: "key", Usage: "idempotency `KEY`: submitting again with the same key returns the existing job"},
 			{Name: "set", Value: []string(nil), Usage: "set `env.NAME=VALUE` in all stages; without =VALUE it is taken from your own environment"},
 			{Name: "notify", Usage: "send a message to `CHANNEL` when the job ends, whatever its result"},
 			{Name: "no-start", Value: false, Usage: "do not start a node"},
@@ -347,9 +347,9 @@ func reportSchedule(c *command.Call, r *task.SubmitReply) {
 func submittedNote(r *task.SubmitReply) string {
 	switch {
 	case r.Existed && r.Note != "":
-		return fmt.Sprintf("lanjobs: %s was submitted before with this key, as %s, but %s", r.Name, r.ID, r.Note)
+		return fmt.Sprintf("lanjobs: %s was submitted before with this idempotency key, as %s, but %s", r.Name, r.ID, r.Note)
 	case r.Existed:
-		return fmt.Sprintf("lanjobs: %s was submitted before with this key; this is the same job. Its state: lanjobs show %s", r.Name, r.ID)
+		return fmt.Sprintf("lanjobs: %s was submitted before with this idempotency key; this is the same job. Its state: lanjobs show %s", r.Name, r.ID)
 	case r.Note != "":
 		return fmt.Sprintf("lanjobs: submitted %s, but %s. Why: lanjobs show %s --why", r.ID, strings.TrimRight(r.Note, "."), r.ID)
 	}
@@ -368,7 +368,7 @@ func shardCount(spec *task.Spec) string {
 	case later == 0:
 		return task.Count(shards, "shard")
 	case shards == 0:
-		return "shards counted when the stage opens"
+		return "shards are created when the stage starts"
 	}
-	return task.Count(shards, "shard") + " and those of " + task.Count(later, "stage") + " counted when it opens"
+	return task.Count(shards, "shard") + ", plus " + task.Count(later, "stage") + " whose shards are created later"
 }

@@ -32,11 +32,11 @@ Example: lanjobs node drain nas --deadline 1h --wait --reason "new disk"`,
 			Takes: command.TakesNode | command.TakesOutput | command.TakesWait, Run: runNodeDrain,
 			Flags: []command.Flag{
 				{Name: "deadline", Value: time.Duration(0), Usage: "let tasks run for `TIME` (1h) before they move (0: they move at once)"},
-				{Name: "self", Value: false, Usage: "use this machine as NODE"},
+				{Name: "self", Value: false, Usage: "act on this machine, instead of naming a NODE"},
 				{Name: "reason", Usage: "show `TEXT` as the reason in status and in the audit log"},
 			}},
 		{Name: "resume", Operands: "[NODE]", Max: 1, Short: "let a drained machine work again", Takes: command.TakesNode | command.TakesOutput, Run: runNodeResume,
-			Flags: []command.Flag{{Name: "self", Value: false, Usage: "use this machine as NODE"}}},
+			Flags: []command.Flag{{Name: "self", Value: false, Usage: "act on this machine, instead of naming a NODE"}}},
 		{Name: "wake", Operands: "NODE", Min: 1, Max: 1, Short: "wake a sleeping machine by the network (Wake-on-LAN)", Takes: command.TakesNode | command.TakesOutput, Run: runNodeWake,
 			Long: `The other machines send Wake-on-LAN packets on all their networks. Enable Wake-on-LAN on the sleeping machine, in its firmware
 and in its system ("Wake for network access", or the driver of the network card). It usually needs a cable. lanjobs status shows
@@ -44,14 +44,14 @@ whether the machine woke up.`},
 		{Name: "label", Operands: "NODE KEY=VALUE…|KEY-…", Min: 2, Max: -1, Short: "set labels of a machine; KEY- removes one",
 			Takes: command.TakesNode | command.TakesOutput, Run: runNodeLabel},
 		{Name: "rm", Operands: "NODE", Min: 1, Max: 1, Short: "remove a machine from the cluster for good", Takes: command.TakesNode | command.TakesYes, Run: runNodeRm,
-			Flags: []command.Flag{{Name: "force", Value: false, Usage: "remove it even if too few other voters respond; those that do not respond lose their votes"}}},
+			Flags: []command.Flag{{Name: "force", Value: false, Usage: "remove the machine even if too few other voters respond; the unreachable voters lose their votes"}}},
 		{Name: "promote", Operands: "NODE", Min: 1, Max: 1, Short: "prefer a machine as a voter", Takes: command.TakesNode | command.TakesOutput, Run: runNodePromote,
 			Long: `The cluster decides the number of voters: 1 with one or two machines, 3 with three to six, 5 with seven or more. A promoted
 machine replaces the voter that is online least. --auto undoes a promote or demote.`,
 			Flags: []command.Flag{{Name: "auto", Value: false, Usage: "let the leader decide again whether the machine votes"}}},
 		{Name: "demote", Operands: "NODE", Min: 1, Max: 1, Short: "never let a machine vote; it still runs jobs", Takes: command.TakesNode | command.TakesOutput, Run: runNodeDemote,
 			Long: `Use this for machines that are often asleep or away. Undo: lanjobs node promote NODE --auto`},
-		{Name: "clear", Operands: "NODE", Min: 1, Max: 1, Short: `give an "unstable" machine work again`, Takes: command.TakesNode | command.TakesOutput, Run: runNodeClear},
+		{Name: "clear", Operands: "NODE", Min: 1, Max: 1, Short: `let a machine work again after repeated crashes`, Takes: command.TakesNode | command.TakesOutput, Run: runNodeClear},
 	}}
 }
 
@@ -129,12 +129,12 @@ func nodeAnswer(c *command.Call, n *task.NodeView) screen.Answer {
 func ruleFacts(a *screen.Answer, r task.RulesView) {
 	a.Fact("refuses", screen.Optional("queue %s", strings.Join(r.RefuseQueues, ", ")))
 	a.Fact("run as", r.RunAs)
-	a.Fact("users", screen.Optional("job files may name %s", strings.Join(r.AllowUsers, ", ")))
+	a.Fact("users", screen.Optional("jobs may ask to run as %s", strings.Join(r.AllowUsers, ", ")))
 	if r.Inhibit != task.DefaultInhibit {
 		a.Fact("inhibit", r.Inhibit)
 	}
 	if r.Inhibit != "" && r.ReservePercent != task.DefaultReserve {
-		a.Fact("reserve", fmt.Sprintf("%d %% of it stays free of jobs", r.ReservePercent))
+		a.Fact("reserve", fmt.Sprintf("%d %% of the machine stays free of jobs", r.ReservePercent))
 	}
 }
 
@@ -142,7 +142,7 @@ func awakeText(n *task.NodeView) string {
 	if n.Load == nil || !answers(n) {
 		return ""
 	}
-	text := cmp.Or(n.Load.Awake, "may sleep: nothing runs")
+	text := cmp.Or(n.Load.Awake, "may sleep: no task is running")
 	if n.Load.Battery {
 		text += "; on battery now"
 	}
@@ -176,9 +176,9 @@ func drainText(n *task.NodeView, deadline time.Duration) string {
 	case n.Running == 0:
 		return "nothing runs there"
 	case deadline > 0:
-		return fmt.Sprintf("what runs there (%s) may finish within %s, then it moves", task.Count(n.Running, "shard"), duration.Long(deadline.Seconds()))
+		return fmt.Sprintf("its work (%s) may finish within %s, then it moves", task.Count(n.Running, "shard"), duration.Long(deadline.Seconds()))
 	}
-	return fmt.Sprintf("what runs there (%s) stops and continues elsewhere", task.Count(n.Running, "shard"))
+	return fmt.Sprintf("its work (%s) stops and continues elsewhere", task.Count(n.Running, "shard"))
 }
 
 func runNodeResume(ctx context.Context, c *command.Call) error {
@@ -259,7 +259,7 @@ func runNodeLabel(ctx context.Context, c *command.Call) error {
 			return c.Usage("%q has no value; to remove the label: %s-", word, name)
 		}
 		if name == "" {
-			return c.Usage("%q has no name.", word)
+			return c.Usage("the label %q has no name.", word)
 		}
 		body.Set = append(body.Set, task.KV{Name: name, Value: value})
 	}
@@ -314,7 +314,7 @@ func runNodeWake(ctx context.Context, c *command.Call) error {
 	if answers(&v.Node) {
 		c.Screen.Say("%s is already awake.", v.Node.Name)
 	}
-	return c.Screen.Done(v, []string{v.Node.Name}, "Packets for %s sent from %s. To see whether it woke up: lanjobs status", v.Node.Name, strings.Join(senders, ", "))
+	return c.Screen.Done(v, []string{v.Node.Name}, "Wake-on-LAN packets for %s were sent from %s. To see whether it woke up: lanjobs status", v.Node.Name, strings.Join(senders, ", "))
 }
 
 func answers(n *task.NodeView) bool { return !n.Away() && n.State != task.NodeLeft }

@@ -31,7 +31,7 @@ func TestSleepNotes(t *testing.T) {
 		n    task.NodeView
 		want string
 	}{
-		{task.NodeView{State: "ready", Load: &task.Load{}}, "may sleep: nothing runs"},
+		{task.NodeView{State: "ready", Load: &task.Load{}}, "may sleep: no task is running"},
 		{task.NodeView{State: "ready", Load: &task.Load{Awake: "not held: on battery (--inhibit mains)", Battery: true}}, "not held: on battery (--inhibit mains); on battery now"},
 		{task.NodeView{State: "asleep", Load: &task.Load{Awake: "held: idle sleep"}}, ""},
 		{task.NodeView{State: "ready"}, ""},

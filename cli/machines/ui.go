@@ -166,7 +166,7 @@ func showPhoneCode(ctx context.Context, c *command.Call, status *task.ClusterVie
 		return err
 	}
 	err = c.Screen.Print(append(drawQR(c.Screen.Out(), code), link)...)
-	c.Screen.Say("Scan this with the phone within 10 minutes. It becomes %s of %s. Its browser warns that it does not know the certificate: continue anyway.", role, reach.ClusterName(status.Name))
+	c.Screen.Say("Scan this code with the phone within 10 minutes. The phone gets the role %s in %s. Its browser will warn about an unknown certificate: continue anyway.", role, reach.ClusterName(status.Name))
 	return err
 }
 

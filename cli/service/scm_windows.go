@@ -113,7 +113,7 @@ func end(ctx context.Context, s *mgr.Service) error {
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("the service does not stop: %w", ctx.Err())
+			return fmt.Errorf("the service did not stop in time: %w", ctx.Err())
 		case <-time.After(scmPoll):
 		}
 	}

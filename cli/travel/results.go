@@ -86,7 +86,7 @@ func (r *Results) copyNew(ctx context.Context, tried map[string]bool) error {
 		if other, twice := first[v.Name]; !twice {
 			first[v.Name] = v
 		} else if other.Sum != v.Sum {
-			errs[i] = task.NewProblem(task.ErrConflict, fmt.Sprintf("the stages %s and %s left different files of this name.", other.Stage, v.Stage),
+			errs[i] = task.NewProblem(task.ErrConflict, fmt.Sprintf("the stages %s and %s produced different files with this name.", other.Stage, v.Stage),
 				fmt.Sprintf("To get the second file: lanjobs get %s/%s --into DIR", r.Job, v.Stage))
 		}
 		if !tried[v.Name] && ctx.Err() == nil {

@@ -99,7 +99,7 @@ func computeSums(ctx context.Context, c *command.Call, dir string, files []*task
 }
 
 func changed(f task.File) error {
-	return task.NewProblem(task.ErrInvalid, task.ShowFile(f.Name)+" changed while it was being read; nothing was submitted.", "Is it still being written?")
+	return task.NewProblem(task.ErrInvalid, task.ShowFile(f.Name)+" changed while it was being read; nothing was submitted.", "Is another program still writing the file?")
 }
 
 func describe(files []task.File) string {
@@ -108,7 +108,7 @@ func describe(files []task.File) string {
 
 // upload uploads the job's files that the node does not have yet. It resumes interrupted uploads.
 func upload(ctx context.Context, c *command.Call, spec *task.Spec) error {
-	files, last := spec.StoredFiles(), errors.New("the node still reports them as missing")
+	files, last := spec.StoredFiles(), errors.New("the node still reports the uploaded files as missing")
 	for range maxTries {
 		var missing transport.MissingView
 		if err := post(ctx, c, "missing", transport.FilesBody{Files: files}, &missing); err != nil || len(missing.Arrived) == 0 {
@@ -166,7 +166,7 @@ func AwaitCopy(ctx context.Context, c *command.Call, specs []*task.Spec) {
 	for _, spec := range specs {
 		if spec.Home.Offer != "" {
 			maySleep = false
-			c.Screen.Say("lanjobs: each shard of %s reads its file from this machine, and waits while it sleeps. To send all files first: lanjobs submit --upload", spec.Name)
+			c.Screen.Say("lanjobs: each shard of %s reads its file from this machine, so shards cannot start while this machine sleeps. To send all files first: lanjobs submit --upload", spec.Name)
 		}
 		files := spec.StoredFiles()
 		if len(files) == 0 {
@@ -179,12 +179,12 @@ func AwaitCopy(ctx context.Context, c *command.Call, specs []*task.Spec) {
 		}
 		if copied.Keeper == "" {
 			maySleep = false
-			c.Screen.Say("lanjobs: there is no second copy yet (%s). Keep this machine awake; lanjobs keeps trying.", cmp.Or(copied.Problem, "no other machine"))
+			c.Screen.Say("lanjobs: the job's files are not on a second machine yet (%s). Keep this machine awake; lanjobs keeps trying.", cmp.Or(copied.Problem, "no other machine"))
 		} else {
-			c.Screen.Say("lanjobs: %s has a copy.", copied.Keeper)
+			c.Screen.Say("lanjobs: %s has a copy of the job's files.", copied.Keeper)
 		}
 	}
 	if maySleep {
-		c.Screen.Say("lanjobs: you can close this machine now.")
+		c.Screen.Say("lanjobs: this machine may now sleep or shut down.")
 	}
 }
