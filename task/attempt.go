@@ -29,7 +29,7 @@ const (
 	EndGuardDied   End = "guard_died" // killed because the guard process, which supervises tasks, died
 
 	EndLeaseExpired  End = "lease_expired"  // the lease was not renewed within its TTL
-	EndNotConfirmed  End = "not_confirmed"  // the node never confirmed that it received the assignment
+	EndNotConfirmed  End = "not_confirmed"  // the node never confirmed that it received the shard
 	EndNodeRestarted End = "node_restarted" // the node restarted and no longer runs the attempt
 	EndNodeCrashed   End = "node_crashed"   // the node crashed and no longer runs the attempt
 )

@@ -25,8 +25,7 @@ type Event struct {
 	TTL         Millis      `json:"ttl_ms,omitempty"`
 	Expiry      Instant     `json:"expiry,omitempty"` // lease end on the cluster clock
 	LastRenewal Instant     `json:"last_renewal,omitempty"`
-	// Waited is how long a shard waited for a machine. Took is how long its lease lasted. If the event covers several shards,
-	// both values are those of the first shard.
+	// Waited is how long the event's first shard waited for a machine. Took is how long its lease lasted.
 	Waited Millis `json:"waited_ms,omitempty"`
 	Took   Millis `json:"took_ms,omitempty"`
 	End    End    `json:"end,omitempty"` // how the attempt ended, in events about the end of a lease

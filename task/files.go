@@ -30,8 +30,7 @@ func (s Sum) Valid() bool { return len(s) == 64 && strings.Trim(string(s), "0123
 // Home is the machine on which a job with input or result files was submitted. It stores a second copy of each result file.
 type Home struct {
 	Node NodeID `json:"node"`
-	// Offer is a hash that identifies the list of input files which other machines may fetch from the submitting machine. It is
-	// empty if there are no such files.
+	// Offer is the hash of the list of input files that the submitting machine serves to others. It is empty if there are none.
 	Offer Sum `json:"offer,omitempty"`
 }
 

@@ -61,7 +61,7 @@ const GenerationBits = 40
 // Generation returns the high bits of the token, which increase when the cluster is recovered or restored from a backup.
 func (t Token) Generation() uint64 { return uint64(t) >> GenerationBits }
 
-// ExecutionID identifies one attempt; every assignment has a new one.
+// ExecutionID identifies one attempt to run a shard.
 type ExecutionID string
 
 // Execution returns the id of the attempt that has this token. Tokens are unique, so the ids are too.

@@ -27,7 +27,7 @@ type Spec struct {
 	Source         string      `json:"source,omitempty"` // the job file as submitted
 }
 
-// DefaultStage is the name of the only stage of a job file with run or command at top level.
+// DefaultStage is the stage name for a job file that has a top-level "run" or "command" instead of a list of stages.
 const DefaultStage = "main"
 
 // StageSpec describes one stage of a job. It has many fields because it mirrors the keys of a job file.
@@ -62,7 +62,7 @@ type StageSpec struct {
 	Programs    []string      `json:"programs,omitempty"` // names that must be found on PATH, or absolute paths
 	Resources   Resources     `json:"resources,omitzero"` // reserved on the machine for each attempt
 	Timeout     Millis        `json:"timeout"`            // time limit of one attempt; 0 means no limit
-	// StallTimeout ends an attempt that has shown no output, progress or checkpoint for so long; 0 = none.
+	// StallTimeout ends an attempt that produces no output, progress or checkpoint for this long. 0 means no limit.
 	StallTimeout Millis      `json:"stall_timeout,omitempty"`
 	OnSleep      OnSleep     `json:"on_sleep,omitempty"` // the default is OnSleepRelease
 	User         string      `json:"user,omitempty"`     // the account that runs the task; by default the node's account

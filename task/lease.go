@@ -79,10 +79,10 @@ func (d Deadlines) Later(e Deadlines) Deadlines {
 	return d
 }
 
-// Remaining returns how long the holder may still use the lease; it is negative afterwards.
+// Remaining returns how long the worker may still use the lease. It is negative once the lease has ended.
 func (d Deadlines) Remaining(now Boot) time.Duration { return d.End.Sub(now) }
 
-// Assignment is one shard given to a node with its lease. Together with the job's Spec it is all a worker needs.
+// Assignment tells a node to run one shard and gives it the lease. Besides this, the worker needs only the job's Spec.
 type Assignment struct {
 	Job     JobID
 	Stage   int // index in Spec.Stages

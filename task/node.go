@@ -69,7 +69,7 @@ func PassedOn(goos string) []string {
 // DefaultReserve is the default percentage of a machine's resources that jobs cannot reserve.
 const DefaultReserve = 20
 
-// DefaultInhibit is when a machine is kept awake for its tasks unless its owner says otherwise: while it is on mains power.
+// DefaultInhibit is the default policy for keeping a machine awake while tasks run: only when it is not on battery.
 const DefaultInhibit = "mains"
 
 // UnstableAfter is how many crashes in a row make a node unstable: it gets no new work.

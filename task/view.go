@@ -162,7 +162,7 @@ const (
 	LevelOK      Level = "ok"
 	LevelWarn    Level = "warn"
 	LevelBad     Level = "bad"
-	LevelUnknown Level = "unknown" // cannot be checked on this system
+	LevelUnknown Level = "unknown" // the check cannot run on this system
 )
 
 // Finding is the result of one check of `lanjobs doctor`.

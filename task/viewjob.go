@@ -25,8 +25,7 @@ type JobView struct {
 	Transfer     string     `json:"transfer,omitempty"`      // the progress of a current file transfer of the job
 	Schedule     string     `json:"schedule,omitempty"`      // the schedule that started the job
 	ScheduledFor *time.Time `json:"scheduled_for,omitempty"` // the time for which the schedule planned this job
-	// These estimates are set for unfinished jobs. LeftSeconds is the remaining time. UsualSeconds is how long the job's last
-	// successful run took.
+	// For an unfinished job, LeftSeconds estimates the remaining time, and UsualSeconds is how long its last successful run took.
 	LeftSeconds  *float64 `json:"left_seconds,omitempty"`
 	UsualSeconds *float64 `json:"usual_seconds,omitempty"`
 	// These fields are set only when a single job is requested. Ahead counts the waiting jobs in its queue that have a higher

@@ -98,8 +98,8 @@ func Fold(s string) string { return strings.ToLower(joins.Replace(s)) }
 
 var joins = strings.NewReplacer("-", "", "_", "", " ", "")
 
-// EditDistance counts the letters to add, drop, change or swap with their neighbour to make one word of the other (optimal
-// string alignment: no letter is touched twice).
+// EditDistance returns how many insertions, deletions, substitutions and swaps of adjacent letters turn one word into the other (the
+// optimal string alignment distance).
 func EditDistance(a, b string) int {
 	s, t := []rune(a), []rune(b)
 	before, last, now := make([]int, len(t)+1), make([]int, len(t)+1), make([]int, len(t)+1)

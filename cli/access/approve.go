@@ -76,8 +76,8 @@ func runApprove(ctx context.Context, c *command.Call) error {
 	return c.Screen.Done(in, []string{v.Name}, "✓ %s is in.", v.Name)
 }
 
-// decide chooses the role to grant, from --role and the role that was requested. It fails if a machine would get a person's role, or the
-// reverse.
+// decide chooses the role for a join or login request, from --role and the requested role. It fails if a machine would get a person's
+// role, such as admin, or the reverse.
 func decide(c *command.Call, v *transport.PairingView, code identity.PairCode, role string) (transport.PairDecision, error) {
 	forPerson := slices.Contains(roles, role)
 	again := fmt.Sprintf("The code is still valid: lanjobs approve %s", code)

@@ -218,7 +218,7 @@ func revokeLogin(ctx context.Context, c *command.Call, a *identity.Access) error
 	return err
 }
 
-// grantTTL is the lifetime in seconds of the token that --grant creates and uses at once.
+// grantTTL is the lifetime in seconds of the login token that `lanjobs login --grant` creates and uses at once.
 const grantTTL = 60
 
 // grantLogin creates a login for another user of this machine. Only the owner of the local node may do this.

@@ -72,8 +72,7 @@ func leaveCluster(ctx context.Context, c *command.Call, force bool) error {
 	if err != nil && !errors.Is(err, reach.ErrBroken) && !errors.Is(err, transport.ErrNoNode) {
 		return err
 	}
-	// A leaving node first closes its socket and then moves its data out of the way. Wait for both steps, because a new node
-	// needs an empty data folder.
+	// A leaving node closes its socket and then empties its data folder. Wait for both, because a new node needs the empty folder.
 	late := &exit.Error{Code: exit.Unreachable, Detail: fmt.Sprintf("the local node has not stopped within %s.", leaveTimeout),
 		Hint: "Its log says what it waits for: " + host.LogName}
 	return poll(ctx, c, leaveTimeout, late, func(cl *reach.Client) (bool, error) {
@@ -83,8 +82,7 @@ func leaveCluster(ctx context.Context, c *command.Call, force bool) error {
 	})
 }
 
-// poll repeatedly calls done with a client for the local node, until done returns true or an error. If timeout expires first,
-// poll returns the error given as late.
+// poll is reach.Poll for the local node: it passes a client for that node to each call of done.
 func poll(ctx context.Context, c *command.Call, timeout time.Duration, late error, done func(*reach.Client) (bool, error)) error {
 	cl := c.Reach.Prober(c.Reach.DataDir())
 	return reach.Poll(ctx, c.Clock, host.StartPoll, timeout, late, func() (bool, error) { return done(cl) })

@@ -163,8 +163,7 @@ func awaitMember(ctx context.Context, c *command.Call) (v *task.ClusterView, err
 		return v.Health != task.NoLeader && reach.Self(v).State == task.NodeReady, nil
 	})
 	if err == nil && !c.Flags.Bool("worker") {
-		// Wait for this machine's final role. It joins as a worker. The leader then makes it a stand-by (a Raft non-voter), and
-		// later a voter if the cluster needs one.
+		// Wait for this machine's final role: the leader first adds it to Raft as a non-voter, and then as a voter if one is needed.
 		_ = poll(ctx, c, roleTimeout, nil, func(cl *reach.Client) (bool, error) {
 			v = cmp.Or(cl.Status(ctx), v)
 			return hasRole(v), nil

@@ -76,7 +76,6 @@ func runAdd(ctx context.Context, c *command.Call) error {
 	return channels.Done(c, now, "%s", text)
 }
 
-// testChannel sends a test message.
 func testChannel(ctx context.Context, c *command.Call, ch *task.Channel) (*task.Channel, string, error) {
 	now := &task.Channel{}
 	err := c.API.Write(ctx, reach.Request{Method: http.MethodPost, Path: channels.PathOf(ch.Name, "test"), Body: []byte("{}"), Limit: 2 * reach.TryTimeout}, now)

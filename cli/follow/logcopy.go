@@ -18,7 +18,7 @@ import (
 	"lanjobs/transport"
 )
 
-// Attempt identifies an attempt whose output is wanted. Number 0 is the newest.
+// Attempt identifies an attempt whose output is to be printed. Number 0 means the latest attempt.
 type Attempt struct {
 	Job    task.JobID
 	Stage  string

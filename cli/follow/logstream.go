@@ -37,8 +37,7 @@ type logStream struct {
 	warned atomic.Bool
 }
 
-// Follow prints the output of a job until the job has ended, and returns its last state. The optional function only selects which
-// attempts to print.
+// Follow prints a job's output until the job ends, and returns its last state. An optional filter selects the attempts to print.
 func (l *Logs) Follow(ctx context.Context, id task.JobID, progress Display, only func(task.Event, ShardKey) bool) ([]task.JobView, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)

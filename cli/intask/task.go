@@ -211,11 +211,10 @@ func taskStatePut(ctx context.Context, c *command.Call, t *taskclient.Client) er
 	return c.Screen.Print(fmt.Sprint(version))
 }
 
-// settled is how long a file must be unchanged before a scheduled run takes it. Somebody may still be copying it.
+// settled is how long a file must be unchanged before a scheduled job processes it, in case it is still being copied.
 const settled = time.Minute
 
-// taskFiles implements `lanjobs task files`. It stores the names of matching files as an output value of the task, so that a
-// later stage can run one shard per file.
+// taskFiles stores the names of matching files as an output value of the task, so that a later stage can run one shard per file.
 func taskFiles(ctx context.Context, c *command.Call, t *taskclient.Client) error {
 	found, err := jobfile.List(os.DirFS, c.Input.Dir, c.Args)
 	if err != nil {

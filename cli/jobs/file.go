@@ -52,7 +52,6 @@ func machineVar(ctx context.Context, c *command.Call) func(string) (string, bool
 	return func(name string) (string, bool) { return self().Label(task.VarLabel + name) }
 }
 
-// unreadable explains why a file could not be read.
 func unreadable(name string, err error) string {
 	hint := ""
 	var path *fs.PathError

@@ -157,8 +157,8 @@ func runJob(ctx context.Context, c *command.Call, spec *task.Spec, embedded bool
 	return outcome(c, jobs, !embedded)
 }
 
-// followOutput copies the output of a job to standard output and shows its progress on standard error. It writes the results into the
-// current folder. embedded says that the node ends with this command.
+// followOutput copies the output of a job to standard output and shows its progress on standard error. It writes result files into the
+// current folder. embedded means that the node runs inside this process.
 func followOutput(ctx context.Context, c *command.Call, id task.JobID, spec *task.Spec, embedded bool) ([]task.JobView, error) {
 	logs := &follow.Logs{API: c.API, Screen: c.Screen, Sinks: follow.Sinks(c.Screen), Prefix: len(spec.Stages) > 1 || spec.Stages[0].Shards > 1}
 	if !spec.HasResults() {

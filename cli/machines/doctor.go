@@ -67,8 +67,7 @@ func runDoctor(ctx context.Context, c *command.Call) error {
 	return cmp.Or(c.Screen.Show(a), exit.Silently(code))
 }
 
-// examine runs the checks of `lanjobs doctor` on the chosen machines. If no node runs here, this process checks the local machine
-// itself.
+// examine runs the checks of `lanjobs doctor` on the chosen machines. If no node runs here, it checks this machine directly.
 func examine(ctx context.Context, c *command.Call, one string, all bool) (l task.List[*task.DoctorView], err error) {
 	cl := c.API
 	var chosen task.List[task.NodeView]

@@ -146,7 +146,7 @@ func uiKey(configDir func() (string, error)) ([]byte, error) {
 	return key, errors.Join(err, f.Close())
 }
 
-// phoneTTL is how many seconds a person has to scan the code.
+// phoneTTL is how many seconds a person has to scan the dashboard's QR code.
 const phoneTTL = 600
 
 // showPhoneCode shows a QR code that lets one browser use the dashboard on the cluster port.

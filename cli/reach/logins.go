@@ -40,8 +40,8 @@ func LoginsOf(u *user.User, goos string) (*Logins, error) {
 	return &Logins{base: u.HomeDir, dir: path.Join(settings, loginsDir), uid: uid, gid: gid}, root.Close()
 }
 
-// Logins stores the logins of one user: a folder for each cluster, with a key that only this user can read. With login --grant, root writes
-// for another user. So new files are given to that user, and writes never follow a link out of the base folder.
+// Logins stores one user's credentials: a folder for each cluster, with a key that only this user can read. Root may write them with
+// `lanjobs login --grant`, so new files are given to the user, and writes never follow a symbolic link out of the base folder.
 type Logins struct {
 	base     string // the user's home or configuration folder; empty if the user has none
 	dir      string // the folder of the logins, relative to base

@@ -17,8 +17,7 @@ import (
 
 const pageSize = 1000
 
-// Pages calls do for each item of a paginated list, until do returns false. It returns the Raft log index at which the first page
-// was read.
+// Pages calls do for each item of a paginated list, until do returns false. It returns the Raft log index of the first response.
 func Pages[T any](ctx context.Context, cl *Client, path string, q url.Values, do func(T) bool) (index uint64, err error) {
 	if q = maps.Clone(q); q == nil { // do not modify the caller's query
 		q = url.Values{}

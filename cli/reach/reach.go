@@ -83,8 +83,7 @@ func (r *Reach) Connect(ctx context.Context, cl *Client) (*task.ClusterView, err
 	return v, nil
 }
 
-// ConnectHere requests the cluster's status from the local node. cl must be a client for that node. It fails if --cluster names
-// another cluster.
+// ConnectHere requests the status through cl, which must be a client for the local node. It fails if --cluster names another cluster.
 func (r *Reach) ConnectHere(ctx context.Context, cl *Client) (*task.ClusterView, error) {
 	v := &task.ClusterView{}
 	err := cl.Get(ctx, "/v1/status", nil, v)
@@ -107,7 +106,7 @@ func Self(v *task.ClusterView) task.NodeView {
 	return task.NodeView{}
 }
 
-// needsNode improves a "no node" error for a user who has a login, by explaining that this command cannot use a login.
+// needsNode adds to a "no node" error that this command needs a local node, even though the user is logged in to a cluster.
 func (r *Reach) needsNode(err error) error {
 	names := r.Logins().Names()
 	if _, exists := NodeIn(r.DataDir()); exists || len(names) == 0 || r.OtherNode() != nil {

@@ -29,7 +29,7 @@ type Login struct {
 	conn   http.RoundTripper
 }
 
-// Forget makes the next request choose again between the local node and a login.
+// Forget makes the next request choose again between the local node and a cluster that the user has logged in to.
 func (r *Reach) Forget() { r.chosen.Store(nil) }
 
 // RoundTrip implements http.RoundTripper. It sends requests to the local node. It uses a login instead if no node runs here, if the node

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Detached gives a program a session of its own, so that neither Ctrl-C nor the end of this terminal reaches it.
+// Detached makes a program run in its own Unix session, so that it survives Ctrl-C and the closing of this terminal.
 func Detached() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setsid: true}
 }

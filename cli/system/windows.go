@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// Detached gives a program no console, so that neither Ctrl-C nor the end of this window reaches it.
+// Detached makes a program run without a console, so that it survives Ctrl-C and the closing of this window.
 func Detached() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{CreationFlags: windows.DETACHED_PROCESS | windows.CREATE_NEW_PROCESS_GROUP, HideWindow: true}
 }

@@ -27,8 +27,7 @@ type Results struct {
 	Into  string
 	Force bool // overwrite existing files that have other content
 	Own   bool // the user's own job is trusted: writes may follow symbolic links out of the folder
-	// Rescue is a fallback folder for results that cannot be written to the folder Into. It is set if the node stops when this
-	// command exits.
+	// Rescue is a fallback folder for results that cannot be written to r.Into. It is set if the node stops when this command exits.
 	Rescue string
 
 	// Done lists the results that have been copied so far.
@@ -101,8 +100,7 @@ func (r *Results) copyNew(ctx context.Context, tried map[string]bool) error {
 	return r.failure(ctx, list.Items, errs)
 }
 
-// failure combines the errors of failed downloads into one, or returns nil. If r.Rescue names a fallback folder, it downloads the
-// failed files there.
+// failure combines the errors of failed downloads, or returns nil. It retries those files in the fallback folder r.Rescue, if set.
 func (r *Results) failure(ctx context.Context, results []task.ResultView, errs []error) error {
 	first := cmp.Or(errs...)
 	if first == nil {

@@ -77,7 +77,6 @@ func post(ctx context.Context, c *command.Call, what string, body, reply any) er
 	return c.API.Write(ctx, reach.Request{Method: http.MethodPost, Path: "/v1/files/" + what, Body: body, Limit: noLimit}, reply)
 }
 
-// computeSums computes the checksum of each file.
 func computeSums(ctx context.Context, c *command.Call, dir string, files []*task.File) error {
 	for _, f := range files {
 		if f.Size >= largeFile {
