@@ -140,7 +140,7 @@ func alreadyUsed(cluster string, todo int, peer string) error {
 		jobs = " (" + task.Count(todo, "unfinished job") + ")"
 	}
 	if cluster == "" {
-		e.Detail = "the local node still has unfinished work" + jobs + "."
+		e.Detail = "the local node is still in use" + jobs + "."
 		e.Hint = "wait until its jobs end (see lanjobs ls) · or move its data aside: lanjobs join " + peer + " --replace"
 		return e
 	}
