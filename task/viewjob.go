@@ -18,7 +18,7 @@ type JobView struct {
 	Shards     Counts      `json:"shards"` // totals of all stages, including those that have not started
 	Stages     []StageView `json:"stages"`
 	Note       string      `json:"note,omitempty"`   // why the job waits, or what to do next
-	Reason     string      `json:"reason,omitempty"` // why the job was cancelled
+	Reason     string      `json:"reason,omitempty"` // why the job was cancelled, has expired, or has failed without a dead shard
 
 	Paused       bool       `json:"paused,omitempty"`        // no further shard starts until the job is resumed
 	HasResults   bool       `json:"has_results,omitempty"`   // some stage produces result files

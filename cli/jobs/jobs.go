@@ -139,8 +139,6 @@ func jobNote(j *task.JobView) string {
 		return "lanjobs retry " + string(j.ID) + " --dead"
 	case j.State == task.JobRunning:
 		return cmp.Or(j.Transfer, follow.TimeLeft(j))
-	case j.State == task.JobCancelled:
-		return j.Reason
 	}
-	return ""
+	return j.Reason
 }

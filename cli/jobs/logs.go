@@ -69,6 +69,9 @@ func runLogs(ctx context.Context, c *command.Call) error {
 
 // searchLogs prints the log lines that contain text, from all selected attempts.
 func searchLogs(ctx context.Context, c *command.Call, job *task.JobView, ref task.Ref, text string) error {
+	if slices.ContainsFunc([]string{"follow", "tail", "since", "stderr"}, c.Flags.IsSet) {
+		return c.Usage("--grep cannot be used with --follow, --tail, --since or --stderr. Use a pipe instead: lanjobs logs … | grep TEXT")
+	}
 	q := shardQuery(ref)
 	q.Set("q", text)
 	q.Set("limit", "1000")
@@ -145,7 +148,11 @@ func copyLogs(ctx context.Context, c *command.Call, logs *follow.Logs, job *task
 		}
 		return err
 	})
-	if err == nil && found == 0 {
+	switch {
+	case err != nil || found > 0:
+	case recent != nil:
+		c.Screen.Say("lanjobs: no attempt of %s began within the time of --since.", c.Args[0])
+	default:
 		c.Screen.Say("lanjobs: nothing of %s has run yet. Why: lanjobs show %s --why", c.Args[0], job.ID)
 	}
 	return err

@@ -160,7 +160,8 @@ func runJob(ctx context.Context, c *command.Call, spec *task.Spec, embedded bool
 // followOutput copies the output of a job to standard output and shows its progress on standard error. It writes result files into the
 // current folder. embedded means that the node runs inside this process.
 func followOutput(ctx context.Context, c *command.Call, id task.JobID, spec *task.Spec, embedded bool) ([]task.JobView, error) {
-	logs := &follow.Logs{API: c.API, Screen: c.Screen, Sinks: follow.Sinks(c.Screen), Prefix: len(spec.Stages) > 1 || spec.Stages[0].Shards > 1}
+	several := len(spec.Stages) > 1 || spec.Stages[0].Shards > 1 || spec.Stages[0].Broadcast
+	logs := &follow.Logs{API: c.API, Screen: c.Screen, Sinks: follow.Sinks(c.Screen), Prefix: several}
 	if !spec.HasResults() {
 		return logs.Follow(ctx, id, follow.Lines(c.Screen, true), nil)
 	}

@@ -92,7 +92,9 @@ func jobAnswer(c *command.Call, j *task.JobView, results string) screen.Answer {
 	a.Fact("key", j.Key)
 	a.Fact("labels", screen.LabelText(j.Labels))
 	a.Fact("reason", j.Reason)
-	a.Fact("note", jobNote(j))
+	if note := jobNote(j); note != j.Reason {
+		a.Fact("note", note)
+	}
 	t := screen.NewTable("STAGE", "STATE", "DONE", "RUN", "WAIT", "RETRY", "DEAD", "P50", "P99", "TIMEOUT", "SUGGESTED", "NEEDS")
 	for _, st := range j.Stages {
 		n := st.Shards
@@ -138,7 +140,7 @@ func timeoutText(seconds float64) string {
 
 func nextSteps(j *task.JobView) []string {
 	switch {
-	case j.State == task.JobFailed:
+	case j.State == task.JobFailed && j.Shards.Failed > 0:
 		return []string{"", fmt.Sprintf("how it failed: lanjobs show %s --dead · retry: lanjobs retry %s --dead", j.ID, j.ID)}
 	case !j.State.Final() && j.Shards.Active() == 0:
 		return []string{"", fmt.Sprintf("why it waits: lanjobs show %s --why", j.ID)}
@@ -189,5 +191,8 @@ func whyAnswer(ctx context.Context, c *command.Call, job *task.JobView, ref task
 		a.Add(w.Why, w.Stage+screen.Optional("/%s", w.Shards), cmp.Or(w.Node, "-"), w.Why, w.Fix)
 	}
 	a.Empty = fmt.Sprintf("Nothing prevents %s from running.", job.ID)
+	if job.State.Final() {
+		a.Empty = fmt.Sprintf("Job %s has ended: %s.", job.ID, job.State)
+	}
 	return a, nil
 }

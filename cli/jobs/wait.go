@@ -83,6 +83,6 @@ func reportFailure(c *command.Call, j *task.JobView, how string, nodeStays bool)
 	case j.Shards.Failed > 0:
 		c.Screen.Say("%swhy: lanjobs show %s --dead · retry from its checkpoints: lanjobs retry %s --dead", exit.Indent, j.ID, j.ID)
 	default:
-		c.Screen.Say("%swhy: lanjobs show %s --attempts · retry from its checkpoints: lanjobs retry %s", exit.Indent, j.ID, j.ID)
+		c.Screen.Say("%swhy: lanjobs show %s --why", exit.Indent, j.ID)
 	}
 }

@@ -24,7 +24,7 @@ func TestOutcomeNamesTheRightCommand(t *testing.T) {
 	for _, j := range []struct {
 		failed int
 		want   string
-	}{{1, "lanjobs show j1 --dead"}, {0, "lanjobs show j1 --attempts"}} {
+	}{{1, "lanjobs show j1 --dead"}, {0, "lanjobs show j1 --why"}} {
 		c, out := testCall()
 		_ = outcome(c, []task.JobView{{ID: "j1", Name: "a", State: task.JobFailed, Shards: task.Counts{Total: 3, Failed: j.failed}}}, true)
 		if !strings.Contains(out.String(), j.want) {

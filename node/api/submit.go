@@ -74,6 +74,8 @@ func scheduleReply(v *view.View, sub *submission) *task.SubmitReply {
 		return out
 	case r.Repeated && s.Spec.Digest != string(sub.sum):
 		out.Note = "the schedule has since been changed by " + s.By
+	case s.Paused:
+		out.Note = "it is paused until you type: lanjobs schedule resume " + s.Name
 	default:
 		out.Note = v.Why().CannotRun(&s.Spec.Spec)
 	}

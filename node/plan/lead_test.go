@@ -90,3 +90,16 @@ func TestExplainWhyLeaderGetsNoShard(t *testing.T) {
 		t.Errorf("one slot is left: %+v", r)
 	}
 }
+
+func TestPreferredLeaderGoesFirst(t *testing.T) {
+	for _, balance := range []task.Balance{task.BalanceLeastLoaded, task.BalanceRoundRobin} {
+		b := newBoard(t, info("a", task.KV{Name: "gpu", Value: "true"}), info("b")) // a leads
+		b.queue("default", balance, 0)
+		st := simStage("s", 5, 5000)
+		st.Prefer = []task.Requirement{{Label: "gpu", Op: task.OpExists}}
+		b.submit("j", st, 50)
+		if got := b.place(4, plan.NewMemory()); len(got["a"]) != 4 || len(got["b"]) != 1 {
+			t.Errorf("%s: %v", balance, got)
+		}
+	}
+}

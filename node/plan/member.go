@@ -104,7 +104,7 @@ type fit struct {
 	need       claim
 	candidates []candidate
 	// others holds the candidates without the leader's machine, which gets work last so that it stays responsive. It is nil if
-	// the stage runs on every machine, if the leader is not a candidate, or if it is the only one.
+	// the stage runs on every machine, if the leader is no candidate or the only one, or if placement.prefer puts it before another.
 	others *fit
 }
 
@@ -145,10 +145,12 @@ func (v *View) fitting(queue string, spec *task.StageSpec, members []*member) *f
 		}
 	}
 	if own != nil {
-		if n := len(f.candidates); n > 0 {
+		leader := candidate{own, f.prefers(spec, own)}
+		preferred := slices.ContainsFunc(f.candidates, func(m candidate) bool { return leader.prefers > m.prefers })
+		if n := len(f.candidates); n > 0 && !preferred {
 			f.others = &fit{need: f.need, candidates: f.candidates[:n:n]}
 		}
-		f.candidates = append(f.candidates, candidate{own, f.prefers(spec, own)})
+		f.candidates = append(f.candidates, leader)
 	}
 	return f
 }

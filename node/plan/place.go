@@ -14,7 +14,7 @@ const MaxPollBytes = 8 << 20
 
 // Place returns grants of ready shards for the nodes that ask for work. Jobs with a higher priority go first; jobs of the same priority
 // share fairly (fair.go); the shards of a job go in order. The strategy of the queue chooses the machine among those that fit. A shard that
-// failed on a machine goes to another one if there is one. The leader's own machine is used only if no other has room or fits.
+// failed on a machine goes to another one if there is one. The leader's own machine is used last, unless the stage prefers it.
 //
 // The cost depends on the number of grants, not on the number of stored jobs (scan.go).
 func Place(v *View) []fsm.Command {

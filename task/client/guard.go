@@ -26,7 +26,7 @@ func (c *Client) Guard(ctx context.Context, need time.Duration, argv []string) (
 	cmd := exec.Command(argv[0], argv[1:]...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = os.Stdin, os.Stdout, os.Stderr, guardedAttr()
 	if err := cmd.Start(); err != nil {
-		return 0, task.NewProblem(task.ErrInvalid, err.Error(), "")
+		return 0, err
 	}
 	ended := make(chan error, 1)
 	go func() { ended <- cmd.Wait() }()

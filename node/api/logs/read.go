@@ -185,6 +185,9 @@ func askAll[R any](ctx context.Context, h *Reader, method transport.Method, q an
 
 // missing returns the error for a log that no machine can provide.
 func (p *Place) missing() error {
+	if end := task.End(p.attempt.State); end == task.EndStartFailed || end.GivenBack() {
+		return task.NewProblem(task.ErrNotFound, "the attempt on "+p.host.name+" has no output: "+p.attempt.Reason, "")
+	}
 	kind, hint := task.ErrNoLeader, "" // the error is temporary unless the log is gone for good
 	if p.host.gone {
 		kind = task.ErrNotFound

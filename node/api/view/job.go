@@ -21,6 +21,9 @@ func (v *View) JobView(j *fsm.Job) task.JobView {
 	}
 	for i := range j.Stages {
 		out.Stages[i] = stageView(j, i)
+		if st := &j.Stages[i]; st.State == task.StageFailed && st.Counts[task.ShardFailed] == 0 && out.Reason == "" { // no dead shard explains the failure
+			out.Reason = st.Reason
+		}
 		if j.Stages[i].State != task.StageSkipped {
 			addCounts(&out.Shards, out.Stages[i].Shards)
 		}

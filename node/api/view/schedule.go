@@ -23,6 +23,7 @@ const (
 // ScheduleView returns a schedule with its next n runs. This machine computes them; the leader decides when the schedule really runs.
 func (v *View) ScheduleView(s *fsm.Schedule, n int) task.ScheduleView {
 	spec := *s.Spec.Schedule
+	spec.Paused = false // State says whether the schedule is paused now
 	out := task.ScheduleView{Name: s.Name, State: ScheduleActive, When: schedule.Describe(spec), Schedule: spec, Queue: s.Spec.Queue, Priority: s.Spec.Priority,
 		Labels: slices.Clone(s.Spec.Labels), Created: time.UnixMilli(s.Created).UTC(), By: s.By, Next: []task.OccurrenceView{}, Runs: []task.RunView{},
 		Fired: s.Fired, Missed: s.Missed, Skipped: s.Skipped}
