@@ -85,10 +85,6 @@ run: |
 `))
 	l.want(c, 5, "no results yet", "get", "render")
 	l.must(c, "submit", l.jobFile("inplace", "name: inplace\nshards: {files: [scene]}\nplacement: {require: [node!=c]}\nretry: {attempts: 1}\nrun: test -s scene\n"))
-	l.waitFor(time.Minute, "c has applied the job", func() bool {
-		status, _ := l.http(c, "GET", "/v1/jobs/inplace?consistency=stale", nil, nil)
-		return status == 200
-	})
 	l.want(c, 7, "inplace", "leave", "--yes")
 	c.poweroff()
 	l.must(a, "queue", "resume", "default")
@@ -114,6 +110,21 @@ run: |
 	}
 	l.want(a, 7, "scene", "retry", "render", "--all", "--yes")
 	l.ends(a, "inplace", task.JobSucceeded, time.Minute)
+}
+
+// TestProcWorkerWithOriginalsMayNotLeave: a worker has no copy of the ledger, so the leader must know which jobs read its files.
+func TestProcWorkerWithOriginalsMayNotLeave(t *testing.T) {
+	t.Parallel()
+	l := cluster(t)
+	a, d := l.leader(), l.add("d", fmt.Sprintf("127.0.0.4:%d", l.port))
+	l.must(a, "approve", "-y", l.asks(d, a.peer, "--worker"))
+	l.readies(d, 4, time.Minute)
+	l.randomFile("scene", 1<<20)
+	l.must(a, "queue", "pause", "default")
+	l.must(d, "submit", l.jobFile("inplace", "name: inplace\nshards: {files: [scene]}\nrun: test -s scene\n"))
+	l.want(d, 7, "inplace", "leave", "--yes")
+	l.must(a, "cancel", "inplace", "--yes")
+	l.must(d, "leave", "--yes")
 }
 
 // TestProcKilledInATransfer kills the sender and the receiver at random points in the transfers of an input file and of a result

@@ -2,11 +2,11 @@ package node
 
 import (
 	"context"
-	"fmt"
+	"errors"
 	"os"
 	"path/filepath"
 
-	"lanjobs/fsm"
+	"lanjobs/node/control"
 	"lanjobs/node/filestore"
 	"lanjobs/node/transfer"
 	"lanjobs/task"
@@ -38,20 +38,12 @@ func (m *machine) openFiles() (err error) {
 }
 
 // mayLeaveFiles returns an error if jobs would lose files when this machine leaves its cluster.
-func (m *machine) mayLeaveFiles(ctx context.Context) (err error) {
+func (m *machine) mayLeaveFiles(ctx context.Context) error {
 	if m.status.excluded() {
 		return nil
 	}
-	m.core.Ledger.Read(func(s *fsm.State) {
-		s.Jobs.Each(func(j *fsm.Job) bool {
-			if home := j.Spec.Home; !j.State.Final() && home.Offer != "" && home.Node == m.identity.NodeID {
-				err = task.NewProblem(task.ErrConflict, fmt.Sprintf("the job %s (%s) reads its files from this machine.", j.Spec.Name, j.ID),
-					"Wait for the job, or cancel it: lanjobs cancel "+string(j.ID))
-			}
-			return err == nil
-		})
-	})
-	if err != nil {
+	// Ask before the tasks are stopped. Other errors do not matter here: the leader checks again when this machine leaves.
+	if _, err := control.Ask[transport.Ack](ctx, m.core.control, transport.MethodMayLeave, &transport.LeaveRequest{}); errors.Is(err, task.ErrConflict) {
 		return err
 	}
 	return m.files.MayLeave(ctx)

@@ -8,6 +8,7 @@ const (
 	MethodResults    Method = "files.results"  // asks the leader to record a shard's result files
 	MethodKeepers    Method = "files.keepers"  // asks the leader which machines could store a second copy
 	MethodNeeded     Method = "files.needed"   // asks the leader which files the cluster still needs
+	MethodMayLeave   Method = "files.mayleave" // asks the leader whether a job still reads its input files from the caller
 	MethodHave       Method = "files.have"     // asks a member which files it stores
 	MethodKeep       Method = "files.keep"     // asks a member to download files and respond when they are on its disk
 	MethodOriginal   Method = "files.original" // asks the submitting machine for an input file's size and modification time

@@ -40,6 +40,7 @@ var handlers = map[transport.Method]handler{
 	transport.MethodResults:    handle((*calls).results),
 	transport.MethodKeepers:    handle((*calls).keepers),
 	transport.MethodNeeded:     handle((*calls).needed),
+	transport.MethodMayLeave:   handle((*calls).mayLeave),
 	transport.MethodSpec:       handle((*calls).spec),
 	transport.MethodLeave:      handle((*calls).leave),
 	transport.MethodSleep:      handle((*calls).sleep),
@@ -214,5 +215,8 @@ func (c *calls) spec(_ context.Context, _ task.NodeID, q *transport.SpecRequest)
 }
 
 func (c *calls) leave(ctx context.Context, from task.NodeID, q *transport.LeaveRequest) (*transport.Ack, error) {
+	if _, err := c.mayLeave(ctx, from, q); err != nil && !q.Force {
+		return nil, err
+	}
 	return &transport.Ack{}, fsm.ErrorOf(c.remove(ctx, &fsm.SetNode{Node: from, Action: fsm.NodeLeave, By: q.By}, q.Force))
 }

@@ -107,3 +107,17 @@ func (c *calls) needed(ctx context.Context, from task.NodeID, q *transport.Neede
 	})
 	return reply, nil
 }
+
+// mayLeave fails if an unfinished job reads its input files from the node.
+func (c *calls) mayLeave(_ context.Context, from task.NodeID, _ *transport.LeaveRequest) (_ *transport.Ack, err error) {
+	c.cfg.Log.Read(func(s *fsm.State) {
+		for j := range s.Jobs.Each {
+			if home := j.Spec.Home; !j.State.Final() && home.Offer != "" && home.Node == from {
+				err = task.NewProblem(task.ErrConflict, "the job "+j.Spec.Name+" ("+string(j.ID)+") reads its files from this machine.",
+					"Wait for the job, or cancel it: lanjobs cancel "+string(j.ID))
+				return
+			}
+		}
+	})
+	return &transport.Ack{}, err
+}
