@@ -308,10 +308,15 @@ func (c *snapshotCodec) shard(sh *Shard, head uint64) {
 		c.Fields(&sh.Defers, &sh.Fails, &sh.Losses)
 	}
 	if head&hasRun != 0 {
-		c.Fields(&sh.Tries, &sh.Node, &sh.Token, &sh.Granted)
+		wire.Signed(&c.Codec, &sh.Tries)
+		wire.Signed(&c.Codec, &sh.Node)
+		wire.Unsigned(&c.Codec, &sh.Token)
+		wire.Signed(&c.Codec, &sh.Granted)
 	}
 	if head&hasTimes != 0 {
-		c.Fields(&sh.Ended, &sh.Due, &sh.Renewed)
+		wire.Signed(&c.Codec, &sh.Ended)
+		wire.Signed(&c.Codec, &sh.Due)
+		wire.Signed(&c.Codec, &sh.Renewed)
 	}
 	if head&hasExtra != 0 {
 		c.Fields(sh.Extra)

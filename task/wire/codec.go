@@ -38,16 +38,7 @@ func (c *Codec) Fields(fields ...any) {
 		if c.recordEnded() {
 			return
 		}
-		switch f := f.(type) { // avoid reflection for the types that occur millions of times in a snapshot
-		case *task.Token:
-			c.Uint64((*uint64)(f))
-		case *task.Instant:
-			signed(c, f)
-		case *task.Millis:
-			signed(c, f)
-		default:
-			c.value(reflect.ValueOf(f).Elem())
-		}
+		c.value(reflect.ValueOf(f).Elem())
 	}
 }
 
@@ -176,12 +167,11 @@ func (c *Codec) structure(v reflect.Value) {
 		case *task.Load: // the ledger stores only the CPU, memory and disk values of a load
 			c.Fields(&r.CPU, &r.MemFreeMB, &r.DiskFreeMB)
 		case *task.Outcome:
-			// Windows exit codes are unsigned 32-bit numbers. They are written as signed ones, so that they fit the int of a 32-bit member.
-			code := &r.ExitCode
-			if wrapped := int(int32(*code)); wrapped != *code && !c.Reading {
-				code = new(wrapped)
-			}
-			c.Fields(&r.End, code, &r.Signal, &r.RunMillis, &r.Wait, &r.Message, &r.Tail)
+			c.outcome(r)
+		case *task.Report:
+			c.report(r)
+		case *task.Assignment:
+			c.assignment(r)
 		default:
 			for i, n := 0, v.NumField(); i < n && !c.recordEnded(); i++ {
 				if f := v.Field(i); f.CanSet() { // only exported fields can be set
@@ -245,11 +235,40 @@ func (c *Codec) Uint64(v *uint64) {
 	}
 }
 
-func signed[T ~int64](c *Codec, v *T) {
-	if c.Reading {
-		*v = T(c.varint())
-	} else {
+// Signed writes or reads one signed field like Codec.Fields, but faster.
+func Signed[T ~int32 | ~int64](c *Codec, v *T) {
+	if !c.Reading {
 		c.Data = binary.AppendVarint(c.Data, int64(*v))
+	} else if !c.recordEnded() {
+		n := c.varint()
+		if *v = T(n); int64(*v) != n {
+			c.Fail()
+		}
+	}
+}
+
+// Unsigned writes or reads one unsigned field like Codec.Fields, but faster.
+func Unsigned[T ~uint64](c *Codec, v *T) {
+	if !c.Reading {
+		c.Data = binary.AppendUvarint(c.Data, uint64(*v))
+	} else if !c.recordEnded() {
+		*v = T(c.uvarint())
+	}
+}
+
+func (c *Codec) int(v *int) {
+	if !c.Reading {
+		c.Data = binary.AppendVarint(c.Data, int64(*v))
+	} else if !c.recordEnded() {
+		*v = narrow(c.varint())
+	}
+}
+
+func text[T ~string](c *Codec, v *T) {
+	if !c.Reading {
+		c.Data = append(binary.AppendUvarint(c.Data, uint64(len(*v))), *v...)
+	} else if !c.recordEnded() {
+		*v = T(c.text())
 	}
 }
 

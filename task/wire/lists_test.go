@@ -60,3 +60,20 @@ func readTwice(t *testing.T, b []byte, first, second list) {
 		t.Errorf("%+v became %+v", first, second)
 	}
 }
+
+// BenchmarkLists writes and reads the assignments and reports of 500 shards.
+func BenchmarkLists(b *testing.B) {
+	assignments, reports := make(wire.Assignments, 500), make(wire.Reports, 500)
+	for i := range reports {
+		assignments[i] = task.Assignment{Job: "j7k2xz", Shard: i, Attempt: 1, Token: task.Token(1<<40 + i), FirstTTL: 60_000, Of: 500}
+		reports[i] = task.Report{Job: "j7k2xz", Shard: i, Token: task.Token(1<<40 + i), Outcome: task.Outcome{End: task.EndExited}}
+	}
+	for b.Loop() {
+		for _, l := range []list{&assignments, &reports} {
+			data, err := l.MarshalBinary()
+			if err := errors.Join(err, l.UnmarshalBinary(data)); err != nil {
+				b.Fatal(err)
+			}
+		}
+	}
+}

@@ -1,0 +1,45 @@
+package wire
+
+import "lanjobs/task"
+
+// Every attempt has an assignment and a report, and several nodes decode each of them. Their fields are listed here because
+// reflection is slower (BenchmarkLists). TestEveryFieldIsKept fails if a field is missing.
+
+func (c *Codec) assignment(a *task.Assignment) {
+	text(c, &a.Job)
+	c.int(&a.Stage)
+	c.int(&a.Shard)
+	c.int(&a.Attempt)
+	Unsigned(c, &a.Token)
+	text(c, &a.SpecDigest)
+	Signed(c, &a.FirstTTL)
+	c.Fields(&a.MustRenew, &a.Checkpoint)
+	Signed(c, &a.ScheduledFor)
+	Signed(c, &a.Granted)
+	text(c, &a.Item)
+	c.int(&a.Of)
+	c.Fields(&a.Range, &a.Vars)
+}
+
+func (c *Codec) report(r *task.Report) {
+	text(c, &r.Job)
+	c.int(&r.Stage)
+	c.int(&r.Shard)
+	Unsigned(c, &r.Token)
+	c.Record(func() { c.outcome(&r.Outcome) })
+	c.Fields(&r.Outputs)
+}
+
+func (c *Codec) outcome(o *task.Outcome) {
+	text(c, &o.End)
+	// Windows exit codes are unsigned 32-bit numbers. They are written as signed ones, so that they fit the int of a 32-bit member.
+	code := int32(o.ExitCode)
+	if Signed(c, &code); c.Reading {
+		o.ExitCode = int(code)
+	}
+	c.int(&o.Signal)
+	Signed(c, &o.RunMillis)
+	Signed(c, &o.Wait)
+	text(c, &o.Message)
+	text(c, &o.Tail)
+}
