@@ -206,3 +206,7 @@ type JobEnd struct {
 	State   JobState `json:"state"`
 	Seconds int64    `json:"seconds"` // how long the job ran; 0 if it never started
 }
+
+// AlertVar begins the names of the environment variables in which a script gets an alert message. Unlike other LANJOBS_ variables, they
+// are part of the submitted job.
+const AlertVar = "LANJOBS_ALERT_"

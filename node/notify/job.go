@@ -3,6 +3,9 @@ package notify
 import (
 	"context"
 	"encoding/json"
+	"errors"
+	"slices"
+	"strings"
 
 	"lanjobs/task"
 	"lanjobs/task/jobfile"
@@ -20,15 +23,26 @@ func (s *Sender) submit(ctx context.Context, file string, n *task.Notification, 
 	if m.urgent {
 		severity = task.SeverityHigh
 	}
-	for i := range spec.Stages {
-		spec.Stages[i].Env = append(spec.Stages[i].Env, task.KV{Name: "LANJOBS_ALERT_KIND", Value: string(n.Kind)}, task.KV{Name: "LANJOBS_ALERT_SEVERITY", Value: string(severity)},
-			task.KV{Name: "LANJOBS_ALERT_TITLE", Value: m.title}, task.KV{Name: "LANJOBS_ALERT_TEXT", Value: m.text})
+	literal := strings.NewReplacer("${", "$${").Replace // a message quotes task output, which must not read the script's variables
+	vars := []task.KV{
+		{Name: task.AlertVar + "KIND", Value: string(n.Kind)},
+		{Name: task.AlertVar + "SEVERITY", Value: string(severity)},
+		{Name: task.AlertVar + "TITLE", Value: literal(m.title)},
+		{Name: task.AlertVar + "TEXT", Value: literal(m.text)},
 	}
-	spec.IdempotencyKey, spec.Source = n.ID, ""
-	spec.Notify = "" // otherwise the end of this job could send a message that starts it again
+	for i, stage := range spec.Stages {
+		own := slices.DeleteFunc(slices.Clone(stage.Env), func(v task.KV) bool { return strings.HasPrefix(v.Name, task.AlertVar) })
+		spec.Stages[i].Env = slices.Concat(vars, own) // in this order, the job's own variables can refer to the message
+	}
+	spec.IdempotencyKey, spec.Source, spec.Schedule = n.ID, "", nil
+	spec.Notify = "" // a notification about this job's end could start the job again, endlessly
 	text, err := json.Marshal(spec)
 	if err != nil {
 		return err
 	}
-	return s.api.Post(ctx, "/v1/jobs", task.RequestID(n.ID), transport.Typed{Type: transport.ContentTypeSpec, Text: text}, nil)
+	err = s.api.Post(ctx, "/v1/jobs", "", transport.Typed{Type: transport.ContentTypeSpec, Text: text}, nil)
+	if n.Repeat && errors.Is(err, task.ErrConflict) {
+		return nil // an earlier delivery has submitted the job, with a slightly different message text
+	}
+	return err
 }

@@ -232,3 +232,14 @@ func TestAJobGetsTheMessageOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestRepeatIsDeliveredIfItsJobExists(t *testing.T) {
+	api := answer(409, `{"code":"conflict","detail":"the idempotency key was used with a different file"}`)
+	n := backupFailed
+	for _, n.Repeat = range []bool{false, true} {
+		err := sender(api, nil).Notify(t.Context(), task.Channel{URL: "job:name: tell\nrun: ./tell.sh\n"}, n)
+		if (err == nil) != n.Repeat {
+			t.Errorf("repeat %v: %v", n.Repeat, err)
+		}
+	}
+}

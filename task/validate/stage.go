@@ -122,7 +122,7 @@ func BadVariable(name, value string) string {
 		return fmt.Sprintf("%s: the name of a variable cannot contain =", names.Quote(name))
 	case names.Unfit(name) != "" || names.HasControl(name, false):
 		return fmt.Sprintf("%s: the name of a variable cannot contain control characters", names.Quote(name))
-	case strings.EqualFold(name, "LANJOBS"), len(name) > 7 && strings.EqualFold(name[:8], "LANJOBS_"):
+	case strings.EqualFold(name, "LANJOBS"), len(name) > 7 && strings.EqualFold(name[:8], "LANJOBS_") && !strings.HasPrefix(name, task.AlertVar):
 		return fmt.Sprintf("%s: LANJOBS and LANJOBS_… are set by lanjobs itself", names.Quote(name))
 	case names.Unfit(value) != "":
 		return fmt.Sprintf("%s %s", names.Quote(name), names.Unfit(value))
