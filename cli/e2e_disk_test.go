@@ -226,3 +226,32 @@ func TestProcDiskHangs(t *testing.T) {
 	l.ends(door, id, task.JobSucceeded, 60*time.Second)
 	l.ledger.noOverlap(t, "long")
 }
+
+// Each recovery on a full disk fails and says why. When there is space again, a recovery succeeds.
+func TestProcRecoverOnFullDisk(t *testing.T) {
+	t.Parallel()
+	l := newLab(t)
+	for i, name := range []string{"a", "b", "c"} {
+		l.add(name, fmt.Sprintf("127.0.0.%d:%d", i+1, l.port))
+	}
+	survivor := l.nodes[2]
+	survivor.smallDisk(64)
+	l.start()
+	for _, name := range []string{"one", "two", "three"} { // a recovery writes these 300 KiB again
+		l.ends(survivor, l.submit(survivor, "name: "+name+"\nrun: exit\nenv: {A: "+strings.Repeat("x", 100<<10)+"}"), task.JobSucceeded, time.Minute)
+	}
+	l.waitFor(time.Minute, "the survivor has all jobs", func() bool { return upToDate(l.survey(survivor), survivor.name) })
+	l.nodes[0].poweroff()
+	l.nodes[1].poweroff()
+	l.waitFor(30*time.Second, "no leader", func() bool { return l.status(survivor).Health == "no_leader" })
+	spare := filepath.Join(survivor.dir, "spare")
+	l.write(spare, strings.Repeat("x", 160<<10)) // enough space to restart the node, but not to recover
+	free := survivor.fillDisk()
+	l.want(survivor, 7, "is full", "recover", "--yes", "--cluster", "home")
+	l.write(spare, "")
+	for range 2 {
+		l.want(survivor, 1, "no space left", "recover", "--yes", "--cluster", "home")
+	}
+	free()
+	l.must(survivor, "recover", "--yes", "--cluster", "home")
+}

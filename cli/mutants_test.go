@@ -19,7 +19,7 @@ var mutants = []struct{ law, dir, function, statements string }{
 	{"one holder per shard", "fsm", "Leases.Get", "for _, l := range ls.byToken { return l }"},
 	{"the holder stops first", "node/worker", "lease.extend", "sent = sent.Add(ttl.Duration())"},
 	{"no task outlives its lease", "task/runner/guard", "attempt.due", "return 0, \"\""},
-	{"deadlines before everything", "node/worker", "leases.enforce", "return nil, 0, nil"},
+	{"deadlines before everything", "node/worker", "renewer.enforce", "time.Sleep(3 * time.Second)"},
 	{"a renewal beats an expiry", "fsm", "Expire.apply", "for _, t := range c.Tokens { if l := s.Leases.Get(t); l != nil { l.Due = 0 } }"},
 	{"renewals go first", "node/leader", "queue.add", "if _, renews := r.cmd.(*fsm.Renew); renews { q.others = append(q.others, r); return true }"},
 	{"nothing expires without a fault", "task", "RenewRetry", "return ttl"},
@@ -63,6 +63,9 @@ func TestMutantsAreCaught(t *testing.T) {
 				out, err := exec.Command("go", "test", "-overlay", overlay, "-count=1", "-timeout=5m", "-run", "^"+test.name+"$", test.dir).CombinedOutput()
 				if text := string(out); strings.Contains(text, "[build failed]") || strings.Contains(text, "[setup failed]") {
 					t.Fatalf("the mutant does not compile:\n%s", text)
+				}
+				if strings.Contains(string(out), "panic: test timed out") {
+					t.Fatalf("the mutant makes %s hang, which does not show that the test checks the law", test.name)
 				}
 				if err != nil {
 					return // a test has caught the mutant

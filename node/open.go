@@ -179,13 +179,16 @@ func (m *machine) newGeneration() *fsm.NewGeneration {
 	return &fsm.NewGeneration{By: b.By, Reason: cmp.Or(b.Reason, "recovered"), AtLeast: n}
 }
 
+// startWrites is how many test writes measure the disk when a node starts. The slowest of them is about the 95th percentile.
+const startWrites = 20
+
 // openRaft starts Raft. Only a founder or a standalone node creates a new log. Other members wait for the leader to send it.
 func (m *machine) openRaft(f raft.FSM) (*raft.Raft, func() error, error) {
 	stores, err := raftstore.Open(m.storeConfig())
 	if err != nil {
 		return nil, nil, err
 	}
-	took, err := disk.MeasureSync(m.cfg.DataDir, m.cfg.Clock, 20) // the slowest of 20 writes is about the 95th percentile
+	took, err := disk.MeasureSync(m.cfg.DataDir, m.cfg.Clock, startWrites)
 	if err != nil {
 		return nil, nil, errors.Join(err, stores.Close())
 	}

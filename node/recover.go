@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"time"
 
+	"lanjobs/node/disk"
+	"lanjobs/node/local"
 	"lanjobs/node/recovery"
 	"lanjobs/task"
 	"lanjobs/task/bell"
@@ -85,6 +87,10 @@ func (m backend) Recover(ctx context.Context, b transport.RecoverBody, by string
 	if v.Refusal != "" && !(v.Older && b.Older) {
 		return nil, task.NewProblem(task.ErrConflict, v.Refusal, v.Hint)
 	}
+	if _, err := disk.MeasureSync(m.cfg.DataDir, m.cfg.Clock, startWrites); err != nil { // do not stop a node that cannot start again
+		return nil, local.Explain(m.cfg.DataDir, err, err)
+	}
+	m.status.note(aboutRecovery, "") // lanjobs recover would mistake an earlier failure for the result of this recovery
 	d := &recovery.Decision{By: by, Above: v.Above, Reason: fmt.Sprintf("lost quorum, recovered on %s: %d of %d voters answered", m.identity.Name, v.Answering, v.Voters)}
 	m.life.end(responseDelay, outcome{restart: true, before: func() (string, error) {
 		if err := recovery.Begin(m.cfg, d); err != nil { // if the recovery fails, the node restarts unchanged

@@ -193,13 +193,13 @@ func (m *Mux) authenticate(l *link, chain []*x509.Certificate, web bool, source 
 	switch {
 	case web && len(chain) == 0:
 	case web && identity.IsClient(chain):
-		if l.client, err = m.Trust.now.Load().Client(chain); err != nil {
+		if l.client, err = m.Trust.own.Client(chain); err != nil {
 			return err
 		}
 		set, source = &m.clients, l.client.ID
 		m.Trust.clients.add(l, source)
 	default:
-		id, err := m.Trust.now.Load().Node(chain)
+		id, err := m.Trust.own.Node(chain)
 		if err != nil {
 			return err
 		}

@@ -4,7 +4,6 @@ import (
 	"crypto/tls"
 	"fmt"
 	"slices"
-	"sync/atomic"
 
 	"lanjobs/task"
 	"lanjobs/transport/identity"
@@ -25,7 +24,7 @@ const (
 type Trust struct {
 	removed func(task.NodeID) bool
 	clock   task.Clock
-	now     atomic.Pointer[identity.Credentials] // loaded for each handshake, so that the certificates can be replaced at run time
+	own     *identity.Credentials
 
 	// These sets hold the underlying TCP connections. Closing a TLS connection sends a message, which can block if the peer is
 	// unreachable.
@@ -38,23 +37,15 @@ func NewTrust(i *identity.Identity, clock task.Clock, removed func(task.NodeID) 
 	if removed == nil {
 		removed = func(task.NodeID) bool { return false }
 	}
-	t := &Trust{removed: removed, clock: clock}
-	return t, t.Use(i)
-}
-
-// Use replaces this node's certificate and the trusted CA certificates for future handshakes. It does not affect open
-// connections.
-func (t *Trust) Use(i *identity.Identity) error {
-	c, err := i.Credentials()
+	own, err := i.Credentials()
 	if err != nil {
-		return err
+		return nil, err
 	}
-	t.now.Store(c)
-	return nil
+	return &Trust{removed: removed, clock: clock, own: own}, nil
 }
 
 // Self returns this node's id.
-func (t *Trust) Self() task.NodeID { return t.now.Load().Self }
+func (t *Trust) Self() task.NodeID { return t.own.Self }
 
 // CloseNode closes all connections from and to a node at once. To remove a node, first make the removed callback return true for it, and
 // then call CloseNode. In this order no connection is missed.
@@ -77,9 +68,9 @@ func (t *Trust) admit(l *link, id task.NodeID) error {
 
 // baseConfig returns the TLS settings that client and server share. Session resumption is off, so that every connection verifies the peer's
 // certificate again.
-func (t *Trust) baseConfig(c *identity.Credentials) *tls.Config {
+func (t *Trust) baseConfig() *tls.Config {
 	return &tls.Config{
-		MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{c.Pair}, SessionTicketsDisabled: true, Time: t.clock.Wall,
+		MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{t.own.Pair}, SessionTicketsDisabled: true, Time: t.clock.Wall,
 	}
 }
 
@@ -89,16 +80,15 @@ func (t *Trust) serverConfig() *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13,
 		GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
-			now := t.now.Load()
-			c := t.baseConfig(now)
+			c := t.baseConfig()
 			for _, alpn := range []string{ALPNRaft, ALPNGossip, ALPNRPC, ALPNFiles} {
 				if slices.Contains(hello.SupportedProtos, alpn) {
 					c.NextProtos, c.ClientAuth = []string{alpn}, tls.RequireAnyClientCert
 					return c, nil
 				}
 			}
-			// Name the cluster's CA, so that a browser does not offer its user's unrelated client certificates.
-			c.NextProtos, c.ClientAuth, c.ClientCAs = []string{alpnHTTP2, alpnHTTP1}, tls.RequestClientCert, now.Roots
+			// The list of authorities keeps a browser from offering its owner's other certificates.
+			c.NextProtos, c.ClientAuth, c.ClientCAs = []string{alpnHTTP2, alpnHTTP1}, tls.RequestClientCert, t.own.Roots
 			return c, nil
 		},
 	}
@@ -107,13 +97,12 @@ func (t *Trust) serverConfig() *tls.Config {
 // clientConfig returns TLS settings that accept only the node with the id want, or any node of the cluster if want is empty. The handshake
 // stores the peer's id in found.
 func (t *Trust) clientConfig(alpn string, want task.NodeID, found *task.NodeID) *tls.Config {
-	now := t.now.Load()
-	c := t.baseConfig(now)
+	c := t.baseConfig()
 	c.NextProtos = []string{alpn}
 	// Nodes have no fixed host names, so replace the standard verification with a check of the cluster and the node id.
 	c.InsecureSkipVerify = true
 	c.VerifyConnection = func(s tls.ConnectionState) error {
-		id, err := now.Node(s.PeerCertificates)
+		id, err := t.own.Node(s.PeerCertificates)
 		if err != nil {
 			return err
 		}

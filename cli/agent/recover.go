@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -34,10 +33,10 @@ confirm, type the name of the cluster, or give --yes --cluster NAME. --dry-run o
 const recoverTimeout = 60 * time.Second
 
 func runRecover(ctx context.Context, c *command.Call) error {
-	status, err := c.UseLocalNode(ctx)
+	_, err := c.UseLocalNode(ctx)
 	cluster, _ := reach.NodeIn(c.Reach.DataDir())
 	if errors.Is(err, transport.ErrNoNode) && cluster != "" && cmp.Or(c.Reach.Cluster, cluster) == cluster {
-		status, err = c.Host.Start(ctx, nil, nil) // start the node, because recovery must query the other members
+		_, err = c.Host.Start(ctx, nil, nil) // only a running node can ask the other members
 	}
 	if err != nil {
 		return err
@@ -65,7 +64,7 @@ func runRecover(ctx context.Context, c *command.Call) error {
 	if err := c.API.Post(ctx, "/v1/recover", transport.RecoverBody{Cluster: v.Cluster, Older: older}, v); err != nil {
 		return err
 	}
-	return awaitRecovered(ctx, c, v, status.Notices)
+	return awaitRecovered(ctx, c, v)
 }
 
 // confirmByName asks the user to type the name of the cluster. With --yes, the name must be given in --cluster instead.
@@ -111,9 +110,8 @@ func recoverAnswer(v *transport.RecoverView) screen.Answer {
 	return screen.Answer{Value: v, Names: []string{v.Best}, Table: t, Foot: []string{foot}}
 }
 
-// awaitRecovered waits until this machine is the leader of the recovered cluster, or until its status reports that the recovery
-// failed. It ignores the messages in oldNotices, which may be about an earlier recovery.
-func awaitRecovered(ctx context.Context, c *command.Call, was *transport.RecoverView, oldNotices []string) error {
+// awaitRecovered waits until this machine leads a new generation, or reports a failure.
+func awaitRecovered(ctx context.Context, c *command.Call, was *transport.RecoverView) error {
 	v, now := &task.ClusterView{}, &transport.RecoverView{}
 	late := &exit.Error{Code: exit.Unreachable, Detail: fmt.Sprintf("this machine did not become the leader within %s.", recoverTimeout),
 		Hint: "lanjobs status shows its state; its log: " + host.LogName}
@@ -122,7 +120,7 @@ func awaitRecovered(ctx context.Context, c *command.Call, was *transport.Recover
 			return false, nil
 		}
 		for _, n := range v.Notices {
-			if strings.HasPrefix(n, transport.RecoveryFailed) && !slices.Contains(oldNotices, n) {
+			if strings.HasPrefix(n, transport.RecoveryFailed) {
 				return false, &exit.Error{Code: exit.Bad, Detail: n}
 			}
 		}

@@ -173,11 +173,13 @@ func (m markingSnapshots) Create(v raft.SnapshotVersion, index, term uint64, c r
 	if err != nil {
 		return nil, err
 	}
-	return &markingSink{sink, func() error { return m.stores.Mark(term, index) }}, nil
+	dir := filepath.Join(m.stores.dir(), "snapshots", sink.ID()+".tmp")
+	return &markingSink{sink, dir, func() error { return m.stores.Mark(term, index) }}, nil
 }
 
 type markingSink struct {
 	raft.SnapshotSink
+	dir  string // the folder of the unfinished snapshot
 	mark func() error
 }
 
@@ -186,4 +188,14 @@ func (m *markingSink) Close() error {
 		return err
 	}
 	return m.mark()
+}
+
+// Cancel discards an unfinished snapshot. After a failed write, the Raft library neither closes nor removes the file, so a snapshot that
+// has filled the disk would keep it full.
+func (m *markingSink) Cancel() error {
+	err := m.SnapshotSink.Cancel()
+	if err == nil {
+		return nil
+	}
+	return errors.Join(err, os.Truncate(filepath.Join(m.dir, "state.bin"), 0), os.RemoveAll(m.dir))
 }
