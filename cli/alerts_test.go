@@ -62,7 +62,7 @@ func watched(b *bench) *fakeAlerts {
 	b.api.mux.HandleFunc("POST /v1/channels/{ref}/test", func(w http.ResponseWriter, _ *http.Request) {
 		if f.channel.Last = ago(150 * time.Second); f.refuses {
 			f.channel.Problem = "ntfy.sh answered 403 Forbidden"
-			fail(w, task.NewProblem(task.ErrConflict, "the message was not accepted: "+f.channel.Problem, ""))
+			fail(w, task.NewProblem(task.ErrConflict, "the test notification was not delivered: "+f.channel.Problem, ""))
 			return
 		}
 		_ = json.NewEncoder(w).Encode(f.channel)

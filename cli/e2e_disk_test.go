@@ -247,6 +247,7 @@ func TestProcRecoverOnFullDisk(t *testing.T) {
 	spare := filepath.Join(survivor.dir, "spare")
 	l.write(spare, strings.Repeat("x", 160<<10)) // enough space to restart the node, but not to recover
 	free := survivor.fillDisk()
+	l.says(survivor, time.Minute, "is full")
 	l.want(survivor, 7, "is full", "recover", "--yes", "--cluster", "home")
 	l.write(spare, "")
 	for range 2 {

@@ -57,7 +57,7 @@ func (n *member) untilRegistered() {
 	n.lab.t.Helper()
 	n.lab.waitFor(30*time.Second, n.name+" has registered", func() bool {
 		text, _ := os.ReadFile(n.log)
-		return strings.LastIndex(string(text), "msg=registered") > strings.LastIndex(string(text), "resource limits of jobs") // logged first at each start
+		return strings.LastIndex(string(text), "msg=registered") > strings.LastIndex(string(text), "node runs")
 	})
 }
 

@@ -126,7 +126,7 @@ func TestBars(t *testing.T) {
 		time.AfterFunc(50*time.Millisecond, func() {
 			b.api.change(func() {
 				b.api.emit(f, task.Event{Kind: task.EventCheckpoint, Stage: "segments", Shards: "9", Seq: 3})
-				b.api.emit(f, task.Event{Kind: task.EventLeaseExpire, Stage: "segments", Shards: "9", NodeName: "mini-2", Reason: "lease ended unrenewed"})
+				b.api.emit(f, task.Event{Kind: task.EventLeaseExpire, Stage: "segments", Shards: "9", NodeName: "mini-2", Reason: "lease was not renewed"})
 				b.api.emit(f, task.Event{Kind: task.EventLeaseGrant, Stage: "segments", Shards: "9", NodeName: "nas"})
 			})
 		})

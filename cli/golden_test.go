@@ -137,7 +137,7 @@ func home(b *bench) {
 		video.shards = append(video.shards, s)
 	}
 	video.shards[9].History = []task.AttemptView{
-		{Stage: "segments", Shard: 9, Attempt: 1, NodeName: "mini-2", Token: 18200, Execution: "xe1k", State: "lease_expired", Seconds: 301, Reason: "lease ended unrenewed"},
+		{Stage: "segments", Shard: 9, Attempt: 1, NodeName: "mini-2", Token: 18200, Execution: "xe1k", State: "lease_expired", Seconds: 301, Reason: "lease was not renewed"},
 		{Stage: "segments", Shard: 9, Attempt: 2, NodeName: "nas", Token: 18231, Execution: "xe2f", State: "running", Seconds: 19}}
 	video.shards[13].History = []task.AttemptView{{Stage: "segments", Shard: 13, Attempt: 1, NodeName: "pc-win", Token: 18205, Execution: "xe1p", State: "failed",
 		Counted: true, Seconds: 3, ExitCode: ptr(1), Reason: "exit 1", Tail: "frame 12\nout of range\x1b[31m\n"}}
@@ -149,7 +149,7 @@ func home(b *bench) {
 		{Index: 18201, Wall: wall(26 * time.Hour), Kind: task.EventLeaderElected, Node: "n1", NodeName: "mini-1"},
 		{Index: 18202, Wall: wall(300 * time.Second), Kind: task.EventLeaseGrant, Job: "j7k3q9", JobName: "transcode", Stage: "segments", Shards: "0-5", Token: 18231, LastToken: 18236, NodeName: "nas", TTL: 30000},
 		{Index: 18203, Wall: wall(100 * time.Second), Kind: task.EventLeaseRenew, Job: "j7k3q9", JobName: "transcode", Stage: "segments", Shards: "9", Attempt: 1, Token: 18200, Execution: "xe1k", NodeName: "mini-2", TTL: 300000},
-		{Index: 18204, Wall: wall(20 * time.Second), Kind: task.EventLeaseExpire, Job: "j7k3q9", JobName: "transcode", Stage: "segments", Shards: "9", Attempt: 1, Token: 18200, Execution: "xe1k", NodeName: "mini-2", Reason: "lease ended unrenewed"},
+		{Index: 18204, Wall: wall(20 * time.Second), Kind: task.EventLeaseExpire, Job: "j7k3q9", JobName: "transcode", Stage: "segments", Shards: "9", Attempt: 1, Token: 18200, Execution: "xe1k", NodeName: "mini-2", Reason: "lease was not renewed"},
 		{Index: 18204, N: 1, Wall: wall(20 * time.Second), Kind: task.EventJobState, Job: "j7k2xz", JobName: "score", From: "running", To: "failed", By: "anna"},
 	}
 }

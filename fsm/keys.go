@@ -163,7 +163,7 @@ func (g *skipGroup) add(e stageEdit, shard int, by task.JobID) {
 
 func (g *skipGroup) flush(e stageEdit) {
 	if len(g.shards) > 0 {
-		e.emit(task.EventShardSkip, task.Event{Shards: task.FormatRanges(g.shards), Reason: "shard_key had succeeded in " + string(g.by)})
+		e.emit(task.EventShardSkip, task.Event{Shards: task.FormatRanges(g.shards), Reason: "the same shard_key succeeded in job " + string(g.by)})
 	}
 	g.shards = nil
 }

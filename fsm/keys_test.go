@@ -30,7 +30,7 @@ func TestAKeyThatHasSucceededIsSkipped(t *testing.T) {
 			skips += e.Shards + " " + e.Reason
 		}
 	}
-	if skips != "0,2 shard_key had succeeded in j1" || states(l.s.Jobs.Get("j2")) == "" || l.shard("j2", 0, 2).Skipped() != "j1" || l.shard("j2", 0, 1).State != task.ShardPending {
+	if skips != "0,2 the same shard_key succeeded in job j1" || states(l.s.Jobs.Get("j2")) == "" || l.shard("j2", 0, 2).Skipped() != "j1" || l.shard("j2", 0, 1).State != task.ShardPending {
 		t.Fatalf("%q, %+v", skips, l.shard("j2", 0, 2))
 	}
 	l.s = reread(t, l.s)

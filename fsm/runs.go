@@ -63,7 +63,7 @@ func (c *FireSchedule) apply(s *State) Result {
 	r := Result{Schedule: sc.Name}
 	switch {
 	case blocked:
-		sc.skipRun(o.Nominal, "the run "+string(s.Jobs.BySeq(runs[0]).ID)+" is not over")
+		sc.skipRun(o.Nominal, "the earlier run "+string(s.Jobs.BySeq(runs[0]).ID)+" has not ended")
 	case len(runs) == 0 || overlap == task.OverlapAllow:
 		r.Job = sc.startRun(&o, c.Missed, c.Dropped)
 	default:

@@ -20,7 +20,7 @@ type Checkpoint struct {
 // apply accepts a new checkpoint or a duplicate of the latest one. It refuses older ones, because the network may reorder requests.
 func (c *Checkpoint) apply(s *State) Result {
 	if len(c.Data) > task.MaxCheckpointBytes {
-		return refuse(task.ErrTooLarge, "Save the file elsewhere and checkpoint its name.", "a checkpoint holds at most %d bytes, this one has %d", task.MaxCheckpointBytes, len(c.Data))
+		return refuse(task.ErrTooLarge, "Save the data in a file, and use the file's name as the checkpoint.", "a checkpoint holds at most %d bytes, this one has %d", task.MaxCheckpointBytes, len(c.Data))
 	}
 	if c.Seq == 0 {
 		return refuse(task.ErrInvalid, "", "checkpoints are numbered from 1")
@@ -242,7 +242,7 @@ func (e stageEdit) split(k int, r task.ShardRange) task.ShardRange {
 	fresh.enqueue()
 	e.refreshReady()
 	old.emit(task.EventShardSplit, task.Event{To: itoa(part),
-		Reason: strconv.FormatInt(middle, 10) + " up to " + strconv.FormatInt(r.End, 10) + " are shard " + itoa(part) + " now"})
+		Reason: "the range from " + strconv.FormatInt(middle, 10) + " up to " + strconv.FormatInt(r.End, 10) + " moved to the new shard " + itoa(part)})
 	return left
 }
 

@@ -115,7 +115,8 @@ func (m backend) Standing() view.Standing {
 	// A removed machine is no longer in Raft's configuration, but users can still read its last copy of the ledger.
 	_, applied, _ := c.Raft.Progress()
 	known := c.Raft.HasCopy() || out && applied > 0
-	return view.Standing{Leads: c.leader.Leading(), Leader: c.Raft.LeaderID(), Silence: c.Raft.Leaderless(), Fresh: !c.Raft.KnewLeader(), Copy: known, Out: out}
+	member, _ := c.Raft.Part(c.Raft.Self)
+	return view.Standing{Leads: c.leader.Leading(), Leader: c.Raft.LeaderID(), Silence: c.Raft.Leaderless(), Fresh: !c.Raft.KnewLeader(), Copy: known, Frozen: member && !known, Out: out}
 }
 
 // Process implements api.Process. It includes the flags needed to restart this node with the same settings.

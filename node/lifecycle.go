@@ -77,8 +77,8 @@ func (m *machine) run(ctx context.Context) error {
 		}
 		return transport.ServeSocket(ctx, m.life.socket, m.actingAs(local.Owner()), m.cfg.Clock)
 	})
-	wait := startParts(running, end, parts...)
 	m.cfg.Log.Info("node runs", "node", m.identity.Name, "id", m.identity.NodeID, "cluster", m.identity.Cluster.Name, "version", m.cfg.Version)
+	wait := startParts(running, end, parts...)
 
 	var result error
 	select {

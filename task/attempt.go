@@ -79,7 +79,7 @@ func (o Outcome) String() string {
 		if o.Message != "" {
 			return o.Message // says why the lease ended, if the cause was not a missed renewal
 		}
-		return "lease ended unrenewed"
+		return "lease was not renewed"
 	case EndNotConfirmed:
 		return "assignment never confirmed"
 	case EndNodeRestarted:

@@ -7,8 +7,8 @@ func TestALostLeaseSaysWhy(t *testing.T) {
 		o    Outcome
 		want string
 	}{
-		{Outcome{End: EndLeaseExpired}, "lease ended unrenewed"},
-		{Outcome{End: EndLeaseLost, Signal: 9}, "lease ended unrenewed"},
+		{Outcome{End: EndLeaseExpired}, "lease was not renewed"},
+		{Outcome{End: EndLeaseLost, Signal: 9}, "lease was not renewed"},
 		{Outcome{End: EndLeaseLost, Message: "its guard process died, so it was killed"}, "its guard process died, so it was killed"},
 	} {
 		if got := c.o.String(); got != c.want {

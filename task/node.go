@@ -84,8 +84,8 @@ const ReasonSlept = "slept "
 // Prefixes of NodeInfo.Limits and Load.Awake by which `lanjobs doctor` recognises a problem.
 const (
 	LimitsNotEnforced = "not enforced: "
-	AwakeRefused      = "cannot be held: "
-	AwakeNever        = "never held (--inhibit never)"
+	AwakeRefused      = "cannot prevent sleep: "
+	AwakeNever        = "may sleep (--inhibit never)"
 )
 
 // Load is the part of a heartbeat that says how busy a machine is.

@@ -119,7 +119,7 @@ func TestClientIsKnownByItsCertificate(t *testing.T) {
 			}
 		}), Clock: b.clock, Log: discard})
 	})
-	eventually(t, func() bool { _, err := get(t, b, "/healthz"); return err == nil }, "nothing is served")
+	awaitServing(t, b)
 	door := doorOf(t, anna, b)
 	if err := ask(t, door, "/v1/status"); err != nil {
 		t.Fatal(err)
@@ -164,6 +164,7 @@ func TestRemovedClientIsCutOff(t *testing.T) {
 			<-r.Context().Done()
 		})})
 	})
+	awaitServing(t, b)
 	open := func(a *identity.Access) io.ReadCloser {
 		resp, err := transport.NewAPIClient(doorOf(t, a, b)).Open(t.Context(), http.MethodGet, "/v1/events", "", nil)
 		if err != nil {
@@ -207,6 +208,7 @@ func TestClientFailsOverToAnotherMember(t *testing.T) {
 		background(t, func(ctx context.Context) error {
 			return transport.Serve(ctx, s.mux, transport.Services{Calls: refuseCalls, API: h, Clock: s.clock, Log: discard})
 		})
+		awaitServing(t, s)
 	}
 	var mu sync.Mutex
 	asked := map[string]int{}

@@ -77,7 +77,7 @@ func underAttack(t *testing.T) *hostile {
 		})
 	})
 	h.caller, h.clients = a.client(t, nil), doorOf(t, l.client(t, "anna@laptop"), b)
-	eventually(t, func() bool { _, err := get(t, b, "/healthz"); return err == nil }, "nothing is served")
+	awaitServing(t, b)
 	return h
 }
 

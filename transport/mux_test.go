@@ -28,13 +28,13 @@ func serveWeb(t *testing.T, s *station, joining http.Handler) {
 			API: answers200, Join: joining, Clock: s.clock, Log: discard,
 		})
 	})
-	// The server is ready once a connection is accepted.
-	for range 1000 {
-		if _, err := get(t, s, "/healthz"); err == nil {
-			return
-		}
-	}
-	t.Fatal("nothing is served")
+	awaitServing(t, s)
+}
+
+// awaitServing waits until transport.Serve has opened its listeners on a test node. Before that, the node closes new connections.
+func awaitServing(t *testing.T, s *station) {
+	t.Helper()
+	eventually(t, func() bool { _, err := get(t, s, "/v1/status"); return err == nil }, "nothing is served")
 }
 
 // get sends an HTTPS request to a test node, optionally with a client certificate.

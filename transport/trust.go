@@ -87,7 +87,7 @@ func (t *Trust) serverConfig() *tls.Config {
 					return c, nil
 				}
 			}
-			// The list of authorities keeps a browser from offering its owner's other certificates.
+			// Name the cluster's CA, so that a browser does not offer its user's unrelated client certificates.
 			c.NextProtos, c.ClientAuth, c.ClientCAs = []string{alpnHTTP2, alpnHTTP1}, tls.RequestClientCert, t.own.Roots
 			return c, nil
 		},

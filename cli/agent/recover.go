@@ -36,7 +36,7 @@ func runRecover(ctx context.Context, c *command.Call) error {
 	_, err := c.UseLocalNode(ctx)
 	cluster, _ := reach.NodeIn(c.Reach.DataDir())
 	if errors.Is(err, transport.ErrNoNode) && cluster != "" && cmp.Or(c.Reach.Cluster, cluster) == cluster {
-		_, err = c.Host.Start(ctx, nil, nil) // only a running node can ask the other members
+		_, err = c.Host.Start(ctx, nil, nil) // start the node, because recovery must query the other members
 	}
 	if err != nil {
 		return err
@@ -110,7 +110,7 @@ func recoverAnswer(v *transport.RecoverView) screen.Answer {
 	return screen.Answer{Value: v, Names: []string{v.Best}, Table: t, Foot: []string{foot}}
 }
 
-// awaitRecovered waits until this machine leads a new generation, or reports a failure.
+// awaitRecovered waits until this machine leads the recovered cluster, or until its status reports that the recovery failed.
 func awaitRecovered(ctx context.Context, c *command.Call, was *transport.RecoverView) error {
 	v, now := &task.ClusterView{}, &transport.RecoverView{}
 	late := &exit.Error{Code: exit.Unreachable, Detail: fmt.Sprintf("this machine did not become the leader within %s.", recoverTimeout),

@@ -9,7 +9,7 @@ import (
 	"lanjobs/task"
 )
 
-// news turns events into sentences such as "segments/9 moved mini-2 → nas: lease ended unrenewed; resumes at checkpoint 3".
+// news turns events into sentences such as "segments/9 moved mini-2 → nas: lease was not renewed; resumes at checkpoint 3".
 type news struct {
 	many        bool                   // several jobs are shown, so each sentence includes the job's name
 	lost        map[ShardKey]lostLease // the last failed or lost attempt of each shard that has not restarted yet

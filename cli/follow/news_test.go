@@ -15,7 +15,7 @@ func TestNews(t *testing.T) {
 		{Kind: task.EventLeaseRelease, Stage: "a", Shards: "0", NodeName: "nas", Reason: "exit 0"},
 		{Kind: task.EventLeaseRelease, Stage: "a", Shards: "1", NodeName: "nas", Reason: "exit 1"},
 		{Kind: task.EventCheckpoint, Stage: "a", Shards: "2", Seq: 5},
-		{Kind: task.EventLeaseExpire, Stage: "a", Shards: "2", NodeName: "nas", Reason: "lease ended unrenewed"},
+		{Kind: task.EventLeaseExpire, Stage: "a", Shards: "2", NodeName: "nas", Reason: "lease was not renewed"},
 		{Kind: task.EventLeaseGrant, Stage: "a", Shards: "1-2", NodeName: "pc"},
 		{Kind: task.EventLeaseRelease, Stage: "a", Shards: "3", NodeName: "nas", Reason: "exit 2"},
 		{Kind: task.EventLeaseGrant, Stage: "a", Shards: "3", NodeName: "nas"},
@@ -33,7 +33,7 @@ func TestNews(t *testing.T) {
 	}
 	want := []string{
 		"a/1 moved nas → pc: exit 1",
-		"a/2 moved nas → pc: lease ended unrenewed; resumes at checkpoint 5",
+		"a/2 moved nas → pc: lease was not renewed; resumes at checkpoint 5",
 		"a/3 ended on nas: exit 2",
 		"a/3 again on nas",
 		"a/1 dead: exit 1 is permanent",

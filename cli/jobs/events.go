@@ -152,7 +152,7 @@ func (p *eventPrinter) print(e task.Event) error {
 	return p.c.Screen.Print(p.line(e))
 }
 
-// line formats an event for people: "12:04:11  lease.expire  transcode/segments/9#1  mini-2  lease ended unrenewed".
+// line formats an event for people: "12:04:11  lease.expire  transcode/segments/9#1  mini-2  lease was not renewed".
 func (p *eventPrinter) line(e task.Event) string {
 	s := p.c.Screen.Out()
 	when := "-"

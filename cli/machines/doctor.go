@@ -32,7 +32,7 @@ firewall (as administrator).`,
 	}
 }
 
-// doctorTimeout is the timeout for all checks of lanjobs doctor. It is long, because the checks may wait for unreachable machines.
+// doctorTimeout is the timeout for all checks of lanjobs doctor. It is long, because the checks may wait for silent machines.
 const doctorTimeout = 60 * time.Second
 
 func runDoctor(ctx context.Context, c *command.Call) error {

@@ -44,7 +44,7 @@ whether the machine woke up.`},
 		{Name: "label", Operands: "NODE KEY=VALUE…|KEY-…", Min: 2, Max: -1, Short: "set labels of a machine; KEY- removes one",
 			Takes: command.TakesNode | command.TakesOutput, Run: runNodeLabel},
 		{Name: "rm", Operands: "NODE", Min: 1, Max: 1, Short: "remove a machine from the cluster for good", Takes: command.TakesNode | command.TakesYes, Run: runNodeRm,
-			Flags: []command.Flag{{Name: "force", Value: false, Usage: "remove the machine even if too few other voters respond; the unreachable voters lose their votes"}}},
+			Flags: []command.Flag{{Name: "force", Value: false, Usage: "remove the machine even if too few other voters respond; the silent voters lose their votes"}}},
 		{Name: "promote", Operands: "NODE", Min: 1, Max: 1, Short: "prefer a machine as a voter", Takes: command.TakesNode | command.TakesOutput, Run: runNodePromote,
 			Long: `The cluster decides the number of voters: 1 with one or two machines, 3 with three to six, 5 with seven or more. A promoted
 machine replaces the voter that is online least. --auto undoes a promote or demote.`,

@@ -32,8 +32,8 @@ func TestSleepNotes(t *testing.T) {
 		want string
 	}{
 		{task.NodeView{State: "ready", Load: &task.Load{}}, "may sleep: no task is running"},
-		{task.NodeView{State: "ready", Load: &task.Load{Awake: "not held: on battery (--inhibit mains)", Battery: true}}, "not held: on battery (--inhibit mains); on battery now"},
-		{task.NodeView{State: "asleep", Load: &task.Load{Awake: "held: idle sleep"}}, ""},
+		{task.NodeView{State: "ready", Load: &task.Load{Awake: "may sleep: on battery (--inhibit mains)", Battery: true}}, "may sleep: on battery (--inhibit mains); on battery now"},
+		{task.NodeView{State: "asleep", Load: &task.Load{Awake: "prevents: idle sleep"}}, ""},
 		{task.NodeView{State: "ready"}, ""},
 	} {
 		if got := awakeText(&c.n); got != c.want {

@@ -52,7 +52,7 @@ func machinesLost(l *scan) {
 		names = append(names, n.Name())
 	}
 	slices.Sort(names)
-	l.report("", task.FirstFew(names, 10, ", ")+" became unreachable within 5 minutes", "Check their power and the network between them, then: lanjobs status")
+	l.report("", task.FirstFew(names, 10, ", ")+" stopped answering within 5 minutes", "Check their power and the network between them, then: lanjobs status")
 }
 
 func machineSilent(l *scan, n *fsm.Node) {
@@ -138,7 +138,7 @@ func copiesDiffer(l *scan, n *fsm.Node) {
 	// A new leader has not yet compared this member's ledger with its own. Until it has, an open alert stays open.
 	if differs, compared := l.Differs[n.Info.ID]; differs || !compared && l.open("copies_differ", l.machine(n)) {
 		l.report(l.machine(n), "the copy of the cluster's state on "+n.Name()+" differs from the leader's: a disk is damaged, or lanjobs has a bug",
-			"On the leader: lanjobs backup save FILE   Then on "+n.Name()+": lanjobs join --replace")
+			"On the leader: lanjobs backup save   Then on "+n.Name()+": lanjobs join MACHINE --replace")
 	}
 }
 

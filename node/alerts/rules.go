@@ -29,7 +29,7 @@ const NoLeader = "no_leader"
 // rules lists all alert rules in the order of evaluation. A cause comes before its effects, so that it can suppress their alerts.
 var rules = []rule{
 	{NoLeader, "the cluster has no leader, so no job can start; a remaining machine sends this alert", task.SeverityHigh, 5 * task.Minute, 0, func(*scan) {}, false},
-	{"machines_lost", "several machines became unreachable within 5 minutes", task.SeverityHigh, 0, 2 * task.Minute, machinesLost, false},
+	{"machines_lost", "several machines stopped answering within 5 minutes", task.SeverityHigh, 0, 2 * task.Minute, machinesLost, false},
 	{"machine_silent", "a machine that is usually online does not answer; laptops, sleep and drained machines do not count", task.SeverityLow, 10 * task.Minute, 2 * task.Minute, eachMember(machineSilent), false},
 	{"machine_unstable", "a machine crashed several times in a row", task.SeverityHigh, 0, 0, eachMember(machineUnstable), false},
 	{"disk_low", "a machine has less than 1 GiB of free disk, or its disk fails", task.SeverityHigh, 5 * task.Minute, 5 * task.Minute, eachMember(diskLow), false},

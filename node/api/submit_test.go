@@ -240,8 +240,6 @@ func TestSubmitReportsLedgerRefusal(t *testing.T) {
 	c.ask("POST", "/v1/jobs", hello).problem(413, "too_large", "shards together")
 }
 
-var _ fsm.Command = (*fsm.SubmitJob)(nil)
-
 // The server refuses a one-time schedule whose time has passed, but accepts a retry shortly after that time.
 func TestSubmitOfATimeThatHasPassed(t *testing.T) {
 	for _, x := range []struct {

@@ -106,7 +106,7 @@ func disableSleep(goos string) string {
 
 // keptAwake checks whether lanjobs can keep the machine awake while tasks run. That matters only if it sleeps by itself.
 func keptAwake(f *Facts) task.Finding {
-	how, held := strings.CutPrefix(f.Node.Awake, "held: ")
+	how, held := strings.CutPrefix(f.Node.Awake, "prevents: ")
 	switch {
 	case f.Node.Awake == "":
 		return ok("is kept awake while tasks run")
@@ -123,7 +123,7 @@ func keptAwake(f *Facts) task.Finding {
 		fix = disableSleep(f.OS)
 	case strings.HasPrefix(f.Node.Awake, task.AwakeNever):
 		fix = "To let lanjobs keep the machine awake: lanjobs serve --inhibit mains"
-	case strings.HasPrefix(f.Node.Awake, "not held: on battery"):
+	case strings.HasPrefix(f.Node.Awake, "may sleep: on battery"):
 		fix = "Plug the machine in, or keep it awake on battery too: lanjobs serve --inhibit always"
 	}
 	return warn(text+": its work moves to other machines when it sleeps", fix)

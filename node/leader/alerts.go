@@ -240,7 +240,7 @@ func (l *Leader) TestChannel(ctx context.Context, name string, id task.RequestID
 		return err
 	}
 	var ch *task.Channel
-	n := task.Notification{Kind: task.NotifyTest}
+	n := task.Notification{Kind: task.NotifyTest, Alerts: []task.Alert{}}
 	l.cfg.Log.Read(func(s *fsm.State) {
 		if found := s.Alerts.Channel(name); found != nil {
 			ch = new(*found)

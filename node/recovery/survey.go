@@ -80,7 +80,7 @@ func judge(v *transport.RecoverView, own *transport.Survivor) {
 		// Members keep naming a leader for a moment after it has died.
 		leader := slices.IndexFunc(v.Machines, func(o transport.Survivor) bool { return s.Leader != "" && o.ID == s.Leader && o.Answers })
 		if s.Answers && leader >= 0 {
-			v.Refusal, v.Hint = fmt.Sprintf("cluster %q has a leader, %s: no recovery is needed.", v.Cluster, v.Machines[leader].Name), "To list unreachable machines: lanjobs status"
+			v.Refusal, v.Hint = fmt.Sprintf("cluster %q has a leader, %s: no recovery is needed.", v.Cluster, v.Machines[leader].Name), "To list silent machines: lanjobs status"
 			return
 		}
 		if s.Answers && !s.Self && s.Role != "worker" {

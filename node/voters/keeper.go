@@ -304,7 +304,7 @@ func (t *term) refusal(seats []seat, id task.NodeID, why stayReason) error {
 		silent = append(silent, t.name(s.ID))
 	}
 	return task.NewProblem(task.ErrConflict, fmt.Sprintf("without %s only %d of %d voters would answer, so the cluster would stop working (unreachable: %s)", name, len(voters)-len(silent), len(voters), strings.Join(silent, ", ")),
-		"Wake "+strings.Join(silent, " or ")+", or remove the unreachable machines first. To continue without their votes: --force")
+		"Wake "+strings.Join(silent, " or ")+", or remove the silent machines first. To continue without their votes: --force")
 }
 
 // awaitMinLeadTime delays the removal of a leader that has only just been elected. Otherwise two nodes that are removed at the same time would pass

@@ -347,7 +347,7 @@ func TestEveryEventHasASentence(t *testing.T) {
 		"nas got segments/9 (attempt 2)":                {Kind: task.EventLeaseGrant, NodeName: "nas", Stage: "segments", Shards: "9", Attempt: 2},
 		"The job was cancelled: too slow (anna)":        {Kind: task.EventJobState, To: "cancelled", Reason: "too slow", By: "anna"},
 		"Access was given to phone as viewer (anna)":    {Kind: task.EventClientAdmit, Reason: "phone as viewer", By: "anna"},
-		"pc-win lost segments/1: lease ended unrenewed": {Kind: task.EventLeaseExpire, NodeName: "pc-win", Stage: "segments", Shards: "1", Reason: "lease ended unrenewed"},
+		"pc-win lost segments/1: lease was not renewed": {Kind: task.EventLeaseExpire, NodeName: "pc-win", Stage: "segments", Shards: "1", Reason: "lease was not renewed"},
 	} {
 		if got := say(e); got != want {
 			t.Errorf("%q, want %q", got, want)

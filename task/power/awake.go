@@ -85,8 +85,8 @@ func (a *Awake) Want(runs, finish bool) {
 	}
 }
 
-// State describes for a person whether the machine is kept awake: "held: sleep and idle", "not held: on battery", "cannot be held: …" or
-// "never held (--inhibit never)". It is "" if no task runs and the machine could be kept awake.
+// State describes for a person whether the machine is kept awake: "prevents: sleep and idle", "may sleep: on battery", "cannot prevent sleep: …" or
+// "may sleep (--inhibit never)". It is "" if no task runs and the machine could be kept awake.
 func (a *Awake) State() string {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -177,7 +177,7 @@ func (a *Awake) update(h *holder) (wait time.Duration) {
 		a.setState(task.AwakeRefused + h.refused.Error())
 		return min(batteryTick, max(h.retry-now, time.Second))
 	}
-	a.setState("held: " + h.hold.What)
+	a.setState("prevents: " + h.hold.What)
 	return batteryTick
 }
 
@@ -188,7 +188,7 @@ func (a *Awake) forbidden(finish bool) string {
 	case a.cfg.Policy == InhibitNever:
 		return task.AwakeNever
 	case a.cfg.Policy == InhibitMains && !finish && a.cfg.OnBattery != nil && a.cfg.OnBattery():
-		return "not held: on battery (--inhibit mains)"
+		return "may sleep: on battery (--inhibit mains)"
 	}
 	return ""
 }

@@ -29,11 +29,11 @@ func TestAwakeWhileSomethingRuns(t *testing.T) {
 		held            int
 		state           string
 	}{
-		{InhibitMains, false, false, 1, "held: all"},
-		{InhibitMains, true, false, 0, "not held: on battery (--inhibit mains)"},
-		{InhibitMains, true, true, 1, "held: all"},
-		{InhibitAlways, true, false, 1, "held: all"},
-		{InhibitNever, false, true, 0, "never held (--inhibit never)"},
+		{InhibitMains, false, false, 1, "prevents: all"},
+		{InhibitMains, true, false, 0, "may sleep: on battery (--inhibit mains)"},
+		{InhibitMains, true, true, 1, "prevents: all"},
+		{InhibitAlways, true, false, 1, "prevents: all"},
+		{InhibitNever, false, true, 0, "may sleep (--inhibit never)"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			f := &fakeInhibitor{}
@@ -91,7 +91,7 @@ func TestAwakeFollowsTheSystem(t *testing.T) {
 		defer stop()
 		a.Want(true, false)
 		synctest.Wait()
-		if a.State() != "cannot be held: permission denied" {
+		if a.State() != "cannot prevent sleep: permission denied" {
 			t.Error(a.State())
 		}
 		f.mu.Lock()

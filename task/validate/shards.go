@@ -46,7 +46,7 @@ func (c *checker) shards(s *task.StageSpec) {
 	case ok.Percent < 0 || ok.Percent > 100 || ok.Count < 0 || ok.Count > task.MaxShards || ok.Percent > 0 && ok.Count > 0:
 		c.fault("success.at_least is neither 1% to 100% nor a count", "", "success.at_least")
 	case !open && ok.Count > s.Shards:
-		c.fault(fmt.Sprintf("success.at_least %d is more than there are shards, %d", ok.Count, s.Shards), "", "success.at_least", "shards")
+		c.fault(fmt.Sprintf("success.at_least %d is more than the number of shards (%d)", ok.Count, s.Shards), "", "success.at_least", "shards")
 	}
 }
 
@@ -59,7 +59,7 @@ func (c *checker) span(s *task.StageSpec) {
 	case r.Start < 0 || r.Start >= r.End || r.End > task.MaxRange:
 		c.fault(fmt.Sprintf("shards.range %d-%d is not a range", r.Start, r.End-1), fmt.Sprintf("from 0 to at most %d", int64(task.MaxRange)-1), "shards.range")
 	case r.Size < 1 || r.Size > task.MaxRange:
-		c.fault(fmt.Sprintf("shards.size %d is not at least 1", r.Size), "", "shards.size")
+		c.fault(fmt.Sprintf("shards.size %d must be from 1 to %d", r.Size, int64(task.MaxRange)), "", "shards.size")
 	case n > task.MaxShards:
 		c.fault(fmt.Sprintf("shards.size %d divides the range into %d shards, but the limit is %d", r.Size, n, task.MaxShards),
 			fmt.Sprintf("write size: %d or more", (r.End-r.Start-1)/task.MaxShards+1), "shards.size", "shards.range")

@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// Logger sends hashicorp/raft's log to slog. Info lines become debug lines. So do lines about unreachable machines, because sleeping
+// Logger sends hashicorp/raft's log to slog. Info lines become debug lines. So do lines about silent machines, because sleeping
 // machines are normal and `status` shows them.
 func Logger(l *slog.Logger) hclog.Logger {
 	logger := hclog.NewInterceptLogger(&hclog.LoggerOptions{Level: hclog.Off, Output: io.Discard})
@@ -21,7 +21,7 @@ func Logger(l *slog.Logger) hclog.Logger {
 
 type logSink struct{ log *slog.Logger }
 
-// unreachablePrefixes lists the prefixes of the Raft log messages that unreachable machines cause.
+// unreachablePrefixes lists the prefixes of the Raft log messages that silent machines cause.
 var unreachablePrefixes = []string{
 	"failed to heartbeat to", "failed to appendEntries to", "failed to make requestVote RPC", "failed to contact",
 	"failed to pipeline appendEntries", "failed to start pipeline", "failed to decode incoming command",
