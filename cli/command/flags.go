@@ -196,10 +196,10 @@ func splitLetters(flags []Flag, word string) (out []string) {
 }
 
 func noFlag(flags []Flag, word string) error {
-	name, _, _ := strings.Cut(strings.TrimLeft(word, "-"), "=")
-	near := Nearest(task.Map(flags, func(f Flag) string { return f.Name }), name)
+	name, _, _ := strings.Cut(word, "=")
+	near := Nearest(task.Map(flags, func(f Flag) string { return f.Name }), strings.TrimLeft(name, "-"))
 	quoted := strconv.Quote(name) // escape control characters, which would move the cursor
-	return fmt.Errorf("no flag --%s.%s", quoted[1:len(quoted)-1], screen.Optional(" Did you mean --%s?", near))
+	return fmt.Errorf("no flag %s.%s", quoted[1:len(quoted)-1], screen.Optional(" Did you mean --%s?", near))
 }
 
 // checkAllowed checks the parsed value of a flag against Choices, Min and Max.

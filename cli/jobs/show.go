@@ -158,7 +158,7 @@ func attemptAnswer(ctx context.Context, c *command.Call, job *task.JobView, ref 
 	})
 	items = slices.DeleteFunc(items, func(v task.AttemptView) bool { return ref.Attempt > 0 && v.Attempt != ref.Attempt })
 	a := screen.Answer{Value: screen.List("AttemptList", 0, items), Empty: "No attempt yet. Why: lanjobs show " + string(job.ID) + " --why"}
-	a.Table = screen.NewTable("SHARD", "ATTEMPT", "NODE", "STATE", "TIME", "FENCE", "COUNTS", "HOW IT ENDED")
+	a.Table = screen.NewTable("SHARD", "ATTEMPT", "NODE", "STATE", "TIME", "FENCE", "COUNTED", "HOW IT ENDED")
 	for _, v := range items {
 		name := fmt.Sprintf("%s/%d#%d", v.Stage, v.Shard, v.Attempt)
 		a.Add(string(job.ID)+"/"+name, fmt.Sprintf("%s/%d", v.Stage, v.Shard), v.Attempt, cmp.Or(v.NodeName, "-"), screen.State(v.State),
