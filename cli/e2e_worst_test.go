@@ -92,6 +92,13 @@ func TestProcLostQuorum(t *testing.T) {
 	if out := l.must(stay, "events", "--kind", "cluster.init"); !strings.Contains(out, "generation 2: lost quorum, recovered on "+stay.name) {
 		t.Errorf("the audit log does not have it:\n%s", out)
 	}
+	// A machine that loses its log also rejoins a recovered cluster.
+	lost[1].kill(syscall.SIGKILL)
+	if err := os.RemoveAll(filepath.Join(lost[1].dir, "raft")); err != nil {
+		t.Fatal(err)
+	}
+	lost[1].restart()
+	l.says(lost[1], 30*time.Second, "log of the cluster was lost")
 }
 
 // TestProcTwoRecoveries: both survivors of a cluster of three are recovered separately. They never mix, and both say that there are two

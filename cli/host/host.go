@@ -30,7 +30,7 @@ const LogName = "node.log"
 
 // The timeout and the polling interval for a newly started node to respond.
 const (
-	StartTimeout = 15 * time.Second
+	StartTimeout = 30 * time.Second // longer than a node with a lost log tries to rejoin, so that the user sees its error
 	StartPoll    = 50 * time.Millisecond
 )
 

@@ -96,7 +96,7 @@ func askLeader(ctx context.Context, old *identity.Identity, book *discovery.Book
 	nobody := transport.HandlerFunc(func(context.Context, task.NodeID, transport.Method, []byte) (any, error) {
 		return nil, task.NewProblem(task.ErrNoLeader, "this node is not the leader", "")
 	})
-	caller := transport.NewClient(transport.ClientConfig{Self: old.NodeID, Local: nobody, Dial: dialer.To(transport.ALPNRPC)})
+	caller := transport.NewClient(transport.ClientConfig{Self: old.NodeID, Local: nobody, Dial: dialer.To(transport.ALPNRPC), Generation: old.Cluster.Generation})
 	defer caller.Close()
 	c := control.New(control.Config{Self: old.NodeID, Caller: caller, Clock: clock, Known: func() task.NodeID { return "" }, Members: book.IDs})
 	for {
