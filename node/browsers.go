@@ -21,7 +21,7 @@ import (
 // browsers serves the dashboard on the cluster port. A browser logs in with a token and becomes a client of the cluster. It has
 // no certificate, so the hash of a secret cookie identifies it. The API looks up its role at each request.
 type browsers struct {
-	site  http.Handler
+	site  func() *web.Site
 	api   *transport.APIClient
 	admit func(context.Context, join.LoginRequest) (join.LoginReply, error)
 	clock task.Clock
@@ -36,8 +36,8 @@ const maxStreamTime = 30 * time.Second
 
 func (m *machine) browsers() http.Handler {
 	own := transport.HandlerConn{Handler: m.api}
-	site := sync.OnceValue(func() http.Handler { return web.New(web.Config{API: own, Clock: m.cfg.Clock, Log: m.cfg.Log}) }) // built on first use; most machines never need it
-	b := &browsers{site: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { site().ServeHTTP(w, r) }), api: transport.NewAPIClient(own), clock: m.cfg.Clock,
+	site := sync.OnceValue(func() *web.Site { return web.New(web.Config{API: own, Clock: m.cfg.Clock, Log: m.cfg.Log}) }) // built on first use; most machines never need it
+	b := &browsers{site: site, api: transport.NewAPIClient(own), clock: m.cfg.Clock,
 		admit: func(ctx context.Context, q join.LoginRequest) (join.LoginReply, error) {
 			return callLeader[join.LoginReply](ctx, m, transport.MethodLogin, &q)
 		}}
@@ -51,13 +51,13 @@ func (b *browsers) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case r.URL.Path == "/in" && r.Method == http.MethodPost:
 		b.login(w, r)
 	case known != nil:
-		b.site.ServeHTTP(w, r.WithContext(known))
+		b.site().ServeHTTP(w, r.WithContext(known))
 	case strings.HasPrefix(r.URL.Path, "/static/"):
-		b.site.ServeHTTP(w, r)
+		b.site().ServeHTTP(w, r)
 	default: // any other path shows the login page
 		ask := r.Clone(ctx)
 		ask.Method, ask.URL.Path, ask.Body = http.MethodGet, "/in", http.NoBody
-		b.site.ServeHTTP(w, ask)
+		b.site().ServeHTTP(w, ask)
 	}
 }
 
@@ -90,7 +90,7 @@ func (b *browsers) login(w http.ResponseWriter, r *http.Request) {
 		_, err = b.admit(r.Context(), join.LoginRequest{TokenSecret: token.Secret, Browser: browserKey(cookie), Name: browserName(r.UserAgent())})
 	}
 	if err != nil {
-		transport.WriteProblem(w, err)
+		b.site().ShowError(w, r, err)
 		return
 	}
 	// With SameSite=Lax, a link in an alert message can open the dashboard, but other sites cannot submit forms with this cookie.

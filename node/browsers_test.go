@@ -169,3 +169,26 @@ func TestBrowsersBehindAProxy(t *testing.T) {
 		t.Errorf("an operator cannot drain a machine: %d", code)
 	}
 }
+
+// A form that fails shows a page with the reason, and a link back to the form.
+func TestFailedFormsLinkBack(t *testing.T) {
+	_, addr, token := portOfCluster(t)
+	p, once := newPhone(t, addr), token(fsm.RoleOperator)
+	p.login(once)
+	if _, page := newPhone(t, addr).send("POST", "/in", "token="+once.String()); !strings.Contains(page, "used up") || !strings.Contains(page, `href="/in"`) {
+		t.Errorf("a used token gives:\n%s", page)
+	}
+	if _, page := p.send("POST", "/queues/default/limit", "max=x&back=/queues"); !strings.Contains(page, `href="/queues"`) {
+		t.Errorf("an invalid limit gives:\n%s", page)
+	}
+}
+
+func TestSearchFindsWholeLabels(t *testing.T) {
+	_, addr, token := portOfCluster(t)
+	p := newPhone(t, addr)
+	p.login(token(fsm.RoleOperator))
+	p.send("POST", "/new", url.Values{"text": {"name: films\nlabels: {team: red}\nrun: echo"}}.Encode())
+	if _, page := p.send("GET", "/jobs?q=team%3Dred", ""); !strings.Contains(page, "films") {
+		t.Errorf("the job was not found:\n%s", page)
+	}
+}

@@ -18,7 +18,7 @@ import (
 type jobFilter struct {
 	states      []string
 	queue, name string
-	part        string // lower-case text to find in the name, id, label values or submitter
+	part        string // lower-case text to find in the name, id, labels or submitter
 	labels      []task.Requirement
 	dead        bool
 	since       time.Time // only jobs submitted at or after this time match
@@ -84,7 +84,8 @@ func matchLabels(rs []task.Requirement, labels []task.KV) bool {
 // found reports whether the search text occurs in the job's name, id, label values or submitter.
 func (f *jobFilter) found(j *fsm.Job) bool {
 	has := func(text string) bool { return strings.Contains(strings.ToLower(text), f.part) }
-	return f.part == "" || has(j.Spec.Name) || has(string(j.ID)) || has(j.By) || slices.ContainsFunc(j.Spec.Labels, func(kv task.KV) bool { return has(kv.Value) })
+	return f.part == "" || has(j.Spec.Name) || has(string(j.ID)) || has(j.By) ||
+		slices.ContainsFunc(j.Spec.Labels, func(kv task.KV) bool { return has(kv.Value) || strings.EqualFold(kv.Name+"="+kv.Value, f.part) })
 }
 
 func (f *jobFilter) match(j *fsm.Job) bool {

@@ -128,19 +128,24 @@ func retryDead(v *visit) {
 	v.back(deadAgain)
 }
 
-// back redirects the browser to the page that had the form, unless the request has failed. It never redirects to another site.
+// back redirects the browser to the page that had the form, unless the request has failed.
 func (v *visit) back(confirmation string) {
 	if v.err != nil {
 		return
 	}
+	if confirmation != "" {
+		setCookie(v.w, doneCookie, url.QueryEscape(confirmation), 10*time.Second)
+	}
+	http.Redirect(v.w, v.r, v.formPage(), http.StatusSeeOther)
+}
+
+// formPage returns the address of the page that had the form. It is never on another site.
+func (v *visit) formPage() string {
 	to, err := url.Parse(v.r.PostForm.Get("back"))
 	if err != nil || to.Host != "" || to.Scheme != "" || !strings.HasPrefix(to.Path, "/") || strings.HasPrefix(to.Path, "//") {
 		to = &url.URL{Path: "/"}
 	}
-	if confirmation != "" {
-		setCookie(v.w, doneCookie, url.QueryEscape(confirmation), 10*time.Second)
-	}
-	http.Redirect(v.w, v.r, to.RequestURI(), http.StatusSeeOther)
+	return to.RequestURI()
 }
 
 // doneCookie carries the confirmation of an action to the next page.

@@ -25,7 +25,9 @@ type failure struct {
 	When string
 }
 
-func cluster(v *visit) any {
+func cluster(v *visit) any { return loadCluster(v) }
+
+func loadCluster(v *visit) clusterData {
 	d := clusterData{Survives: failures(v.Status)}
 	if !v.Admin() || v.Status.Name == "" {
 		return d
@@ -58,7 +60,7 @@ func failures(s *task.ClusterView) (out []failure) {
 
 // checkCode loads the cluster page with the machine or person whose pairing code the user has typed.
 func checkCode(v *visit) any {
-	d := clusterData{Survives: failures(v.Status)}
+	d := loadCluster(v)
 	v.send(http.MethodPost, "/v1/pairings", "", transport.PairCodeBody{Code: v.r.PostForm.Get("code")}, &d.Asked)
 	return d
 }

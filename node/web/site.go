@@ -27,6 +27,7 @@ type Config struct {
 
 // Site holds the state that all requests to the dashboard share.
 type Site struct {
+	http.Handler
 	api   *transport.APIClient
 	clock task.Clock
 	log   *slog.Logger
@@ -34,7 +35,7 @@ type Site struct {
 }
 
 // New returns the HTTP handler of the dashboard.
-func New(c Config) http.Handler {
+func New(c Config) *Site {
 	mux := http.NewServeMux()
 	s := &Site{api: transport.NewAPIClient(c.API), clock: c.Clock, log: c.Log}
 	s.pages = template.Must(template.New("").Funcs(templateFuncs(serveStatic(mux))).ParseFS(files, "page/*.html"))
@@ -59,7 +60,13 @@ func New(c Config) http.Handler {
 		v.render(http.StatusForbidden, "in")
 	}))
 	mux.Handle("/", s.handler(func(v *visit) { v.err = task.NewProblem(task.ErrNotFound, "There is no page "+v.r.URL.Path+".", "") }))
-	return withHeaders(http.NewCrossOriginProtection().Handler(mux))
+	s.Handler = withHeaders(http.NewCrossOriginProtection().Handler(mux))
+	return s
+}
+
+// ShowError answers a request with an error page.
+func (s *Site) ShowError(w http.ResponseWriter, r *http.Request, err error) {
+	withHeaders(s.handler(func(v *visit) { v.err = err })).ServeHTTP(w, r)
 }
 
 // serveStatic adds a route for each static file, and returns the URLs by file name. Each URL contains a hash of the file, so browsers may

@@ -126,7 +126,10 @@ func (v *visit) showError() {
 	if status >= http.StatusInternalServerError && v.r.Method == http.MethodGet {
 		v.w.Header().Set("Refresh", "3") // the browser retries until a node answers
 	}
-	v.frame = frame{Title: "Problem", Now: v.Now, Theme: v.Theme, Data: p}
+	if v.r.PostForm.Has("back") { // the address of an action is not a page
+		v.Here = v.formPage()
+	}
+	v.frame = frame{Title: "Problem", Here: v.Here, Now: v.Now, Theme: v.Theme, Data: p}
 	v.render(status, "problem")
 }
 
