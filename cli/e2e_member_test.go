@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"syscall"
@@ -228,4 +229,42 @@ func TestProcLostLog(t *testing.T) {
 	n.kill(syscall.SIGKILL)
 	n.restart()
 	l.waitFor(30*time.Second, "it starts as what it became", func() bool { v := l.status(n); return v.Health == "healthy" && len(v.Notices) == 0 })
+}
+
+// TestProcWorkerCommands: a machine that joined with --worker has no ledger. Its owner can still check, stop, start and remove it, even
+// if no leader answers.
+func TestProcWorkerCommands(t *testing.T) {
+	t.Parallel()
+	l := newLab(t)
+	l.found("a")
+	a, w := l.nodes[0], l.add("w", fmt.Sprintf("127.0.0.2:%d", l.port))
+	token := strings.TrimSpace(l.must(a, "token", "create", "-q"))
+	w.spawn("join", a.peer, "--worker", "--foreground", "--token", token, "--node-name", w.name, "--listen", w.listen, "--label", "disk=big")
+	l.waitFor(30*time.Second, "the worker is ready", func() bool { return l.ready(l.status(w)) == 2 })
+	badQuorum := func() bool {
+		out, _, _ := l.cli(w, "", "doctor")
+		return regexp.MustCompile(`bad +quorum`).MatchString(out)
+	}
+	if badQuorum() {
+		t.Error("doctor reports a problem with the quorum of a healthy cluster")
+	}
+	l.want(w, 7, "no copy", "recover", "--dry-run")
+	l.want(w, 7, "--label", "node", "label", "w", "disk-")
+
+	a.kill(syscall.SIGKILL)
+	l.want(w, 6, "no leader", "status")
+	if !badQuorum() {
+		t.Error("doctor does not report that there is no leader")
+	}
+	l.must(w, "stop")
+	a.restart()
+	t.Cleanup(func() { l.cli(w, "", "stop") })
+	l.want(w, 0, "is ready", "restart")
+
+	// A removed machine must not wait for the leader to acknowledge the end of its tasks.
+	l.submit(a, l.file("work", lease(longLease)+"\nplacement: {require: [node=w]}", steps))
+	l.saved("work", 1)
+	l.must(a, "node", "rm", "w", "--yes")
+	l.says(w, 30*time.Second, "was removed")
+	l.must(w, "leave", "--yes", "--timeout", "20s")
 }

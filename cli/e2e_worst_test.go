@@ -225,7 +225,7 @@ func TestProcRestore(t *testing.T) {
 	for _, n := range []*member{a, b, c, late} {
 		n.poweroff()
 	}
-	if _, diag, code := l.cli(a, "", restore...); code != 7 || !strings.Contains(diag, `belongs to "home"`) {
+	if _, diag, code := l.cli(a, "", restore...); code != 7 || !strings.Contains(diag, `belongs to the cluster "home"`) {
 		t.Errorf("a restore over a node's data: exit %d %s", code, diag)
 	}
 	if _, diag, code := l.cli(d, "", "backup", "restore", file, "--passphrase-file", token); code != 4 || d.holds("identity.json") {

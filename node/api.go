@@ -116,7 +116,11 @@ func (m backend) Standing() view.Standing {
 	_, applied, _ := c.Raft.Progress()
 	known := c.Raft.HasCopy() || out && applied > 0
 	member, _ := c.Raft.Part(c.Raft.Self)
-	return view.Standing{Leads: c.leader.Leading(), Leader: c.Raft.LeaderID(), Silence: c.Raft.Leaderless(), Fresh: !c.Raft.KnewLeader(), Copy: known, Frozen: member && !known, Out: out}
+	leader := c.Raft.LeaderID()
+	if !known && !out { // Raft does not tell a machine without a ledger who leads
+		leader = m.leader()
+	}
+	return view.Standing{Leads: c.leader.Leading(), Leader: leader, Silence: c.Raft.Leaderless(), Fresh: !c.Raft.KnewLeader(), Copy: known, Frozen: member && !known, Out: out}
 }
 
 // Process implements api.Process. It includes the flags needed to restart this node with the same settings.

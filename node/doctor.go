@@ -197,7 +197,7 @@ func (m backend) addMembers(n *doctor.Node, asked []task.NodeView) {
 	if len(asked) == 0 {
 		return
 	}
-	n.Members, n.Voters = len(asked), nil
+	n.Members, n.Voters, n.Leader = len(asked), nil, true
 	for _, v := range asked {
 		if v.Role == string(view.RoleVoter) || v.Role == string(view.RoleLeader) {
 			n.Voters = append(n.Voters, doctor.Voter{Name: v.Name, Answers: m.net.Away(v.ID) == 0})

@@ -144,6 +144,9 @@ const (
 // giveBack transfers leadership before a stop. Running tasks move to other machines, or continue until this node is back (worker.Leave).
 // All tasks are stopped if they cannot outlive this process: in `lanjobs run`, as PID 1 of a container, or at system shutdown.
 func (m *machine) giveBack(ctx context.Context) {
+	if m.status.excluded() {
+		return // leaveCluster stops the tasks, and no leader would acknowledge their reports
+	}
 	hand, cancel := transport.WithTimeout(ctx, m.cfg.Clock, orderlyTimeout)
 	if err := m.core.HandOver(hand); err != nil {
 		m.cfg.Log.Debug("cannot transfer leadership before stopping", "error", err)

@@ -98,7 +98,7 @@ func (o Outcome) String() string {
 
 // Detail returns ": " followed by the outcome's message, or "" if String already contains the message.
 func (o Outcome) Detail() string {
-	if strings.Contains(o.String(), o.Message) {
+	if strings.Contains(o.String(), strings.TrimPrefix(o.Message, "stopped: ")) {
 		return ""
 	}
 	return ": " + o.Message

@@ -33,7 +33,7 @@ Example: lanjobs node drain nas --deadline 1h --wait --reason "new disk"`,
 			Flags: []command.Flag{
 				{Name: "deadline", Value: time.Duration(0), Usage: "let tasks run for `TIME` (1h) before they move (0: they move at once)"},
 				{Name: "self", Value: false, Usage: "act on this machine, instead of naming a NODE"},
-				{Name: "reason", Usage: "show `TEXT` as the reason in status and in the audit log"},
+				{Name: "reason", Usage: "record `TEXT` as the reason; lanjobs events shows it"},
 			}},
 		{Name: "resume", Operands: "[NODE]", Max: 1, Short: "let a drained machine work again", Takes: command.TakesNode | command.TakesOutput, Run: runNodeResume,
 			Flags: []command.Flag{{Name: "self", Value: false, Usage: "act on this machine, instead of naming a NODE"}}},
@@ -139,7 +139,7 @@ func ruleFacts(a *screen.Answer, r task.RulesView) {
 }
 
 func awakeText(n *task.NodeView) string {
-	if n.Load == nil || !answers(n) {
+	if n.Load == nil || n.Away() || n.State == task.NodeLeft {
 		return ""
 	}
 	text := cmp.Or(n.Load.Awake, "may sleep: no task is running")
@@ -311,10 +311,5 @@ func runNodeWake(ctx context.Context, c *command.Call) error {
 	if len(silent) > 0 {
 		c.Screen.Say("No packets were sent from %s, which did not respond.", strings.Join(silent, ", "))
 	}
-	if answers(&v.Node) {
-		c.Screen.Say("%s is already awake.", v.Node.Name)
-	}
 	return c.Screen.Done(v, []string{v.Node.Name}, "Wake-on-LAN packets for %s were sent from %s. To see whether it woke up: lanjobs status", v.Node.Name, strings.Join(senders, ", "))
 }
-
-func answers(n *task.NodeView) bool { return !n.Away() && n.State != task.NodeLeft }

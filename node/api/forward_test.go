@@ -271,7 +271,7 @@ func TestNoLeaderSentences(t *testing.T) {
 		{"two of two", []time.Duration{0, min}, false, "the cluster cannot take changes: 1 of 2 voters answers, 2 are needed (mini-2 silent 1m, asleep?).", "Wake it. If it is lost for good: lanjobs help lost-quorum"},
 		{"with leases", []time.Duration{0, min, min}, true, "1 of 3 voters answers, 2 are needed (mini-2 silent 1m, asleep?; nas silent 1m).", "Running tasks go on until their leases end (longest: 30s). Wake one of the two."},
 		{"three of four", []time.Duration{0, min, min, min}, false, "1 of 4 voters answers, 3 are needed", "Wake 2 of them. If they are lost for good"},
-		{"nobody known", nil, false, "no member that could become the leader is reachable.", "Try again"},
+		{"nobody known", nil, false, "this machine cannot reach a leader.", "Try again"},
 	} {
 		t.Run(x.name, func(t *testing.T) {
 			c := newCluster(t)

@@ -159,7 +159,7 @@ func (a *API) respond(w http.ResponseWriter, r *http.Request, rt *route, c Calle
 	case rt.stream != nil && q.flag("follow"):
 		return nil, rt.stream(w, q)
 	case r.URL.Path == "/v1/status" && !q.forwarded:
-		return a.addNotices(a.read(ctx, q, rt.handle))
+		return a.addNotices(a.readStatus(ctx, q))
 	case rt.where == fresh:
 		return a.read(ctx, q, rt.handle)
 	case rt.where == commit:

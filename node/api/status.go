@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"net/http"
 	"runtime/debug"
 	"time"
@@ -30,6 +31,17 @@ func (a *API) status(_ context.Context, q *request) (any, error) {
 		}
 	})
 	return out, nil
+}
+
+// readStatus returns the cluster's status. A machine without a ledger answers its owner even if it reaches no leader, because commands such
+// as stop and leave begin with this request. It cannot answer clients, because only a ledger says whether they still have access.
+func (a *API) readStatus(ctx context.Context, q *request) (*reply, error) {
+	rep, err := a.read(ctx, q, a.status)
+	if st := a.cfg.Ledger.Standing(); !st.Copy && q.Client == "" && (st.Out || errors.Is(err, task.ErrNoLeader)) {
+		q.view.Leaderless = true
+		return a.runLocally(ctx, q, a.status)
+	}
+	return rep, err
 }
 
 // addNotices adds this machine's own notices to a status response, which may have come from the leader.

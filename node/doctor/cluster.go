@@ -224,7 +224,7 @@ func quorum(f *Facts) task.Finding {
 	text := fmt.Sprintf("%d of %d voters answer, %d are needed", answering, all, need)
 	switch {
 	case all == 0:
-		return unknown("this machine has no copy of the cluster's state and does not know the voters")
+		return bad("this machine cannot reach a leader", "Run lanjobs status here and on a voter")
 	case answering < need:
 		return bad(text+": nothing can be changed", "Wake "+strings.Join(away, " or ")+"; if lost for good: lanjobs help lost-quorum, then lanjobs recover")
 	case !n.Leader:
@@ -282,7 +282,7 @@ func voters(f *Facts) task.Finding {
 	case len(f.Node.Voters) < 2:
 		return ok("one voter")
 	case untold > 0:
-		return unknown("some voters do not report which machine they run on")
+		return unknown("this machine does not know where each voter runs")
 	}
 	return ok("each voter runs on a separate machine")
 }

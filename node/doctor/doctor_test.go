@@ -114,7 +114,7 @@ func TestFindings(t *testing.T) {
 		{"quorum", func(f *Facts) { f.Node.Voters, f.Node.Members = f.Node.Voters[:1], 2 }, task.LevelWarn, "1 voter", "third machine"},
 		{"quorum", func(f *Facts) { f.Node.Voters, f.Node.Members = f.Node.Voters[:1], 3 }, task.LevelWarn, "1 voter", "lanjobs status"},
 		{"voters", func(f *Facts) { f.Node.Voters[2].Host = "h1" }, task.LevelWarn, "mini-1 and pc-win are voters on the same machine", "demote"},
-		{"voters", func(f *Facts) { f.Node.Voters[2].Host = "" }, task.LevelUnknown, "some voters do not report", ""},
+		{"voters", func(f *Facts) { f.Node.Voters[2].Host = "" }, task.LevelUnknown, "does not know where", ""},
 		{"ports", func(f *Facts) { f.Node.Member = false }, task.LevelOK, "this machine only", ""},
 		{"node", func(f *Facts) { f.Node = nil }, task.LevelWarn, "no node runs here", "lanjobs init"},
 	} {

@@ -22,7 +22,7 @@ const surveyTimeout = 3 * time.Second
 func Survey(ctx context.Context, cluster identity.ClusterInfo, members []transport.Survivor, caller transport.Caller, clock task.Clock) (*transport.RecoverView, error) {
 	at := slices.IndexFunc(members, func(s transport.Survivor) bool { return s.Self })
 	if at < 0 {
-		return nil, task.NewProblem(task.ErrNoLeader, "this machine has not loaded the list of cluster members yet.", "Try again in a few seconds.")
+		return nil, task.NewProblem(task.ErrConflict, "this machine keeps no copy of the cluster's state.", "Recover on a voter or a stand-by. If none is left: lanjobs backup restore FILE")
 	}
 	v := &transport.RecoverView{Cluster: cluster.Name, Generation: identity.GenerationNumber(cluster.Generation), Machines: members}
 	askAll(ctx, cluster.Generation, members, caller, clock)

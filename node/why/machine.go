@@ -96,7 +96,7 @@ func (e *Explainer) machine(r *plan.Reason, queue string, spec *task.StageSpec) 
 	case plan.KindRequire:
 		e.lacksLabel(&m, spec.Require)
 	case plan.KindRefuses:
-		m.why, m.fix = "refuses queue "+queue, "to accept all queues, run: lanjobs serve --refuse-queue \"\" on "+m.name
+		m.why, m.fix = "refuses queue "+queue, "to accept all queues, stop the node and run: lanjobs serve --refuse-queue \"\" on "+m.name
 	case plan.KindTooSmall:
 		m.why, m.fix = tooSmall(&r.Short)
 	case plan.KindResources:

@@ -96,7 +96,7 @@ func (e *voterState) stuck() bool { return !e.lost() && e.silence >= electionLon
 func (e *voterState) sentence(s *fsm.State) string {
 	switch {
 	case e.voters == 0:
-		return "no member that could become the leader is reachable"
+		return "this machine cannot reach a leader"
 	case e.voters == 1 && e.lost():
 		return "the cluster cannot take changes: its only voter does not answer (" + e.missing(s) + ")"
 	case e.stuck():
@@ -117,6 +117,9 @@ func (e *voterState) sentence(s *fsm.State) string {
 }
 
 func (e *voterState) advice(longest task.Millis) string {
+	if e.voters == 0 {
+		return "Try again in a few seconds, or run lanjobs status on a voter to see why."
+	}
 	if e.stuck() {
 		return "To find out why they elect no leader, run on each of them: lanjobs doctor. What else helps: lanjobs help lost-quorum"
 	}

@@ -27,7 +27,7 @@ const nodeGroup = "lanjobs-node"
 func OpenBase() Base {
 	own, ok := ownCgroup()
 	if !ok {
-		return Base{Why: "this system has no cgroup v2"}
+		return Base{Why: "this system has no control groups of version 2"}
 	}
 	b := Base{Dir: own}
 	if parent := filepath.Dir(own); filepath.Base(own) == nodeGroup || !systemdUnit(own) && delegated(parent) {
