@@ -117,6 +117,7 @@ func actOnAll(v *visit) {
 
 // retryDead retries groups of dead shards. Each query parameter "of" names a group as JOB/STAGE/SHARDS.
 func retryDead(v *visit) {
+	retried := map[string]bool{}
 	for _, of := range v.query["of"] {
 		parts := append(strings.SplitN(of, "/", 3), "", "")
 		shards, err := task.ParseRanges(parts[2])
@@ -124,6 +125,13 @@ func retryDead(v *visit) {
 			v.err = cmp.Or[error](v.err, task.NewProblem(task.ErrInvalid, err.Error(), ""))
 		}
 		v.send(http.MethodPost, "/v1/jobs/"+url.PathEscape(parts[0])+"/retry", "", transport.RetryBody{Stage: parts[1], Shards: shards, Dead: true}, nil)
+		if retried[parts[0]] && errors.Is(v.err, task.ErrConflict) {
+			v.err = nil // the retry of an earlier stage has reset this stage too
+		}
+		if v.err != nil {
+			return
+		}
+		retried[parts[0]] = true
 	}
 	v.back(deadAgain)
 }

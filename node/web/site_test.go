@@ -51,6 +51,9 @@ func (a *fakeAPI) RoundTrip(r *http.Request) (*http.Response, error) {
 	w := httptest.NewRecorder()
 	path := r.URL.Path
 	switch {
+	case strings.HasSuffix(path, "/retry") && slices.Contains(a.asked, "POST "+path):
+		w.WriteHeader(http.StatusConflict)
+		_, _ = io.WriteString(w, `{"type":"conflict","detail":"nothing to retry"}`)
 	case r.Method != http.MethodGet && path != "/v1/doctor":
 		a.asked = append(a.asked, r.Method+" "+r.URL.RequestURI())
 		_, _ = io.WriteString(w, `{"id":"j1","name":"hello"}`)
@@ -334,6 +337,14 @@ func TestDeadShardsOfOneErrorRunAgainTogether(t *testing.T) {
 	post(site(api), all[0].Retry, nil)
 	if want := []string{"POST /v1/jobs/j1/retry", "POST /v1/jobs/j2/retry"}; !slices.Equal(api.asked, want) {
 		t.Errorf("the button asks %q, want %q", api.asked, want)
+	}
+}
+
+// Retrying a stage also resets the later stages of its job, so their own retry finds nothing to do.
+func TestDeadStagesOfOneJobRunAgainTogether(t *testing.T) {
+	all := deadErrors([]task.DeadGroup{{Error: "exit 1", Retry: "lanjobs retry j1/save"}, {Error: "exit 1", Retry: "lanjobs retry j1/tell"}})
+	if w := post(site(&fakeAPI{role: "operator"}), all[0].Retry, nil); w.Code != http.StatusSeeOther {
+		t.Errorf("the button answers %d", w.Code)
 	}
 }
 
