@@ -70,3 +70,23 @@ func TestStopLeavesServicesToTheirManager(t *testing.T) {
 		t.Errorf("stopped: %v", m.acts)
 	}
 }
+
+func TestRestartChangesSettings(t *testing.T) {
+	b := newBench(t)
+	b.api.process = transport.ProcessView{PID: 7, Flags: []string{"--label", "gpu=true", "--slots", "3"}}
+	b.expect(exit.BadUsage, "restart", "--reserve", "200")
+	b.expect(exit.Done, "restart", "--label", "disk=big", "--refuse-queue", "")
+	want := []string{"--label", "disk=big", "--refuse-queue", "", "--slots", "3"}
+	if b.api.count("POST", "/v1/process/stop") != 1 || len(b.launched) != 1 || !slices.Equal(b.launched[0][3:], want) {
+		t.Errorf("requests %v, started %q", b.api.requests, b.launched)
+	}
+}
+
+// A service manager would start the node without the new settings.
+func TestRestartRefusesSettingsForAService(t *testing.T) {
+	b := withServices(t)
+	st := &b.services.machine.state
+	st.Installed, st.DataDir = true, b.w.Machine.DataDir()
+	b.expect(exit.Conflict, "restart", "--refuse-queue", "video")
+	b.wants("stderr", b.err.String(), "lanjobs serve")
+}

@@ -115,12 +115,11 @@ func (m backend) Standing() view.Standing {
 	// A removed machine is no longer in Raft's configuration, but users can still read its last copy of the ledger.
 	_, applied, _ := c.Raft.Progress()
 	known := c.Raft.HasCopy() || out && applied > 0
-	member, _ := c.Raft.Part(c.Raft.Self)
 	leader := c.Raft.LeaderID()
 	if !known && !out { // Raft does not tell a machine without a ledger who leads
 		leader = m.leader()
 	}
-	return view.Standing{Leads: c.leader.Leading(), Leader: leader, Silence: c.Raft.Leaderless(), Fresh: !c.Raft.KnewLeader(), Copy: known, Frozen: member && !known, Out: out}
+	return view.Standing{Leads: c.leader.Leading(), Leader: leader, Silence: c.Raft.Leaderless(), Fresh: !c.Raft.KnewLeader(), Copy: known, Out: out}
 }
 
 // Process implements api.Process. It includes the flags needed to restart this node with the same settings.

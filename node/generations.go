@@ -201,7 +201,7 @@ func (h *generations) warnNotMember(id task.NodeID) {
 // newGenerationError means that the cluster was recovered or restored, and that this node must restart to join it.
 type newGenerationError struct {
 	to   identity.ClusterInfo
-	from string // name of the member that reported the recovery
+	from string // name of the member that reported that the cluster was recovered
 }
 
 func (e *newGenerationError) Error() string {

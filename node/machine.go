@@ -153,7 +153,7 @@ func (m *machine) openNetwork() (err error) {
 			return m.core.ServeCall(ctx, from, method, body)
 		}),
 		Removed: func(id task.NodeID) bool { core := m.built.Load(); return core != nil && core.Gone(id) },
-		Changed: func() { m.core.Voters.LookSoon() }, // m.core is set before gossip starts
+		Changed: func() { m.core.Voters.LookSoon() }, // m.core is still nil here, but is set before gossip calls this function
 	})
 	if err != nil {
 		return err

@@ -27,10 +27,13 @@ func restartCommand() *command.Command {
 	return &command.Command{
 		Name: "restart", Short: "restart the node on this machine", Takes: command.TakesNode | command.TakesOutput,
 		Long: `Stops the node as lanjobs stop does, and starts this version of lanjobs in the background with the same settings. Use it to
-upgrade (lanjobs help upgrade), or to start a node that was stopped.
+upgrade (lanjobs help upgrade), to start a node that was stopped, or to change the settings below.
 If the node runs as a service, use sudo lanjobs service install, which installs this version and restarts the service.`,
-		Flags: []command.Flag{{Name: "same-machine", Value: false, Usage: "confirm that this is the same machine with a reinstalled system, not a copy"}},
-		Run:   runRestart,
+		Flags: append([]command.Flag{
+			{Name: "same-machine", Value: false, Usage: "confirm that this is the same machine with a reinstalled system, not a copy"},
+			labelFlag,
+		}, ruleFlags...),
+		Run: runRestart,
 	}
 }
 
@@ -54,7 +57,11 @@ func runRestart(ctx context.Context, c *command.Call) error {
 		return task.NewProblem(task.ErrConflict, "a task cannot restart its own node like this: the new node would end together with the task.",
 			"Let the node run as a service (sudo lanjobs service install), and restart that service.")
 	}
-	_, err := c.UseLocalNode(ctx)
+	changed, err := changedSettings(ctx, c)
+	if err != nil {
+		return err
+	}
+	_, err = c.UseLocalNode(ctx)
 	_, exists := reach.NodeIn(c.Reach.DataDir())
 	p := &transport.ProcessView{Version: c.Host.Version}
 	switch {
@@ -88,7 +95,10 @@ func runRestart(ctx context.Context, c *command.Call) error {
 	if p.Version != c.Host.Version {
 		was = fmt.Sprintf(" (was %s)", p.Version)
 	}
-	v, err := c.Host.Start(ctx, nil, p.Flags)
+	for c.Flags.IsSet("label") && len(p.Flags) >= 2 && p.Flags[0] == "--label" { // new labels replace the old ones, which come first
+		p.Flags = p.Flags[2:]
+	}
+	v, err := c.Host.Start(ctx, changed, p.Flags)
 	if err != nil {
 		return err
 	}
@@ -101,6 +111,20 @@ func runRestart(ctx context.Context, c *command.Call) error {
 		ready = ", but knows no leader yet. Check it: lanjobs status"
 	}
 	return c.Screen.Done(v, []string{v.SelfName}, "The node %s runs lanjobs %s%s%s.", v.SelfName, v.Version, was, ready)
+}
+
+// changedSettings checks the settings that were given to lanjobs restart, and returns them as flags for lanjobs serve.
+func changedSettings(ctx context.Context, c *command.Call) ([]string, error) {
+	flags := append(forward(c, labelFlag), forward(c, ruleFlags...)...)
+	if len(flags) == 0 {
+		return nil, nil
+	}
+	if _, st, err := installedService(ctx, c); err == nil && st.Installed && st.DataDir == c.Input.Path(c.Reach.DataDir()) {
+		return nil, task.NewProblem(task.ErrConflict, "lanjobs is installed as a service here, and restart cannot change the settings of a service.",
+			"For labels, use lanjobs service install --label. For the rest, stop the service, run lanjobs serve once with these flags, and start the service again.")
+	}
+	_, err := nodeConfig(c)
+	return flags, err
 }
 
 // ownProcess returns information about the process of the local node. It fails if the node runs as a service, because the service manager

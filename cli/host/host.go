@@ -114,7 +114,7 @@ func (h *Host) Start(ctx context.Context, flags, previous []string) (*task.Clust
 	}
 	log := logFile(dir)
 	before := fileSize(log)
-	var exited <-chan error                                                     // nil if the service manager starts the node
+	var exited <-chan error                                                     // reports the exit of the node process; nil if a service manager starts it
 	byService := !slices.Contains(flags, "--label") && h.startService(ctx, dir) // --label cannot be passed to an installed service
 	if !byService {
 		if exited, err = h.Launch(h.Exe, slices.Concat([]string{"serve", "--data-dir", dir}, flags, previous), log); err != nil {

@@ -38,7 +38,7 @@ func Group() *command.Command {
 		{Name: "result", Operands: "FILE…", Min: 1, Max: -1, Short: "save results now; the next attempt finds them in its directory", Run: inTask(taskResult)},
 		{Name: "input", Operands: "STAGE.NAME", Min: 1, Max: 1, Short: "print an output of an earlier stage, one line per shard", Run: inTask(taskInput)},
 		{Name: "inputs", Operands: "STAGE", Min: 1, Max: 1, Short: "print all outputs of an earlier stage: shard, name, value", Run: inTask(taskInputs),
-			Flags: []command.Flag{{Name: "missing", Value: false, Usage: "print the shards that did not succeed instead"}}},
+			Flags: []command.Flag{{Name: "missing", Value: false, Usage: "print the shards that did not succeed, instead of the outputs"}}},
 		{Name: "files", Operands: "GLOB…", Min: 1, Max: -1, Short: "register the names of matching files as the output \"files\"", Run: inTask(taskFiles)},
 		{Name: "guard", Operands: "-- COMMAND…", Line: true, Short: "run a command only while the lease is valid",
 			Run: inTask(taskGuard), Flags: []command.Flag{need}},

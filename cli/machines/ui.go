@@ -39,7 +39,7 @@ cluster from then on, without this command. "lanjobs client ls" lists it, and "l
 		Flags: []command.Flag{
 			{Name: "print", Value: false, Usage: "print the link instead of opening the default browser"},
 			{Name: "phone", Value: false, Usage: "show a QR code that gives a phone or wall display access"},
-			{Name: "role", Choices: []string{"viewer", "operator"}, Usage: "`ROLE` of the phone: viewer, operator (default viewer)"},
+			{Name: "role", Choices: []string{"viewer", "operator"}, Usage: "`ROLE` of the browser that logs in with --phone: viewer, operator (default viewer)"},
 		},
 		Run: runUI,
 	}

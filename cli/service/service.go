@@ -88,7 +88,7 @@ func New(h Host, goos string, user bool) (Manager, error) {
 	case goos == "windows" && !user:
 		return newSCM(), nil
 	case goos == "windows":
-		return nil, fmt.Errorf("%w for single users on Windows", ErrNoManager)
+		return nil, fmt.Errorf("%w: Windows cannot run a service for one user (--user)", ErrNoManager)
 	}
-	return nil, fmt.Errorf("%w known for %s", ErrNoManager, goos)
+	return nil, fmt.Errorf("%w: lanjobs cannot install a service on %s", ErrNoManager, goos)
 }

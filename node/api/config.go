@@ -96,7 +96,7 @@ type Config struct {
 	Machine Machine
 	Files   Files
 	Doctor  Doctor          // if nil, POST /v1/doctor is not available
-	Process Process         // nil if the node runs inside another lanjobs command
+	Process Process         // describes and stops the node's process; nil in the temporary node of `lanjobs run`
 	Pairing Pairing         // nil if this machine is in no cluster
 	Notices func() []string // returns the warnings about this machine that "lanjobs status" shows; may be nil
 	Audit   Audit           // stays empty on a member without a copy of the ledger

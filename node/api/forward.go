@@ -114,7 +114,7 @@ func (a *API) read(ctx context.Context, q *request, h handler) (*reply, error) {
 	if !errors.Is(err, task.ErrNoLeader) {
 		return rep, err
 	}
-	if !st.Copy && !st.Frozen {
+	if !st.Copy {
 		return nil, a.views.NoLeader()
 	}
 	q.view.Leaderless = true

@@ -189,7 +189,7 @@ func TestClusterSentences(t *testing.T) {
 	c.members = []view.Member{{ID: "n1", Role: view.RoleLeader}, {ID: "n2", Role: view.RoleStandby}, {ID: "n3", Role: view.RoleStandby}, {ID: "n4", Role: view.RoleStandby}}
 	c.do(0, &fsm.SetNode{Node: "n2", Action: fsm.NodeDemote}, &fsm.SetNode{Node: "n4", Action: fsm.NodeDemote})
 	var got task.ClusterView
-	if c.get("/v1/status").ok(&got); got.Sentence != "4 machines: 1 voter, not yet fault tolerant: that needs 3 voters, and only 2 may vote (lanjobs node promote NODE)" {
+	if c.get("/v1/status").ok(&got); got.Sentence != "4 machines: 1 voter, not yet fault tolerant: that needs 3 voters, and only 2 may vote (the others are demoted or joined with --worker)" {
 		t.Errorf("%q", got.Sentence)
 	}
 	c = bare(t)

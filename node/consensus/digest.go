@@ -38,7 +38,7 @@ type Digests struct {
 	// Diverged is called each time this member's ledger has been compared with the leader's.
 	Diverged func(index uint64, differs bool)
 
-	last    atomic.Pointer[transport.DigestReply] // the newest digest of this member's ledger
+	last    atomic.Pointer[transport.DigestReply] // the newest hash of this member's replicated state
 	differs atomic.Pointer[map[task.NodeID]bool]
 }
 

@@ -122,9 +122,9 @@ func keptAwake(f *Facts) task.Finding {
 	case strings.HasPrefix(f.Node.Awake, task.AwakeRefused):
 		fix = disableSleep(f.OS)
 	case strings.HasPrefix(f.Node.Awake, task.AwakeNever):
-		fix = "To let lanjobs keep the machine awake: lanjobs serve --inhibit mains"
+		fix = "To let lanjobs keep the machine awake: lanjobs restart --inhibit mains"
 	case strings.HasPrefix(f.Node.Awake, "may sleep: on battery"):
-		fix = "Plug the machine in, or keep it awake on battery too: lanjobs serve --inhibit always"
+		fix = "Plug the machine in, or keep it awake on battery too: lanjobs restart --inhibit always"
 	}
 	return warn(text+": its work moves to other machines when it sleeps", fix)
 }

@@ -146,7 +146,7 @@ func (n *Network) announcement() discovery.Announcement {
 	return a
 }
 
-// Parts returns the functions that a node must run while it is a member of a cluster. Each returns when its context ends.
+// Parts returns the background loops that serve the network. A node runs them while it is a member of a cluster. Each returns when its context ends.
 func (n *Network) Parts(s transport.Services) []func(context.Context) error {
 	return []func(context.Context) error{n.mux.Run, n.Gossip.Run, n.fetchKeys, n.watchConnections,
 		func(context.Context) error { return n.Layer.Serve(n.raft) },

@@ -39,7 +39,7 @@ func (c Config) adoptNext() error {
 	}
 	if generation, err := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 64); err == nil && generation == c.Generation {
 		if err := c.replace(Config{DataDir: c.nextDir()}); err != nil {
-			return fmt.Errorf("install the raft store of the new generation: %w", err)
+			return fmt.Errorf("install the raft store of the recovered cluster: %w", err)
 		}
 	}
 	return os.RemoveAll(c.nextDir())
@@ -63,7 +63,7 @@ func (c Config) replace(next Config) error {
 	return identity.SyncDir(c.DataDir)
 }
 
-var errEarlier = errors.New("the raft store belongs to an earlier generation of the cluster")
+var errEarlier = errors.New("the raft store was written before the cluster was last recovered or restored")
 
 // checkGeneration returns an error if the Raft store and this node belong to different cluster generations.
 func (s *Stores) checkGeneration() error {
@@ -97,7 +97,7 @@ func WriteNext(c Config, h *History) error {
 		err = errors.Join(identity.WriteFile(filepath.Join(next.DataDir, readyFile), strconv.AppendUint(nil, c.Generation, 10)), identity.SyncDir(c.DataDir))
 	}
 	if err != nil {
-		return fmt.Errorf("prepare the raft store of a new generation: %w", errors.Join(err, os.RemoveAll(next.DataDir)))
+		return fmt.Errorf("prepare the raft store of the recovered cluster: %w", errors.Join(err, os.RemoveAll(next.DataDir)))
 	}
 	return nil
 }

@@ -72,7 +72,7 @@ func (d *Door) Guard(next http.Handler) http.Handler {
 	return withHeaders(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch {
 		case !slices.Contains([]string{"127.0.0.1:" + d.port, "localhost:" + d.port, "[::1]:" + d.port}, r.Host):
-			refuse(w, "This address does not belong to the dashboard.") // a foreign host name that resolves to this machine (DNS rebinding)
+			refuse(w, "The dashboard answers only at localhost. Open the link that lanjobs ui prints.") // a foreign host name that resolves to this machine (DNS rebinding)
 		case !sameUser(r):
 			refuse(w, "Only the user who started this dashboard can open it. Start your own: lanjobs ui")
 		case r.URL.Path == "/hello":

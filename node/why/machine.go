@@ -96,7 +96,7 @@ func (e *Explainer) machine(r *plan.Reason, queue string, spec *task.StageSpec) 
 	case plan.KindRequire:
 		e.lacksLabel(&m, spec.Require)
 	case plan.KindRefuses:
-		m.why, m.fix = "refuses queue "+queue, "to accept all queues, stop the node and run: lanjobs serve --refuse-queue \"\" on "+m.name
+		m.why, m.fix = "refuses queue "+queue, "to accept all queues, run: lanjobs restart --refuse-queue \"\" on "+m.name
 	case plan.KindTooSmall:
 		m.why, m.fix = tooSmall(&r.Short)
 	case plan.KindResources:
@@ -250,7 +250,7 @@ func labelCommand(name string, lacking []task.Requirement) string {
 	for _, r := range lacking {
 		switch {
 		case strings.HasPrefix(r.Label, task.UserLabel): // only the machine itself sets these labels
-			return "lanjobs serve --allow-user " + strings.TrimPrefix(r.Label, task.UserLabel) + " on " + name
+			return "lanjobs restart --allow-user " + strings.TrimPrefix(r.Label, task.UserLabel) + " on " + name
 		case task.AutomaticLabel(r.Label) || r.Op == task.OpNotEqual:
 			return ""
 		case isVariable(r):

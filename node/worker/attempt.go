@@ -60,7 +60,7 @@ func newAttempt(a task.Assignment) *attempt {
 // the guard's deadlines. Its first renewal is due at once.
 func reattached(h runner.Held, now task.Boot) *attempt {
 	at := newAttempt(h.Assignment)
-	at.SpecDigest = "" // the stored job spec may not match this digest byte for byte
+	at.SpecDigest = "" // the job spec's hash is binary, so saving it as a JSON string may have changed it
 	at.phase, at.deadlines, at.due, at.acked = phaseRunning, h.Deadlines, now, true
 	at.terms.StopGrace = max(task.MillisOf(h.Deadlines.Kill.Sub(h.Deadlines.Term)), 0)
 	if !h.Running {

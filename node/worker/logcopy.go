@@ -32,7 +32,7 @@ type logCopier struct {
 	mu      sync.Mutex
 	to      task.NodeID
 	refused bool               // the last request to the backup machine failed
-	ended   []task.ExecutionID // ended attempts whose logs are not completely copied
+	ended   []task.ExecutionID // ended attempts whose logs are not yet completely copied to a second machine
 
 	// The fields below need no mutex, because only one goroutine uses them.
 	sentTo task.NodeID

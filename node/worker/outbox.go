@@ -163,7 +163,7 @@ func (o *outbox) drop(es []*delivery) {
 	}
 }
 
-// size returns about how many bytes a report takes in a request.
+// size returns about how many bytes the report of an ended attempt takes in a request.
 func size(r *task.Report) int {
 	n := 100 + len(r.Outcome.Message) + len(r.Outcome.Tail)
 	for _, kv := range r.Outputs {

@@ -24,7 +24,7 @@ type renewal struct {
 type renewals struct {
 	leases  *leases
 	pending []*renewal  // unanswered renewal requests, oldest first
-	took    task.Millis // round-trip time of the last successful renewal; reset when it is sent to the leader
+	took    task.Millis // round-trip time of the last successful lease renewal; 0 once the leader has been told
 }
 
 // next returns the next request to renew leases, or nil if none is due. When one lease is due, the request includes the other

@@ -22,7 +22,8 @@ func (s *stopper) do(stops []stopOrder, ends []task.Report) {
 	s.reporter.finish(ends...)
 }
 
-// halt stops the attempts that match and returns how many it stopped and how many ended without a process.
+// halt stops the attempts that match selects. It returns the number of running tasks that it told to stop, and the number of attempts
+// that it ended before they had started.
 func (s *stopper) halt(match func(*attempt) bool, reason task.StopReason, grace func(*attempt) task.Millis) (stopped, ended int) {
 	stops, ends := s.leases.halt(match, reason, grace, s.cfg.Clock.Boot())
 	if reason == task.StopSleep {

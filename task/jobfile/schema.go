@@ -86,7 +86,7 @@ var schema = []key{
 		also: []string{"pool", "partition", "job_queue"}},
 	{name: "priority", kind: kindInt, in: inTop, def: "50", doc: "0-100; jobs with a higher priority start first", like: "priority: 50"},
 	{name: "idempotency_key", kind: kindText, in: inTop, def: `""`,
-		doc: "submitting the same key and file again returns the first job; ${NAME} of env is expanded", like: "idempotency_key: invoices-2026-11",
+		doc: "submitting the same key and file again returns the first job; may use variables from env", like: "idempotency_key: invoices-2026-11",
 		also: []string{"dedup_key", "unique_key", "request_id"}},
 	{name: "key_window", kind: kindLength, in: inTop, def: "7d", doc: "how long idempotency_key and shard_key are remembered; 1m-90d",
 		like: "key_window: 7d"},

@@ -37,7 +37,7 @@ func outcomeOf(e *guard.Exit) task.Outcome {
 	case e.Reason == task.StopTimeout && e.Limit > 0:
 		o.End, o.Message = task.EndTimeout, "the job allows "+duration.Format(e.Limit)+" (timeout)"
 	case e.Reason != "":
-		o.End, o.Message = e.Reason.End(), "lanjobs stopped it; reason: "+string(e.Reason)
+		o.End, o.Message = e.Reason.End(), "stopped: "+string(e.Reason)
 	case e.OOM && e.MemoryMB > 0 && (e.Signal != 0 || e.Code != 0):
 		o.End, o.Message = task.EndOutOfMemory, "out of memory: limit "+memorySize(e.MemoryMB)
 	case e.Signal != 0 && e.OOM:

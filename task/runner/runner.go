@@ -68,7 +68,7 @@ func (c Config) Validate() error {
 		errs = append(errs, fmt.Errorf("binary %q is not an absolute path", c.Exe))
 	}
 	if c.GuardIdle < 0 {
-		errs = append(errs, errors.New("the idle time of the guard cannot be negative"))
+		errs = append(errs, errors.New("the idle timeout of the process that supervises tasks cannot be negative"))
 	}
 	return errors.Join(errs...)
 }

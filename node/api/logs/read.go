@@ -188,7 +188,7 @@ func (p *Place) missing() error {
 	if end := task.End(p.attempt.State); end == task.EndStartFailed || end.GivenBack() {
 		return task.NewProblem(task.ErrNotFound, "the attempt on "+p.host.name+" has no output: "+p.attempt.Reason, "")
 	}
-	kind, hint := task.ErrNoLeader, "" // the error is temporary unless the log is gone for good
+	kind, hint := task.ErrNoLeader, "" // the caller may retry, unless the attempt's log is lost permanently
 	if p.host.gone {
 		kind = task.ErrNotFound
 	}

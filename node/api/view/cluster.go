@@ -55,7 +55,7 @@ func (v *View) health(machines, copies int) (health, sentence string) {
 	case e.voters == 1 && machines == 2:
 		return task.Healthy, "2 machines, not yet fault tolerant: " + v.Nodes.NameOf(v.leader) + " decides alone until a third one joins"
 	case e.voters == 1 && mayVote < 3:
-		return task.Healthy, fmt.Sprintf("%d machines: 1 voter, not yet fault tolerant: that needs 3 voters, and only %d may vote (lanjobs node promote NODE)", machines, mayVote)
+		return task.Healthy, fmt.Sprintf("%d machines: 1 voter, not yet fault tolerant: that needs 3 voters, and only %d may vote (the others are demoted or joined with --worker)", machines, mayVote)
 	case e.voters == 1 && awake < 3:
 		return task.Healthy, fmt.Sprintf("%d of %d machines are awake: 1 of them votes; %s of the state", awake, machines, task.Plural(copies, "copy", "copies"))
 	case e.voters == 1:

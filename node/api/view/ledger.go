@@ -24,7 +24,6 @@ type Standing struct {
 	Fresh   bool          // no leader was known since this member started, so Silence may understate the ledger's age
 	Out     bool          // this machine is no longer part of its cluster; Notices says why
 	Copy    bool          // this member has a copy of the ledger; false on a worker without one
-	Frozen  bool          // this member has a copy of the ledger, but cannot update it because its disk fails; Copy is false
 }
 
 // Member is a machine as this member currently sees it.
