@@ -170,7 +170,7 @@ func (m *machine) leader() task.NodeID {
 }
 
 // askOthers asks the members whether a clone of this node is running, and whether the cluster was recovered. The two checks run
-// in parallel, because each may wait for a timeout. If both fail, the error about the clone is returned.
+// in parallel, because each may wait for a timeout. If both fail, the error about the clone is returned. Call it before Raft starts.
 func (m *machine) askOthers(ctx context.Context) error {
 	over := make(chan error, 1)
 	go func() { over <- m.generations.ask(ctx) }()

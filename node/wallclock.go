@@ -100,8 +100,8 @@ const (
 	clocksAsk   = 2 * time.Second
 )
 
-// memberClocks tracks the wall clocks of the other members. It stores them relative to this machine's monotonic clock, which
-// nobody can set.
+// memberClocks tracks the wall clocks of the other members. It stores them relative to this machine's Clock.Boot, which
+// includes sleep and cannot be set.
 type memberClocks struct {
 	clock   task.Clock
 	caller  transport.Caller

@@ -186,7 +186,7 @@ func (d *Desk) Approve(ctx context.Context, pairing string, b transport.PairDeci
 }
 
 // checkDecision returns an error if a user approves a machine with a person's role, such as viewer, or a person without such a
-// role.
+// role. The user then expected the other kind of applicant.
 func checkDecision(a *applicant, b transport.PairDecision) error {
 	switch {
 	case a.claim.Role == "" && b.Role != "":

@@ -142,7 +142,8 @@ func silenced(a *fsm.Alerts, al *fsm.Alert, wall time.Time) bool {
 }
 
 // Leaderless returns the "no leader" message and the notification channels for it. It returns no channels until waited reaches
-// the alert's delay. silence is the total time without a leader. The message names its sender, which may merely be disconnected.
+// the alert's delay. silence is the total time without a leader, and waited is the part of it that counts towards the delay.
+// The message names its sender, which may merely be disconnected.
 func Leaderless(s *fsm.State, self string, silence, waited time.Duration, wall time.Time) (n task.Notification, to []task.Channel) {
 	r := setting(NoLeader, &s.Alerts)
 	if waited < r.after.Duration() || !r.severity.AtLeast(task.SeverityLow) {

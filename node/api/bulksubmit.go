@@ -95,7 +95,8 @@ func (r *lineReader) read(line []byte) *submission {
 }
 
 // readHead is a fast path for a line that ends with the same job spec as the previous line. It parses only the JSON before the
-// spec and returns the request id. It returns false if the line must be parsed in full.
+// spec and returns the request id. That is valid only if this JSON, closed with a brace, has a request id and no spec of its
+// own. Otherwise readHead returns false, and the line must be parsed in full.
 func (r *lineReader) readHead(line []byte) (task.RequestID, bool) {
 	head, ok := bytes.CutSuffix(line, r.tail)
 	if !ok || r.last == nil {

@@ -81,7 +81,7 @@ func matchLabels(rs []task.Requirement, labels []task.KV) bool {
 	return true
 }
 
-// found reports whether the search text occurs in the job's name, id, label values or submitter.
+// found reports whether the search text occurs in the job's name, id, label values or submitter, or equals a label's NAME=VALUE.
 func (f *jobFilter) found(j *fsm.Job) bool {
 	has := func(text string) bool { return strings.Contains(strings.ToLower(text), f.part) }
 	return f.part == "" || has(j.Spec.Name) || has(string(j.ID)) || has(j.By) ||

@@ -88,7 +88,8 @@ func checkMetaPages(path string) error {
 }
 
 // ReadMeta verifies one meta page of a bbolt file, and returns its transaction id and page size. The page has a 16-byte header, four uint32
-// (magic, version, page size, flags) and five uint64 (root, sequence, free list, pages, transaction) before the checksum.
+// (magic, version, page size, flags) and five uint64 (root, sequence, free list, pages, transaction) before the checksum. All are in the
+// machine's own byte order.
 func ReadMeta(f *os.File, at int64) (tx uint64, pageSize uint32, err error) {
 	const header, sum = 16, 56
 	var page [header + sum + 8]byte

@@ -59,7 +59,7 @@ func (t *term) step(ctx context.Context) bool {
 }
 
 // write sets the time since the previous Raft entry in a batch, and commits the batch. Time above fsm.MaxElapsed goes into the
-// Idle field, so that it does not shorten leases.
+// Idle field, so that it does not shorten leases. A fraction of a millisecond is carried over to the next entry.
 func (t *term) write(ctx context.Context, entry *fsm.Batch) ([]fsm.Result, error) {
 	start := t.cfg.Clock.Awake()
 	elapsed := task.MillisOf(start - t.measured)

@@ -27,8 +27,8 @@ func (c *calls) statePut(ctx context.Context, _ task.NodeID, q *transport.StateP
 	return &transport.StateValue{Version: r.Version}, err
 }
 
-// reader calls f with the job of a running attempt, or returns an error if the caller does not hold the lease. The job includes
-// all changes that were committed before the attempt began.
+// reader calls f with the job of a running attempt, or returns an error if the caller does not hold the lease. Finding the
+// lease proves that the local ledger has all changes that were committed before the attempt began.
 func (c *calls) reader(from task.NodeID, job task.JobID, tok task.Token, f func(*fsm.Job) error) error {
 	err := error(task.NewProblem(task.ErrStaleToken, task.ErrStaleToken.Error(), ""))
 	c.cfg.Log.Read(func(s *fsm.State) {

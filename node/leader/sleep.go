@@ -22,7 +22,7 @@ func (c *calls) sleep(ctx context.Context, from task.NodeID, q *transport.SleepR
 	if _, err := c.commit(ctx, &fsm.SetOnline{Node: from, Reason: task.ReasonAsleep}); err != nil {
 		return nil, err
 	}
-	// Release the shards that never reached the node. Mark it offline first, so that it cannot get new shards in between.
+	// Release the shards that never reached the node. Do this only after it is marked offline, when it can get no new shards.
 	lost := &fsm.Report{Node: from}
 	for _, a := range c.undelivered(from, q.Holding) {
 		lost.Reports = append(lost.Reports, task.Report{Job: a.Job, Stage: a.Stage, Shard: a.Shard, Token: a.Token,

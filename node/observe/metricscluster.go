@@ -104,7 +104,7 @@ func (c *Cluster) showQueues(show show, t *term) {
 	for name, all := range sums {
 		show("lanjobs_queue_oldest_wait_seconds", "Age of the oldest job with a waiting shard; 0 if nothing waits.", all.oldest, "queue", name)
 		for i, state := range states {
-			show("lanjobs_queue_shards", "Shards of the queue by state: waiting (ready to run), backoff (waiting for a retry) or dead (failed permanently).", float64(all.shards[i]), "queue", name, "state", state)
+			show("lanjobs_queue_shards", "Shards of the queue by state: waiting (ready to run), backoff (waiting for a retry), active (assigned or running) or dead (failed permanently).", float64(all.shards[i]), "queue", name, "state", state)
 		}
 	}
 }

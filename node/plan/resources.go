@@ -48,8 +48,9 @@ func (m *member) enough(need *claim) bool {
 
 // lacking returns the resource of which a machine has too little left for one more attempt, or the zero Shortage.
 //
-// CPU and memory that other programs use count as taken. Their CPU use is ignored if the attempt needs at most one processor, because the
-// operating system shares processors fairly. This exception does not apply if the machine's owner has reserved a share.
+// Load that the last heartbeat measured beyond the reservations comes from other programs, and counts as taken. Their CPU use is
+// ignored if the attempt needs at most one processor, because the operating system shares processors fairly.
+// This exception does not apply if the machine's owner has reserved a share.
 //
 // It is not known how much running attempts have written to disk, so their whole reservation is subtracted from the free space.
 func (m *member) lacking(need *claim) Shortage {

@@ -15,8 +15,8 @@ type split struct {
 }
 
 // Split returns commands that split the number ranges of running shards, so that idle machines can take over a part. Shards with
-// the most remaining work go first. Stages that still have shards ready to run are skipped. Split reads every lease, so call it
-// rarely, and only if Place assigned nothing.
+// the most remaining work go first, as many as there is room for. Stages that still have shards ready to run are skipped.
+// Split reads every lease, so call it rarely, and only if Place assigned nothing.
 func Split(v *View) []fsm.Command {
 	stages := map[stageKey][]split{}
 	wanted := map[stageKey]int{}

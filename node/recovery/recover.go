@@ -15,7 +15,7 @@ import (
 type Decision struct {
 	By     string
 	Reason string
-	Above  []uint64 // the cluster generations of the surviving machines; the new one must be higher
+	Above  []uint64 // the generation numbers of the surviving machines; the new one must be higher
 }
 
 // Begin makes a stopped node the only voter of a new generation of its cluster. It keeps every log entry, because even those not known to
@@ -34,7 +34,7 @@ func Begin(cfg local.Config, d *Decision) error {
 	if h.Index == 0 {
 		return task.NewProblem(task.ErrConflict, "this machine keeps no copy of the cluster's state", "Recover on a machine that has a copy, or: lanjobs backup restore FILE")
 	}
-	if err := writeAudit(cfg, h.Events); err != nil { // the audit log lacks the events of uncommitted entries, which a recovery keeps
+	if err := writeAudit(cfg, h.Events); err != nil { // the audit log lacks the events of entries that were not known to be committed
 		return fmt.Errorf("recover: %w", err)
 	}
 	raft.Generation = identity.NextGeneration(append(d.Above, h.State.Cluster.Generation, identity.GenerationNumber(raft.Generation))...)

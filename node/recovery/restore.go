@@ -109,7 +109,7 @@ func occupied(old *identity.Identity) error {
 
 // survivors holds what the remaining machines know about changes made after a backup.
 type survivors struct {
-	generations []uint64 // the cluster generation that each surviving machine reports
+	generations []uint64 // the generation number that each surviving machine reports
 	removed     []task.NodeID
 }
 

@@ -17,5 +17,5 @@
 //	an input file changes while it is read     the shard is released and tried again after a minute
 //	disk full, or a forbidden file name        the shard goes to another machine
 //	no other machine takes the second copy     one copy is enough for now; the copier tries again every minute
-//	the lease is lost while results are saved  the leader refuses the results, and the files are cleaned up later
+//	the lease is lost while results are saved  the ledger refuses the results, and the files are cleaned up later
 package transfer

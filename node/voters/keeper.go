@@ -193,7 +193,7 @@ func newTerm(self task.NodeID, clock task.Clock, log *slog.Logger) *term {
 
 // turn is a queued membership change. Such changes run one at a time.
 type turn struct {
-	do   func(ctx context.Context, t *term) error // makes the change; it continues even if the caller stops waiting
+	do   func(ctx context.Context, t *term) error // gets the leadership term's context, so it continues if the caller stops waiting
 	done chan error                               // buffered, so that sending the result never blocks
 }
 
@@ -303,7 +303,7 @@ func (t *term) refusal(seats []seat, id task.NodeID, why stayReason) error {
 	for _, s := range missing {
 		silent = append(silent, t.name(s.ID))
 	}
-	return task.NewProblem(task.ErrConflict, fmt.Sprintf("without %s only %d of %d voters would answer, so the cluster would stop working (unreachable: %s)", name, len(voters)-len(silent), len(voters), strings.Join(silent, ", ")),
+	return task.NewProblem(task.ErrConflict, fmt.Sprintf("without %s only %d of %d voters would answer, so the cluster would stop working (silent: %s)", name, len(voters)-len(silent), len(voters), strings.Join(silent, ", ")),
 		"Wake "+strings.Join(silent, " or ")+", or remove the silent machines first. To continue without their votes: --force")
 }
 
@@ -318,5 +318,5 @@ func (k *Keeper) awaitMinLeadTime(ctx context.Context, id task.NodeID) {
 }
 
 func errLeadLost() error {
-	return task.NewProblem(task.ErrNoLeader, "the membership change did not finish, because the leader changed or timed out; try again (repeating is safe)", "")
+	return task.NewProblem(task.ErrNoLeader, "the membership change was not confirmed, because the leader changed or timed out; try again (repeating is safe)", "")
 }

@@ -47,7 +47,7 @@ func (s *Stage) waits(sh *fsm.Shard) bool {
 }
 
 // ordinary reports whether a shard waits for the same reason as the rest of its stage, so that one explanation serves them all.
-// That is not so if the shard has failed before or must run on a particular machine.
+// In a waiting stage all shards do. A ready shard does unless it has failed before or must run on a particular machine.
 func (s *Stage) ordinary(sh *fsm.Shard) bool {
 	if s.stage.State == task.StageWaiting {
 		return true

@@ -18,7 +18,7 @@ const (
 	// node does not renew the lease by then, the guard process stops the task and another machine gets the shard.
 	restartLease = task.Minute
 	// turnTime delays reporting a task's end in a stage that runs on all machines, a few at a time. A task that reboots its machine exits
-	// before the machine goes down, and the next machine must not start yet. It is at most a quarter of the lease.
+	// before the machine goes down, and the next machine must not start yet. The delay is at most a quarter of the lease.
 	turnTime = 5 * time.Second
 )
 
@@ -41,7 +41,7 @@ func (w *Worker) left() bool {
 	return w.leases.none(func(a *attempt) bool { return !a.left || a.fenced }) && w.reporter.outbox.empty()
 }
 
-// handOver leaves attempts running during a restart of the node, and shortens their leases. It shortens the local deadlines
+// handOver leaves attempts running during a restart of the node, and shortens their leases. It shortens the guard's deadlines
 // before it tells the leader, so that no task can outlive its lease if a message is lost.
 func (w *Worker) handOver(ctx context.Context) {
 	handlesStop := map[task.Token]bool{}

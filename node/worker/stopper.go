@@ -108,7 +108,7 @@ func (l *leases) halt(match func(*attempt) bool, reason task.StopReason, grace f
 }
 
 // endUnstarted ends an attempt that has no process yet. The attempt stays in l.attempts until its report is queued; otherwise the
-// leader would assign it to this node again. Callers hold mu.
+// leader would think that the assignment was lost, and resend it. Callers hold mu.
 func (l *leases) endUnstarted(a *attempt) {
 	l.setPhase(a, phaseEnded)
 	a.wakeStarter()
