@@ -365,7 +365,7 @@ func TestProcTasksRunAsAnotherUser(t *testing.T) {
 	}
 	id := l.must(n, "submit", l.jobFile("other", "name: other\nuser: games\nrun: id\n"))
 	l.want(n, 0, "does not meet user.games=true", "show", id, "--why")
-	l.want(n, 0, "lanjobs serve --allow-user games on", "show", id, "--why")
+	l.want(n, 0, "lanjobs restart --allow-user games on", "show", id, "--why")
 	l.must(n, "queue", "set", "heavy", "--max", "5")
 	id = l.must(n, "submit", l.jobFile("heavy", "name: heavy\nqueue: heavy\nrun: id\n"))
 	l.want(n, 0, "refuses queue heavy", "show", id, "--why")

@@ -202,6 +202,9 @@ const (
 // Balances lists all balance strategies, the default first.
 var Balances = []Balance{BalanceLeastLoaded, BalanceRoundRobin, BalanceModulo, BalanceConsistentHash}
 
+// Fixed reports whether the strategy maps each shard to one machine, whatever the load and placement.prefer say.
+func (b Balance) Fixed() bool { return b == BalanceModulo || b == BalanceConsistentHash }
+
 // Known reports whether b is one of Balances.
 func (b Balance) Known() bool { return slices.Contains(Balances, b) }
 

@@ -54,7 +54,7 @@ func (h *nodeHandlers) set(ctx context.Context, q *request, c fsm.SetNode) (any,
 			named := func(o task.KV) bool { return o.Name == kv.Name }
 			if kv.Value == "" && slices.ContainsFunc(n.Info.Labels, named) && !slices.ContainsFunc(n.Extra, named) {
 				return nil, task.NewProblem(task.ErrConflict, "label "+view.Quote(kv.Name)+" was set on "+n.Name()+" itself, so it can only be removed there.",
-					`Give it another value, or remove all labels that were set there: lanjobs restart --label ""`)
+					`Give it another value, or remove all such labels by typing on that machine: lanjobs restart --label ""`)
 			}
 		}
 		c.Node, c.By, q.ref = n.Info.ID, q.By, string(n.Info.ID)

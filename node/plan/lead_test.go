@@ -103,3 +103,14 @@ func TestPreferredLeaderGoesFirst(t *testing.T) {
 		}
 	}
 }
+
+func TestFixedBalanceIgnoresAPreferredLeader(t *testing.T) {
+	b := newBoard(t, info("a", task.KV{Name: "gpu", Value: "true"}), info("b")) // a leads
+	b.queue("default", task.BalanceModulo, 0)
+	st := simStage("s", 2, 5000)
+	st.Prefer = []task.Requirement{{Label: "gpu", Op: task.OpExists}}
+	b.submit("j", st, 50)
+	if got := b.place(4, plan.NewMemory()); len(got["b"]) != 2 {
+		t.Errorf("placed %v", got)
+	}
+}

@@ -147,6 +147,9 @@ func (v *View) fitting(queue string, spec *task.StageSpec, members []*member) *f
 	if own != nil {
 		leader := candidate{own, f.prefers(spec, own)}
 		preferred := slices.ContainsFunc(f.candidates, func(m candidate) bool { return leader.prefers > m.prefers })
+		if q := v.State.Queues.Get(queue); q != nil && q.Balance.Fixed() {
+			preferred = false
+		}
 		if n := len(f.candidates); n > 0 && !preferred {
 			f.others = &fit{need: f.need, candidates: f.candidates[:n:n]}
 		}

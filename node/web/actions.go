@@ -117,7 +117,7 @@ func actOnAll(v *visit) {
 
 // retryDead retries groups of dead shards. Each query parameter "of" names a group as JOB/STAGE/SHARDS.
 func retryDead(v *visit) {
-	retried := map[string]bool{}
+	retried, confirmation := map[string]bool{}, deadAgain
 	for _, of := range v.query["of"] {
 		parts := append(strings.SplitN(of, "/", 3), "", "")
 		shards, err := task.ParseRanges(parts[2])
@@ -126,14 +126,15 @@ func retryDead(v *visit) {
 		}
 		v.send(http.MethodPost, "/v1/jobs/"+url.PathEscape(parts[0])+"/retry", "", transport.RetryBody{Stage: parts[1], Shards: shards, Dead: true}, nil)
 		if retried[parts[0]] && errors.Is(v.err, task.ErrConflict) {
-			v.err = nil // the retry of an earlier stage has reset this stage too
+			// The retry of an earlier stage has usually reset this stage too. If not, the page lists its shards again.
+			v.err, confirmation = nil, ""
 		}
 		if v.err != nil {
 			return
 		}
 		retried[parts[0]] = true
 	}
-	v.back(deadAgain)
+	v.back(confirmation)
 }
 
 // back redirects the browser to the page that had the form, unless the request has failed.

@@ -56,7 +56,7 @@ func (s *Stage) ordinary(sh *fsm.Shard) bool {
 		return false
 	}
 	q := s.Queues.Get(s.job.Queue())
-	return q == nil || q.Balance != task.BalanceModulo && q.Balance != task.BalanceConsistentHash
+	return q == nil || !q.Balance.Fixed()
 }
 
 // ask asks the scheduler why shard k does not run. It caches the answer if it also applies to the stage's other shards.

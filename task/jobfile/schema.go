@@ -117,7 +117,7 @@ var schema = []key{
 		like: `results: ["out/*"]`, also: []string{"artifacts", "outputs", "output_files", "transfer_output_files"}},
 	{name: "workdir", kind: kindText, in: inWork, def: `""`, doc: `an absolute path that exists on the machine; ${X} is its label env.X; "" = a new private directory`,
 		like: "workdir: /mnt/nas/video", also: []string{"working_dir", "working_directory", "cwd", "chdir", "dir"}},
-	{name: "user", kind: kindText, in: inWork, def: `""`, doc: "run as this user, on machines that allow it (serve --allow-user)", like: "user: anna", also: []string{"run_as", "username"}},
+	{name: "user", kind: kindText, in: inWork, def: `""`, doc: "run as this user, on machines that allow it (lanjobs restart --allow-user)", like: "user: anna", also: []string{"run_as", "username"}},
 	{name: "shards", kind: kindShards, in: inWork, def: "1", doc: "how many pieces the work has: a number up to 1000000, or a map with one of:", like: "shards: 100",
 		also: []string{"replicas", "completions", "array", "instances", "tasks"}, sub: []key{
 			{name: "count", kind: kindInt, in: inSub, doc: "the number of shards", like: "shards: {count: 100}"},

@@ -82,7 +82,7 @@ func (pr *preparer) userFor(stage *task.StageSpec) (*users.User, error) {
 		return nil, nil
 	}
 	if name != pr.cfg.RunAs && !slices.Contains(pr.cfg.AllowUsers, name) {
-		return nil, setup.Unmet("user %s: %s does not run tasks as that user (serve --allow-user %s)", name, pr.cfg.NodeName, name)
+		return nil, setup.Unmet("user %s: %s does not run tasks as that user (lanjobs restart --allow-user %s)", name, pr.cfg.NodeName, name)
 	}
 	u, err := users.Lookup(name)
 	if err != nil {
