@@ -22,7 +22,7 @@ type Cluster struct {
 }
 
 // newToken returns a fencing token that is higher than all earlier ones. A token has a generation number in its high bits and a
-// counter in its low bits. newToken returns 0 if both have reached their maximum.
+// counter in its low bits. If the counter overflows, the generation rises. newToken returns 0 if both have reached their maximum.
 func (c *Cluster) newToken() task.Token {
 	if c.Fence >= maxToken {
 		if c.Generation >= maxGeneration {
@@ -67,7 +67,7 @@ func (c *InitCluster) apply(s *State) Result {
 }
 
 // RenewGossipKey replaces the key that encrypts gossip messages, so that removed machines cannot read them. Removed is how many
-// machines had been removed from the cluster when the new key was created.
+// machines had been fully removed when the new key was created, and so cannot know it.
 type RenewGossipKey struct {
 	Key     []byte
 	Removed int

@@ -10,7 +10,7 @@ import (
 
 // FireSchedule starts one run of a schedule. If the previous run is still active, the schedule's overlap setting decides what
 // happens. No run starts twice: a planned run must be due later than the last one, and a manual run is deduplicated by its
-// RequestID.
+// RequestID. A manual run leaves the schedule's LastDue unchanged.
 type FireSchedule struct {
 	Name    string
 	Nominal string     // unique name of this run within its schedule

@@ -99,7 +99,8 @@ func (ss *Schedules) finish(j *Job) {
 	ss.ended = append(ss.ended, j.Schedule)
 }
 
-// applySchedule creates a schedule, or updates the one with the same name. An update affects only future runs.
+// applySchedule creates a schedule, or updates the one with the same name. Past runs are not repeated. If the times change,
+// times before the change do not count as missed.
 func (c *SubmitJob) applySchedule(s *State, spec *Spec) Result {
 	if _, done := s.acts.find(c.RequestID, s.Led); done {
 		return Result{Schedule: spec.Name, Existed: true, Repeated: true}

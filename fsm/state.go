@@ -130,6 +130,7 @@ func (s *State) stillWaits(w ready.Entry) bool {
 }
 
 // full returns an error if the replicated state would exceed its memory limit after growing by the given number of bytes.
+// Shrinking is always allowed.
 func (s *State) full(more int64) *task.Problem {
 	if more <= 0 || s.weight()+more <= maxWeight {
 		return nil

@@ -82,7 +82,7 @@ func (a *TimelineAttempt) Say(machine string, at func(Instant) string) string {
 	case a.To == 0:
 		text += ". It is still running."
 	case a.Heard > 0:
-		text += ". It last renewed its lease at " + at(a.Heard) + ", and the lease ended at " + at(a.To) + "."
+		text += ". It was last heard from at " + at(a.Heard) + ", and the lease ended at " + at(a.To) + "."
 	case a.State == ShardSucceeded.String():
 		text += ". It succeeded at " + at(a.To) + "."
 	default:

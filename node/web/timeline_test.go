@@ -28,7 +28,7 @@ func TestTimelineExplainsALostMachine(t *testing.T) {
 			t.Errorf("%s is %.1f %% wide, want %.1f", class, got, want)
 		}
 	}
-	for _, want := range []string{"last renewed its lease at 30s", "lease ended at 50s", "1m30s came too late", "nas got the shard at 1m", "from checkpoint 1"} {
+	for _, want := range []string{"last heard from at 30s", "lease ended at 50s", "1m30s came too late", "nas got the shard at 1m", "from checkpoint 1"} {
 		if l := p.Shards[0]; !l.Moved || !strings.Contains(l.Story, want) {
 			t.Errorf("%+v does not say %q at once", l, want)
 		}

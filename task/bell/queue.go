@@ -6,7 +6,7 @@ import "sync"
 // added while Handle runs form the next batch. An idle Queue has no goroutine and need not be closed.
 type Queue[T any] struct {
 	Handle func(batch []T) // never called concurrently
-	Limit  int             // maximum number of waiting items; 0 means no limit
+	Limit  int             // maximum number of waiting items; with 0 the caller must bound them
 
 	mu      sync.Mutex // not held while Handle runs
 	waiting []T

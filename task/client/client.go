@@ -54,7 +54,7 @@ func (c *Client) Info(ctx context.Context) (TaskInfo, error) {
 	return doJSON[TaskInfo](ctx, c, http.MethodGet, "task", nil, nil)
 }
 
-// SaveCheckpoint saves a checkpoint, waits until a majority of the cluster has stored it, and returns its sequence number.
+// SaveCheckpoint saves a checkpoint, waits until a majority of the voters has stored it, and returns its sequence number.
 func (c *Client) SaveCheckpoint(ctx context.Context, data []byte) (uint64, error) {
 	if len(data) > task.MaxCheckpointBytes {
 		return 0, task.NewProblem(task.ErrTooLarge, fmt.Sprintf("the checkpoint has %d bytes, but at most %d are allowed", len(data), task.MaxCheckpointBytes),

@@ -96,7 +96,7 @@ var schema = []key{
 	{name: "start_within", kind: kindLength, in: inTop, def: "0", doc: "the job expires if nothing has started after this time; 0 = never", like: "start_within: 1h",
 		also: []string{"expires_after", "start_deadline", "queue_timeout"}},
 	{name: "notify", kind: kindText, in: inTop, def: `""`, doc: "channel that gets a message when the job ends: lanjobs alerts channel ls", like: "notify: phone"},
-	{name: "retain", kind: kindLength, in: inTop, def: "30d", doc: "keep a finished job at least this long; 1m-3650d", like: "retain: 30d",
+	{name: "retain", kind: kindLength, in: inTop, def: "30d", doc: "keep a finished job at least this long, unless 10000 newer ones have finished; 1m-3650d", like: "retain: 30d",
 		also: []string{"ttlSecondsAfterFinished", "retention", "keep"}},
 
 	{name: "run", kind: kindText, in: inWork, doc: "a script, which the shell runs", like: "run: echo hi",
@@ -153,7 +153,7 @@ var schema = []key{
 			{name: "programs", kind: kindTexts, in: inSub, def: "[]", doc: "programs that the machine must have: names on PATH, or absolute paths", like: "programs: [ffmpeg]",
 				also: []string{"binaries", "tools", "commands"}},
 		}},
-	{name: "resources", kind: kindMap, in: inWork, doc: "what to reserve for each attempt; a part of each machine always stays free", like: "resources: {cpu: 1, memory: 4Gi}",
+	{name: "resources", kind: kindMap, in: inWork, doc: "what to reserve for each attempt; by default a part of each machine stays free", like: "resources: {cpu: 1, memory: 4Gi}",
 		also: []string{"limits", "requests"}, sub: resourceKeys},
 	{name: "timeout", kind: kindLength, in: inWork, def: "0", doc: "time limit for one attempt; 0 = none", like: "timeout: 1h30m",
 		also: []string{"timeout-minutes", "activeDeadlineSeconds", "max_runtime", "time_limit", "walltime"}},

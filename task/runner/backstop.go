@@ -119,7 +119,8 @@ func newDeadlineNotes(dir string, log *slog.Logger) *deadlineNotes {
 	return n
 }
 
-// keep queues the deadlines of all running attempts for writing, unless the queue is full. Only one goroutine may call it.
+// keep queues the deadlines of all running attempts for writing. If the queue is full, it leaves that to a later call. Only one
+// goroutine may call it.
 func (n *deadlineNotes) keep(kills map[task.ExecutionID]task.Boot) {
 	if !maps.Equal(kills, n.last) && n.writes.Add(kills) {
 		n.last = kills

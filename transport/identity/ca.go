@@ -95,7 +95,7 @@ func (ca *CA) Admit(i *Identity, cluster ClusterInfo) error {
 }
 
 // Issue signs a certificate for the node with the given id. It takes only the public key from the certificate request. The
-// certificate stays valid after a recovery of the cluster.
+// certificate contains no generation, so it stays valid after a recovery of the cluster.
 func (ca *CA) Issue(csr string, id task.NodeID) (certificate string, err error) {
 	if _, err := uuid.Parse(string(id)); err != nil {
 		return "", task.NewProblem(task.ErrInvalid, fmt.Sprintf("invalid node id %q: %v", id, err), "")

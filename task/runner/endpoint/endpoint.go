@@ -210,7 +210,7 @@ func (e *Endpoint) leased(write func(req *http.Request, body []byte) (any, error
 type Backend interface {
 	// Lease returns the deadlines of a lease, and whether it is still valid according to this machine's clock. It does not ask the leader.
 	Lease(x task.ExecutionID) (task.Deadlines, bool)
-	// Checkpoint saves a checkpoint, waits until a majority of the cluster has stored it, and returns its sequence number.
+	// Checkpoint saves a checkpoint, waits until a majority of the voters has stored it, and returns its sequence number.
 	Checkpoint(ctx context.Context, a *task.Assignment, data []byte) (uint64, error)
 	// LastCheckpoint returns the newest accepted checkpoint, or nil.
 	LastCheckpoint(a *task.Assignment) *task.Checkpoint
@@ -223,7 +223,7 @@ type Backend interface {
 	// Range returns the range of numbers that the shard must process. If cursor is not nil, it also tells the leader the first number that
 	// the task has not started.
 	Range(ctx context.Context, a *task.Assignment, cursor *int64, request task.RequestID) (task.ShardRange, error)
-	// Confirm renews the lease now and waits until a majority of the cluster has stored the renewal.
+	// Confirm renews the lease now and waits until a majority of the voters has stored the renewal.
 	Confirm(ctx context.Context, a *task.Assignment) (task.Deadlines, error)
 	// Defer ends the attempt so that it is run again after wait, on another machine if possible.
 	Defer(ctx context.Context, a *task.Assignment, wait task.Millis) error

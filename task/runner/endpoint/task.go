@@ -54,7 +54,7 @@ func (e *Endpoint) getCheckpoint(_ *http.Request) (any, error) {
 	return versioned{cp.Seq, cp.Data}, nil
 }
 
-// putCheckpoint waits until a majority of the cluster has stored a task's checkpoint. It then updates the local checkpoint file.
+// putCheckpoint waits until a majority of the voters has stored a task's checkpoint. It then updates the local checkpoint file.
 func (e *Endpoint) putCheckpoint(req *http.Request, data []byte) (any, error) {
 	e.SignOfLife()
 	seq, err := e.Backend.Checkpoint(req.Context(), e.Assignment, data)

@@ -109,7 +109,7 @@ func (s *Request) checkedEnvironment() (*vars, error) {
 	return v, s.checkPaths(v, true)
 }
 
-// spelledItem returns the value of LANJOBS_ITEM. A file name gets the Unicode form that it has on this machine.
+// spelledItem returns the value of LANJOBS_ITEM. The name of a file on a share gets the Unicode form that it has on this machine.
 func (s *Request) spelledItem(dir string) string {
 	if !NeedsDisk(&s.Stage) || !share.HasSpellings(s.Item) {
 		return s.Item
