@@ -261,6 +261,13 @@ func TestProcWorkerCommands(t *testing.T) {
 	t.Cleanup(func() { l.cli(w, "", "stop") })
 	l.want(w, 0, "is ready", "restart")
 
+	// A wrong setting is refused before the node is stopped.
+	l.want(w, 2, "no-such-user", "restart", "--run-as", "no-such-user")
+	l.want(w, 2, "set by lanjobs", "restart", "--label", "os=plan9")
+	l.want(w, 2, "a b=c", "restart", "--label", "a b=c")
+	l.want(w, 2, "KEY=VALUE", "service", "install", "--user", "--dry-run", "--label", "gpu")
+	l.want(w, 0, "disk=big", "node", "show", "w")
+
 	// A removed machine must not wait for the leader to acknowledge the end of its tasks.
 	l.submit(a, l.file("work", lease(longLease)+"\nplacement: {require: [node=w]}", steps))
 	l.saved("work", 1)

@@ -9,7 +9,6 @@ import (
 	"lanjobs/cli/host"
 	"lanjobs/node/local"
 	"lanjobs/task"
-	"lanjobs/task/names"
 	"lanjobs/task/power"
 	"lanjobs/task/validate"
 )
@@ -65,14 +64,11 @@ func nodeConfig(c *command.Call) (local.Config, error) {
 		if !ok || name == "" {
 			return cfg, c.Usage("--label %q: write KEY=VALUE.", word)
 		}
-		if variable, ok := strings.CutPrefix(name, task.VarLabel); ok {
-			if bad := validate.BadMachineVariable(variable, value); bad != "" {
-				return cfg, c.Usage("--label: machine variable %s.", bad)
-			}
-		} else if hidden := names.Hidden(word); hidden != "" {
-			return cfg, c.Usage("--label %q has %s.", word, hidden)
+		label := task.KV{Name: name, Value: value}
+		if err := validate.MachineLabel(label); err != nil {
+			return cfg, err
 		}
-		cfg.Labels = append(cfg.Labels, task.KV{Name: name, Value: value})
+		cfg.Labels = append(cfg.Labels, label)
 	}
 	if err := cfg.Validate(); err != nil {
 		return cfg, c.Usage("%v", err)

@@ -28,6 +28,9 @@ import (
 )
 
 func runServiceInstall(ctx context.Context, c *command.Call) error {
+	if _, err := nodeConfig(c); err != nil { // a service with a wrong flag would never start
+		return err
+	}
 	user := c.Flags.Bool("user")
 	m, err := c.Host.Services.Manager(user)
 	if err != nil {

@@ -123,8 +123,11 @@ func changedSettings(ctx context.Context, c *command.Call) ([]string, error) {
 		return nil, task.NewProblem(task.ErrConflict, "lanjobs is installed as a service here, and restart cannot change the settings of a service.",
 			"For labels, use lanjobs service install --label. For the rest, stop the service, run lanjobs serve once with these flags, and start the service again.")
 	}
-	_, err := nodeConfig(c)
-	return flags, err
+	cfg, err := nodeConfig(c)
+	if err != nil {
+		return nil, err
+	}
+	return flags, cfg.CheckUsers(cfg.Rules)
 }
 
 // ownProcess returns information about the process of the local node. It fails if the node runs as a service, because the service manager

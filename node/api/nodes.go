@@ -4,13 +4,11 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
-	"lanjobs/task/names"
 	"lanjobs/task/validate"
 	"lanjobs/transport"
 )
@@ -94,22 +92,8 @@ func (h *nodeHandlers) label(ctx context.Context, q *request, b transport.LabelB
 		if slices.ContainsFunc(b.Set[:i], func(o task.KV) bool { return o.Name == kv.Name }) {
 			return nil, view.Invalid("label "+view.Quote(kv.Name)+" is given twice", "")
 		}
-		if task.AutomaticLabel(kv.Name) {
-			return nil, view.Invalid("label "+view.Quote(kv.Name)+" is set by lanjobs itself", "")
-		}
-		if name, ok := strings.CutPrefix(kv.Name, task.VarLabel); ok {
-			if bad := validate.BadMachineVariable(name, kv.Value); bad != "" {
-				return nil, view.Invalid("machine variable "+bad, "for example env.MEDIA=/mnt/media")
-			}
-			continue
-		}
-		text := kv.Name
-		if kv.Value != "" {
-			text += "=" + kv.Value
-		}
-		r, ok := validate.ParseRequirement(text)
-		if !ok || r.Label != kv.Name || kv.Value != "" && (r.Op != task.OpEqual || r.Values[0] != kv.Value) {
-			return nil, view.Invalid("label "+view.Quote(text)+" "+names.Fault(text), "a label's name may contain letters, digits and - _ . /; its value must not start or end with a space, or contain = ! < > ( ) ,")
+		if err := validate.MachineLabel(kv); err != nil {
+			return nil, err
 		}
 	}
 	return h.set(ctx, q, fsm.SetNode{Action: fsm.NodeLabel, Labels: b.Set})

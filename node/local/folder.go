@@ -34,7 +34,7 @@ func CheckStart(c Config) error {
 	if err := MakeFolder(c.DataDir); err != nil {
 		return err
 	}
-	if err := c.checkUsers(c.Rules); err != nil {
+	if err := c.CheckUsers(c.Rules); err != nil {
 		return err
 	}
 	f, err := os.CreateTemp(c.DataDir, "try-")

@@ -65,7 +65,7 @@ func (s *Store) Start(c Config) (Settings, error) {
 		c.Rules.Labels = c.Labels
 	}
 	now.Rules, now.Flags = c.Rules.Over(before.Rules), c.Flags()
-	if err := c.checkUsers(now.Rules); err != nil {
+	if err := c.CheckUsers(now.Rules); err != nil {
 		return now, err
 	}
 	if len(now.Rules.users()) > 0 && os.Getuid() == 0 {
@@ -79,8 +79,8 @@ func (s *Store) Start(c Config) (Settings, error) {
 	return now, s.SetSettings(now)
 }
 
-// checkUsers returns an error if a user that tasks may run as does not exist, or if this node cannot switch to that user.
-func (c Config) checkUsers(r Rules) error {
+// CheckUsers returns an error if a user that tasks may run as does not exist, or if this node cannot switch to that user.
+func (c Config) CheckUsers(r Rules) error {
 	dir, err := c.RunnerDir()
 	if err != nil {
 		return err

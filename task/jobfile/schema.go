@@ -93,7 +93,7 @@ var schema = []key{
 	{name: "schedule", kind: kindMap, in: inTop, doc: "when to run: give one of cron, every and at; without it the job runs once, now", like: `schedule: {cron: "0 3 * * *"}`,
 		also: []string{"cron", "periodic", "triggers", "on"}, sub: scheduleKeys},
 	{name: "deadline", kind: kindLength, in: inTop, def: "0", doc: "time limit for the whole job, from its first start; 0 = none", like: "deadline: 8h"},
-	{name: "start_within", kind: kindLength, in: inTop, def: "0", doc: "the job expires if nothing has started after this time; 0 = never", like: "start_within: 1h",
+	{name: "start_within", kind: kindLength, in: inTop, def: "0", doc: "the job expires if nothing has started after this time (not after a retry); 0 = never", like: "start_within: 1h",
 		also: []string{"expires_after", "start_deadline", "queue_timeout"}},
 	{name: "notify", kind: kindText, in: inTop, def: `""`, doc: "channel that gets a message when the job ends: lanjobs alerts channel ls", like: "notify: phone"},
 	{name: "retain", kind: kindLength, in: inTop, def: "30d", doc: "keep a finished job at least this long, unless 10000 newer ones have finished; 1m-3650d", like: "retain: 30d",

@@ -132,6 +132,29 @@ func BadVariable(name, value string) string {
 	return ""
 }
 
+// MachineLabel returns a *task.Problem if a user may not set a label on a machine, or if no job file could require it.
+func MachineLabel(kv task.KV) error {
+	if task.AutomaticLabel(kv.Name) {
+		return task.NewProblem(task.ErrInvalid, "label "+names.Quote(kv.Name)+" is set by lanjobs itself", "")
+	}
+	if name, ok := strings.CutPrefix(kv.Name, task.VarLabel); ok {
+		if bad := BadMachineVariable(name, kv.Value); bad != "" {
+			return task.NewProblem(task.ErrInvalid, "machine variable "+bad, "for example env.MEDIA=/mnt/media")
+		}
+		return nil
+	}
+	text := kv.Name
+	if kv.Value != "" {
+		text += "=" + kv.Value
+	}
+	r, ok := ParseRequirement(text)
+	if !ok || r.Label != kv.Name || kv.Value != "" && (r.Op != task.OpEqual || r.Values[0] != kv.Value) {
+		return task.NewProblem(task.ErrInvalid, "label "+names.Quote(text)+" "+names.Fault(text),
+			"a label's name may contain letters, digits and - _ . /; its value must not start or end with a space, or contain = ! < > ( ) ,")
+	}
+	return nil
+}
+
 // BadMachineVariable returns why a label env.NAME cannot be set, or "". Its value may be any text.
 func BadMachineVariable(name, value string) string {
 	if !names.ValidVariable(name) || !names.ValidLabel(task.VarLabel+name) {
