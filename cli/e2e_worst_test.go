@@ -48,6 +48,7 @@ func TestProcLostQuorum(t *testing.T) {
 		n.poweroff()
 	}
 	l.waitFor(30*time.Second, "no leader", func() bool { return l.status(stay).Health == "no_leader" })
+	l.want(stay, 0, "no leader", "alerts") // an empty list alone would say that all is well
 	if _, diag, code := l.cli(stay, "", "recover", "--yes"); code != 2 || !strings.Contains(diag, "--cluster home") {
 		t.Errorf("--yes without the name: exit %d %s", code, diag)
 	}

@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	urfave "github.com/urfave/cli/v2"
 
@@ -92,6 +93,9 @@ func (c *Call) Read(u *urfave.Context) error {
 		c.Reach.Slow = func(text string) { c.Screen.Say("%s", text) }
 	}
 	c.API = c.Reach.Client()
+	c.API.Stale = sync.OnceFunc(func() {
+		c.Screen.Say("lanjobs: no leader answers, so this information may be out of date. More: lanjobs status")
+	})
 	return c.countOperands()
 }
 

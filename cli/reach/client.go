@@ -35,6 +35,7 @@ type Client struct {
 	Clock   task.Clock
 	Target  func() string     // names the destination in messages; nil means the local node
 	Slow    func(string)      // if not nil, prints a notice the first time that a response is slow
+	Stale   func()            // if not nil, is called when a member answers from its own copy of the ledger because no leader answers
 	explain func(error) error // if not nil, adds advice for the user to connection errors
 	Known   atomic.Bool       // the node has responded before, so connection errors are retried
 	told    atomic.Bool       // the notice about a slow response was already printed
@@ -138,6 +139,9 @@ func (c *Client) once(ctx context.Context, r Request, reply any) error {
 	if err == nil {
 		defer resp.Body.Close()
 		err = decodeReply(resp.Body, reply)
+		if c.Stale != nil && resp.Header.Get(transport.HeaderStale) != "" && r.Path != "/v1/status" { // the status itself says that it is old
+			c.Stale()
+		}
 	}
 	if err != nil && ctx.Err() == nil && tryCtx.Err() != nil {
 		return task.NewProblem(task.ErrNoLeader, "no answer from "+c.name()+" within "+duration.Long(limit.Seconds()), "")
