@@ -103,10 +103,7 @@ func recoverAnswer(v *transport.RecoverView) screen.Answer {
 		}
 		t.Add(s.Name, s.Role, screen.YesNo(s.Answers), log, behind, screen.InParens(note))
 	}
-	foot := fmt.Sprintf("%d of %d voters answer, %d are needed.", v.Answering, v.Voters, v.Needed)
-	if v.Answering == 1 {
-		foot = fmt.Sprintf("1 of %d voters answers, %d are needed.", v.Voters, v.Needed)
-	}
+	foot := fmt.Sprintf("Voters that answer: %d of %d. The cluster needs %d.", v.Answering, v.Voters, v.Needed)
 	return screen.Answer{Value: v, Names: []string{v.Best}, Table: t, Foot: []string{foot}}
 }
 
