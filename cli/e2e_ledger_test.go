@@ -100,8 +100,8 @@ func (l *ledger) of(job string, events ...string) []entry {
 
 func (l *ledger) count(job, event string) int { return len(l.of(job, event)) }
 
-// mark writes a marker line to the tasks' FIFO and waits until it is read. It returns a position that separates earlier lines
-// from later ones.
+// mark returns the current position in the log that all tasks of a test share. It sends a line of its own through that log's pipe and
+// waits for it, so that no earlier line is still on its way.
 func (l *ledger) mark(t *testing.T) (place int) {
 	t.Helper()
 	l.mu.Lock()

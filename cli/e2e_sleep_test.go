@@ -20,8 +20,8 @@ import (
 	"lanjobs/transport/discovery"
 )
 
-// beds gives each node its own D-Bus with a fake logind, through which the test announces that the machine goes to sleep.
-func (l *lab) beds(names ...string) map[string]*logindtest.Bus {
+// fakeLoginds gives each node its own D-Bus with a fake logind, through which the test announces that the machine goes to sleep.
+func (l *lab) fakeLoginds(names ...string) map[string]*logindtest.Bus {
 	l.t.Helper()
 	buses := map[string]*logindtest.Bus{}
 	for _, name := range names {
@@ -57,7 +57,7 @@ func (l *lab) locks(name string, b *logindtest.Bus, want ...string) {
 func bedded(t *testing.T) (*lab, map[string]*logindtest.Bus) {
 	l := newLab(t)
 	names := []string{"a", "b", "c"}
-	buses := l.beds(names...)
+	buses := l.fakeLoginds(names...)
 	for i, name := range names {
 		n := l.add(name, "127.0.0."+string(rune('1'+i))+":"+strconv.Itoa(l.port))
 		n.wrap = []string{"env", "DBUS_SYSTEM_BUS_ADDRESS=" + buses[name].Address()}

@@ -52,7 +52,7 @@ func TestDrainExplainsWhatHappensToTasks(t *testing.T) {
 // TestLogoutSurvivesALostResponse: members close the connections of a removed client, sometimes before the answer has arrived. That is no error.
 func TestLogoutSurvivesALostResponse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		home := newAfar(t, "home")
+		home := newRemoteCluster(t, "home")
 		b := away(t, home)
 		b.expect(exit.Done, "login", "mini-1", "--token", loginToken)
 		door, cut := b.w.Machine.Access, false

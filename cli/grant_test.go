@@ -28,7 +28,7 @@ func TestGrantedLoginBelongsToItsUser(t *testing.T) {
 		t.Skip(err)
 	}
 	uid, _ := strconv.Atoi(nobody.Uid)
-	a := newAfar(t, "home").admit(t, "ben@pc")
+	a := newRemoteCluster(t, "home").admit(t, "ben@pc")
 	keep := func(home string) (string, error) {
 		b, err := reach.LoginsOf(&user.User{Username: "ben", Uid: nobody.Uid, Gid: nobody.Gid, HomeDir: home}, "linux")
 		if err != nil {

@@ -27,21 +27,21 @@ import (
 	"lanjobs/transport/join"
 )
 
-// afar is a fake remote cluster that tests can log in to.
-type afar struct {
+// remoteCluster is a fake remote cluster that tests can log in to.
+type remoteCluster struct {
 	api  *fakeAPI
 	info identity.ClusterInfo
 	ca   *identity.CA
 	cut  bool // the cluster cannot be reached
 }
 
-func newAfar(t *testing.T, name string) *afar {
+func newRemoteCluster(t *testing.T, name string) *remoteCluster {
 	t.Helper()
 	info, ca, err := identity.NewCluster(name)
 	if err != nil {
 		t.Fatal(err)
 	}
-	a := &afar{api: newFakeAPI(t), info: info, ca: ca}
+	a := &remoteCluster{api: newFakeAPI(t), info: info, ca: ca}
 	a.api.view.Name = name
 	a.api.view.Nodes[0].Addresses = []string{"10.0.0.9:7420"}
 	a.api.mux.HandleFunc("DELETE /v1/clients/self", a.api.locked(func(*http.Request) any { return transport.ClientView{} }))
@@ -53,7 +53,7 @@ func newAfar(t *testing.T, name string) *afar {
 }
 
 // admit returns a login to the cluster.
-func (a *afar) admit(t *testing.T, name string) *identity.Access {
+func (a *remoteCluster) admit(t *testing.T, name string) *identity.Access {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -83,7 +83,7 @@ func (a *afar) admit(t *testing.T, name string) *identity.Access {
 }
 
 // away returns a simulated machine that has no node and can log in to clusters.
-func away(t *testing.T, clusters ...*afar) *bench {
+func away(t *testing.T, clusters ...*remoteCluster) *bench {
 	b := newBench(t)
 	b.up = false
 	config := t.TempDir()
@@ -122,7 +122,7 @@ func (b *bench) logins() string {
 const loginToken = "LJ1-AAAA"
 
 func TestLoginIsUsedWhereNoNodeRuns(t *testing.T) {
-	home := newAfar(t, "home")
+	home := newRemoteCluster(t, "home")
 	b := away(t, home)
 	b.write("job.yaml", helloFile)
 	b.expect(exit.NoNode, "status")
@@ -176,7 +176,7 @@ func TestLoginIsUsedWhereNoNodeRuns(t *testing.T) {
 }
 
 func TestLocalNodeIsPreferredToALogin(t *testing.T) {
-	home := newAfar(t, "home")
+	home := newRemoteCluster(t, "home")
 	b := away(t, home)
 	b.expect(exit.Done, "login", "mini-1", "--token", loginToken)
 	b.up = true
@@ -199,14 +199,14 @@ func TestLocalNodeIsPreferredToALogin(t *testing.T) {
 }
 
 func TestSocketOfAnotherUser(t *testing.T) {
-	b := away(t, newAfar(t, "home"))
+	b := away(t, newRemoteCluster(t, "home"))
 	b.denied = true
 	b.expect(exit.NotAllowed, "status")
 	b.says()
 }
 
 func TestSeveralLogins(t *testing.T) {
-	home, other, same := newAfar(t, "home"), newAfar(t, "garage"), newAfar(t, "home")
+	home, other, same := newRemoteCluster(t, "home"), newRemoteCluster(t, "garage"), newRemoteCluster(t, "home")
 	b := away(t, home, other, same, home)
 	b.expect(exit.Done, "login", "mini-1", "--token", loginToken)
 	b.expect(exit.Done, "login", "garage-1", "--token", loginToken)
@@ -236,7 +236,7 @@ func TestSeveralLogins(t *testing.T) {
 }
 
 func TestLogout(t *testing.T) {
-	home := newAfar(t, "home")
+	home := newRemoteCluster(t, "home")
 	b := away(t, home, home)
 	b.expect(exit.NotFound, "logout")
 	b.expect(exit.Done, "login", "mini-1", "--token", loginToken)
@@ -258,7 +258,7 @@ func TestLogout(t *testing.T) {
 // TestLogoutWithoutTheCluster: the key is deleted even if the cluster does not answer, and a hint says how to remove the login there.
 func TestLogoutWithoutTheCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		home := newAfar(t, "home")
+		home := newRemoteCluster(t, "home")
 		b := away(t, home)
 		b.expect(exit.Done, "login", "mini-1", "--token", loginToken)
 		home.cut = true
@@ -272,7 +272,7 @@ func TestLogoutWithoutTheCluster(t *testing.T) {
 
 // A program has a login of its own, which the next login of the same person does not end.
 func TestLoginForPrometheus(t *testing.T) {
-	b := away(t, newAfar(t, "home"))
+	b := away(t, newRemoteCluster(t, "home"))
 	dir := filepath.Join(t.TempDir(), "prom")
 	b.expect(exit.Done, "login", "mini-1", "--token", loginToken, "--pem", dir)
 	b.wants("stdout", b.out.String(), "metrics_path: /v1/metrics")
@@ -291,7 +291,7 @@ func TestLoginForPrometheus(t *testing.T) {
 }
 
 func TestLoginFlagsAreChecked(t *testing.T) {
-	b := away(t, newAfar(t, "home"))
+	b := away(t, newRemoteCluster(t, "home"))
 	for _, line := range []string{
 		"login mini-1 --role boss",
 		"login http://mini-1 --token x",
@@ -312,7 +312,7 @@ func TestLoginFlagsAreChecked(t *testing.T) {
 }
 
 func TestDamagedLoginSaysSo(t *testing.T) {
-	b := away(t, newAfar(t, "home"))
+	b := away(t, newRemoteCluster(t, "home"))
 	b.expect(exit.Done, "login", "mini-1", "--token", loginToken)
 	if err := os.WriteFile(filepath.Join(b.logins(), "home", identity.AccessFile), []byte("{"), 0o600); err != nil {
 		t.Fatal(err)
@@ -323,7 +323,7 @@ func TestDamagedLoginSaysSo(t *testing.T) {
 }
 
 func TestClientCommands(t *testing.T) {
-	home := newAfar(t, "home")
+	home := newRemoteCluster(t, "home")
 	b := away(t, home)
 	b.expect(exit.Done, "login", "mini-1", "--token", loginToken)
 	b.expect(exit.Done, "client", "ls")
@@ -347,7 +347,7 @@ func TestRulesReachTheBackgroundNode(t *testing.T) {
 // TestLoginRejectsPathsAsClusterNames: the name of a cluster becomes the name of a folder, so it must not lead elsewhere.
 func TestLoginRejectsPathsAsClusterNames(t *testing.T) {
 	for _, name := range []string{"../../autostart", "..", "", "a/b", "Home"} {
-		b := away(t, newAfar(t, name))
+		b := away(t, newRemoteCluster(t, name))
 		b.expect(exit.Bad, "login", "mini-1", "--token", loginToken)
 		b.says(strconv.Quote(name))
 		if _, err := os.Lstat(b.logins()); err == nil {

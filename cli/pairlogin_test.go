@@ -18,7 +18,7 @@ import (
 )
 
 // byCode lets a bench log in with a code. answer is the reply of the cluster.
-func (b *bench) byCode(home *afar, answer func(join.CodeLogin) (*join.PairGrant, error)) {
+func (b *bench) byCode(home *remoteCluster, answer func(join.CodeLogin) (*join.PairGrant, error)) {
 	b.w.Machine.LogInByCode = func(_ context.Context, cfg join.CodeLogin) (*identity.Access, error) {
 		cfg.Show("K7QF2M9X", 10*time.Minute)
 		g, err := answer(cfg)
@@ -33,7 +33,7 @@ func (b *bench) byCode(home *afar, answer func(join.CodeLogin) (*join.PairGrant,
 }
 
 func TestLoginByCode(t *testing.T) {
-	home := newAfar(t, "home")
+	home := newRemoteCluster(t, "home")
 	b := away(t, home)
 	var asked join.CodeLogin
 	b.byCode(home, func(cfg join.CodeLogin) (*join.PairGrant, error) {
@@ -60,7 +60,7 @@ func TestLoginByCode(t *testing.T) {
 
 // TestLoginByCodeReportsAChangedRole: an admin may grant another role than the one that was asked for.
 func TestLoginByCodeReportsAChangedRole(t *testing.T) {
-	home := newAfar(t, "home")
+	home := newRemoteCluster(t, "home")
 	b := away(t, home)
 	b.byCode(home, func(join.CodeLogin) (*join.PairGrant, error) {
 		return &join.PairGrant{By: "root@mini-1", Role: "viewer"}, nil
@@ -70,7 +70,7 @@ func TestLoginByCodeReportsAChangedRole(t *testing.T) {
 }
 
 func TestLoginByCodeRefused(t *testing.T) {
-	home := newAfar(t, "home")
+	home := newRemoteCluster(t, "home")
 	b := away(t, home)
 	b.byCode(home, func(join.CodeLogin) (*join.PairGrant, error) {
 		return nil, task.NewProblem(task.ErrNotAllowed, "root@mini-1 did not let you in.", "Nothing has been changed here")

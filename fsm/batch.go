@@ -11,7 +11,7 @@ import (
 )
 
 // Batch is one Raft log entry. It holds the time since the leader's previous entry, and a list of commands. Applying it first
-// advances the cluster's logical clock, and then runs the commands in order.
+// advances the cluster clock, and then runs the commands in order.
 type Batch struct {
 	Elapsed  task.Millis // time since the leader's previous entry, capped at MaxElapsed
 	Idle     task.Millis // elapsed time beyond MaxElapsed; counts for job retention and token expiry, but not for leases

@@ -42,7 +42,8 @@ func (m *machine) mayLeaveFiles(ctx context.Context) error {
 	if m.status.excluded() {
 		return nil
 	}
-	// Ask before the tasks are stopped. Other errors do not matter here: the leader checks again when this machine leaves.
+	// Ask the leader now, so that no task is stopped for a leave that it would refuse.
+	// Other errors do not matter here: the leader checks again when this machine leaves.
 	if _, err := control.Ask[transport.Ack](ctx, m.core.control, transport.MethodMayLeave, &transport.LeaveRequest{}); errors.Is(err, task.ErrConflict) {
 		return err
 	}

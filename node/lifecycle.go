@@ -145,7 +145,7 @@ const (
 // All tasks are stopped if they cannot outlive this process: in `lanjobs run`, as PID 1 of a container, or at system shutdown.
 func (m *machine) giveBack(ctx context.Context) {
 	if m.status.excluded() {
-		return // leaveCluster stops the tasks, and no leader would acknowledge their reports
+		return // a removed node is already stopping its tasks, and no leader would acknowledge their reports
 	}
 	hand, cancel := transport.WithTimeout(ctx, m.cfg.Clock, orderlyTimeout)
 	if err := m.core.HandOver(hand); err != nil {

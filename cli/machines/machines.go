@@ -49,7 +49,7 @@ func statusAnswer(c *command.Call, v *task.ClusterView) screen.Answer {
 	v.Nodes = slices.DeleteFunc(v.Nodes, func(n task.NodeView) bool { return !matches(c, &n) })
 	a := screen.Answer{Value: v, Names: []string{cmp.Or(v.Name, v.SelfName)}, Head: []string{statusLine(v)}}
 	if v.StaleSeconds > 0 {
-		a.Head = append(a.Head, fmt.Sprintf("no leader: this is the cluster's state of %s ago", duration.Short(v.StaleSeconds)))
+		a.Head = append(a.Head, fmt.Sprintf("no leader: this is the cluster's state from %s ago", duration.Short(v.StaleSeconds)))
 	}
 	if v.LevelSentence != "" {
 		a.Head = append(a.Head, v.LevelSentence)

@@ -63,7 +63,7 @@ func TestPairingAltered(t *testing.T) {
 	} {
 		t.Run(what, func(t *testing.T) {
 			pairing(t, func(t *testing.T, l *pairLab) {
-				l.serve("relay", l.info, l.ca, l.bent(bend.request, bend.reply))
+				l.serve("relay", l.info, l.ca, l.tamperingRelay(bend.request, bend.reply))
 				s := l.join("pc-win", "relay")
 				_, err := l.check(s.code(t))
 				refused(t, err, task.ErrNotAllowed, "no waiting machine has the code")
@@ -75,7 +75,7 @@ func TestPairingAltered(t *testing.T) {
 // The machine accepts the leader's proof, but its own proof is altered on the way, and the leader refuses it.
 func TestPairingAlteredProof(t *testing.T) {
 	pairing(t, func(t *testing.T, l *pairLab) {
-		l.serve("relay", l.info, l.ca, l.bent(func(q *join.PairRequest) { swap(q.Proof) }, nil))
+		l.serve("relay", l.info, l.ca, l.tamperingRelay(func(q *join.PairRequest) { swap(q.Proof) }, nil))
 		s := l.join("pc-win", "relay")
 		_, err := l.check(s.code(t))
 		refused(t, err, task.ErrNotAllowed, "no waiting machine has the code")
@@ -85,7 +85,7 @@ func TestPairingAlteredProof(t *testing.T) {
 // The new machine rejects a token that the leader did not encrypt, and reports why.
 func TestPairingAlteredGrant(t *testing.T) {
 	pairing(t, func(t *testing.T, l *pairLab) {
-		l.serve("relay", l.info, l.ca, l.bent(nil, func(r *join.PairReply) { swap(r.Sealed) }))
+		l.serve("relay", l.info, l.ca, l.tamperingRelay(nil, func(r *join.PairReply) { swap(r.Sealed) }))
 		s := l.join("pc-win", "relay")
 		v, err := l.check(s.code(t))
 		if err != nil {

@@ -266,11 +266,11 @@ func wrongCode(code identity.PairCode) identity.PairCode {
 // interceptor is a man in the middle between a new machine and the cluster, with its own certificate authority.
 func (l *pairLab) interceptor(name string, reply func(*join.PairReply)) {
 	info, ca := l.cluster("home")
-	l.serve(name, info, ca, l.bent(nil, reply))
+	l.serve(name, info, ca, l.tamperingRelay(nil, reply))
 }
 
-// bent returns a relay that alters pairing messages on their way to and from the leader.
-func (l *pairLab) bent(request func(*join.PairRequest), reply func(*join.PairReply)) func(context.Context, join.PairRequest, string) (join.PairReply, error) {
+// tamperingRelay returns a relay that alters pairing messages on their way to and from the leader.
+func (l *pairLab) tamperingRelay(request func(*join.PairRequest), reply func(*join.PairReply)) func(context.Context, join.PairRequest, string) (join.PairReply, error) {
 	return func(ctx context.Context, q join.PairRequest, remote string) (join.PairReply, error) {
 		if request != nil {
 			request(&q)

@@ -62,7 +62,7 @@ func (l *pairLab) admit(_ context.Context, q join.LoginRequest) (r join.LoginRep
 func TestPairingLogin(t *testing.T) {
 	pairing(t, func(t *testing.T, l *pairLab) {
 		var key []byte
-		l.serve("relay", l.info, l.ca, l.bent(func(q *join.PairRequest) { key, _ = identity.CSRKeyHash(q.CSR) }, nil))
+		l.serve("relay", l.info, l.ca, l.tamperingRelay(func(q *join.PairRequest) { key, _ = identity.CSRKeyHash(q.CSR) }, nil))
 		s := l.login("anna@laptop", "viewer", "relay")
 		if w := l.desk.Waiting(); len(w) != 1 || w[0].Name != "anna@laptop" || w[0].Role != "viewer" || w[0].Node != "" || w[0].Address != "laptop" {
 			t.Fatalf("waiting: %+v", w)
@@ -148,7 +148,7 @@ func TestPairingAlteredKind(t *testing.T) {
 	} {
 		t.Run(what, func(t *testing.T) {
 			pairing(t, func(t *testing.T, l *pairLab) {
-				l.serve("relay", l.info, l.ca, l.bent(func(q *join.PairRequest) { q.Claim = c.alter(q.Claim) }, nil))
+				l.serve("relay", l.info, l.ca, l.tamperingRelay(func(q *join.PairRequest) { q.Claim = c.alter(q.Claim) }, nil))
 				var s *stranger
 				if c.person {
 					s = l.login("anna@laptop", "viewer", "relay")

@@ -37,7 +37,7 @@ type term struct {
 	lacks  plan.Lacks // changed only by the writer goroutine, which may therefore read it without the mutex
 
 	// Only the writer goroutine uses the following fields.
-	measured    time.Duration // monotonic time at which the cluster's logical clock was last advanced
+	measured    time.Duration // monotonic time at which the cluster clock was last advanced
 	lastCollect time.Duration
 	lastSplit   time.Duration
 	memory      *plan.Memory
@@ -144,7 +144,7 @@ func (t *term) view(s *fsm.State) *plan.View {
 	return &plan.View{State: s, Now: s.Clock, Self: t.cfg.Self, Nodes: presence, Lacks: maps.Clone(t.lacks)}
 }
 
-// now returns the time that the cluster's logical clock would show if a Raft entry were committed now.
+// now returns the time that the cluster clock would show if a Raft entry were committed now.
 func (t *term) now(s *fsm.State) task.Instant {
 	return s.Clock.Add(min(task.MillisOf(t.cfg.Clock.Awake()-t.measured), fsm.MaxElapsed))
 }

@@ -23,7 +23,7 @@ func (s *Sender) submit(ctx context.Context, file string, n *task.Notification, 
 	if m.urgent {
 		severity = task.SeverityHigh
 	}
-	literal := strings.NewReplacer("${", "$${").Replace // a message quotes task output, which must not read the script's variables
+	literal := strings.NewReplacer("${", "$${").Replace // otherwise ${NAME} in a failed job's output would be expanded
 	vars := []task.KV{
 		{Name: task.AlertVar + "KIND", Value: string(n.Kind)},
 		{Name: task.AlertVar + "SEVERITY", Value: string(severity)},

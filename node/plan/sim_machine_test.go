@@ -28,8 +28,8 @@ type attempt struct {
 
 func (m *machine) boot() task.Boot { return task.Boot(float64(m.s.now)*m.rate*1e6) + 1e12 }
 
-// truly returns the simulated milliseconds until the machine's drifting boot clock shows b.
-func (m *machine) truly(b task.Boot) int64 { return int64(float64(b-m.boot())/m.rate/1e6) + 1 }
+// untilBoot returns the simulated milliseconds until the machine's drifting boot clock shows b.
+func (m *machine) untilBoot(b task.Boot) int64 { return int64(float64(b-m.boot())/m.rate/1e6) + 1 }
 
 // awake runs f now, or first thing after waking.
 func (m *machine) awake(f func()) {
@@ -162,7 +162,7 @@ func (m *machine) act(x *attempt) {
 // lease.
 func (m *machine) watch(x *attempt) {
 	at := x.d.Kill
-	m.in(m.truly(at)+int64(m.s.r.Intn(int(min(100, task.Slack(m.terms(&x.a).TTL))))), func() {
+	m.in(m.untilBoot(at)+int64(m.s.r.Intn(int(min(100, task.Slack(m.terms(&x.a).TTL))))), func() {
 		if !x.acting {
 			return
 		}

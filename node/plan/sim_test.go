@@ -56,7 +56,7 @@ type sim struct {
 
 	term     int
 	leads    bool
-	measured int64 // simulated time at which the leader last advanced the cluster's logical clock
+	measured int64 // simulated time at which the leader last advanced the cluster clock
 	queue    []pending
 	busy     bool
 	parked   map[task.NodeID]*simPoll

@@ -10,7 +10,7 @@ import (
 // View is the input for the leader's scheduling decisions.
 type View struct {
 	State  *fsm.State
-	Now    task.Instant // the cluster's logical clock after the next Raft entry
+	Now    task.Instant // the cluster clock after the next Raft entry
 	Led    task.Millis  // the cluster's uptime after the next Raft entry; decides which jobs have timed out
 	Self   task.NodeID  // the leader's own node
 	Nodes  map[task.NodeID]Presence

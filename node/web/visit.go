@@ -126,7 +126,7 @@ func (v *visit) showError() {
 	if status >= http.StatusInternalServerError && v.r.Method == http.MethodGet {
 		v.w.Header().Set("Refresh", "3") // the browser retries until a node answers
 	}
-	if v.r.PostForm.Has("back") { // the address of an action is not a page
+	if v.r.PostForm.Has("back") { // "Try again" must lead to the form, not to the URL that it posts to
 		v.Here = v.formPage()
 	}
 	v.frame = frame{Title: "Problem", Here: v.Here, Now: v.Now, Theme: v.Theme, Data: p}

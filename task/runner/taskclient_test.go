@@ -138,7 +138,7 @@ func TestTaskClientRetries(t *testing.T) {
 	}
 }
 
-// A task can save checkpoints with `lanjobs task save`.
+// A program inside a task can save checkpoints with package client.
 func TestHelperCommandInsideATask(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)

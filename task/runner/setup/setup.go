@@ -152,7 +152,7 @@ func (s *Request) workdir(v *vars) (string, error) {
 	case errors.Is(err, errNoAnswer):
 		return "", s.noAnswer("workdir " + dir)
 	case errors.Is(err, fs.ErrNotExist):
-		return "", &StartError{Code: 126, Text: fmt.Sprintf(`no such directory %s on %s (workdir; "" means a private directory)`, dir, s.Node), missing: true}
+		return "", &StartError{Code: 126, Text: fmt.Sprintf(`no such directory %s on %s (to run in an empty directory, set workdir to "")`, dir, s.Node), missing: true}
 	case err != nil:
 		return "", cannotStart(126, "workdir %s on %s: %v", dir, s.Node, files.Reason(err))
 	}
