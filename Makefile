@@ -1,7 +1,9 @@
 # lanjobs: build, test, measure. `make help` lists the targets.
-VERSION ?= 0.1.0-dev
+SOURCE  := $(shell sh packaging/version.sh)
+VERSION ?= $(word 1,$(SOURCE))
+COMMIT  ?= $(word 2,$(SOURCE))
 GO      ?= go
-GOFLAGS_BUILD = -ldflags "-s -w -X main.version=$(VERSION)"
+GOFLAGS_BUILD = -ldflags "-s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)"
 TARGETS = linux/amd64 linux/arm64 linux/arm darwin/arm64 darwin/amd64 windows/amd64
 TAGS    = e2e,mutants,bench
 INPUTS  ?= 20000

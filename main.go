@@ -2,26 +2,22 @@
 package main
 
 import (
+	"cmp"
 	"os"
 	"runtime/debug"
-	"strings"
 
 	"lanjobs/cli"
 )
 
-// version is set by the build: -ldflags "-X main.version=1.2.3".
-var version = "0.1.0-dev"
+// nextRelease is higher than every release. packaging/version.sh reads this line, and explains the forms of a version.
+const nextRelease = "0.3.0"
 
-func main() { os.Exit(cli.Main(os.Args, withCommit(version))) }
+// make sets these: -ldflags "-X main.version=1.2.3 -X main.commit=e32bd0c5".
+var version, commit string
 
-// withCommit adds the commit to the version of a development build, so that messages can tell two such builds apart.
-func withCommit(version string) string {
-	if info, ok := debug.ReadBuildInfo(); ok && strings.HasSuffix(version, "-dev") {
-		for _, s := range info.Settings {
-			if s.Key == "vcs.revision" {
-				return version + "+" + s.Value[:min(len(s.Value), 8)]
-			}
-		}
-	}
-	return version
+func main() {
+	info, _ := debug.ReadBuildInfo()
+	recorded := cli.BuildOf(info, nextRelease)
+	cli.Commit = cmp.Or(commit, recorded.Commit)
+	os.Exit(cli.Main(os.Args, cmp.Or(version, recorded.Version)))
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"runtime"
+	"strings"
 	"time"
 
 	"lanjobs/cli/command"
@@ -17,8 +18,11 @@ func versionCommand() *command.Command {
 	return &command.Command{
 		Name: "version", Short: "show the version of this program and of the cluster", Takes: command.TakesOutput | command.TakesDataDir,
 		Run: func(ctx context.Context, c *command.Call) error {
-			v := versionView{Version: c.Host.Version, Level: node.Level, OS: runtime.GOOS, Arch: runtime.GOARCH, Go: runtime.Version()}
+			v := versionView{Version: c.Host.Version, Commit: Commit, Level: node.Level, OS: runtime.GOOS, Arch: runtime.GOARCH, Go: runtime.Version()}
 			text := "lanjobs " + c.Host.Version
+			if !strings.Contains(v.Version, v.Commit) { // the version of a development build has the commit in it
+				text += " (commit " + v.Commit + ")"
+			}
 			if c.Screen.Wide() {
 				text += "  " + v.OS + "/" + v.Arch + "  " + v.Go
 			}
@@ -29,6 +33,7 @@ func versionCommand() *command.Command {
 
 type versionView struct {
 	Version string `json:"version"`
+	Commit  string `json:"commit,omitempty"`
 	Level   int    `json:"level"` // the highest feature level (version of the cluster's data format) supported
 	OS      string `json:"os"`
 	Arch    string `json:"arch"`

@@ -199,7 +199,7 @@ func (s *gossipSession) takeEvents() (events map[string]gossipEvent) {
 const (
 	maxMeta        = 300
 	maxMetaName    = 63
-	maxMetaVersion = 32
+	maxMetaVersion = 52 // room for the longest version of a development build
 )
 
 // nodeMeta is a node's gossip metadata. It omits the node id and the session id, which are part of the node's name in memberlist.
