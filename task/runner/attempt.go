@@ -29,9 +29,11 @@ type attempt struct {
 	pid         int
 	pidHeard    task.Boot // when the node learned the pid; used to detect that the pid was reused
 	stop        task.StopReason
-	stopKill    task.Boot // when the grace period of a stop ends and the task must be killed
-	killing     bool      // the node is killing the task itself, because the guard process did not
-	shortened   bool      // Shorten was called, so renewals no longer extend the deadlines
+	stopKill    task.Boot   // when the grace period of a stop ends and the task must be killed
+	killing     bool        // the node is killing the task itself, because the guard process did not
+	shortened   bool        // Shorten was called, so renewals no longer extend the deadlines
+	frozenAt    task.Boot   // 0 unless the task is frozen
+	ran         task.Millis // how long the task had run when the node restarted
 	ended       bool
 	over        bell.Bell // notifies readers of the log when the attempt ends
 	exit        *guard.Exit

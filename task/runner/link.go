@@ -64,8 +64,10 @@ func (r *Runner) reattach(l *link, m *guard.Message) {
 		if a = r.restore(m.X, m.Blob); a == nil {
 			return
 		}
+		a.frozenAt, a.ran = m.FrozenAt, m.Ran
 	}
 	a.link, a.deadJournal = l, nil
+	a.repeatFreeze(m)
 	a.started = a.started || m.Pid != 0
 	a.pid, a.pidHeard = m.Pid, r.clock.Boot()
 	if m.Deadlines != nil {

@@ -184,7 +184,7 @@ func (r *Runner) open() error {
 			setupRuns = append(setupRuns, a)
 			continue
 		}
-		r.held = append(r.held, Held{Assignment: a.assignment, Deadlines: a.deadlines, Running: !a.ended || a.hasResults()})
+		r.held = append(r.held, Held{Assignment: a.assignment, Deadlines: a.deadlines, Running: !a.ended || a.hasResults(), Ran: a.ran, FrozenAt: a.frozenAt})
 	}
 	r.wg.Go(func() { r.setups.run(setupRuns) })
 	r.wg.Go(r.backstop.run)
@@ -294,5 +294,7 @@ type Exit struct {
 type Held struct {
 	Assignment task.Assignment
 	Deadlines  task.Deadlines
-	Running    bool // the task still runs, or its results are being saved
+	Running    bool        // the task still runs, or its results are being saved
+	Ran        task.Millis // how long the task has run, without frozen time
+	FrozenAt   task.Boot   // 0 unless the task is frozen
 }

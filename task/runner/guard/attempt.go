@@ -28,6 +28,7 @@ type attempt struct {
 	paused    int           // how many of the task's pipes are not read, because the reader of its output is behind
 	backedUp  bool          // the task was paused when its command ended, so its other programs may have had more to print
 	stop      stopping
+	frost     frost
 	done      part
 	status    Exit  // exit status of the command's first process
 	exit      *Exit // set when the attempt has ended
@@ -79,7 +80,7 @@ func (a *attempt) due(now task.Boot) (act, task.StopReason) {
 		return actKill, a.stop.reason
 	case a.stop.reason != "":
 		return actNone, ""
-	case a.timeoutAt != 0 && now >= a.timeoutAt:
+	case a.timeoutAt != 0 && !a.frost.on && now >= a.timeoutAt:
 		return actTerm, task.StopTimeout
 	case now >= a.deadlines.Term:
 		return actTerm, task.StopLeaseLost
@@ -94,7 +95,7 @@ func (a *attempt) nextDue() task.Boot {
 		return min(next, a.stop.killAt)
 	}
 	next = min(next, a.deadlines.Term)
-	if a.timeoutAt != 0 {
+	if a.timeoutAt != 0 && !a.frost.on {
 		next = min(next, a.timeoutAt)
 	}
 	return next
@@ -117,6 +118,7 @@ func (g *guard) stop(a *attempt, reason task.StopReason, grace time.Duration) {
 	case grace <= 0:
 		g.kill(a)
 	case first:
+		g.thaw(a)
 		go g.term(a)
 	}
 }
@@ -125,7 +127,7 @@ func (g *guard) stop(a *attempt, reason task.StopReason, grace time.Duration) {
 // period.
 const stopFileTimeout = 500 * time.Millisecond
 
-// term writes the reason into the stop file, then sends SIGTERM to the command's process group.
+// term writes the reason into the stop file, waits until a frozen task is thawed, and sends SIGTERM.
 func (g *guard) term(a *attempt) {
 	mode := os.FileMode(0o600)
 	if a.launch.User != nil {
@@ -147,11 +149,8 @@ func (g *guard) term(a *attempt) {
 	case <-written:
 	case <-g.clock.After(stopFileTimeout):
 	}
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if a.done&partMain == 0 {
-		a.child.terminate()
-	}
+	g.settle(a)
+	g.sendTerm(a)
 }
 
 // kill starts to kill all processes of an attempt. The caller holds mu.
@@ -183,7 +182,7 @@ func (g *guard) killUntilGone(a *attempt) {
 		g.mu.Lock()
 		main := a.done&partMain == 0
 		g.mu.Unlock()
-		left := g.killProcesses(a, main, wide)
+		left := g.sendKill(a, main, wide)
 		if len(left) == 0 && !main {
 			if wide {
 				break
@@ -258,8 +257,9 @@ func (g *guard) finish(a *attempt) {
 	rec := a.status
 	rec.Reason, rec.Survivors, rec.Silent = a.stop.reason, a.survivors, silent
 	if a.began != 0 {
-		rec.Began, rec.RunMillis = true, task.MillisOf(now.Sub(a.began))
+		rec.Began, rec.RunMillis = true, task.MillisOf(a.ran(now))
 	}
+	g.thaw(a)
 	switch rec.Reason {
 	case task.StopStalled:
 		rec.Limit = a.launch.StallTimeout

@@ -73,7 +73,7 @@ func (g *guard) handle(from *Outbox, m *Message) {
 	switch a := g.held[m.X]; {
 	case m.Op == OpList:
 		for _, a := range g.held {
-			g.notify(&Message{Op: OpHeld, X: a.x, Pid: a.pid, Deadlines: &a.deadlines, Exit: a.exit, Blob: a.record})
+			g.notify(g.describe(a))
 		}
 		g.notify(&Message{Op: OpListed})
 	case m.Op == OpBye:
@@ -89,7 +89,11 @@ func (g *guard) handle(from *Outbox, m *Message) {
 	case m.Op == OpAlive:
 		a.heard = g.clock.Awake()
 	case m.Op == OpItem && a.timeoutAt != 0:
-		a.timeoutAt = g.clock.Boot().Add(a.launch.Timeout.Duration())
+		g.restartTimeout(a)
+	case m.Op == OpFreeze:
+		g.freeze(a)
+	case m.Op == OpThaw && !a.stop.killing:
+		g.thaw(a)
 	case m.Op == OpKeep && a.output != nil:
 		a.output.Pace.Keep(m.Stream, m.From, g.clock.Awake())
 	case m.Op == OpForget && a.exit != nil:

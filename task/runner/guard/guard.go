@@ -81,7 +81,7 @@ func runGuard(c Config, log *slog.Logger) error {
 		return err
 	}
 	g.catchSignals()
-	hello := &Hello{ID: c.Id, Build: c.Build, Pid: os.Getpid()}
+	hello := &Hello{ID: c.Id, Build: c.Build, Pid: os.Getpid(), Freezes: true}
 	if c.Cgroups {
 		if g.cgroup = cgroup.Open(c.CgroupBase, c.Id); g.cgroup != nil {
 			hello.Cgroup = g.cgroup.Dir

@@ -30,6 +30,8 @@ const (
 	OpAlive  op = "alive"  // node → guard: the task reported progress or saved a checkpoint
 	OpItem   op = "item"   // node → guard: the task has begun another item, so its timeout starts again
 	OpKeep   op = "keep"   // node → guard: a reader needs all output of this stream from this offset on
+	OpFreeze op = "freeze" // node → guard: stop the attempt's processes where they are
+	OpThaw   op = "thaw"   // node → guard: let them go on
 	OpForget op = "forget" // node → guard: drop an ended attempt
 	OpBye    op = "bye"    // node → guard: the node stops on purpose; exit if no task runs
 
@@ -53,6 +55,8 @@ type Message struct {
 	Hello     *Hello           `json:"hello,omitempty"`
 	Stream    string           `json:"stream,omitempty"`
 	From      int64            `json:"from,omitempty"`
+	Ran       task.Millis      `json:"ran,omitempty"`       // how long the command has run, without frozen time
+	FrozenAt  task.Boot        `json:"frozen_at,omitempty"` // 0 if it is not frozen
 	Blob      []byte           `json:"-"`
 }
 
@@ -84,6 +88,8 @@ type Hello struct {
 	Build  string `json:"build"` // identifies the lanjobs binary that the guard process runs
 	Pid    int    `json:"pid"`
 	Cgroup string `json:"cgroup,omitempty"`
+	// Freezes means that the guard knows OpFreeze.
+	Freezes bool `json:"freezes,omitempty"`
 }
 
 // Exit says how a command ended. The guard process stores it on disk.

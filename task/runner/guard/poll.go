@@ -155,5 +155,5 @@ func (g *guard) excuseSilence(d time.Duration) {
 // stalled reports whether the attempt must be stopped because it was silent for too long.
 func (a *attempt) stalled(awake time.Duration) bool {
 	limit := a.launch.StallTimeout.Duration()
-	return limit > 0 && a.paused == 0 && a.stop.reason == "" && !a.stop.killing && awake-a.heard >= limit
+	return limit > 0 && a.paused == 0 && !a.frost.on && a.stop.reason == "" && !a.stop.killing && awake-a.heard >= limit
 }

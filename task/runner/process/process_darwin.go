@@ -3,6 +3,7 @@ package process
 import (
 	"bytes"
 	"encoding/binary"
+	"syscall"
 
 	"golang.org/x/sys/unix"
 
@@ -56,9 +57,9 @@ func readEnviron(pid int) string {
 	return string(rest)
 }
 
-// Kill kills a process by its pid, because macOS has no handle for a process. The list is only a moment old, and pids are not reused so
+// Signal signals a process by its pid, because macOS has no handle for a process. The list is only a moment old, and pids are not reused so
 // soon.
-func Kill(p Info) { _ = unix.Kill(p.PID, unix.SIGKILL) }
+func Signal(p Info, sig syscall.Signal) { _ = unix.Kill(p.PID, sig) }
 
 // Orphans is not supported: on macOS orphans become children of launchd. They are found by group, session and environment instead.
 func Orphans() (pids []int, ok bool) { return nil, false }

@@ -6,6 +6,7 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -89,19 +90,19 @@ func readEnviron(pid int) string {
 	return string(b)
 }
 
-// Kill kills a process unless its pid was reused for another one. A descriptor of the process keeps the pid from being reused during the
+// Signal signals a process unless its pid was reused for another one. A descriptor of the process keeps the pid from being reused during the
 // check.
-func Kill(p Info) {
+func Signal(p Info, sig syscall.Signal) {
 	fd, err := unix.PidfdOpen(p.PID, 0)
 	if errors.Is(err, unix.ENOSYS) {
-		_ = unix.Kill(p.PID, unix.SIGKILL) // Linux before 5.3 has no pidfd
+		_ = unix.Kill(p.PID, sig) // Linux before 5.3 has no pidfd
 		return
 	}
 	if err != nil {
 		return
 	}
 	if now, ok := readStat("/proc/"+strconv.Itoa(p.PID)+"/stat", make([]byte, 1024)); ok && now.Start == p.Start {
-		_ = unix.PidfdSendSignal(fd, unix.SIGKILL, nil, 0) // fails only if the process has ended
+		_ = unix.PidfdSendSignal(fd, sig, nil, 0) // fails only if the process has ended
 	}
 	_ = unix.Close(fd)
 }

@@ -86,6 +86,9 @@ func (q Query) ancestry(p Info, byPid map[int]Info) (root Info, main int, under 
 	return p, 0, false
 }
 
+// Kill sends SIGKILL to a process, unless its pid was reused since it was listed.
+func Kill(p Info) { Signal(p, syscall.SIGKILL) }
+
 // KillAll sends SIGKILL to each process, unless its pid was reused since it was listed. It returns the pids.
 func KillAll(procs []Info) (pids []int) {
 	for _, p := range procs {

@@ -1,0 +1,29 @@
+package guard
+
+// A task's processes are signalled only through the methods of this file. They are called without guard.mu, and may take time. For one
+// attempt, sendFreeze and sendThaw alternate and never overlap. sendTerm follows the last sendThaw; sendKill waits for nothing.
+
+// sendTerm asks a task to end.
+func (g *guard) sendTerm(a *attempt) {
+	g.mu.Lock() // keeps the pid from being used after the command has ended
+	defer g.mu.Unlock()
+	if a.done&partMain == 0 {
+		a.child.terminate()
+	}
+}
+
+// sendKill kills the processes of a task, frozen or not, and returns those that it has found. It is repeated until it finds none. main
+// says whether the first process still runs, and wide asks for a search among all processes of the machine.
+func (g *guard) sendKill(a *attempt, main, wide bool) (left []int) {
+	return g.killProcesses(a, main, wide)
+}
+
+// sendFreeze stops the processes of a task where they are.
+func (g *guard) sendFreeze(a *attempt) *stoppedProcesses {
+	return g.stopProcesses(a)
+}
+
+// sendThaw undoes sendFreeze. It is also called after a frozen task was killed.
+func (g *guard) sendThaw(_ *attempt, stopped *stoppedProcesses) {
+	stopped.resume()
+}
