@@ -143,6 +143,8 @@ type Assignment struct {
 	Vars []KV
 	// Items is set instead of Item if the shard gets several items as arguments.
 	Items []string `json:",omitempty"`
+	// GPUs are the graphics cards of which the lease reserves a part or all. They have one vendor.
+	GPUs []GPU `json:",omitempty"`
 }
 
 func (a *Assignment) Execution() ExecutionID { return a.Fence.Execution() }

@@ -34,6 +34,9 @@ type NodeInfo struct {
 	// empty means DefaultInhibit. The cluster only displays both settings, and the node enforces them.
 	RunAs   string `json:"run_as,omitempty"`
 	Inhibit string `json:"inhibit,omitempty"`
+	// GPUs are the graphics cards that the node has found and offers. GPUsOff means that it offers none, whatever its labels say. Level 5.
+	GPUs    []GPU `json:"gpus,omitempty" codec:",omitempty" wire:"later"`
+	GPUsOff bool  `json:"gpus_off,omitempty" codec:",omitempty" wire:"later"`
 }
 
 // UserLabel is the prefix of the labels for users that a node may run tasks as, such as user.anna=true. A stage with "user: anna" requires
@@ -88,6 +91,8 @@ type Load struct {
 	Awake string `json:"awake,omitempty"`
 	// Disk says what is wrong with the machine's disk, if anything. The value is not replicated through Raft.
 	Disk DiskTrouble `json:"disk,omitempty"`
+	// TellsOfGPUs is NodeInfo.TellsOfGPUs of the node's current description. The value is not replicated through Raft.
+	TellsOfGPUs bool `json:"-" codec:",omitempty"`
 }
 
 // Label returns a label's value: automatic ones first (node, os, arch), then the machine's own.

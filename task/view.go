@@ -34,6 +34,7 @@ type NodeView struct {
 	Rules       RulesView  `json:"rules"`              // set by the machine's owner
 	Renewals    *Spread    `json:"renewals,omitempty"` // how long it took to renew leases, since the leader was elected
 	Absence     *Absence   `json:"absence,omitempty"`  // set if the machine does not answer and still holds shards
+	GPUs        []GPUView  `json:"gpus,omitempty"`     // the graphics cards that the machine offers
 }
 
 // Absence describes a machine that does not answer and still holds shards. They cannot run elsewhere before their leases end, because the
@@ -83,6 +84,7 @@ type RulesView struct {
 	AllowUsers     []string `json:"allow_users"`      // users that job files may ask for
 	Inhibit        string   `json:"inhibit"`          // when tasks may keep the machine awake: always, mains or never
 	ReservePercent int      `json:"reserve_percent"`
+	NoGPUs         bool     `json:"no_gpus,omitempty"` // --gpus leaves no card for jobs
 }
 
 // ClusterView is the state of the cluster as `lanjobs status` shows it.
@@ -193,6 +195,8 @@ type QueueView struct {
 	Pending int     `json:"pending"` // shards that could run now
 	Backoff int     `json:"backoff"` // shards that wait for their retry time
 	Jobs    int     `json:"jobs"`    // the number of unfinished jobs
+	// PerMachine is how many shards may run at once on one machine; 0 means no limit.
+	PerMachine int `json:"per_machine,omitempty"`
 	// OldestSeconds is the age of the oldest job with a pending shard.
 	OldestSeconds *float64 `json:"oldest_wait_seconds,omitempty"`
 	StartDelay    *Spread  `json:"start_delay,omitempty"` // how long shards waited for a machine; reset by a leader change

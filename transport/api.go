@@ -106,6 +106,8 @@ type QueueBody struct {
 	Max     *int          `json:"max,omitempty"` // how many shards may run at once; 0 means unlimited
 	Balance *task.Balance `json:"balance,omitempty"`
 	Paused  *bool         `json:"paused,omitempty"`
+	// PerMachine is how many shards may run at once on one machine; 0 means unlimited.
+	PerMachine *int `json:"per_machine,omitempty"`
 }
 
 // ChannelBody creates or changes a notification channel. Absent fields keep their values.

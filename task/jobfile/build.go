@@ -150,6 +150,7 @@ func (l *loader) stageSpec(s *scope, set []task.KV) task.StageSpec {
 	} else if p := join(s.path, "missing_workdir"); missing != "fail" && l.places[p] != nil {
 		l.refuse(p, "missing_workdir has no effect without workdir", "")
 	}
+	st.Resources.MilliGPU, st.Resources.GPUMemoryMB = gpuOf(s)
 	st.Results, st.OptionalResults = allResults(l, s)
 	st.Success.FailFast = get(s, "success.fail_fast", false)
 	if len(st.Command) == 0 || st.Setup != "" {

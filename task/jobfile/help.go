@@ -116,7 +116,7 @@ func (k key) typed() map[string]any {
 	switch k.kind {
 	case kindInt, kindBig:
 		return map[string]any{"type": "integer", "minimum": 0}
-	case kindDecimal, kindCPU:
+	case kindDecimal, kindCPU, kindGPU:
 		return map[string]any{"type": "number", "minimum": 0}
 	case kindLength:
 		forms := []any{map[string]any{"type": "string", "pattern": lengthPattern}, map[string]any{"const": 0}}

@@ -39,6 +39,7 @@ func (l *loader) notes(spec *task.Spec, f *file) []string {
 			}
 		}
 		out = append(out, textNotes(st)...)
+		out = append(out, gpuNotes(st)...)
 		out = append(out, l.inertNotes(spec, st)...)
 		out = append(out, interpreterNotes(s, st)...)
 		if name := unsentProgram(spec, st); name != "" {

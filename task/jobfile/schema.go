@@ -18,6 +18,7 @@ const (
 	kindBig                 // plain decimal digits, up to 2^53
 	kindSpan                // 0-999999, both ends included
 	kindCPU                 // processors, in thousandths: 4, 0.5
+	kindGPU                 // graphics cards, in thousandths: 2, 0.25, 0
 	kindSize                // 512Mi, 8Gi, or 0
 	kindTexts               // list of texts
 	kindInts                // list of numbers
@@ -226,8 +227,8 @@ var elsewhere = map[string]string{
 	"strategy":       "write shards: {items: [a, b]}",
 	"uses":           "write the commands in run",
 	"image":          "run the container in the script: docker run --rm IMAGE COMMAND",
-	"gpu":            "write placement: {require: [gpu=true]}, after: lanjobs node label NAME gpu=true",
-	"gpus":           "write placement: {require: [gpu=true]}, after: lanjobs node label NAME gpu=true",
+	"gpu":            "write resources: {gpu: 1}, or 0.25 for a quarter of a card",
+	"gpus":           "write resources: {gpu: 1}, or 0.25 for a quarter of a card",
 	"licenses":       "a queue limits how many shards run at once: lanjobs queue set NAME --max 3",
 	"secrets":        "use env (viewers cannot read it) or env_files (their content never leaves the machine): lanjobs help tasks",
 	"umask":          "write it as the first line of run: umask 002",
@@ -261,6 +262,7 @@ var scheduleKeys = []key{
 var resourceKeys = []key{
 	{name: "cpu", kind: kindCPU, in: inSub, def: "1", doc: "processors, 0.001-1024; 0.5 = half of one", like: "cpu: 0.5", also: []string{"cpus", "cores"}},
 	{name: "memory", kind: kindSize, in: inSub, def: "0", doc: "memory to reserve, such as 512Mi or 4Gi; 0 = none", like: "memory: 4Gi", also: []string{"mem", "ram"}},
-	{name: "gpu", in: inSub, instead: elsewhere["gpu"]},
+	{name: "gpu", kind: kindGPU, in: inSub, def: "0", doc: "graphics cards to reserve: 1, 2, or 0.25 for a quarter of one; 0 = none", like: "gpu: 1", also: []string{"gpus", "num_gpus", "nvidia.com/gpu", "amd.com/gpu"}},
+	{name: "gpu_memory", kind: kindSize, in: inSub, def: "0", doc: "instead of gpu: reserve this much of one card, such as 6Gi", like: "gpu_memory: 6Gi", also: []string{"vram", "gpu_mem", "gpumem"}},
 	{name: "disk", kind: kindSize, in: inSub, def: "0", doc: "disk space to reserve, such as 20Gi; 0 = none", like: "disk: 20Gi", also: []string{"storage", "ephemeral-storage"}},
 }

@@ -87,6 +87,7 @@ var scalarForms = map[kind]scalarForm{
 	kindBool:    formOf(boolean, "is neither true nor false", suggestBool),
 	kindSpan:    formOf(span, "is not a range of whole numbers", suggestSpan),
 	kindCPU:     formOf(milliCPU, "is not a number of processors", suggestCPU),
+	kindGPU:     formOf(milliGPU, "is not a number of cards", suggestGPU),
 	kindSize:    formOf(megabytes, "is not a size", suggestSize),
 	kindPercent: formOf(percent, "is not a percentage", suggestPercent),
 	kindShare:   formOf(partOrCount, "is neither a percentage nor a count", suggestShare),

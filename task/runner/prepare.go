@@ -133,6 +133,7 @@ func (pr *preparer) prepare(ctx context.Context, rec *record, u *users.User, sta
 	s := pr.request(rec, u, stage)
 	s.Dir, s.Script, s.Item, s.Files, s.SetupDir = p.Dir, script, rec.Info.Item, given, made.dir
 	s.Own = append(setup.TaskVars(&rec.Info, p, rec.URL, rec.Secret), askedNode)
+	s.Own = append(s.Own, task.GPUVars(rec.Assignment.GPUs)...)
 	if made.dir != "" {
 		s.Own = append(s.Own, task.KV{Name: task.SetupDirVar, Value: made.dir})
 	}

@@ -276,7 +276,7 @@ func (s *setups) start(ctx context.Context, o *setupOrder, run *attempt) error {
 	if err := chownFiles(o.user, p, q.Script); err != nil {
 		return err
 	}
-	q.Own = slices.Concat(q.Own, []task.KV{{Name: task.SetupDirVar, Value: q.SetupDir}, {Name: files.MarkName, Value: p.Dir}})
+	q.Own = slices.Concat(q.Own, []task.KV{{Name: task.SetupDirVar, Value: q.SetupDir}, {Name: files.MarkName, Value: p.Dir}}, task.GPUVars(a.assignment.GPUs))
 	found, err := r.preparer.setUp(ctx, a.record, o.user, q)
 	if err != nil {
 		return err

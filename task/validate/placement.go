@@ -73,6 +73,12 @@ func (c *checker) resources(r task.Resources) {
 	c.between("resources.cpu (in thousandths)", r.MilliCPU, 0, task.MaxMilliCPU)
 	c.between("resources.memory (in MiB)", r.MemoryMB, 0, task.MaxResourceMB)
 	c.between("resources.disk (in MiB)", r.DiskMB, 0, task.MaxResourceMB)
+	c.between("resources.gpu_memory (in MiB)", r.GPUMemoryMB, 0, task.MaxResourceMB)
+	if !task.ValidMilliGPU(r.MilliGPU) {
+		c.fault(fmt.Sprintf("resources.gpu (in thousandths) is %d", r.MilliGPU), "gpu is a whole number or a part of one card: 0.5, 1, 2", "resources.gpu")
+	} else if r.MilliGPU > 0 && r.GPUMemoryMB > 0 {
+		c.fault("give gpu or gpu_memory, not both", "gpu_memory alone reserves that much of one card", "resources.gpu_memory")
+	}
 }
 
 // RequirementForms is the hint that shows how to write a condition on a machine's labels.

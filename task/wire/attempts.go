@@ -18,8 +18,11 @@ func (c *Codec) assignment(a *task.Assignment) {
 	Signed(c, &a.Granted)
 	text(c, &a.Item)
 	c.int(&a.Of)
-	if c.Fields(&a.Range, &a.Vars); c.Reading || len(a.Items) > 0 {
+	if c.Fields(&a.Range, &a.Vars); c.Reading || len(a.Items)+len(a.GPUs) > 0 {
 		c.Fields(&a.Items)
+	}
+	if c.Reading || len(a.GPUs) > 0 {
+		c.Fields(&a.GPUs)
 	}
 }
 

@@ -1,0 +1,192 @@
+package task
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// GPU is a graphics card that a machine offers to jobs. The zero value is the card that the label gpu=true stands for on a machine
+// where lanjobs finds none: nothing is known about it.
+type GPU struct {
+	Index  int       `json:"index"` // the card's number among those of its vendor, from 0
+	Vendor GPUVendor `json:"vendor,omitempty"`
+	// ID names the card in its vendor's variable. It is the card's UUID, or its index if it has none.
+	ID       string `json:"id,omitempty"`
+	Name     string `json:"name,omitempty"`
+	MemoryMB int    `json:"memory_mb,omitempty"` // 0 if unknown
+}
+
+// GPUVendor is the maker of a card.
+type GPUVendor string
+
+// The values of GPUVendor.
+const (
+	GPUNvidia GPUVendor = "nvidia"
+	GPUAMD    GPUVendor = "amd"
+	GPUApple  GPUVendor = "apple" // the card's memory is a part of the machine's
+)
+
+// The labels of a machine that offers cards.
+const (
+	GPULabel       = "gpu"
+	GPUVendorLabel = "gpu.vendor"
+)
+
+// GPUVar is the variable with the indexes of an attempt's cards.
+const GPUVar = "LANJOBS_GPU"
+
+const (
+	// WholeGPU is one card, in the thousandths of Resources.MilliGPU.
+	WholeGPU = 1000
+	// MaxGPUs limits the cards of a machine, and so those of an attempt.
+	MaxGPUs = 64
+	// MaxGPUText limits the bytes of a card's vendor, id and name.
+	MaxGPUText = 100
+)
+
+// GPUs is the feature that a cluster needs before its ledger may store cards.
+var GPUs = Feature{Key: "a machine's GPUs", Level: 5}
+
+// Variable returns the variable by which the vendor's libraries are told which cards to use, or "" if there is none.
+func (v GPUVendor) Variable() string {
+	switch v {
+	case GPUNvidia:
+		return "CUDA_VISIBLE_DEVICES"
+	case GPUAMD:
+		return "ROCR_VISIBLE_DEVICES"
+	}
+	return ""
+}
+
+// GPUVars returns the variables that tell a task its cards, or nil if it has none. It sets the variable of one vendor only: AMD's
+// libraries apply both in turn, so the two together would hide every card but the first.
+func GPUVars(cards []GPU) []KV {
+	if len(cards) == 0 {
+		return nil
+	}
+	vars := []KV{{GPUVar, strings.Join(Map(cards, func(g GPU) string { return strconv.Itoa(g.Index) }), ",")}}
+	if name := cards[0].Vendor.Variable(); name != "" {
+		vars = append(vars, KV{name, strings.Join(Map(cards, func(g GPU) string { return g.ID }), ",")})
+	}
+	return vars
+}
+
+// TellsOfGPUs reports whether a node's description has fields that need the feature GPUs.
+func (n *NodeInfo) TellsOfGPUs() bool { return len(n.GPUs) > 0 || n.GPUsOff }
+
+// Cards returns the cards that a machine offers. n must have all the machine's labels.
+func (n *NodeInfo) Cards() []GPU {
+	if n.TellsOfGPUs() {
+		return n.GPUs
+	}
+	if v, _ := n.Label(GPULabel); v == "true" {
+		return []GPU{{}}
+	}
+	return nil
+}
+
+// GPUShare is a part of one card. It keeps the two ways of asking apart, because three times 4Gi must fit on a card of 12Gi, and thirds
+// are not whole thousandths.
+type GPUShare struct{ Milli, MemoryMB int }
+
+// Plus returns the sum of two shares of a card.
+func (s GPUShare) Plus(o GPUShare) GPUShare {
+	return GPUShare{s.Milli + o.Milli, s.MemoryMB + o.MemoryMB}
+}
+
+// Holds reports whether a share is no larger than the card. A card of unknown size holds no amount of memory.
+func (g GPU) Holds(s GPUShare) bool {
+	return s.Milli <= WholeGPU && int64(s.MemoryMB)*WholeGPU <= int64(WholeGPU-s.Milli)*int64(g.MemoryMB)
+}
+
+// Fraction returns a share as a part of the card, where 1 is all of it.
+func (g GPU) Fraction(s GPUShare) float64 {
+	return float64(s.Milli)/WholeGPU + float64(s.MemoryMB)/float64(max(g.MemoryMB, 1))
+}
+
+// MachineMemory returns how many MiB of the machine's own memory a share of the card takes.
+func (g GPU) MachineMemory(s GPUShare) int {
+	if g.Vendor != GPUApple {
+		return 0
+	}
+	return s.MemoryMB + int(int64(g.MemoryMB)*int64(s.Milli)/WholeGPU)
+}
+
+// Cards returns how many cards an attempt needs. It is 0 for an attempt that needs none.
+func (r Resources) Cards() int {
+	if r.MilliGPU > 0 || r.GPUMemoryMB > 0 {
+		return max(r.MilliGPU/WholeGPU, 1)
+	}
+	return 0
+}
+
+// PerCard returns what an attempt takes of each of its cards.
+func (r Resources) PerCard() GPUShare { return GPUShare{min(r.MilliGPU, WholeGPU), r.GPUMemoryMB} }
+
+// Suits reports whether a machine with these cards can run an attempt when they are all free.
+func (r Resources) Suits(cards []GPU) bool {
+	return r.Cards() == 0 || len(slices.DeleteFunc(slices.Clone(cards), func(g GPU) bool { return !g.Holds(r.PerCard()) })) >= r.Cards()
+}
+
+// ValidGPU reports whether r asks for a part of one card, for whole cards, for memory on one card, or for no card.
+func (r Resources) ValidGPU() bool {
+	return ValidMilliGPU(r.MilliGPU) && r.GPUMemoryMB >= 0 && r.GPUMemoryMB <= MaxResourceMB && (r.MilliGPU == 0 || r.GPUMemoryMB == 0)
+}
+
+// ValidMilliGPU reports whether a number of thousandths is a part of one card or a number of whole cards.
+func ValidMilliGPU(n int) bool {
+	return n >= 0 && n <= MaxGPUs*WholeGPU && (n < WholeGPU || n%WholeGPU == 0)
+}
+
+// GPUSize writes an amount of a card's memory as a job file does, such as 12Gi or 16376Mi.
+func GPUSize(mb int) string {
+	if mb%(1<<9) == 0 && mb >= 1<<10 {
+		return strconv.FormatFloat(float64(mb)/(1<<10), 'f', -1, 64) + "Gi"
+	}
+	return strconv.Itoa(mb) + "Mi"
+}
+
+// String returns the card's name and size, such as "NVIDIA GeForce RTX 3060, 12Gi".
+func (g GPU) String() string {
+	switch {
+	case g.Vendor == "":
+		return "a card of unknown size, from the label gpu=true"
+	case g.MemoryMB == 0:
+		return g.Name + ", size unknown"
+	}
+	return g.Name + ", " + GPUSize(g.MemoryMB)
+}
+
+// GPUView is a card of a machine, with the attempts that use it.
+type GPUView struct {
+	GPU
+	Booked float64   `json:"booked"` // the reserved part of the card, from 0 to 1
+	Users  []GPUUser `json:"users"`
+}
+
+// GPUUser is an attempt that holds a part of a card.
+type GPUUser struct {
+	Job     JobID   `json:"job"`
+	JobName string  `json:"job_name"`
+	Stage   string  `json:"stage"`
+	Shard   int     `json:"shard"`
+	Share   float64 `json:"share"` // its part of the card, from 0 to 1
+}
+
+// GPUUse returns how much of a machine's cards is reserved, such as "0.75/2". It is empty for a machine without cards.
+func (n *NodeView) GPUUse() string {
+	if len(n.GPUs) == 0 {
+		return ""
+	}
+	booked := 0.0
+	for _, g := range n.GPUs {
+		booked += g.Booked
+	}
+	return GPUPart(booked) + "/" + strconv.Itoa(len(n.GPUs))
+}
+
+// GPUPart writes a number of cards with at most three decimals, such as 0.25 or 2.
+func GPUPart(cards float64) string {
+	return strings.TrimSuffix(strings.TrimRight(strconv.FormatFloat(cards, 'f', 3, 64), "0"), ".")
+}
