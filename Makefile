@@ -5,6 +5,11 @@ COMMIT  ?= $(word 2,$(SOURCE))
 GO      ?= go
 GOFLAGS_BUILD = -ldflags "-s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)"
 TARGETS = linux/amd64 linux/arm64 linux/arm darwin/arm64 darwin/amd64 windows/amd64
+PACKAGES = deb rpm
+DIST    = dist
+NFPM_VERSION = v2.48.0
+NFPM    = bin/nfpm-$(NFPM_VERSION)/nfpm
+PREFIX  ?= $(if $(DESTDIR)$(filter 0,$(shell id -u)),/usr/local,$(HOME)/.local)
 TAGS    = e2e,mutants,bench
 INPUTS  ?= 20000
 SEEDS   ?= 200
@@ -14,15 +19,34 @@ export CGO_ENABLED ?= 0
 # The program needs this flag. All targets get it, so that they share what was compiled.
 export GOFLAGS += -trimpath
 # Compilers and simulations spend less time collecting garbage, and take more memory.
-build cross lint test race sim: export GOGC ?= 400
+build dist cross lint test race sim: export GOGC ?= 400
 
-.PHONY: help build test race sim fuzz e2e freeze lint cross bench bench-files mutants release-check clean
+.PHONY: help build install uninstall dist test race sim fuzz e2e freeze lint cross bench bench-files mutants release-check clean
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z0-9-]+:.*## /{printf "  make %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 build: ## bin/lanjobs for this machine, static
-	$(GO) build $(GOFLAGS_BUILD) -o bin/lanjobs .
+	$(GO) build $(GOFLAGS_BUILD) -o bin/ .
+
+# sudo often has a PATH without Go. Then "make build && sudo make install" installs what was built.
+install: $(if $(shell command -v $(GO)),build) ## the program, its manual page and completions (PREFIX=~/.local; for root /usr/local)
+	@sh packaging/install.sh install "$(PREFIX)" "$(DESTDIR)"
+
+uninstall: ## remove what make install has put into PREFIX
+	@sh packaging/install.sh uninstall "$(PREFIX)" "$(DESTDIR)"
+
+dist: build $(if $(and $(PACKAGES),$(filter linux/%,$(TARGETS))),$(NFPM)) ## dist/: archives, packages and checksums (TARGETS=linux/amd64 PACKAGES=deb)
+	@programs=$$(mktemp -d) && trap 'rm -rf "$$programs"' EXIT && set -- && \
+	for t in $(sort $(TARGETS)); do \
+		echo "  $$t"; GOOS=$${t%/*} GOARCH=$${t#*/} $(GO) build $(GOFLAGS_BUILD) -o "$$programs/$$t/" . || exit 1; \
+		set -- "$$@" "$$programs/$$t"/*; \
+	done && \
+	$(GO) run ./packaging -version "$(VERSION)" -native bin/lanjobs -packages "$(PACKAGES)" -nfpm "$(NFPM)" -go "$(GO)" -out "$(DIST)" "$$@"
+
+# Installed with a version, so that its modules stay out of go.mod.
+bin/nfpm-$(NFPM_VERSION)/nfpm:
+	GOBIN="$(CURDIR)/$(@D)" $(GO) install github.com/goreleaser/nfpm/v2/cmd/nfpm@$(NFPM_VERSION)
 
 test: ## all tests that need no root and no long time
 	$(GO) test -vet=off ./...
@@ -65,4 +89,4 @@ mutants: ## break laws on purpose: a test must notice
 release-check: cross race sim fuzz mutants ## what is too slow for every change
 
 clean: ## remove what was built
-	rm -rf bin
+	rm -rf bin dist

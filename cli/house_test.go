@@ -45,6 +45,7 @@ func packages(t *testing.T) []pkg {
 // applies.
 var rooms = []struct{ pkg, imports, why string }{
 	{"", "cli", "main starts the command line and nothing else"},
+	{"packaging", "", "archives and packages are made from built programs"},
 	{"task", "task", "everybody may use the words and rules of jobs, so they know nobody"},
 	{"fsm", "fsm task task/wire", "the ledger is pure: all replicas must agree on what it imports"},
 	{"transport", "transport task", "messages travel without knowing what jobs are"},
