@@ -36,6 +36,7 @@ type Job struct {
 	Schedule                  string      // name of the schedule that started the job, if any
 	ScheduledFor              int64       // planned time of a scheduled job, in Unix milliseconds
 	Nominal                   string      // unique name of this run within the job's schedule
+	After                     task.JobID  // the job whose success has started this run, if any; level 5
 	StartedLed                task.Millis // start time from which the job's time limit is measured
 	Stages                    []Stage
 	KV                        []StateKey // the job's key-value store, sorted by key

@@ -38,9 +38,12 @@ func (s *State) NeededLevel() int {
 		if level = max(level, j.Spec.newest.Level); level < 4 && (j.Seen || j.hasFileFacts() || j.usesPositions()) {
 			level = 4
 		}
+		if j.After != "" { // an update may have removed the schedule from the job's spec
+			level = max(level, task.After.Level)
+		}
 	}
 	for _, sc := range s.Schedules.list {
-		level = max(level, sc.Spec.newest.Level)
+		level = max(level, sc.level())
 	}
 	return level
 }

@@ -20,11 +20,13 @@ type FireSchedule struct {
 	Manual          bool
 	By              string
 	RequestID       task.RequestID
+	// After is the job for which a person runs a schedule that follows other jobs. Level 5.
+	After task.JobID `wire:"later"`
 }
 
 // apply starts, queues or skips one scheduled run.
 func (c *FireSchedule) apply(s *State) Result {
-	if !validID(c.Job) || len(c.RequestID) > maxIDLength || len(c.Nominal) > maxIDLength {
+	if !validID(c.Job) || len(c.RequestID) > maxIDLength || len(c.Nominal) > maxIDLength || len(c.After) > maxIDLength {
 		return refuse(task.ErrInvalid, "", "a scheduled run needs a job id; ids may have at most %d bytes", maxIDLength)
 	}
 	if a, done := s.acts.find(c.RequestID, s.Led); done {
@@ -44,12 +46,11 @@ func (c *FireSchedule) apply(s *State) Result {
 	}
 	// Stop earlier runs from waiting for offline machines. If such a run has further stages, the new run waits for those. Do not
 	// do this for a manual run that may be refused below, because a refused command must change nothing.
-	freed := (!c.Manual || s.Schedules.list[i].Waiting == nil) && c.endAbsent(s)
-	old, runs := s.Schedules.list[i], s.Schedules.runs[c.Name]
-	overlap := old.Spec.Spec.Schedule.Overlap
-	blocked := len(runs) > 0 && (overlap == task.OverlapSkip && !freed || old.Waiting != nil && (overlap == task.OverlapSkip || overlap == task.OverlapQueue))
-	if blocked && c.Manual {
-		return refuse(task.ErrConflict, "Wait for the current run to end, or cancel it.", "run %s of schedule %s has not finished (overlap: %s)", s.Jobs.BySeq(runs[0]).ID, old.Name, overlap)
+	freed := (!c.Manual || s.Schedules.list[i].Waiting == nil) && s.endAbsent(c.Name)
+	blocked := s.Schedules.blocked(i, freed)
+	if old := s.Schedules.list[i]; blocked && c.Manual {
+		return refuse(task.ErrConflict, "Wait for the current run to end, or cancel it.", "run %s of schedule %s has not finished (overlap: %s)",
+			s.Jobs.BySeq(s.Schedules.runs[c.Name][0]).ID, old.Name, old.Spec.Schedule.Overlap)
 	}
 	sc := s.editSchedule(i)
 	if !c.Manual {
@@ -58,23 +59,36 @@ func (c *FireSchedule) apply(s *State) Result {
 		}
 		sc.settle(c.Nominal, c.Due, c.Missed)
 	}
-	o := Occurrence{Nominal: c.Nominal, Due: c.Due, Job: c.Job, By: clipText(c.By)}
-	r := Result{Schedule: sc.Name}
+	o := Occurrence{Nominal: c.Nominal, Due: c.Due, Job: c.Job, By: clipText(c.By), After: c.After}
+	r := Result{Schedule: sc.Name, Job: sc.admit(&o, blocked, c.Missed, c.Dropped)}
+	s.acts.add(c.RequestID, r.Job, s.Led)
+	return r
+}
+
+// blocked reports whether a schedule's overlap setting leaves out a new run. freed is the result of endAbsent.
+func (ss *Schedules) blocked(i int, freed bool) bool {
+	sc := ss.list[i]
+	overlap := sc.Spec.Schedule.Overlap
+	return len(ss.runs[sc.Name]) > 0 && (overlap == task.OverlapSkip && !freed || sc.Waiting != nil && (overlap == task.OverlapSkip || overlap == task.OverlapQueue))
+}
+
+// admit starts, queues or skips a run, as the schedule's overlap setting says. It returns the id of the run's job, or "" if it is skipped.
+func (sc scheduleEdit) admit(o *Occurrence, blocked bool, missed, dropped int) task.JobID {
+	s, runs, overlap := sc.s, sc.s.Schedules.runs[sc.Name], sc.Spec.Schedule.Overlap
 	switch {
 	case blocked:
 		sc.skipRun(o.Nominal, skipOverlap(s.Jobs.BySeq(runs[0]).ID))
+		return ""
 	case len(runs) == 0 || overlap == task.OverlapAllow:
-		r.Job = sc.startRun(&o, c.Missed, c.Dropped)
-	default:
-		sc.dropWaiting("replaced by a later run")
-		sc.Waiting, r.Job = &o, o.Job
-		s.emit(task.Event{Kind: task.EventScheduleQueue, Job: o.Job, JobName: sc.Name, Reason: o.Nominal, By: o.By})
-		if overlap == task.OverlapReplace {
-			s.cancelRuns(slices.Clone(runs), cancelReplaced)
-		}
+		return sc.startRun(o, missed, dropped)
 	}
-	s.acts.add(c.RequestID, r.Job, s.Led)
-	return r
+	sc.dropWaiting("replaced by a later run")
+	sc.Waiting = o
+	s.emit(task.Event{Kind: task.EventScheduleQueue, Job: o.Job, JobName: sc.Name, Reason: o.Nominal, By: o.By})
+	if overlap == task.OverlapReplace {
+		s.cancelRuns(slices.Clone(runs), cancelReplaced)
+	}
+	return o.Job
 }
 
 // SkipSchedule skips all runs of a schedule up to the time Due.
@@ -168,7 +182,7 @@ func (sc scheduleEdit) startRun(o *Occurrence, missed, dropped int) task.JobID {
 	sc.SkipReason = ""
 	sc.LastJob = id
 	sc.Recent = appendBounded(sc.Recent, id, recentRuns)
-	sc.s.addJob(&Job{ID: id, Spec: sc.Spec, queue: sc.s.Queues.Get(sc.Spec.Queue), By: cmp.Or(o.By, sc.By), Schedule: sc.Name, ScheduledFor: o.Due, Nominal: o.Nominal})
+	sc.s.addJob(&Job{ID: id, Spec: sc.Spec, queue: sc.s.Queues.Get(sc.Spec.Queue), By: cmp.Or(o.By, sc.By), Schedule: sc.Name, ScheduledFor: o.Due, Nominal: o.Nominal, After: o.After})
 	return id
 }
 
@@ -248,8 +262,8 @@ func (j *Job) waitsForAbsent(nodes *Nodes) bool {
 
 // endAbsent ends the runs of a schedule that only wait for offline or draining machines, and reports whether there were any. Otherwise one
 // sleeping laptop would block the next run on all machines.
-func (c *FireSchedule) endAbsent(s *State) (ended bool) {
-	var runs []int = slices.Clone(s.Schedules.runs[c.Name]) // iterate over a copy, because ending a run changes the list
+func (s *State) endAbsent(schedule string) (ended bool) {
+	var runs []int = slices.Clone(s.Schedules.runs[schedule]) // iterate over a copy, because ending a run changes the list
 	for _, seq := range runs {
 		if s.Jobs.BySeq(seq).waitsForAbsent(&s.Nodes) {
 			s.edit(seq).endWithoutAbsent()

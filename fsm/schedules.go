@@ -1,13 +1,14 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
 	"lanjobs/task"
 )
 
-// Schedule is a job that runs again and again, or once at a set time. Other packages must not modify it.
+// Schedule is a job that runs again and again, once at a set time, or after another job. Other packages must not modify it.
 type Schedule struct {
 	Name    string
 	Spec    *Spec // the job to run, including its schedule settings
@@ -39,6 +40,8 @@ type Occurrence struct {
 	Due     int64
 	Job     task.JobID
 	By      string // the user who started the run manually, if any
+	// After is the job whose success has caused the run, if any. Level 5.
+	After task.JobID `wire:"later"`
 }
 
 // recentRuns is how many job ids a schedule keeps in its history.
@@ -52,6 +55,17 @@ type Schedules struct {
 	runs    map[string][]int // sorted sequence numbers of each schedule's unfinished jobs
 	ended   []string         // names of the schedules whose job was ended by the current command
 	changes uint64
+
+	followers map[string][]string // sorted names of the schedules that run after each job name
+	successes []success           // the successes of the current command whose followers have not started yet
+}
+
+// index rebuilds what is not stored. The caller must then add the unfinished runs.
+func (ss *Schedules) index() {
+	ss.runs, ss.followers = map[string][]int{}, map[string][]string{}
+	for _, sc := range ss.list {
+		ss.follow(sc.Spec)
+	}
 }
 
 // All returns all schedules, sorted by name.
@@ -106,7 +120,7 @@ func (c *SubmitJob) applySchedule(s *State, spec *Spec) Result {
 		return Result{Schedule: spec.Name, Existed: true, Repeated: true}
 	}
 	q, problem := s.Queues.forSpec(spec)
-	if problem != nil {
+	if problem := cmp.Or(problem, s.Schedules.Circle(&spec.Spec)); problem != nil {
 		return Result{Err: problem}
 	}
 	i, found := s.Schedules.find(spec.Name)
@@ -129,6 +143,7 @@ func (c *SubmitJob) applySchedule(s *State, spec *Spec) Result {
 		sc := &Schedule{Name: spec.Name, Spec: spec, By: by, Created: s.Wall, LastDue: s.Wall, Paused: spec.Schedule.Paused}
 		s.Schedules.list = slices.Insert(s.Schedules.list, i, sc)
 		s.Schedules.changes++
+		s.Schedules.follow(spec)
 		s.emit(task.Event{Kind: task.EventScheduleSet, JobName: spec.Name, To: "created", By: by})
 		return Result{Schedule: spec.Name}
 	}
@@ -144,6 +159,8 @@ func (c *SubmitJob) applySchedule(s *State, spec *Spec) Result {
 		sc.LastDue, sc.LastNominal = max(sc.LastDue, s.Wall), ""
 	}
 	sc.Spec, sc.By = spec, by
+	s.Schedules.unfollow(old)
+	s.Schedules.follow(spec)
 	s.Queues.Get(old.Queue).users--
 	s.specs.drop(old)
 	s.emit(task.Event{Kind: task.EventScheduleSet, JobName: spec.Name, To: "changed", By: by})
@@ -168,7 +185,7 @@ func (sc scheduleEdit) replaceOldRuns(id task.JobID) {
 		}
 		old = append(old, seq)
 		if !sc.Paused && (sc.Waiting == nil || sc.Waiting.Due < j.ScheduledFor) {
-			sc.Waiting = &Occurrence{Nominal: j.Nominal, Due: j.ScheduledFor, Job: id}
+			sc.Waiting = &Occurrence{Nominal: j.Nominal, Due: j.ScheduledFor, Job: id, After: j.After}
 		}
 	}
 	sc.s.cancelRuns(old, cancelScheduleChanged)
@@ -226,6 +243,7 @@ func (c *SetSchedule) apply(s *State) Result {
 	case ScheduleRemove:
 		emit(task.EventScheduleRemove)
 		s.Queues.Get(sc.Spec.Queue).users--
+		s.Schedules.unfollow(sc.Spec)
 		s.specs.drop(sc.Spec)
 		s.Schedules.list = slices.Delete(s.Schedules.list, i, i+1)
 	}

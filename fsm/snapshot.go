@@ -229,8 +229,11 @@ func (c *snapshotCodec) job(j *Job) {
 		c.Fields(&j.Seq, &j.ID, &j.Request, &j.acts, &j.State, &j.By, &j.Submitted, &j.Started, &j.Ended, &j.SubmittedLed, &j.EndedLed, &j.Index, &j.Cancelling,
 			&j.CancelGrace, &j.CancelReason, &j.Closing, &j.Expired, &j.Paused, &j.Priority, &j.Schedule, &j.ScheduledFor, &j.Nominal, &j.StartedLed,
 			&j.Stages, &j.KV, &j.kvVersion, &j.Fetched)
-		if c.Reading || j.Seen {
+		if c.Reading || j.Seen || j.After != "" {
 			c.Fields(&j.Seen)
+		}
+		if c.Reading || j.After != "" {
+			c.Fields(&j.After)
 		}
 	})
 	if c.Reading && (c.Err != nil || len(j.Stages) != len(j.Spec.Stages)) {

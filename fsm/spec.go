@@ -271,8 +271,8 @@ func checkSchedule(sp *task.Spec) string {
 	switch {
 	case sp.Name == "":
 		return "a scheduled job needs a name"
-	case max(len(c.Cron), len(c.At), len(c.Timezone), len(c.Missed)) > maxScheduleText:
-		return "one of the settings cron, at, timezone and missed is too long"
+	case max(len(c.Cron), len(c.At), len(c.Timezone), len(c.Missed), len(c.After)) > maxScheduleText:
+		return "one of the settings cron, at, after, timezone and missed is too long"
 	case !slices.Contains(overlaps, c.Overlap):
 		return "overlap must be skip, queue, replace or allow"
 	case badDuration(c.Every) || badDuration(c.MissedWithin) || badDuration(c.Jitter):

@@ -46,6 +46,7 @@ func (e jobEdit) end() {
 	e.setState(state, e.j.CancelReason)
 	e.s.Alerts.jobEnded(e.j, e.s.Led)
 	e.notifyEnd()
+	e.s.Schedules.noteEnd(e.j)
 	if state == task.JobSucceeded {
 		e.s.Schedules.succeeded(e.j)
 	}

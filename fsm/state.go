@@ -51,7 +51,7 @@ func (s *State) index() {
 	for _, sc := range s.Schedules.list {
 		s.Queues.add(sc.Spec.queueName()).users++
 	}
-	s.Schedules.runs = map[string][]int{}
+	s.Schedules.index()
 	s.Keys.index()
 	s.Jobs.clearIndex()
 	s.Jobs.Each(func(j *Job) bool { jobEdit{s, j}.index(); return true })
@@ -85,6 +85,7 @@ func (s *State) ApplyBatch(index uint64, b *Batch) ([]Result, []task.Event) {
 			results[i] = c.apply(s)
 		}
 		s.startWaitingRuns()
+		s.startFollowers()
 	}
 	s.waits.Clean(s.stillWaits)
 	s.Jobs.expiries.Clean(s.Jobs.stillExpires)

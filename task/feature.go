@@ -34,6 +34,7 @@ var Features = []Feature{
 	{Key: "lease.ttl: auto", Level: 4, Used: inAnyStage(func(st *StageSpec) bool { return st.Lease.Auto })},
 	{Key: "resources.gpu", Level: 5, Used: inAnyStage(func(st *StageSpec) bool { return st.Resources.MilliGPU != 0 })},
 	{Key: "resources.gpu_memory", Level: 5, Used: inAnyStage(func(st *StageSpec) bool { return st.Resources.GPUMemoryMB != 0 })},
+	After,
 }
 
 // newUses lists features that have no key or word of their own. Their Key describes them.

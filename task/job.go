@@ -226,7 +226,7 @@ func (b Balance) Fixed() bool { return b == BalanceModulo || b == BalanceConsist
 // Known reports whether b is one of Balances.
 func (b Balance) Known() bool { return slices.Contains(Balances, b) }
 
-// Schedule says when a job runs. Exactly one of Cron, Every and At is set. Package task/schedule validates it and computes the run times.
+// Schedule says when a job runs. Exactly one of Cron, Every, At and After is set. Package task/schedule validates it and computes the run times.
 type Schedule struct {
 	Cron         string  `json:"cron,omitempty"` // five fields, or a word such as @daily
 	Every        Millis  `json:"every,omitempty"`
@@ -238,6 +238,7 @@ type Schedule struct {
 	MissedMax    int     `json:"missed_max,omitempty"`    // how many missed runs MissedAll starts; 0 means schedule.MaxMissed
 	Jitter       Millis  `json:"jitter,omitempty"`
 	Paused       bool    `json:"paused,omitempty"`
+	After        string  `json:"after,omitempty"` // a job name: each success of such a job starts a run
 }
 
 // Overlap says what to do when a scheduled run is due while the previous run is still going.

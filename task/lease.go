@@ -145,6 +145,8 @@ type Assignment struct {
 	Items []string `json:",omitempty"`
 	// GPUs are the graphics cards of which the lease reserves a part or all. They have one vendor.
 	GPUs []GPU `json:",omitempty"`
+	// After is the job whose success has started this one, if any.
+	After JobID `json:",omitempty"`
 }
 
 func (a *Assignment) Execution() ExecutionID { return a.Fence.Execution() }

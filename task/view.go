@@ -184,6 +184,7 @@ type RunView struct {
 	ScheduledFor *time.Time `json:"scheduled_for,omitempty"`
 	Started      *time.Time `json:"started,omitempty"`
 	Ended        *time.Time `json:"ended,omitempty"`
+	After        JobID      `json:"after,omitempty"` // the job whose success has started the run
 }
 
 type QueueView struct {

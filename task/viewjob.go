@@ -32,6 +32,10 @@ type JobView struct {
 	Schedule     string     `json:"schedule,omitempty"`      // the schedule that started the job
 	ScheduledFor *time.Time `json:"scheduled_for,omitempty"` // the time for which the schedule planned this job
 	Absent       []Absence  `json:"absent,omitempty"`        // the machines that hold shards of the job and do not answer
+	// After is the job whose success has started this one. Followers are the schedules that run after this job. In a list of jobs, only
+	// unfinished jobs have them, and at most ten.
+	After     JobID      `json:"after,omitempty"`
+	Followers []Follower `json:"followers,omitempty"`
 	// For an unfinished job, LeftSeconds estimates the remaining time, and UsualSeconds is how long its last successful run took.
 	LeftSeconds  *float64 `json:"left_seconds,omitempty"`
 	UsualSeconds *float64 `json:"usual_seconds,omitempty"`
@@ -178,4 +182,5 @@ type SubmitReply struct {
 	// schedule was updated instead of created.
 	Schedule string          `json:"schedule,omitempty"`
 	Next     *OccurrenceView `json:"next,omitempty"`
+	After    string          `json:"after,omitempty"` // set instead of Next: the name of the job after which the schedule runs
 }

@@ -129,7 +129,7 @@ func jobRow(_ *command.Call, j *task.JobView) []any {
 		dead.Style = screen.Red
 	}
 	return []any{j.Name, j.ID, screen.State(string(j.State)), fmt.Sprintf("%d/%d", n.Succeeded, n.Total), n.Active(), n.Pending + n.Waiting, dead,
-		duration.Short(j.AgeSeconds), j.Queue, j.Priority, cmp.Or(j.By, "-"), cmp.Or(screen.LabelText(j.Labels), "-"), jobNote(j)}
+		duration.Short(j.AgeSeconds), j.Queue, j.Priority, cmp.Or(j.By, "-"), cmp.Or(screen.LabelText(j.Labels), "-"), listNote(j)}
 }
 
 // jobNote returns the NOTE column of a job: why it waits, how long it still needs, or how to retry it.

@@ -143,8 +143,10 @@ func runSpec(ctx context.Context, c *command.Call) (*task.Spec, error) {
 	}
 	if specs[0].Schedule != nil {
 		c.Screen.Say("lanjobs: ignoring the schedule in %s; the job runs once, now.", c.Args[0])
-		if strings.Contains(specs[0].Source, "LANJOBS_SCHEDULED_FOR") {
-			c.Screen.Say("      $LANJOBS_SCHEDULED_FOR is empty in this run. To have it set, submit the file and type: lanjobs schedule trigger %s", specs[0].Name)
+		for _, name := range []string{"LANJOBS_SCHEDULED_FOR", "LANJOBS_AFTER_JOB_ID"} {
+			if strings.Contains(specs[0].Source, name) {
+				c.Screen.Say("      $%s is empty in this run. To have it set, submit the file and type: lanjobs schedule trigger %s", name, specs[0].Name)
+			}
 		}
 		specs[0].Schedule = nil
 	}

@@ -22,7 +22,7 @@ var schedules = command.Kind[task.ScheduleView]{Path: "/v1/schedules", List: "Sc
 	None: "No schedules. To create one, submit a job file that has a schedule: lanjobs help job.yaml"}
 
 func scheduleGroup() *command.Command {
-	return &command.Command{Name: "schedule", Short: "manage jobs that run at set times", Commands: []*command.Command{
+	return &command.Command{Name: "schedule", Short: "manage jobs that run at set times or after other jobs", Commands: []*command.Command{
 		{Name: "ls", Short: "list schedules", Takes: command.TakesNode | command.TakesOutput | command.TakesWatch | command.TakesSelector, Run: schedules.Ls,
 			Long: `A schedule is made by a job file with the key schedule: lanjobs submit nightly.yaml. Submitting a file of the same name changes it.
   lanjobs schedule ls -l team=media`},
@@ -46,7 +46,8 @@ says whether they run later. SKIPPED counts those left out because the previous 
 			Long: `The schedule's overlap rule applies. With overlap: skip, the command fails with exit code 7 while an earlier run is active.
   id=$(lanjobs schedule trigger nightly)      lanjobs schedule trigger nightly --wait
   lanjobs schedule trigger nightly --scheduled-for 2026-01-03      the run of another day; scripts see it as $LANJOBS_SCHEDULED_FOR
-  lanjobs run nightly.yaml --set env.DAY=2026-01-03                run once with other values, without changing the schedule`},
+  lanjobs run nightly.yaml --set env.DAY=2026-01-03                run once with other values, without changing the schedule
+A schedule with "after" runs for the latest success of the other job.`},
 		{Name: "ack", Operands: "SCHEDULE…", Min: 1, Max: -1, Short: "acknowledge missed runs, so that status no longer shows them",
 			Takes: command.TakesNode | command.TakesOutput, Run: schedules.Each("", schedules.Act("ack", func(s *task.ScheduleView) string {
 				return fmt.Sprintf("the missed runs of %s are acknowledged; lanjobs status will show only new ones.", s.Name)
@@ -101,7 +102,9 @@ func scheduleAnswer(c *command.Call, s *task.ScheduleView) screen.Answer {
 	if s.Schedule.MissedMax > 0 {
 		missed += fmt.Sprintf(", the latest %d", s.Schedule.MissedMax)
 	}
-	a.Fact("missed", missed)
+	if s.Schedule.After == "" {
+		a.Fact("missed", missed)
+	}
 	a.Fact("queue", fmt.Sprintf("%s, priority %d", s.Queue, s.Priority))
 	a.Fact("labels", screen.LabelText(s.Labels))
 	a.Fact("submitted", c.Screen.Stamp(&s.Created)+screen.Optional(" by %s", s.By))
@@ -117,13 +120,16 @@ func scheduleAnswer(c *command.Call, s *task.ScheduleView) screen.Answer {
 	for _, o := range s.Next {
 		next.Add(o.Local, localTime(o.Due), duration.Short(o.Due.Sub(now).Seconds()))
 	}
-	runs := screen.NewTable("RUN", "STATE", "FOR", "STARTED", "TOOK")
+	runs := screen.NewTable("RUN", "STATE", "AFTER", "FOR", "STARTED", "TOOK")
 	for _, r := range s.Runs {
 		took := "-"
 		if r.Started != nil && r.Ended != nil {
 			took = duration.Long(r.Ended.Sub(*r.Started).Seconds())
 		}
-		runs.Add(r.ID, screen.State(string(r.State)), c.Screen.Stamp(r.ScheduledFor), c.Screen.Stamp(r.Started), took)
+		runs.Add(r.ID, screen.State(string(r.State)), cmp.Or(r.After, "-"), c.Screen.Stamp(r.ScheduledFor), c.Screen.Stamp(r.Started), took)
+	}
+	if s.Schedule.After == "" {
+		runs.Drop("AFTER")
 	}
 	if len(next.Rows)+len(runs.Rows) > 0 {
 		a.Head = append(a.Head, "")
@@ -135,6 +141,9 @@ func scheduleAnswer(c *command.Call, s *task.ScheduleView) screen.Answer {
 func resumedText(s *task.ScheduleView) string {
 	if len(s.Next) > 0 {
 		return fmt.Sprintf("%s runs again, next %s", s.Name, s.Next[0].Local)
+	}
+	if s.Schedule.After != "" {
+		return s.Name + " runs again " + s.When + ". For a success during the pause: lanjobs schedule trigger " + s.Name
 	}
 	return s.Name + " is resumed, but it has no further runs"
 }

@@ -84,7 +84,10 @@ func jobAnswer(c *command.Call, j *task.JobView, results string) screen.Answer {
 		if j.ScheduledFor != nil {
 			of += " for " + c.Screen.Stamp(j.ScheduledFor)
 		}
-		a.Fact("schedule", of)
+		a.Fact("schedule", of+screen.Optional(", after %s", string(j.After)))
+	}
+	for _, f := range j.Followers {
+		a.Fact("then", f.Schedule+" "+f.Note)
 	}
 	queue := fmt.Sprintf("%s, priority %d", j.Queue, j.Priority)
 	if j.Ahead != nil && j.Beside != nil {
@@ -196,7 +199,7 @@ func whyAnswer(ctx context.Context, c *command.Call, job *task.JobView, ref task
 		return screen.Answer{}, err
 	}
 	a := screen.Answer{Value: l, Table: screen.NewTable("SHARDS", "NODE", "WHY", "WHAT WOULD CHANGE IT")}
-	a.Foot = setupOutputs(l.Items)
+	a.Foot = append(setupOutputs(l.Items), afterLines(job)...)
 	for _, w := range l.Items {
 		a.Add(w.Why, w.Stage+screen.Optional("/%s", w.Shards), cmp.Or(w.Node, "-"), w.Why, w.Fix)
 	}

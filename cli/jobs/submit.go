@@ -364,7 +364,11 @@ func reportSchedule(c *command.Call, r *task.SubmitReply) {
 		}
 		next = fmt.Sprintf("next %s (%s)", r.Next.Local, when)
 	}
-	c.Screen.Say("lanjobs: %s %s: %s. Its next runs: lanjobs schedule show %s", r.Schedule, verb, next, r.Schedule)
+	if r.After != "" {
+		c.Screen.Say("lanjobs: %s %s: it runs after each success of %s from now on. Its runs: lanjobs schedule show %[1]s", r.Schedule, verb, r.After)
+	} else {
+		c.Screen.Say("lanjobs: %s %s: %s. Its next runs: lanjobs schedule show %s", r.Schedule, verb, next, r.Schedule)
+	}
 	if r.Note != "" {
 		c.Screen.Say("lanjobs: %s is scheduled, but %s.", r.Schedule, strings.TrimRight(r.Note, "."))
 	}

@@ -1,9 +1,8 @@
 package api
 
 import (
+	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/base32"
 	"fmt"
 	"net/http"
 	"time"
@@ -79,13 +78,18 @@ func (h *scheduleHandlers) remove(ctx context.Context, q *request) (any, error) 
 func (h *scheduleHandlers) trigger(ctx context.Context, q *request, b transport.TriggerBody) (any, error) {
 	c := &fsm.FireSchedule{Name: q.ref, Job: triggeredJobID(q.id), Due: q.arrived.UnixMilli(), Manual: true, By: q.By, RequestID: q.id}
 	c.Nominal = "manual " + time.UnixMilli(c.Due).UTC().Format(time.RFC3339)
-	err := h.inspect(q, func(_ *view.View, s *fsm.Schedule) error {
-		if b.ScheduledFor == "" {
-			return nil
+	err := h.inspect(q, func(v *view.View, s *fsm.Schedule) error {
+		if b.ScheduledFor != "" {
+			planned, err := parsePlannedTime(firstOfChain(v, s), b.ScheduledFor)
+			if err != nil {
+				return err
+			}
+			c.Due = planned.UnixMilli()
 		}
-		planned, err := parsePlannedTime(s, b.ScheduledFor)
-		c.Due = planned.UnixMilli()
-		return err
+		if j := lastSuccess(v, s.Spec.Follows(), b.ScheduledFor != "", c.Due); j != nil {
+			c.After, c.Due = j.ID, j.DueOfFollowers()
+		}
+		return nil
 	})
 	if err != nil {
 		return nil, err
@@ -99,6 +103,8 @@ func (h *scheduleHandlers) trigger(ctx context.Context, q *request, b transport.
 		switch j, running := v.Jobs.Get(r.Job), view.Running(v.State, s); {
 		case r.Job == "":
 			return nil, task.NewProblem(task.ErrConflict, "nothing was started: the cluster has no room for another job.", "The audit log has the reason: lanjobs events --kind schedule")
+		case j != nil && j.After == "" && s.Spec.Follows() != "":
+			out.Note = "no successful job " + s.Spec.Follows() + " was found for this run, so $LANJOBS_AFTER_JOB_ID is empty"
 		case j != nil:
 			out.Note = v.Why().CannotRun(&j.Spec.Spec)
 		case running != "":
@@ -109,9 +115,27 @@ func (h *scheduleHandlers) trigger(ctx context.Context, q *request, b transport.
 }
 
 // triggeredJobID derives the id of a triggered job from the request id.
-func triggeredJobID(id task.RequestID) task.JobID {
-	sum := sha256.Sum256([]byte("trigger " + id))
-	return task.JobID("j" + base32.NewEncoding(task.JobIDChars).EncodeToString(sum[:5]))
+func triggeredJobID(id task.RequestID) task.JobID { return task.JobIDFrom("trigger " + string(id)) }
+
+// firstOfChain returns the schedule whose planned times the runs of a schedule get: itself, unless it runs after another schedule.
+func firstOfChain(v *view.View, s *fsm.Schedule) *fsm.Schedule {
+	for _, name := range v.Schedules.Chain(&s.Spec.Spec) {
+		s = cmp.Or(v.Schedules.Get(name), s)
+	}
+	return s
+}
+
+// lastSuccess returns the job of a name that has succeeded last, or nil. If dated is true, it considers only jobs for the planned time due.
+func lastSuccess(v *view.View, name string, dated bool, due int64) (last *fsm.Job) {
+	if name == "" {
+		return nil
+	}
+	for j := range v.Jobs.Each {
+		if j.Spec.Name == name && j.State.Successful() && (!dated || j.DueOfFollowers()/1000 == due/1000) && (last == nil || j.EndedLed >= last.EndedLed) {
+			last = j
+		}
+	}
+	return last
 }
 
 // parsePlannedTime parses the planned time of a manually triggered run. A time without a zone is in the schedule's zone. A date alone means the

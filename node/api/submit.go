@@ -82,17 +82,22 @@ func dryRun(v *view.View, s *submission) (*task.SubmitReply, error) {
 	if _, err := view.FindQueue(v.State, s.spec.Queue); err != nil {
 		return nil, err
 	}
-	if p := cmp.Or(v.Nodes.Lacking(s.spec.Newest()), v.Alerts.CanNotify(s.spec)); p != nil {
+	if p := cmp.Or(v.Nodes.Lacking(s.spec.Newest()), v.Alerts.CanNotify(s.spec), v.Schedules.Circle(s.spec)); p != nil {
 		return nil, p
 	}
 	switch old := jobWithKey(v, s.spec.IdempotencyKey); {
 	case old == nil || v.Led-old.SubmittedLed >= old.Spec.KeyWindow:
-		return &task.SubmitReply{Name: s.spec.Name, Note: v.Why().CannotRun(s.spec)}, nil
+		return &task.SubmitReply{Name: s.spec.Name, Note: obstacles(v, s.spec)}, nil
 	case old.Spec.Digest != string(s.sum):
 		return nil, keyConflict(v, old.ID)
 	default:
 		return &task.SubmitReply{Name: s.spec.Name, ID: old.ID, Existed: true, Note: earlierJobNote(v, old)}, nil
 	}
+}
+
+// obstacles says what may keep a job or its schedule from running. It returns "" if nothing does.
+func obstacles(v *view.View, spec *task.Spec) string {
+	return strings.Trim(v.UnknownAfter(spec)+"; "+v.Why().CannotRun(spec), "; ")
 }
 
 // scheduleReply builds the reply to a submit that stored a schedule. A repeated request is answered like the first, whose reply was lost.
@@ -110,8 +115,9 @@ func scheduleReply(v *view.View, sub *submission) *task.SubmitReply {
 	case s.Paused:
 		out.Note = "it is paused until you type: lanjobs schedule resume " + s.Name
 	default:
-		out.Note = v.Why().CannotRun(&s.Spec.Spec)
+		out.Note = obstacles(v, &s.Spec.Spec)
 	}
+	out.After = s.Spec.Follows()
 	if next := v.ScheduleView(s, 1).Next; len(next) > 0 {
 		out.Next = &next[0]
 	}

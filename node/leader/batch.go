@@ -29,11 +29,12 @@ func (t *term) step(ctx context.Context) bool {
 	for _, r := range requests {
 		b.Commands = append(b.Commands, r.cmd)
 	}
-	needed := false
+	needed, schedules := false, uint64(0)
 	t.cfg.Log.Read(func(s *fsm.State) {
 		now := t.now(s)
 		t.decide(s, b, now)
 		needed = len(b.Commands) > 0 || t.clockNeedsEntry(s, now, b.Wall)
+		schedules = s.Schedules.Changes()
 	})
 	if !needed {
 		return false
@@ -52,6 +53,8 @@ func (t *term) step(ctx context.Context) bool {
 		close(r.done)
 	}
 	t.deliver(b, results)
+	// The end of a job may have started a run that replaces an earlier one.
+	t.cfg.Log.Read(func(s *fsm.State) { b.orders = b.orders || s.Schedules.Changes() != schedules })
 	if b.orders {
 		t.sessions.sendOrders()
 	}
@@ -214,7 +217,7 @@ func assignment(s *fsm.State, l *fsm.Lease) task.Assignment {
 	sh := j.Shard(stage, shard)
 	a := task.Assignment{Job: j.ID, Stage: stage, Shard: shard, Attempt: int(sh.Tries), Fence: l.Fence, SpecDigest: j.Spec.Digest,
 		FirstTTL: j.Spec.Stages[stage].Lease.FirstTTL(), Checkpoint: sh.Checkpoint(), ScheduledFor: j.ScheduledFor, Granted: s.Wall,
-		Item: j.Item(stage, shard), Of: j.Stages[stage].Len()}
+		Item: j.Item(stage, shard), Of: j.Stages[stage].Len(), After: j.After}
 	_, a.Vars = task.SplitLabels(s.Nodes.At(sh.Node).Labelled().Labels)
 	if r, ok := j.RangeOf(stage, shard); ok {
 		a.Range = &r

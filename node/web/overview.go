@@ -34,14 +34,15 @@ func overview(v *visit) any {
 	alerts := getItems[task.Alert](v, "/v1/alerts", url.Values{"state": {"open"}})
 	alerts = slices.DeleteFunc(alerts, func(a task.Alert) bool { return a.AckedBy != "" })
 	next := getItems[task.ScheduleView](v, "/v1/schedules", nil)
-	next = slices.DeleteFunc(next, func(s task.ScheduleView) bool { return len(s.Next) == 0 || s.State != "active" })
+	next = slices.DeleteFunc(next, func(s task.ScheduleView) bool { return s.State != "active" })
+	next, followers := partition(next, func(s task.ScheduleView) bool { return len(s.Next) > 0 })
 	slices.SortFunc(next, func(a, b task.ScheduleView) int { return a.Next[0].Due.Compare(b.Next[0].Due) })
 	ended, running := partition(v.Status.Jobs, func(j task.JobView) bool { return j.State.Final() })
 	slices.SortStableFunc(running, func(a, b task.JobView) int { return cmp.Compare(b.State, a.State) }) // running jobs come before pending ones
 	v.loadHistory()
 	return overviewData{
 		Work:    workOfMachines(v),
-		Notices: v.Status.Notices, Schedules: first(next, overviewRows), Ended: first(ended, overviewRows),
+		Notices: v.Status.Notices, Schedules: first(append(next, followers...), overviewRows), Ended: first(ended, overviewRows),
 		Alerts: first(alerts, overviewRows), AllAlerts: len(alerts),
 		Running: first(running, 2*overviewRows), MoreRunning: len(running) > 2*overviewRows,
 	}

@@ -214,6 +214,7 @@ type TaskInfo struct {
 	Node          string           `json:"node"`
 	Queue         string           `json:"queue"`
 	ScheduledFor  string           `json:"scheduled_for"`
+	AfterJobID    task.JobID       `json:"after_job_id"`
 	Dir           string           `json:"dir"`
 	Workdir       string           `json:"workdir"`
 	CheckpointSeq uint64           `json:"checkpoint_seq"` // sequence number of the last checkpoint; 0 if there is none

@@ -277,7 +277,7 @@ func (l *loader) schedule(s *scope) *task.Schedule {
 		return nil
 	}
 	d := schedule.Default()
-	for _, k := range []string{"cron", "every", "at", "timezone"} {
+	for _, k := range []string{"cron", "every", "at", "after", "timezone"} {
 		path := "schedule." + k
 		if v, ok := s.values[path]; ok && (v == "" || v == task.Millis(0)) {
 			l.refuse(path, path+" has no value", like(find(scheduleKeys, k)))
@@ -289,7 +289,7 @@ func (l *loader) schedule(s *scope) *task.Schedule {
 	} else if most == schedule.MaxMissed {
 		most = 0 // the default needs no higher level
 	}
-	return &task.Schedule{
+	return l.after(&task.Schedule{
 		Cron:         get(s, "schedule.cron", ""),
 		Every:        get(s, "schedule.every", task.Millis(0)),
 		At:           get(s, "schedule.at", ""),
@@ -300,7 +300,8 @@ func (l *loader) schedule(s *scope) *task.Schedule {
 		MissedMax:    most,
 		Jitter:       get(s, "schedule.jitter", task.Millis(0)),
 		Paused:       get(s, "schedule.paused", false),
-	}
+		After:        get(s, "schedule.after", ""),
+	})
 }
 
 func (l *loader) conditions(s *scope, field string) []task.Requirement {

@@ -52,6 +52,8 @@ func (l *loader) value(s *scope, k *key, n *yaml.Node, field string) any {
 		hint := like(k)
 		if k.name == "run" && v.Kind == yaml.SequenceNode {
 			hint = "for a list of arguments write command: […]; for a script write run: | and the lines below it"
+		} else if field == "schedule.after" {
+			hint = "a schedule follows one job: after: import. To wait for several steps, make them stages of one job"
 		} else if v.Style&yaml.FlowStyle != 0 && k.kind == kindText {
 			hint = "put the text in quotes if these characters are part of it"
 		}

@@ -159,8 +159,8 @@ func (l *loader) unknown(s *scope, keys []key, n *yaml.Node, e entry, field stri
 	case near != "":
 	case field == "" && s.path == "" && deref(e.value).Anchor != "":
 		suggestion = fmt.Sprintf("a key that only holds an anchor begins with x-: write x-%s", e.name)
-	case s.path == "" && (field == "" || field == "schedule") && (e.name == "needs" || slices.Contains(find(schema, "needs").also, e.name)):
-		suggestion = `"needs" belongs to a stage and names stages of this file. To run after another job, end that job with a stage: run: lanjobs submit FILE`
+	case s.path == "" && field == "" && (e.name == "needs" || slices.Contains(find(schema, "needs").also, e.name)):
+		suggestion = `"needs" belongs to a stage and names stages of this file. To run after another job, write schedule: {after: NAME}`
 	case e.name == "require":
 		suggestion = `"require" belongs in placement; for one machine write placement: {require: [node=NAME]}`
 	case names.Valid(deref(e.value).Value):

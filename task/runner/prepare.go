@@ -68,7 +68,7 @@ func newRecord(a *task.Assignment, spec *task.Spec, node, dir string) (*record, 
 	stage := &spec.Stages[a.Stage]
 	r := &record{Assignment: *a, StallTimeout: stage.StallTimeout, ExitCodes: stage.Retry.ExitCodes, HasReader: spec.HasReader(), Batch: batch.StageOf(stage), Columns: stage.Columns,
 		Info: client.TaskInfo{JobID: a.Job, JobName: spec.Name, Stage: stage.Name, Shard: a.Shard, Shards: a.Of, Item: a.Item, Range: a.Range, Attempt: a.Attempt,
-			ExecutionID: a.Execution(), Fence: a.Fence, Node: node, Queue: spec.Queue, Dir: dir}}
+			ExecutionID: a.Execution(), Fence: a.Fence, Node: node, Queue: spec.Queue, AfterJobID: a.After, Dir: dir}}
 	if spec.Travels(stage) {
 		r.Workspace, r.Boot = &workspace.Workspace{Ref: a.Ref(), Fence: a.Fence, Dir: dir}, sysclock.BootID()
 	}

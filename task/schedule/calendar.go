@@ -158,6 +158,9 @@ func (c *Calendar) ahead(after time.Time) (Occurrence, bool) {
 	if c.kind == kindAt {
 		return c.oneOff(), c.at.After(after)
 	}
+	if c.kind == kindAfter {
+		return Occurrence{}, false
+	}
 	if after.Before(c.start) {
 		after = c.start
 	}
@@ -185,7 +188,7 @@ func (c *Calendar) back(upTo time.Time) (Occurrence, bool) {
 	if upTo.Unix() >= maxWall {
 		upTo = time.Unix(maxWall-1, 999999999)
 	}
-	if !upTo.After(c.start) || upTo.Unix() < minWall {
+	if c.kind == kindAfter || !upTo.After(c.start) || upTo.Unix() < minWall {
 		return Occurrence{}, false
 	}
 	if c.kind == kindEvery {

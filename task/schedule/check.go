@@ -40,6 +40,7 @@ const (
 	kindCron
 	kindEvery
 	kindAt
+	kindAfter
 )
 
 // compiled holds a parsed schedule, or the errors found in it.
@@ -69,12 +70,19 @@ func compile(spec *Spec) compiled {
 	}
 	c.times(spec)
 	c.words(spec)
-	c.bounds(spec)
+	if c.kind == kindAfter {
+		c.after(spec)
+	} else {
+		c.bounds(spec)
+	}
 	return c
 }
 
 func (c *compiled) times(spec *Spec) {
 	var given []string
+	if spec.After != "" {
+		given, c.kind = append(given, "after"), kindAfter
+	}
 	if spec.Cron != "" {
 		given, c.kind = append(given, "cron"), kindCron
 		c.cron = parseCron(spec.Cron, c.say("cron"))
@@ -91,7 +99,7 @@ func (c *compiled) times(spec *Spec) {
 	}
 	switch len(given) {
 	case 0:
-		c.fault("", "the schedule has no time", `give one of  cron: "0 3 * * *"  every: 5m  at: 2026-12-24T18:00`)
+		c.fault("", "the schedule has no time", `give one of  cron: "0 3 * * *"  every: 5m  at: 2026-12-24T18:00  after: import`)
 	case 1:
 	default:
 		c.fault("", "the schedule has "+strings.Join(given, " and ")+", but only one of them is allowed", "keep one, and write a separate job for each of the others")
@@ -190,7 +198,7 @@ const (
 	MustFireIn    = 5    // years within which a cron expression must fire at least once
 )
 
-// Default returns a schedule with the default settings. The caller must still set Cron, Every or At.
+// Default returns a schedule with the default settings. The caller must still set Cron, Every, At or After.
 func Default() Spec {
 	return Spec{Timezone: "UTC", Overlap: task.OverlapSkip, Missed: task.MissedOnce}
 }

@@ -17,9 +17,11 @@ func Describe(spec Spec) string {
 	var words string
 	switch {
 	case len(c.faults) > 0:
-		return strings.TrimSpace("not valid: " + spec.Cron + " " + spec.At)
+		return strings.TrimSpace("not valid: " + spec.Cron + " " + spec.At + " " + spec.After)
 	case c.kind == kindEvery:
 		words = "every " + one(inWords(spec.Every))
+	case c.kind == kindAfter:
+		words = "after each success of " + spec.After
 	case c.kind == kindAt:
 		words = "once at " + c.at.In(c.zone).Format("2006-01-02 15:04:05 ") + zoneInWords(c.zone)
 	default:

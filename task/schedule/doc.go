@@ -31,4 +31,5 @@
 // and */2 the other way round. Names of occurrences that can run twice include the offset: 2026-10-25T02:30+01:00[Europe/Berlin].
 //
 // `every` counts real time from the start of the schedule. `at` is one time; as a local time it follows the last row of the table.
+// A schedule with `after` has no occurrences: the ledger starts its runs when the other job ends.
 package schedule

@@ -5,6 +5,8 @@ import (
 	"math/bits"
 	"strings"
 	"time"
+
+	"lanjobs/task/duration"
 )
 
 // Notes returns warnings about a valid schedule that probably does not do what its author expects. here is the author's time zone if the
@@ -23,6 +25,9 @@ func Notes(spec *Spec, here *time.Location, now time.Time) []string {
 	}
 	if c.kind == kindCron {
 		out = append(out, c.cron.fullRangeNotes(spec.Cron)...)
+	}
+	if _, err := duration.Parse(spec.After); err == nil {
+		out = append(out, "after takes the name of a job, so this waits for a job named "+spec.After+". To run later, write a time: at: 2026-12-24T18:00")
 	}
 	return out
 }

@@ -221,6 +221,9 @@ func (c *checker) schedule(spec *task.Spec, now time.Time) {
 		}
 		c.fault(message, f.Suggestion, f.Path)
 	}
+	if spec.Follows() == spec.Name && spec.Name != "" {
+		c.fault("schedule.after makes a circle: "+names.Quote(spec.Name)+" would run after itself", "name another job; to repeat this one, write  every: 5m", "schedule.after")
+	}
 	if spec.IdempotencyKey != "" {
 		c.fault("idempotency_key and schedule cannot be used together: each run has a key of its own, made of its name and due time",
 			"remove it; to skip work that was done before, use shard_key", "idempotency_key", "schedule")

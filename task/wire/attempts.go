@@ -18,11 +18,14 @@ func (c *Codec) assignment(a *task.Assignment) {
 	Signed(c, &a.Granted)
 	text(c, &a.Item)
 	c.int(&a.Of)
-	if c.Fields(&a.Range, &a.Vars); c.Reading || len(a.Items)+len(a.GPUs) > 0 {
+	if c.Fields(&a.Range, &a.Vars); c.Reading || len(a.Items)+len(a.GPUs) > 0 || a.After != "" {
 		c.Fields(&a.Items)
 	}
-	if c.Reading || len(a.GPUs) > 0 {
+	if c.Reading || len(a.GPUs) > 0 || a.After != "" {
 		c.Fields(&a.GPUs)
+	}
+	if c.Reading || a.After != "" {
+		c.Fields(&a.After)
 	}
 }
 

@@ -36,6 +36,10 @@ func FindJob(s *fsm.State, ref string) (*fsm.Job, error) {
 }
 
 func noJob(s *fsm.State, ref string) error {
+	if sc := s.Schedules.Get(ref); sc != nil && sc.Spec.Follows() != "" {
+		return task.NewProblem(task.ErrNotFound, fmt.Sprintf("no job %s yet: its schedule runs after each success of %s.", Quote(ref), sc.Spec.Follows()),
+			"What it waits for: lanjobs schedule show "+ref)
+	}
 	var words []string
 	newest := map[string]*fsm.Job{}
 	for j := range NewestJobs(s, maxSuggested) {

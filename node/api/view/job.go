@@ -19,6 +19,7 @@ func (v *View) JobView(j *fsm.Job) task.JobView {
 		Stages: make([]task.StageView, len(j.Stages)), Reason: j.CancelReason, Note: v.Why().Note(j),
 		Paused: j.Paused && !j.State.Final(), Schedule: j.Schedule, ScheduledFor: WallTime(j.ScheduledFor),
 		HasResults: j.Spec.HasResults(), Transfer: transfer(v, j), Absent: v.Why().Absences(j),
+		After: j.After, Followers: v.listedFollowers(j),
 	}
 	for i := range j.Stages {
 		out.Stages[i] = stageView(j, i, v.Clock)
@@ -48,6 +49,7 @@ func (v *View) JobView(j *fsm.Job) task.JobView {
 func (v *View) JobDetails(j *fsm.Job) task.JobView {
 	out := v.JobView(j)
 	out.Ahead, out.Beside = queuePosition(v.State, j)
+	out.Followers = v.allFollowers(j)
 	addRunTimes(&out, j)
 	return out
 }

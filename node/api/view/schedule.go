@@ -37,7 +37,7 @@ func (v *View) ScheduleView(s *fsm.Schedule, n int) task.ScheduleView {
 	switch {
 	case err != nil:
 		out.State, out.Note = ScheduleInvalid, "this machine cannot compute its next runs: "+task.Explain(err).Detail
-	case len(out.Next) == 0:
+	case len(out.Next) == 0 && spec.After == "":
 		out.State, out.Note = ScheduleOver, "has no further runs"
 	case s.Paused:
 		out.State, out.Note = SchedulePaused, "lanjobs schedule resume "+s.Name
@@ -45,6 +45,8 @@ func (v *View) ScheduleView(s *fsm.Schedule, n int) task.ScheduleView {
 		out.State, out.Note, n = ScheduleBlocked, "cannot run: "+v.sinceHalt()+"; what helps: lanjobs status", 0
 	case s.Waiting != nil:
 		out.Note = fmt.Sprintf("the next run starts when %s has ended", Running(v.State, s))
+	case spec.After != "":
+		out.Note = v.afterNote(&s.Spec.Spec)
 	}
 	out.Next = out.Next[:min(n, len(out.Next))]
 	stored := func(nominal string, due int64) *task.OccurrenceView {
@@ -58,7 +60,7 @@ func (v *View) ScheduleView(s *fsm.Schedule, n int) task.ScheduleView {
 	}
 	for _, id := range slices.Backward(s.Recent) {
 		if j := v.Jobs.Get(id); j != nil {
-			out.Runs = append(out.Runs, task.RunView{ID: j.ID, State: j.State, ScheduledFor: WallTime(j.ScheduledFor), Started: WallTime(j.Started), Ended: WallTime(j.Ended)})
+			out.Runs = append(out.Runs, task.RunView{ID: j.ID, State: j.State, ScheduledFor: WallTime(j.ScheduledFor), Started: WallTime(j.Started), Ended: WallTime(j.Ended), After: j.After})
 		}
 	}
 	return out

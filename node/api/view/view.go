@@ -50,6 +50,7 @@ type View struct {
 	explains *why.Explainer               // created by Why on first use
 	failing  map[task.NodeID]plan.Failing // the machines that fail tasks unusually often; set only with Options.Failing
 	backlogs map[string]backlog           // the waiting work of each queue, counted on first use
+	named    map[string]*fsm.Job          // filled by newestNamed on first use
 	times    estimator
 }
 

@@ -259,6 +259,7 @@ func TaskVars(i *client.TaskInfo, p files.Paths, url, secret string) []task.KV {
 		{"LANJOBS_NODE", i.Node},
 		{"LANJOBS_QUEUE", i.Queue},
 		{"LANJOBS_SCHEDULED_FOR", i.ScheduledFor},
+		{"LANJOBS_AFTER_JOB_ID", string(i.AfterJobID)},
 		{files.MarkName, p.Dir},
 		{"LANJOBS_CHECKPOINT", p.Checkpoint},
 		{"LANJOBS_OUTPUT", p.Output},

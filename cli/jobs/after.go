@@ -1,0 +1,32 @@
+package jobs
+
+import (
+	"strings"
+
+	"lanjobs/task"
+)
+
+// listNote returns the NOTE column of a job in a list, with the jobs that come before and after it.
+func listNote(j *task.JobView) string {
+	var parts []string
+	if note := jobNote(j); note != "" {
+		parts = append(parts, note)
+	} else if j.After != "" {
+		parts = append(parts, "after "+string(j.After))
+	}
+	if len(j.Followers) > 0 {
+		parts = append(parts, "then "+task.FirstFew(task.Map(j.Followers, func(f task.Follower) string { return f.Schedule }), 3, ", "))
+	}
+	return strings.Join(parts, "; ")
+}
+
+// afterLines says which job has started a job, and which schedules run after it.
+func afterLines(j *task.JobView) (lines []string) {
+	if j.After != "" {
+		lines = append(lines, "It is the run of "+j.Schedule+" after "+string(j.After)+".")
+	}
+	for _, f := range j.Followers {
+		lines = append(lines, "After it, "+f.Schedule+" "+f.Note)
+	}
+	return lines
+}

@@ -1,0 +1,30 @@
+package jobfile
+
+import (
+	"lanjobs/task"
+	"lanjobs/task/schedule"
+)
+
+// after completes a schedule that runs after another job. Its runs overlap by default, because every other rule leaves some successes
+// without a run.
+func (l *loader) after(s *task.Schedule) *task.Schedule {
+	if s.After == "" {
+		return s
+	}
+	if l.places["schedule.overlap"] == nil {
+		s.Overlap = task.OverlapAllow
+	}
+	if s.Cron != "" || s.Every != 0 || s.At != "" {
+		return s // the check of the schedule refuses this, and the other keys may be meant for the time
+	}
+	// A spec does not tell a default from the same value in the file, so the keys are refused here.
+	for _, key := range schedule.TimeKeys {
+		if l.places["schedule."+key] != nil {
+			message, suggestion := schedule.NotWithAfter(key)
+			l.refuse("schedule."+key, "schedule."+message, suggestion)
+		}
+	}
+	plain := schedule.Default()
+	plain.After, plain.Overlap, plain.Paused = s.After, s.Overlap, s.Paused
+	return &plain
+}
