@@ -6,7 +6,7 @@ import (
 	"lanjobs/task"
 )
 
-// Setup records how the setup script of a stage has fared on one machine.
+// Setup records how the setup script of a stage has fared on one machine. Pulling an image and starting its container count as part of that script.
 type Setup struct {
 	Node    task.NodeID
 	Fails   int          // how often in a row the script has failed; 0 means that it works, for all that is known
@@ -49,7 +49,7 @@ func (j *Job) EndedBySetup(stage int) bool {
 
 // noteSetup records what the end of an attempt says about the setup script on its machine.
 func (e shardEdit) noteSetup(o task.Outcome) {
-	if e.spec.Setup == "" {
+	if !e.spec.SetsUp() {
 		return
 	}
 	now := Setup{Node: e.node().Info.ID}

@@ -55,6 +55,9 @@ func (m backend) Doctor(ctx context.Context) *task.DoctorView {
 		f.Unreadable = m.brokenProblem(cause)
 	}
 	f.Node = m.nodeFacts()
+	if r := m.opened.Load(); r != nil {
+		f.Node.Runtimes, f.Node.RunAs = r.CheckRuntimes(ctx), m.settings.Rules.User()
+	}
 	if m.net.Joined() {
 		f.Node.Addrs = withInterfaces(m.net.Gossip.Addrs())
 		asked := m.membersFromLeader(ctx)

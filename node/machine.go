@@ -46,7 +46,8 @@ type machine struct {
 	disk   *disk.Monitor
 	awake  *power.Awake
 	runner *runner.Runner
-	limits atomic.Value // a string that says how the runner enforces resource limits; unset until the runner is open
+	limits atomic.Value                  // a string that says how the runner enforces resource limits; unset until the runner is open
+	opened atomic.Pointer[runner.Runner] // the field runner, for goroutines that may read it before it is set
 	logs   *logs
 	files  *transfer.Service
 
@@ -220,6 +221,9 @@ func (m *machine) info() task.NodeInfo {
 func (m *machine) load() task.Load {
 	l := m.host.Load()
 	l.Awake = m.awake.State()
+	if r := m.opened.Load(); r != nil {
+		l.Containers = r.Containers()
+	}
 	return l
 }
 

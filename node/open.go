@@ -253,6 +253,7 @@ func (m *machine) openRunner(ctx context.Context, dir string, w *worker.Worker) 
 	}
 	m.runner, m.logs.runner = r, r
 	m.limits.Store(r.Limits())
+	m.opened.Store(r)
 	m.onClose(r.Close)
 	if m.cfg.NoopRunner {
 		return newNoopRunner(), nil

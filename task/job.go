@@ -46,6 +46,9 @@ type StageSpec struct {
 	// MissingWorkdir says what a machine does that lacks Workdir. By default the attempt fails.
 	MissingWorkdir MissingWorkdir `json:"missing_workdir,omitempty"`
 
+	Image     string   `json:"image,omitempty"`      // if set, the script or command and the setup run in containers of this image
+	ImageArgs []string `json:"image_args,omitempty"` // further flags for docker or podman
+
 	Files     []File   `json:"files,omitempty"`      // input files that only this stage gets
 	FilesFrom string   `json:"files_from,omitempty"` // an earlier stage whose result files each attempt gets
 	ItemFiles []File   `json:"item_files,omitempty"` // one input file per shard; fetched from the submitting machine if Sum is empty
@@ -79,9 +82,9 @@ type StageSpec struct {
 	Success      Success     `json:"success"`
 }
 
-// AsksShell returns the shell that the stage requires, or "" if it requires none in particular.
+// AsksShell returns the shell that the stage requires of a machine, or "" if it requires none in particular.
 func (s *StageSpec) AsksShell() string {
-	if s.Run == "" || s.Shell == "auto" {
+	if s.Run == "" || s.Shell == "auto" || s.Image != "" {
 		return ""
 	}
 	return s.Shell

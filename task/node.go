@@ -91,6 +91,8 @@ type Load struct {
 	Awake string `json:"awake,omitempty"`
 	// Disk says what is wrong with the machine's disk, if anything. The value is not replicated through Raft.
 	Disk DiskTrouble `json:"disk,omitempty"`
+	// Containers tells people which of docker and podman the machine has, and whether they work. The value is not replicated through Raft.
+	Containers string `json:"containers,omitempty" codec:",omitempty"`
 	// TellsOfGPUs is NodeInfo.TellsOfGPUs of the node's current description. The value is not replicated through Raft.
 	TellsOfGPUs bool `json:"-" codec:",omitempty"`
 }

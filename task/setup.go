@@ -17,7 +17,10 @@ func (s *StageSpec) SetupLimit() Millis {
 	return max(s.Timeout, Hour)
 }
 
-// HasSetup reports whether any stage has a setup script.
+// SetsUp reports whether a machine must prepare for the stage, and may fail at that: it runs a setup script, or pulls an image.
+func (s *StageSpec) SetsUp() bool { return s.Setup != "" || s.Image != "" }
+
+// HasSetup reports whether any stage SetsUp.
 func (s *Spec) HasSetup() bool {
-	return slices.ContainsFunc(s.Stages, func(st StageSpec) bool { return st.Setup != "" })
+	return slices.ContainsFunc(s.Stages, func(st StageSpec) bool { return st.SetsUp() })
 }

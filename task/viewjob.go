@@ -84,6 +84,7 @@ type StageView struct {
 	Shards      Counts   `json:"shards"`
 	Items       *Counts  `json:"items,omitempty"` // as in JobView
 	Parallelism int      `json:"parallelism,omitempty"`
+	Image       string   `json:"image,omitempty"` // in whose containers the stage runs
 	// The time limit and the run-time percentiles of this stage.
 	TimeoutSeconds   float64  `json:"timeout_seconds,omitempty"` // time limit of one attempt; 0 means no limit
 	P50Seconds       *float64 `json:"p50_seconds,omitempty"`

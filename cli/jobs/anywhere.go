@@ -37,7 +37,9 @@ func anywhereNotes(spec *task.Spec, here func() surroundings) []string {
 
 // isPlaced reports whether the author of a stage has said where it runs.
 func isPlaced(st task.StageSpec) bool {
-	chooses := func(r task.Requirement) bool { return !strings.HasPrefix(r.Label, task.UserLabel) }
+	chooses := func(r task.Requirement) bool {
+		return !strings.HasPrefix(r.Label, task.UserLabel) && (st.Image == "" || r.Label != "os")
+	}
 	return st.Broadcast || len(st.Paths) > 0 || slices.ContainsFunc(st.Require, chooses)
 }
 

@@ -64,7 +64,7 @@ func requireListedFiles(ctx context.Context, c *command.Call, spec *task.Spec) e
 // Only for a run that is followed, because refusals must end the job if no machine has the program.
 func requireProgram(c *command.Call, st *task.StageSpec) {
 	isList := c.Flags.IsSet("each") || c.Flags.IsSet("lines") || c.Flags.IsSet("csv")
-	if isList && st.Setup == "" && !strings.ContainsAny(st.Command[0], `/\$~ |<>;&`) {
+	if isList && !st.SetsUp() && !strings.ContainsAny(st.Command[0], `/\$~ |<>;&`) {
 		st.Programs = []string{st.Command[0]}
 	}
 }
@@ -112,6 +112,8 @@ func (r *refusals) note(ctx context.Context, e task.Event) bool {
 	case len(r.stage.Programs) > 0 && task.MissingNeed(e.Reason, []task.Need{task.Need("program " + r.stage.Programs[0])}) != "":
 		what = fmt.Sprintf("%s does not have the program %s", e.NodeName, task.ShowFile(r.stage.Programs[0]))
 		hint = `Install it there, or name its folder: --set 'env.PATH=${HOME}/bin:${PATH}'`
+	case r.stage.Image != "" && task.MissingNeed(e.Reason, []task.Need{task.RuntimeNeed}) != "":
+		what, hint = e.NodeName+": "+screen.OneLine(e.Reason), "To see what to do, run there: lanjobs doctor"
 	default:
 		return false
 	}

@@ -21,6 +21,7 @@ type commandFile struct {
 	Name            string              `json:"name"`
 	Command         []string            `json:"command"`
 	Setup           string              `json:"setup,omitempty"`
+	Image           string              `json:"image,omitempty"`
 	Workdir         string              `json:"workdir"`
 	MissingWorkdir  task.MissingWorkdir `json:"missing_workdir,omitempty"`
 	Broadcast       bool                `json:"broadcast,omitempty"`
@@ -100,6 +101,7 @@ func newCommandFile(c *command.Call, flag string) (*commandFile, error) {
 		Name:            cmp.Or(c.Flags.String("name"), names.Clean(strings.TrimSuffix(program, filepath.Ext(program)))),
 		Command:         c.After,
 		Setup:           c.Flags.String("setup"),
+		Image:           c.Flags.String("image"),
 		Shards:          commandShards{Count: c.Flags.Int("shards"), Lines: c.Flags.String("lines"), CSV: c.Flags.String("csv"), Size: c.Flags.Int("size")},
 		Broadcast:       flag == "all",
 		Parallelism:     min(c.Flags.Int("jobs"), task.MaxShards),

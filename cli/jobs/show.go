@@ -94,6 +94,7 @@ func jobAnswer(c *command.Call, j *task.JobView, results string) screen.Answer {
 		queue += placeText(*j.Ahead, *j.Beside)
 	}
 	a.Fact("queue", queue)
+	a.Fact("image", strings.Join(j.Images(), ", "))
 	a.Fact("run time", runTimeText(j))
 	a.Fact("results", results)
 	a.Fact("key", j.Key)

@@ -17,7 +17,7 @@ import (
 func noteActiveVenv(c *command.Call, spec *task.Spec) {
 	st, getenv := &spec.Stages[0], c.Reach.Machine.Getenv
 	venv := cmp.Or(getenv("VIRTUAL_ENV"), getenv("CONDA_PREFIX"))
-	if !c.Dash || venv == "" || st.Setup != "" || strings.ContainsAny(c.After[0], `/\`) ||
+	if !c.Dash || venv == "" || st.SetsUp() || strings.ContainsAny(c.After[0], `/\`) ||
 		slices.ContainsFunc(st.Env, func(kv task.KV) bool { return kv.Name == "PATH" }) {
 		return
 	}

@@ -107,6 +107,9 @@ func nodeAnswer(c *command.Call, n *task.NodeView) screen.Answer {
 	a.Fact("system", n.OS+"/"+n.Arch)
 	a.Fact("version", n.Version)
 	a.Fact("limits", n.Limits) // whether memory and CPU limits are enforced
+	if n.Load != nil {
+		a.Fact("containers", n.Load.Containers)
+	}
 	a.Fact("since", c.Screen.Stamp(n.Since))
 	if n.SeenSeconds != nil {
 		a.Fact("seen", duration.Short(*n.SeenSeconds)+" ago")

@@ -69,6 +69,9 @@ type Node struct {
 	Voters  []Voter
 	Members int // number of machines in the cluster
 	Leader  bool
+
+	Runtimes []task.RuntimeStatus // those of docker and podman that are installed
+	RunAs    string
 }
 
 // Addr is an address that this node announces, with its interface.
@@ -116,6 +119,7 @@ func Judge(f *Facts) []task.Finding {
 		{name: "binary", check: binary}, {name: "disk", check: dataDisk}, {name: "folder", check: folder}, {name: "paths", check: paths},
 		{name: "sleep", check: sleep}, {name: "quarantine", check: quarantine, of: "darwin"},
 		{name: "programs", check: programs, node: true}, {name: "service", check: service, node: true}, {name: "limits", check: limits, node: true},
+		{name: "containers", check: containers, node: true, of: "linux"},
 		{name: "awake", check: keptAwake, node: true}, {name: "clock", check: clock, node: true},
 		{name: "ports", check: ports, node: true}, {name: "network", check: network, node: true}, {name: "address", check: address, node: true},
 		{name: "disks", check: disks, node: true}, {name: "quorum", check: quorum, node: true}, {name: "voters", check: voters, node: true},

@@ -99,7 +99,7 @@ func (p *placer) perMachine(c *cursor, judge func(*member) Kind) []Reason {
 		switch r.Kind {
 		case KindLacks:
 			r.Missing = p.Lacks.of(spec, m.id)
-			if lacksShell(c.fit.shell, m.info) {
+			if spec.Image == "" && lacksShell(c.fit.shell, m.info) {
 				r.Shell = c.fit.shell
 			}
 		case KindLeads:

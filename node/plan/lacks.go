@@ -64,6 +64,9 @@ func needs(spec *task.StageSpec) (out []task.Need) {
 	if spec.MissingWorkdir == task.WorkdirElsewhere {
 		out = append(out, task.Need(spec.Workdir))
 	}
+	if spec.Image != "" {
+		out = append(out, task.RuntimeNeed)
+	}
 	if spec.User != "" {
 		out = append(out, task.UserNeed(spec.User))
 	}

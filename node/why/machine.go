@@ -56,7 +56,7 @@ func anyAble(ms []machine) bool { return slices.ContainsFunc(ms, machine.able) }
 
 // machinesFor explains for each machine why it does not run the shards of a stage.
 func (e *Explainer) machinesFor(queue string, spec *task.StageSpec) []machine {
-	key := fmt.Sprint(queue, requirements(spec.Require), spec.Paths, spec.Programs, spec.User, spec.AsksShell(), shell.WrittenFor(spec), spec.Resources, spec.Broadcast)
+	key := fmt.Sprint(queue, requirements(spec.Require), spec.Paths, spec.Programs, spec.User, spec.Image, spec.AsksShell(), shell.WrittenFor(spec), spec.Resources, spec.Broadcast)
 	out, known := e.fits[key]
 	if !known {
 		out = e.describe(plan.Fits(e.plan, queue, spec), queue, spec)
@@ -131,11 +131,14 @@ func (e *Explainer) machine(r *plan.Reason, queue string, spec *task.StageSpec) 
 		m.why = "has not contacted the new leader yet"
 	case plan.KindLacks:
 		m.why, m.fix = "cannot start it: "+r.Missing, "mount or install it there; the machine is checked again within "+duration.Long(plan.LackFor.Seconds())
+		if task.MissingNeed(r.Missing, []task.Need{task.RuntimeNeed}) != "" {
+			m.fix = "lanjobs doctor on " + m.name + " says what to do; the machine is checked again within " + duration.Long(plan.LackFor.Seconds())
+		}
 		if r.Shell != "" {
 			m.why, m.fix = "has no "+r.Shell+", for which the script is written", "install "+r.Shell+" and run lanjobs restart there, or set the key shell"
 		}
 	case plan.KindSetup:
-		m.why, m.fix = failedSetup(r.Setup, spec), setupFix
+		m.why, m.fix = failedSetup(r.Setup, spec), setupFix(spec)
 	case plan.KindLeads:
 		m.why = "is the leader and keeps its last slot free " + slots // describe replaces this text if the real reason is that other machines go first
 	case plan.KindPinned:

@@ -41,7 +41,7 @@ func (s *Stage) listSetups(l *list) {
 		if f.Fails == 0 {
 			continue
 		}
-		name, why, fix := s.Nodes.NameOf(f.Node), failedSetup(f, s.spec), setupFix
+		name, why, fix := s.Nodes.NameOf(f.Node), failedSetup(f, s.spec), setupFix(s.spec)
 		if s.stage.State.Done() {
 			fix += ", then: lanjobs retry " + string(s.job.ID)
 		}
@@ -54,4 +54,12 @@ func (s *Stage) listSetups(l *list) {
 	}
 }
 
-const setupFix = "correct the script, or install what it needs"
+func setupFix(spec *task.StageSpec) string {
+	switch {
+	case spec.Image == "":
+		return "correct the script, or install what it needs"
+	case spec.Setup == "":
+		return "correct image or image_args, or pull the image there by hand"
+	}
+	return "correct the script, image or image_args"
+}

@@ -62,6 +62,7 @@ func (l *loader) build(f *file) *task.Spec {
 		}
 		spec.Stages = append(spec.Stages, st)
 	}
+	l.addImages(spec, f)
 	addListings(spec, f)
 	addFiles(l, spec, f)
 	addNewVars(spec)

@@ -39,6 +39,7 @@ func (l *loader) notes(spec *task.Spec, f *file) []string {
 			}
 		}
 		out = append(out, textNotes(st)...)
+		out = append(out, imageNotes(st)...)
 		out = append(out, gpuNotes(st)...)
 		out = append(out, l.inertNotes(spec, st)...)
 		out = append(out, interpreterNotes(s, st)...)
@@ -96,7 +97,7 @@ func textNotes(st *task.StageSpec) (out []string) {
 		}
 	}
 	if strings.Contains(st.Run+strings.Join(st.Command, " "), "docker run") && !strings.Contains(st.Run, "trap ") {
-		out = append(out, `a container may keep running after its task is cancelled or moved: lanjobs help tasks, "Containers"`)
+		out = append(out, `a container may keep running after its task is cancelled or moved. With the key image it ends with the task: lanjobs help tasks, "Containers"`)
 	}
 	return out
 }

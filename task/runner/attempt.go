@@ -59,7 +59,7 @@ func (r *Runner) Start(a *task.Assignment, spec *task.Spec, d task.Deadlines) er
 	}
 	at := &attempt{x: x, record: rec, assignment: *a, deadlines: d}
 	ctx, cancel := context.WithCancel(r.ctx)
-	if rec.Workspace != nil || stage.Setup != "" {
+	if rec.Workspace != nil || stage.SetsUp() {
 		at.abort = cancel
 	}
 	if err := r.admit(at); err != nil {
@@ -70,7 +70,7 @@ func (r *Runner) Start(a *task.Assignment, spec *task.Spec, d task.Deadlines) er
 		defer cancel()
 		return r.begin(ctx, at, stage, slices.Concat(spec.Files, stage.Files), a.Checkpoint)
 	}
-	if rec.Workspace == nil && stage.Setup == "" && !setup.NeedsDisk(stage) && stage.User == "" && r.cfg.RunAs == "" {
+	if rec.Workspace == nil && !stage.SetsUp() && !setup.NeedsDisk(stage) && stage.User == "" && r.cfg.RunAs == "" {
 		return begin()
 	}
 	// Prepare the attempt in the background, so that it cannot delay other starts. A network share or another user's helper process may
@@ -113,6 +113,9 @@ func (r *Runner) begin(ctx context.Context, a *attempt, stage *task.StageSpec, f
 		return r.abandon(a, err)
 	}
 	a.record.Owner = u.Owner()
+	if err := r.containers.provide(ctx, a, stage); err != nil {
+		return r.abandon(a, err)
+	}
 	made, err := r.setups.provide(ctx, a, u, stage, files)
 	if err != nil {
 		return r.abandon(a, err)
@@ -301,7 +304,7 @@ func (r *Runner) openEndpoint(a *attempt, resumed bool) (*endpoint.Endpoint, err
 	}
 	a.dealer = r.newDealer(a, resumed)
 	e, err := endpoint.Open(endpoint.Config{SaveResults: save, Backend: r.cfg.Backend, Clock: r.clock, Log: r.log, Assignment: &a.assignment, Info: &rec.Info,
-		Paths: r.cfg.paths(a.x), Owner: rec.Owner, URL: rec.URL, Secret: rec.Secret, Resumed: resumed, SignOfLife: alive, Next: a.dealer.Next,
+		Paths: rec.paths(r.cfg), Owner: rec.Owner, URL: rec.URL, Secret: rec.Secret, Resumed: resumed, SignOfLife: alive, Next: a.dealer.Next,
 		ItemBegins: func() { alive(); tell(guard.Message{Op: guard.OpItem}) }})
 	if err != nil {
 		return nil, err

@@ -27,6 +27,8 @@ type cleaner struct {
 	trash     bell.Queue[task.ExecutionID] // attempts whose files are to be removed
 	clearing  sync.WaitGroup               // goroutines that remove task directories owned by other users
 	nextSweep atomic.Int64                 // earliest time for the next removal of old logs, by Clock.Awake
+
+	containerEnded chan<- struct{}
 }
 
 // keepLogBytes limits the total size of the logs of ended attempts.
@@ -70,6 +72,10 @@ func (c *cleaner) remove(ctx context.Context, x task.ExecutionID) {
 		}
 	}
 	errs := []error{os.RemoveAll(p.Incoming)}
+	if _, err := os.Lstat(p.Shared()); err == nil { // without its socket, a container that still waits for its command ends
+		errs = append(errs, files.RemoveTree(p.Socket), os.RemoveAll(p.Shared()))
+		bell.Wake(c.containerEnded)
+	}
 	for _, name := range names {
 		if err := os.Remove(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			errs = append(errs, err)

@@ -72,6 +72,9 @@ func (r *Runner) exitOf(a *attempt) Exit {
 	}
 	if o := &out.Outcome; o.End == task.EndExited && o.ExitCode == setup.NotFound && o.Message == "" && a.record.ExitCodes.Meaning(setup.NotFound) != task.ExitOK {
 		o.Message = task.OneLine(setup.NotFoundIn(r.cfg.NodeName, strings.TrimPrefix(a.record.Path, r.preparer.commands+string(filepath.ListSeparator))))
+		if a.record.Image != "" {
+			o.Message = task.OneLine("a program in the script was not found in image " + a.record.Image)
+		}
 	}
 	if wantsTail(out.Outcome) {
 		out.Outcome.Tail = output.Tail(files.LogDir(r.cfg.Dir), a.x, task.MaxTailBytes)

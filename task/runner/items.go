@@ -16,7 +16,7 @@ import (
 
 // newDealer returns what hands out the items of an attempt. resumed means that the node has restarted since the task started.
 func (r *Runner) newDealer(a *attempt, resumed bool) *batch.Dealer {
-	rec, p := a.record, r.cfg.paths(a.x)
+	rec, p := a.record, a.record.paths(r.cfg)
 	return batch.New(batch.Config{Stage: rec.Batch, Range: a.assignment.Range, Paths: p, Workspace: rec.Workspace, Carrier: r.cfg.Carrier, Resumed: resumed,
 		Ask: func(ctx context.Context, step task.Step) (task.Handout, error) {
 			return r.cfg.Backend.Next(ctx, &a.assignment, step)

@@ -71,13 +71,7 @@ func killStrays(prefix string, keep func(task.ExecutionID) bool) (int, error) {
 // detached starts the guard process in a session of its own, so that signals to the node's terminal or group do not reach it.
 func detached() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setsid: true} }
 
-// peerPid returns the id of the process that listens at the other end of a unix socket, or 0 if it is unknown.
-func peerPid(conn net.Conn) (pid int) {
-	if raw, err := conn.(*net.UnixConn).SyscallConn(); err == nil {
-		_ = raw.Control(func(fd uintptr) { pid = process.Peer(int(fd)) })
-	}
-	return pid
-}
+func peerPid(conn net.Conn) int { return process.PeerOf(conn) }
 
 // kill sends SIGKILL to a hung guard process. The kernel then kills its tasks, and the node can take over its journal.
 func (g *guards) kill(pid int) {

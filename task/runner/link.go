@@ -87,7 +87,7 @@ func (r *Runner) restore(x task.ExecutionID, blob []byte) *attempt {
 		return nil
 	}
 	a := &attempt{x: x, record: rec, assignment: rec.Assignment, handed: r.clock.Boot()}
-	a.assignment.Checkpoint = files.LoadCheckpoint(r.cfg.paths(x))
+	a.assignment.Checkpoint = files.LoadCheckpoint(rec.paths(r.cfg))
 	r.attempts[x] = a
 	return a
 }

@@ -17,6 +17,7 @@ import (
 	"lanjobs/task/listed"
 	"lanjobs/task/runner/batch"
 	"lanjobs/task/runner/cgroup"
+	"lanjobs/task/runner/container"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/guard"
 	"lanjobs/task/runner/setup"
@@ -51,6 +52,18 @@ type record struct {
 
 	SetupKey setupcache.Key `json:",omitempty"` // the folder of the stage's setup script, which must stay while the attempt runs
 	SetupRun bool           `json:",omitempty"` // the record is that of the script which makes this folder
+
+	Image string          `json:",omitempty"` // the stage's image
+	image container.Image // set once this machine has it
+	// InitPid is the first process of the container, whose child the command is.
+	InitPid int `json:",omitempty"`
+}
+
+func (r *record) paths(cfg *Config) files.Paths {
+	if r.Image != "" {
+		return cfg.paths(r.execution()).InContainer()
+	}
+	return cfg.paths(r.execution())
 }
 
 // execution returns the id by which the guard knows the attempt.
@@ -66,7 +79,7 @@ func newRecord(a *task.Assignment, spec *task.Spec, node, dir string) (*record, 
 		return nil, nil, fmt.Errorf("assignment %s: job has no stage %d: %w", a.Execution(), a.Stage, task.ErrInvalid)
 	}
 	stage := &spec.Stages[a.Stage]
-	r := &record{Assignment: *a, StallTimeout: stage.StallTimeout, ExitCodes: stage.Retry.ExitCodes, HasReader: spec.HasReader(), Batch: batch.StageOf(stage), Columns: stage.Columns,
+	r := &record{Assignment: *a, StallTimeout: stage.StallTimeout, ExitCodes: stage.Retry.ExitCodes, HasReader: spec.HasReader(), Batch: batch.StageOf(stage), Columns: stage.Columns, Image: stage.Image,
 		Info: client.TaskInfo{JobID: a.Job, JobName: spec.Name, Stage: stage.Name, Shard: a.Shard, Shards: a.Of, Item: a.Item, Range: a.Range, Attempt: a.Attempt,
 			ExecutionID: a.Execution(), Fence: a.Fence, Node: node, Queue: spec.Queue, AfterJobID: a.After, Dir: dir}}
 	if spec.Travels(stage) {
@@ -91,6 +104,8 @@ type preparer struct {
 	commands string    // folder in which commands find `lanjobs`
 	probes   setup.Probes
 	others   *setup.OtherUsers
+
+	containers *containers
 }
 
 // userFor returns the user that an attempt runs as, or nil for the node's own. If this machine does not allow that user, the error is a
@@ -113,7 +128,7 @@ func (pr *preparer) userFor(stage *task.StageSpec) (*users.User, error) {
 // prepare creates an attempt's private directory and finds its command. The error is a *setup.StartError if the job is wrong or
 // this machine lacks something.
 func (pr *preparer) prepare(ctx context.Context, rec *record, u *users.User, stage *task.StageSpec, given []task.File, cp *task.Checkpoint, made madeSetup) (*guard.Launch, error) {
-	p := pr.cfg.paths(rec.Assignment.Execution())
+	p := rec.paths(pr.cfg)
 	if err := os.Mkdir(p.Dir, 0o700); err != nil { // never reuse a directory, because another process or user may still have access
 		return nil, err
 	}
@@ -127,7 +142,7 @@ func (pr *preparer) prepare(ctx context.Context, rec *record, u *users.User, sta
 		return nil, err
 	}
 	askedNode := task.KV{Name: "LANJOBS_NODE_DIR"} // the node that lanjobs commands in the task connect to
-	if u == nil {                                  // another user may not connect to this node
+	if u == nil && stage.Image == "" {             // another user or a container may not connect to this node
 		askedNode.Value = pr.cfg.NodeDir
 	}
 	s := pr.request(rec, u, stage)
@@ -156,13 +171,13 @@ func (pr *preparer) prepare(ctx context.Context, rec *record, u *users.User, sta
 	}
 	launch := launchOf(found, u, p, stage, rec)
 	launch.Preface = made.log
-	return launch, nil
+	return launch, pr.containers.start(ctx, rec, stage, found, launch)
 }
 
 // request returns the parts of a request that a task shares with its setup script.
 func (pr *preparer) request(rec *record, u *users.User, stage *task.StageSpec) *setup.Request {
 	s := &setup.Request{Node: pr.cfg.NodeName, Commands: pr.commands, Stage: *stage, JustBooted: pr.cfg.Clock.Boot() < task.Boot(pr.cfg.DisksReady)}
-	s.Base = slices.Concat(pr.base, userVars(u), rec.Assignment.Vars)
+	s.Base, s.MachineVars = slices.Concat(pr.base, userVars(u), rec.Assignment.Vars), rec.Assignment.Vars
 	s.Stage.Items, s.Stage.ItemFiles, s.Stage.Files = nil, nil, nil // these lists can be long, and package setup does not use them
 	s.Listed, s.Stage.Env = listed.Take(stage.Env, s.Node, rec.Assignment.Shard)
 	return s

@@ -18,6 +18,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/bell"
 	"lanjobs/task/runner/cgroup"
+	"lanjobs/task/runner/container"
 	"lanjobs/task/runner/endpoint"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/guard"
@@ -76,17 +77,18 @@ func (c Config) Validate() error {
 // Runner runs attempts on this machine. It implements worker.Runner. The package comment describes the states of attempts and what happens
 // on failures.
 type Runner struct {
-	cfg      *Config
-	clock    task.Clock
-	log      *slog.Logger
-	preparer preparer
-	guards   guards
-	cleaner  cleaner
-	setups   setups
-	backstop backstop
-	ended    bell.Queue[*attempt] // ended attempts that have not been passed to the worker yet
-	exits    chan Exit
-	held     []Held
+	cfg        *Config
+	clock      task.Clock
+	log        *slog.Logger
+	preparer   preparer
+	guards     guards
+	cleaner    cleaner
+	setups     setups
+	containers containers
+	backstop   backstop
+	ended      bell.Queue[*attempt] // ended attempts that have not been passed to the worker yet
+	exits      chan Exit
+	held       []Held
 
 	ctx    context.Context // canceled by Close; ends all goroutines
 	cancel context.CancelFunc
@@ -121,6 +123,7 @@ func Open(ctx context.Context, cfg Config) (*Runner, error) {
 	r.cleaner = cleaner{cfg: &cfg, running: func(x task.ExecutionID) bool { return r.untilEnd(x) != nil }, others: others}
 	r.cleaner.trash.Handle = func(xs []task.ExecutionID) { r.cleaner.clean(ctx, xs) }
 	r.setups.init(r)
+	r.containers.init(r)
 	opening, opened := context.WithCancel(ctx)
 	defer opened()
 	r.ended.Handle = func(ended []*attempt) {
@@ -187,6 +190,7 @@ func (r *Runner) open() error {
 		r.held = append(r.held, Held{Assignment: a.assignment, Deadlines: a.deadlines, Running: !a.ended || a.hasResults(), Ran: a.ran, FrozenAt: a.frozenAt})
 	}
 	r.wg.Go(func() { r.setups.run(setupRuns) })
+	r.wg.Go(r.containers.run)
 	r.wg.Go(r.backstop.run)
 	r.wg.Go(r.cleaner.removeOldLogs)
 	return nil
@@ -273,11 +277,17 @@ func limitsHere(cfg Config) cgroup.Base {
 	return base
 }
 
-// GuardMain implements the hidden subcommand `lanjobs guard` and returns its exit code. It runs either the process that
-// supervises tasks, or the helper process that accesses files as another user.
+// GuardMain implements the hidden subcommand `lanjobs guard` and returns its exit code. It runs the process that
+// supervises tasks, the helper process that accesses files as another user, or one of the two processes of package container.
 func GuardMain(args []string) int {
 	if len(args) == 1 && args[0] == setup.OtherUserArg {
 		return setup.OtherUserMain()
+	}
+	if len(args) == 2 && args[0] == container.InitArg {
+		return container.InitMain(args[1])
+	}
+	if len(args) == 2 && args[0] == container.StandInArg {
+		return container.StandInMain(args[1])
 	}
 	return guard.Main(args)
 }

@@ -197,6 +197,9 @@ func (s *setups) findKey(ctx context.Context, o *setupOrder) error {
 	if st.Workdir != "" {
 		recipe.Job, recipe.Workdir = rec.Assignment.Job, st.Workdir
 	}
+	if o.stage.Image != "" {
+		recipe.Image = append([]string{rec.image.ID}, o.stage.ImageArgs...)
+	}
 	o.key = recipe.Key()
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -213,7 +216,8 @@ func (s *setups) make(ctx context.Context, o *setupOrder) (log string, err error
 		}
 	}
 	r.wg.Go(s.sweep)
-	run := &attempt{x: setupRunOf(o.attempt.x), record: &record{Assignment: o.attempt.record.Assignment, SetupKey: o.key, SetupRun: true}}
+	run := &attempt{x: setupRunOf(o.attempt.x), record: &record{Assignment: o.attempt.record.Assignment, SetupKey: o.key, SetupRun: true,
+		Image: o.stage.Image, image: o.attempt.record.image}}
 	if err := r.admit(run); err != nil {
 		return "", err
 	}
@@ -246,7 +250,7 @@ func (s *setups) make(ctx context.Context, o *setupOrder) (log string, err error
 // start makes the folder and hands the script to the guard.
 func (s *setups) start(ctx context.Context, o *setupOrder, run *attempt) error {
 	r, a, q := s.runner, o.attempt, o.request
-	p := r.cfg.paths(run.x)
+	p := run.record.paths(r.cfg)
 	if q.SetupDir, q.Dir = s.cache.Dir(o.key), s.cache.FilesDir(o.key); q.Stage.Workdir != "" {
 		q.Dir = p.Dir
 	}
@@ -260,6 +264,11 @@ func (s *setups) start(ctx context.Context, o *setupOrder, run *attempt) error {
 	}
 	if err := os.Mkdir(p.Dir, 0o700); err != nil {
 		return err
+	}
+	if o.stage.Image != "" {
+		if err := makeSharedFolders(p); err != nil {
+			return err
+		}
 	}
 	err := s.cache.Begin(ctx, o.key, a.record.Owner, func() error {
 		if len(stored) == 0 {
@@ -283,6 +292,9 @@ func (s *setups) start(ctx context.Context, o *setupOrder, run *attempt) error {
 	}
 	launch := launchOf(found, o.user, p, o.stage, a.record)
 	launch.Timeout, launch.StallTimeout, launch.HasReader = o.stage.SetupLimit(), 0, false
+	if err := r.containers.start(ctx, run.record, o.stage, found, launch); err != nil {
+		return err
+	}
 	r.mu.Lock()
 	a.setupRun, run.deadlines, run.stop = run, a.deadlines, a.stop
 	r.mu.Unlock()
@@ -315,27 +327,37 @@ func (s *setups) judge(run *attempt) error {
 		Tail: output.Tail(files.LogDir(r.cfg.Dir), run.x, task.MaxTailBytes)}}
 }
 
-// tellProgress tells the leader each second that an attempt waits for a setup script, and what that has printed last. It goes on until the
-// returned function is called.
+// tellProgress tells the leader that an attempt waits for a setup script, and what that has printed last. It goes on until the returned
+// function is called.
 func (s *setups) tellProgress(ctx context.Context, o *setupOrder) (stop func()) {
-	r, run, told := s.runner, setupRunOf(o.attempt.x), false
+	r, run := s.runner, setupRunOf(o.attempt.x)
+	return r.tellEachSecond(ctx, o.attempt, func() string {
+		if len(s.find(func(a *attempt) bool { return a.x == run && a.link == nil })) > 0 {
+			return "" // the download of the script's files tells its own progress
+		}
+		text := task.SettingUp + r.cfg.NodeName
+		tail := strings.TrimSpace(termtext.Plain(output.Tail(files.LogDir(r.cfg.Dir), run, task.MaxTailBytes)))
+		if tail != "" {
+			text += ": " + tail[strings.LastIndexByte(tail, '\n')+1:]
+		}
+		return text
+	})
+}
+
+// tellEachSecond sends the progress of an attempt that has not started, unless it is "". It goes on until the returned function is called.
+func (r *Runner) tellEachSecond(ctx context.Context, a *attempt, progress func() string) (stop func()) {
+	told := false
 	tell := func(ctx context.Context, text string) {
-		_ = r.cfg.Backend.Progress(ctx, &o.attempt.assignment, text) // only people read it
+		_ = r.cfg.Backend.Progress(ctx, &a.assignment, text) // only people read it
 	}
 	waiting, cancel := context.WithCancel(ctx)
 	var telling sync.WaitGroup
 	telling.Go(func() {
 		for bell.Sleep(waiting, r.clock, time.Second) {
-			if len(s.find(func(a *attempt) bool { return a.x == run && a.link == nil })) > 0 {
-				continue // the download of the script's files tells its own progress
+			if text := progress(); text != "" {
+				told = true
+				tell(waiting, task.OneLine(text))
 			}
-			text := task.SettingUp + r.cfg.NodeName
-			tail := strings.TrimSpace(termtext.Plain(output.Tail(files.LogDir(r.cfg.Dir), run, task.MaxTailBytes)))
-			if tail != "" {
-				text += ": " + tail[strings.LastIndexByte(tail, '\n')+1:]
-			}
-			told = true
-			tell(waiting, task.OneLine(text))
 		}
 	})
 	return func() {

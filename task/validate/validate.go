@@ -73,6 +73,7 @@ func Each(spec *task.Spec, now time.Time, say func(Fault)) {
 		c.stage = i
 		c.stageSpec(&spec.Stages[i])
 		c.setup(&spec.Stages[i])
+		c.image(&spec.Stages[i])
 		c.shardKey(spec, i)
 		c.from(spec.Stages, i)
 		c.travel(spec, i)

@@ -57,7 +57,7 @@ func (v *View) JobDetails(j *fsm.Job) task.JobView {
 func stageView(j *fsm.Job, i int, now task.Instant) task.StageView {
 	st, spec := &j.Stages[i], &j.Spec.Stages[i]
 	out := task.StageView{Name: spec.Name, State: st.State.String(), Needs: slices.Clone(spec.Needs), Shards: counts(st, st.Tally()), Parallelism: spec.Parallelism,
-		TimeoutSeconds: spec.Timeout.Seconds()}
+		TimeoutSeconds: spec.Timeout.Seconds(), Image: spec.Image}
 	if j.Batched(i) {
 		out.Items = new(counts(st, j.Tally(i, now)))
 	}

@@ -4,10 +4,8 @@ package guard
 
 import (
 	"errors"
-	"fmt"
 	"log/slog"
 	"os"
-	"runtime"
 	"slices"
 	"syscall"
 	"time"
@@ -17,6 +15,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/process"
+	"lanjobs/task/runner/setup"
 )
 
 // prepareProcess closes inherited files and resets the working directory and limits, because commands inherit them.
@@ -79,25 +78,10 @@ func (g *guard) fork(a *attempt, files []*os.File) error {
 		return err
 	}
 	if g.cfg.LowPriority {
-		lowerPriority(pid)
+		process.LowerPriority(pid)
 	}
 	g.registerChild(a, child{pid})
 	return nil
-}
-
-// taskNice is the nice value (scheduling priority) of tasks. At this value macOS still runs them on its performance cores.
-const taskNice = 10
-
-// lowerPriority lowers the priority of a new command and of everything that it starts. The guard keeps its own priority, because it has to
-// act on deadlines in time.
-func lowerPriority(group int) {
-	own, err := unix.Getpriority(unix.PRIO_PROCESS, 0)
-	if runtime.GOOS == "linux" {
-		own = 20 - own // Linux returns 20 - nice
-	}
-	if err == nil && own < taskNice {
-		_ = unix.Setpriority(unix.PRIO_PGRP, group, taskNice) // fails if the command has already exited
-	}
 }
 
 // isExecError reports whether a process failed to start because of its program or arguments, as opposed to its control group.
@@ -180,7 +164,7 @@ func (g *guard) endLeftovers(a *attempt) {
 // leftovers reports whether an ended command may have left processes behind. It ignores known orphans of other attempts, because one daemon
 // would otherwise cause a search after every short task. The caller holds mu.
 func (g *guard) leftovers(a *attempt) bool {
-	if a.group != nil && !a.group.Empty() {
+	if a.group != nil && !a.group.Empty() || a.launch.Container != nil {
 		return true
 	}
 	pids, ok := process.Orphans()
@@ -205,11 +189,25 @@ func (g *guard) killProcesses(a *attempt, main, wide bool) []int {
 		g.log.Error("cannot list processes", "error", err)
 		return nil
 	}
-	left := process.KillAll(found)
+	left := process.KillAll(append(found, containerInit(a, procs)...))
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.children.learnOrphans(procs, left, claim)
 	return left
+}
+
+// containerInit returns the first process of an attempt's container, if it still runs. That process ends when the stand-in does, and all
+// others with it. The guard waits for it, and kills it in case somebody has stopped it.
+func containerInit(a *attempt, procs []process.Info) []process.Info {
+	c := a.launch.Container
+	if c == nil {
+		return nil
+	}
+	at := slices.IndexFunc(procs, func(p process.Info) bool { return p.PID == c.Pid && !process.BornAfter(p, a.began) })
+	if at < 0 {
+		return nil
+	}
+	return procs[at : at+1]
 }
 
 // search returns the processes of an attempt, and all processes of the machine. The returned function claim tells which other
@@ -256,17 +254,8 @@ func orphanOwners(procs []process.Info, running map[int]task.ExecutionID, markOf
 }
 
 func startFailure(err error, l *Launch) Exit {
-	switch {
-	case errors.Is(err, syscall.ENOENT):
-		return Exit{Code: 127, StartError: fmt.Sprintf("%s: the program, or the interpreter in its #! line, does not exist (a Windows line end after the interpreter has the same effect)", l.Path)}
-	case errors.Is(err, syscall.EACCES):
-		return Exit{Code: 126, StartError: fmt.Sprintf("%s: permission denied (the file is not executable, or %s cannot be entered)", l.Path, l.Dir)}
-	case errors.Is(err, syscall.ENOEXEC):
-		return Exit{Code: 126, StartError: fmt.Sprintf("%s: not a program for this machine, or a script without a #! line", l.Path)}
-	case errors.Is(err, syscall.E2BIG):
-		return Exit{Code: 126, StartError: fmt.Sprintf("%s: arguments and environment are too long", l.Path)}
-	}
-	return Exit{Code: 126, StartError: fmt.Sprintf("%s: %v", l.Path, err)}
+	bad := setup.ExecError(err, l.Path, l.Dir)
+	return Exit{Code: bad.Code, StartError: bad.Text}
 }
 
 // readNow reads the bytes that a pipe holds, without waiting. It returns their number, or -1 after an error.

@@ -14,6 +14,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/bell"
 	"lanjobs/task/runner/cgroup"
+	"lanjobs/task/runner/container"
 	"lanjobs/task/runner/users"
 )
 
@@ -78,6 +79,8 @@ type Launch struct {
 	User *users.User `json:"user,omitempty"`
 	// HasReader means that a reader is coming that needs all output.
 	HasReader bool `json:"has_reader,omitempty"`
+	// Container is set if the command is the stand-in for a container.
+	Container *container.Ref `json:"container,omitempty"`
 	// Preface goes into the log as standard error, before the command starts.
 	Preface string `json:"preface,omitempty"`
 }

@@ -20,10 +20,16 @@ func (g *guard) sendKill(a *attempt, main, wide bool) (left []int) {
 
 // sendFreeze stops the processes of a task where they are.
 func (g *guard) sendFreeze(a *attempt) *stoppedProcesses {
+	if c := a.launch.Container; c != nil && c.SetFrozen(true) == nil {
+		return &stoppedProcesses{}
+	}
 	return g.stopProcesses(a)
 }
 
 // sendThaw undoes sendFreeze. It is also called after a frozen task was killed.
-func (g *guard) sendThaw(_ *attempt, stopped *stoppedProcesses) {
+func (g *guard) sendThaw(a *attempt, stopped *stoppedProcesses) {
+	if c := a.launch.Container; c != nil {
+		_ = c.SetFrozen(false) // fails if the container has ended
+	}
 	stopped.resume()
 }

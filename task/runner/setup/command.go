@@ -9,6 +9,7 @@ import (
 	"runtime"
 	"strings"
 	"sync"
+	"syscall"
 
 	"lanjobs/task/runner/files"
 	"lanjobs/task/shell"
@@ -36,6 +37,21 @@ func Unmet(format string, args ...any) error {
 
 func cannotStart(code int, format string, args ...any) error {
 	return &StartError{Code: code, Text: fmt.Sprintf(format, args...)}
+}
+
+// ExecError explains why the kernel has refused to start a program in a directory.
+func ExecError(err error, path, dir string) *StartError {
+	switch {
+	case errors.Is(err, syscall.ENOENT):
+		return &StartError{Code: 127, Text: fmt.Sprintf("%s: the program, or the interpreter in its #! line, does not exist (a Windows line end after the interpreter has the same effect)", path)}
+	case errors.Is(err, syscall.EACCES):
+		return &StartError{Code: 126, Text: fmt.Sprintf("%s: permission denied (the file is not executable, or %s cannot be entered)", path, dir)}
+	case errors.Is(err, syscall.ENOEXEC):
+		return &StartError{Code: 126, Text: fmt.Sprintf("%s: not a program for this machine, or a script without a #! line", path)}
+	case errors.Is(err, syscall.E2BIG):
+		return &StartError{Code: 126, Text: fmt.Sprintf("%s: arguments and environment are too long", path)}
+	}
+	return &StartError{Code: 126, Text: fmt.Sprintf("%s: %v", path, err)}
 }
 
 func (s *Request) command(v *vars, dir string) (path string, args []string, err error) {

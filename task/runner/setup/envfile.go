@@ -12,6 +12,9 @@ import (
 )
 
 func (s *Request) readEnvFile(path string) ([]byte, error) {
+	if data, given := s.EnvFileData[path]; given {
+		return data, nil
+	}
 	if !filepath.IsAbs(path) {
 		return nil, fmt.Errorf("env file %q is not an absolute path", path)
 	}

@@ -49,6 +49,11 @@ type Request struct {
 	// AlsoListed is the same for the files of a batch.
 	AlsoListed []ListedFile `json:"also_listed,omitempty"`
 
+	// MachineVars are those of Base that are machine variables.
+	MachineVars []task.KV `json:"-"`
+	// EnvFileData has the content of the env files, by path. A container gets this instead of the files.
+	EnvFileData map[string][]byte `json:"env_file_data,omitempty"`
+
 	Ask asker `json:"-"`
 }
 
@@ -59,6 +64,8 @@ type Program struct {
 	Env  []string `json:"env"`
 	Dir  string   `json:"dir"`
 	Item string   `json:"item,omitempty"` // the shard's item, with file names spelled as on this machine
+
+	Contained *Contained `json:"-"` // set instead of Path and Args if the stage has an image
 }
 
 // Run prepares the command. The error is a *StartError if the job is wrong or this machine lacks something.
@@ -98,11 +105,20 @@ func (s *Request) find() (*Program, error) {
 	if err := s.checkListed(dir); err != nil {
 		return nil, err
 	}
-	v.set("PWD", dir)
-	s.addSetupPrograms(v)
 	if err := writeFiles(dir, s.Files, s.sharedSuffix(dir)); err != nil {
 		return nil, err
 	}
+	if s.Stage.Image != "" {
+		c, err := s.contained(v, dir)
+		return &Program{Dir: dir, Item: s.Item, Contained: c}, err
+	}
+	return s.program(v, dir)
+}
+
+// program completes the environment, and finds the command that is to start in dir.
+func (s *Request) program(v *vars, dir string) (*Program, error) {
+	v.set("PWD", dir)
+	s.addSetupPrograms(v)
 	path, args, err := s.command(v, dir)
 	if err != nil {
 		return nil, err

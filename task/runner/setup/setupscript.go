@@ -15,7 +15,7 @@ import (
 // they belong to one shard, or the script has yet to make them.
 func SetupStage(of *task.StageSpec) task.StageSpec {
 	later := func(path string) bool { return strings.Contains(path, "${LANJOBS_") }
-	st := task.StageSpec{Run: of.Setup, Shell: of.Shell, Env: of.Env, Programs: of.Programs,
+	st := task.StageSpec{Run: of.Setup, Shell: of.Shell, Env: of.Env, Programs: of.Programs, Image: of.Image,
 		Paths: slices.DeleteFunc(slices.Clone(of.Paths), later), EnvFiles: slices.DeleteFunc(slices.Clone(of.EnvFiles), later)}
 	if !later(of.Workdir) {
 		st.Workdir, st.MissingWorkdir = of.Workdir, of.MissingWorkdir

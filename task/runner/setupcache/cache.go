@@ -45,6 +45,8 @@ type Recipe struct {
 	// Job and Workdir are set if the script runs in a folder whose content lanjobs does not know. Other jobs then do not share the result.
 	Job     task.JobID
 	Workdir string
+	// Image is the id of the image in which the script runs, followed by image_args.
+	Image []string `json:",omitempty"`
 }
 
 // Key returns the name of the folder that the recipe makes. The dates of files do not count, because a checkout changes them.

@@ -1,0 +1,58 @@
+package task
+
+import (
+	"slices"
+	"strings"
+)
+
+// RuntimeNeed is what a stage with an image needs on a machine. It is worded as the message about its absence.
+const RuntimeNeed Need = "neither docker nor podman"
+
+// HasImage reports whether any stage runs in a container.
+func (s *Spec) HasImage() bool {
+	return slices.ContainsFunc(s.Stages, func(st StageSpec) bool { return st.Image != "" })
+}
+
+// ImageFlag returns the value that image_args give a flag of docker or podman, written as "--flag value" or "--flag=value". The last one
+// counts, as it does for them.
+func ImageFlag(args []string, flag string) (value string, given bool) {
+	for i, arg := range args {
+		switch name, rest, joined := strings.Cut(arg, "="); {
+		case name != flag:
+		case joined:
+			value, given = rest, true
+		case i+1 < len(args) && !strings.HasPrefix(args[i+1], "-"):
+			value, given = args[i+1], true
+		default:
+			value, given = "", true
+		}
+	}
+	return value, given
+}
+
+// Images returns the images of a job's stages, each once.
+func (j *JobView) Images() (images []string) {
+	for _, st := range j.Stages {
+		if st.Image != "" && !slices.Contains(images, st.Image) {
+			images = append(images, st.Image)
+		}
+	}
+	return images
+}
+
+// RuntimeStatus is what a node knows about an installed docker or podman.
+type RuntimeStatus struct {
+	Name  string
+	Works string // its name and version, if it has answered
+	Fault string // why it does not work. If both are empty, no job has needed it yet.
+}
+
+func (s RuntimeStatus) String() string {
+	switch {
+	case s.Works != "":
+		return s.Works
+	case s.Fault != "":
+		return s.Name + " does not work: " + s.Fault
+	}
+	return s.Name + " (not tried yet)"
+}

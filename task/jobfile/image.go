@@ -1,0 +1,40 @@
+package jobfile
+
+import (
+	"slices"
+
+	"lanjobs/task"
+	"lanjobs/task/names"
+)
+
+// addImages gives the stages their images. A stage without one ignores the image_args of the top level, if another stage uses them.
+func (l *loader) addImages(spec *task.Spec, f *file) {
+	for i, s := range f.stages {
+		spec.Stages[i].Image = get(s, "image", "")
+	}
+	linux := task.Requirement{Label: "os", Op: task.OpEqual, Values: []string{"linux"}}
+	for i, s := range f.stages {
+		st := &spec.Stages[i]
+		if _, own := s.values["image_args"]; own || st.Image != "" || !spec.HasImage() {
+			st.ImageArgs = some(get(s, "image_args", []string(nil)))
+		}
+		switch at := slices.IndexFunc(st.Require, func(r task.Requirement) bool { return r.Label == "os" && !r.Accepts("linux", true) }); {
+		case st.Image == "":
+		case at >= 0:
+			l.refuse(l.owner(s, "image"), "an image runs only on Linux, but placement.require has "+st.Require[at].String(), "")
+		case !slices.ContainsFunc(st.Require, func(r task.Requirement) bool { return r.String() == linux.String() }):
+			st.Require = append(st.Require, linux)
+		}
+	}
+}
+
+// imageNotes warns where a stage with an image does not do what it seems to say.
+func imageNotes(st *task.StageSpec) (out []string) {
+	if st.Image != "" && len(st.Programs) > 0 {
+		out = append(out, "placement.programs chooses machines by their own programs, which a container cannot run. If the image has "+st.Programs[0]+", remove it from the list")
+	}
+	if i := slices.IndexFunc(st.ImageArgs, hasVars); i >= 0 {
+		out = append(out, "the variable in "+names.Quote(st.ImageArgs[i])+" is not replaced, because image_args are passed on unchanged. To mount a folder: placement: {paths: [FOLDER]}")
+	}
+	return out
+}

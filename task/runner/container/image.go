@@ -1,0 +1,119 @@
+package container
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"lanjobs/task"
+	"lanjobs/task/runner/setup"
+)
+
+// Image is an image that a runtime has on this machine.
+type Image struct {
+	ID         string
+	Entrypoint []string
+	runtime    *Runtime
+}
+
+// Order asks for an image.
+type Order struct {
+	Name  string
+	Args  []string      // image_args; those that matter to a pull are used
+	Limit time.Duration // for the pull; 0 means none
+
+	pull atomic.Pointer[lastWords]
+}
+
+// Pulling returns the last line that the pull has printed. ok is false if no pull has begun.
+func (o *Order) Pulling() (line string, ok bool) {
+	if said := o.pull.Load(); said != nil {
+		return said.line(), true
+	}
+	return "", false
+}
+
+// Provide returns an image from the first runtime that has it, or else pulls it with the first that works. If none works, the error is
+// that of setup.Unmet.
+func (rs *Runtimes) Provide(ctx context.Context, o *Order) (Image, error) {
+	var first *Runtime
+	var faults []string
+	policy, _ := task.ImageFlag(o.Args, "--pull")
+	for _, name := range programs {
+		r, err := rs.get(ctx, name)
+		if err == nil && policy != "always" && policy != "newer" {
+			if image, missing := r.inspect(ctx, o); missing == nil {
+				return image, nil
+			}
+			rs.doubt(r) // it answers in the same way whether it lacks the image or has stopped working
+			r, err = rs.get(ctx, name)
+		}
+		if err != nil {
+			faults = append(faults, name+": "+err.Error())
+		} else if first == nil {
+			first = r
+		}
+	}
+	switch {
+	case ctx.Err() != nil:
+		return Image{}, ctx.Err()
+	case first == nil:
+		return Image{}, setup.Unmet("%s works (%s)", task.RuntimeNeed, strings.Join(faults, "; "))
+	case policy == "never":
+		return Image{}, fmt.Errorf("image %s is not on this machine, and image_args has --pull never", o.Name)
+	}
+	args := first.pullArgs(o)
+	return rs.pulls.do(ctx, first.Name+"\x00"+strings.Join(args, "\x00"), o.pull.Store, func(ctx context.Context, said *lastWords) (Image, error) {
+		if _, err := first.call(ctx, o.Limit, said, args...); err != nil {
+			return Image{}, fmt.Errorf("cannot pull image %s: %w", o.Name, err)
+		}
+		return first.inspect(ctx, &Order{Name: args[len(args)-1]})
+	})
+}
+
+// inspect returns an image if the runtime has it, for the platform that the order asks for.
+func (r *Runtime) inspect(ctx context.Context, o *Order) (Image, error) {
+	out, err := r.call(ctx, answerTimeout, nil, "image", "inspect", o.Name)
+	if err != nil {
+		return Image{}, fmt.Errorf("image %s: %w", o.Name, err)
+	}
+	var found []struct {
+		ID, OS, Architecture string
+		Config               struct{ Entrypoint []string }
+	}
+	if json.Unmarshal(out, &found) != nil || len(found) == 0 || found[0].ID == "" {
+		return Image{}, fmt.Errorf("image %s: the answer of %s cannot be read", o.Name, r.Name)
+	}
+	f := found[0]
+	platform := f.OS + "/" + f.Architecture
+	if wanted, given := task.ImageFlag(o.Args, "--platform"); given && !strings.HasPrefix(wanted+"/", platform+"/") {
+		return Image{}, fmt.Errorf("image %s is for %s", o.Name, platform)
+	}
+	return Image{ID: f.ID, Entrypoint: f.Config.Entrypoint, runtime: r}, nil
+}
+
+func (r *Runtime) pullArgs(o *Order) []string {
+	args := []string{"pull"}
+	for _, flag := range []string{"--platform", "--tls-verify", "--authfile", "--cert-dir"} {
+		if value, _ := task.ImageFlag(o.Args, flag); value != "" {
+			args = append(args, flag+"="+value)
+		}
+	}
+	if r.podman {
+		return append(args, withRegistry(o.Name))
+	}
+	return append(args, o.Name)
+}
+
+// withRegistry adds the registry that docker assumes, so that a name means the same image on all machines. Podman may refuse a name
+// without one.
+func withRegistry(name string) string {
+	first, _, several := strings.Cut(name, "/")
+	if several && (strings.ContainsAny(first, ".:") || first == "localhost" || first != strings.ToLower(first)) {
+		return name
+	}
+	return "docker.io/" + name
+}

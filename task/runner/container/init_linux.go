@@ -1,0 +1,274 @@
+package container
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"os"
+	"os/signal"
+	"slices"
+	"sync"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"lanjobs/task"
+	"lanjobs/task/runner/files"
+	"lanjobs/task/runner/process"
+	"lanjobs/task/runner/setup"
+	"lanjobs/task/sysclock"
+)
+
+const (
+	// startPatience is how long init waits for the stand-in. It covers the start of a new guard process.
+	startPatience = time.Minute
+	waitPoll      = 50 * time.Millisecond
+	orderTimeout  = 5 * time.Second // from a connection to its first byte
+)
+
+// containerInit is process 1 of a container. When it exits, the kernel kills all others.
+type containerInit struct {
+	clock task.Clock
+
+	mu      sync.Mutex
+	command Command
+	program *setup.Program // nil until the node has prepared it
+	home    string         // the home folder that init has made, if any
+	pid     int            // of the command, once it was started
+	frozen  bool
+}
+
+// InitMain runs init. It returns only if no command was started.
+func InitMain(socket string) int {
+	in := &containerInit{clock: sysclock.New()}
+	caught := make(chan os.Signal, 8)
+	signal.Notify(caught, passedOn...)
+	l, err := net.ListenUnix("unix", &net.UnixAddr{Name: socket, Net: "unix"})
+	if err == nil {
+		err = os.Chmod(socket, 0o666) // init may be root while the node is not; the folder is private
+	}
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "lanjobs:", err)
+		return 125
+	}
+	go in.accept(l)
+	in.awaitStart(socket, caught)
+	for s := range caught {
+		process.SignalGroup(in.pid, s.(syscall.Signal))
+	}
+	return 0
+}
+
+// awaitStart returns when the command runs. It ends the container if the node has given up the attempt, or seems dead.
+func (in *containerInit) awaitStart(socket string, caught <-chan os.Signal) {
+	for waited := time.Duration(0); ; {
+		<-in.clock.After(waitPoll)
+		_, err := os.Lstat(socket)
+		in.mu.Lock()
+		started := in.pid != 0
+		if !in.frozen {
+			waited += waitPoll
+		}
+		if !started && (err != nil || waited > startPatience || len(caught) > 0) {
+			in.end(nil, ending{})
+		}
+		in.mu.Unlock()
+		if started {
+			return
+		}
+	}
+}
+
+// accept reads the orders one after the other, so that a thaw never overtakes its freeze.
+func (in *containerInit) accept(l *net.UnixListener) {
+	for {
+		conn, err := l.AcceptUnix()
+		if err != nil {
+			<-in.clock.After(waitPoll)
+			continue
+		}
+		order, rights := make([]byte, 1), make([]byte, unix.CmsgSpace(2*4))
+		_ = conn.SetReadDeadline(in.clock.Wall().Add(orderTimeout))
+		_, n, _, _, _ := conn.ReadMsgUnix(order, rights) // after an error, order matches no op
+		_ = conn.SetReadDeadline(time.Time{})
+		switch op(order[0]) {
+		case opPrepare:
+			in.prepare(conn)
+		case opFreeze, opThaw:
+			in.setFrozen(op(order[0]) == opFreeze)
+		case opStart:
+			go in.run(conn, rights[:n])
+			continue
+		}
+		_ = conn.Close()
+	}
+}
+
+func (in *containerInit) prepare(conn net.Conn) {
+	var c Command
+	if json.NewDecoder(conn).Decode(&c) != nil || c.Request == nil {
+		return
+	}
+	var answer prepared
+	if os.Getpid() != 1 {
+		answer.Refusal = "lanjobs is not process 1 of the container, so it could not end it; the runtime must give it a PID namespace of its own"
+		_ = json.NewEncoder(conn).Encode(answer)
+		return
+	}
+	home := provideAccount(c.User)
+	program, err := c.Request.RunInside(os.Environ())
+	if err != nil && !errors.As(err, &answer.Error) {
+		answer.Error = &setup.StartError{Code: 126, Text: err.Error()}
+	}
+	in.mu.Lock()
+	if in.home = home; err == nil && in.program == nil {
+		in.command, in.program = c, program
+	}
+	in.mu.Unlock()
+	_ = json.NewEncoder(conn).Encode(answer) // without the answer, no stand-in comes
+}
+
+// provideAccount gives a user whom the image does not know a name and a home folder, because many programs fail without them. It returns
+// the folder if it has made one.
+func provideAccount(user string) (made string) {
+	if os.Getuid() != 0 && user != "" {
+		_, _ = os.Setenv("USER", user), os.Setenv("LOGNAME", user)
+	}
+	if home := os.Getenv("HOME"); home != "/" && unix.Access(home, unix.W_OK) == nil {
+		return ""
+	}
+	made, err := os.MkdirTemp("", "home")
+	if err == nil {
+		_ = os.Setenv("HOME", made)
+	}
+	return made
+}
+
+// run starts the command for a stand-in, and ends the container when the command or the stand-in has ended.
+func (in *containerInit) run(conn *net.UnixConn, rights []byte) {
+	var pipes []int
+	if messages, err := unix.ParseSocketControlMessage(rights); err == nil && len(messages) == 1 {
+		pipes, _ = unix.ParseUnixRights(&messages[0])
+	}
+	in.mu.Lock()
+	if in.program == nil || in.pid != 0 || len(pipes) != 2 {
+		in.mu.Unlock()
+		_ = conn.Close()
+		return
+	}
+	pid, err := in.fork(pipes[0], pipes[1])
+	if err != nil {
+		bad := setup.ExecError(err, in.program.Path, in.program.Dir)
+		_, _ = unix.Write(pipes[1], []byte("lanjobs: "+bad.Text+"\n"))
+		in.end(conn, ending{Code: bad.Code})
+	}
+	if in.pid = pid; in.frozen {
+		signalOthers(syscall.SIGSTOP)
+	}
+	in.mu.Unlock()
+	go func() {
+		end := reapUntil(pid)
+		in.mu.Lock()
+		in.end(conn, end)
+	}()
+	for s := make([]byte, 1); ; {
+		if _, err := conn.Read(s); err != nil {
+			in.mu.Lock()
+			in.end(nil, ending{})
+		}
+		process.SignalGroup(pid, syscall.Signal(s[0]))
+	}
+}
+
+func (in *containerInit) fork(stdout, stderr int) (int, error) {
+	null, err := os.Open(os.DevNull)
+	if err != nil {
+		return 0, err
+	}
+	defer null.Close()
+	p := in.program
+	pid, err := syscall.ForkExec(p.Path, p.Args, &syscall.ProcAttr{Dir: p.Dir, Env: p.Env, Files: []uintptr{null.Fd(), uintptr(stdout), uintptr(stderr)},
+		Sys: &syscall.SysProcAttr{Setsid: true}})
+	if err == nil && in.command.Nice {
+		process.LowerPriority(pid)
+	}
+	return pid, err
+}
+
+// reapUntil waits for the processes of the container until the one with the pid has ended, or none is left.
+func reapUntil(pid int) ending {
+	for {
+		var status syscall.WaitStatus
+		switch ended, err := syscall.Wait4(-1, &status, 0, nil); {
+		case errors.Is(err, syscall.ECHILD):
+			return ending{Signal: int(syscall.SIGKILL)}
+		case err != nil, ended != pid:
+		case status.Signaled():
+			return ending{Signal: int(status.Signal())}
+		default:
+			return ending{Code: status.ExitStatus()}
+		}
+	}
+}
+
+func (in *containerInit) setFrozen(frozen bool) {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	if in.frozen = frozen; in.pid == 0 {
+		return
+	}
+	if frozen {
+		signalOthers(syscall.SIGSTOP)
+		return
+	}
+	// Children go on first: a shell with job control would take a stopped child for finished.
+	all, _ := process.List() // the last signal reaches those that are not listed
+	slices.SortFunc(all, func(p, q process.Info) int { return cmp.Or(cmp.Compare(q.Start, p.Start), cmp.Compare(q.PID, p.PID)) })
+	for _, p := range all {
+		process.Signal(p, syscall.SIGCONT)
+	}
+	signalOthers(syscall.SIGCONT)
+}
+
+// signalOthers signals all other processes of the container. Outside a PID namespace of its own, it would hit all those of the user.
+func signalOthers(s syscall.Signal) {
+	if os.Getpid() == 1 {
+		_ = unix.Kill(-1, s) // fails if there is none
+	}
+}
+
+// end ends the container and does not return. If conn is not nil, it gets the ending. The caller holds mu.
+func (in *containerInit) end(conn net.Conn, e ending) {
+	signalOthers(syscall.SIGKILL)
+	if in.home != "" { // /tmp may be a folder of the machine
+		_ = files.RemoveTree(in.home)
+	}
+	for _, dir := range in.command.Private {
+		giveBack(dir)
+	}
+	if conn != nil {
+		_ = json.NewEncoder(conn).Encode(e) // fails if the stand-in was killed
+	}
+	os.Exit(0)
+}
+
+// giveBack gives the files in a folder to its owner, if init is root and the owner is not. The node could otherwise not remove them.
+func giveBack(dir string) {
+	var top unix.Stat_t
+	if os.Getuid() != 0 || unix.Lstat(dir, &top) != nil || top.Uid == 0 {
+		return
+	}
+	root, err := os.OpenRoot(dir)
+	if err != nil {
+		return
+	}
+	defer root.Close()
+	_ = fs.WalkDir(root.FS(), ".", func(name string, _ fs.DirEntry, _ error) error {
+		_ = root.Lchown(name, int(top.Uid), int(top.Gid)) // the node reports a file that it cannot read or remove
+		return nil
+	})
+}

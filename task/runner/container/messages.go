@@ -1,0 +1,67 @@
+package container
+
+import (
+	"net"
+
+	"lanjobs/task/runner/setup"
+)
+
+// InitArg and StandInArg follow `lanjobs guard`, and are followed by the path of init's socket.
+const (
+	InitArg    = "container-init"
+	StandInArg = "container-stand-in"
+)
+
+// op is the first byte on a connection to init. A container may outlive an upgrade of its node, so the values never change.
+type op byte
+
+const (
+	opPrepare op = 'p' // node: a Command follows; init answers with prepared
+	opStart   op = 's' // stand-in: the byte carries stdout and stderr, and each further byte is a signal; init answers with ending
+	opFreeze  op = 'f' // guard
+	opThaw    op = 't' // guard
+)
+
+// maxAnswer limits what is read from a container, whose programs could take the place of init.
+const maxAnswer = 1 << 20
+
+// Command tells init what to run. It travels through the socket, so the runtime never sees the variables of a job.
+type Command struct {
+	Request *setup.Request
+	User    string   // the name of the node's user, whom the image does not know
+	Nice    bool     // run with a lower priority
+	Private []string // folders whose files must belong to the user of the node in the end
+}
+
+type prepared struct {
+	Error   *setup.StartError `json:",omitempty"` // the job is wrong
+	Refusal string            `json:",omitempty"` // the container is not one that init can end
+}
+
+// ending says how the command has ended.
+type ending struct{ Code, Signal int }
+
+// Ref is how the guard reaches a container.
+type Ref struct {
+	Socket string `json:"socket"`
+	Pid    int    `json:"pid,omitempty"` // of init; 0 if the node cannot see that process
+}
+
+// StandInArgs returns the command line of the stand-in. exe is this program.
+func (r *Ref) StandInArgs(exe string) []string { return []string{exe, "guard", StandInArg, r.Socket} }
+
+// SetFrozen stops or continues all processes of the container but init, which must still notice the end of the stand-in. It does not
+// block, and calls take effect in their order.
+func (r *Ref) SetFrozen(frozen bool) error {
+	conn, err := net.Dial("unix", r.Socket)
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	order := opThaw
+	if frozen {
+		order = opFreeze
+	}
+	_, err = conn.Write([]byte{byte(order)})
+	return err
+}

@@ -1,0 +1,172 @@
+package container
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"lanjobs/task"
+	"lanjobs/task/bell"
+	"lanjobs/task/runner/files"
+	"lanjobs/task/termtext"
+)
+
+// How long a runtime may take before it counts as hung. Starting a container may copy its whole image.
+const (
+	answerTimeout = 30 * time.Second
+	startTimeout  = 5 * time.Minute
+	quitTimeout   = 2 * time.Second // from SIGTERM to SIGKILL
+)
+
+// Runtime is a docker or podman that has answered.
+type Runtime struct {
+	Name     string // of its program
+	Version  string
+	Rootless bool // root in a container is the user of the node
+	podman   bool // it is podman, perhaps under the name docker
+	remapped bool // it maps the users of containers to others than those of the machine
+	cpu      bool // it can limit processors
+	memory   bool // it can limit memory
+
+	path  string
+	clock task.Clock
+}
+
+func (r *Runtime) String() string {
+	if r.Rootless {
+		return r.Name + " " + r.Version + " (rootless)"
+	}
+	return r.Name + " " + r.Version
+}
+
+// probe asks the runtime what it can do.
+func (r *Runtime) probe(ctx context.Context) error {
+	out, err := r.call(ctx, answerTimeout, nil, "info", "--format", "{{json .}}")
+	if err != nil {
+		return err
+	}
+	return r.readInfo(out)
+}
+
+func (r *Runtime) readInfo(out []byte) error {
+	var info struct {
+		// docker
+		ServerVersion, OperatingSystem string
+		ServerErrors, SecurityOptions  []string
+		MemoryLimit, CPUCfsQuota       bool
+		// podman
+		Version struct{ Version string }
+		Host    *struct {
+			CgroupControllers []string
+			Security          struct{ Rootless bool }
+		}
+	}
+	if err := json.Unmarshal(out, &info); err != nil {
+		return fmt.Errorf("its answer to info cannot be read: %w", err)
+	}
+	if h := info.Host; h != nil {
+		r.podman, r.Version, r.Rootless = true, info.Version.Version, h.Security.Rootless
+		r.cpu, r.memory = slices.Contains(h.CgroupControllers, "cpu"), slices.Contains(h.CgroupControllers, "memory")
+		return nil
+	}
+	r.Version, r.cpu, r.memory = info.ServerVersion, info.CPUCfsQuota, info.MemoryLimit
+	r.Rootless, r.remapped = slices.Contains(info.SecurityOptions, "name=rootless"), slices.Contains(info.SecurityOptions, "name=userns")
+	switch {
+	case r.Version == "": // some versions exit with 0 although the daemon does not answer
+		return errors.New(cmp.Or(strings.Join(info.ServerErrors, "; "), "its daemon does not answer"))
+	case info.OperatingSystem == "Docker Desktop":
+		return errors.New("it is Docker Desktop, whose containers run in a virtual machine; install Docker Engine")
+	}
+	return nil
+}
+
+// call runs the runtime and returns its standard output. A limit of 0 means none. If said is not nil, it gets all output as it comes.
+func (r *Runtime) call(ctx context.Context, limit time.Duration, said *lastWords, args ...string) ([]byte, error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	if limit > 0 {
+		go func() {
+			if bell.WaitFor(ctx, r.clock, limit, nil) {
+				cancel(fmt.Errorf("%s %s did not end within %s", r.Name, args[0], limit))
+			}
+		}()
+	}
+	var out bytes.Buffer
+	var stdout io.Writer = said
+	if said == nil {
+		said, stdout = &lastWords{}, &out
+	}
+	cmd := exec.CommandContext(ctx, r.path, args...)
+	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = "/", runtimeEnv(), stdout, said, quitTimeout
+	tieToNode(cmd)
+	ended := make(chan error, 1)
+	go func() { // nobody waits for a runtime that survives SIGKILL
+		runtime.LockOSThread() // the parent-death signal comes when the thread that has forked ends
+		defer runtime.UnlockOSThread()
+		ended <- cmd.Run()
+	}()
+	select {
+	case err := <-ended:
+		switch {
+		case err == nil, errors.Is(err, exec.ErrWaitDelay): // a background process of the runtime has kept a pipe open
+			return out.Bytes(), nil
+		case ctx.Err() == nil:
+			return nil, errors.New(cmp.Or(said.line(), err.Error()))
+		}
+	case <-ctx.Done():
+		bell.WaitFor(context.Background(), r.clock, 2*quitTimeout, closedAfter(ended))
+	}
+	return nil, context.Cause(ctx)
+}
+
+func closedAfter(ended <-chan error) <-chan struct{} {
+	c := make(chan struct{})
+	go func() { <-ended; close(c) }()
+	return c
+}
+
+// runtimeEnv returns the environment of the node without what is meant for the node alone. Given systemd's socket, podman would make the
+// container's monitor the main process of the service.
+func runtimeEnv() []string {
+	return slices.DeleteFunc(os.Environ(), func(entry string) bool {
+		name, _, _ := strings.Cut(entry, "=")
+		return name == files.MarkName || name == "NOTIFY_SOCKET" || strings.HasPrefix(name, "LISTEN_")
+	})
+}
+
+// lastWords keeps the end of what a runtime prints.
+type lastWords struct {
+	mu   sync.Mutex
+	tail []byte
+}
+
+func (w *lastWords) Write(p []byte) (int, error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.tail = append(w.tail, p...)
+	w.tail = w.tail[max(0, len(w.tail)-task.MaxTailBytes):]
+	return len(p), nil
+}
+
+// line returns the last line that says more than where to find help.
+func (w *lastWords) line() string {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, line := range slices.Backward(strings.Split(termtext.Plain(string(w.tail)), "\n")) {
+		if line = strings.TrimSpace(line); line != "" && !strings.Contains(line, " --help'") && !strings.HasPrefix(line, "Usage:") && line != "errors pretty printing info" {
+			return strings.TrimPrefix(strings.TrimPrefix(line, "Error: "), "docker: ")
+		}
+	}
+	return ""
+}

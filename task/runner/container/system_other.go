@@ -1,0 +1,18 @@
+//go:build !linux
+
+package container
+
+import (
+	"net"
+	"os/exec"
+)
+
+// InitMain fails, because containers run only on Linux.
+func InitMain(string) int { return 2 }
+
+// StandInMain fails, because containers run only on Linux.
+func StandInMain(string) int { return 2 }
+
+func tieToNode(*exec.Cmd) {}
+
+func peerPid(net.Conn) int { return 0 }

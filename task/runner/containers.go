@@ -1,0 +1,167 @@
+package runner
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"lanjobs/task"
+	"lanjobs/task/bell"
+	"lanjobs/task/runner/cgroup"
+	"lanjobs/task/runner/container"
+	"lanjobs/task/runner/files"
+	"lanjobs/task/runner/guard"
+	"lanjobs/task/runner/setup"
+	"lanjobs/task/runner/workspace"
+)
+
+// containers connects the attempts of stages that have an image with package container.
+type containers struct {
+	runner   *Runner
+	runtimes container.Runtimes
+	ended    chan struct{} // signaled when the files of an attempt with a container are removed
+
+	mu       sync.Mutex
+	summary  string // see Runner.Containers
+	looking  bool
+	nextLook time.Duration // by Clock.Awake
+}
+
+const (
+	// sweepDelay gives the runtime time to remove a container by itself, and lets many attempts share one sweep. It also spares a short
+	// `lanjobs run` the sweep at its start.
+	sweepDelay = 5 * time.Second
+	lookEvery  = 10 * time.Second // for runtimes that were installed or removed
+)
+
+func (c *containers) init(r *Runner) {
+	c.runner, c.ended = r, make(chan struct{}, 1)
+	r.cleaner.containerEnded, r.preparer.containers = c.ended, c
+	c.runtimes.Dir, c.runtimes.Clock = r.cfg.Dir, r.clock
+}
+
+// run removes leftover containers at the start and after attempts have ended, until the runner closes.
+func (c *containers) run() {
+	r := c.runner
+	r.Containers() // so that the first heartbeat has the answer
+	if c.runtimes.Used() {
+		bell.Wake(c.ended)
+	}
+	for bell.Wait(r.ctx, c.ended) && bell.Sleep(r.ctx, r.clock, sweepDelay) {
+		if err := c.runtimes.Sweep(r.ctx, r.cleaner.running); err != nil && r.ctx.Err() == nil {
+			r.log.Warn("cannot remove leftover containers", "error", err)
+		}
+	}
+}
+
+// Containers says for people which container runtimes this machine has. It does not block, so its answer may be lookEvery old.
+func (r *Runner) Containers() string {
+	c := &r.containers
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if now := r.clock.Awake(); !c.looking && now >= c.nextLook {
+		c.looking, c.nextLook = true, now+lookEvery
+		go c.look() // nobody waits for it, because a folder of the PATH may hang
+	}
+	return c.summary
+}
+
+func (c *containers) look() {
+	summary := strings.Join(task.Map(c.runtimes.Look(), task.RuntimeStatus.String), "; ")
+	if summary != "" && c.refusal() != nil {
+		summary = "refused, because of --run-as"
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.summary, c.looking = task.OneLine(summary), false
+}
+
+// CheckRuntimes returns the installed container runtimes, after asking again those that jobs have needed.
+func (r *Runner) CheckRuntimes(ctx context.Context) []task.RuntimeStatus {
+	return r.containers.runtimes.Check(ctx)
+}
+
+func (c *containers) refusal() error {
+	if c.runner.cfg.RunAs == "" {
+		return nil
+	}
+	return setup.Unmet("with --run-as it uses %s, because access to them is root", task.RuntimeNeed)
+}
+
+// provide gets the image of an attempt, and makes the folders that its container shares with the node.
+func (c *containers) provide(ctx context.Context, a *attempt, stage *task.StageSpec) error {
+	if stage.Image == "" {
+		return nil
+	}
+	if err := c.refusal(); err != nil {
+		return err
+	}
+	r, order := c.runner, &container.Order{Name: stage.Image, Args: stage.ImageArgs, Limit: stage.SetupLimit().Duration()}
+	defer r.tellEachSecond(ctx, a, func() string {
+		line, pulling := order.Pulling()
+		if !pulling {
+			return ""
+		}
+		return task.SettingUp + r.cfg.NodeName + ": pulling " + stage.Image + " " + line
+	})()
+	image, err := c.runtimes.Provide(ctx, order)
+	if err != nil {
+		return blameMachine(ctx, err)
+	}
+	a.record.image = image
+	return makeSharedFolders(a.record.paths(r.cfg))
+}
+
+// blameMachine turns the failure of a runtime into a failed setup. The shard then goes to another machine, and the stage fails if the
+// same happens on all.
+func blameMachine(ctx context.Context, err error) error {
+	if _, ofJob := errors.AsType[*setup.StartError](err); ofJob || ctx.Err() != nil {
+		return err
+	}
+	return workspace.End(task.EndSetupFailed, 0, "%v", err)
+}
+
+func makeSharedFolders(p files.Paths) error {
+	if err := errors.Join(os.Mkdir(p.Shared(), 0o700), os.MkdirAll(filepath.Join(filepath.Dir(p.Socket), files.NewSockets), 0o700)); err != nil {
+		return err
+	}
+	return os.WriteFile(p.Output, nil, 0o600) // a file must exist to be mounted
+}
+
+// start starts the container of an attempt or a setup run, and makes l launch its stand-in. It does nothing for a command without one.
+func (c *containers) start(ctx context.Context, rec *record, stage *task.StageSpec, found *setup.Program, l *guard.Launch) error {
+	if found.Contained == nil {
+		return nil
+	}
+	r := c.runner
+	p := rec.paths(r.cfg)
+	sockets, private := filepath.Dir(p.Socket), []string{p.Dir}
+	if rec.SetupKey != "" {
+		private = append(private, r.setups.cache.Dir(rec.SetupKey), r.setups.cache.FilesDir(rec.SetupKey))
+	}
+	spec := &container.Spec{Execution: rec.execution(), Image: rec.image, Args: stage.ImageArgs, Exe: r.cfg.Exe, Socket: filepath.Join(sockets, "i"), Limits: l.Limits, GPUs: rec.Assignment.GPUs,
+		Mounts:  []container.Mount{{Path: p.Shared(), ReadOnly: true}},
+		Command: container.Command{Request: found.Contained.Rest, User: envValue(r.preparer.base, "USER"), Nice: !r.cfg.NormalPriority, Private: private}}
+	for _, path := range slices.Concat(found.Contained.Mounts, private, []string{sockets, p.Output}) {
+		spec.Mounts = append(spec.Mounts, container.Mount{Path: path})
+	}
+	ref, err := c.runtimes.Start(ctx, spec)
+	if err != nil {
+		return blameMachine(ctx, err)
+	}
+	rec.InitPid = ref.Pid
+	l.Container, l.Path, l.Args, l.Env, l.Dir, l.Limits = ref, r.cfg.Exe, ref.StandInArgs(r.cfg.Exe), []string{l.Mark}, "/", cgroup.Limits{}
+	return nil
+}
+
+func envValue(env []task.KV, name string) string {
+	if i := slices.IndexFunc(env, func(kv task.KV) bool { return kv.Name == name }); i >= 0 {
+		return env[i].Value
+	}
+	return ""
+}
