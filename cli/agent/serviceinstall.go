@@ -113,6 +113,7 @@ func serviceSpec(c *command.Call, user bool, who *host.Account) (service.Spec, e
 		name += ".exe"
 	}
 	spec := service.Spec{Exe: filepath.Join(c.Host.Services.Programs(user, who.Home), name), Home: who.Home, Path: setup.DefaultPath(c.Machine.GOOS)}
+	spec.Exe = serviceProgram(c.Host.Exe, spec.Exe, user)
 	switch self, err := c.Host.Services.Account(""); {
 	case user:
 	case c.Machine.GOOS == "windows":

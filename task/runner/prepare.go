@@ -6,8 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
 	"time"
@@ -227,25 +225,4 @@ func chownFiles(u *users.User, p files.Paths, script string) error {
 		err = o.Give(script)
 	}
 	return errors.Join(err, o.Give(p.Dir))
-}
-
-// commandsDir returns a folder in which this program is called lanjobs, for `lanjobs task …`. If the program has another name, commandsDir
-// creates a link.
-func commandsDir(exe, dir string) (string, error) {
-	name := "lanjobs"
-	if runtime.GOOS == "windows" {
-		name += ".exe"
-	}
-	if filepath.Base(exe) == name {
-		return filepath.Dir(exe), nil
-	}
-	bin := filepath.Join(dir, "bin")
-	link := filepath.Join(bin, name)
-	if err := errors.Join(os.RemoveAll(bin), os.Mkdir(bin, 0o755), os.Chmod(bin, 0o755)); err != nil { // Chmod restores permissions that the umask removed
-		return "", err
-	}
-	if os.Symlink(exe, link) == nil {
-		return bin, nil
-	}
-	return bin, os.Link(exe, link) // on Windows most users cannot create symbolic links
 }
