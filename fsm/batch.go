@@ -95,6 +95,7 @@ var commands = [...]Command{
 	38: &FinishNotification{},
 	39: &PutResults{},
 	40: &Next{},
+	41: &PutSpecPart{},
 }
 
 // numbers maps each command type to its index in commands.
@@ -199,5 +200,5 @@ func (*sameSubmit) apply(*State) Result {
 
 // SameJob reports whether two commands submit the same job spec.
 func (c *SubmitJob) SameJob(o *SubmitJob) bool {
-	return o != nil && bytes.Equal(c.Spec, o.Spec) && bytes.Equal(c.Digest, o.Digest)
+	return o != nil && c.Parts+o.Parts == 0 && bytes.Equal(c.Spec, o.Spec) && bytes.Equal(c.Digest, o.Digest)
 }

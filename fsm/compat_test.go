@@ -144,6 +144,7 @@ func writeCompat(t *testing.T, dir string) {
 	later.files()
 	later.items()
 	later.setup()
+	later.parts()
 	var log []byte
 	for _, entry := range m.log {
 		log = append(binary.AppendUvarint(log, uint64(len(entry))), entry...)
@@ -308,7 +309,10 @@ func TestFieldsOfALaterVersionAreSkipped(t *testing.T) {
 				empty = wire.Append(nil, new(""))
 			}
 			if _, is := c.(*RetryJob); is {
-				empty = wire.Append(nil, new([]byte), new([]byte))
+				empty = wire.Append(nil, new([]byte), new([]byte), new(0))
+			}
+			if _, is := c.(*SubmitJob); is {
+				empty = wire.Append(nil, new(0))
 			}
 			if _, is := c.(*Renew); is {
 				empty = wire.Append(nil, new([]task.Fence))

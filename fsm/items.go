@@ -252,6 +252,31 @@ func (j *Job) Tally(stage int, now task.Instant) (t Tally) {
 	return t
 }
 
+// Accepted returns the results of a shard that has succeeded, or those of the finished items of a batch that still runs.
+func (sh *Shard) Accepted() []task.File {
+	if sh.State.Leased() {
+		return sh.extra().finished().Results
+	}
+	return sh.Results()
+}
+
+// NowWith returns the shard that has a result which was listed for another. They differ if the attempt of that one has failed or moved
+// since, because its finished items then become a new shard.
+func (j *Job) NowWith(stage, shard int, name string) int {
+	has := func(sh *Shard) bool {
+		_, found := slices.BinarySearchFunc(sh.Accepted(), task.File{Name: name}, task.ByName)
+		return found
+	}
+	if st := &j.Stages[stage]; st.Asked && !has(st.At(shard)) {
+		for k := st.Len() - 1; k > shard; k-- {
+			if sh := st.At(k); sh.DoneIn() != nil && *sh.DoneIn() == shard && has(sh) {
+				return k
+			}
+		}
+	}
+	return shard
+}
+
 // DoneIn returns the shard whose attempt finished the items of this one, or nil if this shard has done its work itself.
 func (sh *Shard) DoneIn() *int { return sh.extra().DoneIn }
 

@@ -42,6 +42,9 @@ func (s *State) NeededLevel() int {
 			level = max(level, task.After.Level)
 		}
 	}
+	if len(s.parts) > 0 {
+		level = max(level, task.LongList.Level)
+	}
 	for _, sc := range s.Schedules.list {
 		level = max(level, sc.level())
 	}

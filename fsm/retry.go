@@ -21,10 +21,15 @@ type RetryJob struct {
 	// Spec, if set, is the canonical JSON of a corrected spec. All attempts that start from now on use it. Level 4.
 	Spec   []byte `wire:"later"`
 	Digest []byte `wire:"later"`
+	Parts  int    `wire:"later"` // as in SubmitJob
 }
 
 // apply resets the selected shards. Stages that depend on them run again completely, because their input changes.
 func (c *RetryJob) apply(s *State) Result {
+	data, problem := s.takeParts(c.Spec, c.Parts)
+	if problem != nil {
+		return Result{Err: problem}
+	}
 	j, done := s.jobForRequest(c.Job, c.RequestID)
 	if done != nil {
 		return *done
@@ -46,7 +51,7 @@ func (c *RetryJob) apply(s *State) Result {
 	if c.All && !j.State.Final() {
 		return refuse(task.ErrConflict, "Cancel the job first, or retry only its failed shards.", "job %s is still running", j.ID)
 	}
-	spec, problem := c.corrected(s, j)
+	spec, problem := c.corrected(s, j, data)
 	if problem != nil {
 		return Result{Err: problem}
 	}

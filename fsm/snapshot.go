@@ -28,7 +28,7 @@ func (s *State) Snapshot() *Snapshot {
 // records returns a shallow copy of the state without its indexes. The copy shares its records with s, so the caller must not
 // change them.
 func (s *State) records() State {
-	return State{Clock: s.Clock, Led: s.Led, Wall: s.Wall, steps: s.steps, Index: s.Index, Cluster: s.Cluster, Tokens: s.Tokens, Clients: s.Clients, Alerts: s.Alerts, acts: s.acts,
+	return State{Clock: s.Clock, Led: s.Led, Wall: s.Wall, steps: s.steps, Index: s.Index, Cluster: s.Cluster, Tokens: s.Tokens, Clients: s.Clients, Alerts: s.Alerts, acts: s.acts, parts: s.parts,
 		Nodes: Nodes{list: slices.Clone(s.Nodes.list)}, Schedules: Schedules{list: slices.Clone(s.Schedules.list)}, Queues: s.Queues.freeze(),
 		Jobs: Jobs{table: s.Jobs.table}, Keys: Keys{table: s.Keys.table}}
 }
@@ -129,7 +129,11 @@ func (c *snapshotCodec) state(s *State) {
 }
 
 func (c *snapshotCodec) head(s *State) {
-	c.Record(func() { c.Fields(&s.Clock, &s.Led, &s.Wall, &s.steps, &s.Index, &s.Cluster) })
+	c.Record(func() {
+		if c.Fields(&s.Clock, &s.Led, &s.Wall, &s.steps, &s.Index, &s.Cluster); c.Reading || len(s.parts) > 0 {
+			c.Fields(&s.parts)
+		}
+	})
 	c.Fields(&s.Nodes.list, &s.Tokens, &s.Clients, &s.Alerts, &s.acts)
 	c.nodes = len(s.Nodes.list)
 	if c.Reading {

@@ -54,8 +54,8 @@ func (ss *specs) drop(sp *Spec) {
 
 // intern decodes a job spec from JSON. If an identical spec is already stored, it returns that one.
 func (ss *specs) intern(data, digest []byte) (*Spec, *task.Problem) {
-	if len(data) > task.MaxSpecBytes {
-		return nil, task.NewProblem(task.ErrTooLarge, "the job is larger than "+itoa(task.MaxSpecBytes)+" bytes", "")
+	if len(data) > task.MaxListBytes {
+		return nil, task.NewProblem(task.ErrTooLarge, "the job is larger than "+itoa(task.MaxListBytes)+" bytes", "")
 	}
 	if sp := ss.byJSON[string(data)]; sp != nil {
 		return sp, nil
@@ -193,7 +193,7 @@ func dynamic(st *task.StageSpec) bool { return st.ShardsFrom != "" || st.Broadca
 
 // derive computes the newest feature, each stage's dependencies and the order in which its shards start. The job spec must be valid.
 func (sp *Spec) derive() {
-	sp.newest = sp.Newest()
+	sp.newest = sp.Needs(len(sp.JSON))
 	sp.needs, sp.orders = make([][]int, len(sp.Stages)), make([]*ready.Order, len(sp.Stages))
 	for i := range sp.Stages {
 		st := &sp.Stages[i]

@@ -13,27 +13,37 @@ type SubmitJob struct {
 	Spec      []byte // the job spec as canonical JSON
 	Digest    []byte // hash of the job spec, excluding the job file's source text
 	By        string
+	Parts     int `wire:"later"` // if set, Spec is empty, and PutSpecPart has stored its so many bytes. Level 5.
 
 	needs task.Feature // not stored; set by NewSubmitJob
 }
 
 // NewSubmitJob returns the command that submits a spec. data and digest are the spec's canonical JSON and its hash.
 func NewSubmitJob(spec *task.Spec, data, digest []byte) SubmitJob {
-	return SubmitJob{Spec: data, Digest: digest, needs: spec.Newest()}
+	return SubmitJob{Spec: data, Digest: digest, needs: spec.Needs(len(data))}
 }
 
 // Needs returns the newest feature that the job uses.
-func (c *SubmitJob) Needs() task.Feature { return c.needs }
+func (c *SubmitJob) Needs() task.Feature {
+	if c.Parts != 0 && c.needs.Level < task.LongList.Level {
+		return task.LongList
+	}
+	return c.needs
+}
 
 // apply stores the job. For a duplicate request, or the same idempotency key with the same spec, it returns the existing job.
 func (c *SubmitJob) apply(s *State) Result {
+	data, problem := s.takeParts(c.Spec, c.Parts)
+	if problem != nil {
+		return Result{Err: problem}
+	}
 	if seq, ok := s.Jobs.byRequest[c.RequestID]; ok && c.RequestID != "" {
 		return Result{Job: s.Jobs.BySeq(seq).ID, Existed: true}
 	}
 	if !validID(c.Job) || len(c.RequestID) > maxIDLength {
 		return refuse(task.ErrInvalid, "", "a job needs an id; ids may have at most %d bytes", maxIDLength)
 	}
-	spec, problem := s.specs.intern(c.Spec, c.Digest)
+	spec, problem := s.specs.intern(data, c.Digest)
 	if problem != nil {
 		return Result{Err: problem}
 	}

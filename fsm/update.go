@@ -9,18 +9,21 @@ import (
 
 // Needs returns the level that the command needs.
 func (c *RetryJob) Needs() task.Feature {
-	if len(c.Spec)+len(c.Digest) > 0 {
+	switch {
+	case c.Parts != 0 || len(c.Spec) > task.MaxSpecBytes:
+		return task.LongList
+	case len(c.Spec)+len(c.Digest) > 0:
 		return task.Update
 	}
 	return task.Feature{}
 }
 
 // corrected returns the spec with which a retried job goes on, or an error if the job cannot take it. It changes nothing.
-func (c *RetryJob) corrected(s *State, j *Job) (*Spec, *task.Problem) {
-	if len(c.Spec) == 0 {
+func (c *RetryJob) corrected(s *State, j *Job, data []byte) (*Spec, *task.Problem) {
+	if len(data) == 0 {
 		return j.Spec, nil
 	}
-	spec, problem := s.specs.intern(c.Spec, c.Digest)
+	spec, problem := s.specs.intern(data, c.Digest)
 	if problem != nil {
 		return nil, problem
 	}
@@ -77,7 +80,7 @@ func (e jobEdit) update(spec *Spec) {
 
 // updateNote returns what the audit log says about the spec of a retry: the beginning of its hash, so that two updates can be told apart.
 func (c *RetryJob) updateNote() string {
-	if len(c.Spec) == 0 {
+	if len(c.Spec) == 0 && c.Parts == 0 {
 		return ""
 	}
 	return fmt.Sprintf(", updated to the spec %.6x", c.Digest)

@@ -4,7 +4,8 @@ package task
 const (
 	MaxNameLength       = 63
 	MaxJobFileBytes     = 256 << 10
-	MaxSpecBytes        = 4 << 20     // canonical JSON of a job, items and files included
+	MaxSpecBytes        = 4 << 20     // canonical JSON of a job, without its items
+	MaxListBytes        = 32 << 20    // the same with its items
 	MaxFilesBytes       = 256 << 10   // total size of the files embedded in a spec; larger files are uploaded
 	MaxFiles            = 20_000      // input files per job, and result files per stage
 	MaxResults          = 5000        // result files per shard

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"regexp"
@@ -96,7 +97,7 @@ func (c *Call) Read(u *urfave.Context) error {
 	c.API.Stale = sync.OnceFunc(func() {
 		c.Screen.Say("lanjobs: no leader answers, so this information may be out of date. More: lanjobs status")
 	})
-	return c.countOperands()
+	return cmp.Or(c.countOperands(), c.refuseDryRun())
 }
 
 var operandNames = regexp.MustCompile(`\b[A-Z]{2,}(\.[A-Z]+)?|bash\|zsh\|fish\|pwsh`)

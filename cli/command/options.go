@@ -43,7 +43,7 @@ func CommonFlags(t Takes) []Flag {
 		{TakesNode | TakesWait, Flag{Name: "timeout", Value: time.Duration(0), Env: "LANJOBS_TIMEOUT", Usage: "stop waiting after `TIME` (30s, 5m) with exit code 8"}},
 		{TakesSelector, Flag{Name: "selector", Short: "l", List: true, Env: "LANJOBS_SELECTOR", Usage: "show only items with these `LABELS`: group=encoders,os!=windows"}},
 		{TakesYes, Flag{Name: "yes", Value: false, Short: "y", Env: "LANJOBS_YES", Usage: "do not ask for confirmation"}},
-		{TakesDryRun, Flag{Name: "dry-run", Value: false, Short: "n", Env: "LANJOBS_DRY_RUN", Usage: "check only, change nothing"}},
+		{TakesDryRun, Flag{Name: "dry-run", Value: false, Short: "n", Env: dryRunVar, Usage: "check only, change nothing"}},
 		{TakesNode, Flag{Name: "cluster", Env: "LANJOBS_CLUSTER", Usage: "use cluster `NAME`, through the local node or a login"}},
 		{TakesNode | TakesDataDir, Flag{Name: "data-dir", Env: "LANJOBS_DATA_DIR", Usage: "use the node with data folder `DIR`"}},
 		{^Takes(0), Flag{Name: "color", Env: "LANJOBS_COLOR", Choices: colors, Usage: "`WHEN` to use colours: auto, always, never"}},

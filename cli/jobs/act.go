@@ -201,8 +201,8 @@ func runRetry(ctx context.Context, c *command.Call) error {
 	if err != nil {
 		return err
 	}
-	v, err := Jobs.Post(ctx, c, string(j.ID), "retry", body)
-	if err != nil {
+	v, retry := new(task.JobView), reach.Request{Method: "POST", Path: Jobs.PathOf(string(j.ID), "retry"), Body: body, Limit: reach.TryTimeout + task.TimeToSend(len(body.Spec))}
+	if err := c.API.Write(ctx, retry, v); err != nil {
 		return err
 	}
 	if err := Jobs.Done(c, v, "%s %s runs again: %s to do", v.Name, v.ID, todoText(v)); err != nil {

@@ -183,7 +183,8 @@ func submitSpec(ctx context.Context, c *command.Call, spec *task.Spec) (*task.Su
 	if err != nil {
 		return nil, err
 	}
-	r := reach.Request{Method: "POST", Path: "/v1/jobs", Body: transport.Typed{Type: transport.ContentTypeSpec, Text: body}}
+	r := reach.Request{Method: "POST", Path: "/v1/jobs", Body: transport.Typed{Type: transport.ContentTypeSpec, Text: body},
+		Limit: reach.TryTimeout + task.TimeToSend(len(body))}
 	reply := &task.SubmitReply{}
 	if c.Opt.DryRun {
 		r.Query = url.Values{"dry_run": {"1"}}

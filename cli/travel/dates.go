@@ -36,7 +36,11 @@ func AddDates(ctx context.Context, c *command.Call, specs ...*task.Spec) {
 			}
 		}
 		addDates(spec.Dir, spec.Files)
-		if text, _ := json.Marshal(spec); len(text) > task.MaxSpecBytes { // the submit reports a spec that cannot be encoded
+		limited := spec
+		if v.Level >= task.LongList.Level {
+			limited = spec.WithoutItems()
+		}
+		if text, _ := json.Marshal(limited); len(text) > task.MaxSpecBytes { // the submit reports a spec that cannot be encoded
 			*spec = *spec.WithoutDates()
 			c.Screen.Say("lanjobs: the files of %s lose their dates, because the job would be larger than %d MiB with them. To keep them, send an archive.", spec.Name, task.MaxSpecBytes>>20)
 		}

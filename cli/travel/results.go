@@ -70,8 +70,8 @@ func (r *Results) Follow(ctx context.Context) (stop func()) {
 		tried := map[string]bool{}
 		for succeeded := 0; bell.Sleep(ctx, r.Call.Clock, time.Second); {
 			var j task.JobView
-			if r.Call.API.Get(ctx, r.path(), nil, &j) == nil && j.Shards.Succeeded != succeeded {
-				succeeded = j.Shards.Succeeded
+			if r.Call.API.Get(ctx, r.path(), nil, &j) == nil && j.Work().Succeeded != succeeded {
+				succeeded = j.Work().Succeeded
 				if err := r.copyNew(ctx, tried); err != nil && ctx.Err() == nil {
 					r.Call.Screen.Say("lanjobs: %v", err)
 				}

@@ -103,8 +103,11 @@ func (h *fileHandlers) list(ctx context.Context, q *request) (any, error) {
 				continue
 			}
 			for _, k := range (view.Selection{Stage: st.Name, Shards: selected.Shards}).All(j) {
+				if name != "" && !failed && len(selected.Shards) > 0 {
+					k = j.NowWith(i, k, name)
+				}
 				sh := j.Shard(i, k)
-				files, leftOut := sh.Results(), sh.LeftOut()
+				files, leftOut := sh.Accepted(), sh.LeftOut()
 				if failed {
 					files, leftOut = sh.FailedFiles(), nil
 				}
@@ -129,7 +132,7 @@ func (h *fileHandlers) list(ctx context.Context, q *request) (any, error) {
 
 // madeOn returns the name of the machine on which a shard has succeeded, or on which its last attempt has ended.
 func madeOn(v *view.View, sh *fsm.Shard) string {
-	if history := sh.History(); sh.State != task.ShardSucceeded && len(history) > 0 {
+	if history := sh.History(); sh.State != task.ShardSucceeded && !sh.State.Leased() && len(history) > 0 {
 		return v.Nodes.NameOf(history[len(history)-1].Node)
 	}
 	return v.Nodes.At(sh.Node).Name()

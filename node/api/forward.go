@@ -164,8 +164,10 @@ func (a *API) write(ctx context.Context, q *request, h handler) (*reply, error) 
 	}
 	bound, cancel := transport.WithTimeout(ctx, a.cfg.Clock, q.wait)
 	defer cancel()
+	sending, stop := transport.WithTimeout(ctx, a.cfg.Clock, q.wait+task.TimeToSend(len(q.body))) // a try that has begun may end later
+	defer stop()
 	for wait := firstPause; ; wait = min(2*wait, maxPause) {
-		rep, err := a.writeOnce(bound, q, h)
+		rep, err := a.writeOnce(sending, q, h)
 		if !errors.Is(err, task.ErrNoLeader) {
 			return rep, err
 		}
@@ -189,9 +191,8 @@ func (a *API) writeOnce(ctx context.Context, q *request, h handler) (*reply, err
 	if a.cfg.Ledger.Standing().Leads {
 		return a.runLocally(ctx, q, h)
 	}
-	// Allow extra time for a large body on a slow network.
-	rep, err := a.forward(ctx, q, forwardWait+time.Duration(len(q.body)/(256<<10))*time.Second)
-	if err == nil && rep.status == http.StatusBadRequest {
+	rep, err := a.forward(ctx, q, forwardWait+task.TimeToSend(len(q.body)))
+	if err == nil && (rep.status == http.StatusBadRequest || rep.status == http.StatusRequestEntityTooLarge) {
 		err = a.lacking(ctx, q)
 	}
 	return rep, err

@@ -145,12 +145,13 @@ func (q *request) with(path string, query url.Values) *request {
 // maxPrealloc limits how much memory is allocated in advance for a request body, whatever its Content-Length says.
 const maxPrealloc = 256 << 10
 
-// readBody reads a request body of at most limit bytes. It times out after bodyWait, so that slow clients cannot block others.
+// readBody reads a request body of at most limit bytes. It times out after bodyWait and the time for its size, so that slow clients cannot block others.
 func (a *API) readBody(w http.ResponseWriter, r *http.Request, limit int64) ([]byte, error) {
 	if r.Body == nil || r.Body == http.NoBody {
 		return nil, nil
 	}
-	ctx, cancel := transport.WithTimeout(r.Context(), a.cfg.Clock, bodyWait)
+	wait := bodyWait + task.TimeToSend(int(min(max(r.ContentLength, 0), limit)))
+	ctx, cancel := transport.WithTimeout(r.Context(), a.cfg.Clock, wait)
 	defer cancel()
 	defer transport.StopReading(ctx, w)()
 	var into bytes.Buffer
@@ -158,7 +159,7 @@ func (a *API) readBody(w http.ResponseWriter, r *http.Request, limit int64) ([]b
 	_, err := into.ReadFrom(http.MaxBytesReader(w, r.Body, max(limit, 1)))
 	body := into.Bytes()
 	if err != nil && context.Cause(ctx) == context.DeadlineExceeded {
-		return nil, &statusError{http.StatusRequestTimeout, task.NewProblem(task.ErrInvalid, fmt.Sprintf("the request body did not arrive within %s", bodyWait), "")}
+		return nil, &statusError{http.StatusRequestTimeout, task.NewProblem(task.ErrInvalid, fmt.Sprintf("the request body did not arrive within %s", wait), "")}
 	}
 	if _, large := errors.AsType[*http.MaxBytesError](err); large || err == nil && int64(len(body)) > limit {
 		if limit == 0 {
@@ -178,7 +179,7 @@ func (q *request) value(name string) string { return q.http.PathValue(name) }
 // Size limits and timeouts of API requests.
 const (
 	maxBody    = 64 << 10                   // size limit of an ordinary request body, in bytes
-	maxJobBody = task.MaxSpecBytes + 64<<10 // size limit of a request body that contains a job
+	maxJobBody = task.MaxListBytes + 64<<10 // size limit of a request body that contains a job
 	maxValues  = 32                         // the most comma-separated values in one query parameter
 
 	defaultPage    = 1000

@@ -73,8 +73,8 @@ func readSpec(q *request) error {
 
 // decodeSpec reads the JSON of a spec, with today's fields or the former ones. It refuses unknown fields instead of ignoring them.
 func decodeSpec(data []byte) (spec *task.Spec, note string, err error) {
-	if len(data) > task.MaxSpecBytes {
-		return nil, "", task.NewProblem(task.ErrTooLarge, fmt.Sprintf("the job is larger than %d KiB", task.MaxSpecBytes>>10), "")
+	if err := checkSpecSize(data); err != nil {
+		return nil, "", err
 	}
 	var sent legacy.Spec
 	if err := strictjson.Decode(data, &sent); err != nil {
@@ -100,6 +100,9 @@ func newSubmission(spec *task.Spec, now time.Time) (*submission, error) {
 	sum, err := digestOf(spec, data)
 	return &submission{spec: spec, data: data, sum: sum}, err
 }
+
+// needs returns the newest feature that the job uses.
+func (s *submission) needs() task.Feature { return s.spec.Needs(len(s.data)) }
 
 // command returns the command that stores the job.
 func (s *submission) command(by string) fsm.SubmitJob {

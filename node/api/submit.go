@@ -60,7 +60,7 @@ func (s *submission) noted(out *task.SubmitReply) *task.SubmitReply {
 // lacking returns an error if a single job uses a feature that some members lack. It explains the refusal of a leader of an earlier version,
 // which can only call the key unknown. It asks that leader for the members, because this member may have no ledger, or an old one.
 func (a *API) lacking(ctx context.Context, q *request) error {
-	if len(q.lines) != 1 || isBulk(q.http) || q.lines[0].spec.Newest().Level == task.FirstLevel {
+	if len(q.lines) != 1 || isBulk(q.http) || q.lines[0].needs().Level == task.FirstLevel {
 		return nil
 	}
 	rep, err := a.send(ctx, a.forwardAs(q, http.MethodGet, "/v1/status?no_jobs=1"), forwardWait)
@@ -71,7 +71,7 @@ func (a *API) lacking(ctx context.Context, q *request) error {
 	if rep.status != http.StatusOK || json.Unmarshal(rep.body, &cluster) != nil {
 		return nil // the leader's own refusal stands
 	}
-	if p := q.lines[0].spec.Newest().Lacking(cluster.Oldest()); p != nil {
+	if p := q.lines[0].needs().Lacking(cluster.Oldest()); p != nil {
 		return p
 	}
 	return nil
@@ -82,7 +82,7 @@ func dryRun(v *view.View, s *submission) (*task.SubmitReply, error) {
 	if _, err := view.FindQueue(v.State, s.spec.Queue); err != nil {
 		return nil, err
 	}
-	if p := cmp.Or(v.Nodes.Lacking(s.spec.Newest()), v.Alerts.CanNotify(s.spec), v.Schedules.Circle(s.spec)); p != nil {
+	if p := cmp.Or(v.Nodes.Lacking(s.needs()), v.Alerts.CanNotify(s.spec), v.Schedules.Circle(s.spec)); p != nil {
 		return nil, p
 	}
 	switch old := jobWithKey(v, s.spec.IdempotencyKey); {

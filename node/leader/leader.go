@@ -112,7 +112,7 @@ func (l *Leader) SubmitAll(ctx context.Context, jobs []fsm.SubmitJob) ([]fsm.Res
 	if err != nil {
 		return results, slices.Repeat([]error{err}, len(jobs))
 	}
-	for i, r := range t.enqueue(l.withIDs(jobs...)...) {
+	for i, r := range t.send(ctx, l.withIDs(jobs...)...) {
 		results[i], errs[i] = r.wait(ctx)
 		for results[i].IDTaken { // a concurrent submit got the same random id
 			results[i], errs[i] = t.propose(ctx, l.withIDs(jobs[i])[0])

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -40,6 +41,8 @@ type fakeLog struct {
 	index  uint64
 	broken bool
 	writes int
+	// perByte is how many nanoseconds each byte of an entry adds to its commit.
+	perByte atomic.Int64
 }
 
 func (l *fakeLog) Read(f func(*fsm.State)) {
@@ -50,7 +53,7 @@ func (l *fakeLog) Read(f func(*fsm.State)) {
 
 func (l *fakeLog) Commit(ctx context.Context, entry []byte) ([]fsm.Result, error) {
 	select {
-	case <-time.After(2 * time.Millisecond):
+	case <-time.After(2*time.Millisecond + time.Duration(l.perByte.Load()*int64(len(entry)))):
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"lanjobs/fsm"
-	"lanjobs/task"
 )
 
 // Size limits of the leader's command queue and of one Raft entry.
@@ -41,7 +40,7 @@ func (r *request) wait(ctx context.Context) (fsm.Result, error) {
 	case <-r.done:
 		return r.result, r.err
 	case <-ctx.Done():
-		return fsm.Result{}, task.NewProblem(task.ErrNoLeader, "timed out before the change was confirmed; try again (repeating is safe)", "")
+		return fsm.Result{}, errNotConfirmed()
 	}
 }
 

@@ -205,17 +205,17 @@ func (c *calls) report(ctx context.Context, from task.NodeID, q *transport.Repor
 	return &transport.ReportReply{Codes: r.Codes}, err
 }
 
-func (c *calls) spec(_ context.Context, _ task.NodeID, q *transport.SpecRequest) (*transport.SpecReply, error) {
-	reply := &transport.SpecReply{}
+func (c *calls) spec(_ context.Context, from task.NodeID, q *transport.SpecRequest) (reply *transport.SpecReply, err error) {
 	c.cfg.Log.Read(func(s *fsm.State) {
-		if j := s.Jobs.Get(q.Job); j != nil {
-			reply.Name, reply.JSON, reply.Digest = j.Spec.Name, []byte(j.Spec.JSON), j.Spec.Digest
+		j := s.Jobs.Get(q.Job)
+		if j == nil {
+			err = task.NewProblem(task.ErrNotFound, "no job "+string(q.Job), "")
+			return
 		}
+		reply = &transport.SpecReply{Name: j.Spec.Name, Digest: j.Spec.Digest}
+		reply.JSON, err = forWorker(j.Spec, s.Nodes.Get(from))
 	})
-	if reply.JSON == nil {
-		return nil, task.NewProblem(task.ErrNotFound, "no job "+string(q.Job), "")
-	}
-	return reply, nil
+	return reply, err
 }
 
 func (c *calls) leave(ctx context.Context, from task.NodeID, q *transport.LeaveRequest) (*transport.Ack, error) {

@@ -29,7 +29,9 @@ type term struct {
 	sessions *sessions
 	wake     chan struct{} // wakes the writer goroutine
 	idle     chan struct{} // a receive from this channel waits until no Raft entry is being committed
-	paused   atomic.Bool   // true while leadership is being transferred; no new batch is started
+	// sendingParts holds a value while a large spec is sent in parts.
+	sendingParts chan struct{}
+	paused       atomic.Bool // true while leadership is being transferred; no new batch is started
 
 	mu     sync.Mutex // guards queue, closed and lacks
 	queue  queue
@@ -47,7 +49,7 @@ type term struct {
 
 func newTerm(cfg Config, number uint64) *term {
 	now := cfg.Clock.Awake()
-	t := &term{cfg: cfg, number: number, wake: make(chan struct{}, 1), idle: make(chan struct{}), measured: now, lastCollect: now,
+	t := &term{cfg: cfg, number: number, wake: make(chan struct{}, 1), idle: make(chan struct{}), sendingParts: make(chan struct{}, 1), measured: now, lastCollect: now,
 		lacks: plan.Lacks{}, memory: plan.NewMemory(), timetable: plan.NewTimetable(cfg.NewJobID), wall: wallClock{cfg: &cfg}, sessions: newSessions(cfg)}
 	t.queue.begin(newRequests(t.first()))
 	return t
@@ -77,13 +79,17 @@ func (t *term) enqueue(commands ...fsm.Command) []*request {
 
 // propose queues a command and waits for its result, which may be a refusal.
 func (t *term) propose(ctx context.Context, c fsm.Command) (fsm.Result, error) {
-	return t.enqueue(c)[0].wait(ctx)
+	return t.send(ctx, c)[0].wait(ctx)
 }
 
 // commit is like propose, but returns a refusal as an error.
 func (t *term) commit(ctx context.Context, c fsm.Command) (fsm.Result, error) {
 	r, err := t.propose(ctx, c)
 	return r, fsm.ErrorOf(r, err)
+}
+
+func errNotConfirmed() error {
+	return task.NewProblem(task.ErrNoLeader, "timed out before the change was confirmed; try again (repeating is safe)", "")
 }
 
 func errTermOver() error {

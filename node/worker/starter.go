@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
 	"lanjobs/task"
 	"lanjobs/task/bell"
@@ -122,8 +123,9 @@ func (s *starter) failed(a *attempt, err error) {
 // spec returns the spec of an attempt's job. It retries until a leader answers. It returns nil and no error if the attempt ends or the
 // worker stops first.
 func (s *starter) spec(ctx context.Context, a *attempt) (*task.Spec, error) {
-	for wait := fastBackoff(); ; {
-		spec, err := s.specs.get(ctx, &a.Assignment, s.fetch)
+	// The size of the spec is unknown, so each try gets more time than the one before. A large spec must also arrive over a slow link.
+	for wait, limit := fastBackoff(), specTimeout; ; limit = min(2*limit, task.TimeToSend(task.MaxSpecBytes)) {
+		spec, err := s.specs.get(ctx, &a.Assignment, func(ctx context.Context, job task.JobID) (specEntry, error) { return s.fetch(ctx, job, limit) })
 		switch {
 		case err == nil && !a.hasStageIn(spec):
 			return nil, errors.New("the job's spec has no such stage")
@@ -139,9 +141,9 @@ func (s *starter) spec(ctx context.Context, a *attempt) (*task.Spec, error) {
 }
 
 // fetch requests a job spec from the leader. The key of the result is empty if the leader sends no digest.
-func (s *starter) fetch(ctx context.Context, job task.JobID) (specEntry, error) {
+func (s *starter) fetch(ctx context.Context, job task.JobID, limit time.Duration) (specEntry, error) {
 	var reply transport.SpecReply
-	err := within(ctx, s.cfg.Clock, specTimeout, func(ctx context.Context) error {
+	err := within(ctx, s.cfg.Clock, limit, func(ctx context.Context) error {
 		return s.cfg.Control.Do(ctx, transport.MethodSpec, &transport.SpecRequest{Job: job}, &reply)
 	})
 	if err != nil {

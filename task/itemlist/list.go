@@ -43,7 +43,7 @@ const (
 const splitAdvice = "split the list among several jobs; or send it with files, and let each shard of a range read its own lines"
 
 var (
-	errTooLarge = &Error{fmt.Sprintf("has more than %d MiB, the limit for the items of a job", task.MaxSpecBytes>>20), splitAdvice}
+	errTooLarge = &Error{fmt.Sprintf("has more than %d MiB, the limit for the items of a job", task.MaxListBytes>>20), splitAdvice}
 	errTooMany  = &Error{fmt.Sprintf("has more than %d items, the limit of a job", task.MaxShards), splitAdvice}
 )
 
@@ -68,7 +68,7 @@ func Read(r io.Reader, format Format) (*List, error) {
 
 // readBounded reads until the end, or until the list is sure to pass a limit.
 func readBounded(r io.Reader, format Format) ([]byte, error) {
-	const most = 2 * task.MaxSpecBytes // UTF-16 needs twice the bytes
+	const most = 2 * task.MaxListBytes // UTF-16 needs twice the bytes
 	var data []byte
 	chunk := make([]byte, 64<<10)
 	for items := 0; ; {
@@ -96,7 +96,7 @@ func readBounded(r io.Reader, format Format) ([]byte, error) {
 func decode(data []byte, advice string) (string, error) {
 	text, err := plaintext.Decode(data)
 	switch {
-	case len(text) > task.MaxSpecBytes:
+	case len(text) > task.MaxListBytes:
 		return "", errTooLarge
 	case err != nil:
 		return "", &Error{err.Error(), advice}
@@ -131,7 +131,7 @@ func splitLines(text string, keepBlank bool) (*List, error) {
 
 func splitAtZeros(text string) (*List, error) {
 	switch {
-	case len(text) > task.MaxSpecBytes:
+	case len(text) > task.MaxListBytes:
 		return nil, errTooLarge
 	case strings.Trim(text, "\x00") == "":
 		return nil, &Error{What: "has no items"}

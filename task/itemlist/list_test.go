@@ -82,9 +82,9 @@ func TestEndlessInputIsRefusedAtTheLimit(t *testing.T) {
 	}{
 		{"y\n", "1000000 items", PipedLines, 3 << 20},
 		{"y\x00", "1000000 items", Null, 3 << 20},
-		{"y", "MiB", PipedLines, 3 * task.MaxSpecBytes},
-		{"\n", "MiB", SavedLines, 3 * task.MaxSpecBytes},
-		{"a,b\n", "MiB", CSV, 3 * task.MaxSpecBytes},
+		{"y", "MiB", PipedLines, 3 * task.MaxListBytes},
+		{"\n", "MiB", SavedLines, 3 * task.MaxListBytes},
+		{"a,b\n", "MiB", CSV, 3 * task.MaxListBytes},
 	} {
 		in := &endless{text: c.text}
 		if _, err := Read(in, c.format); err == nil || !strings.Contains(err.Error(), c.want) || in.read > c.most {

@@ -53,9 +53,9 @@ func TestListsAsPeopleSaveThem(t *testing.T) {
 }
 
 func TestTooLargeFilesNameTheLimit(t *testing.T) {
-	for _, size := range []int{task.MaxSpecBytes + 1, 3 * task.MaxSpecBytes} {
+	for _, size := range []int{task.MaxListBytes + 1, 3 * task.MaxListBytes} {
 		_, faults := Load("job.yaml", []byte(listJob), withList([]byte(strings.Repeat("a", size))))
-		if len(faults) != 1 || !strings.Contains(faults[0].Message, "more than 4 MiB") || faults[0].Suggestion == "" {
+		if len(faults) != 1 || !strings.Contains(faults[0].Message, "more than 32 MiB") || faults[0].Suggestion == "" {
 			t.Errorf("a list of %d bytes: %v", size, faults)
 		}
 	}

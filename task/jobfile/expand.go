@@ -79,8 +79,8 @@ func (l *loader) expand(s *scope, field, base string, patterns []string) []strin
 				say("matches a file whose name is not UTF-8: "+names.Quote(name), "rename it")
 				break
 			}
-			if size > task.MaxSpecBytes {
-				say("matches too many files", fmt.Sprintf("a job can have at most %d MiB of file names", task.MaxSpecBytes>>20))
+			if size > task.MaxListBytes {
+				say("matches too many files", fmt.Sprintf("a job can have at most %d MiB of file names", task.MaxListBytes>>20))
 				break
 			}
 			out = append(out, prefix+name)

@@ -88,10 +88,15 @@ func Vars(home string, prints []Print) []task.KV {
 	return vars
 }
 
+// Has reports whether the variables of a stage hold fingerprints.
+func Has(env []task.KV) bool { return slices.ContainsFunc(env, isOurs) }
+
+func isOurs(kv task.KV) bool { return strings.HasPrefix(kv.Name, varPrefix) }
+
 // Take returns the fingerprint that the file of a shard must have on a machine, and the variables of the stage without those of this
 // package. The fingerprint is "" if there is nothing to check. That is so on the machine that listed the files, even if they have changed.
 func Take(env []task.KV, machine string, shard int) (want Print, rest []task.KV) {
-	rest = slices.DeleteFunc(slices.Clone(env), func(kv task.KV) bool { return strings.HasPrefix(kv.Name, varPrefix) })
+	rest = slices.DeleteFunc(slices.Clone(env), isOurs)
 	if len(rest) == len(env) || slices.Contains(env, task.KV{Name: varHome, Value: machine}) {
 		return "", rest
 	}

@@ -176,37 +176,44 @@ func (c *checker) size(spec *task.Spec) {
 	if len(spec.Source) > task.MaxJobFileBytes {
 		c.fault(fmt.Sprintf("the job file is larger than %d KiB", task.MaxJobFileBytes>>10), "", "source")
 	}
-	if n := textOf(spec); n > task.MaxSpecBytes { // check before encoding, because inherited lists can make the JSON huge
-		c.fault(fmt.Sprintf("the job has %d KiB of text with its lists, but the limit is %d KiB", n>>10, task.MaxSpecBytes>>10), "use fewer or shorter shard items, or less env at the top level", "source")
+	// The text is counted before encoding, because inherited lists can make the JSON huge.
+	text, items := textOf(spec)
+	if text > task.MaxSpecBytes {
+		c.fault(fmt.Sprintf("the job has %d KiB of text, but the limit is %d KiB", text>>10, task.MaxSpecBytes>>10), "use less env at the top level", "source")
 		return
 	}
-	data, err := json.Marshal(spec)
-	if err != nil {
+	data, err := json.Marshal(spec.WithoutItems())
+	switch {
+	case err != nil:
 		c.fault("the job cannot be written as JSON: "+err.Error(), "", "source")
-	} else if len(data) > task.MaxSpecBytes {
-		c.fault(fmt.Sprintf("the job has %d KiB with its lists and files, but the limit is %d KiB", len(data)>>10, task.MaxSpecBytes>>10),
-			"use fewer or shorter shard items, or smaller files", "source")
+	case len(data) > task.MaxSpecBytes:
+		c.fault(fmt.Sprintf("the job has %d KiB with its files, but the limit is %d KiB", len(data)>>10, task.MaxSpecBytes>>10), "send fewer files, or an archive", "source")
+	case items > 0:
+		if items <= task.MaxListBytes {
+			data, _ = json.Marshal(spec) // the rest of the spec could be encoded
+		}
+		if n := max(items, len(data)); n > task.MaxListBytes {
+			c.fault(fmt.Sprintf("the job has %d KiB with its items, but the limit is %d MiB", n>>10, task.MaxListBytes>>20), "use fewer or shorter items, or several jobs", "source")
+		}
 	}
 }
 
-// textOf returns the total size of the scripts, arguments, items and variables of all stages.
-func textOf(spec *task.Spec) (n int) {
-	texts := func(list []string) {
+// textOf returns the total size of the scripts, arguments and variables of all stages, and that of their items.
+func textOf(spec *task.Spec) (text, items int) {
+	size := func(list []string) (n int) {
 		for _, t := range list {
 			n += len(t)
 		}
+		return n
 	}
 	for i := range spec.Stages {
 		s := &spec.Stages[i]
-		n += len(s.Run)
-		texts(s.Command)
-		texts(s.Items)
-		texts(s.EnvFiles)
+		text, items = text+len(s.Run)+size(s.Command)+size(s.EnvFiles), items+size(s.Items)
 		for _, kv := range s.Env {
-			n += len(kv.Name) + len(kv.Value)
+			text += len(kv.Name) + len(kv.Value)
 		}
 	}
-	return n
+	return text, items
 }
 
 func (c *checker) schedule(spec *task.Spec, now time.Time) {

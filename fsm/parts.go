@@ -1,0 +1,65 @@
+package fsm
+
+import "lanjobs/task"
+
+// partSize is how much of a large spec goes into one log entry. An entry of many megabytes would take so long on a slow link that no lease
+// could be renewed, and Raft would give up sending it.
+const partSize = 128 << 10
+
+// PutSpecPart stores a part of a large spec, until a SubmitJob or RetryJob takes all parts. The state holds the parts of only one spec. A part
+// at offset 0 drops the earlier ones, and so does a new leader.
+type PutSpecPart struct {
+	Offset int
+	Data   []byte
+}
+
+// Needs returns the level that the command needs.
+func (*PutSpecPart) Needs() task.Feature { return task.LongList }
+
+func (c *PutSpecPart) apply(s *State) Result {
+	if c.Offset == 0 {
+		s.parts = nil
+	}
+	if c.Offset != len(s.parts) || len(c.Data) > task.MaxListBytes-c.Offset {
+		return Result{Err: partsMissing()}
+	}
+	s.parts = append(s.parts, c.Data...) // a snapshot may share the bytes before these, which never change
+	return Result{}
+}
+
+func partsMissing() *task.Problem {
+	return problemf(task.ErrConflict, "Send the job again.", "a part of the job did not arrive. Nothing was changed.")
+}
+
+// takeParts returns the spec of a command, which is either in the command or the size bytes of the stored parts.
+func (s *State) takeParts(own []byte, size int) ([]byte, *task.Problem) {
+	if size == 0 {
+		return own, nil
+	}
+	data := s.parts
+	if s.parts = nil; len(data) != size || len(own) > 0 {
+		return nil, partsMissing()
+	}
+	return data, nil
+}
+
+// InParts divides a command with a large spec into the parts of that spec, and a last command that takes them. They must be committed in
+// this order, without another spec's parts between them. It returns no parts for other commands.
+func InParts(c Command) (parts []*PutSpecPart, last Command) {
+	var spec []byte
+	switch c := c.(type) {
+	case *SubmitJob:
+		rest := *c
+		spec, rest.Spec, rest.Parts, last = c.Spec, nil, len(c.Spec), &rest
+	case *RetryJob:
+		rest := *c
+		spec, rest.Spec, rest.Parts, last = c.Spec, nil, len(c.Spec), &rest
+	}
+	if len(spec) <= 2*partSize {
+		return nil, c
+	}
+	for at := 0; at < len(spec); at += partSize {
+		parts = append(parts, &PutSpecPart{Offset: at, Data: spec[at:min(at+partSize, len(spec))]})
+	}
+	return parts, last
+}

@@ -1,0 +1,34 @@
+package api
+
+import (
+	"testing"
+
+	"lanjobs/fsm"
+	"lanjobs/task"
+)
+
+func TestResultsOfABatchAppearItemByItem(t *testing.T) {
+	c := newCluster(t)
+	for _, n := range c.state.Nodes.Members() {
+		info := n.Info
+		info.Level = task.NextItem.Level
+		c.do(0, &fsm.RegisterNode{Info: info, Incarnation: 1})
+	}
+	id := c.submit("name: hello\nshards: {items: [a, b, c], size: 3}\nresults: ['*']\nrun: lanjobs task next\n")
+	ref, fence := task.ShardRef{Job: id}, c.grant("n3", id, 0, 0)[0]
+	c.confirm("n3", fence)
+	listed := func(query string) (shards []int) {
+		var list task.List[task.ResultView]
+		c.get("/v1/jobs/hello/results" + query).ok(&list)
+		return task.Map(list.Items, func(r task.ResultView) int { return r.Shard })
+	}
+	c.do(0, &fsm.Next{Ref: ref, Fence: fence}, &fsm.Next{Ref: ref, Fence: fence, Step: task.Step{Position: 1, Results: []task.File{{Name: "a.txt"}}}})
+	c.do(0, &fsm.PutResults{Ref: ref, Fence: fence, Files: []task.File{{Name: "b.txt"}}})
+	if got := listed(""); len(got) != 1 || got[0] != 0 {
+		t.Errorf("with one item finished, the results are those of the shards %v", got)
+	}
+	c.exit("n3", id, 0, 0, fence, task.Outcome{End: task.EndExited, ExitCode: 1})
+	if got := listed("?stage=main&shards=0&name=a.txt"); len(got) != 1 || got[0] != 1 {
+		t.Errorf("after the batch has failed, the earlier address of its result leads to the shards %v", got)
+	}
+}

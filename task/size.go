@@ -1,0 +1,33 @@
+package task
+
+import (
+	"slices"
+	"time"
+)
+
+// LongList is the feature of a spec whose items take its JSON beyond MaxSpecBytes.
+var LongList = Feature{Key: "a list of more than 4 MiB", Level: 5}
+
+// Needs returns the feature with the highest level that a spec uses, if its JSON has size bytes.
+func (s *Spec) Needs(size int) Feature {
+	if newest := s.Newest(); size <= MaxSpecBytes || newest.Level >= LongList.Level {
+		return newest
+	}
+	return LongList
+}
+
+// WithoutItems returns a copy of the spec whose stages have no lists of items.
+func (s *Spec) WithoutItems() *Spec {
+	out := *s
+	out.Stages = slices.Clone(s.Stages)
+	for i := range out.Stages {
+		out.Stages[i].Items = nil
+	}
+	return &out
+}
+
+// slowRate is how many bytes of a job are assumed to reach all members in a second, on poor Wi-Fi.
+const slowRate = 64 << 10
+
+// TimeToSend returns the time, in whole seconds, that a request with so many bytes gets in addition to that of a small one.
+func TimeToSend(bytes int) time.Duration { return time.Duration(bytes/slowRate) * time.Second }
