@@ -63,7 +63,7 @@ var rooms = []struct{ pkg, imports, why string }{
 	{"node/api", "node/api node/alerts node/leader node/plan node/why node/observe transport fsm task", "the API reads the ledger and asks the leader"},
 	{"node/notify", "transport task", "a message is made from what the API says; who gets one, and when, the leader decides"},
 	{"node/web", "node/web transport task", "pages are a client of the API: they can do nothing that a command cannot"},
-	{"node/doctor", "node/disk task", "a diagnosis needs a machine and no cluster"},
+	{"node/doctor", "node/gpus node/disk task", "a diagnosis needs a machine and no cluster"},
 	{"cli", "cli node transport task", "commands ask the API or start a node; they never touch the ledger"},
 	{"cli/service", "", "service managers run a command line, whatever it does"},
 	{"cli/intask", "cli/command cli/exit cli/screen task", "a task speaks to its own node only"},

@@ -273,6 +273,7 @@ func (e shardEdit) record(o task.Outcome, counted bool) {
 // endAttempt clears the shard's fields that are valid only while an attempt runs.
 func (x *Extra) endAttempt() {
 	x.Writes, x.HasCursor, x.Cursor, x.SplitWanted, x.Pace, x.Taken = nil, false, 0, false, nil, nil
+	x.GPUs = nil
 }
 
 // deadReason explains why a shard has failed permanently.

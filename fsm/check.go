@@ -13,6 +13,7 @@ import (
 // Tests call it after each step.
 func (s *State) Check() error {
 	c := checker{s: s}
+	c.cards()
 	return cmp.Or(c.records(), c.index())
 }
 

@@ -109,6 +109,7 @@ type Extra struct {
 	Pace    *Pace           `wire:"later"` // of the current attempt
 	Taken   *Taken          `wire:"later"` // set while the current attempt takes its items one by one
 	DoneIn  *int            `wire:"later"` // see Shard.DoneIn
+	GPUs    []task.GPU      `wire:"later"` // the cards of the current attempt, as they were described when it was granted
 }
 
 // write records a task's accepted request to set an output or a key. A duplicate of the request gets the same version number in

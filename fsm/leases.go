@@ -143,6 +143,7 @@ type Grant struct {
 	Job         task.JobID
 	Stage       int
 	Shards      []int // shard numbers in strictly ascending order
+	GPUs        []int `wire:"later"` // the indexes of the cards for each of the shards; level 5
 }
 
 // apply creates a lease for each listed shard that may still start on the node. The result has fence 0 for every other shard.
@@ -173,6 +174,10 @@ func (c *Grant) apply(s *State) Result {
 		if k < 0 || k >= e.st.Len() || e.j.Grantable(c.Stage) == 0 || !e.st.ready.Has(k) || !c.fits(e, n, k) {
 			continue
 		}
+		cards, room := c.cardsFor(e, n)
+		if !room {
+			continue
+		}
 		if by := e.skipIfDone(k); by != "" { // a shard with the same deduplication key has succeeded in the meantime
 			skipped.add(e, k, by)
 			continue
@@ -181,7 +186,7 @@ func (c *Grant) apply(s *State) Result {
 			if last = e.shard(k); len(granted) == 0 {
 				first, waited = last, s.Clock.Sub(max(e.st.Opened, last.sh.Ended, last.sh.Due))
 			}
-			last.grant(s.Nodes.at[c.Node], fences[i])
+			last.grant(s.Nodes.at[c.Node], fences[i], cards)
 			granted = append(granted, k)
 		}
 	}
@@ -203,10 +208,13 @@ func (c *Grant) apply(s *State) Result {
 // fits reports whether the node may run the shard, and both the node and the job's queue have a free slot.
 func (c *Grant) fits(e stageEdit, n *Node, shard int) bool {
 	pin := e.j.PinnedTo(c.Stage, shard)
-	return len(e.s.Leases.Of(c.Node)) < n.Info.Slots && e.j.queue.Room() > 0 && (pin == "" || pin == c.Node)
+	return len(e.s.Leases.Of(c.Node)) < n.Info.Slots && e.j.queue.Room() > 0 && e.s.roomOn(e.j.queue, c.Node) && (pin == "" || pin == c.Node)
 }
 
-func (e shardEdit) grant(place int32, fence task.Fence) {
+func (e shardEdit) grant(place int32, fence task.Fence, cards []task.GPU) {
+	if len(cards) > 0 {
+		e.change(func(x *Extra) { x.GPUs = cards })
+	}
 	sh := e.sh
 	sh.Fence, sh.Node, sh.Granted, sh.Ended, sh.Renewed = fence, place, e.s.Clock, 0, 0
 	sh.Due = e.s.Clock.Add(e.spec.Lease.FirstTTL())

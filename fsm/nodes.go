@@ -23,6 +23,7 @@ type Node struct {
 	Admitted    string // id of the token that the node joined with, if it used one
 	Key         []byte // hash of the node's public key; empty for the node that created the cluster
 	Care        Care
+	GPULabel    bool `wire:"later"` // the machine has the label gpu=true while it offers cards; level 5
 }
 
 // Asleep reports whether the node went offline after announcing a sleep.
@@ -36,6 +37,7 @@ func (n *Node) WokeUp() bool { return task.ParseNodeReason(n.Reason) == task.Nod
 // Labelled returns the node's info with all labels merged.
 func (n *Node) Labelled() task.NodeInfo {
 	info := n.Info
+	info.Labels = n.withGPULabels()
 	for _, kv := range n.Extra {
 		info.Labels = setKV(info.Labels, kv)
 	}
@@ -192,7 +194,7 @@ func (ns *Nodes) fitting(queue string, spec *task.StageSpec) (out []task.NodeID)
 			continue
 		}
 		info := n.Labelled()
-		if len(task.Unmatched(spec.Require, &info)) == 0 && !slices.Contains(info.Refuses, queue) {
+		if len(task.Unmatched(spec.Require, &info)) == 0 && !slices.Contains(info.Refuses, queue) && spec.Resources.Suits(info.Cards()) {
 			out = append(out, n.Info.ID)
 		}
 	}
@@ -218,6 +220,9 @@ func (c *RegisterNode) apply(s *State) Result {
 	if !infoFits(&c.Info) {
 		return refuse(task.ErrTooLarge, "", "a node may have at most %d labels and shells with %d bytes together", maxLabels, maxLabelBytes)
 	}
+	if !cardsFit(&c.Info) {
+		return refuse(task.ErrInvalid, "", "a node may have at most %d cards, of one vendor and each with its own index and id", task.MaxGPUs)
+	}
 	if level := max(c.Info.Level, task.FirstLevel); level < Level && level < s.NeededLevel() {
 		return refuse(task.ErrConflict, "Upgrade it: lanjobs help upgrade", "%s runs lanjobs %s (level %d), which would ignore keys that the cluster's jobs use (level %d)",
 			clipID(c.Info.Name), clipID(c.Info.Version), level, s.NeededLevel())
@@ -238,6 +243,7 @@ func (c *RegisterNode) apply(s *State) Result {
 	}
 	n := s.Nodes.write(id)
 	again := n.Incarnation == c.Incarnation
+	n.GPULabel = s.Nodes.getsGPULabel(n, &c.Info)
 	n.Care.count(n.Online, s.Led)
 	n.Info, n.Incarnation, n.Reason = c.Info, c.Incarnation, ""
 	n.Info.Labels = slices.SortedStableFunc(slices.Values(c.Info.Labels), func(a, b task.KV) int { return strings.Compare(a.Name, b.Name) })

@@ -18,6 +18,8 @@ type Queue struct {
 	Paused  bool
 	Balance task.Balance // how shards are spread over machines; empty means least-loaded
 	By      string       // the user who last changed the queue
+	// PerMachine is the maximum number of shards that run at once on one machine, or 0 for no limit. Level 5.
+	PerMachine int
 
 	// The following fields are not stored in snapshots. They are rebuilt from the jobs.
 	Active int        // number of leases that the queue's jobs hold
@@ -26,7 +28,11 @@ type Queue struct {
 }
 
 // Code encodes or decodes the value. It implements wire.Record.
-func (q *Queue) Code(c *wire.Codec) { c.Fields(&q.Name, &q.Max, &q.Paused, &q.Balance, &q.By) }
+func (q *Queue) Code(c *wire.Codec) {
+	if c.Fields(&q.Name, &q.Max, &q.Paused, &q.Balance, &q.By); c.Reading || q.PerMachine != 0 {
+		c.Fields(&q.PerMachine)
+	}
+}
 
 // Queues are all queues, sorted by name. The default queue always exists.
 type Queues []*Queue
@@ -63,7 +69,7 @@ func (qs *Queues) index() {
 func (qs Queues) freeze() Queues {
 	out := make(Queues, len(qs))
 	for i, q := range qs {
-		out[i] = &Queue{Name: q.Name, Max: q.Max, Paused: q.Paused, Balance: q.Balance, By: q.By}
+		out[i] = &Queue{Name: q.Name, Max: q.Max, Paused: q.Paused, Balance: q.Balance, By: q.By, PerMachine: q.PerMachine}
 	}
 	return out
 }
@@ -92,20 +98,40 @@ func (q *Queue) Room() int {
 	return max(q.Max-q.Active, 0)
 }
 
-// queueSettings holds what SetQueue can change.
-type queueSettings struct {
-	max     int
-	paused  bool
-	balance task.Balance
+// RunningOn returns how many shards of a queue are leased to a node. The leases with the fences in without do not count.
+func (s *State) RunningOn(q *Queue, id task.NodeID, without ...task.Fence) (n int) {
+	for _, l := range s.Leases.Of(id) {
+		if s.Jobs.BySeq(l.Seq).queue == q && !slices.Contains(without, l.Fence) {
+			n++
+		}
+	}
+	return n
 }
 
-func (q *Queue) settings() queueSettings { return queueSettings{q.Max, q.Paused, q.Balance} }
+// roomOn reports whether a queue's limit per machine lets one more shard start on a node.
+func (s *State) roomOn(q *Queue, id task.NodeID) bool {
+	return q.PerMachine == 0 || s.RunningOn(q, id) < q.PerMachine
+}
+
+// queueSettings holds what SetQueue can change.
+type queueSettings struct {
+	max, perMachine int
+	paused          bool
+	balance         task.Balance
+}
+
+func (q *Queue) settings() queueSettings {
+	return queueSettings{q.Max, q.PerMachine, q.Paused, q.Balance}
+}
 
 // String describes the queue in the audit log.
 func (q *Queue) String() string {
 	text := q.Name + ": no limit"
 	if q.Max > 0 {
 		text = q.Name + ": at most " + itoa(q.Max)
+	}
+	if q.PerMachine > 0 {
+		text += ", " + itoa(q.PerMachine) + " per machine"
 	}
 	if q.Balance != "" {
 		text += ", " + string(q.Balance)
@@ -137,6 +163,16 @@ type SetQueue struct {
 	Remove    bool // deletes the queue, unless it is the default queue or still in use
 	By        string
 	RequestID task.RequestID
+	// PerMachine is the maximum number of shards that run at once on one machine, or 0 for no limit. Level 5.
+	PerMachine *int `wire:"later"`
+}
+
+// Needs returns the level that the command needs.
+func (c *SetQueue) Needs() task.Feature {
+	if c.PerMachine != nil {
+		return task.Feature{Key: "--per-machine", Level: 5}
+	}
+	return task.Feature{}
 }
 
 // apply creates, changes or removes a queue. A lower limit stops no running attempt; it only delays new ones.
@@ -153,6 +189,8 @@ func (c *SetQueue) apply(s *State) Result {
 		return c.remove(s, i, found)
 	case c.Max != nil && (*c.Max < 0 || *c.Max > task.MaxShards):
 		return refuse(task.ErrInvalid, "", "the limit of a queue must be from 0 (unlimited) to %d", task.MaxShards)
+	case c.PerMachine != nil && outsideOf(*c.PerMachine, task.MaxSlots):
+		return refuse(task.ErrInvalid, "", "the limit of a queue per machine must be from 0 (unlimited) to %d", task.MaxSlots)
 	case c.Balance != nil && !c.Balance.Known():
 		return refuse(task.ErrInvalid, "", "unknown balance strategy %q", clipID(*c.Balance))
 	case !found && len(s.Queues) >= task.MaxQueues:
@@ -163,6 +201,9 @@ func (c *SetQueue) apply(s *State) Result {
 	before := q.settings()
 	if c.Max != nil {
 		q.Max = *c.Max
+	}
+	if c.PerMachine != nil {
+		q.PerMachine = *c.PerMachine
 	}
 	if c.Paused != nil {
 		q.Paused = *c.Paused

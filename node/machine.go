@@ -14,6 +14,7 @@ import (
 	"lanjobs/node/admission"
 	"lanjobs/node/api"
 	"lanjobs/node/disk"
+	"lanjobs/node/gpus"
 	"lanjobs/node/host"
 	"lanjobs/node/local"
 	"lanjobs/node/network"
@@ -42,6 +43,7 @@ type machine struct {
 	stores   *raftstore.Stores
 
 	host   *host.Host
+	gpus   *gpus.Finder
 	folder disk.Folder
 	disk   *disk.Monitor
 	awake  *power.Awake
@@ -107,6 +109,7 @@ func buildMachine(ctx context.Context, cfg local.Config, again bool) (m *machine
 	if dir, err := cfg.RunnerDir(); err == nil {
 		go runner.EndOverdue(starting, dir, cfg.Clock, cfg.Log)
 	}
+	m.gpus = gpus.Find(ctx, gpus.ThisSystem(), m.settings.Rules.GPUs, cfg.Clock)
 	m.metrics, m.history = observe.NewMetrics(m.measure), observe.NewHistory(cfg.Clock)
 	incarnation, err := m.store.NextIncarnation()
 	if err != nil {
@@ -213,6 +216,7 @@ func (m *machine) info() task.NodeInfo {
 	i.Labels = slices.Clone(m.cfg.Labels)
 	i.Limits, _ = m.limits.Load().(string)
 	m.settings.Rules.Describe(&i)
+	m.gpus.Found().Describe(&i)
 	slices.SortFunc(i.Labels, func(a, b task.KV) int { return strings.Compare(a.Name, b.Name) })
 	return i
 }
@@ -221,6 +225,9 @@ func (m *machine) info() task.NodeInfo {
 func (m *machine) load() task.Load {
 	l := m.host.Load()
 	l.Awake = m.awake.State()
+	var cards task.NodeInfo
+	m.gpus.Found().Describe(&cards)
+	l.GPUSum = cards.GPUSum()
 	if r := m.opened.Load(); r != nil {
 		l.Containers = r.Containers()
 	}
@@ -305,6 +312,9 @@ func (m *machine) notices() []string {
 	out := m.status.sentences()
 	if text := m.folder.Describe(m.disk.Trouble()); text != "" {
 		out = append(out, text)
+	}
+	if err := m.gpus.Found().Lacking(); err != nil {
+		out = append(out, err.Error()+".")
 	}
 	if text := clockNote(m.cfg.Clock.Wall(), nil); !m.net.Joined() && text != "" { // a standalone node has no other clocks to compare with
 		out = append(out, text)

@@ -1,6 +1,8 @@
 package task
 
 import (
+	"fmt"
+	"hash/crc32"
 	"slices"
 	"strconv"
 	"strings"
@@ -74,6 +76,19 @@ func GPUVars(cards []GPU) []KV {
 
 // TellsOfGPUs reports whether a node's description has fields that need the feature GPUs.
 func (n *NodeInfo) TellsOfGPUs() bool { return len(n.GPUs) > 0 || n.GPUsOff }
+
+// GPUSum returns a checksum of what a node's description says about cards, or 0 if it says nothing. By it the leader notices that the
+// ledger's copy is out of date.
+func (n *NodeInfo) GPUSum() uint32 {
+	if !n.TellsOfGPUs() {
+		return 0
+	}
+	sum := crc32.NewIEEE()
+	for _, g := range n.GPUs {
+		fmt.Fprintln(sum, g.Index, g.Vendor, g.ID, g.MemoryMB)
+	}
+	return sum.Sum32() | 1
+}
 
 // Cards returns the cards that a machine offers. n must have all the machine's labels.
 func (n *NodeInfo) Cards() []GPU {

@@ -93,8 +93,8 @@ type Load struct {
 	Disk DiskTrouble `json:"disk,omitempty"`
 	// Containers tells people which of docker and podman the machine has, and whether they work. The value is not replicated through Raft.
 	Containers string `json:"containers,omitempty" codec:",omitempty"`
-	// TellsOfGPUs is NodeInfo.TellsOfGPUs of the node's current description. The value is not replicated through Raft.
-	TellsOfGPUs bool `json:"-" codec:",omitempty"`
+	// GPUSum is NodeInfo.GPUSum of the node's current description. The value is not replicated through Raft.
+	GPUSum uint32 `json:"-" codec:",omitempty"`
 }
 
 // Label returns a label's value: automatic ones first (node, os, arch), then the machine's own.

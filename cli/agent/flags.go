@@ -8,6 +8,7 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/host"
+	"lanjobs/node/gpus"
 	"lanjobs/node/local"
 	"lanjobs/task"
 	"lanjobs/task/power"
@@ -21,6 +22,7 @@ var (
 	listenFlag     = command.Flag{Name: "listen", Usage: "listen for other machines on `ADDR[:PORT]` (default: all addresses, port " + host.DefaultPort + ")"}
 	labelFlag      = command.Flag{Name: "label", Value: []string(nil), Usage: "give this machine the label `KEY=VALUE` (kept across restarts; \"\" removes all labels)"}
 	slotsFlag      = command.Flag{Name: "slots", Value: 0, Usage: "run up to `N` tasks at once (default: the number of processors)"}
+	gpusFlag       = command.Flag{Name: "gpus", Usage: "offer only these graphics `CARDS` to jobs, by number: 1 or 0,1; also none or auto (kept across restarts)"}
 	tempoFlag      = command.Flag{Name: "tempo", Value: 0.0, Usage: "multiply the election timeouts by `N`, for slow disks and Wi-Fi (default 1)"}
 	foregroundFlag = command.Flag{Name: "foreground", Value: false, Usage: "run the node in the foreground"}
 )
@@ -31,6 +33,7 @@ var ruleFlags = []command.Flag{
 	{Name: "run-as", MayBeEmpty: true, Usage: "run tasks as `USER` if the node runs as root (kept across restarts; \"\" resets it)"},
 	{Name: "allow-user", Value: []string(nil), Usage: "let jobs ask to run as `USER` if the node runs as root (kept across restarts; \"\" allows none)"},
 	{Name: "reserve", Value: 0, Usage: "leave `PERCENT` of the machine's resources free of jobs (default 20; kept across restarts)"},
+	gpusFlag,
 	{Name: "files-rate", Value: command.Size(0), Usage: "send files no faster than `RATE`, such as 5MB/s (0 = no limit; kept across restarts)"},
 	{Name: "files-cache", Value: command.Size(0), Usage: "cache up to `SIZE` of files that no job needs any more (default 10GB; kept across restarts)"},
 	{Name: "inhibit", Env: "LANJOBS_INHIBIT", Usage: "`WHEN` tasks keep the machine awake: mains (not on battery), always, never (kept across restarts)"},
@@ -56,6 +59,7 @@ func nodeConfig(c *command.Call) (local.Config, error) {
 		Reserve:    command.Given(c, "reserve", f.Int("reserve")),
 		FilesRate:  command.Given(c, "files-rate", f.Int64("files-rate")),
 		FilesCache: command.Given(c, "files-cache", f.Int64("files-cache")),
+		GPUs:       gpus.Choice(f.String("gpus")),
 		Inhibit:    power.InhibitPolicy(f.String("inhibit")),
 	}
 	if f.IsSet("label") {
@@ -75,7 +79,21 @@ func nodeConfig(c *command.Call) (local.Config, error) {
 	if err := cfg.Validate(); err != nil {
 		return cfg, c.Usage("%v", err)
 	}
-	return cfg, nil
+	return cfg, checkGPUs(c)
+}
+
+// checkGPUs refuses a --gpus that names a card which this machine lacks. lanjobs serve starts anyway, because a service must come up
+// even if its driver is late.
+func checkGPUs(c *command.Call) error {
+	choice := gpus.Choice(c.Flags.String("gpus"))
+	err := choice.Validate()
+	if err == nil && choice != "" && choice != gpus.Auto && c.Command.Name != "serve" {
+		err = gpus.Find(context.Background(), gpus.ThisSystem(), choice, c.Clock).Found().Lacking()
+	}
+	if err != nil {
+		return c.Usage("%v.", err)
+	}
+	return nil
 }
 
 // givenList returns the non-empty values of a repeatable flag. It returns nil only if the flag was not given, because an empty list removes

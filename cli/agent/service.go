@@ -26,6 +26,7 @@ install a new version. --dry-run prints what would be installed. Undo: lanjobs s
 				{Name: "as", Usage: "run as `USER` (default: the user who called sudo)"},
 				{Name: "label", Value: []string(nil), Usage: "give this machine the label `KEY=VALUE` (default: the labels of the running node)"},
 				slotsFlag,
+				gpusFlag,
 				tempoFlag,
 			}},
 		{Name: "uninstall", Short: "stop and remove the service; data and program stay", Takes: command.TakesOutput, Run: runServiceUninstall, Flags: []command.Flag{ofUser}},

@@ -108,6 +108,9 @@ func serviceOwner(c *command.Call, user bool) (*host.Account, error) {
 // serviceSpec returns the settings of the system service to install. The flags of the running node are added later. Network
 // addresses are left out, because init and join have saved them in the data folder.
 func serviceSpec(c *command.Call, user bool, who *host.Account) (service.Spec, error) {
+	if err := checkGPUs(c); err != nil {
+		return service.Spec{}, err
+	}
 	name := "lanjobs"
 	if c.Machine.GOOS == "windows" {
 		name += ".exe"
@@ -138,7 +141,7 @@ func serviceSpec(c *command.Call, user bool, who *host.Account) (service.Spec, e
 
 // serviceFlags returns the flags for the service's command line. Flags given to service install override those of the running node.
 func serviceFlags(c *command.Call, running []string) (out []string) {
-	out = forward(c, labelFlag, slotsFlag, tempoFlag)
+	out = forward(c, labelFlag, slotsFlag, gpusFlag, tempoFlag)
 	given := len(out)
 	for i := 0; i+1 < len(running); i += 2 {
 		if !slices.Contains(out[:given], running[i]) {

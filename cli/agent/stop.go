@@ -125,7 +125,7 @@ func changedSettings(ctx context.Context, c *command.Call) ([]string, error) {
 	}
 	if _, st, err := installedService(ctx, c); err == nil && st.Installed && st.DataDir == c.Input.Path(c.Reach.DataDir()) {
 		return nil, task.NewProblem(task.ErrConflict, "lanjobs is installed as a service here, and restart cannot change the settings of a service.",
-			"For labels, use lanjobs service install --label. For the rest, stop the service, run lanjobs serve once with these flags, and start the service again.")
+			"For labels and cards, use lanjobs service install --label or --gpus. For the rest, stop the service, run lanjobs serve once with these flags, and start the service again.")
 	}
 	cfg, err := nodeConfig(c)
 	if err != nil {

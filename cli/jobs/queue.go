@@ -26,6 +26,7 @@ func queueGroup() *command.Command {
 		{Name: "set", Operands: "QUEUE", Min: 1, Max: 1, Short: "create a queue, or change its limit and balance", Takes: command.TakesNode | command.TakesOutput, Run: runQueueSet,
 			Long: `Create a queue before a job file names it (queue: video). Lowering a limit does not stop running shards.
   lanjobs queue set video --max 2
+  lanjobs queue set render --per-machine 1     for licences, and programs that use every core
   lanjobs queue set cache --balance consistent-hash
 --balance decides which of the suitable machines gets a shard:
   least-loaded      the machine with the most free capacity (the default)
@@ -34,6 +35,7 @@ func queueGroup() *command.Command {
   consistent-hash   the same shard to the same machine, even when other machines join or leave`,
 			Flags: []command.Flag{
 				{Name: "max", Value: 0, Usage: "run at most `N` shards of the queue at once; 0 means no limit"},
+				{Name: "per-machine", Value: 0, Usage: "run at most `N` shards of the queue at once on each machine; 0 means no limit"},
 				{Name: "balance", Choices: balances, Usage: "`HOW` to choose a machine for a shard: " + strings.Join(balances, ", ")},
 			}},
 		{Name: "pause", Operands: "QUEUE…", Min: 1, Max: -1, Short: "pause queues; running tasks continue", Takes: command.TakesNode | command.TakesOutput, Run: queues.Each("", queues.Act("pause", func(q *task.QueueView) string {
@@ -47,8 +49,13 @@ func queueGroup() *command.Command {
 }
 
 func queueRow(_ *command.Call, q *task.QueueView) []any {
-	return []any{q.Name, screen.State(q.State), q.Active, cmp.Or(screen.Optional("%d", q.Max), "-"), q.Pending, q.Backoff, q.Jobs,
+	return []any{q.Name, screen.State(q.State), q.Active, queueLimit(q), q.Pending, q.Backoff, q.Jobs,
 		screen.OrDash(duration.Short, q.OldestSeconds), q.Balance, cmp.Or(q.By, "-"), screen.InParens(q.Note)}
+}
+
+// queueLimit returns a queue's limits for a table: "4", "4, 1/machine" or "-".
+func queueLimit(q *task.QueueView) string {
+	return cmp.Or(strings.Trim(screen.Optional("%d", q.Max)+screen.Optional(", %d/machine", q.PerMachine), ", "), "-")
 }
 
 func queueAnswer(_ *command.Call, q *task.QueueView) screen.Answer {
@@ -57,7 +64,7 @@ func queueAnswer(_ *command.Call, q *task.QueueView) screen.Answer {
 	if q.Max > 0 {
 		running = fmt.Sprintf("%d of at most %d shards", q.Active, q.Max)
 	}
-	a.Fact("running", running)
+	a.Fact("running", running+screen.Optional(", at most %d per machine", q.PerMachine))
 	a.Fact("waiting", task.Count(q.Pending, "shard")+screen.Optional(", %d more waiting to be retried", q.Backoff))
 	a.Fact("jobs", fmt.Sprintf("%d not finished", q.Jobs))
 	if q.OldestSeconds != nil {
@@ -72,8 +79,9 @@ func queueAnswer(_ *command.Call, q *task.QueueView) screen.Answer {
 
 func runQueueSet(ctx context.Context, c *command.Call) error {
 	body := transport.QueueBody{
-		Max:     command.Given(c, "max", c.Flags.Int("max")),
-		Balance: command.Given(c, "balance", task.Balance(c.Flags.String("balance"))),
+		Max:        command.Given(c, "max", c.Flags.Int("max")),
+		PerMachine: command.Given(c, "per-machine", c.Flags.Int("per-machine")),
+		Balance:    command.Given(c, "balance", task.Balance(c.Flags.String("balance"))),
 	}
 	_, missing := queues.Get(ctx, c, c.Args[0])
 	q, err := queues.Set(ctx, c, "PATCH", body)
@@ -82,7 +90,9 @@ func runQueueSet(ctx context.Context, c *command.Call) error {
 	}
 	limit := "no limit"
 	if q.Max > 0 {
-		limit = fmt.Sprintf("at most %s at once", task.Count(q.Max, "shard"))
+		limit = fmt.Sprintf("at most %s at once", task.Count(q.Max, "shard")) + screen.Optional(", %d per machine", q.PerMachine)
+	} else if q.PerMachine > 0 {
+		limit = fmt.Sprintf("at most %s per machine", task.Count(q.PerMachine, "shard"))
 	}
 	verb := "queue"
 	if exit.Code(missing) == exit.NotFound {

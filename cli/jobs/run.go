@@ -54,6 +54,8 @@ These placeholders are replaced in the command's arguments. In the script of sh 
 			{Name: "keep-order", Short: "k", Value: false, Usage: "print each shard's output whole, in the order of the list, without a prefix"},
 			{Name: "setup", Usage: "run `SCRIPT` once on each machine first; programs in $LANJOBS_SETUP_DIR/bin then come first on the PATH"},
 			{Name: "image", Usage: "run the command in a container of `IMAGE`, on Linux machines with docker or podman"},
+			{Name: "gpu", Usage: "reserve `N` graphics cards for each shard, or a part of one such as 0.25"},
+			{Name: "gpu-memory", Usage: "reserve `SIZE` of one graphics card for each shard, such as 6Gi"},
 			{Name: "require", List: true, Usage: "run only on machines with these `LABELS`: gpu=true,os!=windows"},
 			{Name: "on", Usage: "run only on machine `NODE`"},
 			{Name: "workdir", MayBeEmpty: true, Usage: "run in `DIR` (default: the current directory); \"\" means a private directory"},
@@ -130,7 +132,7 @@ func runSpec(ctx context.Context, c *command.Call) (*task.Spec, error) {
 	case len(c.Args) == 0:
 		return nil, c.Usage("nothing to run: give a job file, or a command after `--`. Usage: %s", command.UsageLine(c.Command, c.Path))
 	}
-	for _, name := range []string{"shards", "each", "lines", "csv", "all", "skip-existing", "null", "size", "jobs", "name", "files", "results", "optional-results", "require", "on", "workdir", "setup", "image"} {
+	for _, name := range []string{"shards", "each", "lines", "csv", "all", "skip-existing", "null", "size", "jobs", "name", "files", "results", "optional-results", "gpu", "gpu-memory", "require", "on", "workdir", "setup", "image"} {
 		if c.Flags.IsSet(name) {
 			return nil, c.Usage("--%s only applies to a command after \"--\". For a job file, set it in the file: lanjobs help job.yaml", name)
 		}

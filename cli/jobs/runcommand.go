@@ -31,6 +31,7 @@ type commandFile struct {
 	OptionalResults []string            `json:"optional_results,omitempty"`
 	Parallelism     int                 `json:"parallelism,omitempty"`
 	Placement       commandPlacement    `json:"placement,omitzero"`
+	Resources       commandResources    `json:"resources,omitzero"`
 	Retry           commandRetry        `json:"retry"`
 }
 
@@ -44,6 +45,11 @@ type commandShards struct {
 
 type commandPlacement struct {
 	Require []string `json:"require,omitempty"`
+}
+
+type commandResources struct {
+	GPU       string `json:"gpu,omitempty"`
+	GPUMemory string `json:"gpu_memory,omitempty"`
 }
 
 type commandRetry struct {
@@ -75,6 +81,9 @@ func commandSpec(ctx context.Context, c *command.Call) (*task.Spec, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := checkGPUFlags(c); err != nil {
+		return nil, err
+	}
 	job, faults := jobfile.LoadJob("run", text, options)
 	if len(faults) > 0 {
 		// Report the errors without lines and columns, because the user never saw this generated job file.
@@ -84,6 +93,7 @@ func commandSpec(ctx context.Context, c *command.Call) (*task.Spec, error) {
 	for _, note := range job.LeftOut {
 		c.Screen.Say("lanjobs: note: %s", note)
 	}
+	noteUnreservedCard(c, &job.Spec.Stages[0])
 	job.Spec.Dir = c.Input.Dir
 	hintAtCommand(c, flag, options.List, job.Spec)
 	if c.Flags.Bool("skip-existing") {
@@ -108,6 +118,7 @@ func newCommandFile(c *command.Call, flag string) (*commandFile, error) {
 		Files:           c.Flags.StringSlice("files"),
 		Results:         c.Flags.StringSlice("results"),
 		OptionalResults: c.Flags.StringSlice("optional-results"),
+		Resources:       commandResources{GPU: c.Flags.String("gpu"), GPUMemory: c.Flags.String("gpu-memory")},
 		// Do not retry a failed command: the user sees the failure and can run it again. Losing a machine does not count as an attempt.
 		Retry: commandRetry{Attempts: 1},
 	}

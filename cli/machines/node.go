@@ -20,8 +20,8 @@ import (
 )
 
 var nodes = command.Kind[task.NodeView]{Path: "/v1/nodes", List: "NodeList", Many: "machines", Name: func(n *task.NodeView) string { return n.Name },
-	Paged: true, Keep: matches, Row: nodeRow, Wide: []string{"SLOTS", "ARCH", "VERSION", "ID", "ADDRESSES"},
-	Head: []string{"NODE", "ROLE", "STATE", "LOAD", "RUNNING", "SEEN", "SLOTS", "ARCH", "VERSION", "ID", "ADDRESSES", "LABELS", ""}}
+	Paged: true, Keep: matches, Sparse: []string{"GPU"}, Row: nodeRow, Wide: []string{"SLOTS", "ARCH", "VERSION", "ID", "ADDRESSES"},
+	Head: []string{"NODE", "ROLE", "STATE", "LOAD", "RUNNING", "GPU", "SEEN", "SLOTS", "ARCH", "VERSION", "ID", "ADDRESSES", "LABELS", ""}}
 
 func nodeGroup() *command.Command {
 	return &command.Command{Name: "node", Short: "manage the machines of the cluster", Commands: []*command.Command{
@@ -68,7 +68,7 @@ func nodeRow(c *command.Call, n *task.NodeView) []any {
 	}
 	plain, _ := task.SplitLabels(n.Labels)
 	labels := screen.LabelText(append([]task.KV{{Name: "os", Value: n.OS}}, plain...))
-	return []any{n.Name, n.Role, screen.State(n.State), loadText(*n), running, screen.OrDash(duration.Short, n.SeenSeconds),
+	return []any{n.Name, n.Role, screen.State(n.State), loadText(*n), running, n.GPUUse(), screen.OrDash(duration.Short, n.SeenSeconds),
 		n.Slots, n.Arch, n.Version, n.ID, cmp.Or(strings.Join(n.Addresses, ","), "-"), labels, noteText(*n, c.Clock.Wall())}
 }
 
@@ -116,6 +116,7 @@ func nodeAnswer(c *command.Call, n *task.NodeView) screen.Answer {
 	}
 	a.Fact("load", loadText(*n))
 	a.Fact("running", fmt.Sprintf("%d of %d slots", n.Running, n.Slots))
+	gpuFacts(&a, n)
 	labels, vars := task.SplitLabels(n.Labels)
 	a.Fact("labels", screen.LabelText(labels))
 	for _, kv := range vars {

@@ -54,6 +54,10 @@ func (h *nodeHandlers) set(ctx context.Context, q *request, c fsm.SetNode) (any,
 				return nil, task.NewProblem(task.ErrConflict, "label "+view.Quote(kv.Name)+" was set on "+n.Name()+" itself, so it can only be removed there.",
 					`Give it another value, or remove all such labels by typing on that machine: lanjobs restart --label ""`)
 			}
+			if kv.Value == "" && len(n.Info.GPUs) > 0 && (kv.Name == task.GPULabel && n.GPULabel || kv.Name == task.GPUVendorLabel) && !slices.ContainsFunc(n.Extra, named) {
+				return nil, task.NewProblem(task.ErrConflict, "label "+view.Quote(kv.Name)+" comes from the cards of "+n.Name()+".",
+					"Give it another value, or keep the cards from jobs by typing on that machine: lanjobs restart --gpus none")
+			}
 		}
 		c.Node, c.By, q.ref = n.Info.ID, q.By, string(n.Info.ID)
 		return &c, nil

@@ -27,6 +27,8 @@ func (h *queueHandlers) set(ctx context.Context, q *request, b transport.QueueBo
 		return nil, badName("queue", q.ref, "video")
 	case b.Max != nil && (*b.Max < 0 || *b.Max > task.MaxShards):
 		return nil, invalidf("a queue's max must be from 0 (no limit) to %d, not %d", task.MaxShards, *b.Max)
+	case b.PerMachine != nil && (*b.PerMachine < 0 || *b.PerMachine > task.MaxSlots):
+		return nil, invalidf("a queue's limit per machine must be from 0 (no limit) to %d, not %d", task.MaxSlots, *b.PerMachine)
 	case b.Balance != nil && !b.Balance.Known():
 		var known []string
 		for _, balance := range task.Balances {
@@ -35,7 +37,7 @@ func (h *queueHandlers) set(ctx context.Context, q *request, b transport.QueueBo
 		name := string(*b.Balance)
 		return nil, view.Invalid("balance "+view.Quote(name)+" is not known", view.Suggest(known, name, "one of "+strings.Join(known, ", ")))
 	}
-	return h.put(ctx, q, &fsm.SetQueue{Name: q.ref, Max: b.Max, Paused: b.Paused, Balance: b.Balance, By: q.By, RequestID: q.id})
+	return h.put(ctx, q, &fsm.SetQueue{Name: q.ref, Max: b.Max, PerMachine: b.PerMachine, Paused: b.Paused, Balance: b.Balance, By: q.By, RequestID: q.id})
 }
 
 // pause returns the handler that pauses or resumes a queue. In a paused queue, running shards continue but no new ones start.

@@ -4,6 +4,7 @@ import (
 	"io/fs"
 	"time"
 
+	"lanjobs/node/gpus"
 	"lanjobs/task"
 )
 
@@ -16,6 +17,7 @@ type Facts struct {
 	Disk   Disk
 	Folder Folder
 	Sleep  Sleep
+	GPUs   *gpus.Found
 	// Quarantined is true if macOS blocks the program until the user allows it.
 	Quarantined bool
 
@@ -117,7 +119,7 @@ func Judge(f *Facts) []task.Finding {
 		of    string
 	}{
 		{name: "binary", check: binary}, {name: "disk", check: dataDisk}, {name: "folder", check: folder}, {name: "paths", check: paths},
-		{name: "sleep", check: sleep}, {name: "quarantine", check: quarantine, of: "darwin"},
+		{name: "sleep", check: sleep}, {name: "gpus", check: cards}, {name: "quarantine", check: quarantine, of: "darwin"},
 		{name: "programs", check: programs, node: true}, {name: "service", check: service, node: true}, {name: "limits", check: limits, node: true},
 		{name: "containers", check: containers, node: true, of: "linux"},
 		{name: "awake", check: keptAwake, node: true}, {name: "clock", check: clock, node: true},

@@ -107,7 +107,7 @@ func (t *term) decide(s *fsm.State, b *batch, now task.Instant) {
 			t.noteFailures(s, b, c)
 		}
 	}
-	v := &plan.View{State: s, Now: now, Led: t.led(s), Self: t.cfg.Self, Nodes: presence, Memory: t.memory, Lacks: t.lacks, Coming: coming(s, b.Commands, polls)}
+	v := &plan.View{State: s, Now: now, Led: t.led(s), Self: t.cfg.Self, Nodes: presence, Memory: t.memory, Lacks: t.lacks, Coming: coming(s, b.Commands, polls), Before: b.Commands}
 	wall := t.wall.now(s)
 	b.Wall = wall.UnixMilli()
 	timed := plan.ExpireJobs(v)
@@ -219,6 +219,7 @@ func assignment(s *fsm.State, l *fsm.Lease) task.Assignment {
 		FirstTTL: j.Spec.Stages[stage].Lease.FirstTTL(), Checkpoint: sh.Checkpoint(), ScheduledFor: j.ScheduledFor, Granted: s.Wall,
 		Item: j.Item(stage, shard), Of: j.Stages[stage].Len(), After: j.After}
 	_, a.Vars = task.SplitLabels(s.Nodes.At(sh.Node).Labelled().Labels)
+	a.GPUs = sh.GPUs()
 	if r, ok := j.RangeOf(stage, shard); ok {
 		a.Range = &r
 	}

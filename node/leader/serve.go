@@ -69,6 +69,7 @@ func (c *calls) register(ctx context.Context, from task.NodeID, q *transport.Reg
 	if err := c.tooOld(&q.Info); err != nil {
 		return nil, err
 	}
+	c.withholdGPUs(&q.Info)
 	c.sessions.touch(from, q.Load) // record the heartbeat first, or the node would be marked offline right after registering
 	keep, back, err := c.reconnect(ctx, from, q)
 	if err == nil && !back {
@@ -110,8 +111,8 @@ func (c *calls) load(id task.NodeID) task.Load {
 
 // awaitWork blocks until there are assignments or stop orders for the node, or its poll times out.
 func (c *calls) awaitWork(ctx context.Context, from task.NodeID, q *transport.PollRequest) (*transport.PollReply, error) {
-	if _, online := c.status(from, q.Incarnation); !online {
-		return &transport.PollReply{Unregistered: true}, nil // an offline node must register first
+	if _, online := c.status(from, q.Incarnation); !online || c.gpusOutdated(from, q.Load) {
+		return &transport.PollReply{Unregistered: true}, nil // such a node must register first
 	}
 	c.sessions.touch(from, q.Load)
 	if again := c.undelivered(from, q.Holding); len(again) > 0 {

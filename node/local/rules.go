@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"lanjobs/node/gpus"
 	"lanjobs/task"
 	"lanjobs/task/power"
 )
@@ -22,6 +23,8 @@ type Rules struct {
 	Reserve    *int                `json:"reserve,omitempty"`     // percentage of the machine that tasks must leave free
 	FilesRate  *int64              `json:"files_rate,omitempty"`  // limit for sending files, in bytes per second; 0 means no limit
 	FilesCache *int64              `json:"files_cache,omitempty"` // size of the cache for files that no job needs, in bytes
+	// GPUs says which graphics cards jobs may use. An empty value keeps the saved choice.
+	GPUs gpus.Choice `json:"gpus,omitempty"`
 	// Labels are the labels that were set on this machine's command line.
 	Labels []task.KV `json:"labels,omitempty"`
 }
@@ -36,6 +39,7 @@ func (r Rules) Over(before Rules) Rules {
 	}
 	r.RunAs = cmp.Or(r.RunAs, before.RunAs)
 	r.Inhibit = cmp.Or(r.Inhibit, before.Inhibit)
+	r.GPUs = cmp.Or(r.GPUs, before.GPUs)
 	r.Reserve = cmp.Or(r.Reserve, before.Reserve)
 	r.FilesRate, r.FilesCache = cmp.Or(r.FilesRate, before.FilesRate), cmp.Or(r.FilesCache, before.FilesCache)
 	if r.Labels == nil {
@@ -80,7 +84,7 @@ func (r Rules) validate() error {
 	if r.Reserve != nil && (*r.Reserve < 0 || *r.Reserve > maxReserve) {
 		return fmt.Errorf("--reserve %d: use 0 to %d percent", *r.Reserve, maxReserve)
 	}
-	return nil
+	return r.GPUs.Validate()
 }
 
 // User returns the user as which tasks run by default, or "" for the node's own user.

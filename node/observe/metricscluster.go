@@ -1,6 +1,7 @@
 package observe
 
 import (
+	"strconv"
 	"strings"
 	"time"
 
@@ -58,6 +59,13 @@ func (c *Cluster) showNodes(show show, t *term) {
 		about("cpus", "Processors of the machine.", float64(n.CPUs))
 		about("slots", "How many shards the machine runs at once.", float64(n.Slots))
 		about("shards_active", "Shards that are running on the machine.", float64(n.Running))
+		for _, g := range n.GPUs {
+			card := []string{"node", name, "gpu", strconv.Itoa(g.Index)}
+			show("lanjobs_node_gpu_booked_ratio", "The part of a graphics card that running shards have reserved, from 0 to 1.", g.Booked, card...)
+			if g.MemoryMB > 0 {
+				show("lanjobs_node_gpu_memory_bytes", "Memory of a graphics card. Cards of unknown size are omitted.", float64(g.MemoryMB)*(1<<20), card...)
+			}
+		}
 		if n.SeenSeconds != nil {
 			about("heartbeat_age_seconds", "Time since the leader last heard from the machine.", *n.SeenSeconds)
 		}
@@ -96,6 +104,9 @@ func (c *Cluster) showQueues(show show, t *term) {
 		}
 		if q.OldestSeconds != nil {
 			all.oldest = max(all.oldest, *q.OldestSeconds)
+		}
+		if q.PerMachine > 0 && name != other {
+			show("lanjobs_queue_limit_per_machine", "How many shards of the queue may run at once on one machine. Queues without that limit are omitted.", float64(q.PerMachine), "queue", name)
 		}
 		if q.Max > 0 && name != other {
 			show("lanjobs_queue_limit", "How many shards of the queue may run at once. Queues without a limit are omitted.", float64(q.Max), "queue", name)

@@ -1,6 +1,8 @@
 package plan
 
 import (
+	"cmp"
+
 	"lanjobs/fsm"
 	"lanjobs/task"
 )
@@ -44,6 +46,8 @@ func (f *fit) judgeRoom(m *member) Kind {
 	switch {
 	case m.held >= m.info.Slots:
 		return KindFull
+	case m.limitedBy(&f.need) != "":
+		return m.limitedBy(&f.need)
 	case m == f.lead() && !(f.others.full() && f.spare()):
 		return KindLeads
 	case m.free > 0 && !m.room(&f.need):
@@ -111,7 +115,9 @@ func (p *placer) perMachine(c *cursor, judge func(*member) Kind) []Reason {
 		case KindTooSmall:
 			r.Short = m.tooSmall(&c.fit.need)
 		case KindResources:
-			r.Short = m.lacking(&c.fit.need)
+			r.Short = cmp.Or(m.sharedMemory(&c.fit.need, m.claimed.amounts[memory]), m.lacking(&c.fit.need))
+		case KindGPUKept:
+			r.KeptFor = c.fit.need.limits.keptFor(m)
 		}
 		out[i] = r
 	}
@@ -127,6 +133,8 @@ func (p *placer) judgeShard(c *cursor, m, chosen *member) Kind {
 		return KindPinned
 	case m.held >= m.info.Slots:
 		return KindFull
+	case m.limitedBy(&c.fit.need) != "":
+		return m.limitedBy(&c.fit.need)
 	case m.free > 0 && !m.enough(&c.fit.need):
 		return KindResources
 	case troubled(c.history(), m.id):

@@ -26,6 +26,12 @@ type member struct {
 	bytes       int     // total size of the checkpoints that are sent with the machine's newly assigned shards
 	at          int     // the machine's index in the cluster's list of nodes
 	hash        uint64
+
+	// The following fields are read from the view when a stage with limits first asks for them (cards.go).
+	view      *View
+	cards     []fsm.Card
+	cardsRead bool
+	queues    map[*fsm.Queue]int
 }
 
 // members returns the machines in the order of their first registration, which is the same on every leader.
@@ -48,8 +54,8 @@ func (v *View) members() []*member {
 // initMember computes a machine's availability and free capacity, independently of any job.
 func (v *View) initMember(m *member, n *fsm.Node) {
 	p := v.Nodes[n.Info.ID]
-	m.id, m.node, m.info, m.load = n.Info.ID, n, &n.Info, p.Load
-	if len(n.Extra) > 0 {
+	m.id, m.node, m.info, m.load, m.view = n.Info.ID, n, &n.Info, p.Load, v
+	if len(n.Extra)+len(n.Info.GPUs) > 0 {
 		m.info = new(n.Labelled())
 	}
 	if v.Stranger {
@@ -74,6 +80,10 @@ func (v *View) initMember(m *member, n *fsm.Node) {
 	m.quiet = p.Quiet
 	b := v.State.Leases.Booked(m.id)
 	m.booked = amounts{b.MilliCPU, b.MemoryMB, b.DiskMB}
+	if len(n.Info.GPUs) > 0 && n.Info.GPUs[0].Vendor == task.GPUApple {
+		card := m.cardsNow()[0]
+		m.booked[memory] += card.MachineMemory(card.Booked)
+	}
 	m.claimed = claim{amounts: m.booked, big: b.Big}
 	m.held = len(v.State.Leases.Of(m.id)) - p.Ending
 	m.slot = 1 / float64(max(m.info.Slots, 1))
@@ -123,7 +133,9 @@ func (v *View) judgeStage(queue string, spec *task.StageSpec, f *fit, m *member)
 		return KindRequire
 	case slices.Contains(m.info.Refuses, queue):
 		return KindRefuses
-	case f.need.big > 0 && m.tooSmall(&f.need).Resource != "":
+	case spec.Resources.Cards() > 0 && !spec.Resources.Suits(m.info.Cards()):
+		return KindNoGPU
+	case (f.need.big > 0 || spec.Resources.Cards() > 0) && m.tooSmall(&f.need).Resource != "":
 		return KindTooSmall
 	case m.unavailable != "":
 		return m.unavailable
@@ -136,6 +148,7 @@ func (v *View) judgeStage(queue string, spec *task.StageSpec, f *fit, m *member)
 // fitting returns the machines that can run a stage of a job in a queue.
 func (v *View) fitting(queue string, spec *task.StageSpec, members []*member) *fit {
 	f := &fit{need: claimOf(spec), shell: shell.WrittenFor(spec), candidates: make([]candidate, 0, len(members))}
+	f.need.limits = v.limitsOf(queue, spec)
 	var own *member
 	for _, m := range members {
 		switch {
@@ -197,7 +210,7 @@ func (f *fit) ifRoom(m *member) *member {
 
 // room reports whether a machine has a free slot and enough resources for one more attempt.
 func (m *member) room(need *claim) bool {
-	return m.free > 0 && (need.big+m.claimed.big == 0 || m.enough(need))
+	return m.free > 0 && (m.plain(need) || m.enough(need))
 }
 
 // full reports whether no machine has the capacity for one more attempt. Machines that have stopped asking for work count as full.

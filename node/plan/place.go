@@ -46,6 +46,7 @@ type placer struct {
 	queues  map[string]*queue
 	sharing ready.Heap[*cursor]
 	out     []*fsm.Grant
+	line    []*waiter // the stages that wait for cards; nil until a stage needs one (line.go)
 
 	hopeless []fsm.Command // each ends a stage whose setup script works on no machine
 }
@@ -85,6 +86,15 @@ func (p *placer) fitOf(queue string, spec *task.StageSpec) *fit {
 		p.fits[key] = f
 	}
 	return f
+}
+
+// fitOfStage returns the machines that can run a stage of a job now, and what an attempt needs there.
+func (p *placer) fitOfStage(j *fsm.Job, stage int) *fit {
+	f := p.machinesFor(j, stage)
+	if j.Spec.Stages[stage].Resources.Cards() == 0 || len(f.candidates) == 0 {
+		return f
+	}
+	return p.inLine(f, j, stage)
 }
 
 // grantOne assigns one more shard of a job to a machine. It returns false if no machine can take any of the job's shards.
@@ -148,6 +158,10 @@ func (p *placer) grant(c *cursor, m *member) {
 	if cp := c.job.Shard(c.stage, c.shard).Checkpoint(); cp != nil {
 		data = len(cp.Data)
 	}
+	cards := m.take(c.fit.need.limits)
+	if len(cards) > 0 {
+		p.serve(c.job, c.stage)
+	}
 	before := m.free
 	m.give(&c.fit.need, data)
 	if m.id == p.Self && p.own > 0 {
@@ -162,12 +176,12 @@ func (p *placer) grant(c *cursor, m *member) {
 		p.Memory.turns[c.queue.Name] = m.at + 1
 	}
 	for k := range c.grants {
-		if c.grants[k].at == m.at {
+		if c.grants[k].at == m.at && slices.Equal(c.grants[k].grant.GPUs, cards) {
 			c.grants[k].grant.Shards = append(c.grants[k].grant.Shards, c.shard)
 			return
 		}
 	}
-	g := &fsm.Grant{Node: m.id, Incarnation: m.node.Incarnation, Job: c.job.ID, Stage: c.stage, Shards: []int{c.shard}}
+	g := &fsm.Grant{Node: m.id, Incarnation: m.node.Incarnation, Job: c.job.ID, Stage: c.stage, Shards: []int{c.shard}, GPUs: cards}
 	c.grants = append(c.grants, nodeGrant{m.at, g})
 	p.out = append(p.out, g)
 }

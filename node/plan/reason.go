@@ -10,26 +10,30 @@ type Kind string
 
 // Reasons why a particular machine does not take a shard, with the permanent ones first. An empty Kind means that it takes the shard.
 const (
-	KindRequire   Kind = "require"     // the machine does not meet placement.require
-	KindRefuses   Kind = "refuses"     // the machine is configured to refuse the job's queue
-	KindTooSmall  Kind = "too_small"   // the machine has too few resources for the shard even when it is idle
-	KindUnborn    Kind = "not_started" // the machine has joined the cluster, but has never started
-	KindSilent    Kind = "silent"
-	KindUnstable  Kind = "unstable" // the machine has crashed several times in a row
-	KindAsleep    Kind = "asleep"   // the machine has announced that it is going to sleep
-	KindDisk      Kind = "disk"     // the machine's disk is not working
-	KindDraining  Kind = "draining"
-	KindUnheard   Kind = "unheard"   // the machine has not contacted the current leader yet
-	KindLacks     Kind = "lacks"     // a required path or program was recently missing on the machine
-	KindSetup     Kind = "setup"     // the stage's setup script has failed on the machine
-	KindLeads     Kind = "leads"     // the machine is the leader, which gets work last and keeps a slot free
-	KindPinned    Kind = "pinned"    // the stage has one shard per machine, and this shard is for another machine
-	KindFailed    Kind = "failed_on" // the shard has failed on this machine and waits for another one
-	KindBelongs   Kind = "belongs"   // the strategy of the queue gives the shard to another machine
-	KindFull      Kind = "full"
-	KindResources Kind = "resources" // the machine has too little free CPU, memory or disk space
-	KindAsked     Kind = "not_asked" // the machine has capacity, but is not asking for work at the moment
-	KindOther     Kind = "other"     // another machine is a better choice
+	KindRequire    Kind = "require"     // the machine does not meet placement.require
+	KindRefuses    Kind = "refuses"     // the machine is configured to refuse the job's queue
+	KindNoGPU      Kind = "no_gpu"      // the machine has too few cards that are large enough
+	KindTooSmall   Kind = "too_small"   // the machine has too few resources for the shard even when it is idle
+	KindUnborn     Kind = "not_started" // the machine has joined the cluster, but has never started
+	KindSilent     Kind = "silent"
+	KindUnstable   Kind = "unstable" // the machine has crashed several times in a row
+	KindAsleep     Kind = "asleep"   // the machine has announced that it is going to sleep
+	KindDisk       Kind = "disk"     // the machine's disk is not working
+	KindDraining   Kind = "draining"
+	KindUnheard    Kind = "unheard"   // the machine has not contacted the current leader yet
+	KindLacks      Kind = "lacks"     // a required path or program was recently missing on the machine
+	KindSetup      Kind = "setup"     // the stage's setup script has failed on the machine
+	KindLeads      Kind = "leads"     // the machine is the leader, which gets work last and keeps a slot free
+	KindPinned     Kind = "pinned"    // the stage has one shard per machine, and this shard is for another machine
+	KindFailed     Kind = "failed_on" // the shard has failed on this machine and waits for another one
+	KindBelongs    Kind = "belongs"   // the strategy of the queue gives the shard to another machine
+	KindFull       Kind = "full"
+	KindResources  Kind = "resources"   // the machine has too little free CPU, memory or disk space
+	KindGPUBusy    Kind = "gpu_busy"    // the machine's cards have too little room left
+	KindGPUKept    Kind = "gpu_kept"    // the room on the machine's cards is kept for a job that goes first
+	KindPerMachine Kind = "per_machine" // the machine runs as many shards of the queue as one machine may
+	KindAsked      Kind = "not_asked"   // the machine has capacity, but is not asking for work at the moment
+	KindOther      Kind = "other"       // another machine is a better choice
 )
 
 // Reasons why no machine takes a shard.
@@ -56,6 +60,7 @@ type Reason struct {
 	Missing     string      // the machine's error message about a missing path or program
 	Shell       string      // KindLacks: the shell for which the script was written, if the machine lacks it
 	Setup       *fsm.Setup  // KindSetup: how the script has failed
+	KeptFor     task.JobID  // KindGPUKept: the job that goes first
 	KeepsSlot   bool        // true if the machine keeps its last slot free because it is the leader
 	Short       Shortage    // the resource that the machine has too little of, if any
 }

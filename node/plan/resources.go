@@ -1,6 +1,8 @@
 package plan
 
 import (
+	"cmp"
+
 	"lanjobs/task"
 )
 
@@ -20,8 +22,9 @@ var resourceNames = [...]string{cpu: "cpu", memory: "memory", disk: "disk"}
 // without big attempts is limited only by its slots.
 type claim struct {
 	amounts   amounts
-	big       int  // number of attempts that need more than the default resources
-	statesCPU bool // true if the job file sets resources.cpu
+	big       int     // number of attempts that need more than the default resources
+	statesCPU bool    // true if the job file sets resources.cpu
+	limits    *limits // nil if the attempt needs no card, and its queue has no limit per machine
 }
 
 // claimOf returns the resources that one attempt of a stage reserves.
@@ -41,9 +44,12 @@ func (c *claim) add(o *claim) {
 	c.big += o.big
 }
 
+// plain reports whether a free slot is all that an attempt needs on a machine.
+func (m *member) plain(need *claim) bool { return need.big+m.claimed.big == 0 && need.limits == nil }
+
 // enough reports whether a machine has enough of all resources for one more attempt.
 func (m *member) enough(need *claim) bool {
-	return need.big+m.claimed.big == 0 || m.lacking(need).Resource == ""
+	return m.limitedBy(need) == "" && (need.big+m.claimed.big == 0 || m.lacking(need).Resource == "")
 }
 
 // lacking returns the resource of which a machine has too little left for one more attempt, or the zero Shortage.
@@ -66,7 +72,9 @@ func (m *member) lacking(need *claim) Shortage {
 }
 
 // tooSmall returns the resource of which a machine has too little for an attempt even when it is idle, or the zero Shortage.
-func (m *member) tooSmall(need *claim) Shortage { return m.shortage(need, amounts{}, m.size()) }
+func (m *member) tooSmall(need *claim) Shortage {
+	return cmp.Or(m.sharedMemory(need, 0), m.shortage(need, amounts{}, m.size()))
+}
 
 // shortage returns the first resource of which the machine has too little for an attempt. The share that the machine keeps free
 // is not usable.

@@ -7,8 +7,8 @@ import (
 	"lanjobs/task"
 )
 
-// fitOfStage returns the machines that can run a stage of a job now. It leaves out those on which the stage's setup script has failed.
-func (p *placer) fitOfStage(j *fsm.Job, stage int) *fit {
+// machinesFor returns the machines that can run a stage of a job now. It leaves out those on which the stage's setup script has failed.
+func (p *placer) machinesFor(j *fsm.Job, stage int) *fit {
 	spec := &j.Spec.Stages[stage]
 	barred := func(m *member) bool { return p.failedSetup(j, stage, m.id) != nil }
 	if len(j.Stages[stage].Setups) == 0 || !slices.ContainsFunc(p.members, barred) {

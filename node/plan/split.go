@@ -76,7 +76,11 @@ func (p *placer) idleFor(j *fsm.Job, stage int) int {
 	}
 	f, room := p.fitOf(j.Queue(), spec), 0
 	for _, m := range f.candidates {
-		if m.room(&f.need) {
+		switch {
+		case !m.room(&f.need):
+		case f.need.limits != nil: // a machine may have many free slots and room for only one such attempt
+			room++
+		default:
 			room += m.free
 		}
 	}

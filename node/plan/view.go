@@ -17,6 +17,8 @@ type View struct {
 	Memory *Memory
 	// Coming lists the jobs that the next Raft entry will create, so that the same entry can assign their shards to nodes.
 	Coming []*fsm.Job
+	// Before lists the commands that the next Raft entry applies before those of the plan.
+	Before []fsm.Command
 	// Lacks lists the paths and programs that were recently missing on nodes. It may be nil.
 	Lacks Lacks
 	// Stranger is true if this node is not the leader and so receives no heartbeats. Every online node is then assumed to be asking for work.
@@ -32,6 +34,9 @@ type Memory struct {
 	looked map[stageKey]int // for each stage, where the next call of Place continues its search for shards
 	// setupDue is the earliest time at which a machine may retry a setup script, or 0.
 	setupDue task.Instant
+	// served says when each stage last got or held a card. Jobs that have ended are deleted when it has sweepAt entries.
+	served  map[stageKey]task.Instant
+	sweepAt int
 }
 
 type stageKey struct {
@@ -40,7 +45,9 @@ type stageKey struct {
 }
 
 // NewMemory returns the empty Memory of a new leader.
-func NewMemory() *Memory { return &Memory{turns: map[string]int{}, looked: map[stageKey]int{}} }
+func NewMemory() *Memory {
+	return &Memory{turns: map[string]int{}, looked: map[stageKey]int{}, served: map[stageKey]task.Instant{}}
+}
 
 // More reports whether Place stopped before it had checked all ready shards. If so, the leader should call Place again soon.
 func (m *Memory) More() bool { return m.scan.more }

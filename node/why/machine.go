@@ -46,7 +46,7 @@ func (m machine) takes() bool {
 // able reports whether a machine can run the shard, now or as soon as it has a free slot.
 func (m machine) able() bool {
 	switch m.kind {
-	case plan.KindRequire, plan.KindRefuses, plan.KindTooSmall, plan.KindUnborn, plan.KindSilent, plan.KindAsleep, plan.KindUnstable, plan.KindDisk, plan.KindDraining, plan.KindLacks, plan.KindSetup:
+	case plan.KindRequire, plan.KindRefuses, plan.KindNoGPU, plan.KindTooSmall, plan.KindUnborn, plan.KindSilent, plan.KindAsleep, plan.KindUnstable, plan.KindDisk, plan.KindDraining, plan.KindLacks, plan.KindSetup:
 		return false
 	}
 	return true
@@ -114,6 +114,15 @@ func (e *Explainer) machine(r *plan.Reason, queue string, spec *task.StageSpec) 
 		m.why, m.fix = tooSmall(&r.Short)
 	case plan.KindResources:
 		m.why = tooLittle(&r.Short)
+	case plan.KindNoGPU:
+		m.why, m.fix = lacksCards(n, spec.Resources)
+	case plan.KindGPUBusy:
+		m.why = e.cardsBusy(n, spec.Resources)
+	case plan.KindGPUKept:
+		m.why = e.cardsKept(r.KeptFor)
+	case plan.KindPerMachine:
+		q := e.Queues.Get(queue)
+		m.why, m.fix = fmt.Sprintf("is at the limit of queue %s (%d per machine)", q.Name, q.PerMachine), "lanjobs queue set "+q.Name+" --per-machine N"
 	case plan.KindUnborn:
 		m.why, m.fix = "was admitted but has not started yet", "start lanjobs on it"
 	case plan.KindSilent:
@@ -306,7 +315,12 @@ const maxNamed = 3
 
 // obstacles explains why no machine takes a stage's shards, as in "nas is full (2/2), pc-win is draining". It lists busy machines first,
 // then machines that need the user's attention, and the leader last.
-func obstacles(ms []machine, require []task.Requirement) string {
+func obstacles(ms []machine, spec *task.StageSpec) string {
+	ms, none := withCards(ms, spec.Resources)
+	if none != "" {
+		return none
+	}
+	require := spec.Require
 	rank := func(m machine) int {
 		switch {
 		case m.kind == plan.KindLeads:
@@ -316,7 +330,6 @@ func obstacles(ms []machine, require []task.Requirement) string {
 		}
 		return 0
 	}
-	ms = slices.Clone(ms)
 	slices.SortStableFunc(ms, func(a, b machine) int { return cmp.Compare(rank(a), rank(b)) })
 	var names []string
 	var nearly, others remarks

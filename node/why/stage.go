@@ -181,7 +181,7 @@ func (s *Stage) sentence(a *answer, sh *fsm.Shard) (why, fix string) {
 	if failed && len(others) > 0 {
 		return "waits for a machine that it has not failed on: " + task.FirstFew(others, maxNamed, ", ") + "; " + s.Last(sh) + s.attemptsUsed(sh), ""
 	}
-	return "no machine: " + obstacles(a.machines, s.spec.Require), ""
+	return "no machine: " + obstacles(a.machines, s.spec), ""
 }
 
 // note explains why no shard of a started stage is running.

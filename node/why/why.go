@@ -97,7 +97,7 @@ func (e *Explainer) CannotRun(spec *task.Spec) string {
 			if anyAble(machines) {
 				continue
 			}
-			problem = obstacles(machines, st.Require)
+			problem = obstacles(machines, st)
 		}
 		what := "it"
 		if len(spec.Stages) > 1 {

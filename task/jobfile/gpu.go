@@ -14,20 +14,46 @@ func milliGPU(s string) (int, bool) {
 	return m, s == "0" || ok && task.ValidMilliGPU(m)
 }
 
-func suggestGPU(s string) string {
+func suggestGPU(s string) string { return GPUAdvice(s, "gpu_memory:") }
+
+// GPUAdvice says what to write instead of a wrong number of cards, and returns "" for a right one. memoryKey is how the user asks for
+// a size instead.
+func GPUAdvice(s, memoryKey string) string {
+	if _, ok := milliGPU(s); ok {
+		return ""
+	}
 	f, isNumber := decimal(s)
 	_, isSize := megabytes(s)
 	switch p, isPercent := percent(s); {
 	case isPercent && p > 0:
 		return "write " + task.GPUPart(float64(p)/100)
 	case isSize:
-		return "write gpu_memory: " + s
+		return "write " + memoryKey + " " + s
 	case isNumber && f > task.MaxGPUs:
 		return fmt.Sprintf("a task can have at most %d cards, all on one machine", task.MaxGPUs)
 	case isNumber && f < 1:
 		return "write a part with at most three decimals, from 0.001 to 0.999"
 	}
 	return "gpu is a whole number or a part of one card: 0.5, 1, 2"
+}
+
+// SizeAdvice says what to write instead of a wrong size, and returns "" for a right one.
+func SizeAdvice(s string) string {
+	if _, ok := megabytes(s); ok {
+		return ""
+	}
+	return suggestSize(s)
+}
+
+// UnreservedCard returns the condition by which a stage asks for a machine with a card, if the stage reserves none.
+func UnreservedCard(st *task.StageSpec) (r task.Requirement, found bool) {
+	i := slices.IndexFunc(st.Require, func(r task.Requirement) bool {
+		return r.Op != task.OpNotEqual && (r.Label == task.GPUVendorLabel || r.Label == task.GPULabel && r.Accepts("true", true))
+	})
+	if i < 0 || st.Resources.Cards() > 0 {
+		return r, false
+	}
+	return st.Require[i], true
 }
 
 // gpuOf returns what a stage asks of graphics cards. Either key in a stage replaces both keys of the top level.
@@ -50,11 +76,8 @@ func gpuNotes(st *task.StageSpec) (out []string) {
 		}
 		return out
 	}
-	asks := func(r task.Requirement) bool {
-		return r.Label == task.GPULabel && r.Accepts("true", true) && r.Op != task.OpNotEqual || r.Label == task.GPUVendorLabel && r.Op != task.OpNotEqual
-	}
-	if i := slices.IndexFunc(st.Require, asks); i >= 0 {
-		out = append(out, fmt.Sprintf("require: [%s]: this reserves no card. Add resources: {gpu: 1}", st.Require[i]))
+	if r, found := UnreservedCard(st); found {
+		out = append(out, fmt.Sprintf("require: [%s]: this reserves no card. Add resources: {gpu: 1}", r))
 	}
 	if text := strings.Join(st.Texts(), "\n"); strings.Contains(text, "$"+task.GPUVar) || strings.Contains(text, "${"+task.GPUVar+"}") {
 		out = append(out, "$"+task.GPUVar+" is not set, because stage "+st.Name+" reserves no card. Add resources: {gpu: 1}")

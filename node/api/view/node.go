@@ -40,13 +40,13 @@ func (v *View) NodeView(n *fsm.Node) task.NodeView {
 		out.Seat = "demoted"
 	}
 	out.Note, out.Sleep = v.nodeNote(n)
-	out.Rules = RulesOf(&n.Info)
+	out.Rules, out.GPUs = RulesOf(&n.Info), v.gpuViews(n)
 	return out
 }
 
 // RulesOf returns the restrictions that a machine's owner has set, such as refused queues. The machine sends them when it registers.
 func RulesOf(i *task.NodeInfo) task.RulesView {
-	r := task.RulesView{RefuseQueues: append([]string{}, i.Refuses...), RunAs: i.RunAs, AllowUsers: []string{},
+	r := task.RulesView{RefuseQueues: append([]string{}, i.Refuses...), RunAs: i.RunAs, AllowUsers: []string{}, NoGPUs: i.GPUsOff,
 		Inhibit: cmp.Or(i.Inhibit, task.DefaultInhibit), ReservePercent: max(cmp.Or(i.Reserve, task.DefaultReserve), 0)}
 	for _, l := range i.Labels {
 		if user, is := strings.CutPrefix(l.Name, task.UserLabel); is && l.Value == "true" && user != i.RunAs {

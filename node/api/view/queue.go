@@ -64,7 +64,7 @@ func (v *View) QueueView(q *fsm.Queue) task.QueueView {
 	}
 	b := v.backlogs[q.Name]
 	out := task.QueueView{Name: q.Name, State: QueueOpen, Max: q.Max, Balance: cmp.Or(q.Balance, task.Balances[0]), Active: q.Active, By: q.By,
-		Jobs: b.jobs, Pending: b.pending, Backoff: b.waits}
+		Jobs: b.jobs, Pending: b.pending, Backoff: b.waits, PerMachine: q.PerMachine}
 	if b.oldest > 0 {
 		out.OldestSeconds = new(v.Ago(b.oldest).Seconds())
 	}

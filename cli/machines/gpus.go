@@ -1,0 +1,25 @@
+package machines
+
+import (
+	"fmt"
+
+	"lanjobs/cli/screen"
+	"lanjobs/task"
+)
+
+// gpuFacts adds a machine's cards, and the shards that use each.
+func gpuFacts(a *screen.Answer, n *task.NodeView) {
+	if n.Rules.NoGPUs {
+		a.Fact("gpu", "none is offered (--gpus)")
+	}
+	for _, g := range n.GPUs {
+		use := "free"
+		if len(g.Users) > 0 {
+			users := task.Map(g.Users, func(u task.GPUUser) string {
+				return fmt.Sprintf("%s %s %s/%d (%s)", u.Job, u.JobName, u.Stage, u.Shard, task.GPUPart(u.Share))
+			})
+			use = task.GPUPart(g.Booked) + " reserved by " + task.FirstFew(users, 8, ", ")
+		}
+		a.Fact(fmt.Sprintf("gpu %d", g.Index), g.GPU.String()+": "+use)
+	}
+}

@@ -1,0 +1,174 @@
+package fsm
+
+import (
+	"slices"
+
+	"lanjobs/task"
+)
+
+// Card is a graphics card of a machine, with what leases have reserved of it.
+type Card struct {
+	task.GPU
+	Booked task.GPUShare
+	// Blocked means that a lease holds what may be this card under an earlier description: with another size, or from before the card
+	// was found. The shares cannot be added up then, so the card takes nothing new until that lease has ended.
+	Blocked bool
+}
+
+// Takes reports whether the card has room for one more share.
+func (c *Card) Takes(s task.GPUShare) bool { return !c.Blocked && c.Holds(c.Booked.Plus(s)) }
+
+// Cards returns the cards that a machine offers. Their use is derived from the machine's leases, so it is the same under every leader.
+// The leases with the fences in without do not count.
+func (s *State) Cards(n *Node, without ...task.Fence) []Card {
+	info := n.Labelled()
+	cards := task.Map(info.Cards(), func(g task.GPU) Card { return Card{GPU: g} })
+	if len(cards) == 0 {
+		return nil
+	}
+	s.EachBooking(n.Info.ID, func(l *Lease, held task.GPU, share task.GPUShare) {
+		if slices.Contains(without, l.Fence) {
+			return
+		}
+		for i := range cards {
+			if c := &cards[i]; SameCard(c.GPU, held) {
+				c.Booked = c.Booked.Plus(share)
+			} else if MayOverlap(c.GPU, held) {
+				c.Blocked = true
+			}
+		}
+	})
+	return cards
+}
+
+// EachBooking calls f for each card of each lease of a node, the oldest lease first.
+func (s *State) EachBooking(id task.NodeID, f func(l *Lease, card task.GPU, share task.GPUShare)) {
+	for _, l := range s.Leases.Of(id) {
+		j := s.Jobs.BySeq(l.Seq)
+		for _, card := range j.Shard(l.Ref.Stage, l.Ref.Shard).GPUs() {
+			f(l, card, j.Spec.Stages[l.Ref.Stage].Resources.PerCard())
+		}
+	}
+}
+
+// SameCard reports whether two descriptions name one card and agree on its size. Its index and name may change with the driver.
+func SameCard(a, b task.GPU) bool {
+	return a.Vendor == b.Vendor && a.ID == b.ID && a.MemoryMB == b.MemoryMB
+}
+
+// MayOverlap reports whether two descriptions may mean the same card of a machine. The card of the label gpu=true may be any.
+func MayOverlap(a, b task.GPU) bool {
+	return a.Vendor == "" || b.Vendor == "" || a.Vendor == b.Vendor && a.ID == b.ID
+}
+
+// GPUs returns the cards that the shard's lease holds. The caller must not modify them.
+func (sh *Shard) GPUs() []task.GPU { return sh.extra().GPUs }
+
+// cardsFor returns the cards that the grant names, and whether they have room for one more attempt of the stage. See "no card is
+// booked beyond its size" in docs/RULES.md.
+func (c *Grant) cardsFor(e stageEdit, n *Node) (held []task.GPU, ok bool) {
+	r := e.spec.Resources
+	if len(c.GPUs) != r.Cards() || len(c.GPUs) == 0 {
+		return nil, len(c.GPUs) == r.Cards()
+	}
+	for _, card := range e.s.Cards(n) {
+		if slices.Contains(c.GPUs, card.Index) && card.Takes(r.PerCard()) {
+			held = append(held, card.GPU)
+		}
+	}
+	return held, len(held) == r.Cards()
+}
+
+// Needs returns the level that the command needs.
+func (c *Grant) Needs() task.Feature {
+	if len(c.GPUs) > 0 {
+		return task.GPUs
+	}
+	return task.Feature{}
+}
+
+// Needs returns the level that the command needs.
+func (c *RegisterNode) Needs() task.Feature {
+	if c.Info.TellsOfGPUs() {
+		return task.GPUs
+	}
+	return task.Feature{}
+}
+
+// cardsFit reports whether a node's cards are within the limits, and each can be told from the others.
+func cardsFit(n *task.NodeInfo) bool {
+	if len(n.GPUs) > task.MaxGPUs || len(n.GPUs) > 0 && n.GPUsOff {
+		return false
+	}
+	for i, g := range n.GPUs {
+		clashes := func(o task.GPU) bool { return o.Index == g.Index || o.ID == g.ID || o.Vendor != g.Vendor }
+		if g.Vendor == "" || max(len(g.Vendor), len(g.ID), len(g.Name)) > task.MaxGPUText || outsideOf(g.MemoryMB, task.MaxResourceMB) ||
+			slices.ContainsFunc(n.GPUs[:i], clashes) {
+			return false
+		}
+	}
+	return true
+}
+
+// getsGPULabel reports whether a node that registers with info gets the label gpu=true for its cards. Where people have set the label
+// gpu on other machines, they have left it off this one, and jobs that require it must stay where they run today.
+func (ns *Nodes) getsGPULabel(n *Node, info *task.NodeInfo) bool {
+	if n.GPULabel || len(info.GPUs) == 0 {
+		return n.GPULabel
+	}
+	return n.Incarnation == 0 || !slices.ContainsFunc(ns.list, func(o *Node) bool {
+		return o != n && o.Gone == "" && (hasLabel(o.Info.Labels, task.GPULabel) || hasLabel(o.Extra, task.GPULabel))
+	})
+}
+
+// withGPULabels returns the machine's own labels together with those for its cards. Labels that people have set win.
+func (n *Node) withGPULabels() []task.KV {
+	labels := n.Info.Labels
+	if len(n.Info.GPUs) == 0 {
+		return labels
+	}
+	if !hasLabel(labels, task.GPUVendorLabel) {
+		labels = setKV(labels, task.KV{Name: task.GPUVendorLabel, Value: string(n.Info.GPUs[0].Vendor)})
+	}
+	if n.GPULabel && !hasLabel(labels, task.GPULabel) {
+		labels = setKV(labels, task.KV{Name: task.GPULabel, Value: "true"})
+	}
+	return labels
+}
+
+func hasLabel(labels []task.KV, name string) bool {
+	_, has := task.Lookup(labels)(name)
+	return has
+}
+
+// gpuLevel returns the level that the stored cards and limits per machine need.
+func (s *State) gpuLevel() int {
+	if slices.ContainsFunc(s.Nodes.list, func(n *Node) bool { return n.GPULabel || n.Info.TellsOfGPUs() }) ||
+		slices.ContainsFunc(s.Queues, func(q *Queue) bool { return q.PerMachine != 0 }) {
+		return task.GPUs.Level
+	}
+	return task.FirstLevel
+}
+
+// cards checks that each lease has the cards that its stage asks for, and that no card is booked beyond its size.
+func (c *checker) cards() {
+	for _, n := range c.s.Nodes.list {
+		for _, l := range c.s.Leases.Of(n.Info.ID) {
+			j := c.s.Jobs.BySeq(l.Seq)
+			if has := len(j.Shard(l.Ref.Stage, l.Ref.Shard).GPUs()); has != j.Spec.Stages[l.Ref.Stage].Resources.Cards() {
+				c.add("lease %d has the wrong number of cards: %d", l.Fence, has)
+			}
+		}
+		var cards []Card
+		c.s.EachBooking(n.Info.ID, func(l *Lease, held task.GPU, share task.GPUShare) {
+			i := slices.IndexFunc(cards, func(card Card) bool { return MayOverlap(card.GPU, held) })
+			if i < 0 {
+				i, cards = len(cards), append(cards, Card{GPU: held})
+			}
+			if !SameCard(cards[i].GPU, held) || !cards[i].Takes(share) {
+				c.add("lease %d books card %d of node %s beyond its size", l.Fence, held.Index, n.Info.ID)
+			}
+			cards[i].Booked = cards[i].Booked.Plus(share)
+		})
+	}
+}

@@ -1,0 +1,116 @@
+package gpus
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"lanjobs/task"
+	"lanjobs/task/termtext"
+)
+
+const (
+	// smiTimeout is how long nvidia-smi may take. It can hang for ever when its driver is in trouble.
+	smiTimeout = 5 * time.Second
+	// maxOutput is how many bytes of nvidia-smi's output are kept. The lines of task.MaxGPUs cards take far fewer.
+	maxOutput = 64 << 10
+)
+
+var smiArgs = []string{"--query-gpu=index,uuid,name,memory.total", "--format=csv,noheader,nounits"}
+
+var (
+	errNoSMI   = errors.New("nvidia-smi is not installed")
+	errSMIHung = fmt.Errorf("nvidia-smi did not answer within %s", smiTimeout)
+)
+
+// smiPath returns the path of nvidia-smi, or "". The PATH of a service lacks the folders in which some drivers put it.
+func smiPath() string {
+	places := []string{"nvidia-smi", "/usr/bin/nvidia-smi", "/usr/lib/wsl/lib/nvidia-smi", "/run/current-system/sw/bin/nvidia-smi"}
+	if runtime.GOOS == "windows" {
+		places = []string{"nvidia-smi", filepath.Join(os.Getenv("ProgramFiles"), "NVIDIA Corporation", "NVSMI", "nvidia-smi.exe")}
+	}
+	for _, place := range places {
+		if path, err := exec.LookPath(place); err == nil {
+			return path
+		}
+	}
+	return ""
+}
+
+// runSMI runs nvidia-smi, and returns what it has printed. It kills the program when ctx ends.
+func runSMI(ctx context.Context) (string, error) {
+	path := smiPath()
+	if path == "" {
+		return "", errNoSMI
+	}
+	var out, complaints head
+	cmd := exec.CommandContext(ctx, path, smiArgs...)
+	cmd.Stdout, cmd.Stderr, cmd.WaitDelay, cmd.SysProcAttr = &out, &complaints, time.Second, withoutWindow()
+	err := cmd.Run()
+	return string(out) + "\n" + string(complaints), err
+}
+
+// head keeps the first maxOutput bytes that are written to it.
+type head []byte
+
+func (h *head) Write(p []byte) (int, error) {
+	*h = append(*h, p[:min(len(p), maxOutput-len(*h))]...)
+	return len(p), nil
+}
+
+// smiLine matches the line of one card. Its groups are the index, the UUID, the name, and the memory in MiB or a word such as [N/A].
+var smiLine = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^(\d{1,4}), *([A-Z]{3}-[\w-]{1,80}), *(.*), *([^,]*?)(?: MiB)?$`)
+})
+
+// nvidiaCards returns the cards in the output of nvidia-smi. failure is the error with which the program has ended. A card that has
+// failed makes it complain, but it still lists the others.
+func nvidiaCards(output string, failure error) (cards []task.GPU, err error) {
+	complaint := ""
+	for line := range strings.Lines(output) {
+		line = strings.TrimSpace(termtext.Plain(strings.TrimSpace(line)))
+		m := smiLine().FindStringSubmatch(line)
+		if m == nil {
+			complaint = cmp.Or(complaint, line)
+			continue
+		}
+		card := task.GPU{Vendor: task.GPUNvidia, ID: m[2], Name: cmp.Or(clip(m[3], task.MaxGPUText), "NVIDIA")}
+		card.Index, _ = strconv.Atoi(m[1]) // the pattern allows only digits
+		if mb, err := strconv.Atoi(m[4]); err == nil && mb > 0 && mb <= task.MaxResourceMB {
+			card.MemoryMB = mb
+		}
+		if !slices.ContainsFunc(cards, func(o task.GPU) bool { return o.Index == card.Index || o.ID == card.ID }) {
+			cards = append(cards, card)
+		}
+	}
+	complaint = clip(complaint, 200)
+	switch {
+	case len(cards) > 0:
+		return cards, nil
+	case errors.Is(failure, errNoSMI), errors.Is(failure, errSMIHung):
+		return nil, failure
+	case failure != nil && complaint != "":
+		return nil, fmt.Errorf("nvidia-smi failed (%w): %s", failure, complaint)
+	case failure != nil:
+		return nil, fmt.Errorf("nvidia-smi failed (%w)", failure)
+	case complaint != "":
+		return nil, fmt.Errorf("nvidia-smi listed no card, but printed: %s", complaint)
+	}
+	return nil, errors.New("nvidia-smi printed nothing")
+}
+
+// clip returns valid text of at most n bytes.
+func clip(text string, n int) string {
+	return strings.ToValidUTF8(text[:min(len(text), n)], "")
+}

@@ -1,0 +1,28 @@
+package leader
+
+import (
+	"lanjobs/fsm"
+	"lanjobs/task"
+)
+
+// withholdGPUs removes the cards from a node's description while some member is too old to store them. The node then works like one
+// without cards.
+func (c *calls) withholdGPUs(info *task.NodeInfo) {
+	c.cfg.Log.Read(func(s *fsm.State) {
+		if s.Nodes.Lacking(task.GPUs) != nil {
+			info.GPUs, info.GPUsOff = nil, false
+		}
+	})
+}
+
+// gpusOutdated reports whether a node must register again to tell its cards: it has found them late, or the last member was upgraded since.
+func (c *calls) gpusOutdated(id task.NodeID, load task.Load) (outdated bool) {
+	if load.GPUSum == 0 {
+		return false
+	}
+	c.cfg.Log.Read(func(s *fsm.State) {
+		n := s.Nodes.Get(id)
+		outdated = n != nil && n.Info.GPUSum() != load.GPUSum && s.Nodes.Level() >= task.GPUs.Level
+	})
+	return outdated
+}

@@ -1,0 +1,167 @@
+package plan
+
+import (
+	"cmp"
+	"slices"
+
+	"lanjobs/fsm"
+	"lanjobs/task"
+)
+
+// limits holds what can keep an attempt from a machine besides its slots, processors, memory and disk. Most stages have none.
+type limits struct {
+	asks  task.Resources // only the cards count here
+	queue *fsm.Queue     // nil unless the queue has a limit per machine
+	ahead []*waiter      // the stages for which the attempt must leave room on the cards
+}
+
+// limitsOf returns the limits of a stage in a queue, or nil if it has none.
+func (v *View) limitsOf(queue string, spec *task.StageSpec) *limits {
+	if q := v.State.Queues.Get(queue); q != nil && q.PerMachine > 0 {
+		return &limits{asks: spec.Resources, queue: q}
+	}
+	if spec.Resources.Cards() > 0 {
+		return &limits{asks: spec.Resources}
+	}
+	return nil
+}
+
+// ending returns the fences of the machine's leases that the next entry ends. Their cards count as free, as their slots do. Otherwise a
+// job without a card would take each slot, and the card would stand idle until that job's task has ended.
+func (m *member) ending() (fences []task.Fence) {
+	for _, c := range m.view.Before {
+		if r, ok := c.(*fsm.Report); ok && r.Node == m.id {
+			fences = append(fences, task.Map(r.Reports, func(r task.Report) task.Fence { return r.Fence })...)
+		}
+	}
+	return fences
+}
+
+// cardsNow returns the machine's cards, with the shards being assigned now.
+func (m *member) cardsNow() []fsm.Card {
+	if !m.cardsRead {
+		m.cards, m.cardsRead = m.view.State.Cards(m.node, m.ending()...), true
+	}
+	return m.cards
+}
+
+// inQueue returns how many shards of a queue the machine runs, with those being assigned now.
+func (m *member) inQueue(q *fsm.Queue) int {
+	if m.queues == nil {
+		m.queues = map[*fsm.Queue]int{}
+	}
+	n, known := m.queues[q]
+	if !known {
+		n = m.view.State.RunningOn(q, m.id, m.ending()...)
+		m.queues[q] = n
+	}
+	return n
+}
+
+// atLimit reports whether the machine runs as many shards of the attempt's queue as one machine may.
+func (m *member) atLimit(l *limits) bool {
+	return l.queue != nil && m.inQueue(l.queue) >= l.queue.PerMachine
+}
+
+// limitedBy returns the limit that keeps an attempt from the machine now, or "" if none does.
+func (m *member) limitedBy(need *claim) Kind {
+	switch l := need.limits; {
+	case l == nil:
+	case m.atLimit(l):
+		return KindPerMachine
+	case l.asks.Cards() == 0:
+	case m.choose(l.asks, nil).missing > 0:
+		return KindGPUBusy
+	case len(l.ahead) > 0 && m.choose(l.asks, l.ahead).missing > 0:
+		return KindGPUKept
+	case m.sharedMemory(need, m.claimed.amounts[memory]).Resource != "":
+		return KindResources
+	}
+	return ""
+}
+
+// sharedMemory returns the Shortage of a machine whose card uses the machine's memory, if booked MiB of it are reserved already. What
+// other programs use does not count: on a desktop, two thirds of the memory are hardly ever free.
+func (m *member) sharedMemory(need *claim, booked int) Shortage {
+	if need.limits == nil || len(m.info.GPUs) == 0 {
+		return Shortage{}
+	}
+	forCard := m.info.GPUs[0].MachineMemory(need.limits.asks.PerCard())
+	if forCard == 0 {
+		return Shortage{}
+	}
+	return m.shortage(&claim{amounts: amounts{memory: need.amounts[memory] + forCard}, big: 1}, amounts{memory: booked}, m.size())
+}
+
+// choice names the cards of one machine for an attempt.
+type choice struct {
+	at []int // positions in member.cards
+	// missing is how much of these cards running tasks must give back before the attempt fits, where 1 is a whole card. It is never if
+	// the machine has too few cards that could take the attempt.
+	missing float64
+}
+
+// never is more than a machine can ever give back.
+const never = 2 * task.MaxGPUs
+
+// choose returns the cards on which an attempt is closest to fitting, beside the room that is kept for others. Of the cards with room
+// it takes the fullest, so that the rest stay whole, and then the largest.
+func (m *member) choose(asks task.Resources, ahead []*waiter) choice {
+	type option struct {
+		at            int
+		missing, full float64
+	}
+	cards := m.cardsNow()
+	options := make([]option, 0, 8)
+	for i := range cards {
+		card, wanted := &cards[i], asks.PerCard()
+		for _, w := range ahead {
+			if w.on == m && slices.Contains(w.cards, i) {
+				wanted = wanted.Plus(w.share)
+			}
+		}
+		o := option{at: i, full: card.Fraction(card.Booked.Plus(wanted))}
+		switch {
+		case !card.Holds(wanted):
+			continue
+		case card.Blocked:
+			o.missing = 1
+		case !card.Takes(wanted):
+			o.missing = max(o.full-1, 1e-9) // rounding must not make it look like a fit
+		}
+		options = append(options, o)
+	}
+	if len(options) < asks.Cards() {
+		return choice{missing: never}
+	}
+	slices.SortStableFunc(options, func(a, b option) int {
+		return cmp.Or(cmp.Compare(a.missing, b.missing), cmp.Compare(b.full, a.full), cards[b.at].MemoryMB-cards[a.at].MemoryMB)
+	})
+	var c choice
+	for _, o := range options[:asks.Cards()] {
+		c.at, c.missing = append(c.at, o.at), c.missing+o.missing
+	}
+	slices.Sort(c.at)
+	return c
+}
+
+// take counts one more attempt against the machine's limits, and returns the indexes of the cards that it gets.
+func (m *member) take(l *limits) (indexes []int) {
+	if l == nil {
+		return nil
+	}
+	if l.queue != nil {
+		running := m.inQueue(l.queue)
+		m.queues[l.queue] = running + 1
+	}
+	if l.asks.Cards() == 0 {
+		return nil
+	}
+	for _, i := range m.choose(l.asks, l.ahead).at {
+		card := &m.cards[i]
+		card.Booked = card.Booked.Plus(l.asks.PerCard())
+		m.claimed.amounts[memory] += card.MachineMemory(l.asks.PerCard())
+		indexes = append(indexes, card.Index)
+	}
+	return indexes
+}
