@@ -11,7 +11,7 @@ const dryRunVar = "LANJOBS_DRY_RUN"
 
 // refuseDryRun returns an error if the environment asks for a dry run of a command that has none and would change something.
 func (c *Call) refuseDryRun() error {
-	asked, _ := strconv.ParseBool(c.Machine.Getenv(dryRunVar))
+	asked, _ := strconv.ParseBool(c.Screen.Getenv(dryRunVar))
 	if !asked || c.Command.Takes&TakesDryRun != 0 || c.onlyLooks() {
 		return nil
 	}

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"strings"
 	"testing"
 
 	"lanjobs/fsm"
@@ -17,13 +18,14 @@ func TestResultsOfABatchAppearItemByItem(t *testing.T) {
 	id := c.submit("name: hello\nshards: {items: [a, b, c], size: 3}\nresults: ['*']\nrun: lanjobs task next\n")
 	ref, fence := task.ShardRef{Job: id}, c.grant("n3", id, 0, 0)[0]
 	c.confirm("n3", fence)
+	sum := task.Sum(strings.Repeat("a", 64))
 	listed := func(query string) (shards []int) {
 		var list task.List[task.ResultView]
 		c.get("/v1/jobs/hello/results" + query).ok(&list)
 		return task.Map(list.Items, func(r task.ResultView) int { return r.Shard })
 	}
-	c.do(0, &fsm.Next{Ref: ref, Fence: fence}, &fsm.Next{Ref: ref, Fence: fence, Step: task.Step{Position: 1, Results: []task.File{{Name: "a.txt"}}}})
-	c.do(0, &fsm.PutResults{Ref: ref, Fence: fence, Files: []task.File{{Name: "b.txt"}}})
+	c.do(0, &fsm.Next{Ref: ref, Fence: fence}, &fsm.Next{Ref: ref, Fence: fence, Step: task.Step{Position: 1, Results: []task.File{{Name: "a.txt", Size: 1, Sum: sum}}}})
+	c.do(0, &fsm.PutResults{Ref: ref, Fence: fence, Files: []task.File{{Name: "b.txt", Size: 1, Sum: sum}}})
 	if got := listed(""); len(got) != 1 || got[0] != 0 {
 		t.Errorf("with one item finished, the results are those of the shards %v", got)
 	}
