@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/localsock"
 	"lanjobs/transport/identity"
 )
 
@@ -34,7 +35,7 @@ const (
 )
 
 // SocketPath returns the path of a node's Unix socket, normally lanjobs.sock in the data folder. If that path is too long for a socket, it
-// returns a short path in a per-user temporary folder. Windows has supported Unix sockets since version 10.
+// returns a short path in a per-user temporary folder.
 func SocketPath(dataDir string) string {
 	if abs, err := filepath.Abs(dataDir); err == nil {
 		dataDir = abs
@@ -72,7 +73,7 @@ func ListenSocket(ctx context.Context, dataDir string) (net.Listener, error) {
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("open the node's socket: %w", err)
 	}
-	ln, err := (&net.ListenConfig{}).Listen(ctx, "unix", path)
+	ln, err := localsock.Listen(path)
 	if err != nil {
 		return nil, fmt.Errorf("open the node's socket: %w", err)
 	}
@@ -94,7 +95,7 @@ func DialSocket(ctx context.Context, path string) (net.Conn, error) {
 	if err := checkSocketFolder(filepath.Dir(path)); err != nil {
 		return nil, err
 	}
-	conn, err := (&net.Dialer{}).DialContext(ctx, "unix", path)
+	conn, err := localsock.Dial(ctx, path)
 	if err != nil {
 		return nil, socketError(err)
 	}

@@ -2,11 +2,11 @@ package runner
 
 import (
 	"bufio"
+	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -14,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"lanjobs/task/localsock"
 	"lanjobs/task/runner/cgroup"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/guard"
@@ -80,7 +81,7 @@ func (g *guards) socket(id string) string { return filepath.Join(g.cfg.sockets, 
 // connect connects to a guard and returns the attempts that it has. It kills a guard that accepts the connection but does not answer
 // within the timeout.
 func (g *guards) connect(id string, timeout time.Duration) (l *link, held []*guard.Message, err error) {
-	conn, err := net.Dial("unix", g.socket(id))
+	conn, err := localsock.Dial(context.Background(), g.socket(id))
 	if err != nil {
 		return nil, nil, err
 	}

@@ -1,6 +1,7 @@
 package sysclock
 
 import (
+	"sync"
 	"time"
 	"unsafe"
 
@@ -14,7 +15,15 @@ var (
 	interruptPerUnit = 100 * time.Nanosecond
 )
 
-func bootTime() time.Duration { return readInterruptTime(queryInterrupt) }
+// hasInterruptTime is false in Wine 8, for one. The tick count also includes sleep.
+var hasInterruptTime = sync.OnceValue(func() bool { return queryInterrupt.Find() == nil })
+
+func bootTime() time.Duration {
+	if !hasInterruptTime() {
+		return windows.DurationSinceBoot()
+	}
+	return readInterruptTime(queryInterrupt)
+}
 
 func awakeTime() time.Duration { return readInterruptTime(queryUnbiased) }
 

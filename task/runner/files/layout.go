@@ -15,6 +15,7 @@ import (
 	"syscall"
 
 	"lanjobs/task"
+	"lanjobs/task/localsock"
 )
 
 // Paths are the files of one attempt. The runner's folder contains:
@@ -105,6 +106,9 @@ func ListenUnix(path string, o Owner) (net.Listener, error) {
 	if err := os.Remove(made); err != nil && !os.IsNotExist(err) {
 		return nil, err
 	}
+	if runtime.GOOS == "windows" {
+		return localsock.Listen(path)
+	}
 	l, err := net.ListenUnix("unix", &net.UnixAddr{Name: made, Net: "unix"})
 	if err != nil {
 		return nil, err
@@ -113,7 +117,7 @@ func ListenUnix(path string, o Owner) (net.Listener, error) {
 	if err = os.Chmod(made, 0o600); err == nil {
 		err = o.Give(made)
 	}
-	if err == nil && made != path {
+	if err == nil {
 		err = os.Rename(made, path)
 	}
 	if err != nil {
