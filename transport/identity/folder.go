@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
-	"slices"
 	"strings"
 
 	"lanjobs/task"
@@ -27,48 +26,31 @@ func MakeFolder(dir string) error {
 
 // SecureFolder makes sure that other users cannot access a data folder, even if the folder already existed. A node calls it at startup.
 func SecureFolder(dir string) error {
-	if err := MakeFolder(dir); err != nil || len(SharedWith(dir)) == 0 {
+	if err := MakeFolder(dir); err != nil {
 		return err
 	}
+	if a, err := accessTo(dir); err != nil || !a.needsRepair() {
+		return nil
+	}
 	err := restrictFolder(dir)
-	if who := SharedWith(dir); err != nil || len(who) > 0 {
-		return task.NewProblem(task.ErrNotAllowed, fmt.Sprintf("folder %s holds this machine's private keys, but is accessible to %s.", dir, strings.Join(who, ", ")),
-			fmt.Sprintf(`As an administrator: icacls "%s" /inheritance:r /grant:r "%%USERNAME%%:(OI)(CI)F" "*S-1-5-32-544:(OI)(CI)F" "*S-1-5-18:(OI)(CI)F"`, dir))
+	if who := SharedWith(dir); len(who) > 0 {
+		problem := fmt.Sprintf("folder %s holds this machine's private keys, but is accessible to %s.", dir, strings.Join(who, ", "))
+		if err != nil {
+			problem += fmt.Sprintf(" lanjobs cannot change that (%v).", err)
+		}
+		return task.NewProblem(task.ErrNotAllowed, problem,
+			"Choose a folder of your own on an NTFS disk with --data-dir, or type the command in a terminal with “Run as administrator”.")
 	}
 	return nil
 }
 
-// Account abbreviations and SIDs used in Windows security descriptors.
-var (
-	// trustedAccounts lists the Windows accounts that may always access a data folder: SYSTEM, Administrators, the first administrator, and
-	// whoever owns or made a file.
-	trustedAccounts = []string{"SY", "BA", "LA", "OW", "CO", "S-1-5-18", "S-1-5-32-544", "S-1-3-0", "S-1-3-4"}
-	accountNames    = map[string]string{"WD": "everybody", "AU": "all users", "BU": "all users", "IU": "all users", "BG": "guests", "AN": "everybody"}
-)
-
-// sharedWith parses a folder's Windows security descriptor (SDDL) and returns the accounts with access, except the owner and administrators.
-func sharedWith(descriptor, owner string) (who []string) {
-	_, list, found := strings.Cut(descriptor, "D:")
-	list, _, _ = strings.Cut(list, "S:(") // drop the audit list (SACL)
-	if !found || strings.HasPrefix(list, "NO_ACCESS_CONTROL") {
-		return []string{"everybody"}
+// SharedWith returns the Windows accounts that can access a folder besides this user, Administrators and SYSTEM. It returns nil if the access
+// list is unreadable, and on Unix, where the doctor checks the file modes instead.
+func SharedWith(dir string) []string {
+	if a, err := accessTo(dir); err == nil {
+		return a.strangers()
 	}
-	for entry := range strings.SplitSeq(list, "(") {
-		entry, _, _ = strings.Cut(entry, ")")
-		fields := strings.Split(entry, ";") // an entry's fields are type, flags, rights, object, inherited object and account
-		if len(fields) < 6 || !strings.HasSuffix(fields[0], "A") {
-			continue
-		}
-		account := fields[5]
-		if account == owner || slices.Contains(trustedAccounts, account) {
-			continue
-		}
-		account = cmp.Or(accountNames[account], account)
-		if !slices.Contains(who, account) {
-			who = append(who, account)
-		}
-	}
-	return who
+	return nil
 }
 
 // WriteFile atomically replaces a file and makes it readable only by its owner. After a power cut the file has either the old or the new

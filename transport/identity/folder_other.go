@@ -2,8 +2,10 @@
 
 package identity
 
+import "errors"
+
 // restrictFolder does nothing on Unix, where the folder is created with mode 0700.
 func restrictFolder(string) error { return nil }
 
-// SharedWith returns nothing on Unix, where the doctor checks the file modes instead.
-func SharedWith(string) []string { return nil }
+// accessTo fails on Unix, which has no such access lists.
+func accessTo(string) (folderAccess, error) { return folderAccess{}, errors.ErrUnsupported }

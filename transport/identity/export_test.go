@@ -1,4 +1,0 @@
-package identity
-
-// ReadAccessList exposes the parser of Windows access lists to tests.
-var ReadAccessList = sharedWith
