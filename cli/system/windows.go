@@ -4,6 +4,7 @@ package system
 
 import (
 	"errors"
+	"math"
 	"os"
 	"syscall"
 
@@ -24,15 +25,25 @@ func LockFile(name string) (unlock func(), free bool, err error) {
 	if err != nil {
 		return nil, false, err
 	}
-	err = windows.LockFileEx(windows.Handle(f.Fd()), windows.LOCKFILE_EXCLUSIVE_LOCK|windows.LOCKFILE_FAIL_IMMEDIATELY, 0, 1, 0, &windows.Overlapped{})
-	if err != nil {
-		f.Close()
-		if errors.Is(err, windows.ERROR_LOCK_VIOLATION) {
-			return nil, false, nil
+	var held []*windows.Overlapped
+	unlock = func() {
+		for _, at := range held { // after Close alone, Windows may keep a lock for a while
+			_ = windows.UnlockFileEx(windows.Handle(f.Fd()), 0, 1, 0, at)
 		}
-		return nil, false, err
+		f.Close()
 	}
-	return func() { f.Close() }, true, nil
+	// Windows locks bytes, not files. The database bbolt locks the last possible byte, and older versions of lanjobs the first.
+	for _, at := range []*windows.Overlapped{{Offset: math.MaxUint32, OffsetHigh: math.MaxUint32}, {}} {
+		if err := windows.LockFileEx(windows.Handle(f.Fd()), windows.LOCKFILE_EXCLUSIVE_LOCK|windows.LOCKFILE_FAIL_IMMEDIATELY, 0, 1, 0, at); err != nil {
+			unlock()
+			if errors.Is(err, windows.ERROR_LOCK_VIOLATION) {
+				err = nil
+			}
+			return nil, false, err
+		}
+		held = append(held, at)
+	}
+	return unlock, true, nil
 }
 
 // Privileged reports whether this process runs as an administrator.
