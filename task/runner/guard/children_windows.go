@@ -11,8 +11,14 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// prepareProcess does nothing on Windows.
-func prepareProcess(*slog.Logger) error { return nil }
+// prepareProcess sets the console that all commands share to UTF-8. Many programs print in the console's code page, also into a pipe.
+func prepareProcess(log *slog.Logger) error {
+	const utf8 = 65001
+	if err := windows.SetConsoleOutputCP(utf8); err != nil {
+		log.Warn("cannot set the console of commands to UTF-8", "error", err)
+	}
+	return nil
+}
 
 // child is a command's first process with the job object that contains it and everything it starts. When the guard dies, the kernel closes
 // the job object and kills all of them, as the parent-death signal does on Linux.

@@ -6,13 +6,18 @@ import "strings"
 // the first error and passes the exit code on. The script's own text gets nothing before it: `param` and `using` must stay first, and
 // errors name the right lines.
 
+// powerShellUTF8 makes PowerShell print UTF-8 and exchange it with programs. On Windows it would use the console's old code page, and Windows
+// PowerShell would pipe "?" for each letter that is not ASCII. Without a console, only the first setting is possible.
+const powerShellUTF8 = "$OutputEncoding = New-Object Text.UTF8Encoding; " +
+	"try { [Console]::OutputEncoding = $OutputEncoding; [Console]::InputEncoding = $OutputEncoding } catch { $Error.Clear() }; "
+
 // powerShellLine returns the command that runs a script file. It has no double quotes, which Windows would have to escape.
 func powerShellLine(file, script string) string {
 	strict := "$true"
 	if checksExitCodes(script) {
 		strict = "$false"
 	}
-	line := "$ErrorActionPreference = 'Stop'; $PSNativeCommandUseErrorActionPreference = " + strict + "; "
+	line := powerShellUTF8 + "$ErrorActionPreference = 'Stop'; $PSNativeCommandUseErrorActionPreference = " + strict + "; "
 	if strings.Contains(script, "2>") || strings.Contains(script, "*>") {
 		// Before version 7.2, each redirected line of a program's standard error counts as an error, and would stop the script.
 		line += "if ($PSVersionTable.PSVersion -lt [version]'7.2') { $ErrorActionPreference = 'Continue' }; "
