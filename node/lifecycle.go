@@ -24,6 +24,8 @@ type lifecycle struct {
 	ready  chan struct{} // closed when the node accepts API requests
 	over   chan struct{} // closed when the node must stop
 	how    atomic.Pointer[outcome]
+
+	shutsDown atomic.Bool // the service manager has said that the system is shutting down
 }
 
 // outcome says what to do when a node stops. The zero value means just stop.
@@ -84,7 +86,8 @@ func (m *machine) run(ctx context.Context) error {
 	select {
 	case <-ctx.Done():
 		m.recordStop()
-		if !errors.Is(context.Cause(ctx), errKill) {
+		if cause := context.Cause(ctx); !errors.Is(cause, errKill) {
+			m.life.shutsDown.Store(errors.Is(cause, host.ErrShutdown))
 			m.giveBack(running)
 		}
 	case <-running.Done():
@@ -154,7 +157,7 @@ func (m *machine) giveBack(ctx context.Context) {
 	cancel()
 	stop, cancel := transport.WithTimeout(ctx, m.cfg.Clock, longestGrace.Duration()+3*orderlyTimeout)
 	defer cancel()
-	shutsDown := !m.cfg.Embedded && host.ShutsDown(stop)
+	shutsDown := !m.cfg.Embedded && (m.life.shutsDown.Load() || host.ShutsDown(stop))
 	// Give up the vote. Otherwise, switching off two of three machines within a minute would leave the third without a majority.
 	if shutsDown || m.life.outcome().staysOff {
 		vote, cancel := transport.WithTimeout(stop, m.cfg.Clock, orderlyTimeout)

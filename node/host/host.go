@@ -1,10 +1,9 @@
 package host
 
 import (
-	"context"
+	"errors"
 	"os/exec"
 	"runtime"
-	"strings"
 	"sync"
 	"time"
 
@@ -126,11 +125,5 @@ func (h *Host) readBattery() battery {
 	})
 }
 
-// ShutsDown reports whether the operating system is shutting down. Tasks can then be stopped while the network and shared folders still
-// work. It always returns false without systemd.
-func ShutsDown(ctx context.Context) bool {
-	out, _ := exec.CommandContext(ctx, "systemctl", "is-system-running").Output() // ignore the exit code, because the output names the system's state
-	return shutsDown(string(out))
-}
-
-func shutsDown(state string) bool { return strings.TrimSpace(state) == "stopping" }
+// ErrShutdown, as the cause that ends the context of a node, says that the operating system is shutting down.
+var ErrShutdown = errors.New("the system is shutting down")
