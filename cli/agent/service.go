@@ -21,9 +21,10 @@ func serviceGroup() *command.Command {
 		{Name: "install", Short: "install a service that starts the node at boot and after a crash", Takes: command.TakesDataDir | command.TakesDryRun | command.TakesOutput, Run: runServiceInstall,
 			Long: `Copies this program to a permanent place and installs it as a systemd, launchd or Windows service. The service runs as the user
 who called sudo, with the same data folder. A node that runs in the background is stopped first. Run the command again to
-install a new version. --dry-run prints what would be installed. Undo: lanjobs service uninstall`,
+install a new version. --dry-run prints what would be installed. Undo: lanjobs service uninstall
+On Windows a new service runs as LocalSystem, with all rights, unless --as names a user; an installed one keeps its account.`,
 			Flags: []command.Flag{ofUser,
-				{Name: "as", Usage: "run as `USER` (default: the user who called sudo)"},
+				{Name: "as", Usage: "run as `USER` (default: the user who called sudo; Windows asks for the password)"},
 				{Name: "label", Value: []string(nil), Usage: "give this machine the label `KEY=VALUE` (default: the labels of the running node)"},
 				slotsFlag,
 				gpusFlag,
@@ -80,9 +81,16 @@ func changeableService(ctx context.Context, c *command.Call) (service.Manager, s
 	}
 	if !st.Installed {
 		return m, st, &exit.Error{Code: exit.NoNode, Detail: "the service is not installed.",
-			Hint: "sudo lanjobs service install   or for you alone: lanjobs service install --user"}
+			Hint: howToInstall(st)}
 	}
 	return m, st, needRoot(c, st.OfUser)
+}
+
+func howToInstall(st service.State) string {
+	if st.Manager == "windows" {
+		return "As administrator: lanjobs service install"
+	}
+	return "sudo lanjobs service install   or for you alone: lanjobs service install --user"
 }
 
 func runServiceStart(ctx context.Context, c *command.Call) error {
@@ -196,7 +204,7 @@ func serviceAnswer(v *ServiceView) screen.Answer {
 	}
 	a := screen.Answer{Value: v, Names: []string{service.Name}, Head: []string{fmt.Sprintf("%s (%s)   %s", service.Name, v.Manager, words)}}
 	if !v.Installed {
-		a.Foot = []string{"sudo lanjobs service install   or for you alone: lanjobs service install --user"}
+		a.Foot = []string{howToInstall(v.State)}
 		return a
 	}
 	a.Fact("unit", v.Unit)

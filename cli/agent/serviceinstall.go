@@ -25,6 +25,7 @@ import (
 	"lanjobs/node/local"
 	"lanjobs/task/runner/setup"
 	"lanjobs/transport"
+	"lanjobs/transport/identity"
 )
 
 func runServiceInstall(ctx context.Context, c *command.Call) error {
@@ -36,7 +37,7 @@ func runServiceInstall(ctx context.Context, c *command.Call) error {
 	if err != nil {
 		return noManager(err)
 	}
-	who, err := serviceOwner(c, user)
+	who, err := serviceOwner(ctx, c, m, user)
 	if err != nil {
 		return err
 	}
@@ -45,16 +46,21 @@ func runServiceInstall(ctx context.Context, c *command.Call) error {
 		return err
 	}
 	if c.Opt.DryRun {
+		warnLocalSystem(c, spec)
 		return dryInstall(ctx, c, m, spec)
 	}
 	if err := mayInstall(ctx, c, m, user, spec); err != nil {
 		return err
 	}
-	if spec.User != "" && c.Machine.GOOS == "windows" {
-		if spec.Password, err = readPassword(ctx, c, spec.User); err != nil {
+	if spec.Password, err = logOnAs(ctx, c, m, spec); err != nil {
+		return err
+	}
+	if c.Machine.GOOS == "windows" { // a folder that the service made would be closed to this user's normal terminal
+		if err := identity.SecureFolder(spec.DataDir); err != nil {
 			return err
 		}
 	}
+	warnLocalSystem(c, spec)
 	c.Reach.Folder = spec.DataDir
 	before, _ := os.ReadFile(spec.Exe) // nil if no program is installed yet
 	did, err := placeProgram(c.Host.Exe, spec.Exe)
@@ -89,20 +95,26 @@ func moveToService(ctx context.Context, c *command.Call, m service.Manager, spec
 	return err
 }
 
-func serviceOwner(c *command.Call, user bool) (*host.Account, error) {
+func serviceOwner(ctx context.Context, c *command.Call, m service.Manager, user bool) (*host.Account, error) {
 	as := c.Flags.String("as")
 	switch {
 	case as != "" && user:
 		return nil, c.Usage("--as and --user cannot be used together: a --user service always runs as you.")
-	case as != "" || user || c.Machine.GOOS == "windows":
+	case c.Machine.GOOS == "windows":
+		return windowsAccount(ctx, c, m)
+	case as != "" || user:
 	default:
 		as = cmp.Or(c.Machine.Getenv("SUDO_USER"), c.Machine.Getenv("DOAS_USER"))
 	}
 	who, err := c.Host.Services.Account(as)
 	if err != nil {
-		return nil, &exit.Error{Code: exit.NotFound, Detail: fmt.Sprintf("no user %q on this machine (%v).", as, err)}
+		return nil, noSuchUser(as, err)
 	}
 	return who, nil
+}
+
+func noSuchUser(name string, err error) error {
+	return &exit.Error{Code: exit.NotFound, Detail: fmt.Sprintf(`no user "%s" on this machine (%v).`, name, err)}
 }
 
 // serviceSpec returns the settings of the system service to install. The flags of the running node are added later. Network
@@ -120,7 +132,7 @@ func serviceSpec(c *command.Call, user bool, who *host.Account) (service.Spec, e
 	switch self, err := c.Host.Services.Account(""); {
 	case user:
 	case c.Machine.GOOS == "windows":
-		spec.User = c.Flags.String("as")
+		spec.User = who.Name
 	default:
 		spec.User = who.Name
 		if err == nil && self.Name != who.Name && c.Reach.Folder == "" {
@@ -185,8 +197,12 @@ func mayInstall(ctx context.Context, c *command.Call, m service.Manager, user bo
 	}
 	if _, exists := reach.NodeIn(spec.DataDir); !exists && c.Reach.Folder == "" {
 		for _, n := range c.Machine.Nodes() { // another user may already run a node; do not add an empty one
+			sudo := "sudo "
+			if c.Machine.GOOS == "windows" {
+				sudo = ""
+			}
 			return &exit.Error{Code: exit.Conflict, Detail: fmt.Sprintf("the node of this machine, %s, belongs to user %q, but the service would run as %s, who has no node.", reach.NodeName(n), n.Owner, cmp.Or(spec.User, c.Machine.User)),
-				Hint: fmt.Sprintf("Make that node the service: sudo lanjobs service install --as %s --data-dir %s", n.Owner, reach.ShellWord(n.DataDir))}
+				Hint: fmt.Sprintf("Make that node the service: %slanjobs service install --as %s --data-dir %s", sudo, n.Owner, reach.ShellWord(n.DataDir))}
 		}
 	}
 	if c.Machine.GOOS == "windows" || spec.User == "" {
@@ -299,17 +315,6 @@ func ownLog(goos string, spec service.Spec, who *host.Account) error {
 		return err
 	}
 	return errors.Join(f.Chown(who.UID, who.GID), f.Close())
-}
-
-// readPassword asks for the password of the account that a Windows service will run as.
-func readPassword(ctx context.Context, c *command.Call, user string) (string, error) {
-	c.Screen.Say("Password of %s (passed to Windows; lanjobs does not store it): ", user)
-	read := c.Input.Secret
-	if !c.Input.TTY {
-		read = func(ctx context.Context) ([]byte, error) { return c.Input.Read(ctx, "-", command.MaxSecret) }
-	}
-	text, err := read(ctx)
-	return passphrase(text).secret(), err
 }
 
 func openFirewall(ctx context.Context, c *command.Call, spec service.Spec) {

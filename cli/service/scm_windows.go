@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unsafe"
 
 	"golang.org/x/sys/windows"
 	"golang.org/x/sys/windows/svc"
@@ -28,7 +29,7 @@ const (
 
 func (scm) Unit(spec Spec) (place, text string) {
 	return Name, fmt.Sprintf("service:  %s (%s)\nprogram:  %s\naccount:  %s\nstart:    automatic\nfailure:  restart after 2 s\n",
-		Name, Mark, windows.ComposeCommandLine(append([]string{spec.Exe}, spec.Args...)), cmp.Or(spec.User, "LocalSystem"))
+		Name, Mark, commandLine(spec), cmp.Or(spec.User, LocalSystem))
 }
 
 // withService calls f with a handle of the Windows service, if the service is installed.
@@ -49,8 +50,19 @@ func withService(f func(*mgr.Service) error) (there bool, err error) {
 	return true, f(s)
 }
 
-func (c scm) Install(ctx context.Context, spec Spec) error {
-	if err := c.Uninstall(ctx); err != nil {
+// Install implements Manager. It changes an installed service in place. So the service keeps its password if spec has none, and an open Services
+// window, which delays a deletion, does no harm.
+func (scm) Install(ctx context.Context, spec Spec) error {
+	there, err := withService(func(s *mgr.Service) error {
+		if err := end(ctx, s); err != nil {
+			return err
+		}
+		if err := reconfigure(s, spec); err != nil {
+			return errors.Join(err, s.Start())
+		}
+		return launch(s)
+	})
+	if there || err != nil {
 		return err
 	}
 	m, err := mgr.Connect()
@@ -64,14 +76,60 @@ func (c scm) Install(ctx context.Context, spec Spec) error {
 		return err
 	}
 	defer s.Close()
+	return launch(s)
+}
+
+func commandLine(spec Spec) string {
+	return windows.ComposeCommandLine(append([]string{spec.Exe}, spec.Args...))
+}
+
+func reconfigure(s *mgr.Service, spec Spec) error {
+	old, err := readConfig(s)
+	if err != nil {
+		return err
+	}
+	var account, password *uint16 // nil keeps them
+	if name := cmp.Or(spec.User, LocalSystem); spec.Password != "" || !strings.EqualFold(name, old.ServiceStartName) {
+		account = windows.StringToUTF16Ptr(name)
+		if !strings.HasSuffix(name, "$") { // a managed account must get nil
+			password = windows.StringToUTF16Ptr(spec.Password)
+		}
+	}
+	return windows.ChangeServiceConfig(s.Handle, windows.SERVICE_NO_CHANGE, mgr.StartAutomatic, windows.SERVICE_NO_CHANGE,
+		windows.StringToUTF16Ptr(commandLine(spec)), nil, nil, nil, account, password, nil)
+}
+
+// readConfig returns the settings that lanjobs needs. Service.Config asks for more, and fails if the system lacks one of them.
+func readConfig(s *mgr.Service) (mgr.Config, error) {
+	const size = 8 << 10 // the documented maximum for both calls
+	buffer, needed := make([]byte, size), uint32(0)
+	basic := (*windows.QUERY_SERVICE_CONFIG)(unsafe.Pointer(&buffer[0]))
+	if err := windows.QueryServiceConfig(s.Handle, basic, size, &needed); err != nil {
+		return mgr.Config{}, fmt.Errorf("read the settings of the service: %w", err)
+	}
+	cfg := mgr.Config{StartType: basic.StartType, BinaryPathName: windows.UTF16PtrToString(basic.BinaryPathName),
+		ServiceStartName: windows.UTF16PtrToString(basic.ServiceStartName)}
+	if err := windows.QueryServiceConfig2(s.Handle, windows.SERVICE_CONFIG_DESCRIPTION, &buffer[0], size, &needed); err != nil {
+		return mgr.Config{}, fmt.Errorf("read the description of the service: %w", err)
+	}
+	cfg.Description = windows.UTF16PtrToString((*windows.SERVICE_DESCRIPTION)(unsafe.Pointer(&buffer[0])).Description)
+	return cfg, nil
+}
+
+// launch sets what happens after a crash and at a shutdown, and starts the service.
+func launch(s *mgr.Service) error {
 	again := mgr.RecoveryAction{Type: mgr.ServiceRestart, Delay: 2 * time.Second}
-	if err := s.SetRecoveryActions([]mgr.RecoveryAction{again, again, again}, 3600); err != nil {
-		return err
+	// By default a shutdown waits only 10 s, which is less than a task gets to save its checkpoint.
+	patience := uint32(scmTimeout.Milliseconds())
+	unset := errors.Join(s.SetRecoveryActions([]mgr.RecoveryAction{again, again, again}, 3600), s.SetRecoveryActionsOnNonCrashFailures(true),
+		windows.ChangeServiceConfig2(s.Handle, windows.SERVICE_CONFIG_PRESHUTDOWN_INFO, (*byte)(unsafe.Pointer(&patience))))
+	if err := s.Start(); err != nil {
+		return fmt.Errorf("start the service: %w", err)
 	}
-	if err := s.SetRecoveryActionsOnNonCrashFailures(true); err != nil {
-		return err
+	if unset != nil {
+		return &Warning{Text: fmt.Sprintf("Windows has refused a setting, so it may not restart the service after a failure (%v)", unset)}
 	}
-	return s.Start()
+	return nil
 }
 
 func (c scm) Uninstall(ctx context.Context) error {
@@ -136,7 +194,7 @@ func (scm) State(context.Context) (State, error) {
 	}
 	s := &mgr.Service{Name: Name, Handle: one}
 	defer s.Close()
-	cfg, err := s.Config()
+	cfg, err := readConfig(s)
 	if err != nil {
 		return st, err
 	}
@@ -152,14 +210,14 @@ func (scm) State(context.Context) (State, error) {
 	return st, err
 }
 
-// Managed runs a node until its context ends. A stop or shutdown request from the Windows service manager cancels the context. If run returns
-// an error, the manager restarts the service.
+// Managed runs a node until its context ends. A stop or shutdown request from the Windows service manager cancels the context, the latter
+// with the cause ErrShutdown. If run returns an error, the manager restarts the service.
 func Managed(ctx context.Context, run func(context.Context) error) error {
-	if is, err := svc.IsWindowsService(); err != nil || !is {
-		return run(ctx)
-	}
 	h := &handler{ctx: ctx, run: run}
-	if err := svc.Run(Name, h); err != nil {
+	switch err := svc.Run(Name, h); {
+	case errors.Is(err, windows.ERROR_FAILED_SERVICE_CONTROLLER_CONNECT): // the service manager has not started this process
+		return run(ctx)
+	case err != nil:
 		return err
 	}
 	return h.err
@@ -177,8 +235,8 @@ const failed = 1
 func (h *handler) Execute(_ []string, requests <-chan svc.ChangeRequest, status chan<- svc.Status) (specific bool, code uint32) {
 	const takes = svc.AcceptStop | svc.AcceptShutdown | svc.AcceptPreShutdown
 	status <- svc.Status{State: svc.StartPending}
-	ctx, stop := context.WithCancel(h.ctx)
-	defer stop()
+	ctx, stop := context.WithCancelCause(h.ctx)
+	defer stop(nil)
 	ended := make(chan error, 1)
 	go func() { ended <- h.run(ctx) }()
 	status <- svc.Status{State: svc.Running, Accepts: takes}
@@ -190,7 +248,11 @@ func (h *handler) Execute(_ []string, requests <-chan svc.ChangeRequest, status 
 				status <- r.CurrentStatus
 			case svc.Stop, svc.Shutdown, svc.PreShutdown:
 				status <- svc.Status{State: svc.StopPending, WaitHint: uint32(scmTimeout.Milliseconds())}
-				stop()
+				if r.Cmd == svc.Stop {
+					stop(nil)
+				} else {
+					stop(ErrShutdown)
+				}
 			}
 		case h.err = <-ended:
 			if h.err != nil && ctx.Err() == nil {
