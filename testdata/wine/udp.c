@@ -1,0 +1,36 @@
+/* Go sets SIO_UDP_NETRESET on every UDP socket, and gives up if that fails. Debian's wine does not know that option. This file is part of
+   bcryptprimitives.dll, which every Go program loads first, and makes WSAIoctl accept the option. */
+#define INCL_WINSOCK_API_TYPEDEFS 1
+#include <winsock2.h>
+#include <string.h>
+
+#define UDP_NETRESET _WSAIOW(IOC_VENDOR, 15)
+
+static LPFN_WSAIOCTL real_ioctl;
+
+static int WSAAPI tolerant_ioctl(SOCKET s, DWORD code, LPVOID in, DWORD in_size, LPVOID out, DWORD out_size, LPDWORD returned,
+	LPWSAOVERLAPPED overlapped, LPWSAOVERLAPPED_COMPLETION_ROUTINE done) {
+	return code == UDP_NETRESET ? 0 : real_ioctl(s, code, in, in_size, out, out_size, returned, overlapped, done);
+}
+
+static FARPROC WINAPI find_function(HMODULE library, LPCSTR name) {
+	FARPROC found = GetProcAddress(library, name);
+	if (!found || IS_INTRESOURCE(name) || strcmp(name, "WSAIoctl") != 0)
+		return found;
+	real_ioctl = (LPFN_WSAIOCTL)found;
+	return (FARPROC)tolerant_ioctl;
+}
+
+/* Go looks up WSAIoctl with GetProcAddress, so replace that in the program's table of imports. */
+BOOL WINAPI DllMain(HINSTANCE self, DWORD reason, LPVOID reserved) {
+	if (reason != DLL_PROCESS_ATTACH)
+		return TRUE;
+	char *program = (char *)GetModuleHandleA(NULL);
+	IMAGE_NT_HEADERS *headers = (IMAGE_NT_HEADERS *)(program + ((IMAGE_DOS_HEADER *)program)->e_lfanew);
+	IMAGE_DATA_DIRECTORY table = headers->OptionalHeader.DataDirectory[IMAGE_DIRECTORY_ENTRY_IAT];
+	void **imports = (void **)(program + table.VirtualAddress);
+	for (DWORD i = 0, before; i < table.Size / sizeof *imports; i++)
+		if (imports[i] == (void *)GetProcAddress && VirtualProtect(&imports[i], sizeof *imports, PAGE_READWRITE, &before))
+			imports[i] = (void *)find_function;
+	return TRUE;
+}
