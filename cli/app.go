@@ -15,6 +15,7 @@ import (
 	"lanjobs/cli/intask"
 	"lanjobs/cli/jobs"
 	"lanjobs/cli/machines"
+	"lanjobs/cli/upgrade"
 )
 
 // runFunc runs a parsed command. Tests replace it.
@@ -121,7 +122,7 @@ func write(w *command.World, text string) error { return w.Screen.Write(w.Screen
 func tree() *command.Command {
 	return &command.Command{
 		Name: "lanjobs", Short: "run jobs on the machines of a small network",
-		Commands: slices.Concat(jobs.Commands(), agent.Commands(), machines.Commands(), []*command.Command{alerts.Group()}, access.Commands(),
+		Commands: slices.Concat(jobs.Commands(), agent.Commands(), machines.Commands(), []*command.Command{alerts.Group(), upgrade.Command()}, access.Commands(),
 			[]*command.Command{intask.Group(), simulateCommand(), helpCommand(), completionCommand(), manCommand(), versionCommand(), completeCommand()}),
 	}
 }
@@ -133,7 +134,7 @@ var sections = []struct {
 }{
 	{"start", []string{"init", "join", "approve", "token", "leave"}},
 	{"jobs", []string{"run", "submit", "ls", "show", "logs", "get", "cancel", "retry", "pause", "resume", "priority", "schedule", "queue"}},
-	{"cluster", []string{"status", "ui", "node", "alerts", "events", "doctor", "client", "backup"}},
+	{"cluster", []string{"status", "ui", "node", "alerts", "events", "doctor", "client", "backup", "upgrade"}},
 	{"system", []string{"serve", "stop", "restart", "service", "login", "logout", "api", "task"}},
 	{"more", []string{"simulate", "recover", "help", "completion", "man", "version"}},
 }

@@ -24,6 +24,9 @@ func helpCommand() *command.Command {
 		Run: func(_ context.Context, c *command.Call) error {
 			cmd, path, rest := find(c.Args)
 			text := helpOn(cmd, path)
+			if path == "lanjobs upgrade" { // the topic is older than the command, and many messages point to it
+				rest = c.Args
+			}
 			if len(rest) > 0 {
 				word, ok := rest[0], false
 				if text, ok = topic(word); !ok || len(c.Args) > 1 {

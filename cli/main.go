@@ -35,11 +35,18 @@ func Main(args []string, version string) int {
 	w := thisMachine(version)
 	ctx, stop := interruptible(context.Background(), w)
 	defer stop()
+	if handed, err := handOver(ctx, w, args[1:]); handed {
+		return report(w, err)
+	}
 	return execute(ctx, w, args)
 }
 
 func execute(ctx context.Context, w *command.World, args []string) int {
-	err := dispatch(ctx, w, args[1:], run)
+	return report(w, dispatch(ctx, w, args[1:], run))
+}
+
+// report prints the error of a command, if there is one, and returns the exit code.
+func report(w *command.World, err error) int {
 	if err == nil {
 		return exit.Done
 	}

@@ -96,6 +96,8 @@ var commands = [...]Command{
 	39: &PutResults{},
 	40: &Next{},
 	41: &PutSpecPart{},
+	42: &SetUpgrade{},
+	43: &StepUpgrade{},
 }
 
 // numbers maps each command type to its index in commands.

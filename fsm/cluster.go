@@ -19,6 +19,8 @@ type Cluster struct {
 	Term       uint64
 	Generation uint64 // increases with every disaster recovery or restore from a backup
 	Fence      uint64 // counts the leases granted since the last recovery or restore
+
+	Upgrade Upgrade `wire:"later"`
 }
 
 // newFence returns a fence that is higher than all earlier ones. A fence has a generation number in its high bits and a

@@ -33,7 +33,7 @@ func (b *Batch) level() int {
 // NeededLevel returns the lowest level that can hold the state. It is the format of the state's snapshot, and no machine below it can
 // register.
 func (s *State) NeededLevel() int {
-	level := s.gpuLevel()
+	level := max(s.gpuLevel(), s.Cluster.Upgrade.level())
 	for j := range s.Jobs.Each {
 		if level = max(level, j.Spec.newest.Level); level < 4 && (j.Seen || j.hasFileFacts() || j.usesPositions()) {
 			level = 4

@@ -218,6 +218,9 @@ func (s *State) EachNeeded(f func(task.Sum)) {
 			f(files[i].Sum)
 		}
 	}
+	for _, p := range s.Cluster.Upgrade.Programs {
+		f(p.Sum)
+	}
 	for _, sc := range s.Schedules.All() {
 		each(sc.Spec.StoredFiles())
 	}

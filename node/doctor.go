@@ -9,7 +9,6 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
-	"os"
 	"slices"
 	"sync"
 	"syscall"
@@ -20,6 +19,7 @@ import (
 	"lanjobs/node/doctor"
 	"lanjobs/node/gpus"
 	"lanjobs/node/local"
+	"lanjobs/node/upgrade"
 	"lanjobs/task"
 	"lanjobs/task/runner/setup"
 	"lanjobs/transport"
@@ -71,13 +71,13 @@ func (m backend) Doctor(ctx context.Context) *task.DoctorView {
 			v.Answers = v.Answers && !slices.ContainsFunc(f.Node.Peers, func(p doctor.Peer) bool { return p.Name == v.Name && (p.Err != nil || p.Disk != "") })
 		}
 	}
-	return &task.DoctorView{Node: m.identity.NodeID, Name: m.identity.Name, Findings: doctor.Judge(f)}
+	return &task.DoctorView{Node: m.identity.NodeID, Name: m.identity.Name, Findings: append(doctor.Judge(f), m.upgradeFindings()...)}
 }
 
 // nodeFacts collects the facts for the doctor that need no network calls.
 func (m backend) nodeFacts() *doctor.Node {
 	n := &doctor.Node{Name: m.identity.Name, Member: m.identity.Member(), Limits: task.ParseLimits(m.info().Limits),
-		Laptop: m.info().Laptop, Awake: task.ParseAwake(m.awake.State()), Service: m.cfg.Service, JobPath: setup.JobPath(), First: os.Getpid() == 1, Port: int(m.net.Port()), Leader: m.core.Raft.LeaderID() != ""}
+		Laptop: m.info().Laptop, Awake: task.ParseAwake(m.awake.State()), Service: m.cfg.Service, JobPath: setup.JobPath(), First: upgrade.FirstProcess(), Port: int(m.net.Port()), Leader: m.core.Raft.LeaderID() != ""}
 	hosts := map[task.NodeID]string{}
 	m.core.Ledger.Read(func(s *fsm.State) {
 		for _, node := range s.Nodes.Members() {

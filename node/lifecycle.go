@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"net"
-	"os"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/host"
 	"lanjobs/node/local"
+	"lanjobs/node/upgrade"
 	"lanjobs/task"
 	"lanjobs/transport"
 )
@@ -62,7 +62,7 @@ func (l *lifecycle) outcome() outcome { return *cmp.Or(l.how.Load(), &outcome{})
 // rebuilt.
 func (m *machine) run(ctx context.Context) error {
 	running, end := context.WithCancelCause(context.WithoutCancel(ctx))
-	parts := []func(context.Context) error{m.core.Run, m.awake.Run, m.files.Run, m.gpus.Run, m.watchSleep, m.leaveCluster,
+	parts := []func(context.Context) error{m.core.Run, m.awake.Run, m.files.Run, m.gpus.Run, m.watchSleep, m.leaveCluster, m.followUpgrades,
 		func(ctx context.Context) error { return m.history.Run(ctx, m.api.Watch) },
 		func(ctx context.Context) error {
 			return m.folder.WatchSpace(ctx, m.disk, func(text string) { m.status.note(aboutDisk, text) })
@@ -164,7 +164,7 @@ func (m *machine) giveBack(ctx context.Context) {
 		m.core.giveVote(vote)
 		cancel()
 	}
-	follows := !m.cfg.Embedded && os.Getpid() != 1 && !shutsDown
+	follows := !m.cfg.Embedded && !upgrade.FirstProcess() && !shutsDown
 	if err := m.core.Worker().Leave(stop, longestGrace, follows); err != nil {
 		m.cfg.Log.Warn("cannot hand over all running tasks before stopping", "error", err)
 	}

@@ -21,6 +21,7 @@ import (
 	"lanjobs/node/observe"
 	"lanjobs/node/raftstore"
 	"lanjobs/node/transfer"
+	"lanjobs/node/upgrade"
 	"lanjobs/node/voters"
 	"lanjobs/task"
 	"lanjobs/task/bell"
@@ -52,6 +53,8 @@ type machine struct {
 	opened atomic.Pointer[runner.Runner] // the field runner, for goroutines that may read it before it is set
 	logs   *logs
 	files  *transfer.Service
+
+	upgrades *upgrade.Follower
 
 	net         *network.Network
 	core        *Core
@@ -129,6 +132,7 @@ func buildMachine(ctx context.Context, cfg local.Config, again bool) (m *machine
 	if err := m.openFiles(); err != nil {
 		return m, err
 	}
+	m.openUpgrades()
 	if err := m.openCore(ctx, incarnation, audit); err != nil {
 		return m, err
 	}
@@ -212,7 +216,7 @@ func (m *machine) openSocket(ctx context.Context) error {
 // info returns the description that this node sends to the leader when it registers.
 func (m *machine) info() task.NodeInfo {
 	i := m.host.Info()
-	i.ID, i.Name, i.Version, i.Level, i.Slots, i.Voter = m.identity.NodeID, m.identity.Name, m.cfg.Version, fsm.Level, m.cfg.Slots, !m.settings.Worker
+	i.ID, i.Name, i.Version, i.Level, i.Slots, i.Voter = m.identity.NodeID, m.identity.Name, m.cfg.Version, m.level(), m.cfg.Slots, !m.settings.Worker
 	i.Labels = slices.Clone(m.cfg.Labels)
 	i.Limits, _ = m.limits.Load().(string)
 	m.settings.Rules.Describe(&i)

@@ -110,6 +110,12 @@ const (
 	EventRuleSet       EventKind = "rule.set"
 	EventNotifyStart   EventKind = "notify.start" // a message is about to be sent
 	EventNotifyEnd     EventKind = "notify.end"   // the notification service accepted or refused a message
+
+	EventUpgradeStart  EventKind = "upgrade.start" // a person named the version that all machines should run
+	EventUpgradeCancel EventKind = "upgrade.cancel"
+	EventUpgradeTry    EventKind = "upgrade.try"  // a machine got its turn to restart with the new program
+	EventUpgradeKeep   EventKind = "upgrade.keep" // the machine has been healthy with it for long enough
+	EventUpgradeFail   EventKind = "upgrade.fail"
 )
 
 var EventKinds = []EventKind{
@@ -123,4 +129,5 @@ var EventKinds = []EventKind{
 	EventScheduleSkip, EventScheduleQueue, EventSchedulePause, EventScheduleResume, EventScheduleRemove, EventQueueSet,
 	EventQueueRemove, EventAlertOpen, EventAlertClose, EventAlertAck, EventChannelSet, EventChannelRemove, EventSilenceSet,
 	EventSilenceEnd, EventRuleSet, EventNotifyStart, EventNotifyEnd,
+	EventUpgradeStart, EventUpgradeCancel, EventUpgradeTry, EventUpgradeKeep, EventUpgradeFail,
 }

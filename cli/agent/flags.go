@@ -32,6 +32,7 @@ var ruleFlags = []command.Flag{
 	{Name: "refuse-queue", Value: []string(nil), Usage: "refuse jobs of queue `NAME` (kept across restarts; \"\" accepts all queues)"},
 	{Name: "run-as", MayBeEmpty: true, Usage: "run tasks as `USER` if the node runs as root (kept across restarts; \"\" resets it)"},
 	{Name: "allow-user", Value: []string(nil), Usage: "let jobs ask to run as `USER` if the node runs as root (kept across restarts; \"\" allows none)"},
+	{Name: "allow-upgrade", Value: false, Usage: "with --run-as: let lanjobs upgrade replace this node's program, which gives admins root (kept across restarts)"},
 	{Name: "reserve", Value: 0, Usage: "leave `PERCENT` of the machine's resources free of jobs (default 20; kept across restarts)"},
 	gpusFlag,
 	{Name: "files-rate", Value: command.Size(0), Usage: "send files no faster than `RATE`, such as 5MB/s (0 = no limit; kept across restarts)"},
@@ -62,6 +63,7 @@ func nodeConfig(c *command.Call) (local.Config, error) {
 		GPUs:       gpus.Choice(f.String("gpus")),
 		Inhibit:    power.InhibitPolicy(f.String("inhibit")),
 	}
+	cfg.Rules.AllowUpgrade = command.Given(c, "allow-upgrade", f.Bool("allow-upgrade"))
 	if f.IsSet("label") {
 		cfg.Labels = []task.KV{} // an empty list removes the saved labels
 	}
@@ -114,7 +116,11 @@ func forward(c *command.Call, flags ...command.Flag) (args []string) {
 			values = []string{v}
 		}
 		for _, v := range values {
-			args = append(args, "--"+f.Name, v)
+			if f.TakesValue() {
+				args = append(args, "--"+f.Name, v)
+			} else {
+				args = append(args, "--"+f.Name+"="+v)
+			}
 		}
 	}
 	return args

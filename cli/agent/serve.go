@@ -17,6 +17,7 @@ import (
 	"lanjobs/cli/reach"
 	"lanjobs/cli/service"
 	"lanjobs/node/local"
+	"lanjobs/node/upgrade"
 	"lanjobs/task/runner/output"
 	"lanjobs/transport/identity"
 )
@@ -44,7 +45,7 @@ To move all tasks first: lanjobs node drain --self. The log goes to standard err
 			if err != nil {
 				return err
 			}
-			if cfg.Service {
+			if ctx = obeyLauncher(ctx); cfg.Service {
 				return serveService(ctx, c, cfg)
 			}
 			return serveNode(ctx, c, cfg)
@@ -58,6 +59,15 @@ const gcPercent = 300
 
 // serveNode runs the node until the context ends. A stop by Ctrl-C or SIGTERM is no error.
 func serveNode(ctx context.Context, c *command.Call, cfg local.Config) error {
+	err := runNode(ctx, c, cfg)
+	if errors.Is(err, upgrade.ErrSwitch) {
+		return switchProgram(ctx, c, cfg)
+	}
+	return err
+}
+
+// runNode runs the node in this process.
+func runNode(ctx context.Context, c *command.Call, cfg local.Config) error {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(gcPercent)
 	}
@@ -92,9 +102,9 @@ func serveService(ctx context.Context, c *command.Call, cfg local.Config) error 
 	})
 }
 
-// logToFile sends the log and crashes of a Windows service to a file, since it has no standard error.
+// logToFile sends the log and crashes of a Windows service to a file, since it has no standard error. A launcher passes on those of its child.
 func logToFile(c *command.Call, dir string) error {
-	if c.Machine.GOOS != "windows" {
+	if c.Machine.GOOS != "windows" || upgrade.Launched() {
 		return nil
 	}
 	if err := identity.MakeFolder(dir); err != nil {

@@ -42,6 +42,8 @@ var rules = []rule{
 	{"renewals_slow", "over 1 % of a machine's lease renewals take more than 500 ms", task.SeverityLow, 5 * task.Minute, 5 * task.Minute, eachMember(renewalsSlow), false},
 	{"leader_changed", "the leader was lost 3 times within an hour", task.SeverityLow, plannedWithin, 0, leaderChanged, false},
 	{"copies_differ", "a machine's copy of the cluster's state differs from the leader's", task.SeverityHigh, 0, 0, eachMember(copiesDiffer), false},
+	{UpgradeStopped, "a new version of lanjobs has failed on a machine, so lanjobs upgrade has stopped", task.SeverityHigh, 0, 0, upgradeStopped, false},
+	{UpgradeStuck, "a machine stopped answering during its turn in lanjobs upgrade, and the others wait for it", task.SeverityHigh, 5 * task.Minute, 0, upgradeStuck, false},
 	{"job_failed", "a job failed, and the same work has not succeeded since; a failure that lanjobs run has shown does not count", task.SeverityLow, 0, 0, jobFailed, false},
 	{"job_slow", "a job takes 3 times as long as its slowest recent run, and at least 10 minutes longer", task.SeverityLow, 0, 0, jobSlow, false},
 	{"job_waiting", "a job is ready to run, but no machine starts it", task.SeverityLow, task.Hour, 0, jobWaiting, false},

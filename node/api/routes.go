@@ -73,6 +73,7 @@ func (a *API) routes() []route {
 	clients := clientHandlers{newResource(ledger, view.FindClient, clientView)}
 	pairings := pairingHandlers{ledger, c.Pairing}
 	machine := machineHandlers{c.Machine, c.Process}
+	upgrades := upgradeHandlers{ledger}
 	metrics := metricHandlers{ledger, c.Metrics, c.History}
 	const page, filter = " limit after", " q state queue name label dead since until"
 	return []route{
@@ -202,6 +203,12 @@ func (a *API) routes() []route {
 			takes: one[transport.RoleBody](), returns: one[task.NodeView](), doc: "Sets whether the machine should be a Raft voter."},
 		{pattern: "DELETE /v1/nodes/{ref}", where: commit, role: fsm.RoleAdmin, params: "force", failing: true, handle: nodes.remove,
 			returns: one[task.NodeView](), doc: "Removes the machine from the cluster."},
+		{pattern: "GET /v1/upgrade", where: fresh, role: fsm.RoleViewer, handle: upgrades.get,
+			returns: one[task.UpgradeView](), doc: "Shows the version that the cluster wants, and which machines have it."},
+		{pattern: "POST /v1/upgrade", where: commit, role: fsm.RoleAdmin, params: "dry_run", body: maxBody, handle: withBody(upgrades.start),
+			takes: one[transport.UpgradeBody](), returns: one[task.UpgradeView](), doc: "Upgrades all machines, one at a time, to programs that were uploaded as files. dry_run=1 only checks the request."},
+		{pattern: "DELETE /v1/upgrade", where: commit, role: fsm.RoleAdmin, handle: upgrades.cancel,
+			returns: one[task.UpgradeView](), doc: "Cancels the upgrade; machines that are done keep their version. Returns {returns} from before."},
 		{pattern: "GET /v1/events", where: fresh, role: fsm.RoleViewer, params: "from job stage shards node kind since until tail follow" + page, handle: events.list, stream: events.stream,
 			returns: many[task.Event](), doc: "Reads the audit log. Returns {returns}, or with follow=1 a stream of JSON lines."},
 		{pattern: "GET /v1/history", where: fresh, role: fsm.RoleViewer, params: "steps", handle: metrics.history,

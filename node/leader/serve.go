@@ -45,6 +45,7 @@ var handlers = map[transport.Method]handler{
 	transport.MethodSpec:       handle((*calls).spec),
 	transport.MethodLeave:      handle((*calls).leave),
 	transport.MethodSleep:      handle((*calls).sleep),
+	transport.MethodUpgrade:    handle((*calls).upgrade),
 }
 
 // Serves reports whether the leader has a handler for a method.

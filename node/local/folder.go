@@ -44,8 +44,8 @@ func CheckStart(c Config) error {
 	return errors.Join(f.Close(), os.Remove(f.Name()))
 }
 
-// allowTraversal lets other users pass through the data folder on the way to their tasks' working directories. They cannot list it, and everything
-// else in it is closed to them.
+// allowTraversal lets other users pass through the data folder on the way to their tasks' working directories and to the node's program. They
+// cannot list it, and everything else in it is closed to them.
 func allowTraversal(dataDir string) error {
 	entries, err := os.ReadDir(dataDir)
 	if err != nil {
@@ -54,7 +54,7 @@ func allowTraversal(dataDir string) error {
 	for _, e := range entries {
 		path := filepath.Join(dataDir, e.Name())
 		switch {
-		case e.Name() == "runner" || e.Type()&fs.ModeSymlink != 0:
+		case e.Name() == "runner" || e.Name() == "programs" || e.Type()&fs.ModeSymlink != 0:
 			continue
 		case e.IsDir():
 			err = os.Chmod(path, 0o700)

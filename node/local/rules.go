@@ -25,6 +25,8 @@ type Rules struct {
 	FilesCache *int64              `json:"files_cache,omitempty"` // size of the cache for files that no job needs, in bytes
 	// GPUs says which graphics cards jobs may use. An empty value keeps the saved choice.
 	GPUs gpus.Choice `json:"gpus,omitempty"`
+	// AllowUpgrade lets the cluster replace the program of a node that has RunAs.
+	AllowUpgrade *bool `json:"allow_upgrade,omitempty"`
 	// Labels are the labels that were set on this machine's command line.
 	Labels []task.KV `json:"labels,omitempty"`
 }
@@ -38,6 +40,7 @@ func (r Rules) Over(before Rules) Rules {
 		r.AllowUsers = before.AllowUsers
 	}
 	r.RunAs = cmp.Or(r.RunAs, before.RunAs)
+	r.AllowUpgrade = cmp.Or(r.AllowUpgrade, before.AllowUpgrade)
 	r.Inhibit = cmp.Or(r.Inhibit, before.Inhibit)
 	r.GPUs = cmp.Or(r.GPUs, before.GPUs)
 	r.Reserve = cmp.Or(r.Reserve, before.Reserve)
@@ -50,6 +53,11 @@ func (r Rules) Over(before Rules) Rules {
 
 // KeepAwake returns the policy for keeping the machine awake. By default it is kept awake only on mains power.
 func (r Rules) KeepAwake() power.InhibitPolicy { return cmp.Or(r.Inhibit, power.InhibitMains) }
+
+// TakesUpgrades reports whether the cluster may replace this node's program.
+func (r Rules) TakesUpgrades() bool {
+	return r.User() == "" || r.AllowUpgrade != nil && *r.AllowUpgrade
+}
 
 // isSet reports whether any field of r is set.
 func (r Rules) isSet() bool { return !reflect.ValueOf(r).IsZero() }
@@ -108,6 +116,9 @@ func (r Rules) Describe(i *task.NodeInfo) {
 		i.Reserve = cmp.Or(*r.Reserve, -1)
 	}
 	i.RunAs, i.Inhibit = r.User(), string(r.Inhibit)
+	if r.User() != "" && r.TakesUpgrades() {
+		i.Labels = append(i.Labels, task.AllowsUpgrade)
+	}
 	for _, user := range r.users() {
 		i.Labels = append(i.Labels, task.KV{Name: task.UserLabel + user, Value: "true"})
 	}

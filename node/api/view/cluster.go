@@ -43,6 +43,7 @@ func (v *View) ClusterView() task.ClusterView {
 			out.Alerts = append(out.Alerts, a.Alert)
 		}
 	}
+	out.Notices = append(out.Notices, v.upgradeNotice(out.Alerts)...)
 	return out
 }
 

@@ -41,6 +41,7 @@ func (v *View) NodeView(n *fsm.Node) task.NodeView {
 	}
 	out.Note, out.Sleep = v.nodeNote(n)
 	out.Rules, out.GPUs = RulesOf(&n.Info), v.gpuViews(n)
+	v.noteUpgrade(&out, n)
 	return out
 }
 

@@ -1,0 +1,245 @@
+package upgrade
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"lanjobs/cli/command"
+	"lanjobs/cli/exit"
+	"lanjobs/cli/reach"
+	"lanjobs/cli/screen"
+	"lanjobs/cli/travel"
+	"lanjobs/task"
+	"lanjobs/task/bell"
+	"lanjobs/transport"
+)
+
+const route = "/v1/upgrade"
+
+// Command returns the command lanjobs upgrade.
+func Command() *command.Command {
+	return &command.Command{
+		Name: "upgrade", Operands: "[FOLDER | FILE…]", Max: -1, Short: "upgrade lanjobs on all machines, one at a time",
+		Long: `FOLDER is what make dist writes. A FILE is one of its archives, or a program. Without either, shows how far the upgrade is.
+
+The machines restart one at a time, the leader last, and their tasks keep running. A machine that sleeps follows when it returns.
+If the new program does not work on a machine, the old one returns there, the upgrade stops, and the exit code is 1.
+The command waits for the machines that are online. The upgrade goes on without it. Only admins may upgrade.
+
+More: lanjobs help upgrade`,
+		Takes: command.TakesNode | command.TakesOutput | command.TakesDryRun | command.TakesWait,
+		Flags: []command.Flag{
+			{Name: "cancel", Value: false, Usage: "upgrade no more machines; one that is trying the new program goes back"},
+			{Name: "healthy-for", Value: time.Duration(0), Usage: "a machine must work for `TIME` with the new program before the next one begins (default 30s)"},
+		},
+		Run: run,
+	}
+}
+
+func run(ctx context.Context, c *command.Call) error {
+	healthyFor, cancels := c.Flags.Duration("healthy-for"), c.Flags.Bool("cancel")
+	switch given := c.Flags.IsSet("healthy-for"); {
+	case cancels && len(c.Args) > 0:
+		return c.Usage("--cancel takes no folder or file.")
+	case len(c.Args) == 0 && (given || c.Opt.DryRun && !cancels):
+		return c.Usage("FOLDER is missing, as in: lanjobs upgrade dist/")
+	case given && (healthyFor < task.MinHealthyFor.Duration() || healthyFor > task.MaxHealthyFor.Duration()):
+		return c.Usage("--healthy-for must be from 1s to 1h.")
+	}
+	cluster, err := c.Status(ctx)
+	if err != nil {
+		return err
+	}
+	if err := tooOld(cluster); err != nil {
+		return err
+	}
+	v := &task.UpgradeView{}
+	switch {
+	case cancels:
+		return cancel(ctx, c)
+	case len(c.Args) > 0:
+		v, err = start(ctx, c, cluster, healthyFor)
+	default:
+		err = c.API.Get(ctx, route, nil, v)
+	}
+	if err == nil && !c.Opt.DryRun && (len(c.Args) > 0 || c.Opt.Wait) {
+		v, err = await(ctx, c, v)
+	}
+	if err != nil {
+		return err
+	}
+	return show(c, v)
+}
+
+// tooOld says what to do once by hand if some machines do not know this command.
+func tooOld(cluster *task.ClusterView) error {
+	if cluster.Broken || cluster.Level >= task.Upgrades.Level {
+		return nil
+	}
+	p := task.Upgrades.Lacking(cluster.Oldest())
+	if p == nil {
+		return nil
+	}
+	p.Hint = "Upgrade those machines by hand, this one time. Copy the new program there, and type with it: lanjobs restart\n" +
+		"Where lanjobs is a service: sudo ./lanjobs service install"
+	return p
+}
+
+// start checks the programs, sends them and starts the upgrade. With --dry-run it returns the upgrade as it would begin.
+func start(ctx context.Context, c *command.Call, cluster *task.ClusterView, healthyFor time.Duration) (*task.UpgradeView, error) {
+	sources, err := findSources(task.Map(c.Args, c.Input.Path), task.Map(cluster.Nodes, func(n task.NodeView) string { return n.OS + "/" + n.Arch }))
+	if err != nil {
+		return nil, err
+	}
+	dir, err := os.MkdirTemp("", "lanjobs-upgrade-")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(dir)
+	r := &release{dir: dir, clock: c.Clock, body: transport.UpgradeBody{HealthyForSeconds: healthyFor.Seconds()}}
+	for _, s := range sources {
+		if err := r.add(ctx, s); err != nil {
+			return nil, err
+		}
+		if s.system != "" && s.sum == "" {
+			c.Screen.Say("lanjobs: note: no %s lists %s, so its checksum was not compared.", sumsName, s.path)
+		}
+	}
+	v := &task.UpgradeView{}
+	check := reach.Request{Method: http.MethodPost, Path: route, Query: url.Values{"dry_run": {"1"}}, Body: r.body}
+	if err := c.API.Write(ctx, check, v); err != nil || c.Opt.DryRun {
+		return v, err
+	}
+	files := r.files()
+	c.Screen.Say("Sending lanjobs %s for %s (%s) …", r.body.Version,
+		strings.Join(task.Map(r.body.Programs, func(p task.Program) string { return p.System }), ", "), task.Bytes(task.TotalSize(files)))
+	if err := travel.Send(ctx, c, &task.Spec{Dir: dir, Files: files}); err != nil {
+		return nil, err
+	}
+	if len(cluster.Nodes) > 1 { // so that the others can go on while this machine sleeps; without a copy, the cluster keeps trying
+		copies := reach.Request{Method: http.MethodPost, Path: "/v1/files/copies", Body: transport.FilesBody{Files: files}, Limit: time.Hour}
+		if err := c.API.Write(ctx, copies, &transport.CopyView{}); err != nil {
+			return nil, err
+		}
+	}
+	v = &task.UpgradeView{}
+	return v, c.API.Post(ctx, route, r.body, v)
+}
+
+// pollEvery is how often the command asks how far the upgrade is.
+const pollEvery = 500 * time.Millisecond
+
+// await reports the progress of an upgrade until no machine that is online is left to do. It outlasts the restart of the node that it asks.
+func await(ctx context.Context, c *command.Call, v *task.UpgradeView) (*task.UpgradeView, error) {
+	wanted, silent, stale := v.Version, false, false
+	c.API.Stale = func() { stale = true }
+	for v.State == task.UpgradeRunning && v.Version == wanted {
+		if !bell.Sleep(ctx, c.Clock, pollEvery) {
+			c.Screen.Say("lanjobs: the upgrade goes on. See: lanjobs upgrade   End it: lanjobs upgrade --cancel")
+			return nil, context.Cause(ctx)
+		}
+		next := &task.UpgradeView{}
+		switch err := c.API.Read(ctx, reach.Request{Method: http.MethodGet, Path: route, Timeout: restartTime}, next); {
+		case ctx.Err() != nil:
+		case err != nil && !c.API.Retryable(err):
+			return nil, err
+		case err != nil:
+			if !silent {
+				c.Screen.Say("lanjobs: %s Waiting.", exit.Sentence(task.Explain(err).Detail))
+			}
+			silent = true
+		case stale: // a node that has just started may not have applied its log yet
+			stale = false
+		default:
+			for _, line := range news(v, next) {
+				c.Screen.Say("%s", line)
+			}
+			v, silent = next, false
+		}
+	}
+	switch {
+	case v.Version == wanted:
+		return v, nil
+	case v.Version == "":
+		return nil, &exit.Error{Code: exit.Bad, Detail: "the upgrade to " + wanted + " was cancelled.", Hint: "The version of each machine: lanjobs upgrade"}
+	}
+	return nil, &exit.Error{Code: exit.Bad, Detail: fmt.Sprintf("the upgrade to %s was replaced by one to %s, which %s started.", wanted, v.Version, v.By), Hint: "See: lanjobs upgrade"}
+}
+
+// restartTime is how long a node may be away before await says so.
+const restartTime = 20 * time.Second
+
+// news returns a line for each thing that has happened between two views of an upgrade.
+func news(before, now *task.UpgradeView) (lines []string) {
+	if now.Version != before.Version {
+		return nil
+	}
+	changedTo := func(step task.UpgradeStep, format string) {
+		for _, m := range now.Machines {
+			same := func(o task.UpgradeMachineView) bool { return o.ID == m.ID && o.Step == step }
+			if m.Step == step && !slices.ContainsFunc(before.Machines, same) {
+				lines = append(lines, fmt.Sprintf(format, m.Name, now.Version))
+			}
+		}
+	}
+	changedTo(task.StepDone, "✓ %s is healthy with %s")
+	changedTo(task.StepTrial, "  %s restarts with %s …")
+	if now.State == task.UpgradeRunning && now.Hint != "" && now.Hint != before.Hint {
+		lines = append(lines, "lanjobs: "+exit.Sentence(now.Sentence), exit.Indent+now.Hint)
+	}
+	return lines
+}
+
+func cancel(ctx context.Context, c *command.Call) (err error) {
+	v, did := &task.UpgradeView{}, "is cancelled"
+	if c.Opt.DryRun {
+		did, err = "would be cancelled", c.API.Get(ctx, route, nil, v)
+	} else {
+		err = c.API.Delete(ctx, route, nil, v)
+	}
+	if err != nil {
+		return err
+	}
+	if v.State == task.UpgradeNone {
+		return c.Screen.Done(v, nil, "No upgrade is under way.")
+	}
+	text := fmt.Sprintf("The upgrade to %s %s.", v.Version, did)
+	text += screen.Optional(" Keeps the new version: %s.", strings.Join(namesAt(v, task.StepDone), ", "))
+	text += screen.Optional(" Goes back: %s.", strings.Join(namesAt(v, task.StepTrial), ", "))
+	return c.Screen.Done(v, []string{v.Version}, "%s", text)
+}
+
+func namesAt(v *task.UpgradeView, step task.UpgradeStep) (names []string) {
+	for _, m := range v.Machines {
+		if m.Step == step {
+			names = append(names, m.Name)
+		}
+	}
+	return names
+}
+
+// show prints an upgrade, and returns the error for one that has stopped.
+func show(c *command.Call, v *task.UpgradeView) error {
+	a := screen.Answer{Value: v, Names: []string{cmp.Or(v.Version, string(v.State))}}
+	a.Table = screen.NewTable("NODE", "SYSTEM", "VERSION", "")
+	for _, m := range v.Machines {
+		a.Table.Add(m.Name, m.System, m.Version, screen.InParens(m.Note))
+	}
+	switch {
+	case c.Opt.DryRun:
+		a.Foot = []string{fmt.Sprintf("The programs are fine. %s would be upgraded to %s. Nothing was changed.",
+			task.Count(len(namesAt(v, task.StepDue))+len(namesAt(v, task.StepAway)), "machine"), v.Version)}
+	case v.State == task.UpgradeStopped:
+		return cmp.Or(c.Screen.Show(a), error(&exit.Error{Code: exit.Bad, Detail: exit.Sentence(v.Sentence), Hint: v.Hint}))
+	case v.Sentence != "":
+		a.Foot = []string{strings.TrimSpace(strings.ToUpper(v.Sentence[:1]) + v.Sentence[1:] + ". " + v.Hint)}
+	}
+	return c.Screen.Show(a)
+}

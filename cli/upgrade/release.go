@@ -1,0 +1,79 @@
+package upgrade
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+
+	"lanjobs/node/upgrade"
+	"lanjobs/task"
+	"lanjobs/task/version"
+	"lanjobs/transport"
+)
+
+// release collects the programs of one version in a temporary folder, from which they are uploaded.
+type release struct {
+	dir     string
+	clock   task.Clock
+	body    transport.UpgradeBody
+	sources []string // where each program comes from
+}
+
+// fileName returns the name of a program in the temporary folder. Windows runs only files that end with .exe.
+func fileName(p task.Program) string { return string(p.Sum) + ".exe" }
+
+// add reads a source, and checks that it fits the programs before it.
+func (r *release) add(ctx context.Context, s source) error {
+	p, err := s.read()
+	if err != nil {
+		return err
+	}
+	stored := task.Program{System: p.System(), Size: int64(len(p.content)), Sum: sumOf(p.content)}
+	if slices.Contains(r.body.Programs, stored) {
+		return nil
+	}
+	if p.Level == 0 {
+		return refusef("Use the version that the cluster runs, or a newer one: lanjobs version", "%s is older than lanjobs upgrade", s.path)
+	}
+	file := filepath.Join(r.dir, fileName(stored))
+	if err := os.WriteFile(file, p.content, 0o700); err != nil {
+		return err
+	}
+	if p.Version == "" {
+		if p.Version, err = r.askVersion(ctx, s, p, file); err != nil {
+			return err
+		}
+	}
+	same := slices.IndexFunc(r.body.Programs, func(o task.Program) bool { return o.System == stored.System })
+	switch {
+	case !version.Valid(p.Version):
+		return refusef("Build it with a version such as 1.2.3: make dist VERSION=1.2.3", "%s has the version %q, which cannot be compared with others", s.path, p.Version)
+	case len(r.sources) > 0 && (p.Version != r.body.Version || p.Level != r.body.Level):
+		return refusef("Build all again: make dist", "%s is %s (level %d), but %s is %s (level %d)", s.path, p.Version, p.Level, r.sources[0], r.body.Version, r.body.Level)
+	case same >= 0:
+		return refusef("Name only one of them.", "%s and %s are both for %s", r.sources[same], s.path, stored.System)
+	}
+	r.body.Version, r.body.Level = p.Version, p.Level
+	r.body.Programs, r.sources = append(r.body.Programs, stored), append(r.sources, s.path)
+	return nil
+}
+
+// askVersion runs a program whose version cannot be read: go build records none without -X, or with -trimpath.
+func (r *release) askVersion(ctx context.Context, s source, p *program, file string) (string, error) {
+	const hint = "Build it with make or make dist."
+	if p.OS != runtime.GOOS || p.Arch != runtime.GOARCH {
+		return "", refusef(hint, "%s does not record its version, and cannot be asked here, because it is for %s", s.path, p.System())
+	}
+	about, err := upgrade.Ask(ctx, r.clock, file)
+	if err != nil {
+		return "", refusef(hint, "%s does not record its version, and does not run (%v)", s.path, err)
+	}
+	return about.Version, nil
+}
+
+// files returns the programs as files of the temporary folder.
+func (r *release) files() []task.File {
+	return task.Map(r.body.Programs, func(p task.Program) task.File { return task.File{Name: fileName(p), Size: p.Size, Sum: p.Sum} })
+}

@@ -1,0 +1,50 @@
+package view
+
+import (
+	"slices"
+	"strings"
+
+	"lanjobs/fsm"
+	"lanjobs/node/alerts"
+	"lanjobs/node/plan"
+	"lanjobs/node/why"
+	"lanjobs/task"
+)
+
+// UpgradeView describes an upgrade for the API.
+func (v *View) UpgradeView(u plan.Upgrade) task.UpgradeView {
+	out := task.UpgradeView{State: u.State(), Version: u.Version, By: u.By, Since: WallTime(u.Since),
+		Programs: append([]task.Program{}, u.Programs...), Machines: []task.UpgradeMachineView{}}
+	out.Sentence, out.Hint = why.Upgrade(v.State, &u)
+	for _, n := range u.Members {
+		out.Machines = append(out.Machines, task.UpgradeMachineView{ID: n.Info.ID, Name: n.Name(), System: n.Info.System(), Version: n.Info.Version,
+			Step: u.Step(n), Note: why.UpgradeNote(&u, n)})
+	}
+	return out
+}
+
+// upgradeNotice returns a notice about an upgrade that is not complete, unless one of the shown alerts says the same.
+func (v *View) upgradeNotice(shown []task.Alert) []string {
+	u := plan.UpgradeOf(v.State)
+	alerted := slices.ContainsFunc(shown, func(a task.Alert) bool { return a.Rule == alerts.UpgradeStopped || a.Rule == alerts.UpgradeStuck })
+	if state := u.State(); state == task.UpgradeNone || state == task.UpgradeDone || alerted {
+		return nil
+	}
+	text, hint := why.Upgrade(v.State, &u)
+	return []string{strings.TrimSpace(strings.ToUpper(text[:1]) + text[1:] + ". " + hint)}
+}
+
+// noteUpgrade adds a machine's part in an upgrade to its note.
+func (v *View) noteUpgrade(out *task.NodeView, n *fsm.Node) {
+	if n.Gone != "" || n.Incarnation == 0 {
+		return
+	}
+	add := func(note *string) {
+		if text := why.UpgradeNote(&plan.Upgrade{Upgrade: v.Cluster.Upgrade}, n); text != "" {
+			*note = strings.TrimPrefix(*note+"; "+text, "; ")
+		}
+	}
+	if add(&out.Note); out.Sleep != nil {
+		add(&out.Sleep.OtherNote)
+	}
+}

@@ -1,0 +1,110 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"runtime"
+
+	"lanjobs/fsm"
+	"lanjobs/node/control"
+	"lanjobs/node/upgrade"
+	"lanjobs/task"
+	"lanjobs/task/version"
+	"lanjobs/transport"
+)
+
+// openUpgrades reads whether this program is on trial. Call it after the file store is open, and before the node registers.
+func (m *machine) openUpgrades() {
+	m.upgrades = upgrade.NewFollower(upgrade.Config{Folder: upgrade.FolderIn(m.cfg.DataDir), Exe: m.cfg.Exe,
+		Self:    upgrade.About{Version: m.cfg.Version, Level: fsm.Level, OS: runtime.GOOS, Arch: runtime.GOARCH},
+		Allowed: m.settings.Rules.TakesUpgrades(), Fetch: m.files.Read, Clock: m.cfg.Clock, Log: m.cfg.Log,
+		Ask: func(ctx context.Context, path string) (upgrade.About, error) {
+			return upgrade.Ask(ctx, m.cfg.Clock, path)
+		}})
+}
+
+// level returns the level with which this node registers.
+func (m *machine) level() int {
+	if m.upgrades == nil { // the node is still being built
+		return fsm.Level
+	}
+	return m.upgrades.Level()
+}
+
+// followUpgrades takes part in upgrades until ctx ends.
+func (m *machine) followUpgrades(ctx context.Context) error {
+	if m.cfg.Embedded {
+		return nil
+	}
+	return m.upgrades.Run(ctx, m.core.Upgradable(func() {
+		m.life.end(0, outcome{restart: true, before: func() (string, error) { return "", upgrade.ErrSwitch }})
+	}))
+}
+
+// Upgradable returns this node as an upgrade.Follower needs it. stop ends the node and leaves its tasks running.
+func (c *Core) Upgradable(stop func()) upgrade.Node { return upgradable{c, stop} }
+
+type upgradable struct {
+	core *Core
+	stop func()
+}
+
+// Report implements upgrade.Node.
+func (u upgradable) Report(ctx context.Context, r *task.UpgradeReport) (*task.UpgradeOrder, error) {
+	r.Incarnation = u.core.parts.Incarnation
+	return control.Ask[task.UpgradeOrder](ctx, u.core.control, transport.MethodUpgrade, r)
+}
+
+// Unhealthy implements upgrade.Node. The leader connects to a member to send it the log, so this also finds a firewall that blocks the new
+// program.
+func (u upgradable) Unhealthy(index uint64) error {
+	c, applied := u.core, uint64(0)
+	c.Ledger.Read(func(s *fsm.State) { applied = s.Index })
+	switch {
+	case c.Ledger.Broken() != nil:
+		return fmt.Errorf("it cannot read the cluster's state: %w", c.Ledger.Broken())
+	case c.Raft.HasCopy() && (c.Raft.LeaderID() == "" || applied < index):
+		return errors.New("it gets no log entries from the leader; a firewall may block it")
+	}
+	return nil
+}
+
+// Idle implements upgrade.Node.
+func (u upgradable) Idle() bool { return len(u.core.worker.Status().Attempts) == 0 }
+
+// Switch implements upgrade.Node. Unlike a stop, it moves no task, because the node is back within seconds.
+func (u upgradable) Switch(ctx context.Context) {
+	c := u.core
+	hand, cancel := transport.WithTimeout(ctx, c.parts.Clock, orderlyTimeout)
+	defer cancel()
+	if err := c.HandOver(hand); err != nil {
+		c.parts.Log.Debug("cannot transfer leadership before restarting", "error", err)
+	}
+	c.worker.Settle(ctx, orderlyTimeout)
+	if err := c.Raft.PrepareRestart(ctx, orderlyTimeout); err != nil {
+		c.parts.Log.Info("cannot take a snapshot; the next start will replay the log", "error", err)
+	}
+	u.stop()
+}
+
+// upgradeFindings returns the doctor's finding about the program of this machine, if an upgrade has replaced it or failed here.
+func (m *machine) upgradeFindings() []task.Finding {
+	var wanted fsm.Upgrade
+	m.core.Ledger.Read(func(s *fsm.State) { wanted = s.Cluster.Upgrade })
+	folder := upgrade.FolderIn(m.cfg.DataDir)
+	found := task.Finding{Check: "upgrade", Level: task.LevelOK}
+	switch r, err := folder.Read(); {
+	case err != nil:
+		found.Level, found.Text, found.Fix = task.LevelWarn, err.Error(), "Delete "+string(folder)+", then: lanjobs restart"
+	case r.Trial != nil:
+		found.Text = r.Trial.Version + " is on trial; the old program returns if it fails"
+	case wanted.Failed == m.identity.NodeID && version.Replaces(wanted.Version, m.cfg.Version):
+		found.Level, found.Text, found.Fix = task.LevelWarn, "the upgrade to "+wanted.Version+" has stopped here: "+wanted.Problem, "lanjobs help upgrade"
+	case r.Current != nil && r.Current.Version == m.cfg.Version:
+		found.Text = "lanjobs upgrade has put " + m.cfg.Version + " into " + string(folder)
+	default:
+		return nil
+	}
+	return []task.Finding{found}
+}

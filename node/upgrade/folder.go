@@ -1,0 +1,164 @@
+package upgrade
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+
+	"lanjobs/node/filestore"
+	"lanjobs/task"
+	"lanjobs/task/version"
+	"lanjobs/transport/identity"
+)
+
+// Folder is the absolute path of the folder that holds the programs of upgrades. Each has a subfolder, so that all are called lanjobs.
+type Folder string
+
+// FolderIn returns the folder of programs in a data folder.
+func FolderIn(dataDir string) Folder {
+	if abs, err := filepath.Abs(dataDir); err == nil {
+		dataDir = abs
+	}
+	return Folder(filepath.Join(dataDir, "programs"))
+}
+
+// Stored is a program in the folder.
+type Stored struct {
+	Version string   `json:"version"`
+	Sum     task.Sum `json:"sha256"`
+}
+
+// Trial is a new program that has not been healthy for long enough yet.
+type Trial struct {
+	Stored
+	Level      int         `json:"level"` // of the old program
+	HealthyFor task.Millis `json:"healthy_for_ms"`
+	Starts     int         `json:"starts"` // since the last orderly stop
+	Up         bool        `json:"up"`     // the program has opened its node since its last start
+}
+
+// Record says which of the stored programs runs. Each step of an upgrade replaces it atomically.
+type Record struct {
+	Current *Stored              `json:"current,omitempty"`
+	Trial   *Trial               `json:"trial,omitempty"`
+	Outcome *task.UpgradeOutcome `json:"outcome,omitempty"` // of the last trial, until the leader knows it
+}
+
+// Kept returns the stored program that takes the place of an installed one, or nil. It ignores a trial.
+func (r *Record) Kept(installed string) *Stored {
+	if r.Current != nil && version.Replaces(r.Current.Version, installed) {
+		return r.Current
+	}
+	return nil
+}
+
+// Wanted returns the stored program that a node should run in place of an installed one, or nil.
+func (r *Record) Wanted(installed string) *Stored {
+	if r.Trial != nil && version.Replaces(r.Trial.Version, installed) {
+		return &r.Trial.Stored
+	}
+	return r.Kept(installed)
+}
+
+// failTrial ends the trial, so that the old program runs again.
+func (r *Record) failTrial(problem string) {
+	r.Outcome, r.Trial = &task.UpgradeOutcome{Sum: r.Trial.Sum, Problem: problem + "; the old program runs again"}, nil
+}
+
+func (f Folder) recordPath() string { return filepath.Join(string(f), "record.json") }
+
+// LockPath returns the file that a launcher locks while it runs.
+func (f Folder) LockPath() string { return filepath.Join(string(f), "launcher.lock") }
+
+// Path returns the file of a stored program.
+func (f Folder) Path(sum task.Sum) string {
+	name := "lanjobs"
+	if runtime.GOOS == "windows" {
+		name += ".exe"
+	}
+	return filepath.Join(string(f), string(sum[:16]), name)
+}
+
+// Read returns the record. It is empty if there is none, and also after an error.
+func (f Folder) Read() (Record, error) {
+	text, err := os.ReadFile(f.recordPath())
+	if errors.Is(err, fs.ErrNotExist) {
+		return Record{}, nil
+	}
+	if err != nil {
+		return Record{}, err
+	}
+	var r Record
+	if json.Unmarshal(text, &r) != nil || r.Current != nil && !r.Current.Sum.Valid() || r.Trial != nil && !r.Trial.Sum.Valid() {
+		return Record{}, fmt.Errorf("%s is damaged", f.recordPath())
+	}
+	return r, nil
+}
+
+func (f Folder) write(r Record) error {
+	text, _ := json.MarshalIndent(r, "", "  ") // cannot fail for a Record
+	return identity.WriteFile(f.recordPath(), append(text, '\n'))
+}
+
+// errWrongSum means that a program is not the one that the upgrade names.
+var errWrongSum = errors.New("its checksum is wrong")
+
+// verify reads a stored program and compares its checksum.
+func (f Folder) verify(ctx context.Context, sum task.Sum) error {
+	file, err := os.Open(f.Path(sum))
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	found, _, err := filestore.Measure(ctx, file)
+	if err == nil && found != sum {
+		return errWrongSum
+	}
+	return err
+}
+
+// store writes a program to the folder. The file gets its name only when it is whole and on the disk. Other users may run it, because the
+// tasks of a node with --run-as do.
+func (f Folder) store(ctx context.Context, p task.Program, from io.Reader) error {
+	path := f.Path(p.Sum)
+	dir, part := filepath.Dir(path), path+".part"
+	if err := cmp.Or(os.MkdirAll(dir, 0o755), os.Chmod(string(f), 0o755), os.Chmod(dir, 0o755)); err != nil { // Chmod overrides the umask
+		return err
+	}
+	file, err := os.OpenFile(part, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o700)
+	if err != nil {
+		return err
+	}
+	defer os.Remove(part)
+	sum, _, err := filestore.Measure(ctx, io.TeeReader(io.LimitReader(from, p.Size), file))
+	if err == nil && sum != p.Sum {
+		err = errWrongSum
+	}
+	if err := cmp.Or(err, file.Sync(), file.Close(), os.Chmod(part, 0o755)); err != nil {
+		return err
+	}
+	return cmp.Or(os.Rename(part, path), identity.SyncDir(dir), identity.SyncDir(string(f)), identity.SyncDir(filepath.Dir(string(f))))
+}
+
+// sweep deletes all programs but those with the given paths.
+func (f Folder) sweep(keep ...string) error {
+	entries, err := os.ReadDir(string(f))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	for _, e := range entries {
+		kept := func(path string) bool { return filepath.Base(filepath.Dir(path)) == e.Name() }
+		if e.IsDir() && !slices.ContainsFunc(keep, kept) {
+			err = errors.Join(err, os.RemoveAll(filepath.Join(string(f), e.Name())))
+		}
+	}
+	return err
+}
