@@ -5,7 +5,8 @@
 // (KillMode=process, AbandonProcessGroup). It allows 90 seconds for a graceful shutdown. Unit files contain no network address, because
 // addresses change.
 //
-// If the service manager rejects a unit, the error includes its message, and the previous unit file is restored.
+// If the service manager rejects a unit, the error includes its message, and the previous unit file is restored. If the previous
+// service was running, it is started again.
 //
 // There is no limit on restarts, but a node that has left its cluster exits with 3 and is not restarted. Before version 254, systemd cannot
 // start the node in a sub-group of its unit. There, tasks still survive a restart, but resource limits are not enforced.

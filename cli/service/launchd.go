@@ -2,9 +2,11 @@ package service
 
 import (
 	"context"
+	"fmt"
 	"path/filepath"
 	"regexp"
 	"strconv"
+	"time"
 )
 
 // launchd implements Manager for macOS. By default it installs a launch daemon, which starts before anybody logs in and may
@@ -37,17 +39,95 @@ func (l *launchd) Unit(spec Spec) (place, text string) {
 	return l.path(), render("launchd.plist.tmpl", spec, l.user, false)
 }
 
+// Install implements Manager. If launchd refuses the new service, the earlier one is loaded again.
 func (l *launchd) Install(ctx context.Context, spec Spec) error {
 	place, text := l.Unit(spec)
-	return replaceUnit(l.host, place, text, func() error {
-		_ = l.ctl(ctx, "bootout", l.target()) // unload an earlier service, if any, so that the new file is read
-		if err := l.ctl(ctx, "enable", l.target()); err != nil {
+	removed := false // an earlier service was told to end
+	err := replaceUnit(l.host, place, text, func() (err error) {
+		if removed, err = l.bootout(ctx); removed { // launchd reads the file only when it loads the service
+			err = l.awaitUnloaded(ctx)
+		}
+		if err == nil {
+			err = l.ctl(ctx, "enable", l.target())
+		}
+		if err != nil {
 			return err
 		}
-		return l.ctl(ctx, "bootstrap", l.domain(), place)
+		return l.bootstrap(ctx)
+	})
+	if err == nil || !removed || !l.host.Exists(place) {
+		return err
+	}
+	return startEarlier(ctx, spec, err, func(ctx context.Context) error {
+		if err := l.awaitUnloaded(ctx); err != nil {
+			return err
+		}
+		return l.bootstrap(ctx)
 	})
 }
 
+// The exit codes of launchctl that mean "not yet". They are error numbers of macOS.
+const (
+	launchdIO         = 5  // EIO: bootstrap gives this for many causes, among them a service that is still being removed
+	launchdInProgress = 36 // EINPROGRESS
+	launchdAlready    = 37 // EALREADY
+)
+
+const (
+	unloadTimeout    = 95 * time.Second // launchd kills the node after the 90 seconds of ExitTimeOut
+	bootstrapTimeout = 15 * time.Second
+	launchdPoll      = 500 * time.Millisecond
+)
+
+// bootout tells launchd to stop and remove the service, and reports whether it does. The node may still be running afterwards.
+func (l *launchd) bootout(ctx context.Context) (removes bool, err error) {
+	if _, ok := l.loaded(ctx); !ok {
+		return false, context.Cause(ctx)
+	}
+	err = l.ctl(ctx, "bootout", l.target())
+	if err == nil || exitedWith(err, launchdInProgress, launchdAlready) || ctx.Err() != nil { // an interrupted launchctl may have sent its request
+		return true, nil
+	}
+	if _, ok := l.loaded(ctx); !ok {
+		return true, nil
+	}
+	return false, err
+}
+
+// awaitUnloaded waits until launchd no longer knows the service.
+func (l *launchd) awaitUnloaded(ctx context.Context) error {
+	return retry(ctx, unloadTimeout, func() (again bool, err error) {
+		if _, ok := l.loaded(ctx); !ok {
+			return false, context.Cause(ctx)
+		}
+		return true, fmt.Errorf("the service has not stopped within %s. See: launchctl print %s", unloadTimeout, l.target())
+	})
+}
+
+// bootstrap loads and starts the service. launchd may refuse that for some seconds after it has removed one of the same name.
+func (l *launchd) bootstrap(ctx context.Context) error {
+	return retry(ctx, bootstrapTimeout, func() (again bool, err error) {
+		err = l.ctl(ctx, "bootstrap", l.domain(), l.path())
+		return exitedWith(err, launchdIO, launchdInProgress, launchdAlready), err
+	})
+}
+
+// retry calls try until it no longer asks for that, or the time is over. It returns the last error.
+func retry(ctx context.Context, timeout time.Duration, try func() (again bool, err error)) error {
+	for end := time.Now().Add(timeout); ; {
+		again, err := try()
+		if !again || !time.Now().Before(end) {
+			return err
+		}
+		select {
+		case <-time.After(launchdPoll):
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+}
+
+// loaded returns what launchd says about the service, and reports whether it knows it.
 func (l *launchd) loaded(ctx context.Context) (string, bool) {
 	out, err := l.host.Run(ctx, "launchctl", "print", l.target())
 	return out, err == nil
@@ -64,7 +144,7 @@ func (l *launchd) Start(ctx context.Context) error {
 	if _, ok := l.loaded(ctx); ok {
 		return l.ctl(ctx, "kickstart", l.target())
 	}
-	return l.ctl(ctx, "bootstrap", l.domain(), l.path())
+	return l.bootstrap(ctx)
 }
 
 func (l *launchd) ctl(ctx context.Context, args ...string) error {
@@ -74,10 +154,10 @@ func (l *launchd) ctl(ctx context.Context, args ...string) error {
 
 // Stop implements Manager. The service starts again at the next boot.
 func (l *launchd) Stop(ctx context.Context) error {
-	if _, ok := l.loaded(ctx); !ok {
-		return nil
+	if removes, err := l.bootout(ctx); !removes {
+		return err
 	}
-	return l.ctl(ctx, "bootout", l.target())
+	return l.awaitUnloaded(ctx)
 }
 
 var launchdPID = regexp.MustCompile(`(?m)^\s*pid = (\d+)`)

@@ -27,6 +27,8 @@ type Spec struct {
 	Path    string   // the PATH variable; empty means the service manager's default
 	// Password is the password of User. Only Windows needs it.
 	Password string
+	// Undo, if not nil, is called before a failed Install starts the earlier service again. It puts back that service's program.
+	Undo func()
 }
 
 // State is the state of the service, as the service manager reports it.
@@ -68,7 +70,7 @@ func (w *Warning) Error() string { return w.Text }
 
 // Host gives access to the machine's programs and files. System implements it, and tests replace it.
 type Host interface {
-	// Run runs a program and returns its output. If the program fails, the error includes the last line of the output.
+	// Run runs a program and returns its output. If the program fails, the error is an *ExitError with the last lines of the output.
 	Run(ctx context.Context, name string, args ...string) (string, error)
 	ReadFile(name string) ([]byte, error)
 	WriteFile(name string, text []byte) error // also creates the parent folders

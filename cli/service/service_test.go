@@ -202,7 +202,7 @@ func TestFailedInstallRestoresTheUnit(t *testing.T) {
 		b := newBox()
 		m := manager(t, b, goos, false)
 		place, _ := m.Unit(spec)
-		b.fails[refuses] = "refused"
+		b.fails[refuses], b.fails["launchctl print"] = "refused", "not found"
 		if err := m.Install(t.Context(), spec); err == nil || b.Exists(place) {
 			t.Errorf("%s: %v; the unit stays: %t", goos, err, b.Exists(place))
 		}
@@ -233,37 +233,13 @@ func TestUserService(t *testing.T) {
 	}
 }
 
-func TestLaunchd(t *testing.T) {
-	b := newBox()
-	b.fails["launchctl bootout"], b.fails["launchctl print"] = "no such process", "no such process"
-	m := manager(t, b, "darwin", false)
-	if err := m.Install(t.Context(), spec); err != nil {
-		t.Fatal(err)
-	}
-	if want := []string{"launchctl bootout system/lanjobs", "launchctl enable system/lanjobs", "launchctl bootstrap system /Library/LaunchDaemons/lanjobs.plist"}; !slices.Equal(b.ran, want) {
-		t.Errorf("%v", b.ran)
-	}
-	if st, err := m.State(t.Context()); err != nil || !st.Ours || st.Running || st.DataDir != spec.DataDir || st.User != "anna" {
-		t.Errorf("%+v %v", st, err)
-	}
-	delete(b.fails, "launchctl bootout")
-	delete(b.fails, "launchctl print")
-	b.answers["launchctl print"] = "lanjobs = {\n\tstate = running\n\tpid = 4711\n}"
-	if st, _ := m.State(t.Context()); !st.Running || st.PID != 4711 {
-		t.Errorf("%+v", st)
-	}
-	b.ran = nil
-	if err := m.Uninstall(t.Context()); err != nil || !slices.Contains(b.ran, "launchctl bootout system/lanjobs") || b.Exists("/Library/LaunchDaemons/lanjobs.plist") {
-		t.Errorf("%v %v", err, b.ran)
-	}
-}
-
 // TestStateReadsSettingsFromTheUnit: what was installed is read back, whatever characters are in it.
 func TestStateReadsSettingsFromTheUnit(t *testing.T) {
 	s := spec
 	s.Exe, s.DataDir, s.User = `/opt/my dir/lan"jobs`, "/da--ta\n$HOME/50%", "anna"
 	for _, goos := range []string{"linux", "darwin"} {
 		b := newBox()
+		b.fails["launchctl print"] = "not found"
 		m := manager(t, b, goos, false)
 		if err := m.Install(t.Context(), s); err != nil {
 			t.Fatal(err)

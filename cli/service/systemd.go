@@ -63,7 +63,8 @@ func (s *systemd) Unit(spec Spec) (place, text string) {
 
 func (s *systemd) Install(ctx context.Context, spec Spec) error {
 	place, text := s.Unit(spec)
-	first := !s.host.Exists(place)
+	before, _ := s.State(ctx) // if systemd does not answer, the install fails too
+	first := !before.Installed
 	err := replaceUnit(s.host, place, text, func() error {
 		err := s.do(ctx, "daemon-reload", "enable "+Name, "restart "+Name)
 		if err != nil && first {
@@ -72,13 +73,17 @@ func (s *systemd) Install(ctx context.Context, spec Spec) error {
 		return err
 	})
 	if err != nil {
-		_, _ = s.ctl(ctx, "daemon-reload")
+		if _, _ = s.ctl(context.WithoutCancel(ctx), "daemon-reload"); before.Running {
+			return startEarlier(ctx, spec, err, s.Start)
+		}
 		return err
 	}
 	if s.user { // enable lingering, or the service would only run while the user is logged in
 		if _, err := s.host.Run(ctx, "loginctl", "enable-linger"); err != nil {
 			return &Warning{"the service runs only while you are logged in (" + err.Error() + ")"}
 		}
+	} else if err := allowSleepLock(s.host, spec.User); err != nil {
+		return &Warning{"a desktop may put this machine to sleep while tasks run (" + err.Error() + ")"}
 	}
 	return nil
 }
@@ -92,6 +97,11 @@ func (s *systemd) Uninstall(ctx context.Context) error {
 	}
 	if err := s.host.Remove(s.path()); err != nil {
 		return err
+	}
+	if !s.user {
+		if err := removeSleepRule(s.host); err != nil {
+			return err
+		}
 	}
 	return s.do(ctx, "daemon-reload")
 }

@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"text/template"
 	"unicode"
@@ -70,6 +71,31 @@ func replaceUnit(h Host, place, text string, take func() error) error {
 	return errors.Join(err, h.WriteFile(place, before))
 }
 
+// startEarlier starts the service that a failed install has stopped, even if ctx has ended. It returns the cause of the failure, and says
+// whether the node is running.
+func startEarlier(ctx context.Context, spec Spec, cause error, start func(context.Context) error) error {
+	if spec.Undo != nil {
+		spec.Undo()
+	}
+	if err := start(context.WithoutCancel(ctx)); err != nil {
+		return fmt.Errorf("%w. The earlier service did not start either (%v), so the node is off. Try: lanjobs service start", cause, err)
+	}
+	return fmt.Errorf("%w. The earlier service was started again", cause)
+}
+
+// ExitError is the error of a program that has failed.
+type ExitError struct {
+	Code int // -1 if the program did not start, or was killed
+	Text string
+}
+
+func (e *ExitError) Error() string { return e.Text }
+
+func exitedWith(err error, codes ...int) bool {
+	e, ok := errors.AsType[*ExitError](err)
+	return ok && slices.Contains(codes, e.Code)
+}
+
 // quoteUnit quotes a word or path for a systemd unit. Root writes the unit, but some words come from a user's node, so they must not be
 // able to inject a new line.
 func quoteUnit(word string) string {
@@ -98,11 +124,13 @@ func escapeXML(s string) string {
 type System struct{}
 
 func (System) Run(ctx context.Context, name string, args ...string) (string, error) {
-	out, err := exec.CommandContext(ctx, name, args...).CombinedOutput()
+	cmd := exec.CommandContext(ctx, name, args...)
+	out, err := cmd.CombinedOutput()
 	text := strings.TrimSpace(string(out))
 	if err != nil {
-		line := text[strings.LastIndexByte(text, '\n')+1:]
-		err = fmt.Errorf("%s %s: %s", name, strings.Join(args, " "), cmp.Or(line, err.Error()))
+		lines := strings.Split(text, "\n") // launchctl gives the cause in one line and advice in the next
+		said := strings.Join(lines[max(len(lines)-2, 0):], "; ")
+		err = &ExitError{cmd.ProcessState.ExitCode(), fmt.Sprintf("%s %s: %s", name, strings.Join(args, " "), cmp.Or(strings.TrimSuffix(said, "."), err.Error()))}
 	}
 	return text, err
 }
