@@ -73,6 +73,7 @@ const (
 	aboutDisk
 	aboutState
 	aboutClock
+	aboutBlocked
 	aboutUDP
 	aboutStore
 	topics

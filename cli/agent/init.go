@@ -93,6 +93,9 @@ func initRunning(ctx context.Context, c *command.Call, name, listen string) erro
 		v := cl.Status(ctx)
 		return v != nil && v.Name == name && v.Leader != "", nil
 	})
+	if process := (&transport.ProcessView{}); c.Machine.GOOS == "darwin" && (c.API.Probe(ctx, "/v1/process", process) != nil || !process.Service) {
+		c.Host.WarnOfMac()
+	}
 	return reportCluster(c, view, listen)
 }
 

@@ -86,6 +86,18 @@ func (h *Host) reportStart(v *task.ClusterView, byService bool) {
 	}
 	h.Screen.Say("lanjobs: started a node in the background (%s; log: %s).", what, logFile(h.Reach.DataDir()))
 	h.Screen.Say("%sIt does not survive a restart of this machine. To keep it: %s", exit.Indent, h.Reach.InstallCommand())
+	if v.Name != "" {
+		h.WarnOfMac()
+	}
+}
+
+// WarnOfMac says, on a Mac, that a member needs the service. macOS gives the local network to the commands of a Terminal or SSH session,
+// but a node in the background outlives that session. Root always has it.
+func (h *Host) WarnOfMac() {
+	if h.Reach.Machine.GOOS == "darwin" && !h.Reach.Machine.Root() {
+		h.Screen.Say("lanjobs: a Mac needs the service: since macOS 15, the node can lose the local network when this Terminal or SSH session ends.")
+		h.Screen.Say("%sInstall it now: %s", exit.Indent, h.Reach.InstallCommand())
+	}
 }
 
 // startService starts the service if one is installed for this folder and this user may start it.

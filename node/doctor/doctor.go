@@ -74,6 +74,10 @@ type Node struct {
 
 	Runtimes []task.RuntimeStatus // those of docker and podman that are installed
 	RunAs    string
+
+	IdleLockOnly bool      // logind lets the node block only its own idle action, not the sleep that a desktop asks for
+	Blocked      bool      // macOS seems to keep the node from the local network
+	Protected    Protected // on macOS only
 }
 
 // Addr is an address that this node announces, with its interface.
@@ -123,6 +127,7 @@ func Judge(f *Facts) []task.Finding {
 		{name: "programs", check: programs, node: true}, {name: "service", check: service, node: true}, {name: "limits", check: limits, node: true},
 		{name: "containers", check: containers, node: true, of: "linux"},
 		{name: "awake", check: keptAwake, node: true}, {name: "clock", check: clock, node: true},
+		{name: "privacy", check: diskAccess, node: true, of: "darwin"}, {name: "lan", check: localNetwork, node: true, of: "darwin"},
 		{name: "ports", check: ports, node: true}, {name: "network", check: network, node: true}, {name: "address", check: address, node: true},
 		{name: "disks", check: disks, node: true}, {name: "quorum", check: quorum, node: true}, {name: "voters", check: voters, node: true},
 	}

@@ -107,6 +107,14 @@ func disableSleep(goos string) string {
 // keptAwake checks whether lanjobs can keep the machine awake while tasks run. That matters only if it sleeps by itself.
 func keptAwake(f *Facts) task.Finding {
 	awake := f.Node.Awake
+	maySleep := f.Sleep.Sleeps || !f.Sleep.Known && f.Node.Laptop
+	if f.Node.IdleLockOnly && (awake.Kind == task.AwakeIdle || awake.Kind == task.AwakeHeld) {
+		const text = "may block only logind's idle action, so a desktop can put it to sleep while tasks run"
+		if f.Sleep.Known && !f.Sleep.Sleeps {
+			return ok(text + "; it is not known to sleep when idle")
+		}
+		return warn(text, "sudo lanjobs service install allows more, with polkit 106 or newer   or: "+disableSleep(f.OS))
+	}
 	switch awake.Kind {
 	case task.AwakeIdle:
 		return ok("is kept awake while tasks run")
@@ -114,7 +122,7 @@ func keptAwake(f *Facts) task.Finding {
 		return ok("is kept awake now, while tasks run (" + awake.Detail + ")")
 	}
 	text := "is not kept awake while tasks run (" + awake.String() + ")"
-	if !f.Sleep.Sleeps && (f.Sleep.Known || !f.Node.Laptop) {
+	if !maySleep {
 		return ok(text + "; it is not known to sleep when idle")
 	}
 	fix := ""
@@ -149,9 +157,7 @@ func service(f *Facts) task.Finding {
 		return ok("the node is the first process of its container")
 	}
 	fix := "sudo lanjobs service install   or: lanjobs service install --user"
-	if f.OS == "windows" {
-		fix = "As administrator: lanjobs service install"
-	}
+	fix = byOS(f.OS, fix, "sudo lanjobs service install", "As administrator: lanjobs service install")
 	return warn("started by hand: the node does not survive a restart of this machine", fix)
 }
 

@@ -61,6 +61,7 @@ type Network struct {
 	raft     net.Listener
 	keys     *keyKeeper
 	presence presence
+	dials    dials
 	cleanups []func()
 }
 
@@ -117,7 +118,7 @@ func (n *Network) listen() error {
 	host, _ := os.Hostname()
 	names := transport.HostNames{Authority: cfg.Authority, Own: []string{cfg.Self.Name, host}}
 	n.mux = transport.NewMux(transport.MuxConfig{Listener: tcp, Trust: n.Trust, Names: names, Limits: transport.DefaultMuxLimits(), Clock: cfg.Clock, Log: cfg.Log})
-	n.Dialer = &transport.Dialer{Trust: n.Trust, Book: n.Book, Net: transport.DialTCP, Refused: n.refused, Clock: cfg.Clock}
+	n.Dialer = &transport.Dialer{Trust: n.Trust, Book: n.Book, Net: n.dials.watch(transport.DialTCP), Refused: n.refused, Clock: cfg.Clock}
 	n.raft = n.mux.Open(transport.ALPNRaft)
 	n.Gossip, err = discovery.NewGossip(discovery.Config{
 		Self: cfg.Self.NodeID, Cluster: c.ID, Key: c.GossipKey, SearchKey: c.SearchKey,

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"sync"
 	"syscall"
@@ -14,6 +15,7 @@ import (
 
 	"lanjobs/node/filestore"
 	"lanjobs/task"
+	"lanjobs/task/share"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )
@@ -117,6 +119,8 @@ func (o *offers) answer(ctx context.Context, _ task.NodeID, q *transport.Origina
 		file, found, err := o.open(q)
 		if err == nil {
 			version, err = found, file.Close()
+		} else if program, _ := os.Executable(); errors.Is(err, syscall.EPERM) {
+			err = errors.New(share.ExplainProtected(runtime.GOOS, program, err.Error(), ""))
 		}
 		<-o.opening
 		done <- err

@@ -27,6 +27,7 @@ var InhibitPolicies = []string{string(InhibitMains), string(InhibitAlways), stri
 // system cancels the Hold. Lost is nil on systems that never do so.
 type Hold struct {
 	What    string // what is prevented, for example "sleep and idle"
+	Partial bool   // some ways to sleep are not prevented, for lack of permission
 	Release func()
 	Lost    <-chan struct{}
 }
@@ -90,6 +91,19 @@ func (a *Awake) State() string {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.state
+}
+
+// Partial reports whether the system lets lanjobs prevent only some ways to sleep. To find out, it takes the inhibitor for a moment.
+func (a *Awake) Partial() bool {
+	if a.cfg.Policy == InhibitNever {
+		return false
+	}
+	h, err := a.cfg.Inhibitor.Take()
+	if err != nil {
+		return false
+	}
+	h.Release()
+	return h.Partial
 }
 
 // idle returns the text that State shows while no task runs.

@@ -99,14 +99,15 @@ func (logindInhibitor) Take() (*Hold, error) {
 	const why = "tasks are running"
 	what := "sleep and idle"
 	lock, err := l.inhibit("sleep:idle", why, "block")
-	if denied(err) {
+	partial := denied(err)
+	if partial {
 		what = "idle sleep only (no permission to prevent more)"
 		lock, err = l.inhibit("idle", why, "block")
 	}
 	if err != nil {
 		return nil, fmt.Errorf("systemd-logind: %w", err)
 	}
-	return &Hold{What: what, Release: sync.OnceFunc(func() { _ = lock.Close() })}, nil
+	return &Hold{What: what, Partial: partial, Release: sync.OnceFunc(func() { _ = lock.Close() })}, nil
 }
 
 // The default and maximum time for which lanjobs delays a system sleep. InhibitDelayMaxSec in logind.conf sets the actual time.

@@ -64,7 +64,7 @@ func TestLogindFallsBackToAnIdleLock(t *testing.T) {
 	h.Release() // a second call does nothing
 	untilLocks(t, b)
 	b.Deny("sleep")
-	if h, err = SystemInhibitor().Take(); err != nil || !strings.HasPrefix(h.What, "idle sleep only") {
+	if h, err = SystemInhibitor().Take(); err != nil || !h.Partial || !strings.HasPrefix(h.What, "idle sleep only") {
 		t.Fatalf("%+v, %v", h, err)
 	}
 	untilLocks(t, b, "block idle")

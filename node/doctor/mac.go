@@ -1,0 +1,90 @@
+package doctor
+
+import (
+	"errors"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"lanjobs/task"
+	"lanjobs/task/share"
+	"lanjobs/transport"
+)
+
+// Protected lists the folders that macOS keeps from this process.
+type Protected struct {
+	Refused []string
+	Silent  []string // these did not answer: macOS may be asking on the screen, or a share is offline
+}
+
+// protectedTimeout is how long the doctor waits for the protected folders.
+const protectedTimeout = 3 * time.Second
+
+// LookProtected tries to list the folders that macOS protects, because it has no call that tells whether a program has Full Disk Access.
+// root is the whole file system. If a folder hangs, the blocked goroutine is left behind.
+func LookProtected(root fs.FS, home string, clock task.Clock) (p Protected) {
+	p.Silent = []string{path.Join(home, "Desktop"), path.Join(home, "Documents"), path.Join(home, "Downloads")}
+	volumes, _ := fs.ReadDir(root, "Volumes") // without the list, only the home folder is checked
+	for _, v := range volumes {
+		if name := v.Name(); v.IsDir() && !strings.HasPrefix(name, ".") && !strings.HasPrefix(name, "com.apple.") { // those are Time Machine's
+			p.Silent = append(p.Silent, "/Volumes/"+name)
+		}
+	}
+	type answer struct {
+		dir string
+		err error
+	}
+	answers := make(chan answer, len(p.Silent))
+	for _, dir := range p.Silent {
+		go func() {
+			_, err := fs.ReadDir(root, strings.TrimPrefix(dir, "/"))
+			answers <- answer{dir, err}
+		}()
+	}
+	timer := clock.NewTimer(protectedTimeout)
+	defer timer.Stop()
+	for len(p.Silent) > 0 {
+		select {
+		case a := <-answers:
+			p.Silent = slices.DeleteFunc(p.Silent, func(dir string) bool { return dir == a.dir })
+			if errors.Is(a.err, syscall.EPERM) { // ordinary file permissions give EACCES
+				p.Refused = append(p.Refused, a.dir)
+				slices.Sort(p.Refused)
+			}
+		case <-timer.C():
+			return p
+		}
+	}
+	return p
+}
+
+// diskAccess checks whether macOS lets the node and its tasks use the folders that it protects.
+func diskAccess(f *Facts) task.Finding {
+	p, fix := f.Node.Protected, share.FullDiskAccess(f.Program)
+	if !f.Node.Service { // macOS then asks for the rights of the terminal that started the node
+		fix = "Run the node as a service: sudo lanjobs service install. " + share.FullDiskAccess("the installed program")
+	}
+	switch {
+	case len(p.Refused) > 0:
+		return warn(`jobs get "Operation not permitted" in `+task.FirstFew(p.Refused, 5, ", "), fix)
+	case len(p.Silent) > 0:
+		return warn("no answer from "+task.FirstFew(p.Silent, 5, ", ")+": macOS may be asking on the screen, or a share is offline", fix)
+	}
+	return ok("macOS lets jobs read Desktop, Documents, Downloads and the mounted disks")
+}
+
+// localNetwork checks whether macOS lets the node connect to other machines, and will go on doing so.
+func localNetwork(f *Facts) task.Finding {
+	switch n := f.Node; {
+	case !n.Member:
+		return ok("this machine only: it needs no access to the local network")
+	case n.Blocked:
+		return bad(`no other machine is reached ("no route to host"); if they are on, macOS is blocking lanjobs`, transport.LocalNetworkFix)
+	case !n.Service:
+		return warn("since macOS 15, the node can lose the local network when the Terminal or SSH session that started it ends", "sudo lanjobs service install")
+	}
+	return ok("there is no sign that macOS blocks the local network")
+}

@@ -1,0 +1,80 @@
+package doctor
+
+import (
+	"io/fs"
+	"reflect"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"testing/fstest"
+	"testing/synctest"
+
+	"lanjobs/task"
+	"lanjobs/transport/memnet"
+)
+
+// macDisk refuses protected folders with EPERM, as macOS does, and others with EACCES. One folder hangs until asked is closed.
+type macDisk struct {
+	fs.FS
+	asked chan struct{}
+}
+
+func (d macDisk) Open(name string) (fs.File, error) {
+	switch name {
+	case "Users/anna/Documents", "Volumes/My Disk", "Volumes/com.apple.TimeMachine.localsnapshots":
+		return nil, &fs.PathError{Op: "open", Path: name, Err: syscall.EPERM}
+	case "Volumes/other":
+		return nil, &fs.PathError{Op: "open", Path: name, Err: syscall.EACCES}
+	case "Volumes/offline":
+		<-d.asked
+	}
+	return d.FS.Open(name)
+}
+
+func TestLookProtected(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		files := fstest.MapFS{"Users/anna/Desktop/a": {}}
+		for _, name := range []string{"My Disk", "other", "offline", "open", "com.apple.TimeMachine.localsnapshots"} {
+			files["Volumes/"+name+"/a"] = &fstest.MapFile{}
+		}
+		disk := macDisk{files, make(chan struct{})}
+		defer close(disk.asked)
+		want := Protected{Refused: []string{"/Users/anna/Documents", "/Volumes/My Disk"}, Silent: []string{"/Volumes/offline"}}
+		if got := LookProtected(disk, "/Users/anna", memnet.NewClock()); !reflect.DeepEqual(got, want) {
+			t.Errorf("%+v", got)
+		}
+	})
+}
+
+func TestFindingsAboutWhatTheSystemForbids(t *testing.T) {
+	for _, c := range []struct {
+		goos, check string
+		with        func(*Facts)
+		level       task.Level
+		says        string
+	}{
+		{"darwin", "privacy", func(*Facts) {}, task.LevelOK, "Documents"},
+		{"darwin", "privacy", func(f *Facts) { f.Node.Protected.Refused = []string{"/Volumes/a"} }, task.LevelWarn,
+			"/Volumes/a Add /usr/local/bin/lanjobs in System Settings > Privacy & Security > Full Disk Access"},
+		{"darwin", "privacy", func(f *Facts) { f.Node.Service, f.Node.Protected.Silent = false, []string{"/Volumes/a"} }, task.LevelWarn, "sudo lanjobs service install"},
+		{"darwin", "lan", func(*Facts) {}, task.LevelOK, "no sign"},
+		{"darwin", "lan", func(f *Facts) { f.Node.Service, f.Node.Member = false, false }, task.LevelOK, "this machine only"},
+		{"darwin", "lan", func(f *Facts) { f.Node.Service = false }, task.LevelWarn, "session that started it ends sudo lanjobs service install"},
+		{"darwin", "lan", func(f *Facts) { f.Node.Blocked = true }, task.LevelBad, "Privacy & Security > Local Network"},
+		{"linux", "awake", func(f *Facts) { f.Node.IdleLockOnly = true }, task.LevelOK, "not known to sleep"},
+		{"linux", "awake", func(f *Facts) { f.Node.IdleLockOnly, f.Sleep = true, Sleep{} }, task.LevelWarn, "polkit"},
+		{"linux", "awake", func(f *Facts) {
+			f.Node.IdleLockOnly, f.Node.Awake, f.Sleep.Sleeps = true, task.Awake{Kind: task.AwakeHeld}, true
+		}, task.LevelWarn, "a desktop can put it to sleep"},
+	} {
+		f := well()
+		f.OS = c.goos
+		c.with(f)
+		found := Judge(f)
+		i := slices.IndexFunc(found, func(f task.Finding) bool { return f.Check == c.check })
+		if i < 0 || found[i].Level != c.level || !strings.Contains(found[i].Text+" "+found[i].Fix, c.says) {
+			t.Errorf("%s, %q: %+v", c.check, c.says, found[max(i, 0)])
+		}
+	}
+}

@@ -1,0 +1,31 @@
+package share
+
+import (
+	"strings"
+
+	"lanjobs/task"
+)
+
+// macOS keeps programs out of Desktop, Documents, Downloads, external disks and network shares until a person allows them. It refuses with
+// EPERM, while ordinary file permissions give EACCES. A service has no window in which macOS could ask.
+
+// FullDiskAccess says how to let the program at a path, and its tasks, use the folders that macOS protects.
+func FullDiskAccess(program string) string {
+	return "Add " + program + " in System Settings > Privacy & Security > Full Disk Access, also after each upgrade, then: lanjobs restart"
+}
+
+// ExplainProtected adds the setting of macOS to the message of a failure, if the message or the task's last output shows EPERM. It has to
+// search the text, because a task's programs report the error in no other way.
+func ExplainProtected(goos, program, message, output string) string {
+	if goos != "darwin" || !strings.Contains(strings.ToLower(message+"\n"+output), "operation not permitted") {
+		return message
+	}
+	hint := "macOS may protect a folder. " + FullDiskAccess(program)
+	if message == "" {
+		return task.OneLine(hint)
+	}
+	if room := task.MaxMessageLength - len(hint) - len("…; "); len(message) > room && room > 0 {
+		message = strings.ToValidUTF8(message[:room], "") + "…"
+	}
+	return task.OneLine(message + "; " + hint)
+}
