@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -97,6 +98,7 @@ func (d *clusterTransport) dialOne(ctx context.Context, addr string) (net.Conn, 
 func (d *clusterTransport) unreachableError(tried []AddrError) error {
 	var parts []string
 	foreign := len(tried) > 0
+	hint := "Check that this machine is on the cluster's network. If all members have new addresses, log in again: lanjobs login MACHINE"
 	for _, t := range tried {
 		foreign = foreign && (errors.Is(t.Err, identity.ErrWrongCluster) || errors.Is(t.Err, identity.ErrWrongIdentity))
 		parts = append(parts, t.Addr+" ("+ShortReason(t.Err)+")")
@@ -106,5 +108,5 @@ func (d *clusterTransport) unreachableError(tried []AddrError) error {
 			fmt.Sprintf("If that cluster was created again: lanjobs logout --cluster %s, then log in again.", d.access.ClusterName))
 	}
 	return task.NewProblem(task.ErrNoLeader, fmt.Sprintf("cannot reach %q: %s.", d.access.ClusterName, strings.Join(parts, ", ")),
-		"Check that this machine is on the cluster's network. If all members have new addresses, log in again: lanjobs login MACHINE")
+		strings.TrimSpace(systemHint(runtime.GOOS, tried)+" "+hint))
 }

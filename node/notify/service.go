@@ -54,7 +54,7 @@ func (s *Sender) service(ctx context.Context, pasted string, to *url.URL, n *tas
 		err = context.Cause(ctx)
 	}
 	if errors.Is(err, context.DeadlineExceeded) {
-		return unreachable(kindOf(to), err, pasted, tlsAdvice{})
+		return dotLocal(unreachable(kindOf(to), err, pasted, tlsAdvice{}), to.Hostname(), err)
 	}
 	return err
 }
@@ -112,7 +112,7 @@ func sendWithLibrary(e *exchange, to *url.URL, m message) error {
 		text = m.text
 	}
 	if err = service.Send(text, &params); err != nil && e.problem == nil {
-		return errors.New(line(kindOf(to)+": "+redact(err.Error(), e.secret), maxReason))
+		return dotLocal(errors.New(line(kindOf(to)+": "+redact(err.Error(), e.secret), maxReason)), to.Hostname(), err)
 	}
 	return e.problem
 }

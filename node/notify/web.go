@@ -13,12 +13,14 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"runtime"
 	"strconv"
 	"strings"
 	"time"
 
 	"lanjobs/task"
 	"lanjobs/task/duration"
+	"lanjobs/transport"
 )
 
 const (
@@ -86,7 +88,7 @@ type tlsAdvice struct {
 // unreachable returns the error for a notification service that timed out or could not be reached.
 func unreachable(host string, err error, secret string, advice tlsAdvice) error {
 	if errors.Is(err, context.DeadlineExceeded) {
-		return fmt.Errorf("%s did not answer within %s", host, duration.Long(sendTimeout.Seconds()))
+		return dotLocal(fmt.Errorf("%s did not answer within %s", host, duration.Long(sendTimeout.Seconds())), host, err)
 	}
 	if _, plain := errors.AsType[tls.RecordHeaderError](err); plain || errors.Is(err, http.ErrSchemeMismatch) {
 		return invalid(host+" does not use TLS on this port.", advice.plain)
@@ -95,7 +97,15 @@ func unreachable(host string, err error, secret string, advice tlsAdvice) error 
 		return invalid(fmt.Sprintf("the certificate of %s is not trusted (%s).", host, line(redact(bad.Err.Error(), secret), maxReason/2)),
 			cmp.Or(advice.selfSigned, "If it is your own, install it on every machine and restart lanjobs."))
 	}
-	return fmt.Errorf("%s cannot be reached: %s", host, redact(err.Error(), secret))
+	return dotLocal(fmt.Errorf("%s cannot be reached: %s", host, redact(err.Error(), secret)), host, err)
+}
+
+// dotLocal adds advice to the error shown, if its cause may be that the host's name ends in .local.
+func dotLocal(shown error, host string, cause error) error {
+	if hint := transport.DotLocalHint(runtime.GOOS, host, cause); hint != "" {
+		return fmt.Errorf("%w. %s", shown, hint)
+	}
+	return shown
 }
 
 // statusOf returns the standard text of an HTTP status, and ignores the text that the server sent.

@@ -280,6 +280,13 @@ func TestPeerAddr(t *testing.T) {
 	}
 }
 
+func TestUnreachedTextForADotLocalName(t *testing.T) {
+	p := join.UnreachedText("linux", "mini.local", "7420", &net.DNSError{Name: "mini.local", IsNotFound: true}, false)
+	if !strings.Contains(p.Hint, "Use the IP address") || strings.Contains(p.Detail, "firewall") {
+		t.Errorf("%+v", p)
+	}
+}
+
 func TestUnreachedTextOnAMac(t *testing.T) {
 	route := &net.OpError{Op: "dial", Err: syscall.EHOSTUNREACH}
 	p := join.UnreachedText("darwin", "mini-1", "7420", route, true)

@@ -129,8 +129,10 @@ func (m *member) unreached(err error) error {
 func unreachedText(goos, host, port string, err error, routed bool) *task.Problem {
 	what := fmt.Sprintf("cannot reach %s (%s)", net.JoinHostPort(host, port), transport.ShortReason(err))
 	if goos == "darwin" && routed && errors.Is(err, syscall.EHOSTUNREACH) {
-		return task.NewProblem(task.ErrNoLeader, what+", although this Mac has a route to it. macOS may be blocking lanjobs:",
-			"System Settings > Privacy & Security > Local Network. A system service is exempt: sudo lanjobs service install")
+		return task.NewProblem(task.ErrNoLeader, what+", although this Mac has a route to it. macOS may be blocking lanjobs:", transport.LocalNetworkFix)
+	}
+	if hint := transport.DotLocalHint(goos, host, err); hint != "" {
+		return task.NewProblem(task.ErrNoLeader, what+".", hint)
 	}
 	return task.NewProblem(task.ErrNoLeader, fmt.Sprintf("%s. A firewall must let in TCP and UDP %s.", what, port),
 		fmt.Sprintf("If \"lanjobs status\" on %s says \"this machine only\", run \"lanjobs init\" there first.", host))
