@@ -23,6 +23,8 @@ stages:
       root=$(lanjobs task input init.root)
       total=$(lanjobs task input init.files)
       list=$LANJOBS_DIR/list
+      sum=sha256sum
+      command -v sha256sum > /dev/null || sum='shasum -a 256'    # older macOS has only shasum
       find "$root" -name '*.go' -type f | LC_ALL=C sort > "$list"
       test "$(wc -l < "$list")" -eq "$total" || { echo "this machine has another toolchain" >&2; exit 69; }
 
@@ -32,10 +34,10 @@ stages:
         mine=$((LANJOBS_SHARD * PARTS + part))
         out=$LANJOBS_DIR/part.$part                              # lanjobs removes this folder, on each machine
         awk -v n=$((LANJOBS_SHARDS * PARTS)) -v k="$mine" 'NR % n == k' "$list" | tr '\n' '\0' > "$LANJOBS_DIR/mine"
-        xargs -0 sha256sum < "$LANJOBS_DIR/mine" > "$out"
+        xargs -0 $sum < "$LANJOBS_DIR/mine" > "$out"
         counts=$(xargs -0 cat < "$LANJOBS_DIR/mine" | wc -l -w)
         # files, lines, words, hash of the hashes: registered under the lease, or refused
-        lanjobs task output "part$part" "$(wc -l < "$out") $counts $(sha256sum < "$out" | cut -d' ' -f1)"
+        lanjobs task output "part$part" "$(wc -l < "$out") $counts $($sum < "$out" | cut -d' ' -f1)"
         part=$((part + 1))
         echo "$part" | lanjobs task checkpoint
         lanjobs task progress "$part/$PARTS"
