@@ -98,6 +98,8 @@ var commands = [...]Command{
 	41: &PutSpecPart{},
 	42: &SetUpgrade{},
 	43: &StepUpgrade{},
+	44: &SetYield{},
+	45: &ReportYield{},
 }
 
 // numbers maps each command type to its index in commands.

@@ -117,6 +117,7 @@ func (e shardEdit) indexLease() {
 
 // releaseLease ends the shard's lease.
 func (e shardEdit) releaseLease() {
+	e.thaw()
 	e.s.Leases.remove(e.s.Leases.Get(e.sh.Fence), e.spec.Resources)
 	e.j.queue.Active--
 }

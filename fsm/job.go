@@ -110,6 +110,7 @@ type Extra struct {
 	Taken   *Taken          `wire:"later"` // set while the current attempt takes its items one by one
 	DoneIn  *int            `wire:"later"` // see Shard.DoneIn
 	GPUs    []task.GPU      `wire:"later"` // the cards of the current attempt, as they were described when it was granted
+	Frost   *Frost          `wire:"later"` // nil if the shard was never frozen
 }
 
 // write records a task's accepted request to set an output or a key. A duplicate of the request gets the same version number in

@@ -45,6 +45,9 @@ func (s *State) NeededLevel() int {
 	if len(s.parts) > 0 {
 		level = max(level, task.LongList.Level)
 	}
+	if s.Nodes.UseYield() {
+		level = max(level, task.Yielding.Level)
+	}
 	for _, sc := range s.Schedules.list {
 		level = max(level, sc.level())
 	}

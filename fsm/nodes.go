@@ -23,7 +23,8 @@ type Node struct {
 	Admitted    string // id of the token that the node joined with, if it used one
 	Key         []byte // hash of the node's public key; empty for the node that created the cluster
 	Care        Care
-	GPULabel    bool `wire:"later"` // the machine has the label gpu=true while it offers cards; level 5
+	GPULabel    bool  `wire:"later"` // the machine has the label gpu=true while it offers cards; level 5
+	Yield       Yield `wire:"later"`
 }
 
 // Asleep reports whether the node went offline after announcing a sleep.
@@ -58,13 +59,17 @@ func (n *Node) Laptop() bool {
 // have been reset since, so the result is at least task.UnstableAfter.
 func (n *Node) CrashesInARow() int { return max(n.Care.Crashes, task.UnstableAfter) }
 
-// Successor returns the commands that give a machine's new node what people had set for this one: its labels and its vote.
+// Successor returns the commands that give a machine's new node what people had set for this one: its labels, its vote and its
+// rules for yielding.
 func (n *Node) Successor(id task.NodeID, by string) (out []Command) {
 	if len(n.Extra) > 0 {
 		out = append(out, &SetNode{Node: id, Action: NodeLabel, Labels: n.Extra, By: by})
 	}
 	if n.Care.Seat != "" {
 		out = append(out, &SetNode{Node: id, Action: n.Care.Seat, By: by})
+	}
+	if rules := n.Yield.Order.Rules; !rules.Empty() {
+		out = append(out, &SetYield{Node: id, Rules: rules, By: by})
 	}
 	return out
 }
@@ -362,6 +367,9 @@ func (c *SetNode) apply(s *State) Result {
 	case NodeDrain:
 		n.Draining, n.DrainUntil, ev.Kind = true, s.Clock.Add(clampDuration(c.After)), task.EventNodeDrain
 	case NodeResume:
+		if !n.Draining { // whoever ends a drain does not mean to overrule the owner
+			n.Yield.resume()
+		}
 		n.Draining, n.DrainUntil, ev.Kind = false, 0, task.EventNodeResume
 	case NodeLabel:
 		if !n.label(c.Labels) {

@@ -251,7 +251,7 @@ func (j *Job) waitsForAbsent(nodes *Nodes) bool {
 			if st.At(k).State != task.ShardPending {
 				continue
 			}
-			if n := nodes.Get(pin); n != nil && n.Online && !n.Draining {
+			if n := nodes.Get(pin); n != nil && n.Online && !n.Draining && !n.Yields() {
 				return false
 			}
 			waits = true

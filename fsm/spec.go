@@ -171,6 +171,8 @@ func checkStage(sp *task.Spec, i int) string {
 		return `the "when" setting must be success, failure or always`
 	case len(st.User) > maxIDLength || st.OnSleep != "" && st.OnSleep != task.OnSleepRelease && st.OnSleep != task.OnSleepKeep && st.OnSleep != task.OnSleepFinish:
 		return "the user name is too long, or on_sleep has an unknown value"
+	case !st.OnYield.Known():
+		return "on_yield has an unknown value"
 	case len(st.Needs) > i:
 		return `the "needs" setting lists more stages than are defined before this one`
 	}

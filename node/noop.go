@@ -1,8 +1,11 @@
 package node
 
 import (
+	"context"
+
 	"lanjobs/task"
 	"lanjobs/task/runner"
+	"lanjobs/task/yield"
 )
 
 // noopRunner lets every attempt succeed at once without starting a process. Benchmarks use it to measure the overhead of lanjobs.
@@ -25,6 +28,9 @@ func (*noopRunner) Extend(task.ExecutionID, task.Deadlines)             {}
 func (*noopRunner) Shorten(task.ExecutionID, task.Deadlines)            {}
 func (*noopRunner) HandlesSIGTERM(task.ExecutionID) bool                { return false }
 func (*noopRunner) Stop(task.ExecutionID, task.StopReason, task.Millis) {}
+func (*noopRunner) Freeze(task.ExecutionID) bool                        { return false }
+func (*noopRunner) Thaw(task.ExecutionID)                               {}
+func (*noopRunner) Others(context.Context) (yield.Sight, error)         { return yield.Sight{}, nil }
 func (*noopRunner) Held() []runner.Held                                 { return nil }
 func (*noopRunner) Resume()                                             {}
 func (*noopRunner) Forget(task.ExecutionID)                             {}

@@ -53,6 +53,8 @@ const (
 	EventNodeOffline   EventKind = "node.offline"
 	EventNodeOnline    EventKind = "node.online"
 	EventNodeDrain     EventKind = "node.drain"
+	EventNodeRules     EventKind = "node.rules" // a user changed when the node yields
+	EventNodeYield     EventKind = "node.yield" // the node began to give way to its owner; node.resume follows
 	EventNodeResume    EventKind = "node.resume"
 	EventNodeLeave     EventKind = "node.leave"
 	EventNodeSleep     EventKind = "node.sleep"    // the node announced a sleep
@@ -82,6 +84,8 @@ const (
 	EventLeaseRelease  EventKind = "lease.release"
 	EventLeaseRefuse   EventKind = "lease.refuse" // a request was refused because its lease had ended
 	EventStop          EventKind = "attempt.stop" // the machine was told to stop an attempt
+	EventFreeze        EventKind = "attempt.freeze"
+	EventThaw          EventKind = "attempt.thaw"
 	EventCheckpoint    EventKind = "checkpoint.save"
 	EventOutput        EventKind = "output.put"
 	EventState         EventKind = "state.put"
@@ -130,4 +134,5 @@ var EventKinds = []EventKind{
 	EventQueueRemove, EventAlertOpen, EventAlertClose, EventAlertAck, EventChannelSet, EventChannelRemove, EventSilenceSet,
 	EventSilenceEnd, EventRuleSet, EventNotifyStart, EventNotifyEnd,
 	EventUpgradeStart, EventUpgradeCancel, EventUpgradeTry, EventUpgradeKeep, EventUpgradeFail,
+	EventNodeRules, EventNodeYield, EventFreeze, EventThaw,
 }

@@ -34,6 +34,7 @@ var Features = []Feature{
 	{Key: "lease.ttl: auto", Level: 4, Used: inAnyStage(func(st *StageSpec) bool { return st.Lease.Auto })},
 	{Key: "image", Level: 5, Used: (*Spec).HasImage},
 	{Key: "image_args", Level: 5, Used: inAnyStage(func(st *StageSpec) bool { return len(st.ImageArgs) > 0 })},
+	{Key: "on_yield", Level: 5, Used: inAnyStage(func(st *StageSpec) bool { return st.OnYield != "" })},
 	{Key: "resources.gpu", Level: 5, Used: inAnyStage(func(st *StageSpec) bool { return st.Resources.MilliGPU != 0 })},
 	{Key: "resources.gpu_memory", Level: 5, Used: inAnyStage(func(st *StageSpec) bool { return st.Resources.GPUMemoryMB != 0 })},
 	After,

@@ -76,7 +76,8 @@ type StageSpec struct {
 	// StallTimeout ends an attempt that produces no output, progress or checkpoint for this long. 0 means no limit.
 	StallTimeout Millis      `json:"stall_timeout,omitempty"`
 	OnSleep      OnSleep     `json:"on_sleep,omitempty"` // the default is OnSleepRelease
-	User         string      `json:"user,omitempty"`     // the account that runs the task; by default the node's account
+	OnYield      OnYield     `json:"on_yield,omitempty"`
+	User         string      `json:"user,omitempty"` // the account that runs the task; by default the node's account
 	Lease        LeaseTerms  `json:"lease"`
 	Retry        RetryPolicy `json:"retry"`
 	Success      Success     `json:"success"`

@@ -12,7 +12,7 @@ type NodeView struct {
 	ID          NodeID     `json:"id"`
 	Name        string     `json:"name"`
 	Role        string     `json:"role"`  // leader, voter, standby, worker
-	State       string     `json:"state"` // ready, unable (its disk does not work), silent, asleep, unstable, draining, left
+	State       string     `json:"state"` // ready, unable (its disk does not work), silent, asleep, unstable, draining, yielding, left
 	Since       *time.Time `json:"since,omitempty"`
 	OS          string     `json:"os"`
 	Arch        string     `json:"arch"`
@@ -34,6 +34,7 @@ type NodeView struct {
 	Rules       RulesView  `json:"rules"`              // set by the machine's owner
 	Renewals    *Spread    `json:"renewals,omitempty"` // how long it took to renew leases, since the leader was elected
 	Absence     *Absence   `json:"absence,omitempty"`  // set if the machine does not answer and still holds shards
+	Yield       *YieldView `json:"yield,omitempty"`    // set if the machine has rules for yielding, or yields
 	GPUs        []GPUView  `json:"gpus,omitempty"`     // the graphics cards that the machine offers
 }
 

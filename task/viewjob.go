@@ -107,8 +107,9 @@ type ShardView struct {
 	Attempts      int           `json:"attempts"`          // the limit on failed attempts
 	Fence         Fence         `json:"fence,omitempty"`
 	Execution     ExecutionID   `json:"execution_id,omitempty"`
-	LeaseSeconds  *float64      `json:"lease_seconds,omitempty"` // time until the lease expires
-	RetrySeconds  *float64      `json:"retry_seconds,omitempty"` // time until the next attempt may start
+	LeaseSeconds  *float64      `json:"lease_seconds,omitempty"`  // time until the lease expires
+	FrozenSeconds *float64      `json:"frozen_seconds,omitempty"` // set while the running attempt is frozen: for how long
+	RetrySeconds  *float64      `json:"retry_seconds,omitempty"`  // time until the next attempt may start
 	CheckpointSeq uint64        `json:"checkpoint_seq,omitempty"`
 	CheckpointAge *float64      `json:"checkpoint_age_seconds,omitempty"`
 	Progress      string        `json:"progress,omitempty"`

@@ -24,6 +24,8 @@ type RegisterRequest struct {
 // RegisterReply tells a node that has registered with the leader which leases it keeps.
 type RegisterReply struct {
 	Keep []task.Fence // the leases that are still valid; the node must kill its other attempts immediately
+	// Yield has the node's rules for yielding. It is nil if the node never had any.
+	Yield *YieldNews `codec:",omitempty" wire:"later"`
 }
 
 // PollRequest is a worker's long poll for work. The leader responds when the node should start or stop attempts, or when the poll
@@ -36,6 +38,8 @@ type PollRequest struct {
 	Load        task.Load
 	LogBackup   task.NodeID // the node that currently keeps a copy of this node's task output
 	LogsRefused bool        // the backup node refuses to store more task output
+	// Yield is nil if the node has no rules for yielding.
+	Yield *task.YieldReport `codec:",omitempty" wire:"later"`
 }
 
 // PollReply is the leader's answer to a worker's poll. It says which attempts to start and which to stop.
@@ -46,6 +50,8 @@ type PollReply struct {
 	LogBackup   task.NodeID    // the node to which the worker should copy its task output, if any
 	// Unregistered means that the leader has no registration for the node's current process, so the worker must register first.
 	Unregistered bool
+	// Yield is set if the node does not follow its latest rules for yielding.
+	Yield *YieldNews `codec:",omitempty" wire:"later"`
 }
 
 // DigestedSpec is a job spec (the parsed job file) with its hash. When the leader assigns a shard, it names the spec by that

@@ -175,7 +175,7 @@ func awaitMember(ctx context.Context, c *command.Call) (v *task.ClusterView, err
 			}
 			return false, c.Reach.Explain(err)
 		}
-		return v.Health != task.NoLeader && reach.Self(v).State == task.NodeReady, nil
+		return v.Health != task.NoLeader && (reach.Self(v).State == task.NodeReady || reach.Self(v).State == task.NodeYielding), nil
 	})
 	if err == nil && !c.Flags.Bool("worker") {
 		// Wait for this machine's final role: the leader first adds it to Raft as a non-voter, and then as a voter if one is needed.

@@ -36,7 +36,9 @@ Example: lanjobs node drain nas --deadline 1h --wait --reason "new disk"`,
 				{Name: "self", Value: false, Usage: "act on this machine, instead of naming a NODE"},
 				{Name: "reason", Usage: "record `TEXT` as the reason; lanjobs events shows it"},
 			}},
-		{Name: "resume", Operands: "[NODE]", Max: 1, Short: "let a drained machine work again", Takes: command.TakesNode | command.TakesOutput, Run: runNodeResume,
+		yieldCommand(),
+		{Name: "resume", Operands: "[NODE]", Max: 1, Short: "let a drained or yielding machine work again", Takes: command.TakesNode | command.TakesOutput, Run: runNodeResume,
+			Long:  `A machine that yields works until one of its rules next begins to apply. If it is drained too, this ends only the drain.`,
 			Flags: []command.Flag{{Name: "self", Value: false, Usage: "act on this machine, instead of naming a NODE"}}},
 		{Name: "wake", Operands: "NODE", Min: 1, Max: 1, Short: "wake a sleeping machine by the network (Wake-on-LAN)", Takes: command.TakesNode | command.TakesOutput, Run: runNodeWake,
 			Long: `The other machines send Wake-on-LAN packets on all their networks. Enable Wake-on-LAN on the sleeping machine, in its firmware
@@ -126,6 +128,7 @@ func nodeAnswer(c *command.Call, n *task.NodeView) screen.Answer {
 	a.Fact("seat", n.Seat)
 	a.Fact("awake", awakeText(n))
 	ruleFacts(&a, n.Rules)
+	yieldFacts(&a, n)
 	a.Fact("note", sleepNote(*n, c.Clock.Wall()))
 	a.Fact("refused", n.Refusal)
 	return a
@@ -219,10 +222,15 @@ func resumeText(n *task.NodeView) string {
 	switch n.State {
 	case task.NodeDraining:
 		return " is still draining: lanjobs node resume " + n.Name
+	case task.NodeYielding:
+		return " " + n.Yield.Text + ". To let it work now: lanjobs node resume " + n.Name
 	case task.NodeUnstable:
 		return " no longer drains, but has crashed too often: lanjobs node clear " + n.Name
 	case task.NodeSilent, task.NodeAsleep:
 		return " takes work again when it is back"
+	}
+	if n.Yield != nil && !n.Yield.Empty() {
+		return " takes work again, until one of its rules for yielding next begins to apply"
 	}
 	return " takes work again"
 }
@@ -313,7 +321,7 @@ func runNodeRm(ctx context.Context, c *command.Call) error {
 		return err
 	}
 	question := fmt.Sprintf("Remove %s (%s, %s) for good? It can come back only by joining again.", n.Name, n.Role, n.State)
-	if n.State == task.NodeReady {
+	if n.State == task.NodeReady || n.State == task.NodeYielding {
 		question = fmt.Sprintf("%s is running. It is safer to run \"lanjobs leave\" on it. Remove it anyway?", n.Name)
 	}
 	if err := c.Confirm(ctx, question); err != nil {

@@ -28,7 +28,8 @@ func jobSlow(l *scan) {
 		if looked++; looked > maxFound {
 			return
 		}
-		if usual, runs := l.usual(j); runs >= 2 && lasted > slowTimes*usual && lasted > usual+minDelay {
+		usual, runs := l.usual(j)
+		if limit := max(slowTimes*usual, usual+minDelay); runs >= 2 && lasted > limit && lasted-l.State.FrozenTime(j) > limit {
 			l.add(problem{subject: aboutJob(j), job: j.ID, describe: func() (string, string) {
 				return fmt.Sprintf("%s has run for %s; the last runs took %s at most", j.Spec.Name, duration.Long(lasted.Seconds()), duration.Long(usual.Seconds())),
 					fmt.Sprintf("lanjobs logs %s   Stop it: lanjobs cancel %s", j.ID, j.ID)
@@ -96,8 +97,8 @@ func scheduleSkipped(l *scan) {
 
 func backlog(l *scan) {
 	moves, waits := map[string]bool{}, map[string]bool{}
-	l.leased(func(j *fsm.Job, _ *fsm.Lease, sh *fsm.Shard) {
-		moves[j.Queue()] = moves[j.Queue()] || l.Now.Sub(sh.Granted) < 15*task.Minute
+	l.leased(func(j *fsm.Job, ls *fsm.Lease, sh *fsm.Shard) {
+		moves[j.Queue()] = moves[j.Queue()] || sh.Worked(l.Now) < 15*task.Minute || l.State.IsFrozen(ls)
 	})
 	for _, j := range l.live {
 		waits[j.Queue()] = waits[j.Queue()] || j.State == task.JobPending && !j.Paused

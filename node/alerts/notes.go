@@ -24,17 +24,17 @@ func stuckJob(l *scan) {
 
 func stuckShard(l *scan) {
 	l.leased(func(j *fsm.Job, ls *fsm.Lease, sh *fsm.Shard) {
-		quiet := l.Now.Sub(sh.Granted)
-		if sh.Checkpoint() != nil {
-			quiet = min(quiet, l.Now.Sub(sh.Extra.CheckpointAt))
+		quiet := sh.Worked(l.Now)
+		if frozen := l.Now.Sub(sh.Granted) - quiet; sh.Checkpoint() != nil {
+			quiet = min(quiet, l.Now.Sub(sh.Extra.CheckpointAt)-frozen)
 		}
-		if quiet <= minDelay {
+		if quiet <= minDelay || l.State.IsFrozen(ls) {
 			return
 		}
 		st, longest, done := &j.Stages[ls.Ref.Stage], task.Millis(0), 0
 		for k := range min(st.Len(), sample) {
 			if other := st.At(k); other.State == task.ShardSucceeded && other.Tries > 0 {
-				longest, done = max(longest, other.Ended.Sub(other.Granted)), done+1
+				longest, done = max(longest, other.Worked(other.Ended)), done+1
 			}
 		}
 		if done >= 3 && quiet > 5*longest && quiet > longest+minDelay {

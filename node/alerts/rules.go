@@ -46,6 +46,7 @@ var rules = []rule{
 	{UpgradeStuck, "a machine stopped answering during its turn in lanjobs upgrade, and the others wait for it", task.SeverityHigh, 5 * task.Minute, 0, upgradeStuck, false},
 	{"job_failed", "a job failed, and the same work has not succeeded since; a failure that lanjobs run has shown does not count", task.SeverityLow, 0, 0, jobFailed, false},
 	{"job_slow", "a job takes 3 times as long as its slowest recent run, and at least 10 minutes longer", task.SeverityLow, 0, 0, jobSlow, false},
+	{"work_lost", "a shard has lost its work 3 times because its machine was drained, yielded or slept", task.SeverityLow, 0, 0, workLost, false},
 	{"job_waiting", "a job is ready to run, but no machine starts it", task.SeverityLow, task.Hour, 0, jobWaiting, false},
 	{"backlog", "jobs wait in a full queue that has started nothing for 15 minutes", task.SeverityLow, 45 * task.Minute, 0, backlog, false},
 	{"failure_rate", "over 20 % of at least 20 attempts in 15 minutes failed", task.SeverityHigh, 5 * task.Minute, 0, failureRate, false},

@@ -29,6 +29,8 @@ type fakeRunner struct {
 	wg      sync.WaitGroup
 	ctx     context.Context
 	cancel  context.CancelFunc
+
+	programs []string // what the machine's owner runs
 }
 
 var _ worker.Runner = (*fakeRunner)(nil)

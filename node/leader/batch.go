@@ -58,6 +58,7 @@ func (t *term) step(ctx context.Context) bool {
 	if b.orders {
 		t.sessions.sendOrders()
 	}
+	t.announceYield(b)
 	return true
 }
 

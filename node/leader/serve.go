@@ -82,7 +82,7 @@ func (c *calls) register(ctx context.Context, from task.NodeID, q *transport.Reg
 		return nil, err
 	}
 	c.sessions.restarted(from)
-	return &transport.RegisterReply{Keep: keep}, nil
+	return &transport.RegisterReply{Keep: keep, Yield: c.yieldNews(from, nil)}, nil
 }
 
 // status reports whether a node is a member that has registered its current start (incarnation), and whether it is online.
@@ -100,6 +100,7 @@ func (c *calls) poll(ctx context.Context, from task.NodeID, q *transport.PollReq
 	r, err := c.awaitWork(ctx, from, q)
 	if err == nil {
 		c.cfg.Log.Read(func(s *fsm.State) { r.LogBackup = plan.LogBackup(s, c.load, from, q.LogBackup, q.LogsRefused) })
+		r.Yield = c.yieldNews(from, q.Yield)
 	}
 	return r, err
 }
@@ -116,6 +117,7 @@ func (c *calls) awaitWork(ctx context.Context, from task.NodeID, q *transport.Po
 		return &transport.PollReply{Unregistered: true}, nil // such a node must register first
 	}
 	c.sessions.touch(from, q.Load)
+	c.noteYield(ctx, from, q)
 	if again := c.undelivered(from, q.Holding); len(again) > 0 {
 		return &transport.PollReply{Assignments: again}, nil
 	}
@@ -123,6 +125,9 @@ func (c *calls) awaitWork(ctx context.Context, from task.NodeID, q *transport.Po
 		return &transport.PollReply{Orders: orders}, nil
 	}
 	p := c.sessions.park(from, q.Want)
+	if c.yieldNews(from, q.Yield) != nil { // look after parking, so that no change is missed
+		c.sessions.unpark(p, true)
+	}
 	bell.Wake(c.wake)
 	timer := c.cfg.Clock.NewTimer(q.Hold.Duration())
 	defer timer.Stop()

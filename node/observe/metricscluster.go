@@ -28,7 +28,7 @@ type ScheduleState struct {
 }
 
 // nodeStates lists the values of the label "state" of the metric lanjobs_nodes.
-var nodeStates = []string{task.NodeReady, task.NodeSilent, task.NodeAsleep, task.NodeUnstable, task.NodeUnable, task.NodeDraining}
+var nodeStates = []string{task.NodeReady, task.NodeSilent, task.NodeAsleep, task.NodeUnstable, task.NodeUnable, task.NodeDraining, task.NodeYielding}
 
 func (c *Cluster) show(show show, t *term) {
 	show("lanjobs_voters", "Number of machines that are Raft voters.", float64(c.Voters))

@@ -74,6 +74,8 @@ func (v *View) initMember(m *member, n *fsm.Node) {
 		m.unavailable = KindDisk
 	case n.Draining:
 		m.unavailable = KindDraining
+	case n.Yields():
+		m.unavailable = KindYields
 	case !p.Heard:
 		m.unavailable = KindUnheard
 	}

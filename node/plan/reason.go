@@ -20,6 +20,7 @@ const (
 	KindAsleep     Kind = "asleep"   // the machine has announced that it is going to sleep
 	KindDisk       Kind = "disk"     // the machine's disk is not working
 	KindDraining   Kind = "draining"
+	KindYields     Kind = "yields"    // the machine gives way to its owner
 	KindUnheard    Kind = "unheard"   // the machine has not contacted the current leader yet
 	KindLacks      Kind = "lacks"     // a required path or program was recently missing on the machine
 	KindSetup      Kind = "setup"     // the stage's setup script has failed on the machine

@@ -45,6 +45,7 @@ var actions = []action{
 	{path: "/queues/{ref}/pause", api: "POST /v1/queues/{ref}/pause", done: "No more shards of this queue start until you resume it."},
 	{path: "/queues/{ref}/resume", api: "POST /v1/queues/{ref}/resume", done: "The queue is resumed."},
 	{path: "/machines/{ref}/drain", api: "POST /v1/nodes/{ref}/drain", body: drainBody, done: "The machine gets no new work. Running tasks have an hour to finish; then they move to other machines."},
+	{path: "/machines/{ref}/yield", api: "POST /v1/nodes/{ref}/yield", body: yieldBody, done: "The machine gives way to its owner for 2 hours."},
 	{path: "/machines/{ref}/label", api: "POST /v1/nodes/{ref}/label", body: labelBody, done: "The label is changed."},
 	{path: "/queues/{ref}/limit", api: "PATCH /v1/queues/{ref}", body: limitBody, done: "The limit is set."},
 	{path: "/rules/{ref}", api: "PATCH /v1/rules/{ref}", body: ruleBody, done: "The rule is changed."},
@@ -65,6 +66,10 @@ var actions = []action{
 func deadShards(url.Values) any { return transport.RetryBody{Dead: true} }
 
 func drainBody(url.Values) any { return transport.DrainBody{DeadlineSeconds: time.Hour.Seconds()} }
+
+func yieldBody(url.Values) any {
+	return transport.YieldBody{ForSeconds: new((2 * time.Hour).Seconds())}
+}
 
 func labelBody(form url.Values) any {
 	name, value, _ := strings.Cut(form.Get("label"), "=")

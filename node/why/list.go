@@ -71,6 +71,7 @@ func (e *Explainer) Job(j *fsm.Job, chosen func(stage, shard int) bool) []transp
 		stage := e.Stage(j, i)
 		stage.list(l, chosen)
 		stage.listSetups(l)
+		stage.listLostWork(l, chosen)
 	}
 	out := make([]transport.WhyView, len(l.items))
 	for i, x := range l.items {

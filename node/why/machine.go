@@ -136,6 +136,8 @@ func (e *Explainer) machine(r *plan.Reason, queue string, spec *task.StageSpec) 
 		m.why, m.fix = "cannot start anything: its disk "+disk.String(), disk.Cure()
 	case plan.KindDraining:
 		m.why, m.fix = "is draining", "lanjobs node resume "+m.name
+	case plan.KindYields:
+		m.why, m.fix = Yields(n), "to let it work now: lanjobs node resume "+m.name
 	case plan.KindUnheard:
 		m.why = "has not contacted the new leader yet"
 	case plan.KindLacks:

@@ -147,6 +147,9 @@ func (s *Stage) Shard(k int) (why, fix string) {
 	case sh.State == task.ShardCancelled:
 		return s.explainGivenUp(k), ""
 	case sh.State.Leased():
+		if why, fix, frozen := s.explainFrozen(sh); frozen {
+			return why, fix
+		}
 		return s.explainLeased(sh), ""
 	case sh.State == task.ShardSucceeded:
 		return warning(sh), ""

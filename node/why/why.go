@@ -74,7 +74,7 @@ func (e *Explainer) stateNote(j *fsm.Job) string {
 	case active > 0 && failed > 0:
 		return task.Count(failed, "dead shard")
 	case active > 0:
-		return ""
+		return e.frozenNote(j)
 	}
 	for i := range j.Stages {
 		if j.Stages[i].State == task.StageOpen {

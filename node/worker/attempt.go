@@ -1,6 +1,8 @@
 package worker
 
 import (
+	"cmp"
+
 	"lanjobs/task"
 	"lanjobs/task/bell"
 	"lanjobs/task/runner"
@@ -41,6 +43,7 @@ type attempt struct {
 	lapsed   bool          // the task was told to stop because its lease could not be renewed
 	killed   bool          // the task was killed at the deadline of its lease
 	stop     stopping
+	yield    yieldState
 	deferred *task.Millis // the delay after which the task asked to be run again, or nil
 	writes   *writes
 }
@@ -63,6 +66,7 @@ func reattached(h runner.Held, now task.Boot) *attempt {
 	at.SpecDigest = "" // the job spec's hash is binary, so saving it as a JSON string may have changed it
 	at.phase, at.deadlines, at.due, at.acked = phaseRunning, h.Deadlines, now, true
 	at.terms.StopGrace = max(task.MillisOf(h.Deadlines.Kill.Sub(h.Deadlines.Term)), 0)
+	at.yield = yieldState{ran: h.Ran.Duration(), since: cmp.Or(h.FrozenAt, now), frozen: h.FrozenAt != 0}
 	if !h.Running {
 		at.phase = phaseEnded
 	}

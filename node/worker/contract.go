@@ -5,6 +5,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner"
+	"lanjobs/task/yield"
 	"lanjobs/transport"
 )
 
@@ -32,6 +33,11 @@ type Runner interface {
 	// Stop writes the reason to the attempt's LANJOBS_STOP file and sends SIGTERM. After the grace period it kills all processes of the
 	// attempt. A grace period of 0 kills them at once.
 	Stop(x task.ExecutionID, reason task.StopReason, grace task.Millis)
+	// Freeze stops an attempt's processes until Thaw or Stop is called. It returns false if that is not possible.
+	Freeze(x task.ExecutionID) bool
+	Thaw(x task.ExecutionID)
+	// Others returns what runs on the machine besides the node and its tasks. Calls do not overlap.
+	Others(ctx context.Context) (yield.Sight, error)
 	// Exits delivers each ended attempt once, and again after each restart of the node until Forget is called. The runner waits when the
 	// channel is full.
 	Exits() <-chan runner.Exit

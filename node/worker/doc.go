@@ -43,6 +43,7 @@
 //	stopper   tells the runner to stop tasks
 //	reporter  takes exits from the runner and sends reports in groups            (two goroutines, and at most two requests)
 //	tasks     answers running tasks                                              (the runner's goroutines)
+//	yielder   gives way to the machine's owner: releases, freezes and thaws      (one goroutine)
 //	copier    sends the output of tasks to a second machine                      (one goroutine)
 //
 // The first four parts hold state and do no I/O. No mutex is held during a call to Control, Runner or Store.
@@ -97,6 +98,12 @@
 //     counts if the node or guard crashed, or if the only machine that may run the shard shut down. Sleep and network failures do not
 //     count. Other tasks survive a crash of the node under their guard, so they are not blamed. The machine's own crashes are counted
 //     separately (package local).
+//
+// # When the machine yields
+//
+// The leader sends the rules with each registration, and whenever a poll shows an older version. The worker stores them and checks them
+// itself. Each poll says whether the machine yields and which attempts are frozen, so a lost poll or a new leader needs no repair. The
+// lease of a frozen attempt is renewed like any other, and the attempt stays frozen while the node restarts.
 //
 // # When the machine sleeps
 //

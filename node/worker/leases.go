@@ -22,6 +22,7 @@ type leases struct {
 	attempts map[task.Fence]*attempt
 	slots    int
 	closing  bool // the node is stopping and accepts no work
+	yields   bool // the machine gives way to its owner
 	disk     task.DiskTrouble
 	short    shortLease
 	counts   counts
@@ -159,6 +160,8 @@ func (l *leases) decline() (o task.Outcome, declines bool) {
 		return task.Outcome{End: task.EndDrained, Message: task.WentToSleep}, true
 	case l.disk != "":
 		return diskOutcome(l.disk), true
+	case l.yields:
+		return yieldOutcome(), true
 	}
 	return o, false
 }
@@ -236,6 +239,9 @@ func (l *leases) report(e *runner.Exit) (r task.Report, turn time.Duration) {
 	}
 	if r.Outcome.End == task.EndDrained && a.stop.reason == task.StopSleep {
 		r.Outcome.Message = task.WentToSleep
+	}
+	if r.Outcome.End == task.EndDrained && a.yield.released {
+		r.Outcome.Message = yieldOutcome().Message
 	}
 	if a.rolling && !a.fenced && r.Outcome.End != task.EndCancelled {
 		turn = min(turnTime, a.ttl.Duration()/4)

@@ -14,7 +14,7 @@ type notes struct {
 	log   *slog.Logger
 }
 
-// reportPrefix is the prefix of all keys in the worker's Store. The rest of a key is the attempt's fence.
+// reportPrefix is the prefix of the keys of reports in the worker's Store. The rest of a key is the attempt's fence.
 const reportPrefix = "report/"
 
 func noteKey(t task.Fence) string { return reportPrefix + strconv.FormatUint(uint64(t), 16) }
@@ -70,6 +70,9 @@ func (r *reporter) load() error {
 	}
 	var waste []string
 	for key, value := range records {
+		if key == yieldKey {
+			continue
+		}
 		d := &delivery{stored: true, retry: slowBackoff()}
 		switch err := wire.Read(value, &d.report); {
 		case err != nil || key != noteKey(d.report.Fence):

@@ -1,6 +1,7 @@
 package worker
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"sync"
@@ -43,6 +44,7 @@ type fakeRunner struct {
 	forgotten []task.ExecutionID
 	starts    int
 	stops     []stopCall
+	owner     owner
 	peak      int
 	kills     int // number of tasks that the guard has killed
 	wg        sync.WaitGroup
@@ -66,6 +68,8 @@ type proc struct {
 	alive  bool
 	began  task.Boot
 	cancel context.CancelFunc
+
+	frozenAt task.Boot
 }
 
 func newFakeRunner(m *machine, plan func(a *task.Assignment) work) *fakeRunner {
@@ -253,7 +257,7 @@ func (r *fakeRunner) Held() (out []runner.Held) {
 	defer r.mu.Unlock()
 	for x, p := range r.procs {
 		if _, ended := r.ended[x]; p.alive || ended {
-			out = append(out, runner.Held{Assignment: p.a, Deadlines: p.d, Running: p.alive})
+			out = append(out, runner.Held{Assignment: p.a, Deadlines: p.d, Running: p.alive, Ran: task.MillisOf(cmp.Or(p.frozenAt, r.m.Boot()).Sub(p.began)), FrozenAt: p.frozenAt})
 		}
 	}
 	return out

@@ -19,6 +19,7 @@ type session struct {
 	stopper  *stopper
 	specs    *specs
 	copier   *logCopier
+	yielder  *yielder
 }
 
 func (s *session) run(ctx context.Context) {
@@ -65,6 +66,7 @@ func (s *session) register(ctx context.Context) error {
 		return fmt.Errorf("register: %w", err)
 	}
 	stops := s.leases.registered(held, reply.Keep, s.cfg.Clock.Boot())
+	s.yielder.hear(reply.Yield)
 	s.link.answered(count, true)
 	s.cfg.Log.Info("registered", "incarnation", s.cfg.Incarnation, "held", len(held), "kept", len(reply.Keep), "slept", req.Slept.Duration())
 	s.stopper.do(stops, nil)
@@ -83,7 +85,8 @@ func (s *session) poll(ctx context.Context) (news bool, err error) {
 	backup, refused := s.copier.backup()
 	s.link.cancelPoll.Store(&cancel) // do this before counting the slots, so that any later change cancels the poll
 	want, hold := s.leases.offer(clock.Boot())
-	req := &transport.PollRequest{Incarnation: s.cfg.Incarnation, Want: want, Hold: hold, Holding: holding, Load: load, LogBackup: backup, LogsRefused: refused}
+	req := &transport.PollRequest{Incarnation: s.cfg.Incarnation, Want: want, Hold: hold, Holding: holding, Load: load, LogBackup: backup, LogsRefused: refused,
+		Yield: s.yielder.report.Load()}
 	// Measure new leases from before the request is sent, so that they expire on this node before they expire at the leader.
 	sent, count := clock.Boot(), totalSleep(clock)
 	reply, err := send(ctx, clock, hold.Duration()+pollMargin, s.cfg.Control.Poll, req)
@@ -102,6 +105,9 @@ func (s *session) poll(ctx context.Context) (news bool, err error) {
 	if reply.Unregistered {
 		s.link.unregister()
 		return false, nil // pause, to avoid a busy loop if the leader keeps asking for a registration
+	}
+	if reply.Yield != nil {
+		s.yielder.hear(reply.Yield)
 	}
 	s.copier.setBackup(reply.LogBackup)
 	for _, spec := range reply.Specs {

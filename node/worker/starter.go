@@ -175,13 +175,14 @@ func (s starts) takeQueued() []*attempt {
 	return out
 }
 
-// learn copies the lease terms, the sleep policy and the broadcast settings from a stage to its attempt.
+// learn copies the lease terms, the policies for sleep and yielding, and the broadcast settings from a stage to its attempt.
 func (s starts) learn(a *attempt, stage *task.StageSpec) {
 	s.leases.mu.Lock()
 	defer s.leases.mu.Unlock()
 	s.leases.change(a, func() {
 		a.terms, a.guessed = stage.Lease, false
 		a.onSleep, a.pinned, a.rolling = stage.OnSleep, stage.Broadcast, stage.Broadcast && stage.Parallelism > 0
+		a.yield.learn(stage)
 	})
 }
 
@@ -228,6 +229,7 @@ func (s starts) started(a *attempt, now task.Boot) (task.Deadlines, []stopOrder)
 		return task.Deadlines{}, nil
 	}
 	s.leases.setPhase(a, phaseRunning)
+	a.yield.since = now
 	if !a.acked {
 		a.due = min(a.due, now.Add(confirmDelay))
 		s.leases.checkSooner(a)

@@ -136,7 +136,7 @@ func (l *leases) handOver(handlesStop map[task.Fence]bool, now task.Boot) (short
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, a := range l.where(func(a *attempt) bool { return a.phase == phaseRunning && !a.fenced && !a.stop.told }) {
-		if !a.pinned && (a.writes.checkpoint.Load() != nil || handlesStop[a.Fence]) {
+		if !a.pinned && !a.yield.frozen && (a.writes.checkpoint.Load() != nil || handlesStop[a.Fence]) {
 			continue
 		}
 		a.left = true

@@ -222,6 +222,7 @@ func (t *tasks) Range(ctx context.Context, as *task.Assignment, cursor *int64, r
 
 // Next finishes the item that a task has in hand, and takes the one at step.Position.
 func (t *tasks) Next(ctx context.Context, as *task.Assignment, step task.Step) (task.Handout, error) {
+	t.leases.tookItem(as.Fence)
 	var reply transport.NextReply
 	err := t.write(ctx, as, transport.MethodNext, &transport.NextRequest{Ref: as.Ref(), Fence: as.Fence, Step: step}, &reply)
 	return reply.Handout, err

@@ -61,6 +61,7 @@ type Worker struct {
 	session  *session
 	tasks    *tasks
 	copier   *logCopier
+	yielder  *yielder
 }
 
 // shared holds the configuration and the state that all parts of a worker use.
@@ -92,7 +93,8 @@ func New(cfg Config) *Worker {
 	w.stopper = &stopper{shared: s, reporter: w.reporter}
 	w.starter = &starter{shared: s, starts: starts{s.leases}, reporter: w.reporter, stopper: w.stopper, specs: &specs{}, copier: w.copier}
 	w.renewer = &renewer{shared: s, renewals: w.renewals, stopper: w.stopper}
-	w.session = &session{shared: s, reporter: w.reporter, stopper: w.stopper, specs: w.starter.specs, copier: w.copier}
+	w.yielder = &yielder{shared: s, stopper: w.stopper, wake: newSignal()}
+	w.session = &session{yielder: w.yielder, shared: s, reporter: w.reporter, stopper: w.stopper, specs: w.starter.specs, copier: w.copier}
 	w.tasks = &tasks{shared: s, renewals: w.renewals, reporter: w.reporter, stopper: w.stopper}
 	return w
 }
@@ -120,7 +122,7 @@ func (w *Worker) Run(ctx context.Context) error {
 		return err
 	}
 	var parts sync.WaitGroup
-	for _, part := range []func(context.Context){w.renewer.run, w.session.run, w.starter.run, w.reporter.collect, w.reporter.run, w.copier.run} {
+	for _, part := range []func(context.Context){w.renewer.run, w.session.run, w.starter.run, w.reporter.collect, w.reporter.run, w.copier.run, w.yielder.run} {
 		parts.Go(func() { part(ctx) })
 	}
 	parts.Wait()

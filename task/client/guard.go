@@ -53,10 +53,13 @@ const guardInterval = 200 * time.Millisecond
 
 // stillHeld asks the node whether the lease is still valid. If the node does not answer, the last known deadline counts.
 func (c *Client) stillHeld(ctx context.Context) bool {
-	ctx, cancel := context.WithTimeout(ctx, guardInterval)
+	request, cancel := context.WithTimeout(ctx, guardInterval)
 	defer cancel()
 	before := c.clock.Boot()
-	info, err := c.leaseOnce(ctx)
+	info, err := c.leaseOnce(request)
+	if err != nil && c.clock.Boot().Sub(before) > 5*guardInterval { // the task was frozen during the request, and its lease was renewed meanwhile
+		return c.stillHeld(ctx)
+	}
 	if err != nil {
 		return c.clock.Boot() < c.deadline
 	}

@@ -142,6 +142,7 @@ func (l *loader) stageSpec(s *scope, set []task.KV) task.StageSpec {
 		Timeout:      get(s, "timeout", task.Millis(0)),
 		StallTimeout: get(s, "stall_timeout", task.Millis(0)),
 		OnSleep:      onSleep(s),
+		OnYield:      onYield(s),
 		Lease:        lease,
 		Retry:        l.retry(s),
 		Success:      get(s, "success.at_least", task.Success{Percent: 100}),
@@ -162,6 +163,14 @@ func (l *loader) stageSpec(s *scope, set []task.KV) task.StageSpec {
 	needMachineVars(&st)
 	l.shardsOf(s, &st)
 	return st
+}
+
+// onYield returns what a stage does when its machine yields. The default policy, "auto", is returned as "".
+func onYield(s *scope) task.OnYield {
+	if v := get(s, "on_yield", ""); v != "auto" {
+		return task.OnYield(v)
+	}
+	return ""
 }
 
 // onSleep returns what a stage does when its machine sleeps. The default policy, "release", is returned as "".

@@ -175,6 +175,8 @@ var schema = []key{
 		also: []string{"heartbeat_timeout"}},
 	{name: "stop_grace", kind: kindLength, in: inWork, def: "30s", doc: "time from SIGTERM to SIGKILL (by default at most ttl/10); a moved task that exits 0 in time is done",
 		like: "stop_grace: 60s", also: []string{"terminationGracePeriod", "terminationGracePeriodSeconds", "kill_timeout", "stop_grace_period"}},
+	{name: "on_yield", kind: kindWord, in: inWork, def: "auto", words: []string{"auto", "release", "freeze", "finish"},
+		doc: "if the machine yields to its owner: release = move the task; freeze = pause it; finish = let it run; auto = lose little", like: "on_yield: freeze"},
 	{name: "on_sleep", kind: kindWord, in: inWork, def: "release", words: []string{"release", "keep", "finish"},
 		doc: "if the machine goes to sleep: release = move the task; keep = leave it there; finish = stay awake for it", like: "on_sleep: keep",
 		also: []string{"on_suspend", "sleep"}, meant: map[string]string{"stop": "release", "move": "release", "leave": "keep", "wait": "keep", "ignore": "keep",

@@ -22,6 +22,7 @@ import (
 	"lanjobs/task/runner/endpoint"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/guard"
+	"lanjobs/task/runner/others"
 	"lanjobs/task/runner/setup"
 	"lanjobs/task/runner/workspace"
 	"lanjobs/task/sysclock"
@@ -89,6 +90,7 @@ type Runner struct {
 	ended      bell.Queue[*attempt] // ended attempts that have not been passed to the worker yet
 	exits      chan Exit
 	held       []Held
+	meter      others.Meter
 
 	ctx    context.Context // canceled by Close; ends all goroutines
 	cancel context.CancelFunc

@@ -38,6 +38,9 @@ func (c *checker) stageSpec(s *task.StageSpec) {
 	}
 	c.length("timeout", s.Timeout, 0, duration.Max)
 	c.patience("stall_timeout", s.StallTimeout)
+	if !s.OnYield.Known() {
+		c.fault(fmt.Sprintf("on_yield %s is not known", names.Quote(string(s.OnYield))), "one of release, freeze, finish; leave it out for auto", "on_yield")
+	}
 	switch s.OnSleep {
 	case "", task.OnSleepRelease, task.OnSleepKeep, task.OnSleepFinish:
 	default:

@@ -41,6 +41,7 @@ func (v *View) NodeView(n *fsm.Node) task.NodeView {
 	}
 	out.Note, out.Sleep = v.nodeNote(n)
 	out.Rules, out.GPUs = RulesOf(&n.Info), v.gpuViews(n)
+	out.Yield = v.yieldView(n)
 	v.noteUpgrade(&out, n)
 	return out
 }
@@ -85,6 +86,8 @@ func (v *View) nodeState(n *fsm.Node) string {
 		return task.NodeUnstable
 	case n.Draining:
 		return task.NodeDraining
+	case n.Yields():
+		return task.NodeYielding
 	}
 	return task.NodeReady
 }
@@ -110,6 +113,10 @@ func (v *View) nodeNote(n *fsm.Node) (string, *task.SleepView) {
 		return fmt.Sprintf("crashed %d times in a row; gets no new work until you run: lanjobs node clear %s", n.CrashesInARow(), n.Name()), nil
 	case n.Draining:
 		return v.drainNote(n, held), nil
+	case n.Yields():
+		return v.yieldNote(n), nil
+	case n.Yield.Problem != "":
+		return "cannot see its programs and load: " + n.Yield.Problem, nil
 	case n.WokeUp() && v.Ago(n.Since) < sleptShown:
 		return n.Reason, &task.SleepView{Kind: task.SleepEnded}
 	}

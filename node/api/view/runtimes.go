@@ -20,7 +20,7 @@ func runTimes(st *fsm.Stage, limit int) []task.Millis {
 	out := make([]task.Millis, 0, min(st.Counts[task.ShardSucceeded], int32(limit)))
 	for k := 0; k < st.Len(); k += step {
 		if sh := st.At(k); sh.State == task.ShardSucceeded && sh.Tries > 0 && sh.Skipped() == "" {
-			out = append(out, sh.Ended.Sub(sh.Granted))
+			out = append(out, sh.Worked(sh.Ended))
 		}
 	}
 	return out
@@ -178,7 +178,7 @@ func (e *estimator) remaining(st *fsm.Stage, median task.Millis) (sum task.Milli
 	step, seen := max((st.Len()+leftSample-1)/leftSample, 1), 0
 	for k := 0; k < st.Len() && seen < st.Active(); k += step {
 		if sh := st.At(k); sh.State == task.ShardRunning || sh.State == task.ShardAssigned {
-			sum += max(median-e.Clock.Sub(sh.Granted), 0)
+			sum += max(median-sh.Worked(e.Clock), 0)
 			seen++
 		}
 	}

@@ -39,6 +39,9 @@ func (v *View) ShardView(j *fsm.Job, i, k int, attempts bool) task.ShardView {
 		out.LeaseSeconds = new(max(sh.Due.Sub(v.Clock).Seconds(), 0))
 		out.Progress = v.progress(sh.Fence)
 	}
+	if since, frozen := sh.FrozenSince(); frozen {
+		out.FrozenSeconds = new(v.Clock.Sub(since).Seconds())
+	}
 	if out.State == StateBackoff {
 		out.RetrySeconds = new(sh.Due.Sub(v.Clock).Seconds())
 	}

@@ -1,0 +1,44 @@
+package view
+
+import (
+	"slices"
+
+	"lanjobs/fsm"
+	"lanjobs/node/why"
+	"lanjobs/task"
+)
+
+// yieldView describes when a machine gives way to its owner. It returns nil if there is nothing to say.
+func (v *View) yieldView(n *fsm.Node) *task.YieldView {
+	y := &n.Yield
+	rules, pending := y.Order.Rules, y.Confirmed != y.Order.Version
+	if n.Gone != "" || rules.Empty() && !n.Yields() && !pending {
+		return nil
+	}
+	rules.Hours, rules.Programs = slices.Clone(rules.Hours), slices.Clone(rules.Programs)
+	out := &task.YieldView{YieldRules: rules, Frozen: v.frozenOn(n), Pending: pending, Problem: y.Problem}
+	if n.Yields() {
+		out.Reasons, out.Text = task.Map(y.Causes, task.YieldCause.String), why.Yields(n)
+	}
+	if last, ok := task.LastToEnd(y.Causes); ok {
+		out.Until = WallTime(last.Ends)
+	}
+	return out
+}
+
+func (v *View) frozenOn(n *fsm.Node) (frozen int) {
+	for _, l := range v.Leases.Of(n.Info.ID) {
+		if v.IsFrozen(l) {
+			frozen++
+		}
+	}
+	return frozen
+}
+
+// yieldNote returns the note about a machine that yields.
+func (v *View) yieldNote(n *fsm.Node) string {
+	if frozen := v.frozenOn(n); frozen > 0 {
+		return why.Yields(n) + "; " + task.Plural(frozen, "task is frozen", "tasks are frozen")
+	}
+	return why.Yields(n)
+}
