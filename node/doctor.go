@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"os"
 	"slices"
 	"sync"
 	"syscall"
@@ -61,11 +62,16 @@ func (m backend) Doctor(ctx context.Context) *task.DoctorView {
 	if r := m.opened.Load(); r != nil {
 		f.Node.Runtimes, f.Node.RunAs = r.CheckRuntimes(ctx), m.settings.Rules.User()
 	}
+	f.Node.IdleLockOnly = f.OS == "linux" && m.awake.Partial()
+	if home, err := os.UserHomeDir(); err == nil && f.OS == "darwin" {
+		f.Node.Protected = doctor.LookProtected(os.DirFS("/"), home, m.cfg.Clock)
+	}
 	if m.net.Joined() {
 		f.Node.Addrs = withInterfaces(m.net.Gossip.Addrs())
 		asked := m.membersFromLeader(ctx)
 		m.addMembers(f.Node, asked)
 		f.Node.Peers = m.checkPeers(ctx, asked)
+		f.Node.Blocked = m.net.Blocked()
 		for i := range f.Node.Voters { // a voter that failed the connection test counts as unreachable, even if gossip lists it as alive
 			v := &f.Node.Voters[i]
 			v.Answers = v.Answers && !slices.ContainsFunc(f.Node.Peers, func(p doctor.Peer) bool { return p.Name == v.Name && (p.Err != nil || p.Disk != "") })

@@ -302,10 +302,13 @@ func (m *machine) watch(ctx context.Context) error {
 		m.clones.check(ctx)
 		m.generations.follow(ctx)
 		clock.check()
-		text := ""
-		if m.net.Gossip.UDPBlocked() {
+		blocked, text := "", ""
+		if m.net.Blocked() {
+			blocked = network.BlockedNotice
+		} else if m.net.Gossip.UDPBlocked() {
 			text = fmt.Sprintf("Other machines answer over TCP but not over UDP, probably because of a firewall. The cluster works, but notices changes later. Open UDP port %d.", m.net.Port())
 		}
+		m.status.note(aboutBlocked, blocked)
 		m.status.note(aboutUDP, text)
 	}
 	return nil

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"lanjobs/cli/command"
@@ -68,9 +69,16 @@ func runServiceInstall(ctx context.Context, c *command.Call) error {
 		return err
 	}
 	c.Screen.Say("%s", did)
-	if err := moveToService(ctx, c, m, spec, who); err != nil {
+	spec.Undo = sync.OnceFunc(func() {
 		if back := restoreProgram(spec.Exe, before); back != nil {
 			c.Screen.Say("lanjobs: %s could not be restored: %v", spec.Exe, back)
+		}
+	})
+	ran := c.Reach.Prober(spec.DataDir).Status(ctx) != nil
+	if err := moveToService(ctx, c, m, spec, who); err != nil {
+		spec.Undo()
+		if st, _ := m.State(ctx); ran && !st.Installed && c.Reach.Prober(spec.DataDir).Status(ctx) == nil {
+			c.Screen.Say("lanjobs: the node was stopped for the install. To start it again, type as its owner: %s", c.Reach.WithDataDir("lanjobs restart"))
 		}
 		return err
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"time"
 
@@ -84,6 +85,9 @@ func (r *Runner) exitOf(a *attempt) Exit {
 	}
 	if a.hasResults() && a.failed(out.Outcome) {
 		out.Outcome = r.saveFailed(a, out.Outcome)
+	}
+	if a.failed(out.Outcome) || out.Outcome.End != task.EndExited {
+		out.Outcome = explainProtected(runtime.GOOS, r.cfg.Exe, out.Outcome)
 	}
 	return out
 }
