@@ -37,6 +37,8 @@ var mutants = []struct{ law, dir, function, statements string }{
 	{"lost machines are no failures", "fsm", "shardEdit.fail", "verdict = task.VerdictRetry"},
 	{"dangerous shards stop", "fsm", "shardEdit.countNodeDown", "return false"},
 	{"one run per planned time", "fsm", "Schedules.undecided", "i, _ := ss.find(name); return i, nil"},
+	{"one run per success", "fsm", "Schedules.noteEnd", "if j.State.Successful() { ss.successes = append(ss.successes, success{j.Spec.Name, j.ID, 0}) }"},
+	{"one run per success", "fsm", "Schedules.index", "ss.runs, ss.followers = map[string][]int{}, map[string][]string{}; return"},
 	{"queue limits always hold", "fsm", "Queue.Room", "return math.MaxInt"},
 	{"every number once", "fsm", "shardEdit.divide", "give.End++"},
 	{"each item counts once", "fsm", "shardEdit.keepFinished", "return"},

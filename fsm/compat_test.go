@@ -144,6 +144,7 @@ func writeCompat(t *testing.T, dir string) {
 	later.files()
 	later.items()
 	later.setup()
+	later.followers()
 	later.parts()
 	var log []byte
 	for _, entry := range m.log {
