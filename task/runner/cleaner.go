@@ -28,7 +28,7 @@ type cleaner struct {
 	clearing  sync.WaitGroup               // goroutines that remove task directories owned by other users
 	nextSweep atomic.Int64                 // earliest time for the next removal of old logs, by Clock.Awake
 
-	containerEnded chan<- struct{}
+	containers *containers
 }
 
 // keepLogBytes limits the total size of the logs of ended attempts.
@@ -72,9 +72,8 @@ func (c *cleaner) remove(ctx context.Context, x task.ExecutionID) {
 		}
 	}
 	errs := []error{os.RemoveAll(p.Incoming)}
-	if _, err := os.Lstat(p.Shared()); err == nil { // without its socket, a container that still waits for its command ends
-		errs = append(errs, files.RemoveTree(p.Socket), os.RemoveAll(p.Shared()))
-		bell.Wake(c.containerEnded)
+	if _, err := os.Lstat(p.Shared()); err == nil {
+		errs = append(errs, c.containers.dismiss(x), os.RemoveAll(p.Shared()))
 	}
 	for _, name := range names {
 		if err := os.Remove(name); err != nil && !errors.Is(err, fs.ErrNotExist) {

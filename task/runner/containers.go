@@ -24,7 +24,7 @@ import (
 type containers struct {
 	runner   *Runner
 	runtimes container.Runtimes
-	ended    chan struct{} // signaled when the files of an attempt with a container are removed
+	ended    chan struct{} // signaled when an attempt with a container has ended
 
 	mu       sync.Mutex
 	summary  string // see Runner.Containers
@@ -41,7 +41,7 @@ const (
 
 func (c *containers) init(r *Runner) {
 	c.runner, c.ended = r, make(chan struct{}, 1)
-	r.cleaner.containerEnded, r.preparer.containers = c.ended, c
+	r.cleaner.containers, r.preparer.containers = c, c
 	c.runtimes.Dir, c.runtimes.Clock = r.cfg.Dir, r.clock
 }
 
@@ -141,13 +141,17 @@ func (c *containers) start(ctx context.Context, rec *record, stage *task.StageSp
 	r := c.runner
 	p := rec.paths(r.cfg)
 	sockets, private := filepath.Dir(p.Socket), []string{p.Dir}
+	var cached []string
 	if rec.SetupKey != "" {
-		private = append(private, r.setups.cache.Dir(rec.SetupKey), r.setups.cache.FilesDir(rec.SetupKey))
+		cached = []string{r.setups.cache.Dir(rec.SetupKey), r.setups.cache.FilesDir(rec.SetupKey)}
+	}
+	if rec.SetupRun {
+		private = append(private, cached...)
 	}
 	spec := &container.Spec{Execution: rec.execution(), Image: rec.image, Args: stage.ImageArgs, Exe: r.cfg.Exe, Socket: filepath.Join(sockets, "i"), Limits: l.Limits, GPUs: rec.Assignment.GPUs,
 		Mounts:  []container.Mount{{Path: p.Shared(), ReadOnly: true}},
 		Command: container.Command{Request: found.Contained.Rest, User: envValue(r.preparer.base, "USER"), Nice: !r.cfg.NormalPriority, Private: private}}
-	for _, path := range slices.Concat(found.Contained.Mounts, private, []string{sockets, p.Output}) {
+	for _, path := range slices.Concat(found.Contained.Mounts, cached, []string{p.Dir, sockets, p.Output}) {
 		spec.Mounts = append(spec.Mounts, container.Mount{Path: path})
 	}
 	ref, err := c.runtimes.Start(ctx, spec)
@@ -157,6 +161,13 @@ func (c *containers) start(ctx context.Context, rec *record, stage *task.StageSp
 	rec.InitPid = ref.Pid
 	l.Container, l.Path, l.Args, l.Env, l.Dir, l.Limits = ref, r.cfg.Exe, ref.StandInArgs(r.cfg.Exe), []string{l.Mark}, "/", cgroup.Limits{}
 	return nil
+}
+
+// dismiss ends the container of an attempt if it still waits for its command, or is still being created: it cannot do without the folder
+// of its socket. Then the runtime is asked for leftovers.
+func (c *containers) dismiss(x task.ExecutionID) error {
+	defer bell.Wake(c.ended)
+	return files.RemoveTree(c.runner.cfg.paths(x).Socket)
 }
 
 func envValue(env []task.KV, name string) string {

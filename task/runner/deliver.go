@@ -49,6 +49,9 @@ func (r *Runner) exitOf(a *attempt) Exit {
 	if e != nil {
 		e.Close()
 	}
+	if a.record.Image != "" {
+		_ = r.containers.dismiss(a.x) // the cleaner repeats this, and reports an error
+	}
 	out := Exit{Assignment: a.assignment, Silent: exit.Silent, Outcome: outcomeOf(&exit)}
 	if a.outcome != nil {
 		out.Outcome = *a.outcome

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -42,10 +43,12 @@ func (rs *Runtimes) Provide(ctx context.Context, o *Order) (Image, error) {
 	var first *Runtime
 	var faults []string
 	policy, _ := task.ImageFlag(o.Args, "--pull")
-	for _, name := range programs {
+	fresh := policy == "always" || policy == "newer"
+	for _, name := range rs.inOrderFor(o.Name) {
 		r, err := rs.get(ctx, name)
-		if err == nil && policy != "always" && policy != "newer" {
+		if err == nil && !fresh {
 			if image, missing := r.inspect(ctx, o); missing == nil {
+				rs.noteHolder(o.Name, name)
 				return image, nil
 			}
 			rs.doubt(r) // it answers in the same way whether it lacks the image or has stopped working
@@ -54,7 +57,9 @@ func (rs *Runtimes) Provide(ctx context.Context, o *Order) (Image, error) {
 		if err != nil {
 			faults = append(faults, name+": "+err.Error())
 		} else if first == nil {
-			first = r
+			if first = r; fresh {
+				break
+			}
 		}
 	}
 	switch {
@@ -65,6 +70,7 @@ func (rs *Runtimes) Provide(ctx context.Context, o *Order) (Image, error) {
 	case policy == "never":
 		return Image{}, fmt.Errorf("image %s is not on this machine, and image_args has --pull never", o.Name)
 	}
+	rs.noteHolder(o.Name, first.Name)
 	args := first.pullArgs(o)
 	return rs.pulls.do(ctx, first.Name+"\x00"+strings.Join(args, "\x00"), o.pull.Store, func(ctx context.Context, said *lastWords) (Image, error) {
 		if _, err := first.call(ctx, o.Limit, said, args...); err != nil {
@@ -72,6 +78,26 @@ func (rs *Runtimes) Provide(ctx context.Context, o *Order) (Image, error) {
 		}
 		return first.inspect(ctx, &Order{Name: args[len(args)-1]})
 	})
+}
+
+// maxHolders bounds Runtimes.holders, which is emptied when it is full.
+const maxHolders = 1000
+
+// inOrderFor returns the runtimes, first the one that was last used for an image. Otherwise each attempt would wait for a docker that hangs.
+func (rs *Runtimes) inOrderFor(image string) []string {
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
+	at := max(slices.Index(programs, rs.holders[image]), 0)
+	return slices.Concat(programs[at:], programs[:at])
+}
+
+func (rs *Runtimes) noteHolder(image, program string) {
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
+	if rs.holders == nil || len(rs.holders) >= maxHolders {
+		rs.holders = map[string]string{}
+	}
+	rs.holders[image] = program
 }
 
 // inspect returns an image if the runtime has it, for the platform that the order asks for.

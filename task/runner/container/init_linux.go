@@ -256,10 +256,11 @@ func (in *containerInit) end(conn net.Conn, e ending) {
 	os.Exit(0)
 }
 
-// giveBack gives the files in a folder to its owner, if init is root and the owner is not. The node could otherwise not remove them.
+// giveBack gives the files in a folder to its owner. Root in a container may have made files of other users, which the node can neither
+// read nor remove.
 func giveBack(dir string) {
 	var top unix.Stat_t
-	if os.Getuid() != 0 || unix.Lstat(dir, &top) != nil || top.Uid == 0 {
+	if os.Getuid() != 0 || unix.Lstat(dir, &top) != nil {
 		return
 	}
 	root, err := os.OpenRoot(dir)
@@ -268,7 +269,9 @@ func giveBack(dir string) {
 	}
 	defer root.Close()
 	_ = fs.WalkDir(root.FS(), ".", func(name string, _ fs.DirEntry, _ error) error {
-		_ = root.Lchown(name, int(top.Uid), int(top.Gid)) // the node reports a file that it cannot read or remove
+		if info, err := root.Lstat(name); err == nil && info.Sys().(*syscall.Stat_t).Uid != top.Uid {
+			_ = root.Lchown(name, int(top.Uid), int(top.Gid)) // the node reports a file that it cannot read or remove
+		}
 		return nil
 	})
 }

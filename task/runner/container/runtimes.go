@@ -37,8 +37,9 @@ type Runtimes struct {
 	probes shared[*Runtime]
 	pulls  shared[Image]
 
-	mu    sync.Mutex
-	known map[string]verdict // by program
+	mu      sync.Mutex
+	known   map[string]verdict // by program
+	holders map[string]string  // by image, the program that was last used for it
 }
 
 type verdict struct {
@@ -61,10 +62,7 @@ func installed(name string) string {
 
 // get returns a runtime if it works.
 func (rs *Runtimes) get(ctx context.Context, name string) (*Runtime, error) {
-	rs.mu.Lock()
-	v := rs.known[name]
-	rs.mu.Unlock()
-	if rs.Clock.Awake() < v.until {
+	if v := rs.last(name); rs.Clock.Awake() < v.until {
 		return v.runtime, v.err
 	}
 	return rs.probes.do(ctx, name, nil, func(ctx context.Context, _ *lastWords) (*Runtime, error) {
@@ -84,6 +82,12 @@ func (rs *Runtimes) get(ctx context.Context, name string) (*Runtime, error) {
 		}
 		return v.runtime, v.err
 	})
+}
+
+func (rs *Runtimes) last(name string) verdict {
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
+	return rs.known[name]
 }
 
 func (rs *Runtimes) remember(name string, v verdict) {
@@ -117,9 +121,7 @@ func (rs *Runtimes) Look() (out []task.RuntimeStatus) {
 		if installed(name) == "" {
 			continue
 		}
-		rs.mu.Lock()
-		v, s := rs.known[name], task.RuntimeStatus{Name: name}
-		rs.mu.Unlock()
+		v, s := rs.last(name), task.RuntimeStatus{Name: name}
 		if v.runtime != nil {
 			s.Works = v.runtime.String()
 		} else if v.err != nil && !errors.Is(v.err, errNotInstalled) {
@@ -162,10 +164,10 @@ func (rs *Runtimes) containerName(x task.ExecutionID) string {
 func (rs *Runtimes) Sweep(ctx context.Context, keep func(task.ExecutionID) bool) error {
 	var errs []error
 	for _, name := range programs {
-		if !rs.used(name) {
+		if !rs.used(name) || rs.last(name).err != nil { // one that does not work has been reported to the jobs that needed it
 			continue
 		}
-		if r, err := rs.get(ctx, name); err == nil { // one that does not work has been reported to the jobs that needed it
+		if r, err := rs.get(ctx, name); err == nil {
 			errs = append(errs, rs.sweep(ctx, r, keep))
 		}
 	}

@@ -119,10 +119,13 @@ type account struct {
 // and nothing that follows.
 func (r *Runtime) runArgs(s *Spec, who account, naming ...string) []string {
 	// The security label is off because SELinux would otherwise refuse all mounts, or need their labels changed.
-	args := slices.Concat([]string{"run", "--security-opt=label=disable"}, r.userArgs(s.Args, who), r.limitArgs(s), r.gpuArgs(s), mountArgs(s.Exe, commandsDir+"/lanjobs", true))
+	args := slices.Concat([]string{"run", "--security-opt=label=disable"}, r.userArgs(s.Args, who), r.limitArgs(s), r.gpuArgs(s), r.mountArgs(s.Exe, commandsDir+"/lanjobs", true))
+	if _, given := task.ImageFlag(s.Args, "--health-cmd"); !given { // the image's check is meant for its entrypoint
+		args = append(args, "--no-healthcheck")
+	}
 	for i, m := range s.Mounts {
 		if !slices.Contains(s.Mounts[:i], m) {
-			args = append(args, mountArgs(m.Path, m.Path, m.ReadOnly)...)
+			args = append(args, r.mountArgs(m.Path, m.Path, m.ReadOnly)...)
 		}
 	}
 	// If the last of image_args lacks its value, it takes the first --rm.
@@ -170,9 +173,10 @@ func (r *Runtime) limitArgs(s *Spec) (args []string) {
 	return args
 }
 
-// mountArgs prefers --volume, which all versions read alike but which cannot hold a colon. The value of --mount is a line of CSV.
-func mountArgs(source, target string, readOnly bool) []string {
-	if !strings.Contains(source+target, ":") {
+// mountArgs uses --mount, whose value is a line of CSV. With --volume, docker would create the folders of an attempt that has just been
+// cleaned up, as root. But podman 3 cannot read quotes in --mount, so podman gets --volume unless a path has a colon.
+func (r *Runtime) mountArgs(source, target string, readOnly bool) []string {
+	if r.podman && !strings.Contains(source+target, ":") {
 		if readOnly {
 			target += ":ro"
 		}

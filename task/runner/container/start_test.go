@@ -1,0 +1,52 @@
+package container
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"lanjobs/task"
+	"lanjobs/task/runner/cgroup"
+)
+
+func TestRunArgs(t *testing.T) {
+	docker, rootless := Runtime{cpu: true, memory: true}, Runtime{podman: true, Rootless: true}
+	limits := cgroup.Limits{MilliCPU: 1500, MemoryMB: 64}
+	nvidia := []task.GPU{{Index: 1, Vendor: task.GPUNvidia, ID: "GPU-b"}, {Index: 2, Vendor: task.GPUNvidia, ID: "GPU-c"}}
+	for name, c := range map[string]struct {
+		runtime Runtime
+		spec    Spec
+		want    []string // in this order
+		without string   // no argument begins with it
+	}{
+		"user":             {docker, Spec{}, []string{"--user=1000:100", "--group-add=44"}, "--cpus"},
+		"remapped users":   {Runtime{remapped: true}, Spec{}, []string{"--user=1000:100", "--userns=host"}, "--annotation"},
+		"rootless":         {rootless, Spec{}, []string{"--user=0:0"}, "--group-add"},
+		"own mapping":      {rootless, Spec{Args: []string{"--userns=keep-id"}}, nil, "--user="},
+		"limits":           {docker, Spec{Limits: limits}, []string{"--cpus=1.5", "--memory=64m", "--memory-swap=64m"}, "--gpus"},
+		"no cgroups":       {rootless, Spec{Limits: limits}, nil, "--cpus"},
+		"own memory":       {docker, Spec{Limits: limits, Args: []string{"-m", "1g"}}, []string{"--cpus=1.5"}, "--memory"},
+		"last word":        {docker, Spec{Args: []string{"--user", "root", "--pull=always"}}, []string{"--user=1000:100", "--user", "root", "--pull=always", "--detach", "--pull=never", "id"}, "--device"},
+		"nvidia in docker": {docker, Spec{GPUs: nvidia}, []string{`--gpus="device=GPU-b,GPU-c"`}, "--device"},
+		"nvidia in podman": {rootless, Spec{GPUs: nvidia}, []string{"--device=nvidia.com/gpu=1", "--device=nvidia.com/gpu=2"}, "--gpus"},
+		"own cards":        {docker, Spec{GPUs: nvidia, Args: []string{"--gpus", "all"}}, []string{"--gpus", "all"}, "--gpus="},
+		"amd":              {docker, Spec{GPUs: []task.GPU{{Vendor: task.GPUAMD}}}, []string{"--device=/dev/kfd", "--device=/dev/dri"}, "--gpus"},
+		"docker's mounts":  {docker, Spec{Mounts: []Mount{{Path: `/a,"b`, ReadOnly: true}}}, []string{`--mount=type=bind,"source=/a,""b","target=/a,""b",readonly`}, "--volume"},
+		"podman's mounts": {rootless, Spec{Mounts: []Mount{{Path: "/a,b", ReadOnly: true}, {Path: "/c:d"}}},
+			[]string{"--volume=/a,b:/a,b:ro", "--mount=type=bind,source=/c:d,target=/c:d"}, "--volume=/c"},
+	} {
+		c.spec.Exe, c.spec.Image.ID = "/usr/bin/lanjobs", "id"
+		args := c.runtime.runArgs(&c.spec, account{1000, 100, []int{44}})
+		rest := args
+		for _, want := range c.want {
+			at := slices.Index(rest, want)
+			if at < 0 {
+				t.Errorf("%s: %s is missing or early in %q", name, want, args)
+			}
+			rest = rest[at+1:]
+		}
+		if slices.ContainsFunc(args, func(arg string) bool { return strings.HasPrefix(arg, c.without) }) {
+			t.Errorf("%s: %s is in %q", name, c.without, args)
+		}
+	}
+}
