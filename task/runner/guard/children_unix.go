@@ -203,11 +203,13 @@ func containerInit(a *attempt, procs []process.Info) []process.Info {
 	if c == nil {
 		return nil
 	}
-	at := slices.IndexFunc(procs, func(p process.Info) bool { return p.PID == c.Pid && !process.BornAfter(p, a.began) })
-	if at < 0 {
-		return nil
+	if at := slices.IndexFunc(procs, func(p process.Info) bool { return p.PID == c.Pid && !process.BornAfter(p, a.began) }); at >= 0 {
+		return procs[at : at+1]
 	}
-	return procs[at : at+1]
+	if process.Ending(c.Pid) {
+		return []process.Info{{PID: c.Pid}}
+	}
+	return nil
 }
 
 // search returns the processes of an attempt, and all processes of the machine. The returned function claim tells which other

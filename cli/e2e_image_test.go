@@ -1,0 +1,64 @@
+//go:build e2e && linux
+
+package cli_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"lanjobs/task"
+	"lanjobs/task/runner/container/podmantest"
+)
+
+// TestNetContainerEndsWithItsLease: when the next attempt starts, no process of the last one's container is left. The nodes share a podman.
+func TestNetContainerEndsWithItsLease(t *testing.T) {
+	t.Parallel()
+	for name, lose := range map[string]func(*network, *member){
+		"cable":   (*network).cut,
+		"kill -9": func(_ *network, n *member) { n.kill(syscall.SIGKILL) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			l, w := lan(t)
+			out := filepath.Join(l.dir, "out")
+			// Before a container is made, the hook lists the processes of earlier ones: their init, and one that hides from the guard.
+			podman := podmantest.New(t, l.exe, fmt.Sprintf(`[ "$1" != run ] || grep -alE '^(/.lanjobs/lanjobs.guard.container-init.|/bin/sh.-c.*hidden.)%s/' /proc/[0-9]*/cmdline >> %s/overlap 2>/dev/null`, l.dir, out))
+			if err := os.Mkdir(out, 0o700); err != nil {
+				t.Fatal(err)
+			}
+			for _, name := range []string{"a", "b", "c"} {
+				n := w.host(name)
+				n.wrap = append([]string{"nsenter", "--net=/run/netns/" + n.space, "env"}, podman.Env...) // ip netns exec would hide the control groups
+			}
+			l.start()
+			id := l.submit(l.nodes[0], fmt.Sprintf(`name: contained
+image: %s
+workdir: %s
+lease: {ttl: %s}
+run: |
+  if [ -e "$LANJOBS_CHECKPOINT" ]; then echo "after $(cat "$LANJOBS_CHECKPOINT")" > resumed; exit; fi
+  trap '' TERM
+  env -i /bin/setsid /bin/sh -c 'while :; do /bin/sleep 600; done # hidden' "$PWD/" &
+  echo "$LANJOBS_NODE" | lanjobs task checkpoint
+  echo "$LANJOBS_NODE" > first
+  wait
+`, podmantest.Image, out, shortLease))
+			read := func(name string) string { text, _ := os.ReadFile(filepath.Join(out, name)); return string(text) }
+			l.waitFor(2*patience, "the first attempt runs", func() bool { return strings.HasSuffix(read("first"), "\n") })
+			lost := l.node(strings.TrimSpace(read("first")))
+			lose(w, lost)
+			other := l.nodes[0]
+			if other == lost {
+				other = l.nodes[1]
+			}
+			l.ends(other, id, task.JobSucceeded, 2*patience)
+			if read("overlap") != "" || read("resumed") != "after "+lost.name+"\n" {
+				t.Errorf("resumed %q, while these ran: %s", read("resumed"), read("overlap"))
+			}
+		})
+	}
+}
