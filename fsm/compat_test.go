@@ -146,6 +146,7 @@ func writeCompat(t *testing.T, dir string) {
 	later.setup()
 	later.followers()
 	later.parts()
+	later.image()
 	var log []byte
 	for _, entry := range m.log {
 		log = append(binary.AppendUvarint(log, uint64(len(entry))), entry...)
