@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"lanjobs/task"
@@ -16,6 +17,7 @@ import (
 	"lanjobs/task/runner/container"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/guard"
+	"lanjobs/task/runner/others"
 	"lanjobs/task/runner/setup"
 	"lanjobs/task/runner/workspace"
 )
@@ -25,6 +27,7 @@ type containers struct {
 	runner   *Runner
 	runtimes container.Runtimes
 	ended    chan struct{} // signaled when an attempt with a container has ended
+	used     atomic.Int64  // the processor time of the containers that have ended since addOwn was called
 
 	mu       sync.Mutex
 	summary  string // see Runner.Containers
@@ -148,7 +151,7 @@ func (c *containers) start(ctx context.Context, rec *record, stage *task.StageSp
 	if rec.SetupRun {
 		private = append(private, cached...)
 	}
-	spec := &container.Spec{Execution: rec.execution(), Image: rec.image, Args: stage.ImageArgs, Exe: r.cfg.Exe, Socket: filepath.Join(sockets, "i"), Limits: l.Limits, GPUs: rec.Assignment.GPUs,
+	spec := &container.Spec{Execution: rec.execution(), Image: rec.image, Args: stage.ImageArgs, Exe: r.cfg.Exe, Socket: c.initSocket(rec.execution()), Limits: l.Limits, GPUs: rec.Assignment.GPUs,
 		Mounts:  []container.Mount{{Path: p.Shared(), ReadOnly: true}},
 		Command: container.Command{Request: found.Contained.Rest, User: envValue(r.preparer.base, "USER"), Nice: !r.cfg.NormalPriority, Private: private}}
 	for _, path := range slices.Concat(found.Contained.Mounts, cached, []string{p.Dir, sockets, p.Output}) {
@@ -167,7 +170,22 @@ func (c *containers) start(ctx context.Context, rec *record, stage *task.StageSp
 // of its socket. Then the runtime is asked for leftovers.
 func (c *containers) dismiss(x task.ExecutionID) error {
 	defer bell.Wake(c.ended)
+	c.used.Add(int64(container.Used(c.initSocket(x))))
 	return files.RemoveTree(c.runner.cfg.paths(x).Socket)
+}
+
+func (c *containers) initSocket(x task.ExecutionID) string {
+	return filepath.Join(c.runner.cfg.paths(x).Socket, "i")
+}
+
+// addOwn tells which load is that of this node's containers, although they descend from a runtime. The caller holds Runner.mu.
+func (c *containers) addOwn(own *others.Own) {
+	own.Ended = time.Duration(c.used.Swap(0))
+	for _, a := range c.runner.attempts {
+		if a.started && !a.ended && a.record.InitPid != 0 {
+			own.Roots = append(own.Roots, a.record.InitPid)
+		}
+	}
 }
 
 func envValue(env []task.KV, name string) string {

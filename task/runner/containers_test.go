@@ -16,6 +16,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner/container/podmantest"
+	"lanjobs/task/runner/others"
 	"lanjobs/task/runner/process"
 )
 
@@ -37,7 +38,7 @@ func TestContainers(t *testing.T) {
 	for name, test := range map[string]func(*testing.T, *podmantest.Podman){
 		"surroundings": containerSurroundings, "exits": containerExits, "stops": containerStops, "freeze": containerFreeze, "restart": containerRestart,
 		"killed node": containerOfKilledNode, "killed guard": containerOfKilledGuard, "late start": containerStartsLate, "setup": containerSetup,
-		"pull": containerPull, "leftovers": containerLeftovers,
+		"pull": containerPull, "leftovers": containerLeftovers, "load": containerLoad,
 	} {
 		t.Run(name, func(t *testing.T) { t.Parallel(); test(t, podman) })
 	}
@@ -51,7 +52,7 @@ func inImage(s *task.Spec, args ...string) *task.Spec {
 // contained is a script in a container that sees $OUT. It first starts a process that only the end of the container ends: that has no mark,
 // a session of its own, and no parent in the task.
 func (p *place) contained(text string, args ...string) *task.Spec {
-	s := inImage(p.spec(`(env -i /bin/setsid /bin/sh -c 'trap "" TERM; echo > $0/hidden; while :; do /bin/sleep 600; done' "$OUT" &)
+	s := inImage(p.spec(`mkfifo "$OUT/pipe"; (env -i /bin/setsid /bin/sh -c 'trap "" TERM; echo > $0/hidden; exec /bin/sh -c "read never < \$0/pipe # done" $0' "$OUT" &)
 until [ -e "$OUT/hidden" ]; do sleep 0.02; done
 `+text), args...)
 	s.Stages[0].Paths = []string{p.out}
@@ -62,7 +63,7 @@ until [ -e "$OUT/hidden" ]; do sleep 0.02; done
 func (p *place) hidden() string {
 	procs, _ := process.List()
 	for _, proc := range procs {
-		if strings.HasSuffix(content(fmt.Sprintf("/proc/%d/cmdline", proc.PID)), "done\x00"+p.out+"\x00") {
+		if strings.HasSuffix(content(fmt.Sprintf("/proc/%d/cmdline", proc.PID)), "# done\x00"+p.out+"\x00") {
 			return itoa(proc.PID)
 		}
 	}
@@ -366,5 +367,26 @@ func TestNodeWithoutImagesCallsNoRuntime(t *testing.T) {
 	})
 	if found := b.r.CheckRuntimes(t.Context()); len(found) != 2 || content(dir+"/called") != "" || b.r.containers.runtimes.Used() {
 		t.Errorf("found %v, called: %q", found, content(dir+"/called"))
+	}
+}
+
+func containerLoad(t *testing.T, _ *podmantest.Podman) {
+	p, b := newPlaceToMount(t), newBench(t)
+	own := func() (o others.Own) {
+		b.r.mu.Lock()
+		defer b.r.mu.Unlock()
+		b.r.containers.addOwn(&o)
+		return o
+	}
+	x := b.start(p.contained(`until [ -e "$OUT/gate" ]; do sleep 0.02; done`), far())
+	hidden := p.awaitHidden()
+	b.until("its init is known", func() bool { return len(own().Roots) == 1 })
+	b.until("init has adopted the orphan", func() bool {
+		return strings.Contains(content("/proc/"+hidden+"/status"), fmt.Sprintf("PPid:\t%d\n", own().Roots[0]))
+	})
+	openGate(t, p)
+	b.exit(x)
+	if first, second := own(), own(); first.Ended == 0 || len(first.Roots) > 0 || second.Ended != 0 {
+		t.Errorf("%+v, then %+v", first, second)
 	}
 }

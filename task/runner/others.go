@@ -16,6 +16,7 @@ func (r *Runner) Others(ctx context.Context) (yield.Sight, error) {
 	for _, l := range r.links {
 		own.Roots = append(own.Roots, l.hello.Pid)
 	}
+	r.containers.addOwn(&own)
 	r.mu.Unlock()
 	return r.meter.Look(ctx, own, r.clock.Awake())
 }

@@ -32,7 +32,8 @@ const (
 
 // containerInit is process 1 of a container. When it exits, the kernel kills all others.
 type containerInit struct {
-	clock task.Clock
+	clock  task.Clock
+	socket string
 
 	mu      sync.Mutex
 	command Command
@@ -44,7 +45,7 @@ type containerInit struct {
 
 // InitMain runs init. It returns only if no command was started.
 func InitMain(socket string) int {
-	in := &containerInit{clock: sysclock.New()}
+	in := &containerInit{clock: sysclock.New(), socket: socket}
 	caught := make(chan os.Signal, 8)
 	signal.Notify(caught, passedOn...)
 	l, err := net.ListenUnix("unix", &net.UnixAddr{Name: socket, Net: "unix"})
@@ -56,7 +57,7 @@ func InitMain(socket string) int {
 		return 125
 	}
 	go in.accept(l)
-	in.awaitStart(socket, caught)
+	in.awaitStart(caught)
 	for s := range caught {
 		process.SignalGroup(in.pid, s.(syscall.Signal))
 	}
@@ -64,10 +65,10 @@ func InitMain(socket string) int {
 }
 
 // awaitStart returns when the command runs. It ends the container if the node has given up the attempt, or seems dead.
-func (in *containerInit) awaitStart(socket string, caught <-chan os.Signal) {
+func (in *containerInit) awaitStart(caught <-chan os.Signal) {
 	for waited := time.Duration(0); ; {
 		<-in.clock.After(waitPoll)
-		_, err := os.Lstat(socket)
+		_, err := os.Lstat(in.socket)
 		in.mu.Lock()
 		started := in.pid != 0
 		if !in.frozen {
@@ -250,10 +251,22 @@ func (in *containerInit) end(conn net.Conn, e ending) {
 	for _, dir := range in.command.Private {
 		giveBack(dir)
 	}
+	in.noteUsed()
 	if conn != nil {
 		_ = json.NewEncoder(conn).Encode(e) // fails if the stand-in was killed
 	}
 	os.Exit(0)
+}
+
+// noteUsed writes the file that Used reads.
+func (in *containerInit) noteUsed() {
+	var used time.Duration
+	for _, who := range []int{unix.RUSAGE_SELF, unix.RUSAGE_CHILDREN} {
+		var usage unix.Rusage
+		_ = unix.Getrusage(who, &usage) // fails only for invalid arguments
+		used += time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
+	}
+	_ = os.WriteFile(usedFile(in.socket), []byte(used.String()), 0o644) // fails if the node has given up the attempt
 }
 
 // giveBack gives the files in a folder to its owner. Root in a container may have made files of other users, which the node can neither

@@ -2,7 +2,9 @@ package container
 
 import (
 	"net"
+	"time"
 
+	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/setup"
 )
 
@@ -49,6 +51,15 @@ type Ref struct {
 
 // StandInArgs returns the command line of the stand-in. exe is this program.
 func (r *Ref) StandInArgs(exe string) []string { return []string{exe, "guard", StandInArg, r.Socket} }
+
+func usedFile(socket string) string { return socket + ".used" }
+
+// Used returns the processor time of a container that has ended, which the kernel adds to that of the runtime. It is 0 if init was killed.
+func Used(socket string) time.Duration {
+	text, _ := files.ReadRegular(usedFile(socket), 32) // after an error, ParseDuration fails
+	used, _ := time.ParseDuration(string(text))
+	return max(used, 0)
+}
 
 // SetFrozen stops or continues all processes of the container but init, which must still notice the end of the stand-in. It does not
 // block, and calls take effect in their order.

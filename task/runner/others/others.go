@@ -32,14 +32,15 @@ type origin uint8
 
 const (
 	foreign    origin = iota
-	descendant        // of the node or of a guard
-	stray             // of a task, but not such a descendant: a daemon, or a program in a container
+	descendant        // of one of Own.Roots
+	stray             // of a task, but not such a descendant: a daemon
 )
 
 // Own says which processes belong to lanjobs.
 type Own struct {
-	Roots  []int              // the node and its guards
+	Roots  []int              // the node, its guards, and the first processes of its containers
 	Marked func(pid int) bool // reports whether a process has the environment of a task
+	Ended  time.Duration      // the processor time of roots that have ended since the last look, which the kernel has added to that of their parents
 }
 
 // Meter looks at the processes of this machine, and compares them with its last look. The zero value is ready to use.
@@ -59,7 +60,7 @@ func (m *Meter) Look(ctx context.Context, own Own, awake time.Duration) (yield.S
 
 func (m *Meter) compare(procs []proc, own Own, awake time.Duration, processors int, rollsUp bool) (s yield.Sight) {
 	now := m.classify(procs, own)
-	var used time.Duration
+	used := -own.Ended
 	for _, p := range now {
 		if p.origin != foreign {
 			continue
