@@ -21,7 +21,7 @@ export GOFLAGS += -trimpath
 # Compilers and simulations spend less time collecting garbage, and take more memory.
 build dist cross lint test race sim: export GOGC ?= 400
 
-.PHONY: help build install uninstall dist test race sim fuzz e2e freeze lint cross bench bench-files mutants release-check clean
+.PHONY: help build install uninstall dist test race sim fuzz e2e freeze lint cross arm bench bench-files mutants release-check clean
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z0-9-]+:.*## /{printf "  make %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -86,7 +86,12 @@ bench-files: ## file transfers beside rsync, scp and cp (as root; needs rsync, s
 mutants: ## break laws on purpose: a test must notice
 	$(GO) test -tags mutants ./cli -run TestMutantsAreCaught -timeout 3h -v
 
-release-check: cross race sim fuzz mutants ## what is too slow for every change
+arm: ## the ARM programs under qemu-user: the stored histories, and a cluster (Linux 6.7 or later)
+	GOARCH=arm $(GO) test -vet=off -exec qemu-arm-static ./fsm -run SameState
+	GOARCH=arm64 $(GO) test -vet=off -exec qemu-aarch64-static ./fsm -run SameState
+	$(GO) test -vet=off -tags e2e ./cli -run TestARM -count=1 -timeout 40m -v
+
+release-check: cross arm race sim fuzz mutants ## what is too slow for every change
 
 clean: ## remove what was built
 	rm -rf bin dist
