@@ -48,7 +48,8 @@ func (r *release) commonFiles() (files []file, err error) {
 		{"completions/lanjobs.fish", []string{"completion", "fish"}},
 		{"completions/lanjobs.ps1", []string{"completion", "pwsh"}},
 	} {
-		text, err := output(exec.Command(r.native, printed.args...))
+		// Without a data folder, no newer program that an upgrade has left there answers instead.
+		text, err := output(exec.Command(r.native, printed.args...), "LANJOBS_DATA_DIR=bin/none")
 		if err != nil {
 			return nil, err
 		}
