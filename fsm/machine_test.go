@@ -50,7 +50,7 @@ func (m *machine) step(b *Batch) []Result {
 	m.model.advance(b)
 	given, audited := len(m.model.fences), m.model.audited
 	for i, c := range b.Commands {
-		if aboutAlerts(c) {
+		if aboutAlerts(c) || aboutYield(c) {
 			continue // these commands do not affect anything in the model
 		}
 		ok, answer := m.model.apply(c)

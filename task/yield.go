@@ -76,11 +76,6 @@ type YieldCause struct {
 // SameRule reports whether two causes come from one rule.
 func (c YieldCause) SameRule(o YieldCause) bool { return c.Rule == o.Rule && c.Program == o.Program }
 
-// End returns the end of the period by the machine's clock.
-func (c YieldCause) End() time.Time {
-	return time.UnixMilli(c.Ends).In(time.FixedZone(c.Zone, c.Offset))
-}
-
 // String gives the cause as a reason, such as "blender runs".
 func (c YieldCause) String() string {
 	switch {

@@ -14,7 +14,7 @@ import (
 func Yields(n *fsm.Node) string {
 	reasons := task.FirstFew(task.Map(n.Yield.Causes, task.YieldCause.String), maxNamed, ", ")
 	if last, ok := task.LastToEnd(n.Yield.Causes); ok {
-		return "yields until " + last.End().Format("Mon 15:04 MST") + ": " + reasons
+		return "yields until " + yield.EndOf(last).Format("Mon 15:04 MST") + ": " + reasons
 	}
 	return fmt.Sprintf("yields until %s after this ends: %s", duration.Long(yield.Linger.Seconds()), reasons)
 }

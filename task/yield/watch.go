@@ -68,7 +68,7 @@ func (w *Watch) Spells() []task.YieldCause {
 // Recall restores the result of Spells after a restart. Otherwise frozen tasks would run until the load has been measured again.
 func (w *Watch) Recall(spells []task.YieldCause, now Now) {
 	for _, c := range spells {
-		w.spells = append(w.spells, spell{c, now.Boot.Add(min(c.End().Sub(now.Wall), Linger))})
+		w.spells = append(w.spells, spell{c, now.Boot.Add(min(EndOf(c).Sub(now.Wall), Linger))})
 		if c.Rule == task.YieldLoad && c.Ends == 0 {
 			w.high = LoadLasts
 		}
@@ -127,6 +127,11 @@ func ending(c task.YieldCause, at time.Time) task.YieldCause {
 	c.Ends = at.UnixMilli()
 	c.Zone, c.Offset = at.Zone()
 	return c
+}
+
+// EndOf returns the end of a cause in its machine's time zone.
+func EndOf(c task.YieldCause) time.Time {
+	return time.UnixMilli(c.Ends).In(time.FixedZone(c.Zone, c.Offset))
 }
 
 // Causes returns why the machine yields now. It is empty if the machine may work.
