@@ -164,7 +164,7 @@ func (a *API) write(ctx context.Context, q *request, h handler) (*reply, error) 
 	}
 	bound, cancel := transport.WithTimeout(ctx, a.cfg.Clock, q.wait)
 	defer cancel()
-	sending, stop := transport.WithTimeout(ctx, a.cfg.Clock, q.wait+task.TimeToSend(len(q.body))) // a try that has begun may end later
+	sending, stop := transport.WithTimeout(ctx, a.cfg.Clock, q.wait+q.hold+task.TimeToSend(len(q.body))) // a try that has begun may end later
 	defer stop()
 	for wait := firstPause; ; wait = min(2*wait, maxPause) {
 		rep, err := a.writeOnce(sending, q, h)
@@ -191,7 +191,7 @@ func (a *API) writeOnce(ctx context.Context, q *request, h handler) (*reply, err
 	if a.cfg.Ledger.Standing().Leads {
 		return a.runLocally(ctx, q, h)
 	}
-	rep, err := a.forward(ctx, q, forwardWait+task.TimeToSend(len(q.body)))
+	rep, err := a.forward(ctx, q, forwardWait+q.hold+task.TimeToSend(len(q.body)))
 	if err == nil && (rep.status == http.StatusBadRequest || rep.status == http.StatusRequestEntityTooLarge) {
 		err = a.lacking(ctx, q)
 	}

@@ -27,7 +27,7 @@ type request struct {
 	err     error          // the first error found in a parameter or header
 	id      task.RequestID // identifies a write request, so that retrying it is safe
 	wait    time.Duration  // how long a write may wait for a leader
-	hold    time.Duration  // how long a log request may wait for output
+	hold    time.Duration  // how long the leader may wait for a task's output, or for another service
 	stale   bool           // the client accepts a response from this member's copy of the ledger
 	view    view.Options
 	arrived time.Time     // when the request arrived, by this machine's wall clock
@@ -55,7 +55,7 @@ func (a *API) accept(w http.ResponseWriter, r *http.Request, rt *route, c Caller
 	if rt.where == commit || rt.where == here && r.Method != http.MethodGet && r.Method != http.MethodHead {
 		q.parseWriteHeaders(a.cfg.NewID)
 	}
-	q.hold = q.duration("hold", maxHold)
+	q.hold = max(q.duration("hold", maxHold), rt.hold)
 	if q.err != nil || rt.raw != nil || rt.takesForm(r) {
 		return q, q.err
 	}
@@ -194,8 +194,11 @@ const (
 	maxWait     = time.Minute
 	// forwardWait is the timeout of one forwarded request. The next try may reach a new leader.
 	forwardWait = 4 * time.Second
-	firstPause  = 100 * time.Millisecond
-	maxPause    = time.Second
+	// testHold is how long the test of a channel may take: a little longer than package notify waits for a service. Otherwise a silent
+	// service would look like a silent leader.
+	testHold   = 11 * time.Second
+	firstPause = 100 * time.Millisecond
+	maxPause   = time.Second
 	// bodyWait is how long a client may take to send a request body. Only a few submits run at once, so slow ones could block the
 	// rest.
 	bodyWait       = 20 * time.Second

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"net/http"
 	"reflect"
+	"time"
 
 	"lanjobs/fsm"
 	"lanjobs/node/api/logs"
@@ -27,12 +28,13 @@ const (
 type route struct {
 	pattern string
 	where   where
-	role    fsm.Role // the lowest role that may call the route
-	own     bool     // only this machine's owner may call the route; remote clients may not
-	params  string   // allowed query parameters; "consistency" is always allowed
-	body    int64    // size limit of the request body in bytes; 0 means that no body is allowed
-	long    bool     // requests may stay open for a long time, so they count as streams
-	failing bool     // the response says which machines fail tasks unusually often, which is slow to compute
+	role    fsm.Role      // the lowest role that may call the route
+	own     bool          // only this machine's owner may call the route; remote clients may not
+	params  string        // allowed query parameters; "consistency" is always allowed
+	body    int64         // size limit of the request body in bytes; 0 means that no body is allowed
+	long    bool          // requests may stay open for a long time, so they count as streams
+	failing bool          // the response says which machines fail tasks unusually often, which is slow to compute
+	hold    time.Duration // how long the handler may wait for another service, beyond the usual timeouts
 	handle  handler
 	check   func(*request) error                      // validates a request before it is forwarded; cannot use the ledger
 	stream  func(http.ResponseWriter, *request) error // replaces handle if the request has follow=1
@@ -241,7 +243,7 @@ func (a *API) routes() []route {
 			takes: one[transport.ChannelBody](), returns: one[task.Channel](), doc: "Creates the channel, or changes the given fields."},
 		{pattern: "DELETE /v1/channels/{ref}", where: commit, role: fsm.RoleAdmin, handle: channels.remove,
 			returns: one[task.Channel](), doc: "Deletes the channel. Returns {returns} from before the deletion."},
-		{pattern: "POST /v1/channels/{ref}/test", where: commit, role: fsm.RoleAdmin, body: maxBody, handle: channels.test, check: noFields,
+		{pattern: "POST /v1/channels/{ref}/test", where: commit, role: fsm.RoleAdmin, body: maxBody, hold: testHold, handle: channels.test, check: noFields,
 			returns: one[task.Channel](), doc: "Sends a test message. Returns {returns}, or status 409 if the receiver did not accept the message."},
 		{pattern: "POST /v1/tokens", where: commit, role: fsm.RoleAdmin, body: maxBody, handle: withBody(tokens.create),
 			takes: one[transport.TokenBody](), returns: one[transport.TokenView](), doc: "Creates a join or login token, which is shown only this once."},
