@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/url"
 	"runtime"
@@ -97,7 +98,10 @@ func unreachable(host string, err error, secret string, advice tlsAdvice) error 
 		return invalid(fmt.Sprintf("the certificate of %s is not trusted (%s).", host, line(redact(bad.Err.Error(), secret), maxReason/2)),
 			cmp.Or(advice.selfSigned, "If it is your own, install it on every machine and restart lanjobs."))
 	}
-	return dotLocal(fmt.Errorf("%s cannot be reached: %s", host, redact(err.Error(), secret)), host, err)
+	if dns, ok := errors.AsType[*net.DNSError](err); ok && transport.DotLocalHint(runtime.GOOS, host, dns) != "" {
+		return dotLocal(errors.New(host+" was not found"), host, err) // the details of the lookup would crowd out the advice
+	}
+	return fmt.Errorf("%s cannot be reached: %s", host, redact(err.Error(), secret))
 }
 
 // dotLocal adds advice to the error shown, if its cause may be that the host's name ends in .local.
