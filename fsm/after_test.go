@@ -236,6 +236,7 @@ func (m *followerModel) learn(c Command, r Result) (about string, err error) {
 		}
 		return c.Name, nil
 	case *FireSchedule:
+		m.succeeded[c.After] = true // a person may name any job
 		return c.Name, nil
 	}
 	return "", nil
@@ -283,6 +284,9 @@ func (w *world) progress() Command {
 // withFollowers returns a random command. Its jobs are small, and some are schedules that follow other jobs.
 func (w *world) withFollowers() Command {
 	c := pick(w, w.command, w.progress)()
+	if fire, ok := c.(*FireSchedule); ok && fire.Manual {
+		fire.After = w.job()
+	}
 	submit, ok := c.(*SubmitJob)
 	if !ok {
 		return c
