@@ -145,6 +145,7 @@ func writeCompat(t *testing.T, dir string) {
 	later.items()
 	later.setup()
 	later.followers()
+	later.gpus()
 	later.parts()
 	later.image()
 	var log []byte

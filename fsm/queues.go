@@ -170,7 +170,7 @@ type SetQueue struct {
 // Needs returns the level that the command needs.
 func (c *SetQueue) Needs() task.Feature {
 	if c.PerMachine != nil {
-		return task.Feature{Key: "--per-machine", Level: 5}
+		return task.PerMachine
 	}
 	return task.Feature{}
 }

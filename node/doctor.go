@@ -39,7 +39,7 @@ func CheckHere(ctx context.Context, cfg local.Config) *task.DoctorView {
 	f := doctor.Look(ctx, whereOf(cfg))
 	f.Unreadable, _ = errors.AsType[*task.Problem](local.CheckReadable(cfg))
 	rules, _ := local.StoredRules(cfg.DataDir) // without them, all cards are listed
-	f.GPUs = gpus.Find(ctx, gpus.ThisSystem(), rules.GPUs, cfg.Clock).Found()
+	f.GPUs = *gpus.Find(ctx, gpus.ThisSystem(), rules.GPUs, cfg.Clock).Found()
 	return &task.DoctorView{Name: cfg.Name, Findings: doctor.Judge(f)}
 }
 
@@ -58,7 +58,7 @@ func (m backend) Doctor(ctx context.Context) *task.DoctorView {
 	if cause := m.core.Ledger.Broken(); cause != nil {
 		f.Unreadable = m.brokenProblem(cause)
 	}
-	f.Node, f.GPUs = m.nodeFacts(), m.gpus.Found()
+	f.Node, f.GPUs = m.nodeFacts(), *m.gpus.Found()
 	if r := m.opened.Load(); r != nil {
 		f.Node.Runtimes, f.Node.RunAs = r.CheckRuntimes(ctx), m.settings.Rules.User()
 	}

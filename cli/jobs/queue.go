@@ -83,6 +83,13 @@ func runQueueSet(ctx context.Context, c *command.Call) error {
 		PerMachine: command.Given(c, "per-machine", c.Flags.Int("per-machine")),
 		Balance:    command.Given(c, "balance", task.Balance(c.Flags.String("balance"))),
 	}
+	if body.PerMachine != nil { // an old leader would only call the field unknown
+		if v := c.API.Status(ctx); v != nil {
+			if p := task.PerMachine.Lacking(v.Oldest()); p != nil {
+				return p
+			}
+		}
+	}
 	_, missing := queues.Get(ctx, c, c.Args[0])
 	q, err := queues.Set(ctx, c, "PATCH", body)
 	if err != nil {

@@ -17,7 +17,7 @@ type Facts struct {
 	Disk   Disk
 	Folder Folder
 	Sleep  Sleep
-	GPUs   *gpus.Found
+	GPUs   gpus.Found
 	// Quarantined is true if macOS blocks the program until the user allows it.
 	Quarantined bool
 

@@ -9,10 +9,7 @@ import (
 
 // cards says which graphics cards this machine offers, or why it has none.
 func cards(f *Facts) task.Finding {
-	g := f.GPUs
-	if g == nil {
-		return unknown("did not look for graphics cards")
-	}
+	g := &f.GPUs
 	notes := strings.Join(g.Notes, "; ")
 	switch {
 	case g.Choice == gpus.None:

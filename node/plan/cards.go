@@ -114,20 +114,20 @@ func (m *member) choose(asks task.Resources, ahead []*waiter) choice {
 	cards := m.cardsNow()
 	options := make([]option, 0, 8)
 	for i := range cards {
-		card, wanted := &cards[i], asks.PerCard()
+		card, kept := &cards[i], task.GPUShare{}
 		for _, w := range ahead {
 			if w.on == m && slices.Contains(w.cards, i) {
-				wanted = wanted.Plus(w.share)
+				kept = kept.Plus(w.share)
 			}
 		}
-		o := option{at: i, full: card.Fraction(card.Booked.Plus(wanted))}
+		o, wanted := option{at: i, full: card.Fraction(card.Booked.Plus(kept))}, kept.Plus(asks.PerCard())
 		switch {
 		case !card.Holds(wanted):
 			continue
 		case card.Blocked:
 			o.missing = 1
 		case !card.Takes(wanted):
-			o.missing = max(o.full-1, 1e-9) // rounding must not make it look like a fit
+			o.missing = max(card.Fraction(card.Booked.Plus(wanted))-1, 1e-9) // rounding must not make it look like a fit
 		}
 		options = append(options, o)
 	}

@@ -156,7 +156,7 @@ func (s *sim) commit(b *fsm.Batch, queue []pending, polls map[task.NodeID]*simPo
 			if tok != 0 {
 				sh := s.st.Jobs.Get(g.Job).Shard(g.Stage, g.Shards[k])
 				given[g.Node] = append(given[g.Node], task.Assignment{Job: g.Job, Stage: g.Stage, Shard: g.Shards[k], Fence: tok,
-					Attempt: int(sh.Tries), FirstTTL: s.st.Jobs.Get(g.Job).Spec.Stages[g.Stage].Lease.FirstTTL(), Checkpoint: sh.Checkpoint()})
+					Attempt: int(sh.Tries), FirstTTL: s.st.Jobs.Get(g.Job).Spec.Stages[g.Stage].Lease.FirstTTL(), Checkpoint: sh.Checkpoint(), GPUs: sh.GPUs()})
 			}
 		}
 	}

@@ -16,6 +16,7 @@ type machine struct {
 	slots   int
 	life    int // counts the node's restarts, so that responses to an earlier process are dropped
 	polling bool
+	cards   [][]task.GPU // the sets of cards that the machine finds, by turns at each start
 }
 
 type attempt struct {
@@ -56,7 +57,11 @@ func (m *machine) register(life int) {
 	for t := range m.running {
 		held = append(held, t)
 	}
-	m.s.ask(&fsm.RegisterNode{Info: task.NodeInfo{ID: m.id, Name: string(m.id), Slots: m.slots, Level: fsm.Level}, Incarnation: m.inc, Held: held}, func(fsm.Result) {
+	info := task.NodeInfo{ID: m.id, Name: string(m.id), Slots: m.slots, Level: fsm.Level}
+	if len(m.cards) > 0 {
+		info.GPUs = m.cards[int(m.inc)%len(m.cards)]
+	}
+	m.s.ask(&fsm.RegisterNode{Info: info, Incarnation: m.inc, Held: held}, func(fsm.Result) {
 		m.awake(func() {
 			if life == m.life {
 				m.poll(life)
@@ -99,7 +104,7 @@ func (m *machine) park(want int, next func([]task.Assignment, bool)) {
 	for _, l := range s.st.Leases.Of(m.id) {
 		if m.running[l.Fence] == nil {
 			sh := s.st.Jobs.Get(l.Ref.Job).Shard(l.Ref.Stage, l.Ref.Shard)
-			again = append(again, task.Assignment{Job: l.Ref.Job, Stage: l.Ref.Stage, Shard: l.Ref.Shard, Fence: l.Fence, MustRenew: true, Checkpoint: sh.Checkpoint()})
+			again = append(again, task.Assignment{Job: l.Ref.Job, Stage: l.Ref.Stage, Shard: l.Ref.Shard, Fence: l.Fence, MustRenew: true, Checkpoint: sh.Checkpoint(), GPUs: sh.GPUs()})
 		}
 	}
 	if len(again) > 0 {
@@ -155,6 +160,7 @@ func (m *machine) act(x *attempt) {
 	}
 	x.acting = true
 	m.s.overlap(x.a.Ref())
+	m.checkCards()
 	m.watch(x)
 	m.work(x)
 }

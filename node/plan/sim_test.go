@@ -62,6 +62,8 @@ type sim struct {
 	parked   map[task.NodeID]*simPoll
 	machines []*machine
 	acked    map[task.ShardRef]uint64 // newest checkpoint whose save was acknowledged
+
+	sharedCards int // how often a process started on a card that another was using
 }
 
 type pending struct {

@@ -1,0 +1,27 @@
+package jobfile
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestNotesAboutCards(t *testing.T) {
+	for text, want := range map[string]string{
+		"run: x\nplacement: {require: [gpu=true]}":                      "this reserves no card. Add resources: {gpu: 1}",
+		"run: x\nplacement: {require: [gpu]}":                           "this reserves no card",
+		"run: x\nplacement: {require: [gpu.vendor=amd]}":                "this reserves no card",
+		"run: x\nplacement: {require: [gpu=true]}\nresources: {gpu: 1}": "",
+		"run: x\nplacement: {require: [gpu!=true, gpu=false]}":          "",
+		"run: x $LANJOBS_GPU":                                           "is not set",
+		"run: x\nenv: {CUDA_VISIBLE_DEVICES: '1'}":                      "",
+		"run: x\nenv: {CUDA_VISIBLE_DEVICES: '1'}\nresources: {gpu: 1}": "lanjobs sets CUDA_VISIBLE_DEVICES",
+	} {
+		job, faults := LoadJob("f", []byte("name: j\n"+text), Options{})
+		if len(faults) > 0 {
+			t.Fatalf("%s: %v", text, faults)
+		}
+		if notes := strings.Join(job.Notes, "\n"); !strings.Contains(notes, want) || want == "" && notes != "" {
+			t.Errorf("%s: %q lacks %q", text, notes, want)
+		}
+	}
+}
