@@ -83,6 +83,7 @@ func TestPowerShellFailsWhenItsScriptFails(t *testing.T) {
 		code         int
 	}{
 		"a success":         {"param($a = 'Größe')\n[pscustomobject]@{ name = $a }\nsh -c 'echo warning >&2' 2>&1", "Größe", 0},
+		"UTF-8 in pipes":    {"$back = 'Größe 日本' | cat\nif ($back.Length -eq 8) { $back }", "Größe 日本", 0},
 		"a program fails":   {"sh -c 'exit 12'\necho never", "12", 12},
 		"without its error": {"sh -c 'exit 12' 2>$null\necho never", "", 12},
 		"no such program":   {"no-such-program --backup\necho never", "no-such-program", 127},
