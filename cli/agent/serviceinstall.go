@@ -56,7 +56,7 @@ func runServiceInstall(ctx context.Context, c *command.Call) error {
 	if spec.Password, err = logOnAs(ctx, c, m, spec); err != nil {
 		return err
 	}
-	if c.Machine.GOOS == "windows" { // a folder that the service made would be closed to this user's normal terminal
+	if c.Machine.GOOS == "windows" && service.IsLocalSystem(spec.User) { // a folder that the service made would be closed to this user's normal terminal
 		if err := identity.SecureFolder(spec.DataDir); err != nil {
 			return err
 		}

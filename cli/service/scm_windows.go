@@ -58,7 +58,10 @@ func (scm) Install(ctx context.Context, spec Spec) error {
 			return err
 		}
 		if err := reconfigure(s, spec); err != nil {
-			return errors.Join(err, s.Start())
+			if spec.Undo != nil {
+				spec.Undo()
+			}
+			return errors.Join(fmt.Errorf("change the service: %w", err), s.Start())
 		}
 		return launch(s)
 	})
