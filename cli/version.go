@@ -12,6 +12,7 @@ import (
 	"lanjobs/cli/screen"
 	"lanjobs/node"
 	"lanjobs/task"
+	"lanjobs/task/version"
 )
 
 func versionCommand() *command.Command {
@@ -54,7 +55,9 @@ func clusterLevel(ctx context.Context, c *command.Call, v *versionView) (lines [
 		return nil
 	}
 	v.Node, v.Cluster, v.ClusterLevel, v.HeldBackBy = s.Version, s.Name, s.Level, s.HeldBackBy
-	if s.Version != c.Host.Version {
+	if version.Compare(s.Version, c.Host.Version) > 0 {
+		lines = append(lines, fmt.Sprintf("the local node runs the newer version %s; see: lanjobs help upgrade", s.Version))
+	} else if s.Version != c.Host.Version {
 		lines = append(lines, fmt.Sprintf("the local node runs version %s; restart it to run %s", s.Version, c.Host.Version))
 	}
 	if s.Name != "" && s.Level > 0 {

@@ -148,6 +148,7 @@ func writeCompat(t *testing.T, dir string) {
 	later.gpus()
 	later.parts()
 	later.image()
+	later.upgrade()
 	var log []byte
 	for _, entry := range m.log {
 		log = append(binary.AppendUvarint(log, uint64(len(entry))), entry...)

@@ -119,6 +119,10 @@ func (m *model) apply(c Command) (ok bool, answer string) {
 		return true, ""
 	case *PutState:
 		return m.putState(c)
+	case *SetUpgrade:
+		return m.upgrade.set(c, m.nodes), ""
+	case *StepUpgrade:
+		return m.upgrade.step(c, m.nodes), ""
 	}
 	return m.applyMore(c)
 }

@@ -28,6 +28,7 @@ type model struct {
 	did       map[task.RequestID]mAct // request ids of changes to queues and schedules
 	keys      map[string]mProof
 	clients   map[string]mClient
+	upgrade   mUpgrade
 	audited   int // refusals of stale tokens that the audit log must show
 }
 

@@ -124,6 +124,7 @@ var kinds = []struct {
 	{"split", 7, (*world).split},
 	{"care", 2, (*world).care},
 	{"alert", 3, (*world).alert},
+	{"upgrade", 2, (*world).upgrade},
 }
 
 // command returns a random command.

@@ -2,8 +2,8 @@ package agent
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"os"
 	"runtime/debug"
@@ -16,6 +16,7 @@ import (
 	"lanjobs/cli/reach"
 	"lanjobs/cli/service"
 	"lanjobs/cli/system"
+	"lanjobs/node/host"
 	"lanjobs/node/local"
 	"lanjobs/node/upgrade"
 )
@@ -29,7 +30,22 @@ func Launch(ctx context.Context, c *command.Call, dataDir string, args []string)
 	if err := logToFile(c, dataDir); err != nil {
 		return err
 	}
-	return service.Managed(ctx, func(ctx context.Context) error { return launch(ctx, c, dataDir, args) })
+	return managed(ctx, func(ctx context.Context) error { return launch(ctx, c, dataDir, args) })
+}
+
+// managed calls run under the service manager, and tells it in the node's own terms if the system shuts down.
+func managed(ctx context.Context, run func(context.Context) error) error {
+	return service.Managed(ctx, func(told context.Context) error {
+		ctx, stop := context.WithCancelCause(context.WithoutCancel(told))
+		defer stop(nil)
+		defer context.AfterFunc(told, func() {
+			if errors.Is(context.Cause(told), service.ErrShutdown) {
+				stop(host.ErrShutdown)
+			}
+			stop(context.Cause(told))
+		})()
+		return run(ctx)
+	})
 }
 
 // switchProgram goes on after the node in this process has stopped for an upgrade.
@@ -100,7 +116,9 @@ func obeyLauncher(ctx context.Context) context.Context {
 	}
 	ctx, stop := context.WithCancelCause(ctx)
 	go func() {
-		_, _ = io.Copy(io.Discard, os.Stdin)
+		if upgrade.AwaitStop(os.Stdin) {
+			stop(host.ErrShutdown)
+		}
 		stop(exit.ErrInterrupted)
 	}()
 	return ctx

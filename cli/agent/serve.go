@@ -93,7 +93,7 @@ func serveService(ctx context.Context, c *command.Call, cfg local.Config) error 
 	if err := logToFile(c, cfg.DataDir); err != nil {
 		return err
 	}
-	return service.Managed(ctx, func(ctx context.Context) error {
+	return managed(ctx, func(ctx context.Context) error {
 		err := serveNode(ctx, c, cfg)
 		if _, exists := reach.NodeIn(cfg.DataDir); err == nil && ctx.Err() == nil && !exists && c.Machine.GOOS == "linux" {
 			return exit.Silently(service.ExitLeft)

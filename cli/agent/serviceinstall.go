@@ -329,7 +329,7 @@ func openFirewall(ctx context.Context, c *command.Call, spec service.Spec) {
 	closeFirewall(ctx)
 	port := c.Host.Port(ctx, spec.DataDir)
 	for _, protocol := range []string{"TCP", "UDP"} {
-		if _, err := (service.System{}).Run(ctx, "netsh", doctor.AllowPort(protocol, port, spec.Exe)...); err != nil {
+		if _, err := (service.System{}).Run(ctx, "netsh", doctor.AllowPort(protocol, port)...); err != nil {
 			c.Screen.Say("lanjobs: the firewall was not opened for %s %s (%v).", protocol, port, err)
 			return
 		}

@@ -28,7 +28,7 @@ func restartCommand() *command.Command {
 	return &command.Command{
 		Name: "restart", Short: "restart the node on this machine", Takes: command.TakesNode | command.TakesOutput,
 		Long: `Stops the node as lanjobs stop does, and starts this version of lanjobs in the background with the same settings. Use it to
-upgrade (lanjobs help upgrade), to start a node that was stopped, or to change the settings below.
+upgrade one machine by hand (lanjobs help upgrade), to start a node that was stopped, or to change the settings below.
 If the node runs as a service, use sudo lanjobs service install, which installs this version and restarts the service.`,
 		Flags: append([]command.Flag{
 			{Name: "same-machine", Value: false, Usage: "confirm that this is the same machine with a reinstalled system, not a copy"},

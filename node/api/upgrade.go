@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -114,9 +115,15 @@ func refuseVersion(next *plan.Upgrade, level int) error {
 
 // refuseMissing refuses an upgrade that lacks the program for a member's system.
 func refuseMissing(next *plan.Upgrade) error {
-	missing := task.Map(next.At(task.StepNoProgram), func(n *fsm.Node) string { return n.Info.System() + " (" + n.Name() + ")" })
-	if len(missing) == 0 {
+	names := map[string][]string{}
+	for _, n := range next.At(task.StepNoProgram) {
+		names[n.Info.System()] = append(names[n.Info.System()], n.Name())
+	}
+	if len(names) == 0 {
 		return nil
 	}
-	return task.NewProblem(task.ErrInvalid, "no program for "+task.FirstFew(missing, view.MaxNamed, ", ")+". Nothing was changed.", "Build all: make dist")
+	missing := task.Map(slices.Sorted(maps.Keys(names)), func(system string) string {
+		return system + " (" + task.FirstFew(names[system], view.MaxNamed, ", ") + ")"
+	})
+	return task.NewProblem(task.ErrInvalid, "no program for "+strings.Join(missing, ", ")+". Nothing was changed.", "Build all: make dist")
 }

@@ -24,7 +24,7 @@ func binary(f *Facts) task.Finding {
 		}
 	}
 	if len(others) > 0 {
-		return warn(fmt.Sprintf("%s here; %s", f.Version, strings.Join(others, ", ")), "Install the same version everywhere. On each machine, run with the new program: lanjobs service install")
+		return warn(fmt.Sprintf("%s here; %s", f.Version, strings.Join(others, ", ")), "Install the same version everywhere: lanjobs help upgrade")
 	}
 	return ok(fmt.Sprintf("%s; whole cluster %s", f.Version, f.Version))
 }

@@ -140,7 +140,7 @@ func Fix(ctx context.Context, h Host, goos string, w Where, port int, found []ta
 			note("took "+w.Program+" out of quarantine", err)
 		case f.Check == "ports" && goos == "windows":
 			for _, protocol := range []string{"TCP", "UDP"} {
-				out, err := h.Run(ctx, "netsh", AllowPort(protocol, strconv.Itoa(port), w.Program)...)
+				out, err := h.Run(ctx, "netsh", AllowPort(protocol, strconv.Itoa(port))...)
 				if err != nil {
 					err = fmt.Errorf("%s", strings.TrimSpace(out))
 				}
@@ -154,8 +154,9 @@ func Fix(ctx context.Context, h Host, goos string, w Where, port int, found []ta
 // FirewallRule is the name of the TCP and UDP rules that lanjobs adds to the Windows firewall.
 const FirewallRule = "lanjobs"
 
-// AllowPort returns the arguments for netsh that open a port for a program in the Windows firewall.
-func AllowPort(protocol, port, program string) []string {
+// AllowPort returns the arguments for netsh that open a port in the Windows firewall. The rule names no program, because
+// lanjobs upgrade puts each version into another folder.
+func AllowPort(protocol, port string) []string {
 	return []string{"advfirewall", "firewall", "add", "rule", "name=" + FirewallRule, "dir=in", "action=allow",
-		"protocol=" + protocol, "localport=" + port, "program=" + program}
+		"protocol=" + protocol, "localport=" + port}
 }

@@ -102,7 +102,7 @@ func (l *Launcher) watch(ctx context.Context, path string, trial *Trial) (end Ex
 			return end, killed
 		case <-stop:
 			stop = nil
-			child.Stop()
+			child.Stop(context.Cause(ctx))
 		case <-look:
 			r, err := l.Folder.Read()
 			if err == nil {

@@ -14,7 +14,9 @@ import (
 	"strings"
 	"time"
 
+	"lanjobs/node/host"
 	"lanjobs/task"
+	"lanjobs/task/share"
 	"lanjobs/task/termtext"
 	"lanjobs/transport"
 )
@@ -37,7 +39,7 @@ type Exit struct {
 // Child is a node that runs as a child of the launcher.
 type Child struct {
 	Exited <-chan Exit
-	Stop   func() // asks the node for an orderly stop
+	Stop   func(cause error) // asks the node for an orderly stop
 	Kill   func()
 }
 
@@ -48,8 +50,9 @@ const outputDelay = time.Second
 // if the launcher is killed.
 func StartChild(path string, args []string, log io.Writer) (Child, error) {
 	said := &lastMessage{}
+	self, _ := os.Executable() // only for advice
 	cmd := exec.Command(path, args...)
-	cmd.Env = append(os.Environ(), launcherVariable+"="+strconv.Itoa(os.Getpid()))
+	cmd.Env = append(os.Environ(), launcherVariable+"="+strconv.Itoa(os.Getpid()), share.ResponsibleVariable+"="+self)
 	cmd.Stderr, cmd.SysProcAttr, cmd.WaitDelay = io.MultiWriter(said, lossy{log}), withoutWindow(), outputDelay
 	input, err := cmd.StdinPipe()
 	if err == nil {
@@ -63,7 +66,22 @@ func StartChild(path string, args []string, log io.Writer) (Child, error) {
 		_ = cmd.Wait() // ProcessState says how it ended
 		exited <- Exit{cmd.ProcessState.ExitCode(), said.after(cmd.ProcessState.String())}
 	}()
-	return Child{Exited: exited, Stop: func() { _ = input.Close() }, Kill: func() { _ = cmd.Process.Kill() }}, nil
+	stop := func(cause error) { // errors mean that the child has ended
+		if errors.Is(cause, host.ErrShutdown) {
+			_, _ = io.WriteString(input, shutdownWord)
+		}
+		_ = input.Close()
+	}
+	return Child{Exited: exited, Stop: stop, Kill: func() { _ = cmd.Process.Kill() }}, nil
+}
+
+// shutdownWord is what a launcher writes to its child if the system shuts down. Windows tells only the service's own process.
+const shutdownWord = "shutdown\n"
+
+// AwaitStop waits until the launcher asks this process to stop, and reports whether the system is shutting down.
+func AwaitStop(input io.Reader) (shutsDown bool) {
+	said, _ := io.ReadAll(input) // any error means that the launcher is gone
+	return string(said) == shutdownWord
 }
 
 // lossy ignores the errors of a writer. Otherwise a full disk would close the pipe of a child's log, and SIGPIPE would end the child.

@@ -1,6 +1,8 @@
 package share
 
 import (
+	"cmp"
+	"os"
 	"strings"
 
 	"lanjobs/task"
@@ -9,9 +11,13 @@ import (
 // macOS keeps programs out of Desktop, Documents, Downloads, external disks and network shares until a person allows them. It refuses with
 // EPERM, while ordinary file permissions give EACCES. A service has no window in which macOS could ask.
 
+// ResponsibleVariable has the path of the installed program if that has started the node with a newer one (node/upgrade). macOS holds the
+// program that launchd has started responsible for all its descendants.
+const ResponsibleVariable = "LANJOBS_LAUNCHER_PATH"
+
 // FullDiskAccess says how to let the program at a path, and its tasks, use the folders that macOS protects.
 func FullDiskAccess(program string) string {
-	return "Add " + program + " in System Settings > Privacy & Security > Full Disk Access, also after each upgrade, then: lanjobs restart"
+	return "Add " + cmp.Or(os.Getenv(ResponsibleVariable), program) + " in System Settings > Privacy & Security > Full Disk Access, also after you replace that file, then: lanjobs restart"
 }
 
 // ExplainProtected adds the setting of macOS to the message of a failure, if the message or the task's last output shows EPERM. It has to

@@ -1,0 +1,3 @@
+module lanjobs
+
+go 1.26
