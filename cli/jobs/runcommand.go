@@ -145,7 +145,7 @@ func newCommandFile(c *command.Call, flag string) (*commandFile, error) {
 	case skips && (!hasItems(flag) || len(file.Results)+len(file.OptionalResults) == 0):
 		return nil, c.Usage("--skip-existing needs a list and its results, as in: --each 'in/*.mov' --results 'out/{/.}.mkv'")
 	}
-	return file, refuseColons(c)
+	return file, cmp.Or(refuseColons(c), file.asTypedOnWindows(c))
 }
 
 // addList reads the list that the flag names, and completes the file with all that depends on it. It returns nil if there is no list to read.

@@ -193,6 +193,8 @@ func BaseEnv(getenv func(string) string) []task.KV {
 	}
 	if runtime.GOOS != "windows" {
 		add("LANG", utf8Locale(getenv("LANG")))
+	} else {
+		add("PYTHONIOENCODING", "utf-8") // into a pipe Python would print in the old code page, and fail at a letter that it lacks
 	}
 	add("PYTHONUNBUFFERED", "1")
 	return out
