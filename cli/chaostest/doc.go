@@ -1,0 +1,15 @@
+// Package chaostest has the parts of make chaos that need no machines: which faults a seed chooses, and the verdict on a run.
+//
+//	NewPlan   seed → faults
+//	History   what the tasks said, what the cluster answered, and what its machines had at the end
+//	Judge     History → violations, and how much was done
+//	work/     the program that the jobs run
+//
+// The tests cli/e2e_chaos*_test.go play a plan on real nodes and record the history.
+//
+// # Decisions
+//
+//   - No check reads a clock. All tasks write to one pipe, so the order of their lines is a fact of the kernel, however busy the machine is.
+//   - A run that did little proves little. Too little work of one kind, a missing fault and a refused job are violations too.
+//   - The checks trust the tasks' own lines before the cluster's word.
+package chaostest

@@ -1,0 +1,155 @@
+package chaostest
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"strconv"
+	"time"
+
+	"lanjobs/task"
+)
+
+// Work is a kind of job, and the name of these jobs.
+type Work string
+
+// The values of Work.
+const (
+	Steps     Work = "steps"     // shards that save checkpoints, and add words to a list that they share
+	Files     Work = "files"     // two stages whose inputs and results travel
+	Batches   Work = "batches"   // shards that ask for one item after the other
+	Cards     Work = "cards"     // shards that need half of a graphics card
+	Scheduled Work = "scheduled" // a schedule with a run every Period
+	Follower  Work = "follower"  // a schedule with a run after each job of Cards
+)
+
+const (
+	// Period is the time between two planned runs of Scheduled.
+	Period = 2 * time.Second
+	// Tick is the least time between two lines of a task that say Acts.
+	Tick = 100 * time.Millisecond
+	// ShardsPerCard is how many shards of Cards fit on a machine with a card.
+	ShardsPerCard = 2
+	// RequestLabel is the label of a job that names the request which submitted it.
+	RequestLabel = "request"
+)
+
+// Verb says what a Line is about, and what its Name and N mean.
+type Verb string
+
+// What tasks say. They name each request before they send it, and again when it is confirmed.
+const (
+	Starts    Verb = "start"     // N is the checkpoint that it got, or 0
+	Acts      Verb = "tick"      // it is alive
+	Saving    Verb = "saving"    // checkpoint N
+	Saved     Verb = "saved"     // checkpoint N
+	Adding    Verb = "adding"    // the word Name
+	Added     Verb = "added"     // the word Name
+	Finds     Verb = "finds"     // the last stage finds the words Name, with commas, in the list
+	Makes     Verb = "makes"     // it begins the result Name
+	Finishing Verb = "finishing" // the item whose result is Name
+	Finished  Verb = "finished"  // the item whose result is Name
+	Reads     Verb = "reads"     // it got the result Name of the stage before, which fence N has made
+	RunsAt    Verb = "runs-at"   // it is the run for the Unix time N
+	RunsAfter Verb = "runs-after"
+)
+
+// What the test says.
+const (
+	Begins  Verb = "begins"  // the fault Name on Machine
+	Applied Verb = "applied" // the fault Name has done its harm, and is undone
+	Thaws   Verb = "thaws"   // all processes of Machine were frozen, and go on now
+	Calm    Verb = "calm"    // the last fault is over
+)
+
+// Line is one thing that a task or the test has said. Those of the test have no fence.
+type Line struct {
+	Verb    Verb
+	Work    Work
+	Job     task.JobID
+	Stage   string
+	Shard   int
+	Fence   task.Fence
+	Machine string
+	Name    string
+	N       int64
+}
+
+// shardID names a shard.
+type shardID struct {
+	job   task.JobID
+	stage string
+	n     int
+}
+
+func (s shardID) String() string { return fmt.Sprintf("%s/%s/%d", s.job, s.stage, s.n) }
+
+func (l Line) shard() shardID { return shardID{l.Job, l.Stage, l.Shard} }
+
+// Submit is a request for a job, which the test has sent until it was answered, and sometimes again.
+type Submit struct {
+	Request string
+	Answers []task.JobID
+	Want    map[string]task.Sum // the checksum of each result's payload, computed from the inputs
+}
+
+// Result is a result file or an output, as it was fetched after the last fault.
+type Result struct {
+	Job     task.JobID
+	Name    string
+	Fence   task.Fence // of the attempt that has made it
+	Payload task.Sum
+	// Listed is the checksum that the cluster gives for the file, and Fetched that of its bytes. Both are empty for an output.
+	Listed, Fetched task.Sum
+}
+
+// Replica is what one machine has at the end.
+type Replica struct {
+	Machine string
+	Index   uint64 // of the last entry in its ledger
+	Digest  string // of its ledger
+	Audit   []task.Event
+}
+
+// History is the record of a run.
+type History struct {
+	Lines   []Line // in the order in which they were written
+	Submits []Submit
+	Crashes []string // panics, and nodes that ended by themselves
+	// Stuck has what the cluster refused, or did not do although the test waited for minutes. The run ends there, without the rest.
+	Stuck []string
+
+	Ended    time.Time // the true time at which the test paused the schedule
+	Jobs     []task.JobView
+	Results  []Result
+	Replicas []Replica
+	Left     []string // processes and files that have outlived their attempts or their nodes
+}
+
+// SumOf returns the checksum of data.
+func SumOf(data []byte) task.Sum {
+	sum := sha256.Sum256(data)
+	return task.Sum(hex.EncodeToString(sum[:]))
+}
+
+// Mix is the work of a stage of Files. Each byte of the result depends on the input and on the key.
+func Mix(input, key []byte) []byte {
+	out := make([]byte, len(input))
+	for i, b := range input {
+		out[i] = b + key[i%len(key)]
+	}
+	return out
+}
+
+// Sign returns the content of a result: a line with the fence of the attempt, and the payload.
+func Sign(fence task.Fence, payload []byte) []byte {
+	return append(fmt.Appendf(nil, "%d\n", uint64(fence)), payload...)
+}
+
+// Unsign undoes Sign. The fence is 0 if the content has none.
+func Unsign(content []byte) (fence task.Fence, payload []byte) {
+	first, payload, _ := bytes.Cut(content, []byte("\n"))
+	n, _ := strconv.ParseUint(string(first), 10, 64)
+	return task.Fence(n), payload
+}

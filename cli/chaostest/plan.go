@@ -1,0 +1,93 @@
+package chaostest
+
+import (
+	"math/rand/v2"
+	"slices"
+	"time"
+)
+
+// Fault is a kind of harm to a cluster.
+type Fault string
+
+// The values of Fault.
+const (
+	KillNode      Fault = "kill-node"
+	KillGuard     Fault = "kill-guard"
+	KillBoth      Fault = "kill-node-and-guard"
+	KillLeader    Fault = "kill-leader"
+	FreezeNode    Fault = "freeze-node"
+	FreezeGuard   Fault = "freeze-guard"
+	FreezeMachine Fault = "freeze-machine" // like a sleep without a warning
+	PowerCut      Fault = "power-cut"      // what was not synced is lost
+	Blackout      Fault = "blackout"       // a power cut of all machines
+	Cut           Fault = "cut"
+	CutIn         Fault = "cut-incoming"
+	CutOut        Fault = "cut-outgoing"
+	NewAddress    Fault = "new-address"
+	SwapAddresses Fault = "swap-addresses"
+	WrongClock    Fault = "wrong-clock" // lasts until the end of its phase
+	FullDisk      Fault = "full-disk"
+	HangingDisk   Fault = "hanging-disk"
+	Drain         Fault = "drain"
+	Yield         Fault = "yield"
+	SwapVotes     Fault = "swap-votes"
+	Replace       Fault = "replace-member" // a machine is removed, and joins as a new one
+	Restart       Fault = "restart-from-release"
+	Upgrade       Fault = "upgrade" // lanjobs upgrade
+)
+
+// shuffled lists the faults that a plan has in any order.
+var shuffled = []Fault{KillNode, KillGuard, KillBoth, KillLeader, FreezeNode, FreezeGuard, FreezeMachine, PowerCut, Blackout, Cut, CutIn, CutOut,
+	NewAddress, SwapAddresses, WrongClock, FullDisk, HangingDisk, Drain, Yield, SwapVotes, Replace}
+
+// Faults lists all faults. Each run must apply each of them.
+var Faults = append(slices.Clone(shuffled), Restart, Upgrade)
+
+// notDuringUpgrade lists the faults that a node's restart for an upgrade would turn into something else. Nobody ends tasks while the guard
+// is frozen and the node is away, a node cannot start on a full disk, and a replaced machine may take the only copy of the program with it.
+var notDuringUpgrade = []Fault{FreezeGuard, FullDisk, Replace}
+
+// Step is one fault of a plan. Which machine it hits also depends on which ones lead, work or have another fault by then.
+type Step struct {
+	Fault  Fault
+	Leader bool          // it prefers the leader to a machine with running tasks
+	Long   bool          // it lasts until a shard of its machine has moved
+	Hold   time.Duration // how long it lasts, or how much longer if Long is set
+	Seed   uint64        // for the fault's own choices
+}
+
+// Plan is what a seed chooses. The steps of each phase are played in order, two at a time.
+type Plan struct {
+	Machines  int
+	Replaced  int    // the number of the machine that Replace hits
+	Mixed     []Step // while the machines change from the last release to today's program
+	Main      []Step
+	Upgrading []Step // beside lanjobs upgrade
+	Spare     []Step // played only until the tasks have done enough, which takes longer on a busy machine
+}
+
+// NewPlan returns the plan of a seed.
+func NewPlan(seed uint64) Plan {
+	r := rand.New(rand.NewPCG(seed, 0))
+	step := func(f Fault) Step {
+		return Step{Fault: f, Leader: r.IntN(3) == 0, Long: f == Cut || f == FreezeMachine || r.IntN(3) == 0,
+			Hold: time.Duration(100+r.IntN(2000)) * time.Millisecond, Seed: r.Uint64()}
+	}
+	p := Plan{Machines: 4 + r.IntN(2)}
+	p.Replaced = r.IntN(p.Machines)
+	for range p.Machines {
+		p.Mixed = append(p.Mixed, step(Restart))
+	}
+	p.Mixed = slices.Insert(p.Mixed, 1+r.IntN(p.Machines-1), step([]Fault{Cut, CutIn, CutOut}[r.IntN(3)]))
+	for _, i := range r.Perm(len(shuffled)) {
+		if f := shuffled[i]; len(p.Upgrading) < len(shuffled)/2 && !slices.Contains(notDuringUpgrade, f) {
+			p.Upgrading = append(p.Upgrading, step(f))
+		} else {
+			p.Main = append(p.Main, step(f))
+		}
+	}
+	for range 30 {
+		p.Spare = append(p.Spare, step([]Fault{Cut, FreezeMachine, KillGuard, NewAddress, Drain}[r.IntN(5)]))
+	}
+	return p
+}

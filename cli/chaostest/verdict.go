@@ -1,0 +1,106 @@
+package chaostest
+
+import (
+	"fmt"
+	"strings"
+)
+
+// Check is something that must hold in each run.
+type Check string
+
+// The values of Check.
+const (
+	OneHolder     Check = "one holder per shard"
+	NoOldFence    Check = "no result under an old fence"
+	NothingLost   Check = "nothing confirmed is lost"
+	NothingTwice  Check = "nothing happens twice"
+	RightFiles    Check = "result files are right"
+	CardsFit      Check = "no card is overbooked"
+	EqualReplicas Check = "replicas are equal"
+	NothingLeft   Check = "nothing is left behind"
+	NoCrash       Check = "no node crashes"
+	NotStuck      Check = "the cluster goes on"
+	Enough        Check = "the run did enough"
+)
+
+// Violation is one way in which a check has failed.
+type Violation struct {
+	Check Check
+	Text  string
+}
+
+func (v Violation) String() string { return string(v.Check) + ": " + v.Text }
+
+// Verdict is the judgement of one run, or the sum of several.
+type Verdict struct {
+	Violations []Violation
+	Counts     map[Count]int
+	Faults     map[Fault]int
+}
+
+// Judge applies all checks to a history.
+func Judge(h *History) *Verdict {
+	v := countLines(h.Lines)
+	for _, text := range h.Crashes {
+		v.violate(NoCrash, "%s", text)
+	}
+	for _, text := range h.Stuck {
+		v.violate(NotStuck, "%s", text)
+	}
+	v.checkHolders(h.Lines)
+	v.checkCheckpoints(h.Lines)
+	v.checkLists(h.Lines)
+	v.checkItems(h.Lines)
+	if len(h.Stuck) > 0 {
+		return v
+	}
+	v.checkSubmits(h)
+	v.checkResults(h)
+	v.checkSchedule(h)
+	v.checkFollowers(h)
+	v.checkAudit(v.checkReplicas(h.Replicas))
+	for _, text := range h.Left {
+		v.violate(NothingLeft, "%s", text)
+	}
+	v.checkEnough()
+	return v
+}
+
+func (v *Verdict) violate(c Check, format string, args ...any) {
+	v.Violations = append(v.Violations, Violation{c, fmt.Sprintf(format, args...)})
+}
+
+// NewVerdict returns the sum of no runs.
+func NewVerdict() *Verdict { return &Verdict{Counts: map[Count]int{}, Faults: map[Fault]int{}} }
+
+// Add adds another run.
+func (v *Verdict) Add(other *Verdict) {
+	v.Violations = append(v.Violations, other.Violations...)
+	for c, n := range other.Counts {
+		v.Counts[c] += n
+	}
+	for f, n := range other.Faults {
+		v.Faults[f] += n
+	}
+}
+
+// Summary returns the main figures in one line.
+func (v *Verdict) Summary() string {
+	faults := 0
+	for _, n := range v.Faults {
+		faults += n
+	}
+	return fmt.Sprintf("%d faults, %d jobs, %d attempts, %d violations", faults, v.Counts[Jobs], v.Counts[Attempts], len(v.Violations))
+}
+
+// Table returns all counts, one in a line.
+func (v *Verdict) Table() string {
+	var b strings.Builder
+	for _, f := range Faults {
+		fmt.Fprintf(&b, "%8d  fault %s\n", v.Faults[f], f)
+	}
+	for _, f := range floors {
+		fmt.Fprintf(&b, "%8d  %s\n", v.Counts[f.count], f.count)
+	}
+	return b.String()
+}

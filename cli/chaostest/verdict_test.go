@@ -1,0 +1,239 @@
+package chaostest
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"lanjobs/task"
+)
+
+// goodHistory returns a run without a violation. It has the same small story many times, with the jobs s0, b0, f0, c0, s1 …
+// In round 0, shard s0/first/0 moves from fence 1 on a to fence 2 on b.
+func goodHistory() *History {
+	const rounds = 40
+	h := &History{Ended: time.Unix(1000, 0)}
+	var audit []task.Event
+	var fence task.Fence
+	var now Line // the attempt that is running
+	event := func(kind task.EventKind) {
+		audit = append(audit, task.Event{Index: uint64(len(audit) + 1), Kind: kind, Job: now.Job, JobName: string(now.Work), Stage: now.Stage,
+			Shards: fmt.Sprint(now.Shard), Fence: now.Fence, Node: task.NodeID(now.Machine)})
+	}
+	say := func(verb Verb, name string, n int64) {
+		l := now
+		l.Verb, l.Name, l.N = verb, name, n
+		h.Lines = append(h.Lines, l)
+	}
+	attempt := func(work Work, job task.JobID, stage, machine string, checkpoint int64) {
+		if now.Fence != 0 {
+			event(map[bool]task.EventKind{true: task.EventLeaseExpire, false: task.EventLeaseRelease}[checkpoint > 0])
+		}
+		fence++
+		now = Line{Work: work, Job: job, Stage: stage, Fence: fence, Machine: machine}
+		event(task.EventLeaseGrant)
+		say(Starts, "", checkpoint)
+	}
+	succeed := func(result string, payload task.Sum) {
+		s := Submit{Request: "r" + string(now.Job), Answers: []task.JobID{now.Job, now.Job}}
+		if result != "" {
+			s.Want = map[string]task.Sum{result: payload}
+			h.Results = append(h.Results, Result{Job: now.Job, Name: result, Fence: now.Fence, Payload: payload, Listed: "whole", Fetched: "whole"})
+		}
+		h.Submits = append(h.Submits, s)
+		h.Jobs = append(h.Jobs, task.JobView{ID: now.Job, Name: string(now.Work), State: task.JobSucceeded, Labels: []task.KV{{Name: RequestLabel, Value: s.Request}}})
+	}
+	for i := range int64(rounds) {
+		id := func(letter string) task.JobID { return task.JobID(fmt.Sprint(letter, i)) }
+		attempt(Steps, id("s"), "first", "a", 0)
+		say(Makes, "shard0", 0)
+		say(Saving, "", 1)
+		event(task.EventCheckpoint)
+		say(Saved, "", 1)
+		say(Adding, "word", 0)
+		say(Added, "word", 0)
+		say(Saving, "", 2)
+		attempt(Steps, id("s"), "first", "b", 1)
+		say(Makes, "shard0", 0)
+		succeed("shard0", "none")
+		attempt(Steps, id("s"), "second", "b", 0)
+		say(Finds, "other,word", 0)
+
+		attempt(Batches, id("b"), "main", "a", 0)
+		say(Makes, "out/item", 0)
+		say(Finishing, "out/item", 0)
+		say(Finished, "out/item", 0)
+		succeed("out/item", "item")
+
+		attempt(Files, id("f"), "first", "a", 0)
+		say(Makes, "mid/0", 0)
+		attempt(Files, id("f"), "second", "b", 0)
+		say(Reads, "mid/0", int64(fence-1))
+		say(Makes, "out/0", 0)
+		succeed("out/0", "mixed")
+
+		attempt(Cards, id("c"), "main", "a", 0)
+		succeed("", "")
+		attempt(Follower, id("after"), "main", "a", 0)
+		say(RunsAfter, string(id("c")), 0)
+		attempt(Scheduled, id("at"), "main", "a", 0)
+		say(RunsAt, "", i*int64(Period.Seconds()))
+		audit = append(audit, task.Event{Index: uint64(len(audit) + 1), Kind: task.EventLeaderElected})
+	}
+	event(task.EventLeaseRelease)
+	for _, f := range Faults {
+		h.Lines = append(h.Lines, Line{Verb: Applied, Name: string(f)})
+	}
+	h.Lines = append(h.Lines, Line{Verb: Calm})
+	for _, name := range []string{"a", "b", "c", "d"} {
+		h.Replicas = append(h.Replicas, Replica{Machine: name, Index: uint64(len(audit)), Digest: "same", Audit: slices.Clone(audit)})
+	}
+	return h
+}
+
+// line returns the first line with a verb and a fence, or with any fence for 0.
+func (h *History) line(verb Verb, fence task.Fence) *Line {
+	return &h.Lines[slices.IndexFunc(h.Lines, func(l Line) bool { return l.Verb == verb && (fence == 0 || l.Fence == fence) })]
+}
+
+// late lets fence 1 say more, after all other lines.
+func (h *History) late(verbs ...Verb) {
+	l := *h.line(Starts, 1)
+	for _, l.Verb = range verbs {
+		h.Lines = append(h.Lines, l)
+	}
+}
+
+func (h *History) thaw(machine string) {
+	h.Lines = append(h.Lines, Line{Verb: Thaws, Machine: machine})
+}
+
+func (h *History) drop(verb Verb) {
+	h.Lines = slices.DeleteFunc(h.Lines, func(l Line) bool { return l.Verb == verb })
+}
+
+// appendEvents adds events about a job of Cards to the audit log of one machine.
+func (h *History) appendEvents(events ...task.Event) {
+	for _, e := range events {
+		r := &h.Replicas[0]
+		e.Index, e.Job, e.JobName, e.Node = uint64(len(r.Audit)+1), "extra", string(Cards), "a"
+		r.Audit = append(r.Audit, e)
+	}
+}
+
+func leaseEvent(kind task.EventKind, shards string, fence task.Fence) task.Event {
+	return task.Event{Kind: kind, Shards: shards, Fence: fence}
+}
+
+func TestEachCheckFindsItsFault(t *testing.T) {
+	const grant, release = task.EventLeaseGrant, task.EventLeaseRelease
+	for _, c := range []struct {
+		story  string
+		want   Check // the only check that fails; "" for none
+		doctor func(*History)
+	}{
+		{"nothing is changed", "", func(*History) {}},
+
+		{"an old holder acts", OneHolder, func(h *History) { h.late(Acts) }},
+		{"it acts for a moment after its machine was frozen", "", func(h *History) { h.thaw("a"); h.late(slices.Repeat([]Verb{Acts}, afterThaw)...) }},
+		{"it acts for longer", OneHolder, func(h *History) { h.thaw("a"); h.late(slices.Repeat([]Verb{Acts}, afterThaw+1)...) }},
+		{"another machine was frozen", OneHolder, func(h *History) { h.thaw("b"); h.late(Acts) }},
+		{"a held shard is granted", OneHolder, func(h *History) {
+			h.appendEvents(leaseEvent(grant, "0", 1000), leaseEvent(grant, "0", 1001), leaseEvent(release, "0", 1001))
+		}},
+
+		{"a confirmation is heard after a freeze", "", func(h *History) { h.thaw("a"); h.late(Saved) }},
+		{"a checkpoint is sent after a freeze, and confirmed", NoOldFence, func(h *History) { h.thaw("a"); h.late(Saving, Saved) }},
+		{"an output is that of the old holder", NoOldFence, func(h *History) { h.Results[0].Fence = 1 }},
+		{"a stage reads the file of an old holder", NoOldFence, func(h *History) { h.line(Reads, 0).N-- }},
+		{"a fence is used again", NoOldFence, func(h *History) { h.appendEvents(leaseEvent(grant, "0", 7), leaseEvent(release, "0", 7)) }},
+		{"a checkpoint is stored after its lease", NoOldFence, func(h *History) {
+			h.appendEvents(leaseEvent(grant, "0", 1000), leaseEvent(release, "0", 1000), leaseEvent(task.EventCheckpoint, "0", 1000))
+		}},
+
+		{"an attempt gets a checkpoint whose confirmation was lost", "", func(h *History) { h.line(Starts, 2).N = 2 }},
+		{"it gets an older one than was confirmed", NothingLost, func(h *History) { h.line(Starts, 2).N = 0 }},
+		{"it gets one that nobody has saved", NothingLost, func(h *History) { h.line(Starts, 2).N = 3 }},
+		{"a confirmed word is missing", NothingLost, func(h *History) { h.line(Finds, 0).Name = "other" }},
+		{"a confirmed job is missing", NothingLost, func(h *History) { h.Jobs = h.Jobs[1:] }},
+		{"a job has failed", NothingLost, func(h *History) { h.Jobs[0].State = task.JobFailed }},
+		{"a result is missing", NothingLost, func(h *History) { h.Results = h.Results[1:] }},
+		{"a planned time has no run", NothingLost, func(h *History) { h.line(RunsAt, 0).N -= 2 }},
+		{"a wrong clock has started a run in the future", "", func(h *History) { h.line(RunsAt, 0).N = 2 * h.Ended.Unix() }},
+		{"a success has no follower", NothingLost, func(h *History) { h.line(RunsAfter, 0).Verb = Acts }},
+
+		{"a repeated request gets another job", NothingTwice, func(h *History) { h.Submits[3].Answers[1] = "other" }},
+		{"an unanswered request has left a job", NothingTwice, func(h *History) {
+			h.Jobs = append(h.Jobs, task.JobView{ID: "other", Labels: h.Jobs[0].Labels})
+		}},
+		{"a word is added twice", NothingTwice, func(h *History) { h.line(Finds, 0).Name = "word,other,word" }},
+		{"a finished item is handed out again", NothingTwice, func(h *History) {
+			h.Lines = append(h.Lines, Line{Verb: Makes, Job: "b0", Shard: 1, Fence: 1000, Name: "out/item"})
+			h.Results[1].Fence = 1000
+		}},
+		{"a planned time has two runs", NothingTwice, func(h *History) { h.line(RunsAt, 0).N = 2 }},
+		{"a success has two followers", NothingTwice, func(h *History) {
+			h.Lines = append(h.Lines, Line{Verb: RunsAfter, Job: "other", Fence: 1000, Name: "c0"})
+		}},
+
+		{"a file arrives damaged", RightFiles, func(h *History) { h.Results[2].Fetched = "half" }},
+		{"half a file was stored, with its checksum", RightFiles, func(h *History) { h.Results[2].Payload = "half" }},
+		{"a result is there twice", RightFiles, func(h *History) { h.Results = append(h.Results, h.Results[2]) }},
+
+		{"a card is full", "", func(h *History) { h.appendEvents(leaseEvent(grant, "0-1", 1000), leaseEvent(release, "0-1", 1000)) }},
+		{"a card has three halves", CardsFit, func(h *History) { h.appendEvents(leaseEvent(grant, "0-1,5", 1000), leaseEvent(release, "0-1,5", 1000)) }},
+
+		{"a ledger differs", EqualReplicas, func(h *History) { h.Replicas[2].Digest = "other" }},
+		{"an event differs", EqualReplicas, func(h *History) { h.Replicas[2].Audit[5].Reason = "other" }},
+		{"a machine got events in a snapshot", "", func(h *History) {
+			r := &h.Replicas[0]
+			r.Audit = append([]task.Event{{Index: 10, Kind: "audit.gap"}}, r.Audit[10:]...)
+		}},
+
+		{"a process is left", NothingLeft, func(h *History) { h.Left = []string{"a: process 7"} }},
+		{"a lease is left", NothingLeft, func(h *History) { h.appendEvents(leaseEvent(grant, "0", 1000)) }},
+		{"a node panics", NoCrash, func(h *History) { h.Crashes = []string{"panic: …"} }},
+		{"a job is refused", NotStuck, func(h *History) { *h = History{Stuck: []string{"400"}} }},
+
+		{"nothing has happened", Enough, func(h *History) { *h = History{} }},
+		{"no batch has run", Enough, func(h *History) { h.drop(Finished) }},
+		{"all work was done after the faults", Enough, func(h *History) { h.Lines = slices.Insert(h.Lines, 0, Line{Verb: Calm}) }},
+		{"a fault was not applied", Enough, func(h *History) { h.line(Applied, 0).Verb = Begins }},
+		{"no audit log was read", Enough, func(h *History) {
+			for i := range h.Replicas {
+				h.Replicas[i].Audit = nil
+			}
+		}},
+	} {
+		h := goodHistory()
+		c.doctor(h)
+		found := Judge(h).Violations
+		if c.want != "" && len(found) == 0 || slices.ContainsFunc(found, func(v Violation) bool { return v.Check != c.want }) {
+			t.Errorf("%s: want %q, got %q", c.story, c.want, found)
+		}
+	}
+}
+
+func TestFaultsGoOnUntilEachKindOfWorkWasDone(t *testing.T) {
+	if !WorkedEnough(goodHistory().Lines) {
+		t.Error("the good history has too little work")
+	}
+	for _, verb := range []Verb{Starts, Saved, Added, Finished, Reads, RunsAt, RunsAfter} {
+		h := goodHistory()
+		if h.drop(verb); WorkedEnough(h.Lines) {
+			t.Errorf("no line says %s, and that is enough", verb)
+		}
+	}
+}
+
+func TestTotalsAddUp(t *testing.T) {
+	h := goodHistory()
+	h.Left = []string{"a file"}
+	one, total := Judge(h), NewVerdict()
+	total.Add(one)
+	total.Add(one)
+	if len(total.Violations) != 2 || total.Faults[PowerCut] != 2 || total.Counts[Items] != 80 {
+		t.Errorf("%s\n%s", total.Summary(), total.Table())
+	}
+}

@@ -1,0 +1,340 @@
+//go:build e2e && linux
+
+package cli_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"net/netip"
+	"slices"
+	"sync"
+	"syscall"
+	"time"
+
+	"lanjobs/cli/chaostest"
+	"lanjobs/task"
+	"lanjobs/transport"
+)
+
+// strike is a step of the plan while it is played. No other fault has its machines.
+type strike struct {
+	*chaosRun
+	chaostest.Step
+	dice    *rand.Rand
+	victims []*computer
+}
+
+// chaosFaults says how many machines each fault takes, 0 for all, and how it harms and then mends them. apply gets the first of them, and
+// reports whether the harm was done.
+var chaosFaults = map[chaostest.Fault]struct {
+	machines int
+	apply    func(*strike, *computer) bool
+}{
+	chaostest.KillNode:      {1, func(s *strike, c *computer) bool { return s.kill(c, syscall.SIGKILL, ofNode) }},
+	chaostest.KillLeader:    {1, func(s *strike, c *computer) bool { return s.kill(c, syscall.SIGKILL, ofNode) }},
+	chaostest.KillBoth:      {1, func(s *strike, c *computer) bool { return s.kill(c, syscall.SIGKILL, ofNode, ofGuard) }},
+	chaostest.KillGuard:     {1, func(s *strike, c *computer) bool { return len(c.send(syscall.SIGKILL, ofGuard)) > 0 && s.sleep(s.Hold) }},
+	chaostest.FreezeNode:    {1, func(s *strike, c *computer) bool { return s.freeze(c, ofNode) }},
+	chaostest.FreezeGuard:   {1, func(s *strike, c *computer) bool { return s.freeze(c, ofGuard) }},
+	chaostest.FreezeMachine: {1, (*strike).freezeMachine},
+	chaostest.PowerCut:      {1, (*strike).cutPower},
+	chaostest.Blackout:      {0, (*strike).cutPower},
+	chaostest.Cut:           {1, func(s *strike, c *computer) bool { return s.cut(c, c.net.cut) }},
+	chaostest.CutIn:         {1, func(s *strike, c *computer) bool { return s.cut(c, c.net.deafen) }},
+	chaostest.CutOut:        {1, func(s *strike, c *computer) bool { return s.cut(c, c.net.mute) }},
+	chaostest.NewAddress:    {1, func(s *strike, c *computer) bool { s.move(c, s.unusedAddress()); return s.sleep(s.Hold) }},
+	chaostest.SwapAddresses: {2, (*strike).swapAddresses},
+	chaostest.WrongClock:    {1, (*strike).setClock},
+	chaostest.FullDisk:      {1, func(s *strike, c *computer) bool { defer c.fill()(); return s.hold() }},
+	chaostest.HangingDisk:   {1, func(s *strike, c *computer) bool { defer c.hang()(); return s.hold() }},
+	chaostest.Drain:         {1, func(s *strike, c *computer) bool { return s.withdraw(c, "drain", transport.DrainBody{}) }},
+	chaostest.Yield: {1, func(s *strike, c *computer) bool {
+		return s.withdraw(c, "yield", transport.YieldBody{ForSeconds: new(3600.0)})
+	}},
+	chaostest.SwapVotes: {2, (*strike).swapVotes},
+	chaostest.Replace:   {1, (*strike).replace},
+	chaostest.Restart:   {1, (*strike).restartFromRelease},
+}
+
+// playFaults plays steps in order, two at a time, while more returns true. Afterwards all clocks are right.
+func (r *chaosRun) playFaults(steps []chaostest.Step, more func() bool) {
+	queue := make(chan chaostest.Step, len(steps))
+	for _, s := range steps {
+		queue <- s
+	}
+	close(queue)
+	var lanes sync.WaitGroup
+	for range 2 {
+		lanes.Go(func() {
+			for step := range queue {
+				if more() {
+					r.await(func() string { return r.strike(step) })
+				}
+			}
+		})
+	}
+	lanes.Wait()
+	for _, c := range r.computers {
+		c.setClock(0)
+	}
+}
+
+// strike tries to play a step, and returns why it could not.
+func (r *chaosRun) strike(step chaostest.Step) (missing string) {
+	s := &strike{chaosRun: r, Step: step, dice: rand.New(rand.NewPCG(step.Seed, 0))}
+	if !s.take() {
+		return "no machine fits the fault " + string(s.Fault)
+	}
+	defer s.release()
+	for _, c := range s.victims {
+		r.revive(c)
+		r.say(chaostest.Begins, c.name, s.Fault)
+	}
+	if !chaosFaults[s.Fault].apply(s, s.victims[0]) {
+		return "the fault " + string(s.Fault) + " finds nothing to hit"
+	}
+	r.say(chaostest.Applied, s.victims[0].name, s.Fault)
+	r.sleep(s.Hold / 2) // so that the next fault does not always find the machine in its recovery
+	for _, c := range s.victims {
+		r.revive(c)
+	}
+	return ""
+}
+
+// take waits for machines that fit the step, and takes them.
+func (s *strike) take() bool {
+	s.choosing.Lock()
+	defer s.choosing.Unlock()
+	count := chaosFaults[s.Fault].machines
+	if count == 0 {
+		count = len(s.computers)
+	}
+	order := s.dice.Perm(len(s.computers))
+	choose := func(wanted func(*computer) bool) func() bool {
+		return func() bool {
+			free := s.free()
+			slices.SortFunc(free, func(a, b *computer) int {
+				return order[slices.Index(s.computers, a)] - order[slices.Index(s.computers, b)]
+			})
+			first := slices.IndexFunc(free, func(c *computer) bool { return s.fits(c) && wanted(c) })
+			if first < 0 || len(free) < count {
+				return false
+			}
+			free[0], free[first] = free[first], free[0]
+			s.victims = free[:count]
+			return true
+		}
+	}
+	if !s.within(time.Second, choose(s.prefers)) && !s.within(patience, choose(func(*computer) bool { return true })) {
+		return false
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, c := range s.victims {
+		s.taken[c] = true
+	}
+	return true
+}
+
+func (s *strike) release() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, c := range s.victims {
+		delete(s.taken, c)
+	}
+}
+
+// fits reports whether the fault can hit a machine.
+func (s *strike) fits(c *computer) bool {
+	switch s.Fault {
+	case chaostest.KillLeader:
+		return s.leads(c)
+	case chaostest.KillGuard, chaostest.KillBoth, chaostest.FreezeGuard:
+		return len(c.processes(ofTask)) > 0
+	case chaostest.Replace:
+		return c == s.computers[s.plan.Replaced]
+	case chaostest.Restart:
+		return c.exe == s.programs.release
+	}
+	return true
+}
+
+func (s *strike) prefers(c *computer) bool {
+	if s.Leader {
+		return s.leads(c)
+	}
+	return slices.ContainsFunc(c.processes(ofTask), func(p process) bool { return p.words[0] == "sleep" }) // a shard with checkpoints
+}
+
+func (s *strike) leads(c *computer) bool {
+	return s.latest().LeaderName == c.name && s.statusAt(c).LeaderName == c.name
+}
+
+// hold lets a fault last. A long one waits until a shard of the machine has moved, but not for ever: the
+// other fault may keep the cluster from deciding.
+func (s *strike) hold() bool {
+	if c := s.victims[0]; s.Long && len(s.victims) == 1 {
+		now := s.ledger.mark(s.t)
+		before := slices.DeleteFunc(s.lines(max(now-100, 0)), func(l chaostest.Line) bool { return l.Machine != c.name || l.Fence == 0 })
+		s.within(longestChaosLease+3*time.Second, func() bool {
+			return len(before) == 0 || slices.ContainsFunc(s.lines(now), func(l chaostest.Line) bool {
+				return l.Verb == chaostest.Starts && l.Machine != c.name &&
+					slices.ContainsFunc(before, func(b chaostest.Line) bool { return b.Job == l.Job && b.Stage == l.Stage && b.Shard == l.Shard })
+			})
+		})
+	}
+	return s.sleep(s.Hold)
+}
+
+// stop ends the node, and waits until it has gone.
+func (s *strike) stop(c *computer, sig syscall.Signal, roles ...processRole) (hit bool) {
+	return len(c.send(sig, roles...)) > 0 && s.await(func() string {
+		if sig == syscall.SIGKILL {
+			c.send(sig, ofNode) // a launcher may just have started another
+		}
+		if left := c.processes(ofNode); len(left) > 0 || !c.ended() {
+			return fmt.Sprintf("%s still runs after the signal %q: %v", c.name, sig, left)
+		}
+		return ""
+	})
+}
+
+func (s *strike) kill(c *computer, sig syscall.Signal, roles ...processRole) bool {
+	if !s.stop(c, sig, roles...) || !s.hold() {
+		return false
+	}
+	c.restart()
+	return true
+}
+
+func (s *strike) restartFromRelease(c *computer) bool {
+	if !s.stop(c, anyOf(s.dice, syscall.SIGTERM, syscall.SIGKILL), ofNode) {
+		return false
+	}
+	c.exe = s.programs.today
+	c.restart()
+	return s.sleep(s.Hold / 2)
+}
+
+func (s *strike) freeze(c *computer, role processRole) bool {
+	pids := c.send(syscall.SIGSTOP, role)
+	defer s.signal(syscall.SIGCONT, pids...)
+	return len(pids) > 0 && s.hold()
+}
+
+func (s *strike) freezeMachine(c *computer) bool {
+	c.control("cgroup.freeze", "1")
+	defer c.control("cgroup.freeze", "0")
+	defer s.say(chaostest.Thaws, c.name, s.Fault)
+	return s.hold()
+}
+
+func (s *strike) cutPower(*computer) bool {
+	for _, c := range s.victims {
+		c.losePower()
+	}
+	for _, c := range s.victims {
+		c.loseUnsynced()
+	}
+	if !s.hold() {
+		return false
+	}
+	for _, c := range s.victims {
+		c.boot(anyOf(s.dice, 5*time.Second, time.Hour, 25_000*time.Hour))
+		c.restart()
+	}
+	return true
+}
+
+func (s *strike) cut(c *computer, filter func(*member)) bool {
+	filter(c.member)
+	defer c.net.heal(c.member)
+	return s.hold()
+}
+
+func (s *strike) unusedAddress() netip.Addr {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	w := s.victims[0].net
+	w.hosts++
+	return w.addr(w.hosts)
+}
+
+func (s *strike) move(c *computer, to netip.Addr) {
+	c.net.move(c.member, to)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	c.addr = to
+}
+
+func (s *strike) swapAddresses(a *computer) bool {
+	b := s.victims[1]
+	ofA, ofB := a.addr, b.addr
+	s.move(a, s.unusedAddress())
+	s.move(b, ofA)
+	s.move(a, ofB)
+	return s.sleep(s.Hold)
+}
+
+func (s *strike) setClock(c *computer) bool {
+	const day = 24 * time.Hour
+	c.setClock(anyOf(s.dice, 30*time.Second, time.Hour, 3*day, 40*365*day) * anyOf[time.Duration](s.dice, 1, -1))
+	return s.within(patience, c.readWrongClock)
+}
+
+// withdraw takes a machine out of work for a while.
+func (s *strike) withdraw(c *computer, how string, body any) bool {
+	return s.request("POST", "nodes/"+c.name+"/"+how, body, nil) && s.sleep(time.Second+s.Hold) && s.request("POST", "nodes/"+c.name+"/resume", nil, nil)
+}
+
+func (s *strike) swapVotes(a *computer) bool {
+	role := func(c *computer, role string) bool {
+		return s.request("POST", "nodes/"+c.name+"/role", transport.RoleBody{Role: role}, nil)
+	}
+	b := s.victims[1]
+	return role(b, "voter") && role(a, "worker") && s.sleep(time.Second+s.Hold) && role(a, "auto") && role(b, "auto")
+}
+
+func (s *strike) replace(c *computer) bool {
+	var old task.NodeView
+	if !s.request("GET", "nodes/"+c.name, nil, &old) || !s.request("DELETE", "nodes/"+string(old.ID), nil, nil) || !s.sleep(s.Hold) {
+		return false
+	}
+	s.stop(c, syscall.SIGTERM, ofNode) // unless it has heard of its removal, and ended
+	return s.await(func() string {
+		var token transport.TokenView
+		if c.ended() && s.request("POST", "tokens", transport.TokenBody{Uses: 1, TTLSeconds: 3600}, &token) {
+			peer := s.door()
+			s.mu.Lock()
+			at := netip.AddrPortFrom(peer.addr, uint16(s.port))
+			s.mu.Unlock()
+			c.spawn("join", at.String(), "--replace", "--foreground", "--token", token.Token, "--node-name", c.name, "--listen", c.listen)
+		}
+		if v := s.statusAt(c); v.Self == old.ID || v.LeaderName == "" || v.ID != s.latest().ID {
+			return c.name + " has not joined again: " + lastLines(c.text(), 3)
+		}
+		return ""
+	})
+}
+
+// upgrade runs lanjobs upgrade until all machines have the next program. A fault during a machine's trial rightly stops it.
+func (r *chaosRun) upgrade() {
+	r.say(chaostest.Begins, "all", chaostest.Upgrade)
+	said := ""
+	for range 10 {
+		var code int
+		if _, said, code = r.cli(r.door().member, "", "upgrade", r.programs.next, "--healthy-for", "1s"); code == 0 {
+			var v task.UpgradeView
+			if r.within(patience, func() bool { return r.request("GET", "upgrade", nil, &v) && v.State != task.UpgradeRunning }) &&
+				!slices.ContainsFunc(v.Machines, func(m task.UpgradeMachineView) bool { return m.Version != nextChaosVersion }) {
+				r.say(chaostest.Applied, "all", chaostest.Upgrade)
+				return
+			}
+			said = fmt.Sprintf("%+v", v)
+		}
+		if !r.sleep(2 * time.Second) {
+			return
+		}
+	}
+	r.stuck("lanjobs upgrade has failed ten times: %s", said)
+}

@@ -1,0 +1,58 @@
+// make chaos lays this file into package cli/agent, so that each node has a wall clock that the test can set at any moment. skew.c does that
+// for an unchanged program, but a traced process cannot be frozen or killed like an ordinary one.
+
+package agent
+
+import (
+	"os"
+	"sync/atomic"
+	"syscall"
+	"time"
+	"unsafe"
+
+	"lanjobs/cli/command"
+	"lanjobs/node/local"
+	"lanjobs/task"
+)
+
+// clockFile is the content of the file $WRONG_CLOCK.
+type clockFile struct {
+	seconds atomic.Int64 // by which the clock is ahead
+	reads   atomic.Int64 // of the clock while it was wrong
+}
+
+type wrongClock struct {
+	task.Clock
+	file *clockFile
+}
+
+// Wall moves only the date. Time.Add would also move the monotonic reading, which setting a real clock does not.
+func (c wrongClock) Wall() time.Time {
+	now := c.Clock.Wall()
+	if ahead := c.file.seconds.Load(); ahead != 0 {
+		c.file.reads.Add(1)
+		want := now.Unix() + ahead
+		*(*int64)(unsafe.Pointer(&now)) += ahead << 30 // the seconds of a time.Time with a monotonic reading are above 30 bits of nanoseconds
+		if now.Unix() != want {
+			panic("the layout of time.Time has changed")
+		}
+	}
+	return now
+}
+
+func nodeConfig(c *command.Call) (local.Config, error) {
+	cfg, err := trueNodeConfig(c)
+	if err != nil {
+		return cfg, err
+	}
+	f, err := os.OpenFile(os.Getenv("WRONG_CLOCK"), os.O_RDWR, 0)
+	if err != nil {
+		return cfg, err
+	}
+	defer f.Close()
+	shared, err := syscall.Mmap(int(f.Fd()), 0, int(unsafe.Sizeof(clockFile{})), syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_SHARED)
+	if err == nil {
+		cfg.Clock = wrongClock{cfg.Clock, (*clockFile)(unsafe.Pointer(&shared[0]))}
+	}
+	return cfg, err
+}
