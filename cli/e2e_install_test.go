@@ -84,7 +84,17 @@ func TestProcInstallFromGit(t *testing.T) {
 			t.Errorf("%s lacks %q", file, has)
 		}
 	}
-	if left := s.typed(`make -s -C away uninstall PREFIX="$PWD/my programs" >/dev/null; find "my programs" -type f`); left != "" {
+	needPrograms(t, "ps")
+	const uninstall = `make -s -C away uninstall PREFIX="$PWD/my programs"`
+	s.typed(`echo '{name: first, run: exit 0}' | lanjobs submit -`)
+	if said := s.typed("! " + uninstall); !strings.Contains(said, "lanjobs stop") {
+		t.Errorf("make uninstall under a running node: %s", said)
+	}
+	s.typed("lanjobs stop")
+	s.waitFor(patience, "the node has ended", func() bool {
+		return !slices.ContainsFunc(s.processes(""), func(p process) bool { return slices.Contains(p.words, "serve") })
+	})
+	if left := s.typed(uninstall + ` >/dev/null; find "my programs" -type f`); left != "" {
 		t.Errorf("make uninstall left %s", left)
 	}
 }

@@ -31,8 +31,14 @@ put() {
 
 remove() { rm -f "$top/$1"; }
 
+# runs reports whether a node runs the installed program.
+runs() { ps -A -ww -o args= 2>/dev/null | NODE="$program serve" awk 'index($0, ENVIRON["NODE"]) == 1 { found = 1 } END { exit !found }'; }
+
 if [ "$action" = uninstall ]; then
 	[ -e "$program" ] || fail "$program does not exist. Name the PREFIX that make install had."
+	if runs; then
+		fail "a node runs $program, and would fail its tasks without it. First type: lanjobs stop   or: sudo lanjobs service uninstall"
+	fi
 	each remove
 	echo "Removed $program. The data of its node stays."
 	exit
@@ -45,6 +51,9 @@ umask 022
 each put
 echo "Installed lanjobs $version as $program"
 [ -z "$destdir" ] || exit 0
+if runs; then
+	echo "The node still runs the previous version. Type: lanjobs restart   or: sudo lanjobs service install"
+fi
 found=$(command -v lanjobs || true)
 if [ -z "$found" ]; then
 	echo "That folder is not in your PATH. Add it: export PATH=\"$(cd "$top/bin" && pwd):\$PATH\""
