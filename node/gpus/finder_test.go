@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"runtime"
 	"slices"
@@ -177,5 +179,27 @@ func TestTheProgramIsRunAndKilled(t *testing.T) {
 	defer cancel()
 	if out, err := run(ctx, "while :; do echo endless output; done"); err == nil || len(out) > maxOutput+1 {
 		t.Errorf("%d bytes, %v", len(out), err)
+	}
+
+	// The script's child holds a named pipe open, so reading it ends only when the child has been killed.
+	pipe := filepath.Join(dir, "pipe")
+	if err := exec.Command("mkfifo", pipe).Run(); err != nil {
+		t.Fatal(err)
+	}
+	ctx, kill := context.WithCancel(t.Context())
+	ended := make(chan error, 1)
+	go func() {
+		f, err := os.Open(pipe)
+		if kill(); err == nil {
+			_, err = io.ReadAll(f)
+			err = errors.Join(err, f.Close())
+		}
+		ended <- err
+	}()
+	if _, err := run(ctx, "sleep 3600 >'"+pipe+"' & wait"); err == nil {
+		t.Error("the script has ended by itself")
+	}
+	if err := <-ended; err != nil {
+		t.Error(err)
 	}
 }

@@ -56,7 +56,8 @@ func runSMI(ctx context.Context) (string, error) {
 	}
 	var out, complaints head
 	cmd := exec.CommandContext(ctx, path, smiArgs...)
-	cmd.Stdout, cmd.Stderr, cmd.WaitDelay, cmd.SysProcAttr = &out, &complaints, time.Second, withoutWindow()
+	cmd.Stdout, cmd.Stderr, cmd.WaitDelay = &out, &complaints, time.Second
+	isolate(cmd)
 	err := cmd.Run()
 	return string(out) + "\n" + string(complaints), err
 }

@@ -58,6 +58,8 @@ func (e *Explainer) cardsBusy(n *fsm.Node, r task.Resources) string {
 		switch {
 		case c.Blocked:
 			return fmt.Sprintf("card %d waits for the tasks that started before the cards changed", c.Index)
+		case c.Booked == task.GPUShare{}:
+			return fmt.Sprintf("card %d is free", c.Index)
 		case !c.Takes(task.GPUShare{Milli: 1}):
 			return fmt.Sprintf("card %d is taken", c.Index)
 		case r.GPUMemoryMB > 0 && c.MemoryMB > 0:
