@@ -15,13 +15,14 @@ INPUTS  ?= 20000
 SEEDS   ?= 200
 FIRST   ?= 0
 RUN     ?= .
+BESIDE  ?= 4
 export CGO_ENABLED ?= 0
 # The program needs this flag. All targets get it, so that they share what was compiled.
 export GOFLAGS += -trimpath
 # Compilers and simulations spend less time collecting garbage, and take more memory.
 build dist cross lint test race sim: export GOGC ?= 400
 
-.PHONY: help build install uninstall dist test race sim fuzz e2e freeze lint cross arm bench bench-files mutants release-check clean
+.PHONY: help build install uninstall dist test race sim fuzz e2e chaos chaos-mutants freeze lint cross arm bench bench-files mutants release-check clean
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z0-9-]+:.*## /{printf "  make %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -62,6 +63,14 @@ fuzz: ## every fuzz target for so many inputs (INPUTS=20000)
 
 e2e: ## real processes and, as root, network namespaces
 	$(GO) test -tags e2e ./cli -timeout 40m -parallel 6
+
+# With -C, go test prints the line of each seed at once.
+chaos: SEEDS = 1
+chaos: ## seeded faults on real nodes, as root (SEEDS=1 FIRST=0, and BESIDE=4 seeds at a time)
+	LANJOBS_CHAOS=1 LANJOBS_SEEDS=$(SEEDS) LANJOBS_FIRST_SEED=$(FIRST) $(GO) test -C cli -vet=off -tags e2e -run '^TestChaos$$' -parallel $(BESIDE) -timeout 0
+
+chaos-mutants: ## break the program on purpose: make chaos must notice
+	LANJOBS_CHAOS=1 $(GO) test -vet=off -tags e2e,mutants ./cli -run TestChaosFindsMutants -count=1 -timeout 1h -v
 
 freeze: ## keep the data and the names of each new release in testdata/compat/releases.txt
 	LANJOBS_FREEZE=1 $(GO) test -tags e2e ./cli -run TestFreeze -count=1
