@@ -9,10 +9,6 @@ import (
 	"syscall"
 )
 
-// LocalNetworkFix says how to give lanjobs the local network on a Mac. Since macOS 15, only daemons of launchd, programs of root and the
-// commands of an open Terminal or SSH session have it without asking (Apple's technical note TN3179). Others get EHOSTUNREACH.
-const LocalNetworkFix = "System Settings > Privacy & Security > Local Network. A system service is exempt: sudo lanjobs service install"
-
 // DotLocalHint returns advice if a connection to a host may have failed because its name ends in .local, and "" otherwise. On Linux such
 // names are usually resolved by a plug-in of the C library, which a static program cannot load. The DNS server that it asks instead
 // refuses them or stays silent.

@@ -10,8 +10,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/share"
-	"lanjobs/transport"
+	"lanjobs/task/macos"
 )
 
 // Protected lists the folders that macOS keeps from this process.
@@ -63,9 +62,9 @@ func LookProtected(root fs.FS, home string, clock task.Clock) (p Protected) {
 
 // diskAccess checks whether macOS lets the node and its tasks use the folders that it protects.
 func diskAccess(f *Facts) task.Finding {
-	p, fix := f.Node.Protected, share.FullDiskAccess(f.Program)
+	p, fix := f.Node.Protected, macos.FullDiskAccess(f.Program)
 	if !f.Node.Service { // macOS then asks for the rights of the terminal that started the node
-		fix = "Run the node as a service: sudo lanjobs service install. " + share.FullDiskAccess("the installed program")
+		fix = "Run the node as a service: sudo lanjobs service install. " + macos.FullDiskAccess("the installed program")
 	}
 	switch {
 	case len(p.Refused) > 0:
@@ -82,7 +81,7 @@ func localNetwork(f *Facts) task.Finding {
 	case !n.Member:
 		return ok("this machine only: it needs no access to the local network")
 	case n.Blocked:
-		return bad(`no other machine is reached ("no route to host"); if they are on, macOS is blocking lanjobs`, transport.LocalNetworkFix)
+		return bad(`no other machine is reached ("no route to host"); if they are on, macOS is blocking lanjobs`, macos.LocalNetworkFix)
 	case !n.Service:
 		return warn("since macOS 15, the node can lose the local network when the Terminal or SSH session that started it ends", "sudo lanjobs service install")
 	}

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"syscall"
 
+	"lanjobs/task/macos"
 	"lanjobs/transport"
 	"lanjobs/transport/discovery"
 )
@@ -93,4 +94,4 @@ func (n *Network) Blocked() bool {
 }
 
 // BlockedNotice is what lanjobs status says while Blocked is true.
-const BlockedNotice = `This Mac reaches no other machine ("no route to host"). If they are on, macOS is blocking lanjobs: ` + transport.LocalNetworkFix
+const BlockedNotice = `This Mac reaches no other machine ("no route to host"). If they are on, macOS is blocking lanjobs: ` + macos.LocalNetworkFix

@@ -15,7 +15,7 @@ import (
 
 	"lanjobs/node/filestore"
 	"lanjobs/task"
-	"lanjobs/task/share"
+	"lanjobs/task/macos"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )
@@ -120,7 +120,7 @@ func (o *offers) answer(ctx context.Context, _ task.NodeID, q *transport.Origina
 		if err == nil {
 			version, err = found, file.Close()
 		} else if program, _ := os.Executable(); errors.Is(err, syscall.EPERM) {
-			err = errors.New(share.ExplainProtected(runtime.GOOS, program, err.Error(), ""))
+			err = errors.New(macos.ExplainProtected(runtime.GOOS, program, err.Error(), ""))
 		}
 		<-o.opening
 		done <- err

@@ -16,7 +16,7 @@ import (
 
 	"lanjobs/node/host"
 	"lanjobs/task"
-	"lanjobs/task/share"
+	"lanjobs/task/macos"
 	"lanjobs/task/termtext"
 	"lanjobs/transport"
 )
@@ -52,7 +52,7 @@ func StartChild(path string, args []string, log io.Writer) (Child, error) {
 	said := &lastMessage{}
 	self, _ := os.Executable() // only for advice
 	cmd := exec.Command(path, args...)
-	cmd.Env = append(os.Environ(), launcherVariable+"="+strconv.Itoa(os.Getpid()), share.ResponsibleVariable+"="+self)
+	cmd.Env = append(os.Environ(), launcherVariable+"="+strconv.Itoa(os.Getpid()), macos.ResponsibleVariable+"="+self)
 	cmd.Stderr, cmd.SysProcAttr, cmd.WaitDelay = io.MultiWriter(said, lossy{log}), withoutWindow(), outputDelay
 	input, err := cmd.StdinPipe()
 	if err == nil {

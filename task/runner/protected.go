@@ -2,14 +2,14 @@ package runner
 
 import (
 	"lanjobs/task"
-	"lanjobs/task/share"
+	"lanjobs/task/macos"
 )
 
 // explainProtected names the setting of macOS in the outcome of an attempt that may have failed for lack of it. program is this binary.
 func explainProtected(goos, program string, o task.Outcome) task.Outcome {
 	switch o.End {
 	case task.EndExited, task.EndStartFailed, task.EndUnmet, task.EndSetupFailed, task.EndBadResults: // not EndNoFile: another machine reads those files
-		o.Message = share.ExplainProtected(goos, program, o.Message, o.Tail)
+		o.Message = macos.ExplainProtected(goos, program, o.Message, o.Tail)
 	}
 	return o
 }
