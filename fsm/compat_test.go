@@ -144,6 +144,7 @@ func writeCompat(t *testing.T, dir string) {
 	later.files()
 	later.items()
 	later.setup()
+	later.yield()
 	later.followers()
 	later.gpus()
 	later.parts()
