@@ -37,7 +37,10 @@ func TestChaos(t *testing.T) {
 	total, judged := chaostest.NewVerdict(), uint64(0)
 	t.Cleanup(func() {
 		fmt.Printf("\n%s%d of %d seeds from %d: %s\n", total.Table(), judged, seeds, first, total.Summary())
-		if judged < seeds || len(total.Violations) > 0 {
+		if judged < seeds {
+			t.Error("some seeds were interrupted, or could not start; go test -v also says why a seed was skipped")
+		}
+		if len(total.Violations) > 0 {
 			t.Fail()
 		}
 	})
@@ -108,7 +111,7 @@ func playChaos(ctx context.Context, t *testing.T, programs chaosPrograms, seed u
 // storm plays the plan while jobs are submitted.
 func (r *chaosRun) storm(seed uint64) {
 	storm, calm := context.WithCancel(r.over)
-	var users, upgrade sync.WaitGroup
+	var users sync.WaitGroup
 	keepSubmitting := func(work chaostest.Work, period time.Duration) {
 		users.Go(func() { r.keepSubmitting(storm, work, period, seed) })
 	}
@@ -129,9 +132,7 @@ func (r *chaosRun) storm(seed uint64) {
 	keepSubmitting(chaostest.Cards, 10*time.Second)
 	r.playFaults(r.plan.Main, always)
 
-	upgrade.Go(r.upgrade)
-	r.playFaults(r.plan.Upgrading, always)
-	upgrade.Wait()
+	r.upgradeBeside(r.plan.Upgrading)
 	r.playFaults(r.plan.Spare, func() bool { return !chaostest.WorkedEnough(r.lines(0)) })
 	r.say(chaostest.Calm, "all", "")
 	calm()

@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -317,24 +318,36 @@ func (s *strike) replace(c *computer) bool {
 	})
 }
 
-// upgrade runs lanjobs upgrade until all machines have the next program. A fault during a machine's trial rightly stops it.
-func (r *chaosRun) upgrade() {
-	r.say(chaostest.Begins, "all", chaostest.Upgrade)
-	said := ""
-	for range 10 {
-		var code int
-		if _, said, code = r.cli(r.door().member, "", "upgrade", r.programs.next, "--healthy-for", "1s"); code == 0 {
-			var v task.UpgradeView
-			if r.within(patience, func() bool { return r.request("GET", "upgrade", nil, &v) && v.State != task.UpgradeRunning }) &&
-				!slices.ContainsFunc(v.Machines, func(m task.UpgradeMachineView) bool { return m.Version != nextChaosVersion }) {
-				r.say(chaostest.Applied, "all", chaostest.Upgrade)
-				return
-			}
-			said = fmt.Sprintf("%+v", v)
+// upgradeBeside plays steps while lanjobs upgrade runs. A fault during a machine's trial rightly stops the upgrade, so the command is repeated.
+func (r *chaosRun) upgradeBeside(steps []chaostest.Step) {
+	upgrade := func() (missing string) {
+		_, said, _ := r.cli(r.door().member, "", "upgrade", r.programs.next, "--healthy-for", "1s")
+		var v task.UpgradeView
+		if r.request("GET", "upgrade", nil, &v); v.State == task.UpgradeDone &&
+			!slices.ContainsFunc(v.Machines, func(m task.UpgradeMachineView) bool { return m.Version != nextChaosVersion }) {
+			return ""
 		}
-		if !r.sleep(2 * time.Second) {
-			return
-		}
+		return fmt.Sprintf("the upgrade is %+v, and the command says: %s", v, said)
 	}
-	r.stuck("lanjobs upgrade has failed ten times: %s", said)
+	r.say(chaostest.Begins, "all", chaostest.Upgrade)
+	var faults sync.WaitGroup
+	var played atomic.Bool
+	faults.Go(func() {
+		defer played.Store(true)
+		r.await(func() string {
+			if v := (task.UpgradeView{}); r.request("GET", "upgrade", nil, &v) && v.State == task.UpgradeNone {
+				return "the upgrade has not begun"
+			}
+			return ""
+		})
+		r.playFaults(steps, func() bool { return true })
+	})
+	done := false
+	for !done && !played.Load() && r.sleep(time.Second) {
+		done = upgrade() == ""
+	}
+	faults.Wait()
+	if done || r.await(upgrade) {
+		r.say(chaostest.Applied, "all", chaostest.Upgrade)
+	}
 }

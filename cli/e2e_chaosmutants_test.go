@@ -22,7 +22,7 @@ func TestChaosFindsMutants(t *testing.T) {
 		{"a holder trusts its lease for too long", "node/worker", "lease.extend", "sent = sent.Add(4 * ttl.Duration())", []chaostest.Check{chaostest.OneHolder}},
 		// After the blackout, entries are missing, or the voters notice that their logs are damaged.
 		{"the log is not synced", "node/raftstore", "openBolt",
-			"o := boltfile.Options(); o.NoSync = true; return raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: o, MsgpackUseNewTimeFormat: true})",
+			"return raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: boltfile.Options(), NoSync: true, MsgpackUseNewTimeFormat: true})",
 			[]chaostest.Check{chaostest.NothingLost, chaostest.NotStuck}},
 	} {
 		t.Run(m.name, func(t *testing.T) {

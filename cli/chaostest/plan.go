@@ -69,16 +69,19 @@ type Plan struct {
 // NewPlan returns the plan of a seed.
 func NewPlan(seed uint64) Plan {
 	r := rand.New(rand.NewPCG(seed, 0))
+	oneOf := func(faults ...Fault) Fault { return faults[r.IntN(len(faults))] }
+	// Each way in which a holder must stop by itself outlasts a lease at least once.
+	long := []Fault{Cut, FreezeMachine, oneOf(CutIn, CutOut), oneOf(KillNode, FreezeNode)}
 	step := func(f Fault) Step {
-		return Step{Fault: f, Leader: r.IntN(3) == 0, Long: f == Cut || f == FreezeMachine || r.IntN(3) == 0,
-			Hold: time.Duration(100+r.IntN(2000)) * time.Millisecond, Seed: r.Uint64()}
+		return Step{Fault: f, Leader: r.IntN(3) == 0, Long: slices.Contains(long, f) || r.IntN(4) == 0,
+			Hold: time.Duration(100+r.IntN(1500)) * time.Millisecond, Seed: r.Uint64()}
 	}
 	p := Plan{Machines: 4 + r.IntN(2)}
 	p.Replaced = r.IntN(p.Machines)
 	for range p.Machines {
 		p.Mixed = append(p.Mixed, step(Restart))
 	}
-	p.Mixed = slices.Insert(p.Mixed, 1+r.IntN(p.Machines-1), step([]Fault{Cut, CutIn, CutOut}[r.IntN(3)]))
+	p.Mixed = slices.Insert(p.Mixed, 1+r.IntN(p.Machines-1), step(oneOf(Cut, CutIn, CutOut)))
 	for _, i := range r.Perm(len(shuffled)) {
 		if f := shuffled[i]; len(p.Upgrading) < len(shuffled)/2 && !slices.Contains(notDuringUpgrade, f) {
 			p.Upgrading = append(p.Upgrading, step(f))
@@ -87,7 +90,7 @@ func NewPlan(seed uint64) Plan {
 		}
 	}
 	for range 30 {
-		p.Spare = append(p.Spare, step([]Fault{Cut, FreezeMachine, KillGuard, NewAddress, Drain}[r.IntN(5)]))
+		p.Spare = append(p.Spare, step(oneOf(Cut, FreezeMachine, KillGuard, NewAddress, Drain)))
 	}
 	return p
 }
