@@ -179,7 +179,7 @@ func oneJob(v *visit) any {
 	d.loadResults(v)
 	d.loadTab(v, path)
 	v.Title = job.Name
-	return d
+	return &d // through a pointer, the template can call the methods of the job
 }
 
 // reason says why some shards wait.
