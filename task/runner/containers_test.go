@@ -215,10 +215,16 @@ func containerRestart(t *testing.T, _ *podmantest.Podman) {
 	}
 }
 
+// nodeToLose returns a runner that the test closes while its task runs.
+func (p *place) nodeToLose() *bench {
+	b := &bench{tb: p.t, cfg: Config{Dir: p.dir, Exe: self(p.t), Backend: &fakeBackend{}}, onExit: func(Exit) {}}
+	b.open()
+	return b
+}
+
 func containerOfKilledNode(t *testing.T, _ *podmantest.Podman) {
 	p := newPlaceToMount(t)
-	b := &bench{tb: t, cfg: Config{Dir: p.dir, Exe: self(t), Backend: &fakeBackend{}}}
-	b.open()
+	b := p.nodeToLose()
 	x := b.start(p.contained(`trap "" TERM; sleep 600`), far())
 	p.awaitHidden()
 	b.r.Shorten(x, deadlinesIn(time.Second, 2*time.Second))
@@ -231,8 +237,7 @@ func containerOfKilledNode(t *testing.T, _ *podmantest.Podman) {
 // With node and guard gone, even a frozen container ends.
 func containerOfKilledGuard(t *testing.T, _ *podmantest.Podman) {
 	p := newPlaceToMount(t)
-	b := &bench{tb: t, cfg: Config{Dir: p.dir, Exe: self(t), Backend: &fakeBackend{}}}
-	b.open()
+	b := p.nodeToLose()
 	x := b.start(p.contained("sleep 600"), far())
 	b.freeze(x, p.awaitHidden())
 	if err := b.r.Close(); err != nil {
