@@ -3,6 +3,7 @@ package container
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -42,6 +43,7 @@ func (o *Order) Pulling() (line string, ok bool) {
 func (rs *Runtimes) Provide(ctx context.Context, o *Order) (Image, error) {
 	var first *Runtime
 	var faults []string
+	other := "" // names a runtime that may have the image, but does not work
 	policy, _ := task.ImageFlag(o.Args, "--pull")
 	fresh := policy == "always" || policy == "newer"
 	for _, name := range rs.inOrderFor(o.Name) {
@@ -55,7 +57,9 @@ func (rs *Runtimes) Provide(ctx context.Context, o *Order) (Image, error) {
 			r, err = rs.get(ctx, name)
 		}
 		if err != nil {
-			faults = append(faults, name+": "+err.Error())
+			if faults = append(faults, name+": "+err.Error()); !errors.Is(err, errNotInstalled) {
+				other = " (" + name + " does not work here: lanjobs doctor)"
+			}
 		} else if first == nil {
 			if first = r; fresh {
 				break
@@ -74,7 +78,7 @@ func (rs *Runtimes) Provide(ctx context.Context, o *Order) (Image, error) {
 	args := first.pullArgs(o)
 	return rs.pulls.do(ctx, first.Name+"\x00"+strings.Join(args, "\x00"), o.pull.Store, func(ctx context.Context, said *lastWords) (Image, error) {
 		if _, err := first.call(ctx, o.Limit, said, args...); err != nil {
-			return Image{}, fmt.Errorf("cannot pull image %s: %w", o.Name, err)
+			return Image{}, fmt.Errorf("cannot pull image %s%s: %w", o.Name, other, err)
 		}
 		return first.inspect(ctx, &Order{Name: args[len(args)-1]})
 	})

@@ -114,6 +114,13 @@ func TestRuntimesThatDoNotWorkAreAnUnmetNeed(t *testing.T) {
 	}
 }
 
+func TestFailedPullNamesTheRuntimeThatDoesNotWork(t *testing.T) {
+	f := newFakes(t, "exit 1", `[ $1 != pull ] || exit 1; `+working)
+	if _, err := f.Provide(t.Context(), &Order{Name: "a"}); err == nil || !strings.Contains(err.Error(), "docker does not work") {
+		t.Error(err)
+	}
+}
+
 func TestDaemonThatHasStoppedIsNoFailedPull(t *testing.T) {
 	f := newFakes(t, `[ ! -e "$0.down" ] || exit 1; `+working, "exit 1")
 	f.provide("a")

@@ -3,6 +3,8 @@ package setup
 import (
 	"cmp"
 	"errors"
+	"io/fs"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -78,9 +80,24 @@ func (s *Request) RunInside(environ []string) (*Program, error) {
 		return nil, cannotStart(126, "%v", err)
 	}
 	p, err := s.program(v, s.Dir)
-	if bad, ok := errors.AsType[*StartError](err); ok && bad.Code == NotFound && s.Script != "" {
-		name, _ := shellOf(&s.Stage, "linux")
+	if bad, ok := errors.AsType[*StartError](err); !ok || bad.Code != NotFound {
+		return p, err
+	}
+	if path, _ := v.get("PATH"); closedFolder(path) != "" { // images that were made for root keep programs in /root
+		return nil, cannotStart(126, "the program was not found in %s, where only root may enter %s. Add image_args: [--user, root]", s.Node, closedFolder(path))
+	}
+	if name, _ := shellOf(&s.Stage, "linux"); s.Script != "" {
 		return nil, cannotStart(NotFound, "%s has no %s to run the script. Choose another with shell, or write command instead of run", s.Node, cmp.Or(name, "shell"))
 	}
-	return p, err
+	return nil, err
+}
+
+// closedFolder returns the first folder of a PATH that this user may not enter, or "".
+func closedFolder(path string) string {
+	for _, dir := range filepath.SplitList(path) {
+		if _, err := os.Stat(dir + "/."); errors.Is(err, fs.ErrPermission) {
+			return dir
+		}
+	}
+	return ""
 }
