@@ -62,3 +62,13 @@ run: |
 		})
 	}
 }
+
+// A machine without a card never refuses a command that needs one, so run must not wait for its answer.
+func TestProcRunEndsWhenAllMachinesWithCardsHaveRefused(t *testing.T) {
+	t.Parallel()
+	l := cluster(t)
+	l.must(l.node("a"), "node", "label", "b", "gpu=true")
+	if _, diag, code := l.cli(l.node("a"), "item\n", "run", "--gpu", "1", "--lines", "-", "--", "no-such-program"); code != 1 || !strings.Contains(diag, "no other machine") {
+		t.Errorf("exit %d: %s", code, diag)
+	}
+}

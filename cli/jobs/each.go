@@ -113,7 +113,7 @@ func (r *refusals) note(ctx context.Context, e task.Event) bool {
 		what = fmt.Sprintf("%s does not have the program %s", e.NodeName, task.ShowFile(r.stage.Programs[0]))
 		hint = `Install it there, or name its folder: --set 'env.PATH=${HOME}/bin:${PATH}'`
 	case r.stage.Image != "" && task.MissingNeed(e.Reason, []task.Need{task.RuntimeNeed}) != "":
-		what, hint = e.NodeName+": "+screen.OneLine(e.Reason), "To see what to do, run there: lanjobs doctor"
+		what, hint = e.NodeName+" cannot run images ("+screen.OneLine(e.Reason)+")", "To see what to do, run there: lanjobs doctor"
 	default:
 		return false
 	}
@@ -135,6 +135,7 @@ func (r *refusals) noneLeft(ctx context.Context) bool {
 	return v != nil && !slices.ContainsFunc(v.Nodes, func(n task.NodeView) bool {
 		info := &task.NodeInfo{Name: n.Name, OS: n.OS, Arch: n.Arch, Laptop: n.Laptop, Labels: n.Labels,
 			Shells: validate.Shells} // the view does not say which shells a machine has
-		return !r.by[n.Name] && n.Slots > 0 && n.State != task.NodeLeft && len(task.Unmatched(r.stage.Require, info)) == 0
+		hasCards := r.stage.Resources.Suits(task.Map(n.GPUs, func(g task.GPUView) task.GPU { return g.GPU }))
+		return !r.by[n.Name] && hasCards && n.Slots > 0 && n.State != task.NodeLeft && len(task.Unmatched(r.stage.Require, info)) == 0
 	})
 }
