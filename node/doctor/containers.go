@@ -19,7 +19,7 @@ func containers(f *Facts) task.Finding {
 		return ok(none + ": install podman or docker if you need them")
 	case slices.ContainsFunc(all, func(s task.RuntimeStatus) bool { return s.Fault == "" }):
 		return ok("for jobs with an image: " + text)
-	case all[0].Name == "docker":
+	case all[len(all)-1].Name == "docker":
 		return warn(none+": "+text, "Start docker, add the user of the node to the group docker, and restart the node from a new login. Or install podman.")
 	}
 	return warn(none+": "+text, "As the user of the node, make this work: podman info")

@@ -154,6 +154,9 @@ func (c *containers) start(ctx context.Context, rec *record, stage *task.StageSp
 	spec := &container.Spec{Execution: rec.execution(), Image: rec.image, Args: stage.ImageArgs, Exe: r.cfg.Exe, Socket: c.initSocket(rec.execution()), Limits: l.Limits, GPUs: rec.Assignment.GPUs,
 		Mounts:  []container.Mount{{Path: p.Shared(), ReadOnly: true}},
 		Command: container.Command{Request: found.Contained.Rest, User: envValue(r.preparer.base, "USER"), Nice: !r.cfg.NormalPriority, Private: private}}
+	if !rec.SetupRun {
+		spec.NodeSocket = p.Socket
+	}
 	for _, path := range slices.Concat(found.Contained.Mounts, cached, []string{p.Dir, sockets, p.Output}) {
 		spec.Mounts = append(spec.Mounts, container.Mount{Path: path})
 	}

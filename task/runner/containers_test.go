@@ -37,7 +37,8 @@ func TestContainers(t *testing.T) {
 	}
 	for name, test := range map[string]func(*testing.T, *podmantest.Podman){
 		"surroundings": containerSurroundings, "exits": containerExits, "stops": containerStops, "freeze": containerFreeze, "restart": containerRestart,
-		"killed node": containerOfKilledNode, "killed guard": containerOfKilledGuard, "late start": containerStartsLate, "setup": containerSetup,
+		"killed node": containerOfKilledNode, "killed guard": containerOfKilledGuard, "late start": containerStartsLate,
+		"late start without node": containerStartsAfterItsNodeWasKilled, "setup": containerSetup,
 		"pull": containerPull, "leftovers": containerLeftovers, "load": containerLoad,
 	} {
 		t.Run(name, func(t *testing.T) { t.Parallel(); test(t, podman) })
@@ -247,6 +248,14 @@ func containerOfKilledGuard(t *testing.T, _ *podmantest.Podman) {
 	b.until("the container has ended", func() bool { return p.hidden() == "" })
 }
 
+// waitsIn reports whether the init of a container with a socket in the folder runs.
+func waitsIn(dir string) bool {
+	procs, _ := process.List()
+	return slices.ContainsFunc(procs, func(proc process.Info) bool {
+		return strings.HasPrefix(content(fmt.Sprintf("/proc/%d/cmdline", proc.PID)), "/.lanjobs/lanjobs\x00guard\x00container-init\x00"+dir+"/")
+	})
+}
+
 func containerStartsLate(t *testing.T, _ *podmantest.Podman) {
 	p, b := newPlaceToMount(t), newBench(t)
 	x := b.start(p.contained("true", "--env=HOLD="+p.out), far())
@@ -256,13 +265,24 @@ func containerStartsLate(t *testing.T, _ *podmantest.Podman) {
 		t.Errorf("%+v", e.Outcome)
 	}
 	openGate(t, p)
+	if p.wait("created"); waitsIn(b.cfg.Dir) || p.read("hidden") != "" {
+		t.Error("the container waits, or has run its command")
+	}
+}
+
+func containerStartsAfterItsNodeWasKilled(t *testing.T, _ *podmantest.Podman) {
+	p := newPlaceToMount(t)
+	a := newAgent(t, p.dir)
+	a.start(first(), p.contained("true", "--env=HOLD="+p.out), far())
+	p.wait("held")
+	a.kill()
+	openGate(t, p)
+	began := time.Now()
 	p.wait("created")
-	procs, _ := process.List()
-	waits := slices.ContainsFunc(procs, func(proc process.Info) bool {
-		return strings.HasSuffix(content(fmt.Sprintf("/proc/%d/cmdline", proc.PID)), b.r.cfg.paths(x).Socket+"/i\x00")
-	})
-	if waits || p.read("hidden") != "" {
-		t.Errorf("the container waits (%t) or has run its command", waits)
+	until(t, "init has listened", func() bool { found, _ := filepath.Glob(p.dir + "/s/*/i"); return len(found) > 0 })
+	until(t, "the container has ended", func() bool { return !waitsIn(p.dir) })
+	if time.Since(began) >= time.Minute || p.read("hidden") != "" {
+		t.Error("the container has waited until its patience ended, or has run its command")
 	}
 }
 

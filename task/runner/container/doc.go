@@ -15,7 +15,7 @@
 // # When something fails
 //
 //	node, guard or both are killed   the task ends as it does without a container; if the guard dies, the kernel kills the stand-in
-//	the lease ends during the start  no stand-in comes, so init exits when its socket is removed, or after startPatience
+//	the lease ends during the start  no stand-in comes, so init exits: when its socket is removed, the node is gone, or after startPatience
 //	the runtime hangs                nothing starts, and each call but a pull has a time limit; running tasks are still stopped in time
 //	the runtime keeps a container    it has no process; Runtimes.Sweep removes it
 package container

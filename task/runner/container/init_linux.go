@@ -71,10 +71,11 @@ func (in *containerInit) awaitStart(caught <-chan os.Signal) {
 		_, err := os.Lstat(in.socket)
 		in.mu.Lock()
 		started := in.pid != 0
+		orphaned := in.program == nil && in.nodeIsGone()
 		if !in.frozen {
 			waited += waitPoll
 		}
-		if !started && (err != nil || waited > startPatience || len(caught) > 0) {
+		if !started && (err != nil || orphaned || waited > startPatience || len(caught) > 0) {
 			in.end(nil, ending{})
 		}
 		in.mu.Unlock()
@@ -82,6 +83,19 @@ func (in *containerInit) awaitStart(caught <-chan os.Signal) {
 			return
 		}
 	}
+}
+
+// nodeIsGone reports whether nobody listens at the socket of the task, which the node opens before it starts the container.
+func (in *containerInit) nodeIsGone() bool {
+	path := os.Getenv(nodeSocketVar)
+	if path == "" {
+		return false
+	}
+	conn, err := net.Dial("unix", path)
+	if err == nil {
+		_ = conn.Close()
+	}
+	return errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, syscall.ENOENT)
 }
 
 // accept reads the orders one after the other, so that a thaw never overtakes its freeze.

@@ -14,6 +14,9 @@ const (
 	StandInArg = "container-stand-in"
 )
 
+// nodeSocketVar tells init the socket of the task, if that has one.
+const nodeSocketVar = "LANJOBS_SOCKET"
+
 // op is the first byte on a connection to init. A container may outlive an upgrade of its node, so the values never change.
 type op byte
 

@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -165,6 +166,11 @@ func (w *lastWords) line() string {
 	defer w.mu.Unlock()
 	for _, line := range slices.Backward(strings.Split(termtext.Plain(string(w.tail)), "\n")) {
 		if line = strings.TrimSpace(line); line != "" && !strings.Contains(line, " --help'") && !strings.HasPrefix(line, "Usage:") && line != "errors pretty printing info" {
+			if _, quoted, logged := strings.Cut(line, " msg="); logged && strings.HasPrefix(line, "time=") { // a line of podman's log
+				if text, err := strconv.Unquote(quoted); err == nil {
+					line = text
+				}
+			}
 			return strings.TrimPrefix(strings.TrimPrefix(line, "Error: "), "docker: ")
 		}
 	}

@@ -22,6 +22,7 @@ func TestReadInfo(t *testing.T) {
 func TestLastWordsLeaveOutTheHelp(t *testing.T) {
 	for _, text := range []string{
 		"warning\nError: unknown flag\nSee 'podman run --help'\n",
+		`time="2026-01-02T03:04:05Z" level=error msg="unknown flag"`,
 		"docker: unknown flag\n\nUsage:  docker run [OPTIONS] IMAGE\n\nRun 'docker run --help' for more information\n",
 	} {
 		var said lastWords

@@ -26,15 +26,16 @@ const commandsDir = "/.lanjobs"
 
 // Spec describes the container of one attempt.
 type Spec struct {
-	Execution task.ExecutionID
-	Image     Image
-	Args      []string // image_args
-	Exe       string   // this program
-	Socket    string   // where init listens, in one of the Mounts
-	Mounts    []Mount
-	Limits    cgroup.Limits
-	GPUs      []task.GPU
-	Command   Command
+	Execution  task.ExecutionID
+	Image      Image
+	Args       []string // image_args
+	Exe        string   // this program
+	Socket     string   // where init listens, in one of the Mounts
+	NodeSocket string   // the socket of the task; "" for a setup script
+	Mounts     []Mount
+	Limits     cgroup.Limits
+	GPUs       []task.GPU
+	Command    Command
 }
 
 // Mount is a file or folder of the machine that a container sees at the same path.
@@ -127,6 +128,9 @@ func (r *Runtime) runArgs(s *Spec, who account, naming ...string) []string {
 		if !slices.Contains(s.Mounts[:i], m) {
 			args = append(args, r.mountArgs(m.Path, m.Path, m.ReadOnly)...)
 		}
+	}
+	if s.NodeSocket != "" {
+		args = append(args, "--env="+nodeSocketVar+"="+s.NodeSocket)
 	}
 	// If the last of image_args lacks its value, it takes the first --rm.
 	return slices.Concat(args, s.Args, []string{"--rm", "--rm", "--detach", "--init=false", "--pull=never"}, naming,
