@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Runs the Windows program, and the tests of packages that need no network, under Debian's wine. It needs no Windows and no screen.
+# Runs the Windows program under Debian's wine: jobs, a service, a cluster with a Linux member, and the unit tests of its Windows parts.
+# It needs no Windows and no screen. Arguments go to the test of the program, as in: .ci/windows.sh -v -run TestWineRunsAService
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -12,27 +13,30 @@ if [ ${#need[@]} -gt 0 ]; then
 fi
 
 work=$(mktemp -d)
-export WINEPREFIX="$work/wine" WINEDEBUG=-all WINEDLLOVERRIDES="mscoree,mshtml=" GOOS=windows GOARCH=amd64 CGO_ENABLED=0
+export WINEPREFIX="$work/wine" WINEDEBUG=-all WINEDLLOVERRIDES="mscoree,mshtml=" LC_ALL=C.UTF-8 CGO_ENABLED=0
+export LANJOBS_WINDOWS_EXE="$work/lanjobs.exe" LANJOBS_WINDOWS_NEXT="$work/next/lanjobs.exe"
 trap 'wineserver -k || true; rm -rf "$work"' EXIT
-# A server that ends while a test is compiled would be started again by that test, and go test would wait for the pipes that it inherits.
-mkdir "$WINEPREFIX"
-wineserver --persistent >/dev/null 2>&1
-wineboot --init >/dev/null 2>&1
-x86_64-w64-mingw32-gcc -shared -O1 -o "$WINEPREFIX/drive_c/windows/system32/bcryptprimitives.dll" testdata/wine/bcryptprimitives.c -ladvapi32
+# The server must stay: a test that started it again would wait for the pipes that it inherits. Its umask decides the access lists of new
+# folders, and lanjobs refuses a data folder that others can read. The first program fills the prefix, and services get a PATH only from
+# the second boot on.
+(
+	umask 077
+	mkdir "$WINEPREFIX"
+	wine cmd /c exit
+	wineserver -k || true # it may have ended by itself
+	wineserver -w
+	wineserver --persistent
+	wine cmd /c exit
+) </dev/null >/dev/null 2>&1
+x86_64-w64-mingw32-gcc -shared -O1 -o "$WINEPREFIX/drive_c/windows/system32/bcryptprimitives.dll" testdata/wine/*.c -ladvapi32
 
-go build -o "$work/lanjobs.exe" .
-lanjobs() { timeout 60 wine "$work/lanjobs.exe" "$@" </dev/null | tr -d '\r'; }
-expect() { # WORDS COMMAND…: the output has the words
-	local words=$1 out
-	shift
-	out=$("$@" 2>&1) || true # doctor has findings here
-	grep -qF -- "$words" <<<"$out" || { printf '%s\nlacks: %s\n' "$out" "$words" >&2; exit 1; }
-}
-expect "lanjobs 0." lanjobs version
-expect "data folder" lanjobs doctor --data-dir 'C:\lanjobs'
-expect "hello" lanjobs submit --dry-run testdata/jobs/hello.yaml
+GOOS=windows GOARCH=amd64 go build -ldflags '-s -w' -o "$LANJOBS_WINDOWS_EXE" .
+GOOS=windows GOARCH=amd64 go build -ldflags '-s -w -X main.version=90.0.0' -o "$LANJOBS_WINDOWS_NEXT" .
+go test -vet=off -tags e2e ./cli -count=1 -parallel 8 -run TestWine "$@"
+[ $# -eq 0 ] || exit 0
 
-go test -vet=off -exec wine -count=1 ./task ./task/schedule ./transport/pake
-go test -vet=off -exec wine -count=1 -run 'Refused|YAML|Invisible' ./task/jobfile
-go test -vet=off -exec wine -count=1 -run BatchFiles ./task/runner/setup
-# Access lists and code pages of wine are not those of Windows: what rests on them is not tested here.
+export GOOS=windows GOARCH=amd64
+go test -vet=off -exec wine -count=1 ./task ./task/localsock ./transport/pake ./cli/system
+go test -vet=off -exec wine -count=1 -run 'Refused|YAML|Invisible|ClockChanges' ./task/jobfile ./task/schedule
+go test -vet=off -exec wine -count=1 -run 'BatchFiles|WindowsShutsDown' ./task/runner/setup ./cli/service
+# PowerShell does not run under wine, and its access lists and logons are not those of Windows: see docs/MANUAL-TESTS.md.
