@@ -38,3 +38,21 @@ func TestNetMillionLinesOnASlowLink(t *testing.T) {
 		t.Errorf("elections before:\n%s\nand after:\n%s", before, after)
 	}
 }
+
+// TestProcShortCommandsAroundSlowOnes: on a quiet machine, shards are handed out behind the slow ones and given back.
+func TestProcShortCommandsAroundSlowOnes(t *testing.T) {
+	t.Parallel()
+	l := newLab(t)
+	l.found("a", "b")
+	const script = `sh -c 'case $1 in 20?) sleep 1;; esac; echo $1 $LANJOBS_ATTEMPT' sh {}`
+	var want strings.Builder
+	for i := range 400 {
+		fmt.Fprintln(&want, i+1, 1)
+	}
+	for _, line := range []string{"lanjobs run --lines - -k -- " + script, "lanjobs run --lines - -- " + script + " | sed 's/.*| //' | sort -n"} {
+		c := l.typeLine(l.nodes[0], l.dir, "seq 400 | "+line)
+		if err := c.Wait(); err != nil || c.out.String() != want.String() || strings.Contains(c.diag.String(), "unstarted") {
+			t.Errorf("%s: %v\n%s\n%s", line, err, &c.diag, &c.out)
+		}
+	}
+}

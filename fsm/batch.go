@@ -100,6 +100,7 @@ var commands = [...]Command{
 	43: &StepUpgrade{},
 	44: &SetYield{},
 	45: &ReportYield{},
+	46: &GiveBack{},
 }
 
 // numbers maps each command type to its index in commands.

@@ -147,6 +147,7 @@ func writeCompat(t *testing.T, dir string) {
 	later.yield()
 	later.followers()
 	later.gpus()
+	later.ahead()
 	later.parts()
 	later.image()
 	later.upgrade()
@@ -306,22 +307,7 @@ func TestFieldsOfALaterVersionAreSkipped(t *testing.T) {
 			var number uint64
 			old.Uint64(&number)
 			later.Uint64(&number)
-			var empty rest // a later version writes the empty fields before its own
-			if _, is := c.(*PutResults); is {
-				empty = wire.Append(nil, new(false), new([]task.Omission))
-			}
-			if _, is := c.(*ExpireJob); is {
-				empty = wire.Append(nil, new(""))
-			}
-			if _, is := c.(*RetryJob); is {
-				empty = wire.Append(nil, new([]byte), new([]byte), new(0))
-			}
-			if _, is := c.(*SubmitJob); is {
-				empty = wire.Append(nil, new(0))
-			}
-			if _, is := c.(*Renew); is {
-				empty = wire.Append(nil, new([]task.Fence))
-			}
+			empty := omittedFields(c) // a later version writes them before its own
 			old.Record(func() { record(rest(append(bytes.Clone(old.Data), empty...))) })
 		}
 		results, _, err := w.s.Apply(i, b.Encode())
@@ -336,6 +322,22 @@ func TestFieldsOfALaterVersionAreSkipped(t *testing.T) {
 	if w.s.Digest() != twin.Digest() {
 		t.Fatal("fields of a later version were not skipped")
 	}
+}
+
+// omittedFields encodes the empty fields at the end of a command that this version leaves out.
+func omittedFields(c Command) (fields rest) {
+	v := reflect.ValueOf(c).Elem()
+	for i := v.NumField() - 1; i >= 0; i-- {
+		f, declared := v.Field(i), v.Type().Field(i)
+		if !declared.IsExported() {
+			continue
+		}
+		if empty := f.IsZero() || f.Kind() == reflect.Slice && f.Len() == 0; !empty || declared.Tag.Get("wire") != "later" {
+			break
+		}
+		fields = append(wire.Append(nil, f.Addr().Interface()), fields...)
+	}
+	return fields
 }
 
 // rest is a record that is already encoded.

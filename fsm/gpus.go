@@ -81,8 +81,11 @@ func (c *Grant) cardsFor(e stageEdit, n *Node) (held []task.GPU, ok bool) {
 
 // Needs returns the level that the command needs.
 func (c *Grant) Needs() task.Feature {
-	if len(c.GPUs) > 0 {
+	switch {
+	case len(c.GPUs) > 0:
 		return task.GPUs
+	case c.Ahead:
+		return task.Ahead
 	}
 	return task.Feature{}
 }

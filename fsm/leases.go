@@ -144,6 +144,7 @@ type Grant struct {
 	Stage       int
 	Shards      []int // shard numbers in strictly ascending order
 	GPUs        []int `wire:"later"` // the indexes of the cards for each of the shards; level 5
+	Ahead       bool  `wire:"later"` // the shards may wait on the node for a slot; level 5
 }
 
 // apply creates a lease for each listed shard that may still start on the node. The result has fence 0 for every other shard.
@@ -208,7 +209,7 @@ func (c *Grant) apply(s *State) Result {
 // fits reports whether the node may run the shard, and both the node and the job's queue have a free slot.
 func (c *Grant) fits(e stageEdit, n *Node, shard int) bool {
 	pin := e.j.PinnedTo(c.Stage, shard)
-	return len(e.s.Leases.Of(c.Node)) < n.Info.Slots && e.j.queue.Room() > 0 && e.s.roomOn(e.j.queue, c.Node) && (pin == "" || pin == c.Node)
+	return len(e.s.Leases.Of(c.Node)) < c.room(n) && e.j.queue.Room() > 0 && e.s.roomOn(e.j.queue, c.Node) && (pin == "" || pin == c.Node)
 }
 
 func (e shardEdit) grant(place int32, fence task.Fence, cards []task.GPU) {

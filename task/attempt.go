@@ -32,6 +32,9 @@ const (
 	// EndSetupFailed is reported by the node too. The attempt was not started, because the setup script failed there; it uses up no retry.
 	EndSetupFailed End = "setup_failed"
 
+	// EndUnstarted appears only in events. The shard was handed out ahead of time and came back unused, so that was no attempt.
+	EndUnstarted End = "unstarted"
+
 	EndLeaseExpired  End = "lease_expired"  // the lease was not renewed within its TTL
 	EndNotConfirmed  End = "not_confirmed"  // the node never confirmed that it received the shard
 	EndNodeRestarted End = "node_restarted" // the node restarted and no longer runs the attempt

@@ -95,6 +95,8 @@ type Renewal struct {
 type ReportRequest struct {
 	Incarnation uint64
 	Reports     wire.Reports
+	// Unstarted is true if all reports are of attempts that waited too long for a slot.
+	Unstarted bool `codec:",omitempty" wire:"later"`
 }
 
 // ReportReply has an error code for each reported attempt, empty if the report was accepted now or earlier. It is sent after the

@@ -144,6 +144,9 @@ func noteOn(e task.Event, shards, text string) note {
 }
 
 func (n *news) released(e task.Event) {
+	if e.End == task.EndUnstarted {
+		return
+	}
 	succeeded, l := e.To == task.ShardSucceeded.String(), lostLease{e.NodeName, screen.OneLine(e.Reason), e.End}
 	if succeeded && e.ExitCode != 0 {
 		n.notes = append(n.notes, noteOn(e, e.Shards, "succeeded ("+l.reason+")"))

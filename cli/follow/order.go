@@ -103,7 +103,11 @@ func (w *orderWatch) event(e task.Event) {
 		case task.EventLeaseGrant:
 			w.granted(k, e.Attempt)
 		case task.EventLeaseRelease, task.EventLeaseExpire:
-			w.printer.recorder.released(k)
+			if e.End == task.EndUnstarted {
+				w.printer.recorder.unstarted(k)
+			} else {
+				w.printer.recorder.released(k)
+			}
 		}
 	}
 }

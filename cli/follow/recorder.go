@@ -97,6 +97,14 @@ func (r *recorder) released(k ShardKey) {
 	}
 }
 
+// unstarted records that the only grant of a shard was taken back, so that the next one is its first attempt. The recording of that attempt
+// stays, because the event may be old, and the attempt over.
+func (r *recorder) unstarted(k ShardKey) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.shard(k).grants = 0
+}
+
 func (s *shardRecordings) attempt(k ShardKey, number int) *recording {
 	i := slices.IndexFunc(s.all, func(rec *recording) bool { return rec.attempt.Number == number })
 	if i < 0 {

@@ -97,6 +97,9 @@ func (t *Tally) Add(events []task.Event) {
 }
 
 func (m *minute) ended(e *task.Event) {
+	if e.End == task.EndUnstarted {
+		return
+	}
 	name, n := e.JobName, int(max(e.LastFence, e.Fence)-e.Fence)+1
 	if _, known := m.attempts[name]; !known && len(m.attempts) >= maxNames {
 		name = ""

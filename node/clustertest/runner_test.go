@@ -44,6 +44,7 @@ type process struct {
 	steps     uint64
 	stop      chan task.Outcome
 	batch     bool // it takes items instead
+	script    string
 	outputs   []task.KV
 	over      bool // guarded by r.mu
 }
@@ -108,7 +109,7 @@ func (r *fakeRunner) Start(a *task.Assignment, spec *task.Spec, d task.Deadlines
 	if r.m.clock.Boot() >= d.Term {
 		return task.ErrStaleFence // the lease ran out during the slow disk write, so the task must not start
 	}
-	p := &process{r: r, a: *a, steps: 6, batch: spec.Stages[a.Stage].Size > 0, stop: make(chan task.Outcome, 1)}
+	p := &process{r: r, a: *a, steps: 6, batch: spec.Stages[a.Stage].Size > 0, script: spec.Stages[a.Stage].Run, stop: make(chan task.Outcome, 1)}
 	p.deadlines.Store(&d)
 	if a.Checkpoint != nil {
 		p.step = a.Checkpoint.Seq
@@ -129,6 +130,8 @@ func (p *process) run() {
 	r, outcome := p.r, task.Outcome{End: task.EndExited}
 	if p.batch {
 		outcome = p.takeItems()
+	} else if p.script == quick || p.script == mixed {
+		outcome, p.steps = p.runQuickly(), 0
 	}
 	for !p.batch && p.step < p.steps {
 		select {

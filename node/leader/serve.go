@@ -208,6 +208,11 @@ func (c *calls) report(ctx context.Context, from task.NodeID, q *transport.Repor
 	if len(q.Reports) == 0 {
 		return &transport.ReportReply{}, nil
 	}
+	if back := (&fsm.GiveBack{Node: from}); q.Unstarted && c.tooNew(back) == nil {
+		back.Fences = task.Map(q.Reports, func(r task.Report) task.Fence { return r.Fence })
+		_, err := c.commit(ctx, back)
+		return &transport.ReportReply{Codes: make([]string, len(q.Reports))}, err
+	}
 	r, err := c.commit(ctx, &fsm.Report{Node: from, Reports: q.Reports})
 	return &transport.ReportReply{Codes: r.Codes}, err
 }

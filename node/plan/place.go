@@ -28,6 +28,10 @@ func Place(v *View) []fsm.Command {
 		p.scan()
 		p.placeComing(v.Coming)
 	}
+	if v.Memory != nil {
+		p.learnPace()
+		p.out = append(p.out, p.handAhead()...)
+	}
 	out := make([]fsm.Command, len(p.out))
 	for i, g := range p.out {
 		slices.Sort(g.Shards) // a Grant needs sorted shard numbers, but shards may have been chosen by weight

@@ -37,6 +37,7 @@ type Memory struct {
 	// served says when each stage last got or held a card. Jobs that have ended are deleted when it has sweepAt entries.
 	served  map[stageKey]task.Instant
 	sweepAt int
+	streaks map[task.NodeID]streak
 }
 
 type stageKey struct {
@@ -46,7 +47,7 @@ type stageKey struct {
 
 // NewMemory returns the empty Memory of a new leader.
 func NewMemory() *Memory {
-	return &Memory{turns: map[string]int{}, looked: map[stageKey]int{}, served: map[stageKey]task.Instant{}}
+	return &Memory{turns: map[string]int{}, looked: map[stageKey]int{}, served: map[stageKey]task.Instant{}, streaks: map[task.NodeID]streak{}}
 }
 
 // More reports whether Place stopped before it had checked all ready shards. If so, the leader should call Place again soon.

@@ -37,6 +37,7 @@ type attempt struct {
 	pinned  bool // no other machine may run the attempt's shard
 	rolling bool // the stage is a broadcast that runs on a few machines at a time
 
+	noSlot   task.Boot     // the attempt is given back if it is still queued at this time
 	giveUp   task.Boot     // the attempt is abandoned if it has not started by this time
 	renewed  chan struct{} // wakes the goroutine that waits for the first lease renewal
 	left     bool          // the task keeps running while the node restarts

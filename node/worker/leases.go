@@ -196,12 +196,12 @@ func (l *leases) admit(as []task.Assignment, sent, now task.Boot, known func(tas
 			declined = append(declined, endReport(&a, o))
 			continue
 		}
-		if l.counts.queued >= l.slots {
+		if l.counts.queued >= l.slots+task.MaxAhead(l.slots) {
 			left++
 			continue
 		}
 		at := newAttempt(a)
-		at.sent, at.giveUp = sent, now.Add(a.FirstTTL.Duration())
+		at.sent, at.noSlot, at.giveUp = sent, now.Add(maxQueued), now.Add(a.FirstTTL.Duration())
 		l.put(at)
 		l.short.note(a.FirstTTL, now)
 		taken++

@@ -31,13 +31,15 @@ const (
 
 // delivery is a report that waits for the leader's acknowledgement. Only the goroutine that sends it may change its flags.
 type delivery struct {
-	report   task.Report
-	recorded bool // the runner has stored on disk how the attempt ended
-	stored   bool // the worker has written this report, or the task's defer request, to disk
-	alone    bool // the leader refused a batch with this report, so it is retried alone
-	retry    backoff
-	ready    time.Duration // earliest time for the next retry, by Clock.Awake
-	settled  time.Duration // the report is delayed until then, in case the task reboots the machine; 0 for no delay
+	report    task.Report
+	recorded  bool // the runner has stored on disk how the attempt ended
+	stored    bool // the worker has written this report, or the task's defer request, to disk
+	alone     bool // the leader refused a batch with this report, so it is retried alone
+	unstarted bool // the attempt waited too long for a slot; such reports are sent apart from others
+	retry     backoff
+	gathers   time.Duration // until then, by Clock.Awake, the report is sent only together with one that cannot wait
+	ready     time.Duration // earliest time for the next retry, by Clock.Awake
+	settled   time.Duration // the report is delayed until then, in case the task reboots the machine; 0 for no delay
 }
 
 func newOutbox() *outbox { return &outbox{all: map[task.Fence]*delivery{}} }
@@ -46,6 +48,18 @@ func newOutbox() *outbox { return &outbox{all: map[task.Fence]*delivery{}} }
 // attempt ended. If settled is not 0, the report is delayed until Clock.Awake reaches that time.
 func (o *outbox) add(r task.Report, recorded bool, settled time.Duration) {
 	o.insert(&delivery{report: r, recorded: recorded, stored: r.Outcome.End == task.EndDeferred, retry: slowBackoff(), settled: settled})
+}
+
+// gather queues the report of a success that may wait for others until the given time. It reports whether it is the first to wait.
+func (o *outbox) gather(r task.Report, until time.Duration) (first bool) {
+	return o.insert(&delivery{report: r, recorded: true, retry: slowBackoff(), gathers: until})
+}
+
+// unsent returns how many reports are not part of a request in flight.
+func (o *outbox) unsent() int {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return len(o.waiting)
 }
 
 // setTurns sets when to report the end of tasks whose stage runs on all machines, a few at a time.
@@ -67,7 +81,8 @@ func (o *outbox) empty() bool {
 	return true
 }
 
-func (o *outbox) insert(e *delivery) {
+// insert queues a report unless its attempt has one. It reports whether no other report was waiting to be sent together with later ones.
+func (o *outbox) insert(e *delivery) (first bool) {
 	r := &e.report
 	r.Outcome.Message = strings.ToValidUTF8(r.Outcome.Message[:min(len(r.Outcome.Message), task.MaxMessageLength)], "")
 	r.Outcome.Tail = r.Outcome.Tail[max(0, len(r.Outcome.Tail)-task.MaxTailBytes):]
@@ -77,10 +92,12 @@ func (o *outbox) insert(e *delivery) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.all[r.Fence] != nil {
-		return
+		return true
 	}
+	first = !slices.ContainsFunc(o.waiting, func(e *delivery) bool { return e.gathers > 0 })
 	o.all[r.Fence] = e
 	o.waiting = append(o.waiting, e)
+	return first
 }
 
 func (o *outbox) has(t task.Fence) bool {
@@ -106,6 +123,9 @@ func (o *outbox) fences() []task.Fence {
 func (o *outbox) take(now time.Duration) (group []*delivery, wait time.Duration) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	if len(o.waiting) > 0 && !slices.ContainsFunc(o.waiting, func(e *delivery) bool { return e.gathers <= now }) {
+		return nil, o.waiting[0].gathers - now
+	}
 	wait = -1
 	bytes := 0
 	rest := o.waiting[:0]
@@ -118,7 +138,7 @@ func (o *outbox) take(now time.Duration) (group []*delivery, wait time.Duration)
 		if o.turns == turnsSettle {
 			ready = max(ready, e.settled)
 		}
-		full := len(group) == maxReports || bytes >= maxReportBytes || len(group) > 0 && (e.alone || group[0].alone)
+		full := len(group) == maxReports || bytes >= maxReportBytes || len(group) > 0 && (e.alone || group[0].alone || e.unstarted != group[0].unstarted)
 		switch left := ready - now; {
 		case left > 0 && (wait < 0 || left < wait):
 			wait = left

@@ -49,6 +49,7 @@ func (r *renewer) run(ctx context.Context) {
 func (r *renewer) enforce() {
 	stops, dropped, ends := r.leases.enforce(r.cfg.Clock.Boot())
 	r.stopper.do(stops, ends)
+	r.stopper.reporter.giveBack(r.leases.stuck(r.cfg.Clock.Boot()))
 	if dropped+len(ends) > 0 {
 		r.cfg.Log.Warn("gave up assigned tasks that did not start in time", "dropped", dropped, "given_back", len(ends))
 		r.signals.start.send()

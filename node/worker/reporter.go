@@ -1,6 +1,7 @@
 package worker
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -43,11 +44,16 @@ func (r *reporter) ended(e *runner.Exit) {
 	if turn > 0 {
 		settled += r.cfg.Clock.Awake()
 	}
-	r.outbox.add(report, true, settled)
+	hurry := true
+	if o := &report.Outcome; turn == 0 && o.End == task.EndExited && o.ExitCode == 0 && r.leases.supplied(r.outbox.unsent()) {
+		hurry = r.outbox.gather(report, r.cfg.Clock.Awake()+gatherFor)
+	} else {
+		r.outbox.add(report, true, settled)
+	}
 	if r.cfg.debugEnabled() {
 		r.cfg.Log.Debug("attempt ended", attrs(&e.Assignment, "end", report.Outcome.String())...)
 	}
-	r.finished(report.Fence)
+	r.finished(report.Fence, hurry)
 	if !e.Silent {
 		r.copier.attemptEnded(e.Assignment.Execution())
 	}
@@ -57,15 +63,25 @@ func (r *reporter) ended(e *runner.Exit) {
 func (r *reporter) finish(reports ...task.Report) {
 	for _, x := range reports {
 		r.outbox.add(x, false, 0)
-		r.finished(x.Fence)
+		r.finished(x.Fence, true)
+	}
+}
+
+// giveBack queues the reports of attempts that have waited too long for a slot.
+func (r *reporter) giveBack(reports []task.Report) {
+	for _, x := range reports {
+		r.outbox.insert(&delivery{report: x, unstarted: true, retry: slowBackoff()})
+		r.finished(x.Fence, true)
 	}
 }
 
 // finished frees the slot of an ended attempt. Its report must already be in the outbox. Otherwise a poll could omit the lease, and the
-// leader would send the assignment again.
-func (r *reporter) finished(t task.Fence) {
+// leader would send the assignment again. wake says whether the sender of reports must look at the outbox.
+func (r *reporter) finished(t task.Fence, wake bool) {
 	r.leases.end(t)
-	r.signals.report.send()
+	if wake {
+		r.signals.report.send()
+	}
 	r.signals.start.send()
 	r.signals.changed.Ring()
 }
@@ -142,7 +158,8 @@ func (r *reporter) send(ctx context.Context, group []*delivery, answered func())
 }
 
 func (r *reporter) call(ctx context.Context, group []*delivery) (codes []string, err error) {
-	req := &transport.ReportRequest{Incarnation: r.cfg.Incarnation, Reports: make([]task.Report, len(group))}
+	req := &transport.ReportRequest{Incarnation: r.cfg.Incarnation, Reports: make([]task.Report, len(group)), Unstarted: group[0].unstarted}
+	slices.SortFunc(group, func(a, b *delivery) int { return cmp.Compare(a.report.Fence, b.report.Fence) }) // neighbours share one audit event
 	for i, d := range group {
 		req.Reports[i] = d.report
 	}

@@ -40,6 +40,7 @@ func (s *starter) run(ctx context.Context) {
 		queued := s.starts.takeQueued()
 		for share := range slices.Chunk(queued, max((len(queued)+maxStarters-1)/maxStarters, 1)) {
 			wg.Go(func() {
+				bell.GrowStack()
 				for _, a := range share {
 					if spec := s.specs.cached(specKey(&a.Assignment)); spec == nil || !a.hasStageIn(spec) {
 						wg.Go(func() { s.fetchAndStart(ctx, a) })

@@ -172,7 +172,7 @@ func (l *leases) untilNext(now task.Boot) time.Duration {
 	wait, renews := idleTick, l.renews()
 	upTo := func(t task.Boot) { wait = min(wait, max(t.Sub(now), 0)) }
 	for _, a := range l.attempts {
-		if a.live() {
+		if a.live() || a.phase == phaseQueued {
 			wait = min(wait, tick)
 		}
 		if at, ok := a.nextDeadline(); ok {

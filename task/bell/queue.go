@@ -24,6 +24,7 @@ func (q *Queue[T]) Add(items ...T) bool {
 	if q.idle == nil {
 		q.idle = make(chan struct{})
 		go func() {
+			GrowStack()
 			for batch := q.take(); len(batch) > 0; batch = q.take() {
 				q.Handle(batch)
 			}
@@ -41,6 +42,13 @@ func (q *Queue[T]) take() (batch []T) {
 		q.idle = nil
 	}
 	return batch
+}
+
+// Empty reports whether all items have been handled.
+func (q *Queue[T]) Empty() bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.idle == nil
 }
 
 // Idle returns a channel that is closed when all items have been handled.

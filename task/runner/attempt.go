@@ -120,11 +120,15 @@ func (r *Runner) begin(ctx context.Context, a *attempt, stage *task.StageSpec, f
 	if err != nil {
 		return r.abandon(a, err)
 	}
-	e, err := r.openEndpoint(a, false)
+	var left spare
+	if a.record.sharesFiles() {
+		left = r.spares.take(func(s spare) bool { return s.job == a.assignment.Job })
+	}
+	e, err := r.openEndpoint(a, false, left.socket)
 	if err != nil {
 		return r.abandon(a, fmt.Errorf("task endpoint: %w", err))
 	}
-	l, err := r.preparer.prepare(ctx, a.record, u, stage, smallFiles(files), cp, made)
+	l, err := r.preparer.prepare(ctx, a.record, u, stage, smallFiles(files), cp, made, left.x)
 	if err == nil {
 		err = r.handOver(a, l, e)
 	}
@@ -172,7 +176,7 @@ func (r *Runner) handOver(a *attempt, what *guard.Launch, e *endpoint.Endpoint) 
 		}
 		return nil
 	}
-	if err := l.out.Send(&guard.Message{Op: guard.OpStart, X: a.x, Deadlines: &a.deadlines, Launch: what, Blob: blob}); err != nil {
+	if err := l.out.SendNow(&guard.Message{Op: guard.OpStart, X: a.x, Deadlines: &a.deadlines, Launch: what, Blob: blob}); err != nil {
 		return fmt.Errorf("guard: %w", err)
 	}
 	a.link, a.handed, a.endpoint = l, r.clock.Boot(), e
@@ -282,7 +286,7 @@ func (r *Runner) endLocked(a *attempt, e *guard.Exit) {
 }
 
 // openEndpoint opens the socket that a task talks to. resumed means that the node has restarted since the task started.
-func (r *Runner) openEndpoint(a *attempt, resumed bool) (*endpoint.Endpoint, error) {
+func (r *Runner) openEndpoint(a *attempt, resumed bool, socket *endpoint.Spare) (*endpoint.Endpoint, error) {
 	rec := a.record
 	save := func(ctx context.Context, names []string) error {
 		if !a.hasResults() {
@@ -304,7 +308,7 @@ func (r *Runner) openEndpoint(a *attempt, resumed bool) (*endpoint.Endpoint, err
 	}
 	a.dealer = r.newDealer(a, resumed)
 	e, err := endpoint.Open(endpoint.Config{SaveResults: save, Backend: r.cfg.Backend, Clock: r.clock, Log: r.log, Assignment: &a.assignment, Info: &rec.Info,
-		Paths: rec.paths(r.cfg), Owner: rec.Owner, URL: rec.URL, Secret: rec.Secret, Resumed: resumed, SignOfLife: alive, Next: a.dealer.Next,
+		Paths: rec.paths(r.cfg), Owner: rec.Owner, URL: rec.URL, Secret: rec.Secret, Resumed: resumed, Spare: socket, SignOfLife: alive, Next: a.dealer.Next,
 		ItemBegins: func() { alive(); tell(guard.Message{Op: guard.OpItem}) }})
 	if err != nil {
 		return nil, err

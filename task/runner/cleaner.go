@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -42,8 +43,14 @@ func (c *cleaner) clean(ctx context.Context, forgotten []task.ExecutionID) {
 	if ctx.Err() != nil {
 		return
 	}
+	// Most attempts have few of their possible files, or none, so one look at the folder saves many calls.
+	entries, err := os.ReadDir(filepath.Join(c.cfg.Dir, "attempt"))
+	has := func(path string) bool {
+		_, found := slices.BinarySearchFunc(entries, filepath.Base(path), func(e os.DirEntry, name string) int { return strings.Compare(e.Name(), name) })
+		return found || err != nil
+	}
 	for _, x := range forgotten {
-		c.remove(ctx, x)
+		c.remove(ctx, x, has)
 	}
 	c.removeOldLogs()
 }
@@ -60,7 +67,7 @@ func (c *cleaner) removeOldLogs() {
 
 // remove deletes all files of an attempt. If the task ran as another user, its directory is emptied with that user's permissions.
 // Otherwise the user could move other people's files there and have root delete them.
-func (c *cleaner) remove(ctx context.Context, x task.ExecutionID) {
+func (c *cleaner) remove(ctx context.Context, x task.ExecutionID, has func(path string) bool) {
 	p := c.cfg.paths(x)
 	names := []string{p.Checkpoint, p.Seq, p.Range, p.Item, p.Output, p.Stop}
 	for _, suffix := range setup.ScriptSuffixes() {
@@ -71,16 +78,23 @@ func (c *cleaner) remove(ctx context.Context, x task.ExecutionID) {
 			c.cfg.Log.Warn("cannot remove the private directory of an attempt", "path", p.Dir, "error", err)
 		}
 	}
-	errs := []error{os.RemoveAll(p.Incoming)}
-	if _, err := os.Lstat(p.Shared()); err == nil {
+	var errs []error
+	if has(p.Incoming) {
+		errs = append(errs, os.RemoveAll(p.Incoming))
+	}
+	if has(p.Shared()) {
 		errs = append(errs, c.containers.dismiss(x), os.RemoveAll(p.Shared()))
 	}
-	for _, name := range names {
+	for _, name := range slices.DeleteFunc(names, func(name string) bool { return !has(name) }) {
 		if err := os.Remove(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			errs = append(errs, err)
 		}
 	}
-	switch err := os.Remove(p.Dir); { // the directory is usually empty
+	var err error
+	if has(p.Dir) {
+		err = os.Remove(p.Dir) // the directory is usually empty
+	}
+	switch {
 	case err == nil || errors.Is(err, fs.ErrNotExist):
 	case users.OwnerOf(p.Dir) == nil:
 		errs = append(errs, files.RemoveTree(p.Dir))

@@ -11,6 +11,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/bell"
+	"lanjobs/task/runner/endpoint"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/output"
 	"lanjobs/task/runner/setup"
@@ -46,8 +47,14 @@ func (r *Runner) exitOf(a *attempt) Exit {
 		exit.Reason = a.stop // the guard process was frozen and does not know that the node killed the task
 	}
 	r.mu.Unlock()
+	var socket *endpoint.Spare
 	if e != nil {
-		e.Close()
+		socket = e.Leave()
+	}
+	if a.record.leavesSpare(&exit) {
+		r.spares.put(spare{a.assignment.Job, a.x, socket})
+	} else {
+		socket.Close()
 	}
 	if a.record.Image != "" {
 		_ = r.containers.dismiss(a.x) // the cleaner repeats this, and reports an error

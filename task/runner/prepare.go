@@ -125,9 +125,9 @@ func (pr *preparer) userFor(stage *task.StageSpec) (*users.User, error) {
 
 // prepare creates an attempt's private directory and finds its command. The error is a *setup.StartError if the job is wrong or
 // this machine lacks something.
-func (pr *preparer) prepare(ctx context.Context, rec *record, u *users.User, stage *task.StageSpec, given []task.File, cp *task.Checkpoint, made madeSetup) (*guard.Launch, error) {
+func (pr *preparer) prepare(ctx context.Context, rec *record, u *users.User, stage *task.StageSpec, given []task.File, cp *task.Checkpoint, made madeSetup, spare task.ExecutionID) (*guard.Launch, error) {
 	p := rec.paths(pr.cfg)
-	if err := os.Mkdir(p.Dir, 0o700); err != nil { // never reuse a directory, because another process or user may still have access
+	if err := pr.makeDir(p.Dir, spare); err != nil {
 		return nil, err
 	}
 	if cp != nil {
@@ -170,6 +170,15 @@ func (pr *preparer) prepare(ctx context.Context, rec *record, u *users.User, sta
 	launch := launchOf(found, u, p, stage, rec)
 	launch.Preface = made.log
 	return launch, pr.containers.start(ctx, rec, stage, found, launch)
+}
+
+// makeDir makes the private directory of an attempt, from that of a spare if there is one. It never takes one that it finds there, because
+// another process or user may still have access.
+func (pr *preparer) makeDir(dir string, spare task.ExecutionID) error {
+	if spare != "" && os.Rename(pr.cfg.paths(spare).Dir, dir) == nil { // fails if dir exists, or if the spare has just been removed
+		return nil
+	}
+	return os.Mkdir(dir, 0o700)
 }
 
 // request returns the parts of a request that a task shares with its setup script.

@@ -84,6 +84,7 @@ type Runner struct {
 	preparer   preparer
 	guards     guards
 	cleaner    cleaner
+	spares     spares
 	setups     setups
 	containers containers
 	backstop   backstop
@@ -123,7 +124,10 @@ func Open(ctx context.Context, cfg Config) (*Runner, error) {
 	}
 	r.backstop = backstop{runner: r, notes: newDeadlineNotes(cfg.Dir, cfg.Log), wake: make(chan struct{}, 1)}
 	r.cleaner = cleaner{cfg: &cfg, running: func(x task.ExecutionID) bool { return r.untilEnd(x) != nil }, others: others}
-	r.cleaner.trash.Handle = func(xs []task.ExecutionID) { r.cleaner.clean(ctx, xs) }
+	r.cleaner.trash.Handle = func(xs []task.ExecutionID) {
+		r.spares.drop(func(s spare) bool { return slices.Contains(xs, s.x) })
+		r.cleaner.clean(ctx, xs)
+	}
 	r.setups.init(r)
 	r.containers.init(r)
 	opening, opened := context.WithCancel(ctx)
@@ -216,7 +220,7 @@ func (r *Runner) Resume() {
 			continue
 		}
 		var err error
-		if a.endpoint, err = r.openEndpoint(a, true); err != nil {
+		if a.endpoint, err = r.openEndpoint(a, true, nil); err != nil {
 			r.log.Error("cannot open the endpoint of a task", "execution", a.x, "error", err)
 		}
 	}
@@ -257,6 +261,7 @@ func (r *Runner) Close() error {
 	r.preparer.others.Close()
 	<-r.ended.Idle() // must precede wg.Wait, because handling an ended attempt can start goroutines
 	r.wg.Wait()
+	r.spares.drop(func(spare) bool { return true })
 	<-r.backstop.notes.writes.Idle()
 	<-r.cleaner.trash.Idle()
 	r.cleaner.clearing.Wait()

@@ -21,6 +21,7 @@ import (
 const (
 	AnswerWait = 5 * time.Second        // timeout for the machine that has a log, on top of any wait for new output
 	CopyWait   = 2 * time.Second        // how long to wait for machines that may have a copy of a log
+	firstPause = 4 * time.Millisecond   // before the second look for the log of an attempt that has not started
 	awayWait   = 200 * time.Millisecond // how long to wait for a machine that has recently stopped answering
 )
 
@@ -110,12 +111,16 @@ func (h *Reader) Read(ctx context.Context, r *transport.LogRequest, p *Place) (_
 	bound, cancel := transport.WithTimeout(ctx, h.Clock, r.Hold.Duration()+AnswerWait)
 	defer cancel()
 	var piece transport.LogReply
-	switch err := h.Peers.Call(bound, r.Node, transport.MethodReadLog, r, &piece); {
+	err := h.Peers.Call(bound, r.Node, transport.MethodReadLog, r, &piece)
+	// An attempt that was just assigned has no log yet. If the client asked to wait for output, look again soon.
+	for pause := firstPause; errors.Is(err, task.ErrNotFound) && p.live && 2*pause <= min(r.Hold.Duration(), time.Second); pause *= 2 {
+		bell.Sleep(bound, h.Clock, pause)
+		err = h.Peers.Call(bound, r.Node, transport.MethodReadLog, r, &piece)
+	}
+	switch {
 	case ctx.Err() != nil:
 		return nil, "", context.Cause(ctx)
 	case errors.Is(err, task.ErrNotFound) && p.live:
-		// The attempt was just assigned to a machine and has no log yet. If the client asked to wait for output, pause briefly.
-		bell.Sleep(ctx, h.Clock, min(r.Hold.Duration(), time.Second))
 		return &transport.LogReply{Next: r.From}, "", nil
 	case errors.Is(err, task.ErrNotFound):
 		p.host.away, p.host.gone = " no longer has this attempt's output", true

@@ -20,7 +20,7 @@ func (v *View) NodeView(n *fsm.Node) task.NodeView {
 	info := n.Labelled()
 	m := v.members[id]
 	out := task.NodeView{ID: id, Name: n.Name(), Role: string(v.role(n)), State: v.nodeState(n), Since: WallTime(n.Since), OS: n.Info.OS, Arch: n.Info.Arch,
-		CPUs: n.Info.CPUs, Slots: n.Info.Slots, Version: n.Info.Version, Limits: n.Info.Limits, Labels: slices.Clone(info.Labels), Running: len(v.Leases.Of(id)),
+		CPUs: n.Info.CPUs, Slots: n.Info.Slots, Version: n.Info.Version, Limits: n.Info.Limits, Labels: slices.Clone(info.Labels), Running: v.State.AtWork(n),
 		Addresses: slices.Clone(m.Addresses), Refusal: m.Refusal, Laptop: n.Laptop(), MACs: slices.Clone(n.Info.MACs)}
 	if seen, ok := v.seen(id); ok {
 		out.SeenSeconds, out.Load, out.Renewals = new(seen.Ago.Seconds()), &seen.Load, v.metrics.Renewals(n.Name())

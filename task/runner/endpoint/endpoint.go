@@ -37,12 +37,14 @@ type Config struct {
 	// Next passes the task's next item to answer, unless none is left. ItemBegins restarts the task's time limits.
 	Next       func(ctx context.Context, request task.RequestID, answer func(item string) error) error
 	ItemBegins func()
+	Spare      *Spare // a socket to use instead of a new one; may be nil
 }
 
 // Endpoint serves the HTTP requests of one running task. After a restart the node opens it again at the same address.
 type Endpoint struct {
 	Config
 	server *http.Server
+	socket *Spare
 	ctx    context.Context // canceled by Close
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
@@ -79,13 +81,18 @@ func Open(cfg Config) (*Endpoint, error) {
 }
 
 // Close closes the socket, cancels running requests and closes all connections.
-func (e *Endpoint) Close() {
+func (e *Endpoint) Close() { e.Leave().Close() }
+
+// Leave is like Close, but returns the socket for another endpoint. It returns nil if there is none, as on every later call.
+func (e *Endpoint) Leave() *Spare {
 	e.mu.Lock()
-	e.closed = true
+	socket := e.socket
+	e.closed, e.socket = true, nil
 	e.mu.Unlock()
 	e.cancel()
 	_ = e.server.Close() // the listener may already be closed
 	e.wg.Wait()
+	return socket
 }
 
 // maxTaskConns limits the open connections from one task to the node. Without a limit, a task that leaks connections could use up

@@ -18,3 +18,9 @@ func (e *Endpoint) listen() (net.Listener, error) {
 	}
 	return l, err
 }
+
+// Spare is never made on Windows, where each task has a port of its own.
+type Spare struct{}
+
+// Close does nothing.
+func (*Spare) Close() {}

@@ -34,3 +34,25 @@ func MoveInto(dir *os.File, name, from string) error {
 
 // RemoveFrom removes a file from an open folder.
 func RemoveFrom(dir *os.File, name string) error { return unix.Unlinkat(int(dir.Fd()), name, 0) }
+
+// IsUntouched reports whether a private directory is empty and still private.
+func IsUntouched(dir string) bool {
+	fd, err := unix.Open(dir, unix.O_RDONLY|unix.O_DIRECTORY|unix.O_NOFOLLOW|unix.O_CLOEXEC, 0)
+	if err != nil {
+		return false
+	}
+	defer unix.Close(fd)
+	var info unix.Stat_t
+	if unix.Fstat(fd, &info) != nil || info.Mode&0o7777 != 0o700 {
+		return false
+	}
+	for buf := make([]byte, 1024); ; {
+		n, err := unix.ReadDirent(fd, buf)
+		if err != nil || n == 0 {
+			return err == nil
+		}
+		if _, entries, _ := unix.ParseDirent(buf[:n], 1, nil); entries > 0 {
+			return false
+		}
+	}
+}

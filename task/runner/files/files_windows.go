@@ -22,3 +22,6 @@ func MoveInto(dir *os.File, name, from string) error {
 
 // RemoveFrom removes a file from an open folder.
 func RemoveFrom(dir *os.File, name string) error { return os.Remove(filepath.Join(dir.Name(), name)) }
+
+// IsUntouched is always false, because a program may still have the directory open.
+func IsUntouched(string) bool { return false }

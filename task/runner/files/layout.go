@@ -87,14 +87,14 @@ func checkPrivate(dir string) error {
 // NewSockets is the name of the private subfolder in which ListenUnix creates a socket before moving it into place.
 const NewSockets = "n"
 
-// socket is a Unix listener whose socket file was renamed. It overrides Close, which would remove the old path.
-type socket struct {
+// Socket is a Unix listener whose socket file was renamed. It overrides Close, which would remove the old path.
+type Socket struct {
 	*net.UnixListener
 	path string
 }
 
 // Close closes the listener and removes its file.
-func (s socket) Close() error { return errors.Join(s.UnixListener.Close(), os.Remove(s.path)) }
+func (s Socket) Close() error { return errors.Join(s.UnixListener.Close(), os.Remove(s.path)) }
 
 // ListenUnix creates a socket that only its owner can use, replacing any stale socket at path. It creates the socket in a private
 // folder and then moves it, so that other users cannot connect before its permissions are set.
@@ -123,7 +123,7 @@ func ListenUnix(path string, o Owner) (net.Listener, error) {
 	if err != nil {
 		return nil, errors.Join(err, l.Close(), os.Remove(made))
 	}
-	return socket{l, path}, nil
+	return Socket{l, path}, nil
 }
 
 // ReadRegular reads a file that a task may replace or write to at the same time. It checks the file after opening it, when the task can no

@@ -18,7 +18,6 @@ type attempt struct {
 	x         task.ExecutionID
 	launch    Launch
 	record    []byte
-	noted     <-chan struct{} // closed when the attempt is recorded on disk; the command starts only after that
 	deadlines task.Deadlines
 	fork      uint64 // sequence number of the fork that started the command
 	pid       int
@@ -279,12 +278,21 @@ func (g *guard) finish(a *attempt) {
 	a.child.release()
 	g.cgroup.Put(a.group)
 	g.journal.Note(func(j *Journal) error { return j.Ended(a.x, &rec) })
-	g.notify(&Message{Op: OpExit, X: a.x, Exit: a.exit})
+	if g.node.out != nil {
+		_ = g.node.out.SendNow(&Message{Op: OpExit, X: a.x, Exit: a.exit}) // see notify
+	}
+	if rec.Began && rec.RunMillis.Duration() < quickTask {
+		g.quickUntil = now.Add(quickTask)
+	}
 	// Free memory, because thousands of ended attempts may be kept. launch.Mark stays, because it identifies leftover processes.
 	a.launch.Args, a.launch.Env, a.output = nil, nil, nil
-	g.running--
-	bell.Wake(g.changed)
+	if g.running--; g.running == 0 && (g.node.out == nil || g.closing) {
+		bell.Wake(g.changed)
+	}
 }
+
+// quickTask is the run time below which a task counts as very short.
+const quickTask = 10 * time.Millisecond
 
 // leftoverNote explains to the user why a service that a task started in the background has ended.
 func leftoverNote(programs []string) string {

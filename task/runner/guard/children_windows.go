@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net"
 	"os"
 	"syscall"
 	"unsafe"
@@ -150,3 +151,8 @@ func readNow(uintptr, []byte) int { return 0 }
 func threadID() int { return 0 }
 
 func oomKills() (uint64, bool) { return 0, false }
+
+func outputPipe() (r, w *os.File, err error) { return os.Pipe() }
+
+// writeNow writes nothing, because no write on Windows is sure not to wait.
+func writeNow(net.Conn, []byte) int { return 0 }

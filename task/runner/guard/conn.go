@@ -110,7 +110,7 @@ func (g *guard) notify(m *Message) {
 	}
 }
 
-// take registers a new attempt and starts to record it on disk; the task waits for that write. It ignores duplicates.
+// take registers a new attempt. It ignores duplicates.
 func (g *guard) take(from *Outbox, m *Message) *attempt {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -124,7 +124,6 @@ func (g *guard) take(from *Outbox, m *Message) *attempt {
 		g.watching = true
 		bell.Wake(g.wake)
 	}
-	a.noted = g.journal.Note(func(j *Journal) error { return j.Started(a.x, a.record) })
 	if g.closing {
 		a.stop.reason = task.StopShutdown
 	}

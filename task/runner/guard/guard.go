@@ -29,6 +29,8 @@ type guard struct {
 	log    *slog.Logger
 	queue  chan *attempt // attempts that wait to be started; if it is full, the node's messages wait in the socket
 	null   *os.File
+	pid    int
+	empty  output.EmptyLogs
 	cgroup *cgroup.Pool // nil if control groups are not available
 
 	changed chan struct{} // signals that the guard process may have become idle
@@ -45,6 +47,8 @@ type guard struct {
 	node     nodeConn
 	closing  bool // the guard process has received SIGTERM and starts no more tasks
 	oom      memoryKills
+	// quickUntil is set by the end of a very short task. Until then the node can expect the next end at any moment.
+	quickUntil task.Boot
 }
 
 // nodeConn is the state of the connection to the node.
@@ -71,7 +75,7 @@ func (c Config) Args() []string {
 
 func runGuard(c Config, log *slog.Logger) error {
 	g := &guard{
-		cfg: c, clock: sysclock.New(), log: log,
+		cfg: c, clock: sysclock.New(), log: log, pid: os.Getpid(),
 		queue:   make(chan *attempt, 4*task.MaxSlots),
 		changed: make(chan struct{}, 1), wake: make(chan struct{}, 1), stale: make(chan struct{}, 1),
 		held: map[task.ExecutionID]*attempt{}, children: newChildren(),

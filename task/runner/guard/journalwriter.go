@@ -2,6 +2,7 @@ package guard
 
 import (
 	"log/slog"
+	"sync"
 
 	"lanjobs/task/bell"
 )
@@ -11,7 +12,8 @@ import (
 type JournalWriter struct {
 	journal *Journal
 	log     *slog.Logger
-	changes bell.Queue[func()] // pending writes, at most three for each attempt
+	writing sync.Mutex         // held during a write
+	changes bell.Queue[func()] // pending writes, at most two for each attempt
 }
 
 func NewJournalWriter(j *Journal, log *slog.Logger) *JournalWriter {
@@ -29,12 +31,19 @@ func NewJournalWriter(j *Journal, log *slog.Logger) *JournalWriter {
 func (w *JournalWriter) Note(write func(*Journal) error) <-chan struct{} {
 	written := make(chan struct{})
 	w.changes.Add(func() {
-		if err := write(w.journal); err != nil {
-			w.log.Warn("cannot write the journal of a guard", "error", err)
-		}
+		w.now(write)
 		close(written)
 	})
 	return written
+}
+
+// now changes the journal at once, maybe before queued changes. It is for the first line of an attempt, which its start waits for anyway.
+func (w *JournalWriter) now(write func(*Journal) error) {
+	w.writing.Lock()
+	defer w.writing.Unlock()
+	if err := write(w.journal); err != nil {
+		w.log.Warn("cannot write the journal of a guard", "error", err)
+	}
 }
 
 // close waits for all queued writes and closes the journal. Note must not be called afterwards.

@@ -5,9 +5,13 @@ package guard
 import (
 	"errors"
 	"io"
+	"net"
 	"os"
+	"runtime"
 	"testing"
 	"time"
+
+	"lanjobs/task"
 )
 
 // hungFile is a file whose writes do not end before drain is called.
@@ -36,18 +40,23 @@ func TestGuardStopsTasksWhileItsJournalHangs(t *testing.T) {
 	file, drain := hungFile(t)
 	_ = g.journal.journal.file.Close()
 	g.journal.journal.file = file
-	g.node.out = &Outbox{}
+	conn, node := net.Pipe()
+	defer node.Close()
+	g.node.out = NewOutbox(conn)
 	d := far()
 	g.handle(g.node.out, &Message{Op: OpStart, X: "x1", Deadlines: &d, Launch: &Launch{Path: "/bin/true", Args: []string{"true"}}})
+	a, launched := <-g.queue, make(chan struct{})
+	go func() { defer close(launched); g.launch(a) }()
+	for g.journal.writing.TryLock() { // until the write has begun
+		g.journal.writing.Unlock()
+		runtime.Gosched()
+	}
 	if _, running := g.enforce(g.clock.Boot(), g.clock.Awake()); !running {
 		t.Fatal("the attempt was not taken")
 	}
-	a := <-g.queue
-	select {
-	case <-a.noted:
-		t.Error("it may begin though nothing of it is on disk")
-	default:
-	}
+	g.handle(g.node.out, &Message{Op: OpStop, X: "x1", Reason: task.StopCancel})
 	drain()
-	<-a.noted
+	if <-launched; a.exit == nil || a.exit.Began || a.exit.Reason != task.StopCancel {
+		t.Errorf("it began though nothing of it was on disk: %+v", a.exit)
+	}
 }

@@ -3,16 +3,14 @@ package guard
 import (
 	"bufio"
 	"encoding/binary"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"net"
-	"sync/atomic"
-	"time"
+
+	"github.com/go-json-experiment/json"
+	jsonv1 "github.com/go-json-experiment/json/v1"
 
 	"lanjobs/task"
-	"lanjobs/task/bell"
 	"lanjobs/task/runner/cgroup"
 	"lanjobs/task/runner/container"
 	"lanjobs/task/runner/users"
@@ -111,11 +109,17 @@ type Exit struct {
 	MemoryMB   int             `json:"memory_mb,omitempty"` // the memory limit that the command exceeded, if any
 }
 
+// Messages are the JSON of encoding/json, which earlier versions use. This package reads and writes it faster.
+var (
+	asAlways  = jsonv1.DefaultOptionsV1()
+	inOnePass = jsonv1.ReportErrorsWithLegacySemantics(false)
+)
+
 // maxFrame bounds the size of one message. Real messages are far smaller.
 const maxFrame = 32 << 20
 
 func appendFrame(buf []byte, m *Message) ([]byte, error) {
-	head, err := json.Marshal(m)
+	head, err := json.Marshal(m, asAlways)
 	if err != nil {
 		return buf, err
 	}
@@ -141,60 +145,5 @@ func ReadFrame(r *bufio.Reader) (*Message, error) {
 		return nil, err
 	}
 	m := &Message{Blob: buf[head:]}
-	return m, json.Unmarshal(buf[:head], m)
-}
-
-// Outbox is the sending half of a connection. Messages that are sent during a write go out together in the next one, so that a burst of
-// short tasks needs few system calls.
-type Outbox struct {
-	Conn   net.Conn
-	frames bell.Queue[byte]
-	closed atomic.Bool // Send accepts no more messages
-}
-
-func NewOutbox(conn net.Conn) *Outbox {
-	o := &Outbox{Conn: conn}
-	o.frames.Limit = maxOutbox
-	o.frames.Handle = func(frames []byte) {
-		if _, err := conn.Write(frames); err != nil {
-			o.close()
-		}
-	}
-	return o
-}
-
-// maxOutbox limits the unsent bytes on a connection between node and guard process. It is reached only if the receiver stops
-// reading. The connection is then closed, and the node reconnects.
-const maxOutbox = 64 << 20
-
-// Send queues a message and returns at once. Messages keep their order.
-func (o *Outbox) Send(m *Message) error {
-	if !o.Alive() {
-		return net.ErrClosed
-	}
-	frame, err := appendFrame(nil, m)
-	if err == nil && !o.frames.Add(frame...) {
-		o.close()
-		return errors.New("the connection between node and guard is blocked: too many messages are unread")
-	}
-	return err
-}
-
-// Finish closes the connection in the background, once all queued messages are written or the deadline has passed.
-func (o *Outbox) Finish(deadline time.Time) {
-	o.closed.Store(true)
-	_ = o.Conn.SetWriteDeadline(deadline) // fails only on a closed connection
-	go func() {
-		<-o.frames.Idle()
-		o.close()
-	}()
-}
-
-// Alive reports whether the connection still accepts messages.
-func (o *Outbox) Alive() bool { return !o.closed.Load() }
-
-// close closes the connection, which ends the goroutine that reads from it.
-func (o *Outbox) close() {
-	o.closed.Store(true)
-	_ = o.Conn.Close()
+	return m, json.Unmarshal(buf[:head], m, asAlways, inOnePass)
 }

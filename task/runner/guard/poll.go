@@ -87,6 +87,9 @@ func (g *guard) enforce(now task.Boot, awake time.Duration) (next task.Boot, run
 			next = min(next, a.nextDue())
 		}
 	}
+	if g.node.out != nil {
+		_ = g.node.out.Flush() // see notify
+	}
 	g.watching = g.running > 0
 	return next, g.watching
 }

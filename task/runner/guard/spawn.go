@@ -30,21 +30,29 @@ func (g *guard) begin(ctx context.Context) {
 	go g.flushLogs(ctx)
 }
 
-// spawner starts commands one after the other, always on the same thread: the kernel's parent-death signal is sent when the thread that
-// forked ends, not the process. It never uses the main thread, which gets the orphans (see process.Orphans).
+// spawner starts commands one after the other. It never uses the main thread, which gets the orphans (see process.Orphans). The kernel's
+// parent-death signal is sent when the thread that forked ends, so no goroutine of the guard may end while it is locked to its thread.
 func (g *guard) spawner() {
-	runtime.LockOSThread()
-	if threadID() == os.Getpid() {
-		go g.spawner()
-		select {} // block the main thread, so that it never starts a command
-	}
 	for a := range g.queue {
-		g.launch(a)
+		g.launchOffMainThread(a)
 	}
 }
 
+func (g *guard) launchOffMainThread(a *attempt) {
+	runtime.LockOSThread()
+	if threadID() == g.pid {
+		go func() {
+			g.launchOffMainThread(a)
+			g.spawner()
+		}()
+		select {} // block the main thread, so that it never starts a command
+	}
+	g.launch(a)
+	runtime.UnlockOSThread()
+}
+
 func (g *guard) launch(a *attempt) {
-	<-a.noted
+	g.journal.now(func(j *Journal) error { return j.Started(a.x, a.record) })
 	g.mu.Lock()
 	if a.stop.reason == "" && g.clock.Boot() >= a.deadlines.Term {
 		a.stop.reason = task.StopLeaseLost // the lease expired while the attempt waited to be started
@@ -69,18 +77,19 @@ func (g *guard) launch(a *attempt) {
 
 // start creates the output pipes and the process of an attempt. If it succeeds, other goroutines detect the exit.
 func (g *guard) start(a *attempt) error {
-	out, outW, err := os.Pipe()
+	out, outW, err := outputPipe()
 	if err != nil {
 		return err
 	}
 	defer outW.Close()
-	errR, errW, err := os.Pipe()
+	errR, errW, err := outputPipe()
 	if err != nil {
 		_ = out.Close()
 		return err
 	}
 	defer errW.Close()
 	w := output.NewWriter(files.LogDir(g.cfg.Dir), a.x, g.clock, a.launch.Granted)
+	w.Shared = &g.empty
 	if a.launch.HasReader {
 		w.Pace.Expect(g.clock.Awake())
 	}
@@ -117,7 +126,11 @@ func (g *guard) registerChild(a *attempt, c child) {
 	}
 	g.children.mains[a.pid] = a
 	end, ended := g.children.takeEarly(a)
-	g.notify(&Message{Op: OpStarted, X: a.x, Pid: a.pid})
+	if started := (&Message{Op: OpStarted, X: a.x, Pid: a.pid}); g.node.out != nil && a.began < g.quickUntil {
+		_ = g.node.out.Hold(started) // the node need not wake up for it; watch sends it at the latest
+	} else {
+		g.notify(started)
+	}
 	switch do, reason := a.due(a.began); { // a deadline may have passed during a slow fork
 	case ended:
 	case do == actKill:
@@ -136,6 +149,7 @@ var readBuffers = sync.Pool{New: func() any { b := make([]byte, 32<<10); return 
 
 // read copies a pipe into the log until its other end is closed or the attempt has ended.
 func (g *guard) read(a *attempt, f *os.File, s output.Stream, p part) {
+	bell.GrowStack()
 	buf := readBuffers.Get().(*[]byte)
 	for {
 		n, err := f.Read(*buf)

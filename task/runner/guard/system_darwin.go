@@ -18,3 +18,5 @@ func commandAttr(_ *cgroup.Group, u *users.User) *syscall.SysProcAttr {
 }
 
 func threadID() int { return 0 }
+
+func outputPipe() (r, w *os.File, err error) { return os.Pipe() }

@@ -53,7 +53,8 @@ const timeEvery = 100 * time.Millisecond
 
 // Writer stores the output of one attempt. It is safe for concurrent use.
 type Writer struct {
-	Pace Pace
+	Pace   Pace
+	Shared *EmptyLogs // may be nil
 
 	base    string // path of the log files without their numeric extension
 	clock   task.Clock
@@ -158,7 +159,10 @@ func (w *Writer) Close() {
 	w.noteLoss()
 	w.closed = true
 	if w.file == nil && w.seq == 0 && !w.damaged {
-		_ = w.open() // if the empty log file cannot be created, readers report a missing log
+		// If the empty log file cannot be created, readers report a missing log.
+		if path, now := logPath(w.base, 0), w.clock.Boot(); !w.Shared.link(path, now) && w.open() == nil {
+			w.Shared.add(path, now)
+		}
 	}
 	if w.file != nil {
 		if w.offsets[streamBoth] > 0 && !w.damaged {
@@ -279,7 +283,11 @@ func (w *Writer) open() error {
 		// and such a reader then gets incomplete data.
 		_ = os.Remove(path)
 	}
-	f, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY|os.O_TRUNC, 0o600)
+	f, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY|os.O_EXCL, 0o600)
+	if errors.Is(err, os.ErrExist) { // an old log may share its file with others, so it must not be overwritten
+		_ = os.Remove(path)
+		f, err = os.OpenFile(path, os.O_CREATE|os.O_WRONLY|os.O_TRUNC, 0o600)
+	}
 	if err != nil {
 		return err
 	}

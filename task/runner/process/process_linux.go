@@ -3,9 +3,11 @@ package process
 import (
 	"bytes"
 	"errors"
+	"io"
 	"os"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
@@ -111,8 +113,14 @@ func Signal(p Info, sig syscall.Signal) {
 // the main thread: the kernel gives orphans to that thread, and tasks are started only by other threads. ok is false if the
 // kernel does not list the children of threads.
 func Orphans() (pids []int, ok bool) {
-	self := strconv.Itoa(os.Getpid())
-	b, err := os.ReadFile("/proc/self/task/" + self + "/children")
+	f, err := childrenFile()
+	if err != nil {
+		return nil, false
+	}
+	if n, err := f.ReadAt(make([]byte, 1), 0); n == 0 && err == io.EOF { // the usual case, after every task
+		return nil, true
+	}
+	b, err := os.ReadFile(f.Name())
 	if err != nil {
 		return nil, false
 	}
@@ -123,6 +131,8 @@ func Orphans() (pids []int, ok bool) {
 	}
 	return pids, true
 }
+
+var childrenFile = sync.OnceValues(func() (*os.File, error) { return os.Open("/proc/self/task/" + strconv.Itoa(os.Getpid()) + "/children") })
 
 // Peer returns the id of the process at the other end of a unix socket, or 0 if it is unknown.
 func Peer(fd int) int {

@@ -1,0 +1,53 @@
+package fsm
+
+import "lanjobs/task"
+
+// GiveBack ends leases whose tasks have not started, because they waited too long for a slot. A shard that had no attempt before is as if
+// it had never been granted, so its next attempt is still the first.
+type GiveBack struct {
+	Node   task.NodeID
+	Fences []task.Fence
+}
+
+// Needs returns task.Ahead.
+func (*GiveBack) Needs() task.Feature { return task.Ahead }
+
+func (c *GiveBack) apply(s *State) Result {
+	for _, fence := range c.Fences {
+		l := s.Leases.Get(fence)
+		if l == nil || l.Node != c.Node {
+			continue
+		}
+		e := s.editLeased(l)
+		if e.sh.Tries != 1 || e.sh.State != task.ShardAssigned || e.sh.Extra != nil || e.j.Stops(e.i) || e.st.Stopping || e.j.PinnedTo(e.i, e.k) != "" {
+			e.endAttempt(task.NoSlot(), nil)
+			continue
+		}
+		e.releaseLease()
+		e.move(task.ShardPending)
+		s.audit.releases.add(e, task.Outcome{End: task.EndUnstarted}, e.sh.Due)
+		*e.sh = Shard{}
+		e.enqueue()
+		e.refreshReady()
+	}
+	return Result{}
+}
+
+// room returns how many leases the node may hold after the grant.
+func (c *Grant) room(n *Node) int {
+	if c.Ahead {
+		return n.Info.Slots + task.MaxAhead(n.Info.Slots)
+	}
+	return n.Info.Slots
+}
+
+// AtWork returns how many attempts a node runs, without those that can only be waiting for a slot.
+func (s *State) AtWork(n *Node) int {
+	leases, started := s.Leases.Of(n.Info.ID), 0
+	for _, l := range leases {
+		if s.Jobs.BySeq(l.Seq).Shard(l.Ref.Stage, l.Ref.Shard).State == task.ShardRunning {
+			started++
+		}
+	}
+	return min(len(leases), max(started, n.Info.Slots))
+}

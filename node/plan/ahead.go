@@ -1,0 +1,136 @@
+package plan
+
+import (
+	"lanjobs/fsm"
+	"lanjobs/fsm/ready"
+	"lanjobs/task"
+)
+
+// This file hands out very short shards ahead of time (task.Ahead). Otherwise a slot would spend most of its time waiting for the disks
+// of the voters. It does so only where the order cannot matter: one job has ready shards, and nothing but slots limits it.
+
+// aheadFor is for how long the shards that wait on a machine should keep it busy.
+const aheadFor = task.Millis(64)
+
+// streak says how many shards of a stage may wait on a machine. It grows by one with each short success there, and ends with anything else.
+type streak struct {
+	stage stageKey
+	size  int
+}
+
+// learnPace updates the streaks from the attempts that the next entry ends.
+func (p *placer) learnPace() {
+	for _, c := range p.Before {
+		switch c := c.(type) {
+		case *fsm.GiveBack:
+			delete(p.Memory.streaks, c.Node)
+		case *fsm.Report:
+			if n := p.State.Nodes.Get(c.Node); n != nil {
+				p.Memory.streaks[c.Node] = p.Memory.streaks[c.Node].after(c.Reports, n.Info.Slots)
+			}
+		}
+	}
+}
+
+func (s streak) after(reports []task.Report, slots int) streak {
+	for i := range reports {
+		r := &reports[i]
+		if key := (stageKey{r.Job, r.Stage}); key != s.stage {
+			s = streak{stage: key}
+		}
+		most := min(slots*int(aheadFor/max(r.Outcome.RunMillis, 1)), task.MaxAhead(slots))
+		if r.Outcome.End != task.EndExited || r.Outcome.ExitCode != 0 {
+			most = 0
+		}
+		s.size = min(s.size+1, most)
+	}
+	return s
+}
+
+// handAhead adds shards for the machines that are full and have a streak. It returns the grants.
+func (p *placer) handAhead() (out []*fsm.Grant) {
+	j := p.onlyReadyJob()
+	for _, m := range p.members {
+		s := p.Memory.streaks[m.id]
+		if j == nil || s.size == 0 || s.stage.job != j.ID || !p.mayGoAhead(j, s.stage.stage, m) {
+			continue
+		}
+		stage := s.stage.stage
+		// Half of what is left stays with the leader, so that the machines finish together.
+		n := min(m.info.Slots+s.size-m.held, (j.Grantable(stage)-p.placed(j, stage, out))/(2*len(p.members)))
+		g := &fsm.Grant{Node: m.id, Incarnation: m.node.Incarnation, Job: j.ID, Stage: stage, Ahead: true}
+		for at := p.lastPlaced(j, stage, out) + 1; len(g.Shards) < n; {
+			k, next := j.NextToGrant(stage, at)
+			if k < 0 || j.Shard(stage, k).Tries > 0 { // a retry may have to avoid this machine
+				break
+			}
+			g.Shards, at = append(g.Shards, k), next
+		}
+		if len(g.Shards) > 0 {
+			out = append(out, g)
+		}
+	}
+	return out
+}
+
+// onlyReadyJob returns the job with ready shards, or nil if there are several or none.
+func (p *placer) onlyReadyJob() (only *fsm.Job) {
+	if len(p.Coming) > 0 || len(p.Memory.streaks) == 0 || p.State.Nodes.Level() < task.Ahead.Level {
+		return nil
+	}
+	n := 0
+	p.State.EachReady(first.priority, first.seq, func(j *fsm.Job) ready.Next {
+		if n++; n > 1 {
+			only = nil
+			return ready.NextNone
+		}
+		only = j
+		return ready.NextJob
+	})
+	return only
+}
+
+// mayGoAhead reports whether shards of a stage may wait on a machine.
+func (p *placer) mayGoAhead(j *fsm.Job, stage int, m *member) bool {
+	if stage < 0 || stage >= len(j.Stages) || m.held < m.info.Slots || p.Nodes[m.id].Want < m.info.Slots || m.claimed.big > 0 {
+		return false
+	}
+	st, q := &j.Spec.Stages[stage], p.State.Queues.Get(j.Queue())
+	unlimited := st.Parallelism == 0 && q.Max == 0 && q.PerMachine == 0 && !q.Balance.Fixed() && st.Resources == task.Resources{}
+	// A lost machine repeats what it has not reported, and takes a lease from each shard that waited.
+	repeatable := st.ShardKey == "" && !st.Success.FailFast && st.Retry.LeaseLosses >= task.DefaultRetry().LeaseLosses
+	// The run time says nothing about files and containers. The other kinds of shards have an order or a machine of their own.
+	plain := !j.Spec.Travels(st) && st.Image == "" && j.Span(stage) == nil && !st.Broadcast && len(st.Weights)+len(st.Prefer) == 0
+	if !unlimited || !repeatable || !plain {
+		return false
+	}
+	for _, c := range p.machinesFor(j, stage).ordinary().candidates {
+		if c.member == m {
+			return true
+		}
+	}
+	return false
+}
+
+// eachPlaced calls f with the shards of a stage that this call of Place has given to each machine.
+func (p *placer) eachPlaced(j *fsm.Job, stage int, ahead []*fsm.Grant, f func(shards []int)) {
+	for _, grants := range [][]*fsm.Grant{p.out, ahead} {
+		for _, g := range grants {
+			if g.Job == j.ID && g.Stage == stage {
+				f(g.Shards)
+			}
+		}
+	}
+}
+
+func (p *placer) placed(j *fsm.Job, stage int, ahead []*fsm.Grant) (n int) {
+	p.eachPlaced(j, stage, ahead, func(shards []int) { n += len(shards) })
+	return n
+}
+
+// lastPlaced returns the highest shard of a stage that this call of Place has given out, or -1.
+func (p *placer) lastPlaced(j *fsm.Job, stage int, ahead []*fsm.Grant) int {
+	last := -1
+	p.eachPlaced(j, stage, ahead, func(shards []int) { last = max(last, shards[len(shards)-1]) })
+	return last
+}

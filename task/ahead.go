@@ -1,0 +1,14 @@
+package task
+
+// Ahead is the feature by which a machine gets very short shards before it has a slot for them. It can then start one after the other
+// without waiting for the leader, and report many in one log entry.
+var Ahead = Feature{Level: 5}
+
+// AheadPerSlot is how many shards may wait on a machine for each of its slots.
+const AheadPerSlot = 24
+
+// NoSlot is the outcome of an attempt that has waited too long for a slot. Every version takes it as a move that costs nothing.
+func NoSlot() Outcome { return Outcome{End: EndDrained, Message: "not started, because no slot became free"} }
+
+// MaxAhead returns how many shards may wait on a machine for a slot.
+func MaxAhead(slots int) int { return min(AheadPerSlot*slots, MaxSlots) }

@@ -1,0 +1,62 @@
+package runner
+
+import (
+	"slices"
+	"sync"
+
+	"lanjobs/task"
+	"lanjobs/task/runner/endpoint"
+	"lanjobs/task/runner/files"
+	"lanjobs/task/runner/guard"
+)
+
+// spares passes the empty directory and the socket of a very short task on to the next task of its job. Making and removing them takes
+// longer than such a task. Both get the name of the new attempt, so nothing reaches them by the old one. A spare that nobody has taken
+// goes with the other files of its attempt.
+type spares struct {
+	mu   sync.Mutex
+	list []spare
+}
+
+type spare struct {
+	job    task.JobID
+	x      task.ExecutionID // the attempt whose name the directory has
+	socket *endpoint.Spare  // nil if it cannot be used again
+}
+
+// spareWithin is the longest run of a task whose directory is used again. A longer one gains nothing, and may have shown it to a service.
+const spareWithin = task.Millis(100)
+
+// sharesFiles reports whether an attempt may take a spare and leave one: it runs as the node's user, and its directory is only its own.
+func (r *record) sharesFiles() bool {
+	return r.Owner == files.Owner{} && r.Workspace == nil && r.Image == "" && !r.SetupRun
+}
+
+// leavesSpare reports whether an attempt has ended in a way after which its files may be used again.
+func (r *record) leavesSpare(e *guard.Exit) bool {
+	return r.sharesFiles() && e.Began && e.Code == 0 && e.Signal == 0 && e.Reason == "" && len(e.Survivors) == 0 && e.RunMillis < spareWithin && files.IsUntouched(r.Info.Dir)
+}
+
+func (s *spares) put(x spare) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.list = append(s.list, x)
+}
+
+// take removes and returns a spare that matches, or the zero value.
+func (s *spares) take(match func(spare) bool) (x spare) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if i := slices.IndexFunc(s.list, match); i >= 0 {
+		x = s.list[i]
+		s.list = slices.Delete(s.list, i, i+1)
+	}
+	return x
+}
+
+// drop closes the sockets of the spares that match.
+func (s *spares) drop(match func(spare) bool) {
+	for x := s.take(match); x.x != ""; x = s.take(match) {
+		x.socket.Close()
+	}
+}
