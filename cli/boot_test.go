@@ -20,8 +20,8 @@ var bootFiles = []string{"lanjobs/node/observe/history.go"}
 var bootTypes = map[string][]string{
 	"lanjobs/task":              {"Deadlines"},
 	"lanjobs/task/runner":       {"attempt", "target", "Held", "record", "deadlineNotes"},
-	"lanjobs/task/runner/guard": {"attempt", "stopping", "Message"}, // a Message never leaves its machine
-	"lanjobs/node/worker":       {"attempt", "stopping", "lease", "shortLease", "renewal", "extension", "nextCheck", "gapWatch"},
+	"lanjobs/task/runner/guard": {"attempt", "stopping", "frost", "Message"}, // a Message never leaves its machine
+	"lanjobs/node/worker":       {"attempt", "stopping", "lease", "shortLease", "renewal", "extension", "nextCheck", "gapWatch", "yieldState"},
 }
 
 func TestBootClocksStayOnTheirMachine(t *testing.T) {
