@@ -48,7 +48,7 @@ func run(ctx context.Context, c *command.Call) error {
 	switch given := c.Flags.IsSet("healthy-for"); {
 	case cancels && len(c.Args) > 0:
 		return c.Usage("--cancel takes no folder or file.")
-	case len(c.Args) == 0 && (given || c.Opt.DryRun && !cancels):
+	case len(c.Args) == 0 && given:
 		return c.Usage("FOLDER is missing, as in: lanjobs upgrade dist/")
 	case given && (healthyFor < task.MinHealthyFor.Duration() || healthyFor > task.MaxHealthyFor.Duration()):
 		return c.Usage("--healthy-for must be from 1s to 1h.")
@@ -233,7 +233,7 @@ func show(c *command.Call, v *task.UpgradeView) error {
 		a.Table.Add(m.Name, m.System, m.Version, screen.InParens(m.Note))
 	}
 	switch {
-	case c.Opt.DryRun:
+	case c.Opt.DryRun && len(c.Args) > 0:
 		a.Foot = []string{fmt.Sprintf("The programs are fine. %s would be upgraded to %s. Nothing was changed.",
 			task.Count(len(namesAt(v, task.StepDue))+len(namesAt(v, task.StepAway)), "machine"), v.Version)}
 	case v.State == task.UpgradeStopped:
