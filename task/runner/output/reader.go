@@ -141,7 +141,7 @@ func openSlots(dir string, x task.ExecutionID) ([]segment, error) {
 	base := filepath.Join(dir, string(x))
 	var out []segment
 	for slot := range 1 + logRing {
-		f, err := os.Open(logPath(base, slot))
+		f, err := openToRead(logPath(base, slot))
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}

@@ -279,9 +279,8 @@ func (w *Writer) room(n int64) error {
 func (w *Writer) open() error {
 	path := logPath(w.base, slotOf(w.seq))
 	if w.seq > logRing {
-		// Remove the file instead of overwriting it, so that a reader that has it open can finish. Windows refuses to remove an open file,
-		// and such a reader then gets incomplete data.
-		_ = os.Remove(path)
+		// Remove the file instead of overwriting it, so that a reader that has it open can finish.
+		_ = removeForReuse(path)
 	}
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY|os.O_EXCL, 0o600)
 	if errors.Is(err, os.ErrExist) { // an old log may share its file with others, so it must not be overwritten
