@@ -148,7 +148,8 @@ func ReadRegular(path string, limit int64) ([]byte, error) {
 	return data, err
 }
 
-// WriteWhole writes a file in one step, so that readers never see a part of it. If the disk is full, it leaves nothing behind.
+// WriteWhole writes a file in one step, so that readers never see a part of it (on Windows: unless one has it open). If the disk is full,
+// it leaves nothing behind.
 func WriteWhole(path string, data []byte, mode os.FileMode) error {
 	return Owner{}.writeWhole(path, data, mode)
 }
@@ -158,6 +159,10 @@ func (o Owner) writeWhole(path string, data []byte, mode os.FileMode) error {
 	err := cmp.Or(os.WriteFile(next, data, mode), o.Give(next))
 	if err == nil {
 		err = os.Rename(next, path)
+		if err != nil && runtime.GOOS == "windows" { // Windows cannot replace a file that the task has open, but may overwrite it
+			_ = os.Remove(next)
+			return os.WriteFile(path, data, mode)
+		}
 	}
 	if err != nil {
 		_ = os.Remove(next)
