@@ -318,7 +318,8 @@ func (s *strike) replace(c *computer) bool {
 	})
 }
 
-// upgradeBeside plays steps while lanjobs upgrade runs. A fault during a machine's trial rightly stops the upgrade, so the command is repeated.
+// upgradeBeside runs lanjobs upgrade, and plays steps from the first machine's restart on. A fault during a machine's trial rightly stops the
+// upgrade, so the command is repeated.
 func (r *chaosRun) upgradeBeside(steps []chaostest.Step) {
 	upgrade := func() (missing string) {
 		_, said, _ := r.cli(r.door().member, "", "upgrade", r.programs.next, "--healthy-for", "1s")
@@ -335,8 +336,10 @@ func (r *chaosRun) upgradeBeside(steps []chaostest.Step) {
 	faults.Go(func() {
 		defer played.Store(true)
 		r.await(func() string {
-			if v := (task.UpgradeView{}); r.request("GET", "upgrade", nil, &v) && v.State == task.UpgradeNone {
-				return "the upgrade has not begun"
+			var v task.UpgradeView
+			r.request("GET", "upgrade", nil, &v)
+			if !slices.ContainsFunc(v.Machines, func(m task.UpgradeMachineView) bool { return m.Step == task.StepTrial || m.Step == task.StepDone }) {
+				return fmt.Sprintf("no machine tries the next program: %+v", v)
 			}
 			return ""
 		})
