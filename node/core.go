@@ -185,7 +185,17 @@ func (c *Core) othersWithLog() (ids []task.NodeID) {
 	return ids
 }
 
+func (c *Core) otherVoters() (ids []task.NodeID) {
+	for _, s := range c.Raft.Servers() {
+		if id := task.NodeID(s.ID); id != c.parts.Self && s.Suffrage == raft.Voter {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
+
 func (c *Core) leadTerm(ctx context.Context, number uint64) {
+	c.clocks.learn(ctx, c.otherVoters())
 	c.parts.Log.Info("leading", "term", number)
 	keepVoters := c.Voters.Begin() // call this before Lead, which accepts membership changes
 	var parts sync.WaitGroup

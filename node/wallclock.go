@@ -150,6 +150,27 @@ func (c *memberClocks) ask(ctx context.Context) {
 	asked.Wait()
 }
 
+// learn makes sure that the clocks of enough other voters are known to form a majority with this one. A new leader calls it before its first
+// entry: after a power cut of all machines it would otherwise start scheduled runs by its own clock alone. It waits for at most clocksAsk,
+// and not at all on a machine that has been running beside the others.
+func (c *memberClocks) learn(ctx context.Context, otherVoters []task.NodeID) {
+	enough := func() bool { return len(c.current()) >= (len(otherVoters)+1)/2 }
+	if enough() {
+		return
+	}
+	ctx, cancel := transport.WithTimeout(ctx, c.clock, clocksAsk)
+	defer cancel()
+	var asked sync.WaitGroup
+	for _, id := range otherVoters {
+		asked.Go(func() {
+			if c.askOne(ctx, id); enough() {
+				cancel()
+			}
+		})
+	}
+	asked.Wait()
+}
+
 // askOne reads one member's clock. It corrects the reading by half of the round-trip time.
 func (c *memberClocks) askOne(ctx context.Context, id task.NodeID) (shown time.Time, ok bool) {
 	sent := c.clock.Boot()

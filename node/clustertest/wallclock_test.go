@@ -25,6 +25,36 @@ func TestStartsWithTheClockYearsOff(t *testing.T) {
 	}
 }
 
+// After a power cut of all machines nobody knows the others' clocks. If the machine that leads first has a wrong one, no run starts early.
+func TestFirstLeaderAfterABlackoutAsksForTheTime(t *testing.T) {
+	run(t, 3, func(c *cluster) {
+		s := schedule.Default()
+		s.Cron, s.Overlap = "* * * * *", task.OverlapAllow
+		start := time.Now()
+		c.schedule("minutely", s, stage("a", 1, task.Minute))
+		wrong := c.machines[0]
+		for led := 0; led < 3; {
+			for _, m := range c.machines {
+				m.crash()
+			}
+			wrong.clock.Shift(72 * time.Hour)
+			wrong.start(false)
+			time.Sleep(100 * time.Millisecond) // it asks for the time before the others are up
+			for _, m := range c.machines[1:] {
+				m.start(false)
+			}
+			c.until(time.Minute, "a leader", func() bool { return c.leader() != nil })
+			if c.leader() == wrong {
+				led++
+			}
+			time.Sleep(5 * time.Second)
+			wrong.clock.Shift(-72 * time.Hour)
+		}
+		time.Sleep(time.Until(time.Now().Truncate(time.Minute).Add(90 * time.Second)))
+		c.everyMinuteHasItsRun("minutely", start, 30*time.Second)
+	})
+}
+
 func yearsOff(c *cluster) {
 	c.pace = 40
 	s := schedule.Default()
