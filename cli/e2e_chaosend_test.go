@@ -34,13 +34,12 @@ func (r *chaosRun) settle() bool {
 	})
 	r.await(func() string {
 		if !slices.ContainsFunc(r.lines(0), func(l chaostest.Line) bool {
-			return l.Verb == chaostest.RunsAt && l.N >= calm.Unix() && l.N <= time.Now().Unix()
+			return l.Verb == chaostest.RunsAt && l.N >= calm.Unix()
 		}) {
 			return "the schedule has not run since the last fault"
 		}
 		return ""
 	})
-	r.record(func(h *chaostest.History) { h.Ended = calm })
 	r.request("POST", "schedules/"+string(chaostest.Scheduled)+"/pause", nil, nil)
 	return r.await(func() string {
 		var open task.JobList

@@ -338,7 +338,7 @@ func (r *chaosRun) upgradeBeside(steps []chaostest.Step) {
 		r.await(func() string {
 			var v task.UpgradeView
 			r.request("GET", "upgrade", nil, &v)
-			if !slices.ContainsFunc(v.Machines, func(m task.UpgradeMachineView) bool { return m.Step == task.StepTrial || m.Step == task.StepDone }) {
+			if !slices.ContainsFunc(v.Machines, func(m task.UpgradeMachineView) bool { return m.Step == task.StepTrial || m.Version == nextChaosVersion }) {
 				return fmt.Sprintf("no machine tries the next program: %+v", v)
 			}
 			return ""

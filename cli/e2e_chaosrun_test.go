@@ -90,7 +90,7 @@ func (r *chaosRun) lines(from int) []chaostest.Line {
 	r.ledger.mu.Lock()
 	defer r.ledger.mu.Unlock()
 	return task.Map(r.ledger.lines[from:], func(e entry) chaostest.Line {
-		l := chaostest.Line{Verb: chaostest.Verb(e.event), Shard: e.shard, Fence: task.Fence(e.fence), Machine: e.node}
+		l := chaostest.Line{At: e.at, Verb: chaostest.Verb(e.event), Shard: e.shard, Fence: task.Fence(e.fence), Machine: e.node}
 		if job := strings.Split(e.job, "/"); len(job) == 3 {
 			l.Work, l.Job, l.Stage = chaostest.Work(job[0]), task.JobID(job[1]), job[2]
 		}

@@ -9,7 +9,7 @@
 //
 // # Decisions
 //
-//   - No check reads a clock. All tasks write to one pipe, so the order of their lines is a fact of the kernel, however busy the machine is.
+//   - No check fails because something was slow. All tasks write to one pipe, so the order of their lines is a fact of the kernel.
 //   - A run that did little proves little. Too little work of one kind, a missing fault and a refused job are violations too.
 //   - The checks trust the tasks' own lines before the cluster's word.
 package chaostest

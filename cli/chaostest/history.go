@@ -65,6 +65,7 @@ const (
 
 // Line is one thing that a task or the test has said. Those of the test have no fence.
 type Line struct {
+	At      time.Time // when the test read it, which may be late
 	Verb    Verb
 	Work    Work
 	Job     task.JobID
@@ -120,7 +121,6 @@ type History struct {
 	// Stuck has what the cluster refused, or did not do although the test waited for minutes. The run ends there, without the rest.
 	Stuck []string
 
-	Ended    time.Time // the true time at which the test paused the schedule
 	Jobs     []task.JobView
 	Results  []Result
 	Replicas []Replica

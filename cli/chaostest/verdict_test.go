@@ -13,7 +13,7 @@ import (
 // In round 0, shard s0/first/0 moves from fence 1 on a to fence 2 on b.
 func goodHistory() *History {
 	const rounds = 40
-	h := &History{Ended: time.Unix(1000, 0)}
+	h := &History{}
 	var audit []task.Event
 	var fence task.Fence
 	var now Line // the attempt that is running
@@ -23,7 +23,7 @@ func goodHistory() *History {
 	}
 	say := func(verb Verb, name string, n int64) {
 		l := now
-		l.Verb, l.Name, l.N = verb, name, n
+		l.At, l.Verb, l.Name, l.N = time.Unix(1000, 0), verb, name, n
 		h.Lines = append(h.Lines, l)
 	}
 	attempt := func(work Work, job task.JobID, stage, machine string, checkpoint int64) {
@@ -160,7 +160,6 @@ func TestEachCheckFindsItsFault(t *testing.T) {
 		{"a job has failed", NothingLost, func(h *History) { h.Jobs[0].State = task.JobFailed }},
 		{"a result is missing", NothingLost, func(h *History) { h.Results = h.Results[1:] }},
 		{"a planned time has no run", NothingLost, func(h *History) { h.line(RunsAt, 0).N -= 2 }},
-		{"a wrong clock has started a run in the future", "", func(h *History) { h.line(RunsAt, 0).N = 2 * h.Ended.Unix() }},
 		{"a success has no follower", NothingLost, func(h *History) { h.line(RunsAfter, 0).Verb = Acts }},
 
 		{"a repeated request gets another job", NothingTwice, func(h *History) { h.Submits[3].Answers[1] = "other" }},
@@ -176,6 +175,8 @@ func TestEachCheckFindsItsFault(t *testing.T) {
 		{"a success has two followers", NothingTwice, func(h *History) {
 			h.Lines = append(h.Lines, Line{Verb: RunsAfter, Job: "other", Fence: 1000, Name: "c0"})
 		}},
+
+		{"a wrong clock has started a run for the future", NotEarly, func(h *History) { h.line(RunsAt, 0).N = 1030 }},
 
 		{"a file arrives damaged", RightFiles, func(h *History) { h.Results[2].Fetched = "half" }},
 		{"half a file was stored, with its checksum", RightFiles, func(h *History) { h.Results[2].Payload = "half" }},

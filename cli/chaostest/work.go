@@ -135,17 +135,24 @@ func (v *Verdict) checkResults(h *History) {
 	}
 }
 
-// checkSchedule checks that each planned time has one run. A wrong clock may have started runs for the future, with gaps.
-func (v *Verdict) checkSchedule(h *History) {
+// clocksAgree is by how much clocks may differ that the cluster takes for equal.
+const clocksAgree = 2 * time.Second
+
+// checkSchedule checks that each planned time has one run, which no wrong clock has started early.
+func (v *Verdict) checkSchedule(lines []Line) {
 	runs := map[int64]task.JobID{}
-	for _, l := range saying(h.Lines, RunsAt) {
+	for _, l := range saying(lines, RunsAt) {
+		if early := time.Unix(l.N, 0).Sub(l.At); early > clocksAgree {
+			v.violate(NotEarly, "job %s ran %s before its time", l.Job, early.Round(time.Second))
+			continue
+		}
 		if other := runs[l.N]; other != "" && other != l.Job {
 			v.violate(NothingTwice, "the jobs %s and %s ran for %s", other, l.Job, time.Unix(l.N, 0).UTC())
 		}
 		runs[l.N] = l.Job
 	}
 	times := slices.Sorted(maps.Keys(runs))
-	for i := 1; i < len(times) && times[i] <= h.Ended.Unix(); i++ {
+	for i := 1; i < len(times); i++ {
 		if next := time.Unix(times[i-1], 0).Add(Period); next.Unix() != times[i] {
 			v.violate(NothingLost, "no job ran for %s", next.UTC())
 		}
