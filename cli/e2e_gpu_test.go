@@ -79,7 +79,7 @@ func TestProcGPUsAreSharedAfterTheLastUpgrade(t *testing.T) {
 			t.Errorf("%s lacks %q:\n%s", command, want, out)
 		}
 	}
-	if _, metrics := l.http(nas, "GET", "/v1/metrics", nil, nil); !strings.Contains(string(metrics), `lanjobs_node_gpu_booked_ratio{gpu="0",node="`+pc.name+`"} 1`) {
+	if _, metrics := l.http(nas, "GET", "/v1/metrics", nil, nil); !strings.Contains(string(metrics), `lanjobs_node_gpus_booked{node="`+pc.name+`"} 1`) {
 		t.Errorf("%s", metrics)
 	}
 	l.write(gate, "")

@@ -197,11 +197,15 @@ func (n *NodeView) GPUUse() string {
 	if len(n.GPUs) == 0 {
 		return ""
 	}
-	booked := 0.0
+	return GPUPart(n.GPUsBooked()) + "/" + strconv.Itoa(len(n.GPUs))
+}
+
+// GPUsBooked returns how much of a machine's cards is reserved, where 1 is a whole card.
+func (n *NodeView) GPUsBooked() (cards float64) {
 	for _, g := range n.GPUs {
-		booked += g.Booked
+		cards += g.Booked
 	}
-	return GPUPart(booked) + "/" + strconv.Itoa(len(n.GPUs))
+	return cards
 }
 
 // GPUPart writes a number of cards with at most three decimals, such as 0.25 or 2.

@@ -162,7 +162,7 @@ func oneIf(yes bool) float64 {
 	return 0
 }
 
-// Limits on how many machines, queues, schedules and channels get their own Prometheus series. They keep the total below 1000 series.
+// Limits on how many machines, queues, schedules and channels get their own Prometheus series. They keep the total below 1100 series.
 const (
 	maxNodes     = 10
 	maxQueues    = 6

@@ -28,8 +28,8 @@ func everything(t *testing.T, n int) string {
 	}
 	for i := range n {
 		name, seconds := fmt.Sprintf("n%d", i), 1.0
-		c.Nodes = append(c.Nodes, task.NodeView{Name: name, Since: &now, SeenSeconds: &seconds, Load: &task.Load{}})
-		c.Queues = append(c.Queues, task.QueueView{Name: name, Max: 2})
+		c.Nodes = append(c.Nodes, task.NodeView{GPUs: make([]task.GPUView, 2), Name: name, Since: &now, SeenSeconds: &seconds, Load: &task.Load{}})
+		c.Queues = append(c.Queues, task.QueueView{Name: name, Max: 2, PerMachine: 1})
 		if i < MaxChannels {
 			c.Channels = append(c.Channels, &task.Channel{Name: name, Last: 1})
 		}
@@ -72,7 +72,7 @@ func series(text string) []string {
 }
 
 func TestSeriesHaveABound(t *testing.T) {
-	if n := len(series(everything(t, 2000))); n >= 1000 {
+	if n := len(series(everything(t, 2000))); n >= 1100 {
 		t.Errorf("%d series", n)
 	}
 }

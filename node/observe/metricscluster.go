@@ -1,7 +1,6 @@
 package observe
 
 import (
-	"strconv"
 	"strings"
 	"time"
 
@@ -59,12 +58,9 @@ func (c *Cluster) showNodes(show show, t *term) {
 		about("cpus", "Processors of the machine.", float64(n.CPUs))
 		about("slots", "How many shards the machine runs at once.", float64(n.Slots))
 		about("shards_active", "Shards that are running on the machine.", float64(n.Running))
-		for _, g := range n.GPUs {
-			card := []string{"node", name, "gpu", strconv.Itoa(g.Index)}
-			show("lanjobs_node_gpu_booked_ratio", "The part of a graphics card that running shards have reserved, from 0 to 1.", g.Booked, card...)
-			if g.MemoryMB > 0 {
-				show("lanjobs_node_gpu_memory_bytes", "Memory of a graphics card. Cards of unknown size are omitted.", float64(g.MemoryMB)*(1<<20), card...)
-			}
+		if len(n.GPUs) > 0 {
+			about("gpus", "Graphics cards that the machine offers. Machines without one are omitted.", float64(len(n.GPUs)))
+			about("gpus_booked", "How much of the machine's graphics cards running shards have reserved; 1 is a whole card.", n.GPUsBooked())
 		}
 		if n.SeenSeconds != nil {
 			about("heartbeat_age_seconds", "Time since the leader last heard from the machine.", *n.SeenSeconds)
