@@ -29,7 +29,7 @@ func newBox(t *testing.T, namespaces []string, script string, args ...string) *b
 		flags = append(flags, "--kill-child", "--mount-proc")
 	}
 	// The shell reaps orphans while it waits. It ends when the test closes its input, or dies.
-	holder := exec.Command("unshare", slices.Concat(flags, []string{"sh", "-ec", script + "\necho ready; cat", "sh"}, args)...)
+	holder := exec.Command("unshare", slices.Concat(flags, []string{"sh", "-ec", script + "\necho ready; cat; exit", "sh"}, args)...)
 	var said bytes.Buffer
 	holder.Stderr = &said
 	in, _ := holder.StdinPipe() // these fail only after Start
