@@ -263,7 +263,7 @@ func TestSpecsOutOfBoundsAreRefused(t *testing.T) {
 		"items":                func(s *task.Spec) { s.Stages[0].Items = []string{"x", "y"} },
 		"when":                 func(s *task.Spec) { s.Stages[0].When = "later" },
 		"too wide a number": func(s *task.Spec) {
-			s.Stages[0].Retry.ExitCodes = task.ExitCodes{{From: 1, To: 1 << 40, Means: task.ExitOK}}
+			s.Stages[0].Retry.ExitCodes = task.ExitCodes{{From: 1, To: math.MaxInt, Means: task.ExitOK}}
 		},
 	} {
 		spec := task.Spec{Name: "x", Priority: 50, Stages: []task.StageSpec{stage("a", 1), stage("b", 1, "a")}}
