@@ -1,6 +1,10 @@
 package setup
 
-import "strings"
+import (
+	"regexp"
+	"strings"
+	"sync"
+)
 
 // By itself PowerShell ends a script with exit code 0 even if a command has failed. So lanjobs starts the script from a line that stops at
 // the first error and passes the exit code on. The script's own text gets nothing before it: `param` and `using` must stay first, and
@@ -22,6 +26,9 @@ func powerShellLine(file, script string) string {
 		// Before version 7.2, each redirected line of a program's standard error counts as an error, and would stop the script.
 		line += "if ($PSVersionTable.PSVersion -lt [version]'7.2') { $ErrorActionPreference = 'Continue' }; "
 	}
+	if withNextItem(script) != script {
+		line += nextItemFunction
+	}
 	return line + "try { & '" + doubleQuotes.Replace(file) + "'; $ok = $?; $code = $LASTEXITCODE } catch { " +
 		"$ok = $false; $code = 1; [Console]::Error.WriteLine(($_ | Out-String).TrimEnd()); $kind = $_.Exception.GetType().Name; " +
 		"if ($kind -eq 'NativeCommandExitException') { $code = $_.Exception.ExitCode } " +
@@ -30,6 +37,24 @@ func powerShellLine(file, script string) string {
 		"if ($ok -and -not (" + strict + " -and $PSVersionTable.PSVersion -lt [version]'7.4')) { $code = 0 }; " +
 		// PowerShell holds a table back for 300 ms to size its columns. The keyword exit would discard it, and all that was printed after it.
 		"if (-not $ok -and -not $code) { $code = 1 }; $host.SetShouldExit([int]$code)"
+}
+
+// nextItemFunction is lanjobs task next without its exit code 1 at the end of a batch, which would fail the script. Before version 7.4 it also
+// fails the item in hand if its last program has failed.
+const nextItemFunction = "function lanjobs-next-item { if ($LASTEXITCODE -and $PSVersionTable.PSVersion -lt [version]'7.4') { exit $LASTEXITCODE }; " +
+	"$PSNativeCommandUseErrorActionPreference = $false; lanjobs task next; if ($LASTEXITCODE -gt 1) { exit $LASTEXITCODE }; $global:LASTEXITCODE = 0 }; "
+
+var assignsNext = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(\$\w+\s*=[\s$(&]*)lanjobs(?:\.exe)? +task +next\b`)
+})
+
+// withNextItem lets a script call nextItemFunction wherever it assigns the answer of lanjobs task next, as in while ($item = lanjobs task next).
+// A script that checks exit codes itself stays as it is.
+func withNextItem(script string) string {
+	if checksExitCodes(script) {
+		return script
+	}
+	return assignsNext().ReplaceAllString(script, "${1}lanjobs-next-item")
 }
 
 // doubleQuotes escapes the characters that end a string in single quotes.

@@ -113,7 +113,7 @@ func WriteScript(p files.Paths, stage *task.StageSpec) (string, error) {
 	case ".cmd":
 		script = strings.ReplaceAll(script, "\n", "\r\n")
 	case ".ps1":
-		script += powerShellEnd(script)
+		script = withNextItem(script) + powerShellEnd(script)
 	}
 	return file, os.WriteFile(file, []byte(script), 0o600)
 }

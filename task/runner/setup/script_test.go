@@ -103,6 +103,32 @@ func TestPowerShellFailsWhenItsScriptFails(t *testing.T) {
 	}
 }
 
+func TestPowerShellLoopsOverABatch(t *testing.T) {
+	needOnPath(t, "pwsh", "sh")
+	bin := t.TempDir()
+	if err := os.WriteFile(filepath.Join(bin, "lanjobs"), []byte("#!/bin/sh\nmkdir \"$HOME/asked\" 2>/dev/null || exit $LAST\necho Größe\n"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	for name, c := range map[string]struct {
+		last, work, want string // last is the exit code of the second lanjobs task next
+		code             int
+	}{
+		"to its end":      {"1", "echo $item", "Größe\nafter\n", 0},
+		"a program fails": {"1", "sh -c 'exit 12'", "12", 12},
+		"the lease ends":  {"7", "echo $item", "Größe\n", 7},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			stage := task.StageSpec{Shell: "pwsh", Env: []task.KV{{Name: "PATH", Value: bin + ":${PATH}"}, {Name: "LAST", Value: c.last}},
+				Run: "while ($item = lanjobs task next) { " + c.work + " }\necho after"}
+			out, code, err := runStage(t, t.TempDir(), stage, "")
+			if !strings.Contains(out, c.want) || strings.HasSuffix(out, "after\n") != (c.code == 0) || code != c.code || err != nil {
+				t.Errorf("%q, exit %d, %v", out, code, err)
+			}
+		})
+	}
+}
+
 // Windows PowerShell reads a script without the mark in the system's old code page.
 func TestPowerShellScriptsHaveOneByteOrderMark(t *testing.T) {
 	file, err := WriteScript(files.Paths{Script: filepath.Join(t.TempDir(), "script")}, &task.StageSpec{Shell: "pwsh", Run: "\ufeffecho Größe"})
