@@ -15,7 +15,7 @@ INPUTS  ?= 20000
 SEEDS   ?= 200
 FIRST   ?= 0
 RUN     ?= .
-BESIDE  ?= 4
+BESIDE  ?= 5
 export CGO_ENABLED ?= 0
 # The program needs this flag. All targets get it, so that they share what was compiled.
 export GOFLAGS += -trimpath
@@ -66,7 +66,7 @@ e2e: ## real processes and, as root, network namespaces
 
 # With -C, go test prints the line of each seed at once.
 chaos: SEEDS = 1
-chaos: ## seeded faults on real nodes, as root (SEEDS=1 FIRST=0, and BESIDE=4 seeds at a time)
+chaos: ## seeded faults on real nodes, as root (SEEDS=1 FIRST=0, and BESIDE=5 seeds at a time)
 	LANJOBS_CHAOS=1 LANJOBS_SEEDS=$(SEEDS) LANJOBS_FIRST_SEED=$(FIRST) $(GO) test -C cli -vet=off -tags e2e -run '^TestChaos$$' -parallel $(BESIDE) -timeout 0
 
 chaos-mutants: ## break the program on purpose: make chaos must notice
