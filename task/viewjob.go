@@ -27,6 +27,7 @@ type JobView struct {
 	Items *Counts `json:"items,omitempty"`
 
 	Paused       bool       `json:"paused,omitempty"`        // no further shard starts until the job is resumed
+	Frozen       int        `json:"frozen,omitempty"`        // how many of the running shards are frozen
 	HasResults   bool       `json:"has_results,omitempty"`   // some stage produces result files
 	Transfer     string     `json:"transfer,omitempty"`      // the progress of a current file transfer or setup script of the job
 	Schedule     string     `json:"schedule,omitempty"`      // the schedule that started the job

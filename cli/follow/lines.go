@@ -167,7 +167,7 @@ func (w *waits) update(j *task.JobView, now time.Duration) string {
 	if w.idle == nil {
 		w.idle, w.said = map[task.JobID]time.Duration{}, map[task.JobID]saidLine{}
 	}
-	if j.State.Final() || j.Note == "" || j.Shards.Active() > 0 {
+	if j.State.Final() || j.Note == "" || j.Shards.Active() > j.Frozen {
 		delete(w.idle, j.ID)
 		return ""
 	}

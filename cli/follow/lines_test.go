@@ -33,6 +33,10 @@ func TestIdleJobPrintsWhyItWaits(t *testing.T) {
 			t.Errorf("at %d s: %q, want %q", x.at, got, x.want)
 		}
 	}
+	j.Note, j.Shards.Running, j.Frozen = "1 shard is frozen", 1, 1
+	if got := w.update(j, 80*time.Second); got != "waits: 1 shard is frozen" {
+		t.Errorf("all that runs is frozen: %q", got)
+	}
 	j.State = task.JobFailed
 	if got := w.update(j, time.Hour); got != "" {
 		t.Errorf("it has ended: %q", got)

@@ -72,7 +72,7 @@ func (e *Explainer) stateNote(j *fsm.Job) string {
 	case j.Paused:
 		return "is paused: lanjobs resume " + string(j.ID)
 	case active > 0 && failed > 0:
-		return task.Count(failed, "dead shard")
+		return strings.TrimSuffix(task.Count(failed, "dead shard")+"; "+e.frozenNote(j), "; ")
 	case active > 0:
 		return e.frozenNote(j)
 	}

@@ -19,20 +19,31 @@ func Yields(n *fsm.Node) string {
 	return fmt.Sprintf("yields until %s after this ends: %s", duration.Long(yield.Linger.Seconds()), reasons)
 }
 
+// Frozen returns how many shards of a job are frozen on machines that yield.
+func (e *Explainer) Frozen(j *fsm.Job) (frozen int) {
+	for _, n := range e.Nodes.All() {
+		frozen += e.frozenOn(n, j)
+	}
+	return frozen
+}
+
+func (e *Explainer) frozenOn(n *fsm.Node, j *fsm.Job) (frozen int) {
+	if !n.Yields() || e.absent(n) {
+		return 0
+	}
+	for _, l := range e.Leases.Of(n.Info.ID) {
+		if l.Seq == j.Seq && e.IsFrozen(l) {
+			frozen++
+		}
+	}
+	return frozen
+}
+
 // frozenNote says which shards of a job are frozen, or returns "".
 func (e *Explainer) frozenNote(j *fsm.Job) string {
 	var texts []string
 	for _, n := range e.Nodes.All() {
-		if !n.Yields() || e.absent(n) {
-			continue
-		}
-		frozen := 0
-		for _, l := range e.Leases.Of(n.Info.ID) {
-			if l.Seq == j.Seq && e.IsFrozen(l) {
-				frozen++
-			}
-		}
-		if frozen > 0 {
+		if frozen := e.frozenOn(n, j); frozen > 0 {
 			texts = append(texts, fmt.Sprintf("%s on %s, which %s", task.Plural(frozen, "shard is frozen", "shards are frozen"), n.Name(), Yields(n)))
 		}
 	}

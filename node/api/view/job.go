@@ -41,7 +41,9 @@ func (v *View) JobView(j *fsm.Job) task.JobView {
 			}
 		}
 	}
-	v.times.estimate(&out, j)
+	if out.Frozen = v.Why().Frozen(j); out.Frozen == 0 { // nobody can say how long a frozen shard still takes
+		v.times.estimate(&out, j)
+	}
 	return out
 }
 
