@@ -226,7 +226,9 @@ func missing(was, is any, path string, skip []string) (out []string) {
 			out = append(out, missing(was[i], is[i], fmt.Sprintf("%s[%d]", path, i), skip)...)
 		}
 	default:
-		if !reflect.DeepEqual(was, is) {
+		// A machine that is off shows as ready for its first seconds.
+		off := func(state any) bool { return state == "ready" || state == "silent" }
+		if !reflect.DeepEqual(was, is) && !(strings.HasSuffix(path, ".state") && off(was) && off(is)) {
 			return []string{fmt.Sprintf("%s was %v and is %v", path, was, is)}
 		}
 	}

@@ -156,7 +156,7 @@ func TestADryRunInTheEnvironmentChangesNothing(t *testing.T) {
 			t.Errorf("%s made %d requests and said: %s", line, len(b.api.requests), b.err)
 		}
 	}
-	for _, line := range []string{"ls", "queue", "node ls", "api status", "version"} {
+	for _, line := range []string{"ls", "queue ls", "node ls", "api status", "version"} {
 		b.expect(exit.Done, strings.Fields(line)...)
 	}
 }

@@ -171,10 +171,10 @@ func laterEntries(s *State) []*Batch {
 	upgrade := &Batch{Wall: s.Wall}
 	for _, n := range s.Nodes.Members() {
 		c := node(string(n.Info.ID), n.Incarnation+1)
-		c.Info.Level, c.Info.Slots = Level, 8
+		c.Info.Level, c.Info.Slots = Level, 64
 		upgrade.Commands = append(upgrade.Commands, c)
 	}
-	later := []Command{laterJob(), &CollectJobs{Chosen: true}}
+	later := []Command{&SetQueue{Name: task.DefaultQueue, Max: new(0)}, laterJob(), &CollectJobs{Chosen: true}}
 	for j := range s.Jobs.Each {
 		later = append(later, &SetJob{Job: j.ID, Action: JobSeen})
 	}

@@ -199,6 +199,8 @@ func TestEveryFieldOfANodesInfoIsLimited(t *testing.T) {
 			v.Set(reflect.ValueOf([]string{long}))
 		case []task.KV:
 			v.Set(reflect.ValueOf([]task.KV{{Name: "a", Value: long}}))
+		case []task.GPU:
+			v.Set(reflect.ValueOf([]task.GPU{{Vendor: task.GPUApple, Name: long}}))
 		default:
 			if v.Kind() != reflect.String {
 				t.Fatalf("NodeInfo.%s is a %s: limit its size in infoFits, and add its type here", field.Name, field.Type)

@@ -119,8 +119,19 @@ func TestLogOfAnAttemptThatHasNotBegunIsEmpty(t *testing.T) {
 		})
 		start := time.Now()
 		a := c.get(logPath + "0/log?hold=10&from=7").ok(nil)
-		if a.body != "" || a.header.Get(transport.HeaderLogNext) != "7" || a.header.Get(transport.HeaderLogDone) != "false" || time.Since(start) != time.Second {
+		if a.body != "" || a.header.Get(transport.HeaderLogNext) != "7" || a.header.Get(transport.HeaderLogDone) != "false" || time.Since(start) < time.Second/2 || time.Since(start) > time.Second {
 			t.Errorf("%q %v after %s", a.body, a.header, time.Since(start))
+		}
+		// The reader does not wait that long for an attempt that begins soon.
+		start = time.Now()
+		c.logNode(func(nodeID, *transport.LogRequest) (transport.LogReply, error) {
+			if time.Since(start) < 20*time.Millisecond {
+				return transport.LogReply{}, task.ErrNotFound
+			}
+			return transport.LogReply{Data: []byte("hi")}, nil
+		})
+		if a := c.get(logPath + "0/log?hold=10").ok(nil); a.body != "hi" || time.Since(start) > 40*time.Millisecond {
+			t.Errorf("%q after %s", a.body, time.Since(start))
 		}
 		// The request times out if the machine accepts it and never responds.
 		c.call = func(ctx context.Context, _ nodeID, _ transport.Method, _, _ any) error {
