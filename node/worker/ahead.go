@@ -15,14 +15,15 @@ const (
 	gatherFor = 40 * time.Millisecond
 )
 
-// stuck ends the attempts that have waited too long for a slot, and returns their reports.
+// stuck ends the attempts that have waited too long for a slot, and returns their reports. Only first attempts are handed out ahead of
+// time. A later one waits for a task whose lease has ended, and would get a higher number each time that it went back.
 func (l *leases) stuck(now task.Boot) (ends []task.Report) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.counts.queued == 0 || l.counts.busy < l.slots {
 		return nil
 	}
-	for _, a := range l.where(func(a *attempt) bool { return a.phase == phaseQueued && now >= a.noSlot }) {
+	for _, a := range l.where(func(a *attempt) bool { return a.phase == phaseQueued && a.Attempt == 1 && now >= a.noSlot }) {
 		l.endUnstarted(a)
 		ends = append(ends, endReport(&a.Assignment, task.NoSlot()))
 	}

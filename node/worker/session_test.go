@@ -231,8 +231,12 @@ func TestAdmit(t *testing.T) {
 	if got := len((starts{b}).takeQueued()); got != 2 {
 		t.Fatalf("%d got slots", got)
 	}
-	if taken, left, _ := b.admit(as(2, 3, 4, 5), 0, 0, none); taken != 2 || left != 1 {
-		t.Errorf("taken %d left %d, want 3 and 4 queued, 5 left", taken, left)
+	room, more := 2+task.MaxAhead(2), []task.Fence{2, 3}
+	for i := range room {
+		more = append(more, task.Fence(10+i))
+	}
+	if taken, left, _ := b.admit(as(more...), 0, 0, none); taken != room || left != 1 {
+		t.Errorf("taken %d left %d, want %d queued, and the last one left", taken, left, room)
 	}
 	if got := len((starts{b}).takeQueued()); got != 0 {
 		t.Errorf("%d got slots that are taken", got)
@@ -241,8 +245,8 @@ func TestAdmit(t *testing.T) {
 	if got := (starts{b}).takeQueued(); len(got) != 1 || got[0].Fence != 3 {
 		t.Errorf("the free slot went to %v", got)
 	}
-	if _, dropped, _ := b.enforce(task.Boot(31 * time.Second)); dropped != 3 {
-		t.Errorf("%d forgotten after their first lease, want 2, 3 and 4", dropped)
+	if _, dropped, _ := b.enforce(task.Boot(31 * time.Second)); dropped != room+1 {
+		t.Errorf("%d forgotten after their first lease, want all but the one that has ended", dropped)
 	}
 	b.closing = true
 	_, _, declined := b.admit(as(7), 0, 0, none)
