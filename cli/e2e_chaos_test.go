@@ -83,7 +83,7 @@ func needChaos(t *testing.T) context.Context {
 	return ctx
 }
 
-// playChaos plays one seed. If there is a violation, logs is the folder with the evidence.
+// playChaos plays one seed. If there is a violation, or with LANJOBS_CHAOS=keep, logs is the folder with the evidence.
 func playChaos(ctx context.Context, t *testing.T, programs chaosPrograms, seed uint64) (verdict *chaostest.Verdict, logs string) {
 	if ctx.Err() != nil {
 		t.SkipNow()
@@ -151,7 +151,8 @@ const nextChaosVersion = "999.0.1"
 // buildChaosPrograms builds the programs. overlay replaces files of today's source, as in go build -overlay.
 func buildChaosPrograms(t *testing.T, overlay map[string]string) chaosPrograms {
 	dir, commits := t.TempDir(), releases(t)
-	p := chaosPrograms{release(t, commits[len(commits)-1]).exe, filepath.Join(dir, "today", "lanjobs"), filepath.Join(dir, "next", "lanjobs"), filepath.Join(dir, "work")}
+	p := chaosPrograms{release: release(t, commits[len(commits)-1]).exe,
+		today: filepath.Join(dir, "today", "lanjobs"), next: filepath.Join(dir, "next", "lanjobs"), work: filepath.Join(dir, "work")}
 	root, err := filepath.Abs("..")
 	if err != nil {
 		t.Fatal(err)
@@ -160,7 +161,8 @@ func buildChaosPrograms(t *testing.T, overlay map[string]string) chaosPrograms {
 	if !found {
 		t.Fatal("testdata/wrongclock.go needs the function nodeConfig in cli/agent")
 	}
-	replace := map[string]string{config: filepath.Join(dir, "config.go"), filepath.Join(root, "cli", "agent", "wrongclock.go"): filepath.Join(root, "testdata", "wrongclock.go")}
+	replace := map[string]string{config: filepath.Join(dir, "config.go"),
+		filepath.Join(root, "cli", "agent", "wrongclock.go"): filepath.Join(root, "testdata", "wrongclock.go")}
 	maps.Copy(replace, overlay)
 	files, _ := json.Marshal(map[string]map[string]string{"Replace": replace}) // only strings
 	if err := cmp.Or(os.WriteFile(filepath.Join(dir, "overlay.json"), files, 0o600),

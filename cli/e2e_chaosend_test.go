@@ -48,8 +48,26 @@ func (r *chaosRun) settle() bool {
 			r.request("GET", "jobs/"+string(open.Items[0].ID)+"/why", nil, &why)
 			return fmt.Sprintf("job %s (%s) is %s: %s", open.Items[0].ID, open.Items[0].Name, open.Items[0].State, why)
 		}
-		return ""
+		return r.retryBlamed()
 	})
+}
+
+// retryBlamed retries a job with a shard that three crashes have hit by chance, which lanjobs rightly takes for their cause. See "dangerous
+// shards stop" in docs/RULES.md. It returns "" if there is none. Jobs that have failed for another reason are left to the verdict.
+func (r *chaosRun) retryBlamed() string {
+	var failed task.JobList
+	r.request("GET", "jobs?state=failed", nil, &failed)
+	for _, j := range failed.Items {
+		var shards task.List[task.ShardView]
+		r.request("GET", fmt.Sprintf("jobs/%s/shards?state=failed&attempts=1", j.ID), nil, &shards)
+		if len(shards.Items) > 0 && !slices.ContainsFunc(shards.Items, func(s task.ShardView) bool {
+			return len(slices.DeleteFunc(s.History, func(a task.AttemptView) bool { return !task.End(a.State).Crashed() })) < 3
+		}) {
+			r.request("POST", fmt.Sprintf("jobs/%s/retry", j.ID), transport.RetryBody{}, nil)
+			return fmt.Sprintf("job %s is retried", j.ID)
+		}
+	}
+	return ""
 }
 
 // fetchJobs records all jobs, and their results and outputs.
@@ -196,7 +214,9 @@ func (r *chaosRun) keepLogs(seed uint64, h *chaostest.History) string {
 	for _, c := range r.computers {
 		own := filepath.Join(dir, c.name)
 		c.check(os.Mkdir(own, 0o700))
-		r.command(slices.Concat([]string{"cp", "-r", filepath.Join(c.dir, "audit"), filepath.Join(c.dir, "runner", "log")}, c.logs(), []string{own})...) // a disk may be missing
+		for _, from := range append(c.logs(), filepath.Join(c.dir, "audit"), filepath.Join(c.dir, "runner", "log")) {
+			r.command("cp", "-r", from, own) // a machine without power has no disk
+		}
 	}
 	return dir
 }

@@ -31,9 +31,9 @@ var chaosFaults = map[chaostest.Fault]struct {
 	machines int
 	apply    func(*strike, *computer) bool
 }{
-	chaostest.KillNode:      {1, func(s *strike, c *computer) bool { return s.kill(c, syscall.SIGKILL, ofNode) }},
-	chaostest.KillLeader:    {1, func(s *strike, c *computer) bool { return s.kill(c, syscall.SIGKILL, ofNode) }},
-	chaostest.KillBoth:      {1, func(s *strike, c *computer) bool { return s.kill(c, syscall.SIGKILL, ofNode, ofGuard) }},
+	chaostest.KillNode:      {1, func(s *strike, c *computer) bool { return s.kill(c, ofNode) }},
+	chaostest.KillLeader:    {1, func(s *strike, c *computer) bool { return s.kill(c, ofNode) }},
+	chaostest.KillBoth:      {1, func(s *strike, c *computer) bool { return s.kill(c, ofNode, ofGuard) }},
 	chaostest.KillGuard:     {1, func(s *strike, c *computer) bool { return len(c.send(syscall.SIGKILL, ofGuard)) > 0 && s.sleep(s.Hold) }},
 	chaostest.FreezeNode:    {1, func(s *strike, c *computer) bool { return s.freeze(c, ofNode) }},
 	chaostest.FreezeGuard:   {1, func(s *strike, c *computer) bool { return s.freeze(c, ofGuard) }},
@@ -46,15 +46,13 @@ var chaosFaults = map[chaostest.Fault]struct {
 	chaostest.NewAddress:    {1, func(s *strike, c *computer) bool { s.move(c, s.unusedAddress()); return s.sleep(s.Hold) }},
 	chaostest.SwapAddresses: {2, (*strike).swapAddresses},
 	chaostest.WrongClock:    {1, (*strike).setClock},
-	chaostest.FullDisk:      {1, func(s *strike, c *computer) bool { defer c.fill()(); return s.hold() }},
+	chaostest.FullDisk:      {1, func(s *strike, c *computer) bool { defer c.fill()(); return s.sleep(2*time.Second) && s.hold() }},
 	chaostest.HangingDisk:   {1, func(s *strike, c *computer) bool { defer c.hang()(); return s.hold() }},
 	chaostest.Drain:         {1, func(s *strike, c *computer) bool { return s.withdraw(c, "drain", transport.DrainBody{}) }},
-	chaostest.Yield: {1, func(s *strike, c *computer) bool {
-		return s.withdraw(c, "yield", transport.YieldBody{ForSeconds: new(3600.0)})
-	}},
-	chaostest.SwapVotes: {2, (*strike).swapVotes},
-	chaostest.Replace:   {1, (*strike).replace},
-	chaostest.Restart:   {1, (*strike).restartFromRelease},
+	chaostest.Yield:         {1, (*strike).yield},
+	chaostest.SwapVotes:     {2, (*strike).swapVotes},
+	chaostest.Replace:       {1, (*strike).replace},
+	chaostest.Restart:       {1, (*strike).restartFromRelease},
 }
 
 // playFaults plays steps in order, two at a time, while more returns true. Afterwards all clocks are right.
@@ -187,21 +185,22 @@ func (s *strike) hold() bool {
 	return s.sleep(s.Hold)
 }
 
-// stop ends the node, and waits until it has gone.
+// stop ends the node, and waits until its last thread has gone.
 func (s *strike) stop(c *computer, sig syscall.Signal, roles ...processRole) (hit bool) {
-	return len(c.send(sig, roles...)) > 0 && s.await(func() string {
+	pids := c.send(sig, roles...)
+	return len(pids) > 0 && s.await(func() string {
 		if sig == syscall.SIGKILL {
-			c.send(sig, ofNode) // a launcher may just have started another
+			pids = append(pids, c.send(sig, ofNode)...) // a launcher may just have started another
 		}
-		if left := c.processes(ofNode); len(left) > 0 || !c.ended() {
+		if left := slices.DeleteFunc(c.processes(), func(p process) bool { return !slices.Contains(pids, p.pid) }); len(left) > 0 || !c.ended() {
 			return fmt.Sprintf("%s still runs after the signal %q: %v", c.name, sig, left)
 		}
 		return ""
 	})
 }
 
-func (s *strike) kill(c *computer, sig syscall.Signal, roles ...processRole) bool {
-	if !s.stop(c, sig, roles...) || !s.hold() {
+func (s *strike) kill(c *computer, roles ...processRole) bool {
+	if !s.stop(c, syscall.SIGKILL, roles...) || !s.hold() {
 		return false
 	}
 	c.restart()
@@ -288,6 +287,10 @@ func (s *strike) withdraw(c *computer, how string, body any) bool {
 	return s.request("POST", "nodes/"+c.name+"/"+how, body, nil) && s.sleep(time.Second+s.Hold) && s.request("POST", "nodes/"+c.name+"/resume", nil, nil)
 }
 
+func (s *strike) yield(c *computer) bool {
+	return s.withdraw(c, "yield", transport.YieldBody{ForSeconds: new(time.Hour.Seconds())})
+}
+
 func (s *strike) swapVotes(a *computer) bool {
 	role := func(c *computer, role string) bool {
 		return s.request("POST", "nodes/"+c.name+"/role", transport.RoleBody{Role: role}, nil)
@@ -301,7 +304,7 @@ func (s *strike) replace(c *computer) bool {
 	if !s.request("GET", "nodes/"+c.name, nil, &old) || !s.request("DELETE", "nodes/"+string(old.ID), nil, nil) || !s.sleep(s.Hold) {
 		return false
 	}
-	s.stop(c, syscall.SIGTERM, ofNode) // unless it has heard of its removal, and ended
+	s.stop(c, syscall.SIGTERM, ofNode) // unless it has heard of its removal, and has ended
 	return s.await(func() string {
 		var token transport.TokenView
 		if c.ended() && s.request("POST", "tokens", transport.TokenBody{Uses: 1, TTLSeconds: 3600}, &token) {

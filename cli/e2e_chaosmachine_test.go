@@ -6,7 +6,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/rand"
-	bytesorder "encoding/binary"
+	byteorder "encoding/binary" // binary is the program
 	"errors"
 	"fmt"
 	"io"
@@ -95,7 +95,10 @@ func (c *computer) losePower() {
 // loseUnsynced follows losePower. It takes the disk away without writing what waits in memory, so the next boot replays the journal.
 func (c *computer) loseUnsynced() {
 	const shutdown, noFlush = 0x8004587d, 2 // EXT4_IOC_SHUTDOWN, EXT4_GOING_FLAGS_NOLOGFLUSH
-	c.lab.waitFor(patience, "the processes of "+c.name+" are dead", func() bool { return len(c.processes()) == 0 && c.ended() })
+	c.lab.waitFor(patience, "the processes of "+c.name+" are dead", func() bool {
+		c.control("cgroup.kill", "1") // a node that was just started may have entered the group late
+		return len(c.processes()) == 0 && c.ended()
+	})
 	root, err := os.Open(c.dir)
 	c.check(err)
 	c.check(unix.IoctlSetPointerInt(int(root.Fd()), shutdown, noFlush), root.Close(), syscall.Unmount(c.dir, syscall.MNT_DETACH))
@@ -192,14 +195,14 @@ func (c *computer) clockFile() string { return c.dir + ".clock" }
 func (c *computer) setClock(ahead time.Duration) {
 	f, err := os.OpenFile(c.clockFile(), os.O_WRONLY, 0)
 	c.check(err)
-	c.check(bytesorder.Write(f, bytesorder.NativeEndian, [2]int64{int64(ahead.Seconds()), 0}), f.Close())
+	c.check(byteorder.Write(f, byteorder.NativeEndian, [2]int64{int64(ahead.Seconds()), 0}), f.Close())
 }
 
 // readWrongClock reports whether the node has read a wrong time since setClock.
 func (c *computer) readWrongClock() bool {
 	content, err := os.ReadFile(c.clockFile())
 	c.check(err)
-	return bytesorder.NativeEndian.Uint64(content[8:]) > 0
+	return byteorder.NativeEndian.Uint64(content[8:]) > 0
 }
 
 // fill fills the disk to its last block, and returns a function that frees the space.

@@ -47,7 +47,8 @@ func newChaosRun(ctx context.Context, t *testing.T, programs chaosPrograms, plan
 	r.over, r.giveUp = context.WithCancel(ctx)
 	t.Cleanup(r.giveUp)
 	disks := filepath.Join(l.dir, "disks")
-	w.must("mount", "--mkdir", "-t", "tmpfs", "-o", "size=4g", "tmpfs", disks)
+	w.must("mkdir", disks)
+	w.must("mount", "-t", "tmpfs", "-o", "size=4g", "tmpfs", disks)
 	t.Cleanup(func() { _ = syscall.Unmount(disks, syscall.MNT_DETACH) })
 	for i := range plan.Machines {
 		c := newComputer(w, string(rune('a'+i)), disks)

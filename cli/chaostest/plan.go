@@ -76,7 +76,7 @@ func NewPlan(seed uint64) Plan {
 		return Step{Fault: f, Leader: r.IntN(3) == 0, Long: slices.Contains(long, f) || r.IntN(4) == 0,
 			Hold: time.Duration(100+r.IntN(1500)) * time.Millisecond, Seed: r.Uint64()}
 	}
-	p := Plan{Machines: 4 + r.IntN(2)}
+	p := Plan{Machines: 4 + r.IntN(3)/2}
 	p.Replaced = r.IntN(p.Machines)
 	for range p.Machines {
 		p.Mixed = append(p.Mixed, step(Restart))
