@@ -142,3 +142,25 @@ func TestRulesForYieldingWaitForOldMachines(t *testing.T) {
 	l.ok(0, old)
 	l.refused("conflict", &SetYield{Node: "b", For: task.Hour})
 }
+
+func TestFrozenTimeAddsUpOverFreezesAndAttempts(t *testing.T) {
+	l, causes := withRules(t), []task.YieldCause{gameRuns}
+	l.ok(0, submit("j1", stage("main", 1)))
+	first := l.one("j1", 0, 0)
+	for range 2 {
+		l.ok(task.Second, yieldReport(l.s, "a", causes, first))
+		l.ok(3*task.Second, yieldReport(l.s, "a", nil))
+	}
+	l.ok(0, yieldReport(l.s, "a", causes, first))
+	l.ok(4*task.Second, &Report{Node: "a", Reports: []task.Report{{Job: "j1", Fence: first, Outcome: task.Outcome{End: task.EndDrained}}}})
+	if sh := l.shard("j1", 0, 0); sh.Worked(sh.Ended) != 2*task.Second {
+		t.Errorf("the first attempt has worked for %d ms", sh.Worked(sh.Ended))
+	}
+	l.ok(5*task.Second, yieldReport(l.s, "a", nil))
+	second := l.one("j1", 0, 0)
+	l.ok(task.Second, yieldReport(l.s, "a", causes, second))
+	l.ok(2 * task.Second)
+	if worked, frozen := l.shard("j1", 0, 0).Worked(l.s.Clock), l.s.FrozenTime(l.s.Jobs.Get("j1")); worked != task.Second || frozen != 12*task.Second {
+		t.Errorf("the second attempt has worked for %d ms, and the job was frozen for %d ms", worked, frozen)
+	}
+}
