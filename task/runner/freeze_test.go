@@ -131,7 +131,7 @@ func TestFrozenTaskEndsWhenNodeAndGuardAreGone(t *testing.T) {
 func TestShellDoesNotNoticeAFreeze(t *testing.T) {
 	needPrograms(t, "bash")
 	t.Parallel()
-	p, b := newPlace(t), newBench(t)
+	p, b := newPlace(t), newBench(t, func(c *Config) { c.NormalPriority = true })
 	x := b.start(p.spec(`exec bash -c 'set -m; sh -c "echo \$PPID \$\$ > $OUT/pids; until [ -e $OUT/gate ]; do sleep 0.02 & wait; done"; echo $?'`), far())
 	pids := p.wait("pids")
 	b.freeze(x, pids)

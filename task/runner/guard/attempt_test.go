@@ -28,20 +28,20 @@ func TestDueAtDeadlines(t *testing.T) {
 	d := task.Deadlines{Term: 100, Kill: 130, End: 140}
 	for _, c := range []struct {
 		name   string
-		a      attempt
+		a      *attempt
 		now    task.Boot
 		act    act
 		reason task.StopReason
 	}{
-		{"early", attempt{deadlines: d}, 99, actNone, ""},
-		{"term", attempt{deadlines: d}, 100, actTerm, task.StopLeaseLost},
-		{"woke past the kill", attempt{deadlines: d}, 130, actKill, task.StopLeaseLost},
-		{"time-out first", attempt{deadlines: d, timeoutAt: 50}, 50, actTerm, task.StopTimeout},
-		{"stopping", attempt{deadlines: d, stop: stopping{reason: task.StopCancel, killAt: 120}}, 119, actNone, ""},
-		{"grace over", attempt{deadlines: d, stop: stopping{reason: task.StopCancel, killAt: 120}}, 120, actKill, task.StopCancel},
-		{"grace longer than the lease", attempt{deadlines: d, stop: stopping{reason: task.StopCancel, killAt: 900}}, 130, actKill, task.StopLeaseLost},
-		{"time-out while stopping", attempt{deadlines: d, stop: stopping{reason: task.StopCancel, killAt: 120}, timeoutAt: 50}, 60, actNone, ""},
-		{"killing", attempt{deadlines: d, stop: stopping{killing: true}}, 999, actNone, ""},
+		{"early", &attempt{deadlines: d}, 99, actNone, ""},
+		{"term", &attempt{deadlines: d}, 100, actTerm, task.StopLeaseLost},
+		{"woke past the kill", &attempt{deadlines: d}, 130, actKill, task.StopLeaseLost},
+		{"time-out first", &attempt{deadlines: d, timeoutAt: 50}, 50, actTerm, task.StopTimeout},
+		{"stopping", &attempt{deadlines: d, stop: stopping{reason: task.StopCancel, killAt: 120}}, 119, actNone, ""},
+		{"grace over", &attempt{deadlines: d, stop: stopping{reason: task.StopCancel, killAt: 120}}, 120, actKill, task.StopCancel},
+		{"grace longer than the lease", &attempt{deadlines: d, stop: stopping{reason: task.StopCancel, killAt: 900}}, 130, actKill, task.StopLeaseLost},
+		{"time-out while stopping", &attempt{deadlines: d, stop: stopping{reason: task.StopCancel, killAt: 120}, timeoutAt: 50}, 60, actNone, ""},
+		{"killing", &attempt{deadlines: d, stop: stopping{killing: true}}, 999, actNone, ""},
 	} {
 		if act, reason := c.a.due(c.now); act != c.act || reason != c.reason {
 			t.Errorf("%s: %v %q, want %v %q", c.name, act, reason, c.act, c.reason)

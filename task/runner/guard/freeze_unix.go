@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"syscall"
+	"time"
 
 	"lanjobs/task/runner/process"
 )
@@ -18,10 +19,14 @@ type stoppedProcesses struct {
 	lifeline *os.File       // see watchOver; may be nil
 }
 
+// parentsWait limits how long one freeze waits for parents to stand still. A process stops only when it next gets a processor.
+const parentsWait = time.Second
+
 // stopProcesses sends SIGSTOP to the processes of an attempt, until a search finds no new one. Parents are stopped first and resumed last:
-// a shell with job control would take a stopped child for finished, and run its next command.
+// a shell with job control would take a stopped child for finished and run its next command, and su would stop itself for good.
 func (g *guard) stopProcesses(a *attempt) *stoppedProcesses {
 	s, seen := &stoppedProcesses{}, map[int]bool{}
+	giveUp := g.clock.Awake() + parentsWait
 	for range maxFreezeSearches {
 		found, _, _, err := g.search(a, true)
 		if err != nil {
@@ -32,6 +37,9 @@ func (g *guard) stopProcesses(a *attempt) *stoppedProcesses {
 		}
 		slices.SortFunc(found, func(p, q process.Info) int { return cmp.Or(cmp.Compare(p.Start, q.Start), cmp.Compare(p.PID, q.PID)) })
 		for _, p := range found {
+			for seen[p.PPID] && process.MayRun(p.PPID) && g.clock.Awake() < giveUp {
+				<-g.clock.After(time.Millisecond)
+			}
 			process.Signal(p, syscall.SIGSTOP)
 			seen[p.PID] = true
 		}

@@ -1,6 +1,7 @@
 package guard
 
 import (
+	"os"
 	"syscall"
 
 	"lanjobs/task/runner/cgroup"

@@ -10,7 +10,11 @@ import (
 	"lanjobs/task"
 )
 
-const zombieState = 5 // SZOMB of sys/proc.h
+// States of sys/proc.h.
+const (
+	stoppedState = 4 // SSTOP
+	zombieState  = 5 // SZOMB
+)
 
 func List() ([]Info, error) {
 	all, err := unix.SysctlKinfoProcSlice("kern.proc.all")
@@ -39,6 +43,12 @@ func BornAfter(Info, task.Boot) bool { return false }
 
 // IsZombie always returns false: launchd reaps orphans at once.
 func IsZombie(int) bool { return false }
+
+// MayRun reports whether a process has neither ended nor obeyed SIGSTOP.
+func MayRun(pid int) bool {
+	k, err := unix.SysctlKinfoProc("kern.proc.pid", pid)
+	return err == nil && k.Proc.P_stat != stoppedState && k.Proc.P_stat != zombieState
+}
 
 // readEnviron returns the environment of a process of the same user. The kernel returns argc, path, arguments and environment, each ending
 // with a zero byte.

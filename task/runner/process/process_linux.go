@@ -86,6 +86,13 @@ func IsZombie(pid int) bool {
 	return !ok
 }
 
+// MayRun reports whether a process runs or is in a sleep that a signal ends. It is false once the process has obeyed SIGSTOP.
+func MayRun(pid int) bool {
+	stat, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat") // empty if the process has ended
+	state := stat[bytes.LastIndexByte(stat, ')')+1:]
+	return bytes.HasPrefix(state, []byte(" R")) || bytes.HasPrefix(state, []byte(" S"))
+}
+
 // readEnviron returns the environment of a process, with a zero byte after each entry, or "" if it cannot be read.
 func readEnviron(pid int) string {
 	b, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/environ")
