@@ -100,14 +100,14 @@ func (c *Call) Read(u *urfave.Context) error {
 	return cmp.Or(c.countOperands(), c.refuseDryRun())
 }
 
-var operandNames = regexp.MustCompile(`\b[A-Z]{2,}(\.[A-Z]+)?|bash\|zsh\|fish\|pwsh`)
+var operandNames = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\b[A-Z]{2,}(\.[A-Z]+)?|bash\|zsh\|fish\|pwsh`) })
 
 func (c *Call) countOperands() error {
 	n, most := len(c.Args), c.Command.Max
 	switch {
 	case n < c.Command.Min:
 		missing := "an operand"
-		if names := operandNames.FindAllString(c.Command.Operands, -1); len(names) > 0 {
+		if names := operandNames().FindAllString(c.Command.Operands, -1); len(names) > 0 {
 			missing = names[min(n, len(names)-1)]
 		}
 		return c.Usage("%s is missing. Usage: %s", missing, UsageLine(c.Command, c.Path))

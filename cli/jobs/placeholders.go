@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"lanjobs/task"
 	"lanjobs/task/itemlist"
@@ -24,9 +25,9 @@ var itemPlaceholders = map[string]string{
 }
 
 var (
-	inBraces = regexp.MustCompile(`\{\{[^{}]*\}\}|\{[^{}]*\}`)
+	inBraces = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\{\{[^{}]*\}\}|\{[^{}]*\}`) })
 	// likeColumn matches what a person may have meant as a column, unlike {a,b}, {1..9} or {"a": 1}.
-	likeColumn = regexp.MustCompile(`^[\pL\pN_]([\pL\pM\pN_ -]*[\pL\pM\pN_])?$`)
+	likeColumn = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[\pL\pN_]([\pL\pM\pN_ -]*[\pL\pM\pN_])?$`) })
 )
 
 // placeholders replaces placeholders, such as {} and {lr}, with variables, such as ${LANJOBS_ITEM}.
@@ -66,7 +67,7 @@ func (p placeholders) replace(words []string) ([]string, error) {
 	out := make([]string, len(words))
 	for i, word := range words {
 		done := 0
-		for _, at := range inBraces.FindAllStringIndex(word, -1) {
+		for _, at := range inBraces().FindAllStringIndex(word, -1) {
 			text, err := p.one(words, i, at[0], at[1])
 			if err != nil {
 				return nil, err
@@ -99,7 +100,7 @@ func (p placeholders) one(words []string, i, from, to int) (string, error) {
 	column, found := p.list.Column(name)
 	near := task.Nearest(p.list.Headings, name)
 	switch {
-	case !found && !likeColumn.MatchString(name):
+	case !found && !likeColumn().MatchString(name):
 		return text, nil
 	case doubled:
 		return "{" + name + "}", nil

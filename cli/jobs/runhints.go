@@ -37,7 +37,7 @@ func refuseColons(c *command.Call) error {
 // meant as it is. flag is the one of shardFlags that was given.
 func hintAtCommand(c *command.Call, flag string, list *itemlist.List, spec *task.Spec) {
 	isPlaceholder := func(word string) bool {
-		return slices.ContainsFunc(inBraces.FindAllString(word, -1), func(text string) bool {
+		return slices.ContainsFunc(inBraces().FindAllString(word, -1), func(text string) bool {
 			return itemPlaceholders[text] != "" && (text != "{}" || !strings.ContainsAny(word, `"'(:=$`)) // not the {} of JSON or of a program
 		})
 	}
@@ -45,7 +45,7 @@ func hintAtCommand(c *command.Call, flag string, list *itemlist.List, spec *task
 	switch i := slices.IndexFunc(c.After, isPlaceholder); {
 	case list == nil && flag != "each" && i >= 0 && !hasOwnPlaceholders(c.After):
 		c.Screen.Say("lanjobs: note: there is no list, so %s stays as it is. To run the command for each line of standard input, add --lines -; for each file, --each GLOB.",
-			inBraces.FindString(c.After[i]))
+			inBraces().FindString(c.After[i]))
 	case !stdinRead && c.Input.HasUnread():
 		c.Screen.Say("lanjobs: note: standard input is not passed on to the command. To run it for each line, add --lines -; to send data, save it in a file and add --files FILE.")
 	}

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strconv"
+	"sync"
 	"time"
 )
 
@@ -160,7 +161,7 @@ func (l *launchd) Stop(ctx context.Context) error {
 	return l.awaitUnloaded(ctx)
 }
 
-var launchdPID = regexp.MustCompile(`(?m)^\s*pid = (\d+)`)
+var launchdPID = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?m)^\s*pid = (\d+)`) })
 
 func (l *launchd) State(ctx context.Context) (State, error) {
 	st := State{Manager: "launchd", Unit: l.path(), OfUser: l.user}
@@ -171,7 +172,7 @@ func (l *launchd) State(ctx context.Context) (State, error) {
 	st.read(string(text))
 	st.AtBoot = true
 	out, ok := l.loaded(ctx)
-	if m := launchdPID.FindStringSubmatch(out); ok && m != nil {
+	if m := launchdPID().FindStringSubmatch(out); ok && m != nil {
 		st.PID, _ = strconv.Atoi(m[1])
 	}
 	st.Running = st.PID != 0

@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 )
 
 // systemd implements Manager for Linux.
@@ -20,12 +21,12 @@ type systemd struct {
 // its guard process still supervises tasks. There lanjobs enforces no resource limits, so that tasks can survive a restart.
 const subgroupSince = 254
 
-var systemdVersion = regexp.MustCompile(`systemd (\d+)`)
+var systemdVersion = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`systemd (\d+)`) })
 
 // version returns systemd's version, or 0 if it is unknown. Then no newer features are used.
 func (s *systemd) version() (n int) {
 	out, _ := s.host.Run(context.Background(), "systemctl", "--version")
-	if m := systemdVersion.FindStringSubmatch(out); m != nil {
+	if m := systemdVersion().FindStringSubmatch(out); m != nil {
 		n, _ = strconv.Atoi(m[1])
 	}
 	return n

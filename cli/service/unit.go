@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"text/template"
 	"unicode"
 )
@@ -20,7 +21,9 @@ import (
 //go:embed *.tmpl
 var files embed.FS
 
-var templates = template.Must(template.New("").Funcs(template.FuncMap{"quote": quoteUnit, "xml": escapeXML}).ParseFS(files, "*.tmpl"))
+var templates = sync.OnceValue(func() *template.Template {
+	return template.Must(template.New("").Funcs(template.FuncMap{"quote": quoteUnit, "xml": escapeXML}).ParseFS(files, "*.tmpl"))
+})
 
 // render fills the template of a service file. subgroup says whether systemd supports DelegateSubgroup.
 func render(name string, spec Spec, forUser, subgroup bool) string {
@@ -34,7 +37,7 @@ func render(name string, spec Spec, forUser, subgroup bool) string {
 		Command           []string
 	}{spec, forUser, subgroup, Name, Mark, comment, ExitLeft, append([]string{spec.Exe}, spec.Args...)}
 	var b strings.Builder
-	if err := templates.ExecuteTemplate(&b, name, data); err != nil {
+	if err := templates().ExecuteTemplate(&b, name, data); err != nil {
 		panic(err) // the templates are embedded and tested, so this is a programming error
 	}
 	return b.String()

@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"lanjobs/task"
 	"lanjobs/task/plaintext"
@@ -18,7 +19,9 @@ import (
 const sumsName = "SHA256SUMS"
 
 // archiveName matches the archives of make dist. Its groups are the version, the operating system and the processor.
-var archiveName = regexp.MustCompile(`^lanjobs_(.+)_([a-z0-9]+)_([a-z0-9]+)\.(?:tar\.gz|zip)$`)
+var archiveName = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^lanjobs_(.+)_([a-z0-9]+)_([a-z0-9]+)\.(?:tar\.gz|zip)$`)
+})
 
 // source is a file that should be a program or hold one.
 type source struct {
@@ -63,7 +66,7 @@ func inFolder(dir string, systems []string) ([]source, error) {
 	}
 	var archives, programs []string
 	for _, e := range entries {
-		if name := e.Name(); archiveName.MatchString(name) {
+		if name := e.Name(); archiveName().MatchString(name) {
 			archives = append(archives, name)
 		} else if isProgramName(name) && !e.IsDir() {
 			programs = append(programs, name)
@@ -97,7 +100,7 @@ func withSums(dir string, names []string, all bool) (found []source, err error) 
 	sums, err := readSums(list)
 	for _, name := range names {
 		s := source{path: filepath.Join(dir, name), sum: sums[name]}
-		if m := archiveName.FindStringSubmatch(name); m != nil {
+		if m := archiveName().FindStringSubmatch(name); m != nil {
 			s.version, s.system = m[1], m[2]+"/"+m[3]
 		}
 		if all && sums != nil && s.sum == "" {
@@ -108,7 +111,7 @@ func withSums(dir string, names []string, all bool) (found []source, err error) 
 	return found, err
 }
 
-var sumsLine = regexp.MustCompile(`^([0-9A-Fa-f]{64})[ \t]+\*?(?:\./)?(.+)$`)
+var sumsLine = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^([0-9A-Fa-f]{64})[ \t]+\*?(?:\./)?(.+)$`) })
 
 // readSums returns the checksums in a file by name, or nil if the file does not exist.
 func readSums(path string) (map[string]task.Sum, error) {
@@ -126,7 +129,7 @@ func readSums(path string) (map[string]task.Sum, error) {
 	sums := map[string]task.Sum{}
 	for number, line := range plaintext.Lines(text) {
 		line = strings.TrimSpace(line)
-		if m := sumsLine.FindStringSubmatch(line); m != nil {
+		if m := sumsLine().FindStringSubmatch(line); m != nil {
 			sums[m[2]] = task.Sum(strings.ToLower(m[1]))
 		} else if line != "" && line[0] != '#' {
 			return nil, refusef("Build all again: make dist", "%s:%d: this is not a checksum with a file's name, as sha256sum writes it", path, number)

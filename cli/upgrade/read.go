@@ -16,6 +16,7 @@ import (
 	"path"
 	"path/filepath"
 	"regexp"
+	"sync"
 
 	"lanjobs/node"
 	"lanjobs/node/upgrade"
@@ -25,7 +26,7 @@ import (
 // levelMark is text in every program whose last byte is the program's level. So the level of a program for another system can be read.
 var levelMark = "\x00the level of this lanjobs:" + string(rune(node.Level))
 
-var versionFlag = regexp.MustCompile(`-X[ =]['"]?main\.version=([^\s'"]+)`)
+var versionFlag = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`-X[ =]['"]?main\.version=([^\s'"]+)`) })
 
 // program is a program with what its bytes say about it. Its version is empty if Go has not recorded the linker's flags, and its level is
 // 0 if it is older than lanjobs upgrade.
@@ -82,7 +83,7 @@ func describe(content []byte) *program {
 		case "GOARCH":
 			p.Arch = s.Value
 		case "-ldflags":
-			for _, m := range versionFlag.FindAllStringSubmatch(s.Value, -1) { // the last one counts
+			for _, m := range versionFlag().FindAllStringSubmatch(s.Value, -1) { // the last one counts
 				p.Version = m[1]
 			}
 		}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -74,12 +75,12 @@ func idleAction(h Host) (action string, found bool) {
 	return action, found
 }
 
-var pmsetSleep = regexp.MustCompile(`(?m)^\s*sleep\s+(\d+)`)
+var pmsetSleep = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?m)^\s*sleep\s+(\d+)`) })
 
 // macSleep reads the idle time before sleep from pmset. The value is in minutes, and 0 means never.
 func macSleep(ctx context.Context, h Host) Sleep {
 	out, err := h.Run(ctx, "pmset", "-g")
-	m := pmsetSleep.FindStringSubmatch(out)
+	m := pmsetSleep().FindStringSubmatch(out)
 	if err != nil || m == nil {
 		return Sleep{How: "pmset reports no sleep setting"}
 	}
@@ -87,7 +88,7 @@ func macSleep(ctx context.Context, h Host) Sleep {
 	return Sleep{Known: true, Sleeps: minutes > 0, After: time.Duration(minutes) * time.Minute, How: "pmset"}
 }
 
-var powercfgIndex = regexp.MustCompile(`0x([0-9a-fA-F]{8})\s*$`)
+var powercfgIndex = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`0x([0-9a-fA-F]{8})\s*$`) })
 
 // windowsSleep reads the idle time before sleep from powercfg. The output is translated, but its last two numbers are always the seconds on
 // mains and on battery. 0 means never.
@@ -95,7 +96,7 @@ func windowsSleep(ctx context.Context, h Host) Sleep {
 	out, err := h.Run(ctx, "powercfg", "/query", "SCHEME_CURRENT", "SUB_SLEEP", "STANDBYIDLE")
 	var numbers []int64
 	for line := range strings.Lines(out) {
-		if m := powercfgIndex.FindStringSubmatch(line); m != nil {
+		if m := powercfgIndex().FindStringSubmatch(line); m != nil {
 			n, _ := strconv.ParseInt(m[1], 16, 64)
 			numbers = append(numbers, n)
 		}

@@ -4,6 +4,7 @@ import (
 	"net/url"
 	"regexp"
 	"strings"
+	"sync"
 )
 
 // form is how a notification service needs its text. The zero value is plain text.
@@ -58,12 +59,14 @@ func serviceForm(to *url.URL) form {
 }
 
 // chatHook matches the paths of the incoming webhooks of Mattermost and Rocket.Chat.
-var chatHook = regexp.MustCompile(`/hooks/([a-z0-9]{26}|[A-Za-z0-9]{17,24}/[A-Za-z0-9]{48})$`)
+var chatHook = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`/hooks/([a-z0-9]{26}|[A-Za-z0-9]{17,24}/[A-Za-z0-9]{48})$`)
+})
 
 // webhookForm returns the form for the "text" field of a webhook. An unknown receiver may be a chat or a program, so its text changes as
 // little as possible.
 func webhookForm(to *url.URL) form {
-	if chatHook.MatchString(to.Path) {
+	if chatHook().MatchString(to.Path) {
 		return form{defuse: defuseChat, code: codeBlock}
 	}
 	return form{defuse: defuseCrowds}
@@ -104,25 +107,27 @@ const zeroWidthSpace = "\u200b"
 
 var (
 	// crowds matches the mentions that notify everybody in a chat.
-	crowds = regexp.MustCompile(`(?i)\B@(channel|here|all|everyone|room)\b|<!(channel|here|all|everyone|subteam)|<users/`)
+	crowds = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(?i)\B@(channel|here|all|everyone|room)\b|<!(channel|here|all|everyone|subteam)|<users/`)
+	})
 	// chatMarkup matches the start of mentions, of links that hide their target, and of code blocks.
-	chatMarkup = regexp.MustCompile("<([!@#]|users/|at?\\b)|\\]\\(|``+")
-	namedLink  = regexp.MustCompile(`<([a-z]+:[^\s<>|]*\|)`)
+	chatMarkup = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile("<([!@#]|users/|at?\\b)|\\]\\(|``+") })
+	namedLink  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`<([a-z]+:[^\s<>|]*\|)`) })
 	// mention matches an @ at the start of a word, so that user@host stays as it is.
-	mention = regexp.MustCompile(`(^|[^\pL\pN@])(@+)`)
+	mention = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(^|[^\pL\pN@])(@+)`) })
 )
 
 func defuseCrowds(text string) string {
-	return crowds.ReplaceAllStringFunc(text, func(found string) string { return found[:1] + zeroWidthSpace + found[1:] })
+	return crowds().ReplaceAllStringFunc(text, func(found string) string { return found[:1] + zeroWidthSpace + found[1:] })
 }
 
 func defuseChat(text string) string {
-	text = chatMarkup.ReplaceAllStringFunc(text, func(found string) string {
+	text = chatMarkup().ReplaceAllStringFunc(text, func(found string) string {
 		if found[0] == '`' {
 			return strings.Repeat("`"+zeroWidthSpace, len(found))
 		}
 		return found[:1] + zeroWidthSpace + found[1:]
 	})
-	text = namedLink.ReplaceAllString(text, "<"+zeroWidthSpace+"${1}")
-	return mention.ReplaceAllString(text, "${1}${2}"+zeroWidthSpace)
+	text = namedLink().ReplaceAllString(text, "<"+zeroWidthSpace+"${1}")
+	return mention().ReplaceAllString(text, "${1}${2}"+zeroWidthSpace)
 }

@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 )
 
 const hidden = "••••"
@@ -23,13 +24,13 @@ func redact(text, secretURL string) string {
 		if len(s) >= shortestSecret {
 			text = strings.ReplaceAll(text, s, hidden)
 		}
-		for _, word := range wordPattern.FindAllString(s, -1) {
+		for _, word := range wordPattern().FindAllString(s, -1) {
 			if len(word) >= shortestWord {
 				words = append(words, strings.ToLower(word))
 			}
 		}
 	}
-	return wordPattern.ReplaceAllStringFunc(text, func(word string) string {
+	return wordPattern().ReplaceAllStringFunc(text, func(word string) string {
 		lower := strings.ToLower(word)
 		if slices.ContainsFunc(words, func(secret string) bool { return strings.Contains(lower, secret) }) {
 			return hidden
@@ -38,7 +39,7 @@ func redact(text, secretURL string) string {
 	})
 }
 
-var wordPattern = regexp.MustCompile(`[\pL\p{Nd}]+`)
+var wordPattern = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`[\pL\p{Nd}]+`) })
 
 // secretsOf returns the secret parts of a URL, both escaped and unescaped. Except in web and mail URLs the host is secret too, because many
 // services put an API key there.

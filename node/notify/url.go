@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/nicholas-fedor/shoutrrr/pkg/format"
 
@@ -53,7 +54,7 @@ func serviceURL(pasted string) (*url.URL, error) {
 			chat += ":" + topic
 		}
 		out = &url.URL{Scheme: "telegram", User: url.UserPassword(id, key), Host: "telegram", RawQuery: url.Values{"chats": {chat}}.Encode()}
-	case workflowHost.MatchString(host):
+	case workflowHost().MatchString(host):
 		out = &url.URL{Scheme: "teams", RawQuery: url.Values{"host": {pasted}}.Encode()}
 	default:
 		return u, nil
@@ -62,7 +63,9 @@ func serviceURL(pasted string) (*url.URL, error) {
 }
 
 // workflowHost matches the hosts of Microsoft's workflows, through which messages reach Teams.
-var workflowHost = regexp.MustCompile(`\.logic\.azure\.[a-z]+$|\.environment\.api\.powerplatform\.com$`)
+var workflowHost = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`\.logic\.azure\.[a-z]+$|\.environment\.api\.powerplatform\.com$`)
+})
 
 // mailURL fills in the default sender, port and encryption of an SMTP URL. TLS is required unless the URL turns it off.
 func mailURL(u *url.URL) (*url.URL, error) {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"unicode"
 
 	"golang.org/x/text/unicode/norm"
@@ -14,7 +15,7 @@ import (
 	"lanjobs/task/names"
 )
 
-var number = regexp.MustCompile(`^[-+]?[\d.,]*\d([eE][-+]?\d+)?$`)
+var number = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[-+]?[\d.,]*\d([eE][-+]?\d+)?$`) })
 
 // nameColumns sets Headings and Columns. It returns the places of the columns that count: those with a heading or with data.
 func (l *List) nameColumns(header row, filled []bool) (kept []int, err error) {
@@ -31,7 +32,7 @@ func (l *List) nameColumns(header row, filled []bool) (kept []int, err error) {
 				"the first row names the columns; give each a name of its own"}
 		case heading == "" && i > 0: // pandas and R write an index without a heading into the first column
 			unnamed++
-		case number.MatchString(heading):
+		case number().MatchString(heading):
 			numbers++
 		}
 		kept, l.Headings = append(kept, i), append(l.Headings, heading)

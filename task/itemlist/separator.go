@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+	"sync"
 
 	"lanjobs/task"
 	"lanjobs/task/names"
@@ -25,12 +26,12 @@ func separatorName(separator rune) string {
 }
 
 // separatorLine is the first line with which a file tells Excel its separator.
-var separatorLine = regexp.MustCompile(`^"?(?i:sep)=([,;\t|: ])"?[,;\t]*$`)
+var separatorLine = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^"?(?i:sep)=([,;\t|: ])"?[,;\t]*$`) })
 
 // withSeparator finds the separator of a table: the one that its first line names, or else the one that divides its header.
 func withSeparator(text string) (table, error) {
 	first, rest := plaintext.CutLine(text)
-	if named := separatorLine.FindStringSubmatch(first); named != nil {
+	if named := separatorLine().FindStringSubmatch(first); named != nil {
 		return newTable(rest, rune(named[1][0]), 1), nil
 	}
 	var dividing, fitting []table
@@ -91,7 +92,7 @@ func oneColumn(text string) (table, error) {
 				if divided++; divided == 1 {
 					example = row{r.line, make([]string, len(r.cells))}
 				}
-				if separator == ',' && decimalComma.MatchString(strings.Join(r.cells, ",")) {
+				if separator == ',' && decimalComma().MatchString(strings.Join(r.cells, ",")) {
 					numbers++
 				}
 			}

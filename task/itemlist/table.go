@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"lanjobs/task"
 	"lanjobs/task/names"
@@ -129,7 +130,7 @@ func (t table) list() (*List, error) {
 			if cells[i] = ""; column < len(r.cells) {
 				cells[i] = r.cells[column]
 			}
-			if !noted && decimalComma.MatchString(cells[i]) {
+			if !noted && decimalComma().MatchString(cells[i]) {
 				list.Notes, noted = append(list.Notes, fmt.Sprintf("line %d has %s, and the task gets it with the comma. "+
 					"If its program needs a decimal point, save the table with English numbers", r.line, cells[i])), true
 			}
@@ -144,7 +145,7 @@ func (t table) list() (*List, error) {
 	return list, nil
 }
 
-var decimalComma = regexp.MustCompile(`^[-+]?[\d.]*\d,\d+([eE][-+]?\d+)?$`)
+var decimalComma = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[-+]?[\d.]*\d,\d+([eE][-+]?\d+)?$`) })
 
 // filledColumns reports for each cell of the header whether its column has data. It returns an error for a row that does not fit the header.
 func (t table) filledColumns(header row) ([]bool, error) {

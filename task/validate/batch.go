@@ -5,13 +5,14 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"lanjobs/task"
 )
 
 var (
-	oneItem  = regexp.MustCompile(`(^|[^$])(\$\{?|\$env:|%)LANJOBS_ITEM(_\w+)?\b`)
-	allItems = regexp.MustCompile(`(^|[^$])(\$\{?|\$env:|%)` + task.ItemsVar + `\b`)
+	oneItem  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(^|[^$])(\$\{?|\$env:|%)LANJOBS_ITEM(_\w+)?\b`) })
+	allItems = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(^|[^$])(\$\{?|\$env:|%)` + task.ItemsVar + `\b`) })
 )
 
 // batch checks shards.size for a list, and that the work uses the items in a way that fits it.
@@ -28,7 +29,7 @@ func (c *checker) batch(s *task.StageSpec) {
 		}
 		return ""
 	}
-	switch all := uses(allItems); {
+	switch all := uses(allItems()); {
 	case s.Size == 0 && all != "":
 		c.fault("${LANJOBS_ITEMS} and {+} stand for the items of a shard that has several", "add size to shards (--size N), or write ${LANJOBS_ITEM}", all)
 	case s.Size == 0:
@@ -40,7 +41,7 @@ func (c *checker) batch(s *task.StageSpec) {
 		c.fault("shard_key and shards.weights need one shard per item; remove size", "", "shards.size")
 	case all != "" && (all != "command" || !s.TakesAllItems()):
 		c.fault("only ${LANJOBS_ITEMS} in command becomes the items of a shard", "in a script, write: while f=$(lanjobs task next); do …; done", all)
-	case uses(oneItem) != "":
-		c.fault("a shard has several items: use {+} or lanjobs task next, not {} or ${LANJOBS_ITEM}", "in a job file, {+} is ${LANJOBS_ITEMS} in command", uses(oneItem))
+	case uses(oneItem()) != "":
+		c.fault("a shard has several items: use {+} or lanjobs task next, not {} or ${LANJOBS_ITEM}", "in a job file, {+} is ${LANJOBS_ITEMS} in command", uses(oneItem()))
 	}
 }

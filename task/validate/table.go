@@ -5,14 +5,15 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"lanjobs/task"
 	"lanjobs/task/names"
 )
 
 var (
-	columnName = regexp.MustCompile(`^[a-z0-9_]{1,63}$`)
-	columnUse  = regexp.MustCompile(`\b` + task.ColumnPrefix + `\w+`)
+	columnName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[a-z0-9_]{1,63}$`) })
+	columnUse  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\b` + task.ColumnPrefix + `\w+`) })
 )
 
 // table checks that each item of a stage with columns is a row, and that the stage names no other column.
@@ -25,7 +26,7 @@ func (c *checker) table(s *task.StageSpec) {
 		return
 	}
 	for i, column := range s.Columns {
-		if !columnName.MatchString(column) || slices.Contains(s.Columns[:i], column) {
+		if !columnName().MatchString(column) || slices.Contains(s.Columns[:i], column) {
 			c.fault(fmt.Sprintf("the column %s needs a name of its own, made of a-z, 0-9 and _", names.Quote(column)), "", "shards.csv")
 			return
 		}
@@ -37,7 +38,7 @@ func (c *checker) table(s *task.StageSpec) {
 		name  string
 		texts []string
 	}{{"run", []string{s.Run}}, {"command", s.Command}, {"workdir", []string{s.Workdir}}, {"env", task.Map(s.Env, func(kv task.KV) string { return kv.Value })}} {
-		used := columnUse.FindAllString(strings.Join(key.texts, " "), -1)
+		used := columnUse().FindAllString(strings.Join(key.texts, " "), -1)
 		if i := slices.IndexFunc(used, func(name string) bool { return !s.HasColumnVar(name) }); i >= 0 {
 			c.fault(fmt.Sprintf("%s uses %s, but the table has no such column", key.name, used[i]), suggestColumn(s, used[i]), key.name)
 		}
