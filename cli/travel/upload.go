@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -78,21 +79,45 @@ func post(ctx context.Context, c *command.Call, what string, body, reply any) er
 }
 
 func computeSums(ctx context.Context, c *command.Call, dir string, files []*task.File) error {
-	for _, f := range files {
+	errs := make([]error, len(files))
+	var small sync.WaitGroup
+	for first := range parallelTransfers {
+		small.Go(func() {
+			for i := first; i < len(files) && ctx.Err() == nil; i += parallelTransfers {
+				if files[i].Size <= smallFile {
+					errs[i] = computeSum(ctx, dir, files[i])
+				}
+			}
+		})
+	}
+	small.Wait()
+	if err := cmp.Or(context.Cause(ctx), cmp.Or(errs...)); err != nil {
+		return err
+	}
+	for _, f := range files { // one at a time, which is fastest on a spinning disk
 		if f.Size >= largeFile {
 			c.Screen.Say("lanjobs: reading %s …", describe([]task.File{*f}))
 		}
-		file, err := os.Open(filepath.Join(dir, f.Name))
-		if err != nil {
-			return err
+		if f.Size > smallFile {
+			if err := computeSum(ctx, dir, f); err != nil {
+				return err
+			}
 		}
-		sum, size, err := filestore.Measure(ctx, file)
-		if err := errors.Join(err, file.Close()); err != nil {
-			return err
-		}
-		if f.Sum = sum; size != f.Size {
-			return changed(*f)
-		}
+	}
+	return nil
+}
+
+func computeSum(ctx context.Context, dir string, f *task.File) error {
+	file, err := os.Open(filepath.Join(dir, f.Name))
+	if err != nil {
+		return err
+	}
+	sum, size, err := filestore.Measure(ctx, file)
+	if err := errors.Join(err, file.Close()); err != nil {
+		return err
+	}
+	if f.Sum = sum; size != f.Size {
+		return changed(*f)
 	}
 	return nil
 }
@@ -108,11 +133,14 @@ func describe(files []task.File) string {
 // upload uploads the job's files that the node does not have yet. It resumes interrupted uploads.
 func upload(ctx context.Context, c *command.Call, spec *task.Spec) error {
 	files, last := spec.StoredFiles(), errors.New("the node still reports the uploaded files as missing")
-	for range maxTries {
+	for try := range maxTries {
 		var missing transport.MissingView
 		if err := post(ctx, c, "missing", transport.FilesBody{Files: files}, &missing); err != nil || len(missing.Arrived) == 0 {
 			spec.Home.Node = missing.Node
 			return err
+		}
+		if try == 0 && putSmall(ctx, c, spec.Dir, files, missing.Arrived) {
+			continue
 		}
 		uploads, each := errgroup.WithContext(ctx)
 		uploads.SetLimit(parallelTransfers)

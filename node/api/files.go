@@ -24,6 +24,7 @@ import (
 type Uploads interface {
 	Missing(ctx context.Context, files []task.File) (*transport.MissingView, error)
 	Upload(ctx context.Context, f task.File, from int64, rest io.Reader) error
+	UploadArchive(ctx context.Context, from io.Reader) error
 	Stage(ctx context.Context, from io.Reader) (transport.StagedFile, error)
 	Offer(list transport.OfferBody) (task.Home, error)
 	Copy(ctx context.Context, files []task.File) (*transport.CopyView, error)
@@ -89,6 +90,11 @@ func (h *fileHandlers) upload(_ http.ResponseWriter, q *request) error {
 		return err
 	}
 	return h.files.Upload(q.http.Context(), f, from, q.http.Body)
+}
+
+// uploadArchive answers PUT /v1/files.
+func (h *fileHandlers) uploadArchive(_ http.ResponseWriter, q *request) error {
+	return h.files.UploadArchive(q.http.Context(), q.http.Body)
 }
 
 // list answers GET /v1/jobs/{ref}/results.

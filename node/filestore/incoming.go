@@ -20,6 +20,7 @@ type Incoming struct {
 	store *Store
 	key   task.Sum
 	ended bool
+	moved bool // the partial file has got another name
 }
 
 // Begin starts or resumes writing a file into the store. key is the file's SHA-256, or another hash that identifies the content if the
@@ -38,12 +39,15 @@ func (s *Store) Begin(key task.Sum) (*Incoming, error) {
 		return nil, ErrTaken
 	}
 	in := &Incoming{store: s, key: key}
-	if begun {
-		_ = os.Chmod(in.path(), 0o600) // a crash just before the final rename leaves the partial file read-only
-	} else {
-		_ = os.Remove(in.path())
+	file, err := os.OpenFile(in.path(), os.O_RDWR|os.O_CREATE|os.O_EXCL|plainFile, 0o600)
+	if err != nil {
+		if begun {
+			_ = os.Chmod(in.path(), 0o600) // a crash just before the final rename leaves the partial file read-only
+		} else {
+			_ = os.Remove(in.path())
+		}
+		file, err = os.OpenFile(in.path(), os.O_RDWR|os.O_CREATE, 0o600)
 	}
-	file, err := os.OpenFile(in.path(), os.O_RDWR|os.O_CREATE, 0o600)
 	if err == nil {
 		in.Part, err = Continue(file)
 	}
@@ -70,7 +74,15 @@ func (in *Incoming) Append(ctx context.Context, from io.Reader, n int64) error {
 // Commit adds the received file to the store if its checksum matches, and deletes the file otherwise.
 func (in *Incoming) Commit(ctx context.Context, sum task.Sum) error {
 	defer in.Discard()
-	err := in.MoveTo(ctx, sum, in.store.path(sum))
+	if err := in.Finish(ctx, sum); err != nil {
+		return err
+	}
+	return in.enter(sum)
+}
+
+// enter gives a verified, synced and closed file its name in the store.
+func (in *Incoming) enter(sum task.Sum) error {
+	err := in.rename(in.store.path(sum))
 	if _, renaming := errors.AsType[*os.LinkError](err); renaming && sealed(in.store.path(sum), in.size) {
 		err = nil // the store already has an identical file, and Windows cannot replace a read-only file
 	}
@@ -82,18 +94,25 @@ func (in *Incoming) Commit(ctx context.Context, sum task.Sum) error {
 
 // MoveTo verifies the checksum of the received file and renames the file to path. The caller must call Discard afterwards.
 func (in *Incoming) MoveTo(ctx context.Context, sum task.Sum, path string) error {
-	if err := errors.Join(in.Finish(ctx, sum), seal(in.path())); err != nil {
+	if err := in.Finish(ctx, sum); err != nil {
 		return err
 	}
-	return os.Rename(in.path(), path)
+	return in.rename(path)
+}
+
+func (in *Incoming) rename(path string) error {
+	err := seal(in.path())
+	if err == nil {
+		err = os.Rename(in.path(), path)
+	}
+	in.moved = err == nil
+	return err
 }
 
 // Discard deletes the partial file.
 func (in *Incoming) Discard() {
 	if !in.ended {
-		in.Part.Close()
-		_ = os.Remove(in.path())
-		in.size = 0
+		in.size, in.endsInHole = 0, false
 		in.Close()
 	}
 }
@@ -104,7 +123,7 @@ func (in *Incoming) Close() {
 		return
 	}
 	in.ended = true
-	if in.Part.Close(); in.size == 0 {
+	if in.Part.Close(); in.size == 0 && !in.moved {
 		_ = os.Remove(in.path())
 	}
 	in.store.update(in.key, func(e *entry) {

@@ -88,6 +88,14 @@ func (p *Part) Write(b []byte) (int, error) {
 // hashed.
 func (p *Part) Finish(ctx context.Context, sum task.Sum) error {
 	defer p.Close()
+	if err := p.verify(ctx, sum); err != nil {
+		return err
+	}
+	return p.file.Sync()
+}
+
+// verify is Finish without the last sync, and leaves the file open.
+func (p *Part) verify(ctx context.Context, sum task.Sum) error {
 	if err := p.grow(); err != nil {
 		return err
 	}
@@ -101,7 +109,7 @@ func (p *Part) Finish(ctx context.Context, sum task.Sum) error {
 		return ErrWrongSum
 	}
 	p.syncing.Wait()
-	return errors.Join(p.syncErr, p.file.Sync())
+	return p.syncErr
 }
 
 // Close closes the partial file and keeps it, so that the transfer can be resumed.

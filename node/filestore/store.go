@@ -158,13 +158,13 @@ func (s *Store) Open(sum task.Sum) (*os.File, error) {
 	if _, whole := s.Arrived(sum); !whole {
 		return nil, task.NewProblem(task.ErrNotFound, "the file is not on this machine", "")
 	}
-	return os.Open(s.path(sum))
+	return os.OpenFile(s.path(sum), os.O_RDONLY|plainFile, 0)
 }
 
 // Link creates a hard link to a stored file.
 func (s *Store) Link(sum task.Sum, path string) error { return os.Link(s.path(sum), path) }
 
-// CopyTo writes a stored file to a new path on the same file system.
+// CopyTo writes a stored file to a new path on the same file system. If that fails, it leaves no file.
 func (s *Store) CopyTo(ctx context.Context, f task.File, path string) error {
 	if err := s.MakeRoom(ctx, f.Size); err != nil {
 		return err
@@ -174,7 +174,7 @@ func (s *Store) CopyTo(ctx context.Context, f task.File, path string) error {
 		return err
 	}
 	defer from.Close()
-	to, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	to, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL|plainFile, 0o600)
 	if err != nil {
 		return err
 	}
@@ -184,7 +184,10 @@ func (s *Store) CopyTo(ctx context.Context, f task.File, path string) error {
 	if err == io.EOF {
 		err = nil
 	}
-	return errors.Join(err, context.Cause(ctx), to.Close())
+	if err = errors.Join(err, context.Cause(ctx), to.Close()); err != nil {
+		_ = os.Remove(path) // the first error says more
+	}
+	return err
 }
 
 // Pin protects files from deletion until unpin is called. It also works for files that have not arrived yet.

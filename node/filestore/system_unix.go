@@ -7,6 +7,9 @@ import (
 	"syscall"
 )
 
+// plainFile is a flag that changes nothing for a regular file. Without it, package os makes four system calls to set and clear it.
+const plainFile = syscall.O_NONBLOCK
+
 // isOnlyLink reports whether path is the only hard link to an open file. It returns false for a symbolic link.
 func isOnlyLink(file *os.File, path string) bool {
 	opened, err1 := file.Stat()

@@ -5,3 +5,6 @@ import "os"
 // isOnlyLink always returns false, so that files are copied instead of hard-linked. Windows cannot sync a file that is open for
 // reading.
 func isOnlyLink(*os.File, string) bool { return false }
+
+// plainFile is a flag that only saves work on Unix.
+const plainFile = 0

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
+	"golang.org/x/sync/semaphore"
 
 	"lanjobs/node/filestore"
 	"lanjobs/task"
@@ -24,11 +25,11 @@ const (
 	// retryFor is how long a download is retried while no data arrives. It is long enough for the sender to restart.
 	retryFor = 5 * time.Second
 	// maxPieces is the maximum number of small files in one download request.
-	maxPieces = 256
+	maxPieces = filestore.MaxGroup
+	// maxExtraBatches is how many full batches a machine downloads beside the one of each attempt. Each keeps all its files open.
+	maxExtraBatches = 3
 	// maxWrongSums is the number of checksum mismatches after which a download fails.
 	maxWrongSums = 3
-	// maxSyncs is how many small files are synced concurrently, so that the disk can combine their writes.
-	maxSyncs = 32
 )
 
 // errUnavailable means that no reachable machine has the requested file.
@@ -55,7 +56,8 @@ type fetcher struct {
 	store  *filestore.Store
 	sender *sender
 	web    *http.Transport
-	slots  chan struct{} // semaphore that limits concurrent large downloads; further downloads wait
+	slots  chan struct{}       // semaphore that limits concurrent large downloads; further downloads wait
+	extra  *semaphore.Weighted // see maxExtraBatches
 }
 
 // fetch downloads the files that the store lacks. The caller must have pinned them against deletion. The error is a *fileError.
@@ -139,14 +141,23 @@ func (f *fetcher) retry(ctx context.Context, m *meter, try func(check bool) erro
 	}
 }
 
-// fetchFrom downloads files from one machine.
+// fetchFrom downloads files from one machine. Batches of small files overlap, so that one arrives while another waits for the disk.
 func (f *fetcher) fetchFrom(ctx context.Context, id task.NodeID, files []task.File, m *meter) error {
+	beside, going := errgroup.WithContext(ctx)
 	for some := range batches(files) {
-		if err := f.download(ctx, id, some, m); err != nil {
-			return err
+		if going.Err() != nil {
+			return cmp.Or(beside.Wait(), context.Cause(ctx))
+		}
+		if len(some) == maxPieces && f.extra.TryAcquire(1) {
+			beside.Go(func() error {
+				defer f.extra.Release(1)
+				return f.download(ctx, id, some, m)
+			})
+		} else if err := f.download(ctx, id, some, m); err != nil {
+			return cmp.Or(beside.Wait(), err)
 		}
 	}
-	return nil
+	return beside.Wait()
 }
 
 // batches groups small files into batches, and yields each large file as a batch of its own.
@@ -185,15 +196,16 @@ func (f *fetcher) download(ctx context.Context, id task.NodeID, files []task.Fil
 		return err
 	}
 	defer body.Close()
-	var commits errgroup.Group
-	commits.SetLimit(maxSyncs)
+	var group filestore.Group
 	for i, p := range o.Pieces {
-		if err = parts[i].Append(ctx, body, p.Size-p.From); err != nil {
+		if err = parts[i].Append(ctx, body, p.Size-p.From); err == nil {
+			err = group.Add(ctx, parts[i])
+		}
+		if err != nil {
 			break
 		}
-		commits.Go(func() error { return parts[i].Commit(ctx, p.Sum) })
 	}
-	return cmp.Or(commits.Wait(), err)
+	return cmp.Or(group.Commit(), err)
 }
 
 // fetchOriginal downloads an input file from the machine on which the job was submitted. The file goes to path instead of the store, because

@@ -10,6 +10,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"lanjobs/node/filestore"
 	"lanjobs/task"
 	"lanjobs/task/runner/files"
@@ -58,8 +60,10 @@ func (a *Attempts) Fetch(ctx context.Context, w *workspace.Workspace) error {
 
 func (a *Attempts) fill(ctx context.Context, w *workspace.Workspace, plan *transport.FileInputsReply, m *meter) error {
 	var stored []task.File
-	for _, in := range plan.Inputs {
-		if _, err := w.Place(in.Name); err != nil { // reject a bad file name before downloading gigabytes
+	paths := make([]string, len(plan.Inputs))
+	for i, in := range plan.Inputs {
+		var err error
+		if paths[i], err = w.Place(in.Name); err != nil { // reject a bad file name before downloading gigabytes
 			return &fileError{in.File, err}
 		}
 		if in.Sum != "" {
@@ -70,12 +74,48 @@ func (a *Attempts) fill(ctx context.Context, w *workspace.Workspace, plan *trans
 	if err := a.fetcher.fetch(ctx, stored, m); err != nil {
 		return err
 	}
-	for _, in := range plan.Inputs {
+	placed := a.placeSmall(ctx, w, plan.Inputs, paths)
+	for i, in := range plan.Inputs {
+		if placed[i] {
+			continue
+		}
 		if err := a.placeInput(ctx, w, plan.Home, in, m); err != nil {
 			return &fileError{in.File, err}
 		}
 	}
 	return nil
+}
+
+const (
+	// smallInput is the size up to which making a file costs more than copying its content.
+	smallInput = 64 << 10
+	// maxPlacers is how many small inputs are copied at a time.
+	maxPlacers = 4
+)
+
+// placeSmall copies small stored inputs to their paths concurrently, and reports which. It stops at the first failure, such as two names
+// that are one on this file system. placeInput then says what is wrong.
+func (a *Attempts) placeSmall(ctx context.Context, w *workspace.Workspace, inputs []transport.FileInput, paths []string) []bool {
+	placed := make([]bool, len(inputs))
+	placers, ctx := errgroup.WithContext(ctx)
+	for first := range min(maxPlacers, len(inputs)) {
+		placers.Go(func() error {
+			for i := first; i < len(inputs) && ctx.Err() == nil; i += maxPlacers {
+				if in := inputs[i]; in.Sum != "" && in.Size <= smallInput {
+					if err := a.store.CopyTo(ctx, in.File, paths[i]); err != nil {
+						return err
+					}
+					if err := setFacts(w, in, paths[i]); err != nil {
+						return errors.Join(err, os.Remove(paths[i]))
+					}
+					placed[i] = true
+				}
+			}
+			return nil
+		})
+	}
+	_ = placers.Wait()
+	return placed
 }
 
 // linkFrom is the file size from which a task may get a hard link to an input instead of a copy. A link shares its content, mode and date
@@ -89,17 +129,13 @@ func (a *Attempts) placeInput(ctx context.Context, w *workspace.Workspace, home 
 	if err != nil {
 		return err
 	}
-	mode := os.FileMode(in.Perm()) | 0o400
-	if in.Saved {
-		mode |= 0o200
-	}
 	link := func() bool {
 		return in.Size >= linkFrom && !in.Executable() && !in.Saved && w.Own() && os.Geteuid() != 0 && a.store.Link(in.Sum, path) == nil
 	}
 	switch {
 	case in.Sum == "":
 		in.Modified, err = a.fetcher.fetchOriginal(ctx, home, in.File, path, m)
-	case mode == 0o444 && link():
+	case modeOf(in) == 0o444 && link():
 		return nil
 	default:
 		err = a.store.CopyTo(ctx, in.File, path)
@@ -111,7 +147,19 @@ func (a *Attempts) placeInput(ctx context.Context, w *workspace.Workspace, home 
 	if err != nil {
 		return err
 	}
-	return errors.Join(os.Chmod(path, mode), os.Chtimes(path, time.Time{}, in.Date()), w.Owner.Give(path))
+	return setFacts(w, in, path)
+}
+
+func modeOf(in transport.FileInput) os.FileMode {
+	if in.Saved {
+		return os.FileMode(in.Perm()) | 0o600
+	}
+	return os.FileMode(in.Perm()) | 0o400
+}
+
+// setFacts gives a placed input its mode, date and owner.
+func setFacts(w *workspace.Workspace, in transport.FileInput, path string) error {
+	return errors.Join(os.Chmod(path, modeOf(in)), os.Chtimes(path, time.Time{}, in.Date()), w.Owner.Give(path))
 }
 
 // explain turns a failed download of an input file into an error that ends the attempt and tells the user why.

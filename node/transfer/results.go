@@ -32,7 +32,7 @@ func (a *Attempts) Save(ctx context.Context, w *workspace.Workspace, b workspace
 		}
 	}()
 	var adding errgroup.Group
-	adding.SetLimit(maxSyncs)
+	adding.SetLimit(filestore.MaxSyncs)
 	for i := range results {
 		adding.Go(func() (err error) {
 			if unpins[i], err = a.add(ctx, w, &results[i], b.Final); err != nil {

@@ -1,6 +1,8 @@
 package transfer
 
 import (
+	"bufio"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
@@ -143,7 +145,15 @@ func (s *sender) send(ctx context.Context, o *fileRequest, w io.Writer) error {
 	if o.Original != nil {
 		return s.sendOriginal(ctx, o, w)
 	}
-	for _, p := range o.Pieces {
+	if len(o.Pieces) > 1 { // otherwise each small file would be a write of its own
+		buffered := bufio.NewWriterSize(w, 64<<10)
+		return cmp.Or(s.sendStored(ctx, o.Pieces, buffered), buffered.Flush())
+	}
+	return s.sendStored(ctx, o.Pieces, w)
+}
+
+func (s *sender) sendStored(ctx context.Context, pieces []piece, w io.Writer) error {
+	for _, p := range pieces {
 		file, err := s.store.Open(p.Sum)
 		if err != nil {
 			return err

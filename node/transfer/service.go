@@ -13,6 +13,8 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"lanjobs/node/filestore"
 	"lanjobs/task"
 	"lanjobs/transport"
@@ -63,7 +65,8 @@ func Open(cfg Config) (*Service, error) {
 		return cfg.Dial(ctx, task.NodeID(strings.TrimSuffix(addr, ":80")))
 	}}
 	sender := &sender{cluster: c, store: store, offers: offers, sending: map[*outgoing]bool{}}
-	fetcher := &fetcher{cluster: c, store: store, sender: sender, web: web, slots: make(chan struct{}, maxLargeTransfers)}
+	fetcher := &fetcher{cluster: c, store: store, sender: sender, web: web, slots: make(chan struct{}, maxLargeTransfers),
+		extra: semaphore.NewWeighted(maxExtraBatches)}
 	copier := &copier{cluster: c, store: store, fetcher: fetcher}
 	return &Service{Attempts: &Attempts{c, store, fetcher, copier}, Handler: sender, cluster: c, store: store, offers: offers, fetcher: fetcher, copier: copier}, nil
 }

@@ -1,0 +1,81 @@
+package travel
+
+import (
+	"archive/tar"
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+
+	"lanjobs/cli/command"
+	"lanjobs/cli/reach"
+	"lanjobs/node/filestore"
+	"lanjobs/task"
+	"lanjobs/transport"
+)
+
+const (
+	// smallFile is the size up to which a file is uploaded in an archive with others. It bounds an archive to 16 MiB.
+	smallFile = 64 << 10
+	// fewFiles is the number of small files up to which each gets a request of its own.
+	fewFiles = 2 * parallelTransfers
+)
+
+// putSmall uploads the small ones among the missing files in archives, and reports whether it has tried to. It ignores errors: an older node
+// refuses archives, and what is still missing afterwards is uploaded file by file, which says what is wrong.
+func putSmall(ctx context.Context, c *command.Call, dir string, files []task.File, missing map[task.Sum]int64) bool {
+	seen := map[task.Sum]bool{}
+	small := slices.DeleteFunc(slices.Clone(files), func(f task.File) bool {
+		_, lacks := missing[f.Sum]
+		again := seen[f.Sum]
+		seen[f.Sum] = true
+		return !lacks || again || f.Size > smallFile
+	})
+	if len(small) <= fewFiles {
+		return false
+	}
+	uploads, each := errgroup.WithContext(ctx)
+	uploads.SetLimit(parallelTransfers)
+	for some := range slices.Chunk(small, filestore.MaxGroup) {
+		uploads.Go(func() error {
+			if each.Err() != nil {
+				return nil
+			}
+			return putArchive(ctx, c, dir, some) // not cancelled by another's failure, or the node could still be writing its files afterwards
+		})
+	}
+	_ = uploads.Wait()
+	return true
+}
+
+func putArchive(ctx context.Context, c *command.Call, dir string, files []task.File) error {
+	const perEntry = 1024 // the header and the padding
+	body := bytes.NewBuffer(make([]byte, 0, int(task.TotalSize(files))+(len(files)+1)*perEntry))
+	archive := tar.NewWriter(body)
+	for _, f := range files {
+		file, err := os.Open(filepath.Join(dir, f.Name))
+		if err != nil {
+			return err
+		}
+		if err = archive.WriteHeader(&tar.Header{Name: string(f.Sum), Size: f.Size}); err == nil {
+			_, err = io.CopyN(archive, file, f.Size)
+		}
+		if err := errors.Join(err, file.Close()); err != nil {
+			return err
+		}
+	}
+	if err := archive.Close(); err != nil {
+		return err
+	}
+	resp, err := c.API.Do(ctx, reach.Request{Method: http.MethodPut, Path: "/v1/files", Body: &transport.Raw{Body: body}})
+	if err != nil {
+		return err
+	}
+	return resp.Body.Close()
+}

@@ -1,0 +1,66 @@
+package filestore
+
+import (
+	"context"
+	"errors"
+	"os"
+
+	"golang.org/x/sync/errgroup"
+)
+
+const (
+	// MaxGroup is how many files a Group keeps open before it commits them.
+	MaxGroup = 256
+	// MaxSyncs is how many small files are synced concurrently, so that the disk can combine their writes.
+	MaxSyncs = 32
+)
+
+// Group commits received files together, so that many small ones wait for the disk only once. The zero value is ready for use.
+type Group struct{ files []*Incoming }
+
+// Add takes over a complete file whose key is its SHA-256. It deletes the file if its checksum is wrong. The caller must call Commit in
+// the end, also after an error.
+func (g *Group) Add(ctx context.Context, in *Incoming) error {
+	if err := in.verify(ctx, in.key); err != nil {
+		in.Discard()
+		return err
+	}
+	if g.files = append(g.files, in); len(g.files) == MaxGroup {
+		return g.Commit()
+	}
+	return nil
+}
+
+// Commit adds the files to the store. None gets its name before all are on the disk.
+func (g *Group) Commit() error {
+	files := g.files
+	g.files = nil
+	var open []*os.File
+	for _, in := range files {
+		open = append(open, in.file)
+	}
+	err := syncFiles(open)
+	for _, in := range files {
+		if err == nil {
+			in.Part.Close()
+			err = in.enter(in.key)
+		}
+		in.Discard()
+	}
+	return err
+}
+
+// syncFiles waits until files of one file system are on the disk. Tests replace it.
+var syncFiles = func(files []*os.File) error {
+	if len(files) > MaxSyncs {
+		if err := syncTogether(files); !errors.Is(err, errors.ErrUnsupported) {
+			return err
+		}
+	}
+	var syncs errgroup.Group
+	syncs.SetLimit(MaxSyncs)
+	for _, file := range files {
+		syncs.Go(file.Sync)
+	}
+	return syncs.Wait()
+}

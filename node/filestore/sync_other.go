@@ -1,0 +1,11 @@
+//go:build !linux
+
+package filestore
+
+import (
+	"errors"
+	"os"
+)
+
+// syncTogether is not supported: only Linux can sync one file system and wait for that.
+func syncTogether([]*os.File) error { return errors.ErrUnsupported }
