@@ -25,8 +25,9 @@ func NewAPIClient(to http.RoundTripper) *APIClient { return &APIClient{to} }
 // SocketTransport returns a RoundTripper for the node that listens on a socket; see SocketPath.
 func SocketTransport(path string) http.RoundTripper {
 	return &http.Transport{
-		DialContext:        func(ctx context.Context, _, _ string) (net.Conn, error) { return DialSocket(ctx, path) },
-		DisableCompression: true,
+		DialContext:         func(ctx context.Context, _, _ string) (net.Conn, error) { return DialSocket(ctx, path) },
+		MaxIdleConnsPerHost: 512, // lanjobs run reads the logs of hundreds of attempts at once
+		DisableCompression:  true,
 	}
 }
 

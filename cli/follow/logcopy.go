@@ -200,6 +200,9 @@ func (r *logReader) run(ctx context.Context) error {
 // print writes a piece. It returns errCut after the last piece of a log that is not complete.
 func (r *logReader) print(ctx context.Context, p piece) error {
 	data := p.data
+	if r.live != nil && len(data) > 0 {
+		r.live.heard.Store(true)
+	}
 	if !r.out.Sink.TTY {
 		var dropped int64
 		data, dropped = cutDroppedNotes(data, p.span)

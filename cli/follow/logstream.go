@@ -28,6 +28,7 @@ type logStream struct {
 	logs    *Logs
 	only    func(task.Event, ShardKey) bool
 	copy    func(a Attempt, stream string)
+	silent  func(a Attempt) bool // see Logs.endsSilently
 
 	parted task.ExecutionID // the attempt whose finished items have just become a shard; the end of its lease is the next event
 	taken  sync.Map         // the output streams that are already being printed
@@ -35,6 +36,8 @@ type logStream struct {
 	over   atomic.Bool   // the job has ended, so no new logs will appear
 	overAt time.Duration // when over was set, by Clock.Awake
 	warned atomic.Bool
+	added  int         // how many attempts were announced
+	heard  atomic.Bool // some attempt has printed something
 }
 
 // Follow prints a job's output until the job ends, and returns its last state. An optional filter selects the attempts to print.
@@ -45,6 +48,7 @@ func (l *Logs) Follow(ctx context.Context, id task.JobID, progress Display, only
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	l.live = &logStream{Display: progress, logs: l, only: only}
+	l.live.silent = func(a Attempt) bool { return l.endsSilently(ctx, a) }
 	l.live.copy = func(a Attempt, stream string) {
 		switch err := l.copy(ctx, a, stream); {
 		case err == nil, ctx.Err() != nil, errors.Is(err, task.ErrNotFound): // an attempt that never started has no output
@@ -86,7 +90,12 @@ func (s *logStream) event(e task.Event) {
 }
 
 func (s *logStream) add(a Attempt) {
+	s.added++
+	maySkip := s.added > silentAfter && len(s.logs.Sinks) > 1
 	s.copies.add(func() {
+		if maySkip && !s.heard.Load() && s.silent(a) {
+			return
+		}
 		var streams sync.WaitGroup
 		for stream := range s.logs.Sinks {
 			streams.Go(func() { s.copy(a, stream) })
