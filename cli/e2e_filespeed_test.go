@@ -24,9 +24,9 @@ func TestFileSpeed(t *testing.T) {
 		s.serve("/usr/sbin/sshd", "-D", "-f", "/dev/null", "-h", s.dir+"/key", "-o", "AuthorizedKeysFile="+s.dir+"/key.pub", "-o", "StrictModes=no", "-o", "PidFile=none",
 			"-o", "Subsystem=sftp internal-sftp")
 		ours := s.at("a", "lanjobs run --on b --workdir '' --each big -- true")
-		compare("4 GiB at 1 Gbit/s", ours, "rsync", s.at("b", "rsync rsync://10.77.0.1/all/big copy/"))
-		compare("4 GiB at 1 Gbit/s", ours, "scp", s.at("b", "scp -q -i key -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null 10.77.0.1:$PWD/big copy/"))
-		compare("4 GiB on one machine", s.at("a", "lanjobs run --on a --workdir '' --each big -- true"), "cp", s.at("a", "cp big copy/"))
+		compare("one file of 4 GiB at 1 Gbit/s", ours, rival{"rsync", s.at("b", "rsync rsync://10.77.0.1/all/big copy/")},
+			rival{"scp", s.at("b", "scp -q -i key -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null 10.77.0.1:$PWD/big copy/")})
+		compare("the same on one machine", s.at("a", "lanjobs run --on a --workdir '' --each big -- true"), rival{"`cp`", s.at("a", "cp big copy/")})
 	})
 	t.Run("small", func(t *testing.T) {
 		s := newSpeedLab(t, "abc", "1gbit")
@@ -34,8 +34,8 @@ func TestFileSpeed(t *testing.T) {
 			s.randomFile(fmt.Sprint("small/", i), 4<<10)
 		}
 		ours := s.at("a", "lanjobs run --on b --files 'small/*' -- true")
-		compare("10,000 files of 4 KiB", ours, "rsync", s.at("b", "rsync -r rsync://10.77.0.1/all/small copy/"))
-		compare("10,000 files of 4 KiB", ours, "rsync --fsync", s.at("b", "rsync -r --fsync rsync://10.77.0.1/all/small copy/"))
+		compare("10,000 files of 4 KiB, with the upload", ours, rival{"rsync", s.at("b", "rsync -r rsync://10.77.0.1/all/small copy/")},
+			rival{"`rsync --fsync`", s.at("b", "rsync -r --fsync rsync://10.77.0.1/all/small synced/")})
 	})
 	t.Run("many", func(t *testing.T) {
 		// Skip the name f: its interface would be called vf, which is a keyword of the ip command.
@@ -45,18 +45,29 @@ func TestFileSpeed(t *testing.T) {
 		for _, n := range s.nodes[1:] {
 			theirs += s.at(n.name, "rsync rsync://10.77.0.1/all/scene copy/")
 		}
-		compare("128 MiB to nine at 200 Mbit/s", ours, "nine times rsync", theirs)
+		compare("one file of 128 MiB to nine machines at 200 Mbit/s", ours, rival{"nine times rsync", theirs})
 	})
 	t.Run("memory", func(t *testing.T) {
 		s := newSpeedLab(t, "abc", "")
 		before := s.nodes[0].peakMemory()
 		s.at("a", "truncate -s 5GB $(seq -f hole%g 20); lanjobs run --on b --workdir '' --each 'hole*' -- true")
-		fmt.Printf("peak memory of a node: %d MB idle, %d MB after sending 100 GB\n", before, s.nodes[0].peakMemory())
+		fmt.Printf("| most memory of a node that sends 100 GB | %d MB | idle %d MB | |\n", s.nodes[0].peakMemory(), before)
 	})
 }
 
-func compare(what string, ours time.Duration, rival string, theirs time.Duration) {
-	fmt.Printf("%-32s lanjobs %5.1f s   %-16s %5.1f s   %3.0f %% of its speed\n", what, ours.Seconds(), rival, theirs.Seconds(), 100*theirs.Seconds()/ours.Seconds())
+// rival is another program that has done the same work.
+type rival struct {
+	name string
+	took time.Duration
+}
+
+// compare prints a row of docs/PERFORMANCE.md.
+func compare(what string, ours time.Duration, rivals ...rival) {
+	var beside []string
+	for _, r := range rivals {
+		beside = append(beside, fmt.Sprintf("%s %.1f s", r.name, r.took.Seconds()))
+	}
+	fmt.Printf("| %s | %.1f s | %s | %.1f |\n", what, ours.Seconds(), strings.Join(beside, ", "), ours.Seconds()/rivals[0].took.Seconds())
 }
 
 // speedLab is a cluster whose machine a also serves the folder of the test by rsync.

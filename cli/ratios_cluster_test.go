@@ -9,7 +9,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"strconv"
 	"strings"
 	"syscall"
@@ -37,6 +36,10 @@ func newBench(t *testing.T) *bench {
 		}
 	})
 	b := &bench{t: t, dir: dir, exe: filepath.Join(dir, "lanjobs"), port: 17420}
+	if built := os.Getenv("LANJOBS_BENCH_PROGRAM"); built != "" { // make passes the program as it is released
+		b.exe = built
+		return b
+	}
 	build := exec.Command("go", "build", "-o", b.exe, "..")
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("build: %v\n%s", err, out)
@@ -188,9 +191,9 @@ func zombie(pid int) bool {
 	return err != nil || strings.Contains(string(s), ") Z ")
 }
 
-func (b *bench) alone() *benchCluster {
+func (b *bench) alone(slots int) *benchCluster {
 	c := &benchCluster{b: b}
-	n := &benchNode{b: b, dir: filepath.Join(b.dir, "alone"), args: []string{"--slots", strconv.Itoa(runtime.NumCPU())}}
+	n := &benchNode{b: b, dir: filepath.Join(b.dir, "alone"), args: []string{"--slots", strconv.Itoa(slots)}}
 	c.nodes = append(c.nodes, n)
 	n.start()
 	b.t.Cleanup(c.stop)

@@ -48,6 +48,23 @@ func (b *bench) failovers(c *benchCluster, rounds int) (killed, planned time.Dur
 	return median(kills), median(hands)
 }
 
+// submitsAfterKill kills the leader of an idle cluster, and measures the time until lanjobs submit on another machine has returned.
+func (b *bench) submitsAfterKill(c *benchCluster, rounds int) (took []time.Duration) {
+	job := b.write("after-kill.yaml", "name: after-kill\ncommand: [x]\n")
+	for range rounds {
+		time.Sleep(time.Second) // let the restarted node catch up
+		l := c.leader()
+		other := c.nodes[(slices.Index(c.nodes, l)+1)%len(c.nodes)]
+		start := time.Now()
+		l.signal(syscall.SIGKILL)
+		b.run("submit", "--data-dir", other.dir, job)
+		took = append(took, time.Since(start))
+		l.start()
+		b.until("three voters again", time.Minute, func() bool { c.clear(); return c.healthy() })
+	}
+	return took
+}
+
 // firstLine returns the median time from submit to the first line of output in an idle cluster, and that of a bare commit after the same
 // pause.
 func (b *bench) firstLine(c *benchCluster, d *disk, rounds int) (line, commit time.Duration) {
@@ -92,15 +109,6 @@ func (b *bench) idle(c *benchCluster, d time.Duration) (cpu float64, memMB, entr
 	time.Sleep(d)
 	after, _ := l.status()
 	return (cpuTime(l.cmd.Process.Pid) - used).Seconds() / d.Seconds(), rss(l.cmd.Process.Pid), int(after.Index - before.Index)
-}
-
-// commands measures real commands per second on one node.
-func (b *bench) commands(c *benchCluster, n int) float64 {
-	node := c.nodes[0]
-	start := time.Now()
-	id := b.submit(node, "real", b.spec(fmt.Sprintf("name: real\ncommand: [/bin/true]\nshards: %d\n", n)))
-	b.until("all commands done", 5*time.Minute, func() bool { return b.job(node, id).State.Final() })
-	return float64(n) / time.Since(start).Seconds()
 }
 
 // cost measures f, and the processor time of the nodes for each of its n results.

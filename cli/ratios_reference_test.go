@@ -5,13 +5,10 @@ package cli_test
 import (
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"go.etcd.io/bbolt"
@@ -65,38 +62,9 @@ func (d *disk) beside(part func()) float64 {
 	return (before + d.rate()) / 2
 }
 
-// bareExecs runs /bin/true as often as possible, with one loop per processor.
-func (b *bench) bareExecs() float64 {
-	const each = 500
-	var loops sync.WaitGroup
-	start := time.Now()
-	for range runtime.NumCPU() {
-		loops.Go(func() {
-			for range each {
-				if err := exec.Command("/bin/true").Run(); err != nil {
-					b.t.Error(err)
-				}
-			}
-		})
-	}
-	loops.Wait()
-	return each * float64(runtime.NumCPU()) / time.Since(start).Seconds()
-}
-
 func median(d []time.Duration) time.Duration {
 	slices.Sort(d)
 	return d[len(d)/2]
-}
-
-func cpuTime(pid int) time.Duration {
-	s, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	if err != nil {
-		return 0
-	}
-	f := strings.Fields(string(s)[strings.LastIndexByte(string(s), ')')+2:])
-	u, _ := strconv.Atoi(f[11])
-	k, _ := strconv.Atoi(f[12])
-	return time.Duration(u+k) * 10 * time.Millisecond
 }
 
 func rss(pid int) int {

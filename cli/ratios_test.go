@@ -19,6 +19,9 @@ import (
 // TestRatios prints two tables for `make bench`: the speed of lanjobs beside reference loops on the same disk, and the rows of
 // docs/PERFORMANCE.md. It fails only if something cannot be measured, never because of a number. LANJOBS_BENCH selects parts by name.
 func TestRatios(t *testing.T) {
+	if !isolated(t) {
+		return
+	}
 	b := newBench(t)
 	reference := b.openDisk()
 	var page pageRows
@@ -28,20 +31,12 @@ func TestRatios(t *testing.T) {
 		name string
 		run  func() []figure
 	}{
-		{"commands", func() []figure {
-			one := b.alone()
-			defer one.stop()
-			rate, bare := b.commands(one, 2000), b.bareExecs()
-			share := fmt.Sprintf("%.0f %%", 100*rate/bare)
-			page.add("short commands on one node, compared with starting them without lanjobs", "%s of the rate (%s and %s)", share, perSecond(rate), perSecond(bare))
-			return []figure{{what: "real commands on one node, against fork-exec-wait", reached: share, want: "50 %", by: "guard, logs, records of each attempt"}}
-		}},
 		{"idle", func() []figure {
 			real := b.cluster(runtime.NumCPU(), false)
 			defer real.stop()
 			line, commit := b.firstLine(real, reference, 20)
 			cpu, mem, wrote := b.idle(real, 20*time.Second)
-			page.add("from the submit to the first output of the task, median of 20", "%s", ms(line))
+			page.add("from a submit through the API to the start of the task, median of 20", "%s", ms(line))
 			page.add("memory of the leader, idle cluster", "%d MB", mem)
 			page.add("processor time of the leader, idle cluster", "%.1f %% of one processor", cpu*100)
 			page.add("writes to the log in 20 s, idle cluster", "%d", wrote)
@@ -50,7 +45,7 @@ func TestRatios(t *testing.T) {
 					by: fmt.Sprintf("%.1f ms in all: two commits, a process", line.Seconds()*1000)},
 				{what: "the same in commits that follow each other", took: line, want: "20", by: "processors and a disk that wake up"},
 				{what: "idle three-node cluster: log entries in 20 s", reached: strconv.Itoa(wrote), want: "0"},
-				{what: "idle three-node cluster: leader's share of a processor", reached: fmt.Sprintf("%.1f %%", cpu*100), want: "4 %", by: "heartbeats and pings"},
+				{what: "idle three-node cluster: leader's share of a processor", reached: fmt.Sprintf("%.1f %%", cpu*100), want: "0.7 %", by: "heartbeats and pings"},
 				{what: "idle three-node cluster: leader's memory", reached: fmt.Sprintf("%d MB", mem), want: "40 MB"},
 			}
 		}},
@@ -77,11 +72,14 @@ func TestRatios(t *testing.T) {
 		{"leaders", func() []figure {
 			three := b.cluster(benchSlots, true)
 			defer three.stop()
-			grant, hand := b.failovers(three, 10)
-			page.add("from the crash of the leader (SIGKILL) until shards finish under a new one, median of 10", "%.1f s", grant.Seconds())
-			page.add("the same if the leader hands over before it stops (SIGTERM), median of 5", "%.1f s", hand.Seconds())
+			submits := b.submitsAfterKill(three, 5)
+			grant, hand := b.failovers(three, 5)
+			page.add("from the crash of the leader (SIGKILL) until `lanjobs submit` on another machine returns, median of 5", "%s; at most %s", ms(median(submits)), ms(slices.Max(submits)))
+			page.add("from that crash until shards finish under a new leader, median of 5", "%s", ms(grant))
+			page.add("the same if the leader hands over before it stops (SIGTERM), median of 5", "%s", ms(hand))
 			return []figure{
-				{what: "next grant after SIGKILL of the leader, median of 10", reached: ms(grant), want: "1500 ms", by: "election time-out 500 ms, twice"},
+				{what: "submit on another machine after SIGKILL of the leader, median of 5", reached: ms(median(submits)), want: "200 ms", by: "an election"},
+				{what: "next grant after SIGKILL of the leader, median of 5", reached: ms(grant), want: "1500 ms", by: "an election, workers' next polls"},
 				{what: "planned hand-over of leadership, to the next grant", reached: ms(hand), want: "100 ms", by: "workers' next polls"},
 			}
 		}},
@@ -106,7 +104,7 @@ func TestRatios(t *testing.T) {
 		t.Fatalf("LANJOBS_BENCH=%s names no part", os.Getenv("LANJOBS_BENCH"))
 	}
 	page.add("single synced writes of the disk, without lanjobs", "%.0f to %.0f a second", slices.Min(diskRates), slices.Max(diskRates))
-	fmt.Printf("\nFor docs/PERFORMANCE.md:\n%s", strings.Join(page, ""))
+	fmt.Printf("\n`make bench` on %s:\n\n| what | measured |\n|---|---|\n%s\n", machine(), strings.Join(page, ""))
 }
 
 // pageRows are table rows in the words and units of docs/PERFORMANCE.md.

@@ -1,0 +1,137 @@
+//go:build bench
+
+package cli_test
+
+import (
+	"bufio"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"lanjobs/task"
+)
+
+// debianPython is the interpreter that finds the modules of Debian's packages.
+const debianPython = "/usr/bin/python3"
+
+// requireRivals ends the test with the names of the Debian packages that are missing.
+func requireRivals(t *testing.T) {
+	t.Setenv("PATH", os.Getenv("PATH")+":/usr/sbin")
+	var missing []string
+	for name, probe := range map[string][]string{
+		"findutils":          {"xargs", "--version"},
+		"parallel":           {"parallel", "--version"},
+		"gearman-job-server": {"gearmand", "--version"},
+		"gearman-tools":      {"sh", "-c", "command -v gearman"},
+		"redis-server":       {"redis-server", "--version"},
+		"python3-celery":     {debianPython, "-c", "import celery"},
+		"python3-redis":      {debianPython, "-c", "import redis"},
+	} {
+		if exec.Command(probe[0], probe[1:]...).Run() != nil {
+			missing = append(missing, name)
+		}
+	}
+	if slices.Sort(missing); len(missing) > 0 {
+		t.Fatalf("tools are missing. On Debian: sudo apt-get install %s\n"+
+			"The comparison starts its own servers. To stop those of the packages: sudo systemctl disable --now gearman-job-server redis-server", strings.Join(missing, " "))
+	}
+}
+
+func (c *comparison) xargs() *tool {
+	return &tool{name: "`xargs -n1`", forgets: "queue, results, output", run: func(n int) {
+		c.mustRun(exec.Command("xargs", "-n1", "-P", strconv.Itoa(compareSlots), c.program), numbers(n))
+	}}
+}
+
+func (c *comparison) parallel() *tool {
+	return &tool{name: "GNU parallel", forgets: "queue; results and output only on request", run: func(n int) {
+		cmd := exec.Command("parallel", "-j", strconv.Itoa(compareSlots), c.program)
+		cmd.Env = append(os.Environ(), "HOME="+c.dir, "PARALLEL_SHELL=/bin/sh") // no settings of the user, and the fastest shell
+		c.mustRun(cmd, numbers(n))
+	}}
+}
+
+func (c *comparison) submit() *tool {
+	return c.lanjobs("lanjobs, a job file with `submit --wait`", func(n int) {
+		c.mustRun(exec.Command(c.exe, "submit", "--data-dir", c.node.dir, "--wait", c.write("job.yaml", fmt.Sprintf("name: short\nshards: %d\ncommand: [%q]\n", n, c.program))), "")
+	})
+}
+
+func (c *comparison) runLines() *tool {
+	return c.lanjobs("`lanjobs run --lines -`", func(n int) {
+		c.mustRun(exec.Command(c.exe, "run", "--data-dir", c.node.dir, "--lines", "-", "--", c.program), numbers(n))
+	})
+}
+
+func (c *comparison) lanjobs(name string, run func(n int)) *tool {
+	return &tool{name: name, forgets: "output is written, but not synced", servers: []int{c.node.cmd.Process.Pid}, run: run, succeeded: func() int {
+		var newest task.List[task.JobView]
+		c.check(c.node.api.Get(c.t.Context(), "/v1/jobs?limit=1", &newest))
+		return newest.Items[0].Shards.Succeeded
+	}}
+}
+
+func (c *comparison) gearman() *tool {
+	x := &tool{name: "gearman", forgets: "results, output; the queue only on request", run: func(n int) {
+		c.mustRun(exec.Command("gearman", "-h", "127.0.0.1", "-f", "work", "-n"), numbers(n))
+	}}
+	x.servers = []int{c.serve(exec.Command("gearmand", "--listen", "127.0.0.1", "--log-file", "stderr"))}
+	c.awaitPort(4730)
+	for range compareSlots {
+		x.servers = append(x.servers, c.serve(exec.Command("gearman", "-h", "127.0.0.1", "-w", "-f", "work", "--", c.program)))
+	}
+	return x
+}
+
+// celeryModule defines the task. As a program it is the client: for each number that it reads, it runs so many tasks and prints how many
+// have succeeded. The client stays alive, because celery is a library and the start of Python is not its cost.
+const celeryModule = `
+import subprocess, sys
+from celery import Celery, group
+
+app = Celery("work", broker="redis://127.0.0.1", backend="redis://127.0.0.1")
+
+@app.task(name="work")
+def work(program, item):
+    return subprocess.call([program, str(item)])
+
+if __name__ == "__main__":
+    for line in sys.stdin:
+        codes = group(work.s(sys.argv[1], i) for i in range(int(line)))().get(timeout=600)
+        print(codes.count(0), flush=True)
+`
+
+func (c *comparison) celery() *tool {
+	module := c.write("work.py", celeryModule)
+	redis := c.serve(exec.Command("redis-server", "--bind", "127.0.0.1"))
+	c.awaitPort(6379)
+	worker := c.serve(exec.Command(debianPython, "-m", "celery", "-A", "work", "worker", "--concurrency", strconv.Itoa(compareSlots)))
+	client := exec.Command(debianPython, module, c.program)
+	requests, err := client.StdinPipe()
+	c.check(err)
+	stdout, err := client.StdoutPipe()
+	c.check(err)
+	c.serve(client)
+	answers, succeeded := bufio.NewReader(stdout), 0
+	return &tool{name: "celery with redis", forgets: "output; queue and results since the last snapshot of redis", servers: []int{redis, worker},
+		succeeded: func() int { return succeeded },
+		run: func(n int) {
+			_, err := fmt.Fprintln(requests, n)
+			c.check(err)
+			_, err = fmt.Fscanln(answers, &succeeded)
+			c.check(err)
+		}}
+}
+
+func (c *comparison) awaitPort(port int) {
+	c.until(fmt.Sprint("a server on port ", port), time.Minute, func() bool {
+		conn, err := net.Dial("tcp", fmt.Sprint("127.0.0.1:", port))
+		return err == nil && conn.Close() == nil
+	})
+}
