@@ -22,7 +22,7 @@ trap 'wineserver -k || true; rm -rf "$work"' EXIT
 (
 	umask 077
 	mkdir "$WINEPREFIX"
-	wine cmd /c exit
+	wine reg add 'HKLM\System\CurrentControlSet\Control' /v ServicesPipeTimeout /d 120000 /f # a busy machine may need more than 10 s
 	wineserver -k || true # it may have ended by itself
 	wineserver -w
 	wineserver --persistent

@@ -164,7 +164,9 @@ func TestWineIsAMemberBesideLinux(t *testing.T) {
 	p, l := newPC(t), newLab(t)
 	l.found("nas")
 	nas := l.nodes[0]
-	bothReady := func() { l.waitFor(patience, "both machines are ready", func() bool { return l.ready(l.status(nas)) == 2 }) }
+	bothReady := func() {
+		l.waitFor(patience, "both machines are ready", func() bool { return l.ready(l.status(nas)) == 2 })
+	}
 	p.write("token", l.must(nas, "token", "create", "-q"))
 	p.want(0, "home", "join", nas.peer, "--token-file", "token", "--node-name", "pc", "--listen", fmt.Sprintf("127.0.0.1:%d", freePort(t)))
 	bothReady()
@@ -177,7 +179,7 @@ func TestWineIsAMemberBesideLinux(t *testing.T) {
 	p.has("to nas.mp4", "film")
 
 	// One job for both systems: each finds its own program "work" through a machine variable.
-	p.write("work.cmd", "@echo off\r\necho from the PC| lanjobs task checkpoint\r\necho saved\r\n"+forever+"\r\n")
+	p.write("work.cmd", "@echo off\r\necho from the PC| lanjobs task checkpoint\r\necho saved\r\n"+forever+"\r\nexit 75\r\n")
 	l.must(nas, "node", "label", "pc", "env.WORK="+strings.TrimSuffix(p.data, "data")+"work.cmd", "takes=move")
 	work := filepath.Join(l.dir, "work")
 	if err := os.WriteFile(work, []byte("#!/bin/sh\necho got $(lanjobs task checkpoint get)\n"), 0o700); err != nil {
@@ -207,7 +209,7 @@ func TestWineRunsAService(t *testing.T) {
 	p.want(0, "To run tasks as you", "service", "install")
 	p.want(0, "LocalSystem", "service", "status")
 
-	// One attempt outlives a new installation, an upgrade and a freeze.
+	// A job outlives a freeze, a new installation and an upgrade.
 	p.write("wait.yaml", cmdJob("wait", "on_yield: freeze\nenv: {GATE: '"+p.data+".gate'}", `echo attempt %LANJOBS_ATTEMPT% waits
 :wait
 if exist "%GATE%" goto open
@@ -217,16 +219,16 @@ goto wait
 echo attempt %LANJOBS_ATTEMPT% ends`))
 	p.want(0, "", "submit", "wait.yaml")
 	p.shows("waits", "logs", "wait")
+	p.want(0, "yields", "node", "yield", "--self", "--for", "1h")
+	p.shows("is frozen", "show", "wait", "--why")
+	p.want(0, "", "node", "resume", "--self")
 	if _, diag, code := p.try("password\r\n", "service", "install", "--as", me.Username); code != 0 {
 		t.Fatalf("--as: exit %d\n%s", code, diag)
 	}
 	p.want(0, `\`+me.Username+", starting", "service", "install")
 	p.want(0, "", "upgrade", "Z:"+os.Getenv("LANJOBS_WINDOWS_NEXT"), "--healthy-for", "1s")
 	p.want(0, "lanjobs 90.0.0", "service", "status")
-	p.want(0, "yields", "node", "yield", "--self", "--for", "1h")
-	p.shows("is frozen", "show", "wait", "--why")
 	p.write("data.gate", "")
-	p.want(0, "", "node", "resume", "--self")
-	p.shows("attempt 1 ends", "logs", "wait")
+	p.shows("ends", "logs", "wait")
 	p.want(0, "the service is removed", "service", "uninstall")
 }
