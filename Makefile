@@ -3,7 +3,8 @@ SOURCE  := $(shell sh packaging/version.sh)
 VERSION ?= $(word 1,$(SOURCE))
 COMMIT  ?= $(word 2,$(SOURCE))
 GO      ?= go
-GOFLAGS_BUILD = -ldflags "-s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)"
+# The tag leaves out a Markdown library that lanjobs does not use, and that would slow the start of every command.
+GOFLAGS_BUILD = -tags urfave_cli_no_docs -ldflags "-s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)"
 TARGETS = linux/amd64 linux/arm64 linux/arm darwin/arm64 darwin/amd64 windows/amd64
 PACKAGES = deb rpm
 DIST    = dist
@@ -22,7 +23,7 @@ export GOFLAGS += -trimpath
 # Compilers and simulations spend less time collecting garbage, and take more memory.
 build dist cross lint test race sim: export GOGC ?= 400
 
-.PHONY: help build install uninstall dist test race sim fuzz e2e chaos chaos-mutants freeze lint cross arm bench bench-files mutants release-check clean
+.PHONY: help build install uninstall dist test race sim fuzz e2e chaos chaos-mutants freeze lint cross arm compare bench bench-files mutants release-check clean
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z0-9-]+:.*## /{printf "  make %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -86,11 +87,15 @@ lint: ## gofmt, vet and staticcheck, with all tags; vet also for macOS and Windo
 cross: ## build for every supported system
 	@for t in $(TARGETS); do echo "  $$t"; GOOS=$${t%/*} GOARCH=$${t#*/} $(GO) build -o /dev/null . || exit 1; done
 
-bench: ## the table of ratios
-	bash .ci/bench.sh
+compare bench: export LANJOBS_BENCH_PROGRAM = $(CURDIR)/bin/lanjobs
+compare: build ## lanjobs beside xargs, GNU parallel, gearman and celery (Linux; it names what to install)
+	$(GO) test -C cli -vet=off -tags bench -run '^TestCompare$$'
 
-bench-files: ## file transfers beside rsync, scp and cp (as root; needs rsync, sshd and 20 GB)
-	LANJOBS_BENCH=files $(GO) test -tags e2e ./cli -run TestFileSpeed -count=1 -timeout 1h -v
+bench: build ## a cluster of three, and the ledger alone (Linux; some of it: PARTS=idle,leaders)
+	LANJOBS_BENCH=$(PARTS) bash .ci/bench.sh
+
+bench-files: ## file transfers beside rsync, scp and cp (as root; needs rsync, sshd and 20 GB; one part: RUN=small)
+	LANJOBS_BENCH=files $(GO) test -C cli -vet=off -tags e2e -run 'TestFileSpeed/$(RUN)' -timeout 1h
 
 mutants: ## break laws on purpose: a test must notice
 	$(GO) test -tags mutants ./cli -run TestMutantsAreCaught -timeout 3h -v

@@ -3,6 +3,7 @@ package follow
 import (
 	"fmt"
 	"regexp"
+	"sync"
 	"time"
 
 	"lanjobs/cli/screen"
@@ -160,7 +161,7 @@ type waits struct {
 // waitsAfter is how long a job must be idle before the reason is printed. A short pause between two shards is normal.
 const waitsAfter = 2 * time.Second
 
-var digits = regexp.MustCompile(`\d`)
+var digits = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\d`) })
 
 // update returns the reason why a job waits if it is time to print it, and "" otherwise.
 func (w *waits) update(j *task.JobView, now time.Duration) string {
@@ -176,7 +177,7 @@ func (w *waits) update(j *task.JobView, now time.Duration) string {
 		w.idle[j.ID] = now
 		return ""
 	}
-	last, reason := w.said[j.ID], digits.ReplaceAllString(j.Note, "") // ignore digits, or a countdown would be printed at each step
+	last, reason := w.said[j.ID], digits().ReplaceAllString(j.Note, "") // ignore digits, or a countdown would be printed at each step
 	if now-since < waitsAfter || reason == last.text && now-last.at < maxLineGap {
 		return ""
 	}

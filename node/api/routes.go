@@ -143,6 +143,8 @@ func (a *API) routes() []route {
 			takes: one[transport.FilesBody](), returns: one[transport.MissingView](), doc: "Finds out which files must be uploaded to this machine."},
 		{pattern: "PUT /v1/files/{sum}", where: here, role: fsm.RoleOperator, params: "size from", long: true, raw: files.upload,
 			doc: "Uploads a file. The body is the file's content, starting at the byte offset given in from."},
+		{pattern: "PUT /v1/files", where: here, role: fsm.RoleOperator, long: true, raw: files.uploadArchive,
+			doc: "Uploads many small files. The body is a tar archive in which each file is named by its SHA-256, and appears once."},
 		{pattern: "POST /v1/files/copies", where: here, role: fsm.RoleOperator, body: maxFilesBody, handle: withBody(files.copy),
 			takes: one[transport.FilesBody](), returns: one[transport.CopyView](), doc: "Copies uploaded files to a second machine and waits for the copy."},
 		{pattern: "POST /v1/files/offers", where: here, role: fsm.RoleAdmin, own: true, body: maxFilesBody, handle: withBody(files.offer),

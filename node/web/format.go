@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"lanjobs/task"
@@ -84,11 +85,11 @@ func lastLines(output string) string {
 }
 
 // commands matches the lanjobs commands in a hint. A command ends with three spaces or with the hint.
-var commands = regexp.MustCompile(`(^|: )(lanjobs( \S*[^.\s])+)(   |$)`)
+var commands = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(^|: )(lanjobs( \S*[^.\s])+)(   |$)`) })
 
 // fix converts a hint to HTML and wraps its commands in <code> tags.
 func fix(hint string) template.HTML {
-	return template.HTML(commands.ReplaceAllString(template.HTMLEscapeString(hint), "$1<code>$2</code> ")) //nolint:gosec // the hint was HTML-escaped first
+	return template.HTML(commands().ReplaceAllString(template.HTMLEscapeString(hint), "$1<code>$2</code> ")) //nolint:gosec // the hint was HTML-escaped first
 }
 
 // latency formats a duration, in milliseconds if it is less than a second.

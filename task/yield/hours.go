@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"lanjobs/task"
@@ -31,15 +32,15 @@ func weekOf(hours []string) (*week, error) {
 }
 
 var (
-	dash = regexp.MustCompile(`\s*[-–—]\s*`)
-	span = regexp.MustCompile(`^(\d\d?):([0-5]\d)-(\d\d?):([0-5]\d)$`)
+	dash = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\s*[-–—]\s*`) })
+	span = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(\d\d?):([0-5]\d)-(\d\d?):([0-5]\d)$`) })
 )
 
 // add adds days, followed by times of day. Either may be missing. A time that crosses midnight begins on the named days.
 func (w *week) add(text string) bool {
 	var days []int
 	var spans [][2]int
-	for _, word := range strings.Fields(strings.ReplaceAll(dash.ReplaceAllString(strings.ToLower(text), "-"), ",", " ")) {
+	for _, word := range strings.Fields(strings.ReplaceAll(dash().ReplaceAllString(strings.ToLower(text), "-"), ",", " ")) {
 		if s, ok := spanOf(word); ok {
 			spans = append(spans, s)
 		} else if more := daysOf(word); more != nil && spans == nil {
@@ -68,7 +69,7 @@ func (w *week) add(text string) bool {
 
 // spanOf reads "08:00-18:00" as minutes since midnight. The end may be on the next day.
 func spanOf(word string) (s [2]int, ok bool) {
-	m := span.FindStringSubmatch(word)
+	m := span().FindStringSubmatch(word)
 	if m == nil {
 		return s, false
 	}

@@ -8,15 +8,16 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 )
 
 // psLine is a line of macOS's ps: pid, parent, processor time as minutes:seconds, and the path of the program.
-var psLine = regexp.MustCompile(`(?m)^ *(\d+) +(\d+) +(\d+):(\d\d\.\d\d) +(.*)$`)
+var psLine = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?m)^ *(\d+) +(\d+) +(\d+):(\d\d\.\d\d) +(.*)$`) })
 
 // parsePS reads the output of ps. The program of an application also gets the application's name.
 func parsePS(text string) (out []proc, err error) {
-	for _, m := range psLine.FindAllStringSubmatch(text, -1) {
+	for _, m := range psLine().FindAllStringSubmatch(text, -1) {
 		p := proc{names: []string{path.Base(m[5])}}
 		p.pid, _ = strconv.Atoi(m[1]) // the pattern admits only numbers
 		p.parent, _ = strconv.Atoi(m[2])

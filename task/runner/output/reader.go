@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 
 	"lanjobs/task"
 )
@@ -262,10 +263,15 @@ func (c *logCopy) markAt(place int, offset, at int64) {
 	c.piece.marks = append(c.piece.marks, mark{place, offset, at})
 }
 
+// readers has the buffers for reading logs. Most logs are far smaller than a buffer.
+var readers = sync.Pool{New: func() any { return bufio.NewReaderSize(nil, 64<<10) }}
+
 // eachRecord calls use for every complete record of a stream, and keeps seg.time and seg.ended up to date. use must read or discard exactly
 // the next n bytes of r. The end of the file ends the loop without an error, also in the middle of a record.
 func eachRecord(seg *segment, s Stream, use func(r *bufio.Reader, n int64) error) error {
-	r := bufio.NewReaderSize(seg.file, 64<<10)
+	r := readers.Get().(*bufio.Reader)
+	defer readers.Put(r)
+	r.Reset(seg.file)
 	for {
 		kind, err := r.ReadByte()
 		var n uint64
