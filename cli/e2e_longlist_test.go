@@ -43,7 +43,7 @@ func TestNetMillionLinesOnASlowLink(t *testing.T) {
 func TestProcShortCommandsAroundSlowOnes(t *testing.T) {
 	t.Parallel()
 	l := newLab(t)
-	l.found("a", "b")
+	l.found("a", "b", "c")
 	const script = `sh -c 'case $1 in 20?) sleep 1;; esac; echo $1 $LANJOBS_ATTEMPT' sh {}`
 	var want strings.Builder
 	for i := range 400 {
