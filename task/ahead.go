@@ -8,7 +8,9 @@ var Ahead = Feature{Level: 5}
 const AheadPerSlot = 24
 
 // NoSlot is the outcome of an attempt that has waited too long for a slot. Every version takes it as a move that costs nothing.
-func NoSlot() Outcome { return Outcome{End: EndDrained, Message: "not started, because no slot became free"} }
+func NoSlot() Outcome {
+	return Outcome{End: EndDrained, Message: "not started, because no slot became free"}
+}
 
 // MaxAhead returns how many shards may wait on a machine for a slot.
 func MaxAhead(slots int) int { return min(AheadPerSlot*slots, MaxSlots) }

@@ -31,7 +31,7 @@ func fill(v reflect.Value, n *int) {
 		v.SetInt(int64(-*n))
 	case reflect.Float64:
 		v.SetFloat(float64(*n))
-	case reflect.Uint64, reflect.Uint8:
+	case reflect.Uint64, reflect.Uint32, reflect.Uint8:
 		v.SetUint(uint64(*n))
 	default:
 		panic(v.Kind().String())

@@ -12,8 +12,8 @@ const (
 	Young = 10 * time.Minute
 	// MaxFrozen is how long a task stays frozen for programs or load, whose end nobody knows. Then it is released.
 	MaxFrozen = 24 * time.Hour
-	// hurry is the grace period of a young task without a checkpoint when a person is waiting for the machine.
-	hurry = task.Second
+	// hurry is the grace period of a task that auto releases while a person is waiting for the machine.
+	hurry = 3 * task.Second / 2
 )
 
 // Task is what decides the fate of a running task on a machine that yields.
@@ -37,11 +37,10 @@ func Choose(t Task, causes []task.YieldCause) (do task.OnYield, grace task.Milli
 	case t.OnYield == task.OnYieldRelease, t.Frozen >= MaxFrozen && !has(task.YieldFor) && !has(task.YieldHours):
 	case t.OnYield == task.OnYieldFreeze:
 		return task.OnYieldFreeze, t.StopGrace
-	case t.Resumes:
-	case t.Ran < Young && has(task.YieldFor):
-		return task.OnYieldRelease, min(t.StopGrace, hurry)
-	case t.Ran >= Young && !t.HoldsGPU:
+	case t.Ran >= Young && !t.HoldsGPU && !t.Resumes:
 		return task.OnYieldFreeze, t.StopGrace
+	case has(task.YieldFor):
+		return task.OnYieldRelease, min(t.StopGrace, hurry)
 	}
 	return task.OnYieldRelease, t.StopGrace
 }

@@ -164,10 +164,10 @@ func TestChoose(t *testing.T) {
 	}{
 		"young":                     {Task{Ran: Young - 1}, task.YieldHours, task.OnYieldRelease, grace},
 		"young, owner waits":        {Task{Ran: Young - 1}, task.YieldFor, task.OnYieldRelease, task.Second},
-		"checkpoint, owner waits":   {Task{Resumes: true}, task.YieldFor, task.OnYieldRelease, grace},
+		"checkpoint, owner waits":   {Task{Resumes: true}, task.YieldFor, task.OnYieldRelease, hurry},
 		"long":                      {Task{Ran: Young}, task.YieldFor, task.OnYieldFreeze, grace},
 		"long with a checkpoint":    {Task{Ran: Young, Resumes: true}, task.YieldLoad, task.OnYieldRelease, grace},
-		"long with a card":          {Task{Ran: Young, HoldsGPU: true}, task.YieldFor, task.OnYieldRelease, grace},
+		"long with a card":          {Task{Ran: Young, HoldsGPU: true}, task.YieldFor, task.OnYieldRelease, hurry},
 		"asks for release":          {Task{OnYield: task.OnYieldRelease, Ran: Young}, task.YieldFor, task.OnYieldRelease, grace},
 		"asks for freeze":           {Task{OnYield: task.OnYieldFreeze, Resumes: true, HoldsGPU: true}, task.YieldLoad, task.OnYieldFreeze, grace},
 		"asks to finish":            {Task{OnYield: task.OnYieldFinish}, task.YieldFor, task.OnYieldFinish, 0},
