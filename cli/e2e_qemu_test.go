@@ -23,7 +23,8 @@ const emulators = `
 	printf '%s' ":arm:M:16:\x02\x00\x28\x00::$(command -v qemu-arm-static):F" > "$1/binfmt/register"
 	printf '%s' ":arm64:M:16:\x02\x00\xb7\x00::$(command -v qemu-aarch64-static):F" > "$1/binfmt/register"`
 
-// TestARMCluster runs a cluster of a 32-bit ARM machine, a 64-bit one and this machine. It is slow, so make arm runs it.
+// TestARMCluster runs a cluster of a 32-bit ARM machine, a 64-bit one and this machine. It is slow, so make arm runs it. It needs a machine
+// that is otherwise idle: an emulated node that gets a twentieth of a processor exceeds transport.DialTimeout.
 func TestARMCluster(t *testing.T) {
 	needPrograms(t, "qemu-arm-static", "qemu-aarch64-static")
 	l := newLab(t)
@@ -31,6 +32,7 @@ func TestARMCluster(t *testing.T) {
 	for i, arch := range []string{"arm", "arm64"} {
 		n := l.add(arch, fmt.Sprintf("127.0.0.%d:%d", i+1, l.port))
 		n.wrap, n.exe = b.enter, filepath.Join(l.dir, "for-"+arch, "lanjobs")
+		n.flags = []string{"--tempo", "5"} // under qemu, a restarted node cannot connect as fast as it would call elections
 		build := exec.Command("go", "build", "-o", n.exe, ".")
 		build.Dir, build.Env = "..", append(os.Environ(), "GOARCH="+arch)
 		if out, err := build.CombinedOutput(); err != nil {
