@@ -68,11 +68,15 @@ func (r *release) bundleOf(program string, common []file) (*bundle, error) {
 	if err != nil {
 		return nil, err
 	}
+	built, err := os.Stat(program)
+	if err != nil {
+		return nil, err
+	}
 	settings := map[string]string{}
 	for _, s := range info.Settings {
 		settings[s.Key] = s.Value
 	}
-	b := &bundle{os: settings["GOOS"], arch: settings["GOARCH"], arm: settings["GOARM"], date: time.Now()}
+	b := &bundle{os: settings["GOOS"], arch: settings["GOARCH"], arm: settings["GOARM"], date: built.ModTime()}
 	// With the commit's time, one commit always gives the same checksums.
 	if committed, err := time.Parse(time.RFC3339, settings["vcs.time"]); err == nil && settings["vcs.modified"] == "false" {
 		b.date = committed
