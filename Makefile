@@ -1,5 +1,5 @@
 # lanjobs: build, test, measure. `make help` lists the targets.
-SOURCE  := $(shell sh packaging/version.sh)
+SOURCE  := $(shell sh cli/packaging/version.sh)
 VERSION ?= $(word 1,$(SOURCE))
 COMMIT  ?= $(word 2,$(SOURCE))
 GO      ?= go
@@ -33,10 +33,10 @@ build: ## bin/lanjobs for this machine, static
 
 # sudo often has a PATH without Go. Then "make build && sudo make install" installs what was built.
 install: $(if $(shell command -v $(GO)),build) ## the program, its manual page and completions (PREFIX=~/.local; for root /usr/local)
-	@sh packaging/install.sh install "$(PREFIX)" "$(DESTDIR)"
+	@sh cli/packaging/install.sh install "$(PREFIX)" "$(DESTDIR)"
 
 uninstall: ## remove what make install has put into PREFIX
-	@sh packaging/install.sh uninstall "$(PREFIX)" "$(DESTDIR)"
+	@sh cli/packaging/install.sh uninstall "$(PREFIX)" "$(DESTDIR)"
 
 dist: build $(if $(and $(PACKAGES),$(filter linux/%,$(TARGETS))),$(NFPM)) ## dist/: archives, packages and checksums (TARGETS=linux/amd64 PACKAGES=deb)
 	@programs=$$(mktemp -d) && trap 'rm -rf "$$programs"' EXIT && set -- && \
@@ -44,7 +44,7 @@ dist: build $(if $(and $(PACKAGES),$(filter linux/%,$(TARGETS))),$(NFPM)) ## dis
 		echo "  $$t"; GOOS=$${t%/*} GOARCH=$${t#*/} $(GO) build $(GOFLAGS_BUILD) -o "$$programs/$$t/" . || exit 1; \
 		set -- "$$@" "$$programs/$$t"/*; \
 	done && \
-	$(GO) run ./packaging -version "$(VERSION)" -native bin/lanjobs -packages "$(PACKAGES)" -nfpm "$(NFPM)" -go "$(GO)" -out "$(DIST)" "$$@"
+	$(GO) run ./cli/packaging -version "$(VERSION)" -native bin/lanjobs -packages "$(PACKAGES)" -nfpm "$(NFPM)" -go "$(GO)" -out "$(DIST)" "$$@"
 
 # Installed with a version, so that its modules stay out of go.mod.
 bin/nfpm-$(NFPM_VERSION)/nfpm:

@@ -13,7 +13,7 @@ var Commit string
 type Build struct{ Version, Commit string }
 
 // BuildOf returns the version and commit of a program that go build made without make. It reads what Go recorded about the git checkout,
-// and writes the version as packaging/version.sh does. info may be nil.
+// and writes the version as cli/packaging/version.sh does. info may be nil.
 func BuildOf(info *debug.BuildInfo, nextRelease string) Build {
 	b := Build{Version: nextRelease + "-dev"}
 	if info == nil {

@@ -45,7 +45,6 @@ func packages(t *testing.T) []pkg {
 // applies.
 var rooms = []struct{ pkg, imports, why string }{
 	{"", "cli", "main starts the command line and nothing else"},
-	{"packaging", "", "archives and packages are made from built programs"},
 	{"task", "task", "everybody may use the words and rules of jobs, so they know nobody"},
 	{"fsm", "fsm task task/wire", "the ledger is pure: all replicas must agree on what it imports"},
 	{"transport", "transport task", "messages travel without knowing what jobs are"},
@@ -65,6 +64,7 @@ var rooms = []struct{ pkg, imports, why string }{
 	{"node/web", "node/web transport task", "pages are a client of the API: they can do nothing that a command cannot"},
 	{"node/doctor", "node/gpus node/disk task", "a diagnosis needs a machine and no cluster"},
 	{"cli", "cli node transport task", "commands ask the API or start a node; they never touch the ledger"},
+	{"cli/packaging", "", "archives and packages are made from built programs"},
 	{"cli/service", "", "service managers run a command line, whatever it does"},
 	{"cli/intask", "cli/command cli/exit cli/screen task", "a task speaks to its own node only"},
 }

@@ -124,15 +124,14 @@ const (
 
 var EventKinds = []EventKind{
 	EventClusterInit, EventLeaderElected, EventNodeJoin, EventNodeRegister, EventNodeOffline, EventNodeOnline,
-	EventNodeDrain, EventNodeResume, EventNodeLeave, EventNodeSleep, EventNodeUnstable, EventNodeClear, EventNodeRole,
+	EventNodeDrain, EventNodeRules, EventNodeYield, EventNodeResume, EventNodeLeave, EventNodeSleep, EventNodeUnstable, EventNodeClear, EventNodeRole,
 	EventNodeRemove, EventTokenCreate, EventTokenUse, EventTokenRemove, EventClientAdmit, EventClientRemove,
 	EventJobSubmit, EventJobState, EventJobCancel, EventJobRetry, EventJobCollect, EventJobPause, EventJobResume,
 	EventJobPriority, EventJobExpire, EventStageState, EventLeaseGrant, EventLeaseConfirm, EventLeaseRenew,
-	EventLeaseExpire, EventLeaseRelease, EventLeaseRefuse, EventStop, EventCheckpoint, EventOutput, EventState,
+	EventLeaseExpire, EventLeaseRelease, EventLeaseRefuse, EventStop, EventFreeze, EventThaw, EventCheckpoint, EventOutput, EventState,
 	EventShardState, EventShardSkip, EventShardSplit, EventShardCursor, EventScheduleSet, EventScheduleFire,
 	EventScheduleSkip, EventScheduleQueue, EventSchedulePause, EventScheduleResume, EventScheduleRemove, EventQueueSet,
 	EventQueueRemove, EventAlertOpen, EventAlertClose, EventAlertAck, EventChannelSet, EventChannelRemove, EventSilenceSet,
 	EventSilenceEnd, EventRuleSet, EventNotifyStart, EventNotifyEnd,
 	EventUpgradeStart, EventUpgradeCancel, EventUpgradeTry, EventUpgradeKeep, EventUpgradeFail,
-	EventNodeRules, EventNodeYield, EventFreeze, EventThaw,
 }

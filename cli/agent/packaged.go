@@ -1,6 +1,6 @@
 package agent
 
-// packagedProgram is where the deb and rpm packages put lanjobs. Their scripts in packaging/linux look for it in the service's unit.
+// packagedProgram is where the deb and rpm packages put lanjobs. Their scripts in cli/packaging/linux look for it in the service's unit.
 const packagedProgram = "/usr/bin/lanjobs"
 
 // serviceProgram returns the program that a service is to run: usually a copy of the running one. A system service runs the package's

@@ -163,7 +163,7 @@ func TestChoose(t *testing.T) {
 		grace task.Millis
 	}{
 		"young":                     {Task{Ran: Young - 1}, task.YieldHours, task.OnYieldRelease, grace},
-		"young, owner waits":        {Task{Ran: Young - 1}, task.YieldFor, task.OnYieldRelease, task.Second},
+		"young, owner waits":        {Task{Ran: Young - 1}, task.YieldFor, task.OnYieldRelease, hurry},
 		"checkpoint, owner waits":   {Task{Resumes: true}, task.YieldFor, task.OnYieldRelease, hurry},
 		"long":                      {Task{Ran: Young}, task.YieldFor, task.OnYieldFreeze, grace},
 		"long with a checkpoint":    {Task{Ran: Young, Resumes: true}, task.YieldLoad, task.OnYieldRelease, grace},

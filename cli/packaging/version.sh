@@ -9,7 +9,7 @@
 #
 # The time orders commits because a shallow clone and an archive know it too. They do not know the number of commits.
 set -eu
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 next=$(sed -n 's/^const nextRelease = "\(.*\)"$/\1/p' main.go)
 
 # git archive fills in these three values.

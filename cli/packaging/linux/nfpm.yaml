@@ -1,4 +1,4 @@
-# The deb and rpm packages. packaging/packages.go sets the variables; STAGE is a folder with the files of the archive.
+# The deb and rpm packages. cli/packaging/packages.go sets the variables; STAGE is a folder with the files of the archive.
 # They have no unit: only lanjobs service install knows the user whose node is to run.
 name: lanjobs
 version: ${VERSION}
@@ -14,8 +14,8 @@ description: |
 rpm:
   buildhost: localhost
 scripts:
-  postinstall: packaging/linux/postinstall.sh
-  preremove: packaging/linux/preremove.sh
+  postinstall: cli/packaging/linux/postinstall.sh
+  preremove: cli/packaging/linux/preremove.sh
 contents:
   - {src: "${STAGE}/lanjobs", dst: /usr/bin/lanjobs, expand: true, file_info: {mode: 0755}}
   - {src: "${STAGE}/lanjobs.1.gz", dst: /usr/share/man/man1/lanjobs.1.gz, expand: true, file_info: &text {mode: 0644}}

@@ -22,7 +22,7 @@ func newSources(t *testing.T) sources {
 		t.Skip("needs git")
 	}
 	s := sources{t, t.TempDir()}
-	top, err := filepath.Abs("..")
+	top, err := filepath.Abs("../..")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -30,7 +30,7 @@ func newSources(t *testing.T) sources {
 	if !strings.Contains(read(t, "version.sh"), "$Format:") {
 		t.Skip("needs a git checkout")
 	}
-	s.run(`mkdir packaging; cp "$1/packaging/version.sh" packaging; cp "$1/.gitattributes" .; echo 'const nextRelease = "0.3.0"' > main.go; git init -q; git add .`, top)
+	s.run(`mkdir -p cli/packaging; cp "$1/cli/packaging/version.sh" cli/packaging; cp "$1/.gitattributes" .; echo 'const nextRelease = "0.3.0"' > main.go; git init -q; git add .`, top)
 	return s
 }
 
@@ -62,7 +62,7 @@ func (s sources) commit(at string) string {
 // wants checks what version.sh prints in a folder.
 func (s sources) wants(folder, version, commit string) {
 	s.t.Helper()
-	if got, want := s.run(`sh "$1/packaging/version.sh"`, folder), strings.TrimSpace(version+" "+commit); got != want {
+	if got, want := s.run(`sh "$1/cli/packaging/version.sh"`, folder), strings.TrimSpace(version+" "+commit); got != want {
 		s.t.Errorf("in %s: %q, want %q", folder, got, want)
 	}
 }
@@ -74,7 +74,7 @@ func TestEveryCopyOfACommitHasItsVersion(t *testing.T) {
 	commit := s.commit("2026-12-26T03:16:31+02:00")
 	// The copies are inside the repository, which must not count for them.
 	const copies = `rm -rf shallow archive; git clone -q --depth 1 "file://$PWD" shallow; git archive --prefix=archive/ HEAD | tar xf -`
-	s.run(copies + "; git tag nightly; mkdir plain; cp -R main.go packaging plain")
+	s.run(copies + "; git tag nightly; mkdir plain; cp -R main.go cli plain")
 	for _, folder := range []string{".", "shallow", "archive"} {
 		s.wants(folder, "0.3.0-dev.20261226011631+"+commit, commit)
 	}
@@ -88,7 +88,7 @@ func TestEveryCopyOfACommitHasItsVersion(t *testing.T) {
 
 func TestLaterSourcesHaveLaterVersions(t *testing.T) {
 	s := newSources(t)
-	version := func() string { return "v" + strings.Fields(s.run("sh packaging/version.sh"))[0] }
+	version := func() string { return "v" + strings.Fields(s.run("sh cli/packaging/version.sh"))[0] }
 	last := "v0.3.0-dev"
 	for _, at := range []string{"2026-12-26T01:16:31Z", "2026-12-26T01:16:31Z", "2026-12-26T01:16:31Z", "2026-12-26T01:16:32Z", "2027-01-01T00:00:00Z"} {
 		s.commit(at)
@@ -112,8 +112,8 @@ func TestLaterSourcesHaveLaterVersions(t *testing.T) {
 
 // A development build must be newer than every release, or lanjobs upgrade would refuse it.
 func TestNextReleaseIsAfterAllReleases(t *testing.T) {
-	next := regexp.MustCompile(`(?m)^const nextRelease = "(.*)"$`).FindStringSubmatch(read(t, "../main.go"))
-	released := regexp.MustCompile(`(?m)^## (\d+\.\d+\.\d+)`).FindAllStringSubmatch(read(t, "../CHANGELOG.md"), -1)
+	next := regexp.MustCompile(`(?m)^const nextRelease = "(.*)"$`).FindStringSubmatch(read(t, "../../main.go"))
+	released := regexp.MustCompile(`(?m)^## (\d+\.\d+\.\d+)`).FindAllStringSubmatch(read(t, "../../CHANGELOG.md"), -1)
 	if next == nil || len(released) == 0 {
 		t.Fatalf("main.go has the next release %q, and the changelog has %q", next, released)
 	}

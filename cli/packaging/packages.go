@@ -31,7 +31,7 @@ func (r *release) writePackages(b *bundle, base string) error {
 	}
 	arm, _, _ := strings.Cut(b.arm, ",") // GOARM may be 7,softfloat
 	for _, format := range r.packages {
-		cmd := exec.Command(r.nfpm, "package", "--config", "packaging/linux/nfpm.yaml", "--packager", format, "--target", base+"."+format)
+		cmd := exec.Command(r.nfpm, "package", "--config", "cli/packaging/linux/nfpm.yaml", "--packager", format, "--target", base+"."+format)
 		if _, err := output(cmd, "STAGE="+stage, "VERSION="+r.version, "ARCH="+b.arch+arm, "SOURCE_DATE_EPOCH="+strconv.FormatInt(b.date.Unix(), 10)); err != nil {
 			return err
 		}
