@@ -83,10 +83,11 @@ func (r *chaosRun) fetchJobs() {
 	for _, j := range jobs.Items {
 		var files task.List[task.ResultView]
 		var shards task.List[task.ShardView]
+		work := chaostest.Work(j.Name)
 		if j.HasResults {
 			r.request("GET", fmt.Sprintf("jobs/%s/results", j.ID), nil, &files)
-		} else if j.Name == string(chaostest.Steps) {
-			r.request("GET", fmt.Sprintf("jobs/%s/shards", j.ID), nil, &shards)
+		} else if work == chaostest.Steps || work == chaostest.Burst {
+			r.request("GET", fmt.Sprintf("jobs/%s/shards?limit=%d", j.ID, burstShards), nil, &shards)
 		}
 		for _, f := range files.Items {
 			content := r.insist(r.door, apiCall{method: "GET", path: fmt.Sprintf("jobs/%s/results/%s/%d/%s", j.ID, f.Stage, f.Shard, f.Name)})
@@ -94,6 +95,9 @@ func (r *chaosRun) fetchJobs() {
 			file.Listed, file.Fetched = f.Sum, chaostest.SumOf(content)
 		}
 		for _, s := range shards.Items {
+			if work == chaostest.Burst {
+				add(j.ID, fmt.Sprint("shard", s.Shard), chaostest.Sign(s.Fence, nil))
+			}
 			for _, output := range s.Outputs {
 				add(j.ID, output.Name, []byte(output.Value))
 			}

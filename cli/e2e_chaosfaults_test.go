@@ -85,6 +85,9 @@ func (r *chaosRun) strike(step chaostest.Step) (missing string) {
 		return "no machine fits the fault " + string(s.Fault)
 	}
 	defer s.release()
+	if s.Burst {
+		s.beginBurst()
+	}
 	for _, c := range s.victims {
 		r.revive(c)
 		r.say(chaostest.Begins, c.name, s.Fault)
@@ -98,6 +101,15 @@ func (r *chaosRun) strike(step chaostest.Step) (missing string) {
 		r.revive(c)
 	}
 	return ""
+}
+
+// beginBurst submits a job of very short shards, and gives it the time to get up to speed.
+func (s *strike) beginBurst() {
+	from := s.ledger.mark(s.t)
+	s.submit(chaostest.Burst, s.dice)
+	s.within(3*time.Second, func() bool {
+		return len(slices.DeleteFunc(s.lines(from), func(l chaostest.Line) bool { return l.Work != chaostest.Burst || l.Verb != chaostest.Starts })) > burstShards/5
+	})
 }
 
 // take waits for machines that fit the step, and takes them.
@@ -174,7 +186,9 @@ func (s *strike) leads(c *computer) bool {
 func (s *strike) hold() bool {
 	if c := s.victims[0]; s.Long && len(s.victims) == 1 {
 		now := s.ledger.mark(s.t)
-		before := slices.DeleteFunc(s.lines(max(now-100, 0)), func(l chaostest.Line) bool { return l.Machine != c.name || l.Fence == 0 })
+		before := slices.DeleteFunc(s.lines(0)[:now], func(l chaostest.Line) bool {
+			return l.Machine != c.name || l.Verb != chaostest.Acts || l.Work == chaostest.Burst || time.Since(l.At) > 2*time.Second
+		})
 		s.within(longestChaosLease+3*time.Second, func() bool {
 			return len(before) == 0 || slices.ContainsFunc(s.lines(now), func(l chaostest.Line) bool {
 				return l.Verb == chaostest.Starts && l.Machine != c.name &&

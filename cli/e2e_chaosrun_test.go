@@ -52,7 +52,7 @@ func newChaosRun(ctx context.Context, t *testing.T, programs chaosPrograms, plan
 	t.Cleanup(func() { _ = syscall.Unmount(disks, syscall.MNT_DETACH) })
 	for i := range plan.Machines {
 		c := newComputer(w, string(rune('a'+i)), disks)
-		c.exe, c.flags = programs.release, []string{"--slots", "8"}
+		c.exe, c.flags = programs.release, []string{"--slots", strconv.Itoa(chaostest.Slots)}
 		r.computers = append(r.computers, c)
 	}
 	for _, c := range r.computers[:2] {
@@ -114,7 +114,7 @@ func (r *chaosRun) sleep(d time.Duration) bool {
 
 // within polls until cond is true, and reports whether that happened in time.
 func (r *chaosRun) within(limit time.Duration, cond func() bool) bool {
-	for end := time.Now().Add(limit); r.over.Err() == nil; r.sleep(150 * time.Millisecond) {
+	for end := time.Now().Add(limit); r.over.Err() == nil; r.sleep(100 * time.Millisecond) {
 		if cond() {
 			return true
 		}

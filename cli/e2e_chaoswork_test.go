@@ -21,6 +21,8 @@ import (
 // The leases of the jobs are short, so that many faults outlast them. The guard still has more than a second to spare.
 const shortestChaosLease, longestChaosLease = 4 * time.Second, 5 * time.Second
 
+const burstShards = 300
+
 // chaosJob is a job before it is submitted.
 type chaosJob struct {
 	keys  string            // of its job file, apart from those that all jobs have
@@ -61,6 +63,11 @@ func newChaosJob(work chaostest.Work, dice *rand.Rand) chaosJob {
 			items, j.want["out/"+item] = append(items, item), chaostest.SumOf([]byte(item))
 		}
 		j.keys = fmt.Sprintf("shards: {items: [%s], size: %d}\nresults: ['out/*']\nPROGRAM", strings.Join(items, ", "), 3+dice.IntN(6))
+	case chaostest.Burst:
+		j.keys = fmt.Sprintf("shards: %d\nPROGRAM", burstShards)
+		for i := range burstShards {
+			j.want[fmt.Sprint("shard", i)] = chaostest.SumOf(nil)
+		}
 	case chaostest.Cards:
 		j.keys = fmt.Sprintf("shards: 5\nresources: {gpu: %g}\nPROGRAM", 1.0/chaostest.ShardsPerCard)
 	case chaostest.Scheduled:

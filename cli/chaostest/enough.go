@@ -7,12 +7,13 @@ type Count string
 
 // What tasks have done before the last fault was over.
 const (
-	Attempts      Count = "attempts"
+	Attempts      Count = "attempts, apart from bursts"
 	Checkpoints   Count = "checkpoints confirmed"
 	Resumes       Count = "attempts that went on from a checkpoint"
 	Words         Count = "conditional writes confirmed"
 	Items         Count = "items of batches confirmed"
 	Travelled     Count = "results read by a later stage"
+	ShortAttempts Count = "attempts in bursts"
 	CardAttempts  Count = "attempts on a graphics card"
 	ScheduledRuns Count = "scheduled runs"
 	FollowingRuns Count = "runs after another job"
@@ -22,6 +23,7 @@ const (
 const (
 	Jobs      Count = "jobs submitted and succeeded"
 	Results   Count = "results and outputs compared"
+	Ahead     Count = "shards handed out ahead of time"
 	Expiries  Count = "leases expired"
 	Elections Count = "leaders elected"
 	Events    Count = "audit events compared between machines"
@@ -37,8 +39,9 @@ type floor struct {
 
 var floors = []floor{
 	{Attempts, 60, true}, {Checkpoints, 40, true}, {Resumes, 2, true}, {Words, 10, true}, {Items, 20, true}, {Travelled, 6, true},
-	{CardAttempts, 5, true}, {ScheduledRuns, 10, true}, {FollowingRuns, 1, true},
+	{ShortAttempts, 200, true}, {CardAttempts, 5, true}, {ScheduledRuns, 10, true}, {FollowingRuns, 1, true},
 	{Jobs, 10, false}, {Results, 30, false}, {Expiries, 1, false}, {Elections, 3, false}, {Events, 1000, false}, {Ledgers, 4, false},
+	{Ahead, 0, false}, // on a busy machine no shard is short enough
 }
 
 // counted says which lines are counted, apart from Starts.
@@ -54,6 +57,10 @@ func countLines(lines []Line) *Verdict {
 		case Applied:
 			v.Faults[Fault(l.Name)]++
 		case Starts:
+			if l.Work == Burst {
+				v.Counts[ShortAttempts]++
+				continue
+			}
 			v.Counts[Attempts]++
 			if l.N > 0 {
 				v.Counts[Resumes]++

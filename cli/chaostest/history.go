@@ -19,6 +19,7 @@ const (
 	Steps     Work = "steps"     // shards that save checkpoints, and add words to a list that they share
 	Files     Work = "files"     // two stages whose inputs and results travel
 	Batches   Work = "batches"   // shards that ask for one item after the other
+	Burst     Work = "burst"     // hundreds of shards that end at once, so that machines get them ahead of time
 	Cards     Work = "cards"     // shards that need half of a graphics card
 	Scheduled Work = "scheduled" // a schedule with a run every Period
 	Follower  Work = "follower"  // a schedule with a run after each job of Cards
@@ -29,6 +30,8 @@ const (
 	Period = 2 * time.Second
 	// Tick is the least time between two lines of a task that say Acts.
 	Tick = 100 * time.Millisecond
+	// Slots is how many tasks a machine runs at once.
+	Slots = 8
 	// ShardsPerCard is how many shards of Cards fit on a machine with a card.
 	ShardsPerCard = 2
 	// RequestLabel is the label of a job that names the request which submitted it.
@@ -95,13 +98,13 @@ type Submit struct {
 	Want    map[string]task.Sum // the checksum of each result's payload, computed from the inputs
 }
 
-// Result is a result file or an output, as it was fetched after the last fault.
+// Result is a result file, an output or the bare success of a shard, as it was fetched after the last fault.
 type Result struct {
 	Job     task.JobID
 	Name    string
 	Fence   task.Fence // of the attempt that has made it
 	Payload task.Sum
-	// Listed is the checksum that the cluster gives for the file, and Fetched that of its bytes. Both are empty for an output.
+	// Listed is the checksum that the cluster gives for the file, and Fetched that of its bytes. Both are empty if there is no file.
 	Listed, Fetched task.Sum
 }
 

@@ -85,7 +85,7 @@ func (v *Verdict) checkReplicas(replicas []Replica) []task.Event {
 
 // checkAudit follows all leases through the audit log.
 func (v *Verdict) checkAudit(events []task.Event) {
-	held, onCard := map[shardID]task.Fence{}, map[task.NodeID]int{}
+	held, onNode, onCard := map[shardID]task.Fence{}, map[task.NodeID]int{}, map[task.NodeID]int{}
 	var highest task.Fence
 	for _, e := range events {
 		card := 0
@@ -108,6 +108,9 @@ func (v *Verdict) checkAudit(events []task.Event) {
 				if onCard[e.Node] += card; card > 0 && onCard[e.Node] > ShardsPerCard {
 					v.violate(CardsFit, "%s: entry %d makes it shard number %d on the card of %s", shard, e.Index, onCard[e.Node], e.NodeName)
 				}
+				if onNode[e.Node]++; onNode[e.Node] > Slots {
+					v.Counts[Ahead]++
+				}
 				held[shard], highest = fence, max(highest, fence)
 			case task.EventLeaseRenew, task.EventCheckpoint, task.EventOutput, task.EventState, task.EventShardCursor, task.EventLeaseRelease, task.EventLeaseExpire:
 				if held[shard] != fence {
@@ -116,6 +119,7 @@ func (v *Verdict) checkAudit(events []task.Event) {
 			}
 			if e.Kind == task.EventLeaseRelease || e.Kind == task.EventLeaseExpire {
 				delete(held, shard)
+				onNode[e.Node]--
 				onCard[e.Node] -= card
 			}
 			if e.Kind == task.EventLeaseExpire {

@@ -52,6 +52,7 @@ type Step struct {
 	Fault  Fault
 	Leader bool          // it prefers the leader to a machine with running tasks
 	Long   bool          // it lasts until a shard of its machine has moved
+	Burst  bool          // it strikes in the middle of a job of Burst
 	Hold   time.Duration // how long it lasts, or how much longer if Long is set
 	Seed   uint64        // for the fault's own choices
 }
@@ -72,8 +73,9 @@ func NewPlan(seed uint64) Plan {
 	oneOf := func(faults ...Fault) Fault { return faults[r.IntN(len(faults))] }
 	// Each way in which a holder must stop by itself outlasts a lease at least once.
 	long := []Fault{Cut, FreezeMachine, oneOf(CutIn, CutOut), oneOf(KillNode, FreezeNode)}
+	bursts := []Fault{oneOf(KillNode, KillLeader, FreezeNode), oneOf(KillGuard, KillBoth, PowerCut, Blackout, FreezeMachine)}
 	step := func(f Fault) Step {
-		return Step{Fault: f, Leader: r.IntN(3) == 0, Long: slices.Contains(long, f) || r.IntN(4) == 0,
+		return Step{Fault: f, Leader: r.IntN(3) == 0, Long: slices.Contains(long, f) || r.IntN(4) == 0, Burst: slices.Contains(bursts, f),
 			Hold: time.Duration(100+r.IntN(1500)) * time.Millisecond, Seed: r.Uint64()}
 	}
 	p := Plan{Machines: 4 + r.IntN(3)/2}

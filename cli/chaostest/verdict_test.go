@@ -73,6 +73,9 @@ func goodHistory() *History {
 		say(Makes, "out/0", 0)
 		succeed("out/0", "mixed")
 
+		for range 5 {
+			attempt(Burst, id("short"), "main", "a", 0)
+		}
 		attempt(Cards, id("c"), "main", "a", 0)
 		succeed("", "")
 		attempt(Follower, id("after"), "main", "a", 0)
