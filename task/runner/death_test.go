@@ -409,6 +409,10 @@ func TestNodeAndGuardKilled(t *testing.T) {
 	if e := a.exit(x); e.Outcome.End != task.EndGuardDied || !strings.Contains(e.Outcome.String(), " was restarted") {
 		t.Errorf("%+v", e.Outcome)
 	}
+	sockets, _ := files.SocketDir(p.dir)
+	if _, err := os.Lstat(files.AttemptPaths(p.dir, sockets, x).Socket); err == nil {
+		t.Error("the socket of the attempt is left")
+	}
 }
 
 // Even if the journal file is lost, leftover task processes are found by their environment and killed.

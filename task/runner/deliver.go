@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"runtime"
 	"strings"
@@ -50,6 +51,8 @@ func (r *Runner) exitOf(a *attempt) Exit {
 	var socket *endpoint.Spare
 	if e != nil {
 		socket = e.Leave()
+	} else {
+		_ = os.Remove(r.cfg.paths(a.x).Socket) // that of the node's previous process, if the task has ended while the node was down
 	}
 	if a.record.leavesSpare(&exit) {
 		r.spares.put(spare{a.assignment.Job, a.x, socket})
