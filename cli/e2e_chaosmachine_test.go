@@ -213,7 +213,11 @@ func (c *computer) fill() (free func()) {
 		c.check(fmt.Errorf("the disk is not full: %w", err))
 	}
 	c.check(f.Close())
-	return c.fillDisk()
+	remove := c.fillDisk()
+	return func() {
+		remove()
+		c.net.must("sync", c.dir) // or a power cut would bring the file back
+	}
 }
 
 // apiCall is a request to the API.
