@@ -81,12 +81,19 @@ func Start(cfg *raft.Config, machine raft.FSM, stores *raftstore.Stores, trans *
 	return r, nil
 }
 
-// Guard lets the transport look up the leader and the voters of a running Raft, so that it can filter unsafe vote requests.
+// Guard lets the transport look up the leader and the voters of a running Raft, so that it can filter unsafe vote requests and replace a
+// dead leader early.
 func Guard(trans *raftnet.Transport, r *raft.Raft, hasLog func() bool) {
 	trans.Guard(func() task.NodeID {
 		_, id := r.LeaderWithID()
 		return task.NodeID(id)
 	}, hasLog, func(id task.NodeID) bool { return slices.Contains(votersIn(r.GetConfiguration()), id) })
+	trans.ReplaceDeadLeaders(func() raftnet.Standing {
+		_, leader := r.LeaderWithID()
+		s := raftnet.Standing{Leader: task.NodeID(leader), Term: r.CurrentTerm(), Voters: votersIn(r.GetConfiguration())}
+		s.LastTerm, s.LastIndex = newestEntry(r)
+		return s
+	})
 }
 
 // votersIn returns the voters in a Raft configuration.

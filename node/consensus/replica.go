@@ -83,8 +83,10 @@ func (r *Replica) Progress() (last, applied, term uint64) {
 }
 
 // Newest returns the term and index of the last log entry, even if it is not committed. It returns zeros for an empty log.
-func (r *Replica) Newest() (term, index uint64) {
-	s := r.Library.Stats()
+func (r *Replica) Newest() (term, index uint64) { return newestEntry(r.Library) }
+
+func newestEntry(r *raft.Raft) (term, index uint64) {
+	s := r.Stats()
 	number := func(key string) uint64 { n, _ := strconv.ParseUint(s[key], 10, 64); return n }
 	if t, i := number("last_log_term"), number("last_log_index"); i > number("last_snapshot_index") {
 		return t, i

@@ -76,7 +76,7 @@ func Open(cfg Config) (*Network, error) {
 		if err := n.listen(); err != nil {
 			return nil, errors.Join(err, n.Close())
 		}
-		layer.Session, layer.Dial = n.Gossip.Session, n.Dialer.To(transport.ALPNRaft)
+		layer.Session, layer.Dial, layer.Knock = n.Gossip.Session, n.Dialer.To(transport.ALPNRaft), n.Dialer.Knock
 		dial = n.Dialer.To(transport.ALPNRPC)
 	}
 	n.Layer = raftnet.NewLayer(layer)

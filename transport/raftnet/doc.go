@@ -7,5 +7,6 @@
 //
 //   - A stream that reaches the wrong node, cluster or generation is refused, and both sides learn the reason.
 //   - Requests to an unreachable peer time out, and Raft retries them.
+//   - If the leader's process ends, its machine closes its streams and its port. The voters then elect another at once (succession.go).
 //   - A node whose disk hangs sends nothing as a leader or candidate, so that another one can lead.
 package raftnet

@@ -40,6 +40,9 @@ func (t *Transport) check(from task.NodeID, command any) error {
 		if guard := t.guard.Load(); guard.leader() == "" && !guard.votes(from) {
 			return skipVoterCheck(command)
 		}
+		if preVote, ok := command.(*raft.RequestPreVoteRequest); ok {
+			t.succession.support(from, t.guard.Load().leader(), preVote)
+		}
 	case *raft.TimeoutNowRequest:
 		if guard == nil || guard.leader() != from {
 			return fmt.Errorf("%s cannot transfer leadership, because this node does not know it as the leader", from)

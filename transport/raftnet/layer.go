@@ -26,6 +26,8 @@ type LayerConfig struct {
 	Generation uint64
 	Session    func() identity.Session // returns this node's current gossip session
 	Dial       Dialer
+	// Knock, if not nil, replaces Dial for finding out whether a node runs. host is where the node's last stream came from.
+	Knock func(ctx context.Context, id task.NodeID, host string) error
 	// Admit, if not nil, can refuse an authenticated node by returning an error that wraps ErrRemoved or ErrCopied.
 	Admit func(id task.NodeID, s identity.Session) error
 	// Refused, if not nil, is called when either side refuses a stream. It must not block. A node that is refused with ErrRemoved must stop
@@ -119,6 +121,18 @@ func (l *Layer) dial(ctx context.Context, id task.NodeID) (net.Conn, error) {
 	return conn, nil
 }
 
+// knock connects to a node and hangs up.
+func (l *Layer) knock(ctx context.Context, id task.NodeID, host string) error {
+	if l.Knock != nil {
+		return l.Knock(ctx, id, host)
+	}
+	conn, err := l.Dial(ctx, id)
+	if err == nil {
+		_ = conn.Close()
+	}
+	return err
+}
+
 // accept reads the first message of an incoming stream, and then hands the stream to Raft or refuses it.
 func (l *Layer) accept(conn net.Conn) {
 	defer l.handshakes.Done()
@@ -144,7 +158,8 @@ func (l *Layer) accept(conn net.Conn) {
 		l.failed(err)
 		return
 	}
-	t.inbox(transport.PeerID(conn)).Offer(ctx, conn)
+	peer := transport.PeerID(conn)
+	t.inbox(peer).Offer(ctx, t.succession.watch(peer, conn))
 }
 
 // check validates the first message of a Raft stream from an authenticated peer. It compares the cluster before the node ids, so that a node

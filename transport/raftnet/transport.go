@@ -45,6 +45,8 @@ type Transport struct {
 	voting  atomic.Bool // set once this node's Raft log is known not to be empty
 	mute    atomic.Pointer[func() bool]
 
+	succession *succession
+
 	mu      sync.Mutex
 	inboxes map[task.NodeID]*transport.ConnQueue
 	all     []*raft.NetworkTransport // the sending transport and the receiving transport of each peer
@@ -61,6 +63,7 @@ var (
 func NewTransport(l *Layer) *Transport {
 	t := &Transport{layer: l, consume: make(chan raft.RPC), inboxes: map[task.NodeID]*transport.ConnQueue{}}
 	t.closed, t.cancel = context.WithCancel(context.Background())
+	t.succession = newSuccession(t)
 	t.NetworkTransport = t.listen(transport.NewConnQueue(t.closed, nodeAddr(l.Self)))
 	l.running.Store(t)
 	return t

@@ -1,0 +1,35 @@
+package transport
+
+import (
+	"context"
+	"errors"
+	"net"
+	"slices"
+	"syscall"
+
+	"lanjobs/task"
+)
+
+// Knock connects to a node and hangs up. If the node has an address with the given host, Knock tries no other: those may lead to another
+// machine, or take seconds to fail.
+func (d *Dialer) Knock(ctx context.Context, id task.NodeID, host string) error {
+	addrs := d.Book.Lookup(id)
+	if near := slices.DeleteFunc(slices.Clone(addrs), func(addr string) bool { return Host(addr) != host }); len(near) > 0 {
+		addrs = near
+	}
+	conn, _, err := dialFirst(ctx, d.Clock, addrs, func(ctx context.Context, addr string) (net.Conn, error) {
+		return d.dialOne(ctx, addr, id, ALPNRPC)
+	})
+	if err == nil {
+		_ = conn.Close() // the node has answered, whatever Close says
+	}
+	return err
+}
+
+// wsaConnRefused is the error of Windows for a refused connection. It does not match syscall.ECONNREFUSED.
+const wsaConnRefused = syscall.Errno(10061)
+
+// PortClosed reports whether a dial failed because a machine answered that nothing listens on the port.
+func PortClosed(err error) bool {
+	return errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, wsaConnRefused)
+}
