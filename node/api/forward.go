@@ -166,7 +166,7 @@ func (a *API) write(ctx context.Context, q *request, h handler) (*reply, error) 
 	defer cancel()
 	sending, stop := transport.WithTimeout(ctx, a.cfg.Clock, q.wait+q.hold+task.TimeToSend(len(q.body))) // a try that has begun may end later
 	defer stop()
-	for wait := firstPause; ; wait = min(2*wait, maxPause) {
+	for start := a.cfg.Clock.Awake(); ; {
 		rep, err := a.writeOnce(sending, q, h)
 		if !errors.Is(err, task.ErrNoLeader) {
 			return rep, err
@@ -176,7 +176,7 @@ func (a *API) write(ctx context.Context, q *request, h handler) (*reply, error) 
 			p.Retryable = false
 			return nil, p
 		}
-		if bell.Sleep(bound, a.cfg.Clock, wait) {
+		if bell.Sleep(bound, a.cfg.Clock, electionPause(a.cfg.Clock.Awake()-start)) {
 			continue
 		}
 		if ctx.Err() != nil {
@@ -184,6 +184,12 @@ func (a *API) write(ctx context.Context, q *request, h handler) (*reply, error) 
 		}
 		return nil, a.views.NoLeader()
 	}
+}
+
+// electionPause returns how long a request that has found no leader for some time waits before its next try. The pause is a small part of
+// that time, so that the request ends soon after the election, whether that takes milliseconds or seconds.
+func electionPause(waited time.Duration) time.Duration {
+	return min(max(waited/16, 10*time.Millisecond), maxPause)
 }
 
 // writeOnce makes one attempt at a write request: locally if this member leads, and otherwise by forwarding it.

@@ -180,6 +180,25 @@ func TestWritesWaitForALeader(t *testing.T) {
 	})
 }
 
+func TestWriteEndsSoonAfterTheElection(t *testing.T) {
+	for _, election := range []time.Duration{35 * time.Millisecond, 110 * time.Millisecond, 800 * time.Millisecond, 4 * time.Second} {
+		synctest.Test(t, func(t *testing.T) {
+			c := newCluster(t)
+			c.standing = view.Standing{Copy: true}
+			time.AfterFunc(election, func() {
+				c.mu.Lock()
+				defer c.mu.Unlock()
+				c.standing = view.Standing{Leads: true, Copy: true}
+			})
+			start := time.Now()
+			c.ask("POST", "/v1/jobs", hello).ok(nil)
+			if late := time.Since(start) - election; late > max(election/10, 10*time.Millisecond) {
+				t.Errorf("the write ended %s after an election that took %s", late, election)
+			}
+		})
+	}
+}
+
 func TestWriteIsRetriedWhenTheLeaderHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newCluster(t)

@@ -34,7 +34,8 @@ func (h *wholeJobHandlers) read(ctx context.Context, q *request, local handler) 
 		if err == nil && rep.status != http.StatusOK {
 			err = rep.decode(nil)
 		}
-		if !errors.Is(err, task.ErrNoLeader) || clock.Awake()-start >= defaultWait || !bell.Sleep(ctx, clock, maxPause) {
+		waited := clock.Awake() - start
+		if !errors.Is(err, task.ErrNoLeader) || waited >= defaultWait || !bell.Sleep(ctx, clock, electionPause(waited)) {
 			return rep, err
 		}
 	}
