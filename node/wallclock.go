@@ -121,7 +121,7 @@ func (c *memberClocks) run(ctx context.Context) error {
 	every, asked, own := clocksFirst, task.Boot(0), time.Time{}
 	for {
 		boot := c.clock.Boot()
-		zero := c.clock.Wall().Add(-time.Duration(boot))
+		zero := c.clock.Wall().Round(0).Add(-time.Duration(boot)) // a monotonic reading would hide that the clock was set
 		if zero.Sub(own).Abs() > time.Second {
 			every, asked = clocksFirst, 0
 		}

@@ -16,6 +16,7 @@ const clockTolerance = 2 * time.Second
 // estimated from the latest Raft entry; it breaks ties. A clock is ignored if it is earlier than the date era or decades ahead.
 // sure is false if all were ignored.
 func WallClock(own time.Time, others []time.Time, last, era time.Time) (now time.Time, sure bool) {
+	own, last = own.Round(0), last.Round(0) // their monotonic readings would hide that the clock was set
 	if last.Before(era) {
 		last = era
 	}

@@ -50,3 +50,14 @@ func TestTheMedianOfTheClocksCounts(t *testing.T) {
 		t.Errorf("a new cluster without a clock begins at %s", got)
 	}
 }
+
+// The result is the next call's last time. Go compares two times that both have a monotonic reading by that alone, so a leader whose clock
+// was set would find it equal to the last time, and trust it.
+func TestTheClusterTimeHasNoMonotonicReading(t *testing.T) {
+	own := time.Now()
+	for _, others := range [][]time.Time{nil, {own.Round(0)}, {own.Round(0).Add(-time.Hour)}} {
+		if now, _ := WallClock(own, others, own.Add(-time.Minute), time.Time{}); now != now.Round(0) {
+			t.Errorf("beside %v: %v", others, now)
+		}
+	}
+}
