@@ -43,7 +43,7 @@ type chaosRun struct {
 // newChaosRun starts a cluster of the last release.
 func newChaosRun(ctx context.Context, t *testing.T, programs chaosPrograms, plan chaostest.Plan) *chaosRun {
 	l, w := lan(t)
-	r := &chaosRun{lab: l, programs: programs, plan: plan, taken: map[*computer]bool{}}
+	r := &chaosRun{lab: l, programs: programs, plan: plan, taken: map[*computer]bool{}, history: chaostest.History{Began: time.Now()}}
 	r.over, r.giveUp = context.WithCancel(ctx)
 	t.Cleanup(r.giveUp)
 	disks := filepath.Join(l.dir, "disks")

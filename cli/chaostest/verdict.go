@@ -14,7 +14,7 @@ const (
 	NoOldFence    Check = "no result under an old fence"
 	NothingLost   Check = "nothing confirmed is lost"
 	NothingTwice  Check = "nothing happens twice"
-	NotEarly      Check = "no run starts before its time"
+	RightTime     Check = "no wrong clock starts a run"
 	RightFiles    Check = "result files are right"
 	CardsFit      Check = "no card is overbooked"
 	EqualReplicas Check = "replicas are equal"
@@ -57,7 +57,7 @@ func Judge(h *History) *Verdict {
 	}
 	v.checkSubmits(h)
 	v.checkResults(h)
-	v.checkSchedule(h.Lines)
+	v.checkSchedule(h)
 	v.checkFollowers(h)
 	v.checkAudit(v.checkReplicas(h.Replicas))
 	for _, text := range h.Left {

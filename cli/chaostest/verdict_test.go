@@ -13,7 +13,7 @@ import (
 // In round 0, shard s0/first/0 moves from fence 1 on a to fence 2 on b.
 func goodHistory() *History {
 	const rounds = 40
-	h := &History{}
+	h := &History{Began: time.Unix(0, 0)}
 	var audit []task.Event
 	var fence task.Fence
 	var now Line // the attempt that is running
@@ -179,7 +179,8 @@ func TestEachCheckFindsItsFault(t *testing.T) {
 			h.Lines = append(h.Lines, Line{Verb: RunsAfter, Job: "other", Fence: 1000, Name: "c0"})
 		}},
 
-		{"a wrong clock has started a run for the future", NotEarly, func(h *History) { h.line(RunsAt, 0).N = 1030 }},
+		{"a wrong clock has started a run for the future", RightTime, func(h *History) { h.line(RunsAt, 0).N = 1030 }},
+		{"or for a time before the schedule", RightTime, func(h *History) { h.line(RunsAt, 0).N = -30 }},
 
 		{"a file arrives damaged", RightFiles, func(h *History) { h.Results[2].Fetched = "half" }},
 		{"half a file was stored, with its checksum", RightFiles, func(h *History) { h.Results[2].Payload = "half" }},

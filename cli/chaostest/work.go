@@ -138,12 +138,12 @@ func (v *Verdict) checkResults(h *History) {
 // clocksAgree is by how much clocks may differ that the cluster takes for equal.
 const clocksAgree = 2 * time.Second
 
-// checkSchedule checks that each planned time has one run, which no wrong clock has started early.
-func (v *Verdict) checkSchedule(lines []Line) {
+// checkSchedule checks that each planned time has one run, and that none is for the future or for a time before the schedule.
+func (v *Verdict) checkSchedule(h *History) {
 	runs := map[int64]task.JobID{}
-	for _, l := range saying(lines, RunsAt) {
-		if early := time.Unix(l.N, 0).Sub(l.At); early > clocksAgree {
-			v.violate(NotEarly, "job %s ran %s before its time", l.Job, early.Round(time.Second))
+	for _, l := range saying(h.Lines, RunsAt) {
+		if planned := time.Unix(l.N, 0); planned.After(l.At.Add(clocksAgree)) || planned.Before(h.Began.Add(-clocksAgree)) {
+			v.violate(RightTime, "job %s ran for %s at %s", l.Job, planned.UTC(), l.At.UTC())
 			continue
 		}
 		if other := runs[l.N]; other != "" && other != l.Job {
