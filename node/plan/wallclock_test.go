@@ -56,7 +56,7 @@ func TestTheMedianOfTheClocksCounts(t *testing.T) {
 func TestTheClusterTimeHasNoMonotonicReading(t *testing.T) {
 	own := time.Now()
 	for _, others := range [][]time.Time{nil, {own.Round(0)}, {own.Round(0).Add(-time.Hour)}} {
-		if now, _ := WallClock(own, others, own.Add(-time.Minute), time.Time{}); now != now.Round(0) {
+		if now, _ := plan.WallClock(own, others, own.Add(-time.Minute), time.Time{}); now != now.Round(0) {
 			t.Errorf("beside %v: %v", others, now)
 		}
 	}
