@@ -13,6 +13,7 @@ import (
 	"lanjobs/node/consensus"
 	"lanjobs/node/control"
 	"lanjobs/node/disk"
+	"lanjobs/node/gpus"
 	"lanjobs/node/local"
 	"lanjobs/task"
 	"lanjobs/transport"
@@ -30,6 +31,7 @@ func bareMachine(t *testing.T, cmds ...fsm.Command) *machine {
 	cfg := local.DefaultConfig()
 	cfg.DataDir = t.TempDir()
 	m := &machine{disk: disk.NewMonitor(cfg.Clock, nil), cfg: cfg, identity: id, status: newStatus(cfg.Log), life: newLifecycle(cfg.Clock)}
+	m.gpus = gpus.Find(t.Context(), gpus.ThisSystem(), "none", cfg.Clock)
 	if err := m.openNetwork(); err != nil {
 		t.Fatal(err)
 	}
