@@ -21,7 +21,6 @@ const (
 	raftHeartbeat = 500 * time.Millisecond
 	raftElection  = 500 * time.Millisecond
 	raftLease     = 400 * time.Millisecond
-	raftCommit    = 100 * time.Millisecond
 
 	raftMaxAppend    = 512 // Raft's default of 64 entries per request is too slow under load
 	raftLogCache     = 512
@@ -41,7 +40,7 @@ func RaftConfig(self task.NodeID, tempo float64, worstSync time.Duration, log *s
 	c := raft.DefaultConfig()
 	c.LocalID = raft.ServerID(self)
 	c.HeartbeatTimeout, c.ElectionTimeout, c.LeaderLeaseTimeout = scaled(raftHeartbeat), scaled(raftElection), scaled(raftLease)
-	c.CommitTimeout = raftCommit
+	c.CommitTimeout = raftnet.CommitTimeout
 	c.MaxAppendEntries = raftMaxAppend
 	c.TrailingLogs, c.SnapshotThreshold, c.SnapshotInterval = raftTrailing, raftSnapshotAt, raftSnapshotEach
 	c.ShutdownOnRemove = false // lanjobs stops Raft itself when this node is removed

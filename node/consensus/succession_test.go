@@ -6,6 +6,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -19,6 +20,17 @@ type wiring struct {
 	mu       sync.Mutex
 	streams  map[[2]task.NodeID][]net.Conn
 	rejected map[[2]task.NodeID]bool
+	writes   atomic.Int64 // by the machines that have opened the streams
+}
+
+type countedStream struct {
+	net.Conn
+	writes *atomic.Int64
+}
+
+func (c countedStream) Write(b []byte) (int, error) {
+	c.writes.Add(1)
+	return c.Conn.Write(b)
 }
 
 func (w *wiring) reset(from, to task.NodeID) {
@@ -55,7 +67,7 @@ func ledByA(t *testing.T, ids []task.NodeID, latency time.Duration, f func(*lab,
 				return nil, syscall.ECONNREFUSED
 			}
 			w.streams[way] = append(w.streams[way], conn)
-			return conn, nil
+			return countedStream{conn, &w.writes}, nil
 		}
 		for _, a := range ids {
 			for _, b := range ids {
@@ -67,7 +79,7 @@ func ledByA(t *testing.T, ids []task.NodeID, latency time.Duration, f func(*lab,
 		l.leadBy("a")
 		time.Sleep(time.Second)
 		l.nodes["a"].mustApply("before")
-		time.Sleep(time.Second)
+		time.Sleep(3 * time.Second)
 		f(l, w)
 	})
 }
@@ -184,4 +196,55 @@ func TestBrokenConnectionsDeposeNoHealthyLeader(t *testing.T) {
 			})
 		}
 	}
+}
+
+// idleSilence is the longest time for which a follower may hear nothing from an idle leader.
+const idleSilence = raftLease/2 + 20*time.Millisecond
+
+// longestSilence watches a follower for some time, and returns the longest pause between two messages from its leader.
+func (n *labNode) longestSilence(watch time.Duration) (silence time.Duration) {
+	until(watch, func() bool {
+		silence = max(silence, time.Since(n.raft.LastContact()))
+		return false
+	})
+	return silence
+}
+
+func TestIdleLeaderSendsLittleAndStaysInContact(t *testing.T) {
+	ledByA(t, threeVoters, time.Millisecond, func(l *lab, w *wiring) {
+		before := w.writes.Load()
+		silence := l.nodes["b"].longestSilence(20 * time.Second)
+		if each := (w.writes.Load() - before) / 20 / 2; each > 10 {
+			l.t.Errorf("%d requests a second to each follower", each)
+		}
+		if silence > idleSilence {
+			l.t.Errorf("a follower heard nothing for %s", silence)
+		}
+	})
+}
+
+func TestIdleLeaderNoticesALostMajorityWithinItsLease(t *testing.T) {
+	ledByA(t, threeVoters, time.Millisecond, func(l *lab, _ *wiring) {
+		l.net.Isolate("a")
+		if !until(raftLease+20*time.Millisecond, func() bool { _, leads := leadership(l.nodes["a"].raft); return !leads }) {
+			l.t.Error("the leader has not stepped down")
+		}
+		l.leader("a").mustApply("after")
+	})
+}
+
+func TestRepeatedResetsDeposeNoIdleLeader(t *testing.T) {
+	ledByA(t, threeVoters, time.Millisecond, func(l *lab, w *wiring) {
+		term := l.nodes["a"].raft.CurrentTerm()
+		for i := range 40 {
+			w.reset("a", "b")
+			w.reset("a", "c")
+			if silence := l.nodes["b"].longestSilence(3 * time.Second); silence > idleSilence {
+				l.t.Fatalf("after reset %d a follower heard nothing for %s", i+1, silence)
+			}
+			if now, leads := leadership(l.nodes["a"].raft); !leads || now != term {
+				l.t.Fatalf("reset %d has deposed the leader", i+1)
+			}
+		}
+	})
 }

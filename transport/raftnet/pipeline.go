@@ -4,6 +4,8 @@ import (
 	"sync"
 
 	"github.com/hashicorp/raft"
+
+	"lanjobs/task"
 )
 
 // pipeline wraps Raft's replication pipeline to limit the size of requests and to queue the responses. The queue prevents a deadlock: a
@@ -13,18 +15,22 @@ type pipeline struct {
 	muted   func() error // returns an error while this node must not send as a leader
 	answers chan raft.AppendFuture
 	done    chan struct{}
+	lull    lull
 	once    sync.Once
 	wg      sync.WaitGroup
 }
 
-func newPipeline(inner raft.AppendPipeline, muted func() error) *pipeline {
+func newPipeline(inner raft.AppendPipeline, muted func() error, clock task.Clock) *pipeline {
 	p := &pipeline{inner: inner, muted: muted, answers: make(chan raft.AppendFuture), done: make(chan struct{})}
-	p.wg.Go(p.pass)
+	p.wg.Go(func() { p.pass(clock) })
 	return p
 }
 
 // pass queues the followers' responses until Raft reads them. The queue stays short, because Raft soon stops sending when it stops reading.
-func (p *pipeline) pass() {
+func (p *pipeline) pass(clock task.Clock) {
+	late := clock.NewTimer(lullGap)
+	defer late.Stop()
+	defer p.lull.end()
 	var queue []raft.AppendFuture
 	for {
 		var out chan<- raft.AppendFuture
@@ -35,6 +41,14 @@ func (p *pipeline) pass() {
 		select {
 		case f := <-p.inner.Consumer():
 			queue = append(queue, f)
+			if len(f.Request().Entries) == 0 && f.Response().Success {
+				p.lull.extend()
+				late.Reset(lullGap)
+			} else {
+				p.lull.end()
+			}
+		case <-late.C():
+			p.lull.end()
 		case out <- next:
 			queue = queue[1:]
 		case <-p.done:
@@ -47,6 +61,9 @@ func (p *pipeline) pass() {
 func (p *pipeline) AppendEntries(req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
 	if err := p.muted(); err != nil {
 		return nil, err
+	}
+	if len(req.Entries) > 0 {
+		p.lull.end()
 	}
 	trimEntries(req)
 	return p.inner.AppendEntries(req, resp)

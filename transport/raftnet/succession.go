@@ -130,10 +130,12 @@ func (s *succession) fill(ctx context.Context, standing func() Standing) {
 		return
 	}
 	self := candidate{l.Self, was.LastTerm, was.LastIndex}
-	s.declare(&vacancy{leader: was.Leader, best: self})
+	v := &vacancy{leader: was.Leader, best: self}
+	s.declare(v)
+	vacant := func() bool { return s.isCurrent(v) && unchanged() }
 	l.Log.Info("the leader has closed its connections and its port", "leader", was.Leader)
 
-	if s.canvass(ctx, was, unchanged) && unchanged() && s.isBest(self) {
+	if s.canvass(ctx, was, vacant) && vacant() && s.isBest(self) {
 		s.stand(ctx)
 	}
 }
@@ -217,6 +219,13 @@ func (s *succession) declare(v *vacancy) {
 	if s.streams[v.leader] == 0 {
 		s.vacancy = v
 	}
+}
+
+// isCurrent reports whether the leader has opened no stream since v was declared, not even one that is closed again.
+func (s *succession) isCurrent(v *vacancy) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.vacancy == v
 }
 
 func (s *succession) isBest(c candidate) bool {

@@ -3,6 +3,7 @@ package raftnet
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"sync"
@@ -17,6 +18,9 @@ import (
 
 // Timeout is the deadline for one network read or write of Raft. Large snapshots get proportionally more time.
 const Timeout = 5 * time.Second
+
+// maxPool is how many unused streams to each peer stay open.
+const maxPool = 3
 
 // maxAppendBytes limits the size of one AppendEntries request. Raft limits only the number of entries. 512 large entries would time out on
 // Wi-Fi, and the follower would never catch up.
@@ -49,6 +53,7 @@ type Transport struct {
 
 	mu      sync.Mutex
 	inboxes map[task.NodeID]*transport.ConnQueue
+	lulls   map[raft.ServerID]*lull  // of the latest pipeline to each follower
 	all     []*raft.NetworkTransport // the sending transport and the receiving transport of each peer
 }
 
@@ -61,7 +66,7 @@ var (
 // NewTransport starts a Raft transport. A layer supports only one transport at a time. The transport refuses vote requests and leadership
 // transfers until Guard is called.
 func NewTransport(l *Layer) *Transport {
-	t := &Transport{layer: l, consume: make(chan raft.RPC), inboxes: map[task.NodeID]*transport.ConnQueue{}}
+	t := &Transport{layer: l, consume: make(chan raft.RPC), inboxes: map[task.NodeID]*transport.ConnQueue{}, lulls: map[raft.ServerID]*lull{}}
 	t.closed, t.cancel = context.WithCancel(context.Background())
 	t.succession = newSuccession(t)
 	t.NetworkTransport = t.listen(transport.NewConnQueue(t.closed, nodeAddr(l.Self)))
@@ -71,7 +76,7 @@ func NewTransport(l *Layer) *Transport {
 
 func (t *Transport) listen(q *transport.ConnQueue) *raft.NetworkTransport {
 	n := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Stream: &streamLayer{q, t}, MaxPool: 3, Timeout: Timeout, Logger: Logger(t.layer.Log),
+		Stream: &streamLayer{q, t}, MaxPool: maxPool, Timeout: Timeout, Logger: Logger(t.layer.Log),
 	})
 	t.all = append(t.all, n)
 	return n
@@ -169,6 +174,9 @@ func (t *Transport) SetHeartbeatHandler(func(raft.RPC)) {}
 
 // AppendEntries sends as many log entries as fit into one request. Raft sends the rest in later requests.
 func (t *Transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+	if req.PrevLogEntry == 0 && len(req.Entries) == 0 {
+		return t.heartbeat(id, target, req, resp)
+	}
 	if err := t.muted(); err != nil {
 		return err
 	}
@@ -176,13 +184,42 @@ func (t *Transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, r
 	return t.NetworkTransport.AppendEntries(id, target, req, resp)
 }
 
+// heartbeat sends a heartbeat when the follower needs one. If an unused stream turns out to be broken, it takes the next or a new one at
+// once. Raft would pause after each, and its lease could run out although the follower is there.
+func (t *Transport) heartbeat(id raft.ServerID, target raft.ServerAddress, req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+	t.awaitLull(id)
+	for try, start := 0, t.layer.Clock.Awake(); ; try++ {
+		if err := t.muted(); err != nil {
+			return err
+		}
+		err := t.NetworkTransport.AppendEntries(id, target, req, resp)
+		if err == nil || errors.Is(err, errDial) || try == maxPool || t.layer.Clock.Awake()-start > CommitTimeout {
+			return err
+		}
+	}
+}
+
+// awaitLull returns when the follower needs a heartbeat.
+func (t *Transport) awaitLull(id raft.ServerID) {
+	t.mu.Lock()
+	l := t.lulls[id]
+	t.mu.Unlock()
+	if l != nil {
+		l.wait()
+	}
+}
+
 // AppendEntriesPipeline opens a pipeline that sends log entries to a follower, with up to two requests in flight.
 func (t *Transport) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAddress) (raft.AppendPipeline, error) {
-	p, err := t.NetworkTransport.AppendEntriesPipeline(id, target)
+	inner, err := t.NetworkTransport.AppendEntriesPipeline(id, target)
 	if err != nil {
 		return nil, err
 	}
-	return newPipeline(p, t.muted), nil
+	p := newPipeline(inner, t.muted, t.layer.Clock)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.lulls[id] = &p.lull
+	return p, nil
 }
 
 // trimEntries drops entries from the end of a request until it fits the size limit, but always keeps one. Raft reads the modified request to
@@ -223,8 +260,15 @@ type streamLayer struct {
 func (s *streamLayer) Dial(id raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	ctx, cancel := transport.WithTimeout(s.t.closed, s.t.layer.Clock, timeout)
 	defer cancel()
-	return s.t.layer.dial(ctx, task.NodeID(id))
+	conn, err := s.t.layer.dial(ctx, task.NodeID(id))
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", errDial, err)
+	}
+	return conn, nil
 }
+
+// errDial marks a request that failed before it had a stream.
+var errDial = errors.New("no stream")
 
 // nodeAddr is a node id that implements net.Addr.
 type nodeAddr task.NodeID
