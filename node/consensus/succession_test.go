@@ -13,13 +13,14 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/transport"
 )
 
 // wiring opens the streams of a lab, so that a test can reset them or reject new ones as a firewall does.
 type wiring struct {
 	mu       sync.Mutex
 	streams  map[[2]task.NodeID][]net.Conn
-	rejected map[[2]task.NodeID]bool
+	rejected map[[2]task.NodeID]error
 	writes   atomic.Int64 // by the machines that have opened the streams
 }
 
@@ -41,10 +42,12 @@ func (w *wiring) reset(from, to task.NodeID) {
 	}
 }
 
-func (w *wiring) reject(from, to task.NodeID) {
+func (w *wiring) reject(from, to task.NodeID) { w.fail(from, to, syscall.ECONNREFUSED) }
+
+func (w *wiring) fail(from, to task.NodeID, err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.rejected[[2]task.NodeID{from, to}] = true
+	w.rejected[[2]task.NodeID{from, to}] = err
 }
 
 // ledByA runs f on a cluster of voters that a leads, with the given latency between all of them.
@@ -53,7 +56,7 @@ func ledByA(t *testing.T, ids []task.NodeID, latency time.Duration, f func(*lab,
 	synctest.Test(t, func(t *testing.T) {
 		l := newLab(t, true, ids...)
 		defer l.close()
-		w := &wiring{streams: map[[2]task.NodeID][]net.Conn{}, rejected: map[[2]task.NodeID]bool{}}
+		w := &wiring{streams: map[[2]task.NodeID][]net.Conn{}, rejected: map[[2]task.NodeID]error{}}
 		l.dialer = func(ctx context.Context, from, to task.NodeID) (net.Conn, error) {
 			conn, err := l.nodes[from].host.Dial(ctx, to, "raft")
 			if err != nil {
@@ -62,9 +65,9 @@ func ledByA(t *testing.T, ids []task.NodeID, latency time.Duration, f func(*lab,
 			w.mu.Lock()
 			defer w.mu.Unlock()
 			way := [2]task.NodeID{from, to}
-			if w.rejected[way] {
+			if err := w.rejected[way]; err != nil {
 				_ = conn.Close()
-				return nil, syscall.ECONNREFUSED
+				return nil, err
 			}
 			w.streams[way] = append(w.streams[way], conn)
 			return countedStream{conn, &w.writes}, nil
@@ -140,6 +143,16 @@ func TestVoterWithTheNewestLogSucceedsAKilledLeader(t *testing.T) {
 		w.reject("a", "b") // b has the first turn, but misses an entry
 		w.reset("a", "b")
 		l.nodes["a"].mustApply("only on a and c")
+		if next := l.killLeader(100 * time.Millisecond); next.id != "c" {
+			l.t.Errorf("%s leads, want c", next.id)
+		}
+	})
+}
+
+func TestRefusedCandidateMakesWay(t *testing.T) {
+	ledByA(t, threeVoters, time.Millisecond, func(l *lab, w *wiring) {
+		w.fail("b", "c", &transport.Refusal{By: "c", To: "b", Reason: transport.ErrCopied})
+		w.reset("b", "c")
 		if next := l.killLeader(100 * time.Millisecond); next.id != "c" {
 			l.t.Errorf("%s leads, want c", next.id)
 		}

@@ -3,6 +3,7 @@ package raftnet
 import (
 	"cmp"
 	"context"
+	"errors"
 	"net"
 	"slices"
 	"sync"
@@ -196,7 +197,20 @@ func (s *succession) canvass(ctx context.Context, was Standing, wanted func() bo
 func (s *succession) ask(voter task.NodeID, was Standing) (granted bool) {
 	req := &raft.RequestPreVoteRequest{RPCHeader: s.header(), Term: was.Term + 1, LastLogTerm: was.LastTerm, LastLogIndex: was.LastIndex}
 	var resp raft.RequestPreVoteResponse
-	return s.t.RequestPreVote(raft.ServerID(voter), raft.ServerAddress(voter), req, &resp) == nil && resp.Granted
+	err := s.t.RequestPreVote(raft.ServerID(voter), raft.ServerAddress(voter), req, &resp)
+	if _, refused := errors.AsType[*transport.Refusal](err); refused {
+		s.withdraw()
+	}
+	return err == nil && resp.Granted
+}
+
+// withdraw makes way for the other candidates. For some seconds after a restart, members take a node for its own copy and refuse its streams.
+func (s *succession) withdraw() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if v := s.vacancy; v != nil && v.best.id == s.t.layer.Self {
+		v.best = candidate{}
+	}
 }
 
 func (s *succession) header() raft.RPCHeader {
