@@ -70,6 +70,9 @@ func serveNode(ctx context.Context, c *command.Call, cfg local.Config) error {
 func runNode(ctx context.Context, c *command.Call, cfg local.Config) error {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(gcPercent)
+		running, stop := context.WithCancel(ctx)
+		defer stop()
+		go shrinkWhenIdle(running, c.Clock)
 	}
 	c.Screen.Stderr = boundLog(c.Screen.Stderr, cfg.DataDir)
 	logPipe := output.NewPipe(c.Screen.Stderr, c.Clock)

@@ -1,0 +1,41 @@
+package agent
+
+import (
+	"context"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"lanjobs/transport/memnet"
+)
+
+func TestOnlyAnIdleNodeShrinksItsHeap(t *testing.T) {
+	for name, c := range map[string]struct {
+		perLook, live uint64
+		want          int
+	}{
+		"busy":                   {perLook: 50 << 20, live: 4 << 20, want: 0},
+		"idle":                   {perLook: 256 << 10, live: 4 << 20, want: 15},
+		"idle with a large heap": {perLook: 256 << 10, live: 100 << 20, want: 1},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute+time.Second)
+			defer cancel()
+			now, shrinks := heap{live: c.live}, 0
+			watchHeap(ctx, memnet.NewClock(), func() heap { now.allocated += c.perLook; return now }, func() { shrinks++ })
+			if shrinks != c.want {
+				t.Errorf("%s: %d collections in 10 minutes, want %d", name, shrinks, c.want)
+			}
+		})
+	}
+}
+
+func TestHeapReadingCountsAllocations(t *testing.T) {
+	before := readHeap()
+	garbage = make([]byte, spareBytes)
+	if grown := readHeap().allocated - before.allocated; grown < spareBytes {
+		t.Errorf("the reading grew by %d bytes after an allocation of %d", grown, len(garbage))
+	}
+}
+
+var garbage []byte
