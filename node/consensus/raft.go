@@ -20,7 +20,10 @@ import (
 const (
 	raftHeartbeat = 500 * time.Millisecond
 	raftElection  = 500 * time.Millisecond
-	raftLease     = 400 * time.Millisecond
+	// An idle follower answers at least every 200 ms, so the leader bears a delay of 300 ms, as on Wi-Fi.
+	raftLease = 500 * time.Millisecond
+	// raftSync is the slowest write to a disk that these timeouts allow for.
+	raftSync = 200 * time.Millisecond
 
 	raftMaxAppend    = 512 // Raft's default of 64 entries per request is too slow under load
 	raftLogCache     = 512
@@ -30,12 +33,12 @@ const (
 )
 
 // RaftConfig returns Raft's settings, with the default timeouts multiplied by tempo. On a slow disk it raises them until the
-// leader lease is twice worstSync, because heartbeats wait for the follower's disk writes (see raftnet.Transport).
+// leader lease is more than twice worstSync, because heartbeats wait for the follower's disk writes (see raftnet.Transport).
 func RaftConfig(self task.NodeID, tempo float64, worstSync time.Duration, log *slog.Logger) *raft.Config {
 	if tempo <= 0 {
 		tempo = 1
 	}
-	tempo = max(tempo, float64(2*worstSync)/float64(raftLease))
+	tempo = max(tempo, float64(worstSync)/float64(raftSync))
 	scaled := func(d time.Duration) time.Duration { return time.Duration(float64(d) * tempo) }
 	c := raft.DefaultConfig()
 	c.LocalID = raft.ServerID(self)

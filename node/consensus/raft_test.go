@@ -74,11 +74,11 @@ func TestRaftConfigFollowsTempoAndDisk(t *testing.T) {
 		heartbeat time.Duration
 		lease     time.Duration
 	}{
-		{1, 0, 500 * time.Millisecond, 400 * time.Millisecond},
-		{1, 200 * time.Millisecond, 500 * time.Millisecond, 400 * time.Millisecond},
-		{3, 200 * time.Millisecond, 1500 * time.Millisecond, 1200 * time.Millisecond},
-		{1, 400 * time.Millisecond, time.Second, 800 * time.Millisecond},
-		{0, 0, 500 * time.Millisecond, 400 * time.Millisecond},
+		{1, 0, 500 * time.Millisecond, 500 * time.Millisecond},
+		{1, 200 * time.Millisecond, 500 * time.Millisecond, 500 * time.Millisecond},
+		{3, 200 * time.Millisecond, 1500 * time.Millisecond, 1500 * time.Millisecond},
+		{1, 400 * time.Millisecond, time.Second, time.Second},
+		{0, 0, 500 * time.Millisecond, 500 * time.Millisecond},
 	} {
 		got := RaftConfig("n1", c.tempo, c.worst, silent)
 		if got.HeartbeatTimeout != c.heartbeat || got.ElectionTimeout != c.heartbeat || got.LeaderLeaseTimeout != c.lease {

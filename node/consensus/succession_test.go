@@ -14,6 +14,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/transport"
+	"lanjobs/transport/raftnet"
 )
 
 // wiring opens the streams of a lab, so that a test can reset them or reject new ones as a firewall does.
@@ -212,7 +213,7 @@ func TestBrokenConnectionsDeposeNoHealthyLeader(t *testing.T) {
 }
 
 // idleSilence is the longest time for which a follower may hear nothing from an idle leader.
-const idleSilence = raftLease/2 + 20*time.Millisecond
+const idleSilence = 2*raftnet.CommitTimeout + 20*time.Millisecond
 
 // longestSilence watches a follower for some time, and returns the longest pause between two messages from its leader.
 func (n *labNode) longestSilence(watch time.Duration) (silence time.Duration) {
