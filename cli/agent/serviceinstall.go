@@ -204,8 +204,8 @@ func mayInstall(ctx context.Context, c *command.Call, m service.Manager, user bo
 			Hint: "Remove it first: lanjobs service uninstall   or install that one again: --data-dir " + st.DataDir}
 	}
 	if _, exists := reach.NodeIn(spec.DataDir); !exists && c.Reach.Folder == "" {
-		for _, n := range c.Machine.Nodes() { // another user may already run a node; do not add an empty one
-			sudo := "sudo "
+		if nodes := c.Machine.Nodes(); len(nodes) > 0 { // another user may already run a node; do not add an empty one
+			n, sudo := nodes[0], "sudo "
 			if c.Machine.GOOS == "windows" {
 				sudo = ""
 			}
