@@ -321,7 +321,7 @@ func (s *strike) replace(c *computer) bool {
 	s.stop(c, syscall.SIGTERM, ofNode) // unless it has heard of its removal, and has ended
 	return s.await(func() string {
 		var token transport.TokenView
-		if c.ended() && s.request("POST", "tokens", transport.TokenBody{Uses: 1, TTLSeconds: 3600}, &token) {
+		if c.ended() && s.removeNamesake(c) && s.request("POST", "tokens", transport.TokenBody{Uses: 1, TTLSeconds: 3600}, &token) {
 			peer := s.door()
 			s.mu.Lock()
 			at := netip.AddrPortFrom(peer.addr, uint16(s.port))
@@ -333,6 +333,15 @@ func (s *strike) replace(c *computer) bool {
 		}
 		return ""
 	})
+}
+
+// removeNamesake removes the member that a join has left behind whose answer was lost, as the error of the next join says. It reports
+// whether the run goes on.
+func (s *strike) removeNamesake(c *computer) bool {
+	var nodes task.List[task.NodeView]
+	s.request("GET", "nodes", nil, &nodes)
+	i := slices.IndexFunc(nodes.Items, func(n task.NodeView) bool { return n.Name == c.name && n.State != task.NodeLeft })
+	return i < 0 || s.request("DELETE", "nodes/"+string(nodes.Items[i].ID), nil, nil)
 }
 
 // upgradeBeside runs lanjobs upgrade, and plays steps from the first machine's restart on. A fault during a machine's trial rightly stops the
