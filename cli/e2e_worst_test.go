@@ -44,9 +44,7 @@ func TestProcLostQuorum(t *testing.T) {
 	l.saved("here", 3)
 	l.saved("there", 3)
 	l.renewed(here, longLease)
-	for _, n := range lost {
-		n.poweroff()
-	}
+	l.cutPower(lost...)
 	l.waitFor(30*time.Second, "no leader", func() bool { return l.status(stay).Health == "no_leader" })
 	l.want(stay, 0, "no leader", "alerts") // an empty list alone would say that all is well
 	if _, diag, code := l.cli(stay, "", "recover", "--yes"); code != 2 || !strings.Contains(diag, "--cluster home") {
@@ -281,4 +279,16 @@ func TestProcRestore(t *testing.T) {
 		}
 		return false
 	})
+}
+
+// cutPower ends nodes as if at one moment. The leader goes last, because the others would replace it within milliseconds.
+func (l *lab) cutPower(nodes ...*member) {
+	leader := l.leader()
+	for _, last := range []bool{false, true} {
+		for _, n := range nodes {
+			if (n == leader) == last {
+				n.poweroff()
+			}
+		}
+	}
 }
