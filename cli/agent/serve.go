@@ -19,6 +19,7 @@ import (
 	"lanjobs/node/local"
 	"lanjobs/node/upgrade"
 	"lanjobs/task/runner/output"
+	"lanjobs/task/sysclock"
 	"lanjobs/transport/identity"
 )
 
@@ -68,6 +69,7 @@ func serveNode(ctx context.Context, c *command.Call, cfg local.Config) error {
 
 // runNode runs the node in this process.
 func runNode(ctx context.Context, c *command.Call, cfg local.Config) error {
+	sysclock.RelaxTimers()
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(gcPercent)
 		running, stop := context.WithCancel(ctx)

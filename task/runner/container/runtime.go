@@ -20,6 +20,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/bell"
 	"lanjobs/task/runner/files"
+	"lanjobs/task/sysclock"
 	"lanjobs/task/termtext"
 )
 
@@ -114,6 +115,7 @@ func (r *Runtime) call(ctx context.Context, limit time.Duration, said *lastWords
 	ended := make(chan error, 1)
 	go func() { // nobody waits for a runtime that survives SIGKILL
 		runtime.LockOSThread() // the parent-death signal comes when the thread that has forked ends
+		sysclock.UsualTimers()
 		defer runtime.UnlockOSThread()
 		ended <- cmd.Run()
 	}()

@@ -81,6 +81,7 @@ func runGuard(c Config, log *slog.Logger) error {
 		held: map[task.ExecutionID]*attempt{}, children: newChildren(),
 	}
 	debug.SetGCPercent(400) // the heap is tiny, so less frequent garbage collection saves time and costs little memory
+	sysclock.RelaxTimers()
 	if err := prepareProcess(log); err != nil {
 		return err
 	}

@@ -13,6 +13,7 @@ import (
 	"lanjobs/task/bell"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/output"
+	"lanjobs/task/sysclock"
 )
 
 // begin starts the long-lived goroutines of the guard process. Two goroutines per processor start commands, because a fork blocks
@@ -47,6 +48,7 @@ func (g *guard) launchOffMainThread(a *attempt) {
 		}()
 		select {} // block the main thread, so that it never starts a command
 	}
+	sysclock.UsualTimers()
 	g.launch(a)
 	runtime.UnlockOSThread()
 }
