@@ -23,7 +23,7 @@ func (p *process) runQuickly() task.Outcome {
 	if p.script == mixed && p.a.Shard/4 == firstSlow/4 {
 		d = slowTask
 	}
-	if !p.pause(d) {
+	if !p.pause(d) || p.late() { // like the other processes, it does not finish in the moment between a wake-up and its kill
 		return task.Outcome{End: task.EndLeaseLost}
 	}
 	p.r.m.c.oracle.worksOn(p, int64(p.a.Shard))
