@@ -63,12 +63,14 @@ func TestOldLogsAndSnapshotsGiveTheSameState(t *testing.T) {
 				d := s.Digest()
 				fmt.Fprintf(&digests, "%d %s\n", i+1, hex.EncodeToString(d[:]))
 			}
-			level, _ := strconv.Atoi(filepath.Base(dir)[1:])
+			// A name with a commit is a further history of its level, from before the level had all its commands.
+			number, _, further := strings.Cut(filepath.Base(dir)[1:], "-")
+			level, _ := strconv.Atoi(number)
 			if s.NeededLevel() != level {
 				t.Errorf("the history needs level %d: let laterEntries use what level %d adds", s.NeededLevel(), level)
 			}
 			for _, c := range commands {
-				if name := fmt.Sprintf("%T", c); inLog(c) && seen[name] == 0 && NeedOf(c).Level <= level {
+				if name := fmt.Sprintf("%T", c); inLog(c) && seen[name] == 0 && NeedOf(c).Level <= level && !further {
 					t.Errorf("no accepted %s in the log", name)
 				}
 			}
