@@ -34,6 +34,8 @@ func TestFileSpeed(t *testing.T) {
 			s.randomFile(fmt.Sprint("small/", i), 4<<10)
 		}
 		ours := s.at("a", "lanjobs run --on b --files 'small/*' -- true")
+		// The worker stores the files after the task has started. That must not slow rsync down.
+		s.at("b", `until [ $(ls "$LANJOBS_DATA_DIR/files" | grep -cv part) -ge 10000 ]; do sleep 0.1; done`)
 		compare("10,000 files of 4 KiB, with the upload", ours, rival{"rsync", s.at("b", "rsync -r rsync://10.77.0.1/all/small copy/")},
 			rival{"`rsync --fsync`", s.at("b", "rsync -r --fsync rsync://10.77.0.1/all/small synced/")})
 	})

@@ -39,7 +39,7 @@ func (s *Store) Begin(key task.Sum) (*Incoming, error) {
 		return nil, ErrTaken
 	}
 	in := &Incoming{store: s, key: key}
-	file, err := os.OpenFile(in.path(), os.O_RDWR|os.O_CREATE|os.O_EXCL|plainFile, 0o600)
+	file, err := os.OpenFile(in.path(), os.O_RDWR|os.O_CREATE|os.O_EXCL|PlainFile, 0o600)
 	if err != nil {
 		if begun {
 			_ = os.Chmod(in.path(), 0o600) // a crash just before the final rename leaves the partial file read-only
@@ -103,7 +103,7 @@ func (in *Incoming) MoveTo(ctx context.Context, sum task.Sum, path string) error
 func (in *Incoming) rename(path string) error {
 	err := seal(in.path())
 	if err == nil {
-		err = os.Rename(in.path(), path)
+		err = rename(in.path(), path)
 	}
 	in.moved = err == nil
 	return err

@@ -158,7 +158,7 @@ func (s *Store) Open(sum task.Sum) (*os.File, error) {
 	if _, whole := s.Arrived(sum); !whole {
 		return nil, task.NewProblem(task.ErrNotFound, "the file is not on this machine", "")
 	}
-	return os.OpenFile(s.path(sum), os.O_RDONLY|plainFile, 0)
+	return os.OpenFile(s.path(sum), os.O_RDONLY|PlainFile, 0)
 }
 
 // Link creates a hard link to a stored file.
@@ -174,7 +174,7 @@ func (s *Store) CopyTo(ctx context.Context, f task.File, path string) error {
 		return err
 	}
 	defer from.Close()
-	to, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL|plainFile, 0o600)
+	to, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL|PlainFile, 0o600)
 	if err != nil {
 		return err
 	}

@@ -6,5 +6,7 @@ import "os"
 // reading.
 func isOnlyLink(*os.File, string) bool { return false }
 
-// plainFile is a flag that only saves work on Unix.
-const plainFile = 0
+// PlainFile is a flag that only saves work on Unix.
+const PlainFile = 0
+
+func rename(from, to string) error { return os.Rename(from, to) }

@@ -38,23 +38,31 @@ func (s *Service) receive(ctx context.Context, group *filestore.Group, head *tar
 	if head.Typeflag != tar.TypeReg || !sum.Valid() || head.Size > task.MaxFileSize {
 		return task.NewProblem(task.ErrInvalid, fmt.Sprintf("each entry must be a file of up to %s whose name is its SHA-256 in lower case", task.Bytes(task.MaxFileSize)), "")
 	}
-	if s.store.Promise(sum); s.store.Has(ctx, sum) {
+	s.store.Promise(sum)
+	defer s.store.Promise(sum)
+	err := addTo(ctx, s.store, group, task.File{Sum: sum, Size: head.Size}, content)
+	if errors.Is(err, io.ErrUnexpectedEOF) {
+		return task.NewProblem(task.ErrInvalid, "the tar archive ends within this file", "")
+	}
+	return err
+}
+
+// addTo adds a file to a group, unless the store has it. content begins with the file's first byte.
+func addTo(ctx context.Context, store *filestore.Store, group *filestore.Group, f task.File, content io.Reader) error {
+	if store.Has(ctx, f.Sum) {
 		return nil
 	}
-	in, err := s.store.Begin(sum)
+	in, err := store.Begin(f.Sum)
 	if err != nil {
 		return err
 	}
-	arrived := min(in.Size(), head.Size)
+	arrived := min(in.Size(), f.Size)
 	if err = filestore.CopyN(ctx, io.Discard, content, arrived); err == nil {
-		err = in.Append(ctx, content, head.Size-arrived)
+		err = in.Append(ctx, content, f.Size-arrived)
 	}
 	if err != nil {
-		if in.Close(); errors.Is(err, io.ErrUnexpectedEOF) {
-			return task.NewProblem(task.ErrInvalid, "the tar archive ends within this file", "")
-		}
+		in.Close()
 		return err
 	}
-	s.store.Promise(sum)
 	return group.Add(ctx, in)
 }

@@ -83,7 +83,7 @@ func (c *copier) askToKeep(ctx context.Context, id task.NodeID, files []task.Fil
 func (c *copier) keep(ctx context.Context, _ task.NodeID, q *transport.FilesBody) (*transport.Ack, error) {
 	sums := task.Sums(q.Files)
 	defer c.store.Pin(sums...)()
-	if err := c.fetcher.fetch(ctx, q.Files, &meter{}); err != nil {
+	if err := c.fetcher.fetch(ctx, q.Files, &meter{}, nil); err != nil {
 		return nil, err
 	}
 	c.store.Promise(sums...)

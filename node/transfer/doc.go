@@ -25,7 +25,8 @@
 // home only notes an offer: the list of originals that others may read there.
 //
 // Before the runner starts a command, Attempts asks the leader for the inputs, asks all machines who has them, fetches them and puts them
-// into the private directory. To the worker the attempt already runs, so its lease is renewed.
+// into the private directory. To the worker the attempt already runs, so its lease is renewed. Many small files enter the store only
+// after that (memory.go).
 //
 // After exit 0 the results go into the store, and a second machine fetches them. fsm.PutResults records them under the fence. Only then
 // does the runner report the exit. The guard keeps exit and directory until that report is accepted, so a restarted node repeats this step.

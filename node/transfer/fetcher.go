@@ -58,16 +58,18 @@ type fetcher struct {
 	web    *http.Transport
 	slots  chan struct{}       // semaphore that limits concurrent large downloads; further downloads wait
 	extra  *semaphore.Weighted // see maxExtraBatches
+	memory *memory
 }
 
-// fetch downloads the files that the store lacks. The caller must have pinned them against deletion. The error is a *fileError.
-func (f *fetcher) fetch(ctx context.Context, files []task.File, m *meter) error {
+// fetch downloads the files that the store lacks. The caller must have pinned them against deletion. If h is not nil, small files
+// may arrive there instead. The error is a *fileError.
+func (f *fetcher) fetch(ctx context.Context, files []task.File, m *meter, h *held) error {
 	lacking := func(list []task.File) []task.File {
 		seen := map[task.Sum]bool{}
 		return only(list, func(file task.File) bool {
 			again := seen[file.Sum]
 			seen[file.Sum] = true
-			return !again && !f.store.Has(ctx, file.Sum)
+			return !again && h.content(file.Sum) == nil && !f.store.Has(ctx, file.Sum)
 		})
 	}
 	busy := map[task.NodeID]bool{}
@@ -88,7 +90,7 @@ func (f *fetcher) fetch(ctx context.Context, files []task.File, m *meter) error 
 		senders, err := found.of(first), errUnavailable
 		for _, i := range rand.Perm(len(senders)) {
 			id := senders[i]
-			failed := f.fetchFrom(ctx, id, only(files, func(file task.File) bool { return found[id][file.Sum] }), m)
+			failed := f.fetchFrom(ctx, id, only(files, func(file task.File) bool { return found[id][file.Sum] }), m, h)
 			if failed == nil || isLocalDiskError(failed) || errors.Is(failed, filestore.ErrWrongSum) {
 				return cmp.Or(failed, errMore)
 			}
@@ -142,7 +144,7 @@ func (f *fetcher) retry(ctx context.Context, m *meter, try func(check bool) erro
 }
 
 // fetchFrom downloads files from one machine. Batches of small files overlap, so that one arrives while another waits for the disk.
-func (f *fetcher) fetchFrom(ctx context.Context, id task.NodeID, files []task.File, m *meter) error {
+func (f *fetcher) fetchFrom(ctx context.Context, id task.NodeID, files []task.File, m *meter, h *held) error {
 	beside, going := errgroup.WithContext(ctx)
 	for some := range batches(files) {
 		if going.Err() != nil {
@@ -151,9 +153,9 @@ func (f *fetcher) fetchFrom(ctx context.Context, id task.NodeID, files []task.Fi
 		if len(some) == maxPieces && f.extra.TryAcquire(1) {
 			beside.Go(func() error {
 				defer f.extra.Release(1)
-				return f.download(ctx, id, some, m)
+				return f.download(ctx, id, some, m, h)
 			})
-		} else if err := f.download(ctx, id, some, m); err != nil {
+		} else if err := f.download(ctx, id, some, m, h); err != nil {
 			return cmp.Or(beside.Wait(), err)
 		}
 	}
@@ -175,18 +177,27 @@ func batches(files []task.File) iter.Seq[[]task.File] {
 }
 
 // download fetches a batch of files from one machine in a single request.
-func (f *fetcher) download(ctx context.Context, id task.NodeID, files []task.File, m *meter) error {
+func (f *fetcher) download(ctx context.Context, id task.NodeID, files []task.File, m *meter, h *held) error {
 	o := &fileRequest{}
-	var parts []*filestore.Incoming
+	var parts []*filestore.Incoming // nil for a file that arrives in memory
+	var claimed []task.File         // the files that have not arrived there yet
+	defer func() { f.memory.drop(claimed...) }()
 	for _, file := range files {
-		in, err := f.store.Begin(file.Sum)
-		if err == filestore.ErrTaken {
-			continue
-		} else if err != nil {
-			return err
+		var in *filestore.Incoming
+		inMemory, err := h.claim(file, len(files))
+		if !inMemory && err == nil {
+			in, err = f.store.Begin(file.Sum)
 		}
-		defer in.Close()
-		parts, o.Pieces = append(parts, in), append(o.Pieces, piece{file.Sum, min(in.Size(), file.Size), file.Size})
+		switch {
+		case err == filestore.ErrTaken:
+		case err != nil:
+			return err
+		case inMemory:
+			claimed, parts, o.Pieces = append(claimed, file), append(parts, nil), append(o.Pieces, piece{file.Sum, 0, file.Size})
+		default:
+			defer in.Close()
+			parts, o.Pieces = append(parts, in), append(o.Pieces, piece{file.Sum, min(in.Size(), file.Size), file.Size})
+		}
 	}
 	if len(parts) == 0 {
 		return filestore.ErrTaken
@@ -197,12 +208,13 @@ func (f *fetcher) download(ctx context.Context, id task.NodeID, files []task.Fil
 	}
 	defer body.Close()
 	var group filestore.Group
-	for i, p := range o.Pieces {
-		if err = parts[i].Append(ctx, body, p.Size-p.From); err == nil {
+	for i := 0; i < len(parts) && err == nil; i++ {
+		if p := o.Pieces[i]; parts[i] == nil {
+			if err = h.receive(claimed[0], body); err == nil {
+				claimed = claimed[1:]
+			}
+		} else if err = parts[i].Append(ctx, body, p.Size-p.From); err == nil {
 			err = group.Add(ctx, parts[i])
-		}
-		if err != nil {
-			break
 		}
 	}
 	return cmp.Or(group.Commit(), err)

@@ -71,15 +71,22 @@ func (a *Attempts) fill(ctx context.Context, w *workspace.Workspace, plan *trans
 		}
 	}
 	defer a.store.Pin(task.Sums(stored)...)()
-	if err := a.fetcher.fetch(ctx, stored, m); err != nil {
+	h := a.fetcher.memory.forAttempt()
+	defer h.release()
+	if err := a.fetcher.fetch(ctx, stored, m, h); err != nil {
 		return err
 	}
-	placed := a.placeSmall(ctx, w, plan.Inputs, paths)
+	if n := h.size(); n > 0 {
+		if err := a.store.MakeRoom(ctx, n); err != nil {
+			return &fileError{stored[0], err}
+		}
+	}
+	placed := a.placeSmall(ctx, w, plan.Inputs, paths, h)
 	for i, in := range plan.Inputs {
 		if placed[i] {
 			continue
 		}
-		if err := a.placeInput(ctx, w, plan.Home, in, m); err != nil {
+		if err := a.placeInput(ctx, w, plan.Home, in, m, h); err != nil {
 			return &fileError{in.File, err}
 		}
 	}
@@ -95,14 +102,14 @@ const (
 
 // placeSmall copies small stored inputs to their paths concurrently, and reports which. It stops at the first failure, such as two names
 // that are one on this file system. placeInput then says what is wrong.
-func (a *Attempts) placeSmall(ctx context.Context, w *workspace.Workspace, inputs []transport.FileInput, paths []string) []bool {
+func (a *Attempts) placeSmall(ctx context.Context, w *workspace.Workspace, inputs []transport.FileInput, paths []string, h *held) []bool {
 	placed := make([]bool, len(inputs))
 	placers, ctx := errgroup.WithContext(ctx)
 	for first := range min(maxPlacers, len(inputs)) {
 		placers.Go(func() error {
 			for i := first; i < len(inputs) && ctx.Err() == nil; i += maxPlacers {
 				if in := inputs[i]; in.Sum != "" && in.Size <= smallInput {
-					if err := a.store.CopyTo(ctx, in.File, paths[i]); err != nil {
+					if err := h.copyTo(ctx, a.store, in.File, paths[i]); err != nil {
 						return err
 					}
 					if err := setFacts(w, in, paths[i]); err != nil {
@@ -124,7 +131,7 @@ func (a *Attempts) placeSmall(ctx context.Context, w *workspace.Workspace, input
 const linkFrom = 256 << 20
 
 // placeInput puts a file into the directory of an attempt, with its mode and date.
-func (a *Attempts) placeInput(ctx context.Context, w *workspace.Workspace, home task.Home, in transport.FileInput, m *meter) error {
+func (a *Attempts) placeInput(ctx context.Context, w *workspace.Workspace, home task.Home, in transport.FileInput, m *meter, h *held) error {
 	path, err := w.Place(in.Name)
 	if err != nil {
 		return err
@@ -138,7 +145,7 @@ func (a *Attempts) placeInput(ctx context.Context, w *workspace.Workspace, home 
 	case modeOf(in) == 0o444 && link():
 		return nil
 	default:
-		err = a.store.CopyTo(ctx, in.File, path)
+		err = h.copyTo(ctx, a.store, in.File, path)
 		if _, full := errors.AsType[*filestore.NoRoomError](err); full && link() {
 			w.ReadOnly = in.Name
 			return nil

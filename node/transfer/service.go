@@ -66,7 +66,7 @@ func Open(cfg Config) (*Service, error) {
 	}}
 	sender := &sender{cluster: c, store: store, offers: offers, sending: map[*outgoing]bool{}}
 	fetcher := &fetcher{cluster: c, store: store, sender: sender, web: web, slots: make(chan struct{}, maxLargeTransfers),
-		extra: semaphore.NewWeighted(maxExtraBatches)}
+		extra: semaphore.NewWeighted(maxExtraBatches), memory: newMemory(c, store)}
 	copier := &copier{cluster: c, store: store, fetcher: fetcher}
 	return &Service{Attempts: &Attempts{c, store, fetcher, copier}, Handler: sender, cluster: c, store: store, offers: offers, fetcher: fetcher, copier: copier}, nil
 }
@@ -74,6 +74,7 @@ func Open(cfg Config) (*Service, error) {
 // Run replaces lost copies of files and deletes unneeded files until ctx ends. It does so every hour, and within a minute if a file lacks its
 // second copy or a machine appears or disappears.
 func (s *Service) Run(ctx context.Context) error {
+	defer func() { <-s.fetcher.memory.writes.Idle() }()
 	var next time.Duration
 	var before []task.NodeID
 	for c := s.cluster; c.pause(ctx, time.Minute); {
