@@ -17,7 +17,7 @@ func useAutoLease(ctx context.Context, c *command.Call, spec *task.Spec) {
 	}
 	auto := *spec
 	auto.Stages = task.Map(spec.Stages, func(st task.StageSpec) task.StageSpec { st.Lease = task.AutoLease(); return st })
-	if v, err := c.Status(ctx); err != nil || v.Level < auto.Newest().Level || len(v.Nodes) < 2 {
+	if v, err := c.RecentStatus(ctx); err != nil || v.Level < auto.Newest().Level || len(v.Nodes) < 2 {
 		return // the submit reports that no node answers
 	}
 	var file map[string]json.RawMessage // lanjobs show --file prints the job file

@@ -96,7 +96,7 @@ func runRun(ctx context.Context, c *command.Call) error {
 		return submit(ctx, c, []*task.Spec{spec}, nil)
 	}
 	if !local {
-		switch _, err := c.Status(ctx); {
+		switch _, err := c.RecentStatus(ctx); {
 		case err == nil:
 			if err := requireListedFiles(ctx, c, spec); err != nil {
 				return err

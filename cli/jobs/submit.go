@@ -117,7 +117,7 @@ func checkLevel(ctx context.Context, c *command.Call, specs ...*task.Spec) error
 	if newest.Level == task.FirstLevel {
 		return nil
 	}
-	v, err := c.Status(ctx)
+	v, err := c.RecentStatus(ctx)
 	if err != nil {
 		return nil // the submit reports that no node answers
 	}

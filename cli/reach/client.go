@@ -14,6 +14,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	jsonv1 "github.com/go-json-experiment/json/v1"
+
 	"lanjobs/cli/exit"
 	"lanjobs/task"
 	"lanjobs/task/bell"
@@ -241,12 +243,13 @@ func decodeReply(body io.Reader, reply any) error {
 		_, err := io.Copy(io.Discard, body)
 		return err
 	}
-	d := json.NewDecoder(io.LimitReader(body, maxReplyBytes))
-	read, ok := reply.(ReplyReader)
-	if !ok {
-		read = func(d *json.Decoder) error { return d.Decode(reply) }
+	var err error
+	if read, ok := reply.(ReplyReader); ok {
+		err = read(json.NewDecoder(io.LimitReader(body, maxReplyBytes)))
+	} else { // encoding/json would first study all types that a view may contain, which takes a twentieth of a short command
+		err = jsonv1.NewDecoder(io.LimitReader(body, maxReplyBytes)).Decode(reply)
 	}
-	if err := read(d); err != nil {
+	if err != nil {
 		return fmt.Errorf("%w (%v)", ErrBroken, err)
 	}
 	return nil
