@@ -157,12 +157,21 @@ func openSlots(dir string, x task.ExecutionID) ([]segment, error) {
 		}
 		seg.file = f
 		out = append(out, seg)
+		if slot == 0 && isOnlyFile(f) {
+			break
+		}
 	}
 	if len(out) == 0 {
 		return nil, fmt.Errorf("output of %s on this machine: %w", x, task.ErrNotFound)
 	}
 	slices.SortFunc(out, func(a, b segment) int { return cmp.Compare(a.seq, b.seq) })
 	return out, nil
+}
+
+// isOnlyFile reports whether the first file of a log is too small to have been followed by another, whatever the size of the next record.
+func isOnlyFile(first *os.File) bool {
+	info, err := first.Stat()
+	return err == nil && info.Size() < logHeadSize/2
 }
 
 func readSegmentHead(f io.Reader) (segment, error) {
