@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"lanjobs/cli/chaostest"
+	"lanjobs/node/filestore"
 	"lanjobs/task"
 )
 
@@ -48,8 +49,16 @@ func newChaosJob(work chaostest.Work, dice *rand.Rand) chaosJob {
 			_, _ = rand.NewChaCha8([32]byte{byte(dice.Uint32()), byte(dice.Uint32()), byte(dice.Uint32())}).Read(data) // never fails
 			return data
 		}
-		key := noise(1 + dice.IntN(1000))
-		j.files = map[string][]byte{"key": key}
+		// A key of many parts is too large for the job itself, so it travels through the stores, which sync its files as a group.
+		parts, size := 1, 1+dice.IntN(1000)
+		if dice.IntN(2) == 0 {
+			parts, size = 2*filestore.MaxSyncs, task.MaxFilesBytes/filestore.MaxSyncs
+		}
+		key := noise(parts * size)
+		j.files = map[string][]byte{}
+		for i := range parts {
+			j.files[fmt.Sprintf("key/%02d", i)] = key[i*size:][:size]
+		}
 		j.keys = "files: [key]\nstages:\n- {name: first, shards: {files: ['in/*']}, results: ['mid/*'], PROGRAM}\n" +
 			"- {name: second, shards: {from: first}, results: ['out/*'], PROGRAM}"
 		for i := range 1 + dice.IntN(3) {

@@ -139,9 +139,9 @@ func SumOf(data []byte) task.Sum {
 
 // Mix is the work of a stage of Files. Each byte of the result depends on the input and on the key.
 func Mix(input, key []byte) []byte {
-	out := make([]byte, len(input))
+	out, sum := make([]byte, len(input)), sha256.Sum256(key) // so that every byte of the key counts
 	for i, b := range input {
-		out[i] = b + key[i%len(key)]
+		out[i] = b + sum[i%len(sum)]
 	}
 	return out
 }

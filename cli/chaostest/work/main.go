@@ -158,7 +158,7 @@ func (a *attempt) list(ctx context.Context) (words []string, version uint64, err
 // mix turns in/X into mid/X in the first stage, and mid/X into out/X in the second.
 func (a *attempt) mix(first bool) error {
 	input, err1 := os.ReadFile(env("ITEM"))
-	key, err2 := os.ReadFile("key")
+	key, err2 := readKey()
 	if err := cmp.Or(err1, err2); err != nil {
 		return err
 	}
@@ -170,6 +170,16 @@ func (a *attempt) mix(first bool) error {
 		name = "out/" + env("ITEM_NAME")
 	}
 	return a.make(name, chaostest.Mix(input, key))
+}
+
+// readKey joins the files of the folder key.
+func readKey() (key []byte, err error) {
+	parts, err := os.ReadDir("key")
+	for _, p := range parts {
+		part, failed := os.ReadFile("key/" + p.Name())
+		key, err = append(key, part...), cmp.Or(err, failed)
+	}
+	return key, err
 }
 
 // make writes a result file in two halves, so that a fault can leave one of them. It syncs nothing.
