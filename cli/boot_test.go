@@ -18,9 +18,9 @@ var bootFiles = []string{"lanjobs/node/observe/history.go"}
 // bootTypes lists all types that may hold a task.Boot time. None is sent to another machine. record and deadlineNotes are written
 // to disk, for a node that restarts without a reboot.
 var bootTypes = map[string][]string{
-	"lanjobs/task":              {"Deadlines"},
+	"lanjobs/task":              {"Deadlines", "Turn", "waiter"},
 	"lanjobs/task/runner":       {"attempt", "target", "Held", "record", "deadlineNotes"},
-	"lanjobs/task/runner/guard": {"attempt", "stopping", "frost", "Message", "guard"}, // a Message never leaves its machine
+	"lanjobs/task/runner/guard": {"attempt", "stopping", "frost", "Message", "guard", "heldEnds"}, // a Message never leaves its machine
 	"lanjobs/node/worker":       {"attempt", "stopping", "lease", "shortLease", "renewal", "extension", "nextCheck", "gapWatch", "yieldState"},
 }
 

@@ -11,12 +11,17 @@ import (
 // noopRunner lets every attempt succeed at once without starting a process. Benchmarks use it to measure the overhead of lanjobs.
 type noopRunner struct{ exits chan runner.Exit }
 
-func newNoopRunner() *noopRunner { return &noopRunner{exits: make(chan runner.Exit, task.MaxSlots)} }
+func newNoopRunner() *noopRunner { return &noopRunner{exits: make(chan runner.Exit, 2*task.MaxSlots)} }
 
 // Start reports the attempt as successful at once. It cannot block, because the channel has room for all attempts of a worker.
 func (r *noopRunner) Start(a *task.Assignment, _ *task.Spec, _ task.Deadlines) error {
 	r.exits <- runner.Exit{Assignment: *a, Silent: true, Outcome: task.Outcome{End: task.EndExited}}
 	return nil
+}
+
+// LineUp is Start, because a slot is always free.
+func (r *noopRunner) LineUp(a *task.Assignment, spec *task.Spec, d task.Deadlines, _ task.Turn) error {
+	return r.Start(a, spec, d)
 }
 
 // Exits returns the channel that delivers the exit of each attempt.

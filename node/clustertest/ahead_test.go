@@ -44,10 +44,19 @@ func TestShortShardsShareLogEntries(t *testing.T) {
 		c.read(func(s *fsm.State) { before = s.Index })
 		c.untilDone(c.submit("j1", quickStage(quick, 3000)), time.Minute)
 		c.read(func(s *fsm.State) {
-			if n := s.Index - before; n > 3000/4 { // most are those of the leader's machine, which gets nothing ahead
+			if n := s.Index - before; n > 3000/3 { // most are those of the leader's machine, which gets nothing ahead
 				t.Errorf("3000 shards took %d entries", n)
 			}
 		})
+		lined := 0
+		for _, m := range c.machines {
+			m.runner.mu.Lock()
+			lined += m.runner.lined
+			m.runner.mu.Unlock()
+		}
+		if lined < 3000/2 {
+			t.Errorf("only %d shards have waited in a line", lined)
+		}
 	})
 }
 

@@ -1,6 +1,7 @@
 package clustertest
 
 import (
+	"cmp"
 	"context"
 	"net"
 	"sync"
@@ -13,6 +14,9 @@ import (
 )
 
 type conn = net.Conn
+
+// slots is how many tasks each machine may run at once.
+const slots = 2
 
 // fakeRunner runs simulated processes in virtual time, with a guard that kills at the deadline.
 type fakeRunner struct {
@@ -29,6 +33,11 @@ type fakeRunner struct {
 	wg      sync.WaitGroup
 	ctx     context.Context
 	cancel  context.CancelFunc
+
+	line    task.Line
+	waiting map[task.Fence]*process // those in the line that have not started
+	held    []runner.Exit           // successes that wait for further ones
+	lined   int                     // how many attempts have entered the line
 
 	programs []string // what the machine's owner runs
 }
@@ -66,7 +75,8 @@ func (p *process) late() bool { return p.r.m.clock.Boot() >= p.deadlines.Load().
 
 func newFakeRunner(m *machine) *fakeRunner {
 	ctx, cancel := context.WithCancel(context.Background())
-	return &fakeRunner{m: m, exits: make(chan runner.Exit, 64), lag: m.c.guardLag, procs: map[task.ExecutionID]*process{}, changed: make(chan struct{}), ctx: ctx, cancel: cancel}
+	return &fakeRunner{m: m, exits: make(chan runner.Exit, 64), lag: m.c.guardLag, procs: map[task.ExecutionID]*process{}, waiting: map[task.Fence]*process{},
+		changed: make(chan struct{}), ctx: ctx, cancel: cancel}
 }
 
 func (r *fakeRunner) begin() { r.wg.Go(r.guard) }
@@ -83,6 +93,13 @@ func (r *fakeRunner) guard() {
 			continue
 		}
 		r.mu.Lock()
+		if ends := r.held; len(ends) > 0 {
+			r.held = nil
+			r.wg.Go(func() { r.tell(ends...) })
+		}
+		for _, f := range r.line.Overdue(r.m.clock.Boot()) {
+			r.withdraw(f, runner.Exit{Outcome: task.NoSlot(), NoSlot: true})
+		}
 		for _, p := range r.procs {
 			if r.m.clock.Boot() >= p.deadlines.Load().Kill {
 				r.kill(p, task.Outcome{End: task.EndLeaseLost})
@@ -100,9 +117,17 @@ func (r *fakeRunner) kill(p *process, o task.Outcome) {
 	p.over = true
 	r.m.c.oracle.end(p)
 	p.stop <- o
+	if !r.off {
+		r.launchAll(r.line.Ended(p.a.Fence))
+	}
 }
 
 func (r *fakeRunner) Start(a *task.Assignment, spec *task.Spec, d task.Deadlines) error {
+	return r.start(a, spec, d, r.launch)
+}
+
+// start prepares an attempt, and passes it to take with mu held.
+func (r *fakeRunner) start(a *task.Assignment, spec *task.Spec, d task.Deadlines, take func(*process)) error {
 	if err := r.m.disk.write(); err != nil {
 		return err
 	}
@@ -119,10 +144,24 @@ func (r *fakeRunner) Start(a *task.Assignment, spec *task.Spec, d task.Deadlines
 	if r.off {
 		return task.ErrConflict
 	}
-	r.procs[a.Execution()] = p
+	take(p)
+	return nil
+}
+
+// launch starts a process. The caller holds mu.
+func (r *fakeRunner) launch(p *process) {
+	r.procs[p.a.Execution()] = p
+	running := 0
+	for _, q := range r.procs {
+		if !q.over {
+			running++
+		}
+	}
+	if running > slots {
+		r.m.c.oracle.t.Errorf("%s runs %d tasks in %d slots", r.m.id, running, slots)
+	}
 	r.m.c.oracle.begin(p)
 	r.wg.Go(p.run)
-	return nil
 }
 
 // run is the process: a step, a checkpoint, the next step.
@@ -187,16 +226,29 @@ func (p *process) save() {
 }
 
 func (r *fakeRunner) exit(p *process, o task.Outcome) {
-	select {
-	case r.exits <- runner.Exit{Assignment: p.a, Outcome: o, Outputs: p.outputs}:
-	case <-r.ctx.Done():
+	r.mu.Lock()
+	r.held = append(r.held, runner.Exit{Assignment: p.a, Outcome: o, Outputs: p.outputs})
+	var ends []runner.Exit
+	if o.End != task.EndExited || len(r.held) >= r.line.Waiting() {
+		ends, r.held = r.held, nil
+	}
+	r.mu.Unlock()
+	r.tell(ends...)
+}
+
+func (r *fakeRunner) tell(ends ...runner.Exit) {
+	for _, e := range ends {
+		select {
+		case r.exits <- e:
+		case <-r.ctx.Done():
+		}
 	}
 }
 
 func (r *fakeRunner) Extend(x task.ExecutionID, d task.Deadlines) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if p := r.procs[x]; p != nil {
+	if p := cmp.Or(r.procs[x], r.waiting[x.Fence()]); p != nil {
 		later := p.deadlines.Load().Later(d)
 		p.deadlines.Store(&later)
 	}
@@ -205,7 +257,7 @@ func (r *fakeRunner) Extend(x task.ExecutionID, d task.Deadlines) {
 func (r *fakeRunner) Shorten(x task.ExecutionID, d task.Deadlines) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if p := r.procs[x]; p != nil {
+	if p := cmp.Or(r.procs[x], r.waiting[x.Fence()]); p != nil {
 		p.deadlines.Store(&d)
 	}
 }
@@ -215,6 +267,7 @@ func (r *fakeRunner) HandlesSIGTERM(task.ExecutionID) bool { return false }
 func (r *fakeRunner) Stop(x task.ExecutionID, reason task.StopReason, _ task.Millis) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	r.withdraw(x.Fence(), runner.Exit{Outcome: task.Outcome{End: reason.End()}})
 	if p := r.procs[x]; p != nil {
 		r.kill(p, task.Outcome{End: reason.End()})
 	}

@@ -96,12 +96,7 @@ func (p *placer) mayGoAhead(j *fsm.Job, stage int, m *member) bool {
 		return false
 	}
 	st, q := &j.Spec.Stages[stage], p.State.Queues.Get(j.Queue())
-	unlimited := st.Parallelism == 0 && q.Max == 0 && q.PerMachine == 0 && !q.Balance.Fixed() && st.Resources == task.Resources{}
-	// A lost machine repeats what it has not reported, and takes a lease from each shard that waited.
-	repeatable := st.ShardKey == "" && !st.Success.FailFast && st.Retry.LeaseLosses >= task.DefaultRetry().LeaseLosses
-	// The run time says nothing about files and containers. The other kinds of shards have an order or a machine of their own.
-	plain := !j.Spec.Travels(st) && st.Image == "" && j.Span(stage) == nil && !st.Broadcast && len(st.Weights)+len(st.Prefer) == 0
-	if !unlimited || !repeatable || !plain {
+	if q.Max > 0 || q.PerMachine > 0 || q.Balance.Fixed() || j.Span(stage) != nil || !j.Spec.MayWait(st) {
 		return false
 	}
 	for _, c := range p.machinesFor(j, stage).ordinary().candidates {

@@ -6,13 +6,16 @@ import (
 	"lanjobs/task"
 )
 
-// The leader hands out very short shards before the node has a slot for them (task.Ahead). They wait in the queue.
+// The leader hands out very short shards before the node has a slot for them (task.Ahead). The runner prepares them, and they wait in
+// its line (task.Line). The line has the slots that no other attempt has. Without any such slot they wait in the worker's queue.
 const (
 	// maxQueued is how long an attempt waits for a slot. It is then given back, because the tasks before it are not short after all, and
 	// another machine may be idle.
 	maxQueued = 300 * time.Millisecond
-	// gatherFor is the longest time that the report of a success waits for others, while the queue keeps the slots busy.
-	gatherFor = 40 * time.Millisecond
+	// giveBackTime is how much longer the runner may take to tell the worker.
+	giveBackTime = 100 * time.Millisecond
+	// gatherFor is the longest time that the report of a success waits for others. The ends of the line arrive in groups.
+	gatherFor = 2 * time.Millisecond
 )
 
 // stuck ends the attempts that have waited too long for a slot, and returns their reports. Only first attempts are handed out ahead of
@@ -30,10 +33,15 @@ func (l *leases) stuck(now task.Boot) (ends []task.Report) {
 	return ends
 }
 
-// supplied reports whether the node has work for the time that a report and its answer take, if so many reports wait already. The leader
-// refills the queue only for reported shards.
-func (l *leases) supplied(unreported int) bool {
+// supplied reports whether the node has work for the time that a report waits for others.
+func (l *leases) supplied() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.counts.queued > max(unreported/2, l.slots)
+	return l.counts.queued+l.counts.busy > 2*l.slots
+}
+
+// mayLineUp reports whether an attempt can wait in the runner's line. It must be started or given back before its lease needs a renewal,
+// which would make it count as an attempt. spec is nil if it has not arrived.
+func (a *attempt) mayLineUp(spec *task.Spec) bool {
+	return a.Attempt == 1 && !a.MustRenew && a.firstRenewal() >= maxQueued+giveBackTime && spec != nil && a.hasStageIn(spec) && spec.MayWait(&spec.Stages[a.Stage])
 }

@@ -30,6 +30,9 @@
 //	                v
 //	              gone: Runner.Forget
 //
+// An attempt that the leader has handed out ahead of time leaves the queue without a free slot, and waits in the runner's line (ahead.go).
+// To the worker it then runs, but its lease is not renewed before it has started or come back.
+//
 // # Parts
 //
 //	leases    tracks the attempts and their deadlines, and decides which to start and stop

@@ -39,6 +39,9 @@ func (l *lease) fresh(now task.Boot) bool {
 	return l.deadlines.Remaining(now) >= share/2 && now < l.deadlines.Term
 }
 
+// firstRenewal returns how long the first renewal may wait for the task to start.
+func (l *lease) firstRenewal() time.Duration { return min(slowStart, l.ttl.Duration()/10) }
+
 // heartbeat returns the interval between lease renewals.
 func (l *lease) heartbeat() time.Duration {
 	return max(l.terms.HeartbeatFor(l.ttl).Duration(), minHeartbeat)

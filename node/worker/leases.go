@@ -32,7 +32,8 @@ type leases struct {
 // counts caches the numbers of attempts by state. Counting them at each start and end would be too slow.
 type counts struct {
 	queued    int // attempts that wait for a slot
-	busy      int // attempts that occupy a slot
+	busy      int // attempts that occupy a slot, or wait for one in the runner's line
+	inLine    int // those of them that are in the line, waiting or running
 	live      int // attempts that are starting or running
 	finishing int // starting or running attempts with on_sleep: finish
 }
@@ -107,6 +108,9 @@ func (l *leases) change(a *attempt, f func()) {
 }
 
 func (l *leases) count(a *attempt, by int) {
+	if !a.gone && a.takesSlot() && a.width > 0 {
+		l.counts.inLine += by
+	}
 	switch {
 	case a.gone:
 	case a.phase == phaseQueued:
@@ -196,7 +200,7 @@ func (l *leases) admit(as []task.Assignment, sent, now task.Boot, known func(tas
 			declined = append(declined, endReport(&a, o))
 			continue
 		}
-		if l.counts.queued >= l.slots+task.MaxAhead(l.slots) {
+		if l.counts.queued+max(l.counts.busy-l.slots, 0) >= l.slots+task.MaxAhead(l.slots) {
 			left++
 			continue
 		}

@@ -45,9 +45,14 @@ func (r *reporter) ended(e *runner.Exit) {
 		settled += r.cfg.Clock.Awake()
 	}
 	hurry := true
-	if o := &report.Outcome; turn == 0 && o.End == task.EndExited && o.ExitCode == 0 && r.leases.supplied(r.outbox.unsent()) {
+	switch o := &report.Outcome; {
+	case e.NoSlot:
+		r.outbox.insert(&delivery{report: report, recorded: true, unstarted: true, retry: slowBackoff()})
+	case turn == 0 && o.End == task.EndDrained && o.Message == yieldOutcome().Message:
+		r.outbox.insert(&delivery{report: report, recorded: true, retry: slowBackoff(), ready: r.cfg.Clock.Awake() + pollFirst})
+	case turn == 0 && o.End == task.EndExited && o.ExitCode == 0 && r.leases.supplied():
 		hurry = r.outbox.gather(report, r.cfg.Clock.Awake()+gatherFor)
-	} else {
+	default:
 		r.outbox.add(report, true, settled)
 	}
 	if r.cfg.debugEnabled() {

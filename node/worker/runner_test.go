@@ -139,6 +139,13 @@ func (r *fakeRunner) Start(a *task.Assignment, _ *task.Spec, d task.Deadlines) e
 	return nil
 }
 
+func noSpec(*attempt) *task.Spec { return nil }
+
+// LineUp is not needed, because the leader of these tests hands out nothing ahead of time. Package clustertest has a runner with a line.
+func (r *fakeRunner) LineUp(*task.Assignment, *task.Spec, task.Deadlines, task.Turn) error {
+	panic("an attempt has been lined up")
+}
+
 func (r *fakeRunner) run(p *proc) {
 	end := p.began.Add(p.w.takes)
 	if p.w.takes < 0 {

@@ -228,7 +228,7 @@ func TestAdmit(t *testing.T) {
 	if taken, left, _ := b.admit(as(1, 2), 0, 0, none); taken != 2 || left != 0 {
 		t.Fatalf("taken %d left %d", taken, left)
 	}
-	if got := len((starts{b}).takeQueued()); got != 2 {
+	if got := len((starts{b}).takeQueued(noSpec)); got != 2 {
 		t.Fatalf("%d got slots", got)
 	}
 	room, more := 2+task.MaxAhead(2), []task.Fence{2, 3}
@@ -238,11 +238,11 @@ func TestAdmit(t *testing.T) {
 	if taken, left, _ := b.admit(as(more...), 0, 0, none); taken != room || left != 1 {
 		t.Errorf("taken %d left %d, want %d queued, and the last one left", taken, left, room)
 	}
-	if got := len((starts{b}).takeQueued()); got != 0 {
+	if got := len((starts{b}).takeQueued(noSpec)); got != 0 {
 		t.Errorf("%d got slots that are taken", got)
 	}
 	b.end(1)
-	if got := (starts{b}).takeQueued(); len(got) != 1 || got[0].Fence != 3 {
+	if got := (starts{b}).takeQueued(noSpec); len(got) != 1 || got[0].Fence != 3 {
 		t.Errorf("the free slot went to %v", got)
 	}
 	if _, dropped, _ := b.enforce(task.Boot(31 * time.Second)); dropped != room+1 {

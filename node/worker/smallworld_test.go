@@ -202,7 +202,7 @@ func (m *smallMachine) resign(ends []task.Report) {
 // launch assigns slots to queued attempts and starts those that may start.
 func (w *smallWorld) launch(m *smallMachine) {
 	now := w.now(m)
-	for _, a := range (starts{m.leases}).takeQueued() {
+	for _, a := range (starts{m.leases}).takeQueued(noSpec) {
 		d, acked, ok := prepare(m.leases, a, w.terms, now)
 		if ok {
 			m.start(a, d, now)

@@ -37,12 +37,16 @@ func (s *starter) run(ctx context.Context) {
 		})
 	}
 	for {
-		queued := s.starts.takeQueued()
-		for share := range slices.Chunk(queued, max((len(queued)+maxStarters-1)/maxStarters, 1)) {
+		queued := s.starts.takeQueued(s.cachedSpec)
+		starters := maxStarters
+		if len(queued) > 0 && queued[0].width > 0 {
+			starters = 1 // LineUp waits for nothing
+		}
+		for share := range slices.Chunk(queued, max((len(queued)+starters-1)/starters, 1)) {
 			wg.Go(func() {
 				bell.GrowStack()
 				for _, a := range share {
-					if spec := s.specs.cached(specKey(&a.Assignment)); spec == nil || !a.hasStageIn(spec) {
+					if spec := s.cachedSpec(a); spec == nil || !a.hasStageIn(spec) {
 						wg.Go(func() { s.fetchAndStart(ctx, a) })
 					} else if acked := s.prepare(a, spec); acked != nil {
 						wg.Go(func() { s.confirmAndStart(ctx, a, spec, acked) })
@@ -55,6 +59,8 @@ func (s *starter) run(ctx context.Context) {
 		}
 	}
 }
+
+func (s *starter) cachedSpec(a *attempt) *task.Spec { return s.specs.cached(specKey(&a.Assignment)) }
 
 // prepare starts an attempt if enough of its lease is left. Otherwise it returns a channel that is signaled once the lease is renewed.
 func (s *starter) prepare(a *attempt, spec *task.Spec) (acked <-chan struct{}) {
@@ -90,7 +96,13 @@ func (s *starter) confirmAndStart(ctx context.Context, a *attempt, spec *task.Sp
 // start passes an attempt to the runner. It then forwards any renewal or stop order that arrived meanwhile, because the runner does not
 // know the attempt until Start returns.
 func (s *starter) start(a *attempt, spec *task.Spec, d task.Deadlines) {
-	if err := s.cfg.Runner.Start(&a.Assignment, spec, d); err != nil {
+	var err error
+	if a.width > 0 {
+		err = s.cfg.Runner.LineUp(&a.Assignment, spec, d, task.Turn{Width: a.width, Until: a.noSlot})
+	} else {
+		err = s.cfg.Runner.Start(&a.Assignment, spec, d)
+	}
+	if err != nil {
 		s.failed(a, err)
 		return
 	}
@@ -160,18 +172,26 @@ func (a *attempt) hasStageIn(spec *task.Spec) bool { return a.Stage >= 0 && a.St
 // methods lock leases.mu and do no I/O.
 type starts struct{ leases *leases }
 
-// takeQueued assigns free slots to the attempts that have waited longest.
-func (s starts) takeQueued() []*attempt {
+// takeQueued assigns free slots to the attempts that have waited longest. If there are too few, it assigns places in the runner's line.
+// specOf returns the cached spec of an attempt, or nil.
+func (s starts) takeQueued(specOf func(*attempt) *task.Spec) (out []*attempt) {
 	l := s.leases
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	n := min(l.counts.queued, l.slots-l.counts.busy)
-	if n <= 0 {
+	width := func() int { return l.slots - (l.counts.busy - l.counts.inLine) }
+	if l.counts.queued == 0 || width() <= 0 {
 		return nil
 	}
-	out := l.where(func(a *attempt) bool { return a.phase == phaseQueued })[:n]
-	for _, a := range out {
+	crowded := l.counts.queued+l.counts.busy > l.slots
+	for _, a := range l.where(func(a *attempt) bool { return a.phase == phaseQueued }) {
+		switch {
+		case crowded && width() > 0 && a.mayLineUp(specOf(a)):
+			a.width = width()
+		case l.counts.busy >= l.slots:
+			return out
+		}
 		l.setPhase(a, phasePreparing)
+		out = append(out, a)
 	}
 	return out
 }
@@ -215,7 +235,7 @@ func (s starts) begin(a *attempt, now task.Boot) (d task.Deadlines, acked <-chan
 	}
 	s.leases.setPhase(a, phaseStarting)
 	if !a.acked { // schedule the first lease renewal now, in case the task is slow to start
-		a.due = now.Add(min(slowStart, a.ttl.Duration()/10))
+		a.due = now.Add(a.firstRenewal())
 	}
 	s.leases.checkSooner(a)
 	return a.deadlines, nil, true
@@ -231,7 +251,7 @@ func (s starts) started(a *attempt, now task.Boot) (task.Deadlines, []stopOrder)
 	}
 	s.leases.setPhase(a, phaseRunning)
 	a.yield.since = now
-	if !a.acked {
+	if !a.acked && a.width == 0 { // an attempt in the line may not have started
 		a.due = min(a.due, now.Add(confirmDelay))
 		s.leases.checkSooner(a)
 	}

@@ -22,6 +22,7 @@ type attempt struct {
 	record      *record
 	assignment  task.Assignment // includes the checkpoint that was current when the attempt or the node started
 	deadlines   task.Deadlines
+	turn        *task.Turn           // set if the attempt is to wait in the guard's line
 	link        *link                // connection to the attempt's guard process; nil before the start and after the guard died
 	deadJournal *guard.JournalWriter // the journal file that lists this attempt, if its guard process has died
 	handed      task.Boot            // when the attempt was sent to the guard process
@@ -52,14 +53,20 @@ const handOverTimeout = 10 * time.Second
 // the attempt ends, also if the command could not be started. An error means that this machine could not even try, for example because its
 // disk is full.
 func (r *Runner) Start(a *task.Assignment, spec *task.Spec, d task.Deadlines) error {
+	return r.start(a, spec, d, nil)
+}
+
+func (r *Runner) start(a *task.Assignment, spec *task.Spec, d task.Deadlines, turn *task.Turn) error {
 	x := a.Execution()
 	rec, stage, err := newRecord(a, spec, r.cfg.NodeName, r.cfg.paths(x).Dir)
 	if err != nil {
 		return err
 	}
-	at := &attempt{x: x, record: rec, assignment: *a, deadlines: d}
-	ctx, cancel := context.WithCancel(r.ctx)
+	rec.InLine = turn != nil
+	at := &attempt{x: x, record: rec, assignment: *a, deadlines: d, turn: turn}
+	ctx, cancel := r.ctx, func() {}
 	if rec.Workspace != nil || stage.SetsUp() {
+		ctx, cancel = context.WithCancel(r.ctx)
 		at.abort = cancel
 	}
 	if err := r.admit(at); err != nil {
@@ -70,7 +77,7 @@ func (r *Runner) Start(a *task.Assignment, spec *task.Spec, d task.Deadlines) er
 		defer cancel()
 		return r.begin(ctx, at, stage, slices.Concat(spec.Files, stage.Files), a.Checkpoint)
 	}
-	if rec.Workspace == nil && !stage.SetsUp() && !setup.NeedsDisk(stage) && stage.User == "" && r.cfg.RunAs == "" {
+	if turn == nil && rec.Workspace == nil && !stage.SetsUp() && !setup.NeedsDisk(stage) && stage.User == "" && r.cfg.RunAs == "" {
 		return begin()
 	}
 	// Prepare the attempt in the background, so that it cannot delay other starts. A network share or another user's helper process may
@@ -80,14 +87,19 @@ func (r *Runner) Start(a *task.Assignment, spec *task.Spec, d task.Deadlines) er
 	if r.closed {
 		return errClosed
 	}
-	r.wg.Go(func() {
-		if err := begin(); err != nil {
-			r.mu.Lock()
-			defer r.mu.Unlock()
-			r.endLocked(at, &guard.Exit{Code: 126, StartError: err.Error()})
-		}
-	})
+	if p := (preparation{at, begin}); turn != nil && !stage.SetsUp() {
+		r.lining.Add(p)
+	} else {
+		r.wg.Go(func() { r.beginOrEnd(p) })
+	}
 	return nil
+}
+
+// beginOrEnd prepares an attempt after Start has returned. An error ends the attempt.
+func (r *Runner) beginOrEnd(p preparation) {
+	if err := p.begin(); err != nil {
+		r.end(p.attempt, &guard.Exit{Code: 126, StartError: err.Error()})
+	}
 }
 
 var errClosed = errors.New("runner is closed")
@@ -163,14 +175,14 @@ func (r *Runner) handOver(a *attempt, what *guard.Launch, e *endpoint.Endpoint) 
 	if err != nil {
 		return err
 	}
-	l, err := r.guard()
+	l, err := r.guard(a.record.looks)
 	if err != nil {
 		return fmt.Errorf("guard: %w", err)
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if a.stop != "" { // the attempt was stopped during its preparation
-		r.endLocked(a, &guard.Exit{Reason: a.stop})
+	if what.Turn = a.turn; a.stop != "" || a.turn != nil && !r.hasOnlyLine(l) { // the attempt was stopped during its preparation, or cannot wait
+		r.endLocked(a, &guard.Exit{Reason: a.stop, NoSlot: a.stop == ""})
 		if e != nil {
 			e.Close()
 		}
@@ -271,6 +283,12 @@ func (r *Runner) Forget(x task.ExecutionID) {
 		a.deadJournal.Note(func(j *guard.Journal) error { return forgetDead(j, x) })
 	}
 	r.cleaner.trash.Add(x)
+}
+
+func (r *Runner) end(a *attempt, e *guard.Exit) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.endLocked(a, e)
 }
 
 // endLocked ends an attempt. If it is called several times, the first result counts. The caller holds mu.

@@ -55,14 +55,14 @@ func (r *Runner) exitOf(a *attempt) Exit {
 		_ = os.Remove(r.cfg.paths(a.x).Socket) // that of the node's previous process, if the task has ended while the node was down
 	}
 	if a.record.leavesSpare(&exit) {
-		r.spares.put(spare{a.assignment.Job, a.x, socket})
+		r.spares.put(spare{job: a.assignment.Job, x: a.x, socket: socket})
 	} else {
 		socket.Close()
 	}
 	if a.record.Image != "" {
 		_ = r.containers.dismiss(a.x) // the cleaner repeats this, and reports an error
 	}
-	out := Exit{Assignment: a.assignment, Silent: exit.Silent, Outcome: outcomeOf(&exit)}
+	out := Exit{Assignment: a.assignment, Silent: exit.Silent, NoSlot: exit.NoSlot, Outcome: outcomeOf(&exit)}
 	if a.outcome != nil {
 		out.Outcome = *a.outcome
 	}

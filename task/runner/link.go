@@ -148,10 +148,11 @@ func (r *Runner) retire(l *link) {
 
 // guard returns the connection to the guard process of the current lanjobs binary, and starts that process if necessary. If the
 // start fails, for example during an update, it falls back to a running guard of an older binary.
-func (r *Runner) guard() (*link, error) {
+func (r *Runner) guard(seen looks) (*link, error) {
 	r.guards.starting.Lock()
 	defer r.guards.starting.Unlock()
-	build := r.guards.build()
+	found, _ := seen.ask("build", func() ([]byte, error) { return []byte(r.guards.build()), nil })
+	build := string(found)
 	if l := r.linkOf(build); l != nil {
 		return l, nil
 	}

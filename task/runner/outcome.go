@@ -22,6 +22,8 @@ import (
 func outcomeOf(e *guard.Exit) task.Outcome {
 	o := task.Outcome{ExitCode: int(int32(e.Code)), Signal: e.Signal, RunMillis: e.RunMillis}
 	switch {
+	case e.NoSlot:
+		return task.NoSlot()
 	case e.StartError != "":
 		o.End, o.Message = task.EndStartFailed, e.StartError
 	case e.GuardDied:

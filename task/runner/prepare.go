@@ -41,6 +41,8 @@ type record struct {
 	HasReader bool           `json:",omitempty"` // see task.Spec.HasReader
 	Owner     files.Owner    `json:",omitzero"`  // the user that the task runs as, if not the node's own
 
+	InLine bool `json:",omitempty"` // the attempt was passed to LineUp
+
 	Lacked  string   `json:",omitempty"` // the stage's workdir, if the task runs in its private directory instead
 	Columns []string `json:",omitempty"` // of the stage's table
 
@@ -53,6 +55,7 @@ type record struct {
 
 	Image string          `json:",omitempty"` // the stage's image
 	image container.Image // set once this machine has it
+	looks looks           // set if the attempt is prepared for the line
 	// InitPid is the first process of the container, whose child the command is.
 	InitPid int `json:",omitempty"`
 }
@@ -202,7 +205,7 @@ func (pr *preparer) setUp(ctx context.Context, rec *record, u *users.User, s *se
 		return pr.others.SetUp(ctx, u, rec.Assignment.Execution(), s)
 	}
 	s.Ask = func(what string, access func() ([]byte, error)) ([]byte, error) {
-		return pr.probes.Ask(ctx, pr.cfg.Clock, what, access)
+		return rec.looks.ask(what, func() ([]byte, error) { return pr.probes.Ask(ctx, pr.cfg.Clock, what, access) })
 	}
 	return s.Run()
 }

@@ -88,7 +88,8 @@ type Runner struct {
 	setups     setups
 	containers containers
 	backstop   backstop
-	ended      bell.Queue[*attempt] // ended attempts that have not been passed to the worker yet
+	lining     bell.Queue[preparation] // the worker bounds their number
+	ended      bell.Queue[*attempt]    // ended attempts that have not been passed to the worker yet
 	exits      chan Exit
 	held       []Held
 	meter      others.Meter
@@ -125,9 +126,14 @@ func Open(ctx context.Context, cfg Config) (*Runner, error) {
 	r.backstop = backstop{runner: r, notes: newDeadlineNotes(cfg.Dir, cfg.Log), wake: make(chan struct{}, 1)}
 	r.cleaner = cleaner{cfg: &cfg, running: func(x task.ExecutionID) bool { return r.untilEnd(x) != nil }, others: others}
 	r.cleaner.trash.Handle = func(xs []task.ExecutionID) {
-		r.spares.drop(func(s spare) bool { return slices.Contains(xs, s.x) })
+		theirs := func(s spare) bool { return slices.Contains(xs, s.x) }
+		if r.spares.has(theirs) {
+			bell.Sleep(ctx, cfg.Clock, spareFor)
+		}
+		r.spares.drop(theirs)
 		r.cleaner.clean(ctx, xs)
 	}
+	r.lining.Handle = func(all []preparation) { r.prepareInOrder(ctx, all) }
 	r.setups.init(r)
 	r.containers.init(r)
 	opening, opened := context.WithCancel(ctx)
@@ -193,7 +199,8 @@ func (r *Runner) open() error {
 			setupRuns = append(setupRuns, a)
 			continue
 		}
-		r.held = append(r.held, Held{Assignment: a.assignment, Deadlines: a.deadlines, Running: !a.ended || a.hasResults(), Ran: a.ran, FrozenAt: a.frozenAt})
+		r.held = append(r.held, Held{Assignment: a.assignment, Deadlines: a.deadlines, Running: !a.ended || a.hasResults(), Ran: a.ran, FrozenAt: a.frozenAt,
+			InLine: a.record.InLine})
 	}
 	r.wg.Go(func() { r.setups.run(setupRuns) })
 	r.wg.Go(r.containers.run)
@@ -259,6 +266,7 @@ func (r *Runner) Close() error {
 		e.Close()
 	}
 	r.preparer.others.Close()
+	<-r.lining.Idle()
 	<-r.ended.Idle() // must precede wg.Wait, because handling an ended attempt can start goroutines
 	r.wg.Wait()
 	r.spares.drop(func(spare) bool { return true })
@@ -305,6 +313,7 @@ type Exit struct {
 	Outcome    task.Outcome
 	Outputs    []task.KV // the values in the LANJOBS_OUTPUT file of a successful task
 	Silent     bool      // the task is known to have printed nothing
+	NoSlot     bool      // the attempt has waited in the line, and was not started
 }
 
 // Held is an attempt that the runner found after a restart of the node.
@@ -314,4 +323,5 @@ type Held struct {
 	Running    bool        // the task still runs, or its results are being saved
 	Ran        task.Millis // how long the task has run, without frozen time
 	FrozenAt   task.Boot   // 0 unless the task is frozen
+	InLine     bool        // the attempt was passed to LineUp
 }

@@ -3,6 +3,7 @@ package runner
 import (
 	"slices"
 	"sync"
+	"time"
 
 	"lanjobs/task"
 	"lanjobs/task/runner/endpoint"
@@ -24,6 +25,9 @@ type spare struct {
 	socket *endpoint.Spare  // nil if it cannot be used again
 }
 
+// spareFor is how long the files of a forgotten attempt stay if it has left a spare. Its report is what brings the next grant.
+const spareFor = 50 * time.Millisecond
+
 // spareWithin is the longest run of a task whose directory is used again. A longer one gains nothing, and may have shown it to a service.
 const spareWithin = task.Millis(100)
 
@@ -34,7 +38,7 @@ func (r *record) sharesFiles() bool {
 
 // leavesSpare reports whether an attempt has ended in a way after which its files may be used again.
 func (r *record) leavesSpare(e *guard.Exit) bool {
-	return r.sharesFiles() && e.Began && e.Code == 0 && e.Signal == 0 && e.Reason == "" && len(e.Survivors) == 0 && e.RunMillis < spareWithin && files.IsUntouched(r.Info.Dir)
+	return r.sharesFiles() && e.Succeeded() && len(e.Survivors) == 0 && e.RunMillis < spareWithin && files.IsUntouched(r.Info.Dir)
 }
 
 func (s *spares) put(x spare) {
@@ -52,6 +56,13 @@ func (s *spares) take(match func(spare) bool) (x spare) {
 		s.list = slices.Delete(s.list, i, i+1)
 	}
 	return x
+}
+
+// has reports whether a spare matches.
+func (s *spares) has(match func(spare) bool) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.ContainsFunc(s.list, match)
 }
 
 // drop closes the sockets of the spares that match.

@@ -27,6 +27,7 @@ type attempt struct {
 	paused    int           // how many of the task's pipes are not read, because the reader of its output is behind
 	backedUp  bool          // the task was paused when its command ended, so its other programs may have had more to print
 	stop      stopping
+	noSlot    bool // it was stopped because it had waited too long in the line
 	frost     frost
 	done      part
 	status    Exit  // exit status of the command's first process
@@ -34,7 +35,8 @@ type attempt struct {
 	survivors []int
 	leftover  []string // programs that still ran after the command had ended by itself
 	output    *output.Writer
-	pipes     [2]*os.File // the read ends of the task's stdout and stderr
+	unread    *[2]pipe    // the task's stdout and stderr, until readers have started
+	pipes     [2]*os.File // the same from then on
 	child     child
 	group     *cgroup.Group
 }
@@ -114,6 +116,7 @@ func (g *guard) stop(a *attempt, reason task.StopReason, grace time.Duration) {
 	bell.Wake(g.wake)
 	switch {
 	case a.pid == 0: // the process has not started yet, so there is nothing to signal
+		g.withdraw(a)
 	case grace <= 0:
 		g.kill(a)
 	case first:
@@ -223,10 +226,13 @@ func (g *guard) markEnded(a *attempt, p part) {
 	before := a.done
 	a.done |= p
 	a.backedUp = a.backedUp || p&partMain != 0 && a.paused > 0
-	after, w := a.done, a.output
+	if a.unread != nil && a.done&partProcesses == partProcesses {
+		g.finishPipes(a)
+	}
+	after, w, pipes := a.done, a.output, a.pipes
 	g.mu.Unlock()
 	if after&partProcesses == partProcesses && before&partProcesses != partProcesses && after != partAll {
-		for _, f := range a.pipes {
+		for _, f := range pipes {
 			_ = f.SetReadDeadline(g.clock.Wall().Add(pipeTimeout)) // unsupported on Windows, where the pipes close when the task's processes are killed
 		}
 		if w != nil {
@@ -254,7 +260,7 @@ func (g *guard) finish(a *attempt) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	rec := a.status
-	rec.Reason, rec.Survivors, rec.Silent = a.stop.reason, a.survivors, silent
+	rec.Reason, rec.Survivors, rec.Silent, rec.NoSlot = a.stop.reason, a.survivors, silent, a.noSlot
 	if a.began != 0 {
 		rec.Began, rec.RunMillis = true, task.MillisOf(a.ran(now))
 	}
@@ -278,9 +284,7 @@ func (g *guard) finish(a *attempt) {
 	a.child.release()
 	g.cgroup.Put(a.group)
 	g.journal.Note(func(j *Journal) error { return j.Ended(a.x, &rec) })
-	if g.node.out != nil {
-		_ = g.node.out.SendNow(&Message{Op: OpExit, X: a.x, Exit: a.exit}) // see notify
-	}
+	g.passOn(a, now)
 	if rec.Began && rec.RunMillis.Duration() < quickTask {
 		g.quickUntil = now.Add(quickTask)
 	}

@@ -152,7 +152,5 @@ func threadID() int { return 0 }
 
 func oomKills() (uint64, bool) { return 0, false }
 
-func outputPipe() (r, w *os.File, err error) { return os.Pipe() }
-
 // writeNow writes nothing, because no write on Windows is sure not to wait.
 func writeNow(net.Conn, []byte) int { return 0 }

@@ -59,12 +59,6 @@ func (g *guard) serve(conn net.Conn, out *Outbox) {
 // handle processes a message from the node. It ignores messages on a replaced connection. Otherwise the guard could start an attempt that
 // the restarted node does not know, and that already runs elsewhere.
 func (g *guard) handle(from *Outbox, m *Message) {
-	if m.Op == OpStart {
-		if a := g.take(from, m); a != nil {
-			g.queue <- a
-		}
-		return
-	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.node.out != from {
@@ -76,6 +70,8 @@ func (g *guard) handle(from *Outbox, m *Message) {
 			g.notify(g.describe(a))
 		}
 		g.notify(&Message{Op: OpListed})
+	case m.Op == OpStart && a == nil && m.Launch != nil && m.Deadlines != nil: // a duplicate is ignored
+		g.take(m)
 	case m.Op == OpBye:
 		g.node.bye = true
 	case a == nil:
@@ -110,13 +106,8 @@ func (g *guard) notify(m *Message) {
 	}
 }
 
-// take registers a new attempt. It ignores duplicates.
-func (g *guard) take(from *Outbox, m *Message) *attempt {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if g.node.out != from || g.held[m.X] != nil || m.Launch == nil || m.Deadlines == nil {
-		return nil
-	}
+// take registers a new attempt. The caller holds mu.
+func (g *guard) take(m *Message) {
 	a := &attempt{x: m.X, launch: *m.Launch, record: m.Blob, deadlines: *m.Deadlines}
 	g.held[a.x] = a
 	g.running++
@@ -127,5 +118,5 @@ func (g *guard) take(from *Outbox, m *Message) *attempt {
 	if g.closing {
 		a.stop.reason = task.StopShutdown
 	}
-	return a
+	g.enter(a)
 }

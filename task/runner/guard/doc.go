@@ -6,9 +6,10 @@
 //
 // # States of an attempt
 //
-//	starting → running → stopping (SIGTERM was sent, SIGKILL follows at a fixed time) → killed → ended → forgotten
+//	(in the line →) starting → running → stopping (SIGTERM was sent, SIGKILL follows at a fixed time) → killed → ended → forgotten
 //
-// A running attempt may be frozen. It is thawed before SIGTERM, and the deadlines of its lease go on.
+// Very short attempts arrive before they have a slot, and wait in the line (line.go). A running attempt may be frozen. It is thawed before
+// SIGTERM, and the deadlines of its lease go on.
 //
 // If there are several reasons to stop, the first one is reported. An attempt has ended when its command has exited, all its other
 // processes are killed, and its log is complete. It never waits for a pipe that an unrelated process holds open.

@@ -27,7 +27,7 @@ type guard struct {
 	cfg    Config
 	clock  task.Clock
 	log    *slog.Logger
-	queue  chan *attempt // attempts that wait to be started; if it is full, the node's messages wait in the socket
+	starts *starts
 	null   *os.File
 	pid    int
 	empty  output.EmptyLogs
@@ -37,16 +37,19 @@ type guard struct {
 	wake    chan struct{} // signals that the deadlines must be checked
 	stale   chan struct{} // signals that incomplete log lines may need flushing
 
-	mu       sync.Mutex
-	held     map[task.ExecutionID]*attempt
-	children children
-	running  int  // attempts that have not ended
-	watching bool // the loop that checks deadlines is running
-	killers  int  // number of goroutines that are killing processes
-	journal  *JournalWriter
-	node     nodeConn
-	closing  bool // the guard process has received SIGTERM and starts no more tasks
-	oom      memoryKills
+	mu        sync.Mutex
+	held      map[task.ExecutionID]*attempt
+	children  children
+	running   int  // attempts that have not ended
+	watching  bool // the loop that checks deadlines is running
+	killers   int  // number of goroutines that are killing processes
+	journal   *JournalWriter
+	node      nodeConn
+	closing   bool // the guard process has received SIGTERM and starts no more tasks
+	oom       memoryKills
+	line      task.Line
+	ends      heldEnds
+	lineMoves bool // attempts waited in the line at the last check of deadlines, so the next follows within linePoll
 	// quickUntil is set by the end of a very short task. Until then the node can expect the next end at any moment.
 	quickUntil task.Boot
 }
@@ -76,7 +79,7 @@ func (c Config) Args() []string {
 func runGuard(c Config, log *slog.Logger) error {
 	g := &guard{
 		cfg: c, clock: sysclock.New(), log: log, pid: os.Getpid(),
-		queue:   make(chan *attempt, 4*task.MaxSlots),
+		starts:  newStarts(),
 		changed: make(chan struct{}, 1), wake: make(chan struct{}, 1), stale: make(chan struct{}, 1),
 		held: map[task.ExecutionID]*attempt{}, children: newChildren(),
 	}
@@ -86,7 +89,7 @@ func runGuard(c Config, log *slog.Logger) error {
 		return err
 	}
 	g.catchSignals()
-	hello := &Hello{ID: c.Id, Build: c.Build, Pid: os.Getpid(), Freezes: true}
+	hello := &Hello{ID: c.Id, Build: c.Build, Pid: os.Getpid(), Freezes: true, HasLine: true}
 	if c.Cgroups {
 		if g.cgroup = cgroup.Open(c.CgroupBase, c.Id); g.cgroup != nil {
 			hello.Cgroup = g.cgroup.Dir

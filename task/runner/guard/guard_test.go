@@ -31,7 +31,7 @@ func quietGuard(t *testing.T) *guard {
 	t.Cleanup(func() { _ = j.file.Close() })
 	return &guard{
 		cfg: Config{Dir: dir}, clock: sysclock.New(), log: testLog(t), journal: NewJournalWriter(j, testLog(t)),
-		queue: make(chan *attempt, 8), changed: make(chan struct{}, 1), wake: make(chan struct{}, 1), stale: make(chan struct{}, 1),
+		starts: newStarts(), changed: make(chan struct{}, 1), wake: make(chan struct{}, 1), stale: make(chan struct{}, 1),
 		held: map[task.ExecutionID]*attempt{}, children: newChildren(),
 	}
 }
@@ -51,8 +51,8 @@ func TestStartOfAReplacedConnectionIsDropped(t *testing.T) {
 	g.handle(earlier, start("x2"))
 	g.handle(earlier, &Message{Op: OpBye})
 	g.handle(later, start("x3"))
-	if g.held["x1"] == nil || g.held["x2"] != nil || g.held["x3"] == nil || len(g.queue) != 2 || g.node.bye {
-		t.Errorf("held %v, %d queued, bye %t", g.held, len(g.queue), g.node.bye)
+	if g.held["x1"] == nil || g.held["x2"] != nil || g.held["x3"] == nil || len(g.starts.waiting) != 2 || g.node.bye {
+		t.Errorf("held %v, %d queued, bye %t", g.held, len(g.starts.waiting), g.node.bye)
 	}
 }
 

@@ -45,7 +45,7 @@ func TestGuardStopsTasksWhileItsJournalHangs(t *testing.T) {
 	g.node.out = NewOutbox(conn)
 	d := far()
 	g.handle(g.node.out, &Message{Op: OpStart, X: "x1", Deadlines: &d, Launch: &Launch{Path: "/bin/true", Args: []string{"true"}}})
-	a, launched := <-g.queue, make(chan struct{})
+	a, launched := g.starts.next(), make(chan struct{})
 	go func() { defer close(launched); g.launch(a) }()
 	for g.journal.writing.TryLock() { // until the write has begun
 		g.journal.writing.Unlock()

@@ -81,6 +81,8 @@ type Launch struct {
 	Container *container.Ref `json:"container,omitempty"`
 	// Preface goes into the log as standard error, before the command starts.
 	Preface string `json:"preface,omitempty"`
+	// Turn is set if the command waits for a slot in the guard's line.
+	Turn *task.Turn `json:"turn,omitempty"`
 }
 
 // Hello is the first message from a guard process to the node. It identifies the guard.
@@ -91,6 +93,8 @@ type Hello struct {
 	Cgroup string `json:"cgroup,omitempty"`
 	// Freezes means that the guard knows OpFreeze.
 	Freezes bool `json:"freezes,omitempty"`
+	// HasLine means that the guard knows Launch.Turn.
+	HasLine bool `json:"has_line,omitempty"`
 }
 
 // Exit says how a command ended. The guard process stores it on disk.
@@ -107,7 +111,11 @@ type Exit struct {
 	Silent     bool            `json:"silent,omitempty"`    // the task printed nothing
 	Limit      task.Millis     `json:"limit,omitempty"`     // the timeout or stall_timeout that the command exceeded
 	MemoryMB   int             `json:"memory_mb,omitempty"` // the memory limit that the command exceeded, if any
+	NoSlot     bool            `json:"no_slot,omitempty"`   // the command was not started, because it waited too long for a slot
 }
+
+// Succeeded reports whether the command has ended by itself with exit code 0.
+func (e *Exit) Succeeded() bool { return e.Began && e.Code == 0 && e.Signal == 0 && e.Reason == "" }
 
 // Messages are the JSON of encoding/json, which earlier versions use. This package reads and writes it faster.
 var (

@@ -69,7 +69,13 @@ func (g *guard) enforce(now task.Boot, awake time.Duration) (next task.Boot, run
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	next = now.Add(pollInterval)
+	if g.checkLine(now) {
+		next = now.Add(linePoll)
+	}
 	for _, a := range g.held {
+		if a.pid != 0 {
+			g.startReaders(a)
+		}
 		if a.pid == 0 || a.done&partMain != 0 {
 			continue
 		}
@@ -87,7 +93,8 @@ func (g *guard) enforce(now task.Boot, awake time.Duration) (next task.Boot, run
 			next = min(next, a.nextDue())
 		}
 	}
-	if g.node.out != nil {
+	if g.node.out != nil && (!g.lineMoves || now.Sub(g.ends.since) >= holdEndsFor) {
+		g.ends = heldEnds{since: now}
 		_ = g.node.out.Flush() // see notify
 	}
 	g.watching = g.running > 0

@@ -2,12 +2,8 @@ package guard
 
 import (
 	"context"
-	"errors"
-	"io"
 	"os"
 	"runtime"
-	"sync"
-	"time"
 
 	"lanjobs/task"
 	"lanjobs/task/bell"
@@ -34,8 +30,8 @@ func (g *guard) begin(ctx context.Context) {
 // spawner starts commands one after the other. It never uses the main thread, which gets the orphans (see process.Orphans). The kernel's
 // parent-death signal is sent when the thread that forked ends, so no goroutine of the guard may end while it is locked to its thread.
 func (g *guard) spawner() {
-	for a := range g.queue {
-		g.launchOffMainThread(a)
+	for {
+		g.launchOffMainThread(g.starts.next())
 	}
 }
 
@@ -86,7 +82,7 @@ func (g *guard) start(a *attempt) error {
 	defer outW.Close()
 	errR, errW, err := outputPipe()
 	if err != nil {
-		_ = out.Close()
+		out.close()
 		return err
 	}
 	defer errW.Close()
@@ -99,23 +95,14 @@ func (g *guard) start(a *attempt) error {
 		w.Note(a.launch.Preface)
 	}
 	g.mu.Lock()
-	a.output, a.launch.Preface = w, ""
+	a.output, a.launch.Preface, a.unread = w, "", &[2]pipe{out, errR}
 	g.mu.Unlock()
-	a.pipes = [2]*os.File{out, errR}
 	if a.group, err = g.cgroup.Take(a.launch.Limits); err != nil {
 		g.log.Warn("cannot set resource limits", "execution", a.x, "error", err)
 	}
 	g.children.searching.RLock()
-	err = g.fork(a, []*os.File{g.null, outW, errW})
-	g.children.searching.RUnlock()
-	if err != nil {
-		_ = out.Close()
-		_ = errR.Close()
-		return err
-	}
-	go g.read(a, out, output.StreamOut, partOut)
-	go g.read(a, errR, output.StreamErr, partErr)
-	return nil
+	defer g.children.searching.RUnlock()
+	return g.fork(a, []*os.File{g.null, outW, errW})
 }
 
 // registerChild registers a new process. The process may have ended already, or may have to stop at once.
@@ -127,8 +114,11 @@ func (g *guard) registerChild(a *attempt, c child) {
 		a.timeoutAt = a.began.Add(a.launch.Timeout.Duration())
 	}
 	g.children.mains[a.pid] = a
+	if a.launch.Turn == nil || !g.lineMoves {
+		g.startReaders(a)
+	}
 	end, ended := g.children.takeEarly(a)
-	if started := (&Message{Op: OpStarted, X: a.x, Pid: a.pid}); g.node.out != nil && a.began < g.quickUntil {
+	if started := (&Message{Op: OpStarted, X: a.x, Pid: a.pid}); g.node.out != nil && (a.launch.Turn != nil || a.began < g.quickUntil) {
 		_ = g.node.out.Hold(started) // the node need not wake up for it; watch sends it at the latest
 	} else {
 		g.notify(started)
@@ -144,59 +134,5 @@ func (g *guard) registerChild(a *attempt, c child) {
 	bell.Wake(g.children.born)
 	if ended {
 		go g.mainEnded(a, end)
-	}
-}
-
-var readBuffers = sync.Pool{New: func() any { b := make([]byte, 32<<10); return &b }}
-
-// read copies a pipe into the log until its other end is closed or the attempt has ended.
-func (g *guard) read(a *attempt, f *os.File, s output.Stream, p part) {
-	bell.GrowStack()
-	buf := readBuffers.Get().(*[]byte)
-	for {
-		n, err := f.Read(*buf)
-		if n > 0 {
-			g.heardFrom(a)
-			g.awaitReader(a, a.output)
-			a.output.Append(s, (*buf)[:n])
-		}
-		if errors.Is(err, os.ErrDeadlineExceeded) {
-			drain(f, *buf, func(b []byte) { a.output.Append(s, b) })
-		}
-		if err != nil {
-			if !errors.Is(err, io.EOF) && !errors.Is(err, os.ErrDeadlineExceeded) {
-				g.log.Warn("cannot read the output of a task", "execution", a.x, "error", err)
-			}
-			break
-		}
-	}
-	readBuffers.Put(buf)
-	_ = f.Close()
-	g.markEnded(a, p)
-}
-
-// maxDrain limits the bytes that are read from a pipe after the command has exited. It exceeds the capacity of a pipe.
-const maxDrain = 2 << 20
-
-// drain reads what is in a pipe now and does not wait for more.
-func drain(f *os.File, buf []byte, use func([]byte)) {
-	if f.SetReadDeadline(time.Time{}) != nil {
-		return
-	}
-	raw, err := f.SyscallConn()
-	if err != nil {
-		return
-	}
-	for total := 0; total < maxDrain; {
-		n := 0
-		err := raw.Read(func(fd uintptr) bool {
-			n = readNow(fd, buf)
-			return true
-		})
-		if err != nil || n <= 0 {
-			return
-		}
-		use(buf[:n])
-		total += n
 	}
 }

@@ -1,7 +1,6 @@
 package guard
 
 import (
-	"os"
 	"syscall"
 
 	"lanjobs/task/runner/cgroup"
@@ -19,5 +18,3 @@ func commandAttr(_ *cgroup.Group, u *users.User) *syscall.SysProcAttr {
 }
 
 func threadID() int { return 0 }
-
-func outputPipe() (r, w *os.File, err error) { return os.Pipe() }

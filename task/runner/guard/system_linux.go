@@ -55,13 +55,3 @@ func commandAttr(group *cgroup.Group, u *users.User) *syscall.SysProcAttr {
 
 // threadID returns the id of the current thread. The main thread has the id of the process.
 func threadID() int { return unix.Gettid() }
-
-// outputPipe returns a pipe whose read end supports deadlines. It makes a third of the system calls that os.Pipe and File.Fd would.
-func outputPipe() (r, w *os.File, err error) {
-	var fds [2]int
-	if err := unix.Pipe2(fds[:], unix.O_CLOEXEC); err != nil {
-		return nil, nil, os.NewSyscallError("pipe2", err)
-	}
-	_, _ = unix.FcntlInt(uintptr(fds[0]), unix.F_SETFL, unix.O_NONBLOCK) // cannot fail for a new pipe
-	return os.NewFile(uintptr(fds[0]), "|0"), os.NewFile(uintptr(fds[1]), "|1"), nil
-}

@@ -1,0 +1,126 @@
+//go:build linux
+
+package runner
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"lanjobs/task"
+	"lanjobs/task/sysclock"
+)
+
+// lineUp puts an attempt into a line of the given width, where it may wait for so long.
+func (b *bench) lineUp(spec *task.Spec, width int, wait time.Duration) task.ExecutionID {
+	b.tb.Helper()
+	a := b.assignment()
+	if err := b.r.LineUp(a, spec, far(), task.Turn{Width: width, Until: sysclock.New().Boot().Add(wait)}); err != nil {
+		b.tb.Fatal(err)
+	}
+	return a.Execution()
+}
+
+// blockLine fills a line of width 1 with a task that runs until it is stopped.
+func (b *bench) blockLine() task.ExecutionID {
+	x := b.lineUp(script("echo runs; sleep 1000"), 1, time.Hour)
+	b.untilPrinted(x)
+	return x
+}
+
+func (b *bench) untilPrinted(x task.ExecutionID) {
+	b.until("the task has printed something", func() bool { return b.logBytes(x) > 0 })
+}
+
+func (b *bench) untilHanded(x task.ExecutionID) {
+	b.until("the guard has the attempt", func() bool {
+		b.r.mu.Lock()
+		defer b.r.mu.Unlock()
+		return b.r.attempts[x].link != nil
+	})
+}
+
+// Some tasks print nothing, some a little and some more than a pipe holds. Each fails if another runs beside it.
+func TestLineRunsOneAfterTheOtherAndKeepsAllOutput(t *testing.T) {
+	b, dir := newBench(t), t.TempDir()
+	first := b.blockLine()
+	sizes := map[task.ExecutionID]int{}
+	var order string
+	for i := range 30 {
+		size := []int{0, 5, 200_000}[i%3]
+		x := b.lineUp(script(fmt.Sprintf("cd %s; mkdir busy; echo %d >> order; head -c %d /dev/zero; rmdir busy", dir, i, size)), 1, time.Hour)
+		sizes[x], order = size, order+fmt.Sprintln(i)
+	}
+	b.r.Stop(first, task.StopCancel, 0)
+	for x, size := range sizes {
+		if e := b.exit(x); e.Outcome.End != task.EndExited || e.Outcome.ExitCode != 0 || e.Silent != (size == 0) || len(b.log(x, "stdout")) != size {
+			t.Errorf("%s ended with %+v and %d bytes of %d", x, e.Outcome, len(b.log(x, "stdout")), size)
+		}
+	}
+	if got := content(filepath.Join(dir, "order")); strings.TrimSpace(got) != strings.TrimSpace(order) {
+		t.Errorf("the order was %q", got)
+	}
+}
+
+func TestAttemptThatWaitsTooLongIsGivenBack(t *testing.T) {
+	b, mark := newBench(t), filepath.Join(t.TempDir(), "mark")
+	b.blockLine()
+	if e := b.exit(b.lineUp(command("touch", mark), 1, 300*time.Millisecond)); !e.NoSlot || e.Outcome.End != task.EndDrained {
+		t.Errorf("%+v", e)
+	}
+	if _, err := os.Stat(mark); err == nil {
+		t.Error("the command has run")
+	}
+}
+
+func TestStoppedAttemptLeavesTheLineAndFreesNoSlot(t *testing.T) {
+	b, mark := newBench(t), filepath.Join(t.TempDir(), "mark")
+	b.blockLine()
+	stopped, next := b.lineUp(command("touch", mark), 1, time.Hour), b.lineUp(command("touch", mark), 1, time.Hour)
+	b.untilHanded(next)
+	for _, x := range []task.ExecutionID{stopped, next} {
+		b.r.Stop(x, task.StopCancel, task.Minute)
+		if e := b.exit(x); e.NoSlot || e.Outcome.End != task.EndCancelled {
+			t.Errorf("%s: %+v", x, e)
+		}
+	}
+	if _, err := os.Stat(mark); err == nil {
+		t.Error("a command has run")
+	}
+}
+
+// The end of a success may wait for further ones, but not for a long task.
+func TestEndIsToldWhileALongTaskHoldsTheLine(t *testing.T) {
+	b := newBench(t)
+	first := b.blockLine()
+	short, last := b.lineUp(command("true"), 1, time.Hour), first
+	for range 8 {
+		last = b.lineUp(command("sleep", "1000"), 1, time.Hour)
+	}
+	b.untilHanded(last)
+	b.r.Stop(first, task.StopCancel, 0)
+	if e := b.exit(short); e.Outcome.End != task.EndExited {
+		t.Errorf("%+v", e)
+	}
+}
+
+func TestLineGoesOnAfterARestartOfTheNode(t *testing.T) {
+	b := newBench(t)
+	first := b.blockLine()
+	next := b.lineUp(command("echo", "next"), 1, time.Hour)
+	b.untilHanded(next)
+	if err := b.r.Close(); err != nil {
+		t.Fatal(err)
+	}
+	b.open()
+	if held := b.r.Held(); len(held) != 2 || !held[0].InLine || !held[1].InLine {
+		t.Errorf("held: %+v", held)
+	}
+	b.r.Stop(first, task.StopCancel, 0)
+	if b.exit(next); b.log(next, "stdout") != "next\n" {
+		t.Errorf("the output is %q", b.log(next, "stdout"))
+	}
+}
