@@ -303,3 +303,25 @@ func TestUnreachedTextOnAMac(t *testing.T) {
 		}
 	}
 }
+
+// A second command would have another key, and find the token used up and the name taken.
+func TestJoinIsRepeatedIfItsAnswerIsLost(t *testing.T) {
+	l := newLAN(t, "home")
+	r := newReception(l)
+	conns := make(chan net.Conn, 8)
+	r.bend = func(join.Request, *join.Reply) {
+		if len(r.asked) == 1 {
+			_ = (<-conns).Close()
+		}
+	}
+	cfg := joiner(t, l.serve(t, transport.Services{Join: join.Handler(r.admit)}), r.token.String())
+	cfg.Net = func(ctx context.Context, addr string) (net.Conn, error) {
+		conn, err := transport.DialTCP(ctx, addr)
+		conns <- conn
+		return conn, err
+	}
+	_, err := join.WithToken(t.Context(), cfg)
+	if asked := r.heard(); err != nil || len(asked) != 2 || asked[0].CSR != asked[1].CSR {
+		t.Errorf("%d requests: %v", len(asked), err)
+	}
+}

@@ -36,14 +36,31 @@ func (cfg Config) member() (*member, error) {
 	return &member{Config: cfg, host: host, addr: addr}, err
 }
 
-// askByToken sends a request to a member after verifying that it belongs to the token's cluster. It retries while the cluster has no leader.
+// askByToken sends a request to a member after verifying that it belongs to the token's cluster. It retries while the cluster has no leader,
+// and if the answer is lost. Only this process can do that, because a new one would have another key, and the token would be used up.
 func (m *member) askByToken(ctx context.Context, token identity.JoinToken, path string, request, reply any) error {
+	var lost *task.Problem
 	for start := m.Clock.Awake(); ; {
 		err := m.ask(ctx, func(chain []*x509.Certificate) error { return token.Check(chain, m.host) }, path, request, reply)
-		if _, ok := errors.AsType[noLeaderError](err); !ok || m.Clock.Awake()-start >= leaderWait || !bell.Sleep(ctx, m.Clock, pairRetry) {
+		_, again := errors.AsType[noLeaderError](err)
+		if u, ok := errors.AsType[unansweredError](err); ok && lost == nil {
+			start, lost = m.Clock.Awake(), u.Problem
+		}
+		if lost != nil && errors.Is(err, task.ErrNoLeader) {
+			again, err = true, task.NewProblem(task.ErrNoLeader, lost.Detail+" The token may be used up.", m.lostHint(path))
+		}
+		if !again || m.Clock.Awake()-start >= leaderWait || !bell.Sleep(ctx, m.Clock, pairRetry) {
 			return unwrapNoLeader(err)
 		}
 	}
+}
+
+// lostHint says how to go on if the cluster may have acted on a request with a token.
+func (m *member) lostHint(path string) string {
+	if path != transport.PathJoin {
+		return "Run the same command again, with a new token if it asks for one"
+	}
+	return fmt.Sprintf("If lanjobs node ls on a member lists %s, remove it there: lanjobs node rm %[1]s. Then join again, with a new token or code", m.Info.Name)
 }
 
 // ask sends one request over a new TLS connection and decodes the response into reply. The function verify checks the server's certificates
@@ -113,8 +130,13 @@ func (m *member) connect(ctx context.Context, verify func(chain []*x509.Certific
 // unanswered returns the error for a request that was sent but not answered. Joining again with the same identity is harmless.
 func (m *member) unanswered(ctx context.Context, err error) error {
 	err = cmp.Or(context.Cause(ctx), err)
-	return task.NewProblem(task.ErrNoLeader, fmt.Sprintf("no answer from %s (%s).", m.addr, transport.ShortReason(err)), "Run the same command again")
+	return unansweredError{task.NewProblem(task.ErrNoLeader, fmt.Sprintf("no answer from %s (%s).", m.addr, transport.ShortReason(err)), "Run the same command again")}
 }
+
+// unansweredError means that the member may have acted on a request.
+type unansweredError struct{ *task.Problem }
+
+func (u unansweredError) Unwrap() error { return u.Problem }
 
 func (m *member) unreached(err error) error {
 	if errors.Is(err, context.Canceled) {
