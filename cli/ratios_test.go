@@ -103,7 +103,8 @@ func TestRatios(t *testing.T) {
 	if len(diskRates) == 0 {
 		t.Fatalf("LANJOBS_BENCH=%s names no part", os.Getenv("LANJOBS_BENCH"))
 	}
-	page.add("single synced writes of the disk, without lanjobs", "%.0f to %.0f a second", slices.Min(diskRates), slices.Max(diskRates))
+	span := slices.Compact([]string{fmt.Sprintf("%.0f", slices.Min(diskRates)), fmt.Sprintf("%.0f", slices.Max(diskRates))})
+	page.add("single synced writes of the disk, without lanjobs", "%s a second", strings.Join(span, " to "))
 	fmt.Printf("\n`make bench` on %s:\n\n| what | measured |\n|---|---|\n%s\n", machine(), strings.Join(page, ""))
 }
 

@@ -196,7 +196,7 @@ func (m *machine) openRaft(f raft.FSM) (*raft.Raft, func() error, error) {
 	}
 	cfg := consensus.RaftConfig(m.identity.NodeID, m.cfg.Tempo, took[len(took)-1], m.cfg.Log)
 	m.disk.Tempo = consensus.Tempo(cfg)
-	if !m.net.Joined() { // a standalone node is the only voter, so elections can be fast
+	if !m.net.Joined() {
 		cfg.HeartbeatTimeout, cfg.ElectionTimeout, cfg.LeaderLeaseTimeout = aloneTimeout, aloneTimeout, aloneTimeout
 	}
 	ending := make(chan struct{}) // closed at shutdown, to abort Raft writes that wait for the disk
@@ -212,6 +212,9 @@ func (m *machine) openRaft(f raft.FSM) (*raft.Raft, func() error, error) {
 	r, err := consensus.Start(cfg, f, stores, trans)
 	if err != nil {
 		return nil, nil, errors.Join(err, trans.Close(), stores.Close())
+	}
+	if !m.net.Joined() {
+		trans.Stand()
 	}
 	end := func() error {
 		close(ending)
@@ -261,8 +264,9 @@ func (m *machine) openRunner(ctx context.Context, dir string, w *worker.Worker) 
 	return r, nil
 }
 
-// aloneTimeout is Raft's election timeout on a node without a cluster.
-const aloneTimeout = 30 * time.Millisecond
+// aloneTimeout replaces Raft's timeouts on a node without a cluster. An idle leader wakes up this often. The first election does not wait
+// for it, only one after a failure of the disk.
+const aloneTimeout = time.Second
 
 // newJobID returns a random job id: "j" and six characters.
 func newJobID() task.JobID {

@@ -79,6 +79,9 @@ func (t *Transport) ReplaceDeadLeaders(standing func() Standing) {
 	})
 }
 
+// Stand makes this node's Raft start an election now. It is for the only voter of a cluster, who need not wait for another leader.
+func (t *Transport) Stand() { t.succession.stand(t.closed) }
+
 // watch counts an incoming stream until it is closed. The stream proves that its sender runs.
 func (s *succession) watch(peer task.NodeID, conn net.Conn) net.Conn {
 	s.mu.Lock()
