@@ -17,7 +17,7 @@ import (
 var ErrLeadershipLost = errors.New("leadership lost")
 
 const (
-	termPoll       = 250 * time.Millisecond
+	termPoll       = 2 * time.Second // only a safety net, because LeaderCh always keeps its last value
 	barrierTimeout = 10 * time.Second
 	barrierRetry   = 500 * time.Millisecond
 )

@@ -228,7 +228,7 @@ func TestTermsPollForMissedChanges(t *testing.T) {
 		f.mu.Lock()
 		f.term, f.leads = 9, true
 		f.mu.Unlock()
-		time.Sleep(300 * time.Millisecond)
+		time.Sleep(termPoll)
 		stop()
 		if fmt.Sprint(led) != "[9]" {
 			t.Errorf("led %v", led)
