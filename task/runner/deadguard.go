@@ -97,7 +97,11 @@ func (r *Runner) killTrees(attempts []*attempt, guard int, group string) {
 	var targets []target
 	mains := map[int]bool{}
 	for _, a := range attempts {
-		targets = append(targets, target{pid: a.pid, heard: a.pidHeard, mark: files.MarkName + "=" + r.cfg.paths(a.x).Dir})
+		t := target{mark: files.MarkName + "=" + r.cfg.paths(a.x).Dir}
+		if !a.ended { // the pid of an ended command may have had another process for hours
+			t.pid, t.heard = a.pid, a.pidHeard
+		}
+		targets = append(targets, t)
 	}
 	for _, a := range r.attempts {
 		if a.pid != 0 && !a.ended {

@@ -106,3 +106,21 @@ kill -CONT $!
 		t.Errorf("outcome %+v", e.Outcome)
 	}
 }
+
+// A restarted node hears the pid of a command that ended long ago. If the guard then dies, that pid says nothing.
+func TestPidOfAnEndedAttemptIsNotKilled(t *testing.T) {
+	b, other := newBench(t), exec.Command("sleep", "600")
+	if err := other.Start(); err != nil {
+		t.Fatal(err)
+	}
+	x, _ := b.run(command("true"))
+	b.r.mu.Lock()
+	a := b.r.attempts[x]
+	a.pid, a.pidHeard = other.Process.Pid, sysclock.New().Boot()
+	b.r.mu.Unlock()
+	b.r.killTrees([]*attempt{a}, 0, "")
+	_ = other.Process.Signal(syscall.SIGTERM)
+	if _ = other.Wait(); other.ProcessState.Sys().(syscall.WaitStatus).Signal() != syscall.SIGTERM {
+		t.Errorf("the other process: %s", other.ProcessState)
+	}
+}
