@@ -228,7 +228,10 @@ func (r *chaosRun) administer() {
 // revive starts a node again that has ended although no fault has ended it.
 func (r *chaosRun) revive(c *computer) {
 	if r.over.Err() == nil && c.ended() {
-		text := fmt.Sprintf("%s has ended by itself: %s", c.name, lastLines(c.text(), 5))
+		c.mu.Lock()
+		end := c.cmd.ProcessState
+		c.mu.Unlock()
+		text := fmt.Sprintf("%s has ended by itself (%s): %s", c.name, end, lastLines(c.text(), 5))
 		r.record(func(h *chaostest.History) { h.Crashes = append(h.Crashes, text) })
 		c.restart()
 	}
