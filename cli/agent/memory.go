@@ -2,6 +2,7 @@ package agent
 
 import (
 	"context"
+	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
 	"time"
@@ -33,7 +34,13 @@ func readHeap() heap {
 // shrinkWhenIdle gives unused memory back to the system while the node is idle, until ctx ends. Otherwise the garbage of heartbeats would
 // fill all the room that gcPercent leaves for busy times.
 func shrinkWhenIdle(ctx context.Context, clock task.Clock) {
-	watchHeap(ctx, clock, readHeap, debug.FreeOSMemory)
+	watchHeap(ctx, clock, readHeap, shrinkHeap)
+}
+
+// shrinkHeap collects twice, because what a sync.Pool holds survives one collection. After a burst of requests that is most of the heap.
+func shrinkHeap() {
+	runtime.GC()
+	debug.FreeOSMemory()
 }
 
 func watchHeap(ctx context.Context, clock task.Clock, read func() heap, shrink func()) {

@@ -2,9 +2,12 @@ package agent
 
 import (
 	"context"
+	"runtime"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
+	"weak"
 
 	"lanjobs/transport/memnet"
 )
@@ -36,6 +39,17 @@ func TestHeapReadingCountsAllocations(t *testing.T) {
 	if grown := readHeap().allocated - before.allocated; grown < spareBytes {
 		t.Errorf("the reading grew by %d bytes after an allocation of %d", grown, len(garbage))
 	}
+}
+
+func TestShrinkingEmptiesPools(t *testing.T) {
+	var pool sync.Pool
+	buffer := new([4096]byte)
+	kept := weak.Make(buffer)
+	pool.Put(buffer)
+	if shrinkHeap(); kept.Value() != nil {
+		t.Error("the buffer is still in memory")
+	}
+	runtime.KeepAlive(&pool)
 }
 
 var garbage []byte

@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 	"runtime"
+	"runtime/debug"
 
 	"lanjobs/task"
 	"lanjobs/task/bell"
@@ -19,11 +20,7 @@ func (g *guard) begin(ctx context.Context) {
 		go g.spawner()
 	}
 	go g.reaper()
-	go func() {
-		for range g.wake {
-			g.watch(ctx)
-		}
-	}()
+	go g.watchOrRest(ctx, debug.FreeOSMemory)
 	go g.flushLogs(ctx)
 }
 
