@@ -392,8 +392,8 @@ func TestFilesAndWorkdir(t *testing.T) {
 	}
 }
 
+// This test is not parallel: others make the kernel kill for lack of memory, and the guard sees only the count for the whole machine.
 func TestSignalThatWeDidNotSend(t *testing.T) {
-	t.Parallel()
 	b := newBench(t)
 	_, e := b.run(script(`echo last words; kill -9 $$`))
 	if o := e.Outcome; o.End != task.EndSignal || o.Signal != 9 || o.Message != "killed by signal 9" || o.Tail != "last words\n" {
