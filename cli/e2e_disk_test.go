@@ -241,8 +241,7 @@ func TestProcRecoverOnFullDisk(t *testing.T) {
 		l.ends(survivor, l.submit(survivor, "name: "+name+"\nrun: exit\nenv: {A: "+strings.Repeat("x", 100<<10)+"}"), task.JobSucceeded, time.Minute)
 	}
 	l.waitFor(time.Minute, "the survivor has all jobs", func() bool { return upToDate(l.survey(survivor), survivor.name) })
-	l.nodes[0].poweroff()
-	l.nodes[1].poweroff()
+	l.cutPower(l.others(survivor)...)
 	l.waitFor(30*time.Second, "no leader", func() bool { return l.status(survivor).Health == "no_leader" })
 	spare := filepath.Join(survivor.dir, "spare")
 	l.write(spare, strings.Repeat("x", 160<<10)) // enough space to restart the node, but not to recover

@@ -106,8 +106,8 @@ func TestProcTwoRecoveries(t *testing.T) {
 	t.Parallel()
 	l := cluster(t)
 	one, other := l.nodes[1], l.nodes[2]
+	other.kill(syscall.SIGTERM) // before the leader, or its vote could still elect the last one
 	l.nodes[0].poweroff()
-	other.kill(syscall.SIGTERM)
 	l.waitFor(30*time.Second, "no leader", func() bool { return l.status(one).Health == "no_leader" })
 	l.must(one, "recover", "--yes", "--cluster", "home")
 	l.submit(one, l.file("first", "", "say start"))
