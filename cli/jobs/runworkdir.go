@@ -33,8 +33,8 @@ func (f *commandFile) chooseWorkdir(ctx context.Context, c *command.Call, list *
 	if c.Flags.Bool("local") || !anywhere && (len(f.Shards.Files) > 0 || c.Flags.IsSet("on")) {
 		return
 	}
-	switch v, err := c.RecentStatus(ctx); {
-	case err != nil, len(v.Nodes) < 2 && !anywhere:
+	switch v := c.API.Status(ctx); {
+	case v == nil, len(v.Nodes) < 2 && !anywhere:
 	case v.Level >= missingWorkdirLevel && anywhere:
 		f.MissingWorkdir = task.WorkdirPrivate
 	case v.Level >= missingWorkdirLevel:
