@@ -101,6 +101,7 @@ var commands = [...]Command{
 	44: &SetYield{},
 	45: &ReportYield{},
 	46: &GiveBack{},
+	47: &ShortenToken{},
 }
 
 // numbers maps each command type to its index in commands.

@@ -49,17 +49,17 @@ func (c *CollectJobs) apply(s *State) Result {
 // excess returns by how many the finished jobs exceed their limit.
 func (js *Jobs) excess() int { return len(js.at) - js.live - task.MaxFinishedJobs }
 
-// Collection returns the command that removes up to n jobs. If there are too many finished jobs, the names that have the most give way
-// first, so that a frequent schedule does not erase the history of others. It may look at every job.
-func (s *State) Collection(n int) *CollectJobs {
+// Collection returns the command that removes up to n jobs at the uptime led. If there are too many finished jobs, the names that have the
+// most give way first, so that a frequent schedule does not erase the history of others. It may look at every job.
+func (s *State) Collection(led task.Millis, n int) *CollectJobs {
 	c, js := &CollectJobs{Chosen: true}, &s.Jobs
 	// A job that is kept also keeps the table from its place on, so near the table's limit the oldest must go.
 	if js.excess() <= 0 || s.Nodes.Lacking(c.Needs()) != nil || js.table.Span() > maxJobSpan/2 {
-		return &CollectJobs{Jobs: js.Collectable(s.Led, n)}
+		return &CollectJobs{Jobs: js.Collectable(led, n)}
 	}
 	left, share, extra := js.fairShare()
 	js.Each(func(j *Job) bool {
-		if j.justSubmitted(s.Led) {
+		if j.justSubmitted(led) {
 			return false
 		}
 		surplus, count := -1, left[j.Spec.Name]
@@ -70,7 +70,7 @@ func (s *State) Collection(n int) *CollectJobs {
 			*count--
 			surplus = j.Seq
 		}
-		if j.collectable(s.Led, surplus) {
+		if j.collectable(led, surplus) {
 			c.Jobs = append(c.Jobs, j.ID)
 		}
 		return len(c.Jobs) < n

@@ -42,7 +42,7 @@ func TestOldLogsAndSnapshotsGiveTheSameState(t *testing.T) {
 	for _, dir := range dirs {
 		t.Run(filepath.Base(dir), func(t *testing.T) {
 			var digests strings.Builder
-			s, seen := New(), map[string]int{}
+			s, seen, needed := New(), map[string]int{}, 0
 			for i, entry := range readLog(t, dir) {
 				b, err := DecodeBatch(entry)
 				if err != nil {
@@ -60,14 +60,15 @@ func TestOldLogsAndSnapshotsGiveTheSameState(t *testing.T) {
 				if err := s.Check(); err != nil {
 					t.Fatalf("after entry %d: %v", i+1, err)
 				}
+				needed = max(needed, b.level())
 				d := s.Digest()
 				fmt.Fprintf(&digests, "%d %s\n", i+1, hex.EncodeToString(d[:]))
 			}
 			// A name with a commit is a further history of its level, from before the level had all its commands.
 			number, _, further := strings.Cut(filepath.Base(dir)[1:], "-")
 			level, _ := strconv.Atoi(number)
-			if s.NeededLevel() != level {
-				t.Errorf("the history needs level %d: let laterEntries use what level %d adds", s.NeededLevel(), level)
+			if needed = max(needed, s.NeededLevel()); needed != level {
+				t.Errorf("the history needs level %d: let laterEntries use what level %d adds", needed, level)
 			}
 			for _, c := range commands {
 				if name := fmt.Sprintf("%T", c); inLog(c) && seen[name] == 0 && NeedOf(c).Level <= level && !further {
@@ -153,6 +154,7 @@ func writeCompat(t *testing.T, dir string) {
 	later.parts()
 	later.image()
 	later.upgrade()
+	later.tokens()
 	var log []byte
 	for _, entry := range m.log {
 		log = append(binary.AppendUvarint(log, uint64(len(entry))), entry...)

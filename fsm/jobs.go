@@ -54,6 +54,9 @@ func (js *Jobs) NewestFirst(f func(*Job) bool) { js.Before(js.table.Len(), f) }
 // Before calls f for each job with a sequence number below seq, newest first, until f returns false.
 func (js *Jobs) Before(seq int, f func(*Job) bool) { js.table.EachBack(seq, f) }
 
+// Len returns the number of stored jobs.
+func (js *Jobs) Len() int { return len(js.at) }
+
 // Live returns the number of jobs that have not ended.
 func (js *Jobs) Live() int { return js.live }
 

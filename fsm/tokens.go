@@ -28,6 +28,16 @@ func (ts Tokens) find(hash []byte, led task.Millis, client bool) int {
 	})
 }
 
+// NextExpiry returns the first time after led at which a token expires, in cluster uptime (State.Led).
+func (ts Tokens) NextExpiry(led task.Millis) (at task.Millis, ok bool) {
+	for _, t := range ts {
+		if t.Until > led && (!ok || t.Until < at) {
+			at, ok = t.Until, true
+		}
+	}
+	return at, ok
+}
+
 // use decrements the remaining uses of a join or login token.
 func (ts *Tokens) use(i int) *JoinToken {
 	*ts = replaced(*ts, i, func(t *JoinToken) { t.Uses-- })
@@ -76,6 +86,23 @@ func (c *RemoveToken) apply(s *State) Result {
 	}
 	s.Tokens = withoutIndex(s.Tokens, i)
 	s.emit(task.Event{Kind: task.EventTokenRemove, Reason: c.ID, By: clipText(c.By)})
+	return Result{}
+}
+
+// ShortenToken brings the end of a token forward. The leader uses it for time that cluster uptime leaves out, such as a night in which all
+// machines were off.
+type ShortenToken struct {
+	ID    string
+	Until task.Millis // in cluster uptime (State.Led)
+}
+
+// Needs returns the level that the command needs.
+func (*ShortenToken) Needs() task.Feature { return task.Feature{Level: 6} }
+
+func (c *ShortenToken) apply(s *State) Result {
+	if i := slices.IndexFunc(s.Tokens, func(t *JoinToken) bool { return t.ID == c.ID }); i >= 0 {
+		s.Tokens = replaced(s.Tokens, i, func(t *JoinToken) { t.Until = min(t.Until, max(c.Until, 0)) })
+	}
 	return Result{}
 }
 

@@ -86,7 +86,7 @@ func dryRun(v *view.View, s *submission) (*task.SubmitReply, error) {
 		return nil, p
 	}
 	switch old := jobWithKey(v, s.spec.IdempotencyKey); {
-	case old == nil || v.Led-old.SubmittedLed >= old.Spec.KeyWindow:
+	case old == nil || v.Uptime()-old.SubmittedLed >= old.Spec.KeyWindow:
 		return &task.SubmitReply{Name: s.spec.Name, Note: obstacles(v, s.spec)}, nil
 	case old.Spec.Digest != string(s.sum):
 		return nil, keyConflict(v, old.ID)

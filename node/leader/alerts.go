@@ -45,12 +45,9 @@ var retryDelays = []time.Duration{5 * time.Second, 30 * time.Second, 5 * time.Mi
 type watch struct {
 	*term
 	problems alerts.Watch
-	began    time.Duration // when this node became the leader
 	checked  time.Duration
 	index    uint64 // Raft index at the last check of the alert rules
 	clock    wallClock
-	led      task.Millis   // the cluster's uptime (State.Led) when it was last read
-	moved    time.Duration // when the cluster's recorded uptime was last seen to change
 	pinged   time.Duration // when the last watchdog heartbeat was sent
 	old      uint64        // notifications up to this number were queued by an earlier leader
 	failing  map[task.NodeID]plan.Failing
@@ -73,7 +70,7 @@ type delivery struct {
 
 // watchAlerts checks for problems and sends messages until ctx ends.
 func (t *term) watchAlerts(ctx context.Context) {
-	w := &watch{term: t, deliveries: map[uint64]*delivery{}, pauses: map[task.SecretURL]time.Duration{}, began: t.cfg.Clock.Awake(), pinged: -pingEvery, clock: wallClock{cfg: &t.cfg}}
+	w := &watch{term: t, deliveries: map[uint64]*delivery{}, pauses: map[task.SecretURL]time.Duration{}, pinged: -pingEvery, clock: wallClock{cfg: &t.cfg}}
 	w.checked = w.began - watchIdle
 	t.cfg.Log.Read(func(s *fsm.State) { w.old = s.Alerts.Sent })
 	defer w.sends.Wait()
@@ -100,12 +97,10 @@ func (w *watch) check(ctx context.Context) {
 	var commands []fsm.Command
 	facts := w.facts(now)
 	w.cfg.Log.Read(func(s *fsm.State) {
-		wall, led := w.clock.now(s), w.ledNow(s, now)
+		wall, led := w.clock.now(s), w.uptime(s)
 		if s.Index != w.index || now-w.checked >= watchIdle {
 			w.index, w.checked = s.Index, now
-			v := w.view(s)
-			v.Led = led
-			commands = w.problems.Alerts(v, wall, facts)
+			commands = w.problems.Alerts(w.view(s), wall, facts)
 		}
 		if w.cfg.Notifier != nil && len(commands) == 0 {
 			commands = alerts.Messages(s, led, wall)
@@ -194,14 +189,6 @@ func problemOf(err error) string {
 	}
 	p := task.Explain(err)
 	return strings.TrimSpace(p.Detail + " " + p.Hint)
-}
-
-// ledNow estimates the cluster's current uptime. The recorded uptime, State.Led, advances only with each Raft entry.
-func (w *watch) ledNow(s *fsm.State, now time.Duration) task.Millis {
-	if s.Led != w.led {
-		w.led, w.moved = s.Led, now
-	}
-	return s.Led + task.MillisOf(now-w.moved)
 }
 
 // send starts a goroutine for each queued notification that is due.

@@ -10,7 +10,7 @@ import (
 	"lanjobs/task"
 )
 
-// batch is a log entry under construction. Its commands are the queued requests followed by the leader's own decisions.
+// batch is a log entry under construction. Its commands shorten tokens, then come the queued requests, and then the leader's own decisions.
 type batch struct {
 	fsm.Batch
 	polls  map[task.NodeID]*poll // the workers' waiting requests that get shards from this batch
@@ -26,17 +26,21 @@ func (t *term) step(ctx context.Context) bool {
 	t.mu.Unlock()
 
 	b := &batch{Batch: fsm.Batch{Leader: t.cfg.Self}, polls: map[task.NodeID]*poll{}}
-	for _, r := range requests {
-		b.Commands = append(b.Commands, r.cmd)
-	}
-	needed, schedules := false, uint64(0)
+	needed, schedules, firstRequest := false, uint64(0), 0
+	var shortened func()
 	t.cfg.Log.Read(func(s *fsm.State) {
+		b.Commands, shortened = t.unled.shortenTokens(s, t.wall.now(s))
+		firstRequest = len(b.Commands)
+		for _, r := range requests {
+			b.Commands = append(b.Commands, r.cmd)
+		}
 		now := t.now(s)
 		t.decide(s, b, now)
 		needed = len(b.Commands) > 0 || t.clockNeedsEntry(s, now, b.Wall)
 		schedules = s.Schedules.Changes()
 	})
 	if !needed {
+		shortened()
 		return false
 	}
 	results, err := t.write(ctx, &b.Batch)
@@ -48,8 +52,9 @@ func (t *term) step(ctx context.Context) bool {
 		t.deliver(b, nil)
 		return true
 	}
+	shortened()
 	for i, r := range requests {
-		r.result = results[i]
+		r.result = results[firstRequest+i]
 		close(r.done)
 	}
 	t.deliver(b, results)
@@ -81,10 +86,14 @@ func (t *term) write(ctx context.Context, entry *fsm.Batch) ([]fsm.Result, error
 	return results, nil
 }
 
-// clockNeedsEntry reports whether an empty log entry is needed to advance the cluster clock, or to record that the wall clock was set back.
+// clockNeedsEntry reports whether an empty log entry is needed to advance the cluster clock or the uptime, or to record that the wall clock
+// was set back.
 func (t *term) clockNeedsEntry(s *fsm.State, now task.Instant, wall int64) bool {
 	since := t.cfg.Clock.Awake() - t.measured
 	if at, ok := t.due(s); ok && (at <= now || since >= keepAlive) {
+		return true
+	}
+	if at, ok := uptimeDue(s); ok && at <= t.led(s) {
 		return true
 	}
 	return len(s.Schedules.All()) > 0 && s.WentBack(wall, task.MillisOf(since))

@@ -150,6 +150,7 @@ func (l *Leader) Remove(ctx context.Context, c *fsm.SetNode, force bool) (fsm.Re
 // commands stay queued until Resume is called or the term ends.
 func (l *Leader) Pause(ctx context.Context) {
 	if t := l.term.Load(); t != nil {
+		t.recordUptime(ctx)
 		t.paused.Store(true)
 		select {
 		case <-t.idle:

@@ -82,25 +82,33 @@ type office struct {
 	t   *testing.T
 	log *fakeLog
 	l   *Leader
+	// clock is the leader's. end stops its term without a hand-over, as a crash does.
+	clock *sleepyClock
+	end   func()
+}
+
+// begin starts a new term.
+func (o *office) begin() {
+	ctx, cancel := context.WithCancel(context.Background())
+	done := make(chan struct{})
+	go func() { defer close(done); _ = o.l.Lead(ctx, 1) }()
+	o.end = func() { cancel(); <-done }
+	synctest.Wait()
 }
 
 func lead(t *testing.T, f func(*office)) {
 	synctest.Test(t, func(t *testing.T) {
-		o := &office{t: t, log: &fakeLog{s: fsm.New()}}
+		o := &office{t: t, log: &fakeLog{s: fsm.New()}, clock: &sleepyClock{bubbleClock: bubbleClock{time.Now()}}}
 		n := 0
-		o.l = New(Config{Self: "a", Log: o.log, Clock: bubbleClock{time.Now()}, Slog: slog.New(slog.DiscardHandler),
+		o.l = New(Config{Self: "a", Log: o.log, Clock: o.clock, Slog: slog.New(slog.DiscardHandler),
 			Seats: noVoters{}, Elected: func() bool { return false }, Clocks: func() []time.Time { return nil },
 			Committed: func(time.Duration) {}, Renewed: func(task.NodeID, time.Duration) {},
 			Facts: func() alerts.Facts { return alerts.Facts{} }, Outage: func(context.Context) time.Duration { return 0 },
 			NewJobID: func() task.JobID { n++; return task.JobID("j" + string(rune('0'+n))) }})
-		ctx, cancel := context.WithCancel(context.Background())
-		done := make(chan struct{})
-		go func() { defer close(done); _ = o.l.Lead(ctx, 1) }()
-		synctest.Wait()
+		o.begin()
 		o.call("b", transport.MethodRegister, &transport.RegisterRequest{Info: task.NodeInfo{ID: "b", Name: "b", Slots: 4, Level: fsm.Level}, Incarnation: 1}, &transport.RegisterReply{})
 		f(o)
-		cancel()
-		<-done
+		o.end()
 	})
 }
 
@@ -132,10 +140,12 @@ func (o *office) hand(job fsm.SubmitJob) (fsm.Result, error) {
 	return results[0], errs[0]
 }
 
-func (o *office) submit(shards int) task.JobID {
+func (o *office) submit(shards int) task.JobID { return o.submitKept(shards, task.Day) }
+
+func (o *office) submitKept(shards int, retain task.Millis) task.JobID {
 	o.t.Helper()
 	st := task.StageSpec{Name: "main", Shards: shards, When: task.WhenSuccess, Run: "x", Lease: task.DefaultLease(task.Minute), Retry: task.DefaultRetry()}
-	data, _ := json.Marshal(task.Spec{Name: "x", Queue: "default", Retain: task.Day, Stages: []task.StageSpec{st}})
+	data, _ := json.Marshal(task.Spec{Name: "x", Queue: "default", Retain: retain, Stages: []task.StageSpec{st}})
 	r, err := o.hand(fsm.SubmitJob{Spec: data, Digest: data})
 	if err != nil || r.Err != nil {
 		o.t.Fatal(err, r.Err)

@@ -26,6 +26,8 @@ const (
 type term struct {
 	cfg      Config
 	number   uint64
+	began    time.Duration // monotonic time at which the term began
+	firstLed task.Millis   // the cluster uptime at that time
 	sessions *sessions
 	wake     chan struct{} // wakes the writer goroutine
 	idle     chan struct{} // a receive from this channel waits until no Raft entry is being committed
@@ -45,12 +47,15 @@ type term struct {
 	memory      *plan.Memory
 	timetable   *plan.Timetable
 	wall        wallClock
+	unled       unled
 }
 
 func newTerm(cfg Config, number uint64) *term {
 	now := cfg.Clock.Awake()
 	t := &term{cfg: cfg, number: number, wake: make(chan struct{}, 1), idle: make(chan struct{}), sendingParts: make(chan struct{}, 1), measured: now, lastCollect: now,
-		lacks: plan.Lacks{}, memory: plan.NewMemory(), timetable: plan.NewTimetable(cfg.NewJobID), wall: wallClock{cfg: &cfg}, sessions: newSessions(cfg)}
+		lacks: plan.Lacks{}, memory: plan.NewMemory(), timetable: plan.NewTimetable(cfg.NewJobID), wall: wallClock{cfg: &cfg}, sessions: newSessions(cfg),
+		began: now, unled: unled{clock: cfg.Clock}}
+	cfg.Log.Read(func(s *fsm.State) { t.firstLed = s.Led })
 	t.queue.begin(newRequests(t.first()))
 	return t
 }
@@ -147,7 +152,7 @@ func (t *term) view(s *fsm.State) *plan.View {
 	presence, _ := t.sessions.offers()
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return &plan.View{State: s, Now: s.Clock, Self: t.cfg.Self, Nodes: presence, Lacks: maps.Clone(t.lacks)}
+	return &plan.View{State: s, Now: s.Clock, Led: t.uptime(s), Self: t.cfg.Self, Nodes: presence, Lacks: maps.Clone(t.lacks)}
 }
 
 // now returns the time that the cluster clock would show if a Raft entry were committed now.
@@ -169,6 +174,9 @@ func (t *term) delay() time.Duration {
 			wait = min(keepAlive-since, at.Sub(t.now(s)).Duration()+time.Millisecond)
 		}
 		if at, ok := s.Jobs.NextExpiry(); ok {
+			wait = min(wait, (at-t.led(s)).Duration()+time.Millisecond)
+		}
+		if at, ok := uptimeDue(s); ok {
 			wait = min(wait, (at-t.led(s)).Duration()+time.Millisecond)
 		}
 		wait = min(wait, t.sessions.untilSilent(s))

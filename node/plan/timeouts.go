@@ -32,7 +32,7 @@ const maxCollect = 200
 // Collect returns a command that deletes finished jobs that are past their retention or above the job limit. It may scan all jobs, so call it
 // rarely. more is true if further jobs may be left to delete.
 func Collect(v *View) (out []fsm.Command, more bool) {
-	c := v.State.Collection(maxCollect)
+	c := v.State.Collection(v.Led, maxCollect)
 	if len(c.Jobs) > 0 {
 		out = append(out, c)
 	}
