@@ -34,7 +34,8 @@ func (l *lab) fakeLoginds(names ...string) map[string]*logindtest.Bus {
 			l.t.Fatal(err)
 		}
 		l.t.Cleanup(b.Close)
-		b.SetDelay(time.Minute) // a slow machine needs more than the usual 5 s
+		b.Allow("inhibit-block-sleep") // as the rule does that lanjobs service install writes
+		b.SetDelay(time.Minute)        // a slow machine needs more than the usual 5 s
 		buses[name] = b
 	}
 	return buses
@@ -47,7 +48,9 @@ func (l *lab) locks(name string, b *logindtest.Bus, want ...string) {
 		locks, _ := b.Locks()
 		var have []string
 		for _, k := range locks {
-			have = append(have, k.Mode+" "+k.What)
+			if k.What != "shutdown" {
+				have = append(have, k.Mode+" "+k.What)
+			}
 		}
 		return slices.Equal(have, want)
 	})
@@ -85,7 +88,7 @@ func TestProcSleep(t *testing.T) {
 	l, buses := bedded(t)
 	id := l.submit(l.nodes[0], l.file("moves", lease(longLease), steps))
 	on := l.node(l.starts("moves", 1, 20*time.Second)[0].node)
-	l.locks(on.name, buses[on.name], "block sleep:idle", "delay sleep")
+	l.locks(on.name, buses[on.name], "block idle", "block sleep", "delay sleep")
 	for _, n := range l.others(on) {
 		l.locks(n.name, buses[n.name], "delay sleep")
 	}
@@ -156,20 +159,20 @@ func TestProcMachineStaysAwakeAfterANodeCrash(t *testing.T) {
 	id := l.submit(l.nodes[0], l.file("kept", lease(longLease)+"\non_sleep: keep", untilGate))
 	on := l.node(l.starts("kept", 1, 20*time.Second)[0].node)
 	bus := buses[on.name]
-	l.locks(on.name, bus, "block sleep:idle", "delay sleep")
+	l.locks(on.name, bus, "block idle", "block sleep", "delay sleep")
 	on.kill(syscall.SIGKILL)
 	l.locks(on.name, bus)
 	on.restart()
-	l.locks(on.name, bus, "block sleep:idle", "delay sleep")
+	l.locks(on.name, bus, "block idle", "block sleep", "delay sleep")
 	// A task that is kept during a sleep continues as the same execution.
 	if err := bus.PrepareForSleep(true); err != nil {
 		t.Fatal(err)
 	}
-	l.locks(on.name, bus, "block sleep:idle")
+	l.locks(on.name, bus, "block idle", "block sleep")
 	if err := bus.PrepareForSleep(false); err != nil {
 		t.Fatal(err)
 	}
-	l.locks(on.name, bus, "block sleep:idle", "delay sleep")
+	l.locks(on.name, bus, "block idle", "block sleep", "delay sleep")
 	l.open("kept")
 	l.ends(l.nodes[0], id, task.JobSucceeded, 30*time.Second)
 	l.ledger.oneStart(t, "kept", 1)

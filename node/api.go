@@ -146,8 +146,3 @@ func (m backend) Process() transport.ProcessView {
 	v.Flags = append(v.Flags, cfg.Flags()...)
 	return v
 }
-
-// Stop implements api.Process.
-func (m backend) Stop(staysOff bool) {
-	m.life.end(responseDelay, outcome{giveBack: true, staysOff: staysOff})
-}

@@ -331,9 +331,6 @@ func (c *Core) Stay() {
 	c.worker.Reopen()
 }
 
-// voteRetry is the pause between tries to give up this node's vote. It is short, because a new leader is expected at once.
-const voteRetry = 50 * time.Millisecond
-
 // Sleep prepares this node for a system sleep that starts after budget. The node gives up leadership and its vote, stops or keeps each task
 // according to on_sleep, and notifies the leader.
 func (c *Core) Sleep(ctx context.Context, budget time.Duration) {
@@ -341,30 +338,11 @@ func (c *Core) Sleep(ctx context.Context, budget time.Duration) {
 	ctx, cancel := transport.WithTimeout(ctx, c.parts.Clock, budget)
 	defer cancel()
 	var hand sync.WaitGroup
-	hand.Go(func() {
-		if err := c.HandOver(ctx); err != nil {
-			c.parts.Log.Info("cannot transfer leadership before the machine sleeps", "error", err)
-		}
-		c.giveVote(ctx)
-	})
+	hand.Go(func() { c.giveUpVote(ctx) })
 	if err := c.worker.Sleep(ctx, budget); err != nil {
 		c.parts.Log.Warn("cannot tell the leader that this machine is going to sleep", "error", err)
 	}
 	hand.Wait()
-}
-
-// giveVote asks the leader to move this node's vote to a machine that stays awake.
-func (c *Core) giveVote(ctx context.Context) {
-	if _, votes := c.Raft.Part(c.parts.Self); !votes {
-		return
-	}
-	for ctx.Err() == nil {
-		_, err := control.Ask[transport.Ack](ctx, c.control, transport.MethodSleep, &transport.SleepRequest{Incarnation: c.parts.Incarnation, Vote: true})
-		if !errors.Is(err, task.ErrNoLeader) {
-			return
-		}
-		bell.Sleep(ctx, c.parts.Clock, voteRetry)
-	}
 }
 
 // Woke undoes Sleep after the machine woke up or the sleep was aborted. It does nothing if Sleep was not called.

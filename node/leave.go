@@ -25,7 +25,7 @@ func (m backend) Leave(ctx context.Context, b transport.LeaveBody, by string) (e
 		if live > 0 && !b.Force {
 			return task.NewProblem(task.ErrConflict, "this machine has "+task.Count(live, "unfinished job")+" of its own", "Wait for the jobs or cancel them. To abandon them, add --force.")
 		}
-		m.giveBack(ctx)
+		m.depart(ctx, Departure{AllTasks: true})
 		m.life.end(responseDelay, outcome{leave: true})
 		return nil
 	}
@@ -37,7 +37,7 @@ func (m backend) Leave(ctx context.Context, b transport.LeaveBody, by string) (e
 	if err := m.core.PrepareLeave(ctx); err != nil && !b.Force {
 		return err
 	}
-	m.giveBack(ctx)
+	m.depart(ctx, Departure{AllTasks: true})
 	if err := m.announceLeave(ctx, transport.LeaveRequest{By: by, Force: b.Force}); err != nil && !b.Force {
 		return err
 	}

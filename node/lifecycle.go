@@ -12,7 +12,6 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/host"
 	"lanjobs/node/local"
-	"lanjobs/node/upgrade"
 	"lanjobs/task"
 	"lanjobs/transport"
 )
@@ -25,15 +24,14 @@ type lifecycle struct {
 	over   chan struct{} // closed when the node must stop
 	how    atomic.Pointer[outcome]
 
-	shutsDown atomic.Bool // the service manager has said that the system is shutting down
+	shutsDown atomic.Bool // the system has announced that it shuts down
 }
 
 // outcome says what to do when a node stops. The zero value means just stop.
 type outcome struct {
-	giveBack bool // hand over leadership and running tasks before stopping
-	staysOff bool // the node will not restart soon, so it gives up its vote too
-	leave    bool // archive the node's data, because it has left the cluster
-	restart  bool // restart the node on the same data folder
+	next    host.Sequel // what follows a stop that a command has asked for; the node hands over first unless this is Unknown
+	leave   bool        // archive the node's data, because it has left the cluster
+	restart bool        // restart the node on the same data folder
 	// before is called after the node has stopped and before it restarts. `lanjobs status` shows the notice that it returns.
 	before func() (notice string, err error)
 }
@@ -87,16 +85,15 @@ func (m *machine) run(ctx context.Context) error {
 	case <-ctx.Done():
 		m.recordStop()
 		if cause := context.Cause(ctx); !errors.Is(cause, errKill) {
-			m.life.shutsDown.Store(errors.Is(cause, host.ErrShutdown))
-			m.giveBack(running)
+			m.depart(running, m.core.DepartureFor(m.sequel(running, cause)))
 		}
 	case <-running.Done():
 		result = context.Cause(running)
 	case <-m.life.over:
 		m.recordStop()
 		how := m.life.outcome()
-		if how.giveBack {
-			m.giveBack(running)
+		if how.next != host.Unknown {
+			m.depart(running, m.core.DepartureFor(how.next))
 		}
 		if how.restart {
 			result = errRestart // tasks keep running, because a separate process supervises them
@@ -135,42 +132,6 @@ func (m *machine) awaitOwnLead(ctx context.Context) {
 		n := s.Nodes.Get(m.identity.NodeID)
 		return n != nil && n.Incarnation == m.core.parts.Incarnation && s.Cluster.ID == m.identity.Cluster.ID
 	})
-}
-
-const (
-	// orderlyTimeout limits each step of a graceful shutdown, apart from waiting for tasks to stop.
-	orderlyTimeout = 5 * time.Second
-	// longestGrace caps a task's stop_grace when the node shuts down, because service managers kill the node after 90 s.
-	longestGrace = task.Minute
-)
-
-// giveBack transfers leadership before a stop. Running tasks move to other machines, or continue until this node is back (worker.Leave).
-// All tasks are stopped if they cannot outlive this process: in `lanjobs run`, as PID 1 of a container, or at system shutdown.
-func (m *machine) giveBack(ctx context.Context) {
-	if m.status.excluded() {
-		return // a removed node is already stopping its tasks, and no leader would acknowledge their reports
-	}
-	hand, cancel := transport.WithTimeout(ctx, m.cfg.Clock, orderlyTimeout)
-	if err := m.core.HandOver(hand); err != nil {
-		m.cfg.Log.Debug("cannot transfer leadership before stopping", "error", err)
-	}
-	cancel()
-	stop, cancel := transport.WithTimeout(ctx, m.cfg.Clock, longestGrace.Duration()+3*orderlyTimeout)
-	defer cancel()
-	shutsDown := !m.cfg.Embedded && (m.life.shutsDown.Load() || host.ShutsDown(stop))
-	// Give up the vote. Otherwise, switching off two of three machines within a minute would leave the third without a majority.
-	if shutsDown || m.life.outcome().staysOff {
-		vote, cancel := transport.WithTimeout(stop, m.cfg.Clock, orderlyTimeout)
-		m.core.giveVote(vote)
-		cancel()
-	}
-	follows := !m.cfg.Embedded && !upgrade.FirstProcess() && !shutsDown
-	if err := m.core.Worker().Leave(stop, longestGrace, follows); err != nil {
-		m.cfg.Log.Warn("cannot hand over all running tasks before stopping", "error", err)
-	}
-	if err := m.core.Raft.PrepareRestart(ctx, orderlyTimeout); err != nil {
-		m.cfg.Log.Info("cannot take a snapshot; the next start will replay the log", "error", err)
-	}
 }
 
 // leaveCluster waits until this node is excluded from its cluster, and then stops Raft and all tasks. Their leases expire later.

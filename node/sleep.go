@@ -5,14 +5,15 @@ import (
 	"sync/atomic"
 	"time"
 
+	"lanjobs/node/host"
 	"lanjobs/task/bell"
 )
 
 // sleepTimeout is how long the node waits for an announced sleep. If the machine is still awake then, the node resumes work.
 const sleepTimeout = time.Minute
 
-// sleepWatch prepares the node when the system announces a sleep. Without an announcement, the node detects the sleep after waking by
-// comparing its clocks.
+// sleepWatch prepares the node when the system announces a sleep or a shutdown. Without an announcement, the node detects a sleep after
+// waking by comparing its clocks.
 type sleepWatch struct {
 	m   *machine
 	ctx context.Context
@@ -44,6 +45,23 @@ func (s *sleepWatch) Sleeps(budget time.Duration) {
 		case <-s.ctx.Done():
 		}
 	}()
+}
+
+// ShutsDown implements power.Sleeper. A service is stopped in time by its manager, which would restart a node that exits by itself. Any other
+// node may get its signal when the network is already down, so it stops now.
+func (s *sleepWatch) ShutsDown(begins bool) {
+	m := s.m
+	m.life.shutsDown.Store(begins)
+	if !begins || m.cfg.Embedded {
+		return
+	}
+	m.cfg.Log.Info("this machine shuts down")
+	if m.cfg.Service {
+		m.core.giveUpVote(s.ctx)
+		return
+	}
+	m.life.end(0, outcome{next: host.StaysOff})
+	<-s.ctx.Done()
 }
 
 // Woke implements power.Sleeper.

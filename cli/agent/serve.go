@@ -28,8 +28,8 @@ func serveCommand() *command.Command {
 		Name: "serve", Short: "run the lanjobs node in the foreground", Takes: command.TakesDataDir,
 		Long: `For service managers and containers. The commands submit, init and join start a node in the background by themselves. SIGTERM and Ctrl-C
 stop the node: it hands over leadership and stops the tasks that handle SIGTERM or have a checkpoint, so that they can move.
-Other tasks keep running for half a minute, and survive if the node restarts in that time.
-To move all tasks first: lanjobs node drain --self. The log goes to standard error.`,
+Other tasks keep running for half a minute, and survive if the node restarts in that time. The node gives its vote away
+if the cluster cannot go on without it. To hand over everything: lanjobs stop. The log goes to standard error.`,
 		Flags: append([]command.Flag{
 			nameFlag,
 			listenFlag,
@@ -157,7 +157,7 @@ func startNode(ctx context.Context, c *command.Call, cfg local.Config, report fu
 		}
 		return serveNode(ctx, c, cfg)
 	}
-	if _, err := c.Host.Start(ctx, append(forward(c, listenFlag, nameFlag, labelFlag), forward(c, ruleFlags...)...), nil); err != nil {
+	if _, err := c.Host.Start(ctx, append(forward(c, listenFlag, nameFlag, labelFlag, slotsFlag), forward(c, ruleFlags...)...), nil); err != nil {
 		return err
 	}
 	return report()

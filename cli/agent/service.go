@@ -116,15 +116,33 @@ func runServiceStart(ctx context.Context, c *command.Call) error {
 }
 
 func runServiceStop(ctx context.Context, c *command.Call) error {
-	m, _, err := changeableService(ctx, c)
+	m, st, err := changeableService(ctx, c)
 	if err != nil {
 		return err
 	}
-	c.Screen.Say("Stopping the service and handing over its work …")
+	dismissService(ctx, c, st)
 	if err := m.Stop(ctx); err != nil {
 		return err
 	}
 	return doneService(ctx, c, m, "the service is stopped. It starts again at the next boot, or with: lanjobs service start")
+}
+
+// dismissService tells the node of a service that it will stay off. launchd and Windows stop a service in the same way for a restart.
+// The caller must then stop the service, which also ends a node that does not answer.
+func dismissService(ctx context.Context, c *command.Call, st service.State) {
+	if !st.Running {
+		return
+	}
+	c.API = c.Reach.Prober(cmp.Or(st.DataDir, c.Reach.DataDir()))
+	var p transport.ProcessView
+	answers := c.API.Probe(ctx, "/v1/process", &p) == nil && p.Service
+	if answers {
+		handOver(ctx, c)
+	}
+	c.Screen.Say("Stopping the service and handing over its work …")
+	if answers {
+		_ = askToStop(ctx, c, transport.StopBody{StaysOff: true})
+	}
 }
 
 func runServiceUninstall(ctx context.Context, c *command.Call) error {
@@ -140,6 +158,7 @@ func runServiceUninstall(ctx context.Context, c *command.Call) error {
 	if err := needRoot(c, st.OfUser); err != nil {
 		return err
 	}
+	dismissService(ctx, c, st)
 	if err := m.Uninstall(ctx); err != nil {
 		return err
 	}

@@ -356,7 +356,6 @@ func takeOver(ctx context.Context, c *command.Call) (flags []string, err error) 
 		return v.Flags, nil
 	}
 	c.Screen.Say("A node runs on %s. The service will continue with its data.", c.Reach.DataDir())
-	v.DataDir = c.Reach.DataDir() // this command may run as root, so do not trust the path that a user's node reports
 	return v.Flags, stopProcess(ctx, c, v, transport.StopBody{})
 }
 

@@ -1,9 +1,12 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"time"
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
@@ -18,7 +21,8 @@ func stopCommand() *command.Command {
 	return &command.Command{
 		Name: "stop", Short: "stop the node on this machine; its data stays", Takes: command.TakesNode | command.TakesOutput,
 		Long: `Running tasks are asked to stop. They continue from their last checkpoint, on another machine or here after
-the next start. The node hands its leadership and its vote to another machine. Start it again: lanjobs restart
+the next start. The node hands its leadership and its vote to another machine. If none can take them, the command
+says so first, and then stops the node all the same. Start it again: lanjobs restart
 If the node runs as a service, use lanjobs service stop.`,
 		Run: runStop,
 	}
@@ -27,12 +31,14 @@ If the node runs as a service, use lanjobs service stop.`,
 func restartCommand() *command.Command {
 	return &command.Command{
 		Name: "restart", Short: "restart the node on this machine", Takes: command.TakesNode | command.TakesOutput,
-		Long: `Stops the node as lanjobs stop does, and starts this version of lanjobs in the background with the same settings. Use it to
-upgrade one machine by hand (lanjobs help upgrade), to start a node that was stopped, or to change the settings below.
+		Long: `Stops the node, and starts this version of lanjobs in the background with the same settings. The node keeps its vote, and the
+tasks that would lose their work. Use it to upgrade one machine by hand (lanjobs help upgrade), to start a node that was
+stopped, or to change the settings below.
 If the node runs as a service, use sudo lanjobs service install, which installs this version and restarts the service.`,
 		Flags: append([]command.Flag{
 			{Name: "same-machine", Value: false, Usage: "confirm that this is the same machine with a reinstalled system, not a copy"},
 			labelFlag,
+			slotsFlag,
 		}, ruleFlags...),
 		Run: runRestart,
 	}
@@ -47,6 +53,7 @@ func runStop(ctx context.Context, c *command.Call) error {
 	if err != nil {
 		return err
 	}
+	handOver(ctx, c)
 	if err := stopProcess(ctx, c, p, transport.StopBody{StaysOff: true}); err != nil {
 		return err
 	}
@@ -102,6 +109,9 @@ func runRestart(ctx context.Context, c *command.Call) error {
 	for c.Flags.IsSet("label") && len(p.Flags) >= 2 && p.Flags[0] == "--label" { // new labels replace the old ones, which come first
 		p.Flags = p.Flags[2:]
 	}
+	if at := slices.Index(p.Flags, "--slots"); at >= 0 && at+1 < len(p.Flags) && c.Flags.IsSet("slots") { // the old value comes last, and would win
+		p.Flags = slices.Delete(p.Flags, at, at+2)
+	}
 	v, err := c.Host.Start(ctx, changed, p.Flags)
 	if err != nil {
 		return err
@@ -119,13 +129,13 @@ func runRestart(ctx context.Context, c *command.Call) error {
 
 // changedSettings checks the settings that were given to lanjobs restart, and returns them as flags for lanjobs serve.
 func changedSettings(ctx context.Context, c *command.Call) ([]string, error) {
-	flags := append(forward(c, labelFlag), forward(c, ruleFlags...)...)
+	flags := append(forward(c, labelFlag, slotsFlag), forward(c, ruleFlags...)...)
 	if len(flags) == 0 {
 		return nil, nil
 	}
 	if _, st, err := installedService(ctx, c); err == nil && st.Installed && st.DataDir == c.Input.Path(c.Reach.DataDir()) {
 		return nil, task.NewProblem(task.ErrConflict, "lanjobs is installed as a service here, and restart cannot change the settings of a service.",
-			"For labels and cards, use lanjobs service install --label or --gpus. For the rest, stop the service, run lanjobs serve once with these flags, and start the service again.")
+			"For labels, slots and cards, use lanjobs service install --label, --slots or --gpus. For the rest, stop the service, run lanjobs serve once with these flags, and start the service again.")
 	}
 	cfg, err := nodeConfig(c)
 	if err != nil {
@@ -162,14 +172,35 @@ func ownProcess(ctx context.Context, c *command.Call) (*transport.ProcessView, e
 	return nil, &exit.Error{Code: exit.Conflict, Detail: fmt.Sprintf("the local node runs as the service %s of %s.", service.Name, manager), Hint: hint}
 }
 
+// handOverTimeout is longer than a node tries to give its vote away.
+const handOverTimeout = 40 * time.Second
+
+// handOver asks the local node to give its vote away before it is stopped, and warns if the cluster cannot take over. It asks no question
+// and returns no error, because scripts must be able to stop the last machine too. An older node lacks the route, and hands over when it stops.
+func handOver(ctx context.Context, c *command.Call) {
+	err := c.API.Try(ctx, reach.Request{Method: "POST", Path: "/v1/process/handover", Limit: handOverTimeout}, nil)
+	if p, ok := errors.AsType[*task.Problem](err); ok && errors.Is(p, task.ErrConflict) {
+		c.Screen.Say("lanjobs: %s", p.Detail)
+		c.Screen.Say("%s%s", exit.Indent, p.Hint)
+	}
+}
+
 func stopProcess(ctx context.Context, c *command.Call, p *transport.ProcessView, how transport.StopBody) error {
 	c.Screen.Say("Stopping the local node (process %d) and handing over its work …", p.PID)
+	if err := askToStop(ctx, c, how); err != nil {
+		return err
+	}
+	return c.Host.AwaitFree(ctx, cmp.Or(c.Reach.Folder, p.DataDir)) // this command may run as root, so do not trust the path that a user's node reports
+}
+
+// askToStop tells the local node to stop, and what follows. It does not wait.
+func askToStop(ctx context.Context, c *command.Call, how transport.StopBody) error {
 	err := c.API.Post(ctx, "/v1/process/stop", how, nil)
 	if errors.Is(err, task.ErrInvalid) && how.StaysOff { // commit 901d0a1 does not know the field
 		err = c.API.Post(ctx, "/v1/process/stop", transport.StopBody{}, nil)
 	}
-	if err != nil && !errors.Is(err, reach.ErrBroken) {
-		return err
+	if errors.Is(err, reach.ErrBroken) {
+		return nil
 	}
-	return c.Host.AwaitFree(ctx, p.DataDir)
+	return err
 }

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"path/filepath"
-	"strings"
 )
 
 // sleepRule is the file that lets the user of the system service keep the machine awake. By default polkit allows that only in a local
@@ -23,23 +22,11 @@ polkit.addRule(function(action, subject) {
 // allowSleepLock writes sleepRule for a user. Root needs no rule, and polkit before version 106 has no folder for one.
 func allowSleepLock(h Host, user string) error {
 	if user == "" || user == "root" || !h.Exists(filepath.Dir(sleepRule)) {
-		return removeSleepRule(h)
+		return removeOwn(h, sleepRule)
 	}
-	if h.Exists(sleepRule) && !wroteSleepRule(h) {
+	if isForeign(h, sleepRule) {
 		return nil
 	}
 	quoted, _ := json.Marshal(user) // a string can always be marshalled
-	return h.WriteFile(sleepRule, fmt.Appendf(nil, sleepRuleText, Mark, quoted))
-}
-
-func removeSleepRule(h Host) error {
-	if !wroteSleepRule(h) {
-		return nil
-	}
-	return h.Remove(sleepRule)
-}
-
-func wroteSleepRule(h Host) bool {
-	text, err := h.ReadFile(sleepRule)
-	return err == nil && strings.Contains(string(text), Mark)
+	return h.WriteFile(sleepRule, fmt.Appendf(nil, sleepRuleText, Mark, quoted), 0o644)
 }

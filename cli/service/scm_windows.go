@@ -162,8 +162,10 @@ func (scm) Stop(ctx context.Context) error {
 }
 
 func end(ctx context.Context, s *mgr.Service) error {
-	if _, err := s.Control(svc.Stop); err != nil && !errors.Is(err, windows.ERROR_SERVICE_NOT_ACTIVE) {
-		return err
+	if _, err := s.Control(svc.Stop); err != nil {
+		if st, _ := s.Query(); st.State != svc.Stopped && st.State != svc.StopPending { // the node may be stopping by itself
+			return err
+		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, scmTimeout)
 	defer cancel()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 )
 
 // Name is the name of the service on all systems.
@@ -73,7 +74,7 @@ type Host interface {
 	// Run runs a program and returns its output. If the program fails, the error is an *ExitError with the last lines of the output.
 	Run(ctx context.Context, name string, args ...string) (string, error)
 	ReadFile(name string) ([]byte, error)
-	WriteFile(name string, text []byte) error // also creates the parent folders
+	WriteFile(name string, text []byte, mode fs.FileMode) error // also creates the parent folders
 	Remove(name string) error
 	Exists(name string) bool
 	Getenv(name string) string

@@ -47,11 +47,14 @@ func (b *box) ReadFile(name string) ([]byte, error) {
 	return nil, fs.ErrNotExist
 }
 
-func (b *box) WriteFile(name string, text []byte) error { b.files[name] = string(text); return nil }
-func (b *box) Remove(name string) error                 { delete(b.files, name); return nil }
-func (b *box) Getenv(name string) string                { return b.env[name] }
-func (b *box) UID() int                                 { return 501 }
-func (b *box) Home() string                             { return "/home/anna" }
+func (b *box) WriteFile(name string, text []byte, _ fs.FileMode) error {
+	b.files[name] = string(text)
+	return nil
+}
+func (b *box) Remove(name string) error  { delete(b.files, name); return nil }
+func (b *box) Getenv(name string) string { return b.env[name] }
+func (b *box) UID() int                  { return 501 }
+func (b *box) Home() string              { return "/home/anna" }
 
 func (b *box) Exists(name string) bool {
 	for file := range b.files {

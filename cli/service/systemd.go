@@ -3,6 +3,7 @@ package service
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"regexp"
@@ -83,8 +84,10 @@ func (s *systemd) Install(ctx context.Context, spec Spec) error {
 		if _, err := s.host.Run(ctx, "loginctl", "enable-linger"); err != nil {
 			return &Warning{"the service runs only while you are logged in (" + err.Error() + ")"}
 		}
-	} else if err := allowSleepLock(s.host, spec.User); err != nil {
-		return &Warning{"a desktop may put this machine to sleep while tasks run (" + err.Error() + ")"}
+		return nil
+	}
+	if err := errors.Join(allowSleepLock(s.host, spec.User), holdNetwork(s.host)); err != nil {
+		return &Warning{"this machine may go to sleep while tasks run, or before it has handed them over (" + err.Error() + ")"}
 	}
 	return nil
 }
@@ -100,7 +103,7 @@ func (s *systemd) Uninstall(ctx context.Context) error {
 		return err
 	}
 	if !s.user {
-		if err := removeSleepRule(s.host); err != nil {
+		if err := errors.Join(removeOwn(s.host, sleepRule), removeOwn(s.host, networkHook)); err != nil {
 			return err
 		}
 	}

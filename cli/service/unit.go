@@ -8,6 +8,7 @@ import (
 	"encoding/xml"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -61,7 +62,7 @@ func (st *State) read(text string) {
 // replaceUnit writes a unit file and calls take to load it. If that fails, it restores the previous file.
 func replaceUnit(h Host, place, text string, take func() error) error {
 	before, none := h.ReadFile(place)
-	if err := h.WriteFile(place, []byte(text)); err != nil {
+	if err := h.WriteFile(place, []byte(text), 0o644); err != nil {
 		return err
 	}
 	err := take()
@@ -71,7 +72,21 @@ func replaceUnit(h Host, place, text string, take func() error) error {
 	case none != nil:
 		return errors.Join(err, h.Remove(place))
 	}
-	return errors.Join(err, h.WriteFile(place, before))
+	return errors.Join(err, h.WriteFile(place, before, 0o644))
+}
+
+// isForeign reports whether a file exists that lanjobs has not written.
+func isForeign(h Host, name string) bool {
+	text, _ := h.ReadFile(name) // a file that cannot be read is foreign
+	return h.Exists(name) && !strings.Contains(string(text), Mark)
+}
+
+// removeOwn removes a file if lanjobs has written it.
+func removeOwn(h Host, name string) error {
+	if !h.Exists(name) || isForeign(h, name) {
+		return nil
+	}
+	return h.Remove(name)
 }
 
 // startEarlier starts the service that a failed install has stopped, even if ctx has ended. It returns the cause of the failure, and says
@@ -140,11 +155,14 @@ func (System) Run(ctx context.Context, name string, args ...string) (string, err
 
 func (System) ReadFile(name string) ([]byte, error) { return os.ReadFile(name) }
 
-func (System) WriteFile(name string, text []byte) error {
+func (System) WriteFile(name string, text []byte, mode fs.FileMode) error {
 	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
 		return err
 	}
-	return os.WriteFile(name, text, 0o644)
+	if err := os.WriteFile(name, text, mode); err != nil {
+		return err
+	}
+	return os.Chmod(name, mode) // override the umask
 }
 
 func (System) Remove(name string) error { return os.Remove(name) }

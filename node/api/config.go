@@ -72,8 +72,9 @@ type Pairing interface {
 // Process describes and stops the operating system process of this node.
 type Process interface {
 	Process() transport.ProcessView
-	// Stop returns at once and then shuts the node down gracefully. If staysOff is true, the node first gives up its vote in
-	// Raft.
+	// HandOver gives the node's vote away before a stop. The error says why the cluster cannot take over from this node.
+	HandOver(ctx context.Context) error
+	// Stop returns at once and then shuts the node down gracefully. If staysOff is true, the node hands over its vote and all tasks.
 	Stop(staysOff bool)
 }
 

@@ -48,6 +48,14 @@ func (h *machineHandlers) showProcess(context.Context, *request) (any, error) {
 	return h.process.Process(), nil
 }
 
+// handOver answers POST /v1/process/handover.
+func (h *machineHandlers) handOver(ctx context.Context, _ *request) (any, error) {
+	if h.process == nil {
+		return nil, errNoProcess
+	}
+	return h.process.Process(), h.process.HandOver(ctx)
+}
+
 // stop answers POST /v1/process/stop. The node gives back its work, transfers leadership, and exits.
 func (h *machineHandlers) stop(_ context.Context, _ *request, b transport.StopBody) (any, error) {
 	if h.process == nil {

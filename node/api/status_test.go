@@ -15,6 +15,9 @@ func (b *body) Process() transport.ProcessView {
 	return transport.ProcessView{PID: 7, Version: "1.4.0"}
 }
 func (b *body) Stop(bool) { b.stops++ }
+func (b *body) HandOver(context.Context) error {
+	return task.NewProblem(task.ErrConflict, "nobody is awake", "")
+}
 func (b *body) Doctor(context.Context) *task.DoctorView {
 	return &task.DoctorView{Node: "n1", Name: "mini-1", Findings: []task.Finding{{Check: "disk", Level: task.LevelOK, Text: "fine"}}}
 }

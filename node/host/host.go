@@ -1,7 +1,6 @@
 package host
 
 import (
-	"errors"
 	"os/exec"
 	"runtime"
 	"sync"
@@ -124,6 +123,3 @@ func (h *Host) readBattery() battery {
 		return b
 	})
 }
-
-// ErrShutdown, as the cause that ends the context of a node, says that the operating system is shutting down.
-var ErrShutdown = errors.New("the system is shutting down")

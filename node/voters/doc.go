@@ -18,8 +18,8 @@
 // only one or two machines are awake, the one that is online most is the only voter. Demoted machines keep the log, and can vote again
 // after they have been back for a minute.
 //
-// A machine that is shut down or stopped with `lanjobs stop` gives its vote away as before a sleep. A restart and a bare SIGTERM keep the
-// vote: the node is probably back in seconds, and an upgrade should not leave a single voter.
+// A machine that stops gives its vote away as before a sleep. A restart keeps the vote, because an upgrade should not leave a single
+// voter. node/departure.go tells the two apart.
 //
 // If the only voter vanishes, changes such as a submit wait until it has been away for 10 s, and fail at once from then on (OnlyVoterOff in
 // node/api/view). A shorter wait would make scripts fail whenever that node restarts.

@@ -66,12 +66,20 @@ func New(cfg Config) *Keeper { return &Keeper{Config: cfg, kick: make(chan struc
 // LookSoon makes the leader review its choice of voters at once, for example because a machine has come online.
 func (k *Keeper) LookSoon() { bell.Wake(k.kick) }
 
+// Registered tells the leader that a machine has started or woken up. It can then take over a vote, even if it gave up its own a moment ago.
+func (k *Keeper) Registered(id task.NodeID) {
+	if t := k.now.Load(); t != nil {
+		t.leaving.remove(id)
+	}
+	k.LookSoon()
+}
+
 // Begin enables membership changes when this node becomes the leader. The returned function maintains the set of voters until its
 // context ends.
 func (k *Keeper) Begin() (run func(ctx context.Context)) {
 	started, answered := k.Clock.Awake(), map[task.NodeID]time.Duration{}
 	t := newTerm(k.Self, k.Clock, k.Log)
-	t.look = func(ctx context.Context) []seat { return k.look(ctx, started, answered) }
+	t.look = func(ctx context.Context, skip skipFunc) []seat { return k.look(ctx, skip, started, answered) }
 	t.take, t.part, t.name, t.kick = k.take, k.Raft.Part, k.nameOf, k.kick
 	k.now.Store(t)
 	return func(ctx context.Context) {
@@ -140,7 +148,8 @@ func (k *Keeper) Remove(ctx context.Context, id task.NodeID, force bool, commit 
 // Sleep implements leader.Seats.
 func (k *Keeper) Sleep(ctx context.Context, id task.NodeID) error {
 	return k.inTurn(ctx, func(ctx context.Context, t *term) error {
-		t.asleep[id] = t.clock.Awake()
+		t.leaving.add(id, t.clock.Awake())
+		t.silent[id] = t.clock.Awake()
 		return t.vacate(ctx, id, removal{Force: true, Sleep: true})
 	})
 }
@@ -173,21 +182,22 @@ type term struct {
 	self  task.NodeID // this node, which is the leader
 	clock task.Clock
 	log   *slog.Logger
-	look  func(ctx context.Context) []seat
+	look  func(ctx context.Context, skip skipFunc) []seat
 	take  func(ctx context.Context, step seatChange) error
 	part  func(task.NodeID) (member, votes bool)
 	name  func(task.NodeID) string
 	kick  <-chan struct{} // wakes the loop to review the voters
 
-	since  time.Duration                 // when this node became the leader (Clock.Awake)
-	asleep map[task.NodeID]time.Duration // when each machine announced a sleep; used only by run's goroutine
-	silent map[task.NodeID]time.Duration // when each machine last failed to answer; used only by run's goroutine
-	turns  chan *turn
-	over   chan struct{} // closed when this node stops being the leader
+	since   time.Duration // when this node became the leader (Clock.Awake)
+	leaving leaving
+	missed  map[task.NodeID]bool          // the machines that did not answer the last ping; used only by run's goroutine
+	silent  map[task.NodeID]time.Duration // when each machine last failed to answer; used only by run's goroutine
+	turns   chan *turn
+	over    chan struct{} // closed when this node stops being the leader
 }
 
 func newTerm(self task.NodeID, clock task.Clock, log *slog.Logger) *term {
-	return &term{self: self, clock: clock, log: log, since: clock.Awake(), asleep: map[task.NodeID]time.Duration{}, silent: map[task.NodeID]time.Duration{},
+	return &term{self: self, clock: clock, log: log, since: clock.Awake(), missed: map[task.NodeID]bool{}, silent: map[task.NodeID]time.Duration{},
 		turns: make(chan *turn), over: make(chan struct{})}
 }
 
@@ -219,28 +229,35 @@ func (t *term) run(ctx context.Context) {
 	}
 }
 
-// watch returns the current state of all machines, and remembers which ones were recently unreachable or asleep.
-func (t *term) watch(ctx context.Context) []seat {
-	seats := t.look(ctx)
+// watch returns the current state of all machines, and remembers which ones were recently unreachable. It does not ping the machines that
+// skip selects, and counts them as unreachable.
+func (t *term) watch(ctx context.Context, skip skipFunc) []seat {
+	seats := t.look(ctx, skip)
 	now := t.clock.Awake()
-	lately := func(at map[task.NodeID]time.Duration, id task.NodeID) bool {
-		since, is := at[id]
-		return is && now-since < voteGrace.Duration()
-	}
 	for i := range seats {
 		s := &seats[i]
+		t.missed[s.ID] = !s.answers()
 		if !s.answers() && s.Member { // a machine that is still joining does not count as unreachable
 			t.silent[s.ID] = now
 		}
-		s.JustReturned = lately(t.silent, s.ID)
-		s.Asleep = s.Asleep || lately(t.asleep, s.ID)
+		since, wasSilent := t.silent[s.ID]
+		s.JustReturned = wasSilent && now-since < voteGrace.Duration()
+		s.Asleep = s.Asleep || t.leaving.has(s.ID, now)
 	}
 	return seats
 }
 
+// skipFunc reports whether a machine is not worth a ping. online is what the ledger says about it.
+type skipFunc func(id task.NodeID, online bool) bool
+
+func skipNone(task.NodeID, bool) bool { return false }
+
+// probablyOff skips the machines whose ping would probably time out.
+func (t *term) probablyOff(id task.NodeID, online bool) bool { return !online || t.missed[id] }
+
 // improve makes one change towards the best set of voters. It returns false if no change is needed or the change failed.
 func (t *term) improve(ctx context.Context) bool {
-	seats := t.watch(ctx)
+	seats := t.watch(ctx, skipNone)
 	step := nextSeat(seats)
 	if step.Act == seatYield && t.clock.Awake()-t.since < minLeadTime {
 		return false
@@ -272,12 +289,7 @@ func (t *term) step(ctx context.Context, seats []seat, step seatChange) error {
 // vacate takes a machine out of Raft's configuration step by step. Call it through Keeper.inTurn, so that no other change overlaps it.
 func (t *term) vacate(ctx context.Context, id task.NodeID, how removal) error {
 	for range removalSteps {
-		member, votes := t.part(id)
-		seats := []seat{{ID: id, Member: member}}
-		if votes { // removing a non-voter cannot endanger the majority
-			seats = t.watch(ctx)
-		}
-		step, why := nextRemoval(seats, id, how)
+		seats, step, why := t.planRemoval(ctx, id, how)
 		switch {
 		case why != stayNot:
 			return t.refusal(seats, id, why)
@@ -289,6 +301,23 @@ func (t *term) vacate(ctx context.Context, id task.NodeID, how removal) error {
 		}
 	}
 	return errLeadLost()
+}
+
+// planRemoval returns the next step of vacate, and the facts on which it is based.
+func (t *term) planRemoval(ctx context.Context, id task.NodeID, how removal) (seats []seat, step seatChange, why stayReason) {
+	member, votes := t.part(id)
+	if votes && how.Sleep { // a sleep waits only 5 s, and a machine that is switched off would cost a timeout at each step
+		seats = t.watch(ctx, t.probablyOff)
+		if step, why = nextRemoval(seats, id, how); why == stayNot {
+			return seats, step, why
+		}
+	}
+	seats = []seat{{ID: id, Member: member}}
+	if votes { // removing a non-voter cannot endanger the majority
+		seats = t.watch(ctx, skipNone)
+	}
+	step, why = nextRemoval(seats, id, how)
+	return seats, step, why
 }
 
 // refusal returns the error, with advice, for a machine that cannot be removed now.

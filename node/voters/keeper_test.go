@@ -21,7 +21,7 @@ func keep(t *testing.T, ss []seat, fail func(seatChange) error, f func(s *Keeper
 		var steps []seatChange // read only while the membership loop is idle
 		clock := memnet.NewClock()
 		k := newTerm("", clock, slog.New(slog.DiscardHandler))
-		k.look = func(context.Context) []seat { return slices.Clone(ss) }
+		k.look = func(context.Context, skipFunc) []seat { return slices.Clone(ss) }
 		k.name = func(id task.NodeID) string { return string(id) }
 		k.part = func(id task.NodeID) (bool, bool) {
 			i := slices.IndexFunc(ss, func(s seat) bool { return s.ID == id })
@@ -132,12 +132,12 @@ func TestALeaderThatCannotHandOverStepsDown(t *testing.T) {
 func TestANewMachineVotesAtOnce(t *testing.T) {
 	now := seat{ID: "b"}
 	k := newTerm("", memnet.NewClock(), nil)
-	k.look = func(context.Context) []seat { return []seat{now} }
+	k.look = func(context.Context, skipFunc) []seat { return []seat{now} }
 	for i, c := range []struct{ member, reached, back bool }{
 		{false, false, false}, {false, true, false}, {true, true, false}, {true, false, true}, {true, true, true},
 	} {
 		now.Member, now.Reached = c.member, c.reached
-		if got := k.watch(t.Context())[0].JustReturned; got != c.back {
+		if got := k.watch(t.Context(), skipNone)[0].JustReturned; got != c.back {
 			t.Errorf("look %d, %+v: back is %v", i+1, c, got)
 		}
 	}

@@ -17,8 +17,8 @@ const (
 )
 
 // look pings the current and possible Raft members, and returns the facts for choosing voters. answered records when each last responded.
-func (k *Keeper) look(ctx context.Context, started time.Duration, answered map[task.NodeID]time.Duration) []seat {
-	seats := map[task.NodeID]*seat{}
+func (k *Keeper) look(ctx context.Context, skip skipFunc, started time.Duration, answered map[task.NodeID]time.Duration) []seat {
+	seats, skipped := map[task.NodeID]*seat{}, map[task.NodeID]bool{}
 	for _, s := range k.Raft.Servers() {
 		id := task.NodeID(s.ID)
 		seats[id] = &seat{ID: id, Member: true, Voter: s.Suffrage == raft.Voter, Self: id == k.Self}
@@ -32,14 +32,14 @@ func (k *Keeper) look(ctx context.Context, started time.Duration, answered map[t
 			}
 			if seat := seats[id]; seat != nil {
 				seat.Eligible, seat.Seat, seat.Laptop, seat.Presence, seat.Draining = may, n.Care.Seat, n.Info.Laptop, n.Presence(s.Led), n.Draining
-				seat.Asleep = n.Asleep()
+				seat.Asleep, skipped[id] = n.Asleep(), skip(id, n.Online)
 			}
 		}
 	})
 	if s := seats[k.Self]; s != nil {
 		s.Eligible, s.Reached, s.CaughtUp = true, true, true
 	}
-	k.ping(ctx, seats)
+	k.ping(ctx, seats, skipped)
 	now := k.Clock.Awake()
 	out := make([]seat, 0, len(seats))
 	for _, s := range seats {
@@ -52,11 +52,11 @@ func (k *Keeper) look(ctx context.Context, started time.Duration, answered map[t
 	return out
 }
 
-func (k *Keeper) ping(ctx context.Context, seats map[task.NodeID]*seat) {
+func (k *Keeper) ping(ctx context.Context, seats map[task.NodeID]*seat, skipped map[task.NodeID]bool) {
 	own, _, _ := k.Raft.Progress()
 	var ids []task.NodeID
 	for id, s := range seats {
-		if !s.Self && !s.Asleep {
+		if !s.Self && !s.Asleep && !skipped[id] {
 			ids = append(ids, id)
 		}
 	}

@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/godbus/dbus/v5"
@@ -87,9 +86,8 @@ func (logindInhibitor) Check() error {
 	return l.present()
 }
 
-// Take blocks idle sleep, and also requested sleep unless it is forced. It blocks only idle sleep if polkit denies
-// inhibit-block-sleep, which can happen to a user who is not logged in locally. The machine still sleeps when the lid is closed,
-// unless logind.conf says otherwise (LidSwitchIgnoreInhibited).
+// Take blocks idle sleep, and also requested sleep unless it is forced. polkit may deny either to a user who is not logged in locally.
+// The machine still sleeps when the lid is closed, unless logind.conf says otherwise (LidSwitchIgnoreInhibited).
 func (logindInhibitor) Take() (*Hold, error) {
 	l, err := openLogind(context.Background())
 	if err != nil {
@@ -97,17 +95,27 @@ func (logindInhibitor) Take() (*Hold, error) {
 	}
 	defer l.close()
 	const why = "tasks are running"
-	what := "sleep and idle"
-	lock, err := l.inhibit("sleep:idle", why, "block")
-	partial := denied(err)
-	if partial {
-		what = "idle sleep only (no permission to prevent more)"
-		lock, err = l.inhibit("idle", why, "block")
-	}
+	// Take two locks. logind 252 checks one lock of both kinds against the polkit action for the lid switch, and denies it.
+	idle, err := l.inhibit("idle", why, "block")
 	if err != nil {
 		return nil, fmt.Errorf("systemd-logind: %w", err)
 	}
-	return &Hold{What: what, Partial: partial, Release: sync.OnceFunc(func() { _ = lock.Close() })}, nil
+	sleep, err := l.inhibit("sleep", why, "block")
+	switch {
+	case denied(err):
+		return &Hold{What: "idle sleep only (no permission to prevent more)", Partial: true, Release: func() { release(idle) }}, nil
+	case err != nil:
+		release(idle)
+		return nil, fmt.Errorf("systemd-logind: %w", err)
+	}
+	return &Hold{What: "sleep and idle", Release: func() { release(idle, sleep) }}, nil
+}
+
+// release releases locks. It skips those that are nil or already released.
+func release(locks ...*os.File) {
+	for _, lock := range locks {
+		_ = lock.Close()
+	}
 }
 
 // The default and maximum time for which lanjobs delays a system sleep. InhibitDelayMaxSec in logind.conf sets the actual time.
@@ -116,7 +124,7 @@ const (
 	maxDelay     = 30 * time.Second
 )
 
-// WatchSleep notifies s of each sleep until ctx ends. It uses a delay lock of systemd-logind.
+// WatchSleep notifies s of each sleep and shutdown until ctx ends. It uses delay locks of systemd-logind.
 func WatchSleep(ctx context.Context, clock task.Clock, s Sleeper) error {
 	for ctx.Err() == nil {
 		err := watchLogind(ctx, s)
@@ -138,16 +146,16 @@ func watchLogind(ctx context.Context, s Sleeper) error {
 	defer l.close()
 	signals := make(chan *dbus.Signal, 16)
 	l.conn.Signal(signals)
-	err = l.conn.AddMatchSignalContext(ctx, dbus.WithMatchSender(logindName), dbus.WithMatchInterface(logindManager),
-		dbus.WithMatchMember("PrepareForSleep"), dbus.WithMatchObjectPath(logindPath))
+	err = l.conn.AddMatchSignalContext(ctx, dbus.WithMatchSender(logindName), dbus.WithMatchInterface(logindManager), dbus.WithMatchObjectPath(logindPath))
 	if err != nil {
 		return err
 	}
-	lock, err := l.delay()
+	sleep, err := l.delay("sleep")
 	if err != nil {
 		return fmt.Errorf("systemd-logind: %w", err)
 	}
-	defer func() { _ = lock.Close() }()
+	shutdown, _ := l.delay("shutdown") // without this lock the announcement still comes, but the system does not wait
+	defer func() { release(sleep, shutdown) }()
 	s.Watching(nil)
 	for {
 		select {
@@ -157,24 +165,31 @@ func watchLogind(ctx context.Context, s Sleeper) error {
 			if !open {
 				return errors.New("the system bus has closed the connection")
 			}
-			begins, ok := prepareForSleep(sig)
-			switch {
-			case !ok:
-			case begins:
+			switch announcementIn(sig) {
+			case announcement{"PrepareForSleep", true}:
 				s.Sleeps(l.budget())
-				_ = lock.Close() // lets the machine sleep
-			default:
+				release(sleep)
+			case announcement{"PrepareForSleep", false}:
 				s.Woke()
-				if lock, err = l.delay(); err != nil {
+				release(sleep)
+				if sleep, err = l.delay("sleep"); err != nil {
 					return fmt.Errorf("systemd-logind: %w", err)
 				}
+			case announcement{"PrepareForShutdown", true}:
+				s.ShutsDown(true)
+				release(shutdown)
+			case announcement{"PrepareForShutdown", false}:
+				s.ShutsDown(false)
+				release(shutdown)
+				shutdown, _ = l.delay("shutdown")
 			}
 		}
 	}
 }
 
-func (l *logind) delay() (*os.File, error) {
-	return l.inhibit("sleep", "moves its tasks to other machines first", "delay")
+// delay takes a lock that delays a sleep or a shutdown. NetworkManager's hook looks for it (cli/service/networkmanager.sh).
+func (l *logind) delay(what string) (*os.File, error) {
+	return l.inhibit(what, "moves its tasks to other machines first", "delay")
 }
 
 // budget returns how long the node may prepare for a sleep. It reserves a tenth of logind's delay for releasing the lock.
@@ -188,13 +203,19 @@ func (l *logind) budget() time.Duration {
 	return d - d/10
 }
 
-// prepareForSleep parses logind's PrepareForSleep signal. begins is true before a sleep and false after it.
-func prepareForSleep(sig *dbus.Signal) (begins, ok bool) {
-	if sig == nil || sig.Name != logindManager+".PrepareForSleep" || len(sig.Body) != 1 {
-		return false, false
+// announcement is a signal of logind. begins is true before a sleep or shutdown, and false after it or if it was canceled.
+type announcement struct {
+	name   string
+	begins bool
+}
+
+// announcementIn returns the zero value for any other kind of signal.
+func announcementIn(sig *dbus.Signal) announcement {
+	var begins bool
+	if sig == nil || dbus.Store(sig.Body, &begins) != nil {
+		return announcement{}
 	}
-	begins, ok = sig.Body[0].(bool)
-	return begins, ok
+	return announcement{strings.TrimPrefix(sig.Name, logindManager+"."), begins}
 }
 
 // Battery reports whether this machine has a battery, and whether it runs on it now.

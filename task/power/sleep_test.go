@@ -49,6 +49,7 @@ func untilLocks(t *testing.T, b *logindtest.Bus, want ...string) {
 
 func TestLogindFallsBackToAnIdleLock(t *testing.T) {
 	b := login(t)
+	b.Allow("inhibit-block-sleep") // as the rule does that lanjobs service install writes
 	if err := SystemInhibitor().Check(); err != nil {
 		t.Error(err)
 	}
@@ -56,22 +57,22 @@ func TestLogindFallsBackToAnIdleLock(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	untilLocks(t, b, "block sleep:idle")
 	if h.What != "sleep and idle" {
-		t.Error(h.What)
+		t.Fatal(h.What)
 	}
+	untilLocks(t, b, "block idle", "block sleep")
 	h.Release()
 	h.Release() // a second call does nothing
 	untilLocks(t, b)
-	b.Deny("sleep")
+	b.Deny("inhibit-block-sleep")
 	if h, err = SystemInhibitor().Take(); err != nil || !h.Partial || !strings.HasPrefix(h.What, "idle sleep only") {
 		t.Fatalf("%+v, %v", h, err)
 	}
 	untilLocks(t, b, "block idle")
 	h.Release()
 	untilLocks(t, b)
-	b.Deny("idle")
-	if _, err = SystemInhibitor().Take(); err == nil || !strings.Contains(err.Error(), "Interactive authentication required") {
+	b.Deny("inhibit-block-idle")
+	if _, err = SystemInhibitor().Take(); err == nil || !strings.Contains(err.Error(), "Permission denied") {
 		t.Errorf("%v", err)
 	}
 }
@@ -98,6 +99,14 @@ func (l *listener) Sleeps(budget time.Duration) {
 	l.heard <- "sleeps"
 	<-l.ready
 }
+func (l *listener) ShutsDown(begins bool) {
+	if !begins {
+		l.heard <- "stays on"
+		return
+	}
+	l.heard <- "shuts down"
+	<-l.ready
+}
 func (l *listener) Woke() { l.heard <- "woke" }
 func (l *listener) Watching(err error) {
 	if err != nil {
@@ -107,7 +116,7 @@ func (l *listener) Watching(err error) {
 	}
 }
 
-// The machine waits for lanjobs before it sleeps, and no longer than lanjobs needs.
+// The machine waits for lanjobs before it sleeps or shuts down, and no longer than lanjobs needs.
 func TestSleepIsDelayedUntilReady(t *testing.T) {
 	b := login(t)
 	l := &listener{ready: make(chan struct{}), heard: make(chan string, 8)}
@@ -123,26 +132,40 @@ func TestSleepIsDelayedUntilReady(t *testing.T) {
 		}
 	}
 	hear("watching")
-	untilLocks(t, b, "delay sleep")
+	untilLocks(t, b, "delay shutdown", "delay sleep")
 	for range 2 { // the delay lock must be taken again after each sleep
 		if err := b.PrepareForSleep(true); err != nil {
 			t.Fatal(err)
 		}
 		hear("sleeps")
-		if locks, _ := b.Locks(); len(locks) != 1 {
+		if locks, _ := b.Locks(); len(locks) != 2 {
 			t.Errorf("locks %v before it is ready", locks)
 		}
 		if l.budget != 4500*time.Millisecond {
 			t.Errorf("budget %s of the 5 s that logind gives", l.budget)
 		}
 		l.ready <- struct{}{}
-		untilLocks(t, b)
+		untilLocks(t, b, "delay shutdown")
 		if err := b.PrepareForSleep(false); err != nil {
 			t.Fatal(err)
 		}
 		hear("woke")
-		untilLocks(t, b, "delay sleep")
+		untilLocks(t, b, "delay shutdown", "delay sleep")
 	}
+	if err := b.PrepareForShutdown(true); err != nil {
+		t.Fatal(err)
+	}
+	hear("shuts down")
+	if locks, _ := b.Locks(); len(locks) != 2 {
+		t.Errorf("locks %v before it is ready for the shutdown", locks)
+	}
+	l.ready <- struct{}{}
+	untilLocks(t, b, "delay sleep")
+	if err := b.PrepareForShutdown(false); err != nil {
+		t.Fatal(err)
+	}
+	hear("stays on")
+	untilLocks(t, b, "delay shutdown", "delay sleep")
 	b.Drop()
 	hear("not watching: the system bus has closed")
 	untilLocks(t, b)

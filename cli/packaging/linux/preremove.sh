@@ -6,7 +6,7 @@ set -eu
 case "$1" in remove | 0) ;; *) exit 0 ;; esac
 
 if grep -qs '^ExecStart=/usr/bin/lanjobs ' /etc/systemd/system/lanjobs.service; then
-	/usr/bin/lanjobs service uninstall --quiet >/dev/null || echo "lanjobs: the service was not removed. Type: systemctl disable --now lanjobs" >&2
+	/usr/bin/lanjobs service uninstall >/dev/null || echo "lanjobs: the service was not removed. Type: systemctl disable --now lanjobs" >&2
 fi
 
 # nodes prints the process ids of the nodes that run this package's program. A container has another root, and its own program.
@@ -20,9 +20,22 @@ nodes() {
 	done
 }
 
+# folder prints the data folder of a node. The node has its database open, or its lock if it has started an upgraded program.
+folder() {
+	for fd in /proc/"$1"/fd/*; do
+		file=$(readlink "$fd") || continue
+		case $file in
+		*/node.db) printf '%s\n' "${file%/node.db}" && return ;;
+		*/programs/launcher.lock) printf '%s\n' "${file%/programs/launcher.lock}" && return ;;
+		esac
+	done
+	return 1
+}
+
 for pid in $(nodes); do
 	echo "lanjobs: stopping the node (process $pid). Its data stays."
-	kill "$pid" || true
+	# A bare signal would leave tasks running, in case a restart follows.
+	{ data=$(folder "$pid") && /usr/bin/lanjobs stop --data-dir "$data" >/dev/null; } || kill "$pid" || true
 done
 waited=0
 while [ -n "$(nodes)" ] && [ $waited -lt 90 ]; do # as long as the service manager waits

@@ -33,9 +33,9 @@ type Bus struct {
 	mu      sync.Mutex // protects the fields below, and writes to connections
 	conns   map[*net.UnixConn]bool
 	locks   map[*os.File]Lock
-	changed bell.Bell // signals that an inhibitor lock was taken or released
-	denied  []string  // kinds of locks that are refused
-	delay   uint64    // logind's InhibitDelayMaxUSec property
+	changed bell.Bell       // signals that an inhibitor lock was taken or released
+	granted map[string]bool // polkit's answers, by action
+	delay   uint64          // logind's InhibitDelayMaxUSec property
 	serial  uint32
 }
 
@@ -46,6 +46,8 @@ func New(dir string) (*Bus, error) {
 		return nil, err
 	}
 	b := &Bus{ln: ln, conns: map[*net.UnixConn]bool{}, locks: map[*os.File]Lock{}, delay: 5_000_000}
+	// polkit grants these to a user who is not logged in at the machine.
+	b.granted = map[string]bool{"inhibit-block-idle": true, "inhibit-delay-sleep": true, "inhibit-delay-shutdown": true}
 	b.tasks.Go(b.accept)
 	return b, nil
 }
@@ -74,11 +76,24 @@ func (b *Bus) Drop() {
 	}
 }
 
-// Deny refuses locks of a kind from now on, as polkit does for a user who is not logged in at the machine.
-func (b *Bus) Deny(what string) {
+// Allow lets polkit grant an action of logind from now on, such as "inhibit-block-sleep".
+func (b *Bus) Allow(action string) { b.setPolicy(action, true) }
+
+// Deny lets polkit refuse an action of logind from now on.
+func (b *Bus) Deny(action string) { b.setPolicy(action, false) }
+
+func (b *Bus) setPolicy(action string, granted bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.denied = append(b.denied, what)
+	b.granted[action] = granted
+}
+
+// action returns the polkit action that logind 252 checks for a lock. It takes a lock of several kinds for one of the lid switch.
+func (l Lock) action() string {
+	if slices.Contains([]string{"sleep", "shutdown", "idle"}, l.What) {
+		return "inhibit-" + l.Mode + "-" + l.What
+	}
+	return "inhibit-handle-lid-switch"
 }
 
 // SetDelay sets how long a delay lock can delay a sleep.
@@ -101,11 +116,16 @@ func (b *Bus) Locks() ([]Lock, <-chan struct{}) {
 }
 
 // PrepareForSleep sends logind's sleep signal to all D-Bus clients: true before a sleep, false after it.
-func (b *Bus) PrepareForSleep(begins bool) error {
+func (b *Bus) PrepareForSleep(begins bool) error { return b.announce("PrepareForSleep", begins) }
+
+// PrepareForShutdown sends logind's shutdown signal to all D-Bus clients: true before a shutdown, false if it was canceled.
+func (b *Bus) PrepareForShutdown(begins bool) error { return b.announce("PrepareForShutdown", begins) }
+
+func (b *Bus) announce(signal string, begins bool) error {
 	m := &dbus.Message{Type: dbus.TypeSignal, Headers: map[dbus.HeaderField]dbus.Variant{
 		dbus.FieldPath:      dbus.MakeVariant(dbus.ObjectPath("/org/freedesktop/login1")),
 		dbus.FieldInterface: dbus.MakeVariant("org.freedesktop.login1.Manager"),
-		dbus.FieldMember:    dbus.MakeVariant("PrepareForSleep"),
+		dbus.FieldMember:    dbus.MakeVariant(signal),
 		dbus.FieldSender:    dbus.MakeVariant(":1.1"),
 	}, Body: []any{begins}}
 	m.Headers[dbus.FieldSignature] = dbus.MakeVariant(dbus.SignatureOf(m.Body...))
@@ -125,10 +145,8 @@ func (b *Bus) inhibit(c *net.UnixConn, m *dbus.Message) error {
 	if err := dbus.Store(m.Body, &l.What, &who, &l.Why, &l.Mode); err != nil {
 		return b.refuse(c, m, "org.freedesktop.DBus.Error.InvalidArgs", err.Error())
 	}
-	for _, what := range strings.Split(l.What, ":") {
-		if l.Mode == "block" && slices.Contains(b.denied, what) {
-			return b.refuse(c, m, "org.freedesktop.DBus.Error.InteractiveAuthorizationRequired", "Interactive authentication required.")
-		}
+	if !b.granted[l.action()] {
+		return b.refuse(c, m, "org.freedesktop.DBus.Error.AccessDenied", "Permission denied")
 	}
 	r, w, err := os.Pipe()
 	if err != nil {

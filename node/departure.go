@@ -1,0 +1,113 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"lanjobs/node/host"
+	"lanjobs/node/upgrade"
+	"lanjobs/task"
+	"lanjobs/transport"
+)
+
+const (
+	// orderlyTimeout limits each step of a graceful shutdown, apart from waiting for tasks to stop.
+	orderlyTimeout = 5 * time.Second
+	// longestGrace caps a task's stop_grace when the node shuts down, because service managers kill the node after 90 s.
+	longestGrace = task.Minute
+)
+
+// Departure says what a stopping node hands over to other machines. It always hands over leadership, and the tasks that can stop cleanly.
+type Departure struct {
+	Vote     bool
+	AllTasks bool // also the tasks that lose their work; otherwise they wait for the node to return (worker.Leave)
+}
+
+// DepartureFor implements "who goes away hands over" (docs/RULES.md).
+func (c *Core) DepartureFor(next host.Sequel) Departure {
+	switch next {
+	case host.Restarts:
+		return Departure{}
+	case host.StaysOff:
+		return Departure{Vote: true, AllTasks: true}
+	}
+	// Take the choices that are safe in both cases: the cluster goes on if the node stays off, and no work is lost if it returns.
+	return Departure{Vote: c.voteNeeded()}
+}
+
+// Depart prepares for a stop of this node. The vote does not wait for the tasks, because the network may go away before they have ended.
+func (c *Core) Depart(ctx context.Context, d Departure) {
+	ctx, cancel := transport.WithTimeout(ctx, c.parts.Clock, longestGrace.Duration()+3*orderlyTimeout)
+	defer cancel()
+	var vote sync.WaitGroup
+	gave := false
+	if d.Vote {
+		vote.Go(func() { gave = c.giveUpVote(ctx) })
+	} else {
+		c.stepDown(ctx)
+	}
+	if err := c.worker.Leave(ctx, longestGrace, !d.AllTasks); err != nil {
+		c.parts.Log.Warn("cannot hand over all running tasks before stopping", "error", err)
+	}
+	vote.Wait()
+	if gave { // a leader may have returned the vote while the tasks ended
+		c.giveUpVote(ctx)
+	}
+}
+
+// sequel finds out what follows a stop that a signal or a service manager has asked for.
+func (m *machine) sequel(ctx context.Context, cause error) host.Sequel {
+	switch asked := m.life.outcome().next; {
+	case m.cfg.Embedded:
+		return host.Restarts // lanjobs run has no vote to give
+	case m.life.shutsDown.Load() || errors.Is(cause, host.ErrShutdown):
+		return host.StaysOff
+	case asked != host.Unknown:
+		return asked
+	}
+	ctx, cancel := transport.WithTimeout(ctx, m.cfg.Clock, orderlyTimeout)
+	defer cancel()
+	return host.AskSequel(ctx, m.cfg.Service)
+}
+
+// depart hands over before a stop.
+func (m *machine) depart(ctx context.Context, d Departure) {
+	if m.status.excluded() {
+		return // a removed node is already stopping its tasks, and no leader would acknowledge their reports
+	}
+	if m.cfg.Embedded || upgrade.FirstProcess() { // the tasks end with this process
+		d.AllTasks = true
+	}
+	m.cfg.Log.Info("this node stops", "gives_vote", d.Vote, "stops_all_tasks", d.AllTasks)
+	m.core.Depart(ctx, d)
+	if err := m.core.Raft.PrepareRestart(ctx, orderlyTimeout); err != nil {
+		m.cfg.Log.Info("cannot take a snapshot; the next start will replay the log", "error", err)
+	}
+}
+
+// HandOver implements api.Process.
+func (m backend) HandOver(ctx context.Context) error {
+	if m.status.excluded() {
+		return nil
+	}
+	if err := m.core.GiveVote(ctx); err != nil {
+		return task.NewProblem(task.ErrConflict, m.identity.Name+" cannot hand over its vote and its work: "+err.Error()+".",
+			"The cluster needs this machine to go on. Until it is back, no job starts and no other machine continues its tasks.")
+	}
+	if m.leader() == "" && !m.core.alone() {
+		return task.NewProblem(task.ErrConflict, m.identity.Name+" cannot hand over its work: "+errNoLeaderToAsk.Error()+".",
+			"Its tasks continue when a leader is back, and this machine has returned or their leases have ended.")
+	}
+	return nil
+}
+
+// Stop implements api.Process.
+func (m backend) Stop(staysOff bool) {
+	next := host.Restarts
+	if staysOff {
+		next = host.StaysOff
+	}
+	m.life.end(responseDelay, outcome{next: next})
+}

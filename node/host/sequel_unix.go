@@ -1,0 +1,50 @@
+//go:build unix
+
+package host
+
+import (
+	"context"
+	"os"
+	"os/exec"
+	"strings"
+)
+
+// unit is the name of the unit that lanjobs service install writes.
+const unit = "lanjobs.service"
+
+// AskSequel asks systemd why this process has got a signal to stop. service says whether the process runs in lanjobs' own unit. The
+// answer is Unknown without systemd.
+func AskSequel(ctx context.Context, service bool) Sequel {
+	if service {
+		args := []string{"list-jobs", "--no-legend", unit}
+		if manager := os.Getenv("MANAGERPID"); manager != "" && manager != "1" { // the systemd of a user has started this process
+			args = append([]string{"--user"}, args...)
+		}
+		switch jobType(systemctl(ctx, args...)) {
+		case "restart":
+			return Restarts
+		case "stop":
+			return StaysOff
+		}
+	}
+	if strings.TrimSpace(systemctl(ctx, "is-system-running")) == "stopping" {
+		return StaysOff
+	}
+	return Unknown
+}
+
+// systemctl returns what systemctl prints. It ignores the exit code, with which is-system-running repeats its answer.
+func systemctl(ctx context.Context, args ...string) string {
+	out, _ := exec.CommandContext(ctx, "systemctl", args...).Output()
+	return string(out)
+}
+
+// jobType returns the type of the unit's job in the output of list-jobs, whose columns are JOB, UNIT, TYPE and STATE.
+func jobType(jobs string) string {
+	for line := range strings.Lines(jobs) {
+		if columns := strings.Fields(line); len(columns) >= 3 && columns[1] == unit {
+			return columns[2]
+		}
+	}
+	return ""
+}

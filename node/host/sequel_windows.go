@@ -1,0 +1,24 @@
+package host
+
+import (
+	"context"
+
+	"golang.org/x/sys/windows"
+)
+
+var getSystemMetrics = windows.NewLazySystemDLL("user32.dll").NewProc("GetSystemMetrics")
+
+// smShuttingDown is SM_SHUTTINGDOWN of winuser.h.
+const smShuttingDown = 0x2000
+
+// AskSequel returns StaysOff if the session of this process is ending, because its user signs out or Windows shuts down. A service is told
+// before that, and passes it on as ErrShutdown.
+func AskSequel(context.Context, bool) Sequel {
+	if getSystemMetrics.Find() != nil {
+		return Unknown
+	}
+	if ending, _, _ := getSystemMetrics.Call(smShuttingDown); int32(ending) != 0 {
+		return StaysOff
+	}
+	return Unknown
+}

@@ -1,0 +1,110 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"lanjobs/fsm"
+	"lanjobs/node/control"
+	"lanjobs/task"
+	"lanjobs/task/bell"
+	"lanjobs/transport"
+)
+
+const (
+	// voteRetry is the pause between tries to give up this node's vote. It is short, because a new leader is expected at once.
+	voteRetry = 50 * time.Millisecond
+	// successorRetry is the pause between tries while no machine can take the vote.
+	successorRetry = 250 * time.Millisecond
+	// wakePatience is how long a node tries to give up its vote while no other machine answers. One that has just woken needs a moment
+	// for its network.
+	wakePatience = 3 * time.Second
+	// votePatience is how long it tries while another machine answers, which may still have to catch up with the log.
+	votePatience = 20 * time.Second
+)
+
+// The reasons why a node cannot hand over. They are a part of sentences.
+var (
+	errNobodyAwake    = errors.New("no other machine that may vote is awake")
+	errNobodyUpToDate = errors.New("no other machine is up to date")
+	errNoLeaderToAsk  = errors.New("no leader answers")
+)
+
+// GiveVote moves this node's leadership and vote to a machine that stays. It returns why that is impossible. A node that has no vote, or
+// is the only member of its cluster, has nothing to do.
+func (c *Core) GiveVote(ctx context.Context) error {
+	if _, votes := c.Raft.Part(c.parts.Self); !votes || c.alone() {
+		return nil
+	}
+	clock := c.parts.Clock
+	ctx, cancel := transport.WithTimeout(ctx, clock, votePatience)
+	defer cancel()
+	c.stepDown(ctx)
+	for began := clock.Awake(); ; {
+		err, pause := c.offerVote(ctx), voteRetry
+		if err == nil {
+			return nil
+		}
+		if errors.Is(err, errNobodyUpToDate) {
+			pause = successorRetry
+		}
+		if clock.Awake()-began >= wakePatience && !c.successorAnswers(ctx) {
+			return errNobodyAwake
+		}
+		if !bell.Sleep(ctx, clock, pause) {
+			return err
+		}
+	}
+}
+
+// offerVote asks the leader once to move this node's vote.
+func (c *Core) offerVote(ctx context.Context) error {
+	ctx, cancel := transport.WithTimeout(ctx, c.parts.Clock, orderlyTimeout)
+	defer cancel()
+	_, err := control.Ask[transport.Ack](ctx, c.control, transport.MethodSleep, &transport.SleepRequest{Incarnation: c.parts.Incarnation, Vote: true})
+	switch {
+	case c.Raft.Leads(): // a leader that finds no successor acknowledges the request all the same
+		return errNobodyUpToDate
+	case err != nil:
+		return errNoLeaderToAsk
+	}
+	return nil
+}
+
+// giveUpVote calls GiveVote for a node that goes away whatever the result is. It reports whether the node is rid of its vote.
+func (c *Core) giveUpVote(ctx context.Context) bool {
+	err := c.GiveVote(ctx)
+	if err != nil {
+		c.parts.Log.Warn("cannot hand over this machine's vote", "error", err)
+	}
+	return err == nil
+}
+
+// stepDown transfers leadership to another voter, if this node leads and there is one.
+func (c *Core) stepDown(ctx context.Context) {
+	ctx, cancel := transport.WithTimeout(ctx, c.parts.Clock, orderlyTimeout)
+	defer cancel()
+	if err := c.HandOver(ctx); err != nil {
+		c.parts.Log.Debug("cannot transfer leadership", "error", err)
+	}
+}
+
+// successorAnswers reports whether another machine with a copy of the ledger answers a ping.
+func (c *Core) successorAnswers(ctx context.Context) bool {
+	return len(transport.PingAll(context.WithoutCancel(ctx), c.parts.Caller, c.parts.Clock, time.Second, c.othersWithLog())) > 0
+}
+
+// alone reports whether the cluster has no other member.
+func (c *Core) alone() (alone bool) {
+	c.Ledger.Read(func(s *fsm.State) { alone = len(s.Nodes.Members()) <= 1 })
+	return alone
+}
+
+// voteNeeded reports whether the cluster has a leader now, and would lose its majority with this node.
+func (c *Core) voteNeeded() bool {
+	answering := c.others()
+	staying := slices.DeleteFunc(c.otherVoters(), func(id task.NodeID) bool { return !slices.Contains(answering, id) })
+	return c.Raft.LeaderID() != "" && 2*len(staying) <= len(c.Raft.Voters())
+}
