@@ -26,7 +26,7 @@ type GPUVendor string
 const (
 	GPUNvidia GPUVendor = "nvidia"
 	GPUAMD    GPUVendor = "amd"
-	GPUApple  GPUVendor = "apple" // the card's memory is a part of the machine's
+	GPUApple  GPUVendor = "apple"
 )
 
 // The labels of a machine that offers cards.
@@ -123,12 +123,26 @@ func (g GPU) Fraction(s GPUShare) float64 {
 	return float64(s.Milli)/WholeGPU + float64(s.MemoryMB)/float64(max(g.MemoryMB, 1))
 }
 
+// Jetson reports whether the card is the graphics unit of a Jetson. The driver tells that only by the name, as in "Orin (nvgpu)".
+func (g GPU) Jetson() bool {
+	return g.Vendor == GPUNvidia && (strings.Contains(g.Name, "(nvgpu)") || slices.Contains(strings.Fields(g.Name), "Thor"))
+}
+
+// SharesMemory reports whether the card's memory is booked as a part of the machine's: on Apple silicon, a Jetson or a DGX Spark.
+func (g GPU) SharesMemory() bool {
+	spark := g.Vendor == GPUNvidia && slices.Contains(strings.Fields(g.Name), "GB10")
+	return g.Vendor == GPUApple || g.Jetson() || spark
+}
+
 // MachineMemory returns how many MiB of the machine's own memory a share of the card takes.
 func (g GPU) MachineMemory(s GPUShare) int {
-	if g.Vendor != GPUApple {
+	switch {
+	case !g.SharesMemory():
 		return 0
+	case g.Vendor == GPUApple:
+		return s.MemoryMB + int(int64(g.MemoryMB)*int64(s.Milli)/WholeGPU)
 	}
-	return s.MemoryMB + int(int64(g.MemoryMB)*int64(s.Milli)/WholeGPU)
+	return s.MemoryMB // the card is as large as the machine's memory, so a task that booked all of it could never start
 }
 
 // Cards returns how many cards an attempt needs. It is 0 for an attempt that needs none.

@@ -14,6 +14,8 @@ func cards(f *Facts) task.Finding {
 	switch {
 	case g.Choice == gpus.None:
 		return ok("jobs get no card, because of --gpus none. To change that: lanjobs restart --gpus auto")
+	case g.Slow:
+		return warn("no NVIDIA card is offered yet: "+notes, "A running node keeps asking, and waits for minutes. If nvidia-smi is only slow: sudo nvidia-smi -pm 1. If it hangs, reboot.")
 	case g.Lacking() != nil:
 		return warn(g.Lacking().Error(), "lanjobs restart --gpus auto")
 	case g.Broken:
@@ -22,11 +24,15 @@ func cards(f *Facts) task.Finding {
 		return ok("no card was found: " + notes + ". The label gpu=true offers one of another kind")
 	}
 	text := "offers " + gpus.List(g.Offered)
-	if len(g.Offered) < len(g.All) {
+	switch {
+	case len(g.Offered) == len(g.All):
+	case g.Choice.Numbered():
 		text += ", because of --gpus " + string(g.Choice)
+	default:
+		text += ", and not the processor's graphics unit"
 	}
 	if len(g.Others) > 0 {
-		text += "; only the vendor of the largest card is offered, so not " + gpus.List(g.Others)
+		text += "; a machine offers the cards of one vendor, so not " + gpus.List(g.Others) + ". To change that: lanjobs restart --gpus " + string(g.Others[0].Vendor)
 	}
 	return ok(text)
 }

@@ -19,9 +19,12 @@ func TestDoctorSaysWhyNoCardIsOffered(t *testing.T) {
 		{gpus.Found{Notes: []string{"nvidia-smi is not installed"}}, task.LevelOK, "not installed"},
 		{gpus.Found{Notes: []string{"nvidia-smi printed nothing"}, Broken: true}, task.LevelWarn, "printed nothing"},
 		{gpus.Found{All: all, Choice: "2", Missing: []int{2}}, task.LevelWarn, "no card 2"},
+		{gpus.Found{All: all, Offered: all[:1]}, task.LevelOK, "not the processor's graphics unit"},
+		{gpus.Found{All: all, Offered: all, Others: []task.GPU{{Vendor: task.GPUAMD}}}, task.LevelOK, "--gpus amd"},
+		{gpus.Found{Choice: "1", Missing: []int{1}, Broken: true, Slow: true}, task.LevelWarn, "keeps asking"},
 		{gpus.Found{Choice: gpus.None}, task.LevelOK, "--gpus none"},
 	} {
-		if f := cards(&Facts{GPUs: c.found}); f.Level != c.level || !strings.Contains(f.Text, c.text) {
+		if f := cards(&Facts{GPUs: c.found}); f.Level != c.level || !strings.Contains(f.Text+f.Fix, c.text) {
 			t.Errorf("%+v lacks %q", f, c.text)
 		}
 	}

@@ -14,8 +14,15 @@ import (
 // kfdNodes is the folder in which Linux describes the processors and AMD cards that ROCm can use, one numbered folder each.
 const kfdNodes = "/sys/class/kfd/kfd/topology/nodes"
 
-// minAMDMemoryMB leaves out the graphics unit of a processor, which would otherwise get every second task.
+// drmDevices is the folder in which Linux has the devices and sensors of each card.
+const drmDevices = "/sys/class/drm"
+
+// minAMDMemoryMB leaves out a graphics unit that is too small for any task, even if the machine has no other.
 const minAMDMemoryMB = 1 << 10
+
+// integratedTargets lists the gfx_target_version of the graphics units in processors: the rows with "APU" in LLVM's table of AMDGPU
+// processors. 100306 is gfx1036.
+var integratedTargets = []uint64{70000, 80001, 90002, 90009, 90012, 100103, 100303, 100305, 100306, 110003, 110500, 110501, 110502, 110503}
 
 // The kinds of memory bank that are on a card, as linux/kfd_sysfs.h numbers them.
 const (
@@ -23,8 +30,8 @@ const (
 	heapPrivate = 2
 )
 
-// amdCards returns the cards in a copy of the folder kfdNodes.
-func amdCards(nodes fs.FS) (cards []task.GPU, err error) {
+// amdCards returns the cards in a copy of the folder kfdNodes. drm is a copy of drmDevices, or nil.
+func amdCards(nodes, drm fs.FS) (cards []card, err error) {
 	entries, err := fs.ReadDir(nodes, ".")
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("cannot read %s: %w", kfdNodes, err)
@@ -37,27 +44,44 @@ func amdCards(nodes fs.FS) (cards []task.GPU, err error) {
 		if p["simd_count"] == 0 { // a processor, or a card that this process may not use
 			continue
 		}
-		card := task.GPU{Index: len(cards), Vendor: task.GPUAMD, Name: "AMD", MemoryMB: amdMemory(nodes, e.Name())}
+		g := task.GPU{Index: len(cards), Vendor: task.GPUAMD, Name: "AMD", MemoryMB: amdMemory(nodes, e.Name())}
 		if v := p["gfx_target_version"]; v > 0 {
-			card.Name = fmt.Sprintf("AMD gfx%d%x%x", v/10000, v/100%100, v%100)
+			g.Name = fmt.Sprintf("AMD gfx%d%x%x", v/10000, v/100%100, v%100)
 		}
 		if id := p["unique_id"]; id != 0 {
-			card.ID = fmt.Sprintf("GPU-%016x", id)
+			g.ID = fmt.Sprintf("GPU-%016x", id)
 		}
-		ids[card.ID]++
-		cards = append(cards, card)
+		ids[g.ID]++
+		cards = append(cards, card{GPU: g, integrated: amdIntegrated(p, drm)})
 	}
 	for i := range cards {
 		if c := &cards[i]; c.ID == "" || ids[c.ID] > 1 { // the partitions of one card can share its id
 			c.ID = strconv.Itoa(c.Index)
 		}
 	}
-	if cards = slices.DeleteFunc(cards, func(c task.GPU) bool { return c.MemoryMB < minAMDMemoryMB }); len(cards) > 0 {
+	if cards = slices.DeleteFunc(cards, func(c card) bool { return c.MemoryMB < minAMDMemoryMB }); len(cards) > 0 {
 		return cards, nil
 	} else if len(ids) > 0 {
 		return nil, errors.New("AMD cards with less than 1Gi of memory are left out")
 	}
 	return nil, errors.New("the kernel lists no AMD card for ROCm")
+}
+
+// amdIntegrated reports whether a node with the properties p is the graphics unit of a processor. Its size does not tell: since Linux 6.10
+// it is the memory that the unit may borrow, by default half of the machine's.
+func amdIntegrated(p map[string]uint64, drm fs.FS) bool {
+	if slices.Contains(integratedTargets, p["gfx_target_version"]) {
+		return true
+	}
+	if drm == nil {
+		return false
+	}
+	// A unit that is newer than the list has a sensor for the voltage of the northbridge, which the kernel gives to no card.
+	labels, _ := fs.Glob(drm, fmt.Sprintf("renderD%d/device/hwmon/*/in1_label", p["drm_render_minor"])) // the pattern is valid
+	return slices.ContainsFunc(labels, func(path string) bool {
+		label, _ := fs.ReadFile(drm, path)
+		return strings.TrimSpace(string(label)) == "vddnb"
+	})
 }
 
 // amdMemory returns the MiB of memory on a card.

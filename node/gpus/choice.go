@@ -1,6 +1,7 @@
 package gpus
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -9,7 +10,8 @@ import (
 	"lanjobs/task"
 )
 
-// Choice says which cards the owner of a machine offers to jobs: Auto, None, or indexes such as "0,1". The empty Choice means Auto.
+// Choice says which cards the owner of a machine offers to jobs: Auto, None, indexes such as "0,1", a vendor, or both, as in
+// "nvidia:0,1". The empty Choice means Auto.
 type Choice string
 
 // The words of a Choice.
@@ -18,37 +20,84 @@ const (
 	None Choice = "none"
 )
 
+var vendors = []task.GPUVendor{task.GPUNvidia, task.GPUAMD, task.GPUApple}
+
 // Validate returns an error if c is not a Choice.
 func (c Choice) Validate() error {
-	_, err := c.indexes()
+	_, _, err := c.parse()
 	return err
 }
 
-// indexes returns the cards that c lists. It is nil for a word.
-func (c Choice) indexes() (out []int, err error) {
-	if c == "" || c == Auto || c == None {
-		return nil, nil
-	}
-	for word := range strings.SplitSeq(string(c), ",") {
-		n, err := strconv.ParseUint(strings.TrimSpace(word), 10, 16)
-		if err != nil || slices.Contains(out, int(n)) {
-			return nil, fmt.Errorf("--gpus %q: write auto, none, or the numbers of the cards, each once: 1 or 0,1", string(c))
-		}
-		out = append(out, int(n))
-	}
-	return out, nil
+// Numbered reports whether c lists the numbers of cards.
+func (c Choice) Numbered() bool {
+	_, indexes, _ := c.parse()
+	return len(indexes) > 0
 }
 
-// of returns the chosen cards among those that were found, and the chosen indexes that were not found.
-func (c Choice) of(found []task.GPU) (chosen []task.GPU, missing []int) {
-	if c == "" || c == Auto {
-		return found, nil
+// parse returns the vendor and the indexes that c names. Either may be empty.
+func (c Choice) parse() (vendor task.GPUVendor, indexes []int, err error) {
+	if c == "" || c == Auto || c == None {
+		return "", nil, nil
 	}
-	missing, _ = c.indexes() // an invalid Choice offers nothing
-	for _, card := range found {
-		if i := slices.Index(missing, card.Index); i >= 0 {
-			chosen, missing = append(chosen, card), slices.Delete(missing, i, i+1)
+	numbers := string(c)
+	if word, rest, more := strings.Cut(numbers, ":"); slices.Contains(vendors, task.GPUVendor(word)) {
+		vendor, numbers = task.GPUVendor(word), rest
+		if !more {
+			return vendor, nil, nil
 		}
 	}
-	return chosen, missing
+	for word := range strings.SplitSeq(numbers, ",") {
+		n, err := strconv.ParseUint(strings.TrimSpace(word), 10, 16)
+		if err != nil || slices.Contains(indexes, int(n)) {
+			return "", nil, fmt.Errorf("--gpus %q: write auto, none, a vendor (nvidia, amd or apple), or the numbers of the cards, each once: 1, or 0,1, or amd:1", string(c))
+		}
+		indexes = append(indexes, int(n))
+	}
+	return vendor, indexes, nil
+}
+
+// card is a card that was found.
+type card struct {
+	task.GPU
+	integrated bool // it is the graphics unit of a processor
+}
+
+// compareCards orders the better card last: any real card after a processor's graphics unit, and then the larger.
+func compareCards(a, b card) int {
+	switch {
+	case a.integrated && !b.integrated:
+		return -1
+	case b.integrated && !a.integrated:
+		return 1
+	}
+	// A card of unknown size counts as large.
+	return cmp.Compare(cmp.Or(a.MemoryMB, task.MaxResourceMB), cmp.Or(b.MemoryMB, task.MaxResourceMB))
+}
+
+// choose sorts cards into the lists of f. A task can be told the cards of only one vendor. That is the given one, or else that of the
+// best card. Without indexes, all its cards are offered, except for a processor's graphics unit beside a real card.
+func (f *Found) choose(cards []card, vendor task.GPUVendor, indexes []int) {
+	f.Missing = indexes
+	if len(cards) == 0 {
+		return
+	}
+	vendor = cmp.Or(vendor, slices.MaxFunc(cards, compareCards).Vendor)
+	hasReal := slices.ContainsFunc(cards, func(c card) bool { return c.Vendor == vendor && !c.integrated })
+	for _, c := range cards {
+		if c.Vendor != vendor {
+			f.Others = append(f.Others, c.GPU)
+			continue
+		}
+		f.All = append(f.All, c.GPU)
+		wanted := slices.Contains(indexes, c.Index)
+		if indexes == nil {
+			wanted = !c.integrated || !hasReal
+		}
+		if wanted {
+			f.Offered = append(f.Offered, c.GPU)
+		}
+	}
+	f.Missing = slices.DeleteFunc(slices.Clone(indexes), func(index int) bool {
+		return slices.ContainsFunc(f.All, func(g task.GPU) bool { return g.Index == index })
+	})
 }

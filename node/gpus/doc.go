@@ -6,6 +6,7 @@
 // # When something fails
 //
 //	nvidia-smi hangs, fails or prints nonsense   no NVIDIA card is offered; Found.Notes says why, and the Finder looks again in a minute
+//	nvidia-smi is slow                           the node starts without its cards, and the Finder asks again at once, with more patience
 //	nvidia-smi cannot even be killed             no second one is started until it has ended
 //	a card fails after it was found              it stays on offer until the node restarts; its tasks fail and go elsewhere
 package gpus

@@ -23,21 +23,24 @@ const lookEvery = time.Minute
 
 // System has the sources from which cards are found.
 type System struct {
-	SMI     func(context.Context) (output string, err error) // runs nvidia-smi
-	KFD     fs.FS                                            // the folder kfdNodes; nil unless the system is Linux
-	AppleMB int                                              // the memory of a Mac with Apple silicon; 0 on other machines
+	SMI      func(context.Context) (output string, err error) // runs nvidia-smi
+	KFD      fs.FS                                            // the folder kfdNodes; nil unless the system is Linux
+	DRM      fs.FS                                            // the folder drmDevices; nil unless the system is Linux
+	MemoryMB int                                              // the memory of the machine
+	AppleMB  int                                              // the memory of a Mac with Apple silicon; 0 on other machines
 }
 
 // ThisSystem returns the sources of this machine.
 func ThisSystem() System {
 	s := System{SMI: runSMI}
 	if runtime.GOOS == "linux" {
-		s.KFD = os.DirFS(kfdNodes)
+		s.KFD, s.DRM = os.DirFS(kfdNodes), os.DirFS(drmDevices)
+	}
+	if v, err := mem.VirtualMemory(); err == nil {
+		s.MemoryMB = int(v.Total >> 20)
 	}
 	if runtime.GOOS == "darwin" && runtime.GOARCH == "arm64" {
-		if v, err := mem.VirtualMemory(); err == nil {
-			s.AppleMB = int(v.Total >> 20)
-		}
+		s.AppleMB = s.MemoryMB
 	}
 	return s
 }
@@ -45,13 +48,15 @@ func ThisSystem() System {
 // Found is the result of one look for cards.
 type Found struct {
 	Choice  Choice
-	All     []task.GPU // the cards of the vendor of the largest one
+	All     []task.GPU // the cards of the vendor that Choice names, or else of the vendor of the best card
 	Offered []task.GPU // those of All that Choice names
 	Missing []int      // the indexes that Choice names, and that no card has
 	Others  []task.GPU // the cards of other vendors
 	Notes   []string   // why a vendor has no card
 	// Broken means that nvidia-smi is installed but lists no card, so there probably is one.
 	Broken bool
+	// Slow means that nvidia-smi has not answered in time. Broken is set too.
+	Slow bool
 }
 
 // Describe adds the offered cards to the description that a node sends to the leader.
@@ -59,16 +64,31 @@ func (f *Found) Describe(i *task.NodeInfo) {
 	i.GPUs, i.GPUsOff = f.Offered, len(f.Offered) == 0 && f.Choice != "" && f.Choice != Auto
 }
 
-// Lacking returns an error if the owner has chosen a card that was not found.
+// Lacking returns an error if the owner has chosen a card or a vendor that was not found.
 func (f *Found) Lacking() error {
-	if len(f.Missing) == 0 {
+	vendor, _, _ := f.Choice.parse()
+	var lacks string
+	switch {
+	case vendor != "" && len(f.All) == 0:
+		lacks = "card of that vendor"
+	case len(f.Missing) > 0:
+		lacks = fmt.Sprint("card ", f.Missing[0])
+	default:
 		return nil
 	}
-	has := "No card was found: " + strings.Join(f.Notes, "; ")
-	if len(f.All) > 0 {
+	var has string
+	switch {
+	case len(f.All) > 0:
 		has = "It has " + List(f.All) + ". --gpus takes the numbers of cards, not how many"
+	case len(f.Others) > 0:
+		has = strings.Join(append([]string{"It has " + List(f.Others)}, f.Notes...), "; ")
+	default:
+		has = "No card was found: " + strings.Join(f.Notes, "; ")
 	}
-	return fmt.Errorf("--gpus %s: this machine has no card %d. %s", f.Choice, f.Missing[0], has)
+	if len(f.Others) > 0 {
+		has += ". For the cards of another vendor: --gpus " + string(f.Others[0].Vendor)
+	}
+	return fmt.Errorf("--gpus %s: this machine has no %s. %s", f.Choice, lacks, has)
 }
 
 // List names cards with their indexes: "card 0 (NVIDIA RTX A2000, 6Gi), card 1 (…)".
@@ -82,73 +102,77 @@ type Finder struct {
 	choice  Choice
 	clock   task.Clock
 	found   atomic.Pointer[Found]
-	smiRuns atomic.Bool
+	smiRuns chan struct{} // holds a value while nvidia-smi runs
 }
 
 // Find returns a Finder that has looked once. That takes at most smiTimeout.
 func Find(ctx context.Context, system System, choice Choice, clock task.Clock) *Finder {
-	f := &Finder{system: system, choice: choice, clock: clock}
-	f.look(ctx)
+	f := &Finder{system: system, choice: choice, clock: clock, smiRuns: make(chan struct{}, 1)}
+	f.look(ctx, smiTimeout)
 	return f
 }
 
 // Found returns the result of the latest look. The caller must not modify it.
 func (f *Finder) Found() *Found { return f.found.Load() }
 
-// Run looks again every minute while cards may still appear, until ctx ends.
+// Run looks again every minute while cards may still appear, until ctx ends. Nobody waits for these looks, so they are patient.
 func (f *Finder) Run(ctx context.Context) error {
+	if f.Found().Slow {
+		f.look(ctx, smiPatience)
+	}
 	for bell.Sleep(ctx, f.clock, lookEvery) {
 		if found := f.Found(); len(found.All) == 0 || found.Broken {
-			f.look(ctx)
+			f.look(ctx, smiPatience)
 		}
 	}
 	return nil
 }
 
-func (f *Finder) look(ctx context.Context) {
+// look finds the cards, and waits for nvidia-smi for at most limit.
+func (f *Finder) look(ctx context.Context, limit time.Duration) {
 	found := &Found{Choice: f.choice}
 	defer f.found.Store(found)
-	if f.choice == None {
+	vendor, indexes, err := f.choice.parse()
+	if f.choice == None || err != nil {
 		return
+	}
+	var cards []card
+	add := func(more []card, err error) {
+		if err != nil {
+			found.Notes = append(found.Notes, err.Error())
+		}
+		cards = append(cards, more[:min(len(more), task.MaxGPUs)]...)
 	}
 	if mb := f.system.AppleMB; mb > 0 { // macOS lets the card use about two thirds of the memory
-		found.All = []task.GPU{{Vendor: task.GPUApple, ID: "0", Name: "Apple silicon", MemoryMB: mb / 3 * 2}}
+		add([]card{{GPU: task.GPU{Vendor: task.GPUApple, ID: "0", Name: "Apple silicon", MemoryMB: mb / 3 * 2}}}, nil)
 	} else {
-		cards, err := nvidiaCards(f.askSMI(ctx))
-		found.add(cards, err)
-		found.Broken = err != nil && !errors.Is(err, errNoSMI)
+		output, failure := f.askSMI(ctx, limit)
+		nvidia, err := nvidiaCards(output, failure, f.system.MemoryMB)
+		add(nvidia, err)
+		matters := vendor == "" || vendor == task.GPUNvidia
+		found.Broken = matters && err != nil && !errors.Is(err, errNoSMI)
+		found.Slow = matters && errors.Is(err, errSMIHung)
 	}
 	if f.system.KFD != nil {
-		found.add(amdCards(f.system.KFD))
+		add(amdCards(f.system.KFD, f.system.DRM))
 	}
-	found.Offered, found.Missing = f.choice.of(found.All)
+	if found.Slow { // a real card is about to appear, and its tasks must not go to a processor's graphics unit meanwhile
+		cards = slices.DeleteFunc(cards, func(c card) bool { return c.integrated })
+	}
+	found.choose(cards, vendor, indexes)
 }
 
-// add takes the cards of one more vendor, or the reason why it has none. A task can be told the cards of only one vendor.
-func (f *Found) add(cards []task.GPU, err error) {
-	if err != nil {
-		f.Notes = append(f.Notes, err.Error())
-		return
-	}
-	cards = cards[:min(len(cards), task.MaxGPUs)]
-	if len(f.All) == 0 || largest(cards) > largest(f.All) {
-		f.All, cards = cards, f.All
-	}
-	f.Others = append(f.Others, cards...)
-}
-
-// largest returns the memory of the largest of some cards. One of unknown size shares the machine's memory, so it counts as large.
-func largest(cards []task.GPU) int {
-	if slices.ContainsFunc(cards, func(g task.GPU) bool { return g.MemoryMB == 0 }) {
-		return task.MaxResourceMB
-	}
-	return slices.MaxFunc(cards, func(a, b task.GPU) int { return a.MemoryMB - b.MemoryMB }).MemoryMB
-}
-
-// askSMI runs nvidia-smi, but does not wait for its end after smiTimeout: a process that is stuck in a driver cannot be killed.
-func (f *Finder) askSMI(ctx context.Context) (string, error) {
-	if f.smiRuns.Swap(true) {
-		return "", errSMIHung
+// askSMI runs nvidia-smi, but does not wait for its end after limit: a process that is stuck in a driver cannot be killed.
+func (f *Finder) askSMI(ctx context.Context, limit time.Duration) (string, error) {
+	hung := fmt.Errorf("%w within %s", errSMIHung, limit)
+	timer := f.clock.NewTimer(limit)
+	defer timer.Stop()
+	select {
+	case f.smiRuns <- struct{}{}:
+	case <-timer.C():
+		return "", hung
+	case <-ctx.Done():
+		return "", hung
 	}
 	ctx, kill := context.WithCancel(ctx)
 	defer kill()
@@ -157,16 +181,14 @@ func (f *Finder) askSMI(ctx context.Context) (string, error) {
 	go func() {
 		var err error
 		output, err = f.system.SMI(ctx)
-		f.smiRuns.Store(false)
+		<-f.smiRuns
 		ended <- err
 	}()
-	timer := f.clock.NewTimer(smiTimeout)
-	defer timer.Stop()
 	select {
 	case err := <-ended:
 		return output, err
 	case <-timer.C():
 	case <-ctx.Done():
 	}
-	return "", errSMIHung
+	return "", hung
 }

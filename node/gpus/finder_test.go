@@ -46,7 +46,7 @@ func TestOutputOfNvidiaSMI(t *testing.T) {
 		{name: "two cards", output: twoCards, cards: "0:nvidia:12288 1:nvidia:6138"},
 		{name: "Windows", output: strings.ReplaceAll(twoCards, "\n", "\r\n"), cards: "0:nvidia:12288 1:nvidia:6138"},
 		{name: "header and units", output: "index, uuid, name, memory.total [MiB]\n0, GPU-ab, Tesla T4, 15360 MiB\n", cards: "0:nvidia:15360"},
-		{name: "no size", output: "0, GPU-ab, NVIDIA GB10, [N/A]\n1, GPU-cd, A100, [Insufficient Permissions]", cards: "0:nvidia:0 1:nvidia:0"},
+		{name: "no size", output: "0, GPU-ab, Tesla T4, [N/A]\n1, GPU-cd, A100, [Insufficient Permissions]", cards: "0:nvidia:0 1:nvidia:0"},
 		{name: "a comma and control codes in the name", output: "0, GPU-ab, One, \x1b[31mtwo" + strings.Repeat("é", 200) + ", 99\n", cards: "0:nvidia:99"},
 		{name: "a card twice", output: twoCards + twoCards, cards: "0:nvidia:12288 1:nvidia:6138"},
 		{name: "one card has failed", output: "Unable to determine the device handle for GPU0: Unknown Error\n1, GPU-cd, Tesla T4, 15360\n", err: exit, cards: "1:nvidia:15360"},
@@ -109,6 +109,107 @@ func TestTheVendorOfTheLargestCardIsOffered(t *testing.T) {
 	}
 }
 
+// amdNode adds a card to a topology. Its render node has the number 127 plus that of its folder.
+func amdNode(nodes fstest.MapFS, folder, target int, mb uint64) fstest.MapFS {
+	nodes[fmt.Sprint(folder, "/properties")] = &fstest.MapFile{Data: fmt.Appendf(nil, "simd_count 4\ngfx_target_version %d\ndrm_render_minor %d\n", target, 127+folder)}
+	nodes[fmt.Sprint(folder, "/mem_banks/0/properties")] = &fstest.MapFile{Data: fmt.Appendf(nil, "heap_type 1\nsize_in_bytes %d\n", mb<<20)}
+	return nodes
+}
+
+func TestAProcessorsGraphicsUnitIsOfferedOnlyAloneOrByChoice(t *testing.T) {
+	const radeon, future = 110000, 190000
+	for _, unit := range []int{90002, 90012, 100303, 100305, 100306, 110003, 110500, 110501, future} {
+		for _, c := range []struct {
+			smi    string
+			radeon bool
+			choice Choice
+			want   string
+		}{
+			{"", false, Auto, "0:amd:32000"},
+			{"", true, Auto, "1:amd:8000"},
+			{"", true, "amd", "1:amd:8000"},
+			{"", true, "0,1", "0:amd:32000 1:amd:8000"},
+			{twoCards, false, Auto, "0:nvidia:12288 1:nvidia:6138"},
+			{twoCards, true, Auto, "0:nvidia:12288 1:nvidia:6138"},
+			{twoCards, false, "1", "1:nvidia:6138"},
+			{twoCards, false, "amd", "0:amd:32000"},
+			{twoCards, true, "amd:0", "0:amd:32000"},
+		} {
+			s, nodes := prints(c.smi, nil), amdNode(kfd(), 1, unit, 32000)
+			if s.KFD = nodes; c.radeon {
+				amdNode(nodes, 2, radeon, 8000)
+			}
+			if unit == future {
+				s.DRM = fstest.MapFS{"renderD128/device/hwmon/hwmon3/in1_label": {Data: []byte("vddnb\n")}, "renderD129/device/hwmon/hwmon4/in0_label": {Data: []byte("vddgfx\n")}}
+			}
+			if f := look(t, s, c.choice); sizes(f.Offered) != c.want || f.Lacking() != nil {
+				t.Errorf("unit %d with --gpus %s: want %s, have %+v", unit, c.choice, c.want, f)
+			}
+		}
+	}
+}
+
+func TestTheOwnerChoosesAVendor(t *testing.T) {
+	s := prints(twoCards, nil)
+	s.KFD = kfd(24000)
+	for choice, want := range map[Choice]string{"nvidia": "0:nvidia:12288 1:nvidia:6138", "nvidia:1": "1:nvidia:6138", "amd": "0:amd:24000", "amd:1": "", "apple": ""} {
+		var info task.NodeInfo
+		f := look(t, s, choice)
+		if f.Describe(&info); choice.Validate() != nil || sizes(info.GPUs) != want || info.GPUsOff != (want == "") || (f.Lacking() != nil) != (want == "") {
+			t.Errorf("%s: %+v", choice, f)
+		}
+	}
+}
+
+func TestNvidiaCardsThatUseTheMachinesMemory(t *testing.T) {
+	for line, want := range map[string]string{
+		"0, GPU-ab, NVIDIA GB10, [N/A]":                                "GPU-ab 120000 true",
+		"0, GPU-ab, NVIDIA Thor, [Not Supported]":                      "GPU-ab 120000 true",
+		"0, 54d0709b-558d-5a59-9c65-0c5fc14a21a4, Orin (nvgpu), [N/A]": "0 120000 true",
+		"0, [N/A], Orin (nvgpu), [N/A]":                                "0 120000 true",
+		"0, GPU-ab, NVIDIA A100, [Insufficient Permissions]":           "GPU-ab 0 false",
+		"0, GPU-ab, NVIDIA GB100, 180000":                              "GPU-ab 180000 false",
+		"0, [GPU is lost], [GPU is lost], [GPU is lost]":               "",
+		"0, [N/A], [Unknown Error], [N/A]":                             "",
+	} {
+		s := prints(line, nil)
+		s.MemoryMB = 120000
+		describe := func(g task.GPU) string {
+			return fmt.Sprint(g.ID, " ", g.MemoryMB, g.MachineMemory(task.GPUShare{MemoryMB: 6000}) == 6000)
+		}
+		cards := look(t, s, Auto).Offered
+		if got := strings.Join(task.Map(cards, describe), ";"); got != want {
+			t.Errorf("%s: %s", line, got)
+		}
+		if len(cards) > 0 && cards[0].MachineMemory(task.GPUShare{Milli: task.WholeGPU}) != 0 {
+			t.Errorf("%s: a task with the whole card leaves no memory for itself", line)
+		}
+	}
+}
+
+func TestASlowToolDelaysTheCardsButNotTheNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := System{KFD: amdNode(kfd(), 1, 100306, 32000), SMI: func(ctx context.Context) (string, error) {
+			select {
+			case <-time.After(40 * time.Second):
+				return twoCards, nil
+			case <-ctx.Done():
+				time.Sleep(time.Second)
+				return "", ctx.Err()
+			}
+		}}
+		start := time.Now()
+		f := Find(t.Context(), s, Auto, sysclock.New())
+		if took := time.Since(start); took != 5*time.Second || len(f.Found().Offered) > 0 {
+			t.Errorf("after %s: %+v", took, f.Found())
+		}
+		go f.Run(t.Context())
+		if time.Sleep(45 * time.Second); len(f.Found().Offered) != 2 {
+			t.Errorf("%+v", f.Found())
+		}
+	})
+}
+
 func TestAppleSiliconHasOneCard(t *testing.T) {
 	f := look(t, System{AppleMB: 24 << 10}, Auto)
 	if sizes(f.Offered) != "0:apple:16384" || fmt.Sprint(task.GPUVars(f.Offered)) != "[{LANJOBS_GPU 0}]" {
@@ -128,7 +229,7 @@ func TestTheOwnerChoosesCards(t *testing.T) {
 			t.Errorf("%+v", f)
 		}
 	}
-	for _, bad := range []Choice{"all", "-1", "0,", "0,0", "0-1", "0.5", "99999999999999999999"} {
+	for _, bad := range []Choice{"all", "-1", "0,", "0,0", "0-1", "0.5", "intel", "nvidia:", ":0", "nvidia,amd", "nvidia:auto", "99999999999999999999"} {
 		if bad.Validate() == nil {
 			t.Errorf("%q is accepted", bad)
 		}

@@ -16,13 +16,17 @@ import (
 	"sync"
 	"time"
 
+	"github.com/google/uuid"
+
 	"lanjobs/task"
 	"lanjobs/task/termtext"
 )
 
 const (
-	// smiTimeout is how long nvidia-smi may take. It can hang for ever when its driver is in trouble.
+	// smiTimeout is how long the start of a node waits for nvidia-smi. It can hang for ever when its driver is in trouble.
 	smiTimeout = 5 * time.Second
+	// smiPatience is how long the later looks wait. Without persistence mode, the driver needs seconds to start each card.
+	smiPatience = 3 * time.Minute
 	// maxOutput is how many bytes of nvidia-smi's output are kept. The lines of task.MaxGPUs cards take far fewer.
 	maxOutput = 64 << 10
 )
@@ -31,7 +35,7 @@ var smiArgs = []string{"--query-gpu=index,uuid,name,memory.total", "--format=csv
 
 var (
 	errNoSMI   = errors.New("nvidia-smi is not installed")
-	errSMIHung = fmt.Errorf("nvidia-smi did not answer within %s", smiTimeout)
+	errSMIHung = errors.New("nvidia-smi did not answer")
 )
 
 // smiPath returns the path of nvidia-smi, or "". The PATH of a service lacks the folders in which some drivers put it.
@@ -70,29 +74,49 @@ func (h *head) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// smiLine matches the line of one card. Its groups are the index, the UUID, the name, and the memory in MiB or a word such as [N/A].
+// smiLine matches the line of one card. Its groups are the index, the UUID, the name, and the memory in MiB. In the place of a
+// value, there may be words such as [N/A].
 var smiLine = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`^(\d{1,4}), *([A-Z]{3}-[\w-]{1,80}), *(.*), *([^,]*?)(?: MiB)?$`)
+	return regexp.MustCompile(`^(\d{1,4}), *([^,]*), *(.*), *([^,]*?)(?: MiB)?$`)
 })
+
+// cudaID matches a UUID in the form that CUDA_VISIBLE_DEVICES takes.
+var cudaID = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Z]{3}-[\w-]{1,80}$`) })
+
+// nvidiaCard returns the card in one line of nvidia-smi's output. machineMB is the memory of the machine.
+func nvidiaCard(line string, machineMB int) (c card, ok bool) {
+	m := smiLine().FindStringSubmatch(line)
+	if m == nil {
+		return c, false
+	}
+	c.GPU = task.GPU{Vendor: task.GPUNvidia, ID: m[2], Name: cmp.Or(clip(m[3], task.MaxGPUText), "NVIDIA")}
+	c.Index, _ = strconv.Atoi(m[1]) // the pattern allows only digits
+	c.integrated = c.SharesMemory()
+	if !cudaID().MatchString(c.ID) {
+		if !c.integrated && uuid.Validate(c.ID) != nil { // a card that has failed has a complaint there
+			return c, false
+		}
+		c.ID = strconv.Itoa(c.Index) // a Jetson's UUID lacks the prefix GPU-
+	}
+	if mb, err := strconv.Atoi(m[4]); err == nil && mb > 0 && mb <= task.MaxResourceMB {
+		c.MemoryMB = mb
+	} else if c.integrated {
+		c.MemoryMB = min(machineMB, task.MaxResourceMB)
+	}
+	return c, true
+}
 
 // nvidiaCards returns the cards in the output of nvidia-smi. failure is the error with which the program has ended. A card that has
 // failed makes it complain, but it still lists the others.
-func nvidiaCards(output string, failure error) (cards []task.GPU, err error) {
+func nvidiaCards(output string, failure error, machineMB int) (cards []card, err error) {
 	complaint := ""
 	for line := range strings.Lines(output) {
 		line = strings.TrimSpace(termtext.Plain(strings.TrimSpace(line)))
-		m := smiLine().FindStringSubmatch(line)
-		if m == nil {
+		c, ok := nvidiaCard(line, machineMB)
+		if !ok {
 			complaint = cmp.Or(complaint, line)
-			continue
-		}
-		card := task.GPU{Vendor: task.GPUNvidia, ID: m[2], Name: cmp.Or(clip(m[3], task.MaxGPUText), "NVIDIA")}
-		card.Index, _ = strconv.Atoi(m[1]) // the pattern allows only digits
-		if mb, err := strconv.Atoi(m[4]); err == nil && mb > 0 && mb <= task.MaxResourceMB {
-			card.MemoryMB = mb
-		}
-		if !slices.ContainsFunc(cards, func(o task.GPU) bool { return o.Index == card.Index || o.ID == card.ID }) {
-			cards = append(cards, card)
+		} else if !slices.ContainsFunc(cards, func(o card) bool { return o.Index == c.Index || o.ID == c.ID }) {
+			cards = append(cards, c)
 		}
 	}
 	complaint = clip(complaint, 200)
