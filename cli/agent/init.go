@@ -30,6 +30,7 @@ its jobs. From now on machines may ask to join, and are admitted when you enter 
 			{Name: "name", Usage: "`NAME` of the cluster (the same as lanjobs init NAME)"},
 			nameFlag,
 			listenFlag,
+			slotsFlag,
 			foregroundFlag,
 		}, ruleFlags...),
 		Run: runInit,
@@ -81,8 +82,8 @@ func initRunning(ctx context.Context, c *command.Call, name, listen string) erro
 	if c.Flags.IsSet("node-name") {
 		return c.Usage("--node-name cannot be used, because the running node already has a name.")
 	}
-	if args := forward(c, ruleFlags...); len(args) > 0 {
-		return c.Usage("the node is already running, and %s can only be set when it starts, as in lanjobs serve %s.", args[0], strings.Join(args, " "))
+	if args := append(forward(c, slotsFlag), forward(c, ruleFlags...)...); len(args) > 0 {
+		return c.Usage("the node is already running, and %s can only be set when it starts, as in lanjobs restart %s.", args[0], strings.Join(args, " "))
 	}
 	view := &transport.InitView{}
 	if err := c.API.Post(ctx, "/v1/init", transport.InitBody{Cluster: name, Listen: listen}, view); err != nil {
