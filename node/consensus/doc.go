@@ -2,6 +2,7 @@
 //
 //   - Replica wraps the Raft instance and reports the leader and the voters.
 //   - Ledger applies committed entries to the cluster's state.
+//   - boundedLog keeps the log and its cache within a number of bytes.
 //   - Terms calls a function for each term in which this node is the leader.
 //   - Transfer hands leadership to a voter that has the whole log.
 //   - Digests compares the members' ledgers.
@@ -25,7 +26,8 @@
 //     lease is at least twice the slowest fsync measured at start.
 //   - A leadership transfer to a peer that drops packets blocks a later term (#696). There is one transfer per term, to a voter that has
 //     the whole log and has just answered a ping.
-//   - Snapshots are installed in an endless loop (#697). The log keeps 10,240 trailing entries.
+//   - Snapshots are installed in an endless loop (#697). The log keeps 10,240 trailing entries, or as many bytes as
+//     the snapshot has (log.go).
 //   - A future never completes (#498). Every wait has a deadline.
 //   - Streams do not name their destination. TLS identifies the peer, and a prologue names cluster, generation, sender and receiver.
 //   - Votes are remembered by address. The server address is the node id.

@@ -25,9 +25,8 @@ const (
 	// raftSync is the slowest write to a disk that these timeouts allow for.
 	raftSync = 200 * time.Millisecond
 
-	raftMaxAppend    = 512 // Raft's default of 64 entries per request is too slow under load
-	raftLogCache     = 512
-	raftTrailing     = 10_240 // log entries kept after a snapshot; too few cause endless snapshot installs (raft#697)
+	raftMaxAppend    = 512    // Raft's default of 64 entries per request is too slow under load
+	raftTrailing     = 10_240 // log entries kept after a snapshot, if logLimits allows; too few cause endless snapshot installs (raft#697)
 	raftSnapshotAt   = 8192
 	raftSnapshotEach = 2 * time.Minute
 )
@@ -63,14 +62,15 @@ func Found(cfg *raft.Config, stores *raftstore.Stores, trans raft.Transport) err
 }
 
 // Start starts Raft. It returns a *raftstore.LostError if damaged stores make Raft panic.
-func Start(cfg *raft.Config, machine raft.FSM, stores *raftstore.Stores, trans *raftnet.Transport) (r *raft.Raft, err error) {
-	cached, err := raft.NewLogCache(raftLogCache, stores.Store)
-	if err != nil {
-		return nil, err
-	}
+func Start(cfg *raft.Config, machine raft.FSM, stores *raftstore.Stores, trans *raftnet.Transport) (*raft.Raft, error) {
+	return start(cfg, machine, stores, trans, defaultLogLimits)
+}
+
+func start(cfg *raft.Config, machine raft.FSM, stores *raftstore.Stores, trans *raftnet.Transport, limits logLimits) (r *raft.Raft, err error) {
+	log := newBoundedLog(stores, limits, cfg.Logger)
 	trans.Guard(func() task.NodeID { return "" }, stores.HasLog, func(task.NodeID) bool { return true })
 	err = boltfile.Guard(func() (err error) {
-		r, err = raft.NewRaft(cfg, machine, cached, stores.Store, stores.Snapshots, trans)
+		r, err = raft.NewRaft(cfg, machine, log, stores.Store, stores.Snapshots, trans)
 		return err
 	})
 	if errors.Is(err, boltfile.ErrDamaged) {
@@ -79,6 +79,7 @@ func Start(cfg *raft.Config, machine raft.FSM, stores *raftstore.Stores, trans *
 	if err != nil {
 		return nil, fmt.Errorf("start raft: %w", err)
 	}
+	log.raft.Store(r)
 	Guard(trans, r, stores.HasLog)
 	return r, nil
 }

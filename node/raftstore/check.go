@@ -27,6 +27,7 @@ type fileScan struct {
 	contiguousFrom uint64 // the index from which the log has no gaps, or 0 if it is empty
 	used           int64  // bytes of the file that hold data
 	size           int64
+	sizes          []EntrySize
 }
 
 // bloated reports whether raft.db has enough free pages to be worth compacting. bbolt never shrinks a file.
@@ -66,7 +67,7 @@ func (s *fileScan) walk(tx *bbolt.Tx) error {
 		if prev == 0 || index != prev+1 {
 			s.contiguousFrom = index
 		}
-		prev = index
+		prev, s.sizes = index, append(s.sizes, EntrySize{index, int64(len(v))})
 		return nil
 	}); err != nil {
 		return err

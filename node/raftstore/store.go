@@ -50,6 +50,7 @@ type Stores struct {
 	Store     Backend
 	Snapshots raft.SnapshotStore
 
+	sizes   []EntrySize
 	marking sync.Mutex
 	mark    storeMark
 }
@@ -99,7 +100,7 @@ func open(cfg Config) (*Stores, error) {
 	if err != nil {
 		return nil, explainOpen(err)
 	}
-	s := &Stores{Config: cfg, Store: store}
+	s := &Stores{Config: cfg, Store: store, sizes: scan.sizes}
 	if !fresh {
 		err = s.checkGeneration()
 	}
@@ -131,6 +132,18 @@ func (s *Stores) openSnapshots(mark *storeMark, contiguousFrom uint64) error {
 		return s.lost(Damaged, err.Error())
 	}
 	return s.checkMark(mark, have)
+}
+
+// EntrySize says how many bytes an entry of the log takes.
+type EntrySize struct {
+	Index uint64
+	Bytes int64
+}
+
+// TakeSizes returns the sizes of the entries that the log had when it was opened, and forgets them.
+func (s *Stores) TakeSizes() (sizes []EntrySize) {
+	sizes, s.sizes = s.sizes, nil
+	return sizes
 }
 
 // HasLog reports whether the store has any log entry or snapshot.
