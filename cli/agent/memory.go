@@ -2,10 +2,14 @@ package agent
 
 import (
 	"context"
+	"math"
+	"os"
 	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
 	"time"
+
+	"github.com/KimMachineGun/automemlimit/memlimit"
 
 	"lanjobs/task"
 	"lanjobs/task/bell"
@@ -19,6 +23,47 @@ const (
 	spareBytes = 2 << 20
 )
 
+// manageHeap sets up the garbage collector of a node, unless the environment has GOGC or GOMEMLIMIT for that. stop ends it.
+func manageHeap(ctx context.Context, clock task.Clock) (stop func()) {
+	ctx, stop = context.WithCancel(ctx)
+	if have := usableMemory(); have > 0 && os.Getenv("GOMEMLIMIT") == "" {
+		debug.SetMemoryLimit(int64(have / 4 * 3)) // the rest is for the program's code, the guard and the system
+	}
+	if os.Getenv("GOGC") == "" {
+		paceCollector(ctx, 0)
+		go watchHeap(ctx, clock, readHeap, shrinkHeap)
+	}
+	return stop
+}
+
+// usableMemory returns the bytes that the machine has, or that the node's control group allows if that is less. It returns 0 if unknown.
+func usableMemory() uint64 {
+	have, _ := memlimit.FromSystem()
+	if allowed, err := memlimit.FromCgroup(); err == nil && (have == 0 || allowed < have) {
+		have = allowed
+	}
+	return min(have, math.MaxInt) // a 32-bit program cannot use more
+}
+
+// gcPercent returns by how much the heap may grow until the next collection. A small heap may grow to four times what is in use, because
+// with Go's default a busy node spends a tenth of its processor time on garbage collection. A large one grows by room, or by a quarter.
+func gcPercent(live uint64) int {
+	const room = 48 << 20
+	return int(min(max(100*room/max(live, 1), 25), 300))
+}
+
+// paceCollector applies gcPercent now and after each collection, until ctx ends. was is the percentage that is in force.
+func paceCollector(ctx context.Context, was int) {
+	if ctx.Err() != nil {
+		return
+	}
+	percent := gcPercent(readHeap().live)
+	if percent != was {
+		debug.SetGCPercent(percent)
+	}
+	runtime.AddCleanup(new(*byte), func(was int) { paceCollector(ctx, was) }, percent) // the next collection finds this object unused
+}
+
 // heap is a reading of the Go heap, in bytes.
 type heap struct {
 	allocated uint64 // since the start of the process
@@ -31,18 +76,14 @@ func readHeap() heap {
 	return heap{allocated: s[0].Value.Uint64(), live: s[1].Value.Uint64()}
 }
 
-// shrinkWhenIdle gives unused memory back to the system while the node is idle, until ctx ends. Otherwise the garbage of heartbeats would
-// fill all the room that gcPercent leaves for busy times.
-func shrinkWhenIdle(ctx context.Context, clock task.Clock) {
-	watchHeap(ctx, clock, readHeap, shrinkHeap)
-}
-
 // shrinkHeap collects twice, because what a sync.Pool holds survives one collection. After a burst of requests that is most of the heap.
 func shrinkHeap() {
 	runtime.GC()
 	debug.FreeOSMemory()
 }
 
+// watchHeap gives unused memory back to the system while the node is idle, until ctx ends. Otherwise the garbage of heartbeats would
+// fill all the room that gcPercent leaves for busy times.
 func watchHeap(ctx context.Context, clock task.Clock, read func() heap, shrink func()) {
 	var before, shrunk heap
 	for bell.Sleep(ctx, clock, heapEvery) {

@@ -54,10 +54,6 @@ if the cluster cannot go on without it. To hand over everything: lanjobs stop. T
 	}
 }
 
-// gcPercent lets the heap grow to four times what is in use. With Go's default a busy node spends a tenth of its processor time on garbage
-// collection. GOGC in the environment overrides it.
-const gcPercent = 300
-
 // serveNode runs the node until the context ends. A stop by Ctrl-C or SIGTERM is no error.
 func serveNode(ctx context.Context, c *command.Call, cfg local.Config) error {
 	err := runNode(ctx, c, cfg)
@@ -70,12 +66,7 @@ func serveNode(ctx context.Context, c *command.Call, cfg local.Config) error {
 // runNode runs the node in this process.
 func runNode(ctx context.Context, c *command.Call, cfg local.Config) error {
 	sysclock.RelaxTimers()
-	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(gcPercent)
-		running, stop := context.WithCancel(ctx)
-		defer stop()
-		go shrinkWhenIdle(running, c.Clock)
-	}
+	defer manageHeap(ctx, c.Clock)()
 	c.Screen.Stderr = boundLog(c.Screen.Stderr, cfg.DataDir)
 	logPipe := output.NewPipe(c.Screen.Stderr, c.Clock)
 	defer logPipe.Flush(time.Second)
