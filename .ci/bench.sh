@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Prints the table of ratios and the rows of docs/PERFORMANCE.md, then the figures of the ledger and the plan alone: a job of 1,000,000 shards,
 # 100,000 jobs in a queue, placing on 10 machines (ns per decision must not grow with what is stored), 10,000 schedules.
-# LANJOBS_BENCH selects some parts of the first table, and nothing else: idle, jobs, bulk, shards, leaders, skew.
+# LANJOBS_BENCH selects some parts of the first table, and nothing else: idle, jobs, bulk, shards, leaders, lists, skew.
 set -euo pipefail
 go test -C cli -vet=off -tags bench -run '^TestRatios$' -timeout 30m
 [ -z "${LANJOBS_BENCH:-}" ] || exit 0

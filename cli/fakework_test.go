@@ -37,7 +37,12 @@ func (f *fakeAPI) work(mux *http.ServeMux) {
 	mux.HandleFunc("GET /v1/schedules", f.locked(func(r *http.Request) any { return pageOf(r, "ScheduleList", f.view.Index, f.schedules) }))
 	f.specs = map[string]task.Spec{}
 	mux.HandleFunc("GET /v1/schedules/{ref}/spec", f.onSchedule(func(s *task.ScheduleView, _ *http.Request) any { return f.specs[s.Name] }))
-	mux.HandleFunc("GET /v1/jobs/{ref}/spec", f.onJob(func(j *fakeJob, _ *http.Request) any { return j.spec }))
+	mux.HandleFunc("GET /v1/jobs/{ref}/spec", f.onJob(func(j *fakeJob, r *http.Request) any {
+		if r.URL.Query().Get("format") == "sum" {
+			return task.SpecSum{Work: j.spec.WorkSum()}
+		}
+		return j.spec
+	}))
 	mux.HandleFunc("GET /v1/schedules/{ref}", f.onSchedule(func(s *task.ScheduleView, _ *http.Request) any { return s }))
 	mux.HandleFunc("DELETE /v1/schedules/{ref}", f.onSchedule(func(s *task.ScheduleView, _ *http.Request) any {
 		gone := *s

@@ -83,6 +83,7 @@ func TestRatios(t *testing.T) {
 				{what: "planned hand-over of leadership, to the next grant", reached: ms(hand), want: "100 ms", by: "workers' next polls"},
 			}
 		}},
+		{"lists", func() []figure { return b.lists(&page) }},
 		{"skew", func() []figure {
 			real := b.cluster(4, false)
 			defer real.stop()

@@ -96,7 +96,7 @@ func (c *Elected) apply(s *State) Result {
 	if len(c.Node) > maxIDLength {
 		return refuse(task.ErrInvalid, "", "a node id may have at most %d bytes", maxIDLength)
 	}
-	s.Cluster.Leader, s.Cluster.Term, s.parts = c.Node, c.Term, nil
+	s.Cluster.Leader, s.Cluster.Term, s.parts = c.Node, c.Term, parts{}
 	s.emit(task.Event{Kind: task.EventLeaderElected, Node: c.Node, NodeName: s.Nodes.name(c.Node)})
 	return Result{}
 }

@@ -42,7 +42,7 @@ func (s *State) NeededLevel() int {
 			level = max(level, task.After.Level)
 		}
 	}
-	if len(s.parts) > 0 {
+	if s.parts.size > 0 {
 		level = max(level, task.LongList.Level)
 	}
 	if s.Nodes.UseYield() {

@@ -1,10 +1,29 @@
 package fsm
 
-import "lanjobs/task"
+import (
+	"strings"
+
+	"lanjobs/task"
+)
 
 // partSize is how much of a large spec goes into one log entry. An entry of many megabytes would take so long on a slow link that no lease
 // could be renewed, and Raft would give up sending it.
 const partSize = 128 << 10
+
+// parts is the beginning of a large spec. The pieces are joined only once, because a growing slice would be copied again and again.
+type parts struct {
+	pieces []string
+	size   int
+}
+
+func (p *parts) add(piece string) {
+	if piece != "" {
+		p.pieces = append(p.pieces, piece) // a snapshot may share the pieces before this one, which never change
+		p.size += len(piece)
+	}
+}
+
+func (p *parts) joined() string { return strings.Join(p.pieces, "") }
 
 // PutSpecPart stores a part of a large spec, until a SubmitJob or RetryJob takes all parts. The state holds the parts of only one spec. A part
 // at offset 0 drops the earlier ones, and so does a new leader.
@@ -18,12 +37,12 @@ func (*PutSpecPart) Needs() task.Feature { return task.LongList }
 
 func (c *PutSpecPart) apply(s *State) Result {
 	if c.Offset == 0 {
-		s.parts = nil
+		s.parts = parts{}
 	}
-	if c.Offset != len(s.parts) || len(c.Data) > task.MaxListBytes-c.Offset {
+	if c.Offset != s.parts.size || len(c.Data) > task.MaxListBytes-c.Offset {
 		return Result{Err: partsMissing()}
 	}
-	s.parts = append(s.parts, c.Data...) // a snapshot may share the bytes before these, which never change
+	s.parts.add(string(c.Data))
 	return Result{}
 }
 
@@ -32,15 +51,15 @@ func partsMissing() *task.Problem {
 }
 
 // takeParts returns the spec of a command, which is either in the command or the size bytes of the stored parts.
-func (s *State) takeParts(own []byte, size int) ([]byte, *task.Problem) {
+func (s *State) takeParts(own []byte, size int) (string, *task.Problem) {
 	if size == 0 {
-		return own, nil
+		return string(own), nil
 	}
-	data := s.parts
-	if s.parts = nil; len(data) != size || len(own) > 0 {
-		return nil, partsMissing()
+	stored := s.parts
+	if s.parts = (parts{}); stored.size != size || len(own) > 0 {
+		return "", partsMissing()
 	}
-	return data, nil
+	return stored.joined(), nil
 }
 
 // InParts divides a command with a large spec into the parts of that spec, and a last command that takes them. They must be committed in

@@ -51,8 +51,8 @@ func TestASpecInPartsArrivesWhole(t *testing.T) {
 				}
 			}
 		}
-		if p := commit(t, s, last); p != nil || s.Jobs.Get("j1").Spec.JSON != string(spec) || s.parts != nil {
-			t.Fatalf("%T: %v; %d bytes of parts are left", c, p, len(s.parts))
+		if p := commit(t, s, last); p != nil || s.Jobs.Get("j1").Spec.JSON != string(spec) || s.parts.size != 0 {
+			t.Fatalf("%T: %v; %d bytes of parts are left", c, p, s.parts.size)
 		}
 	}
 	if p := commit(t, s, nodeAt("elder", 1, 4)); p == nil {

@@ -1,7 +1,9 @@
 package fsm
 
 import (
+	"cmp"
 	"crypto/sha256"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -52,21 +54,26 @@ func (s *State) write(to io.Writer) error {
 	return c.Err
 }
 
-// Read decodes a snapshot from a reader. It returns an error if the snapshot is damaged or has a newer format.
-func Read(from io.Reader) (*State, error) {
-	data, err := io.ReadAll(from)
-	if err != nil {
-		return nil, fmt.Errorf("read snapshot: %w", err)
-	}
-	return Decode(data)
+// Read decodes a snapshot from a reader, without holding all of it in memory. It returns an error if the snapshot is damaged or has a newer
+// format.
+func Read(from io.Reader) (*State, error) { return New().ReadNext(from) }
+
+// ReadNext is like Read, but the new state shares the memory of its specs with s. It does not change s.
+func (s *State) ReadNext(from io.Reader) (*State, error) {
+	return decode(&snapshotCodec{Codec: wire.Codec{From: from, Reading: true, Keep: true}, known: s.specs.byJSON})
 }
 
 // Decode decodes a snapshot from memory. The returned state does not refer to data.
 func Decode(data []byte) (*State, error) {
+	return decode(&snapshotCodec{Codec: wire.Codec{Data: data, Reading: true, Keep: true}})
+}
+
+func decode(c *snapshotCodec) (*State, error) {
 	s := New()
-	err := checkHead(data)
+	c.Need(uint64(len(snapshotMagic) + binary.MaxVarintLen64))
+	err := cmp.Or(c.Err, checkHead(c.Data))
 	if err == nil {
-		c := &snapshotCodec{Codec: wire.Codec{Data: data[len(snapshotMagic):], Reading: true, Keep: true}}
+		c.Data = c.Data[len(snapshotMagic):]
 		c.Uint64(new(uint64)) // skip the version number
 		c.state(s)
 		err = c.Err
@@ -104,6 +111,7 @@ type snapshotCodec struct {
 	specs  []*Spec // distinct job specs; jobs and schedules refer to them by index
 	places map[*Spec]int
 	nodes  int
+	known  map[string]*Spec // specs that need not be decoded, by their JSON
 }
 
 // flushSize is how many bytes are written at once.
@@ -130,8 +138,11 @@ func (c *snapshotCodec) state(s *State) {
 
 func (c *snapshotCodec) head(s *State) {
 	c.Record(func() {
-		if c.Fields(&s.Clock, &s.Led, &s.Wall, &s.steps, &s.Index, &s.Cluster); c.Reading || len(s.parts) > 0 {
-			c.Fields(&s.parts)
+		if c.Fields(&s.Clock, &s.Led, &s.Wall, &s.steps, &s.Index, &s.Cluster); c.Reading || s.parts.size > 0 {
+			joined := s.parts.joined()
+			if c.Fields(&joined); c.Reading {
+				s.parts.add(joined)
+			}
 		}
 	})
 	c.Fields(&s.Nodes.list, &s.Tokens, &s.Clients, &s.Alerts, &s.acts)
@@ -168,18 +179,47 @@ func (c *snapshotCodec) allSpecs(s *State) {
 			add(sc.Spec)
 		}
 	}
-	codeList(c, &c.specs, func(sp *Spec) {
-		if c.Fields(&sp.JSON, &sp.Digest); !c.Reading || c.Err != nil {
-			return
+	n := uint64(len(c.specs))
+	c.Uint64(&n)
+	for i := 0; uint64(i) < n && c.Err == nil; i++ {
+		if c.Reading {
+			c.readSpec(&s.specs)
+		} else {
+			c.writeSpec(c.specs[i])
 		}
-		read, problem := newSpec(sp.JSON, sp.Digest)
-		if problem != "" || s.specs.byJSON[sp.JSON] != nil {
-			c.Err = errors.New("spec: " + problem)
-			return
-		}
-		*sp = *read
-		s.specs.byJSON[sp.JSON] = sp
-	})
+	}
+}
+
+// writeSpec writes the record of a spec. The JSON passes through the buffer in pieces, because it may have many megabytes.
+func (c *snapshotCodec) writeSpec(sp *Spec) {
+	head, tail := binary.AppendUvarint(nil, uint64(len(sp.JSON))), wire.Append(nil, &sp.Digest)
+	c.Uint64(new(uint64(len(head) + len(sp.JSON) + len(tail))))
+	c.Data = append(c.Data, head...)
+	for rest := sp.JSON; rest != "" && c.Err == nil; {
+		n := min(len(rest), flushSize)
+		c.Data, rest = append(c.Data, rest[:n]...), rest[n:]
+		c.flush(flushSize)
+	}
+	c.Data = append(c.Data, tail...)
+}
+
+func (c *snapshotCodec) readSpec(into *specs) {
+	var text, digest string
+	if c.Record(func() { c.Fields(&text, &digest) }); c.Err != nil {
+		return
+	}
+	sp, problem := c.known[text], ""
+	if sp != nil && sp.Digest == digest {
+		sp = new(*sp)
+		sp.users = 0
+	} else {
+		sp, problem = newSpec(text, digest)
+	}
+	if problem != "" || into.byJSON[text] != nil {
+		c.Err = errors.New("spec: " + problem)
+		return
+	}
+	into.byJSON[sp.JSON], c.specs = sp, append(c.specs, sp)
 }
 
 // spec writes or reads the reference from a job or schedule to its spec.
@@ -267,7 +307,7 @@ func (c *snapshotCodec) shards(shards *cow.Array[Shard]) {
 	n := uint64(shards.Len())
 	c.Uint64(&n)
 	if c.Reading {
-		if n > uint64(len(c.Data)) { // each list element takes at least one byte when encoded
+		if !c.Need(n) { // each list element takes at least one byte when encoded
 			c.Fail()
 			return
 		}

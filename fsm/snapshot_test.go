@@ -83,6 +83,8 @@ func (f *filler) fillSpecial(v reflect.Value) bool {
 	switch p := v.Addr().Interface().(type) {
 	case **Spec:
 		*p = f.spec
+	case *parts:
+		p.add("part")
 	case *task.StageState:
 		*p = task.StageOpen
 	case *task.ShardState:

@@ -3,6 +3,7 @@ package fsm
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"math"
 	"slices"
 	"strings"
@@ -53,14 +54,14 @@ func (ss *specs) drop(sp *Spec) {
 }
 
 // intern decodes a job spec from JSON. If an identical spec is already stored, it returns that one.
-func (ss *specs) intern(data, digest []byte) (*Spec, *task.Problem) {
+func (ss *specs) intern(data string, digest []byte) (*Spec, *task.Problem) {
 	if len(data) > task.MaxListBytes {
 		return nil, task.NewProblem(task.ErrTooLarge, "the job is larger than "+itoa(task.MaxListBytes)+" bytes", "")
 	}
-	if sp := ss.byJSON[string(data)]; sp != nil {
+	if sp := ss.byJSON[data]; sp != nil {
 		return sp, nil
 	}
-	sp, problem := newSpec(string(data), string(digest))
+	sp, problem := newSpec(data, string(digest))
 	if problem != "" {
 		return nil, task.NewProblem(task.ErrInvalid, "job spec: "+problem, "")
 	}
@@ -68,24 +69,29 @@ func (ss *specs) intern(data, digest []byte) (*Spec, *task.Problem) {
 }
 
 func newSpec(text, digest string) (*Spec, string) {
-	sp := &Spec{JSON: text, Digest: digest}
-	if len(text) > largeSpec {
-		var outline struct{ Stages stageCount }
-		if err := json.Unmarshal([]byte(text), &outline); err != nil {
-			return nil, err.Error()
-		}
-		if outline.Stages > task.MaxStages {
-			return nil, "between 1 and " + itoa(task.MaxStages) + " stages are needed"
-		}
-	}
-	if err := json.Unmarshal([]byte(text), &sp.Spec); err != nil {
+	decoded, err := task.DecodeSpec(text, decodeSpec)
+	if err != nil {
 		return nil, err.Error()
 	}
+	sp := &Spec{Spec: *decoded, JSON: text, Digest: digest}
 	if problem := checkSpec(&sp.Spec); problem != "" {
 		return nil, problem
 	}
 	sp.derive()
 	return sp, ""
+}
+
+func decodeSpec(data []byte, into *task.Spec) error {
+	if len(data) > largeSpec {
+		var outline struct{ Stages stageCount }
+		if err := json.Unmarshal(data, &outline); err != nil {
+			return err
+		}
+		if outline.Stages > task.MaxStages {
+			return errors.New("between 1 and " + itoa(task.MaxStages) + " stages are needed")
+		}
+	}
+	return json.Unmarshal(data, into)
 }
 
 // largeSpec is the size above which a job spec's stages are counted before decoding. Decoding a huge list of stages could exhaust

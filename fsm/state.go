@@ -27,7 +27,7 @@ type State struct {
 	Keys      Keys
 	Alerts    Alerts
 	acts      acts
-	parts     []byte // the beginning of a large spec; see PutSpecPart
+	parts     parts
 
 	// The following fields are not stored in snapshots. They are rebuilt when a snapshot is read.
 	specs specs

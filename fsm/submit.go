@@ -136,7 +136,7 @@ func (s *State) Preview(c *SubmitJob) *Job {
 	if _, repeated := s.Jobs.byRequest[c.RequestID]; repeated && c.RequestID != "" || s.Jobs.Get(c.Job) != nil {
 		return nil
 	}
-	spec, problem := s.specs.intern(c.Spec, c.Digest)
+	spec, problem := s.specs.intern(string(c.Spec), c.Digest)
 	if problem != nil || spec.Schedule != nil || spec.IdempotencyKey != "" {
 		return nil
 	}

@@ -19,7 +19,7 @@ func (c *RetryJob) Needs() task.Feature {
 }
 
 // corrected returns the spec with which a retried job goes on, or an error if the job cannot take it. It changes nothing.
-func (c *RetryJob) corrected(s *State, j *Job, data []byte) (*Spec, *task.Problem) {
+func (c *RetryJob) corrected(s *State, j *Job, data string) (*Spec, *task.Problem) {
 	if len(data) == 0 {
 		return j.Spec, nil
 	}

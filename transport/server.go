@@ -205,24 +205,37 @@ func answerCall(ctx context.Context, h Handler, from task.NodeID, method Method,
 	return Encode(reply)
 }
 
-// maxPreallocated is how much memory is reserved for a message before any of it has arrived.
-const maxPreallocated = 1 << 20
+// maxPreallocated is how much memory is reserved for a body before any of it has arrived.
+const maxPreallocated = 256 << 10
+
+// ReadBody reads all of an HTTP body. size is its expected length, or -1 if unknown. The memory for a large body is taken in one piece, but
+// only after its beginning has arrived: a Content-Length alone is not trusted.
+func ReadBody(r io.Reader, size int64) ([]byte, error) {
+	var b bytes.Buffer
+	b.Grow(int(min(max(size, 0), maxPreallocated)) + bytes.MinRead)
+	if size > maxPreallocated {
+		if n, err := b.ReadFrom(io.LimitReader(r, maxPreallocated)); err != nil || n < maxPreallocated {
+			return b.Bytes(), err
+		}
+		b.Grow(int(size) - b.Len() + bytes.MinRead)
+	}
+	_, err := b.ReadFrom(r)
+	return b.Bytes(), err
+}
 
 // readMessage reads an HTTP body of at most MaxMessageBytes. size is its Content-Length, or -1 if unknown.
 func readMessage(r io.Reader, size int64) ([]byte, error) {
 	if size > MaxMessageBytes {
 		return nil, tooLarge(fmt.Sprintf("a message of %d bytes", size))
 	}
-	var b bytes.Buffer
-	b.Grow(int(min(max(size, 0), maxPreallocated)) + bytes.MinRead) // do not trust Content-Length with a large allocation
-	if _, err := b.ReadFrom(io.LimitReader(r, MaxMessageBytes+1)); err != nil {
-		return nil, err
-	}
+	body, err := ReadBody(io.LimitReader(r, MaxMessageBytes+1), size)
 	switch {
-	case b.Len() > MaxMessageBytes:
+	case err != nil:
+		return nil, err
+	case len(body) > MaxMessageBytes:
 		return nil, tooLarge("a message")
-	case size >= 0 && int64(b.Len()) < size:
+	case int64(len(body)) < size:
 		return nil, io.ErrUnexpectedEOF
 	}
-	return b.Bytes(), nil
+	return body, nil
 }

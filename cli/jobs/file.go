@@ -80,8 +80,16 @@ func unreadable(name string, err error) string {
 }
 
 func showFile(ctx context.Context, c *command.Call, path string) error {
-	spec := &task.Spec{}
-	if err := c.API.Get(ctx, path+"/spec", url.Values{"format": {"json"}}, spec); err != nil {
+	spec, query := &task.Spec{}, url.Values{"format": {"json"}}
+	if c.Screen.Format != "json" {
+		query.Set("no_items", "1")
+	}
+	err := c.API.Get(ctx, path+"/spec", query, spec)
+	if errors.Is(err, task.ErrInvalid) && query.Has("no_items") { // the leader is of an earlier version
+		query.Del("no_items")
+		err = c.API.Get(ctx, path+"/spec", query, spec)
+	}
+	if err != nil {
 		return err
 	}
 	if c.Screen.Format == "json" {

@@ -2,8 +2,7 @@ package jobs
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/json"
+	"errors"
 	"fmt"
 	"net/url"
 	"slices"
@@ -25,8 +24,7 @@ func twinToFollow(ctx context.Context, c *command.Call, spec *task.Spec) *task.S
 		return nil
 	}
 	i := slices.IndexFunc(jobs.Items, func(j task.JobView) bool {
-		theirs := &task.Spec{}
-		return !j.State.Final() && c.API.Get(ctx, Jobs.PathOf(string(j.ID))+"/spec", url.Values{"format": {"json"}}, theirs) == nil && workSum(theirs) == workSum(spec)
+		return !j.State.Final() && sameSize(&j, spec) && doesTheSame(ctx, c, &j, spec)
 	})
 	if i < 0 {
 		return nil
@@ -44,10 +42,33 @@ func twinToFollow(ctx context.Context, c *command.Call, spec *task.Spec) *task.S
 	return &task.SubmitReply{ID: twin.ID, Name: twin.Name}
 }
 
-// workSum returns a hash of what a job does, wherever its output goes.
-func workSum(spec *task.Spec) [sha256.Size]byte {
-	plain := *spec.WithoutDates().WithReader()
-	plain.Source, plain.Home.Node = "", ""
-	text, _ := json.Marshal(plain) // cannot fail: the spec was validated
-	return sha256.Sum256(text)
+// sameSize reports whether a job may have as many items as a spec. It saves the leader from hashing long lists that cannot be equal.
+func sameSize(j *task.JobView, spec *task.Spec) bool {
+	if len(j.Stages) != len(spec.Stages) {
+		return false
+	}
+	for i := range spec.Stages {
+		st := &spec.Stages[i]
+		fixed := st.Shards > 0 && st.Range == nil
+		if fixed && j.Stages[i].Work().Total != max(st.Shards, len(st.Items)) {
+			return false
+		}
+	}
+	return true
 }
+
+// doesTheSame reports whether a job does what a spec says.
+func doesTheSame(ctx context.Context, c *command.Call, j *task.JobView, spec *task.Spec) bool {
+	path := Jobs.PathOf(string(j.ID), "spec")
+	var sum task.SpecSum
+	err := c.API.Get(ctx, path, url.Values{"format": {"sum"}}, &sum)
+	if errors.Is(err, task.ErrInvalid) && !mayHaveLongList(j) { // a leader of an earlier version can only send the whole spec
+		theirs := &task.Spec{}
+		err = c.API.Get(ctx, path, url.Values{"format": {"json"}}, theirs)
+		sum.Work = theirs.WorkSum()
+	}
+	return err == nil && sum.Work == spec.WorkSum()
+}
+
+// mayHaveLongList reports whether the spec of a job may be too large to download for a mere hint.
+func mayHaveLongList(j *task.JobView) bool { return j.Work().Total > 50_000 }

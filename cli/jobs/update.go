@@ -124,13 +124,17 @@ func (u *update) report(ctx context.Context, now *task.JobView) {
 
 // unusedCorrection returns a warning if a person has corrected a job, or may have, and retries it without --update. Otherwise it returns "".
 func unusedCorrection(ctx context.Context, c *command.Call, j *task.JobView) string {
+	perhaps := fmt.Sprintf("the job runs as it was submitted. To use a corrected script or files: lanjobs retry %s --update", c.Args[0])
+	if mayHaveLongList(j) {
+		return perhaps
+	}
 	switch u, err := findUpdate(ctx, c, j, ""); {
 	case err == nil:
 		if changes := u.changes(ctx); changes != "" {
 			return fmt.Sprintf("%s since the submit, but this retry runs the job as it was.\n%sTo use the correction: lanjobs retry %s --update", changes, exit.Indent, c.Args[0])
 		}
 	case exit.Code(err) == exit.BadUsage || exit.Code(err) == exit.Conflict: // the job's files are not here, or have errors
-		return fmt.Sprintf("the job runs as it was submitted. To use a corrected script or files: lanjobs retry %s --update", c.Args[0])
+		return perhaps
 	}
 	return ""
 }

@@ -2,6 +2,7 @@ package api
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -177,16 +178,7 @@ func TestManyJobsThroughAFollower(t *testing.T) {
 	}
 }
 
-// digest returns the hash of a spec.
-func digest(spec *task.Spec) ([]byte, error) {
-	data, err := json.Marshal(spec)
-	if err != nil {
-		return nil, err
-	}
-	return digestOf(spec, data)
-}
-
-// TestTheDigestIsThatOfTheSpecWithoutItsSource checks that both ways of computing the digest agree.
+// TestTheDigestIsThatOfTheSpecWithoutItsSource checks the digest against that of earlier versions, which ledgers have stored.
 func TestTheDigestIsThatOfTheSpecWithoutItsSource(t *testing.T) {
 	var with, without task.Spec
 	if err := json.Unmarshal([]byte(specJSON(t, hello)), &with); err != nil {
@@ -197,10 +189,9 @@ func TestTheDigestIsThatOfTheSpecWithoutItsSource(t *testing.T) {
 	if with.Source == "" {
 		t.Fatal("the source is not in the spec")
 	}
-	a, err1 := digest(&with)
-	b, err2 := digest(&without)
-	if err1 != nil || err2 != nil || !bytes.Equal(a, b) {
-		t.Errorf("%x %x %v %v", a, b, err1, err2)
+	data, err := json.Marshal(&without)
+	if got, want := digestOf(&with), sha256.Sum256(data); err != nil || !bytes.Equal(got, want[:]) {
+		t.Errorf("%x, want %x: %v", got, want, err)
 	}
 }
 

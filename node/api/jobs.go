@@ -3,7 +3,6 @@ package api
 import (
 	"cmp"
 	"context"
-	"net/http"
 	"time"
 
 	"lanjobs/fsm"
@@ -11,7 +10,6 @@ import (
 	"lanjobs/node/api/view"
 	"lanjobs/node/observe"
 	"lanjobs/task"
-	"lanjobs/task/legacy"
 	"lanjobs/transport"
 )
 
@@ -26,20 +24,6 @@ type jobResource = resource[*fsm.Job, task.JobView]
 // details answers GET /v1/jobs/{ref}.
 func (h *jobHandlers) details(_ context.Context, q *request) (any, error) {
 	return h.find(q, func(v *view.View, j *fsm.Job) (any, error) { return v.JobDetails(j), nil })
-}
-
-// spec answers GET /v1/jobs/{ref}/spec.
-func (h *jobHandlers) spec(_ context.Context, q *request) (any, error) {
-	return h.find(q, func(_ *view.View, j *fsm.Job) (any, error) { return specReply(q, j.Spec), nil })
-}
-
-// specReply returns a job file as it was submitted, or with format=json the parsed spec. Only operators may ask for it: its env may hold
-// passwords.
-func specReply(q *request, spec *fsm.Spec) any {
-	if q.choice("format", "json") == "json" || spec.Source == "" {
-		return legacy.Show(&spec.Spec)
-	}
-	return newReply(http.StatusOK, typeText, []byte(spec.Source))
 }
 
 // change commits the command that f builds for the job named in the path, and returns the updated job.

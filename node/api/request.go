@@ -1,7 +1,6 @@
 package api
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -142,9 +141,6 @@ func (q *request) with(path string, query url.Values) *request {
 	return &other
 }
 
-// maxPrealloc limits how much memory is allocated in advance for a request body, whatever its Content-Length says.
-const maxPrealloc = 256 << 10
-
 // readBody reads a request body of at most limit bytes. It times out after bodyWait and the time for its size, so that slow clients cannot block others.
 func (a *API) readBody(w http.ResponseWriter, r *http.Request, limit int64) ([]byte, error) {
 	if r.Body == nil || r.Body == http.NoBody {
@@ -154,10 +150,7 @@ func (a *API) readBody(w http.ResponseWriter, r *http.Request, limit int64) ([]b
 	ctx, cancel := transport.WithTimeout(r.Context(), a.cfg.Clock, wait)
 	defer cancel()
 	defer transport.StopReading(ctx, w)()
-	var into bytes.Buffer
-	into.Grow(int(min(max(r.ContentLength, 0), limit, maxPrealloc)) + bytes.MinRead)
-	_, err := into.ReadFrom(http.MaxBytesReader(w, r.Body, max(limit, 1)))
-	body := into.Bytes()
+	body, err := transport.ReadBody(http.MaxBytesReader(w, r.Body, max(limit, 1)), min(r.ContentLength, limit))
 	if err != nil && context.Cause(ctx) == context.DeadlineExceeded {
 		return nil, &statusError{http.StatusRequestTimeout, task.NewProblem(task.ErrInvalid, fmt.Sprintf("the request body did not arrive within %s", wait), "")}
 	}

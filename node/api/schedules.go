@@ -50,11 +50,6 @@ func (h *scheduleHandlers) details(_ context.Context, q *request) (any, error) {
 	return h.find(q, func(v *view.View, s *fsm.Schedule) (any, error) { return v.ScheduleView(s, next), nil })
 }
 
-// spec answers GET /v1/schedules/{ref}/spec.
-func (h *scheduleHandlers) spec(_ context.Context, q *request) (any, error) {
-	return h.find(q, func(_ *view.View, s *fsm.Schedule) (any, error) { return specReply(q, s.Spec), nil })
-}
-
 // act returns the handler of POST /v1/schedules/{ref}/pause, resume or ack.
 func (h *scheduleHandlers) act(act fsm.ScheduleAction) handler {
 	return func(ctx context.Context, q *request) (any, error) {

@@ -1,10 +1,7 @@
 package api
 
 import (
-	"bytes"
 	"cmp"
-	"crypto/sha256"
-	"encoding/json"
 	"fmt"
 	"strings"
 	"time"
@@ -22,7 +19,7 @@ import (
 // submission is a job that is being submitted. It is decoded, validated and encoded only once, even if its proposal is retried.
 type submission struct {
 	id        task.RequestID
-	spec      *task.Spec
+	spec      *task.Spec    // without its items, which would double the memory that a long list takes
 	data, sum []byte        // canonical JSON and digest of spec
 	note      string        // for the reply: what the sender should know about former keys and fields
 	problem   *task.Problem // if set, the job is refused and not sent to Raft
@@ -93,12 +90,11 @@ func newSubmission(spec *task.Spec, now time.Time) (*submission, error) {
 	if faults := validate.Spec(spec, now.Add(-submitRetryWindow)); len(faults) > 0 {
 		return nil, jobFileError(faults)
 	}
-	data, err := json.Marshal(spec)
+	data, err := spec.CanonicalJSON()
 	if err != nil {
 		return nil, err
 	}
-	sum, err := digestOf(spec, data)
-	return &submission{spec: spec, data: data, sum: sum}, err
+	return &submission{spec: spec.WithoutItems(), data: data, sum: digestOf(spec)}, nil
 }
 
 // needs returns the newest feature that the job uses.
@@ -137,28 +133,11 @@ func jobFileError(faults []task.Fault) error {
 	return p
 }
 
-// digestOf returns a hash of a spec that ignores its source text, so that comments and formatting do not change the hash. data is the
-// spec's canonical JSON, in which the source text is the last field.
-func digestOf(spec *task.Spec, data []byte) (_ []byte, err error) {
-	// The hash must not depend on the machine where the job is submitted, nor on when its files were copied there.
-	if undated := spec.WithoutDates(); undated != spec || spec.Home != (task.Home{}) {
-		anywhere := *undated
-		anywhere.Home = task.Home{}
-		if data, err = json.Marshal(&anywhere); err != nil {
-			return nil, err
-		}
-	}
-	if spec.Source != "" {
-		source, err := json.Marshal(spec.Source)
-		if err != nil {
-			return nil, err
-		}
-		before, found := bytes.CutSuffix(data, fmt.Appendf(nil, `,"source":%s}`, source))
-		if !found {
-			return nil, fmt.Errorf("%w: the field source must be the last one of a stored job", errInternal)
-		}
-		data = append(before[:len(before):len(before)], '}')
-	}
-	sum := sha256.Sum256(data)
-	return sum[:], nil
+// digestOf returns a hash of a spec. It does not depend on the comments and formatting of the job file, on the machine where the job is
+// submitted, or on when its files were copied there.
+func digestOf(spec *task.Spec) []byte {
+	plain := *spec.WithoutDates()
+	plain.Home, plain.Source = task.Home{}, ""
+	sum := plain.Sum()
+	return sum[:]
 }

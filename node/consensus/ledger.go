@@ -151,11 +151,11 @@ func (l *Ledger) Freeze() (*fsm.Snapshot, error) {
 // because the leader would send it for ever while this member shows an old state.
 func (l *Ledger) Restore(r io.ReadCloser) error {
 	defer r.Close()
-	data, err := io.ReadAll(r)
-	if err != nil {
-		return fmt.Errorf("read snapshot: %w", err)
+	from := &notingReader{Reader: r}
+	s, err := l.state.ReadNext(from) // needs no lock: Raft calls Apply, Snapshot and Restore in turn, and only they change the specs
+	if from.failure != nil {
+		return fmt.Errorf("read snapshot: %w", from.failure)
 	}
-	s, err := fsm.Decode(data)
 	if err != nil {
 		l.mu.Lock()
 		defer l.mu.Unlock()
@@ -168,6 +168,20 @@ func (l *Ledger) Restore(r io.ReadCloser) error {
 	l.state = s
 	l.changed.Ring()
 	return nil
+}
+
+// notingReader remembers why a read has failed, so that a failing disk is not taken for a damaged snapshot.
+type notingReader struct {
+	io.Reader
+	failure error
+}
+
+func (r *notingReader) Read(p []byte) (int, error) {
+	n, err := r.Reader.Read(p)
+	if err != nil && err != io.EOF {
+		r.failure = err
+	}
+	return n, err
 }
 
 // How long to wait for Raft to accept an entry, and to apply it. Raft's futures can otherwise hang for ever (hashicorp/raft#498).

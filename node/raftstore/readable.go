@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc64"
+	"io"
 	"io/fs"
 	"os"
 	"path"
@@ -66,17 +67,29 @@ func checkSnapshot(dir fs.FS) (index uint64, err error) {
 	}
 	slices.SortFunc(metas, func(a, b snapshotMeta) int { return cmp.Or(cmp.Compare(b.Term, a.Term), cmp.Compare(b.Index, a.Index)) })
 	for _, meta := range metas {
-		data, err := fs.ReadFile(dir, path.Join(meta.folder, "state.bin"))
-		sum := crc64.New(crc64.MakeTable(crc64.ECMA))
-		if _, _ = sum.Write(data); err != nil || !bytes.Equal(sum.Sum(nil), meta.CRC) {
+		intact, err := meta.decode(dir)
+		if !intact {
 			continue // Open sets it aside
 		}
-		if _, err := fsm.Decode(data); err != nil {
+		if err != nil {
 			return 0, fmt.Errorf("snapshot %s: %w", path.Base(meta.folder), err)
 		}
 		return meta.Index, nil
 	}
 	return 0, nil
+}
+
+// decode reports whether a snapshot matches its checksum, and returns why it does not decode.
+func (m snapshotMeta) decode(dir fs.FS) (intact bool, undecoded error) {
+	file, err := dir.Open(path.Join(m.folder, "state.bin"))
+	if err != nil {
+		return false, nil
+	}
+	defer file.Close()
+	sum := crc64.New(crc64.MakeTable(crc64.ECMA))
+	_, undecoded = fsm.Read(io.TeeReader(file, sum))
+	_, err = io.Copy(sum, file)
+	return err == nil && bytes.Equal(sum.Sum(nil), m.CRC), undecoded
 }
 
 // eachStored opens a Raft log for reading, and calls f for each of its entries from an index on.

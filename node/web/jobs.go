@@ -225,7 +225,7 @@ func (d *jobData) loadTab(v *visit, path string) {
 		}
 		d.Events = v.events(query)
 	case d.Tab == "file" && v.Operator():
-		d.Source = jobFile(v, path)
+		d.Source = shownFile(v, path)
 	default:
 		d.Tab = "output"
 		d.peek(v, path)
@@ -262,6 +262,14 @@ func openStage(j *task.JobView) string {
 		}
 	}
 	return j.Stages[len(j.Stages)-1].Name
+}
+
+// shownFile is like jobFile, but leaves out the items of a job that has no job file. A page shows only the beginning of the text.
+func shownFile(v *visit, path string) string {
+	if text, _, err := readText(v.r.Context(), v.api, path+"/spec?no_items=1"); err == nil {
+		return string(text)
+	}
+	return jobFile(v, path) // the leader may be of an earlier version
 }
 
 // jobFile returns the text of a job's file, or "" if the user's role may not see it.

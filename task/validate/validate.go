@@ -189,10 +189,11 @@ func (c *checker) size(spec *task.Spec) {
 	case len(data) > task.MaxSpecBytes:
 		c.fault(fmt.Sprintf("the job has %d KiB with its files, but the limit is %d KiB", len(data)>>10, task.MaxSpecBytes>>10), "send fewer files, or an archive", "source")
 	case items > 0:
+		n := items
 		if items <= task.MaxListBytes {
-			data, _ = json.Marshal(spec) // the rest of the spec could be encoded
+			n, _ = spec.JSONSize() // the rest of the spec could be encoded
 		}
-		if n := max(items, len(data)); n > task.MaxListBytes {
+		if n > task.MaxListBytes {
 			c.fault(fmt.Sprintf("the job has %d KiB with its items, but the limit is %d MiB", n>>10, task.MaxListBytes>>20), "use fewer or shorter items, or several jobs", "source")
 		}
 	}

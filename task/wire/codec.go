@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
+	"io"
 	"math"
 	"reflect"
 
@@ -18,6 +19,8 @@ var ErrDamaged = errors.New("the encoded data is truncated or contains a wrong l
 type Codec struct {
 	Data    []byte
 	Reading bool
+	// From, if set, supplies what follows Data. Only one outermost record is in memory at a time.
+	From io.Reader
 	// Err is the first decoding error. Once it is set, every field decodes as zero.
 	Err error
 	// Keep makes decoding copy byte slices, which otherwise point into Data, and reuse equal strings where possible. Set it for
@@ -198,11 +201,10 @@ func (c *Codec) fieldCount(v reflect.Value) int {
 // Record encodes or decodes one length-prefixed record by calling fields. A reader skips unknown trailing fields.
 func (c *Codec) Record(fields func()) {
 	outer := c.inRecord
-	c.inRecord = true
 	if c.Reading {
 		body := c.take(c.uvarint())
 		rest := c.Data
-		c.Data = body
+		c.Data, c.inRecord = body, true
 		if len(body) == 0 { // every record has at least one field
 			c.Fail()
 		}
@@ -216,7 +218,7 @@ func (c *Codec) Record(fields func()) {
 	}
 	// Most records are under 128 bytes: leave one byte for the length and move the body only when it needs more.
 	at := len(c.Data)
-	c.Data = append(c.Data, 0)
+	c.Data, c.inRecord = append(c.Data, 0), true
 	fields()
 	c.inRecord = outer
 	n := len(c.Data) - at - 1
@@ -291,6 +293,7 @@ func (c *Codec) uvarint() uint64 {
 		c.Data = c.Data[1:]
 		return uint64(v)
 	}
+	c.Need(binary.MaxVarintLen64)
 	v, size := binary.Uvarint(c.Data)
 	if size <= 0 {
 		c.Fail()
@@ -364,7 +367,7 @@ func differences[T ~int | ~uint64](c *Codec, list *[]T, n int, convert func(int6
 // allocated.
 func (c *Codec) count(length int) int {
 	n := uint64(length)
-	if c.Uint64(&n); c.Reading && n > uint64(len(c.Data)) {
+	if c.Uint64(&n); c.Reading && !c.Need(n) {
 		c.Fail()
 		return 0
 	}
@@ -372,11 +375,41 @@ func (c *Codec) count(length int) int {
 }
 
 func (c *Codec) take(n uint64) []byte {
-	if n > uint64(len(c.Data)) {
+	if !c.Need(n) {
 		c.Fail()
 		return nil
 	}
 	p := c.Data[:n:n]
 	c.Data = c.Data[n:]
 	return p
+}
+
+// Need reports whether Data has n more bytes, after reading from From if necessary.
+func (c *Codec) Need(n uint64) bool {
+	if n > uint64(len(c.Data)) && c.From != nil && !c.inRecord {
+		c.fill(n)
+	}
+	return n <= uint64(len(c.Data))
+}
+
+// The least and the most that one read from From asks for. The most limits the memory that a forged length can claim.
+const (
+	minRead = 64 << 10
+	maxRead = task.MaxListBytes + minRead
+)
+
+// fill reads until Data has n bytes or From ends. It always takes a new buffer, because decoded values may point into the old one.
+func (c *Codec) fill(n uint64) {
+	for n > uint64(len(c.Data)) && c.From != nil && c.Err == nil {
+		have := len(c.Data)
+		buffer := make([]byte, have+int(min(max(n-uint64(have), minRead), maxRead)))
+		copy(buffer, c.Data)
+		got, err := io.ReadFull(c.From, buffer[have:])
+		c.Data = buffer[:have+got]
+		if err == io.EOF || err == io.ErrUnexpectedEOF {
+			c.From = nil
+		} else if err != nil {
+			c.Err, c.Data = err, nil
+		}
+	}
 }

@@ -1,0 +1,45 @@
+package api
+
+import (
+	"context"
+	"net/http"
+
+	"lanjobs/fsm"
+	"lanjobs/node/api/view"
+	"lanjobs/task"
+	"lanjobs/task/legacy"
+)
+
+// spec answers GET /v1/jobs/{ref}/spec.
+func (h *jobHandlers) spec(_ context.Context, q *request) (any, error) {
+	var spec *task.Spec
+	if err := h.inspect(q, func(_ *view.View, j *fsm.Job) error { spec = &j.Spec.Spec; return nil }); err != nil {
+		return nil, err
+	}
+	return specReply(q, spec), nil
+}
+
+// spec answers GET /v1/schedules/{ref}/spec.
+func (h *scheduleHandlers) spec(_ context.Context, q *request) (any, error) {
+	var spec *task.Spec
+	if err := h.inspect(q, func(_ *view.View, s *fsm.Schedule) error { spec = &s.Spec.Spec; return nil }); err != nil {
+		return nil, err
+	}
+	return specReply(q, spec), nil
+}
+
+// specReply returns a job file as it was submitted, or with format=json the parsed spec. Only operators may ask for it: its env may hold
+// passwords. A stored spec never changes, so the ledger need not be locked while a long list is read.
+func specReply(q *request, spec *task.Spec) any {
+	format := q.choice("format", "json", "sum")
+	if format == "sum" {
+		return task.SpecSum{Work: spec.WorkSum()}
+	}
+	if q.flag("no_items") {
+		spec = spec.WithoutItems()
+	}
+	if format == "json" || spec.Source == "" {
+		return legacy.Show(spec)
+	}
+	return newReply(http.StatusOK, typeText, []byte(spec.Source))
+}

@@ -1,0 +1,213 @@
+package task
+
+import (
+	"bufio"
+	"bytes"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"io"
+	"slices"
+	"strings"
+	"unicode/utf8"
+)
+
+// A list of items may be nearly all of a spec, and encoding/json needs several copies of it. The functions in this file give that package
+// only the outline of a spec, and handle the items themselves. Their results equal those of encoding/json.
+
+const (
+	// itemsKey begins a list of items in canonical JSON. It cannot be a part of a text, because a quote in a text is escaped.
+	itemsKey = `,"items":`
+	// itemsMark stands for a list of items in the outline of a spec.
+	itemsMark = itemsKey + `[""]`
+)
+
+// WriteJSON writes the canonical JSON of the spec, without holding all of it in memory.
+func (s *Spec) WriteJSON(to io.Writer) error {
+	outline := *s
+	outline.Stages = slices.Clone(s.Stages)
+	var lists [][]string
+	for i := range outline.Stages {
+		if st := &outline.Stages[i]; len(st.Items) > 0 {
+			lists, st.Items = append(lists, st.Items), []string{""}
+		}
+	}
+	rest, err := json.Marshal(&outline)
+	if err != nil {
+		return err
+	}
+	if len(lists) == 0 {
+		_, err = to.Write(rest)
+		return err
+	}
+	w := bufio.NewWriter(to) // Flush returns the first error of all writes
+	for _, items := range lists {
+		var before []byte
+		before, rest, _ = bytes.Cut(rest, []byte(itemsMark))
+		_, _ = w.Write(before)
+		writeItems(w, items)
+	}
+	_, _ = w.Write(rest)
+	return w.Flush()
+}
+
+func writeItems(w *bufio.Writer, items []string) {
+	_, _ = w.WriteString(itemsKey + "[")
+	for i, item := range items {
+		if i > 0 {
+			_ = w.WriteByte(',')
+		}
+		if !SameInJSON(item) {
+			quoted, _ := json.Marshal(item) // a string can always be encoded
+			_, _ = w.Write(quoted)
+			continue
+		}
+		_ = w.WriteByte('"')
+		_, _ = w.WriteString(item)
+		_ = w.WriteByte('"')
+	}
+	_ = w.WriteByte(']')
+}
+
+// SameInJSON reports whether canonical JSON has a text as it is, without escapes.
+func SameInJSON(text string) bool {
+	for _, r := range text {
+		switch r {
+		case '"', '\\', '<', '>', '&', '\u2028', '\u2029', utf8.RuneError:
+			return false
+		}
+		if r < ' ' {
+			return false
+		}
+	}
+	return true
+}
+
+// JSONSize returns the length of the spec's canonical JSON.
+func (s *Spec) JSONSize() (int, error) {
+	var n byteCount
+	err := s.WriteJSON(&n)
+	return int(n), err
+}
+
+type byteCount int
+
+func (n *byteCount) Write(p []byte) (int, error) {
+	*n += byteCount(len(p))
+	return len(p), nil
+}
+
+// CanonicalJSON returns the spec as the ledger stores it.
+func (s *Spec) CanonicalJSON() ([]byte, error) {
+	if !inAnyStage(func(st *StageSpec) bool { return len(st.Items) > 0 })(s) {
+		return json.Marshal(s)
+	}
+	size, err := s.JSONSize()
+	if err != nil {
+		return nil, err
+	}
+	text := bytes.NewBuffer(make([]byte, 0, size))
+	err = s.WriteJSON(text)
+	return text.Bytes(), err
+}
+
+// Sum returns the SHA-256 of the spec's canonical JSON.
+func (s *Spec) Sum() [sha256.Size]byte {
+	h := sha256.New()
+	_ = s.WriteJSON(h) // a spec has no value that JSON lacks, and writing to a hash cannot fail
+	return [sha256.Size]byte(h.Sum(nil))
+}
+
+// WorkSum returns a hash of what a job does, wherever it was typed and wherever its output goes.
+func (s *Spec) WorkSum() Sum {
+	plain := s.WithoutDates().WithReader()
+	plain.Source, plain.Home.Node = "", ""
+	sum := plain.Sum()
+	return Sum(hex.EncodeToString(sum[:]))
+}
+
+// SpecSum lets a client compare its job with a stored one, without downloading that.
+type SpecSum struct {
+	Work Sum `json:"work"` // see Spec.WorkSum
+}
+
+// DecodeSpec decodes the JSON of a spec with the function decode. If the JSON is canonical, decode gets only its outline, and the items of
+// the result share their memory with text.
+func DecodeSpec(text string, decode func([]byte, *Spec) error) (*Spec, error) {
+	if outline, lists := cutItems(text); len(lists) > 0 {
+		if s := new(Spec); decode(outline, s) == nil && s.putItems(outline, lists) {
+			return s, nil
+		}
+	}
+	s := new(Spec)
+	return s, decode([]byte(text), s)
+}
+
+// cutItems divides the JSON of a spec into its outline and its lists of items. It returns no lists if one of them is not canonical.
+func cutItems(text string) (outline []byte, lists [][]string) {
+	for {
+		before, list, found := strings.Cut(text, itemsKey)
+		if !found && lists == nil {
+			return nil, nil
+		}
+		if outline = append(outline, before...); !found {
+			return outline, lists
+		}
+		items, rest := readItems(list)
+		if items == nil || len(lists) == MaxStages {
+			return nil, nil
+		}
+		outline, lists, text = append(outline, itemsMark...), append(lists, items), rest
+	}
+}
+
+// readItems reads the list of strings with which a text begins. It returns no items if there is none, or if it has spaces between them.
+func readItems(text string) (items []string, rest string) {
+	n := 0
+	for rest = text; n == 0 && strings.HasPrefix(rest, "[") || n > 0 && strings.HasPrefix(rest, ","); n++ {
+		_, rest = cutString(rest[1:])
+	}
+	rest, closed := strings.CutPrefix(rest, "]")
+	if n == 0 || !closed {
+		return nil, ""
+	}
+	items = make([]string, n)
+	for i := range items {
+		var quoted string
+		quoted, text = cutString(text[1:])
+		if items[i] = quoted[1 : len(quoted)-1]; !SameInJSON(items[i]) && json.Unmarshal([]byte(quoted), &items[i]) != nil {
+			return nil, ""
+		}
+	}
+	return items, rest
+}
+
+// cutString cuts the JSON string with which a text begins from the rest. Both are empty if the text begins otherwise.
+func cutString(text string) (quoted, rest string) {
+	if !strings.HasPrefix(text, `"`) {
+		return "", ""
+	}
+	for i := 1; i < len(text); i++ {
+		switch text[i] {
+		case '\\':
+			i++
+		case '"':
+			return text[:i+1], text[i+1:]
+		}
+	}
+	return "", ""
+}
+
+// putItems gives the stages of a decoded outline their lists. It reports false if the outline is not canonical, because then it is not
+// certain which stage each list belongs to.
+func (s *Spec) putItems(outline []byte, lists [][]string) bool {
+	if canonical, err := json.Marshal(s); err != nil || !bytes.Equal(canonical, outline) {
+		return false
+	}
+	for i := range s.Stages {
+		if st := &s.Stages[i]; len(st.Items) > 0 {
+			st.Items, lists = lists[0], lists[1:]
+		}
+	}
+	return true
+}

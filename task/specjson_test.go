@@ -1,0 +1,60 @@
+package task
+
+import (
+	"encoding/json"
+	"fmt"
+	"reflect"
+	"strings"
+	"testing"
+	"unsafe"
+
+	"pgregory.net/rapid"
+)
+
+func unmarshalSpec(data []byte, into *Spec) error { return json.Unmarshal(data, into) }
+
+// awkwardText makes texts from pieces that JSON escapes, or that look like the beginning of a list of items.
+var awkwardText = rapid.Custom(func(t *rapid.T) string {
+	pieces := []string{"a", "é", `"`, `\`, ",", "]", "<", ">", "&", "\n", "\x00", "\x7f", "\xff", "\u2028", "\u2029", "\ufffd", itemsMark, itemsKey}
+	return strings.Join(rapid.SliceOfN(rapid.SampledFrom(pieces), 0, 3).Draw(t, "pieces"), "")
+})
+
+func TestSpecJSONIsThatOfTheStandardLibrary(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		spec := &Spec{Name: awkwardText.Draw(t, "name"), Source: awkwardText.Draw(t, "source")}
+		for range rapid.IntRange(0, 3).Draw(t, "stages") {
+			spec.Stages = append(spec.Stages, StageSpec{Command: []string{awkwardText.Draw(t, "word"), "items"}, Items: rapid.SliceOfN(awkwardText, 0, 4).Draw(t, "items")})
+		}
+		want, _ := json.Marshal(spec)
+		got, err := spec.CanonicalJSON()
+		if size, _ := spec.JSONSize(); err != nil || string(got) != string(want) || size != len(want) {
+			t.Fatalf("%v, %d bytes:\n%s\nwant\n%s", err, size, got, want)
+		}
+		decodesLikeTheStandardLibrary(t, string(want))
+	})
+}
+
+func decodesLikeTheStandardLibrary(t rapid.TB, text string) {
+	want := new(Spec)
+	wantErr := json.Unmarshal([]byte(text), want)
+	if got, err := DecodeSpec(text, unmarshalSpec); fmt.Sprint(err) != fmt.Sprint(wantErr) || !reflect.DeepEqual(got, want) {
+		t.Fatalf("%s:\n%+v, %v\nwant\n%+v, %v", text, got, err, want, wantErr)
+	}
+}
+
+func TestSpecsThatAreNotCanonicalAreDecodedAllTheSame(t *testing.T) {
+	canonical, _ := json.Marshal(&Spec{Stages: []StageSpec{{Items: []string{"x"}}, {Items: []string{"y"}}}})
+	for _, first := range []string{`,"items":["a", "b"]`, `,"items":[]`, `,"items":null`, `,"Items":["a"]`, `,"items":["a"],"items":["b","c"]`, `,"items":["a",]`,
+		`,"items":["a",1]`, `,"items":["\u0061\q"]`, `,"items":["a`, `,"items":[`, `,"other":{"a":1,"items":["z"]}`, ",\"items\":[\"\xff\"]", ",\"items\":[\"\t\"]"} {
+		decodesLikeTheStandardLibrary(t, strings.Replace(string(canonical), `,"items":["x"]`, first, 1))
+	}
+}
+
+func TestDecodedItemsShareTheMemoryOfTheJSON(t *testing.T) {
+	data, _ := json.Marshal(&Spec{Stages: []StageSpec{{Items: []string{"a&b", "café"}}}})
+	text := string(data)
+	spec, err := DecodeSpec(text, unmarshalSpec)
+	if err != nil || unsafe.StringData(spec.Stages[0].Items[1]) != unsafe.StringData(text[strings.Index(text, "café"):]) {
+		t.Errorf("the item is a copy: %v", err)
+	}
+}
