@@ -30,6 +30,17 @@ func ImageFlag(args []string, flag string) (value string, given bool) {
 	return value, given
 }
 
+// WithoutImageFlag returns image_args without a flag that takes a value, and without that value.
+func WithoutImageFlag(args []string, flag string) (rest []string) {
+	for i, arg := range args {
+		isValue := i > 0 && args[i-1] == flag
+		if !isValue && arg != flag && !strings.HasPrefix(arg, flag+"=") {
+			rest = append(rest, arg)
+		}
+	}
+	return rest
+}
+
 // Images returns the images of a job's stages, each once.
 func (j *JobView) Images() (images []string) {
 	for _, st := range j.Stages {

@@ -45,7 +45,7 @@ const (
 func (c *containers) init(r *Runner) {
 	c.runner, c.ended = r, make(chan struct{}, 1)
 	r.cleaner.containers, r.preparer.containers = c, c
-	c.runtimes.Dir, c.runtimes.Clock = r.cfg.Dir, r.clock
+	c.runtimes.Dir, c.runtimes.Exe, c.runtimes.Clock = r.cfg.Dir, r.cfg.Exe, r.clock
 }
 
 // run removes leftover containers at the start and after attempts have ended, until the runner closes.

@@ -19,6 +19,7 @@ type Image struct {
 	ID         string
 	Entrypoint []string
 	runtime    *Runtime
+	env        []string // its variables, as NAME=value
 }
 
 // Order asks for an image.
@@ -49,7 +50,7 @@ func (rs *Runtimes) Provide(ctx context.Context, o *Order) (Image, error) {
 	for _, name := range rs.inOrderFor(o.Name) {
 		r, err := rs.get(ctx, name)
 		if err == nil && !fresh {
-			if image, missing := r.inspect(ctx, o); missing == nil {
+			if image, missing := r.find(ctx, o); missing == nil {
 				rs.noteHolder(o.Name, name)
 				return image, nil
 			}
@@ -104,6 +105,24 @@ func (rs *Runtimes) noteHolder(image, program string) {
 	rs.holders[image] = program
 }
 
+// find returns an image if the runtime has it. Podman lets a short name match any image whose name ends with it, so it is asked for what
+// docker would mean: the image of Docker Hub, one that was built here, or an id.
+func (r *Runtime) find(ctx context.Context, o *Order) (Image, error) {
+	if !r.podman || withRegistry(o.Name) == o.Name {
+		return r.inspect(ctx, o)
+	}
+	image, err := r.inspect(ctx, &Order{Name: withRegistry(o.Name), Args: o.Args})
+	if err != nil {
+		image, err = r.inspect(ctx, &Order{Name: "localhost/" + o.Name, Args: o.Args})
+	}
+	if id := strings.TrimPrefix(o.Name, "sha256:"); err != nil && strings.Trim(id, "0123456789abcdef") == "" {
+		if image, err := r.inspect(ctx, o); err == nil && strings.HasPrefix(image.ID, id) {
+			return image, nil
+		}
+	}
+	return image, err
+}
+
 // inspect returns an image if the runtime has it, for the platform that the order asks for.
 func (r *Runtime) inspect(ctx context.Context, o *Order) (Image, error) {
 	out, err := r.call(ctx, answerTimeout, nil, "image", "inspect", o.Name)
@@ -112,7 +131,7 @@ func (r *Runtime) inspect(ctx context.Context, o *Order) (Image, error) {
 	}
 	var found []struct {
 		ID, OS, Architecture string
-		Config               struct{ Entrypoint []string }
+		Config               struct{ Entrypoint, Env []string }
 	}
 	if json.Unmarshal(out, &found) != nil || len(found) == 0 || found[0].ID == "" {
 		return Image{}, fmt.Errorf("image %s: the answer of %s cannot be read", o.Name, r.Name)
@@ -122,7 +141,7 @@ func (r *Runtime) inspect(ctx context.Context, o *Order) (Image, error) {
 	if wanted, given := task.ImageFlag(o.Args, "--platform"); given && !strings.HasPrefix(wanted+"/", platform+"/") {
 		return Image{}, fmt.Errorf("image %s is for %s", o.Name, platform)
 	}
-	return Image{ID: f.ID, Entrypoint: f.Config.Entrypoint, runtime: r}, nil
+	return Image{ID: f.ID, Entrypoint: f.Config.Entrypoint, runtime: r, env: f.Config.Env}, nil
 }
 
 func (r *Runtime) pullArgs(o *Order) []string {

@@ -6,12 +6,14 @@ import (
 	"context"
 	"errors"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/runner/container/podmantest"
 	"lanjobs/task/runner/setup"
 	"lanjobs/task/sysclock"
 )
@@ -60,7 +62,7 @@ func TestImageComesFromTheRuntimeThatHasIt(t *testing.T) {
 	if id, calls := f.provide("mine"), f.calls(); id != "of-podman" || strings.Contains(calls, "pull") {
 		t.Errorf("%s after\n%s", id, calls)
 	}
-	if f.provide("mine"); f.calls() != "podman image inspect mine\n" {
+	if f.provide("mine"); f.calls() != "podman image inspect docker.io/mine\n" {
 		t.Error("the second attempt has asked more than podman")
 	}
 }
@@ -85,6 +87,47 @@ func TestPull(t *testing.T) {
 	}
 	if _, err := f.Provide(t.Context(), &Order{Name: "a", Args: []string{"--pull=never", "--platform=linux/s390x"}}); err == nil || strings.Contains(f.calls(), "pull") {
 		t.Errorf("--pull=never: %v", err)
+	}
+}
+
+// Podman lets a short name match any image whose name ends with it.
+func TestAShortNameMeansNoImageOfAnotherRegistry(t *testing.T) {
+	busybox, _ := exec.LookPath("busybox") // New skips the test without it
+	podman := podmantest.New(t, busybox, "")
+	for _, entry := range podman.Env {
+		name, value, _ := strings.Cut(entry, "=")
+		t.Setenv(name, value)
+	}
+	for _, name := range []string{"nas:5000/someone/python:3.13", "nas:5000/localhost/tool", "nas:5000/docker.io/library/tool", "docker.io/library/alpine:3"} {
+		podman.Must("tag", podmantest.Image, name)
+	}
+	id := strings.TrimSpace(podman.Must("image", "inspect", "--format={{.Id}}", podmantest.Image))
+	rs := &Runtimes{Dir: t.TempDir(), Clock: sysclock.New()}
+	for name, has := range map[string]bool{"python:3.13": false, "someone/python:3.13": false, "tool": false,
+		"nas:5000/someone/python:3.13": true, "alpine:3": true, "busybox": true, id[:12]: true, "sha256:" + id: true} {
+		image, err := rs.Provide(t.Context(), &Order{Name: name, Args: []string{"--pull=never"}})
+		if has && image.ID != id || !has && (err == nil || !strings.Contains(err.Error(), "is not on this machine")) {
+			t.Errorf("%s: %q, %v", name, image.ID, err)
+		}
+	}
+}
+
+func TestDockerOfTheSnapStoreWorksOnlyWithFilesThatItSees(t *testing.T) {
+	f := newFakes(t, `[ $1 != info ] || exec echo '{"ServerVersion": "28", "DockerRootDir": "/var/snap/docker/common/var-lib-docker"}'; `+working, working)
+	if f.Exe = "/usr/bin/lanjobs"; f.provide("a") != "of-podman" || !strings.Contains(f.Look()[0].Fault, "snap") {
+		t.Errorf("%v", f.Look())
+	}
+	for path, hidden := range map[string]bool{"/home/anna/.local/bin/lanjobs": false, "/mnt/disk/data": false, "/homes/anna": true, "/var/lib/lanjobs": true} {
+		if err := checkSnapSees("/home/anna", path); (err != nil) != hidden {
+			t.Errorf("%s: %v", path, err)
+		}
+	}
+}
+
+func TestTheVariablesOfAnImageAreRead(t *testing.T) {
+	f := newFakes(t, `[ $1 != image ] || exec echo '[{"Id": "a", "Config": {"Env": ["A=b"]}}]'; `+working, working)
+	if image, err := f.Provide(t.Context(), &Order{Name: "a"}); err != nil || strings.Join(image.env, " ") != "A=b" {
+		t.Errorf("%+v, %v", image, err)
 	}
 }
 

@@ -38,6 +38,8 @@ type Runtime struct {
 	Rootless bool // root in a container is the user of the node
 	podman   bool // it is podman, perhaps under the name docker
 	remapped bool // it maps the users of containers to others than those of the machine
+	snap     bool // it is docker from the snap store
+	wsl      bool // it is podman in WSL, where one device stands for all cards
 	cpu      bool // it can limit processors
 	memory   bool // it can limit memory
 
@@ -58,13 +60,19 @@ func (r *Runtime) probe(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return r.readInfo(out)
+	if err := r.readInfo(out); err != nil {
+		return err
+	}
+	_, err = os.Stat(wslDevice)
+	r.wsl = r.podman && err == nil
+	return nil
 }
 
 func (r *Runtime) readInfo(out []byte) error {
 	var info struct {
 		// docker
 		ServerVersion, OperatingSystem string
+		DockerRootDir                  string
 		ServerErrors, SecurityOptions  []string
 		MemoryLimit, CPUCfsQuota       bool
 		// podman
@@ -84,6 +92,7 @@ func (r *Runtime) readInfo(out []byte) error {
 	}
 	r.Version, r.cpu, r.memory = info.ServerVersion, info.CPUCfsQuota, info.MemoryLimit
 	r.Rootless, r.remapped = slices.Contains(info.SecurityOptions, "name=rootless"), slices.Contains(info.SecurityOptions, "name=userns")
+	r.snap = strings.HasPrefix(info.DockerRootDir, "/var/snap/") || strings.HasPrefix(info.OperatingSystem, "Ubuntu Core")
 	switch {
 	case r.Version == "": // some versions exit with 0 although the daemon does not answer
 		return errors.New(cmp.Or(strings.Join(info.ServerErrors, "; "), "its daemon does not answer"))

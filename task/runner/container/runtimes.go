@@ -32,6 +32,7 @@ const (
 // Runtimes finds the runtimes of a node. It calls one only when a job needs it, because podman creates files at its first call.
 type Runtimes struct {
 	Dir   string // the folder of the runner
+	Exe   string // this program
 	Clock task.Clock
 
 	probes shared[*Runtime]
@@ -73,6 +74,9 @@ func (rs *Runtimes) get(ctx context.Context, name string) (*Runtime, error) {
 		}
 		if v.err == nil {
 			v.err = r.probe(ctx)
+		}
+		if v.err == nil && r.snap { // every container mounts these two
+			v.err = checkSnapSees(rs.Exe, rs.Dir)
 		}
 		if v.until = rs.Clock.Awake() + failsFor; v.err == nil {
 			v.runtime, v.until = r, rs.Clock.Awake()+worksFor

@@ -120,7 +120,8 @@ type account struct {
 // and nothing that follows.
 func (r *Runtime) runArgs(s *Spec, who account, naming ...string) []string {
 	// The security label is off because SELinux would otherwise refuse all mounts, or need their labels changed.
-	args := slices.Concat([]string{"run", "--security-opt=label=disable"}, r.userArgs(s.Args, who), r.limitArgs(s), r.gpuArgs(s), r.mountArgs(s.Exe, commandsDir+"/lanjobs", true))
+	args := slices.Concat([]string{"run", "--security-opt=label=disable"}, r.userArgs(s.Args, who), r.limitArgs(s), r.gpuArgs(s), r.driverArgs(s),
+		r.mountArgs(s.Exe, commandsDir+"/lanjobs", true))
 	if _, given := task.ImageFlag(s.Args, "--health-cmd"); !given { // the image's check is meant for its entrypoint
 		args = append(args, "--no-healthcheck")
 	}
@@ -133,7 +134,7 @@ func (r *Runtime) runArgs(s *Spec, who account, naming ...string) []string {
 		args = append(args, "--env="+nodeSocketVar+"="+s.NodeSocket)
 	}
 	// If the last of image_args lacks its value, it takes the first --rm.
-	return slices.Concat(args, s.Args, []string{"--rm", "--rm", "--detach", "--init=false", "--pull=never"}, naming,
+	return slices.Concat(args, r.imageArgs(s), []string{"--rm", "--rm", "--detach", "--init=false", "--pull=never"}, naming,
 		[]string{"--entrypoint=" + commandsDir + "/lanjobs", s.Image.ID, "guard", InitArg, s.Socket})
 }
 

@@ -66,14 +66,31 @@ func (s *Request) passEnvFiles(to *Request) error {
 	return nil
 }
 
-// RunInside finds the command inside a container. environ is the environment that the image gives, which takes the place of the node's.
-func (s *Request) RunInside(environ []string) (*Program, error) {
+// imageBase returns the variables with which a task begins in a container whose environment is environ.
+func imageBase(environ []string) []task.KV {
 	base := []task.KV{{Name: "PATH", Value: DefaultPath("linux")}, {Name: "LANG", Value: "C.UTF-8"}}
 	for _, entry := range environ {
 		name, value, _ := strings.Cut(entry, "=")
 		base = append(base, task.KV{Name: name, Value: value})
 	}
-	s.Base = append(base, s.Base...)
+	return base
+}
+
+// VariableInside returns the value that RunInside will give a variable, before the container exists. It is "" if RunInside will fail.
+func (s *Request) VariableInside(environ []string, name string) string {
+	inside := *s
+	inside.Base = slices.Concat([]task.KV{{Name: "HOME", Value: "/"}}, imageBase(environ), s.Base) // the runtime will set HOME
+	v, err := inside.environment(s.Stage.EnvFiles)
+	if err != nil {
+		return ""
+	}
+	value, _ := v.get(name)
+	return value
+}
+
+// RunInside finds the command inside a container. environ is the environment that the image gives, which takes the place of the node's.
+func (s *Request) RunInside(environ []string) (*Program, error) {
+	s.Base = append(imageBase(environ), s.Base...)
 	s.Ask = func(_ string, access func() ([]byte, error)) ([]byte, error) { return access() } // the node limits the time
 	v, err := s.environment(s.Stage.EnvFiles)
 	if err != nil {
