@@ -2,6 +2,7 @@ package setup
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 )
@@ -22,7 +23,7 @@ func powerShellLine(file, script string) string {
 		strict = "$false"
 	}
 	line := powerShellUTF8 + "$ErrorActionPreference = 'Stop'; $PSNativeCommandUseErrorActionPreference = " + strict + "; "
-	if strings.Contains(script, "2>") || strings.Contains(script, "*>") {
+	if code := runnableCode(script); strings.Contains(code, "2>") || strings.Contains(code, "*>") {
 		// Before version 7.2, each redirected line of a program's standard error counts as an error, and would stop the script.
 		line += "if ($PSVersionTable.PSVersion -lt [version]'7.2') { $ErrorActionPreference = 'Continue' }; "
 	}
@@ -45,7 +46,7 @@ const nextItemFunction = "function lanjobs-next-item { if ($LASTEXITCODE -and $P
 	"$PSNativeCommandUseErrorActionPreference = $false; lanjobs task next; if ($LASTEXITCODE -gt 1) { exit $LASTEXITCODE }; $global:LASTEXITCODE = 0 }; "
 
 var assignsNext = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`(\$\w+\s*=[\s$(&]*)lanjobs(?:\.exe)? +task +next\b`)
+	return regexp.MustCompile(`\$\w+\s*=[\s$(&]*(lanjobs(?:\.exe)? +task +next)\b`)
 })
 
 // withNextItem lets a script call nextItemFunction wherever it assigns the answer of lanjobs task next, as in while ($item = lanjobs task next).
@@ -54,7 +55,10 @@ func withNextItem(script string) string {
 	if checksExitCodes(script) {
 		return script
 	}
-	return assignsNext().ReplaceAllString(script, "${1}lanjobs-next-item")
+	for _, at := range slices.Backward(assignsNext().FindAllStringSubmatchIndex(powerShellCode(script), -1)) {
+		script = script[:at[2]] + "lanjobs-next-item" + script[at[3]:]
+	}
+	return script
 }
 
 // doubleQuotes escapes the characters that end a string in single quotes.
@@ -63,19 +67,28 @@ var doubleQuotes = strings.NewReplacer("'", "''", "‘", "‘‘", "’", "’�
 // checksExitCodes reports whether a script looks at the exit codes of its programs. It must then get the chance: robocopy, for one, ends
 // with 1 after a success.
 func checksExitCodes(script string) bool {
-	return strings.Contains(strings.ToUpper(script), "LASTEXITCODE") || strings.Contains(script, "$?") || strings.Contains(script, "||")
+	code := runnableCode(script)
+	return strings.Contains(strings.ToUpper(code), "LASTEXITCODE") || strings.Contains(code, "$?") || strings.Contains(code, "||")
+}
+
+// evaluates matches the commands that take a string for code, or for the name of a variable.
+var evaluates = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(?i)\b(Invoke-Expression|iex|Get-Variable|gv)\b|ScriptBlock\]::Create`)
+})
+
+// runnableCode returns the parts of a script that PowerShell may run. These include its strings if it evaluates any.
+func runnableCode(script string) string {
+	if code := powerShellCode(script); !evaluates().MatchString(code) {
+		return code
+	}
+	return script
 }
 
 // powerShellEnd returns the line to put after a script. It fails the script if its last command was a program that has failed. A script
 // that ends with a block gets no such line: $? is still false after "if ($LASTEXITCODE -ge 8) {…}", and nothing may follow "end {…}". Nor
 // may anything follow a signature.
 func powerShellEnd(script string) string {
-	last := ""
-	for line := range strings.Lines(script) {
-		if line, _, _ = strings.Cut(" "+line, " #"); strings.TrimSpace(line) != "" {
-			last = strings.TrimRight(line, "; \t\n")
-		}
-	}
+	last := strings.TrimRight(powerShellCode(script), "; \t\r\n")
 	if strings.HasSuffix(last, "}") || strings.Contains(script, "# SIG # Begin signature block") {
 		return ""
 	}

@@ -82,16 +82,21 @@ func TestPowerShellFailsWhenItsScriptFails(t *testing.T) {
 		script, want string
 		code         int
 	}{
-		"a success":         {"param($a = 'Größe')\n[pscustomobject]@{ name = $a }\nsh -c 'echo warning >&2' 2>&1", "Größe", 0},
-		"UTF-8 in pipes":    {"$back = 'Größe 日本' | cat\nif ($back.Length -eq 8) { $back }", "Größe 日本", 0},
-		"a program fails":   {"sh -c 'exit 12'\necho never", "12", 12},
-		"without its error": {"sh -c 'exit 12' 2>$null\necho never", "", 12},
-		"no such program":   {"no-such-program --backup\necho never", "no-such-program", 127},
-		"a cmdlet fails":    {"Get-Item /no/such/file\necho never", "/no/such/file", 1},
-		"exit":              {"exit 75", "", 75},
-		"a table, and exit": {"[pscustomobject]@{ name = 'row' }\nexit 75", "row", 75},
-		"its own check":     {"sh -c 'exit 1'\nif ($LASTEXITCODE -ge 8) { exit 9 }", "", 0},
-		"the last command":  {"sh -c 'exit 1' || echo handled\nsh -c 'exit 12'", "handled", 12},
+		"a success":          {"param($a = 'Größe')\n[pscustomobject]@{ name = $a }\nsh -c 'echo warning >&2' 2>&1", "Größe", 0},
+		"UTF-8 in pipes":     {"$back = 'Größe 日本' | cat\nif ($back.Length -eq 8) { $back }", "Größe 日本", 0},
+		"a program fails":    {"sh -c 'exit 12'\necho never", "12", 12},
+		"without its error":  {"sh -c 'exit 12' 2>$null\necho never", "", 12},
+		"no such program":    {"no-such-program --backup\necho never", "no-such-program", 127},
+		"a cmdlet fails":     {"Get-Item /no/such/file\necho never", "/no/such/file", 1},
+		"exit":               {"exit 75", "", 75},
+		"a table, and exit":  {"[pscustomobject]@{ name = 'row' }\nexit 75", "row", 75},
+		"its own check":      {"sh -c 'exit 1'\nif ($LASTEXITCODE -ge 8) { exit 9 }", "", 0},
+		"|| in a string":     {"sh -c 'false || exit 12'\necho never", "12", 12},
+		"$? in a comment":    {"sh -c 'exit 12' # or $?\necho never", "12", 12},
+		"a code in a string": {"sh -c 'exit 1'\necho \"code $LASTEXITCODE\"", "code 1", 0},
+		"a block, a comment": {"sh -c 'exit 1'\nif ($LASTEXITCODE -ge 8) { exit 9 }\n<#\nthe end\n#>", "", 0},
+		"a variable is last": {"sh -c 'exit 1' || echo handled\nsh -c 'exit 12' ${HOME}", "handled", 12},
+		"the last command":   {"sh -c 'exit 1' || echo handled\nsh -c 'exit 12'", "handled", 12},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
