@@ -29,8 +29,14 @@ func BuildOf(info *debug.BuildInfo, nextRelease string) Build {
 		return b
 	}
 	b.Commit = revision[:8]
-	b.Version += "." + committed.UTC().Format("20060102150405") + "+" + b.Commit
+	stamp := committed.UTC().Format("20060102150405")
 	tag, named := strings.CutPrefix(info.Main.Version, "v")
+	if strings.HasPrefix(tag, nextRelease+"-rc") {
+		candidate := strings.TrimSuffix(tag, "+dirty")
+		candidate, _, _ = strings.Cut(candidate, ".0."+stamp) // Go appends this to the tag for a later commit
+		b.Version = candidate + ".dev"
+	}
+	b.Version += "." + stamp + ".0+" + b.Commit
 	switch {
 	case settings["vcs.modified"] == "true":
 		b.Version += ".dirty"

@@ -16,10 +16,13 @@ func TestPlainGoBuildKnowsItsVersion(t *testing.T) {
 		info *debug.BuildInfo
 		want Build
 	}{
-		{"a commit", checkout(pseudo, "false"), Build{"0.3.0-dev.20261226011631+e32bd0c5", "e32bd0c5"}},
-		{"no module version", checkout("(devel)", "false"), Build{"0.3.0-dev.20261226011631+e32bd0c5", "e32bd0c5"}},
+		{"a commit", checkout(pseudo, "false"), Build{"0.3.0-dev.20261226011631.0+e32bd0c5", "e32bd0c5"}},
+		{"no module version", checkout("(devel)", "false"), Build{"0.3.0-dev.20261226011631.0+e32bd0c5", "e32bd0c5"}},
 		{"a tag", checkout("v0.2.0", "false"), Build{"0.2.0", "e32bd0c5"}},
-		{"a tag with changes", checkout("v0.2.0+dirty", "true"), Build{"0.3.0-dev.20261226011631+e32bd0c5.dirty", "e32bd0c5"}},
+		{"a tag with changes", checkout("v0.2.0+dirty", "true"), Build{"0.3.0-dev.20261226011631.0+e32bd0c5.dirty", "e32bd0c5"}},
+		{"after a candidate", checkout("v0.3.0-rc.1.0.20261226011631-e32bd0c5eb44", "false"), Build{"0.3.0-rc.1.dev.20261226011631.0+e32bd0c5", "e32bd0c5"}},
+		{"a candidate with changes", checkout("v0.3.0-rc.1+dirty", "true"), Build{"0.3.0-rc.1.dev.20261226011631.0+e32bd0c5.dirty", "e32bd0c5"}},
+		{"after an old candidate", checkout("v0.2.0-rc.1.0.20261226011631-e32bd0c5eb44", "false"), Build{"0.3.0-dev.20261226011631.0+e32bd0c5", "e32bd0c5"}},
 		{"no git", &debug.BuildInfo{Main: debug.Module{Version: "(devel)"}}, Build{Version: "0.3.0-dev"}},
 		{"no record", nil, Build{Version: "0.3.0-dev"}},
 	} {

@@ -76,7 +76,7 @@ func TestEveryCopyOfACommitHasItsVersion(t *testing.T) {
 	const copies = `rm -rf shallow archive; git clone -q --depth 1 "file://$PWD" shallow; git archive --prefix=archive/ HEAD | tar xf -`
 	s.run(copies + "; git tag nightly; mkdir plain; cp -R main.go cli plain")
 	for _, folder := range []string{".", "shallow", "archive"} {
-		s.wants(folder, "0.3.0-dev.20261226011631+"+commit, commit)
+		s.wants(folder, "0.3.0-dev.20261226011631.0+"+commit, commit)
 	}
 	s.wants("plain", "0.3.0-dev", "")
 
@@ -107,6 +107,48 @@ func TestLaterSourcesHaveLaterVersions(t *testing.T) {
 			t.Errorf("changed sources of %s have the version %s", last, now)
 		}
 		seen[now] = true
+	}
+}
+
+func TestCommitsAfterACandidateAreNewerThanIt(t *testing.T) {
+	s := newSources(t)
+	s.commit("2026-12-25T00:00:00Z")
+	s.run("git tag v0.3.0-beta.1")
+	commit := s.commit("2026-12-25T00:00:01Z")
+	s.wants(".", "0.3.0-dev.20261225000001.0+"+commit, commit) // not older than the commits before the tag
+	s.run("git tag v0.3.0-rc.10")
+	commit = s.commit("2026-12-26T01:16:31Z")
+	s.run("git archive --prefix=archive/ HEAD | tar xf -")
+	s.wants(".", "0.3.0-rc.10.dev.20261226011631.0+"+commit, commit)
+	s.wants("archive", "0.3.0-rc.10.dev.20261226011631.0+"+commit, commit)
+}
+
+// Each of them has its own rules. For rpm, "+" is a separator like ".", and a number is newer than a word.
+func TestSemverDpkgAndRpmAgreeOnTheOrder(t *testing.T) {
+	s := newSources(t)
+	ordered := []string{"0.3.0-dev.20261226083921+805378e8", "0.3.0-dev.20261226083922.1+1e6bdfbb"} // as earlier releases wrote them
+	for _, tag := range []string{"", "", "", "v0.3.0-rc.1", "", "", "v0.3.0-rc.2", "", "v0.3.0"} {
+		if s.commit("2026-12-27T00:00:00Z"); tag != "" {
+			s.run(`git tag "$1"`, tag)
+		}
+		version, _, _ := strings.Cut(s.run("sh cli/packaging/version.sh"), " ")
+		if before, _, hashed := strings.Cut(version, "+"); hashed {
+			version = before + "+99999999" // the worst commit for rpm
+		}
+		ordered = append(ordered, version)
+	}
+	for tool, older := range map[string]string{"dpkg": `dpkg --compare-versions "$1" lt "$2"`, "rpm": `[ "$(rpm --eval "%{lua: print(rpm.vercmp('$1', '$2'))}")" = -1 ]`} {
+		_, missing := exec.LookPath(tool)
+		for i, next := range ordered[1:] {
+			last := ordered[i]
+			if semver.Compare("v"+last, "v"+next) >= 0 {
+				t.Errorf("semver: %s is not older than %s", last, next)
+			}
+			last, next = strings.Replace(last, "-", "~", 1), strings.Replace(next, "-", "~", 1) // as nfpm writes them
+			if missing == nil && s.run("if "+older+"; then echo older; fi", last, next) != "older" {
+				t.Errorf("%s: %s is not older than %s", tool, last, next)
+			}
+		}
 	}
 }
 

@@ -3,7 +3,7 @@ package version
 
 import "golang.org/x/mod/semver"
 
-// Valid reports whether v can be ordered, as 1.2.3 or 1.3.0-dev.20261226011631+e32bd0c5 can.
+// Valid reports whether v can be ordered, as 1.2.3 or 1.3.0-dev.20261226011631.0+e32bd0c5 can.
 func Valid(v string) bool { return semver.IsValid("v" + v) }
 
 // Compare returns a negative number if a is older than b, and a positive one if it is newer. The part after "+" does not count. A version
