@@ -48,6 +48,21 @@ func TestProcUpgradeAllMachines(t *testing.T) {
 		})
 	}
 
+	// The dry run and the doctor find a machine that would refuse the program, as one does below the home folders of a Synology.
+	l.must(a, "upgrade", good, "--dry-run")
+	if err := os.Chmod(b.dir, 0o777); err != nil {
+		t.Fatal(err)
+	}
+	if _, said, code := l.cli(a, "", "upgrade", good, "--dry-run"); code != 1 || !strings.Contains(said, b.dir+" (chmod go-w)") {
+		t.Errorf("the dry run ends with %d: %s", code, said)
+	}
+	if found, _, _ := l.cli(b, "", "doctor"); !strings.Contains(found, "(chmod go-w)") {
+		t.Errorf("the doctor says:\n%s", found)
+	}
+	if err := os.Chmod(b.dir, 0o700); err != nil {
+		t.Fatal(err)
+	}
+
 	_, said, code := l.cli(a, "", "upgrade", broken)
 	if code != 1 || !strings.Contains(said, "has stopped at") || !strings.Contains(said, "this program is broken") {
 		t.Fatalf("exit %d: %s", code, said)

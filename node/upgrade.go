@@ -65,6 +65,9 @@ func (u upgradable) Unhealthy(index uint64) error {
 	case c.Ledger.Broken() != nil:
 		return fmt.Errorf("it cannot read the cluster's state: %w", c.Ledger.Broken())
 	case c.Raft.HasCopy() && (c.Raft.LeaderID() == "" || applied < index):
+		if runtime.GOOS == "darwin" {
+			return errors.New("it gets no log entries from the leader; the firewall of macOS may block each new program: if it is on, upgrade this Mac by hand")
+		}
 		return errors.New("it gets no log entries from the leader; a firewall may block it")
 	}
 	return nil
@@ -88,8 +91,21 @@ func (u upgradable) Switch(ctx context.Context) {
 	u.stop()
 }
 
-// upgradeFindings returns the doctor's finding about the program of this machine, if an upgrade has replaced it or failed here.
+// upgradeFindings returns the doctor's findings about past and future upgrades of this machine.
 func (m *machine) upgradeFindings() []task.Finding {
+	found := m.programFindings()
+	if m.cfg.Embedded || !m.settings.Rules.TakesUpgrades() {
+		return found
+	}
+	if err := m.upgrades.Obstacle(); err != nil {
+		found = append(found, task.Finding{Check: task.UpgradableCheck, Level: task.LevelWarn, Text: "lanjobs upgrade would stop here: " + err.Error(),
+			Fix: "Mend that, or upgrade this machine by hand: lanjobs help upgrade"})
+	}
+	return found
+}
+
+// programFindings returns the doctor's finding about the program of this machine, if an upgrade has replaced it or failed here.
+func (m *machine) programFindings() []task.Finding {
 	var wanted fsm.Upgrade
 	m.core.Ledger.Read(func(s *fsm.State) { wanted = s.Cluster.Upgrade })
 	folder := upgrade.FolderIn(m.cfg.DataDir)

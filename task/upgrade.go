@@ -17,6 +17,9 @@ func (n *NodeInfo) TakesUpgrades() bool {
 	return n.RunAs == "" || slices.Contains(n.Labels, AllowsUpgrade)
 }
 
+// UpgradableCheck names the doctor's finding about a machine that would refuse any new program.
+const UpgradableCheck = "upgradable"
+
 // System returns the operating system and the processor of a node, as in linux/arm64.
 func (n *NodeInfo) System() string { return n.OS + "/" + n.Arch }
 

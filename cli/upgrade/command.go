@@ -114,8 +114,11 @@ func start(ctx context.Context, c *command.Call, cluster *task.ClusterView, heal
 	}
 	v := &task.UpgradeView{}
 	check := reach.Request{Method: http.MethodPost, Path: route, Query: url.Values{"dry_run": {"1"}}, Body: r.body}
-	if err := c.API.Write(ctx, check, v); err != nil || c.Opt.DryRun {
-		return v, err
+	if err := c.API.Write(ctx, check, v); err != nil {
+		return nil, err
+	}
+	if c.Opt.DryRun {
+		return v, askMachines(ctx, c, v)
 	}
 	files := r.files()
 	c.Screen.Say("Sending lanjobs %s for %s (%s) …", r.body.Version,

@@ -269,10 +269,21 @@ func (f *Follower) fetch(ctx context.Context, p task.Program) error {
 	return f.cfg.Folder.store(ctx, p, from)
 }
 
-// check finds out what can be known without a restart: whether the program runs here, is what the upgrade says, and leaves a way back.
-func (f *Follower) check(ctx context.Context, order *task.UpgradeOrder) error {
+// Obstacle returns the reason for which this machine would refuse any new program, or nil. It may be called while Run runs.
+func (f *Follower) Obstacle() error {
 	if _, err := os.Stat(f.cfg.Exe); err != nil {
 		return fmt.Errorf("there would be no way back, because the running program is gone: %w", err)
+	}
+	if _, err := f.cfg.Folder.safeData(); err != nil {
+		return fmt.Errorf("the new program is not safe in the data folder: %w", err)
+	}
+	return nil
+}
+
+// check finds out what can be known without a restart: whether the program runs here, is what the upgrade says, and leaves a way back.
+func (f *Follower) check(ctx context.Context, order *task.UpgradeOrder) error {
+	if err := f.Obstacle(); err != nil {
+		return err
 	}
 	path, err := f.cfg.Folder.ForNode(order.Program.Sum)
 	if err != nil {

@@ -15,6 +15,21 @@ import (
 // ForNode returns the path of a stored program if this process may run it as its node. This user must own the data folder and the program,
 // and nobody else may be able to replace them. So sudo never runs the file of a user.
 func (f Folder) ForNode(sum task.Sum) (string, error) {
+	data, err := f.safeData()
+	if err != nil {
+		return "", err
+	}
+	path := FolderIn(data).Path(sum)
+	for at := path; at != data; at = filepath.Dir(at) {
+		if err := checkOwner(at, true); err != nil {
+			return "", err
+		}
+	}
+	return path, nil
+}
+
+// safeData returns the real path of the data folder, unless another user could replace it or its record.
+func (f Folder) safeData() (string, error) {
 	data, err := filepath.EvalSymlinks(filepath.Dir(string(f))) // the result has no link that another user could turn after the checks
 	if err != nil {
 		return "", err
@@ -22,13 +37,12 @@ func (f Folder) ForNode(sum task.Sum) (string, error) {
 	if info, err := os.Lstat(f.recordPath()); err == nil && info.Mode()&0o077 != 0 { // such as a file from a git checkout
 		return "", fmt.Errorf("%s is not private (chmod 600)", f.recordPath())
 	}
-	path := FolderIn(data).Path(sum)
-	for at := path; ; at = filepath.Dir(at) {
-		if err := checkOwner(at, len(at) >= len(data)); err != nil {
+	for at := data; ; at = filepath.Dir(at) {
+		if err := checkOwner(at, at == data); err != nil {
 			return "", err
 		}
 		if at == filepath.Dir(at) {
-			return path, nil
+			return data, nil
 		}
 	}
 }

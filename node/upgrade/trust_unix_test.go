@@ -48,5 +48,9 @@ func TestOnlyTheUsersOwnProgramRuns(t *testing.T) {
 		if _, err := f.ForCommand(p.Sum); (err == nil) != (c.refusal == "") || err != nil && !strings.Contains(err.Error(), c.refusal) {
 			t.Errorf("after a change of %s: %v, want %q", c.path, err, c.refusal)
 		}
+		foreseen := c.refusal != "" && (!strings.Contains(c.path, "programs") || strings.HasSuffix(c.path, ".json")) // store sets the rest
+		if err := NewFollower(Config{Folder: f, Exe: top}).Obstacle(); (err != nil) != foreseen {
+			t.Errorf("after a change of %s, the obstacle is: %v", c.path, err)
+		}
 	}
 }

@@ -16,11 +16,19 @@ import (
 // ForNode returns the path of a stored program if this process may run it as its node. The data folder must be closed to all but its owner
 // and the administrators, who can let the node run any job anyway.
 func (f Folder) ForNode(sum task.Sum) (string, error) {
+	if _, err := f.safeData(); err != nil {
+		return "", err
+	}
+	return f.Path(sum), nil
+}
+
+// safeData returns the data folder, unless other users have access to it.
+func (f Folder) safeData() (string, error) {
 	data := filepath.Dir(string(f))
 	if who := identity.SharedWith(data); len(who) > 0 {
 		return "", fmt.Errorf("%s is accessible to %s", data, strings.Join(who, ", "))
 	}
-	return f.Path(sum), nil
+	return data, nil
 }
 
 // ForCommand returns the path of a stored program if this process may let it run a command. This user must own the data folder. An

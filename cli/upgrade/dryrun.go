@@ -1,0 +1,54 @@
+package upgrade
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"lanjobs/cli/command"
+	"lanjobs/cli/exit"
+	"lanjobs/cli/reach"
+	"lanjobs/task"
+	"lanjobs/transport"
+)
+
+// doctorTimeout is long, because a machine's doctor waits for the members that are silent.
+const doctorTimeout = time.Minute
+
+// askMachines returns an error if a machine that is due in a planned upgrade would refuse any program. Only its own doctor knows that.
+func askMachines(ctx context.Context, c *command.Call, planned *task.UpgradeView) error {
+	var body transport.DoctorBody
+	names := map[task.NodeID]string{}
+	for _, m := range planned.Machines {
+		if m.Step == task.StepDue {
+			body.Nodes, names[m.ID] = append(body.Nodes, m.ID), m.Name
+		}
+	}
+	if len(body.Nodes) == 0 {
+		return nil
+	}
+	c.Screen.Say("Checking the machines; this takes some seconds …")
+	c.API.Slow = nil
+	var views task.List[*task.DoctorView]
+	if err := c.API.Try(ctx, reach.Request{Method: http.MethodPost, Path: "/v1/doctor", Body: body, Limit: doctorTimeout}, &views); err != nil {
+		return err
+	}
+	var obstacles []string
+	for _, v := range views.Items {
+		if v.Silent {
+			c.Screen.Say("lanjobs: note: %s did not answer, so it was not checked.", names[v.Node])
+		}
+		for _, f := range v.Findings {
+			if f.Check == task.UpgradableCheck && f.Level != task.LevelOK {
+				obstacles = append(obstacles, fmt.Sprintf("%s says: %s.", names[v.Node], f.Text))
+			}
+		}
+	}
+	if len(obstacles) == 0 {
+		return nil
+	}
+	return &exit.Error{Code: exit.Bad, Detail: strings.Join(obstacles, " ") + " Nothing was changed.",
+		Hint: "Mend that there, or upgrade there by hand: lanjobs help upgrade"}
+}
