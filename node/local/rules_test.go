@@ -70,6 +70,24 @@ func TestSlotsAreKeptUntilZeroResetsThem(t *testing.T) {
 	}
 }
 
+func TestAnAddressThatOverridesTheSavedOneIsAStartFlag(t *testing.T) {
+	store, err := Open(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer store.Close()
+	if err := store.SetSettings(Settings{Listen: "127.0.0.1:1"}); err != nil {
+		t.Fatal(err)
+	}
+	cfg := DefaultConfig()
+	for listen, want := range map[string]string{cfg.Listen: "[]", "127.0.0.1:1": "[]", "127.0.0.1:2": "[--listen 127.0.0.1:2]"} {
+		cfg.Listen = listen
+		if settings, err := store.Start(cfg); err != nil || fmt.Sprint(settings.Flags) != want {
+			t.Errorf("%s: %q, %v", listen, settings.Flags, err)
+		}
+	}
+}
+
 // A machine that is restarted without --label keeps its labels, because jobs depend on them.
 func TestLabelsAreKept(t *testing.T) {
 	gpu, disk := []task.KV{{Name: "gpu", Value: "true"}}, []task.KV{{Name: "disk", Value: "big"}}

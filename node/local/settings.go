@@ -12,6 +12,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner/users"
+	"lanjobs/transport"
 )
 
 // Settings are the options from init, join or an earlier start that later starts need.
@@ -21,7 +22,7 @@ type Settings struct {
 	Seeds  []string `json:"seeds,omitempty"`  // addresses of members at the time of joining
 	Rules  Rules    `json:"rules,omitzero"`
 	Begin  Begin    `json:"begin,omitzero"`
-	// Flags holds the --slots and --tempo flags of the last start, so that `lanjobs restart` can repeat them.
+	// Flags holds the --slots, --tempo and --listen flags of the last start, so that `lanjobs restart` can repeat them.
 	Flags []string `json:"flags,omitempty"`
 }
 
@@ -65,6 +66,9 @@ func (s *Store) Start(c Config) (Settings, error) {
 		c.Rules.Labels = c.Labels
 	}
 	now.Rules, now.Flags = c.Rules.Over(before.Rules), c.Flags()
+	if c.Listen != transport.DefaultListen() && c.Listen != before.Listen { // an address that overrides the saved one
+		now.Flags = append(now.Flags, "--listen", c.Listen)
+	}
 	if err := c.CheckUsers(now.Rules); err != nil {
 		return now, err
 	}
