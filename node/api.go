@@ -143,6 +143,6 @@ func (m backend) Process() transport.ProcessView {
 	for _, kv := range cfg.Labels {
 		v.Flags = append(v.Flags, "--label", kv.Name+"="+kv.Value)
 	}
-	v.Flags = append(v.Flags, cfg.Flags()...)
+	v.Flags = append(v.Flags, m.settings.Flags...)
 	return v
 }

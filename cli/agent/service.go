@@ -15,6 +15,9 @@ import (
 	"lanjobs/transport"
 )
 
+// serviceInhibitFlag is --inhibit without its environment variable, which a service does not inherit.
+var serviceInhibitFlag = command.Flag{Name: "inhibit", Usage: "`WHEN` tasks keep the machine awake: mains (not on battery), always, never (kept across restarts)"}
+
 func serviceGroup() *command.Command {
 	ofUser := command.Flag{Name: "user", Value: false, Usage: "use the current user's own service, which does not need root"}
 	return &command.Command{Name: "service", Short: "run the node as a service, at boot", Commands: []*command.Command{
@@ -28,11 +31,15 @@ On Windows a new service runs as LocalSystem, with all rights, unless --as names
 				{Name: "label", Value: []string(nil), Usage: "give this machine the label `KEY=VALUE` (default: the labels of the running node)"},
 				slotsFlag,
 				gpusFlag,
+				serviceInhibitFlag,
 				tempoFlag,
+				listenFlag,
 			}},
 		{Name: "uninstall", Short: "stop and remove the service; data and program stay", Takes: command.TakesOutput, Run: runServiceUninstall, Flags: []command.Flag{ofUser}},
 		{Name: "start", Short: "start the installed service", Takes: command.TakesOutput, Run: runServiceStart, Flags: []command.Flag{ofUser}},
-		{Name: "stop", Short: "stop the service until the machine starts again", Takes: command.TakesOutput, Run: runServiceStop, Flags: []command.Flag{ofUser}},
+		{Name: "stop", Short: "stop the service until the machine starts again", Takes: command.TakesOutput, Run: runServiceStop, Flags: []command.Flag{ofUser},
+			Long: `The node hands its vote and its tasks to other machines, as with lanjobs stop. If none can take them, the command says so
+first, and then stops the service all the same.`},
 		{Name: "status", Short: "show whether the service is installed and runs; exit 3 if not", Takes: command.TakesOutput, Run: runServiceStatus, Flags: []command.Flag{ofUser}},
 	}}
 }

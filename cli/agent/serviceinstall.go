@@ -160,15 +160,9 @@ func serviceSpec(c *command.Call, user bool, who *host.Account) (service.Spec, e
 }
 
 // serviceFlags returns the flags for the service's command line. Flags given to service install override those of the running node.
-func serviceFlags(c *command.Call, running []string) (out []string) {
-	out = forward(c, labelFlag, slotsFlag, gpusFlag, tempoFlag)
-	given := len(out)
-	for i := 0; i+1 < len(running); i += 2 {
-		if !slices.Contains(out[:given], running[i]) {
-			out = append(out, running[i], running[i+1])
-		}
-	}
-	return out
+func serviceFlags(c *command.Call, running []string) []string {
+	given := forward(c, labelFlag, slotsFlag, gpusFlag, serviceInhibitFlag, tempoFlag, listenFlag)
+	return slices.Concat(given, unchanged(running, given))
 }
 
 func dryInstall(ctx context.Context, c *command.Call, m service.Manager, spec service.Spec) error {
@@ -202,6 +196,14 @@ func mayInstall(ctx context.Context, c *command.Call, m service.Manager, user bo
 	case st.Installed && st.DataDir != "" && st.DataDir != spec.DataDir:
 		return &exit.Error{Code: exit.Conflict, Detail: fmt.Sprintf("the service is installed for another data folder, %s.", st.DataDir),
 			Hint: "Remove it first: lanjobs service uninstall   or install that one again: --data-dir " + st.DataDir}
+	}
+	var running transport.ProcessView
+	if !st.Installed && c.Reach.Prober(spec.DataDir).Probe(ctx, "/v1/process", &running) == nil && running.Service {
+		hint := "Remove it first, as its user: lanjobs service uninstall --user"
+		if user {
+			hint = "Remove it first: sudo lanjobs service uninstall"
+		}
+		return &exit.Error{Code: exit.Conflict, Detail: "another service already runs the node in " + spec.DataDir + ".", Hint: hint}
 	}
 	if _, exists := reach.NodeIn(spec.DataDir); !exists && c.Reach.Folder == "" {
 		if nodes := c.Machine.Nodes(); len(nodes) > 0 { // another user may already run a node; do not add an empty one

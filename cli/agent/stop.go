@@ -39,6 +39,8 @@ If the node runs as a service, use sudo lanjobs service install, which installs 
 			{Name: "same-machine", Value: false, Usage: "confirm that this is the same machine with a reinstalled system, not a copy"},
 			labelFlag,
 			slotsFlag,
+			tempoFlag,
+			listenFlag,
 		}, ruleFlags...),
 		Run: runRestart,
 	}
@@ -106,13 +108,7 @@ func runRestart(ctx context.Context, c *command.Call) error {
 	if p.Version != c.Host.Version {
 		was = fmt.Sprintf(" (was %s)", p.Version)
 	}
-	for c.Flags.IsSet("label") && len(p.Flags) >= 2 && p.Flags[0] == "--label" { // new labels replace the old ones, which come first
-		p.Flags = p.Flags[2:]
-	}
-	if at := slices.Index(p.Flags, "--slots"); at >= 0 && at+1 < len(p.Flags) && c.Flags.IsSet("slots") { // the old value comes last, and would win
-		p.Flags = slices.Delete(p.Flags, at, at+2)
-	}
-	v, err := c.Host.Start(ctx, changed, p.Flags)
+	v, err := c.Host.Start(ctx, changed, unchanged(p.Flags, changed))
 	if err != nil {
 		return err
 	}
@@ -129,19 +125,29 @@ func runRestart(ctx context.Context, c *command.Call) error {
 
 // changedSettings checks the settings that were given to lanjobs restart, and returns them as flags for lanjobs serve.
 func changedSettings(ctx context.Context, c *command.Call) ([]string, error) {
-	flags := append(forward(c, labelFlag, slotsFlag), forward(c, ruleFlags...)...)
+	cfg, err := nodeConfig(c)
+	if err != nil {
+		return nil, err
+	}
+	flags := append(forward(c, labelFlag, slotsFlag, tempoFlag, listenFlag), forward(c, ruleFlags...)...)
 	if len(flags) == 0 {
 		return nil, nil
 	}
 	if _, st, err := installedService(ctx, c); err == nil && st.Installed && st.DataDir == c.Input.Path(c.Reach.DataDir()) {
 		return nil, task.NewProblem(task.ErrConflict, "lanjobs is installed as a service here, and restart cannot change the settings of a service.",
-			"For labels, slots and cards, use lanjobs service install --label, --slots or --gpus. For the rest, stop the service, run lanjobs serve once with these flags, and start the service again.")
-	}
-	cfg, err := nodeConfig(c)
-	if err != nil {
-		return nil, err
+			"lanjobs service install takes --label, --slots, --gpus, --inhibit, --tempo and --listen. For the rest, stop the service, run lanjobs serve once with these flags, and start the service again.")
 	}
 	return flags, cfg.CheckUsers(cfg.Rules)
+}
+
+// unchanged returns those of a node's flags that given does not replace. Each flag of the node is followed by its value.
+func unchanged(running, given []string) (out []string) {
+	for i := 0; i+1 < len(running); i += 2 {
+		if !slices.Contains(given, running[i]) {
+			out = append(out, running[i], running[i+1])
+		}
+	}
+	return out
 }
 
 // ownProcess returns information about the process of the local node. It fails if the node runs as a service, because the service manager

@@ -14,10 +14,11 @@ type Facts struct {
 	Version string
 	Program string
 
-	Disk   Disk
-	Folder Folder
-	Sleep  Sleep
-	GPUs   gpus.Found
+	Disk    Disk
+	Folder  Folder
+	Sleep   Sleep
+	GPUs    gpus.Found
+	Systemd Systemd
 	// Quarantined is true if macOS blocks the program until the user allows it.
 	Quarantined bool
 

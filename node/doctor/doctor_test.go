@@ -21,9 +21,10 @@ func well() *Facts {
 		return Peer{Name: name, Version: "1.4.0", HasClock: true, Ahead: time.Second, Probed: true, Reached: 1, Sent: 20, Got: 20, BackSent: 20, BackGot: 20}
 	}
 	return &Facts{OS: "linux", Version: "1.4.0", Program: "/usr/local/bin/lanjobs",
-		Disk:   Disk{System: "ext4", FreeMB: 212_000, Syncs: slices.Repeat([]time.Duration{8 * time.Millisecond}, 50)},
-		Folder: Folder{Path: "/data", Mode: fs.ModeDir | 0o700, Socket: "/data/lanjobs.sock", MaxSocketLen: 103},
-		Sleep:  Sleep{Known: true, How: "logind IdleAction=ignore"},
+		Disk:    Disk{System: "ext4", FreeMB: 212_000, Syncs: slices.Repeat([]time.Duration{8 * time.Millisecond}, 50)},
+		Folder:  Folder{Path: "/data", Mode: fs.ModeDir | 0o700, Socket: "/data/lanjobs.sock", MaxSocketLen: 103},
+		Sleep:   Sleep{Known: true, How: "logind IdleAction=ignore"},
+		Systemd: Systemd{Version: 257, PolkitRules: true},
 		Node: &Node{Name: "mini-1", Member: true, Seat: true, Limits: task.ParseLimits("cgroup"), Service: true, JobPath: "/usr/bin:/bin", Port: 7420, Members: 3, Leader: true,
 			Addrs: []Addr{{"192.168.1.5:7420", "eth0"}}, Peers: []Peer{peer("nas"), peer("pc-win")},
 			Voters: []Voter{{"mini-1", "h1", true}, {"nas", "h2", true}, {"pc-win", "h3", true}}}}
@@ -216,14 +217,5 @@ func TestLookAndFix(t *testing.T) {
 	w.DataDir = filepath.Join(dir, "a", "b")
 	if f := Look(t.Context(), w); f.Disk.Err != nil || f.Disk.System == "" || f.Folder.Mode != 0 {
 		t.Errorf("%+v", f)
-	}
-}
-
-func TestAServiceIsSuggestedOnlyIfItWouldEnforceLimits(t *testing.T) {
-	for kind, want := range map[task.LimitsKind]bool{task.LimitsUnavailable: true, task.LimitsUnsupported: false} {
-		found := limits(&Facts{OS: "linux", Node: &Node{Limits: task.Limits{Kind: kind, Detail: "any words"}}})
-		if (found.Fix != "") != want {
-			t.Errorf("kind %d: %+v", kind, found)
-		}
 	}
 }

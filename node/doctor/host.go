@@ -52,6 +52,7 @@ func Look(ctx context.Context, w Where) *Facts {
 	}
 	f.Disk = lookDisk(w)
 	f.Sleep = lookSleep(ctx, w.Host)
+	f.Systemd = lookSystemd(ctx, w.Host)
 	f.Quarantined = quarantined(ctx, w.Host, w.Program)
 	return f
 }

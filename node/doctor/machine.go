@@ -36,11 +36,11 @@ func dataDisk(f *Facts) task.Finding {
 	case d.FreeMB < freeBad:
 		return bad(text, "Free some disk space: below 200 MB the node may stop")
 	case p99 > syncBad:
-		return bad(text, "Use a faster disk, or serve --tempo 3 on every machine")
+		return bad(text, slowDiskCure(f, "--tempo 3"))
 	case d.FreeMB < freeWarn:
 		return warn(text, "Free some disk space")
 	case p99 > syncWarn:
-		return warn(text, "Use a faster disk, or serve --tempo 2 on every machine")
+		return warn(text, slowDiskCure(f, "--tempo 2"))
 	}
 	return ok(text)
 }
@@ -99,6 +99,10 @@ func sleep(f *Facts) task.Finding {
 	return bad("this voter sleeps"+after+" ("+s.How+")", disableSleep(f.OS)+"   or: lanjobs node demote "+f.Node.Name)
 }
 
+func slowDiskCure(f *Facts, tempo string) string {
+	return "Use a faster disk, or give every machine more time. On this one: " + changeSetting(f, tempo)
+}
+
 // disableSleep returns the command that keeps a machine from sleeping.
 func disableSleep(goos string) string {
 	return byOS(goos, "sudo systemctl mask sleep.target suspend.target hibernate.target", "sudo pmset -a sleep 0", "powercfg /change standby-timeout-ac 0")
@@ -113,7 +117,7 @@ func keptAwake(f *Facts) task.Finding {
 		if f.Sleep.Known && !f.Sleep.Sleeps {
 			return ok(text + "; it is not known to sleep when idle")
 		}
-		return warn(text, "sudo lanjobs service install allows more, with polkit 106 or newer   or: "+disableSleep(f.OS))
+		return warn(text, allowSleepLock(f))
 	}
 	switch awake.Kind {
 	case task.AwakeIdle:
@@ -130,11 +134,19 @@ func keptAwake(f *Facts) task.Finding {
 	case task.AwakeRefused:
 		fix = disableSleep(f.OS)
 	case task.AwakeNever:
-		fix = "To let lanjobs keep the machine awake: lanjobs restart --inhibit mains"
+		fix = changeSetting(f, "--inhibit mains")
 	case task.AwakeOnBattery:
-		fix = "Plug the machine in, or keep it awake on battery too: lanjobs restart --inhibit always"
+		fix = "Plug the machine in   or: " + changeSetting(f, "--inhibit always")
 	}
 	return warn(text+": its work moves to other machines when it sleeps", fix)
+}
+
+// allowSleepLock returns the cure for a node that polkit does not allow to block a sleep.
+func allowSleepLock(f *Facts) string {
+	if !f.Systemd.PolkitRules {
+		return disableSleep(f.OS)
+	}
+	return installSystemService(f) + "   or: " + disableSleep(f.OS)
 }
 
 func quarantine(f *Facts) task.Finding {
@@ -147,29 +159,4 @@ func quarantine(f *Facts) task.Finding {
 // programs shows the PATH that jobs get, which usually differs from the PATH in the user's shell.
 func programs(f *Facts) task.Finding {
 	return ok("jobs look for programs in " + f.Node.JobPath)
-}
-
-func service(f *Facts) task.Finding {
-	switch {
-	case f.Node.Service:
-		return ok("the node runs as a service and starts with the machine")
-	case f.Node.First:
-		return ok("the node is the first process of its container")
-	}
-	fix := "sudo lanjobs service install   or: lanjobs service install --user"
-	fix = byOS(f.OS, fix, "sudo lanjobs service install", "As administrator: lanjobs service install")
-	return warn("started by hand: the node does not survive a restart of this machine", fix)
-}
-
-func limits(f *Facts) task.Finding {
-	l, fix := f.Node.Limits, ""
-	switch {
-	case l.Kind == task.LimitsUnknown:
-		return unknown("it is not known yet whether the resource limits of jobs are enforced")
-	case l.Kind == task.LimitsEnforced:
-		return ok("resource limits of jobs are enforced (" + l.Detail + ")")
-	case f.OS == "linux" && !f.Node.Service && l.Kind == task.LimitsUnavailable:
-		fix = "sudo lanjobs service install gives the node control groups of its own"
-	}
-	return warn("resource limits of jobs are "+l.String(), fix)
 }

@@ -156,6 +156,7 @@ func watchLogind(ctx context.Context, s Sleeper) error {
 	}
 	shutdown, _ := l.delay("shutdown") // without this lock the announcement still comes, but the system does not wait
 	defer func() { release(sleep, shutdown) }()
+	budget := l.budget() // ask now, because logind is slow to answer when a sleep begins
 	s.Watching(nil)
 	for {
 		select {
@@ -167,7 +168,7 @@ func watchLogind(ctx context.Context, s Sleeper) error {
 			}
 			switch announcementIn(sig) {
 			case announcement{"PrepareForSleep", true}:
-				s.Sleeps(l.budget())
+				s.Sleeps(budget)
 				release(sleep)
 			case announcement{"PrepareForSleep", false}:
 				s.Woke()
@@ -175,6 +176,7 @@ func watchLogind(ctx context.Context, s Sleeper) error {
 				if sleep, err = l.delay("sleep"); err != nil {
 					return fmt.Errorf("systemd-logind: %w", err)
 				}
+				budget = l.budget()
 			case announcement{"PrepareForShutdown", true}:
 				s.ShutsDown(true)
 				release(shutdown)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -22,20 +23,29 @@ const nodeGroup = "lanjobs-node"
 // OpenBase finds the parent of the control groups that guards create, and enables resource limits below it.
 //
 // The kernel allows limits below a group only while the group itself contains no process. So lanjobs needs a group that it may empty: one
-// that systemd has delegated, or one in which only lanjobs runs. The unit of a service should have Delegate=yes and, with systemd 254 or
-// later, DelegateSubgroup=node. Without the latter the node moves itself into a group of its own. The unit must then not have
-// KillMode=process, because systemd could not start a new node beside the old guard.
+// that systemd has delegated, or one in which only lanjobs runs. The unit of a service should have Delegate=yes and DelegateSubgroup=node,
+// which needs systemd 254. Without the latter the node moves itself into a group of its own, unless that would break a restart.
 func OpenBase() Base {
 	own, ok := ownCgroup()
 	if !ok {
 		return Base{Why: task.NoCgroupV2}
 	}
-	b := Base{Dir: own}
-	if parent := filepath.Dir(own); filepath.Base(own) == nodeGroup || !systemdUnit(own) && delegated(parent) {
-		b.Dir = parent // the parent control group was delegated to lanjobs
-	}
+	b := Base{Dir: baseOf(own)}
 	b.enableControllers(own)
 	return b
+}
+
+// unitSubgroup is the group in which systemd starts the node of the unit that lanjobs service install writes.
+const unitSubgroup = "/lanjobs.service/node"
+
+// baseOf returns the parent of the node's control group if that was delegated to lanjobs, and otherwise the group itself. The systemd of a
+// user does not mark the groups that it delegates, but it creates unitSubgroup only in such a group.
+func baseOf(own string) string {
+	parent := filepath.Dir(own)
+	if filepath.Base(own) == nodeGroup || strings.HasSuffix(own, unitSubgroup) || !systemdUnit(own) && delegated(parent) {
+		return parent
+	}
+	return own
 }
 
 // enableControllers enables the memory, cpu and pids controllers for the control groups below b.Dir.
@@ -77,7 +87,10 @@ func (b *Base) vacate(own string) (why string) {
 		return "" // this process already runs in a subgroup of the base control group
 	}
 	if systemdUnit(own) && !delegated(own) {
-		return fmt.Sprintf("systemd has not delegated the control group of %s (Delegate=yes in the unit of a service)", filepath.Base(own))
+		return "systemd has not delegated the control group of " + filepath.Base(own)
+	}
+	if keepsProcesses(own) {
+		return filepath.Base(own) + " lacks DelegateSubgroup, so systemd could not restart it while tasks have limits"
 	}
 	leaf := filepath.Join(own, nodeGroup)
 	if err := os.Mkdir(leaf, 0o755); err != nil && !errors.Is(err, fs.ErrExist) {
@@ -124,6 +137,20 @@ func ourProgram(pid string) bool {
 
 func systemdUnit(dir string) bool {
 	return slices.Contains([]string{".service", ".scope", ".slice"}, filepath.Ext(dir))
+}
+
+// keepsProcesses reports whether a control group is a service whose tasks outlive a restart. systemd starts the new node in that same
+// group, which the kernel refuses once limits are enabled below it (exit status 219/CGROUP).
+func keepsProcesses(dir string) bool {
+	if filepath.Ext(dir) != ".service" {
+		return false
+	}
+	manager := "--system"
+	if strings.Contains(dir, "/user@") {
+		manager = "--user"
+	}
+	out, _ := exec.Command("systemctl", manager, "show", "--property=KillMode", filepath.Base(dir)).Output() // no answer counts as no
+	return strings.TrimSpace(string(out)) == "KillMode=process"
 }
 
 // delegated reports whether systemd lets a service manage a control group. systemd marks such a group with an extended attribute.
