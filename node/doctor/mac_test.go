@@ -63,7 +63,7 @@ func TestFindingsAboutWhatTheSystemForbids(t *testing.T) {
 		{"darwin", "lan", func(f *Facts) { f.Node.Service = false }, task.LevelWarn, "session that started it ends sudo lanjobs service install"},
 		{"darwin", "lan", func(f *Facts) { f.Node.Blocked = true }, task.LevelBad, "Privacy & Security > Local Network"},
 		{"linux", "awake", func(f *Facts) { f.Node.IdleLockOnly = true }, task.LevelOK, "not known to sleep"},
-		{"linux", "awake", func(f *Facts) { f.Node.IdleLockOnly, f.Sleep = true, Sleep{} }, task.LevelWarn, "polkit"},
+		{"linux", "awake", func(f *Facts) { f.Node.IdleLockOnly, f.Sleep = true, Sleep{} }, task.LevelWarn, "service install   or: sudo systemctl mask"},
 		{"linux", "awake", func(f *Facts) {
 			f.Node.IdleLockOnly, f.Node.Awake, f.Sleep.Sleeps = true, task.Awake{Kind: task.AwakeHeld}, true
 		}, task.LevelWarn, "a desktop can put it to sleep"},
