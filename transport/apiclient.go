@@ -82,7 +82,7 @@ func (c *APIClient) Open(ctx context.Context, method, path string, id task.Reque
 	if id != "" {
 		req.Header.Set(HeaderRequestID, string(id))
 	}
-	resp, err := c.to.RoundTrip(req)
+	resp, err := roundTrip(c.to, req)
 	switch {
 	case ctx.Err() != nil:
 		if err == nil {

@@ -89,7 +89,7 @@ func (c *Client) send(ctx context.Context, to task.NodeID, method Method, body [
 	if err != nil {
 		return nil, c.unreachable(ctx, to, err)
 	}
-	resp, err := web.RoundTrip(req)
+	resp, err := roundTrip(web, req)
 	if err != nil {
 		return nil, c.unreachable(ctx, to, err)
 	}
@@ -155,8 +155,8 @@ func (c *Client) Close() {
 	}
 }
 
-// pool returns the connection pool for a call. Lease renewals, and the calls that must precede them, have their own connection, so that job
-// files, task output and forwarded requests cannot delay them.
+// pool returns the connection pool for a call. Lease renewals, the calls that must precede them, and pings have their own connection, so
+// that job files, task output and forwarded requests cannot delay them.
 func (c *Client) pool(to task.NodeID, m Method) (*http.Transport, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -169,7 +169,7 @@ func (c *Client) pool(to task.NodeID, m Method) (*http.Transport, error) {
 		p = &clientPeer{leases: c.newPool(dropped, to), others: c.newPool(dropped, to), cancel: cancel}
 		c.peers[to] = p
 	}
-	if m == MethodRenew || m == MethodRegister || m == MethodWho {
+	if m == MethodRenew || m == MethodRegister || m == MethodWho || m == MethodPing {
 		return p.leases, nil
 	}
 	return p.others, nil

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// DialTimeout is the timeout for connecting to one address, including the TLS handshake.
+	// DialTimeout is the timeout for connecting to one address, until it has answered the first message of the TLS handshake.
 	DialTimeout = 2 * time.Second
 	// dialStagger is the delay before the next address is tried in parallel.
 	dialStagger = 250 * time.Millisecond
@@ -87,7 +87,7 @@ func (d *Dialer) DialAddr(ctx context.Context, addr, alpn string) (net.Conn, err
 
 // dialOne connects to one address and verifies that the node with the id want answers. An empty want accepts any node of the cluster.
 func (d *Dialer) dialOne(ctx context.Context, addr string, want task.NodeID, alpn string) (net.Conn, error) {
-	ctx, cancel := WithTimeout(ctx, d.Clock, DialTimeout)
+	ctx, answered, cancel := withDialTimeout(ctx, d.Clock)
 	defer cancel()
 	raw, err := d.Net(ctx, addr)
 	if err != nil {
@@ -95,6 +95,7 @@ func (d *Dialer) dialOne(ctx context.Context, addr string, want task.NodeID, alp
 	}
 	var found task.NodeID
 	l := newLink(raw, "")
+	l.out = paced(raw, d.Clock)
 	conn := tls.Client(l, d.Trust.clientConfig(alpn, want, &found))
 	err = Handshake(ctx, l, func() error {
 		if err := conn.Handshake(); err != nil {
@@ -103,6 +104,7 @@ func (d *Dialer) dialOne(ctx context.Context, addr string, want task.NodeID, alp
 			}
 			return err
 		}
+		answered()
 		if err := d.Trust.admit(l, found); err != nil {
 			return &Refusal{By: d.Trust.Self(), To: found, Reason: err}
 		}
@@ -115,6 +117,22 @@ func (d *Dialer) dialOne(ctx context.Context, addr string, want task.NodeID, alp
 		d.Refused(r)
 	}
 	return nil, err
+}
+
+// withDialTimeout returns a context that ends after DialTimeout, or after HandshakeTimeout once the peer has answered. On a full link,
+// each round trip of a handshake takes half a second.
+func withDialTimeout(parent context.Context, clock task.Clock) (_ context.Context, answered, cancel func()) {
+	ctx, end := context.WithCancelCause(parent)
+	timer := clock.NewTimer(DialTimeout)
+	go func() {
+		defer timer.Stop()
+		select {
+		case <-timer.C():
+			end(context.DeadlineExceeded)
+		case <-ctx.Done():
+		}
+	}()
+	return ctx, func() { timer.Reset(HandshakeTimeout) }, func() { end(context.Canceled) }
 }
 
 // Probe tries each address of a node and returns the results in the order of the address book; Err is nil where that node answered.

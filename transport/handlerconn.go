@@ -62,6 +62,9 @@ type pipedResponse struct {
 func (r *pipedResponse) Header() http.Header { return r.header }
 
 func (r *pipedResponse) WriteHeader(code int) {
+	if code < http.StatusOK {
+		return // an interim response; the caller learns of progress through its context
+	}
 	r.once.Do(func() {
 		r.code, r.sent = code, r.header.Clone()
 		close(r.began)

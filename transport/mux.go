@@ -174,7 +174,7 @@ func (m *Mux) handshake(conn *tls.Conn, l *link, source string) (*ConnQueue, net
 	if err == nil && (to == nil || to.closed.Err() != nil) {
 		err = ErrNotRunning
 	}
-	if err == nil && (web || state.NegotiatedProtocol == ALPNFiles) {
+	if err == nil {
 		l.out = paced(l.Conn, m.Clock)
 	}
 	if web {

@@ -15,7 +15,7 @@ const (
 	paceEvery    = 50 * time.Millisecond
 )
 
-// pacedConn is a TCP connection that sizes its send buffer in proportion to its measured speed. Otherwise a large file would fill
+// pacedConn is a TCP connection that sizes its send buffer in proportion to its measured speed. Otherwise a large transfer would fill
 // the queue of a slow router, and delay Raft's heartbeats until the cluster loses its leader. Several connections on one link
 // cause no more delay than one, because each is slower and so has a smaller buffer.
 type pacedConn struct {

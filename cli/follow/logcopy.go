@@ -249,7 +249,7 @@ func (r *logReader) patient() bool {
 
 // fetch requests a piece and reads all of it, so that a broken connection never leaves half of one in the output.
 func (r *logReader) fetch(ctx context.Context, q url.Values) (p piece, err error) {
-	bound, cancel := context.WithTimeout(ctx, logTimeout)
+	bound, cancel := transport.WithStallTimeout(ctx, r.API.Clock, logTimeout)
 	defer cancel()
 	resp, err := r.API.Open(bound, r.attempt.path(), q)
 	if err == nil {

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"lanjobs/cli/reach"
+	"lanjobs/task/sysclock"
 	"lanjobs/transport"
 )
 
@@ -41,7 +42,7 @@ func TestOnlyAnEmptyCompleteOriginalLogIsSkipped(t *testing.T) {
 		"a copy":               {oneAnswer{200, "", map[string]string{done: "true", transport.HeaderLogCopy: "nas is silent"}}, false},
 		"no log":               {oneAnswer{404, "", nil}, false},
 	} {
-		l := &Logs{API: &reach.Client{Conn: c.answer}}
+		l := &Logs{API: &reach.Client{Conn: c.answer, Clock: sysclock.New()}}
 		if got := l.endsSilently(t.Context(), Attempt{Job: "j1", Stage: "main"}); got != c.skip {
 			t.Errorf("%s: skipped is %v", name, got)
 		}

@@ -26,9 +26,11 @@ import (
 const (
 	writeTimeout  = 30 * time.Second // how long a write is repeated while the cluster has no leader
 	readTimeout   = 5 * time.Second  // how long a read is repeated while the cluster has no leader
-	TryTimeout    = 10 * time.Second // the timeout of a single try; the next try may reach a new leader
+	TryTimeout    = 10 * time.Second // how long a single try may make no progress; the next try may reach a new leader
 	slowAfter     = 100 * time.Millisecond
 	maxReplyBytes = 256 << 20
+	// maxResends is how often the timeout of a large request or answer starts again. Sending it again does not bring the end nearer.
+	maxResends = 5
 )
 
 // Client sends requests to the API of a node or of a cluster.
@@ -51,8 +53,14 @@ type Request struct {
 	Body   any    // sent as JSON, unless it is a []byte, a transport.Typed or a *transport.Raw
 	id     string // the request id, which makes it safe to retry a write
 
-	Limit   time.Duration // timeout of one try; TryTimeout by default
-	Timeout time.Duration // timeout of all tries together; readTimeout or writeTimeout by default
+	Limit   time.Duration // how long one try may make no progress; TryTimeout by default
+	Timeout time.Duration // the same for all tries together; readTimeout or writeTimeout by default
+}
+
+// large reports whether the request's body needs more than a second on a slow link.
+func (r Request) large() bool {
+	body, _ := r.Body.(transport.Typed)
+	return task.TimeToSend(len(body.Text)) > 0
 }
 
 // Get sends a GET request with retries and decodes the JSON response into reply.
@@ -79,11 +87,19 @@ func (c *Client) Delete(ctx context.Context, path string, query url.Values, repl
 	return c.Write(ctx, Request{Method: http.MethodDelete, Path: path, Query: query}, reply)
 }
 
-// retry sends a request and retries it with backoff, as long as the error is temporary and the timeout has not expired.
+// retry sends a request and retries it with backoff, as long as the error is temporary and the timeout has not expired. The timeout
+// starts again after a try that has moved data, so that an election near the end of a long transfer does not end the command.
 func (c *Client) retry(ctx context.Context, timeout time.Duration, r Request, reply any) error {
 	start, pause := c.Clock.Awake(), 100*time.Millisecond
-	for {
+	var moved atomic.Bool
+	ctx = transport.OnProgress(ctx, func() { moved.Store(true) })
+	moved.Store(r.large()) // the node may need long to read it, and reports no progress meanwhile
+	for renewals := 0; ; {
 		err := c.once(ctx, r, reply)
+		waits := r.id != "" && !r.large() // the progress of a small write is that of a voter which catches up
+		if moved.Swap(false) && (waits || renewals < maxResends) {
+			start, renewals = c.Clock.Awake(), renewals+1
+		}
 		left := timeout - (c.Clock.Awake() - start)
 		if err == nil || ctx.Err() != nil || !c.Retryable(err) || left <= 0 {
 			return c.Explained(err)
@@ -133,7 +149,7 @@ func (c *Client) Retryable(err error) bool {
 
 func (c *Client) once(ctx context.Context, r Request, reply any) error {
 	limit := cmp.Or(r.Limit, TryTimeout)
-	tryCtx, cancel := context.WithTimeout(ctx, limit)
+	tryCtx, cancel := transport.WithStallTimeout(ctx, c.Clock, limit)
 	defer cancel()
 	stop := c.watchSlow()
 	resp, err := c.Do(tryCtx, r)
@@ -158,7 +174,7 @@ func (c *Client) Open(ctx context.Context, path string, query url.Values) (*http
 
 // Bytes sends a GET request and returns the raw response body.
 func (c *Client) Bytes(ctx context.Context, path string, timeout time.Duration) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	ctx, cancel := transport.WithStallTimeout(ctx, c.Clock, timeout)
 	defer cancel()
 	resp, err := c.Open(ctx, path, nil)
 	if err != nil {

@@ -24,7 +24,7 @@ const headerVia = "Lanjobs-Via"
 // forwardedHeaders lists the request headers that are forwarded to the leader.
 var forwardedHeaders = []string{"Content-Type", "Idempotency-Key", transport.HeaderRequestID}
 
-// forward sends a request to the leader. It returns task.ErrNoLeader if no leader answered in time.
+// forward sends a request to the leader. It returns task.ErrNoLeader if neither an answer nor progress has come within wait.
 func (a *API) forward(ctx context.Context, q *request, wait time.Duration) (*reply, error) {
 	r := a.forwardAs(q, q.http.Method, q.http.URL.RequestURI())
 	r.Body = q.body
@@ -43,7 +43,7 @@ func (a *API) forwardAs(q *request, method, path string) *transport.APIRequest {
 }
 
 func (a *API) send(ctx context.Context, r *transport.APIRequest, wait time.Duration) (*reply, error) {
-	bound, cancel := transport.WithTimeout(ctx, a.cfg.Clock, wait)
+	bound, cancel := transport.WithStallTimeout(ctx, a.cfg.Clock, wait)
 	defer cancel()
 	rep, err := a.cfg.Peers.Forward(bound, r)
 	switch {
@@ -113,6 +113,9 @@ func (a *API) read(ctx context.Context, q *request, h handler) (*reply, error) {
 	switch {
 	case st.Leads:
 		return a.runLocally(ctx, q, h)
+	case q.forwarded && a.views.WaitsForVoter(): // that may take minutes, and no other member knows why or has a newer copy
+		q.view.Leaderless = true
+		return a.readCopy(ctx, q, h, st)
 	case q.forwarded:
 		return nil, errNotLeading
 	case (q.stale || st.Out) && st.Copy:
@@ -164,7 +167,7 @@ func (a *API) write(ctx context.Context, q *request, h handler) (*reply, error) 
 	}
 	bound, cancel := transport.WithTimeout(ctx, a.cfg.Clock, q.wait)
 	defer cancel()
-	sending, stop := transport.WithTimeout(ctx, a.cfg.Clock, q.wait+q.hold+task.TimeToSend(len(q.body))) // a try that has begun may end later
+	sending, stop := transport.WithStallTimeout(ctx, a.cfg.Clock, q.wait+q.hold+task.TimeToSend(len(q.body))) // a try that has begun may end later
 	defer stop()
 	for start := a.cfg.Clock.Awake(); ; {
 		rep, err := a.writeOnce(sending, q, h)

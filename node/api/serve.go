@@ -11,10 +11,15 @@ import (
 
 	"lanjobs/node/api/view"
 	"lanjobs/task"
+	"lanjobs/transport"
 )
 
 // ServeHTTP handles a request from a client of this member.
 func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	transport.ReportProgress(http.HandlerFunc(a.serveClient), a.cfg.Clock).ServeHTTP(w, r)
+}
+
+func (a *API) serveClient(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'") // browsers must not render an API response as a page

@@ -24,7 +24,7 @@ const (
 type cluster struct{ Config }
 
 func (c *cluster) askLeader(ctx context.Context, method transport.Method, request, reply any) error {
-	ctx, cancel := transport.WithTimeout(ctx, c.Clock, askTimeout)
+	ctx, cancel := transport.WithStallTimeout(ctx, c.Clock, askTimeout)
 	defer cancel()
 	err := c.Leader(ctx, method, request, reply)
 	if err != nil && ctx.Err() != nil {
@@ -84,7 +84,7 @@ func (c *cluster) survey(ctx context.Context, machines []task.NodeID, q transpor
 	if q.Check {
 		limit = time.Hour
 	}
-	ctx, cancel := transport.WithTimeout(ctx, c.Clock, limit)
+	ctx, cancel := transport.WithStallTimeout(ctx, c.Clock, limit)
 	defer cancel()
 	found := holdings{}
 	var mu sync.Mutex

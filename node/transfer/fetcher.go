@@ -339,7 +339,7 @@ func (f *fetcher) post(ctx context.Context, id task.NodeID, o *fileRequest) (io.
 		defer resp.Body.Close()
 		return nil, transport.ReadProblem(resp)
 	}
-	return resp.Body, nil
+	return transport.WithProgress(ctx, resp.Body), nil
 }
 
 // remoteFile reads a file from another machine without storing it.

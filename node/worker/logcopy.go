@@ -143,7 +143,7 @@ func (c *logCopier) copy(ctx context.Context, todo []task.ExecutionID) bool {
 			return true
 		}
 		var reply transport.CopyLogReply
-		err := within(ctx, c.cfg.Clock, copyTimeout, func(ctx context.Context) error {
+		err := untilStalled(ctx, c.cfg.Clock, copyTimeout, func(ctx context.Context) error {
 			return c.cfg.Caller.Call(ctx, c.sentTo, transport.MethodCopyLog, q, &reply)
 		})
 		refused := err != nil || len(reply.Sizes) != len(q.Parts)

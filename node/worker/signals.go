@@ -54,9 +54,9 @@ func (s *signals) awaitFor(ctx context.Context, clock task.Clock, limit time.Dur
 // errTimeout is returned when a call to another machine times out.
 var errTimeout = errors.New("no answer in time")
 
-// send calls a method of Control with a timeout on the worker's clock.
+// send calls a method of Control, and gives up after limit without progress.
 func send[Q, R any](ctx context.Context, clock task.Clock, limit time.Duration, method func(context.Context, Q) (R, error), q Q) (r R, err error) {
-	err = within(ctx, clock, limit, func(ctx context.Context) error {
+	err = untilStalled(ctx, clock, limit, func(ctx context.Context) error {
 		r, err = method(ctx, q)
 		return err
 	})
@@ -67,7 +67,17 @@ func send[Q, R any](ctx context.Context, clock task.Clock, limit time.Duration, 
 func within(ctx context.Context, clock task.Clock, limit time.Duration, f func(context.Context) error) error {
 	ctx, cancel := transport.WithTimeout(ctx, clock, limit)
 	defer cancel()
-	err := f(ctx)
+	return nameTimeout(ctx, f(ctx))
+}
+
+// untilStalled is like within, but limits only the time without progress. It is for calls whose request or answer may be large.
+func untilStalled(ctx context.Context, clock task.Clock, limit time.Duration, f func(context.Context) error) error {
+	ctx, cancel := transport.WithStallTimeout(ctx, clock, limit)
+	defer cancel()
+	return nameTimeout(ctx, f(ctx))
+}
+
+func nameTimeout(ctx context.Context, err error) error {
 	if err != nil && context.Cause(ctx) == context.DeadlineExceeded {
 		return errTimeout // a timeout would otherwise be logged as "context canceled"
 	}

@@ -136,7 +136,7 @@ func (s *starter) failed(a *attempt, err error) {
 // spec returns the spec of an attempt's job. It retries until a leader answers. It returns nil and no error if the attempt ends or the
 // worker stops first.
 func (s *starter) spec(ctx context.Context, a *attempt) (*task.Spec, error) {
-	// The size of the spec is unknown, so each try gets more time than the one before. A large spec must also arrive over a slow link.
+	// Each try gets more time than the one before, because a slow leader needs a while before it sends the first byte of a large spec.
 	for wait, limit := fastBackoff(), specTimeout; ; limit = min(2*limit, task.TimeToSend(task.MaxSpecBytes)) {
 		spec, err := s.specs.get(ctx, &a.Assignment, func(ctx context.Context, job task.JobID) (specEntry, error) { return s.fetch(ctx, job, limit) })
 		switch {
@@ -156,7 +156,7 @@ func (s *starter) spec(ctx context.Context, a *attempt) (*task.Spec, error) {
 // fetch requests a job spec from the leader. The key of the result is empty if the leader sends no digest.
 func (s *starter) fetch(ctx context.Context, job task.JobID, limit time.Duration) (specEntry, error) {
 	var reply transport.SpecReply
-	err := within(ctx, s.cfg.Clock, limit, func(ctx context.Context) error {
+	err := untilStalled(ctx, s.cfg.Clock, limit, func(ctx context.Context) error {
 		return s.cfg.Control.Do(ctx, transport.MethodSpec, &transport.SpecRequest{Job: job}, &reply)
 	})
 	if err != nil {

@@ -108,7 +108,7 @@ func (h *Reader) Read(ctx context.Context, r *transport.LogRequest, p *Place) (_
 	if h.noteAway(r.Node, &p.host); p.host.away != "" {
 		return h.readCopy(ctx, *r, p)
 	}
-	bound, cancel := transport.WithTimeout(ctx, h.Clock, r.Hold.Duration()+AnswerWait)
+	bound, cancel := transport.WithStallTimeout(ctx, h.Clock, r.Hold.Duration()+AnswerWait)
 	defer cancel()
 	var piece transport.LogReply
 	err := h.Peers.Call(bound, r.Node, transport.MethodReadLog, r, &piece)
@@ -175,7 +175,7 @@ func askAll[R any](ctx context.Context, h *Reader, method transport.Method, q an
 			if m.Away > 0 {
 				timeout = awayWait
 			}
-			ctx, cancel := transport.WithTimeout(ctx, h.Clock, timeout)
+			ctx, cancel := transport.WithStallTimeout(ctx, h.Clock, timeout)
 			defer cancel()
 			errs[i] = h.Peers.Call(ctx, m.ID, method, q, &replies[i])
 		})

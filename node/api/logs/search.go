@@ -98,7 +98,7 @@ func (s *Search) ask(ctx context.Context, id task.NodeID, host *searchedHost) {
 	q := &transport.SearchLogsRequest{Node: id, Executions: host.attempts, Text: s.text, Limit: s.limit}
 	if s.noteAway(id, &host.logHost); host.away == "" {
 		var r transport.SearchLogsReply
-		bound, cancel := transport.WithTimeout(ctx, s.Clock, searchWait)
+		bound, cancel := transport.WithStallTimeout(ctx, s.Clock, searchWait)
 		defer cancel()
 		switch err := s.Peers.Call(bound, id, transport.MethodSearchLogs, q, &r); {
 		case err == nil:
