@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"path/filepath"
 	"slices"
 
 	"lanjobs/node/local"
@@ -70,7 +71,8 @@ type Network struct {
 func Open(cfg Config) (*Network, error) {
 	n := &Network{cfg: cfg, presence: newPresence(cfg.Clock)}
 	layer := raftnet.LayerConfig{Self: cfg.Self.NodeID, Cluster: cfg.Self.Cluster.ID, Generation: cfg.Self.Cluster.Generation,
-		Session: func() identity.Session { return identity.Session{} }, Dial: dialWithoutCluster, Admit: n.admitStream, Refused: n.refused, Clock: cfg.Clock, Log: cfg.Log}
+		Session: func() identity.Session { return identity.Session{} }, Dial: dialWithoutCluster, Admit: n.admitStream, Refused: n.refused,
+		SpoolDir: filepath.Join(cfg.DataDir, "incoming-snapshots"), Clock: cfg.Clock, Log: cfg.Log}
 	dial := dialWithoutCluster
 	if cfg.Self.Member() {
 		if err := n.listen(); err != nil {

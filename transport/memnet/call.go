@@ -68,7 +68,7 @@ func (c *caller) Call(ctx context.Context, to task.NodeID, method transport.Meth
 func (c *caller) carry(ctx context.Context, to task.NodeID, method transport.Method, body []byte) (answer, bool) {
 	n, from := c.net, c.from.id
 	sent := func() bool { return n.open(from, to) && !n.frozen[from] }
-	if n.await(ctx, sent) != nil || n.pause(n.ctx, link{from, to}) != nil {
+	if n.await(ctx, sent) != nil || n.transmit(ctx, link{from, to}, len(body)) != nil || n.pause(n.ctx, link{from, to}) != nil {
 		return answer{}, false
 	}
 	// The request has now reached the other machine, so it is served even if the caller has given up.
@@ -86,7 +86,7 @@ func (c *caller) carry(ctx context.Context, to task.NodeID, method transport.Met
 	}
 	a := c.serve(ctx, handler, from, to, method, body)
 	returned := func() bool { return n.open(to, from) && !n.frozen[to] && !n.frozen[from] }
-	if n.await(ctx, returned) != nil || n.pause(ctx, link{to, from}) != nil {
+	if n.await(ctx, returned) != nil || n.transmit(ctx, link{to, from}, len(a.body)) != nil || n.pause(ctx, link{to, from}) != nil {
 		return answer{}, false
 	}
 	return a, true
@@ -105,6 +105,7 @@ func (c *caller) serve(ctx context.Context, h transport.Handler, from, to task.N
 		}
 	})
 	defer stop()
+	served = transport.OnProgress(served, func() { transport.Progress(ctx) })
 	reply, err := h.ServeCall(served, from, method, body)
 	if err != nil {
 		return answer{problem: task.Explain(err)}

@@ -81,7 +81,8 @@ func (c *conn) Write(b []byte) (written int, _ error) {
 			c.abort() // the peer no longer knows this stream
 			return written, c.fail("write", syscall.ECONNRESET)
 		}
-		if n := min(len(b)-written, window-p.size); n > 0 {
+		for p.room() > 0 && written < len(b) {
+			n := min(len(b)-written, p.room())
 			p.size += n
 			p.send(chunk{data: bytes.Clone(b[written:][:n])})
 			written += n
@@ -185,8 +186,16 @@ func (p *pipe) wait(deadline time.Time) {
 	p.net.mu.Lock()
 }
 
+// room returns how many bytes the pipe takes in its next chunk.
+func (p *pipe) room() int {
+	if p.net.isSlow(link{p.from, p.to}) {
+		return min(slowWindow-p.size, slowPiece)
+	}
+	return window - p.size
+}
+
 func (p *pipe) send(c chunk) {
-	c.due = time.Now().Add(p.net.delay[link{p.from, p.to}])
+	c.due = p.net.book(link{p.from, p.to}, len(c.data)).Add(p.net.delay[link{p.from, p.to}])
 	p.transit = append(p.transit, c)
 	p.pump()
 }

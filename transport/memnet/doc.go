@@ -14,6 +14,7 @@
 //	                          The host sends nothing, although its goroutines keep running.
 //	BlackHole                 The machine disappears. Its open connections hang, and are reset at the first write after Restore.
 //	Delay                     Data arrives later, but in order.
+//	Slow                      The streams and calls of a host share a narrow link, and lost packets delay them.
 //	Kill                      The process dies. Its listeners close, and its peers see their connections reset.
 //	Move                      The machine gets another address. Its open connections hang without an error.
 package memnet

@@ -23,6 +23,7 @@ type Network struct {
 	addrs    map[string]task.NodeID // the host that currently has each address
 	cut      map[link]bool
 	delay    map[link]time.Duration
+	slow     map[task.NodeID]*slowLink
 	isolated map[task.NodeID]bool
 	black    map[task.NodeID]bool
 	frozen   map[task.NodeID]bool
@@ -37,7 +38,7 @@ func New() *Network {
 	return &Network{
 		ctx: ctx, done: done,
 		hosts: map[task.NodeID]*Host{}, addrs: map[string]task.NodeID{},
-		cut: map[link]bool{}, delay: map[link]time.Duration{},
+		cut: map[link]bool{}, delay: map[link]time.Duration{}, slow: map[task.NodeID]*slowLink{},
 		isolated: map[task.NodeID]bool{}, black: map[task.NodeID]bool{}, frozen: map[task.NodeID]bool{},
 		conns: map[*conn]struct{}{}}
 }

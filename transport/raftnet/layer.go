@@ -33,14 +33,19 @@ type LayerConfig struct {
 	// Refused, if not nil, is called when either side refuses a stream. It must not block. A node that is refused with ErrRemoved must stop
 	// Raft.
 	Refused func(*transport.Refusal)
-	Clock   task.Clock
-	Log     *slog.Logger
+	// SpoolDir is a folder of the layer's own, for snapshots while they arrive. If it is empty, the system's temporary folder is used.
+	SpoolDir string
+	Clock    task.Clock
+	Log      *slog.Logger
 }
 
 // Layer opens and accepts Raft's streams and verifies that they connect the intended nodes. It lives as long as the node, while Raft may be
 // stopped and restarted on top of it.
 type Layer struct {
 	LayerConfig
+	// Waiters are told whenever a large request to a follower makes progress, because a commit may have to wait for it.
+	Waiters transport.Waiters
+
 	conns   transport.ConnSet
 	running atomic.Pointer[Transport] // receives the accepted streams; nil while Raft is stopped
 

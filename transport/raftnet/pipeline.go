@@ -4,15 +4,14 @@ import (
 	"sync"
 
 	"github.com/hashicorp/raft"
-
-	"lanjobs/task"
 )
 
 // pipeline wraps Raft's replication pipeline to limit the size of requests and to queue the responses. The queue prevents a deadlock: a
 // leader that learns of a newer term stops reading responses, so its next request would block forever, and so would raft.Shutdown.
 type pipeline struct {
 	inner   raft.AppendPipeline
-	muted   func() error // returns an error while this node must not send as a leader
+	t       *Transport
+	to      raft.ServerID
 	answers chan raft.AppendFuture
 	done    chan struct{}
 	lull    lull
@@ -20,15 +19,15 @@ type pipeline struct {
 	wg      sync.WaitGroup
 }
 
-func newPipeline(inner raft.AppendPipeline, muted func() error, clock task.Clock) *pipeline {
-	p := &pipeline{inner: inner, muted: muted, answers: make(chan raft.AppendFuture), done: make(chan struct{})}
-	p.wg.Go(func() { p.pass(clock) })
+func newPipeline(inner raft.AppendPipeline, t *Transport, to raft.ServerID) *pipeline {
+	p := &pipeline{inner: inner, t: t, to: to, answers: make(chan raft.AppendFuture), done: make(chan struct{})}
+	p.wg.Go(p.pass)
 	return p
 }
 
 // pass queues the followers' responses until Raft reads them. The queue stays short, because Raft soon stops sending when it stops reading.
-func (p *pipeline) pass(clock task.Clock) {
-	late := clock.NewTimer(lullGap)
+func (p *pipeline) pass() {
+	late := p.t.layer.Clock.NewTimer(lullGap)
 	defer late.Stop()
 	defer p.lull.end()
 	var queue []raft.AppendFuture
@@ -41,6 +40,7 @@ func (p *pipeline) pass(clock task.Clock) {
 		select {
 		case f := <-p.inner.Consumer():
 			queue = append(queue, f)
+			p.t.lags.answered(p.to, f.Request(), f.Response())
 			if len(f.Request().Entries) == 0 && f.Response().Success {
 				p.lull.extend()
 				late.Reset(lullGap)
@@ -59,12 +59,13 @@ func (p *pipeline) pass(clock task.Clock) {
 
 // AppendEntries sends log entries to a follower without waiting for the response.
 func (p *pipeline) AppendEntries(req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
-	if err := p.muted(); err != nil {
+	if err := p.t.muted(); err != nil {
 		return nil, err
 	}
 	if len(req.Entries) > 0 {
 		p.lull.end()
 	}
+	p.t.lags.offered(p.to, req, p.t.layer.Clock.Awake())
 	trimEntries(req)
 	return p.inner.AppendEntries(req, resp)
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"os"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -16,14 +17,14 @@ import (
 	"lanjobs/transport"
 )
 
-// Timeout is the deadline for one network read or write of Raft. Large snapshots get proportionally more time.
+// Timeout is how long a request to a silent peer may make no progress (stream.go).
 const Timeout = 5 * time.Second
 
 // maxPool is how many unused streams to each peer stay open.
 const maxPool = 3
 
-// maxAppendBytes limits the size of one AppendEntries request. Raft limits only the number of entries. 512 large entries would time out on
-// Wi-Fi, and the follower would never catch up.
+// maxAppendBytes limits the size of one AppendEntries request. Raft limits only the number of entries. A follower stores nothing of
+// a request that breaks off, and 512 large entries need a quarter of an hour on slow Wi-Fi.
 const maxAppendBytes = 1 << 20
 
 // Transport implements raft.Transport, and adds these safety checks to hashicorp/raft 1.8:
@@ -40,6 +41,8 @@ const maxAppendBytes = 1 << 20
 type Transport struct {
 	*raft.NetworkTransport // sends this node's outgoing Raft requests
 
+	snapshots *raft.NetworkTransport // sends this node's snapshots
+
 	layer   *Layer
 	consume chan raft.RPC
 	closed  context.Context // ends when Close is called
@@ -50,11 +53,12 @@ type Transport struct {
 	mute    atomic.Pointer[func() bool]
 
 	succession *succession
+	lags       lags
 
 	mu      sync.Mutex
 	inboxes map[task.NodeID]*transport.ConnQueue
-	lulls   map[raft.ServerID]*lull  // of the latest pipeline to each follower
-	all     []*raft.NetworkTransport // the sending transport and the receiving transport of each peer
+	peers   map[task.NodeID]*peer
+	all     []*raft.NetworkTransport // the sending transports, and the receiving transport of each peer
 }
 
 var (
@@ -66,17 +70,22 @@ var (
 // NewTransport starts a Raft transport. A layer supports only one transport at a time. The transport refuses vote requests and leadership
 // transfers until Guard is called.
 func NewTransport(l *Layer) *Transport {
-	t := &Transport{layer: l, consume: make(chan raft.RPC), inboxes: map[task.NodeID]*transport.ConnQueue{}, lulls: map[raft.ServerID]*lull{}}
+	t := &Transport{layer: l, consume: make(chan raft.RPC), inboxes: map[task.NodeID]*transport.ConnQueue{}, peers: map[task.NodeID]*peer{}}
 	t.closed, t.cancel = context.WithCancel(context.Background())
 	t.succession = newSuccession(t)
-	t.NetworkTransport = t.listen(transport.NewConnQueue(t.closed, nodeAddr(l.Self)))
+	t.NetworkTransport = t.listen(&streamLayer{ConnQueue: transport.NewConnQueue(t.closed, nodeAddr(l.Self)), t: t})
+	t.snapshots = t.listen(&streamLayer{ConnQueue: transport.NewConnQueue(t.closed, nodeAddr(l.Self)), t: t, snapshots: true})
+	if l.SpoolDir != "" {
+		_ = os.RemoveAll(l.SpoolDir) // a crash may have left a part of a snapshot; if this fails, the next start tries again
+	}
 	l.running.Store(t)
 	return t
 }
 
-func (t *Transport) listen(q *transport.ConnQueue) *raft.NetworkTransport {
+// listen returns a transport of the library without deadlines, because each stream watches its own progress.
+func (t *Transport) listen(streams *streamLayer) *raft.NetworkTransport {
 	n := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Stream: &streamLayer{q, t}, MaxPool: maxPool, Timeout: Timeout, Logger: Logger(t.layer.Log),
+		Stream: streams, MaxPool: maxPool, Logger: Logger(t.layer.Log),
 	})
 	t.all = append(t.all, n)
 	return n
@@ -109,7 +118,7 @@ func (t *Transport) inbox(peer task.NodeID) *transport.ConnQueue {
 	if t.inboxes[peer] == nil {
 		t.inboxes[peer] = transport.NewConnQueue(t.closed, nodeAddr(t.layer.Self))
 		if t.closed.Err() == nil {
-			requests := t.listen(t.inboxes[peer]).Consumer()
+			requests := t.listen(&streamLayer{ConnQueue: t.inboxes[peer], t: t}).Consumer()
 			t.wg.Go(func() { t.forward(peer, requests) })
 		}
 	}
@@ -125,15 +134,35 @@ func (t *Transport) forward(from task.NodeID, requests <-chan raft.RPC) {
 				refuse(rpc, err)
 				continue
 			}
-			select {
-			case t.consume <- rpc:
-			case <-t.closed.Done():
+			if snapshot, ok := rpc.Command.(*raft.InstallSnapshotRequest); ok {
+				go t.receiveSnapshot(rpc, snapshot.Size) // Close does not wait for it, because the disk may hang
+			} else if !t.deliver(rpc) {
 				return
 			}
 		case <-t.closed.Done():
 			return
 		}
 	}
+}
+
+// deliver passes a request to Raft. It returns false if the transport is closed first.
+func (t *Transport) deliver(rpc raft.RPC) bool {
+	select {
+	case t.consume <- rpc:
+		return true
+	case <-t.closed.Done():
+		return false
+	}
+}
+
+// peer returns what this node knows about the receiver of its requests.
+func (t *Transport) peer(id task.NodeID) *peer {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.peers[id] == nil {
+		t.peers[id] = &peer{}
+	}
+	return t.peers[id]
 }
 
 // refuse responds to a request with an error without passing it to Raft. It discards an attached snapshot, so that the next request on the
@@ -180,33 +209,13 @@ func (t *Transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, r
 	if err := t.muted(); err != nil {
 		return err
 	}
+	t.lags.offered(id, req, t.layer.Clock.Awake())
 	trimEntries(req)
-	return t.NetworkTransport.AppendEntries(id, target, req, resp)
-}
-
-// heartbeat sends a heartbeat when the follower needs one. If an unused stream turns out to be broken, it takes the next or a new one at
-// once. Raft would pause after each, and its lease could run out although the follower is there.
-func (t *Transport) heartbeat(id raft.ServerID, target raft.ServerAddress, req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
-	t.awaitLull(id)
-	for try, start := 0, t.layer.Clock.Awake(); ; try++ {
-		if err := t.muted(); err != nil {
-			return err
-		}
-		err := t.NetworkTransport.AppendEntries(id, target, req, resp)
-		if err == nil || errors.Is(err, errDial) || try == maxPool || t.layer.Clock.Awake()-start > CommitTimeout {
-			return err
-		}
+	err := t.NetworkTransport.AppendEntries(id, target, req, resp)
+	if err == nil {
+		t.lags.answered(id, req, resp)
 	}
-}
-
-// awaitLull returns when the follower needs a heartbeat.
-func (t *Transport) awaitLull(id raft.ServerID) {
-	t.mu.Lock()
-	l := t.lulls[id]
-	t.mu.Unlock()
-	if l != nil {
-		l.wait()
-	}
+	return err
 }
 
 // AppendEntriesPipeline opens a pipeline that sends log entries to a follower, with up to two requests in flight.
@@ -215,10 +224,8 @@ func (t *Transport) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAd
 	if err != nil {
 		return nil, err
 	}
-	p := newPipeline(inner, t.muted, t.layer.Clock)
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.lulls[id] = &p.lull
+	p := newPipeline(inner, t, id)
+	t.peer(task.NodeID(id)).setLull(&p.lull)
 	return p, nil
 }
 
@@ -254,17 +261,23 @@ func (t *Transport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, 
 // streamLayer implements raft.StreamLayer. It uses node ids as addresses, so that Raft never stores an IP address, which may change.
 type streamLayer struct {
 	*transport.ConnQueue
-	t *Transport
+	t         *Transport
+	snapshots bool // the streams that it opens carry one snapshot each
 }
 
-func (s *streamLayer) Dial(id raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
-	ctx, cancel := transport.WithTimeout(s.t.closed, s.t.layer.Clock, timeout)
+func (s *streamLayer) Dial(id raft.ServerAddress, _ time.Duration) (net.Conn, error) {
+	ctx, cancel := transport.WithTimeout(s.t.closed, s.t.layer.Clock, Timeout)
 	defer cancel()
 	conn, err := s.t.layer.dial(ctx, task.NodeID(id))
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errDial, err)
 	}
-	return conn, nil
+	p := s.t.peer(task.NodeID(id))
+	opened := s.t.newStream(conn, p, s.snapshots)
+	if s.snapshots {
+		p.beginSnapshot(opened)
+	}
+	return opened, nil
 }
 
 // errDial marks a request that failed before it had a stream.
