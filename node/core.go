@@ -24,6 +24,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/bell"
 	"lanjobs/transport"
+	"lanjobs/transport/raftnet"
 )
 
 // Parts holds the dependencies of a Core. Clock, disk and network are injected, so that tests can run whole clusters in virtual time.
@@ -36,6 +37,7 @@ type Parts struct {
 	Clock       task.Clock
 	Log         *slog.Logger
 	Caller      transport.Caller
+	Streams     *raftnet.Layer       // carries the requests of Raft
 	Members     func() []task.NodeID // returns all known members, which can be asked who the leader is
 	Answering   func() []task.NodeID // returns the members that are probably reachable
 	NewJobID    func() task.JobID
@@ -119,16 +121,16 @@ var (
 func NewCore(p Parts) (_ *Core, err error) {
 	c := &Core{parts: p}
 	c.Ledger = consensus.NewLedger(consensus.LedgerConfig{Clock: p.Clock, Log: p.Log, Events: c.applied, SyncEvents: p.Events.Sync, Restored: p.Events.Restored})
-	c.Raft, err = consensus.Open(consensus.Config{Self: p.Self, Clock: p.Clock, Log: p.Log, Start: p.OpenRaft, Late: p.Disk.Late, LastIndex: c.lastIndexOf}, c.Ledger)
+	c.Raft, err = consensus.Open(consensus.Config{Self: p.Self, Clock: p.Clock, Log: p.Log, Start: p.OpenRaft, Streams: p.Streams, Late: p.Disk.Late, LastIndex: c.lastIndexOf}, c.Ledger)
 	if err != nil {
 		return nil, err
 	}
-	c.Voters = voters.New(voters.Config{Self: p.Self, Clock: p.Clock, Log: p.Log, Raft: c.Raft, Ledger: c.Ledger, Caller: p.Caller, HandOver: c.handOverTo})
+	c.Voters = voters.New(voters.Config{Self: p.Self, Clock: p.Clock, Log: p.Log, Raft: c.Raft, Ledger: c.Ledger, Caller: p.Caller, HandOver: c.handOverTo, Lagging: c.Lagging})
 	c.digests = &consensus.Digests{Ledger: c.Ledger, Caller: p.Caller, Clock: p.Clock, Log: p.Log, Diverged: p.Diverged, Others: c.othersWithLog}
 	c.clocks = &memberClocks{clock: p.Clock, caller: p.Caller, members: c.others, seen: map[task.NodeID]clockSeen{}}
 	c.broken = &brokenLedgers{core: c, heard: map[task.NodeID]brokenReport{}}
 	c.noLeaderAlert = &noLeaderAlert{core: c}
-	c.leader = leader.New(leader.Config{Self: p.Self, Log: c.Ledger, Clock: p.Clock, Slog: p.Log, NewJobID: p.NewJobID, Elected: c.Raft.Leads, Begin: p.History.Begin, Clocks: c.clocks.times, Era: p.Era, Seats: c.Voters, Committed: p.Metrics.Committed, Renewed: c.renewed, Facts: c.facts, Relay: c.relay, Notifier: p.Notifier, Outage: c.noLeaderAlert.outage})
+	c.leader = leader.New(leader.Config{Self: p.Self, Log: c.Ledger, Clock: p.Clock, Slog: p.Log, NewJobID: p.NewJobID, Elected: c.Raft.Leads, Waiters: &p.Streams.Waiters, Begin: p.History.Begin, Clocks: c.clocks.times, Era: p.Era, Seats: c.Voters, Committed: p.Metrics.Committed, Renewed: c.renewed, Facts: c.facts, Relay: c.relay, Notifier: p.Notifier, Outage: c.noLeaderAlert.outage})
 	c.control = control.New(control.Config{Self: p.Self, Caller: p.Caller, Clock: p.Clock, Known: c.Raft.LeaderID, Members: p.Members, Out: p.Out, Crashes: p.Work.Crashes})
 	c.worker = worker.New(worker.Config{NodeInfo: p.Info, Incarnation: p.Incarnation, Clock: p.Clock, Control: c.control,
 		Store: p.Work.Outbox, Load: c.load, Disk: p.Disk.Trouble, Awake: p.Work.Awake, LogDir: p.Work.LogDir, Caller: p.Caller, Log: p.Log})
@@ -277,7 +279,7 @@ func (c *Core) applied(events []task.Event) {
 func (c *Core) facts() alerts.Facts {
 	clocks := c.clocks.current()
 	clocks[c.parts.Self] = c.parts.Clock.Wall()
-	return alerts.Facts{Recent: c.tally.Until(commonClock{c.parts.Clock, c.clocks}.Wall()), Clocks: clocks, Differs: c.digests.Differs(), Broken: c.broken.causes()}
+	return alerts.Facts{Recent: c.tally.Until(commonClock{c.parts.Clock, c.clocks}.Wall()), Clocks: clocks, Differs: c.digests.Differs(), Broken: c.broken.causes(), Lagging: c.laggingVoters()}
 }
 
 // Propose commits a command to the ledger. It fails if this node is not the leader.

@@ -36,6 +36,9 @@ type NodeView struct {
 	Absence     *Absence   `json:"absence,omitempty"`  // set if the machine does not answer and still holds shards
 	Yield       *YieldView `json:"yield,omitempty"`    // set if the machine has rules for yielding, or yields
 	GPUs        []GPUView  `json:"gpus,omitempty"`     // the graphics cards that the machine offers
+
+	// BehindEntries is how many log entries the machine's copy of the state lacks, if it has not been up to date for some seconds.
+	BehindEntries uint64 `json:"behind_entries,omitempty"`
 }
 
 // Absence describes a machine that does not answer and still holds shards. They cannot run elsewhere before their leases end, because the
@@ -99,7 +102,7 @@ type ClusterView struct {
 	Term         uint64     `json:"term"`
 	Index        uint64     `json:"index"`
 	Voters       int        `json:"voters"`
-	Survives     int        `json:"survives"`
+	Survives     int        `json:"survives"`         // how many more voters may fail; only those that answer and are up to date count
 	Copies       int        `json:"copies,omitempty"` // how many machines store the cluster's state, including sleeping ones and non-voters
 	Version      string     `json:"version"`
 	Self         NodeID     `json:"self"`

@@ -128,6 +128,13 @@ func renewalsSlow(l *scan, n *fsm.Node) {
 	}
 }
 
+func voterBehind(l *scan, n *fsm.Node) {
+	if l.Lagging[n.Info.ID] && n.Online && !l.Nodes[n.Info.ID].Quiet {
+		l.report(l.machine(n), n.Name()+" votes, but is not up to date: if another voter fails, changes may have to wait for it",
+			"Connect it by cable, or check its disk: lanjobs doctor --all   Take its vote: lanjobs node demote "+n.Name())
+	}
+}
+
 func leaderChanged(l *scan) {
 	if lost := l.Recent.leadersLost; lost >= 3 || lost > 0 && l.open("leader_changed", "") {
 		l.report("", "the cluster keeps losing its leader", "Check the network and the disks of the voters: lanjobs doctor --all")

@@ -39,6 +39,7 @@ var rules = []rule{
 	{"disk_low", "a machine has less than 1 GiB of free disk, or its disk fails", task.SeverityHigh, 5 * task.Minute, 5 * task.Minute, eachMember(diskLow), false},
 	{"machine_failing", "attempts fail on a machine and then succeed on others", task.SeverityLow, 0, 0, eachMember(machineFailing), false},
 	{"machines_below", "fewer than half of all machines are online, for whatever reason", task.SeverityOff, 10 * task.Minute, 2 * task.Minute, machinesBelow, false},
+	{"voter_behind", "a voter answers, but its copy of the cluster's state is not up to date", task.SeverityLow, task.Minute, 30 * task.Second, eachMember(voterBehind), false},
 	{"renewals_slow", "over 1 % of a machine's lease renewals take more than 500 ms", task.SeverityLow, 5 * task.Minute, 5 * task.Minute, eachMember(renewalsSlow), false},
 	{"leader_changed", "the leader was lost 3 times within an hour", task.SeverityLow, plannedWithin, 0, leaderChanged, false},
 	{"copies_differ", "a machine's copy of the cluster's state differs from the leader's", task.SeverityHigh, 0, 0, eachMember(copiesDiffer), false},

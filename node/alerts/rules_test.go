@@ -74,6 +74,10 @@ func TestRulesOpenAndClose(t *testing.T) {
 				&fsm.SetOnline{Node: "pc", Reason: task.ReasonAsleep}, &fsm.SetOnline{Node: "pi", Reason: task.ReasonAsleep})
 			return func() { o.online("pc", true) }
 		}},
+		{"voter_behind node=pc", time.Minute, func(o *office) func() {
+			o.facts.Lagging = map[task.NodeID]bool{"pc": true, "nas": false}
+			return func() { o.facts.Lagging = nil }
+		}},
 		{"renewals_slow node=pc", 0, func(o *office) func() {
 			for range 10 {
 				o.tally.Add([]task.Event{{Kind: task.EventLeaseRenew, Wall: o.wall.UnixMilli()}})

@@ -31,6 +31,7 @@ type Facts struct {
 	Clocks  map[task.NodeID]time.Time // the current wall time of each member
 	Differs map[task.NodeID]bool      // result of the last comparison of each member's ledger with the leader's
 	Broken  map[task.NodeID]string    // why members cannot apply the ledger's entries, as they have reported lately
+	Lagging map[task.NodeID]bool      // true for the voters whose logs are not up to date
 }
 
 // These limits keep the evaluation of the alert rules short, because the ledger cannot change while it runs.

@@ -154,7 +154,7 @@ func (m *machine) start(found bool) {
 		Info: func() task.NodeInfo {
 			return task.NodeInfo{ID: m.id, Name: string(m.id), Slots: slots, CPUs: 2, OS: "linux", Arch: "amd64", Voter: true, Level: fsm.Level, Host: string(m.id)}
 		},
-		Caller: m.c.net.Caller(m.id), Members: m.c.ids, Answering: m.c.ids, NewJobID: newJobID(),
+		Caller: m.c.net.Caller(m.id), Streams: m.layer, Members: m.c.ids, Answering: m.c.ids, NewJobID: newJobID(),
 		OpenRaft: func(f raft.FSM) (*raft.Raft, func() error, error) { return m.openRaft(f, found, watched) },
 		Era:      m.c.era,
 		Diverged: func(uint64, bool) {},

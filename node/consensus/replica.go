@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"lanjobs/task"
+	"lanjobs/transport/raftnet"
 )
 
 // Config holds the dependencies of a Replica.
@@ -21,6 +22,8 @@ type Config struct {
 	Log   *slog.Logger
 	// Start starts Raft on the ledger and returns a function that stops it.
 	Start func(raft.FSM) (r *raft.Raft, end func() error, err error)
+	// Streams carries Raft's requests, and knows how they get on.
+	Streams *raftnet.Layer
 	// Late reports whether writes of Raft's log hang or fail.
 	Late func() bool
 	// LastIndex asks a voter for the last index of its log.
@@ -181,6 +184,10 @@ func (r *Replica) WatchLeader(ctx context.Context, found func(task.NodeID)) erro
 // RunTerms calls lead once for each term in which this node is the leader, until ctx ends.
 func (r *Replica) RunTerms(ctx context.Context, lead func(ctx context.Context, term uint64)) error {
 	terms := &Terms{Raft: raftWithDisk{r.Library, r.waitsForDisk}, Clock: r.Clock, Lead: lead, Stuck: func(_ uint64, err error) {
+		if len(r.Streams.Lagging()) > 0 {
+			r.Log.Warn("this node is the leader, and waits for a voter to catch up")
+			return
+		}
 		r.Log.Error("this node is the leader but cannot commit anything; restart it if this continues", "error", err)
 	}}
 	return terms.Run(ctx)

@@ -13,6 +13,7 @@ import (
 	"lanjobs/node/plan"
 	"lanjobs/task"
 	"lanjobs/task/bell"
+	"lanjobs/transport"
 )
 
 // Log is the leader's interface to the Raft log and the replicated state.
@@ -23,7 +24,7 @@ type Log interface {
 	Read(f func(*fsm.State))
 }
 
-// Config holds the dependencies of a Leader. Only Begin, Era and Notifier are optional.
+// Config holds the dependencies of a Leader. Only Begin, Era, Notifier and Waiters are optional.
 type Config struct {
 	Self     task.NodeID
 	Log      Log
@@ -33,6 +34,8 @@ type Config struct {
 	NewJobID func() task.JobID // returns a random job id; called again if the id is in use
 	// Elected reports whether Raft has elected this node. If so, requests wait briefly for Lead to be called.
 	Elected func() bool
+	// Waiters tells requests that entries or a snapshot are on the way to a follower, so that they outwait a slow link.
+	Waiters *transport.Waiters
 	// Begin is the command that records a disaster recovery or restore, or nil. A new leader commits it first, unless it is
 	// already applied.
 	Begin *fsm.NewGeneration
@@ -95,6 +98,7 @@ func (l *Leader) awaitTerm(ctx context.Context) (*term, error) {
 
 // Propose commits one command and returns its result, which may be a refusal. After an error, the command may or may not be committed.
 func (l *Leader) Propose(ctx context.Context, c fsm.Command) (fsm.Result, error) {
+	defer l.cfg.Waiters.Add(ctx)()
 	t, err := l.awaitTerm(ctx)
 	if err != nil {
 		return fsm.Result{}, err
@@ -107,6 +111,7 @@ func (l *Leader) Propose(ctx context.Context, c fsm.Command) (fsm.Result, error)
 
 // SubmitAll commits jobs under new ids, in order and in as few log entries as possible. It returns one result and one error per job.
 func (l *Leader) SubmitAll(ctx context.Context, jobs []fsm.SubmitJob) ([]fsm.Result, []error) {
+	defer l.cfg.Waiters.Add(ctx)()
 	results, errs := make([]fsm.Result, len(jobs)), make([]error, len(jobs))
 	t, err := l.awaitTerm(ctx)
 	if err != nil {
@@ -139,6 +144,7 @@ func (l *Leader) withIDs(jobs ...fsm.SubmitJob) []fsm.Command {
 // Remove removes a machine from Raft's configuration and then from the ledger. In the opposite order, a removed machine could remain a
 // voter and cost the cluster its majority. With force, unreachable voters lose their votes too if that is needed for a majority.
 func (l *Leader) Remove(ctx context.Context, c *fsm.SetNode, force bool) (fsm.Result, error) {
+	defer l.cfg.Waiters.Add(ctx)()
 	t, err := l.awaitTerm(ctx)
 	if err != nil {
 		return fsm.Result{}, err

@@ -17,6 +17,8 @@ type seat struct {
 	Eligible     bool        // the machine is a member that may keep a Raft log (no --worker)
 	Reached      bool        // the machine responded to the last ping
 	CaughtUp     bool        // the machine's log is at most a few entries behind the leader's
+	Lags         bool        // the machine lacks entries that are several seconds old
+	LagMs        task.Millis // for how long it has lagged
 	AwayMs       task.Millis // time since the machine last answered
 	Asleep       bool        // the machine has announced that it sleeps
 	JustReturned bool        // the machine was unreachable within the last minute, so it gets no vote yet
@@ -148,6 +150,7 @@ const (
 	scorePromoted = 10.0 // a user has promoted the machine
 	scoreAbsent   = -5.0 // any reachable machine is a better voter than an absent one
 	scoreDraining = -3.0 // a drained machine may be switched off at any moment
+	scoreLagging  = -2.0 // changes would have to wait for the machine
 	scoreLaptop   = -0.3 // a laptop may run out of battery or be closed
 	scoreVoter    = 0.25
 	scoreLeader   = 1.0 // the leader keeps its vote unless a user decides otherwise
@@ -158,11 +161,12 @@ const (
 // score returns a machine's score as a voter. alone means that the cluster will have only one voter.
 func (s seat) score(alone bool) float64 {
 	w := s.Presence
+	lags := s.Lags && (alone || s.LagMs >= voteGrace) // one of several voters gets time to catch up, as after a restart
 	for _, p := range []struct {
 		holds bool
 		score float64
 	}{{s.Seat == fsm.NodePromote, scorePromoted}, {!s.awake(), scoreAbsent}, {s.Draining, scoreDraining}, {s.Laptop, scoreLaptop},
-		{s.Voter, scoreVoter}, {s.Self, scoreLeader}, {s.Self && alone, scoreOnlyVoter}} {
+		{lags, scoreLagging}, {s.Voter, scoreVoter}, {s.Self, scoreLeader}, {s.Self && alone, scoreOnlyVoter}} {
 		if p.holds {
 			w += p.score
 		}

@@ -17,6 +17,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/bell"
 	"lanjobs/transport"
+	"lanjobs/transport/raftnet"
 )
 
 const (
@@ -49,6 +50,8 @@ type Config struct {
 	Raft   Raft
 	Ledger Ledger
 	Caller transport.Caller
+	// Lagging returns the members whose logs are not up to date.
+	Lagging func() map[task.NodeID]raftnet.Lag
 	// HandOver transfers leadership to a voter.
 	HandOver func(ctx context.Context, to task.NodeID) error
 }

@@ -40,6 +40,11 @@ func (k *Keeper) look(ctx context.Context, skip skipFunc, started time.Duration,
 		s.Eligible, s.Reached, s.CaughtUp = true, true, true
 	}
 	k.ping(ctx, seats, skipped)
+	for id, lag := range k.Lagging() { // a few entries may be megabytes
+		if s := seats[id]; s != nil {
+			s.CaughtUp, s.Lags, s.LagMs = false, true, task.MillisOf(lag.For)
+		}
+	}
 	now := k.Clock.Awake()
 	out := make([]seat, 0, len(seats))
 	for _, s := range seats {

@@ -44,10 +44,13 @@ func loadCluster(v *visit) clusterData {
 func failures(s *task.ClusterView) (out []failure) {
 	voters, _ := partition(s.Nodes, func(n task.NodeView) bool { return n.Role == "leader" || n.Role == "voter" })
 	_, present := partition(voters, func(n task.NodeView) bool { return n.Away() })
-	spare := len(present) - (len(voters)/2 + 1)
+	behind, _ := partition(present, func(n task.NodeView) bool { return n.BehindEntries > 0 })
+	spare := len(present) - len(behind) - (len(voters)/2 + 1)
 	for _, n := range voters {
 		if n.Away() {
 			out = append(out, failure{spare >= 0, "while " + n.Name + " does not answer"})
+		} else if n.BehindEntries > 0 {
+			out = append(out, failure{spare >= 0, "while " + n.Name + " is not up to date"})
 		} else {
 			out = append(out, failure{spare >= 1, "if " + n.Name + " fails"})
 		}

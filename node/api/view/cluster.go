@@ -18,7 +18,7 @@ func (v *View) ClusterView() task.ClusterView {
 	for _, n := range v.Nodes.Members() {
 		out.Nodes = append(out.Nodes, v.NodeView(n))
 	}
-	out.Survives = max(v.voters.answering-v.voters.needed(), 0)
+	out.Survives = max(v.voters.spare(), 0)
 	for _, m := range v.members {
 		if m.Role != RoleWorker {
 			out.Copies++
@@ -70,15 +70,19 @@ func (v *View) health(machines, copies int) (health, sentence string) {
 		return task.Healthy, fmt.Sprintf("%d of %d machines are awake: 1 of them votes; %s of the state", awake, machines, task.Plural(copies, "copy", "copies"))
 	case e.voters == 1:
 		return task.Healthy, fmt.Sprintf("%d machines: 1 voter, not yet fault tolerant: more become voters once they are up to date", machines)
+	case e.waits():
+		return task.Degraded, e.sentence(v.State)
 	case len(e.away) > 0:
-		return task.Degraded, fmt.Sprintf("%d voters, %s: %s", e.voters, v.awayVoters(), survives(e.answering-e.needed(), "further failure"))
+		return task.Degraded, fmt.Sprintf("%d voters, %s: %s", e.voters, v.awayVoters(), survives(e.spare(), "further failure"))
+	case len(e.behind) > 0:
+		return task.Degraded, fmt.Sprintf("%d voters, %s: %s", e.voters, v.awayVoters(), survives(e.spare(), "failure"))
 	case e.voters == 2:
 		return task.Degraded, "2 voters: survives no failure"
 	}
-	return task.Healthy, fmt.Sprintf("%d voters: %s", e.voters, survives(e.answering-e.needed(), "failure"))
+	return task.Healthy, fmt.Sprintf("%d voters: %s", e.voters, survives(e.spare(), "failure"))
 }
 
-// awayVoters says which voters are silent, and which have a disk that cannot store anything.
+// awayVoters says which voters are silent, which have a disk that cannot store anything, and which are not up to date.
 func (v *View) awayVoters() string {
 	silent, unable := v.awayNames()
 	var parts []string
@@ -87,6 +91,9 @@ func (v *View) awayVoters() string {
 	}
 	if len(unable) > 0 {
 		parts = append(parts, task.FirstFew(unable, MaxNamed, ", ")+" without a working disk")
+	}
+	if len(v.voters.behind) > 0 {
+		parts = append(parts, v.voters.lagging(v.State)+" not up to date")
 	}
 	return strings.Join(parts, ", ")
 }
@@ -175,10 +182,16 @@ func (v *View) warnings() []string {
 		}
 		return []string{e.advice(0)}
 	}
+	if e.waits() {
+		return []string{"Nothing can be changed until " + e.lagging(v.State) + " has caught up. " + e.advice(0)}
+	}
 	if v.leader == "" || e.voters < 3 || e.lost() {
 		return nil
 	}
-	spare := e.answering - e.needed()
+	spare := e.spare()
+	if spare == 0 && len(e.behind) > 0 {
+		return []string{"If another voter sleeps or fails, nothing can be changed until " + e.lagging(v.State) + " has caught up. Check its network: lanjobs doctor --all"}
+	}
 	if spare == 0 {
 		silent, unable := v.awayNames()
 		cure := "fix the disk of " + task.FirstFew(unable, MaxNamed, ", ")

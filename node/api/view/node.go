@@ -40,6 +40,10 @@ func (v *View) NodeView(n *fsm.Node) task.NodeView {
 		out.Seat = "demoted"
 	}
 	out.Note, out.Sleep = v.nodeNote(n)
+	if m.Behind > 0 && m.Role != RoleWorker && !v.away(n) {
+		out.BehindEntries = m.Behind
+		out.Note = strings.TrimSuffix("not up to date: lacks "+lacking(m)+"; "+out.Note, "; ")
+	}
 	out.Rules, out.GPUs = RulesOf(&n.Info), v.gpuViews(n)
 	out.Yield = v.yieldView(n)
 	v.noteUpgrade(&out, n)

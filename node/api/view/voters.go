@@ -17,7 +17,7 @@ func (s *Source) NoLeader() (p *task.Problem) {
 	st := s.Ledger.Standing()
 	e := voters(s.Members(), s.Self, st.Silence)
 	s.Ledger.Read(func(state *fsm.State) {
-		if st.Leads || st.Leader != "" && st.Leader != s.Self {
+		if !e.waits() && (st.Leads || st.Leader != "" && st.Leader != s.Self) {
 			p = task.NewProblem(task.ErrNoLeader, state.Nodes.NameOf(st.LeaderFor(s.Self))+" is the leader, but has not answered in time.", "Try again in a few seconds; repeating is safe.")
 			return
 		}
@@ -38,10 +38,14 @@ func (s *Source) OnlyVoterOff() bool {
 	return st.Leader == "" && e.voters == 1 && e.lost() && e.silence >= restartTime
 }
 
+// WaitsForVoter reports whether this member has been elected, and can commit nothing until a voter has caught up.
+func (s *Source) WaitsForVoter() bool { return voters(s.Members(), s.Self, 0).waits() }
+
 // voterState describes the voters as this member sees them.
 type voterState struct {
 	voters, answering int
 	away              []Member
+	behind            []Member      // they answer, but are not up to date
 	silence           time.Duration // time since this member last knew a leader
 }
 
@@ -57,6 +61,9 @@ func voters(members []Member, self task.NodeID, silence time.Duration) *voterSta
 		}
 		if m.Away == 0 && m.Disk == "" || m.ID == self {
 			e.answering++
+			if m.Behind > 0 {
+				e.behind = append(e.behind, m)
+			}
 		} else {
 			e.away = append(e.away, m)
 		}
@@ -84,6 +91,20 @@ func (e *voterState) missing(s *fsm.State) string {
 
 func (e *voterState) needed() int { return e.voters/2 + 1 }
 
+// spare returns how many voters may fail before changes have to wait. It is negative if they wait already.
+func (e *voterState) spare() int { return e.answering - len(e.behind) - e.needed() }
+
+// waits reports whether enough voters answer, but too few of them are up to date.
+func (e *voterState) waits() bool { return !e.lost() && len(e.behind) > 0 && e.spare() < 0 }
+
+// lagging names the voters that are not up to date.
+func (e *voterState) lagging(s *fsm.State) string {
+	return task.FirstFew(task.Map(e.behind, func(m Member) string { return s.Nodes.NameOf(m.ID) }), MaxNamed, ", ")
+}
+
+// lacking says how much a member that is not up to date lacks.
+func lacking(m Member) string { return task.Plural(int(m.Behind), "log entry", "log entries") }
+
 func (e *voterState) lost() bool { return e.voters > 0 && e.answering < e.needed() }
 
 // electionLong is how long an election may last before it is reported as stuck.
@@ -99,6 +120,9 @@ func (e *voterState) sentence(s *fsm.State) string {
 		return "this machine cannot reach a leader"
 	case e.voters == 1 && e.lost():
 		return "the cluster cannot take changes: its only voter does not answer (" + e.missing(s) + ")"
+	case e.waits():
+		texts := task.Map(e.behind, func(m Member) string { return s.Nodes.NameOf(m.ID) + " lacks " + lacking(m) })
+		return "changes wait until a majority of the voters is up to date (" + strings.Join(texts, "; ") + ")"
 	case e.stuck():
 		return fmt.Sprintf("there has been no leader for %s, although %d of %s answer", duration.Long(e.silence.Seconds()), e.answering, task.Count(e.voters, "voter"))
 	case !e.lost():
@@ -119,6 +143,9 @@ func (e *voterState) sentence(s *fsm.State) string {
 func (e *voterState) advice(longest task.Millis) string {
 	if e.voters == 0 {
 		return "Try again in a few seconds, or run lanjobs status on a voter to see why."
+	}
+	if e.waits() {
+		return "That takes as long as the network needs. It is quicker with a cable, or if a missing voter comes back."
 	}
 	if e.stuck() {
 		return "To find out why they elect no leader, run on each of them: lanjobs doctor. What else helps: lanjobs help lost-quorum"
