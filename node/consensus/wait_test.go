@@ -139,7 +139,7 @@ func TestSlowDiskLengthensLeaderLease(t *testing.T) {
 			l.bootstrap("a", "b", "c")
 			l.start("a", "b", "c")
 			until(20*time.Second, func() bool { return l.leads() != nil })
-			time.Sleep(10 * time.Second)
+			time.Sleep(70 * time.Second) // for a minute after a late answer, the leader would bear the next one
 			first := highestTerm(l)
 			failed := 0
 			for range 10 {
