@@ -91,16 +91,16 @@ func nvidiaCard(line string, machineMB int) (c card, ok bool) {
 	}
 	c.GPU = task.GPU{Vendor: task.GPUNvidia, ID: m[2], Name: cmp.Or(clip(m[3], task.MaxGPUText), "NVIDIA")}
 	c.Index, _ = strconv.Atoi(m[1]) // the pattern allows only digits
-	c.integrated = c.SharesMemory()
+	c.integrated = c.Jetson()
 	if !cudaID().MatchString(c.ID) {
-		if !c.integrated && uuid.Validate(c.ID) != nil { // a card that has failed has a complaint there
+		if !c.SharesMemory() && uuid.Validate(c.ID) != nil { // a card that has failed has a complaint there
 			return c, false
 		}
 		c.ID = strconv.Itoa(c.Index) // a Jetson's UUID lacks the prefix GPU-
 	}
 	if mb, err := strconv.Atoi(m[4]); err == nil && mb > 0 && mb <= task.MaxResourceMB {
 		c.MemoryMB = mb
-	} else if c.integrated {
+	} else if c.SharesMemory() {
 		c.MemoryMB = min(machineMB, task.MaxResourceMB)
 	}
 	return c, true

@@ -25,7 +25,7 @@ func (r *Runtime) gpuArgs(s *Spec) []string {
 		return nil
 	}
 	switch vendor := s.GPUs[0].Vendor; {
-	case vendor == task.GPUNvidia && r.wsl:
+	case vendor == task.GPUNvidia && r.wsl, r.podman && s.GPUs[0].Jetson(): // a Jetson has one card, and "all" names it in every toolkit
 		return []string{"--device=nvidia.com/gpu=all"}
 	case vendor == task.GPUNvidia && r.podman: // the names of the Container Device Interface
 		return task.Map(s.GPUs, func(g task.GPU) string { return "--device=nvidia.com/gpu=" + strconv.Itoa(g.Index) })

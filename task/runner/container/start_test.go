@@ -44,6 +44,7 @@ func TestRunArgs(t *testing.T) {
 		"--gpus for a label":    {rootless, Spec{GPUs: []task.GPU{{}}, Args: []string{"--gpus", "all"}}, []string{"--gpus", "all"}, "--device=nvidia"},
 		"podman in WSL":         {Runtime{podman: true, wsl: true}, Spec{GPUs: nvidia}, []string{"--device=nvidia.com/gpu=all"}, "--device=nvidia.com/gpu=1"},
 		"jetson":                {docker, Spec{GPUs: []task.GPU{{Vendor: task.GPUNvidia, ID: "0", Name: "Orin (nvgpu)"}}}, []string{`--gpus="device=0"`, "--runtime=nvidia"}, "--device"},
+		"jetson in podman":      {rootless, Spec{GPUs: []task.GPU{{Vendor: task.GPUNvidia, Name: "NVIDIA Thor"}}}, []string{"--device=nvidia.com/gpu=all"}, "--runtime"},
 		"video encoder":         {docker, Spec{GPUs: nvidia, Command: withEnv("TOKEN", "secret")}, []string{driver + "compute,utility,video,graphics"}, "--env=TOKEN"},
 		"encoder of own cards":  {docker, Spec{Args: []string{"--gpus=all"}}, []string{driver + "compute,utility,video,graphics", "--gpus=all"}, "--device"},
 		"the image's libraries": {docker, Spec{GPUs: nvidia, Image: compute}, []string{driver + "compute"}, driver + "compute,"},
