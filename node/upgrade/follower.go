@@ -25,7 +25,7 @@ const (
 	askTimeout  = 5 * time.Second
 	// fetchFor is how long a node tries to get the program before it stops the upgrade.
 	fetchFor = 5 * time.Minute
-	// fetchTimeout limits one download. It is enough for the lowest --files-rate.
+	// fetchTimeout is how long one download may go without progress.
 	fetchTimeout = 30 * time.Minute
 )
 
@@ -256,7 +256,7 @@ func (f *Follower) fetch(ctx context.Context, p task.Program) error {
 	if f.cfg.Folder.verify(ctx, p.Sum) == nil {
 		return nil
 	}
-	ctx, cancel := transport.WithTimeout(ctx, f.cfg.Clock, fetchTimeout)
+	ctx, cancel := transport.WithStallTimeout(ctx, f.cfg.Clock, fetchTimeout)
 	defer cancel()
 	from, err := f.cfg.Fetch(ctx, p.File())
 	if errors.Is(err, task.ErrNotFound) {
