@@ -65,7 +65,7 @@ func (m backend) Members() (out []view.Member) {
 			roles[n.Info.ID] = view.RoleWorker
 		}
 	})
-	leader := m.core.Raft.LeaderID()
+	leader, behind := m.core.Raft.LeaderID(), m.core.entriesBehind()
 	for _, s := range m.core.Raft.Servers() {
 		switch id := task.NodeID(s.ID); {
 		case id == leader:
@@ -77,7 +77,7 @@ func (m backend) Members() (out []view.Member) {
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(roles)) {
-		e := view.Member{ID: id, Role: roles[id]}
+		e := view.Member{ID: id, Role: roles[id], Behind: behind[id]}
 		switch {
 		case !m.net.Joined():
 		case id == m.identity.NodeID:
