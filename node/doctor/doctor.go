@@ -70,7 +70,8 @@ type Node struct {
 	Addrs   []Addr // the addresses that the node announces, the best first
 	Peers   []Peer
 	Voters  []Voter
-	Members int // number of machines in the cluster
+	Behind  []string // the names of the voters that are not up to date
+	Members int      // number of machines in the cluster
 	Leader  bool
 
 	Runtimes []task.RuntimeStatus // those of docker and podman that are installed
