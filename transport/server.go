@@ -69,7 +69,9 @@ func Serve(ctx context.Context, m *Mux, s Services) error {
 	if s.Files != nil {
 		serve(m.Open(ALPNFiles), clientServer(s.Files, s.Log))
 	}
-	serve(calls, rpcServer(s.Calls, s.Log))
+	rpc := rpcServer(s.Calls, s.Log)
+	rpc.Handler = ReportProgress(rpc.Handler, s.Clock)
+	serve(calls, rpc)
 	serve(clients, clientServer(clientHandler(s.API), s.Log))
 	serve(anonymous, anonymousServer(s))
 	return all.Wait()

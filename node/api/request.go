@@ -141,13 +141,14 @@ func (q *request) with(path string, query url.Values) *request {
 	return &other
 }
 
-// readBody reads a request body of at most limit bytes. It times out after bodyWait and the time for its size, so that slow clients cannot block others.
+// readBody reads a request body of at most limit bytes. It times out after bodyWait and the time for its size without progress, so that
+// slow clients cannot block others.
 func (a *API) readBody(w http.ResponseWriter, r *http.Request, limit int64) ([]byte, error) {
 	if r.Body == nil || r.Body == http.NoBody {
 		return nil, nil
 	}
 	wait := bodyWait + task.TimeToSend(int(min(max(r.ContentLength, 0), limit)))
-	ctx, cancel := transport.WithTimeout(r.Context(), a.cfg.Clock, wait)
+	ctx, cancel := transport.WithStallTimeout(r.Context(), a.cfg.Clock, wait)
 	defer cancel()
 	defer transport.StopReading(ctx, w)()
 	body, err := transport.ReadBody(http.MaxBytesReader(w, r.Body, max(limit, 1)), min(r.ContentLength, limit))

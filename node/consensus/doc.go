@@ -26,7 +26,7 @@
 //     lease is at least twice the slowest fsync measured at start.
 //   - A leadership transfer to a peer that drops packets blocks a later term (#696). There is one transfer per term, to a voter that has
 //     the whole log and has just answered a ping.
-//   - Snapshots are installed in an endless loop (#697). The log keeps 10,240 trailing entries, or as many bytes as
+//   - Snapshots are installed in an endless loop (#697). The log keeps 65,536 trailing entries, or as many bytes as
 //     the snapshot has (log.go).
 //   - A future never completes (#498). Every wait has a deadline.
 //   - Streams do not name their destination. TLS identifies the peer, and a prologue names cluster, generation, sender and receiver.

@@ -14,6 +14,7 @@ import (
 	"lanjobs/node/raftstore"
 	"lanjobs/task"
 	"lanjobs/task/bell"
+	"lanjobs/transport"
 )
 
 // Ledger holds this member's copy of the cluster state and applies committed entries to it. It implements raft.FSM and leader.Log.
@@ -28,7 +29,8 @@ type Ledger struct {
 
 	changed bell.Bell // wakes waiting goroutines after each applied Raft entry
 	digest  frozenState
-	raft    *raft.Raft // set when Raft has started, before any entry is proposed
+	raft    *raft.Raft         // set when Raft has started, before any entry is proposed
+	waiters *transport.Waiters // likewise
 }
 
 // LedgerConfig holds the dependencies of a Ledger.
@@ -187,13 +189,17 @@ func (r *notingReader) Read(p []byte) (int, error) {
 // How long to wait for Raft to accept an entry, and to apply it. Raft's futures can otherwise hang for ever (hashicorp/raft#498).
 const (
 	proposeTimeout = 2 * time.Second
-	applyTimeout   = 10 * time.Second
+	applyTimeout   = 10 * time.Second // without progress
+	longestCommit  = time.Hour
 )
 
 // Commit implements leader.Log.
 func (l *Ledger) Commit(ctx context.Context, entry []byte) ([]fsm.Result, error) {
 	f := l.raft.Apply(entry, proposeTimeout)
-	if err := waitFuture(ctx, l.Clock, f, applyTimeout); err != nil {
+	ctx, cancel := transport.WithStallTimeout(ctx, l.Clock, applyTimeout) // a voter that is needed may be behind a slow link
+	defer cancel()
+	defer l.waiters.Add(ctx)()
+	if err := waitFuture(ctx, l.Clock, f, longestCommit); err != nil {
 		return nil, err
 	}
 	switch r := f.Response().(type) {

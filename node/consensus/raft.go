@@ -26,7 +26,7 @@ const (
 	raftSync = 200 * time.Millisecond
 
 	raftMaxAppend    = 512    // Raft's default of 64 entries per request is too slow under load
-	raftTrailing     = 10_240 // log entries kept after a snapshot, if logLimits allows; too few cause endless snapshot installs (raft#697)
+	raftTrailing     = 65_536 // log entries kept after a snapshot, if logLimits allows; too few cause endless snapshot installs (raft#697)
 	raftSnapshotAt   = 8192
 	raftSnapshotEach = 2 * time.Minute
 )
