@@ -1,11 +1,14 @@
 package cli
 
 import (
+	"encoding/json"
+	"net/http"
 	"slices"
 	"strings"
 	"testing"
 
 	"lanjobs/cli/exit"
+	"lanjobs/task"
 	"lanjobs/transport"
 )
 
@@ -17,6 +20,52 @@ func TestStop(t *testing.T) {
 	}
 	b.wants("stdout", b.out.String(), "lanjobs restart")
 	b.expect(exit.NoNode, "stop")
+}
+
+// Scripts must be able to stop the last machine, so an impossible hand-over is a warning.
+func TestStopsWarnFirstAndSayThatTheNodeStaysOff(t *testing.T) {
+	for _, line := range []string{"stop", "service stop", "service uninstall"} {
+		b := withServices(t)
+		b.up = true
+		if line != "stop" {
+			b.expect(exit.Done, "service", "install", "--user")
+		}
+		var asked transport.StopBody
+		b.api.mux.HandleFunc("POST /v1/process/handover", b.api.locked(func(*http.Request) any {
+			return task.NewProblem(task.ErrConflict, "nobody is awake.", "The cluster waits.")
+		}))
+		b.expect(exit.Done, strings.Fields(line)...)
+		if warning, _, acts := strings.Cut(b.err.String(), "Stopping"); !acts || !strings.Contains(warning, "nobody is awake") {
+			t.Errorf("%s: %s", line, b.err)
+		}
+		for _, r := range b.api.requests {
+			if r.path == "/v1/process/stop" {
+				_ = json.Unmarshal([]byte(r.body), &asked) // a wrong body fails below
+			}
+		}
+		if !asked.StaysOff {
+			t.Errorf("%s: %v", line, b.api.requests)
+		}
+	}
+}
+
+func TestRestartReplacesTheFlagsOfTheNode(t *testing.T) {
+	b := newBench(t)
+	b.api.process = transport.ProcessView{PID: 7, Flags: []string{"--slots", "3", "--tempo", "2", "--label", "a=b"}}
+	b.expect(exit.Done, "restart", "--slots", "5", "--tempo", "3")
+	if got := strings.Join(b.launched[0][3:], " "); got != "--slots 5 --tempo 3 --label a=b" {
+		t.Errorf("started with %s", got)
+	}
+}
+
+// Two services would fight for one data folder.
+func TestASecondServiceIsRefused(t *testing.T) {
+	b := withServices(t)
+	b.expect(exit.Done, "service", "install", "--user", "--inhibit", "always")
+	b.wants("the service's flags", strings.Join(b.services.user.spec.Args, " "), "--inhibit always")
+	b.root = true
+	b.expect(exit.Conflict, "service", "install", "--data-dir", b.services.user.spec.DataDir)
+	b.wants("stderr", b.err.String(), "service uninstall --user")
 }
 
 func TestRestartKeepsTheFlagsOfTheNode(t *testing.T) {

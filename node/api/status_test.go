@@ -29,6 +29,7 @@ func TestProcessAndDoctor(t *testing.T) {
 	b := &body{}
 	c.rebuild(func(cfg *Config) { cfg.Process, cfg.Doctor = b, b })
 	var p transport.ProcessView
+	c.ask("POST", "/v1/process/handover", "").problem(409, "conflict", "nobody is awake")
 	if c.get("/v1/process").ok(&p); p.PID != 7 || b.stops != 0 {
 		t.Errorf("%+v", p)
 	}

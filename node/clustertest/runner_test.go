@@ -10,6 +10,7 @@ import (
 
 	"lanjobs/node/worker"
 	"lanjobs/task"
+	"lanjobs/task/bell"
 	"lanjobs/task/runner"
 )
 
@@ -38,6 +39,8 @@ type fakeRunner struct {
 	waiting map[task.Fence]*process // those in the line that have not started
 	held    []runner.Exit           // successes that wait for further ones
 	lined   int                     // how many attempts have entered the line
+
+	stopTime time.Duration // how long a task needs to end after SIGTERM
 
 	programs []string // what the machine's owner runs
 }
@@ -268,9 +271,28 @@ func (r *fakeRunner) Stop(x task.ExecutionID, reason task.StopReason, _ task.Mil
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.withdraw(x.Fence(), runner.Exit{Outcome: task.Outcome{End: reason.End()}})
-	if p := r.procs[x]; p != nil {
-		r.kill(p, task.Outcome{End: reason.End()})
+	p, takes := r.procs[x], r.stopTime
+	if p == nil {
+		return
 	}
+	if takes == 0 {
+		r.kill(p, task.Outcome{End: reason.End()})
+		return
+	}
+	r.wg.Go(func() {
+		if bell.Sleep(r.ctx, r.m.clock, takes) {
+			r.mu.Lock()
+			defer r.mu.Unlock()
+			r.kill(p, task.Outcome{End: reason.End()})
+		}
+	})
+}
+
+// stopTakes sets how long tasks need to end after SIGTERM.
+func (r *fakeRunner) stopTakes(d time.Duration) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.stopTime = d
 }
 
 func (r *fakeRunner) Exits() <-chan runner.Exit { return r.exits }
