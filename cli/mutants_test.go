@@ -47,6 +47,8 @@ var mutants = []struct{ law, dir, function, statements string }{
 	{"no card is booked beyond its size", "fsm", "MayOverlap", "return SameCard(a, b)"},
 	{"whole cards do not starve", "node/plan", "placer.keepRoom", "return"},
 	{"every number once", "fsm", "shardEdit.divide", "give.End++"},
+	{"large jobs do not starve", "node/plan", "member.delays", "return nil"},
+	{"an expired token stays expired", "node/leader", "uptimeDue", "return 0, false"},
 	{"each item counts once", "fsm", "shardEdit.keepFinished", "return"},
 	{"each item counts once", "fsm", "shardEdit.isolate", "return"},
 	{"keys that succeeded are skipped", "fsm", "Keys.find", "return \"\""},

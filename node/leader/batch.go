@@ -117,7 +117,11 @@ func (t *term) decide(s *fsm.State, b *batch, now task.Instant) {
 			t.noteFailures(s, b, c)
 		}
 	}
-	v := &plan.View{State: s, Now: now, Led: t.led(s), Self: t.cfg.Self, Nodes: presence, Memory: t.memory, Lacks: t.lacks, Coming: coming(s, b.Commands, polls), Before: b.Commands}
+	v := &plan.View{State: s, Now: now, Led: t.led(s), Self: t.cfg.Self, Nodes: presence, Memory: t.memory, Lacks: t.lacks, Coming: coming(s, b.Commands, polls), Before: b.Commands,
+		OtherLoad: t.otherLoad}
+	t.mu.Lock()
+	t.otherLoad.Note(v)
+	t.mu.Unlock()
 	wall := t.wall.now(s)
 	b.Wall = wall.UnixMilli()
 	timed := plan.ExpireJobs(v)

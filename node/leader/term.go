@@ -35,10 +35,12 @@ type term struct {
 	sendingParts chan struct{}
 	paused       atomic.Bool // true while leadership is being transferred; no new batch is started
 
-	mu     sync.Mutex // guards queue, closed and lacks
+	mu     sync.Mutex // guards the following fields
 	queue  queue
 	closed bool
-	lacks  plan.Lacks // changed only by the writer goroutine, which may therefore read it without the mutex
+	// Only the writer goroutine changes lacks and otherLoad, so it may read them without the mutex.
+	lacks     plan.Lacks
+	otherLoad plan.OtherLoad
 
 	// Only the writer goroutine uses the following fields.
 	measured    time.Duration // monotonic time at which the cluster clock was last advanced
@@ -54,7 +56,7 @@ func newTerm(cfg Config, number uint64) *term {
 	now := cfg.Clock.Awake()
 	t := &term{cfg: cfg, number: number, wake: make(chan struct{}, 1), idle: make(chan struct{}), sendingParts: make(chan struct{}, 1), measured: now, lastCollect: now,
 		lacks: plan.Lacks{}, memory: plan.NewMemory(), timetable: plan.NewTimetable(cfg.NewJobID), wall: wallClock{cfg: &cfg}, sessions: newSessions(cfg),
-		began: now, unled: unled{clock: cfg.Clock}}
+		began: now, otherLoad: plan.OtherLoad{}, unled: unled{clock: cfg.Clock}}
 	cfg.Log.Read(func(s *fsm.State) { t.firstLed = s.Led })
 	t.queue.begin(newRequests(t.first()))
 	return t
@@ -152,7 +154,7 @@ func (t *term) view(s *fsm.State) *plan.View {
 	presence, _ := t.sessions.offers()
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return &plan.View{State: s, Now: s.Clock, Led: t.uptime(s), Self: t.cfg.Self, Nodes: presence, Lacks: maps.Clone(t.lacks)}
+	return &plan.View{State: s, Now: s.Clock, Led: t.uptime(s), Self: t.cfg.Self, Nodes: presence, Lacks: maps.Clone(t.lacks), OtherLoad: maps.Clone(t.otherLoad)}
 }
 
 // now returns the time that the cluster clock would show if a Raft entry were committed now.

@@ -96,7 +96,7 @@ func (p *placer) mayGoAhead(j *fsm.Job, stage int, m *member) bool {
 		return false
 	}
 	st, q := &j.Spec.Stages[stage], p.State.Queues.Get(j.Queue())
-	if q.Max > 0 || q.PerMachine > 0 || q.Balance.Fixed() || j.Span(stage) != nil || !j.Spec.MayWait(st) {
+	if q.Max > 0 || q.PerMachine > 0 || q.Balance.Fixed() || j.Span(stage) != nil || !j.Spec.MayWait(st) || len(p.aheadOf(j, stage)) > 0 {
 		return false
 	}
 	for _, c := range p.machinesFor(j, stage).ordinary().candidates {

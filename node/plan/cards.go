@@ -10,9 +10,10 @@ import (
 
 // limits holds what can keep an attempt from a machine besides its slots, processors, memory and disk. Most stages have none.
 type limits struct {
-	asks  task.Resources // only the cards count here
-	queue *fsm.Queue     // nil unless the queue has a limit per machine
-	ahead []*waiter      // the stages for which the attempt must leave room on the cards
+	asks    task.Resources // only the cards count here
+	queue   *fsm.Queue     // nil unless the queue has a limit per machine
+	ahead   []*waiter      // the stages for which the attempt must leave room
+	inQueue *queue         // the attempt's queue; set together with ahead
 }
 
 // limitsOf returns the limits of a stage in a queue, or nil if it has none.
@@ -69,13 +70,14 @@ func (m *member) limitedBy(need *claim) Kind {
 	case l == nil:
 	case m.atLimit(l):
 		return KindPerMachine
-	case l.asks.Cards() == 0:
 	case m.choose(l.asks, nil).missing > 0:
 		return KindGPUBusy
 	case len(l.ahead) > 0 && m.choose(l.asks, l.ahead).missing > 0:
 		return KindGPUKept
 	case m.sharedMemory(need, m.claimed.amounts[memory]).Resource != "":
 		return KindResources
+	case m.delays(need) != nil:
+		return KindKept
 	}
 	return ""
 }
@@ -83,14 +85,19 @@ func (m *member) limitedBy(need *claim) Kind {
 // sharedMemory returns the Shortage of a machine whose card uses the machine's memory, if booked MiB of it are reserved already. What
 // other programs use does not count: on a desktop, two thirds of the memory are hardly ever free.
 func (m *member) sharedMemory(need *claim, booked int) Shortage {
-	if need.limits == nil || len(m.info.GPUs) == 0 {
-		return Shortage{}
-	}
-	forCard := m.info.GPUs[0].MachineMemory(need.limits.asks.PerCard())
+	forCard := m.cardMemory(need)
 	if forCard == 0 {
 		return Shortage{}
 	}
 	return m.shortage(&claim{amounts: amounts{memory: need.amounts[memory] + forCard}, big: 1}, amounts{memory: booked}, m.size())
+}
+
+// cardMemory returns how much of the machine's own memory the cards of an attempt take, in MiB.
+func (m *member) cardMemory(need *claim) int {
+	if need.limits == nil || need.limits.asks.Cards() == 0 || len(m.info.GPUs) == 0 {
+		return 0
+	}
+	return m.info.GPUs[0].MachineMemory(need.limits.asks.PerCard())
 }
 
 // choice names the cards of one machine for an attempt.
@@ -111,13 +118,16 @@ func (m *member) choose(asks task.Resources, ahead []*waiter) choice {
 		at            int
 		missing, full float64
 	}
+	if asks.Cards() == 0 {
+		return choice{}
+	}
 	cards := m.cardsNow()
 	options := make([]option, 0, 8)
 	for i := range cards {
 		card, kept := &cards[i], task.GPUShare{}
 		for _, w := range ahead {
-			if w.on == m && slices.Contains(w.cards, i) {
-				kept = kept.Plus(w.share)
+			if w.kept.on == m && slices.Contains(w.kept.cards, i) {
+				kept = kept.Plus(w.need.limits.asks.PerCard())
 			}
 		}
 		o, wanted := option{at: i, full: card.Fraction(card.Booked.Plus(kept))}, kept.Plus(asks.PerCard())
@@ -153,9 +163,6 @@ func (m *member) take(l *limits) (indexes []int) {
 	if l.queue != nil {
 		running := m.inQueue(l.queue)
 		m.queues[l.queue] = running + 1
-	}
-	if l.asks.Cards() == 0 {
-		return nil
 	}
 	for _, i := range m.choose(l.asks, l.ahead).at {
 		card := &m.cards[i]

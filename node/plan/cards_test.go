@@ -30,16 +30,30 @@ func gpuStage(shards, milli int) task.StageSpec {
 type farm struct {
 	*board
 	memory *plan.Memory
+	others plan.OtherLoad
+	load   func(task.NodeID) task.Load // what the heartbeat of a machine says
 }
 
 func newFarm(t *testing.T, nodes ...task.NodeInfo) *farm {
-	return &farm{newBoard(t, nodes...), plan.NewMemory()}
+	return &farm{newBoard(t, nodes...), plan.NewMemory(), plan.OtherLoad{}, func(task.NodeID) task.Load { return task.Load{} }}
+}
+
+// view returns what the leader knows now.
+func (f *farm) view() *plan.View {
+	v := f.viewOf(task.Load{})
+	for id, p := range v.Nodes {
+		p.Load = f.load(id)
+		v.Nodes[id] = p
+	}
+	v.OtherLoad = f.others
+	return v
 }
 
 // step ends some leases and plans in one entry, a second after the last.
 func (f *farm) step(ending ...*fsm.Lease) {
 	f.t.Helper()
-	v := f.viewOf(task.Load{})
+	v := f.view()
+	f.others.Note(v)
 	v.Memory, v.Now = f.memory, f.s.Clock.Add(task.Second)
 	for _, l := range ending {
 		v.Before = append(v.Before, &fsm.Report{Node: l.Node, Reports: []task.Report{{Job: l.Ref.Job, Shard: l.Ref.Shard, Fence: l.Fence, Outcome: task.Outcome{End: task.EndExited}}}})
@@ -85,7 +99,7 @@ func (f *farm) expect(want string) {
 }
 
 func (f *farm) why(job task.JobID) plan.Reason {
-	return plan.Explain(f.viewOf(task.Load{}), job, 0, f.s.Jobs.Get(job).NextReady(0, 0))[0]
+	return plan.Explain(f.view(), job, 0, f.s.Jobs.Get(job).NextReady(0, 0))[0]
 }
 
 func TestSharesFillOneCardBeforeTheNext(t *testing.T) {

@@ -7,11 +7,12 @@
 //
 // Placement has these steps. scan.go iterates over the ready jobs. fair.go selects the job that gets the next slot. member.go finds the
 // machines that meet the stage's requirements, resources.go and cards.go those with capacity, and retry.go and setups.go those to avoid.
-// balance.go chooses one of them by the queue's strategy. line.go keeps room on graphics cards for stages that would otherwise starve.
+// balance.go chooses one of them by the queue's strategy. line.go and keep.go keep room for large stages, which would otherwise starve.
 // ahead.go gives full machines a supply of very short shards.
 // Explain uses the same functions to say why a shard does not run.
 //
-// Memory, Lacks and Timetable hold the state that the leader keeps between calls. They are not replicated, so a new leader rebuilds them.
+// Memory, Lacks, OtherLoad and Timetable hold the state that the leader keeps between calls. They are not replicated, so a new leader
+// rebuilds them.
 //
 // # Schedules
 //

@@ -116,8 +116,11 @@ func (p *placer) perMachine(c *cursor, judge func(*member) Kind) []Reason {
 			r.Short = m.tooSmall(&c.fit.need)
 		case KindResources:
 			r.Short = cmp.Or(m.sharedMemory(&c.fit.need, m.claimed.amounts[memory]), m.lacking(&c.fit.need))
-		case KindGPUKept:
-			r.KeptFor = c.fit.need.limits.keptFor(m)
+		case KindGPUKept, KindKept:
+			r.KeptFor = m.keptFor(&c.fit.need, r.Kind)
+		}
+		if w := p.waiterOf(c.job, c.stage); w != nil {
+			r.Keeps = w.kept.on == m
 		}
 		out[i] = r
 	}

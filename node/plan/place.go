@@ -50,7 +50,7 @@ type placer struct {
 	queues  map[string]*queue
 	sharing ready.Heap[*cursor]
 	out     []*fsm.Grant
-	line    []*waiter // the stages that wait for cards; nil until a stage needs one (line.go)
+	line    []*waiter // the stages that wait for more than a slot; nil until the first stage is placed (line.go)
 
 	hopeless []fsm.Command // each ends a stage whose setup script works on no machine
 }
@@ -95,7 +95,7 @@ func (p *placer) fitOf(queue string, spec *task.StageSpec) *fit {
 // fitOfStage returns the machines that can run a stage of a job now, and what an attempt needs there.
 func (p *placer) fitOfStage(j *fsm.Job, stage int) *fit {
 	f := p.machinesFor(j, stage)
-	if j.Spec.Stages[stage].Resources.Cards() == 0 || len(f.candidates) == 0 {
+	if len(f.candidates) == 0 {
 		return f
 	}
 	return p.inLine(f, j, stage)
@@ -163,9 +163,7 @@ func (p *placer) grant(c *cursor, m *member) {
 		data = len(cp.Data)
 	}
 	cards := m.take(c.fit.need.limits)
-	if len(cards) > 0 {
-		p.serve(c.job, c.stage)
-	}
+	p.serve(c.job, c.stage)
 	before := m.free
 	m.give(&c.fit.need, data)
 	if m.id == p.Self && p.own > 0 {

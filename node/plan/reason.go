@@ -32,6 +32,7 @@ const (
 	KindResources  Kind = "resources"   // the machine has too little free CPU, memory or disk space
 	KindGPUBusy    Kind = "gpu_busy"    // the machine's cards have too little room left
 	KindGPUKept    Kind = "gpu_kept"    // the room on the machine's cards is kept for a job that goes first
+	KindKept       Kind = "kept"        // other room on the machine, or the last place in the queue, is kept for a job that goes first
 	KindPerMachine Kind = "per_machine" // the machine runs as many shards of the queue as one machine may
 	KindAsked      Kind = "not_asked"   // the machine has capacity, but is not asking for work at the moment
 	KindOther      Kind = "other"       // another machine is a better choice
@@ -61,7 +62,8 @@ type Reason struct {
 	Missing     string      // the machine's error message about a missing path or program
 	Shell       string      // KindLacks: the shell for which the script was written, if the machine lacks it
 	Setup       *fsm.Setup  // KindSetup: how the script has failed
-	KeptFor     task.JobID  // KindGPUKept: the job that goes first
+	KeptFor     task.JobID  // KindGPUKept and KindKept: the job that goes first
+	Keeps       bool        // the machine keeps room for this shard; on the others, smaller tasks may overtake it
 	KeepsSlot   bool        // true if the machine keeps its last slot free because it is the leader
 	Short       Shortage    // the resource that the machine has too little of, if any
 }

@@ -16,6 +16,13 @@ const (
 	disk
 )
 
+func (a amounts) plus(o amounts) amounts {
+	for r := range a {
+		a[r] += o[r]
+	}
+	return a
+}
+
 var resourceNames = [...]string{cpu: "cpu", memory: "memory", disk: "disk"}
 
 // claim is the resources that attempts reserve on a machine. An attempt is big if it needs more than the default of one processor. A machine
@@ -24,7 +31,7 @@ type claim struct {
 	amounts   amounts
 	big       int     // number of attempts that need more than the default resources
 	statesCPU bool    // true if the job file sets resources.cpu
-	limits    *limits // nil if the attempt needs no card, and its queue has no limit per machine
+	limits    *limits // nil if the attempt needs no card, its queue has no limit per machine, and it is behind nobody in the line
 }
 
 // claimOf returns the resources that one attempt of a stage reserves.
@@ -38,11 +45,12 @@ func claimOf(spec *task.StageSpec) claim {
 }
 
 func (c *claim) add(o *claim) {
-	for r := range c.amounts {
-		c.amounts[r] += o.amounts[r]
-	}
+	c.amounts = c.amounts.plus(o.amounts)
 	c.big += o.big
 }
+
+// limitedByCPU reports whether an attempt waits for processors. One that asks only for memory or disk does not.
+func (c *claim) limitedByCPU() bool { return c.statesCPU || c.big == 0 }
 
 // plain reports whether a free slot is all that an attempt needs on a machine.
 func (m *member) plain(need *claim) bool { return need.big+m.claimed.big == 0 && need.limits == nil }
@@ -59,8 +67,11 @@ func (m *member) enough(need *claim) bool {
 // This exception does not apply if the machine's owner has reserved a share.
 //
 // It is not known how much running attempts have written to disk, so their whole reservation is subtracted from the free space.
-func (m *member) lacking(need *claim) Shortage {
-	used, available := m.claimed.amounts, m.size()
+func (m *member) lacking(need *claim) Shortage { return m.lackingBeside(need, amounts{}) }
+
+// lackingBeside is like lacking, but counts further amounts as taken.
+func (m *member) lackingBeside(need *claim, further amounts) Shortage {
+	used, available := m.claimed.amounts.plus(further), m.size()
 	if m.load != (task.Load{}) {
 		if need.amounts[cpu] > task.DefaultMilliCPU || m.info.Reserve > 0 {
 			used[cpu] += max(int(m.load.CPU*1000)-m.booked[cpu], 0)
@@ -80,17 +91,22 @@ func (m *member) tooSmall(need *claim) Shortage {
 // is not usable.
 func (m *member) shortage(need *claim, used, available amounts) Shortage {
 	for r, amount := range need.amounts {
-		usable, needed := available[r]-available[r]*m.reserve()/100, amount > 0
-		if r == cpu {
-			usable = max(usable, min(available[r], 1000)) // a single-core machine must be able to run an attempt that asks for one core
-			needed = need.statesCPU || need.big == 0      // an attempt that asks only for memory or disk is not limited by processors
-		}
+		usable, needed := m.usable(r, available[r]), amount > 0 && (r != cpu || need.limitedByCPU())
 		if needed && usable > 0 && used[r]+amount > usable {
 			return Shortage{Resource: resourceNames[r], Need: amount, Give: usable, Whole: m.size()[r], Reserve: m.reserve(),
 				Booked: m.claimed.amounts[r], Taken: used[r]}
 		}
 	}
 	return Shortage{}
+}
+
+// usable returns how much of the available amount of a resource jobs may book.
+func (m *member) usable(r, available int) int {
+	usable := available - available*m.reserve()/100
+	if r == cpu {
+		return max(usable, min(available, 1000)) // a single-core machine must be able to run an attempt that asks for one core
+	}
+	return usable
 }
 
 // size returns a machine's total resources, with 0 for unknown ones. The disk size is estimated as the free plus the reserved space.

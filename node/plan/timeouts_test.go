@@ -83,6 +83,7 @@ func TestOldJobsAreCollectedByAgeAndByNumber(t *testing.T) {
 		t.Fatal("a job is forgotten while its submit may still be repeated")
 	}
 	b.pass(10 * task.Minute)
+	v = b.viewOf(task.Load{})
 	cs, _ := plan.Collect(v)
 	if len(cs) != 1 || len(cs[0].(*fsm.CollectJobs).Jobs) != 10 || cs[0].(*fsm.CollectJobs).Jobs[0] != "j00000" {
 		t.Fatalf("%d commands", len(cs))

@@ -21,6 +21,8 @@ type View struct {
 	Before []fsm.Command
 	// Lacks lists the paths and programs that were recently missing on nodes. It may be nil.
 	Lacks Lacks
+	// OtherLoad is what other programs use of the nodes. It may be nil.
+	OtherLoad OtherLoad
 	// Stranger is true if this node is not the leader and so receives no heartbeats. Every online node is then assumed to be asking for work.
 	// Such a View is used only for explanations.
 	Stranger bool
@@ -34,7 +36,7 @@ type Memory struct {
 	looked map[stageKey]int // for each stage, where the next call of Place continues its search for shards
 	// setupDue is the earliest time at which a machine may retry a setup script, or 0.
 	setupDue task.Instant
-	// served says when each stage last got or held a card. Jobs that have ended are deleted when it has sweepAt entries.
+	// served says when each stage of the line last ran a shard. Jobs that have ended are deleted when it has sweepAt entries.
 	served  map[stageKey]task.Instant
 	sweepAt int
 	streaks map[task.NodeID]streak

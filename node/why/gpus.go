@@ -70,14 +70,6 @@ func (e *Explainer) cardsBusy(n *fsm.Node, r task.Resources) string {
 	return "has no room for " + cardNeed(r) + " (" + task.FirstFew(left, maxNamed+1, ", ") + ")"
 }
 
-// cardsKept names the job for which a machine's cards are kept.
-func (e *Explainer) cardsKept(id task.JobID) string {
-	if j := e.Jobs.Get(id); j != nil {
-		return fmt.Sprintf("keeps its GPU for job %s (%s), whose turn is next", j.ID, j.Spec.Name)
-	}
-	return "keeps its GPU for another job, whose turn is next"
-}
-
 // withCards leaves out the machines whose cards are no use to a stage, so that they do not hide those that matter. If no machine that
 // meets the stage's other conditions is left, it returns a sentence about the whole cluster instead.
 func withCards(ms []machine, r task.Resources) (rest []machine, none string) {

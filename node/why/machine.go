@@ -113,13 +113,22 @@ func (e *Explainer) machine(r *plan.Reason, queue string, spec *task.StageSpec) 
 	case plan.KindTooSmall:
 		m.why, m.fix = tooSmall(&r.Short)
 	case plan.KindResources:
-		m.why = tooLittle(&r.Short)
+		m.why, m.fix = tooLittle(&r.Short), "wait, or ask for less in the job file's resources"
+		switch {
+		case r.Short.Booked == 0:
+		case r.Keeps:
+			m.why += "; it keeps what becomes free for this job"
+		default:
+			m.why += "; smaller tasks may start there first"
+		}
 	case plan.KindNoGPU:
 		m.why, m.fix = lacksCards(n, spec.Resources)
 	case plan.KindGPUBusy:
 		m.why = e.cardsBusy(n, spec.Resources)
 	case plan.KindGPUKept:
-		m.why = e.cardsKept(r.KeptFor)
+		m.why, m.fix = e.keeps("its GPU", r.KeptFor)
+	case plan.KindKept:
+		m.why, m.fix = e.keeps("room", r.KeptFor)
 	case plan.KindPerMachine:
 		q := e.Queues.Get(queue)
 		m.why, m.fix = fmt.Sprintf("is at the limit of queue %s (%d per machine)", q.Name, q.PerMachine), "lanjobs queue set "+q.Name+" --per-machine N"
@@ -159,9 +168,19 @@ func (e *Explainer) machine(r *plan.Reason, queue string, spec *task.StageSpec) 
 	case plan.KindBelongs:
 		m.why = fmt.Sprintf("is not chosen: the balance rule %s gives the shard to %s", e.Queues.Get(queue).Balance, e.Nodes.NameOf(r.Owner))
 	case plan.KindFull:
-		m.why = "is full " + slots
+		m.why, m.fix = "is full "+slots, "wait, or let it run more at once: lanjobs restart --slots N on "+m.name
 	}
 	return m
+}
+
+// keeps explains that a machine keeps something for another job.
+func (e *Explainer) keeps(what string, id task.JobID) (why, fix string) {
+	j := e.Jobs.Get(id)
+	if j == nil {
+		return "keeps " + what + " for another job, whose turn is next", ""
+	}
+	return fmt.Sprintf("keeps %s for job %s (%s), whose turn is next", what, j.ID, j.Spec.Name),
+		fmt.Sprintf("wait, or let that job go last: lanjobs priority %s 0", j.ID)
 }
 
 // SilentFor returns a text such as " for 4m, asleep?" if this member knows how long a machine has been silent.

@@ -1,0 +1,190 @@
+package plan
+
+import (
+	"slices"
+
+	"lanjobs/task"
+)
+
+// Room for a stage of the line (line.go) is kept on one machine: the one on which its next shard is closest to fitting. Others start there
+// only what leaves that room, so the shard fits at the latest when the tasks that run there now have ended.
+//
+// Room that is kept stands idle, so it is kept step by step: first processors, memory and disk, then the cards, and last a slot.
+
+// keptRoom is the room that is kept for the next shard of a stage.
+type keptRoom struct {
+	on    *member // nil if no room is kept
+	cards []int   // positions in on.cards
+	slots int
+}
+
+// distance is how much running tasks must give back before an attempt fits a machine, as fractions of the machine and of a card.
+type distance struct{ resources, cards float64 }
+
+func (d distance) less(o distance) bool {
+	return d.resources < o.resources || d.resources == o.resources && d.cards < o.cards
+}
+
+// keepRoom chooses the room that is kept for a stage, beside that of the stages ahead of it.
+func (p *placer) keepRoom(w *waiter, ahead []*waiter) {
+	f := p.machinesFor(w.job, w.stage)
+	var least distance
+	for _, m := range p.destinations(w, f) {
+		var cards choice
+		if l := w.need.limits; l != nil {
+			if cards = m.choose(l.asks, ahead); cards.missing >= never || m.atLimit(l) {
+				continue
+			}
+		}
+		others := m.keptAmounts(ahead, nil)
+		if m.quiet || !p.fitsWhenEmptied(w, m.member, others) {
+			continue
+		}
+		d := distance{m.overbooked(w.need, others), cards.missing}
+		if w.kept.on != nil && !d.less(least) {
+			continue
+		}
+		w.kept, least = keptRoom{on: m.member}, d
+		if d.resources == 0 {
+			w.kept.cards = cards.at
+		}
+		if d == (distance{}) && w.idle {
+			w.kept.slots = f.slotsNeeded(m.member)
+		}
+	}
+}
+
+// slotsNeeded returns how many slots of a machine must be free before it starts an attempt. The leader leaves one unused.
+func (f *fit) slotsNeeded(m *member) int {
+	if m == f.lead() {
+		return min(2, m.info.Slots)
+	}
+	return 1
+}
+
+// destinations returns those machines of f to which chooseMachine would send the stage's next shard.
+func (p *placer) destinations(w *waiter, f *fit) []candidate {
+	c := p.begin(w.job)
+	c.stage, c.fit = w.stage, f
+	if c.spec().Broadcast {
+		return f.excluding(func(node task.NodeID) bool {
+			k := slices.Index(w.job.Stages[w.stage].Pins, node)
+			return k < 0 || w.job.NextReady(w.stage, k) != k
+		}).candidates
+	}
+	c.shard, _ = w.job.NextToGrant(w.stage, 0)
+	if owner := ownerOf(&c); owner != nil {
+		return []candidate{{member: owner}}
+	}
+	if clean := f.without(c.history()); len(clean.candidates) > 0 {
+		return clean.candidates
+	}
+	return f.candidates
+}
+
+// fitsWhenEmptied reports whether a stage's next shard would fit a machine once the tasks of all other stages have ended there. If not,
+// keeping room would not help. kept is what the stages ahead will take.
+func (p *placer) fitsWhenEmptied(w *waiter, m *member, kept amounts) bool {
+	if w.need.big == 0 {
+		return true // on a machine without big attempts it needs only a slot
+	}
+	emptied := *m
+	emptied.claimed, emptied.booked = claim{amounts: kept}, amounts{}
+	for _, l := range p.State.Leases.Of(m.id) {
+		if l.Seq == w.job.Seq && l.Ref.Stage == w.stage && !slices.Contains(m.ending(), l.Fence) {
+			emptied.claimed.add(w.need)
+		}
+	}
+	others := p.OtherLoad.on(m.id, p.Led)
+	emptied.load = task.Load{CPU: float64(others[cpu]) / 1000, MemFreeMB: m.info.MemoryMB - others[memory], DiskFreeMB: m.size()[disk]}
+	return emptied.lacking(w.need).Resource == ""
+}
+
+// uses returns what an attempt books on the machine.
+func (m *member) uses(need *claim) amounts {
+	uses := need.amounts
+	uses[memory] += m.cardMemory(need)
+	return uses
+}
+
+// demand returns what must be free on the machine before an attempt starts. It is 0 for each resource that does not limit the attempt.
+// joining is how many big attempts start before it.
+func (m *member) demand(need *claim, joining int) (d amounts) {
+	if need.big+m.claimed.big+joining > 0 {
+		d = need.amounts
+	}
+	if !need.limitedByCPU() {
+		d[cpu] = 0
+	}
+	d[memory] = m.uses(need)[memory]
+	return d
+}
+
+// keptAmounts returns what is kept on the machine for some stages, except for one.
+func (m *member) keptAmounts(stages []*waiter, except *waiter) (sum amounts) {
+	for _, w := range stages {
+		if w.kept.on == m && w != except {
+			sum = sum.plus(m.uses(w.need))
+		}
+	}
+	return sum
+}
+
+// overbooked returns the fraction of the machine that running tasks must give back before an attempt fits beside what is kept. It ignores
+// the measured load, whose noise would move the kept room from machine to machine.
+func (m *member) overbooked(need *claim, kept amounts) (fraction float64) {
+	size := m.size()
+	for r, amount := range m.demand(need, 0) {
+		if usable := m.usable(r, size[r]); amount > 0 && usable > 0 {
+			fraction += float64(max(m.claimed.amounts[r]+kept[r]+amount-usable, 0)) / float64(usable)
+		}
+	}
+	return fraction
+}
+
+// delays returns the first stage of the line that would have to wait longer if an attempt started on the machine now, or nil. It does not
+// look at cards: member.choose does.
+func (m *member) delays(need *claim) *waiter {
+	l, uses := need.limits, m.uses(need)
+	slots, inQueue, inQueueHere := m.info.Slots-m.held, 0, 0
+	for _, w := range l.ahead {
+		// A stage that runs nothing also needs a place in its queue. Once that is full, no room would be kept for it.
+		if w.kept.on != nil && w.idle && w.job.Queue() == l.inQueue.Name {
+			inQueue++
+			if w.kept.on == m {
+				inQueueHere++
+			}
+			if inQueue >= l.inQueue.room || l.queue != nil && m.inQueue(l.queue)+inQueueHere >= l.queue.PerMachine {
+				return w
+			}
+		}
+		if w.kept.on != m {
+			continue
+		}
+		if slots -= w.kept.slots; w.kept.slots > 0 && slots <= 0 {
+			return w
+		}
+		contested := claim{amounts: m.demand(w.need, need.big), statesCPU: true}
+		for r := range uses {
+			if uses[r] == 0 {
+				contested.amounts[r] = 0
+			}
+		}
+		if m.lackingBeside(&contested, m.keptAmounts(l.ahead, w).plus(uses)).Resource != "" {
+			return w
+		}
+	}
+	return nil
+}
+
+// keptFor returns the job for which the machine keeps room that an attempt needs, or "".
+func (m *member) keptFor(need *claim, kind Kind) task.JobID {
+	if kind == KindKept {
+		return m.delays(need).job.ID
+	}
+	ahead := need.limits.ahead
+	if i := slices.IndexFunc(ahead, func(w *waiter) bool { return w.kept.on == m && len(w.kept.cards) > 0 }); i >= 0 {
+		return ahead[i].job.ID
+	}
+	return ""
+}
