@@ -163,3 +163,27 @@ func TestFailureScanSurvivesJobDeletion(t *testing.T) {
 		t.Errorf("%s", f.Judge()["bad"])
 	}
 }
+
+func TestFailuresOfTheJobItselfAreNotBlamedOnAMachine(t *testing.T) {
+	fails, works := task.Outcome{End: task.EndExited, ExitCode: 1}, task.Outcome{End: task.EndExited}
+	for name, play := range map[string]func(b *board, shard int){
+		"a person has retried it": func(b *board, shard int) {
+			for range 3 {
+				b.attempt("nas", shard, fails)
+			}
+			b.apply(&fsm.RetryJob{Job: "j"})
+		},
+		"it has failed everywhere": func(b *board, shard int) { b.attempt("nas", shard, fails); b.attempt("pc", shard, fails) },
+	} {
+		b, st := newBoard(t, info("nas"), info("pc")), patient()
+		st.Retry.Attempts = 3
+		b.submit("j", st, 50)
+		for shard := range 12 {
+			play(b, shard)
+			b.attempt("pc", shard, works)
+		}
+		if f := failures(b.s)["nas"]; f.Failed > 0 {
+			t.Errorf("%s: %s", name, f)
+		}
+	}
+}

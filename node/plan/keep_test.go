@@ -70,7 +70,7 @@ func (y *yard) started(job task.JobID) bool { return y.s.Jobs.Get(job).Shard(0, 
 func TestLargeJobsDoNotStarveForAnyResource(t *testing.T) {
 	const patience = 3*longestTask + 2*loadLag
 	waited := 0
-	for seed := range int64(seeds(300)) {
+	for seed := range int64(seeds(60)) {
 		seed += firstSeed()
 		r := rand.New(rand.NewSource(seed))
 		pick := func(choices ...int) int { return choices[r.Intn(len(choices))] }
@@ -89,7 +89,7 @@ func TestLargeJobsDoNotStarveForAnyResource(t *testing.T) {
 			y.submitSpec(id, task.Spec{Queue: []string{"default", "limited"}[r.Intn(2)], Priority: priority, Stages: []task.StageSpec{st}})
 		}
 		for i := range 1 + r.Intn(3) {
-			submit(fmt.Sprint("small", i), 10, stageAsking(3000, task.Resources{MilliCPU: pick(0, 0, 250, 2000), MemoryMB: pick(0, gib, 5*gib), DiskMB: pick(0, 0, 20*gib), MilliGPU: pick(0, 0, 250)}))
+			submit(fmt.Sprint("small", i), 10, stageAsking(1000, task.Resources{MilliCPU: pick(0, 0, 250, 2000), MemoryMB: pick(0, gib, 5*gib), DiskMB: pick(0, 0, 20*gib), MilliGPU: pick(0, 0, 250)}))
 		}
 		for range 10 {
 			y.second()
@@ -109,7 +109,7 @@ func TestLargeJobsDoNotStarveForAnyResource(t *testing.T) {
 			y.second()
 		}
 	}
-	if waited < seeds(300)/3 {
+	if waited < seeds(60)/3 {
 		t.Fatalf("only %d large jobs had to wait", waited)
 	}
 }

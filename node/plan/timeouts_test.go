@@ -95,7 +95,7 @@ func TestOldJobsAreCollectedByAgeAndByNumber(t *testing.T) {
 	for range 9000 { // a day and an hour
 		b.pass(10_000)
 	}
-	if cs, more := plan.Collect(v); len(cs) != 1 || len(cs[0].(*fsm.CollectJobs).Jobs) != 200 || !more {
+	if cs, more := plan.Collect(b.viewOf(task.Load{})); len(cs) != 1 || len(cs[0].(*fsm.CollectJobs).Jobs) != 200 || !more {
 		t.Fatalf("%d", len(cs))
 	}
 }
