@@ -82,7 +82,7 @@ func (v *View) initMember(m *member, n *fsm.Node) {
 	m.quiet = p.Quiet
 	b := v.State.Leases.Booked(m.id)
 	m.booked = amounts{b.MilliCPU, b.MemoryMB, b.DiskMB}
-	if len(n.Info.GPUs) > 0 && n.Info.GPUs[0].Vendor == task.GPUApple {
+	if len(n.Info.GPUs) > 0 && n.Info.GPUs[0].SharesMemory() {
 		card := m.cardsNow()[0]
 		m.booked[memory] += card.MachineMemory(card.Booked)
 	}
