@@ -13,13 +13,9 @@ import (
 )
 
 // TestProcTranscode encodes a film in parts on three machines without a shared folder. One loses its power when it has finished a part and
-// works on another. The film has its full length and every frame.
+// works on another. The film has its full length, every frame and its sound.
 func TestProcTranscode(t *testing.T) {
-	for _, program := range []string{"ffmpeg", "ffprobe"} {
-		if _, err := exec.LookPath(program); err != nil {
-			t.Skipf("%s is not here: apt-get install ffmpeg", program)
-		}
-	}
+	needFFmpeg(t)
 	t.Parallel()
 	const seconds = 24
 	l := cluster(t)
@@ -44,12 +40,37 @@ func TestProcTranscode(t *testing.T) {
 	l.open("off")
 	l.must(home, "get", id, "--wait")
 	film := filepath.Join(l.dir, "film-x264.mkv")
-	probe, err := exec.Command("ffprobe", "-v", "error", "-count_packets", "-select_streams", "v",
-		"-show_entries", "stream=nb_read_packets:format=duration", "-of", "default=noprint_wrappers=1", film).CombinedOutput()
+	probe, err := exec.Command("ffprobe", "-v", "error", "-count_packets",
+		"-show_entries", "stream=codec_type,nb_read_packets:format=duration", "-of", "default=noprint_wrappers=1", film).CombinedOutput()
 	if err != nil {
 		t.Fatalf("%s: %v\n%s", film, err, probe)
 	}
-	if want := fmt.Sprintf("nb_read_packets=%d", seconds*25); !strings.Contains(string(probe), want) || !strings.Contains(string(probe), fmt.Sprintf("duration=%d.", seconds)) {
-		t.Errorf("want %s and %d seconds, got\n%s", want, seconds, probe)
+	for _, want := range []string{fmt.Sprintf("codec_type=video\nnb_read_packets=%d\n", seconds*25), "codec_type=audio", fmt.Sprintf("duration=%d.0", seconds)} {
+		if !strings.Contains(string(probe), want) {
+			t.Errorf("want %q, got\n%s", want, probe)
+		}
+	}
+}
+
+// Frames of an open group of pictures refer to the group before it, so the parts lose them.
+func TestProcTranscodeFailsIfFramesAreLost(t *testing.T) {
+	needFFmpeg(t)
+	t.Parallel()
+	d := newDesk(t, "lanjobs")
+	const open = "-c:v libx264 -x264-params open-gop=1:keyint=25:scenecut=0:b-adapt=0:bframes=4"
+	job := strings.Replace(readText(t, "../testdata/jobs", "transcode.yaml"), "-c:v mpeg4 -q:v 4 -g 25", open, 1)
+	if err := os.WriteFile(d.path("open.yaml"), []byte(job), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	if out, diag, code := d.try("run", "--local", "open.yaml"); code != 1 || !strings.Contains(out+diag, "the original has 300 frames") {
+		t.Errorf("exit %d\n%s%s", code, out, diag)
+	}
+}
+
+func needFFmpeg(t *testing.T) {
+	for _, program := range []string{"ffmpeg", "ffprobe"} {
+		if _, err := exec.LookPath(program); err != nil {
+			t.Skipf("%s is not here: apt-get install ffmpeg", program)
+		}
 	}
 }
