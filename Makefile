@@ -17,13 +17,14 @@ SEEDS   ?= 200
 FIRST   ?= 0
 RUN     ?= .
 BESIDE  ?= 5
+ROUNDS  ?= 1
 export CGO_ENABLED ?= 0
 # The program needs this flag. All targets get it, so that they share what was compiled.
 export GOFLAGS += -trimpath
 # Compilers and simulations spend less time collecting garbage, and take more memory.
 build dist cross lint test race sim: export GOGC ?= 400
 
-.PHONY: help build install uninstall dist test race sim fuzz e2e chaos chaos-mutants freeze lint cross arm compare bench bench-files mutants release-check clean
+.PHONY: help build install uninstall dist test race sim fuzz e2e chaos chaos-mutants freeze lint cross arm vm compare bench bench-files mutants release-check clean
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z0-9-]+:.*## /{printf "  make %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -105,7 +106,10 @@ arm: ## the ARM programs under qemu-user: the stored histories, and a cluster (L
 	GOARCH=arm64 $(GO) test -vet=off -exec qemu-aarch64-static ./fsm -run SameState
 	$(GO) test -vet=off -tags e2e ./cli -run TestARM -count=1 -timeout 40m -v
 
-release-check: cross arm race sim fuzz mutants ## what is too slow for every change
+vm: ## real Debian machines under qemu, as root (some steps: RUN=debian13/.*/sleep; each way of going away ten times: ROUNDS=10)
+	LANJOBS_VM='$(RUN)' LANJOBS_ROUNDS=$(ROUNDS) $(GO) test -C cli -vet=off -tags e2e -run '^TestVM$$' -timeout 0 -v
+
+release-check: cross arm race sim fuzz mutants vm ## what is too slow for every change
 
 clean: ## remove what was built
 	rm -rf bin dist

@@ -1,0 +1,57 @@
+//go:build e2e && linux
+
+package cli_test
+
+import "fmt"
+
+// wayToGo is an orderly way in which a machine goes away.
+type wayToGo struct {
+	name       string
+	background bool // the node runs in the background, not as a service
+	leave      func(*vmCluster)
+}
+
+var waysToGo = []wayToGo{
+	{name: "sleep", leave: (*vmCluster).suspend},
+	{name: "poweroff", leave: func(c *vmCluster) { c.pc.goes(vmOff, "systemctl poweroff") }},
+	{name: "reboot", leave: func(c *vmCluster) { c.pc.goes(vmOff, "systemctl reboot") }},
+	{name: "stop", background: true, leave: func(c *vmCluster) { c.me("lanjobs stop") }},
+	{name: "service-stop", leave: func(c *vmCluster) { c.me("sudo lanjobs service stop") }},
+	{name: "service-uninstall", leave: func(c *vmCluster) { c.me("sudo lanjobs service uninstall") }},
+	{name: "remove-package", leave: func(c *vmCluster) { c.me("sudo apt-get remove -y lanjobs") }},
+}
+
+// goingAwaySteps returns some rounds of each way to go, for a cluster of two.
+func goingAwaySteps(rounds int) (steps []vmStep) {
+	for round := 1; round <= rounds; round++ {
+		for _, way := range waysToGo {
+			steps = append(steps, vmStep{fmt.Sprintf("away/%s/%d", way.name, round), way.handsOver})
+		}
+	}
+	return steps
+}
+
+// handsOver checks that the only voter hands over its vote and its work. pc stays away until the other machine has both.
+func (way wayToGo) handsOver(c *vmCluster) {
+	if way.background {
+		c.inBackground("")
+	}
+	job := c.runOnPC(longLease, "", slowToEnd)
+	// pc gets the vote because a goes away for a moment. Votes do not move by themselves to a machine that has just returned.
+	c.must(c.a, "stop")
+	<-c.a.gone
+	c.a.restart()
+	c.pc.await("a is back, and pc is the only voter", func() bool {
+		v := c.status(c.a)
+		return v.LeaderName == "pc" && v.Voters == 1 && c.ready(v) == 2
+	})
+	way.leave(c)
+	c.pc.await("a leads", func() bool { v := c.status(c.a); return v.LeaderName == "a" && v.Health != "no_leader" })
+	c.handedOver(job)
+}
+
+// suspend sends pc to sleep although tasks run, as closing a lid does.
+func (c *vmCluster) suspend() {
+	c.t.Helper()
+	c.pc.goes(vmAsleep, "systemctl suspend -i")
+}

@@ -1,0 +1,218 @@
+//go:build e2e && linux
+
+package cli_test
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"lanjobs/task"
+)
+
+// vmCluster is a cluster of the real machine "pc" and of nodes in network namespaces.
+type vmCluster struct {
+	*lab
+	net    *network
+	pc     *vm
+	a      *member // the node that the test asks
+	system debian
+	undo   []string // scripts that take back what the last step has changed on pc
+	jobs   int
+}
+
+// form boots pc, installs the package there, and makes one cluster of pc and the others.
+func (c *vmCluster) form(others []string) {
+	c.pc.powerOn()
+	c.a = c.net.host(others[0])
+	c.start()
+	token := c.must(c.a, "token", "create", "-q", "--uses", strconv.Itoa(len(others)))
+	for _, name := range others[1:] {
+		file := c.gate("token")
+		c.write(file, token)
+		n := c.net.host(name)
+		n.spawn("join", c.a.peer, "--foreground", "--token-file", file, "--node-name", name, "--listen", n.listen)
+	}
+	c.pc.awaitBoot()
+	if version := c.pc.root("systemctl --version"); !strings.HasPrefix(version, fmt.Sprintf("systemd %d ", c.system.systemd)) {
+		c.t.Fatalf("%s has %s", c.system.name, version)
+	}
+	// logind gives programs 5 s before a sleep. An emulated processor needs many times as long as a real one for the same work.
+	c.pc.root(logindConf("slow", "InhibitDelayMaxSec=30"))
+	c.pc.root(installPackage)
+	c.me(fmt.Sprintf("echo %s | lanjobs join %s --token-file -; sudo lanjobs service install", token, c.a.peer))
+}
+
+const installPackage = "dpkg -i /opt/lanjobs.deb"
+
+// logindConf returns a script that gives logind settings, which replace the earlier ones of that name.
+func logindConf(name string, settings ...string) string {
+	return fmt.Sprintf("mkdir -p /etc/systemd/logind.conf.d; printf '%%s\\n' [Login] %s >/etc/systemd/logind.conf.d/%s.conf; systemctl restart systemd-logind",
+		strings.Join(settings, " "), name)
+}
+
+// play runs a step as a test of its own, and reports whether it has passed.
+func (c *vmCluster) play(step vmStep) bool {
+	c.reset()
+	part := c.t
+	defer func() { c.t = part }()
+	since := c.pc.root("journalctl -q -n 0 --show-cursor | sed 's/^-- cursor: //'")
+	return part.Run(step.name, func(t *testing.T) {
+		c.t = t
+		defer c.explainFailure(since)
+		step.play(c)
+	})
+}
+
+// explainFailure logs what the cluster looks like, and pc's journal from a cursor on.
+func (c *vmCluster) explainFailure(cursor string) {
+	if !c.t.Failed() {
+		return
+	}
+	status, diag, _ := c.cli(c.a, "", "status")
+	log, _ := os.ReadFile(c.a.log)
+	c.t.Logf("status:\n%s%s\nlog of a:\n%s", status, diag, lastLines(string(log), 30))
+	c.getUp()
+	journal, _ := c.pc.try("journalctl -q -o short-precise --no-hostname --after-cursor " + shellQuote(cursor) + " | grep -v ' kernel: \\| qemu-ga' | tail -n 250")
+	c.t.Logf("journal of pc:\n%s", journal)
+}
+
+// getUp wakes or boots pc, whichever it needs.
+func (c *vmCluster) getUp() {
+	c.t.Helper()
+	switch c.pc.state() {
+	case vmAsleep:
+		c.pc.wake()
+	case vmOff:
+		c.pc.powerOn()
+		c.pc.awaitBoot()
+	}
+}
+
+// reset brings the cluster into the state in which each step begins.
+func (c *vmCluster) reset() {
+	c.t.Helper()
+	c.getUp()
+	for _, script := range slices.Backward(c.undo) {
+		c.pc.root(script)
+	}
+	c.undo = nil
+	c.pc.root("[ -e /usr/bin/lanjobs ] || " + installPackage)
+	c.pc.root("if [ -e /etc/systemd/system/lanjobs.service ]; then systemctl start lanjobs; else " + as("me", "sudo lanjobs service install") + "; fi")
+	c.pc.await("all machines are ready and idle", func() bool {
+		v, idle := c.status(c.a), true
+		for _, job := range v.Jobs {
+			if !job.State.Final() {
+				c.cli(c.a, "", "cancel", string(job.ID))
+				idle = false
+			}
+		}
+		for _, n := range v.Nodes {
+			if n.State == task.NodeUnstable { // steps have killed the node
+				c.t.Logf("%s is unstable: %s", n.Name, n.Note)
+				c.cli(c.a, "", "node", "clear", n.Name)
+			}
+		}
+		return idle && v.Health == "healthy" && c.ready(v) == len(c.nodes)+1
+	})
+}
+
+// afterwards notes a script that root runs on pc before the next step, also if this one fails.
+func (c *vmCluster) afterwards(script string) { c.undo = append(c.undo, script) }
+
+// me runs a script on pc as the owner of its node.
+func (c *vmCluster) me(script string) string {
+	c.t.Helper()
+	return c.pc.root(as("me", script))
+}
+
+// inBackground replaces the service by a node in the background, which its owner starts with some flags.
+func (c *vmCluster) inBackground(flags string) {
+	c.t.Helper()
+	c.pc.root("lanjobs service uninstall")
+	c.pc.root(loggedIn("me", "lanjobs restart "+flags))
+	c.pcIs(task.NodeReady)
+}
+
+// pcIs waits until the cluster sees pc in a state.
+func (c *vmCluster) pcIs(state string) (v task.NodeView) {
+	c.t.Helper()
+	c.pc.await("pc is "+state, func() bool { v = c.nodeView(c.a, "pc"); return v.State == state })
+	return v
+}
+
+// contains checks that a text has some words.
+func (c *vmCluster) contains(text string, words ...string) {
+	c.t.Helper()
+	for _, w := range words {
+		if !strings.Contains(text, w) {
+			c.t.Errorf("%q is missing in:\n%s", w, text)
+		}
+	}
+}
+
+// slowToEnd is a script that needs 2 s to end after SIGTERM, and then saves a last checkpoint. That works only while its machine still has
+// a network. It saves no others but the first, because each start of lanjobs keeps an emulated processor busy.
+const slowToEnd = `n=$(cat "$LANJOBS_CHECKPOINT" 2>/dev/null || echo 0)
+save() { n=$((n + 1)); echo "$n" | lanjobs task checkpoint && say saved "$n"; }
+trap 'say term; sleep 2; save; exit 1' TERM
+say start "$n"
+save
+while :; do say tick; sleep 1 & wait; done
+`
+
+// vmJob is a job that has started on pc.
+type vmJob struct{ id, name string }
+
+// runOnPC submits a job that prefers pc, and waits until it works there. The script must say start, and then tick.
+func (c *vmCluster) runOnPC(ttl time.Duration, keys, script string) vmJob {
+	c.t.Helper()
+	c.jobs++
+	job := vmJob{name: fmt.Sprintf("job%d", c.jobs)}
+	job.id = c.submit(c.a, c.file(job.name, lease(ttl)+"\nplacement: {prefer: [node=pc]}\n"+keys, script))
+	if on := c.starts(job.name, 1, vmPatience)[0].node; on != "pc" {
+		c.t.Fatalf("%s has started on %s", job.name, on)
+	}
+	c.ticks(job, 1)
+	return job
+}
+
+// ticks waits until a job has ticked n more times.
+func (c *vmCluster) ticks(job vmJob, n int) {
+	c.t.Helper()
+	want := c.ledger.count(job.name, "tick") + n
+	c.waitFor(vmPatience, job.name+" goes on", func() bool { return c.ledger.count(job.name, "tick") >= want })
+}
+
+// goesOn checks that the first attempt of a job still works.
+func (c *vmCluster) goesOn(job vmJob) {
+	c.t.Helper()
+	c.ticks(job, 3)
+	c.ledger.oneStart(c.t, job.name, 1)
+	if attempts := c.attempts(c.a, job.id); len(attempts) != 1 || attempts[0].State != "running" {
+		c.t.Errorf("want one attempt that runs, got %+v", attempts)
+	}
+}
+
+// handedOver checks that a job of slowToEnd continues on another machine from the checkpoint that it saved after SIGTERM, and that no
+// lease has expired. It returns the attempt on pc.
+func (c *vmCluster) handedOver(job vmJob) task.AttemptView {
+	c.t.Helper()
+	if next := c.starts(job.name, 2, vmPatience)[1]; next.node == "pc" || next.note != "2" {
+		c.t.Errorf("the job continues on %s from checkpoint %s, want another machine and checkpoint 2", next.node, next.note)
+	}
+	c.ledger.noOverlap(c.t, job.name)
+	if expired := c.events(c.a, job.id, "lease.expire"); len(expired) > 0 {
+		c.t.Errorf("a lease has expired: %+v", expired)
+	}
+	attempts := c.attempts(c.a, job.id)
+	first := slices.IndexFunc(attempts, func(a task.AttemptView) bool { return a.NodeName == "pc" })
+	if len(attempts) != 2 || first < 0 || attempts[first].Counted {
+		c.t.Fatalf("want two attempts, and that on pc not counted: %+v", attempts)
+	}
+	return attempts[first]
+}

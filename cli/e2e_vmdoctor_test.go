@@ -1,0 +1,173 @@
+//go:build e2e && linux
+
+package cli_test
+
+import (
+	byteorder "encoding/binary"
+	"encoding/json"
+	"slices"
+	"strings"
+	"time"
+
+	"lanjobs/task"
+)
+
+// Each of these steps causes a fault on pc, and types a cure that lanjobs doctor names for it.
+var doctorSteps = []vmStep{
+	{"doctor/folder", (*vmCluster).curesAnOpenFolder},
+	{"doctor/sleep", (*vmCluster).curesIdleSleep},
+	{"doctor/awake-rule", (*vmCluster).curesAMissingSleepRule},
+	{"doctor/awake-never", (*vmCluster).curesInhibitNever},
+	{"doctor/service", (*vmCluster).curesANodeStartedByHand},
+	{"doctor/limits", (*vmCluster).curesMissingLimits},
+	{"doctor/clock", (*vmCluster).curesAWrongClock},
+	{"doctor/ufw", (*vmCluster).curesUFW},
+	{"doctor/firewalld", (*vmCluster).curesFirewalld},
+}
+
+// finding runs lanjobs doctor on pc until the result of a check is as wanted.
+func (c *vmCluster) finding(check, what string, wanted func(task.Finding) bool) (f task.Finding) {
+	c.t.Helper()
+	defer func() {
+		if !wanted(f) {
+			c.t.Logf("doctor says %+v", f)
+		}
+	}()
+	c.pc.await("doctor's check "+check+" "+what, func() bool {
+		var v task.DoctorView
+		out, _ := c.pc.try(as("me", "lanjobs doctor -o json 2>/dev/null"))
+		_ = json.Unmarshal([]byte(out), &v) // without a result there is no finding
+		i := slices.IndexFunc(v.Findings, func(f task.Finding) bool { return f.Check == check })
+		if i >= 0 {
+			f = v.Findings[i]
+		}
+		return i >= 0 && wanted(f)
+	})
+	return f
+}
+
+func isFault(f task.Finding) bool { return f.Level == task.LevelWarn || f.Level == task.LevelBad }
+
+// typesCure waits until a check fails and names a command. The node's owner then logs in and types that command.
+func (c *vmCluster) typesCure(check, command string) {
+	c.t.Helper()
+	c.finding(check, "names "+command, func(f task.Finding) bool { return isFault(f) && strings.Contains(f.Fix, command) })
+	c.pc.root(loggedIn("me", command))
+}
+
+// cures checks that doctor names a command for a fault, and that the fault is gone after it.
+func (c *vmCluster) cures(check, command string) {
+	c.t.Helper()
+	c.typesCure(check, command)
+	c.finding(check, "passes after "+command, func(f task.Finding) bool { return f.Level == task.LevelOK })
+}
+
+func (c *vmCluster) curesAnOpenFolder() {
+	const folder = "/home/me/.local/share/lanjobs"
+	for _, cure := range []string{"chmod 700 " + folder, "lanjobs doctor --fix"} {
+		c.me("chmod 755 " + folder)
+		c.cures("folder", cure)
+	}
+}
+
+// sleepsWhenIdle makes pc a machine that sleeps by itself, but not during the test.
+func (c *vmCluster) sleepsWhenIdle() {
+	c.afterwards(logindConf("idle"))
+	c.pc.root(logindConf("idle", "IdleAction=suspend", "IdleActionSec=1d"))
+}
+
+func (c *vmCluster) curesIdleSleep() {
+	const targets = " sleep.target suspend.target hibernate.target"
+	c.afterwards("systemctl unmask" + targets + "; " + as("me", "lanjobs node promote --auto pc"))
+	c.sleepsWhenIdle()
+	c.typesCure("sleep", "lanjobs node demote pc")
+	c.finding("sleep", "only warns", func(f task.Finding) bool { return f.Level == task.LevelWarn })
+	c.cures("sleep", "sudo systemctl mask"+targets)
+	if out, code := c.pc.try("systemctl suspend"); code == 0 {
+		c.t.Errorf("the machine may still sleep: %s", out)
+	}
+}
+
+func (c *vmCluster) curesAMissingSleepRule() {
+	c.sleepsWhenIdle()
+	c.pc.root("rm " + sleepRule)
+	c.cures("awake", "sudo lanjobs service install")
+	c.pcIs(task.NodeReady)
+	c.runOnPC(longLease, "", slowToEnd)
+	c.holds(busyLocks...)
+}
+
+func (c *vmCluster) curesInhibitNever() {
+	c.sleepsWhenIdle()
+	c.inBackground("--inhibit never")
+	c.typesCure("awake", "lanjobs restart --inhibit mains")
+	c.pcIs(task.NodeReady)
+	c.runOnPC(longLease, "", slowToEnd)
+	c.holds(userLocks...)
+}
+
+func (c *vmCluster) curesANodeStartedByHand() {
+	c.inBackground("")
+	c.cures("service", "sudo lanjobs service install")
+	c.inBackground("")
+	c.afterwards(loggedIn("me", "lanjobs service uninstall") + "; loginctl disable-linger me")
+	c.cures("service", "lanjobs service install --user")
+}
+
+func (c *vmCluster) curesMissingLimits() {
+	const cure = "sudo lanjobs service install"
+	c.inBackground("")
+	if c.system.enforcesLimits() {
+		c.cures("limits", cure)
+		return
+	}
+	// Nothing helps with an older systemd, and Delegate=yes would keep the service from restarting.
+	for _, script := range []string{"true", cure} {
+		c.me(script)
+		f := c.finding("limits", "warns", isFault)
+		if said := f.Text + " " + f.Fix; !strings.Contains(said, "254") || strings.Contains(said, "Delegate=") {
+			c.t.Errorf("doctor should say that limits need systemd 254: %s", said)
+		}
+	}
+}
+
+func (c *vmCluster) curesAWrongClock() {
+	server := c.net.listenUDP(123)
+	defer server.Close()
+	go func() {
+		for packet := make([]byte, 48); ; {
+			_, from, err := server.ReadFrom(packet)
+			if err != nil {
+				return
+			}
+			_, _ = server.WriteTo(timeReply(packet, time.Now()), from)
+		}
+	}()
+	c.afterwards("timedatectl set-ntp false")
+	c.pc.root("date -s '+10 minutes'")
+	c.cures("clock", "sudo timedatectl set-ntp true")
+}
+
+// timeReply returns the reply of a time server to a request (RFC 4330).
+func timeReply(request []byte, now time.Time) []byte {
+	const from1900To1970 = 2_208_988_800
+	reply := make([]byte, 48)
+	reply[0], reply[1] = 4<<3|4, 1     // version 4, a server; stratum 1
+	copy(reply[24:32], request[40:48]) // when the client has sent the request
+	for _, at := range []int{16, 32, 40} {
+		byteorder.BigEndian.PutUint32(reply[at:], uint32(now.Unix()+from1900To1970))
+	}
+	return reply
+}
+
+func (c *vmCluster) curesUFW() {
+	c.afterwards("ufw disable")
+	c.pc.root("ufw --force enable")
+	c.cures("ports", "sudo ufw allow 7420")
+}
+
+func (c *vmCluster) curesFirewalld() {
+	c.afterwards("systemctl stop firewalld")
+	c.pc.root("systemctl start firewalld")
+	c.cures("ports", "sudo firewall-cmd --permanent --add-port=7420/tcp --add-port=7420/udp && sudo firewall-cmd --reload")
+}

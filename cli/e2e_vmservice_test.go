@@ -1,0 +1,163 @@
+//go:build e2e && linux
+
+package cli_test
+
+import (
+	"fmt"
+	"strings"
+
+	"lanjobs/task"
+)
+
+var serviceSteps = []vmStep{
+	{"service/install", (*vmCluster).serviceTakesOverTheNode},
+	{"service/kill", (*vmCluster).taskOutlivesAKilledNode},
+	{"service/limits", (*vmCluster).systemServiceHasLimits},
+	{"service/boot", (*vmCluster).startsWithTheMachine},
+	{"service/leave", (*vmCluster).staysDownAfterLeaving},
+	{"service/user", (*vmCluster).userServiceOutlivesTheLogin},
+	{"service/uninstall", (*vmCluster).uninstallLeavesNoFile},
+}
+
+// stubborn is a script that saves no checkpoint and does not handle SIGTERM. A node that restarts leaves such a task running.
+const stubborn = `say start
+while :; do say tick; sleep 1; done
+`
+
+// service returns a property of the system service.
+func (c *vmCluster) service(property string) string {
+	c.t.Helper()
+	return c.pc.root("systemctl show lanjobs --value -p " + property)
+}
+
+// enforcesLimits reports whether the system lets a service have limits and also restart beside its tasks (DelegateSubgroup).
+func (d debian) enforcesLimits() bool { return d.systemd >= 254 }
+
+func (c *vmCluster) serviceTakesOverTheNode() {
+	c.inBackground("")
+	job := c.runOnPC(longLease, "", slowToEnd)
+	c.contains(c.me("sudo lanjobs service install"), "handing over its work", "is ready")
+	if next := c.starts(job.name, 2, vmPatience)[1]; next.note != "2" {
+		c.t.Errorf("the job continues from checkpoint %s, want 2", next.note)
+	}
+	pid := c.service("MainPID")
+	if user := c.pc.root("ps -o user= " + pid); user != "me" {
+		c.t.Errorf("the service runs as %s", user)
+	}
+	c.contains(c.me("lanjobs service status"), pid)
+}
+
+func (c *vmCluster) taskOutlivesAKilledNode() {
+	job := c.runOnPC(longLease, "", stubborn)
+	c.renewed(job.id, longLease)
+	c.holds(busyLocks...)
+
+	// The locks end with the node, and the new node takes them again.
+	old := c.service("MainPID")
+	c.pc.root("kill -9 " + old)
+	c.pc.await("systemd has started a new node", func() bool { pid := c.service("MainPID"); return pid != old && pid != "0" })
+	c.holds(busyLocks...)
+	if locks := c.pc.root("systemd-inhibit --list"); strings.Contains(locks, " "+old+" ") {
+		c.t.Errorf("the killed node %s still has a lock:\n%s", old, locks)
+	}
+	c.goesOn(job)
+
+	c.pc.root("systemctl restart lanjobs")
+	c.holds(busyLocks...)
+	c.goesOn(job)
+}
+
+func (c *vmCluster) systemServiceHasLimits() {
+	restarts := c.service("NRestarts")
+	c.checkLimits()
+	if now := c.service("NRestarts"); now != restarts {
+		c.t.Errorf("the service has restarted %s times, and before the task %s times", now, restarts)
+	}
+}
+
+// checkLimits runs a task that takes more memory than its job allows. It must fail if the system has limits. Otherwise pc must say why not.
+func (c *vmCluster) checkLimits() {
+	c.t.Helper()
+	want, says := task.JobFailed, "cgroup"
+	if !c.system.enforcesLimits() {
+		want, says = task.JobSucceeded, "not enforced: "
+	}
+	c.pc.await("pc's limits are "+says, func() bool { return strings.HasPrefix(c.nodeView(c.a, "pc").Limits, says) })
+	id := c.submit(c.a, "name: greedy\nplacement: {require: [node=pc]}\nresources: {memory: 50Mi}\nretry: {attempts: 1}\n"+
+		"run: dd if=/dev/zero of=/dev/null bs=120M count=1\n")
+	c.pc.await("the job has ended", func() bool { return c.job(c.a, id).State.Final() })
+	c.ends(c.a, id, want, 0)
+	if want == task.JobFailed {
+		c.contains(c.attempts(c.a, id)[0].Reason, "memory")
+	}
+}
+
+// Nobody logs in, and the network comes up after the node.
+func (c *vmCluster) startsWithTheMachine() {
+	c.pc.goes(vmOff, "systemctl reboot")
+	// The masks save the minutes for which systemd would wait for the cable.
+	c.pc.powerOn("systemd.mask=systemd-networkd-wait-online.service", "systemd.mask=NetworkManager-wait-online.service")
+	c.pc.plug(false)
+	c.pc.awaitBoot()
+	c.holds(idleLocks...)
+	if addresses := c.pc.root("ip -4 address show eth0"); addresses != "" {
+		c.t.Errorf("pc has an address without a cable: %s", addresses)
+	}
+	c.pc.plug(true)
+	c.runOnPCWhenBack()
+}
+
+// runOnPCWhenBack checks that pc takes work again. Its state alone could be that from before it went away.
+func (c *vmCluster) runOnPCWhenBack() {
+	c.t.Helper()
+	id := c.submit(c.a, "name: back\nplacement: {require: [node=pc]}\nrun: exit 0\n")
+	c.pc.await("pc runs a job", func() bool { return c.job(c.a, id).State == task.JobSucceeded })
+	c.pcIs(task.NodeReady)
+}
+
+func (c *vmCluster) staysDownAfterLeaving() {
+	c.me("lanjobs leave --yes")
+	c.pc.await("the service is down and not about to restart", func() bool { return c.service("ActiveState") == "inactive" })
+	token := c.must(c.a, "token", "create", "-q")
+	c.me(fmt.Sprintf("echo %s | sudo lanjobs join %s --token-file -", token, c.a.peer))
+	if state := c.service("ActiveState"); state != "active" {
+		c.t.Errorf("the service is %s after the join", state)
+	}
+	c.runOnPCWhenBack()
+}
+
+// asUserService replaces the system service by a service of the node's owner, who then logs out.
+func (c *vmCluster) asUserService() {
+	c.t.Helper()
+	c.afterwards(loggedIn("me", "lanjobs service uninstall") + "; loginctl disable-linger me")
+	c.pc.root("lanjobs service uninstall")
+	c.contains(c.pc.root(loggedIn("me", "lanjobs service install --user")), "is ready")
+}
+
+func (c *vmCluster) userServiceOutlivesTheLogin() {
+	c.asUserService()
+	c.pc.await("the user has logged out", func() bool { return c.pc.root("loginctl show-user me --value -p State") == "lingering" })
+	c.checkLimits()
+
+	job := c.runOnPC(longLease, "", stubborn)
+	c.renewed(job.id, longLease)
+	c.pc.root(loggedIn("me", "systemctl --user restart lanjobs"))
+	c.holds(userLocks...)
+	c.goesOn(job)
+	c.must(c.a, "cancel", job.id)
+
+	c.pc.root(loggedIn("me", "loginctl disable-linger me"))
+	c.pc.await("the node ends with the login", func() bool { _, code := c.pc.try("pgrep -f 'lanjob[s] serve'"); return code == 1 })
+}
+
+func (c *vmCluster) uninstallLeavesNoFile() {
+	const list = "find /etc -iname '*lanjobs*'"
+	c.contains(c.pc.root(list), "/etc/systemd/system/lanjobs.service", sleepRule)
+	c.me("sudo lanjobs service uninstall")
+	if left := c.pc.root(list); left != "" {
+		c.t.Errorf("left behind:\n%s", left)
+	}
+}
+
+// sleepRule lets the user of the system service block sleep.
+const sleepRule = "/etc/polkit-1/rules.d/50-lanjobs.rules"

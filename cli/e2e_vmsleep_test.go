@@ -1,0 +1,126 @@
+//go:build e2e && linux
+
+package cli_test
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"lanjobs/task"
+)
+
+var sleepSteps = []vmStep{
+	{"sleep/idle", (*vmCluster).sleepsAndReturns},
+	{"sleep/release", (*vmCluster).releasesItsTaskBeforeASleep},
+	{"sleep/keep", (*vmCluster).keepsATaskOverASleep},
+	{"sleep/keep-too-long", (*vmCluster).killsATaskThatSleptPastItsLease},
+	{"sleep/leader", (*vmCluster).leaderSleeps},
+	{"sleep/fails", (*vmCluster).returnsFromASleepThatFails},
+}
+
+func (c *vmCluster) sleepsAndReturns() {
+	earlier := len(c.events(c.a, "", "node.sleep", "node.online"))
+	c.holds(idleLocks...)
+	c.pc.goes(vmAsleep, "systemctl suspend --check-inhibitors=yes")
+	c.pcIs(task.NodeAsleep)
+	c.contains(c.must(c.a, "status"), "asleep", "(since ")
+	c.pc.wake()
+	c.pcIs(task.NodeReady)
+	c.shows("slept ")
+	c.holds(idleLocks...)
+	var kinds []task.EventKind
+	for _, e := range c.events(c.a, "", "node.sleep", "node.online")[earlier:] {
+		if e.NodeName == "pc" {
+			kinds = append(kinds, e.Kind)
+		}
+	}
+	if !slices.Equal(kinds, []task.EventKind{"node.sleep", "node.online"}) {
+		c.t.Errorf("the events of pc are %v", kinds)
+	}
+}
+
+func (c *vmCluster) releasesItsTaskBeforeASleep() {
+	job := c.runOnPC(longLease, "", slowToEnd)
+	c.suspend()
+	c.contains(c.handedOver(job).Reason, "its machine goes to sleep")
+	c.pcIs(task.NodeAsleep)
+}
+
+func (c *vmCluster) keepsATaskOverASleep() {
+	job := c.runOnPC(longLease, "on_sleep: keep", slowToEnd)
+	c.renewed(job.id, longLease)
+	c.suspend()
+	c.pcIs(task.NodeAsleep)
+	c.pc.wake()
+	c.pcIs(task.NodeReady)
+	c.goesOn(job)
+}
+
+func (c *vmCluster) killsATaskThatSleptPastItsLease() {
+	job := c.runOnPC(time.Minute, "on_sleep: keep", slowToEnd)
+	c.suspend()
+	starts := c.starts(job.name, 2, vmPatience)
+	if expired := c.events(c.a, job.id, "lease.expire"); len(expired) != 1 || starts[1].node == "pc" || starts[1].note != "1" {
+		c.t.Errorf("want one expired lease, and a start elsewhere from checkpoint 1: %+v, %+v", expired, starts)
+	}
+	asleep := c.ledger.mark(c.t)
+	c.pc.wake()
+	c.pc.await("the old task is gone", func() bool { _, code := c.pc.try("kill -0 " + strconv.Itoa(starts[0].pid)); return code != 0 })
+	c.ledger.soonDead(c.t, asleep, job.name, starts[0].exec)
+	for _, e := range c.ledger.since(asleep, job.name) {
+		if e.node == "pc" && e.event == "saved" {
+			c.t.Errorf("the old task has saved checkpoint %s after its lease", e.note)
+		}
+	}
+}
+
+// The leader of three voters hands over before it sleeps.
+func (c *vmCluster) leaderSleeps() {
+	c.pcLeads()
+	c.pc.await("pc leads three voters", func() bool { v := c.status(c.a); return v.LeaderName == "pc" && v.Voters == 3 })
+	term := c.status(c.a).Term
+	c.suspend()
+	// A leader that only vanished would be "silent", and the others would still name it or have none.
+	if v := c.status(c.a); v.LeaderName == "pc" || v.Health == "no_leader" || v.Term <= term {
+		c.t.Errorf("the moment pc sleeps, %q leads term %d (was %d): %s", v.LeaderName, v.Term, term, v.Health)
+	}
+	c.pcIs(task.NodeAsleep)
+}
+
+// pcLeads makes pc the leader, by taking the votes of all others for a moment.
+func (c *vmCluster) pcLeads() {
+	c.t.Helper()
+	seat := func(args ...string) { // the leader changes meanwhile
+		c.t.Helper()
+		c.pc.await("node "+strings.Join(args, " "), func() bool {
+			_, _, code := c.cli(c.a, "", append([]string{"node"}, args...)...)
+			return code == 0
+		})
+	}
+	seat("promote", "pc")
+	for _, n := range c.nodes {
+		seat("demote", n.name)
+	}
+	c.pc.await("pc is the only voter", func() bool { v := c.status(c.a); return v.LeaderName == "pc" && v.Voters == 1 })
+	for _, n := range c.nodes {
+		seat("promote", "--auto", n.name)
+	}
+	seat("promote", "--auto", "pc")
+}
+
+// logind announces a sleep, and then the machine stays awake.
+func (c *vmCluster) returnsFromASleepThatFails() {
+	const override = "/run/systemd/system/systemd-suspend.service.d"
+	c.afterwards("rm -rf " + override + "; systemctl daemon-reload; systemctl reset-failed")
+	c.pc.root("mkdir -p " + override + "; printf '%s\\n' [Service] ExecStart= ExecStart=/bin/false >" + override + "/fail.conf; systemctl daemon-reload")
+	job := c.runOnPC(longLease, "", slowToEnd)
+	c.pc.root("systemctl suspend -i")
+	c.handedOver(job)
+	c.pc.await("the sleep has failed", func() bool { _, code := c.pc.try("systemctl is-failed systemd-suspend"); return code == 0 })
+	c.pcIs(task.NodeReady)
+	c.must(c.a, "cancel", job.id)
+	c.holds(idleLocks...)
+	c.runOnPC(longLease, "", slowToEnd)
+}

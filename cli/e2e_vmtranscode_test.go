@@ -1,0 +1,5 @@
+//go:build e2e && linux
+
+package cli_test
+
+var transcodeSteps []vmStep
