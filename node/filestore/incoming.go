@@ -92,11 +92,13 @@ func (in *Incoming) enter(sum task.Sum) error {
 	return err
 }
 
-// MoveTo verifies the checksum of the received file and renames the file to path. The caller must call Discard afterwards.
+// MoveTo verifies the checksum of the received file and renames the file to path. It does not wait for the disk: the file is for an
+// attempt, which a power cut ends. The caller must call Discard afterwards.
 func (in *Incoming) MoveTo(ctx context.Context, sum task.Sum, path string) error {
-	if err := in.Finish(ctx, sum); err != nil {
+	if err := in.verify(ctx, sum); err != nil {
 		return err
 	}
+	in.Part.Close()
 	return in.rename(path)
 }
 

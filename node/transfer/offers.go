@@ -30,6 +30,41 @@ type offers struct {
 
 	mu   sync.Mutex
 	made map[task.Sum]time.Duration // when each file list was stored, by Clock.Awake
+	// recent holds the lists that were used last, the newest at the end. Without it, each file would cost the parsing of its whole list.
+	recent []*offer
+}
+
+// maxRecentOffers is how many lists stay parsed. A further one replaces the oldest.
+const maxRecentOffers = 8
+
+// offer is a parsed list of files.
+type offer struct {
+	id    task.Sum
+	dir   string
+	names []string // sorted
+}
+
+// load returns a stored list, or nil if it is unknown or unreadable.
+func (o *offers) load(id task.Sum) *offer {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if i := slices.IndexFunc(o.recent, func(r *offer) bool { return r.id == id }); i >= 0 {
+		return o.recent[i]
+	}
+	if !id.Valid() {
+		return nil
+	}
+	var list transport.OfferBody
+	text, err := os.ReadFile(filepath.Join(o.dir, string(id)))
+	if err != nil || json.Unmarshal(text, &list) != nil {
+		return nil
+	}
+	slices.Sort(list.Names)
+	loaded := &offer{id, list.Dir, list.Names}
+	if o.recent = append(o.recent, loaded); len(o.recent) > maxRecentOffers {
+		o.recent = slices.Delete(o.recent, 0, 1)
+	}
+	return loaded
 }
 
 func openOffers(c *cluster, dir string) (*offers, error) {
@@ -72,15 +107,12 @@ func (o *offers) add(list transport.OfferBody) (task.Sum, error) {
 
 // open opens a local input file for another machine, after checking that the owner has submitted that file.
 func (o *offers) open(q *transport.OriginalRequest) (*os.File, transport.OriginalReply, error) {
-	var list transport.OfferBody
-	if q.Offer.Valid() {
-		text, _ := os.ReadFile(filepath.Join(o.dir, string(q.Offer))) // an unreadable file list allows no access
-		_ = json.Unmarshal(text, &list)
+	if list := o.load(q.Offer); list != nil {
+		if _, listed := slices.BinarySearch(list.names, q.Name); listed {
+			return openOriginal(list.dir, q.Name)
+		}
 	}
-	if !slices.Contains(list.Names, q.Name) {
-		return nil, transport.OriginalReply{}, task.NewProblem(task.ErrNotAllowed, "the file was not submitted on that machine; submit the job file again", "")
-	}
-	return openOriginal(list.Dir, q.Name)
+	return nil, transport.OriginalReply{}, task.NewProblem(task.ErrNotAllowed, "the file was not submitted on that machine; submit the job file again", "")
 }
 
 func openOriginal(dir, name string) (file *os.File, version transport.OriginalReply, err error) {
@@ -158,5 +190,6 @@ func (o *offers) clean(ctx context.Context) error {
 			delete(o.made, id)
 		}
 	}
+	o.recent = nil // an idle node gives the memory back, and a deleted list allows no access
 	return nil
 }
