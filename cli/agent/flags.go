@@ -21,7 +21,7 @@ var (
 	nameFlag       = command.Flag{Name: "node-name", Usage: "`NAME` of this machine (default: its host name)"}
 	listenFlag     = command.Flag{Name: "listen", Usage: "listen for other machines on `ADDR[:PORT]` (default: all addresses, port " + host.DefaultPort + ")"}
 	labelFlag      = command.Flag{Name: "label", Value: []string(nil), Usage: "give this machine the label `KEY=VALUE` (kept across restarts; \"\" removes all labels)"}
-	slotsFlag      = command.Flag{Name: "slots", Value: 0, Usage: "run up to `N` tasks at once (default, or 0: the number of processors; kept across restarts)"}
+	slotsFlag      = command.Flag{Name: "slots", Value: 0, Usage: "run up to `N` tasks at once (default, or 0: the number of processors)"}
 	gpusFlag       = command.Flag{Name: "gpus", Usage: "offer only these graphics `CARDS` to jobs, such as 1 or 0,1 or nvidia or amd:1; also none or auto (kept across restarts)"}
 	tempoFlag      = command.Flag{Name: "tempo", Value: 0.0, Usage: "multiply the election timeouts by `N`, for slow disks and Wi-Fi (default 1)"}
 	foregroundFlag = command.Flag{Name: "foreground", Value: false, Usage: "run the node in the foreground"}
@@ -57,7 +57,6 @@ func nodeConfig(c *command.Call) (local.Config, error) {
 		Refuses:    givenList(c, "refuse-queue"),
 		RunAs:      command.Given(c, "run-as", f.String("run-as")),
 		AllowUsers: givenList(c, "allow-user"),
-		Slots:      command.Given(c, "slots", f.Int("slots")),
 		Reserve:    command.Given(c, "reserve", f.Int("reserve")),
 		FilesRate:  command.Given(c, "files-rate", f.Int64("files-rate")),
 		FilesCache: command.Given(c, "files-cache", f.Int64("files-cache")),
