@@ -25,8 +25,6 @@ type Rules struct {
 	FilesCache *int64              `json:"files_cache,omitempty"` // size of the cache for files that no job needs, in bytes
 	// GPUs says which graphics cards jobs may use. An empty value keeps the saved choice.
 	GPUs gpus.Choice `json:"gpus,omitempty"`
-	// Slots is how many attempts may run at once. 0 means Config.Slots.
-	Slots *int `json:"slots,omitempty"`
 	// AllowUpgrade lets the cluster replace the program of a node that has RunAs.
 	AllowUpgrade *bool `json:"allow_upgrade,omitempty"`
 	// Labels are the labels that were set on this machine's command line.
@@ -45,7 +43,6 @@ func (r Rules) Over(before Rules) Rules {
 	r.AllowUpgrade = cmp.Or(r.AllowUpgrade, before.AllowUpgrade)
 	r.Inhibit = cmp.Or(r.Inhibit, before.Inhibit)
 	r.GPUs = cmp.Or(r.GPUs, before.GPUs)
-	r.Slots = cmp.Or(r.Slots, before.Slots)
 	r.Reserve = cmp.Or(r.Reserve, before.Reserve)
 	r.FilesRate, r.FilesCache = cmp.Or(r.FilesRate, before.FilesRate), cmp.Or(r.FilesCache, before.FilesCache)
 	if r.Labels == nil {
@@ -115,9 +112,6 @@ func (r Rules) users() (out []string) {
 // becomes a label.
 func (r Rules) Describe(i *task.NodeInfo) {
 	i.Refuses = slices.Sorted(slices.Values(r.Refuses))
-	if r.Slots != nil {
-		i.Slots = cmp.Or(*r.Slots, i.Slots)
-	}
 	if r.Reserve != nil {
 		i.Reserve = cmp.Or(*r.Reserve, -1)
 	}

@@ -48,28 +48,6 @@ func TestRulesAreKept(t *testing.T) {
 	}
 }
 
-func TestSlotsAreKeptUntilZeroResetsThem(t *testing.T) {
-	store, err := Open(t.TempDir())
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer store.Close()
-	cfg := DefaultConfig()
-	cfg.DataDir = t.TempDir()
-	const processors = 4
-	for i, c := range []struct {
-		told *int
-		want int
-	}{{nil, processors}, {new(12), 12}, {nil, 12}, {new(1), 1}, {new(0), processors}, {nil, processors}} {
-		cfg.Rules.Slots = c.told
-		settings, err := store.Start(cfg)
-		info := task.NodeInfo{Slots: processors}
-		if settings.Rules.Describe(&info); err != nil || info.Slots != c.want {
-			t.Errorf("start %d: %d slots, want %d (%v)", i, info.Slots, c.want, err)
-		}
-	}
-}
-
 func TestAnAddressThatOverridesTheSavedOneIsAStartFlag(t *testing.T) {
 	store, err := Open(t.TempDir())
 	if err != nil {
