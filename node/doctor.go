@@ -71,6 +71,7 @@ func (m backend) Doctor(ctx context.Context) *task.DoctorView {
 		asked := m.membersFromLeader(ctx)
 		m.addMembers(f.Node, asked)
 		f.Node.Peers = m.checkPeers(ctx, asked)
+		f.Node.Behind = m.votersBehind(ctx)
 		f.Node.Blocked = m.net.Blocked()
 		for i := range f.Node.Voters { // a voter that failed the connection test counts as unreachable, even if gossip lists it as alive
 			v := &f.Node.Voters[i]

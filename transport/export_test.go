@@ -42,5 +42,7 @@ const AnonymousStreams = anonymousStreams
 
 // ServeCalls answers the calls of nodes on a listener until ctx ends.
 func ServeCalls(ctx context.Context, ln net.Listener, h Handler, clock task.Clock, log *slog.Logger) error {
-	return serveHTTP(ctx, ln, rpcServer(h, log), clock)
+	srv := rpcServer(h, log)
+	srv.Handler = ReportProgress(srv.Handler, clock)
+	return serveHTTP(ctx, ln, srv, clock)
 }

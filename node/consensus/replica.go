@@ -49,7 +49,7 @@ func Open(cfg Config, ledger *Ledger) (*Replica, error) {
 	if err != nil {
 		return nil, err
 	}
-	ledger.raft = library
+	ledger.raft, ledger.waiters = library, &cfg.Streams.Waiters
 	r := &Replica{Config: cfg, Library: library, end: sync.OnceValue(end),
 		transfer: &Transfer{Self: cfg.Self, Raft: library, Clock: cfg.Clock, LastIndex: cfg.LastIndex}}
 	r.leaderless.Store(int64(cfg.Clock.Awake()))

@@ -173,7 +173,7 @@ func address(f *Facts) task.Finding {
 	}
 	switch {
 	case virtual(first.Interface) && len(usual) > 0:
-		return warn(fmt.Sprintf("%s, which other machines try first, belongs to %s, a tunnel or container network", first.Addr, first.Interface), "Name the address of the local network: serve --listen ADDR:PORT")
+		return warn(fmt.Sprintf("%s, which other machines try first, belongs to %s, a tunnel or container network", first.Addr, first.Interface), "Name the address of the local network: "+changeSetting(f, "--listen ADDR:PORT"))
 	case len(usual) > 1:
 		return ok(fmt.Sprintf("other machines try the address %s first (%s), then the addresses of %s", first.Addr, first.Interface, strings.Join(usual[1:], ", ")))
 	}
@@ -212,14 +212,15 @@ func quorum(f *Facts) task.Finding {
 	if !n.Member {
 		return ok("this machine only")
 	}
-	answering, away := 0, []string{}
+	var away, behind []string
 	for _, v := range n.Voters {
-		if v.Answers {
-			answering++
-		} else {
+		if !v.Answers {
 			away = append(away, v.Name)
+		} else if slices.Contains(n.Behind, v.Name) {
+			behind = append(behind, v.Name)
 		}
 	}
+	answering := len(n.Voters) - len(away)
 	all, need := len(n.Voters), len(n.Voters)/2+1
 	text := fmt.Sprintf("%d of %d voters answer, %d are needed", answering, all, need)
 	switch {
@@ -229,6 +230,13 @@ func quorum(f *Facts) task.Finding {
 		return bad(text+": nothing can be changed", "Wake "+strings.Join(away, " or ")+"; if lost for good: lanjobs help lost-quorum, then lanjobs recover")
 	case !n.Leader:
 		return bad(text+", but there is no leader", "If this continues, run lanjobs doctor on each voter. See also: lanjobs help lost-quorum")
+	case len(behind) > 0:
+		text += "; not up to date: " + andList(behind)
+		fix := "Connect " + andList(behind) + " by cable, or check the disk there"
+		if spare := answering - len(behind) - need; spare >= 0 {
+			return warn(text+". The cluster survives "+failures(spare), fix)
+		}
+		return bad(text+". Changes wait until a majority has caught up", fix)
 	case len(away) > 0:
 		return warn(fmt.Sprintf("%s: survives %s more", text, failures(answering-need)), "Wake "+strings.Join(away, " and "))
 	case all == 1 && n.Members > 2:

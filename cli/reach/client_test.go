@@ -1,0 +1,46 @@
+package reach
+
+import (
+	"errors"
+	"net/http"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"lanjobs/task"
+	"lanjobs/transport"
+	"lanjobs/transport/memnet"
+)
+
+func TestWriteOutlastsAnElectionAfterALongTransfer(t *testing.T) {
+	list := transport.Typed{Type: transport.ContentTypeSpec, Text: make([]byte, 1<<20)}
+	for name, c := range map[string]struct {
+		body      any
+		transfer  time.Duration // how long each try makes progress
+		elections int
+		succeeds  bool
+	}{
+		"a long list":                      {list, 5 * time.Minute, 1, true},
+		"a voter catches up":               {nil, 8 * time.Second, 100, true},
+		"each try loses the leader":        {list, 5 * time.Minute, 100, false},
+		"no leader, and nothing has moved": {nil, 0, 100, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			tries, ids := 0, map[string]bool{}
+			node := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				ids[r.Header.Get(transport.HeaderRequestID)] = true
+				for began := time.Now(); time.Since(began) < c.transfer; time.Sleep(time.Second) {
+					transport.Progress(r.Context())
+				}
+				if tries++; tries <= c.elections {
+					transport.WriteProblem(w, task.NewProblem(task.ErrNoLeader, "an election", ""))
+				}
+			})
+			cl := &Client{Conn: transport.HandlerConn{Handler: node}, Clock: memnet.NewClock()}
+			err := cl.Post(t.Context(), "/v1/jobs", c.body, nil)
+			if c.succeeds && err != nil || !c.succeeds && !errors.Is(err, task.ErrNoLeader) || len(ids) != 1 {
+				t.Errorf("%s: %v after %d tries with %d ids", name, err, tries, len(ids))
+			}
+		})
+	}
+}

@@ -1,0 +1,17 @@
+package web
+
+import (
+	"slices"
+	"testing"
+
+	"lanjobs/task"
+)
+
+func TestClusterPageDoesNotCountALaggingVoter(t *testing.T) {
+	s := &task.ClusterView{Nodes: []task.NodeView{{Name: "a", Role: "leader", State: "ready"}, {Name: "b", Role: "voter", State: "ready"},
+		{Name: "c", Role: "voter", State: "ready", BehindEntries: 3}}}
+	want := []failure{{false, "if a fails"}, {false, "if b fails"}, {true, "while c is not up to date"}}
+	if got := failures(s); !slices.Equal(got, want) {
+		t.Errorf("%+v", got)
+	}
+}
