@@ -133,7 +133,7 @@ var sections = []struct {
 	names []string
 }{
 	{"start", []string{"init", "join", "approve", "token", "leave"}},
-	{"jobs", []string{"run", "submit", "ls", "show", "logs", "get", "cancel", "retry", "pause", "resume", "priority", "schedule", "queue"}},
+	{"jobs", []string{"run", "submit", "ls", "show", "logs", "get", "cancel", "retry", "pause", "resume", "priority", "rm", "schedule", "queue"}},
 	{"cluster", []string{"status", "ui", "node", "alerts", "events", "doctor", "client", "backup", "upgrade"}},
 	{"system", []string{"serve", "stop", "restart", "service", "login", "logout", "api", "task"}},
 	{"more", []string{"simulate", "recover", "help", "completion", "man", "version"}},

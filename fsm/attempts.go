@@ -268,6 +268,7 @@ func (e shardEdit) record(o task.Outcome, counted bool) {
 		x.History = appendBounded(h, r, keep)
 		x.endAttempt()
 	})
+	e.pauseIfFull()
 }
 
 // endAttempt clears the shard's fields that are valid only while an attempt runs.

@@ -17,6 +17,7 @@ type Batch struct {
 	Idle     task.Millis // elapsed time beyond MaxElapsed; counts for job retention and token expiry, but not for leases
 	Wall     int64       // leader's wall clock, Unix milliseconds: for schedules, display and audit only
 	Leader   task.NodeID
+	Bound    int64 // if set, the commands keep State.Size below it; see bound.go. Level 6.
 	Commands []Command
 }
 
@@ -51,6 +52,7 @@ type Result struct {
 	Schedule string
 	Range    task.ShardRange // the shard's range of numbers after a Cursor or Next command
 	Item     string          // the item that Next has handed out
+	Deleted  []task.JobID    // the finished jobs that have made room for the command
 }
 
 // commands lists the command types by their number in the log. A number is never reused.
@@ -102,6 +104,7 @@ var commands = [...]Command{
 	45: &ReportYield{},
 	46: &GiveBack{},
 	47: &ShortenToken{},
+	48: &RemoveJob{},
 }
 
 // numbers maps each command type to its index in commands.
@@ -138,7 +141,11 @@ func (b *Batch) Encode() []byte {
 }
 
 // Code implements wire.Record for the batch header. The commands are encoded separately.
-func (b *Batch) Code(c *wire.Codec) { c.Fields(&b.Elapsed, &b.Idle, &b.Wall, &b.Leader) }
+func (b *Batch) Code(c *wire.Codec) {
+	if c.Fields(&b.Elapsed, &b.Idle, &b.Wall, &b.Leader); c.Reading || b.Bound != 0 {
+		c.Fields(&b.Bound)
+	}
+}
 
 // EncodeCommand appends an encoded command to buf. The leader uses it to calculate the size of a batch.
 func EncodeCommand(buf *[]byte, command Command) {

@@ -211,6 +211,7 @@ func (c *checker) index() error {
 	fresh.Jobs.Each(func(j *Job) bool { fresh.Jobs.write(j.Seq); return true })
 	fresh.index()
 	same("bytes", s.weight(), fresh.weight())
+	same("size", s.Size(), fresh.Size())
 	same("live jobs", s.Jobs.live, fresh.Jobs.live)
 	same("shards", s.Jobs.shards, fresh.Jobs.shards)
 	same("jobs", len(s.Jobs.at), len(fresh.Jobs.at))
@@ -238,7 +239,7 @@ func (c *checker) index() error {
 			same("queue of job "+string(j.ID), j.queue, s.Queues.Get(want.queue.Name))
 			same("readiness of job "+string(j.ID), j.queue.ready.Has(j.Priority, j.Seq), want.queue.ready.Has(j.Priority, j.Seq))
 		}
-		same("memory use of job "+string(j.ID), j.weight, want.weight)
+		same("memory use of job "+string(j.ID), [2]int64{j.weight, j.size()}, [2]int64{want.weight, want.size()})
 		for i := range j.Stages {
 			st, other := &j.Stages[i], &want.Stages[i]
 			same("shard counts of job "+string(j.ID), st.Counts, other.Counts)

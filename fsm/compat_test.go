@@ -155,6 +155,8 @@ func writeCompat(t *testing.T, dir string) {
 	later.image()
 	later.upgrade()
 	later.tokens()
+	later.removal()
+	later.bound(apply)
 	var log []byte
 	for _, entry := range m.log {
 		log = append(binary.AppendUvarint(log, uint64(len(entry))), entry...)
@@ -302,7 +304,7 @@ func TestFieldsOfALaterVersionAreSkipped(t *testing.T) {
 		record := func(r wire.Record) {
 			later.Record(func() { r.Code(later); later.Data = wire.Append(later.Data, new("a field of a later version"), new(7)) })
 		}
-		record(b)
+		record(rest(wire.Append(nil, &b.Elapsed, &b.Idle, &b.Wall, &b.Leader, &b.Bound)))
 		later.Uint64(new(uint64(len(b.Commands))))
 		for _, c := range b.Commands {
 			var entry []byte

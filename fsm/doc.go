@@ -12,6 +12,7 @@
 //	jobs, nodes, leases, …    one file for each noun: its type, its queries, and the commands about it
 //	edit.go                   jobEdit, stageEdit and shardEdit: every change of a job goes through them, and they update what depends on it
 //	stages.go, attempts.go    how stages open and end, and what follows the end of an attempt
+//	bound.go, remove.go       the size of the ledger, and jobs that go before their time
 //	snapshot.go, check.go     encoding of the whole state, and its consistency checks
 //
 // # Rules
@@ -40,7 +41,7 @@
 //	an entry is damaged                    Apply returns an error and changes nothing; the caller must stop applying
 //	an entry is from a later version       the same, with ErrUnknownCommand: skipping it would make this member differ from the others
 //	a snapshot is damaged                  Decode returns an error and no state
-//	a log asks for too much memory         the command is refused, see limits.go
+//	a log asks for too much memory         the command is refused, see bound.go and limits.go
 //
 // # Versions
 //

@@ -73,11 +73,21 @@ func (e jobEdit) addWeight(by int64) {
 	e.s.Jobs.weight += by
 }
 
+// countExtra records that the job has gained (1) or lost (-1) an Extra, which may be nil.
+func (e jobEdit) countExtra(x *Extra, by int) {
+	if x != nil {
+		e.addWeight(int64(by) * x.weight())
+		e.j.extras += by
+		e.s.Jobs.extras += by
+	}
+}
+
 // change applies f to a copy of the shard's Extra record and stores the copy, because snapshots and readers may share the old record.
 func (e shardEdit) change(f func(*Extra)) {
 	x := *e.sh.extra()
 	f(&x)
-	e.addWeight(x.weight() - e.sh.Extra.weight())
+	e.countExtra(e.sh.Extra, -1)
+	e.countExtra(&x, 1)
 	e.sh.Extra = &x
 }
 
@@ -175,7 +185,7 @@ func (e jobEdit) index() {
 		e.begin()
 		e.s.Jobs.watch(e.j)
 	}
-	e.j.weight = 0
+	e.j.weight, e.j.extras = 0, 0
 	for i := range e.j.KV {
 		e.addWeight(e.j.KV[i].weight())
 	}
@@ -195,7 +205,7 @@ func (e stageEdit) index() {
 	for k := range e.st.Len() {
 		sh := e.st.At(k)
 		e.st.Counts[sh.State]++
-		e.addWeight(sh.Extra.weight())
+		e.countExtra(sh.Extra, 1)
 		switch {
 		case sh.State.Leased():
 			shardEdit{e, k, sh}.indexLease()

@@ -41,6 +41,7 @@ type Job struct {
 	Stages                    []Stage
 	KV                        []StateKey // the job's key-value store, sorted by key
 	kvVersion                 uint64
+	extras                    int   // number of shards that have an Extra
 	weight                    int64 // approximate memory use of the job's variable-size data, in bytes
 }
 
@@ -329,8 +330,12 @@ func (j *Job) justSubmitted(led task.Millis) bool { return led-j.SubmittedLed < 
 // collectable reports whether a finished job may be deleted, because its retention is over or too many finished jobs are stored.
 // A job is always kept while it is needed to detect a duplicate submit.
 func (j *Job) collectable(led task.Millis, surplus int) bool {
-	return j.State.Final() && !j.justSubmitted(led) && (led-j.EndedLed >= j.Spec.Retain || j.Seq <= surplus && !j.hasUnfetchedResults()) &&
-		(j.Spec.IdempotencyKey == "" || j.Schedule != "" || led-j.SubmittedLed >= j.Spec.KeyWindow)
+	return j.State.Final() && !j.justSubmitted(led) && (led-j.EndedLed >= j.Spec.Retain || j.Seq <= surplus && !j.hasUnfetchedResults()) && !j.holdsKey(led)
+}
+
+// holdsKey reports whether a submit with the job's idempotency key would still get this job.
+func (j *Job) holdsKey(led task.Millis) bool {
+	return j.Spec.IdempotencyKey != "" && j.Schedule == "" && led-j.SubmittedLed < j.Spec.KeyWindow
 }
 
 // untouched reports whether no attempt of a job has run or is running.

@@ -15,6 +15,8 @@ type Jobs struct {
 	expiries  ready.Agenda // timers for the time limits of jobs
 	live      int          // number of unfinished jobs
 	shards    int          // number of shards of all jobs
+	stages    int          // number of stages of all jobs
+	extras    int          // number of shards that have an Extra
 	weight    int64        // approximate memory use of all jobs, in bytes
 }
 
@@ -151,6 +153,8 @@ func (js *Jobs) remove(j *Job) {
 	}
 	js.weight -= j.weight
 	js.shards -= j.shardCount()
+	js.stages -= len(j.Stages)
+	js.extras -= j.extras
 	js.table.Delete(j.Seq)
 }
 
@@ -160,6 +164,7 @@ func (js *Jobs) clearIndex() {
 
 func (js *Jobs) index(j *Job) {
 	js.at[j.ID] = j.Seq
+	js.stages += len(j.Stages)
 	if j.Request != "" {
 		js.byRequest[j.Request] = j.Seq
 	}

@@ -24,6 +24,9 @@ func NeedOf(c Command) task.Feature {
 // level returns the lowest level that can apply the batch.
 func (b *Batch) level() int {
 	level := task.FirstLevel
+	if b.Bound != 0 {
+		level = bounding.Level
+	}
 	for _, c := range b.Commands {
 		level = max(level, NeedOf(c).Level)
 	}
@@ -44,6 +47,9 @@ func (s *State) NeededLevel() int {
 	}
 	if s.parts.size > 0 {
 		level = max(level, task.LongList.Level)
+	}
+	if s.Removals.used() {
+		level = max(level, task.Removal.Level)
 	}
 	if s.Nodes.UseYield() {
 		level = max(level, task.Yielding.Level)

@@ -71,6 +71,10 @@ func tooHeavy() string {
 	return "the records of this cluster's jobs have reached " + itoa(maxWeight>>20) + " MiB"
 }
 
+func ledgerFull(limit, short int64) string {
+	return "the cluster's ledger is full: this needs " + itoa((short+1<<20-1)>>20) + " MiB more than the " + itoa(limit>>20) + " MiB that it may fill, even without old finished jobs."
+}
+
 // crashLoopMessage is the message of a shard's last attempt if its machine has gone down too many times in a row.
 const crashLoopMessage = "a machine went down while running this shard 3 times in a row, so the shard may be the cause"
 

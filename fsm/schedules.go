@@ -127,10 +127,8 @@ func (c *SubmitJob) applySchedule(s *State, spec *Spec) Result {
 	if !found && len(s.Schedules.list) >= task.MaxSchedules {
 		return refuse(task.ErrTooLarge, "", "the cluster has reached its limit of %d schedules", task.MaxSchedules)
 	}
-	if spec.users == 0 {
-		if problem := s.full(spec.weight()); problem != nil {
-			return Result{Err: problem}
-		}
+	if problem := s.fullFor(spec, 0); problem != nil {
+		return Result{Err: problem}
 	}
 	s.acts.add(c.RequestID, "", s.Led)
 	if found && s.Schedules.list[i].Spec == spec {

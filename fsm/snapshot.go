@@ -30,7 +30,7 @@ func (s *State) Snapshot() *Snapshot {
 // records returns a shallow copy of the state without its indexes. The copy shares its records with s, so the caller must not
 // change them.
 func (s *State) records() State {
-	return State{Clock: s.Clock, Led: s.Led, Wall: s.Wall, steps: s.steps, Index: s.Index, Cluster: s.Cluster, Tokens: s.Tokens, Clients: s.Clients, Alerts: s.Alerts, acts: s.acts, parts: s.parts,
+	return State{Clock: s.Clock, Led: s.Led, Wall: s.Wall, steps: s.steps, Index: s.Index, Cluster: s.Cluster, Tokens: s.Tokens, Clients: s.Clients, Alerts: s.Alerts, acts: s.acts, parts: s.parts, Removals: s.Removals,
 		Nodes: Nodes{list: slices.Clone(s.Nodes.list)}, Schedules: Schedules{list: slices.Clone(s.Schedules.list)}, Queues: s.Queues.freeze(),
 		Jobs: Jobs{table: s.Jobs.table}, Keys: Keys{table: s.Keys.table}}
 }
@@ -138,11 +138,14 @@ func (c *snapshotCodec) state(s *State) {
 
 func (c *snapshotCodec) head(s *State) {
 	c.Record(func() {
-		if c.Fields(&s.Clock, &s.Led, &s.Wall, &s.steps, &s.Index, &s.Cluster); c.Reading || s.parts.size > 0 {
+		if c.Fields(&s.Clock, &s.Led, &s.Wall, &s.steps, &s.Index, &s.Cluster); c.Reading || s.parts.size > 0 || s.Removals.used() {
 			joined := s.parts.joined()
 			if c.Fields(&joined); c.Reading {
 				s.parts.add(joined)
 			}
+		}
+		if c.Reading || s.Removals.used() {
+			c.Fields(&s.Removals)
 		}
 	})
 	c.Fields(&s.Nodes.list, &s.Tokens, &s.Clients, &s.Alerts, &s.acts)

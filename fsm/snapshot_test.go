@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+	"testing/iotest"
 	"unsafe"
 
 	"lanjobs/fsm/cow"
@@ -16,6 +17,7 @@ import (
 // notStored lists the fields that a snapshot leaves out, with the reasons. Every other field below State must survive one.
 var notStored = map[string]string{
 	"State.Leases": "rebuilt from the shards", "State.specs": "rebuilt from the jobs and schedules", "State.waits": "rebuilt from the shards",
+	"State.bound": "only used while an entry is applied", "Jobs.stages": "a count", "Jobs.extras": "a count", "Job.extras": "a count", "Spec.size": "derived from the spec",
 	"State.audit": "only used while an entry is applied",
 	"Nodes.at":    "an index",
 	"Jobs.at":     "an index", "Jobs.byKey": "an index", "Jobs.byRequest": "an index", "Jobs.expiries": "rebuilt from the jobs",
@@ -211,6 +213,27 @@ func TestEveryFieldOfANodesInfoIsLimited(t *testing.T) {
 		}
 		if c.apply(New()).Err == nil {
 			t.Errorf("infoFits does not limit NodeInfo.%s", field.Name)
+		}
+	}
+}
+
+func TestASnapshotIsReadAsAStreamAndSharesKnownSpecs(t *testing.T) {
+	l := newLedger(t)
+	l.ok(0, node("a", 1), longJob("j1", "true", 300_000), submit("j2", stage("main", 100_000)), &CancelJob{Job: "j2"})
+	var data bytes.Buffer
+	if err := l.s.Snapshot().Write(&data); err != nil {
+		t.Fatal(err)
+	}
+	next, err := l.s.ReadNext(iotest.HalfReader(bytes.NewReader(data.Bytes())))
+	if err != nil || next.Check() != nil || next.Digest() != l.s.Digest() || l.s.Check() != nil {
+		t.Fatal(err)
+	}
+	if unsafe.StringData(next.Jobs.Get("j1").Spec.JSON) != unsafe.StringData(l.s.Jobs.Get("j1").Spec.JSON) {
+		t.Error("the list is in memory twice")
+	}
+	for _, size := range []int{0, 5, 100_000, data.Len() - 1} {
+		if _, err := Read(bytes.NewReader(data.Bytes()[:size])); err == nil {
+			t.Errorf("the first %d bytes are read as a snapshot", size)
 		}
 	}
 }

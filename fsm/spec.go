@@ -16,6 +16,7 @@ import (
 type specs struct {
 	byJSON map[string]*Spec
 	weight int64
+	size   int64
 }
 
 // Spec is a decoded job spec with the bytes it came from.
@@ -26,15 +27,17 @@ type Spec struct {
 	needs  [][]int        // per stage, the indexes of the stages that it needs
 	orders []*ready.Order // the order in which each stage's shards are granted; nil means by shard number
 	newest task.Feature
+	size   int64
 	users  int // number of jobs and schedules that use the spec
 }
 
 func (sp *Spec) queueName() string { return cmp.Or(sp.Queue, task.DefaultQueue) }
 
 func (ss *specs) index() {
-	ss.weight = 0
+	ss.weight, ss.size = 0, 0
 	for _, sp := range ss.byJSON {
 		ss.weight += sp.weight() // the map's iteration order does not affect a sum
+		ss.size += sp.size
 	}
 }
 
@@ -43,6 +46,7 @@ func (ss *specs) use(sp *Spec) {
 	if sp.users++; sp.users == 1 {
 		ss.byJSON[sp.JSON] = sp
 		ss.weight += sp.weight()
+		ss.size += sp.size
 	}
 }
 
@@ -50,6 +54,7 @@ func (ss *specs) drop(sp *Spec) {
 	if sp.users--; sp.users == 0 {
 		delete(ss.byJSON, sp.JSON)
 		ss.weight -= sp.weight()
+		ss.size -= sp.size
 	}
 }
 
@@ -199,9 +204,9 @@ func outsideOf(n, most int) bool { return n < 0 || n > most }
 // dynamic reports whether a stage's shards are created when the stage starts, rather than when the job is submitted.
 func dynamic(st *task.StageSpec) bool { return st.ShardsFrom != "" || st.Broadcast }
 
-// derive computes the newest feature, each stage's dependencies and the order in which its shards start. The job spec must be valid.
+// derive computes the newest feature, the size, each stage's dependencies and the order in which its shards start. The job spec must be valid.
 func (sp *Spec) derive() {
-	sp.newest = sp.Needs(len(sp.JSON))
+	sp.newest, sp.size = sp.Needs(len(sp.JSON)), sp.measure()
 	sp.needs, sp.orders = make([][]int, len(sp.Stages)), make([]*ready.Order, len(sp.Stages))
 	for i := range sp.Stages {
 		st := &sp.Stages[i]

@@ -185,7 +185,7 @@ func (e stageEdit) createShards() (empty bool, reason string) {
 	if e.spec.ShardKey != "" && e.s.Keys.Len()+n > maxKeys {
 		return false, e.s.Keys.tooMany()
 	}
-	if problem := e.s.full(st.weight()); problem != nil {
+	if problem := e.s.fullForStage(&st, n); problem != nil {
 		return false, problem.Detail
 	}
 	e.st.Items, e.st.Pins = st.Items, st.Pins
@@ -199,7 +199,7 @@ func (e stageEdit) createShards() (empty bool, reason string) {
 func (e stageEdit) dropShards() {
 	for k := range e.st.Len() {
 		sh := e.st.At(k)
-		e.addWeight(-sh.Extra.weight())
+		e.countExtra(sh.Extra, -1)
 		if sh.State == task.ShardSucceeded {
 			e.s.Keys.forgetOwn(e.j.ShardKey(e.i, k), e.j.ID)
 		}

@@ -26,12 +26,14 @@ type State struct {
 	Schedules Schedules
 	Keys      Keys
 	Alerts    Alerts
+	Removals  Removals
 	acts      acts
 	parts     parts
 
 	// The following fields are not stored in snapshots. They are rebuilt when a snapshot is read.
 	specs specs
 	waits ready.Agenda // timers for the retry delays of shards
+	bound int64        // Batch.Bound of the log entry that is being applied
 	audit journal      // audit events of the log entry that is being applied
 }
 
@@ -80,14 +82,20 @@ func (s *State) ApplyBatch(index uint64, b *Batch) ([]Result, []task.Event) {
 	s.endWaits()
 	s.Keys.purge(s.Led)
 	results := make([]Result, len(b.Commands))
+	s.bound = max(b.Bound, 0)
 	for i, c := range b.Commands {
+		before := s.Size()
 		// The leader has checked the level too, but an old machine may have registered since.
 		if results[i].Err = s.Nodes.Lacking(NeedOf(c)); results[i].Err == nil {
 			results[i] = c.apply(s)
 		}
 		s.startWaitingRuns()
 		s.startFollowers()
+		if s.bound > 0 && s.Size() > before {
+			results[i].Deleted = s.makeRoom()
+		}
 	}
+	s.bound = 0
 	s.waits.Clean(s.stillWaits)
 	s.Jobs.expiries.Clean(s.Jobs.stillExpires)
 	s.Leases.tighten(s.Clock)
@@ -134,14 +142,5 @@ func (s *State) stillWaits(w ready.Entry) bool {
 	return sh != nil && sh.State == task.ShardPending && int64(sh.Due) == w.At && !j.Stages[w.Stage].ready.Has(int(w.Shard))
 }
 
-// full returns an error if the replicated state would exceed its memory limit after growing by the given number of bytes.
-// Shrinking is always allowed.
-func (s *State) full(more int64) *task.Problem {
-	if more <= 0 || s.weight()+more <= maxWeight {
-		return nil
-	}
-	return task.NewProblem(task.ErrTooLarge, tooHeavy(), "Remove finished jobs earlier (retain), or keep large data on a shared folder.")
-}
-
-// weight returns the approximate memory use of the stored job data, in bytes.
+// weight returns the bytes of the texts and lists of the stored jobs. It is a part of Size, and the only measure of entries without a bound.
 func (s *State) weight() int64 { return s.specs.weight + s.Jobs.weight + s.Keys.weight }

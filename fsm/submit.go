@@ -15,12 +15,14 @@ type SubmitJob struct {
 	By        string
 	Parts     int `wire:"later"` // if set, Spec is empty, and PutSpecPart has stored its so many bytes. Level 5.
 
-	needs task.Feature // not stored; set by NewSubmitJob
+	// NewSubmitJob sets these fields, which are not stored.
+	needs task.Feature
+	size  int64 // the least that the job adds to State.Size, if its spec is new
 }
 
 // NewSubmitJob returns the command that submits a spec. data and digest are the spec's canonical JSON and its hash.
 func NewSubmitJob(spec *task.Spec, data, digest []byte) SubmitJob {
-	return SubmitJob{Spec: data, Digest: digest, needs: spec.Needs(len(data))}
+	return SubmitJob{Spec: data, Digest: digest, needs: spec.Needs(len(data)), size: int64(len(data)) + newJobSize(spec)}
 }
 
 // Needs returns the newest feature that the job uses.
@@ -37,8 +39,8 @@ func (c *SubmitJob) apply(s *State) Result {
 	if problem != nil {
 		return Result{Err: problem}
 	}
-	if seq, ok := s.Jobs.byRequest[c.RequestID]; ok && c.RequestID != "" {
-		return Result{Job: s.Jobs.BySeq(seq).ID, Existed: true}
+	if id, repeated := s.repeatedSubmit(c.RequestID); repeated {
+		return Result{Job: id, Existed: true}
 	}
 	if !validID(c.Job) || len(c.RequestID) > maxIDLength {
 		return refuse(task.ErrInvalid, "", "a job needs an id; ids may have at most %d bytes", maxIDLength)
@@ -101,14 +103,12 @@ func (s *State) room(spec *Spec) *task.Problem {
 	switch {
 	case keys > 0 && s.Keys.Len()+keys > maxKeys:
 		return task.NewProblem(task.ErrTooLarge, s.Keys.tooMany(), "Give the keys a shorter key_window.")
-	case s.Jobs.shards+shards > maxTotalShards:
+	case s.bound == 0 && s.Jobs.shards+shards > maxTotalShards:
 		return task.NewProblem(task.ErrTooLarge, tooManyShards(s.Jobs.shards), "Remove finished jobs earlier (retain).")
 	case s.Jobs.table.Span() >= maxJobSpan:
 		return task.NewProblem(task.ErrTooLarge, tableFull, "Cancel the oldest job, or wait until its retention ends.")
-	case spec.users > 0:
-		return nil
 	}
-	return s.full(spec.weight())
+	return s.fullFor(spec, newJobSize(&spec.Spec))
 }
 
 // sameKey returns the result for a submit that reuses an unexpired idempotency key. It returns false if the key is not in use.
@@ -133,7 +133,7 @@ const maxPreview = 4096
 // Preview returns the job that a submit would create, without changing the state. The leader uses it to submit a job and grant its shards in
 // one log entry. It returns nil if the submit would create no job, or if the ready shards cannot be predicted from the spec.
 func (s *State) Preview(c *SubmitJob) *Job {
-	if _, repeated := s.Jobs.byRequest[c.RequestID]; repeated && c.RequestID != "" || s.Jobs.Get(c.Job) != nil {
+	if _, repeated := s.repeatedSubmit(c.RequestID); repeated || s.Jobs.Get(c.Job) != nil {
 		return nil
 	}
 	spec, problem := s.specs.intern(string(c.Spec), c.Digest)

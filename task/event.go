@@ -71,7 +71,8 @@ const (
 	EventJobState      EventKind = "job.state"
 	EventJobCancel     EventKind = "job.cancel"
 	EventJobRetry      EventKind = "job.retry"
-	EventJobCollect    EventKind = "job.collect" // the finished job was deleted after its retention time
+	EventJobCollect    EventKind = "job.collect" // the finished job was deleted after its retention time, or to make room
+	EventJobRemove     EventKind = "job.remove"  // a person deleted the finished job with its output and files
 	EventJobPause      EventKind = "job.pause"
 	EventJobResume     EventKind = "job.resume"
 	EventJobPriority   EventKind = "job.priority"
@@ -126,7 +127,7 @@ var EventKinds = []EventKind{
 	EventClusterInit, EventLeaderElected, EventNodeJoin, EventNodeRegister, EventNodeOffline, EventNodeOnline,
 	EventNodeDrain, EventNodeRules, EventNodeYield, EventNodeResume, EventNodeLeave, EventNodeSleep, EventNodeUnstable, EventNodeClear, EventNodeRole,
 	EventNodeRemove, EventTokenCreate, EventTokenUse, EventTokenRemove, EventClientAdmit, EventClientRemove,
-	EventJobSubmit, EventJobState, EventJobCancel, EventJobRetry, EventJobCollect, EventJobPause, EventJobResume,
+	EventJobSubmit, EventJobState, EventJobCancel, EventJobRetry, EventJobCollect, EventJobRemove, EventJobPause, EventJobResume,
 	EventJobPriority, EventJobExpire, EventStageState, EventLeaseGrant, EventLeaseConfirm, EventLeaseRenew,
 	EventLeaseExpire, EventLeaseRelease, EventLeaseRefuse, EventStop, EventFreeze, EventThaw, EventCheckpoint, EventOutput, EventState,
 	EventShardState, EventShardSkip, EventShardSplit, EventShardCursor, EventScheduleSet, EventScheduleFire,

@@ -28,6 +28,7 @@ type JobView struct {
 
 	Paused       bool       `json:"paused,omitempty"`        // no further shard starts until the job is resumed
 	Frozen       int        `json:"frozen,omitempty"`        // how many of the running shards are frozen
+	Fetched      bool       `json:"fetched,omitempty"`       // somebody has downloaded the results of the finished job
 	HasResults   bool       `json:"has_results,omitempty"`   // some stage produces result files
 	Transfer     string     `json:"transfer,omitempty"`      // the progress of a current file transfer or setup script of the job
 	Schedule     string     `json:"schedule,omitempty"`      // the schedule that started the job
@@ -186,4 +187,15 @@ type SubmitReply struct {
 	Schedule string          `json:"schedule,omitempty"`
 	Next     *OccurrenceView `json:"next,omitempty"`
 	After    string          `json:"after,omitempty"` // set instead of Next: the name of the job after which the schedule runs
+	// Deleted lists the old finished jobs that have made room in a full ledger.
+	Deleted []JobID `json:"deleted,omitempty"`
+}
+
+// Removal is the feature of deleting a job before its time.
+var Removal = Feature{Key: "deleting a job", Level: 6}
+
+// NotFinished returns the error for an attempt to delete a job that has not ended.
+func NotFinished(id JobID, name string, state JobState) *Problem {
+	return NewProblem(ErrConflict, name+" "+string(id)+" is still "+string(state)+", and only a finished job can be deleted. Nothing was deleted.",
+		"Stop it first: lanjobs cancel --wait "+string(id))
 }

@@ -20,7 +20,7 @@ import (
 
 func Commands() []*command.Command {
 	return []*command.Command{runCommand(), submitCommand(), lsCommand(), showCommand(), logsCommand(), getCommand(), eventsCommand(), cancelCommand(), retryCommand(), pauseCommand(), resumeCommand(),
-		priorityCommand(), scheduleGroup(), queueGroup()}
+		priorityCommand(), rmCommand(), scheduleGroup(), queueGroup()}
 }
 
 func lsCommand() *command.Command {

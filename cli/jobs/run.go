@@ -187,6 +187,7 @@ func runJob(ctx context.Context, c *command.Call, spec *task.Spec, embedded bool
 			return err
 		}
 	}
+	sayDeleted(c, reply)
 	note := submittedNote(reply)
 	if embedded {
 		note = screen.Optional("lanjobs: %s.", reply.Note)

@@ -93,6 +93,7 @@ func submit(ctx context.Context, c *command.Call, specs []*task.Spec, files []st
 	}
 	var replies []*task.SubmitReply
 	err := submitInBatches(ctx, c, specs, files, func(r *task.SubmitReply) error {
+		sayDeleted(c, r)
 		replies = append(replies, r)
 		return showSubmitted(c, r)
 	})

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"strings"
@@ -29,7 +30,12 @@ func (h *submitHandlers) submit(ctx context.Context, q *request) (any, error) {
 			return s.noted(out), err
 		})
 	}
-	results, errs := h.leader.SubmitAll(ctx, []fsm.SubmitJob{s.command(q.By)})
+	command := s.command(q.By)
+	var full *task.Problem
+	if h.views.Ledger.Read(func(state *fsm.State) { full = state.NoRoomFor(&command, s.spec) }); full != nil {
+		return nil, notSubmitted(full)
+	}
+	results, errs := h.leader.SubmitAll(ctx, []fsm.SubmitJob{command})
 	var out *task.SubmitReply
 	err := errs[0]
 	if s.result = results[0]; err == nil {
@@ -49,8 +55,18 @@ func (h *submitHandlers) submit(ctx context.Context, q *request) (any, error) {
 	return rep, err
 }
 
-// noted adds the submission's own note to its reply.
+// notSubmitted adds to the refusal of a job for which the ledger has no room that nothing was stored.
+func notSubmitted(full *task.Problem) error {
+	p := *full
+	p.Detail = strings.TrimSuffix(p.Detail, ".") + ". Nothing was submitted."
+	return &p
+}
+
+// noted adds the submission's own note, and the jobs that have made room for it, to its reply.
 func (s *submission) noted(out *task.SubmitReply) *task.SubmitReply {
+	if out != nil {
+		out.Deleted = s.result.Deleted
+	}
 	if out != nil && s.note != "" {
 		out.Note = strings.TrimPrefix(out.Note+"; "+s.note, "; ")
 	}
@@ -83,6 +99,9 @@ func dryRun(v *view.View, s *submission) (*task.SubmitReply, error) {
 		return nil, err
 	}
 	if p := cmp.Or(v.Nodes.Lacking(s.needs()), v.Alerts.CanNotify(s.spec), v.Schedules.Circle(s.spec)); p != nil {
+		return nil, p
+	}
+	if p := v.NoRoomFor(new(s.command("")), s.spec); p != nil {
 		return nil, p
 	}
 	switch old := jobWithKey(v, s.spec.IdempotencyKey); {
@@ -132,6 +151,8 @@ func submitted(v *view.View, s *submission) (*task.SubmitReply, error) {
 		return nil, s.problem
 	case r.Err != nil && r.Job != "":
 		return nil, keyConflict(v, r.Job)
+	case r.Err != nil && errors.Is(r.Err, task.ErrTooLarge):
+		return nil, notSubmitted(r.Err)
 	case r.Err != nil:
 		_, err := view.FindQueue(v.State, s.spec.Queue)
 		return nil, cmp.Or(err, error(r.Err))

@@ -108,7 +108,7 @@ func (s *Service) AnswerHave(ctx context.Context, _ task.NodeID, q *transport.Ha
 		has = s.store.Check
 	}
 	if q.Promise {
-		s.store.Promise(q.Sums...)
+		s.store.Expect(q.Sums...)
 	}
 	// Verifying a large file may outlast the caller's timeout. Finish anyway, so that the caller's retry gets a quick response.
 	ctx = context.WithoutCancel(ctx)
@@ -118,7 +118,7 @@ func (s *Service) AnswerHave(ctx context.Context, _ task.NodeID, q *transport.Ha
 // Missing returns the files of a new job that must be uploaded to this machine, and frees disk space for them. Files that are already stored
 // are protected from deletion until the job is submitted.
 func (s *Service) Missing(ctx context.Context, files []task.File) (*transport.MissingView, error) {
-	s.store.Promise(task.Sums(files)...)
+	s.store.Expect(task.Sums(files)...)
 	v, size := &transport.MissingView{Node: s.cluster.Self, Arrived: map[task.Sum]int64{}}, int64(0)
 	for _, f := range files {
 		if _, counted := v.Arrived[f.Sum]; !counted && !s.store.Has(ctx, f.Sum) {
@@ -139,7 +139,7 @@ func (s *Service) Missing(ctx context.Context, files []task.File) (*transport.Mi
 // Upload stores an uploaded file of a new job. To resume an upload, from must be the number of bytes that have already arrived.
 func (s *Service) Upload(ctx context.Context, f task.File, from int64, rest io.Reader) error {
 	defer s.store.Pin(f.Sum)()
-	defer s.store.Promise(f.Sum)
+	defer s.store.Expect(f.Sum)
 	in, err := s.store.Begin(f.Sum)
 	if err != nil {
 		return err
@@ -167,6 +167,18 @@ func (s *Service) Copy(ctx context.Context, files []task.File) (*transport.CopyV
 		return &transport.CopyView{Problem: problem}, err
 	}
 	return &transport.CopyView{Keeper: s.cluster.Name(keeper)}, nil
+}
+
+// Discard deletes the files of removed jobs. asked is when the leader was asked for them, by Clock.Awake. If some have to stay for now, it
+// returns after how long to ask again.
+func (s *Service) Discard(files []transport.RemovedFile, asked time.Duration) (again time.Duration) {
+	answered := s.cluster.Clock.Awake()
+	for _, f := range files {
+		if wait := s.store.Discard(f.Sum, answered-f.EndedAgo.Duration(), asked); wait > 0 && (again == 0 || wait < again) {
+			again = wait
+		}
+	}
+	return again
 }
 
 // MayLeave checks whether this machine can leave the cluster. It fails if this machine has the only copy of a file that a job

@@ -87,6 +87,7 @@ var sentences = map[task.EventKind]string{
 	task.EventClientAdmit: "Access was given to REASON", task.EventClientRemove: "Access for REASON was revoked",
 	task.EventJobSubmit: "The job was submitted", task.EventJobState: "The job STATE", task.EventJobCancel: "The job is being cancelled", task.EventJobRetry: "Failed work runs again",
 	task.EventJobCollect: "The job was old and was removed from the list", task.EventJobPause: "The job was paused", task.EventJobResume: "The job was resumed",
+	task.EventJobRemove:   "The job was deleted with its output and files",
 	task.EventJobPriority: "The priority was changed from FROM to TO", task.EventJobExpire: "The job ran out of time", task.EventStageState: "Stage STAGE STATE",
 	task.EventLeaseGrant: "NODE got SHARDS", task.EventLeaseConfirm: "NODE began SHARDS", task.EventLeaseRenew: "NODE still works on SHARDS", task.EventLeaseExpire: "NODE lost SHARDS",
 	task.EventLeaseRelease: "NODE ended SHARDS", task.EventLeaseRefuse: "A late message of NODE about SHARDS was refused", task.EventStop: "NODE was told to stop SHARDS",

@@ -32,6 +32,9 @@ type cleaner struct {
 	containers *containers
 }
 
+// Runs reports whether an attempt has not ended, so that its log must stay.
+func (r *Runner) Runs(x task.ExecutionID) bool { return r.cleaner.running(x) }
+
 // keepLogBytes limits the total size of the logs of ended attempts.
 const keepLogBytes = 1 << 30
 

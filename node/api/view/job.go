@@ -18,7 +18,7 @@ func (v *View) JobView(j *fsm.Job) task.JobView {
 		Started: WallTime(j.Started), Ended: WallTime(j.Ended), AgeSeconds: v.Ago(j.Submitted).Seconds(),
 		Stages: make([]task.StageView, len(j.Stages)), Reason: j.CancelReason, Note: v.Why().Note(j),
 		Paused: j.Paused && !j.State.Final(), Schedule: j.Schedule, ScheduledFor: WallTime(j.ScheduledFor),
-		HasResults: j.Spec.HasResults(), Transfer: transfer(v, j), Absent: v.Why().Absences(j),
+		HasResults: j.Spec.HasResults(), Fetched: j.Fetched, Transfer: transfer(v, j), Absent: v.Why().Absences(j),
 		After: j.After, Followers: v.listedFollowers(j),
 	}
 	for i := range j.Stages {

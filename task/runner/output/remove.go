@@ -68,3 +68,24 @@ func RemoveOldest(dir string, keep int64, before time.Time, running func(task.Ex
 	}
 	return errors.Join(errs...)
 }
+
+// List returns the files of the logs in some folders and their subfolders, by the fences of their attempts. A folder need not exist.
+func List(dirs ...string) (map[task.Fence][]string, error) {
+	logs := map[task.Fence][]string{}
+	for _, dir := range dirs {
+		err := filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
+			if err != nil || e.IsDir() {
+				return err
+			}
+			x := task.ExecutionID(strings.TrimSuffix(e.Name(), filepath.Ext(path)))
+			if fence := x.Fence(); fence != 0 && fence.Execution() == x {
+				logs[fence] = append(logs[fence], path)
+			}
+			return nil
+		})
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return nil, err
+		}
+	}
+	return logs, nil
+}

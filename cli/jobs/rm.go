@@ -1,0 +1,120 @@
+package jobs
+
+import (
+	"context"
+	"fmt"
+	"net/url"
+	"slices"
+
+	"lanjobs/cli/command"
+	"lanjobs/cli/exit"
+	"lanjobs/cli/screen"
+	"lanjobs/task"
+)
+
+func rmCommand() *command.Command {
+	return &command.Command{
+		Name: "rm", Operands: "JOB…", Min: 1, Max: -1, Short: "delete finished jobs with their output and files",
+		Long: `All machines delete them; one that sleeps does so when it wakes. Files that another job has too stay, and so do your originals,
+the audit log, the job's schedule and its shard keys. A name means the newest job of that name.
+  lanjobs rm score
+  lanjobs rm --yes $(lanjobs ls -q --state cancelled)`,
+		Takes: command.TakesNode | command.TakesOutput | command.TakesYes, Run: wholeJobs("deleted", runRm),
+	}
+}
+
+// runRm looks up all jobs first, so that a typing error or an unfinished job deletes nothing.
+func runRm(ctx context.Context, c *command.Call) error {
+	var jobs []*task.JobView
+	for _, ref := range c.Args {
+		j, err := Jobs.Get(ctx, c, ref)
+		if err != nil {
+			return err
+		}
+		if !j.State.Final() {
+			return task.NotFinished(j.ID, j.Name, j.State)
+		}
+		if !slices.ContainsFunc(jobs, func(o *task.JobView) bool { return o.ID == j.ID }) {
+			jobs = append(jobs, j)
+		}
+	}
+	if err := confirmRm(ctx, c, jobs); err != nil {
+		return err
+	}
+	for _, j := range jobs {
+		if err := deleteJob(ctx, c, j); err != nil {
+			return err
+		}
+	}
+	if c.Screen.ForPrograms() {
+		return c.Screen.Show(screen.Answer{Value: screen.OneOrList(Jobs.List, jobs)})
+	}
+	return nil
+}
+
+// confirmRm asks before several jobs are deleted. At a terminal it also asks if one job may not be what the person means to lose.
+func confirmRm(ctx context.Context, c *command.Call, jobs []*task.JobView) error {
+	j, warning := jobs[0], ""
+	if i := slices.IndexFunc(jobs, hasUnfetched); i >= 0 {
+		warning = fmt.Sprintf("Nobody has fetched the results of %s %s. ", jobs[i].Name, jobs[i].ID)
+	}
+	if len(jobs) > 1 {
+		return c.Confirm(ctx, fmt.Sprintf("%sDelete %d jobs with their output and files?", warning, len(jobs)))
+	}
+	if c.Input.TTY && c.Args[0] == j.Name && othersCalled(ctx, c, j) {
+		warning += fmt.Sprintf("Several jobs are called %s, and this is the newest. ", j.Name)
+	}
+	if !c.Input.TTY || warning == "" {
+		return nil
+	}
+	return c.Confirm(ctx, fmt.Sprintf("%sDelete %s %s (%s) with its output and files?", warning, j.Name, j.ID, j.State))
+}
+
+func hasUnfetched(j *task.JobView) bool { return j.HasResults && !j.Fetched && j.Shards.Succeeded > 0 }
+
+// othersCalled reports whether other jobs have the name of a job.
+func othersCalled(ctx context.Context, c *command.Call, j *task.JobView) bool {
+	var list task.List[task.JobView]
+	err := c.API.Get(ctx, Jobs.Path, url.Values{"name": {j.Name}, "limit": {"2"}}, &list)
+	return err == nil && slices.ContainsFunc(list.Items, func(o task.JobView) bool { return o.ID != j.ID })
+}
+
+func deleteJob(ctx context.Context, c *command.Call, j *task.JobView) error {
+	if _, err := Jobs.Post(ctx, c, string(j.ID), "delete", struct{}{}); err != nil {
+		return explainOldLeader(ctx, c, err)
+	}
+	if c.Screen.ForPrograms() {
+		return nil
+	}
+	text := fmt.Sprintf("%s %s is deleted with its output and files", j.Name, j.ID)
+	if hasUnfetched(j) {
+		text += ", including results that nobody had fetched"
+	}
+	if err := Jobs.Done(c, j, "%s", text); err != nil {
+		return err
+	}
+	if slices.Contains(c.Args, j.Name) && othersCalled(ctx, c, j) {
+		c.Screen.Say("lanjobs: older jobs are called %s too, and stay. To list them: lanjobs ls --name %[1]s", j.Name)
+	}
+	return nil
+}
+
+// explainOldLeader replaces the error of a node that does not know the route by one that names the machines to upgrade.
+func explainOldLeader(ctx context.Context, c *command.Call, err error) error {
+	if exit.Code(err) != exit.NotFound {
+		return err
+	}
+	if v, failed := c.Status(ctx); failed == nil {
+		if p := task.Removal.Lacking(v.Oldest()); p != nil {
+			return p
+		}
+	}
+	return err
+}
+
+// sayDeleted tells which finished jobs have made room for a new one.
+func sayDeleted(c *command.Call, reply *task.SubmitReply) {
+	if n := len(reply.Deleted); n > 0 {
+		c.Screen.Say("lanjobs: the cluster's ledger was full, so %s had to go: %s.", task.Count(n, "old finished job"), task.FirstFew(task.Strings(reply.Deleted), 5, ", "))
+	}
+}

@@ -1,0 +1,236 @@
+package fsm
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"lanjobs/task"
+)
+
+// The ledger's size is about the memory that it takes on a 64-bit machine, once all shards have run. An entry with Batch.Bound keeps the
+// size below that bound: a command is refused unless it fits, or would fit without old finished jobs. Those are deleted after the command,
+// so that a refusal deletes nothing. Entries without a bound have only the far higher limits of limits.go.
+
+// Bound is the most bytes that a leader lets the ledger have. A node with 1 GB of memory starts with such a ledger, and takes a submit.
+const Bound = 600 << 20
+
+// The sizes of records in bytes, without their texts and lists. Apply depends on them, so they change only with a new Level.
+const (
+	jobSize   = 768
+	stageSize = 1024 // in a job, and again in its spec
+	shardSize = 72
+	extraSize = 480
+	itemSize  = 16
+)
+
+// bounding is the level that Batch.Bound needs.
+var bounding = task.Feature{Level: 6}
+
+// Size returns the ledger's size in bytes.
+func (s *State) Size() int64 {
+	js := &s.Jobs
+	return s.specs.size + s.Keys.weight + s.Removals.size() + js.weight + recordsSize(len(js.at), js.stages, js.shards, js.extras)
+}
+
+// size returns the bytes of the job without its spec.
+func (j *Job) size() int64 { return j.weight + recordsSize(1, len(j.Stages), j.shardCount(), j.extras) }
+
+func recordsSize(jobs, stages, shards, extras int) int64 {
+	return int64(jobs)*jobSize + int64(stages)*stageSize + int64(shards)*shardSize + int64(extras)*extraSize
+}
+
+// measure returns the bytes of the spec's JSON and of its decoded form. An item without escapes is only a pointer into the JSON.
+func (sp *Spec) measure() int64 {
+	size := 2 * int64(len(sp.JSON))
+	for i := range sp.Stages {
+		st := &sp.Stages[i]
+		size += stageSize + int64(len(st.Items)+len(st.Weights))*itemSize
+		for _, item := range st.Items {
+			if size -= int64(len(`"",`)); task.SameInJSON(item) {
+				size -= int64(len(item))
+			}
+		}
+	}
+	return size
+}
+
+// newJobSize returns the bytes that a job of a spec adds to the ledger, with its shard keys but without the spec itself.
+func newJobSize(spec *task.Spec) (size int64) {
+	for i := range spec.Stages {
+		st := &spec.Stages[i]
+		if size += recordsSize(0, 1, st.Shards, 0); st.ShardKey != "" {
+			size += int64(st.Shards) * (&keyRecord{Key: st.ShardKey}).weight()
+		}
+	}
+	return size + jobSize
+}
+
+// BoundFor returns the Bound for an entry with these commands. It is 0 while the ledger stays far below the bound, so that versions without
+// bounds can apply the entry, and while a member has such a version.
+func (s *State) BoundFor(commands []Command) int64 {
+	size := s.Size()
+	for _, c := range commands {
+		switch c := c.(type) {
+		case *SubmitJob:
+			size += c.size
+		case *FireSchedule:
+			if sc := s.Schedules.Get(c.Name); sc != nil {
+				size += newJobSize(&sc.Spec.Spec)
+			}
+		}
+	}
+	if size < Bound/2 || s.Nodes.Lacking(bounding) != nil {
+		return 0
+	}
+	return Bound
+}
+
+// forNewJobs returns how much of a bound new jobs may fill. The rest is for the checkpoints, outputs and results of those that run.
+func forNewJobs(bound int64) int64 { return bound - bound/20 }
+
+// NoRoomFor returns the error for a submit that certainly does not fit, so that its list need not be sent to all members first.
+func (s *State) NoRoomFor(c *SubmitJob, spec *task.Spec) *task.Problem {
+	bound := s.BoundFor([]Command{c})
+	mayExist := spec.Schedule != nil || spec.IdempotencyKey != "" || s.specs.byJSON[string(c.Spec)] != nil
+	if _, repeated := s.repeatedSubmit(c.RequestID); bound == 0 || mayExist || repeated {
+		return nil
+	}
+	return s.exceeds(forNewJobs(bound), c.size, nil)
+}
+
+// full returns an error if running work cannot store so many more bytes. Shrinking is always allowed.
+func (s *State) full(more int64) *task.Problem {
+	switch {
+	case more <= 0:
+	case s.bound > 0:
+		return s.exceeds(s.bound, more, nil)
+	case s.weight()+more > maxWeight:
+		return task.NewProblem(task.ErrTooLarge, tooHeavy(), "Remove finished jobs earlier (retain), or keep large data on a shared folder.")
+	}
+	return nil
+}
+
+// fullFor returns an error if there is no room for a spec, and for a job of so many bytes that uses it.
+func (s *State) fullFor(spec *Spec, job int64) *task.Problem {
+	switch {
+	case s.bound == 0 && spec.users > 0:
+		return nil
+	case s.bound == 0:
+		return s.full(spec.weight())
+	case spec.users == 0:
+		job += spec.size
+	case job == 0:
+		return nil
+	}
+	return s.exceeds(forNewJobs(s.bound), job, spec)
+}
+
+// fullForStage returns an error if a stage that opens cannot have its items and so many shards.
+func (s *State) fullForStage(st *Stage, shards int) *task.Problem {
+	if s.bound == 0 {
+		return s.full(st.weight())
+	}
+	return s.full(st.weight() + recordsSize(0, 0, shards, 0))
+}
+
+// exceeds returns an error if so many more bytes take the ledger above a limit, even without the jobs that may give way. The spec kept
+// stays in any case.
+func (s *State) exceeds(limit, more int64, kept *Spec) *task.Problem {
+	if _, short := s.givingWay(s.Size()+more-limit, kept); short > 0 {
+		return task.NewProblem(task.ErrTooLarge, ledgerFull(limit, short), s.roomHint())
+	}
+	return nil
+}
+
+// givingWay returns the jobs that have ended first, as many as free so many bytes. If they do not suffice, short is what is missing.
+func (s *State) givingWay(bytes int64, kept *Spec) (jobs []*Job, short int64) {
+	if bytes <= 0 || len(s.Jobs.at) == s.Jobs.live {
+		return nil, bytes
+	}
+	for j := range s.Jobs.Each {
+		if j.givesWay(s.Led) {
+			jobs = append(jobs, j)
+		}
+	}
+	slices.SortStableFunc(jobs, func(a, b *Job) int { return cmp.Compare(a.EndedLed, b.EndedLed) })
+	dropped := map[*Spec]int{}
+	for i, j := range jobs {
+		bytes -= j.size()
+		if dropped[j.Spec]++; dropped[j.Spec] == j.Spec.users && j.Spec != kept {
+			bytes -= j.Spec.size
+		}
+		if bytes <= 0 {
+			return jobs[:i+1], 0
+		}
+	}
+	return jobs, bytes
+}
+
+// largeJob is the size from which even a job that was just submitted gives way. Deleting smaller ones would free little, while people
+// still wait for their output.
+const largeJob = 1 << 20
+
+// givesWay reports whether a job may be deleted to make room. See "needed files stay" in docs/RULES.md.
+func (j *Job) givesWay(led task.Millis) bool {
+	if !j.State.Final() || j.EndedLed == led || j.holdsKey(led) || j.justSubmitted(led) && j.size()+j.Spec.size < largeJob {
+		return false
+	}
+	return !j.hasUnfetchedResults() || j.leftNoFiles()
+}
+
+// leftNoFiles reports whether a finished job certainly has no file that a person could fetch, or that a retry would need.
+func (j *Job) leftNoFiles() bool {
+	succeeded := slices.ContainsFunc(j.Stages, func(st Stage) bool { return st.Counts[task.ShardSucceeded] > 0 })
+	return j.Started == 0 || j.State == task.JobCancelled && !succeeded
+}
+
+// makeRoom deletes finished jobs until the ledger has room for running work again, and returns their ids.
+func (s *State) makeRoom() (deleted []task.JobID) {
+	jobs, _ := s.givingWay(s.Size()-forNewJobs(s.bound), nil)
+	for _, j := range jobs {
+		s.deleteEarly(j)
+		jobEdit{s, j}.emit(task.EventJobCollect, task.Event{Reason: "the ledger is full"})
+		deleted = append(deleted, j.ID)
+	}
+	return deleted
+}
+
+// roomHint tells a person how to make room. It names the largest jobs, those that have ended first.
+func (s *State) roomHint() string {
+	var largest [2]*Job // of the unfinished jobs, and of the finished ones that do not give way
+	sizeOf := func(j *Job) int64 { return j.size() + j.Spec.size }
+	for j := range s.Jobs.Each {
+		at := &largest[0]
+		if j.State.Final() {
+			at = &largest[1]
+		}
+		if !j.givesWay(s.Led) && (*at == nil || sizeOf(j) > sizeOf(*at)) {
+			*at = j
+		}
+	}
+	var ways []string
+	describe := func(j *Job) string { return fmt.Sprintf("%s (%s, %s)", j.ID, j.Spec.Name, task.Bytes(sizeOf(j))) }
+	if j := largest[1]; j != nil && j.hasUnfetchedResults() {
+		ways = append(ways, fmt.Sprintf("Nobody has fetched the results of %s: lanjobs get %s, or lanjobs rm %[2]s.", describe(j), j.ID))
+	} else if j != nil && sizeOf(j) >= largeJob {
+		ways = append(ways, fmt.Sprintf("Delete the finished job %s: lanjobs rm %s.", describe(j), j.ID))
+	}
+	if j := largest[0]; j != nil {
+		ways = append(ways, fmt.Sprintf("The largest unfinished job is %s. Wait for it, or: lanjobs cancel %s.", describe(j), j.ID))
+	}
+	return strings.Join(append(ways, "A long list needs less room with --size. Schedules and shard keys take room too: lanjobs schedule ls"), " ")
+}
+
+// pauseIfFull pauses a job whose failed attempts have filled the ledger. Their reports cannot be refused, so only that ends the growth.
+func (e jobEdit) pauseIfFull() {
+	if e.s.bound == 0 || e.j.Paused || e.j.Cancelling || int64(e.j.extras)*extraSize < largeJob {
+		return
+	}
+	if problem := e.s.full(extraSize); problem != nil {
+		e.j.Paused = true
+		e.refreshReady()
+		e.emit(task.EventJobPause, task.Event{Reason: problem.Detail})
+	}
+}

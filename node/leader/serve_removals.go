@@ -1,0 +1,38 @@
+package leader
+
+import (
+	"context"
+
+	"lanjobs/fsm"
+	"lanjobs/task"
+	"lanjobs/transport"
+)
+
+// removals tells a node which files it must delete, because people have removed their jobs.
+func (c *calls) removals(ctx context.Context, from task.NodeID, q *transport.RemovalsRequest) (*transport.RemovalsReply, error) {
+	reply := &transport.RemovalsReply{}
+	if c.cfg.Log.Read(func(s *fsm.State) { reply.Count = s.Removals.Count }); reply.Count == q.Since {
+		return reply, nil
+	}
+	// Commit a no-op to prove that this node is still the leader. Otherwise a newer job could have one of the files.
+	if _, err := c.commit(ctx, &fsm.Report{Node: from}); err != nil {
+		return nil, err
+	}
+	c.cfg.Log.Read(func(s *fsm.State) {
+		since := q.Since
+		if reply.Count = s.Removals.Count; since > reply.Count { // the cluster was restored from a backup
+			since = 0
+		}
+		for _, f := range s.RemovedFiles(since) {
+			reply.Files = append(reply.Files, transport.RemovedFile{Sum: f.Sum, EndedAgo: s.Led - f.EndedLed})
+		}
+	})
+	return reply, nil
+}
+
+// forgotten tells a node which of its logs belong to no stored job.
+func (c *calls) forgotten(_ context.Context, _ task.NodeID, q *transport.Attempts) (*transport.Attempts, error) {
+	reply := &transport.Attempts{}
+	c.cfg.Log.Read(func(s *fsm.State) { reply.Fences = s.Forgotten(q.Fences) })
+	return reply, nil
+}
