@@ -73,7 +73,7 @@ func needChaos(t *testing.T) context.Context {
 	if os.Geteuid() != 0 {
 		t.Fatal("make chaos needs root, for network namespaces, disks and control groups")
 	}
-	for _, tool := range []string{"ip", "nft", "nsenter", "unshare", "setsid", "mkfs.ext4", "fsfreeze", "git"} {
+	for _, tool := range []string{"ip", "tc", "nft", "nsenter", "unshare", "setsid", "mkfs.ext4", "fsfreeze", "git"} {
 		if _, err := exec.LookPath(tool); err != nil {
 			t.Fatalf("make chaos needs the program %s", tool)
 		}
@@ -130,6 +130,7 @@ func (r *chaosRun) storm(seed uint64) {
 	})
 	r.submit(chaostest.Follower, dice)
 	keepSubmitting(chaostest.Cards, 10*time.Second)
+	keepSubmitting(chaostest.List, 30*time.Second)
 	r.playFaults(r.plan.Main, always)
 
 	r.upgradeBeside(r.plan.Upgrading)

@@ -86,7 +86,7 @@ func (r *chaosRun) fetchJobs() {
 		work := chaostest.Work(j.Name)
 		if j.HasResults {
 			r.request("GET", fmt.Sprintf("jobs/%s/results", j.ID), nil, &files)
-		} else if work == chaostest.Steps || work == chaostest.Burst {
+		} else if work == chaostest.Steps || work == chaostest.Burst || work == chaostest.List {
 			r.request("GET", fmt.Sprintf("jobs/%s/shards?limit=%d", j.ID, burstShards), nil, &shards)
 		}
 		for _, f := range files.Items {

@@ -43,6 +43,7 @@ var chaosFaults = map[chaostest.Fault]struct {
 	chaostest.Cut:           {1, func(s *strike, c *computer) bool { return s.cut(c, c.net.cut) }},
 	chaostest.CutIn:         {1, func(s *strike, c *computer) bool { return s.cut(c, c.net.deafen) }},
 	chaostest.CutOut:        {1, func(s *strike, c *computer) bool { return s.cut(c, c.net.mute) }},
+	chaostest.SlowLink:      {1, (*strike).slowLink},
 	chaostest.NewAddress:    {1, func(s *strike, c *computer) bool { s.move(c, s.unusedAddress()); return s.sleep(s.Hold) }},
 	chaostest.SwapAddresses: {2, (*strike).swapAddresses},
 	chaostest.WrongClock:    {1, (*strike).setClock},

@@ -24,6 +24,9 @@ const shortestChaosLease, longestChaosLease = 4 * time.Second, 5 * time.Second
 
 const burstShards = 300
 
+// A long list has few but long lines, so that it costs few processes. It needs about 10 s on the slowest link.
+const listLines, listLineBytes = 40, 15_000
+
 // chaosJob is a job before it is submitted.
 type chaosJob struct {
 	keys  string            // of its job file, apart from those that all jobs have
@@ -77,6 +80,14 @@ func newChaosJob(work chaostest.Work, dice *rand.Rand) chaosJob {
 		for i := range burstShards {
 			j.want[fmt.Sprint("shard", i)] = chaostest.SumOf(nil)
 		}
+	case chaostest.List:
+		var list []byte
+		for i := range listLines {
+			line := bytes.Repeat(fmt.Appendf(nil, "%010d", dice.Uint32()), listLineBytes/10)
+			list = append(append(list, line...), '\n')
+			j.want[fmt.Sprint("shard", i)] = chaostest.SumOf([]byte(chaostest.SumOf(line))) // the output of a shard is the checksum of its line
+		}
+		j.keys, j.files = "shards: {lines: list.txt}\nPROGRAM", map[string][]byte{"list.txt": list}
 	case chaostest.Cards:
 		j.keys = fmt.Sprintf("shards: 5\nresources: {gpu: %g}\nPROGRAM", 1.0/chaostest.ShardsPerCard)
 	case chaostest.Scheduled:
@@ -88,7 +99,8 @@ func newChaosJob(work chaostest.Work, dice *rand.Rand) chaosJob {
 }
 
 // submit submits a random job of a kind through any machine, also one with a fault. It sometimes repeats the request after its answer.
-func (r *chaosRun) submit(work chaostest.Work, dice *rand.Rand) {
+// It returns "" for a schedule, or if the run is stuck.
+func (r *chaosRun) submit(work chaostest.Work, dice *rand.Rand) task.JobID {
 	j, request := newChaosJob(work, dice), fmt.Sprintf("r%x", dice.Uint64())
 	file := fmt.Sprintf("name: %s\nlabels: {%s: %s}\nenv: {LEDGER: %q, %s}\nlease: {ttl: %s, heartbeat: 1s}\n"+
 		"retry: {attempts: 100, lease_losses: 100, initial: 1s, max: 2s}\n%s\n", work, chaostest.RequestLabel, request, r.ledger.path, j.env,
@@ -102,11 +114,12 @@ func (r *chaosRun) submit(work chaostest.Work, dice *rand.Rand) {
 	for range anyOf(dice, 1, 1, 2) {
 		var reply task.SubmitReply
 		if json.Unmarshal(r.insist(func() *computer { return anyOf(dice, doors...) }, call), &reply) != nil || reply.Schedule != "" {
-			return
+			return ""
 		}
 		s.Answers = append(s.Answers, reply.ID)
 	}
 	r.record(func(h *chaostest.History) { h.Submits = append(h.Submits, s) })
+	return s.Answers[0]
 }
 
 // postedForm returns the body of a request that submits a job with files. Writing to a buffer cannot fail.

@@ -7,13 +7,14 @@ type Count string
 
 // What tasks have done before the last fault was over.
 const (
-	Attempts      Count = "attempts, apart from bursts"
+	Attempts      Count = "attempts, apart from bursts and lists"
 	Checkpoints   Count = "checkpoints confirmed"
 	Resumes       Count = "attempts that went on from a checkpoint"
 	Words         Count = "conditional writes confirmed"
 	Items         Count = "items of batches confirmed"
 	Travelled     Count = "results read by a later stage"
 	ShortAttempts Count = "attempts in bursts"
+	ListAttempts  Count = "attempts with a line of a long list"
 	CardAttempts  Count = "attempts on a graphics card"
 	ScheduledRuns Count = "scheduled runs"
 	FollowingRuns Count = "runs after another job"
@@ -24,6 +25,7 @@ const (
 	Jobs      Count = "jobs submitted and succeeded"
 	Results   Count = "results and outputs compared"
 	Ahead     Count = "shards handed out ahead of time"
+	SlowLists Count = "long lists that crossed a slow link in time"
 	Expiries  Count = "leases expired"
 	Elections Count = "leaders elected"
 	Events    Count = "audit events compared between machines"
@@ -39,13 +41,18 @@ type floor struct {
 
 var floors = []floor{
 	{Attempts, 60, true}, {Checkpoints, 40, true}, {Resumes, 2, true}, {Words, 10, true}, {Items, 20, true}, {Travelled, 6, true},
-	{ShortAttempts, 200, true}, {CardAttempts, 5, true}, {ScheduledRuns, 10, true}, {FollowingRuns, 1, true},
+	{ShortAttempts, 200, true}, {ListAttempts, 20, true}, {CardAttempts, 5, true}, {ScheduledRuns, 10, true}, {FollowingRuns, 1, true},
 	{Jobs, 10, false}, {Results, 30, false}, {Expiries, 1, false}, {Elections, 3, false}, {Events, 1000, false}, {Ledgers, 4, false},
-	{Ahead, 0, false}, // on a busy machine no shard is short enough
+	{Ahead, 0, false},     // on a busy machine no shard is short enough
+	{SlowLists, 0, false}, // other work, or a second fault, may hold the list up until the link is mended
 }
 
 // counted says which lines are counted, apart from Starts.
-var counted = map[Verb]Count{Saved: Checkpoints, Added: Words, Finished: Items, Reads: Travelled, RunsAt: ScheduledRuns, RunsAfter: FollowingRuns}
+var counted = map[Verb]Count{Saved: Checkpoints, Added: Words, Finished: Items, Reads: Travelled, RunsAt: ScheduledRuns, RunsAfter: FollowingRuns,
+	CaughtUp: SlowLists}
+
+// shortWork says how the attempts are counted that end at once.
+var shortWork = map[Work]Count{Burst: ShortAttempts, List: ListAttempts}
 
 // countLines counts the faults, and the work that was done among them.
 func countLines(lines []Line) *Verdict {
@@ -57,8 +64,8 @@ func countLines(lines []Line) *Verdict {
 		case Applied:
 			v.Faults[Fault(l.Name)]++
 		case Starts:
-			if l.Work == Burst {
-				v.Counts[ShortAttempts]++
+			if c, short := shortWork[l.Work]; short {
+				v.Counts[c]++
 				continue
 			}
 			v.Counts[Attempts]++

@@ -20,6 +20,7 @@ const (
 	Files     Work = "files"     // two stages whose inputs and results travel
 	Batches   Work = "batches"   // shards that ask for one item after the other
 	Burst     Work = "burst"     // hundreds of shards that end at once, so that machines get them ahead of time
+	List      Work = "list"      // shards with the lines of a list that is committed in parts
 	Cards     Work = "cards"     // shards that need half of a graphics card
 	Scheduled Work = "scheduled" // a schedule with a run every Period
 	Follower  Work = "follower"  // a schedule with a run after each job of Cards
@@ -60,10 +61,11 @@ const (
 
 // What the test says.
 const (
-	Begins  Verb = "begins"  // the fault Name on Machine
-	Applied Verb = "applied" // the fault Name has done its harm, and is undone
-	Thaws   Verb = "thaws"   // all processes of Machine were frozen, and go on now
-	Calm    Verb = "calm"    // the last fault is over
+	Begins   Verb = "begins"    // the fault Name on Machine
+	Applied  Verb = "applied"   // the fault Name has done its harm, and is undone
+	Thaws    Verb = "thaws"     // all processes of Machine were frozen, and go on now
+	CaughtUp Verb = "caught-up" // Machine has got a long list while its link was slow
+	Calm     Verb = "calm"      // the last fault is over
 )
 
 // Line is one thing that a task or the test has said. Those of the test have no fence.

@@ -23,6 +23,7 @@ const (
 	Cut           Fault = "cut"
 	CutIn         Fault = "cut-incoming"
 	CutOut        Fault = "cut-outgoing"
+	SlowLink      Fault = "slow-link" // slow and lossy, while a long list is submitted
 	NewAddress    Fault = "new-address"
 	SwapAddresses Fault = "swap-addresses"
 	WrongClock    Fault = "wrong-clock" // lasts until the end of its phase
@@ -38,14 +39,15 @@ const (
 
 // shuffled lists the faults that a plan has in any order.
 var shuffled = []Fault{KillNode, KillGuard, KillBoth, KillLeader, FreezeNode, FreezeGuard, FreezeMachine, PowerCut, Blackout, Cut, CutIn, CutOut,
-	NewAddress, SwapAddresses, WrongClock, FullDisk, HangingDisk, Drain, Yield, SwapVotes, Replace}
+	SlowLink, NewAddress, SwapAddresses, WrongClock, FullDisk, HangingDisk, Drain, Yield, SwapVotes, Replace}
 
 // Faults lists all faults. Each run must apply each of them.
 var Faults = append(slices.Clone(shuffled), Restart, Upgrade)
 
 // notDuringUpgrade lists the faults that a node's restart for an upgrade would turn into something else. Nobody ends tasks while the guard
 // is frozen and the node is away, a node cannot start on a full disk, and a replaced machine may take the only copy of the program with it.
-var notDuringUpgrade = []Fault{FreezeGuard, FullDisk, Replace}
+// On a slow link, the program would leave no room for the list.
+var notDuringUpgrade = []Fault{FreezeGuard, FullDisk, Replace, SlowLink}
 
 // Step is one fault of a plan. Which machine it hits also depends on which ones lead, work or have another fault by then.
 type Step struct {

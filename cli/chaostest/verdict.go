@@ -91,7 +91,7 @@ func (v *Verdict) Summary() string {
 	for _, n := range v.Faults {
 		faults += n
 	}
-	return fmt.Sprintf("%d faults, %d jobs, %d attempts, %d violations", faults, v.Counts[Jobs], v.Counts[Attempts]+v.Counts[ShortAttempts], len(v.Violations))
+	return fmt.Sprintf("%d faults, %d jobs, %d attempts, %d violations", faults, v.Counts[Jobs], v.Counts[Attempts]+v.Counts[ShortAttempts]+v.Counts[ListAttempts], len(v.Violations))
 }
 
 // Table returns all counts, one in a line.

@@ -76,6 +76,7 @@ func goodHistory() *History {
 		for range 5 {
 			attempt(Burst, id("short"), "main", "a", 0)
 		}
+		attempt(List, id("l"), "main", "a", 0)
 		attempt(Cards, id("c"), "main", "a", 0)
 		succeed("", "")
 		attempt(Follower, id("after"), "main", "a", 0)
@@ -203,6 +204,7 @@ func TestEachCheckFindsItsFault(t *testing.T) {
 
 		{"nothing has happened", Enough, func(h *History) { *h = History{} }},
 		{"no batch has run", Enough, func(h *History) { h.drop(Finished) }},
+		{"no long list has run", Enough, func(h *History) { h.Lines = slices.DeleteFunc(h.Lines, func(l Line) bool { return l.Work == List }) }},
 		{"all work was done after the faults", Enough, func(h *History) { h.Lines = slices.Insert(h.Lines, 0, Line{Verb: Calm}) }},
 		{"a fault was not applied", Enough, func(h *History) { h.line(Applied, 0).Verb = Begins }},
 		{"no audit log was read", Enough, func(h *History) {

@@ -93,6 +93,12 @@ func (a *attempt) run(ctx context.Context) error {
 		return a.batch(ctx)
 	case work == chaostest.Burst:
 		a.say(chaostest.Makes, "shard"+env("SHARD"), 0)
+	case work == chaostest.List:
+		name := "shard" + env("SHARD")
+		a.say(chaostest.Makes, name, 0)
+		for a.api.Output(ctx, name, string(chaostest.Sign(a.fence, []byte(chaostest.SumOf([]byte(env("ITEM"))))))) != nil {
+			time.Sleep(stepTime)
+		}
 	case work == chaostest.Cards:
 		time.Sleep(2 * stepTime)
 	case work == chaostest.Scheduled:
