@@ -2,7 +2,6 @@ package alerts
 
 import (
 	"crypto/sha256"
-	"encoding/json"
 	"fmt"
 	"slices"
 
@@ -128,8 +127,7 @@ func workOf(spec *task.Spec) work {
 		what.Stages = append(what.Stages, task.StageSpec{Command: st.Command, Env: env, Workdir: st.Workdir, Files: st.Files, ItemFiles: st.ItemFiles,
 			Items: st.Items, Range: st.Range, Require: st.Require})
 	}
-	text, _ := json.Marshal(what) // cannot fail: the spec was decoded from JSON
-	return sha256.Sum256(text)
+	return what.Sum()
 }
 
 // missedRuns is after how many runs in a row a machine that a scheduled broadcast did not reach is an alert.

@@ -46,6 +46,8 @@ var handlers = map[transport.Method]handler{
 	transport.MethodLeave:      handle((*calls).leave),
 	transport.MethodSleep:      handle((*calls).sleep),
 	transport.MethodUpgrade:    handle((*calls).upgrade),
+	transport.MethodRemovals:   handle((*calls).removals),
+	transport.MethodForgotten:  handle((*calls).forgotten),
 }
 
 // Serves reports whether the leader has a handler for a method.
