@@ -145,7 +145,7 @@ func madeOn(v *view.View, sh *fsm.Shard) string {
 }
 
 func (h *fileHandlers) locate(ctx context.Context, q transport.HaveRequest) (map[task.Sum][]string, int) {
-	ctx, cancel := transport.WithTimeout(ctx, h.clock, locateWait)
+	ctx, cancel := transport.WithStallTimeout(ctx, h.clock, locateWait)
 	defer cancel()
 	return h.files.Locate(ctx, q)
 }

@@ -72,7 +72,7 @@ func Open(cfg Config) (*Network, error) {
 	n := &Network{cfg: cfg, presence: newPresence(cfg.Clock)}
 	layer := raftnet.LayerConfig{Self: cfg.Self.NodeID, Cluster: cfg.Self.Cluster.ID, Generation: cfg.Self.Cluster.Generation,
 		Session: func() identity.Session { return identity.Session{} }, Dial: dialWithoutCluster, Admit: n.admitStream, Refused: n.refused,
-		SpoolDir: filepath.Join(cfg.DataDir, "incoming-snapshots"), Clock: cfg.Clock, Log: cfg.Log}
+		SpoolDir: filepath.Join(cfg.DataDir, "raft", "incoming"), Clock: cfg.Clock, Log: cfg.Log}
 	dial := dialWithoutCluster
 	if cfg.Self.Member() {
 		if err := n.listen(); err != nil {
