@@ -17,6 +17,7 @@ var doctorSteps = []vmStep{
 	{"doctor/folder", (*vmCluster).curesAnOpenFolder},
 	{"doctor/sleep", (*vmCluster).curesIdleSleep},
 	{"doctor/awake-rule", (*vmCluster).curesAMissingSleepRule},
+	{"doctor/awake-user", (*vmCluster).curesAUserServiceThatMayNotBlockSleep},
 	{"doctor/awake-never", (*vmCluster).curesInhibitNever},
 	{"doctor/service", (*vmCluster).curesANodeStartedByHand},
 	{"doctor/limits", (*vmCluster).curesMissingLimits},
@@ -97,8 +98,18 @@ func (c *vmCluster) curesAMissingSleepRule() {
 	c.holds(busyLocks...)
 }
 
+func (c *vmCluster) curesAUserServiceThatMayNotBlockSleep() {
+	c.sleepsWhenIdle()
+	c.asUserService()
+	c.afterwards("lanjobs service uninstall; rm -f /usr/local/bin/lanjobs")
+	c.cures("awake", "lanjobs service uninstall --user && sudo '/home/me/.local/bin/lanjobs' service install")
+}
+
 func (c *vmCluster) curesInhibitNever() {
 	c.sleepsWhenIdle()
+	c.me("sudo lanjobs service install --inhibit never")
+	c.cures("awake", "sudo lanjobs service install --inhibit mains")
+
 	c.inBackground("--inhibit never")
 	c.typesCure("awake", "lanjobs restart --inhibit mains")
 	c.pcIs(task.NodeReady)
@@ -110,7 +121,7 @@ func (c *vmCluster) curesANodeStartedByHand() {
 	c.inBackground("")
 	c.cures("service", "sudo lanjobs service install")
 	c.inBackground("")
-	c.afterwards(loggedIn("me", "lanjobs service uninstall") + "; loginctl disable-linger me")
+	c.afterwards(removeUserService)
 	c.cures("service", "lanjobs service install --user")
 }
 

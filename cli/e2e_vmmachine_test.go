@@ -116,7 +116,7 @@ func (m *vm) powerOn(kernel ...string) {
 func (m *vm) awaitBoot() {
 	m.lab.t.Helper()
 	m.awaitAgent()
-	m.root(fmt.Sprintf("mkdir -p %s; ln -sf /dev/ttyS1 %s; systemctl is-system-running --wait || true", m.lab.dir, m.lab.ledger.path))
+	m.root(fmt.Sprintf("mkdir -p -m 777 %s; ln -sf /dev/ttyS1 %s; systemctl is-system-running --wait || true", m.lab.dir, m.lab.ledger.path))
 }
 
 func (m *vm) awaitAgent() {

@@ -126,10 +126,13 @@ func (c *vmCluster) staysDownAfterLeaving() {
 	c.runOnPCWhenBack()
 }
 
+var removeUserService = loggedIn("me", "[ ! -e .config/systemd/user/lanjobs.service ] || lanjobs service uninstall --user") +
+	"; rm -f /home/me/.local/bin/lanjobs; loginctl disable-linger me"
+
 // asUserService replaces the system service by a service of the node's owner, who then logs out.
 func (c *vmCluster) asUserService() {
 	c.t.Helper()
-	c.afterwards(loggedIn("me", "lanjobs service uninstall") + "; loginctl disable-linger me")
+	c.afterwards(removeUserService)
 	c.pc.root("lanjobs service uninstall")
 	c.contains(c.pc.root(loggedIn("me", "lanjobs service install --user")), "is ready")
 }

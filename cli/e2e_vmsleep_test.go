@@ -26,6 +26,7 @@ func (c *vmCluster) sleepsAndReturns() {
 	c.pc.goes(vmAsleep, "systemctl suspend --check-inhibitors=yes")
 	c.pcIs(task.NodeAsleep)
 	c.contains(c.must(c.a, "status"), "asleep", "(since ")
+	pause(10 * time.Second) // the length of the sleep; a node does not report one of a second
 	c.pc.wake()
 	c.pcIs(task.NodeReady)
 	c.shows("slept ")

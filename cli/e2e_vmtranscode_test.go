@@ -2,4 +2,65 @@
 
 package cli_test
 
-var transcodeSteps []vmStep
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"lanjobs/task"
+)
+
+var transcodeSteps = []vmStep{{"transcode", (*vmCluster).transcodesThroughASleepAndAPoweroff}}
+
+// pc encodes a part, and goes to sleep during the next. It wakes, encodes another part, and is switched off during the next.
+func (c *vmCluster) transcodesThroughASleepAndAPoweroff() {
+	source, err := os.ReadFile(c.example("transcode.yaml"))
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	parts := 6 // so that some are left for pc while all other slots are taken
+	for _, n := range c.status(c.a).Nodes {
+		parts += n.Slots
+	}
+	seconds := 3 * parts
+	// The other machines would finish the film before pc has begun. So each part waits until pc is off, except one for each ticket on pc.
+	const encode = "case $LANJOBS_ITEM in"
+	ticket := c.gate("ticket")
+	wait := fmt.Sprintf("rm %s 2>/dev/null || { echo wait $LANJOBS_JOB_NAME - 0 0 0 $LANJOBS_NODE $$ >%s; until [ -e %s ]; do sleep 1; done; }; ",
+		ticket, c.ledger.path, c.gate("off"))
+	waitsOnPC := func(times int) {
+		c.t.Helper()
+		c.waitFor(vmBoot, "pc has finished a part and has begun another", func() bool {
+			return len(slices.DeleteFunc(c.ledger.of("transcode", "wait"), func(e entry) bool { return e.node != "pc" })) >= times
+		})
+	}
+
+	c.me("touch " + ticket)
+	id := c.submit(c.a, strings.NewReplacer(`LENGTH: "12"`, fmt.Sprintf(`LENGTH: "%d"`, seconds), encode, wait+encode).Replace(string(source)))
+	waitsOnPC(1)
+	c.me("touch " + ticket)
+	c.suspend()
+	c.pcIs(task.NodeAsleep)
+	c.pc.wake()
+	waitsOnPC(2)
+	c.pc.goes(vmOff, "systemctl poweroff")
+	c.open("off")
+	c.pc.await("the job has ended", func() bool { return c.job(c.a, id).State.Final() })
+	c.ends(c.a, id, task.JobSucceeded, 0)
+
+	onPC := map[string]int{}
+	for _, attempt := range c.attempts(c.a, id) {
+		if attempt.Stage == "encode" && attempt.NodeName == "pc" {
+			onPC[attempt.State]++
+		}
+	}
+	if expired := c.events(c.a, id, "lease.expire"); onPC["succeeded"] != 2 || onPC["released"] != 2 || len(expired) > 0 {
+		c.t.Errorf("pc should have finished two parts and released two: %v; expired leases: %+v", onPC, expired)
+	}
+	c.must(c.a, "get", id)
+	probe, _ := c.command("ffprobe", "-v", "error", "-count_frames", "-show_entries", "stream=codec_name,nb_read_frames:format=duration",
+		"-of", "default=noprint_wrappers=1", filepath.Join(c.dir, "film-x264.mkv"))
+	c.contains(probe, fmt.Sprintf("codec_name=h264\nnb_read_frames=%d\n", 25*seconds), "codec_name=aac", fmt.Sprintf("duration=%d.0", seconds))
+}
