@@ -82,7 +82,7 @@ func (c *Client) send(ctx context.Context, to task.NodeID, method Method, body [
 	}).WithContext(ctx)
 	setGeneration(req.Header, c.Generation)
 	if len(body) > 0 {
-		req.GetBody = func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(body)), nil }
+		req.GetBody = func() (io.ReadCloser, error) { return io.NopCloser(smallFrames{bytes.NewReader(body)}), nil }
 		req.Body, _ = req.GetBody()
 	}
 	web, err := c.pool(to, method)
@@ -109,6 +109,15 @@ func (c *Client) send(ctx context.Context, to task.NodeID, method Method, body [
 	}
 	return answer, nil
 }
+
+// frameBytes limits the HTTP/2 frames of a request, as net/http does for responses. A frame is sent and read as a whole, and
+// one of 512 KiB on a slow link would hide all progress and hold back the pings until the connection counts as dead.
+const frameBytes = 16 << 10
+
+// smallFrames is a request body that net/http sends in frames of at most frameBytes, whatever the receiver allows.
+type smallFrames struct{ body io.Reader }
+
+func (r smallFrames) Read(b []byte) (int, error) { return r.body.Read(b[:min(len(b), frameBytes)]) }
 
 func (c *Client) unreachable(ctx context.Context, to task.NodeID, err error) error {
 	u := &Unreachable{Node: to, Err: cmp.Or(context.Cause(ctx), err)}

@@ -2,6 +2,7 @@ package transport_test
 
 import (
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -9,6 +10,7 @@ import (
 	"net/http"
 	"net/http/httptrace"
 	"net/textproto"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -114,6 +116,61 @@ func TestArrivalOfTheRequestIsProgress(t *testing.T) {
 			t.Errorf("%d bytes have arrived: %v", size, err)
 		}
 	})
+}
+
+// recordingConn keeps a copy of what passes a connection.
+type recordingConn struct {
+	net.Conn
+	mu             sync.Mutex
+	sent, received []byte
+}
+
+func (c *recordingConn) Write(b []byte) (int, error) {
+	c.mu.Lock()
+	c.sent = append(c.sent, b...)
+	c.mu.Unlock()
+	return c.Conn.Write(b)
+}
+
+func (c *recordingConn) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.received = append(c.received, b[:n]...)
+	return n, err
+}
+
+// largestFrame returns the size of the largest HTTP/2 frame. Each has a header of 9 bytes, which begins with its size.
+func largestFrame(frames []byte) (largest int) {
+	for len(frames) >= 9 {
+		size := int(binary.BigEndian.Uint32(frames) >> 8)
+		largest, frames = max(largest, size), frames[min(9+size, len(frames)):]
+	}
+	return largest
+}
+
+// Neither progress nor a ping gets through in the middle of a frame.
+func TestLargeCallsTravelInSmallFrames(t *testing.T) {
+	l := newLAN(t, "home")
+	a, b := l.station(t, "a"), l.station(t, "b")
+	serveCalls(t, b, transport.HandlerFunc(echo))
+	conn := &recordingConn{}
+	c := transport.NewClient(transport.ClientConfig{Self: a.id, Dial: func(ctx context.Context, id task.NodeID) (_ net.Conn, err error) {
+		conn.Conn, err = a.dialer.Dial(ctx, id, transport.ALPNRPC)
+		return conn, err
+	}})
+	defer c.Close()
+	for range 2 { // the first call begins before the client knows which frames the server allows
+		if err := c.Call(t.Context(), b.id, transport.MethodReadLog, &transport.LogRequest{Stream: strings.Repeat("x", 1<<20)}, nil); err != nil {
+			t.Fatal(err)
+		}
+	}
+	conn.mu.Lock()
+	defer conn.mu.Unlock()
+	const preface = len("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")
+	if sent, received := largestFrame(conn.sent[preface:]), largestFrame(conn.received); sent != 16<<10 || received != 16<<10 {
+		t.Errorf("the largest frame of the request has %d bytes, and of the answer %d", sent, received)
+	}
 }
 
 func TestCommandDoesNotOutwaitAPeerThatHasStopped(t *testing.T) {
