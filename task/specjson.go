@@ -161,7 +161,7 @@ func cutItems(text string) (outline []byte, lists [][]string) {
 	}
 }
 
-// readItems reads the list of strings with which a text begins. It returns no items if there is none, or if it has spaces between them.
+// readItems reads the list of strings with which a text begins. It returns no items if the list is empty or not canonical.
 func readItems(text string) (items []string, rest string) {
 	n := 0
 	for rest = text; n == 0 && strings.HasPrefix(rest, "[") || n > 0 && strings.HasPrefix(rest, ","); n++ {
@@ -175,11 +175,20 @@ func readItems(text string) (items []string, rest string) {
 	for i := range items {
 		var quoted string
 		quoted, text = cutString(text[1:])
-		if items[i] = quoted[1 : len(quoted)-1]; !SameInJSON(items[i]) && json.Unmarshal([]byte(quoted), &items[i]) != nil {
+		if items[i] = quoted[1 : len(quoted)-1]; !SameInJSON(items[i]) && !unescape(quoted, &items[i]) {
 			return nil, ""
 		}
 	}
 	return items, rest
+}
+
+// unescape decodes a JSON string. It reports false if the string is not canonical, such as broken Unicode that a stricter decoder refuses.
+func unescape(quoted string, into *string) bool {
+	if json.Unmarshal([]byte(quoted), into) != nil {
+		return false
+	}
+	canonical, _ := json.Marshal(*into) // a string can always be encoded
+	return string(canonical) == quoted
 }
 
 // cutString cuts the JSON string with which a text begins from the rest. Both are empty if the text begins otherwise.

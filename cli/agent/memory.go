@@ -45,11 +45,11 @@ func usableMemory() uint64 {
 	return min(have, math.MaxInt) // a 32-bit program cannot use more
 }
 
-// gcPercent returns by how much the heap may grow until the next collection. A small heap may grow to four times what is in use, because
-// with Go's default a busy node spends a tenth of its processor time on garbage collection. A large one grows by room, or by a quarter.
+// gcPercent returns by how much the heap may grow until the next collection. With Go's default a busy node spends a tenth of its processor
+// time on garbage collection, so a small heap may grow to four times what is in use, up to roomyHeap. A larger one grows by a third.
 func gcPercent(live uint64) int {
-	const room = 48 << 20
-	return int(min(max(100*room/max(live, 1), 25), 300))
+	const roomyHeap = 150 << 20
+	return int(min(max(100*roomyHeap/max(live, 1), 133), 400)) - 100
 }
 
 // paceCollector applies gcPercent now and after each collection, until ctx ends. was is the percentage that is in force.

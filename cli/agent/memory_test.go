@@ -42,7 +42,7 @@ func TestHeapReadingCountsAllocations(t *testing.T) {
 }
 
 func TestGarbageIsBoundedBesideALargeHeap(t *testing.T) {
-	for live, want := range map[uint64]int{0: 300, 8 << 20: 300, 48 << 20: 100, 96 << 20: 50, 600 << 20: 25} {
+	for live, want := range map[uint64]int{0: 300, 8 << 20: 300, 50 << 20: 200, 100 << 20: 50, 600 << 20: 33} {
 		if got := gcPercent(live); got != want {
 			t.Errorf("with %d MiB in use the heap may grow by %d %%, want %d", live>>20, got, want)
 		}

@@ -81,7 +81,7 @@ func (r *lineReader) read(line []byte) *submission {
 		if err != nil {
 			return refused(err)
 		}
-		if known, err = newSubmission(spec, r.now); err != nil {
+		if known, err = newSubmission(spec, l.Spec, r.now); err != nil {
 			return refused(err)
 		}
 		known.note, r.same[string(l.Spec)] = note, known

@@ -68,7 +68,7 @@ func (h *jobHandlers) retry(ctx context.Context, q *request, b transport.RetryBo
 			return nil, err
 		}
 		spec.Schedule = nil // a run of a schedule has its spec, but the times mean nothing to it
-		if corrected, err = newSubmission(spec, q.arrived); err != nil {
+		if corrected, err = newSubmission(spec, b.Spec, q.arrived); err != nil {
 			return nil, err
 		}
 	}

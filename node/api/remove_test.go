@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"lanjobs/fsm"
-	"lanjobs/task"
 	"lanjobs/transport"
 )
 
@@ -25,23 +24,5 @@ func TestARepeatedDeleteByNameDeletesOneJob(t *testing.T) {
 	}
 	if c.state.Jobs.Get(older) == nil || c.state.Jobs.Get(newer) != nil {
 		t.Error("want only the newer job deleted")
-	}
-}
-
-func TestASpecCanBeComparedAndShownWithoutItsItems(t *testing.T) {
-	c := newCluster(t)
-	id := c.submit("name: list\nshards: {items: [apple, pear]}\nrun: echo\n")
-	path := "/v1/jobs/" + string(id) + "/spec?format="
-	if body := c.get(path + "json&no_items=1").body; strings.Contains(body, `"pear"`) || !strings.Contains(body, `"run":"echo"`) {
-		t.Error(body)
-	}
-	spec := c.state.Jobs.Get(id).Spec.Spec
-	other := spec.WithoutItems()
-	other.Stages[0].Items = []string{"apple", "plum"}
-	body := c.get(path + "sum").body
-	for want, s := range map[bool]*task.Spec{true: spec.WithReader(), false: other} {
-		if strings.Contains(body, string(s.WorkSum())) != want {
-			t.Errorf("%s: want equal: %v", body, want)
-		}
 	}
 }

@@ -2,6 +2,7 @@ package api
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"fmt"
 	"strings"
 	"time"
@@ -58,7 +59,7 @@ func readSpec(q *request) error {
 	if key != "" && key != spec.IdempotencyKey {
 		return invalidf("the job has the idempotency key %s, but the Idempotency-Key header has a different one", view.Quote(spec.IdempotencyKey))
 	}
-	s, err := newSubmission(spec, q.arrived)
+	s, err := newSubmission(spec, q.body, q.arrived)
 	if err != nil {
 		return err
 	}
@@ -73,28 +74,34 @@ func decodeSpec(data []byte) (spec *task.Spec, note string, err error) {
 	if err := checkSpecSize(data); err != nil {
 		return nil, "", err
 	}
-	var sent legacy.Spec
-	if err := strictjson.Decode(data, &sent); err != nil {
-		return nil, "", err
-	}
-	spec, note = sent.Today()
-	return spec, note, nil
+	spec, err = task.DecodeSpec(string(data), func(data []byte, into *task.Spec) error {
+		var sent legacy.Spec
+		if err := strictjson.Decode(data, &sent); err != nil {
+			return err
+		}
+		today, differences := sent.Today()
+		*into, note = *today, differences
+		return nil
+	})
+	return spec, note, err
 }
 
 // submitRetryWindow is how far in the past a schedule's one-time run may be, so that a delayed retry of its submit is still accepted.
 const submitRetryWindow = time.Minute
 
-// newSubmission validates a spec and encodes it as canonical JSON. The ledger never stores the client's own JSON, because members with
-// different versions might decode duplicate keys or invalid UTF-8 differently.
-func newSubmission(spec *task.Spec, now time.Time) (*submission, error) {
+// newSubmission validates a spec and encodes it as canonical JSON. The ledger stores the JSON that the client has sent only if it
+// is exactly that, because members with different versions might decode duplicate keys or invalid UTF-8 differently.
+func newSubmission(spec *task.Spec, sent []byte, now time.Time) (*submission, error) {
 	if faults := validate.Spec(spec, now.Add(-submitRetryWindow)); len(faults) > 0 {
 		return nil, jobFileError(faults)
 	}
-	data, err := spec.CanonicalJSON()
-	if err != nil {
-		return nil, err
+	s := &submission{spec: spec.WithoutItems(), data: sent, sum: digestOf(spec)}
+	if len(sent) > task.MaxJobFileBytes && spec.Sum() == sha256.Sum256(sent) { // saves a copy of a long list
+		return s, nil
 	}
-	return &submission{spec: spec.WithoutItems(), data: data, sum: digestOf(spec)}, nil
+	var err error
+	s.data, err = spec.CanonicalJSON()
+	return s, err
 }
 
 // needs returns the newest feature that the job uses.

@@ -1,0 +1,51 @@
+package api
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+	"time"
+
+	"lanjobs/task"
+	"lanjobs/task/jobfile"
+)
+
+func TestASpecCanBeComparedAndShownWithoutItsItems(t *testing.T) {
+	c := newCluster(t)
+	id := c.submit("name: list\nshards: {items: [apple, pear]}\nrun: echo\n")
+	path := "/v1/jobs/" + string(id) + "/spec?format="
+	if body := c.get(path + "json&no_items=1").body; strings.Contains(body, `"pear"`) || !strings.Contains(body, `"run":"echo"`) {
+		t.Error(body)
+	}
+	spec := c.state.Jobs.Get(id).Spec.Spec
+	other := spec.WithoutItems()
+	other.Stages[0].Items = []string{"apple", "plum"}
+	body := c.get(path + "sum").body
+	for want, s := range map[bool]*task.Spec{true: spec.WithReader(), false: other} {
+		if strings.Contains(body, string(s.WorkSum())) != want {
+			t.Errorf("%s: want equal: %v", body, want)
+		}
+	}
+}
+
+func TestALongListIsCopiedOnlyIfItIsNotCanonical(t *testing.T) {
+	spec, _ := jobfile.Load("job.yaml", []byte("name: list\nshards: {items: [a&b, last]}\nrun: echo\n"), jobfile.Options{})
+	st := &spec.Stages[0]
+	for st.Shards < 1000 {
+		st.Items, st.Shards = append(st.Items, strings.Repeat("x", 300)), st.Shards+1
+	}
+	canonical, _ := json.Marshal(spec)
+	for last, want := range map[string]string{`"last"`: "shared", ` "last"`: "copied", `"l\u0061st"`: "copied", `"\ud800"`: "refused", "\"\xff\"": "refused", "null": "refused"} {
+		body, got := []byte(strings.Replace(string(canonical), `"last"`, last, 1)), "refused"
+		if sent, _, err := decodeSpec(body); err == nil {
+			s, err := newSubmission(sent, body, time.Time{})
+			if err != nil || string(s.data) != string(canonical) {
+				t.Fatalf("%s: the stored JSON is not canonical: %v", last, err)
+			}
+			got = map[bool]string{true: "shared", false: "copied"}[&s.data[0] == &body[0]]
+		}
+		if got != want {
+			t.Errorf("a list with %s is %s, want %s", last, got, want)
+		}
+	}
+}
