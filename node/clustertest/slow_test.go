@@ -240,7 +240,7 @@ func TestLaggingVoterGivesItsVoteToAStandBy(t *testing.T) {
 	run(t, 4, func(c *cluster) {
 		l, slow, standBy := c.leader(), c.followers()[0], c.followers()[2]
 		c.net.Slow(slow.id, slowRate, 0)
-		c.submitList("list", 10_000_000)
+		c.submitList("list", 6_000_000)
 		c.until(90*time.Second, "another voter", func() bool {
 			voters := l.core.Raft.Voters()
 			return slices.Contains(voters, standBy.id) && !slices.Contains(voters, slow.id)
