@@ -2,6 +2,7 @@ package cgroup
 
 import (
 	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -135,10 +136,19 @@ func (p *Pool) get() *Group {
 	if p.broken {
 		return nil
 	}
-	if n := len(p.free); n > 0 {
+	// When systemd restarts the service, it removes all empty groups, also those of a guard that lives on.
+	for n := len(p.free); n > 0; n-- {
 		s := p.free[n-1]
 		p.free = p.free[:n-1]
-		return s
+		if s.Empty() { // a removed group cannot be read
+			return s
+		}
+		s.release()
+	}
+	if _, err := os.Stat(p.Dir); errors.Is(err, fs.ErrNotExist) {
+		if old := p.lock; p.make() {
+			_ = unix.Close(old)
+		}
 	}
 	s, err := makeGroup(filepath.Join(p.Dir, "c"+strconv.Itoa(p.made)))
 	p.made++

@@ -127,6 +127,22 @@ func TestControlGroupOfAKilledGuardIsRemoved(t *testing.T) {
 	})
 }
 
+// systemd removes the empty groups of a service when it restarts it. The guard lives on, and must still start tasks.
+func TestGroupsThatSystemdRemovedAreMadeAgain(t *testing.T) {
+	t.Parallel()
+	p := Open("", "probe-trimmed"+strconv.Itoa(os.Getpid()))
+	if p == nil {
+		t.Skip("no control groups of version 2 for us here")
+	}
+	defer p.Close(func() {})
+	until(t, "its groups are removed", func() bool { return removeGroups(p.Dir, false) })
+	group := p.get()
+	if group == nil || !group.works() {
+		t.Fatal("no process starts in the next group")
+	}
+	p.Put(group)
+}
+
 func content(path string) string {
 	b, _ := os.ReadFile(path) // a missing file counts as empty
 	return strings.TrimSpace(string(b))
