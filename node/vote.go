@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"lanjobs/fsm"
@@ -21,7 +23,7 @@ const (
 	// wakePatience is how long a node tries to give up its vote while no other machine answers. One that has just woken needs a moment
 	// for its network.
 	wakePatience = 3 * time.Second
-	// votePatience is how long it tries while another machine answers, which may still have to catch up with the log.
+	// votePatience is how long it tries once another machine has answered, which may still have to catch up with the log.
 	votePatience = 20 * time.Second
 )
 
@@ -40,9 +42,14 @@ func (c *Core) GiveVote(ctx context.Context) error {
 	}
 	clock := c.parts.Clock
 	ctx, cancel := transport.WithTimeout(ctx, clock, votePatience)
+	var successorSeen atomic.Bool
+	var search sync.WaitGroup
+	defer search.Wait()
 	defer cancel()
+	search.Go(func() { successorSeen.Store(c.awaitSuccessor(ctx)) })
+	began, leaderSeen := clock.Awake(), c.Raft.LeaderID() != ""
 	c.stepDown(ctx)
-	for began := clock.Awake(); ; {
+	for {
 		err, pause := c.offerVote(ctx), voteRetry
 		if err == nil {
 			return nil
@@ -50,10 +57,14 @@ func (c *Core) GiveVote(ctx context.Context) error {
 		if errors.Is(err, errNobodyUpToDate) {
 			pause = successorRetry
 		}
-		if clock.Awake()-began >= wakePatience && !c.successorAnswers(ctx) {
+		// Give up early only if nothing can have begun. Half a hand-over leaves two voters, which need each other.
+		leaderSeen = leaderSeen || c.Raft.LeaderID() != ""
+		switch waited := clock.Awake()-began >= wakePatience; {
+		case waited && !leaderSeen:
+			return errNoLeaderToAsk
+		case waited && !successorSeen.Load():
 			return errNobodyAwake
-		}
-		if !bell.Sleep(ctx, clock, pause) {
+		case !bell.Sleep(ctx, clock, pause):
 			return err
 		}
 	}
@@ -64,10 +75,10 @@ func (c *Core) offerVote(ctx context.Context) error {
 	ctx, cancel := transport.WithTimeout(ctx, c.parts.Clock, orderlyTimeout)
 	defer cancel()
 	_, err := control.Ask[transport.Ack](ctx, c.control, transport.MethodSleep, &transport.SleepRequest{Incarnation: c.parts.Incarnation, Vote: true})
-	switch {
-	case c.Raft.Leads(): // a leader that finds no successor acknowledges the request all the same
+	switch leader := c.Raft.LeaderID(); {
+	case leader == c.parts.Self: // a leader that finds no successor acknowledges the request all the same
 		return errNobodyUpToDate
-	case err != nil:
+	case err != nil || leader == "":
 		return errNoLeaderToAsk
 	}
 	return nil
@@ -91,9 +102,14 @@ func (c *Core) stepDown(ctx context.Context) {
 	}
 }
 
-// successorAnswers reports whether another machine with a copy of the ledger answers a ping.
-func (c *Core) successorAnswers(ctx context.Context) bool {
-	return len(transport.PingAll(context.WithoutCancel(ctx), c.parts.Caller, c.parts.Clock, time.Second, c.othersWithLog())) > 0
+// awaitSuccessor pings the other machines that have a copy of the ledger. It returns true when one answers, and false when ctx ends.
+func (c *Core) awaitSuccessor(ctx context.Context) bool {
+	for len(transport.PingAll(ctx, c.parts.Caller, c.parts.Clock, time.Second, c.othersWithLog())) == 0 {
+		if !bell.Sleep(ctx, c.parts.Clock, successorRetry) {
+			return false
+		}
+	}
+	return true
 }
 
 // alone reports whether the cluster has no other member.

@@ -135,8 +135,9 @@ func (h *Host) Start(ctx context.Context, flags, previous []string) (*task.Clust
 	}
 	log := logFile(dir)
 	before := fileSize(log)
-	var exited <-chan error                                                     // reports the exit of the node process; nil if a service manager starts it
-	byService := !slices.Contains(flags, "--label") && h.startService(ctx, dir) // --label cannot be passed to an installed service
+	var exited <-chan error                                                            // reports the exit of the node process; nil if a service manager starts it
+	ownFlags := slices.Contains(flags, "--label") || slices.Contains(flags, "--slots") // these cannot be passed to an installed service
+	byService := !ownFlags && h.startService(ctx, dir)
 	if !byService {
 		if exited, err = h.Launch(h.Exe, slices.Concat([]string{"serve", "--data-dir", dir}, flags, previous), log); err != nil {
 			return nil, fmt.Errorf("start a node: %w", err)

@@ -108,11 +108,30 @@ func TestWhatAStopKeeps(t *testing.T) {
 			m := c.leader()
 			d := m.core.DepartureFor(w.next)
 			m.core.Depart(context.Background(), d)
+			c.until(electedWithin, "a leader", func() bool { return c.leader() != nil })
 			if votes := slices.Contains(c.voting(), m.id); votes != w.keepsVote || d.AllTasks {
 				t.Errorf("%+v: votes %v, stops all tasks %v", w, votes, d.AllTasks)
 			}
 		})
 	}
+}
+
+// The other machine is cut off for some seconds, when it has just become a voter.
+func TestAHandOverOutlastsAStall(t *testing.T) {
+	run(t, 2, func(c *cluster) {
+		voter, other := c.onlyVoter()
+		c.net.Delay(voter.id, other.id, 10*time.Millisecond)
+		go func() {
+			for len(voter.core.Raft.Voters()) == 1 {
+				time.Sleep(time.Millisecond)
+			}
+			c.net.Isolate(other.id)
+			time.AfterFunc(6*time.Second, func() { c.net.Rejoin(other.id) })
+		}()
+		if err := voter.core.GiveVote(context.Background()); err != nil || !slices.Equal(c.voting(), []task.NodeID{other.id}) {
+			t.Errorf("%v; %v vote", err, c.voting())
+		}
+	})
 }
 
 func TestAnImpossibleHandOverIsReportedSoon(t *testing.T) {

@@ -104,7 +104,7 @@ func installSystemService(f *Facts) string {
 	}
 	install := "sudo " + program + " service install"
 	if f.userService() {
-		return "lanjobs service uninstall --user && " + install
+		return "lanjobs service uninstall --user && lanjobs restart && " + install // the install takes the settings from a running node
 	}
 	return install
 }

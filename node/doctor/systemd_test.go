@@ -47,7 +47,7 @@ func TestCuresFitHowTheNodeRuns(t *testing.T) {
 	}{
 		{service, with{noHook}, "sudo lanjobs service install"},
 		{service, with{noHook, upgraded}, "sudo '/data/programs/4f2a' service install"},
-		{service, with{noHook, ofUser}, "lanjobs service uninstall --user && sudo '/home/anna/.local/bin/lanjobs' service install"},
+		{service, with{noHook, ofUser}, "lanjobs service uninstall --user && lanjobs restart && sudo '/home/anna/.local/bin/lanjobs' service install"},
 		{limits, with{noLimits}, "sudo lanjobs service install"},
 		{limits, with{noLimits, byHand}, "sudo lanjobs service install"},
 		{limits, with{noLimits, ofUser}, "lanjobs service install --user"},
