@@ -56,11 +56,15 @@ func (s *State) write(to io.Writer) error {
 
 // Read decodes a snapshot from a reader, without holding all of it in memory. It returns an error if the snapshot is damaged or has a newer
 // format.
-func Read(from io.Reader) (*State, error) { return New().ReadNext(from) }
+func Read(from io.Reader) (*State, error) { return New().Snapshot().ReadNext(from) }
 
-// ReadNext is like Read, but the new state shares the memory of its specs with s. It does not change s.
-func (s *State) ReadNext(from io.Reader) (*State, error) {
-	return decode(&snapshotCodec{Codec: wire.Codec{From: from, Reading: true, Keep: true}, known: s.specs.byJSON})
+// ReadNext is like Read, but the new state shares the memory of its specs with f.
+func (f *Snapshot) ReadNext(from io.Reader) (*State, error) {
+	known := map[string]*Spec{}
+	for _, sp := range f.s.usedSpecs() {
+		known[sp.JSON] = sp
+	}
+	return decode(&snapshotCodec{Codec: wire.Codec{From: from, Reading: true, Keep: true}, known: known})
 }
 
 // Decode decodes a snapshot from memory. The returned state does not refer to data.
@@ -169,17 +173,26 @@ func codeList[T any](c *snapshotCodec, list *[]*T, code func(*T)) {
 	}
 }
 
+// usedSpecs returns the distinct specs of the jobs and schedules, in the order of their first use.
+func (s *State) usedSpecs() (used []*Spec) {
+	seen := map[*Spec]bool{}
+	add := func(sp *Spec) {
+		if !seen[sp] {
+			seen[sp], used = true, append(used, sp)
+		}
+	}
+	s.Jobs.Each(func(j *Job) bool { add(j.Spec); return true })
+	for _, sc := range s.Schedules.list {
+		add(sc.Spec)
+	}
+	return used
+}
+
 func (c *snapshotCodec) allSpecs(s *State) {
 	if !c.Reading {
-		add := func(sp *Spec) {
-			if _, known := c.places[sp]; !known {
-				c.places[sp] = len(c.specs)
-				c.specs = append(c.specs, sp)
-			}
-		}
-		s.Jobs.Each(func(j *Job) bool { add(j.Spec); return true })
-		for _, sc := range s.Schedules.list {
-			add(sc.Spec)
+		c.specs = s.usedSpecs()
+		for i, sp := range c.specs {
+			c.places[sp] = i
 		}
 	}
 	n := uint64(len(c.specs))
@@ -213,8 +226,8 @@ func (c *snapshotCodec) readSpec(into *specs) {
 	}
 	sp, problem := c.known[text], ""
 	if sp != nil && sp.Digest == digest {
-		sp = new(*sp)
-		sp.users = 0
+		sp = &Spec{Spec: sp.Spec, JSON: sp.JSON, Digest: digest}
+		sp.derive()
 	} else {
 		sp, problem = newSpec(text, digest)
 	}

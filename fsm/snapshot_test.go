@@ -224,7 +224,7 @@ func TestASnapshotIsReadAsAStreamAndSharesKnownSpecs(t *testing.T) {
 	if err := l.s.Snapshot().Write(&data); err != nil {
 		t.Fatal(err)
 	}
-	next, err := l.s.ReadNext(iotest.HalfReader(bytes.NewReader(data.Bytes())))
+	next, err := l.s.Snapshot().ReadNext(iotest.HalfReader(bytes.NewReader(data.Bytes())))
 	if err != nil || next.Check() != nil || next.Digest() != l.s.Digest() || l.s.Check() != nil {
 		t.Fatal(err)
 	}

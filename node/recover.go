@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -52,10 +53,11 @@ func (m backend) noBackup(cause error) error {
 // wholeLedger returns all that this machine knows of the ledger. Raft applies an entry only when a leader says that it is committed, so a
 // machine that has started without a leader has applied none since its snapshot. So only the leader uses its applied state, and others read their log.
 func (m backend) wholeLedger() (*fsm.Snapshot, error) {
+	applied, err := m.core.Ledger.Freeze()
 	if m.core.leader.Leading() {
-		return m.core.Ledger.Freeze()
+		return applied, err
 	}
-	h, err := m.stores.History()
+	h, err := m.stores.History(cmp.Or(applied, fsm.New().Snapshot()))
 	if err != nil {
 		return nil, err
 	}

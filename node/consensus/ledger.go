@@ -154,7 +154,10 @@ func (l *Ledger) Freeze() (*fsm.Snapshot, error) {
 func (l *Ledger) Restore(r io.ReadCloser) error {
 	defer r.Close()
 	from := &notingReader{Reader: r}
-	s, err := l.state.ReadNext(from) // needs no lock: Raft calls Apply, Snapshot and Restore in turn, and only they change the specs
+	l.mu.Lock()
+	old := l.state.Snapshot()
+	l.mu.Unlock()
+	s, err := old.ReadNext(from)
 	if from.failure != nil {
 		return fmt.Errorf("read snapshot: %w", from.failure)
 	}

@@ -24,12 +24,13 @@ func ReadHistory(c Config) (h *History, err error) {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, s.Close()) }()
-	return s.History()
+	return s.History(fsm.New().Snapshot())
 }
 
-// History rebuilds the ledger from the stores, including entries that are not known to be committed.
-func (s *Stores) History() (h *History, err error) {
-	if h, err = s.newestSnapshot(); err != nil {
+// History rebuilds the ledger from the stores, including entries that are not known to be committed. It shares the memory of specs
+// with known.
+func (s *Stores) History(known *fsm.Snapshot) (h *History, err error) {
+	if h, err = s.newestSnapshot(known); err != nil {
 		return nil, err
 	}
 	err = eachEntry(s.Store, h.Index+1, func(e *raft.Log) error {
@@ -66,14 +67,14 @@ func eachEntry(log raft.LogStore, from uint64, f func(*raft.Log) error) error {
 }
 
 // newestSnapshot reads the newest intact snapshot. It returns an empty state if there are no snapshots.
-func (s *Stores) newestSnapshot() (*History, error) {
+func (s *Stores) newestSnapshot(known *fsm.Snapshot) (*History, error) {
 	list, err := s.Snapshots.List()
 	if err != nil {
 		return nil, err
 	}
 	var broken error
 	for _, meta := range list {
-		state, err := s.readSnapshot(meta.ID)
+		state, err := s.readSnapshot(meta.ID, known)
 		if err != nil {
 			broken = err
 			continue
@@ -93,11 +94,11 @@ func (s *Stores) newestSnapshot() (*History, error) {
 	return &History{State: fsm.New()}, nil
 }
 
-func (s *Stores) readSnapshot(id string) (*fsm.State, error) {
+func (s *Stores) readSnapshot(id string, known *fsm.Snapshot) (*fsm.State, error) {
 	_, r, err := s.Snapshots.Open(id)
 	if err != nil {
 		return nil, err
 	}
 	defer r.Close()
-	return fsm.Read(r)
+	return known.ReadNext(r)
 }

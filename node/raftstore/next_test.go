@@ -39,7 +39,7 @@ func TestPreparedStoreNeedsMatchingIdentity(t *testing.T) {
 		t.Helper()
 		for range 2 { // the second round checks the store after a restart
 			s := mustOpen(t, now)
-			h, err := s.newestSnapshot()
+			h, err := s.newestSnapshot(fsm.New().Snapshot())
 			if err != nil || h.Index != 40 || h.Term != 5 || h.State.Cluster.Name != "home" {
 				t.Errorf("%+v, %v", h, err)
 			}

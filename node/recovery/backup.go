@@ -7,6 +7,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
+	"math"
+	"slices"
 
 	"lanjobs/fsm"
 	"lanjobs/task"
@@ -17,11 +20,16 @@ import (
 
 // Pack encodes a backup as one line of JSON metadata, followed by a snapshot of the ledger.
 func Pack(head transport.BackupHead, snapshot *fsm.Snapshot, generation uint64) ([]byte, error) {
-	var state bytes.Buffer
-	if err := snapshot.Write(&state); err != nil {
-		return nil, err
+	// The snapshot may have hundreds of megabytes, so it is written twice instead of being copied.
+	from, to := io.Pipe()
+	go func() { to.CloseWithError(snapshot.Write(to)) }()
+	defer from.Close()
+	sum := sha256.New()
+	read := &io.LimitedReader{R: io.TeeReader(from, sum), N: math.MaxInt}
+	s, err := snapshot.ReadNext(read) // verify the backup now, not when it is needed
+	if err == nil {
+		_, err = io.Copy(io.Discard, read)
 	}
-	s, err := fsm.Decode(state.Bytes()) // verify the backup now, not when it is needed
 	if err != nil {
 		return nil, fmt.Errorf("the new backup cannot be read back: %w", err)
 	}
@@ -29,13 +37,14 @@ func Pack(head transport.BackupHead, snapshot *fsm.Snapshot, generation uint64) 
 		return nil, task.NewProblem(task.ErrNoLeader, "this machine has not received the cluster's state yet: no backup was made.", "Try again when lanjobs status shows a leader.")
 	}
 	head.Index, head.Generation, head.Level = s.Index, max(s.Cluster.Generation, identity.GenerationNumber(generation)), s.Nodes.Level()
-	sum := sha256.Sum256(state.Bytes())
-	head.Digest = hex.EncodeToString(sum[:])
+	head.Digest = hex.EncodeToString(sum.Sum(nil))
 	line, err := json.Marshal(head)
 	if err != nil {
 		return nil, err
 	}
-	return append(append(line, '\n'), state.Bytes()...), nil
+	backup := bytes.NewBuffer(slices.Grow(append(line, '\n'), int(math.MaxInt-read.N)))
+	err = snapshot.Write(backup)
+	return backup.Bytes(), err
 }
 
 // read decodes a backup and verifies its checksum.
