@@ -36,6 +36,7 @@ func (t *term) step(ctx context.Context) bool {
 		}
 		now := t.now(s)
 		t.decide(s, b, now)
+		b.Bound = s.BoundFor(b.Commands)
 		needed = len(b.Commands) > 0 || t.clockNeedsEntry(s, now, b.Wall)
 		schedules = s.Schedules.Changes()
 	})
