@@ -13,5 +13,5 @@
 //
 // The worker tells Awake whether tasks are running. Awake then takes the system's sleep inhibitor, if the owner's policy and the battery
 // allow it. The node holds the inhibitor, not the guard. WatchSleep receives the warning before a sleep from logind or Windows; macOS gives
-// none without cgo.
+// none without cgo. logind also warns before a shutdown.
 package power
