@@ -24,8 +24,8 @@ const shortestChaosLease, longestChaosLease = 4 * time.Second, 5 * time.Second
 
 const burstShards = 300
 
-// A long list has few but long lines, so that it costs few processes. It needs about 10 s on the slowest link.
-const listLines, listLineBytes = 40, 15_000
+// A long list has few but long lines, so that it costs few processes. It needs about 7 s on the slowest link.
+const listLines, listLineBytes = 24, 15_000
 
 // chaosJob is a job before it is submitted.
 type chaosJob struct {
