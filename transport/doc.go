@@ -4,6 +4,7 @@
 // without interpreting them. Nodes are identified by their certificates, never by their addresses.
 //
 //   - A node that cannot be reached causes task.ErrNoLeader. The call may or may not have been executed, and may be retried.
+//   - A large request or answer may take as long as it makes progress (progress.go).
 //   - Anonymous callers, clients and members have separate limits, so one group cannot crowd out another.
 //   - A panic while serving a connection or request ends only that connection or request.
 //
