@@ -54,7 +54,10 @@ func (w *Watch) Follow(order task.YieldOrder, left task.Millis, now Now) {
 	w.spells = slices.DeleteFunc(w.spells, func(s spell) bool {
 		return s.Rule == task.YieldProgram && !slices.Contains(order.Rules.Programs, s.Program)
 	})
-	w.order, w.hours, w.forEnds = order, nil, now.Boot.Add(left.Duration())
+	w.order, w.hours, w.forEnds = order, nil, 0
+	if left > 0 { // otherwise a later reading of the boot clock that is a microsecond behind would make the machine yield
+		w.forEnds = now.Boot.Add(left.Duration())
+	}
 	if len(order.Rules.Hours) > 0 {
 		w.hours, _ = weekOf(order.Rules.Hours) // the leader has checked them
 	}
