@@ -27,6 +27,7 @@ type Caller struct {
 	browser   bool        // the client sent a cookie instead of a certificate
 	forwarded bool        // another member forwarded the request
 	via       task.NodeID // the member that the caller is connected to
+	body      []byte      // of a forwarded request, which is in memory already and may be a long list
 }
 
 type callerKey struct{}

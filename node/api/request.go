@@ -58,7 +58,9 @@ func (a *API) accept(w http.ResponseWriter, r *http.Request, rt *route, c Caller
 	if q.err != nil || rt.raw != nil || rt.takesForm(r) {
 		return q, q.err
 	}
-	if q.body, err = a.readBody(w, r, rt.bodyLimit(r)); err != nil {
+	if len(c.body) > 0 && int64(len(c.body)) <= rt.bodyLimit(r) {
+		q.body = c.body
+	} else if q.body, err = a.readBody(w, r, rt.bodyLimit(r)); err != nil {
 		return nil, err
 	}
 	if rt.where == commit && rt.body != maxJobBody {
