@@ -67,7 +67,7 @@ func (a *API) ServeForwarded(ctx context.Context, p *transport.APIRequest) (*tra
 		return nil, invalidf("invalid forwarded request")
 	}
 	// The forwarded name and role of a remote client are not trusted: authorize looks them up again in this member's ledger.
-	ctx = withCaller(ctx, Caller{By: p.By, Role: fsm.Role(p.Role), Client: p.Client, Key: p.ClientKey, forwarded: true, via: task.NodeID(p.Header[headerVia])})
+	ctx = withCaller(ctx, Caller{By: p.By, Role: fsm.Role(p.Role), Client: p.Client, Key: p.ClientKey, forwarded: true, body: p.Body, via: task.NodeID(p.Header[headerVia])})
 	r, err := http.NewRequestWithContext(ctx, p.HTTPMethod, u.String(), bytes.NewReader(p.Body))
 	if err != nil {
 		return nil, view.Invalid("invalid forwarded request: "+err.Error(), "")
