@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"lanjobs/cli/exit"
+	"lanjobs/cli/host"
 	"lanjobs/task"
 	"lanjobs/transport"
 )
@@ -55,6 +56,18 @@ func TestRestartReplacesTheFlagsOfTheNode(t *testing.T) {
 	b.expect(exit.Done, "restart", "--slots", "5", "--tempo", "3")
 	if got := strings.Join(b.launched[0][3:], " "); got != "--slots 5 --tempo 3 --label a=b" {
 		t.Errorf("started with %s", got)
+	}
+}
+
+// The owner could not read what root has stored, and root may not start the node.
+func TestRootCreatesNoNodeInAnotherUsersFolder(t *testing.T) {
+	b := withServices(t)
+	b.root = true
+	b.w.Host.Services.Account = func(string) (*host.Account, error) { return &host.Account{Name: "not-the-owner"}, nil }
+	for _, command := range [][]string{{"init"}, {"join", "nas"}} {
+		dir := t.TempDir()
+		b.expect(exit.NotAllowed, append(command, "--data-dir", dir)...)
+		b.wants("stderr", b.err.String(), "Nothing was changed")
 	}
 }
 

@@ -82,6 +82,14 @@ func leaveCluster(ctx context.Context, c *command.Call, force bool) error {
 	})
 }
 
+// mayCreateNode refuses, before anything is stored, a node that this command could not start in the background.
+func mayCreateNode(c *command.Call) error {
+	if c.Flags.Bool("foreground") {
+		return nil
+	}
+	return c.Host.MayCreate(c.Reach.DataDir())
+}
+
 // poll is reach.Poll for the local node: it passes a client for that node to each call of done.
 func poll(ctx context.Context, c *command.Call, timeout time.Duration, late error, done func(*reach.Client) (bool, error)) error {
 	cl := c.Reach.Prober(c.Reach.DataDir())

@@ -66,6 +66,9 @@ func runInit(ctx context.Context, c *command.Call) error {
 	if err := c.Reach.NoSecondNode(); err != nil {
 		return err
 	}
+	if err := mayCreateNode(c); err != nil {
+		return err
+	}
 	warnRoot(c, cfg.Rules)
 	view, err := c.Host.Nodes.Create(cfg, name) // if a stopped node already exists, its jobs are kept
 	if err != nil {

@@ -59,6 +59,9 @@ func runJoin(ctx context.Context, c *command.Call) error {
 	if err != nil {
 		return err
 	}
+	if err := mayCreateNode(c); err != nil {
+		return err
+	}
 	token, err := access.ReadToken(ctx, c)
 	if err != nil {
 		return err

@@ -192,16 +192,32 @@ func fileSize(name string) int64 {
 // MayStart returns an error if root tries to start another user's node. The node's files and tasks would belong to root from then
 // on.
 func (h *Host) MayStart(dataDir string) error {
-	if h.Reach.Machine.GOOS == "windows" || !h.Reach.Machine.Root() {
-		return nil
-	}
-	owner := system.OwnerOf(dataDir)
-	self, err := h.Services.Account("")
-	if _, exists := reach.NodeIn(dataDir); !exists || err != nil || owner == self.Name {
+	owner, foreign := h.foreignOwner(dataDir)
+	if _, exists := reach.NodeIn(dataDir); !exists || !foreign {
 		return nil
 	}
 	return &exit.Error{Code: exit.NotAllowed, Detail: fmt.Sprintf("the node in %s belongs to %s, and you are root: its tasks would run as root.", dataDir, owner),
 		Hint: fmt.Sprintf("Start it as its owner: sudo -u %s lanjobs restart --data-dir %s", owner, dataDir)}
+}
+
+// MayCreate returns an error if root tries to create a node in another user's folder. Neither of them could start it afterwards.
+func (h *Host) MayCreate(dataDir string) error {
+	owner, foreign := h.foreignOwner(dataDir)
+	if !foreign {
+		return nil
+	}
+	return &exit.Error{Code: exit.NotAllowed, Detail: fmt.Sprintf("%s belongs to %s, who could not read the files that root writes there. Nothing was changed.", dataDir, owner),
+		Hint: "Type the same command as " + owner + ", without sudo."}
+}
+
+// foreignOwner returns the owner of a folder, and reports whether this is root and the folder is somebody else's.
+func (h *Host) foreignOwner(dir string) (owner string, foreign bool) {
+	if _, err := os.Stat(dir); err != nil || h.Reach.Machine.GOOS == "windows" || !h.Reach.Machine.Root() {
+		return "", false
+	}
+	owner = system.OwnerOf(dir)
+	self, err := h.Services.Account("")
+	return owner, err == nil && owner != self.Name
 }
 
 // stopTimeout is how long a node may take to stop its tasks and exit.
