@@ -36,6 +36,9 @@ func (b Boot) Add(d time.Duration) Boot { return b + Boot(d) }
 
 func (b Boot) Sub(c Boot) time.Duration { return time.Duration(b - c) }
 
+// TotalSleep returns how long a machine has slept. Only the difference of two results has a meaning.
+func TotalSleep(c Clock) time.Duration { return time.Duration(c.Boot()) - c.Awake() }
+
 // Clock is the only source of time in lanjobs.
 type Clock interface {
 	// Boot returns a monotonic time that includes sleep. Workers use it for lease deadlines.

@@ -54,7 +54,7 @@ func TestWhyMachineByMachine(t *testing.T) {
 	c.wantWhy("hello/why", `
 main/0-2 mini-1: is the leader and keeps its last slot free (7/8)
 main/0-2 mini-2: is silent for 12m, asleep? [wake or start it]
-main/0-2 nas: is full (2/2)
+main/0-2 nas: is full (2/2) [wait, or let it run more at once: lanjobs restart --slots N on nas]
 main/0-2 pc-win: does not meet os!=windows (has os=windows)
 main/0-2 pi: was admitted but has not started yet [start lanjobs on it]`)
 	var j task.JobView

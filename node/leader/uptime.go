@@ -62,7 +62,7 @@ type unled struct {
 
 // total returns the time that uptime has left out so far. wall is the cluster's time of day.
 func (u *unled) total(s *fsm.State, wall time.Time) time.Duration {
-	slept := time.Duration(u.clock.Boot()) - u.clock.Awake()
+	slept := task.TotalSleep(u.clock)
 	if !u.started {
 		u.started, u.slept = true, slept
 		if len(s.Tokens) > 0 {

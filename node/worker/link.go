@@ -7,8 +7,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"lanjobs/task"
 )
 
 // errPollRestarted cancels a pending long poll for work, for example because the number of available slots has changed.
@@ -74,9 +72,6 @@ func (l *link) logResult(err error, log *slog.Logger) {
 		log.Error("leader refuses this node", "error", err)
 	}
 }
-
-// totalSleep returns how long this machine has slept since boot: the difference between the boot and awake clocks.
-func totalSleep(c task.Clock) time.Duration { return time.Duration(c.Boot()) - c.Awake() }
 
 // slept returns how long the machine has slept without the leader being told. It returns 0 for sleeps shorter than announceAfter.
 func (l *link) slept(count time.Duration) time.Duration {

@@ -61,7 +61,7 @@ func (r *renewer) enforce() {
 func (r *renewer) woke(away, slept time.Duration) {
 	r.cfg.Log.Info("woke", "away", away.Round(time.Millisecond), "slept", slept.Round(time.Millisecond))
 	r.renewals.all(r.cfg.Clock.Boot())
-	told := slept >= announceAfter && r.link.slept(totalSleep(r.cfg.Clock)) == 0 // the leader already knows that the machine slept
+	told := slept >= announceAfter && r.link.slept(task.TotalSleep(r.cfg.Clock)) == 0 // the leader already knows that the machine slept
 	if away >= announceAfter && !told {
 		r.link.again.Store(true)
 		r.link.restartPoll()

@@ -31,7 +31,7 @@ func (s *session) run(ctx context.Context) {
 			continue
 		}
 		found := s.signals.leader.Changed() // subscribe first, so that an election during the call is not missed
-		if s.link.mustRegister() || s.link.slept(totalSleep(s.cfg.Clock)) > 0 {
+		if s.link.mustRegister() || s.link.slept(task.TotalSleep(s.cfg.Clock)) > 0 {
 			if err := s.register(ctx); err != nil {
 				bell.WaitFor(ctx, s.cfg.Clock, wait.next(), found)
 				continue
@@ -58,7 +58,7 @@ func (s *session) run(ctx context.Context) {
 func (s *session) register(ctx context.Context) error {
 	info := s.cfg.NodeInfo()
 	s.leases.setSlots(info.Slots)
-	held, count := s.reporter.known(), totalSleep(s.cfg.Clock)
+	held, count := s.reporter.known(), task.TotalSleep(s.cfg.Clock)
 	req := &transport.RegisterRequest{Info: info, Incarnation: s.cfg.Incarnation, Held: held, Load: s.cfg.Load(), Slept: task.MillisOf(s.link.slept(count))}
 	reply, err := send(ctx, s.cfg.Clock, registerTimeout, s.cfg.Control.Register, req)
 	s.link.logResult(err, s.cfg.Log)
@@ -88,7 +88,7 @@ func (s *session) poll(ctx context.Context) (news bool, err error) {
 	req := &transport.PollRequest{Incarnation: s.cfg.Incarnation, Want: want, Hold: hold, Holding: holding, Load: load, LogBackup: backup, LogsRefused: refused,
 		Yield: s.yielder.report.Load()}
 	// Measure new leases from before the request is sent, so that they expire on this node before they expire at the leader.
-	sent, count := clock.Boot(), totalSleep(clock)
+	sent, count := clock.Boot(), task.TotalSleep(clock)
 	reply, err := send(ctx, clock, hold.Duration()+pollMargin, s.cfg.Control.Poll, req)
 	switch {
 	case err != nil && errors.Is(context.Cause(ctx), errPollRestarted):

@@ -132,7 +132,7 @@ func (w *Worker) Run(ctx context.Context) error {
 // restore takes over the running attempts and unacknowledged reports from before the node restarted.
 func (w *Worker) restore() error {
 	w.leases.setSlots(w.cfg.NodeInfo().Slots)
-	w.link.answered(totalSleep(w.cfg.Clock), true)
+	w.link.answered(task.TotalSleep(w.cfg.Clock), true)
 	now := w.cfg.Clock.Boot()
 	for _, h := range w.cfg.Runner.Held() {
 		w.leases.reattach(h, now)
