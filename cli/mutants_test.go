@@ -47,6 +47,8 @@ var mutants = []struct{ law, dir, function, statements string }{
 	{"no card is booked beyond its size", "fsm", "MayOverlap", "return SameCard(a, b)"},
 	{"whole cards do not starve", "node/plan", "placer.keepRoom", "return"},
 	{"every number once", "fsm", "shardEdit.divide", "give.End++"},
+	{"a slow link is slow, not fatal", "transport/raftnet", "peer.excused", "return false"},
+	{"a lagging voter does not count", "node/api/view", "voterState.spare", "return e.answering - e.needed()"},
 	{"large jobs do not starve", "node/plan", "member.delays", "return nil"},
 	{"an expired token stays expired", "node/leader", "uptimeDue", "return 0, false"},
 	{"each item counts once", "fsm", "shardEdit.keepFinished", "return"},
