@@ -5,8 +5,8 @@ package cli_test
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -30,10 +30,9 @@ func (c *vmCluster) form(others []string) {
 	c.pc.powerOn()
 	c.a = c.net.host(others[0])
 	c.start()
-	token := c.must(c.a, "token", "create", "-q", "--uses", strconv.Itoa(len(others)))
 	for _, name := range others[1:] {
-		file := c.gate("token")
-		c.write(file, token)
+		file := filepath.Join(c.dir, name+".token")
+		c.write(file, c.must(c.a, "token", "create", "-q"))
 		n := c.net.host(name)
 		n.spawn("join", c.a.peer, "--foreground", "--token-file", file, "--node-name", name, "--listen", n.listen)
 	}
@@ -44,10 +43,20 @@ func (c *vmCluster) form(others []string) {
 	// logind gives programs 5 s before a sleep. An emulated processor needs many times as long as a real one for the same work.
 	c.pc.root(logindConf("slow", "InhibitDelayMaxSec=30"))
 	c.pc.root(installPackage)
+	c.pcJoins()
+}
+
+// pcJoins makes pc a member, with a system service.
+func (c *vmCluster) pcJoins() {
+	c.t.Helper()
+	token := c.must(c.a, "token", "create", "-q")
 	c.me(fmt.Sprintf("echo %s | lanjobs join %s --token-file -; sudo lanjobs service install", token, c.a.peer))
 }
 
-const installPackage = "dpkg -i /opt/lanjobs.deb"
+const (
+	installPackage = "dpkg -i /opt/lanjobs.deb"
+	pcData         = "/home/me/.local/share/lanjobs" // the data folder of pc's node
+)
 
 // logindConf returns a script that gives logind settings, which replace the earlier ones of that name.
 func logindConf(name string, settings ...string) string {
@@ -196,6 +205,13 @@ func (c *vmCluster) goesOn(job vmJob) {
 	if attempts := c.attempts(c.a, job.id); len(attempts) != 1 || attempts[0].State != "running" {
 		c.t.Errorf("want one attempt that runs, got %+v", attempts)
 	}
+}
+
+// finishes waits until a job has ended, and checks its state.
+func (c *vmCluster) finishes(id string, want task.JobState) {
+	c.t.Helper()
+	c.pc.await("job "+id+" ends", func() bool { return c.job(c.a, id).State.Final() })
+	c.ends(c.a, id, want, 0)
 }
 
 // handedOver checks that a job of slowToEnd continues on another machine from the checkpoint that it saved after SIGTERM, and that no

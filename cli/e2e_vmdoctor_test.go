@@ -64,9 +64,8 @@ func (c *vmCluster) cures(check, command string) {
 }
 
 func (c *vmCluster) curesAnOpenFolder() {
-	const folder = "/home/me/.local/share/lanjobs"
-	for _, cure := range []string{"chmod 700 " + folder, "lanjobs doctor --fix"} {
-		c.me("chmod 755 " + folder)
+	for _, cure := range []string{"chmod 700 " + pcData, "lanjobs doctor --fix"} {
+		c.me("chmod 755 " + pcData)
 		c.cures("folder", cure)
 	}
 }
@@ -102,7 +101,7 @@ func (c *vmCluster) curesAUserServiceThatMayNotBlockSleep() {
 	c.sleepsWhenIdle()
 	c.asUserService()
 	c.afterwards("lanjobs service uninstall; rm -f /usr/local/bin/lanjobs")
-	c.cures("awake", "lanjobs service uninstall --user && sudo '/home/me/.local/bin/lanjobs' service install")
+	c.cures("awake", "lanjobs service uninstall --user && lanjobs restart && sudo '/home/me/.local/bin/lanjobs' service install")
 }
 
 func (c *vmCluster) curesInhibitNever() {

@@ -3,7 +3,6 @@
 package cli_test
 
 import (
-	"fmt"
 	"strings"
 
 	"lanjobs/task"
@@ -65,6 +64,8 @@ func (c *vmCluster) taskOutlivesAKilledNode() {
 	c.pc.root("systemctl restart lanjobs")
 	c.holds(busyLocks...)
 	c.goesOn(job)
+	c.must(c.a, "cancel", job.id)
+	c.takesWork() // the restart has removed the empty control groups of the guard, which still runs
 }
 
 func (c *vmCluster) systemServiceHasLimits() {
@@ -85,8 +86,7 @@ func (c *vmCluster) checkLimits() {
 	c.pc.await("pc's limits are "+says, func() bool { return strings.HasPrefix(c.nodeView(c.a, "pc").Limits, says) })
 	id := c.submit(c.a, "name: greedy\nplacement: {require: [node=pc]}\nresources: {memory: 50Mi}\nretry: {attempts: 1}\n"+
 		"run: dd if=/dev/zero of=/dev/null bs=120M count=1\n")
-	c.pc.await("the job has ended", func() bool { return c.job(c.a, id).State.Final() })
-	c.ends(c.a, id, want, 0)
+	c.finishes(id, want)
 	if want == task.JobFailed {
 		c.contains(c.attempts(c.a, id)[0].Reason, "memory")
 	}
@@ -104,26 +104,25 @@ func (c *vmCluster) startsWithTheMachine() {
 		c.t.Errorf("pc has an address without a cable: %s", addresses)
 	}
 	c.pc.plug(true)
-	c.runOnPCWhenBack()
+	c.takesWork()
 }
 
-// runOnPCWhenBack checks that pc takes work again. Its state alone could be that from before it went away.
-func (c *vmCluster) runOnPCWhenBack() {
+// takesWork checks that a job succeeds on pc at the first attempt. After a boot, pc's state alone could be that from before.
+func (c *vmCluster) takesWork() {
 	c.t.Helper()
-	id := c.submit(c.a, "name: back\nplacement: {require: [node=pc]}\nrun: exit 0\n")
-	c.pc.await("pc runs a job", func() bool { return c.job(c.a, id).State == task.JobSucceeded })
+	id := c.submit(c.a, "name: back\nplacement: {require: [node=pc]}\nretry: {attempts: 1}\nrun: exit 0\n")
+	c.finishes(id, task.JobSucceeded)
 	c.pcIs(task.NodeReady)
 }
 
 func (c *vmCluster) staysDownAfterLeaving() {
 	c.me("lanjobs leave --yes")
 	c.pc.await("the service is down and not about to restart", func() bool { return c.service("ActiveState") == "inactive" })
-	token := c.must(c.a, "token", "create", "-q")
-	c.me(fmt.Sprintf("echo %s | sudo lanjobs join %s --token-file -", token, c.a.peer))
+	c.pcJoins()
 	if state := c.service("ActiveState"); state != "active" {
 		c.t.Errorf("the service is %s after the join", state)
 	}
-	c.runOnPCWhenBack()
+	c.takesWork()
 }
 
 var removeUserService = loggedIn("me", "[ ! -e .config/systemd/user/lanjobs.service ] || lanjobs service uninstall --user") +

@@ -47,8 +47,7 @@ func (c *vmCluster) transcodesThroughASleepAndAPoweroff() {
 	waitsOnPC(2)
 	c.pc.goes(vmOff, "systemctl poweroff")
 	c.open("off")
-	c.pc.await("the job has ended", func() bool { return c.job(c.a, id).State.Final() })
-	c.ends(c.a, id, task.JobSucceeded, 0)
+	c.finishes(id, task.JobSucceeded)
 
 	onPC := map[string]int{}
 	for _, attempt := range c.attempts(c.a, id) {

@@ -45,7 +45,7 @@ func (c *vmCluster) upgradesAsAService() {
 		c.t.Errorf("left after the stop: %s", left)
 	}
 	c.me("sudo lanjobs service start")
-	c.runOnPCWhenBack()
+	c.takesWork()
 	c.pcRuns(version)
 
 	// The node that the installed program has started also learns of a shutdown.
@@ -53,7 +53,7 @@ func (c *vmCluster) upgradesAsAService() {
 	c.pc.goes(vmOff, "systemctl reboot")
 	c.handedOver(job)
 	c.getUp()
-	c.runOnPCWhenBack()
+	c.takesWork()
 	c.pcRuns(version)
 }
 
