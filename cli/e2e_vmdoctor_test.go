@@ -35,9 +35,12 @@ func (c *vmCluster) finding(check, what string, wanted func(task.Finding) bool) 
 		}
 	}()
 	c.pc.await("doctor's check "+check+" "+what, func() bool {
-		var v task.DoctorView
+		var all task.List[task.DoctorView]
 		out, _ := c.pc.try(as("me", "lanjobs doctor -o json 2>/dev/null"))
-		_ = json.Unmarshal([]byte(out), &v) // without a result there is no finding
+		if err := json.Unmarshal([]byte(out), &all); err != nil || len(all.Items) != 1 {
+			c.t.Fatalf("doctor: %v\n%s", err, out)
+		}
+		v := all.Items[0]
 		i := slices.IndexFunc(v.Findings, func(f task.Finding) bool { return f.Check == check })
 		if i >= 0 {
 			f = v.Findings[i]
