@@ -49,6 +49,7 @@ var mutants = []struct{ law, dir, function, statements string }{
 	{"every number once", "fsm", "shardEdit.divide", "give.End++"},
 	{"a slow link is slow, not fatal", "transport/raftnet", "peer.excused", "return false"},
 	{"a lagging voter does not count", "node/api/view", "voterState.spare", "return e.answering - e.needed()"},
+	{"who goes away hands over", "node/voters", "Keeper.Registered", "return"},
 	{"large jobs do not starve", "node/plan", "member.delays", "return nil"},
 	{"an expired token stays expired", "node/leader", "uptimeDue", "return 0, false"},
 	{"each item counts once", "fsm", "shardEdit.keepFinished", "return"},

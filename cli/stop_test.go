@@ -50,6 +50,23 @@ func TestStopsWarnFirstAndSayThatTheNodeStaysOff(t *testing.T) {
 	}
 }
 
+func TestATaskThatStopsItsNodeIsKept(t *testing.T) {
+	for _, line := range []string{"stop", "service stop"} {
+		b := withServices(t)
+		b.up = true
+		if line != "stop" {
+			b.expect(exit.Done, "service", "install", "--user")
+		}
+		b.env["LANJOBS_EXECUTION_ID"] = "j1.0.0.1"
+		b.expect(exit.Done, strings.Fields(line)...)
+		for _, r := range b.api.requests {
+			if r.path == "/v1/process/stop" && strings.Contains(r.body, "true") {
+				t.Errorf("%s: %s", line, r.body)
+			}
+		}
+	}
+}
+
 func TestRestartReplacesTheFlagsOfTheNode(t *testing.T) {
 	b := newBench(t)
 	b.api.process = transport.ProcessView{PID: 7, Flags: []string{"--slots", "3", "--tempo", "2", "--label", "a=b"}}

@@ -147,7 +147,7 @@ func dismissService(ctx context.Context, c *command.Call, st service.State) {
 		handOver(ctx, c)
 	}
 	c.Screen.Say("Stopping the service and handing over its work …")
-	if answers {
+	if answers && !calledByTask(c) {
 		_ = askToStop(ctx, c, transport.StopBody{StaysOff: true})
 	}
 }

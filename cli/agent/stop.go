@@ -12,6 +12,7 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/cli/reach"
 	"lanjobs/cli/service"
+	"lanjobs/node/host"
 	"lanjobs/node/local"
 	"lanjobs/task"
 	"lanjobs/transport"
@@ -56,10 +57,16 @@ func runStop(ctx context.Context, c *command.Call) error {
 		return err
 	}
 	handOver(ctx, c)
-	if err := stopProcess(ctx, c, p, transport.StopBody{StaysOff: true}); err != nil {
+	if err := stopProcess(ctx, c, p, transport.StopBody{StaysOff: !calledByTask(c)}); err != nil {
 		return err
 	}
 	return c.Screen.Done(p, []string{v.SelfName}, "The node %s has stopped. Start it again: %s", v.SelfName, c.Reach.WithDataDir("lanjobs restart"))
+}
+
+// calledByTask reports whether a task runs this command. The node then keeps its tasks as for a restart. Otherwise the script would end
+// before it can start the node, run again at the next start, and stop the node once more.
+func calledByTask(c *command.Call) bool {
+	return c.Machine.Getenv("LANJOBS_EXECUTION_ID") != "" || host.InService()
 }
 
 func runRestart(ctx context.Context, c *command.Call) error {

@@ -9,9 +9,6 @@ import (
 	"strings"
 )
 
-// unit is the name of the unit that lanjobs service install writes.
-const unit = "lanjobs.service"
-
 // AskSequel asks systemd why this process has got a signal to stop. service says whether the process runs in lanjobs' own unit. The
 // answer is Unknown without systemd.
 func AskSequel(ctx context.Context, service bool) Sequel {
@@ -24,7 +21,9 @@ func AskSequel(ctx context.Context, service bool) Sequel {
 		case "restart":
 			return Restarts
 		case "stop":
-			return StaysOff
+			if !taskRunsSystemctl() { // a script that stops its own node must live to start it again
+				return StaysOff
+			}
 		}
 	}
 	if strings.TrimSpace(systemctl(ctx, "is-system-running")) == "stopping" {

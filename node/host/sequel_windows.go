@@ -22,3 +22,6 @@ func AskSequel(context.Context, bool) Sequel {
 	}
 	return Unknown
 }
+
+// InService reports whether this process belongs to a systemd service, which it never does on Windows.
+func InService() bool { return false }
