@@ -44,6 +44,7 @@ func Decode(b []byte, v any) error {
 	if len(b) > MaxMessageBytes {
 		return tooLarge(fmt.Sprintf("a message of %d bytes (%T)", len(b), v))
 	}
+	reserve(v, len(b))
 	d := codec.NewDecoderBytes(b, messageHandle())
 	if err := d.Decode(v); err != nil {
 		return fmt.Errorf("%w: decode %T: %w", task.ErrInvalid, v, err)
@@ -52,6 +53,22 @@ func Decode(b []byte, v any) error {
 		return fmt.Errorf("%w: decode %T: %d extra bytes after the message", task.ErrInvalid, v, n)
 	}
 	return nil
+}
+
+// reserve gives a message that may carry a long list its memory in one piece. The decoder would enlarge it in steps of 256 KiB, and copy it
+// at each step.
+func reserve(message any, size int) {
+	if size < 1<<20 {
+		return
+	}
+	switch m := message.(type) {
+	case *APIRequest:
+		m.Body = make([]byte, 0, size)
+	case *APIReply:
+		m.Body = make([]byte, 0, size)
+	case *SpecReply:
+		m.JSON = make([]byte, 0, size)
+	}
 }
 
 func tooLarge(what string) error {

@@ -147,3 +147,12 @@ func BenchmarkCodec(b *testing.B) {
 		}
 	}
 }
+
+func TestALongBodyIsDecodedIntoOnePiece(t *testing.T) {
+	body := bytes.Repeat([]byte("list"), 2<<20)
+	data, err := transport.Encode(&transport.APIRequest{Body: body, By: "anna"})
+	var got transport.APIRequest
+	if err != nil || transport.Decode(data, &got) != nil || !bytes.Equal(got.Body, body) || got.By != "anna" || cap(got.Body) != len(data) {
+		t.Errorf("%v: %d bytes in a slice with room for %d", err, len(got.Body), cap(got.Body))
+	}
+}
