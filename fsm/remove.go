@@ -144,12 +144,15 @@ func (s *State) RemovedFiles(since uint64) (files []RemovedFile) {
 	return files
 }
 
+// NewestFence returns the highest fence that was granted.
+func (s *State) NewestFence() task.Fence { return s.Cluster.newestFence() }
+
 // Forgotten returns those of the fences that were granted, but that no stored job has. Nobody can ask for the output of their attempts,
 // now or later. It looks at every shard.
 func (s *State) Forgotten(fences []task.Fence) []task.Fence {
 	known := make(map[task.Fence]bool, len(fences))
 	for _, f := range fences {
-		known[f] = f > s.Cluster.newestFence()
+		known[f] = f > s.NewestFence()
 	}
 	note := func(f task.Fence) {
 		if _, asked := known[f]; asked {

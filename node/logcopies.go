@@ -35,6 +35,10 @@ type logs struct {
 	log         *slog.Logger
 
 	stored atomic.Int64 // bytes stored since the last clean-up
+	// A machine may send the output of a removed job before it learns of the removal. late is set when a copy begins whose fence is at most
+	// removedUpTo.
+	removedUpTo atomic.Uint64
+	late        atomic.Bool
 }
 
 // copiesOf returns the folder for the copies of another machine's task output. It rejects ids that would lead outside that folder.
@@ -79,6 +83,9 @@ func (l *logs) store(_ context.Context, from task.NodeID, q *transport.CopyLogRe
 		}
 		var size int64
 		size, err = output.Store(dir, &q.Parts[i])
+		if p := &q.Parts[i]; p.Offset == 0 && uint64(p.Execution.Fence()) <= l.removedUpTo.Load() {
+			l.late.Store(true)
+		}
 		r.Sizes = append(r.Sizes, size)
 		l.stored.Add(int64(len(q.Parts[i].Data)))
 	}

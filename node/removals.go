@@ -10,7 +10,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"time"
 
 	"lanjobs/fsm"
@@ -43,12 +42,14 @@ type removals struct {
 func (m *machine) followRemovals(ctx context.Context) error {
 	r := &removals{machine: m}
 	if text, err := os.ReadFile(r.path()); err == nil {
-		r.done, _ = strconv.ParseUint(string(text), 10, 64) // after a damaged file, all removals are carried out again
+		var fence uint64
+		_, _ = fmt.Sscan(string(text), &r.done, &fence) // after a damaged file, all removals are carried out again
+		m.logs.removedUpTo.Store(fence)
 	}
 	seen, wait, due := r.done, askRemovals, false
 	for ctx.Err() == nil {
 		count := r.await(ctx, wait, seen)
-		if due = due || count != seen || !m.core.Raft.HasCopy(); !due || ctx.Err() != nil {
+		if due = due || count != seen || m.logs.late.Load() || !m.core.Raft.HasCopy(); !due || ctx.Err() != nil {
 			continue
 		}
 		again, err := r.carryOut(ctx)
@@ -80,19 +81,32 @@ func (r *removals) await(ctx context.Context, limit time.Duration, seen uint64) 
 func (r *removals) carryOut(ctx context.Context) (again time.Duration, err error) {
 	asked := r.cfg.Clock.Awake()
 	var reply transport.RemovalsReply
-	if err := r.ask(ctx, transport.MethodRemovals, &transport.RemovalsRequest{Since: r.done}, &reply); err != nil || reply.Count == r.done {
+	if err := r.ask(ctx, transport.MethodRemovals, &transport.RemovalsRequest{Since: r.done}, &reply); err != nil {
 		return 0, err
 	}
+	switch {
+	case reply.Count == r.done && r.logs.late.Load():
+		return 0, r.removeOutput(ctx)
+	case reply.Count == r.done:
+		return 0, nil
+	}
+	r.logs.removedUpTo.Store(uint64(reply.Fence))
 	again = r.files.Discard(reply.Files, asked)
 	if err := r.removeOutput(ctx); err != nil || again > 0 {
 		return again, err
 	}
 	r.done = reply.Count
-	return 0, os.WriteFile(r.path(), strconv.AppendUint(nil, r.done, 10), 0o600)
+	return 0, os.WriteFile(r.path(), fmt.Appendln(nil, r.done, uint64(reply.Fence)), 0o600)
 }
 
 // removeOutput deletes the logs and the copies of logs whose attempts belong to no stored job.
-func (r *removals) removeOutput(ctx context.Context) error {
+func (r *removals) removeOutput(ctx context.Context) (err error) {
+	r.logs.late.Store(false)
+	defer func() {
+		if err != nil {
+			r.logs.late.Store(true)
+		}
+	}()
 	stored, err := output.List(r.logs.dir, r.logs.copies)
 	if err != nil {
 		return err

@@ -20,6 +20,7 @@ type RemovalsRequest struct {
 type RemovalsReply struct {
 	Count uint64 // how many jobs were removed in all
 	Files []RemovedFile
+	Fence task.Fence // no attempt of a removed job has a higher one
 }
 
 // RemovedFile is a file of a removed job.

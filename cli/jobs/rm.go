@@ -18,7 +18,7 @@ func rmCommand() *command.Command {
 		Long: `All machines delete them; one that sleeps does so when it wakes. Files that another job has too stay, and so do your originals,
 the audit log, the job's schedule and its shard keys. A name means the newest job of that name.
   lanjobs rm score
-  lanjobs rm --yes $(lanjobs ls -q --state cancelled)`,
+  lanjobs rm --yes $(lanjobs ls -o name --state cancelled)`,
 		Takes: command.TakesNode | command.TakesOutput | command.TakesYes, Run: wholeJobs("deleted", runRm),
 	}
 }
@@ -76,7 +76,7 @@ func hasUnfetched(j *task.JobView) bool { return j.HasResults && !j.Fetched && j
 func othersCalled(ctx context.Context, c *command.Call, j *task.JobView) bool {
 	var list task.List[task.JobView]
 	err := c.API.Get(ctx, Jobs.Path, url.Values{"name": {j.Name}, "limit": {"2"}}, &list)
-	return err == nil && slices.ContainsFunc(list.Items, func(o task.JobView) bool { return o.ID != j.ID })
+	return err == nil && slices.ContainsFunc(list.Items, func(o task.JobView) bool { return o.ID != j.ID && o.Name == j.Name })
 }
 
 func deleteJob(ctx context.Context, c *command.Call, j *task.JobView) error {

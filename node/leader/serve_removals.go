@@ -23,6 +23,7 @@ func (c *calls) removals(ctx context.Context, from task.NodeID, q *transport.Rem
 		if reply.Count = s.Removals.Count; since > reply.Count { // the cluster was restored from a backup
 			since = 0
 		}
+		reply.Fence = s.NewestFence()
 		for _, f := range s.RemovedFiles(since) {
 			reply.Files = append(reply.Files, transport.RemovedFile{Sum: f.Sum, EndedAgo: s.Led - f.EndedLed})
 		}
