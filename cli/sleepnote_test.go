@@ -20,7 +20,7 @@ func TestInhibitReachesTheNode(t *testing.T) {
 	b.says()
 	b = newBench(t)
 	b.expect(exit.BadUsage, "init", "--inhibit", "never")
-	b.wants("stderr", b.err.String(), "lanjobs serve --inhibit never")
+	b.wants("stderr", b.err.String(), "lanjobs restart --inhibit never")
 }
 
 // TestResumeAndClearNameRemainingObstacles: a machine may be drained and unstable at once. After one is undone, the message names the other.
