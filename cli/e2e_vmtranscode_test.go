@@ -4,6 +4,7 @@ package cli_test
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -49,14 +50,14 @@ func (c *vmCluster) transcodesThroughASleepAndAPoweroff() {
 	c.open("off")
 	c.finishes(id, task.JobSucceeded)
 
-	onPC := map[string]int{}
+	onPC, want := map[string]int{}, map[string]int{"succeeded": 2, "drained": 1, "shutdown": 1}
 	for _, attempt := range c.attempts(c.a, id) {
 		if attempt.Stage == "encode" && attempt.NodeName == "pc" {
 			onPC[attempt.State]++
 		}
 	}
-	if expired := c.events(c.a, id, "lease.expire"); onPC["succeeded"] != 2 || onPC["released"] != 2 || len(expired) > 0 {
-		c.t.Errorf("pc should have finished two parts and released two: %v; expired leases: %+v", onPC, expired)
+	if expired := c.events(c.a, id, "lease.expire"); !maps.Equal(onPC, want) || len(expired) > 0 {
+		c.t.Errorf("the parts on pc have ended as %v, want %v; expired leases: %+v", onPC, want, expired)
 	}
 	c.must(c.a, "get", id)
 	probe, _ := c.command("ffprobe", "-v", "error", "-count_frames", "-show_entries", "stream=codec_name,nb_read_frames:format=duration",

@@ -1,6 +1,6 @@
 #!/bin/sh
 # image.sh SUITE FOLDER writes the kernel, the initrd and the disk of a Debian machine for make vm into an empty folder.
-# The machine is called pc and has the address 10.77.0.50, without a gateway. Its users are "me", who may use sudo, and "other".
+# The machine is called pc and has the address 10.77.0.50, without a gateway. Its user "me" may use sudo.
 # Both network managers are enabled, and the kernel's command line masks one of them.
 set -eu
 suite=$1 out=$2 root=$2/root
@@ -43,7 +43,6 @@ put /etc/polkit-1/rules.d/10-root.rules 'polkit.addRule(function(action, subject
 
 chroot "$root" sh -ec '
 	useradd -m me
-	useradd -m other
 	systemd-machine-id-setup
 	systemctl -q set-default multi-user.target
 	systemctl -q enable systemd-networkd
