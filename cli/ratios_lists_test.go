@@ -26,7 +26,7 @@ func (b *bench) lists(page *pageRows) (figures []figure) {
 		page.add("most memory of "+what, "%s", peak)
 		figures = append(figures, figure{what: "memory of " + what, reached: peak, want: want})
 	}
-	three := b.cluster(1, false)
+	three := b.cluster(16, false)
 	leader := three.leader()
 	others := slices.DeleteFunc(slices.Clone(three.nodes), func(n *benchNode) bool { return n == leader })
 	others[0].runList(0)
@@ -39,7 +39,7 @@ func (b *bench) lists(page *pageRows) (figures []figure) {
 	if capped := b.capMemory(1e9); capped != "" {
 		b.exe, limit = capped, "under a cap of 1 GB"
 	}
-	one := b.alone(2)
+	one := b.alone(16)
 	defer one.stop()
 	n := one.nodes[0]
 	server := b.exe
@@ -59,13 +59,13 @@ func (b *bench) lists(page *pageRows) (figures []figure) {
 	return figures
 }
 
-// runList runs a list of 1,000,000 lines to its end, in 100 shards. Each number gives another list.
+// runList runs a list of 1,000,000 lines to its end, in 20 shards, nearly all at once. Each number gives another list.
 func (n *benchNode) runList(number int) {
 	var lines bytes.Buffer
 	for i := range task.MaxShards {
 		fmt.Fprintf(&lines, "item%d-%020d\n", number, i)
 	}
-	n.b.mustRun(exec.Command(n.b.exe, "run", "-q", "--data-dir", n.dir, "--lines", n.b.write("list", lines.String()), "--size", "10000", "--", "true", "{+}"), "")
+	n.b.mustRun(exec.Command(n.b.exe, "run", "-q", "--data-dir", n.dir, "--lines", n.b.write("list", lines.String()), "--size", "50000", "--", "true", "{+}"), "")
 }
 
 // peak returns the highest resident size that the node's process has had, in bytes.

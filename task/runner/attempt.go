@@ -170,8 +170,10 @@ func (r *Runner) abandon(a *attempt, err error) error {
 func (r *Runner) handOver(a *attempt, what *guard.Launch, e *endpoint.Endpoint) error {
 	r.mu.Lock()
 	a.record.Kill = a.deadlines.Kill
+	kept := *a.record
 	r.mu.Unlock()
-	blob, err := json.Marshal(a.record)
+	kept.Assignment.Items = nil // they may be megabytes, and are arguments by now
+	blob, err := json.Marshal(&kept)
 	if err != nil {
 		return err
 	}

@@ -32,8 +32,10 @@ type cleaner struct {
 	containers *containers
 }
 
-// Runs reports whether an attempt has not ended, so that its log must stay.
-func (r *Runner) Runs(x task.ExecutionID) bool { return r.cleaner.running(x) }
+// Runs reports whether an attempt or its setup script has not ended, so that their logs must stay.
+func (r *Runner) Runs(x task.ExecutionID) bool {
+	return r.cleaner.running(x) || r.cleaner.running(setupRunOf(x))
+}
 
 // keepLogBytes limits the total size of the logs of ended attempts.
 const keepLogBytes = 1 << 30

@@ -55,7 +55,7 @@ const (
 )
 
 // setupRunOf returns the id of the setup run that an attempt starts.
-func setupRunOf(x task.ExecutionID) task.ExecutionID { return "setup" + x }
+func setupRunOf(x task.ExecutionID) task.ExecutionID { return output.SetupPrefix + x }
 
 func (s *setups) init(r *Runner) {
 	s.runner, s.failed = r, map[setupOf]setupFailure{}

@@ -133,6 +133,8 @@ func (c *Codec) list(v reflect.Value) {
 		differences(c, list, n, func(n int64) task.Fence { return task.Fence(n) })
 	case *[]int:
 		differences(c, list, n, narrow)
+	case *[]string:
+		c.textList(list, n)
 	case *[]task.KV: // key-value pairs need no length prefix, because they will never gain fields
 		c.elements(v, n, func(e reflect.Value) {
 			c.value(e.Field(0))
@@ -140,6 +142,23 @@ func (c *Codec) list(v reflect.Value) {
 		})
 	default:
 		c.elements(v, n, c.value)
+	}
+}
+
+// textList encodes or decodes n strings. They may be a million items, so their list is allocated only once.
+func (c *Codec) textList(list *[]string, n int) {
+	if !c.Reading {
+		for i := range *list {
+			text(c, &(*list)[i])
+		}
+		return
+	}
+	*list = make([]string, n)
+	for i := 0; i < n && c.Err == nil; i++ {
+		(*list)[i] = c.text()
+	}
+	if c.Err != nil {
+		*list = nil
 	}
 }
 

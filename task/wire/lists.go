@@ -16,7 +16,14 @@ type Reports []task.Report
 type Fences []task.Fence
 
 func (as Assignments) MarshalBinary() ([]byte, error) {
-	return Append(nil, (*[]task.Assignment)(&as)), nil
+	size := 0 // the items may be a whole long list, which a growing slice would copy again and again
+	for i := range as {
+		size += 256
+		for _, item := range as[i].Items {
+			size += len(item) + 2
+		}
+	}
+	return Append(make([]byte, 0, size), (*[]task.Assignment)(&as)), nil
 }
 
 func (as *Assignments) UnmarshalBinary(data []byte) error {

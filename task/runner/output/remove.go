@@ -69,6 +69,9 @@ func RemoveOldest(dir string, keep int64, before time.Time, running func(task.Ex
 	return errors.Join(errs...)
 }
 
+// SetupPrefix comes before the id of an attempt in the name of the log of its setup script.
+const SetupPrefix = "setup"
+
 // List returns the files of the logs in some folders and their subfolders, by the fences of their attempts. A folder need not exist.
 func List(dirs ...string) (map[task.Fence][]string, error) {
 	logs := map[task.Fence][]string{}
@@ -77,7 +80,7 @@ func List(dirs ...string) (map[task.Fence][]string, error) {
 			if err != nil || e.IsDir() {
 				return err
 			}
-			x := task.ExecutionID(strings.TrimSuffix(e.Name(), filepath.Ext(path)))
+			x := task.ExecutionID(strings.TrimPrefix(strings.TrimSuffix(e.Name(), filepath.Ext(path)), SetupPrefix))
 			if fence := x.Fence(); fence != 0 && fence.Execution() == x {
 				logs[fence] = append(logs[fence], path)
 			}

@@ -81,8 +81,19 @@ func (s *Request) command(v *vars, dir string) (path string, args []string, err 
 	return path, args, err
 }
 
+// expandingMany lets one command with more than manyItems items be expanded at a time. That takes ten times the memory of the items, and a
+// machine with many slots would do it for a whole list at once.
+var expandingMany sync.Mutex
+
+const manyItems = 1000
+
 // arguments expands a command, and adds the variables that the result refers to.
 func arguments(c *shell.Command, v *vars) ([]string, error) {
+	if len(c.Items) > manyItems {
+		c.IsFile() // looks at the disk, which may hang, only the first time
+		expandingMany.Lock()
+		defer expandingMany.Unlock()
+	}
 	out, err := c.Expand()
 	if err != nil {
 		return nil, cannotStart(126, "%v", err)
