@@ -23,7 +23,7 @@ type member struct {
 	full        float64 // the fraction of the machine's slots that are in use
 	claimed     claim
 	booked      amounts // resources reserved by existing leases, excluding the shards being assigned now
-	bytes       int     // total size of the checkpoints that are sent with the machine's newly assigned shards
+	bytes       int     // total size of the checkpoints and items that are sent with the machine's newly assigned shards
 	at          int     // the machine's index in the cluster's list of nodes
 	hash        uint64
 
@@ -95,7 +95,7 @@ func (v *View) initMember(m *member, n *fsm.Node) {
 	}
 }
 
-// give reserves a slot and resources for one attempt. data is the size of the attempt's checkpoint in bytes.
+// give reserves a slot and resources for one attempt. data is the result of AssignmentBytes.
 func (m *member) give(need *claim, data int) {
 	m.free--
 	m.held++

@@ -9,9 +9,24 @@ import (
 	"lanjobs/task/shell"
 )
 
-// MaxPollBytes is a soft limit on the checkpoint data in one response to a worker. It is small enough that a slow network delivers the
-// response before the new leases expire.
-const MaxPollBytes = 8 << 20
+// MaxPollBytes is a soft limit on the checkpoints and items in one response to a worker. At 0.5 Mbit/s, such a response arrives before the
+// new leases expire.
+const MaxPollBytes = 1 << 20
+
+// AssignmentBytes returns the size of the checkpoint and the items that a worker gets with a shard.
+func AssignmentBytes(j *fsm.Job, stage, shard int) (n int) {
+	if cp := j.Shard(stage, shard).Checkpoint(); cp != nil {
+		n = len(cp.Data)
+	}
+	if spec := &j.Spec.Stages[stage]; spec.Size == 0 || !spec.TakesAllItems() {
+		return n + len(j.Item(stage, shard))
+	}
+	r, _ := j.RangeOf(stage, shard)
+	for _, item := range j.Items(stage)[r.Start:r.End] {
+		n += len(item)
+	}
+	return n
+}
 
 // Place returns grants of ready shards for the nodes that ask for work. Jobs with a higher priority go first; jobs of the same priority
 // share fairly (fair.go); the shards of a job go in order. The strategy of the queue chooses the machine among those that fit. A shard that
@@ -158,14 +173,10 @@ func (p *placer) grantOf(c *cursor) bool {
 
 // grant assigns the current shard to a machine and updates the remaining capacity.
 func (p *placer) grant(c *cursor, m *member) {
-	data := 0
-	if cp := c.job.Shard(c.stage, c.shard).Checkpoint(); cp != nil {
-		data = len(cp.Data)
-	}
 	cards := m.take(c.fit.need.limits)
 	p.serve(c.job, c.stage)
 	before := m.free
-	m.give(&c.fit.need, data)
+	m.give(&c.fit.need, AssignmentBytes(c.job, c.stage, c.shard))
 	if m.id == p.Self && p.own > 0 {
 		p.own -= before - m.free
 	} else {

@@ -2,6 +2,8 @@ package plan_test
 
 import (
 	"encoding/json"
+	"slices"
+	"strings"
 	"testing"
 
 	"lanjobs/fsm"
@@ -137,5 +139,16 @@ func TestAFailedShardPrefersAnotherMachine(t *testing.T) {
 		if len(got[want]) != 1 {
 			t.Errorf("with another machine %v: %v", others, got)
 		}
+	}
+}
+
+func TestOneAnswerCarriesOnlyAPartOfALongList(t *testing.T) {
+	pc, st := withCards("b"), simStage("s", 8, 5000)
+	st.Size, st.Items = 10, slices.Repeat([]string{strings.Repeat("x", plan.MaxPollBytes/19)}, 80)
+	st.Run, st.Command = "", []string{"true", "${LANJOBS_ITEMS}"}
+	b := newBoard(t, pc)
+	b.submit("j", st, 50)
+	if got := b.place(8, plan.NewMemory()); len(got["b"]) != 2 {
+		t.Fatalf("placed %v", got)
 	}
 }
