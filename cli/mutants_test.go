@@ -50,6 +50,8 @@ var mutants = []struct{ law, dir, function, statements string }{
 	{"a slow link is slow, not fatal", "transport/raftnet", "peer.excused", "return false"},
 	{"a lagging voter does not count", "node/api/view", "voterState.spare", "return e.answering - e.needed()"},
 	{"who goes away hands over", "node/voters", "Keeper.Registered", "return"},
+	{"the ledger is bounded", "fsm", "State.exceeds", "return nil"},
+	{"the log is bounded", "node/consensus", "boundedLog.trimIsDue", "return false"},
 	{"large jobs do not starve", "node/plan", "member.delays", "return nil"},
 	{"an expired token stays expired", "node/leader", "uptimeDue", "return 0, false"},
 	{"each item counts once", "fsm", "shardEdit.keepFinished", "return"},
