@@ -40,8 +40,6 @@ func (c *vmCluster) form(others []string) {
 	if version := c.pc.root("systemctl --version"); !strings.HasPrefix(version, fmt.Sprintf("systemd %d ", c.system.systemd)) {
 		c.t.Fatalf("%s has %s", c.system.name, version)
 	}
-	// logind gives programs 5 s before a sleep. An emulated processor needs many times as long as a real one for the same work.
-	c.pc.root(logindConf("slow", "InhibitDelayMaxSec=30"))
 	c.pc.root(installPackage)
 	c.pcJoins()
 }

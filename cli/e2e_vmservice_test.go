@@ -11,6 +11,7 @@ import (
 var serviceSteps = []vmStep{
 	{"service/install", (*vmCluster).serviceTakesOverTheNode},
 	{"service/kill", (*vmCluster).taskOutlivesAKilledNode},
+	{"service/stopped-by-task", (*vmCluster).taskStopsAndStartsItsNode},
 	{"service/limits", (*vmCluster).systemServiceHasLimits},
 	{"service/boot", (*vmCluster).startsWithTheMachine},
 	{"service/leave", (*vmCluster).staysDownAfterLeaving},
@@ -66,6 +67,20 @@ func (c *vmCluster) taskOutlivesAKilledNode() {
 	c.goesOn(job)
 	c.must(c.a, "cancel", job.id)
 	c.takesWork() // the restart has removed the empty control groups of the guard, which still runs
+}
+
+// An update script stops the node that runs it, and starts it again.
+func (c *vmCluster) taskStopsAndStartsItsNode() {
+	for _, script := range []string{"sudo systemctl stop lanjobs; sudo systemctl start lanjobs", "sudo lanjobs service stop; sudo lanjobs service start"} {
+		before := c.service("MainPID")
+		job := c.runOnPC(longLease, "", "set -e\n"+untilGate+script+"\nsay done")
+		c.pc.root("touch " + c.gate(job.name))
+		c.finishes(job.id, task.JobSucceeded)
+		if attempts := c.attempts(c.a, job.id); len(attempts) != 1 || c.ledger.count(job.name, "done") != 1 || c.service("MainPID") == before {
+			c.t.Errorf("%s: want a new node, and one attempt that reaches its end: %+v", script, attempts)
+		}
+		c.pcIs(task.NodeReady)
+	}
 }
 
 func (c *vmCluster) systemServiceHasLimits() {
