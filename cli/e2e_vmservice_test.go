@@ -37,9 +37,7 @@ func (c *vmCluster) serviceTakesOverTheNode() {
 	c.inBackground("")
 	job := c.runOnPC(longLease, "", slowToEnd)
 	c.contains(c.me("sudo lanjobs service install"), "handing over its work", "is ready")
-	if next := c.starts(job.name, 2, vmPatience)[1]; next.note != "2" {
-		c.t.Errorf("the job continues from checkpoint %s, want 2", next.note)
-	}
+	c.continues(job)
 	pid := c.service("MainPID")
 	if user := c.pc.root("ps -o user= " + pid); user != "me" {
 		c.t.Errorf("the service runs as %s", user)

@@ -70,10 +70,8 @@ func (c *vmCluster) killsATaskThatSleptPastItsLease() {
 	c.pc.wake()
 	c.pc.await("the old task is gone", func() bool { _, code := c.pc.try("kill -0 " + strconv.Itoa(starts[0].pid)); return code != 0 })
 	c.ledger.soonDead(c.t, asleep, job.name, starts[0].exec)
-	for _, e := range c.ledger.since(asleep, job.name) {
-		if e.node == "pc" && e.event == "saved" {
-			c.t.Errorf("the old task has saved checkpoint %s after its lease", e.note)
-		}
+	if c.ledger.count(job.name, "end") > 0 {
+		c.t.Error("the old task got time to end after its lease")
 	}
 }
 
