@@ -197,7 +197,11 @@ func (c *Core) otherVoters() (ids []task.NodeID) {
 }
 
 func (c *Core) leadTerm(ctx context.Context, number uint64) {
-	c.clocks.learn(ctx, c.otherVoters())
+	witnesses := c.otherVoters()
+	if len(witnesses) == 0 {
+		witnesses = c.othersWithLog()
+	}
+	c.clocks.learn(ctx, witnesses)
 	c.parts.Log.Info("leading", "term", number)
 	keepVoters := c.Voters.Begin() // call this before Lead, which accepts membership changes
 	var parts sync.WaitGroup

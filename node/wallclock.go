@@ -150,18 +150,18 @@ func (c *memberClocks) ask(ctx context.Context) {
 	asked.Wait()
 }
 
-// learn makes sure that the clocks of enough other voters are known to form a majority with this one. A new leader calls it before its first
-// entry: after a power cut of all machines it would otherwise start scheduled runs by its own clock alone. It waits for at most clocksAsk,
-// and not at all on a machine that has been running beside the others.
-func (c *memberClocks) learn(ctx context.Context, otherVoters []task.NodeID) {
-	enough := func() bool { return len(c.current()) >= (len(otherVoters)+1)/2 }
+// learn makes sure that the clocks of enough others are known to form a majority with this one. The others are the voters, or the stand-bys
+// of the only voter. A new leader calls it before its first entry: after a restart it would otherwise start scheduled runs by its own clock
+// alone. It waits for at most clocksAsk, and not at all on a machine that has been running beside the others.
+func (c *memberClocks) learn(ctx context.Context, others []task.NodeID) {
+	enough := func() bool { return len(c.current()) >= (len(others)+1)/2 }
 	if enough() {
 		return
 	}
 	ctx, cancel := transport.WithTimeout(ctx, c.clock, clocksAsk)
 	defer cancel()
 	var asked sync.WaitGroup
-	for _, id := range otherVoters {
+	for _, id := range others {
 		asked.Go(func() {
 			if c.askOne(ctx, id); enough() {
 				cancel()

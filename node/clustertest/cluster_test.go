@@ -38,6 +38,7 @@ type cluster struct {
 	net      *memnet.Network
 	oracle   *oracle
 	rand     *rand.Rand
+	blind    atomic.Bool                   // if true, gossip has found no member
 	rough    bool                          // if true, clock rates are off by up to 10% and boot clocks start at random values
 	pace     int                           // factor by which the simulated tasks are slowed down
 	guardLag time.Duration                 // how long a guard needs to react after its machine resumes
@@ -154,7 +155,7 @@ func (m *machine) start(found bool) {
 		Info: func() task.NodeInfo {
 			return task.NodeInfo{ID: m.id, Name: string(m.id), Slots: slots, CPUs: 2, OS: "linux", Arch: "amd64", Voter: true, Level: fsm.Level, Host: string(m.id)}
 		},
-		Caller: m.c.net.Caller(m.id), Streams: m.layer, Members: m.c.ids, Answering: m.c.ids, NewJobID: newJobID(),
+		Caller: m.c.net.Caller(m.id), Streams: m.layer, Members: m.c.ids, Answering: m.c.answering, NewJobID: newJobID(),
 		OpenRaft: func(f raft.FSM) (*raft.Raft, func() error, error) { return m.openRaft(f, found, watched) },
 		Era:      m.c.era,
 		Diverged: func(uint64, bool) {},
@@ -228,6 +229,13 @@ func (m *machine) crash() {
 	}
 	m.core = nil
 	m.reboot()
+}
+
+func (c *cluster) answering() []task.NodeID {
+	if c.blind.Load() {
+		return nil
+	}
+	return c.ids()
 }
 
 func (c *cluster) ids() []task.NodeID {

@@ -100,3 +100,23 @@ func yearsOff(c *cluster) {
 	}
 	c.propose(&fsm.SetSchedule{Name: "minutely", Action: fsm.ScheduleRemove, RequestID: "rm"})
 }
+
+// The only voter needs nobody to lead. It asks the stand-bys for the time all the same.
+func TestOnlyVoterAsksForTheTimeAfterARestart(t *testing.T) {
+	run(t, 2, func(c *cluster) {
+		wrong, _ := c.onlyVoter()
+		s := schedule.Default()
+		s.Cron, s.Overlap = "* * * * *", task.OverlapAllow
+		start := time.Now()
+		c.schedule("minutely", s, stage("a", 1, task.Minute))
+		wrong.crash()
+		wrong.clock.Shift(72 * time.Hour)
+		c.blind.Store(true)
+		wrong.start(false)
+		time.Sleep(5 * time.Second)
+		c.blind.Store(false)
+		wrong.clock.Shift(-72 * time.Hour)
+		time.Sleep(time.Until(time.Now().Truncate(time.Minute).Add(90 * time.Second)))
+		c.everyMinuteHasItsRun("minutely", start, 30*time.Second)
+	})
+}
