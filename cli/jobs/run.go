@@ -9,10 +9,7 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
-	"lanjobs/cli/follow"
 	"lanjobs/cli/reach"
-	"lanjobs/cli/screen"
-	"lanjobs/cli/travel"
 	"lanjobs/task"
 	"lanjobs/transport"
 )
@@ -165,50 +162,4 @@ func suggestCommand(c *command.Call, err error) error {
 	}
 	e.Hint = "If you mean the program: lanjobs run -- " + c.Args[0]
 	return e
-}
-
-// runJob submits a job and shows its output until it ends. embedded is true if the node runs in this process; then Ctrl-C stops the job.
-func runJob(ctx context.Context, c *command.Call, spec *task.Spec, embedded bool) error {
-	if err := checkLevel(ctx, c, spec); err != nil {
-		return err
-	}
-	if err := travel.Send(ctx, c, spec); err != nil {
-		return err
-	}
-	travel.AddDates(ctx, c, spec)
-	logs := outputOf(c, spec)
-	var reply *task.SubmitReply
-	var err error
-	if !embedded {
-		reply = twinToFollow(ctx, c, spec)
-	}
-	if reply == nil {
-		if reply, err = submitSpec(ctx, c, announceReader(c, logs, spec)); err != nil {
-			return err
-		}
-	}
-	sayDeleted(c, reply)
-	note := submittedNote(reply)
-	if embedded {
-		note = screen.Optional("lanjobs: %s.", reply.Note)
-	}
-	if note != "" {
-		c.Screen.Say("%s", note)
-	}
-	jobs, err := followOutput(ctx, c, logs, reply.ID, spec, embedded)
-	if err != nil {
-		return leaveJob(ctx, c, reply, jobs, err, embedded)
-	}
-	if !embedded {
-		markSeen(ctx, c, &jobs[0])
-	}
-	sayFailedSetups(ctx, c, spec, &jobs[0])
-	if lost := logs.Lost(); lost != nil {
-		_ = outcome(c, jobs, !embedded) // it has the same exit code
-		return lost
-	}
-	if j := &jobs[0]; j.Work().Total > 1 && succeeded(j) {
-		c.Screen.Say("%s", follow.Summary(j))
-	}
-	return outcome(c, jobs, !embedded)
 }
