@@ -27,6 +27,7 @@ import (
 	"lanjobs/task/bell"
 	"lanjobs/task/power"
 	"lanjobs/task/runner"
+	"lanjobs/task/runner/setup"
 	"lanjobs/transport"
 	"lanjobs/transport/discovery"
 	"lanjobs/transport/identity"
@@ -53,6 +54,7 @@ type machine struct {
 	opened atomic.Pointer[runner.Runner] // the field runner, for goroutines that may read it before it is set
 	logs   *logs
 	files  *transfer.Service
+	paths  setup.Probes // looks at paths for other members
 
 	upgrades *upgrade.Follower
 

@@ -212,6 +212,8 @@ func (a *API) routes() []route {
 			takes: one[transport.RoleBody](), returns: one[task.NodeView](), doc: "Sets whether the machine should be a Raft voter."},
 		{pattern: "DELETE /v1/nodes/{ref}", where: commit, role: fsm.RoleAdmin, params: "force", failing: true, handle: nodes.remove,
 			returns: one[task.NodeView](), doc: "Removes the machine from the cluster."},
+		{pattern: "POST /v1/paths/check", where: here, role: fsm.RoleOperator, body: maxBody, handle: withBody(nodes.checkPath),
+			takes: one[transport.PathBody](), returns: many[transport.PathView](), doc: "Asks machines whether they have a file or folder. It changes nothing."},
 		{pattern: "GET /v1/upgrade", where: fresh, role: fsm.RoleViewer, handle: upgrades.get,
 			returns: one[task.UpgradeView](), doc: "Shows the version that the cluster wants, and which machines have it."},
 		{pattern: "POST /v1/upgrade", where: commit, role: fsm.RoleAdmin, params: "dry_run", body: maxBody, handle: withBody(upgrades.start),
