@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"text/tabwriter"
 
@@ -88,32 +89,52 @@ func entry(b *strings.Builder, name, text string) {
 }
 
 func commandHelp(b *strings.Builder, cmd *command.Command, path string) {
+	if len(cmd.Examples) > 0 {
+		fmt.Fprintf(b, "  %s\n\n", strings.Join(cmd.Examples, "\n  "))
+	}
 	fmt.Fprintf(b, "Usage: %s\n", command.UsageLine(cmd, path))
 	if cmd.Long != "" {
 		fmt.Fprintf(b, "\n%s\n", strings.Trim(cmd.Long, "\n"))
 	}
-	if len(cmd.Flags) > 0 {
-		b.WriteString("\nFlags:\n" + flagList(cmd.Flags))
-	}
-	b.WriteString("\nCommon flags and their environment variables:\n" + flagList(command.CommonFlags(cmd.Takes)))
+	b.WriteString(flagList("Flags", cmd.Flags) + commonFlagList(cmd.Takes))
 }
 
-func flagList(flags []command.Flag) string {
-	var b strings.Builder
-	w := columns(&b)
+func commonFlagList(takes command.Takes) string {
+	return flagList("Common flags and their environment variables", command.CommonFlags(takes))
+}
+
+// helpWidth is the width of the lists of flags, in columns.
+const helpWidth = 80
+
+// flagList returns flags with their descriptions. heading is that of the flags before the first group.
+func flagList(heading string, flags []command.Flag) string {
+	b := &strings.Builder{}
+	flags = slices.DeleteFunc(slices.Clone(flags), func(f command.Flag) bool { return f.Hidden })
+	width := 0
 	for _, f := range flags {
-		if f.Hidden {
-			continue
-		}
-		value, text := placeholder(f.Usage)
-		left := "--" + f.Name + screen.Optional(", -%s", f.Short)
-		if f.TakesValue() {
-			left += " " + cmp.Or(value, "VALUE")
-		}
-		fmt.Fprintf(w, "  %s\t%s\n", left, text+screen.Optional("\t%s", f.Env))
+		width = max(width, len(flagName(f)))
 	}
-	w.Flush()
+	for i, f := range flags {
+		if i == 0 || f.Group != "" {
+			fmt.Fprintf(b, "\n%s:\n", cmp.Or(f.Group, heading))
+		}
+		_, text := placeholder(f.Usage)
+		left := flagName(f)
+		for _, line := range screen.Wrap(text+screen.Optional(" [%s]", f.Env), helpWidth-width-4) {
+			fmt.Fprintf(b, "  %-*s  %s\n", width, left, line)
+			left = ""
+		}
+	}
 	return b.String()
+}
+
+// flagName returns a text such as "--jobs, -j N".
+func flagName(f command.Flag) string {
+	name := "--" + f.Name + screen.Optional(", -%s", f.Short)
+	if value, _ := placeholder(f.Usage); f.TakesValue() {
+		name += " " + cmp.Or(value, "VALUE")
+	}
+	return name
 }
 
 // placeholder extracts the back-quoted value name from a flag's help text. It also returns the text without the quotes.

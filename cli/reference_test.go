@@ -55,8 +55,8 @@ func referencePage() string {
 	keys, _ := topic("job.yaml")
 	return referenceHead + "\n- [Job-file keys](#job-file-keys)\n- [Common flags](#common-flags)\n" + index.String() +
 		"\n## Job-file keys\n" + codeBlock(keys) +
-		"\n## Common flags\n\nEach command names those that it takes. The last column is the environment variable that sets the flag.\n" +
-		codeBlock(flagList(command.CommonFlags(^command.Takes(0)))) +
+		"\n## Common flags\n\nEach command names those that it takes. The environment variable in brackets sets the flag too.\n" +
+		codeBlock(strings.TrimLeft(commonFlagList(^command.Takes(0)), "\n")) +
 		commands.String()
 }
 
@@ -70,8 +70,7 @@ func describeCommand(b *strings.Builder, cmd *command.Command, path, heading str
 		var help strings.Builder
 		commandHelp(&help, cmd, path)
 		common := command.CommonFlags(cmd.Takes)
-		own := strings.TrimSuffix(help.String(), flagList(common))
-		own = own[:strings.LastIndex(own, "\n\n")] // without the heading of the common flags
+		own := strings.TrimSuffix(help.String(), "\n"+commonFlagList(cmd.Takes))
 		var names []string
 		for _, f := range common {
 			names = append(names, "--"+f.Name)

@@ -22,13 +22,16 @@ import (
 // Command defines a command: its operands, flags, help and implementation. A group such as "node" has Commands instead of Run.
 type Command struct {
 	Name     string
-	Operands string // the operands in the usage line, such as "JOB…"
-	Short    string // a one-line description
-	Long     string // the detailed help text
-	Min, Max int    // the allowed number of operands; a negative Max means no limit
-	Line     bool   // the words after "--" are a command line to run
-	Takes    Takes  // the common flags that the command accepts
+	Operands string   // the operands in the usage line, such as "JOB…"
+	Short    string   // a one-line description
+	Examples []string // command lines with which the help begins
+	Long     string   // the detailed help text
+	Min, Max int      // the allowed number of operands; a negative Max means no limit
+	Line     bool     // the words after "--" are a command line to run
+	Takes    Takes    // the common flags that the command accepts
 	Flags    []Flag
+	// Instead has advice for flags that the command lacks, such as those of other tools.
+	Instead  map[string]string
 	Hidden   bool
 	Run      func(ctx context.Context, c *Call) error
 	Commands []*Command

@@ -30,7 +30,10 @@ type Flag struct {
 	Min, Max    int      // the allowed range of an int flag; Max 0 means no upper limit
 	MayBeEmpty  bool     // a text flag accepts ""; otherwise that is refused, because it usually comes from an unset variable
 	List        bool     // the value is a list with commas, so giving the flag again adds to it
-	Hidden      bool
+	// Names means that the flag also takes the operands that follow it before "--": a shell makes them of a pattern without quotes.
+	Names  bool
+	Group  string // starts a group of flags with this heading in the help
+	Hidden bool
 }
 
 // TakesValue reports whether the next word is the value of the flag.
@@ -149,7 +152,7 @@ func (cmd *Command) Sort(words []string) (sorted []string, help bool, err error)
 			if letters := splitLetters(flags, word); letters != nil {
 				words = append(letters, words...)
 			} else {
-				err = cmp.Or(err, noFlag(flags, word))
+				err = cmp.Or(err, cmd.noFlag(word))
 			}
 			continue
 		}
@@ -167,6 +170,9 @@ func (cmd *Command) Sort(words []string) (sorted []string, help bool, err error)
 		help = help || f.Name == "help"
 		err = cmp.Or(err, f.check(text))
 		sorted = append(sorted, "--"+f.Name+"="+text)
+		for more := f.Names && slices.Contains(words, "--"); more && !strings.HasPrefix(words[0], "-"); {
+			sorted, words = append(sorted, "--"+f.Name+"="+words[0]), words[1:]
+		}
 	}
 	return append(append(sorted, "--"), operands...), help, err
 }
@@ -202,9 +208,12 @@ func splitLetters(flags []Flag, word string) (out []string) {
 	return out
 }
 
-func noFlag(flags []Flag, word string) error {
+func (cmd *Command) noFlag(word string) error {
 	name, _, _ := strings.Cut(word, "=")
-	near := Nearest(task.Map(flags, func(f Flag) string { return f.Name }), strings.TrimLeft(name, "-"))
+	if advice := cmd.Instead[strings.TrimLeft(name, "-")]; advice != "" {
+		return fmt.Errorf("no flag %s. %s", name, advice)
+	}
+	near := Nearest(task.Map(cmd.AllFlags(), func(f Flag) string { return f.Name }), strings.TrimLeft(name, "-"))
 	quoted := strconv.Quote(name) // escape control characters, which would move the cursor
 	return fmt.Errorf("no flag %s.%s", quoted[1:len(quoted)-1], screen.Optional(" Did you mean --%s?", near))
 }

@@ -180,7 +180,7 @@ func (s *Stream) rowLines(out []string, row []Cell, widths []int, indent int) []
 		text := s.Text(OneLine(c.Text))
 		parts[i] = []string{text}
 		if textWidth(text) > widths[i] {
-			parts[i] = wrapCell(text, widths[i])
+			parts[i] = Wrap(text, widths[i])
 		}
 		height = max(height, len(parts[i]))
 	}
@@ -217,8 +217,8 @@ func cutAt(text string, room int) (head, rest string) {
 	return head, text[len(head):]
 }
 
-// wrapCell breaks a text into lines: between words, after a hyphen, slash or comma in a long word, or anywhere if nothing else helps.
-func wrapCell(text string, room int) []string {
+// Wrap breaks a text into lines: between words, after a hyphen, slash or comma in a long word, or anywhere if nothing else helps.
+func Wrap(text string, room int) []string {
 	var out []string
 	for room = max(room, 2); textWidth(text) > room; {
 		head, rest := cutAt(text, room)
