@@ -38,6 +38,7 @@ var Features = []Feature{
 	{Key: "resources.gpu", Level: 5, Used: inAnyStage(func(st *StageSpec) bool { return st.Resources.MilliGPU != 0 })},
 	{Key: "resources.gpu_memory", Level: 5, Used: inAnyStage(func(st *StageSpec) bool { return st.Resources.GPUMemoryMB != 0 })},
 	After,
+	Comparing,
 }
 
 // newUses lists features that have no key or word of their own. Their Key describes them.
@@ -47,7 +48,15 @@ var newUses = []Feature{
 	{Key: NextItem.Key, Level: NextItem.Level, Used: inAnyStage(func(st *StageSpec) bool { return slices.Contains(st.NewVars, NextItem.Key) })},
 	{Key: "$LANJOBS_RANGE_LAST or $LANJOBS_ITEM_ROOT ({.})", Level: 4, Used: inAnyStage(func(st *StageSpec) bool { return len(st.NewVars) > 0 })},
 	{Key: "a list of sent files that is not sorted", Level: 4, Used: inAnyStage(func(st *StageSpec) bool { return !slices.IsSortedFunc(st.ItemFiles, ByName) })},
+	Typed,
+	MissingCode,
 }
+
+// Typed is the feature of marking the job of a typed command.
+var Typed = Feature{Key: "the mark of a typed command", Level: 6, Used: func(s *Spec) bool { return s.FromCommand }}
+
+// MissingCode is the feature of an exit code that says that the machine lacks a program.
+var MissingCode = Feature{Key: "missing in exit_codes", Level: 6, Used: inAnyStage(func(st *StageSpec) bool { return st.Retry.ExitCodes.HasMissing() })}
 
 func inAnyStage(uses func(*StageSpec) bool) func(*Spec) bool {
 	return func(s *Spec) bool {

@@ -25,6 +25,8 @@ type Spec struct {
 	Dir            string      `json:"-"`                // the folder with the input files; only the submitting command knows it
 	Stages         []StageSpec `json:"stages"`           // in dependency order
 	Source         string      `json:"source,omitempty"` // the job file as submitted
+
+	FromCommand bool `json:"from_command,omitempty"` // the job was typed after "run --"
 }
 
 // DefaultStage is the stage name for a job file that has a top-level "run" or "command" instead of a list of stages.
@@ -81,6 +83,8 @@ type StageSpec struct {
 	Lease        LeaseTerms  `json:"lease"`
 	Retry        RetryPolicy `json:"retry"`
 	Success      Success     `json:"success"`
+
+	SameFiles *SameFiles `json:"same_files,omitempty"` // files that a machine must have as they were on the submitting machine
 }
 
 // AsksShell returns the shell that the stage requires of a machine, or "" if it requires none in particular.

@@ -2,6 +2,7 @@ package task
 
 import (
 	"math"
+	"slices"
 )
 
 // RetryPolicy says what follows a failed attempt.
@@ -71,7 +72,7 @@ func (p RetryPolicy) Judge(o Outcome) Verdict {
 			return VerdictSucceeded
 		case ExitFail:
 			return VerdictPermanent
-		case ExitElsewhere:
+		case ExitElsewhere, ExitMissing:
 			return VerdictElsewhere
 		case ExitLater:
 			return VerdictDefer
@@ -101,9 +102,10 @@ const (
 	ExitElsewhere ExitMeaning = "elsewhere" // failed, try another machine first
 	ExitLater     ExitMeaning = "later"     // try again later without counting a failure, at most MaxDefers times
 	ExitFail      ExitMeaning = "fail"      // the shard has failed and is not retried
+	ExitMissing   ExitMeaning = "missing"   // the machine lacks a program: try the others without counting a failure
 )
 
-var ExitMeanings = []ExitMeaning{ExitOK, ExitRetry, ExitElsewhere, ExitLater, ExitFail}
+var ExitMeanings = []ExitMeaning{ExitOK, ExitRetry, ExitElsewhere, ExitLater, ExitFail, ExitMissing}
 
 // Exit codes with a special meaning.
 const (
@@ -122,6 +124,11 @@ type ExitRule struct {
 
 // ExitCodes maps ranges of exit codes to meanings. The ranges do not overlap. Other codes keep their default meaning.
 type ExitCodes []ExitRule
+
+// HasMissing reports whether some exit code means ExitMissing.
+func (c ExitCodes) HasMissing() bool {
+	return slices.ContainsFunc(c, func(r ExitRule) bool { return r.Means == ExitMissing })
+}
 
 // Meaning returns what an exit code means.
 func (c ExitCodes) Meaning(code int) ExitMeaning {

@@ -121,7 +121,7 @@ func (s *Spec) Sum() [sha256.Size]byte {
 // WorkSum returns a hash of what a job does, wherever it was typed and wherever its output goes.
 func (s *Spec) WorkSum() Sum {
 	plain := s.WithoutDates().WithReader()
-	plain.Source, plain.Home.Node = "", ""
+	plain.Source, plain.Home.Node, plain.FromCommand = "", "", false
 	sum := plain.Sum()
 	return Sum(hex.EncodeToString(sum[:]))
 }

@@ -38,6 +38,7 @@ func (l *loader) build(f *file) *task.Spec {
 		StartWithin:    get(top, "start_within", task.Millis(0)),
 		Notify:         get(top, "notify", ""),
 		Retain:         get(top, "retain", defaultRetain),
+		FromCommand:    l.o.FromCommand && l.o.allows(task.Typed),
 	}
 	slices.SortFunc(spec.Labels, func(a, b task.KV) int { return strings.Compare(a.Name, b.Name) })
 	if spec.Name == "" && l.places["name"] == nil && !l.blamed("name") {

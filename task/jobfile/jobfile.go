@@ -39,7 +39,19 @@ type Options struct {
 	Now time.Time
 	// Zone is the time zone of the user, for warnings about times in UTC; nil = unknown.
 	Zone *time.Location
+	// FromCommand says that the job was typed after "run --". Below the level of task.Typed, the spec does not say so.
+	FromCommand bool
+	// Level is the level of the cluster; 0 means that of this version.
+	Level int
+	// Home names this machine, if it is a member. It does not compare the files of placement.same_files.
+	Home string
+	// Sharing names the other machines that share the very workdir. They do not compare relative paths without a variable of the item,
+	// because the tasks may change those files.
+	Sharing []string
 }
+
+// allows reports whether the cluster has a feature.
+func (o *Options) allows(f task.Feature) bool { return o.Level == 0 || o.Level >= f.Level }
 
 type loader struct {
 	faults

@@ -166,6 +166,8 @@ var schema = []key{
 				also: []string{"directories"}},
 			{name: "programs", kind: kindTexts, in: inSub, def: "[]", doc: "programs that the machine must have: names on PATH, or absolute paths", like: "programs: [ffmpeg]",
 				also: []string{"binaries", "tools", "commands"}},
+			{name: "same_files", kind: kindTexts, in: inSub, def: "[]", doc: "files that the machine must have as they are here at the submit; may use ${LANJOBS_ITEM}",
+				like: `same_files: [score.py, "${LANJOBS_ITEM}"]`},
 		}},
 	{name: "resources", kind: kindMap, in: inWork, doc: "what to reserve for each attempt; by default a part of each machine stays free", like: "resources: {cpu: 1, memory: 4Gi}",
 		also: []string{"limits", "requests"}, sub: resourceKeys},
@@ -198,7 +200,7 @@ var schema = []key{
 			{name: "jitter", kind: kindPercent, in: inSub, def: "20%", doc: "vary each wait randomly by up to this much; 0-100%", like: "retry: {jitter: 20%}"},
 			{name: "lease_losses", kind: kindInt, in: inSub, def: "10", doc: "the shard fails after losing its machine this often; losses use up no attempts; 1-1000", like: "retry: {lease_losses: 10}"},
 		}},
-	{name: "exit_codes", kind: kindPairs, in: inWork, def: "{}", doc: "what a code or range means: ok, retry, elsewhere, later, fail; see lanjobs help exit-codes",
+	{name: "exit_codes", kind: kindPairs, in: inWork, def: "{}", doc: "what a code or range means: ok, retry, elsewhere, later, fail, missing; see lanjobs help exit-codes",
 		like: "exit_codes: {1: ok, 100-125: ok}", also: []string{"success_exit_codes", "SuccessExitStatus", "retry_on", "podFailurePolicy"}},
 	{name: "success", kind: kindMap, in: inWork, doc: "when a stage counts as done", like: "success: {at_least: 95%}", sub: []key{
 		{name: "at_least", kind: kindShare, in: inSub, def: "100%", doc: "how many shards must succeed: a percentage (rounded up), a count, all or any", like: "success: {at_least: 95%}",

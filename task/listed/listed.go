@@ -108,3 +108,6 @@ func Take(env []task.KV, machine string, shard int) (want Print, rest []task.KV)
 	}
 	return want, rest
 }
+
+// Compares reports whether a stage compares files, in today's form or in that of the releases.
+func Compares(st *task.StageSpec) bool { return st.SameFiles != nil || Has(st.Env) }
