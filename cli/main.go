@@ -78,8 +78,9 @@ func thisMachine(version string) *command.World {
 	w := &command.World{
 		Clock: sysclock.New(),
 		Screen: screen.Screen{Stdout: os.Stdout, Stderr: os.Stderr, OutTTY: movesCursor(os.Stdout), ErrTTY: movesCursor(os.Stderr),
-			OutPipe: isPipe(os.Stdout), Background: func() bool { return system.InBackground(os.Stderr) },
-			Size: terminalSize, Getenv: os.Getenv, GOOS: runtime.GOOS},
+			OutPipe: isPipe(os.Stdout), OutLog: isLog(os.Stdout, os.Stderr),
+			Background: func() bool { return system.InBackground(os.Stderr) },
+			Size:       terminalSize, Getenv: os.Getenv, GOOS: runtime.GOOS},
 		Input: command.Input{Stdin: os.Stdin, TTY: term.IsTerminal(int(os.Stdin.Fd())), Secret: command.ReadSecret},
 		Machine: reach.Machine{GOOS: runtime.GOOS, Root: system.Privileged, Getenv: os.Getenv, Nodes: local.Nodes, Socket: transport.SocketTransport,
 			DataDir:   func() string { return local.DefaultConfig().DataDir },
@@ -103,11 +104,6 @@ func thisMachine(version string) *command.World {
 // movesCursor reports whether a stream is a terminal that understands cursor movement.
 func movesCursor(f *os.File) bool {
 	return term.IsTerminal(int(f.Fd())) && os.Getenv("TERM") != "dumb" && system.EnableTerminal(f) == nil
-}
-
-func isPipe(f *os.File) bool {
-	info, err := f.Stat()
-	return err == nil && info.Mode()&(os.ModeNamedPipe|os.ModeSocket) != 0
 }
 
 func terminalSize() (columns, rows int) {

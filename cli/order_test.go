@@ -319,12 +319,12 @@ func TestOutputOfFinishedItems(t *testing.T) {
 		fault   logFault
 		inOrder string
 		note    bool // with -k
-		code    int  // without -k
+		missing bool // without -k
 	}{
-		"an item fails":                    {"failed", task.EndExited, noFault, numbers(0, 13) + "half " + numbers(14, 40), false, exit.Bad},
-		"the shard moves":                  {"pending", task.EndDrained, noFault, numbers(0, 13) + "half " + numbers(13, 40), true, exit.Done},
-		"the machine loses its network":    {"pending", task.EndLeaseExpired, noFault, numbers(0, 40), false, exit.Done},
-		"the machine loses power for good": {"pending", task.EndLeaseExpired, machineOff, numbers(0, 40), false, exit.Bad},
+		"an item fails":                    {"failed", task.EndExited, noFault, numbers(0, 13) + "half " + numbers(14, 40), false, false},
+		"the shard moves":                  {"pending", task.EndDrained, noFault, numbers(0, 13) + "half " + numbers(13, 40), true, false},
+		"the machine loses its network":    {"pending", task.EndLeaseExpired, noFault, numbers(0, 40), false, false},
+		"the machine loses power for good": {"pending", task.EndLeaseExpired, machineOff, numbers(0, 40), false, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -343,7 +343,8 @@ func TestOutputOfFinishedItems(t *testing.T) {
 					t.Errorf("with -k: exit %d, stdout %q, stderr:\n%s", code, b.out, b.err)
 				}
 				b, _ = printing(t, "", play)
-				if code := b.run("run", "--shards", "4", "--", "count"); code != c.code || strings.Contains(b.err.String(), "not that of one run") {
+				if code := b.run("run", "--shards", "4", "--", "count"); (code == exit.Bad) != (c.to == "failed") ||
+					strings.Contains(b.err.String(), "is incomplete") != c.missing || strings.Contains(b.err.String(), "not that of one run") {
 					t.Errorf("without -k: exit %d, stderr:\n%s", code, b.err)
 				}
 			})

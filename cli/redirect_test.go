@@ -111,9 +111,32 @@ func TestAJobFileWithSeveralShardsMayRepeatOne(t *testing.T) {
 		if want := "main/0 | a\nmain/0 | a\n"; b.out.String() != want {
 			t.Errorf("stdout %q, want %q", b.out, want)
 		}
-		b = redirected(t, 2, func(int, *http.Request) logAnswer { return logAnswer{text: "a\n"} })
-		b.expect(exit.Bad, "run", "-q", "--shards", "2", "--", "count")
 	})
+}
+
+func TestFaultyOutputFailsOnlyWhereItCanBeData(t *testing.T) {
+	for says, attempts := range map[string][]logAnswer{"started again": {{text: "a\n"}, {text: "a\n"}}, "middle is missing": {gapped}} {
+		for _, c := range []struct {
+			line string
+			log  bool // standard output is discarded, or shared with standard error
+			code int
+		}{
+			{"run -q -- dump", false, exit.Bad},
+			{"run -q -- dump", true, exit.Done},
+			{"run -q --shards 2 -- dump", false, exit.Done}, // the lines have prefixes
+		} {
+			synctest.Test(t, func(t *testing.T) {
+				b := redirected(t, len(attempts), func(k int, _ *http.Request) logAnswer { return attempts[max(k, 1)-1] })
+				b.w.Screen.OutLog = c.log
+				b.expect(c.code, strings.Fields(c.line)...)
+				b.wants("stderr", b.err.String(), says)
+				if len(attempts) == 1 && c.log {
+					b.expect(exit.Done, "logs", "j000001")
+					b.wants("stderr", b.err.String(), says)
+				}
+			})
+		}
+	}
 }
 
 func TestOnlyATerminalSeesTheNoteAboutDroppedOutput(t *testing.T) {

@@ -5,6 +5,6 @@
 //
 //	no leader or no node       it prints one notice and retries until the user interrupts it
 //	a log cannot be read       it prints one notice and retries until the job ends
-//	output is missing          a terminal shows a line in its place; with a file or pipe, Logs.Lost returns an error
+//	output is missing          a terminal shows a line in its place; Logs.Lost fails if the output can be data, and says it otherwise
 //	output cannot be written   the command fails
 package follow

@@ -159,8 +159,22 @@ func (l *losses) overlapping(once bool) (n int) {
 
 const resultsHint = "To get large data safely, let the task write a file: lanjobs run --results FILE -- sh -c 'COMMAND > FILE'"
 
-// Lost returns an error if a file or pipe has not got all output, or has got some twice. Call it after Copy or Follow.
+// Lost returns an error if output that can be data is incomplete or repeated. Other output is a log, whose faults it only mentions on
+// standard error. Call it after Copy or Follow.
 func (l *Logs) Lost() error {
+	fault := l.fault()
+	switch {
+	case fault == nil:
+		return nil
+	case l.Prefix || l.Screen.OutTTY || l.Screen.OutLog:
+		l.Screen.Warn("lanjobs: note: %s", fault.Detail)
+		return nil
+	}
+	return fault
+}
+
+// fault returns what is wrong with the printed output, or nil.
+func (l *Logs) fault() *exit.Error {
 	all := l.losses.relevant(l.Once)
 	if len(all) == 0 {
 		if n := l.losses.overlapping(l.Once); n > 0 {

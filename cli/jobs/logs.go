@@ -25,7 +25,8 @@ func logsCommand() *command.Command {
 		Long: `JOB is an id, a prefix of an id, or a name (the newest job of that name). Several shards: JOB/STAGE/3,7,10-19.
 The output of several shards has stage/shard in front of each line, and at a terminal the item.
 #K selects an attempt; the default is the newest.
-A machine keeps the first and the last 5 MiB of an attempt's output. If a file or pipe gets less than was printed, the exit code is 1.`,
+A machine keeps the first and the last 5 MiB of an attempt's output. If a part is missing, standard error says so.
+The exit code is then 1 if the output can be data: it has no prefixes, and goes to a file or pipe that standard error does not share.`,
 		Takes: command.TakesNode,
 		Flags: []command.Flag{
 			{Name: "follow", Value: false, Short: "f", Usage: "follow the output until the job has ended"},

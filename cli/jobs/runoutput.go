@@ -31,7 +31,7 @@ func outputOf(c *command.Call, spec *task.Spec) *follow.Logs {
 		return &follow.Logs{API: c.API, Screen: c.Screen, Sinks: follow.SeparateSinks(c.Screen), Data: true, Order: order}
 	}
 	several := len(spec.Stages) > 1 || spec.Stages[0].Shards > 1 || spec.Stages[0].Size > 0 || spec.Stages[0].Broadcast
-	// The output of these jobs is a log of their attempts. They have succeeded even if a shard has moved to another machine.
+	// The output of these jobs is a log of their attempts, so a repeated shard is not even worth a note.
 	isLog := spec.HasResults() || several && !c.Dash
 	return &follow.Logs{API: c.API, Screen: c.Screen, Sinks: follow.Sinks(c.Screen), Prefix: several, Fold: several && !spec.Stages[0].Broadcast,
 		Data: !c.Screen.OutTTY || !c.Screen.ErrTTY, Once: !isLog}

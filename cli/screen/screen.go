@@ -18,6 +18,7 @@ type Screen struct {
 	Stdout, Stderr io.Writer
 	OutTTY, ErrTTY bool                       // whether standard output and standard error are terminals
 	OutPipe        bool                       // standard output is a pipe, whose reader may print to the terminal
+	OutLog         bool                       // standard output cannot be data: it is discarded, or goes to the same place as standard error
 	Background     func() bool                // if not nil, reports whether the shell has put this command in the background
 	Size           func() (columns, rows int) // returns the size of the terminal, or zeros if it is unknown
 	Getenv         func(string) string
@@ -81,8 +82,13 @@ func (s *Screen) utf8() bool {
 // Say writes a hint or progress for a person to standard error, unless -q was given.
 func (s *Screen) Say(format string, args ...any) {
 	if !s.Quiet {
-		fmt.Fprintln(s.Stderr, s.Err().Text(fmt.Sprintf(format, args...)))
+		s.Warn(format, args...)
 	}
+}
+
+// Warn is like Say for what a person must learn even with -q.
+func (s *Screen) Warn(format string, args ...any) {
+	fmt.Fprintln(s.Stderr, s.Err().Text(fmt.Sprintf(format, args...)))
 }
 
 // Done prints a message about a successful change. With -o json, yaml or name, it prints the changed object instead.
