@@ -38,6 +38,7 @@ var Features = []Feature{
 	{Key: "resources.gpu", Level: 5, Used: inAnyStage(func(st *StageSpec) bool { return st.Resources.MilliGPU != 0 })},
 	{Key: "resources.gpu_memory", Level: 5, Used: inAnyStage(func(st *StageSpec) bool { return st.Resources.GPUMemoryMB != 0 })},
 	After,
+	{Key: "keep_output", Level: 6, Used: inAnyStage(func(st *StageSpec) bool { return st.KeepOutputMB != 0 })},
 	Comparing,
 }
 

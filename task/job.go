@@ -77,7 +77,8 @@ type StageSpec struct {
 	Timeout     Millis        `json:"timeout"`            // time limit of one attempt; 0 means no limit
 	// StallTimeout ends an attempt that produces no output, progress or checkpoint for this long. 0 means no limit.
 	StallTimeout Millis      `json:"stall_timeout,omitempty"`
-	OnSleep      OnSleep     `json:"on_sleep,omitempty"` // the default is OnSleepRelease
+	KeepOutputMB int         `json:"keep_output_mb,omitempty"` // how much output of an attempt a machine stores; 0 means MaxLogBytes
+	OnSleep      OnSleep     `json:"on_sleep,omitempty"`       // the default is OnSleepRelease
 	OnYield      OnYield     `json:"on_yield,omitempty"`
 	User         string      `json:"user,omitempty"` // the account that runs the task; by default the node's account
 	Lease        LeaseTerms  `json:"lease"`

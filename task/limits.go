@@ -30,7 +30,8 @@ const (
 	MaxStateValueBytes  = 64 << 10
 	MaxJobStateBytes    = 1 << 20
 	MaxTailBytes        = 4 << 10  // how much of a failed attempt's output the replicated state keeps
-	MaxLogBytes         = 10 << 20 // how much output of one attempt a machine stores; the middle is dropped once no reader needs it
+	MaxLogBytes         = 10 << 20 // how much output of one attempt a machine stores by default; the middle is dropped once no reader needs it
+	MaxKeepOutputMB     = 512      // the most that keep_output can raise that to; a machine stores 1 GiB of all attempts
 	MaxHistory          = 50       // ended attempts kept per shard; older ones are in the audit log
 	MaxDefers           = 100
 	MaxMessageLength    = 512

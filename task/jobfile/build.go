@@ -155,6 +155,11 @@ func (l *loader) stageSpec(s *scope, set []task.KV) task.StageSpec {
 	}
 	st.Resources.MilliGPU, st.Resources.GPUMemoryMB = gpuOf(s)
 	st.Results, st.OptionalResults = allResults(l, s)
+	if mb := get(s, "keep_output", task.MaxLogBytes>>20); mb == 0 {
+		l.refuse(l.owner(s, "keep_output"), "keep_output must be at least 10Mi", "to keep nothing, let the script write to /dev/null")
+	} else if mb != task.MaxLogBytes>>20 { // the default needs no higher level
+		st.KeepOutputMB = mb
+	}
 	st.Success.FailFast = get(s, "success.fail_fast", false)
 	if len(st.Command) == 0 || st.Setup != "" {
 		st.Shell = get(s, "shell", defaultShell)

@@ -175,6 +175,8 @@ var schema = []key{
 		also: []string{"timeout-minutes", "activeDeadlineSeconds", "max_runtime", "time_limit", "walltime"}},
 	{name: "stall_timeout", kind: kindLength, in: inWork, def: "0", doc: "stop an attempt without output, progress or checkpoint for this time; 0 = never", like: "stall_timeout: 10m",
 		also: []string{"heartbeat_timeout"}},
+	{name: "keep_output", kind: kindSize, in: inWork, def: "10Mi", doc: "how much output of an attempt a machine keeps, 10Mi-512Mi; beyond that the middle is dropped", like: "keep_output: 100Mi",
+		also: []string{"max_output", "max_log_size", "log_size", "output_limit"}},
 	{name: "stop_grace", kind: kindLength, in: inWork, def: "30s", doc: "time from SIGTERM to SIGKILL (by default at most ttl/10); a moved task that exits 0 in time is done",
 		like: "stop_grace: 60s", also: []string{"terminationGracePeriod", "terminationGracePeriodSeconds", "kill_timeout", "stop_grace_period"}},
 	{name: "on_yield", kind: kindWord, in: inWork, def: "auto", words: []string{"auto", "release", "freeze", "finish"},

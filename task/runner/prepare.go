@@ -195,7 +195,7 @@ func (pr *preparer) request(rec *record, u *users.User, stage *task.StageSpec) *
 
 func launchOf(found *setup.Program, u *users.User, p files.Paths, stage *task.StageSpec, rec *record) *guard.Launch {
 	return &guard.Launch{User: u, Path: found.Path, Args: found.Args, Env: found.Env, Dir: found.Dir, Mark: files.MarkName + "=" + p.Dir, StopFile: p.Stop,
-		Timeout: stage.Timeout, StopGrace: stage.Lease.StopGrace, StallTimeout: stage.StallTimeout, HasReader: rec.HasReader,
+		Timeout: stage.Timeout, StopGrace: stage.Lease.StopGrace, StallTimeout: stage.StallTimeout, HasReader: rec.HasReader, KeepOutputMB: stage.KeepOutputMB,
 		Limits: cgroup.Limits{MilliCPU: stage.Resources.MilliCPU, MemoryMB: stage.Resources.MemoryMB}, Granted: rec.Assignment.Granted}
 }
 

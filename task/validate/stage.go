@@ -38,6 +38,9 @@ func (c *checker) stageSpec(s *task.StageSpec) {
 	}
 	c.length("timeout", s.Timeout, 0, duration.Max)
 	c.patience("stall_timeout", s.StallTimeout)
+	if mb := s.KeepOutputMB; mb != 0 && (mb < task.MaxLogBytes>>20 || mb > task.MaxKeepOutputMB) {
+		c.fault(fmt.Sprintf("keep_output must be from %dMi to %dMi", task.MaxLogBytes>>20, task.MaxKeepOutputMB), "for more, let the task write a file, and name it in results", "keep_output")
+	}
 	if !s.OnYield.Known() {
 		c.fault(fmt.Sprintf("on_yield %s is not known", names.Quote(string(s.OnYield))), "one of release, freeze, finish; leave it out for auto", "on_yield")
 	}

@@ -77,6 +77,8 @@ type Launch struct {
 	User *users.User `json:"user,omitempty"`
 	// HasReader means that a reader is coming that needs all output.
 	HasReader bool `json:"has_reader,omitempty"`
+	// KeepOutputMB is how much output the log keeps; 0 means task.MaxLogBytes.
+	KeepOutputMB int `json:"keep_output_mb,omitempty"`
 	// Container is set if the command is the stand-in for a container.
 	Container *container.Ref `json:"container,omitempty"`
 	// Preface goes into the log as standard error, before the command starts.

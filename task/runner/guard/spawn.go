@@ -85,6 +85,7 @@ func (g *guard) start(a *attempt) error {
 	defer errW.Close()
 	w := output.NewWriter(files.LogDir(g.cfg.Dir), a.x, g.clock, a.launch.Granted)
 	w.Shared = &g.empty
+	w.Keep = int64(a.launch.KeepOutputMB) << 20
 	if a.launch.HasReader {
 		w.Pace.Expect(g.clock.Awake())
 	}

@@ -55,8 +55,8 @@ func Next(dir string, x task.ExecutionID, c Copied, limit int) (task.LogPart, er
 	return part, nil
 }
 
-// maxCopiedFile is the maximum size of a copied log file. Long lines can make a file somewhat larger than logHeadSize.
-const maxCopiedFile = logHeadSize + 1<<20
+// maxCopiedFile is the maximum size of a copied log file. Long lines can make a file somewhat larger than planned.
+var maxCopiedFile = ringSize(task.MaxKeepOutputMB<<20) + logOverfull + 1<<20
 
 // Store writes a part of another machine's log into a folder of copies. It returns the size of the copied file, from which the sender
 // continues. Storing the same part twice is harmless.

@@ -3,7 +3,6 @@ package output
 import (
 	"bytes"
 	"iter"
-	"math"
 	"time"
 
 	"lanjobs/task"
@@ -72,29 +71,36 @@ const shownMatch = 400
 // Search returns the first lines of an attempt's output that contain a text, in upper or lower case. If the attempt has no log, the error is
 // task.ErrNotFound.
 func Search(dir string, x task.ExecutionID, text string, limit int) ([]Found, error) {
-	segments, err := openSegments(dir, x)
-	if err != nil {
-		return nil, err
-	}
-	defer closeSegments(segments)
-	p, err := copyLog(segments, streamBoth, 0, math.MaxInt64, 2*task.MaxLogBytes)
-	if err != nil {
-		return nil, err
-	}
 	wanted := bytes.ToLower([]byte(text))
 	var out []Found
-	for line, m := range p.lines() {
-		at := bytes.Index(bytes.ToLower(line), wanted)
-		if at < 0 {
-			continue
+	for from := int64(0); ; {
+		p, err := Read(dir, Query{Execution: x, From: from, Limit: searchedBytes})
+		if err != nil {
+			return nil, err
 		}
-		if len(out) == limit {
-			break
+		from = p.Next
+		for line, m := range p.lines() {
+			if !p.Done && m.at > 0 && !bytes.HasSuffix(line, []byte("\n")) { // the next piece has the whole line
+				from = m.offset
+				break
+			}
+			at := bytes.Index(bytes.ToLower(line), wanted)
+			if at < 0 {
+				continue
+			}
+			if len(out) == limit {
+				return out, nil
+			}
+			out = append(out, Found{m.offset, m.time, around(line, at)})
 		}
-		out = append(out, Found{m.offset, m.time, around(line, at)})
+		if p.Done {
+			return out, nil
+		}
 	}
-	return out, nil
 }
+
+// searchedBytes is how much of a log Search holds in memory.
+const searchedBytes = 4 << 20
 
 // around returns at most shownMatch bytes of a line around a search match. If a progress bar has redrawn the line, it returns only the
 // version with the match.

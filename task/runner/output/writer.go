@@ -29,12 +29,11 @@ const (
 	logHeader   = len(logMagic) + 5*8
 	logRing     = 5
 	logHeadSize = task.MaxLogBytes / 2
-	logRingSize = task.MaxLogBytes / 2 / logRing
 	// Lines of up to logMaxLine bytes are buffered until they are complete, so that stdout and stderr do not mix within a line.
 	logMaxLine = 64 << 10
-	// While a reader needs the oldest file of the ring, the newest may grow to logOverfull. It takes what the pipes of a task still hold
+	// While a reader needs the oldest file of the ring, the newest may grow by logOverfull. It takes what the pipes of a task still hold
 	// when the task ends, so that the end never waits for the reader.
-	logOverfull = logHeadSize
+	logOverfull = 4 << 20
 )
 
 // Stream selects stdout, stderr or both.
@@ -54,6 +53,7 @@ const timeEvery = 100 * time.Millisecond
 // Writer stores the output of one attempt. It is safe for concurrent use.
 type Writer struct {
 	Pace   Pace
+	Keep   int64      // how many bytes the log keeps, if that is more than task.MaxLogBytes
 	Shared *EmptyLogs // may be nil
 
 	base    string // path of the log files without their numeric extension
@@ -124,7 +124,7 @@ func (w *Writer) FlushStale() {
 func (w *Writer) Full() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.size >= logRingSize && w.oldestIsNeeded()
+	return w.size >= ringSize(w.Keep) && w.oldestIsNeeded()
 }
 
 // oldestIsNeeded reports whether the next file would replace one that the reader has not read. The caller holds mu.
@@ -258,7 +258,7 @@ func (w *Writer) room(n int64) error {
 	if w.file == nil {
 		return w.open()
 	}
-	limit := int64(logRingSize)
+	limit := ringSize(w.Keep)
 	if w.seq == 0 {
 		limit = logHeadSize
 	}
@@ -266,7 +266,7 @@ func (w *Writer) room(n int64) error {
 	if w.size+n <= limit || w.size == int64(logHeader) || inLine && w.size+n <= limit+2*logMaxLine {
 		return nil
 	}
-	if w.size+n <= logOverfull && w.oldestIsNeeded() {
+	if w.size+n <= limit+logOverfull && w.oldestIsNeeded() {
 		return nil
 	}
 	w.ends[slotOf(w.seq)] = w.offsets
@@ -302,6 +302,9 @@ func (w *Writer) open() error {
 	w.file, w.size = f, int64(len(head))
 	return nil
 }
+
+// ringSize returns the size of each file in the ring of a log that keeps so many bytes.
+func ringSize(keep int64) int64 { return (max(keep, task.MaxLogBytes) - logHeadSize) / logRing }
 
 // slotOf returns the numeric extension of the log file with a sequence number.
 func slotOf(seq uint64) int {

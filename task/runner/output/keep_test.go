@@ -1,0 +1,46 @@
+package output
+
+import (
+	"bytes"
+	"fmt"
+	"testing"
+
+	"lanjobs/task/sysclock"
+)
+
+func TestALogKeepsAsMuchAsItIsTold(t *testing.T) {
+	const lines, width = 17_000, 1000
+	for keep, whole := range map[int64]bool{0: false, 20 << 20: true} {
+		dir, copies := t.TempDir(), t.TempDir()
+		w := NewWriter(dir, "x1", sysclock.New(), 0)
+		w.Keep = keep
+		var printed []byte
+		for i := range lines {
+			line := fmt.Appendf(nil, "%*d found\n", width-7, i)
+			printed = append(printed, line...)
+			w.Append(StreamOut, line)
+		}
+		w.Close()
+		for at := (Copied{}); ; {
+			part, err := Next(dir, "x1", at, 1<<20)
+			if err != nil || len(part.Data) == 0 {
+				break
+			}
+			if at.Offset, err = Store(copies, &part); err != nil {
+				t.Fatal(err)
+			}
+			at.Seq = part.Seq
+		}
+		var read []byte
+		for p := (Piece{}); !p.Done; read = append(read, p.Data...) {
+			var err error
+			if p, err = Read(copies, Query{Execution: "x1", From: p.Next}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		found, err := Search(dir, "x1", "found", 2*lines)
+		if err != nil || bytes.Equal(read, printed) != whole || (len(found) == lines) != whole {
+			t.Errorf("keep %d: %d of %d bytes in the copy, %d lines found, %v", keep, len(read), len(printed), len(found), err)
+		}
+	}
+}
