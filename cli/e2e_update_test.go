@@ -40,7 +40,6 @@ func TestProcUpdateRunsOnlyWhatFailed(t *testing.T) {
 	}
 	write("b.in", "22")
 	l.must(n, "retry", "typed", "--update", "--wait")
-	l.must(n, "get", "typed")
 	for name, want := range map[string]string{"a.in.out": "old 1\n", "b.in.out": "new 22\n"} {
 		if got, err := os.ReadFile(filepath.Join(l.dir, name)); string(got) != want {
 			t.Errorf("%s: %q, %v", name, got, err)
@@ -56,5 +55,21 @@ func TestProcUpdateRunsOnlyWhatFailed(t *testing.T) {
 	l.must(n, "retry", "nightly", "--update", "--wait")
 	if out := l.must(n, "logs", "nightly"); out != "kept" {
 		t.Errorf("the run printed %q", out)
+	}
+}
+
+func TestProcGetNamesTheLastGoodRun(t *testing.T) {
+	t.Parallel()
+	l := cluster(t)
+	n, broken := l.node("b"), filepath.Join(l.dir, "broken")
+	l.write(filepath.Join(l.dir, "report.yaml"), "name: report\nschedule: {cron: '0 3 29 2 *'}\nretry: {attempts: 1}\nresults: [r.txt]\nrun: test ! -e "+broken+"; echo fine > r.txt")
+	l.must(n, "submit", "report.yaml")
+	good := l.must(n, "schedule", "trigger", "report", "--wait")
+	l.write(broken, "")
+	if _, diag, code := l.cli(n, "", "schedule", "trigger", "report", "--wait"); code != 1 {
+		t.Fatalf("exit %d: %s", code, diag)
+	}
+	if _, diag, code := l.cli(n, "", "get", "report"); code == 0 || !strings.Contains(diag, "lanjobs get "+good) {
+		t.Errorf("exit %d, and no word of %s: %s", code, good, diag)
 	}
 }

@@ -1,6 +1,7 @@
 package jobs
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strconv"
@@ -10,6 +11,7 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/follow"
 	"lanjobs/cli/reach"
+	"lanjobs/cli/travel"
 	"lanjobs/task"
 	"lanjobs/transport"
 )
@@ -147,6 +149,7 @@ func retryCommand() *command.Command {
 		Long: `Shards continue from their checkpoints, unless --from-start is given.
 A shard that waits for its next attempt starts at once. To recreate the result files of a finished shard, name that shard.
 A retry runs the job as it was submitted. After you have corrected its script or files, add --update. What has succeeded is kept.
+With --wait, the job's result files arrive in the current folder, as with lanjobs run.
   lanjobs retry score --update              finds the job file in this folder, the files of a typed command, or the corrected schedule
   lanjobs retry score --update score.yaml`,
 		Takes: command.TakesNode | command.TakesOutput | command.TakesWait | command.TakesYes,
@@ -156,6 +159,7 @@ A retry runs the job as it was submitted. After you have corrected its script or
 			{Name: "from-start", Value: false, Usage: "start from the beginning, without checkpoints"},
 			{Name: "update", Value: false, Usage: "use the corrected job file and files; stages and items must stay the same"},
 			{Name: "set", Value: []string(nil), Usage: "with --update: set `env.NAME=VALUE` in all stages; earlier values of --set are kept"},
+			forceFlag,
 		},
 		Run: runRetry,
 	}
@@ -213,8 +217,25 @@ func runRetry(ctx context.Context, c *command.Call) error {
 	} else if warning != "" {
 		c.Screen.Say("lanjobs: %s", warning)
 	}
+	if !fetchesResults(c, v) {
+		c.NoEffect("unless --wait fetches results", "force")
+	}
 	if !c.Opt.Wait {
 		return nil
 	}
-	return waitForEnd(ctx, c, []task.JobID{v.ID}, before)
+	if !fetchesResults(c, v) {
+		return waitForEnd(ctx, c, []task.JobID{v.ID}, before)
+	}
+	results := &travel.Results{Call: c, Job: v.ID, Into: c.Input.Dir, Force: c.Flags.Bool("force"), Own: updates}
+	if v, err = fetchUntilEnd(ctx, c, results, before); err != nil {
+		return err
+	}
+	unfetched := results.Finish(ctx)
+	return cmp.Or(unfetched, outcome(c, []task.JobView{*v}, true))
+}
+
+// fetchesResults reports whether a retry copies the results of its job into the current folder, as lanjobs run does. Nobody has started
+// the run of a schedule in a folder.
+func fetchesResults(c *command.Call, j *task.JobView) bool {
+	return c.Opt.Wait && j.HasResults && j.Schedule == ""
 }

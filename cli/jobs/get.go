@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/url"
 	"path/filepath"
 	"strings"
 
@@ -55,20 +56,39 @@ func runGet(ctx context.Context, c *command.Call) error {
 		if err != nil {
 			return err
 		}
-		progress, stop := follow.Progress(c.Screen), func() {}
-		if !failed { // the files of a failed task change with each attempt
-			stop = r.Follow(ctx)
+		if j, err = fetchUntilEnd(ctx, c, r, from); err != nil {
+			return err
 		}
-		ended, err := follow.Jobs(ctx, c.API, []task.JobID{j.ID}, from, progress)
-		if stop(); err != nil {
-			return stoppedWaiting(ctx, c, []task.JobID{j.ID}, err)
-		}
-		j = &ended[0]
 	}
 	if err := r.Finish(ctx); err != nil {
 		return explainOldNode(ctx, c, err)
 	}
 	return reportFetched(ctx, c, j, r)
+}
+
+// fetchUntilEnd shows the progress of a job, and copies its results as they appear. It returns the job when that has ended.
+func fetchUntilEnd(ctx context.Context, c *command.Call, r *travel.Results, from reach.Cursor) (*task.JobView, error) {
+	progress := follow.Progress(c.Screen)
+	if !r.Failed { // the files of a failed task change with each attempt
+		defer r.Follow(ctx)()
+	}
+	ended, err := follow.Jobs(ctx, c.API, []task.JobID{r.Job}, from, progress)
+	if err != nil {
+		return nil, stoppedWaiting(ctx, c, []task.JobID{r.Job}, err)
+	}
+	return &ended[0], nil
+}
+
+// lastGoodRun returns a hint at the newest job of the same name that has succeeded, if the user has named a job that has not by its name.
+func lastGoodRun(ctx context.Context, c *command.Call, j *task.JobView) string {
+	var good task.JobList
+	name, _, _ := strings.Cut(c.Args[0], "/")
+	query := url.Values{"name": {j.Name}, "state": {"succeeded,partial"}, "limit": {"1"}}
+	if name != j.Name || succeeded(j) || c.Flags.Bool("failed") || c.API.Get(ctx, Jobs.Path, query, &good) != nil || len(good.Items) == 0 || !good.Items[0].HasResults {
+		return ""
+	}
+	last := good.Items[0]
+	return fmt.Sprintf("The last run that has succeeded is that of %s: lanjobs get %s", localTime(last.Submitted), last.ID)
 }
 
 // explainOldNode replaces the error of a node that does not know --failed. It returns other errors as they are.
@@ -102,6 +122,9 @@ func reportFetched(ctx context.Context, c *command.Call, j *task.JobView, r *tra
 	if err := c.Screen.Done(screen.List("ResultList", 0, r.Done), names, "%s of %s in %s", countResults(r.Done), j.Name, r.Into); err != nil {
 		return err
 	}
+	if hint := lastGoodRun(ctx, c, j); hint != "" {
+		c.Screen.Say("lanjobs: %s", hint)
+	}
 	if !j.State.Final() {
 		c.Screen.Say("lanjobs: %d of %s are done. For the rest: lanjobs get %s --wait", j.Shards.Succeeded, task.Count(j.Shards.Total, "shard"), j.ID)
 		return nil
@@ -129,10 +152,11 @@ func noResults(ctx context.Context, c *command.Call, j *task.JobView) error {
 		default:
 			e.Hint = fmt.Sprintf("These shards have not succeeded, or left none of their optional results. See: lanjobs show %s --shards", j.ID)
 		}
+		e.Hint += screen.Optional("\n%s", lastGoodRun(ctx, c, j))
 		return e
 	}
 	return &exit.Error{Code: exit.NotFound, Detail: fmt.Sprintf("%s has no results yet: %d of %s are done.", j.Name, j.Shards.Succeeded, task.Count(j.Shards.Total, "shard")),
-		Hint: fmt.Sprintf("lanjobs get %s --wait", j.ID)}
+		Hint: fmt.Sprintf("lanjobs get %s --wait", j.ID) + screen.Optional("\n%s", lastGoodRun(ctx, c, j))}
 }
 
 // whyNoFile says why a job that has succeeded has no result to fetch.

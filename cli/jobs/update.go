@@ -114,7 +114,7 @@ func (u *update) report(ctx context.Context, now *task.JobView) {
 	if n := u.job.Shards.Active(); n > 0 {
 		c.Screen.Say("lanjobs: what runs now (%s) goes on without the update. If it fails: lanjobs retry %s", task.Count(n, "shard"), now.ID)
 	}
-	if now.HasResults {
+	if now.HasResults && !fetchesResults(c, now) {
 		c.Screen.Say("lanjobs: to fetch the results: lanjobs get %s --wait", now.ID)
 	}
 	if !u.stored && len(u.spec.StoredFiles()) > 0 {
