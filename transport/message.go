@@ -97,6 +97,8 @@ type ReportRequest struct {
 	Reports     wire.Reports
 	// Unstarted is true if all reports are of attempts that waited too long for a slot.
 	Unstarted bool `codec:",omitempty" wire:"later"`
+	// Yields is true if the machine yields to its owner. The poll that says so may arrive later.
+	Yields bool `codec:",omitempty" wire:"later"`
 }
 
 // ReportReply has an error code for each reported attempt, empty if the report was accepted now or earlier. It is sent after the

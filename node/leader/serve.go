@@ -208,6 +208,9 @@ func (c *calls) report(ctx context.Context, from task.NodeID, q *transport.Repor
 	if len(q.Reports) == 0 {
 		return &transport.ReportReply{}, nil
 	}
+	if q.Yields {
+		c.sessions.dismiss(from) // a poll from before the machine began to yield would get the reported shards again
+	}
 	if back := (&fsm.GiveBack{Node: from}); q.Unstarted && c.tooNew(back) == nil {
 		back.Fences = task.Map(q.Reports, func(r task.Report) task.Fence { return r.Fence })
 		_, err := c.commit(ctx, back)

@@ -48,8 +48,6 @@ func (r *reporter) ended(e *runner.Exit) {
 	switch o := &report.Outcome; {
 	case e.NoSlot:
 		r.outbox.insert(&delivery{report: report, recorded: true, unstarted: true, retry: slowBackoff()})
-	case turn == 0 && o.End == task.EndDrained && o.Message == yieldOutcome().Message:
-		r.outbox.insert(&delivery{report: report, recorded: true, retry: slowBackoff(), ready: r.cfg.Clock.Awake() + pollFirst})
 	case turn == 0 && o.End == task.EndExited && o.ExitCode == 0 && r.leases.supplied():
 		hurry = r.outbox.gather(report, r.cfg.Clock.Awake()+gatherFor)
 	default:
@@ -163,7 +161,8 @@ func (r *reporter) send(ctx context.Context, group []*delivery, answered func())
 }
 
 func (r *reporter) call(ctx context.Context, group []*delivery) (codes []string, err error) {
-	req := &transport.ReportRequest{Incarnation: r.cfg.Incarnation, Reports: make([]task.Report, len(group)), Unstarted: group[0].unstarted}
+	req := &transport.ReportRequest{Incarnation: r.cfg.Incarnation, Reports: make([]task.Report, len(group)), Unstarted: group[0].unstarted,
+		Yields: r.leases.yielding()}
 	slices.SortFunc(group, func(a, b *delivery) int { return cmp.Compare(a.report.Fence, b.report.Fence) }) // neighbours share one audit event
 	for i, d := range group {
 		req.Reports[i] = d.report

@@ -34,9 +34,12 @@ type yieldStep struct {
 // specWait is how long a restarted node that yields waits for the spec of a running task. Then it freezes the task, which loses no work.
 const specWait = 10 * time.Second
 
-// pollFirst delays the report of a released task, so that the poll which says that the machine yields arrives first. The leader would
-// otherwise give the shard to the same machine again.
-const pollFirst = 100 * time.Millisecond
+// yielding reports whether the machine yields to its owner.
+func (l *leases) yielding() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.yields
+}
 
 // yieldSteps records whether the machine yields, and returns what to do with its attempts. It leaves out those that simply run on.
 func (l *leases) yieldSteps(causes []task.YieldCause, now task.Boot) (steps []yieldStep) {

@@ -67,6 +67,12 @@ type ruler struct {
 	Control
 	news   atomic.Pointer[transport.YieldNews]
 	report atomic.Pointer[task.YieldReport]
+	yields atomic.Bool // what the last report of attempts has said
+}
+
+func (c *ruler) Report(ctx context.Context, q *transport.ReportRequest) (*transport.ReportReply, error) {
+	c.yields.Store(q.Yields)
+	return c.Control.Report(ctx, q)
 }
 
 func (c *ruler) Register(ctx context.Context, q *transport.RegisterRequest) (*transport.RegisterReply, error) {
@@ -139,6 +145,16 @@ func TestFateOfATaskWhenItsMachineYields(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestReportOfAReleasedTaskSaysThatTheMachineYields(t *testing.T) {
+	bubble(t, func(t *testing.T, l *lab) {
+		n, leader := l.gamer(asIs)
+		l.play(n, "game")
+		if l.sleep(time.Minute); !leader.yields.Load() {
+			t.Errorf("no report says so; stops %v", n.r.stopped())
+		}
+	})
 }
 
 func TestTaskStaysFrozenThroughARestartWithoutALeader(t *testing.T) {
