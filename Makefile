@@ -89,8 +89,8 @@ cross: ## build for every supported system
 	@for t in $(TARGETS); do echo "  $$t"; GOOS=$${t%/*} GOARCH=$${t#*/} $(GO) build -o /dev/null . || exit 1; done
 
 compare bench: export LANJOBS_BENCH_PROGRAM = $(CURDIR)/bin/lanjobs
-compare: build ## lanjobs beside xargs, GNU parallel, gearman and celery (Linux; it names what to install)
-	$(GO) test -C cli -vet=off -tags bench -run '^TestCompare$$'
+compare: build ## lanjobs beside xargs, GNU parallel, gearman and celery (Linux; some rates: ROWS=file,ordered TURNS=9)
+	LANJOBS_BENCH_ROWS=$(ROWS) LANJOBS_BENCH_TURNS=$(TURNS) $(GO) test -C cli -vet=off -tags bench -run '^TestCompare$$'
 
 bench: build ## a cluster of three, and the ledger alone (Linux; some of it: PARTS=idle,leaders)
 	LANJOBS_BENCH=$(PARTS) bash .ci/bench.sh

@@ -3,6 +3,7 @@
 package cli_test
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"os/exec"
@@ -13,45 +14,113 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"lanjobs/task"
 )
 
 const (
 	compareSlots    = 2
 	compareCommands = 1500
-	compareRounds   = 3
 	startRounds     = 11
 	idleTime        = 10 * time.Second
 )
 
+// compareRow is a row of `make compare`. Its name selects it.
+type compareRow struct {
+	name     string
+	packages []string // of Debian
+	start    func(*comparison) *tool
+}
+
+var compareRows = []compareRow{
+	{name: "file", start: (*comparison).submit},
+	{name: "lines", start: (*comparison).runLines},
+	{name: "gearman", packages: []string{"gearman-job-server", "gearman-tools"}, start: (*comparison).gearman},
+	{name: "celery", packages: []string{"redis-server", "python3-celery", "python3-redis"}, start: (*comparison).celery},
+	{name: "parallel", packages: []string{"parallel"}, start: (*comparison).parallel},
+	{name: "ordered", start: (*comparison).runOrdered},
+	{name: "follower", start: (*comparison).runOrderedOnFollower},
+}
+
+// chosenRows returns the rows of a list of names with commas, or all rows for an empty list.
+func chosenRows(t *testing.T, list string) (rows []compareRow) {
+	if list == "" {
+		return compareRows
+	}
+	names := task.Map(compareRows, func(r compareRow) string { return r.name })
+	for name := range strings.SplitSeq(list, ",") {
+		i := slices.Index(names, name)
+		if i < 0 {
+			t.Fatalf("there is no row %q. Choose from: ROWS=%s", name, strings.Join(names, ","))
+		}
+		rows = append(rows, compareRows[i])
+	}
+	return rows
+}
+
 // TestCompare prints the tables of `make compare`: lanjobs beside other ways to run many short commands. The tools take turns, so that a
-// change in the machine's speed hits all alike. It fails if a tool has not done its work, never because of a number.
+// change in the machine's speed hits all alike. It fails if a tool has not done its work, never because of a number. If LANJOBS_BENCH_ROWS
+// names rows, it measures only their rates.
 func TestCompare(t *testing.T) {
-	requireRivals(t)
+	chosen := os.Getenv("LANJOBS_BENCH_ROWS")
+	rows := chosenRows(t, chosen)
+	rounds, err := strconv.Atoi(cmp.Or(os.Getenv("LANJOBS_BENCH_TURNS"), "5"))
+	if err != nil || rounds < 1 {
+		t.Fatal("TURNS must be a number above 0")
+	}
+	requirePackages(t, rows)
 	if !isolated(t) {
 		return
 	}
 	b := newBench(t)
 	c := &comparison{bench: b, program: filepath.Join(b.dir, "true"), node: b.alone(compareSlots).nodes[0]}
-	tools := []*tool{c.xargs(), c.submit(), c.runLines(), c.gearman(), c.celery(), c.parallel()}
-	c.checkEachItemOnce(tools)
-	c.measureStarts(tools)
-	c.measureIdle(tools)
-	var page pageRows
-	c.measureCommandLine(&page)
-	c.measureRates(tools)
+	silent, printing := []*tool{c.xargs()}, []*tool{c.xargsEcho()}
+	for _, row := range rows {
+		if x := row.start(c); x.prints {
+			printing = append(printing, x)
+		} else {
+			silent = append(silent, x)
+		}
+	}
+	c.checkEachItemOnce(silent)
+	c.useProgram("/bin/true")
+	fmt.Printf("`make compare` on %s:\n", machine())
+	for _, tools := range [][]*tool{silent, printing} {
+		if len(tools) > 1 {
+			c.measureRates(tools, rounds)
+			printRates(tools)
+		}
+	}
+	if chosen == "" {
+		c.measureStarts(silent)
+		c.measureIdle(silent)
+		printCosts(silent)
+		c.printCommandLine()
+	}
+}
 
-	fmt.Printf("`make compare` on %s:\n\n", machine())
-	fmt.Printf("| %d times `true`, %d slots | a second | of `xargs` | submit to start | idle processor | idle memory | does not store |\n|---|---|---|---|---|---|---|\n",
-		compareCommands, compareSlots)
+// printRates prints the rates of tools that have run the same program. The first tool is xargs.
+func printRates(tools []*tool) {
+	program := "true"
+	if tools[0].prints {
+		program = "echo"
+	}
+	fmt.Printf("\n| %d times `%s`, %d slots | a second | of `xargs` |\n|---|---|---|\n", compareCommands, program, compareSlots)
 	for _, x := range tools {
-		took, idle := median(x.rounds), "no server | no server"
+		took := median(x.rounds).Seconds()
+		fmt.Printf("| %s | %.0f | %.0f %% |\n", x.name, compareCommands/took, 100*median(tools[0].rounds).Seconds()/took)
+	}
+}
+
+func printCosts(tools []*tool) {
+	fmt.Printf("\n| tool | submit to start | idle processor | idle memory | does not store |\n|---|---|---|---|---|\n")
+	for _, x := range tools {
+		idle := "no server | no server"
 		if len(x.servers) > 0 {
 			idle = fmt.Sprintf("%.2f %% | %d MB", 100*x.idle.cpu.Seconds()/idleTime.Seconds(), x.idle.bytes/1e6)
 		}
-		fmt.Printf("| %s | %.0f | %.0f %% | %s | %s | %s |\n", x.name, compareCommands/took.Seconds(), 100*median(tools[0].rounds).Seconds()/took.Seconds(),
-			fineMs(median(x.starts)), idle, x.forgets)
+		fmt.Printf("| %s | %s | %s | %s |\n", x.name, fineMs(median(x.starts)), idle, x.forgets)
 	}
-	fmt.Printf("\n| what | measured |\n|---|---|\n%s\n", strings.Join(page, ""))
 }
 
 // comparison lets several tools run the same program.
@@ -66,10 +135,11 @@ type tool struct {
 	name    string
 	forgets string
 	servers []int // the processes that wait for work, without their children
+	prints  bool  // run runs echo instead of the program, and checks what it prints
 	// run runs the program once for each number below n, and returns when all have ended. The program gets its number as an argument, as
 	// $LANJOBS_SHARD or as its input.
 	run func(n int)
-	// succeeded returns the tool's own count for the last run. It is nil for a tool whose exit code says that all have succeeded.
+	// succeeded returns the tool's own count for the last run. It is nil for a tool that keeps no count.
 	succeeded func() int
 
 	rounds, starts []time.Duration
@@ -139,9 +209,8 @@ func (c *comparison) measureIdle(tools []*tool) {
 	}
 }
 
-func (c *comparison) measureRates(tools []*tool) {
-	c.useProgram("/bin/true")
-	for range compareRounds {
+func (c *comparison) measureRates(tools []*tool, rounds int) {
+	for range rounds {
 		for _, x := range tools {
 			before, begin := c.lastPID(), time.Now()
 			x.run(compareCommands)
@@ -156,8 +225,8 @@ func (c *comparison) measureRates(tools []*tool) {
 	}
 }
 
-// measureCommandLine times whole commands of lanjobs, beside the shortest program.
-func (c *comparison) measureCommandLine(page *pageRows) {
+// printCommandLine times a whole command of lanjobs, beside the shortest program.
+func (c *comparison) printCommandLine() {
 	const rounds = 41
 	timed := func(program string, args ...string) time.Duration {
 		time.Sleep(20 * time.Millisecond)
@@ -165,14 +234,12 @@ func (c *comparison) measureCommandLine(page *pageRows) {
 		c.mustRun(exec.Command(program, args...), "")
 		return time.Since(begin)
 	}
-	var bare, help, run []time.Duration
+	var bare, run []time.Duration
 	for range rounds {
 		bare = append(bare, timed("/bin/true"))
-		help = append(help, timed(c.exe, "help", "exit-codes"))
 		run = append(run, timed(c.exe, "run", "--data-dir", c.node.dir, "--", "true"))
 	}
-	page.add("start of the program (`lanjobs help exit-codes`)", "%s; `/bin/true` takes %s", fineMs(median(help)), fineMs(median(bare)))
-	page.add("`lanjobs run -- true` with a node", "%s", fineMs(median(run)))
+	fmt.Printf("\n`lanjobs run -- true` with a node takes %s, and `/bin/true` %s.\n", fineMs(median(run)), fineMs(median(bare)))
 }
 
 // numbers returns one line for each number below n.

@@ -60,14 +60,15 @@ func (b *bench) write(name, text string) string {
 	return path
 }
 
-// mustRun runs a command that must succeed. Its output goes into a pipe.
-func (b *bench) mustRun(cmd *exec.Cmd, input string) {
+// mustRun runs a command that must succeed, and returns its standard output, which goes through a pipe.
+func (b *bench) mustRun(cmd *exec.Cmd, input string) string {
 	b.t.Helper()
-	var out bytes.Buffer
-	cmd.Dir, cmd.Stdin, cmd.Stdout, cmd.Stderr = b.dir, strings.NewReader(input), &out, &out
+	var out, messages bytes.Buffer
+	cmd.Dir, cmd.Stdin, cmd.Stdout, cmd.Stderr = b.dir, strings.NewReader(input), &out, &messages
 	if err := cmd.Run(); err != nil {
-		b.t.Fatalf("%s: %v\n%s", cmd, err, &out)
+		b.t.Fatalf("%s: %v\n%s%s", cmd, err, &out, &messages)
 	}
+	return out.String()
 }
 
 // serve starts a process that runs until the test ends, and returns its id.

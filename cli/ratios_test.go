@@ -45,7 +45,7 @@ func TestRatios(t *testing.T) {
 					by: fmt.Sprintf("%.1f ms in all: two commits, a process", line.Seconds()*1000)},
 				{what: "the same in commits that follow each other", took: line, want: "20", by: "processors and a disk that wake up"},
 				{what: "idle three-node cluster: log entries in 20 s", reached: strconv.Itoa(wrote), want: "0"},
-				{what: "idle three-node cluster: leader's share of a processor", reached: fmt.Sprintf("%.1f %%", cpu*100), want: "0.7 %", by: "heartbeats and pings"},
+				{what: "idle three-node cluster: leader's share of a processor", reached: fmt.Sprintf("%.1f %%", cpu*100), by: "heartbeats and pings"},
 				{what: "idle three-node cluster: leader's memory", reached: fmt.Sprintf("%d MB", mem), want: "40 MB"},
 			}
 		}},
