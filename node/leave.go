@@ -54,7 +54,7 @@ func (m backend) announceLeave(ctx context.Context, q transport.LeaveRequest) er
 		return nil // the last machine is leaving, so there is nobody to notify
 	}
 	var last error
-	pause := firstLeavePause
+	pause := bell.Backoff{First: firstLeavePause, Limit: time.Second}
 	for range leaveTries {
 		_, last = control.Ask[transport.Ack](ctx, m.core.control, transport.MethodLeave, &q)
 		if m.core.control.RefusedAsRemoved(last) {
@@ -63,10 +63,9 @@ func (m backend) announceLeave(ctx context.Context, q transport.LeaveRequest) er
 		if !errors.Is(last, task.ErrNoLeader) {
 			return last
 		}
-		if !bell.Sleep(ctx, m.cfg.Clock, pause) {
+		if !bell.Sleep(ctx, m.cfg.Clock, pause.Next()) {
 			return context.Cause(ctx)
 		}
-		pause = min(2*pause, time.Second)
 	}
 	return last
 }

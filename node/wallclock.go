@@ -9,12 +9,11 @@ import (
 	"sync"
 	"time"
 
+	"lanjobs/node/doctor"
 	"lanjobs/node/plan"
+	"lanjobs/task"
 	"lanjobs/task/bell"
 	"lanjobs/transport"
-
-	"lanjobs/node/doctor"
-	"lanjobs/task"
 )
 
 // A wall clock may be wrong by years, for example after the battery was empty. Leases, tokens and certificates do not use it, and schedules
@@ -118,17 +117,19 @@ type clockSeen struct {
 
 // run polls the members' clocks until ctx ends. It polls at once when this machine's clock has been changed.
 func (c *memberClocks) run(ctx context.Context) error {
-	every, asked, own := clocksFirst, task.Boot(0), time.Time{}
+	intervals := bell.Backoff{First: clocksFirst, Limit: clocksEvery}
+	every, asked, own := intervals.Next(), task.Boot(0), time.Time{}
 	for {
 		boot := c.clock.Boot()
 		zero := c.clock.Wall().Round(0).Add(-time.Duration(boot)) // a monotonic reading would hide that the clock was set
 		if zero.Sub(own).Abs() > time.Second {
-			every, asked = clocksFirst, 0
+			intervals.Reset()
+			every, asked = intervals.Next(), 0
 		}
 		own = zero
 		if asked == 0 || boot.Sub(asked) >= every {
 			if asked > 0 {
-				every = min(2*every, clocksEvery)
+				every = intervals.Next()
 			}
 			asked = boot
 			c.ask(ctx)

@@ -90,7 +90,7 @@ func (c *Client) Delete(ctx context.Context, path string, query url.Values, repl
 // retry sends a request and retries it with backoff, as long as the error is temporary and the timeout has not expired. The timeout
 // starts again after a try that has moved data, so that an election near the end of a long transfer does not end the command.
 func (c *Client) retry(ctx context.Context, timeout time.Duration, r Request, reply any) error {
-	start, pause := c.Clock.Awake(), 100*time.Millisecond
+	start, pause := c.Clock.Awake(), bell.Backoff{First: 100 * time.Millisecond, Limit: time.Second}
 	var moved atomic.Bool
 	ctx = transport.OnProgress(ctx, func() { moved.Store(true) })
 	moved.Store(r.large()) // the node may need long to read it, and reports no progress meanwhile
@@ -105,10 +105,9 @@ func (c *Client) retry(ctx context.Context, timeout time.Duration, r Request, re
 			return c.Explained(err)
 		}
 		c.tell("no leader answers; trying again for " + duration.Long(left.Seconds()) + " …")
-		if !bell.Sleep(ctx, c.Clock, min(pause, left)) {
+		if !bell.Sleep(ctx, c.Clock, min(pause.Next(), left)) {
 			return c.Explained(err) // the request's error is more useful than the context's
 		}
-		pause = min(pause*2, time.Second)
 	}
 }
 

@@ -18,6 +18,7 @@ import (
 
 	"lanjobs/node/filestore"
 	"lanjobs/task"
+	"lanjobs/task/bell"
 	"lanjobs/transport"
 )
 
@@ -124,7 +125,8 @@ var errMore = errors.New("the download is not finished: more files remain")
 // checksum mismatch, it calls try with check set to true.
 func (f *fetcher) retry(ctx context.Context, m *meter, try func(check bool) error) error {
 	var err error
-	lastProgress, wrong, wait := f.Clock.Awake(), 0, 20*time.Millisecond
+	lastProgress, wrong := f.Clock.Awake(), 0
+	wait := bell.Backoff{First: 20 * time.Millisecond, Limit: 250 * time.Millisecond}
 	for {
 		before := m.moved.Load()
 		if err = try(errors.Is(err, filestore.ErrWrongSum)); errors.Is(err, filestore.ErrWrongSum) {
@@ -136,10 +138,9 @@ func (f *fetcher) retry(ctx context.Context, m *meter, try func(check bool) erro
 		switch {
 		case err == errMore:
 			continue
-		case err == nil || isLocalDiskError(err) || errors.Is(err, errChanged) || wrong == maxWrongSums || f.Clock.Awake()-lastProgress >= retryFor || !f.pause(ctx, wait):
+		case err == nil || isLocalDiskError(err) || errors.Is(err, errChanged) || wrong == maxWrongSums || f.Clock.Awake()-lastProgress >= retryFor || !f.pause(ctx, wait.Next()):
 			return err
 		}
-		wait = min(2*wait, 250*time.Millisecond)
 	}
 }
 

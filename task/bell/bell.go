@@ -2,6 +2,7 @@
 //
 // A Bell wakes all goroutines that are already waiting. Wake signals one goroutine, and the signal stays pending while that goroutine is
 // busy. Sleep, Wait and WaitFor wait for a duration, a signal, or the first of the two. A Queue hands work to a background goroutine.
+// A Backoff says how long to wait between tries.
 package bell
 
 import (

@@ -42,7 +42,8 @@ func newRequest() http.Header {
 }
 
 func (c *Client) do(ctx context.Context, method, path string, body []byte, h http.Header) (*taskReply, error) {
-	for wait := 100 * time.Millisecond; ; wait = min(2*wait, time.Second) {
+	wait := bell.Backoff{First: 100 * time.Millisecond, Limit: time.Second}
+	for {
 		r, err := c.once(ctx, method, path, body, h)
 		switch {
 		case err == nil && r.status < 300:
@@ -61,7 +62,7 @@ func (c *Client) do(ctx context.Context, method, path string, body []byte, h htt
 		if why := c.giveUp(); why != "" {
 			return nil, task.NewProblem(task.ErrNoLeader, "no leader answered, and "+why, "")
 		}
-		if !bell.Sleep(ctx, c.clock, wait) {
+		if !bell.Sleep(ctx, c.clock, wait.Next()) {
 			return nil, ctx.Err()
 		}
 	}

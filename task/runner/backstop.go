@@ -181,7 +181,8 @@ func lastDeadlines(dir string) map[task.ExecutionID]task.Boot {
 // killUntilNone repeats a search, which kills the processes that it finds, until it finds none. It returns the number of kills.
 func killUntilNone(clock task.Clock, log *slog.Logger, search func() (int, error)) (killed int) {
 	begin := clock.Awake()
-	for wait := time.Millisecond; ; wait = min(2*wait, 50*time.Millisecond) {
+	wait := bell.Backoff{First: time.Millisecond, Limit: 50 * time.Millisecond}
+	for {
 		n, err := search()
 		killed += n
 		switch {
@@ -194,6 +195,6 @@ func killUntilNone(clock task.Clock, log *slog.Logger, search func() (int, error
 			log.Error("processes survive SIGKILL", "count", n)
 			return killed
 		}
-		<-clock.After(wait)
+		<-clock.After(wait.Next())
 	}
 }

@@ -83,7 +83,7 @@ func (g *Gossip) Run(ctx context.Context) error {
 	readers.Go(func() { g.readPackets(ctx) })
 	readers.Go(func() { g.acceptStreams(ctx) })
 	check := g.Clock.NewTimer(checkInterval)
-	rejoin := g.Clock.NewTimer(jitter(g.timing.rejoin))
+	rejoin := g.Clock.NewTimer(bell.Jitter(g.timing.rejoin))
 	defer func() {
 		check.Stop()
 		rejoin.Stop()
@@ -116,7 +116,7 @@ func (g *Gossip) Run(ctx context.Context) error {
 			check.Reset(checkInterval)
 		case <-rejoin.C():
 			g.join(false)
-			rejoin.Reset(jitter(g.timing.rejoin))
+			rejoin.Reset(bell.Jitter(g.timing.rejoin))
 		case <-g.search.timer.C():
 			g.searchForMissing()
 		case m := <-g.search.members:

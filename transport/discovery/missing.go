@@ -1,13 +1,13 @@
 package discovery
 
 import (
-	"math/rand/v2"
 	"net"
 	"net/netip"
 	"slices"
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/bell"
 )
 
 // The intervals at which a node searches the local network while members are missing. The interval doubles up to a limit and varies by a
@@ -204,24 +204,22 @@ func isLocalNetwork(table []Interface, from netip.Addr) bool {
 }
 
 // searchBackoff is the backoff between a node's searches for missing members.
-type searchBackoff time.Duration
+type searchBackoff struct{ waits bell.Backoff }
 
 // restart resets the backoff and returns the first wait.
 func (w *searchBackoff) restart() time.Duration {
-	*w = searchBackoff(firstWait)
-	return jitter(firstWait)
+	w.waits = bell.Backoff{First: firstWait, Limit: maxWait, Jitter: true}
+	return w.waits.Next()
 }
 
 // next returns the wait after an unsuccessful search.
 func (w *searchBackoff) next(alone bool) time.Duration {
-	most := maxWait
-	if alone {
-		most = maxWaitAlone
+	if w.waits.First == 0 {
+		w.restart() // the timer has fired before anything armed it
 	}
-	d := min(2*max(time.Duration(*w), firstWait), most)
-	*w = searchBackoff(d)
-	return jitter(d)
+	w.waits.Limit = maxWait
+	if alone {
+		w.waits.Limit = maxWaitAlone
+	}
+	return w.waits.Next()
 }
-
-// jitter adds random jitter of up to 20 % in either direction to a duration.
-func jitter(d time.Duration) time.Duration { return d - d/5 + rand.N(d*2/5+1) }

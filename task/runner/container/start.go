@@ -85,12 +85,13 @@ func (rs *Runtimes) Start(ctx context.Context, s *Spec) (*Ref, error) {
 // reach connects to the init of a container that has just started.
 func (rs *Runtimes) reach(ctx context.Context, s *Spec) (net.Conn, error) {
 	begin := rs.Clock.Awake()
-	for wait := time.Millisecond; ; wait = min(2*wait, 100*time.Millisecond) {
+	wait := bell.Backoff{First: time.Millisecond, Limit: 100 * time.Millisecond}
+	for {
 		conn, err := net.Dial("unix", s.Socket)
 		switch {
 		case err == nil:
 			return conn, nil
-		case !bell.Sleep(ctx, rs.Clock, wait):
+		case !bell.Sleep(ctx, rs.Clock, wait.Next()):
 			return nil, ctx.Err()
 		case rs.Clock.Awake()-begin < answerTimeout:
 		case needsLibraries(s.Exe):
