@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/transport/identity"
+	"lanjobs/task/system/fsync"
 )
 
 // Config configures a Store.
@@ -227,4 +227,4 @@ func (s *Store) List() (files []task.File) {
 }
 
 // Sync syncs the store's directory, so that newly added files survive a power cut.
-func (s *Store) Sync() error { return identity.SyncDir(s.cfg.Dir) }
+func (s *Store) Sync() error { return fsync.Dir(s.cfg.Dir) }

@@ -16,7 +16,7 @@ import (
 	"lanjobs/node/boltfile"
 	"lanjobs/task"
 	"lanjobs/task/sysclock"
-	"lanjobs/transport/identity"
+	"lanjobs/task/system/fsync"
 )
 
 // Store is node.db, the database for a node's local data. Its file lock keeps other processes out of the data folder.
@@ -133,7 +133,7 @@ func Replace(dataDir string, seconds uint64) (*Store, error) {
 	if err := s.CountFrom(seconds); err != nil {
 		return nil, errors.Join(Explain(dataDir, err, err), s.Close())
 	}
-	return s, identity.SyncDir(dataDir)
+	return s, fsync.Dir(dataDir)
 }
 
 // CountFrom sets the counters of a new node.db whose node has run before. seconds must be higher than any value that they had.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/system/fsync"
 )
 
 // file manages the current audit file, the rotated files and the write buffer. Callers that write must hold the mutex Audit.writing.
@@ -149,17 +150,9 @@ func (f *file) sync() error {
 	}
 	if f.named {
 		f.named = false
-		syncDir(f.cfg.Dir)
+		_ = fsync.Dir(f.cfg.Dir) // some file systems cannot sync a folder
 	}
 	return nil
-}
-
-// syncDir makes renamed and new files survive a power cut. Windows does this by itself.
-func syncDir(dir string) {
-	if d, err := os.Open(dir); err == nil {
-		_ = d.Sync() // some file systems cannot sync a directory
-		_ = d.Close()
-	}
 }
 
 func (f *file) close() error {

@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"lanjobs/transport/identity"
+	"lanjobs/task/system/fsync"
 )
 
 // asideKept is how many damaged or outdated Raft stores are kept for inspection.
@@ -37,7 +37,7 @@ func SetAside(dataDir string) (string, error) {
 	for _, n := range numbers[:max(0, len(numbers)+1-asideKept)] {
 		err = errors.Join(err, os.RemoveAll(asideDir(dataDir, n)))
 	}
-	if err = errors.Join(err, identity.SyncDir(dataDir)); err != nil {
+	if err = errors.Join(err, fsync.Dir(dataDir)); err != nil {
 		return "", fmt.Errorf("set the raft store aside: %w", err)
 	}
 	return to, nil

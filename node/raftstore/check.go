@@ -13,7 +13,7 @@ import (
 	berrors "go.etcd.io/bbolt/errors"
 
 	"lanjobs/node/boltfile"
-	"lanjobs/transport/identity"
+	"lanjobs/task/system/fsync"
 )
 
 const (
@@ -135,7 +135,7 @@ func compactFile(path string) error {
 	if err := os.Rename(temp, path); err != nil {
 		return err
 	}
-	return identity.SyncDir(filepath.Dir(path))
+	return fsync.Dir(filepath.Dir(path))
 }
 
 func copyStore(to, from string) error {

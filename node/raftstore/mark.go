@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"lanjobs/task"
+	"lanjobs/task/system/fsync"
 	"lanjobs/transport/identity"
 )
 
@@ -131,7 +132,7 @@ func (s *Stores) tag() error {
 		err = errors.Join(err, s.Store.Set(keyGeneration, binary.BigEndian.AppendUint64(nil, s.Generation)))
 	}
 	// bbolt syncs its file, but not the directory entry.
-	if err := errors.Join(err, identity.SyncDir(s.dir())); err != nil {
+	if err := errors.Join(err, fsync.Dir(s.dir())); err != nil {
 		return fmt.Errorf("write the ids of the new raft store: %w", err)
 	}
 	return s.writeMark(storeMark{Node: s.Self, Store: id})

@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"lanjobs/fsm"
+	"lanjobs/task/system/fsync"
 	"lanjobs/transport/identity"
 )
 
@@ -60,7 +61,7 @@ func (c Config) replace(next Config) error {
 	if err := os.Rename(next.markFile(), c.markFile()); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
-	return identity.SyncDir(c.DataDir)
+	return fsync.Dir(c.DataDir)
 }
 
 var errEarlier = errors.New("the raft store was written before the cluster was last recovered or restored")
@@ -94,7 +95,7 @@ func WriteNext(c Config, h *History) error {
 		err = next.write(h)
 	}
 	if err == nil {
-		err = errors.Join(identity.WriteFile(filepath.Join(next.DataDir, readyFile), strconv.AppendUint(nil, c.Generation, 10)), identity.SyncDir(c.DataDir))
+		err = errors.Join(identity.WriteFile(filepath.Join(next.DataDir, readyFile), strconv.AppendUint(nil, c.Generation, 10)), fsync.Dir(c.DataDir))
 	}
 	if err != nil {
 		return fmt.Errorf("prepare the raft store of the recovered cluster: %w", errors.Join(err, os.RemoveAll(next.DataDir)))

@@ -16,8 +16,8 @@ import (
 	"lanjobs/node/filestore"
 	"lanjobs/task"
 	"lanjobs/task/macos"
+	"lanjobs/task/system/fsync"
 	"lanjobs/transport"
-	"lanjobs/transport/identity"
 )
 
 // offers stores the lists of local files that this machine's owner has submitted as job inputs. Other machines may read only the
@@ -102,7 +102,7 @@ func (o *offers) add(list transport.OfferBody) (task.Sum, error) {
 		return "", err
 	}
 	_, err = file.Write(text)
-	return id, errors.Join(err, file.Sync(), file.Close(), identity.SyncDir(o.dir))
+	return id, errors.Join(err, file.Sync(), file.Close(), fsync.Dir(o.dir))
 }
 
 // open opens a local input file for another machine, after checking that the owner has submitted that file.

@@ -15,6 +15,7 @@ import (
 
 	"lanjobs/node/filestore"
 	"lanjobs/task"
+	"lanjobs/task/system/fsync"
 	"lanjobs/task/version"
 	"lanjobs/transport/identity"
 )
@@ -145,7 +146,7 @@ func (f Folder) store(ctx context.Context, p task.Program, from io.Reader) error
 	if err := cmp.Or(err, file.Sync(), file.Close(), os.Chmod(part, 0o755)); err != nil {
 		return err
 	}
-	return cmp.Or(os.Rename(part, path), identity.SyncDir(dir), identity.SyncDir(string(f)), identity.SyncDir(filepath.Dir(string(f))))
+	return cmp.Or(os.Rename(part, path), fsync.Dir(dir), fsync.Dir(string(f)), fsync.Dir(filepath.Dir(string(f))))
 }
 
 // sweep deletes all programs but those with the given paths.

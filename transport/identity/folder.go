@@ -8,10 +8,10 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
 
 	"lanjobs/task"
+	"lanjobs/task/system/fsync"
 )
 
 // MakeFolder makes a data folder that only its owner may use, unless there is one. Windows ignores file modes, so there it also replaces
@@ -69,24 +69,11 @@ func WriteFile(path string, data []byte) error {
 		_ = os.Remove(f.Name())
 		return err
 	}
-	return SyncDir(dir)
+	return fsync.Dir(dir)
 }
 
 // jsonText returns the content of a JSON file for v.
 func jsonText(v any) []byte {
 	text, _ := json.MarshalIndent(v, "", "  ") // cannot fail for the types of this package
 	return append(text, '\n')
-}
-
-// SyncDir makes a rename durable. Windows has no such call; NTFS logs renames by itself.
-func SyncDir(dir string) error {
-	if runtime.GOOS == "windows" {
-		return nil
-	}
-	d, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	defer d.Close()
-	return d.Sync()
 }

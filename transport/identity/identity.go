@@ -17,6 +17,7 @@ import (
 	"github.com/google/uuid"
 
 	"lanjobs/task"
+	"lanjobs/task/system/fsync"
 )
 
 // The files of an identity in the data folder, both readable by their owner only.
@@ -148,7 +149,7 @@ func (i *Identity) Save(dataDir string) error {
 	if first == path {
 		return nil
 	}
-	if err := errors.Join(os.Rename(first, path), SyncDir(dataDir)); err != nil {
+	if err := errors.Join(os.Rename(first, path), fsync.Dir(dataDir)); err != nil {
 		return fmt.Errorf("save identity: %w", err)
 	}
 	return nil

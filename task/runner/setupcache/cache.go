@@ -31,6 +31,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/bell"
 	"lanjobs/task/runner/files"
+	"lanjobs/task/system/fsync"
 )
 
 // Key names a folder. It is short, because a #! line in the folder may have to hold its path.
@@ -165,7 +166,7 @@ func (c *Cache) Commit(k Key) error {
 func (c *Cache) remove(ctx context.Context, k Key) error {
 	switch err := os.Remove(c.done(k)); {
 	case err == nil:
-		syncDir(c.Root)
+		_ = fsync.Dir(c.Root) // some file systems cannot sync a folder
 	case !errors.Is(err, fs.ErrNotExist):
 		return err
 	}
@@ -176,14 +177,6 @@ func (c *Cache) remove(ctx context.Context, k Key) error {
 		return err
 	}
 	return os.Remove(c.top(k))
-}
-
-// syncDir writes the names in a folder to the disk. Not all systems can do that, and Windows does not need it.
-func syncDir(dir string) {
-	if d, err := os.Open(dir); err == nil {
-		_ = d.Sync()
-		_ = d.Close()
-	}
 }
 
 // Sweep removes the folders that are old or half made, unless they are in use.
