@@ -212,7 +212,7 @@ func (c *SetAlert) apply(s *State) Result {
 		return c.open(s, i)
 	}
 	if !open {
-		return refuse(task.ErrNotFound, "Open alerts: lanjobs alerts", "there is no open alert %s", clip(cmp.Or(in.ID, in.Rule), maxIDLength))
+		return refuse(task.ErrNotFound, "Open alerts: lanjobs alerts", "there is no open alert %s", clipID(cmp.Or(in.ID, in.Rule)))
 	}
 	event := task.Event{Kind: task.EventAlertClose, Job: a.List[i].Job, Reason: a.List[i].ID + ": " + a.List[i].Text, By: clipText(c.By)}
 	al := *a.List[i]

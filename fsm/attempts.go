@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"lanjobs/task"
+	"lanjobs/task/text/clip"
 )
 
 // Report records how some attempts of a node ended.
@@ -71,9 +72,9 @@ var clusterEnds = []task.End{task.EndLeaseExpired, task.EndNotConfirmed, task.En
 
 // cleanOutcome truncates the fields of an attempt's reported outcome to the sizes that may be stored.
 func cleanOutcome(o task.Outcome) task.Outcome {
-	o.End = clip(o.End, maxEndLength)
+	o.End = task.End(clip.Bytes(string(o.End), maxEndLength))
 	o.Message = clipText(o.Message)
-	o.Tail = clipTail(o.Tail, task.MaxTailBytes)
+	o.Tail = clip.LastBytes(o.Tail, task.MaxTailBytes)
 	o.RunMillis, o.Wait = clampDuration(o.RunMillis), clampDuration(o.Wait)
 	return o
 }

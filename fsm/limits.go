@@ -3,11 +3,10 @@ package fsm
 import (
 	"fmt"
 	"strconv"
-	"strings"
-	"unicode/utf8"
 
 	"lanjobs/fsm/ready"
 	"lanjobs/task"
+	"lanjobs/task/text/clip"
 )
 
 // Hard limits of the ledger. A log that exhausted memory would crash all members, and again after each restart, so Apply refuses such
@@ -60,32 +59,9 @@ func clampDuration(m task.Millis) task.Millis { return min(max(m, 0), maxDuratio
 
 func itoa[T int | int64](n T) string { return strconv.FormatInt(int64(n), 10) }
 
-// clip truncates a string to at most n bytes without splitting a UTF-8 character.
-func clip[T ~string](s T, n int) T {
-	if len(s) <= n {
-		return s
-	}
-	for n > 0 && !utf8.RuneStart(s[n]) {
-		n--
-	}
-	return T(strings.Clone(string(s[:n]))) // copy, so that the long string can be freed
-}
+func clipID[T ~string](id T) T { return T(clip.Bytes(string(id), maxIDLength)) }
 
-func clipID[T ~string](id T) T { return clip(id, maxIDLength) }
-
-func clipText(s string) string { return clip(s, task.MaxMessageLength) }
-
-// clipTail returns at most the last n bytes of a string without splitting a UTF-8 character.
-func clipTail(s string, n int) string {
-	if len(s) <= n {
-		return s
-	}
-	from := len(s) - n
-	for from < len(s) && !utf8.RuneStart(s[from]) {
-		from++
-	}
-	return s[from:]
-}
+func clipText(s string) string { return clip.Bytes(s, task.MaxMessageLength) }
 
 // fits reports whether a list of key-value pairs is within the given count and total size.
 func fits(kvs []task.KV, number, bytes int) bool {

@@ -80,9 +80,6 @@ func TestReportedTextsAreCut(t *testing.T) {
 	if len(o.Tail) > task.MaxTailBytes || len(o.Message) > task.MaxMessageLength || !utf8.ValidString(o.Tail) || !utf8.ValidString(o.Message) || len(o.Tail) < task.MaxTailBytes-1 {
 		t.Fatalf("%d, %d bytes", len(o.Tail), len(o.Message))
 	}
-	if got := clipTail(strings.Repeat("\x80", 10), 5); got != "" { // the input is invalid UTF-8
-		t.Errorf("%q", got)
-	}
 	_, events := l.do(0, &CancelJob{Job: "j1", Reason: long, By: long}, &CancelJob{Job: task.JobID(long)}, &Checkpoint{Ref: task.ShardRef{Job: task.JobID(long)}, Seq: 1, Fence: 9})
 	for _, e := range events {
 		if data, _ := json.Marshal(e); len(data) > 4096 {

@@ -2,6 +2,6 @@
 // follow from these alone, such as the deadlines of a lease, the waits between attempts, and which node meets a requirement.
 // docs/GLOSSARY.md has one meaning for each word.
 //
-// It imports no other package of lanjobs, opens no file, reads no clock, uses no random numbers and starts no goroutine, so that the ledger
-// (package fsm) may use all of it.
+// Of lanjobs it imports only helpers in task/text. It opens no file, reads no clock, uses no random numbers and starts no goroutine, so
+// that the ledger (package fsm) may use all of it.
 package task

@@ -23,6 +23,7 @@ import (
 	"lanjobs/cli/screen"
 	"lanjobs/task"
 	"lanjobs/task/names"
+	"lanjobs/task/text/clip"
 	"lanjobs/transport"
 	"lanjobs/transport/discovery"
 	"lanjobs/transport/identity"
@@ -115,7 +116,7 @@ func clientName(user string) string {
 		return r
 	}, user)
 	name := cmp.Or(user, "somebody") + "@" + names.Clean(host)
-	return strings.ToValidUTF8(name[:min(len(name), join.MaxClientName)], "")
+	return clip.ValidBytes(name, join.MaxClientName)
 }
 
 // saveLogin saves a login. It replaces an earlier login to the same cluster.

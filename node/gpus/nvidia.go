@@ -20,6 +20,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/termtext"
+	"lanjobs/task/text/clip"
 )
 
 const (
@@ -89,7 +90,7 @@ func nvidiaCard(line string, machineMB int) (c card, ok bool) {
 	if m == nil {
 		return c, false
 	}
-	c.GPU = task.GPU{Vendor: task.GPUNvidia, ID: m[2], Name: cmp.Or(clip(m[3], task.MaxGPUText), "NVIDIA")}
+	c.GPU = task.GPU{Vendor: task.GPUNvidia, ID: m[2], Name: cmp.Or(clip.ValidBytes(m[3], task.MaxGPUText), "NVIDIA")}
 	c.Index, _ = strconv.Atoi(m[1]) // the pattern allows only digits
 	c.integrated = c.Jetson()
 	if !cudaID().MatchString(c.ID) {
@@ -119,7 +120,7 @@ func nvidiaCards(output string, failure error, machineMB int) (cards []card, err
 			cards = append(cards, c)
 		}
 	}
-	complaint = clip(complaint, 200)
+	complaint = clip.ValidBytes(complaint, 200)
 	switch {
 	case len(cards) > 0:
 		return cards, nil
@@ -133,9 +134,4 @@ func nvidiaCards(output string, failure error, machineMB int) (cards []card, err
 		return nil, fmt.Errorf("nvidia-smi listed no card, but printed: %s", complaint)
 	}
 	return nil, errors.New("nvidia-smi printed nothing")
-}
-
-// clip returns valid text of at most n bytes.
-func clip(text string, n int) string {
-	return strings.ToValidUTF8(text[:min(len(text), n)], "")
 }

@@ -6,11 +6,11 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"lanjobs/task"
 	"lanjobs/task/duration"
 	"lanjobs/task/termtext"
+	"lanjobs/task/text/clip"
 )
 
 const (
@@ -183,12 +183,10 @@ func line(text string, n int) string {
 	return cut(strings.TrimSpace(blanks.Replace(termtext.Plain(text))), n)
 }
 
-// cut shortens a text to n bytes without splitting a UTF-8 character.
+// cut shortens a text to n bytes, which include an ellipsis.
 func cut(text string, n int) string {
 	if len(text) <= n {
 		return text
 	}
-	for n -= len("…"); !utf8.RuneStart(text[n]); n-- {
-	}
-	return text[:n] + "…"
+	return clip.Bytes(text, n-len(clip.Ellipsis)) + clip.Ellipsis
 }

@@ -16,6 +16,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/duration"
 	"lanjobs/task/termtext"
+	"lanjobs/task/text/clip"
 )
 
 // templateFuncs returns the functions that the templates use.
@@ -31,7 +32,7 @@ func templateFuncs(static map[string]string) template.FuncMap {
 		"share":     func(n float64) string { return strconv.FormatFloat(n, 'f', 1, 64) },
 		"gib":       func(megabytes int) string { return strconv.FormatFloat(float64(megabytes)/1024, 'f', 1, 64) + " GiB" },
 		"request":   rand.Text,
-		"cut":       cut,
+		"cut":       clip.End,
 		"plain":     plain,
 		"fix":       fix,
 		"say":       say,
@@ -53,7 +54,7 @@ func templateFuncs(static map[string]string) template.FuncMap {
 		"lastLines": lastLines,
 		"waiting":   func(n task.Counts) int { return n.Pending + n.Waiting },
 		"bytes":     task.Bytes,
-		"middle":    task.CutMiddle,
+		"middle":    clip.Middle,
 		"minus":     func(a, b int) int { return a - b },
 		"curve":     sparkOf,
 		"list":      func(items ...any) []any { return items },
@@ -225,12 +226,4 @@ func shardFacts(s *task.ShardView) string {
 		facts = append(facts, fmt.Sprintf("checkpoint %d", s.CheckpointSeq))
 	}
 	return joinFacts(facts...)
-}
-
-// cut shortens a text to n characters.
-func cut(text string, n int) string {
-	if r := []rune(text); len(r) > n {
-		return string(r[:n-1]) + "…"
-	}
-	return text
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/text/clip"
 	"lanjobs/transport"
 )
 
@@ -193,7 +194,7 @@ func reasons(v *visit, job task.JobID) []reason {
 	items := v.itemsOf(task.Map(list, func(w transport.WhyView) shardSet { return shardSet{job, w.Stage, w.Shards} }))
 	out := make([]reason, len(list))
 	for i, w := range list {
-		out[i] = reason{w, cmp.Or(items[i], w.Stage+"/"+cut(w.Shards, 40))}
+		out[i] = reason{w, cmp.Or(items[i], w.Stage+"/"+clip.End(w.Shards, 40))}
 	}
 	return out
 }

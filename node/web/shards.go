@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"lanjobs/task"
+	"lanjobs/task/text/clip"
 )
 
 // shardName is what a page calls a shard. People think of broken.mov, and commands want main/2.
@@ -33,7 +34,7 @@ func (n shardName) Short() string {
 const maxItem = 60
 
 func nameOf(s *task.ShardView) shardName {
-	n := shardName{Item: task.CutMiddle(cmp.Or(s.Item, s.PinnedName), maxItem), Ref: s.Stage + "/" + strconv.Itoa(s.Shard)}
+	n := shardName{Item: clip.Middle(cmp.Or(s.Item, s.PinnedName), maxItem), Ref: s.Stage + "/" + strconv.Itoa(s.Shard)}
 	switch b, r := s.Batch, s.Range; {
 	case s.Item != "" && b != nil && b.Items > 1 && (b.Done == 0 || b.Done == b.Items): // in between, Item is the one in hand
 		n.Item += fmt.Sprintf(" and %d more", b.Items-1)
@@ -68,7 +69,7 @@ func shardNote(s *task.ShardView) string {
 	case s.State == task.ShardRunning.String() && s.Why == "" && s.Last != "":
 		why = "before: " + s.Last
 	}
-	return cut(joinFacts(progressOf(s), attempt, why), 140)
+	return clip.End(joinFacts(progressOf(s), attempt, why), 140)
 }
 
 // shardRef identifies a shard in the pages' terms.
@@ -164,7 +165,7 @@ func gridOf(v *visit, job task.JobID, stage string) *grid {
 		return nil
 	}
 	return &grid{Each: g.Each, Squares: task.Map(g.Cells, func(c task.GridCell) square {
-		s := square{Shard: c.Shard, Title: task.CutMiddle(nameOf(&task.ShardView{Stage: stage, Shard: c.Shard, Item: c.Item, Range: c.Range}).String(), 28)}
+		s := square{Shard: c.Shard, Title: clip.Middle(nameOf(&task.ShardView{Stage: stage, Shard: c.Shard, Item: c.Item, Range: c.Range}).String(), 28)}
 		switch {
 		case c.Failed > 0:
 			s.Class = "bad"

@@ -9,6 +9,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/duration"
+	"lanjobs/task/text/clip"
 )
 
 // Limits that keep a job's timeline small, however many attempts the job had.
@@ -180,7 +181,7 @@ func (p *picture) drawBars(l *lane, a axis, attempts []attempt) {
 		add := func(m mark) {
 			b := bar{mark: m}
 			if b.Y, p.Used[m.Class] = y, true; at.named {
-				b.Ref, b.Title = at.name.Ref, joinFacts(at.name.String(), cut(cmp.Or(at.Reason, at.State), 40), took(cmp.Or(at.To, a.to).Sub(at.From).Seconds()))
+				b.Ref, b.Title = at.name.Ref, joinFacts(at.name.String(), clip.End(cmp.Or(at.Reason, at.State), 40), took(cmp.Or(at.To, a.to).Sub(at.From).Seconds()))
 			}
 			l.Bars = append(l.Bars, b)
 		}
@@ -259,7 +260,7 @@ func (p *picture) tell(t *task.Timeline, a axis) {
 			sentences = []string{"Not shown: " + task.Count(n, "earlier attempt") + "."}
 		}
 		for _, at := range newest(r.Attempts, maxMarks) {
-			at.Reason = cut(at.Reason, 80)
+			at.Reason = clip.End(at.Reason, 80)
 			sentences = append(sentences, at.Say(t.Name(at.Node), a.say))
 		}
 		return story{nameOfRow(&r), strings.Join(sentences, " ")}

@@ -5,6 +5,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/text/clip"
 )
 
 // maxItem is how many characters of an item a sentence has.
@@ -13,7 +14,7 @@ const maxItem = 60
 // Item returns a shard's item as it can stand in a sentence, or "" if the shard has none.
 func Item(j *fsm.Job, stage, shard int) string {
 	if item := j.Item(stage, shard); item != "" {
-		return task.ShowFile(task.CutMiddle(item, maxItem))
+		return task.ShowFile(clip.Middle(item, maxItem))
 	}
 	return ""
 }

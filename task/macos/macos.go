@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"lanjobs/task"
+	"lanjobs/task/text/clip"
 )
 
 // LocalNetworkFix says how to give lanjobs the local network on a Mac. Since macOS 15, only daemons of launchd, programs of root and the
@@ -36,7 +37,7 @@ func ExplainProtected(goos, program, message, output string) string {
 		return task.OneLine(hint)
 	}
 	if room := task.MaxMessageLength - len(hint) - len("…; "); len(message) > room && room > 0 {
-		message = strings.ToValidUTF8(message[:room], "") + "…"
+		message = clip.ValidBytes(message, room) + clip.Ellipsis
 	}
 	return task.OneLine(message + "; " + hint)
 }

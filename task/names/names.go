@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"lanjobs/task"
+	"lanjobs/task/text/clip"
 )
 
 // hiddenNames names the invisible characters that are most common in pasted text.
@@ -99,11 +100,7 @@ func HasControl(s string, lines bool) bool {
 func Quote(s string) string {
 	const longest = 60
 	if len(s) > longest {
-		cut := longest
-		for cut > 0 && !utf8.RuneStart(s[cut]) {
-			cut--
-		}
-		return strconv.Quote(s[:cut]) + "…"
+		return strconv.Quote(clip.Bytes(s, longest)) + clip.Ellipsis
 	}
 	return strconv.Quote(s)
 }

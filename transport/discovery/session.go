@@ -16,6 +16,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/bell"
+	"lanjobs/task/text/clip"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )
@@ -210,7 +211,7 @@ type nodeMeta struct {
 
 // encode serialises the gossip metadata. It truncates long fields, so that the result always fits the size limit.
 func (m nodeMeta) encode() []byte {
-	m.Name, m.Version = cutText(m.Name, maxMetaName), cutText(m.Version, maxMetaVersion)
+	m.Name, m.Version = clip.ValidBytes(m.Name, maxMetaName), clip.ValidBytes(m.Version, maxMetaVersion)
 	addrs := m.Addrs[:min(len(m.Addrs), MaxAddrs)]
 	m.Addrs = nil
 	for _, a := range addrs {
@@ -219,8 +220,6 @@ func (m nodeMeta) encode() []byte {
 	b, _ := transport.Encode(m) // encoding these field types cannot fail
 	return b
 }
-
-func cutText(s string, n int) string { return strings.ToValidUTF8(s[:min(len(s), n)], "") }
 
 var errBadMeta = errors.New("the node's gossip metadata is invalid")
 

@@ -12,6 +12,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/bell"
+	"lanjobs/task/text/clip"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 	"lanjobs/transport/pake"
@@ -255,10 +256,4 @@ func (p *pairing) open(reply *PairReply) (*PairGrant, error) {
 func printableName(s string) string { return cmp.Or(transport.Printable(shorten(s)), "somebody") }
 
 // shorten truncates untrusted input for use in a message.
-func shorten(s string) string {
-	const most = 40
-	if r := []rune(s); len(r) > most {
-		return string(r[:most]) + "…"
-	}
-	return s
-}
+func shorten(s string) string { return clip.End(s, 41) }

@@ -4,10 +4,10 @@ import (
 	"strconv"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"lanjobs/task"
 	"lanjobs/task/names"
+	"lanjobs/task/text/clip"
 )
 
 // MaxNamed is how many machines, jobs or ids one sentence lists.
@@ -17,12 +17,7 @@ const MaxNamed = 3
 const maxEcho = 80
 
 // Quote quotes a user's input, shortened to maxEcho characters.
-func Quote(s string) string {
-	if utf8.RuneCountInString(s) > maxEcho {
-		s = string([]rune(s)[:maxEcho-1]) + "…"
-	}
-	return strconv.Quote(s)
-}
+func Quote(s string) string { return strconv.Quote(clip.End(s, maxEcho)) }
 
 // WallTime converts Unix milliseconds to a time in UTC. It returns nil for 0.
 func WallTime(millis int64) *time.Time {
