@@ -72,7 +72,8 @@ func candidates(ctx context.Context, c *command.Call, before []string, typed str
 		}
 	}
 	if strings.HasPrefix(typed, "-") {
-		return task.Map(cmd.AllFlags(), func(f command.Flag) string { return "--" + f.Name })
+		shown := slices.DeleteFunc(cmd.AllFlags(), func(f command.Flag) bool { return f.Hidden })
+		return task.Map(shown, func(f command.Flag) string { return "--" + f.Name })
 	}
 	return operandValues(ctx, c, cmd)
 }

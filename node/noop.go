@@ -8,6 +8,9 @@ import (
 	"lanjobs/task/yield"
 )
 
+const noopWarning = "this machine runs no task and reports every attempt as succeeded, because of --noop-runner; " +
+	"remove that flag unless you are measuring lanjobs itself"
+
 // noopRunner lets every attempt succeed at once without starting a process. Benchmarks use it to measure the overhead of lanjobs.
 type noopRunner struct{ exits chan runner.Exit }
 

@@ -259,6 +259,7 @@ func (m *machine) openRunner(ctx context.Context, dir string, w *worker.Worker) 
 	m.opened.Store(r)
 	m.onClose(r.Close)
 	if m.cfg.NoopRunner {
+		m.cfg.Log.Warn(noopWarning)
 		return newNoopRunner(), nil
 	}
 	return r, nil
