@@ -25,8 +25,13 @@ func TestNetContainerEndsWithItsLease(t *testing.T) {
 			t.Parallel()
 			l, w := lan(t)
 			out := filepath.Join(l.dir, "out")
-			// Before a container is made, the hook lists the processes of earlier ones: their init, and one that hides from the guard.
-			podman := podmantest.New(t, l.exe, fmt.Sprintf(`[ "$1" != run ] || grep -alE '^(/.lanjobs/lanjobs.guard.container-init.|/bin/sh.-c.*hidden.)%s/' /proc/[0-9]*/cmdline >> %s/overlap 2>/dev/null`, l.dir, out))
+			// The processes of a container: its init, and one that hides from the guard.
+			patterns := []string{"^/.lanjobs/lanjobs.guard.container-init." + l.dir + "/", "^/bin/sh.-c.*hidden." + l.dir + "/"}
+			search := func(patterns ...string) string {
+				return "grep -alsE '" + strings.Join(patterns, "|") + "' /proc/[0-9]*/cmdline"
+			}
+			// Before a container is made, the hook lists the processes of earlier ones.
+			podman := podmantest.New(t, l.exe, fmt.Sprintf(`[ "$1" != run ] || %s >> %s/overlap`, search(patterns...), out))
 			if err := os.Mkdir(out, 0o700); err != nil {
 				t.Fatal(err)
 			}
@@ -49,6 +54,12 @@ run: |
 `, podmantest.Image, out, shortLease))
 			read := func(name string) string { text, _ := os.ReadFile(filepath.Join(out, name)); return string(text) }
 			l.waitFor(2*patience, "the first attempt runs", func() bool { return strings.HasSuffix(read("first"), "\n") })
+			for _, pattern := range patterns {
+				l.waitFor(patience, "the search finds a process of the running container: "+pattern, func() bool {
+					found, _ := l.command("sh", "-c", search(pattern))
+					return strings.HasPrefix(found, "/proc/")
+				})
+			}
 			lost := l.node(strings.TrimSpace(read("first")))
 			lose(w, lost)
 			other := l.nodes[0]

@@ -3,6 +3,7 @@ package transfer
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -89,5 +90,9 @@ func TestDamagedSmallFileIsFetchedElsewhere(t *testing.T) {
 		l.net.Delay("b", "c", 10*time.Millisecond) // make c download from machine a first
 		l.getsSmall("c", contents)
 		l.settled("c", 100)
+		// Only a wrong checksum at the receiver makes machine a check its copies.
+		if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
+			t.Errorf("the damaged copy is still there (%v), so c has not tried it", err)
+		}
 	})
 }
