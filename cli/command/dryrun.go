@@ -1,7 +1,6 @@
 package command
 
 import (
-	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -26,7 +25,12 @@ func (c *Call) onlyLooks() bool {
 	case name == "doctor":
 		return !c.Flags.Bool("fix")
 	case name == "api":
-		return strings.EqualFold(cmp.Or(c.Flags.String("method"), "GET"), "GET") && !c.Flags.IsSet("data")
+		if method := c.Flags.String("method"); method != "" {
+			return strings.EqualFold(method, "GET")
+		}
+		return !c.Flags.IsSet("data")
+	case name == "rule" || name == "login" || name == "approve": // without an operand, they list
+		return len(c.Args) == 0
 	default:
 		return slices.Contains([]string{"ls", "show", "status", "logs", "events", "ui", "simulate", "help", "completion", "man", "version"}, name)
 	}

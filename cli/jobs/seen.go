@@ -6,6 +6,7 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/reach"
+	"lanjobs/cli/screen"
 	"lanjobs/task"
 )
 
@@ -15,7 +16,15 @@ const seenTimeout = 2 * time.Second
 // markSeen tells the cluster that the user has watched a job fail, so that it raises no alert. If that does not work, as in a cluster
 // that is not upgraded yet, the alert is raised.
 func markSeen(ctx context.Context, c *command.Call, j *task.JobView) {
-	if j.State == task.JobFailed || j.State == task.JobExpired {
+	failed := j.State == task.JobFailed || j.State == task.JobExpired
+	if failed && attended(c.Screen) {
 		_ = c.API.Try(ctx, reach.Request{Method: "POST", Path: Jobs.PathOf(string(j.ID), "seen"), Body: struct{}{}, Limit: seenTimeout}, nil)
 	}
+}
+
+// attended reports whether the message about a failure reaches a person: standard error is a terminal, and the command is in its foreground.
+// Under cron, in a log or behind &, only the alert tells anybody.
+func attended(s *screen.Screen) bool {
+	inBackground := s.Background != nil && s.Background()
+	return s.ErrTTY && !inBackground
 }
