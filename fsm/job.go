@@ -262,7 +262,7 @@ func (j *Job) ShardKey(stage, shard int) string {
 			return rfc3339(j.ScheduledFor)
 		}
 		return ""
-	}, st.RowVars(j.Item(stage, shard))...)
+	}, st.RowVars(j.Item(stage, shard), "/")...)
 }
 
 // StateValue returns a value and its version from the job's key-value store. The version is 0 if the key does not exist.

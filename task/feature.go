@@ -27,7 +27,7 @@ type Feature struct {
 // key of a job file or a field of Spec is neither here nor in the first release.
 var Features = []Feature{
 	{Key: "schedule.missed_max", Level: 4, Used: func(s *Spec) bool { return s.Schedule != nil && s.Schedule.MissedMax != 0 }},
-	{Key: "optional_results", Level: 4, Used: (*Spec).hasOptionalResults},
+	Optional,
 	{Key: "shards.csv", Level: 4, Used: inAnyStage(func(st *StageSpec) bool { return len(st.Columns) > 0 })},
 	{Key: "missing_workdir", Level: 4, Used: inAnyStage(func(st *StageSpec) bool { return st.MissingWorkdir != "" })},
 	{Key: "setup", Level: 4, Used: inAnyStage(func(st *StageSpec) bool { return st.Setup != "" })},
@@ -40,6 +40,9 @@ var Features = []Feature{
 	After,
 	{Key: "keep_output", Level: 6, Used: inAnyStage(func(st *StageSpec) bool { return st.KeepOutputMB != 0 })},
 	Comparing,
+	{Key: "shards.header", Level: 4},
+	{Key: "shards.colsep", Level: 4},
+	{Key: "setup_files", Level: 6, Used: inAnyStage(func(st *StageSpec) bool { return st.SetupFiles != nil })},
 }
 
 // newUses lists features that have no key or word of their own. Their Key describes them.
@@ -50,8 +53,12 @@ var newUses = []Feature{
 	{Key: "$LANJOBS_RANGE_LAST or $LANJOBS_ITEM_ROOT ({.})", Level: 4, Used: inAnyStage(func(st *StageSpec) bool { return len(st.NewVars) > 0 })},
 	{Key: "a list of sent files that is not sorted", Level: 4, Used: inAnyStage(func(st *StageSpec) bool { return !slices.IsSortedFunc(st.ItemFiles, ByName) })},
 	Typed,
+	CellParts,
 	MissingCode,
 }
+
+// Optional is the feature of results that need not match a file.
+var Optional = Feature{Key: "optional_results", Level: 4, Used: (*Spec).hasOptionalResults}
 
 // Typed is the feature of marking the job of a typed command.
 var Typed = Feature{Key: "the mark of a typed command", Level: 6, Used: func(s *Spec) bool { return s.FromCommand }}

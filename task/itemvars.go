@@ -1,9 +1,6 @@
 package task
 
-import (
-	"slices"
-	"strings"
-)
+import "slices"
 
 // NewVars lists the variables of a task that the first release does not set. It would leave them empty, so a stage that names one needs
 // a higher level. The reader of the job file records that in StageSpec.NewVars. Apply must not search the stage's texts itself, because an
@@ -13,22 +10,19 @@ var NewVars = []string{"LANJOBS_ITEM_ROOT", "LANJOBS_RANGE_LAST"}
 // ItemVars returns LANJOBS_ITEM and the variables that hold its parts, as a path and as a row. A column called name or dir takes over
 // that variable. separators has the characters that divide a path on the machine.
 func (s *StageSpec) ItemVars(item, separators string) []KV {
-	return append(slices.DeleteFunc(pathVars(item, separators), func(kv KV) bool { return s.HasColumnVar(kv.Name) }), s.RowVars(item)...)
+	return append(slices.DeleteFunc(pathVars(item, separators), func(kv KV) bool { return s.HasColumnVar(kv.Name) }), s.RowVars(item, separators)...)
 }
 
 func pathVars(item, separators string) []KV {
-	dir, name := "", item
-	if i := strings.LastIndexAny(item, separators); i >= 0 {
-		dir, name = item[:max(i, 1)], item[i+1:]
-	} else if item != "" {
-		dir = "."
+	vars := []KV{{"LANJOBS_ITEM", item}}
+	for _, part := range parts {
+		kv := KV{Name: ColumnPrefix + string(part)}
+		if item != "" { // a task without an item has no folder either
+			kv.Value = part.of(item, separators)
+		}
+		vars = append(vars, kv)
 	}
-	ext := ""
-	if i := strings.LastIndexByte(name, '.'); i > 0 { // a leading dot marks a hidden file, not an extension
-		ext = name[i:]
-	}
-	return []KV{{"LANJOBS_ITEM", item}, {"LANJOBS_ITEM_NAME", name}, {"LANJOBS_ITEM_STEM", strings.TrimSuffix(name, ext)},
-		{"LANJOBS_ITEM_DIR", dir}, {"LANJOBS_ITEM_ROOT", strings.TrimSuffix(item, ext)}}
+	return vars
 }
 
 // Lookup returns a function that finds the values of a list by their names.

@@ -42,11 +42,13 @@ type StageSpec struct {
 	Shell    string   `json:"shell,omitempty"`   // auto, sh, bash, zsh, pwsh, cmd, python3
 	Setup    string   `json:"setup,omitempty"`   // a script that runs once on each machine, before the first shard there
 	Env      []KV     `json:"env,omitempty"`
-	NewVars  []string `json:"new_vars,omitempty"`  // those of task.NewVars that the stage names, and NextItem.Key if it TakesNumbers
+	NewVars  []string `json:"new_vars,omitempty"`  // those of task.NewVars and of PartVar that the stage names, and NextItem.Key if it TakesNumbers
 	EnvFiles []string `json:"env_files,omitempty"` // paths of files with variables on the worker; their content is never stored in the cluster
 	Workdir  string   `json:"workdir,omitempty"`   // if empty, each attempt gets a new private directory
 	// MissingWorkdir says what a machine does that lacks Workdir. By default the attempt fails.
 	MissingWorkdir MissingWorkdir `json:"missing_workdir,omitempty"`
+	// SetupFiles names the sent files that the setup gets, and that decide whether it runs again; sorted. nil means all of them.
+	SetupFiles []string `json:"setup_files,omitzero"`
 
 	Image     string   `json:"image,omitempty"`      // if set, the script or command and the setup run in containers of this image
 	ImageArgs []string `json:"image_args,omitempty"` // further flags for docker or podman

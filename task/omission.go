@@ -23,6 +23,7 @@ const (
 	OmitLoop       OmitReason = "loop"        // a link to a folder that contains the link
 	OmitUnreadable OmitReason = "unreadable"  // a folder of the system, or a link that may not be followed
 	OmitSpecial    OmitReason = "special"     // a pipe, socket or device
+	OmitBraces     OmitReason = "braces"      // it matches a list in braces, but other files have those braces in their names
 
 	// These occur only in a folder that is sent whole.
 	OmitIgnored      OmitReason = "ignored"       // git ignores it
@@ -41,6 +42,7 @@ var omitTexts = map[OmitReason]string{
 	OmitLoop:       "link to a folder that contains it",
 	OmitUnreadable: "cannot be opened",
 	OmitSpecial:    "not a regular file",
+	OmitBraces:     "a name has the braces of the pattern, so they are no list; add a pattern without them",
 
 	OmitIgnored:      "ignored by git; to send one, name it too",
 	OmitHiddenFolder: "hidden folder; to send one, name it too",

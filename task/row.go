@@ -59,14 +59,21 @@ func SplitRow(item string) []string {
 	return cells
 }
 
-// RowVars returns a variable for each column of the stage's table, with the cells of an item. It returns nil if the stage has no table.
-func (s *StageSpec) RowVars(item string) (vars []KV) {
+// RowVars returns a variable for each column of the stage's table, with the cells of an item, and those parts of cells that NewVars names.
+// It returns nil if the stage has no table.
+func (s *StageSpec) RowVars(item, separators string) (vars []KV) {
 	if len(s.Columns) == 0 {
 		return nil
 	}
-	for i, cell := range SplitRow(item) {
+	cells := SplitRow(item)
+	for i, cell := range cells {
 		if i < len(s.Columns) {
 			vars = append(vars, KV{Name: ColumnVar(s.Columns[i]), Value: cell})
+		}
+	}
+	for _, name := range s.NewVars {
+		if i, part := s.partOf(name); i >= 0 && i < len(cells) {
+			vars = append(vars, KV{Name: name, Value: part.of(cells[i], separators)})
 		}
 	}
 	return vars
@@ -75,4 +82,9 @@ func (s *StageSpec) RowVars(item string) (vars []KV) {
 // HasColumnVar reports whether a variable holds a cell of the stage's table.
 func (s *StageSpec) HasColumnVar(name string) bool {
 	return slices.ContainsFunc(s.Columns, func(column string) bool { return ColumnVar(column) == name })
+}
+
+// HasRowVar reports whether RowVars returns a variable.
+func (s *StageSpec) HasRowVar(name string) bool {
+	return s.HasColumnVar(name) || slices.Contains(s.NewVars, name) && s.HasPartVar(name)
 }

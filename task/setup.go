@@ -24,3 +24,14 @@ func (s *StageSpec) SetsUp() bool { return s.Setup != "" || s.Image != "" }
 func (s *Spec) HasSetup() bool {
 	return slices.ContainsFunc(s.Stages, func(st StageSpec) bool { return st.SetsUp() })
 }
+
+// FilesOfSetup returns those of the files that are sent to the stage which its setup script gets.
+func (s *StageSpec) FilesOfSetup(sent []File) []File {
+	if s.SetupFiles == nil {
+		return sent
+	}
+	return slices.DeleteFunc(slices.Clone(sent), func(f File) bool {
+		_, named := slices.BinarySearch(s.SetupFiles, f.Name)
+		return !named
+	})
+}

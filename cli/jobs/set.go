@@ -1,25 +1,20 @@
 package jobs
 
 import (
-	"strings"
-
 	"lanjobs/cli/command"
+	"lanjobs/task/jobfile"
 )
 
-// setPairs parses the --set flags. A name without a value gets its value from the environment, which keeps secrets out of the process list.
+// setPairs parses the --set flags. It refuses a key for which submit has got a flag of its own too.
 func setPairs(c *command.Call) (map[string]string, error) {
-	out := map[string]string{}
-	for _, word := range c.Flags.StringSlice("set") {
-		name, value, ok := strings.Cut(word, "=")
-		if !strings.HasPrefix(name, "env.") || name == "env." {
-			return nil, c.Usage("--set %q: write --set env.NAME=VALUE", word)
-		}
-		if own := strings.TrimPrefix(name, "env."); !ok {
-			if value = c.Machine.Getenv(own); value == "" {
-				return nil, c.Usage("--set %s: %s is not set in your environment; write --set %s=VALUE", word, own, word)
-			}
-		}
-		out[name] = value
+	set, err := jobfile.ParseSet(c.Flags.StringSlice("set"), c.Machine.Getenv)
+	if err != nil {
+		return nil, c.Usage("%v", err)
 	}
-	return out, nil
+	for _, same := range []struct{ key, flag string }{{"idempotency_key", "key"}, {"notify", "notify"}} {
+		if value, given := set[same.key]; given && c.Flags.IsSet(same.flag) && value != c.Flags.String(same.flag) {
+			return nil, c.Usage("--set %s and --%s cannot be used together: both set %[1]s.", same.key, same.flag)
+		}
+	}
+	return set, nil
 }

@@ -19,6 +19,7 @@ var number = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^
 
 // nameColumns sets Headings and Columns. It returns the places of the columns that count: those with a heading or with data.
 func (l *List) nameColumns(header row, filled []bool) (kept []int, err error) {
+	l.HeaderLine = header.line
 	unnamed, numbers := 0, 0
 	for i, cell := range header.cells {
 		heading := norm.NFC.String(strings.Join(strings.Fields(cell), " "))
@@ -26,10 +27,10 @@ func (l *List) nameColumns(header row, filled []bool) (kept []int, err error) {
 		case heading == "" && !filled[i]:
 			continue
 		case len(kept) == task.MaxColumns:
-			return nil, &Error{What: fmt.Sprintf("line %d has more than %d columns, the limit of a table", header.line, task.MaxColumns)}
+			return nil, tooWide(header)
 		case heading != "" && slices.Contains(l.Headings, heading):
 			return nil, &Error{fmt.Sprintf("line %d has the heading %s twice", header.line, names.Quote(heading)),
-				"the first row names the columns; give each a name of its own"}
+				"the first row names the columns; give each a name of its own. If it is data, add " + sayNoHeader}
 		case heading == "" && i > 0: // pandas and R write an index without a heading into the first column
 			unnamed++
 		case number().MatchString(heading):
@@ -40,9 +41,9 @@ func (l *List) nameColumns(header row, filled []bool) (kept []int, err error) {
 	switch {
 	case 2*unnamed >= len(kept):
 		return nil, &Error{fmt.Sprintf("line %d looks like a title: it has no heading for %s", header.line, task.Count(unnamed, "column")),
-			"remove the lines above the header, or give each column a heading"}
+			"remove the lines above the header, or give each column a heading. If the table has no header, add " + sayNoHeader}
 	case numbers == len(kept):
-		return nil, &Error{fmt.Sprintf("line %d has only numbers, but the first row must name the columns", header.line), "add a header, as in: lr,batch"}
+		return nil, &Error{fmt.Sprintf("line %d has only numbers, but the first row must name the columns", header.line), "add a header, as in: lr,batch. Or add " + sayNoHeader}
 	}
 	var renamed []string
 	for i, heading := range l.Headings {
@@ -58,6 +59,22 @@ func (l *List) nameColumns(header row, filled []bool) (kept []int, err error) {
 		l.Renamed = "the column " + task.FirstFew(renamed, 10, ", ")
 	}
 	return kept, nil
+}
+
+// numberColumns is nameColumns for a table without a header. All columns count, so that each has the number that a person counts.
+func (l *List) numberColumns(first row) (kept []int, err error) {
+	if len(first.cells) > task.MaxColumns {
+		return nil, tooWide(first)
+	}
+	for i := range first.cells {
+		kept, l.Columns = append(kept, i), append(l.Columns, strconv.Itoa(i+1))
+	}
+	l.Headings = l.Columns
+	return kept, nil
+}
+
+func tooWide(r row) error {
+	return &Error{What: fmt.Sprintf("line %d has more than %d columns, the limit of a table", r.line, task.MaxColumns)}
 }
 
 // columnName returns a heading as a part of a variable's name, for which shells allow only ASCII. It may be empty.

@@ -18,10 +18,20 @@ type List struct {
 	Notes []string // what the user should know about how the list was read
 
 	// The rest is set for a table. Each item is then a row, as from task.JoinRow.
-	HeaderLine int
-	Headings   []string // as the header has them
+	HeaderLine int      // 0 if the table has no header
+	Headings   []string // as the header has them; without one: 1, 2, …
 	Columns    []string // the headings as parts of variable names
 	Renamed    string   // a note about the variables whose names are hard to guess
+}
+
+// HeaderNote says which row of a table was taken as the header. It is for a job that names no heading, whose author may not know that a
+// row is missing. It returns "" if the list has no header.
+func (l *List) HeaderNote() string {
+	if l.HeaderLine == 0 {
+		return ""
+	}
+	return fmt.Sprintf("line %d (%s) is taken as the header, and does not run. If it is data, add %s", l.HeaderLine,
+		task.FirstFew(task.Map(l.Headings, task.ShowFile), 5, ", "), sayNoHeader)
 }
 
 // Error says why a list is refused. What reads well after the name of the list.
@@ -50,7 +60,7 @@ var (
 // Read reads a list. The error is an *Error, unless it comes from r.
 func Read(r io.Reader, format Format) (*List, error) {
 	if format == CSV {
-		return readTable(r)
+		return ReadTable(r, TableOptions{})
 	}
 	data, err := readBounded(r, format)
 	if err != nil {

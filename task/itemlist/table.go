@@ -21,8 +21,10 @@ import (
 type table struct {
 	text      string
 	separator rune
-	skipped   int  // the lines of the file before text
-	spaced    bool // a space follows each separator, as people type it
+	name      string // the separator as the file has it
+	noHeader  bool   // the first row is data, and only shows how many columns there are
+	skipped   int    // the lines of the file before text
+	spaced    bool   // a space follows each separator, as people type it
 }
 
 // A row is a record of a table. Its cells are valid until the next row is read.
@@ -72,7 +74,12 @@ func (t table) header() (row, error) {
 	return row{}, nil
 }
 
-func readTable(r io.Reader) (*List, error) {
+// ReadTable reads a table. The error is an *Error, unless it comes from r.
+func ReadTable(r io.Reader, o TableOptions) (*List, error) {
+	separator, err := ParseSeparator(o.Separator)
+	if err != nil {
+		return nil, err
+	}
 	data, err := readBounded(r, CSV)
 	if err != nil {
 		return nil, err
@@ -94,11 +101,32 @@ func readTable(r io.Reader) (*List, error) {
 	if first, _ := plaintext.CutLine(text); strings.HasPrefix(text[len(first):], "\r") { // old Macs end lines with CR alone
 		text = strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text)
 	}
-	t, err := withSeparator(text)
+	var t table
+	if separator == "" {
+		t, err = withSeparator(text, o.NoHeader)
+	} else {
+		t, err = withNamedSeparator(text, separator, o.NoHeader)
+	}
 	if err != nil {
 		return nil, err
 	}
-	return t.list()
+	list, err := t.list()
+	if err == nil && len(list.Columns) == 1 {
+		list.Notes = append(list.Notes, oneColumnNotes(list, text, separator)...)
+	}
+	return list, err
+}
+
+// oneColumnNotes warns if a table has only one column because its separator is another one. separator is "" if it was guessed.
+func oneColumnNotes(list *List, text, separator string) []string {
+	hasNoBlank := func(item string) bool { return !strings.Contains(strings.TrimSpace(item), " ") }
+	switch {
+	case separator != "" && !strings.Contains(text, separator) && strings.ContainsAny(text, separators+blanks):
+		return []string{fmt.Sprintf("no line has %s, so each row is one cell. Check %s", separatorName(separator), saySeparator)}
+	case separator == "" && list.HeaderLine == 0 && !slices.ContainsFunc(list.Items, hasNoBlank):
+		return []string{"each row is one cell. If blanks separate its cells, add --colsep blanks (in a job file: shards.colsep: blanks)"}
+	}
+	return nil
 }
 
 const saveAsCSV = "in the spreadsheet, save it as CSV UTF-8"
@@ -116,14 +144,19 @@ func (t table) list() (*List, error) {
 	if err != nil {
 		return nil, err
 	}
-	list := &List{HeaderLine: header.line}
-	kept, err := list.nameColumns(header, filled)
+	list := &List{}
+	var kept []int
+	if t.noHeader {
+		kept, err = list.numberColumns(header)
+	} else {
+		kept, err = list.nameColumns(header, filled)
+	}
 	if err != nil {
 		return nil, err
 	}
 	cells, noted := make([]string, len(kept)), t.separator == ','
 	for r := range t.rows() { // filledColumns has found any error
-		if r.line == header.line {
+		if r.line == list.HeaderLine {
 			continue
 		}
 		for i, column := range kept {
@@ -140,7 +173,7 @@ func (t table) list() (*List, error) {
 		}
 	}
 	if len(list.Items) == 0 {
-		return nil, &Error{fmt.Sprintf("has a header in line %d, but no rows", header.line), "the first row names the columns, and each further row is a shard"}
+		return nil, &Error{fmt.Sprintf("has a header in line %d, but no rows", header.line), "the first row names the columns, and each further row is a shard. If it is data, add " + sayNoHeader}
 	}
 	return list, nil
 }
@@ -157,12 +190,15 @@ func (t table) filledColumns(header row) ([]bool, error) {
 		case r.line == header.line:
 			continue
 		case r.width() > len(header.cells) && header.width() == 1:
-			return nil, titleOrColumn(header, r, t.separator)
+			return nil, titleOrColumn(header, r, t.name)
+		case t.noHeader && (r.width() > len(header.cells) || len(r.cells) < header.width()):
+			return nil, &Error{fmt.Sprintf("line %d has %s, but line %d has %d", r.line, task.Count(len(r.cells), "cell"), header.line, len(header.cells)),
+				fmt.Sprintf("give each row a cell for each column, and put a cell that contains %s in quotes. For another separator: %s", separatorName(t.name), saySeparator)}
 		case r.width() > len(header.cells) || len(r.cells) < header.width():
 			return nil, &Error{fmt.Sprintf("line %d has %s, but the header in line %d has %d", r.line, task.Count(len(r.cells), "cell"), header.line, len(header.cells)),
-				fmt.Sprintf("give each row a cell for each column, and put a cell that contains %s in quotes. Remove any title above the header", separatorName(t.separator))}
-		case len(r.cells) > 1 && slices.Equal(r.cells[1:], header.cells[1:]) && strings.TrimPrefix(r.cells[0], "\uFEFF") == header.cells[0]:
-			return nil, &Error{fmt.Sprintf("line %d repeats the header", r.line), "remove that line"}
+				fmt.Sprintf("give each row a cell for each column, and put a cell that contains %s in quotes. Remove any title above the header", separatorName(t.name))}
+		case !t.noHeader && len(r.cells) > 1 && slices.Equal(r.cells[1:], header.cells[1:]) && strings.TrimPrefix(r.cells[0], "\uFEFF") == header.cells[0]:
+			return nil, &Error{fmt.Sprintf("line %d repeats the header", r.line), "remove that line. If the first row is data too, add " + sayNoHeader}
 		}
 		for i, cell := range r.cells[:r.width()] {
 			filled[i] = filled[i] || !isBlank(cell)

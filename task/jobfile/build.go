@@ -5,7 +5,6 @@ import (
 	"maps"
 	"path"
 	"slices"
-	"strconv"
 	"strings"
 
 	"lanjobs/task"
@@ -80,7 +79,7 @@ func (l *loader) workOnce(f *file) {
 		case first == "":
 			first = k
 		case l.places[k] != nil && l.places[first] != nil:
-			l.refuse(k, fmt.Sprintf("%s and %s cannot be used together; %s is at line %d", first, k, first, l.places[first].Line), "")
+			l.refuse(k, fmt.Sprintf("%s and %s cannot be used together; %s is %s", first, k, first, l.where(l.places[first])), "")
 		}
 	}
 	if first == "stages" && f.stages[0] == f.top {
@@ -125,7 +124,7 @@ func (l *loader) stageSpec(s *scope, set []task.KV) task.StageSpec {
 		Setup:       script(get(s, "setup", "")),
 		Env:         env(s, set),
 		EnvFiles:    some(get(s, "env_files", []string(nil))),
-		Workdir:     get(s, "workdir", ""),
+		Workdir:     withHome(get(s, "workdir", "")),
 		FilesFrom:   get(s, "files.from", ""),
 		User:        get(s, "user", ""),
 		Shards:      1,
@@ -169,6 +168,14 @@ func (l *loader) stageSpec(s *scope, set []task.KV) task.StageSpec {
 	needMachineVars(&st)
 	l.shardsOf(s, &st)
 	return st
+}
+
+// withHome writes a leading ~ as ${HOME}, which each machine replaces with the home folder of the task.
+func withHome(dir string) string {
+	if dir == "~" || strings.HasPrefix(dir, "~/") {
+		return "${HOME}" + dir[1:]
+	}
+	return dir
 }
 
 // onYield returns what a stage does when its machine yields. The default policy, "auto", is returned as "".
@@ -271,14 +278,16 @@ func known(list []task.KV, job string) func(string) (string, bool) {
 	}
 }
 
+// set returns the variables of --set.
 func (l *loader) set() []task.KV {
 	var out []task.KV
 	for _, k := range slices.Sorted(maps.Keys(l.o.Set)) {
-		name, ok := strings.CutPrefix(k, "env.")
+		name, isEnv := strings.CutPrefix(k, envPrefix)
+		if !isEnv {
+			continue
+		}
 		value := l.o.Set[k]
-		if message := validate.BadVariable(name, value); !ok {
-			l.whole("--set "+k, "--set cannot set "+strconv.Quote(k), "it can set only environment variables: --set env.NAME=VALUE")
-		} else if message != "" {
+		if message := validate.BadVariable(name, value); message != "" {
 			l.whole("--set "+k, "--set "+k+": "+message, "")
 		} else {
 			out = append(out, task.KV{Name: name, Value: value})

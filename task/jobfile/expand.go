@@ -1,7 +1,6 @@
 package jobfile
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -49,66 +48,79 @@ func (s *source) root(base, name string) (fs.FS, string, string, error) {
 
 // expand returns the files that match patterns, sorted and without duplicates. They are absolute if the pattern is.
 func (l *loader) expand(s *scope, field, base string, patterns []string) []string {
+	pathOf := func(i int) string { return l.owner(s, fmt.Sprintf("%s[%d]", field, i)) }
+	say := func(i int, what, suggestion string) {
+		l.refuse(pathOf(i), fmt.Sprintf("%s: %s %s", field, names.Quote(patterns[i]), what), suggestion)
+	}
 	var out []string
-	var omitted []task.Omission
-	size := 0
+	var unmatched []int
+	omitted, size := make([][]task.Omission, len(patterns)), 0
 	for i, p := range patterns {
-		path := l.owner(s, fmt.Sprintf("%s[%d]", field, i))
-		if l.bad[path] {
+		if l.bad[pathOf(i)] {
 			continue
 		}
-		say := func(what, suggestion string) {
-			l.refuse(path, fmt.Sprintf("%s: %s %s", field, names.Quote(p), what), suggestion)
+		found, err := findAny(p, func(one string) (glob.Matches, error) { return l.find(base, one, field != "shards.files") })
+		if omitted[i] = found.LeftOut; err != nil {
+			say(i, reason(err), l.disk.hintFor(p, err))
+		} else if len(found.Files) == 0 {
+			unmatched = append(unmatched, i)
 		}
-		matches, prefix, err := l.find(base, p, field == "files")
-		found := matches.Files
-		omitted = append(omitted, withPrefix(prefix, matches.LeftOut)...)
-		switch {
-		case err != nil:
-			say(reason(err), l.disk.hintFor(p, err))
-		case len(found) == 0:
-			hint := "looked in " + cmp.Or(prefix, base)
-			if strings.Contains(p, `\`) && prefix == "" {
-				hint = "write / between directories, on Windows too"
-			}
-			say("matches no file"+andLeftOut(matches.LeftOut), hint)
-		}
-		for _, name := range found {
+		for _, name := range found.Files {
 			size += len(name)
 			if names.Unfit(name) != "" {
-				say("matches a file whose name is not UTF-8: "+names.Quote(name), "rename it")
+				say(i, "matches a file whose name is not UTF-8: "+names.Quote(name), "rename it")
 				break
 			}
 			if size > task.MaxListBytes {
-				say("matches too many files", fmt.Sprintf("a job can have at most %d MiB of file names", task.MaxListBytes>>20))
+				say(i, "matches too many files", fmt.Sprintf("a job can have at most %d MiB of file names", task.MaxListBytes>>20))
 				break
 			}
-			out = append(out, prefix+name)
+			out = append(out, name)
 		}
 	}
 	slices.Sort(out)
-	l.noteLeftOut(omitted, out)
+	for _, i := range unmatched {
+		if !isOtherSpelling(omitted[i], out) {
+			say(i, "matches no file"+andLeftOut(task.StillOmitted(omitted[i], out)), whereLooked(base, patterns[i]))
+		}
+	}
+	l.noteLeftOut(slices.Concat(omitted...), out)
 	return slices.Compact(out)
 }
 
-// find returns what a pattern matches, and the prefix that root has removed. If folders is true, the pattern may name a folder.
-func (l *loader) find(base, p string, folders bool) (glob.Matches, string, error) {
+// whereLooked returns the advice for a pattern without a match.
+func whereLooked(base, pattern string) string {
+	switch {
+	case names.IsAbsolute(pattern):
+		return "looked in " + strings.ReplaceAll(pattern[:strings.IndexAny(pattern, `/\`)+1], `\`, "/")
+	case strings.Contains(pattern, `\`):
+		return "write / between directories, on Windows too"
+	}
+	return "looked in " + base
+}
+
+// find returns what a pattern without lists matches. If folders is true, the pattern may name a folder.
+func (l *loader) find(base, p string, folders bool) (glob.Matches, error) {
 	if dir := path.Clean(p); folders && p != "" && l.disk.open != nil && base != "" && fs.ValidPath(dir) && !slices.Contains(strings.Split(p, "/"), "..") {
 		if info, err := fs.Stat(l.disk.open(base), dir); err == nil && info.IsDir() {
 			var ask glob.Ignored
 			if l.o.Ignored != nil {
 				ask = func(dir string) ([]string, bool, error) { return l.o.Ignored(filepath.Join(base, dir)) }
 			}
-			matches, err := glob.Folder(l.disk.open(base), dir, ask, &l.disk.visited)
-			return matches, "", err
+			return glob.Folder(l.disk.open(base), dir, ask, &l.disk.visited)
 		}
 	}
-	fsys, pattern, prefix, err := l.disk.root(base, p)
+	return l.disk.find(base, p)
+}
+
+// find returns the files that a pattern without lists matches.
+func (s *source) find(base, p string) (glob.Matches, error) {
+	fsys, pattern, prefix, err := s.root(base, p)
 	if err != nil {
-		return glob.Matches{}, "", err
+		return glob.Matches{}, err
 	}
-	matches, err := glob.Find(fsys, pattern, &l.disk.visited)
-	return matches, prefix, err
+	matches, err := glob.Find(fsys, pattern, &s.visited)
+	return withPrefix(prefix, matches), err
 }
 
 // items returns the items of a stage's shards, or nil if it has only a number of shards.
@@ -133,7 +145,7 @@ func (l *loader) items(s *scope, st *task.StageSpec) []string {
 		return some(list)
 	}
 	if name, ok := s.values["shards.lines"].(string); ok {
-		return l.readList(s, "shards.lines", name, itemlist.SavedLines).Items
+		return l.readList(s, "shards.lines", name, func(r io.Reader) (*itemlist.List, error) { return itemlist.Read(r, itemlist.SavedLines) }).Items
 	}
 	if name, ok := s.values["shards.csv"].(string); ok {
 		return l.readTable(s, st, name)
@@ -149,7 +161,7 @@ func (l *loader) items(s *scope, st *task.StageSpec) []string {
 }
 
 // readList returns the list in the file that a key names. It returns an empty list after an error.
-func (l *loader) readList(s *scope, key, name string, format itemlist.Format) *itemlist.List {
+func (l *loader) readList(s *scope, key, name string, read func(io.Reader) (*itemlist.List, error)) *itemlist.List {
 	if l.o.List != nil {
 		return l.o.List
 	}
@@ -166,7 +178,7 @@ func (l *loader) readList(s *scope, key, name string, format itemlist.Format) *i
 		return say(reason(err), "")
 	}
 	defer f.Close()
-	list, err := itemlist.Read(f, format)
+	list, err := read(f)
 	if bad, ok := errors.AsType[*itemlist.Error](err); ok {
 		return say(bad.What, bad.Advice)
 	} else if err != nil {

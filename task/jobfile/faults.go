@@ -31,10 +31,12 @@ type faults struct {
 	more   bool // the file has more than maxFaults errors
 	seen   map[string]bool
 	bad    map[string]bool // paths with an error; errors that follow from them are not reported
+
+	flags map[*yaml.Node]typedFlag // the nodes that come from --set, and not from the file
 }
 
 func newFaults(before int) faults {
-	return faults{before: before, seen: map[string]bool{}, bad: map[string]bool{}}
+	return faults{before: before, seen: map[string]bool{}, bad: map[string]bool{}, flags: map[*yaml.Node]typedFlag{}}
 }
 
 func (f *faults) fault(p place, path, message, suggestion string) {
@@ -61,6 +63,13 @@ func (f *faults) fault(p place, path, message, suggestion string) {
 func (f *faults) full() bool { return len(f.all) >= maxFaults }
 
 func (f *faults) faultAt(n *yaml.Node, path, message, suggestion string) {
+	if flag, is := f.flags[n]; is {
+		f.refuseFlag(flag, message, suggestion)
+		if path != "" {
+			f.bad[path] = true
+		}
+		return
+	}
 	p := place{n.Line, n.Column, 1}
 	if !f.full() {
 		p = placeOf(n, f.line(n.Line))

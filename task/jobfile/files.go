@@ -36,14 +36,12 @@ func addFiles(l *loader, spec *task.Spec, f *file) {
 			st.ItemFiles = describe(l, join(s.path, "shards.files"), st.Items)
 		}
 	}
+	forSetup := l.addSetupFiles(spec, f)
 	for _, x := range lists {
 		patterns, _ := x.scope.values["files"].([]string)
-		for i, name := range patterns {
-			if names.IsAbsolute(name) {
-				l.refuse(l.owner(x.scope, fmt.Sprintf("files[%d]", i)), fmt.Sprintf("files: %s is an absolute path", names.Quote(name)), "only files in the job file's directory can be sent; for a file on a shared folder, write its path in the script")
-			}
-		}
-		*x.files = describe(l, join(x.scope.path, "files"), l.expand(x.scope, "files", l.o.Dir, patterns))
+		sent := slices.Concat(l.sentFiles(x.scope, "files", patterns), forSetup[x.scope])
+		slices.Sort(sent)
+		*x.files = describe(l, join(x.scope.path, "files"), slices.Compact(sent))
 	}
 	slices.SortStableFunc(lists, func(a, b list) int { return cmp.Compare(task.TotalSize(*a.files), task.TotalSize(*b.files)) })
 	room := int64(task.MaxFilesBytes)
@@ -61,6 +59,17 @@ func addFiles(l *loader, spec *task.Spec, f *file) {
 	}
 }
 
+// sentFiles returns the files that the patterns of files or setup_files name.
+func (l *loader) sentFiles(s *scope, field string, patterns []string) []string {
+	for i, name := range patterns {
+		if names.IsAbsolute(name) {
+			l.refuse(l.owner(s, fmt.Sprintf("%s[%d]", field, i)), fmt.Sprintf("%s: %s is an absolute path", field, names.Quote(name)),
+				"only files in the job file's directory can be sent; for a file on a shared folder, write its path in the script")
+		}
+	}
+	return l.expand(s, field, l.o.Dir, patterns)
+}
+
 // noteLeftOut remembers what the patterns of a key leave out, for the notes of the job. found has the sorted files that they match.
 func (l *loader) noteLeftOut(omitted []task.Omission, found []string) {
 	for _, text := range task.ShowOmissions(task.StillOmitted(omitted, found)) {
@@ -68,11 +77,6 @@ func (l *loader) noteLeftOut(omitted []task.Omission, found []string) {
 			l.leftOut = append(l.leftOut, note)
 		}
 	}
-}
-
-// withPrefix returns omissions with a prefix before each name.
-func withPrefix(prefix string, omitted []task.Omission) []task.Omission {
-	return task.Map(omitted, func(o task.Omission) task.Omission { return task.Omission{Name: prefix + o.Name, Why: o.Why} })
 }
 
 // andLeftOut returns the end of the error for a pattern that matches no file.
@@ -91,6 +95,9 @@ func allResults(l *loader, s *scope) (all, optional []string) {
 			l.refuse(join(s.path, fmt.Sprintf("optional_results[%d]", i)), names.Quote(pattern)+" is in results and in optional_results", "remove one of them")
 		}
 	}
+	if l.o.allows(task.Optional) { // before that level, braces are a part of a name
+		optional = optionalPatterns(required, optional)
+	}
 	return some(slices.Concat(required, optional)), some(optional)
 }
 
@@ -108,5 +115,8 @@ func describe(l *loader, path string, list []string) (files []task.File) {
 }
 
 func unreadable(l *loader, path, name string, err error) {
+	if l.places[path] == nil { // only setup_files names files here
+		path = strings.TrimSuffix(path, "files") + "setup_files"
+	}
 	l.refuse(path, fmt.Sprintf("files: %s %s", names.Quote(name), reason(err)), "")
 }

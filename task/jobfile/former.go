@@ -113,7 +113,7 @@ func (l *loader) renameFormer(top *scope) {
 }
 
 func (l *loader) refuseBoth(former, today string) {
-	l.refuse(former, fmt.Sprintf("%s is the former name of %s, which is at line %d", former, today, l.places[today].Line), "keep only "+today)
+	l.refuse(former, fmt.Sprintf("%s is the former name of %s, which is %s", former, today, l.where(l.places[today])), "keep only "+today)
 }
 
 // formerExitCodes returns the rules for a stage's retry.permanent_on and retry.elsewhere_on. given is false if it has neither.

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -30,7 +29,7 @@ type Options struct {
 	List *itemlist.List
 	// Ignored says what git ignores in a folder that is sent whole. It gets an absolute path, and may be nil.
 	Ignored glob.Ignored
-	// Set overrides environment variables in all stages, as --set does. Its keys have the form "env.NAME".
+	// Set has the values of --set (see ParseSet), which replace those in the file. Spec.Source has them too, apart from the variables.
 	Set map[string]string
 	// MachineVar looks up a variable from this machine's env.* labels. It is needed to list shards.files in a workdir that uses one. May be
 	// nil.
@@ -110,13 +109,14 @@ func (l *loader) job(d document) Job {
 		l.faultAt(root, "", "a job file is a map of keys with values", emptyHint)
 		return Job{}
 	}
+	root, text := l.applySet(root, d.text)
 	f := l.file(root)
 	if n := f.inherited(); n > maxInherited {
 		l.whole("", fmt.Sprintf("each of the %d stages inherits the lists of the top level, which makes more than %d entries", len(f.stages), maxInherited), "write fewer stages, or shorter lists at the top level")
 		return Job{}
 	}
 	spec := l.build(f)
-	spec.Source = d.text
+	spec.Source = text
 	wakes := l.wakes(f.top)
 	l.rules(spec, f)
 	if len(l.all) > 0 {
@@ -147,12 +147,16 @@ func (l *loader) rules(spec *task.Spec, f *file) {
 				return
 			}
 		}
-		for _, field := range r.Fields {
-			path := l.owner(scope, field)
-			if n := l.places[path]; n != nil {
-				l.faultAt(n, path, r.Message, r.Suggestion)
-				return
+		written := slices.DeleteFunc(task.Map(r.Fields, func(field string) string { return l.owner(scope, field) }), func(path string) bool { return l.places[path] == nil })
+		if len(written) > 0 {
+			path := written[max(slices.IndexFunc(written, l.comesFromSet), 0)] // the file may be right without the flag
+			if flag, is := l.flagOf(path); is {
+				l.refuseFlag(flag, r.Message, r.Suggestion)
+				l.bad[path] = true
+			} else {
+				l.refuse(path, r.Message, r.Suggestion)
 			}
+			return
 		}
 		path := l.owner(scope, r.Fields[0])
 		for p := parent(path); p != ""; p = parent(p) {
@@ -185,18 +189,18 @@ func LoadAll(name string, data []byte, o Options) ([]Job, []task.Fault) {
 	parts := documents(text)
 	var jobs []Job
 	var all []task.Fault
-	first := map[string]int{} // the line on which each job name first appears
+	first := map[string]string{} // where each job name first appears
 	for _, part := range parts {
 		job, l := load(name, part, o)
 		if len(l.all) == 0 {
 			if len(parts) > 1 {
-				job.Spec.Source = strings.TrimPrefix(strings.TrimLeft(part.text, "\n"), "---\n")
+				job.Spec.Source = strings.TrimPrefix(strings.TrimLeft(job.Spec.Source, "\n"), "---\n")
 			}
-			if line, taken := first[job.Spec.Name]; taken {
+			if where, taken := first[job.Spec.Name]; taken {
 				n := l.places["name"]
-				l.faultAt(n, "name", "a job named "+names.Quote(job.Spec.Name)+" already exists in this file, at line "+strconv.Itoa(line), "give each job a different name")
+				l.faultAt(n, "name", "a job named "+names.Quote(job.Spec.Name)+" already exists in this file, "+where, "give each job a different name")
 			} else {
-				first[job.Spec.Name] = l.places["name"].Line
+				first[job.Spec.Name] = l.where(l.places["name"])
 			}
 		}
 		all = append(all, l.sorted()...)

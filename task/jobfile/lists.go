@@ -2,6 +2,7 @@ package jobfile
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	yaml "go.yaml.in/yaml/v4"
@@ -108,6 +109,38 @@ func (l *loader) list(s *scope, k *key, n *yaml.Node, field string) any {
 	return texts
 }
 
+// files reads the key files: a list of patterns, a map that names an earlier stage, or a list with both.
+func (l *loader) files(s *scope, k *key, n *yaml.Node) any {
+	path, v := join(s.path, k.name), deref(n)
+	from := func(entry *yaml.Node) {
+		if l.places[path+".from"] != nil {
+			l.faultAt(entry, path, "files can name only one earlier stage", "let a stage between them get the files of one, and have them as its results")
+		} else if l.walk(s, k.sub, deref(entry), k.name); get(s, "files.from", "") == "" && !l.blamed(path) {
+			l.faultAt(entry, path, "files.from must name a stage", like(&k.sub[0]))
+		}
+	}
+	if v.Kind == yaml.MappingNode {
+		from(n)
+		return nil
+	}
+	isMap := func(entry *yaml.Node) bool {
+		m := deref(entry)
+		return m.Kind == yaml.MappingNode && len(m.Content) > 1 && !empty(deref(m.Content[1])) // {a,b} is a pattern without its quotes
+	}
+	if !slices.ContainsFunc(v.Content, isMap) {
+		return l.list(s, k, n, k.name)
+	}
+	patterns := &yaml.Node{Kind: yaml.SequenceNode}
+	for _, entry := range v.Content {
+		if isMap(entry) {
+			from(entry)
+		} else {
+			patterns.Content = append(patterns.Content, entry)
+		}
+	}
+	return l.list(s, k, patterns, k.name)
+}
+
 // shards reads the map form of shards, which must have exactly one of its keys.
 func (l *loader) shards(s *scope, k *key, n, v *yaml.Node) {
 	l.walk(s, k.sub, v, k.name)
@@ -118,7 +151,7 @@ func (l *loader) shards(s *scope, k *key, n, v *yaml.Node) {
 		switch {
 		case sub == nil || sub.instead != "":
 			found = true // the unknown key was already reported while parsing
-		case e.name == "size" || e.name == "weights":
+		case !slices.Contains(rivals["shards"], e.name):
 			beside = sub
 		case first != "":
 			l.faultAt(e.key, path, fmt.Sprintf("shards can have %s or %s, not both", first, e.name), "")
@@ -171,6 +204,7 @@ func (l *loader) stage(path string, n *yaml.Node) *scope {
 }
 
 func (l *loader) shardsOf(s *scope, st *task.StageSpec) {
+	l.checkTableKeys(s)
 	st.Broadcast = get(s, "broadcast", false)
 	st.ShardsFrom = get(s, "shards.from", "")
 	st.Weights = some(get(s, "shards.weights", []int(nil)))

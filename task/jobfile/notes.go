@@ -38,6 +38,8 @@ func (l *loader) notes(spec *task.Spec, f *file) []string {
 				out = append(out, fmt.Sprintf("the item %s has %s", names.Quote(st.Items[i]), cmp.Or(names.Hidden(st.Items[i]), "a line break")))
 			}
 		}
+		out = append(out, headerNotes(s, spec, st)...)
+		out = append(out, setupNotes(spec, st)...)
 		out = append(out, textNotes(st)...)
 		out = append(out, imageNotes(st)...)
 		out = append(out, gpuNotes(st)...)
@@ -56,10 +58,13 @@ func (l *loader) notes(spec *task.Spec, f *file) []string {
 		}
 		run := l.places[l.owner(s, "run")]
 		if line := unguardedPipe(st); line > 0 && run != nil {
-			if run.Style&yaml.LiteralStyle == 0 {
-				line = 0
+			where := fmt.Sprintf("line %d", run.Line+line)
+			if l.isSet(run) {
+				where = "--set run"
+			} else if run.Style&yaml.LiteralStyle == 0 {
+				where = fmt.Sprintf("line %d", run.Line)
 			}
-			out = append(out, fmt.Sprintf("in %s only the last command of a pipe decides whether it fails (line %d). To fail on any of them: shell: bash", cmp.Or(shell.WrittenFor(st), "sh"), run.Line+line))
+			out = append(out, fmt.Sprintf("in %s only the last command of a pipe decides whether it fails (%s). To fail on any of them: shell: bash", cmp.Or(shell.WrittenFor(st), "sh"), where))
 		}
 		if strings.Contains(st.Run, `\%`) {
 			out = append(out, `\% means % in a crontab only: write % in run`)

@@ -3,20 +3,17 @@ package jobfile
 import (
 	"slices"
 
-	yaml "go.yaml.in/yaml/v4"
-
 	"lanjobs/task"
 )
 
 // WrittenEnv returns the variables that the text of a job file gives to each stage, by the stage's name. It needs none of the files that
 // the job refers to. It returns nil if the text is no job file.
 func WrittenEnv(source string) map[string][]task.KV {
-	l := newLoader("", document{}, Options{})
-	root := parser{&l.faults}.tree([]byte(source))
-	if root == nil || !l.bounded(root) || deref(root).Kind != yaml.MappingNode {
+	root := treeOf(source)
+	if root == nil {
 		return nil
 	}
-	f := l.file(root)
+	f := newLoader("", document{}, Options{}).file(root)
 	if f.inherited() > maxInherited {
 		return nil
 	}

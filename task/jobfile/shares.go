@@ -145,7 +145,7 @@ func addListings(spec *task.Spec, f *file) {
 		list := task.StageSpec{Name: listingName(st.Name), Needs: some(st.Needs), When: st.When, Command: []string{"lanjobs", "task", "files", "--"},
 			Env: st.Env, EnvFiles: st.EnvFiles, Workdir: st.Workdir, User: st.User, Require: st.Require, Paths: some(st.Paths),
 			Shards: 1, Timeout: st.Timeout, Lease: st.Lease, Retry: task.DefaultRetry(), Success: task.Success{Percent: 100}}
-		for _, pattern := range patterns {
+		for _, pattern := range withAlternatives(patterns) { // the machine may have a version that knows no lists
 			list.Command = append(list.Command, strings.ReplaceAll(pattern, "${", "$${"))
 		}
 		// An empty directory is taken for an unmounted network share, but input folders are often empty. So for ${MEDIA}/inbox,
@@ -166,18 +166,11 @@ func List(open func(dir string) fs.FS, dir string, patterns []string) ([]string,
 	var out []string
 	var omitted []task.Omission
 	for _, p := range patterns {
-		fsys, pattern, prefix, err := disk.root(dir, p)
-		var found glob.Matches
-		if err == nil {
-			found, err = glob.Find(fsys, pattern, &disk.visited)
-		}
+		found, err := findAny(p, func(one string) (glob.Matches, error) { return disk.find(dir, one) })
 		if err != nil {
 			return nil, nil, fmt.Errorf("%s %s", names.Quote(p), reason(err))
 		}
-		omitted = append(omitted, withPrefix(prefix, found.LeftOut)...)
-		for _, name := range found.Files {
-			out = append(out, prefix+name)
-		}
+		out, omitted = append(out, found.Files...), append(omitted, found.LeftOut...)
 	}
 	omitted = task.StillOmitted(omitted, slices.Sorted(slices.Values(out)))
 	slices.Sort(noFlags(out))

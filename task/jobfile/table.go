@@ -1,6 +1,8 @@
 package jobfile
 
 import (
+	"errors"
+	"io"
 	"slices"
 	"strings"
 
@@ -11,17 +13,53 @@ import (
 
 // readTable returns the rows of shards.csv, and gives the stage its columns.
 func (l *loader) readTable(s *scope, st *task.StageSpec, name string) []string {
-	table := l.readList(s, "shards.csv", name, itemlist.CSV)
+	o := itemlist.TableOptions{NoHeader: !get(s, "shards.header", true), Separator: get(s, "shards.colsep", "")}
+	_, err := itemlist.ParseSeparator(o.Separator)
+	if bad, is := errors.AsType[*itemlist.Error](err); is {
+		l.refuse(join(s.path, "shards.colsep"), "shards.colsep: "+bad.What, bad.Advice)
+		return nil
+	}
+	table := l.readList(s, "shards.csv", name, func(r io.Reader) (*itemlist.List, error) { return itemlist.ReadTable(r, o) })
 	if len(table.Items) == 0 {
 		return nil
 	}
 	st.Columns, st.Command = table.Columns, shell.QuoteItems(st.Command)
+	if note := table.HeaderNote(); note != "" && l.places[join(s.path, "shards.header")] == nil {
+		s.headerNote = name + ": " + note
+	}
 	for _, note := range append(slices.Clone(table.Notes), table.Renamed) {
 		if note != "" {
 			l.slips = append(l.slips, name+": "+note)
 		}
 	}
 	return table.Items
+}
+
+// checkTableKeys records an error for a key about a table in shards that has none.
+func (l *loader) checkTableKeys(s *scope) {
+	for _, k := range []string{"shards.header", "shards.colsep"} {
+		switch path := join(s.path, k); {
+		case l.places[path] == nil || l.blamed(join(s.path, "shards")):
+		case s.values["shards.csv"] == nil:
+			l.refuse(path, k+" has no effect without shards.csv", "for a list with columns, write shards: {csv: FILE}")
+		case s.values[k] == "":
+			l.refuse(path, k+" is empty", `write the text between two cells, in quotes: colsep: ";"`)
+		}
+	}
+}
+
+// headerNotes says which row of a table was taken as the header, unless the stage names a heading and so shows that its author knows.
+func headerNotes(s *scope, spec *task.Spec, st *task.StageSpec) []string {
+	if s.headerNote == "" || slices.ContainsFunc(task.ItemVarsIn(textsOf(spec, st)...), st.HasRowVar) {
+		return nil
+	}
+	return []string{s.headerNote}
+}
+
+// textsOf returns all texts that may name the variables of a stage: its own, and the files that the job carries.
+func textsOf(spec *task.Spec, st *task.StageSpec) []string {
+	files := task.Map(slices.Concat(spec.Files, st.Files), func(f task.File) string { return string(f.Data) })
+	return slices.Concat(st.Texts(), []string{st.ShardKey}, st.EnvFiles, files)
 }
 
 // addNewVars records which of task.NewVars each stage names, in its own texts or in a file that the job carries.
@@ -31,7 +69,7 @@ func addNewVars(spec *task.Spec) {
 		if st.Range == nil && len(st.Items) == 0 && st.ShardsFrom == "" {
 			continue // the variables are empty in every version
 		}
-		texts := append(st.Texts(), task.Map(slices.Concat(spec.Files, st.Files), func(f task.File) string { return string(f.Data) })...)
+		texts := textsOf(spec, st)
 		if st.TakesNumbers() {
 			st.NewVars = append(st.NewVars, task.NextItem.Key)
 		}
@@ -40,5 +78,6 @@ func addNewVars(spec *task.Spec) {
 				st.NewVars = append(st.NewVars, name)
 			}
 		}
+		st.NewVars = append(st.NewVars, st.PartVarsIn(texts...)...)
 	}
 }

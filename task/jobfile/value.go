@@ -22,13 +22,7 @@ func (l *loader) value(s *scope, k *key, n *yaml.Node, field string) any {
 	case kindPairs:
 		return l.pairs(s, k, n, field)
 	case kindFiles:
-		if v.Kind != yaml.MappingNode {
-			return l.list(s, k, n, field)
-		}
-		if l.walk(s, k.sub, v, field); get(s, "files.from", "") == "" && !l.blamed(path) {
-			l.faultAt(n, path, "files.from must name a stage", like(&k.sub[0]))
-		}
-		return nil
+		return l.files(s, k, n)
 	case kindTexts, kindInts:
 		return l.list(s, k, n, field)
 	case kindMap:

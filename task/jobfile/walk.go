@@ -18,6 +18,8 @@ type scope struct {
 	name   string         // the name of the stage
 	values map[string]any // parsed values by key path, such as "retry.attempts"
 	outer  *scope         // scope from which missing values are inherited
+
+	headerNote string // says which row of shards.csv was taken as the header
 }
 
 type file struct {
@@ -168,7 +170,7 @@ func (l *loader) unknown(s *scope, keys []key, n *yaml.Node, e entry, field stri
 	}
 	for i := 0; near != "" && i+1 < len(n.Content); i += 2 {
 		if k := deref(n.Content[i]); k.Value == near {
-			suggestion = fmt.Sprintf("the similar key %q is already at line %d", near, k.Line)
+			suggestion = fmt.Sprintf("the similar key %q is already %s", near, l.where(k))
 		}
 	}
 	l.faultAt(e.key, join(s.path, join(field, e.name)), message, suggestion)

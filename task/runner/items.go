@@ -21,8 +21,10 @@ func (r *Runner) newDealer(a *attempt, resumed bool) *batch.Dealer {
 		Ask: func(ctx context.Context, step task.Step) (task.Handout, error) {
 			return r.cfg.Backend.Next(ctx, &a.assignment, step)
 		},
-		Outputs:  func() ([]task.KV, error) { return readOutputs(p.Output) },
-		ItemVars: func(item string) []task.KV { return setup.ItemVars(item, rec.Columns...) },
+		Outputs: func() ([]task.KV, error) { return readOutputs(p.Output) },
+		ItemVars: func(item string) []task.KV {
+			return setup.ItemVars(&task.StageSpec{Columns: rec.Columns, NewVars: rec.Batch.NewVars}, item)
+		},
 		Spelled: func(item string) string {
 			if rec.Batch.Travel || rec.Owner != (files.Owner{}) || !share.HasSpellings(item) { // root must not look into the folders of others
 				return item
@@ -68,7 +70,7 @@ func resultPatterns(patterns []string, s *setup.Request) []string {
 	var out []string
 	for _, pattern := range patterns {
 		for _, item := range items {
-			out = append(out, workspace.Patterns([]string{pattern}, append(setup.ItemVars(item, s.Stage.Columns...), s.Own...))...)
+			out = append(out, workspace.Patterns([]string{pattern}, append(setup.ItemVars(&s.Stage, item), s.Own...))...)
 		}
 	}
 	return slices.Compact(out)

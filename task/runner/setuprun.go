@@ -132,7 +132,7 @@ func (s *setups) provide(ctx context.Context, a *attempt, u *users.User, stage *
 		return madeSetup{}, nil
 	}
 	r, began := s.runner, s.runner.clock.Boot()
-	o := &setupOrder{attempt: a, user: u, stage: stage, files: given}
+	o := &setupOrder{attempt: a, user: u, stage: stage, files: stage.FilesOfSetup(given)}
 	if err := s.findKey(ctx, o); err != nil {
 		return madeSetup{}, err
 	}
@@ -195,7 +195,10 @@ func (s *setups) findKey(ctx context.Context, o *setupOrder) error {
 	st := &check.Stage
 	recipe := setupcache.Recipe{Script: st.Run, Shell: st.Shell, Owner: rec.Owner, Env: found.Env, Files: o.files}
 	if st.Workdir != "" {
-		recipe.Job, recipe.Workdir = rec.Assignment.Job, st.Workdir
+		recipe.Workdir = st.Workdir
+		if o.stage.SetupFiles == nil { // nobody has said what the script reads there
+			recipe.Job = rec.Assignment.Job
+		}
 	}
 	if o.stage.Image != "" {
 		recipe.Image = append([]string{rec.image.ID}, o.stage.ImageArgs...)

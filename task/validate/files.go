@@ -103,7 +103,7 @@ func (c *checker) results(s *task.StageSpec) {
 		say := func(what, hint string) {
 			c.fault(fmt.Sprintf("%s: %s %s", key, names.Quote(pattern), what), hint, fmt.Sprintf("%s[%d]", key, i))
 		}
-		noColumn := slices.IndexFunc(vars, func(name string) bool { return strings.HasPrefix(name, task.ColumnPrefix) && !s.HasColumnVar(name) })
+		noColumn := slices.IndexFunc(vars, func(name string) bool { return strings.HasPrefix(name, task.ColumnPrefix) && !s.HasRowVar(name) })
 		switch bad := task.BadFileName(strings.TrimPrefix(pattern, "./")); {
 		case len(s.Columns) > 0 && noColumn >= 0:
 			say("uses a column that the table does not have", suggestColumn(s, vars[noColumn]))
@@ -111,7 +111,7 @@ func (c *checker) results(s *task.StageSpec) {
 			say(bad, `name files in the directory of the task; for a whole folder write "out/**"`)
 		case glob.Check(pattern) != nil:
 			say(glob.Check(pattern).Error(), "")
-		case strings.Contains(pattern, "$LANJOBS") || slices.ContainsFunc(vars, func(name string) bool { return !slices.Contains(resultVars, name) && !s.HasColumnVar(name) }):
+		case strings.Contains(pattern, "$LANJOBS") || slices.ContainsFunc(vars, func(name string) bool { return !slices.Contains(resultVars, name) && !s.HasRowVar(name) }):
 			say("has an unknown variable", "write *, or one of ${"+strings.Join(resultVars, "}, ${")+"}")
 		case optional >= 0: // perhaps only one shard leaves the file
 		case (s.Shards > 1 || s.Broadcast || s.Size > 1 && !s.TakesAllItems()) && len(vars) == 0 && !strings.ContainsAny(pattern, "*?["):

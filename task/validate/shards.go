@@ -159,7 +159,7 @@ func (c *checker) shardKey(spec *task.Spec, i int) {
 	uses := task.VarsIn(key)
 	for _, name := range uses {
 		switch {
-		case slices.Contains(task.ShardKeyVars, name) || s.HasColumnVar(name):
+		case slices.Contains(task.ShardKeyVars, name) || s.HasRowVar(name):
 		case len(s.Columns) > 0 && strings.HasPrefix(name, task.ColumnPrefix):
 			c.fault(fmt.Sprintf("shard_key uses %s, but the table has no such column", names.Quote(name)), suggestColumn(s, name), "shard_key")
 			return
@@ -177,7 +177,7 @@ func (c *checker) shardKey(spec *task.Spec, i int) {
 		c.fault("shard_key cannot be used with broadcast, because the shard number of a machine can change", "", "shard_key", "broadcast")
 	case has("LANJOBS_ITEM") && !items:
 		c.fault("shard_key uses ${LANJOBS_ITEM}, but the shards have no items", "write ${LANJOBS_SHARD}", "shard_key")
-	case s.Shards != 1 && !has("LANJOBS_SHARD") && !has("LANJOBS_ITEM") && !slices.ContainsFunc(uses, s.HasColumnVar):
+	case s.Shards != 1 && !has("LANJOBS_SHARD") && !has("LANJOBS_ITEM") && !slices.ContainsFunc(uses, s.HasRowVar):
 		hint := "add ${LANJOBS_SHARD}"
 		if items {
 			hint = "add ${LANJOBS_ITEM}"

@@ -39,7 +39,7 @@ func (c *checker) table(s *task.StageSpec) {
 		texts []string
 	}{{"run", []string{s.Run}}, {"command", s.Command}, {"workdir", []string{s.Workdir}}, {"env", task.Map(s.Env, func(kv task.KV) string { return kv.Value })}} {
 		used := columnUse().FindAllString(strings.Join(key.texts, " "), -1)
-		if i := slices.IndexFunc(used, func(name string) bool { return !s.HasColumnVar(name) }); i >= 0 {
+		if i := slices.IndexFunc(used, func(name string) bool { return !s.HasRowVar(name) }); i >= 0 {
 			c.fault(fmt.Sprintf("%s uses %s, but the table has no such column", key.name, used[i]), suggestColumn(s, used[i]), key.name)
 		}
 	}

@@ -21,12 +21,14 @@ type Stage struct {
 	List    bool `json:",omitempty"` // the positions are those of items, not numbers
 	MustAsk bool `json:",omitempty"` // the task has no other way to learn its items
 	Travel  bool `json:",omitempty"` // each item is a file that must be fetched
+
+	NewVars []string `json:",omitempty"` // as in the spec; they say which parts of cells each item has
 }
 
 // StageOf returns the Stage for a spec.
 func StageOf(s *task.StageSpec) Stage {
 	asks := s.Size > 0 && !s.TakesAllItems()
-	return Stage{List: s.Size > 0, MustAsk: asks, Travel: asks && s.ItemsTravel()}
+	return Stage{List: s.Size > 0, MustAsk: asks, Travel: asks && s.ItemsTravel(), NewVars: s.NewVars}
 }
 
 // Config connects a Dealer to its attempt.

@@ -146,7 +146,7 @@ func (s *Request) environment(envFiles []string) (*vars, error) {
 			return nil, err
 		}
 	}
-	own := slices.Concat(s.Own, ItemVars(s.Item, s.Stage.Columns...))
+	own := slices.Concat(s.Own, ItemVars(&s.Stage, s.Item))
 	v.setAll(own) // the job's env may refer to the LANJOBS variables
 	for _, kv := range s.Stage.Env {
 		if err := v.define(kv.Name, kv.Value); err != nil {
@@ -276,6 +276,6 @@ func TaskVars(i *client.TaskInfo, p files.Paths, url, secret string) []task.KV {
 }
 
 // ItemVars returns LANJOBS_ITEM and related variables, which tell a task the file, list entry or row that it processes.
-func ItemVars(item string, columns ...string) []task.KV {
-	return (&task.StageSpec{Columns: columns}).ItemVars(item, "/"+string(filepath.Separator))
+func ItemVars(stage *task.StageSpec, item string) []task.KV {
+	return stage.ItemVars(item, "/"+string(filepath.Separator))
 }

@@ -20,7 +20,7 @@ func TestSplitItem(t *testing.T) {
 		"dir.d/x":       {"x", "x", "dir.d", "dir.d/x"},
 		"customer 7":    {"customer 7", "customer 7", ".", "customer 7"},
 	} {
-		if got := task.Map(ItemVars(item)[1:], func(kv task.KV) string { return kv.Value }); !slices.Equal(got, want) {
+		if got := task.Map(ItemVars(&task.StageSpec{}, item)[1:], func(kv task.KV) string { return kv.Value }); !slices.Equal(got, want) {
 			t.Errorf("%q: %q, want %q", item, got, want)
 		}
 	}

@@ -1,0 +1,235 @@
+package jobfile
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	yaml "go.yaml.in/yaml/v4"
+
+	"lanjobs/task"
+	"lanjobs/task/names"
+)
+
+// rivals are keys of which a map can have only one. --set with one of them replaces the one in the job file.
+var rivals = map[string][]string{
+	"":         {"run", "command"},
+	"shards":   {"count", "items", "files", "lines", "csv", "range", "from"},
+	"schedule": {"cron", "every", "at", "after"},
+}
+
+// applySet returns the tree of a job file with the keys of --set, and its text. The file's own nodes keep their lines, for errors. Variables
+// are not in the tree, because the text is shown to people: see env.
+func (l *loader) applySet(root *yaml.Node, text string) (*yaml.Node, string) {
+	settings := l.settings()
+	if len(settings) == 0 {
+		return root, text
+	}
+	if hasAlias(root) { // a change of what an alias names would reach other keys
+		root = l.spelledOut(root)
+	}
+	for _, s := range settings {
+		l.markSet(s.value, s.flag)
+		l.apply(root, s)
+	}
+	return root, l.written(root, text)
+}
+
+func hasAlias(n *yaml.Node) bool {
+	return n.Kind == yaml.AliasNode || n.Tag == "!!merge" || slices.ContainsFunc(n.Content, hasAlias)
+}
+
+// spelledOut returns a copy of a node in which values stand for all aliases and merges.
+func (l *loader) spelledOut(n *yaml.Node) *yaml.Node {
+	out := *deref(n)
+	out.Anchor, out.HeadComment, out.LineComment, out.FootComment = "", n.HeadComment, n.LineComment, n.FootComment
+	if out.Kind == yaml.MappingNode {
+		out.Content = nil
+		for _, e := range l.entries(deref(n), "") {
+			out.Content = append(out.Content, e.key, e.value)
+		}
+	}
+	out.Content = task.Map(out.Content, l.spelledOut)
+	return &out
+}
+
+// markSet records that a node and all nodes in it come from a flag. Errors about them name that flag, and no line.
+func (l *loader) markSet(n *yaml.Node, flag typedFlag) *yaml.Node {
+	n.Line, n.Column, l.flags[n] = 0, 0, flag
+	for _, inner := range n.Content {
+		l.markSet(inner, flag)
+	}
+	return n
+}
+
+// apply puts a setting into the parts of a job file for which it counts.
+func (l *loader) apply(root *yaml.Node, s setting) {
+	stages, stageNames := stagesOf(root)
+	name := s.path[0]
+	k := find(schema, name)
+	switch named := slices.Index(stageNames, s.stage); {
+	case s.stage != "" && named < 0:
+		l.refuseFlag(s.flag, "the job has no stage "+names.Quote(s.stage), names.DidYouMean(stageNames, s.stage))
+	case s.stage != "" && stages[named] == root && find(keysIn(inStage), name).in != inWork:
+		l.refuseFlag(s.flag, "a job without stages has no use for the "+name+" of a stage", "")
+	case s.stage != "":
+		if top := valueOf(root, name); name == "exit_codes" && top != nil && valueOf(stages[named], name) == nil {
+			l.put(stages[named], "", setting{flag: s.flag, path: s.path[:1], value: l.spelledOut(top)}) // the stage's own map replaces the inherited one
+		}
+		l.put(stages[named], "", s)
+	case k.in != inWork || stages[0] == root || name == "files" && len(s.path) == 1: // all stages get the files of the top level
+		l.put(root, "", s)
+	case !(&scope{outer: &scope{}}).inherits(strings.Join(s.path, ".")):
+		for _, stage := range stages {
+			l.put(stage, "", s)
+		}
+	default:
+		l.put(root, "", s)
+		hiding := s.path
+		if k.kind == kindPairs {
+			hiding = s.path[:1]
+		}
+		for _, stage := range stages {
+			if valueOf(stage, hiding...) != nil {
+				l.put(stage, "", s)
+			}
+		}
+	}
+}
+
+// stagesOf returns the maps of the stages of a job file, and their names. A file without stages has one: its top level.
+func stagesOf(root *yaml.Node) (stages []*yaml.Node, stageNames []string) {
+	if list := valueOf(root, "stages"); list != nil && list.Kind == yaml.SequenceNode {
+		for _, stage := range list.Content {
+			if name := valueOf(stage, "name"); name != nil {
+				stages, stageNames = append(stages, stage), append(stageNames, name.Value)
+			}
+		}
+	} else if jobs := valueOf(root, "jobs"); jobs != nil && jobs.Kind == yaml.MappingNode {
+		for pair := range slices.Chunk(jobs.Content, 2) {
+			stages, stageNames = append(stages, pair[1]), append(stageNames, pair[0].Value)
+		}
+	}
+	if len(stages) == 0 {
+		return []*yaml.Node{root}, []string{task.DefaultStage}
+	}
+	return stages, stageNames
+}
+
+// placeIn returns the index of a key's value in the content of a map, or -1.
+func placeIn(n *yaml.Node, name string) int {
+	for i := 0; n.Kind == yaml.MappingNode && i+1 < len(n.Content); i += 2 {
+		if n.Content[i].Value == name {
+			return i + 1
+		}
+	}
+	return -1
+}
+
+// valueOf returns the value at a path of keys, or nil.
+func valueOf(n *yaml.Node, path ...string) *yaml.Node {
+	for _, name := range path {
+		at := placeIn(n, name)
+		if at < 0 {
+			return nil
+		}
+		n = n.Content[at]
+	}
+	return n
+}
+
+// put writes a setting into a map. field is the key of that map, or "" for the top level and a stage.
+func (l *loader) put(n *yaml.Node, field string, s setting) {
+	if n.Kind != yaml.MappingNode {
+		return // the walk reports it
+	}
+	name := s.path[0]
+	key := l.markSet(textNode(name), s.flag)
+	if field == "" || find(schema, field).kind != kindPairs {
+		key.Style = 0
+	}
+	at := placeIn(n, name)
+	if at < 0 {
+		at = l.placeOfRival(n, field, name)
+	}
+	if at < 0 {
+		n.Content = append(n.Content, key, l.markSet(&yaml.Node{Kind: yaml.ScalarNode, Tag: "!!null"}, s.flag))
+		at = len(n.Content) - 1
+	}
+	oldKey, old := n.Content[at-1], n.Content[at]
+	if len(s.path) > 1 {
+		value, entries := l.withMap(old, name, s.flag)
+		n.Content[at], s.path = value, s.path[1:]
+		l.put(entries, name, s)
+		return
+	}
+	value := *s.value
+	key.HeadComment, key.FootComment, value.LineComment, value.FootComment = oldKey.HeadComment, oldKey.FootComment, oldKey.LineComment+old.LineComment, old.FootComment
+	n.Content[at-1], n.Content[at] = key, l.markSet(&value, s.flag)
+}
+
+// placeOfRival returns the place of the file's value that a new key replaces, or -1. A list that the caller has read is never replaced.
+func (l *loader) placeOfRival(n *yaml.Node, field, name string) int {
+	if !slices.Contains(rivals[field], name) || field == "shards" && l.o.List != nil {
+		return -1
+	}
+	for _, rival := range rivals[field] {
+		if at := placeIn(n, rival); at >= 0 && !l.isSet(n.Content[at]) {
+			return at
+		}
+	}
+	return -1
+}
+
+// withMap returns the value of a key in a form to which a flag can add an entry, and the map in it that takes the entry.
+func (l *loader) withMap(old *yaml.Node, name string, flag typedFlag) (value, entries *yaml.Node) {
+	n := l.markSet(&yaml.Node{Kind: yaml.MappingNode, Tag: "!!map", Style: yaml.FlowStyle, LineComment: old.LineComment}, flag)
+	switch {
+	case empty(old):
+	case name == "shards" && old.Kind == yaml.ScalarNode:
+		old.LineComment = ""
+		n.Content = []*yaml.Node{{Kind: yaml.ScalarNode, Tag: "!!str", Value: "count", Line: old.Line, Column: old.Column}, old}
+	case name == "files" && old.Kind == yaml.SequenceNode:
+		at := slices.IndexFunc(old.Content, func(entry *yaml.Node) bool { return entry.Kind == yaml.MappingNode })
+		if at >= 0 {
+			return old, old.Content[at]
+		}
+		n.LineComment, old.Content = "", append(slices.Clip(old.Content), n)
+		return old, n
+	default:
+		return old, old
+	}
+	return n, n
+}
+
+// where says for a message where a node is written: "at line 3", or "given with --set".
+func (f *faults) where(n *yaml.Node) string {
+	if f.isSet(n) {
+		return "given with --set"
+	}
+	return fmt.Sprintf("at line %d", n.Line)
+}
+
+func (f *faults) isSet(n *yaml.Node) bool {
+	_, is := f.flags[n]
+	return is
+}
+
+// flagOf returns the flag that has set the key at a path, or a key inside it.
+func (l *loader) flagOf(path string) (typedFlag, bool) {
+	if len(l.flags) == 0 {
+		return typedFlag{}, false
+	}
+	for _, inner := range slices.Sorted(maps.Keys(l.places)) {
+		if flag, is := l.flags[l.places[inner]]; is && within(inner, path) {
+			return flag, true
+		}
+	}
+	return typedFlag{}, false
+}
+
+func (l *loader) comesFromSet(path string) bool {
+	_, is := l.flagOf(path)
+	return is
+}

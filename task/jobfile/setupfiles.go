@@ -1,0 +1,52 @@
+package jobfile
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"lanjobs/task"
+	"lanjobs/task/names"
+)
+
+// addSetupFiles gives each stage with a setup script the names of its setup_files. It returns them by the part of the job file that has
+// the key, because they are sent like the files of that part.
+func (l *loader) addSetupFiles(spec *task.Spec, f *file) map[*scope][]string {
+	named := map[*scope][]string{}
+	for i, s := range f.stages {
+		st, owner := &spec.Stages[i], s
+		if s.values["setup_files"] == nil {
+			owner = f.top
+		}
+		patterns, given := owner.values["setup_files"].([]string)
+		if !given || st.Setup == "" {
+			continue
+		}
+		if _, found := named[owner]; !found {
+			named[owner] = l.sentFiles(owner, "setup_files", patterns)
+		}
+		st.SetupFiles = append([]string{}, named[owner]...) // an empty list differs from none
+	}
+	hasSetup := slices.ContainsFunc(spec.Stages, func(st task.StageSpec) bool { return st.Setup != "" })
+	for _, s := range slices.Compact(append([]*scope{f.top}, f.stages...)) {
+		patterns, _ := s.values["setup_files"].([]string)
+		if _, used := named[s]; len(patterns) > 0 && !used && (s != f.top || !hasSetup) && !l.blamed(l.owner(s, "setup")) {
+			l.refuse(join(s.path, "setup_files"), "setup_files has no effect without setup", "to send files, write files")
+		}
+	}
+	return named
+}
+
+// setupNotes warns if a setup script names a file of the job that setup_files keeps from it.
+func setupNotes(spec *task.Spec, st *task.StageSpec) []string {
+	if st.SetupFiles == nil {
+		return nil
+	}
+	words := strings.FieldsFunc(st.Setup, func(r rune) bool { return strings.ContainsRune(" \t\n;&|<>()=\"'", r) })
+	for _, f := range slices.Concat(spec.Files, st.Files) {
+		if (slices.Contains(words, f.Name) || slices.Contains(words, "./"+f.Name)) && !slices.Contains(st.SetupFiles, f.Name) {
+			return []string{fmt.Sprintf("setup names %s, but setup_files does not. If the script reads that file, add it there", names.Quote(f.Name))}
+		}
+	}
+	return nil
+}
