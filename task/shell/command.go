@@ -3,11 +3,9 @@ package shell
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"lanjobs/task"
-	"lanjobs/task/names"
 )
 
 // Command is the command of a stage, with what is needed to expand it.
@@ -26,49 +24,13 @@ type Command struct {
 	Items []string
 }
 
-// A value is data that must be inserted into a word.
-type value struct {
-	text   string
-	isFile func() bool // nil if the value does not come from the item
-}
-
-// free reports whether the value comes from an item that is not a file. It may ask the disk, so call it last.
-func (v value) free() bool { return v.isFile != nil && !v.isFile() }
-
-// A mark stands for a value while a word is examined. It is the value's number between two zero bytes, which no argument can contain.
-const markEdge = "\x00"
-
-// markAt returns the number of the mark at the start of s, and the mark's length.
-func markAt(s string) (n, length int) {
-	digits, _, _ := strings.Cut(s[1:], markEdge)
-	n, _ = strconv.Atoi(digits)
-	return n, min(len(digits)+2, len(s))
-}
-
-func hasMark(s string) bool { return strings.Contains(s, markEdge) }
-
-// marksIn returns the numbers of the marks in s.
-func marksIn(s string) (out []int) {
-	replaceMarks(s, func(n int) string { out = append(out, n); return "" })
-	return out
-}
-
-func replaceMarks(s string, with func(n int) string) string {
-	parts := strings.Split(s, markEdge)
-	for i := 1; i < len(parts); i += 2 {
-		n, _ := strconv.Atoi(parts[i])
-		parts[i] = with(n)
-	}
-	return strings.Join(parts, "")
-}
-
 // expansion is a Command that is being expanded.
 type expansion struct {
 	*Command
-	values  []value
-	derived map[string]string // the variables of Env that contain data, with marks
-	more    []task.KV         // variables that the task needs in addition
-	split   bool              // an item became several arguments
+	values    []value
+	derived   map[string]string // the variables of Env that contain data, with marks
+	readAgain map[int]bool      // the marks that a script hands to another interpreter
+	out       Expanded
 }
 
 // Expanded is the result of Command.Expand.
@@ -77,32 +39,43 @@ type Expanded struct {
 	Env  []task.KV // more variables for the task
 	// Split means that a shell makes several arguments of the item, because it is no file and stands outside quotes.
 	Split bool
+	// Literal means that the item is no file, and has quotes or variables that a shell does not get to read.
+	Literal bool
 }
 
-// Expand replaces each ${NAME} in the words, and a leading ~/. Data stays data: it is quoted where that is possible. Otherwise Expand
-// returns an error if a value would change the program around it.
+// Expand replaces each ${NAME} in the words, and a leading ~/. Data stays data: it is quoted for sh and cmd. For other interpreters,
+// Expand returns an error if a value could change the program around it.
 func (c *Command) Expand() (Expanded, error) {
-	c = c.spread()
-	x := &expansion{Command: c, derived: map[string]string{}}
-	if err := c.checkWords(); err != nil {
+	x := &expansion{Command: c, derived: map[string]string{}, readAgain: map[int]bool{}}
+	x.derive()
+	words, atHome, err := x.markWords()
+	if err != nil {
 		return Expanded{}, err
 	}
-	x.derive()
-	words := task.Map(x.leaveOwnVars(), x.marked)
 	code := findCode(words)
-	if err := x.protect(words, code); err != nil {
+	switch {
+	case c.Batch:
+		err = x.protectCmd(words)
+	case code.interpreter == cmd:
+		err = x.protectCmd(words[code.from:])
+	case code.interpreter == sh:
+		words[code.from], err = x.protectScript(words[code.from])
+	default:
+		err = x.check(words, code, 0)
+	}
+	if err != nil {
 		return Expanded{}, err
 	}
 	for i := range words {
 		words[i] = x.filled(words[i])
-		if BeginsAtHome(c.Words[i]) && (i < code.from || i >= code.to) { // a shell knows its own home, perhaps on another machine
-			var err error
+		if atHome[i] && !code.has(i) { // a shell knows its own home, perhaps on another machine
 			if words[i], err = ExpandHome(words[i], c.Lookup); err != nil {
 				return Expanded{}, fmt.Errorf("argument %d of the command %w", i, err)
 			}
 		}
 	}
-	return Expanded{Args: words, Env: x.more, Split: x.split}, nil
+	x.out.Args = words
+	return x.out, nil
 }
 
 // The sizes that operating systems pass to a program.
@@ -111,21 +84,39 @@ const (
 	maxWords = 2 << 20
 )
 
-// checkWords returns an error if the expanded words could not be passed to a program.
-func (c *Command) checkWords() error {
-	size := 0
-	for i, word := range c.Words {
-		text, fits := task.ExpandVars(word, maxWord, c.Lookup)
-		switch size += len(text); {
-		case !fits:
-			return fmt.Errorf("argument %d of the command is too long: it has more than %d KiB, which is too much to pass to a program", i, maxWord>>10)
-		case size > maxWords:
-			return fmt.Errorf("the arguments of the command are too long: they have more than %d MiB, which is too much to pass to a program", maxWords>>20)
-		case hasMark(text):
-			return fmt.Errorf("argument %d of the command contains a zero byte", i)
+// markWords expands the words, with marks for the data, and tells which of them the author has begun with ~/. An ordinary word with
+// ${LANJOBS_ITEMS} is repeated for each item, as in --in=a --in=b. In program text the items stand side by side.
+func (x *expansion) markWords() (words []string, atHome []bool, err error) {
+	code, size := findCode(x.Words), 0
+	for i, word := range x.Words {
+		groups := [][]string{x.Items}
+		inProgram := code.has(i) && code.interpreter != perhapsSh && word != "${"+task.ItemsVar+"}"
+		if len(x.Items) > 0 && !inProgram && slices.Contains(task.VarsIn(word), task.ItemsVar) {
+			groups = slices.Collect(slices.Chunk(x.Items, 1))
+		}
+		var own []string
+		if inProgram && code.interpreter == sh && code.program == x.Words[0] { // behind sudo or docker, the shell would not inherit the variables
+			own = setIn(word)
+		}
+		for _, items := range groups {
+			text, fits := task.ExpandVars(word, maxWord, func(name string) (string, bool) {
+				if name == task.ItemsVar && len(items) > 0 {
+					return strings.Join(items, " "), true
+				}
+				return x.Lookup(name)
+			})
+			switch size += len(text); {
+			case !fits:
+				return nil, nil, fmt.Errorf("argument %d of the command is too long: it has more than %d KiB, which is too much to pass to a program", i, maxWord>>10)
+			case size > maxWords:
+				return nil, nil, fmt.Errorf("the arguments of the command are too long: they have more than %d MiB, which is too much to pass to a program", maxWords>>20)
+			case hasMark(text):
+				return nil, nil, fmt.Errorf("argument %d of the command contains a zero byte", i)
+			}
+			words, atHome = append(words, x.marked(word, items, own)), append(atHome, BeginsAtHome(word))
 		}
 	}
-	return nil
+	return words, atHome, nil
 }
 
 // isData reports whether the value of a variable is chosen by somebody else than the author of the job.
@@ -135,26 +126,35 @@ func isData(name string) bool {
 
 func (x *expansion) mark(v value) string {
 	x.values = append(x.values, v)
-	return markEdge + strconv.Itoa(len(x.values)-1) + markEdge
+	return markOf(len(x.values) - 1)
 }
 
 func (x *expansion) filled(s string) string {
 	return replaceMarks(s, func(n int) string { return x.values[n].text })
 }
 
-// marked expands a text, with a new mark for each use of data.
-func (x *expansion) marked(text string) string {
+// marked expands a text, with a new mark for each use of data and of the variables that the text sets itself.
+func (x *expansion) marked(text string, items, own []string) string {
 	const room = 16 // a mark may be this many times as long as its value
 	out, _ := task.ExpandVars(text, room*maxWord, func(name string) (string, bool) {
-		if text, ok := x.derived[name]; ok {
-			return replaceMarks(text, func(n int) string { return x.mark(x.values[n]) }), true
-		}
 		text, ok := x.Lookup(name)
-		if text == "" || !isData(name) {
-			return text, ok
-		}
-		v := value{text: text}
-		if strings.HasPrefix(name, "LANJOBS_ITEM") {
+		v := value{text: text, name: name}
+		derived, isDerived := x.derived[name]
+		switch isOwn := slices.Contains(own, name); {
+		case name == task.ItemsVar && len(items) > 0:
+			marks := task.Map(items, func(item string) string { return x.mark(value{text: item}) })
+			return marks[0] + strings.Join(task.Map(marks[1:], func(m string) string { return x.mark(value{text: " ", kind: gap}) + m }), ""), true
+		case !ok:
+			return "", false
+		case isOwn && (isDerived || name == "PWD"):
+			v.kind = ownData
+		case isOwn && !isData(name):
+			v.kind = ownText
+		case isDerived:
+			return replaceMarks(derived, func(n int) string { return x.mark(x.values[n]) }), true
+		case text == "" || !isData(name):
+			return text, true
+		case strings.HasPrefix(name, "LANJOBS_ITEM"):
 			v.isFile = x.IsFile
 		}
 		return x.mark(v), true
@@ -170,30 +170,10 @@ func (x *expansion) derive() {
 		if !slices.ContainsFunc(task.VarsIn(kv.Value), hasData) || isData(kv.Name) || hasMark(actual) {
 			continue
 		}
-		text := x.marked(kv.Value)
+		text := x.marked(kv.Value, nil, nil)
 		if x.filled(text) != actual { // it also uses a variable that has changed since, so its parts are unknown
 			text = x.mark(value{text: actual})
 		}
 		x.derived[kv.Name] = text
 	}
-}
-
-// protect rewrites the words in which data would be read as program text, or returns an error.
-func (x *expansion) protect(words []string, c code) error {
-	switch {
-	case x.Batch:
-		return x.protectCmd(words)
-	case c.language == posix && hasMark(words[c.from]):
-		var err error
-		words[c.from], err = x.protectScript(words[c.from])
-		return err
-	case c.language == cmd:
-		return x.protectCmd(words[c.from:])
-	}
-	return x.check(words, c, 0)
-}
-
-// unsafe returns the error for a value that an interpreter would read as program text.
-func (x *expansion) unsafe(n int, program string, l *language) error {
-	return fmt.Errorf("%s would become program text for %s. %s", names.Quote(x.values[n].text), program, l.safeForm)
 }

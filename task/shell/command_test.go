@@ -107,9 +107,21 @@ func TestCommandsThatNeedNoProtectionStayAsTheyAre(t *testing.T) {
 		{"--rate 0.5 --depth=3", text, []string{"sh", "-c", "train {} | tee log"}},
 		{"*.jpg", text, []string{"sh", "-c", "ls in/{}"}},
 		{"[1, 2]", text, []string{"python3", "-c", "print(sum({}))"}},
-		{`R&D "A$AP" (1)`, file, []string{"python3", "-c", "open('{}')"}},
-		{"it's", file, []string{"python3", "-c", "# it's\nopen(\"{}\")"}},
-		{`in\a b`, file, []string{"python3", "-c", "open(r'{}')"}},
+		{`R&D "a@b" (1)`, file, []string{"python3", "-c", "open('{}')"}},
+		{"it's", file, []string{"python3", "-c", `open("{}")`}},
+		{"b c", file, []string{"timeout", "5", "python3", "-c", "# it's\nopen(\"{}\")"}},
+		{"it's", file, []string{"python3", "-u", "tool.py", "-c", "title {}"}},
+		{"$(a) b", file, []string{"flock", "/tmp/l", "wc", "-c", "{}"}},
+		{"$(a) b", file, []string{"nice", "grep", "-c", "awk", "{}"}},
+		{"$(a) b", file, []string{"nice", "grep", "-c", "sed", "src/{}"}},
+		{"$(a) b", file, []string{"grep", "awk", "my logs (old)/{}"}},
+		{"$(a) b", file, []string{"flock", "/tmp/l", "grep", "-e", "a {}"}},
+		{`in\a, b`, file, []string{"pwsh", "-Command", "Get-Item '{}'"}},
+		{"$(a) b", file, []string{"perl", "-c", "{}"}},
+		{"$(a) b", file, []string{"rsync", "-e", "ssh", "a", "{}", "nas:"}},
+		{"$(a) b", file, []string{"sh", "-c", `:`, "grep", "python", "{}"}},
+		{"make a && make 'b c'", text, []string{"nice", "sh", "-c", "{}"}},
+		{"A=1 B=2", text, []string{"sh", "-c", "export {}; for f in {}; do :; done"}},
 		{"it's", file, []string{"python3", "-c", "import sys", "{}"}},
 		{"it's", file, []string{"python3", "-m", "tool", "-c", "{}"}},
 		{"it's", file, []string{"awk", "-v", "f={}", "{print}", "{}"}},
@@ -117,10 +129,10 @@ func TestCommandsThatNeedNoProtectionStayAsTheyAre(t *testing.T) {
 		{"it's", file, []string{"perl", "-ne", "print", "{}"}},
 		{"in/it's #1", file, []string{"sed", "s|^|{}: |", "{}"}},
 		{"R&D", file, []string{"sed", "-i", "-f", "a.sed", "{}"}},
-		{"A$AP b", file, []string{"ssh", "-p", "22", "nas", "gzip '{}'"}},
+		{"R&D (1)", file, []string{"ssh", "-p", "22", "nas", "gzip '{}'"}},
 		{"me@nas", text, []string{"ssh", "{}", "uptime"}},
 		{"a b", file, []string{"ssh", "-i", "{}", "nas", "uptime"}},
-		{"A$AP b", file, []string{"pwsh", "-Command", "Get-Item '{}'"}},
+		{"R&D (1)", file, []string{"pwsh", "-Command", "Get-Item '{}'"}},
 		{"it's", file, []string{"pwsh", "-File", "a.ps1", "{}"}},
 		{"a b", file, []string{"cmd", "/c", "type", "{}"}},
 	} {
@@ -139,6 +151,19 @@ func TestAnItemThatIsNoFileCannotRunFromAnArgument(t *testing.T) {
 		}
 		if got, err := exec.Command(out.Args[0], out.Args[1:]...).Output(); string(got) != item {
 			t.Errorf("%q: %q, %v", item, got, err)
+		}
+	}
+}
+
+func TestEvalReadsTheQuotesOfAnItem(t *testing.T) {
+	for _, script := range []string{`eval "printf '[%s]' {}"`, `eval printf "'[%s]'" {}`, `eval "printf '[%s]' $LANJOBS_ITEM"`} {
+		const item = `-crf 20 -vf "scale=1280: $A"`
+		out, err := expand(item, false, "env", "A=-2", "LANJOBS_ITEM="+item, "sh", "-c", script)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := runIn(t, t.TempDir(), out.Args); got != "[-crf][20][-vf][scale=1280: -2]" || out.Literal {
+			t.Errorf("%s: %s, %+v", script, got, out)
 		}
 	}
 }
@@ -171,6 +196,28 @@ func TestAValueThatWouldBecomeProgramTextIsRefused(t *testing.T) {
 		{"a b", `"$1"`, []string{"sh", "-c", strings.Repeat("$(", 99) + "cat {}"}},
 		{"R&D", "ENVIRON", []string{"sed", "-e", "s/^/{}: /", "in"}},
 		{"a|e;#", "ENVIRON", []string{"sed", "s|^|{}|", "in"}},
+		{"A$AP", "sys.argv", []string{"python3", "-c", "os.system('cat {}')"}},
+		{`a\d`, "sys.argv", []string{"python3", "-c", "open(r'{}')"}},
+		{"it's", "sys.argv", []string{"python3", "-c", "# it's\nopen(\"{}\")"}},
+		{"it's", "sys.argv", []string{"any-wrapper", "python3", "-W", "ignore", "-c", "open('{}')"}},
+		{"it's", "sys.argv", []string{"any-wrapper", "sh", "-c", `nice python3 -c "open('{}')"`}},
+		{"it's", "LANJOBS_ITEM", []string{"ruby", "-r", "json", "-e", "open('{}')"}},
+		{"a;b", "$ENV", []string{"perl", "-e", "1;", "-e", "print {}"}},
+		{`a"b`, "ENVIRON", []string{"nice", "awk", `{print "{}"}`, "in"}},
+		{"R&D", "ENVIRON", []string{"nice", "sed", "s/a/{}/", "in"}},
+		{"a;b", "LANJOBS_ITEM", []string{"ssh", "nas", "sh -c 'cat {}'"}},
+		{"a;b", "%q", []string{"ssh", "nas", `echo "$(cat {})"`}},
+		{"a b", "LANJOBS_ITEM", []string{"flock", "/tmp/l", "-c", "wc {}"}},
+		{"a b", "LANJOBS_ITEM", []string{"bash", "-c", `bash <<<"cat {}"`}},
+		{"a b", "LANJOBS_ITEM", []string{"sh", "-c", `trap 'rm {}' EXIT`}},
+		{"$(a)", `"$1"`, []string{"nice", "sh", "-c", "{}"}},
+		{"a b", `"$1"`, []string{"nice", "sh", "-c", "./{}"}},
+		{"a[$(b)]", `"$1"`, []string{"bash", "-c", "(( {} ))"}},
+		{"a b", "cannot be read", []string{"sh", "-c", `cat {} "`}},
+		{"a,b", "$env:", []string{"pwsh", "-c", "Remove-Item {}"}},
+		{"f(1)", "sys.argv", []string{"python3", "-c", "{}"}},
+		{"it's", "parameter", []string{"sh", "-c", "psql db <<E\nselect '{}'\nE"}},
+		{"a b", "LANJOBS_ITEM", []string{"su", "-s", "/bin/sh", "anna", "-c", "cat {}"}},
 		{"R&D", "words", []string{"cmd", "/c", "type {}"}},
 	} {
 		if out, err := expand(c.item, true, c.words...); err == nil || !strings.Contains(err.Error(), c.safeForm) {
@@ -204,6 +251,8 @@ func TestTildeIsTheHomeFolder(t *testing.T) {
 	for _, c := range [][2][]string{
 		{{"~/bin/tar", "-f", "~/b.tar", "~", "a~/b", "nas:~/b", "{}"}, {"/home/a b/bin/tar", "-f", "/home/a b/b.tar", "~", "a~/b", "nas:~/b", "~/item"}},
 		{{"sh", "-c", "~/bin/a", "sh", "~/b"}, {"sh", "-c", "~/bin/a", "sh", "/home/a b/b"}},
+		{{"timeout", "5", "ssh", "nas", "~/b"}, {"timeout", "5", "ssh", "nas", "~/b"}},
+		{{"rsync", "-e", "ssh", "a", "~/b", "nas:"}, {"rsync", "-e", "ssh", "a", "/home/a b/b", "nas:"}},
 		{{"ssh", "-i", "~/key", "nas", "ls", "~/b"}, {"ssh", "-i", "/home/a b/key", "nas", "ls", "~/b"}},
 	} {
 		if out, err := expand("~/item", true, c[0]...); err != nil || !slices.Equal(out.Args, c[1]) {

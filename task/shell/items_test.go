@@ -21,6 +21,7 @@ func TestEachItemOfABatchIsOneArgument(t *testing.T) {
 		{[]string{"printf", "[%s]", "$${LANJOBS_ITEMS}"}, "[${LANJOBS_ITEMS}]"},
 		{[]string{"sh", "-c", `printf '[%s]' ${LANJOBS_ITEMS}`}, each("[", "]")},
 		{[]string{"sh", "-c", `printf '[%s]' "${LANJOBS_ITEMS}"; printf '(%s)' '${LANJOBS_ITEMS}'`}, each("[", "]") + each("(", ")")},
+		{[]string{"sh", "-c", "cat <<E\n${LANJOBS_ITEMS}\nE"}, strings.Join(items, " ") + "\n"},
 		{[]string{"sh", "-c", `printf '[%s]' "$@"`, "sh", "${LANJOBS_ITEMS}"}, each("[", "]")},
 	} {
 		got, err := (&Command{Words: c.words, Items: items, Lookup: func(string) (string, bool) { return "", false }}).Expand()

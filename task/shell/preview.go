@@ -19,26 +19,45 @@ const previewBytes = 1 << 20
 // Preview expands the command of a stage for those of its items that have special characters, before any machine is known. It returns the
 // first error, and the first item that a shell would split. The machine may find more: it knows all variables, and which items are files.
 func Preview(st *task.StageSpec) (split string, err error) {
+	return preview(st, shellSpecial+"@%,‘’“”", func(out Expanded) bool { return out.Split })
+}
+
+// FirstLiteral returns the first item of a stage with quotes or variables that its script of sh does not get to read, or "".
+func FirstLiteral(st *task.StageSpec) string {
+	item, _ := preview(st, "'\"$`", func(out Expanded) bool { return out.Literal })
+	return item
+}
+
+var letters = lazy(`(\w)\w+`)
+
+func preview(st *task.StageSpec, chars string, wanted func(Expanded) bool) (first string, err error) {
 	if !UsesItemInCode(st) {
 		return "", nil
 	}
 	left, size := previewBytes, len(strings.Join(st.Command, " "))
+	seen := map[string]bool{} // items that differ only in their letters and digits are treated alike
 	for _, item := range st.Items {
-		if !strings.ContainsAny(item, shellSpecial+"@%‘’“”") {
+		if !strings.ContainsAny(item, chars) {
 			continue
 		}
+		if left < 0 {
+			break
+		}
+		left -= len(item)
+		shape := letters().ReplaceAllString(item, "$1")
+		if seen[shape] {
+			continue
+		}
+		seen[shape] = true
 		vars := append(st.ItemVars(item, "/"), task.KV{Name: "HOME", Value: "/home"})
-		c := &Command{Words: st.Command, IsFile: st.ItemsTravel, Lookup: task.Lookup(vars)}
-		out, err := c.Expand()
+		out, err := (&Command{Words: st.Command, IsFile: st.ItemsTravel, Lookup: task.Lookup(vars)}).Expand()
 		if err != nil {
 			return "", err
 		}
-		if out.Split && split == "" {
-			split = item
+		if first == "" && wanted(out) {
+			first = item
 		}
-		if left -= size + len(strings.Join(out.Args, "")); left < 0 {
-			break
-		}
+		left -= size + len(strings.Join(out.Args, ""))
 	}
-	return split, nil
+	return first, nil
 }

@@ -2,7 +2,6 @@ package shell
 
 import (
 	"slices"
-	"strconv"
 	"strings"
 
 	"lanjobs/task"
@@ -12,7 +11,7 @@ import (
 // It puts their variables in quotes. A script that is nothing but a variable stays as it is: its author has a list of commands.
 func QuoteItems(words []string) []string {
 	c := findCode(words)
-	if c.language != posix || hasMark(words[c.from]) {
+	if c.interpreter != sh || hasMark(words[c.from]) {
 		return words
 	}
 	var vars []string
@@ -22,7 +21,7 @@ func QuoteItems(words []string) []string {
 			return "", false
 		}
 		vars = append(vars, "${"+name+"}")
-		return markEdge + strconv.Itoa(len(vars)-1) + markEdge, true
+		return markOf(len(vars) - 1), true
 	})
 	if len(vars) == 0 || strings.TrimSpace(words[c.from]) == vars[0] {
 		return words
@@ -42,17 +41,17 @@ func QuoteItems(words []string) []string {
 func InProgram(words []string, word, offset int) bool {
 	c := findCode(words)
 	switch {
-	case word < c.from || word >= c.to:
-		return slices.ContainsFunc(words[:word], func(before string) bool { return slices.Contains(takeBraces, programName(before)) })
-	case c.language != posix || hasMark(words[word]):
+	case !c.has(word) || c.interpreter == perhapsSh:
+		return slices.ContainsFunc(words[:word], func(before string) bool { return listed(takeBraces, programName(before)) })
+	case c.interpreter != sh || hasMark(words[word]):
 		return true
 	}
-	found := scan(words[word][:offset] + markEdge + "0" + markEdge + words[word][offset:])
-	return found.spots[0].quoting != bare && slices.ContainsFunc(found.commands, func(c *simpleCommand) bool {
+	found := scan(words[word][:offset] + markOf(0) + words[word][offset:])
+	return found.spots[0].quoting != bare && slices.ContainsFunc(found.calls, func(c call) bool {
 		i := slices.IndexFunc(c.words, hasMark)
 		return i < 0 && slices.ContainsFunc(c.inputs, hasMark) || i >= 0 && InProgram(c.words, i, 0)
 	})
 }
 
 // takeBraces are programs that are no interpreters, but whose arguments often have braces.
-var takeBraces = []string{"jq", "yq", "grep", "egrep", "rg", "mlr"}
+const takeBraces = "jq yq grep egrep rg mlr"

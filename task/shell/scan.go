@@ -1,21 +1,26 @@
 package shell
 
 import (
-	"slices"
+	"strconv"
 	"strings"
+
+	"mvdan.cc/sh/v3/syntax"
+
+	"lanjobs/task"
 )
 
 // quoting says how sh reads the text at some place of a script.
 type quoting uint8
 
 const (
-	unknown      quoting = iota // also after a backslash, where no quoting is possible
-	bare                        // outside quotes
-	double                      // in "…", or in a here-document that is expanded
-	single                      // in '…'
-	dollarSingle                // in $'…'
-	verbatim                    // in a here-document that is not expanded
-	arithmetic                  // in $((…))
+	unknown    quoting = iota // after a backslash, where no quoting is possible, and in a script that cannot be parsed
+	bare                      // outside quotes
+	double                    // in "…"
+	document                  // in a here-document that is expanded
+	single                    // in '…'
+	escaping                  // in $'…'
+	verbatim                  // in a here-document that is not expanded
+	arithmetic                // in $((…))
 	comment
 )
 
@@ -24,266 +29,147 @@ type spot struct {
 	quoting quoting
 	word    bool // the mark is a whole word of a command
 	command bool // the mark is a whole command
+	joined  bool // the mark follows $NAME, so its text would make that name longer
 }
 
-// A simpleCommand is a program with its arguments, as a script writes them.
-type simpleCommand struct {
-	words  []string // without quotes, redirections and leading assignments
-	inputs []string // its here-documents
-}
+// A call is a program with its arguments and its here-documents, without their quotes.
+type call struct{ words, inputs []string }
 
-// A script is what scanning has found in a script of sh.
+// A script is what scan has found in a script of sh.
 type script struct {
-	spots    map[int]spot // by the number of the mark
-	commands []*simpleCommand
+	spots map[int]spot // by the number of the mark
+	calls []call
+	err   error // why the script cannot be parsed
 }
 
-// maxDepth limits the nesting that is followed. Marks at a greater depth have an unknown quoting.
-const maxDepth = 16
+// While a script is parsed, a mark is a name that begins with tag, because a name is valid in nearly every place.
+const tag = "LanjobsMark"
 
-// scan finds the marks and commands of a script. It knows the quoting rules of sh, but hardly its grammar.
+var tagged = lazy(`(\\*)` + tag + `(\d+)_`)
+
+// scan finds the marks and calls of a script. Which shell sh is depends on the machine, so the first grammar that fits counts.
 func scan(text string) *script {
 	found := &script{spots: map[int]spot{}}
-	(&scanner{script: found, rest: text}).list(0)
+	text = strings.ReplaceAll(strings.ToValidUTF8(text, "x"), tag, "x")
+	text = replaceMarks(text, func(n int) string { return tag + strconv.Itoa(n) + "_" })
+	for _, grammar := range []syntax.LangVariant{syntax.LangBash, syntax.LangZsh, syntax.LangMirBSDKorn, syntax.LangPOSIX} {
+		var file *syntax.File
+		if file, found.err = syntax.NewParser(syntax.Variant(grammar), syntax.KeepComments(true)).Parse(strings.NewReader(text), ""); found.err == nil {
+			found.walk(file, spot{quoting: bare, word: true})
+			break
+		}
+	}
 	return found
 }
 
-type scanner struct {
-	*script
-	rest    string
-	depth   int
-	pending []hereDocument // they begin on the next line
-}
-
-type hereDocument struct {
-	owner    *simpleCommand
-	end      string
-	verbatim bool
-	indented bool
-}
-
-func (s *scanner) take(prefix string) (ok bool) {
-	s.rest, ok = strings.CutPrefix(s.rest, prefix)
-	return ok
-}
-
-// next copies one byte or one mark to out.
-func (s *scanner) next(q quoting, out *strings.Builder) {
-	length := min(1, len(s.rest))
-	if strings.HasPrefix(s.rest, markEdge) {
-		var n int
-		n, length = markAt(s.rest)
-		s.spots[n] = spot{quoting: q}
-	}
-	out.WriteString(s.rest[:length])
-	s.rest = s.rest[length:]
-}
-
-func (s *scanner) inner(text string) *scanner {
-	if s.depth >= maxDepth {
-		text = ""
-	}
-	return &scanner{script: s.script, rest: text, depth: s.depth + 1}
-}
-
-var keywords = []string{"if", "then", "elif", "else", "while", "until", "do", "!", "{"}
-
-// list scans commands up to the closing bracket, or to the end if closer is 0.
-func (s *scanner) list(closer byte) {
-	c, cases, brackets, redirected := &simpleCommand{}, 0, 0, false
-	var whole []int // the marks that are whole words of c
-	end := func() {
-		for _, n := range whole {
-			s.spots[n] = spot{quoting: bare, word: true, command: len(c.words) == 1}
+// walk records the marks in a node that stands at a spot.
+func (s *script) walk(node syntax.Node, at spot) {
+	inside := s.enter(node, at)
+	syntax.Walk(node, func(child syntax.Node) bool {
+		if r, ok := node.(*syntax.Redirect); ok && child == r.Hdoc {
+			s.walk(child, spot{quoting: quotingOfDocument(r)})
+		} else if child != node && child != nil {
+			s.walk(child, inside)
 		}
-		s.commands, c, whole = append(s.commands, c), &simpleCommand{}, nil
+		return child == node
+	})
+}
+
+func quotingOfDocument(r *syntax.Redirect) quoting {
+	if end := r.Word.Lit(); end == "" || strings.Contains(end, `\`) {
+		return verbatim
 	}
-	defer end()
-	for s.rest != "" {
+	return document
+}
+
+// enter records what a node itself has, and returns the spot of its parts.
+func (s *script) enter(node syntax.Node, at spot) spot {
+	switch n := node.(type) {
+	case *syntax.Lit:
+		s.record(n.Value, at)
+	case *syntax.Comment:
+		s.record(n.Text, spot{quoting: comment})
+	case *syntax.SglQuoted:
 		switch {
-		case s.take(" "), s.take("\t"), s.take("\\\n"):
-		case s.take("\n"):
-			end()
-			s.hereDocuments()
-		case s.take("#"):
-			for s.rest != "" && s.rest[0] != '\n' {
-				s.next(comment, &strings.Builder{})
-			}
-		case s.take("<<<"), s.take(">&"), s.take("<&"), s.take(">|"), s.take(">"):
-			redirected = true
-		case s.take("<<"):
-			s.hereOperator(c)
-		case s.take("<"):
-			redirected = true
-		case s.take(";"), s.take("&"), s.take("|"):
-			end()
-		case s.take("("):
-			brackets, redirected = brackets+1, false
-			end()
-		case s.take(")"):
-			if brackets == 0 && cases == 0 && closer == ')' {
-				return
-			}
-			brackets = max(brackets-1, 0)
-			end()
+		case at.quoting == double: // as in "${A:-'…'}", where single quotes are text
+			s.record(n.Value, at)
+		case n.Dollar:
+			s.record(n.Value, spot{quoting: escaping})
 		default:
-			before := s.rest
-			word := s.word(wordEnds, false)
-			written, first := before[:len(before)-len(s.rest)], len(c.words) == 0
-			switch {
-			case redirected:
-				redirected = false
-			case strings.HasSuffix(written, "=") && s.take("("): // the elements of an array are no command
-				brackets, c.words = brackets+1, append(c.words, word)
-			case first && (slices.Contains(keywords, written) || isAssignment(written)):
-			default:
-				if first && written == "case" {
-					cases++
-				} else if first && written == "esac" {
-					cases = max(cases-1, 0)
-				}
-				if c.words = append(c.words, word); strings.HasPrefix(written, markEdge) {
-					if n, length := markAt(written); length == len(written) {
-						whole = append(whole, n)
-					}
-				}
+			s.record(n.Value, spot{quoting: single})
+		}
+	case *syntax.DblQuoted:
+		return spot{quoting: double}
+	case *syntax.ArithmExp, *syntax.ArithmCmd, *syntax.CStyleLoop:
+		return spot{quoting: arithmetic}
+	case *syntax.Redirect:
+		return spot{quoting: bare}
+	case *syntax.ParamExp:
+		if n.Short {
+			return spot{quoting: at.quoting, joined: true}
+		}
+		if n.Exp != nil && strings.ContainsAny(n.Exp.Op.String(), "-+=?") { // the quotes around ${A:-…} hold inside it, but not those around ${A%…}
+			return spot{quoting: at.quoting}
+		}
+		return spot{quoting: bare}
+	case *syntax.Stmt:
+		s.calls = append(s.calls, callOf(n))
+		return spot{quoting: bare, word: true}
+	case *syntax.CallExpr:
+		at.command = len(n.Args) == 1
+	case *syntax.Assign:
+		return spot{quoting: bare, word: n.Naked || n.Array != nil}
+	case *syntax.Word:
+		at.word = at.word && len(n.Parts) == 1
+	}
+	return at
+}
+
+func (s *script) record(text string, at spot) {
+	for _, m := range tagged().FindAllStringSubmatch(text, -1) {
+		n, _ := strconv.Atoi(m[2])
+		whole := at.word && text == m[0]
+		s.spots[n] = spot{at.quoting, whole, whole && at.command, at.joined}
+		if len(m[1])%2 == 1 && at.quoting != single && at.quoting != verbatim && at.quoting != comment {
+			s.spots[n] = spot{}
+		}
+	}
+}
+
+func callOf(statement *syntax.Stmt) (c call) {
+	if simple, ok := statement.Cmd.(*syntax.CallExpr); ok {
+		c.words = task.Map(simple.Args, func(w *syntax.Word) string { return unquoted(w.Parts, escapeOutside) })
+	}
+	for _, r := range statement.Redirs {
+		if r.Hdoc != nil {
+			c.inputs = append(c.inputs, unquoted(r.Hdoc.Parts, escapeInside))
+		} else if r.Op == syntax.WordHdoc {
+			c.inputs = append(c.inputs, unquoted(r.Word.Parts, escapeOutside))
+		}
+	}
+	return c
+}
+
+var escapeOutside, escapeInside = lazy(`\\(.)`), lazy("\\\\([$`\"\\\\])")
+
+// unquoted returns the text of a word as a program gets it, with its marks. A letter stands for the result of each substitution.
+func unquoted(parts []syntax.WordPart, escape pattern) (text string) {
+	for _, part := range parts {
+		switch p := part.(type) {
+		case *syntax.Lit:
+			text += escape().ReplaceAllString(p.Value, "$1")
+		case *syntax.SglQuoted:
+			text += p.Value
+		case *syntax.DblQuoted:
+			text += unquoted(p.Parts, escapeInside)
+		case *syntax.ParamExp:
+			text += "x"
+			if p.Short && p.Param != nil { // the name ends with the marks that follow it
+				text += strings.Join(tagged().FindAllString(p.Param.Value, -1), "")
 			}
+		default:
+			text += "x"
 		}
 	}
-}
-
-func isAssignment(word string) bool {
-	n := nameLength(word)
-	return n > 0 && strings.HasPrefix(word[n:], "=")
-}
-
-// nameLength returns the length of the variable name at the start of s.
-func nameLength(s string) (n int) {
-	for n < len(s) && (s[n] == '_' || s[n]|0x20 >= 'a' && s[n]|0x20 <= 'z' || n > 0 && s[n] >= '0' && s[n] <= '9') {
-		n++
-	}
-	return n
-}
-
-const wordEnds = " \t\n;&|<>()"
-
-// word scans up to one of ends, and returns the text without its quotes. inDouble means that the word is a part of ${…} in double quotes.
-func (s *scanner) word(ends string, inDouble bool) string {
-	var out strings.Builder
-	for s.rest != "" && strings.IndexByte(ends, s.rest[0]) < 0 {
-		switch {
-		case s.take(`\`):
-			s.next(unknown, &out)
-		case s.take(`"`):
-			s.doubleQuoted(`"`, &out)
-		case !inDouble && s.take("'"):
-			for s.rest != "" && !s.take("'") {
-				s.next(single, &out)
-			}
-		case !inDouble && s.take("$'"):
-			for s.rest != "" && !s.take("'") {
-				if s.take(`\`) {
-					s.next(unknown, &out)
-				} else {
-					s.next(dollarSingle, &out)
-				}
-			}
-		case !s.substitution(inDouble, &out):
-			s.next(bare, &out)
-		}
-	}
-	return out.String()
-}
-
-// doubleQuoted scans up to the closing quote, or to the end if closer is "".
-func (s *scanner) doubleQuoted(closer string, out *strings.Builder) {
-	for s.rest != "" && (closer == "" || !s.take(closer)) {
-		switch {
-		case s.take(`\`):
-			if s.rest != "" && strings.IndexByte("$`\"\\", s.rest[0]) < 0 {
-				out.WriteByte('\\')
-			}
-			s.next(unknown, out)
-		case !s.substitution(true, out):
-			s.next(double, out)
-		}
-	}
-}
-
-// substitution scans $(…), `…`, $((…)) or ${…} if one begins here. Its result is not known, so out gets a letter in its place.
-func (s *scanner) substitution(inDouble bool, out *strings.Builder) bool {
-	if s.rest[0] != '$' && s.rest[0] != '`' {
-		return false
-	}
-	if s.depth++; s.depth > maxDepth {
-		s.rest = ""
-	}
-	defer func() { s.depth-- }()
-	switch {
-	case s.take("$(("):
-		for open := 2; s.rest != "" && open > 0; {
-			switch {
-			case s.take("("):
-				open++
-			case s.take(")"):
-				open--
-			case !s.substitution(true, out):
-				s.next(arithmetic, &strings.Builder{})
-			}
-		}
-	case s.take("$("):
-		s.list(')')
-	case s.take("${"):
-		s.word("}", inDouble)
-		s.take("}")
-	case s.take("`"):
-		s.inner(s.backquoted(inDouble)).list(0)
-	default:
-		return s.rest == ""
-	}
-	out.WriteByte('x')
-	return true
-}
-
-// backquoted returns the script up to the closing backquote.
-func (s *scanner) backquoted(inDouble bool) string {
-	var text strings.Builder
-	for s.rest != "" && !s.take("`") {
-		if s.take(`\`) && s.rest != "" && strings.IndexByte("$`\\", s.rest[0]) < 0 && (!inDouble || s.rest[0] != '"') {
-			text.WriteByte('\\')
-		}
-		s.next(unknown, &text)
-	}
-	return text.String()
-}
-
-// hereOperator scans what follows <<.
-func (s *scanner) hereOperator(owner *simpleCommand) {
-	h := hereDocument{owner: owner, indented: s.take("-")}
-	s.rest = strings.TrimLeft(s.rest, " \t")
-	before := s.rest
-	h.end = s.word(wordEnds, false)
-	h.verbatim = h.end != before[:len(before)-len(s.rest)]
-	s.pending = append(s.pending, h)
-}
-
-func (s *scanner) hereDocuments() {
-	for _, h := range s.pending {
-		all, length := s.rest, 0
-		for line := range strings.Lines(all) {
-			s.rest = s.rest[len(line):]
-			if text := strings.TrimSuffix(line, "\n"); text == h.end || h.indented && strings.TrimLeft(text, "\t") == h.end {
-				break
-			}
-			length += len(line)
-		}
-		var text strings.Builder
-		body := s.inner(all[:length])
-		for h.verbatim && body.rest != "" {
-			body.next(verbatim, &text)
-		}
-		body.doubleQuoted("", &text)
-		h.owner.inputs = append(h.owner.inputs, text.String())
-	}
-	s.pending = nil
+	return tagged().ReplaceAllString(text, "${1}"+markEdge+"${2}"+markEdge)
 }

@@ -19,7 +19,7 @@ type FirstLine struct {
 func (f FirstLine) Name() string { return path.Base(f.Program) }
 
 // IsShell reports whether the program is sh or one of its relatives.
-func (f FirstLine) IsShell() bool { return interpreters[programName(f.Program)].language == posix }
+func (f FirstLine) IsShell() bool { return interpreterOf(f.Program) == sh }
 
 // Shebang reads the #! line of a script. It does the work of /usr/bin/env itself, which Windows lacks.
 func Shebang(script string) (_ FirstLine, found bool) {
@@ -30,7 +30,7 @@ func Shebang(script string) (_ FirstLine, found bool) {
 	}
 	line, _, _ = strings.Cut(line, " #")
 	words := strings.Fields(line)
-	if len(words) == 0 || !strings.Contains(words[0], "/") && interpreters[programName(words[0])].language == nil {
+	if len(words) == 0 || !strings.Contains(words[0], "/") && interpreterOf(words[0]) == nil {
 		return FirstLine{}, false // a comment, such as "#!!! careful"
 	}
 	written := FirstLine{Program: words[0], Args: words[1:]}
@@ -147,4 +147,17 @@ func beginsAsPowerShell(command string) bool {
 	}
 	n := nameLength(command)
 	return len(command) > n+1 && command[n] == '-' && isUpper(command[n+1]) && slices.Contains(verbs, command[:n])
+}
+
+func isAssignment(word string) bool {
+	n := nameLength(word)
+	return n > 0 && strings.HasPrefix(word[n:], "=")
+}
+
+// nameLength returns the length of the variable name at the start of s.
+func nameLength(s string) (n int) {
+	for n < len(s) && (s[n] == '_' || s[n]|0x20 >= 'a' && s[n]|0x20 <= 'z' || n > 0 && s[n] >= '0' && s[n] <= '9') {
+		n++
+	}
+	return n
 }

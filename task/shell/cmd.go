@@ -1,0 +1,52 @@
+package shell
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"lanjobs/task"
+)
+
+const (
+	cmdSyntax     = "&|<>^"
+	cmdImpossible = `"` + lineEnds // no quoting carries these into a batch file
+	cmdSpecial    = cmdSyntax + "%(),;="
+)
+
+// namesVariable reports whether a text has a %NAME% that cmd would replace. Quotes do not prevent that, and a batch file may read its
+// arguments a second time.
+func (x *expansion) namesVariable(text string) bool {
+	parts := strings.Split(text, "%")
+	return len(parts) > 2 && slices.ContainsFunc(parts[1:len(parts)-1], func(part string) bool {
+		name, _, _ := strings.Cut(part, ":")
+		_, set := x.Lookup(name)
+		return set || slices.Contains([]string{"CD", "DATE", "TIME", "RANDOM", "ERRORLEVEL", "CMDCMDLINE"}, strings.ToUpper(name))
+	})
+}
+
+// protectCmd rewrites the words that cmd reads: a program or script, and its arguments. An argument with special characters goes into a
+// variable, together with its quotes. Quotes in the line itself would be escaped for Windows in a way that cmd does not know.
+func (x *expansion) protectCmd(words []string) error {
+	for i, word := range words {
+		quote := false
+		for _, n := range marksIn(word) {
+			v := x.values[n]
+			switch {
+			case i == 0 && x.filled(word) == v.text && v.free(): // the item is the command
+			case strings.ContainsAny(v.text, cmdImpossible), x.namesVariable(v.text), i == 0 && strings.ContainsAny(v.text, cmdSyntax):
+				return unsafe(v, "cmd", cmd)
+			case i > 0 && strings.ContainsAny(v.text, cmdSpecial):
+				if quote = true; strings.ContainsAny(x.filled(word), cmdImpossible) {
+					return unsafe(v, "cmd", cmd)
+				}
+			}
+		}
+		if quote {
+			name, text := "LANJOBS_ARGUMENT_"+strconv.Itoa(i), x.filled(word)
+			slashes := text[len(strings.TrimRight(text, `\`)):] // a program would read \" as a quote in the name
+			x.out.Env, words[i] = append(x.out.Env, task.KV{Name: name, Value: `"` + text + slashes + `"`}), "%"+name+"%"
+		}
+	}
+	return nil
+}

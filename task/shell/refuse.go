@@ -1,0 +1,124 @@
+package shell
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"lanjobs/task/names"
+)
+
+// maxDepth limits how often a program in a program is followed.
+const maxDepth = 16
+
+// check returns an error if a value could change the program text of a command.
+func (x *expansion) check(words []string, c code, depth int) error {
+	text := strings.Join(words[c.from:c.to], " ")
+	if !hasMark(text) {
+		return nil
+	}
+	found := &script{} // no value counts as quoted
+	if depth < maxDepth {
+		found = c.read(text)
+	}
+	if err := x.checkCalls(found, depth); err != nil {
+		return err
+	}
+	inQuotes := c.specialInQuotes(text)
+	for _, n := range marksIn(text) {
+		v, at := x.values[n], found.spots[n]
+		x.readAgain[n] = true
+		isQuoted := slices.Contains([]quoting{single, double, escaping, document, verbatim}, at.quoting) || c.interpreter == sed
+		alone := text == markOf(n)
+		special := inQuotes
+		switch {
+		case c.interpreter == perhapsSh && alone:
+			special = runsCode
+		case !isQuoted:
+			special += shellSpecial
+		}
+		if c.interpreter == pwsh { // a backslash is a part of a path there, and a comma makes a list
+			if special = strings.ReplaceAll(special, `\`, ""); !isQuoted {
+				special += ",@"
+			}
+		}
+		if v.kind == gap || v.kind == ownText || !strings.ContainsAny(v.text, special) {
+			continue
+		}
+		// An item that is no file is meant as code outside quotes: a number, an expression or a command.
+		if meant := v.meantAsText(at) || (alone || !isQuoted && !c.line) && v.free(); !meant {
+			return unsafe(v, x.filled(c.program), c.interpreter)
+		}
+	}
+	return nil
+}
+
+var stringLiteral = lazy(`(?s)'(\\.|[^'\\])*'|"(\\.|[^"\\])*"`)
+
+// read finds the values that stand in quotes. A command line is read as sh reads it; of other programs only the strings are known.
+func (c code) read(text string) *script {
+	if c.line || c.rest {
+		if found := scan(text); found.err == nil {
+			return found
+		}
+	}
+	found := &script{spots: map[int]spot{}}
+	for _, n := range marksIn(strings.Join(stringLiteral().FindAllString(text, -1), "")) {
+		found.spots[n] = spot{quoting: double}
+	}
+	return found
+}
+
+// specialInQuotes returns the characters that could end a string of a program, or run something in it.
+func (c code) specialInQuotes(text string) string {
+	special := "\\$`{}" + lineEnds + c.special
+	for _, quote := range []string{"'", `"`} {
+		if strings.Contains(text, quote) {
+			special += quote
+		}
+	}
+	if c.interpreter == sed {
+		special += delimiters(text)
+	}
+	return special
+}
+
+var sedCommand = lazy(`(?:^|[;\s])[\d,$]*s([^\w\s\x00])`)
+
+// delimiters returns the characters that separate the parts of the s commands in a script of sed.
+func delimiters(text string) (out string) {
+	for _, m := range sedCommand().FindAllStringSubmatch(text, -1) {
+		out += m[1]
+	}
+	return out
+}
+
+// checkCalls checks the program text that the commands of a script hand to other interpreters, as arguments or on standard input.
+func (x *expansion) checkCalls(found *script, depth int) error {
+	for _, call := range found.calls {
+		words, c := call.words, findCode(call.words)
+		if c.interpreter == nil && len(words) > 0 && readsInput(words) {
+			words, c = call.inputs, code{interpreterOf(words[0]), words[0], 0, len(call.inputs)}
+		}
+		if err := x.check(words, c, depth+1); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// readsInput reports whether a command without program text is an interpreter that reads its program from standard input.
+func readsInput(words []string) bool {
+	in, args := interpreterOf(words[0]), words[1:]
+	i := slices.IndexFunc(args, func(word string) bool { return word == "-" || word == "-s" || !strings.HasPrefix(word, "-") })
+	if in == nil {
+		return false
+	}
+	namesNoScript := in.operand == 2 || in == sql || in.line && in != sh // its operand is a host, a database or a user
+	return namesNoScript || i < 0 || strings.HasPrefix(args[i], "-")
+}
+
+// unsafe returns the error for a value that an interpreter could read as program text.
+func unsafe(v value, program string, in *interpreter) error {
+	return fmt.Errorf("%s would become program text for %s. %s", names.Quote(v.text), program, in.safeForm)
+}
