@@ -62,6 +62,7 @@ func writePEM(ctx context.Context, c *command.Call, a *identity.Access, dir stri
 		text = fmt.Sprintf(scrape, a.Peer, identity.ServerName, ca, cert, key)
 	} else {
 		c.Screen.Say("This lists the jobs. docs/API.md shows how to submit one with curl or Python.")
+		c.Screen.Say("For the settings of Prometheus, which only reads, log in with --role viewer.")
 	}
 	if c.Screen.ForPrograms() || c.Screen.Format == "name" {
 		return c.Screen.Show(screen.Answer{Value: whoView(a), Names: []string{ca, cert, key}})

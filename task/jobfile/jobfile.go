@@ -122,11 +122,11 @@ func (l *loader) job(d document) Job {
 	if len(l.all) > 0 {
 		return Job{}
 	}
-	former := l.formerNotes(f)
-	notes := slices.Concat(former, l.slips, l.leftOut, l.notes(spec, f))
+	former, meanings := l.formerNotes(f), l.meaningNotes(spec, f)
+	notes := slices.Concat(former, l.slips, l.leftOut, meanings, l.notes(spec, f))
 	spec.Stages = inOrder(spec.Stages)
 	legacy.AddWake(spec, wakes)
-	return Job{Spec: spec, Notes: notes, Former: former, LeftOut: l.leftOut}
+	return Job{Spec: spec, Notes: notes, Former: former, LeftOut: l.leftOut, Meanings: meanings}
 }
 
 // rules validates the spec and locates each error in the file. It omits errors that follow from earlier ones. For example, if shards is
@@ -178,6 +178,8 @@ type Job struct {
 	Former []string
 	// LeftOut has those of the notes that name files which a pattern leaves out.
 	LeftOut []string
+	// Meanings has those of the notes that name an input which the first release read in another way.
+	Meanings []string
 }
 
 // LoadAll parses and checks a job file with one or more jobs, separated by lines that begin with "---". Either the faults or the jobs are nil.

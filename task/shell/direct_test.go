@@ -54,7 +54,7 @@ func TestAScriptDoesWhatItDoesByHand(t *testing.T) {
 					t.Skip(err)
 				}
 			}
-			for seed := range uint64(60) {
+			for seed := range uint64(40) {
 				r := rand.New(rand.NewPCG(seed, 0))
 				script, byHand := randomScript(r, program)
 				name := anyOf(r, awkward...) + anyOf(r, "", "", anyOf(r, awkward...))

@@ -37,7 +37,7 @@ func (v *View) ClusterView() task.ClusterView {
 		out.StaleSeconds = v.Silence.Seconds()
 	}
 	v.levels(&out)
-	out.Notices = slices.Concat(task.Map(absences, func(a task.Absence) string { return a.Text + "." }), v.warnings(), v.missedRuns())
+	out.Notices = slices.Concat(task.Map(absences, func(a task.Absence) string { return a.Text + "." }), v.warnings(), v.missedRuns(), v.cannotStart())
 	for _, a := range v.Alerts.List {
 		if a.Open() && a.AckedBy == "" && a.Severity.AtLeast(task.SeverityLow) {
 			out.Alerts = append(out.Alerts, a.Alert)
@@ -237,4 +237,15 @@ func (v *View) missedRuns() []string {
 	}
 	return []string{fmt.Sprintf("Runs did not start when they were due: %s. What ran: lanjobs schedule show %s · hide this: lanjobs schedule ack %s",
 		task.FirstFew(counts, MaxNamed, ", "), names[0], strings.Join(names[:min(len(names), MaxNamed)], " "))}
+}
+
+// cannotStart returns a notice for each schedule whose #! line names a program that no machine has. The first release ignored that line,
+// so an upgrade can stop a schedule that nobody has changed.
+func (v *View) cannotStart() (out []string) {
+	for _, s := range v.Schedules.All() {
+		if program := v.Why().MissingInterpreter(&s.Spec.Spec); program != "" && !s.Paused && len(out) < MaxNamed {
+			out = append(out, fmt.Sprintf("No machine can start the schedule %s, because its #! line names %s. Install %[2]s, or add shell: sh to its job file and submit it again.", s.Name, program))
+		}
+	}
+	return out
 }

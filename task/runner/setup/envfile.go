@@ -42,7 +42,7 @@ func (v *vars) addFile(path string, data []byte) error {
 			continue
 		}
 		name, value, ok := strings.Cut(strings.TrimPrefix(line, "export "), "=")
-		name, value = strings.TrimSpace(name), withoutComment(value)
+		name, value = strings.TrimSpace(name), plaintext.WithoutComment(value)
 		switch {
 		case names.Unfit(name+value) != "":
 			return fmt.Errorf("env file %s line %d %s: %s", path, n, names.Unfit(name+value), plaintext.Advice)
@@ -50,7 +50,7 @@ func (v *vars) addFile(path string, data []byte) error {
 			return fmt.Errorf("env file %s line %d is not KEY=value", path, n)
 		case strings.HasPrefix(varKey(name), "LANJOBS"):
 			return fmt.Errorf("env file %s line %d: names that begin with LANJOBS are reserved", path, n)
-		case isQuoted(value):
+		case plaintext.IsQuoted(value):
 			v.set(name, value[1:len(value)-1])
 		default:
 			if err := v.setWithHome(name, value); err != nil {
@@ -59,34 +59,4 @@ func (v *vars) addFile(path string, data []byte) error {
 		}
 	}
 	return v.checkSize("env file " + path)
-}
-
-// withoutComment returns what follows the = of a line, without a comment and without the blanks around it.
-//
-// Programs disagree about # in env files: shells and Docker Compose cut at " #", systemd never does. So only a # that clearly begins a
-// comment counts, and values such as pa#ss, #fff and "Issue #5" stay whole, with or without quotes.
-func withoutComment(text string) string {
-	whole := strings.TrimSpace(text)
-	for i := 0; i < len(text); i++ {
-		switch c := text[i]; {
-		case c == '"' || c == '\'':
-			i += 1 + strings.IndexByte(text[i+1:], c) // to the closing quote, if there is one
-		case c == '#' && i > 0 && isBlank(text[i-1]):
-			value, comment := strings.TrimSpace(text[:i]), text[i+1:]
-			if isQuoted(whole) && (!isQuoted(value) || strings.Count(comment, whole[:1])%2 == 1) {
-				return whole // the last quote closes the first, and those between them are a part of the value
-			}
-			setApart := text[i-1] == '\t' || i > 1 && isBlank(text[i-2])
-			if isQuoted(value) || setApart || comment != "" && isBlank(comment[0]) {
-				return value
-			}
-		}
-	}
-	return whole
-}
-
-func isBlank(c byte) bool { return c == ' ' || c == '\t' }
-
-func isQuoted(s string) bool {
-	return len(s) >= 2 && (s[0] == '"' || s[0] == '\'') && s[len(s)-1] == s[0]
 }
