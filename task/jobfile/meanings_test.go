@@ -24,7 +24,7 @@ func TestOnlyInputsWithTwoMeaningsGetANote(t *testing.T) {
 		withItem(`-vf "scale=1:2"`, `x '${LANJOBS_ITEM}'`):                   "",
 		withItem(`echo "$HOME"`, "${LANJOBS_ITEM}"):                          "",
 		withItem(`it's 5$ or Anna's`, "x ${LANJOBS_ITEM}"):                   "",
-		"shards: {files: '*.txt'}\ncommand: [sh, -c, 'x ${LANJOBS_ITEM}']":   "",
+		"shards: {files: ['*.txt']}\ncommand: [sh, -c, 'x ${LANJOBS_ITEM}']": "",
 		"env: {DEST: ~/backup}\nrun: x":                                      "DEST",
 		"command: [x, ~/backup]":                                             `"~/backup"`,
 		"env: {A: '${HOME}/b', T: '~', B: '${T}/b', PASSWORD: ~/b}\nrun: x":  "",
