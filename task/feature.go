@@ -53,6 +53,7 @@ var newUses = []Feature{
 	{Key: "$LANJOBS_RANGE_LAST or $LANJOBS_ITEM_ROOT ({.})", Level: 4, Used: inAnyStage(func(st *StageSpec) bool { return len(st.NewVars) > 0 })},
 	{Key: "a list of sent files that is not sorted", Level: 4, Used: inAnyStage(func(st *StageSpec) bool { return !slices.IsSortedFunc(st.ItemFiles, ByName) })},
 	Typed,
+	{Key: "a reader that waits for the output", Level: 6, Used: func(s *Spec) bool { return s.Reader != "" }},
 	CellParts,
 	MissingCode,
 }

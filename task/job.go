@@ -26,7 +26,8 @@ type Spec struct {
 	Stages         []StageSpec `json:"stages"`           // in dependency order
 	Source         string      `json:"source,omitempty"` // the job file as submitted
 
-	FromCommand bool `json:"from_command,omitempty"` // the job was typed after "run --"
+	FromCommand bool   `json:"from_command,omitempty"` // the job was typed after "run --"
+	Reader      Reader `json:"reader,omitempty"`       // set by the submit of a command that waits for the output; see HasReader
 }
 
 // DefaultStage is the stage name for a job file that has a top-level "run" or "command" instead of a list of stages.

@@ -25,10 +25,15 @@ func runJob(ctx context.Context, c *command.Call, spec *task.Spec, embedded bool
 	if !embedded {
 		reply = twinToFollow(ctx, c, spec)
 	}
-	if reply == nil {
-		if reply, err = submitSpec(ctx, c, announceReader(c, logs, spec)); err != nil {
-			return err
-		}
+	switch {
+	case reply != nil:
+	case logs.Data:
+		reply, err = submitForReader(ctx, c, *spec)
+	default:
+		reply, err = submitSpec(ctx, c, spec)
+	}
+	if err != nil {
+		return err
 	}
 	sayDeleted(c, reply)
 	note := submittedNote(reply)

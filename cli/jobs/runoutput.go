@@ -13,7 +13,6 @@ import (
 	"lanjobs/cli/follow"
 	"lanjobs/cli/travel"
 	"lanjobs/task"
-	"lanjobs/task/validate"
 	"lanjobs/transport"
 )
 
@@ -37,16 +36,20 @@ func outputOf(c *command.Call, spec *task.Spec) *follow.Logs {
 		Data: !c.Screen.OutTTY || !c.Screen.ErrTTY, Once: !isLog}
 }
 
-// announceReader returns the spec to submit. A task can fill its log before the first request for it arrives, so the job itself must say
-// that a reader is coming. A job with an idempotency key stays as it is, or the same file would count as a different one.
-func announceReader(c *command.Call, logs *follow.Logs, spec *task.Spec) *task.Spec {
-	if !logs.Data || spec.IdempotencyKey != "" {
-		return spec
+// submitForReader submits a job whose output this command reads. A task can fill its log before the first request for it arrives, so the
+// submit must say that a reader is coming.
+func submitForReader(ctx context.Context, c *command.Call, spec task.Spec) (*task.SubmitReply, error) {
+	spec.Reader = task.ReaderLive
+	if c.Flags.Bool("keep-order") {
+		spec.Reader = task.ReaderInOrder
 	}
-	if marked := spec.WithReader(); len(validate.Spec(marked, c.Clock.Wall())) == 0 { // the job may have no room for another label
-		return marked
+	if v, err := c.RecentStatus(ctx); err == nil && v.Level >= spec.Newest().Level {
+		return submitSpec(ctx, c, &spec)
 	}
-	return spec
+	if spec.IdempotencyKey != "" {
+		spec.Reader = "" // with the label, the same file would count as a different one
+	}
+	return submitSpec(ctx, c, spec.WithReaderAsLabel())
 }
 
 // followOutput copies the output of a job to standard output and shows its progress on standard error. It writes result files into the

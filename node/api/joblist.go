@@ -85,13 +85,13 @@ func matchLabels(rs []task.Requirement, labels []task.KV) bool {
 func (f *jobFilter) found(j *fsm.Job) bool {
 	has := func(text string) bool { return strings.Contains(strings.ToLower(text), f.part) }
 	return f.part == "" || has(j.Spec.Name) || has(string(j.ID)) || has(j.By) ||
-		slices.ContainsFunc(j.Spec.Labels, func(kv task.KV) bool { return has(kv.Value) || strings.EqualFold(kv.Name+"="+kv.Value, f.part) })
+		slices.ContainsFunc(j.Spec.ShownLabels(), func(kv task.KV) bool { return has(kv.Value) || strings.EqualFold(kv.Name+"="+kv.Value, f.part) })
 }
 
 func (f *jobFilter) match(j *fsm.Job) bool {
 	return (len(f.states) == 0 || slices.Contains(f.states, string(j.State))) &&
 		(f.queue == "" || f.queue == j.Spec.Queue) && (f.name == "" || f.name == j.Spec.Name) &&
-		(f.since.IsZero() || j.Submitted >= f.since.UnixMilli()) && (f.until.IsZero() || j.Submitted < f.until.UnixMilli()) && matchLabels(f.labels, j.Spec.Labels) &&
+		(f.since.IsZero() || j.Submitted >= f.since.UnixMilli()) && (f.until.IsZero() || j.Submitted < f.until.UnixMilli()) && matchLabels(f.labels, j.Spec.ShownLabels()) &&
 		(!f.dead || j.Dead() > 0) && f.found(j)
 }
 

@@ -39,7 +39,7 @@ func specReply(q *request, spec *task.Spec) any {
 		spec = spec.WithoutItems()
 	}
 	if format == "json" || spec.Source == "" {
-		return legacy.Show(spec)
+		return legacy.Show(spec.WithReaderAsLabel())
 	}
 	return newReply(http.StatusOK, typeText, []byte(spec.Source))
 }

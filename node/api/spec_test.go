@@ -6,8 +6,10 @@ import (
 	"testing"
 	"time"
 
+	"lanjobs/fsm"
 	"lanjobs/task"
 	"lanjobs/task/jobfile"
+	"lanjobs/transport"
 )
 
 func TestASpecCanBeComparedAndShownWithoutItsItems(t *testing.T) {
@@ -47,5 +49,31 @@ func TestALongListIsCopiedOnlyIfItIsNotCanonical(t *testing.T) {
 		if got != want {
 			t.Errorf("a list with %s is %s, want %s", last, got, want)
 		}
+	}
+}
+
+// Programs that were written for the label must find it, although the ledger stores a field.
+func TestAReaderIsShownAsALabel(t *testing.T) {
+	c := newCluster(t)
+	for _, n := range c.state.Nodes.Members() {
+		info := n.Info
+		info.Level = fsm.Level
+		c.do(0, &fsm.RegisterNode{Info: info, Incarnation: 1})
+	}
+	spec, _ := jobfile.Load("job.yaml", []byte("name: dump\nidempotency_key: once\nrun: echo\n"), jobfile.Options{})
+	post := func() *answer {
+		body, _ := spec.CanonicalJSON()
+		return c.ask("POST", "/v1/jobs", string(body), "Content-Type", transport.ContentTypeSpec)
+	}
+	spec.Reader = task.ReaderLive
+	first := post()
+	for _, path := range []string{"/v1/jobs/dump", "/v1/jobs/dump/spec?format=json", "/v1/jobs?label=lanjobs/output=whole"} {
+		if body := c.get(path).body; !strings.Contains(body, `{"name":"lanjobs/output","value":"whole"}`) {
+			t.Errorf("%s: %s; the submit: %s", path, body, first.body)
+		}
+	}
+	spec.Reader = ""
+	if again := post(); !strings.Contains(again.body, `"existed":true`) {
+		t.Errorf("the same file without a reader: %s", again.body)
 	}
 }

@@ -141,10 +141,10 @@ func jobFileError(faults []task.Fault) error {
 }
 
 // digestOf returns a hash of a spec. It does not depend on the comments and formatting of the job file, on the machine where the job is
-// submitted, or on when its files were copied there.
+// submitted, on when its files were copied there, or on whether somebody waits for its output.
 func digestOf(spec *task.Spec) []byte {
 	plain := *spec.WithoutDates()
-	plain.Home, plain.Source = task.Home{}, ""
+	plain.Home, plain.Source, plain.Reader = task.Home{}, "", ""
 	sum := plain.Sum()
 	return sum[:]
 }

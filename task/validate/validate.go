@@ -21,7 +21,6 @@ const (
 	minPatience    = task.Second // minimum for deadline, start_within and stall_timeout; less is probably a wrong unit
 	minWindow      = task.Minute
 	maxWindow      = 90 * task.Day
-	maxLabels      = 64
 	maxLabelValue  = 255
 	MaxKey         = 255
 	maxDescription = 4 << 10
@@ -152,8 +151,11 @@ func (c *checker) job(spec *task.Spec) {
 	c.length("retain", spec.Retain, minRetain, duration.Max)
 	c.patience("deadline", spec.Deadline)
 	c.patience("start_within", spec.StartWithin)
-	if len(spec.Labels) > maxLabels {
-		c.fault(fmt.Sprintf("more than %d labels", maxLabels), "", "labels")
+	if spec.Reader != "" && spec.Reader != task.ReaderLive && spec.Reader != task.ReaderInOrder {
+		c.fault("reader must be live or in_order", "leave it out", "reader")
+	}
+	if len(spec.Labels) > task.MaxLabels {
+		c.fault(fmt.Sprintf("more than %d labels", task.MaxLabels), "", "labels")
 	}
 	for i, kv := range spec.Labels {
 		field := "labels." + kv.Name

@@ -14,7 +14,7 @@ import (
 func (v *View) JobView(j *fsm.Job) task.JobView {
 	out := task.JobView{
 		ID: j.ID, Name: j.Spec.Name, State: j.State, Queue: j.Queue(), Priority: j.Priority, Key: j.Spec.IdempotencyKey,
-		Labels: slices.Clone(j.Spec.Labels), Submitted: time.UnixMilli(j.Submitted).UTC(), By: j.By,
+		Labels: slices.Clone(j.Spec.ShownLabels()), Submitted: time.UnixMilli(j.Submitted).UTC(), By: j.By,
 		Started: WallTime(j.Started), Ended: WallTime(j.Ended), AgeSeconds: v.Ago(j.Submitted).Seconds(),
 		Stages: make([]task.StageView, len(j.Stages)), Reason: j.CancelReason, Note: v.Why().Note(j),
 		Paused: j.Paused && !j.State.Final(), Schedule: j.Schedule, ScheduledFor: WallTime(j.ScheduledFor),
