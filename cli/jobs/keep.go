@@ -2,6 +2,8 @@ package jobs
 
 import (
 	"context"
+	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -9,15 +11,17 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/task"
 	"lanjobs/task/jobfile"
+	"lanjobs/task/listed"
 )
 
 // keepSetValues hands the values that a schedule got from --set on to the job file that replaces it. Otherwise a change of its hour would
-// remove its password. It returns the variables that go back to a value in the file instead.
+// remove its password. It returns the keys that go back to what the file says instead: some variables, and all keys outside env.
 func keepSetValues(ctx context.Context, c *command.Call, old, spec *task.Spec) (reverted []string, err error) {
 	set, err := setPairs(c)
 	if err != nil {
 		return nil, err
 	}
+	reverted = slices.Sorted(maps.Keys(earlierKeys(old, spec.Source, set)))
 	var kept []string
 	was, is := jobfile.WrittenEnv(old.Source), jobfile.WrittenEnv(spec.Source)
 	for _, kv := range jobfile.SetValues(old) {
@@ -45,6 +49,34 @@ func keepSetValues(ctx context.Context, c *command.Call, old, spec *task.Spec) (
 	}
 	c.Screen.Say("lanjobs: %s keeps %s from an earlier --set. To remove a value: --set %s=", spec.Name, strings.Join(kept, ", "), kept[0])
 	return reverted, nil
+}
+
+// keepSet returns the values of --set for the job file that updates a job: those given now, and the earlier ones that they do not replace.
+// The note names the earlier ones; it is "" if there are none.
+func keepSet(old *task.Spec, text []byte, given map[string]string) (set map[string]string, note string) {
+	set = earlierKeys(old, string(text), given)
+	_, variables := listed.Take(jobfile.SetValues(old), "", 0)
+	for _, kv := range variables {
+		if _, replaced := given["env."+kv.Name]; !replaced {
+			set["env."+kv.Name] = kv.Value
+		}
+	}
+	if kept := slices.Sorted(maps.Keys(set)); len(kept) > 0 {
+		note = fmt.Sprintf("the job keeps %s from an earlier --set. To change a value: --set %s=VALUE", strings.Join(kept, ", "), kept[0])
+	}
+	maps.Copy(set, given)
+	return set, note
+}
+
+// earlierKeys returns the keys outside env that a job got from --set, and that neither a new job file nor new flags take care of. A file
+// that show --file has printed has them already, and perhaps a person's changes to them.
+func earlierKeys(old *task.Spec, text string, given map[string]string) map[string]string {
+	set, inFile := jobfile.SetKeys(old.Source), jobfile.RecordedKeys(text)
+	maps.DeleteFunc(set, func(key, _ string) bool {
+		_, recorded := inFile[key]
+		return recorded
+	})
+	return jobfile.Remaining(set, given)
 }
 
 // writtenValues returns the values other than "" that the stages of a job file give to a variable, sorted.

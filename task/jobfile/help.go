@@ -144,7 +144,8 @@ func (k key) typed() map[string]any {
 	case kindShards:
 		return map[string]any{"anyOf": []any{map[string]any{"type": "integer", "minimum": 1}, object(k.sub)}}
 	case kindFiles:
-		return map[string]any{"anyOf": []any{map[string]any{"type": "array", "items": map[string]any{"type": scalar}}, object(k.sub)}}
+		entry := map[string]any{"anyOf": []any{map[string]any{"type": scalar}, object(k.sub)}}
+		return map[string]any{"anyOf": []any{map[string]any{"type": "array", "items": entry}, object(k.sub)}}
 	case kindJobs:
 		return map[string]any{"type": "object", "additionalProperties": map[string]any{"$ref": "#/$defs/stage"}}
 	case kindStages:

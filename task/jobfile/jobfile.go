@@ -119,6 +119,9 @@ func (l *loader) job(d document) Job {
 	spec.Source = text
 	wakes := l.wakes(f.top)
 	l.rules(spec, f)
+	if len(l.all) == 0 {
+		l.refuseClashes(spec, f)
+	}
 	if len(l.all) > 0 {
 		return Job{}
 	}

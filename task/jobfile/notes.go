@@ -40,6 +40,7 @@ func (l *loader) notes(spec *task.Spec, f *file) []string {
 		}
 		out = append(out, headerNotes(s, spec, st)...)
 		out = append(out, setupNotes(spec, st)...)
+		out = append(out, placeholderNotes(spec, st)...)
 		out = append(out, textNotes(st)...)
 		out = append(out, imageNotes(st)...)
 		out = append(out, gpuNotes(st)...)

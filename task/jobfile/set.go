@@ -46,6 +46,7 @@ func ParseSet(words []string, getenv func(string) string) (map[string]string, er
 // A setting is one value that --set gives to a key. A flag with a map has one for each entry.
 type setting struct {
 	flag  typedFlag
+	typed string   // the key in Options.Set; flag has a longer one for a value such as team=a
 	stage string   // the stage that the flag names; "" for the whole job
 	path  []string // the key, and the keys inside it
 	value *yaml.Node
@@ -76,7 +77,7 @@ func (l *loader) settings() (all []setting) {
 			continue
 		}
 		flag := typedFlag{name, l.o.Set[name]}
-		s, keys, rest := setting{flag: flag}, keysIn(inTop), name
+		s, keys, rest := setting{flag: flag, typed: name}, keysIn(inTop), name
 		if inner, is := strings.CutPrefix(name, "stages."); is {
 			if s.stage, rest, _ = strings.Cut(inner, "."); s.stage == "" || rest == "" {
 				l.refuseFlag(flag, "name a stage and one of its keys", "as in --set stages.encode.timeout=2h")
@@ -108,6 +109,22 @@ func (l *loader) settings() (all []setting) {
 func (s setting) contradicts(o setting) bool {
 	n := min(len(s.path), len(o.path))
 	return s.stage == o.stage && slices.Equal(s.path[:n], o.path[:n]) && (len(s.path) != len(o.path) || !sameValue(s.value, o.value))
+}
+
+// isReplacedBy reports whether a later setting gives a value to the same key, or to a rival of it.
+func (s setting) isReplacedBy(later setting) bool {
+	n := min(len(s.path), len(later.path))
+	among := rivals[strings.Join(s.path[:n-1], ".")]
+	sameKey := s.path[n-1] == later.path[n-1] || slices.Contains(among, s.path[n-1]) && slices.Contains(among, later.path[n-1])
+	return (later.stage == "" || later.stage == s.stage) && slices.Equal(s.path[:n-1], later.path[:n-1]) && sameKey
+}
+
+// key returns the key of --set that names just this setting.
+func (s setting) key() string {
+	if s.stage != "" {
+		return "stages." + s.stage + "." + strings.Join(s.path, ".")
+	}
+	return strings.Join(s.path, ".")
 }
 
 func (s setting) inside(name string) setting {

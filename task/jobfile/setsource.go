@@ -18,7 +18,7 @@ const setRecord = "x-lanjobs-set"
 // written returns the text for a job file that --set has changed. JSON stays JSON, and comments stay.
 func (l *loader) written(root *yaml.Node, text string) string {
 	record := &yaml.Node{Kind: yaml.MappingNode, Tag: "!!map", Style: yaml.FlowStyle}
-	set := SetKeys(text)
+	set := Remaining(SetKeys(text), l.o.Set)
 	maps.Copy(set, l.o.Set)
 	for _, name := range slices.Sorted(maps.Keys(set)) {
 		if !strings.HasPrefix(name, envPrefix) {
@@ -77,9 +77,8 @@ func treeOf(text string) *yaml.Node {
 	return root
 }
 
-// SetKeys returns the keys other than env that a stored job file got from --set, with their values as they were typed. A person may have
-// saved that file and edited it, so it leaves out each key that has another value by now.
-func SetKeys(source string) map[string]string {
+// RecordedKeys returns the keys that a job file lists as given with --set, with their values as they were typed.
+func RecordedKeys(source string) map[string]string {
 	set := map[string]string{}
 	if !strings.Contains(source, setRecord) {
 		return set
@@ -89,28 +88,56 @@ func SetKeys(source string) map[string]string {
 		return set
 	}
 	for pair := range slices.Chunk(valueOf(root, setRecord).Content, 2) {
-		set[pair[0].Value] = pair[1].Value
-	}
-	for _, name := range slices.Sorted(maps.Keys(set)) {
-		if !holds(root, name, set) {
-			delete(set, name)
+		if !strings.HasPrefix(pair[0].Value, envPrefix) {
+			set[pair[0].Value] = pair[1].Value
 		}
 	}
 	return set
 }
 
-// holds reports whether a job file stays the same if one of some flags is applied. The flags for single stages follow it, as they did before.
-func holds(root *yaml.Node, name string, set map[string]string) bool {
-	l := newLoader("", document{}, Options{Set: set})
-	before, after := l.spelledOut(root), l.spelledOut(root)
-	for _, s := range l.settings() {
-		own := s.flag.key == name || strings.HasPrefix(s.flag.key, name+".") && set[s.flag.key] == ""
-		if own || s.stage != "" {
-			l.apply(after, s)
+// SetKeys returns the keys outside env that a stored job file got from --set. A person may have saved that file, edited it and submitted it
+// again, so a key that has another value by now is left out.
+func SetKeys(source string) map[string]string {
+	recorded := RecordedKeys(source)
+	if len(recorded) == 0 {
+		return recorded
+	}
+	root, set := treeOf(source), map[string]string{}
+	for name, value := range recorded {
+		l := newLoader("", document{}, Options{Set: recorded})
+		with, without := l.spelledOut(root), l.spelledOut(root)
+		for _, s := range l.settings() {
+			if s.typed == name || s.stage != "" { // a flag for one stage wins over one for all
+				l.apply(with, s)
+			}
+			if s.typed != name && s.stage != "" {
+				l.apply(without, s)
+			}
 		}
-		if !own && s.stage != "" {
-			l.apply(before, s)
+		if sameValue(with, without) {
+			set[name] = value
 		}
 	}
-	return !strings.HasPrefix(name, envPrefix) && sameValue(before, after)
+	return set
+}
+
+// Remaining returns what is left of earlier values of --set beside new ones. Of a map, only the entries that are given again go.
+func Remaining(earlier, given map[string]string) map[string]string {
+	settingsOf := func(set map[string]string) []setting { return newLoader("", document{}, Options{Set: set}).settings() }
+	later, left := settingsOf(given), map[string]string{}
+	for name, value := range earlier {
+		own := settingsOf(map[string]string{name: value})
+		kept := slices.DeleteFunc(slices.Clone(own), func(s setting) bool { return slices.ContainsFunc(later, s.isReplacedBy) })
+		if len(kept) == len(own) {
+			left[name] = value
+			continue
+		}
+		for _, s := range kept {
+			left[s.key()] = s.value.Value
+			if s.value.Kind != yaml.ScalarNode {
+				left[s.key()] = asJSON(s.value)
+			}
+		}
+	}
+	return left
 }

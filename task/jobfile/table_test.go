@@ -21,7 +21,7 @@ func TestShardsOfATable(t *testing.T) {
 	}
 	st := &spec.Stages[0]
 	name, _ := task.Lookup(st.ItemVars(st.Items[0], "/"))("LANJOBS_ITEM_NAME")
-	if key := task.ExpandShardKey(st.ShardKey, nil, st.RowVars(st.Items[1])...); st.Shards != 2 || name != "a b" || key != "2" {
+	if key := task.ExpandShardKey(st.ShardKey, nil, st.RowVars(st.Items[1], "/")...); st.Shards != 2 || name != "a b" || key != "2" {
 		t.Errorf("name %q, key %q of %+v", name, key, st)
 	}
 	for text, want := range map[string]string{

@@ -27,6 +27,7 @@ func (pr *preparer) fetch(ctx context.Context, rec *record, u *users.User, s *se
 	}
 	w := rec.Workspace
 	w.Owner, w.Results, w.Optional = rec.Owner, resultPatterns(s.Stage.Results, s), resultPatterns(s.Stage.OptionalResults, s)
+	w.OneOf = resultLists(s)
 	if err := pr.cfg.Carrier.Fetch(ctx, w); err != nil {
 		return err
 	}

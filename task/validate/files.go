@@ -95,12 +95,18 @@ func (c *checker) results(s *task.StageSpec) {
 		c.fault("in the JSON of a spec, each pattern of optional_results must be in results too", "", "optional_results")
 		return
 	}
+	var refused []string // the alternatives of a pattern with a list would repeat its error
 	for i, pattern := range s.Results {
+		if slices.Contains(refused, pattern) {
+			continue
+		}
 		key, vars, optional := "results", task.VarsIn(pattern), slices.Index(s.OptionalResults, pattern)
-		if optional >= 0 {
+		isList := optional >= 0 && slices.Index(s.RequiredResults(), pattern) == i
+		if optional >= 0 && !isList {
 			key, i = "optional_results", optional
 		}
 		say := func(what, hint string) {
+			refused = append(refused, glob.Alternatives(pattern)...)
 			c.fault(fmt.Sprintf("%s: %s %s", key, names.Quote(pattern), what), hint, fmt.Sprintf("%s[%d]", key, i))
 		}
 		noColumn := slices.IndexFunc(vars, func(name string) bool { return strings.HasPrefix(name, task.ColumnPrefix) && !s.HasRowVar(name) })

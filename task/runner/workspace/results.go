@@ -91,21 +91,33 @@ func (w *Workspace) SaveAll(ctx context.Context, c Carrier) error {
 
 // newResults returns the results that do not belong to a finished item, and what the patterns have matched.
 func (w *Workspace) newResults() (results []task.File, all glob.Matches, err error) {
+	matched := map[string]bool{}
 	for _, pattern := range w.Results {
 		found, err := w.find(pattern)
-		switch shown := w.forItem(pattern); {
+		switch matched[pattern] = len(found.Files) > 0; {
 		case err != nil:
-			return nil, all, fmt.Errorf("results: %q: %w", shown, err)
-		case len(found.Files) > 0 || slices.Contains(w.Optional, pattern):
-		case w.finished != nil && shown == pattern:
-			return nil, all, fmt.Errorf("results: %q matches no file that is new with this item. If an item need not leave one, use optional_results", shown)
-		default:
-			return nil, all, fmt.Errorf("results: %q matches no file. %s", shown, w.listing(found.LeftOut))
+			return nil, all, fmt.Errorf("results: %q: %w", w.forItem(pattern), err)
+		case !matched[pattern] && !slices.Contains(w.Optional, pattern):
+			return nil, all, w.noMatch(pattern, found.LeftOut)
 		}
 		all.Files, all.LeftOut = append(all.Files, found.Files...), append(all.LeftOut, found.LeftOut...)
 	}
+	for _, list := range w.OneOf {
+		if !slices.ContainsFunc(list, func(pattern string) bool { return matched[pattern] }) {
+			return nil, all, w.noMatch(list[0], nil)
+		}
+	}
 	results, err = w.describeAll(all.Files)
 	return results, all, err
+}
+
+// noMatch returns the error for a required pattern without a match.
+func (w *Workspace) noMatch(pattern string, omitted []task.Omission) error {
+	shown := w.forItem(pattern)
+	if w.finished != nil && shown == pattern {
+		return fmt.Errorf("results: %q matches no file that is new with this item. If an item need not leave one, use optional_results", shown)
+	}
+	return fmt.Errorf("results: %q matches no file. %s", shown, w.listing(omitted))
 }
 
 // forItem returns a pattern with the variables of the item in hand, if there is one.

@@ -64,6 +64,8 @@ type Workspace struct {
 	Only []task.File `json:"-"`
 
 	Optional []string `json:",omitempty"` // those of Results that need not match a file
+	// OneOf has lists of optional patterns, of which at least one must match. The first of each list stands for all in messages.
+	OneOf [][]string `json:",omitempty"`
 	// Facts is true if the cluster can store task.FileFacts. The Carrier sets it in Fetch.
 	Facts bool `json:",omitempty"`
 	// ReadOnly names an input that lost its write permission because the disk had no room for a copy. The Carrier sets it in Fetch.

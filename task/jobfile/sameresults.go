@@ -1,0 +1,99 @@
+package jobfile
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"lanjobs/task"
+	"lanjobs/task/names"
+)
+
+// Clash is a result that two items would both make. The cluster would refuse the second one, but only after its work.
+type Clash struct {
+	First, Second string // the items
+	Name          string // the result
+	Cure          string // a pattern that gives each item its own result
+}
+
+// FindClash returns the first result of a pattern that two items of a stage would make, or nil. Items count as one if they differ in nothing
+// that the stage uses, because the cluster accepts equal results. A pattern with a wildcard has no clash that is known beforehand.
+func FindClash(st *task.StageSpec, pattern string) *Clash {
+	return findClash(st, pattern, st.Texts())
+}
+
+// findClash is FindClash for a stage with these texts.
+func findClash(st *task.StageSpec, pattern string, texts []string) *Clash {
+	vars := task.VarsIn(pattern)
+	differsByShard := func(name string) bool { return !task.IsItemVar(name) && name != "LANJOBS_JOB_ID" }
+	if !slices.ContainsFunc(vars, task.IsItemVar) || slices.ContainsFunc(vars, differsByShard) || strings.ContainsAny(pattern, `*?[\`) {
+		return nil
+	}
+	used := task.ItemVarsIn(texts...)
+	if len(st.ItemFiles) > 0 || st.Size > 0 || slices.ContainsFunc(texts, wholeItem().MatchString) {
+		used = append(used, "LANJOBS_ITEM")
+	}
+	c := clashOf(st, pattern, used)
+	if c == nil {
+		return nil
+	}
+	ext := path.Ext(pattern[strings.LastIndexByte(pattern, '}')+1:])
+	c.Cure = strings.TrimSuffix(pattern, ext) + "-${LANJOBS_SHARD}" + ext
+	for _, longer := range []*strings.Replacer{
+		strings.NewReplacer("_STEM}", "_ROOT}", "${LANJOBS_ITEM_NAME}", "${LANJOBS_ITEM}", "__NAME}", "}"),
+		strings.NewReplacer("__STEM}", "}", "__ROOT}", "}", "_STEM}", "}", "_ROOT}", "}"),
+	} {
+		other, wider := longer.Replace(pattern), *st
+		wider.NewVars = st.PartVarsIn(append(slices.Clone(used), other)...)
+		if name, _ := resultOf(&wider, other, c.Second); task.BadFileName(name) == "" && !hasVars(name) && clashOf(&wider, other, used) == nil {
+			c.Cure = other
+			break
+		}
+	}
+	return c
+}
+
+var wholeItem = lazy(`LANJOBS_ITEM\b`)
+
+// clashOf returns two items that have the same result, but differ in one of the variables in used.
+func clashOf(st *task.StageSpec, pattern string, used []string) *Clash {
+	madeBy := make(map[string]string, len(st.Items))
+	for _, item := range st.Items {
+		name, own := resultOf(st, pattern, item)
+		first, taken := madeBy[name]
+		if !taken {
+			madeBy[name] = item
+			continue
+		}
+		_, theirs := resultOf(st, pattern, first)
+		for _, variable := range used {
+			a, _ := own(variable)
+			if b, _ := theirs(variable); path.Clean(a) != path.Clean(b) {
+				return &Clash{First: first, Second: item, Name: name}
+			}
+		}
+	}
+	return nil
+}
+
+// resultOf returns the name that a pattern has for an item, and the variables of that item.
+func resultOf(st *task.StageSpec, pattern, item string) (string, func(string) (string, bool)) {
+	vars := task.Lookup(st.ItemVars(item, "/"))
+	name, _ := task.ExpandVars(pattern, 2*task.MaxArgument, vars)
+	return path.Clean(name), vars
+}
+
+// refuseClashes records an error for each required result that two items would make. The spec must be valid.
+func (l *loader) refuseClashes(spec *task.Spec, f *file) {
+	for i, s := range f.stages {
+		st := &spec.Stages[i]
+		for n, pattern := range st.RequiredResults() {
+			if c := findClash(st, pattern, textsOf(spec, st)); c != nil && !slices.Contains(st.OptionalResults, pattern) {
+				l.refuse(join(s.path, fmt.Sprintf("results[%d]", n)),
+					fmt.Sprintf("results: the items %s and %s would both make %s", names.Quote(c.First), names.Quote(c.Second), names.Quote(c.Name)),
+					"write "+c.Cure+", here and where the task makes the file")
+			}
+		}
+	}
+}
