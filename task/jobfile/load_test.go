@@ -125,7 +125,7 @@ func TestSetOverridesAllStages(t *testing.T) {
 			t.Errorf("stage %d: %v, want %v", i, spec.Stages[i].Env, w)
 		}
 	}
-	for _, key := range []string{"timeout", "env.", "env.LANJOBS_X", "env.A=B", "labels.a"} {
+	for _, key := range []string{"timeout", "env.", "env.LANJOBS_X", "env.A=B", "label.a"} {
 		if spec, faults := Load("x", []byte(data), Options{Set: map[string]string{key: "1"}}); spec != nil || len(faults) != 1 || faults[0].Line != 0 {
 			t.Errorf("--set %s: %v", key, faults)
 		}

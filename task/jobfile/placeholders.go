@@ -19,6 +19,9 @@ var (
 	placeholder = lazy(`(?:^|[^$%@\\{(\[,:=\s]|[^,:=)\s]\s+|^\s+|\w=)(\{(\w*)(\.|/|/\.|//|#|\+)?\})`)
 	// ownBraces matches the programs that have such placeholders themselves.
 	ownBraces = lazy(`\s-(exec|execdir|ok|okdir)\s|\b(xargs|parallel|fd|fdfind|fzf|jq|awk|lanjobs run)\s|\.format\(`)
+	// likeJSON matches an empty object that is posted, or written into a file.
+	likeJSON   = lazy(`(\s-d|--data\S*|--json)[ =]['"]?\{\}|['"]\{\}['"]\s*>.*\.json`)
+	loneBraces = lazy(`[\s='"]\{\}([\s'"]|$)`)
 )
 
 // placeholderNotes warns about a placeholder of lanjobs run in a job file with a list. There it stays as it is.
@@ -49,8 +52,8 @@ func firstPlaceholder(spec *task.Spec, st *task.StageSpec, line string) (written
 	for _, m := range placeholder().FindAllStringSubmatch(line, -1) {
 		column, variable := strings.ToLower(m[2]), ofPlaceholder[m[3]]
 		switch part := strings.TrimPrefix(variable, task.ColumnPrefix); {
-		case m[1] == "{}" && (strings.ContainsAny(m[0], `'"`) || strings.Contains(line, "json") || strings.Contains(line, "-d {}")) && slices.ContainsFunc(textsOf(spec, st), namesItem):
-			// Its author knows the variable, so this is an empty object.
+		case m[1] == "{}" && likeJSON().MatchString(line):
+		case m[1] == "{}" && loneBraces().MatchString(line) && slices.ContainsFunc(textsOf(spec, st), namesItem): // its author knows the variable
 		case column == "":
 			return m[1], variable
 		case !slices.Contains(st.Columns, column):

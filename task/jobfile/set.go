@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	yaml "go.yaml.in/yaml/v4"
@@ -238,6 +237,7 @@ func (l *loader) entryByEntry(s setting, k *key) (out []setting) {
 		entry.value = pair[1]
 		if k.kind == kindPairs && empty(entry.value) || pair[0].Kind != yaml.ScalarNode {
 			l.refuseFlag(s.flag, names.Quote(pair[0].Value)+" has no value", "write a space after each colon, and put a text with a comma in quotes")
+			return nil
 		}
 		out = append(out, entry)
 	}
@@ -272,13 +272,13 @@ var plainWord = lazy(`^[\w/][\w./=%-]*$`)
 // wordNode returns a node for a number, a length of time or a word.
 func wordNode(text string) *yaml.Node {
 	n := textNode(text)
-	if number, err := strconv.Atoi(text); err == nil && strconv.Itoa(number) == text {
-		n.Tag, n.Style = "!!int", 0
-	} else if text == "true" || text == "false" {
-		n.Tag = "!!bool"
+	if otherType().MatchString(text) {
+		n.Tag = "" // the encoder then writes no quotes
 	}
 	return n
 }
+
+var otherType = lazy(`^((0|[1-9]\d*)(\.\d+)?|true|false)$`)
 
 // sameValue reports whether two nodes without aliases mean the same in a job file.
 func sameValue(a, b *yaml.Node) bool {

@@ -51,3 +51,35 @@ func TestAJobThatNamesANewVariableNeedsItsLevel(t *testing.T) {
 		}
 	}
 }
+
+func TestATableWithoutAHeaderLosesNoRowInSilence(t *testing.T) {
+	for _, c := range []struct {
+		keys, run, says string
+		shards          int
+	}{
+		{"", "./x", "line 1 (file, n) is taken as the header", 2},
+		{"", "x $LANJOBS_ITEM_N", "", 2},
+		{", header: true", "x", "", 2},
+		{", header: false", "x $LANJOBS_ITEM_2", "", 3},
+		{", header: false, colsep: ';'", "x", "no line has a semicolon", 3},
+		{"", "x $LANJOBS_ITEM_2", "shards.header: false", 0},
+		{", colsep: ',|;'", "x", "regular expression", 0},
+	} {
+		spec, text := said("shards: {csv: t.csv"+c.keys+"}\nrun: "+c.run, withFiles("t.csv"))
+		if (spec == nil) != (c.shards == 0) || spec != nil && spec.Stages[0].Shards != c.shards || !strings.Contains(text, c.says) || c.says == "" && text != "" {
+			t.Errorf("%+v: %s", c, text)
+		}
+	}
+}
+
+func TestAStageGetsThePartsOfCellsThatItNames(t *testing.T) {
+	spec, text := said("shards: {csv: t.csv}\nrun: x $LANJOBS_ITEM_FILE__STEM\nshard_key: ${LANJOBS_ITEM_FILE__DIR}\nresults: ['${LANJOBS_ITEM_FILE__ROOT}.mp4']", withFiles("t.csv"))
+	if spec == nil {
+		t.Fatal(text)
+	}
+	st := &spec.Stages[0]
+	values := task.Map(st.RowVars(st.Items[1], "/"), func(kv task.KV) string { return kv.Value })
+	if got := strings.Join(values, " "); got != "b/clip.mov 1 b b/clip clip" || spec.Newest().Level != 6 {
+		t.Errorf("variables %s, level %d", got, spec.Newest().Level)
+	}
+}

@@ -86,6 +86,15 @@ const maxPatterns = 100
 var resultVars = []string{"LANJOBS_SHARD", "LANJOBS_ITEM", "LANJOBS_ITEM_NAME", "LANJOBS_ITEM_STEM", "LANJOBS_ITEM_DIR", "LANJOBS_ITEM_ROOT",
 	"LANJOBS_RANGE_START", "LANJOBS_RANGE_END", "LANJOBS_RANGE_LAST", "LANJOBS_NODE", "LANJOBS_JOB_ID"}
 
+// writtenAt returns the key and the place in its list at which a job file has a pattern, or the list in braces that it comes from.
+func writtenAt(s *task.StageSpec, pattern string) (key string, place int) {
+	standsFor := func(written string) bool { return slices.Contains(glob.Alternatives(written), pattern) }
+	if i := slices.IndexFunc(s.RequiredResults(), standsFor); i >= 0 {
+		return "results", i
+	}
+	return "optional_results", slices.IndexFunc(s.OptionalResults, standsFor)
+}
+
 func (c *checker) results(s *task.StageSpec) {
 	if len(s.Results) > maxPatterns || len(s.Results) > 0 && max(s.Shards, len(s.Items)) > task.MaxFiles {
 		c.fault(fmt.Sprintf("a stage with results can have at most %d patterns and %d shards", maxPatterns, task.MaxFiles), "", "results", "optional_results")
@@ -95,18 +104,10 @@ func (c *checker) results(s *task.StageSpec) {
 		c.fault("in the JSON of a spec, each pattern of optional_results must be in results too", "", "optional_results")
 		return
 	}
-	var refused []string // the alternatives of a pattern with a list would repeat its error
-	for i, pattern := range s.Results {
-		if slices.Contains(refused, pattern) {
-			continue
-		}
-		key, vars, optional := "results", task.VarsIn(pattern), slices.Index(s.OptionalResults, pattern)
-		isList := optional >= 0 && slices.Index(s.RequiredResults(), pattern) == i
-		if optional >= 0 && !isList {
-			key, i = "optional_results", optional
-		}
+	for _, pattern := range s.Results {
+		vars, optional := task.VarsIn(pattern), slices.Index(s.OptionalResults, pattern)
 		say := func(what, hint string) {
-			refused = append(refused, glob.Alternatives(pattern)...)
+			key, i := writtenAt(s, pattern)
 			c.fault(fmt.Sprintf("%s: %s %s", key, names.Quote(pattern), what), hint, fmt.Sprintf("%s[%d]", key, i))
 		}
 		noColumn := slices.IndexFunc(vars, func(name string) bool { return strings.HasPrefix(name, task.ColumnPrefix) && !s.HasRowVar(name) })

@@ -47,6 +47,9 @@ func (c *checker) table(s *task.StageSpec) {
 
 // suggestColumn returns the advice for a variable that is no column of a stage's table.
 func suggestColumn(s *task.StageSpec, variable string) string {
+	if strings.Trim(strings.TrimPrefix(variable, task.ColumnPrefix), "0123456789") == "" && s.Columns[0] != "1" {
+		return "only the columns of a table with shards.header: false have numbers. This one has " + task.FirstFew(task.Map(s.Columns, task.ColumnVar), 12, ", ")
+	}
 	if near := task.Nearest(s.Columns, strings.TrimPrefix(variable, task.ColumnPrefix)); near != "" {
 		return "write " + task.ColumnVar(near)
 	}
