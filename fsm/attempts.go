@@ -74,6 +74,7 @@ var clusterEnds = []task.End{task.EndLeaseExpired, task.EndNotConfirmed, task.En
 func cleanOutcome(o task.Outcome) task.Outcome {
 	o.End = task.End(clip.Bytes(string(o.End), maxEndLength))
 	o.Message = clipText(o.Message)
+	o.Lacks = task.Need{Kind: clipID(o.Lacks.Kind), Name: clipText(o.Lacks.Name)}
 	o.Tail = clip.LastBytes(o.Tail, task.MaxTailBytes)
 	o.RunMillis, o.Wait = clampDuration(o.RunMillis), clampDuration(o.Wait)
 	return o
@@ -263,7 +264,7 @@ func (e shardEdit) record(o task.Outcome, counted bool) {
 	}
 	e.change(func(x *Extra) {
 		h := x.History
-		if n := len(h); n > 0 && (o.End == task.EndUnmet || o.End == task.EndNoFile) && h[n-1].Outcome.End == o.End {
+		if n := len(h); n > 0 && repeats(&h[n-1], &r) {
 			h = h[:n-1] // keep only the latest failure to start, so that repeats do not evict real attempts from the history
 		}
 		x.History = appendBounded(h, r, keep)

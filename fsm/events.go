@@ -66,12 +66,12 @@ func (g *releaseGroup) add(e shardEdit, o task.Outcome, expiry task.Instant) {
 		code = o.ExitCode
 	}
 	joins := len(g.shards) > 0 && g.event.Job == e.j.ID && g.event.Stage == e.spec.Name && g.event.Reason == reason && g.event.To == to &&
-		g.event.End == o.End && g.event.ExitCode == code && g.event.Slept == o.Slept() &&
+		g.event.End == o.End && g.event.ExitCode == code && g.event.Slept == o.Slept() && g.event.Lacks == o.Lacks &&
 		g.event.Node == e.node().Info.ID && e.sh.Fence == g.next && e.k > g.shards[len(g.shards)-1]
 	if !joins {
 		g.flush(e.s)
 		g.event = e.event(task.EventLeaseRelease, task.Event{Queue: e.j.Spec.Queue, Took: e.s.Clock.Sub(e.sh.Granted), End: o.End, ExitCode: code,
-			Slept: o.Slept(), To: to, Reason: reason})
+			Slept: o.Slept(), Lacks: o.Lacks, To: to, Reason: reason})
 	} else {
 		g.event.LastFence, g.event.Attempt = e.sh.Fence, 0
 	}

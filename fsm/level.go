@@ -41,6 +41,9 @@ func (s *State) NeededLevel() int {
 		if level = max(level, j.Spec.newest.Level); level < 4 && (j.Seen || j.hasFileFacts() || j.usesPositions()) {
 			level = 4
 		}
+		if level < task.Lacking.Level && j.storesLacks() {
+			level = task.Lacking.Level
+		}
 		if j.After != "" { // an update may have removed the schedule from the job's spec
 			level = max(level, task.After.Level)
 		}

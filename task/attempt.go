@@ -59,6 +59,8 @@ type Outcome struct {
 	RunMillis Millis `json:"run_millis,omitempty"`
 	// Wait is the delay that the task requested when it postponed its shard. 0 means the retry policy's initial delay.
 	Wait Millis `json:"wait,omitempty"`
+	// Lacks is what the machine lacked. If it is set, the shard goes to another machine and the attempt does not count.
+	Lacks Need `json:"lacks,omitzero"`
 }
 
 // String is the outcome in a few plain words: "exit 1", "killed by signal 9", "timed out".

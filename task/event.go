@@ -32,6 +32,7 @@ type Event struct {
 	// ExitCode is the task's exit code if End is EndExited. Slept means that the attempt was released because its machine went to sleep.
 	ExitCode int    `json:"exit_code,omitempty"`
 	Slept    bool   `json:"slept,omitempty"`
+	Lacks    Need   `json:"lacks,omitzero"` // as in Outcome
 	Load     *Load  `json:"load,omitempty"`
 	Seq      uint64 `json:"checkpoint,omitempty"`
 	Bytes    int    `json:"bytes,omitempty"`

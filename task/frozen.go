@@ -167,20 +167,20 @@ func (o Outcome) messageRepeatsEnd() bool {
 	return o.End == EndSignal && o.Message == SignalMessage(o.Signal)
 }
 
-// Need is a path, program, user or shell that a stage needs on a machine. The message of an attempt that ends with EndUnmet must contain the
-// missing Need. A path or program is written as in the job file.
-type Need string
+var needWords = map[NeedKind]string{NeedFolder: "path ", NeedFile: "file ", NeedProgram: "program ", NeedUser: "user ", NeedShell: "shell ",
+	NeedRuntime: "neither docker nor podman"}
 
-// UserNeed returns the Need for a user.
-func UserNeed(name string) Need { return Need("user " + name) }
+// String returns the words that the message of an attempt with EndUnmet must contain, because released leaders search it for them.
+func (n Need) String() string { return needWords[n.Kind] + n.Name }
 
-// ShellNeed returns the Need for a shell.
-func ShellNeed(name string) Need { return Need("shell " + name) }
-
-// MissingNeed returns the longest of needs that the message of an unmet attempt names, or "" if it names none.
-func MissingNeed(message string, needs []Need) (found Need) {
-	for _, need := range needs {
-		if len(need) > len(found) && strings.Contains(message, string(need)) {
+// Lacked returns what an attempt of the stage that ended with EndUnmet has lacked. That is typed, unless a node or the cluster is below
+// the level of Lacking. Then it is the longest of the stage's needs that the message names, or zero if it names none.
+func (s *StageSpec) Lacked(typed Need, message string) (found Need) {
+	if typed != (Need{}) {
+		return typed
+	}
+	for _, need := range s.MachineNeeds() {
+		if len(need.String()) > len(found.String()) && strings.Contains(message, need.String()) {
 			found = need
 		}
 	}

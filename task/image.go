@@ -5,9 +5,6 @@ import (
 	"strings"
 )
 
-// RuntimeNeed is what a stage with an image needs on a machine. It is worded as the message about its absence.
-const RuntimeNeed Need = "neither docker nor podman"
-
 // HasImage reports whether any stage runs in a container.
 func (s *Spec) HasImage() bool {
 	return slices.ContainsFunc(s.Stages, func(st StageSpec) bool { return st.Image != "" })

@@ -65,6 +65,9 @@ const (
 
 // Judge decides from the outcome of an attempt whether its shard has succeeded, has failed or runs again.
 func (p RetryPolicy) Judge(o Outcome) Verdict {
+	if o.Lacks != (Need{}) {
+		return VerdictUnmet
+	}
 	switch o.End {
 	case EndExited:
 		switch p.ExitCodes.Meaning(o.ExitCode) {
@@ -113,6 +116,9 @@ const (
 	TempFail = 75
 	// DataError replaces the exit code of a successful task whose outputs are invalid (sysexits EX_DATAERR). A retry would not help.
 	DataError = 65
+	// NotFound is the exit code of a shell that does not find a program, and NotFoundInCmd that of Windows' cmd.
+	NotFound      = 127
+	NotFoundInCmd = 9009
 )
 
 // ExitRule assigns a meaning to an inclusive range of exit codes.
@@ -139,6 +145,9 @@ func (c ExitCodes) Meaning(code int) ExitMeaning {
 		if r.From <= code && code <= r.To {
 			return r.Means
 		}
+	}
+	if code == NotFoundInCmd && c.Meaning(NotFound) == ExitMissing {
+		return ExitMissing
 	}
 	switch code {
 	case 0:

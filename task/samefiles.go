@@ -7,14 +7,14 @@ var Comparing = Feature{Key: "placement.same_files", Level: 6, Used: inAnyStage(
 type SameFiles struct {
 	Home    string     `json:"home,omitempty"`    // the name of that machine, which compares nothing
 	Sharing []string   `json:"sharing,omitempty"` // the machines that share the very workdir with it
-	Paths   []SamePath `json:"paths,omitempty"`
-	// TooMany means that the files were too many for fingerprints. Only Home and Sharing run the stage.
-	TooMany bool `json:"too_many,omitempty"`
+	Paths   []SamePath `json:"paths"`
 }
 
-// SamePath is one path of placement.same_files.
+// SamePath is a path of placement.same_files that names something.
 type SamePath struct {
 	Path string `json:"path"`
-	// Prints has a fingerprint for each item if Path uses a variable of the item, and otherwise one. All have the same length.
+	// Prints has one fingerprint if Path uses no variable of the item. Otherwise it has one for each item, or for each of At.
 	Prints string `json:"prints"`
+	// At is set if only a few items name a file. It has their places in the list, in ascending order.
+	At []int `json:"at,omitempty"`
 }

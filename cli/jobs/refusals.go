@@ -4,63 +4,107 @@ import (
 	"context"
 	"fmt"
 	"net/url"
+	"path/filepath"
 	"slices"
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
+	"lanjobs/task/listed"
 	"lanjobs/task/validate"
 )
 
 const (
-	sendHint   = `To send the files to other machines, add --results GLOB, or --workdir "" if the command only prints.`
-	linesHint  = `To send the files to other machines, list them with --each -, and add --results GLOB, or --workdir "" if the command only prints.`
-	folderHint = `To use all machines, send the folder with --files . or, if the command needs nothing from it, add --workdir ""`
+	folderHint   = `To send it: --files . · to stay in it: --here`
+	itemsHint    = `To send the files to other machines, list them with --each, and add --results GLOB, or --workdir "" if the command only prints.`
+	absoluteHint = `Only files with relative paths are sent: change to %s, name them from there with --each or --files, and add --results GLOB.`
+	programHint  = `Install it there, or name its folder: --set 'env.PATH=${HOME}/bin:${PATH}'`
 )
 
-// refusals watches for machines that do not take the shards of a command, because they lack its folder, its program or the listed files.
+// refusals watches for machines that do not take the shards of a typed command, because they lack something that it needs.
 type refusals struct {
 	call  *command.Call
 	stage *task.StageSpec
-	by    map[string]bool // the names of these machines
-	err   error           // set if the job was cancelled because no machine is left
+	by    map[string]bool // the names of the machines whose latest attempt was refused
+	told  []refusal
+	err   error // set if the job was cancelled because no machine is left
 }
 
-// note reports whether an event is such a refusal. It tells the user of the first one, and cancels the job if no other machine may run it.
+// refusal is what the user has been told of a machine.
+type refusal struct {
+	machine string
+	kind    task.NeedKind
+	hint    string
+}
+
+// note reports whether an event is such a refusal. It tells the user once what each machine lacks, and cancels the job if no machine is
+// left that may run it.
 func (r *refusals) note(ctx context.Context, e task.Event) bool {
-	if !r.call.Dash || e.End != task.EndUnmet {
+	if !r.call.Dash || e.End == "" || e.End == task.EndUnstarted {
 		return false
 	}
-	names := func(path string) bool {
-		return task.MissingNeed(e.Reason, []task.Need{task.Need("path " + path)}) != ""
+	what, hint := r.describe(e)
+	// After an exit code, the cluster itself fails the shard once it has tried all machines.
+	if r.by[e.NodeName] = what != "" && e.End == task.EndUnmet; what == "" || r.err != nil {
+		return what != ""
 	}
-	what, hint := "", sendHint
-	switch listed := len(r.stage.Paths) > 0 && (names(r.stage.Paths[0]) || names(r.stage.Workdir)); {
-	case listed && r.call.Flags.IsSet("each"):
-		what = fmt.Sprintf("%s does not have the files that --each has listed (%s)", e.NodeName, screen.OneLine(e.Reason))
-	case listed && r.call.Flags.IsSet("lines"):
-		what, hint = fmt.Sprintf("%s does not have the files that the lines name (%s)", e.NodeName, screen.OneLine(e.Reason)), linesHint
-	case r.stage.MissingWorkdir == task.WorkdirElsewhere && names(r.stage.Workdir):
-		what, hint = fmt.Sprintf("%s does not have the folder %s", e.NodeName, task.ShowFile(r.stage.Workdir)), folderHint
-	case len(r.stage.Programs) > 0 && task.MissingNeed(e.Reason, []task.Need{task.Need("program " + r.stage.Programs[0])}) != "":
-		what = fmt.Sprintf("%s does not have the program %s", e.NodeName, task.ShowFile(r.stage.Programs[0]))
-		hint = `Install it there, or name its folder: --set 'env.PATH=${HOME}/bin:${PATH}'`
-	case r.stage.Image != "" && task.MissingNeed(e.Reason, []task.Need{task.RuntimeNeed}) != "":
-		what, hint = e.NodeName+" cannot run images ("+screen.OneLine(e.Reason)+")", "To see what to do, run there: lanjobs doctor"
-	default:
-		return false
-	}
-	first := len(r.by) == 0
-	if r.by[e.NodeName] = true; r.err != nil {
+	if r.by[e.NodeName] && r.noneLeft(ctx) && r.cancel(ctx, e.Job) {
+		r.err = &exit.Error{Code: exit.Bad, Detail: what + ", and no other machine can run the job.", Hint: hint}
 		return true
 	}
-	if r.noneLeft(ctx) && r.call.API.Delete(ctx, Jobs.PathOf(string(e.Job)), url.Values{"reason": {"no machine has what it needs"}}, nil) == nil {
-		r.err = &exit.Error{Code: exit.Bad, Detail: what + ", and no other machine can run the job.", Hint: hint}
-	} else if first {
+	now := refusal{e.NodeName, e.Lacks.Kind, hint}
+	switch {
+	case slices.ContainsFunc(r.told, func(old refusal) bool { return old.machine == now.machine && old.kind == now.kind }):
+		return true
+	case slices.ContainsFunc(r.told, func(old refusal) bool { return old.hint == hint }):
+		r.call.Screen.Say("lanjobs: %s, so other machines do the work.", what)
+	default:
 		r.call.Screen.Say("lanjobs: %s, so other machines do the work.\n%s%s", what, exit.Indent, hint)
 	}
+	r.told = append(r.told, now)
 	return true
+}
+
+// describe says what the machine of an event lacks, and what to type. what is empty if it lacks nothing, or something that the job waits for.
+func (r *refusals) describe(e task.Event) (what, hint string) {
+	need, st := e.Lacks, r.stage
+	if e.End == task.EndUnmet {
+		need = st.Lacked(e.Lacks, e.Reason)
+	}
+	name, reason := task.ShowFile(need.Name), screen.OneLine(e.Reason)
+	switch {
+	case need.Kind == task.NeedFile:
+		return fmt.Sprintf("%s does not have the same %s as this machine", e.NodeName, name), r.fileHint(need.Name)
+	case need.Kind == task.NeedProgram && need.Name == "":
+		return fmt.Sprintf("%s does not find a program of the command (%s)", e.NodeName, reason), programHint
+	case need.Kind == task.NeedProgram && (e.End != task.EndUnmet || slices.Contains(st.Programs, need.Name)):
+		return fmt.Sprintf("%s does not have the program %s", e.NodeName, name), programHint
+	case need.Kind == task.NeedRuntime:
+		return fmt.Sprintf("%s cannot run images (%s)", e.NodeName, reason), "To see what to do, run there: lanjobs doctor"
+	case need.Kind != task.NeedFolder || !slices.Contains(st.MachineNeeds(), need):
+		return "", ""
+	case listed.Has(st.Env), need.Name == st.Workdir && len(st.Items) > 0 && st.MissingWorkdir == "":
+		return fmt.Sprintf("%s does not have the files of the list (%s)", e.NodeName, reason), itemsHint
+	case need.Name == st.Workdir && st.MissingWorkdir == task.WorkdirElsewhere:
+		return fmt.Sprintf("%s does not have the folder %s", e.NodeName, name), folderHint
+	}
+	return "", ""
+}
+
+// fileHint says how to send a file that another machine lacks.
+func (r *refusals) fileHint(name string) string {
+	switch {
+	case filepath.IsAbs(name):
+		return fmt.Sprintf(absoluteHint, task.ShowFile(filepath.Dir(name)))
+	case slices.Contains(r.stage.Items, name):
+		return itemsHint
+	}
+	return "To send the folder: --files . · to stay in it: --here"
+}
+
+func (r *refusals) cancel(ctx context.Context, job task.JobID) bool {
+	return r.call.API.Delete(ctx, Jobs.PathOf(string(job)), url.Values{"reason": {"no machine has what it needs"}}, nil) == nil
 }
 
 // noneLeft reports whether every machine that may run the job has refused it.

@@ -115,13 +115,19 @@ func (t *term) decide(s *fsm.State, b *batch, now task.Instant) {
 				p.Want = 0 // until the ledger knows of the failure, the machine could get more shards of that stage
 			}
 			presence[c.Node] = p
-			t.noteFailures(s, b, c)
+			b.orders = b.orders || mayStopOthers(s, c)
 		}
 	}
 	v := &plan.View{State: s, Now: now, Led: t.led(s), Self: t.cfg.Self, Nodes: presence, Memory: t.memory, Lacks: t.lacks, Coming: coming(s, b.Commands, polls), Before: b.Commands,
 		OtherLoad: t.otherLoad}
 	t.mu.Lock()
 	t.otherLoad.Note(v)
+	t.lacks.Acquit(s)
+	for _, c := range b.Commands {
+		if report, ok := c.(*fsm.Report); ok {
+			v.NoteReport(report, t.cfg.Clock.Awake())
+		}
+	}
 	t.mu.Unlock()
 	wall := t.wall.now(s)
 	b.Wall = wall.UnixMilli()
@@ -156,26 +162,15 @@ func (t *term) decide(s *fsm.State, b *batch, now task.Instant) {
 	}
 }
 
-// noteFailures records the paths and programs that a node reports as missing. It also flags the batch if a failure may stop other
-// shards (fail_fast).
-func (t *term) noteFailures(s *fsm.State, b *batch, r *fsm.Report) {
-	for i := range r.Reports {
-		o := &r.Reports[i].Outcome
-		if o.End == task.EndExited && o.ExitCode == 0 {
-			continue
+// mayStopOthers reports whether a report has a failure that may stop other shards (fail_fast).
+func mayStopOthers(s *fsm.State, report *fsm.Report) bool {
+	return slices.ContainsFunc(report.Reports, func(r task.Report) bool {
+		if r.Outcome.End == task.EndExited && r.Outcome.ExitCode == 0 {
+			return false
 		}
-		l := s.Leases.Get(r.Reports[i].Fence)
-		if l == nil {
-			continue
-		}
-		spec := &s.Jobs.BySeq(l.Seq).Spec.Stages[l.Ref.Stage]
-		if o.End == task.EndUnmet {
-			t.mu.Lock()
-			t.lacks.Note(r.Node, spec, o.Message, t.cfg.Clock.Awake())
-			t.mu.Unlock()
-		}
-		b.orders = b.orders || spec.Success.FailFast
-	}
+		l := s.Leases.Get(r.Fence)
+		return l != nil && s.Jobs.BySeq(l.Seq).Spec.Stages[l.Ref.Stage].Success.FailFast
+	})
 }
 
 // coming predicts the jobs that the commands will create. It returns no more jobs than the waiting workers could start.

@@ -50,8 +50,8 @@ func forWorker(spec *fsm.Spec, worker *fsm.Node) ([]byte, error) {
 	}
 	short := spec.WithoutItems()
 	for i := range short.Stages {
-		if listed.Has(short.Stages[i].Env) {
-			short.Stages[i].Items = spec.Stages[i].Items
+		if st := &short.Stages[i]; st.Size > 0 && listed.Compares(st) || listed.Has(st.Env) {
+			st.Items = spec.Stages[i].Items
 		}
 	}
 	return json.Marshal(short)

@@ -216,7 +216,13 @@ func (c *calls) report(ctx context.Context, from task.NodeID, q *transport.Repor
 		_, err := c.commit(ctx, back)
 		return &transport.ReportReply{Codes: make([]string, len(q.Reports))}, err
 	}
-	r, err := c.commit(ctx, &fsm.Report{Node: from, Reports: q.Reports})
+	report := &fsm.Report{Node: from, Reports: q.Reports}
+	if c.tooNew(report) != nil {
+		for i := range report.Reports {
+			report.Reports[i].Outcome.Lacks = task.Need{} // the message says it too
+		}
+	}
+	r, err := c.commit(ctx, report)
 	return &transport.ReportReply{Codes: r.Codes}, err
 }
 

@@ -95,14 +95,22 @@ func (p *placer) perMachine(c *cursor, judge func(*member) Kind) []Reason {
 	out := make([]Reason, len(p.members))
 	for i, m := range p.members {
 		r := Reason{Node: m.id, Kind: p.judgeStage(queue, spec, c.fit, m), Held: m.held, Slots: m.info.Slots}
-		if r.Setup = p.failedSetup(c.job, c.stage, m.id); r.Kind == "" && r.Setup != nil {
+		r.Setup = p.failedSetup(c.job, c.stage, m.id)
+		lack := cmp.Or(p.Lacks.of(spec, m.id), p.lackedForShard(c.job, c.stage, m.id))
+		switch {
+		case r.Kind != "":
+		case r.Setup != nil:
 			r.Kind = KindSetup
-		} else if r.Kind == "" {
+		case lack != nil:
+			r.Kind = KindLacks
+		default:
 			r.Kind = judge(m)
 		}
 		switch r.Kind {
 		case KindLacks:
-			r.Missing = p.Lacks.of(spec, m.id)
+			if lack != nil {
+				r.Lack = *lack
+			}
 			if spec.Image == "" && lacksShell(c.fit.shell, m.info) {
 				r.Shell = c.fit.shell
 			}

@@ -180,11 +180,11 @@ func TestAMachineWithoutTheShellIsLeftOutForAWhile(t *testing.T) {
 	b.submit("j", zsh, 50)
 	v := b.viewOf(task.Load{})
 	v.Lacks = plan.Lacks{}
-	v.Lacks.Note("a", &b.s.Jobs.Get("j").Spec.Stages[0], "shell zsh: no program \"zsh\" on PATH (/bin)", time.Second)
+	v.Lacks.Note("a", &b.s.Jobs.Get("j").Spec.Stages[0], task.Outcome{Message: "shell zsh: no program \"zsh\" on PATH (/bin)"}, time.Second)
 	if n := granted(plan.Place(v)); n != 0 {
 		t.Errorf("%d granted", n)
 	}
-	if rs := plan.Explain(v, "j", 0, 0); len(rs) != 1 || rs[0].Missing != `shell zsh: no program "zsh" on PATH (/bin)` {
+	if rs := plan.Explain(v, "j", 0, 0); len(rs) != 1 || rs[0].Lack.Message != `shell zsh: no program "zsh" on PATH (/bin)` {
 		t.Errorf("%+v", rs)
 	}
 	v.Lacks.Expire(time.Second + plan.LackFor)
@@ -194,7 +194,7 @@ func TestAMachineWithoutTheShellIsLeftOutForAWhile(t *testing.T) {
 	plain := simStage("s", 1, 5000)
 	plain.Run, plain.Command, plain.Shell = "echo", nil, "auto"
 	b.submit("k", plain, 90)
-	v.Lacks.Note("a", &b.s.Jobs.Get("j").Spec.Stages[0], "shell zsh: no program \"zsh\" on PATH (/bin)", time.Minute)
+	v.Lacks.Note("a", &b.s.Jobs.Get("j").Spec.Stages[0], task.Outcome{Message: "shell zsh: no program \"zsh\" on PATH (/bin)"}, time.Minute)
 	if cs := plan.Place(v); len(cs) != 1 || cs[0].(*fsm.Grant).Job != "k" {
 		t.Errorf("%+v", cs)
 	}
@@ -208,7 +208,7 @@ func TestAMachineWithoutThePathIsLeftOutForAWhile(t *testing.T) {
 	spec := &b.s.Jobs.Get("j").Spec.Stages[0]
 	v := b.viewOf(task.Load{})
 	v.Lacks = plan.Lacks{}
-	v.Lacks.Note("a", spec, "path /mnt/nas/video is not there", 10*time.Second)
+	v.Lacks.Note("a", spec, task.Outcome{Message: "path /mnt/nas/video is not there"}, 10*time.Second)
 	on := func(stage task.StageSpec) map[task.NodeID]int {
 		out := map[task.NodeID]int{}
 		b.n++

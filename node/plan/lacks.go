@@ -6,72 +6,102 @@ import (
 	"slices"
 	"time"
 
+	"lanjobs/fsm"
 	"lanjobs/task"
 )
 
-// LackFor is how long the leader avoids a node for shards that need a path or program that was missing there.
+// LackFor is how long the leader avoids a node for shards that need something that was missing there.
 const LackFor = 30 * time.Second
 
-// Lacks records which paths, programs, users and shells were recently missing on which nodes. Shards that need them go to other nodes until
-// the record expires. It is not replicated, so a new leader starts with an empty map.
+// Lacks records what was recently missing on which nodes. Shards that need it go to other nodes until the record expires. It is not
+// replicated, so a new leader starts with an empty map.
 type Lacks map[lackKey]Lack
 
+// lackKey names one of task.StageSpec.MachineNeeds. For what only single shards need, it has a stage and no name instead.
 type lackKey struct {
-	node task.NodeID
-	what task.Need
+	node  task.NodeID
+	what  task.Need
+	stage stageKey
 }
 
-// Lack records that a path, program, user or shell is missing on a node.
+func stageLack(j *fsm.Job, stage int, node task.NodeID, kind task.NeedKind) lackKey {
+	return lackKey{node, task.Need{Kind: kind}, stageKey{j.ID, stage}}
+}
+
+// Lack records that something is missing on a node.
 type Lack struct {
 	Until   time.Duration // when this record expires, on the leader's monotonic clock
-	message string        // the node's error text
+	What    task.Need
+	Message string // the node's error text
+
+	shard int // the shard whose exit code has told of it (missing.go)
 }
 
-// Note records that an attempt could not start on a node. It searches the node's error message for the missing path or program. If it finds
-// none, everything that the stage requires counts as missing.
-func (l Lacks) Note(node task.NodeID, spec *task.StageSpec, message string, awake time.Duration) {
-	found := task.MissingNeed(message, needs(spec))
-	for _, what := range needs(spec) {
-		if found == "" || what == found {
-			l[lackKey{node, what}] = Lack{awake + LackFor, cmp.Or(message, string(what))}
+// Note records that an attempt of a stage could not start on a node. If it is not known what was missing, everything that the stage needs
+// counts as missing.
+func (l Lacks) Note(node task.NodeID, spec *task.StageSpec, o task.Outcome, awake time.Duration) {
+	missing := spec.MachineNeeds()
+	if found := spec.Lacked(o.Lacks, o.Message); slices.Contains(missing, found) {
+		missing = []task.Need{found}
+	}
+	for _, what := range missing {
+		l[lackKey{node: node, what: what}] = Lack{Until: awake + LackFor, What: what, Message: cmp.Or(o.Message, what.String())}
+	}
+}
+
+// NoteReport records what the attempts of a report have lacked. It also decides which of those with the exit code for a missing program
+// go to another machine without using an attempt, and only these keep Outcome.Lacks.
+func (v *View) NoteReport(report *fsm.Report, awake time.Duration) {
+	for i := range report.Reports {
+		r := &report.Reports[i]
+		o, l := &r.Outcome, v.State.Leases.Get(r.Fence)
+		if l == nil || l.Node != report.Node || o.End == task.EndExited && o.ExitCode == 0 {
+			continue
+		}
+		j, stage := v.State.Jobs.BySeq(l.Seq), l.Ref.Stage
+		switch spec := &j.Spec.Stages[stage]; {
+		case o.End == task.EndUnmet && o.Lacks.Kind == task.NeedFile:
+			v.Lacks[stageLack(j, stage, l.Node, task.NeedFile)] = Lack{Until: awake + LackFor, What: o.Lacks, Message: o.Message}
+		case o.End == task.EndUnmet:
+			v.Lacks.Note(l.Node, spec, *o, awake)
+		case spec.Retry.SaysMissing(*o) && v.othersMayTry(j, l):
+			o.Lacks.Kind = task.NeedProgram
+			v.Lacks[stageLack(j, stage, l.Node, task.NeedProgram)] = Lack{awake + MissingFor, o.Lacks, cmp.Or(o.Message, o.String()), l.Ref.Shard}
+		default:
+			o.Lacks = task.Need{}
 		}
 	}
 }
 
-// Expire deletes the expired records of missing paths and programs.
+// Expire deletes the records whose time is over.
 func (l Lacks) Expire(awake time.Duration) {
 	maps.DeleteFunc(l, func(_ lackKey, lack Lack) bool { return lack.Until <= awake })
 }
 
-// of returns a node's error text if the node lacks something that a stage needs, and "" otherwise.
-func (l Lacks) of(spec *task.StageSpec, node task.NodeID) string {
+// of returns what a node lacks of the things that all shards of a stage need, or nil.
+func (l Lacks) of(spec *task.StageSpec, node task.NodeID) *Lack {
 	if len(l) == 0 {
-		return ""
+		return nil
 	}
-	for _, what := range needs(spec) {
-		if lack, ok := l[lackKey{node, what}]; ok {
-			return lack.message
+	for _, what := range spec.MachineNeeds() {
+		if lack := l.get(lackKey{node: node, what: what}); lack != nil {
+			return lack
 		}
 	}
-	return ""
+	return nil
 }
 
-// needs returns the paths, programs, user and shell that a stage requires on a machine.
-func needs(spec *task.StageSpec) (out []task.Need) {
-	for _, what := range slices.Concat(spec.Paths, spec.Programs) {
-		out = append(out, task.Need(what))
+func (l Lacks) get(key lackKey) *Lack {
+	if lack, ok := l[key]; ok {
+		return new(lack)
 	}
-	if spec.MissingWorkdir == task.WorkdirElsewhere {
-		out = append(out, task.Need(spec.Workdir))
+	return nil
+}
+
+// lackedForShard returns why a machine gets no shard of a stage now, after it has lacked something for one of them. Otherwise it returns nil.
+func (v *View) lackedForShard(j *fsm.Job, stage int, node task.NodeID) *Lack {
+	if len(v.Lacks) == 0 {
+		return nil
 	}
-	if spec.Image != "" {
-		out = append(out, task.RuntimeNeed)
-	}
-	if spec.User != "" {
-		out = append(out, task.UserNeed(spec.User))
-	}
-	if shell := spec.AsksShell(); shell != "" {
-		out = append(out, task.ShellNeed(shell))
-	}
-	return out
+	return cmp.Or(v.Lacks.get(stageLack(j, stage, node, task.NeedFile)), v.missedProgram(j, stage, node))
 }

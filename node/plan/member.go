@@ -124,7 +124,7 @@ type fit struct {
 
 // runsAnywhere reports whether every member may run a stage.
 func runsAnywhere(spec *task.StageSpec) bool {
-	return len(spec.Require) == 0 && len(spec.Prefer) == 0 && len(spec.Paths) == 0 && len(spec.Programs) == 0 && !spec.Broadcast && spec.User == "" && spec.Image == "" && spec.AsksShell() == "" &&
+	return len(spec.Require) == 0 && len(spec.Prefer) == 0 && len(spec.MachineNeeds()) == 0 && !spec.Broadcast &&
 		spec.Resources.Booked() == task.Resources{MilliCPU: task.DefaultMilliCPU}
 }
 
@@ -141,7 +141,7 @@ func (v *View) judgeStage(queue string, spec *task.StageSpec, f *fit, m *member)
 		return KindTooSmall
 	case m.unavailable != "":
 		return m.unavailable
-	case v.Lacks.of(spec, m.id) != "", spec.Image == "" && lacksShell(f.shell, m.info):
+	case v.Lacks.of(spec, m.id) != nil, spec.Image == "" && lacksShell(f.shell, m.info):
 		return KindLacks
 	}
 	return ""

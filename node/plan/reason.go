@@ -22,7 +22,7 @@ const (
 	KindDraining   Kind = "draining"
 	KindYields     Kind = "yields"    // the machine gives way to its owner
 	KindUnheard    Kind = "unheard"   // the machine has not contacted the current leader yet
-	KindLacks      Kind = "lacks"     // a required path or program was recently missing on the machine
+	KindLacks      Kind = "lacks"     // something that the stage needs was recently missing on the machine
 	KindSetup      Kind = "setup"     // the stage's setup script has failed on the machine
 	KindLeads      Kind = "leads"     // the machine is the leader, which gets work last and keeps a slot free
 	KindPinned     Kind = "pinned"    // the stage has one shard per machine, and this shard is for another machine
@@ -59,7 +59,7 @@ type Reason struct {
 	Kind        Kind
 	Held, Slots int         // how many slots of the machine are taken, and how many it has
 	Owner       task.NodeID // the machine that the shard is reserved for, if any
-	Missing     string      // the machine's error message about a missing path or program
+	Lack        Lack        // KindLacks: what was missing on the machine
 	Shell       string      // KindLacks: the shell for which the script was written, if the machine lacks it
 	Setup       *fsm.Setup  // KindSetup: how the script has failed
 	KeptFor     task.JobID  // KindGPUKept and KindKept: the job that goes first

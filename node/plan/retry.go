@@ -74,17 +74,18 @@ func mustAvoid(j *fsm.Job, stage int, history []task.AttemptRecord, node task.No
 func troubled(history []task.AttemptRecord, node task.NodeID) bool {
 	return slices.ContainsFunc(history, func(a task.AttemptRecord) bool {
 		end := a.Outcome.End
-		return a.Node == node && (a.Counted || end == task.EndNoRoom || end == task.EndLeaseLost || end == task.EndLeaseExpired || end == task.EndNotConfirmed || end.Crashed())
+		return a.Node == node && (a.Counted || lackedForItself(a) || end == task.EndNoRoom || end == task.EndLeaseLost || end == task.EndLeaseExpired || end == task.EndNotConfirmed || end.Crashed())
 	})
 }
 
-// failures counts a shard's failed attempts on a node. A lack of disk space counts twice, so that the shard waits for another machine.
+// failures counts a shard's failed attempts on a node. A lack of disk space, a file or a program counts twice, so that the shard waits for
+// another machine.
 func failures(history []task.AttemptRecord, node task.NodeID) int {
 	n := 0
 	for _, a := range history {
 		if a.Counted && a.Node == node {
 			n++
-		} else if a.Outcome.End == task.EndNoRoom && a.Node == node {
+		} else if (a.Outcome.End == task.EndNoRoom || lackedForItself(a)) && a.Node == node {
 			n += 2
 		}
 	}

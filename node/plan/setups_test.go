@@ -84,7 +84,9 @@ func TestStageFailsIfNoMachineIsLeftToTryItsSetup(t *testing.T) {
 	for name, prepare := range map[string]func(*setupBoard){
 		"fails there too": func(b *setupBoard) { b.broken = append(b.broken, "c") },
 		"sleeps":          func(b *setupBoard) { b.apply(&fsm.SetOnline{Node: "c", Reason: task.ReasonAsleep}) },
-		"lacks a program": func(b *setupBoard) { b.lacks.Note("c", &b.job().Spec.Stages[0], "program cc", 0) },
+		"lacks a program": func(b *setupBoard) {
+			b.lacks.Note("c", &b.job().Spec.Stages[0], task.Outcome{Message: "program cc"}, 0)
+		},
 	} {
 		b := newSetupBoard(t, func(s *task.StageSpec) { s.Programs = []string{"cc"} }, "a", "b")
 		prepare(b)

@@ -150,10 +150,7 @@ func (e *Explainer) machine(r *plan.Reason, queue string, spec *task.StageSpec) 
 	case plan.KindUnheard:
 		m.why = "has not contacted the new leader yet"
 	case plan.KindLacks:
-		m.why, m.fix = "cannot start it: "+r.Missing, "mount or install it there; the machine is checked again within "+duration.Long(plan.LackFor.Seconds())
-		if task.MissingNeed(r.Missing, []task.Need{task.RuntimeNeed}) != "" {
-			m.fix = "lanjobs doctor on " + m.name + " says what to do; the machine is checked again within " + duration.Long(plan.LackFor.Seconds())
-		}
+		m.why, m.fix = "cannot start it: "+r.Lack.Message, lackFix(r.Lack.What, spec, m.name)
 		if r.Shell != "" {
 			m.why, m.fix = "has no "+r.Shell+", for which the script is written", "install "+r.Shell+" and run lanjobs restart there, or set the key shell"
 		}
@@ -171,6 +168,20 @@ func (e *Explainer) machine(r *plan.Reason, queue string, spec *task.StageSpec) 
 		m.why, m.fix = "is full "+slots, "wait, or let it run more at once: lanjobs restart --slots N on "+m.name
 	}
 	return m
+}
+
+// lackFix says what to do about something that a machine lacks.
+func lackFix(what task.Need, spec *task.StageSpec, machine string) string {
+	fix, again := "mount or install it there", plan.LackFor
+	switch {
+	case what.Kind == task.NeedRuntime:
+		fix = "lanjobs doctor on " + machine + " says what to do"
+	case what.Kind == task.NeedFile:
+		fix = "copy the file there, or send it with the job"
+	case what.Kind == task.NeedProgram && !slices.Contains(spec.Programs, what.Name):
+		fix, again = "install it there", plan.MissingFor
+	}
+	return fix + "; the machine is checked again within " + duration.Long(again.Seconds())
 }
 
 // keeps explains that a machine keeps something for another job.

@@ -66,6 +66,7 @@ func (l *loader) build(f *file) *task.Spec {
 	addListings(spec, f)
 	addFiles(l, spec, f)
 	addNewVars(spec)
+	l.addSameFiles(spec, f)
 	return spec
 }
 

@@ -1,7 +1,7 @@
-// Package listed lets a machine check that the file of a shard is the one that lanjobs run --each has listed on another machine.
+// Package listed lets a machine check that it has the files of a shard as the submitting machine had them (placement.same_files).
 //
-// The job carries a short fingerprint of each file. They are variables of its stage and not a field of the spec, so that older nodes
-// accept the job; those run it without the check. Released nodes read the variables, so their format never changes.
+// The job carries a short fingerprint of each file. Find makes them, and Wanted picks those for a shard. Machines of different versions
+// compare fingerprints, so the way to compute them never changes.
 package listed
 
 import (
@@ -9,25 +9,14 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"hash"
 	"io"
 	"os"
 	"path/filepath"
-	"slices"
-	"strconv"
-	"strings"
 	"syscall"
-
-	"lanjobs/task"
 )
 
-const (
-	varPrefix = "_LANJOBS_LISTED_" // followed by a number, for the fingerprints of the next perVar shards
-	varHome   = varPrefix + "ON"   // the name of the machine that listed the files
-	printSize = 4
-	perVar    = 8000 // Windows limits a variable to 32,767 characters
-	// MaxFiles is how many files a job can have fingerprints for. An older node passes them on to the task, whose environment is limited.
-	MaxFiles = 8 * perVar
-)
+const printSize = 4
 
 // A file of up to wholeBytes is read whole. Of a larger one only samples are read, so that listing a folder of films takes no time.
 const (
@@ -39,7 +28,7 @@ const (
 // Print is a fingerprint of the size and content of a file.
 type Print string
 
-// Unknown stands for a file that could not be read where it was listed. Any file matches it.
+// Unknown stands for a name that was no readable file where it was listed. It is not compared.
 const Unknown Print = "...."
 
 // Path returns where the file of a shard is, for a task that runs in dir.
@@ -62,7 +51,7 @@ func Of(path string) (Print, error) {
 		return Unknown, err
 	}
 	if !info.Mode().IsRegular() {
-		return Unknown, errors.New("not a regular file")
+		return Unknown, errNotRegular
 	}
 	size, sum := info.Size(), sha256.New()
 	fmt.Fprintln(sum, size)
@@ -75,39 +64,25 @@ func Of(path string) (Print, error) {
 			return Unknown, err
 		}
 	}
-	return Print(base64.RawURLEncoding.EncodeToString(sum.Sum(nil))[:printSize]), nil
+	return printOf(sum), nil
 }
 
-// Vars returns the variables for a stage with a shard for each fingerprint. home names the machine that listed the files, if it is a member.
-func Vars(home string, prints []Print) []task.KV {
-	vars := []task.KV{{Name: varHome, Value: home}}
-	for chunk := range slices.Chunk(prints, perVar) {
-		text := strings.Join(task.Map(chunk, func(p Print) string { return string(p) }), "")
-		vars = append(vars, task.KV{Name: varPrefix + strconv.Itoa(len(vars)-1), Value: text})
-	}
-	return vars
+func printOf(sum hash.Hash) Print {
+	return Print(base64.RawURLEncoding.EncodeToString(sum.Sum(nil))[:printSize])
 }
 
-// Has reports whether the variables of a stage hold fingerprints.
-func Has(env []task.KV) bool { return slices.ContainsFunc(env, isOurs) }
-
-func isOurs(kv task.KV) bool { return strings.HasPrefix(kv.Name, varPrefix) }
-
-// Take returns the fingerprint that the file of a shard must have on a machine, and the variables of the stage without those of this
-// package. The fingerprint is "" if there is nothing to check. That is so on the machine that listed the files, even if they have changed.
-func Take(env []task.KV, machine string, shard int) (want Print, rest []task.KV) {
-	rest = slices.DeleteFunc(slices.Clone(env), isOurs)
-	if len(rest) == len(env) || slices.Contains(env, task.KV{Name: varHome, Value: machine}) {
-		return "", rest
+// Look returns the fingerprint of a file or folder.
+func Look(path string) (Print, error) {
+	info, err := os.Stat(path)
+	switch {
+	case err != nil:
+		return Unknown, err
+	case info.IsDir():
+		return ofFolder(path), nil
+	case !info.Mode().IsRegular(): // opening a named pipe or a device may have effects
+		return Unknown, errNotRegular
 	}
-	name, at := varPrefix+strconv.Itoa(shard/perVar), shard%perVar*printSize
-	for _, kv := range env {
-		if kv.Name == name && at+printSize <= len(kv.Value) {
-			want = Print(kv.Value[at : at+printSize])
-		}
-	}
-	return want, rest
+	return Of(path)
 }
 
-// Compares reports whether a stage compares files, in today's form or in that of the releases.
-func Compares(st *task.StageSpec) bool { return st.SameFiles != nil || Has(st.Env) }
+var errNotRegular = errors.New("not a regular file")

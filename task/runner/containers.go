@@ -93,7 +93,8 @@ func (c *containers) refusal() error {
 	if c.runner.cfg.RunAs == "" {
 		return nil
 	}
-	return setup.Unmet("with --run-as it uses %s, because access to them is root", task.RuntimeNeed)
+	need := task.Need{Kind: task.NeedRuntime}
+	return setup.Unmet(need, "with --run-as it uses %s, because access to them is root", need)
 }
 
 // provide gets the image of an attempt, and makes the folders that its container shares with the node.

@@ -372,7 +372,7 @@ func TestRunAsRefusesImages(t *testing.T) {
 	t.Parallel()
 	c := containers{runner: &Runner{cfg: &Config{RunAs: "nobody"}}}
 	o := (&attempt{}).notStarted(c.provide(t.Context(), nil, &task.StageSpec{Image: "any"}))
-	if o == nil || o.End != task.EndUnmet || task.MissingNeed(o.Message, []task.Need{task.RuntimeNeed}) == "" {
+	if o == nil || o.End != task.EndUnmet || o.Lacks.Kind != task.NeedRuntime || !strings.Contains(o.Message, "neither docker nor podman") {
 		t.Errorf("%+v", o)
 	}
 }

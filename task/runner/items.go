@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"lanjobs/task"
-	"lanjobs/task/listed"
 	"lanjobs/task/runner/batch"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/setup"
@@ -37,23 +36,16 @@ func (r *Runner) newDealer(a *attempt, resumed bool) *batch.Dealer {
 		}})
 }
 
-// addItems tells the setup about the items of a batch: those that become arguments, and the files that must be the listed ones.
+// addItems tells the setup about the items of a batch that become arguments.
 func addItems(s *setup.Request, a *task.Assignment, stage *task.StageSpec) {
 	if stage.Size == 0 {
 		return
 	}
-	s.Listed, s.Items = "", slices.Clone(a.Items)
+	s.Items = slices.Clone(a.Items)
 	for i, item := range s.Items {
 		if stage.ItemsTravel() && strings.HasPrefix(item, "-") {
 			s.Items[i] = "./" + item
 		}
-	}
-	for at := int(a.Range.Start); at < min(int(a.Range.End), len(stage.Items)); at++ {
-		want, _ := listed.Take(stage.Env, s.Node, at)
-		if want == "" {
-			return
-		}
-		s.AlsoListed = append(s.AlsoListed, setup.ListedFile{Name: stage.Items[at], Print: want})
 	}
 }
 

@@ -34,3 +34,35 @@ func TestShardRunsOnlyOnTheListedFile(t *testing.T) {
 		}
 	}
 }
+
+func TestShardRunsOnlyWithTheSameFiles(t *testing.T) {
+	b := newBench(t)
+	here, there := t.TempDir(), t.TempDir()
+	for path, text := range map[string]string{here + "/a": "1", here + "/b": "2", here + "/c": "3", there + "/a": "1", there + "/b": "other"} {
+		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	items := []string{"a", "no file", "b", "c"}
+	found, err := listed.Find(&task.StageSpec{Items: items}, here, []string{listed.ItemAlone})
+	if err != nil {
+		t.Fatal(err)
+	}
+	lacks := func(a *task.Assignment, size int) task.Need {
+		spec := job(func(s *task.StageSpec) {
+			s.Run, s.Workdir, s.Items, s.Size, s.SameFiles = "true", there, items, size, &task.SameFiles{Home: "elsewhere", Paths: found}
+		})
+		return b.exit(b.startAs(a, spec, far())).Outcome.Lacks
+	}
+	for shard, want := range []task.Need{{}, {}, {Kind: task.NeedFile, Name: "b"}, {Kind: task.NeedFile, Name: "c"}} {
+		a := b.assignment()
+		if a.Item, a.Shard = items[shard], shard; lacks(a, 0) != want {
+			t.Errorf("shard %d does not lack %q", shard, want)
+		}
+	}
+	a := b.assignment()
+	a.Range = &task.ShardRange{Start: 1, End: 3}
+	if got := lacks(a, 2); got.Name != "b" {
+		t.Errorf("a batch lacks %q", got)
+	}
+}

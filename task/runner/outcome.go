@@ -152,7 +152,11 @@ func (a *attempt) notStarted(err error) *task.Outcome {
 	case bad == nil:
 		return nil
 	case bad.Unmet:
-		return &task.Outcome{End: task.EndUnmet, Message: task.OneLine(bad.Text)}
+		return &task.Outcome{End: task.EndUnmet, Message: task.OneLine(bad.Text), Lacks: bad.Lacks}
 	}
-	return new(outcomeOf(&guard.Exit{Code: bad.Code, StartError: cmp.Or(bad.Text, "the command cannot be started")}))
+	o := outcomeOf(&guard.Exit{Code: bad.Code, StartError: cmp.Or(bad.Text, "the command cannot be started")})
+	if a.record.ExitCodes.Meaning(bad.Code) == task.ExitMissing {
+		o.Lacks = bad.Lacks // the leader decides whether the attempt counts
+	}
+	return &o
 }

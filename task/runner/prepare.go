@@ -116,12 +116,13 @@ func (pr *preparer) userFor(stage *task.StageSpec) (*users.User, error) {
 	if name == "" {
 		return nil, nil
 	}
+	need := task.Need{Kind: task.NeedUser, Name: name}
 	if name != pr.cfg.RunAs && !slices.Contains(pr.cfg.AllowUsers, name) {
-		return nil, setup.Unmet("%s: %s does not run tasks as that user (lanjobs restart --allow-user %s)", task.UserNeed(name), pr.cfg.NodeName, name)
+		return nil, setup.Unmet(need, "%s: %s does not run tasks as that user (lanjobs restart --allow-user %s)", need, pr.cfg.NodeName, name)
 	}
 	u, err := users.Lookup(name)
 	if err != nil {
-		return nil, setup.Unmet("%s: %v", task.UserNeed(name), err)
+		return nil, setup.Unmet(need, "%s: %v", need, err)
 	}
 	return u, nil
 }
@@ -154,6 +155,7 @@ func (pr *preparer) prepare(ctx context.Context, rec *record, u *users.User, sta
 		s.Own = append(s.Own, task.KV{Name: task.SetupDirVar, Value: made.dir})
 	}
 	addItems(s, &rec.Assignment, stage)
+	addListed(s, &rec.Assignment, stage)
 	if rec.Workspace != nil {
 		if err := pr.fetch(ctx, rec, u, s); err != nil {
 			return nil, err
@@ -188,8 +190,8 @@ func (pr *preparer) makeDir(dir string, spare task.ExecutionID) error {
 func (pr *preparer) request(rec *record, u *users.User, stage *task.StageSpec) *setup.Request {
 	s := &setup.Request{Node: pr.cfg.NodeName, Commands: pr.commands, Stage: *stage, JustBooted: pr.cfg.Clock.Boot() < task.Boot(pr.cfg.DisksReady)}
 	s.Base, s.MachineVars = slices.Concat(pr.base, userVars(u), rec.Assignment.Vars), rec.Assignment.Vars
-	s.Stage.Items, s.Stage.ItemFiles, s.Stage.Files = nil, nil, nil // these lists can be long, and package setup does not use them
-	s.Listed, s.Stage.Env = listed.Take(stage.Env, s.Node, rec.Assignment.Shard)
+	s.Stage.Items, s.Stage.ItemFiles, s.Stage.Files, s.Stage.SameFiles = nil, nil, nil, nil // these lists can be long, and package setup does not use them
+	_, s.Stage.Env = listed.Take(stage.Env, s.Node, rec.Assignment.Shard)
 	return s
 }
 

@@ -22,7 +22,8 @@ func TestFailuresOnAMacNameFullDiskAccess(t *testing.T) {
 		if named := strings.Contains(text, "/opt/lanjobs") && strings.Contains(text, "Full Disk Access"); named != want {
 			t.Errorf("%+v: %s", o, text)
 		}
-		if need := task.MissingNeed(got.Message, []task.Need{"/Volumes/media", "ffmpeg"}); o.End == task.EndUnmet && need != "/Volumes/media" {
+		stage := task.StageSpec{Paths: []string{"/Volumes/media"}, Programs: []string{"ffmpeg"}}
+		if need := stage.Lacked(task.Need{}, got.Message); o.End == task.EndUnmet && need.Name != "/Volumes/media" {
 			t.Errorf("the leader would look for %q", need)
 		}
 	}

@@ -184,7 +184,6 @@ func (s *setups) noteFailure(id setupOf, f setupFailure) {
 func (s *setups) findKey(ctx context.Context, o *setupOrder) error {
 	r, rec := s.runner, o.attempt.record
 	o.request = r.preparer.request(rec, o.user, new(setup.SetupStage(o.stage)))
-	o.request.Listed = ""
 	o.request.Own = []task.KV{{Name: "LANJOBS", Value: "1"}, {Name: "LANJOBS_NODE", Value: r.cfg.NodeName}}
 	check := *o.request
 	check.OnlyNeeds = true

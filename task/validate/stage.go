@@ -238,7 +238,7 @@ func (c *checker) exitCodes(rules task.ExitCodes) {
 		at := "exit_codes." + name
 		switch {
 		case !slices.Contains(task.ExitMeanings, r.Means):
-			c.fault(fmt.Sprintf("exit_codes: %s has the unknown meaning %s", name, names.Quote(string(r.Means))), "use ok, retry, elsewhere, later or fail", at)
+			c.fault(fmt.Sprintf("exit_codes: %s has the unknown meaning %s", name, names.Quote(string(r.Means))), "use ok, retry, elsewhere, later, fail or missing", at)
 		case r.From < 0 || r.To < r.From || r.To > maxExitCode:
 			c.fault(fmt.Sprintf("exit_codes: %s is neither an exit code nor a range of them", name), "", at)
 		case i > 0 && r.From <= rules[i-1].To:

@@ -50,4 +50,7 @@ func (c *Codec) outcome(o *task.Outcome) {
 	Signed(c, &o.Wait)
 	text(c, &o.Message)
 	text(c, &o.Tail)
+	if c.Reading || o.Lacks != (task.Need{}) {
+		c.Fields(&o.Lacks)
+	}
 }

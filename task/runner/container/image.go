@@ -71,7 +71,8 @@ func (rs *Runtimes) Provide(ctx context.Context, o *Order) (Image, error) {
 	case ctx.Err() != nil:
 		return Image{}, ctx.Err()
 	case first == nil:
-		return Image{}, setup.Unmet("%s works (%s)", task.RuntimeNeed, strings.Join(faults, "; "))
+		need := task.Need{Kind: task.NeedRuntime}
+		return Image{}, setup.Unmet(need, "%s works (%s)", need, strings.Join(faults, "; "))
 	case policy == "never":
 		return Image{}, fmt.Errorf("image %s is not on this machine, and image_args has --pull never", o.Name)
 	}

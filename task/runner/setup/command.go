@@ -11,6 +11,7 @@ import (
 	"sync"
 	"syscall"
 
+	"lanjobs/task"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/shell"
 )
@@ -22,6 +23,8 @@ type StartError struct {
 	// Unmet means that this machine lacks a path, program, shell or user that the stage needs. Another machine then gets the shard, and the
 	// attempt counts neither as failed nor as lost. Needs are checked before each start, because a network share can go offline.
 	Unmet bool
+	// Lacks is what is missing, if that is known.
+	Lacks task.Need
 
 	found   bool // the program exists but is not executable
 	missing bool // a directory or the path of a program does not exist; its disk may not be mounted yet
@@ -29,10 +32,10 @@ type StartError struct {
 
 func (e *StartError) Error() string { return e.Text }
 
-// Unmet returns a *StartError which says that this machine lacks something that the stage needs. The text must contain that
-// task.Need, by which the leader learns what to avoid on this machine.
-func Unmet(format string, args ...any) error {
-	return &StartError{Unmet: true, Text: fmt.Sprintf(format, args...)}
+// Unmet returns a *StartError which says that this machine lacks something that the stage needs. For released leaders, the text must
+// contain what.String().
+func Unmet(what task.Need, format string, args ...any) error {
+	return &StartError{Unmet: true, Lacks: what, Text: fmt.Sprintf(format, args...)}
 }
 
 func cannotStart(code int, format string, args ...any) error {
@@ -72,7 +75,7 @@ func (s *Request) command(v *vars, dir string) (path string, args []string, err 
 		case strings.ContainsAny(c.Words[0], "|<>;&") || strings.Contains(c.Words[0], " ") && !isPath(strings.Fields(c.Words[0] + " x")[0]):
 			err = cannotStart(NotFound, "no program %q on %s. A command has no shell: write each argument as a word of its own, or put sh -c before the line", args[0], s.Node)
 		case !isPath(args[0]):
-			err = cannotStart(NotFound, "%s of %s. %s", bad.Text, s.Node, addFolder)
+			err = &StartError{Code: NotFound, Text: fmt.Sprintf("%s of %s. %s", bad.Text, s.Node, addFolder), Lacks: task.Need{Kind: task.NeedProgram, Name: args[0]}}
 		}
 	}
 	if c.Batch = err == nil && isBatchFile(path, runtime.GOOS); c.Batch {
@@ -165,7 +168,7 @@ func searchPath(name, path string, v *vars) (string, error) {
 }
 
 // NotFound is the exit code that a shell returns if it does not find a program.
-const NotFound = 127
+const NotFound = task.NotFound
 
 // addFolder tells the user how a job adds a folder to its PATH.
 const addFolder = `To add a folder: env: {PATH: "${HOME}/bin:${PATH}"}`
@@ -216,7 +219,7 @@ func executable(path, name string, v *vars) (string, error) {
 			return path + suffix, nil
 		}
 	}
-	return "", &StartError{Code: NotFound, Text: "no program " + path, missing: isPath(name)}
+	return "", &StartError{Code: NotFound, Text: "no program " + path, Lacks: task.Need{Kind: task.NeedProgram, Name: name}, missing: isPath(name)}
 }
 
 // programSuffixes returns the extensions to try. Windows finds "git" as git.exe.

@@ -21,7 +21,7 @@ import (
 
 // NeedsDisk reports whether preparing an attempt accesses file systems that may hang.
 func NeedsDisk(s *task.StageSpec) bool {
-	return s.Workdir != "" || len(s.Paths) > 0 || len(s.Programs) > 0 || len(s.EnvFiles) > 0 || s.Run == "" && len(s.Command) > 0 && isPath(s.Command[0]) ||
+	return s.Workdir != "" || s.SameFiles != nil || len(s.Paths) > 0 || len(s.Programs) > 0 || len(s.EnvFiles) > 0 || s.Run == "" && len(s.Command) > 0 && isPath(s.Command[0]) ||
 		shell.UsesItemInCode(s) || hasOwnInterpreter(s)
 }
 
@@ -40,6 +40,7 @@ func isPath(program string) bool {
 // it skips paths whose variables are not set.
 func (s *Request) checkPaths(v *vars, complete bool) error {
 	for _, written := range s.Stage.Paths {
+		need := task.Need{Kind: task.NeedFolder, Name: written}
 		p, err := v.expand(written)
 		if err != nil {
 			return cannotStart(126, "path %s %v", written, err)
@@ -48,14 +49,14 @@ func (s *Request) checkPaths(v *vars, complete bool) error {
 			if !complete {
 				continue
 			}
-			return Unmet("path %s: %s is not set. To set it: lanjobs node label %s %s=PATH", written, unset[0], s.Node, task.VarLabel+unset[0])
+			return Unmet(need, "path %s: %s is not set. To set it: lanjobs node label %s %s=PATH", written, unset[0], s.Node, task.VarLabel+unset[0])
 		}
-		what := "path " + written // errors must name the path as written in the job file, because the leader matches that text
+		what := need.String()
 		if p != written {
 			what += " (" + p + ")"
 		}
 		if !filepath.IsAbs(p) {
-			return Unmet("%s is not an absolute path", what)
+			return Unmet(need, "%s is not an absolute path", what)
 		}
 		err = s.check("path "+p, func() error {
 			if err := readableDir(p); err != nil { // read the directory first, because that triggers automounts
@@ -65,11 +66,11 @@ func (s *Request) checkPaths(v *vars, complete bool) error {
 		})
 		switch {
 		case errors.Is(err, errNoAnswer):
-			return Unmet("%s does not answer (is it on a network share that is offline?)", what)
+			return Unmet(need, "%s does not answer (is it on a network share that is offline?)", what)
 		case errors.Is(err, fs.ErrNotExist):
-			return Unmet("%s does not exist", what)
+			return Unmet(need, "%s does not exist", what)
 		case err != nil:
-			return Unmet("%s: %v", what, files.Reason(err))
+			return Unmet(need, "%s: %v", what, files.Reason(err))
 		}
 	}
 	return nil
@@ -79,7 +80,8 @@ func (s *Request) checkPaths(v *vars, complete bool) error {
 func (s *Request) checkPrograms(v *vars) error {
 	for _, p := range s.Stage.Programs {
 		if _, err := s.lookProgram(p, v, s.Dir); err != nil {
-			return Unmet("program %s: %v", p, err)
+			need := task.Need{Kind: task.NeedProgram, Name: p}
+			return Unmet(need, "%s: %v", need, err)
 		}
 	}
 	return nil

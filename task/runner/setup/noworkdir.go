@@ -10,5 +10,6 @@ func (s *Request) withoutWorkdir(why error) (string, error) {
 	if s.Stage.MissingWorkdir == task.WorkdirPrivate {
 		return s.Dir, nil
 	}
-	return "", Unmet("path %s: %v", s.Stage.Workdir, files.Reason(why)) // the leader looks for the path in this message
+	need := task.Need{Kind: task.NeedFolder, Name: s.Stage.Workdir}
+	return "", Unmet(need, "%s: %v", need, files.Reason(why))
 }

@@ -135,7 +135,8 @@ func (s *Request) interpreter(v *vars, dir string) (program string, args []strin
 		}
 	}
 	if s.Stage.AsksShell() != "" {
-		return "", nil, Unmet("%s: %v", task.ShellNeed(name), err)
+		need := task.Need{Kind: task.NeedShell, Name: name}
+		return "", nil, Unmet(need, "%s: %v", need, err)
 	}
 	// This is no unmet need: the leader would not know what is missing, and would send the shard here again at once.
 	if bad, ok := errors.AsType[*StartError](err); ok && shell.WrittenFor(&s.Stage) != "" {

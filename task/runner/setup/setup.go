@@ -44,10 +44,10 @@ type Request struct {
 	// OnlyNeeds makes Run return after checking the paths and programs that the stage needs. Its result then has only Env.
 	OnlyNeeds bool `json:"only_needs,omitempty"`
 
-	// Listed, if set, is the fingerprint that the file named by Item must have.
-	Listed listed.Print `json:"listed,omitempty"`
-	// AlsoListed is the same for the files of a batch.
-	AlsoListed []ListedFile `json:"also_listed,omitempty"`
+	// Listed has the files that this machine must have. ListedIn is set for a job in the released form. It is the path of the stage that
+	// an error must name, so that a released leader avoids this machine for a while.
+	Listed   []listed.File `json:"listed,omitempty"`
+	ListedIn string        `json:"listed_in,omitempty"`
 
 	// MachineVars are those of Base that are machine variables.
 	MachineVars []task.KV `json:"-"`
@@ -72,7 +72,7 @@ type Program struct {
 func (s *Request) Run() (*Program, error) {
 	p, err := s.find()
 	if bad, ok := errors.AsType[*StartError](err); ok && bad.missing && s.JustBooted {
-		return nil, Unmet("%s. This machine has just started; its disks may not be mounted yet", bad.Text)
+		return nil, Unmet(bad.Lacks, "%s. This machine has just started; its disks may not be mounted yet", bad.Text)
 	}
 	return p, err
 }
@@ -190,7 +190,8 @@ func (s *Request) workdir(v *vars) (string, error) {
 	case err != nil && s.Stage.MissingWorkdir != "":
 		return s.withoutWorkdir(err)
 	case errors.Is(err, fs.ErrNotExist):
-		return "", &StartError{Code: 126, Text: fmt.Sprintf(`no such directory %s on %s (to run in an empty directory, set workdir to "")`, dir, s.Node), missing: true}
+		return "", &StartError{Code: 126, Text: fmt.Sprintf(`no such directory %s on %s (to run in an empty directory, set workdir to "")`, dir, s.Node),
+			Lacks: task.Need{Kind: task.NeedFolder, Name: s.Stage.Workdir}, missing: true}
 	case err != nil:
 		return "", cannotStart(126, "workdir %s on %s: %v", dir, s.Node, files.Reason(err))
 	}

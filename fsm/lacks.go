@@ -1,0 +1,37 @@
+package fsm
+
+import (
+	"slices"
+
+	"lanjobs/task"
+)
+
+// Needs returns the level that the command needs.
+func (c *Report) Needs() task.Feature {
+	if slices.ContainsFunc(c.Reports, func(r task.Report) bool { return r.Outcome.Lacks != task.Need{} }) {
+		return task.Lacking
+	}
+	return task.Feature{}
+}
+
+// repeats reports whether an attempt could not start, like the one before it. Each machine that lacks a file of the shard keeps its record,
+// because the scheduler avoids them all.
+func repeats(last, r *task.AttemptRecord) bool {
+	if last.Outcome.Lacks.Kind == task.NeedFile && last.Node != r.Node {
+		return false
+	}
+	return last.Outcome.End == r.Outcome.End && (r.Outcome.End == task.EndUnmet || r.Outcome.End == task.EndNoFile)
+}
+
+// storesLacks reports whether the history of a shard has something that needs task.Lacking.
+func (j *Job) storesLacks() bool {
+	lacks := func(r task.AttemptRecord) bool { return r.Outcome.Lacks != task.Need{} }
+	for i := range j.Stages {
+		for k := range j.Stages[i].Len() {
+			if slices.ContainsFunc(j.Stages[i].At(k).History(), lacks) {
+				return true
+			}
+		}
+	}
+	return false
+}

@@ -1,0 +1,100 @@
+package jobfile
+
+import (
+	"fmt"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"lanjobs/task"
+	"lanjobs/task/listed"
+	"lanjobs/task/names"
+	"lanjobs/task/validate"
+)
+
+const sameFilesKey = "placement.same_files"
+
+// addSameFiles gives each stage the fingerprints of the files that placement.same_files names on this machine.
+func (l *loader) addSameFiles(spec *task.Spec, f *file) {
+	for i, s := range f.stages {
+		st := &spec.Stages[i]
+		paths := l.samePaths(s, slices.Concat(spec.Files, st.Files))
+		if len(paths) == 0 || len(l.all) > 0 {
+			continue
+		}
+		dir := resolver(st.Env, l.o.MachineVar)(st.Workdir)
+		if !filepath.IsAbs(dir) || hasVars(dir) {
+			if dir != "" && slices.ContainsFunc(paths, func(p string) bool { return !filepath.IsAbs(p) }) {
+				l.leftOut = append(l.leftOut, fmt.Sprintf("files in %s are not compared, because this machine does not know that folder", task.ShowFile(st.Workdir)))
+			}
+			dir = ""
+		}
+		if st.ShardsFrom != "" && slices.ContainsFunc(paths, hasVars) {
+			l.leftOut = append(l.leftOut, fmt.Sprintf("the files of the items of stage %s are not compared, because the items are not known yet", st.Name))
+		}
+		switch found, err := listed.Find(st, dir, paths); {
+		case err != nil:
+			l.keepAtHome(st)
+		case len(found) == 0:
+		case l.o.allows(task.Comparing):
+			st.SameFiles = &task.SameFiles{Home: l.o.Home, Sharing: some(l.o.Sharing), Paths: found}
+		default:
+			l.compareAsReleased(spec, st, found)
+		}
+	}
+}
+
+// samePaths checks the paths of a stage, and returns each once. It leaves out those of the files that are sent, which every machine gets.
+func (l *loader) samePaths(s *scope, sent []task.File) (paths []string) {
+	seen := map[string]bool{}
+	for _, f := range sent {
+		seen[f.Name] = true
+	}
+	for i, p := range get(s, sameFilesKey, []string(nil)) {
+		at := l.owner(s, fmt.Sprintf("%s[%d]", sameFilesKey, i))
+		switch others := slices.DeleteFunc(task.VarsIn(p), task.IsItemVar); {
+		case l.blamed(at):
+		case len(others) > 0:
+			l.refuse(at, fmt.Sprintf("%s: %s uses ${%s}, which is no variable of the item", sameFilesKey, names.Quote(p), others[0]), "write a path relative to workdir, or an absolute one")
+		case l.o.FS == nil:
+			l.refuse(at, fmt.Sprintf("%s: %s can be read only on the machine that submits the job", sameFilesKey, names.Quote(p)), "use lanjobs submit")
+		case !seen[p] && !seen[path.Clean(p)]:
+			paths, seen[p] = append(paths, p), true
+		}
+	}
+	return paths
+}
+
+// keepAtHome leaves a stage whose files are too many to compare to the machines that are known to have them. If there are none, or if the
+// job chooses its machines itself, it only says that nothing is compared.
+func (l *loader) keepAtHome(st *task.StageSpec) {
+	const tooMany = "there are too many files to check that other machines have the same ones"
+	machines := slices.DeleteFunc(append([]string{l.o.Home}, l.o.Sharing...), func(name string) bool { return name == "" })
+	if len(machines) == 0 || len(st.Require) > 0 {
+		l.leftOut = append(l.leftOut, tooMany+", so each machine works on its own files of these names")
+		return
+	}
+	st.Require = []task.Requirement{{Label: "node", Op: task.OpIn, Values: machines}}
+	l.leftOut = append(l.leftOut, tooMany+", so the work stays on "+strings.Join(machines, ", "))
+}
+
+// compareAsReleased compares what a cluster below the level of task.Comparing can: the files that the items themselves name.
+func (l *loader) compareAsReleased(spec *task.Spec, st *task.StageSpec, found []task.SamePath) {
+	if i := slices.IndexFunc(found, func(p task.SamePath) bool { return p.Path == listed.ItemAlone }); i >= 0 {
+		plain, possible := *st, false
+		if len(st.Items) > listed.MaxFiles {
+			l.keepAtHome(st)
+			return
+		}
+		if *st, possible = listed.Released(plain, l.o.Home, found[i]); possible && len(validate.Spec(spec, l.o.Now)) == 0 { // the variables may not fit
+			found = slices.Delete(found, i, i+1)
+		} else {
+			*st = plain
+		}
+	}
+	if len(found) > 0 {
+		shown := task.Map(found, func(p task.SamePath) string { return task.ShowFile(p.Path) })
+		l.leftOut = append(l.leftOut, "until all machines are upgraded, nothing checks that they have the same "+task.FirstFew(shown, 3, ", "))
+	}
+}

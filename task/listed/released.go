@@ -1,0 +1,90 @@
+package listed
+
+import (
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"lanjobs/task"
+)
+
+// This file holds the form of the levels before task.Comparing. It has a fingerprint for each item, in variables of the stage, and the
+// items' folder as the stage's only path. Released nodes read it and stored jobs have it, so it never changes.
+
+const (
+	varPrefix = "_LANJOBS_LISTED_" // followed by a number, for the fingerprints of the next perVar shards
+	varHome   = varPrefix + "ON"   // the name of the machine that listed the files
+	perVar    = 8000               // Windows limits a variable to 32,767 characters
+	// MaxFiles is how many items the variables can have fingerprints for. The first release passes them on to the task, whose environment
+	// is limited.
+	MaxFiles = 8 * perVar
+)
+
+// ItemAlone is the only path that the variables can stand for.
+const ItemAlone = "${LANJOBS_ITEM}"
+
+// Released returns a stage that compares the files which its items name, for a cluster below the level of task.Comparing. p is what Find
+// has returned for ItemAlone. It reports false if the stage cannot have that form.
+func Released(st task.StageSpec, home string, p task.SamePath) (task.StageSpec, bool) {
+	if len(st.Items) > MaxFiles || len(st.Paths) > 0 || !filepath.IsAbs(st.Workdir) {
+		return st, false
+	}
+	prints, files := make([]Print, len(st.Items)), []string(nil)
+	for i, item := range st.Items {
+		if prints[i] = printAt(p, i); prints[i].isFolder() {
+			prints[i] = Unknown
+		} else if prints[i] != Unknown {
+			files = append(files, item)
+		}
+	}
+	st.Env, st.Paths = slices.Concat(st.Env, Vars(home, prints)), []string{commonFolder(st.Workdir, files)}
+	return st, len(files) > 0
+}
+
+// commonFolder returns the nearest folder that contains dir and all files. dir itself may be empty, which a machine takes for a share
+// that is not mounted.
+func commonFolder(dir string, files []string) string {
+	folder := dir
+	for _, name := range files {
+		path := filepath.Clean(Path(dir, name))
+		for folder != filepath.Dir(folder) {
+			if rel, err := filepath.Rel(folder, path); err == nil && filepath.IsLocal(rel) {
+				break
+			}
+			folder = filepath.Dir(folder)
+		}
+	}
+	return folder
+}
+
+// Vars returns the variables for a stage with a shard for each fingerprint. home names the machine that listed the files, if it is a member.
+func Vars(home string, prints []Print) []task.KV {
+	vars := []task.KV{{Name: varHome, Value: home}}
+	for chunk := range slices.Chunk(prints, perVar) {
+		text := strings.Join(task.Map(chunk, func(p Print) string { return string(p) }), "")
+		vars = append(vars, task.KV{Name: varPrefix + strconv.Itoa(len(vars)-1), Value: text})
+	}
+	return vars
+}
+
+// Has reports whether the variables of a stage hold fingerprints.
+func Has(env []task.KV) bool { return slices.ContainsFunc(env, isOurs) }
+
+func isOurs(kv task.KV) bool { return strings.HasPrefix(kv.Name, varPrefix) }
+
+// Take returns the fingerprint that the file of a shard must have on a machine, and the variables of the stage without those of this
+// package. The fingerprint is "" if there is nothing to check. That is so on the machine that listed the files, even if they have changed.
+func Take(env []task.KV, machine string, shard int) (want Print, rest []task.KV) {
+	rest = slices.DeleteFunc(slices.Clone(env), isOurs)
+	if len(rest) == len(env) || slices.Contains(env, task.KV{Name: varHome, Value: machine}) {
+		return "", rest
+	}
+	name, at := varPrefix+strconv.Itoa(shard/perVar), shard%perVar*printSize
+	for _, kv := range env {
+		if kv.Name == name && at+printSize <= len(kv.Value) {
+			want = Print(kv.Value[at : at+printSize])
+		}
+	}
+	return want, rest
+}

@@ -1,0 +1,56 @@
+package task
+
+import "slices"
+
+// Lacking is the feature of storing what a machine has lacked as a Need. Below its level, only the outcome's message says so.
+var Lacking = Feature{Level: 6}
+
+// Need is something that a shard needs on its machine.
+type Need struct {
+	Kind NeedKind `json:"kind"`
+	// Name is written as in the job file, except that the path of a file has its item filled in. It is empty for NeedRuntime, and for a
+	// program that only an exit code tells of.
+	Name string `json:"name,omitempty"`
+}
+
+// NeedKind says what kind of thing a Need is.
+type NeedKind string
+
+// The values of NeedKind.
+const (
+	NeedFolder  NeedKind = "folder" // the workdir, or one of placement.paths
+	NeedFile    NeedKind = "file"   // one of placement.same_files, which is absent or differs
+	NeedProgram NeedKind = "program"
+	NeedUser    NeedKind = "user"
+	NeedShell   NeedKind = "shell"
+	NeedRuntime NeedKind = "runtime" // docker or podman
+)
+
+// MachineNeeds returns what all shards of a stage need on a machine.
+func (s *StageSpec) MachineNeeds() (all []Need) {
+	for _, path := range s.Paths {
+		all = append(all, Need{NeedFolder, path})
+	}
+	for _, program := range s.Programs {
+		all = append(all, Need{NeedProgram, program})
+	}
+	if s.MissingWorkdir == WorkdirElsewhere {
+		all = append(all, Need{NeedFolder, s.Workdir})
+	}
+	if s.Image != "" {
+		all = append(all, Need{Kind: NeedRuntime})
+	}
+	if s.User != "" {
+		all = append(all, Need{NeedUser, s.User})
+	}
+	if shell := s.AsksShell(); shell != "" {
+		all = append(all, Need{NeedShell, shell})
+	}
+	return all
+}
+
+// SaysMissing reports whether the exit code of an attempt means ExitMissing. A command that could not be started has the code that a shell
+// would return.
+func (p RetryPolicy) SaysMissing(o Outcome) bool {
+	return slices.Contains([]End{EndExited, EndStartFailed}, o.End) && p.ExitCodes.Meaning(o.ExitCode) == ExitMissing
+}
