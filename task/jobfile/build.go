@@ -65,7 +65,7 @@ func (l *loader) build(f *file) *task.Spec {
 	l.addImages(spec, f)
 	addListings(spec, f)
 	addFiles(l, spec, f)
-	addNewVars(spec)
+	addNewVars(spec, f)
 	l.addSameFiles(spec, f)
 	return spec
 }

@@ -152,3 +152,33 @@ func TestLaterFlagsReplaceOnlyTheKeysThatTheyName(t *testing.T) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
+
+// Whatever --set accepts, the stored file is the job that ran. Whatever it refuses, no error names a line that the file lacks.
+func TestEveryKeyCanBeSet(t *testing.T) {
+	var keys []string
+	for _, k := range schema {
+		for _, name := range append(task.Map(k.sub, func(sub key) string { return k.name + "." + sub.name }), k.name) {
+			keys = append(keys, name, "stages.a."+name)
+		}
+	}
+	values := []string{"", "1", "2", "1h", "true", "a", "a", "p.csv", "[a]", "[]", "{}", "{a: b}", "{count: 2}", "{from: a}", "a=b", "[{name: z, run: x}]", "~/x", "*a", "[&a x, *a]", "null"}
+	files := []string{"name: j\nrun: x | y", `{"name":"j","command":["x"],"shards":2}`, "name: j\nidempotency_window: 1h\njobs: {a: {run: x, files: [p.csv]}}",
+		"name: j\nx-b: &b {retry: {max: 1h}}\nstages:\n- {name: a, run: x, <<: *b}\n- name: b\n  command: [y]\n  shards: {csv: p.csv}"}
+	rapid.Check(t, func(rt *rapid.T) {
+		o, file := withTable, rapid.SampledFrom(files).Draw(rt, "file")
+		o.Set = rapid.MapOfN(rapid.SampledFrom(keys), rapid.SampledFrom(values), 1, 2).Draw(rt, "set")
+		job, faults := LoadJob("job.yaml", []byte(file), o)
+		if text := Render("job.yaml", faults) + strings.Join(job.Notes, "\n"); strings.Contains(text, "line 0") {
+			rt.Fatal(text)
+		}
+		if len(faults) > 0 {
+			return
+		}
+		if again, faults := Load("job.yaml", []byte(job.Spec.Source), withTable); !reflect.DeepEqual(again, job.Spec) {
+			rt.Fatalf("%v\n%s", faults, job.Spec.Source)
+		}
+		if !maps.Equal(SetKeys(job.Spec.Source), o.Set) {
+			rt.Fatalf("it records %v in:\n%s", SetKeys(job.Spec.Source), job.Spec.Source)
+		}
+	})
+}

@@ -1,7 +1,6 @@
 package jobfile
 
 import (
-	"bytes"
 	"encoding/json"
 	"maps"
 	"slices"
@@ -17,12 +16,12 @@ const setRecord = "x-lanjobs-set"
 
 // written returns the text for a job file that --set has changed. JSON stays JSON, and comments stay.
 func (l *loader) written(root *yaml.Node, text string) string {
-	record := &yaml.Node{Kind: yaml.MappingNode, Tag: "!!map", Style: yaml.FlowStyle}
+	record := &yaml.Node{Kind: yaml.MappingNode, Tag: "!!map"}
 	set := Remaining(SetKeys(text), l.o.Set)
 	maps.Copy(set, l.o.Set)
 	for _, name := range slices.Sorted(maps.Keys(set)) {
 		if !strings.HasPrefix(name, envPrefix) {
-			record.Content = append(record.Content, textNode(name), textNode(set[name]))
+			record.Content = append(record.Content, &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: name}, textNode(set[name]))
 		}
 	}
 	l.put(root, "", setting{path: []string{setRecord}, value: record})
@@ -34,12 +33,9 @@ func (l *loader) written(root *yaml.Node, text string) string {
 	if yaml.Unmarshal([]byte(asVersion11(text)), &original) == nil {
 		doc.HeadComment, doc.FootComment = original.HeadComment, original.FootComment
 	}
-	var out bytes.Buffer
-	e := yaml.NewEncoder(&out)
-	e.SetIndent(2)
-	if e.Encode(&doc) == nil && e.Close() == nil {
-		if again := treeOf(out.String()); again != nil && sameValue(again, root) {
-			return out.String()
+	if out, err := yaml.Dump(&doc, yaml.WithIndent(2), yaml.WithCompactSeqIndent(false), yaml.WithLineWidth(-1)); err == nil {
+		if again := treeOf(string(out)); again != nil && sameValue(again, root) {
+			return string(out)
 		}
 	}
 	return asJSON(root) // the encoder changes a few rare texts, and the right values matter more than the comments

@@ -63,7 +63,7 @@ func textsOf(spec *task.Spec, st *task.StageSpec) []string {
 }
 
 // addNewVars records which of task.NewVars each stage names, in its own texts or in a file that the job carries.
-func addNewVars(spec *task.Spec) {
+func addNewVars(spec *task.Spec, f *file) {
 	for i := range spec.Stages {
 		st := &spec.Stages[i]
 		if st.Range == nil && len(st.Items) == 0 && st.ShardsFrom == "" {
@@ -78,6 +78,9 @@ func addNewVars(spec *task.Spec) {
 				st.NewVars = append(st.NewVars, name)
 			}
 		}
-		st.NewVars = append(st.NewVars, st.PartVarsIn(texts...)...)
+		if len(st.Columns) > 0 {
+			compared := get(f.stages[i], "placement.same_files", []string(nil))
+			st.NewVars = append(st.NewVars, st.PartVarsIn(slices.Concat(texts, compared, st.Paths)...)...)
+		}
 	}
 }

@@ -135,6 +135,10 @@ func TestSetupFolderDependsOnWhatTheScriptGets(t *testing.T) {
 		{"a file", func(s *task.StageSpec) { s.Files[0].Data = []byte("b") }, 1, "b\n"},
 		{"a large file", func(s *task.StageSpec) { s.Files[0] = task.File{Name: "needs", Size: 1, Sum: "c"} }, 1, "c\n"},
 		{"that file again", func(s *task.StageSpec) { s.Files[0] = task.File{Name: "needs", Size: 1, Sum: "d"} }, 1, "d\n"},
+		{"a file outside setup_files", func(s *task.StageSpec) {
+			s.SetupFiles, s.Files = []string{"needs"}, append(s.Files, task.File{Name: "other", Data: []byte("x")})
+		}, 0, "a\n"},
+		{"a file in setup_files", func(s *task.StageSpec) { s.SetupFiles, s.Files[0].Data = []string{"needs"}, []byte("e") }, 1, "e\n"},
 		{"a variable", func(s *task.StageSpec) { s.Env = append(s.Env, task.KV{Name: "A", Value: "1"}) }, 1, "a1\n"},
 		{"an env file", func(*task.StageSpec) { b.file("vars", "A=2") }, 1, "a2\n"},
 	} {
@@ -159,6 +163,15 @@ func TestSetupInAWorkdirRunsOnceForEachJob(t *testing.T) {
 	}
 	if b.runs() != 2 {
 		t.Errorf("%d runs", b.runs())
+	}
+	spec.Stages[0].SetupFiles = []string{}
+	for _, id := range []task.JobID{"j3", "j4"} {
+		a := b.assignment()
+		a.Job = id
+		b.printed(b.startAs(a, spec, far()))
+	}
+	if b.runs() != 3 {
+		t.Errorf("%d runs, although setup_files says what the script reads", b.runs())
 	}
 }
 

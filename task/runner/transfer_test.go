@@ -54,6 +54,20 @@ func TestOnlyFilesOfTheTaskBecomeResults(t *testing.T) {
 	}
 }
 
+func TestOneAlternativeOfARequiredResultMustMatch(t *testing.T) {
+	t.Parallel()
+	b := newBench(t, func(c *Config) { c.Carrier = &carrier{} })
+	for text, want := range map[string]string{"touch a.jpg": "", "touch 'a.{png,jpg}'": "", "touch a.gif": `"*.{png,jpg}" matches no file`} {
+		spec := leaving("*.{png,jpg}", text)
+		st := &spec.Stages[0]
+		st.OptionalResults = []string{"*.{png,jpg}", "*.png", "*.jpg"}
+		st.Results = append(st.Results, st.OptionalResults...)
+		if _, e := b.run(spec); (e.Outcome.End == task.EndExited) != (want == "") || !strings.Contains(e.Outcome.Message, want) {
+			t.Errorf("%s: %+v", text, e.Outcome)
+		}
+	}
+}
+
 func TestNothingIsFetchedWithoutTheProgram(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, func(c *Config) {
