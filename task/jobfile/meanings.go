@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"lanjobs/task"
-	"lanjobs/task/listed"
 	"lanjobs/task/names"
 	"lanjobs/task/plaintext"
 	"lanjobs/task/shell"
@@ -18,7 +17,7 @@ func (l *loader) meaningNotes(spec *task.Spec, f *file) (out []string) {
 	for i, s := range f.stages {
 		st := &spec.Stages[i]
 		_, files := s.values["shards.files"]
-		notes := append([]string{itemNote(st, files), homeNote(st), firstLineNote(st)}, task.Map(st.EnvFiles, l.envFileNote)...)
+		notes := append([]string{l.itemNote(st, files), homeNote(st), firstLineNote(st)}, task.Map(st.EnvFiles, l.envFileNote)...)
 		for _, note := range notes {
 			if note != "" && !slices.Contains(out, note) { // stages inherit from the top level
 				out = append(out, note)
@@ -28,8 +27,8 @@ func (l *loader) meaningNotes(spec *task.Spec, f *file) (out []string) {
 	return out
 }
 
-func itemNote(st *task.StageSpec, itemsAreFiles bool) string {
-	if itemsAreFiles || listed.Has(st.Env) {
+func (l *loader) itemNote(st *task.StageSpec, itemsAreFiles bool) string {
+	if itemsAreFiles || l.o.FromCommand || len(st.Columns) > 0 { // the first release had no tables, and only files for a typed command
 		return ""
 	}
 	item := shell.FirstLiteral(st)

@@ -226,6 +226,14 @@ func TestAValueThatWouldBecomeProgramTextIsRefused(t *testing.T) {
 	}
 }
 
+func TestOnlyAPatternIsToldHowToBecomeProgramText(t *testing.T) {
+	for item, told := range map[string]bool{`\d+`: true, "$(a).txt": false} {
+		if _, err := expand(item, false, "sed", "s/{}/x/"); err == nil || strings.Contains(err.Error(), "let a shell insert it") != told {
+			t.Errorf("%s: %v", item, err)
+		}
+	}
+}
+
 func TestArgumentsOfABatchFileAreQuotedForCmd(t *testing.T) {
 	for item, quoted := range map[string]string{"a.txt": "", "a b": "", "R&D.txt": `"in/R&D.txt"`, "a%20b%20c": `"in/a%20b%20c"`, "a,b": `"in/a,b"`, `a&b\`: `"in/a&b\\"`} {
 		c := commandFor(item, true, "x.cmd", "--fast=1", "in/{}")

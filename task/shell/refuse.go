@@ -121,7 +121,7 @@ func readsInput(words []string) bool {
 // unsafe returns the error for a value that an interpreter could read as program text.
 func unsafe(v value, program string, in *interpreter) error {
 	way := in.safeForm
-	if in != sh && in != cmd && v.free() {
+	if in != sh && in != cmd && strings.Contains(v.text, `\`) && v.free() { // probably a pattern, such as \d+
 		way += `. If it is meant as program text, let a shell insert it: sh -c '` + program + ` … "… $LANJOBS_ITEM …"'`
 	}
 	return fmt.Errorf("%s would become program text for %s. %s", names.Quote(v.text), program, way)
