@@ -53,14 +53,19 @@ func (r *refusals) note(ctx context.Context, e task.Event) bool {
 		r.err = &exit.Error{Code: exit.Bad, Detail: what + ", and no other machine can run the job.", Hint: hint}
 		return true
 	}
+	if e.End == task.EndUnmet {
+		what += ", so other machines do the work."
+	} else {
+		what += ", so other machines are tried."
+	}
 	now := refusal{e.NodeName, e.Lacks.Kind, hint}
 	switch {
 	case slices.ContainsFunc(r.told, func(old refusal) bool { return old.machine == now.machine && old.kind == now.kind }):
 		return true
 	case slices.ContainsFunc(r.told, func(old refusal) bool { return old.hint == hint }):
-		r.call.Screen.Say("lanjobs: %s, so other machines do the work.", what)
+		r.call.Screen.Say("lanjobs: %s", what)
 	default:
-		r.call.Screen.Say("lanjobs: %s, so other machines do the work.\n%s%s", what, exit.Indent, hint)
+		r.call.Screen.Say("lanjobs: %s\n%s%s", what, exit.Indent, hint)
 	}
 	r.told = append(r.told, now)
 	return true

@@ -44,6 +44,10 @@ func (l *lineEncoder) appendLine(b []byte, e *task.Event) []byte {
 	if e.Slept {
 		b = append(b, `,"slept":true`...)
 	}
+	if e.Lacks != (task.Need{}) {
+		lacks, _ := json.Marshal(e.Lacks) // strings can always be encoded
+		b = append(append(b, `,"lacks":`...), lacks...)
+	}
 	if e.Load != nil {
 		if load, err := json.Marshal(e.Load); err == nil { // omit the machine's load if it contains NaN, which JSON cannot encode
 			b = append(append(b, `,"load":`...), load...)

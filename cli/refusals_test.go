@@ -1,0 +1,47 @@
+package cli
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"lanjobs/cli/exit"
+	"lanjobs/task"
+)
+
+func TestRunSaysOnceWhatAMachineLacks(t *testing.T) {
+	ended := func(node string, end task.End, lacks task.Need) task.Event {
+		return task.Event{Kind: task.EventLeaseRelease, Stage: "main", Shards: "0", NodeName: node, End: end, Lacks: lacks}
+	}
+	file, program := task.Need{Kind: task.NeedFile, Name: "/films/a.mov"}, task.Need{Kind: task.NeedProgram, Name: "enc"}
+	nasLacks, pcLacks := ended("nas", task.EndUnmet, file), ended("pc", task.EndUnmet, file)
+	for name, c := range map[string]struct {
+		events []task.Event
+		code   int
+		once   string
+	}{
+		"one machine is left": {[]task.Event{nasLacks, nasLacks}, exit.Done, "change to /films"},
+		"none is left":        {[]task.Event{nasLacks, pcLacks}, exit.Bad, "pc does not have the same /films/a.mov as this machine, and no other"},
+		"one works again":     {[]task.Event{nasLacks, ended("nas", task.EndExited, task.Need{}), pcLacks}, exit.Done, "change to /films"},
+		"only exit codes":     {[]task.Event{ended("nas", task.EndStartFailed, program), ended("pc", task.EndStartFailed, program)}, exit.Done, "Install it"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			b := newBench(t)
+			b.api.view.Nodes[0].Slots = 0
+			b.api.view.Nodes = append(b.api.view.Nodes, task.NodeView{Name: "nas", Slots: 1}, task.NodeView{Name: "pc", Slots: 1})
+			b.api.onSubmit = func(j *fakeJob) {
+				for _, e := range c.events {
+					b.api.change(func() { b.api.emit(j, e) })
+				}
+				time.Sleep(time.Second)
+				b.api.play(-1)(j)
+			}
+			b.expect(c.code, "run", "--", "enc")
+			if strings.Count(b.err.String(), c.once) != 1 {
+				t.Errorf("%s: stderr %q", name, b.err)
+			}
+			time.Sleep(time.Minute) // the fake job plays to its end
+		})
+	}
+}
