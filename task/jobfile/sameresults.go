@@ -1,7 +1,10 @@
 package jobfile
 
 import (
+	"crypto/sha256"
 	"fmt"
+	"io"
+	"io/fs"
 	"path"
 	"slices"
 	"strings"
@@ -17,14 +20,15 @@ type Clash struct {
 	Cure          string // a pattern that gives each item its own result
 }
 
-// FindClash returns the first result of a pattern that two items of a stage would make, or nil. Items count as one if they differ in nothing
-// that the stage uses, because the cluster accepts equal results. A pattern with a wildcard has no clash that is known beforehand.
-func FindClash(st *task.StageSpec, pattern string) *Clash {
-	return findClash(st, pattern, st.Texts())
+// FindClash returns the first result of a pattern that two items of a stage would make, or nil. The cluster accepts equal results, so items count as
+// one if they differ in nothing that the stage uses, or are copies of one file in dir, which may be nil. A pattern with a wildcard has no clash
+// that is known beforehand.
+func FindClash(dir fs.FS, st *task.StageSpec, pattern string) *Clash {
+	return findClash(dir, st, pattern, st.Texts())
 }
 
 // findClash is FindClash for a stage with these texts.
-func findClash(st *task.StageSpec, pattern string, texts []string) *Clash {
+func findClash(dir fs.FS, st *task.StageSpec, pattern string, texts []string) *Clash {
 	vars := task.VarsIn(pattern)
 	differsByShard := func(name string) bool { return !task.IsItemVar(name) && name != "LANJOBS_JOB_ID" }
 	if !slices.ContainsFunc(vars, task.IsItemVar) || slices.ContainsFunc(vars, differsByShard) || strings.ContainsAny(pattern, `*?[\`) {
@@ -34,7 +38,7 @@ func findClash(st *task.StageSpec, pattern string, texts []string) *Clash {
 	if len(st.ItemFiles) > 0 || st.Size > 0 || slices.ContainsFunc(texts, wholeItem().MatchString) {
 		used = append(used, "LANJOBS_ITEM")
 	}
-	c := clashOf(st, pattern, used)
+	c := clashOf(dir, st, pattern, used)
 	if c == nil {
 		return nil
 	}
@@ -46,7 +50,7 @@ func findClash(st *task.StageSpec, pattern string, texts []string) *Clash {
 	} {
 		other, wider := longer.Replace(pattern), *st
 		wider.NewVars = st.PartVarsIn(append(slices.Clone(used), other)...)
-		if name, _ := resultOf(&wider, other, c.Second); task.BadFileName(name) == "" && !hasVars(name) && clashOf(&wider, other, used) == nil {
+		if name, _ := resultOf(&wider, other, c.Second); task.BadFileName(name) == "" && !hasVars(name) && clashOf(dir, &wider, other, used) == nil {
 			c.Cure = other
 			break
 		}
@@ -57,7 +61,7 @@ func findClash(st *task.StageSpec, pattern string, texts []string) *Clash {
 var wholeItem = lazy(`LANJOBS_ITEM\b`)
 
 // clashOf returns two items that have the same result, but differ in one of the variables in used.
-func clashOf(st *task.StageSpec, pattern string, used []string) *Clash {
+func clashOf(dir fs.FS, st *task.StageSpec, pattern string, used []string) *Clash {
 	madeBy := make(map[string]string, len(st.Items))
 	for _, item := range st.Items {
 		name, own := resultOf(st, pattern, item)
@@ -67,14 +71,44 @@ func clashOf(st *task.StageSpec, pattern string, used []string) *Clash {
 			continue
 		}
 		_, theirs := resultOf(st, pattern, first)
-		for _, variable := range used {
+		differs := func(variable string) bool {
 			a, _ := own(variable)
-			if b, _ := theirs(variable); path.Clean(a) != path.Clean(b) {
-				return &Clash{First: first, Second: item, Name: name}
-			}
+			b, _ := theirs(variable)
+			return path.Clean(a) != path.Clean(b) && !areCopies(dir, path.Clean(a), path.Clean(b))
+		}
+		if slices.ContainsFunc(used, differs) {
+			return &Clash{First: first, Second: item, Name: name}
 		}
 	}
 	return nil
+}
+
+// areCopies reports whether two files have the same content, and are not empty.
+func areCopies(dir fs.FS, a, b string) bool {
+	if dir == nil {
+		return false
+	}
+	first, errA := fs.Stat(dir, a)
+	second, errB := fs.Stat(dir, b)
+	if errA != nil || errB != nil || first.Size() != second.Size() || first.Size() == 0 {
+		return false
+	}
+	sum := sumOf(dir, a)
+	return sum != "" && sum == sumOf(dir, b)
+}
+
+// sumOf returns the SHA-256 of a regular file, or "" if it cannot be read.
+func sumOf(dir fs.FS, name string) string {
+	f, err := openRegular(dir, name)
+	if err != nil {
+		return ""
+	}
+	defer f.Close()
+	sum := sha256.New()
+	if _, err := io.Copy(sum, f); err != nil {
+		return ""
+	}
+	return string(sum.Sum(nil))
 }
 
 // resultOf returns the name that a pattern has for an item, and the variables of that item.
@@ -86,10 +120,14 @@ func resultOf(st *task.StageSpec, pattern, item string) (string, func(string) (s
 
 // refuseClashes records an error for each required result that two items would make. The spec must be valid.
 func (l *loader) refuseClashes(spec *task.Spec, f *file) {
+	var dir fs.FS
+	if l.disk.open != nil && l.o.Dir != "" {
+		dir = l.disk.open(l.o.Dir)
+	}
 	for i, s := range f.stages {
 		st := &spec.Stages[i]
 		for n, pattern := range st.RequiredResults() {
-			if c := findClash(st, pattern, textsOf(spec, st)); c != nil && !slices.Contains(st.OptionalResults, pattern) {
+			if c := findClash(dir, st, pattern, textsOf(spec, st)); c != nil && !slices.Contains(st.OptionalResults, pattern) {
 				l.refuse(join(s.path, fmt.Sprintf("results[%d]", n)),
 					fmt.Sprintf("results: the items %s and %s would both make %s", names.Quote(c.First), names.Quote(c.Second), names.Quote(c.Name)),
 					"write "+c.Cure+", here and where the task makes the file")

@@ -76,6 +76,9 @@ func TestSetMeansTheSameAsAKeyInTheFile(t *testing.T) {
 func TestSetKeepsAnyTextAsTyped(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		text := strings.Join(rapid.SliceOfN(rapid.SampledFrom([]string{"null", "~", "010", "1e3", "no", ",", ": ", " #", "'", `"`, `\`, "\n", "\t", " ", "{", "]", "*", "é", "😀", "<<", "=", "-"}), 0, 5).Draw(rt, "text"), "")
+		if strings.TrimSpace(text) == "" { // a script needs a command
+			text += "x"
+		}
 		for _, file := range []string{"name: j\nrun: x # why\n", `{"name": "j", "run": "x"}`} {
 			spec, source := mustLoad(t, file, "setup="+text)
 			again, _ := mustLoad(t, source)
