@@ -107,6 +107,9 @@ func TestFlagAtEachPlace(t *testing.T) {
 				}
 				for _, form := range forms {
 					for place := range len(operands) + 1 {
+						if f.Names && place < len(operands) && !strings.HasPrefix(operands[place], "-") {
+							continue // the flag takes that operand too: TestRunTakesTheNamesThatAShellMakesOfAPattern
+						}
 						tried++
 						checkPlace(t, path, slices.Concat(operands[:place], form, operands[place:], after), f, operands, after, want)
 					}

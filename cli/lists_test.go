@@ -1,11 +1,15 @@
 package cli
 
 import (
+	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
+	"unicode/utf8"
 
 	"lanjobs/cli/exit"
 	"lanjobs/task"
@@ -16,6 +20,14 @@ func piped(t *testing.T, b *bench, stdin string, line ...string) task.StageSpec 
 	t.Helper()
 	b.w.Input.Stdin = strings.NewReader(stdin)
 	return quick(t, b, line...).Stages[0]
+}
+
+func (b *bench) mkdir(name string) string {
+	b.t.Helper()
+	if err := os.Mkdir(filepath.Join(b.w.Input.Dir, name), 0o700); err != nil {
+		b.t.Fatal(err)
+	}
+	return name
 }
 
 func TestRunReadsAList(t *testing.T) {
@@ -33,33 +45,108 @@ func TestRunReadsAList(t *testing.T) {
 	}
 }
 
-func TestWhereACommandRuns(t *testing.T) {
-	const here, private = "here", ""
-	for _, c := range []struct {
-		level         int
-		stdin, line   string
-		workdir       string
-		missing       task.MissingWorkdir
-		checksItsFile bool
-	}{
-		{4, "1\n2\n", "--lines - -- echo", here, task.WorkdirPrivate, false},
-		{4, "", "--all -- df -h .", here, task.WorkdirPrivate, false},
-		{4, "", "-- df -h /", here, task.WorkdirElsewhere, false},
-		{4, "1\n", "--lines - -- python3 x.py", here, task.WorkdirElsewhere, false},
-		{4, "x.py\n", "--lines - -- wc", here, task.WorkdirElsewhere, true},
-		{4, "x.py\n", "--each - -- wc", here, "", true},
-		{4, "", "--on nas -- df", here, "", false},
-		{4, "1\n", "--lines - --workdir . -- echo", here, "", false},
-		{4, "1\n", "--lines - --files . -- echo", private, "", false},
-		{1, "1\n", "--lines - -- echo", private, "", false},
-		{1, "", "-- df -h /", here, "", false},
+func TestRunTakesTheNamesThatAShellMakesOfAPattern(t *testing.T) {
+	b := newBench(t)
+	for _, name := range []string{"a.png", "b [1].png", "b 1.png", "c.jpg"} {
+		b.write(name, "")
+	}
+	b.write(filepath.Join(b.mkdir("dir"), "d.png"), "")
+	want := []string{"a.png", "b 1.png", "b [1].png", "c.jpg"}
+	for _, line := range [][]string{
+		{"--each", "*.png", "--each", "*.jpg"},
+		{"--each", "*.{png,jpg}"},
+		{"--each", "a.png", "b [1].png", "b 1.png", "c.jpg", "dir"},
+		{"--each", "c.jpg", "*.png"},
 	} {
-		b := newBench(t)
-		b.write("x.py", "")
-		b.api.view.Level, b.api.view.Nodes = c.level, append(b.api.view.Nodes, task.NodeView{ID: "n2", Name: "nas", State: "ready"})
-		st := piped(t, b, c.stdin, strings.Fields(c.line)...)
-		if strings.Replace(st.Workdir, b.w.Input.Dir, here, 1) != c.workdir || st.MissingWorkdir != c.missing || len(st.Paths) > 0 != c.checksItsFile {
-			t.Errorf("level %d, %s: workdir %q, %q; paths %q", c.level, c.line, st.Workdir, st.MissingWorkdir, st.Paths)
+		if st := quick(t, b, append(line, "--", "wc")...).Stages[0]; !slices.Equal(st.Items, want) {
+			t.Errorf("%q: %q", line, st.Items)
+		}
+		if slices.Contains(line, "dir") != strings.Contains(b.err.String(), "left out: dir") {
+			t.Errorf("%q: %s", line, b.err)
+		}
+	}
+}
+
+func TestRunRefusesWhatIsUnclear(t *testing.T) {
+	b := newBench(t)
+	b.write("a.txt", "1\n")
+	b.write(b.mkdir("x")+"/clip.mov", "")
+	b.write(b.mkdir("y")+"/clip.mov", "")
+	for line, want := range map[string]string{
+		"--lines a.txt --lines b.txt -- echo":                 "one list",
+		"--each a.txt --each - -- echo":                       "one list",
+		"--lines a.txt --no-header -- echo":                   "--csv",
+		"--results {}.out -- true":                            "no list",
+		"--each a.txt --results a.out b.out -- cat":           "quotes",
+		"--here --files a.txt -- true":                        "private",
+		"--setup-files a.txt -- true":                         "--setup SCRIPT",
+		"--name a --set name=b -- true":                       "--set name and --name",
+		"--set run=x -- true":                                 "--set run",
+		"--set schedule.every=1h -- true":                     "--detach",
+		"--set timeout=soon -- true":                          "--set timeout=soon",
+		"--set retry.atempts=2 -- true":                       "retry.attempts",
+		"--retries 3 -- true":                                 "--set retry.attempts=3",
+		"--cpu 4 -- true":                                     "--set resources.cpu=4",
+		"--halt now,fail=1 -- true":                           "--set success.fail_fast=true",
+		"--each */*.mov --results {/.}.mp4 -- cp {} {/.}.mp4": "write {.}.mp4 instead",
+		"--each */*.mov --results *.mp4 -- cp {} {/.}.mp4":    "write {.}.mp4 instead",
+		"--here job.yaml":                                     "only applies to a command",
+	} {
+		if b.expect(exit.BadUsage, strings.Fields("run "+line)...); !strings.Contains(b.err.String(), want) || len(b.api.jobs) > 0 {
+			t.Errorf("%s: %s", line, b.err)
+		}
+	}
+}
+
+func TestRunSetsAnyKey(t *testing.T) {
+	b := newBench(t)
+	b.api.view.Level = task.Typed.Level
+	st := piped(t, b, "a\nb\nc\n", strings.Fields("--lines - --set retry.attempts=3 --set timeout=1h --set resources.cpu=4 --set shards.size=2 --set env.KEY=secret -- echo")...)
+	if st.Retry.Attempts != 3 || st.Timeout != task.Hour || st.Resources.MilliCPU != 4000 || st.Shards != 2 || !st.TakesAllItems() {
+		t.Errorf("%+v", st)
+	}
+	if spec := b.api.jobs[0].spec; !spec.FromCommand || !strings.Contains(spec.Source, "\ntimeout: 1h\n") || strings.Contains(spec.Source, "secret") {
+		t.Errorf("%t\n%s", spec.FromCommand, spec.Source)
+	}
+}
+
+func TestDryRunPrintsTheCommandsAndSubmitsNothing(t *testing.T) {
+	b := newBench(t)
+	b.write("w.sh", "echo")
+	b.mkdir("in")
+	b.write("in/b c.mov", "film")
+	for i := range 10 {
+		b.write(fmt.Sprintf("in/x%d.mov", i), "")
+	}
+	b.expect(exit.Done, "run", "--dry-run", "--each", "in/*.mov", "--files", "w.sh", "--results", "*.mkv", "--", "sh", "w.sh", "{}", "{/.}.mkv")
+	for _, want := range []string{"11 times", "private folder", "sent: w.sh", "\nsh w.sh 'in/b c.mov' 'b c.mkv'\n", "and 1 more"} {
+		b.wants("stdout", b.out.String(), want)
+	}
+	if slices.ContainsFunc(b.api.requests, func(r fakeRequest) bool { return r.method != "GET" }) {
+		t.Errorf("%+v", b.api.requests)
+	}
+}
+
+func TestSkipExistingNamesInputsThatAreNewerThanTheirResults(t *testing.T) {
+	b := newBench(t)
+	for name, date := range map[string]int64{"old.in": 1, "old.out": 2, "edited.in": 3, "edited.out": 2, "new.in": 1} {
+		b.write(name, "")
+		if err := os.Chtimes(filepath.Join(b.w.Input.Dir, name), time.Time{}, time.Unix(1e9+date, 0)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	b.expect(exit.Done, strings.Fields("run -n --each *.in --results *.{out,log} --skip-existing -- cp {} {/.}.out")...)
+	if note := b.err.String(); !strings.Contains(note, "edited.in") || strings.Contains(note, "old.in") || !strings.HasSuffix(b.out.String(), "\ncp new.in new.out\n") {
+		t.Errorf("%s%s", b.err, b.out)
+	}
+}
+
+func TestHelpOfRunFitsATerminal(t *testing.T) {
+	b := newBench(t)
+	b.expect(exit.Done, "run", "--help")
+	for line := range strings.Lines(b.out.String()) {
+		if utf8.RuneCountInString(line) > 81 {
+			t.Errorf("wider than 80 columns: %s", line)
 		}
 	}
 }

@@ -151,7 +151,7 @@ func TestTouchingAFileDoesNotChangeASchedule(t *testing.T) {
 func TestADryRunInTheEnvironmentChangesNothing(t *testing.T) {
 	b := newBench(t)
 	b.env["LANJOBS_DRY_RUN"] = "1"
-	for _, line := range []string{"run --detach -- true", "queue set small", "api -X DELETE jobs/x", "stop", "doctor --fix"} {
+	for _, line := range []string{"queue set small", "api -X DELETE jobs/x", "stop", "doctor --fix"} {
 		if b.expect(exit.BadUsage, strings.Fields(line)...); !strings.Contains(b.err.String(), "LANJOBS_DRY_RUN is set") || len(b.api.requests) > 0 {
 			t.Errorf("%s made %d requests and said: %s", line, len(b.api.requests), b.err)
 		}

@@ -14,6 +14,7 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
+	"lanjobs/cli/run"
 	"lanjobs/cli/screen"
 	"lanjobs/cli/travel"
 	"lanjobs/node/filestore"
@@ -40,11 +41,11 @@ func findUpdate(ctx context.Context, c *command.Call, j *task.JobView, file stri
 	if err := c.API.Get(ctx, Jobs.PathOf(string(j.ID), "spec"), url.Values{"format": {"json"}}, u.old); err != nil {
 		return nil, err
 	}
-	switch typed, isCommand := typedCommand(u.old); {
+	switch {
 	case file != "":
 		err = u.fromFile(ctx, file)
-	case isCommand:
-		err = u.fromCommand(ctx, typed)
+	case run.IsTyped(u.old):
+		err = u.fromCommand(ctx)
 	default:
 		err = u.fromFileOrSchedule(ctx)
 	}

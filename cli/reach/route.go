@@ -90,6 +90,9 @@ func (r *Reach) login() *Login {
 	return nil
 }
 
+// UsesLogin reports whether requests go through a login, and not to the local node. That is known after the first response.
+func (r *Reach) UsesLogin() bool { return r.login() != nil }
+
 func (r *Reach) target() string {
 	if l := r.login(); l != nil {
 		return strconv.Quote(l.Access.ClusterName)

@@ -1,26 +1,22 @@
-package jobs
+package run
 
 import (
 	"path/filepath"
 	"slices"
 	"strings"
-
-	"lanjobs/cli/command"
 )
 
-// asTypedOnWindows deals with what the shells of Windows do differently to a command line.
-func (f *commandFile) asTypedOnWindows(c *command.Call) error {
-	if lostBraces(c.After) {
-		return c.Usage(`PowerShell has taken a placeholder such as {} for a script. Put each argument that has braces in quotes: "{}" "out/{/.}.mp4"`)
+// useSlashes turns the Windows paths among the options into patterns.
+func (o *options) useSlashes() {
+	lists := [][]string{o.files, o.results, o.optionalResults, o.setupFiles}
+	if o.repeat == eachFile {
+		lists = append(lists, o.sources)
 	}
-	if c.Machine.GOOS == "windows" {
-		for _, patterns := range [][]string{f.Shards.Files, f.Files, f.Results, f.OptionalResults} {
-			for i := range patterns {
-				patterns[i] = withSlashes.Replace(patterns[i])
-			}
+	for _, patterns := range lists {
+		for i := range patterns {
+			patterns[i] = withSlashes.Replace(patterns[i])
 		}
 	}
-	return nil
 }
 
 // withSlashes turns a Windows path into a pattern. Of the characters that a backslash escapes in a pattern, names on Windows can have only

@@ -1,0 +1,134 @@
+package run
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"lanjobs/task"
+	"lanjobs/task/listed"
+	"lanjobs/task/shell"
+)
+
+// shownCommands is how many commands --dry-run prints.
+const shownCommands = 10
+
+// describe returns the text of --dry-run: comments on where the job would run and what would travel, and then its first commands.
+func describe(o *options, s *surroundings, spec *task.Spec) string {
+	st := &spec.Stages[len(spec.Stages)-1]
+	lines := []string{fmt.Sprintf("# %s would run %s. Nothing was submitted.", spec.Name, howOften(st))}
+	for _, where := range places(o, s, st) {
+		lines = append(lines, "# "+where)
+	}
+	lines = append(lines, "# sent: "+sent(spec, st))
+	if len(st.Results) > 0 {
+		lines = append(lines, "# fetched: "+strings.Join(st.Results, " "))
+	}
+	if st.Setup != "" {
+		lines = append(lines, "# first, once on each machine: "+strconv.Quote(st.Setup))
+	}
+	for shard := range min(max(st.Shards, 1), shownCommands) {
+		lines = append(lines, commandOf(st, shard))
+	}
+	if more := st.Shards - shownCommands; more > 0 {
+		lines = append(lines, fmt.Sprintf("# and %d more", more))
+	}
+	return strings.Join(lines, "\n") + "\n"
+}
+
+func howOften(st *task.StageSpec) string {
+	switch {
+	case st.Broadcast:
+		return "once on each machine"
+	case st.ShardsFrom != "":
+		return "for each file that a machine finds"
+	case st.Shards == 1:
+		return "once"
+	}
+	return fmt.Sprintf("%d times", st.Shards)
+}
+
+// places says in which folder each machine would work.
+func places(o *options, s *surroundings, st *task.StageSpec) (out []string) {
+	folder := task.ShowFile(st.Workdir)
+	if st.Workdir == "" {
+		folder = "a private folder"
+	}
+	switch {
+	case !s.inCluster():
+		return []string{"on this machine: in " + folder}
+	case len(s.machines) == 0:
+		return []string{"no machine may run it now"}
+	case st.Workdir == "":
+		return []string{"on " + andList(task.Map(s.machines, func(m machine) string { return m.name })) + ": in " + folder}
+	}
+	missing := "no work: it lacks " + folder
+	switch st.MissingWorkdir {
+	case task.WorkdirPrivate:
+		missing = "in an empty folder"
+	case "":
+		missing = "fails: it lacks " + folder
+	}
+	ways := map[folderKind]string{sameFolder: "in " + folder, ownFolder: "in its own " + folder, noFolder: missing, unknownFolder: "in " + folder + ", if it has that"}
+	for _, kind := range []folderKind{sameFolder, ownFolder, noFolder, unknownFolder} {
+		who, way := s.named(kind), ways[kind]
+		switch {
+		case len(who) == 0:
+			continue
+		case o.here && kind != sameFolder:
+			way = "no work, because of --here"
+		case kind != sameFolder && kind != noFolder && listed.Compares(st):
+			way += ", if the files that the line names are the same"
+		}
+		out = append(out, "on "+andList(who)+": "+way)
+	}
+	return out
+}
+
+func sent(spec *task.Spec, st *task.StageSpec) string {
+	var parts []string
+	if files := slices.Concat(spec.Files, st.Files); len(files) > 0 {
+		size := task.TotalSize(files)
+		for _, f := range files {
+			size += int64(len(f.Data))
+		}
+		parts = append(parts, fmt.Sprintf("%s (%s) to each machine", task.FirstFew(task.Map(files, func(f task.File) string { return task.ShowFile(f.Name) }), 10, ", "), task.Bytes(size)))
+	}
+	if n := len(st.ItemFiles); n > 0 {
+		parts = append(parts, fmt.Sprintf("%s (%s), each to its shard", task.Count(n, "file"), task.Bytes(task.TotalSize(st.ItemFiles))))
+	}
+	if len(parts) == 0 {
+		return "nothing"
+	}
+	return strings.Join(parts, "; ")
+}
+
+// commandOf returns the command of a shard as a line for sh. The variables of a machine, and those of --set, stay as they are written.
+func commandOf(st *task.StageSpec, shard int) string {
+	vars := []task.KV{{Name: "LANJOBS_SHARD", Value: strconv.Itoa(shard)}, {Name: "HOME", Value: "~"}}
+	c := &shell.Command{Words: st.Command, IsFile: st.ItemsTravel}
+	switch {
+	case len(st.Items) == 0:
+	case st.Size > 0:
+		c.Items = st.Items[shard*st.Size : min((shard+1)*st.Size, len(st.Items))]
+	default:
+		vars = append(vars, st.ItemVars(st.Items[shard], "/")...)
+	}
+	c.Lookup = task.Lookup(vars)
+	out, err := c.Expand()
+	if err != nil {
+		return "# refused: " + err.Error()
+	}
+	words := task.Map(out.Env, func(kv task.KV) string { return kv.Name + "=" + quote(kv.Value) })
+	return strings.Join(append(words, task.Map(out.Args, quote)...), " ")
+}
+
+var plainWord = lazy(`^[\pL\pN_@%+=:,./-]+$`)
+
+func quote(word string) string {
+	if plainWord().MatchString(word) {
+		return word
+	}
+	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+}

@@ -1,0 +1,101 @@
+package run
+
+import (
+	"slices"
+
+	"lanjobs/cli/command"
+	"lanjobs/task"
+)
+
+// Examples are the lines with which the help begins.
+var Examples = []string{
+	`lanjobs run --lines urls.txt -k -- curl -sI {} > heads.txt`,
+	`lanjobs run --each '*.mov' --results '*.mp4' -- ffmpeg -i {} {/.}.mp4`,
+	`lanjobs run job.yaml`,
+}
+
+// Help explains the command.
+const Help = `A command runs once, or for each item of a list. No shell runs it; for pipes
+and >, write sh -c '…'. Placeholders stand for the item, and are quoted for you.
+Without one, the item is the last argument. For the item in/a.wav:
+  {} in/a.wav   {.} in/a   {/} a.wav   {/.} a   {//} in   {#} the shard, from 0
+  {+} all items of a shard (--size)    {lr} {2} {file/.} cells of a row (--csv)
+
+A command runs in the current folder, on the machines that have the files that
+it names. With --files or --results it runs in a private folder on any machine.
+A line on standard error tells you if a machine will work in another folder.
+
+The exit code is 0 if the job succeeds. Ctrl-C leaves the job running in the
+cluster. If no node runs here, the job runs in this process and Ctrl-C stops it.`
+
+// Flags are the flags of the command. Those that are not in forJobFiles need a command after "--".
+var Flags = []command.Flag{
+	{Group: "The list", Name: "each", Value: []string(nil), Names: true, Usage: "each file that matches `GLOB`; - reads the names from standard input"},
+	{Name: "lines", Value: []string(nil), Usage: "each line of `FILE`; - is standard input"},
+	{Name: "csv", Value: []string(nil), Usage: "each row of the table in `FILE`; - is standard input"},
+	{Name: "shards", Value: 0, Min: 1, Max: task.MaxShards, Usage: "`N` times, with $LANJOBS_SHARD set to 0 … N-1"},
+	{Name: "all", Value: false, Usage: "once on every machine"},
+	{Name: "null", Short: "0", Value: false, Usage: "items end with a zero byte, as from find -print0"},
+	{Name: "no-header", Value: false, Usage: "the first row of the table is data: use {1}, {2}"},
+	{Name: "colsep", Usage: `columns are separated by ` + "`TEXT`" + `, such as : or \t; ' ' means any blanks`},
+	{Name: "size", Value: 0, Min: 1, Max: task.MaxShards, Usage: "give each shard `N` items, as the arguments {+}"},
+
+	{Group: "Files", Name: "files", Value: []string(nil), Names: true, Usage: "send a folder, or the files that match `GLOB`"},
+	{Name: "results", Value: []string(nil), Usage: "fetch the files that match `GLOB` when a shard is done"},
+	{Name: "optional-results", Value: []string(nil), Usage: "like --results, but `GLOB` need not match a file"},
+	{Name: "skip-existing", Value: false, Usage: "leave out the items whose results are already here"},
+	{Name: "force", Value: false, Usage: "let results overwrite files that differ"},
+
+	{Group: "Where it runs", Name: "here", Value: false, Usage: "only on this machine and those that share this folder"},
+	{Name: "on", Usage: "only on machine `NODE`"},
+	{Name: "require", List: true, Usage: "only on machines with `LABELS`: gpu=true,os!=windows"},
+	{Name: "workdir", MayBeEmpty: true, Usage: "in `DIR`; \"\" means a private folder"},
+	{Name: "local", Value: false, Usage: "in this process, even if a node runs here"},
+
+	{Group: "What it needs", Name: "setup", Usage: "run `SCRIPT` once on each machine first; programs in $LANJOBS_SETUP_DIR/bin then come first on the PATH"},
+	{Name: "setup-files", Value: []string(nil), Names: true, Usage: "run the setup again only if a file of `GLOB` changes"},
+	{Name: "image", Usage: "run in a container of `IMAGE` (docker or podman)"},
+	{Name: "gpu", Usage: "reserve `N` graphics cards, or a part such as 0.25"},
+	{Name: "gpu-memory", Usage: "reserve `SIZE` of one graphics card, such as 6Gi"},
+
+	{Group: "The job", Name: "keep-order", Short: "k", Value: false, Usage: "print each shard's output whole and in order, without a prefix"},
+	{Name: "jobs", Short: "j", Value: 0, Usage: "run at most `N` shards at once, on all machines together"},
+	{Name: "set", Value: []string(nil), Usage: "set a `KEY=VALUE` of a job file: timeout=1h, retry.attempts=3, resources.cpu=4, env.NAME=VALUE. env.NAME alone passes on your own variable"},
+	{Name: "name", Usage: "call the job `NAME` (default: the program's name)"},
+	{Name: "detach", Value: false, Usage: "submit the job and do not wait"},
+}
+
+var forJobFiles = []string{"force", "local", "keep-order", "set", "detach"}
+
+// Instead tells people who type a flag of another tool how to write it here.
+var Instead = map[string]string{
+	"retries":  "Write: --set retry.attempts=3",
+	"retry":    "Write: --set retry.attempts=3",
+	"attempts": "Write: --set retry.attempts=3",
+	"halt":     "To stop at the first failure, write: --set success.fail_fast=true",
+	"cpu":      "Write: --set resources.cpu=4",
+	"cpus":     "Write: --set resources.cpu=4",
+	"mem":      "Write: --set resources.memory=4Gi",
+	"memory":   "Write: --set resources.memory=4Gi",
+	"memfree":  "Write: --set resources.memory=4Gi",
+	"disk":     "Write: --set resources.disk=20Gi",
+	"env":      "Write: --set env.NAME=VALUE",
+	"label":    "Write: --set labels.NAME=VALUE",
+	"queue":    "Write: --set queue=NAME",
+	"priority": "Write: --set priority=80",
+	"deadline": "Write: --set deadline=2h",
+	"notify":   "Write: --set notify=CHANNEL",
+	"user":     "Write: --set user=NAME",
+	"ttl":      "Write: --set lease.ttl=5m",
+	"header":   "The first row of a table is its header, unless you write --no-header",
+}
+
+// RefuseCommandFlags returns an error if a line with a job file has a flag that only a typed command can use.
+func RefuseCommandFlags(c *command.Call) error {
+	for _, f := range Flags {
+		if c.Flags.IsSet(f.Name) && !slices.Contains(forJobFiles, f.Name) {
+			return c.Usage("--%s only applies to a command after \"--\". For a job file, write the key into the file or add --set KEY=VALUE: lanjobs help job.yaml", f.Name)
+		}
+	}
+	return nil
+}

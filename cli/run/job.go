@@ -1,0 +1,112 @@
+package run
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"strings"
+
+	"lanjobs/cli/command"
+	"lanjobs/cli/exit"
+	"lanjobs/task"
+	"lanjobs/task/jobfile"
+)
+
+// ErrNothingLeft means that --skip-existing has skipped all items.
+var ErrNothingLeft = errors.New("all results exist")
+
+// Job returns the job of a line with a command after "--", and says what was chosen for the person. With --dry-run it prints what the job
+// would do. load says how job files are loaded here, and has the values of --set.
+func Job(ctx context.Context, c *command.Call, load jobfile.Options) (*task.Spec, error) {
+	o, err := readOptions(c, load.Set)
+	if err != nil {
+		return nil, c.Usage("%v", err)
+	}
+	load.Set = o.set
+	l, err := readList(ctx, c, o, load)
+	if err != nil {
+		return nil, err
+	}
+	say(c, l.Notes)
+	s, err := lookAround(ctx, c, o, l)
+	if err != nil {
+		return nil, err
+	}
+	f, notes, err := newFile(o, l, s)
+	if err != nil {
+		return nil, c.Usage("%v", err)
+	}
+	if err := f.checkResults(l); err != nil {
+		return nil, c.Usage("%v", err)
+	}
+	if o.skipExisting {
+		if err := skipExisting(c, f, l); err != nil {
+			return nil, err
+		}
+	}
+	load.List = l.forLoader()
+	job, err := loadFile(c, f, s.loadOptions(load))
+	if err != nil {
+		return nil, err
+	}
+	say(c, notes, job.LeftOut, job.Meanings, hints(c, o, l, s, job.Spec))
+	if notice := f.notice(o, s); notice != "" {
+		c.Screen.Say("lanjobs: %s", notice)
+	}
+	if c.Opt.DryRun {
+		err = c.Screen.Write(c.Screen.Out().Text(describe(o, s, job.Spec)))
+	}
+	return job.Spec, err
+}
+
+// loadOptions adds to the options of the loader what it must know about the cluster.
+func (s *surroundings) loadOptions(load jobfile.Options) jobfile.Options {
+	load.Level, load.Home, load.Sharing = s.level, s.home, s.named(sameFolder)
+	load.FromCommand = s.level >= task.Typed.Level
+	return load
+}
+
+func loadFile(c *command.Call, f *file, load jobfile.Options) (jobfile.Job, error) {
+	write := f.yaml
+	if !load.FromCommand {
+		write = f.json
+	}
+	text, err := write()
+	if err != nil {
+		return jobfile.Job{}, err
+	}
+	return loadText(c, text, load)
+}
+
+// loadText loads the job file of a typed command. Its errors have no lines and columns, because the person has never seen that file.
+func loadText(c *command.Call, text []byte, load jobfile.Options) (jobfile.Job, error) {
+	job, faults := jobfile.LoadJob("run", text, load)
+	if len(faults) > 0 {
+		return job, c.Usage("%s", strings.Join(task.Map(faults, explain), "\n"+exit.Indent))
+	}
+	job.Spec.Dir = load.Dir
+	return job, nil
+}
+
+// explain returns an error in the job file with its advice, unless that speaks of keys which the person has not typed.
+func explain(f task.Fault) string {
+	if strings.HasPrefix(f.Path, "--set") && f.Suggestion != "" {
+		return exit.Sentence(f.Message) + "\n" + exit.Indent + f.Suggestion
+	}
+	return exit.Sentence(f.Message)
+}
+
+// onlyEnv returns the options without those keys of --set that are no variables.
+func onlyEnv(load jobfile.Options) jobfile.Options {
+	load.Set = maps.Clone(load.Set)
+	maps.DeleteFunc(load.Set, func(key, _ string) bool { return !strings.HasPrefix(key, "env.") })
+	return load
+}
+
+func say(c *command.Call, notes ...[]string) {
+	for _, list := range notes {
+		for _, note := range list {
+			c.Screen.Say("lanjobs: note: %s", note)
+		}
+	}
+}

@@ -1,0 +1,193 @@
+package run
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	yaml "go.yaml.in/yaml/v4"
+
+	"lanjobs/task"
+	"lanjobs/task/names"
+	"lanjobs/task/shell"
+)
+
+// file is the job file of a typed command.
+type file struct {
+	Name            string                   `json:"name"`
+	Command         []string                 `json:"command"`
+	Setup           string                   `json:"setup,omitempty"`
+	SetupFiles      []string                 `json:"setup_files,omitempty"`
+	Image           string                   `json:"image,omitempty"`
+	Workdir         string                   `json:"workdir"`
+	MissingWorkdir  task.MissingWorkdir      `json:"missing_workdir,omitempty"`
+	Broadcast       bool                     `json:"broadcast,omitempty"`
+	Shards          shards                   `json:"shards,omitzero"`
+	Files           []string                 `json:"files,omitempty"`
+	Results         []string                 `json:"results,omitempty"`
+	OptionalResults []string                 `json:"optional_results,omitempty"`
+	Parallelism     int                      `json:"parallelism,omitempty"`
+	Placement       placement                `json:"placement,omitzero"`
+	Resources       resources                `json:"resources,omitzero"`
+	Lease           lease                    `json:"lease,omitzero"`
+	Retry           retry                    `json:"retry"`
+	ExitCodes       map[int]task.ExitMeaning `json:"exit_codes,omitempty"`
+}
+
+type shards struct {
+	Count  int      `json:"count,omitempty"`
+	Files  []string `json:"files,omitempty"`
+	Lines  string   `json:"lines,omitempty"`
+	CSV    string   `json:"csv,omitempty"`
+	Header *bool    `json:"header,omitempty"`
+	Colsep string   `json:"colsep,omitempty"`
+	Size   int      `json:"size,omitempty"`
+}
+
+type placement struct {
+	Require   []string `json:"require,omitempty"`
+	Programs  []string `json:"programs,omitempty"`
+	SameFiles []string `json:"same_files,omitempty"`
+}
+
+type resources struct {
+	GPU       string `json:"gpu,omitempty"`
+	GPUMemory string `json:"gpu_memory,omitempty"`
+}
+
+type lease struct {
+	TTL string `json:"ttl"`
+}
+
+type retry struct {
+	Attempts int `json:"attempts"`
+}
+
+// newFile returns the job file of a line, and notes about what was chosen for the person. It is pure.
+func newFile(o *options, l *list, s *surroundings) (*file, []string, error) {
+	program := filepath.Base(o.words[0])
+	f := &file{
+		Name:        cmp.Or(o.name, names.Clean(strings.TrimSuffix(program, filepath.Ext(program)))),
+		Setup:       o.setup,
+		SetupFiles:  o.setupFiles,
+		Image:       o.image,
+		Workdir:     o.folder(),
+		Broadcast:   o.repeat == eachMachine,
+		Shards:      shardsOf(o, l),
+		Files:       o.files,
+		Parallelism: min(o.jobs, task.MaxShards),
+		Placement:   placement{Require: o.requirements()},
+		Resources:   resources{GPU: o.gpu, GPUMemory: o.gpuMemory},
+		// A failed command is not retried: the person sees the failure and can run it again. Losing a machine uses no attempt.
+		Retry: retry{Attempts: 1},
+	}
+	if o.repeat == nTimes || o.repeat == once && !o.sets("shards", "shards.range", "shards.items", "shards.files") {
+		f.Parallelism = min(f.Parallelism, max(o.count, 1))
+	}
+	notes, err := f.fill(o, l)
+	if err != nil {
+		return nil, nil, err
+	}
+	if err := f.place(o, l, s); err != nil {
+		return nil, nil, err
+	}
+	if o.repeat.hasList() && l.patterns == nil { // the name of a file stays one word without quotes
+		f.Command = shell.QuoteItems(f.Command)
+	}
+	return f, notes, nil
+}
+
+// maxPatterns is how many patterns of --each a job file lists. More come from a shell, and are treated like a list from a pipe.
+const maxPatterns = 100
+
+func shardsOf(o *options, l *list) shards {
+	s := shards{Count: o.count, Size: o.size, Colsep: o.table.Separator}
+	switch {
+	case o.repeat == eachLine:
+		s.Lines = o.sources[0]
+	case o.repeat == eachRow:
+		s.CSV = o.sources[0]
+	case o.repeat == eachFile && (l.patterns == nil || len(l.patterns) > maxPatterns && len(l.Items) > 0):
+		s.Files = []string{stdin}
+	case o.repeat == eachFile:
+		s.Files = l.patterns
+	}
+	if o.table.NoHeader {
+		s.Header = new(false)
+	}
+	return s
+}
+
+// fill sets the command and the results, with variables for their placeholders.
+func (f *file) fill(o *options, l *list) (notes []string, err error) {
+	filler := &filler{list: l}
+	if f.Command = o.words; o.repeat.hasList() {
+		if f.Command, err = filler.command(o.words, o.size > 0); err != nil {
+			return nil, fmt.Errorf("%s: %w", l.name, err)
+		}
+		notes = filler.notes()
+	}
+	all, err := filler.replace(slices.Concat(o.results, o.optionalResults))
+	if err != nil {
+		return nil, fmt.Errorf("--results: %w", err)
+	}
+	hasItems := o.repeat.hasList() || o.sets("shards", "shards.items", "shards.files")
+	for i, typed := range slices.Concat(o.results, o.optionalResults) {
+		if !hasItems && typed != all[i] && usesItem(all[i]) {
+			return nil, fmt.Errorf("--results %s has a placeholder, but there is no list. Add --each, --lines or --csv", names.Quote(typed))
+		}
+	}
+	f.Results, f.OptionalResults = all[:len(o.results)], all[len(o.results):]
+	return notes, nil
+}
+
+func usesItem(text string) bool { return slices.ContainsFunc(task.VarsIn(text), task.IsItemVar) }
+
+// json returns the job file as one line of JSON. Versions before level 6 know a typed command by that form (IsTyped).
+func (f *file) json() ([]byte, error) {
+	text, err := json.Marshal(f)
+	return notInYAML().ReplaceAllFunc(text, func(char []byte) []byte { return fmt.Appendf(nil, `\u%04x`, bytes.Runes(char)[0]) }), err
+}
+
+// notInYAML matches the characters that JSON leaves as they are, and that a YAML reader refuses or takes for a line break.
+var notInYAML = lazy(`[\x7f-\x9f\x{feff}\x{fffe}\x{ffff}]`)
+
+// yaml returns the job file as a person would write it.
+func (f *file) yaml() ([]byte, error) {
+	var root yaml.Node
+	text, err := f.json()
+	if err == nil {
+		err = yaml.Unmarshal(text, &root)
+	}
+	if err != nil {
+		return nil, err
+	}
+	tidy(&root)
+	var out bytes.Buffer
+	e := yaml.NewEncoder(&out)
+	e.SetIndent(2)
+	if err := e.Encode(&root); err != nil {
+		return nil, err
+	}
+	err = e.Close()
+	return out.Bytes(), err
+}
+
+var needsNoQuotes = lazy(`^-{0,2}[\w./][\w./=-]*$`)
+
+// tidy removes JSON's braces, and the quotes that no text needs. The encoder quotes a text again that looks like a number.
+func tidy(n *yaml.Node) {
+	switch {
+	case n.Kind == yaml.MappingNode, n.Kind == yaml.ScalarNode && needsNoQuotes().MatchString(n.Value):
+		n.Style = 0
+	case n.Kind == yaml.ScalarNode && strings.Contains(n.Value, `"`) && !strings.ContainsFunc(n.Value, func(r rune) bool { return r < ' ' || r > '~' }):
+		n.Style = yaml.SingleQuotedStyle
+	}
+	for _, child := range n.Content {
+		tidy(child)
+	}
+}

@@ -1,0 +1,168 @@
+package run
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"lanjobs/cli/command"
+	"lanjobs/cli/reach"
+	"lanjobs/task"
+	"lanjobs/task/validate"
+	"lanjobs/transport"
+)
+
+// surroundings is what the job file depends on besides the line and its list.
+type surroundings struct {
+	usesFolder bool     // the command, or most of the list, names something in the current folder
+	files      []string // the files and folders that the command names without a placeholder
+
+	level    int       // of the cluster; 0 if no node answers
+	members  int       // how many machines the cluster has
+	home     string    // the name of this machine, if it is a member
+	machines []machine // those that the line allows
+}
+
+func (s *surroundings) inCluster() bool { return s.level > 0 }
+
+type machine struct {
+	id     task.NodeID
+	name   string
+	awake  bool
+	ready  bool // it takes work now
+	folder folderKind
+}
+
+// folderKind says what a machine has at the path of the command's folder.
+type folderKind int
+
+const (
+	unknownFolder folderKind = iota
+	noFolder
+	ownFolder  // another folder
+	sameFolder // that very folder: it is this machine, or the folder is shared
+)
+
+// named returns the names of the machines that have a kind of folder.
+func (s *surroundings) named(kind folderKind) (names []string) {
+	for _, m := range s.machines {
+		if m.folder == kind {
+			names = append(names, m.name)
+		}
+	}
+	return names
+}
+
+// lookAround finds the surroundings of a line.
+func lookAround(ctx context.Context, c *command.Call, o *options, l *list) (*surroundings, error) {
+	s := &surroundings{usesFolder: namesLocalFile(o) || l.namesLocalFiles(o.dir), files: namedFiles(o)}
+	if o.local {
+		return s, nil
+	}
+	require, _ := command.ParseSelector(strings.Join(o.requirements(), ",")) // package jobfile reports a bad name after --on
+	err := s.findMachines(ctx, c, require)
+	if err == nil && !s.inCluster() && o.detach && !c.Opt.DryRun { // the node that starts for the job may be a member of a cluster
+		err = cmp.Or(c.Host.ConnectOrStart(ctx, c.API, false), s.findMachines(ctx, c, require))
+	}
+	if err != nil {
+		return nil, err
+	}
+	if filepath.IsAbs(o.folder()) {
+		s.compareFolders(ctx, c, o.folder(), o.here)
+	}
+	return s, nil
+}
+
+// findMachines asks the cluster for its level, and for the machines that meet some requirements. It finds none if no node runs here.
+func (s *surroundings) findMachines(ctx context.Context, c *command.Call, require []task.Requirement) error {
+	v, err := c.RecentStatus(ctx)
+	if errors.Is(err, transport.ErrNoNode) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	s.level, s.members = max(v.Level, task.FirstLevel), len(v.Nodes)
+	if !c.Reach.UsesLogin() {
+		s.home = reach.Self(v).Name
+	}
+	for _, n := range v.Nodes {
+		info := &task.NodeInfo{Name: n.Name, OS: n.OS, Arch: n.Arch, Laptop: n.Laptop, Labels: n.Labels, Shells: validate.Shells}
+		if n.State != task.NodeLeft && n.Slots > 0 && len(task.Unmatched(require, info)) == 0 {
+			m := machine{id: n.ID, name: n.Name, ready: n.State == task.NodeReady, awake: n.State != task.NodeSilent && n.State != task.NodeAsleep}
+			if n.Name == s.home {
+				m.folder = sameFolder
+			}
+			s.machines = append(s.machines, m)
+		}
+	}
+	return nil
+}
+
+// How long a machine may take to say what it has at a path. With --here, the answer decides whether the machine gets work.
+const (
+	briefWait = time.Second
+	fullWait  = 5 * time.Second
+)
+
+// compareFolders finds out what the other machines have at the path of a folder. Only a file that appears on both sides proves that a folder
+// is shared. To leave other folders untouched, it makes that file only if the dates are equal, or if sure is true.
+func (s *surroundings) compareFolders(ctx context.Context, c *command.Call, folder string, sure bool) {
+	info, err := os.Stat(folder)
+	if err != nil {
+		return
+	}
+	wait := briefWait
+	if sure {
+		wait = fullWait
+	}
+	var others, alike []*machine
+	for i := range s.machines {
+		if m := &s.machines[i]; m.awake && m.folder == unknownFolder {
+			others = append(others, m)
+		}
+	}
+	askForPath(ctx, c, others, folder, wait, func(m *machine, has transport.PathView) {
+		switch {
+		case !has.Exists:
+			m.folder = noFolder
+		case sure || has.Modified.Sub(info.ModTime()).Abs() < time.Minute: // a client of a share may remember an older date
+			alike = append(alike, m)
+		default:
+			m.folder = ownFolder
+		}
+	})
+	marker := filepath.Join(folder, ".lanjobs-"+rand.Text())
+	if len(alike) == 0 || os.WriteFile(marker, nil, 0o644) != nil {
+		return
+	}
+	defer os.Remove(marker)
+	askForPath(ctx, c, alike, marker, wait, func(m *machine, has transport.PathView) {
+		if m.folder = ownFolder; has.Exists {
+			m.folder = sameFolder
+		}
+	})
+}
+
+// askForPath calls use for each of the machines that answers. Older versions do not.
+func askForPath(ctx context.Context, c *command.Call, machines []*machine, path string, wait time.Duration, use func(*machine, transport.PathView)) {
+	if len(machines) == 0 {
+		return
+	}
+	body := transport.PathBody{Path: path, WaitSeconds: wait.Seconds(), Nodes: task.Map(machines, func(m *machine) task.NodeID { return m.id })}
+	var answers task.List[transport.PathView]
+	if c.API.Try(ctx, reach.Request{Method: http.MethodPost, Path: "/v1/paths/check", Body: body}, &answers) != nil {
+		return
+	}
+	for _, has := range answers.Items {
+		if i := slices.IndexFunc(machines, func(m *machine) bool { return m.id == has.Node }); i >= 0 && has.Problem == "" {
+			use(machines[i], has)
+		}
+	}
+}

@@ -1,0 +1,99 @@
+package run
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// This file finds the files that a line names. It knows no program, so it tries each word.
+
+var (
+	// token matches a word of a script, with the > before it.
+	token  = lazy(`(>\s*)?[^\s"'=<>|;&()]+`)
+	quoted = lazy(`(>\s*)?("[^"]*"|'[^']*')`)
+)
+
+// words returns the texts in a command that may be the names of files: its arguments, and their pieces. One that follows > keeps it.
+func words(command []string) []string {
+	if !strings.ContainsAny(command[0], `/\`) { // the program is on the PATH
+		command = command[1:]
+	}
+	var all []string
+	for _, arg := range command {
+		_, value, _ := strings.Cut(arg, "=")
+		all = append(all, arg, value)
+		all = append(all, token().FindAllString(arg, -1)...)
+		all = append(all, quoted().FindAllString(arg, -1)...)
+	}
+	return all
+}
+
+func bare(word string) string { return strings.Trim(strings.TrimLeft(word, "> \t\n"), `"'`) }
+
+// namesIn returns the texts in a command that may name a file which it reads, each once.
+func namesIn(command []string) (names []string) {
+	seen := map[string]bool{"": true}
+	for _, word := range words(command) {
+		for _, name := range []string{word, bare(word)} {
+			if !seen[name] && !strings.HasPrefix(word, ">") && !strings.ContainsAny(name, "\n\"") {
+				names, seen[name] = append(names, name), true
+			}
+		}
+	}
+	return names
+}
+
+// systemFolders hold each machine's own programs and settings.
+var systemFolders = []string{"bin", "sbin", "lib", "lib64", "usr", "opt", "etc", "proc", "sys", "dev", "run", "System", "Library", "Applications", "Windows", "Program Files"}
+
+// namedFiles returns what a command names without a placeholder: files and folders in its folder, and other files by their absolute
+// paths. The program itself and the system's files do not count unless they are in the command's folder.
+func namedFiles(o *options) (files []string) {
+	folder := o.folder()
+	for _, name := range namesIn(o.words) {
+		path := name
+		if !filepath.IsAbs(name) {
+			path = filepath.Join(folder, name)
+		}
+		info, err := os.Stat(path)
+		if err != nil || !filepath.IsAbs(path) || strings.Contains(name, "${") {
+			continue
+		}
+		rel, err := filepath.Rel(folder, path)
+		inFolder := !filepath.IsAbs(name) || err == nil && filepath.IsLocal(rel) && folder != filepath.Dir(folder)
+		top, _, _ := strings.Cut(filepath.ToSlash(path[len(filepath.VolumeName(path))+1:]), "/")
+		if inFolder || info.Mode().IsRegular() && name != o.words[0] && !slices.Contains(systemFolders, top) {
+			files = append(files, name)
+		}
+	}
+	return files
+}
+
+func isLocalFile(dir, name string) bool {
+	if name == "" || filepath.IsAbs(name) {
+		return false
+	}
+	_, err := os.Lstat(filepath.Join(dir, name))
+	return err == nil
+}
+
+// namesLocalFile reports whether a command names something in the current folder, such as its script or a folder for its output.
+func namesLocalFile(o *options) bool {
+	return slices.ContainsFunc(words(o.words), func(word string) bool {
+		folder, _, _ := strings.Cut(bare(word), "/")
+		return isLocalFile(o.dir, word) || isLocalFile(o.dir, bare(word)) || isLocalFile(o.dir, folder)
+	})
+}
+
+// namesLocalFiles reports whether most of the first items name files in a folder, or have a cell that does.
+func (l *list) namesLocalFiles(dir string) bool {
+	sample, found := l.Items[:min(len(l.Items), 20)], 0
+	for _, item := range sample {
+		if slices.ContainsFunc(l.cells(item), func(name string) bool { return isLocalFile(dir, name) }) {
+			found++
+		}
+	}
+	return 2*found > len(sample)
+}

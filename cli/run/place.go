@@ -1,0 +1,167 @@
+package run
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"lanjobs/task"
+	"lanjobs/task/shell"
+)
+
+// workdirLevel is the level from which all machines know missing_workdir, and lease.ttl: auto.
+const workdirLevel = 4
+
+// folder returns the folder in which the command runs, or "" for a private one.
+func (o *options) folder() string {
+	switch {
+	case o.workdir == nil && o.sendsFiles():
+		return ""
+	case o.workdir == nil:
+		return o.dir
+	case *o.workdir == "", filepath.IsAbs(*o.workdir), strings.HasPrefix(*o.workdir, "${"), shell.BeginsAtHome(*o.workdir):
+		return *o.workdir
+	}
+	return filepath.Join(o.dir, *o.workdir)
+}
+
+// inCurrentFolder reports whether the command runs in the current folder because the line does not say where.
+func (o *options) inCurrentFolder() bool { return o.workdir == nil && !o.sendsFiles() }
+
+func (o *options) requirements() []string {
+	if o.on == "" {
+		return o.require
+	}
+	return append(slices.Clone(o.require), "node="+o.on)
+}
+
+// place decides which machines may run the command, and what those do that lack something.
+func (f *file) place(o *options, l *list, s *surroundings) error {
+	f.Placement.SameFiles = f.filesToCompare(o, l, s)
+	if program := f.Command[0]; o.repeat.hasList() && !o.detach && f.Setup+f.Image == "" && !strings.ContainsAny(program, `/\$~ |<>;&`) {
+		f.Placement.Programs = []string{program} // not with --detach: if no machine has it, lanjobs run must end the job
+	}
+	if !s.inCluster() {
+		return nil
+	}
+	if o.here {
+		sharing := s.named(sameFolder)
+		if len(sharing) == 0 {
+			return errors.New("--here: no machine that may run the command has this very folder. To run it in this process, write --local; to send the folder, --files .")
+		}
+		f.Placement.Require = append(f.Placement.Require, "node in ("+strings.Join(sharing, ",")+")")
+	}
+	f.chooseFolder(o, s)
+	if !o.repeat.hasList() && o.count < 2 {
+		return nil // a single command starts only once, and keeps the long lease
+	}
+	if s.level >= task.MissingCode.Level && len(s.machines) > 1 {
+		f.ExitCodes = map[int]task.ExitMeaning{task.NotFound: task.ExitMissing}
+	}
+	// A short lease moves work away from a lost machine sooner. If the work cannot move, it would only end the task in a gap of the network.
+	if s.level >= workdirLevel && f.takers(o, s) > 1 {
+		f.Lease.TTL = "auto"
+	}
+	return nil
+}
+
+// chooseFolder decides what a machine does that lacks the current folder. A command that needs the folder goes to another machine. --all,
+// and a list that names nothing in the folder, are meant for all machines, which then use an empty one.
+func (f *file) chooseFolder(o *options, s *surroundings) {
+	anywhere := !o.here && (f.Broadcast || (o.repeat == eachLine || o.repeat == eachRow) && !s.usesFolder)
+	switch {
+	case !o.inCurrentFolder():
+	case anywhere && s.level >= workdirLevel:
+		f.MissingWorkdir = task.WorkdirPrivate
+	case anywhere:
+		f.Workdir = ""
+	case s.level >= workdirLevel && s.members > 1 && !f.Broadcast && (o.on == "" || o.repeat == eachFile):
+		f.MissingWorkdir = task.WorkdirElsewhere
+	}
+}
+
+// takers counts the machines that are awake and can be expected to take shards.
+func (f *file) takers(o *options, s *surroundings) (n int) {
+	needsFiles := o.here || s.usesFolder && !o.namesMachines() || o.repeat == eachFile
+	for _, m := range s.machines {
+		switch {
+		case !m.ready:
+		case f.Workdir == "", m.folder == sameFolder, m.folder == unknownFolder && !o.here:
+			n++
+		case !needsFiles && (m.folder == ownFolder || f.MissingWorkdir == task.WorkdirPrivate):
+			n++
+		}
+	}
+	return n
+}
+
+// filesToCompare returns the paths at which a machine must have the same file as this one. Those that name no file here do not count.
+func (f *file) filesToCompare(o *options, l *list, s *surroundings) (paths []string) {
+	switch {
+	case !s.inCluster(), f.Workdir != "" && !filepath.IsAbs(f.Workdir): // each machine says where it has the files
+		return nil
+	case o.repeat == eachFile && o.namesMachines():
+		return []string{itemVar}
+	case o.namesMachines():
+		return nil
+	case l.isTable():
+		paths = l.columnVars()
+	case o.repeat.hasList():
+		paths = []string{itemVar}
+	}
+	for _, name := range namesIn(f.Command) {
+		name = strings.ReplaceAll(name, itemsVar, itemVar)
+		vars := task.VarsIn(name)
+		if o.repeat.hasList() && len(vars) > 0 && !slices.ContainsFunc(vars, func(v string) bool { return !task.IsItemVar(v) }) && !slices.Contains(paths, name) {
+			paths = append(paths, name)
+		}
+	}
+	return append(paths, s.files...)
+}
+
+// notice returns the line that names the machines which will not work in this very folder, or "" if there are none.
+func (f *file) notice(o *options, s *surroundings) string {
+	var facts []string
+	add := func(kind folderKind, one, many string) {
+		switch who := s.named(kind); {
+		case len(who) == 1:
+			facts = append(facts, who[0]+" "+one)
+		case len(who) > 1:
+			facts = append(facts, andList(who)+" "+many)
+		}
+	}
+	switch {
+	case o.here:
+		if unknown := s.named(unknownFolder); len(unknown) > 0 {
+			return fmt.Sprintf("--here leaves out %s: it is not known whether this folder is shared there.", andList(unknown))
+		}
+		return ""
+	case !o.inCurrentFolder():
+		return ""
+	case f.Workdir == "":
+		return "until all machines are upgraded, the command runs in a private folder, and files that it writes there are deleted. To keep them: --results GLOB · to stay in this folder: --here"
+	case f.MissingWorkdir == task.WorkdirPrivate:
+		add(noFolder, "lacks this folder and uses an empty one", "lack this folder and use an empty one")
+		if !f.Broadcast {
+			add(unknownFolder, "may lack this folder, and then uses an empty one", "may lack this folder, and then use an empty one")
+		}
+	}
+	if !o.namesMachines() {
+		add(ownFolder, "has its own folder at this path and may work there", "have their own folders at this path and may work there")
+	}
+	if len(facts) == 0 {
+		return ""
+	}
+	return strings.Join(facts, "; ") + ". To send it: --files . · to stay in it: --here"
+}
+
+// andList returns a text such as "mini, nas and pc".
+func andList(words []string) string {
+	last := len(words) - 1
+	if last < 1 {
+		return strings.Join(words, "")
+	}
+	return strings.Join(words[:last], ", ") + " and " + words[last]
+}

@@ -1,0 +1,118 @@
+package run
+
+import (
+	"strings"
+	"testing"
+
+	"lanjobs/task"
+	"lanjobs/task/itemlist"
+)
+
+// typed is the part of a line before "--", with the list that it has read.
+type typed struct {
+	options
+	list list
+}
+
+func kindsOfLists(t *testing.T) (files, lines, batches, rows typed) {
+	table, err := itemlist.Read(strings.NewReader("lr,batch size,name,No.\n1,2,3,4\n"), itemlist.CSV)
+	if err != nil {
+		t.Fatal(err)
+	}
+	piped := []string{stdin}
+	return typed{options{repeat: eachFile, sources: []string{"*"}}, list{patterns: []string{"*"}}},
+		typed{options{repeat: eachLine, sources: piped}, list{}},
+		typed{options{repeat: eachLine, sources: piped, size: 2}, list{}},
+		typed{options{repeat: eachRow, sources: piped}, list{List: *table}}
+}
+
+// command returns the command of the job file, and the notes. Words are divided by ¦.
+func (l typed) command(line string) (string, []string, error) {
+	l.words = strings.Split(line, "¦")
+	f, notes, err := newFile(&l.options, &l.list, &surroundings{})
+	if err != nil {
+		return "", nil, err
+	}
+	return strings.Join(f.Command, "¦"), notes, nil
+}
+
+func TestPlaceholders(t *testing.T) {
+	files, lines, batches, rows := kindsOfLists(t)
+	for _, c := range []struct {
+		list       typed
+		line, want string // @ stands for LANJOBS_ITEM
+	}{
+		{files, "x¦{.}¦{{}}¦{lr}", "x¦${@_DIR}/${@_STEM}¦{${@}}¦{lr}"},
+		{files, "sh¦-c¦x {}", "sh¦-c¦x ${@}"},
+		{lines, "x¦{.}", "x¦${@_ROOT}"},
+		{lines, "sh¦-c¦echo ${#} $@", "sh¦-c¦echo ${#} $@"},
+		{lines, `sh¦-c¦x {} "{}" '{/}' $${HOME}`, `sh¦-c¦x "${@}" "${@}" '${@_NAME}' $${HOME}`},
+		{lines, "sh¦-c¦{}", "sh¦-c¦${@}"},
+		{batches, "x", "x¦${@S}"},
+		{batches, "sh¦-c¦lanjobs task next", "sh¦-c¦lanjobs task next"},
+		{rows, "x", "x¦${@_LR}¦${@_BATCH_SIZE}¦${@_NAME}¦${@_NO}"},
+		{rows, "x¦--lr={LR}¦{batch size}¦{3}¦{{lr}}¦{{.Name}}", "x¦--lr=${@_LR}¦${@_BATCH_SIZE}¦${@_NAME}¦{lr}¦{{.Name}}"},
+		{rows, `x¦{"lr": {lr}}¦${HOME}¦%{http_code}¦{a,b}`, `x¦{"lr": ${@_LR}}¦${HOME}¦%{http_code}¦{a,b}`},
+		{rows, "awk¦{print}¦{name}", "awk¦{print}¦${@_NAME}"},
+		{rows, "sh¦-c¦x {lr} | awk '{print}' | jq '{id}'", `sh¦-c¦x "${@_LR}" | awk '{print}' | jq '{id}'`},
+		{rows, "x¦{nmae}", "Did you mean {name}?"},
+		{rows, "python3¦-c¦print({nam})", "Did you mean {name}?"},
+		{rows, "python3¦x.py¦{epochs}", `has no column "epochs"`},
+		{rows, `sh¦-c¦x "{epochs}"`, `no column "epochs"`},
+		{rows, "x¦{/.}", "a row has columns"},
+		{lines, "mv¦{}¦{1.}.bak¦{1/}¦{1//}¦{1/.}", "mv¦${@}¦${@_ROOT}.bak¦${@_NAME}¦${@_DIR}¦${@_STEM}"},
+		{files, "x¦{1.}", "x¦${@_DIR}/${@_STEM}"},
+		{lines, "grep¦-E¦[0-9]{1}", "grep¦-E¦[0-9]{1}¦${@}"},
+		{lines, "sh¦-c¦echo {1..3} {a,b} ${x%.*} ${##} {}", `sh¦-c¦echo {1..3} {a,b} ${x%.*} ${##} "${@}"`},
+		{lines, "jq¦{..}¦{}", "jq¦{..}¦${@}"},
+		{rows, "x¦{name.}¦{3/.}¦{No.}", "x¦${" + task.PartVar("name", task.PartRoot) + "}¦${" + task.PartVar("name", task.PartStem) + "}¦${@_NO}"},
+		{rows, "x¦{nmae/}", "Did you mean {name}?"},
+	} {
+		expand := strings.NewReplacer("@", "LANJOBS_ITEM").Replace
+		got, _, err := c.list.command(expand(c.line))
+		if err == nil && got != expand(c.want) || err != nil && !strings.Contains(err.Error(), c.want) {
+			t.Errorf("%s: %s, %v", c.line, got, err)
+		}
+	}
+}
+
+func TestOtherPlaceholdersOfParallelAreRefused(t *testing.T) {
+	files, lines, batches, rows := kindsOfLists(t)
+	for _, text := range []string{"{..}", "{...}", "{/..}", "{/...}", "{+/}", "{+.}", "{+..}", "{%}", "{##}", "{0#}", "{0%}", "{1..}", "{-1}", "{-1.}", "{9.}",
+		"{%.log}", "{:-x}", "{^^}", "{= s/a/b/ =}", "{=1 s/a{2}/b/ =}", "{1=$_++=}"} {
+		for _, list := range []typed{files, lines, batches, rows} {
+			for _, line := range []string{"mv¦a¦" + text + ".bak", "sh¦-c¦mv a " + text + ".bak"} {
+				if got, _, err := list.command(line); err == nil {
+					t.Errorf("--%s %s is accepted: %s", list.repeat, line, got)
+				}
+			}
+		}
+	}
+}
+
+func TestNotesAboutPlaceholders(t *testing.T) {
+	_, lines, _, rows := kindsOfLists(t)
+	for _, c := range []struct {
+		list       typed
+		line, want string
+	}{
+		{lines, "echo¦{1}", "{1}"},
+		{lines, "mv¦{}¦{1}.bak", "{1}"},
+		{lines, "mv¦{}¦{name}.bak", "{name}"},
+		{lines, "mv¦{}¦{file.}.bak", "{file.}"},
+		{lines, "mv¦{}¦{/a/b}", "{/a/b}"},
+		{lines, "echo¦[0-9]{1}", "{1}"},
+		{lines, "echo¦[0-9]{1}¦{}", ""},
+		{lines, "awk¦{print}¦{}", ""},
+		{lines, "curl¦-w¦%{http_code}¦{}", ""},
+		{rows, "echo¦{1}¦{2}", "--no-header"},
+		{rows, "echo", "--no-header"},
+		{rows, "echo¦{}", "--no-header"},
+		{rows, "echo¦{1}¦{name/}", ""},
+	} {
+		_, notes, err := c.list.command(c.line)
+		if got := strings.Join(notes, "\n"); err != nil || !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
+			t.Errorf("%s: %q, %v", c.line, got, err)
+		}
+	}
+}

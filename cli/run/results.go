@@ -1,0 +1,143 @@
+package run
+
+import (
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"lanjobs/cli/command"
+	"lanjobs/task"
+	"lanjobs/task/glob"
+	"lanjobs/task/jobfile"
+	"lanjobs/task/names"
+)
+
+// This file works out which result files belong to which item.
+
+// stage returns as much of the job's stage as the variables of an item depend on.
+func (f *file) stage(l *list) *task.StageSpec {
+	st := &task.StageSpec{Items: l.Items, Columns: l.Columns, Size: f.Shards.Size, Command: f.Command, Results: slices.Concat(f.Results, f.OptionalResults)}
+	st.NewVars = st.PartVarsIn(st.Texts()...)
+	return st
+}
+
+// resultsOfOneItem returns patterns with the variables of an item, which match the results of only that item. For a pattern without such
+// variables, as out/*.mkv, it takes the arguments of the command that name such a file: out/{/.}.mkv. It may find none.
+func (f *file) resultsOfOneItem(l *list, pattern string) (out []string) {
+	known := task.Lookup(f.stage(l).ItemVars(l.Items[0], "/"))
+	namesItem := func(text string) bool {
+		vars := task.VarsIn(text)
+		return len(vars) > 0 && !slices.ContainsFunc(vars, func(name string) bool { _, ok := known(name); return !ok })
+	}
+	if namesItem(pattern) {
+		return []string{pattern}
+	}
+	unquoted := strings.NewReplacer(`"`, "", "'", "").Replace(strings.Join(f.Command, " "))
+	for _, arg := range slices.Concat(f.Command, task.Map(token().FindAllString(unquoted, -1), bare)) {
+		name, _ := task.ExpandVars(arg, task.MaxFileName, known)
+		matches := func(p string) bool { return glob.Match(path.Clean(p), path.Clean(name)) }
+		isInput := slices.ContainsFunc(l.cells(l.Items[0]), func(cell string) bool { return path.Clean(cell) == path.Clean(name) })
+		if namesItem(arg) && !isInput && !strings.ContainsAny(arg, "<>|") && slices.ContainsFunc(glob.Alternatives(pattern), matches) {
+			out = append(out, glob.Escape(arg))
+		}
+	}
+	return out
+}
+
+// patternFor fills an item into a pattern of resultsOfOneItem.
+func patternFor(st *task.StageSpec, pattern, item string) string {
+	vars := task.Map(st.ItemVars(item, "/"), func(kv task.KV) task.KV { return task.KV{Name: kv.Name, Value: glob.Escape(kv.Value)} })
+	pattern, _ = task.ExpandVars(pattern, 4*task.MaxFileName, task.Lookup(vars))
+	return path.Clean(pattern)
+}
+
+// skipExisting removes the items from a list whose results are all in the current folder. It returns ErrNothingLeft if none is left.
+func skipExisting(c *command.Call, f *file, l *list) error {
+	if len(l.Items) == 0 {
+		return c.Usage("--skip-existing cannot look for results, because only a machine of the cluster can list the files in %s.", f.Workdir)
+	}
+	required := f.Results
+	if len(required) == 0 {
+		required = f.OptionalResults
+	}
+	var patterns []string
+	for _, pattern := range required {
+		own := f.resultsOfOneItem(l, pattern)
+		if len(own) == 0 {
+			return c.Usage("--skip-existing cannot tell which item makes which file of %s. Put the item into the pattern, as in: --results 'out/{/.}.txt'", names.Quote(pattern))
+		}
+		patterns = append(patterns, own...)
+	}
+	var left, stale []string
+	st := f.stage(l)
+	for _, item := range l.Items {
+		made, done := oldestResult(os.DirFS(c.Input.Dir), item, task.Map(patterns, func(p string) string { return patternFor(st, p, item) }))
+		if !done {
+			left = append(left, item)
+			continue
+		}
+		for _, name := range l.cells(item) {
+			if info, err := os.Stat(c.Input.Path(name)); err == nil && info.Mode().IsRegular() && info.ModTime().After(made) {
+				stale = append(stale, task.ShowFile(name))
+			}
+		}
+	}
+	if skipped := len(l.Items) - len(left); skipped > 0 {
+		c.Screen.Say("lanjobs: skipping %d of %s: their results exist.", skipped, task.Count(len(l.Items), "item"))
+	}
+	if len(stale) > 0 {
+		c.Screen.Say("lanjobs: note: skipped, although newer than their results: %s. To run them again, delete those results.", task.FirstFew(stale, 10, ", "))
+	}
+	if l.Items = left; len(left) == 0 {
+		return ErrNothingLeft
+	}
+	return nil
+}
+
+// oldestResult reports whether each pattern matches a file other than the item itself, and returns the earliest date of these files.
+func oldestResult(dir fs.FS, item string, patterns []string) (oldest time.Time, done bool) {
+	for _, pattern := range patterns {
+		done = false
+		for _, one := range glob.Alternatives(pattern) {
+			found, _ := glob.Files(dir, one, new(0)) // what cannot be read is made again
+			for _, name := range found {
+				info, err := fs.Stat(dir, name)
+				if err != nil || name == path.Clean(item) {
+					continue
+				}
+				if done = true; oldest.IsZero() || info.ModTime().Before(oldest) {
+					oldest = info.ModTime()
+				}
+			}
+		}
+		if !done {
+			break
+		}
+	}
+	return oldest, done
+}
+
+// inLine turns the variables of a pattern back into placeholders.
+var inLine = strings.NewReplacer(itemVar, "{}", shardVar, "{#}", "${LANJOBS_ITEM_DIR}/${LANJOBS_ITEM_STEM}", "{.}", "${LANJOBS_ITEM_ROOT}", "{.}",
+	"${LANJOBS_ITEM_STEM}", "{/.}", "${LANJOBS_ITEM_NAME}", "{/}", "${LANJOBS_ITEM_DIR}", "{//}")
+
+// checkResults returns an error if two items would make a result of the same name.
+func (f *file) checkResults(l *list) error {
+	if len(l.Items) == 0 {
+		return nil
+	}
+	st := f.stage(l)
+	for _, pattern := range f.Results {
+		for _, own := range f.resultsOfOneItem(l, pattern) {
+			if clash := jobfile.FindClash(st, own); clash != nil {
+				return fmt.Errorf("%s and %s would both make the result %s. In the command and in --results, write %s instead of %s",
+					task.ShowFile(clash.First), task.ShowFile(clash.Second), task.ShowFile(clash.Name), inLine.Replace(clash.Cure), inLine.Replace(own))
+			}
+		}
+	}
+	return nil
+}
