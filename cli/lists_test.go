@@ -70,8 +70,8 @@ func TestRunTakesTheNamesThatAShellMakesOfAPattern(t *testing.T) {
 func TestRunRefusesWhatIsUnclear(t *testing.T) {
 	b := newBench(t)
 	b.write("a.txt", "1\n")
-	b.write(b.mkdir("x")+"/clip.mov", "")
-	b.write(b.mkdir("y")+"/clip.mov", "")
+	b.write(b.mkdir("x")+"/clip.mov", "x")
+	b.write(b.mkdir("y")+"/clip.mov", "y")
 	for line, want := range map[string]string{
 		"--lines a.txt --lines b.txt -- echo":                 "one list",
 		"--each a.txt --each - -- echo":                       "one list",

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"os"
 	"strings"
 
 	"lanjobs/cli/command"
@@ -36,7 +37,7 @@ func Job(ctx context.Context, c *command.Call, load jobfile.Options) (*task.Spec
 	if err != nil {
 		return nil, c.Usage("%v", err)
 	}
-	if err := f.checkResults(l); err != nil {
+	if err := f.checkResults(os.DirFS(o.dir), l); err != nil {
 		return nil, c.Usage("%v", err)
 	}
 	if o.skipExisting {

@@ -126,14 +126,14 @@ var inLine = strings.NewReplacer(itemVar, "{}", shardVar, "{#}", "${LANJOBS_ITEM
 	"${LANJOBS_ITEM_STEM}", "{/.}", "${LANJOBS_ITEM_NAME}", "{/}", "${LANJOBS_ITEM_DIR}", "{//}")
 
 // checkResults returns an error if two items would make a result of the same name.
-func (f *file) checkResults(l *list) error {
+func (f *file) checkResults(dir fs.FS, l *list) error {
 	if len(l.Items) == 0 {
 		return nil
 	}
 	st := f.stage(l)
 	for _, pattern := range f.Results {
 		for _, own := range f.resultsOfOneItem(l, pattern) {
-			if clash := jobfile.FindClash(st, own); clash != nil {
+			if clash := jobfile.FindClash(dir, st, own); clash != nil {
 				return fmt.Errorf("%s and %s would both make the result %s. In the command and in --results, write %s instead of %s",
 					task.ShowFile(clash.First), task.ShowFile(clash.Second), task.ShowFile(clash.Name), inLine.Replace(clash.Cure), inLine.Replace(own))
 			}
