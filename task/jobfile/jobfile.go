@@ -24,6 +24,8 @@ type Options struct {
 	// FS opens a directory, like os.DirFS. If it is nil, a job file that refers to other files is an error. The API server leaves
 	// it nil, because it must not read its own files for a client.
 	FS func(dir string) fs.FS
+	// Posted says that FS has the files of a request. placement.same_files, which reads the disk itself, is then an error.
+	Posted bool
 	// List, if set, is what the caller has read for shards.lines, shards.csv or shards.files, for example from a pipe. The key's value
 	// is then only a name for it.
 	List *itemlist.List

@@ -57,7 +57,7 @@ func (l *loader) samePaths(s *scope, sent []task.File) (paths []string) {
 		case l.blamed(at):
 		case len(others) > 0:
 			l.refuse(at, fmt.Sprintf("%s: %s uses ${%s}, which is no variable of the item", sameFilesKey, names.Quote(p), others[0]), "write a path relative to workdir, or an absolute one")
-		case l.o.FS == nil:
+		case l.o.FS == nil, l.o.Posted:
 			l.refuse(at, fmt.Sprintf("%s: %s can be read only on the machine that submits the job", sameFilesKey, names.Quote(p)), "use lanjobs submit")
 		case !seen[p] && !seen[path.Clean(p)]:
 			paths, seen[p] = append(paths, p), true

@@ -67,3 +67,9 @@ func TestSameFilesTakeOnlyVariablesOfTheItem(t *testing.T) {
 		t.Error(faults)
 	}
 }
+
+func TestSameFilesOfAPostedJobAreNotReadOnTheServer(t *testing.T) {
+	if _, faults := loadComparing(t, Options{Posted: true}, "same_files: [w.py]", "a"); len(faults) != 1 {
+		t.Error(faults)
+	}
+}

@@ -17,7 +17,7 @@ const postedDir = "the posted files"
 
 // Load parses and checks the job file. The files of the spec that are too large to be embedded get their checksums.
 func (f *Form) Load() (jobfile.Job, []task.Fault) {
-	job, faults := jobfile.LoadJob("job.yaml", f.job, jobfile.Options{Dir: postedDir, FS: func(dir string) fs.FS {
+	job, faults := jobfile.LoadJob("job.yaml", f.job, jobfile.Options{Dir: postedDir, Posted: true, FS: func(dir string) fs.FS {
 		if dir == postedDir {
 			return f.files
 		}
