@@ -1,6 +1,7 @@
 package jobs
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -18,6 +19,7 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/reach"
+	"lanjobs/cli/run"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
 	"lanjobs/task/jobfile"
@@ -33,8 +35,12 @@ func loadFile(ctx context.Context, c *command.Call, name string, set map[string]
 	if name != "-" {
 		dir = filepath.Dir(c.Input.Path(name))
 	}
-	jobs, faults := jobfile.LoadAll(name, data, loadOptions(ctx, c, dir, set))
 	here := sync.OnceValue(func() surroundings { return lookAround(ctx, c) })
+	options := loadOptions(ctx, c, dir, set)
+	if bytes.Contains(data, []byte("same_files")) || set["placement.same_files"] != "" { // other jobs need no request for it
+		options.Home = here().node
+	}
+	jobs, faults := jobfile.LoadAll(name, data, options)
 	for i, job := range jobs {
 		job.Spec.Dir = dir
 		if c.Command.Name == "submit" { // run ignores the schedule
@@ -144,7 +150,10 @@ func notInFile(spec *task.Spec) (out []string) {
 	if len(names) > 0 {
 		out = append(out, "to submit this job again, put these files next to the job file: "+task.FirstFew(names, 20, ", "))
 	}
-	if _, faults := jobfile.Load("job.yaml", []byte(spec.Source), jobfile.Options{}); len(faults) > 0 && len(names) == 0 {
+	_, faults := jobfile.Load("job.yaml", []byte(spec.Source), jobfile.Options{})
+	if run.ReadsPipe([]byte(spec.Source)) {
+		out = append(out, `to submit this job again, name its list in place of "-". retry --update keeps the list.`)
+	} else if slices.ContainsFunc(faults, func(f task.Fault) bool { return strings.Contains(f.Path, "shards.") }) && len(names) == 0 {
 		out = append(out, "this job makes its shards from files, which must exist when you submit it again.")
 	}
 	// Any value may be a secret, and this text ends up on screens and in logs.

@@ -2,6 +2,7 @@ package run
 
 import (
 	"fmt"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -63,14 +64,14 @@ func places(o *options, s *surroundings, st *task.StageSpec) (out []string) {
 	case st.Workdir == "":
 		return []string{"on " + andList(task.Map(s.machines, func(m machine) string { return m.name })) + ": in " + folder}
 	}
-	missing := "no work: it lacks " + folder
+	missing := "no work, for lack of " + folder
 	switch st.MissingWorkdir {
 	case task.WorkdirPrivate:
 		missing = "in an empty folder"
 	case "":
-		missing = "fails: it lacks " + folder
+		missing = "it fails, for lack of " + folder
 	}
-	ways := map[folderKind]string{sameFolder: "in " + folder, ownFolder: "in its own " + folder, noFolder: missing, unknownFolder: "in " + folder + ", if it has that"}
+	ways := map[folderKind]string{sameFolder: "in " + folder, ownFolder: "in another " + folder, noFolder: missing, unknownFolder: "in " + folder + ", if that exists"}
 	for _, kind := range []folderKind{sameFolder, ownFolder, noFolder, unknownFolder} {
 		who, way := s.named(kind), ways[kind]
 		switch {
@@ -114,6 +115,10 @@ func commandOf(st *task.StageSpec, shard int) string {
 		c.Items = st.Items[shard*st.Size : min((shard+1)*st.Size, len(st.Items))]
 	default:
 		vars = append(vars, st.ItemVars(st.Items[shard], "/")...)
+		c.IsFile = func() bool {
+			_, err := os.Lstat(listed.Path(st.Workdir, st.Items[shard]))
+			return st.ItemsTravel() || err == nil
+		}
 	}
 	c.Lookup = task.Lookup(vars)
 	out, err := c.Expand()

@@ -114,7 +114,9 @@ func (f *file) filesToCompare(o *options, l *list, s *surroundings) (paths []str
 	for _, name := range namesIn(f.Command) {
 		name = strings.ReplaceAll(name, itemsVar, itemVar)
 		vars := task.VarsIn(name)
-		if o.repeat.hasList() && len(vars) > 0 && !slices.ContainsFunc(vars, func(v string) bool { return !task.IsItemVar(v) }) && !slices.Contains(paths, name) {
+		onlyItem := len(vars) > 0 && !slices.ContainsFunc(vars, func(v string) bool { return !task.IsItemVar(v) })
+		isScript := strings.ContainsAny(name, "|;<>'")
+		if o.repeat.hasList() && onlyItem && !isScript && !slices.Contains(paths, name) {
 			paths = append(paths, name)
 		}
 	}
