@@ -158,7 +158,7 @@ With --wait, the job's result files arrive in the current folder, as with lanjob
 			{Name: "all", Value: false, Usage: "retry the whole job, including finished shards"},
 			{Name: "from-start", Value: false, Usage: "start from the beginning, without checkpoints"},
 			{Name: "update", Value: false, Usage: "use the corrected job file and files; stages and items must stay the same"},
-			{Name: "set", Value: []string(nil), Usage: "with --update: set `env.NAME=VALUE` in all stages; earlier values of --set are kept"},
+			{Name: "set", Value: []string(nil), Usage: "with --update: set a `KEY=VALUE` of the job file; earlier values of --set are kept"},
 			forceFlag,
 		},
 		Run: runRetry,

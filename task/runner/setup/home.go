@@ -2,6 +2,7 @@ package setup
 
 import (
 	"fmt"
+	"runtime"
 	"slices"
 	"strings"
 
@@ -17,6 +18,15 @@ func (v *vars) setWithHome(name, text string) (err error) {
 	}
 	v.set(name, text)
 	return nil
+}
+
+// expandFolder is expand for a workdir. The ~ of a job file has become ${HOME}, which Windows does not set.
+func (v *vars) expandFolder(text string) (string, error) {
+	dir, err := v.expand(text)
+	if rest, unset := strings.CutPrefix(dir, "${HOME}"); unset && runtime.GOOS == "windows" {
+		return shell.ExpandHome("~/"+strings.TrimLeft(rest, "/"), v.get)
+	}
+	return dir, err
 }
 
 // isPassword reports whether the name of a variable says that it holds a password. RESTIC_PASSWORD does; RESTIC_PASSWORD_FILE does not.

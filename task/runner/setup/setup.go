@@ -172,7 +172,7 @@ func (s *Request) workdir(v *vars) (string, error) {
 	if s.Stage.Workdir == "" {
 		return s.Dir, nil
 	}
-	dir, err := v.expand(s.Stage.Workdir)
+	dir, err := v.expandFolder(s.Stage.Workdir)
 	switch {
 	case err != nil:
 		return "", cannotStart(126, "workdir %v", err)
