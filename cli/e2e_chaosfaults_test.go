@@ -5,6 +5,7 @@ package cli_test
 import (
 	"fmt"
 	"math/rand/v2"
+	"net/http"
 	"net/netip"
 	"slices"
 	"sync"
@@ -47,7 +48,7 @@ var chaosFaults = map[chaostest.Fault]struct {
 	chaostest.NewAddress:    {1, func(s *strike, c *computer) bool { s.move(c, s.unusedAddress()); return s.sleep(s.Hold) }},
 	chaostest.SwapAddresses: {2, (*strike).swapAddresses},
 	chaostest.WrongClock:    {1, (*strike).setClock},
-	chaostest.FullDisk:      {1, func(s *strike, c *computer) bool { defer c.fill()(); return s.sleep(2*time.Second) && s.hold() }},
+	chaostest.FullDisk:      {1, (*strike).fullDisk},
 	chaostest.HangingDisk:   {1, func(s *strike, c *computer) bool { defer c.hang()(); return s.hold() }},
 	chaostest.Drain:         {1, func(s *strike, c *computer) bool { return s.withdraw(c, "drain", transport.DrainBody{}) }},
 	chaostest.Yield:         {1, (*strike).yield},
@@ -259,6 +260,23 @@ func (s *strike) cutPower(*computer) bool {
 		c.restart()
 	}
 	return true
+}
+
+// fullDisk fills the disk of a node that has finished its start. An earlier fault may just have restarted it, and a node rightly refuses to
+// start on a full disk.
+func (s *strike) fullDisk(c *computer) bool {
+	started := s.await(func() string {
+		s.revive(c)
+		if status, body := c.ask(s.over, apiCall{method: "GET", path: "process"}, 10*time.Second); status != http.StatusOK {
+			return fmt.Sprintf("%s has not started: %d %s", c.name, status, body)
+		}
+		return ""
+	})
+	if !started {
+		return false
+	}
+	defer c.fill()()
+	return s.sleep(2*time.Second) && s.hold()
 }
 
 func (s *strike) cut(c *computer, filter func(*member)) bool {
