@@ -131,6 +131,9 @@ func (c *vmCluster) takesWork() {
 func (c *vmCluster) staysDownAfterLeaving() {
 	c.me("lanjobs leave --yes")
 	c.pc.await("the service is down and not about to restart", func() bool { return c.service("ActiveState") == "inactive" })
+	if said, code := c.pc.try(as("me", "sudo lanjobs join "+c.a.peer+" --token LJ1-x")); code == 0 || !strings.Contains(said, "without sudo") {
+		c.t.Errorf("root must not join beside the service: exit %d\n%s", code, said)
+	}
 	c.pcJoins()
 	if state := c.service("ActiveState"); state != "active" {
 		c.t.Errorf("the service is %s after the join", state)

@@ -70,6 +70,23 @@ func TestServiceInstallCreatesNoSecondNode(t *testing.T) {
 	}
 }
 
+// TestNoSecondNodeBesideAServiceThatIsDown: a service is down after its node has left a cluster, so no running node announces it.
+func TestNoSecondNodeBesideAServiceThatIsDown(t *testing.T) {
+	b := withServices(t)
+	b.root, b.w.Machine.User, b.env["SUDO_USER"] = true, "root", "anna"
+	st := &b.services.machine.state
+	st.Installed, st.Ours, st.User, st.DataDir = true, true, "anna", "/home/anna/.local/share/lanjobs"
+	b.write("job.yaml", helloFile)
+	for _, args := range [][]string{{"join", "nas", "--token", "LJ1-x"}, {"init"}, {"submit", "job.yaml"}} {
+		b.expect(exit.NotAllowed, args...)
+		b.wants("stderr", b.err.String(), "without sudo: lanjobs "+args[0])
+	}
+	if len(b.launched) > 0 || b.created != nil || b.joined != nil {
+		t.Fatalf("started %q, made %v, joined %q", b.launched, b.created, b.joined)
+	}
+	b.expect(exit.Done, "submit", "job.yaml", "--data-dir", filepath.Join(b.w.Input.Dir, "second"))
+}
+
 // TestJoinAsRootWarns: a node of root runs the tasks of others as root. join and init warn about that.
 func TestJoinAsRootWarns(t *testing.T) {
 	for _, caller := range []string{"anna", ""} {

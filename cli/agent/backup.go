@@ -198,6 +198,9 @@ func runBackupRestore(ctx context.Context, c *command.Call) error {
 	if c.Opt.DryRun {
 		return showContents(c, plain, "  nothing was changed")
 	}
+	if err := c.Host.NoSecondNode(ctx); err != nil {
+		return err
+	}
 	if err := mayCreateNode(c); err != nil {
 		return err
 	}

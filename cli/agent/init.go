@@ -63,7 +63,7 @@ func runInit(ctx context.Context, c *command.Call) error {
 	case !errors.Is(err, transport.ErrNoNode):
 		return err
 	}
-	if err := c.Reach.NoSecondNode(); err != nil {
+	if err := c.Host.NoSecondNode(ctx); err != nil {
 		return err
 	}
 	if err := mayCreateNode(c); err != nil {

@@ -126,7 +126,7 @@ func checkOldNode(ctx context.Context, c *command.Call, peer string) (leaveOld f
 	replace := c.Flags.Bool("replace")
 	v, err := c.UseLocalNode(ctx)
 	if errors.Is(err, transport.ErrNoNode) {
-		if err := c.Reach.NoSecondNode(); err != nil {
+		if err := c.Host.NoSecondNode(ctx); err != nil {
 			return nil, err
 		}
 		cluster, exists := reach.NodeIn(c.Reach.DataDir())

@@ -67,11 +67,38 @@ func (h *Host) ConnectOrStart(ctx context.Context, cl *reach.Client, noStart boo
 	if !errors.Is(err, transport.ErrNoNode) || noStart || h.Reach.Cluster != "" { // with --cluster, start nothing: the node might not be in that cluster
 		return err
 	}
-	if err := h.Reach.NoSecondNode(); err != nil {
+	if err := h.NoSecondNode(ctx); err != nil {
 		return err
 	}
 	_, err = h.Start(ctx, nil, nil)
 	return err
+}
+
+// NoSecondNode returns an error if this machine has another node and --data-dir was not given. That includes the node of a service that
+// is down, which would start beside the new one at the next boot.
+func (h *Host) NoSecondNode(ctx context.Context) error {
+	if err := h.Reach.NoSecondNode(); err != nil {
+		return err
+	}
+	if _, exists := reach.NodeIn(h.Reach.DataDir()); exists || h.Reach.Folder != "" {
+		return nil
+	}
+	m, err := h.Services.Manager(false)
+	if err != nil {
+		return nil // this machine has no services
+	}
+	st, _ := m.State(ctx) // the unit's user and folder are known even if the manager does not answer
+	if !st.Ours || st.DataDir == "" || st.DataDir == h.Reach.DataDir() {
+		return nil
+	}
+	command := h.Reach.Command + " --data-dir " + reach.ShellWord(st.DataDir)
+	hint := "To use the service's node, as that user: " + command
+	if h.Reach.Machine.Root() && st.User == h.Reach.Machine.Getenv("SUDO_USER") {
+		hint = "To use the service's node, type it without sudo: " + command
+	}
+	return &exit.Error{Code: exit.NotAllowed, Cause: transport.ErrNoNode,
+		Detail: fmt.Sprintf("lanjobs is installed here as a service of user %q, and this command would start a second node as %q.", st.User, h.Reach.Machine.User),
+		Hint:   hint + "\nTo run a second node anyway: add --data-dir DIR"}
 }
 
 // reportStart tells the user that a node was started, and how to make it start at boot.
