@@ -5,6 +5,7 @@ package cli_test
 import (
 	byteorder "encoding/binary"
 	"encoding/json"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -21,6 +22,9 @@ var doctorSteps = []vmStep{
 	{"doctor/awake-never", (*vmCluster).curesInhibitNever},
 	{"doctor/service", (*vmCluster).curesANodeStartedByHand},
 	{"doctor/limits", (*vmCluster).curesMissingLimits},
+	{"doctor/network-script", (*vmCluster).curesAMissingNetworkScript},
+	{"doctor/cards", (*vmCluster).curesAChoiceOfAMissingCard},
+	{"doctor/tempo", (*vmCluster).curesASlowDisk},
 	{"doctor/clock", (*vmCluster).curesAWrongClock},
 	{"doctor/ufw", (*vmCluster).curesUFW},
 	{"doctor/firewalld", (*vmCluster).curesFirewalld},
@@ -50,8 +54,6 @@ func (c *vmCluster) finding(check, what string, wanted func(task.Finding) bool) 
 	return f
 }
 
-func isFault(f task.Finding) bool { return f.Level == task.LevelWarn || f.Level == task.LevelBad }
-
 // typesCure waits until a check fails and names a command. The node's owner then logs in and types that command.
 func (c *vmCluster) typesCure(check, command string) {
 	c.t.Helper()
@@ -63,7 +65,7 @@ func (c *vmCluster) typesCure(check, command string) {
 func (c *vmCluster) cures(check, command string) {
 	c.t.Helper()
 	c.typesCure(check, command)
-	c.finding(check, "passes after "+command, func(f task.Finding) bool { return f.Level == task.LevelOK })
+	c.finding(check, "passes after "+command, isOK)
 }
 
 func (c *vmCluster) curesAnOpenFolder() {
@@ -141,6 +143,51 @@ func (c *vmCluster) curesMissingLimits() {
 		if said := f.Text + " " + f.Fix; !strings.Contains(said, "254") || strings.Contains(said, "Delegate=") {
 			c.t.Errorf("doctor should say that limits need systemd 254: %s", said)
 		}
+	}
+}
+
+func (c *vmCluster) curesAMissingNetworkScript() {
+	const script = "NetworkManager/dispatcher.d/pre-down.d/50-lanjobs"
+	c.afterwards("mv /root/50-lanjobs /usr/lib/" + script)
+	c.pc.root("rm -f /etc/" + script + "; mv /usr/lib/" + script + " /root")
+	if _, code := c.pc.try("systemctl is-active NetworkManager"); code != 0 {
+		c.finding("service", "passes without NetworkManager", isOK)
+		return
+	}
+	c.cures("service", "sudo lanjobs service install")
+	c.takesWork()
+	c.releasesItsTaskBeforeASleep()
+}
+
+// pc has no graphics card, so a script answers for nvidia-smi until the card is taken out.
+func (c *vmCluster) curesAChoiceOfAMissingCard() {
+	const smi = "/usr/bin/nvidia-smi"
+	c.pc.root("printf '%s\\n' '#!/bin/sh' 'echo 0, GPU-a, Stand-in, 8192' >" + smi + "; chmod +x " + smi)
+	c.afterwards("rm -f " + smi)
+	c.me("sudo lanjobs service install --gpus 0")
+	c.pc.root("rm " + smi + "; systemctl restart lanjobs")
+	c.pcAnswers()
+	c.cures("gpus", "sudo lanjobs service install --gpus auto")
+}
+
+// pcAnswers waits until a node that has just been started takes commands.
+func (c *vmCluster) pcAnswers() {
+	c.t.Helper()
+	c.pc.await("pc's node answers", func() bool { _, code := c.pc.try(as("me", "lanjobs ls")); return code == 0 })
+}
+
+// The disk becomes slow while the node runs, because a node adapts by itself to the speed that it measures at its start.
+func (c *vmCluster) curesASlowDisk() {
+	defer c.pc.limitWrites(0)
+	for _, command := range []string{"sudo lanjobs service install", "lanjobs restart"} {
+		c.pc.limitWrites(8)
+		names := regexp.MustCompile(command + ` (--tempo \d+)$`)
+		cure := names.FindStringSubmatch(c.finding("disk", "names --tempo", func(f task.Finding) bool { return isFault(f) && names.MatchString(f.Fix) }).Fix)
+		c.pc.root(loggedIn("me", cure[0]))
+		c.finding("disk", "passes after "+cure[0], isOK)
+		c.contains(c.pc.root("pgrep -af 'lanjob[s] serve'"), cure[1])
+		c.pc.limitWrites(0)
+		c.inBackground("--tempo 1")
 	}
 }
 

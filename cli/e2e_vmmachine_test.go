@@ -174,6 +174,12 @@ func (m *vm) plug(in bool) {
 	m.tellQemu("set_link", qmpArguments{"name": "lan", "up": in})
 }
 
+// limitWrites lets the disk write only some times a second. 0 ends the limit.
+func (m *vm) limitWrites(perSecond int) {
+	m.lab.t.Helper()
+	m.tellQemu("block_set_io_throttle", qmpArguments{"device": "virtio0", "iops_wr": perSecond, "iops": 0, "iops_rd": 0, "bps": 0, "bps_rd": 0, "bps_wr": 0})
+}
+
 func (m *vm) tellQemu(command string, args qmpArguments) {
 	m.lab.t.Helper()
 	if err := m.monitor.call(patience, command, args, nil); err != nil {

@@ -38,6 +38,8 @@ const (
 func CheckHere(ctx context.Context, cfg local.Config) *task.DoctorView {
 	f := doctor.Look(ctx, whereOf(cfg))
 	f.Unreadable, _ = errors.AsType[*task.Problem](local.CheckReadable(cfg))
+	_, err := identity.Read(cfg.DataDir)
+	f.Stopped = err == nil
 	rules, _ := local.StoredRules(cfg.DataDir) // without them, all cards are listed
 	f.GPUs = *gpus.Find(ctx, gpus.ThisSystem(), rules.GPUs, cfg.Clock).Found()
 	return &task.DoctorView{Name: cfg.Name, Findings: doctor.Judge(f)}
@@ -78,13 +80,13 @@ func (m backend) Doctor(ctx context.Context) *task.DoctorView {
 			v.Answers = v.Answers && !slices.ContainsFunc(f.Node.Peers, func(p doctor.Peer) bool { return p.Name == v.Name && (p.Err != nil || p.Disk != "") })
 		}
 	}
-	return &task.DoctorView{Node: m.identity.NodeID, Name: m.identity.Name, Findings: append(doctor.Judge(f), m.upgradeFindings()...)}
+	return &task.DoctorView{Node: m.identity.NodeID, Name: m.identity.Name, Findings: append(doctor.Judge(f), m.upgradeFindings(doctor.Restart(f))...)}
 }
 
 // nodeFacts collects the facts for the doctor that need no network calls.
 func (m backend) nodeFacts() *doctor.Node {
 	n := &doctor.Node{Name: m.identity.Name, Member: m.identity.Member(), Limits: task.ParseLimits(m.info().Limits),
-		Laptop: m.info().Laptop, Awake: task.ParseAwake(m.awake.State()), Service: m.cfg.Service, JobPath: setup.JobPath(), First: upgrade.FirstProcess(), Port: int(m.net.Port()), Leader: m.core.Raft.LeaderID() != ""}
+		Laptop: m.info().Laptop, Awake: task.ParseAwake(m.awake.State()), Service: m.cfg.Service, Tempo: m.disk.Tempo, JobPath: setup.JobPath(), First: upgrade.FirstProcess(), Port: int(m.net.Port()), Leader: m.core.Raft.LeaderID() != ""}
 	hosts := map[task.NodeID]string{}
 	m.core.Ledger.Read(func(s *fsm.State) {
 		for _, node := range s.Nodes.Members() {

@@ -92,8 +92,8 @@ func (u upgradable) Switch(ctx context.Context) {
 }
 
 // upgradeFindings returns the doctor's findings about past and future upgrades of this machine.
-func (m *machine) upgradeFindings() []task.Finding {
-	found := m.programFindings()
+func (m *machine) upgradeFindings(restart string) []task.Finding {
+	found := m.programFindings(restart)
 	if m.cfg.Embedded || !m.settings.Rules.TakesUpgrades() {
 		return found
 	}
@@ -104,15 +104,16 @@ func (m *machine) upgradeFindings() []task.Finding {
 	return found
 }
 
-// programFindings returns the doctor's finding about the program of this machine, if an upgrade has replaced it or failed here.
-func (m *machine) programFindings() []task.Finding {
+// programFindings returns the doctor's finding about the program of this machine, if an upgrade has replaced it or failed here. restart is
+// the command that restarts the node.
+func (m *machine) programFindings(restart string) []task.Finding {
 	var wanted fsm.Upgrade
 	m.core.Ledger.Read(func(s *fsm.State) { wanted = s.Cluster.Upgrade })
 	folder := upgrade.FolderIn(m.cfg.DataDir)
 	found := task.Finding{Check: "upgrade", Level: task.LevelOK}
 	switch r, err := folder.Read(); {
 	case err != nil:
-		found.Level, found.Text, found.Fix = task.LevelWarn, err.Error(), "Delete "+string(folder)+", then: lanjobs restart"
+		found.Level, found.Text, found.Fix = task.LevelWarn, err.Error(), "Delete "+string(folder)+", then: "+restart
 	case r.Trial != nil:
 		found.Text = r.Trial.Version + " is on trial; the old program returns if it fails"
 	case wanted.Failed == m.identity.NodeID && version.Replaces(wanted.Version, m.cfg.Version):

@@ -173,11 +173,21 @@ func address(f *Facts) task.Finding {
 	}
 	switch {
 	case virtual(first.Interface) && len(usual) > 0:
-		return warn(fmt.Sprintf("%s, which other machines try first, belongs to %s, a tunnel or container network", first.Addr, first.Interface), "Name the address of the local network: "+changeSetting(f, "--listen ADDR:PORT"))
+		local := n.Addrs[slices.IndexFunc(n.Addrs, func(a Addr) bool { return !virtual(a.Interface) })]
+		return warn(fmt.Sprintf("%s, which other machines try first, belongs to %s, a tunnel or container network", first.Addr, first.Interface),
+			"If all other machines can reach "+local.Interface+", use only that: "+changeSetting(f, "--listen "+listenWord(local.Addr)))
 	case len(usual) > 1:
 		return ok(fmt.Sprintf("other machines try the address %s first (%s), then the addresses of %s", first.Addr, first.Interface, strings.Join(usual[1:], ", ")))
 	}
 	return ok(fmt.Sprintf("other machines try the address %s first (%s)", first.Addr, cmp.Or(first.Interface, "unknown interface")))
+}
+
+// listenWord quotes an IPv6 address, whose brackets a shell would take for a pattern.
+func listenWord(addr string) string {
+	if strings.HasPrefix(addr, "[") {
+		return `"` + addr + `"`
+	}
+	return addr
 }
 
 func virtual(name string) bool {

@@ -27,6 +27,8 @@ type Facts struct {
 
 	// Node is nil if no node runs on this machine.
 	Node *Node
+	// Stopped means that the data folder has a node, which does not run.
+	Stopped bool
 }
 
 // Disk describes the disk that holds the data folder.
@@ -64,8 +66,9 @@ type Node struct {
 	Laptop  bool // the machine has a battery
 	Awake   task.Awake
 	Service bool
-	JobPath string // the PATH variable that jobs get
-	First   bool   // the node is process 1 of a container
+	Tempo   float64 // the factor of Raft's timeouts
+	JobPath string  // the PATH variable that jobs get
+	First   bool    // the node is process 1 of a container
 	Port    int
 	Addrs   []Addr // the addresses that the node announces, the best first
 	Peers   []Peer
@@ -146,7 +149,11 @@ func Judge(f *Facts) []task.Finding {
 		out = append(out, finding)
 	}
 	if f.Node == nil {
-		out = append(out, task.Finding{Check: "node", Level: task.LevelWarn, Text: "no node runs here, so the checks that need a running node were skipped", Fix: "lanjobs init, or lanjobs join MACHINE"})
+		fix := "lanjobs init, or lanjobs join MACHINE"
+		if f.Stopped {
+			fix = "Start it: lanjobs restart"
+		}
+		out = append(out, task.Finding{Check: "node", Level: task.LevelWarn, Text: "no node runs here, so the checks that need a running node were skipped", Fix: fix})
 	}
 	return out
 }

@@ -53,7 +53,10 @@ func TestFindings(t *testing.T) {
 		{"disk", func(f *Facts) { f.Disk.FreeMB = 150 }, task.LevelBad, "150 MB free", "disk space"},
 		{"disk", func(f *Facts) { f.Disk.FreeMB = 1500 }, task.LevelWarn, "1500 MB free", "disk space"},
 		{"disk", func(f *Facts) { f.Disk.Syncs[49] = 300 * time.Millisecond }, task.LevelWarn, "fsync p99 300ms", "--tempo 2"},
-		{"disk", func(f *Facts) { f.Disk.Syncs[49] = 2 * time.Second }, task.LevelBad, "fsync p99 2s", "--tempo 3"},
+		{"disk", func(f *Facts) { f.Disk.Syncs[49] = 2 * time.Second }, task.LevelBad, "fsync p99 2s", "--tempo 13"},
+		{"disk", func(f *Facts) { f.Disk.Syncs[49], f.Node.Tempo = 2*time.Second, 3 }, task.LevelWarn, "fsync p99 2s", "--tempo 13"},
+		{"disk", func(f *Facts) { f.Disk.Syncs[49], f.Node.Tempo = 2*time.Second, 13 }, task.LevelOK, "fsync p99 2s", ""},
+		{"gpus", func(f *Facts) { f.GPUs.Choice, f.GPUs.Missing = "1", []int{1} }, task.LevelWarn, "no card 1", "sudo lanjobs service install --gpus auto"},
 		{"folder", func(f *Facts) { f.Folder.Mode = fs.ModeDir | 0o755 }, task.LevelBad, "open to other users (0755)", "chmod 700 /data"},
 		{"folder", func(f *Facts) { f.OS, f.Folder.OpenTo = "windows", []string{"all users"} }, task.LevelBad, "/data is open to all users", "Restart the node"},
 		{"paths", func(f *Facts) { f.Folder.Socket = strings.Repeat("x", 104) }, task.LevelBad, "socket path has 104 bytes (limit: 103)", "--data-dir"},
@@ -106,7 +109,7 @@ func TestFindings(t *testing.T) {
 		{"network", func(f *Facts) { f.Node.Peers[0].Away = 4 * time.Minute }, task.LevelWarn, "silent: nas (for 4m0s)", ""},
 		{"address", func(f *Facts) {
 			f.Node.Addrs = []Addr{{"100.64.0.7:7420", "tailscale0"}, {"192.168.1.5:7420", "eth0"}}
-		}, task.LevelWarn, "100.64.0.7:7420, which other machines try first, belongs to tailscale0", "--listen"},
+		}, task.LevelWarn, "100.64.0.7:7420, which other machines try first, belongs to tailscale0", "--listen 192.168.1.5:7420"},
 		{"address", func(f *Facts) { f.Node.Addrs = []Addr{{"100.64.0.7:7420", "tailscale0"}} }, task.LevelOK, "tailscale0", ""}, // the machine has no other address
 		{"address", func(f *Facts) {
 			f.Node.Addrs = []Addr{{"192.168.1.5:7420", "eth0"}, {"192.168.2.5:7420", "wlan0"}}
@@ -120,6 +123,7 @@ func TestFindings(t *testing.T) {
 		{"voters", func(f *Facts) { f.Node.Voters[2].Host = "" }, task.LevelUnknown, "does not know where", ""},
 		{"ports", func(f *Facts) { f.Node.Member = false }, task.LevelOK, "this machine only", ""},
 		{"node", func(f *Facts) { f.Node = nil }, task.LevelWarn, "no node runs here", "lanjobs init"},
+		{"node", func(f *Facts) { f.Node, f.Stopped = nil, true }, task.LevelWarn, "no node runs here", "lanjobs restart"},
 	} {
 		f := well()
 		if c.with != nil {
@@ -184,6 +188,25 @@ func TestSleepOfEachSystem(t *testing.T) {
 		if got := c.look(t.Context(), c.host); got != c.want {
 			t.Errorf("%s: %+v, want %+v", c.name, got, c.want)
 		}
+	}
+}
+
+// steppingClock advances by a step whenever it is read.
+type steppingClock struct {
+	task.Clock
+	now, step time.Duration
+}
+
+func (c *steppingClock) Awake() time.Duration {
+	c.now += c.step
+	return c.now
+}
+
+func TestASlowDiskIsMeasuredWithFewerWrites(t *testing.T) {
+	clock := &steppingClock{step: 300 * time.Millisecond}
+	took, err := measureFor(t.TempDir(), clock, syncTimeout/3)
+	if err != nil || len(took) == 0 || clock.now >= syncTimeout {
+		t.Errorf("%d writes in %s: %v", len(took), clock.now, err)
 	}
 }
 

@@ -13,11 +13,11 @@ func cards(f *Facts) task.Finding {
 	notes := strings.Join(g.Notes, "; ")
 	switch {
 	case g.Choice == gpus.None:
-		return ok("jobs get no card, because of --gpus none. To change that: lanjobs restart --gpus auto")
+		return ok("jobs get no card, because of --gpus none. To change that: " + changeSetting(f, "--gpus auto"))
 	case g.Slow:
 		return warn("no NVIDIA card is offered yet: "+notes, "A running node keeps asking, and waits for minutes. If nvidia-smi is only slow: sudo nvidia-smi -pm 1. If it hangs, reboot.")
 	case g.Lacking() != nil:
-		return warn(g.Lacking().Error(), "lanjobs restart --gpus auto")
+		return warn(g.Lacking().Error(), changeSetting(f, "--gpus auto"))
 	case g.Broken:
 		return warn("no NVIDIA card is offered: "+notes, "Run nvidia-smi yourself, and mend its driver; after an update, reboot. The node looks again every minute.")
 	case len(g.Offered) == 0:
@@ -32,7 +32,7 @@ func cards(f *Facts) task.Finding {
 		text += ", and not the processor's graphics unit"
 	}
 	if len(g.Others) > 0 {
-		text += "; a machine offers the cards of one vendor, so not " + gpus.List(g.Others) + ". To change that: lanjobs restart --gpus " + string(g.Others[0].Vendor)
+		text += "; a machine offers the cards of one vendor, so not " + gpus.List(g.Others) + ". To change that: " + changeSetting(f, "--gpus "+string(g.Others[0].Vendor))
 	}
 	return ok(text)
 }

@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -93,7 +94,7 @@ func measureWithin(dir string, clock task.Clock, timeout time.Duration) ([]time.
 	}
 	done := make(chan result, 1)
 	go func() {
-		took, err := disk.MeasureSync(dir, clock, syncs)
+		took, err := measureFor(dir, clock, timeout/3)
 		done <- result{took, err}
 	}()
 	timer := clock.NewTimer(timeout)
@@ -104,6 +105,21 @@ func measureWithin(dir string, clock task.Clock, timeout time.Duration) ([]time.
 	case <-timer.C():
 		return nil, errNoAnswer
 	}
+}
+
+// measureFor returns the sorted durations of synced writes. It makes fewer of them after limit, so that a slow disk is not taken for one
+// that hangs.
+func measureFor(dir string, clock task.Clock, limit time.Duration) (took []time.Duration, err error) {
+	const atOnce = 5
+	for end := clock.Awake() + limit; len(took) < syncs && clock.Awake() < end; {
+		more, err := disk.MeasureSync(dir, clock, atOnce)
+		if err != nil {
+			return nil, err
+		}
+		took = append(took, more...)
+	}
+	slices.Sort(took)
+	return took, nil
 }
 
 // System implements Host for the real machine.

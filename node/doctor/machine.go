@@ -3,6 +3,7 @@ package doctor
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"strings"
 	"time"
 
@@ -13,8 +14,9 @@ import (
 const (
 	freeBad  = 200   // with fewer free megabytes, the node may be unable to rewrite its Raft log
 	freeWarn = 2_000 // with fewer free megabytes, the doctor warns
+	// syncWarn is the slowest write that Raft's timeouts allow for, and syncBad takes longer than an election timeout. Both grow with --tempo.
 	syncWarn = 200 * time.Millisecond
-	syncBad  = time.Second // a slower write takes longer than Raft's election timeout
+	syncBad  = time.Second
 )
 
 func dataDisk(f *Facts) task.Finding {
@@ -32,15 +34,20 @@ func dataDisk(f *Facts) task.Finding {
 		text += fmt.Sprintf(", fsync p99 %s (%d writes)", round(p99), len(d.Syncs))
 	}
 	text += fmt.Sprintf("; %s free", megabytes(d.FreeMB))
+	tempo := 1.0
+	if f.Node != nil {
+		tempo = max(f.Node.Tempo, 1)
+	}
+	felt := time.Duration(float64(p99) / tempo)
 	switch {
 	case d.FreeMB < freeBad:
 		return bad(text, "Free some disk space: below 200 MB the node may stop")
-	case p99 > syncBad:
-		return bad(text, slowDiskCure(f, "--tempo 3"))
+	case felt > syncBad:
+		return bad(text, slowDiskCure(f, p99))
 	case d.FreeMB < freeWarn:
 		return warn(text, "Free some disk space")
-	case p99 > syncWarn:
-		return warn(text, slowDiskCure(f, "--tempo 2"))
+	case felt > syncWarn:
+		return warn(text, slowDiskCure(f, p99))
 	}
 	return ok(text)
 }
@@ -99,8 +106,10 @@ func sleep(f *Facts) task.Finding {
 	return bad("this voter sleeps"+after+" ("+s.How+")", disableSleep(f.OS)+"   or: lanjobs node demote "+f.Node.Name)
 }
 
-func slowDiskCure(f *Facts, tempo string) string {
-	return "Use a faster disk, or give every machine more time. On this one: " + changeSetting(f, tempo)
+// slowDiskCure names the tempo that allows for the slowest write, with a quarter to spare.
+func slowDiskCure(f *Facts, slowest time.Duration) string {
+	tempo := math.Ceil(1.25 * float64(slowest) / float64(syncWarn))
+	return "Use a faster disk, or give every machine more time. On this one: " + changeSetting(f, fmt.Sprint("--tempo ", tempo))
 }
 
 // disableSleep returns the command that keeps a machine from sleeping.

@@ -77,13 +77,16 @@ func limits(f *Facts) task.Finding {
 	return warn(text, installService(f))
 }
 
-// changeSetting returns the command that restarts the node with a flag. lanjobs restart refuses that for a service.
-func changeSetting(f *Facts, flag string) string {
+// Restart returns the command that restarts the node. lanjobs restart refuses that for a service.
+func Restart(f *Facts) string {
 	if f.Node != nil && f.Node.Service {
-		return installService(f) + " " + flag
+		return installService(f)
 	}
-	return "lanjobs restart " + flag
+	return "lanjobs restart"
 }
+
+// changeSetting returns the command that restarts the node with a flag.
+func changeSetting(f *Facts, flag string) string { return Restart(f) + " " + flag }
 
 // installService returns the command that installs the node's service again, or a system service if it has none.
 func installService(f *Facts) string {
