@@ -6,16 +6,17 @@ import "fmt"
 
 // wayToGo is an orderly way in which a machine goes away.
 type wayToGo struct {
-	name       string
-	background bool // the node runs in the background, not as a service
-	leave      func(*vmCluster)
+	name    string
+	prepare func(*vmCluster) // may be nil
+	leave   func(*vmCluster)
 }
 
 var waysToGo = []wayToGo{
 	{name: "sleep", leave: (*vmCluster).suspend},
+	{name: "busy-sleep", prepare: (*vmCluster).keepBusy, leave: (*vmCluster).suspend},
 	{name: "poweroff", leave: func(c *vmCluster) { c.pc.goes(vmOff, "systemctl poweroff") }},
 	{name: "reboot", leave: func(c *vmCluster) { c.pc.goes(vmOff, "systemctl reboot") }},
-	{name: "stop", background: true, leave: func(c *vmCluster) { c.me("lanjobs stop") }},
+	{name: "stop", prepare: func(c *vmCluster) { c.inBackground("") }, leave: func(c *vmCluster) { c.me("lanjobs stop") }},
 	{name: "service-stop", leave: func(c *vmCluster) { c.me("sudo lanjobs service stop") }},
 	{name: "service-uninstall", leave: func(c *vmCluster) { c.me("sudo lanjobs service uninstall") }},
 	{name: "remove-package", leave: func(c *vmCluster) { c.me("sudo apt-get remove -y lanjobs") }},
@@ -33,8 +34,8 @@ func goingAwaySteps(rounds int) (steps []vmStep) {
 
 // handsOver checks that the only voter hands over its vote and its work. pc stays away until the other machine has both.
 func (way wayToGo) handsOver(c *vmCluster) {
-	if way.background {
-		c.inBackground("")
+	if way.prepare != nil {
+		way.prepare(c)
 	}
 	job := c.runOnPC(longLease, "", slowToEnd)
 	// pc gets the vote because a goes away for a moment. Votes do not move by themselves to a machine that has just returned.
@@ -48,6 +49,16 @@ func (way wayToGo) handsOver(c *vmCluster) {
 	way.leave(c)
 	c.pc.await("a leads", func() bool { v := c.status(c.a); return v.LeaderName == "a" && v.Health != "no_leader" })
 	c.handedOver(job)
+}
+
+// keepBusy gives pc's only processor four tasks that compute, and that go on doing so during the hand-over. One slot stays free.
+func (c *vmCluster) keepBusy() {
+	c.afterwards(as("me", "sudo lanjobs service install --slots 0"))
+	c.me("sudo lanjobs service install --slots 5")
+	c.jobs++
+	name := fmt.Sprintf("busy%d", c.jobs)
+	c.submit(c.a, c.file(name, lease(longLease)+"\nshards: 4\non_sleep: keep\nplacement: {require: [node=pc]}", "say start; while :; do :; done"))
+	c.starts(name, 4, vmPatience)
 }
 
 // suspend sends pc to sleep although tasks run, as closing a lid does.

@@ -126,6 +126,7 @@ func (c *vmCluster) reset() {
 		}
 		return idle && v.Health == "healthy" && c.ready(v) == len(c.nodes)+1
 	})
+	c.takesWork() // a node that has just started is ready before it asks for work, and a job that only prefers pc would go elsewhere
 }
 
 // afterwards notes a script that root runs on pc before the next step, also if this one fails.
