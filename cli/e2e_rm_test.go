@@ -4,7 +4,10 @@ package cli_test
 
 import (
 	"bytes"
+	"crypto/sha256"
+	"fmt"
 	"io/fs"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -53,4 +56,28 @@ func TestProcRemovedJobLeavesAllMachines(t *testing.T) {
 		t.Error("the output or a file of another job is gone")
 	}
 	l.hasFile("own", own)
+}
+
+// A submit has sent its files, and waits for a person's answer. Meanwhile another job with these files runs and is removed.
+func TestProcRemovalSparesTheFilesOfASubmitInProgress(t *testing.T) {
+	t.Parallel()
+	l := newLab(t)
+	l.found("a")
+	a := l.nodes[0]
+	own, shared := l.randomFile("own", 100<<10), l.randomFile("shared", 100<<10)
+	sum := fmt.Sprintf("%x", sha256.Sum256(shared))
+	if status, body := l.http(a, "PUT", fmt.Sprintf("/v1/files/%s?size=%d", sum, len(shared)), http.Header{"Lanjobs-Claim": {"slow"}}, shared); status/100 != 2 {
+		t.Fatalf("%d %s", status, body)
+	}
+	l.must(a, "run", "--name", "gone", "--files", "shared", "--files", "own", "--", "true")
+	l.must(a, "rm", "gone")
+	l.waitFor(patience, "the file of the removed job alone to go", func() bool { return !a.keepsText(string(own)) })
+	if !a.keepsText(string(shared)) {
+		t.Fatal("the file of the submit in progress is gone")
+	}
+	done := http.Header{"Lanjobs-Claim": {"slow; done"}, "Content-Type": {"application/json"}}
+	if status, body := l.http(a, "POST", "/v1/files/missing", done, fmt.Appendf(nil, `{"files": [{"name": "shared", "size": %d, "sha256": %q}]}`, len(shared), sum)); status != 200 {
+		t.Fatalf("%d %s", status, body)
+	}
+	l.waitFor(patience, "the file to go once nobody claims it", func() bool { return !a.keepsText(string(shared)) })
 }

@@ -82,6 +82,7 @@ func (c *APIClient) Open(ctx context.Context, method, path string, id task.Reque
 	if id != "" {
 		req.Header.Set(HeaderRequestID, string(id))
 	}
+	ClaimOf(ctx).addTo(req.Header)
 	resp, err := roundTrip(c.to, req)
 	switch {
 	case ctx.Err() != nil:

@@ -26,7 +26,7 @@ type RemovalsReply struct {
 // RemovedFile is a file of a removed job.
 type RemovedFile struct {
 	Sum      task.Sum
-	EndedAgo task.Millis // how long ago the job ended
+	EndedAgo task.Millis // how long ago the job ended; only the first programs of level 6 read it
 }
 
 // Attempts lists attempts by their fences.

@@ -161,7 +161,16 @@ func loadAll(ctx context.Context, c *command.Call, names []string) (specs []*tas
 	return specs, files, nil
 }
 
+// submitSpec submits a job whose files travel.Send has sent.
 func submitSpec(ctx context.Context, c *command.Call, spec *task.Spec) (*task.SubmitReply, error) {
+	reply, err := postSpec(ctx, c, spec)
+	if err == nil && !c.Opt.DryRun {
+		travel.Submitted(ctx, c, spec)
+	}
+	return reply, err
+}
+
+func postSpec(ctx context.Context, c *command.Call, spec *task.Spec) (*task.SubmitReply, error) {
 	body, err := json.Marshal(spec)
 	if err != nil {
 		return nil, err
@@ -231,7 +240,7 @@ func preview(c *command.Call, spec *task.Spec) {
 // submitInBatches submits several jobs in as few requests as possible.
 func submitInBatches(ctx context.Context, c *command.Call, specs []*task.Spec, files []string, use func(*task.SubmitReply) error) error {
 	if len(specs) == 1 {
-		reply, err := submitSpec(ctx, c, specs[0])
+		reply, err := postSpec(ctx, c, specs[0])
 		if err != nil {
 			return err
 		}

@@ -3,6 +3,7 @@ package travel
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -71,7 +72,22 @@ func Send(ctx context.Context, c *command.Call, spec *task.Spec) error {
 	if err := computeSums(ctx, c, spec.Dir, files); err != nil || c.Opt.DryRun {
 		return err
 	}
-	return upload(ctx, c, spec)
+	node, err := upload(transport.WithClaim(ctx, transport.Claim{ID: claimID()}), c, spec)
+	spec.Home.Node = node
+	return err
+}
+
+// claimID tells this command's claims on files from those of other commands.
+var claimID = sync.OnceValue(rand.Text)
+
+// Submitted ends the claim on the files of a job that is in the ledger now. If the node has deleted some meanwhile, it sends them again.
+func Submitted(ctx context.Context, c *command.Call, spec *task.Spec) {
+	if len(spec.StoredFiles()) == 0 {
+		return
+	}
+	if _, err := upload(transport.WithClaim(ctx, transport.Claim{ID: claimID(), Done: true}), c, spec); err != nil && ctx.Err() == nil {
+		c.Screen.Say("lanjobs: %s is submitted, but the node has not confirmed that it still has its files: %v", spec.Name, err)
+	}
 }
 
 func post(ctx context.Context, c *command.Call, what string, body, reply any) error {
@@ -130,14 +146,13 @@ func describe(files []task.File) string {
 	return fmt.Sprintf("%s (%s)", task.ShowFiles(files), task.Bytes(task.TotalSize(files)))
 }
 
-// upload uploads the job's files that the node does not have yet. It resumes interrupted uploads.
-func upload(ctx context.Context, c *command.Call, spec *task.Spec) error {
+// upload uploads the job's files that the node does not have yet, and returns that node. It resumes interrupted uploads.
+func upload(ctx context.Context, c *command.Call, spec *task.Spec) (task.NodeID, error) {
 	files, last := spec.StoredFiles(), errors.New("the node still reports the uploaded files as missing")
 	for try := range maxTries {
 		var missing transport.MissingView
 		if err := post(ctx, c, "missing", transport.FilesBody{Files: files}, &missing); err != nil || len(missing.Arrived) == 0 {
-			spec.Home.Node = missing.Node
-			return err
+			return missing.Node, err
 		}
 		if try == 0 && putSmall(ctx, c, spec.Dir, files, missing.Arrived) {
 			continue
@@ -155,11 +170,11 @@ func upload(ctx context.Context, c *command.Call, spec *task.Spec) error {
 		}
 		if err := uploads.Wait(); err != nil {
 			if last = err; !c.API.Retryable(err) && !errors.Is(err, task.ErrConflict) || !bell.Sleep(ctx, c.Clock, time.Second) {
-				return err
+				return "", err
 			}
 		}
 	}
-	return fmt.Errorf("%s could not be uploaded: %w. Submit again to continue", describe(files), last)
+	return "", fmt.Errorf("%s could not be uploaded: %w. Submit again to continue", describe(files), last)
 }
 
 func put(ctx context.Context, c *command.Call, dir string, f task.File, from int64) error {
@@ -180,11 +195,14 @@ func put(ctx context.Context, c *command.Call, dir string, f task.File, from int
 	return err
 }
 
-// AwaitCopy waits until the files of submitted jobs are on a second machine, and says whether this one may sleep.
+// AwaitCopy calls Submitted for jobs, waits until their files are on a second machine, and says whether this one may sleep.
 func AwaitCopy(ctx context.Context, c *command.Call, specs []*task.Spec) {
 	specs = slices.DeleteFunc(slices.Clone(specs), func(s *task.Spec) bool { return s.Home.Offer == "" && len(s.StoredFiles()) == 0 })
 	if len(specs) == 0 {
 		return
+	}
+	for _, spec := range specs {
+		Submitted(ctx, c, spec)
 	}
 	if v := c.API.Status(ctx); v != nil && len(v.Nodes) == 1 {
 		return

@@ -60,11 +60,11 @@ func checkFiles(files []task.File) error {
 }
 
 // missing answers POST /v1/files/missing.
-func (h *fileHandlers) missing(ctx context.Context, _ *request, b transport.FilesBody) (any, error) {
+func (h *fileHandlers) missing(ctx context.Context, q *request, b transport.FilesBody) (any, error) {
 	if err := checkFiles(b.Files); err != nil {
 		return nil, err
 	}
-	return h.files.Missing(ctx, b.Files)
+	return h.files.Missing(transport.ReadClaim(ctx, q.http.Header), b.Files)
 }
 
 // copy answers POST /v1/files/copies.
@@ -89,12 +89,12 @@ func (h *fileHandlers) upload(_ http.ResponseWriter, q *request) error {
 	if err := checkFiles([]task.File{f}); err != nil {
 		return err
 	}
-	return h.files.Upload(q.http.Context(), f, from, q.http.Body)
+	return h.files.Upload(transport.ReadClaim(q.http.Context(), q.http.Header), f, from, q.http.Body)
 }
 
 // uploadArchive answers PUT /v1/files.
 func (h *fileHandlers) uploadArchive(_ http.ResponseWriter, q *request) error {
-	return h.files.UploadArchive(q.http.Context(), q.http.Body)
+	return h.files.UploadArchive(transport.ReadClaim(q.http.Context(), q.http.Header), q.http.Body)
 }
 
 // list answers GET /v1/jobs/{ref}/results.

@@ -12,7 +12,8 @@
 //
 //   - A file is deleted only after the leader has committed an entry and then said that nobody needs it. A file that is about to enter the
 //     ledger is promised for ten minutes, which covers the time until its command is committed.
-//   - The files of a removed job go at once, and only a promise for a job that was submitted after its end keeps them for that long.
+//   - The files of a removed job go at once, unless a client has claimed them for a job that it has not submitted yet. A client whose
+//     claim has expired, or was lost in a restart, sends the files again after its submit.
 //   - Received data is synced every 16 MiB, so that Raft's own sync never waits behind gigabytes.
 //   - Many small files are synced as a group. On Linux that is one sync of the file system, unless other programs have much to write.
 //   - Only inputs from 256 MiB on can be hard links, and never for root. A task could change a linked file under the other tasks.

@@ -45,12 +45,11 @@ func (f *Staged) Content() task.File { return f.content }
 // Open opens the file for reading. It works only before Keep, and not for an empty file.
 func (f *Staged) Open() (fs.File, error) { return os.Open(f.store.path(f.key) + partSuffix) }
 
-// Keep adds the file to the store, where it is safe from cleaning until Close and for PromiseFor.
+// Keep adds the file to the store, where it is safe from cleaning until Close, and for PromiseFor after that.
 func (f *Staged) Keep(ctx context.Context) error {
 	sum, unpinKey := f.content.Sum, f.unpin
 	unpinSum := f.store.Pin(sum)
-	f.unpin = func() { unpinKey(); unpinSum() }
-	defer f.store.Promise(sum)
+	f.unpin = func() { f.store.Promise(sum); unpinKey(); unpinSum() }
 	if f.store.Has(ctx, sum) {
 		return nil
 	}

@@ -43,7 +43,7 @@ type entry struct {
 	pins     int           // a reference count; the file is not cleaned up while it is above 0
 	used     time.Duration // when the file was last used, by Clock.Awake
 	promised time.Duration // the file is not deleted before this time
-	expected time.Duration // the same for the latest promise that Expect has made
+	claims   []claim
 }
 
 const partSuffix = ".part"

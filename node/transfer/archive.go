@@ -38,8 +38,8 @@ func (s *Service) receive(ctx context.Context, group *filestore.Group, head *tar
 	if head.Typeflag != tar.TypeReg || !sum.Valid() || head.Size > task.MaxFileSize {
 		return task.NewProblem(task.ErrInvalid, fmt.Sprintf("each entry must be a file of up to %s whose name is its SHA-256 in lower case", task.Bytes(task.MaxFileSize)), "")
 	}
-	s.store.Expect(sum)
-	defer s.store.Expect(sum)
+	s.claim(ctx, sum)
+	defer s.claim(ctx, sum)
 	err := addTo(ctx, s.store, group, task.File{Sum: sum, Size: head.Size}, content)
 	if errors.Is(err, io.ErrUnexpectedEOF) {
 		return task.NewProblem(task.ErrInvalid, "the tar archive ends within this file", "")

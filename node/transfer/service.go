@@ -108,7 +108,7 @@ func (s *Service) AnswerHave(ctx context.Context, _ task.NodeID, q *transport.Ha
 		has = s.store.Check
 	}
 	if q.Promise {
-		s.store.Expect(q.Sums...)
+		s.store.Promise(q.Sums...)
 	}
 	// Verifying a large file may outlast the caller's timeout. Finish anyway, so that the caller's retry gets a quick response.
 	ctx = context.WithoutCancel(ctx)
@@ -118,7 +118,7 @@ func (s *Service) AnswerHave(ctx context.Context, _ task.NodeID, q *transport.Ha
 // Missing returns the files of a new job that must be uploaded to this machine, and frees disk space for them. Files that are already stored
 // are protected from deletion until the job is submitted.
 func (s *Service) Missing(ctx context.Context, files []task.File) (*transport.MissingView, error) {
-	s.store.Expect(task.Sums(files)...)
+	s.claim(ctx, task.Sums(files)...)
 	v, size := &transport.MissingView{Node: s.cluster.Self, Arrived: map[task.Sum]int64{}}, int64(0)
 	for _, f := range files {
 		if _, counted := v.Arrived[f.Sum]; !counted && !s.store.Has(ctx, f.Sum) {
@@ -136,10 +136,19 @@ func (s *Service) Missing(ctx context.Context, files []task.File) (*transport.Mi
 	return v, nil
 }
 
+// claim begins or ends the claim of a request's client on files.
+func (s *Service) claim(ctx context.Context, sums ...task.Sum) {
+	if c := transport.ClaimOf(ctx); c.Done {
+		s.store.Release(c.ID, sums...)
+	} else {
+		s.store.Claim(c.ID, sums...)
+	}
+}
+
 // Upload stores an uploaded file of a new job. To resume an upload, from must be the number of bytes that have already arrived.
 func (s *Service) Upload(ctx context.Context, f task.File, from int64, rest io.Reader) error {
 	defer s.store.Pin(f.Sum)()
-	defer s.store.Expect(f.Sum)
+	defer s.claim(ctx, f.Sum)
 	in, err := s.store.Begin(f.Sum)
 	if err != nil {
 		return err
@@ -172,9 +181,8 @@ func (s *Service) Copy(ctx context.Context, files []task.File) (*transport.CopyV
 // Discard deletes the files of removed jobs. asked is when the leader was asked for them, by Clock.Awake. If some have to stay for now, it
 // returns after how long to ask again.
 func (s *Service) Discard(files []transport.RemovedFile, asked time.Duration) (again time.Duration) {
-	answered := s.cluster.Clock.Awake()
 	for _, f := range files {
-		if wait := s.store.Discard(f.Sum, answered-f.EndedAgo.Duration(), asked); wait > 0 && (again == 0 || wait < again) {
+		if wait := s.store.Discard(f.Sum, asked); wait > 0 && (again == 0 || wait < again) {
 			again = wait
 		}
 	}
