@@ -72,7 +72,7 @@ func (n *member) types(line string) string {
 func (n *member) joins(peer *member, text string) *member {
 	n.lab.t.Helper()
 	n.spawn("join", peer.peer, "--foreground", "--token", regexp.MustCompile(`LJ1-\S+`).FindString(text), "--node-name", n.name, "--listen", n.listen)
-	n.lab.readies(peer, len(n.lab.nodes), patience)
+	n.lab.waitFor(patience, n.name+" is ready", func() bool { return n.lab.ready(n.lab.status(peer)) == len(n.lab.nodes) })
 	return n
 }
 

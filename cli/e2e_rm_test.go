@@ -58,7 +58,7 @@ func TestProcRemovedJobLeavesAllMachines(t *testing.T) {
 	l.hasFile("own", own)
 }
 
-// A submit has sent its files, and waits for a person's answer. Meanwhile another job with these files runs and is removed.
+// A submit has sent its files, and is slow to go on. Meanwhile another job with these files runs and is removed.
 func TestProcRemovalSparesTheFilesOfASubmitInProgress(t *testing.T) {
 	t.Parallel()
 	l := newLab(t)
@@ -69,7 +69,11 @@ func TestProcRemovalSparesTheFilesOfASubmitInProgress(t *testing.T) {
 	if status, body := l.http(a, "PUT", fmt.Sprintf("/v1/files/%s?size=%d", sum, len(shared)), http.Header{"Lanjobs-Claim": {"slow"}}, shared); status/100 != 2 {
 		t.Fatalf("%d %s", status, body)
 	}
-	l.must(a, "run", "--name", "gone", "--files", "shared", "--files", "own", "--", "true")
+	l.write(filepath.Join(l.dir, "gone.yaml"), "name: gone\nfiles: [shared, own]\nrun: exit 0\n")
+	l.must(a, "submit", "--wait", "gone.yaml")
+	if !a.keepsText(string(own)) {
+		t.Fatal("the job has sent no file")
+	}
 	l.must(a, "rm", "gone")
 	l.waitFor(patience, "the file of the removed job alone to go", func() bool { return !a.keepsText(string(own)) })
 	if !a.keepsText(string(shared)) {
