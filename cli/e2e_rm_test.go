@@ -64,7 +64,7 @@ func TestProcRemovalSparesTheFilesOfASubmitInProgress(t *testing.T) {
 	l := newLab(t)
 	l.found("a")
 	a := l.nodes[0]
-	own, shared := l.randomFile("own", 100<<10), l.randomFile("shared", 100<<10)
+	own, shared := l.randomFile("own", 300<<10), l.randomFile("shared", 300<<10)
 	sum := fmt.Sprintf("%x", sha256.Sum256(shared))
 	if status, body := l.http(a, "PUT", fmt.Sprintf("/v1/files/%s?size=%d", sum, len(shared)), http.Header{"Lanjobs-Claim": {"slow"}}, shared); status/100 != 2 {
 		t.Fatalf("%d %s", status, body)

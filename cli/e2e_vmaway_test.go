@@ -51,14 +51,16 @@ func (way wayToGo) handsOver(c *vmCluster) {
 	c.handedOver(job)
 }
 
-// keepBusy gives pc's only processor four tasks that compute, and that go on doing so during the hand-over. One slot stays free.
+// keepBusy gives pc's only processor four tasks and another service that compute. One slot stays free.
 func (c *vmCluster) keepBusy() {
 	c.afterwards(as("me", "sudo lanjobs service install --slots 0"))
 	c.me("sudo lanjobs service install --slots 5")
 	c.jobs++
 	name := fmt.Sprintf("busy%d", c.jobs)
-	c.submit(c.a, c.file(name, lease(longLease)+"\nshards: 4\non_sleep: keep\nplacement: {require: [node=pc]}", "say start; while :; do :; done"))
+	c.submit(c.a, c.file(name, lease(longLease)+"\nshards: 4\nplacement: {require: [node=pc]}", "say start; while :; do :; done"))
 	c.starts(name, 4, vmPatience)
+	c.afterwards("systemctl stop busy")
+	c.pc.root("systemd-run --unit busy sh -c 'while :; do :; done'")
 }
 
 // suspend sends pc to sleep although tasks run, as closing a lid does.
