@@ -168,18 +168,10 @@ func TestNetDoctorCuresTheQuorum(t *testing.T) {
 	c.kill(syscall.SIGKILL)
 	a.types(a.advises("quorum", "lanjobs help lost-quorum"))
 	a.types(a.advises("quorum", "lanjobs recover$") + " --yes --cluster home")
+	for _, name := range []string{"b", "c"} {
+		a.types(strings.Replace(a.advises("network", "lanjobs node rm NAME"), "NAME", name, 1) + " --yes")
+	}
 	a.passes("quorum", "1 voter")
-	a.passes("network", "")
-}
-
-func TestNetDoctorCuresAMachineThatIsGone(t *testing.T) {
-	t.Parallel()
-	l, w := lan(t)
-	w.cluster()
-	a := l.leader()
-	gone := l.others(a)[0]
-	gone.kill(syscall.SIGKILL)
-	a.types(strings.Replace(a.advises("network", "lanjobs node rm NAME"), "NAME", gone.name, 1) + " --yes")
 	a.passes("network", "")
 }
 
