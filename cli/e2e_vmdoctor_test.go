@@ -15,6 +15,9 @@ import (
 
 // Each of these steps causes a fault on pc, and types a cure that lanjobs doctor names for it.
 var doctorSteps = []vmStep{
+	{"doctor/network-script", (*vmCluster).curesAMissingNetworkScript},
+	{"doctor/cards", (*vmCluster).curesAChoiceOfAMissingCard},
+	{"doctor/tempo", (*vmCluster).curesASlowDisk},
 	{"doctor/folder", (*vmCluster).curesAnOpenFolder},
 	{"doctor/sleep", (*vmCluster).curesIdleSleep},
 	{"doctor/awake-rule", (*vmCluster).curesAMissingSleepRule},
@@ -22,9 +25,6 @@ var doctorSteps = []vmStep{
 	{"doctor/awake-never", (*vmCluster).curesInhibitNever},
 	{"doctor/service", (*vmCluster).curesANodeStartedByHand},
 	{"doctor/limits", (*vmCluster).curesMissingLimits},
-	{"doctor/network-script", (*vmCluster).curesAMissingNetworkScript},
-	{"doctor/cards", (*vmCluster).curesAChoiceOfAMissingCard},
-	{"doctor/tempo", (*vmCluster).curesASlowDisk},
 	{"doctor/clock", (*vmCluster).curesAWrongClock},
 	{"doctor/ufw", (*vmCluster).curesUFW},
 	{"doctor/firewalld", (*vmCluster).curesFirewalld},
