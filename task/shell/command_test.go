@@ -130,6 +130,12 @@ func TestCommandsThatNeedNoProtectionStayAsTheyAre(t *testing.T) {
 		{"in/it's #1", file, []string{"sed", "s|^|{}: |", "{}"}},
 		{"R&D", file, []string{"sed", "-i", "-f", "a.sed", "{}"}},
 		{"R&D (1)", file, []string{"ssh", "-p", "22", "nas", "gzip '{}'"}},
+		{"The $100,000 {Question}", file, []string{"python3", "-c", `print("<{}>")`}},
+		{"it's $(a)", file, []string{"python3", "-c", `print("{}", 'x')`}},
+		{"$(a) `b`", file, []string{"awk", `BEGIN { print "<{}>" }`}},
+		{"A$AP {x,y}", file, []string{"sed", "s|^|{}: |"}},
+		{"A$AP@{x}", file, []string{"perl", "-le", "print '<{}>'"}},
+		{`A$AP \d+`, file, []string{"ssh", "nas", "cat '{}'"}},
 		{"me@nas", text, []string{"ssh", "{}", "uptime"}},
 		{"a b", file, []string{"ssh", "-i", "{}", "nas", "uptime"}},
 		{"R&D (1)", file, []string{"pwsh", "-Command", "Get-Item '{}'"}},
@@ -196,6 +202,8 @@ func TestAValueThatWouldBecomeProgramTextIsRefused(t *testing.T) {
 		{"a b", `"$1"`, []string{"sh", "-c", strings.Repeat("$(", 99) + "cat {}"}},
 		{"R&D", "ENVIRON", []string{"sed", "-e", "s/^/{}: /", "in"}},
 		{"a|e;#", "ENVIRON", []string{"sed", "s|^|{}|", "in"}},
+		{"{a}", "sys.argv", []string{"python3", "-c", `print(f"{}")`}},
+		{"A$AP", "$ENV", []string{"perl", "-e", `print "{}"`}},
 		{"A$AP", "sys.argv", []string{"python3", "-c", "os.system('cat {}')"}},
 		{`a\d`, "sys.argv", []string{"python3", "-c", "open(r'{}')"}},
 		{"it's", "sys.argv", []string{"python3", "-c", "# it's\nopen(\"{}\")"}},
@@ -227,7 +235,7 @@ func TestAValueThatWouldBecomeProgramTextIsRefused(t *testing.T) {
 }
 
 func TestOnlyAPatternIsToldHowToBecomeProgramText(t *testing.T) {
-	for item, told := range map[string]bool{`\d+`: true, "$(a).txt": false} {
+	for item, told := range map[string]bool{`\d+`: true, "R&D.txt": false} {
 		if _, err := expand(item, false, "sed", "s/{}/x/"); err == nil || strings.Contains(err.Error(), "let a shell insert it") != told {
 			t.Errorf("%s: %v", item, err)
 		}

@@ -13,6 +13,7 @@ type interpreter struct {
 	valued   string // the letters of the flags whose value is no operand
 	rest     bool   // the text is all remaining words, joined by spaces
 	line     bool   // the text is a command line, in which an item stands for arguments and not for code
+	literal  bool   // "…" replaces no variables and runs no commands, as is true of '…' in every language
 	special  string // characters that have a meaning in the strings of this language only
 	safeForm string
 }
@@ -21,12 +22,12 @@ const readVariable = "Read the variable instead: "
 
 var (
 	sh  = &interpreter{names: "sh bash dash ash ksh mksh zsh", operand: 1, valued: "oO", line: true, safeForm: `Pass it as an argument: sh -c '… "$1" …' sh "${LANJOBS_ITEM}"`}
-	sed = &interpreter{names: "sed gsed", operand: 1, special: "&", safeForm: `Let awk read the variable instead: ENVIRON["LANJOBS_ITEM"]`}
+	sed = &interpreter{names: "sed gsed", operand: 1, literal: true, special: "&", safeForm: `Let awk read the variable instead: ENVIRON["LANJOBS_ITEM"]`}
 	cmd = &interpreter{names: "cmd", rest: true, line: true, special: cmdSyntax + "%",
 		safeForm: `Write the program and each argument as words of their own. cmd cannot take ", %NAME% or a line break in them`}
 	pwsh   = &interpreter{names: "pwsh powershell", rest: true, line: true, special: "‘’‚‛“”„", safeForm: readVariable + "$env:LANJOBS_ITEM"}
-	python = &interpreter{names: "python pypy py", safeForm: `Pass it as an argument: python3 -c 'import sys; … sys.argv[1] …' "${LANJOBS_ITEM}"`}
-	sql    = &interpreter{names: "psql mysql mariadb", safeForm: readAsParameter}
+	python = &interpreter{names: "python pypy py", literal: true, safeForm: `Pass it as an argument: python3 -c 'import sys; … sys.argv[1] …' "${LANJOBS_ITEM}"`}
+	sql    = &interpreter{names: "psql mysql mariadb", literal: true, safeForm: readAsParameter}
 	// perhapsSh stands for sh where the words do not say whether it runs: nice sh -c FILE looks like grep sh -c FILE.
 	perhapsSh = &interpreter{safeForm: sh.safeForm + ". If that word is no shell here, put -c before it"}
 
@@ -37,9 +38,10 @@ var (
 		{names: "ssh", operand: 2, valued: "BbcDEeFIiJLlmOoPpQRSWw", rest: true, line: true,
 			safeForm: `Let bash quote it: bash -c 'ssh HOST PROGRAM "$(printf %q "$LANJOBS_ITEM")"'`},
 		{names: "perl", special: "@", safeForm: readVariable + "$ENV{LANJOBS_ITEM}"},
-		{names: "awk gawk mawk", operand: 1, valued: "Fv", safeForm: readVariable + `ENVIRON["LANJOBS_ITEM"]`},
-		{names: "sqlite", operand: 2, rest: true, safeForm: readAsParameter},
-		{names: "node nodejs bun ruby php rscript lua julia osascript", safeForm: readVariable + "LANJOBS_ITEM, as in process.env.LANJOBS_ITEM"},
+		{names: "awk gawk mawk", operand: 1, valued: "Fv", literal: true, safeForm: readVariable + `ENVIRON["LANJOBS_ITEM"]`},
+		{names: "sqlite", operand: 2, rest: true, literal: true, safeForm: readAsParameter},
+		{names: "ruby php julia", safeForm: readVariable + `LANJOBS_ITEM, as in ENV["LANJOBS_ITEM"]`},
+		{names: "node nodejs bun rscript lua osascript", literal: true, safeForm: readVariable + "LANJOBS_ITEM, as in process.env.LANJOBS_ITEM"},
 	}
 )
 

@@ -24,13 +24,12 @@ func (x *expansion) check(words []string, c code, depth int) error {
 	if err := x.checkCalls(found, depth); err != nil {
 		return err
 	}
-	inQuotes := c.specialInQuotes(text)
 	for _, n := range marksIn(text) {
 		v, at := x.values[n], found.spots[n]
 		x.readAgain[n] = true
 		isQuoted := slices.Contains([]quoting{single, double, escaping, document, verbatim}, at.quoting) || c.interpreter == sed
 		alone := text == markOf(n)
-		special := inQuotes
+		special := c.specialInQuotes(text, at.quoting)
 		switch {
 		case c.interpreter == perhapsSh && alone:
 			special = runsCode
@@ -55,6 +54,8 @@ func (x *expansion) check(words []string, c code, depth int) error {
 
 var stringLiteral = lazy(`(?s)'(\\.|[^'\\])*'|"(\\.|[^"\\])*"`)
 
+var commentStart = lazy(`#|//|--`)
+
 // read finds the values that stand in quotes. A command line is read as sh reads it; of other programs only the strings are known.
 func (c code) read(text string) *script {
 	if c.line || c.rest {
@@ -63,17 +64,38 @@ func (c code) read(text string) *script {
 		}
 	}
 	found := &script{spots: map[int]spot{}}
-	for _, n := range marksIn(strings.Join(stringLiteral().FindAllString(text, -1), "")) {
-		found.spots[n] = spot{quoting: double}
+	unsure := commentStart().MatchString(stringLiteral().ReplaceAllString(text, "")) // a comment may have a quote that begins no string
+	for _, literal := range stringLiteral().FindAllString(text, -1) {
+		at := spot{quoting: double}
+		if unsure {
+			at.quoting = document
+		} else if literal[0] == '\'' {
+			at.quoting = single
+		}
+		for _, n := range marksIn(literal) {
+			found.spots[n] = at
+		}
 	}
 	return found
 }
 
+// readsStrings matches what makes a program read its own strings again: an f-string of Python, or the call of a shell.
+var readsStrings = lazy(`\b(?i:r?f|fr)['"]|\b(system|popen|exec\w*|eval|getoutput)\b|shell ?=`)
+
 // specialInQuotes returns the characters that could end a string of a program, or run something in it.
-func (c code) specialInQuotes(text string) string {
-	special := "\\$`{}" + lineEnds + c.special
-	for _, quote := range []string{"'", `"`} {
-		if strings.Contains(text, quote) {
+func (c code) specialInQuotes(text string, q quoting) string {
+	special := lineEnds
+	if q != single || c.interpreter == cmd || c.interpreter == pwsh { // cmd has no single quotes, and PowerShell has more kinds
+		special += c.special
+	}
+	if q != single || !c.line {
+		special += `\`
+	}
+	if q != single && !c.literal || c.interpreter == cmd || !c.line && readsStrings().MatchString(text) {
+		special += "$`{}"
+	}
+	for quote, kind := range map[string]quoting{"'": single, `"`: double} {
+		if q == kind || q != single && q != double && strings.Contains(text, quote) || !c.line && readsStrings().MatchString(text) {
 			special += quote
 		}
 	}
