@@ -27,6 +27,11 @@ func namesOf(d *desk, source string) []string {
 			names = append(names, "task "+variable[1])
 		}
 	}
+	if len(sourceFiles(source, "task/parts.go")) > 0 { // these versions put the names of an item's parts together
+		for _, variable := range new(task.StageSpec).ItemVars("item", "/") {
+			names = append(names, "task "+variable.Name)
+		}
+	}
 	keys := decodeJSON(d.t, d.must("help", "job.schema.json")).(map[string]any)
 	names = append(names, schemaNames(keys, keys, "key ", nil)...)
 
@@ -48,7 +53,8 @@ func sourceFiles(source, pattern string) []string {
 
 // commandNames reads the commands, flags and variables from the manual page.
 func commandNames(page string) (names []string) {
-	flag := regexp.MustCompile(`^  (--[a-z0-9-]+)(?:, (-\w))?(?:.* (LANJOBS_\w+)$)?`)
+	flag := regexp.MustCompile(`^  (--[a-z0-9-]+)(?:, (-\w))?(?:.* (LANJOBS_\w+)$)?`) // earlier releases end the line with the variable
+	variable := regexp.MustCompile(`^  .* \[(LANJOBS_\w+)\]$`)
 	command := ""
 	for line := range strings.SplitSeq(strings.ReplaceAll(page, `\-`, "-"), "\n") {
 		if heading, is := strings.CutPrefix(line, ".SH "); is {
@@ -58,6 +64,9 @@ func commandNames(page string) (names []string) {
 			continue
 		}
 		names = append(names, command)
+		if found := variable.FindStringSubmatch(line); found != nil {
+			names = append(names, command+" "+found[1])
+		}
 		for i, name := range flag.FindStringSubmatch(line) {
 			if i > 0 && name != "" {
 				names = append(names, command+" "+name)
