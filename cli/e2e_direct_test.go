@@ -25,14 +25,15 @@ import (
 	"lanjobs/task"
 )
 
-// A random command runs on a random tree of awkward files, once through real nodes and once directly. Files, output and exit code
-// must be the same, or lanjobs must have said what differs. LANJOBS_SEEDS and LANJOBS_FIRST_SEED choose other cases.
+// A random command runs on a random tree of awkward files, once through two machines and once directly. Files, output and exit code
+// must be the same, or lanjobs must have said what differs. The second machine has other files under the same names, or lacks the folder.
+// LANJOBS_SEEDS and LANJOBS_FIRST_SEED choose other cases.
 func TestProcSameAsRunningDirectly(t *testing.T) {
 	t.Parallel()
 	if _, err := exec.LookPath("bash"); err != nil {
 		t.Skip("bash says what a pattern matches, and is not installed")
 	}
-	l := cluster(t)
+	l := machinesApart(t)
 	first, _ := strconv.Atoi(os.Getenv("LANJOBS_FIRST_SEED"))
 	seeds, _ := strconv.Atoi(os.Getenv("LANJOBS_SEEDS"))
 	seeds = cmp.Or(seeds, 60)
@@ -56,22 +57,33 @@ func TestProcSameAsRunningDirectly(t *testing.T) {
 }
 
 // compareWithDirect runs one case, and reports whether nothing differs.
-func (l *lab) compareWithDirect(t *testing.T, r *rand.Rand) bool {
-	top, err := os.MkdirTemp(l.dir, "case")
+func (l *apart) compareWithDirect(t *testing.T, r *rand.Rand) bool {
+	top, err := os.MkdirTemp(l.disk, "case")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer os.RemoveAll(top)
+	defer os.RemoveAll(l.onB(top))
 	direct, through := filepath.Join(top, "direct"), filepath.Join(top, "through")
 	tree := randomTree(r)
 	w := randomTrial(r, tree)
 	if w.inPlace { // a task gets copies, so it cannot change a file through a link
 		tree.entries = slices.DeleteFunc(tree.entries, func(e treeEntry) bool { return e.target != "" })
 	}
-	tree.write(t, direct)
-	tree.write(t, through)
+	tree.write(t, direct, false)
+	tree.write(t, through, false)
+	ofB := l.onB(through)
+	if r.IntN(4) > 0 {
+		tree.write(t, ofB, true)
+	} else if ofB = l.onB(top); os.Mkdir(ofB, 0o755) != nil {
+		t.Fatal("cannot make", ofB)
+	}
+	filesOfB := factsOfFiles(t, ofB)
 	w.files = shellMatches(t, direct, w.pattern)
-	node := anyOf(r, "a", "b", "c")
+	node := anyOf(r, "", "", "a", "b")
+	if node == "b" && slices.Contains(lackedByB, w.words[0]) {
+		node = ""
+	}
 	c := trialResults{trial: &w, form: randomForm(r, &w, node)}
 	if r.IntN(5) == 0 {
 		w, c.form = randomListTrial(r, node)
@@ -85,6 +97,9 @@ func (l *lab) compareWithDirect(t *testing.T, r *rand.Rand) bool {
 	c.got = l.runForm(t, through, c.form)
 	c.wantFiles, c.gotFiles = factsOfFiles(t, direct), factsOfFiles(t, through)
 
+	if !maps.Equal(factsOfFiles(t, ofB), filesOfB) {
+		t.Errorf("lanjobs %q has changed the files of b", c.form.args)
+	}
 	differences := c.differences()
 	for _, d := range differences {
 		if !c.explains(d) {

@@ -33,14 +33,14 @@ func randomListTrial(r *rand.Rand, node string) (trial, trialForm) {
 	}
 	w.files = append(w.files, "last")
 
-	f := trialForm{args: []string{"run", "--on", node, "--lines", jobFileName}}
+	f := trialForm{args: append([]string{"run", "--lines", jobFileName}, onNode(node, false)...)}
 	words, lineEnd := w.words, anyOf(r, "\n", "\r\n")
 	switch flag {
 	case "--null":
 		f.args, f.jobFile = append(f.args, flag), []byte(strings.Join(w.files, "\x00")+anyOf(r, "", "\x00"))
 	case "--csv":
 		words = task.Map(w.command(), strings.NewReplacer("{}", "{word}").Replace)
-		f.args[3], f.jobFile = flag, asSaved(r, tableOf(w.files, anyOf(r, ',', ';', '\t'), lineEnd))
+		f.args[1], f.jobFile = flag, asSaved(r, tableOf(w.files, anyOf(r, ',', ';', '\t'), lineEnd))
 	default:
 		f.jobFile = asSaved(r, strings.Join(w.files, lineEnd)+anyOf(r, "", lineEnd, lineEnd+lineEnd))
 	}
@@ -85,9 +85,10 @@ func (w *trial) inBatches(r *rand.Rand, node string) (trialForm, bool) {
 	default:
 		words = append(slices.Clone(words[:last]), "{+}")
 	}
-	args := []string{"run", "--on", node, "-k", "--each", w.pattern, "--size", strconv.Itoa(2 + r.IntN(3))}
+	inFolder := r.IntN(4) == 0
+	args := append([]string{"run", "-k", "--each", w.pattern, "--size", strconv.Itoa(2 + r.IntN(3))}, onNode(node, inFolder)...)
 	switch {
-	case r.IntN(4) == 0: // the task works in the folder itself
+	case inFolder:
 	case w.inPlace:
 		args = append(args, "--results", w.pattern, "--force")
 	case len(w.results) > 0:

@@ -81,8 +81,8 @@ func randomTree(r *rand.Rand) *fileTree {
 	return tree
 }
 
-// write creates the tree in dir.
-func (tree *fileTree) write(t *testing.T, dir string) {
+// write creates the tree in dir. With other, each file has other content, and the same size unless it was empty.
+func (tree *fileTree) write(t *testing.T, dir string, other bool) {
 	t.Helper()
 	err := errors.Join(os.MkdirAll(filepath.Join(dir, tree.inputs), 0o755), os.Mkdir(filepath.Join(dir, "out"), 0o755))
 	for _, e := range tree.entries {
@@ -96,6 +96,11 @@ func (tree *fileTree) write(t *testing.T, dir string) {
 		default:
 			content := make([]byte, e.size)
 			_, _ = rand.NewChaCha8(sha256.Sum256([]byte(e.name))).Read(content) // it never fails
+			if other && e.size == 0 {
+				content = []byte("not empty")
+			} else if other {
+				content = task.Map(content, func(b byte) byte { return ^b })
+			}
 			err = errors.Join(err, os.WriteFile(name, content, 0o600), os.Chmod(name, e.mode), os.Chtimes(name, e.date, e.date))
 		}
 	}

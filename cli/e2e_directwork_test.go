@@ -123,7 +123,15 @@ type trialForm struct {
 	fetch   bool   // the results must be fetched with lanjobs get
 }
 
-// randomForm returns a way to run the work on a machine.
+// onNode returns the flag that chooses a machine, or none for "". Work on the files in the folder is not given to b: that would mean its files.
+func onNode(node string, inFolder bool) []string {
+	if node == "" || node == "b" && inFolder {
+		return nil
+	}
+	return []string{"--on", node}
+}
+
+// randomForm returns a way to run the work on a machine, or on any if node is "".
 func randomForm(r *rand.Rand, w *trial, node string) trialForm {
 	var results []string
 	if len(w.results) > 0 {
@@ -137,11 +145,12 @@ func randomForm(r *rand.Rand, w *trial, node string) trialForm {
 			return f
 		}
 	}
-	args, ordered := []string{"run", "--on", node}, w.each && r.IntN(2) == 0
+	inFolder, ordered := r.IntN(3) == 0, w.each && r.IntN(2) == 0
+	args := append([]string{"run"}, onNode(node, inFolder)...)
 	if ordered {
 		args = append(args, "-k")
 	}
-	switch inFolder := r.IntN(4) == 0; {
+	switch {
 	case inFolder && w.each:
 		args, results = append(args, "--each", w.pattern), nil
 	case inFolder:
@@ -172,7 +181,12 @@ var itemVariables = strings.NewReplacer("{}", "${LANJOBS_ITEM}", "{.}", "${LANJO
 func (w *trial) asJobFile(r *rand.Rand, results []string, node string) trialForm {
 	words := w.command()
 	job := map[string]any{"name": "direct", "shards": map[string]any{"files": []string{w.pattern}}, "retry": map[string]int{"attempts": 1},
-		"placement": map[string]any{"require": []string{"node=" + node}}, "results": task.Map(results, itemVariables.Replace)}
+		"results": task.Map(results, itemVariables.Replace)}
+	if node != "" {
+		job["placement"] = map[string]any{"require": []string{"node=" + node}}
+	} else {
+		job["placement"] = map[string]any{"programs": words[:1]}
+	}
 	if words[0] == "sh" && r.IntN(2) == 0 {
 		job["run"] = "mkdir -p out; " + quotePlaceholders(words[2], "$LANJOBS_ITEM", "$LANJOBS_ITEM_DIR/$LANJOBS_ITEM_STEM", "$LANJOBS_ITEM_NAME", "$LANJOBS_ITEM_STEM", "$LANJOBS_ITEM_DIR")
 	} else {

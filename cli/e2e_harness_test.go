@@ -198,7 +198,7 @@ func (l *lab) start() {
 	}
 	l.waitFor(60*time.Second, "all have joined, three vote", func() bool {
 		v := l.status(first)
-		return v.Voters >= min(len(l.nodes)|1, 3) && l.ready(v) == len(l.nodes)
+		return (len(l.nodes) < 3 || v.Voters >= 3) && l.ready(v) == len(l.nodes) // of two machines, only one votes
 	})
 }
 

@@ -5,8 +5,8 @@ package cli_test
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"io/fs"
-	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -48,14 +48,15 @@ func (l *lab) typeLine(n *member, dir, line string) *typed {
 	return c
 }
 
-// TestProcParallelPage runs each pair of lines in docs/PARALLEL.md, and compares what they print and the files that they leave.
+// TestProcParallelPage runs each pair of lines in docs/RUN.md, on two machines, and compares what they print and leave.
 func TestProcParallelPage(t *testing.T) {
 	t.Parallel()
 	needParallel(t)
-	page, err := os.ReadFile("../docs/PARALLEL.md")
-	pairs := regexp.MustCompile("```sh\n(.*)\n(.*lanjobs run.*)\n```").FindAllStringSubmatch(string(page), -1)
-	if len(pairs) != 10 || strings.Count(string(page), "```sh") != 10 {
-		t.Fatalf("the page has %d pairs of lines: %v", len(pairs), err)
+	_, section, _ := strings.Cut(readText(t, "../docs/RUN.md"), "\n## Coming from GNU parallel or xargs\n")
+	section, _, _ = strings.Cut(section, "\n## ")
+	pairs := regexp.MustCompile("```sh\n(.*)\n(.*lanjobs run.*)\n```").FindAllStringSubmatch(section, -1)
+	if len(pairs) != 10 || strings.Count(section, "```sh") != 10 {
+		t.Fatalf("the section has %d pairs of lines", len(pairs))
 	}
 	files := fstest.MapFS{
 		"a.log":          {Data: []byte("pear\napple\n")},
@@ -63,28 +64,13 @@ func TestProcParallelPage(t *testing.T) {
 		"urls.txt":       {Data: []byte("https://example.com/a.jpg\nhttps://example.org/b&c;d.jpg\n")},
 		"params.csv":     {Data: []byte("model,lr\nsmall,0.1\nvery large,0.01\n")},
 	}
-	l := newLab(t)
-	l.found("a")
-	for _, pair := range pairs {
-		var left [2]map[string]string
-		for i, line := range pair[1:] {
-			dir := filepath.Join(l.dir, "work")
-			if err := os.CopyFS(dir, files); err != nil {
-				t.Fatal(err)
-			}
-			if strings.Contains(line, "find .") { // it lists in any order
-				line = strings.Replace(line, "-print0", "-print0 | sort -z", 1)
-			}
-			c := l.typeLine(l.nodes[0], dir, line)
-			if err := c.Wait(); err != nil {
-				t.Errorf("%s: %v\n%s", line, err, &c.diag)
-			}
-			left[i] = takeFiles(t, dir)
-			left[i]["standard output"] = c.out.String()
-		}
-		if !maps.Equal(left[0], left[1]) {
-			t.Errorf("%s\n%q\n%s\n%q", pair[1], left[0], pair[2], left[1])
-		}
+	m := machinesApart(t)
+	for i, pair := range pairs {
+		// find lists in any order, and the page's line for all machines gives parallel only this one.
+		adjust := strings.NewReplacer("-print0", "-print0 | sort -z", "parallel --nonall -S : uname", "parallel --nonall -S : uname; uname").Replace
+		line := folderLine{direct: adjust(pair[1]), through: adjust(pair[2])}
+		t.Run(fmt.Sprint("b has another folder/", i+1), func(t *testing.T) { m.compareLines(t, line, files, otherFiles(files)) })
+		t.Run(fmt.Sprint("b lacks the folder/", i+1), func(t *testing.T) { m.compareLines(t, line, files, nil) })
 	}
 }
 
@@ -108,7 +94,7 @@ func takeFiles(t *testing.T, dir string) map[string]string {
 
 // awkwardOutput prints bytes that are no text, no line end, nothing, or more than a machine keeps. From item 50 on, it waits for the gate in
 // the middle of its output. Item 70 fails.
-const awkwardOutput = `cd "$(dirname "$0")"
+const awkwardOutput = `cd "$GATES"
 [ $(($1 % 7)) = 0 ] && [ $1 != 70 ] && exit
 printf 'begin %s\r\n\0\377\033[2J' $1
 [ $1 = 3 ] && seq 2000000
@@ -124,17 +110,12 @@ printf 'end %s' $1
 func TestProcKeepOrderEqualsParallel(t *testing.T) {
 	t.Parallel()
 	needParallel(t)
-	l := cluster(t)
-	script := filepath.Join(l.dir, "awkward.sh")
-	l.write(script, awkwardOutput)
-	door := l.leader()
-	got := l.typeLine(door, l.dir, "seq 100 | lanjobs run --lines - -k -- sh "+script)
-	others, victim := l.others(door), -1
-	l.waitFor(0, "another machine is in the middle of an item", func() bool {
-		victim = slices.IndexFunc(others, func(n *member) bool { _, err := os.Stat(filepath.Join(l.dir, "waits-"+n.name)); return err == nil })
-		return victim >= 0
-	})
-	n := others[victim]
+	m := machinesApart(t)
+	l, door, n := m.lab, m.node("a"), m.node("b")
+	files := fstest.MapFS{"awkward.sh": {Data: []byte("GATES=" + l.dir + "\n" + awkwardOutput)}}
+	dir := m.folder(t, files, otherFiles(files))
+	got := l.typeLine(door, dir, "seq 100 | lanjobs run --lines - --files awkward.sh -k -- sh awkward.sh")
+	l.waitFor(0, "b is in the middle of an item", func() bool { _, err := os.Stat(filepath.Join(l.dir, "waits-b")); return err == nil })
 	n.kill(syscall.SIGKILL)
 	l.waitFor(0, "its guard and tasks are gone", func() bool {
 		left := l.processes(n.dir)
@@ -148,7 +129,7 @@ func TestProcKeepOrderEqualsParallel(t *testing.T) {
 	}
 	l.open("awkward")
 	n.restart()
-	want := l.typeLine(door, l.dir, "seq 100 | parallel -k sh "+script)
+	want := l.typeLine(door, dir, "seq 100 | parallel -k sh awkward.sh")
 	_, _ = got.Wait(), want.Wait() // both fail with item 70
 	if !bytes.Equal(got.out.Bytes(), want.out.Bytes()) || got.ProcessState.ExitCode() != 1 || want.ProcessState.ExitCode() != 1 {
 		t.Errorf("lanjobs: %d bytes, %s\n%s\nparallel: %d bytes, %s\n%s", got.out.Len(), got.ProcessState, &got.diag, want.out.Len(), want.ProcessState, &want.diag)
