@@ -136,8 +136,9 @@ type tool struct {
 	forgets string
 	servers []int // the processes that wait for work, without their children
 	prints  bool  // run runs echo instead of the program, and checks what it prints
-	// run runs the program once for each number below n, and returns when all have ended. The program gets its number as an argument, as
-	// $LANJOBS_SHARD or as its input.
+	// run runs the program once for each number below n, and returns when all have ended. The program gets its number as an argument, or
+	// an empty argument and the number as its input. All tools must pass one argument, because only then does GNU's true load the locale,
+	// which makes it half as slow again.
 	run func(n int)
 	// succeeded returns the tool's own count for the last run. It is nil for a tool that keeps no count.
 	succeeded func() int
@@ -159,7 +160,7 @@ func (c *comparison) checkEachItemOnce(tools []*tool) {
 	want := slices.Sorted(slices.Values(strings.Fields(numbers(n))))
 	for _, x := range tools {
 		marks := c.write("marks", "")
-		c.useScript(`echo "${1:-${LANJOBS_SHARD:-$(cat)}}" >> '` + marks + `'`)
+		c.useScript(`echo "${1:-$(cat)}" >> '` + marks + `'`)
 		x.run(n)
 		text, err := os.ReadFile(marks)
 		c.check(err)

@@ -73,13 +73,13 @@ func (c *comparison) parallel() *tool {
 
 func (c *comparison) submit() *tool {
 	return c.lanjobs("lanjobs, a job file with `submit --wait`", func(n int) {
-		c.mustRun(exec.Command(c.exe, "submit", "--data-dir", c.node.dir, "--wait", c.write("job.yaml", fmt.Sprintf("name: short\nshards: %d\ncommand: [%q]\n", n, c.program))), "")
+		c.mustRun(exec.Command(c.exe, "submit", "--data-dir", c.node.dir, "--wait", c.write("job.yaml", fmt.Sprintf("name: short\nshards: %d\ncommand: [%q, \"${LANJOBS_SHARD}\"]\n", n, c.program))), "")
 	})
 }
 
 func (c *comparison) runLines() *tool {
 	return c.lanjobs("`lanjobs run --lines -`", func(n int) {
-		c.mustRun(exec.Command(c.exe, "run", "--data-dir", c.node.dir, "--lines", "-", "--", c.program), numbers(n))
+		c.mustRun(exec.Command(c.exe, "run", "--data-dir", c.node.dir, "--lines", "-", "--", c.program, "{}"), numbers(n))
 	})
 }
 
@@ -117,7 +117,7 @@ func (c *comparison) gearman() *tool {
 	x.servers = []int{c.serve(exec.Command("gearmand", "--listen", "127.0.0.1", "--log-file", "stderr"))}
 	c.awaitPort(4730)
 	for range compareSlots {
-		x.servers = append(x.servers, c.serve(exec.Command("gearman", "-h", "127.0.0.1", "-w", "-f", "work", "--", c.program)))
+		x.servers = append(x.servers, c.serve(exec.Command("gearman", "-h", "127.0.0.1", "-w", "-f", "work", "--", c.program, "")))
 	}
 	admin, err := textproto.Dial("tcp", "127.0.0.1:4730")
 	c.check(err)
