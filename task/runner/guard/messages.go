@@ -3,12 +3,10 @@ package guard
 import (
 	"bufio"
 	"encoding/binary"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-
-	"github.com/go-json-experiment/json"
-	jsonv1 "github.com/go-json-experiment/json/v1"
 
 	"lanjobs/task"
 	"lanjobs/task/runner/cgroup"
@@ -119,17 +117,11 @@ type Exit struct {
 // Succeeded reports whether the command has ended by itself with exit code 0.
 func (e *Exit) Succeeded() bool { return e.Began && e.Code == 0 && e.Signal == 0 && e.Reason == "" }
 
-// Messages are the JSON of encoding/json, which earlier versions use. This package reads and writes it faster.
-var (
-	asAlways  = jsonv1.DefaultOptionsV1()
-	inOnePass = jsonv1.ReportErrorsWithLegacySemantics(false)
-)
-
 // maxFrame bounds the size of one message. Real messages are far smaller.
 const maxFrame = 32 << 20
 
 func appendFrame(buf []byte, m *Message) ([]byte, error) {
-	head, err := json.Marshal(m, asAlways)
+	head, err := json.Marshal(m)
 	if err != nil {
 		return buf, err
 	}
@@ -155,5 +147,5 @@ func ReadFrame(r *bufio.Reader) (*Message, error) {
 		return nil, err
 	}
 	m := &Message{Blob: buf[head:]}
-	return m, json.Unmarshal(buf[:head], m, asAlways, inOnePass)
+	return m, json.Unmarshal(buf[:head], m)
 }
