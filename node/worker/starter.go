@@ -44,7 +44,6 @@ func (s *starter) run(ctx context.Context) {
 		}
 		for share := range slices.Chunk(queued, max((len(queued)+starters-1)/starters, 1)) {
 			wg.Go(func() {
-				bell.GrowStack()
 				for _, a := range share {
 					if spec := s.cachedSpec(a); spec == nil || !a.hasStageIn(spec) {
 						wg.Go(func() { s.fetchAndStart(ctx, a) })

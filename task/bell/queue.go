@@ -24,7 +24,6 @@ func (q *Queue[T]) Add(items ...T) bool {
 	if q.idle == nil {
 		q.idle = make(chan struct{})
 		go func() {
-			GrowStack()
 			for batch := q.take(); len(batch) > 0; batch = q.take() {
 				q.Handle(batch)
 			}

@@ -7,7 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"lanjobs/task/bell"
 	"lanjobs/task/runner/output"
 )
 
@@ -39,7 +38,6 @@ var readBuffers = sync.Pool{New: func() any { b := make([]byte, 32<<10); return 
 
 // read copies a pipe into the log until its other end is closed or the attempt has ended.
 func (g *guard) read(a *attempt, f *os.File, s output.Stream, p part) {
-	bell.GrowStack()
 	buf := readBuffers.Get().(*[]byte)
 	for {
 		n, err := f.Read(*buf)
