@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
-	"runtime/debug"
 	"sync"
 	"syscall"
 	"time"
@@ -83,7 +82,6 @@ func runGuard(c Config, log *slog.Logger) error {
 		changed: make(chan struct{}, 1), wake: make(chan struct{}, 1), stale: make(chan struct{}, 1),
 		held: map[task.ExecutionID]*attempt{}, children: newChildren(),
 	}
-	debug.SetGCPercent(400) // the heap is tiny, so less frequent garbage collection saves time; see watchOrRest
 	sysclock.RelaxTimers()
 	if err := prepareProcess(log); err != nil {
 		return err

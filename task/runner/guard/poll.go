@@ -23,23 +23,10 @@ const (
 	oomSample = 10 // number of deadline checks between two reads of the kernel's out-of-memory kill counter
 )
 
-// restAfter is how long the guard must have been without a task before it gives its unused memory back.
-const restAfter = 3 * time.Second
-
-// watchOrRest runs watch whenever there are tasks, and calls shrink once in each long pause. A guard without tasks allocates nothing, so it
-// would keep the garbage of its busiest time.
-func (g *guard) watchOrRest(ctx context.Context, shrink func()) {
-	var rest <-chan time.Time
-	for {
-		select {
-		case <-g.wake:
-			g.watch(ctx)
-			rest = g.clock.After(restAfter)
-		case <-rest:
-			shrink()
-		case <-ctx.Done():
-			return
-		}
+// watchWhileBusy runs watch whenever there are tasks.
+func (g *guard) watchWhileBusy(ctx context.Context) {
+	for bell.Wait(ctx, g.wake) {
+		g.watch(ctx)
 	}
 }
 

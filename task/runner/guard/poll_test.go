@@ -3,15 +3,11 @@
 package guard
 
 import (
-	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/bell"
 	"lanjobs/task/sysclock"
-	"lanjobs/transport/memnet"
 )
 
 func TestStalledIsCountedOnTheAwakeClock(t *testing.T) {
@@ -35,30 +31,4 @@ func TestStalledIsCountedOnTheAwakeClock(t *testing.T) {
 	check("stopping", 1<<60, false)
 	a.stop.reason, a.launch.StallTimeout = "", 0
 	check("no stall_timeout", 1<<60, false)
-}
-
-func TestGuardShrinksOnceInEachLongPause(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		g := &guard{clock: memnet.NewClock(), wake: make(chan struct{}, 1)}
-		var shrinks atomic.Int32
-		go g.watchOrRest(t.Context(), func() { shrinks.Add(1) })
-		work := func(run, pause time.Duration, want int32) {
-			t.Helper()
-			g.mu.Lock()
-			g.running = 1
-			g.mu.Unlock()
-			bell.Wake(g.wake)
-			time.Sleep(run)
-			g.mu.Lock()
-			g.running = 0
-			g.mu.Unlock()
-			if time.Sleep(pause); shrinks.Load() != want {
-				t.Errorf("after a task of %s and a pause of %s: shrunk %d times, want %d", run, pause, shrinks.Load(), want)
-			}
-		}
-		work(time.Second, restAfter/2, 0)
-		work(2*restAfter, restAfter/2, 0)
-		work(time.Second, time.Hour, 1)
-		work(time.Second, time.Hour, 2)
-	})
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"os"
 	"runtime"
-	"runtime/debug"
 
 	"lanjobs/task"
 	"lanjobs/task/bell"
@@ -20,7 +19,7 @@ func (g *guard) begin(ctx context.Context) {
 		go g.spawner()
 	}
 	go g.reaper()
-	go g.watchOrRest(ctx, debug.FreeOSMemory)
+	go g.watchWhileBusy(ctx)
 	go g.flushLogs(ctx)
 }
 
