@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
+	"runtime"
 	"sync"
 	"syscall"
 	"time"
@@ -26,12 +27,11 @@ type guard struct {
 	cfg    Config
 	clock  task.Clock
 	log    *slog.Logger
-	starts *starts
 	null   *os.File
-	pid    int
 	empty  output.EmptyLogs
 	cgroup *cgroup.Pool // nil if control groups are not available
 
+	forking chan struct{} // has an element for each fork in progress, which occupies a thread; when it is full, the next fork waits
 	changed chan struct{} // signals that the guard process may have become idle
 	wake    chan struct{} // signals that the deadlines must be checked
 	stale   chan struct{} // signals that incomplete log lines may need flushing
@@ -77,8 +77,8 @@ func (c Config) Args() []string {
 
 func runGuard(c Config, log *slog.Logger) error {
 	g := &guard{
-		cfg: c, clock: sysclock.New(), log: log, pid: os.Getpid(),
-		starts:  newStarts(),
+		cfg: c, clock: sysclock.New(), log: log,
+		forking: make(chan struct{}, max(4, 2*runtime.NumCPU())),
 		changed: make(chan struct{}, 1), wake: make(chan struct{}, 1), stale: make(chan struct{}, 1),
 		held: map[task.ExecutionID]*attempt{}, children: newChildren(),
 	}
@@ -112,7 +112,9 @@ func runGuard(c Config, log *slog.Logger) error {
 	// Nothing waits for the goroutines below: the process exits when this function returns, and their state is on disk by then.
 	ctx, stop := context.WithCancel(context.Background())
 	defer stop()
-	g.begin(ctx)
+	go g.reaper()
+	go g.watchWhileBusy(ctx)
+	go g.flushLogs(ctx)
 	go g.accept(listener, hello)
 	fmt.Println("ready")
 	g.waitIdle()

@@ -31,7 +31,7 @@ func quietGuard(t *testing.T) *guard {
 	t.Cleanup(func() { _ = j.file.Close() })
 	return &guard{
 		cfg: Config{Dir: dir}, clock: sysclock.New(), log: testLog(t), journal: NewJournalWriter(j, testLog(t)),
-		starts: newStarts(), changed: make(chan struct{}, 1), wake: make(chan struct{}, 1), stale: make(chan struct{}, 1),
+		forking: make(chan struct{}, 1), changed: make(chan struct{}, 1), wake: make(chan struct{}, 1), stale: make(chan struct{}, 1),
 		held: map[task.ExecutionID]*attempt{}, children: newChildren(),
 	}
 }
@@ -40,6 +40,7 @@ func quietGuard(t *testing.T) *guard {
 // ignore the start, because the shard will run elsewhere.
 func TestStartOfAReplacedConnectionIsDropped(t *testing.T) {
 	g := quietGuard(t)
+	g.forking <- struct{}{} // no command starts
 	earlier, later := &Outbox{}, &Outbox{}
 	start := func(x task.ExecutionID) *Message {
 		d := far()
@@ -51,8 +52,8 @@ func TestStartOfAReplacedConnectionIsDropped(t *testing.T) {
 	g.handle(earlier, start("x2"))
 	g.handle(earlier, &Message{Op: OpBye})
 	g.handle(later, start("x3"))
-	if g.held["x1"] == nil || g.held["x2"] != nil || g.held["x3"] == nil || len(g.starts.waiting) != 2 || g.node.bye {
-		t.Errorf("held %v, %d queued, bye %t", g.held, len(g.starts.waiting), g.node.bye)
+	if g.held["x1"] == nil || g.held["x2"] != nil || g.held["x3"] == nil || g.running != 2 || g.node.bye {
+		t.Errorf("held %v, %d running, bye %t", g.held, g.running, g.node.bye)
 	}
 }
 

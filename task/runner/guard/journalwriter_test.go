@@ -45,8 +45,6 @@ func TestGuardStopsTasksWhileItsJournalHangs(t *testing.T) {
 	g.node.out = NewOutbox(conn)
 	d := far()
 	g.handle(g.node.out, &Message{Op: OpStart, X: "x1", Deadlines: &d, Launch: &Launch{Path: "/bin/true", Args: []string{"true"}}})
-	a, launched := g.starts.next(), make(chan struct{})
-	go func() { defer close(launched); g.launch(a) }()
 	for g.journal.writing.TryLock() { // until the write has begun
 		g.journal.writing.Unlock()
 		runtime.Gosched()
@@ -56,7 +54,8 @@ func TestGuardStopsTasksWhileItsJournalHangs(t *testing.T) {
 	}
 	g.handle(g.node.out, &Message{Op: OpStop, X: "x1", Reason: task.StopCancel})
 	drain()
-	if <-launched; a.exit == nil || a.exit.Began || a.exit.Reason != task.StopCancel {
+	until(t, "the attempt has ended", func() bool { g.mu.Lock(); defer g.mu.Unlock(); return g.running == 0 })
+	if a := g.held["x1"]; a.exit.Began || a.exit.Reason != task.StopCancel {
 		t.Errorf("it began though nothing of it was on disk: %+v", a.exit)
 	}
 }

@@ -22,10 +22,10 @@ const (
 	holdEndsFor = 20 * time.Millisecond
 )
 
-// enter queues a new attempt for its start, or lets it wait in the line.
+// enter starts a new attempt, or lets it wait in the line.
 func (g *guard) enter(a *attempt) {
 	if a.launch.Turn == nil || a.stop.reason != "" {
-		g.starts.add(a)
+		go g.launch(a)
 		return
 	}
 	g.startAll(g.line.Join(a.x.Fence(), *a.launch.Turn))
@@ -33,14 +33,14 @@ func (g *guard) enter(a *attempt) {
 
 func (g *guard) startAll(fences []task.Fence) {
 	for _, f := range fences {
-		g.starts.add(g.held[f.Execution()])
+		go g.launch(g.held[f.Execution()])
 	}
 }
 
 // withdraw takes an attempt that was told to stop out of the line. It then ends like any other that is stopped before its start.
 func (g *guard) withdraw(a *attempt) {
 	if a.launch.Turn != nil && g.line.Withdraw(a.x.Fence()) {
-		g.starts.add(a)
+		go g.launch(a)
 	}
 }
 

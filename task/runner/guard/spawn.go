@@ -1,7 +1,6 @@
 package guard
 
 import (
-	"context"
 	"os"
 	"runtime"
 
@@ -12,40 +11,10 @@ import (
 	"lanjobs/task/sysclock"
 )
 
-// begin starts the long-lived goroutines of the guard process. Two goroutines per processor start commands, because a fork blocks
-// its thread until the new program is loaded. More would not be faster.
-func (g *guard) begin(ctx context.Context) {
-	for range max(4, 2*runtime.NumCPU()) {
-		go g.spawner()
-	}
-	go g.reaper()
-	go g.watchWhileBusy(ctx)
-	go g.flushLogs(ctx)
-}
-
-// spawner starts commands one after the other. It never uses the main thread, which gets the orphans (see process.Orphans). The kernel's
-// parent-death signal is sent when the thread that forked ends, so no goroutine of the guard may end while it is locked to its thread.
-func (g *guard) spawner() {
-	for {
-		g.launchOffMainThread(g.starts.next())
-	}
-}
-
-func (g *guard) launchOffMainThread(a *attempt) {
-	runtime.LockOSThread()
-	if threadID() == g.pid {
-		go func() {
-			g.launchOffMainThread(a)
-			g.spawner()
-		}()
-		select {} // block the main thread, so that it never starts a command
-	}
-	sysclock.UsualTimers()
-	g.launch(a)
-	runtime.UnlockOSThread()
-}
-
+// launch starts the command of a new attempt, or ends the attempt if it must not or cannot start.
 func (g *guard) launch(a *attempt) {
+	g.forking <- struct{}{}
+	defer func() { <-g.forking }()
 	g.journal.now(func(j *Journal) error { return j.Started(a.x, a.record) })
 	g.mu.Lock()
 	if a.stop.reason == "" && g.clock.Boot() >= a.deadlines.Term {
@@ -56,7 +25,7 @@ func (g *guard) launch(a *attempt) {
 	g.mu.Unlock()
 	var err error
 	if !stopped {
-		err = g.start(a)
+		err = offMainThread(func() error { return g.start(a) })
 	}
 	g.mu.Lock()
 	g.children.endFork(a.fork)
@@ -67,6 +36,20 @@ func (g *guard) launch(a *attempt) {
 		}
 		g.markEnded(a, partAll)
 	}
+}
+
+// offMainThread calls fork on a thread other than the main one, whose children must be only orphans (see process.Orphans). It unlocks the
+// thread afterwards, because the kernel kills a command when the thread that forked it ends.
+func offMainThread(fork func() error) error {
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	if threadID() != os.Getpid() {
+		sysclock.UsualTimers()
+		return fork()
+	}
+	done := make(chan error)
+	go func() { done <- offMainThread(fork) }() // cannot get the main thread, which this goroutine keeps
+	return <-done
 }
 
 // start creates the output pipes and the process of an attempt. If it succeeds, other goroutines detect the exit.
