@@ -43,13 +43,6 @@ func (q *Queue[T]) take() (batch []T) {
 	return batch
 }
 
-// Empty reports whether all items have been handled.
-func (q *Queue[T]) Empty() bool {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	return q.idle == nil
-}
-
 // Idle returns a channel that is closed when all items have been handled.
 func (q *Queue[T]) Idle() <-chan struct{} {
 	q.mu.Lock()

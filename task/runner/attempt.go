@@ -190,7 +190,7 @@ func (r *Runner) handOver(a *attempt, what *guard.Launch, e *endpoint.Endpoint) 
 		}
 		return nil
 	}
-	if err := l.out.SendNow(&guard.Message{Op: guard.OpStart, X: a.x, Deadlines: &a.deadlines, Launch: what, Blob: blob}); err != nil {
+	if err := l.out.Send(&guard.Message{Op: guard.OpStart, X: a.x, Deadlines: &a.deadlines, Launch: what, Blob: blob}); err != nil {
 		return fmt.Errorf("guard: %w", err)
 	}
 	a.link, a.handed, a.endpoint = l, r.clock.Boot(), e

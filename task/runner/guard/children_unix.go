@@ -5,7 +5,6 @@ package guard
 import (
 	"errors"
 	"log/slog"
-	"net"
 	"os"
 	"slices"
 	"syscall"
@@ -265,16 +264,6 @@ func startFailure(err error, l *Launch) Exit {
 func readNow(fd uintptr, buf []byte) int {
 	n, _ := syscall.Read(int(fd), buf)
 	return n
-}
-
-// writeNow writes what a connection takes without waiting, and returns the number of bytes. A later write reports an error.
-func writeNow(conn net.Conn, data []byte) (n int) {
-	if c, ok := conn.(syscall.Conn); ok {
-		if raw, err := c.SyscallConn(); err == nil {
-			_ = raw.Write(func(fd uintptr) bool { n, _ = syscall.Write(int(fd), data); return true })
-		}
-	}
-	return max(n, 0)
 }
 
 func exitOf(ws syscall.WaitStatus) Exit {

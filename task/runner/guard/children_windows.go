@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
 	"os"
 	"syscall"
 	"unsafe"
@@ -151,6 +150,3 @@ func readNow(uintptr, []byte) int { return 0 }
 func threadID() int { return 0 }
 
 func oomKills() (uint64, bool) { return 0, false }
-
-// writeNow writes nothing, because no write on Windows is sure not to wait.
-func writeNow(net.Conn, []byte) int { return 0 }

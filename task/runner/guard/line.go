@@ -71,5 +71,5 @@ func (g *guard) passOn(a *attempt, now task.Boot) {
 		return
 	}
 	g.ends = heldEnds{since: now}
-	_ = g.node.out.SendNow(end)
+	g.notify(end)
 }

@@ -37,10 +37,7 @@ func NewOutbox(conn net.Conn) *Outbox {
 const maxOutbox = 64 << 20
 
 // Send queues a message.
-func (o *Outbox) Send(m *Message) error { return o.send(m, false) }
-
-// SendNow is like Send, but writes the message itself if the connection takes it at once. It is for messages that a free slot waits for.
-func (o *Outbox) SendNow(m *Message) error { return o.send(m, true) }
+func (o *Outbox) Send(m *Message) error { return o.send(m) }
 
 // Hold keeps a message until the next one is sent, or until Flush.
 func (o *Outbox) Hold(m *Message) (err error) {
@@ -51,9 +48,9 @@ func (o *Outbox) Hold(m *Message) (err error) {
 }
 
 // Flush sends the messages that Hold has kept.
-func (o *Outbox) Flush() error { return o.send(nil, false) }
+func (o *Outbox) Flush() error { return o.send(nil) }
 
-func (o *Outbox) send(m *Message, now bool) (err error) {
+func (o *Outbox) send(m *Message) (err error) {
 	if !o.Alive() {
 		return net.ErrClosed
 	}
@@ -67,9 +64,6 @@ func (o *Outbox) send(m *Message, now bool) (err error) {
 	frames := o.held
 	if o.held = o.held[:0]; cap(o.held) > 64<<10 {
 		o.held = nil
-	}
-	if now && o.frames.Empty() {
-		frames = frames[writeNow(o.Conn, frames):]
 	}
 	if len(frames) > 0 && !o.frames.Add(frames...) {
 		o.close()
