@@ -3,11 +3,9 @@ package process
 import (
 	"bytes"
 	"errors"
-	"io"
 	"os"
 	"strconv"
 	"strings"
-	"sync"
 	"syscall"
 	"time"
 
@@ -120,14 +118,7 @@ func Signal(p Info, sig syscall.Signal) {
 // the main thread: the kernel gives orphans to that thread, and tasks are started only by other threads. ok is false if the
 // kernel does not list the children of threads.
 func Orphans() (pids []int, ok bool) {
-	f, err := childrenFile()
-	if err != nil {
-		return nil, false
-	}
-	if n, err := f.ReadAt(make([]byte, 1), 0); n == 0 && err == io.EOF { // the usual case, after every task
-		return nil, true
-	}
-	b, err := os.ReadFile(f.Name())
+	b, err := os.ReadFile("/proc/self/task/" + strconv.Itoa(os.Getpid()) + "/children")
 	if err != nil {
 		return nil, false
 	}
@@ -138,8 +129,6 @@ func Orphans() (pids []int, ok bool) {
 	}
 	return pids, true
 }
-
-var childrenFile = sync.OnceValues(func() (*os.File, error) { return os.Open("/proc/self/task/" + strconv.Itoa(os.Getpid()) + "/children") })
 
 // Peer returns the id of the process at the other end of a unix socket, or 0 if it is unknown.
 func Peer(fd int) int {
