@@ -24,7 +24,7 @@ func describe(o *options, s *surroundings, spec *task.Spec) string {
 	}
 	lines = append(lines, "# sent: "+sent(spec, st))
 	if len(st.Results) > 0 {
-		lines = append(lines, "# fetched: "+strings.Join(st.Results, " "))
+		lines = append(lines, "# fetched: "+inLine.Replace(strings.Join(st.Results, " ")))
 	}
 	if st.Setup != "" {
 		lines = append(lines, "# first, once on each machine: "+strconv.Quote(st.Setup))

@@ -89,9 +89,17 @@ func loadText(c *command.Call, text []byte, load jobfile.Options) (jobfile.Job, 
 	return job, nil
 }
 
-// explain returns an error in the job file with its advice, unless that speaks of keys which the person has not typed.
+// flagOfKey names the flags whose patterns the job file has as they were typed.
+var flagOfKey = map[string]string{"shards.files": "--each", "files": "--files", "setup_files": "--setup-files"}
+
+// explain returns an error in the job file. It adds the advice only for what the person has typed, because other advice speaks of keys.
 func explain(f task.Fault) string {
-	if strings.HasPrefix(f.Path, "--set") && f.Suggestion != "" {
+	key, rest, _ := strings.Cut(f.Message, ": ")
+	typed := strings.HasPrefix(f.Path, "--set")
+	if flag, isPattern := flagOfKey[key]; isPattern {
+		f.Message, typed = flag+" "+rest, true
+	}
+	if typed && f.Suggestion != "" {
 		return exit.Sentence(f.Message) + "\n" + exit.Indent + f.Suggestion
 	}
 	return exit.Sentence(f.Message)

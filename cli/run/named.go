@@ -1,6 +1,7 @@
 package run
 
 import (
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -52,7 +53,7 @@ var systemFolders = []string{"bin", "sbin", "lib", "lib64", "usr", "opt", "etc",
 // paths. The program itself and the system's files do not count unless they are in the command's folder.
 func namedFiles(o *options) (files []string) {
 	folder := o.folder()
-	for _, name := range namesIn(o.words) {
+	for _, name := range withMatches(folder, namesIn(o.words)) {
 		path := name
 		if !filepath.IsAbs(name) {
 			path = filepath.Join(folder, name)
@@ -69,6 +70,21 @@ func namedFiles(o *options) (files []string) {
 		}
 	}
 	return files
+}
+
+// maxMatches is how many files of one pattern are compared.
+const maxMatches = 1000
+
+// withMatches adds to some names the files in a folder that match those which are patterns, such as lib/*. A lone * may be a product.
+func withMatches(folder string, names []string) []string {
+	all := slices.Clone(names)
+	for _, name := range names {
+		if name != "*" && strings.ContainsAny(name, "*?") && !strings.Contains(name, "**") && filepath.IsAbs(folder) {
+			found, _ := fs.Glob(os.DirFS(folder), strings.TrimPrefix(name, "./")) // a word that is no pattern matches nothing
+			all = append(all, found[:min(len(found), maxMatches)]...)
+		}
+	}
+	return all
 }
 
 func isLocalFile(dir, name string) bool {

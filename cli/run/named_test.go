@@ -22,6 +22,7 @@ func TestNamedFiles(t *testing.T) {
 		"x¦--in=my data.txt":                {"my data.txt"},
 		`sh¦-c¦sort <"my data.txt" >> log`:  {"my data.txt"},
 		`sh¦-c¦cat log|./w.py`:              {"log", "./w.py"},
+		"sh¦-c¦cat *.py; expr 2 * 3":        {"w.py"},
 		"x¦" + other:                        {other},
 		other:                               nil, // each machine has its own programs
 		"cat¦/etc/passwd¦/¦/proc/self/stat": nil,

@@ -54,14 +54,14 @@ func (f *file) place(o *options, l *list, s *surroundings) error {
 		f.Placement.Require = append(f.Placement.Require, "node in ("+strings.Join(sharing, ",")+")")
 	}
 	f.chooseFolder(o, s)
-	if !o.repeat.hasList() && o.count < 2 {
-		return nil // a single command starts only once, and keeps the long lease
-	}
-	if s.level >= task.MissingCode.Level && len(s.machines) > 1 {
+	repeats := o.repeat.hasList() || o.count > 1
+	// A script may have done some work before it misses a program, and a single one is not started twice for that.
+	isScript := strings.ContainsAny(f.Command[0], `/\`) || shell.IsInterpreter(f.Command[0])
+	if s.level >= task.MissingCode.Level && len(s.machines) > 1 && !f.Broadcast && (repeats || !isScript) {
 		f.ExitCodes = map[int]task.ExitMeaning{task.NotFound: task.ExitMissing}
 	}
 	// A short lease moves work away from a lost machine sooner. If the work cannot move, it would only end the task in a gap of the network.
-	if s.level >= workdirLevel && f.takers(o, s) > 1 {
+	if repeats && s.level >= workdirLevel && f.takers(o, s) > 1 {
 		f.Lease.TTL = "auto"
 	}
 	return nil
@@ -140,9 +140,7 @@ func (f *file) notice(o *options, s *surroundings) string {
 			return fmt.Sprintf("--here leaves out %s: it is not known whether this folder is shared there.", andList(unknown))
 		}
 		return ""
-	case !o.inCurrentFolder():
-		return ""
-	case f.Workdir == "":
+	case f.Workdir == "" && o.inCurrentFolder():
 		return "until all machines are upgraded, the command runs in a private folder, and files that it writes there are deleted. To keep them: --results GLOB · to stay in this folder: --here"
 	case f.MissingWorkdir == task.WorkdirPrivate:
 		add(noFolder, "lacks this folder and uses an empty one", "lack this folder and use an empty one")

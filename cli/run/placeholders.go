@@ -56,8 +56,8 @@ var (
 	likeColumn = lazy(`^[\pL\pN_]([\pL\pM\pN_ -]*[\pL\pM\pN_])?$`)
 	// ofParallel matches the placeholders of GNU parallel that lanjobs lacks: {..}, {+.}, {%}, {##}, {-1}, {2.}, {%.mov}, {:-x}, {= … =}.
 	ofParallel = lazy(`^(\d*(/?\.\.\.?|\+/|\+\.{1,3}|\^\^?)|0?%|##|0#|-\d+(\.|//?|/\.)?|\d+(\.|//?|/\.)|%%?\.\pL\w+|:-.+|(-?\d+)?=.*=)$`)
-	// likeParallel matches those that are ordinary text too, as in printf '{%s}'.
-	likeParallel = lazy(`^([#%:^][^\s,]+|/[^/\s]+/\S*)$`)
+	// likeParallel matches those that are ordinary text too, as in printf '{%s}', and slips such as {./}.
+	likeParallel = lazy(`^([#%:^][^\s,]+|/[^/\s]+/\S*|[./+#]{2,4})$`)
 )
 
 // filler replaces placeholders, such as {} and {lr}, with variables, such as ${LANJOBS_ITEM}.

@@ -101,6 +101,7 @@ func TestNotesAboutPlaceholders(t *testing.T) {
 		{lines, "mv¦{}¦{name}.bak", "{name}"},
 		{lines, "mv¦{}¦{file.}.bak", "{file.}"},
 		{lines, "mv¦{}¦{/a/b}", "{/a/b}"},
+		{lines, "echo¦{./}", "{./}"},
 		{lines, "echo¦[0-9]{1}", "{1}"},
 		{lines, "echo¦[0-9]{1}¦{}", ""},
 		{lines, "awk¦{print}¦{}", ""},

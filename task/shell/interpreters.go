@@ -56,6 +56,9 @@ func interpreterOf(word string) *interpreter {
 	return nil
 }
 
+// IsInterpreter reports whether a word names a program that runs scripts, such as sh or python3.
+func IsInterpreter(word string) bool { return interpreterOf(word) != nil }
+
 func listed(list, word string) bool { return strings.Contains(" "+list+" ", " "+word+" ") }
 
 // programName returns the name of a program without folder, .exe and version: python for /usr/bin/python3.12.
