@@ -90,7 +90,7 @@ func (x *expansion) markWords() (words []string, atHome []bool, err error) {
 	code, size := findCode(x.Words), 0
 	for i, word := range x.Words {
 		groups := [][]string{x.Items}
-		inProgram := code.has(i) && code.interpreter != perhapsSh && word != "${"+task.ItemsVar+"}"
+		inProgram := code.has(i) && word != "${"+task.ItemsVar+"}"
 		if len(x.Items) > 0 && !inProgram && slices.Contains(task.VarsIn(word), task.ItemsVar) {
 			groups = slices.Collect(slices.Chunk(x.Items, 1))
 		}

@@ -99,6 +99,7 @@ func TestCommandsThatNeedNoProtectionStayAsTheyAre(t *testing.T) {
 		{"it's", file, []string{"sh", "-c", `cat "$1"`, "sh", "{}"}},
 		{"it's", file, []string{"sh", "tool.sh", "-c", "{}"}},
 		{"it's", file, []string{"grep", "sh", "-c", "{}"}},
+		{"$(a) b", file, []string{"nice", "zgrep", "sh", "-c", "logs/{}"}},
 		{"it's", file, []string{"grep", "ssh", "a.log", "{}"}},
 		{"it's", file, []string{"sh", "-c", "cat <<'EOF'\n{}\nEOF"}},
 		{"make a && make 'b c'", text, []string{"sh", "-c", "{}"}},
@@ -161,6 +162,18 @@ func TestAnItemThatIsNoFileCannotRunFromAnArgument(t *testing.T) {
 	}
 }
 
+func TestAFileThatIsTheWholeScriptIsQuotedBehindAnyProgram(t *testing.T) {
+	for _, item := range []string{"/bin/my script.sh", "/bin/$(a)"} {
+		for _, script := range []string{"{}", "./{}"} {
+			alone, _ := expand(item, true, "sh", "-c", script)
+			behind, err := expand(item, true, "nice", "sh", "-c", script)
+			if err != nil || !slices.Equal(behind.Args[1:], alone.Args) || strings.HasSuffix(behind.Args[3], item) {
+				t.Errorf("%q with %q gives %q behind nice, and %q alone: %v", script, item, behind.Args, alone.Args, err)
+			}
+		}
+	}
+}
+
 func TestEvalReadsTheQuotesOfAnItem(t *testing.T) {
 	for _, script := range []string{`eval "printf '[%s]' {}"`, `eval printf "'[%s]'" {}`, `eval "printf '[%s]' $LANJOBS_ITEM"`} {
 		const item = `-crf 20 -vf "scale=1280: $A"`
@@ -218,8 +231,6 @@ func TestAValueThatWouldBecomeProgramTextIsRefused(t *testing.T) {
 		{"a b", "LANJOBS_ITEM", []string{"flock", "/tmp/l", "-c", "wc {}"}},
 		{"a b", "LANJOBS_ITEM", []string{"bash", "-c", `bash <<<"cat {}"`}},
 		{"a b", "LANJOBS_ITEM", []string{"sh", "-c", `trap 'rm {}' EXIT`}},
-		{"$(a)", `"$1"`, []string{"nice", "sh", "-c", "{}"}},
-		{"a b", `"$1"`, []string{"nice", "sh", "-c", "./{}"}},
 		{"a[$(b)]", `"$1"`, []string{"bash", "-c", "(( {} ))"}},
 		{"a b", "cannot be read", []string{"sh", "-c", `cat {} "`}},
 		{"a,b", "$env:", []string{"pwsh", "-c", "Remove-Item {}"}},

@@ -1,6 +1,9 @@
 package shell
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // code says which words of a command are program text. It is zero if none is.
 type code struct {
@@ -35,12 +38,17 @@ func findCode(words []string) code {
 		case in.operand == 2 && (words[i-1] == "-e" || in.line && strings.Contains(args[from-1], "/")): // rsync -e ssh, grep ssh logs/a
 		case in.looksLikeProgram(text...):
 			return c
-		case in == sh:
-			c.interpreter = perhapsSh
+		case in == sh && !slices.ContainsFunc(words[:i], searches):
 			return c
 		}
 	}
 	return code{}
+}
+
+// searches reports whether a word names a kind of grep. Behind it, sh -c FILE counts the lines with "sh"; behind any other program it runs FILE.
+func searches(word string) bool {
+	name := programName(word)
+	return strings.HasSuffix(name, "grep") || listed("rg ag ack", name)
 }
 
 var (

@@ -28,8 +28,6 @@ var (
 	pwsh   = &interpreter{names: "pwsh powershell", rest: true, line: true, special: "‘’‚‛“”„", safeForm: readVariable + "$env:LANJOBS_ITEM"}
 	python = &interpreter{names: "python pypy py", literal: true, safeForm: `Pass it as an argument: python3 -c 'import sys; … sys.argv[1] …' "${LANJOBS_ITEM}"`}
 	sql    = &interpreter{names: "psql mysql mariadb", literal: true, safeForm: readAsParameter}
-	// perhapsSh stands for sh where the words do not say whether it runs: nice sh -c FILE looks like grep sh -c FILE.
-	perhapsSh = &interpreter{safeForm: sh.safeForm + ". If that word is no shell here, put -c before it"}
 
 	interpreters = []*interpreter{sh, sed, cmd, pwsh, python, sql,
 		{names: "eval", operand: 1, rest: true, safeForm: readVariable + `'… "$LANJOBS_ITEM" …'`},

@@ -41,7 +41,7 @@ func QuoteItems(words []string) []string {
 func InProgram(words []string, word, offset int) bool {
 	c := findCode(words)
 	switch {
-	case !c.has(word) || c.interpreter == perhapsSh:
+	case !c.has(word):
 		return slices.ContainsFunc(words[:word], func(before string) bool { return listed(takeBraces, programName(before)) })
 	case c.interpreter != sh || hasMark(words[word]):
 		return true

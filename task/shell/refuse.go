@@ -30,10 +30,7 @@ func (x *expansion) check(words []string, c code, depth int) error {
 		isQuoted := slices.Contains([]quoting{single, double, escaping, document, verbatim}, at.quoting) || c.interpreter == sed
 		alone := text == markOf(n)
 		special := c.specialInQuotes(text, at.quoting)
-		switch {
-		case c.interpreter == perhapsSh && alone:
-			special = runsCode
-		case !isQuoted:
+		if !isQuoted {
 			special += shellSpecial
 		}
 		if c.interpreter == pwsh { // a backslash is a part of a path there, and a comma makes a list
