@@ -35,7 +35,7 @@ var mutants = []struct{ law, dir, function, statements string }{
 	{"unknown entries stop a node", "fsm", "DecodeBatch", "return &Batch{}, nil"},
 	{"done stays done", "fsm", "shardEdit.succeed", "e.move(task.ShardPending); return"},
 	{"lost machines are no failures", "fsm", "shardEdit.fail", "verdict = task.VerdictRetry"},
-	{"waiting for a slot costs nothing", "task", "Line.Overdue", "return nil"},
+	{"waiting for a slot costs nothing", "task", "SlotQueue.Overdue", "return nil"},
 	{"waiting for a slot costs nothing", "fsm", "GiveBack.apply", "for _, f := range c.Fences { if l := s.Leases.Get(f); l != nil { s.editLeased(l).endAttempt(task.NoSlot(), nil) } }"},
 	{"dangerous shards stop", "fsm", "shardEdit.countNodeDown", "return false"},
 	{"one run per planned time", "fsm", "Schedules.undecided", "i, _ := ss.find(name); return i, nil"},

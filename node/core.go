@@ -389,7 +389,7 @@ func (r diskRunner) Start(a *task.Assignment, spec *task.Spec, d task.Deadlines)
 	return r.disk.Start(func() error { return r.Runner.Start(a, spec, d) })
 }
 
-// LineUp implements worker.Runner.
-func (r diskRunner) LineUp(a *task.Assignment, spec *task.Spec, d task.Deadlines, turn task.Turn) error {
-	return r.disk.Start(func() error { return r.Runner.LineUp(a, spec, d, turn) })
+// Enqueue implements worker.Runner.
+func (r diskRunner) Enqueue(a *task.Assignment, spec *task.Spec, d task.Deadlines, turn task.Turn) error {
+	return r.disk.Start(func() error { return r.Runner.Enqueue(a, spec, d, turn) })
 }

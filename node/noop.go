@@ -22,8 +22,8 @@ func (r *noopRunner) Start(a *task.Assignment, _ *task.Spec, _ task.Deadlines) e
 	return nil
 }
 
-// LineUp is Start, because a slot is always free.
-func (r *noopRunner) LineUp(a *task.Assignment, spec *task.Spec, d task.Deadlines, _ task.Turn) error {
+// Enqueue is Start, because a slot is always free.
+func (r *noopRunner) Enqueue(a *task.Assignment, spec *task.Spec, d task.Deadlines, _ task.Turn) error {
 	return r.Start(a, spec, d)
 }
 

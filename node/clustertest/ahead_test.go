@@ -48,14 +48,14 @@ func TestShortShardsShareLogEntries(t *testing.T) {
 				t.Errorf("3000 shards took %d entries", n)
 			}
 		})
-		lined := 0
+		enqueued := 0
 		for _, m := range c.machines {
 			m.runner.mu.Lock()
-			lined += m.runner.lined
+			enqueued += m.runner.enqueued
 			m.runner.mu.Unlock()
 		}
-		if lined < 3000/2 {
-			t.Errorf("only %d shards have waited in a line", lined)
+		if enqueued < 3000/2 {
+			t.Errorf("only %d shards have waited in a slot queue", enqueued)
 		}
 	})
 }

@@ -35,10 +35,10 @@ type fakeRunner struct {
 	ctx     context.Context
 	cancel  context.CancelFunc
 
-	line    task.Line
-	waiting map[task.Fence]*process // those in the line that have not started
-	held    []runner.Exit           // successes that wait for further ones
-	lined   int                     // how many attempts have entered the line
+	slots    task.SlotQueue
+	waiting  map[task.Fence]*process // those in the slot queue that have not started
+	held     []runner.Exit           // successes that wait for further ones
+	enqueued int                     // how many attempts have entered the slot queue
 
 	stopTime time.Duration // how long a task needs to end after SIGTERM
 
@@ -100,7 +100,7 @@ func (r *fakeRunner) guard() {
 			r.held = nil
 			r.wg.Go(func() { r.tell(ends...) })
 		}
-		for _, f := range r.line.Overdue(r.m.clock.Boot()) {
+		for _, f := range r.slots.Overdue(r.m.clock.Boot()) {
 			r.withdraw(f, runner.Exit{Outcome: task.NoSlot(), NoSlot: true})
 		}
 		for _, p := range r.procs {
@@ -121,7 +121,7 @@ func (r *fakeRunner) kill(p *process, o task.Outcome) {
 	r.m.c.oracle.end(p)
 	p.stop <- o
 	if !r.off {
-		r.launchAll(r.line.Ended(p.a.Fence))
+		r.launchAll(r.slots.Ended(p.a.Fence))
 	}
 }
 
@@ -232,7 +232,7 @@ func (r *fakeRunner) exit(p *process, o task.Outcome) {
 	r.mu.Lock()
 	r.held = append(r.held, runner.Exit{Assignment: p.a, Outcome: o, Outputs: p.outputs})
 	var ends []runner.Exit
-	if o.End != task.EndExited || len(r.held) >= r.line.Waiting() {
+	if o.End != task.EndExited || len(r.held) >= r.slots.Waiting() {
 		ends, r.held = r.held, nil
 	}
 	r.mu.Unlock()

@@ -7,14 +7,15 @@ import (
 )
 
 // The leader hands out very short shards before the node has a slot for them (task.Ahead). The runner prepares them, and they wait in
-// its line (task.Line). The line has the slots that no other attempt has. Without any such slot they wait in the worker's queue.
+// the guard's slot queue (task.SlotQueue), which has the slots that no other attempt has. Without any such slot they wait in the worker's
+// queue.
 const (
 	// maxQueued is how long an attempt waits for a slot. It is then given back, because the tasks before it are not short after all, and
 	// another machine may be idle.
 	maxQueued = 300 * time.Millisecond
 	// giveBackTime is how much longer the runner may take to tell the worker.
 	giveBackTime = 100 * time.Millisecond
-	// gatherFor is the longest time that the report of a success waits for others. The ends of the line arrive in groups.
+	// gatherFor is the longest time that the report of a success waits for others. The ends of the slot queue arrive in groups.
 	gatherFor = 2 * time.Millisecond
 )
 
@@ -40,8 +41,8 @@ func (l *leases) supplied() bool {
 	return l.counts.queued+l.counts.busy > 2*l.slots
 }
 
-// mayLineUp reports whether an attempt can wait in the runner's line. It must be started or given back before its lease needs a renewal,
+// mayEnqueue reports whether an attempt can wait in the guard's slot queue. It must be started or given back before its lease needs a renewal,
 // which would make it count as an attempt. spec is nil if it has not arrived.
-func (a *attempt) mayLineUp(spec *task.Spec) bool {
+func (a *attempt) mayEnqueue(spec *task.Spec) bool {
 	return a.Attempt == 1 && !a.MustRenew && a.firstRenewal() >= maxQueued+giveBackTime && spec != nil && a.hasStageIn(spec) && spec.MayWait(&spec.Stages[a.Stage])
 }

@@ -38,7 +38,7 @@ type attempt struct {
 	rolling bool // the stage is a broadcast that runs on a few machines at a time
 
 	noSlot   task.Boot     // the attempt is given back if it is still queued at this time
-	width    int           // if it is not 0, the attempt is in the runner's line, where so many may run at once
+	width    int           // if it is not 0, the attempt is in the guard's slot queue, where so many may run at once
 	giveUp   task.Boot     // the attempt is abandoned if it has not started by this time
 	renewed  chan struct{} // wakes the goroutine that waits for the first lease renewal
 	left     bool          // the task keeps running while the node restarts
@@ -69,7 +69,7 @@ func reattached(h runner.Held, now task.Boot) *attempt {
 	at.phase, at.deadlines, at.due, at.acked = phaseRunning, h.Deadlines, now, true
 	at.terms.StopGrace = max(task.MillisOf(h.Deadlines.Kill.Sub(h.Deadlines.Term)), 0)
 	at.yield = yieldState{ran: h.Ran.Duration(), since: cmp.Or(h.FrozenAt, now), frozen: h.FrozenAt != 0}
-	if h.InLine {
+	if h.Enqueued {
 		at.width = 1
 	}
 	if !h.Running {

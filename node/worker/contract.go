@@ -24,8 +24,8 @@ type Control interface {
 type Runner interface {
 	// Start starts an attempt and does not wait for it to end. Exits reports the end.
 	Start(a *task.Assignment, spec *task.Spec, d task.Deadlines) error
-	// LineUp is like Start, but the attempt waits for its turn in the runner's task.Line. If it waits too long, it ends with Exit.NoSlot.
-	LineUp(a *task.Assignment, spec *task.Spec, d task.Deadlines, turn task.Turn) error
+	// Enqueue is like Start, but the attempt waits for its turn in the runner's task.SlotQueue. If it waits too long, it ends with Exit.NoSlot.
+	Enqueue(a *task.Assignment, spec *task.Spec, d task.Deadlines, turn task.Turn) error
 	// Extend postpones an attempt's deadlines after its lease was renewed. It never makes them earlier.
 	Extend(x task.ExecutionID, d task.Deadlines)
 	// Shorten makes an attempt's deadlines earlier. They cannot be extended again until the node restarts.

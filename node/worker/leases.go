@@ -32,8 +32,8 @@ type leases struct {
 // counts caches the numbers of attempts by state. Counting them at each start and end would be too slow.
 type counts struct {
 	queued    int // attempts that wait for a slot
-	busy      int // attempts that occupy a slot, or wait for one in the runner's line
-	inLine    int // those of them that are in the line, waiting or running
+	busy      int // attempts that occupy a slot, or wait for one in the guard's slot queue
+	enqueued  int // those of them that are in the slot queue, waiting or running
 	live      int // attempts that are starting or running
 	finishing int // starting or running attempts with on_sleep: finish
 }
@@ -109,7 +109,7 @@ func (l *leases) change(a *attempt, f func()) {
 
 func (l *leases) count(a *attempt, by int) {
 	if !a.gone && a.takesSlot() && a.width > 0 {
-		l.counts.inLine += by
+		l.counts.enqueued += by
 	}
 	switch {
 	case a.gone:

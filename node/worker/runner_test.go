@@ -141,9 +141,9 @@ func (r *fakeRunner) Start(a *task.Assignment, _ *task.Spec, d task.Deadlines) e
 
 func noSpec(*attempt) *task.Spec { return nil }
 
-// LineUp is not needed, because the leader of these tests hands out nothing ahead of time. Package clustertest has a runner with a line.
-func (r *fakeRunner) LineUp(*task.Assignment, *task.Spec, task.Deadlines, task.Turn) error {
-	panic("an attempt has been lined up")
+// Enqueue is not needed, because the leader of these tests hands out nothing ahead of time. Package clustertest has a runner with a slot queue.
+func (r *fakeRunner) Enqueue(*task.Assignment, *task.Spec, task.Deadlines, task.Turn) error {
+	panic("an attempt has been enqueued")
 }
 
 func (r *fakeRunner) run(p *proc) {

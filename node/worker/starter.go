@@ -40,7 +40,7 @@ func (s *starter) run(ctx context.Context) {
 		queued := s.starts.takeQueued(s.cachedSpec)
 		starters := maxStarters
 		if len(queued) > 0 && queued[0].width > 0 {
-			starters = 1 // LineUp waits for nothing
+			starters = 1 // Enqueue waits for nothing
 		}
 		for share := range slices.Chunk(queued, max((len(queued)+starters-1)/starters, 1)) {
 			wg.Go(func() {
@@ -97,7 +97,7 @@ func (s *starter) confirmAndStart(ctx context.Context, a *attempt, spec *task.Sp
 func (s *starter) start(a *attempt, spec *task.Spec, d task.Deadlines) {
 	var err error
 	if a.width > 0 {
-		err = s.cfg.Runner.LineUp(&a.Assignment, spec, d, task.Turn{Width: a.width, Until: a.noSlot})
+		err = s.cfg.Runner.Enqueue(&a.Assignment, spec, d, task.Turn{Width: a.width, Until: a.noSlot})
 	} else {
 		err = s.cfg.Runner.Start(&a.Assignment, spec, d)
 	}
@@ -171,20 +171,20 @@ func (a *attempt) hasStageIn(spec *task.Spec) bool { return a.Stage >= 0 && a.St
 // methods lock leases.mu and do no I/O.
 type starts struct{ leases *leases }
 
-// takeQueued assigns free slots to the attempts that have waited longest. If there are too few, it assigns places in the runner's line.
+// takeQueued assigns free slots to the attempts that have waited longest. If there are too few, it assigns places in the guard's slot queue.
 // specOf returns the cached spec of an attempt, or nil.
 func (s starts) takeQueued(specOf func(*attempt) *task.Spec) (out []*attempt) {
 	l := s.leases
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	width := func() int { return l.slots - (l.counts.busy - l.counts.inLine) }
+	width := func() int { return l.slots - (l.counts.busy - l.counts.enqueued) }
 	if l.counts.queued == 0 || width() <= 0 {
 		return nil
 	}
 	crowded := l.counts.queued+l.counts.busy > l.slots
 	for _, a := range l.where(func(a *attempt) bool { return a.phase == phaseQueued }) {
 		switch {
-		case crowded && width() > 0 && a.mayLineUp(specOf(a)):
+		case crowded && width() > 0 && a.mayEnqueue(specOf(a)):
 			a.width = width()
 		case l.counts.busy >= l.slots:
 			return out
@@ -250,7 +250,7 @@ func (s starts) started(a *attempt, now task.Boot) (task.Deadlines, []stopOrder)
 	}
 	s.leases.setPhase(a, phaseRunning)
 	a.yield.since = now
-	if !a.acked && a.width == 0 { // an attempt in the line may not have started
+	if !a.acked && a.width == 0 { // an attempt in the slot queue may not have started
 		a.due = min(a.due, now.Add(confirmDelay))
 		s.leases.checkSooner(a)
 	}

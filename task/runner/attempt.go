@@ -22,7 +22,7 @@ type attempt struct {
 	record      *record
 	assignment  task.Assignment // includes the checkpoint that was current when the attempt or the node started
 	deadlines   task.Deadlines
-	turn        *task.Turn           // set if the attempt is to wait in the guard's line
+	turn        *task.Turn           // set if the attempt is to wait in the guard's slot queue
 	link        *link                // connection to the attempt's guard process; nil before the start and after the guard died
 	deadJournal *guard.JournalWriter // the journal file that lists this attempt, if its guard process has died
 	handed      task.Boot            // when the attempt was sent to the guard process
@@ -62,7 +62,7 @@ func (r *Runner) start(a *task.Assignment, spec *task.Spec, d task.Deadlines, tu
 	if err != nil {
 		return err
 	}
-	rec.InLine = turn != nil
+	rec.Enqueued = turn != nil
 	at := &attempt{x: x, record: rec, assignment: *a, deadlines: d, turn: turn}
 	ctx, cancel := r.ctx, func() {}
 	if rec.Workspace != nil || stage.SetsUp() {
@@ -88,7 +88,7 @@ func (r *Runner) start(a *task.Assignment, spec *task.Spec, d task.Deadlines, tu
 		return errClosed
 	}
 	if p := (preparation{at, begin}); turn != nil && !stage.SetsUp() {
-		r.lining.Add(p)
+		r.unprepared.Add(p)
 	} else {
 		r.wg.Go(func() { r.beginOrEnd(p) })
 	}
@@ -177,13 +177,13 @@ func (r *Runner) handOver(a *attempt, what *guard.Launch, e *endpoint.Endpoint) 
 	if err != nil {
 		return err
 	}
-	l, err := r.guard(a.record.looks)
+	l, err := r.guard(a.record.diskCache)
 	if err != nil {
 		return fmt.Errorf("guard: %w", err)
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if what.Turn = a.turn; a.stop != "" || a.turn != nil && !r.hasOnlyLine(l) { // the attempt was stopped during its preparation, or cannot wait
+	if what.Turn = a.turn; a.stop != "" || a.turn != nil && !r.hasOnlySlotQueue(l) { // the attempt was stopped during its preparation, or cannot wait
 		r.endLocked(a, &guard.Exit{Reason: a.stop, NoSlot: a.stop == ""})
 		if e != nil {
 			e.Close()

@@ -26,7 +26,7 @@
 //	              └────────────┴──────────────────────┘  cannot be started, lease expired, or stopped before it started;
 //	                                                     unmet: this machine lacks a path or program that the stage needs
 //
-// An attempt from LineUp is prepared and handed like any other, but the guard starts it only when a slot is free (line.go).
+// An attempt from Enqueue is prepared and handed like any other, but the guard starts it only when a slot is free (slotqueue.go).
 //
 // If the stage has a setup script, preparing includes its run or the wait for it (setuprun.go). If it has an image, preparing includes the
 // pull and the start of a container, and the guard's command is a stand-in for it (containers.go, package container).

@@ -148,7 +148,7 @@ func (r *Runner) retire(l *link) {
 
 // guard returns the connection to the guard process of the current lanjobs binary, and starts that process if necessary. If the
 // start fails, for example during an update, it falls back to a running guard of an older binary.
-func (r *Runner) guard(seen looks) (*link, error) {
+func (r *Runner) guard(seen diskCache) (*link, error) {
 	r.guards.starting.Lock()
 	defer r.guards.starting.Unlock()
 	found, _ := seen.ask("build", func() ([]byte, error) { return []byte(r.guards.build()), nil })

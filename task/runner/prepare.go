@@ -41,7 +41,7 @@ type record struct {
 	HasReader bool           `json:",omitempty"` // see task.Spec.HasReader
 	Owner     files.Owner    `json:",omitzero"`  // the user that the task runs as, if not the node's own
 
-	InLine bool `json:",omitempty"` // the attempt was passed to LineUp
+	Enqueued bool `json:"InLine,omitempty"` // the attempt was passed to Enqueue
 
 	Lacked  string   `json:",omitempty"` // the stage's workdir, if the task runs in its private directory instead
 	Columns []string `json:",omitempty"` // of the stage's table
@@ -53,9 +53,9 @@ type record struct {
 	SetupKey setupcache.Key `json:",omitempty"` // the folder of the stage's setup script, which must stay while the attempt runs
 	SetupRun bool           `json:",omitempty"` // the record is that of the script which makes this folder
 
-	Image string          `json:",omitempty"` // the stage's image
-	image container.Image // set once this machine has it
-	looks looks           // set if the attempt is prepared for the line
+	Image     string          `json:",omitempty"` // the stage's image
+	image     container.Image // set once this machine has it
+	diskCache diskCache       // set if the attempt is prepared for the slot queue
 	// InitPid is the first process of the container, whose child the command is.
 	InitPid int `json:",omitempty"`
 }
@@ -207,7 +207,7 @@ func (pr *preparer) setUp(ctx context.Context, rec *record, u *users.User, s *se
 		return pr.others.SetUp(ctx, u, rec.Assignment.Execution(), s)
 	}
 	s.Ask = func(what string, access func() ([]byte, error)) ([]byte, error) {
-		return rec.looks.ask(what, func() ([]byte, error) { return pr.probes.Ask(ctx, pr.cfg.Clock, what, access) })
+		return rec.diskCache.ask(what, func() ([]byte, error) { return pr.probes.Ask(ctx, pr.cfg.Clock, what, access) })
 	}
 	return s.Run()
 }

@@ -88,7 +88,7 @@ type Runner struct {
 	setups     setups
 	containers containers
 	backstop   backstop
-	lining     bell.Queue[preparation] // the worker bounds their number
+	unprepared bell.Queue[preparation] // the worker bounds their number
 	ended      bell.Queue[*attempt]    // ended attempts that have not been passed to the worker yet
 	exits      chan Exit
 	held       []Held
@@ -133,7 +133,7 @@ func Open(ctx context.Context, cfg Config) (*Runner, error) {
 		r.spares.drop(theirs)
 		r.cleaner.clean(ctx, xs)
 	}
-	r.lining.Handle = func(all []preparation) { r.prepareInOrder(ctx, all) }
+	r.unprepared.Handle = func(all []preparation) { r.prepareInOrder(ctx, all) }
 	r.setups.init(r)
 	r.containers.init(r)
 	opening, opened := context.WithCancel(ctx)
@@ -200,7 +200,7 @@ func (r *Runner) open() error {
 			continue
 		}
 		r.held = append(r.held, Held{Assignment: a.assignment, Deadlines: a.deadlines, Running: !a.ended || a.hasResults(), Ran: a.ran, FrozenAt: a.frozenAt,
-			InLine: a.record.InLine})
+			Enqueued: a.record.Enqueued})
 	}
 	r.wg.Go(func() { r.setups.run(setupRuns) })
 	r.wg.Go(r.containers.run)
@@ -266,7 +266,7 @@ func (r *Runner) Close() error {
 		e.Close()
 	}
 	r.preparer.others.Close()
-	<-r.lining.Idle()
+	<-r.unprepared.Idle()
 	<-r.ended.Idle() // must precede wg.Wait, because handling an ended attempt can start goroutines
 	r.wg.Wait()
 	r.spares.drop(func(spare) bool { return true })
@@ -313,7 +313,7 @@ type Exit struct {
 	Outcome    task.Outcome
 	Outputs    []task.KV // the values in the LANJOBS_OUTPUT file of a successful task
 	Silent     bool      // the task is known to have printed nothing
-	NoSlot     bool      // the attempt has waited in the line, and was not started
+	NoSlot     bool      // the attempt has waited in the slot queue, and was not started
 }
 
 // Held is an attempt that the runner found after a restart of the node.
@@ -323,5 +323,5 @@ type Held struct {
 	Running    bool        // the task still runs, or its results are being saved
 	Ran        task.Millis // how long the task has run, without frozen time
 	FrozenAt   task.Boot   // 0 unless the task is frozen
-	InLine     bool        // the attempt was passed to LineUp
+	Enqueued   bool        // the attempt was passed to Enqueue
 }

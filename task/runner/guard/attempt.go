@@ -27,8 +27,8 @@ type attempt struct {
 	paused    int           // how many of the task's pipes are not read, because the reader of its output is behind
 	backedUp  bool          // the task was paused when its command ended, so its other programs may have had more to print
 	stop      stopping
-	noSlot    bool // it was stopped because it had waited too long in the line
-	frost     frost
+	noSlot    bool // it was stopped because it had waited too long in the slot queue
+	frozen    freezeState
 	done      part
 	status    Exit  // exit status of the command's first process
 	exit      *Exit // set when the attempt has ended
@@ -81,7 +81,7 @@ func (a *attempt) due(now task.Boot) (act, task.StopReason) {
 		return actKill, a.stop.reason
 	case a.stop.reason != "":
 		return actNone, ""
-	case a.timeoutAt != 0 && !a.frost.on && now >= a.timeoutAt:
+	case a.timeoutAt != 0 && !a.frozen.on && now >= a.timeoutAt:
 		return actTerm, task.StopTimeout
 	case now >= a.deadlines.Term:
 		return actTerm, task.StopLeaseLost
@@ -96,7 +96,7 @@ func (a *attempt) nextDue() task.Boot {
 		return min(next, a.stop.killAt)
 	}
 	next = min(next, a.deadlines.Term)
-	if a.timeoutAt != 0 && !a.frost.on {
+	if a.timeoutAt != 0 && !a.frozen.on {
 		next = min(next, a.timeoutAt)
 	}
 	return next
@@ -151,7 +151,7 @@ func (g *guard) term(a *attempt) {
 	case <-written:
 	case <-g.clock.After(stopFileTimeout):
 	}
-	g.settle(a)
+	g.applyFreeze(a)
 	g.sendTerm(a)
 }
 
@@ -184,7 +184,7 @@ func (g *guard) killUntilGone(a *attempt) {
 		g.mu.Lock()
 		main := a.done&partMain == 0
 		g.mu.Unlock()
-		left := g.sendKill(a, main, wide)
+		left := g.killProcesses(a, main, wide)
 		if len(left) == 0 && !main {
 			if wide {
 				break

@@ -6,13 +6,23 @@
 //
 // # States of an attempt
 //
-//	(in the line →) starting → running → stopping (SIGTERM was sent, SIGKILL follows at a fixed time) → killed → ended → forgotten
+//	(in the slot queue →) starting → running → stopping (SIGTERM was sent, SIGKILL follows at a fixed time) → killed → ended → forgotten
 //
-// Very short attempts arrive before they have a slot, and wait in the line (line.go). A running attempt may be frozen. It is thawed before
-// SIGTERM, and the deadlines of its lease go on.
+// A running attempt may be frozen. It is thawed before SIGTERM, and the deadlines of its lease go on.
 //
 // If there are several reasons to stop, the first one is reported. An attempt has ended when its command has exited, all its other
 // processes are killed, and its log is complete. It never waits for a pipe that an unrelated process holds open.
+//
+// # Very short attempts
+//
+// They arrive before they have a slot, and wait in the slot queue (slotqueue.go). The guard starts each when another ends, and reports
+// several ends in one write. If the node started them, every slot would stand empty until it had woken up, and a fifth of the speed would
+// be lost. All other attempts start at once.
+//
+// # Other versions
+//
+// A guard finishes its tasks after an upgrade or the way back, so every node must understand every guard. Messages and the journal are the
+// JSON of encoding/json. Ops and fields are only added, and both sides skip those that they do not know. Hello says what a guard can do.
 //
 // # When something fails
 //

@@ -7,8 +7,8 @@ import (
 	"lanjobs/task"
 )
 
-// frost says whether an attempt is frozen. The deadlines of its lease go on, but its timeout and stall_timeout stand still.
-type frost struct {
+// freezeState says whether an attempt is frozen. The deadlines of its lease go on, but its timeout and stall_timeout stand still.
+type freezeState struct {
 	on    bool          // the attempt is frozen, or is about to be
 	since task.Boot     // when it was frozen
 	total time.Duration // how long it was frozen before
@@ -20,7 +20,7 @@ type frost struct {
 }
 
 // lasted returns how long the present freeze has lasted.
-func (f *frost) lasted(now task.Boot) time.Duration {
+func (f *freezeState) lasted(now task.Boot) time.Duration {
 	if !f.on {
 		return 0
 	}
@@ -32,34 +32,34 @@ func (a *attempt) ran(now task.Boot) time.Duration {
 	if a.began == 0 {
 		return 0
 	}
-	return now.Sub(a.began) - a.frost.total - a.frost.lasted(now)
+	return now.Sub(a.began) - a.frozen.total - a.frozen.lasted(now)
 }
 
 // freeze freezes a running attempt. One that was told to stop is not frozen, because it needs its grace period. The caller holds mu.
 func (g *guard) freeze(a *attempt) {
-	if a.frost.on || a.pid == 0 || a.stop.reason != "" || a.stop.killing || a.done&partMain != 0 {
+	if a.frozen.on || a.pid == 0 || a.stop.reason != "" || a.stop.killing || a.done&partMain != 0 {
 		return
 	}
-	a.frost.on, a.frost.since = true, g.clock.Boot()
-	go g.settle(a)
+	a.frozen.on, a.frozen.since = true, g.clock.Boot()
+	go g.applyFreeze(a)
 }
 
 // thaw lets a frozen attempt go on. The caller holds mu.
 func (g *guard) thaw(a *attempt) {
-	if !a.frost.on {
+	if !a.frozen.on {
 		return
 	}
-	lasted := a.frost.lasted(g.clock.Boot())
-	a.frost.on, a.frost.total, a.heard = false, a.frost.total+lasted, g.clock.Awake()
+	lasted := a.frozen.lasted(g.clock.Boot())
+	a.frozen.on, a.frozen.total, a.heard = false, a.frozen.total+lasted, g.clock.Awake()
 	if a.timeoutAt != 0 {
 		a.timeoutAt = a.timeoutAt.Add(lasted)
 	}
-	go g.settle(a)
+	go g.applyFreeze(a)
 }
 
-// settle stops or resumes the processes of an attempt, so that they agree with frost.on.
-func (g *guard) settle(a *attempt) {
-	f := &a.frost
+// applyFreeze stops or resumes the processes of an attempt, so that they agree with frozen.on.
+func (g *guard) applyFreeze(a *attempt) {
+	f := &a.frozen
 	f.signalling.Lock()
 	defer f.signalling.Unlock()
 	g.mu.Lock()
@@ -77,15 +77,15 @@ func (g *guard) settle(a *attempt) {
 // restartTimeout counts an attempt's timeout from now, or from its thaw. The caller holds mu.
 func (g *guard) restartTimeout(a *attempt) {
 	now := g.clock.Boot()
-	a.timeoutAt = now.Add(a.launch.Timeout.Duration() - a.frost.lasted(now))
+	a.timeoutAt = now.Add(a.launch.Timeout.Duration() - a.frozen.lasted(now))
 }
 
 // describe returns the entry of an attempt in the list for the node. The caller holds mu.
 func (g *guard) describe(a *attempt) *Message {
 	now := g.clock.Boot()
 	m := &Message{Op: OpHeld, X: a.x, Pid: a.pid, Deadlines: &a.deadlines, Exit: a.exit, Blob: a.record, Ran: task.MillisOf(a.ran(now))}
-	if a.frost.on {
-		m.FrozenAt = a.frost.since
+	if a.frozen.on {
+		m.FrozenAt = a.frozen.since
 	}
 	return m
 }

@@ -21,7 +21,7 @@ func TestFrozenTimeCountsOnlyForTheLease(t *testing.T) {
 	g := &guard{clock: clock}
 	a := &attempt{pid: 1, began: clock.Boot(), heard: clock.now, launch: Launch{Timeout: 10 * task.Minute, StallTimeout: 5 * task.Minute},
 		deadlines: task.Deadlines{Term: task.Boot(9 * time.Hour), Kill: task.Boot(10 * time.Hour)}}
-	a.frost.signalling.Lock() // no process is signalled
+	a.frozen.signalling.Lock() // no process is signalled
 	g.restartTimeout(a)
 	check := func(after time.Duration, want task.StopReason, stalled bool) {
 		t.Helper()

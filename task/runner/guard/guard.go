@@ -36,19 +36,19 @@ type guard struct {
 	wake    chan struct{} // signals that the deadlines must be checked
 	stale   chan struct{} // signals that incomplete log lines may need flushing
 
-	mu        sync.Mutex
-	held      map[task.ExecutionID]*attempt
-	children  children
-	running   int  // attempts that have not ended
-	watching  bool // the loop that checks deadlines is running
-	killers   int  // number of goroutines that are killing processes
-	journal   *JournalWriter
-	node      nodeConn
-	closing   bool // the guard process has received SIGTERM and starts no more tasks
-	oom       memoryKills
-	line      task.Line
-	ends      heldEnds
-	lineMoves bool // attempts waited in the line at the last check of deadlines, so the next follows within linePoll
+	mu           sync.Mutex
+	held         map[task.ExecutionID]*attempt
+	children     children
+	running      int  // attempts that have not ended
+	watching     bool // the loop that checks deadlines is running
+	killers      int  // number of goroutines that are killing processes
+	journal      *JournalWriter
+	node         nodeConn
+	closing      bool // the guard process has received SIGTERM and starts no more tasks
+	oom          memoryKills
+	slots        task.SlotQueue
+	ends         heldEnds
+	slotsAwaited bool // attempts waited in the slot queue at the last check of deadlines, so the next follows within queuePoll
 	// quickUntil is set by the end of a very short task. Until then the node can expect the next end at any moment.
 	quickUntil task.Boot
 }
@@ -87,7 +87,7 @@ func runGuard(c Config, log *slog.Logger) error {
 		return err
 	}
 	g.catchSignals()
-	hello := &Hello{ID: c.Id, Build: c.Build, Pid: os.Getpid(), Freezes: true, HasLine: true}
+	hello := &Hello{ID: c.Id, Build: c.Build, Pid: os.Getpid(), Freezes: true, HasSlotQueue: true}
 	if c.Cgroups {
 		if g.cgroup = cgroup.Open(c.CgroupBase, c.Id); g.cgroup != nil {
 			hello.Cgroup = g.cgroup.Dir

@@ -12,30 +12,22 @@ import (
 type JournalWriter struct {
 	journal *Journal
 	log     *slog.Logger
-	writing sync.Mutex         // held during a write
-	changes bell.Queue[func()] // pending writes, at most two for each attempt
+	writing sync.Mutex                       // held during a write
+	changes bell.Queue[func(*Journal) error] // pending writes, at most two for each attempt
 }
 
 func NewJournalWriter(j *Journal, log *slog.Logger) *JournalWriter {
 	w := &JournalWriter{journal: j, log: log}
-	w.changes.Handle = func(changes []func()) {
+	w.changes.Handle = func(changes []func(*Journal) error) {
 		for _, change := range changes {
-			change()
+			w.now(change)
 		}
 	}
 	return w
 }
 
-// Note queues a change of the journal. It returns a channel that is closed when the write has succeeded or failed. A failure is only logged,
-// because the journal is not needed unless the guard dies.
-func (w *JournalWriter) Note(write func(*Journal) error) <-chan struct{} {
-	written := make(chan struct{})
-	w.changes.Add(func() {
-		w.now(write)
-		close(written)
-	})
-	return written
-}
+// Note queues a change of the journal. A failure is only logged, because the journal is not needed unless the guard dies.
+func (w *JournalWriter) Note(write func(*Journal) error) { w.changes.Add(write) }
 
 // now changes the journal at once, maybe before queued changes. It is for the first line of an attempt, which its start waits for anyway.
 func (w *JournalWriter) now(write func(*Journal) error) {

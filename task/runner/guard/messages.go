@@ -81,7 +81,7 @@ type Launch struct {
 	Container *container.Ref `json:"container,omitempty"`
 	// Preface goes into the log as standard error, before the command starts.
 	Preface string `json:"preface,omitempty"`
-	// Turn is set if the command waits for a slot in the guard's line.
+	// Turn is set if the command waits for a slot in the guard's slot queue.
 	Turn *task.Turn `json:"turn,omitempty"`
 }
 
@@ -93,8 +93,8 @@ type Hello struct {
 	Cgroup string `json:"cgroup,omitempty"`
 	// Freezes means that the guard knows OpFreeze.
 	Freezes bool `json:"freezes,omitempty"`
-	// HasLine means that the guard knows Launch.Turn.
-	HasLine bool `json:"has_line,omitempty"`
+	// HasSlotQueue means that the guard knows Launch.Turn.
+	HasSlotQueue bool `json:"has_line,omitempty"`
 }
 
 // Exit says how a command ended. The guard process stores it on disk.

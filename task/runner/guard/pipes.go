@@ -10,7 +10,7 @@ import (
 	"lanjobs/task/runner/output"
 )
 
-// This file copies what tasks print into their logs. While attempts wait in the line, readers start only for a task that is still there at
+// This file copies what tasks print into their logs. While attempts wait in the slot queue, readers start only for a task that is still there at
 // the next check of deadlines, or that has left something in its pipes. Most very short tasks then need none.
 
 // startReaders starts the readers of an attempt, unless they run. The caller holds mu.

@@ -32,8 +32,8 @@ func (g *guard) watchWhileBusy(ctx context.Context) {
 
 // watch stops tasks at their deadlines until no task runs.
 func (g *guard) watch(ctx context.Context) {
-	g.oom.look()
-	g.oom.look() // read the counter twice, so that an old out-of-memory kill is not blamed for a new failure
+	g.oom.sample()
+	g.oom.sample() // read the counter twice, so that an old out-of-memory kill is not blamed for a new failure
 	timer := g.clock.NewTimer(pollShortest)
 	defer timer.Stop()
 	last, seen := g.clock.Boot(), g.clock.Awake()
@@ -59,7 +59,7 @@ func (g *guard) watch(ctx context.Context) {
 		if now.Sub(ticked) >= pollInterval {
 			ticked = now
 			if ticks++; ticks%oomSample == 0 {
-				g.oom.look()
+				g.oom.sample()
 			}
 			bell.Wake(g.stale)
 		}
@@ -76,8 +76,8 @@ func (g *guard) enforce(now task.Boot, awake time.Duration) (next task.Boot, run
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	next = now.Add(pollInterval)
-	if g.checkLine(now) {
-		next = now.Add(linePoll)
+	if g.giveBackOverdue(now) {
+		next = now.Add(queuePoll)
 	}
 	for _, a := range g.held {
 		if a.pid != 0 {
@@ -100,7 +100,7 @@ func (g *guard) enforce(now task.Boot, awake time.Duration) (next task.Boot, run
 			next = min(next, a.nextDue())
 		}
 	}
-	if g.node.out != nil && (!g.lineMoves || now.Sub(g.ends.since) >= holdEndsFor) {
+	if g.node.out != nil && (!g.slotsAwaited || now.Sub(g.ends.since) >= holdEndsFor) {
 		g.ends = heldEnds{since: now}
 		_ = g.node.out.Flush() // see notify
 	}
@@ -132,7 +132,7 @@ type memoryKills struct {
 	counts [2]uint64 // the last two readings of the kernel's out-of-memory kill counter, oldest first
 }
 
-func (m *memoryKills) look() {
+func (m *memoryKills) sample() {
 	if n, ok := oomKills(); ok {
 		m.mu.Lock()
 		defer m.mu.Unlock()
@@ -172,5 +172,5 @@ func (g *guard) excuseSilence(d time.Duration) {
 // stalled reports whether the attempt must be stopped because it was silent for too long.
 func (a *attempt) stalled(awake time.Duration) bool {
 	limit := a.launch.StallTimeout.Duration()
-	return limit > 0 && a.paused == 0 && !a.frost.on && a.stop.reason == "" && !a.stop.killing && awake-a.heard >= limit
+	return limit > 0 && a.paused == 0 && !a.frozen.on && a.stop.reason == "" && !a.stop.killing && awake-a.heard >= limit
 }

@@ -1,7 +1,7 @@
 package guard
 
-// A task's processes are signalled only through the methods of this file. They are called without guard.mu, and may take time. For one
-// attempt, sendFreeze and sendThaw alternate and never overlap. sendTerm follows the last sendThaw; sendKill waits for nothing.
+// A task's processes are signalled only through the methods of this file and killProcesses. They are called without guard.mu, and may take
+// time. For one attempt, sendFreeze and sendThaw alternate and never overlap. sendTerm follows the last sendThaw; a kill waits for nothing.
 
 // sendTerm asks a task to end.
 func (g *guard) sendTerm(a *attempt) {
@@ -10,12 +10,6 @@ func (g *guard) sendTerm(a *attempt) {
 	if a.done&partMain == 0 {
 		a.child.terminate()
 	}
-}
-
-// sendKill kills the processes of a task, frozen or not, and returns those that it has found. It is repeated until it finds none. main
-// says whether the first process still runs, and wide asks for a search among all processes of the machine.
-func (g *guard) sendKill(a *attempt, main, wide bool) (left []int) {
-	return g.killProcesses(a, main, wide)
 }
 
 // sendFreeze stops the processes of a task where they are.

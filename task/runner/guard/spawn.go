@@ -94,7 +94,7 @@ func (g *guard) registerChild(a *attempt, c child) {
 		a.timeoutAt = a.began.Add(a.launch.Timeout.Duration())
 	}
 	g.children.mains[a.pid] = a
-	if a.launch.Turn == nil || !g.lineMoves {
+	if a.launch.Turn == nil || !g.slotsAwaited {
 		g.startReaders(a)
 	}
 	end, ended := g.children.takeEarly(a)

@@ -19,7 +19,7 @@ func frameOf(head string) []byte {
 func TestMessagesKeepTheirReleasedForm(t *testing.T) {
 	for text, m := range map[string]Message{
 		`{"op":"hello","hello":{"id":"g","build":"b","pid":7,"cgroup":"/c","freezes":true,"has_line":true}}`: {
-			Op: OpHello, Hello: &Hello{ID: "g", Build: "b", Pid: 7, Cgroup: "/c", Freezes: true, HasLine: true}},
+			Op: OpHello, Hello: &Hello{ID: "g", Build: "b", Pid: 7, Cgroup: "/c", Freezes: true, HasSlotQueue: true}},
 		`{"op":"start","x":"x1","launch":{"path":"/p","args":["\u003cé\u003e",""],"env":null,"dir":"/d","mark":"m","stop_file":"/s","timeout":1,` +
 			`"stop_grace":2,"stall_timeout":3,"granted":4,"has_reader":true,"preface":"p","turn":{"width":2,"until":5}}}`: {
 			Op: OpStart, X: "x1", Launch: &Launch{Path: "/p", Args: []string{"<é>", ""}, Dir: "/d", Mark: "m", StopFile: "/s", Timeout: 1,

@@ -7,8 +7,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestLineStartsAttemptsInOrder(t *testing.T) {
-	var l Line
+func TestSlotQueueStartsAttemptsInOrder(t *testing.T) {
+	var l SlotQueue
 	for i, step := range []struct{ got, want []Fence }{
 		{l.Join(2, Turn{Width: 1}), []Fence{2}},
 		{l.Join(5, Turn{Width: 1, Until: 10}), nil},
@@ -25,9 +25,9 @@ func TestLineStartsAttemptsInOrder(t *testing.T) {
 	}
 }
 
-func TestLineUsesItsWidthAndNoMore(t *testing.T) {
+func TestSlotQueueUsesItsWidthAndNoMore(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		var l Line
+		var l SlotQueue
 		width := rapid.IntRange(1, 3).Draw(t, "width")
 		running, waiting := map[Fence]bool{}, map[Fence]bool{}
 		for range 60 {

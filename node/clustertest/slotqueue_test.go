@@ -5,13 +5,13 @@ import (
 	"lanjobs/task/runner"
 )
 
-// This file gives the simulated runner a line, as the guard has one. All but LineUp need r.mu.
+// This file gives the simulated runner a slot queue, as the guard has one. All but Enqueue need r.mu.
 
-func (r *fakeRunner) LineUp(a *task.Assignment, spec *task.Spec, d task.Deadlines, turn task.Turn) error {
+func (r *fakeRunner) Enqueue(a *task.Assignment, spec *task.Spec, d task.Deadlines, turn task.Turn) error {
 	return r.start(a, spec, d, func(p *process) {
 		r.waiting[a.Fence] = p
-		r.lined++
-		r.launchAll(r.line.Join(a.Fence, turn))
+		r.enqueued++
+		r.launchAll(r.slots.Join(a.Fence, turn))
 	})
 }
 
@@ -29,7 +29,7 @@ func (r *fakeRunner) launchAll(fences []task.Fence) {
 
 // withdraw ends an attempt if it waits.
 func (r *fakeRunner) withdraw(f task.Fence, e runner.Exit) {
-	if p := r.waiting[f]; r.line.Withdraw(f) {
+	if p := r.waiting[f]; r.slots.Withdraw(f) {
 		delete(r.waiting, f)
 		r.neverRan(p, e)
 	}
@@ -38,5 +38,5 @@ func (r *fakeRunner) withdraw(f task.Fence, e runner.Exit) {
 func (r *fakeRunner) neverRan(p *process, e runner.Exit) {
 	e.Assignment = p.a
 	r.wg.Go(func() { r.tell(e) })
-	r.launchAll(r.line.Ended(p.a.Fence))
+	r.launchAll(r.slots.Ended(p.a.Fence))
 }

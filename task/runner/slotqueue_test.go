@@ -14,19 +14,19 @@ import (
 	"lanjobs/task/sysclock"
 )
 
-// lineUp puts an attempt into a line of the given width, where it may wait for so long.
-func (b *bench) lineUp(spec *task.Spec, width int, wait time.Duration) task.ExecutionID {
+// enqueue puts an attempt into a slot queue of the given width, where it may wait for so long.
+func (b *bench) enqueue(spec *task.Spec, width int, wait time.Duration) task.ExecutionID {
 	b.tb.Helper()
 	a := b.assignment()
-	if err := b.r.LineUp(a, spec, far(), task.Turn{Width: width, Until: sysclock.New().Boot().Add(wait)}); err != nil {
+	if err := b.r.Enqueue(a, spec, far(), task.Turn{Width: width, Until: sysclock.New().Boot().Add(wait)}); err != nil {
 		b.tb.Fatal(err)
 	}
 	return a.Execution()
 }
 
-// blockLine fills a line of width 1 with a task that runs until it is stopped.
-func (b *bench) blockLine() task.ExecutionID {
-	x := b.lineUp(script("echo runs; sleep 1000"), 1, time.Hour)
+// blockQueue fills a slot queue of width 1 with a task that runs until it is stopped.
+func (b *bench) blockQueue() task.ExecutionID {
+	x := b.enqueue(script("echo runs; sleep 1000"), 1, time.Hour)
 	b.untilPrinted(x)
 	return x
 }
@@ -44,14 +44,14 @@ func (b *bench) untilHanded(x task.ExecutionID) {
 }
 
 // Some tasks print nothing, some a little and some more than a pipe holds. Each fails if another runs beside it.
-func TestLineRunsOneAfterTheOtherAndKeepsAllOutput(t *testing.T) {
+func TestSlotQueueRunsOneAfterTheOtherAndKeepsAllOutput(t *testing.T) {
 	b, dir := newBench(t), t.TempDir()
-	first := b.blockLine()
+	first := b.blockQueue()
 	sizes := map[task.ExecutionID]int{}
 	var order string
 	for i := range 30 {
 		size := []int{0, 5, 200_000}[i%3]
-		x := b.lineUp(script(fmt.Sprintf("cd %s; mkdir busy; echo %d >> order; head -c %d /dev/zero; rmdir busy", dir, i, size)), 1, time.Hour)
+		x := b.enqueue(script(fmt.Sprintf("cd %s; mkdir busy; echo %d >> order; head -c %d /dev/zero; rmdir busy", dir, i, size)), 1, time.Hour)
 		sizes[x], order = size, order+fmt.Sprintln(i)
 	}
 	b.r.Stop(first, task.StopCancel, 0)
@@ -67,8 +67,8 @@ func TestLineRunsOneAfterTheOtherAndKeepsAllOutput(t *testing.T) {
 
 func TestAttemptThatWaitsTooLongIsGivenBack(t *testing.T) {
 	b, mark := newBench(t), filepath.Join(t.TempDir(), "mark")
-	b.blockLine()
-	if e := b.exit(b.lineUp(command("touch", mark), 1, 300*time.Millisecond)); !e.NoSlot || e.Outcome.End != task.EndDrained {
+	b.blockQueue()
+	if e := b.exit(b.enqueue(command("touch", mark), 1, 300*time.Millisecond)); !e.NoSlot || e.Outcome.End != task.EndDrained {
 		t.Errorf("%+v", e)
 	}
 	if _, err := os.Stat(mark); err == nil {
@@ -76,10 +76,10 @@ func TestAttemptThatWaitsTooLongIsGivenBack(t *testing.T) {
 	}
 }
 
-func TestStoppedAttemptLeavesTheLineAndFreesNoSlot(t *testing.T) {
+func TestStoppedAttemptLeavesTheQueueAndFreesNoSlot(t *testing.T) {
 	b, mark := newBench(t), filepath.Join(t.TempDir(), "mark")
-	b.blockLine()
-	stopped, next := b.lineUp(command("touch", mark), 1, time.Hour), b.lineUp(command("touch", mark), 1, time.Hour)
+	b.blockQueue()
+	stopped, next := b.enqueue(command("touch", mark), 1, time.Hour), b.enqueue(command("touch", mark), 1, time.Hour)
 	b.untilHanded(next)
 	for _, x := range []task.ExecutionID{stopped, next} {
 		b.r.Stop(x, task.StopCancel, task.Minute)
@@ -93,12 +93,12 @@ func TestStoppedAttemptLeavesTheLineAndFreesNoSlot(t *testing.T) {
 }
 
 // The end of a success may wait for further ones, but not for a long task.
-func TestEndIsToldWhileALongTaskHoldsTheLine(t *testing.T) {
+func TestEndIsToldWhileALongTaskHoldsTheQueue(t *testing.T) {
 	b := newBench(t)
-	first := b.blockLine()
-	short, last := b.lineUp(command("true"), 1, time.Hour), first
+	first := b.blockQueue()
+	short, last := b.enqueue(command("true"), 1, time.Hour), first
 	for range 8 {
-		last = b.lineUp(command("sleep", "1000"), 1, time.Hour)
+		last = b.enqueue(command("sleep", "1000"), 1, time.Hour)
 	}
 	b.untilHanded(last)
 	b.r.Stop(first, task.StopCancel, 0)
@@ -107,16 +107,16 @@ func TestEndIsToldWhileALongTaskHoldsTheLine(t *testing.T) {
 	}
 }
 
-func TestLineGoesOnAfterARestartOfTheNode(t *testing.T) {
+func TestSlotQueueGoesOnAfterARestartOfTheNode(t *testing.T) {
 	b := newBench(t)
-	first := b.blockLine()
-	next := b.lineUp(command("echo", "next"), 1, time.Hour)
+	first := b.blockQueue()
+	next := b.enqueue(command("echo", "next"), 1, time.Hour)
 	b.untilHanded(next)
 	if err := b.r.Close(); err != nil {
 		t.Fatal(err)
 	}
 	b.open()
-	if held := b.r.Held(); len(held) != 2 || !held[0].InLine || !held[1].InLine {
+	if held := b.r.Held(); len(held) != 2 || !held[0].Enqueued || !held[1].Enqueued {
 		t.Errorf("held: %+v", held)
 	}
 	b.r.Stop(first, task.StopCancel, 0)
