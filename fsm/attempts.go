@@ -141,7 +141,7 @@ func (e shardEdit) endAttempt(o task.Outcome, outputs []task.KV) {
 		e.succeed(outputs)
 	} else {
 		e = e.withRoom()
-		e.keepFinished()
+		e.keepFinished(o.End, verdict)
 		e.fail(o, verdict)
 	}
 	e.s.audit.releases.add(e, o, expiry)

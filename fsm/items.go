@@ -129,7 +129,7 @@ func (e shardEdit) leftItems() bool {
 
 // keepFinished moves the items that an unsuccessful attempt has finished into a new shard, which has succeeded. The shard itself starts
 // at the item in hand from now on, and its earlier failures, which were not about that item, no longer count.
-func (e shardEdit) keepFinished() {
+func (e shardEdit) keepFinished(end task.End, verdict task.Verdict) {
 	r, _ := e.j.RangeOf(e.i, e.k)
 	x := e.sh.extra()
 	switch {
@@ -140,13 +140,28 @@ func (e shardEdit) keepFinished() {
 		return
 	}
 	done := e.divide(task.ShardRange{Start: x.Taken.Hand, End: r.End}, task.ShardRange{Start: r.Start, End: x.Taken.Hand})
+	e.sh.Fails, e.sh.Losses, e.sh.Defers = 0, 0, 0
+	if e.printsAgain(end, verdict) {
+		done.enqueue()
+		return
+	}
 	done.sh.Fence, done.sh.Node, done.sh.Granted, done.sh.Ended = e.sh.Fence, e.sh.Node, e.sh.Granted, e.sh.Ended
 	done.change(func(d *Extra) {
 		d.Results, d.Outputs, d.Keepers, d.DoneIn = x.Taken.Results, x.Taken.Outputs, x.Keepers, new(e.k)
 	})
 	done.move(task.ShardSucceeded)
 	done.emit(task.EventShardState, task.Event{From: "running", To: "succeeded", Reason: "finished in shard " + itoa(e.k)})
-	e.sh.Fails, e.sh.Losses, e.sh.Defers = 0, 0, 0
+}
+
+// printsAgain reports whether the finished items of an unsuccessful attempt must run again, because their output is the job's result and
+// the log does not have exactly that. A killed program takes its buffer with it, and what the item in hand has printed would appear twice.
+func (e shardEdit) printsAgain(end task.End, verdict task.Verdict) bool {
+	if e.j.Spec.Reader != task.ReaderInOrder || e.j.Stops(e.i) || e.st.Stopping {
+		return false
+	}
+	counted := verdict == task.VerdictRetry || verdict == task.VerdictElsewhere
+	itemDies := verdict == task.VerdictPermanent || counted && e.spec.Retry.Attempts <= 1
+	return !itemDies || !end.ByItself()
 }
 
 // halve divides a failed shard that got all its items at once, and reports whether it did. Nobody knows which item is to blame until one

@@ -81,6 +81,34 @@ func TestHowABatchIsDividedWhenItsAttemptEnds(t *testing.T) {
 	}
 }
 
+func TestItemsRunAgainUnlessTheirOutputIsCertain(t *testing.T) {
+	for _, c := range []struct {
+		end      task.End
+		attempts int
+		want     string
+	}{
+		{task.EndExited, 1, "0-2 succeeded 0, 3-3 failed 1, 4-8 pending 0"},
+		{task.EndExited, 2, "0-2 pending 0, 3-3 pending 1, 4-8 pending 0"},
+		{task.EndDrained, 1, "0-2 pending 0, 3-8 pending 0"},
+		{task.EndLeaseLost, 1, "0-2 pending 0, 3-8 pending 0"},
+		{task.EndTimeout, 1, "0-2 pending 0, 3-3 failed 1, 4-8 pending 0"},
+	} {
+		st := batchStage(9, 9)
+		st.Retry.Attempts = c.attempts
+		l, job := newLedger(t), submit("j1", st)
+		job.Spec = append([]byte(`{"reader":"in_order",`), job.Spec[1:]...)
+		l.ok(0, newest("a"), job)
+		fence := l.one("j1", 0, 0)
+		for at := range int64(4) {
+			l.ok(1, next(0, 0, fence, at))
+		}
+		l.ok(1, &Report{Node: "a", Reports: []task.Report{{Job: "j1", Fence: fence, Outcome: task.Outcome{End: c.end, ExitCode: 1}}}})
+		if got := l.parts(0); got != c.want {
+			t.Errorf("%s with %d attempts: %s, want %s", c.end, c.attempts, got, c.want)
+		}
+	}
+}
+
 func TestFailuresAtStartUpDoNotCountForALaterItem(t *testing.T) {
 	l, fence := startBatch(t, batchStage(3, 3), -1)
 	l.ok(1, exit("j1", 0, 0, fence, 1))

@@ -19,6 +19,9 @@ const (
 	ReaderInOrder Reader = "in_order" // the output of the attempts that count, in the order of the list
 )
 
+// ByItself reports whether the programs of an attempt ended without being killed, and so have emptied their buffers of output.
+func (e End) ByItself() bool { return e == EndExited || e == EndBadResults || e == EndDeferred }
+
 // MaxLabels is how many labels a job may have.
 const MaxLabels = 64
 
@@ -55,5 +58,5 @@ func (s *Spec) ShownLabels() []KV {
 }
 
 // DroppedNote returns the line that stands in a piece of a log in the place of n bytes that its machine did not keep. The text is frozen,
-// because released nodes send it and say in no other way where the gap is.
+// because nodes below level 6 say in no other way where the gap is.
 func DroppedNote(n int64) string { return fmt.Sprintf("[lanjobs: %d bytes of output not kept]\n", n) }
