@@ -31,17 +31,17 @@ type logCopier struct {
 
 	mu      sync.Mutex
 	to      task.NodeID
-	refused bool               // the last request to the backup machine failed
-	ended   []task.ExecutionID // ended attempts whose logs are not yet completely copied to a second machine
+	refused bool                              // the last request to the backup machine failed
+	ended   []task.ExecutionID                // ended attempts whose logs are not yet completely copied to a second machine
+	short   map[task.ExecutionID]task.LogPart // logs that wait for their report; bounded by the outbox
 
 	// The fields below need no mutex, because only one goroutine uses them.
-	sentTo task.NodeID
-	copied map[task.ExecutionID]output.Copied
+	sender logSender
 	look   time.Duration // when the logs of running attempts are copied next, by Clock.Awake
 }
 
 func newLogCopier(c *Config, l *leases) *logCopier {
-	return &logCopier{cfg: c, leases: l, wake: newSignal()}
+	return &logCopier{cfg: c, leases: l, wake: newSignal(), short: map[task.ExecutionID]task.LogPart{}}
 }
 
 // backup returns the machine that stores copies of this node's task logs ("" if none), and whether that machine refuses them.
@@ -101,14 +101,14 @@ func (c *logCopier) idle() time.Duration {
 func (c *logCopier) todo(now time.Duration) []task.ExecutionID {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.to != c.sentTo {
-		c.sentTo, c.copied, c.look = c.to, map[task.ExecutionID]output.Copied{}, now
+	if c.to != c.sender.to {
+		c.sender, c.look = logSender{cfg: c.cfg, to: c.to, copied: map[task.ExecutionID]output.Copied{}, speed: copySpeed}, now
 	}
 	if c.to == "" {
 		return nil
 	}
-	if len(c.copied) > 2*maxCopied { // safe, because the backup machine reports how much of each log it has
-		clear(c.copied)
+	if len(c.sender.copied) > 2*maxCopied { // safe, because the backup machine reports how much of each log it has
+		clear(c.sender.copied)
 	}
 	list := slices.Clone(c.ended)
 	if now >= c.look {
@@ -122,6 +122,40 @@ func (c *logCopier) todo(now time.Duration) []task.ExecutionID {
 
 // copy sends the new output of some attempts to the backup machine. It returns false if a request fails.
 func (c *logCopier) copy(ctx context.Context, todo []task.ExecutionID) bool {
+	ok := c.sender.send(ctx, todo, c.complete)
+	if len(todo) > 0 && ctx.Err() == nil {
+		c.note(c.sender.to, !ok)
+	}
+	return ok
+}
+
+// note records whether the backup machine refused the task logs. If it did, the leader chooses another machine at the next poll.
+func (c *logCopier) note(to task.NodeID, refused bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.refused = refused && c.to == to
+}
+
+// complete records that an attempt's output so far has been copied.
+func (c *logCopier) complete(x task.ExecutionID) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if i := slices.Index(c.ended, x); i >= 0 {
+		c.ended = slices.Delete(c.ended, i, i+1)
+		delete(c.sender.copied, x)
+	}
+}
+
+// logSender sends logs to one machine.
+type logSender struct {
+	cfg    *Config
+	to     task.NodeID
+	copied map[task.ExecutionID]output.Copied
+	speed  int // in bytes per second; 0 for no limit
+}
+
+// send sends the new output of some attempts, and calls complete for each whose output so far is copied. It returns false if a request fails.
+func (c *logSender) send(ctx context.Context, todo []task.ExecutionID, complete func(task.ExecutionID)) bool {
 	for len(todo) > 0 {
 		q := &transport.CopyLogRequest{}
 		var rest []task.ExecutionID
@@ -133,7 +167,7 @@ func (c *logCopier) copy(ctx context.Context, todo []task.ExecutionID) bool {
 			}
 			part, err := output.Next(c.cfg.LogDir, x, c.copied[x], copyBytes-size)
 			if err != nil || len(part.Data) == 0 { // the task has printed nothing new, or its log was removed
-				c.complete(x)
+				complete(x)
 				continue
 			}
 			q.Parts = append(q.Parts, part)
@@ -142,47 +176,37 @@ func (c *logCopier) copy(ctx context.Context, todo []task.ExecutionID) bool {
 		if len(q.Parts) == 0 {
 			return true
 		}
-		var reply transport.CopyLogReply
-		err := untilStalled(ctx, c.cfg.Clock, copyTimeout, func(ctx context.Context) error {
-			return c.cfg.Caller.Call(ctx, c.sentTo, transport.MethodCopyLog, q, &reply)
-		})
-		refused := err != nil || len(reply.Sizes) != len(q.Parts)
-		c.note(refused)
-		if refused {
-			c.cfg.Log.Debug("cannot copy task logs to the backup machine", "node", c.sentTo, "error", err)
+		sizes, ok := c.call(ctx, q, copyTimeout)
+		if !ok {
 			return false
 		}
 		for i, part := range q.Parts {
-			has := reply.Sizes[i]
+			has := sizes[i]
 			c.copied[part.Execution] = output.Copied{Seq: part.Seq, Offset: has}
 			switch end := part.Offset + int64(len(part.Data)); {
 			case part.Last && has >= end:
-				c.complete(part.Execution)
+				complete(part.Execution)
 			case has > part.Offset: // send more of a log only if its copy grew; otherwise retry in the next round
 				rest = append(rest, part.Execution)
 			}
 		}
 		todo = rest
-		if !bell.WaitFor(ctx, c.cfg.Clock, time.Duration(size)*time.Second/copySpeed, nil) {
+		if c.speed > 0 && !bell.WaitFor(ctx, c.cfg.Clock, time.Duration(size)*time.Second/time.Duration(c.speed), nil) {
 			return false
 		}
 	}
 	return true
 }
 
-// note records whether the backup machine refused the task logs. If it did, the leader chooses another machine at the next poll.
-func (c *logCopier) note(refused bool) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.refused = refused && c.to == c.sentTo
-}
-
-// complete records that an attempt's output so far has been copied.
-func (c *logCopier) complete(x task.ExecutionID) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if i := slices.Index(c.ended, x); i >= 0 {
-		c.ended = slices.Delete(c.ended, i, i+1)
-		delete(c.copied, x)
+// call sends parts of logs, and returns the size of the copied file for each.
+func (c *logSender) call(ctx context.Context, q *transport.CopyLogRequest, timeout time.Duration) (sizes []int64, ok bool) {
+	var reply transport.CopyLogReply
+	err := untilStalled(ctx, c.cfg.Clock, timeout, func(ctx context.Context) error {
+		return c.cfg.Caller.Call(ctx, c.to, transport.MethodCopyLog, q, &reply)
+	})
+	if err != nil || len(reply.Sizes) != len(q.Parts) {
+		c.cfg.Log.Debug("cannot copy task logs to the backup machine", "node", c.to, "error", err)
+		return nil, false
 	}
+	return reply.Sizes, true
 }

@@ -27,10 +27,19 @@ type reporter struct {
 // runner keeps each exit on disk.
 func (r *reporter) collect(ctx context.Context) {
 	exits := r.cfg.Runner.Exits()
+	var copies sync.WaitGroup // at most one for each slot
+	defer copies.Wait()
 	for r.signals.await(ctx, func() bool { return r.outbox.len() < maxOutbox }) {
 		select {
 		case e := <-exits:
-			r.ended(&e)
+			if long := r.copier.takeAwaited(&e); !long {
+				r.ended(&e)
+				continue
+			}
+			copies.Go(func() {
+				r.copier.copyNow(ctx, e.Assignment.Execution())
+				r.ended(&e)
+			})
 		case <-ctx.Done():
 			return
 		}
@@ -57,9 +66,6 @@ func (r *reporter) ended(e *runner.Exit) {
 		r.cfg.Log.Debug("attempt ended", attrs(&e.Assignment, "end", report.Outcome.String())...)
 	}
 	r.finished(report.Fence, hurry)
-	if !e.Silent {
-		r.copier.attemptEnded(e.Assignment.Execution())
-	}
 }
 
 // finish queues the reports of attempts that ended before their process was started.
@@ -143,6 +149,7 @@ func (r *reporter) nextGroup(ctx context.Context) []*delivery {
 // alone, so that a bad report does not block the others. send calls answered as soon as the request returns, so that the next batch does
 // not wait for the disk.
 func (r *reporter) send(ctx context.Context, group []*delivery, answered func()) {
+	r.copier.copyShort(ctx, group)
 	codes, err := r.call(ctx, group)
 	answered()
 	switch {

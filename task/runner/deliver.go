@@ -62,7 +62,7 @@ func (r *Runner) exitOf(a *attempt) Exit {
 	if a.record.Image != "" {
 		_ = r.containers.dismiss(a.x) // the cleaner repeats this, and reports an error
 	}
-	out := Exit{Assignment: a.assignment, Silent: exit.Silent, NoSlot: exit.NoSlot, Outcome: outcomeOf(&exit)}
+	out := Exit{Assignment: a.assignment, Silent: exit.Silent, HasReader: a.record.HasReader, NoSlot: exit.NoSlot, Outcome: outcomeOf(&exit)}
 	if a.outcome != nil {
 		out.Outcome = *a.outcome
 	}

@@ -313,6 +313,7 @@ type Exit struct {
 	Outcome    task.Outcome
 	Outputs    []task.KV // the values in the LANJOBS_OUTPUT file of a successful task
 	Silent     bool      // the task is known to have printed nothing
+	HasReader  bool      // see task.Spec.HasReader
 	NoSlot     bool      // the attempt has waited in the slot queue, and was not started
 }
 

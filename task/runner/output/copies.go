@@ -55,6 +55,12 @@ func Next(dir string, x task.ExecutionID, c Copied, limit int) (task.LogPart, er
 	return part, nil
 }
 
+// Silence returns the whole log of an attempt that has printed nothing. Its own log lacks the mark that says that a copy is complete.
+func Silence(x task.ExecutionID) task.LogPart {
+	data := append([]byte(logMagic), make([]byte, logHeader-len(logMagic))...)
+	return task.LogPart{Execution: x, Data: append(data, byte(markEnd), 0), Last: true}
+}
+
 // maxCopiedFile is the maximum size of a copied log file. Long lines can make a file somewhat larger than planned.
 var maxCopiedFile = ringSize(task.MaxKeepOutputMB<<20) + logOverfull + 1<<20
 

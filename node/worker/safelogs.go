@@ -1,0 +1,81 @@
+package worker
+
+import (
+	"context"
+	"time"
+
+	"lanjobs/task"
+	"lanjobs/task/runner"
+	"lanjobs/task/runner/output"
+	"lanjobs/transport"
+)
+
+// Output that somebody waits for is a result: the backup machine gets it before the leader hears that the task has exited. A short log
+// is sent together with those of the other reports of a request. A long one is sent while the attempt still has its lease and its slot.
+// As with result files, one copy must do if the backup machine fails.
+const (
+	shortLog = 16 << 10
+	// shortLogTimeout is how long the request for short logs may make no progress. Their leases are no longer renewed meanwhile.
+	shortLogTimeout = time.Second
+)
+
+// takeAwaited takes care of the log of an attempt that has ended. It reports whether the caller must call copyNow before the attempt is
+// reported.
+func (c *logCopier) takeAwaited(e *runner.Exit) (long bool) {
+	x := e.Assignment.Execution()
+	if to, refused := c.backup(); !e.HasReader || !e.Outcome.End.ByItself() || to == "" || refused || c.cfg.LogDir == "" {
+		if !e.Silent {
+			c.attemptEnded(x)
+		}
+		return false
+	}
+	part := output.Silence(x)
+	if !e.Silent {
+		var err error
+		if part, err = output.Next(c.cfg.LogDir, x, output.Copied{}, shortLog); err != nil || !part.Last {
+			return true
+		}
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.short[x] = part
+	return false
+}
+
+// copyNow copies the whole log of an attempt, at full speed.
+func (c *logCopier) copyNow(ctx context.Context, x task.ExecutionID) {
+	to, _ := c.backup()
+	now := &logSender{cfg: c.cfg, to: to, copied: map[task.ExecutionID]output.Copied{}}
+	whole := false
+	if ok := now.send(ctx, []task.ExecutionID{x}, func(task.ExecutionID) { whole = true }); !ok || !whole {
+		c.note(to, !ok)
+		c.attemptEnded(x)
+	}
+}
+
+// copyShort copies the short logs that belong to some reports, in one request.
+func (c *logCopier) copyShort(ctx context.Context, reports []*delivery) {
+	q := &transport.CopyLogRequest{}
+	c.mu.Lock()
+	to, refused := c.to, c.refused
+	for i := 0; i < len(reports) && len(c.short) > 0; i++ {
+		x := reports[i].report.Fence.Execution()
+		if part, waits := c.short[x]; waits {
+			q.Parts = append(q.Parts, part)
+			delete(c.short, x)
+		}
+	}
+	c.mu.Unlock()
+	if len(q.Parts) == 0 {
+		return
+	}
+	if to != "" && !refused {
+		if _, ok := (&logSender{cfg: c.cfg, to: to}).call(ctx, q, shortLogTimeout); ok {
+			return
+		}
+		c.note(to, true)
+	}
+	for _, part := range q.Parts {
+		c.attemptEnded(part.Execution)
+	}
+}
