@@ -27,6 +27,7 @@ var calls = map[transport.Method]call{
 	transport.MethodHistory:    {machine: answer(itself, backend.answerHistory), strangers: true},
 	transport.MethodTwin:       {machine: answer(clonesOf, (*clones).answer), strangers: true},
 	transport.MethodReadLog:    {machine: answer(logsOf, (*logs).read)},
+	transport.MethodReadLogs:   {machine: answer(logsOf, (*logs).readMany)},
 	transport.MethodCopyLog:    {machine: answer(logsOf, (*logs).store)},
 	transport.MethodSearchLogs: {machine: answer(logsOf, (*logs).search)},
 	transport.MethodHave:       {machine: answer(transferOf, (*transfer.Service).AnswerHave)},

@@ -51,7 +51,7 @@ func (l *logs) copiesOf(id task.NodeID) (string, error) {
 
 // read returns a piece of an attempt's output to the calling node.
 func (l *logs) read(ctx context.Context, _ task.NodeID, q *transport.LogRequest) (*transport.LogReply, error) {
-	want := output.Query{Execution: q.Execution, Stream: q.Stream, From: q.From, Limit: q.Limit, Tail: q.Tail, To: q.To, Times: q.Times, Hold: q.Hold}
+	want := output.Query{Execution: q.Execution, Stream: q.Stream, From: q.From, Limit: q.Limit, Tail: q.Tail, To: q.To, Times: q.Times, Hold: q.Hold, Typed: q.Typed}
 	var p output.Piece
 	dir, err := l.copiesOf(q.Node)
 	switch {
@@ -67,7 +67,29 @@ func (l *logs) read(ctx context.Context, _ task.NodeID, q *transport.LogRequest)
 	if err != nil {
 		return nil, err
 	}
-	return &transport.LogReply{Data: p.Data, From: p.From, Next: p.Next, Done: p.Done, Ended: p.Ended, Until: p.Until}, nil
+	return &transport.LogReply{Data: p.Data, From: p.From, Next: p.Next, Done: p.Done, Ended: p.Ended, Until: p.Until, Typed: q.Typed, Dropped: p.Dropped}, nil
+}
+
+// readMany returns pieces of several logs, up to a limit. The tasks of all of them hear of their reader.
+func (l *logs) readMany(ctx context.Context, from task.NodeID, q *transport.LogsRequest) (*transport.LogsReply, error) {
+	r, left := &transport.LogsReply{}, q.Limit
+	for _, one := range q.Logs {
+		if left <= 0 {
+			if one.Keep && one.Node == l.self {
+				l.runner.KeepLog(one.Execution, one.Stream, one.From)
+			}
+			continue
+		}
+		if one.Limit, one.Hold = left, 0; one.Tail > 0 {
+			one.Limit = 0 // a smaller limit would mean fewer lines
+		}
+		answer := transport.LogAnswer{Failed: true}
+		if piece, err := l.read(ctx, from, &one); err == nil {
+			answer, left = transport.LogAnswer{Piece: *piece}, left-len(piece.Data)
+		}
+		r.Logs = append(r.Logs, answer)
+	}
+	return r, nil
 }
 
 // store saves a copy of another machine's task output. Each machine can write only to its own folder.
@@ -114,6 +136,9 @@ func (l *logs) search(ctx context.Context, _ task.NodeID, q *transport.SearchLog
 			r.Missing = append(r.Missing, x)
 		} else if err != nil {
 			return nil, err
+		}
+		if output.HasGap(dir, x) {
+			r.Gaps++
 		}
 		for _, f := range found {
 			r.Found = append(r.Found, transport.FoundLine{Execution: x, Offset: f.Offset, Time: f.Time, Text: f.Text})

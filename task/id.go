@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -143,6 +144,20 @@ func ParseRanges(s string) ([]Range, error) {
 		out = append(out, Range{a, b})
 	}
 	return out, nil
+}
+
+// MergeRanges sorts ranges and merges those that overlap.
+func MergeRanges(rs []Range) []Range {
+	slices.SortFunc(rs, func(a, b Range) int { return a.First - b.First })
+	out := rs[:0]
+	for _, r := range rs {
+		if n := len(out); n > 0 && r.First <= out[n-1].Last {
+			out[n-1].Last = max(out[n-1].Last, r.Last)
+			continue
+		}
+		out = append(out, r)
+	}
+	return out
 }
 
 // FormatRanges writes sorted shard numbers the way ParseRanges reads them.

@@ -232,6 +232,7 @@ type LogRequest struct {
 	Times     string      // if set, prefix each line with its time in this zone, such as "Z" or "+01:00"
 	Hold      task.Millis // how long to wait for new output if the attempt is still running
 	Keep      bool        // the reader needs all output from From on, so the task must wait for it
+	Typed     bool        // the reader wants a gap as LogReply.Dropped, and not as a line
 }
 
 // LogReply is a piece of an attempt's output. Done means that the attempt has ended and no more output follows.
@@ -242,6 +243,9 @@ type LogReply struct {
 	Done  bool
 	Ended bool  // the log file is marked as complete
 	Until int64 // when the last returned byte was printed, as cluster time in Unix milliseconds
+	// Typed confirms LogRequest.Typed, which earlier versions ignore. Dropped bytes are then missing before Data.
+	Typed   bool
+	Dropped int64
 }
 
 // CopyLogRequest carries new task output from the calling node to the node that keeps its copies. Repeating it is harmless.
@@ -263,6 +267,7 @@ type SearchLogsRequest struct {
 type SearchLogsReply struct {
 	Found   []FoundLine
 	Missing []task.ExecutionID
+	Gaps    int // how many of the searched logs lack their middle
 }
 
 // FoundLine is a line of task output that matches a search.

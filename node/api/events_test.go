@@ -88,8 +88,8 @@ func TestEventsOfADeletedJob(t *testing.T) {
 	}
 }
 
-// stream is a client that reads lines as they come.
-type stream struct {
+// eventStream is a client that reads lines as they come.
+type eventStream struct {
 	header http.Header
 	status int
 	r      *io.PipeReader
@@ -99,15 +99,15 @@ type stream struct {
 	done   chan struct{}
 }
 
-func (s *stream) Header() http.Header         { return s.header }
-func (s *stream) WriteHeader(n int)           { s.status = n }
-func (s *stream) Write(b []byte) (int, error) { return s.w.Write(b) }
-func (s *stream) Flush()                      {}
+func (s *eventStream) Header() http.Header         { return s.header }
+func (s *eventStream) WriteHeader(n int)           { s.status = n }
+func (s *eventStream) Write(b []byte) (int, error) { return s.w.Write(b) }
+func (s *eventStream) Flush()                      {}
 
-func (c *cluster) stream(query string) *stream {
+func (c *cluster) stream(query string) *eventStream {
 	r, w := io.Pipe()
 	ctx, cancel := context.WithCancel(WithBy(context.Background(), "anna"))
-	s := &stream{header: http.Header{}, r: r, w: w, lines: make(chan string, 1000), cancel: cancel, done: make(chan struct{})}
+	s := &eventStream{header: http.Header{}, r: r, w: w, lines: make(chan string, 1000), cancel: cancel, done: make(chan struct{})}
 	req, _ := http.NewRequestWithContext(ctx, "GET", "/v1/events?"+query, nil)
 	go func() {
 		defer close(s.done)
@@ -124,7 +124,7 @@ func (c *cluster) stream(query string) *stream {
 }
 
 // got returns the events received so far.
-func (s *stream) got(t *testing.T) (events []task.Event, empty int) {
+func (s *eventStream) got(t *testing.T) (events []task.Event, empty int) {
 	t.Helper()
 	synctest.Wait()
 	for {
@@ -145,7 +145,7 @@ func (s *stream) got(t *testing.T) (events []task.Event, empty int) {
 	}
 }
 
-func (s *stream) end() {
+func (s *eventStream) end() {
 	s.cancel()
 	<-s.done
 }
@@ -189,7 +189,7 @@ func TestFollowEvents(t *testing.T) {
 		if events, empty := fresh.got(t); len(events) > 0 || empty != 1 {
 			t.Errorf("%d events, %d signs of life", len(events), empty)
 		}
-		for _, s := range []*stream{fresh, leases, last} {
+		for _, s := range []*eventStream{fresh, leases, last} {
 			s.end()
 		}
 		if n := c.api.allowed.Owner.Streams.Used(); n != 0 {
@@ -250,7 +250,7 @@ func TestAPlainWorkerStreamsFromTheLeader(t *testing.T) {
 		set(forward)
 		l.run("n3", "j7k3q9", 0, 0)
 		time.Sleep(2 * time.Second)
-		for name, s := range map[string]*stream{"fresh": fresh, "old": old} {
+		for name, s := range map[string]*eventStream{"fresh": fresh, "old": old} {
 			if events, _ := s.got(t); kinds(events) != "lease.grant job.state lease.confirm lease.release stage.state job.state" {
 				t.Errorf("%s: %s", name, kinds(events))
 			}
@@ -271,7 +271,7 @@ func TestStreamsOfAPlainWorkerHaveExactlyTheNewEvents(t *testing.T) {
 		f := follower(t, l)
 		f.standing = view.Standing{}
 		l.submit(hello)
-		streams := map[string]*stream{}
+		streams := map[string]*eventStream{}
 		for _, query := range []string{"tail=0&kind=lease,job.submit", "from=0&kind=lease,job.submit", "tail=1&kind=lease"} {
 			streams[query] = f.stream("follow=1&" + query)
 		}

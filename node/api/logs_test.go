@@ -17,13 +17,31 @@ import (
 // logNode answers log requests as a node's runner does.
 func (c *cluster) logNode(answer func(to nodeID, r *transport.LogRequest) (transport.LogReply, error)) {
 	c.call = func(_ context.Context, to nodeID, method transport.Method, request, reply any) error {
-		if method != transport.MethodReadLog {
+		if many, is := request.(*transport.LogsRequest); is {
+			return c.readMany(to, many, reply.(*transport.LogsReply), answer)
+		} else if method != transport.MethodReadLog {
 			c.t.Errorf("%s was called", method)
 		}
 		r, err := answer(to, request.(*transport.LogRequest))
 		*reply.(*transport.LogReply) = r
 		return err
 	}
+}
+
+// readMany answers a request for many logs. The machine n4 is too old for that.
+func (c *cluster) readMany(to nodeID, q *transport.LogsRequest, reply *transport.LogsReply, answer func(nodeID, *transport.LogRequest) (transport.LogReply, error)) error {
+	if to == "n4" {
+		return task.NewProblem(task.ErrInvalid, "unknown call", "")
+	}
+	for left, i := q.Limit, 0; i < len(q.Logs) && left > 0; i++ {
+		q.Logs[i].Limit = left
+		piece, err := answer(to, &q.Logs[i])
+		if errors.Is(err, task.ErrNoLeader) {
+			return err
+		}
+		reply.Logs, left = append(reply.Logs, transport.LogAnswer{Piece: piece, Failed: err != nil}), left-len(piece.Data)
+	}
+	return nil
 }
 
 const logPath = "/v1/jobs/hello/shards/main/0/attempts/"
@@ -39,7 +57,7 @@ func TestLogOfAnAttempt(t *testing.T) {
 	var at nodeID
 	c.logNode(func(to nodeID, r *transport.LogRequest) (transport.LogReply, error) {
 		at, asked = to, r
-		return transport.LogReply{Data: []byte("hello <b>\n"), Next: 110, Done: r.Execution == "x1"}, nil
+		return transport.LogReply{Data: []byte("hello <b>\n"), Next: 110, Done: r.Execution == "x1", Ended: r.Execution == "x1"}, nil
 	})
 	for _, x := range []struct {
 		k, node, execution, done string

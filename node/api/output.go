@@ -1,71 +1,163 @@
 package api
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"net/url"
-	"slices"
-	"strconv"
+	"strings"
 
+	"lanjobs/node/api/logs"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
-	"lanjobs/task/bell"
 	"lanjobs/transport"
+	"lanjobs/transport/stream"
 )
 
-const (
-	outputPiece   = 256 << 10 // the bytes of one request for a log
-	outputReaders = 8         // how many logs are requested at a time
-	outputHeld    = 1 << 20   // about this many bytes of a job's output are kept in memory; the rest is read twice
-)
+// outputHeld is about how many bytes of a job's output are kept in memory. The rest is read twice.
+const outputHeld = 1 << 20
 
 const partialHint = "To get what there is, add partial=1."
 
-// outputPart is an attempt whose log is a part of a job's output.
-type outputPart struct {
-	stage          string
-	shard, attempt int
-	order          [2]int64 // the stage's index, and the place of the shard's work in the stage
-}
-
-// jobOutput reads the output of a job.
+// jobOutput checks the stream of a job's output, and takes its bytes.
 type jobOutput struct {
-	*wholeJobHandlers
-	q       *request
-	stream  string
-	partial bool // the caller accepts output that is not that of one whole run
+	job      task.JobView
+	partial  bool // the caller accepts output that is not that of one whole run
+	anyState bool // the caller has selected shards by their state
+	shards   int  // how many have ended in the stream
 }
 
 // output answers GET /v1/jobs/{ref}/output. It reads all logs before it sends a byte, because only a status can tell the caller what is
 // missing and why.
-func (h *wholeJobHandlers) output(w http.ResponseWriter, q *request) error {
-	ctx := q.http.Context()
-	o := &jobOutput{h, q, cmp.Or(q.choice("stream", "stdout", "stderr"), "stdout"), q.flag("partial")}
-	parts, err := o.parts(ctx)
-	if err != nil {
+func (h *wholeJobHandlers) output(w http.ResponseWriter, q *request) (err error) {
+	ctx, selected := q.http.Context(), q.selection()
+	o := &jobOutput{partial: q.flag("partial"), anyState: q.query.Has("state")}
+	pages := &stream.Client{Get: h.getter(q), Clock: h.api.cfg.Clock, Patience: defaultWait, Query: stream.Query{Stage: selected.Stage, Shards: selected.Shards,
+		States: q.list("state", shardStates), InOrder: true, Streams: []string{cmp.Or(q.choice("stream", "stdout", "stderr"), "stdout")}}}
+	if o.job, err = h.job(ctx, q); err != nil {
 		return err
+	} else if !o.job.State.Final() && !o.partial {
+		return notEnded(&o.job)
 	}
-	held := &holder{}
-	for some := range slices.Chunk(parts, outputReaders) {
-		if err := o.copy(ctx, held, some, held.endPart); err != nil {
-			return err
-		}
-	}
-	return h.stream(w, q, typeText, func() error {
-		_, err := w.Write(held.data[:held.whole])
-		for some := range slices.Chunk(parts[held.parts:], outputReaders) {
-			if err != nil {
-				break
+	pages.Job = o.job.ID
+	var held []byte
+	var rest string // the cursor of what is not held; "" if that is nothing
+	err = pages.Read(ctx, func(page *transport.OutputPage) error {
+		data, err := o.bytesOf(page)
+		if rest == "" {
+			if held = append(held, data...); len(held) >= outputHeld && !page.Done {
+				rest = page.Next
 			}
-			err = o.copy(ctx, w, some, func() {})
 		}
 		return err
 	})
+	switch {
+	case err != nil:
+		return err
+	case o.shards > 0 || o.partial || o.anyState:
+	case q.query.Has("shards"):
+		return task.NewProblem(task.ErrNotFound, fmt.Sprintf("job %s has no shard %s.", o.job.ID, view.Quote(q.query.Get("shards"))), "")
+	case o.job.State != task.JobSucceeded:
+		return notSucceeded(&o.job)
+	}
+	return h.stream(w, q, typeText, func() error {
+		if _, err := w.Write(held); err != nil || rest == "" {
+			return err
+		}
+		pages.After = rest
+		return pages.Read(ctx, func(page *transport.OutputPage) error {
+			data, err := o.bytesOf(page)
+			if err == nil {
+				_, err = w.Write(data)
+			}
+			return err
+		})
+	})
+}
+
+// getter returns how the stream of a job is requested for the caller of q.
+func (h *wholeJobHandlers) getter(q *request) stream.Get {
+	return func(ctx context.Context, path string, query url.Values) ([]byte, http.Header, error) {
+		local := h.shards.stream
+		if !strings.HasSuffix(path, "/stream") {
+			local = h.asLeader
+		}
+		one := q.with(path, query)
+		one.hold = logs.MaxWait
+		rep, err := h.read(ctx, one, local)
+		if err != nil {
+			return nil, nil, err
+		}
+		header := http.Header{}
+		for name, value := range rep.header {
+			header.Set(name, value)
+		}
+		return rep.body, header, nil
+	}
+}
+
+// asLeader answers a request for any route, as if another member had forwarded it.
+func (h *wholeJobHandlers) asLeader(ctx context.Context, q *request) (any, error) {
+	rep, err := h.api.ServeForwarded(ctx, h.api.forwardAs(q, http.MethodGet, q.http.URL.RequestURI()))
+	if err != nil {
+		return nil, err
+	}
+	return &reply{status: rep.Status, header: rep.Header, body: rep.Body}, nil
+}
+
+// bytesOf returns the output in a page, or why it is not complete.
+func (o *jobOutput) bytesOf(page *transport.OutputPage) (data []byte, err error) {
+	for i := range page.Records {
+		r := &page.Records[i]
+		switch data = append(data, r.Data...); r.Kind {
+		case transport.OutputGap:
+			err = o.refuseGap(r)
+		case transport.OutputShardEnd:
+			o.shards++
+			if flaw := o.flaw(r); flaw != "" && !o.partial {
+				err = task.NewProblem(task.ErrConflict, fmt.Sprintf("the output is not complete: %s/%s %s.", o.job.ID, r.Name(), flaw), partialHint)
+			}
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return data, nil
+}
+
+// refuseGap returns the error for a gap, or nil if the caller accepts it. Even partial output has no hole within a shard.
+func (o *jobOutput) refuseGap(r *transport.OutputRecord) error {
+	missing := func(kind error, hint string) error {
+		return task.NewProblem(kind, fmt.Sprintf("the output of %s/%s is not complete: %s", o.job.ID, r.Name(), stream.Explain(r)), hint)
+	}
+	switch {
+	case r.Cause == transport.CauseDropped:
+		return missing(task.ErrConflict, "Raise keep_output in the job file, or let the task write a file and name that in results. To leave this shard out, select the others with shards=.")
+	case r.Cause == transport.CauseUnreadable:
+		return missing(task.ErrNoLeader, "Repeat the request when the machine is back.")
+	case o.partial:
+		return nil
+	case r.Cause == transport.CauseShortCopy:
+		return missing(task.ErrNoLeader, "Repeat the request when the machine is back. "+partialHint)
+	}
+	return missing(task.ErrConflict, partialHint)
+}
+
+// flaw says why the attempt of a shard has not printed exactly the output of its work, or returns "".
+func (o *jobOutput) flaw(r *transport.OutputRecord) string {
+	switch {
+	case r.State == view.StateSkipped && o.job.State == task.JobSucceeded: // its stage was not meant to run
+	case r.State != task.ShardSucceeded.String() && !o.anyState:
+		return "has not succeeded: its state is " + r.State
+	case r.Cause == transport.CauseSkipped:
+		return "did not run, because " + r.Note
+	case r.DoneIn != nil:
+		return "was finished by an attempt that then failed or moved, so its log may end with a part of another item"
+	case r.Cause != "":
+		return "saved checkpoints and had several attempts, so the last one may have printed only the end"
+	}
+	return ""
 }
 
 // stream sends a response whose body write produces. If that fails, it breaks the connection, so that no caller takes the beginning for the
@@ -82,68 +174,6 @@ func (h *wholeJobHandlers) stream(w http.ResponseWriter, q *request, contentType
 		panic(http.ErrAbortHandler)
 	}
 	return nil
-}
-
-// holder keeps the first parts of an output, and discards the others.
-type holder struct {
-	data         []byte
-	parts, whole int // how many parts are complete in data, and their bytes
-	full         bool
-}
-
-func (h *holder) Write(b []byte) (int, error) {
-	if h.full = h.full || len(h.data)+len(b) > outputHeld; !h.full {
-		h.data = append(h.data, b...)
-	}
-	return len(b), nil
-}
-
-func (h *holder) endPart() {
-	if !h.full {
-		h.parts, h.whole = h.parts+1, len(h.data)
-	}
-}
-
-// parts returns the attempts whose logs make up the output, in the order of their work.
-func (o *jobOutput) parts(ctx context.Context) (parts []outputPart, err error) {
-	query := o.q.copyQuery("stage", "shards", "state")
-	o.q.selection()
-	o.q.list("state", shardStates)
-	j, err := o.job(ctx, o.q)
-	if err != nil {
-		return nil, err
-	}
-	if !j.State.Final() && !o.partial {
-		return nil, notEnded(&j)
-	}
-	query.Set("limit", strconv.Itoa(maxPage))
-	selected := 0
-	for more := true; more; {
-		var page task.List[task.ShardView]
-		if err := o.get(ctx, o.q.with(o.q.jobPath()+"/shards", query), o.shards.list, &page); err != nil {
-			return nil, err
-		}
-		for i := range page.Items {
-			part, err := o.partOf(ctx, &j, &page.Items[i])
-			if err != nil {
-				return nil, err
-			}
-			if part.attempt > 0 {
-				parts = append(parts, part)
-			}
-		}
-		query.Set("after", page.Next)
-		selected, more = selected+len(page.Items), page.Next != ""
-	}
-	switch {
-	case selected > 0 || o.partial || query.Has("state"):
-	case query.Has("shards"):
-		return nil, task.NewProblem(task.ErrNotFound, fmt.Sprintf("job %s has no shard %s.", j.ID, view.Quote(query.Get("shards"))), "")
-	case j.State != task.JobSucceeded:
-		return nil, notSucceeded(&j)
-	}
-	slices.SortStableFunc(parts, func(a, b outputPart) int { return slices.Compare(a.order[:], b.order[:]) })
-	return slices.CompactFunc(parts, func(a, b outputPart) bool { return a.stage == b.stage && a.shard == b.shard && a.attempt == b.attempt }), nil
 }
 
 // copyQuery returns those of the named parameters that a request has.
@@ -163,128 +193,4 @@ func notEnded(j *task.JobView) error {
 
 func notSucceeded(j *task.JobView) error {
 	return task.NewProblem(task.ErrConflict, fmt.Sprintf("job %s has not succeeded: its state is %s.", j.ID, j.State), partialHint)
-}
-
-// partOf returns the attempt that has printed a shard's output. Its number is 0 if there is none.
-func (o *jobOutput) partOf(ctx context.Context, j *task.JobView, sh *task.ShardView) (outputPart, error) {
-	stage := slices.IndexFunc(j.Stages, func(st task.StageView) bool { return st.Name == sh.Stage })
-	part := outputPart{sh.Stage, sh.Shard, sh.Attempt, [2]int64{int64(stage), int64(sh.Shard)}}
-	if sh.Batch != nil {
-		part.order[1] = sh.Batch.Start
-	} else if sh.Range != nil {
-		part.order[1] = sh.Range.Start
-	}
-	if flaw := o.flaw(j, sh); flaw != "" && !o.partial {
-		return part, task.NewProblem(task.ErrConflict, fmt.Sprintf("the output is not complete: %s/%s/%d %s.", j.ID, sh.Stage, sh.Shard, flaw), partialHint)
-	}
-	if sh.Batch == nil || sh.Batch.DoneIn == nil {
-		return part, nil
-	}
-	part.shard, part.attempt = *sh.Batch.DoneIn, 0
-	var doer task.List[task.ShardView]
-	query := url.Values{"stage": {sh.Stage}, "shards": {strconv.Itoa(part.shard)}, "attempts": {"1"}}
-	err := o.get(ctx, o.q.with(o.q.jobPath()+"/shards", query), o.shards.list, &doer)
-	for _, other := range doer.Items {
-		if i := slices.IndexFunc(other.History, func(a task.AttemptView) bool { return a.Fence == sh.Fence }); i >= 0 {
-			part.attempt = other.History[i].Attempt
-		}
-	}
-	return part, err
-}
-
-// flaw says why a shard's last attempt has not printed exactly the output of its work, or returns "".
-func (o *jobOutput) flaw(j *task.JobView, sh *task.ShardView) string {
-	switch {
-	case sh.State == view.StateSkipped && j.State == task.JobSucceeded: // its stage was not meant to run
-	case sh.State != task.ShardSucceeded.String() && !o.q.query.Has("state"):
-		return "has not succeeded: its state is " + sh.State
-	case sh.Skipped != "":
-		return "did not run, because job " + string(sh.Skipped) + " has done its work"
-	case sh.Batch != nil && sh.Batch.DoneIn != nil:
-		return "was finished by an attempt that then failed or moved, so its log may end with a part of another item"
-	case sh.Batch == nil && sh.Attempt > 1 && sh.CheckpointSeq > 0:
-		return "saved checkpoints and had several attempts, so the last one may have printed only the end"
-	}
-	return ""
-}
-
-// logPiece is a piece of a part's log, or the reason why it cannot be had.
-type logPiece struct {
-	data []byte
-	next int64
-	last bool
-	err  error
-}
-
-// copy writes the logs of some parts in their order, and calls ended after each. It requests their first pieces at the same time.
-func (o *jobOutput) copy(ctx context.Context, to io.Writer, parts []outputPart, ended func()) error {
-	for i, p := range inParallel(parts, func(part outputPart) logPiece { return o.piece(ctx, part, 0) }) {
-		for ; ; p = o.piece(ctx, parts[i], p.next) {
-			if p.err != nil {
-				return p.err
-			}
-			if _, err := to.Write(p.data); err != nil {
-				return err
-			}
-			if p.last {
-				break
-			}
-		}
-		ended()
-	}
-	return nil
-}
-
-// evenNote is the only task.DroppedNote that is as long as the gap that it stands for.
-var evenNote = []byte(task.DroppedNote(39))
-
-// piece reads a part's log from an offset on.
-func (o *jobOutput) piece(ctx context.Context, part outputPart, from int64) logPiece {
-	missing := func(kind error, why, hint string) logPiece {
-		return logPiece{err: task.NewProblem(kind, fmt.Sprintf("the output of %s/%s/%d is not complete: %s", o.q.ref, part.stage, part.shard, why), hint)}
-	}
-	for clock, start := o.api.cfg.Clock, o.api.cfg.Clock.Awake(); ; {
-		rep, err := o.read(ctx, o.logRequest(part, from), o.shards.log)
-		switch {
-		case o.partial && from == 0 && errors.Is(err, task.ErrNotFound):
-			return logPiece{last: true}
-		case errors.Is(err, task.ErrNoLeader):
-			return missing(task.ErrNoLeader, task.Explain(err).Detail, "Repeat the request when the machine is back.")
-		case errors.Is(err, task.ErrNotFound):
-			return missing(task.ErrConflict, task.Explain(err).Detail, partialHint)
-		case err != nil:
-			return logPiece{err: err}
-		}
-		p, copied, cut := logPiece{data: rep.body, last: rep.header[transport.HeaderLogDone] == "true"}, rep.header[transport.HeaderLogCopy], rep.header[transport.HeaderLogCut]
-		p.next, err = strconv.ParseInt(rep.header[transport.HeaderLogNext], 10, 64)
-		switch {
-		case err != nil:
-			return logPiece{err: errBadReply}
-		case p.next-from != int64(len(p.data)) || bytes.Contains(p.data, evenNote):
-			return missing(task.ErrConflict, fmt.Sprintf("its middle is missing, because a machine keeps %d MiB of what an attempt prints.", task.MaxLogBytes>>20),
-				"Let the task write large data to a file, and name that in results. To leave this shard out, select the others with shards=.")
-		case o.partial:
-			p.last = p.last || len(p.data) == 0
-			return p
-		case p.last && copied != "" && cut != "false": // a leader of the first release does not say whether a copy is complete
-			return missing(task.ErrNoLeader, copied, "Repeat the request when the machine is back. "+partialHint)
-		case p.last && cut == "true":
-			return missing(task.ErrConflict, "its machine was lost, its disk was full, or a program was stopped while it printed.", partialHint)
-		case p.last || len(p.data) > 0:
-			return p
-		case clock.Awake()-start >= defaultWait || !bell.Sleep(ctx, clock, firstPause):
-			return missing(task.ErrNoLeader, "its machine has not closed the log yet.", "Repeat the request. "+partialHint)
-		}
-	}
-}
-
-// logRequest returns the request for a piece of a part's log.
-func (o *jobOutput) logRequest(part outputPart, from int64) *request {
-	shard, attempt := strconv.Itoa(part.shard), strconv.Itoa(part.attempt)
-	q := o.q.with(fmt.Sprintf("%s/shards/%s/%s/attempts/%s/log", o.q.jobPath(), part.stage, shard, attempt),
-		url.Values{"stream": {o.stream}, "from": {strconv.FormatInt(from, 10)}, "limit": {strconv.Itoa(outputPiece)}})
-	q.http.SetPathValue("stage", part.stage)
-	q.http.SetPathValue("n", shard)
-	q.http.SetPathValue("k", attempt)
-	return q
 }

@@ -108,6 +108,36 @@ func TestOutputAfterACheckpointIsNotWhole(t *testing.T) {
 	c.run("n3", id, 0, 0)
 	c.get("/v1/jobs/hello/output").problem(409, "conflict", "may have printed only the end")
 	c.get("/v1/jobs/hello/output?partial=1").is("x2 stdout;")
+	c.logNode(func(_ nodeID, r *transport.LogRequest) (transport.LogReply, error) {
+		return pieceOf(map[task.ExecutionID]string{"x2": "only the last attempt has printed"}[r.Execution], r), nil
+	})
+	c.get("/v1/jobs/hello/output").is("only the last attempt has printed")
+}
+
+// A power cut takes the end of a log from the machine that ran the task, but not from the copy.
+func TestOutputComesFromACopyThatHasMore(t *testing.T) {
+	c := newCluster(t)
+	c.run("n3", c.submit(strings.Replace(threeShards, "shards: 3", "shards: 1", 1)), 0, 0)
+	c.logNode(func(to nodeID, r *transport.LogRequest) (transport.LogReply, error) {
+		if to == "n4" {
+			return pieceOf("all of it", r), nil
+		}
+		return transport.LogReply{Data: []byte("all"), Next: 3, Done: true}, nil
+	})
+	c.get("/v1/jobs/hello/output").is("all of it")
+}
+
+func TestOutputFromALeaderWithoutTheStream(t *testing.T) {
+	l := newCluster(t)
+	l.run("n3", l.submit(threeShards), 0, 2, 0, 1)
+	l.printsItsName()
+	f := follower(t, l)
+	f.forward = func(ctx context.Context, r *transport.APIRequest) (*transport.APIReply, error) {
+		r.Path = strings.Replace(r.Path, "/stream?", "/unknown?", 1)
+		return l.api.ServeForwarded(ctx, r)
+	}
+	f.get("/v1/jobs/hello/output").is(l.get("/v1/jobs/hello/output").ok(nil).body)
+	f.get("/v1/jobs/hello/output?stage=mian").problem(404, "not_found", `Did you mean "main"?`)
 }
 
 // The fault is in the last shard, after more output than a member holds in memory.
@@ -141,6 +171,8 @@ func TestMissingOutputIsRefusedBeforeTheFirstByte(t *testing.T) {
 						return pieceOf(large, r), nil
 					case x.copied && to == "n3":
 						return transport.LogReply{}, task.ErrNoLeader
+					case r.From > 0:
+						return transport.LogReply{From: r.From, Next: r.From, Done: true}, nil
 					}
 					return x.reply, x.err
 				})

@@ -111,23 +111,9 @@ func (q *request) selection() view.Selection {
 		if err != nil {
 			q.fail(invalidf("%v", err))
 		}
-		s.Shards = mergeRanges(ranges)
+		s.Shards = task.MergeRanges(ranges)
 	}
 	return s
-}
-
-// mergeRanges sorts ranges and merges those that overlap.
-func mergeRanges(rs []task.Range) []task.Range {
-	slices.SortFunc(rs, func(a, b task.Range) int { return cmp.Compare(a.First, b.First) })
-	out := rs[:0]
-	for _, r := range rs {
-		if n := len(out); n > 0 && r.First <= out[n-1].Last {
-			out[n-1].Last = max(out[n-1].Last, r.Last)
-			continue
-		}
-		out = append(out, r)
-	}
-	return out
 }
 
 // duration parses a parameter that is a number of seconds or a duration such as 1h30m. It returns 0 if the parameter is absent.

@@ -177,7 +177,7 @@ func FuzzRequests(f *testing.F) {
 }
 
 func TestRanges(t *testing.T) {
-	rs := mergeRanges([]task.Range{{First: 7, Last: 9}, {First: 0, Last: 3}, {First: 2, Last: 4}, {First: 8, Last: 8}})
+	rs := task.MergeRanges([]task.Range{{First: 7, Last: 9}, {First: 0, Last: 3}, {First: 2, Last: 4}, {First: 8, Last: 8}})
 	if fmt.Sprint(rs) != "[{0 4} {7 9}]" {
 		t.Errorf("%v", rs)
 	}

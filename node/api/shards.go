@@ -109,8 +109,7 @@ func (h *shardHandlers) log(ctx context.Context, q *request) (any, error) {
 	rep.header[transport.HeaderLogFrom] = strconv.FormatInt(piece.From, 10)
 	rep.header[transport.HeaderLogNext] = strconv.FormatInt(piece.Next, 10)
 	rep.header[transport.HeaderLogDone] = strconv.FormatBool(piece.Done)
-	// The log of a task that has printed nothing has no mark at its end, and is never copied.
-	rep.header[transport.HeaderLogCut] = strconv.FormatBool(piece.Done && !piece.Ended && (piece.Next > 0 || note != ""))
+	rep.header[transport.HeaderLogCut] = strconv.FormatBool(logs.Cut(piece, note))
 	rep.header[transport.HeaderLogAttempt] = string(r.Execution)
 	if note != "" {
 		rep.header[transport.HeaderLogCopy] = note
@@ -120,22 +119,36 @@ func (h *shardHandlers) log(ctx context.Context, q *request) (any, error) {
 
 func logRequest(q *request) *transport.LogRequest {
 	r := &transport.LogRequest{
-		Stream: q.choice("stream", "stdout", "stderr"), Times: q.query.Get("times"), Hold: task.MillisOf(q.hold),
-		From: q.number("from"), To: q.number("to"), Tail: q.count("tail", 0, 1_000_000), Limit: q.count("limit", maxLogPiece, maxLogPiece), Keep: q.flag("keep"),
+		Stream: q.choice("stream", "stdout", "stderr"), Times: q.zone(), Hold: task.MillisOf(q.hold),
+		From: q.number("from"), To: q.number("to"), Tail: q.count("tail", 0, 1_000_000), Limit: q.count("limit", maxLogPiece, maxLogPiece), Keep: q.keep(),
 	}
-	switch _, err := time.Parse("Z07:00", r.Times); {
+	switch {
 	case q.query.Has("from") && r.Tail > 0:
 		q.fail(invalidf("the parameters from and tail exclude each other"))
 	case q.query.Has("to") && r.Tail == 0:
 		q.fail(view.Invalid(`the parameter "to" works only together with "tail"`, "tail=20&to=N returns the 20 lines before byte N"))
 	case r.Keep && r.Tail > 0:
 		q.fail(invalidf("the parameters keep and tail exclude each other"))
-	case r.Keep && !allows(q.Role, fsm.RoleOperator):
-		q.fail(task.NewProblem(task.ErrNotAllowed, "the parameter keep pauses a task, so it needs the role operator", "leave it out"))
-	case err != nil && r.Times != "":
-		q.failParam("times", "is not a time zone", "write Z or +01:00")
 	}
 	return r
+}
+
+// zone parses the parameter "times".
+func (q *request) zone() string {
+	text := q.query.Get("times")
+	if _, err := time.Parse("Z07:00", text); err != nil && text != "" {
+		q.failParam("times", "is not a time zone", "write Z or +01:00")
+	}
+	return text
+}
+
+// keep parses the parameter of that name.
+func (q *request) keep() bool {
+	keep := q.flag("keep")
+	if keep && !allows(q.Role, fsm.RoleOperator) {
+		q.fail(task.NewProblem(task.ErrNotAllowed, "the parameter keep pauses a task, so it needs the role operator", "leave it out"))
+	}
+	return keep
 }
 
 // The default and the maximum number of lines that a log search returns.

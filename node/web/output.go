@@ -14,6 +14,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/transport"
+	"lanjobs/transport/stream"
 )
 
 const (
@@ -51,7 +52,7 @@ type outputPiece struct {
 	Go    string // where output.js continues: the offset Next, plus ".OFFSET" of the last line if that is unfinished
 	Done  bool   // the log is complete
 	Old   bool   // the log has newer output after this piece
-	Copy  string // a note for the user if this piece comes from a copy of the log
+	Copy  string // a note for the user if this piece comes from a copy of the log, or the log is cut
 }
 
 func oneShard(v *visit) any {
@@ -136,6 +137,9 @@ func readOutput(ctx context.Context, api *transport.APIClient, shard string, att
 	p.From, _ = strconv.ParseInt(header.Get(transport.HeaderLogFrom), 10, 64)
 	p.Next, _ = strconv.ParseInt(header.Get(transport.HeaderLogNext), 10, 64)
 	p.Done, p.Copy = header.Get(transport.HeaderLogDone) == "true", header.Get(transport.HeaderLogCopy)
+	if p.Copy == "" && header.Get(transport.HeaderLogCut) == "true" {
+		p.Copy = "This output may be incomplete: " + stream.Explain(&transport.OutputRecord{Cause: transport.CauseCut})
+	}
 	times := query.Get("times") != ""
 	open := data[bytes.LastIndexByte(data, '\n')+1:] // the last line, if it has no newline yet
 	began := p.Next - int64(len(open))

@@ -19,10 +19,11 @@ import (
 )
 
 const (
-	AnswerWait = 5 * time.Second        // timeout for the machine that has a log, on top of any wait for new output
-	CopyWait   = 2 * time.Second        // how long to wait for machines that may have a copy of a log
-	firstPause = 4 * time.Millisecond   // before the second look for the log of an attempt that has not started
-	awayWait   = 200 * time.Millisecond // how long to wait for a machine that has recently stopped answering
+	AnswerWait = 5 * time.Second         // timeout for the machine that has a log, on top of any wait for new output
+	CopyWait   = 2 * time.Second         // how long to wait for machines that may have a copy of a log
+	MaxWait    = AnswerWait + 2*CopyWait // how long a read without Hold waits for machines that do not answer
+	firstPause = 4 * time.Millisecond    // before the second look for the log of an attempt that has not started
+	awayWait   = 200 * time.Millisecond  // how long to wait for a machine that has recently stopped answering
 )
 
 // Peers lists and calls the machines of the cluster, including this one.
@@ -126,10 +127,29 @@ func (h *Reader) Read(ctx context.Context, r *transport.LogRequest, p *Place) (_
 		p.host.away, p.host.gone = " no longer has this attempt's output", true
 	case err != nil && (errors.Is(err, task.ErrNoLeader) || bound.Err() != nil):
 		p.host.away = " does not answer"
+	case err == nil && Cut(&piece, ""):
+		return h.longest(ctx, *r, p, &piece)
 	default:
 		return &piece, "", err
 	}
 	return h.readCopy(ctx, *r, p)
+}
+
+// Cut reports whether a piece is the last one of a log that is not marked as complete. note is that of Read. On the machine that ran it, the
+// log of a task that has printed nothing has no such mark.
+func Cut(piece *transport.LogReply, note string) bool {
+	return piece.Done && !piece.Ended && (piece.Next > 0 || note != "")
+}
+
+// longest returns the last piece of a log that is cut, unless a copy has more. A power cut takes what the machine had not yet written to disk.
+func (h *Reader) longest(ctx context.Context, r transport.LogRequest, p *Place, own *transport.LogReply) (best *transport.LogReply, note string, _ error) {
+	best, r.Hold = own, 0
+	askAll(ctx, h, transport.MethodReadLog, &r, CopyWait, func(id task.NodeID, c *transport.LogReply) {
+		if id != r.Node && !Cut(c, "") && c.Next >= best.Next && (c.Ended || c.Next > best.Next) {
+			best, note = c, fmt.Sprintf("%s has only a part of this output. This is the copy on %s.", p.host.name, p.names[id])
+		}
+	})
+	return best, note, nil
 }
 
 // readCopy asks all machines for a piece of a log. It prefers the machine that ran the attempt, and otherwise the most complete

@@ -42,6 +42,7 @@ type searchedHost struct {
 	logHost
 	attempts []task.ExecutionID
 	found    []transport.FoundLine
+	gaps     int
 }
 
 // Collect lists the attempts of the selected shards, grouped by the machine that ran them.
@@ -78,6 +79,9 @@ func (s *Search) Run(ctx context.Context) (*transport.FoundOutput, error) {
 		if found = append(found, host.found...); host.away != "" {
 			s.notes = append(s.notes, host.name+host.away+": only copies of its output were searched.")
 		}
+		if host.gaps > 0 {
+			s.notes = append(s.notes, fmt.Sprintf("%s has dropped the middle of %s, which was not searched.", host.name, task.Count(host.gaps, "log")))
+		}
 	}
 	slices.SortFunc(found, func(a, b transport.FoundLine) int {
 		return cmp.Or(s.place[a.Execution]-s.place[b.Execution], cmp.Compare(a.Offset, b.Offset))
@@ -102,7 +106,7 @@ func (s *Search) ask(ctx context.Context, id task.NodeID, host *searchedHost) {
 		defer cancel()
 		switch err := s.Peers.Call(bound, id, transport.MethodSearchLogs, q, &r); {
 		case err == nil:
-			host.found, q.Executions = r.Found, r.Missing
+			host.found, host.gaps, q.Executions = r.Found, r.Gaps, r.Missing
 		case errors.Is(err, task.ErrNoLeader):
 			host.away = " does not answer"
 		default:

@@ -74,7 +74,7 @@ func Search(dir string, x task.ExecutionID, text string, limit int) ([]Found, er
 	wanted := bytes.ToLower([]byte(text))
 	var out []Found
 	for from := int64(0); ; {
-		p, err := Read(dir, Query{Execution: x, From: from, Limit: searchedBytes})
+		p, err := Read(dir, Query{Execution: x, From: from, Limit: searchedBytes, Typed: true})
 		if err != nil {
 			return nil, err
 		}

@@ -29,16 +29,18 @@ type Query struct {
 	To        int64  // the offset at which Tail ends; 0 for the end of the log
 	Times     string // time zone for a timestamp before each line, such as "+01:00" or "Z"; "" for no timestamps
 	Hold      task.Millis
+	Typed     bool // return a gap as Piece.Dropped, and not as a line
 }
 
 // Piece is a part of a task's log. Where output was dropped, Data has a line that says how much. The offsets include the dropped bytes.
 type Piece struct {
-	Data  []byte
-	From  int64 // offset of the first byte of Data
-	Next  int64 // offset of the first byte after Data
-	Done  bool  // the attempt has ended and there is no more output
-	Ended bool  // the log itself says that the attempt has ended, so it is complete
-	Until int64 // when the end of Data was printed: cluster time in Unix milliseconds
+	Data    []byte
+	From    int64 // offset of the first byte of Data
+	Next    int64 // offset of the first byte after Data
+	Done    bool  // the attempt has ended and there is no more output
+	Ended   bool  // the log itself says that the attempt has ended, so it is complete
+	Dropped int64 // with Query.Typed: so many bytes are missing before Data
+	Until   int64 // when the end of Data was printed: cluster time in Unix milliseconds
 
 	marks   []mark
 	midLine bool // Data begins within a line
@@ -76,6 +78,10 @@ func readLogPiece(dir string, q Query, s Stream) (Piece, error) {
 		limit = min(limit, maxTimedBytes)
 	}
 	p, err := readPart(segments, q, s, limit)
+	if err == nil && q.Typed && q.Tail > 0 { // the last lines may have a gap between them
+		q.From, q.Tail = p.From, 0
+		return readLogPiece(dir, q, s)
+	}
 	if q.Times != "" {
 		p.addTimes(q.Times)
 	}
@@ -85,7 +91,7 @@ func readLogPiece(dir string, q Query, s Stream) (Piece, error) {
 // readPart returns the part of a log that a query asks for, without timestamps.
 func readPart(segments []segment, q Query, s Stream, limit int64) (Piece, error) {
 	if q.Tail <= 0 {
-		return copyLog(segments, s, max(q.From, 0), math.MaxInt64, limit)
+		return copyLog(segments, s, max(q.From, 0), math.MaxInt64, limit, q.Typed)
 	}
 	end, err := logEnd(segments, s, cmp.Or(q.To, math.MaxInt64))
 	if err != nil {
@@ -95,7 +101,7 @@ func readPart(segments []segment, q Query, s Stream, limit int64) (Piece, error)
 	if q.To == 0 {
 		to += limit // include output that the task prints during this read
 	}
-	p, err := copyLog(segments, s, max(end-limit, 0), to, 2*limit)
+	p, err := copyLog(segments, s, max(end-limit, 0), to, 2*limit, false)
 	if p.midLine {
 		p.cut(bytes.IndexByte(p.Data, '\n') + 1)
 	}
@@ -122,6 +128,13 @@ func openSegments(dir string, x task.ExecutionID) ([]segment, error) {
 		}
 		closeSegments(segments)
 	}
+}
+
+// HasGap reports whether the middle of a log was dropped.
+func HasGap(dir string, x task.ExecutionID) bool {
+	segments, err := openSegments(dir, x)
+	defer closeSegments(segments)
+	return err == nil && segments[len(segments)-1].seq >= uint64(len(segments))
 }
 
 // missesFile reports whether a file is absent that the writer had not replaced when it began the newest one.
@@ -192,8 +205,8 @@ func closeSegments(segments []segment) {
 	}
 }
 
-// copyLog returns up to limit bytes of a stream between two offsets.
-func copyLog(segments []segment, s Stream, from, to, limit int64) (Piece, error) {
+// copyLog returns up to limit bytes of a stream between two offsets. With typed, a gap can only stand at the beginning of the piece.
+func copyLog(segments []segment, s Stream, from, to, limit int64, typed bool) (Piece, error) {
 	c := logCopy{piece: Piece{From: from, Next: from}, stream: s, to: to, left: limit}
 	for i := range segments {
 		if c.piece.Next >= to {
@@ -203,7 +216,13 @@ func copyLog(segments []segment, s Stream, from, to, limit int64) (Piece, error)
 		if i+1 < len(segments) && segments[i+1].start[s] <= c.piece.Next {
 			continue // this file ends before the wanted offset
 		}
-		if start := seg.start[s]; c.piece.Next < start {
+		switch start := seg.start[s]; {
+		case c.piece.Next >= start:
+		case typed && len(c.piece.Data) > 0:
+			return c.piece, nil
+		case typed:
+			c.piece.Dropped, c.piece.Next = start-from, start
+		default:
 			c.markAt(len(c.piece.Data), start, seg.time)
 			c.piece.Data = append(c.piece.Data, task.DroppedNote(start-c.piece.Next)...)
 			c.piece.Next = start

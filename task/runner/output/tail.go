@@ -73,7 +73,7 @@ func streamTail(dir string, x task.ExecutionID, s Stream, n int) string {
 	if err != nil {
 		return ""
 	}
-	p, err := copyLog(segments, s, max(end-maxRedrawn, 0), end, maxRedrawn)
+	p, err := copyLog(segments, s, max(end-maxRedrawn, 0), end, maxRedrawn, false)
 	if err != nil {
 		return ""
 	}

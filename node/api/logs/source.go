@@ -1,0 +1,157 @@
+package logs
+
+import (
+	"context"
+	"errors"
+	"sync"
+
+	"lanjobs/fsm"
+	"lanjobs/node/api/view"
+	"lanjobs/task"
+	"lanjobs/transport"
+	"lanjobs/transport/stream"
+)
+
+// Source implements stream.Source with the ledger, and with one call to each machine that has some of the wanted logs.
+type Source struct {
+	Reader  *Reader
+	Inspect func(func(*view.View, *fsm.Job)) error // calls a function with the job, while the ledger is locked
+}
+
+// Look implements stream.Source.
+func (s *Source) Look(_ context.Context, f func(stream.Job)) error {
+	return s.Inspect(func(v *view.View, j *fsm.Job) { f(ledgerJob{v, j}) })
+}
+
+// ledgerJob implements stream.Job. The serial of an attempt is its fence.
+type ledgerJob struct {
+	v *view.View
+	j *fsm.Job
+}
+
+func (l ledgerJob) Outline() stream.Outline {
+	out := stream.Outline{Index: l.v.Index, Ended: l.j.State.Final()}
+	for i := range l.j.Stages {
+		st := &l.j.Stages[i]
+		out.Stages = append(out.Stages, stream.Stage{Name: l.j.Spec.Stages[i].Name, Shards: st.Len(), Ended: st.State.Done(), Divisible: l.j.Span(i) != nil})
+	}
+	return out
+}
+
+func (l ledgerJob) Glance(stage, shard int) (state string, place int64) {
+	state = l.v.ShardState(l.j, stage, l.j.Stages[stage].At(shard))
+	if r, ranged := l.j.RangeOf(stage, shard); ranged {
+		return state, r.Start
+	}
+	return state, int64(shard)
+}
+
+func (l ledgerJob) Unseen(stage, shard int, after uint64) uint64 {
+	sh := l.j.Stages[stage].At(shard)
+	if sh.Tries == 0 || uint64(sh.Fence) <= after {
+		return 0
+	}
+	for _, a := range sh.History() {
+		if uint64(a.Fence) > after {
+			return uint64(a.Fence)
+		}
+	}
+	return uint64(sh.Fence)
+}
+
+func (l ledgerJob) Shard(stage, shard int) stream.Shard {
+	return stream.ShardOf(new(l.v.ShardView(l.j, stage, shard, true)))
+}
+
+// wanted is a piece that is being read.
+type wanted struct {
+	request transport.LogRequest
+	place   *Place
+	piece   *stream.Piece
+}
+
+// Read implements stream.Source.
+func (s *Source) Read(ctx context.Context, q *stream.Query, wants []stream.Want) []stream.Piece {
+	pieces, hosts := make([]stream.Piece, len(wants)), map[task.NodeID][]wanted{}
+	err := s.Inspect(func(v *view.View, j *fsm.Job) {
+		for i, w := range wants {
+			p, err := Find(v, j, w.Stage, w.Shard, w.Attempt)
+			if err == nil && p.attempt.Fence != w.Fence {
+				err = stream.ErrGivenBack
+			}
+			if pieces[i].Err = err; err == nil {
+				r := transport.LogRequest{Node: p.attempt.Node, Execution: p.attempt.Execution, Stream: w.Stream, From: w.From, Tail: w.Tail, Times: q.Times, Keep: q.Keep, Typed: true}
+				hosts[r.Node] = append(hosts[r.Node], wanted{r, p, &pieces[i]})
+			}
+		}
+	})
+	if err != nil {
+		return task.Map(wants, func(stream.Want) stream.Piece { return stream.Piece{Err: err} })
+	}
+	var reads sync.WaitGroup
+	for id, some := range hosts {
+		reads.Go(func() {
+			limit := max(q.Limit/len(hosts), 1)
+			s.Reader.readEach(ctx, s.Reader.readTogether(ctx, id, some, limit), limit)
+		})
+	}
+	reads.Wait()
+	return pieces
+}
+
+// readTogether asks a machine for pieces of its own logs. It returns those that need more than that: the machine is away, runs an earlier
+// version, or lacks a part.
+func (h *Reader) readTogether(ctx context.Context, id task.NodeID, all []wanted, limit int) (rest []wanted) {
+	host := all[0].place.host
+	if h.noteAway(id, &host); host.away != "" {
+		return all
+	}
+	bound, cancel := transport.WithStallTimeout(ctx, h.Clock, AnswerWait)
+	defer cancel()
+	var reply transport.LogsReply
+	err := h.Peers.Call(bound, id, transport.MethodReadLogs, &transport.LogsRequest{Logs: task.Map(all, func(w wanted) transport.LogRequest { return w.request }), Limit: limit}, &reply)
+	for i, w := range all {
+		switch {
+		case err != nil:
+			if errors.Is(err, task.ErrNoLeader) || bound.Err() != nil {
+				w.place.host.away = " does not answer"
+			}
+			rest = append(rest, w)
+		case i >= len(reply.Logs):
+			w.piece.Unread = true
+		case reply.Logs[i].Failed && w.place.live: // its task has not started
+			w.piece.Next = w.request.From
+		case reply.Logs[i].Failed || Cut(&reply.Logs[i].Piece, ""):
+			rest = append(rest, w)
+		default:
+			*w.piece = pieceOf(&reply.Logs[i].Piece, "")
+		}
+	}
+	return rest
+}
+
+// readEach reads pieces with Read, all at the same time.
+func (h *Reader) readEach(ctx context.Context, all []wanted, limit int) {
+	var reads sync.WaitGroup
+	for i, w := range all {
+		reads.Go(func() {
+			if w.request.Tail == 0 { // a smaller limit would mean fewer lines
+				w.request.Limit = stream.Share(limit, i, len(all))
+			}
+			if reply, note, err := h.Read(ctx, &w.request, w.place); err != nil {
+				w.piece.Err = err
+			} else {
+				*w.piece = pieceOf(reply, note)
+			}
+		})
+	}
+	reads.Wait()
+}
+
+func pieceOf(r *transport.LogReply, note string) stream.Piece {
+	p := stream.Piece{Data: r.Data, Next: r.Next, Dropped: r.Dropped, Done: r.Done, Cut: Cut(r, note), Copy: note}
+	if !r.Typed {
+		p.FindGap(r.From)
+	}
+	return p
+}

@@ -1,0 +1,75 @@
+package transport
+
+import (
+	"strconv"
+
+	"lanjobs/task"
+)
+
+// OutputPage is a part of the output of a job.
+type OutputPage struct {
+	Records []OutputRecord `json:"records"`
+	Next    string         `json:"next"`            // pass it as after, with the same other parameters, to get what follows
+	More    bool           `json:"more,omitempty"`  // the next page is ready; otherwise pause before asking for it
+	Done    bool           `json:"done,omitempty"`  // this is the last page
+	Waits   string         `json:"waits,omitempty"` // why some output cannot be read now
+	// Blocked means that the stream cannot go on until that output arrives, or a request has give_up=1.
+	Blocked bool `json:"blocked,omitempty"`
+}
+
+// OutputRecord is one fact about the output of a job. It belongs to an attempt, whose fence is unique.
+type OutputRecord struct {
+	Kind    OutputKind `json:"kind"`
+	Stage   string     `json:"stage"`
+	Shard   int        `json:"shard"`
+	Attempt int        `json:"attempt,omitempty"`
+	Fence   task.Fence `json:"fence,omitempty"` // 0 at the end of a shard that has no attempt
+
+	Stream string `json:"stream,omitempty"` // stdout or stderr; empty if both are read together
+	Data   []byte `json:"data,omitempty"`
+	Whole  bool   `json:"whole,omitempty"` // Data is all that the attempt has printed to this stream
+
+	Cause   OutputCause   `json:"cause,omitempty"`   // of a gap; at the end of a shard, why its attempt's output may not be exactly its own
+	Bytes   int64         `json:"bytes,omitempty"`   // the size of a gap, if it is known
+	Problem *task.Problem `json:"problem,omitempty"` // why a log cannot be read
+
+	State    string `json:"state,omitempty"`    // of the attempt or shard that ends
+	Replaced bool   `json:"replaced,omitempty"` // no shard will name this attempt
+	Note     string `json:"note,omitempty"`     // for people: that the output comes from a copy, or which job has done a skipped shard
+	DoneIn   *int   `json:"done_in,omitempty"`  // as in BatchView; the attempt is one of that shard
+}
+
+// OutputKind is the type of an OutputRecord.
+type OutputKind string
+
+// The values of OutputKind.
+const (
+	OutputBytes      OutputKind = "bytes"
+	OutputGap        OutputKind = "gap"         // output is missing here
+	OutputAttemptEnd OutputKind = "attempt_end" // the attempt has no further bytes or gaps
+	// OutputShardEnd names the attempt that counts for a shard. These records come in the order of the list, each after the end of its attempt.
+	OutputShardEnd OutputKind = "shard_end"
+)
+
+// OutputCause says why output is missing, or may not be that of a shard's work.
+type OutputCause string
+
+// The causes of a gap.
+const (
+	CauseDropped    OutputCause = "dropped"    // the machine dropped the middle of the log before it was read
+	CauseCut        OutputCause = "cut"        // the log is not marked as complete
+	CauseUnreadable OutputCause = "unreadable" // no machine with the log answers
+	CauseShortCopy  OutputCause = "short_copy" // the machine that ran the attempt does not send the rest, and no copy has it
+	CauseNoLog      OutputCause = "no_log"     // the attempt never started, or its log was deleted
+)
+
+// The causes at the end of a shard.
+const (
+	CauseSkipped    OutputCause = "skipped"      // an earlier job has done the work
+	CauseResumed    OutputCause = "resumed"      // the attempt began at a checkpoint, and an earlier one may have printed the beginning
+	CauseBuffered   OutputCause = "buffered"     // the attempt finished the items and was then killed, perhaps with their output in a buffer
+	CauseItemInHand OutputCause = "item_in_hand" // the attempt finished the items, and began another one that ran again
+)
+
+// Name returns the stage and number of the record's shard, as in main/3.
+func (r *OutputRecord) Name() string { return r.Stage + "/" + strconv.Itoa(r.Shard) }

@@ -1,0 +1,19 @@
+package transport
+
+// MethodReadLogs reads the output of many attempts from the node that ran them.
+const MethodReadLogs Method = "log.read_many"
+
+// LogsRequest asks for pieces of several logs. Their Hold and Limit are ignored.
+type LogsRequest struct {
+	Logs  []LogRequest
+	Limit int // the bytes of all pieces together
+}
+
+// LogsReply has the pieces in the order of the request. It ends early when the limit is reached.
+type LogsReply struct{ Logs []LogAnswer }
+
+// LogAnswer is a piece of a log, unless the node cannot read that log.
+type LogAnswer struct {
+	Piece  LogReply
+	Failed bool
+}

@@ -1,0 +1,109 @@
+package stream
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"net/url"
+	"sync"
+	"time"
+
+	jsonv1 "github.com/go-json-experiment/json/v1"
+
+	"lanjobs/task"
+	"lanjobs/task/bell"
+	"lanjobs/transport"
+)
+
+// Get sends one GET request to the API. It returns a refusal as an error.
+type Get func(ctx context.Context, path string, query url.Values) ([]byte, http.Header, error)
+
+// Client reads the output of a job from the API.
+type Client struct {
+	Get   Get
+	Clock task.Clock
+	Job   task.JobID
+	Query Query
+	After string // the cursor of the next page
+
+	Patience time.Duration                               // how long a blocked stream waits for a machine
+	Retry    func(err error, failing time.Duration) bool // reports whether to repeat a request; nil means no
+	Wake     chan struct{}                               // ends a pause; may be nil
+
+	mu     sync.Mutex // held during a request
+	mirror *mirror    // set once a node has been too old to serve the stream
+}
+
+// Pauses between pages. They grow with the age of the stream, so that a short job ends at once and a long one needs few requests.
+const (
+	minPause   = 2 * time.Millisecond
+	busyPause  = 100 * time.Millisecond // while output comes
+	quietPause = 500 * time.Millisecond
+)
+
+// Read passes each page to use, until the stream ends. Meanwhile After is still the cursor of that page.
+func (c *Client) Read(ctx context.Context, use func(*transport.OutputPage) error) error {
+	start := c.Clock.Awake()
+	for answered, moved := start, start; ; {
+		page, err := c.page(ctx, c.Query)
+		if err != nil {
+			if ctx.Err() != nil || c.Retry == nil || !c.Retry(err, c.Clock.Awake()-answered) || !bell.Sleep(ctx, c.Clock, quietPause) {
+				return cmp.Or(context.Cause(ctx), err)
+			}
+			continue
+		}
+		if err := use(page); err != nil || page.Done {
+			return err
+		}
+		c.After, answered = page.Next, c.Clock.Awake()
+		if len(page.Records) > 0 {
+			moved = answered
+		}
+		if page.Blocked && answered-moved >= c.Patience && !c.Query.GiveUp {
+			c.Query.GiveUp = true
+			continue
+		}
+		pause := max(minPause, min((answered-start)/10, busyPause), min((answered-moved)/10, quietPause))
+		if !page.More && !bell.WaitFor(ctx, c.Clock, pause, c.Wake) {
+			return context.Cause(ctx)
+		}
+	}
+}
+
+// Keep tells the machines that the reader is still there, without going on. With release, it tells them that the reader goes away. A
+// failure needs no handling: a task goes on by itself if it hears of no reader, and lost output is noticed when it is read.
+func (c *Client) Keep(ctx context.Context, release bool) {
+	q := c.Query
+	q.Release, q.Limit = release, 1
+	_, _ = c.page(ctx, q)
+}
+
+func (c *Client) page(ctx context.Context, q Query) (*transport.OutputPage, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.mirror == nil {
+		page := &transport.OutputPage{}
+		_, err := c.decode(ctx, "/stream", q.values(c.After), page)
+		if !errors.Is(err, task.ErrNotFound) {
+			return page, err
+		}
+		at, err := parseCursor(c.After, &q) // if it is the job or stage that is unknown, the mirror gets the same answer
+		if err != nil {
+			return nil, err
+		}
+		c.mirror = &mirror{client: c, known: at.Serial, serial: at.Serial}
+	}
+	return Next(ctx, c.mirror, q, c.After)
+}
+
+func (c *Client) jobPath() string { return "/v1/jobs/" + url.PathEscape(string(c.Job)) }
+
+// decode requests a path below the job's, and decodes the answer.
+func (c *Client) decode(ctx context.Context, path string, query url.Values, into any) (http.Header, error) {
+	body, header, err := c.Get(ctx, c.jobPath()+path, query)
+	if err != nil {
+		return nil, err
+	}
+	return header, jsonv1.Unmarshal(body, into)
+}

@@ -1,0 +1,136 @@
+package stream
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"lanjobs/task"
+	"lanjobs/transport"
+)
+
+// turn is a shard whose end is next in the stream.
+type turn struct {
+	stage   int
+	place   int64
+	end     transport.OutputRecord
+	attempt Attempt   // the one that counts; the zero value if there is none
+	of      int       // the shard that has this attempt
+	earlier []Attempt // with CauseResumed: the attempts that may have printed the beginning; nil if some are forgotten
+}
+
+// ranked is a shard with the number by which it is sorted.
+type ranked struct {
+	rank         int64
+	stage, shard int
+}
+
+// lowest collects the n shards with the lowest ranks, in bounded memory.
+type lowest struct {
+	n    int
+	list []ranked
+	more bool // some were left out
+}
+
+func (l *lowest) add(r ranked) {
+	if l.more && r.rank > l.list[l.n-1].rank {
+		return
+	}
+	if l.list = append(l.list, r); len(l.list) > 2*l.n {
+		l.sorted()
+	}
+}
+
+func (l *lowest) sorted() []ranked {
+	slices.SortFunc(l.list, func(a, b ranked) int { return cmp.Compare(a.rank, b.rank) })
+	if len(l.list) > l.n {
+		l.list, l.more = l.list[:l.n], true
+	}
+	return l.list
+}
+
+// nextTurns returns up to n shards that follow the cursor in the order of the stream. With Query.Follow it stops at the first shard that has
+// not ended. last means that no shard follows them.
+func (p *pager) nextTurns(j Job, n int) (turns []turn, last bool) {
+	for i := p.Stage; i < len(p.outline.Stages); i++ {
+		from := int64(math.MinInt64)
+		if i == p.Stage && p.Begun {
+			from = p.Place + 1
+		}
+		next, all := p.front(j, i, from, n-len(turns))
+		for _, r := range next {
+			turns = append(turns, p.turnOf(j, r))
+		}
+		growing := p.q.Follow && !p.outline.Ended && !p.outline.Stages[i].Ended
+		if !all || growing || len(turns) == n && i+1 < len(p.outline.Stages) {
+			return turns, false
+		}
+	}
+	return turns, true
+}
+
+// front returns up to n shards of a stage from a place on, whose turn has come. all means that the stage has no further ones.
+func (p *pager) front(j Job, stage int, from int64, n int) (next []ranked, all bool) {
+	st, waits := p.outline.Stages[stage], p.q.Follow && !p.outline.Ended
+	if !st.Divisible || !p.inListOrder() {
+		for k := range p.q.selected(st, int(min(max(from, 0), task.MaxShards))) {
+			switch state, _ := j.Glance(stage, k); {
+			case len(next) == n, waits && !Ended(state):
+				return next, false
+			case p.q.hasState(state):
+				next = append(next, ranked{int64(k), stage, k})
+			}
+		}
+		return next, true
+	}
+	first, unfinished := lowest{n: n}, int64(math.MaxInt64)
+	for k := range p.q.selected(st, 0) {
+		switch state, place := j.Glance(stage, k); {
+		case place < from:
+		case waits && !Ended(state):
+			unfinished = min(unfinished, place)
+		case p.q.hasState(state):
+			first.add(ranked{place, stage, k})
+		}
+	}
+	next = slices.DeleteFunc(first.sorted(), func(r ranked) bool { return r.rank >= unfinished })
+	return next, !first.more && unfinished == math.MaxInt64
+}
+
+func (p *pager) inListOrder() bool { return p.q.InOrder || p.q.Follow }
+
+// turnOf decides which attempt counts for a shard, and whether its output is certain to be that of the shard's work.
+func (p *pager) turnOf(j Job, r ranked) turn {
+	sh := j.Shard(r.stage, r.shard)
+	t := turn{stage: r.stage, place: r.rank, of: r.shard}
+	t.end = transport.OutputRecord{Kind: transport.OutputShardEnd, Stage: p.outline.Stages[r.stage].Name, Shard: r.shard, State: sh.State}
+	switch {
+	case sh.Skipped != "":
+		t.end.Cause, t.end.Note = transport.CauseSkipped, "job "+string(sh.Skipped)+" has done its work"
+	case sh.DoneIn != nil && p.inListOrder():
+		holder := j.Shard(r.stage, *sh.DoneIn)
+		t.of, t.attempt, t.end.DoneIn = *sh.DoneIn, holder.attempt(sh.Fence), sh.DoneIn
+		switch {
+		case t.attempt.Fence == 0:
+			t.end.Cause = transport.CauseNoLog
+		case t.attempt.State != task.ShardFailed.String() && !task.End(t.attempt.State).ByItself():
+			t.end.Cause = transport.CauseBuffered
+		case holder.Fence != sh.Fence || !Ended(holder.State):
+			t.end.Cause = transport.CauseItemInHand
+		}
+	default:
+		for _, a := range sh.Attempts {
+			if p.q.Follow || p.q.hasAttempt(a) {
+				t.attempt = a
+			}
+		}
+		if p.q.InOrder && sh.Checkpoints && !sh.Batched && t.attempt.Number > 1 {
+			t.end.Cause = transport.CauseResumed
+			if sh.Attempts[0].Number == 1 {
+				t.earlier = slices.DeleteFunc(slices.Clone(sh.Attempts), func(a Attempt) bool { return a.Fence >= t.attempt.Fence })
+			}
+		}
+	}
+	t.end.Attempt, t.end.Fence = t.attempt.Number, t.attempt.Fence
+	return t
+}
