@@ -32,3 +32,18 @@ func TestProcOutputIsData(t *testing.T) {
 		t.Errorf("logs: exit %d, %d bytes; %s", code, len(out), diag)
 	}
 }
+
+// The machine loses power as soon as the job has succeeded. Its output, short, long or empty, is on another one by then.
+func TestProcOutputIsSafeWhenItsShardHasSucceeded(t *testing.T) {
+	t.Parallel()
+	l := cluster(t)
+	door := l.node("a")
+	out, diag, code := l.cli(door, "0\n3\n1000000\n", "run", "--name", "count", "--on", "c", "--lines", "-", "-k", "--", "seq")
+	l.node("c").poweroff()
+	if code != 0 || !strings.HasPrefix(out, "1\n2\n3\n1\n") || !strings.HasSuffix(out, "\n1000000\n") {
+		t.Fatalf("run: exit %d, %d bytes; %s", code, len(out), diag)
+	}
+	if again, diag, code := l.cli(door, "", "logs", "count", "-k"); code != 0 || again != out {
+		t.Errorf("logs: exit %d, %d of %d bytes; %s", code, len(again), len(out), diag)
+	}
+}

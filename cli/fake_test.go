@@ -48,6 +48,7 @@ type fakeAPI struct {
 	afterInit func()          // sets the cluster's name after the response to init
 	leaving   time.Duration   // how long a leave request takes
 	gone      bool            // the node has left, so connections fail
+	noStream  bool            // the node is too old to serve the stream of output
 	mux       *http.ServeMux
 }
 
@@ -69,6 +70,7 @@ type fakeJob struct {
 	shards  []task.ShardView
 	logs    map[string]string // by stage/shard/attempt
 	running map[string]bool   // the logs of attempts that still run
+	fences  []string          // the logs in the order in which the stream has seen them
 	copied  string            // the notice for a log that is read from another machine's copy
 }
 
@@ -88,6 +90,7 @@ func newFakeAPI(t *testing.T) *fakeAPI {
 	mux.HandleFunc("GET /v1/jobs/{ref}/shards", f.onJob(f.listShards))
 	mux.HandleFunc("GET /v1/jobs/{ref}/why", f.onJob(func(*fakeJob, *http.Request) any { return screen.List("WhyList", f.view.Index, f.why) }))
 	mux.HandleFunc("GET /v1/jobs/{ref}/shards/{stage}/{n}/attempts/{k}/log", f.log)
+	mux.HandleFunc("GET /v1/jobs/{ref}/stream", f.stream)
 	mux.HandleFunc("GET /v1/jobs/{ref}/grep", f.locked(func(r *http.Request) any {
 		found := transport.FoundOutput{Note: "nas is silent."}
 		for _, key := range slices.Sorted(maps.Keys(f.find(r.PathValue("ref")).logs)) {
@@ -334,7 +337,6 @@ func (f *fakeAPI) log(w http.ResponseWriter, r *http.Request) {
 		text, from = "", 0
 	}
 	w.Header().Set(transport.HeaderLogNext, strconv.Itoa(len(text)))
-	w.Header().Set(transport.HeaderLogAttempt, "x"+key)
 	w.Header().Set(transport.HeaderLogDone, strconv.FormatBool(!j.running[key]))
 	if j.copied != "" {
 		w.Header().Set(transport.HeaderLogCopy, j.copied)

@@ -66,9 +66,9 @@ func TestEqualOutputOfFailedAttemptsIsShownOnce(t *testing.T) {
 					b.api.end(j, 0)
 					for k := range 5 {
 						key := fmt.Sprintf("main/%d/1", k)
-						j.logs[key] = "/run/x" + key + ".script: syntax error\n"
+						j.logs[key] = "/run/" + string(task.Fence(k+1).Execution()) + ".script: syntax error\n"
 						j.shards = append(j.shards, task.ShardView{Stage: "main", Shard: k,
-							History: []task.AttemptView{{Execution: task.ExecutionID("x" + key), State: c.state, Reason: "exit"}}})
+							History: []task.AttemptView{{State: c.state, Reason: "exit"}}})
 					}
 				})
 			}

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"encoding/json"
 	"fmt"
 	"io"
 	"math/rand/v2"
@@ -22,14 +21,10 @@ import (
 
 // printingJob plays a job of one stage, whose task prints each number of its range. The fake API's lock guards it.
 type printingJob struct {
-	api     *fakeAPI
-	job     *fakeJob
-	logs    map[string]*printedLog // by shard/attempt
-	unheard func() bool            // reports whether the next event is missed
-	fence   task.Fence
-	retries []transport.RetryBody
-
-	unnumbered bool // grants do not name their attempt, like those of several shards
+	api   *fakeAPI
+	job   *fakeJob
+	logs  map[string]*printedLog // by shard/attempt
+	fence task.Fence
 }
 
 type printedLog struct {
@@ -58,11 +53,11 @@ func numbers(from, to int64) (text string) {
 	return text
 }
 
-// printing returns a bench with the job file count.yaml. play runs when the job is submitted, and again after each retry.
+// printing returns a bench with the job file count.yaml. play runs when the job is submitted.
 func printing(t *testing.T, keys string, play func(*printingJob)) (*bench, *printingJob) {
 	b := newBench(t)
 	b.write("count.yaml", "{name: count, run: count, shards: {range: 0-39, size: 10}, "+keys+"}")
-	p := &printingJob{api: b.api, logs: map[string]*printedLog{}, unheard: func() bool { return false }}
+	p := &printingJob{api: b.api, logs: map[string]*printedLog{}}
 	b.api.onSubmit = func(j *fakeJob) {
 		b.api.change(func() {
 			p.job, j.view.State = j, task.JobRunning
@@ -73,31 +68,13 @@ func printing(t *testing.T, keys string, play func(*printingJob)) (*bench, *prin
 		play(p)
 	}
 	b.api.mux.HandleFunc("GET /v1/jobs/{ref}/shards/main/{n}/attempts/{k}/log", p.serveLog)
-	b.api.mux.HandleFunc("GET /v1/jobs/{ref}/shards/main/{n}", b.api.locked(func(r *http.Request) any { return p.job.shards[atoi(r.PathValue("n"))] }))
-	b.api.mux.HandleFunc("POST /v1/jobs/j000001/retry", b.api.locked(func(r *http.Request) any {
-		var body transport.RetryBody
-		if err := json.NewDecoder(r.Body).Decode(&body); err != nil || !body.All || !p.job.view.State.Final() || len(body.Shards) == 0 {
-			t.Errorf("retry of a job that is %s: %+v, %v", p.job.view.State, body, err)
-		}
-		p.retries, p.job.view.State, p.job.view.Stages[0].State = append(p.retries, body), task.JobRunning, "open"
-		for _, r := range body.Shards {
-			p.job.shards[r.First].State, p.job.shards[r.First].Batch = "pending", nil
-		}
-		go play(p)
-		return p.job.view
-	}))
+	b.api.mux.HandleFunc("POST /v1/jobs/j000001/retry", func(http.ResponseWriter, *http.Request) { t.Error("the command has run a shard again") })
 	return b, p
 }
 
 func (p *printingJob) add(from, to int64) *task.ShardView {
 	p.job.shards = append(p.job.shards, task.ShardView{Stage: "main", Shard: len(p.job.shards), State: "pending", Range: &task.ShardRange{Start: from, End: to}})
 	return &p.job.shards[len(p.job.shards)-1]
-}
-
-func (p *printingJob) emit(k int, e task.Event) {
-	if e.Stage, e.Shards, e.Execution = "main", strconv.Itoa(k), p.job.shards[k].Fence.Execution(); !p.unheard() {
-		p.api.emit(p.job, e)
-	}
 }
 
 func (p *printingJob) log(k int) *printedLog {
@@ -109,11 +86,7 @@ func (p *printingJob) grant(k int) {
 	p.fence++
 	v.State, v.Attempt, v.Fence = "running", v.Attempt+1, p.fence
 	p.logs[fmt.Sprintf("%d/%d", k, v.Attempt)] = &printedLog{fence: v.Fence, text: numbers(v.Range.Start, v.Range.Start+1)}
-	if p.unnumbered {
-		p.emit(k, task.Event{Kind: task.EventLeaseGrant})
-	} else {
-		p.emit(k, task.Event{Kind: task.EventLeaseGrant, Attempt: v.Attempt})
-	}
+	v.History = append(v.History, task.AttemptView{Attempt: v.Attempt, Fence: v.Fence, State: "running"})
 }
 
 // release ends an attempt. One that succeeds has printed its whole range.
@@ -122,7 +95,9 @@ func (p *printingJob) release(k int, to string, fault logFault) {
 	if v.State, log.ended, log.fault = to, true, fault; to == "succeeded" {
 		log.text = numbers(v.Range.Start, v.Range.End)
 	}
-	p.emit(k, task.Event{Kind: task.EventLeaseRelease, To: to})
+	if v.History[len(v.History)-1].State = to; to == "pending" {
+		v.History[len(v.History)-1].State = "failed"
+	}
 }
 
 // split gives the second half of a range to a new shard.
@@ -141,14 +116,15 @@ func (p *printingJob) stopAt(k int, hand int64, to string, end task.End, fault l
 	p.log(k).text = numbers(v.Range.Start, hand) + "half "
 	done := p.add(v.Range.Start, hand)
 	done.State, done.Fence, done.Batch = "succeeded", v.Fence, &task.BatchView{Start: v.Range.Start, DoneIn: &k}
-	p.emit(done.Shard, task.Event{Kind: task.EventShardState, From: "running", To: "succeeded"})
 	if v.Range = (&task.ShardRange{Start: hand, End: v.Range.End}); to == "failed" {
 		p.add(hand+1, v.Range.End)
 		v.Range.End = hand + 1
 	}
-	v.History = append(v.History, task.AttemptView{Attempt: v.Attempt, Fence: v.Fence, State: string(end)})
+	v.Batch = &task.BatchView{Start: hand}
 	p.job.shards[k] = v
-	p.release(k, to, fault)
+	if p.release(k, to, fault); end != task.EndExited {
+		v.History[len(v.History)-1].State = string(end)
+	}
 }
 
 // open returns the shards that have not ended. If there are none, it ends the job.
@@ -219,13 +195,19 @@ func (p *printingJob) serveLog(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.WriteString(w, data)
 }
 
-// Whatever happens to attempts, ranges, logs and events, each number is printed once and in order.
+// onOldAndNewNodes runs a test with a node that serves the stream of output, and with one that does not.
+func onOldAndNewNodes(t *testing.T, test func(t *testing.T, old bool)) {
+	for _, old := range []bool{false, true} {
+		t.Run(fmt.Sprint("old=", old), func(t *testing.T) { synctest.Test(t, func(t *testing.T) { test(t, old) }) })
+	}
+}
+
+// Whatever happens to attempts, ranges and the logs of failed attempts, each number is printed once and in order.
 func TestKeepOrderInRandomHistories(t *testing.T) {
-	reruns := 0
-	for seed := range uint64(40) {
-		synctest.Test(t, func(t *testing.T) {
+	for seed := range uint64(20) {
+		onOldAndNewNodes(t, func(t *testing.T, old bool) {
 			random := rand.New(rand.NewPCG(seed, 0))
-			b, p := printing(t, "", func(p *printingJob) {
+			b, _ := printing(t, "", func(p *printingJob) {
 				for over := false; !over; {
 					pause := time.Duration(0)
 					p.api.change(func() {
@@ -237,65 +219,64 @@ func TestKeepOrderInRandomHistories(t *testing.T) {
 							p.split(k)
 						case dice < 4:
 							p.release(k, "pending", logFault(random.IntN(int(logFaults))))
-						case dice < 5 && len(p.retries) == 0:
-							p.release(k, "succeeded", logFault(random.IntN(int(logFaults))))
 						default:
 							p.release(k, "succeeded", noFault)
 						}
 						if over = len(p.open()) == 0; !over {
-							pause = time.Duration(random.IntN(900)) * time.Millisecond
+							pause = time.Duration(random.IntN(300)) * time.Millisecond
 						}
 					})
 					time.Sleep(pause)
 				}
 			})
-			p.unnumbered = seed%3 > 0
-			p.unheard = func() bool { return seed%2 == 0 && random.IntN(5) == 0 }
-			if code := b.run("run", "-k", "count.yaml"); code != exit.Done || b.out.String() != numbers(0, 40) {
-				t.Errorf("seed %d: exit %d, stdout %q, stderr:\n%s", seed, code, b.out, b.err)
+			b.api.noStream = old
+			for _, line := range []string{"run -k count.yaml", "logs -k count", "logs -k -f count"} {
+				if code := b.run(strings.Fields(line)...); code != exit.Done || b.out.String() != numbers(0, 40) {
+					t.Errorf("seed %d, %s: exit %d, stdout %q, stderr:\n%s", seed, line, code, b.out, b.err)
+				}
 			}
-			reruns += len(p.retries)
 		})
-	}
-	if reruns == 0 {
-		t.Error("no history has lost the output of a finished shard")
 	}
 }
 
-func TestKeepOrderWhenOutputIsLost(t *testing.T) {
-	without := numbers(0, 10) + numbers(20, 40)
-	for name, c := range map[string]struct {
-		keys      string
-		lostTries int // so many attempts of shard 1 lose their output
-		retries   int
-		out       string
-	}{
-		"the shard runs again":         {"", 1, 1, numbers(0, 40)},
-		"that does not help":           {"", 9, 2, without},
-		"it must not run twice":        {"retry: {lease_losses: 1}", 1, 0, without},
-		"its key says that it has run": {"idempotency_key: once", 1, 0, without},
-	} {
-		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				b, p := printing(t, c.keys, backwards(func(shard, attempt int) (string, logFault) {
-					if shard == 1 && attempt <= c.lostTries {
-						return "succeeded", machineOff
-					}
-					return "succeeded", noFault
-				}))
-				code := b.run("run", "-k", "count.yaml")
-				said := strings.Contains(b.err.String(), "the output of main/1 is incomplete: nas does not answer")
-				if whole := c.out != without; b.out.String() != c.out || (code == exit.Done) != whole || said == whole || len(p.retries) != c.retries {
-					t.Errorf("exit %d after %d retries, stdout %q, stderr:\n%s", code, len(p.retries), b.out, b.err)
+func TestKeepOrderNamesLostOutputAndRunsNothingAgain(t *testing.T) {
+	for fault, says := range map[logFault]string{machineOff: "nas does not answer", logDeleted: "no longer has it", copyIsCut: "This is a copy", middleDropped: "middle is missing"} {
+		onOldAndNewNodes(t, func(t *testing.T, old bool) {
+			b, _ := printing(t, "", backwards(func(shard, _ int) (string, logFault) {
+				if shard == 1 {
+					return "succeeded", fault
 				}
-				for _, r := range p.retries {
-					if !slices.Equal(r.Shards, []task.Range{{First: 1, Last: 1}}) {
-						t.Errorf("ran again: %v", r.Shards)
-					}
+				return "succeeded", noFault
+			}))
+			b.api.noStream = old
+			for _, line := range []string{"run -q -k count.yaml", "logs -q -k count"} {
+				b.expect(exit.Bad, strings.Fields(line)...)
+				b.wants("stderr", b.err.String(), "the output of main/1 ")
+				b.wants("stderr", b.err.String(), says)
+				if out := b.out.String(); !strings.HasPrefix(out, numbers(0, 10)) || !strings.HasSuffix(out, numbers(20, 40)) {
+					t.Errorf("%s: stdout %q", line, out)
+				}
+			}
+		})
+	}
+}
+
+func TestKeepOrderWaitsForAMachineThatComesBack(t *testing.T) {
+	onOldAndNewNodes(t, func(t *testing.T, old bool) {
+		b, _ := printing(t, "", func(p *printingJob) {
+			backwards(func(int, int) (string, logFault) { return "succeeded", machineOff })(p)
+			time.Sleep(10 * time.Second)
+			p.api.change(func() {
+				for _, log := range p.logs {
+					log.fault = noFault
 				}
 			})
 		})
-	}
+		b.api.noStream = old
+		if b.expect(exit.Done, "run", "-k", "count.yaml"); b.out.String() != numbers(0, 40) {
+			t.Errorf("stdout %q", b.out)
+		}
+	})
 }
 
 func TestKeepOrderPrintsTheLastAttemptOfADeadShard(t *testing.T) {
@@ -309,43 +290,42 @@ func TestKeepOrderPrintsTheLastAttemptOfADeadShard(t *testing.T) {
 		if b.expect(exit.Bad, "run", "-k", "count.yaml"); b.out.String() != numbers(0, 21)+numbers(30, 40) {
 			t.Errorf("stdout %q", b.out)
 		}
+		b.expect(exit.Bad, "logs", "-k", "count")
+		b.wants("stderr", b.err.String(), "main/2 is incomplete: the shard has not succeeded")
 	})
 }
 
+// Below level 6, the items that an attempt has finished count even if it was killed.
 func TestOutputOfFinishedItems(t *testing.T) {
+	half := func(next int64) string { return numbers(0, 13) + "half " + numbers(next, 40) }
 	for name, c := range map[string]struct {
-		to      string
-		end     task.End
-		fault   logFault
-		inOrder string
-		note    bool // with -k
-		missing bool // without -k
+		to        string
+		end       task.End
+		fault     logFault
+		out, says string
+		code      int
 	}{
-		"an item fails":                    {"failed", task.EndExited, noFault, numbers(0, 13) + "half " + numbers(14, 40), false, false},
-		"the shard moves":                  {"pending", task.EndDrained, noFault, numbers(0, 13) + "half " + numbers(13, 40), true, false},
-		"the machine loses its network":    {"pending", task.EndLeaseExpired, noFault, numbers(0, 40), false, false},
-		"the machine loses power for good": {"pending", task.EndLeaseExpired, machineOff, numbers(0, 40), false, true},
+		"an item dies":            {"failed", task.EndExited, noFault, half(14), "failed", exit.Bad},
+		"an item fails once":      {"pending", task.EndExited, noFault, half(13), "item in hand", exit.Done},
+		"the shard moves":         {"pending", task.EndDrained, noFault, half(13), "a program's buffer", exit.Bad},
+		"the machine loses power": {"pending", task.EndLeaseExpired, machineOff, numbers(0, 10) + numbers(13, 40), "main/1 is incomplete", exit.Bad},
 	} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				play := func(p *printingJob) {
+			onOldAndNewNodes(t, func(t *testing.T, old bool) {
+				b, _ := printing(t, "", func(p *printingJob) {
 					p.api.change(func() {
-						if len(p.retries) == 0 {
-							p.grant(1)
-							p.stopAt(1, 13, c.to, c.end, c.fault)
-						}
+						p.grant(1)
+						p.stopAt(1, 13, c.to, c.end, c.fault)
 					})
 					backwards(succeeds)(p)
-				}
-				b, _ := printing(t, "", play)
-				code := b.run("run", "-k", "count.yaml")
-				if b.out.String() != c.inOrder || (code == exit.Bad) != (c.to == "failed") || strings.Contains(b.err.String(), "item in hand") != c.note {
+				})
+				b.api.noStream = old
+				if code := b.run("run", "-k", "count.yaml"); b.out.String() != c.out || code != c.code || !strings.Contains(b.err.String(), c.says) {
 					t.Errorf("with -k: exit %d, stdout %q, stderr:\n%s", code, b.out, b.err)
 				}
-				b, _ = printing(t, "", play)
-				if code := b.run("run", "--shards", "4", "--", "count"); (code == exit.Bad) != (c.to == "failed") ||
-					strings.Contains(b.err.String(), "is incomplete") != c.missing || strings.Contains(b.err.String(), "not that of one run") {
-					t.Errorf("without -k: exit %d, stderr:\n%s", code, b.err)
+				b.run("logs", "-f", "count")
+				if strings.Count(b.out.String(), "half") != strings.Count(c.out, "half") || strings.Contains(b.err.String(), "not that of one run") {
+					t.Errorf("without -k: stdout %q, stderr:\n%s", b.out, b.err)
 				}
 			})
 		})
@@ -363,8 +343,8 @@ func TestKeepOrderReadsAheadOfASlowReader(t *testing.T) {
 			b.api.change(func() { clear(p.logs) })
 			return b.out.Write(data)
 		})
-		if b.expect(exit.Done, "run", "-k", "count.yaml"); b.out.String() != numbers(0, 40) || len(p.retries) > 0 {
-			t.Errorf("stdout %q after %d retries", b.out, len(p.retries))
+		if b.expect(exit.Done, "run", "-k", "count.yaml"); b.out.String() != numbers(0, 40) {
+			t.Errorf("stdout %q", b.out)
 		}
 	})
 }
@@ -373,7 +353,8 @@ func TestKeepOrderReadsAheadOfASlowReader(t *testing.T) {
 func TestKeepOrderIgnoresAnOldCopyOfTheLedger(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b, p := printing(t, "", backwards(succeeds))
-		until := time.Now().Add(time.Minute)
+		b.api.noStream = true
+		until := time.Now().Add(20 * time.Second)
 		b.api.mux.HandleFunc("GET /v1/jobs/j000001/shards", func(w http.ResponseWriter, r *http.Request) {
 			if time.Now().After(until) {
 				b.api.locked(func(r *http.Request) any { return b.api.listShards(p.job, r) })(w, r)

@@ -79,7 +79,6 @@ func TestRunFailsIfRedirectedOutputIsNotRight(t *testing.T) {
 		"log is gone":                    {[]logAnswer{gone}, "", "no longer has it"},
 		"log never ends":                 {[]logAnswer{{more: true}}, "", "did not arrive"},
 		"incomplete copy":                {[]logAnswer{copyOf("true")}, "", "may be incomplete"},
-		"copy from an older node":        {[]logAnswer{copyOf("")}, "", "may be incomplete"},
 		"complete copy":                  {[]logAnswer{copyOf("false")}, "", ""},
 		"repeated after output":          {[]logAnswer{{text: "a"}, {text: "a"}}, "aa", "started again"},
 		"repeated before any output":     {[]logAnswer{{}, {text: "a"}}, "a", ""},
@@ -221,16 +220,31 @@ func TestRunKeepsTheTaskWaitingWhileItCannotWrite(t *testing.T) {
 	})
 }
 
-func TestRunReadsFromANodeThatDoesNotKnowKeep(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		b := redirected(t, 1, func(k int, r *http.Request) logAnswer {
-			if r.FormValue("keep") != "" {
-				return logAnswer{err: task.NewProblem(task.ErrInvalid, `the parameter "keep" is not known here`, "")}
+// The first release has no stream, refuses the parameter keep, and does not say whether a copy is complete.
+func TestRunReadsFromANodeOfTheFirstRelease(t *testing.T) {
+	for note, code := range map[string]int{"": exit.Done, "This is a copy.": exit.Bad} {
+		synctest.Test(t, func(t *testing.T) {
+			b := redirected(t, 1, func(k int, r *http.Request) logAnswer {
+				if r.FormValue("keep") != "" {
+					return logAnswer{err: task.NewProblem(task.ErrInvalid, `the parameter "keep" is not known here`, "")}
+				} else if r.FormValue("from") == "5" {
+					return logAnswer{headers: map[string]string{transport.HeaderLogCopy: note}}
+				}
+				a := digitByDigit(k, r)
+				a.headers = map[string]string{transport.HeaderLogCopy: note}
+				return a
+			})
+			b.api.noStream = true
+			play := b.api.onSubmit
+			b.api.onSubmit = func(j *fakeJob) {
+				b.api.change(func() {
+					j.shards = []task.ShardView{{Stage: "main", State: "succeeded", Fence: 1, History: []task.AttemptView{{Attempt: 1, Fence: 1, State: "succeeded"}}}}
+				})
+				play(j)
 			}
-			return digitByDigit(k, r)
+			if b.expect(code, "run", "--", "dump"); b.out.String() != "01234" {
+				t.Errorf("stdout %q", b.out)
+			}
 		})
-		if b.expect(exit.Done, "run", "--", "dump"); b.out.String() != "01234" {
-			t.Errorf("stdout %q", b.out)
-		}
-	})
+	}
 }

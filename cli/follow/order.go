@@ -1,121 +1,117 @@
 package follow
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
-	"lanjobs/cli/reach"
 	"lanjobs/task"
-	"lanjobs/task/bell"
+	"lanjobs/transport"
+	"lanjobs/transport/stream"
 )
 
-// Order makes Logs.Follow print the output of each shard whole and in the order of the list, and only that of the attempt that counted.
-type Order struct {
-	Spec *task.Spec
-	// Again runs shards of an ended job once more, because their output is lost.
-	Again func(ctx context.Context, job task.JobID, stage string, shards []int) error
+// orderedPrinter keeps the output of attempts in a spool, and writes that of a shard when the stream says that it is next. A goroutine of its
+// own writes, so that a slow reader does not keep the stream from being read: the machines may be gone when it wakes.
+type orderedPrinter struct {
+	*Logs
+	streams  []string
+	spool    spool
+	attempts map[task.Fence]*recording // from an attempt's first record until its shard ends; bounded by the size of the job
+
+	due     chan *recording // the shards whose turn has come. When it is full, the stream waits
+	written chan struct{}
 }
 
-// maxAgain limits how often the shards of a stage are run again for their output.
-const maxAgain = 2
+// recording is the output of one attempt in the spool.
+type recording struct {
+	trace
+	tracks    [2]spooled // for each stream
+	succeeded bool
+}
 
-// followInOrder is Follow for Logs.Order. Three things go on at once, and none waits for another: this goroutine shows the progress, the
-// recorder reads output, and the printer writes it.
-func (l *Logs) followInOrder(ctx context.Context, id task.JobID, progress Display) (jobs []task.JobView, err error) {
-	ctx, cancel := context.WithCancelCause(ctx)
-	rec := &recorder{logs: l, fail: cancel, stages: map[string][]shardRecordings{}}
-	p := &printer{Logs: l, job: id, recorder: rec, changed: make(chan struct{}, 1), resumed: make(chan struct{}, 1), buffer: make([]byte, sharedPiece)}
-	p.views = &reach.Client{Conn: currentOnly{l.API.Conn}, Clock: l.API.Clock, Target: l.API.Target}
-	p.views.Known.Store(true)
-	watch := &orderWatch{Display: progress, printer: p, granted: func(k ShardKey, number int) {
-		rec.granted(ctx, k, number, l.Order.cuttable(k.Stage))
-	}}
-	printed := make(chan struct{})
+// maxDue is how many shards may wait to be written while a job runs.
+const maxDue = 1 << 17
+
+// newOrderedPrinter starts the goroutine that writes. It calls fail if that fails.
+func newOrderedPrinter(ctx context.Context, l *Logs, q stream.Query, fail func(error)) *orderedPrinter {
+	p := &orderedPrinter{Logs: l, streams: q.Streams, attempts: map[task.Fence]*recording{}, due: make(chan *recording), written: make(chan struct{})}
+	if q.Follow {
+		p.due = make(chan *recording, maxDue)
+	}
 	go func() {
-		defer close(printed)
-		if err := p.run(ctx); err != nil {
-			cancel(err)
+		defer close(p.written)
+		defer p.spool.close()
+		buffer := make([]byte, 256<<10)
+		for rec := range p.due {
+			for i := 0; i < len(p.streams) && ctx.Err() == nil; i++ {
+				if err := rec.tracks[i].copyTo(&Source{Sink: p.Sinks[p.streams[i]]}, buffer); err != nil {
+					fail(err)
+				}
+			}
+			p.free(rec)
 		}
 	}()
-	for again := true; again; {
-		if jobs, err = Jobs(ctx, l.API, []task.JobID{id}, watch.seen, watch); err != nil {
-			cancel(err)
-		}
-		select {
-		case <-p.resumed:
-		case <-printed:
-			again = len(p.resumed) > 0
-		case <-ctx.Done():
-			again = false
-		}
-	}
-	progress.close()
-	err = context.Cause(ctx)
-	cancel(nil)
-	if bell.WaitFor(context.WithoutCancel(ctx), l.API.Clock, stuckWrite, printed); isClosed(printed) {
-		rec.pool.wait()
-	}
-	rec.spool.close()
-	if err == nil {
-		if p.noteRetried(); p.last.State.Final() {
-			jobs[0] = p.last // the other view may be older than a retry
-		}
-	}
-	return jobs, err
+	return p
 }
 
-func isClosed(c <-chan struct{}) bool {
+func (p *orderedPrinter) record(ctx context.Context, r *transport.OutputRecord) error {
+	rec := cmp.Or(p.attempts[r.Fence], &recording{})
+	switch r.Kind {
+	case transport.OutputBytes:
+		p.attempts[r.Fence], rec.printed = rec, true
+		return p.spool.add(&rec.tracks[max(slices.Index(p.streams, r.Stream), 0)], r.Data)
+	case transport.OutputGap:
+		p.attempts[r.Fence], rec.gaps = rec, append(rec.gaps, *r)
+	case transport.OutputAttemptEnd:
+		if rec.succeeded = r.State == task.ShardSucceeded.String(); r.Replaced && !rec.succeeded {
+			delete(p.attempts, r.Fence)
+			p.free(rec)
+		}
+	case transport.OutputShardEnd:
+		delete(p.attempts, r.Fence)
+		return p.endShard(ctx, rec, r)
+	}
+	return nil
+}
+
+func (p *orderedPrinter) endShard(ctx context.Context, rec *recording, end *transport.OutputRecord) error {
+	succeeded := end.State == task.ShardSucceeded.String()
+	if p.NeedsSuccess && !succeeded && end.State != task.StageSkipped.String() {
+		p.losses.add(&transport.OutputRecord{Stage: end.Stage, Shard: end.Shard, State: end.State, Cause: causeNoSuccess})
+	}
+	if !succeeded && end.State != task.ShardFailed.String() {
+		p.free(rec)
+		return nil
+	}
+	p.losses.addGaps(&rec.trace, end)
+	if end.Cause != transport.CauseItemInHand || len(rec.tracks[0]) > 0 {
+		p.losses.addDoubt(end)
+	}
+	if !rec.printed {
+		return nil
+	}
 	select {
-	case <-c:
-		return true
-	default:
-		return false
+	case p.due <- rec:
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
 	}
 }
 
-// cuttable reports whether the shards of a stage can be cut into parts.
-func (o *Order) cuttable(stage string) bool {
-	i := slices.IndexFunc(o.Spec.Stages, func(st task.StageSpec) bool { return st.Name == stage })
-	return i >= 0 && (o.Spec.Stages[i].Range != nil || o.Spec.Stages[i].Size > 0)
+func (p *orderedPrinter) free(rec *recording) {
+	for _, t := range rec.tracks {
+		p.spool.free(t)
+	}
 }
 
-// mayRepeat reports whether a finished shard of a stage may run once more. It may if it would also be repeated had its machine been lost a
-// moment earlier, and if nothing has relied on its first run.
-func (o *Order) mayRepeat(stage string) bool {
-	return o.Spec.IdempotencyKey == "" && !slices.ContainsFunc(o.Spec.Stages, func(st task.StageSpec) bool {
-		return slices.Contains(st.Needs, stage) || st.Name == stage && (st.Broadcast || st.ShardKey != "" || st.Retry.LeaseLosses <= 1)
-	})
-}
-
-// orderWatch is a display that passes the news of a job to the recorder and the printer.
-type orderWatch struct {
-	Display // shows the progress of the job
-	printer *printer
-	granted func(k ShardKey, number int)
-	seen    reach.Cursor
-}
-
-func (w *orderWatch) event(e task.Event) {
-	w.seen.Pass(e)
-	w.Display.event(e)
-	for _, k := range ShardsOf(e) {
-		switch e.Kind {
-		case task.EventLeaseGrant:
-			w.granted(k, e.Attempt)
-		case task.EventLeaseRelease, task.EventLeaseExpire:
-			if e.End == task.EndUnstarted {
-				w.printer.recorder.unstarted(k)
-			} else {
-				w.printer.recorder.released(k)
-			}
+func (p *orderedPrinter) finish(ctx context.Context, whole bool) error {
+	for _, rec := range p.attempts { // no shard has named these attempts
+		if whole && rec.succeeded {
+			p.losses.add(&transport.OutputRecord{Cause: causeRetried})
+			break
 		}
 	}
+	close(p.due)
+	<-p.written
+	return context.Cause(ctx)
 }
-
-func (w *orderWatch) update(jobs []task.JobView) {
-	w.Display.update(jobs)
-	bell.Wake(w.printer.changed)
-}
-
-// close does nothing, because the job may go on after it has ended: see Order.Again.
-func (w *orderWatch) close() {}

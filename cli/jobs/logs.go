@@ -1,7 +1,6 @@
 package jobs
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"net/url"
@@ -16,6 +15,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/duration"
 	"lanjobs/transport"
+	"lanjobs/transport/stream"
 )
 
 func logsCommand() *command.Command {
@@ -24,12 +24,13 @@ func logsCommand() *command.Command {
 		Short: "show the output of a job, stage, shard or attempt",
 		Long: `JOB is an id, a prefix of an id, or a name (the newest job of that name). Several shards: JOB/STAGE/3,7,10-19.
 The output of several shards has stage/shard in front of each line, and at a terminal the item.
-#K selects an attempt; the default is the newest.
-A machine keeps the first and the last 5 MiB of an attempt's output. If a part is missing, standard error says so.
+#K selects an attempt; the default is the newest. After a retry, -k prints the whole table of a job.
+If a part is missing, as when an attempt has printed more than keep_output, standard error says so.
 The exit code is then 1 if the output can be data: it has no prefixes, and goes to a file or pipe that standard error does not share.`,
 		Takes: command.TakesNode,
 		Flags: []command.Flag{
 			{Name: "follow", Value: false, Short: "f", Usage: "follow the output until the job has ended"},
+			{Name: "keep-order", Value: false, Short: "k", Usage: "print what run -k prints: each shard whole, in the order of the list"},
 			{Name: "tail", Value: 0, Usage: "show only the last `N` lines of each attempt"},
 			{Name: "since", Value: time.Duration(0), Usage: "show only attempts that began within the last `TIME`"},
 			{Name: "stderr", Value: false, Usage: "show only standard error"},
@@ -51,35 +52,80 @@ func runLogs(ctx context.Context, c *command.Call) error {
 	if c.Flags.Int("tail") == 0 {
 		c.NoEffect("with 0: all lines are shown", "tail")
 	}
-	recent, err := recentStarts(ctx, c, job.ID)
+	logs, single := logsOf(c, job, ref)
+	if logs.Query.InOrder && (c.Flags.IsSet("since") || ref.Attempt != 0) {
+		return c.Usage("--keep-order prints the attempts that count, so it cannot be used with --since or #K.")
+	}
+	if logs.Query.Since, err = firstRecentFence(ctx, c, job.ID); err != nil {
+		return err
+	}
+	if c.Flags.Bool("follow") {
+		var jobs []task.JobView
+		if jobs, err = logs.Follow(ctx, job.ID, follow.Silent(c.Screen)); err == nil {
+			reportEnd(ctx, c, &jobs[0])
+		}
+	} else if err = logs.Copy(ctx, job.ID); err == nil && logs.Attempts == 0 {
+		err = explainNoAttempt(ctx, c, job, ref, single)
+	}
 	if err != nil {
 		return err
 	}
-	stream := ""
-	if c.Flags.Bool("stderr") {
-		stream = "stderr"
+	return logs.Lost(ctx)
+}
+
+// inOrder returns what prints each shard whole and without a prefix, in the order of the list.
+func inOrder(c *command.Call) *follow.Logs {
+	return &follow.Logs{API: c.API, Screen: c.Screen, Sinks: follow.SeparateSinks(c.Screen), Query: stream.Query{InOrder: true}}
+}
+
+// logsOf returns what prints the selected output. single is set if only one shard is selected.
+func logsOf(c *command.Call, job *task.JobView, ref task.Ref) (logs *follow.Logs, single *follow.ShardKey) {
+	single, stdout := singleShard(job, ref), &follow.Sink{Out: c.Screen.Stdout, TTY: c.Screen.OutTTY}
+	logs = &follow.Logs{API: c.API, Screen: c.Screen, Sinks: map[string]*follow.Sink{"": stdout}, Prefix: single == nil}
+	if c.Flags.Bool("keep-order") {
+		logs = inOrder(c)
+		logs.NeedsSuccess = true
 	}
-	a, single := singleShard(job, ref)
-	sinks := map[string]*follow.Sink{stream: {Out: c.Screen.Stdout, TTY: c.Screen.OutTTY}}
-	logs := &follow.Logs{API: c.API, Screen: c.Screen, Sinks: sinks, Prefix: !single, Tail: c.Flags.Int("tail")}
+	if c.Flags.Bool("stderr") {
+		logs.Sinks = map[string]*follow.Sink{"stderr": stdout}
+	}
+	q := &logs.Query
+	q.Stage, q.Shards, q.Attempt, q.Tail = ref.Stage, task.MergeRanges(slices.Clone(ref.Shards)), ref.Attempt, c.Flags.Int("tail")
+	if single != nil {
+		q.Stage = single.Stage
+	}
 	if c.Flags.Bool("times") {
-		logs.Times = c.Clock.Wall().Format("Z07:00")
+		q.Times = c.Clock.Wall().Format("Z07:00")
+	}
+	return logs, single
+}
+
+// explainNoAttempt says why there was no output to print.
+func explainNoAttempt(ctx context.Context, c *command.Call, job *task.JobView, ref task.Ref, single *follow.ShardKey) error {
+	if single != nil && c.Flags.Duration("since") <= 0 { // let the API say that the shard has not run, or has no such attempt
+		path := fmt.Sprintf("%s/%s/%d/attempts/%d/log", Jobs.PathOf(string(job.ID), "shards"), url.PathEscape(single.Stage), single.Shard, ref.Attempt)
+		return c.API.Get(ctx, path, url.Values{"limit": {"1"}}, nil)
+	}
+	if len(ref.Shards) > 0 { // or that there are no such shards
+		if err := eachShard(ctx, c, job.ID, ref, "", func(task.ShardView) error { return nil }); err != nil {
+			return err
+		}
 	}
 	switch {
-	case c.Flags.Bool("follow"):
-		err = followLogs(ctx, c, logs, job, ref, recent)
-	case single && recent == nil:
-		err = logs.Copy(ctx, a)
+	case c.Flags.Duration("since") > 0:
+		c.Screen.Say("lanjobs: no attempt of %s began within the time of --since.", c.Args[0])
+	case ref.Attempt != 0:
+		c.Screen.Say("lanjobs: there is no attempt %s. The attempts: lanjobs show %s --attempts", c.Args[0], job.ID)
 	default:
-		err = copyLogs(ctx, c, logs, job, ref, recent)
+		c.Screen.Say("lanjobs: nothing of %s has run yet. Why: lanjobs show %s --why", c.Args[0], job.ID)
 	}
-	return cmp.Or(err, logs.Lost())
+	return nil
 }
 
 // searchLogs prints the log lines that contain text, from all selected attempts.
 func searchLogs(ctx context.Context, c *command.Call, job *task.JobView, ref task.Ref, text string) error {
-	if slices.ContainsFunc([]string{"follow", "tail", "since", "stderr"}, c.Flags.IsSet) {
-		return c.Usage("--grep cannot be used with --follow, --tail, --since or --stderr. Use a pipe instead: lanjobs logs … | grep TEXT")
+	if slices.ContainsFunc([]string{"follow", "tail", "since", "stderr", "keep-order"}, c.Flags.IsSet) {
+		return c.Usage("--grep cannot be used with --follow, --tail, --since, --stderr or -k. Use a pipe instead: lanjobs logs … | grep TEXT")
 	}
 	q := shardQuery(ref)
 	q.Set("q", text)
@@ -95,7 +141,7 @@ func searchLogs(ctx context.Context, c *command.Call, job *task.JobView, ref tas
 			continue
 		}
 		shown++
-		name := names.NameFor(ctx, follow.Attempt{Job: job.ID, Stage: l.Stage, Shard: l.Shard}, out)
+		name := names.NameFor(ctx, follow.ShardKey{Job: job.ID, Stage: l.Stage, Shard: l.Shard}, out)
 		src := &follow.Source{Sink: out, Prefix: fmt.Sprintf("%s#%d | ", name, l.Attempt)}
 		if c.Flags.Bool("times") {
 			src.Prefix += l.Time.In(c.Clock.Wall().Location()).Format(task.OutputTime) + " "
@@ -116,82 +162,46 @@ func searchLogs(ctx context.Context, c *command.Call, job *task.JobView, ref tas
 	return nil
 }
 
-type starts struct {
-	from   uint64 // the Raft log index at which the earliest attempt started
-	shards map[follow.ShardKey]bool
-}
-
-// recentStarts returns the attempts that have started within --since, nil without that flag.
-func recentStarts(ctx context.Context, c *command.Call, job task.JobID) (*starts, error) {
+// firstRecentFence returns the fence from which on the attempts of a job have begun within --since, or 0 without that flag.
+func firstRecentFence(ctx context.Context, c *command.Call, job task.JobID) (first task.Fence, _ error) {
 	since := c.Flags.Duration("since")
 	if since <= 0 {
-		return nil, nil
+		return 0, nil
 	}
-	q := url.Values{"job": {string(job)}, "kind": {string(task.EventLeaseGrant)}, "since": {seconds(since)}}
-	var l task.List[task.Event]
-	if err := c.API.Get(ctx, "/v1/events", q, &l); err != nil {
-		return nil, err
+	grants := func(name, value string) (l task.List[task.Event], err error) {
+		err = c.API.Get(ctx, "/v1/events", url.Values{"job": {string(job)}, "kind": {string(task.EventLeaseGrant)}, name: {value}}, &l)
+		return l, err
 	}
-	out := &starts{from: l.Index + 1, shards: map[follow.ShardKey]bool{}}
-	for _, e := range l.Items {
-		out.from = min(out.from, e.Index)
-		for _, k := range follow.ShardsOf(e) {
-			out.shards[k] = true
-		}
+	newest, err := grants("tail", "1") // if none is recent, those that follow it are
+	if err != nil {
+		return 0, err
 	}
-	return out, nil
+	for _, e := range newest.Items {
+		first = max(e.Fence, e.LastFence) + 1
+	}
+	recent, err := grants("since", seconds(since))
+	if len(recent.Items) > 0 {
+		first = recent.Items[0].Fence
+	}
+	return first, err
 }
 
 func seconds(d time.Duration) string { return strconv.FormatFloat(d.Seconds(), 'f', -1, 64) }
 
-func copyLogs(ctx context.Context, c *command.Call, logs *follow.Logs, job *task.JobView, ref task.Ref, recent *starts) error {
-	found := 0
-	err := eachShard(ctx, c, job.ID, ref, "", func(v task.ShardView) error {
-		if v.Attempt == 0 || recent != nil && !recent.shards[follow.ShardKey{Job: job.ID, Stage: v.Stage, Shard: v.Shard}] {
-			return nil
-		}
-		found++
-		ran := ref.Attempt == 0 && v.State == task.ShardSucceeded.String()
-		a := follow.Attempt{Job: job.ID, Stage: v.Stage, Shard: v.Shard, Number: ref.Attempt, Ran: ran, Item: follow.ItemOf(&v)}
-		err := logs.Copy(ctx, a)
-		if exit.Code(err) == exit.NotFound || exit.Code(err) == exit.Unreachable {
-			c.Screen.Say("lanjobs: no output of %s: %s", a.Label(), exit.Sentence(task.Explain(err).Detail))
-			return nil
-		}
-		return err
-	})
-	switch {
-	case err != nil || found > 0:
-	case recent != nil:
-		c.Screen.Say("lanjobs: no attempt of %s began within the time of --since.", c.Args[0])
-	default:
-		c.Screen.Say("lanjobs: nothing of %s has run yet. Why: lanjobs show %s --why", c.Args[0], job.ID)
-	}
-	return err
-}
-
-// singleShard reports whether a reference selects exactly one shard, and returns the selected attempt of that shard.
-func singleShard(job *task.JobView, ref task.Ref) (follow.Attempt, bool) {
-	a := follow.Attempt{Job: job.ID, Stage: ref.Stage, Number: ref.Attempt}
-	if len(ref.Shards) > 0 {
-		a.Shard = ref.Shards[0].First
-		return a, len(ref.Shards) == 1 && a.Shard == ref.Shards[0].Last
-	}
+// singleShard returns the shard that a reference selects, or nil if it selects several.
+func singleShard(job *task.JobView, ref task.Ref) *follow.ShardKey {
+	k := &follow.ShardKey{Job: job.ID, Stage: ref.Stage}
 	if len(job.Stages) == 1 {
-		a.Stage = job.Stages[0].Name
+		k.Stage = job.Stages[0].Name
 	}
-	return a, slices.ContainsFunc(job.Stages, func(st task.StageView) bool { return st.Name == a.Stage && st.Shards.Total == 1 })
-}
-
-func followLogs(ctx context.Context, c *command.Call, logs *follow.Logs, job *task.JobView, ref task.Ref, recent *starts) error {
-	jobs, err := logs.Follow(ctx, job.ID, follow.Silent(c.Screen), func(e task.Event, k follow.ShardKey) bool {
-		return (ref.Stage == "" || ref.Stage == k.Stage) && inRanges(ref.Shards, k.Shard) &&
-			(ref.Attempt == 0 || ref.Attempt == e.Attempt) && (recent == nil || e.Index >= recent.from)
-	})
-	if err == nil {
-		reportEnd(ctx, c, &jobs[0])
+	if len(ref.Shards) == 1 && ref.Shards[0].First == ref.Shards[0].Last {
+		k.Shard = ref.Shards[0].First
+		return k
 	}
-	return err
+	if len(ref.Shards) == 0 && slices.ContainsFunc(job.Stages, func(st task.StageView) bool { return st.Name == k.Stage && st.Shards.Total == 1 }) {
+		return k
+	}
+	return nil
 }
 
 func reportEnd(ctx context.Context, c *command.Call, j *task.JobView) {
@@ -205,8 +215,4 @@ func reportEnd(ctx context.Context, c *command.Call, j *task.JobView) {
 	}
 	text := fmt.Sprintf("lanjobs: %s %s %s after %s", j.Name, j.ID, j.State, duration.Long(follow.RunSeconds(j)))
 	c.Screen.Say("%s. Details: lanjobs show %s", text+screen.Optional(": %s", how), j.ID)
-}
-
-func inRanges(ranges []task.Range, n int) bool {
-	return len(ranges) == 0 || slices.ContainsFunc(ranges, func(r task.Range) bool { return r.First <= n && n <= r.Last })
 }

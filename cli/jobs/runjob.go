@@ -51,7 +51,7 @@ func runJob(ctx context.Context, c *command.Call, spec *task.Spec, embedded bool
 		markSeen(ctx, c, &jobs[0])
 	}
 	sayFailedSetups(ctx, c, spec, &jobs[0])
-	if lost := logs.Lost(); lost != nil {
+	if lost := logs.Lost(ctx); lost != nil {
 		_ = outcome(c, jobs, !embedded) // it has the same exit code
 		return lost
 	}

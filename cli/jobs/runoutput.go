@@ -13,7 +13,6 @@ import (
 	"lanjobs/cli/follow"
 	"lanjobs/cli/travel"
 	"lanjobs/task"
-	"lanjobs/transport"
 )
 
 // outputOf returns what prints the output of a job for lanjobs run.
@@ -22,12 +21,9 @@ func outputOf(c *command.Call, spec *task.Spec) *follow.Logs {
 		c.Screen.StatusLine() // before the sinks take the streams of the screen
 	}
 	if c.Flags.Bool("keep-order") {
-		order := &follow.Order{Spec: spec, Again: func(ctx context.Context, id task.JobID, stage string, shards []int) error {
-			one := func(k int) task.Range { return task.Range{First: k, Last: k} }
-			_, err := Jobs.Post(ctx, c, string(id), "retry", transport.RetryBody{Stage: stage, Shards: task.Map(shards, one), All: true, FromStart: true})
-			return err
-		}}
-		return &follow.Logs{API: c.API, Screen: c.Screen, Sinks: follow.SeparateSinks(c.Screen), Data: true, Order: order}
+		logs := inOrder(c)
+		logs.Data = true
+		return logs
 	}
 	several := len(spec.Stages) > 1 || spec.Stages[0].Shards > 1 || spec.Stages[0].Size > 0 || spec.Stages[0].Broadcast
 	// The output of these jobs is a log of their attempts, so a repeated shard is not even worth a note.
@@ -58,7 +54,7 @@ func followOutput(ctx context.Context, c *command.Call, logs *follow.Logs, id ta
 	refused := &refusals{call: c, stage: &spec.Stages[0], by: map[string]bool{}}
 	progress := follow.Except(follow.Brief(c.Screen), func(e task.Event) bool { return refused.note(ctx, e) })
 	if !spec.HasResults() {
-		jobs, err := logs.Follow(ctx, id, progress, nil)
+		jobs, err := logs.Follow(ctx, id, progress)
 		return jobs, cmp.Or(err, refused.err)
 	}
 	results := &travel.Results{Call: c, Job: id, Into: c.Input.Dir, Force: c.Flags.Bool("force"), Own: true}
@@ -66,7 +62,7 @@ func followOutput(ctx context.Context, c *command.Call, logs *follow.Logs, id ta
 		results.Rescue = filepath.Join(c.Reach.DataDir()+"-results", string(id))
 	}
 	stop := results.Follow(ctx)
-	jobs, err := logs.Follow(ctx, id, progress, nil)
+	jobs, err := logs.Follow(ctx, id, progress)
 	if stop(); err != nil {
 		return jobs, err
 	}

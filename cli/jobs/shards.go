@@ -97,7 +97,7 @@ func shardAnswer(ctx context.Context, c *command.Call, job *task.JobView, ref ta
 		a.Table.Head = append(a.Table.Head, "PIECE")
 	}
 	a.Table.Head = append(a.Table.Head, "ITEM")
-	_, single := singleShard(job, ref)
+	single := singleShard(job, ref) != nil
 	var groups []*shardGroup
 	byKey := map[string]*shardGroup{}
 	var items []task.ShardView

@@ -1,0 +1,143 @@
+package follow
+
+import (
+	"cmp"
+	"context"
+	"io"
+
+	"lanjobs/cli/exit"
+	"lanjobs/task"
+	"lanjobs/transport"
+	"lanjobs/transport/stream"
+)
+
+// livePrinter writes the output of each attempt as it comes.
+type livePrinter struct {
+	*Logs
+	follows  bool
+	attempts map[task.Fence]*liveAttempt // from an attempt's first record until its shard ends; bounded by the size of the job
+	echoes   echoes
+}
+
+type liveAttempt struct {
+	trace
+	sources map[string]*Source
+	held    []transport.OutputRecord // see echoes
+	written *transport.OutputRecord  // set once standard output has gone to a file or pipe
+}
+
+func (p *livePrinter) record(ctx context.Context, r *transport.OutputRecord) error {
+	a := cmp.Or(p.attempts[r.Fence], &liveAttempt{})
+	switch r.Kind {
+	case transport.OutputBytes:
+		p.attempts[r.Fence], a.printed = a, true
+		if r.Stream == "stdout" && !p.Sinks[r.Stream].TTY && a.written == nil {
+			a.written = &transport.OutputRecord{Stage: r.Stage, Shard: r.Shard, Cause: causeRepeated}
+		}
+		if r.Whole && p.Fold && p.Sinks[r.Stream].TTY && p.echoes.suspect(r) {
+			a.held = append(a.held, *r)
+			return nil
+		}
+		_, err := p.source(ctx, a, r).Write(r.Data)
+		return err
+	case transport.OutputGap:
+		p.attempts[r.Fence] = a
+		return p.gap(ctx, a, r)
+	case transport.OutputAttemptEnd:
+		return p.endAttempt(ctx, a, r)
+	case transport.OutputShardEnd:
+		delete(p.attempts, r.Fence)
+		p.losses.addGaps(&a.trace, r)
+		if p.Once && a.written != nil && r.DoneIn != nil {
+			p.losses.addDoubt(r)
+		}
+	}
+	return nil
+}
+
+func (p *livePrinter) gap(ctx context.Context, a *liveAttempt, r *transport.OutputRecord) error {
+	unread := r.Cause == transport.CauseUnreadable || r.Cause == transport.CauseNoLog
+	switch {
+	case r.Cause == transport.CauseDropped && p.Sinks[r.Stream].TTY:
+		_, err := io.WriteString(p.source(ctx, a, r), task.DroppedNote(r.Bytes))
+		return err
+	case r.Cause == transport.CauseDropped: // what was written has a hole, whether or not the attempt counts
+		p.losses.add(r)
+	case unread && !p.follows && !p.Prefix && r.Problem != nil: // the only log that was asked for
+		return r.Problem
+	case unread && !p.follows:
+		p.Screen.Say("lanjobs: no output of %s: %s", p.label(ctx, r), exit.Sentence(stream.Explain(r)))
+	default:
+		a.gaps = append(a.gaps, *r)
+	}
+	return nil
+}
+
+func (p *livePrinter) endAttempt(ctx context.Context, a *liveAttempt, end *transport.OutputRecord) (err error) {
+	for i := range a.held {
+		if r := &a.held[i]; !p.echoes.hide(r, end.State) && err == nil {
+			_, err = p.source(ctx, a, r).Write(r.Data)
+		}
+	}
+	for _, s := range a.sources {
+		err = cmp.Or(err, s.Close())
+	}
+	a.held, a.sources = nil, nil
+	if end.Note != "" {
+		p.Screen.Say("lanjobs: %s: %s", p.label(ctx, end), end.Note)
+	}
+	if a.written == nil && len(a.gaps) == 0 {
+		delete(p.attempts, end.Fence)
+	}
+	return err
+}
+
+func (p *livePrinter) source(ctx context.Context, a *liveAttempt, r *transport.OutputRecord) *Source {
+	if a.sources == nil {
+		a.sources = map[string]*Source{}
+	}
+	s := a.sources[r.Stream]
+	if s == nil {
+		if s = (&Source{Sink: p.Sinks[r.Stream]}); p.Prefix {
+			s.Prefix = p.NameFor(ctx, ShardKey{p.job, r.Stage, r.Shard}, s.Sink) + " | "
+		}
+		a.sources[r.Stream] = s
+	}
+	return s
+}
+
+func (p *livePrinter) finish(_ context.Context, whole bool) (err error) {
+	for _, a := range p.attempts { // no shard has named these attempts
+		if whole && p.Once && a.written != nil {
+			p.losses.add(a.written)
+		}
+		for _, s := range a.sources {
+			err = cmp.Or(err, s.Close())
+		}
+	}
+	if n := p.echoes.hidden; n > 0 {
+		p.Screen.Say("lanjobs: %s printed the same as an earlier one.", task.Count(n, "more failed attempt"))
+	}
+	return err
+}
+
+// NameFor returns what stands before the lines of a shard. A person at a terminal sees the item, and a program the shard's number.
+func (l *Logs) NameFor(ctx context.Context, k ShardKey, to *Sink) string {
+	name := (&transport.OutputRecord{Stage: k.Stage, Shard: k.Shard}).Name()
+	if !to.TTY {
+		return name
+	}
+	switch item := l.items.of(listerOf(ctx, l.API), k); {
+	case item.text == "" || item.changing:
+		return name
+	case k.Stage == task.DefaultStage:
+		return item.text
+	default:
+		return k.Stage + " " + item.text
+	}
+}
+
+// label returns the name of a record's shard for a person.
+func (l *Logs) label(ctx context.Context, r *transport.OutputRecord) string {
+	return Named(l.items.of(listerOf(ctx, l.API), ShardKey{l.job, r.Stage, r.Shard}).text, r.Name())
+}

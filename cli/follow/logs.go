@@ -1,0 +1,169 @@
+package follow
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"lanjobs/cli/exit"
+	"lanjobs/cli/reach"
+	"lanjobs/cli/screen"
+	"lanjobs/task"
+	"lanjobs/task/bell"
+	"lanjobs/transport"
+	"lanjobs/transport/stream"
+)
+
+const (
+	// After a job has ended, its remaining output is printed for as long as that takes. The wait for a machine that sends nothing is limited.
+	logGrace  = 5 * time.Second
+	dataGrace = 30 * time.Second // long enough for a node to restart
+
+	pageTimeout    = time.Minute            // how long a request may make no progress
+	keepEvery      = task.ReaderTimeout / 6 // how often a command that cannot write says that it is still there
+	releaseTimeout = time.Second
+	stuckWrite     = time.Second // how long an interrupted command waits for a write; a pipe that nobody reads blocks it for ever
+)
+
+// Logs prints the output of a job. A file or pipe gets only what the tasks have printed, and Lost says if that is not all of it.
+type Logs struct {
+	API    *reach.Client
+	Screen *screen.Screen
+	Sinks  map[string]*Sink // the destination of each stream: "stdout", "stderr", or "" for both in their original order
+	// Query selects the output. With InOrder, each shard is printed whole when its turn comes, and only the attempt that counts.
+	Query        stream.Query
+	Prefix       bool // put the name of the shard before each line
+	Data         bool // the output is the result of the job, so its tasks wait until it is written
+	Once         bool // a shard that prints and is then repeated spoils the output
+	Fold         bool // a terminal does not get the output of a failed attempt if an earlier one has printed the same
+	NeedsSuccess bool // a shard that has not succeeded leaves the output incomplete
+
+	Attempts int // after Copy: how many attempts were read
+
+	job    task.JobID
+	losses losses
+	items  items
+}
+
+// Copy prints the output that a job has so far.
+func (l *Logs) Copy(ctx context.Context, id task.JobID) error {
+	pages := l.pages(id)
+	pages.Query.GiveUp = true
+	pages.Retry = func(err error, failing time.Duration) bool { return l.API.Retryable(err) && failing < logGrace }
+	return l.print(ctx, pages)
+}
+
+// Follow prints a job's output until the job ends, and returns its last state.
+func (l *Logs) Follow(ctx context.Context, id task.JobID, progress Display) ([]task.JobView, error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	var over atomic.Bool
+	pages := l.pages(id)
+	pages.Query.Follow, pages.Query.Keep, pages.Patience, pages.Wake = true, l.Data, logGrace, make(chan struct{}, 1)
+	if l.Data || l.Query.InOrder {
+		pages.Patience = dataGrace
+	}
+	var beforeEnd time.Duration // how long requests had been failing when the job ended
+	pages.Retry = func(err error, failing time.Duration) bool {
+		if beforeEnd = min(beforeEnd, failing); !over.Load() {
+			beforeEnd = failing
+		}
+		return l.API.Retryable(err) && failing-beforeEnd < pages.Patience
+	}
+	printed := make(chan struct{})
+	go func() {
+		defer close(printed)
+		if err := l.print(ctx, pages); err != nil {
+			cancel(err)
+		}
+	}()
+	jobs, err := Jobs(ctx, l.API, []task.JobID{id}, reach.Cursor{}, progress)
+	if err != nil {
+		cancel(err)
+	}
+	over.Store(true)
+	bell.Wake(pages.Wake)
+	if !bell.Wait(ctx, printed) {
+		bell.WaitFor(context.WithoutCancel(ctx), l.API.Clock, stuckWrite, printed)
+	}
+	return jobs, context.Cause(ctx) // writing may fail, or be interrupted, after the job has ended
+}
+
+func (l *Logs) pages(id task.JobID) *stream.Client {
+	l.job = id
+	c := &stream.Client{Get: l.get, Clock: l.API.Clock, Job: id, Query: l.Query}
+	c.Query.Streams = slices.Sorted(maps.Keys(l.Sinks))
+	slices.Reverse(c.Query.Streams) // stdout comes first
+	return c
+}
+
+// get reads all of an answer, so that a broken connection never leaves half of one in the output.
+func (l *Logs) get(ctx context.Context, path string, query url.Values) (body []byte, _ http.Header, _ error) {
+	bound, cancel := transport.WithStallTimeout(ctx, l.API.Clock, pageTimeout)
+	defer cancel()
+	resp, err := l.API.Open(bound, path, query)
+	if err == nil {
+		defer resp.Body.Close()
+		if body, err = io.ReadAll(resp.Body); err == nil {
+			return body, resp.Header, nil
+		}
+		err = fmt.Errorf("%w (%v)", reach.ErrBroken, err)
+	}
+	if bound.Err() != nil && ctx.Err() == nil {
+		err = task.NewProblem(task.ErrNoLeader, "the node did not send the output in time", "")
+	}
+	return nil, nil, err
+}
+
+// printer writes the records of a stream.
+type printer interface {
+	record(ctx context.Context, r *transport.OutputRecord) error
+	// finish waits until all is written. whole says that the stream was read to its end.
+	finish(ctx context.Context, whole bool) error
+}
+
+// print reads a stream to its end, and writes it.
+func (l *Logs) print(ctx context.Context, pages *stream.Client) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	var to printer = &livePrinter{Logs: l, follows: pages.Query.Follow, attempts: map[task.Fence]*liveAttempt{}}
+	if l.Query.InOrder {
+		to = newOrderedPrinter(ctx, l, pages.Query, cancel)
+	}
+	warned := false
+	err := pages.Read(ctx, func(page *transport.OutputPage) error {
+		if page.Waits != "" && !warned {
+			warned = true
+			l.Screen.Say("lanjobs: %s", exit.Sentence(page.Waits))
+		}
+		if pages.Query.Keep { // for as long as a write blocks, the machines must hear that the rest is still needed
+			defer reach.Background(ctx, func(ctx context.Context) {
+				for bell.Sleep(ctx, l.API.Clock, keepEvery) {
+					pages.Keep(ctx, false)
+				}
+			})()
+		}
+		for i := range page.Records {
+			if page.Records[i].Kind == transport.OutputAttemptEnd {
+				l.Attempts++
+			}
+			if err := to.record(ctx, &page.Records[i]); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	if err != nil && pages.Query.Keep {
+		brief, stop := transport.WithTimeout(context.WithoutCancel(ctx), l.API.Clock, releaseTimeout)
+		defer stop()
+		pages.Keep(brief, true)
+	}
+	return cmp.Or(err, to.finish(ctx, err == nil))
+}
