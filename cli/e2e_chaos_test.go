@@ -94,6 +94,7 @@ func playChaos(ctx context.Context, t *testing.T, programs chaosPrograms, seed u
 	r.storm(seed)
 	if r.settle() {
 		r.fetchJobs()
+		r.readLogs()
 		r.shutDown()
 	}
 	r.giveUp()
@@ -131,6 +132,7 @@ func (r *chaosRun) storm(seed uint64) {
 	r.submit(chaostest.Follower, dice)
 	keepSubmitting(chaostest.Cards, 10*time.Second)
 	keepSubmitting(chaostest.List, 30*time.Second)
+	users.Go(func() { r.keepPrinting(storm, seed) })
 	r.playFaults(r.plan.Main, always)
 
 	r.upgradeBeside(r.plan.Upgrading)

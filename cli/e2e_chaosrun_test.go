@@ -37,7 +37,8 @@ type chaosRun struct {
 	mu      sync.Mutex
 	history chaostest.History
 	taken   map[*computer]bool // by a fault
-	view    task.ClusterView   // the latest status
+	printed []printedJob
+	view    task.ClusterView // the latest status
 }
 
 // newChaosRun starts a cluster of the last release.

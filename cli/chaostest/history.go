@@ -21,6 +21,7 @@ const (
 	Batches   Work = "batches"   // shards that ask for one item after the other
 	Burst     Work = "burst"     // hundreds of shards that end at once, so that machines get them ahead of time
 	List      Work = "list"      // shards with the lines of a list that is committed in parts
+	Printing  Work = "printing"  // lists and batches whose output somebody waits for, with run -k
 	Cards     Work = "cards"     // shards that need half of a graphics card
 	Scheduled Work = "scheduled" // a schedule with a run every Period
 	Follower  Work = "follower"  // a schedule with a run after each job of Cards
@@ -120,10 +121,11 @@ type Replica struct {
 
 // History is the record of a run.
 type History struct {
-	Began   time.Time // before the first job was submitted
-	Lines   []Line    // in the order in which they were written
-	Submits []Submit
-	Crashes []string // panics, and nodes that ended by themselves
+	Began     time.Time // before the first job was submitted
+	Lines     []Line    // in the order in which they were written
+	Submits   []Submit
+	Printouts []Printout
+	Crashes   []string // panics, and nodes that ended by themselves
 	// Stuck has what the cluster refused, or did not do although the test waited for minutes. The run ends there, without the rest.
 	Stuck []string
 

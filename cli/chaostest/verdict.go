@@ -16,6 +16,7 @@ const (
 	NothingTwice  Check = "nothing happens twice"
 	RightTime     Check = "no wrong clock starts a run"
 	RightFiles    Check = "result files are right"
+	RightOutput   Check = "output is whole, or the command says so"
 	CardsFit      Check = "no card is overbooked"
 	EqualReplicas Check = "replicas are equal"
 	NothingLeft   Check = "nothing is left behind"
@@ -52,6 +53,7 @@ func Judge(h *History) *Verdict {
 	v.checkCheckpoints(h.Lines)
 	v.checkLists(h.Lines)
 	v.checkItems(h.Lines)
+	v.checkPrintouts(h.Printouts)
 	if len(h.Stuck) > 0 {
 		return v
 	}
@@ -59,7 +61,9 @@ func Judge(h *History) *Verdict {
 	v.checkResults(h)
 	v.checkSchedule(h)
 	v.checkFollowers(h)
-	v.checkAudit(v.checkReplicas(h.Replicas))
+	events := v.checkReplicas(h.Replicas)
+	v.checkAudit(events)
+	v.checkSucceededStay(events)
 	for _, text := range h.Left {
 		v.violate(NothingLeft, "%s", text)
 	}

@@ -76,6 +76,8 @@ func goodHistory() *History {
 		for range 5 {
 			attempt(Burst, id("short"), "main", "a", 0)
 		}
+		h.Printouts = append(h.Printouts, Printout{Stdout: "a\nb\n", Want: "a\nb\n"}, Printout{Code: 1, Stderr: "main/1 is missing", Want: "a\n"}, Printout{Code: 6, Want: "a\n"})
+		attempt(Printing, id("p"), "main", "a", 0)
 		attempt(List, id("l"), "main", "a", 0)
 		attempt(Cards, id("c"), "main", "a", 0)
 		succeed("", "")
@@ -145,6 +147,15 @@ func TestEachCheckFindsItsFault(t *testing.T) {
 		{"another machine was frozen", OneHolder, func(h *History) { h.thaw("b"); h.late(Acts) }},
 		{"a held shard is granted", OneHolder, func(h *History) {
 			h.appendEvents(leaseEvent(grant, "0", 1000), leaseEvent(grant, "0", 1001), leaseEvent(release, "0", 1001))
+		}},
+
+		{"a line is lost with exit code 0", RightOutput, func(h *History) { h.Printouts[0].Stdout = "a\n" }},
+		{"a line is printed twice", RightOutput, func(h *History) { h.Printouts[0].Stdout = "a\na\nb\n" }},
+		{"the message names no shard", RightOutput, func(h *History) { h.Printouts[1].Stderr = "sorry" }},
+		{"a reader that is cut off has printed something else", RightOutput, func(h *History) { h.Printouts[2].Stdout = "b\n" }},
+		{"a shard runs again after its success", NothingTwice, func(h *History) {
+			done := task.Event{Kind: release, Shards: "0", Fence: 1000, To: "succeeded"}
+			h.appendEvents(leaseEvent(grant, "0", 1000), done, leaseEvent(grant, "0", 1001), leaseEvent(release, "0", 1001))
 		}},
 
 		{"a confirmation is heard after a freeze", "", func(h *History) { h.thaw("a"); h.late(Saved) }},

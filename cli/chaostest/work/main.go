@@ -91,6 +91,8 @@ func (a *attempt) run(ctx context.Context) error {
 		return a.mix(stage == "first")
 	case work == chaostest.Batches:
 		return a.batch(ctx)
+	case work == chaostest.Printing:
+		return a.print(ctx)
 	case work == chaostest.Burst:
 		a.say(chaostest.Makes, "shard"+env("SHARD"), 0)
 	case work == chaostest.List:
