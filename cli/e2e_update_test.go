@@ -73,3 +73,21 @@ func TestProcGetNamesTheLastGoodRun(t *testing.T) {
 		t.Errorf("exit %d, and no word of %s: %s", code, good, diag)
 	}
 }
+
+func TestProcEditRetryDone(t *testing.T) {
+	t.Parallel()
+	l := cluster(t)
+	n, script := l.node("b"), filepath.Join(l.dir, "w.sh")
+	l.write(script, `echo note >&2; echo half; [ $1 != 2 ] && echo row$1 | tee $1.out`)
+	if _, diag, code := l.cli(n, "1\n2\n3\n", "run", "--name", "table", "--lines", "-", "-k", "--files", "w.sh", "--results", "{}.out", "--", "sh", "w.sh"); code != 1 {
+		t.Fatalf("exit %d: %s", code, diag)
+	}
+	l.write(script, `echo half; echo row$1 | tee $1.out`)
+	const table = "half\nrow1\nhalf\nrow2\nhalf\nrow3"
+	if got := l.must(n, "retry", "table", "--update", "--wait", "-k"); got != table || readText(t, filepath.Join(l.dir, "2.out")) != "row2\n" {
+		t.Errorf("retry printed %q", got)
+	}
+	if got := l.must(n, "logs", "table", "-k"); got != table {
+		t.Errorf("logs printed %q", got)
+	}
+}

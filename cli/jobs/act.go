@@ -159,6 +159,7 @@ With --wait, the job's result files arrive in the current folder, as with lanjob
 			{Name: "from-start", Value: false, Usage: "start from the beginning, without checkpoints"},
 			{Name: "update", Value: false, Usage: "use the corrected job file and files; stages and items must stay the same"},
 			{Name: "set", Value: []string(nil), Usage: "with --update: set a `KEY=VALUE` of the job file; earlier values of --set are kept"},
+			{Name: "keep-order", Short: "k", Value: false, Usage: "with --wait: print the whole output at the end, as run -k would have"},
 			forceFlag,
 		},
 		Run: runRetry,
@@ -177,6 +178,8 @@ func runRetry(ctx context.Context, c *command.Call) error {
 		return c.Usage("--set changes the job: add --update.")
 	case strings.Contains(c.Args[0], "#"):
 		return c.Usage("%q: you can retry a shard, but not a single attempt.", c.Args[0])
+	case c.Flags.Bool("keep-order") && (!c.Opt.Wait || c.Screen.ForPrograms()):
+		return c.Usage("--keep-order prints the job's output when it has ended: add --wait, and leave out --output.")
 	case body.Dead && body.All:
 		return c.Usage("--dead and --all cannot be used together.")
 	case body.All && part != "":
@@ -209,7 +212,9 @@ func runRetry(ctx context.Context, c *command.Call) error {
 	if err := c.API.Write(ctx, retry, v); err != nil {
 		return err
 	}
-	if err := Jobs.Done(c, v, "%s %s runs again: %s to do", v.Name, v.ID, todoText(v)); err != nil {
+	if text := fmt.Sprintf("%s %s runs again: %s to do", v.Name, v.ID, todoText(v)); c.Flags.Bool("keep-order") {
+		c.Screen.Say("%s", text) // standard output is the job's
+	} else if err := Jobs.Done(c, v, "%s", text); err != nil {
 		return err
 	}
 	if updates {
@@ -223,15 +228,33 @@ func runRetry(ctx context.Context, c *command.Call) error {
 	if !c.Opt.Wait {
 		return nil
 	}
-	if !fetchesResults(c, v) {
-		return waitForEnd(ctx, c, []task.JobID{v.ID}, before)
+	return endRetry(ctx, c, v, before)
+}
+
+// endRetry waits for a job that runs again, and ends as lanjobs run would have: with its result files, and with -k its whole output.
+func endRetry(ctx context.Context, c *command.Call, j *task.JobView, from reach.Cursor) error {
+	var lacks error
+	if fetchesResults(c, j) {
+		results := &travel.Results{Call: c, Job: j.ID, Into: c.Input.Dir, Force: c.Flags.Bool("force"), Own: c.Flags.Bool("update")}
+		ended, err := fetchUntilEnd(ctx, c, results, from)
+		if err != nil {
+			return err
+		}
+		j, lacks = ended, results.Finish(ctx)
+	} else {
+		ended, err := follow.Jobs(ctx, c.API, []task.JobID{j.ID}, from, follow.Progress(c.Screen))
+		if err != nil {
+			return stoppedWaiting(ctx, c, []task.JobID{j.ID}, err)
+		}
+		j = &ended[0]
 	}
-	results := &travel.Results{Call: c, Job: v.ID, Into: c.Input.Dir, Force: c.Flags.Bool("force"), Own: updates}
-	if v, err = fetchUntilEnd(ctx, c, results, before); err != nil {
-		return err
+	if c.Flags.Bool("keep-order") {
+		logs := inOrder(c)
+		lacks = cmp.Or(logs.Copy(ctx, j.ID), logs.Lost(ctx), lacks)
+	} else if (&task.Spec{Labels: j.Labels}).HasReader() && succeeded(j) {
+		c.Screen.Say("lanjobs: to print its whole output in order: lanjobs logs %s -k", j.ID)
 	}
-	unfetched := results.Finish(ctx)
-	return cmp.Or(unfetched, outcome(c, []task.JobView{*v}, true))
+	return cmp.Or(lacks, outcome(c, []task.JobView{*j}, true))
 }
 
 // fetchesResults reports whether a retry copies the results of its job into the current folder, as lanjobs run does. Nobody has started
