@@ -2,17 +2,19 @@ package api
 
 import (
 	"context"
+	"net/http"
 
 	"lanjobs/fsm"
 	"lanjobs/node/api/logs"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
+	"lanjobs/transport"
 	"lanjobs/transport/stream"
 )
 
 // stream answers GET /v1/jobs/{ref}/stream.
 func (h *shardHandlers) stream(ctx context.Context, q *request) (any, error) {
-	selected := q.selection()
+	selected, packed := q.selection(), q.flag("packed")
 	want := stream.Query{Stage: selected.Stage, Shards: selected.Shards, States: q.list("state", shardStates), Attempt: q.count("attempt", 0, 1<<30),
 		Since: task.Fence(q.number("since")), Follow: q.flag("wait"), InOrder: q.flag("in_order"), Streams: q.list("stream", []string{"stdout", "stderr"}),
 		Tail: q.count("tail", 0, 1_000_000), Times: q.zone(), Keep: q.keep(), Release: q.flag("release"), GiveUp: q.flag("give_up"),
@@ -34,11 +36,16 @@ func (h *shardHandlers) stream(ctx context.Context, q *request) (any, error) {
 	if q.err != nil {
 		return nil, q.err
 	}
-	return stream.Next(ctx, &logs.Source{Reader: h.logs, Inspect: func(f func(*view.View, *fsm.Job)) error {
+	page, err := stream.Next(ctx, &logs.Source{Reader: h.logs, Inspect: func(f func(*view.View, *fsm.Job)) error {
 		return h.inspect(q, func(v *view.View, j *fsm.Job) error {
 			q.ref = string(j.ID) // a name may come to mean a newer job
 			f(v, j)
 			return selected.Check(j)
 		})
 	}}, want, q.query.Get("after"))
+	if err != nil || !packed {
+		return page, err
+	}
+	body, err := transport.Encode(page)
+	return newReply(http.StatusOK, stream.TypePacked, body), err
 }

@@ -16,6 +16,9 @@ import (
 	"lanjobs/transport"
 )
 
+// TypePacked is the content type of a page that is encoded like a message between nodes. JSON would make large output several times slower.
+const TypePacked = "application/vnd.msgpack"
+
 // Get sends one GET request to the API. It returns a refusal as an error.
 type Get func(ctx context.Context, path string, query url.Values) ([]byte, http.Header, error)
 
@@ -84,7 +87,9 @@ func (c *Client) page(ctx context.Context, q Query) (*transport.OutputPage, erro
 	defer c.mu.Unlock()
 	if c.mirror == nil {
 		page := &transport.OutputPage{}
-		_, err := c.decode(ctx, "/stream", q.values(c.After), page)
+		query := q.values(c.After)
+		query.Set("packed", "1")
+		_, err := c.decode(ctx, "/stream", query, page)
 		if !errors.Is(err, task.ErrNotFound) {
 			return page, err
 		}
@@ -104,6 +109,9 @@ func (c *Client) decode(ctx context.Context, path string, query url.Values, into
 	body, header, err := c.Get(ctx, c.jobPath()+path, query)
 	if err != nil {
 		return nil, err
+	}
+	if header.Get("Content-Type") == TypePacked {
+		return header, transport.Decode(body, into)
 	}
 	return header, jsonv1.Unmarshal(body, into)
 }
