@@ -4,7 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"strings"
-	"unicode/utf8"
+
+	"lanjobs/task/text/clip"
 )
 
 // End says how an attempt ended.
@@ -193,10 +194,5 @@ type Input struct {
 
 // OneLine makes a text fit for Outcome.Message: one line of valid UTF-8 that is not too long.
 func OneLine(s string) string {
-	s = strings.Join(strings.Fields(strings.ToValidUTF8(s, "?")), " ")
-	for len(s) > MaxMessageLength {
-		_, n := utf8.DecodeLastRuneInString(s)
-		s = s[:len(s)-n]
-	}
-	return s
+	return clip.Bytes(strings.Join(strings.Fields(strings.ToValidUTF8(s, "?")), " "), MaxMessageLength)
 }

@@ -6,7 +6,8 @@ import (
 	"math"
 	"slices"
 	"strings"
-	"unicode/utf8"
+
+	"lanjobs/task/text/clip"
 )
 
 // RangeSpec divides the numbers in [Start, End) into shards of Size numbers each. The last shard may be smaller.
@@ -92,11 +93,7 @@ func ExpandShardKey(template string, value func(name string) string, cells ...KV
 		return key
 	}
 	sum := sha256.Sum256([]byte(key))
-	cut := MaxShardKey - 1 - 2*len(sum)
-	for cut > 0 && !utf8.RuneStart(key[cut]) {
-		cut--
-	}
-	return key[:cut] + "#" + hex.EncodeToString(sum[:])
+	return clip.Bytes(key, MaxShardKey-1-2*len(sum)) + "#" + hex.EncodeToString(sum[:])
 }
 
 // ExpandVars replaces each ${NAME} for which value returns true, and turns $${ into ${. Inserted values are not expanded again. It returns

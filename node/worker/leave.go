@@ -67,7 +67,7 @@ func (w *Worker) handOver(ctx context.Context) {
 				}
 				w.stopper.obey(reply.Orders)
 			}
-			if err == nil || !retryable(err) || !bell.WaitFor(ctx, w.cfg.Clock, wait.next(), nil) {
+			if err == nil || !retryable(err) || !bell.WaitFor(ctx, w.cfg.Clock, wait.Next(), nil) {
 				return err
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/bell"
 )
 
 // Timeouts and size limits of the worker.
@@ -56,5 +57,10 @@ const (
 )
 
 // fastBackoff and slowBackoff return the delays between retries of calls to the leader.
-func fastBackoff() backoff { return backoff{first: 50 * time.Millisecond, limit: time.Second} }
-func slowBackoff() backoff { return backoff{first: 100 * time.Millisecond, limit: 2 * time.Second} }
+func fastBackoff() bell.Backoff {
+	return bell.Backoff{First: 50 * time.Millisecond, Limit: time.Second, Jitter: true}
+}
+
+func slowBackoff() bell.Backoff {
+	return bell.Backoff{First: 100 * time.Millisecond, Limit: 2 * time.Second, Jitter: true}
+}

@@ -3,11 +3,12 @@ package worker
 import (
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/bell"
+	"lanjobs/task/text/clip"
 )
 
 // outbox holds the reports of ended attempts in memory until the leader has acknowledged them. The package comment explains how they
@@ -36,7 +37,7 @@ type delivery struct {
 	stored    bool // the worker has written this report, or the task's defer request, to disk
 	alone     bool // the leader refused a batch with this report, so it is retried alone
 	unstarted bool // the attempt waited too long for a slot; such reports are sent apart from others
-	retry     backoff
+	retry     bell.Backoff
 	gathers   time.Duration // until then, by Clock.Awake, the report is sent only together with one that cannot wait
 	ready     time.Duration // earliest time for the next retry, by Clock.Awake
 	settled   time.Duration // the report is delayed until then, in case the task reboots the machine; 0 for no delay
@@ -77,7 +78,7 @@ func (o *outbox) empty() bool {
 // insert queues a report unless its attempt has one. It reports whether no other report was waiting to be sent together with later ones.
 func (o *outbox) insert(e *delivery) (first bool) {
 	r := &e.report
-	r.Outcome.Message = strings.ToValidUTF8(r.Outcome.Message[:min(len(r.Outcome.Message), task.MaxMessageLength)], "")
+	r.Outcome.Message = clip.ValidBytes(r.Outcome.Message, task.MaxMessageLength)
 	r.Outcome.Tail = r.Outcome.Tail[max(0, len(r.Outcome.Tail)-task.MaxTailBytes):]
 	if r.Outcome.End != task.EndExited {
 		r.Outputs = nil
@@ -153,7 +154,7 @@ func (o *outbox) requeue(es []*delivery, now time.Duration) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for _, e := range es {
-		e.ready = now + e.retry.next()
+		e.ready = now + e.retry.Next()
 	}
 	o.waiting = append(o.waiting, es...)
 }
@@ -164,7 +165,7 @@ func (o *outbox) resetBackoff() {
 	defer o.mu.Unlock()
 	for _, e := range o.waiting {
 		e.ready = 0
-		e.retry.reset()
+		e.retry.Reset()
 	}
 }
 

@@ -33,23 +33,23 @@ func (s *session) run(ctx context.Context) {
 		found := s.signals.leader.Changed() // subscribe first, so that an election during the call is not missed
 		if s.link.mustRegister() || s.link.slept(task.TotalSleep(s.cfg.Clock)) > 0 {
 			if err := s.register(ctx); err != nil {
-				bell.WaitFor(ctx, s.cfg.Clock, wait.next(), found)
+				bell.WaitFor(ctx, s.cfg.Clock, wait.Next(), found)
 				continue
 			}
-			wait.reset()
+			wait.Reset()
 		}
 		news, err := s.poll(ctx)
 		switch {
 		case errors.Is(err, errPollRestarted):
 		case err != nil:
-			bell.WaitFor(ctx, s.cfg.Clock, wait.next(), found)
+			bell.WaitFor(ctx, s.cfg.Clock, wait.Next(), found)
 		case !news:
 			// Back off if the leader answers a poll early with nothing new. Otherwise the worker would poll in a busy loop.
-			wait.reset()
-			bell.WaitFor(ctx, s.cfg.Clock, pace.next(), found)
+			wait.Reset()
+			bell.WaitFor(ctx, s.cfg.Clock, pace.Next(), found)
 		default:
-			wait.reset()
-			pace.reset()
+			wait.Reset()
+			pace.Reset()
 		}
 	}
 }
@@ -125,7 +125,7 @@ func (s *session) poll(ctx context.Context) (news bool, err error) {
 
 // announceSleep tells the leader that the machine is going to sleep. It retries until the leader answers or ctx ends.
 func (s *session) announceSleep(ctx context.Context) error {
-	wait := backoff{first: 20 * time.Millisecond, limit: 200 * time.Millisecond}
+	wait := bell.Backoff{First: 20 * time.Millisecond, Limit: 200 * time.Millisecond, Jitter: true}
 	for {
 		found := s.signals.leader.Changed()
 		req := &transport.SleepRequest{Incarnation: s.cfg.Incarnation, Holding: s.reporter.known()}
@@ -133,7 +133,7 @@ func (s *session) announceSleep(ctx context.Context) error {
 		if err == nil || !retryable(err) {
 			return err
 		}
-		if !bell.WaitFor(ctx, s.cfg.Clock, wait.next(), found) {
+		if !bell.WaitFor(ctx, s.cfg.Clock, wait.Next(), found) {
 			return fmt.Errorf("tell the leader that this machine is going to sleep: %w", err)
 		}
 	}

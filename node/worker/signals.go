@@ -3,7 +3,6 @@ package worker
 import (
 	"context"
 	"errors"
-	"math/rand/v2"
 	"time"
 
 	"lanjobs/task"
@@ -92,21 +91,4 @@ func retryable(err error) bool {
 		}
 	}
 	return true
-}
-
-// backoff computes the delays between retries. The delay doubles from first up to limit, with jitter.
-type backoff struct {
-	first, limit, last time.Duration
-}
-
-func (b *backoff) next() time.Duration {
-	b.last = min(max(2*b.last, b.first), b.limit)
-	return jitter(b.last)
-}
-
-func (b *backoff) reset() { b.last = 0 }
-
-// jitter varies a delay randomly by ±20 %, so that nodes do not all retry at the same moment.
-func jitter(d time.Duration) time.Duration {
-	return time.Duration(float64(d) * (0.8 + 0.4*rand.Float64()))
 }

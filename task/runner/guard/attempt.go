@@ -178,7 +178,7 @@ const (
 // killUntilGone kills an attempt's processes until a search finds none.
 func (g *guard) killUntilGone(a *attempt) {
 	begin := g.clock.Awake()
-	wait := killWaitFirst
+	wait := bell.Backoff{First: killWaitFirst, Limit: killWaitLongest}
 	reported, wide := false, false
 	for {
 		g.mu.Lock()
@@ -193,13 +193,10 @@ func (g *guard) killUntilGone(a *attempt) {
 			continue
 		}
 		if !reported && g.clock.Awake()-begin > killTimeout {
-			reported, wait = true, killWaitLater
+			reported, wait = true, bell.Backoff{First: killWaitLater, Limit: killWaitLater}
 			g.giveUp(a, left)
 		}
-		<-g.clock.After(wait)
-		if !reported {
-			wait = min(2*wait, killWaitLongest)
-		}
+		<-g.clock.After(wait.Next())
 	}
 	g.markEnded(a, partTree)
 	g.mu.Lock()
