@@ -64,18 +64,18 @@ fuzz: ## every fuzz target for so many inputs (INPUTS=20000)
 	bash .ci/fuzz.sh $(INPUTS)
 
 e2e: ## real processes and, as root, network namespaces
-	$(GO) test -tags e2e ./cli -timeout 40m -parallel 6
+	$(GO) test -tags e2e ./cli ./cli/tests/... -timeout 40m -parallel 6
 
 # With -C, go test prints the line of each seed at once.
 chaos: SEEDS = 1
 chaos: ## seeded faults on real nodes, as root (SEEDS=1 FIRST=0, and BESIDE=5 seeds at a time)
-	LANJOBS_CHAOS=1 LANJOBS_SEEDS=$(SEEDS) LANJOBS_FIRST_SEED=$(FIRST) $(GO) test -C cli -vet=off -tags e2e -run '^TestChaos$$' -parallel $(BESIDE) -timeout 0
+	LANJOBS_CHAOS=1 LANJOBS_SEEDS=$(SEEDS) LANJOBS_FIRST_SEED=$(FIRST) $(GO) test -C cli/tests/chaos -vet=off -tags e2e -run '^TestChaos$$' -parallel $(BESIDE) -timeout 0
 
 chaos-mutants: ## break the program on purpose: make chaos must notice
-	LANJOBS_CHAOS=1 $(GO) test -vet=off -tags e2e,mutants ./cli -run TestChaosFindsMutants -count=1 -timeout 1h -v
+	LANJOBS_CHAOS=1 $(GO) test -vet=off -tags e2e,mutants ./cli/tests/chaos -run TestChaosFindsMutants -count=1 -timeout 1h -v
 
 freeze: ## keep the data and the names of each new release in testdata/compat/releases.txt
-	LANJOBS_FREEZE=1 $(GO) test -tags e2e ./cli -run TestFreeze -count=1
+	LANJOBS_FREEZE=1 $(GO) test -tags e2e ./cli/tests/compat -run TestFreeze -count=1
 	$(GO) test ./fsm -run SameState -update
 
 lint: ## gofmt, vet and staticcheck, with all tags; vet also for macOS and Windows
@@ -90,24 +90,24 @@ cross: ## build for every supported system
 
 compare bench: export LANJOBS_BENCH_PROGRAM = $(CURDIR)/bin/lanjobs
 compare: build ## lanjobs beside xargs, GNU parallel, gearman and celery (Linux; some rates: ROWS=file,ordered TURNS=9)
-	LANJOBS_BENCH_ROWS=$(ROWS) LANJOBS_BENCH_TURNS=$(TURNS) $(GO) test -C cli -vet=off -tags bench -run '^TestCompare$$'
+	LANJOBS_BENCH_ROWS=$(ROWS) LANJOBS_BENCH_TURNS=$(TURNS) $(GO) test -C cli/tests/bench -vet=off -tags bench -run '^TestCompare$$'
 
 bench: build ## a cluster of three, and the ledger alone (Linux; some of it: PARTS=idle,leaders)
 	LANJOBS_BENCH=$(PARTS) bash .ci/bench.sh
 
 bench-files: ## file transfers beside rsync, scp and cp (as root; needs rsync, sshd and 20 GB; one part: RUN=small)
-	LANJOBS_BENCH=files $(GO) test -C cli -vet=off -tags e2e -run 'TestFileSpeed/$(RUN)' -timeout 1h
+	$(GO) test -C cli/tests/bench -vet=off -tags bench -run 'TestFileSpeed/$(RUN)' -timeout 1h
 
 mutants: ## break laws on purpose: a test must notice
-	$(GO) test -tags mutants ./cli -run TestMutantsAreCaught -timeout 3h -v
+	$(GO) test -tags mutants ./cli/tests/mutants -run TestMutantsAreCaught -count=1 -timeout 3h -v
 
 arm: ## the ARM programs under qemu-user: the stored histories, and a cluster (Linux 6.7 or later)
 	GOARCH=arm $(GO) test -vet=off -exec qemu-arm-static ./fsm -run SameState
 	GOARCH=arm64 $(GO) test -vet=off -exec qemu-aarch64-static ./fsm -run SameState
-	$(GO) test -vet=off -tags e2e ./cli -run TestARM -count=1 -timeout 40m -v
+	$(GO) test -vet=off -tags e2e ./cli/tests/e2e -run TestARM -count=1 -timeout 40m -v
 
 vm: ## real Debian machines under qemu, as root (some steps: RUN=debian13/.*/sleep; each way of going away ten times: ROUNDS=10)
-	LANJOBS_VM='$(RUN)' LANJOBS_ROUNDS=$(ROUNDS) $(GO) test -C cli -vet=off -tags e2e -run '^TestVM$$' -timeout 0 -v
+	LANJOBS_VM='$(RUN)' LANJOBS_ROUNDS=$(ROUNDS) $(GO) test -C cli/tests/vm -vet=off -tags e2e -run '^TestVM$$' -timeout 0 -v
 
 release-check: cross arm race sim fuzz mutants vm ## what is too slow for every change
 

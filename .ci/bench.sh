@@ -3,9 +3,9 @@
 # 100,000 jobs in a queue, placing on 10 machines (ns per decision must not grow with what is stored), 10,000 schedules.
 # LANJOBS_BENCH selects some parts of the first table, and nothing else: idle, jobs, bulk, shards, leaders, lists, skew.
 set -euo pipefail
-go test -C cli -vet=off -tags bench -run '^TestRatios$' -timeout 30m
+go test -C cli/tests/bench -vet=off -tags bench -run '^TestRatios$' -timeout 30m
 [ -z "${LANJOBS_BENCH:-}" ] || exit 0
-LANJOBS_BENCH=batches go test -tags e2e ./cli -run '^TestBatchSpeed$' -count=1 -v | grep -v '^=== RUN\|^---\|^PASS'
+LANJOBS_BENCH=batches go test -tags e2e ./cli/tests/e2e -run '^TestBatchSpeed$' -count=1 -v | grep -v '^=== RUN\|^---\|^PASS'
 go test ./fsm -run '^$' -bench Million -benchtime 1x | awk '
 	{ print }
 	/^BenchmarkMillionShards\// { for (i = 3; i < NF; i += 2) got[$1 ~ /pending/ ? "waiting" : "done", $(i + 1)] = $i }

@@ -32,7 +32,7 @@ x86_64-w64-mingw32-gcc -shared -O1 -o "$WINEPREFIX/drive_c/windows/system32/bcry
 
 GOOS=windows GOARCH=amd64 go build -ldflags '-s -w' -o "$LANJOBS_WINDOWS_EXE" .
 GOOS=windows GOARCH=amd64 go build -ldflags '-s -w -X main.version=90.0.0' -o "$LANJOBS_WINDOWS_NEXT" .
-go test -vet=off -tags e2e ./cli -count=1 -parallel 8 -run TestWine "$@"
+go test -vet=off -tags e2e ./cli/tests/e2e -count=1 -parallel 8 -run TestWine "$@"
 [ $# -eq 0 ] || exit 0
 
 export GOOS=windows GOARCH=amd64

@@ -8,6 +8,7 @@
 //	follow travel                              the progress and logs of jobs, and their files
 //	exit screen                                exit codes and output
 //	system service                             differences between operating systems
+//	tests                                      tests of the whole program and of the repository
 //
 // Commands use only the HTTP API and the few functions in host.Nodes. They write data to standard output, and hints and errors to standard
 // error, so that id=$(lanjobs submit FILE) works.

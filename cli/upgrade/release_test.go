@@ -107,7 +107,7 @@ func TestWhatAPersonMayName(t *testing.T) {
 		case c.refusal != "" && (!errors.Is(err, task.ErrInvalid) || !strings.Contains(err.Error(), c.refusal)):
 			t.Errorf("%s: %v, want %q", c.name, err, c.refusal)
 		case c.refusal == "" && (err != nil || b.Version != "1.2.0" || b.Level != node.Level || len(b.Programs) != 1 || b.Programs[0].System != here):
-			t.Errorf("%s: %v, %+v (after a new level, raise it in cli/testdata/badprogram)", c.name, err, b)
+			t.Errorf("%s: %v, %+v (after a new level, raise it in cli/tests/e2e/testdata/badprogram)", c.name, err, b)
 		}
 	}
 }

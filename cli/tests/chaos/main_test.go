@@ -1,0 +1,11 @@
+//go:build e2e && linux
+
+package chaos
+
+import (
+	"testing"
+
+	"lanjobs/cli/tests/harness"
+)
+
+func TestMain(m *testing.M) { harness.Main(m) }

@@ -1,0 +1,257 @@
+//go:build unix
+
+package compat
+
+import (
+	"archive/zip"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"lanjobs/cli/tests/harness"
+	"lanjobs/cli/tests/repo"
+	"lanjobs/task/legacy"
+)
+
+// These tests hold the two promises of docs/UPGRADE.md against what earlier versions wrote (testdata/compat/CONTENTS.md). They only read
+// those files, so -update cannot make them pass.
+
+func decodeJSON(t *testing.T, text string) (v any) {
+	t.Helper()
+	if err := json.Unmarshal([]byte(text), &v); err != nil {
+		t.Fatalf("%v in %q", err, text)
+	}
+	return v
+}
+
+// unpack puts a frozen folder into the home folder, closed to other users as lanjobs made it.
+func unpack(d *harness.Desk, commit, archive, folder string) {
+	d.T.Helper()
+	files, err := zip.OpenReader(filepath.Join(harness.CompatDir, commit, archive))
+	if err != nil {
+		d.T.Fatalf("%v (the files of a new release are written by: make freeze)", err)
+	}
+	defer files.Close()
+	err = os.CopyFS(d.Path(folder), files)
+	err = errors.Join(err, filepath.WalkDir(d.Path(folder), func(path string, e fs.DirEntry, err error) error {
+		if err != nil || e.IsDir() {
+			return errors.Join(err, os.Chmod(path, 0o700))
+		}
+		return os.Chmod(path, 0o600)
+	}))
+	if err != nil {
+		d.T.Fatal(err)
+	}
+}
+
+// restore restores a frozen backup, and leaves its node running.
+func restore(d *harness.Desk, commit string, flags ...string) {
+	backup, _ := filepath.Abs(filepath.Join(harness.CompatDir, commit, "home.backup"))
+	d.Must("backup", "show", backup, "--passphrase-file", "passphrase")
+	d.Serve(append([]string{"backup", "restore", backup, "--passphrase-file", "passphrase", "--keep-clients", "--node-name", "mini", "--foreground"}, flags...)...)
+}
+
+// changing lists the JSON fields whose values depend on when and where they are asked for, or are sentences for people. names.txt checks
+// that they exist.
+var changing = strings.Fields(`index term version level cluster_clock_ms since load addresses next limits cpus slots macs laptop os arch
+	age_seconds seen_seconds left_seconds oldest_wait_seconds checkpoint_age_seconds note sentence when why alerts`)
+
+// missing returns what an earlier answer has and today's lacks or says differently. Today's may have more fields.
+func missing(was, is any, path string, skip []string) (out []string) {
+	switch was := was.(type) {
+	case map[string]any:
+		is, _ := is.(map[string]any)
+		for _, name := range slices.Sorted(maps.Keys(was)) {
+			if !slices.Contains(skip, name) {
+				out = append(out, missing(was[name], is[name], path+"."+name, skip)...)
+			}
+		}
+	case []any:
+		is, _ := is.([]any)
+		if len(is) != len(was) {
+			return []string{fmt.Sprintf("%s had %d entries and has %d", path, len(was), len(is))}
+		}
+		for i := range was {
+			out = append(out, missing(was[i], is[i], fmt.Sprintf("%s[%d]", path, i), skip)...)
+		}
+	default:
+		// A machine that is off shows as ready for its first seconds.
+		off := func(state any) bool { return state == "ready" || state == "silent" }
+		if !reflect.DeepEqual(was, is) && !(strings.HasSuffix(path, ".state") && off(was) && off(is)) {
+			return []string{fmt.Sprintf("%s was %v and is %v", path, was, is)}
+		}
+	}
+	return out
+}
+
+// answer returns what a command prints as JSON. Several values, one on each line, become a list.
+func answer(d *harness.Desk, command string) string {
+	d.T.Helper()
+	out := d.Must(append(strings.Fields(command), "-o", "json")...)
+	if json.Valid([]byte(out)) {
+		return out
+	}
+	return "[" + strings.ReplaceAll(strings.TrimSpace(out), "\n", ",") + "]"
+}
+
+// sameAnswers asks what the frozen node was asked, except the commands in without.
+func sameAnswers(d *harness.Desk, commit string, skip []string, without ...string) {
+	d.T.Helper()
+	answers := decodeJSON(d.T, repo.ReadText(d.T, harness.CompatDir, commit, "answers.json")).(map[string]any)
+	for _, command := range slices.Sorted(maps.Keys(answers)) {
+		if slices.Contains(without, command) {
+			continue
+		}
+		is := decodeJSON(d.T, answer(d, command))
+		for _, difference := range missing(answers[command], is, "", append(skip, changing...)) {
+			d.T.Errorf("lanjobs %s: %s", command, difference)
+		}
+	}
+}
+
+// worksOn checks that the frozen work goes on: from its checkpoint, with its shard keys, and by its schedule.
+func worksOn(d *harness.Desk) {
+	d.T.Helper()
+	d.Must("resume", "halfway")
+	d.Await("from step 7, with shared state kept", "logs", "halfway")
+	d.Await("succeeded", "show", "halfway")
+	if err := os.WriteFile(d.Path("again.yaml"), []byte("name: again\nshards: {items: [north, south]}\nshard_key: 'done-${LANJOBS_ITEM}'\nrun: exit 64\n"), 0o600); err != nil {
+		d.T.Fatal(err)
+	}
+	d.Must("run", "again.yaml") // it succeeds only if both shards are skipped
+	d.Must("schedule", "trigger", "nightly", "--wait")
+}
+
+// replacedByRestore are the commands whose answers a restore changes: the machine gets a new id, and tokens end.
+var replacedByRestore = []string{"status", "node ls", "node show mini", "token ls", "events --job done"}
+
+func TestDataFoldersOfReleasesOpenWhole(t *testing.T) {
+	harness.EachCommit(t, harness.Releases(t), func(t *testing.T, commit string) {
+		for _, archive := range []string{"log.zip", "snapshot.zip"} {
+			t.Run(archive, func(t *testing.T) {
+				d := harness.NewDesk(t, "lanjobs")
+				unpack(d, commit, archive, "data")
+				d.Serve("serve")
+				sameAnswers(d, commit, nil)
+				if out := d.Must("logs", "done/first/0"); out != "working on north\n" {
+					t.Errorf("the task's log is %q", out)
+				}
+				if d.Must("get", "done/first/0"); repo.ReadText(t, d.Home, "north.txt") != "north\n" {
+					t.Error("the result has changed")
+				}
+				worksOn(d)
+			})
+		}
+		t.Run("run.zip", func(t *testing.T) {
+			d := harness.NewDesk(t, "lanjobs")
+			unpack(d, commit, "run.zip", "data-run")
+			if _, diag, code := d.Try("run", "--", "true"); code != 0 || strings.Contains(diag, "aside") {
+				t.Errorf("exit %d: %s", code, diag)
+			}
+		})
+	})
+}
+
+func TestBackupsAndLoginsOfReleasesOpenWhole(t *testing.T) {
+	harness.EachCommit(t, append(harness.Releases(t), legacy.Commit), func(t *testing.T, commit string) {
+		d := harness.NewDesk(t, "lanjobs")
+		restore(d, commit)
+		without := replacedByRestore
+		if commit == legacy.Commit { // it gave the reason of this attempt twice
+			without = append(slices.Clip(without), "show halfway --attempts")
+		}
+		sameAnswers(d, commit, []string{"role"}, without...) // an absent machine has no role in the new Raft cluster yet
+		specs := decodeJSON(t, repo.ReadText(t, harness.CompatDir, commit, "specs.json")).(map[string]any)
+		for name, command := range map[string]string{"failed": "show", "graph": "show", "done": "show", "nightly": "schedule show"} {
+			for _, difference := range missing(specs["frozen-"+name+".yaml"], decodeJSON(t, answer(d, command+" "+name+" --file")), "", []string{"home"}) {
+				t.Errorf("the job file of %s: %s", name, difference)
+			}
+		}
+		if out := d.Must("node", "show", "mini", "-o", "json"); !strings.Contains(out, "/srv/media") {
+			t.Errorf("the restored machine has lost its label: %s", out)
+		}
+		worksOn(d)
+
+		client := harness.NewDesk(t, "lanjobs")
+		client.ByLogin = true
+		unpack(client, commit, "login.zip", "config")
+		logins, _ := filepath.Glob(client.Path("config/lanjobs/logins/*/*"))
+		for _, file := range logins { // the node listens on another port now
+			if err := os.WriteFile(file, []byte(strings.ReplaceAll(repo.ReadText(t, file), harness.FrozenAddress, d.Listen)), 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if client.Must("queue", "pause", "video"); !strings.Contains(d.Must("queue", "show", "video"), "paused") {
+			t.Error("the login's command had no effect")
+		}
+	})
+}
+
+// changedDefaults lists the fields of a spec for which commit 901d0a1 had another default. The changelog names them.
+var changedDefaults = []string{"timeout"}
+
+func TestJobFilesOfReleasesMeanTheSame(t *testing.T) {
+	harness.EachCommit(t, append(harness.Releases(t), legacy.Commit), func(t *testing.T, commit string) {
+		d, skip := harness.NewDesk(t, "lanjobs"), []string{"home"}
+		if commit == legacy.Commit {
+			skip = append(skip, changedDefaults...)
+		}
+		d.Cwd = filepath.Join(harness.CompatDir, commit, "jobs")
+		specs := decodeJSON(t, repo.ReadText(t, harness.CompatDir, commit, "specs.json")).(map[string]any)
+		for _, file := range slices.Sorted(maps.Keys(specs)) {
+			for _, difference := range missing(specs[file], decodeJSON(t, d.Must("submit", "--dry-run", "-o", "json", file)), "", skip) {
+				t.Errorf("%s: %s", file, difference)
+			}
+		}
+	})
+}
+
+// filesIn returns the content of every file in a folder.
+func filesIn(t *testing.T, dir string) map[string]string {
+	out := map[string]string{}
+	err := fs.WalkDir(os.DirFS(dir), ".", func(path string, e fs.DirEntry, err error) error {
+		if err == nil && e.Type().IsRegular() {
+			out[path] = repo.ReadText(t, dir, path)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return out
+}
+
+func TestLegacyFolderIsLeftUntouched(t *testing.T) {
+	t.Parallel()
+	d := harness.NewDesk(t, "lanjobs")
+	unpack(d, legacy.Commit, "log.zip", "data")
+	unpack(d, legacy.Commit, "run.zip", "data-run")
+	before, run := filesIn(t, d.Path("data")), filesIn(t, d.Path("data-run"))
+	job, _ := filepath.Abs(filepath.Join(harness.CompatDir, legacy.Commit, "jobs", "hello.yaml"))
+	for _, command := range [][]string{{"serve"}, {"restart"}, {"restart", "--same-machine"}, {"submit", job}, {"init"}} {
+		if _, diag, code := d.Try(command...); code != 7 || !strings.Contains(diag, "backup save") || !strings.Contains(diag, "lanjobs backup restore") {
+			t.Errorf("%s: exit %d: %s", command, code, diag)
+		}
+	}
+	if out, _, code := d.Try("doctor"); code != 1 || !strings.Contains(out, legacy.Commit) {
+		t.Errorf("doctor: exit %d: %s", code, out)
+	}
+	if out := d.Must("run", "--", "echo", "hello"); out != "hello\n" || !maps.Equal(run, filesIn(t, d.Path("data-run/aside-1"))) {
+		t.Errorf("run printed %q, or did not set its old folder aside", out)
+	}
+	if !maps.Equal(before, filesIn(t, d.Path("data"))) {
+		t.Error("the folder was changed")
+	}
+	restore(d, legacy.Commit, "--replace")
+	if !maps.Equal(before, filesIn(t, d.Path("data/aside-1"))) {
+		t.Error("the restore did not keep the folder as it was")
+	}
+}

@@ -1,0 +1,11 @@
+//go:build unix
+
+package compat
+
+import (
+	"testing"
+
+	"lanjobs/cli/tests/harness"
+)
+
+func TestMain(m *testing.M) { harness.Main(m) }

@@ -1,0 +1,123 @@
+//go:build e2e && linux
+
+package e2e
+
+import (
+	"bytes"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"lanjobs/cli/tests/harness"
+	"lanjobs/task"
+)
+
+// TestProcSources runs the example as a new user does, and compares its result with a count of its own.
+func TestProcSources(t *testing.T) {
+	t.Parallel()
+	for _, tool := range []string{"sha256sum", "xargs", "awk"} {
+		if _, err := exec.LookPath(tool); err != nil {
+			t.Skipf("the example needs %s", tool)
+		}
+	}
+	l := harness.NewLab(t)
+	n := &harness.Member{Lab: l, Name: "alone", Dir: filepath.Join(l.Dir, "alone")}
+	out := l.Want(n, 0, "", "run", l.Example("sources.yaml"))
+	if want := countSources(t); !strings.Contains(out, want) {
+		t.Errorf("counted %q, not %q", strings.TrimSpace(out), want)
+	}
+}
+
+// countSources counts the files and lines of Go's sources. It does not count words, since wc counts them by the locale.
+func countSources(t *testing.T) string {
+	t.Helper()
+	root, err := exec.Command("go", "env", "GOROOT").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	files, lines := 0, 0
+	err = filepath.WalkDir(filepath.Join(strings.TrimSpace(string(root)), "src"), func(path string, d fs.DirEntry, err error) error {
+		if err != nil || !d.Type().IsRegular() || filepath.Ext(path) != ".go" {
+			return err
+		}
+		text, err := os.ReadFile(path)
+		if err != nil {
+			return err
+		}
+		files++
+		lines += bytes.Count(text, []byte("\n"))
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return fmt.Sprintf("files=%d lines=%d", files, lines)
+}
+
+// TestProcTaskProtocol: the three examples of the task protocol work unchanged, each in its language.
+func TestProcTaskProtocol(t *testing.T) {
+	t.Parallel()
+	l := harness.Cluster(t)
+	for name, tool := range map[string]string{"sh": "curl", "python": "python3", "go": "go"} {
+		if _, err := exec.LookPath(tool); err != nil {
+			t.Logf("checkpoint-%s needs %s, which is not here", name, tool)
+			continue
+		}
+		id := strings.TrimSpace(l.Want(l.Nodes[1], 0, "", "submit", "-q", l.Example("checkpoint-"+name+".yaml")))
+		l.Ends(l.Nodes[2], id, task.JobSucceeded, 5*time.Minute) // one example has to be compiled first
+		for _, s := range l.Shards(l.Nodes[2], id) {
+			if s.CheckpointSeq != 5 {
+				t.Errorf("checkpoint-%s/%d: %d checkpoints, want 5", name, s.Shard, s.CheckpointSeq)
+			}
+		}
+	}
+}
+
+// TestProcSourcesMoves runs the example on three nodes and switches one of them off. Finished shards are not repeated, and the sum is
+// right.
+func TestProcSourcesMoves(t *testing.T) {
+	t.Parallel()
+	l := harness.Cluster(t)
+	text, err := os.ReadFile(l.Example("sources.yaml"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	file := strings.Replace(string(text), "version: 1\n", "version: 1\n"+harness.Lease(harness.ShortLease)+"\n", 1)
+	id := l.Submit(l.Nodes[0], file)
+	var off *harness.Member
+	l.WaitFor(120*time.Second, "a worker has saved something", func() bool {
+		for _, s := range l.Shards(l.Nodes[0], id) {
+			if s.Stage == "count" && s.State == "running" && s.CheckpointSeq > 1 && s.CheckpointSeq < 6 { // a shard saves 10 checkpoints
+				off = l.Node(s.NodeName)
+				return true
+			}
+		}
+		return false
+	})
+	off.Poweroff()
+	rest := l.Others(off)[0]
+	l.Ends(rest, id, task.JobSucceeded, 5*time.Minute)
+	out := l.Want(rest, 0, "", "logs", id+"/report")
+	if want := countSources(t); !strings.Contains(out, want) {
+		t.Errorf("counted %q, not %q", strings.TrimSpace(out), want)
+	}
+	moved := 0
+	for _, a := range l.Attempts(rest, id) {
+		if a.Stage == "count" && a.Attempt > 1 {
+			moved++
+		}
+	}
+	if moved == 0 {
+		t.Error("no shard moved: the machine was switched off too late to show anything")
+	}
+	for line := range strings.Lines(l.Want(rest, 0, "", "logs", id+"/count")) {
+		if _, part, ok := strings.Cut(line, "starts at part "); ok {
+			t.Logf("%s", strings.TrimSpace(part))
+		}
+	}
+}

@@ -1,0 +1,89 @@
+//go:build linux
+
+package harness
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+
+	"lanjobs/cli/tests/repo"
+)
+
+// Binary builds the program once for all tests.
+var Binary = sync.OnceValues(func() (string, error) {
+	// Guard processes may still use the binary after the last test, so the next test run deletes it.
+	const prefix = "/tmp/lanjobs-e2e-"
+	old, _ := filepath.Glob(prefix + "*")
+	for _, dir := range old {
+		if pid, err := strconv.Atoi(strings.TrimPrefix(dir, prefix)); err == nil && errors.Is(syscall.Kill(pid, 0), syscall.ESRCH) {
+			_ = os.RemoveAll(dir)
+		}
+	}
+	dir := prefix + strconv.Itoa(os.Getpid())
+	if err := os.Mkdir(dir, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
+		return "", err
+	}
+	exe := filepath.Join(dir, "lanjobs")
+	cmd := exec.Command("go", "build", "-o", exe, ".")
+	cmd.Dir = repo.Root
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return "", fmt.Errorf("go build: %w\n%s", err, out)
+	}
+	return exe, nil
+})
+
+// Build is an earlier version of lanjobs, built from the history of this repository.
+type Build struct{ Source, Exe string }
+
+var builds sync.Map
+
+// Release builds a commit once for all tests. The program calls itself by the commit.
+func Release(t *testing.T, commit string) Build {
+	t.Helper()
+	once, _ := builds.LoadOrStore(commit, sync.OnceValues(func() (Build, error) {
+		today, err := Binary()
+		b := Build{filepath.Join(filepath.Dir(today), commit), filepath.Join(filepath.Dir(today), commit, "bin", "lanjobs")}
+		if err != nil {
+			return b, err
+		}
+		cmd := exec.Command("sh", "-ec", `mkdir "$2"; git archive -o "$2.tar" "$1"; cd "$2"; tar xf "$2.tar"; go build -buildvcs=false -ldflags "-X main.version=$1" -o bin/lanjobs .`, "sh", commit, b.Source)
+		cmd.Dir = repo.Root
+		if out, err := cmd.CombinedOutput(); err != nil {
+			return b, fmt.Errorf("cannot build commit %s; a shallow clone needs git fetch --unshallow: %w\n%s", commit, err, out)
+		}
+		return b, nil
+	}))
+	b, err := once.(func() (Build, error))()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return b
+}
+
+// Using returns a lab whose commands run another program. It shares the nodes.
+func (l *Lab) Using(exe string) *Lab {
+	other := *l
+	other.Exe = exe
+	return &other
+}
+
+// Program builds the module in dir with a version.
+func (l *Lab) Program(dir, version string) string {
+	l.T.Helper()
+	exe := filepath.Join(l.Dir, version, "lanjobs")
+	cmd := exec.Command("go", "build", "-buildvcs=false", "-ldflags", "-s -w -X main.version="+version, "-o", exe, ".")
+	cmd.Dir = dir
+	if out, err := cmd.CombinedOutput(); err != nil {
+		l.T.Fatalf("go build: %v\n%s", err, out)
+	}
+	return exe
+}

@@ -1,0 +1,2 @@
+// Package mutants breaks the laws of docs/RULES.md on purpose, and fails unless a test of the law notices. Run it with make mutants.
+package mutants

@@ -1,0 +1,92 @@
+//go:build mutants
+
+package mutants
+
+import (
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+
+	"lanjobs/cli/tests/repo"
+)
+
+// mutants each break one rule by inserting statements at the start of a function. A test of that rule must then fail.
+var mutants = []struct{ law, dir, function, statements string }{
+	{"one holder per shard", "task", "LeaseTerms.HolderDeadlines", "end := sent.Add(2 * ttl.Duration()); return Deadlines{Term: end, Kill: end, End: end}"},
+	{"one holder per shard", "fsm", "Leases.Get", "for _, l := range ls.byFence { return l }"},
+	{"the holder stops first", "node/worker", "lease.extend", "sent = sent.Add(ttl.Duration())"},
+	{"no task outlives its lease", "task/runner/guard", "attempt.due", "return 0, \"\""},
+	{"deadlines before everything", "node/worker", "renewer.enforce", "time.Sleep(3 * time.Second)"},
+	{"a renewal beats an expiry", "fsm", "Expire.apply", "for _, t := range c.Fences { if l := s.Leases.Get(t); l != nil { l.Due = 0 } }"},
+	{"renewals go first", "node/leader", "queue.add", "if _, renews := r.cmd.(*fsm.Renew); renews { q.others = append(q.others, r); return true }"},
+	{"nothing expires without a fault", "task", "RenewRetry", "return ttl"},
+	{"a new start frees what was lost", "fsm", "RegisterNode.apply", "for _, l := range s.Leases.Of(c.Info.ID) { c.Held = append(c.Held, l.Fence) }"},
+	{"removal frees nothing early", "fsm", "SetNode.apply", "for _, l := range slices.Clone(s.Leases.Of(c.Node)) { s.editLeased(l).endAttempt(task.Outcome{End: task.EndLeaseExpired}, nil) }"},
+	{"fences only grow", "fsm", "Cluster.newFence", "c.Fence = 0"},
+	{"an old fence changes nothing", "fsm", "State.holder", "if j := s.Jobs.Get(ref.Job); j != nil && j.Shard(ref.Stage, ref.Shard) != nil { fence = j.Shard(ref.Stage, ref.Shard).Fence }"},
+	{"sleep counts", "task", "Deadlines.Later", "return d"},
+	{"schedules follow the median", "node/plan", "WallClock", "return own, true"},
+	{"repeating is harmless", "fsm", "acts.find", "return act{}, false"},
+	{"who has lost its log does not vote", "node/raftstore", "Stores.checkMark", "return nil"},
+	{"histories do not mix", "transport", "callServer.checkGeneration", "return nil"},
+	{"unknown entries stop a node", "fsm", "DecodeBatch", "return &Batch{}, nil"},
+	{"done stays done", "fsm", "shardEdit.succeed", "e.move(task.ShardPending); return"},
+	{"lost machines are no failures", "fsm", "shardEdit.fail", "verdict = task.VerdictRetry"},
+	{"waiting for a slot costs nothing", "task", "SlotQueue.Overdue", "return nil"},
+	{"waiting for a slot costs nothing", "fsm", "GiveBack.apply", "for _, f := range c.Fences { if l := s.Leases.Get(f); l != nil { s.editLeased(l).endAttempt(task.NoSlot(), nil) } }"},
+	{"dangerous shards stop", "fsm", "shardEdit.countNodeDown", "return false"},
+	{"one run per planned time", "fsm", "Schedules.undecided", "i, _ := ss.find(name); return i, nil"},
+	{"one run per success", "fsm", "Schedules.noteEnd", "if j.State.Successful() { ss.successes = append(ss.successes, success{j.Spec.Name, j.ID, 0}) }"},
+	{"one run per success", "fsm", "Schedules.index", "ss.runs, ss.followers = map[string][]int{}, map[string][]string{}; return"},
+	{"queue limits always hold", "fsm", "Queue.Room", "return math.MaxInt"},
+	{"queue limits always hold", "fsm", "State.roomOn", "return true"},
+	{"no card is booked beyond its size", "fsm", "Card.Takes", "return c.Holds(s)"},
+	{"no card is booked beyond its size", "fsm", "MayOverlap", "return SameCard(a, b)"},
+	{"whole cards do not starve", "node/plan", "placer.keepRoom", "return"},
+	{"every number once", "fsm", "shardEdit.divide", "give.End++"},
+	{"a slow link is slow, not fatal", "transport/raftnet", "peer.excused", "return false"},
+	{"a lagging voter does not count", "node/api/view", "voterState.spare", "return e.answering - e.needed()"},
+	{"who goes away hands over", "node/voters", "Keeper.Registered", "return"},
+	{"the ledger is bounded", "fsm", "State.exceeds", "return nil"},
+	{"the log is bounded", "node/consensus", "boundedLog.trimIsDue", "return false"},
+	{"large jobs do not starve", "node/plan", "member.delays", "return nil"},
+	{"an expired token stays expired", "node/leader", "uptimeDue", "return 0, false"},
+	{"each item counts once", "fsm", "shardEdit.keepFinished", "return"},
+	{"each item counts once", "fsm", "shardEdit.isolate", "return"},
+	{"keys that succeeded are skipped", "fsm", "Keys.find", "return \"\""},
+	{"one message per problem", "fsm", "State.Notification", "m = new(*m); m.Number += s.Cluster.Term"},
+	{"reasons come from the plan", "node/plan", "placer.judgeShard", "return \"\""},
+	{"a name means a whole file", "node/filestore", "Part.Finish", "return p.grow()"},
+	{"two copies of a result", "node/transfer", "copier.askToKeep", "return nil"},
+	{"needed files stay", "node/filestore", "Store.dropNeeded", "sure = false"},
+	{"needed files stay", "node/filestore", "Store.remove", "allowed = func(*entry) bool { return true }"},
+	{"needed files stay", "fsm", "State.EachNeeded", "return"},
+}
+
+// TestMutantsAreCaught changes nothing in the tree: the go command reads the broken file through an overlay.
+func TestMutantsAreCaught(t *testing.T) {
+	all := repo.Laws(t)
+	for _, m := range mutants {
+		t.Run(m.law+"/"+m.function, func(t *testing.T) {
+			i := slices.IndexFunc(all, func(l repo.Law) bool { return l.Name == m.law })
+			if i < 0 {
+				t.Fatalf("docs/RULES.md has no law %q", m.law)
+			}
+			overlay := repo.BreakFunction(t, repo.Root+"/"+m.dir, m.function, m.statements)
+			for _, test := range all[i].Tests {
+				out, err := exec.Command("go", "test", "-overlay", overlay, "-count=1", "-timeout=5m", "-run", "^"+test.Name+"$", test.Dir).CombinedOutput()
+				if text := string(out); strings.Contains(text, "[build failed]") || strings.Contains(text, "[setup failed]") {
+					t.Fatalf("the mutant does not compile:\n%s", text)
+				}
+				if strings.Contains(string(out), "panic: test timed out") {
+					t.Fatalf("the mutant makes %s hang, which does not show that the test checks the law", test.Name)
+				}
+				if err != nil {
+					return // a test has caught the mutant
+				}
+			}
+			t.Errorf("%v pass although %s is broken", all[i].Tests, m.function)
+		})
+	}
+}

@@ -1,0 +1,148 @@
+package rules
+
+import (
+	"encoding/json"
+	"errors"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"io"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"lanjobs/cli/tests/repo"
+)
+
+// pkg is the output of `go list` for one package.
+type pkg struct {
+	ImportPath, Dir, Doc string
+	Imports              []string
+	GoFiles              []string
+}
+
+func packages(t *testing.T) []pkg {
+	t.Helper()
+	cmd := exec.Command("go", "list", "-json=ImportPath,Dir,Doc,Imports,GoFiles", "./...")
+	cmd.Dir = repo.Root
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("go list: %v", err)
+	}
+	var all []pkg
+	for d := json.NewDecoder(strings.NewReader(string(out))); ; {
+		var p pkg
+		if err := d.Decode(&p); errors.Is(err, io.EOF) {
+			return all
+		} else if err != nil {
+			t.Fatal(err)
+		}
+		all = append(all, p)
+	}
+}
+
+// rooms lists which packages each package may import, and why. A name includes its subpackages. The row with the longest matching name
+// applies.
+var rooms = []struct{ pkg, imports, why string }{
+	{"", "cli", "main starts the command line and nothing else"},
+	{"task", "task", "everybody may use the words and rules of jobs, so they know nobody"},
+	{"fsm", "fsm task task/wire", "the ledger is pure: all replicas must agree on what it imports"},
+	{"transport", "transport task", "messages travel without knowing what jobs are"},
+	{"transport/pake", "", "an exchange of secrets can be read in one place"},
+	{"node", "node transport fsm task", "a node is put together from all parts"},
+	{"node/plan", "fsm task", "a decision is a function of what is known"},
+	{"node/simulate", "node/plan fsm task", "a simulation uses the real ledger and the real plan alone"},
+	{"node/why", "node/plan transport fsm task", "reasons come from the plan, whoever asks"},
+	{"node/alerts", "node/plan node/why fsm task", "alerts are a function of what is known, like a plan"},
+	{"node/leader", "node/plan node/alerts transport fsm task", "leader and worker meet over the network only, also on one machine"},
+	{"node/worker", "transport task", "leader and worker meet over the network only, also on one machine"},
+	{"node/observe", "task", "the audit log takes events, whatever made them"},
+	{"node/filestore", "transport/identity task", "the store keeps contents; it knows neither jobs nor other machines"},
+	{"node/transfer", "node/filestore transport task", "files also move between machines that have no ledger"},
+	{"node/api", "node/api node/alerts node/leader node/plan node/why node/observe transport fsm task", "the API reads the ledger and asks the leader"},
+	{"node/notify", "transport task", "a message is made from what the API says; who gets one, and when, the leader decides"},
+	{"node/web", "node/web transport task", "pages are a client of the API: they can do nothing that a command cannot"},
+	{"node/doctor", "node/gpus node/disk task", "a diagnosis needs a machine and no cluster"},
+	{"cli", "cli node transport task", "commands ask the API or start a node; they never touch the ledger"},
+	{"cli/packaging", "", "archives and packages are made from built programs"},
+	{"cli/service", "", "service managers run a command line, whatever it does"},
+	{"cli/intask", "cli/command cli/exit cli/screen task", "a task speaks to its own node only"},
+}
+
+// within reports whether a package is one of the names, or inside one of them.
+func within(pkg, names string) bool {
+	return slices.ContainsFunc(strings.Fields(names), func(name string) bool { return pkg == name || strings.HasPrefix(pkg, name+"/") })
+}
+
+func TestImportsFollowTheLayers(t *testing.T) {
+	short := func(path string) string { return strings.TrimPrefix(strings.TrimPrefix(path, "lanjobs"), "/") }
+	for _, p := range packages(t) {
+		room := rooms[0]
+		for _, r := range rooms {
+			if len(r.pkg) > len(room.pkg) && within(short(p.ImportPath), r.pkg) {
+				room = r
+			}
+		}
+		if room.pkg == "" && p.ImportPath != "lanjobs" {
+			t.Errorf("%s belongs to no room: a new folder at the top needs a row here, with its reason", p.ImportPath)
+		}
+		for _, imp := range p.Imports {
+			if within(short(imp), "cli/tests") && !within(short(p.ImportPath), "cli/tests") {
+				t.Errorf("%s imports %s, which is not a part of the program", p.ImportPath, imp)
+			}
+			if strings.HasPrefix(imp, "lanjobs/") && !within(short(imp), room.imports) {
+				t.Errorf("%s imports %s: %s", p.ImportPath, imp, room.why)
+			}
+		}
+	}
+}
+
+func TestEveryPackageHasADocComment(t *testing.T) {
+	for _, p := range packages(t) {
+		if p.Doc == "" && p.ImportPath != "lanjobs/node/clustertest" {
+			t.Errorf("%s has no package comment", p.ImportPath)
+		}
+	}
+}
+
+// ownTime lists the files that may use Go's clock directly, with the reasons. The packages under cli may also use it.
+var ownTime = map[string]string{
+	"task/sysclock/*":                "the clock itself",
+	"transport/memnet/*":             "a network for tests, which run in virtual time",
+	"task/power/power_linux.go":      "its seconds bound a question that may be given up at any moment",
+	"task/client/guard.go":           "the same",
+	"transport/discovery/sockets.go": "memberlist asks for the arrival time of packets",
+}
+
+func TestTimeComesFromTheClock(t *testing.T) {
+	forbidden := map[string][]string{
+		"time":    {"Now", "Since", "Until", "After", "AfterFunc", "NewTimer", "NewTicker", "Tick", "Sleep"},
+		"context": {"WithTimeout", "WithTimeoutCause", "WithDeadline", "WithDeadlineCause"},
+	}
+	for _, p := range packages(t) {
+		folder := strings.TrimPrefix(p.ImportPath, "lanjobs/")
+		if within(folder, "cli") || ownTime[folder+"/*"] != "" {
+			continue
+		}
+		for _, name := range p.GoFiles {
+			if ownTime[folder+"/"+name] != "" {
+				continue
+			}
+			f, err := parser.ParseFile(token.NewFileSet(), filepath.Join(p.Dir, name), nil, 0)
+			if err != nil {
+				t.Fatal(err)
+			}
+			ast.Inspect(f, func(n ast.Node) bool {
+				if s, ok := n.(*ast.SelectorExpr); ok {
+					x, ok := s.X.(*ast.Ident)
+					if ok && slices.Contains(forbidden[x.Name], s.Sel.Name) {
+						t.Errorf("%s/%s uses %s.%s: hand it a task.Clock (a deadline on Go's own clock stands still in sleep)", p.ImportPath, name, x.Name, s.Sel.Name)
+					}
+				}
+				return true
+			})
+		}
+	}
+}

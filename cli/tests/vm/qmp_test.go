@@ -1,0 +1,64 @@
+//go:build e2e && linux
+
+package vm
+
+import (
+	"bufio"
+	"encoding/json"
+	"fmt"
+	"net"
+	"sync/atomic"
+	"time"
+)
+
+// qmpSocket is the path of a socket that speaks the QEMU Machine Protocol. qemu's monitor does, and so does the agent in the machine.
+type qmpSocket string
+
+// qmpArguments are the arguments of a command. Their names and types differ from command to command.
+type qmpArguments map[string]any
+
+// qmpCalls numbers the calls. The agent may still send the reply to a call that has timed out.
+var qmpCalls atomic.Int64
+
+// call runs a command on a connection of its own, and stores the result in into unless that is nil.
+func (s qmpSocket) call(timeout time.Duration, command string, args qmpArguments, into any) error {
+	conn, err := net.DialTimeout("unix", string(s), timeout)
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	_ = conn.SetDeadline(time.Now().Add(timeout))
+	id := qmpCalls.Add(1)
+	request, err := json.Marshal(struct {
+		Execute   string       `json:"execute"`
+		Arguments qmpArguments `json:"arguments,omitempty"`
+		ID        int64        `json:"id"`
+	}{command, args, id})
+	if err != nil {
+		return err
+	}
+	// The byte 0xff makes the agent drop the half of a request that a boot or a sleep has cut. The monitor wants a greeting.
+	if _, err := fmt.Fprintf(conn, "\xff{\"execute\":\"qmp_capabilities\"}%s\n", request); err != nil {
+		return err
+	}
+	for lines := bufio.NewReader(conn); ; {
+		line, err := lines.ReadBytes('\n')
+		if err != nil {
+			return fmt.Errorf("%s: %w", command, err)
+		}
+		var reply struct {
+			ID     int64
+			Return json.RawMessage
+			Error  *struct{ Desc string }
+		}
+		switch err := json.Unmarshal(line, &reply); {
+		case err != nil || reply.ID != id: // an event, or the reply to something else
+		case reply.Error != nil:
+			return fmt.Errorf("%s: %s", command, reply.Error.Desc)
+		case into == nil:
+			return nil
+		default:
+			return json.Unmarshal(reply.Return, into)
+		}
+	}
+}

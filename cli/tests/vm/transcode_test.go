@@ -1,0 +1,67 @@
+//go:build e2e && linux
+
+package vm
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"lanjobs/cli/tests/harness"
+	"lanjobs/task"
+)
+
+var transcodeSteps = []vmStep{{"transcode", (*vmCluster).transcodesThroughASleepAndAPoweroff}}
+
+// pc encodes a part, and goes to sleep during the next. It wakes, encodes another part, and is switched off during the next.
+func (c *vmCluster) transcodesThroughASleepAndAPoweroff() {
+	source, err := os.ReadFile(c.Example("transcode.yaml"))
+	if err != nil {
+		c.T.Fatal(err)
+	}
+	parts := 6 // so that some are left for pc while all other slots are taken
+	for _, n := range c.Status(c.a).Nodes {
+		parts += n.Slots
+	}
+	seconds := 3 * parts
+	// The other machines would finish the film before pc has begun. So each part waits until pc is off, except one for each ticket on pc.
+	const encode = "case $LANJOBS_ITEM in"
+	ticket := c.Gate("ticket")
+	wait := fmt.Sprintf("rm %s 2>/dev/null || { echo wait $LANJOBS_JOB_NAME - 0 0 0 $LANJOBS_NODE $$ >%s; until [ -e %s ]; do sleep 1; done; }; ",
+		ticket, c.Ledger.Path, c.Gate("off"))
+	waitsOnPC := func(times int) {
+		c.T.Helper()
+		c.WaitFor(vmBoot, "pc has finished a part and has begun another", func() bool {
+			return len(slices.DeleteFunc(c.Ledger.Of("transcode", "wait"), func(e harness.Entry) bool { return e.Node != "pc" })) >= times
+		})
+	}
+
+	c.me("touch " + ticket)
+	id := c.Submit(c.a, strings.NewReplacer(`LENGTH: "12"`, fmt.Sprintf(`LENGTH: "%d"`, seconds), encode, wait+encode).Replace(string(source)))
+	waitsOnPC(1)
+	c.me("touch " + ticket)
+	c.suspend()
+	c.pcIs(task.NodeAsleep)
+	c.pc.wake()
+	waitsOnPC(2)
+	c.pc.goes(vmOff, "systemctl poweroff")
+	c.Open("off")
+	c.finishes(id, task.JobSucceeded)
+
+	onPC, want := map[string]int{}, map[string]int{"succeeded": 2, "drained": 1, "shutdown": 1}
+	for _, attempt := range c.Attempts(c.a, id) {
+		if attempt.Stage == "encode" && attempt.NodeName == "pc" {
+			onPC[attempt.State]++
+		}
+	}
+	if expired := c.Events(c.a, id, "lease.expire"); !maps.Equal(onPC, want) || len(expired) > 0 {
+		c.T.Errorf("the parts on pc have ended as %v, want %v; expired leases: %+v", onPC, want, expired)
+	}
+	c.Must(c.a, "get", id)
+	probe, _ := c.Command("ffprobe", "-v", "error", "-count_frames", "-show_entries", "stream=codec_name,nb_read_frames:format=duration",
+		"-of", "default=noprint_wrappers=1", filepath.Join(c.Dir, "film-x264.mkv"))
+	c.contains(probe, fmt.Sprintf("codec_name=h264\nnb_read_frames=%d\n", 25*seconds), "codec_name=aac", fmt.Sprintf("duration=%d.0", seconds))
+}
