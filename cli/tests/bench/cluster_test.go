@@ -4,7 +4,6 @@ package bench
 
 import (
 	"context"
-	"fmt"
 	"net/http"
 	"os"
 	"os/exec"
@@ -15,68 +14,48 @@ import (
 	"testing"
 	"time"
 
+	"lanjobs/cli/tests/harness"
 	"lanjobs/cli/tests/repo"
 	"lanjobs/task"
 	"lanjobs/transport"
 )
 
+// bench has the program that is measured, and a folder on the same disk as those of the nodes.
 type bench struct {
 	t        *testing.T
 	dir, exe string
-	port     int
 }
 
 func newBench(t *testing.T) *bench {
-	dir, err := os.MkdirTemp("", "lj")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if !t.Failed() {
-			_ = os.RemoveAll(dir)
+	exe := os.Getenv("LANJOBS_BENCH_PROGRAM") // make passes the program as it is released
+	if exe == "" {
+		exe = filepath.Join(t.TempDir(), "lanjobs")
+		if out, err := exec.Command("go", "build", "-o", exe, repo.Root).CombinedOutput(); err != nil {
+			t.Fatalf("build: %v\n%s", err, out)
 		}
-	})
-	b := &bench{t: t, dir: dir, exe: filepath.Join(dir, "lanjobs"), port: 17420}
-	if built := os.Getenv("LANJOBS_BENCH_PROGRAM"); built != "" { // make passes the program as it is released
-		b.exe = built
-		return b
 	}
-	build := exec.Command("go", "build", "-o", b.exe, repo.Root)
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("build: %v\n%s", err, out)
-	}
-	return b
+	return &bench{t: t, dir: harness.NewLabFor(t, exe).Dir, exe: exe}
 }
 
-// benchNode is a node in a process of its own.
+// benchNode is a node with clients of its API. The benchmarks poll through these, because starting commands would add load.
 type benchNode struct {
-	b    *bench
-	dir  string
-	args []string
-	cmd  *exec.Cmd
-	api  *transport.APIClient
-	web  *http.Client
+	*harness.Member
+	b   *bench
+	api *transport.APIClient
+	web *http.Client
 }
 
+// start starts the node with its flags, and waits until it knows a leader.
 func (n *benchNode) start() {
-	n.cmd = exec.Command(n.b.exe, append([]string{"serve", "--data-dir", n.dir}, n.args...)...)
-	log, err := os.OpenFile(n.dir+".log", os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
-	if err != nil {
-		n.b.t.Fatal(err)
-	}
-	n.cmd.Stderr = log
-	if err := n.cmd.Start(); err != nil {
-		n.b.t.Fatal(err)
-	}
-	door := transport.SocketTransport(transport.SocketPath(n.dir))
+	n.Exe = n.b.exe
+	n.Spawn(append([]string{"serve"}, n.Flags...)...)
+	door := transport.SocketTransport(transport.SocketPath(n.Dir))
 	if d, ok := door.(*http.Transport); ok {
 		d.MaxIdleConnsPerHost = 512 // one connection per client
 	}
 	n.api, n.web = transport.NewAPIClient(door), &http.Client{Transport: door}
 	n.b.until("an answer", 30*time.Second, func() bool { v, err := n.status(); return err == nil && v.Leader != "" })
 }
-
-func (n *benchNode) signal(s syscall.Signal) { _ = n.cmd.Process.Signal(s); _ = n.cmd.Wait() }
 
 func (n *benchNode) status() (v task.ClusterView, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
@@ -92,7 +71,7 @@ type benchCluster struct {
 
 func (c *benchCluster) stop() {
 	for _, n := range c.nodes {
-		n.signal(syscall.SIGKILL)
+		n.Kill(syscall.SIGKILL)
 	}
 }
 
@@ -117,35 +96,34 @@ func (b *bench) until(what string, limit time.Duration, ok func() bool) {
 	}
 }
 
-// cluster starts three voters in processes of their own.
+// cluster starts three voters.
 func (b *bench) cluster(slots int, noop bool) *benchCluster {
-	c := &benchCluster{b: b}
-	b.port++
 	flags := []string{"--slots", strconv.Itoa(slots)}
 	if noop {
 		flags = append(flags, "--noop-runner")
 	}
-	for i := range 3 {
-		n := &benchNode{b: b, dir: filepath.Join(b.dir, fmt.Sprintf("%d%c", b.port, 'a'+i)), args: flags}
-		name, listen := fmt.Sprintf("n%d", i+1), fmt.Sprintf("127.0.0.%d:%d", i+1, b.port)
-		if i == 0 {
-			c.nodes = append(c.nodes, n)
-			b.run("init", "--name", "bench", "--node-name", name, "--listen", listen, "--data-dir", n.dir)
-		} else {
-			token := filepath.Join(b.dir, "token")
-			if err := os.WriteFile(token, []byte(b.run("token", "create", "-q", "--data-dir", c.nodes[0].dir)), 0o600); err != nil {
-				b.t.Fatal(err)
-			}
-			b.run("join", fmt.Sprintf("127.0.0.1:%d", b.port), "--token-file", token, "--node-name", name, "--listen", listen, "--data-dir", n.dir)
-			c.nodes = append(c.nodes, n)
-		}
-		b.endBackground(n.dir)
+	l := harness.NewLabFor(b.t, b.exe)
+	l.Found("n1", "n2", "n3")
+	c := &benchCluster{b: b}
+	for _, m := range l.Nodes {
+		m.Flags = flags
+		c.nodes = append(c.nodes, &benchNode{Member: m, b: b})
+	}
+	// Only serve takes all these flags, so each node starts again.
+	for _, n := range c.nodes {
+		n.Kill(syscall.SIGKILL)
 		n.start()
 	}
-	b.t.Cleanup(c.stop)
-	// If the leader noticed the restart above, that node gets a vote only after it has answered for a minute.
-	b.until("three voters", 2*time.Minute, func() bool { return c.healthy() })
+	b.until("three voters", 2*time.Minute, c.healthy)
 	return c
+}
+
+// alone starts a node without a cluster.
+func (b *bench) alone(slots int) *benchCluster {
+	n := &benchNode{Member: harness.NewLabFor(b.t, b.exe).Add("alone", ""), b: b}
+	n.Flags = []string{"--slots", strconv.Itoa(slots)}
+	n.start()
+	return &benchCluster{b: b, nodes: []*benchNode{n}}
 }
 
 func (c *benchCluster) healthy() bool {
@@ -169,37 +147,9 @@ func (c *benchCluster) clear() {
 	}
 	for _, n := range v.Nodes {
 		if n.State == "unstable" {
-			_ = exec.Command(c.b.exe, "node", "clear", n.Name, "--data-dir", c.nodes[0].dir).Run()
+			_ = exec.Command(c.b.exe, "node", "clear", n.Name, "--data-dir", c.nodes[0].Dir).Run()
 		}
 	}
-}
-
-// endBackground stops the node that init or join has started. The benchmark starts it again with its own flags.
-func (b *bench) endBackground(dir string) {
-	out, err := exec.Command("pgrep", "-f", "serve --data-dir "+dir).Output()
-	if err != nil {
-		b.t.Fatalf("no background node of %s: %v", dir, err)
-	}
-	for _, word := range strings.Fields(string(out)) {
-		pid, _ := strconv.Atoi(word)
-		_ = syscall.Kill(pid, syscall.SIGKILL)
-		b.until("its end", 10*time.Second, func() bool { return syscall.Kill(pid, 0) != nil || zombie(pid) })
-	}
-}
-
-func zombie(pid int) bool {
-	s, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	return err != nil || strings.Contains(string(s), ") Z ")
-}
-
-func (b *bench) alone(slots int) *benchCluster {
-	c := &benchCluster{b: b}
-	n := &benchNode{b: b, dir: filepath.Join(b.dir, "alone"), args: []string{"--slots", strconv.Itoa(slots)}}
-	c.nodes = append(c.nodes, n)
-	n.start()
-	b.t.Cleanup(c.stop)
-	b.until("a node", 20*time.Second, func() bool { v, err := n.status(); return err == nil && v.Leader != "" })
-	return c
 }
 
 // leader returns the leader.

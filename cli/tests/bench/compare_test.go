@@ -238,7 +238,7 @@ func (c *comparison) printCommandLine() {
 	var bare, run []time.Duration
 	for range rounds {
 		bare = append(bare, timed("/bin/true"))
-		run = append(run, timed(c.exe, "run", "--data-dir", c.node.dir, "--", "true"))
+		run = append(run, timed(c.exe, "run", "--data-dir", c.node.Dir, "--", "true"))
 	}
 	fmt.Printf("\n`lanjobs run -- true` with a node takes %s, and `/bin/true` %s.\n", fineMs(median(run)), fineMs(median(bare)))
 }

@@ -50,7 +50,7 @@ func (b *bench) lists(page *pageRows) (figures []figure) {
 		n.runList(i + 1)
 	}
 	report("that node after five such lists, "+limit, "1000 MB", n)
-	n.signal(syscall.SIGKILL)
+	n.Kill(syscall.SIGKILL)
 	b.exe = server
 	n.start()
 	b.exe = plain
@@ -65,12 +65,12 @@ func (n *benchNode) runList(number int) {
 	for i := range task.MaxShards {
 		fmt.Fprintf(&lines, "item%d-%020d\n", number, i)
 	}
-	n.b.mustRun(exec.Command(n.b.exe, "run", "-q", "--data-dir", n.dir, "--lines", n.b.write("list", lines.String()), "--size", "50000", "--", "true", "{+}"), "")
+	n.b.mustRun(exec.Command(n.b.exe, "run", "-q", "--data-dir", n.Dir, "--lines", n.b.write("list", lines.String()), "--size", "50000", "--", "true", "{+}"), "")
 }
 
 // peak returns the highest resident size that the node's process has had, in bytes.
 func (n *benchNode) peak() uint64 {
-	p, err := procfs.NewProc(n.cmd.Process.Pid)
+	p, err := procfs.NewProc(n.PID())
 	n.b.check(err)
 	status, err := p.NewStatus()
 	n.b.check(err)

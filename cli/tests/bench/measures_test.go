@@ -22,7 +22,7 @@ func (b *bench) failovers(c *benchCluster, rounds int) (killed, planned time.Dur
 		others := slices.DeleteFunc(slices.Clone(c.nodes), func(n *benchNode) bool { return n == l })
 		before := b.job(l, id).Shards.Succeeded
 		start := time.Now()
-		_ = l.cmd.Process.Signal(s)
+		b.check(syscall.Kill(l.PID(), s))
 		b.until("the next grant", 30*time.Second, func() bool {
 			for _, n := range others {
 				v, err := n.status()
@@ -33,7 +33,7 @@ func (b *bench) failovers(c *benchCluster, rounds int) (killed, planned time.Dur
 			return false
 		})
 		took := time.Since(start)
-		_ = l.cmd.Wait()
+		l.Wait()
 		l.start()
 		b.until("three voters again", time.Minute, func() bool { c.clear(); return c.healthy() })
 		return took
@@ -56,8 +56,8 @@ func (b *bench) submitsAfterKill(c *benchCluster, rounds int) (took []time.Durat
 		l := c.leader()
 		other := c.nodes[(slices.Index(c.nodes, l)+1)%len(c.nodes)]
 		start := time.Now()
-		l.signal(syscall.SIGKILL)
-		b.run("submit", "--data-dir", other.dir, job)
+		l.Kill(syscall.SIGKILL)
+		b.run("submit", "--data-dir", other.Dir, job)
 		took = append(took, time.Since(start))
 		l.start()
 		b.until("three voters again", time.Minute, func() bool { c.clear(); return c.healthy() })
@@ -105,17 +105,17 @@ func (b *bench) idle(c *benchCluster, d time.Duration) (cpu float64, memMB, entr
 		return err == nil && err2 == nil && v.Index == w.Index
 	})
 	before, _ := l.status()
-	used := cpuTime(l.cmd.Process.Pid)
+	used := cpuTime(l.PID())
 	time.Sleep(d)
 	after, _ := l.status()
-	return (cpuTime(l.cmd.Process.Pid) - used).Seconds() / d.Seconds(), rss(l.cmd.Process.Pid), int(after.Index - before.Index)
+	return (cpuTime(l.PID()) - used).Seconds() / d.Seconds(), rss(l.PID()), int(after.Index - before.Index)
 }
 
 // cost measures f, and the processor time of the nodes for each of its n results.
 func (c *benchCluster) cost(n int, f func() float64) (rate float64, perLife string) {
 	used := func() (all time.Duration) {
 		for _, n := range c.nodes {
-			all += cpuTime(n.cmd.Process.Pid)
+			all += cpuTime(n.PID())
 		}
 		return all
 	}

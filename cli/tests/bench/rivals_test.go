@@ -73,13 +73,13 @@ func (c *comparison) parallel() *tool {
 
 func (c *comparison) submit() *tool {
 	return c.lanjobs("lanjobs, a job file with `submit --wait`", func(n int) {
-		c.mustRun(exec.Command(c.exe, "submit", "--data-dir", c.node.dir, "--wait", c.write("job.yaml", fmt.Sprintf("name: short\nshards: %d\ncommand: [%q, \"${LANJOBS_SHARD}\"]\n", n, c.program))), "")
+		c.mustRun(exec.Command(c.exe, "submit", "--data-dir", c.node.Dir, "--wait", c.write("job.yaml", fmt.Sprintf("name: short\nshards: %d\ncommand: [%q, \"${LANJOBS_SHARD}\"]\n", n, c.program))), "")
 	})
 }
 
 func (c *comparison) runLines() *tool {
 	return c.lanjobs("`lanjobs run --lines -`", func(n int) {
-		c.mustRun(exec.Command(c.exe, "run", "--data-dir", c.node.dir, "--lines", "-", "--", c.program, "{}"), numbers(n))
+		c.mustRun(exec.Command(c.exe, "run", "--data-dir", c.node.Dir, "--lines", "-", "--", c.program, "{}"), numbers(n))
 	})
 }
 
@@ -95,7 +95,7 @@ func (c *comparison) runOrderedOnFollower() *tool {
 
 func (c *comparison) ordered(name string, node *benchNode) *tool {
 	x := &tool{name: name, prints: true, run: func(n int) {
-		if got := c.mustRun(exec.Command(c.exe, "run", "--data-dir", node.dir, "--lines", "-", "-k", "--", "echo", "{}"), numbers(n)); got != numbers(n) {
+		if got := c.mustRun(exec.Command(c.exe, "run", "--data-dir", node.Dir, "--lines", "-", "-k", "--", "echo", "{}"), numbers(n)); got != numbers(n) {
 			c.t.Fatalf("%s has not printed %d numbers in their order, but:\n%s", name, n, got)
 		}
 	}}
@@ -104,7 +104,7 @@ func (c *comparison) ordered(name string, node *benchNode) *tool {
 }
 
 func (c *comparison) lanjobs(name string, run func(n int)) *tool {
-	return &tool{name: name, forgets: "output is written, but not synced", servers: []int{c.node.cmd.Process.Pid}, run: run, succeeded: func() int {
+	return &tool{name: name, forgets: "output is written, but not synced", servers: []int{c.node.PID()}, run: run, succeeded: func() int {
 		var newest task.List[task.JobView]
 		c.check(c.node.api.Get(c.t.Context(), "/v1/jobs?limit=1", &newest))
 		return newest.Items[0].Shards.Succeeded

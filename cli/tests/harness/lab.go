@@ -33,12 +33,19 @@ type Lab struct {
 	Port   int
 }
 
+// NewLab returns a lab without nodes, for today's program.
 func NewLab(t *testing.T) *Lab {
 	t.Helper()
 	exe, err := Binary()
 	if err != nil {
 		t.Fatal(err)
 	}
+	return NewLabFor(t, exe)
+}
+
+// NewLabFor is like NewLab, for a program that the caller has built.
+func NewLabFor(t *testing.T, exe string) *Lab {
+	t.Helper()
 	dir, err := os.MkdirTemp("/tmp", "lj")
 	if err != nil {
 		t.Fatal(err)

@@ -81,18 +81,26 @@ func (n *Member) PID() int {
 // Kill sends a signal to the agent alone. If the signal ends it, Kill waits for the end.
 func (n *Member) Kill(sig syscall.Signal) {
 	n.Mu.Lock()
-	cmd, gone := n.Cmd, n.Gone
+	cmd := n.Cmd
 	n.Mu.Unlock()
 	if cmd == nil {
 		return
 	}
 	_ = cmd.Process.Signal(sig)
 	if sig == syscall.SIGKILL || sig == syscall.SIGTERM {
-		select {
-		case <-gone:
-		case <-time.After(Patience):
-			n.Lab.T.Errorf("%s does not end after %s", n.Name, sig)
-		}
+		n.Wait()
+	}
+}
+
+// Wait waits until the agent has ended.
+func (n *Member) Wait() {
+	n.Mu.Lock()
+	gone := n.Gone
+	n.Mu.Unlock()
+	select {
+	case <-gone:
+	case <-time.After(Patience):
+		n.Lab.T.Errorf("%s does not end", n.Name)
 	}
 }
 
